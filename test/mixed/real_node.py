@@ -106,11 +106,11 @@ def run_apart(command: list[str]) -> int:
         return subprocess.run([*APART, *command], env={**os.environ, "TMPDIR": folder}, check=False).returncode
     finally:
         # Should this process have been interrupted, the last of those inside may still be ending.
-        wait_until(lambda: _remove_cgroups(os.path.basename(folder)), STEP_S, "the containers' end")
+        wait_until(lambda: remove_cgroups(os.path.basename(folder)), STEP_S, "the containers' end")
         shutil.rmtree(folder)
 
 
-def _remove_cgroups(name: str) -> bool:
+def remove_cgroups(name: str) -> bool:
     for top in [*glob.glob(f"{CGROUPS}/{name}"), *glob.glob(f"{CGROUPS}/*/{name}")]:
         for path, _, _ in os.walk(top, topdown=False):
             try:

@@ -1,0 +1,166 @@
+"""A cluster as users get it from `keelson start`, with nodes that run containers, in namespaces that have no way out."""
+import fcntl
+import json
+import os
+import shutil
+import signal
+import subprocess
+import sys
+import tempfile
+from typing import Any, Callable, Sequence
+
+import yaml
+
+TESTS = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
+sys.path.append(f"{TESTS}/mixed")
+
+import real_node  # noqa: E402
+from harness.processes import complaint, wait_until  # noqa: E402
+
+SKIPPED = 77
+STEP_S = float(os.environ.get("KEELSON_STEP_S", "120"))
+NETWORKS = 10  # keelson0 to keelson9
+# Another kubelet in the place of ours. It wants its cgroup to exist, and it would change settings of the whole machine.
+OTHER_KUBELET = """#!/bin/sh -e
+for setting in {settings}; do
+    mountpoint -q "/proc/sys/$setting" && continue
+    copy=/run/$(echo "$setting" | tr / .)
+    cat "/proc/sys/$setting" >"$copy"
+    mount --bind "$copy" "/proc/sys/$setting"
+done
+root=$(sed -n 's/.*cgroupRoot"*: *"*\\([^",]*\\).*/\\1/p' /var/lib/kubelet/config.yaml)
+for top in /sys/fs/cgroup /sys/fs/cgroup/*; do
+    if [ -e "$top/cgroup.procs" ]; then mkdir -p "$top$root"; fi
+    if [ -e "$top/cgroup.controllers" ]; then break; fi
+done
+exec {program} "$@" --pod-manifest-path= --fail-swap-on=false
+"""
+
+
+def run_apart(bindir: str, main: Callable[[], int]) -> int:
+    """Runs this program again in namespaces of its own, where it calls `main`. SKIPPED where containers cannot run."""
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit("ended by SIGTERM"))  # so that what was made is cleaned up
+    if "KEELSON_TEST_NETWORK" in os.environ:
+        _isolate(int(os.environ["KEELSON_TEST_NETWORK"]))
+        return main()
+    lacks = real_node.missing(bindir)
+    if lacks:
+        print(f"skipped: this machine lacks {lacks}")
+        return SKIPPED
+    number = wait_until(_claim_network, 3600, "a free network number", 1)
+    os.environ["KEELSON_TEST_NETWORK"] = str(number)
+    try:
+        return real_node.run_apart([sys.executable, os.path.abspath(sys.argv[0]), *sys.argv[1:]])
+    finally:
+        for node in range(1, 10):
+            real_node.remove_cgroups(f"keelson{number}-{node}")
+
+
+def _claim_network() -> int:
+    """Cgroups are named after the cluster's bridge and are shared by all namespaces, so each test takes another number."""
+    for number in range(NETWORKS - 1, 0, -1):
+        lock = os.open(f"/run/lock/keelson-test-network-{number}", os.O_CREAT | os.O_RDWR, 0o600)
+        try:
+            fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
+            return number  # held until this process ends
+        except BlockingIOError:
+            os.close(lock)
+    return 0
+
+
+def _isolate(network: int) -> None:
+    commands = ["link set lo up", *(f"link add keelson{taken} type bridge" for taken in range(network))]
+    subprocess.run(["ip", "-batch", "-"], input="\n".join(commands), text=True, check=True)
+    resolvers = f"{tempfile.gettempdir()}/resolv.conf"
+    with open(resolvers, "w", encoding="ascii") as file:
+        file.write("nameserver 192.0.2.1\n")  # there is no route to it
+    if os.path.exists("/etc/resolv.conf"):
+        subprocess.run(["mount", "--bind", resolvers, "/etc/resolv.conf"], check=True)
+
+
+def with_kubelet(bindir: str, kubelet: str) -> str:
+    """A folder of programs in which `keelson` finds that kubelet."""
+    folder = tempfile.mkdtemp()
+    os.mkdir(f"{folder}/bin")
+    os.symlink(f"{os.path.realpath(bindir)}/../share", f"{folder}/share")
+    for name in set(os.listdir(bindir)) - {"keelson", "kubelet"}:
+        os.symlink(f"{bindir}/{name}", f"{folder}/bin/{name}")
+    shutil.copy(f"{bindir}/keelson", f"{folder}/bin")
+    with open(f"{folder}/bin/kubelet", "w", encoding="utf-8") as file:
+        file.write(OTHER_KUBELET.format(settings=" ".join(real_node.SETTINGS), program=kubelet))
+    os.chmod(f"{folder}/bin/kubelet", 0o755)
+    return f"{folder}/bin"
+
+
+def run(command: Sequence[str], stdin: str | None = None, check: bool = True) -> str:
+    """Its standard output. Without `check` a failure is no error, and its standard error follows."""
+    done = subprocess.run(command, input=stdin or "", capture_output=True, text=True, errors="replace", check=False,
+                          timeout=3 * STEP_S)
+    if check and done.returncode != 0:
+        raise AssertionError(f"{' '.join(command)}: exit status {done.returncode}\n{done.stdout}{done.stderr}")
+    return done.stdout if check else done.stdout + done.stderr
+
+
+class Started:
+    """To be used within `run_apart`. At its end the logs are searched for sanitizers' reports, and the cluster is deleted."""
+
+    def __init__(self, bindir: str, machines: int = 1, images: Sequence[str] = ()) -> None:
+        self.bindir = bindir
+        self.machines = machines
+        self.images = images
+        self.dir = f"{tempfile.mkdtemp()}/c"
+        self.kubeconfig = f"{self.dir}/kubeconfig"
+        self.nodes = ["minikube", *(f"minikube-m{number:02}" for number in range(2, machines + 1))]
+
+    def keelson(self, command: str, *arguments: str, check: bool = True) -> str:
+        return run([f"{self.bindir}/keelson", command, "--dir", self.dir, *arguments], check=check)
+
+    def kubectl(self, *arguments: str, stdin: str | None = None, check: bool = True) -> str:
+        return run(["kubectl", f"--kubeconfig={self.kubeconfig}", f"--cache-dir={self.dir}.cache", *arguments], stdin, check)
+
+    def on_node(self, script: str, node: int = 0, check: bool = True) -> str:
+        """Runs a shell script in a node."""
+        return self.keelson("ssh", self.nodes[node], "--", "sh", "-ec", script, check=check)
+
+    def restart(self, program: str, number: int = signal.SIGTERM, node: int = 0) -> None:
+        """Sends a signal to kubelet, containerd or kube-proxy, and waits until the node has started it again."""
+        def pid() -> str:
+            return self.on_node(f"systemctl status {program} | sed -n 's/.*Main PID: \\([0-9]*\\).*/\\1/p'", node).strip()
+
+        old = wait_until(pid, STEP_S, program, 0.2)
+        self.on_node(f"kill -{int(number)} {old}", node)
+        wait_until(lambda: pid() not in ("", old), STEP_S, f"the restart of {program}", 0.2)
+
+    def configure_kubelet(self, **settings: Any) -> None:
+        """Changes fields of the nodes' KubeletConfiguration (None removes one) and restarts the kubelets."""
+        where = ("configmap", "kubelet-config", "--namespace=kube-system")
+        config = {**yaml.safe_load(self.kubectl("get", *where, "-o", "jsonpath={.data.kubelet}")), **settings}
+        text = yaml.safe_dump({name: value for name, value in config.items() if value is not None})
+        self.kubectl("patch", *where, "-p", json.dumps({"data": {"kubelet": text}}))
+        for node in range(self.machines):
+            self.restart("kubelet", node=node)
+
+    def start(self) -> None:
+        self.keelson("start", "--machines", str(self.machines), "--hollow", "0")
+        self.kubectl("wait", "--for=condition=Ready", "nodes", *self.nodes, f"--timeout={STEP_S:.0f}s")
+
+    def logs(self) -> str:
+        return self.keelson("logs", "--raw", check=False)
+
+    def __enter__(self) -> "Started":
+        try:
+            self.start()
+            for archive in self.images:
+                self.keelson("image", "load", archive)
+        except BaseException:
+            print(self.logs()[-6000:])
+            self.keelson("delete", check=False)
+            raise
+        return self
+
+    def __exit__(self, kind: object, *_: object) -> None:
+        self.keelson("stop", check=False)
+        fault = complaint(run(["sh", "-c", 'cat "$0"/logs/*.log "$0"/machines/*/var/log/*.log', self.dir], check=False))
+        self.keelson("delete", check=False)
+        if fault:
+            raise AssertionError(fault)
