@@ -98,6 +98,73 @@ static int decode_wrapper(yyjson_mut_doc *doc,
     return err;
 }
 
+/* One element of a choice's list. */
+static int append_chosen(yyjson_mut_doc *doc,
+                         const struct kube_field *f,
+                         struct kvs_view bytes,
+                         unsigned depth,
+                         yyjson_mut_val *list)
+{
+    yyjson_mut_val *element = yyjson_mut_null(doc);
+
+    if (!yyjson_mut_is_arr(list)) {
+        (void)yyjson_mut_set_arr(list);
+    }
+    if (element == NULL || !yyjson_mut_arr_append(list, element)) {
+        return KVS_E_NOMEM;
+    }
+    if (kube_proto_choice_of(f).names != 0) {
+        return kube_proto_set_string(doc, element, bytes);
+    }
+    return decode_object(doc, kube_proto_choice_message(f), bytes, depth + 1, element);
+}
+
+/* As in Go, a list counts before a schema, and a schema before true or false. */
+static int decode_choice(yyjson_mut_doc *doc,
+                         const struct kube_field *f,
+                         struct kvs_view bytes,
+                         unsigned depth,
+                         yyjson_mut_val *value)
+{
+    struct kube_proto_choice choice = kube_proto_choice_of(f);
+    struct pb_reader r = pb_reader_make(bytes);
+    struct kube_wire schema = {0};
+    bool allows = false;
+    int err = 0;
+
+    (void)yyjson_mut_set_null(value);
+    while (err == 0 && r.at < r.end) {
+        struct kube_wire w;
+
+        if (!kube_wire_read(&r, &w)) {
+            return KVS_E_MALFORMED;
+        }
+        if (w.number > 2) {
+            continue;
+        }
+        if (w.type != (w.number == choice.allows ? PB_WIRE_VARINT : PB_WIRE_LEN)) {
+            return KVS_E_MALFORMED;
+        }
+        if (w.number == choice.allows) {
+            allows = w.value != 0;
+        } else if (w.number == choice.schema) {
+            schema = w;
+        } else {
+            err = append_chosen(doc, f, w.bytes, depth, value);
+        }
+    }
+    if (err != 0 || yyjson_mut_is_arr(value)) {
+        return err;
+    }
+    if (schema.number != 0) {
+        return decode_object(doc, kube_proto_choice_message(f), schema.bytes, depth + 1, value);
+    }
+    if (choice.allows != 0) {
+        (void)yyjson_mut_set_bool(value, allows);
+    }
+    return 0;
+}
+
 static int set_value(yyjson_mut_doc *doc,
                      const struct kube_field *f,
                      const struct kube_wire *w,
@@ -106,8 +173,14 @@ static int set_value(yyjson_mut_doc *doc,
 {
     const struct kube_message *inner = kube_field_message(f);
 
+    if (f->type == KUBE_TYPE_DOUBLE) {
+        return w->type == PB_WIRE_I64 ? kube_proto_set_double(value, w->value) : KVS_E_MALFORMED;
+    }
     if (w->type != (is_number(f) ? PB_WIRE_VARINT : PB_WIRE_LEN)) {
         return KVS_E_MALFORMED;
+    }
+    if (kube_proto_choice_of(f).schema != 0) {
+        return decode_choice(doc, f, w->bytes, depth, value);
     }
     switch (f->type) {
     case KUBE_TYPE_STRING:

@@ -36,6 +36,17 @@ static void put_number(struct buf *to, unsigned number, uint64_t value)
     put_varint(to, value);
 }
 
+static void put_double(struct buf *to, unsigned number, double value)
+{
+    uint64_t bits;
+
+    memcpy(&bits, &value, sizeof bits);
+    put_varint(to, pb_tag(number, PB_WIRE_I64));
+    for (int shift = 0; shift < 64; shift += 8) {
+        buf_append_u8(to, (uint8_t)(bits >> shift));
+    }
+}
+
 static void put_bytes(struct buf *to, unsigned number, struct kvs_view bytes)
 {
     put_varint(to, pb_tag(number, PB_WIRE_LEN));
@@ -172,10 +183,53 @@ static int encode_quantity(struct buf *to, yyjson_mut_val *value)
     return 0;
 }
 
+static int encode_schema(struct buf *to,
+                         const struct kube_field *f,
+                         unsigned number,
+                         yyjson_mut_val *schema,
+                         unsigned depth)
+{
+    size_t begin = open_nested(to, number);
+    int err = kube_proto_encode_nested(to, kube_proto_choice_message(f), schema, depth + 1);
+
+    close_nested(to, begin);
+    return err;
+}
+
+static int
+encode_choice(struct buf *to, const struct kube_field *f, yyjson_mut_val *value, unsigned depth)
+{
+    struct kube_proto_choice choice = kube_proto_choice_of(f);
+    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(value);
+    yyjson_mut_val *element;
+    int err = 0;
+
+    if (choice.allows != 0) {
+        put_number(to, choice.allows, !yyjson_mut_is_false(value));
+    }
+    if (yyjson_mut_is_obj(value)) {
+        return encode_schema(to, f, choice.schema, value, depth);
+    }
+    if (choice.allows != 0) {
+        return yyjson_mut_is_bool(value) ? 0 : KVS_E_INVALID;
+    }
+    while (err == 0 && (element = yyjson_mut_arr_iter_next(&it)) != NULL) {
+        if (choice.schemas != 0) {
+            err = encode_schema(to, f, choice.schemas, element, depth);
+        } else {
+            put_bytes(to, choice.names, kube_json_str(element));
+        }
+    }
+    return err;
+}
+
 /* What is in a message of the value's type; NULL and null are its zero value. */
 static int
 encode_body(struct buf *to, const struct kube_field *f, yyjson_mut_val *value, unsigned depth)
 {
+    if (kube_proto_choice_of(f).schema != 0) {
+        return encode_choice(to, f, value, depth);
+    }
     switch (f->type) {
     case KUBE_TYPE_MESSAGE:
         return kube_proto_encode_nested(to, kube_field_message(f), value, depth + 1);
@@ -216,6 +270,9 @@ static int encode_value(struct buf *to,
     case KUBE_TYPE_INT64:
         put_number(to, number, (uint64_t)yyjson_mut_get_sint(value));
         return !present || yyjson_mut_is_int(value) ? 0 : KVS_E_INVALID;
+    case KUBE_TYPE_DOUBLE:
+        put_double(to, number, yyjson_mut_get_num(value));
+        return !present || yyjson_mut_is_num(value) ? 0 : KVS_E_INVALID;
     case KUBE_TYPE_STRING:
         put_bytes(to, number, kube_json_str(value));
         return !present || yyjson_mut_is_str(value) ? 0 : KVS_E_INVALID;
@@ -327,7 +384,7 @@ int kube_proto_encode_nested(struct buf *to,
     yyjson_mut_val *key;
     size_t hint = 0;
 
-    if (depth > KUBE_PROTO_DEPTH_MAX) {
+    if (depth > KUBE_JSON_DEPTH_MAX) { /* whatever could be stored can be sent */
         return KVS_E_TOO_LONG;
     }
     if ((m->flags & KUBE_MESSAGE_IS_LIST) != 0) {

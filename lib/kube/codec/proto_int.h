@@ -2,7 +2,10 @@
 #ifndef KUBE_PROTO_INT_H
 #define KUBE_PROTO_INT_H
 
+#include <string.h>
+
 #include "base/pb_wire.h"
+#include "base/view.h"
 #include "kube/codec/proto.h"
 
 #define KUBE_PROTO_MAGIC     "k8s\0"
@@ -36,7 +39,43 @@ enum kube_proto_number {
     /* an entry of a map */
     KUBE_PROTO_KEY = 1,
     KUBE_PROTO_VALUE = 2,
+    /* JSONSchemaProps */
+    KUBE_PROTO_ITEMS = 24,
+    KUBE_PROTO_DEPENDENCIES = 32,
 };
+
+/* Some members of a definition's schema hold a schema or something else. Protobuf wraps the two in
+ * a message; these are its field numbers. */
+struct kube_proto_choice {
+    uint8_t schema; /* 0: the field is no such member */
+    uint8_t allows; /* true or false; 0: not allowed, as for the lists */
+    uint8_t schemas;
+    uint8_t names;
+};
+
+static inline struct kube_proto_choice kube_proto_choice_of(const struct kube_field *f)
+{
+    if ((f->flags & KUBE_FIELD_OR_BOOL) != 0) {
+        return (struct kube_proto_choice){.allows = 1, .schema = 2};
+    }
+    if (f->number == KUBE_PROTO_ITEMS && strcmp(kube_field_name(f), "items") == 0) {
+        return (struct kube_proto_choice){.schema = 1, .schemas = 2};
+    }
+    if (f->number == KUBE_PROTO_DEPENDENCIES && strcmp(kube_field_name(f), "dependencies") == 0) {
+        return (struct kube_proto_choice){.schema = 1, .names = 2};
+    }
+    return (struct kube_proto_choice){0};
+}
+
+/* The message of the schemas in such a member. */
+static inline const struct kube_message *kube_proto_choice_message(const struct kube_field *f)
+{
+    if (f->type == KUBE_TYPE_MESSAGE) {
+        return kube_field_message(f);
+    }
+    return kube_message_find(
+        VIEW_LITERAL("io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.JSONSchemaProps"));
+}
 
 /* Where each own field's run begins among the flat positions; `starts` has room for n_fields. */
 static inline void kube_proto_starts(const struct kube_message *m, uint8_t *starts)
@@ -89,6 +128,9 @@ KVS_MUST_USE int
 kube_proto_set_int_or_string(yyjson_mut_doc *doc, yyjson_mut_val *value, struct kvs_view bytes);
 KVS_MUST_USE int
 kube_proto_set_quantity(yyjson_mut_doc *doc, yyjson_mut_val *value, struct kvs_view bytes);
+
+/* From the bits of a double. KVS_E_MALFORMED if JSON has no such number. */
+KVS_MUST_USE int kube_proto_set_double(yyjson_mut_val *value, uint64_t bits);
 
 KVS_MUST_USE int kube_proto_encode_nested(struct buf *to,
                                           const struct kube_message *m,

@@ -1,4 +1,7 @@
 /* Fields of the wire, and values of types that protobuf has messages for and JSON texts. */
+#include <math.h>
+#include <string.h>
+
 #include "base/alloc.h"
 #include "base/base64.h"
 #include "base/pb_wire.h"
@@ -19,6 +22,14 @@ bool kube_wire_read(struct pb_reader *r, struct kube_wire *ret_wire)
         return pb_read_varint(r, &ret_wire->value);
     case PB_WIRE_LEN:
         return pb_read_bytes(r, &ret_wire->bytes);
+    case PB_WIRE_I64:
+        if (!pb_skip(r, ret_wire->type)) {
+            return false;
+        }
+        for (int i = 1; i <= 8; i++) {
+            ret_wire->value = ret_wire->value << 8 | r->at[-i];
+        }
+        return true;
     default:
         return pb_skip(r, ret_wire->type);
     }
@@ -151,4 +162,20 @@ int kube_proto_set_quantity(yyjson_mut_doc *doc, yyjson_mut_val *value, struct k
         return KVS_E_MALFORMED;
     }
     return kube_proto_set_string(doc, value, text.bytes.len > 0 ? text.bytes : VIEW_LITERAL("0"));
+}
+
+int kube_proto_set_double(yyjson_mut_val *value, uint64_t bits)
+{
+    double number;
+
+    memcpy(&number, &bits, sizeof number);
+    if (!isfinite(number)) {
+        return KVS_E_MALFORMED;
+    }
+    if (fabs(number) < 0x1p63 && number == (double)(int64_t)number) {
+        (void)yyjson_mut_set_sint(value, (int64_t)number); /* Go writes 5, not 5.0 */
+    } else {
+        (void)yyjson_mut_set_real(value, number);
+    }
+    return 0;
 }
