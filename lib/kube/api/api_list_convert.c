@@ -74,7 +74,11 @@ static void api_list_converted(struct rpc_call *call)
         return;
     }
     while (err == 0 && (item = api_batch_next(l->batch, &type)) != NULL) {
-        err = convert_add(l, item);
+        if (!kube_filter_needs_webhook(&l->filter) || kube_filter_matches(&l->filter, item)) {
+            err = convert_add(l, item);
+        } else {
+            kube_item_unref(item);
+        }
     }
     if (err == 0 && !l->page.ended) {
         rpc_call_in_turn(call, api_list_convert);

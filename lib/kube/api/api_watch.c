@@ -39,11 +39,18 @@ struct api_watch {
     bool initial_told;             /* the bookmark that ends the beginning, if one was asked for */
     bool bookmark_due;             /* as soon as everything before it has been sent */
     struct api_batch *batch;       /* of events whose objects a webhook converts; NULL: none does */
+    struct kube_item *after;       /* of a change: the next to go into the batch; a reference */
+    struct kube_item *before;      /* of a change: converted, if it matched; a reference */
     struct kube_cache_wait behind; /* until the cache has caught up with the others */
     struct loop_timer bookmark;
     struct loop_timer timeout;
     struct kube_flow_watched *watched; /* it counts for what writes cost */
 };
+
+/* If the selector needs converted objects, a change goes through the batch as two entries, whose
+ * types are these. */
+static const char change_before[] = "before";
+static const char change_after[] = "after";
 
 static void api_watch_pump(struct api_watch *w);
 
@@ -173,6 +180,27 @@ static bool api_watch_convert(struct api_watch *w)
     return w->batch->state == API_BATCH_READY;
 }
 
+/* Decides what a converted entry means to the selector, and sends that. */
+static bool api_watch_selected(struct api_watch *w, const char *type, struct kube_item *item)
+{
+    bool matches = !kube_filter_needs_webhook(&w->filter) || kube_filter_matches(&w->filter, item);
+    struct kube_item *before = w->before;
+    bool ok = true;
+
+    w->before = NULL;
+    if (type == change_before) {
+        w->before = matches ? kube_item_ref(item) : NULL;
+    } else if (type != change_after) {
+        ok = !matches || api_watch_converted(w, type, item);
+    } else if (matches) {
+        ok = api_watch_converted(w, before != NULL ? "MODIFIED" : "ADDED", item);
+    } else if (before != NULL) {
+        ok = api_watch_converted(w, "DELETED", before);
+    }
+    kube_item_unref(before);
+    return ok;
+}
+
 static bool api_watch_next_converted(struct api_watch *w)
 {
     struct kube_item *item;
@@ -186,7 +214,7 @@ static bool api_watch_next_converted(struct api_watch *w)
         return false;
     }
     item = api_batch_next(w->batch, &type);
-    ok = item == NULL || api_watch_converted(w, type, item);
+    ok = item == NULL || api_watch_selected(w, type, item);
     kube_item_unref(item);
     return ok;
 }
@@ -209,7 +237,7 @@ static bool api_watch_object(struct api_watch *w, const char *type, struct kube_
 /* --- events ----------------------------------------------------------------------------------- */
 
 /* Who no longer sees an object is shown what it was. */
-static bool api_watch_deleted(struct api_watch *w, struct kube_event *e)
+static bool api_watch_last_seen(struct api_watch *w, const char *type, struct kube_event *e)
 {
     struct kube_item *last;
 
@@ -217,7 +245,18 @@ static bool api_watch_deleted(struct api_watch *w, struct kube_event *e)
         rpc_http_end(w->call->call); /* better none than one with a gap */
         return false;
     }
-    return api_watch_object(w, "DELETED", last);
+    return api_watch_object(w, type, last);
+}
+
+static bool api_watch_after(struct api_watch *w)
+{
+    struct kube_item *item = w->after;
+    bool ok;
+
+    w->after = NULL;
+    ok = api_watch_object(w, change_after, item);
+    kube_item_unref(item);
+    return ok;
 }
 
 /* There are no more events, now or for good. */
@@ -249,9 +288,13 @@ static bool api_watch_next(struct api_watch *w, size_t *budget)
     --*budget;
     was = e->prev != NULL && kube_filter_matches(&w->filter, e->prev);
     if (e->type != KUBE_EVENT_DELETED && kube_filter_matches(&w->filter, e->item)) {
+        if (was && w->batch != NULL && kube_filter_needs_webhook(&w->filter)) {
+            w->after = kube_item_ref(e->item);
+            return api_watch_last_seen(w, change_before, e);
+        }
         return api_watch_object(w, was ? "MODIFIED" : "ADDED", e->item);
     }
-    return !was || api_watch_deleted(w, e);
+    return !was || api_watch_last_seen(w, "DELETED", e);
 }
 
 static bool api_watch_next_initial(struct api_watch *w, size_t *budget)
@@ -282,6 +325,9 @@ static bool api_watch_step(struct api_watch *w, size_t *budget)
 {
     if (w->batch != NULL && w->batch->state != API_BATCH_FILLING) {
         return w->batch->state == API_BATCH_READY && api_watch_next_converted(w);
+    }
+    if (w->after != NULL) {
+        return api_watch_after(w);
     }
     if (!w->scan.ended) {
         return api_watch_next_initial(w, budget);
@@ -337,6 +383,8 @@ static void api_watch_free(struct api_watch *w)
     kube_cache_wait_cancel(&w->behind);
     kube_scan_close(&w->scan);
     api_batch_free(w->batch);
+    kube_item_unref(w->after);
+    kube_item_unref(w->before);
     loop_timer_stop(&w->bookmark);
     loop_timer_stop(&w->timeout);
     list_remove(&w->node);
@@ -526,7 +574,8 @@ void api_watch(struct api_call *c)
         loop_timer_init(c->api->loop, &w->timeout, api_watch_due_timeout);
         err = kube_filter_parse(&c->route, &c->query, &w->filter, &status);
     }
-    if (err == 0 && !c->is_partial && kube_convert_by_webhook(c->route.resource)) {
+    if (err == 0 && (!c->is_partial || kube_filter_needs_webhook(&w->filter)) &&
+        kube_convert_by_webhook(c->route.resource)) {
         w->batch = api_batch_new(c->api->registry, c->route.resource, api_watch_batch_done, w);
         err = w->batch == NULL ? KVS_E_NOMEM : 0;
     }

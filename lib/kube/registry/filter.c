@@ -7,6 +7,7 @@
 #include "base/view.h"
 #include "kube/custom/custom.h"
 #include "kube/json/json.h"
+#include "kube/kinds/convert.h"
 #include "kube/select/selectable.h"
 #include "kube/text/quote.h"
 
@@ -44,9 +45,10 @@ static bool filter_is_defined(const struct kube_resource *r, struct kvs_view fie
 
 static int filter_fields(const struct kube_resource *r,
                          struct kvs_view text,
-                         struct kube_field_selector *fields,
+                         struct kube_filter *f,
                          struct buf *why)
 {
+    struct kube_field_selector *fields = &f->fields;
     int err = kube_field_selector_parse(text, fields, why);
 
     for (size_t i = 0; err == 0 && i < fields->count; i++) {
@@ -54,7 +56,9 @@ static int filter_fields(const struct kube_resource *r,
 
         if (name != NULL) {
             fields->items[i].field = view_str(name);
-        } else if (!filter_is_defined(r, fields->items[i].field)) {
+        } else if (filter_is_defined(r, fields->items[i].field)) {
+            f->version = r;
+        } else {
             filter_unknown(r, fields->items[i].field, why);
             kube_field_selector_fini(fields);
             err = KVS_E_INVALID;
@@ -78,7 +82,7 @@ int kube_filter_parse(const struct kube_route *route,
         f.has_labels = err == 0;
     }
     if (err == 0 && query->field_selector.len > 0) {
-        err = filter_fields(route->resource, query->field_selector, &f.fields, &why);
+        err = filter_fields(route->resource, query->field_selector, &f, &why);
         f.has_fields = err == 0;
     }
     if (err == KVS_E_INVALID) {
@@ -166,10 +170,27 @@ static struct kvs_view filter_field(void *ctx, struct kvs_view field)
 static bool filter_fields_match(const struct kube_filter *f, const struct kube_item *item)
 {
     struct filter_object object = {.item = item};
-    bool matches = kube_field_selector_matches(&f->fields, filter_field, &object);
+    struct kube_item *shown = NULL;
+    bool matches;
 
+    if (f->version != NULL) {
+        /* The item only remembers its shape. */
+        int err = kube_convert_item(f->version, (struct kube_item *)(uintptr_t)item, &shown);
+
+        if (err != 0) {
+            return err == KUBE_CONVERT_ASKS;
+        }
+        object.item = shown;
+    }
+    matches = kube_field_selector_matches(&f->fields, filter_field, &object);
     yyjson_doc_free(object.doc);
+    kube_item_unref(shown);
     return matches;
+}
+
+bool kube_filter_needs_webhook(const struct kube_filter *f)
+{
+    return f->version != NULL && kube_convert_by_webhook(f->version);
 }
 
 bool kube_filter_matches(const struct kube_filter *f, const struct kube_item *item)

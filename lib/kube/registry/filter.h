@@ -12,6 +12,8 @@ struct kube_filter {
     struct kvs_view namespace; /* empty: all; borrowed */
     bool has_labels;
     bool has_fields;
+    /* The version whose own selectableFields the selector names; NULL: it names none. */
+    const struct kube_resource *version;
     struct kube_label_selector labels;
     struct kube_field_selector fields;
 };
@@ -24,7 +26,12 @@ KVS_MUST_USE int kube_filter_parse(const struct kube_route *route,
                                    struct kube_status *status);
 void kube_filter_fini(struct kube_filter *f);
 
+/* A custom resource's own fields are those of the object as it is shown. If only the webhook can
+ * tell and has not yet, they count as matching: see kube_filter_needs_webhook. */
 bool kube_filter_matches(const struct kube_filter *f, const struct kube_item *item);
+
+/* True if what matches has to be converted, and the result matched again. */
+bool kube_filter_needs_webhook(const struct kube_filter *f);
 
 /* True if all objects of the namespace match. */
 static inline bool kube_filter_is_everything(const struct kube_filter *f)

@@ -5,12 +5,14 @@
 #include "base/assert.h"
 #include "base/attr.h"
 #include "base/view.h"
+#include "kube/kinds/convert.h"
+#include "kube/registry/conversion.h"
 #include "kube/registry/filter.h"
 #include "kube/registry/page.h"
 #include "kube/registry/registry_int.h"
 #include "kube/rest/list.h"
 
-enum { PARTS_MAX = 16, NOT_FOUND = 404 };
+enum { PARTS_MAX = 16, CONVERTED_MAX = 100, NOT_FOUND = 404 };
 
 struct collection;
 
@@ -32,6 +34,8 @@ struct collection {
     uint64_t revision;
     struct kube_filter filter;
     struct kube_page page; /* without a cache */
+    struct kube_conversion conversion;
+    size_t n_converted;
     struct collection_part parts[PARTS_MAX];
 };
 
@@ -79,6 +83,7 @@ static void collection_free(struct collection *c)
     for (size_t i = 0; i < c->n; i++) {
         kube_item_unref(c->items[i]);
     }
+    kube_filter_fini(&c->filter);
     kvs_free(c);
 }
 
@@ -174,23 +179,96 @@ static bool collection_start(struct collection *c)
 
 /* --- what there is ---------------------------------------------------------------------------- */
 
-static void collection_read(struct kube_page *p)
+static void collection_converted(struct kube_conversion *conversion);
+
+/* Converts the objects that the webhook has answered for, and asks it about the next ones. 0 when
+ * all are converted; REQUEST_WAITING; an error. */
+static int collection_convert(struct collection *c)
 {
-    struct collection *c = container_of(p, struct collection, page);
+    struct kube_request *q = c->request;
+    struct kube_item *asked[CONVERTED_MAX];
+    size_t n = 0;
+    int err = 0;
+
+    for (size_t i = c->n_converted; err >= 0 && i < c->n && n < CONVERTED_MAX; i++) {
+        struct kube_item *item = c->items[i];
+
+        err = kube_convert_item(q->route->resource, item, &c->items[i]);
+        if (err == 0) {
+            kube_item_unref(item);
+            c->n_converted += n == 0;
+        } else if (err == KUBE_CONVERT_ASKS) {
+            asked[n++] = item;
+        }
+    }
+    if (err < 0 || n == 0) {
+        return err;
+    }
+    c->conversion = (struct kube_conversion){.cb = collection_converted,
+                                             .to = q->route->resource,
+                                             .items = asked,
+                                             .n = n,
+                                             .status = &q->status};
+    err = kube_registry_convert(q->registry, &c->conversion);
+    return err == 0 ? REQUEST_WAITING : err;
+}
+
+/* Keeps what the selector still matches once the webhook has converted it. Results as above. */
+static int collection_select(struct collection *c)
+{
+    size_t n = 0;
+    int err;
+
+    if (!kube_filter_needs_webhook(&c->filter)) {
+        return 0;
+    }
+    err = collection_convert(c);
+    if (err != 0) {
+        return err;
+    }
+    for (size_t i = 0; i < c->n; i++) {
+        if (kube_filter_matches(&c->filter, c->items[i])) {
+            c->items[n++] = c->items[i];
+        } else {
+            kube_item_unref(c->items[i]);
+        }
+    }
+    c->n = n;
+    return 0;
+}
+
+/* After waiting for the store or the webhook. */
+static void collection_resume(struct collection *c, int err)
+{
     struct kube_request *q = c->request;
 
-    kube_filter_fini(&c->filter);
-    c->items = p->items;
-    c->n = p->n;
-    c->revision = p->facts.revision;
-    if (p->status != 0) {
+    err = err == 0 ? collection_select(c) : err;
+    if (err < 0) {
         collection_free(c);
-        request_end(q, p->status);
-    } else if (!collection_start(c)) {
+        request_end(q, err);
+    } else if (err == 0 && !collection_start(c)) {
         collection_end(c);
     }
 }
 
+static void collection_converted(struct kube_conversion *conversion)
+{
+    struct collection *c = container_of(conversion, struct collection, conversion);
+
+    collection_resume(c, c->request->status.code != 0 ? KVS_E_INVALID : 0);
+}
+
+static void collection_read(struct kube_page *p)
+{
+    struct collection *c = container_of(p, struct collection, page);
+
+    c->items = p->items;
+    c->n = p->n;
+    c->revision = p->facts.revision;
+    collection_resume(c, p->status);
+}
+
+/* 0: the objects are known. REQUEST_WAITING, or an error. */
 static int collection_find(struct collection *c, struct kube_cache *cache)
 {
     struct kube_request *q = c->request;
@@ -203,15 +281,11 @@ static int collection_find(struct collection *c, struct kube_cache *cache)
                                      .filter = &c->filter,
                                      .arena = q->arena};
         err = kube_page_read(&c->page);
-        if (err == 0) {
-            return 0;
-        }
-    } else {
-        c->revision = cache->revision;
-        err = kube_filter_collect(&c->filter, cache, q->arena, &c->items, &c->n);
+        return err == 0 ? REQUEST_WAITING : err;
     }
-    kube_filter_fini(&c->filter);
-    return err;
+    c->revision = cache->revision;
+    err = kube_filter_collect(&c->filter, cache, q->arena, &c->items, &c->n);
+    return err == 0 ? collection_select(c) : err;
 }
 
 int request_delete_collection(struct kube_request *q)
@@ -232,11 +306,11 @@ int request_delete_collection(struct kube_request *q)
     if (err == 0) {
         err = collection_find(c, cache);
     }
-    if (err != 0) {
-        kvs_free(c);
+    if (err < 0) {
+        collection_free(c);
         return err;
     }
-    if (cache == NULL || collection_start(c)) {
+    if (err == REQUEST_WAITING || collection_start(c)) {
         return REQUEST_WAITING;
     }
     q->code = 200;
