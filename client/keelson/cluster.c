@@ -174,7 +174,7 @@ static void cluster_add_store(struct cluster *c, const struct kube_pki_store *pk
     cluster_arg(c, p, "--initial-advertise-peer-urls=https://127.0.0.1:%u", port + 1);
     cluster_arg(c, p, "--initial-cluster=%s", members);
     cluster_arg(c, p, "--auto-compaction-mode=periodic");
-    cluster_arg(c, p, "--auto-compaction-retention=5m");
+    cluster_arg(c, p, "--auto-compaction-retention=4m30s");
     cluster_arg(c, p, "--client-cert-auth");
     cluster_arg(c, p, "--trusted-ca-file=%s", pki->ca_cert);
     cluster_arg(c, p, "--cert-file=%s", pki->server_cert);

@@ -408,12 +408,13 @@ void api_list_measure(struct rpc_call *call)
 }
 
 /* The page can be read: as it is, or once a webhook has converted it. Metadata alone is the same in
- * every version. */
+ * every version, but what a selector sees is not. */
 static void api_list_read(struct rpc_call *call)
 {
     const struct api_list_call *l = rpc_call_user(call);
 
-    if (!l->call->is_partial && kube_convert_by_webhook(l->call->route.resource)) {
+    if ((!l->call->is_partial || kube_filter_needs_webhook(&l->filter)) &&
+        kube_convert_by_webhook(l->call->route.resource)) {
         api_list_convert(call);
     } else {
         api_list_measure(call);
@@ -432,6 +433,20 @@ static void api_list_paged(struct kube_page *p)
     }
 }
 
+static void api_list_begin(struct rpc_call *call);
+
+/* A compacted revision is gone for every resource, also for one that has not changed since. */
+static void api_list_probed(struct kube_page *p)
+{
+    struct api_list_call *l = container_of(p, struct api_list_call, page);
+
+    if (p->status != 0 && !p->dropped) {
+        api_list_refuse(l, p->status);
+    } else {
+        rpc_call_in_turn(l->call->call, api_list_begin);
+    }
+}
+
 static void api_list_begin(struct rpc_call *call)
 {
     struct api_list_call *l = rpc_call_user(call);
@@ -442,11 +457,17 @@ static void api_list_begin(struct rpc_call *call)
         return;
     }
     l->page.revision = l->exact ? l->revision : 0;
-    if (kube_page_take(&l->page)) {
+    if (l->exact && !l->probed && kube_cache_shows(l->page.cache, l->revision)) {
+        l->probed = true;
+        l->page.cb = api_list_probed;
+        err = kube_page_probe(&l->page);
+    } else if (kube_page_take(&l->page)) {
         api_list_read(call);
         return;
+    } else {
+        l->page.cb = api_list_paged;
+        err = kube_page_read(&l->page);
     }
-    err = kube_page_read(&l->page);
     if (err != 0) {
         api_list_refuse(l, err);
     }
@@ -523,8 +544,7 @@ void api_list(struct api_call *c)
     kube_status_init(&status);
     if (l != NULL) {
         l->call = c;
-        l->page = (struct kube_page){.cb = api_list_paged,
-                                     .registry = c->api->registry,
+        l->page = (struct kube_page){.registry = c->api->registry,
                                      .resource = cache->resource,
                                      .cache = cache,
                                      .filter = &l->filter,

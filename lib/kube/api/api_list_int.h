@@ -13,6 +13,7 @@ struct api_list_call {
     struct kube_page page;
     uint64_t revision; /* that the cache has to have seen; 0: all there is */
     bool exact;        /* and the list is of that revision */
+    bool probed;       /* the store was asked whether it still has it */
     bool any;          /* whatever the cache has will do */
     uint64_t bytes;    /* of the items */
     size_t n_sent;

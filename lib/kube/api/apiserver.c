@@ -267,7 +267,8 @@ static int apiserver_open_node(struct apiserver *s, const char *dir, struct kvs_
     o.listen_peer_urls = NULL;
     o.log_level = KVS_LOG_WARN;
     o.auto_compaction_mode = "periodic";
-    o.auto_compaction_retention = "5m";
+    /* History lasts one to two of these. Clients expect it to be gone within ten minutes. */
+    o.auto_compaction_retention = "4m30s";
     err = apiserver_listen_store(s, &o, &files);
     if (err != 0) {
         return err;

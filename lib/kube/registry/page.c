@@ -240,6 +240,10 @@ static int page_ask(struct kube_page *p)
                                 .limit = CHUNK_KEYS};
     int err;
 
+    if (p->probing) {
+        req.range_end = view_make(NULL, 0);
+        req.count_only = true;
+    }
     if (kube_filter_is_everything(p->filter) && p->limit > 0 && p->limit < CHUNK_KEYS) {
         req.limit = (int64_t)p->limit;
     }
@@ -251,6 +255,7 @@ static int page_ask(struct kube_page *p)
 static void page_end(struct kube_page *p)
 {
     buf_fini(&p->from);
+    p->probing = false;
     p->cb(p);
 }
 
@@ -332,4 +337,10 @@ int kube_page_read(struct kube_page *p)
         buf_fini(&p->from);
     }
     return err;
+}
+
+int kube_page_probe(struct kube_page *p)
+{
+    p->probing = true;
+    return kube_page_read(p);
 }

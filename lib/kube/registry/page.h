@@ -41,6 +41,7 @@ struct kube_page {
     struct list turn; /* the page's, from here on */
     struct kube_store_message message;
     const struct kvs_range_resp *resp;
+    bool probing;
     size_t capacity;
     struct kvs_view prefix; /* of the resource's keys */
     struct buf from;        /* next key to read */
@@ -52,6 +53,10 @@ bool kube_page_take(struct kube_page *p);
 
 /* From the store: `cb` runs once, later. An error: it never runs. */
 KVS_MUST_USE int kube_page_read(struct kube_page *p);
+
+/* Only asks the store whether it still has the revision, which the cache may show for longer. The
+ * status says so when `cb` runs, as for kube_page_read; the page may be taken or read then. */
+KVS_MUST_USE int kube_page_probe(struct kube_page *p);
 
 /* The next object, borrowed until the page is closed. NULL: the budget is used up (kube_scan_next),
  * or the pass has `ended`, or the status is KVS_E_NOMEM. */
@@ -66,8 +71,8 @@ void kube_page_rewind(struct kube_page *p);
 /* Before the loop turns: what is left stays as it is. KVS_E_NOMEM. */
 KVS_MUST_USE int kube_page_hold(struct kube_page *p);
 
-/* Puts others in the place of the objects, once a pass has ended: as many, in the same order, a
- * reference each. `items` is of the page's arena. The next pass begins. */
+/* Puts others in the place of the objects, once a pass has ended: at most as many, in the same
+ * order, a reference each. `items` is of the page's arena. The next pass begins. */
 void kube_page_replace(struct kube_page *p, struct kube_item **items, size_t n);
 
 /* Gives back what the page refers to. Also of one that was never begun (all zero but what is in),
