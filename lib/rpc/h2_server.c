@@ -180,8 +180,10 @@ static bool call_field_is_valid(struct rpc_call *call, struct kvs_view name, str
     if (view_equal_str(name, "content-length") && !call_set_content_length(call, value)) {
         return false;
     }
+    /* RFC 9113 forbids blanks around a value, but Go's clients send them, and its servers accept.
+     */
     return nghttp2_check_header_name(name.data, name.len) != 0 &&
-           nghttp2_check_header_value_rfc9113(value.data, value.len) != 0;
+           nghttp2_check_header_value(value.data, value.len) != 0;
 }
 
 /* Decided when all its fields are there, or its body, has one byte too many or ends early. */

@@ -177,6 +177,7 @@ static int client_init_session(struct rpc_client *c)
     nghttp2_session_callbacks_set_on_stream_close_callback(c->callbacks, on_stream_close);
     nghttp2_session_callbacks_set_on_frame_not_send_callback(c->callbacks, on_frame_not_send);
     nghttp2_option_set_no_auto_window_update(c->option, 1);
+    nghttp2_option_set_no_rfc9113_leading_and_trailing_ws_validation(c->option, 1); /* as Go */
     nghttp2_option_set_peer_max_concurrent_streams(c->option, 10000);
     return 0;
 }
