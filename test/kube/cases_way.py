@@ -148,6 +148,8 @@ def case_proxy_node(server):
         connection.request("GET", f"{path}?a=b")
         answer = connection.getresponse()
         expect((answer.status, answer.headers["Location"], answer.read()) == (301, f"{path}/?a=b", b""), answer.headers)
+        for method in ("POST", "PUT", "PATCH", "DELETE", "OPTIONS"):
+            expect(server.call(method, f"{path}?a=b", "body") == (200, f"{method} /?a=b body"), f"{method} is not redirected")
         code, text = server.call("GET", f"{path}/page", headers={"Accept": "text/html", "Accept-Encoding": "gzip"})
         expect((code, text) == (200, f'<a href="{path}/x">') and "accept-encoding" not in kubelet.asked[-1][2], text)
         code, text = server.call("GET", f"/api/v1/nodes/n:{kubelet.port}/proxy/")

@@ -130,9 +130,7 @@ static const struct sample places[] = {
      NULL,
      "spec.hostAliases[1].ip: duplicate ip \"1.1.1.1\"|spec.imagePullSecrets[1].name: invalid "
      "empty name \"\"|spec.imagePullSecrets[2].name: duplicate name \"a\"|spec.overhead[memory]: "
-     "fractional byte value \"1m\" is invalid, must be an integer|spec."
-     "terminationGracePeriodSeconds: must be >= 0; negative values are invalid and will be treated "
-     "as 1"},
+     "fractional byte value \"1m\" is invalid, must be an integer"},
     {"v1/pods",
      "{'metadata':{'name':'p','annotations':{'scheduler.alpha.kubernetes.io/critical-pod':''}},"
      "'spec':{}}",

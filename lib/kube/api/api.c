@@ -189,8 +189,8 @@ static void api_proceed(struct api_call *c)
     struct kube_status status;
     int err;
 
-    if (!api_passes(c, api_may, api_proceed) || api_open_path(c) || api_issuer(c) ||
-        api_extension(c)) {
+    if (!api_passes(c, api_may, api_proceed) || api_late_refuse(c) || api_open_path(c) ||
+        api_issuer(c) || api_extension(c)) {
         return;
     }
     kube_status_init(&status);

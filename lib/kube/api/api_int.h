@@ -210,6 +210,8 @@ void api_end(struct api_call *c);
 void api_closed(struct api_call *c);
 /* The call may not take longer than the client or the server allows: api_late.c. */
 void api_late_start(struct api_call *c);
+/* True if the call was refused, because its ?timeout= is no duration. */
+bool api_late_refuse(struct api_call *c);
 /* When that is over, from its beginning; 0: never. */
 uint64_t api_late_after_ms(const struct api_call *c);
 /* The client gets `status` now, or sees its answer cut short if that has begun. Whoever works on

@@ -5,6 +5,7 @@
 #include "base/view.h"
 #include "kube/api/api_int.h"
 #include "kube/relay/params.h"
+#include "kube/text/duration.h"
 
 enum { NS_PER_MS = 1000000 };
 
@@ -23,6 +24,33 @@ uint64_t api_late_after_ms(const struct api_call *c)
         return (uint64_t)ns / NS_PER_MS + 1;
     }
     return most_ms;
+}
+
+bool api_late_refuse(struct api_call *c)
+{
+    struct kube_status status;
+    struct kvs_view text;
+    struct buf why;
+    bool refused;
+    int64_t ns;
+
+    if (kube_access_is_long(&c->access) ||
+        relay_params_text(rpc_http_query(c->call), "timeout", c->arena, &text) != 0 ||
+        text.len == 0) {
+        return false;
+    }
+    buf_init(&why);
+    refused = kube_duration_parse(text, &ns, &why) != 0;
+    if (refused) {
+        buf_append_u8(&why, 0);
+        kube_status_init(&status);
+        kube_status_bad_request(&status, "invalid timeout specified in the request URL - %s",
+                                why.failed ? "" : (const char *)why.data);
+        api_reply_status(c, &status);
+        kube_status_fini(&status);
+    }
+    buf_fini(&why);
+    return refused;
 }
 
 static void late_tell(struct loop_timer *t)

@@ -160,6 +160,7 @@ static int target_service(struct api_relay *r, const struct relay_name *name)
 static int target_proxy_path(struct api_relay *r)
 {
     struct rpc_call *call = r->call->call;
+    struct kvs_view method = rpc_http_method(call);
     struct kvs_view query = rpc_http_query(call);
     struct kvs_view rest;
     struct buf path;
@@ -170,7 +171,9 @@ static int target_proxy_path(struct api_relay *r)
         kube_status_no_path(&r->status);
         return KVS_E_INVALID;
     }
-    if (rest.len == 0 && !r->upgrade) { /* relative links need the slash */
+    /* Relative links need the slash; but clients repeat other methods as GET after a 301. */
+    if (rest.len == 0 && !r->upgrade &&
+        (view_equal_str(method, "GET") || view_equal_str(method, "HEAD"))) {
         kube_status_plain(&r->status, 301, view_str(""));
         return KVS_E_INVALID;
     }

@@ -205,6 +205,9 @@ static void pod_only_default(struct kube_edit *e, yyjson_mut_val *spec)
     edit_each(e, spec, "containers", requests_default);
     edit_each(e, spec, "initContainers", requests_default);
     edit_default_bool(e, spec, "enableServiceLinks", true);
+    if (kube_json_get_int(spec, "terminationGracePeriodSeconds", 0) < 0) {
+        edit_put(e, spec, "terminationGracePeriodSeconds", yyjson_mut_sint(e->doc, 1));
+    }
     if (kube_json_get_bool(spec, "hostNetwork")) {
         edit_each(e, spec, "containers", host_ports_default);
         edit_each(e, spec, "initContainers", host_ports_default);

@@ -646,7 +646,10 @@ static int64_t rules_pod_grace(const struct kube_delete_options *options, yyjson
     if (options->grace_period_s >= 0) {
         return options->grace_period_s;
     }
-    return own == NULL ? POD_GRACE_S : yyjson_mut_get_sint(own);
+    if (own == NULL) {
+        return POD_GRACE_S;
+    }
+    return yyjson_mut_get_sint(own) < 0 ? 1 : yyjson_mut_get_sint(own);
 }
 
 static bool rules_mark(struct kube_rules *rules, yyjson_mut_val *object, int64_t grace_s)
