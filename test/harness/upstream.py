@@ -1,0 +1,62 @@
+"""Kubernetes' own programs in place of ours, to check what tests expect."""
+import os
+import subprocess
+import sys
+
+from harness.kube import STEP_S, ApiServer
+from harness.processes import free_ports, wait_until
+
+ADDRESS = "192.0.2.10"
+
+
+def isolate():
+    """Starts this program again in a network namespace with no way out, unless it is in that one. Needs root."""
+    if os.environ.get("KEELSON_TEST_ISOLATED") is None:
+        os.environ["KEELSON_TEST_ISOLATED"] = "1"
+        os.execvp("unshare", ["unshare", "--net", sys.executable, *sys.argv])
+    subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
+    subprocess.run(["ip", "address", "add", f"{ADDRESS}/32", "dev", "lo"], check=True)
+
+
+class UpstreamApiServer(ApiServer):
+    """The kube-apiserver of `folder`, with certificates that ours makes. Without a `store`, it gets a kvstored."""
+
+    def __init__(self, binary, folder, store=None):
+        super().__init__(binary)
+        self.upstream = f"{folder}/kube-apiserver"
+        self.url = store
+        self.kvstored = None
+
+    def start(self):
+        super().start()
+        super().stop()
+        pki = self.pki
+        with open(self.log, "ab") as log:
+            if self.url is None:
+                self.url, peer = (f"http://127.0.0.1:{port}" for port in free_ports(2))
+                self.kvstored = subprocess.Popen(
+                    [f"{os.path.dirname(self.binary)}/kvstored", "--data-dir", f"{self.folder}/data", "--listen-client-urls", self.url,
+                     "--advertise-client-urls", self.url, "--listen-peer-urls", peer], stdout=log, stderr=log)
+            self.process = subprocess.Popen(
+                [self.upstream, f"--etcd-servers={self.url}", f"--secure-port={self.port}", f"--advertise-address={ADDRESS}",
+                 f"--tls-cert-file={pki}/apiserver.crt", f"--tls-private-key-file={pki}/apiserver.key",
+                 f"--client-ca-file={pki}/ca.crt", f"--service-account-key-file={pki}/sa.pub",
+                 f"--service-account-signing-key-file={pki}/sa.key", "--service-account-issuer=https://kubernetes.default.svc",
+                 "--service-cluster-ip-range=10.96.0.0/16", *self.flags], stdout=log, stderr=log)
+        wait_until(self._is_ready, 6 * STEP_S, "Kubernetes' API server being ready")
+        return self
+
+    def _is_ready(self):
+        try:
+            return self._serves() and self.call("GET", "/readyz")[0] == self.call("GET", "/api/v1/namespaces/default")[0] == 200
+        except OSError:
+            return False
+
+    def stop(self):
+        self.kill()
+
+    def remove(self):
+        if self.kvstored is not None:
+            self.kvstored.kill()
+            self.kvstored.wait(STEP_S)
+        super().remove()
