@@ -84,10 +84,37 @@ static int read_environment(const struct cni_call *call, struct cni_fault *fault
 
 /* --- the configuration ------------------------------------------------------------------------ */
 
+/* Runtimes and plugins in Go match names whatever their case, and containerd writes "HostPort". */
+static yyjson_mut_val *member_of(yyjson_mut_val *object, const char *name)
+{
+    yyjson_mut_obj_iter iter = yyjson_mut_obj_iter_with(object);
+    yyjson_mut_val *found = NULL;
+    yyjson_mut_val *key;
+
+    while ((key = yyjson_mut_obj_iter_next(&iter)) != NULL) {
+        if (yyjson_mut_get_len(key) == strlen(name) &&
+            strcasecmp(yyjson_mut_get_str(key), name) == 0) {
+            found = yyjson_mut_obj_iter_get_val(key);
+        }
+    }
+    return found;
+}
+
+/* `absent` if the member is not there, -1 if it is no integer. */
+static int64_t number_of(yyjson_mut_val *object, const char *name, int64_t absent)
+{
+    yyjson_mut_val *value = member_of(object, name);
+
+    if (!kube_json_is_set(value)) {
+        return absent;
+    }
+    return yyjson_mut_is_int(value) ? yyjson_mut_get_sint(value) : -1;
+}
+
 /* `absent` if the member is not there. NULL if it is no text, or one with a NUL. */
 static const char *text_of(yyjson_mut_val *object, const char *name, const char *absent)
 {
-    yyjson_mut_val *value = kube_json_get(object, name);
+    yyjson_mut_val *value = member_of(object, name);
     struct kvs_view text = kube_json_str(value);
 
     if (!kube_json_is_set(value)) {
@@ -113,7 +140,7 @@ static int read_version(struct cni_call *call, yyjson_mut_val *config, struct cn
 
 static int read_subnets(struct cni_call *call, yyjson_mut_val *config, struct cni_fault *fault)
 {
-    yyjson_mut_val *list = kube_json_get(config, "subnets");
+    yyjson_mut_val *list = member_of(config, "subnets");
     yyjson_mut_arr_iter iter = yyjson_mut_arr_iter_with(list);
     yyjson_mut_val *item;
 
@@ -138,7 +165,7 @@ static int read_subnets(struct cni_call *call, yyjson_mut_val *config, struct cn
         call->subnets[is_six] = kube_ip_range_masked(&range);
         call->has_subnet[is_six] = true;
     }
-    return call->command == CNI_DEL || call->has_subnet[0] || call->has_subnet[1]
+    return call->has_subnet[0] || call->has_subnet[1]
                ? 0
                : cni_fail(fault, CNI_BAD_CONFIG,
                           "subnets: a list with the node's range of pod addresses is missing");
@@ -148,8 +175,8 @@ static bool read_port(yyjson_mut_val *object, struct cni_port *port)
 {
     const char *protocol = text_of(object, "protocol", "tcp");
     const char *address = text_of(object, "hostIP", "");
-    int64_t host = kube_json_get_int(object, "hostPort", 0);
-    int64_t container = kube_json_get_int(object, "containerPort", 0);
+    int64_t host = number_of(object, "hostPort", 0);
+    int64_t container = number_of(object, "containerPort", 0);
 
     if (protocol == NULL || address == NULL || host < 1 || host > UINT16_MAX || container < 1 ||
         container > UINT16_MAX ||
@@ -170,7 +197,7 @@ static int read_ports(struct cni_call *call,
                       struct arena *arena,
                       struct cni_fault *fault)
 {
-    yyjson_mut_val *list = kube_json_get(kube_json_get(config, "runtimeConfig"), "portMappings");
+    yyjson_mut_val *list = member_of(member_of(config, "runtimeConfig"), "portMappings");
     yyjson_mut_arr_iter iter = yyjson_mut_arr_iter_with(list);
     yyjson_mut_val *item;
 
@@ -194,8 +221,7 @@ static int read_ports(struct cni_call *call,
 static int read_names(struct cni_call *call, yyjson_mut_val *config, struct cni_fault *fault)
 {
     const char *type = text_of(config, "type", "");
-    yyjson_mut_val *mtu = kube_json_get(config, "mtu");
-    int64_t bytes = kube_json_get_int(config, "mtu", kube_json_is_set(mtu) ? -1 : 0);
+    int64_t bytes = number_of(config, "mtu", 0);
 
     call->is_loopback = type != NULL && strcmp(type, "loopback") == 0;
     call->network = text_of(config, "name", "");
@@ -211,10 +237,22 @@ static int read_names(struct cni_call *call, yyjson_mut_val *config, struct cni_
     if (call->folder == NULL || call->folder[0] != '/' || strlen(call->folder) > FOLDER_MAX_LEN) {
         return cni_fail(fault, CNI_BAD_CONFIG, "dataDir: no absolute path");
     }
-    if (bytes < 0 || bytes > MTU_MAX) {
+    if ((bytes < 0 || bytes > MTU_MAX) && call->command != CNI_DEL) {
         return cni_fail(fault, CNI_BAD_CONFIG, "mtu: no number from 0 to %d", MTU_MAX);
     }
     return 0;
+}
+
+/* A runtime cannot remove a sandbox until DEL succeeds, also if ADD has refused its configuration.
+ */
+static void read_config_of_del(struct cni_call *call, yyjson_mut_val *config, struct arena *arena)
+{
+    struct cni_fault ignored;
+
+    (void)read_version(call, config, &ignored); /* DEL has no result */
+    call->was_never_added = read_names(call, config, &ignored) != 0;
+    (void)read_subnets(call, config, &ignored);      /* they only refine the rules of other pods */
+    (void)read_ports(call, config, arena, &ignored); /* the records have them */
 }
 
 static int read_config(struct cni_call *call,
@@ -222,8 +260,13 @@ static int read_config(struct cni_call *call,
                        struct arena *arena,
                        struct cni_fault *fault)
 {
-    int code = read_version(call, config, fault);
+    int code;
 
+    if (call->command == CNI_DEL) {
+        read_config_of_del(call, config, arena);
+        return 0;
+    }
+    code = read_version(call, config, fault);
     if (code == 0) {
         code = read_names(call, config, fault);
     }
@@ -236,8 +279,8 @@ static int read_config(struct cni_call *call,
     if (code == 0 && call->command == CNI_CHECK && strncmp(call->version, "0.3", 3) == 0) {
         code = cni_fail(fault, CNI_BAD_VERSION, "CHECK needs cniVersion 0.4.0 or later");
     }
-    call->dns = kube_json_get(config, "dns");
-    call->previous = kube_json_get(config, "prevResult");
+    call->dns = member_of(config, "dns");
+    call->previous = member_of(config, "prevResult");
     if (code == 0 && call->command == CNI_CHECK && !yyjson_mut_is_obj(call->previous)) {
         code = cni_fail(fault, CNI_BAD_CONFIG, "prevResult is missing, which CHECK compares with");
     }

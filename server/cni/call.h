@@ -55,8 +55,9 @@ struct cni_port {
 struct cni_call {
     enum cni_command command;
     struct cni_environment environment;
-    const char *version; /* one of cni_versions */
-    bool is_loopback;    /* the type of the configuration: only `lo` is wanted */
+    const char *version;  /* one of cni_versions */
+    bool was_never_added; /* DEL with names that ADD refuses */
+    bool is_loopback;     /* the type of the configuration: only `lo` is wanted */
     const char *network;
     const char *bridge;
     const char *folder; /* of all networks' records */

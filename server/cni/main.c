@@ -182,7 +182,7 @@ static int answer_runtime(void)
     code = cni_call_read(&environment, buf_view(&input), &arena, &call, &fault);
     if (code == 0 && call.command == CNI_VERSION) {
         answer_version(&answer);
-    } else if (code == 0) {
+    } else if (code == 0 && !call.was_never_added) {
         code = run(&call, &arena, &answer, &fault);
     }
     if (code != 0) {

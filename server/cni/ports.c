@@ -94,10 +94,29 @@ void ports_script(const struct cni_records *r,
                        "meta mark & 0x2000 == 0x2000 masquerade\n}\n}\n");
 }
 
+/* Lets the node's loopback reach pods. The same setting would let pods reach the node's loopback
+ * (CVE-2020-8558), so it is made only behind a guard, in a table that stays as long as it does. */
+static int route_loopback(const struct cni_call *call, struct cni_fault *fault)
+{
+    static const char guard[] =
+        "add table ip loopback-guard\ndelete table ip loopback-guard\n"
+        "table ip loopback-guard {\nchain input {\ntype filter hook input priority -1\n"
+        "ct state established,related accept\nct status dnat accept\n"
+        "iif != lo ip daddr 127.0.0.0/8 drop\niif != lo ip saddr 127.0.0.0/8 drop\n}\n}\n";
+    struct kvs_error error = {0};
+    char name[64];
+
+    if (nft_run(false, false, guard, NULL, &error) != 0) {
+        return cni_fail(fault, CNI_FAILED, "host ports: %.200s", error.msg);
+    }
+    (void)snprintf(name, sizeof name, "net/ipv4/conf/%s/route_localnet", call->bridge);
+    (void)sysctl_set(name, 1, &error); /* all other ways work without */
+    return 0;
+}
+
 int ports_apply(const struct cni_records *r, const struct cni_call *call, struct cni_fault *fault)
 {
     struct kvs_error error = {0};
-    char name[64];
     int code = 0;
 
     for (int six = 0; code == 0 && six < 2; six++) {
@@ -113,10 +132,8 @@ int ports_apply(const struct cni_records *r, const struct cni_call *call, struct
         }
         buf_fini(&script);
     }
-    /* From the node's loopback to a pod: the kernel drops it otherwise. */
-    (void)snprintf(name, sizeof name, "net/ipv4/conf/%s/route_localnet", call->bridge);
-    if (code == 0 && call->n_ports > 0 && call->has_subnet[0]) {
-        (void)sysctl_set(name, 1, &error); /* all other ways work without */
+    if (code == 0 && call->command == CNI_ADD && call->n_ports > 0 && call->has_subnet[0]) {
+        code = route_loopback(call, fault);
     }
     return code;
 }
