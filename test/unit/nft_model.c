@@ -244,9 +244,19 @@ static const struct thing *set_find(const struct nft_model *m, const char *set, 
     return NULL;
 }
 
-/* "@set", "10.0.0.0/8" */
+/* "@set", "10.0.0.0/8", "{10.0.0.0/8,192.168.0.0/16}" */
 static bool model_matches(const struct nft_model *m, const char *value, const char *key)
 {
+    if (value[0] == '{') {
+        char range[64];
+
+        for (int len = 0; sscanf(value + 1, "%63[^,}]%n", range, &len) == 1; value += len + 1) {
+            if (range_has(range, key)) {
+                return true;
+            }
+        }
+        return false;
+    }
     return value[0] == '@' ? set_find(m, value + 1, key) != NULL : range_has(value, key);
 }
 

@@ -269,6 +269,70 @@ static void test_no_work_for_nothing(void **state)
     cluster_close(&c);
 }
 
+/* --- policies that the kernel rejects --------------------------------------------------------- */
+
+static void note_closed(void *ctx, struct kvs_view key, bool is_too_large)
+{
+    assert_false(is_too_large);
+    buf_printf(ctx, "%.*s ", (int)key.len, (const char *)key.data);
+}
+
+/* As the driver does it, with a kernel that rejects every script with port 666. */
+static void cluster_write_picky(struct cluster *c, struct buf *closed)
+{
+    for (unsigned n = 0; c->world.is_dirty; n++) {
+        struct buf scripts[2];
+
+        assert_true(n < 40);
+        buf_init(&scripts[0]);
+        buf_init(&scripts[1]);
+        assert_int_equal(policy_world_script(&c->world, scripts), 0);
+        buf_append_u8(&scripts[0], '\0');
+        if (strstr((const char *)scripts[0].data, "dport 666") != NULL) {
+            assert_true(policy_world_rejected(&c->world));
+            policy_world_forget(&c->world);
+        } else {
+            nft_model_run(c->kernel, (const char *)scripts[0].data);
+            policy_world_written(&c->world);
+            policy_world_report(&c->world, note_closed, closed);
+        }
+        buf_fini(&scripts[0]);
+        buf_fini(&scripts[1]);
+    }
+}
+
+static void test_rejected_policy_stops_no_other(void **state)
+{
+    static const unsigned ports[] = {80, 666, 81, 82, 83, 666, 84};
+    char line[LINE_MAX_LEN];
+    struct cluster c;
+    struct buf closed;
+
+    (void)state;
+    buf_init(&closed);
+    cluster_open(&c);
+    (void)cluster_run(&c, "", (const char *)cases.data);
+    for (size_t i = 0; i < ARRAY_LEN(ports); i++) {
+        (void)snprintf(
+            line, sizeof line,
+            "policies x/p%zu {spec: {podSelector: {}, ingress: [{ports: [{port: %u}]}]}}", i,
+            ports[i]);
+        (void)cluster_run(&c, "", line);
+    }
+    cluster_write_picky(&c, &closed);
+    policy_world_retry(&c.world);
+    cluster_write_picky(&c, &closed);
+    assert_true(view_equal_str(buf_view(&closed), "x/p1 x/p5 "));
+    (void)cluster_run(&c, "",
+                      "yes x/b x/a tcp/80\nyes x/b x/a tcp/81\nyes x/b x/a tcp/82\n"
+                      "yes x/b x/a tcp/83\nyes x/b x/a tcp/84\nno x/b x/a tcp/666\n"
+                      "policies x/p1 {spec: {podSelector: {}, ingress: [{ports: [{port: 85}]}]}}\n"
+                      "yes x/b x/a tcp/85\n");
+    assert_false(policy_world_rejected(&c.world)); /* with nothing new, none is to blame */
+    buf_fini(&closed);
+    cluster_close(&c);
+}
+
 /* --- without memory --------------------------------------------------------------------------- */
 
 static size_t countdown; /* 0: nothing fails */
@@ -361,6 +425,7 @@ int main(void)
         cmocka_unit_test(test_cases),
         cmocka_unit_test(test_cases_in_a_row),
         cmocka_unit_test(test_no_work_for_nothing),
+        cmocka_unit_test(test_rejected_policy_stops_no_other),
         cmocka_unit_test(test_nomem),
     };
 

@@ -1,5 +1,7 @@
 #include "kube/proxy/driver/policies.h"
 
+#include <stdio.h>
+
 #include "base/alloc.h"
 #include "base/view.h"
 #include "kube/client/reflect.h"
@@ -42,7 +44,8 @@ struct proxy_policies {
     struct loop_timer pause; /* runs: no writing until it has ended */
     struct loop_timer look;
     struct policies_job job;
-    uint32_t pause_ms; /* after the next failure */
+    struct kvs_error rejection; /* of the last script that the kernel did not take */
+    uint32_t pause_ms;          /* after the next failure */
     bool working;
     bool is_clean; /* nothing of an earlier process is there */
     bool has_told; /* that policies are enforced */
@@ -96,9 +99,42 @@ static void policies_failed(struct proxy_policies *p, const char *why)
     p->pause_ms = p->pause_ms * 2 > PAUSE_MOST_MS ? PAUSE_MOST_MS : p->pause_ms * 2;
 }
 
+static void policies_report(void *ctx, struct kvs_view key, bool is_too_large)
+{
+    const struct proxy_policies *p = ctx;
+    char name[POLICY_NAME_MAX];
+
+    (void)snprintf(name, sizeof name, "%.*s", (int)key.len, (const char *)key.data);
+    log_error(p->options.log, "network policy cannot be applied and allows nothing",
+              LOG_STR("policy", name),
+              LOG_STR("error", is_too_large ? "more than 1000 selectors, named ports and long "
+                                              "lists of exceptions"
+                                            : p->rejection.msg));
+}
+
+static void policies_accepted(struct proxy_policies *p)
+{
+    bool had_trials = p->world.has_trials;
+
+    policy_world_written(&p->world);
+    if (had_trials) {
+        policy_world_report(&p->world, policies_report, p);
+    }
+}
+
+static void policies_rejected(struct proxy_policies *p)
+{
+    p->rejection = p->job.error;
+    if (policy_world_rejected(&p->world)) {
+        policy_world_forget(&p->world);
+    } else {
+        policies_failed(p, p->job.error.msg);
+    }
+}
+
 static void policies_written(struct proxy_policies *p)
 {
-    policy_world_written(&p->world);
+    policies_accepted(p);
     p->pause_ms = PAUSE_LEAST_MS;
     if (p->job.is_first && !p->has_told) {
         p->has_told = true;
@@ -124,7 +160,7 @@ static void policies_done(struct proxy_errand *errand)
             policy_world_forget(&p->world);
         }
     } else if (p->job.kind == JOB_WRITE && p->job.status != 0) {
-        policies_failed(p, p->job.error.msg);
+        policies_rejected(p);
     } else if (p->job.kind == JOB_WRITE) {
         policies_written(p);
     } /* without nftables there is nothing to take away */
@@ -172,7 +208,10 @@ static void policies_write(struct proxy_policies *p)
     } else if (p->job.scripts[0].len + p->job.scripts[1].len > 0) {
         policies_submit(p, JOB_WRITE);
     } else {
-        policy_world_written(&p->world); /* a change that changes no rule */
+        policies_accepted(p); /* a change that changes no rule */
+        if (p->world.is_dirty) {
+            loop_hook_mark(&p->hook);
+        }
     }
 }
 
@@ -210,6 +249,7 @@ static void policies_look(struct loop_timer *timer)
     struct proxy_policies *p = container_of(timer, struct proxy_policies, look);
 
     if (p->world.has_begun && !p->working) {
+        policy_world_retry(&p->world);
         policies_submit(p, JOB_LOOK);
     }
 }

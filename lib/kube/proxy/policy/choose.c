@@ -169,11 +169,15 @@ static int policy_hold_chains(struct policy_world *w, struct world_policy *p, st
     for (int i = 0; i < 2 * POLICY_DIRECTION_COUNT; i++) {
         enum policy_direction direction = (enum policy_direction)(i / 2);
 
-        if (p->policy->applies[direction]) {
-            policy_name_chain(p->entry.key, direction, name);
+        if (!p->policy->applies[direction]) {
+            continue;
+        }
+        policy_name_chain(p->entry.key, direction, name);
+        if (world_policy_is_closed(p)) {
             buf_append_str(&draft.name, name);
-            policy_print_rules(p->policy, direction, i % 2 != 0, &draft.text);
             proxy_draft_add(&draft, POLICY_CHAIN, i % 2 != 0);
+        } else {
+            policy_draft_chains(p->policy, name, direction, i % 2 != 0, &draft);
         }
     }
     err = draft.failed ? KVS_E_NOMEM : proxy_ruleset_hold(&w->rules, draft.first, &p->chains);
@@ -210,7 +214,7 @@ static int world_choose_policies(struct policy_world *w, struct arena *arena)
 
     while (err == 0 && (p = kube_keymap_next(policies, &at, NULL)) != NULL) {
         if (p->is_needed) {
-            err = policy_claim_sets(w, p->policy);
+            err = world_policy_is_closed(p) ? 0 : policy_claim_sets(w, p->policy);
             if (err == 0 && (p->is_changed || p->chains.n == 0)) {
                 err = policy_hold_chains(w, p, arena);
             }

@@ -7,7 +7,12 @@
 #include "base/view.h"
 #include "kube/proxy/chain_name.h"
 
-enum { SHORT_HASH_LEN = 8, CHAIN_LEN_MAX = 240 };
+enum {
+    SHORT_HASH_LEN = 8,
+    CHAIN_LEN_MAX = 240,
+    EXCEPT_INLINE_MAX = 4, /* the kernel takes 128 expressions in a rule */
+    PAIRS_INLINE_MAX = 16,
+};
 
 /* --- names ------------------------------------------------------------------------------------ */
 
@@ -60,6 +65,29 @@ static void print_range(const struct kube_ip_range *range,
     }
 }
 
+static void
+print_exception_set(const struct policy_peer *peer, const char *side, bool is_six, struct buf *to)
+{
+    char text[KUBE_IP_TEXT_MAX];
+    size_t n = 0;
+
+    for (size_t i = 0; i < peer->n_except; i++) {
+        struct kube_ip_range masked = kube_ip_range_masked(&peer->except[i]);
+
+        if (masked.ip.is_four == is_six) {
+            continue;
+        }
+        if (n++ == 0) {
+            buf_printf(to, "%s %s != {", family_name(is_six), side);
+        } else {
+            buf_append_str(to, ",");
+        }
+        (void)kube_ip_range_print(&masked, text);
+        buf_append_str(to, text);
+    }
+    buf_append_str(to, n > 0 ? "} " : "");
+}
+
 /* False if the peer has no address in this family. */
 static bool
 print_peer(const struct policy_peer *peer, const char *side, bool is_six, struct buf *to)
@@ -72,6 +100,10 @@ print_peer(const struct policy_peer *peer, const char *side, bool is_six, struct
         return false;
     }
     print_range(&peer->block, side, "", is_six, to);
+    if (peer->n_except > EXCEPT_INLINE_MAX) {
+        print_exception_set(peer, side, is_six, to);
+        return true;
+    }
     for (size_t i = 0; i < peer->n_except; i++) {
         if (peer->except[i].ip.is_four != is_six) {
             print_range(&peer->except[i], side, "!= ", is_six, to);
@@ -119,23 +151,77 @@ static void print_allowed(const struct policy_rule *rule,
     }
 }
 
-void policy_print_rules(const struct policy *p,
-                        enum policy_direction direction,
-                        bool is_six,
-                        struct buf *to)
+/* Otherwise the rules would grow with the product of peers and ports. */
+static bool has_port_chain(const struct policy_rule *rule)
 {
-    const char *side = direction == POLICY_INGRESS ? "saddr" : "daddr";
+    return rule->n_peers > 1 && rule->n_ports > 1 &&
+           rule->n_peers * rule->n_ports > PAIRS_INLINE_MAX;
+}
 
-    for (size_t i = 0; i < p->n_rules[direction]; i++) {
-        const struct policy_rule *rule = &p->rules[direction][i];
-
-        if (rule->has_any_peer) {
-            print_allowed(rule, NULL, side, is_six, to);
-        }
-        for (size_t peer = 0; peer < rule->n_peers; peer++) {
-            print_allowed(rule, &rule->peers[peer], side, is_six, to);
+/* The rule with this number in the policy's chain `chain`. */
+static void print_rule(const struct policy_rule *rule,
+                       size_t number,
+                       const char *chain,
+                       const char *side,
+                       bool is_six,
+                       struct buf *to)
+{
+    if (rule->has_any_peer) {
+        print_allowed(rule, NULL, side, is_six, to);
+    }
+    for (size_t i = 0; i < rule->n_peers; i++) {
+        if (!has_port_chain(rule)) {
+            print_allowed(rule, &rule->peers[i], side, is_six, to);
+        } else if (print_peer(&rule->peers[i], side, is_six, to)) {
+            buf_printf(to, "jump p%zu-%s\n", number, chain);
         }
     }
+}
+
+void policy_draft_chains(const struct policy *p,
+                         const char *chain,
+                         enum policy_direction direction,
+                         bool is_six,
+                         struct proxy_draft *draft)
+{
+    const char *side = direction == POLICY_INGRESS ? "saddr" : "daddr";
+    const struct policy_rule *rules = p->rules[direction];
+
+    for (size_t i = 0; i < p->n_rules[direction]; i++) {
+        if (has_port_chain(&rules[i])) {
+            buf_printf(&draft->name, "p%zu-%s", i, chain);
+            print_allowed(&rules[i], NULL, side, is_six, &draft->text);
+            proxy_draft_add(draft, POLICY_CHAIN, is_six);
+        }
+    }
+    buf_append_str(&draft->name, chain);
+    for (size_t i = 0; i < p->n_rules[direction]; i++) {
+        print_rule(&rules[i], i, chain, side, is_six, &draft->text);
+    }
+    proxy_draft_add(draft, POLICY_CHAIN, is_six);
+}
+
+size_t policy_count_sets(const struct policy *p)
+{
+    size_t n = 0;
+
+    for (int d = 0; d < POLICY_DIRECTION_COUNT; d++) {
+        for (size_t i = 0; p->applies[d] && i < p->n_rules[d]; i++) {
+            const struct policy_rule *rule = &p->rules[d][i];
+
+            for (size_t k = 0; k < rule->n_peers; k++) {
+                if (!rule->peers[k].is_block || rule->peers[k].n_except > EXCEPT_INLINE_MAX) {
+                    n++;
+                }
+            }
+            for (size_t k = 0; k < rule->n_ports; k++) {
+                if (rule->ports[k].name.len > 0) {
+                    n++;
+                }
+            }
+        }
+    }
+    return n;
 }
 
 /* --- scripts ---------------------------------------------------------------------------------- */

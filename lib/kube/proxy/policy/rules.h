@@ -33,11 +33,15 @@ void policy_name_chain(struct kvs_view key,
                        enum policy_direction direction,
                        char ret_name[POLICY_NAME_MAX]);
 
-/* Appends the rules of a policy's chain: what it allows. */
-void policy_print_rules(const struct policy *p,
-                        enum policy_direction direction,
-                        bool is_six,
-                        struct buf *to);
+/* Adds the policy's chain, named `chain`, with what it allows, and the chains that it jumps to. */
+void policy_draft_chains(const struct policy *p,
+                         const char *chain,
+                         enum policy_direction direction,
+                         bool is_six,
+                         struct proxy_draft *draft);
+
+/* The most sets that its rules need in one family. */
+size_t policy_count_sets(const struct policy *p);
 
 /* Appends a new table, in place of the one before. `has_output`: pods also reach each other by what
  * this node sends, since IPVS translates services. */

@@ -112,6 +112,8 @@ static int put_policy(struct policy_world *w, struct kvs_view key, yyjson_val *o
     policy_free(p->policy);
     p->policy = policy;
     p->entry.is_listed = p->is_changed = true;
+    p->trial = policy_count_sets(policy) > POLICY_SETS_MAX ? POLICY_TOO_LARGE : POLICY_UNTRIED;
+    p->is_reported = false;
     return 0;
 }
 
@@ -268,6 +270,7 @@ static int world_plan(struct policy_world *w)
     arena_init(&arena, 0);
     arena_set_chunk(&arena, PLAN_CHUNK_BYTES);
     if (w->chooses) {
+        w->has_trials = true;
         err = world_choose(w, &arena);
     }
     while (err == 0 && (node = list_pop_front(&w->dirty)) != NULL) {
@@ -314,6 +317,7 @@ void policy_world_written(struct policy_world *w)
 {
     proxy_ruleset_written(&w->rules);
     w->has_begun = true;
+    world_accept(w);
 }
 
 /* Leaves nothing held by anybody. */

@@ -15,6 +15,9 @@
 #include "kube/proxy/policy/object.h"
 #include "kube/proxy/ruleset.h"
 
+/* Selectors, named ports and long lists of exceptions in one policy. */
+enum { POLICY_SETS_MAX = 1000 };
+
 enum policy_kind { POLICY_POLICIES, POLICY_PODS, POLICY_NAMESPACES, POLICY_KIND_COUNT };
 
 struct policy_world {
@@ -29,6 +32,7 @@ struct policy_world {
     bool chooses;  /* which policies matter here is not known */
     bool is_dirty; /* anything at all has changed */
     bool has_begun;
+    bool has_trials; /* the last script may have had policies that were not tried before */
     bool has_output; /* set by the owner: as rules.h has it */
 };
 
@@ -56,5 +60,18 @@ KVS_MUST_USE int policy_world_script(struct policy_world *w, struct buf scripts[
 void policy_world_written(struct policy_world *w);
 /* Nobody knows what the kernel has: all is to be written again. */
 void policy_world_forget(struct policy_world *w);
+
+/* One policy must not keep the others from being written. One that is too large, or whose rules the
+ * kernel rejects, is closed: it isolates its pods and allows nothing. */
+
+/* The kernel has rejected the last script. True: some policies are closed now, and another script
+ * is worth trying at once. False: no policy is to blame. policy_world_forget is due either way. */
+bool policy_world_rejected(struct policy_world *w);
+/* Gives rejected policies another try, since the cause may have passed. */
+void policy_world_retry(struct policy_world *w);
+/* Calls `report` with the key of each policy that has been closed since the last call. */
+void policy_world_report(struct policy_world *w,
+                         void (*report)(void *ctx, struct kvs_view key, bool is_too_large),
+                         void *ctx);
 
 #endif

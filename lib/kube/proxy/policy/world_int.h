@@ -12,13 +12,30 @@ struct world_entry {
     bool is_listed;
 };
 
+/* trial.c */
+enum policy_trial {
+    POLICY_UNTRIED,
+    POLICY_ACCEPTED, /* the kernel has taken its rules */
+    POLICY_WAITING,  /* closed while others are tried */
+    POLICY_REJECTED,
+    POLICY_TOO_LARGE,
+};
+
 struct world_policy {
     struct world_entry entry;
     struct policy *policy;    /* NULL: it is gone */
     struct proxy_held chains; /* while it selects a pod of this node */
     bool is_needed;
     bool is_changed;
+    enum policy_trial trial;
+    bool is_reported; /* that it is closed */
 };
+
+/* It isolates its pods and allows nothing. */
+static inline bool world_policy_is_closed(const struct world_policy *p)
+{
+    return p->trial != POLICY_UNTRIED && p->trial != POLICY_ACCEPTED;
+}
 
 struct world_pod {
     struct world_entry entry;
@@ -72,6 +89,11 @@ bool world_set_has(const struct policy_world *w,
                    const struct world_pod *p);
 bool world_set_has_port(const struct world_set *set, const struct policy_port *port);
 void world_set_free(struct policy_world *w, struct world_set *set);
+
+/* --- trial.c: policies that cannot be written ------------------------------------------------- */
+
+/* The last script is in the kernel. */
+void world_accept(struct policy_world *w);
 
 /* --- pods.c: the part of the rules that each pod holds ---------------------------------------- */
 
