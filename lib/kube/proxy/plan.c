@@ -172,6 +172,20 @@ static bool candidates_any(const struct candidates *c)
     return false;
 }
 
+/* Terminating endpoints still get traffic, but the health check fails so that the node is drained.
+ */
+static size_t candidates_ready_here(const struct candidates *c)
+{
+    size_t n = 0;
+
+    for (size_t i = 0; i < c->n; i++) {
+        if (c->all[i].endpoint->is_ready && c->all[i].endpoint->is_here) {
+            n++;
+        }
+    }
+    return n;
+}
+
 /* --- ports ------------------------------------------------------------------------------------ */
 
 static int port_choose(struct proxy_port *p,
@@ -213,6 +227,7 @@ int proxy_plan(struct kvs_view service_name,
         const struct kube_ip *ip = &service->cluster_ips[i / service->n_ports];
         const struct proxy_service_port *from = &service->ports[i % service->n_ports];
         struct proxy_port *p = &ports[n++];
+        size_t n_here;
 
         *p = (struct proxy_port){.service = service,
                                  .service_name = service_name,
@@ -226,7 +241,8 @@ int proxy_plan(struct kvs_view service_name,
             port_choose(p, &c, node, arena) != 0) {
             return KVS_E_NOMEM;
         }
-        ret_plan->n_here = p->local.n > ret_plan->n_here ? p->local.n : ret_plan->n_here;
+        n_here = candidates_ready_here(&c);
+        ret_plan->n_here = n_here > ret_plan->n_here ? n_here : ret_plan->n_here;
     }
     ret_plan->ports = ports;
     ret_plan->n_ports = n;

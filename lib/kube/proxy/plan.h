@@ -38,7 +38,7 @@ struct proxy_port {
 struct proxy_plan {
     const struct proxy_port *ports;
     size_t n_ports;
-    size_t n_here; /* endpoints on this node, for balancers that ask */
+    size_t n_here; /* ready endpoints on this node, for balancers that ask */
 };
 
 /* The plan lives in `arena` and borrows from the objects. `service` NULL: it is gone, and so are
