@@ -7,24 +7,31 @@
 
 struct proxy_kernel {
     bool has_six;
+    bool routes_loopback;
 };
 
-static int
-kernel_run(struct proxy_kernel *k, bool is_six, const char *script, struct kvs_error *error)
-{
-    (void)k;
-    return iptables_restore(is_six, false, script, error);
-}
-
 /* A node port answers at 127.0.0.1, too, if the kernel routes such packets to pods. */
-static void kernel_route_loopback(void)
+static void kernel_route_loopback(bool routes)
 {
     FILE *f = fopen("/proc/sys/net/ipv4/conf/all/route_localnet", "w");
 
     if (f != NULL) {
-        (void)fputs("1", f);
+        (void)fputs(routes ? "1" : "0", f);
         (void)fclose(f);
     }
+}
+
+static int
+kernel_run(struct proxy_kernel *k, bool is_six, const char *script, struct kvs_error *error)
+{
+    int err = iptables_restore(is_six, false, script, error);
+
+    /* Not before KUBE-FIREWALL keeps other hosts from this node's loopback (CVE-2020-8558). */
+    if (err == 0 && !is_six && !k->routes_loopback) {
+        kernel_route_loopback(true);
+        k->routes_loopback = true;
+    }
+    return err;
 }
 
 static int kernel_open(const struct proxy_kernel_options *options,
@@ -44,7 +51,6 @@ static int kernel_open(const struct proxy_kernel_options *options,
         return err;
     }
     k->has_six = iptables_try(&proxy_iptables, true, options->settings, &of_six) == 0;
-    kernel_route_loopback();
     *ret_kernel = k;
     return 0;
 }
@@ -81,6 +87,9 @@ static bool kernel_stands(struct proxy_kernel *k, struct kvs_error *why)
 /* Also those of userspace and ipvs, which have some of the chains, too. */
 static void kernel_clean(const struct proxy_mode *now)
 {
+    if (now != &proxy_iptables && iptables_has(false, "KUBE-SERVICES", "-j KUBE-NODEPORTS")) {
+        kernel_route_loopback(false); /* its guard goes */
+    }
     iptables_clean(now == NULL ? 0 : now->chains);
 }
 
