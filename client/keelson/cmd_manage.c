@@ -11,6 +11,7 @@
 #include "commands.h"
 #include "kubeconfig.h"
 #include "node.h"
+#include "resolvers.h"
 
 enum { STOP_WAIT_MS = 60000 };
 
@@ -87,6 +88,9 @@ int cmd_status(struct cluster *c)
         status_of(c, c->run_dir, "kube-controller-manager"),
         status_of(c, c->run_dir, "kube-scheduler"));
     status_machines(c);
+    if (running && c->saved.machines > 0) {
+        resolvers_warn();
+    }
     return strcmp(apiserver, "Running") == 0 ? 0
                                              : 7; /* as minikube's: a bit for each that is down */
 }

@@ -13,6 +13,7 @@
 #include "commands.h"
 #include "kube/schema/version.h"
 #include "kubeconfig.h"
+#include "resolvers.h"
 #include "rootless.h"
 #include "shell.h"
 
@@ -72,6 +73,9 @@ static int start_finish(struct start *s)
         return 1;
     }
     start_say(s);
+    if (s->c->options.machines > 0) {
+        resolvers_warn();
+    }
     return s->merge ? cmd_merge(s->c) : 0;
 }
 

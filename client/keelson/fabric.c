@@ -30,7 +30,8 @@ void fabric_node(const struct fabric *f, unsigned node, char ret_address[FABRIC_
 /* --- rules ------------------------------------------------------------------------------------ */
 
 /* Nodes reach the outside with this machine's address, also where forwarding is forbidden otherwise
- * (Docker does that). `insert` "-I", or "-D" to remove them. */
+ * (Docker does that). Other hosts reach them only where this machine forwards a port. `insert`
+ * "-I", which puts the last rule first, or "-D" to remove them. */
 static int fabric_rules(const struct fabric *f, const char *insert, struct kvs_error *error)
 {
     static const char *const args[] = {"iptables-restore", "--wait", "--noflush", NULL};
@@ -38,9 +39,25 @@ static int fabric_rules(const struct fabric *f, const char *insert, struct kvs_e
 
     (void)snprintf(input, sizeof input,
                    "*nat\n%s POSTROUTING -s %s/24 ! -o %s -j MASQUERADE\nCOMMIT\n"
-                   "*filter\n%s FORWARD -i %s -j ACCEPT\n%s FORWARD -o %s -j ACCEPT\nCOMMIT\n",
-                   insert, f->host, f->bridge, insert, f->bridge, insert, f->bridge);
+                   "*filter\n%s FORWARD -o %s -j DROP\n"
+                   "%s FORWARD -o %s -m conntrack --ctstate RELATED,ESTABLISHED,DNAT -j ACCEPT\n"
+                   "%s FORWARD -i %s -j ACCEPT\nCOMMIT\n",
+                   insert, f->host, f->bridge, insert, f->bridge, insert, f->bridge, insert,
+                   f->bridge);
     return command_must(args, input, error);
+}
+
+/* What an earlier release has left if it crashed: it let every host in. */
+static void fabric_remove_open_rules(const struct fabric *f)
+{
+    static const char *const args[] = {"iptables-restore", "--wait", "--noflush", NULL};
+    char input[BATCH_MAX];
+    struct kvs_error ignored;
+
+    (void)snprintf(input, sizeof input,
+                   "*filter\n-D FORWARD -o %s -j ACCEPT\n-D FORWARD -i %s -j ACCEPT\nCOMMIT\n",
+                   f->bridge, f->bridge);
+    (void)!command_must(args, input, &ignored);
 }
 
 static void fabric_forward(void)
@@ -71,6 +88,7 @@ static bool fabric_is_free(const struct fabric *f, const char *owner)
             return false;
         }
         (void)!fabric_rules(f, "-D", &ignored);
+        fabric_remove_open_rules(f);
         (void)command_run(remove, NULL, output, sizeof output);
     }
     /* Other networks may have these addresses; a default route matches every one. */

@@ -12,6 +12,7 @@
 #include "cluster.h"
 #include "kube/pki/identity.h"
 #include "kube/pki/pki.h"
+#include "resolvers.h"
 #include "rootless.h"
 
 /* Also when another part of the cluster makes them at the same time. */
@@ -132,6 +133,9 @@ int cluster_add_machines(struct cluster *c, struct kvs_error *error)
         cluster_arg(c, p, "%u", c->options.port);
     }
     err = machines_claim(c, error);
+    if (err == 0) {
+        err = resolvers_add_relay(c, error);
+    }
     return err != 0 ? err : machines_identify(c, error);
 }
 

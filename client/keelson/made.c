@@ -19,7 +19,7 @@ enum { NAMES_MAX = 32, NAME_LEN_MAX = 32 };
 #define HEX4 "[0-9a-f][0-9a-f][0-9a-f][0-9a-f]"
 #define OF_PARTS(end)                                                                              \
     "etcd-[1-5]" end, "kube-apiserver" end, "kube-controller-manager" end, "kube-scheduler" end,   \
-        "kubelet" end, "hollow-nodes" end, "node-[1-9]" end
+        "kubelet" end, "hollow-nodes" end, "node-[1-9]" end, "dns-relay" end
 
 /* Patterns of files; a folder comes before the one that it is in. */
 struct made {
@@ -29,7 +29,7 @@ struct made {
 
 static const struct made made[] = {
     {"logs", {OF_PARTS(".log")}},
-    {"run", {OF_PARTS(".pid"), "lock", "notify"}},
+    {"run", {OF_PARTS(".pid"), "lock", "notify", "dns-relay.conf"}},
     {"manifests",
      {"etcd.yaml", "kube-apiserver.yaml", "kube-controller-manager.yaml", "kube-scheduler.yaml"}},
     {"addons",

@@ -11,6 +11,7 @@
 #define KEELSON_NODE_H
 
 #include "fabric.h"
+#include "resolvers.h"
 #include "supervisor.h"
 
 enum { NODE_PATH_MAX = 512, NODE_PARTS = 4 };
@@ -25,7 +26,7 @@ struct node {
     char folder[NODE_PATH_MAX]; /* what it keeps, in the cluster's folder */
     char bin[NODE_PATH_MAX];
     char cgroup[NODE_PATH_MAX]; /* of all its pods */
-    char resolvers[1024];       /* the machine's name servers, as resolv.conf has them */
+    struct resolvers resolvers;
 };
 
 /* The command `keelson run-node DIR NAME NUMBER FABRIC PORT`; returns its exit status. */

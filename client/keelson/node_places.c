@@ -39,41 +39,6 @@ static int make_folder(const char *path, struct kvs_error *error)
 
 /* --- name servers ----------------------------------------------------------------------------- */
 
-/* Those on the machine's own loopback answer nobody else; systemd's knows whom it asks itself. */
-static bool read_resolvers(struct node *n, const char *path)
-{
-    FILE *file = fopen(path, "re");
-    char line[256];
-    size_t len = 0;
-    bool found = false;
-
-    n->resolvers[0] = '\0';
-    while (file != NULL && fgets(line, sizeof line, file) != NULL) {
-        char server[64] = "";
-
-        if (sscanf(line, " nameserver %63s", server) == 1 &&
-            (strncmp(server, "127.", 4) == 0 || strcmp(server, "::1") == 0)) {
-            continue;
-        }
-        found = found || server[0] != '\0';
-        len += (size_t)snprintf(n->resolvers + len, sizeof n->resolvers - len, "%s", line);
-        if (len >= sizeof n->resolvers) {
-            break;
-        }
-    }
-    if (file != NULL) {
-        (void)fclose(file);
-    }
-    return found;
-}
-
-static void find_resolvers(struct node *n)
-{
-    if (!read_resolvers(n, "/etc/resolv.conf")) {
-        (void)read_resolvers(n, "/run/systemd/resolve/resolv.conf");
-    }
-}
-
 static int write_resolvers(const struct node *n, struct kvs_error *error)
 {
     static const char path[] = "/etc/resolv.conf";
@@ -82,7 +47,10 @@ static int write_resolvers(const struct node *n, struct kvs_error *error)
     (void)unlink(path); /* often a link to what is in the machine's /run */
     file = fopen(path, "we");
     if (file != NULL) {
-        (void)fputs(n->resolvers, file);
+        (void)fputs(n->resolvers.text, file);
+        if (!n->resolvers.are_reachable) {
+            (void)fprintf(file, "nameserver %s\n", n->fabric.host);
+        }
     }
     return file != NULL && fclose(file) == 0 ? 0 : places_fail(error, path);
 }
@@ -224,7 +192,7 @@ int node_mount(struct node *n, struct kvs_error *error)
     int bin = open(n->bin, O_PATH | O_CLOEXEC);
     int err;
 
-    find_resolvers(n);
+    resolvers_find(&n->resolvers);
     err = mount_all(n, error);
     if (err == 0) {
         err = mount_again(n->dir, dir, error);

@@ -1,0 +1,107 @@
+#include "resolvers.h"
+
+#include <arpa/inet.h>
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "capable.h"
+#include "cluster.h"
+
+enum { DNS_PORT = 53 };
+
+static void resolvers_read(struct resolvers *r, const char *path)
+{
+    FILE *file = fopen(path, "re");
+    char line[512];
+    size_t len = 0;
+
+    if (file == NULL) {
+        return;
+    }
+    r->text[0] = '\0';
+    while (fgets(line, sizeof line, file) != NULL) {
+        char server[64] = "";
+        int line_len = (int)strcspn(line, "\n");
+
+        if (sscanf(line, " nameserver %63s", server) == 1 &&
+            (strncmp(server, "127.", 4) == 0 || strcmp(server, "::1") == 0)) {
+            r->has_loopback = true;
+        } else if (line[0] != '#' && len + (size_t)line_len + 1 < sizeof r->text) {
+            len += (size_t)snprintf(r->text + len, sizeof r->text - len, "%.*s\n", line_len, line);
+            r->are_reachable = r->are_reachable || server[0] != '\0';
+        }
+    }
+    (void)fclose(file);
+}
+
+void resolvers_find(struct resolvers *ret_resolvers)
+{
+    *ret_resolvers = (struct resolvers){0};
+    resolvers_read(ret_resolvers, "/etc/resolv.conf");
+    if (!ret_resolvers->are_reachable) {
+        /* The servers behind systemd's stub. */
+        resolvers_read(ret_resolvers, "/run/systemd/resolve/resolv.conf");
+    }
+}
+
+/* False if the machine's resolver listens on all addresses: then it answers nodes itself. */
+static bool relay_can_listen(const char *host)
+{
+    static const int types[] = {SOCK_DGRAM, SOCK_STREAM};
+    struct sockaddr_in address = {.sin_family = AF_INET, .sin_port = htons(DNS_PORT)};
+    bool can = inet_pton(AF_INET, host, &address.sin_addr) == 1;
+
+    for (size_t i = 0; can && i < ARRAY_LEN(types); i++) {
+        int fd = socket(AF_INET, types[i] | SOCK_CLOEXEC, 0);
+        int reuses = types[i] == SOCK_STREAM; /* connections of the last run may linger */
+
+        (void)setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &reuses, sizeof reuses);
+        can = fd >= 0 && bind(fd, (struct sockaddr *)&address, sizeof address) == 0;
+        (void)close(fd);
+    }
+    return can;
+}
+
+int resolvers_add_relay(struct cluster *c, struct kvs_error *error)
+{
+    struct resolvers r;
+    char path[CLUSTER_PATH_MAX];
+    FILE *file;
+
+    resolvers_find(&r);
+    /* An ordinary user's cluster has a network of its own, without the machine's loopback. */
+    if (r.are_reachable || !r.has_loopback || capable_is_guest() ||
+        !relay_can_listen(c->fabric.host)) {
+        return 0;
+    }
+    (void)snprintf(path, sizeof path, "%.900s/dns-relay.conf", c->run_dir);
+    file = fopen(path, "we");
+    if (file != NULL) {
+        (void)fprintf(file, ".:53 {\n  bind %s\n  errors\n  forward . /etc/resolv.conf\n}\n",
+                      c->fabric.host);
+    }
+    if (file == NULL || fclose(file) != 0) {
+        error->code = KVS_E_IO;
+        (void)snprintf(error->msg, sizeof error->msg, "%.200s: %s", path, strerror(errno));
+        return KVS_E_IO;
+    }
+    cluster_arg(c, cluster_add(c, "dns-relay", "kube-dns", -1), "--conf=%s", path);
+    return 0;
+}
+
+void resolvers_warn(void)
+{
+    struct resolvers r;
+
+    resolvers_find(&r);
+    if (!r.are_reachable && (!r.has_loopback || geteuid() != 0)) {
+        (void)fprintf(stderr,
+                      "keelson: warning: %s; pods resolve names of the cluster only, and images "
+                      "cannot be pulled by name\n",
+                      r.has_loopback ? "without root, nodes cannot use a name server on loopback"
+                                     : "/etc/resolv.conf has no name server");
+    }
+}
