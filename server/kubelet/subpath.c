@@ -16,8 +16,6 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#include "base/view.h"
-
 /* -1 with errno: EXDEV if it leads out of the folder. */
 static int open_below(int folder, const char *path)
 {
@@ -50,16 +48,19 @@ static int make_below(int folder, const char *path)
     return at;
 }
 
-/* Something of the same kind to mount on. */
+/* An empty file or directory to mount on. After a restart of the container the target is still the
+ * previous bind mount: opening it would open the user's file. */
 static int make_target(const char *target, int source, struct kvs_error *error)
 {
     struct stat st;
 
-    if (fstat(source, &st) != 0) {
+    while (umount2(target, MNT_DETACH | UMOUNT_NOFOLLOW) == 0) {
+    }
+    if (fstat(source, &st) != 0 || (remove(target) != 0 && errno != ENOENT) ||
+        (S_ISDIR(st.st_mode) ? mkdir(target, 0750) : mknod(target, S_IFREG | 0640, 0)) != 0) {
         return folder_fail(error, target);
     }
-    return S_ISDIR(st.st_mode) ? folder_make(target, 0750, error)
-                               : folder_write(target, 0640, view_make("", 0), error);
+    return 0;
 }
 
 int subpath_mount(const char *volume, const char *path, const char *target, struct kvs_error *error)

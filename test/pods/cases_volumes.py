@@ -1,0 +1,45 @@
+"""Volumes: what containers find in them, and that no data is lost."""
+from space import container, equal
+
+SLEEP = "exec sleep 1000"
+# Ends when /e/crash appears, so that a test can have it restarted.
+CRASHES = "until rm /e/crash 2>/dev/null; do sleep 0.2; done; exit 1"
+EMPTY = {"name": "e", "emptyDir": {}}
+
+
+def at(name, path=None, **fields):
+    return {"name": name, "mountPath": path or f"/{name}", **fields}
+
+
+def claim(s, name, **source):
+    """A claim, bound to a new volume with this source on the first node. Returns the pod's volume."""
+    volume = f"{s.name}-{name}"
+    term = {"matchExpressions": [{"key": "kubernetes.io/hostname", "operator": "In", "values": [s.cluster.nodes[0]]}]}
+    s.api.must("POST", "/api/v1/persistentvolumes", {"metadata": {"name": volume}, "spec": {
+        "capacity": {"storage": "1Gi"}, "accessModes": ["ReadWriteOnce"], "storageClassName": "manual",
+        "nodeAffinity": {"required": {"nodeSelectorTerms": [term]}}, **source}})
+    return claim_of_class(s, name, storageClassName="manual", volumeName=volume)
+
+
+def claim_of_class(s, name, **spec):
+    s.create("persistentvolumeclaims", {"metadata": {"name": name}, "spec": {
+        "accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}, **spec}})
+    return {"name": name, "persistentVolumeClaim": {"claimName": name}}
+
+
+def crash(s, pod):
+    """Has the container of CRASHES end, and waits until it runs again."""
+    restarts = s.container_status(pod)["restartCount"]
+    s.exec(pod, "touch /e/crash", check=False)
+    s.wait(lambda: (status := s.container_status(pod))["restartCount"] > restarts and status["ready"], "the restart")
+
+
+def case_subpath_files_survive_restart(s):
+    s.create("configmaps", {"metadata": {"name": "c"}, "data": {"conf": "setting\n"}})
+    data = claim(s, "data", hostPath={"path": f"/var/lib/{s.name}", "type": "DirectoryOrCreate"})
+    mounts = [at("e"), at("data", "/db", subPath="db"), at("c", "/conf", subPath="conf")]
+    s.pod("p", container(CRASHES, volumeMounts=mounts), volumes=[EMPTY, data, {"name": "c", "configMap": {"name": "c"}}],
+          initContainers=[container("echo rows >/data/db; chmod 666 /data/db", "fill", volumeMounts=[at("data")])])
+    s.wait_ready("p")
+    crash(s, "p")
+    equal(s.exec("p", "cat /db /conf; stat -c %a /db /conf"), "rows\nsetting\n666\n644\n")
