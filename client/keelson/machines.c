@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/tree.h"
 #include "cluster.h"
 #include "kube/pki/identity.h"
 #include "kube/pki/pki.h"
@@ -78,27 +79,42 @@ static int machines_claim(const struct cluster *c, struct kvs_error *error)
     return 0;
 }
 
-static int remove_one(const char *path, const struct stat *info, int type, struct FTW *at)
+/* Deleting what a user has mounted in there would delete data that is not the cluster's. */
+static int machines_check_mounts(const char *folder, struct kvs_error *error)
 {
-    (void)info;
-    (void)at;
-    return type == FTW_DP || type == FTW_D ? rmdir(path) : unlink(path);
+    struct buf points;
+    int err = 0;
+
+    buf_init(&points);
+    if (!tree_mounts(folder, &points)) {
+        err = machines_fail(error, KVS_E_IO, folder, "cannot tell what is mounted in it");
+    } else if (points.len > 0) {
+        err = machines_fail(error, KVS_E_IO, (const char *)points.data,
+                            "is a mount point; unmount it and delete the cluster again");
+    }
+    buf_fini(&points);
+    return err;
 }
 
 int cluster_remove_machines(const struct cluster *c, struct kvs_error *error)
 {
     char folder[CLUSTER_PATH_MAX];
     char mark[CLUSTER_PATH_MAX];
+    int err;
 
     machines_paths(c, folder, mark);
     if (access(mark, F_OK) != 0) {
         return 0;
     }
-    if (nftw(folder, remove_one, 16, FTW_DEPTH | FTW_PHYS | FTW_MOUNT) == 0 ||
-        (geteuid() != 0 && rootless_remove(folder) == 0)) {
+    err = machines_check_mounts(folder, error);
+    if (err != 0) {
+        return err;
+    }
+    err = tree_remove(folder);
+    if (err == 0 || (geteuid() != 0 && rootless_remove(folder) == 0)) {
         return 0;
     }
-    return machines_fail(error, KVS_E_IO, folder, strerror(errno));
+    return machines_fail(error, KVS_E_IO, folder, strerror(err));
 }
 
 void cluster_machine(const struct cluster *c, unsigned number, char ret_name[CLUSTER_NAME_MAX])

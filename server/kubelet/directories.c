@@ -2,13 +2,13 @@
  * controller manager asks for it, because the claim has gone (DELETE /volumes/NAME). */
 #include "directories.h"
 
-#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 
 #include "base/alloc.h"
 #include "base/attr.h"
+#include "base/tree.h"
 #include "base/view.h"
 #include "folder.h"
 #include "kube/text/names.h"
@@ -35,10 +35,8 @@ struct removing {
 static void remove_run(struct loop_work *work)
 {
     struct removing *r = container_of(work, struct removing, work);
-    struct stat st;
 
-    folder_remove(r->path);
-    r->error = lstat(r->path, &st) == 0 ? ENOTEMPTY : 0;
+    r->error = tree_remove(r->path);
 }
 
 static void remove_done(struct loop_work *work)

@@ -2,14 +2,11 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <ftw.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
-
-enum { OPEN_FOLDERS_MAX = 16 };
 
 int folder_fail(struct kvs_error *error, const char *path)
 {
@@ -96,18 +93,4 @@ bool folder_read(const char *path, size_t most, struct buf *to)
 bool folder_read_end(const char *path, size_t most, struct buf *to)
 {
     return read_part(path, true, most, to);
-}
-
-static int remove_one(const char *path, const struct stat *st, int type, struct FTW *ftw)
-{
-    (void)st;
-    (void)type;
-    (void)ftw;
-    (void)remove(path); /* what stays is looked at by whoever cleans up next */
-    return 0;
-}
-
-void folder_remove(const char *path)
-{
-    (void)nftw(path, remove_one, OPEN_FOLDERS_MAX, FTW_DEPTH | FTW_PHYS | FTW_MOUNT);
 }

@@ -25,9 +25,6 @@ bool folder_read(const char *path, size_t most, struct buf *to);
 /* Likewise, the last ones. */
 bool folder_read_end(const char *path, size_t most, struct buf *to);
 
-/* With all that is in it, but never into what is mounted there: that is somebody else's. */
-void folder_remove(const char *path);
-
 KVS_MUST_USE int folder_fail(struct kvs_error *error, const char *path);
 
 #endif

@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "base/attr.h"
+#include "base/tree.h"
 #include "base/view.h"
 #include "claims.h"
 #include "csi.h"
@@ -311,7 +312,7 @@ static void remove_logs(const struct kubelet *k, const char *uid)
             char path[2 * PATH_BYTES];
 
             (void)snprintf(path, sizeof path, "%s/%s", k->options.log_dir, entry->d_name);
-            folder_remove(path);
+            (void)tree_remove(path);
         }
     }
     if (logs != NULL) {
@@ -335,7 +336,7 @@ void volumes_clean(struct kubelet *k, const char *uid)
     (void)snprintf(path, sizeof path, "%s/volumes", folder);
     /* What is mounted from the same disk cannot be told from a folder of the pod's. */
     if (clean && unmount_volumes(path) && !csi_is_mounted(folder, true)) {
-        folder_remove(folder);
+        (void)tree_remove(folder);
     } else {
         log_warn(k->log, "a pod's folder is kept: something is still mounted in it",
                  LOG_STR("folder", folder));

@@ -43,3 +43,17 @@ def case_subpath_files_survive_restart(s):
     s.wait_ready("p")
     crash(s, "p")
     equal(s.exec("p", "cat /db /conf; stat -c %a /db /conf"), "rows\nsetting\n666\n644\n")
+
+
+def case_deleted_claim_spares_mounts_in_it(s):
+    s.pod("p", container(SLEEP, volumeMounts=[at("data")]), volumes=[claim_of_class(s, "data")])
+    s.wait_ready("p")
+    node = s.cluster.nodes.index(s.get("pods/p")["spec"]["nodeName"])
+    volume = s.get("persistentvolumeclaims/data")["spec"]["volumeName"]
+    point, kept = f"/var/lib/kubelet/provisioned/{volume}/point", f"/var/lib/{s.name}"
+    s.cluster.on_node(f"mkdir {point} {kept}; echo rows >{kept}/db; mount --bind {kept} {point}", node)
+    s.delete("pods/p")
+    s.delete("persistentvolumeclaims/data")
+    s.wait(lambda: "cannot be removed" in s.api.must("GET", f"/api/v1/events?fieldSelector=involvedObject.name%3D{volume}"),
+           "the refusal")
+    equal(s.cluster.on_node(f"cat {kept}/db; umount {point}", node), "rows\n")

@@ -11,6 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/tree.h"
 #include "base/view.h"
 #include "kube/kubelet/print.h"
 
@@ -311,23 +312,14 @@ static bool is_stale_link(const struct writer *w, const char *name)
 
 static int remove_version(const struct writer *w, const char *version)
 {
-    FTS *tree = open_version(w, version);
-    const FTSENT *item;
-    int err = 0;
+    char path[PATH_MAX];
 
-    if (tree == NULL) {
-        return fail(w, "read", version);
+    if ((size_t)snprintf(path, sizeof path, "%s/%s", w->dir, version) >= sizeof path) {
+        errno = ENAMETOOLONG;
+    } else {
+        errno = tree_remove(path);
     }
-    while ((item = fts_read(tree)) != NULL) {
-        int flags = item->fts_info == FTS_DP ? AT_REMOVEDIR : 0;
-
-        if (item->fts_info != FTS_D && unlinkat(AT_FDCWD, item->fts_path, flags) != 0 &&
-            errno != ENOENT) {
-            err = fail(w, "remove", version);
-        }
-    }
-    (void)fts_close(tree);
-    return err;
+    return errno == 0 ? 0 : fail(w, "remove", version);
 }
 
 /* Removes one name if it is of an older version, or of a writer that did not come to his end. */

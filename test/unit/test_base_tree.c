@@ -1,0 +1,84 @@
+/* Removal of trees, which must spare what links and mounts lead to. */
+#include "test_base.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <sched.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mount.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/tree.h"
+
+static char top[32];
+
+static int setup(void **state)
+{
+    (void)state;
+    (void)snprintf(top, sizeof top, "/tmp/keelson-tree-XXXXXX");
+    return mkdtemp(top) == NULL || chdir(top) != 0 || mkdir("tree", 0700) != 0 ||
+           mkdir("data", 0700) != 0 || mknod("data/rows", S_IFREG | 0600, 0) != 0;
+}
+
+static int teardown(void **state)
+{
+    (void)state;
+    return chdir("/") != 0 || tree_remove(top) != 0;
+}
+
+static void removes_any_depth_and_follows_no_link(void **state)
+{
+    (void)state;
+    assert_int_equal(symlink("../data", "tree/link"), 0);
+    assert_int_equal(chdir("tree"), 0);
+    for (int i = 0; i < 600; i++) { /* longer than PATH_MAX */
+        assert_int_equal(mknod(".deep-0", S_IFREG | 0600, 0), 0);
+        assert_int_equal(mkdir("directory", 0700), 0);
+        assert_int_equal(chdir("directory"), 0);
+    }
+    assert_int_equal(chdir(top), 0);
+    assert_int_equal(tree_remove("tree"), 0);
+    assert_int_equal(access("tree", F_OK), -1);
+    assert_int_equal(access("data/rows", F_OK), 0);
+    assert_int_equal(tree_remove("tree"), 0);
+}
+
+static void stops_at_bind_mounts(void **state)
+{
+    char path[64];
+    struct buf points;
+
+    (void)state;
+    if (unshare(CLONE_NEWNS) != 0 || mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) != 0) {
+        skip(); /* needs root */
+    }
+    assert_int_equal(mkdir("tree/a b", 0700), 0);
+    assert_int_equal(mount("data", "tree/a b", NULL, MS_BIND, NULL), 0);
+    assert_int_equal(tree_remove("tree"), EBUSY);
+    assert_int_equal(tree_remove("tree/a b"), EBUSY);
+    assert_int_equal(access("data/rows", F_OK), 0);
+
+    buf_init(&points);
+    (void)snprintf(path, sizeof path, "%s/tre", top);
+    assert_true(tree_mounts(path, &points));
+    assert_int_equal(points.len, 0);
+    (void)snprintf(path, sizeof path, "%s/tree", top);
+    assert_true(tree_mounts(path, &points));
+    (void)snprintf(path, sizeof path, "%s/tree/a b", top);
+    assert_non_null(strstr((const char *)points.data, path));
+    assert_int_equal(umount(path), 0);
+    buf_fini(&points);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(removes_any_depth_and_follows_no_link, setup, teardown),
+        cmocka_unit_test_setup_teardown(stops_at_bind_mounts, setup, teardown),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
