@@ -54,6 +54,9 @@ static int check_local(const struct kubelet_claimed *found, struct kvs_error *er
     struct stat st;
     char path[PATH_BYTES];
 
+    if (folder_check_path(found->path, error) != 0) {
+        return KVS_E_INVALID;
+    }
     (void)snprintf(path, sizeof path, "%.*s", (int)found->path.len, (const char *)found->path.data);
     if (found->is_made) {
         return directories_make(path, error);

@@ -26,6 +26,17 @@ void folder_path(const struct pod *p, char path[PATH_BYTES], const char *format,
     va_end(args);
 }
 
+int folder_check_path(struct kvs_view path, struct kvs_error *error)
+{
+    if (path.len >= PATH_BYTES || (path.len > 0 && memchr(path.data, '\0', path.len) != NULL)) {
+        (void)snprintf(error->msg, sizeof error->msg,
+                       "path \"%.100s\" has a NUL character or more than %d bytes",
+                       (const char *)path.data, PATH_BYTES - 1);
+        return KVS_E_INVALID;
+    }
+    return 0;
+}
+
 int folder_make(const char *path, mode_t mode, struct kvs_error *error)
 {
     if (mkdir(path, mode) != 0) {

@@ -10,6 +10,9 @@
 void KVS_PRINTF(3, 4)
     folder_path(const struct pod *p, char path[PATH_BYTES], const char *format, ...);
 
+/* KVS_E_INVALID, in words in `error`, for a user's path that would be cut short. */
+KVS_MUST_USE int folder_check_path(struct kvs_view path, struct kvs_error *error);
+
 /* It may be there already. KVS_E_IO, in words in `error`; likewise below. */
 KVS_MUST_USE int folder_make(const char *path, mode_t mode, struct kvs_error *error);
 

@@ -7,6 +7,7 @@
  *   containers/NAME/ATTEMPT     the last word of a container (terminationMessagePath)
  *   etc-hosts                   /etc/hosts of its containers */
 #include <dirent.h>
+#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/mount.h>
@@ -158,6 +159,22 @@ prepare_empty(struct pod *p, yyjson_mut_val *empty, const char *path, struct kvs
     return err;
 }
 
+/* Never opens what exists: it may be a file that a pod or the node is using. */
+static int create_host(yyjson_mut_val *host, const char *path, struct kvs_error *error)
+{
+    if (access(path, F_OK) == 0) {
+        return 0;
+    }
+    if (kube_json_is(host, "type", "DirectoryOrCreate")) {
+        return folder_make_all(path, error);
+    }
+    if (kube_json_is(host, "type", "FileOrCreate") && mknod(path, S_IFREG | 0644, 0) != 0 &&
+        errno != EEXIST) {
+        return folder_fail(error, path);
+    }
+    return 0;
+}
+
 /* As upstream words it. */
 int volumes_check_host(yyjson_mut_val *host, struct kvs_error *error)
 {
@@ -166,28 +183,28 @@ int volumes_check_host(yyjson_mut_val *host, struct kvs_error *error)
         mode_t mode;
         const char *what;
     } types[] = {{"Directory", S_IFDIR, "a directory"},
+                 {"DirectoryOrCreate", S_IFDIR, "a directory"},
                  {"File", S_IFREG, "a file"},
+                 {"FileOrCreate", S_IFREG, "a file"},
                  {"Socket", S_IFSOCK, "a socket file"},
                  {"CharDevice", S_IFCHR, "a character device"},
                  {"BlockDevice", S_IFBLK, "a block device"}};
     const char *path = cri_text(kube_json_get_str(host, "path").data);
     struct stat st;
+    int err = folder_check_path(kube_json_get_str(host, "path"), error);
 
-    if (kube_json_is(host, "type", "DirectoryOrCreate")) {
-        return stat(path, &st) == 0 ? 0 : folder_make_all(path, error);
+    if (err == 0) {
+        err = create_host(host, path, error);
     }
-    if (kube_json_is(host, "type", "FileOrCreate")) {
-        return stat(path, &st) == 0 ? 0 : folder_write(path, 0644, view_make("", 0), error);
-    }
-    for (size_t i = 0; i < ARRAY_LEN(types); i++) {
+    for (size_t i = 0; i < ARRAY_LEN(types) && err == 0; i++) {
         if (kube_json_is(host, "type", types[i].type) &&
             (stat(path, &st) != 0 || (st.st_mode & S_IFMT) != types[i].mode)) {
             (void)snprintf(error->msg, sizeof error->msg,
                            "hostPath type check failed: %.150s is not %s", path, types[i].what);
-            return KVS_E_INVALID;
+            err = KVS_E_INVALID;
         }
     }
-    return 0;
+    return err;
 }
 
 static int prepare_volume(struct pod *p, yyjson_mut_val *volume, struct kvs_error *error)

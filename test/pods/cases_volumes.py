@@ -57,3 +57,17 @@ def case_deleted_claim_spares_mounts_in_it(s):
     s.wait(lambda: "cannot be removed" in s.api.must("GET", f"/api/v1/events?fieldSelector=involvedObject.name%3D{volume}"),
            "the refusal")
     equal(s.cluster.on_node(f"cat {kept}/db; umount {point}", node), "rows\n")
+
+
+def case_host_path_types(s):
+    top, node = f"/var/lib/{s.name}", s.cluster.nodes[0]
+    s.cluster.on_node(f"mkdir {top}; echo rows >{top}/old; chmod 600 {top}/old")
+
+    def host(name, kind):
+        return {"name": name, "hostPath": {"path": f"{top}/{name}", "type": kind}}
+
+    s.pod("wrong", container(SLEEP, volumeMounts=[at("old")]), volumes=[host("old", "DirectoryOrCreate")], nodeName=node)
+    shows = container("cat /old; stat -c '%a %F' /old /file /dir", volumeMounts=[at("old"), at("file"), at("dir")])
+    volumes = [host("old", "FileOrCreate"), host("file", "FileOrCreate"), host("dir", "DirectoryOrCreate")]
+    equal(s.output("p", shows, volumes=volumes, nodeName=node), "rows\n600 regular file\n644 regular empty file\n755 directory\n")
+    s.wait_event("wrong", "FailedMount", f"hostPath type check failed: {top}/old is not a directory")
