@@ -1,5 +1,7 @@
-/* The pod's group gets what local volumes have in them, as it gets other volumes of the pod. */
-#include <fts.h>
+/* fsGroup for claimed volumes: the pod's group gets the files of local and CSI volumes. */
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -10,45 +12,73 @@
 #include "base/view.h"
 #include "claims.h"
 
+enum { DEPTH_MAX = 256 }; /* each level holds two descriptors */
+
 /* Carried out by a worker thread: a volume may have millions of files. */
 struct owning {
     struct loop_work work;
-    struct kubelet *kubelet;
+    struct pod *pod; /* not for the worker thread */
     struct arena arena;
     const char **paths;
     size_t n;
     gid_t group;
     bool only_if_root_differs;
+    int error; /* errno of a file that could not be changed; 0: none */
     void (*done)(void *ctx);
     void *ctx;
 };
 
-/* Writable for the group, and so is what will be made in it. */
-static void own_one(const FTSENT *entry, gid_t group)
-{
-    mode_t mode = (entry->fts_statp->st_mode & 07777) | 0660;
+static void own_entry(struct owning *o, int at, const char *name, unsigned depth);
 
-    /* What cannot be changed stays as it is; its owner may still read it. */
-    if (lchown(entry->fts_accpath, (uid_t)-1, group) == 0) {
-        (void)chmod(entry->fts_accpath, entry->fts_info == FTS_D ? mode | 02110 : mode);
+static void own_entries(struct owning *o, const char *path, unsigned depth)
+{
+    DIR *dir = depth < DEPTH_MAX ? opendir(path) : NULL;
+    const struct dirent *entry;
+
+    if (dir == NULL) {
+        o->error = depth < DEPTH_MAX ? errno : ENAMETOOLONG;
+        return;
+    }
+    while ((entry = readdir(dir)) != NULL) {
+        if (strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0) {
+            own_entry(o, dirfd(dir), entry->d_name, depth + 1);
+        }
+    }
+    (void)closedir(dir);
+}
+
+/* A directory changes after its contents, so that OnRootMismatch notices an interrupted run. */
+static void own_file(struct owning *o, int fd, mode_t mode, unsigned depth)
+{
+    char path[32];
+
+    (void)snprintf(path, sizeof path, "/proc/self/fd/%d", fd); /* fchmod refuses O_PATH */
+    if (S_ISDIR(mode)) {
+        own_entries(o, path, depth);
+    }
+    if (fchownat(fd, "", (uid_t)-1, o->group, AT_EMPTY_PATH) != 0 ||
+        (!S_ISLNK(mode) && chmod(path, (mode & 07777) | (S_ISDIR(mode) ? 02770 : 0660)) != 0)) {
+        o->error = errno;
     }
 }
 
-static void own_tree(const char *path, gid_t group)
+/* Works on descriptors, because another pod may replace a file by a link meanwhile. What is mounted
+ * inside the volume is not part of it. */
+static void own_entry(struct owning *o, int at, const char *name, unsigned depth)
 {
-    char *const paths[] = {(char *)path, NULL};
-    FTS *tree = fts_open(paths, FTS_PHYSICAL | FTS_NOCHDIR, NULL);
-    const FTSENT *entry;
+    int fd = openat(at, name, O_PATH | O_CLOEXEC | (depth > 0 ? O_NOFOLLOW : 0));
+    struct statx st;
 
-    while (tree != NULL && (entry = fts_read(tree)) != NULL) {
-        if (entry->fts_info == FTS_D || entry->fts_info == FTS_F ||
-            entry->fts_info == FTS_DEFAULT) {
-            own_one(entry, group);
-        }
+    if (fd < 0) {
+        o->error = errno != ENOENT ? errno : o->error;
+        return;
     }
-    if (tree != NULL) {
-        (void)fts_close(tree);
+    if (statx(fd, "", AT_EMPTY_PATH, STATX_TYPE | STATX_MODE, &st) != 0) {
+        o->error = errno;
+    } else if (depth == 0 || (st.stx_attributes & STATX_ATTR_MOUNT_ROOT) == 0) {
+        own_file(o, fd, st.stx_mode, depth);
     }
+    (void)close(fd);
 }
 
 static bool is_owned(const char *path, gid_t group)
@@ -60,11 +90,11 @@ static bool is_owned(const char *path, gid_t group)
 
 static void own_run(struct loop_work *work)
 {
-    const struct owning *o = container_of(work, struct owning, work);
+    struct owning *o = container_of(work, struct owning, work);
 
     for (size_t i = 0; i < o->n; i++) {
         if (!o->only_if_root_differs || !is_owned(o->paths[i], o->group)) {
-            own_tree(o->paths[i], o->group);
+            own_entry(o, AT_FDCWD, o->paths[i], 0);
         }
     }
 }
@@ -74,8 +104,14 @@ static void own_done(struct loop_work *work)
     struct owning *o = container_of(work, struct owning, work);
     void (*done)(void *ctx) = o->done;
     void *ctx = o->ctx;
+    char text[200];
 
-    o->kubelet->n_working--;
+    if (o->error != 0 && !o->pod->kubelet->stopping) {
+        (void)snprintf(text, sizeof text, "fsGroup was not applied to all files of a volume: %s",
+                       strerror(o->error));
+        pod_tell(o->pod, KUBELET_WHOLE_POD, true, "FailedVolumeOwnership", text);
+    }
+    o->pod->kubelet->n_working--;
     arena_fini(&o->arena);
     kvs_free(o);
     done(ctx);
@@ -127,7 +163,7 @@ static bool may_own(struct pod *p, struct kvs_view volume, const char *path, int
     return false;
 }
 
-/* hostPath volumes are the node's, and keep their owners; devices do, too. */
+/* hostPath volumes keep their owners and modes, also those of the default class; so do devices. */
 static bool is_local(struct pod *p, yyjson_mut_val *volume, struct arena *arena)
 {
     struct kubelet_claimed found;
@@ -136,7 +172,7 @@ static bool is_local(struct pod *p, yyjson_mut_val *volume, struct arena *arena)
 
     buf_init(&why);
     is = claims_is(volume) && claims_find(p, volume, arena, &found, &why) == 0 &&
-         found.host_path == NULL && found.csi == NULL && !found.is_block;
+         found.host_path == NULL && !found.is_made && found.csi == NULL && !found.is_block;
     buf_fini(&why);
     return is;
 }
@@ -172,7 +208,7 @@ static struct owning *own_new(struct pod *p, void (*done)(void *ctx), void *ctx,
 
     kvs_assert(o != NULL); /* the pod would wait for ever */
     arena_init(&o->arena, 0);
-    o->kubelet = p->kubelet;
+    o->pod = p;
     o->done = done;
     o->ctx = ctx;
     o->only_if_root_differs = kube_json_is(context, "fsGroupChangePolicy", "OnRootMismatch");
@@ -184,10 +220,10 @@ static struct owning *own_new(struct pod *p, void (*done)(void *ctx), void *ctx,
 
 static void own_begin(struct owning *o)
 {
-    if (loop_work_submit(o->kubelet->loop, &o->work) != 0) {
+    if (loop_work_submit(o->pod->kubelet->loop, &o->work) != 0) {
         kvs_assert(!"a worker thread can be had");
     }
-    o->kubelet->n_working++;
+    o->pod->kubelet->n_working++;
 }
 
 void claims_own(struct pod *p, void (*done)(void *ctx), void *ctx)

@@ -71,3 +71,28 @@ def case_host_path_types(s):
     volumes = [host("old", "FileOrCreate"), host("file", "FileOrCreate"), host("dir", "DirectoryOrCreate")]
     equal(s.output("p", shows, volumes=volumes, nodeName=node), "rows\n600 regular file\n644 regular empty file\n755 directory\n")
     s.wait_event("wrong", "FailedMount", f"hostPath type check failed: {top}/old is not a directory")
+
+
+def case_fs_group_leaves_default_class_alone(s):
+    spec = {"volumes": [claim_of_class(s, "data")], "securityContext": {"runAsUser": 999, "fsGroup": 999}}
+    s.output("first", container("mkdir -m 700 /data/db", volumeMounts=[at("data")]), **spec)
+    equal(s.output("second", container("stat -c %a /data/db", volumeMounts=[at("data")]), **spec), "700\n")
+
+
+def case_fs_group_of_local_volume(s):
+    top = f"/var/lib/{s.name}"
+    s.cluster.on_node(f"mkdir -p {top}/real/point {top}/other; cd {top}; ln -s real link; touch real/db other/db; "
+                      "chmod 600 */db; ln -s ../other/db real/out; mount --bind other real/point")
+    data = claim(s, "data", local={"path": f"{top}/link"})
+
+    def modes(name, **context):
+        shows = container("stat -c '%a %g' /data /data/db; chmod 600 /data/db", volumeMounts=[at("data")])
+        text = s.output(name, shows, volumes=[data], securityContext=context)
+        s.delete(f"pods/{name}")
+        s.wait_gone(f"pods/{name}")
+        return text
+
+    equal(modes("first", fsGroup=7, fsGroupChangePolicy="OnRootMismatch"), "2775 7\n660 7\n")
+    equal(modes("second", fsGroup=7, fsGroupChangePolicy="OnRootMismatch"), "2775 7\n600 7\n")
+    equal(modes("third", fsGroup=7), "2775 7\n660 7\n")
+    equal(s.cluster.on_node(f"stat -c '%a %g' {top}/other/db"), "600 0\n")

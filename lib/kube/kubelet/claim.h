@@ -10,7 +10,7 @@
 struct kubelet_claimed {
     struct kvs_view volume;    /* name of the PersistentVolume */
     yyjson_mut_val *host_path; /* NULL: it is a local one */
-    bool is_made;              /* by the kubelet, for its first pod; a local one from then on */
+    bool is_made;              /* by the kubelet, for its first pod; `host_path` is NULL */
     bool is_block;             /* a device, not a file system */
     yyjson_mut_val *csi;       /* the object, if a driver mounts it; it has no path then */
     struct kvs_view path;
