@@ -129,7 +129,7 @@ static bool is_in_use(const struct pod *p, const char *path)
         yyjson_mut_val *item;
 
         while (other != p && other->worker->sandbox == KUBELET_SANDBOX_READY &&
-               (item = yyjson_mut_arr_iter_next(&volume)) != NULL) {
+               !other->worker->over && (item = yyjson_mut_arr_iter_next(&volume)) != NULL) {
             char its[PATH_BYTES] = "";
 
             if (claims_is(item)) {

@@ -1,5 +1,5 @@
 """Volumes: what containers find in them, and that no data is lost."""
-from space import container, equal
+from space import Skip, container, equal
 
 SLEEP = "exec sleep 1000"
 # Ends when /e/crash appears, so that a test can have it restarted.
@@ -46,17 +46,14 @@ def case_subpath_files_survive_restart(s):
 
 
 def case_deleted_claim_spares_mounts_in_it(s):
-    s.pod("p", container(SLEEP, volumeMounts=[at("data")]), volumes=[claim_of_class(s, "data")])
-    s.wait_ready("p")
-    node = s.cluster.nodes.index(s.get("pods/p")["spec"]["nodeName"])
-    volume = s.get("persistentvolumeclaims/data")["spec"]["volumeName"]
-    point, kept = f"/var/lib/kubelet/provisioned/{volume}/point", f"/var/lib/{s.name}"
-    s.cluster.on_node(f"mkdir {point} {kept}; echo rows >{kept}/db; mount --bind {kept} {point}", node)
-    s.delete("pods/p")
-    s.delete("persistentvolumeclaims/data")
-    s.wait(lambda: "cannot be removed" in s.api.must("GET", f"/api/v1/events?fieldSelector=involvedObject.name%3D{volume}"),
-           "the refusal")
-    equal(s.cluster.on_node(f"cat {kept}/db; umount {point}", node), "rows\n")
+    point, kept = f"/var/lib/kubelet/provisioned/{s.name}/point", f"/var/lib/{s.name}"
+    s.cluster.on_node(f"mkdir -p {point} {kept}; echo rows >{kept}/db; mount --bind {kept} {point}")
+    removal = ("DELETE", f"/api/v1/nodes/{s.cluster.nodes[0]}/proxy/volumes/{s.name}")  # as the controller manager asks
+    if s.is_upstream:
+        raise Skip("only our kubelet has such volumes")
+    equal(s.api(*removal)[0], 500)
+    equal(s.cluster.on_node(f"cat {kept}/db; umount {point}"), "rows\n")
+    equal(s.api(*removal)[0], 200)
 
 
 def case_host_path_types(s):
@@ -76,6 +73,8 @@ def case_host_path_types(s):
 def case_fs_group_leaves_default_class_alone(s):
     spec = {"volumes": [claim_of_class(s, "data")], "securityContext": {"runAsUser": 999, "fsGroup": 999}}
     s.output("first", container("mkdir -m 700 /data/db", volumeMounts=[at("data")]), **spec)
+    s.delete("pods/first")
+    s.wait_gone("pods/first")
     equal(s.output("second", container("stat -c %a /data/db", volumeMounts=[at("data")]), **spec), "700\n")
 
 
