@@ -68,6 +68,8 @@ if(CMOCKA_FOUND)
     if(TARGET ${test})
       target_compile_definitions(${test} PRIVATE
         CEL_DATA="${PROJECT_SOURCE_DIR}/../shared/data/cel")
+      string(REPLACE "test_" "unit." name ${test})
+      set_tests_properties(${name} PROPERTIES SKIP_RETURN_CODE 77)
     endif()
   endforeach()
   if(TARGET test_cel_cases)

@@ -317,12 +317,11 @@ static inline void run_file(const struct cel_env *env, const char *name, struct 
     buf_fini(&text);
 }
 
-/* Runs the files; skips the test if they are not there. `differing` has expressions that do not
- * have to pass, up to NULL, each with its reason behind it. */
-static inline void
-conformance_run(const struct cel_env *env, const char *const *files, const char *const *differing)
+enum { CONFORMANCE_SKIPPED = 77 }; /* the exit status without the files */
+
+/* Says so if the files are not there. */
+static inline bool conformance_is_missing(void)
 {
-    struct tally total = {.differing = differing};
     char path[1000];
     FILE *file;
 
@@ -330,10 +329,19 @@ conformance_run(const struct cel_env *env, const char *const *files, const char 
     file = fopen(path, "r");
     if (file == NULL) {
         print_message("skipped: %s is not there (KEELSON_CEL_DATA names another folder)\n", path);
-        skip();
-        return;
+        return true;
     }
     fclose(file);
+    return false;
+}
+
+/* Runs the files. `differing` has expressions that do not have to pass, up to NULL, each with its
+ * reason behind it. */
+static inline void
+conformance_run(const struct cel_env *env, const char *const *files, const char *const *differing)
+{
+    struct tally total = {.differing = differing};
+
     for (; *files != NULL; files++) {
         run_file(env, *files, &total);
     }

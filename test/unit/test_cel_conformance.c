@@ -28,5 +28,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(conformance)};
 
+    if (conformance_is_missing()) {
+        return CONFORMANCE_SKIPPED;
+    }
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
