@@ -66,6 +66,7 @@ static bool statefulset_read(struct statefulset *set, const struct kube_label_se
     struct control_sync *s = set->s;
     yyjson_mut_val *spec = kube_json_get(set->object, "spec");
     yyjson_mut_val *strategy = kube_json_get(spec, "updateStrategy");
+    yyjson_mut_val *retention = kube_json_get(spec, "persistentVolumeClaimRetentionPolicy");
     const struct claim claim = {.kind = &owner_statefulset,
                                 .owner = set->object,
                                 .selector = selector,
@@ -79,6 +80,8 @@ static bool statefulset_read(struct statefulset *set, const struct kube_label_se
     set->min_ready_s = kube_json_get_int(spec, "minReadySeconds", 0);
     set->is_ordered = !kube_json_is(spec, "podManagementPolicy", "Parallel");
     set->is_rolling = !kube_json_is(strategy, "type", "OnDelete");
+    set->deletes_with_set = kube_json_is(retention, "whenDeleted", "Delete");
+    set->deletes_with_pod = kube_json_is(retention, "whenScaled", "Delete");
     if (!history_read(s, &owner_statefulset, set->object, selector, &set->history)) {
         return false;
     }
@@ -126,7 +129,7 @@ static void statefulset_recreate(struct statefulset *set, const struct pod *pod)
                   PRINT_VIEW(kube_meta_namespace(set->object)),
                   PRINT_VIEW(kube_meta_name(set->object)), has_failed ? "failed" : "terminated",
                   PRINT_VIEW(pod->item->name));
-    statefulset_delete_pod(set, pod, false);
+    statefulset_delete_pod(set, pod);
 }
 
 /* --- steps: each returns false if the next one has to wait ------------------------------------ */
@@ -197,7 +200,7 @@ static bool statefulset_shrink(struct statefulset *set)
             }
             continue;
         }
-        statefulset_delete_pod(set, pod, true);
+        statefulset_delete_pod(set, pod);
         if (set->is_ordered) {
             return false;
         }
@@ -214,7 +217,7 @@ static void statefulset_roll(struct statefulset *set)
             return;
         }
         if (!pod_has_revision(pod, set->history.current) && !pod->item->is_deleting) {
-            statefulset_delete_pod(set, pod, false);
+            statefulset_delete_pod(set, pod);
             return;
         }
         if (pod->item->is_deleting || !pod_runs(pod)) {
@@ -295,6 +298,7 @@ static bool revision_is_used(void *ctx, const struct revision *r)
 static void statefulset_step(struct statefulset *set)
 {
     statefulset_write_status(set);
+    statefulset_apply_retention(set);
     if (kube_meta_is_deleting(set->object)) {
         return;
     }

@@ -1,5 +1,5 @@
 /* A stateful set in one sync. Parts: statefulset.c decides and counts, statefulset_pod.c makes a
- * pod and its claims. */
+ * pod and its claims, statefulset_retention.c sets the owners of the claims. */
 #ifndef KUBE_CONTROLLERS_STATEFULSET_INT_H
 #define KUBE_CONTROLLERS_STATEFULSET_INT_H
 
@@ -20,12 +20,31 @@ struct statefulset {
     int64_t end;       /* ... to before here have a pod */
     int64_t partition; /* ordinals below it keep the stable revision */
     int64_t min_ready_s;
-    bool is_ordered; /* one after the other */
-    bool is_rolling; /* or OnDelete */
+    bool is_ordered;       /* one after the other */
+    bool is_rolling;       /* or OnDelete */
+    bool deletes_with_set; /* claims: whenDeleted is Delete */
+    bool deletes_with_pod; /* claims: whenScaled is Delete */
 };
 
 /* The ordinal of a pod of this set; -1 if its name is not one that the set gives. */
 int64_t statefulset_ordinal(yyjson_mut_val *object, struct kvs_view pod_name);
+
+/* The name of the claim that a pod gets from one of volumeClaimTemplates; in the arena. */
+struct kvs_view
+statefulset_claim_name(struct statefulset *set, yyjson_mut_val *template, int64_t ordinal);
+
+/* The ordinal of the pod that a claim is for; -1 if its name is not one that the set gives. */
+int64_t statefulset_claim_ordinal(yyjson_mut_val *object, struct kvs_view claim_name);
+
+/* "`verb` Pod `name` in StatefulSet NAME `how`", for events; in the arena. */
+struct kvs_view statefulset_pod_event(struct statefulset *set,
+                                      const char *verb,
+                                      struct kvs_view name,
+                                      const char *how);
+
+/* Orders the updates that make the owners of the claims match the retention policy. Effects that
+ * are ordered later wait for them. */
+void statefulset_apply_retention(struct statefulset *set);
 
 /* Orders the claims that a pod needs and that do not exist. True if there are some: the pod comes
  * after them. */
@@ -33,7 +52,6 @@ bool statefulset_create_claims(struct statefulset *set, int64_t ordinal);
 void statefulset_create_pod(struct statefulset *set, int64_t ordinal);
 /* Gives an adopted pod the labels that its name stands for. */
 bool statefulset_mend_pod(struct statefulset *set, const struct pod *pod, int64_t ordinal);
-/* `is_scaled`: its ordinal is not wanted any more. */
-void statefulset_delete_pod(struct statefulset *set, const struct pod *pod, bool is_scaled);
+void statefulset_delete_pod(struct statefulset *set, const struct pod *pod);
 
 #endif

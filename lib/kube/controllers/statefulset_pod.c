@@ -37,17 +37,31 @@ static struct kvs_view pod_name(struct statefulset *set, int64_t ordinal)
 
 /* --- claims ----------------------------------------------------------------------------------- */
 
-static bool claims_go(const struct statefulset *set, const char *when)
-{
-    return kube_json_is(kube_json_get(set->spec, "persistentVolumeClaimRetentionPolicy"), when,
-                        "Delete");
-}
-
-static struct kvs_view
-claim_name(struct statefulset *set, yyjson_mut_val *template, int64_t ordinal)
+struct kvs_view
+statefulset_claim_name(struct statefulset *set, yyjson_mut_val *template, int64_t ordinal)
 {
     return sync_print(set->s, "%.*s-%.*s", PRINT_VIEW(kube_meta_name(template)),
                       PRINT_VIEW(pod_name(set, ordinal)));
+}
+
+int64_t statefulset_claim_ordinal(yyjson_mut_val *object, struct kvs_view claim_name)
+{
+    yyjson_mut_arr_iter iter = yyjson_mut_arr_iter_with(
+        kube_json_get(kube_json_get(object, "spec"), "volumeClaimTemplates"));
+    const char *text = claim_name.data;
+    yyjson_mut_val *template;
+    int64_t ordinal = -1;
+
+    while (ordinal < 0 && (template = yyjson_mut_arr_iter_next(&iter)) != NULL) {
+        struct kvs_view prefix = kube_meta_name(template);
+
+        if (claim_name.len > prefix.len && text[prefix.len] == '-' &&
+            view_equal(view_make(text, prefix.len), prefix)) {
+            ordinal = statefulset_ordinal(
+                object, view_make(text + prefix.len + 1, claim_name.len - prefix.len - 1));
+        }
+    }
+    return ordinal;
 }
 
 static void claim_create(struct statefulset *set,
@@ -71,7 +85,7 @@ static void claim_create(struct statefulset *set,
         edit_map(&s->edit, edit_object(&s->edit, metadata, "labels"), kube_json_str(key),
                  kube_json_str(yyjson_mut_obj_iter_get_val(key)));
     }
-    if (claims_go(set, "whenDeleted")) {
+    if (set->deletes_with_set) {
         edit_append(&s->edit, metadata, "ownerReferences",
                     owner_reference(s, &owner_statefulset, set->object));
     }
@@ -96,7 +110,7 @@ bool statefulset_create_claims(struct statefulset *set, int64_t ordinal)
     bool creates = false;
 
     while ((template = yyjson_mut_arr_iter_next(&iter)) != NULL) {
-        struct kvs_view name = claim_name(set, template, ordinal);
+        struct kvs_view name = statefulset_claim_name(set, template, ordinal);
 
         if (control_item(set->s->control, "persistentvolumeclaims",
                          kube_meta_namespace(set->object), name) == NULL) {
@@ -105,36 +119,6 @@ bool statefulset_create_claims(struct statefulset *set, int64_t ordinal)
         }
     }
     return creates;
-}
-
-/* Claims that shall not outlive their pod belong to it: they go when it is gone. */
-static void claims_follow_pod(struct statefulset *set, const struct kube_item *pod, int64_t ordinal)
-{
-    struct control_sync *s = set->s;
-    yyjson_mut_arr_iter iter =
-        yyjson_mut_arr_iter_with(kube_json_get(set->spec, "volumeClaimTemplates"));
-    yyjson_mut_val *template;
-
-    while ((template = yyjson_mut_arr_iter_next(&iter)) != NULL) {
-        yyjson_mut_val *claim = control_get(s, "persistentvolumeclaims", pod->namespace,
-                                            claim_name(set, template, ordinal));
-        yyjson_mut_val *metadata = kube_json_get(claim, "metadata");
-        yyjson_mut_val *owner;
-
-        if (claim == NULL) {
-            continue;
-        }
-        owner = edit_new(&s->edit);
-
-        edit_text(&s->edit, owner, "apiVersion", VIEW_LITERAL("v1"));
-        edit_text(&s->edit, owner, "kind", VIEW_LITERAL("Pod"));
-        edit_text(&s->edit, owner, "name", pod->name);
-        edit_text(&s->edit, owner, "uid", pod->uid);
-        kube_json_remove(metadata, "ownerReferences");
-        edit_append(&s->edit, metadata, "ownerReferences", owner);
-        (void)control_update(s, "persistentvolumeclaims", NULL, claim);
-    }
-    control_then(s);
 }
 
 /* --- the pod ---------------------------------------------------------------------------------- */
@@ -156,7 +140,7 @@ static void pod_put_volumes(struct statefulset *set, yyjson_mut_val *spec, int64
         volume = edit_new(&s->edit);
         edit_text(&s->edit, volume, "name", kube_meta_name(item));
         edit_text(&s->edit, edit_object(&s->edit, volume, "persistentVolumeClaim"), "claimName",
-                  claim_name(set, item, ordinal));
+                  statefulset_claim_name(set, item, ordinal));
         (void)yyjson_mut_arr_append(volumes, volume);
     }
     iter = yyjson_mut_arr_iter_with(kube_json_get(spec, "volumes"));
@@ -175,8 +159,10 @@ static void pod_put_volumes(struct statefulset *set, yyjson_mut_val *spec, int64
     edit_put(&s->edit, spec, "volumes", volumes);
 }
 
-static struct kvs_view
-pod_event(struct statefulset *set, const char *verb, struct kvs_view name, const char *how)
+struct kvs_view statefulset_pod_event(struct statefulset *set,
+                                      const char *verb,
+                                      struct kvs_view name,
+                                      const char *how)
 {
     return sync_print(set->s, "%s Pod %.*s in StatefulSet %.*s %s", verb, PRINT_VIEW(name),
                       PRINT_VIEW(kube_meta_name(set->object)), how);
@@ -210,9 +196,9 @@ void statefulset_create_pod(struct statefulset *set, int64_t ordinal)
     }
     e = control_create(s, "pods", kube_meta_namespace(set->object), pod);
     control_event_done(s, e, set->object, "SuccessfulCreate",
-                       pod_event(set, "create", name, "successful").data);
+                       statefulset_pod_event(set, "create", name, "successful").data);
     control_event_failed(s, e, set->object, "FailedCreate",
-                         pod_event(set, "create", name, "failed error: %M").data);
+                         statefulset_pod_event(set, "create", name, "failed error: %M").data);
 }
 
 bool statefulset_mend_pod(struct statefulset *set, const struct pod *pod, int64_t ordinal)
@@ -235,18 +221,15 @@ bool statefulset_mend_pod(struct statefulset *set, const struct pod *pod, int64_
     return true;
 }
 
-void statefulset_delete_pod(struct statefulset *set, const struct pod *pod, bool is_scaled)
+void statefulset_delete_pod(struct statefulset *set, const struct pod *pod)
 {
     struct control_sync *s = set->s;
     const struct kube_item *item = pod->item;
     struct control_effect *e;
 
-    if (is_scaled && claims_go(set, "whenScaled")) {
-        claims_follow_pod(set, item, statefulset_ordinal(set->object, item->name));
-    }
     e = control_delete(s, "pods", item->namespace, item->name, item->uid, -1, NULL);
     control_event_done(s, e, set->object, "SuccessfulDelete",
-                       pod_event(set, "delete", item->name, "successful").data);
+                       statefulset_pod_event(set, "delete", item->name, "successful").data);
     control_event_failed(s, e, set->object, "FailedDelete",
-                         pod_event(set, "delete", item->name, "failed error: %M").data);
+                         statefulset_pod_event(set, "delete", item->name, "failed error: %M").data);
 }
