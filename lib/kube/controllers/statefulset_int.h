@@ -46,6 +46,12 @@ struct kvs_view statefulset_pod_event(struct statefulset *set,
  * are ordered later wait for them. */
 void statefulset_apply_retention(struct statefulset *set);
 
+/* Warns if the retention policy cannot apply to the claim of a pod (NULL: it is not created yet)
+ * because the claim has another controller. */
+void statefulset_report_conflict(struct statefulset *set,
+                                 const struct kube_item *claim,
+                                 const struct kube_item *pod);
+
 /* Orders the claims that a pod needs and that do not exist. True if there are some: the pod comes
  * after them. */
 bool statefulset_create_claims(struct statefulset *set, int64_t ordinal);

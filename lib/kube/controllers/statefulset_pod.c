@@ -102,6 +102,30 @@ static void claim_create(struct statefulset *set,
             .data);
 }
 
+static const struct kube_item *
+claim_item(struct statefulset *set, yyjson_mut_val *template, int64_t ordinal)
+{
+    return control_item(set->s->control, "persistentvolumeclaims", kube_meta_namespace(set->object),
+                        statefulset_claim_name(set, template, ordinal));
+}
+
+/* Looks at the claims that exist before a pod is created. */
+static void claims_check(struct statefulset *set, int64_t ordinal)
+{
+    yyjson_mut_arr_iter iter =
+        yyjson_mut_arr_iter_with(kube_json_get(set->spec, "volumeClaimTemplates"));
+    yyjson_mut_val *template;
+
+    while ((template = yyjson_mut_arr_iter_next(&iter)) != NULL) {
+        const struct kube_item *claim = claim_item(set, template, ordinal);
+
+        if (claim == NULL) {
+            continue;
+        }
+        statefulset_report_conflict(set, claim, NULL);
+    }
+}
+
 bool statefulset_create_claims(struct statefulset *set, int64_t ordinal)
 {
     yyjson_mut_arr_iter iter =
@@ -110,11 +134,8 @@ bool statefulset_create_claims(struct statefulset *set, int64_t ordinal)
     bool creates = false;
 
     while ((template = yyjson_mut_arr_iter_next(&iter)) != NULL) {
-        struct kvs_view name = statefulset_claim_name(set, template, ordinal);
-
-        if (control_item(set->s->control, "persistentvolumeclaims",
-                         kube_meta_namespace(set->object), name) == NULL) {
-            claim_create(set, template, name, ordinal);
+        if (claim_item(set, template, ordinal) == NULL) {
+            claim_create(set, template, statefulset_claim_name(set, template, ordinal), ordinal);
             creates = true;
         }
     }
@@ -183,6 +204,7 @@ void statefulset_create_pod(struct statefulset *set, int64_t ordinal)
     if (pod == NULL) {
         return;
     }
+    claims_check(set, ordinal);
     edit_text(&s->edit, metadata, "name", name);
     edit_map(&s->edit, labels, VIEW_LITERAL(NAME_LABEL), name);
     edit_map(&s->edit, labels, VIEW_LITERAL(INDEX_LABEL),

@@ -1,7 +1,8 @@
 /* spec.persistentVolumeClaimRetentionPolicy. The controller deletes no claim itself. It sets the
  * claim's owner, and the garbage collector does the rest:
  *
- *     whenScaled: Delete, and the pod's ordinal is no longer wanted    the pod
+ *     another controller owns the claim                                neither
+ *     else whenScaled: Delete, and the ordinal is no longer wanted     the pod
  *     else whenDeleted: Delete                                         the set
  *     else                                                             neither
  *
@@ -23,6 +24,42 @@ static enum keeper keeper_by_policy(const struct statefulset *set, int64_t ordin
         return KEEPER_POD;
     }
     return set->deletes_with_set ? KEEPER_SET : KEEPER_NONE;
+}
+
+/* True if the claim has a controller other than the set and the pod (may be NULL). An earlier set
+ * or pod of the same name counts, whether or not its reference says controller. */
+static bool claim_is_foreign(const struct statefulset *set,
+                             const struct kube_item *claim,
+                             const struct kube_item *pod)
+{
+    for (size_t i = 0; i < claim->n_owners; i++) {
+        const struct kube_item_owner *owner = &claim->owners[i];
+
+        if (view_equal(owner->uid, kube_meta_uid(set->object)) ||
+            (pod != NULL && view_equal(owner->uid, pod->uid))) {
+            continue;
+        }
+        if (owner->is_controller ||
+            (view_equal_str(owner->kind, owner_statefulset.kind) &&
+             view_equal(owner->name, kube_meta_name(set->object))) ||
+            (pod != NULL && view_equal_str(owner->kind, owner_pod.kind) &&
+             view_equal(owner->name, pod->name))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void statefulset_report_conflict(struct statefulset *set,
+                                 const struct kube_item *claim,
+                                 const struct kube_item *pod)
+{
+    if ((set->deletes_with_set || set->deletes_with_pod) && claim_is_foreign(set, claim, pod)) {
+        control_event(set->s, set->object, "Warning", "ConflictingController",
+                      "PersistentVolumeClaim %.*s has another controller: the retention policy "
+                      "does not apply to it",
+                      PRINT_VIEW(claim->name));
+    }
 }
 
 /* True if the claim has `uid` as its controller, or, if that is not wanted, not as an owner. */
@@ -82,16 +119,19 @@ static size_t retain_for_pod(struct statefulset *set, const struct pod *pod, int
         const struct kube_item *claim =
             control_item(set->s->control, "persistentvolumeclaims", pod->item->namespace,
                          statefulset_claim_name(set, template, ordinal));
-        enum keeper keeper = keeper_by_policy(set, ordinal);
+        enum keeper keeper;
         struct control_effect *e;
 
         if (claim == NULL) {
             continue;
         }
+        keeper =
+            claim_is_foreign(set, claim, pod->item) ? KEEPER_NONE : keeper_by_policy(set, ordinal);
         if (claim_agrees(claim, kube_meta_uid(set->object), keeper == KEEPER_SET) &&
             claim_agrees(claim, pod->item->uid, keeper == KEEPER_POD)) {
             continue;
         }
+        statefulset_report_conflict(set, claim, pod->item);
         e = claim_hand_over(set, claim, pod->item, keeper);
         if (n++ == 0 && pod->phase == POD_RUNNING && ordinal >= set->first && ordinal < set->end) {
             report_update(set, e, pod->item);
