@@ -343,14 +343,37 @@ static void statefulset_map_revision(struct control_map *m,
     control_map_owner(m, owner_statefulset.kind, old, now);
 }
 
-/* Claims are only looked at when a pod needs them. */
+/* True if the name is "TEMPLATE-SET-ORDINAL" for some template and ordinal. */
+static bool claim_may_be_of(struct kvs_view claim, struct kvs_view set)
+{
+    const char *text = claim.data;
+    size_t end = claim.len;
+
+    while (end > 0 && text[end - 1] != '-') {
+        end--;
+    }
+    return end > set.len + 2 && view_equal(view_make(text + end - 1 - set.len, set.len), set);
+}
+
+/* A claim has come or gone, or has other owners. */
 static void statefulset_map_claim(struct control_map *m,
                                   const struct kube_item *old,
                                   const struct kube_item *now)
 {
-    (void)m;
-    (void)old;
-    (void)now;
+    const struct kube_item *claim = now == NULL ? old : now;
+    const struct kube_cache *sets = control_cache(control_map_control(m), "statefulsets");
+    struct kube_keymap_at at = kube_cache_seek(sets, claim->namespace);
+    const struct kube_item *set;
+
+    if (old != NULL && now != NULL && old->n_owners == now->n_owners &&
+        view_equal(old->owner.uid, now->owner.uid)) {
+        return;
+    }
+    while ((set = kube_cache_next(sets, &at, claim->namespace)) != NULL) {
+        if (claim_may_be_of(claim->name, set->name)) {
+            control_map_key(m, set->key);
+        }
+    }
 }
 
 static const struct control_watch statefulset_watches[] = {

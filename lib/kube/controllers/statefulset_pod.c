@@ -109,11 +109,24 @@ claim_item(struct statefulset *set, yyjson_mut_val *template, int64_t ordinal)
                         statefulset_claim_name(set, template, ordinal));
 }
 
-/* Looks at the claims that exist before a pod is created. */
-static void claims_check(struct statefulset *set, int64_t ordinal)
+/* True if an earlier pod of this name owns it: the garbage collector is about to act on it. */
+static bool claim_is_stale(const struct kube_item *claim, struct kvs_view pod)
+{
+    for (size_t i = 0; i < claim->n_owners; i++) {
+        if (view_equal_str(claim->owners[i].kind, "Pod") &&
+            view_equal(claim->owners[i].name, pod)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* False if a new pod would get a claim that is about to go. */
+static bool claims_are_usable(struct statefulset *set, int64_t ordinal)
 {
     yyjson_mut_arr_iter iter =
         yyjson_mut_arr_iter_with(kube_json_get(set->spec, "volumeClaimTemplates"));
+    struct kvs_view pod = pod_name(set, ordinal);
     yyjson_mut_val *template;
 
     while ((template = yyjson_mut_arr_iter_next(&iter)) != NULL) {
@@ -122,8 +135,19 @@ static void claims_check(struct statefulset *set, int64_t ordinal)
         if (claim == NULL) {
             continue;
         }
+        if (claim_is_stale(claim, pod)) {
+            return false;
+        }
+        if (claim->is_deleting) {
+            control_event(set->s, set->object, "Warning", "FailedCreate",
+                          "%.*s pvc %.*s is being deleted",
+                          PRINT_VIEW(statefulset_pod_event(set, "create", pod, "failed error:")),
+                          PRINT_VIEW(claim->name));
+            return false;
+        }
         statefulset_report_conflict(set, claim, NULL);
     }
+    return true;
 }
 
 bool statefulset_create_claims(struct statefulset *set, int64_t ordinal)
@@ -201,10 +225,9 @@ void statefulset_create_pod(struct statefulset *set, int64_t ordinal)
     struct kvs_view name = pod_name(set, ordinal);
     struct control_effect *e;
 
-    if (pod == NULL) {
+    if (pod == NULL || !claims_are_usable(set, ordinal)) {
         return;
     }
-    claims_check(set, ordinal);
     edit_text(&s->edit, metadata, "name", name);
     edit_map(&s->edit, labels, VIEW_LITERAL(NAME_LABEL), name);
     edit_map(&s->edit, labels, VIEW_LITERAL(INDEX_LABEL),
