@@ -480,6 +480,24 @@ static void script_show_put(struct script *s, const char *path, const char *body
     yyjson_mut_doc_free(doc);
 }
 
+static void script_show_delete(struct script *s, const char *path, const char *body)
+{
+    const struct kube_item *item = item_at(s->world, path);
+    char version[64];
+    const char *at;
+
+    assert_non_null(item);
+    (void)snprintf(version, sizeof version, "\"resourceVersion\":\"%llu\"",
+                   (unsigned long long)item->revision);
+    at = strstr(body, version);
+    if (at == NULL) {
+        buf_printf(&s->ordered, "  DELETE %s %s\n", path, body);
+    } else {
+        buf_printf(&s->ordered, "  DELETE %s %.*sunchanged%s\n", path, (int)(at - body), body,
+                   at + strlen(version));
+    }
+}
+
 static void script_order(struct script *s, char *line, bool is_done)
 {
     static const char *const methods[] = {"POST", "PUT", "PATCH", "DELETE"};
@@ -502,6 +520,8 @@ static void script_order(struct script *s, char *line, bool is_done)
         script_show_put(s, path, body);
     } else if (strcmp(line, "POST") == 0 && body != NULL) {
         script_show_post(s, path, body);
+    } else if (strcmp(line, "DELETE") == 0 && body != NULL) {
+        script_show_delete(s, path, body);
     } else {
         buf_printf(&s->ordered, "  %s %s%s%s\n", line, path, body == NULL ? "" : " ",
                    body == NULL ? "" : body);

@@ -15,7 +15,8 @@
  * that stand before it sync KEY                       looks only; "-" is the empty key do KEY the
  * same, and then what it orders is done
  *
- * An ordered PUT is shown as the merge patch that it comes to. */
+ * An ordered PUT is shown as the merge patch that it comes to; the precondition that an object
+ * still has its present resourceVersion as `unchanged`. */
 #ifndef UNIT_CONTROLLER_SCRIPT_H
 #define UNIT_CONTROLLER_SCRIPT_H
 

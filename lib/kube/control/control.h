@@ -208,8 +208,8 @@ struct control_effect *control_patch(struct control_sync *s,
                                      struct kvs_view namespace,
                                      struct kvs_view name,
                                      yyjson_mut_val *patch);
-/* `uid` as a condition, if not empty; `grace_s` -1: the object's own; `propagation` NULL: default.
- */
+/* Deletes the object that has `uid`, whatever has changed in it: for pods, whose status changes all
+ * the time. `grace_s` -1: the object's own; `propagation` NULL: default. */
 struct control_effect *control_delete(struct control_sync *s,
                                       const char *resource,
                                       struct kvs_view namespace,
@@ -217,6 +217,12 @@ struct control_effect *control_delete(struct control_sync *s,
                                       struct kvs_view uid,
                                       int64_t grace_s,
                                       const char *propagation);
+/* Deletes it only if it is still as the cache shows it (uid and resourceVersion). For every
+ * deletion that follows from the object's owners or content: the cache may be behind. */
+struct control_effect *control_delete_unchanged(struct control_sync *s,
+                                                const char *resource,
+                                                const struct kube_item *item,
+                                                const char *propagation);
 /* Any other request: an eviction, a deletion of a collection. `body` may be NULL. */
 struct control_effect *
 control_request(struct control_sync *s, const char *method, const char *path, yyjson_mut_val *body);

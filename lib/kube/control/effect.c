@@ -159,14 +159,16 @@ struct control_effect *control_patch(struct control_sync *s,
     return effect_add(s, CONTROL_PATCH, "PATCH", r, effect_path(s, r, sub, namespace, name), patch);
 }
 
-static void effect_put_text(struct control_sync *s,
-                            yyjson_mut_val *object,
-                            const char *name,
-                            struct kvs_view text)
+static yyjson_mut_val *
+effect_delete_options(struct control_sync *s, struct kvs_view uid, const char *propagation)
 {
-    if (!yyjson_mut_obj_add_strncpy(s->edit.doc, object, name, text.data, text.len)) {
-        s->edit.failed = true;
+    yyjson_mut_val *options = edit_new(&s->edit);
+
+    edit_text(&s->edit, edit_object(&s->edit, options, "preconditions"), "uid", uid);
+    if (propagation != NULL) {
+        edit_text(&s->edit, options, "propagationPolicy", view_str(propagation));
     }
+    return options;
 }
 
 struct control_effect *control_delete(struct control_sync *s,
@@ -178,22 +180,29 @@ struct control_effect *control_delete(struct control_sync *s,
                                       const char *propagation)
 {
     const struct kube_resource *r = control_named(s->control, resource);
-    yyjson_mut_val *options = yyjson_mut_obj(s->edit.doc);
-    yyjson_mut_val *condition;
+    yyjson_mut_val *options = effect_delete_options(s, uid, propagation);
 
-    if (uid.len > 0) {
-        condition = yyjson_mut_obj_add_obj(s->edit.doc, options, "preconditions");
-        effect_put_text(s, condition, "uid", uid);
-    }
-    if (grace_s >= 0 &&
-        !yyjson_mut_obj_add_int(s->edit.doc, options, "gracePeriodSeconds", grace_s)) {
-        s->edit.failed = true;
-    }
-    if (propagation != NULL) {
-        effect_put_text(s, options, "propagationPolicy", view_str(propagation));
+    if (grace_s >= 0) {
+        edit_int(&s->edit, options, "gracePeriodSeconds", grace_s);
     }
     return effect_add(s, CONTROL_DELETE, "DELETE", r, effect_path(s, r, NULL, namespace, name),
-                      yyjson_mut_obj_size(options) > 0 ? options : NULL);
+                      options);
+}
+
+struct control_effect *control_delete_unchanged(struct control_sync *s,
+                                                const char *resource,
+                                                const struct kube_item *item,
+                                                const char *propagation)
+{
+    const struct kube_resource *r = control_named(s->control, resource);
+    yyjson_mut_val *options = effect_delete_options(s, item->uid, propagation);
+    char version[24];
+
+    (void)snprintf(version, sizeof version, "%" PRIu64, item->revision);
+    edit_text(&s->edit, kube_json_get(options, "preconditions"), "resourceVersion",
+              view_str(version));
+    return effect_add(s, CONTROL_DELETE, "DELETE", r,
+                      effect_path(s, r, NULL, item->namespace, item->name), options);
 }
 
 struct control_effect *

@@ -62,8 +62,10 @@ static bool is_out_of_service(yyjson_mut_val *node)
 /* The node does not mount it any more once its status says that it is not attached. */
 static void let_go(struct control_sync *s, const struct attachment *a)
 {
-    (void)control_delete(s, "volumeattachments", view_make("", 0), a->name, view_make("", 0), -1,
-                         NULL);
+    const struct kube_item *item =
+        control_item(s->control, "volumeattachments", view_make("", 0), a->name);
+
+    (void)control_delete(s, "volumeattachments", item->namespace, item->name, item->uid, -1, NULL);
 }
 
 void attacher_detach(struct control_sync *s,

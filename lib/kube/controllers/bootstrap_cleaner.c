@@ -27,7 +27,7 @@ static void cleaner_sync(struct control_sync *s, struct kvs_view key)
         return;
     }
     if (token.expires_s <= sync_now_s(s)) {
-        (void)control_delete(s, "secrets", namespace, name, secret->uid, -1, NULL);
+        (void)control_delete_unchanged(s, "secrets", secret, NULL);
     } else if (token.expires_s < INT64_MAX) {
         sync_again_at(s, token.expires_s);
     }

@@ -178,13 +178,12 @@ static void cronjob_track(struct cronjob *c)
 
 /* --- history ---------------------------------------------------------------------------------- */
 
-static void cronjob_delete(struct cronjob *c, struct kvs_view name, struct kvs_view uid)
+static void cronjob_delete(struct cronjob *c, const struct kube_item *job)
 {
-    struct control_effect *e =
-        control_delete(c->s, "jobs", kube_meta_namespace(c->object), name, uid, -1, "Background");
+    struct control_effect *e = control_delete_unchanged(c->s, "jobs", job, "Background");
 
     control_event_done(c->s, e, c->object, "SuccessfulDelete",
-                       sync_print(c->s, "Deleted job %.*s", PRINT_VIEW(name)).data);
+                       sync_print(c->s, "Deleted job %.*s", PRINT_VIEW(job->name)).data);
     control_event_failed(c->s, e, c->object, "FailedDelete", "Deleted job: %M");
 }
 
@@ -198,7 +197,7 @@ static void cronjob_forget(struct cronjob *c, const char *end, int64_t limit)
     }
     for (size_t i = 0; i < c->n_runs && n > limit; i++) {
         if (c->runs[i].end != NULL && strcmp(c->runs[i].end, end) == 0) {
-            cronjob_delete(c, c->runs[i].item->name, c->runs[i].item->uid);
+            cronjob_delete(c, c->runs[i].item);
             n--;
         }
     }
@@ -250,8 +249,7 @@ static bool cronjob_make_room(struct cronjob *c)
     }
     if (kube_json_is(c->spec, "concurrencyPolicy", "Replace")) {
         while ((reference = yyjson_mut_arr_iter_next(&iter)) != NULL) {
-            cronjob_delete(c, kube_json_get_str(reference, "name"),
-                           kube_json_get_str(reference, "uid"));
+            cronjob_delete(c, cronjob_find_run(c, kube_json_get_str(reference, "uid"))->item);
         }
         kube_json_remove(c->status, "active");
         control_then(c->s);

@@ -387,8 +387,11 @@ void deployment_forget(struct deployment *d)
     qsort(old, n, sizeof(void *), revision_order);
     for (size_t i = 0; (int64_t)i < (int64_t)n - limit; i++) {
         if (set_is_idle(old[i])) {
-            (void)control_delete(s, "replicasets", kube_meta_namespace(d->object), old[i]->name,
-                                 kube_meta_uid(old[i]->object), -1, NULL);
+            (void)control_delete_unchanged(s, "replicasets",
+                                           control_item(s->control, "replicasets",
+                                                        kube_meta_namespace(d->object),
+                                                        old[i]->name),
+                                           NULL);
         }
     }
 }

@@ -384,8 +384,10 @@ static void endpoints_sync(struct control_sync *s, struct kvs_view key)
     item = control_item(s->control, "endpoints", namespace, name);
     if (control_item(s->control, "services", namespace, name) == NULL) {
         endpoints_trigger_forget(s, key);
-        if (item != NULL) {
-            (void)control_delete(s, "endpoints", namespace, name, item->uid, -1, NULL);
+        /* They may be a user's, for a service that the cache does not show yet. */
+        if (item != NULL &&
+            control_has_seen(s, control_cache(s->control, "services"), item->revision)) {
+            (void)control_delete_unchanged(s, "endpoints", item, NULL);
         }
         return;
     }

@@ -245,7 +245,7 @@ delete_dependents(struct control_sync *s, const struct dependent *d, yyjson_mut_
 
 /* --- an object with owners -------------------------------------------------------------------- */
 
-/* Two that wait for each other would do so for ever. */
+/* Two that wait for each other would do so for ever. True if a patch was ordered. */
 static bool unblock_circle(struct control_sync *s,
                            const struct dependent *d,
                            yyjson_mut_val *object,
@@ -257,6 +257,7 @@ static bool unblock_circle(struct control_sync *s,
     yyjson_mut_val *reference;
     yyjson_mut_val *patch;
     size_t waiting = 0;
+    bool blocks = false;
 
     while (waiting < n && !item_waits_for_dependents(dependents[waiting].item)) {
         waiting++;
@@ -267,12 +268,15 @@ static bool unblock_circle(struct control_sync *s,
     references = kube_json_copy(s->edit.doc, kube_meta_owner_references(object));
     iter = yyjson_mut_arr_iter_with(references);
     while ((reference = yyjson_mut_arr_iter_next(&iter)) != NULL) {
+        blocks = blocks || kube_json_get_bool(reference, "blockOwnerDeletion");
         edit_bool(&s->edit, reference, "blockOwnerDeletion", false);
+    }
+    if (!blocks) {
+        return false;
     }
     patch = patch_new(s, object);
     patch_put_list(s, patch, "ownerReferences", references);
     patch_send(s, d, patch);
-    control_then(s);
     return true;
 }
 
@@ -293,10 +297,11 @@ static void delete_object(struct control_sync *s,
     if (owner_waits) {
         n = dependents_find(s, d->item->namespace, d->item->uid, &dependents);
         how = n > 0 ? "Foreground" : how;
-        (void)unblock_circle(s, d, object, dependents, n);
+        if (unblock_circle(s, d, object, dependents, n)) {
+            return; /* the change brings the key back */
+        }
     }
-    (void)control_delete(s, control_name(d->resource), d->item->namespace, d->item->name,
-                         d->item->uid, -1, how);
+    (void)control_delete_unchanged(s, control_name(d->resource), d->item, how);
 }
 
 static void check_owners(struct control_sync *s, const struct dependent *d, yyjson_mut_val *object)

@@ -238,8 +238,10 @@ void history_forget(struct control_sync *s,
         const struct revision *r = &h->revisions[i];
 
         if (r != h->current && !is_live(ctx, r)) {
-            (void)control_delete(s, "controllerrevisions", kube_meta_namespace(owner), r->name,
-                                 kube_meta_uid(r->object), -1, NULL);
+            (void)control_delete_unchanged(s, "controllerrevisions",
+                                           control_item(s->control, "controllerrevisions",
+                                                        kube_meta_namespace(owner), r->name),
+                                           NULL);
             n_dead--;
         }
     }

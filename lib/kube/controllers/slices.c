@@ -576,8 +576,7 @@ static void slices_write(struct control_sync *s,
     }
     for (size_t i = 0; i < old->count && !s->edit.failed; i++) {
         if (!old->items[i].is_placed) {
-            (void)control_delete(s, "endpointslices", owner->namespace, old->items[i].item->name,
-                                 old->items[i].item->uid, -1, NULL);
+            (void)control_delete_unchanged(s, "endpointslices", old->items[i].item, NULL);
         }
     }
 }

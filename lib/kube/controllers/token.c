@@ -44,7 +44,7 @@ static void secret_check(struct control_sync *s, const struct kube_item *item)
     if (!control_has_seen(s, control_cache(s->control, "serviceaccounts"), item->revision)) {
         return; /* the account may be as new as the secret */
     }
-    (void)control_delete(s, "secrets", item->namespace, item->name, item->uid, -1, NULL);
+    (void)control_delete_unchanged(s, "secrets", item, NULL);
 }
 
 /* Takes a secret that has gone off the list of an account. */

@@ -17,13 +17,15 @@ static void ttl_sync(struct control_sync *s, struct kvs_view key)
 {
     struct kvs_view namespace;
     struct kvs_view name;
+    const struct kube_item *item;
     yyjson_mut_val *job;
     yyjson_mut_val *end;
     int64_t ttl_s;
     int64_t due_s;
 
     control_split_key(key, &namespace, &name);
-    job = control_get(s, "jobs", namespace, name);
+    item = control_item(s->control, "jobs", namespace, name);
+    job = control_read(s, item);
     end = job_end_condition(job);
     ttl_s = kube_json_get_int(kube_json_get(job, "spec"), "ttlSecondsAfterFinished", -1);
     if (ttl_s < 0 || !kube_json_is(end, "status", "True") || kube_meta_is_deleting(job)) {
@@ -33,7 +35,7 @@ static void ttl_sync(struct control_sync *s, struct kvs_view key)
     if (due_s > sync_now_s(s)) {
         sync_again_at(s, due_s);
     } else {
-        (void)control_delete(s, "jobs", namespace, name, kube_meta_uid(job), -1, "Foreground");
+        (void)control_delete_unchanged(s, "jobs", item, "Foreground");
     }
 }
 
