@@ -187,6 +187,9 @@ void binder_remove_directory(struct control_sync *s, yyjson_mut_val *volume)
                                           PRINT_VIEW(node), PRINT_VIEW(name));
 
         if (!s->edit.failed) {
+            /* Changes nothing, and fails if the volume has been retained or claimed meanwhile. */
+            (void)control_update(s, "persistentvolumes", NULL, volume);
+            control_then(s);
             (void)control_request(s, "DELETE", path.data, NULL);
             control_then(s);
         }
