@@ -373,15 +373,53 @@ def case_convert_storage(server):
         expect(code == 200 and trimmed["status"]["storedVersions"] == ["v2"], trimmed)
 
 
-def case_convert_never_and_delete_on(server):
-    """Controllers wait for the list of a custom resource, but not for ever."""
+def case_convert_unlisted_is_not_empty(server):
+    """What depends on a resource that cannot be listed waits for it; everything else goes on."""
     versions = copy.deepcopy(VERSIONS)
     versions[0]["storage"], versions[1]["storage"] = True, False
-    with webhooks(server.folder, {"/convert": lambda _: {"result": {"status": "Failure", "message": "broken"}}}) as hooks:
+    repaired = threading.Event()
+    home = "/api/v1/namespaces/default"
+    quotas = f"{home}/resourcequotas"
+
+    def hook(request):
+        return converting(convert)(request) if repaired.is_set() else {"result": {"status": "Failure", "message": "broken"}}
+
+    def post(path, body):
+        code, made = server.call("POST", path, body)
+        expect(code == 201, made)
+        return made
+
+    def await_(what, path, check):
+        wait_until(lambda: check(*server.call("GET", path)), 2 * STEP_S, what)
+
+    def owned(body, owner):
+        body["metadata"]["ownerReferences"] = [{"apiVersion": "v1", "kind": "ConfigMap", "name": "owner", "uid": owner["uid"]}]
+        return body
+
+    with webhooks(server.folder, {"/convert": hook}) as hooks:
         define(server, definition("routes", "Route", versions=versions, conversion=hooks.conversion("/convert")))
-        expect(server.call("POST", V1, route("a"))[0] == 201, "in the version that is stored")
-        expect(server.call("GET", V2)[0] == 500, "the version that controllers ask for")
-        expect(server.call("POST", "/api/v1/namespaces", {"metadata": {"name": "other"}})[0] == 201, "a namespace")
-        server.call("DELETE", "/api/v1/namespaces/other")
+        owner = post(f"{home}/configmaps", {"metadata": {"name": "owner"}})["metadata"]
+        post(V1, owned(route("a"), owner))
+        post(f"{home}/configmaps", owned({"metadata": {"name": "garbage"}}, {"uid": "00000000-0000-4000-8000-000000000000"}))
+        for name in ("empty", "used"):
+            post("/api/v1/namespaces", {"metadata": {"name": name}})
+        post(V1.replace("default", "used"), route("b"))
+        post(quotas, {"metadata": {"name": "q"}, "spec": {"hard": {"count/routes.example.com": "5", "secrets": "5"}}})
+        server.call("DELETE", f"{home}/configmaps/owner", {"propagationPolicy": "Orphan"})
+        for name in ("empty", "used"):
+            server.call("DELETE", f"/api/v1/namespaces/{name}")
         with program(server, "kube-controller-manager"):
-            wait_until(lambda: server.call("GET", "/api/v1/namespaces/other")[0] == 404, 30 + STEP_S, "the namespace going")
+            await_("other garbage going", f"{home}/configmaps/garbage", lambda code, _: code == 404)
+            await_("a namespace without routes going", "/api/v1/namespaces/empty", lambda code, _: code == 404)
+            await_("the rest being counted", f"{quotas}/q", lambda _, q: q["status"].get("used") == {"secrets": "0"})
+            await_("the namespace naming the cause", "/api/v1/namespaces/used",
+                   lambda _, n: "routes.example.com cannot be listed" in str(n["status"]))
+            await_("the owner naming the cause", f"{home}/events", lambda _, events: "DependentsUnknown" in str(events))
+            expect(server.call("GET", f"{home}/configmaps/owner")[0] == 200, "the owner waits")
+            repaired.set()
+            await_("the owner going", f"{home}/configmaps/owner", lambda code, _: code == 404)
+            await_("the namespace going", "/api/v1/namespaces/used", lambda code, _: code == 404)
+            await_("routes being counted", f"{quotas}/q", lambda _, q: q["status"]["used"].get("count/routes.example.com") == "1")
+            code, kept = server.call("GET", f"{V1}/a")
+            expect(code == 200 and "ownerReferences" not in kept["metadata"], kept)
+            expect(server.call("GET", V1.replace("default", "used"))[1]["items"] == [], "nothing is left in the namespace")

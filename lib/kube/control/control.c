@@ -111,7 +111,7 @@ static void control_sleep(struct control *c)
     bool stale = false;
 
     for (size_t i = 0; i < c->n_workers; i++) {
-        stale = stale || c->workers[i].stale || c->workers[i].waits;
+        stale = stale || c->workers[i].stale;
     }
     if (c->later.count > 0) {
         uint64_t due_ns = c->later.keys[0]->due_ns;
@@ -169,12 +169,9 @@ static void control_turn(struct loop_hook *h)
         loop_timer_start(&c->timer, STALE_RETRY_MS);
         return;
     }
-    for (size_t i = 0; i < c->n_workers; i++) {
-        c->workers[i].waits = control_awaits_customs(&c->workers[i]);
-    }
     for (size_t n = 0; n < SYNCS_PER_TURN && control_has_room(c);) {
         struct control_worker *w = &c->workers[c->next];
-        struct control_key *k = w->waits ? NULL : control_queue_take(w);
+        struct control_key *k = control_queue_take(w);
 
         c->next = (c->next + 1) % c->n_workers;
         if (k != NULL) {
@@ -321,7 +318,6 @@ int control_worker_init(struct control_worker *w,
     kube_keymap_init(&w->keys);
     list_init(&w->ready);
     list_init(&w->customs);
-    list_init(&w->loading);
     if (controller->state_size > 0) {
         w->state = kvs_calloc(1, controller->state_size);
         if (w->state == NULL) {

@@ -136,8 +136,8 @@ const struct kube_resource *control_find_resource(struct control *c, struct kvs_
  * last. */
 const struct kube_resource *control_next_resource(struct control *c, size_t *at);
 
-/* The cache of a resource that some controller watches. That of a custom one may not be loaded yet;
- * NULL: it has gone. */
+/* The cache of a resource that some controller watches. That of a custom one may not be loaded, or
+ * be behind for long (control_knows_all); NULL: it has gone. */
 struct kube_cache *control_cache(struct control *c, const char *resource);
 
 /* One object of a cache, encoded; NULL if absent. `namespace` is empty for cluster scope. */
@@ -248,6 +248,20 @@ void control_again(struct control_sync *s, uint64_t after_ms);
 /* True if the cache includes all changes up to `revision`. If not, it is made to catch up and this
  * key is looked at again. */
 bool control_has_seen(struct control_sync *s, struct kube_cache *cache, uint64_t revision);
+
+enum control_knowledge {
+    CONTROL_KNOWN,   /* nothing is missing */
+    CONTROL_PENDING, /* the cache is catching up */
+    CONTROL_UNKNOWN, /* the resource cannot be listed, say for lack of its conversion webhook */
+};
+
+/* Whether control_find shows all objects of `r` that `namespace` (empty: any) had at `revision`.
+ * For whoever concludes something from their absence. Unless it does, the key comes again. May ask
+ * the API (control_answer). */
+enum control_knowledge control_knows_all(struct control_sync *s,
+                                         const struct kube_resource *r,
+                                         struct kvs_view namespace,
+                                         uint64_t revision);
 
 /* Looks at another key of this controller, soon. */
 void control_queue(struct control_sync *s, struct kvs_view key);

@@ -64,8 +64,6 @@ struct control_worker {
     struct control_follow *follows;
     size_t n_follows;
     struct list customs; /* struct control_custom.node */
-    struct list loading; /* struct control_custom.loading */
-    bool waits;          /* for some of these: no syncs in this turn */
     bool stale;          /* events were missed: everything has to be looked at */
     struct control_events *events;
     uint64_t written[CONTROL_WRITTEN]; /* revisions of its last writes, by their last bits */
@@ -113,16 +111,12 @@ struct control_custom {
     struct list node;
     struct control_follow follow;
     struct kube_cache_wait wait; /* until it is loaded */
-    struct list loading;         /* meanwhile */
-    uint64_t patience_ns;        /* monotonic: syncs wait for it until then */
 };
 
 /* Follows those that have been defined since the last time. False if there is no memory. */
 bool control_follow_customs(struct control *c);
 /* All objects are looked at again. */
 void control_list_customs(struct control_worker *w);
-/* True while the controller's syncs have to wait for the list of one of them. */
-bool control_awaits_customs(struct control_worker *w);
 void control_close_customs(struct control_worker *w);
 /* False if the cache is being loaded (control.c). */
 bool control_follow_list(struct control_follow *f);
@@ -164,6 +158,12 @@ struct control_index *control_index_seek(struct control *c,
 struct kube_item *
 control_index_next(struct control_index *x, struct kvs_view value, struct kube_keymap_at *at);
 void control_index_free(struct control *c);
+
+/* --- effect.c --------------------------------------------------------------------------------- */
+
+/* The path of a resource's objects in a namespace (empty: in all); in the arena. */
+struct kvs_view
+control_list_path(struct control_sync *s, const struct kube_resource *r, struct kvs_view namespace);
 
 /* --- one sync --------------------------------------------------------------------------------- */
 

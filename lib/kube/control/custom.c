@@ -3,11 +3,6 @@
 #include "base/view.h"
 #include "kube/control/control_int.h"
 
-/* A sync that ran before the list has come would take the resource for empty: it would finalize a
- * namespace that has such objects, or orphan none of them. But a resource that cannot be listed,
- * say for lack of its conversion webhook, must not stop all deletions for good. */
-#define PATIENCE_NS (UINT64_C(30) * 1000000000)
-
 static const struct control_watch *custom_watch(const struct controller *controller)
 {
     const struct control_watch *w = controller->watches;
@@ -18,17 +13,10 @@ static const struct control_watch *custom_watch(const struct controller *control
     return w->resource == NULL ? NULL : w;
 }
 
-static void custom_stop_loading(struct control_custom *x)
-{
-    list_remove(&x->loading);
-    list_init(&x->loading);
-}
-
 static void custom_loaded(struct kube_cache_wait *wait)
 {
     struct control_custom *x = container_of(wait, struct control_custom, wait);
 
-    custom_stop_loading(x);
     if (!control_follow_list(&x->follow)) {
         x->follow.worker->stale = true;
     }
@@ -39,10 +27,6 @@ static void custom_list(struct control_custom *x)
 {
     struct control_worker *w = x->follow.worker;
 
-    if (list_empty(&x->loading)) {
-        x->patience_ns = clock_ns(w->control->options.clock) + PATIENCE_NS;
-        list_push_back(&w->loading, &x->loading);
-    }
     kube_cache_wait_cancel(&x->wait);
     x->wait.cb = custom_loaded;
     kube_client_wait(w->control->options.client, x->follow.cache, &x->wait, 1);
@@ -74,7 +58,6 @@ worker_follow_custom(struct control_worker *w, control_map_fn *map, const struct
     }
     x->follow = (struct control_follow){.worker = w, .cache = cache, .map = map};
     list_init(&x->wait.node);
-    list_init(&x->loading);
     list_push_back(&w->customs, &x->node);
     custom_list(x);
     return true;
@@ -110,28 +93,12 @@ void control_list_customs(struct control_worker *w)
     }
 }
 
-bool control_awaits_customs(struct control_worker *w)
-{
-    LIST_FOREACH(it, &w->loading)
-    {
-        const struct control_custom *x = list_entry(it, struct control_custom, loading);
-        const char *name = control_name(x->follow.cache->resource);
-
-        if (x->patience_ns > clock_ns(w->control->options.clock) &&
-            control_find_resource(w->control, view_str(name)) != NULL) {
-            return true;
-        }
-    }
-    return false;
-}
-
 void control_close_customs(struct control_worker *w)
 {
     while (!list_empty(&w->customs)) {
         struct control_custom *x = list_entry(w->customs.next, struct control_custom, node);
 
         list_remove(&x->node);
-        custom_stop_loading(x);
         kube_cache_wait_cancel(&x->wait);
         if (x->follow.watch.readable != NULL) {
             kube_cache_watch_close(&x->follow.watch);

@@ -51,7 +51,7 @@ static struct kvs_view effect_path(struct control_sync *s,
     buf_init(&path);
     buf_printf(&path, r->group[0] == '\0' ? "/api/%s%s" : "/apis/%s/%s",
                r->group[0] == '\0' ? r->version : r->group, r->group[0] == '\0' ? "" : r->version);
-    if (r->namespaced) {
+    if (r->namespaced && namespace.len > 0) {
         buf_append_str(&path, "/namespaces/");
         effect_append_name(&path, namespace);
     }
@@ -64,6 +64,12 @@ static struct kvs_view effect_path(struct control_sync *s,
         buf_printf(&path, "/%s", sub);
     }
     return effect_keep(s, &path);
+}
+
+struct kvs_view
+control_list_path(struct control_sync *s, const struct kube_resource *r, struct kvs_view namespace)
+{
+    return effect_path(s, r, NULL, namespace, view_make("", 0));
 }
 
 /* --- the list of effects ---------------------------------------------------------------------- */

@@ -191,6 +191,33 @@ static void queue_dependent(struct control_sync *s, const struct dependent *d)
     }
 }
 
+/* False while a dependent may be missing from the caches. One that is missed by orphaning is
+ * deleted, so then the built-in caches have to be up to date, too. */
+static bool dependents_are_known(struct control_sync *s,
+                                 const struct dependent *d,
+                                 yyjson_mut_val *object,
+                                 bool is_orphaning)
+{
+    size_t at = is_orphaning ? 0 : kube_resource_count();
+    const struct kube_resource *r;
+    bool known = true;
+
+    while ((r = control_next_resource(s->control, &at)) != NULL) {
+        enum control_knowledge knowledge;
+
+        if (kube_resource_is_event(r) || (d->item->namespace.len > 0 && !r->namespaced)) {
+            continue;
+        }
+        knowledge = control_knows_all(s, r, d->item->namespace, d->item->revision);
+        if (knowledge == CONTROL_UNKNOWN) {
+            control_event(s, object, "Warning", "DependentsUnknown",
+                          "Deletion waits: %s cannot be listed", control_name(r));
+        }
+        known = known && knowledge == CONTROL_KNOWN;
+    }
+    return known;
+}
+
 static void
 orphan_dependents(struct control_sync *s, const struct dependent *d, yyjson_mut_val *object)
 {
@@ -199,6 +226,9 @@ orphan_dependents(struct control_sync *s, const struct dependent *d, yyjson_mut_
 
     for (size_t i = 0; i < n && !s->edit.failed; i++) {
         drop_reference(s, &dependents[i], d->item->uid);
+    }
+    if (!dependents_are_known(s, d, object, true)) {
+        return;
     }
     if (n > 0) {
         control_then(s);
@@ -238,7 +268,7 @@ delete_dependents(struct control_sync *s, const struct dependent *d, yyjson_mut_
             }
         }
     }
-    if (blocking == 0 && !s->edit.failed) {
+    if (blocking == 0 && !s->edit.failed && dependents_are_known(s, d, object, false)) {
         drop_finalizer(s, d, object, foreground);
     }
 }

@@ -47,7 +47,10 @@ struct content {
     size_t n_finalizers;
     size_t capacity; /* of finalizers */
     size_t n_objects;
-    bool is_changing; /* something has only now been deleted */
+    bool is_changing;                     /* something has only now been deleted */
+    bool is_partial;                      /* some cache is catching up */
+    size_t n_unlisted;                    /* resources that cannot be listed */
+    const struct kube_resource *unlisted; /* one of them */
 };
 
 static void content_add_finalizer(struct control_sync *s, struct content *c, struct kvs_view name)
@@ -147,6 +150,26 @@ static struct content content_delete(struct control_sync *s, struct kvs_view nam
         }
     }
     return c;
+}
+
+/* What cannot be listed may be there. */
+static void
+content_check(struct control_sync *s, struct content *c, const struct kube_item *namespace)
+{
+    size_t at = kube_resource_count();
+    const struct kube_resource *r;
+
+    while ((r = control_next_resource(s->control, &at)) != NULL) {
+        enum control_knowledge knowledge =
+            r->namespaced ? control_knows_all(s, r, namespace->name, namespace->revision)
+                          : CONTROL_KNOWN;
+
+        c->is_partial = c->is_partial || knowledge == CONTROL_PENDING;
+        if (knowledge == CONTROL_UNKNOWN) {
+            c->unlisted = r;
+            c->n_unlisted++;
+        }
+    }
 }
 
 /* --- a last chance ---------------------------------------------------------------------------- */
@@ -284,6 +307,12 @@ namespace_report(struct control_sync *s, yyjson_mut_val *status, struct content 
                        (int)s->refusal.len, (const char *)s->refusal.data);
             changed |=
                 report_set(s, status, c->type, true, "ContentDeletionFailed", buf_view(&text));
+        } else if (i == CONTENT_FAILURE && content->n_unlisted > 0) {
+            buf_printf(&text,
+                       "Failed to delete all resource types, %zu remaining: %s cannot be listed",
+                       content->n_unlisted, control_name(content->unlisted));
+            changed |=
+                report_set(s, status, c->type, true, "ContentDeletionFailed", buf_view(&text));
         } else if (i == CONTENT_REMAINING && content->n_resources > 0) {
             buf_append_str(&text, "Some resources are remaining: ");
             remaining_print(&text, content->resources, content->n_resources, " has ",
@@ -384,10 +413,13 @@ static void namespace_sync(struct control_sync *s, struct kvs_view name)
         return;
     }
     content = content_delete(s, name);
-    if (s->edit.failed) {
+    if (content.n_objects == 0) {
+        content_check(s, &content, item);
+    }
+    if (s->edit.failed || content.is_partial) {
         return;
     }
-    if (content.n_objects == 0) {
+    if (content.n_objects == 0 && content.n_unlisted == 0) {
         namespace_finalize(s, object);
         return;
     }

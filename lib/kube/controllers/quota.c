@@ -14,6 +14,8 @@ struct count {
     yyjson_mut_val *quota;
     yyjson_mut_val *hard;
     struct kube_amounts used; /* one for each of `hard` */
+    bool *is_unknown;         /* likewise: its objects cannot be listed now */
+    uint64_t revision;        /* of the quota */
 };
 
 /* --- counting --------------------------------------------------------------------------------- */
@@ -73,6 +75,12 @@ static void count_all(struct control_sync *s, struct count *c, struct kvs_view n
         if (!r->namespaced || kube_resource_is_event(r) || !is_counted(c, r)) {
             continue;
         }
+        if (r->custom != NULL && control_knows_all(s, r, namespace, c->revision) != CONTROL_KNOWN) {
+            for (size_t i = 0; i < c->used.n; i++) {
+                c->is_unknown[i] = c->is_unknown[i] || kube_quota_counts(r, c->used.items[i].name);
+            }
+            continue;
+        }
         n = control_find(s, control_name(r), &filter, &items);
         for (size_t j = 0; j < n && !s->edit.failed; j++) {
             count_object(s, c, r, items[j]);
@@ -91,18 +99,26 @@ static void quota_queue_all(struct control_sync *s)
     }
 }
 
+/* An amount that is unknown stays what it was. Without one, admission refuses such objects. */
 static void quota_report(struct control_sync *s, const struct count *c)
 {
     yyjson_mut_val *status = edit_object(&s->edit, c->quota, "status");
+    yyjson_mut_val *before = kube_json_get(status, "used");
 
     edit_copy(&s->edit, status, "hard", c->hard);
     kube_json_remove(status, "used");
     for (size_t i = 0; i < c->used.n; i++) {
         char text[KUBE_QUANTITY_TEXT_MAX];
-        size_t len = kube_quantity_print(&c->used.items[i].value, text);
+        struct kvs_view name = c->used.items[i].name;
+        struct kvs_view amount =
+            view_make(text, kube_quantity_print(&c->used.items[i].value, text));
 
-        edit_map(&s->edit, edit_object(&s->edit, status, "used"), c->used.items[i].name,
-                 view_make(text, len));
+        if (c->is_unknown[i]) {
+            amount = kube_json_str(kube_json_get_view(before, name));
+        }
+        if (amount.len > 0) {
+            edit_map(&s->edit, edit_object(&s->edit, status, "used"), name, amount);
+        }
     }
 }
 
@@ -125,6 +141,9 @@ static void quota_sync(struct control_sync *s, struct kvs_view key)
     }
     c.hard = kube_json_get(kube_json_get(c.quota, "spec"), "hard");
     c.used = amounts_of_hard(s, c.hard);
+    c.is_unknown = arena_calloc(s->arena, c.used.n + 1, sizeof *c.is_unknown);
+    c.revision = item->revision;
+    s->edit.failed = s->edit.failed || c.is_unknown == NULL;
     count_all(s, &c, namespace);
     if (s->edit.failed || c.used.failed) {
         s->edit.failed = true;
