@@ -14,6 +14,7 @@ include(GNUInstallDirs)
 include(KeelsonOptions)  # warnings, sanitizers, hardening
 include(KeelsonDeps)     # packages, found by name
 include(KeelsonModule)   # kvs_module(), kvs_program(), kvs_unit_tests()
+include(KeelsonProto)    # kvs_proto_library()
 
 if(PROJECT_IS_TOP_LEVEL)
   enable_testing()

@@ -1,20 +1,18 @@
-# kvs_proto: what protobuf-c makes of proto/*.proto. The product does not use it (lib/rpc has its
-# own codec); the tests compare the two.
-if(NOT PROTOC_C)
-  return()
-endif()
-set(proto_dir ${PROJECT_SOURCE_DIR}/proto)
-set(proto_out ${PROJECT_BINARY_DIR}/proto)
-file(MAKE_DIRECTORY ${proto_out})
-set(proto_sources)
-foreach(name auth kv rpc health limits)
+# kvs_proto_library(kvs_cri_proto proto/plugins cri): a static target of what protobuf-c generates
+# from the named files of a folder. The headers are included as "cri.pb-c.h".
+function(kvs_proto_library target folder)
+  set(from ${PROJECT_SOURCE_DIR}/${folder})
+  set(to ${PROJECT_BINARY_DIR}/proto)
+  file(MAKE_DIRECTORY ${to})
+  list(TRANSFORM ARGN REPLACE "(.+)" "${from}/\\1.proto" OUTPUT_VARIABLE inputs)
+  list(TRANSFORM ARGN REPLACE "(.+)" "${to}/\\1.pb-c.c" OUTPUT_VARIABLE sources)
+  list(TRANSFORM ARGN REPLACE "(.+)" "${to}/\\1.pb-c.h" OUTPUT_VARIABLE headers)
   add_custom_command(
-    OUTPUT ${proto_out}/${name}.pb-c.c ${proto_out}/${name}.pb-c.h
-    COMMAND ${PROTOC_C} -I ${proto_dir} --c_out=${proto_out} ${proto_dir}/${name}.proto
-    DEPENDS ${proto_dir}/${name}.proto ${proto_dir}/auth.proto ${proto_dir}/kv.proto
+    OUTPUT ${sources} ${headers}
+    COMMAND ${PROTOC_C} -I ${from} -I ${PROTOBUFC_INCLUDEDIR} --c_out=${to} ${inputs}
+    DEPENDS ${inputs}
     VERBATIM)
-  list(APPEND proto_sources ${proto_out}/${name}.pb-c.c)
-endforeach()
-add_library(kvs_proto STATIC EXCLUDE_FROM_ALL ${proto_sources})
-target_include_directories(kvs_proto SYSTEM PUBLIC ${proto_out})
-target_link_libraries(kvs_proto PUBLIC PkgConfig::PROTOBUFC)
+  add_library(${target} STATIC EXCLUDE_FROM_ALL ${sources})
+  target_include_directories(${target} SYSTEM PUBLIC ${to})
+  target_link_libraries(${target} PUBLIC PkgConfig::PROTOBUFC)
+endfunction()

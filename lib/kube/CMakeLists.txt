@@ -21,6 +21,7 @@ target_link_libraries(kvs_kube INTERFACE
 
 add_subdirectory(cel)
 add_subdirectory(admission)
+add_subdirectory(pbc)
 add_subdirectory(seal)
 add_subdirectory(registry)
 add_subdirectory(auth)

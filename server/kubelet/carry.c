@@ -135,12 +135,12 @@ static void sandbox_known(void *ctx, const struct cri_result *result)
     struct work *w = ctx;
 
     if (!work_has_failed(w, result)) {
-        const struct cri_sandbox_status *status = result->answer;
+        const Cri__PodSandboxStatusResponse *status = result->answer;
 
         work_end(w, &(struct kubelet_answer){.ok = true,
                                              .id = w->id,
-                                             .ip = status->status.ip,
-                                             .second_ip = cri_sandbox_second_ip(&status->status)});
+                                             .ip = cri_sandbox_ip(status->status),
+                                             .second_ip = cri_sandbox_second_ip(status->status)});
     }
 }
 
@@ -149,17 +149,18 @@ static void sandbox_runs(void *ctx, const struct cri_result *result)
     struct work *w = ctx;
 
     if (!work_has_failed(w, result)) {
-        const struct cri_name *made = result->answer;
+        const Cri__RunPodSandboxResponse *made = result->answer;
 
         kvs_free(w->id); /* the one before */
-        w->id = kvs_strdup(cri_text(made->id));
-        cri_call(kubelet_of(w)->cri, CRI_SANDBOX_STATUS, made, LOOK_MS, sandbox_known, w);
+        w->id = kvs_strdup(made->pod_sandbox_id);
+        cri_call(kubelet_of(w)->cri, CRI_SANDBOX_STATUS,
+                 CRI_SANDBOX_QUERY(made->pod_sandbox_id, false), LOOK_MS, sandbox_known, w);
     }
 }
 
 static void work_run_sandbox(struct work *w)
 {
-    struct cri_run_sandbox request = {0};
+    Cri__RunPodSandboxRequest request = {0};
     struct arena arena;
     int err;
 
@@ -182,7 +183,7 @@ static void work_stop_sandbox(struct work *w)
     if (w->id == NULL) {
         work_settle(w, 0, NULL); /* the runtime has lost it */
     } else {
-        cri_call(kubelet_of(w)->cri, how, &(struct cri_name){w->id}, CALL_MS, work_done, w);
+        cri_call(kubelet_of(w)->cri, how, CRI_SANDBOX(w->id), CALL_MS, work_done, w);
     }
 }
 
@@ -190,10 +191,9 @@ static void work_stop_sandbox(struct work *w)
 
 static void work_ask_image(struct work *w, cri_done_fn *done)
 {
-    const struct cri_image_request request = {.image.image =
-                                                  w->pod->worker->containers[w->container].image};
+    const char *image = w->pod->worker->containers[w->container].image;
 
-    cri_call(kubelet_of(w)->cri, CRI_IMAGE_STATUS, &request, LOOK_MS, done, w);
+    cri_call(kubelet_of(w)->cri, CRI_IMAGE_STATUS, CRI_IMAGE(image), LOOK_MS, done, w);
 }
 
 static void image_known(void *ctx, const struct cri_result *result)
@@ -201,7 +201,7 @@ static void image_known(void *ctx, const struct cri_result *result)
     struct work *w = ctx;
 
     if (!work_has_failed(w, result)) {
-        const struct cri_image_status *status = result->answer;
+        const Cri__ImageStatusResponse *status = result->answer;
         uint64_t took_ms = loop_now_ms(kubelet_of(w)->loop) - w->began_ms;
 
         work_end(w, &(struct kubelet_answer){.ok = true,
@@ -242,17 +242,18 @@ static int find_credentials(struct work *w,
 /* False: all credentials have been tried. */
 static bool work_pull_image(struct work *w)
 {
-    struct cri_pull request = {.image.image = w->pod->worker->containers[w->container].image};
+    Cri__ImageSpec image = {.image = w->pod->worker->containers[w->container].image};
+    Cri__PullImageRequest request = {.image = &image};
     struct kubelet_credentials credentials;
-    struct cri_auth auth;
+    Cri__AuthConfig auth;
     struct arena arena;
     int err;
 
     arena_init(&arena, 0);
-    err =
-        describe_sandbox(w->pod, w->pod->worker->attempts - 1, &arena, &request.sandbox, &w->error);
+    err = describe_sandbox(w->pod, w->pod->worker->attempts - 1, &arena, &request.sandbox_config,
+                           &w->error);
     if (err == 0) {
-        err = find_credentials(w, request.image.image, &arena, &credentials);
+        err = find_credentials(w, image.image, &arena, &credentials);
     }
     if (err == 0 && w->tried > 0 && w->tried >= credentials.n) {
         arena_fini(&arena);
@@ -261,7 +262,7 @@ static bool work_pull_image(struct work *w)
     if (err == 0 && credentials.n > 0) {
         const struct kubelet_credential *c = &credentials.items[w->tried];
 
-        auth = (struct cri_auth){
+        auth = (Cri__AuthConfig){
             .username = c->username, .password = c->password, .identity_token = c->identity_token};
         request.auth = &auth;
     }
@@ -296,16 +297,16 @@ static void container_made(void *ctx, const struct cri_result *result)
     struct work *w = ctx;
 
     if (!work_has_failed(w, result)) {
-        const struct cri_name *made = result->answer;
+        const Cri__CreateContainerResponse *made = result->answer;
 
-        work_end(w, &(struct kubelet_answer){.ok = true, .id = made->id});
+        work_end(w, &(struct kubelet_answer){.ok = true, .id = made->container_id});
     }
 }
 
 static void container_image_known(void *ctx, const struct cri_result *result)
 {
     struct work *w = ctx;
-    struct cri_create request = {0};
+    Cri__CreateContainerRequest request = {0};
     struct arena arena;
     int err;
 
@@ -314,7 +315,7 @@ static void container_image_known(void *ctx, const struct cri_result *result)
     }
     arena_init(&arena, 0);
     err = describe_container(w->pod, w->container, w->attempt,
-                             ((const struct cri_image_status *)result->answer)->image, &arena,
+                             ((const Cri__ImageStatusResponse *)result->answer)->image, &arena,
                              &request, &w->error);
     if (err == 0) {
         cri_call(kubelet_of(w)->cri, CRI_CREATE, &request, CALL_MS, container_made, w);
@@ -326,7 +327,7 @@ static void container_image_known(void *ctx, const struct cri_result *result)
 
 /* --- what the runtime says of a container ----------------------------------------------------- */
 
-static enum kubelet_state state_of(int state)
+static enum kubelet_state state_of(Cri__ContainerState state)
 {
     return state == CRI_RUNNING   ? KUBELET_RUNNING
            : state == CRI_CREATED ? KUBELET_WAITING
@@ -335,20 +336,20 @@ static enum kubelet_state state_of(int state)
 
 /* Borrows from `c` and `message`, which takes its last word. */
 static struct kubelet_seen
-seen_of(const struct pod *p, int container, const struct cri_container *c, struct buf *message)
+seen_of(const struct pod *p, int container, const Cri__ContainerStatus *c, struct buf *message)
 {
-    struct kubelet_seen seen = {.id = c->id,
-                                .image = c->image.image,
-                                .image_id = c->image_ref,
-                                .state = state_of(c->state),
-                                .attempt = c->meta.attempt,
-                                .started_ms = c->started_ns / 1000000,
-                                .finished_ms = c->finished_ns / 1000000,
-                                .exit_code = c->exit_code,
-                                .reason = c->reason,
-                                .message = c->message,
-                                .outdated =
-                                    cri_is_outdated(&c->annotations, pod_container(p, container))};
+    struct kubelet_seen seen = {
+        .id = c->id,
+        .image = c->image->image,
+        .image_id = c->image_ref,
+        .state = state_of(c->state),
+        .attempt = c->metadata->attempt,
+        .started_ms = c->started_at / 1000000,
+        .finished_ms = c->finished_at / 1000000,
+        .exit_code = c->exit_code,
+        .reason = c->reason,
+        .message = c->message,
+        .outdated = cri_is_outdated(CRI_PAIRS(c, annotations), pod_container(p, container))};
 
     if (seen.state == KUBELET_EXITED) {
         message_read(p, container, c, message);
@@ -358,7 +359,7 @@ seen_of(const struct pod *p, int container, const struct cri_container *c, struc
     return seen;
 }
 
-static const char *state_name(int state)
+static const char *state_name(Cri__ContainerState state)
 {
     return state == CRI_CREATED   ? "created"
            : state == CRI_RUNNING ? "running"
@@ -366,7 +367,7 @@ static const char *state_name(int state)
                                   : "unknown";
 }
 
-static void see(struct pod *p, int container, const struct cri_container *c)
+static void see(struct pod *p, int container, const Cri__ContainerStatus *c)
 {
     struct kubelet_seen seen;
     struct buf message;
@@ -375,7 +376,7 @@ static void see(struct pod *p, int container, const struct cri_container *c)
     seen = seen_of(p, container, c, &message);
     log_info(p->kubelet->log, "state of a container", LOG_STR("pod", p->worker->name),
              LOG_STR("container", p->worker->containers[container].name), LOG_STR("id", c->id),
-             LOG_U64("attempt", c->meta.attempt), LOG_STR("state", state_name(c->state)),
+             LOG_U64("attempt", c->metadata->attempt), LOG_STR("state", state_name(c->state)),
              LOG_I64("exit-code", c->exit_code), LOG_STR("reason", cri_text(c->reason)));
     kubelet_worker_see(p->worker, (size_t)container, &seen, kubelet_now_ms(p->kubelet));
     buf_fini(&message);
@@ -388,23 +389,23 @@ static void container_known(void *ctx, const struct cri_result *result)
     struct pod *p = w->pod;
     int container = w->container;
     bool starts = w->what == KUBELET_START;
-    const struct cri_container_status *status = result->answer;
+    const Cri__ContainerStatusResponse *status = result->answer;
 
     if (!starts && status != NULL) {
-        see(p, container, &status->status);
+        see(p, container, status->status);
     }
     p->under_way++; /* it has to outlive the answer */
     work_end(w, &(struct kubelet_answer){.ok = true});
     pod_release(p);
     if (starts && status != NULL && !p->kubelet->stopping) {
-        see(p, container, &status->status);
+        see(p, container, status->status);
     }
     pod_step(p);
 }
 
 static void work_inspect(struct work *w)
 {
-    cri_call(kubelet_of(w)->cri, CRI_CONTAINER_STATUS, &(struct cri_name){w->id}, LOOK_MS,
+    cri_call(kubelet_of(w)->cri, CRI_CONTAINER_STATUS, CRI_CONTAINER(w->id), LOOK_MS,
              container_known, w);
 }
 
@@ -428,14 +429,14 @@ static yyjson_mut_val *hook_of(const struct work *w, const char *name)
 static void container_given_up(void *ctx, const struct cri_result *result)
 {
     struct work *w = ctx;
-    const struct cri_container_status *status = result->answer;
+    const Cri__ContainerStatusResponse *status = result->answer;
     struct kubelet_answer answer = {.reason = "PostStartHookError", .text = w->error.msg};
     struct kubelet_seen end;
     struct buf message;
 
     buf_init(&message);
-    if (status != NULL && status->status.state == CRI_EXITED) {
-        end = seen_of(w->pod, w->container, &status->status, &message);
+    if (status != NULL && status->status->state == CRI_EXITED) {
+        end = seen_of(w->pod, w->container, status->status, &message);
         answer.end = &end;
     }
     work_end(w, &answer);
@@ -447,7 +448,7 @@ static void container_not_greeted(void *ctx, const struct cri_result *result)
     struct work *w = ctx;
 
     (void)result;
-    cri_call(kubelet_of(w)->cri, CRI_CONTAINER_STATUS, &(struct cri_name){w->id}, LOOK_MS,
+    cri_call(kubelet_of(w)->cri, CRI_CONTAINER_STATUS, CRI_CONTAINER(w->id), LOOK_MS,
              container_given_up, w);
 }
 
@@ -464,7 +465,7 @@ static void container_greeted(void *ctx, enum kubelet_probe_answer answer, const
     (void)snprintf(w->error.msg, sizeof w->error.msg, "%s", output);
     pod_tell(w->pod, w->container, true, "FailedPostStartHook", "PostStartHook failed");
     pod_tell(w->pod, w->container, false, "Killing", "FailedPostStartHook");
-    cri_call(kubelet_of(w)->cri, CRI_STOP, &(struct cri_stop){w->id, grace_s},
+    cri_call(kubelet_of(w)->cri, CRI_STOP, CRI_STOP_IN(w->id, grace_s),
              CALL_MS + (unsigned)grace_s * 1000, container_not_greeted, w);
 }
 
@@ -485,9 +486,9 @@ static void container_runs(struct work *w)
 static void container_checked(void *ctx, const struct cri_result *result)
 {
     struct work *w = ctx;
-    const struct cri_container_status *status = result->answer;
+    const Cri__ContainerStatusResponse *status = result->answer;
 
-    if (status != NULL && status->status.started_ns != 0) {
+    if (status != NULL && status->status->started_at != 0) {
         container_runs(w);
         return;
     }
@@ -506,7 +507,7 @@ static void container_begun(void *ctx, const struct cri_result *result)
     }
     work_read_error(w, result, text);
     w->why = kvs_strdup(text);
-    cri_call(kubelet_of(w)->cri, CRI_CONTAINER_STATUS, &(struct cri_name){w->id}, LOOK_MS,
+    cri_call(kubelet_of(w)->cri, CRI_CONTAINER_STATUS, CRI_CONTAINER(w->id), LOOK_MS,
              container_checked, w);
 }
 
@@ -527,7 +528,7 @@ static void work_stop_container(struct work *w)
                      : w->grace_s - used_s > LEAST_GRACE_S ? w->grace_s - used_s
                                                            : LEAST_GRACE_S;
 
-    cri_call(kubelet_of(w)->cri, CRI_STOP, &(struct cri_stop){w->id, left_s},
+    cri_call(kubelet_of(w)->cri, CRI_STOP, CRI_STOP_IN(w->id, left_s),
              CALL_MS + (unsigned)left_s * 1000, container_changed, w);
 }
 
@@ -561,7 +562,7 @@ static void container_halted(void *ctx, const struct cri_result *result)
     struct work *w = ctx;
 
     (void)result;
-    cri_call(kubelet_of(w)->cri, CRI_CONTAINER_STATUS, &(struct cri_name){w->id}, LOOK_MS,
+    cri_call(kubelet_of(w)->cri, CRI_CONTAINER_STATUS, CRI_CONTAINER(w->id), LOOK_MS,
              container_inspected, w);
 }
 
@@ -569,18 +570,18 @@ static void container_inspected(void *ctx, const struct cri_result *result)
 {
     struct work *w = ctx;
     struct pod *p = w->pod;
-    const struct cri_container_status *status = result->answer;
+    const Cri__ContainerStatusResponse *status = result->answer;
 
-    if (status != NULL && status->status.state == CRI_UNKNOWN && w->what != KUBELET_STOP) {
+    if (status != NULL && status->status->state == CRI_UNKNOWN && w->what != KUBELET_STOP) {
         /* It may run, and no other must begin beside it. */
         w->what = KUBELET_STOP;
-        cri_call(kubelet_of(w)->cri, CRI_STOP, &(struct cri_stop){w->id, p->worker->grace_s},
+        cri_call(kubelet_of(w)->cri, CRI_STOP, CRI_STOP_IN(w->id, p->worker->grace_s),
                  CALL_MS + (unsigned)p->worker->grace_s * 1000, container_halted, w);
         return;
     }
     pod_release(p);
     if (status != NULL && !p->kubelet->stopping) {
-        see(p, w->container, &status->status);
+        see(p, w->container, status->status);
     }
     kvs_free(w->id);
     kvs_free(w);
@@ -598,8 +599,8 @@ void carry_inspect(struct pod *p, int container, const char *id)
     w->id = kvs_strdup(id);
     kvs_assert(w->id != NULL);
     p->under_way++;
-    cri_call(p->kubelet->cri, CRI_CONTAINER_STATUS, &(struct cri_name){id}, LOOK_MS,
-             container_inspected, w);
+    cri_call(p->kubelet->cri, CRI_CONTAINER_STATUS, CRI_CONTAINER(id), LOOK_MS, container_inspected,
+             w);
 }
 
 /* --- volumes ---------------------------------------------------------------------------------- */
@@ -676,11 +677,10 @@ static void work_begin(struct work *w)
     } else if (w->what == KUBELET_LOOK_IMAGE) {
         work_ask_image(w, image_known);
     } else if (w->what == KUBELET_START) {
-        cri_call(kubelet_of(w)->cri, CRI_START, &(struct cri_name){w->id}, CALL_MS, container_begun,
-                 w);
+        cri_call(kubelet_of(w)->cri, CRI_START, CRI_CONTAINER(w->id), CALL_MS, container_begun, w);
     } else if (w->what == KUBELET_REMOVE) {
-        cri_call(kubelet_of(w)->cri, CRI_REMOVE, &(struct cri_name){w->id}, CALL_MS,
-                 container_removed, w);
+        cri_call(kubelet_of(w)->cri, CRI_REMOVE, CRI_CONTAINER(w->id), CALL_MS, container_removed,
+                 w);
     } else {
         kvs_assert(w->what == KUBELET_STOP);
         work_end_container(w);

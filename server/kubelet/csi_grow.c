@@ -129,7 +129,9 @@ static void expand(struct growth *g)
 {
     struct kubelet *k = g->pod->kubelet;
     struct plugin *p = plugins_find(k, g->source.driver);
-    struct csi_expand request = {.volume = g->source.handle.data, .secrets = g->secrets};
+    Csi__CapacityRange range = {0};
+    Csi__NodeExpandVolumeRequest request = {
+        .volume_id = g->source.handle.data, .capacity_range = &range, CSI_MAP(secrets, g->secrets)};
     struct kube_quantity size;
     char folder[PATH_BYTES];
     char path[PATH_BYTES + 16];
@@ -139,15 +141,15 @@ static void expand(struct growth *g)
     (void)snprintf(path, sizeof path, "%s/mount", folder);
     if (p == NULL || (p->can & 1U << CSI_CAN_EXPAND) == 0 || !csi_is_mounted(path, false) ||
         kube_quantity_parse(size_of(g), &size, NULL) != 0 ||
-        csi_read_capability(&g->source, p->can, -1, &g->arena, &request.capability) != 0) {
+        csi_read_capability(&g->source, p->can, -1, &g->arena, &request.volume_capability) != 0) {
         next_claim(g);
         return;
     }
     csi_stage_folder(k, g->source.driver, g->source.handle, folder);
     (void)snprintf(stage, sizeof stage, "%s/globalmount", folder);
-    request.path = path;
-    request.staging_path = (p->can & 1U << CSI_CAN_STAGE) != 0 ? stage : NULL;
-    request.capacity.required_bytes = kube_quantity_value(&size);
+    request.volume_path = path;
+    request.staging_target_path = (p->can & 1U << CSI_CAN_STAGE) != 0 ? stage : NULL;
+    range.required_bytes = kube_quantity_value(&size);
     csi_call(p->driver, CSI_EXPAND, &request, CSI_CALL_MS, expanded, g);
 }
 

@@ -465,10 +465,11 @@ static void staged(void *ctx, const struct csi_result *result)
 static bool step_stage(struct csi_mounts *m)
 {
     struct plugin *p = driver_of(m, "MountVolume.MountDevice");
-    struct csi_stage request = {.volume = m->source.handle.data,
-                                .publish_context = m->publish_context,
-                                .staging_path = m->stage,
-                                .secrets = m->stage_secrets};
+    Csi__NodeStageVolumeRequest request = {.volume_id = m->source.handle.data,
+                                           CSI_MAP(publish_context, m->publish_context),
+                                           .staging_target_path = m->stage,
+                                           CSI_MAP(secrets, m->stage_secrets)};
+    struct csi_pairs context;
     struct kvs_error error = {0};
     char folder[PATH_BYTES];
 
@@ -488,11 +489,13 @@ static bool step_stage(struct csi_mounts *m)
         folder_make(m->stage, 0750, &error) != 0) {
         mounts_fail(m, "MountVolume.MountDevice", "%s", error.msg);
     } else if (csi_read_pairs(kube_json_get(m->source.source, "volumeAttributes"), &m->arena,
-                              &request.context) != 0 ||
-               csi_read_capability(&m->source, p->can, m->group, &m->arena, &request.capability) !=
-                   0) {
+                              &context) != 0 ||
+               csi_read_capability(&m->source, p->can, m->group, &m->arena,
+                                   &request.volume_capability) != 0) {
         fail_memory(m);
     } else {
+        request.volume_context = context.items;
+        request.n_volume_context = context.n;
         csi_call(p->driver, CSI_STAGE, &request, CSI_CALL_MS, staged, m);
     }
     return false;
@@ -515,12 +518,13 @@ static void published(void *ctx, const struct csi_result *result)
 static bool step_publish(struct csi_mounts *m)
 {
     struct plugin *p = driver_of(m, "MountVolume.SetUp");
-    struct csi_publish request = {.volume = m->source.handle.data,
-                                  .publish_context = m->publish_context,
-                                  .staging_path = m->stage,
-                                  .target_path = m->target,
-                                  .readonly = m->source.readonly,
-                                  .secrets = m->publish_secrets};
+    Csi__NodePublishVolumeRequest request = {.volume_id = m->source.handle.data,
+                                             CSI_MAP(publish_context, m->publish_context),
+                                             .staging_target_path = m->stage,
+                                             .target_path = m->target,
+                                             .readonly = m->source.readonly,
+                                             CSI_MAP(secrets, m->publish_secrets)};
+    struct csi_pairs context;
     struct buf tokens;
     struct kvs_view text = {NULL, 0};
     int err = 0;
@@ -535,11 +539,13 @@ static bool step_publish(struct csi_mounts *m)
     }
     buf_fini(&tokens);
     if (err != 0 ||
-        csi_read_context(&m->source, &m->driver, m->object, text, &m->arena, &request.context) !=
-            0 ||
-        csi_read_capability(&m->source, p->can, m->group, &m->arena, &request.capability) != 0) {
+        csi_read_context(&m->source, &m->driver, m->object, text, &m->arena, &context) != 0 ||
+        csi_read_capability(&m->source, p->can, m->group, &m->arena, &request.volume_capability) !=
+            0) {
         fail_memory(m);
     } else {
+        request.volume_context = context.items;
+        request.n_volume_context = context.n;
         csi_call(p->driver, CSI_PUBLISH, &request, CSI_CALL_MS, published, m);
     }
     return false;

@@ -137,7 +137,9 @@ static void release_unpublished(void *ctx, const struct csi_result *result)
     } else if (p == NULL) {
         release_fail(r, "its driver is not registered");
     } else {
-        csi_call(p->driver, CSI_UNSTAGE, &(struct csi_path){r->note->handle.data, path},
+        csi_call(p->driver, CSI_UNSTAGE,
+                 &(Csi__NodeUnstageVolumeRequest){.volume_id = r->note->handle.data,
+                                                  .staging_target_path = path},
                  CSI_CALL_MS, release_unstaged, r);
     }
 }
@@ -151,7 +153,9 @@ static void release_turn(struct csi_turn *t)
     if (p == NULL) {
         release_fail(r, "its driver is not registered");
     } else {
-        csi_call(p->driver, CSI_UNPUBLISH, &(struct csi_path){r->note->handle.data, r->mount},
+        csi_call(p->driver, CSI_UNPUBLISH,
+                 &(Csi__NodeUnpublishVolumeRequest){.volume_id = r->note->handle.data,
+                                                    .target_path = r->mount},
                  CSI_CALL_MS, release_unpublished, r);
     }
 }

@@ -26,17 +26,17 @@ static uint64_t amount(int64_t value)
 static void volume_measured(void *ctx, const struct csi_result *result)
 {
     struct measuring_volume *m = ctx;
-    const struct csi_usages *usages = result->answer;
+    const Csi__NodeGetVolumeStatsResponse *usages = result->answer;
 
-    for (size_t i = 0; usages != NULL && i < usages->n; i++) {
-        const struct csi_usage *u = &usages->items[i];
+    for (size_t i = 0; usages != NULL && i < usages->n_usage; i++) {
+        const Csi__VolumeUsage *u = usages->usage[i];
 
-        if (u->unit == CSI_BYTES) {
+        if (u->unit == CSI__VOLUME_USAGE__UNIT__BYTES) {
             m->disk->capacity_bytes = amount(u->total);
             m->disk->available_bytes = amount(u->available);
             m->disk->used_bytes = amount(u->used);
             m->disk->is_known = true;
-        } else if (u->unit == CSI_INODES) {
+        } else if (u->unit == CSI__VOLUME_USAGE__UNIT__INODES) {
             m->disk->inodes = amount(u->total);
             m->disk->inodes_free = amount(u->available);
             m->disk->inodes_used = amount(u->used);
@@ -76,9 +76,10 @@ bool csi_measure(struct kubelet *k,
     }
     if (m != NULL) {
         *m = (struct measuring_volume){disk, done, ctx};
-        csi_call(p->driver, CSI_GET_STATS,
-                 &(struct csi_stats){.volume = note->handle.data, .path = path}, STATS_MS,
-                 volume_measured, m);
+        csi_call(
+            p->driver, CSI_GET_STATS,
+            &(Csi__NodeGetVolumeStatsRequest){.volume_id = note->handle.data, .volume_path = path},
+            STATS_MS, volume_measured, m);
     }
     arena_fini(&arena);
     return m != NULL;

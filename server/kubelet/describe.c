@@ -22,6 +22,11 @@ static int told(int err, struct buf *why, struct kvs_error *error)
     return err;
 }
 
+static const char *copy(struct arena *arena, struct kvs_view text)
+{
+    return arena_strndup(arena, text.len > 0 ? text.data : "", text.len);
+}
+
 struct kubelet_pod describe_pod(const struct pod *p, struct kvs_view addresses[3])
 {
     const struct kubelet *k = p->kubelet;
@@ -55,32 +60,43 @@ int describe_cgroup(const struct pod *p, struct arena *arena, const char **ret_p
     return err;
 }
 
-static int
-take_names(struct arena *arena, const struct kubelet_name_list *names, struct cri_texts *to)
+static int take_texts(struct arena *arena,
+                      const struct kvs_view *from,
+                      size_t n,
+                      const char ***ret_items,
+                      size_t *ret_n)
 {
-    to->items = arena_calloc(arena, names->n, sizeof *to->items);
-    for (size_t i = 0; to->items != NULL && i < names->n; i++) {
-        to->items[to->n] = arena_strndup(arena, names->items[i].data, names->items[i].len);
-        if (to->items[to->n++] == NULL) {
+    const char **items = arena_calloc(arena, n, sizeof *items);
+
+    if (items == NULL) {
+        return KVS_E_NOMEM;
+    }
+    for (size_t i = 0; i < n; i++) {
+        items[i] = copy(arena, from[i]);
+        if (items[i] == NULL) {
             return KVS_E_NOMEM;
         }
     }
-    return to->items == NULL ? KVS_E_NOMEM : 0;
+    *ret_items = items;
+    *ret_n = n;
+    return 0;
 }
 
-static int take_dns(struct arena *arena, const struct kubelet_resolver *r, struct cri_dns *to)
+static int take_dns(struct arena *arena, const struct kubelet_resolver *r, Cri__DNSConfig *to)
 {
-    int err = take_names(arena, &r->servers, &to->servers);
+    int err = take_texts(arena, r->servers.items, r->servers.n, &to->servers, &to->n_servers);
 
     if (err == 0) {
-        err = take_names(arena, &r->searches, &to->searches);
+        err = take_texts(arena, r->searches.items, r->searches.n, &to->searches, &to->n_searches);
     }
-    return err != 0 ? err : take_names(arena, &r->options, &to->options);
+    return err != 0
+               ? err
+               : take_texts(arena, r->options.items, r->options.n, &to->options, &to->n_options);
 }
 
 /* The node's resolv.conf may have changed since the last pod. */
 static int
-describe_dns(struct pod *p, struct arena *arena, struct cri_dns *to, struct kvs_error *error)
+describe_dns(struct pod *p, struct arena *arena, Cri__DNSConfig *to, struct kvs_error *error)
 {
     const struct kubelet_settings *s = &p->kubelet->settings;
     struct kvs_view address = view_str(p->kubelet->node.machine.address);
@@ -140,15 +156,23 @@ static int describe_hostname(const struct pod *p,
     return err;
 }
 
+static struct cri_confinement describe_confinement(const struct kubelet *k)
+{
+    return (struct cri_confinement){.root_dir = k->options.root_dir,
+                                    .seccomp_default = k->settings.seccomp_default};
+}
+
 int describe_sandbox(struct pod *p,
                      unsigned attempt,
                      struct arena *arena,
-                     struct cri_sandbox_config *ret,
+                     Cri__PodSandboxConfig **ret,
                      struct kvs_error *error)
 {
-    struct cri_pod pod = {
-        .pod = pod_object(p), .log_root = p->kubelet->options.log_dir, .attempt = attempt};
-    struct cri_dns *dns = arena_calloc(arena, 1, sizeof *dns);
+    struct cri_pod pod = {.pod = pod_object(p),
+                          .log_root = p->kubelet->options.log_dir,
+                          .attempt = attempt,
+                          .node = describe_confinement(p->kubelet)};
+    Cri__DNSConfig *dns = arena_calloc(arena, 1, sizeof *dns);
     int err = dns == NULL ? KVS_E_NOMEM : describe_dns(p, arena, dns, error);
 
     pod.dns = dns;
@@ -158,26 +182,21 @@ int describe_sandbox(struct pod *p,
     if (err == 0) {
         err = describe_cgroup(p, arena, &pod.cgroup_parent);
     }
-    return err != 0 ? err : cri_sandbox_config(&pod, arena, ret);
+    return err != 0 ? err : cri_sandbox_config(&pod, arena, ret, error);
 }
 
 /* --- containers ------------------------------------------------------------------------------- */
 
-static const char *copy(struct arena *arena, struct kvs_view text)
-{
-    return arena_strndup(arena, text.len > 0 ? text.data : "", text.len);
-}
-
 static int take_environment(struct arena *arena,
                             const struct kubelet_variables *variables,
-                            struct cri_pairs *to)
+                            Cri__ContainerConfig *to)
 {
-    to->items = arena_calloc(arena, variables->n, sizeof *to->items);
-    if (to->items == NULL) {
+    to->envs = pbc_list(arena, variables->n, sizeof **to->envs);
+    if (to->envs == NULL) {
         return KVS_E_NOMEM;
     }
     for (size_t i = 0; i < variables->n; i++) {
-        struct cri_pair *pair = &to->items[to->n++];
+        Cri__KeyValue *pair = to->envs[to->n_envs++];
 
         pair->key = copy(arena, variables->items[i].name);
         pair->value = copy(arena, variables->items[i].value);
@@ -192,26 +211,20 @@ static int take_words(yyjson_mut_val *container,
                       const char *which,
                       const struct kubelet_variables *variables,
                       struct arena *arena,
-                      struct cri_texts *to,
+                      const char ***ret_items,
+                      size_t *ret_n,
                       struct buf *why)
 {
     struct kubelet_words words = {0};
     int err = kubelet_words(container, which, variables, arena, &words, why);
 
-    if (err != 0) {
-        return err;
-    }
-    to->items = arena_calloc(arena, words.n, sizeof *to->items);
-    for (size_t i = 0; to->items != NULL && i < words.n; i++) {
-        to->items[to->n++] = copy(arena, words.items[i]);
-    }
-    return to->items == NULL ? KVS_E_NOMEM : 0;
+    return err != 0 ? err : take_texts(arena, words.items, words.n, ret_items, ret_n);
 }
 
 static int describe_process(struct pod *p,
                             yyjson_mut_val *container,
                             struct arena *arena,
-                            struct cri_container_config *to,
+                            Cri__ContainerConfig *to,
                             struct kubelet_environment *ret_environment,
                             struct buf *why)
 {
@@ -228,12 +241,13 @@ static int describe_process(struct pod *p,
         err = kubelet_environment(&needs, arena, ret_environment, why);
     }
     if (err == 0) {
-        err = take_environment(arena, variables, &to->envs);
+        err = take_environment(arena, variables, to);
     }
     if (err == 0) {
-        err = take_words(container, "command", variables, arena, &to->command, why);
+        err = take_words(container, "command", variables, arena, &to->command, &to->n_command, why);
     }
-    return err != 0 ? err : take_words(container, "args", variables, arena, &to->args, why);
+    return err != 0 ? err
+                    : take_words(container, "args", variables, arena, &to->args, &to->n_args, why);
 }
 
 struct kubelet_machine describe_machine(const struct kubelet *k)
@@ -246,16 +260,17 @@ struct kubelet_machine describe_machine(const struct kubelet *k)
                                     .pids_max = s->pids_max};
 }
 
-static struct cri_resources describe_resources(const struct pod *p, yyjson_mut_val *container)
+static Cri__LinuxContainerResources describe_resources(const struct pod *p,
+                                                       yyjson_mut_val *container)
 {
     const struct kubelet_machine machine = describe_machine(p->kubelet);
     struct kubelet_resources r = kubelet_container_resources(&machine, pod_object(p), container);
 
-    return (struct cri_resources){.cpu_period = r.cpu_period_us,
-                                  .cpu_quota = r.cpu_quota_us,
-                                  .cpu_shares = r.cpu_shares,
-                                  .memory_limit_bytes = r.memory_bytes,
-                                  .oom_score_adj = r.oom_score_adj};
+    return (Cri__LinuxContainerResources){.cpu_period = r.cpu_period_us,
+                                          .cpu_quota = r.cpu_quota_us,
+                                          .cpu_shares = r.cpu_shares,
+                                          .memory_limit_in_bytes = r.memory_bytes,
+                                          .oom_score_adj = r.oom_score_adj};
 }
 
 /* A container for debugging sees the processes of the one that it names. */
@@ -285,20 +300,20 @@ static int find_target(const struct pod *p,
 int describe_container(struct pod *p,
                        int at,
                        unsigned attempt,
-                       const struct cri_image *image,
+                       const Cri__Image *image,
                        struct arena *arena,
-                       struct cri_create *ret,
+                       Cri__CreateContainerRequest *ret,
                        struct kvs_error *error)
 {
     yyjson_mut_val *container = pod_container(p, at);
     struct cri_pod pod = {.pod = pod_object(p),
                           .log_root = p->kubelet->options.log_dir,
-                          .seccomp_default = p->kubelet->settings.seccomp_default};
+                          .node = describe_confinement(p->kubelet)};
     struct kubelet_environment environment = {0};
     struct buf why;
-    int err = describe_sandbox(p, p->worker->attempts - 1, arena, &ret->sandbox, error);
+    int err = describe_sandbox(p, p->worker->attempts - 1, arena, &ret->sandbox_config, error);
 
-    ret->sandbox_id = p->worker->sandbox_id;
+    ret->pod_sandbox_id = p->worker->sandbox_id;
     if (err == 0) {
         err = find_target(p, container, &pod.target_id, error);
     }
@@ -307,13 +322,13 @@ int describe_container(struct pod *p,
     }
     if (err == 0) {
         buf_init(&why);
-        err = told(describe_process(p, container, arena, &ret->config, &environment, &why), &why,
+        err = told(describe_process(p, container, arena, ret->config, &environment, &why), &why,
                    error);
         buf_fini(&why);
     }
     if (err == 0) {
-        ret->config.linux_part.resources = describe_resources(p, container);
-        err = mounts_describe(p, container, attempt, &environment.variables, arena, &ret->config,
+        *ret->config->linux->resources = describe_resources(p, container);
+        err = mounts_describe(p, container, attempt, &environment.variables, arena, ret->config,
                               error);
     }
     return err;

@@ -19,14 +19,14 @@ KVS_MUST_USE int describe_cgroup(const struct pod *p, struct arena *arena, const
 KVS_MUST_USE int describe_sandbox(struct pod *p,
                                   unsigned attempt,
                                   struct arena *arena,
-                                  struct cri_sandbox_config *ret,
+                                  Cri__PodSandboxConfig **ret,
                                   struct kvs_error *error);
 KVS_MUST_USE int describe_container(struct pod *p,
                                     int at,
                                     unsigned attempt,
-                                    const struct cri_image *image,
+                                    const Cri__Image *image,
                                     struct arena *arena,
-                                    struct cri_create *ret,
+                                    Cri__CreateContainerRequest *ret,
                                     struct kvs_error *error);
 
 #endif

@@ -274,11 +274,11 @@ static void look(struct kubelet *k)
 static void image_disk_known(void *ctx, const struct cri_result *result)
 {
     struct kubelet *k = ctx;
-    const struct cri_image_fs *fs = result->answer;
+    const Cri__ImageFsInfoResponse *fs = result->answer;
 
-    if (fs != NULL && fs->n > 0) {
+    if (fs != NULL && fs->n_image_filesystems > 0) {
         (void)snprintf(k->eviction.image_path, sizeof k->eviction.image_path, "%s",
-                       cri_text(fs->items[0].id.mountpoint));
+                       fs->image_filesystems[0]->fs_id->mountpoint);
     }
     if (!k->stopping) {
         look(k);
@@ -290,7 +290,7 @@ static void eviction_due(struct loop_timer *t)
     struct kubelet *k = container_of(t, struct kubelet, eviction.timer);
 
     if (k->eviction.image_path[0] == '\0') {
-        cri_call(k->cri, CRI_IMAGE_FS, &(struct cri_nothing){0}, CALL_MS, image_disk_known, k);
+        cri_call(k->cri, CRI_IMAGE_FS, NULL, CALL_MS, image_disk_known, k);
     } else {
         look(k);
     }

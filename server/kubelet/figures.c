@@ -57,30 +57,31 @@ static const char *keep(struct measuring *m, const char *text)
 
 /* --- gathering -------------------------------------------------------------------------------- */
 
-static const struct cri_stats *find_stats(const struct cri_stats_list *all, const char *id)
+static const Cri__ContainerStats *find_stats(const Cri__ListContainerStatsResponse *all,
+                                             const char *id)
 {
-    for (size_t i = 0; i < all->n; i++) {
-        if (strcmp(cri_text(all->items[i].of.id), id) == 0) {
-            return &all->items[i];
+    for (size_t i = 0; i < all->n_stats; i++) {
+        if (strcmp(all->stats[i]->attributes->id, id) == 0) {
+            return all->stats[i];
         }
     }
     return NULL;
 }
 
-static struct kubelet_usage usage_of(const struct cri_stats *stats)
+static struct kubelet_usage usage_of(const Cri__ContainerStats *stats)
 {
-    return (struct kubelet_usage){.at_ms = stats->cpu.at_ns / NS_PER_MS,
-                                  .cpu_ns = (uint64_t)stats->cpu.used_ns.value,
-                                  .used_bytes = (uint64_t)stats->memory.usage_bytes.value,
-                                  .working_bytes = (uint64_t)stats->memory.working_set_bytes.value,
-                                  .rss_bytes = (uint64_t)stats->memory.rss_bytes.value};
+    return (struct kubelet_usage){.at_ms = stats->cpu->timestamp / NS_PER_MS,
+                                  .cpu_ns = stats->cpu->usage_core_nano_seconds->value,
+                                  .used_bytes = stats->memory->usage_bytes->value,
+                                  .working_bytes = stats->memory->working_set_bytes->value,
+                                  .rss_bytes = stats->memory->rss_bytes->value};
 }
 
 /* The pod may be gone when the figures are written, so texts are copied. */
 static void gather_container(struct measuring *m,
                              const struct pod *p,
                              const struct kubelet_container *c,
-                             const struct cri_stats *stats,
+                             const Cri__ContainerStats *stats,
                              struct kubelet_container_usage *to)
 {
     char logs[PATH_BYTES];
@@ -91,8 +92,8 @@ static void gather_container(struct measuring *m,
         .image = keep(m, c->image),
         .began_ms = c->run.started_ms,
         .usage = usage_of(stats),
-        .written = {.used_bytes = (uint64_t)stats->written.used_bytes.value,
-                    .inodes_used = (uint64_t)stats->written.inodes.value,
+        .written = {.used_bytes = stats->writable_layer->used_bytes->value,
+                    .inodes_used = stats->writable_layer->inodes_used->value,
                     .is_known = true}};
     kubelet_usage_rate(&p->kubelet->measured, to->id, &to->usage);
     if (m->with_disks) {
@@ -130,7 +131,7 @@ static void gather_volumes(struct measuring *m, const struct pod *p, struct kube
 /* False: out of memory. */
 static bool gather_pod(struct measuring *m,
                        const struct pod *p,
-                       const struct cri_stats_list *all,
+                       const Cri__ListContainerStatsResponse *all,
                        struct kubelet_pod_usage *to)
 {
     const struct kubelet_worker *w = p->worker;
@@ -143,10 +144,10 @@ static bool gather_pod(struct measuring *m,
     to->containers = arena_calloc(&m->arena, w->n_containers, sizeof *to->containers);
     for (size_t i = 0; i < w->n_containers && to->containers != NULL; i++) {
         const struct kubelet_container *c = &w->containers[i];
-        const struct cri_stats *stats =
+        const Cri__ContainerStats *stats =
             c->state == KUBELET_RUNNING && c->run.id != NULL ? find_stats(all, c->run.id) : NULL;
 
-        if (stats != NULL && stats->cpu.at_ns > 0) {
+        if (stats != NULL && stats->cpu->timestamp > 0) {
             struct kubelet_container_usage *found = &to->containers[to->n_containers++];
 
             gather_container(m, p, c, stats, found);
@@ -160,7 +161,7 @@ static bool gather_pod(struct measuring *m,
 }
 
 /* Pods of which nothing runs are left out. False: out of memory. */
-static bool gather(struct measuring *m, const struct cri_stats_list *all)
+static bool gather(struct measuring *m, const Cri__ListContainerStatsResponse *all)
 {
     struct kubelet *k = m->kubelet;
     struct kubelet_node_usage *to = &m->node;
@@ -316,11 +317,11 @@ static void disks_read(struct loop_work *work)
 static void images_known(void *ctx, const struct cri_result *result)
 {
     struct measuring *m = ctx;
-    const struct cri_image_fs *fs = result->answer;
+    const Cri__ImageFsInfoResponse *fs = result->answer;
 
-    if (fs != NULL && fs->n > 0) {
-        m->image_path = keep(m, fs->items[0].id.mountpoint);
-        m->node.images.used_bytes = (uint64_t)fs->items[0].used_bytes.value;
+    if (fs != NULL && fs->n_image_filesystems > 0) {
+        m->image_path = keep(m, fs->image_filesystems[0]->fs_id->mountpoint);
+        m->node.images.used_bytes = fs->image_filesystems[0]->used_bytes->value;
         m->node.images.is_known = true;
     }
     each_tree(m, recall_tree);
@@ -335,13 +336,14 @@ static void images_known(void *ctx, const struct cri_result *result)
 static void sandbox_done(struct measuring *m)
 {
     if (--m->n_asked == 0) {
-        cri_call(m->kubelet->cri, CRI_IMAGE_FS, &(struct cri_nothing){0}, CALL_MS, images_known, m);
+        cri_call(m->kubelet->cri, CRI_IMAGE_FS, NULL, CALL_MS, images_known, m);
     }
 }
 
-static int pid_in(const struct cri_info *info)
+static int pid_in(const Cri__PodSandboxStatusResponse *info)
 {
-    struct kvs_view text = view_str(info == NULL ? "" : cri_pairs_get(&info->info, "info"));
+    struct kvs_view text =
+        view_str(info == NULL ? "" : cri_pairs_get(CRI_PAIRS(info, info), "info"));
     const struct kube_json_limits limits = kube_json_limits_default();
     yyjson_mut_doc *doc;
     int pid;
@@ -388,7 +390,7 @@ static void find_sandbox(struct measuring *m, size_t pod)
     if (asked != NULL) {
         *asked = (struct asked_sandbox){m, pod};
         m->n_asked++;
-        cri_call(m->kubelet->cri, CRI_SANDBOX_INFO, &(struct cri_verbose){id, true}, CALL_MS,
+        cri_call(m->kubelet->cri, CRI_SANDBOX_STATUS, CRI_SANDBOX_QUERY(id, true), CALL_MS,
                  sandbox_told, asked);
     }
 }
@@ -455,7 +457,7 @@ measure(const struct serve_request *r, const char *type, bool with_disks, figure
     m->with_disks = with_disks;
     m->write = write;
     arena_init(&m->arena, 0);
-    cri_call(r->kubelet->cri, CRI_LIST_STATS, &(struct cri_nothing){0}, CALL_MS, measured, m);
+    cri_call(r->kubelet->cri, CRI_LIST_STATS, NULL, CALL_MS, measured, m);
 }
 
 void figures_measure(struct kubelet *k, figures_done_fn *done)
@@ -467,7 +469,7 @@ void figures_measure(struct kubelet *k, figures_done_fn *done)
     m->with_disks = true;
     m->done = done;
     arena_init(&m->arena, 0);
-    cri_call(k->cri, CRI_LIST_STATS, &(struct cri_nothing){0}, CALL_MS, measured, m);
+    cri_call(k->cri, CRI_LIST_STATS, NULL, CALL_MS, measured, m);
 }
 
 static int write_resource(struct buf *to, const struct kubelet_node_usage *node)

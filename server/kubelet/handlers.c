@@ -86,13 +86,14 @@ static void trying_timeout(struct loop_timer *timer)
 static void exec_done(void *ctx, const struct cri_result *result)
 {
     struct trying *t = ctx;
-    const struct cri_exec_output *out = result->answer;
+    const Cri__ExecSyncResponse *out = result->answer;
     char text[OUTPUT_MAX];
 
     if (out != NULL) {
-        (void)snprintf(text, sizeof text, "%.*s%.*s", (int)out->out.len,
-                       out->out.len > 0 ? (const char *)out->out.data : "", (int)out->err.len,
-                       out->err.len > 0 ? (const char *)out->err.data : "");
+        (void)snprintf(text, sizeof text, "%.*s%.*s", (int)out->stdout.len,
+                       out->stdout.len > 0 ? (const char *)out->stdout.data : "",
+                       (int)out->stderr.len,
+                       out->stderr.len > 0 ? (const char *)out->stderr.data : "");
         trying_know(t, out->exit_code == 0 ? KUBELET_PROBE_OK : KUBELET_PROBE_FAILED, text);
     } else {
         trying_know(t,
@@ -107,17 +108,17 @@ static void try_exec(struct trying *t, yyjson_mut_val *exec, int64_t timeout_ms)
 {
     yyjson_mut_val *command = kube_json_get(exec, "command");
     const char **words = kvs_calloc(yyjson_mut_arr_size(command) + 1, sizeof *words);
-    struct cri_exec_sync request = {.container_id = t->pod->worker->containers[t->container].run.id,
-                                    .timeout_s = (timeout_ms + 999) / 1000};
+    Cri__ExecSyncRequest request = {.container_id = t->pod->worker->containers[t->container].run.id,
+                                    .timeout = (timeout_ms + 999) / 1000};
     yyjson_mut_arr_iter iter;
     yyjson_mut_val *word;
 
     kvs_assert(words != NULL);
     yyjson_mut_arr_iter_init(command, &iter);
     while ((word = yyjson_mut_arr_iter_next(&iter)) != NULL) {
-        words[request.command.n++] = cri_text(yyjson_mut_get_str(word));
+        words[request.n_cmd++] = cri_text(yyjson_mut_get_str(word));
     }
-    request.command.items = words;
+    request.cmd = words;
     cri_call(t->pod->kubelet->cri, CRI_EXEC_SYNC, &request, (unsigned)timeout_ms + EXEC_SLACK_MS,
              exec_done, t);
     kvs_free(words);

@@ -63,9 +63,7 @@ static void remove_next(struct kubelet *k)
                       ? kubelet_images_next(&s->known, k->settings.image_min_age_ms, s->now_ms)
                       : NULL;
     if (s->removing != NULL) {
-        const struct cri_image_request request = {.image.image = s->removing->id};
-
-        cri_call(k->cri, CRI_REMOVE_IMAGE, &request, CALL_MS, image_removed, k);
+        cri_call(k->cri, CRI_REMOVE_IMAGE, CRI_IMAGE(s->removing->id), CALL_MS, image_removed, k);
         return;
     }
     if (s->freed_bytes < s->excess_bytes && !s->all) {
@@ -84,11 +82,11 @@ static void remove_next(struct kubelet *k)
 static void file_system_known(void *ctx, const struct cri_result *result)
 {
     struct kubelet *k = ctx;
-    const struct cri_image_fs *fs = result->answer;
+    const Cri__ImageFsInfoResponse *fs = result->answer;
     struct statvfs st;
 
-    if (fs == NULL || fs->n == 0 || k->stopping ||
-        statvfs(cri_text(fs->items[0].id.mountpoint), &st) != 0) {
+    if (fs == NULL || fs->n_image_filesystems == 0 || k->stopping ||
+        statvfs(fs->image_filesystems[0]->fs_id->mountpoint, &st) != 0) {
         look_again(k, SOON_MS);
         return;
     }
@@ -102,24 +100,24 @@ static void file_system_known(void *ctx, const struct cri_result *result)
     remove_next(k);
 }
 
-static bool has_text(const struct cri_texts *texts, const char *text)
+static bool has_text(const char *const *texts, size_t n, const char *text)
 {
-    for (size_t i = 0; i < texts->n; i++) {
-        if (strcmp(texts->items[i], text) == 0) {
+    for (size_t i = 0; i < n; i++) {
+        if (strcmp(texts[i], text) == 0) {
             return true;
         }
     }
     return false;
 }
 
-static bool is_named(const struct cri_image *image, const char *name)
+static bool is_named(const Cri__Image *image, const char *name)
 {
-    return strcmp(cri_text(image->id), name) == 0 || has_text(&image->tags, name) ||
-           has_text(&image->digests, name);
+    return strcmp(image->id, name) == 0 || has_text(image->repo_tags, image->n_repo_tags, name) ||
+           has_text(image->repo_digests, image->n_repo_digests, name);
 }
 
 /* By a container, be it dead; or by sandboxes, of which the runtime's lists do not tell. */
-static bool is_used(const struct kubelet *k, const struct cri_image *image)
+static bool is_used(const struct kubelet *k, const Cri__Image *image)
 {
     for (size_t i = 0; i < k->images.n_used; i++) {
         if (is_named(image, k->images.used[i])) {
@@ -132,11 +130,11 @@ static bool is_used(const struct kubelet *k, const struct cri_image *image)
 static void images_listed(void *ctx, const struct cri_result *result)
 {
     struct kubelet *k = ctx;
-    const struct cri_image_list *list = result->answer;
+    const Cri__ListImagesResponse *list = result->answer;
 
-    for (size_t i = 0; list != NULL && i < list->n; i++) {
-        kubelet_images_see(&k->images.known, cri_text(list->items[i].id), list->items[i].size,
-                           is_used(k, &list->items[i]), k->images.now_ms);
+    for (size_t i = 0; list != NULL && i < list->n_images; i++) {
+        kubelet_images_see(&k->images.known, list->images[i]->id, list->images[i]->size,
+                           is_used(k, list->images[i]), k->images.now_ms);
     }
     arena_fini(&k->images.arena);
     if (list == NULL || k->stopping) {
@@ -144,7 +142,7 @@ static void images_listed(void *ctx, const struct cri_result *result)
         return;
     }
     kubelet_images_end(&k->images.known);
-    cri_call(k->cri, CRI_IMAGE_FS, &(struct cri_nothing){0}, CALL_MS, file_system_known, k);
+    cri_call(k->cri, CRI_IMAGE_FS, NULL, CALL_MS, file_system_known, k);
 }
 
 static void container_removed(void *ctx, const struct cri_result *result)
@@ -154,18 +152,19 @@ static void container_removed(void *ctx, const struct cri_result *result)
 }
 
 /* The pod is over: nobody but readers of its log needs it, and they have to do without. */
-static bool remove_container(struct kubelet *k, const struct cri_container *c)
+static bool remove_container(struct kubelet *k, const Cri__Container *c)
 {
-    const struct pod *p =
-        pods_find(k, cri_pairs_get(&c->labels, CRI_POD_NAMESPACE),
-                  cri_pairs_get(&c->labels, CRI_POD_NAME), cri_pairs_get(&c->labels, CRI_POD_UID));
+    const struct pod *p = pods_find(k, cri_pairs_get(CRI_PAIRS(c, labels), CRI_POD_NAMESPACE),
+                                    cri_pairs_get(CRI_PAIRS(c, labels), CRI_POD_NAME),
+                                    cri_pairs_get(CRI_PAIRS(c, labels), CRI_POD_UID));
 
     if (!k->images.all || c->state != CRI_EXITED || p == NULL || !p->worker->over ||
         !kubelet_worker_is_stopped(p->worker)) {
         return false;
     }
-    rotation_remove(p, cri_pairs_get(&c->labels, CRI_CONTAINER_NAME), c->meta.attempt);
-    cri_call(k->cri, CRI_REMOVE, &(struct cri_name){c->id}, CALL_MS, container_removed, k);
+    rotation_remove(p, cri_pairs_get(CRI_PAIRS(c, labels), CRI_CONTAINER_NAME),
+                    c->metadata->attempt);
+    cri_call(k->cri, CRI_REMOVE, CRI_CONTAINER(c->id), CALL_MS, container_removed, k);
     return true;
 }
 
@@ -173,7 +172,7 @@ static bool remove_container(struct kubelet *k, const struct cri_container *c)
 static void containers_listed(void *ctx, const struct cri_result *result)
 {
     struct kubelet *k = ctx;
-    const struct cri_container_list *list = result->answer;
+    const Cri__ListContainersResponse *list = result->answer;
     struct images_state *s = &k->images;
 
     if (list == NULL || k->stopping) {
@@ -182,12 +181,12 @@ static void containers_listed(void *ctx, const struct cri_result *result)
     }
     arena_init(&s->arena, 0);
     s->now_ms = kubelet_now_ms(k);
-    s->used = arena_calloc(&s->arena, 2 * list->n + 1, sizeof *s->used);
+    s->used = arena_calloc(&s->arena, 2 * list->n_containers + 1, sizeof *s->used);
     s->n_used = 0;
-    for (size_t i = 0; s->used != NULL && i < list->n; i++) {
-        bool removed = remove_container(k, &list->items[i]);
-        const char *const names[] = {cri_text(list->items[i].image.image),
-                                     cri_text(list->items[i].image_ref)};
+    for (size_t i = 0; s->used != NULL && i < list->n_containers; i++) {
+        bool removed = remove_container(k, list->containers[i]);
+        const char *const names[] = {list->containers[i]->image->image,
+                                     list->containers[i]->image_ref};
 
         for (size_t j = 0; j < ARRAY_LEN(names) && !removed; j++) {
             s->used[s->n_used] = arena_strndup(&s->arena, names[j], strlen(names[j]));
@@ -202,7 +201,7 @@ static void containers_listed(void *ctx, const struct cri_result *result)
         look_again(k, SOON_MS);
         return;
     }
-    cri_call(k->cri, CRI_LIST_IMAGES, &(struct cri_nothing){0}, CALL_MS, images_listed, k);
+    cri_call(k->cri, CRI_LIST_IMAGES, NULL, CALL_MS, images_listed, k);
 }
 
 static void look(struct loop_timer *t)
@@ -211,7 +210,7 @@ static void look(struct loop_timer *t)
 
     k->images.busy = true;
     k->images.all = k->images.reclaimed != NULL;
-    cri_call(k->cri, CRI_LIST_CONTAINERS, &(struct cri_nothing){0}, CALL_MS, containers_listed, k);
+    cri_call(k->cri, CRI_LIST_CONTAINERS, NULL, CALL_MS, containers_listed, k);
 }
 
 void images_reclaim(struct kubelet *k, void (*done)(struct kubelet *k))

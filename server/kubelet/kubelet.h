@@ -227,7 +227,7 @@ KVS_MUST_USE int mounts_describe(struct pod *p,
                                  unsigned attempt,
                                  const struct kubelet_variables *variables,
                                  struct arena *arena,
-                                 struct cri_container_config *to,
+                                 Cri__ContainerConfig *to,
                                  struct kvs_error *error);
 
 /* --- message.c -------------------------------------------------------------------------------- */
@@ -235,7 +235,7 @@ KVS_MUST_USE int mounts_describe(struct pod *p,
 /* Appends why the runtime says that a container has ended, and its last word. */
 void message_read(const struct pod *p,
                   int container,
-                  const struct cri_container *c,
+                  const Cri__ContainerStatus *c,
                   struct buf *to);
 
 /* --- cgroups.c: what a pod may use -------------------------------------------------------------

@@ -6,7 +6,7 @@
 
 enum { MESSAGE_MAX = 4096, OUTPUT_MAX = 2048, OUTPUT_LINES = 80, LOG_END_BYTES = 64 * 1024 };
 
-static bool wants_output(const struct pod *p, int container, const struct cri_container *c)
+static bool wants_output(const struct pod *p, int container, const Cri__ContainerStatus *c)
 {
     struct kvs_view policy =
         kube_json_get_str(pod_container(p, container), "terminationMessagePolicy");
@@ -27,7 +27,7 @@ static void read_output(const struct pod *p, const char *name, unsigned attempt,
     buf_fini(&log);
 }
 
-void message_read(const struct pod *p, int container, const struct cri_container *c, struct buf *to)
+void message_read(const struct pod *p, int container, const Cri__ContainerStatus *c, struct buf *to)
 {
     const char *name = p->worker->containers[container].name;
     const char *reason = cri_text(c->message);
@@ -35,10 +35,10 @@ void message_read(const struct pod *p, int container, const struct cri_container
     struct buf own;
 
     buf_init(&own);
-    folder_path(p, path, "/containers/%s/%u", name, c->meta.attempt);
+    folder_path(p, path, "/containers/%s/%u", name, c->metadata->attempt);
     (void)folder_read_end(path, MESSAGE_MAX, &own);
     if (own.len == 0 && wants_output(p, container, c)) {
-        read_output(p, name, c->meta.attempt, &own);
+        read_output(p, name, c->metadata->attempt, &own);
     }
     buf_append_str(to, reason);
     if (reason[0] != '\0' && own.len > 0) {

@@ -14,10 +14,21 @@ struct mounting {
     struct pod *pod;
     const char *container;
     struct arena *arena;
-    struct cri_container_config *to;
+    Cri__ContainerConfig *to;
     const struct kubelet_variables *variables;
     struct kvs_error *error;
 };
+
+static Cri__MountPropagation propagation_of(yyjson_mut_val *mount)
+{
+    if (kube_json_is(mount, "mountPropagation", "HostToContainer")) {
+        return CRI__MOUNT_PROPAGATION__PROPAGATION_HOST_TO_CONTAINER;
+    }
+    if (kube_json_is(mount, "mountPropagation", "Bidirectional")) {
+        return CRI__MOUNT_PROPAGATION__PROPAGATION_BIDIRECTIONAL;
+    }
+    return CRI__MOUNT_PROPAGATION__PROPAGATION_PRIVATE;
+}
 
 /* Copies the path. */
 static int
@@ -25,14 +36,12 @@ mounts_add(struct mounting *m, const char *target, const char *source, yyjson_mu
 {
     const char *copy = arena_strndup(m->arena, source, strlen(source));
 
-    m->to->mounts[m->to->n_mounts++] = (struct cri_mount){
-        .container_path = target,
-        .host_path = copy,
-        .readonly = kube_json_get_bool(mount, "readOnly") ||
-                    volumes_is_readonly(m->pod, kube_json_get_str(mount, "name")),
-        .propagation = kube_json_is(mount, "mountPropagation", "HostToContainer") ? 1
-                       : kube_json_is(mount, "mountPropagation", "Bidirectional") ? 2
-                                                                                  : 0};
+    *m->to->mounts[m->to->n_mounts++] =
+        (Cri__Mount){.container_path = target,
+                     .host_path = copy,
+                     .readonly = kube_json_get_bool(mount, "readOnly") ||
+                                 volumes_is_readonly(m->pod, kube_json_get_str(mount, "name")),
+                     .propagation = propagation_of(mount)};
     return copy == NULL ? KVS_E_NOMEM : 0;
 }
 
@@ -97,10 +106,10 @@ static int add_devices(struct mounting *m, yyjson_mut_val *container)
     yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(devices);
     yyjson_mut_val *device;
 
-    m->to->devices = arena_calloc(m->arena, yyjson_mut_arr_size(devices), sizeof *m->to->devices);
+    m->to->devices = pbc_list(m->arena, yyjson_mut_arr_size(devices), sizeof **m->to->devices);
     while (m->to->devices != NULL && (device = yyjson_mut_arr_iter_next(&it)) != NULL) {
         struct kvs_view name = kube_json_get_str(device, "name");
-        struct cri_device *to = &m->to->devices[m->to->n_devices++];
+        Cri__Device *to = m->to->devices[m->to->n_devices++];
         char path[PATH_BYTES];
 
         volumes_source(m->pod, name, path);
@@ -116,10 +125,10 @@ static int add_devices(struct mounting *m, yyjson_mut_val *container)
 
 /* --- /etc/hosts ------------------------------------------------------------------------------- */
 
-static bool has_own_hosts(const struct cri_container_config *c)
+static bool has_own_hosts(const Cri__ContainerConfig *c)
 {
     for (size_t i = 0; i < c->n_mounts; i++) {
-        if (strcmp(c->mounts[i].container_path, "/etc/hosts") == 0) {
+        if (strcmp(c->mounts[i]->container_path, "/etc/hosts") == 0) {
             return true;
         }
     }
@@ -189,7 +198,7 @@ int mounts_describe(struct pod *p,
                     unsigned attempt,
                     const struct kubelet_variables *variables,
                     struct arena *arena,
-                    struct cri_container_config *to,
+                    Cri__ContainerConfig *to,
                     struct kvs_error *error)
 {
     yyjson_mut_val *mounts = kube_json_get(container, "volumeMounts");
@@ -203,7 +212,7 @@ int mounts_describe(struct pod *p,
     yyjson_mut_val *mount;
     int err = 0;
 
-    to->mounts = arena_calloc(arena, yyjson_mut_arr_size(mounts) + 2, sizeof *to->mounts);
+    to->mounts = pbc_list(arena, yyjson_mut_arr_size(mounts) + 2, sizeof **to->mounts);
     if (to->mounts == NULL) {
         return KVS_E_NOMEM;
     }

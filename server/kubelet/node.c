@@ -426,7 +426,7 @@ static void node_set_ready(struct kubelet *k, const char *why_not)
 static void node_status_known(void *ctx, const struct cri_result *result)
 {
     struct kubelet *k = ctx;
-    const struct cri_status *status = result->answer;
+    const Cri__StatusResponse *status = result->answer;
     char why[512] = "";
 
     if (k->stopping) {
@@ -437,8 +437,8 @@ static void node_status_known(void *ctx, const struct cri_result *result)
     } else if (status == NULL) {
         (void)snprintf(why, sizeof why, "container runtime is down");
     }
-    for (size_t i = 0; status != NULL && i < status->status.n; i++) {
-        const struct cri_condition *c = &status->status.items[i];
+    for (size_t i = 0; status != NULL && i < status->status->n_conditions; i++) {
+        const Cri__RuntimeCondition *c = status->status->conditions[i];
         bool network = strcmp(cri_text(c->type), "NetworkReady") == 0;
 
         if (!c->status && why[0] == '\0') {
@@ -454,22 +454,22 @@ static void node_status_known(void *ctx, const struct cri_result *result)
 
 static int larger_first(const void *a, const void *b)
 {
-    const struct cri_image *x = a;
-    const struct cri_image *y = b;
+    const Cri__Image *x = *(Cri__Image *const *)a;
+    const Cri__Image *y = *(Cri__Image *const *)b;
 
     return x->size < y->size   ? 1
            : x->size > y->size ? -1
                                : strcmp(cri_text(x->id), cri_text(y->id));
 }
 
-static void write_image(const struct cri_image *image, struct buf *to)
+static void write_image(const Cri__Image *image, struct buf *to)
 {
     const char *gap = "";
 
     buf_append_str(to, "{\"names\":[");
-    for (size_t i = 0; i < image->digests.n + image->tags.n; i++) {
-        const char *name = i < image->digests.n ? image->digests.items[i]
-                                                : image->tags.items[i - image->digests.n];
+    for (size_t i = 0; i < image->n_repo_digests + image->n_repo_tags; i++) {
+        const char *name = i < image->n_repo_digests ? image->repo_digests[i]
+                                                     : image->repo_tags[i - image->n_repo_digests];
 
         buf_append_str(to, gap);
         write_text(to, name);
@@ -481,31 +481,31 @@ static void write_image(const struct cri_image *image, struct buf *to)
 static void node_images_known(void *ctx, const struct cri_result *result)
 {
     struct kubelet *k = ctx;
-    const struct cri_image_list *list = result->answer;
+    const Cri__ListImagesResponse *list = result->answer;
     struct buf *to = &k->node.images;
 
     if (k->stopping) {
         return;
     }
     if (list != NULL) {
-        if (list->n > 0) {
-            qsort(list->items, list->n, sizeof *list->items, larger_first);
+        if (list->n_images > 0) {
+            qsort(list->images, list->n_images, sizeof(Cri__Image *), larger_first);
         }
         buf_clear(to);
         buf_append_str(to, "[");
-        for (size_t i = 0; i < list->n && i < k->settings.status_images; i++) {
+        for (size_t i = 0; i < list->n_images && i < k->settings.status_images; i++) {
             buf_append_str(to, i > 0 ? "," : "");
-            write_image(&list->items[i], to);
+            write_image(list->images[i], to);
         }
         buf_append_str(to, "]");
     }
-    cri_call(k->cri, CRI_STATUS, &(struct cri_nothing){0}, CALL_MS, node_status_known, k);
+    cri_call(k->cri, CRI_STATUS, NULL, CALL_MS, node_status_known, k);
 }
 
 static void node_version_known(void *ctx, const struct cri_result *result)
 {
     struct kubelet *k = ctx;
-    const struct cri_version *version = result->answer;
+    const Cri__VersionResponse *version = result->answer;
 
     if (k->stopping) {
         return;
@@ -516,14 +516,14 @@ static void node_version_known(void *ctx, const struct cri_result *result)
         (void)snprintf(k->node.runtime_version, sizeof k->node.runtime_version, "%s",
                        cri_text(version->runtime_version));
     }
-    cri_call(k->cri, CRI_LIST_IMAGES, &(struct cri_nothing){0}, CALL_MS, node_images_known, k);
+    cri_call(k->cri, CRI_LIST_IMAGES, NULL, CALL_MS, node_images_known, k);
 }
 
 static void node_look(struct loop_timer *t)
 {
     struct kubelet *k = container_of(t, struct kubelet, node.report_timer);
 
-    cri_call(k->cri, CRI_VERSION, &(struct cri_version){.version = "0.1.0"}, CALL_MS,
+    cri_call(k->cri, CRI_VERSION, &(Cri__VersionRequest){.version = "0.1.0"}, CALL_MS,
              node_version_known, k);
 }
 

@@ -272,15 +272,16 @@ static void pipes_changed(void *ctx)
 }
 
 /* False: it does not say. */
-static bool read_state(const struct cri_info *config, struct arena *arena, char path[PATH_BYTES])
+static bool
+read_state(const Cri__StatusResponse *config, struct arena *arena, char path[PATH_BYTES])
 {
     const struct kube_json_limits limits = kube_json_limits_default();
     const yyjson_alc alc = kube_json_arena(arena);
     yyjson_mut_doc *doc;
     struct kvs_view state;
 
-    if (kube_json_read(view_str(cri_pairs_get(&config->info, "config")), &limits, &alc, &doc,
-                       NULL) != 0) {
+    if (kube_json_read(view_str(cri_pairs_get(CRI_PAIRS(config, info), "config")), &limits, &alc,
+                       &doc, NULL) != 0) {
         return false;
     }
     state = kube_json_get_str(yyjson_mut_doc_get_root(doc), "stateDir");
@@ -290,7 +291,7 @@ static bool read_state(const struct cri_info *config, struct arena *arena, char 
 
 struct pipes *pipes_guard(struct kubelet *k,
                           struct rpc_call *call,
-                          const struct cri_info *config,
+                          const Cri__StatusResponse *config,
                           const char *container)
 {
     struct pipes *p = kvs_calloc(1, sizeof *p);

@@ -19,7 +19,7 @@ struct pipes;
  * of itself (CRI_CONFIG). NULL: it says nothing of use, and things take their course. */
 struct pipes *pipes_guard(struct kubelet *k,
                           struct rpc_call *call,
-                          const struct cri_info *config,
+                          const Cri__StatusResponse *config,
                           const char *container);
 
 /* NULL is allowed. */

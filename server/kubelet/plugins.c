@@ -51,7 +51,7 @@ void plugin_refuse(struct plugin *p, const char *why)
              LOG_STR("why", why));
     p->state = PLUGIN_NEW;
     p->failures++;
-    csi_call(p->registration, CSI_NOTIFY, &(struct csi_registered){.error = why}, ANSWER_MS,
+    csi_call(p->registration, CSI_NOTIFY, &(Plugin__RegistrationStatus){.error = why}, ANSWER_MS,
              plugin_notified, NULL);
     loop_timer_start(&p->retry, (uint64_t)RETRY_MS << doublings);
 }
@@ -61,8 +61,8 @@ void plugin_accepted(struct plugin *p)
     p->state = PLUGIN_TOLD;
     p->failures = 0;
     log_info(p->kubelet->log, "a storage driver is registered", LOG_STR("driver", p->member.name));
-    csi_call(p->registration, CSI_NOTIFY, &(struct csi_registered){.ok = true}, ANSWER_MS,
-             plugin_notified, NULL);
+    csi_call(p->registration, CSI_NOTIFY, &(Plugin__RegistrationStatus){.plugin_registered = true},
+             ANSWER_MS, plugin_notified, NULL);
 }
 
 /* True if a call has failed, or nobody wants to know any more. */
@@ -86,14 +86,14 @@ static bool plugin_has_failed(struct plugin *p, const struct csi_result *result)
 static void plugin_can(void *ctx, const struct csi_result *result)
 {
     struct plugin *p = ctx;
-    const struct csi_capabilities *all = result->answer;
+    const Csi__NodeGetCapabilitiesResponse *all = result->answer;
 
     if (plugin_has_failed(p, result)) {
         return;
     }
     p->can = 0;
-    for (size_t i = 0; i < all->n; i++) {
-        unsigned type = all->items[i].rpc != NULL ? (unsigned)all->items[i].rpc->type : 0;
+    for (size_t i = 0; i < all->n_capabilities; i++) {
+        unsigned type = (unsigned)all->capabilities[i]->rpc->type;
 
         p->can |= type < 32 ? 1U << type : 0;
     }
@@ -103,58 +103,58 @@ static void plugin_can(void *ctx, const struct csi_result *result)
 }
 
 /* The answer goes with the callback. */
-static bool plugin_keep(struct plugin *p, const struct csi_node_info *info)
+static bool plugin_keep(struct plugin *p, const Csi__NodeGetInfoResponse *info)
 {
-    const struct csi_pairs *from = &info->topology.segments;
-    struct csi_pair *to = arena_calloc(&p->arena, from->n + 1, sizeof *to);
+    const Csi__Topology *from = info->accessible_topology;
+    struct csi_segment *to = arena_calloc(&p->arena, from->n_segments + 1, sizeof *to);
 
-    for (size_t i = 0; i < from->n && to != NULL; i++) {
-        if (arena_copy(&p->arena, from->items[i].key, &to[i].key) != 0 ||
-            arena_copy(&p->arena, from->items[i].value, &to[i].value) != 0) {
+    for (size_t i = 0; i < from->n_segments && to != NULL; i++) {
+        if (arena_copy(&p->arena, pbc_view(from->segments[i]->key), &to[i].key) != 0 ||
+            arena_copy(&p->arena, pbc_view(from->segments[i]->value), &to[i].value) != 0) {
             return false;
         }
     }
     p->member.info =
-        (struct csi_node_info){.id = arena_strndup(&p->arena, info->id, strlen(info->id)),
-                               .volumes_max = info->volumes_max,
-                               .topology.segments = {to, from->n}};
+        (struct csi_node_info){.id = arena_strndup(&p->arena, info->node_id, strlen(info->node_id)),
+                               .volumes_max = info->max_volumes_per_node,
+                               .topology = to,
+                               .n_topology = from->n_segments};
     return to != NULL && p->member.info.id != NULL;
 }
 
 static void plugin_node_known(void *ctx, const struct csi_result *result)
 {
     struct plugin *p = ctx;
-    const struct csi_node_info *info = result->answer;
+    const Csi__NodeGetInfoResponse *info = result->answer;
 
     if (plugin_has_failed(p, result)) {
         return;
     }
-    if (info->id == NULL || info->id[0] == '\0') {
+    if (info->node_id[0] == '\0') {
         plugin_refuse(p, "error adding CSI driver node info: driverNodeID must not be empty");
     } else if (!plugin_keep(p, info)) {
         plugin_refuse(p, "out of memory");
     } else {
-        csi_call(p->driver, CSI_GET_CAPABILITIES, &(struct csi_nothing){0}, CSI_CALL_MS, plugin_can,
-                 p);
+        csi_call(p->driver, CSI_GET_CAPABILITIES, NULL, CSI_CALL_MS, plugin_can, p);
     }
 }
 
 /* Errors in words. */
-static bool plugin_take(struct plugin *p, const struct csi_plugin_info *info, struct buf *why)
+static bool plugin_take(struct plugin *p, const Plugin__Info *info, struct buf *why)
 {
-    const char *name = info->name != NULL ? info->name : "";
-    const char *endpoint = info->endpoint != NULL ? info->endpoint : "";
+    const char *name = info->name;
+    const char *endpoint = info->endpoint;
 
-    if (info->type == NULL || strcmp(info->type, "CSIPlugin") != 0) {
-        buf_printf(why, "no handler registered for plugin type: %.60s at socket %.150s",
-                   info->type != NULL ? info->type : "", p->path);
+    if (strcmp(info->type, "CSIPlugin") != 0) {
+        buf_printf(why, "no handler registered for plugin type: %.60s at socket %.150s", info->type,
+                   p->path);
         return false;
     }
     if (name[0] == '\0' || strchr(name, '/') != NULL || name[0] == '.') {
         buf_printf(why, "\"%.100s\" is no name of a CSI driver", name);
         return false;
     }
-    if (!csi_versions_fit(info->versions, info->n_versions, why)) {
+    if (!csi_versions_fit(info->supported_versions, info->n_supported_versions, why)) {
         return false;
     }
     csi_free(p->driver);
@@ -179,8 +179,7 @@ static void plugin_told(void *ctx, const struct csi_result *result)
     arena_reset(&p->arena);
     p->member = (struct csi_member){0};
     if (plugin_take(p, result->answer, &why)) {
-        csi_call(p->driver, CSI_GET_NODE, &(struct csi_nothing){0}, CSI_CALL_MS, plugin_node_known,
-                 p);
+        csi_call(p->driver, CSI_GET_NODE, NULL, CSI_CALL_MS, plugin_node_known, p);
     } else {
         buf_append_u8(&why, 0);
         plugin_refuse(p, why.failed ? "out of memory" : (const char *)why.data);
@@ -190,7 +189,7 @@ static void plugin_told(void *ctx, const struct csi_result *result)
 
 static void plugin_ask(struct plugin *p)
 {
-    csi_call(p->registration, CSI_GET_INFO, &(struct csi_nothing){0}, ANSWER_MS, plugin_told, p);
+    csi_call(p->registration, CSI_GET_INFO, NULL, ANSWER_MS, plugin_told, p);
 }
 
 static void plugin_retry(struct loop_timer *t)

@@ -182,7 +182,7 @@ static void pod_remove(struct pod *p)
         pod_free(p);
         return;
     }
-    cri_call(p->kubelet->cri, CRI_REMOVE_SANDBOX, &(struct cri_name){p->worker->sandbox_id}, 0,
+    cri_call(p->kubelet->cri, CRI_REMOVE_SANDBOX, CRI_SANDBOX(p->worker->sandbox_id), 0,
              pod_removed, p);
 }
 

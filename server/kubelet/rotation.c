@@ -95,7 +95,7 @@ static void rotate(struct kubelet *k, const char *path, const char *id)
         kvs_free(t);
         return;
     }
-    cri_call(k->cri, CRI_REOPEN_LOG, &(struct cri_name){id}, CALL_MS, log_reopened, t);
+    cri_call(k->cri, CRI_REOPEN_LOG, CRI_CONTAINER(id), CALL_MS, log_reopened, t);
 }
 
 static void log_begun(void *ctx, const struct cri_result *result)
@@ -116,7 +116,7 @@ static void look_at(struct pod *p, const struct kubelet_container *c)
     rotation_path(p, c->name, c->restarts, path);
     if (stat(path, &st) != 0) {
         /* A kubelet that ended between the two steps of a rotation leaves no log. */
-        cri_call(k->cri, CRI_REOPEN_LOG, &(struct cri_name){c->run.id}, CALL_MS, log_begun, k);
+        cri_call(k->cri, CRI_REOPEN_LOG, CRI_CONTAINER(c->run.id), CALL_MS, log_begun, k);
     } else if (st.st_size >= k->settings.log_bytes) {
         rotate(k, path, c->run.id);
     }

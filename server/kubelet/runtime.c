@@ -51,7 +51,7 @@ static void leftover_removed(void *ctx, const struct cri_result *result)
 
 /* Nobody's, or one that its pod has replaced: stopped first, removed by a later look. One at a
  * time, since that may take longer than a look. */
-static void remove_sandbox(struct kubelet *k, const struct cri_sandbox *s)
+static void remove_sandbox(struct kubelet *k, const Cri__PodSandbox *s)
 {
     bool runs = s->state == CRI_SANDBOX_READY;
 
@@ -61,37 +61,41 @@ static void remove_sandbox(struct kubelet *k, const struct cri_sandbox *s)
     k->runtime.removing = true;
     if (runs) {
         log_info(k->log, "stopping a sandbox that belongs to no pod",
-                 LOG_STR("name", cri_text(s->meta.name)), LOG_STR("id", s->id));
+                 LOG_STR("name", s->metadata->name), LOG_STR("id", s->id));
     }
-    cri_call(k->cri, runs ? CRI_STOP_SANDBOX : CRI_REMOVE_SANDBOX, &(struct cri_name){s->id},
-             REMOVE_MS, leftover_removed, k);
+    cri_call(k->cri, runs ? CRI_STOP_SANDBOX : CRI_REMOVE_SANDBOX, CRI_SANDBOX(s->id), REMOVE_MS,
+             leftover_removed, k);
 }
 
 /* Its address, for a pod whose status does not have it. */
 static void sandbox_known(void *ctx, const struct cri_result *result)
 {
     struct kubelet *k = ctx;
-    const struct cri_sandbox_status *status = result->answer;
-    struct pod *p = status != NULL && !k->stopping ? owner_of(k, &status->status.labels) : NULL;
+    const Cri__PodSandboxStatusResponse *status = result->answer;
+    struct pod *p =
+        status != NULL && !k->stopping ? owner_of(k, CRI_PAIRS(status->status, labels)) : NULL;
 
     if (p != NULL && p->worker->ip == NULL) {
-        const char *const ips[2] = {status->status.ip, cri_sandbox_second_ip(&status->status)};
+        const char *const ips[2] = {cri_sandbox_ip(status->status),
+                                    cri_sandbox_second_ip(status->status)};
 
-        kubelet_worker_see_sandbox(p->worker, status->status.id, ips, status->status.meta.attempt,
-                                   status->status.state == CRI_SANDBOX_READY, kubelet_now_ms(k));
+        kubelet_worker_see_sandbox(p->worker, status->status->id, ips,
+                                   status->status->metadata->attempt,
+                                   status->status->state == CRI_SANDBOX_READY, kubelet_now_ms(k));
         pod_step(p);
     }
 }
 
-static const struct cri_sandbox *newest_of(const struct pod *p, const struct cri_sandbox_list *list)
+static const Cri__PodSandbox *newest_of(const struct pod *p,
+                                        const Cri__ListPodSandboxResponse *list)
 {
-    const struct cri_sandbox *newest = NULL;
+    const Cri__PodSandbox *newest = NULL;
 
-    for (size_t i = 0; i < list->n; i++) {
-        const struct cri_sandbox *s = &list->items[i];
+    for (size_t i = 0; i < list->n_items; i++) {
+        const Cri__PodSandbox *s = list->items[i];
 
-        if (strcmp(cri_text(s->meta.uid), p->worker->uid) == 0 &&
-            (newest == NULL || s->meta.attempt > newest->meta.attempt)) {
+        if (strcmp(s->metadata->uid, p->worker->uid) == 0 &&
+            (newest == NULL || s->metadata->attempt > newest->metadata->attempt)) {
             newest = s;
         }
     }
@@ -99,9 +103,9 @@ static const struct cri_sandbox *newest_of(const struct pod *p, const struct cri
 }
 
 /* As containerd tells it. */
-static bool says_running(const struct cri_info *info)
+static bool says_running(const Cri__PodSandboxStatusResponse *info)
 {
-    const char *json = info != NULL ? cri_pairs_get(&info->info, "info") : "";
+    const char *json = info != NULL ? cri_pairs_get(CRI_PAIRS(info, info), "info") : "";
     yyjson_doc *doc = yyjson_read(json, strlen(json), 0);
     bool is =
         yyjson_equals_str(yyjson_obj_get(yyjson_doc_get_root(doc), "processStatus"), "running");
@@ -135,42 +139,43 @@ static void sandbox_checked(void *ctx, const struct cri_result *result)
 
 /* A containerd that was killed calls a sandbox not ready, too, if its process did not answer within
  * ten seconds. True: that is being found out. */
-static bool check_sandbox(struct pod *p, const struct cri_sandbox *s)
+static bool check_sandbox(struct pod *p, const Cri__PodSandbox *s)
 {
     if (!kubelet_worker_runs_whole(p->worker)) {
         return false;
     }
-    kubelet_worker_see_sandbox(p->worker, s->id, NULL, s->meta.attempt, true,
+    kubelet_worker_see_sandbox(p->worker, s->id, NULL, s->metadata->attempt, true,
                                kubelet_now_ms(p->kubelet));
     if (!p->checking_sandbox) {
         p->checking_sandbox = true;
         p->under_way++;
-        cri_call(p->kubelet->cri, CRI_SANDBOX_INFO, &(struct cri_verbose){s->id, true}, CALL_MS,
+        cri_call(p->kubelet->cri, CRI_SANDBOX_STATUS, CRI_SANDBOX_QUERY(s->id, true), CALL_MS,
                  sandbox_checked, p);
     }
     return true;
 }
 
-static void see_sandboxes(struct pod *p, const struct cri_sandbox_list *list)
+static void see_sandboxes(struct pod *p, const Cri__ListPodSandboxResponse *list)
 {
     struct kubelet *k = p->kubelet;
-    const struct cri_sandbox *newest = newest_of(p, list);
+    const Cri__PodSandbox *newest = newest_of(p, list);
     bool ready = newest != NULL && newest->state == CRI_SANDBOX_READY;
 
-    for (size_t i = 0; newest != NULL && i < list->n; i++) {
-        if (&list->items[i] != newest &&
-            strcmp(cri_text(list->items[i].meta.uid), p->worker->uid) == 0) {
-            remove_sandbox(k, &list->items[i]);
+    for (size_t i = 0; newest != NULL && i < list->n_items; i++) {
+        if (list->items[i] != newest &&
+            strcmp(list->items[i]->metadata->uid, p->worker->uid) == 0) {
+            remove_sandbox(k, list->items[i]);
         }
     }
     if (newest != NULL && !ready && check_sandbox(p, newest)) {
         return;
     }
     kubelet_worker_see_sandbox(p->worker, newest != NULL ? newest->id : NULL, NULL,
-                               newest != NULL ? newest->meta.attempt : 0, ready, kubelet_now_ms(k));
+                               newest != NULL ? newest->metadata->attempt : 0, ready,
+                               kubelet_now_ms(k));
     if (ready && p->worker->ip == NULL && !p->worker->host_network) {
-        cri_call(k->cri, CRI_SANDBOX_STATUS, &(struct cri_name){newest->id}, CALL_MS, sandbox_known,
-                 k);
+        cri_call(k->cri, CRI_SANDBOX_STATUS, CRI_SANDBOX_QUERY(newest->id, false), CALL_MS,
+                 sandbox_known, k);
     }
 }
 
@@ -194,17 +199,17 @@ static int index_of(const struct pod *p, const char *name)
 }
 
 /* Its object has, while there was no kubelet to notice. */
-static bool was_changed_meanwhile(const struct pod *p, int at, const struct cri_container *c)
+static bool was_changed_meanwhile(const struct pod *p, int at, const Cri__Container *c)
 {
     const struct kubelet_container *known = &p->worker->containers[at];
 
     return c->state == CRI_RUNNING && !known->outdated && known->doing == KUBELET_DO_COUNT &&
            (known->role == KUBELET_MAIN || known->role == KUBELET_SIDECAR) &&
-           cri_is_outdated(&c->annotations, pod_container(p, at));
+           cri_is_outdated(CRI_PAIRS(c, annotations), pod_container(p, at));
 }
 
 /* Never may two run. */
-static void stop_replaced(struct pod *p, const struct cri_container *c)
+static void stop_replaced(struct pod *p, const Cri__Container *c)
 {
     struct kubelet *k = p->kubelet;
     int64_t grace_s = p->worker->grace_s;
@@ -213,31 +218,31 @@ static void stop_replaced(struct pod *p, const struct cri_container *c)
         k->runtime.removing = true;
         log_warn(k->log, "stopping a container that another one has replaced",
                  LOG_STR("pod", p->worker->name), LOG_STR("id", c->id));
-        cri_call(k->cri, CRI_STOP, &(struct cri_stop){c->id, grace_s},
+        cri_call(k->cri, CRI_STOP, CRI_STOP_IN(c->id, grace_s),
                  REMOVE_MS + (unsigned)grace_s * 1000, leftover_removed, k);
     }
 }
 
 /* An attempt before the current one. The last one stays, for its logs. */
-static void see_earlier(struct pod *p, int at, const struct cri_container *c)
+static void see_earlier(struct pod *p, int at, const Cri__Container *c)
 {
     struct kubelet *k = p->kubelet;
     const struct kubelet_container *known = &p->worker->containers[at];
-    bool is_last = c->meta.attempt + 1 == known->restarts;
+    bool is_last = c->metadata->attempt + 1 == known->restarts;
 
     if (c->state == CRI_RUNNING || c->state == CRI_UNKNOWN) {
         stop_replaced(p, c);
     } else if (!is_last) {
-        rotation_remove(p, known->name, c->meta.attempt);
-        cri_call(k->cri, CRI_REMOVE, &(struct cri_name){c->id}, CALL_MS, container_removed, k);
+        rotation_remove(p, known->name, c->metadata->attempt);
+        cri_call(k->cri, CRI_REMOVE, CRI_CONTAINER(c->id), CALL_MS, container_removed, k);
     } else if (c->state == CRI_EXITED && !known->has_last) {
         carry_inspect(p, at, c->id);
     }
 }
 
-static void see_container(struct pod *p, const struct cri_container *c)
+static void see_container(struct pod *p, const Cri__Container *c)
 {
-    int at = index_of(p, cri_pairs_get(&c->labels, CRI_CONTAINER_NAME));
+    int at = index_of(p, cri_pairs_get(CRI_PAIRS(c, labels), CRI_CONTAINER_NAME));
     struct kubelet_container *known = at >= 0 ? &p->worker->containers[at] : NULL;
     enum kubelet_state state = c->state == CRI_RUNNING   ? KUBELET_RUNNING
                                : c->state == CRI_CREATED ? KUBELET_WAITING
@@ -246,7 +251,7 @@ static void see_container(struct pod *p, const struct cri_container *c)
     if (known == NULL) {
         return;
     }
-    if (c->meta.attempt < known->restarts) {
+    if (c->metadata->attempt < known->restarts) {
         see_earlier(p, at, c);
         return;
     }
@@ -270,17 +275,17 @@ static void see_missing(struct pod *p)
 static void containers_listed(void *ctx, const struct cri_result *result)
 {
     struct kubelet *k = ctx;
-    const struct cri_container_list *list = result->answer;
+    const Cri__ListContainersResponse *list = result->answer;
 
     if (list == NULL || k->stopping) {
         look_end(k, false);
         return;
     }
-    for (size_t i = 0; i < list->n; i++) {
-        struct pod *p = owner_of(k, &list->items[i].labels);
+    for (size_t i = 0; i < list->n_containers; i++) {
+        struct pod *p = owner_of(k, CRI_PAIRS(list->containers[i], labels));
 
         if (p != NULL && is_settled(p)) {
-            see_container(p, &list->items[i]);
+            see_container(p, list->containers[i]);
         }
     }
     LIST_FOREACH_SAFE(it, after, &k->pods)
@@ -304,15 +309,16 @@ static void containers_listed(void *ctx, const struct cri_result *result)
 }
 
 /* Sandboxes of pods that are gone; once there are none, what else they have left. */
-static void clean_up(struct kubelet *k, const struct cri_sandbox_list *list)
+static void clean_up(struct kubelet *k, const Cri__ListPodSandboxResponse *list)
 {
     uint64_t now_ms = loop_now_ms(k->loop);
     bool clean = true;
 
-    for (size_t i = 0; i < list->n; i++) {
-        const struct cri_sandbox *s = &list->items[i];
+    for (size_t i = 0; i < list->n_items; i++) {
+        const Cri__PodSandbox *s = list->items[i];
 
-        if (cri_pairs_get(&s->labels, CRI_POD_UID)[0] != '\0' && owner_of(k, &s->labels) == NULL) {
+        if (cri_pairs_get(CRI_PAIRS(s, labels), CRI_POD_UID)[0] != '\0' &&
+            owner_of(k, CRI_PAIRS(s, labels)) == NULL) {
             remove_sandbox(k, s);
             clean = false;
         }
@@ -327,7 +333,7 @@ static void clean_up(struct kubelet *k, const struct cri_sandbox_list *list)
 static void sandboxes_listed(void *ctx, const struct cri_result *result)
 {
     struct kubelet *k = ctx;
-    const struct cri_sandbox_list *list = result->answer;
+    const Cri__ListPodSandboxResponse *list = result->answer;
 
     if (list == NULL || k->stopping) {
         if (!k->stopping && !k->runtime.failing) {
@@ -347,7 +353,7 @@ static void sandboxes_listed(void *ctx, const struct cri_result *result)
             see_sandboxes(p, list);
         }
     }
-    cri_call(k->cri, CRI_LIST_CONTAINERS, &(struct cri_nothing){0}, CALL_MS, containers_listed, k);
+    cri_call(k->cri, CRI_LIST_CONTAINERS, NULL, CALL_MS, containers_listed, k);
 }
 
 /* --- when ------------------------------------------------------------------------------------- */
@@ -358,7 +364,7 @@ static void look(struct loop_timer *t)
 
     k->runtime.looking = true;
     k->runtime.began_ms = loop_now_ms(k->loop);
-    cri_call(k->cri, CRI_LIST_SANDBOXES, &(struct cri_nothing){0}, CALL_MS, sandboxes_listed, k);
+    cri_call(k->cri, CRI_LIST_SANDBOXES, NULL, CALL_MS, sandboxes_listed, k);
 }
 
 void runtime_look(struct kubelet *k)

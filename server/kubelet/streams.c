@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "base/alloc.h"
-#include "base/pb_wire.h"
 #include "base/view.h"
 #include "kube/relay/params.h"
 #include "kube/relay/relay.h"
@@ -12,7 +11,7 @@
 #include "pipes.h"
 #include "serve.h"
 
-enum { CALL_MS = 10 * 1000, VARINT_MAX = 10 };
+enum { CALL_MS = 10 * 1000 };
 
 struct passing {
     struct kubelet *kubelet;
@@ -122,7 +121,7 @@ static void passing_configured(void *ctx, const struct cri_result *result)
 static void passing_answered(void *ctx, const struct cri_result *result)
 {
     struct passing *p = ctx;
-    const struct cri_name *url = result->answer;
+    const Cri__StreamResponse *url = result->answer;
 
     if (p->kubelet->stopping) {
         passing_free(p); /* likewise */
@@ -133,12 +132,12 @@ static void passing_answered(void *ctx, const struct cri_result *result)
         passing_free(p);
         return;
     }
-    p->url = copy_text(p->call, cri_text(url->id));
+    p->url = copy_text(p->call, url->url);
     if (p->url == NULL) {
         rpc_fail(p->call, RPC_RESOURCE_EXHAUSTED, "out of memory");
         passing_free(p);
     } else if (p->container != NULL && strcmp(p->kubelet->node.runtime_name, "containerd") == 0) {
-        cri_call(p->kubelet->cri, CRI_CONFIG, &(struct cri_detailed){.verbose = true}, CALL_MS,
+        cri_call(p->kubelet->cri, CRI_STATUS, &(Cri__StatusRequest){.verbose = true}, CALL_MS,
                  passing_configured, p);
     } else {
         passing_begin(p);
@@ -146,10 +145,8 @@ static void passing_answered(void *ctx, const struct cri_result *result)
 }
 
 /* `container`: as in struct passing. */
-static void pass(const struct serve_request *r,
-                 enum cri_method method,
-                 const void *request,
-                 const char *container)
+static void
+pass(const struct serve_request *r, enum cri_method method, void *request, const char *container)
 {
     struct passing *p = kvs_calloc(1, sizeof *p);
 
@@ -201,61 +198,66 @@ static bool is_on(const struct serve_request *r, const char *name)
     return relay_params_bool(r->query, name);
 }
 
-/* All values of an option, in order. False: out of memory, or a broken escape. */
-static bool all_options(const struct serve_request *r, const char *name, struct cri_texts *to)
+/* All values of an option, in order. False: out of memory, a broken escape, or a NUL. */
+static bool
+all_options(const struct serve_request *r, const char *name, const char ***ret_items, size_t *ret_n)
 {
     struct arena *arena = rpc_call_arena(r->call);
     struct kvs_view query = r->query;
     struct kvs_view found;
     struct kvs_view raw;
+    const char **items;
     size_t n = 1;
 
     for (size_t i = 0; i < query.len; i++) {
         n += ((const char *)query.data)[i] == '&';
     }
-    to->items = arena_calloc(arena, n, sizeof *to->items);
-    while (to->items != NULL && relay_params_next(&query, &found, &raw)) {
+    items = arena_calloc(arena, n, sizeof *items);
+    *ret_items = items;
+    *ret_n = 0;
+    while (items != NULL && relay_params_next(&query, &found, &raw)) {
         struct kvs_view text;
 
         if (!view_equal_str(found, name)) {
             continue;
         }
-        if (kube_percent_decode(arena, raw, true, &text) != 0) {
+        if (kube_percent_decode(arena, raw, true, &text) != 0 ||
+            (text.len > 0 && memchr(text.data, 0, text.len) != NULL)) {
             return false;
         }
-        to->items[to->n] = arena_strndup(arena, text.len > 0 ? text.data : "", text.len);
-        if (to->items[to->n++] == NULL) {
+        items[*ret_n] = arena_strndup(arena, text.len > 0 ? text.data : "", text.len);
+        if (items[(*ret_n)++] == NULL) {
             return false;
         }
     }
-    return to->items != NULL;
+    return items != NULL;
 }
 
 void serve_exec(const struct serve_request *r)
 {
-    struct cri_exec request = {.container_id = asked_container(r),
-                               .tty = is_on(r, "tty"),
-                               .in = is_on(r, "input"),
-                               .out = is_on(r, "output"),
-                               .err = is_on(r, "error")};
+    Cri__ExecRequest request = {.container_id = asked_container(r),
+                                .tty = is_on(r, "tty"),
+                                .stdin = is_on(r, "input"),
+                                .stdout = is_on(r, "output"),
+                                .stderr = is_on(r, "error")};
 
     if (request.container_id == NULL) {
         return;
     }
-    if (!all_options(r, "command", &request.command)) {
+    if (!all_options(r, "command", &request.cmd, &request.n_cmd)) {
         serve_text(r->call, 400, "the command cannot be read");
         return;
     }
-    pass(r, CRI_EXEC, &request, request.in && !request.tty ? request.container_id : NULL);
+    pass(r, CRI_EXEC, &request, request.stdin && !request.tty ? request.container_id : NULL);
 }
 
 void serve_attach(const struct serve_request *r)
 {
-    const struct cri_attach request = {.container_id = asked_container(r),
-                                       .tty = is_on(r, "tty"),
-                                       .in = is_on(r, "input"),
-                                       .out = is_on(r, "output"),
-                                       .err = is_on(r, "error")};
+    Cri__AttachRequest request = {.container_id = asked_container(r),
+                                  .tty = is_on(r, "tty"),
+                                  .stdin = is_on(r, "input"),
+                                  .stdout = is_on(r, "output"),
+                                  .stderr = is_on(r, "error")};
 
     if (request.container_id != NULL) {
         pass(r, CRI_ATTACH, &request, NULL);
@@ -265,26 +267,25 @@ void serve_attach(const struct serve_request *r)
 void serve_port_forward(const struct serve_request *r)
 {
     const struct pod *p = asked_pod(r, r->n_parts == 4);
-    struct cri_port_forward request = {0};
-    struct cri_texts ports = {0};
-    uint8_t packed[64 * VARINT_MAX];
-    uint8_t *at = packed;
+    int32_t numbers[64];
+    Cri__PortForwardRequest request = {.port = numbers};
+    const char **ports;
+    size_t n_ports;
 
     if (p == NULL) {
         return;
     }
-    if (p->worker->sandbox != KUBELET_SANDBOX_READY || !all_options(r, "port", &ports)) {
+    if (p->worker->sandbox != KUBELET_SANDBOX_READY || !all_options(r, "port", &ports, &n_ports)) {
         serve_text(r->call, 404, "not able to find pod sandbox for \"%s\"", p->worker->name);
         return;
     }
-    for (size_t i = 0; i < ports.n && i < 64; i++) {
+    for (size_t i = 0; i < n_ports && i < ARRAY_LEN(numbers); i++) {
         int64_t port;
 
-        if (relay_params_number(view_str(ports.items[i]), &port)) {
-            at = pb_put_varint(at, (uint64_t)port);
+        if (relay_params_number(view_str(ports[i]), &port)) {
+            numbers[request.n_port++] = (int32_t)port;
         }
     }
-    request.sandbox_id = p->worker->sandbox_id;
-    request.ports = view_make(packed, (size_t)(at - packed));
+    request.pod_sandbox_id = p->worker->sandbox_id;
     pass(r, CRI_PORT_FORWARD, &request, NULL);
 }

@@ -32,13 +32,14 @@ static void fuzz_value(struct kvs_view value)
     static const struct seal_cipher *const ciphers[] = {&seal_aescbc, &seal_aesgcm, &seal_secretbox,
                                                         &seal_seed};
     const struct seal_key key = {.len = 32};
-    struct kms_envelope e;
+    Kms__EncryptedObject *e;
     struct arena arena;
     struct buf plain;
 
     arena_init(&arena, 0);
-    if (pb_decode(&arena, value, &kms_pb_envelope, &e) == 0 && kms_envelope_check(&e) == NULL) {
-        kvs_assert(e.source.len > 0 && e.key_id.len > 0);
+    e = pbc_unpack(&arena, &kms__encrypted_object__descriptor, value);
+    if (e != NULL && kms_envelope_check(e) == NULL) {
+        kvs_assert(e->encrypted_dek_source.len > 0 && e->key_id.len > 0);
     }
     arena_fini(&arena);
     buf_init(&plain);

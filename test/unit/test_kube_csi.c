@@ -48,9 +48,9 @@ static void write_pairs(struct buf *to, const struct csi_pairs *pairs)
 {
     for (size_t i = 0; i < pairs->n; i++) {
         buf_append_str(to, i > 0 ? "," : " ");
-        buf_append_view(to, pairs->items[i].key);
+        buf_append_view(to, pbc_view(pairs->items[i]->key));
         buf_append_str(to, "=");
-        buf_append_view(to, pairs->items[i].value);
+        buf_append_view(to, pbc_view(pairs->items[i]->value));
     }
 }
 
@@ -65,7 +65,7 @@ static void describe(const char *driver_text,
     yyjson_mut_doc *pod = doc_of(POD);
     yyjson_mut_doc *volume = doc_of(volume_text);
     yyjson_mut_doc *bound = bound_text != NULL ? doc_of(bound_text) : NULL;
-    struct csi_volume_capability capability;
+    Csi__VolumeCapability *capability;
     struct csi_driver driver;
     struct csi_source source;
     struct csi_pairs context;
@@ -76,18 +76,18 @@ static void describe(const char *driver_text,
     assert_true(csi_source_read(yyjson_mut_doc_get_root(pod), yyjson_mut_doc_get_root(volume),
                                 yyjson_mut_doc_get_root(bound), &arena, &source));
     if (csi_driver_takes(&driver, &source, to)) {
-        static const struct csi_mount no_files = {.fs_type = "device"};
-        const struct csi_mount *mount;
+        static const Csi__MountVolume no_files = {.fs_type = "device"};
+        const Csi__MountVolume *mount;
 
         assert_int_equal(csi_read_capability(&source, can, 2000, &arena, &capability), 0);
         assert_int_equal(csi_read_context(&source, &driver, yyjson_mut_doc_get_root(pod),
                                           view_make(NULL, 0), &arena, &context),
                          0);
-        mount = capability.block != NULL ? &no_files : capability.mount;
-        buf_printf(to, "%d %s %s %s%s%s%s", capability.access.mode,
+        mount = capability->block != NULL ? &no_files : capability->mount;
+        buf_printf(to, "%d %s %s %s%s%s%s", (int)capability->access_mode->mode,
                    mount->fs_type != NULL ? mount->fs_type : "-",
-                   mount->n_flags > 0 ? mount->flags[0] : "-",
-                   mount->group != NULL ? mount->group : "-",
+                   mount->n_mount_flags > 0 ? mount->mount_flags[0] : "-",
+                   mount->volume_mount_group != NULL ? mount->volume_mount_group : "-",
                    csi_gives_group(&driver, &source) ? " group" : "",
                    source.readonly ? " readonly" : "", driver.attaches ? " attached" : "");
         write_pairs(to, &context);
@@ -160,20 +160,22 @@ static void volumes(void **state)
 /* Drivers refuse a request that says neither, so an empty one is said, too. */
 static void access_types(void **state)
 {
-    static const struct csi_nothing block;
-    static const struct csi_mount mount;
+    Csi__Empty block = {0};
+    Csi__MountVolume mount = {0};
+    Csi__AccessMode access = {.mode = CSI__ACCESS_MODE__MODE__SINGLE_NODE_WRITER};
     static const uint8_t as_device[] = {5 << 3 | 2, 6, 1 << 3 | 2, 0, 3 << 3 | 2, 2, 1 << 3, 1};
     static const uint8_t as_files[] = {5 << 3 | 2, 6, 2 << 3 | 2, 0, 3 << 3 | 2, 2, 1 << 3, 1};
-    struct csi_publish request = {.capability = {.block = &block, .access.mode = 1}};
+    Csi__VolumeCapability capability = {.block = &block, .access_mode = &access};
+    Csi__NodePublishVolumeRequest request = {.volume_capability = &capability};
     struct buf text;
 
     (void)state;
     buf_init(&text);
-    pb_encode(&text, csi_methods[CSI_PUBLISH].request, &request);
+    pbc_pack(&text, pbc_method_types(&csi_methods[CSI_PUBLISH])->input, &request);
     assert_true(view_equal(buf_view(&text), view_make(as_device, sizeof as_device)));
     buf_clear(&text);
-    request.capability = (struct csi_volume_capability){.mount = &mount, .access.mode = 1};
-    pb_encode(&text, csi_methods[CSI_PUBLISH].request, &request);
+    capability = (Csi__VolumeCapability){.mount = &mount, .access_mode = &access};
+    pbc_pack(&text, pbc_method_types(&csi_methods[CSI_PUBLISH])->input, &request);
     assert_true(view_equal(buf_view(&text), view_make(as_files, sizeof as_files)));
     buf_fini(&text);
 }
@@ -189,8 +191,8 @@ static void secrets(void **state)
     arena_init(&arena, 0);
     assert_int_equal(csi_read_secret(yyjson_mut_doc_get_root(good), &arena, &pairs), 0);
     assert_int_equal(pairs.n, 2);
-    assert_true(view_equal(pairs.items[0].value, view_make("xy\0", 3)));
-    assert_int_equal(pairs.items[1].value.len, 0);
+    assert_true(view_equal(pbc_view(pairs.items[0]->value), view_make("xy\0", 3)));
+    assert_int_equal(pairs.items[1]->value.len, 0);
     assert_int_equal(csi_read_secret(yyjson_mut_doc_get_root(bad), &arena, &pairs),
                      KVS_E_MALFORMED);
     arena_fini(&arena);
@@ -200,10 +202,10 @@ static void secrets(void **state)
 
 /* --- drivers ---------------------------------------------------------------------------------- */
 
-static struct csi_pair places[] = {{VIEW_LITERAL("zone"), VIEW_LITERAL("a")},
-                                   {VIEW_LITERAL("rack"), VIEW_LITERAL("7")}};
+static struct csi_segment places[] = {{VIEW_LITERAL("zone"), VIEW_LITERAL("a")},
+                                      {VIEW_LITERAL("rack"), VIEW_LITERAL("7")}};
 static const struct csi_member known = {
-    .name = "d", .info = {.id = "me", .volumes_max = 9, .topology.segments = {places, 2}}};
+    .name = "d", .info = {.id = "me", .volumes_max = 9, .topology = places, .n_topology = 2}};
 static const struct csi_member gone = {.name = "d", .gone = true};
 
 #define ENTRY "{'name':'d','nodeID':'me','topologyKeys':['rack','zone'],'allocatable':{'count':9}}"

@@ -97,27 +97,27 @@ static void kms_well(struct seal_kms *k)
 /* --- a new seed ------------------------------------------------------------------------------- */
 
 /* Takes over what the plugin has encrypted. */
-static const char *kms_install(struct seal_kms *k, const struct kms_answer *answer)
+static const char *kms_install(struct seal_kms *k, const Kms__EncryptResponse *answer)
 {
-    struct kms_envelope e = {.key_id = answer->key_id,
-                             .source = answer->text,
-                             .notes = answer->notes,
-                             .n_notes = answer->n_notes,
-                             .type = KMS_SOURCE_SEED};
+    Kms__EncryptedObject e = {.key_id = answer->key_id,
+                              .encrypted_dek_source = answer->ciphertext,
+                              .annotations = answer->annotations,
+                              .n_annotations = answer->n_annotations,
+                              .encrypted_dek_source_type = KMS_SOURCE_SEED};
     const char *wrong = kms_envelope_check(&e);
     struct kms_current *to = &k->current;
 
     if (wrong != NULL) {
         return wrong;
     }
-    if (!view_equal(answer->key_id, buf_view(&k->next_id))) {
+    if (!view_equal(pbc_view(answer->key_id), buf_view(&k->next_id))) {
         return "it encrypts with another key than its status names";
     }
     to->is_set = false;
     buf_clear(&to->key_id);
     buf_clear(&to->envelope);
-    buf_append_view(&to->key_id, answer->key_id);
-    pb_encode(&to->envelope, &kms_pb_envelope, &e);
+    buf_append_view(&to->key_id, pbc_view(answer->key_id));
+    pbc_pack(&to->envelope, &kms__encrypted_object__descriptor, &e);
     if (to->key_id.failed || to->envelope.failed || kms_seed_add(k, &e, &k->next) != 0) {
         return "out of memory";
     }
@@ -130,14 +130,15 @@ static void
 kms_encrypted(struct kms_call *c, enum rpc_status status, const char *text, struct kvs_view answer)
 {
     struct seal_kms *k = c->kms;
-    struct kms_answer a;
     struct arena arena;
     const char *wrong = text;
 
     arena_init(&arena, 0);
     if (status == RPC_OK) {
-        wrong = pb_decode(&arena, answer, &kms_pb_answer, &a) == 0 ? kms_install(k, &a)
-                                                                   : "its answer cannot be read";
+        const Kms__EncryptResponse *a =
+            pbc_unpack(&arena, &kms__encrypt_response__descriptor, answer);
+
+        wrong = a != NULL ? kms_install(k, a) : "its answer cannot be read";
     }
     arena_fini(&arena);
     if (wrong != NULL) {
@@ -150,17 +151,17 @@ kms_encrypted(struct kms_call *c, enum rpc_status status, const char *text, stru
 static void kms_renew(struct seal_kms *k)
 {
     char uid[UID_TEXT];
-    struct kms_question q = {.text = {k->next.bytes, SEAL_SEED_BYTES}};
+    Kms__EncryptRequest q = {.plaintext = {.data = k->next.bytes, .len = SEAL_SEED_BYTES},
+                             .uid = uid};
     struct buf request;
     int err;
 
     kms_uid(uid, sizeof uid);
-    q.uid = view_str(uid);
     buf_init(&request);
     k->next.len = SEAL_SEED_BYTES;
     err = seal_random(k->next.bytes, SEAL_SEED_BYTES);
     if (err == 0) {
-        pb_encode(&request, &kms_pb_question, &q);
+        pbc_pack(&request, &kms__encrypt_request__descriptor, &q);
         k->call.done = kms_encrypted;
         err = request.failed ? KVS_E_NOMEM : kms_call(k, &k->call, KMS_ENCRYPT, buf_view(&request));
     }
@@ -175,12 +176,13 @@ static void kms_renew(struct seal_kms *k)
 
 /* --- status ----------------------------------------------------------------------------------- */
 
-static const char *kms_judge(const struct kms_status *s)
+static const char *kms_judge(const Kms__StatusResponse *s)
 {
-    if (!view_equal_str(s->healthz, "ok")) {
+    if (!view_equal_str(view_str(s->healthz), "ok")) {
         return "its status is not \"ok\"";
     }
-    if (!view_equal_str(s->version, "v2") && !view_equal_str(s->version, "v2beta1")) {
+    if (!view_equal_str(view_str(s->version), "v2") &&
+        !view_equal_str(view_str(s->version), "v2beta1")) {
         return "it speaks another version of the interface than v2";
     }
     if (s->key_id.len == 0 || s->key_id.len > 1024) {
@@ -189,15 +191,15 @@ static const char *kms_judge(const struct kms_status *s)
     return NULL;
 }
 
-static void kms_take_status(struct seal_kms *k, const struct kms_status *s)
+static void kms_take_status(struct seal_kms *k, const Kms__StatusResponse *s)
 {
-    kms_count_status(&k->counts, s->key_id);
-    if (k->current.is_set && view_equal(s->key_id, buf_view(&k->current.key_id))) {
+    kms_count_status(&k->counts, pbc_view(s->key_id));
+    if (k->current.is_set && view_equal(pbc_view(s->key_id), buf_view(&k->current.key_id))) {
         kms_well(k);
         return;
     }
     buf_clear(&k->next_id);
-    buf_append_view(&k->next_id, s->key_id);
+    buf_append_view(&k->next_id, pbc_view(s->key_id));
     if (k->next_id.failed) {
         kms_unwell(k, "out of memory");
     } else {
@@ -209,19 +211,19 @@ static void
 kms_told(struct kms_call *c, enum rpc_status status, const char *text, struct kvs_view answer)
 {
     struct seal_kms *k = c->kms;
-    struct kms_status s;
+    const Kms__StatusResponse *s = NULL;
     struct arena arena;
     const char *wrong = text;
 
     arena_init(&arena, 0);
     if (status == RPC_OK) {
-        wrong = pb_decode(&arena, answer, &kms_pb_status, &s) == 0 ? kms_judge(&s)
-                                                                   : "its status cannot be read";
+        s = pbc_unpack(&arena, &kms__status_response__descriptor, answer);
+        wrong = s != NULL ? kms_judge(s) : "its status cannot be read";
     }
     if (wrong != NULL) {
         kms_unwell(k, wrong);
     } else {
-        kms_take_status(k, &s);
+        kms_take_status(k, s);
     }
     arena_fini(&arena);
 }
@@ -323,7 +325,7 @@ int seal_kms_seal(struct seal_kms *k,
                   struct kvs_view plain,
                   struct buf *to)
 {
-    struct kms_envelope e = {0};
+    Kms__EncryptedObject e = {0};
     struct buf data;
     int err;
 
@@ -333,8 +335,9 @@ int seal_kms_seal(struct seal_kms *k,
     buf_init(&data);
     err = seal_seed.seal(&k->current.key, context, plain, &data);
     if (err == 0) {
-        e.data = buf_view(&data);
-        pb_encode(to, &kms_pb_envelope, &e); /* the first field; the others follow */
+        e.encrypted_data = pbc_bytes(buf_view(&data));
+        pbc_pack(to, &kms__encrypted_object__descriptor,
+                 &e); /* the first field; the others follow */
         buf_append_view(to, buf_view(&k->current.envelope));
         kms_count_key(&k->counts, buf_view(&k->current.key_id), KMS_TO_STORE);
         err = to->failed ? KVS_E_NOMEM : 0;

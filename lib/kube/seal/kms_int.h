@@ -75,7 +75,7 @@ struct kms_seed {
 
 /* The seed of an envelope is known from now on. KVS_E_NOMEM. */
 KVS_MUST_USE int
-kms_seed_add(struct seal_kms *k, const struct kms_envelope *e, const struct seal_key *key);
+kms_seed_add(struct seal_kms *k, const Kms__EncryptedObject *e, const struct seal_key *key);
 /* Those that were refused are asked for again. */
 void kms_seeds_retry(struct seal_kms *k);
 void kms_seeds_free(struct seal_kms *k);

@@ -27,18 +27,18 @@ static void seed_hash(EVP_MD_CTX *c, bool *ok, struct kvs_view part)
 }
 
 /* Of all that the plugin needs to decrypt it. */
-static int seed_digest(const struct kms_envelope *e, uint8_t *to)
+static int seed_digest(const Kms__EncryptedObject *e, uint8_t *to)
 {
     EVP_MD_CTX *c = EVP_MD_CTX_new();
-    uint8_t type = (uint8_t)e->type;
+    uint8_t type = (uint8_t)e->encrypted_dek_source_type;
     bool ok = c != NULL && EVP_DigestInit_ex(c, EVP_sha256(), NULL) == 1;
 
     seed_hash(c, &ok, view_make(&type, 1));
-    seed_hash(c, &ok, e->source);
-    seed_hash(c, &ok, e->key_id);
-    for (size_t i = 0; i < e->n_notes; i++) {
-        seed_hash(c, &ok, e->notes[i].name);
-        seed_hash(c, &ok, e->notes[i].value);
+    seed_hash(c, &ok, pbc_view(e->encrypted_dek_source));
+    seed_hash(c, &ok, pbc_view(e->key_id));
+    for (size_t i = 0; i < e->n_annotations; i++) {
+        seed_hash(c, &ok, pbc_view(e->annotations[i]->key));
+        seed_hash(c, &ok, pbc_view(e->annotations[i]->value));
     }
     ok = ok && EVP_DigestFinal_ex(c, to, NULL) == 1;
     EVP_MD_CTX_free(c);
@@ -80,7 +80,7 @@ static struct kms_seed *seed_find(struct seal_kms *k, const uint8_t *digest)
 }
 
 static struct kms_seed *
-seed_new(struct seal_kms *k, const struct kms_envelope *e, const uint8_t *digest)
+seed_new(struct seal_kms *k, const Kms__EncryptedObject *e, const uint8_t *digest)
 {
     struct kms_seed *s = kvs_calloc(1, sizeof *s);
 
@@ -89,13 +89,13 @@ seed_new(struct seal_kms *k, const struct kms_envelope *e, const uint8_t *digest
     }
     seed_make_room(k);
     memcpy(s->digest, digest, sizeof s->digest);
-    s->type = e->type;
+    s->type = e->encrypted_dek_source_type;
     list_push_front(&k->seeds, &s->node);
     k->n_seeds++;
     return s;
 }
 
-int kms_seed_add(struct seal_kms *k, const struct kms_envelope *e, const struct seal_key *key)
+int kms_seed_add(struct seal_kms *k, const Kms__EncryptedObject *e, const struct seal_key *key)
 {
     uint8_t digest[KMS_DIGEST_BYTES];
     struct kms_seed *s;
@@ -142,21 +142,25 @@ void kms_seeds_free(struct seal_kms *k)
 /* NULL, or what is wrong with the key that the plugin gave. */
 static const char *seed_take(struct kms_seed *s, struct kvs_view answer)
 {
-    struct kms_answer a;
+    const Kms__DecryptResponse *a;
     struct arena arena;
     const char *wrong = "it decrypted a key of a length that keys do not have";
     size_t len;
 
     arena_init(&arena, 0);
-    if (pb_decode(&arena, answer, &kms_pb_answer, &a) != 0) {
+    a = pbc_unpack(&arena, &kms__decrypt_response__descriptor, answer);
+    if (a == NULL) {
         wrong = "its answer cannot be read";
     } else {
-        len = a.text.len;
+        len = a->plaintext.len;
         if (s->type == KMS_SOURCE_SEED ? len >= SEAL_SEED_BYTES && len <= SEAL_KEY_BYTES_MAX
                                        : len == 16 || len == 24 || len == 32) {
-            memcpy(s->key.bytes, a.text.data, len);
+            memcpy(s->key.bytes, a->plaintext.data, len);
             s->key.len = len;
             wrong = NULL;
+        }
+        if (len > 0) {
+            OPENSSL_cleanse(a->plaintext.data, len);
         }
     }
     arena_fini(&arena);
@@ -188,18 +192,20 @@ seed_done(struct kms_call *c, enum rpc_status status, const char *text, struct k
     k->options.changed(k->options.ctx, false);
 }
 
-static int seed_ask(struct seal_kms *k, struct kms_seed *s, const struct kms_envelope *e)
+static int seed_ask(struct seal_kms *k, struct kms_seed *s, const Kms__EncryptedObject *e)
 {
     char uid[UID_TEXT];
-    struct kms_question q = {
-        .text = e->source, .key_id = e->key_id, .notes = e->notes, .n_notes = e->n_notes};
+    Kms__DecryptRequest q = {.ciphertext = e->encrypted_dek_source,
+                             .uid = uid,
+                             .key_id = e->key_id,
+                             .annotations = e->annotations,
+                             .n_annotations = e->n_annotations};
     struct buf request;
     int err;
 
     kms_uid(uid, sizeof uid);
-    q.uid = view_str(uid);
     buf_init(&request);
-    pb_encode(&request, &kms_pb_question, &q);
+    pbc_pack(&request, &kms__decrypt_request__descriptor, &q);
     s->call.done = seed_done;
     err = request.failed ? KVS_E_NOMEM : kms_call(k, &s->call, KMS_DECRYPT, buf_view(&request));
     buf_fini(&request);
@@ -210,7 +216,7 @@ static int seed_ask(struct seal_kms *k, struct kms_seed *s, const struct kms_env
 
 /* The seed of an envelope. KVS_E_AGAIN, KVS_E_PERMISSION, KVS_E_NOMEM. */
 static int
-seed_get(struct seal_kms *k, const struct kms_envelope *e, const struct kms_seed **ret_seed)
+seed_get(struct seal_kms *k, const Kms__EncryptedObject *e, const struct kms_seed **ret_seed)
 {
     uint8_t digest[KMS_DIGEST_BYTES];
     struct kms_seed *s;
@@ -241,25 +247,29 @@ seed_get(struct seal_kms *k, const struct kms_envelope *e, const struct kms_seed
 
 /* --- opening ---------------------------------------------------------------------------------- */
 
-static int seed_envelope(struct arena *arena, struct kvs_view envelope, struct kms_envelope *ret_e)
+static int
+seed_envelope(struct arena *arena, struct kvs_view envelope, Kms__EncryptedObject **ret_e)
 {
-    return pb_decode(arena, envelope, &kms_pb_envelope, ret_e) != 0 || ret_e->data.len == 0 ||
-                   kms_envelope_check(ret_e) != NULL
-               ? KVS_E_PERMISSION
-               : 0;
+    Kms__EncryptedObject *e = pbc_unpack(arena, &kms__encrypted_object__descriptor, envelope);
+
+    if (e == NULL || e->encrypted_data.len == 0 || kms_envelope_check(e) != NULL) {
+        return KVS_E_PERMISSION;
+    }
+    *ret_e = e;
+    return 0;
 }
 
 bool seal_kms_has_key(struct seal_kms *k, struct kvs_view envelope)
 {
     const struct kms_seed *s;
-    struct kms_envelope e;
+    Kms__EncryptedObject *e = NULL;
     struct arena arena;
     int err;
 
     arena_init(&arena, 0);
     err = seed_envelope(&arena, envelope, &e);
     if (err == 0) {
-        err = seed_get(k, &e, &s);
+        err = seed_get(k, e, &s);
     }
     arena_fini(&arena);
     return err != KVS_E_AGAIN;
@@ -273,23 +283,24 @@ int seal_kms_open(struct seal_kms *k,
 {
     const struct kms_current *current = &k->current;
     const struct kms_seed *s = NULL;
-    struct kms_envelope e;
+    Kms__EncryptedObject *e = NULL;
     struct arena arena;
     int err;
 
     arena_init(&arena, 0);
     err = seed_envelope(&arena, envelope, &e);
     if (err == 0) {
-        err = seed_get(k, &e, &s);
+        err = seed_get(k, e, &s);
     }
     if (err == 0) {
         err = (s->type == KMS_SOURCE_SEED ? seal_seed : seal_aesgcm)
-                  .open(&s->key, context, e.data, to);
+                  .open(&s->key, context, pbc_view(e->encrypted_data), to);
     }
     if (err == 0) {
-        kms_count_key(&k->counts, e.key_id, KMS_FROM_STORE);
-        *ret_stale = current->is_set && (e.type != KMS_SOURCE_SEED ||
-                                         !view_equal(e.key_id, buf_view(&current->key_id)));
+        kms_count_key(&k->counts, pbc_view(e->key_id), KMS_FROM_STORE);
+        *ret_stale =
+            current->is_set && (e->encrypted_dek_source_type != KMS_SOURCE_SEED ||
+                                !view_equal(pbc_view(e->key_id), buf_view(&current->key_id)));
     }
     arena_fini(&arena);
     return err;

@@ -5,7 +5,7 @@
 
 #include "base/arena.h"
 #include "kube/json/json.h"
-#include "kube/kubelet/cri/message.h"
+#include "kube/kubelet/cri/security.h"
 
 /* By which a kubelet that was started again finds its pods. */
 #define CRI_POD_NAME       "io.kubernetes.pod.name"
@@ -22,25 +22,27 @@ struct cri_pod {
     const char *log_root;      /* "/var/log/pods" */
     const char *cgroup_parent; /* "": the runtime's */
     const char *hostname;      /* "": the node's */
-    const struct cri_dns *dns;
+    Cri__DNSConfig *dns;
     unsigned attempt;
-    bool seccomp_default;  /* containers that say nothing have the runtime's profile */
     const char *target_id; /* a container whose processes the new one sees; NULL: none */
+    struct cri_confinement node;
 };
 
-/* KVS_E_NOMEM. */
-KVS_MUST_USE int
-cri_sandbox_config(const struct cri_pod *pod, struct arena *arena, struct cri_sandbox_config *ret);
+/* KVS_E_INVALID: the node cannot confine the pod as it asks, and `error` says why; KVS_E_NOMEM. */
+KVS_MUST_USE int cri_sandbox_config(const struct cri_pod *pod,
+                                    struct arena *arena,
+                                    Cri__PodSandboxConfig **ret,
+                                    struct kvs_error *error);
 
 /* One container. Environment, command, mounts and resources are the caller's to fill in. `image`
- * may be NULL where `runAsNonRoot` is not asked for. KVS_E_INVALID: the image's user is not
- * allowed, in Kubernetes' words in `error`; KVS_E_NOMEM. */
+ * is NULL if the runtime does not have it. Errors as above; KVS_E_INVALID also if `runAsNonRoot`
+ * does not allow the user. */
 KVS_MUST_USE int cri_container_config(const struct cri_pod *pod,
                                       yyjson_mut_val *container,
                                       unsigned attempt,
-                                      const struct cri_image *image,
+                                      const Cri__Image *image,
                                       struct arena *arena,
-                                      struct cri_container_config *ret,
+                                      Cri__ContainerConfig **ret,
                                       struct kvs_error *error);
 
 /* Was the container with these annotations made of another definition than this one? */

@@ -53,18 +53,14 @@ static void call_failed(struct loop_task *t)
 
 static void call_answer(struct cri_call *c, struct kvs_view response)
 {
-    const struct pb_message *message = cri_methods[c->method].answer;
     struct cri_result result = {.status = RPC_OK, .text = ""};
     struct arena arena;
-    void *answer;
 
     arena_init(&arena, 0);
-    answer = arena_calloc(&arena, 1, message->size_bytes);
-    if (answer == NULL || pb_decode(&arena, response, message, answer) != 0) {
+    result.answer = pbc_unpack(&arena, pbc_method_types(&cri_methods[c->method])->output, response);
+    if (result.answer == NULL) {
         result.status = RPC_INTERNAL;
         result.text = "the runtime's answer cannot be read";
-    } else {
-        result.answer = answer;
     }
     call_end(c, &result);
     arena_fini(&arena);
@@ -93,9 +89,11 @@ static void call_done(struct rpc_client_call *call,
 
 static void call_send(struct cri_call *c)
 {
+    const struct pbc_method *method = &cri_methods[c->method];
     char path[PATH_MAX_BYTES];
 
-    (void)snprintf(path, sizeof path, "/%s.%s", versions[c->version], cri_methods[c->method].path);
+    (void)snprintf(path, sizeof path, "/%s.%s/%s", versions[c->version],
+                   method->service->short_name, method->name);
     c->call = (struct rpc_client_call){.on_done = call_done};
     if (c->cri->client == NULL || c->request.failed ||
         rpc_client_unary(c->cri->client, &c->call, path, buf_view(&c->request), c->timeout_ms) !=
@@ -107,7 +105,7 @@ static void call_send(struct cri_call *c)
 
 void cri_call(struct cri *cri,
               enum cri_method method,
-              const void *request,
+              void *request,
               unsigned timeout_ms,
               cri_done_fn *done,
               void *ctx)
@@ -122,7 +120,7 @@ void cri_call(struct cri *cri,
     c->done = done;
     c->ctx = ctx;
     buf_init(&c->request);
-    pb_encode(&c->request, cri_methods[method].request, request);
+    pbc_pack(&c->request, pbc_method_types(&cri_methods[method])->input, request);
     call_send(c);
 }
 

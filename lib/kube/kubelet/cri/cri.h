@@ -16,7 +16,7 @@ struct cri;
 struct cri_result {
     enum rpc_status status;
     const char *text;   /* why it failed; "" */
-    const void *answer; /* the method's struct; NULL after a failure */
+    const void *answer; /* the method's response message; NULL after a failure */
 };
 
 typedef void cri_done_fn(void *ctx, const struct cri_result *result);
@@ -31,10 +31,11 @@ void cri_close(struct cri *c);
 /* When no more calls are made or under way. */
 void cri_free(struct cri *c);
 
-/* Copies the request. `done` is called exactly once, later; also if there was no memory. */
+/* `request` is the method's request message, as pbc_pack takes it; it is copied. `done` is called
+ * exactly once, later; also if there was no memory. */
 void cri_call(struct cri *c,
               enum cri_method method,
-              const void *request,
+              void *request,
               unsigned timeout_ms,
               cri_done_fn *done,
               void *ctx);

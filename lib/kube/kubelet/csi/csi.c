@@ -1,5 +1,7 @@
 #include "kube/kubelet/csi/csi.h"
 
+#include <stdio.h>
+
 #include "base/alloc.h"
 #include "base/assert.h"
 #include "base/attr.h"
@@ -7,7 +9,7 @@
 #include "base/list.h"
 #include "rpc/rpc_client.h"
 
-enum { BACKOFF_MS = 100, BACKOFF_MAX_MS = 1000 };
+enum { BACKOFF_MS = 100, BACKOFF_MAX_MS = 1000, PATH_MAX_BYTES = 96 };
 
 struct csi {
     struct loop *loop;
@@ -44,18 +46,15 @@ static void call_done(struct rpc_client_call *call,
                       struct kvs_view response)
 {
     struct csi_call *c = container_of(call, struct csi_call, call);
-    const struct pb_message *message = csi_methods[c->method].answer;
+    const ProtobufCMessageDescriptor *type = pbc_method_types(&csi_methods[c->method])->output;
     struct csi_result result = {.status = status, .text = text};
     struct arena arena;
-    void *answer;
 
     arena_init(&arena, 0);
-    answer = arena_calloc(&arena, 1, message->size_bytes);
-    if (status == RPC_OK && (answer == NULL || pb_decode(&arena, response, message, answer) != 0)) {
+    result.answer = status == RPC_OK ? pbc_unpack(&arena, type, response) : NULL;
+    if (status == RPC_OK && result.answer == NULL) {
         result = (struct csi_result){.status = RPC_INTERNAL,
                                      .text = "the plugin's answer cannot be read"};
-    } else if (status == RPC_OK) {
-        result.answer = answer;
     }
     call_end(c, &result);
     arena_fini(&arena);
@@ -63,12 +62,13 @@ static void call_done(struct rpc_client_call *call,
 
 void csi_call(struct csi *csi,
               enum csi_method method,
-              const void *request,
+              void *request,
               unsigned timeout_ms,
               csi_done_fn *done,
               void *ctx)
 {
     struct csi_call *c = kvs_calloc(1, sizeof *c);
+    char path[PATH_MAX_BYTES];
     struct buf bytes;
 
     kvs_assert(c != NULL); /* a call that never ends would be worse */
@@ -77,9 +77,11 @@ void csi_call(struct csi *csi,
     c->ctx = ctx;
     c->call.on_done = call_done;
     buf_init(&bytes);
-    pb_encode(&bytes, csi_methods[method].request, request);
-    if (bytes.failed || rpc_client_unary(csi->client, &c->call, csi_methods[method].path,
-                                         buf_view(&bytes), timeout_ms) != 0) {
+    pbc_pack(&bytes, pbc_method_types(&csi_methods[method])->input, request);
+    (void)snprintf(path, sizeof path, "/%s/%s", csi_methods[method].service->name,
+                   csi_methods[method].name);
+    if (bytes.failed ||
+        rpc_client_unary(csi->client, &c->call, path, buf_view(&bytes), timeout_ms) != 0) {
         list_push_back(&csi->failed, &c->node);
         loop_task_init(&c->task, call_failed);
         loop_task_post(csi->loop, &c->task);

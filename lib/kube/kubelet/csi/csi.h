@@ -12,7 +12,7 @@ struct csi;
 struct csi_result {
     enum rpc_status status;
     const char *text;   /* why it failed; "" */
-    const void *answer; /* the method's struct; NULL after a failure */
+    const void *answer; /* the method's response message; NULL after a failure */
 };
 
 typedef void csi_done_fn(void *ctx, const struct csi_result *result);
@@ -24,10 +24,11 @@ KVS_MUST_USE int csi_open(struct loop *l, const char *path, struct csi **ret_csi
 /* Ends all calls with RPC_UNAVAILABLE, from within. NULL is allowed. */
 void csi_free(struct csi *c);
 
-/* Copies the request. `done` is called exactly once, later, or from within csi_free. */
+/* `request` is the method's request message, as pbc_pack takes it; it is copied. `done` is called
+ * exactly once, later, or from within csi_free. */
 void csi_call(struct csi *c,
               enum csi_method method,
-              const void *request,
+              void *request,
               unsigned timeout_ms,
               csi_done_fn *done,
               void *ctx);

@@ -12,21 +12,20 @@ enum { COUNT_MAX = INT32_MAX };
 
 static int by_key(const void *a, const void *b)
 {
-    return view_compare(((const struct csi_pair *)a)->key, ((const struct csi_pair *)b)->key);
+    return view_compare(((const struct csi_segment *)a)->key, ((const struct csi_segment *)b)->key);
 }
 
 static yyjson_mut_val *entry_of(struct kube_edit *e, const struct csi_member *m)
 {
     yyjson_mut_val *entry = edit_new(e);
-    const struct csi_pairs *segments = &m->info.topology.segments;
     int64_t most = m->info.volumes_max;
 
     edit_text(e, entry, "name", view_str(m->name));
     edit_text(e, entry, "nodeID", view_str(m->info.id));
-    if (segments->n > 0) {
-        qsort(segments->items, segments->n, sizeof *segments->items, by_key);
-        for (size_t i = 0; i < segments->n; i++) {
-            struct kvs_view key = segments->items[i].key;
+    if (m->info.n_topology > 0) {
+        qsort(m->info.topology, m->info.n_topology, sizeof *m->info.topology, by_key);
+        for (size_t i = 0; i < m->info.n_topology; i++) {
+            struct kvs_view key = m->info.topology[i].key;
 
             edit_append(e, entry, "topologyKeys", yyjson_mut_strncpy(e->doc, key.data, key.len));
         }
@@ -148,8 +147,8 @@ static void patch_labels(struct kube_edit *e,
                          const struct csi_node_info *info,
                          yyjson_mut_val *metadata)
 {
-    for (size_t i = 0; i < info->topology.segments.n; i++) {
-        const struct csi_pair *segment = &info->topology.segments.items[i];
+    for (size_t i = 0; i < info->n_topology; i++) {
+        const struct csi_segment *segment = &info->topology[i];
         struct kvs_view value;
 
         if (!kube_meta_label(node, segment->key, &value)) {
@@ -178,8 +177,8 @@ void csi_members_patch(struct kube_edit *e,
 
 bool csi_member_fits(yyjson_mut_val *node, const struct csi_node_info *info, struct buf *why)
 {
-    for (size_t i = 0; i < info->topology.segments.n; i++) {
-        const struct csi_pair *s = &info->topology.segments.items[i];
+    for (size_t i = 0; i < info->n_topology; i++) {
+        const struct csi_segment *s = &info->topology[i];
         struct kvs_view value;
 
         if (kube_meta_label(node, s->key, &value) && !view_equal(value, s->value)) {

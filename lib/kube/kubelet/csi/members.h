@@ -4,9 +4,21 @@
 #define KUBE_CSI_MEMBERS_H
 
 #include "kube/json/edit.h"
-#include "kube/kubelet/csi/message.h"
 
 #define CSI_NODE_IDS "csi.volume.kubernetes.io/nodeid"
+
+struct csi_segment {
+    struct kvs_view key;
+    struct kvs_view value;
+};
+
+/* What a driver says of the node. */
+struct csi_node_info {
+    const char *id;
+    int64_t volumes_max; /* 0: no limit */
+    struct csi_segment *topology;
+    size_t n_topology;
+};
 
 struct csi_member {
     const char *name;

@@ -113,54 +113,54 @@ bool csi_gives_group(const struct csi_driver *driver, const struct csi_source *s
 }
 
 /* The first mode counts, as Kubernetes has it. */
-static int access_of(const struct csi_source *source, unsigned can)
+static Csi__AccessMode__Mode access_of(const struct csi_source *source, unsigned can)
 {
     yyjson_mut_val *first = yyjson_mut_arr_get_first(kube_json_get(source->spec, "accessModes"));
     struct kvs_view mode = kube_json_str(first);
     bool knows_more = (can & 1U << CSI_CAN_WRITE_TWICE) != 0;
 
     if (view_equal_str(mode, "ReadOnlyMany")) {
-        return CSI_MANY_READERS;
+        return CSI__ACCESS_MODE__MODE__MULTI_NODE_READER_ONLY;
     }
     if (view_equal_str(mode, "ReadWriteMany")) {
-        return CSI_MANY_WRITERS;
+        return CSI__ACCESS_MODE__MODE__MULTI_NODE_MULTI_WRITER;
     }
     if (!knows_more) {
-        return CSI_SINGLE_WRITER;
+        return CSI__ACCESS_MODE__MODE__SINGLE_NODE_WRITER;
     }
-    return view_equal_str(mode, "ReadWriteOncePod") ? CSI_SINGLE_POD : CSI_SINGLE_NODE;
+    return view_equal_str(mode, "ReadWriteOncePod")
+               ? CSI__ACCESS_MODE__MODE__SINGLE_NODE_SINGLE_WRITER
+               : CSI__ACCESS_MODE__MODE__SINGLE_NODE_MULTI_WRITER;
 }
 
 static int read_mount(const struct csi_source *source,
                       unsigned can,
                       int64_t group,
                       struct arena *arena,
-                      const struct csi_mount **ret)
+                      Csi__MountVolume *mount)
 {
     yyjson_mut_val *options = kube_json_get(source->spec, "mountOptions");
     yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(options);
-    struct csi_mount *mount = arena_calloc(arena, 1, sizeof *mount);
     const char **flags = arena_calloc(arena, yyjson_mut_arr_size(options) + 1, sizeof *flags);
     yyjson_mut_val *option;
     char text[24];
 
-    if (mount == NULL || flags == NULL) {
+    if (flags == NULL) {
         return KVS_E_NOMEM;
     }
     mount->fs_type = kube_json_get_str(source->source, "fsType").data;
-    mount->flags = flags;
+    mount->mount_flags = flags;
     while ((option = yyjson_mut_arr_iter_next(&it)) != NULL) {
-        flags[mount->n_flags++] = kube_json_str(option).data;
+        flags[mount->n_mount_flags++] = kube_json_str(option).data;
     }
     if (group >= 0 && (can & 1U << CSI_CAN_SET_GROUP) != 0) {
         int len = snprintf(text, sizeof text, "%lld", (long long)group);
 
-        mount->group = arena_strndup(arena, text, (size_t)len);
-        if (mount->group == NULL) {
+        mount->volume_mount_group = arena_strndup(arena, text, (size_t)len);
+        if (mount->volume_mount_group == NULL) {
             return KVS_E_NOMEM;
         }
     }
-    *ret = mount;
     return 0;
 }
 
@@ -168,16 +168,27 @@ int csi_read_capability(const struct csi_source *source,
                         unsigned can,
                         int64_t group,
                         struct arena *arena,
-                        struct csi_volume_capability *ret)
+                        Csi__VolumeCapability **ret)
 {
-    static const struct csi_nothing block;
+    struct {
+        Csi__VolumeCapability capability;
+        Csi__AccessMode access;
+        Csi__Empty block;
+        Csi__MountVolume mount;
+    } *c = arena_calloc(arena, 1, sizeof *c);
 
-    *ret = (struct csi_volume_capability){.access.mode = access_of(source, can)};
+    if (c == NULL) {
+        return KVS_E_NOMEM;
+    }
+    c->access.mode = access_of(source, can);
+    c->capability.access_mode = &c->access;
+    *ret = &c->capability;
     if (is_block(source)) {
-        ret->block = &block;
+        c->capability.block = &c->block;
         return 0;
     }
-    return read_mount(source, can, group, arena, &ret->mount);
+    c->capability.mount = &c->mount;
+    return read_mount(source, can, group, arena, &c->mount);
 }
 
 /* --- maps ------------------------------------------------------------------------------------- */
@@ -186,8 +197,7 @@ int csi_read_capability(const struct csi_source *source,
 static int read_map(yyjson_mut_val *map, size_t more, struct arena *arena, struct csi_pairs *ret)
 {
     yyjson_mut_obj_iter it = yyjson_mut_obj_iter_with(map);
-    struct csi_pair *items =
-        arena_calloc(arena, yyjson_mut_obj_size(map) + more + 1, sizeof *items);
+    Csi__Entry **items = pbc_list(arena, yyjson_mut_obj_size(map) + more, sizeof **items);
     yyjson_mut_val *key;
     size_t n = 0;
 
@@ -195,8 +205,9 @@ static int read_map(yyjson_mut_val *map, size_t more, struct arena *arena, struc
         return KVS_E_NOMEM;
     }
     while ((key = yyjson_mut_obj_iter_next(&it)) != NULL) {
-        items[n++] =
-            (struct csi_pair){kube_json_str(key), kube_json_str(yyjson_mut_obj_iter_get_val(key))};
+        *items[n++] =
+            (Csi__Entry){.key = pbc_bytes(kube_json_str(key)),
+                         .value = pbc_bytes(kube_json_str(yyjson_mut_obj_iter_get_val(key)))};
     }
     *ret = (struct csi_pairs){items, n};
     return 0;
@@ -212,15 +223,15 @@ int csi_read_secret(yyjson_mut_val *secret, struct arena *arena, struct csi_pair
     int err = read_map(kube_json_get(secret, "data"), 0, arena, ret);
 
     for (size_t i = 0; err == 0 && i < ret->n; i++) {
-        struct kvs_view *value = &ret->items[i].value;
+        ProtobufCBinaryData *value = &ret->items[i]->value;
         uint8_t *plain = arena_alloc(arena, value->len / 4 * 3 + 3);
         size_t len = 0;
         size_t bad_at;
 
-        err = plain == NULL                                 ? KVS_E_NOMEM
-              : base64_decode(plain, *value, &len, &bad_at) ? 0
-                                                            : KVS_E_MALFORMED;
-        *value = view_make(plain, len);
+        err = plain == NULL                                           ? KVS_E_NOMEM
+              : base64_decode(plain, pbc_view(*value), &len, &bad_at) ? 0
+                                                                      : KVS_E_MALFORMED;
+        *value = pbc_bytes(view_make(plain, len));
     }
     return err;
 }
@@ -230,10 +241,10 @@ static void put(struct csi_pairs *pairs, const char *key, struct kvs_view value)
 {
     size_t i = 0;
 
-    while (i < pairs->n && !view_equal_str(pairs->items[i].key, key)) {
+    while (i < pairs->n && !view_equal_str(pbc_view(pairs->items[i]->key), key)) {
         i++;
     }
-    pairs->items[i] = (struct csi_pair){view_str(key), value};
+    *pairs->items[i] = (Csi__Entry){.key = pbc_bytes(view_str(key)), .value = pbc_bytes(value)};
     pairs->n += i == pairs->n;
 }
 

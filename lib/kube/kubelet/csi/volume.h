@@ -61,7 +61,7 @@ KVS_MUST_USE int csi_read_capability(const struct csi_source *source,
                                      unsigned can,
                                      int64_t group,
                                      struct arena *arena,
-                                     struct csi_volume_capability *ret);
+                                     Csi__VolumeCapability **ret);
 
 /* A map of texts. */
 KVS_MUST_USE int csi_read_pairs(yyjson_mut_val *map, struct arena *arena, struct csi_pairs *ret);

@@ -1,0 +1,1 @@
+kvs_module(kube_pbc SRCS pbc.c DEPS base LIBS PkgConfig::PROTOBUFC)
