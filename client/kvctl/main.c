@@ -33,7 +33,8 @@ const struct flag ctl_global_flags[] = {
     {NULL, "insecure-transport", FLAG_BOOL, NULL, "true",
      "do not use TLS for endpoints without a scheme"},
     {NULL, "insecure-skip-tls-verify", FLAG_BOOL, NULL, "false", "accept any server certificate"},
-    {NULL, "debug", FLAG_BOOL, NULL, "false", "accepted for compatibility with etcdctl; no effect"},
+    {NULL, "debug", FLAG_NO_EFFECT_BOOL, NULL, "false",
+     "accepted for compatibility with etcdctl; no effect"},
     {NULL, "help", FLAG_BOOL, NULL, "false", "help for the command"},
     FLAG_END,
 };

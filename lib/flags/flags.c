@@ -1,6 +1,7 @@
 #include "flags/flags.h"
 
 #include <ctype.h>
+#include <err.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -58,8 +59,13 @@ static int flags_give(const struct flags *f, const struct flag *flag, const char
     if (f->given != NULL) {
         f->given[flag - f->table] = true;
     }
-    if (f->warn != NULL && (flag->type == FLAG_NO_EFFECT || flag->type == FLAG_NO_EFFECT_BOOL)) {
+    if (f->quiet || (flag->type != FLAG_NO_EFFECT && flag->type != FLAG_NO_EFFECT_BOOL)) {
+        return 0;
+    }
+    if (f->warn != NULL) {
         f->warn(f->warn_ctx, flag->name, "accepted, but has no effect");
+    } else if (flag->default_text == NULL || strcmp(value, flag->default_text) != 0) {
+        warnx("warning: --%s is accepted, but has no effect", flag->name);
     }
     return 0;
 }
@@ -193,7 +199,7 @@ static int flags_check_unknown_env(const struct flags *f, struct kvs_error *ret_
             flags_is_guarded(f, *env + prefix_len, len - prefix_len, &nearest)) {
             return flags_fail_env(f, *env, len, nearest, ret_error);
         }
-        if (f->warn != NULL) {
+        if (f->warn != NULL && !f->quiet) {
             f->warn(f->warn_ctx, *env, "unrecognized environment variable");
         }
     }
@@ -365,10 +371,7 @@ int flags_parse_command_line(const struct flags *f,
                              char **argv,
                              struct kvs_error *ret_error)
 {
-    struct flags quiet = *f;
-
-    quiet.warn = NULL;
-    return flags_parse_args(&quiet, argc, argv, ret_error);
+    return flags_parse_args(f, argc, argv, ret_error);
 }
 
 int flags_parse(const struct flags *f, int argc, char **argv, struct kvs_error *ret_error)

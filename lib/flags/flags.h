@@ -63,8 +63,11 @@ struct flags {
     const struct flag *table;
     size_t n;
     const char *env_prefix; /* "ETCD_": flags_parse takes --a-b from ETCD_A_B, too */
-    flags_warn_fn warn;     /* may be NULL */
+    /* NULL: flags without effect are reported on standard error, unless they have the value of
+     * their `default_text`, which says what the program does anyway. */
+    flags_warn_fn warn;
     void *warn_ctx;
+    bool quiet; /* no warnings: for a command line that will be read again */
     /* Beginnings of variables' names behind the prefix: who sets an unknown one of these counts on
      * it and is told by an error instead of a warning. Closed by NULL; may be NULL. */
     const char *const *guarded;
@@ -95,8 +98,7 @@ struct flags_fault {
 KVS_MUST_USE int
 flags_parse(const struct flags *f, int argc, char **argv, struct kvs_error *ret_error);
 
-/* The same without the environment, and without warnings: to find out what says where the settings
- * are. */
+/* The same without the environment. */
 KVS_MUST_USE int
 flags_parse_command_line(const struct flags *f, int argc, char **argv, struct kvs_error *ret_error);
 

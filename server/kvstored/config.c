@@ -179,7 +179,11 @@ static void config_init(struct config *c)
 static int
 config_read(struct config *c, struct flags *f, int argc, char **argv, struct kvs_error *ret_error)
 {
-    int err = flags_parse_command_line(f, argc, argv, ret_error);
+    struct flags first = *f; /* only finds out where the settings are */
+    int err;
+
+    first.quiet = true;
+    err = flags_parse_command_line(&first, argc, argv, ret_error);
     const char *file = c->config_file;
 
     if (err != 0 || c->version || c->help) {

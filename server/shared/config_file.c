@@ -1,5 +1,6 @@
 #include "shared/config_file.h"
 
+#include <err.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
@@ -9,6 +10,7 @@
 #include "flags/flags.h"
 #include "kube/json/json.h"
 #include "kube/json/yaml.h"
+#include "kube/json/zero.h"
 
 enum { CONFIG_FILE_MAX = 1 << 20, PLACE_MAX = 128 };
 
@@ -183,6 +185,12 @@ static int reader_value(const struct reader *r,
         return reader_duration(r, value, field, place);
     case CONFIG_PERCENT:
         return reader_percent(r, value, field, place);
+    case CONFIG_INTEGER:
+        if (!yyjson_mut_is_int(value)) {
+            return config_fail(r, "%s must be an integer, without quotes", place);
+        }
+        *(int64_t *)field->target = yyjson_mut_get_sint(value);
+        return 0;
     case CONFIG_ANY:
         return 0;
     case CONFIG_NUMBER:
@@ -222,6 +230,13 @@ reader_unknown(const struct reader *r, const struct config_field *fields, const 
     return config_fail(r, "unknown field \"%s\"; did you mean \"%s\"?", place, n.best);
 }
 
+static bool is_ignored(const struct config_field *field, yyjson_mut_val *value)
+{
+    return field->target == NULL && field->only == NULL && field->fields == NULL &&
+           !kube_json_is_zero(value) &&
+           (field->usual == NULL || !yyjson_mut_equals_str(value, field->usual));
+}
+
 /* `place`: "" or the object's own. */
 static int reader_object(const struct reader *r,
                          yyjson_mut_val *object,
@@ -246,6 +261,9 @@ static int reader_object(const struct reader *r,
             err = reader_unknown(r, fields, inner);
         } else if (!yyjson_mut_is_null(value)) {
             err = reader_value(r, value, field, inner);
+        }
+        if (err == 0 && is_ignored(field, value)) {
+            warnx("warning: %s: %s is accepted, but has no effect", r->path, inner);
         }
     }
     return err;

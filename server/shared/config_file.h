@@ -16,6 +16,7 @@ enum config_field_type {
     CONFIG_PERCENT,     /* unsigned * */
     CONFIG_BIT,         /* unsigned *: 0 to 31 */
     CONFIG_COUNT,       /* uint32_t *: 0 or more */
+    CONFIG_INTEGER,     /* int64_t * */
     CONFIG_NUMBER,      /* has no effect */
     CONFIG_ANY,         /* likewise, and is not looked at */
     CONFIG_OBJECT,      /* with fields of its own */
@@ -26,11 +27,14 @@ enum config_field_type {
 struct config_field {
     const char *name; /* NULL: behind the last one */
     enum config_field_type type;
-    void *target; /* NULL: its type is checked, and it has no effect */
+    /* NULL: its type is checked, and it has no effect. A warning on standard error says so, unless
+     * the value is a zero value or the text `usual`. */
+    void *target;
     /* The one text that is supported (NULL: any); of a list, what it has one of; of a field that
      * has to be empty, why. */
     const char *only;
     const struct config_field *fields; /* of objects */
+    const char *usual;                 /* what the program does anyway; may be NULL */
 };
 
 /* Reads the file through the table of fields, which has to have kind and apiVersion. What it says
