@@ -28,7 +28,7 @@ int config_read(const char *path, struct proxy_config *config, struct kvs_error 
     uint32_t ipvs_sync_ms = 0;
     const struct config_field client[] = {{"kubeconfig", CONFIG_TEXT, .target = config->kubeconfig},
                                           {"acceptContentTypes", CONFIG_TEXT, .target = NULL},
-                                          {"contentType", CONFIG_TEXT, .target = NULL},
+                                          {"contentType", CONFIG_TEXT, .usual = "application/json"},
                                           {"qps", CONFIG_NUMBER, .target = NULL},
                                           {"burst", CONFIG_NUMBER, .target = NULL},
                                           {0}};
@@ -47,7 +47,7 @@ int config_read(const char *path, struct proxy_config *config, struct kvs_error 
         {"interfaceNamePrefix", CONFIG_TEXT, .target = config->prefix},
         {0}};
     const struct config_field of_iptables[] = {
-        {"localhostNodePorts", CONFIG_BOOL, .target = NULL},
+        {"localhostNodePorts", CONFIG_BOOL, .target = &config->localhost_node_ports},
         {"masqueradeAll", CONFIG_BOOL, .target = &iptables.masquerade_all},
         {"masqueradeBit", CONFIG_BIT, .target = &iptables.masquerade_bit},
         {"minSyncPeriod", CONFIG_DURATION, .target = &iptables.min_sync_ms},
@@ -72,7 +72,7 @@ int config_read(const char *path, struct proxy_config *config, struct kvs_error 
     const struct config_field fields[] = {
         {"apiVersion", CONFIG_TEXT, .only = "kubeproxy.config.k8s.io/v1alpha1"},
         {"kind", CONFIG_TEXT, .only = "KubeProxyConfiguration"},
-        {"bindAddress", CONFIG_TEXT, .target = NULL},
+        {"bindAddress", CONFIG_TEXT, .usual = "0.0.0.0"},
         {"bindAddressHardFail", CONFIG_BOOL, .target = &config->must_bind},
         {"clientConnection", CONFIG_OBJECT, .fields = client},
         {"clusterCIDR", CONFIG_TEXT, .target = config->pods},
@@ -91,7 +91,7 @@ int config_read(const char *path, struct proxy_config *config, struct kvs_error 
         {"mode", CONFIG_TEXT, .target = config->mode},
         {"nftables", CONFIG_OBJECT, .fields = of_nftables},
         {"nodePortAddresses", CONFIG_TEXTS, .target = config->node_ports},
-        {"oomScoreAdj", CONFIG_NUMBER, .target = NULL},
+        {"oomScoreAdj", CONFIG_INTEGER, .target = &config->oom_score},
         {"portRange", CONFIG_TEXT, .target = config->port_range},
         {"showHiddenMetricsForVersion", CONFIG_TEXT, .target = NULL},
         {"udpIdleTimeout", CONFIG_DURATION, .target = &config->udp_idle_ms},

@@ -23,6 +23,8 @@ struct proxy_config {
     char health_address[CONFIG_TEXT_MAX];
     char metrics_address[CONFIG_TEXT_MAX];
     bool must_bind;
+    bool localhost_node_ports;
+    int64_t oom_score;
     bool masquerade_all;
     unsigned masquerade_bit;
     uint32_t sync_ms;

@@ -116,17 +116,18 @@ static int main_parse(struct arguments *a, int argc, char **argv, struct kvs_err
         {NULL, "bind-address-hard-fail", FLAG_BOOL, &c->must_bind, "false",
          "exit if one of these addresses is in use"},
         {"Other", "log-level", FLAG_STRING, &a->log_level, "info", "debug, info, warn, error"},
+        {NULL, "oom-score-adj", FLAG_I64, &c->oom_score, "",
+         "oom_score_adj of this process, -1000 to 1000; default: inherited"},
         {NULL, "version", FLAG_BOOL, &a->version, "", "print the version and exit"},
         {NULL, "help", FLAG_BOOL, &a->help, "", "print this help and exit"},
-        {"Accepted without effect", "bind-address", FLAG_NO_EFFECT, NULL, "", "no effect"},
+        {"Accepted without effect", "bind-address", FLAG_NO_EFFECT, NULL, "0.0.0.0", "no effect"},
         {NULL, "config-sync-period", FLAG_NO_EFFECT, NULL, "", "no effect"},
         {NULL, "feature-gates", FLAG_NO_EFFECT, NULL, "", "no effect"},
         {NULL, "kube-api-burst", FLAG_NO_EFFECT, NULL, "", "no effect"},
-        {NULL, "kube-api-content-type", FLAG_NO_EFFECT, NULL, "", "no effect"},
+        {NULL, "kube-api-content-type", FLAG_NO_EFFECT, NULL, "application/json", "no effect"},
         {NULL, "kube-api-qps", FLAG_NO_EFFECT, NULL, "", "no effect"},
-        {NULL, "oom-score-adj", FLAG_NO_EFFECT, NULL, "", "no effect"},
-        {NULL, "profiling", FLAG_NO_EFFECT_BOOL, NULL, "", "no effect"},
-        {NULL, "v", FLAG_NO_EFFECT, NULL, "", "no effect"},
+        {NULL, "profiling", FLAG_NO_EFFECT_BOOL, NULL, "false", "no effect"},
+        {NULL, "v", FLAG_NO_EFFECT, NULL, "0", "no effect: use --log-level"},
     };
     const struct flags flags = {
         .table = table, .n = sizeof table / sizeof table[0], .env_prefix = "KEELSON_PROXY_"};
@@ -298,6 +299,7 @@ static int main_settle(struct arguments *a, struct kvs_error *error)
     if (a->kubeconfig == NULL) {
         return main_refuse(error, "kubeconfig", "is required");
     }
+    a->settings.no_localhost_node_ports = !c->localhost_node_ports;
     a->settings.masquerade_all = c->masquerade_all;
     a->settings.masquerade_mark = 1U << c->masquerade_bit;
     a->settings.udp_idle_ms = c->udp_idle_ms != 0 ? c->udp_idle_ms : 250;
@@ -324,6 +326,8 @@ static int main_settle(struct arguments *a, struct kvs_error *error)
 int main(int argc, char **argv)
 {
     struct arguments a = {.config = {.masquerade_bit = 14,
+                                     .localhost_node_ports = true,
+                                     .oom_score = LIMITS_OOM_KEEP,
                                      .sync_ms = 30000,
                                      .udp_idle_ms = 250,
                                      .ipvs_sync_ms = 30000,
@@ -362,6 +366,7 @@ int main(int argc, char **argv)
     if (err == 0 && !a.check) {
         (void)signal(SIGPIPE, SIG_IGN);
         limits_raise_files();
+        limits_set_oom_score(a.config.oom_score);
         err = proxy_process_run(&a.process, &error);
     }
     if (err != 0) {

@@ -253,6 +253,9 @@ static void ipt_last(const char *from,
     char range[KUBE_IP_TEXT_MAX];
     size_t n = 0;
 
+    if (s->no_localhost_node_ports && !is_six && strcmp(from, "KUBE-SERVICES") == 0) {
+        buf_printf(to, "-A %s -d 127.0.0.0/8 -j RETURN\n", from);
+    }
     for (size_t i = 0; i < s->n_node_ports; i++) {
         if (s->node_ports[i].ip.is_four != is_six) {
             (void)kube_ip_range_print(&s->node_ports[i], range);

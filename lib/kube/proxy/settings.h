@@ -46,6 +46,7 @@ struct proxy_settings {
     uint32_t masquerade_mark; /* one bit: packets whose source is to be masqueraded */
     struct kube_ip_range node_ports[PROXY_RANGES_MAX]; /* addresses that answer at node ports */
     size_t n_node_ports;                               /* 0: all of the node's */
+    bool no_localhost_node_ports;                      /* mode iptables: none at 127.0.0.0/8 */
     /* Mode userspace: which ports it may take for itself (0: the kernel chooses), and when a silent
      * UDP client is forgotten. */
     uint16_t first_port;

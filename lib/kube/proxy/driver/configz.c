@@ -149,6 +149,8 @@ void configz_print(const struct proxy_process_options *options, const char *mode
     edit_text(&e, root, "healthzBindAddress", text_of(options->health_address));
     edit_text(&e, root, "hostnameOverride", text_of(options->node));
     put_rules(&e, root, "iptables", options);
+    edit_bool(&e, edit_object(&e, root, "iptables"), "localhostNodePorts",
+              !options->settings->no_localhost_node_ports);
     put_ipvs(&e, root, options);
     edit_text(&e, root, "metricsBindAddress", text_of(options->metrics_address));
     edit_text(&e, root, "mode", view_str(mode));

@@ -7,6 +7,7 @@
 
 struct proxy_kernel {
     bool has_six;
+    bool wants_loopback;
     bool routes_loopback;
 };
 
@@ -27,7 +28,7 @@ kernel_run(struct proxy_kernel *k, bool is_six, const char *script, struct kvs_e
     int err = iptables_restore(is_six, false, script, error);
 
     /* Not before KUBE-FIREWALL keeps other hosts from this node's loopback (CVE-2020-8558). */
-    if (err == 0 && !is_six && !k->routes_loopback) {
+    if (err == 0 && !is_six && k->wants_loopback && !k->routes_loopback) {
         kernel_route_loopback(true);
         k->routes_loopback = true;
     }
@@ -51,6 +52,7 @@ static int kernel_open(const struct proxy_kernel_options *options,
         return err;
     }
     k->has_six = iptables_try(&proxy_iptables, true, options->settings, &of_six) == 0;
+    k->wants_loopback = !options->settings->no_localhost_node_ports;
     *ret_kernel = k;
     return 0;
 }
