@@ -5,9 +5,11 @@
 
 #include "base/view.h"
 #include "flags/flags.h"
+#include "host.h"
 #include "kubelet.h"
 
-static int parse(struct kubelet_options *o, bool *help, int argc, char **argv, struct kvs_error *e)
+static int
+parse(struct kubelet_options *o, bool *help, bool quiet, int argc, char **argv, struct kvs_error *e)
 {
     struct kubelet_settings *s = &o->settings;
     const struct flag table[] = {
@@ -101,19 +103,23 @@ static int parse(struct kubelet_options *o, bool *help, int argc, char **argv, s
         {NULL, "healthz-bind-address", FLAG_STRING, &s->healthz_address, "127.0.0.1",
          "address for /healthz over HTTP"},
         {NULL, "healthz-port", FLAG_UINT, &s->healthz_port, "10248", "port for /healthz; 0: none"},
-        {"Other", "container-runtime", FLAG_NO_EFFECT, NULL, "", "no effect: always remote"},
-        {NULL, "network-plugin", FLAG_NO_EFFECT, NULL, "", "no effect: always cni"},
-        {NULL, "fail-swap-on", FLAG_NO_EFFECT, NULL, "", "no effect: swap does not matter"},
-        {NULL, "feature-gates", FLAG_NO_EFFECT, NULL, "", "no effect"},
+        {"Other", "container-runtime", FLAG_NO_EFFECT, NULL, "remote", "no effect: always remote"},
+        {NULL, "network-plugin", FLAG_NO_EFFECT, NULL, "cni", "no effect: always cni"},
+        {NULL, "fail-swap-on", FLAG_STRING, &o->fail_swap_on, "false",
+         "true: do not start on a machine with swap"},
+        {NULL, "feature-gates", FLAG_STRING, &s->flag_gates, "",
+         "A=true,B=false; a gate that cannot be changed brings a warning"},
         {NULL, "runtime-cgroups", FLAG_NO_EFFECT, NULL, "", "no effect"},
         {NULL, "kubelet-cgroups", FLAG_NO_EFFECT, NULL, "", "no effect"},
         {NULL, "volume-plugin-dir", FLAG_NO_EFFECT, NULL, "", "no effect"},
-        {NULL, "v", FLAG_NO_EFFECT, NULL, "", "no effect"},
+        {NULL, "v", FLAG_NO_EFFECT, NULL, "0", "no effect"},
         {NULL, "version", FLAG_BOOL, &o->version, "", "print the version and exit"},
         {NULL, "help", FLAG_BOOL, help, "", "print this text and exit"},
     };
-    const struct flags flags = {
-        .table = table, .n = sizeof table / sizeof table[0], .env_prefix = "KUBELET_"};
+    const struct flags flags = {.table = table,
+                                .n = sizeof table / sizeof table[0],
+                                .env_prefix = "KUBELET_",
+                                .quiet = quiet};
     int err = flags_parse(&flags, argc, argv, e);
 
     if (err == 0 && *help) {
@@ -149,14 +155,22 @@ static int set_cloud(struct kubelet_options *o, struct kvs_error *e)
 static int
 configure(struct kubelet_options *o, bool *help, int argc, char **argv, struct kvs_error *e)
 {
-    int err = parse(o, help, argc, argv, e);
+    const struct flag swap = {.type = FLAG_BOOL, .target = &o->settings.fail_swap_on};
+    int err = parse(o, help, true, argc, argv, e);
 
     if (err != 0 || *help || o->version) {
         return err;
     }
     if (o->config != NULL) {
         err = settings_read(&o->settings, o->config, e);
-        err = err == 0 ? parse(o, help, argc, argv, e) : err;
+    }
+    if (err == 0) {
+        err = parse(o, help, false, argc, argv, e);
+    }
+    if (err == 0 && o->fail_swap_on != NULL && flag_assign(&swap, o->fail_swap_on) != 0) {
+        (void)snprintf(e->msg, sizeof e->msg,
+                       "--fail-swap-on: \"%.100s\" is neither true nor false", o->fail_swap_on);
+        err = KVS_E_INVALID;
     }
     if (err == 0 && o->authorization_mode != NULL &&
         !settings_set_mode(&o->settings, view_str(o->authorization_mode))) {
@@ -196,7 +210,9 @@ int main(int argc, char **argv)
         status = 2;
     } else if (options.version) {
         (void)printf("Kubernetes %s\n", KUBE_VERSION);
-    } else if (!help && !options.check && kubelet_run(&options, &error) != 0) {
+    } else if (!help && !options.check &&
+               (host_prepare(&options.settings, &error) != 0 ||
+                kubelet_run(&options, &error) != 0)) {
         (void)fprintf(stderr, "kubelet: %s\n", error.msg);
         status = 1;
     }

@@ -16,7 +16,7 @@
 #include "base/attr.h"
 #include "log_files.h"
 
-enum { LOOK_EVERY_MS = 10 * 1000, CALL_MS = 10 * 1000 };
+enum { CALL_MS = 10 * 1000 };
 
 void rotation_path(const struct pod *p,
                    const char *container,
@@ -134,13 +134,13 @@ static void look(struct loop_timer *t)
             look_at(p, &p->worker->containers[i]);
         }
     }
-    loop_timer_start(t, LOOK_EVERY_MS);
+    loop_timer_start(t, k->settings.log_check_ms);
 }
 
 void rotation_open(struct kubelet *k)
 {
     loop_timer_init(k->loop, &k->rotation_timer, look);
-    loop_timer_start(&k->rotation_timer, LOOK_EVERY_MS);
+    loop_timer_start(&k->rotation_timer, k->settings.log_check_ms);
 }
 
 void rotation_close(struct kubelet *k)

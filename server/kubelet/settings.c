@@ -1,5 +1,6 @@
 #include "settings.h"
 
+#include <err.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -9,10 +10,12 @@
 #include "kube/json/edit.h"
 #include "kube/json/yaml.h"
 #include "kube/kubelet/config.h"
+#include "kube/kubelet/gates.h"
 #include "kube/kubelet/pairs.h"
 #include "kube/kubelet/sysctl.h"
 #include "kube/text/duration.h"
 #include "kube/text/quantity.h"
+#include "shared/limits.h"
 
 enum {
     PORT = 10250,
@@ -25,6 +28,7 @@ enum {
     SYNC_MS = 60 * 1000,
     LOG_MIB = 10,
     LOG_FILES = 5,
+    LOG_CHECK_MS = 10 * 1000,
     IMAGE_HIGH_PERCENT = 85,
     IMAGE_LOW_PERCENT = 80,
     IMAGE_MIN_AGE_MS = 120 * 1000,
@@ -75,6 +79,10 @@ void settings_init(struct kubelet_settings *s)
         .cpu_quota = true,
         .cpu_period_ms = CPU_PERIOD_MS,
         .register_node = true,
+        .oom_score = LIMITS_OOM_KEEP,
+        .log_check_ms = LOG_CHECK_MS,
+        .file_gates = "",
+        .flag_gates = "",
     };
     arena_init(&s->arena, 0);
 }
@@ -232,6 +240,35 @@ static void read_bool(yyjson_mut_val *from, const char *name, bool *to)
     }
 }
 
+static void read_gates(struct reader *r)
+{
+    yyjson_mut_obj_iter iter = yyjson_mut_obj_iter_with(kube_json_get(r->config, "featureGates"));
+    yyjson_mut_val *key;
+    struct buf list;
+
+    buf_init(&list);
+    while ((key = yyjson_mut_obj_iter_next(&iter)) != NULL) {
+        yyjson_mut_val *value = yyjson_mut_obj_iter_get_val(key);
+
+        buf_printf(&list, "%s%s=", list.len > 0 ? "," : "", yyjson_mut_get_str(key));
+        if (yyjson_mut_is_bool(value)) {
+            buf_append_str(&list, yyjson_mut_get_bool(value) ? "true" : "false");
+        }
+    }
+    read_keep(r, &list, &r->settings->file_gates);
+}
+
+static void read_host(struct reader *r)
+{
+    struct kubelet_settings *s = r->settings;
+
+    read_bool(r->config, "protectKernelDefaults", &s->protect_kernel);
+    read_bool(r->config, "failSwapOn", &s->fail_swap_on);
+    read_bool(r->config, "failCgroupV1", &s->fail_cgroup_v1);
+    read_number(r, "maxOpenFiles", INT32_MAX, &s->max_open_files);
+    s->oom_score = kube_json_get_int(r->config, "oomScoreAdj", s->oom_score);
+}
+
 /* Who may ask on the kubelet's port. */
 static void read_access(struct reader *r)
 {
@@ -257,6 +294,7 @@ static void read_logs(struct reader *r)
     struct kvs_view size = kube_json_get_str(r->config, "containerLogMaxSize");
     struct kube_quantity quantity;
 
+    read_duration(r, r->config, "containerLogMonitorInterval", &r->settings->log_check_ms);
     read_number(r, "containerLogMaxFiles", INT32_MAX, &r->settings->log_files);
     if (r->settings->log_files < 2) {
         read_bad(r, "containerLogMaxFiles", "has to be more than 1");
@@ -306,6 +344,9 @@ static void read_all(struct reader *r)
     read_list(r, "clusterDNS", &s->cluster_dns);
     read_text(r, r->config, "clusterDomain", &s->cluster_domain);
     read_text(r, r->config, "resolvConf", &s->resolv_conf);
+    if (yyjson_mut_equals_str(kube_json_get(r->config, "resolvConf"), "")) {
+        s->resolv_conf = "/dev/null"; /* pods inherit nothing from the node's resolver */
+    }
     read_text(r, r->config, "address", &s->address);
     read_text(r, r->config, "healthzBindAddress", &s->healthz_address);
     read_text(r, r->config, "tlsCertFile", &s->cert_file);
@@ -320,6 +361,7 @@ static void read_all(struct reader *r)
     read_number(r, "healthzPort", UINT16_MAX, &s->healthz_port);
     read_number(r, "nodeLeaseDurationSeconds", INT32_MAX, &s->lease_s);
     read_duration(r, r->config, "nodeStatusUpdateFrequency", &s->status_ms);
+    read_duration(r, r->config, "nodeStatusUpdateFrequency", &s->report_ms); /* as upstream */
     read_duration(r, r->config, "nodeStatusReportFrequency", &s->report_ms);
     read_duration(r, r->config, "fileCheckFrequency", &s->file_check_ms);
     read_duration(r, r->config, "syncFrequency", &s->sync_ms);
@@ -334,19 +376,39 @@ static void read_all(struct reader *r)
     read_pods(r);
     read_access(r);
     read_shutdown(r);
+    read_host(r);
+    read_gates(r);
     read_bool(r->config, "registerNode", &s->register_node);
     read_bool(r->config, "rotateCertificates", &s->rotate_certificates);
     read_bool(r->config, "serverTLSBootstrap", &s->server_bootstrap);
 }
 
+/* Prints each line, and ends the buffer. */
+static void print_warnings(struct buf *lines)
+{
+    const char *at = (const char *)lines->data;
+    size_t left = lines->len;
+    const char *end;
+
+    while (left > 0 && (end = memchr(at, '\n', left)) != NULL) {
+        warnx("warning: %.*s", (int)(end - at), at);
+        left -= (size_t)(end - at) + 1;
+        at = end + 1;
+    }
+    buf_fini(lines);
+}
+
 /* Nothing that somebody has written is passed over in silence. */
 static int read_known(struct reader *r)
 {
+    struct buf warnings;
     struct buf why;
     int err;
 
+    buf_init(&warnings);
     buf_init(&why);
-    err = kubelet_config_check(r->config, &why);
+    err = kubelet_config_check(r->config, &warnings, &why);
+    print_warnings(&warnings);
     if (err != 0) {
         (void)snprintf(r->error->msg, sizeof r->error->msg, "%.*s", (int)why.len,
                        (const char *)why.data);
@@ -389,11 +451,33 @@ int settings_read(struct kubelet_settings *s, const char *file, struct kvs_error
     return err;
 }
 
+static void apply_gates(struct kubelet_settings *s)
+{
+    struct kubelet_gates gates = {0};
+    struct buf warnings;
+
+    buf_init(&warnings);
+    kubelet_gates_read(s->file_gates, &gates, &warnings);
+    kubelet_gates_read(s->flag_gates, &gates, &warnings);
+    if (gates.no_graceful_shutdown && s->shutdown.all_ms > 0) {
+        s->shutdown = (struct kubelet_shutdown_periods){0};
+        buf_append_str(&warnings,
+                       "shutdownGracePeriod has no effect: GracefulNodeShutdown is off\n");
+    }
+    if (gates.no_server_certificate && s->server_bootstrap) {
+        s->server_bootstrap = false;
+        buf_append_str(&warnings,
+                       "serverTLSBootstrap has no effect: RotateKubeletServerCertificate is off\n");
+    }
+    print_warnings(&warnings);
+}
+
 int settings_check(struct kubelet_settings *s, struct kvs_error *error)
 {
     struct buf why;
     int err;
 
+    apply_gates(s);
     buf_init(&why);
     err = kubelet_thresholds_read(&s->eviction, &s->thresholds, &why);
     if (err == 0) {
@@ -523,6 +607,10 @@ int settings_write(const struct kubelet_settings *s, struct buf *to)
     write_reserves(&e, config, s);
     write_duration(&e, config, "shutdownGracePeriod", s->shutdown.all_ms);
     write_duration(&e, config, "shutdownGracePeriodCriticalPods", s->shutdown.critical_ms);
+    edit_bool(&e, config, "protectKernelDefaults", s->protect_kernel);
+    edit_bool(&e, config, "failSwapOn", s->fail_swap_on);
+    edit_bool(&e, config, "failCgroupV1", s->fail_cgroup_v1);
+    edit_bool(&e, config, "seccompDefault", s->seccomp_default);
     edit_bool(&e, config, "registerNode", s->register_node);
     edit_bool(&e, config, "rotateCertificates", s->rotate_certificates);
     edit_bool(&e, config, "serverTLSBootstrap", s->server_bootstrap);

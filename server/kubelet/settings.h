@@ -64,6 +64,14 @@ struct kubelet_settings {
     uint32_t cpu_period_ms;               /* over this time */
     bool seccomp_default;                 /* the runtime's profile for who asks for none */
     bool register_node;
+    bool protect_kernel; /* these three: host.h */
+    bool fail_swap_on;
+    bool fail_cgroup_v1;
+    int64_t oom_score;                        /* of the kubelet itself; LIMITS_OOM_KEEP */
+    unsigned max_open_files;                  /* likewise; 0: as many as it may have */
+    uint32_t log_check_ms;                    /* between two looks at the size of logs */
+    const char *file_gates;                   /* "A=true,B=false" */
+    const char *flag_gates;                   /* likewise, and they win */
     struct kubelet_shutdown_periods shutdown; /* 0: pods end with the machine */
 };
 
@@ -81,6 +89,7 @@ struct kubelet_options {
     const char *labels;        /* "a=b,c=d" */
     const char *taints;        /* "key=value:NoSchedule,..." */
     const char *authorization_mode;
+    const char *fail_swap_on;   /* "true"; may be a word of its own */
     const char *cloud_provider; /* "external": another program completes the node */
     bool check;                 /* the configuration, and no more */
     bool version;
@@ -94,11 +103,12 @@ void settings_fini(struct kubelet_settings *s);
 bool settings_set_mode(struct kubelet_settings *s, struct kvs_view mode);
 
 /* Takes over what a KubeletConfiguration file says. KVS_E_IO, KVS_E_MALFORMED, KVS_E_INVALID,
- * KVS_E_NOMEM, in words in `error`. */
+ * KVS_E_NOMEM, in words in `error`. Warns on standard error of what has no effect. */
 KVS_MUST_USE int
 settings_read(struct kubelet_settings *s, const char *file, struct kvs_error *error);
 
-/* What file and flags say together has to make sense. KVS_E_INVALID, in words in `error`. */
+/* What file and flags say together has to make sense. KVS_E_INVALID, in words in `error`. Applies
+ * the feature gates, and warns on standard error of those without effect. */
 KVS_MUST_USE int settings_check(struct kubelet_settings *s, struct kvs_error *error);
 
 /* Appends `{"kubeletconfig":{...}}`: what is in force, by the names that the file has. KVS_E_NOMEM.

@@ -34,7 +34,7 @@ static void files(void **state)
 {
     static const struct {
         const char *yaml;
-        const char *why; /* "": fine */
+        const char *why; /* "": fine; with a newline at its end: warnings */
     } cases[] = {
         {HEAD, ""},
         {KUBEADM_1_20, ""},
@@ -46,7 +46,22 @@ static void files(void **state)
         /* What people add. */
         {HEAD "maxPods: 250\npodPidsLimit: 4096\nserializeImagePulls: false\n"
               "tlsMinVersion: VersionTLS12\nkubeAPIQPS: 50\nseccompDefault: true\n",
+         "kubeAPIQPS is accepted, but has no effect\n"},
+        {HEAD "logging:\n  flushFrequency: 0\n  options:\n    json:\n      infoBufferSize: \"0\"\n"
+              "  verbosity: 0\n",
          ""},
+        {HEAD "logging: {verbosity: 4, format: json}\nenableControllerAttachDetach: false\n",
+         "logging.verbosity is accepted, but has no effect\n"
+         "enableControllerAttachDetach is accepted, but has no effect\n"},
+        /* Mistakes stop the start only where something is guarded. */
+        {HEAD "maxPods: \"3\"\n", "maxPods has no effect: it must be an integer\n"},
+        {HEAD "logging: {somethingElse: 1}\n", "unknown field \"logging.somethingElse\"\n"},
+        {HEAD "seccompDefault: \"true\"\n", "seccompDefault must be true or false"},
+        {HEAD "authentication: {webhook: {enable: false}}\n",
+         "unknown field \"authentication.webhook.enable\"; did you mean "
+         "\"authentication.webhook.enabled\"?"},
+        {HEAD "authorization.mode: Webhook\n",
+         "authorization.mode must be written as nested objects"},
         {HEAD "cpuManagerPolicy: none\ntopologyManagerPolicy: none\nmemoryManagerPolicy: None\n"
               "enforceNodeAllocatable:\n- pods\ncgroupsPerQOS: true\n",
          ""},
@@ -83,12 +98,12 @@ static void files(void **state)
         yyjson_mut_val *config = NULL;
         struct kvs_error error;
         struct buf why;
+        bool stops = cases[i].why[0] != '\0' && strchr(cases[i].why, '\n') == NULL;
 
         buf_init(&why);
         assert_int_equal(
             kube_yaml_read_into(doc, view_str(cases[i].yaml), &limits, &config, NULL, &error), 0);
-        assert_int_equal(kubelet_config_check(config, &why),
-                         cases[i].why[0] != '\0' ? KVS_E_INVALID : 0);
+        assert_int_equal(kubelet_config_check(config, &why, &why), stops ? KVS_E_INVALID : 0);
         assert_text(&why, cases[i].why);
         buf_fini(&why);
         yyjson_mut_doc_free(doc);

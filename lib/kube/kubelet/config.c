@@ -6,138 +6,176 @@
 #include "base/attr.h"
 #include "base/nearest.h"
 #include "base/view.h"
+#include "kube/json/zero.h"
+#include "kube/text/quote.h"
 
-/* Fields that are used, or whose value makes no difference here: how often the kubelet may ask the
- * API server, how long it waits for the runtime, what it logs. */
-static const char *const known[] = {"address",
-                                    "allowedUnsafeSysctls",
-                                    "apiVersion",
-                                    "authentication",
-                                    "authorization",
-                                    "cgroupDriver",
-                                    "cgroupRoot",
-                                    "cgroupsPerQOS",
-                                    "clusterDNS",
-                                    "clusterDomain",
-                                    "configMapAndSecretChangeDetectionStrategy",
-                                    "containerLogMaxFiles",
-                                    "containerLogMaxSize",
-                                    "containerLogMaxWorkers",
-                                    "containerLogMonitorInterval",
-                                    "containerRuntimeEndpoint",
-                                    "contentType",
-                                    "cpuCFSQuota",
-                                    "cpuCFSQuotaPeriod",
-                                    "cpuManagerReconcilePeriod",
-                                    "enableContentionProfiling",
-                                    "enableControllerAttachDetach",
-                                    "enableDebugFlagsHandler",
-                                    "enableProfilingHandler",
-                                    "enableSystemLogHandler",
-                                    "eventBurst",
-                                    "eventRecordQPS",
-                                    "evictionHard",
-                                    "evictionMaxPodGracePeriod",
-                                    "evictionMinimumReclaim",
-                                    "evictionPressureTransitionPeriod",
-                                    "evictionSoft",
-                                    "evictionSoftGracePeriod",
-                                    "failCgroupV1",
-                                    "failSwapOn",
-                                    "featureGates",
-                                    "fileCheckFrequency",
-                                    "hairpinMode",
-                                    "healthzBindAddress",
-                                    "healthzPort",
-                                    "httpCheckFrequency",
-                                    "imageGCHighThresholdPercent",
-                                    "imageGCLowThresholdPercent",
-                                    "imageMinimumGCAge",
-                                    "iptablesDropBit",
-                                    "iptablesMasqueradeBit",
-                                    "kernelMemcgNotification",
-                                    "kind",
-                                    "kubeAPIBurst",
-                                    "kubeAPIQPS",
-                                    "kubeReserved",
-                                    "kubeletCgroups",
-                                    "logging",
-                                    "makeIPTablesUtilChains",
-                                    "maxOpenFiles",
-                                    "maxParallelImagePulls",
-                                    "maxPods",
-                                    "memoryThrottlingFactor",
-                                    "nodeLeaseDurationSeconds",
-                                    "nodeStatusMaxImages",
-                                    "nodeStatusReportFrequency",
-                                    "nodeStatusUpdateFrequency",
-                                    "oomScoreAdj",
-                                    "podCIDR",
-                                    "podPidsLimit",
-                                    "podsPerCore",
-                                    "port",
-                                    "protectKernelDefaults",
-                                    "providerID",
-                                    "registerNode",
-                                    "registryBurst",
-                                    "registryPullQPS",
-                                    "resolvConf",
-                                    "rotateCertificates",
-                                    "runtimeRequestTimeout",
-                                    "seccompDefault",
-                                    "serializeImagePulls",
-                                    "serverTLSBootstrap",
-                                    "showHiddenMetricsForVersion",
-                                    "shutdownGracePeriod",
-                                    "shutdownGracePeriodCriticalPods",
-                                    "staticPodPath",
-                                    "streamingConnectionIdleTimeout",
-                                    "syncFrequency",
-                                    "systemCgroups",
-                                    "systemReserved",
-                                    "tlsCertFile",
-                                    "tlsPrivateKeyFile",
-                                    "tracing",
-                                    "volumePluginDir",
-                                    "volumeStatsAggPeriod"};
+enum { PLACE_MAX = 128 };
 
-/* Fields that ask for something that is not there, unless they have one of these values, or say
- * nothing: null, "", 0, "0s", {} or []. */
-static const struct {
-    const char *name;
-    const char *values; /* as JSON, with blanks between them */
-} limited[] = {
-    {"cpuManagerPolicy", "\"none\""},
-    {"cpuManagerPolicyOptions", ""},
-    {"crashLoopBackOff", ""},
-    {"enableDebuggingHandlers", "true"},
-    {"enableServer", "true"},
-    {"enableSystemLogQuery", "false"},
-    {"enforceNodeAllocatable", "[\"pods\"] [\"none\"]"},
-    {"imageMaximumGCAge", ""},
-    {"imageServiceEndpoint", ""},
-    {"kubeReservedCgroup", ""},
-    {"localStorageCapacityIsolation", "true"},
-    {"memoryManagerPolicy", "\"None\""},
-    {"memorySwap", "{\"swapBehavior\":\"\"} {\"swapBehavior\":\"NoSwap\"}"},
-    {"podLogsDir", "\"/var/log/pods\" \"/var/log/pods/\""},
-    {"qosReserved", ""},
-    {"readOnlyPort", ""},
-    {"registerWithTaints", ""},
-    {"reservedMemory", ""},
-    {"reservedSystemCPUs", ""},
-    {"runOnce", "false"},
+enum use {
+    USED,
+    GUARD,   /* used, and a mistake in it must not leave the node less protected than was meant */
+    IGNORED, /* brings a warning */
+    REFUSED, /* stops the start */
+};
 
-    {"shutdownGracePeriodByPodPriority", ""},
+enum type { BOOL, INT, TEXT, LIST, MAP, OBJECT };
 
-    {"staticPodURL", ""},
-    {"staticPodURLHeader", ""},
-    {"systemReservedCgroup", ""},
-    {"tlsCipherSuites", ""},
-    {"tlsMinVersion", "\"VersionTLS12\""},
-    {"topologyManagerPolicy", "\"none\""},
-    {"topologyManagerPolicyOptions", ""},
-    {"topologyManagerScope", "\"container\" \"pod\""},
+static const char *const type_names[] = {"true or false", "an integer", "a string",
+                                         "a list",        "a map",      "an object"};
+
+struct field {
+    const char *place;
+    enum use use;
+    enum type type; /* the members of an OBJECT have rows of their own */
+    /* IGNORED and REFUSED: the values that describe what this kubelet does anyway, as JSON with
+     * blanks between them. Zero values other than false need not be listed. */
+    const char *values;
+};
+
+/* test/ledger reads this table. */
+static const struct field fields[] = {
+    {"address", GUARD, TEXT, ""},
+    {"allowedUnsafeSysctls", USED, LIST, ""},
+    {"apiVersion", USED, TEXT, ""},
+    {"authentication", GUARD, OBJECT, ""},
+    {"authentication.anonymous", GUARD, OBJECT, ""},
+    {"authentication.anonymous.enabled", GUARD, BOOL, ""},
+    {"authentication.webhook", GUARD, OBJECT, ""},
+    {"authentication.webhook.cacheTTL", GUARD, TEXT, ""},
+    {"authentication.webhook.enabled", GUARD, BOOL, ""},
+    {"authentication.x509", GUARD, OBJECT, ""},
+    {"authentication.x509.clientCAFile", GUARD, TEXT, ""},
+    {"authorization", GUARD, OBJECT, ""},
+    {"authorization.mode", GUARD, TEXT, ""},
+    {"authorization.webhook", GUARD, OBJECT, ""},
+    {"authorization.webhook.cacheAuthorizedTTL", GUARD, TEXT, ""},
+    {"authorization.webhook.cacheUnauthorizedTTL", GUARD, TEXT, ""},
+    {"cgroupDriver", USED, TEXT, ""},
+    {"cgroupRoot", USED, TEXT, ""},
+    {"cgroupsPerQOS", USED, BOOL, ""},
+    {"clusterDNS", USED, LIST, ""},
+    {"clusterDomain", USED, TEXT, ""},
+    {"configMapAndSecretChangeDetectionStrategy", IGNORED, TEXT, "\"Get\""},
+    {"containerLogMaxFiles", USED, INT, ""},
+    {"containerLogMaxSize", USED, TEXT, ""},
+    {"containerLogMaxWorkers", IGNORED, INT, "1"},
+    {"containerLogMonitorInterval", USED, TEXT, ""},
+    {"containerRuntimeEndpoint", USED, TEXT, ""},
+    {"contentType", IGNORED, TEXT, "\"application/json\""},
+    {"cpuCFSQuota", USED, BOOL, ""},
+    {"cpuCFSQuotaPeriod", USED, TEXT, ""},
+    {"cpuManagerPolicy", REFUSED, TEXT, "\"none\""},
+    {"cpuManagerPolicyOptions", REFUSED, MAP, ""},
+    {"cpuManagerReconcilePeriod", IGNORED, TEXT, ""},
+    {"crashLoopBackOff", REFUSED, MAP, ""},
+    {"enableContentionProfiling", IGNORED, BOOL, "false"},
+    {"enableControllerAttachDetach", IGNORED, BOOL, "true"},
+    {"enableDebugFlagsHandler", IGNORED, BOOL, "false"},
+    {"enableDebuggingHandlers", REFUSED, BOOL, "true"},
+    {"enableProfilingHandler", IGNORED, BOOL, "false"},
+    {"enableServer", REFUSED, BOOL, "true"},
+    {"enableSystemLogHandler", IGNORED, BOOL, "false"},
+    {"enableSystemLogQuery", REFUSED, BOOL, "false"},
+    {"enforceNodeAllocatable", REFUSED, LIST, "[\"pods\"] [\"none\"]"},
+    {"eventBurst", IGNORED, INT, ""},
+    {"eventRecordQPS", IGNORED, INT, ""},
+    {"evictionHard", USED, MAP, ""},
+    {"evictionMaxPodGracePeriod", USED, INT, ""},
+    {"evictionMinimumReclaim", USED, MAP, ""},
+    {"evictionPressureTransitionPeriod", USED, TEXT, ""},
+    {"evictionSoft", USED, MAP, ""},
+    {"evictionSoftGracePeriod", USED, MAP, ""},
+    {"failCgroupV1", GUARD, BOOL, ""},
+    {"failSwapOn", GUARD, BOOL, ""},
+    {"featureGates", USED, MAP, ""},
+    {"fileCheckFrequency", USED, TEXT, ""},
+    {"hairpinMode", IGNORED, TEXT, ""},
+    {"healthzBindAddress", USED, TEXT, ""},
+    {"healthzPort", USED, INT, ""},
+    {"httpCheckFrequency", IGNORED, TEXT, ""},
+    {"imageGCHighThresholdPercent", USED, INT, ""},
+    {"imageGCLowThresholdPercent", USED, INT, ""},
+    {"imageMaximumGCAge", REFUSED, TEXT, ""},
+    {"imageMinimumGCAge", USED, TEXT, ""},
+    {"imageServiceEndpoint", REFUSED, TEXT, ""},
+    {"iptablesDropBit", IGNORED, INT, ""},
+    {"iptablesMasqueradeBit", IGNORED, INT, ""},
+    {"kernelMemcgNotification", IGNORED, BOOL, "false"},
+    {"kind", USED, TEXT, ""},
+    {"kubeAPIBurst", IGNORED, INT, ""},
+    {"kubeAPIQPS", IGNORED, INT, ""},
+    {"kubeReserved", USED, MAP, ""},
+    {"kubeReservedCgroup", REFUSED, TEXT, ""},
+    {"kubeletCgroups", IGNORED, TEXT, ""},
+    {"localStorageCapacityIsolation", REFUSED, BOOL, "true"},
+    {"logging", USED, OBJECT, ""},
+    {"logging.flushFrequency", IGNORED, TEXT, ""},
+    {"logging.format", IGNORED, TEXT, "\"json\""},
+    {"logging.options", IGNORED, MAP, ""},
+    {"logging.verbosity", IGNORED, INT, ""},
+    {"logging.vmodule", IGNORED, LIST, ""},
+    {"makeIPTablesUtilChains", IGNORED, BOOL, "false"},
+    {"maxOpenFiles", USED, INT, ""},
+    {"maxParallelImagePulls", IGNORED, INT, ""},
+    {"maxPods", USED, INT, ""},
+    {"memoryManagerPolicy", REFUSED, TEXT, "\"None\""},
+    {"memorySwap", REFUSED, MAP, "{\"swapBehavior\":\"\"} {\"swapBehavior\":\"NoSwap\"}"},
+    {"memoryThrottlingFactor", IGNORED, INT, ""},
+    {"nodeLeaseDurationSeconds", USED, INT, ""},
+    {"nodeStatusMaxImages", USED, INT, ""},
+    {"nodeStatusReportFrequency", USED, TEXT, ""},
+    {"nodeStatusUpdateFrequency", USED, TEXT, ""},
+    {"oomScoreAdj", USED, INT, ""},
+    {"podCIDR", IGNORED, TEXT, ""},
+    {"podLogsDir", REFUSED, TEXT, "\"/var/log/pods\" \"/var/log/pods/\""},
+    {"podPidsLimit", GUARD, INT, ""},
+    {"podsPerCore", USED, INT, ""},
+    {"port", USED, INT, ""},
+    {"protectKernelDefaults", GUARD, BOOL, ""},
+    {"providerID", USED, TEXT, ""},
+    {"qosReserved", REFUSED, MAP, ""},
+    {"readOnlyPort", REFUSED, INT, ""},
+    {"registerNode", USED, BOOL, ""},
+    {"registerWithTaints", REFUSED, LIST, ""},
+    {"registryBurst", IGNORED, INT, ""},
+    {"registryPullQPS", IGNORED, INT, ""},
+    {"reservedMemory", REFUSED, LIST, ""},
+    {"reservedSystemCPUs", REFUSED, TEXT, ""},
+    {"resolvConf", USED, TEXT, ""},
+    {"rotateCertificates", USED, BOOL, ""},
+    {"runOnce", REFUSED, BOOL, "false"},
+    {"runtimeRequestTimeout", IGNORED, TEXT, "\"2m\" \"2m0s\""},
+    {"seccompDefault", GUARD, BOOL, ""},
+    {"serializeImagePulls", IGNORED, BOOL, "false"},
+    {"serverTLSBootstrap", USED, BOOL, ""},
+    {"showHiddenMetricsForVersion", IGNORED, TEXT, ""},
+    {"shutdownGracePeriod", USED, TEXT, ""},
+    {"shutdownGracePeriodByPodPriority", REFUSED, LIST, ""},
+    {"shutdownGracePeriodCriticalPods", USED, TEXT, ""},
+    {"singleProcessOOMKill", REFUSED, BOOL, ""},
+    {"staticPodPath", USED, TEXT, ""},
+    {"staticPodURL", REFUSED, TEXT, ""},
+    {"staticPodURLHeader", REFUSED, MAP, ""},
+    {"streamingConnectionIdleTimeout", IGNORED, TEXT, ""},
+    {"syncFrequency", USED, TEXT, ""},
+    {"systemCgroups", IGNORED, TEXT, ""},
+    {"systemReserved", USED, MAP, ""},
+    {"systemReservedCgroup", REFUSED, TEXT, ""},
+    {"tlsCertFile", GUARD, TEXT, ""},
+    {"tlsCipherSuites", REFUSED, LIST, ""},
+    {"tlsMinVersion", REFUSED, TEXT, "\"VersionTLS12\""},
+    {"tlsPrivateKeyFile", GUARD, TEXT, ""},
+    {"topologyManagerPolicy", REFUSED, TEXT, "\"none\""},
+    {"topologyManagerPolicyOptions", REFUSED, MAP, ""},
+    {"topologyManagerScope", IGNORED, TEXT, "\"container\""},
+    {"tracing", IGNORED, MAP, ""},
+    {"volumePluginDir", IGNORED, TEXT, ""},
+    {"volumeStatsAggPeriod", IGNORED, TEXT, ""},
+};
+
+struct checker {
+    struct buf *warnings;
+    struct buf *why;
 };
 
 /* Is `word` one of those with blanks between them? */
@@ -154,73 +192,129 @@ static bool is_listed(const char *list, struct kvs_view word)
     return false;
 }
 
-static bool has_value(yyjson_mut_val *value, const char *values)
+static bool is_done_anyway(const struct field *f, yyjson_mut_val *value)
 {
-    static const char nothing[] = "null \"\" 0 \"0s\" {} []";
     struct buf json;
-    bool has;
+    bool listed;
 
+    if (!yyjson_mut_is_bool(value) && kube_json_is_zero(value)) {
+        return true;
+    }
     buf_init(&json);
-    has = kube_json_write(&json, value) == 0 &&
-          (is_listed(nothing, buf_view(&json)) || is_listed(values, buf_view(&json)));
+    listed = kube_json_write(&json, value) == 0 && is_listed(f->values, buf_view(&json));
     buf_fini(&json);
-    return has;
+    return listed;
 }
 
-static void write_unknown(struct kvs_view name, struct buf *why)
+static bool has_type(yyjson_mut_val *value, enum type type)
 {
-    char word[64];
-    struct nearest n = {.word = word};
+    switch (type) {
+    case BOOL:
+        return yyjson_mut_is_bool(value);
+    case INT:
+        return yyjson_mut_is_int(value);
+    case TEXT:
+        return yyjson_mut_is_str(value);
+    case LIST:
+        return yyjson_mut_is_arr(value);
+    case MAP:
+    case OBJECT:
+        break;
+    }
+    return yyjson_mut_is_obj(value);
+}
 
-    (void)snprintf(word, sizeof word, "%.*s", (int)name.len, (const char *)name.data);
-    for (size_t i = 0; i < ARRAY_LEN(known); i++) {
-        nearest_try(&n, known[i]);
+static void write_unknown(const char *place, struct buf *to)
+{
+    struct nearest n = {.word = place};
+
+    for (size_t i = 0; i < ARRAY_LEN(fields); i++) {
+        nearest_try(&n, fields[i].place);
     }
-    for (size_t i = 0; i < ARRAY_LEN(limited); i++) {
-        nearest_try(&n, limited[i].name);
-    }
-    buf_printf(why, "unknown field \"%s\"", word);
+    buf_append_str(to, "unknown field ");
+    kube_quote(to, view_str(place));
     if (nearest_close(&n) != NULL) {
-        buf_printf(why, "; did you mean \"%s\"?", n.best);
+        buf_printf(to, "; did you mean \"%s\"?", n.best);
     }
 }
 
-static int check_field(struct kvs_view name, yyjson_mut_val *value, struct buf *why)
+static void write_unsupported(const struct field *f, yyjson_mut_val *value, struct buf *why)
 {
-    for (size_t i = 0; i < ARRAY_LEN(known); i++) {
-        if (view_equal_str(name, known[i])) {
-            return 0;
-        }
+    buf_printf(why, "%s: ", f->place);
+    if (kube_json_write(why, value) != 0) {
+        buf_append_str(why, "its value");
     }
-    for (size_t i = 0; i < ARRAY_LEN(limited); i++) {
-        if (!view_equal_str(name, limited[i].name)) {
-            continue;
-        }
-        if (has_value(value, limited[i].values)) {
-            return 0;
-        }
-        buf_printf(why, "%s: ", limited[i].name);
-        if (kube_json_write(why, value) != 0) {
-            buf_append_str(why, "its value");
-        }
-        buf_append_str(why, " is not supported by this kubelet");
-        if (limited[i].values[0] != '\0') {
-            buf_printf(why, ", only %s", limited[i].values);
-        }
+    buf_append_str(why, " is not supported by this kubelet");
+    if (f->values[0] != '\0') {
+        buf_printf(why, ", only %s", f->values);
+    }
+}
+
+static int check_value(const struct checker *c, const struct field *f, yyjson_mut_val *value)
+{
+    if (f->use == REFUSED && !is_done_anyway(f, value)) {
+        write_unsupported(f, value, c->why);
         return KVS_E_INVALID;
     }
-    write_unknown(name, why);
-    return KVS_E_INVALID;
+    if (f->use == GUARD && !has_type(value, f->type)) {
+        buf_printf(c->why, "%s must be %s", f->place, type_names[f->type]);
+        return KVS_E_INVALID;
+    }
+    if (f->use == IGNORED && !is_done_anyway(f, value)) {
+        buf_printf(c->warnings, "%s is accepted, but has no effect\n", f->place);
+    } else if (f->use == USED && !has_type(value, f->type)) {
+        buf_printf(c->warnings, "%s has no effect: it must be %s\n", f->place, type_names[f->type]);
+    }
+    return 0;
 }
 
-int kubelet_config_check(yyjson_mut_val *config, struct buf *why)
+static const struct field *field_find(const char *place)
 {
-    yyjson_mut_obj_iter it = yyjson_mut_obj_iter_with(config);
+    for (size_t i = 0; i < ARRAY_LEN(fields); i++) {
+        if (strcmp(fields[i].place, place) == 0) {
+            return &fields[i];
+        }
+    }
+    return NULL;
+}
+
+/* `parent` NULL: the whole file. The table limits the depth. */
+static int /* NOLINTNEXTLINE(misc-no-recursion) */
+check_object(const struct checker *c, const struct field *parent, yyjson_mut_val *object)
+{
+    yyjson_mut_obj_iter it = yyjson_mut_obj_iter_with(object);
     yyjson_mut_val *key;
     int err = 0;
 
     while (err == 0 && (key = yyjson_mut_obj_iter_next(&it)) != NULL) {
-        err = check_field(kube_json_str(key), yyjson_mut_obj_iter_get_val(key), why);
+        yyjson_mut_val *value = yyjson_mut_obj_iter_get_val(key);
+        const char *name = yyjson_mut_get_str(key);
+        char place[PLACE_MAX];
+        const struct field *f;
+
+        (void)snprintf(place, sizeof place, "%s%s%s", parent != NULL ? parent->place : "",
+                       parent != NULL ? "." : "", name);
+        f = field_find(place);
+        if (f != NULL && strchr(name, '.') != NULL) {
+            buf_printf(c->why, "%s must be written as nested objects", place);
+            err = KVS_E_INVALID;
+        } else if (f == NULL && (parent == NULL || parent->use == GUARD)) {
+            write_unknown(place, c->why);
+            err = KVS_E_INVALID;
+        } else if (f == NULL) {
+            write_unknown(place, c->warnings);
+            buf_append_u8(c->warnings, '\n');
+        } else if (kube_json_is_set(value)) {
+            err = check_value(c, f, value);
+            if (err == 0 && f->type == OBJECT) {
+                err = check_object(c, f, value);
+            }
+        }
     }
     return err;
+}
+
+int kubelet_config_check(yyjson_mut_val *config, struct buf *warnings, struct buf *why)
+{
+    return check_object(&(struct checker){warnings, why}, NULL, config);
 }

@@ -6,8 +6,10 @@
 #include "base/buf.h"
 #include "kube/json/json.h"
 
-/* KVS_E_INVALID: a field that does not exist, or one that asks for what this kubelet cannot do;
- * `why` names it. Values of fields that are used are checked by those who use them. */
-KVS_MUST_USE int kubelet_config_check(yyjson_mut_val *config, struct buf *why);
+/* Appends a line to `warnings` for each field that will have no effect. KVS_E_INVALID: a field that
+ * does not exist, one that asks for what this kubelet cannot do, or a guard with a value of the
+ * wrong type; `why` names it. Those who use a field check the range of its value. */
+KVS_MUST_USE int
+kubelet_config_check(yyjson_mut_val *config, struct buf *warnings, struct buf *why);
 
 #endif

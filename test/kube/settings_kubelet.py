@@ -1,0 +1,194 @@
+"""The kubelet's settings, as far as they show without a container runtime. Each is given in the file, and then as a flag."""
+import os
+import subprocess
+
+from harness.bench import Skipped, listens
+from harness.processes import free_ports
+
+TUNABLES = {"vm/overcommit_memory": 1, "vm/panic_on_oom": 0, "kernel/panic": 10, "kernel/panic_on_oops": 1,
+            "kernel/keys/root_maxkeys": 1000000, "kernel/keys/root_maxbytes": 25000000}
+SWAPS = "Filename\tType\tSize\tUsed\tPriority\n"
+
+
+def start(b, config=None, flags=(), wrapper=()):
+    """Ends the previous kubelet, and starts one for a new node, b.node."""
+    b.stop_all()
+    b.node = f"{b.name}-{os.urandom(2).hex()}"
+    b.port = free_ports(1)[0]
+    path = b.write("kubelet.json", {
+        "apiVersion": "kubelet.config.k8s.io/v1beta1", "kind": "KubeletConfiguration", "address": "127.0.0.1", "port": b.port,
+        "healthzPort": 0, "cgroupsPerQOS": False, "enforceNodeAllocatable": [], "evictionHard": {"memory.available": "1Mi"},
+        "containerRuntimeEndpoint": f"unix://{b.folder}/no-runtime", **(config or {})})
+    return b.start("kubelet", f"--config={path}", f"--kubeconfig={b.server.kubeconfig}", f"--hostname-override={b.node}",
+                   f"--root-dir={b.folder}/root", f"--pod-log-dir={b.folder}/logs/pods", *flags, wrapper=wrapper)
+
+
+def node_of(b):
+    b.until(lambda: b.get(f"/api/v1/nodes/{b.node}"), "the node")
+    return b.get(f"/api/v1/nodes/{b.node}")
+
+
+def condition(b, kind):
+    return next(c for c in node_of(b)["status"]["conditions"] if c["type"] == kind)
+
+
+def seeing(b, files):
+    """A command before the kubelet's that shows it other files, {path: text}, in a mount namespace of its own."""
+    unshare = ["unshare", "--user", "--map-root-user", "--mount"]
+    if subprocess.run([*unshare, "true"], check=False, capture_output=True).returncode != 0:
+        raise Skipped("no user namespaces")
+    mounts = [f"mount --bind {b.write('seen' + path, text)} {path}" for path, text in files.items()]
+    return [*unshare, "sh", "-c", " && ".join([*mounts, 'exec "$@"']), "sh"]
+
+
+def case_registration(b):
+    start(b, flags=["--node-ip=127.0.0.7", "--node-labels=a=b,c=d", "--register-with-taints=k=v:NoExecute"])
+    node = node_of(b)
+    assert {"type": "InternalIP", "address": "127.0.0.7"} in node["status"]["addresses"], node
+    assert node["metadata"]["labels"].items() >= {"a": "b", "c": "d", "kubernetes.io/hostname": b.node}.items(), node
+    assert {"key": "k", "value": "v", "effect": "NoExecute"} in node["spec"]["taints"], node
+    assert os.path.isdir(f"{b.folder}/root") and os.path.isdir(f"{b.folder}/logs/pods")
+
+
+def case_capacity(b):
+    config = {"providerID": "own://1", "maxPods": 7, "kubeReserved": {"memory": "10Mi"}, "systemReserved": {"memory": "20Mi"},
+              "evictionHard": {"memory.available": "3Mi"}}
+    flags = ["--provider-id=own://1", "--max-pods=7", "--kube-reserved=memory=10Mi", "--system-reserved=memory=20Mi",
+             "--eviction-hard=memory.available<3Mi"]
+    for how in ({"config": config}, {"config": {"maxPods": 9}, "flags": flags}):
+        start(b, **how)
+        node = node_of(b)
+        has, gives = (int(node["status"][of]["memory"].removesuffix("Ki")) for of in ("capacity", "allocatable"))
+        assert (has - gives, node["status"]["capacity"]["pods"], node["spec"]["providerID"]) == (33 << 10, "7", "own://1"), node
+
+
+def case_pods_per_core(b):
+    for how in ({"config": {"podsPerCore": 1, "maxPods": 9999}}, {"flags": ["--pods-per-core=1", "--max-pods=9999"]}):
+        start(b, **how)
+        capacity = node_of(b)["status"]["capacity"]
+        assert capacity["pods"] == capacity["cpu"], capacity
+
+
+def case_lease_and_reports(b):
+    """Without either frequency, the next report would come after five minutes."""
+    for frequencies in ({"nodeStatusUpdateFrequency": "200ms"}, {"nodeStatusReportFrequency": "200ms"}):
+        start(b, {"nodeLeaseDurationSeconds": 77, **frequencies})
+        beats = set()
+        b.until(lambda beats=beats: beats.add(condition(b, "Ready")["lastHeartbeatTime"]) or len(beats) > 2, "further reports")
+        lease = f"/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases/{b.node}"
+        b.until(lambda lease=lease: b.get(lease).get("spec", {}).get("leaseDurationSeconds") == 77, "the lease")
+
+
+def case_addresses(b):
+    port, health = free_ports(2)
+    config = {"address": "127.0.0.2", "port": port, "healthzBindAddress": "127.0.0.3", "healthzPort": health}
+    flags = ["--address=127.0.0.2", f"--port={port}", "--healthz-bind-address=127.0.0.3", f"--healthz-port={health}"]
+    for how in ({"config": config}, {"flags": flags}):
+        start(b, **how)
+        assert node_of(b)["status"]["daemonEndpoints"]["kubeletEndpoint"]["Port"] == port
+        assert listens("127.0.0.2", port) and listens("127.0.0.3", health)
+        assert not listens("127.0.0.1", port) and not listens("127.0.0.1", health)
+
+
+def case_access(b):
+    def answers(**more):
+        """To nobody, to the administrator's certificate, and to a token without rights."""
+        node_of(b)
+        return [b.ask("127.0.0.1", b.port, "/pods", **who, **more) for who in ({}, {"identity": "admin"}, {"token": token})]
+
+    accounts = "/api/v1/namespaces/default/serviceaccounts"
+    b.server.call("POST", accounts, {"metadata": {"name": b.name}})
+    token = b.server.call("POST", f"{accounts}/{b.name}/token", {"spec": {}})[1]["status"]["token"]
+    (cert, key), ca = b.certificate(), f"{b.server.pki}/ca.crt"
+    start(b)
+    assert answers() == [401, 401, 403]
+    for how in ({"config": {"tlsCertFile": cert, "tlsPrivateKeyFile": key,
+                            "authentication": {"x509": {"clientCAFile": ca}, "webhook": {"enabled": False}}}},
+                {"flags": [f"--tls-cert-file={cert}", f"--tls-private-key-file={key}", f"--client-ca-file={ca}",
+                           "--authentication-token-webhook=false"]}):
+        start(b, **how)
+        assert answers(trusted=cert) == [401, 200, 401]
+    for how in ({"config": {"authentication": {"anonymous": {"enabled": True}}, "authorization": {"mode": "AlwaysAllow"}}},
+                {"flags": ["--anonymous-auth", "--authorization-mode=AlwaysAllow"]}):
+        start(b, **how)
+        assert answers()[::2] == [200, 200]
+
+
+def case_remembered_access(b):
+    """With the default times, each of these changes would show only after 30 seconds or more."""
+    def becomes(code):
+        b.until(lambda: b.ask("127.0.0.1", b.port, "/pods", token=token) == code, f"the answer {code}")
+
+    accounts, bindings = "/api/v1/namespaces/default/serviceaccounts", "/apis/rbac.authorization.k8s.io/v1/clusterrolebindings"
+    b.server.call("POST", accounts, {"metadata": {"name": b.name}})
+    token = b.server.call("POST", f"{accounts}/{b.name}/token", {"spec": {}})[1]["status"]["token"]
+    start(b, {"authentication": {"webhook": {"cacheTTL": "10ms"}},
+              "authorization": {"webhook": {"cacheAuthorizedTTL": "10ms", "cacheUnauthorizedTTL": "10ms"}}})
+    node_of(b)
+    becomes(403)
+    b.server.call("POST", bindings, {"metadata": {"name": b.name}, "roleRef": {"kind": "ClusterRole", "name": "cluster-admin"},
+                                     "subjects": [{"kind": "ServiceAccount", "namespace": "default", "name": b.name}]})
+    becomes(200)
+    b.server.call("DELETE", f"{bindings}/{b.name}")
+    becomes(403)
+    b.server.call("DELETE", f"{accounts}/{b.name}")
+    becomes(401)
+
+
+def case_process(b):
+    kubelet = start(b, {"oomScoreAdj": 432, "maxOpenFiles": 777})
+    node_of(b)
+    with open(f"/proc/{kubelet.pid}/oom_score_adj", encoding="ascii") as score, \
+            open(f"/proc/{kubelet.pid}/limits", encoding="ascii") as limits:
+        assert int(score.read()) == 432
+        assert next(line for line in limits if "open files" in line).split()[3:5] == ["777", "777"]
+
+
+def case_protect_kernel_defaults(b):
+    right = {f"/proc/sys/{name}": f"{value}\n" for name, value in TUNABLES.items()}
+    start(b, {"protectKernelDefaults": True}, wrapper=seeing(b, right))
+    node_of(b)
+    b.stop_all()
+    wrong = seeing(b, {**right, "/proc/sys/kernel/panic": "0\n"})
+    assert b.ended(start(b, {"protectKernelDefaults": True}, wrapper=wrong)) == 1
+    assert "protectKernelDefaults: the kernel must have these settings: kernel/panic=10\n" in b.logs()
+
+
+def case_fail_swap_on(b):
+    for how in ({"config": {"failSwapOn": True}}, {"flags": ["--fail-swap-on=true"]}):
+        start(b, **how, wrapper=seeing(b, {"/proc/swaps": SWAPS}))
+        node_of(b)
+        b.stop_all()
+        swapping = seeing(b, {"/proc/swaps": SWAPS + "/dev/sda2 partition\t1\t0\t-2\n"})
+        assert b.ended(start(b, **how, wrapper=swapping)) == 1
+    assert b.logs().count("failSwapOn: swap is on (/dev/sda2)") == 2
+    start(b, {"failSwapOn": True}, ["--fail-swap-on", "false"], wrapper=swapping)
+    node_of(b)
+
+
+def case_fail_cgroup_v1(b):
+    kubelet = start(b, {"failCgroupV1": True})
+    if os.path.exists("/sys/fs/cgroup/cgroup.controllers"):
+        node_of(b)
+    else:
+        assert b.ended(kubelet) == 1 and "failCgroupV1: this machine does not use cgroup v2" in b.logs()
+
+
+def case_feature_gates(b):
+    """The request for a serving certificate is made before the node is registered."""
+    def requests():
+        return b.get("/apis/certificates.k8s.io/v1/certificatesigningrequests")["items"]
+
+    for how in ({"config": {"serverTLSBootstrap": True, "featureGates": {"RotateKubeletServerCertificate": False}}},
+                {"flags": ["--rotate-server-certificates", "--feature-gates=RotateKubeletServerCertificate=false"]}):
+        start(b, **how)
+        node_of(b)
+        assert not requests()
+    start(b, {"serverTLSBootstrap": True, "featureGates": {"RotateKubeletServerCertificate": False, "MemoryQoS": True}},
+          ["--feature-gates=RotateKubeletServerCertificate=true,SidecarContainers=true"])
+    b.until(lambda: [r["spec"]["signerName"] for r in requests()] == ["kubernetes.io/kubelet-serving"], "the request")
+    assert 'feature gate "MemoryQoS" is accepted, but has no effect' in b.logs() and "SidecarContainers" not in b.logs()
+    b.stop_all()
+    b.server.call("DELETE", "/apis/certificates.k8s.io/v1/certificatesigningrequests")
+    start(b, flags=["--rotate-server-certificates"])
+    b.until(requests, "the request of the flag")
