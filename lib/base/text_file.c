@@ -109,6 +109,25 @@ bool text_is_utf8(struct kvs_view text)
     return true;
 }
 
+void text_append_utf8(struct buf *to, struct kvs_view text)
+{
+    const uint8_t *at = text.data;
+    size_t left = text.len;
+
+    while (left > 0) {
+        size_t len = utf8_len(at, left);
+
+        if (len > 0) {
+            buf_append(to, at, len);
+        } else {
+            buf_append_str(to, "\xef\xbf\xbd");
+            len = 1;
+        }
+        at += len;
+        left -= len;
+    }
+}
+
 /* --- files ------------------------------------------------------------------------------------ */
 
 static int text_fail(struct kvs_error *error, int code, const char *path, const char *why)
