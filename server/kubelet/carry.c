@@ -17,7 +17,6 @@ enum {
     SANDBOX_MS = 4 * 60 * 1000,
     LOOK_MS = 10 * 1000,
     HOOK_MS = 10 * 60 * 1000,
-    LEAST_GRACE_S = 2,
     CALL_TEXT_MAX = 1024,
 };
 
@@ -472,11 +471,9 @@ static void container_greeted(void *ctx, enum kubelet_probe_answer answer, const
 /* It counts as started when its hook has ended. */
 static void container_runs(struct work *w)
 {
-    yyjson_mut_val *hook = hook_of(w, "postStart");
-
     rotation_link(w->pod, w->container, w->pod->worker->containers[w->container].restarts, w->id);
-    if (hook != NULL) {
-        handler_call(w->pod, w->container, hook, HOOK_MS, container_greeted, w);
+    if (hook_of(w, "postStart") != NULL) {
+        handler_hook(w->pod, w->container, "postStart", HOOK_MS, container_greeted, w);
     } else {
         work_inspect(w);
     }
@@ -520,16 +517,10 @@ static void container_removed(void *ctx, const struct cri_result *result)
     }
 }
 
-/* What its hook has used of the grace is gone; two seconds are left in any case. */
 static void work_stop_container(struct work *w)
 {
-    int64_t used_s = (int64_t)(loop_now_ms(kubelet_of(w)->loop) - w->began_ms) / 1000;
-    int64_t left_s = used_s == 0                           ? w->grace_s
-                     : w->grace_s - used_s > LEAST_GRACE_S ? w->grace_s - used_s
-                                                           : LEAST_GRACE_S;
-
-    cri_call(kubelet_of(w)->cri, CRI_STOP, CRI_STOP_IN(w->id, left_s),
-             CALL_MS + (unsigned)left_s * 1000, container_changed, w);
+    cri_call(kubelet_of(w)->cri, CRI_STOP, CRI_STOP_IN(w->id, w->grace_s),
+             CALL_MS + (unsigned)w->grace_s * 1000, container_changed, w);
 }
 
 static void container_warned(void *ctx, enum kubelet_probe_answer answer, const char *output)
@@ -541,18 +532,7 @@ static void container_warned(void *ctx, enum kubelet_probe_answer answer, const 
         !kubelet_of(w)->stopping) {
         pod_tell(w->pod, w->container, true, "FailedPreStopHook", "PreStopHook failed");
     }
-    work_stop_container(w);
-}
-
-static void work_end_container(struct work *w)
-{
-    yyjson_mut_val *hook = hook_of(w, "preStop");
-
-    if (hook != NULL && w->grace_s > 0) {
-        handler_call(w->pod, w->container, hook, w->grace_s * 1000, container_warned, w);
-    } else {
-        work_stop_container(w);
-    }
+    work_end(w, &(struct kubelet_answer){.ok = true});
 }
 
 static void container_inspected(void *ctx, const struct cri_result *result);
@@ -681,9 +661,11 @@ static void work_begin(struct work *w)
     } else if (w->what == KUBELET_REMOVE) {
         cri_call(kubelet_of(w)->cri, CRI_REMOVE, CRI_CONTAINER(w->id), CALL_MS, container_removed,
                  w);
+    } else if (w->what == KUBELET_PRE_STOP) {
+        handler_hook(w->pod, w->container, "preStop", w->grace_s * 1000, container_warned, w);
     } else {
-        kvs_assert(w->what == KUBELET_STOP);
-        work_end_container(w);
+        kvs_assert(w->what == KUBELET_STOP || w->what == KUBELET_HURRY);
+        work_stop_container(w);
     }
 }
 

@@ -1,5 +1,7 @@
 /* What a pod wants to have asked of its containers, for probes and around their start and end: a
  * command inside, or a request over the network. */
+#include <inttypes.h>
+#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -8,30 +10,19 @@
 #include "base/attr.h"
 #include "base/pb_wire.h"
 #include "base/view.h"
+#include "handlers_int.h"
+#include "kube/kubelet/print.h"
 #include "loop/stream.h"
-#include "handlers.h"
-#include "rpc/rpc_client.h"
-#include "rpc/rpc_exchange.h"
 
-enum { OUTPUT_MAX = 1024, SERVING = 1, EXEC_SLACK_MS = 2000 };
+enum { SERVING = 1, EXEC_SLACK_MS = 2000 };
 
-struct trying {
-    struct pod *pod;
-    int container;
-    handler_done_fn *done;
-    void *ctx;
-    enum kubelet_probe_answer answer;
-    char output[OUTPUT_MAX];
-    bool sleeps; /* it only has to wait */
-    bool over;   /* the answer is known; what is still open is being closed */
-    struct loop_timer timeout;
-    struct loop_task end;
-    struct rpc_exchange *exchange;
-    struct stream *stream;
-    struct rpc_client *client;
-    struct rpc_client_call call;
-    unsigned code;
-};
+yyjson_mut_val *trying_action(const struct trying *t, const char *kind)
+{
+    yyjson_mut_val *container = pod_container(t->pod, t->container);
+    yyjson_mut_val *parent = t->is_hook ? kube_json_get(container, "lifecycle") : container;
+
+    return kube_json_get(kube_json_get(parent, t->name), kind);
+}
 
 /* --- the end ---------------------------------------------------------------------------------- */
 
@@ -41,25 +32,29 @@ static void trying_end(struct loop_task *task)
     struct pod *p = t->pod;
 
     rpc_client_free(t->client);
+    kubelet_http_get_fini(&t->get);
     t->done(t->ctx, t->answer, t->output);
     pod_release(p);
     kvs_free(t);
     pod_step(p);
 }
 
-/* The first answer counts. */
-static void trying_know(struct trying *t, enum kubelet_probe_answer answer, const char *output)
+void trying_know(struct trying *t, enum kubelet_probe_answer answer, const char *format, ...)
 {
+    va_list args;
+
     if (!t->over) {
         t->over = true;
         t->answer = answer;
-        (void)snprintf(t->output, sizeof t->output, "%s", output);
-        loop_timer_stop(&t->timeout);
+        va_start(args, format);
+        (void)vsnprintf(t->output, sizeof t->output, format, args);
+        va_end(args);
     }
 }
 
-static void trying_finish(struct trying *t)
+void trying_finish(struct trying *t)
 {
+    loop_timer_stop(&t->timeout);
     loop_task_init(&t->end, trying_end);
     loop_task_post(t->pod->kubelet->loop, &t->end);
 }
@@ -67,61 +62,145 @@ static void trying_finish(struct trying *t)
 static void trying_timeout(struct loop_timer *timer)
 {
     struct trying *t = container_of(timer, struct trying, timeout);
+    char address[NET_TEXT_MAX];
 
-    if (t->sleeps) {
-        trying_know(t, KUBELET_PROBE_OK, "");
-        trying_finish(t);
-        return;
-    }
-    trying_know(t, KUBELET_PROBE_FAILED, "context deadline exceeded");
     if (t->exchange != NULL) {
-        rpc_exchange_close(t->exchange);
+        try_http_time_out(t);
     } else if (t->stream != NULL) {
+        trying_know(t, KUBELET_PROBE_FAILED, "dial tcp %s: i/o timeout",
+                    net_addr_text(&t->address, address));
         stream_close(t->stream);
+    } else {
+        trying_know(t, KUBELET_PROBE_OK, "%s", ""); /* it has slept */
+        trying_finish(t);
     }
 }
 
 /* --- commands --------------------------------------------------------------------------------- */
 
+/* The words of the command, with blanks between them. */
+static void write_command(const struct trying *t, struct buf *to)
+{
+    yyjson_mut_arr_iter iter =
+        yyjson_mut_arr_iter_with(kube_json_get(trying_action(t, "exec"), "command"));
+    yyjson_mut_val *word;
+
+    while ((word = yyjson_mut_arr_iter_next(&iter)) != NULL) {
+        buf_append_str(to, to->len > 0 ? " " : "");
+        buf_append_view(to, kube_json_str(word));
+    }
+}
+
+static void exec_ended(struct trying *t, int exit_code, struct kvs_view out, struct kvs_view err)
+{
+    const struct kubelet_worker *w = t->pod->worker;
+    struct buf command;
+
+    if (exit_code == 0 || !t->is_hook) {
+        trying_know(t, exit_code == 0 ? KUBELET_PROBE_OK : KUBELET_PROBE_FAILED, "%.*s%.*s",
+                    KUBELET_TEXT(out), KUBELET_TEXT(err));
+        return;
+    }
+    buf_init(&command);
+    write_command(t, &command);
+    trying_know(t, KUBELET_PROBE_FAILED,
+                "Exec lifecycle hook ([%.*s]) for Container \"%s\" in Pod \"%s_%s(%s)\" failed - "
+                "error: command exited with %d: %.*s%.*s",
+                KUBELET_TEXT(buf_view(&command)), w->containers[t->container].name, w->name,
+                w->namespace, w->uid, exit_code, KUBELET_TEXT(out), KUBELET_TEXT(err));
+    buf_fini(&command);
+}
+
+static void exec_timed_out(struct trying *t)
+{
+    struct buf command;
+
+    buf_init(&command);
+    write_command(t, &command);
+    trying_know(t, KUBELET_PROBE_FAILED, "command timed out: \"%.*s\" timed out after %" PRId64 "s",
+                KUBELET_TEXT(buf_view(&command)), t->timeout_ms / 1000);
+    buf_fini(&command);
+}
+
 static void exec_done(void *ctx, const struct cri_result *result)
 {
     struct trying *t = ctx;
     const Cri__ExecSyncResponse *out = result->answer;
-    char text[OUTPUT_MAX];
 
     if (out != NULL) {
-        (void)snprintf(text, sizeof text, "%.*s%.*s", (int)out->stdout.len,
-                       out->stdout.len > 0 ? (const char *)out->stdout.data : "",
-                       (int)out->stderr.len,
-                       out->stderr.len > 0 ? (const char *)out->stderr.data : "");
-        trying_know(t, out->exit_code == 0 ? KUBELET_PROBE_OK : KUBELET_PROBE_FAILED, text);
+        exec_ended(t, out->exit_code, view_make(out->stdout.data, out->stdout.len),
+                   view_make(out->stderr.data, out->stderr.len));
+    } else if (result->status == RPC_DEADLINE_EXCEEDED) {
+        exec_timed_out(t);
     } else {
-        trying_know(t,
-                    result->status == RPC_DEADLINE_EXCEEDED ? KUBELET_PROBE_FAILED
-                                                            : KUBELET_PROBE_BROKEN,
-                    result->text);
+        trying_know(t, KUBELET_PROBE_BROKEN, "rpc error: code = %s desc = %s",
+                    rpc_status_name(result->status), result->text);
     }
     trying_finish(t);
 }
 
-static void try_exec(struct trying *t, yyjson_mut_val *exec, int64_t timeout_ms)
+/* The variables that a probe's command can refer to: those of `env`, as they are written. */
+static struct kubelet_variables static_variables(const struct trying *t, struct arena *arena)
 {
-    yyjson_mut_val *command = kube_json_get(exec, "command");
-    const char **words = kvs_calloc(yyjson_mut_arr_size(command) + 1, sizeof *words);
-    Cri__ExecSyncRequest request = {.container_id = t->pod->worker->containers[t->container].run.id,
-                                    .timeout = (timeout_ms + 999) / 1000};
-    yyjson_mut_arr_iter iter;
+    struct kubelet_variables variables = kubelet_variables_make(arena);
+    yyjson_mut_arr_iter iter =
+        yyjson_mut_arr_iter_with(kube_json_get(pod_container(t->pod, t->container), "env"));
+    yyjson_mut_val *item;
+
+    while ((item = yyjson_mut_arr_iter_next(&iter)) != NULL) {
+        kubelet_variables_set(&variables, kube_json_get_str(item, "name"),
+                              kube_json_get_str(item, "value"));
+    }
+    return variables;
+}
+
+/* Hooks get their words unexpanded. KVS_E_INVALID: one has a NUL; else as kubelet_expand. */
+static int
+read_command(const struct trying *t, yyjson_mut_val *command, struct arena *arena, const char **to)
+{
+    struct kubelet_variables variables = static_variables(t, arena);
+    yyjson_mut_arr_iter iter = yyjson_mut_arr_iter_with(command);
     yyjson_mut_val *word;
 
-    kvs_assert(words != NULL);
-    yyjson_mut_arr_iter_init(command, &iter);
     while ((word = yyjson_mut_arr_iter_next(&iter)) != NULL) {
-        words[request.n_cmd++] = cri_text(yyjson_mut_get_str(word));
+        struct kvs_view text = kube_json_str(word);
+        int err = t->is_hook ? 0 : kubelet_expand(arena, text, &variables, NULL, &text);
+
+        if (err != 0) {
+            return err;
+        }
+        *to = text.len > 0 ? arena_strndup(arena, text.data, text.len) : "";
+        if (*to == NULL || variables.failed) {
+            return KVS_E_NOMEM;
+        }
+        if (strlen(*to++) != text.len) {
+            return KVS_E_INVALID;
+        }
     }
-    request.cmd = words;
-    cri_call(t->pod->kubelet->cri, CRI_EXEC_SYNC, &request, (unsigned)timeout_ms + EXEC_SLACK_MS,
-             exec_done, t);
-    kvs_free(words);
+    return 0;
+}
+
+static int try_exec(struct trying *t)
+{
+    yyjson_mut_val *command = kube_json_get(trying_action(t, "exec"), "command");
+    Cri__ExecSyncRequest request = {.container_id = t->pod->worker->containers[t->container].run.id,
+                                    .timeout = (t->timeout_ms + 999) / 1000};
+    size_t n = yyjson_mut_arr_size(command);
+    struct arena arena;
+    const char **words;
+    int err;
+
+    arena_init(&arena, 0);
+    words = arena_calloc(&arena, n + 1, sizeof *words);
+    err = words != NULL ? read_command(t, command, &arena, words) : KVS_E_NOMEM;
+    if (err == 0) {
+        request.cmd = words;
+        request.n_cmd = n;
+        cri_call(t->pod->kubelet->cri, CRI_EXEC_SYNC, &request,
+                 (unsigned)t->timeout_ms + EXEC_SLACK_MS, exec_done, t);
+    }
+    arena_fini(&arena);
+    return err;
 }
 
 /* --- where ------------------------------------------------------------------------------------ */
@@ -145,113 +224,28 @@ static uint16_t port_of(const struct trying *t, yyjson_mut_val *port)
     return 0;
 }
 
-/* The pod, unless the probe names another host. */
-static struct net_addr address_of(const struct trying *t, yyjson_mut_val *handler)
+/* The pod, unless the action names another host. False: there is none, and that is the answer. */
+static bool find_address(struct trying *t, yyjson_mut_val *action)
 {
-    struct net_addr a = {.port = port_of(t, kube_json_get(handler, "port"))};
-    struct kvs_view host = kube_json_get_str(handler, "host");
+    const struct kubelet_worker *w = t->pod->worker;
+    struct kvs_view host = kube_json_get_str(action, "host");
+    yyjson_mut_val *port = kube_json_get(action, "port");
 
-    (void)snprintf(a.host, sizeof a.host, "%s",
-                   host.len > 0                   ? (const char *)host.data
-                   : t->pod->worker->host_network ? t->pod->kubelet->node.machine.address
-                                                  : cri_text(t->pod->worker->ip));
-    return a;
-}
-
-/* --- HTTP ------------------------------------------------------------------------------------- */
-
-static void
-http_on_head(void *ctx, unsigned status, const struct rpc_http_field *fields, size_t n_fields)
-{
-    struct trying *t = ctx;
-    char text[64];
-
-    (void)fields;
-    (void)n_fields;
-    (void)snprintf(text, sizeof text, "HTTP probe failed with statuscode: %u", status);
-    trying_know(t, status >= 200 && status < 400 ? KUBELET_PROBE_OK : KUBELET_PROBE_FAILED, text);
-    rpc_exchange_close(t->exchange);
-}
-
-static void http_on_data(void *ctx, struct kvs_view data)
-{
-    (void)ctx;
-    (void)data;
-}
-
-static void http_on_writable(void *ctx)
-{
-    (void)ctx;
-}
-
-static void http_on_end(void *ctx, int err, const char *text)
-{
-    struct trying *t = ctx;
-
-    (void)err;
-    t->exchange = NULL;
-    trying_know(t, KUBELET_PROBE_FAILED, text != NULL ? text : "");
-    trying_finish(t);
-}
-
-static const struct rpc_exchange_ops http_ops = {.on_head = http_on_head,
-                                                 .on_data = http_on_data,
-                                                 .on_writable = http_on_writable,
-                                                 .on_end = http_on_end};
-
-static void write_fields(yyjson_mut_val *headers, struct buf *to)
-{
-    yyjson_mut_arr_iter iter;
-    yyjson_mut_val *header;
-
-    yyjson_mut_arr_iter_init(headers, &iter);
-    while ((header = yyjson_mut_arr_iter_next(&iter)) != NULL) {
-        buf_append_view(to, kube_json_get_str(header, "name"));
-        buf_append_str(to, ": ");
-        buf_append_view(to, kube_json_get_str(header, "value"));
-        buf_append_str(to, "\r\n");
+    if (host.len == 0 && w->host_network) {
+        host = view_str(t->pod->kubelet->node.machine.address);
+    } else if (host.len == 0 && w->ip != NULL) {
+        host = view_str(w->ip);
     }
-}
-
-static bool has_host(yyjson_mut_val *headers)
-{
-    yyjson_mut_arr_iter iter;
-    yyjson_mut_val *header;
-
-    yyjson_mut_arr_iter_init(headers, &iter);
-    while ((header = yyjson_mut_arr_iter_next(&iter)) != NULL) {
-        if (kube_json_is(header, "name", "Host")) {
-            return true;
-        }
+    t->address.port = port_of(t, port);
+    if (!kubelet_host_is_valid(host)) {
+        trying_know(t, KUBELET_PROBE_BROKEN, "invalid host \"%.*s\"", KUBELET_TEXT(host));
+    } else if (t->address.port == 0) {
+        trying_know(t, KUBELET_PROBE_BROKEN, "the container has no port \"%.*s\"",
+                    KUBELET_TEXT(kube_json_str(port)));
+    } else {
+        memcpy(t->address.host, host.data, host.len);
     }
-    return false;
-}
-
-static int try_http(struct trying *t, yyjson_mut_val *get)
-{
-    struct kubelet *k = t->pod->kubelet;
-    struct net_addr target = address_of(t, get);
-    yyjson_mut_val *headers = kube_json_get(get, "httpHeaders");
-    const char *path = cri_text(kube_json_get_str(get, "path").data);
-    bool tls = kube_json_is(get, "scheme", "HTTPS");
-    char host[NET_TEXT_MAX];
-    struct buf request;
-    int err;
-
-    buf_init(&request);
-    buf_printf(&request, "GET %s%s HTTP/1.1\r\n", path[0] == '/' ? "" : "/", path);
-    if (!has_host(headers)) {
-        buf_printf(&request, "Host: %s\r\n", net_addr_text(&target, host));
-    }
-    buf_append_str(&request, "User-Agent: kube-probe/1.32\r\nAccept: */*\r\nConnection: close\r\n");
-    write_fields(headers, &request);
-    buf_append_str(&request, "\r\n");
-    err = request.failed
-              ? KVS_E_NOMEM
-              : rpc_exchange_start(k->loop, &target, tls ? k->probe_tls : NULL, buf_view(&request),
-                                   false, &http_ops, t, &t->exchange);
-    buf_fini(&request);
-    return err;
+    return !t->over;
 }
 
 /* --- TCP -------------------------------------------------------------------------------------- */
@@ -260,7 +254,7 @@ static void tcp_on_open(void *ctx)
 {
     struct trying *t = ctx;
 
-    trying_know(t, KUBELET_PROBE_OK, "");
+    trying_know(t, KUBELET_PROBE_OK, "%s", "");
     stream_close(t->stream);
 }
 
@@ -276,18 +270,16 @@ static void tcp_on_close(void *ctx, int err, const char *text)
 
     (void)err;
     t->stream = NULL;
-    trying_know(t, KUBELET_PROBE_FAILED, text != NULL ? text : "");
+    trying_know(t, KUBELET_PROBE_FAILED, "%s", text != NULL ? text : "");
     trying_finish(t);
 }
 
 static const struct stream_ops tcp_ops = {
     .on_open = tcp_on_open, .on_data = tcp_on_data, .on_close = tcp_on_close};
 
-static int try_tcp(struct trying *t, yyjson_mut_val *socket)
+static int try_tcp(struct trying *t)
 {
-    struct net_addr target = address_of(t, socket);
-
-    return stream_connect(t->pod->kubelet->loop, &target, NULL, NULL, &tcp_ops, t, &t->stream);
+    return stream_connect(t->pod->kubelet->loop, &t->address, NULL, NULL, &tcp_ops, t, &t->stream);
 }
 
 /* --- gRPC: grpc.health.v1.Health -------------------------------------------------------------- */
@@ -298,78 +290,118 @@ static void grpc_done(struct rpc_client_call *call,
                       struct kvs_view response)
 {
     struct trying *t = container_of(call, struct trying, call);
+    static const char *const states[] = {"UNKNOWN", "SERVING", "NOT_SERVING", "SERVICE_UNKNOWN"};
     const uint8_t *at = response.data;
-    bool serving = status == RPC_OK && response.len == 2 && at[0] == 1 << 3 && at[1] == SERVING;
-    char why[OUTPUT_MAX];
+    bool has_state = response.len >= 2 && at[0] == 1 << 3 && at[1] < ARRAY_LEN(states);
+    uint8_t state = has_state ? at[1] : 0;
 
-    (void)snprintf(why, sizeof why, "%s",
-                   status != RPC_OK ? text : "service unhealthy (responded with another status)");
-    trying_know(t, serving ? KUBELET_PROBE_OK : KUBELET_PROBE_FAILED, why);
+    if (status != RPC_OK) {
+        trying_know(t, KUBELET_PROBE_FAILED,
+                    "error: health rpc probe failed: rpc error: code = %s desc = %s",
+                    rpc_status_name(status), text);
+    } else {
+        trying_know(t, state == SERVING ? KUBELET_PROBE_OK : KUBELET_PROBE_FAILED,
+                    "service unhealthy (responded with \"%s\")", states[state]);
+    }
     trying_finish(t);
 }
 
-static int try_grpc(struct trying *t, yyjson_mut_val *grpc, int64_t timeout_ms)
+static int try_grpc(struct trying *t)
 {
-    struct rpc_client_options options = {.target = address_of(t, grpc), .wait_for_ready = false};
-    struct kvs_view service = kube_json_get_str(grpc, "service");
-    uint8_t request[300];
-    size_t len = 0;
-    int err = rpc_client_new(t->pod->kubelet->loop, &options, &t->client);
+    enum { TAG_AND_LENGTH_MAX = 11 };
+    struct rpc_client_options options = {.target = t->address, .wait_for_ready = false};
+    struct kvs_view service = kube_json_get_str(trying_action(t, "grpc"), "service");
+    uint8_t *request = kvs_malloc(service.len + TAG_AND_LENGTH_MAX);
+    int err =
+        request != NULL ? rpc_client_new(t->pod->kubelet->loop, &options, &t->client) : KVS_E_NOMEM;
 
-    if (service.len > 0 && service.len < 256) {
-        len = (size_t)(pb_put_bytes(request, 1, service) - request);
+    if (err == 0) {
+        size_t len = service.len > 0 ? (size_t)(pb_put_bytes(request, 1, service) - request) : 0;
+
+        t->call = (struct rpc_client_call){.on_done = grpc_done};
+        err = rpc_client_unary(t->client, &t->call, "/grpc.health.v1.Health/Check",
+                               view_make(request, len), (unsigned)t->timeout_ms);
     }
-    t->call = (struct rpc_client_call){.on_done = grpc_done};
-    return err != 0 ? err
-                    : rpc_client_unary(t->client, &t->call, "/grpc.health.v1.Health/Check",
-                                       view_make(request, len), (unsigned)timeout_ms);
+    kvs_free(request);
+    return err;
 }
 
 /* --- all of them ------------------------------------------------------------------------------ */
 
-static int trying_begin(struct trying *t, yyjson_mut_val *handler, int64_t timeout_ms)
+/* An error: nothing is under way. */
+static int trying_begin(struct trying *t)
 {
-    yyjson_mut_val *exec = kube_json_get(handler, "exec");
-    yyjson_mut_val *get = kube_json_get(handler, "httpGet");
-    yyjson_mut_val *socket = kube_json_get(handler, "tcpSocket");
-    yyjson_mut_val *sleep = kube_json_get(handler, "sleep");
+    yyjson_mut_val *get = trying_action(t, "httpGet");
+    yyjson_mut_val *socket = trying_action(t, "tcpSocket");
+    yyjson_mut_val *grpc = trying_action(t, "grpc");
+    yyjson_mut_val *sleep = trying_action(t, "sleep");
 
-    if (exec != NULL) {
-        try_exec(t, exec, timeout_ms);
-        return 0;
+    if (trying_action(t, "exec") != NULL) {
+        return try_exec(t);
     }
     if (sleep != NULL) {
-        t->sleeps = true;
         loop_timer_start(&t->timeout, (uint64_t)kube_json_get_int(sleep, "seconds", 0) * 1000 + 1);
         return 0;
     }
-    if (get != NULL || socket != NULL) {
-        loop_timer_start(&t->timeout, timeout_ms > 0 ? (uint64_t)timeout_ms : 1);
-        return get != NULL ? try_http(t, get) : try_tcp(t, socket);
+    if (get != NULL && find_address(t, get)) {
+        loop_timer_start(&t->timeout, (uint64_t)t->timeout_ms);
+        try_http(t);
+        return 0;
     }
-    return try_grpc(t, kube_json_get(handler, "grpc"), timeout_ms);
+    if (socket != NULL && !t->is_hook && find_address(t, socket)) {
+        loop_timer_start(&t->timeout, (uint64_t)t->timeout_ms);
+        return try_tcp(t);
+    }
+    if (grpc != NULL && find_address(t, grpc)) {
+        return try_grpc(t);
+    }
+    trying_know(t, KUBELET_PROBE_BROKEN, "Cannot run handler: invalid handler");
+    return KVS_E_INVALID;
 }
 
-void handler_call(struct pod *p,
+static void trying_start(const struct trying *wanted)
+{
+    struct trying *t = kvs_malloc(sizeof *t);
+    int err;
+
+    kvs_assert(t != NULL); /* whoever waits for it would wait for ever */
+    *t = *wanted;
+    t->pod->under_way++;
+    loop_timer_init(t->pod->kubelet->loop, &t->timeout, trying_timeout);
+    err = trying_begin(t);
+    if (err != 0) {
+        trying_know(t, KUBELET_PROBE_BROKEN, "%s", kvs_strerror(err));
+        trying_finish(t);
+    }
+}
+
+void handler_probe(struct pod *p,
+                   int container,
+                   const char *name,
+                   int64_t timeout_ms,
+                   handler_done_fn *done,
+                   void *ctx)
+{
+    trying_start(&(struct trying){.pod = p,
+                                  .container = container,
+                                  .name = name,
+                                  .timeout_ms = timeout_ms,
+                                  .done = done,
+                                  .ctx = ctx});
+}
+
+void handler_hook(struct pod *p,
                   int container,
-                  yyjson_mut_val *handler,
+                  const char *name,
                   int64_t timeout_ms,
                   handler_done_fn *done,
                   void *ctx)
 {
-    struct trying *t = kvs_calloc(1, sizeof *t);
-    int err;
-
-    kvs_assert(t != NULL); /* whoever waits for it would wait for ever */
-    t->pod = p;
-    t->container = container;
-    t->done = done;
-    t->ctx = ctx;
-    p->under_way++;
-    loop_timer_init(p->kubelet->loop, &t->timeout, trying_timeout);
-    err = trying_begin(t, handler, timeout_ms);
-    if (err != 0) {
-        trying_know(t, KUBELET_PROBE_BROKEN, kvs_strerror(err));
-        trying_finish(t);
-    }
+    trying_start(&(struct trying){.pod = p,
+                                  .container = container,
+                                  .name = name,
+                                  .is_hook = true,
+                                  .timeout_ms = timeout_ms,
+                                  .done = done,
+                                  .ctx = ctx});
 }

@@ -8,11 +8,19 @@
 /* `output` is what it said, for people; it dies with the callback. */
 typedef void handler_done_fn(void *ctx, enum kubelet_probe_answer answer, const char *output);
 
-/* `handler` has exec, httpGet, tcpSocket, grpc or sleep. `done` is called exactly once, later; also
- * when the kubelet ends. The pod lives until then. */
-void handler_call(struct pod *p,
+/* Runs the container's probe of this `name`, a constant: "livenessProbe". `done` is called exactly
+ * once, later; also when the kubelet ends. The pod lives until then. */
+void handler_probe(struct pod *p,
+                   int container,
+                   const char *name,
+                   int64_t timeout_ms,
+                   handler_done_fn *done,
+                   void *ctx);
+
+/* Likewise its hook "postStart" or "preStop". */
+void handler_hook(struct pod *p,
                   int container,
-                  yyjson_mut_val *handler,
+                  const char *name,
                   int64_t timeout_ms,
                   handler_done_fn *done,
                   void *ctx);

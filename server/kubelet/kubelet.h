@@ -30,6 +30,7 @@
 #include "kube/schema/version.h"
 #include "loop/loop.h"
 #include "machine.h"
+#include "retries.h"
 #include "settings.h"
 
 struct kubelet;
@@ -101,10 +102,14 @@ struct pod {
     bool keeps_sandbox; /* though the runtime can start nothing in it any more */
 };
 
-/* Borrows nothing of `object`. NULL: out of memory, or it is no pod that can run. */
-struct pod *pod_new(struct kubelet *k, struct kvs_view key, struct kvs_view json);
-/* The object has changed. */
+/* Borrows nothing of `json`. `file` as in struct pod. NULL: out of memory, or it is no pod that can
+ * run. */
+struct pod *
+pod_new(struct kubelet *k, struct kvs_view key, struct kvs_view json, struct static_pod *file);
+/* The API server's object has changed. */
 void pod_update(struct pod *p, struct kvs_view json);
+/* The mirror pod of one from a file has. */
+void pod_see_mirror(struct pod *p, struct kvs_view json);
 /* The object is gone: what runs is stopped, and the pod frees itself. */
 void pod_forget(struct pod *p);
 /* Does what is due. */
@@ -392,7 +397,8 @@ struct runtime_state {
     bool again;
     uint64_t swept_ms; /* when volumes_sweep has been; 0: not yet */
     bool removing;     /* a sandbox that is nobody's */
-    bool failing;      /* the last look got no answer */
+    struct retries retries;
+    bool failing; /* the last look got no answer */
     uint64_t began_ms;
 };
 

@@ -40,6 +40,11 @@ void message_read(const struct pod *p, int container, const Cri__ContainerStatus
     if (own.len == 0 && wants_output(p, container, c)) {
         read_output(p, name, c->metadata->attempt, &own);
     }
+    for (size_t i = 0; i < own.len; i++) {
+        if (own.data[i] == 0) {
+            own.data[i] = 0xff; /* shown as U+FFFD; a NUL would end the text */
+        }
+    }
     buf_append_str(to, reason);
     if (reason[0] != '\0' && own.len > 0) {
         buf_append_str(to, ": ");

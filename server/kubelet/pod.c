@@ -8,12 +8,12 @@
 
 #include "base/alloc.h"
 #include "base/attr.h"
+#include "base/text_file.h"
 #include "base/view.h"
 #include "csi.h"
+#include "kube/json/edit.h"
 #include "kube/meta/object_meta.h"
 #include "probes.h"
-
-enum { REPORT_RETRY_MS = 1000 };
 
 yyjson_mut_val *pod_container(const struct pod *p, int at)
 {
@@ -41,10 +41,13 @@ void pod_tell(struct pod *p, int container, bool warning, const char *reason, co
         container != KUBELET_WHOLE_POD ? &p->worker->containers[container] : NULL;
     struct control_event event = {.about = control_ref_of(pod_object(p)),
                                   .type = view_str(warning ? "Warning" : "Normal"),
-                                  .reason = view_str(reason),
-                                  .message = view_str(message)};
+                                  .reason = view_str(reason)};
     char path[300];
+    struct buf text;
 
+    buf_init(&text);
+    text_append_utf8(&text, view_str(message)); /* it may quote a container's output */
+    event.message = buf_view(&text);
     if (c != NULL) {
         (void)snprintf(path, sizeof path, "spec.%s{%s}",
                        c->role == KUBELET_MAIN        ? "containers"
@@ -56,6 +59,7 @@ void pod_tell(struct pod *p, int container, bool warning, const char *reason, co
     event.about.api_version = view_str("v1");
     event.about.kind = view_str("Pod");
     control_events_post(p->kubelet->events, &event);
+    buf_fini(&text);
 }
 
 /* The list is of this pod alone until it is cleared for the next. */
@@ -89,20 +93,16 @@ static void pod_reported(void *ctx, const struct kube_call *call)
 
     p->reporting = false;
     pod_release(p);
-    if (call->status != 0 || call->code >= 500 || call->code == 429) {
-        p->worker->changed = true;
+    if (!kube_call_is_ok(call) && call->code != 404) {
         p->deleting_object = false;
-        loop_timer_start(&p->timer, REPORT_RETRY_MS);
-        if (p->gone) {
-            pod_step(p);
-        }
-    } else {
-        if (call->code >= 400 && call->code != 404 && call->code != 409) {
-            log_warn(p->kubelet->log, "the API server refuses a pod's status",
-                     LOG_STR("pod", p->worker->name), LOG_U64("code", call->code));
-        }
-        pod_step(p); /* refused for good: deleted or replaced, of which the watch tells */
     }
+    if (call->status == 0 && call->code >= 400 && call->code != 404 && call->code != 409) {
+        log_warn(p->kubelet->log, "the API server refuses a pod's status",
+                 LOG_STR("pod", p->worker->name), LOG_U64("code", call->code));
+    }
+    kubelet_worker_reported(p->worker, call->status == 0 ? call->code : 0,
+                            kubelet_now_ms(p->kubelet));
+    pod_step(p);
 }
 
 static void pod_report(struct pod *p)
@@ -201,7 +201,7 @@ static void pod_conclude(struct pod *p)
         }
     } else if (w->changed && !p->reporting) {
         pod_report(p);
-    } else if (stopped && !p->reporting && !p->deleting_object) {
+    } else if (stopped && kubelet_worker_is_reported(w) && !p->reporting && !p->deleting_object) {
         pod_delete_object(p);
     }
 }
@@ -222,10 +222,10 @@ void pod_step(struct pod *p)
     if (!p->known || !is_informed(p) || k->stopping || p->removing || !admit_pod(p)) {
         return;
     }
+    probes_follow(p);
     kubelet_effects_clear(&k->effects);
     due_ms = kubelet_worker_step(p->worker, now_ms, &k->effects);
     pod_carry_out(p);
-    probes_follow(p);
     if (due_ms != KUBELET_NEVER) {
         loop_timer_start(&p->timer, due_ms > now_ms ? (uint64_t)(due_ms - now_ms) : 1);
     }
@@ -253,7 +253,8 @@ void pod_kill(struct pod *p, int container, const char *message, int64_t grace_s
     struct kubelet *k = p->kubelet;
 
     kubelet_effects_clear(&k->effects);
-    kubelet_worker_kill(p->worker, (size_t)container, message, grace_s, &k->effects);
+    kubelet_worker_kill(p->worker, (size_t)container, message, grace_s, kubelet_now_ms(k),
+                        &k->effects);
     pod_carry_out(p);
 }
 
@@ -312,9 +313,36 @@ static yyjson_mut_doc *pod_read(struct kubelet *k, struct kvs_view json)
     return doc;
 }
 
-struct pod *pod_new(struct kubelet *k, struct kvs_view key, struct kvs_view json)
+/* Pods from files are critical and skip checks. The annotation says which they are, so a user must
+ * not choose it. */
+static yyjson_mut_doc *pod_read_bound(struct kubelet *k, struct kvs_view json)
 {
-    yyjson_mut_doc *doc = pod_read(k, json);
+    struct kube_edit e = {.doc = pod_read(k, json)};
+    yyjson_mut_val *metadata = kube_meta_get(yyjson_mut_doc_get_root(e.doc));
+
+    if (e.doc != NULL) {
+        edit_text(&e, edit_object(&e, metadata, "annotations"), "kubernetes.io/config.source",
+                  view_str("api"));
+    }
+    if (e.failed) {
+        yyjson_mut_doc_free(e.doc);
+        return NULL;
+    }
+    return e.doc;
+}
+
+static void pod_reconcile(struct pod *p, yyjson_mut_val *stored)
+{
+    struct kubelet *k = p->kubelet;
+
+    kubelet_worker_reconcile(p->worker, kube_json_get(stored, "status"), k->node.runtime_name,
+                             k->node.machine.address, kubelet_now_ms(k));
+}
+
+struct pod *
+pod_new(struct kubelet *k, struct kvs_view key, struct kvs_view json, struct static_pod *file)
+{
+    yyjson_mut_doc *doc = file != NULL ? pod_read(k, json) : pod_read_bound(k, json);
     struct pod *p = doc != NULL ? kvs_calloc(1, sizeof *p + key.len) : NULL;
 
     if (p == NULL) {
@@ -323,6 +351,7 @@ struct pod *pod_new(struct kubelet *k, struct kvs_view key, struct kvs_view json
     }
     p->kubelet = k;
     p->doc = doc;
+    p->file = file;
     memcpy(p + 1, key.data, key.len);
     p->key = view_make(p + 1, key.len);
     p->born_ms = loop_now_ms(k->loop);
@@ -333,6 +362,7 @@ struct pod *pod_new(struct kubelet *k, struct kvs_view key, struct kvs_view json
         pod_free(p);
         return NULL;
     }
+    pod_reconcile(p, pod_object(p));
     probes_init(p);
     loop_timer_init(k->loop, &p->refresh, pod_refresh);
     loop_timer_start(&p->refresh, p->kubelet->settings.sync_ms);
@@ -342,21 +372,33 @@ struct pod *pod_new(struct kubelet *k, struct kvs_view key, struct kvs_view json
 
 void pod_update(struct pod *p, struct kvs_view json)
 {
-    yyjson_mut_doc *doc = pod_read(p->kubelet, json);
+    yyjson_mut_doc *doc = pod_read_bound(p->kubelet, json);
 
     if (doc != NULL) {
         yyjson_mut_doc_free(p->doc);
         p->doc = doc;
         kubelet_worker_update(p->worker, pod_object(p));
+        pod_reconcile(p, pod_object(p));
         csi_mount_go_on(p->kubelet);
         pod_step(p);
     }
 }
 
+void pod_see_mirror(struct pod *p, struct kvs_view json)
+{
+    yyjson_mut_doc *doc = pod_read(p->kubelet, json);
+
+    if (doc != NULL) {
+        pod_reconcile(p, yyjson_mut_doc_get_root(doc));
+        yyjson_mut_doc_free(doc);
+    }
+    pod_step(p);
+}
+
 void pod_forget(struct pod *p)
 {
     p->gone = true;
-    p->worker->deleting = true;
+    kubelet_worker_delete(p->worker, p->worker->grace_s);
     csi_mount_go_on(p->kubelet);
     pod_step(p);
 }

@@ -45,7 +45,7 @@ static void pods_remove(struct kubelet *k, struct kvs_view key)
 
 static int pods_add(struct kubelet *k, const struct kube_reflect_object *o)
 {
-    struct pod *p = pod_new(k, o->key, o->json);
+    struct pod *p = pod_new(k, o->key, o->json, NULL);
     void *old;
     int err;
 
@@ -85,8 +85,17 @@ static int pods_on_object(void *ctx, const struct kube_reflect_object *o)
 
 static int pods_on_deleted(void *ctx, const struct kube_reflect_object *o)
 {
-    if (!static_on_deleted(ctx, o)) {
-        pods_remove(ctx, o->key);
+    struct kubelet *k = ctx;
+    struct pod *p = kube_keymap_get(&k->by_key, o->key);
+
+    /* A user's pod may have had the name of one from a file. */
+    if (!static_on_deleted(k, o) && p != NULL && p->file == NULL) {
+        yyjson_val *grace = yyjson_ptr_get(o->root, "/metadata/deletionGracePeriodSeconds");
+
+        if (grace != NULL) { /* a forced deletion shortens it */
+            kubelet_worker_delete(p->worker, yyjson_get_sint(grace));
+        }
+        pods_remove(k, o->key);
     }
     return 0;
 }

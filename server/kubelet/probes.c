@@ -38,10 +38,9 @@ static void prober_kill(struct prober *p, enum kubelet_probe_kind kind)
     struct buf message;
 
     buf_init(&message);
-    kubelet_probe_kill_message(kind, view_str(c->name),
+    kubelet_probe_kill_message(kind, view_str(c->name), c->role == KUBELET_SIDECAR,
                                p->pod->worker->restart != KUBELET_NO_RESTART, &message);
     buf_append_u8(&message, 0);
-    kubelet_probes_stop(&p->probes);
     pod_kill(p->pod, p->container, message.failed ? "" : (const char *)message.data, grace_s);
     buf_fini(&message);
 }
@@ -117,9 +116,8 @@ static void prober_try(struct prober *p, struct kubelet_probe_try tried)
 
     kvs_assert(probing != NULL); /* the probe would never be tried again */
     *probing = (struct probing){p->pod, p->container, tried};
-    handler_call(p->pod, p->container,
-                 kube_json_get(pod_container(p->pod, p->container), names[tried.kind]),
-                 p->probes.each[tried.kind].timeout_ms, prober_answered, probing);
+    handler_probe(p->pod, p->container, names[tried.kind], p->probes.each[tried.kind].timeout_ms,
+                  prober_answered, probing);
 }
 
 /* --- time ------------------------------------------------------------------------------------- */
@@ -180,11 +178,11 @@ void probes_follow(struct pod *pod)
         if (!has_probe(&p->probes)) {
             continue;
         }
-        if (runs && !p->probes.running && container_of_prober(p)->doing != KUBELET_STOP) {
+        if (runs && !p->probes.running && !container_of_prober(p)->stopping) {
             prober_begin(p);
         } else if (!runs && p->probes.running) {
             kubelet_probes_stop(&p->probes);
-        } else if (pod->worker->deleting && !p->probes.ending) {
+        } else if ((pod->worker->deleting || pod->worker->over) && !p->probes.ending) {
             kubelet_probes_end(&p->probes);
         } else {
             continue;

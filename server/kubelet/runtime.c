@@ -32,6 +32,11 @@ static bool is_settled(const struct pod *p)
     return p->acted_ms < p->kubelet->runtime.began_ms;
 }
 
+static bool may_try(struct kubelet *k, const char *id)
+{
+    return retries_take(&k->runtime.retries, id, loop_now_ms(k->loop));
+}
+
 static struct pod *owner_of(struct kubelet *k, const struct cri_pairs *labels)
 {
     return pods_find(k, cri_pairs_get(labels, CRI_POD_NAMESPACE),
@@ -55,7 +60,7 @@ static void remove_sandbox(struct kubelet *k, const Cri__PodSandbox *s)
 {
     bool runs = s->state == CRI_SANDBOX_READY;
 
-    if (k->runtime.removing) {
+    if (k->runtime.removing || !may_try(k, s->id)) {
         return;
     }
     k->runtime.removing = true;
@@ -214,7 +219,7 @@ static void stop_replaced(struct pod *p, const Cri__Container *c)
     struct kubelet *k = p->kubelet;
     int64_t grace_s = p->worker->grace_s;
 
-    if (!k->runtime.removing) {
+    if (!k->runtime.removing && may_try(k, c->id)) {
         k->runtime.removing = true;
         log_warn(k->log, "stopping a container that another one has replaced",
                  LOG_STR("pod", p->worker->name), LOG_STR("id", c->id));
@@ -232,10 +237,10 @@ static void see_earlier(struct pod *p, int at, const Cri__Container *c)
 
     if (c->state == CRI_RUNNING || c->state == CRI_UNKNOWN) {
         stop_replaced(p, c);
-    } else if (!is_last) {
+    } else if (!is_last && may_try(k, c->id)) {
         rotation_remove(p, known->name, c->metadata->attempt);
         cri_call(k->cri, CRI_REMOVE, CRI_CONTAINER(c->id), CALL_MS, container_removed, k);
-    } else if (c->state == CRI_EXITED && !known->has_last) {
+    } else if (is_last && c->state == CRI_EXITED && !known->has_last) {
         carry_inspect(p, at, c->id);
     }
 }

@@ -164,12 +164,14 @@ bool static_on_object(struct kubelet *k, const struct kube_reflect_object *o)
     if (s == NULL || strcmp(s->hash, hash) != 0 ||
         yyjson_obj_get(metadata, "deletionTimestamp") != NULL) {
         mirror_delete(k, o->key, uid);
-    } else if (strcmp(s->mirror, uid) != 0) {
-        (void)snprintf(s->mirror, sizeof s->mirror, "%s", uid);
-        if (s->pod != NULL) {
-            s->pod->worker->changed = true; /* nobody has told it yet */
-            pod_step(s->pod);
-        }
+        return true;
+    }
+    if (s->pod != NULL && strcmp(s->mirror, uid) != 0) {
+        s->pod->worker->changed = true; /* nobody has told it yet */
+    }
+    (void)snprintf(s->mirror, sizeof s->mirror, "%s", uid);
+    if (s->pod != NULL) {
+        pod_see_mirror(s->pod, o->json);
     }
     return true;
 }
@@ -277,13 +279,12 @@ static void static_run(struct static_pod *s)
     }
     buf_init(&json);
     if (kube_json_write(&json, yyjson_mut_doc_get_root(s->doc)) == 0) {
-        s->pod = pod_new(k, view_str(s->key), buf_view(&json));
+        s->pod = pod_new(k, view_str(s->key), buf_view(&json), s);
     }
     buf_fini(&json);
     if (s->pod == NULL) {
         return;
     }
-    s->pod->file = s;
     supervised_init(s->pod);
     if (kube_keymap_put(&k->by_key, s->pod->key, s->pod, &old) != 0) {
         pod_free(s->pod);

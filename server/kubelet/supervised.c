@@ -26,6 +26,7 @@ void supervised_init(struct pod *p)
         p->probers = NULL;
         p->n_probers = 0;
         p->worker->containers[0].probed = false;
+        p->worker->containers[0].pre_stop_sleep_s = 0;
     }
 }
 

@@ -118,7 +118,7 @@ static void phases(void **state)
         {"Running", "Running", "Failed", "11"},
         {"Running", "Running", "Failed", "01"},
         {"Running", "Running", "Running", "rb"},
-        {"Running", "Running", "Failed", "b"},
+        {"Running", "Running", "Running", "b"},
         /* The others wait for init containers. */
         {"Pending", "Pending", "Pending", "w/w"},
         {"Pending", "Pending", "Pending", "-/-"},

@@ -344,8 +344,7 @@ static void events(void **state)
         {KUBELET_LIVENESS, F, "Unhealthy", "Liveness probe failed: out"},
         {KUBELET_STARTUP, F, "Unhealthy", "Startup probe failed: out"},
         {KUBELET_LIVENESS, W, "ProbeWarning", "Liveness probe warning: out"},
-        {KUBELET_READINESS, B, "Unhealthy",
-         "Readiness probe errored and resulted in unknown state: out"},
+        {KUBELET_READINESS, B, "Unhealthy", "Readiness probe errored: out"},
     };
     struct buf message;
 
@@ -357,9 +356,9 @@ static void events(void **state)
             cases[i].reason);
         assert_text(&message, cases[i].message);
     }
-    kubelet_probe_kill_message(KUBELET_LIVENESS, view_str("c"), true, &message);
+    kubelet_probe_kill_message(KUBELET_LIVENESS, view_str("c"), false, true, &message);
     assert_text(&message, "Container c failed liveness probe, will be restarted");
-    kubelet_probe_kill_message(KUBELET_STARTUP, view_str("c"), false, &message);
+    kubelet_probe_kill_message(KUBELET_STARTUP, view_str("c"), false, false, &message);
     assert_text(&message, "Container c failed startup probe");
     buf_fini(&message);
 }

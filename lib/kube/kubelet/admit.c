@@ -19,7 +19,6 @@ bool kubelet_is_critical(yyjson_mut_val *pod)
     struct kvs_view source = kube_json_get_str(annotations, "kubernetes.io/config.source");
 
     return (source.len > 0 && !view_equal_str(source, "api")) ||
-           kube_json_get(annotations, "kubernetes.io/config.mirror") != NULL ||
            kube_json_get_int(kube_json_get(pod, "spec"), "priority", 0) >= SYSTEM_CRITICAL;
 }
 

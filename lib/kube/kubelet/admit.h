@@ -32,7 +32,8 @@ struct kubelet_verdict {
     size_t n_victims;
 };
 
-/* What the node cannot do without: pods from files, and those with a system's priority. */
+/* What the node cannot do without: pods from files, and those with a system's priority. The
+ * annotation kubernetes.io/config.source has to be the kubelet's own, not the user's. */
 bool kubelet_is_critical(yyjson_mut_val *pod);
 
 /* Texts and lists are `arena`'s. KVS_E_NOMEM. */

@@ -297,7 +297,7 @@ const char *kubelet_probe_event(enum kubelet_probe_kind kind,
         [KUBELET_PROBE_OK] = "succeeded",
         [KUBELET_PROBE_WARNING] = "warning",
         [KUBELET_PROBE_FAILED] = "failed",
-        [KUBELET_PROBE_BROKEN] = "errored and resulted in unknown state",
+        [KUBELET_PROBE_BROKEN] = "errored",
     };
 
     buf_printf(message, "%s probe %s: ", names[kind], what[answer]);
@@ -307,10 +307,11 @@ const char *kubelet_probe_event(enum kubelet_probe_kind kind,
 
 void kubelet_probe_kill_message(enum kubelet_probe_kind kind,
                                 struct kvs_view container,
+                                bool is_sidecar,
                                 bool will_restart,
                                 struct buf *message)
 {
-    buf_printf(message, "Container %.*s failed %s probe%s", KUBELET_TEXT(container),
-               kind == KUBELET_STARTUP ? "startup" : "liveness",
-               will_restart ? ", will be restarted" : "");
+    buf_printf(message, "%s %.*s failed %s probe%s", is_sidecar ? "Init container" : "Container",
+               KUBELET_TEXT(container), kind == KUBELET_STARTUP ? "startup" : "liveness",
+               will_restart && !is_sidecar ? ", will be restarted" : "");
 }

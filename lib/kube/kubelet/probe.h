@@ -124,6 +124,7 @@ const char *kubelet_probe_event(enum kubelet_probe_kind kind,
 /* Appends the message of the event Killing. */
 void kubelet_probe_kill_message(enum kubelet_probe_kind kind,
                                 struct kvs_view container,
+                                bool is_sidecar,
                                 bool will_restart,
                                 struct buf *message);
 

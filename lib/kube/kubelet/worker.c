@@ -9,7 +9,17 @@
 #include "base/assert.h"
 #include "kube/kubelet/worker_int.h"
 
-enum { MESSAGE_MAX = 1024, RETRY_DOUBLINGS = 7 };
+enum { MESSAGE_MAX = 1024, RETRY_DOUBLINGS = 4 };
+
+int64_t worker_back_off(uint8_t *failures)
+{
+    int64_t wait_ms = (int64_t)WORKER_SYNC_MS << *failures;
+
+    if (*failures < RETRY_DOUBLINGS) {
+        (*failures)++;
+    }
+    return wait_ms;
+}
 
 void worker_set_text(char **text, const char *to)
 {
@@ -48,17 +58,39 @@ static bool worker_is_idle(const struct kubelet_worker *w)
 
 /* --- conditions ------------------------------------------------------------------------------- */
 
-static bool is_initialized(const struct kubelet_worker *w)
+/* A sidecar lets the next containers start once it has started, and does so from then on. */
+static void note_passed(struct kubelet_worker *w)
 {
-    for (size_t i = 0; i < w->n_containers; i++) {
-        if (container_comes_first(&w->containers[i]) && !container_lets_pass(&w->containers[i])) {
-            return false;
+    bool later_runs = false;
+
+    for (size_t i = w->n_containers; i-- > 0;) {
+        struct kubelet_container *c = &w->containers[i];
+        bool runs = c->state == KUBELET_RUNNING;
+
+        if (container_comes_first(c) &&
+            (later_runs || (c->role == KUBELET_SIDECAR && runs && c->started))) {
+            c->passed = true;
         }
+        later_runs = later_runs || (runs && c->role != KUBELET_EPHEMERAL);
     }
-    return true;
 }
 
-static bool is_ready(const struct kubelet_worker *w)
+static bool is_initialized(const struct kubelet_worker *w)
+{
+    bool all = true;
+
+    for (size_t i = 0; i < w->n_containers; i++) {
+        const struct kubelet_container *c = &w->containers[i];
+
+        if (c->role == KUBELET_MAIN && c->state != KUBELET_WAITING) {
+            return true;
+        }
+        all = all && (!container_comes_first(c) || container_lets_pass(c));
+    }
+    return all;
+}
+
+static bool are_containers_ready(const struct kubelet_worker *w)
 {
     for (size_t i = 0; i < w->n_containers; i++) {
         const struct kubelet_container *c = &w->containers[i];
@@ -86,27 +118,29 @@ static bool is_over(const struct kubelet_worker *w)
     return true;
 }
 
+static void
+set_condition(struct kubelet_worker *w, bool *condition, int64_t *since_ms, bool is, int64_t now_ms)
+{
+    if (*condition != is) {
+        *condition = is;
+        *since_ms = now_ms;
+        w->changed = true;
+    }
+}
+
 void worker_conclude(struct kubelet_worker *w, int64_t now_ms)
 {
-    bool initialized = is_initialized(w);
-    bool ready;
-
-    if (!w->over && !w->deleting && is_over(w)) {
+    note_passed(w);
+    if (!worker_is_ending(w) && is_over(w)) {
         w->over = true;
         w->changed = true;
         w->since.sandbox_ms = now_ms;
     }
-    ready = is_ready(w);
-    if (initialized != w->initialized) {
-        w->initialized = initialized;
-        w->since.initialized_ms = now_ms;
-        w->changed = true;
-    }
-    if (ready != w->ready) {
-        w->ready = ready;
-        w->since.ready_ms = now_ms;
-        w->changed = true;
-    }
+    set_condition(w, &w->initialized, &w->since.initialized_ms, is_initialized(w), now_ms);
+    set_condition(w, &w->containers_ready, &w->since.containers_ready_ms, are_containers_ready(w),
+                  now_ms);
+    set_condition(w, &w->ready, &w->since.ready_ms, w->containers_ready && w->closed_gates == NULL,
+                  now_ms);
 }
 
 /* --- the end ---------------------------------------------------------------------------------- */
@@ -121,34 +155,36 @@ worker_order(struct kubelet_worker *w, enum kubelet_do what, struct kubelet_effe
                                                           .attempt = w->attempts});
 }
 
-/* True once no container runs and none is being made. Sidecars go last. */
-static bool
-worker_stop_containers(struct kubelet_worker *w, int64_t now_ms, struct kubelet_effects *effects)
-{
-    bool stopped = true;
-
-    for (size_t i = w->n_containers; i-- > 0;) {
-        struct kubelet_container *c = &w->containers[i];
-
-        if (c->role == KUBELET_SIDECAR && !stopped) {
-            break;
-        }
-        if (c->state == KUBELET_RUNNING && container_is_idle(c) && now_ms >= c->due_ms) {
-            worker_tell(w, (int)i, effects, false, "Killing", "Stopping container %s", c->name);
-            container_stop(c, i, w->grace_s, effects);
-        }
-        stopped = stopped && c->state != KUBELET_RUNNING && container_is_idle(c);
-    }
-    return stopped;
-}
-
 static void worker_end(struct kubelet_worker *w, int64_t now_ms, struct kubelet_effects *effects)
 {
-    if (!worker_stop_containers(w, now_ms, effects) || !worker_is_idle(w) || now_ms < w->due_ms) {
+    if (!worker_stop_containers(w, now_ms, effects)) {
         return;
     }
-    if (w->sandbox_id != NULL && w->sandbox != KUBELET_SANDBOX_STOPPED) {
+    worker_end_waiting(w, now_ms);
+    if (worker_is_idle(w) && now_ms >= w->due_ms && w->sandbox_id != NULL &&
+        w->sandbox != KUBELET_SANDBOX_STOPPED) {
         worker_order(w, KUBELET_STOP_SANDBOX, effects);
+    }
+}
+
+/* Its end does not wait for the back-off of its start. */
+static void worker_begin_end(struct kubelet_worker *w, int64_t grace_s)
+{
+    if (worker_is_ending(w)) {
+        w->grace_s = earlier(w->grace_s, grace_s);
+        return;
+    }
+    w->grace_s = grace_s;
+    w->failures = 0;
+    w->due_ms = 0;
+}
+
+void kubelet_worker_delete(struct kubelet_worker *w, int64_t grace_s)
+{
+    worker_begin_end(w, grace_s);
+    if (!w->deleting) {
+        w->deleting = true;
+        w->changed = w->changed || !w->containers_ready; /* its phase may be final at once */
     }
 }
 
@@ -191,7 +227,8 @@ void kubelet_worker_fail(struct kubelet_worker *w,
     kvs_free(w->failure);
     w->failure = failure_copy(failure);
     w->failed = true;
-    w->grace_s = failure->grace_s >= 0 ? failure->grace_s : w->grace_s;
+    w->rejected = failure->rejected;
+    worker_begin_end(w, failure->grace_s >= 0 ? failure->grace_s : w->grace_s);
     w->over = true;
     w->changed = true;
     w->since.sandbox_ms = now_ms;
@@ -205,7 +242,7 @@ void kubelet_worker_fail(struct kubelet_worker *w,
 static void
 worker_replace_sandbox(struct kubelet_worker *w, int64_t now_ms, struct kubelet_effects *effects)
 {
-    if (worker_stop_containers(w, now_ms, effects) && worker_is_idle(w)) {
+    if (worker_stop_containers(w, now_ms, effects) && worker_is_idle(w) && now_ms >= w->due_ms) {
         worker_tell(w, KUBELET_WHOLE_POD, effects, false, "SandboxChanged",
                     "Pod sandbox changed, it will be killed and re-created.");
         worker_order(w, KUBELET_STOP_SANDBOX, effects);
@@ -252,7 +289,7 @@ worker_run_containers(struct kubelet_worker *w, int64_t now_ms, struct kubelet_e
 /* The nearest time at which something is due that nobody will tell. */
 static int64_t worker_next(const struct kubelet_worker *w, int64_t now_ms)
 {
-    int64_t next = w->over || w->deleting ? KUBELET_NEVER : w->deadline_ms;
+    int64_t next = earlier(w->report_ms, worker_is_ending(w) ? KUBELET_NEVER : w->deadline_ms);
 
     if (worker_is_idle(w) && w->due_ms > now_ms) {
         next = earlier(next, w->due_ms);
@@ -262,6 +299,9 @@ static int64_t worker_next(const struct kubelet_worker *w, int64_t now_ms)
 
         if (container_is_idle(c) && c->due_ms > now_ms) {
             next = earlier(next, c->due_ms);
+        }
+        if (container_is_idle(c) && c->stopping && c->stop_by_ms > now_ms) {
+            next = earlier(next, c->stop_by_ms);
         }
     }
     return next;
@@ -279,8 +319,12 @@ kubelet_worker_step(struct kubelet_worker *w, int64_t now_ms, struct kubelet_eff
     if (!w->over && !w->deleting && now_ms >= w->deadline_ms) {
         kubelet_worker_fail(w, &too_long, now_ms, effects);
     }
+    if (now_ms >= w->report_ms) {
+        w->report_ms = KUBELET_NEVER;
+        w->changed = true;
+    }
     worker_conclude(w, now_ms);
-    if (w->over || w->deleting) {
+    if (worker_is_ending(w)) {
         worker_end(w, now_ms, effects);
     } else if (w->sandbox == KUBELET_SANDBOX_READY) {
         worker_run_containers(w, now_ms, effects);
@@ -297,27 +341,31 @@ static void worker_failed(struct kubelet_worker *w,
                           int64_t now_ms,
                           struct kubelet_effects *effects)
 {
-    unsigned doublings = w->retries < RETRY_DOUBLINGS ? w->retries : RETRY_DOUBLINGS;
-
+    if (answer->what == KUBELET_PREPARE) {
+        worker_tell(w, KUBELET_WHOLE_POD, effects, true,
+                    answer->reason != NULL ? answer->reason : "FailedMount", "%s", answer->text);
+        /* Others may make it possible at any time. */
+        w->due_ms = now_ms + earlier(worker_back_off(&w->unprepared), WORKER_RETRY_MS);
+        return;
+    }
     if (answer->what == KUBELET_RUN_SANDBOX) {
         worker_tell(w, KUBELET_WHOLE_POD, effects, true, "FailedCreatePodSandBox",
                     "Failed to create pod sandbox: %s", answer->text);
         w->attempts++; /* the runtime may keep the name of what has failed */
-    } else if (answer->what == KUBELET_PREPARE) {
-        worker_tell(w, KUBELET_WHOLE_POD, effects, true,
-                    answer->reason != NULL ? answer->reason : "FailedMount", "%s", answer->text);
+    } else {
+        worker_tell(w, KUBELET_WHOLE_POD, effects, true, "FailedKillPod",
+                    "error killing pod: failed to \"KillPodSandbox\" for \"%s\" with "
+                    "KillPodSandboxError: \"%s\"",
+                    w->uid, answer->text);
     }
-    w->retries++;
-    w->due_ms = now_ms + ((int64_t)WORKER_SYNC_MS << doublings);
-    if (answer->what == KUBELET_PREPARE) {
-        w->due_ms = earlier(w->due_ms, now_ms + WORKER_RETRY_MS); /* others may make it possible */
-    }
+    w->due_ms = now_ms + worker_back_off(&w->failures);
 }
 
 static void
 worker_has_sandbox(struct kubelet_worker *w, const struct kubelet_answer *answer, int64_t now_ms)
 {
     w->sandbox = KUBELET_SANDBOX_READY;
+    w->failures = 0;
     w->attempts++;
     w->changed = true;
     w->since.sandbox_ms = now_ms;
@@ -351,12 +399,12 @@ void kubelet_worker_done(struct kubelet_worker *w,
         worker_failed(w, answer, now_ms, effects);
         return;
     }
-    w->retries = 0;
     w->due_ms = now_ms;
     if (answer->what == KUBELET_RUN_SANDBOX) {
         worker_has_sandbox(w, answer, now_ms);
     } else if (answer->what == KUBELET_PREPARE) {
         w->sandbox = KUBELET_SANDBOX_PREPARED;
+        w->unprepared = 0;
     } else if (answer->what == KUBELET_STOP_SANDBOX) {
         worker_lost_sandbox(w, now_ms);
     }
@@ -374,19 +422,5 @@ void kubelet_worker_set_ready(
         c->ready = ready;
         w->changed = true;
         worker_conclude(w, now_ms);
-    }
-}
-
-void kubelet_worker_kill(struct kubelet_worker *w,
-                         size_t container,
-                         const char *message,
-                         int64_t grace_s,
-                         struct kubelet_effects *effects)
-{
-    struct kubelet_container *c = &w->containers[container];
-
-    if (c->state == KUBELET_RUNNING && container_is_idle(c)) {
-        worker_tell(w, (int)container, effects, false, "Killing", "%s", message);
-        container_stop(c, container, grace_s >= 0 ? grace_s : w->grace_s, effects);
     }
 }

@@ -71,15 +71,22 @@ struct kubelet_container {
     uint8_t remains;    /* enum kubelet_remains; `run` is of it */
     bool probed;        /* others say whether it is ready: kubelet_worker_set_ready */
     bool ready;
-    bool started;  /* its startup probe, if any, has succeeded */
-    bool ran;      /* `run` is of a container that has been */
-    bool has_last; /* `last` is */
-    bool listed;   /* for whoever reads the runtime's lists: it was in this one */
-    bool outdated; /* what runs, or is being made, is not what the object has now */
+    bool started;      /* its startup probe, if any, has succeeded */
+    bool ran;          /* `run` is of a container that has been */
+    bool has_last;     /* `last` is */
+    bool listed;       /* for whoever reads the runtime's lists: it was in this one */
+    bool outdated;     /* what runs, or is being made, is not what the object has now */
+    bool passed;       /* an init container or sidecar: later ones do not wait for it any more */
+    bool stopping;     /* its grace period has begun */
+    bool killed;       /* by the kubelet, as unhealthy: its exit code is no success */
+    bool has_pre_stop; /* a hook that KUBELET_PRE_STOP runs */
+    uint8_t failures;  /* runtime calls in a row */
+    uint32_t pre_stop_sleep_s; /* a hook that only waits */
     unsigned restarts;
     const char *waiting; /* a reason: constant; NULL: ContainerCreating, or PodInitializing */
     char *why;           /* its message; NULL: none */
     int64_t due_ms;      /* before then there is nothing to be done */
+    int64_t stop_by_ms;  /* the end of its grace period, if `stopping` */
     struct kubelet_backoff crash;
     struct kubelet_backoff image_backoff;
     struct kubelet_run run;  /* the current one, or the last if it has EXITED */
@@ -107,6 +114,7 @@ struct kubelet_failure {
 struct kubelet_since {
     int64_t sandbox_ms;
     int64_t initialized_ms;
+    int64_t containers_ready_ms;
     int64_t ready_ms;
     int64_t failed_ms;
 };
@@ -124,13 +132,19 @@ struct kubelet_worker {
     bool host_network;
     bool scheduled_known; /* the API has its condition PodScheduled */
     bool initialized;
-    bool ready;
+    bool containers_ready;
+    bool ready; /* and its readiness gates are open */
     bool deleting;
-    bool over;         /* Succeeded or Failed, or about to be */
-    bool failed;       /* it was reported so before this worker began */
-    bool changed;      /* since kubelet_worker_write_status */
-    unsigned attempts; /* sandboxes so far */
-    unsigned retries;  /* failures in a row of what is done for the whole pod */
+    bool over;          /* Succeeded or Failed, or about to be */
+    bool failed;        /* whatever its containers' exit codes are */
+    bool final;         /* the stored phase is Succeeded or Failed, and cannot change */
+    bool rejected;      /* by the node: its containers have no status */
+    bool changed;       /* since kubelet_worker_write_status */
+    unsigned attempts;  /* sandboxes so far */
+    uint8_t failures;   /* of runtime calls for the sandbox, since one was ready */
+    uint8_t unprepared; /* failures in a row of KUBELET_PREPARE */
+    uint8_t refusals;   /* of the status by the API server, in a row */
+    char *closed_gates; /* the message about readiness gates; NULL: all are open */
     char *sandbox_id;
     char *ip;            /* NULL: none yet */
     char *second_ip;     /* of the other family; NULL: none */
@@ -138,6 +152,7 @@ struct kubelet_worker {
     int64_t started_ms;  /* the kubelet has seen it */
     int64_t deadline_ms; /* when it fails for having been active too long; KUBELET_NEVER */
     int64_t due_ms;      /* for the whole pod */
+    int64_t report_ms;   /* when the status is sent again though unchanged; KUBELET_NEVER */
     struct kubelet_since since;
 };
 
@@ -150,11 +165,12 @@ KVS_MUST_USE int
 kubelet_worker_new(yyjson_mut_val *pod, int64_t now_ms, struct kubelet_worker **ret_worker);
 void kubelet_worker_free(struct kubelet_worker *w);
 
-/* Takes over what may change in the object while it runs: its deadline, its end, images, and
- * ephemeral containers that are added. Places of containers stay; pointers to them do not. */
+/* Takes over what may change in the object while it runs: its deadline, its end, readiness gates,
+ * images, and ephemeral containers that are added. Places of containers stay; pointers to them do
+ * not. */
 void kubelet_worker_update(struct kubelet_worker *w, yyjson_mut_val *pod);
 
-/* --- worker.c, worker_container.c: decisions -------------------------------------------------- */
+/* --- worker.c, worker_container.c, worker_stop.c: decisions ----------------------------------- */
 
 /* Appends what is to be done now. Returns when to call again; KUBELET_NEVER: after the next answer
  * or news. */
@@ -189,16 +205,20 @@ void kubelet_worker_done(struct kubelet_worker *w,
 /* Nothing runs any more and nothing is under way: the object of a deleted pod may go. */
 bool kubelet_worker_is_stopped(const struct kubelet_worker *w);
 
+/* The pod is deleted, with this grace period. A later call can only shorten it. */
+void kubelet_worker_delete(struct kubelet_worker *w, int64_t grace_s);
+
 /* What probes have found. */
 void kubelet_worker_set_ready(
     struct kubelet_worker *w, size_t container, bool started, bool ready, int64_t now_ms);
 
-/* Stops a container that is not well; its restart policy says what comes then. `message` is that of
- * the event Killing; `grace_s` -1: the pod's. */
+/* Begins to stop an unhealthy container; step again. It restarts whatever its exit code, unless the
+ * policy is Never. `message` is that of the event Killing; `grace_s` -1: the pod's. */
 void kubelet_worker_kill(struct kubelet_worker *w,
                          size_t container,
                          const char *message,
                          int64_t grace_s,
+                         int64_t now_ms,
                          struct kubelet_effects *effects);
 
 /* The node does not take the pod, or gives it up. Copies `failure`; without memory the pod fails
@@ -264,5 +284,23 @@ void kubelet_worker_write_status(struct kubelet_worker *w,
                                  const char *runtime,
                                  const char *host_ip,
                                  struct buf *to);
+
+/* --- worker_report.c: the status as the API server has stored it ------------------------------ */
+
+/* Compares the `status` of a watched object with the worker's. A difference that lasts is reported
+ * by a later step: somebody else has written it, as the node controller does with Ready. */
+void kubelet_worker_reconcile(struct kubelet_worker *w,
+                              yyjson_mut_val *status,
+                              const char *runtime,
+                              const char *host_ip,
+                              int64_t now_ms);
+
+/* The answer to a status, or to the deletion of the object: its HTTP `code`, 0 if there was none.
+ * After a failure a later step reports again, with back-off. A status that is refused repeatedly
+ * goes without its containers' messages. */
+void kubelet_worker_reported(struct kubelet_worker *w, unsigned code, int64_t now_ms);
+
+/* The API server has the current status, as far as is known. */
+bool kubelet_worker_is_reported(const struct kubelet_worker *w);
 
 #endif

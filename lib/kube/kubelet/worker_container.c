@@ -39,14 +39,9 @@ static void backoff_extend(struct kubelet_backoff *b, int64_t at_ms, int64_t now
 
 /* --- what follows from its policy ------------------------------------------------------------- */
 
-bool container_restarts(const struct kubelet_worker *w, const struct kubelet_container *c)
+/* What the restart policy says of its exit code. */
+static bool policy_restarts(const struct kubelet_worker *w, const struct kubelet_container *c)
 {
-    if (w->deleting || w->over) {
-        return false;
-    }
-    if (c->outdated) {
-        return true; /* whatever the policy says */
-    }
     switch (c->role) {
     case KUBELET_SIDECAR:
         return true;
@@ -60,6 +55,13 @@ bool container_restarts(const struct kubelet_worker *w, const struct kubelet_con
     }
 }
 
+bool container_restarts(const struct kubelet_worker *w, const struct kubelet_container *c)
+{
+    bool has_failed = c->killed && c->role == KUBELET_MAIN && w->restart != KUBELET_NO_RESTART;
+
+    return !worker_is_ending(w) && (c->outdated || has_failed || policy_restarts(w, c));
+}
+
 bool container_is_over(const struct kubelet_worker *w, const struct kubelet_container *c)
 {
     return c->state == KUBELET_EXITED && container_is_idle(c) && !container_restarts(w, c);
@@ -67,9 +69,8 @@ bool container_is_over(const struct kubelet_worker *w, const struct kubelet_cont
 
 bool container_lets_pass(const struct kubelet_container *c)
 {
-    return c->role == KUBELET_SIDECAR
-               ? (c->state == KUBELET_RUNNING && c->started) || c->ran || c->has_last
-               : c->state == KUBELET_EXITED && c->run.exit_code == 0;
+    return c->passed ||
+           (c->role == KUBELET_INIT && c->state == KUBELET_EXITED && c->run.exit_code == 0);
 }
 
 /* --- states ----------------------------------------------------------------------------------- */
@@ -107,12 +108,28 @@ void container_exited(struct kubelet_worker *w, struct kubelet_container *c, int
     c->ran = true;
     c->ready = c->role == KUBELET_INIT && c->run.exit_code == 0; /* it has done its work */
     c->started = false;
+    c->stopping = false;
     c->due_ms = now_ms;
     w->changed = true;
+    if (container_restarts(w, c) && !policy_restarts(w, c)) {
+        /* The API server lets no container leave an end that its policy makes final. */
+        container_wait(w, c, NULL, NULL, now_ms);
+    }
+    c->killed = false;
+}
+
+void container_lose(struct kubelet_worker *w, struct kubelet_container *c, int64_t now_ms)
+{
+    c->run.exit_code = WORKER_EXIT_UNKNOWN;
+    worker_set_text(&c->run.reason, "ContainerStatusUnknown");
+    worker_set_text(&c->run.message,
+                    "The container could not be located when the pod was terminated");
+    container_exited(w, c, now_ms);
 }
 
 void container_begin_again(struct kubelet_worker *w, struct kubelet_container *c, int64_t now_ms)
 {
+    c->passed = false;
     if (c->role == KUBELET_INIT && c->state == KUBELET_EXITED) {
         container_wait(w, c, NULL, NULL, now_ms);
     }
@@ -132,18 +149,6 @@ static void container_order(struct kubelet_container *c,
                                                  .container = (int)at,
                                                  .id = c->run.id,
                                                  .attempt = c->restarts + (c->ran ? 1 : 0)});
-}
-
-void container_stop(struct kubelet_container *c,
-                    size_t at,
-                    int64_t grace_s,
-                    struct kubelet_effects *effects)
-{
-    c->doing = KUBELET_STOP;
-    kubelet_effects_add(effects, &(struct kubelet_effect){.what = KUBELET_STOP,
-                                                          .container = (int)at,
-                                                          .id = c->run.id,
-                                                          .grace_s = grace_s});
 }
 
 /* --- after an end ----------------------------------------------------------------------------- */
@@ -186,7 +191,7 @@ static void container_replace(struct kubelet_worker *w,
 {
     struct kubelet_container *c = &w->containers[at];
 
-    if (!c->outdated || now_ms < c->due_ms) {
+    if (!c->outdated || c->stopping) {
         return;
     }
     if (c->role == KUBELET_MAIN) {
@@ -199,7 +204,7 @@ static void container_replace(struct kubelet_worker *w,
         c->outdated = false;
         return;
     }
-    container_stop(c, at, w->grace_s, effects);
+    container_begin_stop(c, at, w->grace_s, now_ms, effects);
 }
 
 void container_step(struct kubelet_worker *w,
@@ -211,6 +216,9 @@ void container_step(struct kubelet_worker *w,
 
     if (container_is_idle(c) && c->state == KUBELET_RUNNING) {
         container_replace(w, at, now_ms, effects);
+        if (c->stopping) {
+            container_go_on_stopping(c, at, now_ms, effects);
+        }
         return;
     }
     if (!container_is_idle(c) || now_ms < c->due_ms) {
@@ -327,9 +335,11 @@ static void container_created(struct kubelet_worker *w,
     struct kubelet_container *c = &w->containers[at];
 
     if (!answer->ok) {
+        int64_t wait_ms = answer->unsure ? worker_back_off(&c->failures) : WORKER_RETRY_MS;
+
         worker_tell(w, at, effects, true, "Failed", "Error: %s", answer->text);
         container_wait(w, c, answer->reason != NULL ? answer->reason : "CreateContainerError",
-                       answer->text, now_ms + (answer->unsure ? WORKER_SYNC_MS : WORKER_RETRY_MS));
+                       answer->text, now_ms + wait_ms);
         return;
     }
     if (c->state == KUBELET_EXITED) {
@@ -356,7 +366,7 @@ static bool container_is_interrupted(struct kubelet_container *c,
         return false;
     }
     c->remains = answer->unsure ? KUBELET_MADE : KUBELET_BROKEN;
-    c->due_ms = now_ms + (answer->unsure ? WORKER_SYNC_MS : 0);
+    c->due_ms = now_ms + (answer->unsure ? worker_back_off(&c->failures) : 0);
     return true;
 }
 
@@ -372,6 +382,7 @@ static void container_started(struct kubelet_worker *w,
         return;
     }
     c->remains = KUBELET_NO_REMAINS;
+    c->failures = 0;
     c->run.started_ms = now_ms;
     w->changed = true;
     if (answer->ok) {
@@ -406,8 +417,28 @@ container_removed(struct kubelet_container *c, const struct kubelet_answer *answ
         c->due_ms = now_ms;
     } else {
         c->remains = KUBELET_MADE; /* somebody's call to start it may still be under way */
-        c->due_ms = now_ms + WORKER_SYNC_MS;
+        c->due_ms = now_ms + worker_back_off(&c->failures);
     }
+}
+
+/* How it has ended comes by kubelet_worker_see. Until then the stop is repeated. */
+static void container_stopped(struct kubelet_worker *w,
+                              const struct kubelet_answer *answer,
+                              int64_t now_ms,
+                              struct kubelet_effects *effects)
+{
+    struct kubelet_container *c = &w->containers[answer->container];
+
+    if (c->state != KUBELET_RUNNING) {
+        return;
+    }
+    if (!answer->ok) {
+        worker_tell(w, KUBELET_WHOLE_POD, effects, true, "FailedKillPod",
+                    "error killing pod: failed to \"KillContainer\" for \"%s\" with "
+                    "KillContainerError: \"%s\"",
+                    c->name, answer->text);
+    }
+    c->due_ms = now_ms + worker_back_off(&c->failures);
 }
 
 void container_done(struct kubelet_worker *w,
@@ -417,6 +448,12 @@ void container_done(struct kubelet_worker *w,
 {
     struct kubelet_container *c = &w->containers[answer->container];
 
+    if (answer->what == KUBELET_PRE_STOP && c->stopping && c->failures == 0) {
+        c->due_ms = now_ms;
+    }
+    if (answer->what == KUBELET_PRE_STOP || answer->what == KUBELET_HURRY) {
+        return;
+    }
     c->doing = KUBELET_DO_COUNT;
     if (c->outdated && c->state != KUBELET_RUNNING &&
         (answer->what == KUBELET_LOOK_IMAGE || answer->what == KUBELET_PULL_IMAGE ||
@@ -432,7 +469,7 @@ void container_done(struct kubelet_worker *w,
         container_started(w, answer, now_ms, effects);
     } else if (answer->what == KUBELET_REMOVE) {
         container_removed(c, answer, now_ms);
-    } else { /* STOP: what the runtime says of it comes by kubelet_worker_see */
-        c->due_ms = now_ms + (answer->ok ? 0 : WORKER_SYNC_MS);
+    } else {
+        container_stopped(w, answer, now_ms, effects);
     }
 }

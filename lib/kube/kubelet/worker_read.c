@@ -5,6 +5,7 @@
 #include "base/alloc.h"
 #include "base/attr.h"
 #include "base/view.h"
+#include "kube/kubelet/print.h"
 #include "kube/kubelet/worker_int.h"
 #include "kube/meta/object_meta.h"
 
@@ -84,6 +85,9 @@ static void read_container(struct kubelet_container *c,
                            struct room *r)
 {
     bool always = kube_json_is(container, "restartPolicy", "Always");
+    yyjson_mut_val *pre_stop = kube_json_get(kube_json_get(container, "lifecycle"), "preStop");
+    yyjson_mut_val *sleep = kube_json_get(pre_stop, "sleep");
+    int64_t sleep_s = kube_json_get_int(sleep, "seconds", 0);
     struct kubelet_container read = {
         .name = room_text(r, kube_json_get_str(container, "name")),
         .image = room_text(r, kube_json_get_str(container, "image")),
@@ -91,6 +95,8 @@ static void read_container(struct kubelet_container *c,
         .role = (uint8_t)(role == KUBELET_INIT && always ? KUBELET_SIDECAR : role),
         .pull = (uint8_t)read_pull(container),
         .doing = KUBELET_DO_COUNT,
+        .has_pre_stop = kube_json_is_set(pre_stop) && !kube_json_is_set(sleep),
+        .pre_stop_sleep_s = sleep_s > 0 ? (uint32_t)earlier(sleep_s, UINT32_MAX) : 0,
         .probed = kube_json_is_set(kube_json_get(container, "readinessProbe")) ||
                   kube_json_is_set(kube_json_get(container, "startupProbe")),
     };
@@ -157,7 +163,7 @@ static void continue_container(struct kubelet_container *c, const struct kubelet
                       c->remains != KUBELET_NO_REMAINS;
         c->crash = (struct kubelet_backoff){0};
         c->image_backoff = (struct kubelet_backoff){0};
-        c->due_ms = 0;
+        c->due_ms = c->stopping ? c->due_ms : 0;
     }
 }
 
@@ -281,9 +287,38 @@ static void adopt_conditions(struct kubelet_worker *w, yyjson_mut_val *condition
         } else if (kube_json_is(condition, "type", "Ready")) {
             w->ready = is;
             w->since.ready_ms = since_ms;
+        } else if (kube_json_is(condition, "type", "ContainersReady")) {
+            w->containers_ready = is;
+            w->since.containers_ready_ms = since_ms;
         } else if (kube_json_is(condition, "type", "PodReadyToStartContainers")) {
             w->since.sandbox_ms = since_ms;
         }
+    }
+}
+
+/* A sidecar has started once if a later container has been started. */
+static void adopt_order(struct kubelet_worker *w)
+{
+    bool later_began = false;
+
+    for (size_t i = w->n_containers; i-- > 0;) {
+        struct kubelet_container *c = &w->containers[i];
+
+        c->passed = c->role == KUBELET_SIDECAR && later_began;
+        later_began = later_began || (c->role != KUBELET_EPHEMERAL &&
+                                      (c->state != KUBELET_WAITING || c->has_last));
+    }
+}
+
+/* A pod whose stored phase is final ends, whoever has written that. */
+static void adopt_phase(struct kubelet_worker *w, yyjson_mut_val *status)
+{
+    bool failed = kube_json_is(status, "phase", "Failed");
+
+    if (failed || kube_json_is(status, "phase", "Succeeded")) {
+        w->final = true;
+        w->failed = failed;
+        w->over = true;
     }
 }
 
@@ -294,8 +329,8 @@ static void adopt(struct kubelet_worker *w, yyjson_mut_val *status)
     yyjson_mut_val *second = yyjson_mut_arr_get(kube_json_get(status, "podIPs"), 1);
 
     adopt_conditions(w, kube_json_get(status, "conditions"));
-    w->failed = kube_json_is(status, "phase", "Failed");
-    w->over = w->failed || kube_json_is(status, "phase", "Succeeded");
+    adopt_phase(w, status);
+    w->rejected = w->failed && kube_json_is_empty(kube_json_get(status, "containerStatuses"));
     if (started_ms == 0) {
         return;
     }
@@ -304,11 +339,68 @@ static void adopt(struct kubelet_worker *w, yyjson_mut_val *status)
     adopt_containers(w, kube_json_get(status, "initContainerStatuses"));
     adopt_containers(w, kube_json_get(status, "containerStatuses"));
     adopt_containers(w, kube_json_get(status, "ephemeralContainerStatuses"));
+    adopt_order(w);
     if (ip != NULL) {
         w->sandbox = w->over ? KUBELET_SANDBOX_STOPPED : KUBELET_SANDBOX_READY;
         worker_set_text(&w->ip, ip);
         worker_set_text(&w->second_ip, kube_json_get_str(second, "ip").data);
     }
+}
+
+/* --- readiness gates -------------------------------------------------------------------------- */
+
+yyjson_mut_val *worker_find_condition(yyjson_mut_val *status, struct kvs_view type)
+{
+    yyjson_mut_arr_iter iter = yyjson_mut_arr_iter_with(kube_json_get(status, "conditions"));
+    yyjson_mut_val *condition;
+
+    while ((condition = yyjson_mut_arr_iter_next(&iter)) != NULL) {
+        if (view_equal(kube_json_get_str(condition, "type"), type)) {
+            break;
+        }
+    }
+    return condition;
+}
+
+static void write_closed_gates(yyjson_mut_val *gates, yyjson_mut_val *status, struct buf *to)
+{
+    yyjson_mut_arr_iter iter = yyjson_mut_arr_iter_with(gates);
+    yyjson_mut_val *gate;
+
+    while ((gate = yyjson_mut_arr_iter_next(&iter)) != NULL) {
+        struct kvs_view type = kube_json_get_str(gate, "conditionType");
+        yyjson_mut_val *condition = worker_find_condition(status, type);
+        struct kvs_view value = kube_json_get_str(condition, "status");
+        const char *gap = to->len > 0 ? ", " : "";
+
+        if (condition == NULL) {
+            buf_printf(to,
+                       "%scorresponding condition of pod readiness gate \"%.*s\" does not exist.",
+                       gap, KUBELET_TEXT(type));
+        } else if (!view_equal_str(value, "True")) {
+            buf_printf(to, "%sthe status of pod readiness gate \"%.*s\" is not \"True\", but %.*s",
+                       gap, KUBELET_TEXT(type), KUBELET_TEXT(value));
+        }
+    }
+}
+
+/* Without memory they stay as they were. */
+static void update_gates(struct kubelet_worker *w, yyjson_mut_val *pod)
+{
+    yyjson_mut_val *gates = kube_json_get(kube_json_get(pod, "spec"), "readinessGates");
+    const char *before = w->closed_gates != NULL ? w->closed_gates : "";
+    struct buf closed;
+
+    buf_init(&closed);
+    write_closed_gates(gates, kube_json_get(pod, "status"), &closed);
+    if (!view_equal_str(buf_view(&closed), before)) {
+        buf_append_u8(&closed, 0);
+        if (!closed.failed) {
+            worker_set_text(&w->closed_gates, (const char *)closed.data);
+            w->changed = w->changed || w->containers_ready;
+        }
+    }
+    buf_fini(&closed);
 }
 
 /* --- the pod ---------------------------------------------------------------------------------- */
@@ -324,15 +416,15 @@ void kubelet_worker_update(struct kubelet_worker *w, yyjson_mut_val *pod)
 {
     yyjson_mut_val *spec = kube_json_get(pod, "spec");
     int64_t active_s = kube_json_get_int(spec, "activeDeadlineSeconds", 0);
-    int64_t grace_s = kube_json_get_int(spec, "terminationGracePeriodSeconds", GRACE_S);
 
     w->deadline_ms =
         active_s > 0 && active_s <= UINT32_MAX ? w->started_ms + active_s * 1000 : KUBELET_NEVER;
-    w->grace_s = w->failure != NULL && w->failure->grace_s >= 0 ? w->failure->grace_s : grace_s;
     update_containers(w, spec);
+    update_gates(w, pod);
+    adopt_phase(w, kube_json_get(pod, "status"));
     if (kube_meta_is_deleting(pod)) {
-        w->deleting = true;
-        w->grace_s = kube_json_get_int(kube_meta_get(pod), "deletionGracePeriodSeconds", grace_s);
+        kubelet_worker_delete(
+            w, kube_json_get_int(kube_meta_get(pod), "deletionGracePeriodSeconds", w->grace_s));
     }
 }
 
@@ -360,7 +452,9 @@ int kubelet_worker_new(yyjson_mut_val *pod, int64_t now_ms, struct kubelet_worke
     w->host_network = kube_json_get_bool(spec, "hostNetwork");
     w->changed = true;
     w->started_ms = now_ms;
-    w->since = (struct kubelet_since){now_ms, now_ms, now_ms, now_ms};
+    w->since = (struct kubelet_since){now_ms, now_ms, now_ms, now_ms, now_ms};
+    w->report_ms = KUBELET_NEVER;
+    w->grace_s = kube_json_get_int(spec, "terminationGracePeriodSeconds", GRACE_S);
     adopt(w, kube_json_get(pod, "status"));
     kubelet_worker_update(w, pod);
     *ret_worker = w;
@@ -389,6 +483,7 @@ void kubelet_worker_free(struct kubelet_worker *w)
     }
     kvs_free(w->containers);
     kvs_free(w->failure);
+    kvs_free(w->closed_gates);
     kvs_free(w->sandbox_id);
     kvs_free(w->ip);
     kvs_free(w->second_ip);

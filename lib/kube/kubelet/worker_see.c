@@ -4,8 +4,6 @@
 
 #include "kube/kubelet/worker_int.h"
 
-enum { EXIT_UNKNOWN = 137 };
-
 /* While it is being made its answers say more than a list that was written before. */
 static bool container_listens(const struct kubelet_container *c)
 {
@@ -17,6 +15,11 @@ static bool is_same(const struct kubelet_container *c, const char *id)
     return c->run.id != NULL && strcmp(c->run.id, id) == 0;
 }
 
+static bool is_last(const struct kubelet_container *c, const char *id)
+{
+    return c->has_last && c->last.id != NULL && strcmp(c->last.id, id) == 0;
+}
+
 bool kubelet_worker_is_news(const struct kubelet_worker *w,
                             size_t container,
                             const char *id,
@@ -24,8 +27,7 @@ bool kubelet_worker_is_news(const struct kubelet_worker *w,
 {
     const struct kubelet_container *c = &w->containers[container];
 
-    if (!container_listens(c) ||
-        (c->has_last && c->last.id != NULL && strcmp(c->last.id, id) == 0)) {
+    if (!container_listens(c) || is_last(c, id)) {
         return false;
     }
     return !is_same(c, id) || (c->remains == KUBELET_MADE && state != KUBELET_WAITING) ||
@@ -56,6 +58,8 @@ static void container_see_next(struct kubelet_container *c, const struct kubelet
         c->has_last = false;
     }
     c->restarts = seen->attempt;
+    c->stopping = false;
+    c->killed = false;
 }
 
 static void container_take_state(struct kubelet_worker *w,
@@ -95,7 +99,7 @@ void kubelet_worker_see(struct kubelet_worker *w,
 {
     struct kubelet_container *c = &w->containers[container];
 
-    if (!container_listens(c)) {
+    if (!container_listens(c) || is_last(c, seen->id)) {
         return;
     }
     w->changed = true;
@@ -124,11 +128,7 @@ void kubelet_worker_miss(struct kubelet_worker *w, size_t container, int64_t now
         return;
     }
     c->run.finished_ms = now_ms;
-    c->run.exit_code = EXIT_UNKNOWN;
-    worker_set_text(&c->run.reason, "ContainerStatusUnknown");
-    worker_set_text(&c->run.message, "The container could not be located when the pod was "
-                                     "terminated");
-    container_exited(w, c, now_ms);
+    container_lose(w, c, now_ms);
     worker_conclude(w, now_ms);
 }
 

@@ -2,19 +2,43 @@
  * in such a patch stays as it is, so a condition says null for what it does not have. */
 #include <string.h>
 
+#include "base/text_file.h"
 #include "base/view.h"
 #include "kube/kubelet/worker_int.h"
 #include "kube/text/timestamp.h"
 
+enum { MESSAGES_MAX = 12 * 1024 }; /* of all containers of a pod together */
+
+/* Containers and runtimes write any bytes; the API server takes only UTF-8. */
+static void write_cut(struct buf *to, const char *text, size_t bytes_max)
+{
+    struct kvs_view cut = text != NULL ? view_make(text, strnlen(text, bytes_max)) : view_str("");
+    struct buf repaired;
+
+    if (text_is_utf8(cut)) {
+        buf_append_json(to, cut);
+        return;
+    }
+    buf_init(&repaired);
+    text_append_utf8(&repaired, cut);
+    buf_append_json(to, buf_view(&repaired));
+    to->failed = to->failed || repaired.failed;
+    buf_fini(&repaired);
+}
+
 static void write_text(struct buf *to, const char *text)
 {
-    buf_append_json(to, view_str(text != NULL ? text : ""));
+    write_cut(to, text, SIZE_MAX >> 1);
 }
 
 static void write_time(struct buf *to, int64_t ms)
 {
     char text[KUBE_TIME_TEXT_MAX];
 
+    if (ms == 0) {
+        buf_append_str(to, "null");
+        return;
+    }
     (void)kube_time_print((struct kube_time){.seconds = ms / 1000}, text);
     buf_printf(to, "\"%s\"", text);
 }
@@ -25,10 +49,10 @@ static void write_time(struct buf *to, int64_t ms)
 struct tally {
     bool init_failed;
     bool init_pending;
-    bool any_runs;
+    bool any_runs; /* or is being started */
     unsigned mains;
     unsigned waiting; /* for their first start */
-    unsigned stopped;
+    unsigned exited;
     unsigned succeeded;
 };
 
@@ -41,46 +65,44 @@ static struct tally tally_of(const struct kubelet_worker *w)
         bool stopped = c->state == KUBELET_EXITED || (c->state == KUBELET_WAITING && c->has_last);
         int exit_code = c->state == KUBELET_EXITED ? c->run.exit_code : c->last.exit_code;
 
-        t.any_runs = t.any_runs || c->state == KUBELET_RUNNING;
-        if (c->role == KUBELET_INIT) {
+        t.any_runs = t.any_runs || c->state == KUBELET_RUNNING || c->doing == KUBELET_START;
+        if (c->role == KUBELET_INIT && !c->passed) {
             t.init_failed = t.init_failed || (stopped && exit_code != 0);
             t.init_pending = t.init_pending || !stopped;
-        } else if (c->role == KUBELET_SIDECAR) {
-            t.init_pending = t.init_pending || !container_lets_pass(c);
         } else if (c->role == KUBELET_MAIN) {
             t.mains++;
             t.waiting += c->state == KUBELET_WAITING && !c->has_last;
-            t.stopped += stopped;
+            t.exited += c->state == KUBELET_EXITED;
             t.succeeded += stopped && exit_code == 0;
         }
     }
     return t;
 }
 
+/* Nothing is started any more. */
+static bool is_done(const struct kubelet_worker *w, const struct tally *t)
+{
+    if (worker_is_ending(w)) {
+        return true;
+    }
+    if (w->restart == KUBELET_NO_RESTART) {
+        return t->init_failed || t->exited == t->mains;
+    }
+    return w->restart == KUBELET_ON_FAILURE && t->exited == t->mains && t->succeeded == t->mains;
+}
+
 /* Whoever replaces a pod that is over may rely on it that nothing of it runs. */
 const char *kubelet_worker_phase(const struct kubelet_worker *w)
 {
     struct tally t = tally_of(w);
-    bool ends = w->over || w->deleting; /* nothing is started any more */
-    bool fails = w->failed || (t.init_failed && w->restart == KUBELET_NO_RESTART);
-    bool was_told = w->failed && w->failure == NULL;
 
-    if (was_told || (fails && !t.any_runs)) {
-        return "Failed";
+    if (w->final) {
+        return w->failed ? "Failed" : "Succeeded";
     }
-    if (t.waiting > 0 || ((t.init_pending || t.init_failed) && t.stopped < t.mains)) {
-        return "Pending";
+    if (!t.any_runs && is_done(w, &t)) {
+        return !w->failed && t.succeeded == t.mains ? "Succeeded" : "Failed";
     }
-    if (t.any_runs) {
-        return "Running";
-    }
-    if (t.stopped < t.mains || (!ends && w->restart == KUBELET_ALWAYS)) {
-        return "Running";
-    }
-    if (t.succeeded == t.mains) {
-        return "Succeeded";
-    }
-    return ends || w->restart == KUBELET_NO_RESTART ? "Failed" : "Running";
+    return t.waiting > 0 || t.init_pending ? "Pending" : "Running";
 }
 
 /* --- containers ------------------------------------------------------------------------------- */
@@ -90,7 +112,15 @@ static void write_id(const char *runtime, const char *id, struct buf *to)
     buf_printf(to, "\"containerID\":\"%s://%s\"", runtime, id);
 }
 
-static void write_terminated(const struct kubelet_run *run, const char *runtime, struct buf *to)
+static bool has_messages(const struct kubelet_worker *w)
+{
+    return w->refusals < WORKER_BRIEF_AFTER;
+}
+
+static void write_terminated(const struct kubelet_worker *w,
+                             const struct kubelet_run *run,
+                             const char *runtime,
+                             struct buf *to)
 {
     buf_append_str(to, "{\"terminated\":{");
     if (run->id != NULL) {
@@ -99,9 +129,9 @@ static void write_terminated(const struct kubelet_run *run, const char *runtime,
     }
     buf_printf(to, "\"exitCode\":%d,\"finishedAt\":", run->exit_code);
     write_time(to, run->finished_ms);
-    if (run->message != NULL) {
+    if (run->message != NULL && has_messages(w)) {
         buf_append_str(to, ",\"message\":");
-        write_text(to, run->message);
+        write_cut(to, run->message, MESSAGES_MAX / w->n_containers);
     }
     buf_append_str(to, ",\"reason\":");
     write_text(to, run->reason != NULL ? run->reason : run->exit_code == 0 ? "Completed" : "Error");
@@ -117,7 +147,7 @@ write_waiting(const struct kubelet_worker *w, const struct kubelet_container *c,
         w->containers[0].role != KUBELET_MAIN ? "PodInitializing" : "ContainerCreating";
 
     buf_append_str(to, "{\"waiting\":{");
-    if (c->why != NULL) {
+    if (c->why != NULL && has_messages(w)) {
         buf_append_str(to, "\"message\":");
         write_text(to, c->why);
         buf_append_u8(to, ',');
@@ -137,7 +167,7 @@ static void write_state(const struct kubelet_worker *w,
         buf_append_str(to, "}}");
         break;
     case KUBELET_EXITED:
-        write_terminated(&c->run, runtime, to);
+        write_terminated(w, &c->run, runtime, to);
         break;
     default:
         write_waiting(w, c, to);
@@ -163,7 +193,7 @@ static void write_container(const struct kubelet_worker *w,
     write_text(to, run->image_id);
     buf_append_str(to, ",\"lastState\":");
     if (c->has_last) {
-        write_terminated(&c->last, runtime, to);
+        write_terminated(w, &c->last, runtime, to);
     } else {
         buf_append_str(to, "{}");
     }
@@ -180,37 +210,52 @@ static void write_container(const struct kubelet_worker *w,
     buf_append_u8(to, '}');
 }
 
-/* The member of the status that `c` is in. */
-static const char *list_of(const struct kubelet_container *c)
+/* The container of this role whose name comes next; `after` NULL: the first. */
+static const struct kubelet_container *next_by_name(const struct kubelet_worker *w,
+                                                    enum kubelet_role role,
+                                                    const struct kubelet_container *after)
 {
-    return container_comes_first(c)       ? "initContainerStatuses"
-           : c->role == KUBELET_EPHEMERAL ? "ephemeralContainerStatuses"
-                                          : "containerStatuses";
-}
-
-static void write_containers(const struct kubelet_worker *w,
-                             const char *list,
-                             const char *runtime,
-                             struct buf *to)
-{
-    bool any = false;
+    const struct kubelet_container *next = NULL;
 
     for (size_t i = 0; i < w->n_containers; i++) {
         const struct kubelet_container *c = &w->containers[i];
 
-        if (strcmp(list_of(c), list) != 0) {
-            continue;
+        if (c->role == role && (after == NULL || strcmp(c->name, after->name) > 0) &&
+            (next == NULL || strcmp(c->name, next->name) < 0)) {
+            next = c;
         }
-        if (any) {
-            buf_append_u8(to, ',');
-        } else {
-            buf_printf(to, "\"%s\":[", list);
-        }
-        any = true;
-        write_container(w, c, runtime, to);
     }
-    if (any) {
-        buf_append_str(to, "],");
+    return next;
+}
+
+/* Init containers and sidecars are listed in their order, the others by name. */
+static const struct kubelet_container *next_in_list(const struct kubelet_worker *w,
+                                                    enum kubelet_role role,
+                                                    const struct kubelet_container *after)
+{
+    const struct kubelet_container *next = after != NULL ? after + 1 : w->containers;
+
+    if (role != KUBELET_INIT) {
+        return next_by_name(w, role, after);
+    }
+    return next < w->containers + w->n_containers && container_comes_first(next) ? next : NULL;
+}
+
+static void write_containers(const struct kubelet_worker *w,
+                             const char *list,
+                             enum kubelet_role role,
+                             const char *runtime,
+                             struct buf *to)
+{
+    const struct kubelet_container *c = next_in_list(w, role, NULL);
+
+    if (c != NULL) {
+        buf_printf(to, "\"%s\":[", list);
+    }
+    while (c != NULL) {
+        write_container(w, c, runtime, to);
+        c = next_in_list(w, role, c);
+        buf_append_str(to, c != NULL ? "," : "],");
     }
 }
 
@@ -255,7 +300,8 @@ static void write_names(const struct kubelet_worker *w, bool init, struct buf *t
     for (size_t i = 0; i < w->n_containers; i++) {
         const struct kubelet_container *c = &w->containers[i];
 
-        if (!c->ready && (init ? container_comes_first(c) : container_is_service(c))) {
+        if (init ? container_comes_first(c) && !container_lets_pass(c)
+                 : container_is_service(c) && !c->ready) {
             buf_printf(to, "%s%s", gap, c->name);
             gap = " ";
         }
@@ -270,67 +316,81 @@ static bool is_disrupted(const struct kubelet_worker *w)
     return w->failure != NULL && w->failure->disrupted;
 }
 
-static void write_conditions(const struct kubelet_worker *w, struct buf *to)
+/* `over`: the reason of a pod whose phase is final; else NULL. */
+static void write_readiness(const struct kubelet_worker *w, const char *over, struct buf *to)
 {
-    const char *phase = kubelet_worker_phase(w);
-    bool succeeded = strcmp(phase, "Succeeded") == 0;
-    const char *over = succeeded                      ? "PodCompleted"
-                       : strcmp(phase, "Failed") == 0 ? "PodFailed"
-                                                      : NULL;
-    bool sandbox = w->sandbox == KUBELET_SANDBOX_READY && !w->over && !w->deleting;
+    struct condition containers = {"ContainersReady", w->containers_ready,
+                                   w->since.containers_ready_ms, over, NULL};
+    struct condition ready;
     struct buf unready;
-    struct buf incomplete;
 
     buf_init(&unready);
-    buf_init(&incomplete);
-    write_names(w, false, &unready);
-    write_names(w, true, &incomplete);
-    if (unready.failed || incomplete.failed) {
-        to->failed = true;
-    } else {
-        struct condition ready = {.type = "Ready",
-                                  .is = w->ready,
-                                  .since_ms = w->since.ready_ms,
-                                  .reason = w->ready       ? NULL
-                                            : over != NULL ? over
-                                                           : "ContainersNotReady",
-                                  .message =
-                                      w->ready || over != NULL ? NULL : (const char *)unready.data};
-        struct condition containers_ready = ready;
-
-        containers_ready.type = "ContainersReady";
-        if (is_disrupted(w)) {
-            write_condition(&(struct condition){"DisruptionTarget", true, w->since.failed_ms,
-                                                "TerminationByKubelet", w->failure->message},
-                            to);
-        }
-        write_condition(&(struct condition){"PodReadyToStartContainers", sandbox,
-                                            w->since.sandbox_ms, NULL, NULL},
-                        to);
-        write_condition(&(struct condition){"Initialized", w->initialized, w->since.initialized_ms,
-                                            !w->initialized ? "ContainersNotInitialized"
-                                            : succeeded     ? "PodCompleted"
-                                                            : NULL,
-                                            w->initialized ? NULL : (const char *)incomplete.data},
-                        to);
-        write_condition(&ready, to);
-        write_condition(&containers_ready, to);
-        if (!w->scheduled_known) {
-            write_condition(&(struct condition){"PodScheduled", true, w->started_ms, NULL, NULL},
-                            to);
-        }
+    if (!containers.is && over == NULL) {
+        write_names(w, false, &unready);
+        containers.reason = "ContainersNotReady";
+        containers.message = unready.failed ? NULL : (const char *)unready.data;
     }
+    ready = (struct condition){"Ready", w->ready, w->since.ready_ms, containers.reason,
+                               containers.message};
+    if (containers.is && !ready.is) {
+        ready.reason = "ReadinessGatesNotReady";
+        ready.message = w->closed_gates;
+    }
+    write_condition(&ready, to);
+    write_condition(&containers, to);
     buf_fini(&unready);
+}
+
+static void write_initialized(const struct kubelet_worker *w, bool succeeded, struct buf *to)
+{
+    struct condition c = {"Initialized", w->initialized, w->since.initialized_ms,
+                          succeeded ? "PodCompleted" : NULL, NULL};
+    struct buf incomplete;
+
+    buf_init(&incomplete);
+    if (!c.is) {
+        write_names(w, true, &incomplete);
+        c.reason = "ContainersNotInitialized";
+        c.message = incomplete.failed ? NULL : (const char *)incomplete.data;
+    }
+    write_condition(&c, to);
     buf_fini(&incomplete);
+}
+
+static void write_conditions(const struct kubelet_worker *w, const char *phase, struct buf *to)
+{
+    bool succeeded = strcmp(phase, "Succeeded") == 0;
+    const char *over = strcmp(phase, "Failed") == 0 ? "PodFailed" : NULL;
+
+    if (succeeded) {
+        over = "PodCompleted";
+    }
+    if (is_disrupted(w)) {
+        write_condition(&(struct condition){"DisruptionTarget", true, w->since.failed_ms,
+                                            "TerminationByKubelet", w->failure->message},
+                        to);
+    }
+    write_condition(&(struct condition){"PodReadyToStartContainers",
+                                        w->sandbox == KUBELET_SANDBOX_READY && over == NULL,
+                                        w->since.sandbox_ms, NULL, NULL},
+                    to);
+    write_initialized(w, succeeded, to);
+    write_readiness(w, over, to);
+    if (!w->scheduled_known) {
+        write_condition(&(struct condition){"PodScheduled", true, w->started_ms, NULL, NULL}, to);
+    }
 }
 
 /* --- the whole -------------------------------------------------------------------------------- */
 
-void kubelet_worker_write_status(struct kubelet_worker *w,
-                                 const char *uid,
-                                 const char *runtime,
-                                 const char *host_ip,
-                                 struct buf *to)
+/* Lists of addresses would be merged with the stored ones, which a new sandbox has replaced. */
+#define REPLACE "{\"$patch\":\"replace\"}"
+
+void worker_write_status(const struct kubelet_worker *w,
+                         const char *uid,
+                         const char *runtime,
+                         const char *host_ip,
+                         struct buf *to)
 {
     const char *ip =
         w->host_network ? (w->sandbox != KUBELET_SANDBOX_NONE ? host_ip : NULL) : w->ip;
@@ -342,29 +402,39 @@ void kubelet_worker_write_status(struct kubelet_worker *w,
     buf_append_str(to, "{\"type\":\"PodReadyToStartContainers\"},{\"type\":\"Initialized\"},"
                        "{\"type\":\"Ready\"},{\"type\":\"ContainersReady\"},"
                        "{\"type\":\"PodScheduled\"}],\"conditions\":[");
-    write_conditions(w, to);
+    write_conditions(w, phase, to);
     buf_append_str(to, "],");
-    if (w->failure == NULL || !w->failure->rejected) {
-        write_containers(w, "containerStatuses", runtime, to);
-        write_containers(w, "initContainerStatuses", runtime, to);
-        write_containers(w, "ephemeralContainerStatuses", runtime, to);
+    if (!w->rejected) {
+        write_containers(w, "containerStatuses", KUBELET_MAIN, runtime, to);
+        write_containers(w, "initContainerStatuses", KUBELET_INIT, runtime, to);
+        write_containers(w, "ephemeralContainerStatuses", KUBELET_EPHEMERAL, runtime, to);
     }
     if (w->failure != NULL && strcmp(phase, "Failed") == 0) {
         buf_printf(to, "\"reason\":\"%s\",\"message\":", w->failure->reason);
         write_text(to, w->failure->message);
         buf_append_u8(to, ',');
     }
-    buf_printf(to, "\"hostIP\":\"%s\",\"hostIPs\":[{\"ip\":\"%s\"}],\"phase\":\"%s\",", host_ip,
-               host_ip, phase);
+    buf_printf(to, "\"hostIP\":\"%s\",\"hostIPs\":[{\"ip\":\"%s\"}," REPLACE "],\"phase\":\"%s\",",
+               host_ip, host_ip, phase);
     if (ip != NULL) {
         buf_printf(to, "\"podIP\":\"%s\",\"podIPs\":[{\"ip\":\"%s\"}", ip, ip);
         if (!w->host_network && w->second_ip != NULL) {
             buf_printf(to, ",{\"ip\":\"%s\"}", w->second_ip);
         }
-        buf_append_str(to, "],");
+        buf_append_str(to, "," REPLACE "],");
     }
     buf_append_str(to, "\"startTime\":");
     write_time(to, w->started_ms);
     buf_append_str(to, "}}");
+}
+
+void kubelet_worker_write_status(struct kubelet_worker *w,
+                                 const char *uid,
+                                 const char *runtime,
+                                 const char *host_ip,
+                                 struct buf *to)
+{
+    worker_write_status(w, uid, runtime, host_ip, to);
     w->changed = false;
+    w->report_ms = KUBELET_NEVER;
 }

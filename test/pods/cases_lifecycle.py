@@ -1,0 +1,178 @@
+"""A pod's life: phases, conditions, the order of its containers, hooks and its end. Kubernetes' kubelet passes these cases too."""
+from space import Skip, container, equal
+
+SERVE = "trap 'exit 0' TERM; sleep 1000 & wait"
+DEAF = "exec sleep 1000"  # as process 1 it ignores SIGTERM
+KEPT = {"finalizers": ["pods.test/keep"]}
+SHARED = {"volumeMounts": [{"name": "shared", "mountPath": "/shared"}]}
+VOLUMES = [{"name": "shared", "emptyDir": {}}]
+
+
+def sidecar(script, name, **fields):
+    return container(script, name, restartPolicy="Always", **fields)
+
+
+def command(script):
+    return {"exec": {"command": ["sh", "-c", script]}}
+
+
+def set_condition(s, pod, kind, status):
+    s.patch(f"pods/{pod}/status", {"status": {"conditions": [{"type": kind, "status": status}]}})
+
+
+def conditions(status):
+    return {item["type"]: (item["status"], item.get("reason")) for item in status["conditions"]}
+
+
+def final_status(s, pod, **options):
+    """Deletes a pod that has the finalizer of KEPT, and returns its last status."""
+    def ended():
+        status = s.status(pod)
+        first = status.get("initContainerStatuses", status["containerStatuses"])[0]
+        return status["phase"] in ("Succeeded", "Failed") and "terminated" in first["state"] and status
+
+    s.delete(f"pods/{pod}", **options)
+    status = s.wait(ended, f"the end of {pod}")
+    s.patch(f"pods/{pod}", {"metadata": {"finalizers": None}})
+    return status
+
+
+def wait_restarts(s, pod, count, name="c"):
+    return s.wait(lambda: (status := s.container_status(pod, name)).get("restartCount", 0) >= count and status, f"{count} restarts")
+
+
+def wait_waiting(s, pod, reason, name="c"):
+    s.wait(lambda: s.container_status(pod, name).get("state", {}).get("waiting", {}).get("reason") == reason, reason)
+
+
+def case_status_is_restored(s):
+    """The node controller writes Ready=False when a node was silent."""
+    s.pod("p", container(SERVE))
+    s.wait_ready("p")
+    address = s.status("p")["podIP"]
+    set_condition(s, "p", "pods.test/other", "True")
+    set_condition(s, "p", "Ready", "False")
+    s.wait_ready("p")
+    s.patch("pods/p/status", {"status": {"podIP": "192.0.2.9", "podIPs": [{"ip": "192.0.2.9"}, {"$patch": "replace"}]}})
+    s.wait(lambda: s.status("p")["podIPs"] == [{"ip": address}], "its own address")
+    equal(s.condition("p", "pods.test/other")["status"], "True")
+
+
+def case_final_phase_by_others_ends_pod(s):
+    s.pod("p", container(SERVE))
+    s.wait_ready("p")
+    s.patch("pods/p/status", {"status": {"phase": "Failed"}})
+    s.patch("pods/p", {"metadata": {"labels": {"look": "now"}}})  # Kubernetes' kubelet would take a minute
+    s.wait(lambda: "terminated" in s.container_status("p")["state"], "the container's end")
+    equal(s.status("p")["phase"], "Failed")
+
+
+def case_readiness_gates(s):
+    def wait_message(text):
+        s.wait(lambda: s.condition("p", "Ready").get("message") == text, text)
+        equal(conditions(s.status("p"))["Ready"], ("False", "ReadinessGatesNotReady"))
+        equal(conditions(s.status("p"))["ContainersReady"], ("True", None))
+
+    s.pod("p", container(SERVE), readinessGates=[{"conditionType": "pods.test/a"}, {"conditionType": "pods.test/b"}])
+    set_condition(s, "p", "pods.test/a", "True")
+    wait_message('corresponding condition of pod readiness gate "pods.test/b" does not exist.')
+    set_condition(s, "p", "pods.test/b", "True")
+    s.wait_ready("p")
+    set_condition(s, "p", "pods.test/a", "False")
+    wait_message('the status of pod readiness gate "pods.test/a" is not "True", but False')
+
+
+def case_termination_messages(s):
+    write = "printf '{}' >/dev/termination-log; exit 1".format
+    s.pod("p", container(write(r"caf\351\0!"), "raw"), container(write("%04000d"), "long"),
+          container(r"for i in $(seq 1500); do printf '\303\244'; done; echo; exit 1", "cut", terminationMessagePolicy="FallbackToLogsOnError"),
+          container("echo x >/tmp/why", "path", terminationMessagePath="/tmp/why"), restartPolicy="Never")
+    messages = {item["name"]: item["state"]["terminated"]["message"] for item in s.wait_phase("p", "Failed")["containerStatuses"]}
+    equal(list(messages), ["cut", "long", "path", "raw"])  # sorted by name
+    equal((messages["raw"][:4], messages["raw"][-1]), ("caf\ufffd", "!"))
+    equal(messages["cut"], "\ufffd" + "ä" * 1023 + "\n")
+    equal(messages["long"], "0" * (12 * 1024 // 4))
+    equal(messages["path"], "x\n")
+
+
+def case_sidecar_start_is_awaited(s):
+    """The sidecar ends once before it passes its startup probe."""
+    script = f"[ -e /shared/again ] || {{ touch /shared/again; exit 1; }}; sleep 2; touch /shared/up; {SERVE}"
+    probe = {**command("test -e /shared/up"), "periodSeconds": 1, "failureThreshold": 100, "timeoutSeconds": 20}
+    equal(s.output("p", container("ls /shared", **SHARED), volumes=VOLUMES,
+                   initContainers=[sidecar(script, "side", startupProbe=probe, **SHARED)]), "again\nup\n")
+
+
+def case_termination_order(s):
+    """All hooks run at once. Sidecars get SIGTERM after the main container has ended, the last one first."""
+    def noting(name, wait=""):
+        return f"trap '{wait}echo {name} >>/shared/order; cp /shared/order /dev/termination-log; exit 0' TERM; touch /shared/{name}; sleep 1000 & wait"
+
+    hook = {"preStop": command("echo hook >>/shared/order")}
+    s.pod("p", container(noting("main", "until grep -q hook /shared/order; do sleep 0.2; done; "), **SHARED,
+                         readinessProbe={**command("cd /shared; ls main first second"), "periodSeconds": 1, "timeoutSeconds": 20}),
+          initContainers=[sidecar(noting("first"), "first", lifecycle=hook, **SHARED), sidecar(noting("second"), "second", **SHARED)],
+          volumes=VOLUMES, metadata=KEPT, terminationGracePeriodSeconds=600)
+    s.wait_ready("p")
+    status = final_status(s, "p")
+    equal(status["initContainerStatuses"][0]["state"]["terminated"]["message"], "hook\nmain\nsecond\nfirst\n")
+    equal(status["phase"], "Succeeded")
+
+
+def case_sidecars_share_the_grace_period(s):
+    """The main container outlives the grace period by up to 2 s; the sidecars do not wait for that, nor for each other."""
+    trapping = "trap 'echo term >/dev/termination-log' TERM; while :; do sleep 0.2; done"
+    s.pod("p", container(DEAF), initContainers=[sidecar(trapping, "a"), sidecar(DEAF, "b", lifecycle={"preStop": {"sleep": {"seconds": 600}}})],
+          metadata=KEPT, terminationGracePeriodSeconds=600)
+    s.wait_ready("p")
+    status = final_status(s, "p", gracePeriodSeconds=2)
+    equal([item["state"]["terminated"]["exitCode"] for item in status["initContainerStatuses"]], [137, 137])
+    equal(status["initContainerStatuses"][0]["state"]["terminated"]["message"], "term\n")
+
+
+def case_second_delete_shortens_grace(s):
+    if s.is_upstream:
+        raise Skip("Kubernetes 1.32 documents this, but lets the first grace period run out")
+    pods = {"sleep": {"preStop": {"sleep": {"seconds": 600}}}, "hook": {"preStop": command("sleep 600")}, "deaf": {}}
+    for name, lifecycle in pods.items():
+        s.pod(name, container(DEAF, lifecycle=lifecycle), terminationGracePeriodSeconds=600)
+    for name in pods:
+        s.wait_ready(name)
+        s.delete(f"pods/{name}")
+        s.wait_event(name, "Killing")
+        s.delete(f"pods/{name}", gracePeriodSeconds=1)
+    for name in pods:
+        s.wait_gone(f"pods/{name}")
+
+
+def case_no_grace_period_still_signals(s):
+    s.pod("p", container("trap 'exit 7' TERM; touch /tmp/up; sleep 1000 & wait", readinessProbe={**command("ls /tmp/up"), "periodSeconds": 1}),
+          metadata=KEPT, terminationGracePeriodSeconds=0)
+    s.wait_ready("p")
+    equal(final_status(s, "p")["containerStatuses"][0]["state"]["terminated"]["exitCode"], 7)
+
+
+def case_deleted_pending_pod_fails(s):
+    absent = {"image": "pods.test/absent:1", "imagePullPolicy": "Never"}
+    s.pod("main", {"name": "c", **absent}, metadata=KEPT)
+    s.pod("init", container(SERVE), initContainers=[{"name": "i", **absent}], metadata=KEPT)
+    lost = {"terminated": {"exitCode": 137, "reason": "ContainerStatusUnknown", "startedAt": None, "finishedAt": None,
+                           "message": "The container could not be located when the pod was terminated"}}
+    wait_waiting(s, "main", "ErrImageNeverPull")
+    wait_waiting(s, "init", "ErrImageNeverPull", "i")
+    status = final_status(s, "main")
+    equal((status["phase"], status["containerStatuses"][0]["state"]), ("Failed", lost))
+    status = final_status(s, "init")
+    equal((status["phase"], status["initContainerStatuses"][0]["state"]), ("Failed", lost))
+    equal(status["containerStatuses"][0]["state"], {"waiting": {"reason": "PodInitializing"}})
+
+
+def case_metadata_does_not_steer_the_kubelet(s):
+    """An annotation would make a pod critical, labels would make its sandbox another pod's."""
+    node = s.cluster.nodes[0]
+    source = {"annotations": {"kubernetes.io/config.source": "file"}}
+    s.pod("big", container(SERVE, resources={"requests": {"cpu": "10000"}}), metadata=source, nodeName=node)
+    equal(s.wait_phase("big", "Failed")["reason"], "OutOfcpu")
+    labels = {f"io.kubernetes.pod.{key}": "other" for key in ("name", "namespace", "uid")}
+    seen = {"name": "SOURCE", "valueFrom": {"fieldRef": {"fieldPath": "metadata.annotations['kubernetes.io/config.source']"}}}
+    equal(s.output("p", container("sleep 4; echo $SOURCE", env=[seen]), metadata={"labels": labels, **source}), "api\n")

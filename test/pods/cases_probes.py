@@ -1,0 +1,111 @@
+"""Probes and hooks: what they send, and what follows from their answers. Kubernetes' kubelet passes these cases too."""
+from cases_lifecycle import SERVE, SHARED, VOLUMES, command, wait_restarts
+from space import container, equal
+
+# Prints each request as one line. /to/X redirects to X.
+ANSWER = r"""
+request=; while read -r line && [ ${#line} -gt 1 ]; do request="$request|${line%?}"; done
+echo "$request" >/proc/1/fd/1
+path=${request#* }; path=${path%% *}
+case $path in
+/to/*) status="302 Found\r\nLocation: ${path#/to/}" ;;
+/loop) status="307 Again\r\nLocation: loop" ;;
+*broken) status='500 Broken' ;;
+*) status='200 OK' ;;
+esac
+printf "HTTP/1.1 $status\r\nContent-Length: 4\r\nConnection: close\r\n\r\nbody"
+"""
+
+
+def server(**fields):
+    return container('echo "$ANSWER" >/tmp/answer; exec nc -ll -p 80 -e sh /tmp/answer', "server", env=[{"name": "ANSWER", "value": ANSWER}],
+                     ports=[{"name": "web", "containerPort": 80}], **fields)
+
+
+def probed(name, **probe):
+    return container(SERVE, name, readinessProbe={"periodSeconds": 2, "timeoutSeconds": 20, **probe})
+
+
+def get(path, **headers):
+    return {"port": 80, "path": path, "httpHeaders": [{"name": name.replace("_", "-"), "value": value} for name, value in headers.items()]}
+
+
+def wait_request(s, path):
+    """Its headers, sorted."""
+    def found():
+        return next((line for line in s.logs("p", "server").splitlines() if line.startswith(f"|GET {path} HTTP/1.1|")), None)
+
+    s.wait(lambda: "running" in s.container_status("p", "server").get("state", {}), "the server")
+    return sorted(s.wait(found, f"a request for {path}").split("|")[2:])
+
+
+def wait_container_ready(s, name):
+    s.wait(lambda: s.container_status("p", name).get("ready"), f"the readiness of {name}")
+
+
+def case_http_requests(s):
+    s.pod("p", server(readinessProbe={"httpGet": {"port": "web", "path": "a b?c=d"}, "periodSeconds": 2}),
+          probed("headers", httpGet=get("/headers", host="app.test", accept="", user_agent="mine", x_more="1", content_length="9")))
+    address = s.wait(lambda: s.status("p").get("podIP"), "its address")
+    equal(wait_request(s, "/a%20b?c=d"), ["Accept: */*", "Connection: close", f"Host: {address}:80", "User-Agent: kube-probe/1.32"])
+    equal(wait_request(s, "/headers"), ["Connection: close", "Host: app.test", "User-Agent: mine", "X-More: 1"])
+
+
+def case_redirects(s):
+    """The server is the only host in the pod's network, so the other host is its name for itself."""
+    s.pod("p", server(), probed("local", httpGet=get("/to//broken")), probed("other", httpGet=get("/to/http://localhost/broken")),
+          probed("loop", httpGet=get("/loop")))
+    s.wait_event("p", "Unhealthy", "Readiness probe failed: HTTP probe failed with statuscode: 500")
+    s.wait_event("p", "ProbeWarning", "Readiness probe warning: Probe terminated redirects, Response body: body")
+    s.wait_event("p", "Unhealthy", "stopped after 10 redirects")
+    wait_container_ready(s, "other")
+    equal([s.container_status("p", name)["ready"] for name in ("local", "loop")], [False, False])
+
+
+def case_text_stays_text(s):
+    second = " HTTP/1.1\r\n\r\nPUT /second"
+    s.pod("p", server(lifecycle={"postStart": command("until nc -w 1 127.0.0.1 80 </dev/null; do sleep 0.2; done")}),
+          probed("path", httpGet=get("/probe" + second)), probed("header", httpGet=get("/header", A="b\r\nC: d")),
+          probed("host", tcpSocket={"port": 80, "host": "/tmp/pods-test-absent.sock"}))
+    wait_request(s, "/probe%20HTTP/1.1%0D%0A%0D%0APUT%20/second")
+    s.wait_event("p", "Unhealthy", 'net/http: invalid header field value for "A"')
+    assert "pods-test-absent.sock" in s.wait_event("p", "Unhealthy", "invalid host" if not s.is_upstream else "lookup")["message"]
+    assert "/header" not in s.logs("p", "server")
+
+
+def case_http_hooks(s):
+    """Any status counts as success, and a hook that names HTTPS falls back to HTTP."""
+    listens = {"tcpSocket": {"port": 80}, "periodSeconds": 1, "failureThreshold": 100}
+    s.pod("p", container(SERVE, lifecycle={"postStart": {"httpGet": get("/start\nbroken")}, "preStop": {"httpGet": get("/to//stop")}},
+                         livenessProbe={**command("false"), "periodSeconds": 1, "failureThreshold": 1}),
+          initContainers=[server(restartPolicy="Always", startupProbe=listens)])
+    assert "User-Agent: kube-lifecycle/1.32" in wait_request(s, "/start%0Abroken")
+    wait_request(s, "/stop")
+    equal([event["message"] for event in s.events("p") if "Hook" in event["reason"]], [])
+
+
+def case_exec_probes(s):
+    s.pod("p", {**probed("variable", exec={"command": ["test", "$(A)$$(A)", "=", "b$$(A)"]}), "env": [{"name": "A", "value": "b"}]},
+          probed("bytes", **command(r"printf 'caf\351'; exit 1")), probed("slow", exec={"command": ["sleep", "30"]}, timeoutSeconds=1))
+    wait_container_ready(s, "variable")
+    if not s.is_upstream:  # it loses this event
+        s.wait_event("p", "Unhealthy", "Readiness probe failed: caf\ufffd")
+    s.wait_event("p", "Unhealthy", 'Readiness probe failed: command timed out: "sleep 30" timed out after 1s')
+
+
+def case_liveness_kill_is_no_success(s):
+    """The first run hangs, and exits with 0 on SIGTERM. The second one does the job."""
+    script = "[ -e /shared/hung ] && exit 0; trap 'rm /shared/bad; exit 0' TERM; touch /shared/hung /shared/bad; sleep 1000 & wait"
+    probe = {**command("! test -e /shared/bad"), "periodSeconds": 1, "failureThreshold": 1, "timeoutSeconds": 20}
+    s.pod("p", container(script, livenessProbe=probe, **SHARED), volumes=VOLUMES, restartPolicy="OnFailure", terminationGracePeriodSeconds=30)
+    equal(s.wait_phase("p", "Succeeded")["containerStatuses"][0]["restartCount"], 1)
+    s.wait_event("p", "Killing", "Container c failed liveness probe, will be restarted")
+
+
+def case_probe_has_own_grace(s):
+    failing = {**command("false"), "periodSeconds": 1, "failureThreshold": 1, "terminationGracePeriodSeconds": 1}
+    s.pod("p", container("exec sleep 1000", "live", livenessProbe=failing), container("exec sleep 1000", "start", startupProbe=failing),
+          terminationGracePeriodSeconds=600)
+    for name in ("live", "start"):
+        equal(wait_restarts(s, "p", 1, name)["lastState"]["terminated"]["exitCode"], 137)
+    s.delete("pods/p", gracePeriodSeconds=1)
