@@ -167,6 +167,7 @@ static const struct policy_rule cluster_rules[] = {
     {NULL, "create", "authentication.k8s.io", "tokenreviews", NULL},
     {NULL, "create", "authorization.k8s.io", "subjectaccessreviews", NULL},
     {NULL, READ, "storage.k8s.io", "csinodes", NULL},
+    {NULL, READ, "storage.k8s.io", "volumeattachments", NULL},
     {NULL, READ, "core", "namespaces", NULL},
     {NULL, READ, "storage.k8s.io", "csidrivers", NULL},
     {NULL, READ, "storage.k8s.io", "csistoragecapacities", NULL},
