@@ -26,21 +26,25 @@ struct arguments {
 
 struct work {
     const struct scheduler_config *config;
+    struct sched_links links;
     struct sched_driver *driver;
 };
 
 static int work_start(void *ctx, const struct kube_component *component)
 {
     struct work *w = ctx;
-    const struct sched_driver_options options = {.loop = component->loop,
-                                                 .client = component->client,
-                                                 .clock = component->clock,
-                                                 .log = component->log,
-                                                 .seed = component->seed,
-                                                 .name = w->config->name,
-                                                 .percentage_of_nodes =
-                                                     w->config->percentage_of_nodes,
-                                                 .host = component->host};
+    const struct sched_driver_options options = {
+        .loop = component->loop,
+        .client = component->client,
+        .clock = component->clock,
+        .log = component->log,
+        .sched = {.seed = component->seed,
+                  .config = w->config->sched,
+                  .backoff_ms = 1000 * (uint64_t)w->config->backoff_s,
+                  .backoff_max_ms = 1000 * (uint64_t)w->config->backoff_max_s,
+                  .percentage_of_nodes = w->config->percentage_of_nodes},
+        .links = &w->links,
+        .host = component->host};
 
     return sched_driver_open(&options, &w->driver);
 }
@@ -119,7 +123,7 @@ static int main_settle(struct arguments *a, struct kvs_error *error)
 {
     struct kube_component_options *o = &a->component;
     int level = log_level_parse(a->log_level);
-    int err = a->config_file != NULL ? config_read(a->config_file, &a->config, error) : 0;
+    int err = config_read(a->config_file, &a->config, error);
 
     if (err == 0 && level < 0) {
         error->code = KVS_E_INVALID;
@@ -130,6 +134,8 @@ static int main_settle(struct arguments *a, struct kvs_error *error)
     o->log_level = (enum log_level)level;
     o->kubeconfig = a->config.kubeconfig[0] != '\0' ? a->config.kubeconfig : a->kubeconfig;
     o->leader_elect = a->config.leader_elect;
+    o->lease_name = a->config.lease_name;
+    o->lease_namespace = a->config.lease_namespace;
     o->lease_ms = a->config.lease_ms;
     o->renew_ms = a->config.renew_ms;
     o->retry_ms = a->config.retry_ms;
@@ -139,6 +145,7 @@ static int main_settle(struct arguments *a, struct kvs_error *error)
 static int main_run(struct arguments *a, struct kvs_error *error)
 {
     struct work w = {.config = &a->config};
+    int err = sched_links_init(&w.links, a->config.sched, error);
 
     a->component.resources = sched_driver_resources;
     a->component.ready = work_ready;
@@ -148,18 +155,16 @@ static int main_run(struct arguments *a, struct kvs_error *error)
     a->component.ctx = &w;
     (void)signal(SIGPIPE, SIG_IGN);
     limits_raise_files();
-    return kube_component_run(&a->component, error);
+    err = err != 0 ? err : kube_component_run(&a->component, error);
+    sched_links_fini(&w.links);
+    return err;
 }
 
 int main(int argc, char **argv)
 {
     struct arguments a = {
         .component = {.name = "kube-scheduler", .serving = {.address = "127.0.0.1", .port = 10259}},
-        .config = {.name = "default-scheduler",
-                   .leader_elect = true,
-                   .lease_ms = 15000,
-                   .renew_ms = 10000,
-                   .retry_ms = 2000},
+        .config = {.leader_elect = true, .lease_ms = 15000, .renew_ms = 10000, .retry_ms = 2000},
         .log_level = "info"};
     struct kvs_error error = {0};
     int err = main_parse(&a, argc, argv, &error);
@@ -180,5 +185,6 @@ int main(int argc, char **argv)
     if (err != 0) {
         (void)fprintf(stderr, "kube-scheduler: %s\n", error.msg);
     }
+    sched_config_free(a.config.sched);
     return err == 0 ? 0 : 1;
 }

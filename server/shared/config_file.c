@@ -149,22 +149,6 @@ static int reader_texts(const struct reader *r,
     return 0;
 }
 
-static int reader_list_of_one(const struct reader *r,
-                              yyjson_mut_val *value,
-                              const struct config_field *field,
-                              const char *place)
-{
-    char first[PLACE_MAX];
-
-    if (!yyjson_mut_is_arr(value) || yyjson_mut_arr_size(value) > 1) {
-        return config_fail(r, "%s must be a list with at most one %s", place, field->only);
-    }
-    (void)snprintf(first, sizeof first, "%.100s[0]", place);
-    return yyjson_mut_arr_size(value) == 0
-               ? 0
-               : reader_object(r, yyjson_mut_arr_get_first(value), field->fields, first);
-}
-
 static int reader_value(const struct reader *r,
                         yyjson_mut_val *value,
                         const struct config_field *field,
@@ -203,10 +187,10 @@ static int reader_value(const struct reader *r,
         return reader_count(r, value, field, place);
     case CONFIG_TEXTS:
         return reader_texts(r, value, field, place);
+    case CONFIG_JSON:
+        return kube_json_write(field->target, value) == 0 ? 0 : config_fail(r, "out of memory");
     case CONFIG_OBJECT:
         return reader_object(r, value, field->fields, place);
-    case CONFIG_LIST_OF_ONE:
-        return reader_list_of_one(r, value, field, place);
     case CONFIG_NONE:
         return yyjson_mut_is_ctn(value) && yyjson_mut_arr_size(value) == 0 &&
                        yyjson_mut_obj_size(value) == 0

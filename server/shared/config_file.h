@@ -9,19 +9,19 @@
 enum { CONFIG_TEXT_MAX = 1024 };
 
 enum config_field_type {
-    CONFIG_TEXT,        /* char[CONFIG_TEXT_MAX]; an empty one leaves what is there */
-    CONFIG_TEXTS,       /* a list; char[CONFIG_TEXT_MAX], with commas; likewise */
-    CONFIG_BOOL,        /* bool * */
-    CONFIG_DURATION,    /* uint32_t *, in milliseconds */
-    CONFIG_PERCENT,     /* unsigned * */
-    CONFIG_BIT,         /* unsigned *: 0 to 31 */
-    CONFIG_COUNT,       /* uint32_t *: 0 or more */
-    CONFIG_INTEGER,     /* int64_t * */
-    CONFIG_NUMBER,      /* has no effect */
-    CONFIG_ANY,         /* likewise, and is not looked at */
-    CONFIG_OBJECT,      /* with fields of its own */
-    CONFIG_LIST_OF_ONE, /* a list of one object */
-    CONFIG_NONE,        /* has to be empty: what it asks for is not there */
+    CONFIG_TEXT,     /* char[CONFIG_TEXT_MAX]; an empty one leaves what is there */
+    CONFIG_TEXTS,    /* a list; char[CONFIG_TEXT_MAX], with commas; likewise */
+    CONFIG_BOOL,     /* bool * */
+    CONFIG_DURATION, /* uint32_t *, in milliseconds */
+    CONFIG_PERCENT,  /* unsigned * */
+    CONFIG_BIT,      /* unsigned *: 0 to 31 */
+    CONFIG_COUNT,    /* uint32_t *: 0 or more */
+    CONFIG_INTEGER,  /* int64_t * */
+    CONFIG_NUMBER,   /* has no effect */
+    CONFIG_ANY,      /* likewise, and is not looked at */
+    CONFIG_JSON,     /* struct buf *: gets the value as JSON, for another reader */
+    CONFIG_OBJECT,   /* with fields of its own */
+    CONFIG_NONE,     /* has to be empty: what it asks for is not there */
 };
 
 struct config_field {
@@ -30,7 +30,7 @@ struct config_field {
     /* NULL: its type is checked, and it has no effect. A warning on standard error says so, unless
      * the value is a zero value or the text `usual`. */
     void *target;
-    /* The one text that is supported (NULL: any); of a list, what it has one of; of a field that
+    /* The one text that is supported (NULL: any); of a field that
      * has to be empty, why. */
     const char *only;
     const struct config_field *fields; /* of objects */

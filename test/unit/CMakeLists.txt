@@ -150,6 +150,7 @@ if(CMOCKA_FOUND)
       add_test(NAME unit.server_${program}_config COMMAND ${test})
       kvs_label_tests(unit 120 unit.server_${program}_config)
     endforeach()
+    target_link_libraries(test_server_scheduler_config PRIVATE kvs_kube_scheduler)
   endif()
   if(TARGET kvs_kube_controllers)
     add_executable(test_server_selection test_server_selection.c

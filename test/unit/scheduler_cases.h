@@ -256,6 +256,7 @@ static inline void apply_objects(struct sched *s, yyjson_mut_val *list)
         [SCHED_CSI_DRIVER] = "CSIDriver",
         [SCHED_CSI_NODE] = "CSINode",
         [SCHED_CAPACITY] = "CSIStorageCapacity",
+        [SCHED_ATTACHMENT] = "VolumeAttachment",
         [SCHED_STORAGE_CLASS] = "StorageClass",
         [SCHED_VOLUME] = "PersistentVolume",
         [SCHED_CLAIM] = "PersistentVolumeClaim",

@@ -97,18 +97,17 @@ static void order(void **state)
     world_close(&w);
 }
 
-static void backoff(void **state)
+static void check_backoff(const struct sched_options *options, uint64_t first_ms, uint64_t max_ms)
 {
-    struct world w;
+    struct world w = {.doc = kube_json_new(kube_json_heap())};
     uint64_t now_ms = 1000;
 
-    (void)state;
-    world_open(&w);
+    assert_int_equal(sched_new(options, &w.s), 0);
     tell(&w, SCHED_NODE, "{name: a, has: {cpu: 1}}", now_ms);
     tell(&w, SCHED_POD, "{name: x, asks: {cpu: 2}}", now_ms);
     /* Each time the node grows, and is small again when the pod's turn comes. */
-    for (uint64_t wait_ms = 1000; wait_ms <= 16000; wait_ms *= 2) {
-        uint64_t due_ms = now_ms + (wait_ms < 10000 ? wait_ms : 10000);
+    for (uint64_t wait_ms = first_ms; wait_ms <= 2 * max_ms; wait_ms *= 2) {
+        uint64_t due_ms = now_ms + (wait_ms < max_ms ? wait_ms : max_ms);
 
         assert_string_equal(next(&w, now_ms), "x: -");
         assert_string_equal(next(&w, now_ms), "");
@@ -119,6 +118,13 @@ static void backoff(void **state)
         now_ms = due_ms;
     }
     world_close(&w);
+}
+
+static void backoff(void **state)
+{
+    (void)state;
+    check_backoff(&(struct sched_options){.seed = 1}, 1000, 10000);
+    check_backoff(&(struct sched_options){.backoff_ms = 3000, .backoff_max_ms = 4000}, 3000, 4000);
 }
 
 /* What is remembered of a failure does not outlive the claim's binding. */

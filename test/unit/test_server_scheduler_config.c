@@ -11,6 +11,14 @@
 
 #define HEAD "apiVersion: kubescheduler.config.k8s.io/v1\nkind: KubeSchedulerConfiguration\n"
 
+#define PLUGINS(text)    "profiles: [{plugins: {" text "}}]"
+#define ARGS(name, text) "profiles: [{pluginConfig: [{name: " name ", args: {" text "}}]}]"
+#define SCORING(text)    ARGS("NodeResourcesFit", "scoringStrategy: {" text "}")
+#define SPREAD(text)                                                                               \
+    ARGS("PodTopologySpread", "defaultingType: List, defaultConstraints: [" text "]")
+#define ZONES          "maxSkew: 1, topologyKey: zone, whenUnsatisfiable: DoNotSchedule"
+#define EXTENDER(text) "extenders: [{urlPrefix: 'https://a', " text "}]"
+
 static char path[] = "/tmp/keelson-config-XXXXXX";
 
 static int setup(void **state)
@@ -62,8 +70,10 @@ static void values(void **state)
         assert_int_equal(c.lease_ms, 90000);
         assert_int_equal(c.renew_ms, 20000);
         assert_int_equal(c.retry_ms, 2000);
-        assert_int_equal(c.percentage_of_nodes, 7);
-        assert_string_equal(c.name, "mine");
+        assert_int_equal(c.percentage_of_nodes, i == 0 ? 40 : 7);
+        assert_int_equal(c.sched->profiles[0].percentage_of_nodes, i == 0 ? 7 : -1);
+        assert_string_equal(c.sched->profiles[0].name, "mine");
+        sched_config_free(c.sched);
         assert_string_equal(c.kubeconfig, "/k");
     }
 }
@@ -78,19 +88,60 @@ static void refusals(void **state)
          "unknown field \"leaderElection.leaderElekt\"; did you mean \"leaderElect\"?"},
         {"LeaderElection: {}",
          "unknown field \"LeaderElection\"; did you mean \"leaderElection\"?"},
-        {"profiles: [{schedulrName: x}]",
-         "unknown field \"profiles[0].schedulrName\"; did you mean \"schedulerName\"?"},
+        {"profiles: [{schedulrName: x}]", "profiles[0] has the unknown field \"schedulrName\""},
         {"leaderElection: {leaderElect: \"false\"}",
          "leaderElection.leaderElect must be true or false"},
         {"leaderElection: {leaseDuration: 15}", "leaderElection.leaseDuration must be a duration"},
-        {"leaderElection: {resourceName: b}", "only \"kube-scheduler\" is supported"},
+        {"leaderElection: {resourceName: a/b}", "resourceName must be the name of a Lease"},
         {"leaderElection: yes", "leaderElection must be an object"},
         {"percentageOfNodesToScore: \"50\"", "percentageOfNodesToScore must be an integer"},
         {"percentageOfNodesToScore: 101", "must be between 0 and 100"},
         {"profiles: [{schedulerName: 1}]", "profiles[0].schedulerName must be a string"},
-        {"profiles: [{}, {}]", "must be a list with at most one profile"},
-        {"profiles: [{plugins: {score: {}}}]", "profiles[0].plugins is not supported"},
-        {"extenders: [{urlPrefix: x}]", "extenders is not supported"},
+        {"profiles: [{}, {}]", "profiles[0].schedulerName is required"},
+        {"profiles: [{schedulerName: a}, {schedulerName: a}]",
+         "[1].schedulerName is that of another"},
+        {"profiles: {}", "profiles must be a list"},
+        {"podInitialBackoffSeconds: 0", "must be greater than 0"},
+        {"podInitialBackoffSeconds: 11", "podMaxBackoffSeconds must be at least"},
+        {PLUGINS("scor: {}"), "profiles[0].plugins has the unknown field \"scor\""},
+        {PLUGINS("score: {enabled: [{name: Mine}]}"), "\"Mine\", which does not exist"},
+        {PLUGINS("score: {enabled: [{name: NodePorts}]}"), "has no part in this extension point"},
+        {PLUGINS("filter: {enabled: [{name: NodePorts}, {name: NodePorts}]}"), "a second time"},
+        {PLUGINS("score: {enabled: [{name: ImageLocality, weight: -1}]}"), "weight must be an int"},
+        {PLUGINS("preFilter: {disabled: [{name: NodePorts}]}"), "must have it at preFilter"},
+        {PLUGINS("preScore: {disabled: [{name: '*'}]}"), "must have it at preScore"},
+        {PLUGINS("preBind: {disabled: [{name: '*'}]}"), "must have it at preBind"},
+        {PLUGINS("multiPoint: {disabled: [{name: '*'}]}"), "must have a plugin at queueSort"},
+        {PLUGINS("bind: {disabled: [{name: DefaultBinder}]}"), "must have a plugin at bind"},
+        {ARGS("Mine", ""), "is no plugin with arguments"},
+        {ARGS("NodeAffinity", "kind: VolumeBindingArgs"), "must be one of: NodeAffinityArgs"},
+        {ARGS("NodeAffinity",
+              "addedAffinity: {requiredDuringSchedulingIgnoredDuringExecution: "
+              "{nodeSelectorTerms: [{matchExpressions: [{key: a, operator: Is}]}]}}"),
+         "an unknown operator"},
+        {ARGS("InterPodAffinity", "hardPodAffinityWeight: 101"), "between 0 and 100"},
+        {ARGS("VolumeBinding", "shape: []"), "args.shape is not supported"},
+        {ARGS("DefaultPreemption", "minCandidateNodesPercentage: 0, minCandidateNodesAbsolute: 0"),
+         "above 0"},
+        {ARGS("NodeResourcesBalancedAllocation", "resources: [{name: cpu, weight: 2}]"),
+         "weight must"},
+        {ARGS("NodeResourcesFit", "ignoredResourceGroups: [a.b/c]"), "no slash"},
+        {SCORING("type: Most"), "type must be one of: LeastAllocated, MostAllocated"},
+        {SCORING("type: RequestedToCapacityRatio"), "shape must have at least one point"},
+        {SCORING("type: RequestedToCapacityRatio, requestedToCapacityRatio: {shape: [{}, {}]}"),
+         "higher utilization"},
+        {ARGS("PodTopologySpread", "defaultConstraints: [{" ZONES "}]"),
+         "needs the defaultingType List"},
+        {SPREAD("{" ZONES "}, {" ZONES "}"), "repeats a topologyKey"},
+        {SPREAD("{" ZONES ", labelSelector: {}}"), "labelSelector is not allowed"},
+        {EXTENDER("prioritizeVerb: p"), "extenders[0].weight must be an integer between 1 and"},
+        {EXTENDER("filterVerb: \"a\\r\\nb\""), "filterVerb must not contain"},
+        {EXTENDER("httpTimeout: soon"), "httpTimeout must be a duration"},
+        {EXTENDER("managedResources: [{name: cpu}]"), "must name an extended resource"},
+        {EXTENDER("managedResources: [{name: a.b/c}, {name: a.b/c}]"), "a second time"},
+        {EXTENDER("tlsConfig: {insecure: true, caFile: f}"), "a CA together with insecure"},
+        {EXTENDER("tlsConfig: {caData: '*'}"), "caData must be in base64"},
+        {EXTENDER("bindVerb: b}, {bindVerb: b"), "only one extender with a bindVerb"},
         {"parallelism: 1\nparallelism: 2", "line 4: key \"parallelism\" already set in map"},
         {"a: [", "yaml: "},
     };

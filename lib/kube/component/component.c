@@ -173,11 +173,13 @@ static void component_lost(void *ctx)
 static void component_ready(void *ctx)
 {
     struct component *c = ctx;
+    const char *lease = c->options->lease_name;
     const struct control_election_options o = {.loop = c->shared.loop,
                                                .client = c->shared.client,
                                                .clock = c->shared.clock,
                                                .log = c->shared.log,
-                                               .name = c->options->name,
+                                               .name = lease != NULL ? lease : c->options->name,
+                                               .namespace = c->options->lease_namespace,
                                                .identity = c->identity,
                                                .lease_ms = c->options->lease_ms,
                                                .renew_ms = c->options->renew_ms,

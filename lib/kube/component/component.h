@@ -47,6 +47,8 @@ struct kube_component_options {
     const char *(*account)(const char *part);
     const char *const *resources; /* plural names to follow, ended by NULL; NULL: all but events */
     bool leader_elect;            /* false: works at once */
+    const char *lease_name;       /* NULL: `name` */
+    const char *lease_namespace;  /* NULL: kube-system */
     unsigned lease_ms;            /* as control_election_options; 0: defaults */
     unsigned renew_ms;
     unsigned retry_ms;

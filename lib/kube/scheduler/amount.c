@@ -1,17 +1,28 @@
 #include "kube/scheduler/amount.h"
 
+#include <string.h>
+
 #include "base/view.h"
 #include "kube/scheduler/scheduler_int.h"
 #include "kube/text/quantity.h"
 
+const char *const sched_amount_names[SCHED_AMOUNT_COUNT] = {
+    [SCHED_CPU] = "cpu", [SCHED_MEMORY] = "memory", [SCHED_STORAGE] = "ephemeral-storage"};
+
+bool sched_resource_is_extended(struct kvs_view name)
+{
+    static const char own[] = "kubernetes.io/";
+
+    return name.len > 0 && memchr(name.data, '/', name.len) != NULL &&
+           memmem(name.data, name.len, own, sizeof own - 1) == NULL;
+}
+
 int sched_resource_get(struct sched *s, struct kvs_view name, uint32_t *ret_resource)
 {
-    static const char *const names[SCHED_AMOUNT_COUNT] = {
-        [SCHED_CPU] = "cpu", [SCHED_MEMORY] = "memory", [SCHED_STORAGE] = "ephemeral-storage"};
     char *copy;
 
     for (uint32_t i = 0; i < SCHED_AMOUNT_COUNT; i++) {
-        if (view_equal_str(name, names[i])) {
+        if (view_equal_str(name, sched_amount_names[i])) {
             *ret_resource = i;
             return 0;
         }

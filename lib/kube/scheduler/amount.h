@@ -2,6 +2,7 @@
 #ifndef KUBE_SCHED_AMOUNT_H
 #define KUBE_SCHED_AMOUNT_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/attr.h"
@@ -10,6 +11,8 @@
 struct sched;
 
 enum { SCHED_CPU, SCHED_MEMORY, SCHED_STORAGE, SCHED_AMOUNT_COUNT };
+
+extern const char *const sched_amount_names[SCHED_AMOUNT_COUNT];
 
 /* Anything but processors (thousandths), memory and ephemeral storage (bytes). */
 struct sched_extra {
@@ -27,6 +30,9 @@ struct sched_port {
  * SCHED_AMOUNT_COUNT on. KVS_E_NOMEM. */
 KVS_MUST_USE int sched_resource_get(struct sched *s, struct kvs_view name, uint32_t *ret_resource);
 struct kvs_view sched_resource_name(const struct sched *s, uint32_t resource);
+
+/* Such as example.com/gpu: with a domain that is not Kubernetes' own. */
+bool sched_resource_is_extended(struct kvs_view name);
 
 /* More than any machine has, and little enough for sums and percentages of it to be numbers. */
 #define SCHED_AMOUNT_MAX ((int64_t)1 << 50)

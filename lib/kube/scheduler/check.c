@@ -59,6 +59,7 @@ static void check_counter(const struct sched *s, const struct sched_counter *c)
 static void term_sum(const struct sched_term *t,
                      const struct sched_pod *pod,
                      struct tally *against,
+                     struct tally *near,
                      struct tally *wishes)
 {
     uint32_t domain = sched_domain_of(t->topology, pod->node);
@@ -67,7 +68,9 @@ static void term_sum(const struct sched_term *t,
         const struct sched_wish *w = &pod->class->wishes[i];
         int64_t weight = w->kind == SCHED_DISLIKES ? -w->weight : w->weight;
 
-        if (w->term == t) {
+        if (w->term == t && w->kind == SCHED_NEAR) {
+            check_add(near, domain, weight);
+        } else if (w->term == t) {
             check_add(w->kind == SCHED_APART ? against : wishes, domain, weight);
         }
     }
@@ -77,16 +80,19 @@ static void check_term(const struct sched *s, const struct sched_term *t)
 {
     struct kube_keymap_at at = {0};
     struct tally against = {0};
+    struct tally near = {0};
     struct tally wishes = {0};
     struct sched_pod *pod;
 
     while ((pod = kube_keymap_next(&s->pods, &at, NULL)) != NULL) {
         if (pod->node != NULL) {
-            term_sum(t, pod, &against, &wishes);
+            term_sum(t, pod, &against, &near, &wishes);
         }
     }
     check_same_tally(&t->against, &against);
     check_same_tally(&t->wishes, &wishes);
+    check_same_tally(&t->near, &near);
+    tally_fini(&near);
     tally_fini(&against);
     tally_fini(&wishes);
 }

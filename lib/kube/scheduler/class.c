@@ -39,15 +39,11 @@ static void key_add_list(struct buf *to, yyjson_mut_val *list, const char *const
 
 int sched_class_key(yyjson_mut_val *pod, struct buf *to)
 {
-    static const char *const spec_members[] = {"nodeSelector",
-                                               "affinity",
-                                               "tolerations",
-                                               "topologySpreadConstraints",
-                                               "overhead",
-                                               "preemptionPolicy",
-                                               "schedulingGates",
-                                               "priority",
-                                               NULL};
+    static const char *const spec_members[] = {"nodeSelector",    "affinity",
+                                               "tolerations",     "topologySpreadConstraints",
+                                               "overhead",        "preemptionPolicy",
+                                               "schedulingGates", "priority",
+                                               "schedulerName",   NULL};
     static const char *const container_members[] = {"resources", "ports", "image", "restartPolicy",
                                                     NULL};
     static const char *const volume_members[] = {"persistentVolumeClaim", "ephemeral", NULL};
@@ -72,6 +68,8 @@ int sched_class_key(yyjson_mut_val *pod, struct buf *to)
         }
         if (kube_json_get(volume, "persistentVolumeClaim") != NULL) {
             key_add_members(to, volume, volume_members);
+        } else if (sched_is_disk(volume)) {
+            key_add(to, volume);
         }
     }
     return to->failed ? KVS_E_NOMEM : 0;

@@ -13,6 +13,7 @@
 struct sched;
 struct sched_namespace;
 struct sched_plan;
+struct sched_profile;
 struct sched_term;
 
 enum sched_wish_kind {
@@ -41,6 +42,11 @@ struct sched_spread {
     bool by_taints;
 };
 
+struct sched_disk {
+    struct kvs_view id;
+    bool may_share; /* with others that say the same */
+};
+
 /* Pods that are equal as far as scheduling goes: same namespace, labels and needs. */
 struct sched_class {
     struct list in_namespace;
@@ -50,6 +56,8 @@ struct sched_class {
     struct kvs_view key;
     struct arena arena;
     struct sched_namespace *namespace;
+    const struct sched_profile *profile; /* NULL: its pods are another scheduler's */
+    uint32_t extenders;                  /* bits of those that its pods concern */
     struct kube_label *labels;
     size_t n_labels;
     struct sched_needs *needs;
@@ -57,13 +65,17 @@ struct sched_class {
     int64_t scored[SCHED_AMOUNT_COUNT]; /* with what containers count for that say nothing */
     struct sched_extra *extras;
     size_t n_extras;
+    size_t n_fitted; /* so many of the first extras have to fit; the profile ignores the others */
     struct sched_port *ports;
     size_t n_ports;
     struct kvs_view *images;
     size_t n_images;
     size_t n_containers;
     struct kvs_view *claims;
+    bool *ephemeral; /* for each claim: it is made for the pod */
     size_t n_claims;
+    struct sched_disk *disks;
+    size_t n_disks;
     int32_t priority;
     bool never_preempts;
     bool gated;
@@ -102,6 +114,11 @@ KVS_MUST_USE int sched_class_read(struct sched *s, yyjson_mut_val *pod, struct s
  * start needs, if that is more; and the overhead of running it. KVS_E_NOMEM. */
 KVS_MUST_USE int
 sched_class_read_requests(struct sched *s, yyjson_mut_val *spec, struct sched_class *class);
+
+/* Of a pod's volume: it names a disk that pods cannot freely share. */
+bool sched_is_disk(yyjson_mut_val *volume);
+/* KVS_E_NOMEM. */
+KVS_MUST_USE int sched_class_read_disks(yyjson_mut_val *spec, struct sched_class *class);
 
 /* "nginx" is "nginx:latest". KVS_E_NOMEM. */
 KVS_MUST_USE int

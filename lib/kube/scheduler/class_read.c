@@ -2,6 +2,8 @@
 #include <string.h>
 
 #include "base/view.h"
+#include "kube/scheduler/scheduler_int.h"
+#include "kube/scheduler/extender.h"
 #include "kube/json/json.h"
 #include "kube/meta/object_meta.h"
 #include "kube/scheduler/class.h"
@@ -140,7 +142,8 @@ static int claims_read(yyjson_mut_val *spec, struct kvs_view pod, struct sched_c
 
     class->claims =
         arena_calloc(&class->arena, yyjson_mut_arr_size(volumes), sizeof *class->claims);
-    if (class->claims == NULL) {
+    class->ephemeral = arena_calloc(&class->arena, yyjson_mut_arr_size(volumes), sizeof(bool));
+    if (class->claims == NULL || class->ephemeral == NULL) {
         return KVS_E_NOMEM;
     }
     while ((volume = yyjson_mut_arr_iter_next(&it)) != NULL) {
@@ -148,6 +151,7 @@ static int claims_read(yyjson_mut_val *spec, struct kvs_view pod, struct sched_c
             kube_json_get(volume, "persistentVolumeClaim") == NULL) {
             continue;
         }
+        class->ephemeral[class->n_claims] = kube_json_get(volume, "ephemeral") != NULL;
         if (claim_read(volume, pod, &class->arena, &class->claims[class->n_claims++]) != 0) {
             return KVS_E_NOMEM;
         }
@@ -169,7 +173,6 @@ static int wishes_read(yyjson_mut_val *list, enum sched_wish_kind kind, struct s
         yyjson_mut_val *term = weighted ? kube_json_get(from, "podAffinityTerm") : from;
 
         w->kind = kind;
-        /* Required affinity counts as a preference of 1 for those who come later. */
         w->weight = weighted ? sched_weight_read(kube_json_get(from, "weight")) : 1;
         if (arena_copy(&class->arena, kube_json_str(kube_json_get(term, "topologyKey")),
                        &w->topology) != 0 ||
@@ -264,7 +267,10 @@ int sched_class_read(struct sched *s, yyjson_mut_val *pod, struct sched_class *c
 
     class->priority = (int32_t)kube_json_get_int(spec, "priority", 0);
     class->never_preempts = kube_json_is(spec, "preemptionPolicy", "Never");
-    class->gated = yyjson_mut_arr_size(kube_json_get(spec, "schedulingGates")) > 0;
+    class->profile = sched_config_profile(s->config, kube_json_get_str(spec, "schedulerName"));
+    class->extenders = sched_extenders_of(s->config, spec);
+    class->gated = class->profile != NULL && class->profile->gates &&
+                   yyjson_mut_arr_size(kube_json_get(spec, "schedulingGates")) > 0;
     if (arena_copy(&class->arena, kube_json_str(kube_json_get(controller, "kind")),
                    &class->owner_kind) != 0 ||
         arena_copy(&class->arena, kube_json_str(kube_json_get(controller, "name")),
@@ -272,6 +278,7 @@ int sched_class_read(struct sched *s, yyjson_mut_val *pod, struct sched_class *c
         sched_needs_read(spec, &class->needs) != 0 ||
         sched_class_read_requests(s, spec, class) != 0 || all_containers_read(spec, class) != 0 ||
         claims_read(spec, kube_meta_name(pod), class) != 0 ||
+        sched_class_read_disks(spec, class) != 0 ||
         all_wishes_read(kube_json_get(spec, "affinity"), class) != 0) {
         return KVS_E_NOMEM;
     }

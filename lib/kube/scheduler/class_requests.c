@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "base/view.h"
+#include "kube/scheduler/config.h"
 #include "kube/json/json.h"
 #include "kube/scheduler/class.h"
 #include "kube/scheduler/scheduler_int.h"
@@ -158,7 +159,23 @@ static int requests_sum(struct requests *r, yyjson_mut_val *spec, struct arena *
     return 0;
 }
 
-static int extras_copy(const struct request *total, struct sched_class *class)
+static bool is_ignored(const struct sched *s, const struct sched_profile *p, uint32_t resource)
+{
+    struct kvs_view name = sched_resource_name(s, resource);
+    const char *slash;
+
+    if (p == NULL || !sched_resource_is_extended(name)) {
+        return false;
+    }
+    slash = memchr(name.data, '/', name.len);
+    return sched_texts_have(&s->config->unfitted, name) ||
+           sched_texts_have(&p->ignored_resources, name) ||
+           sched_texts_have(&p->ignored_groups,
+                            view_make(name.data, (size_t)(slash - (const char *)name.data)));
+}
+
+static int
+extras_copy(const struct sched *s, const struct request *total, struct sched_class *class)
 {
     class->extras = arena_calloc(&class->arena, total->n, sizeof *class->extras);
     if (class->extras == NULL) {
@@ -166,7 +183,13 @@ static int extras_copy(const struct request *total, struct sched_class *class)
     }
     for (size_t i = 0; i < total->n; i++) {
         if (total->at[i].resource >= SCHED_AMOUNT_COUNT && total->at[i].amount > 0) {
-            class->extras[class->n_extras++] = total->at[i];
+            size_t at = class->n_extras++;
+
+            if (!is_ignored(s, class->profile, total->at[i].resource)) {
+                class->extras[at] = class->extras[class->n_fitted];
+                at = class->n_fitted++;
+            }
+            class->extras[at] = total->at[i];
         }
     }
     return 0;
@@ -183,7 +206,7 @@ int sched_class_read_requests(struct sched *s, yyjson_mut_val *spec, struct sche
     for (uint32_t i = 0; err == 0 && i < SCHED_AMOUNT_COUNT; i++) {
         class->request[i] = *request_of(&r.total, i);
     }
-    err = err != 0 ? err : extras_copy(&r.total, class);
+    err = err != 0 ? err : extras_copy(s, &r.total, class);
     r.fill = true;
     err = err != 0 ? err : requests_sum(&r, spec, &arena);
     for (uint32_t i = 0; err == 0 && i < SCHED_AMOUNT_COUNT; i++) {

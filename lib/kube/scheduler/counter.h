@@ -48,6 +48,7 @@ struct sched_term {
     struct sched_topology *topology;
     struct tally against; /* pods that must not have such a pod in their domain */
     struct tally wishes;  /* sum of the weights with which pods want one there, or not */
+    struct tally near;    /* pods that must have such a pod in their domain */
 };
 
 /* A namespace, made if nobody has heard of it yet. KVS_E_NOMEM. */

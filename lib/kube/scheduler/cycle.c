@@ -1,5 +1,6 @@
 #include "kube/scheduler/cycle.h"
 
+#include "kube/scheduler/prepare.h"
 #include "base/assert.h"
 #include "kube/scheduler/node.h"
 #include "kube/scheduler/plan.h"
@@ -11,23 +12,41 @@
 
 /* ---- before any node ---- */
 
+static int
+plugin_begin(struct sched_cycle *c, size_t plugin, sched_verdict *ret_verdict, unsigned *idle)
+{
+    bool is_idle = false;
+    int err = 0;
+
+    if (sched_plugins[plugin]->begin != NULL && *ret_verdict == SCHED_FITS) {
+        err = sched_plugins[plugin]->begin(c, ret_verdict, &is_idle);
+    }
+    *idle |= is_idle ? 1U << plugin : 0;
+    return err;
+}
+
 static int plugins_begin(struct sched_cycle *c, sched_verdict *ret_verdict)
 {
-    c->idle = 0;
-    c->lost_volume = false;
-    for (size_t i = 0; i < SCHED_PLUGIN_COUNT && *ret_verdict == SCHED_FITS; i++) {
-        bool idle = false;
+    const struct sched_profile *profile = c->class->profile;
+    unsigned idle = 0;
+    int err = 0;
 
-        if (sched_plugins[i]->begin != NULL) {
-            int err = sched_plugins[i]->begin(c, ret_verdict, &idle);
-
-            if (err != 0) {
-                return err;
-            }
-        }
-        c->idle |= idle || sched_plugins[i]->filter == NULL ? 1U << i : 0;
+    sched_wants_clear(c->sched);
+    for (size_t i = 0; i < profile->prefilters.n && err == 0; i++) {
+        err = plugin_begin(c, profile->prefilters.at[i], ret_verdict, &idle);
     }
-    return 0;
+    c->n_filters = 0;
+    for (size_t i = profile->n_shared; i < profile->filters.n && err == 0; i++) {
+        uint8_t plugin = profile->filters.at[i];
+
+        if ((profile->prefilters.bits & 1U << plugin) == 0) {
+            err = plugin_begin(c, plugin, ret_verdict, &idle);
+        }
+        if ((idle & 1U << plugin) == 0) {
+            c->filters[c->n_filters++] = plugin;
+        }
+    }
+    return err;
 }
 
 static int found_reserve(struct sched *s)
@@ -80,17 +99,15 @@ int sched_cycle_renew(struct sched_cycle *c)
 
 /* ---- one node ---- */
 
-/* The plugins that look at more than class and node. */
+/* The plugins whose verdicts are not in the plan. */
 static int
 plugins_filter(struct sched_cycle *c, const struct sched_node *n, sched_verdict *ret_verdict)
 {
-    for (size_t i = 0; i < SCHED_PLUGIN_COUNT && *ret_verdict == SCHED_FITS; i++) {
-        if (!sched_plugins[i]->shared && (c->idle & 1U << i) == 0) {
-            int err = sched_plugins[i]->filter(c, n, ret_verdict);
+    for (size_t i = 0; i < c->n_filters && *ret_verdict == SCHED_FITS; i++) {
+        int err = sched_plugins[c->filters[i]]->filter(c, n, ret_verdict);
 
-            if (err != 0) {
-                return err;
-            }
+        if (err != 0) {
+            return err;
         }
     }
     return 0;
@@ -177,10 +194,11 @@ int sched_cycle_ask(struct sched_cycle *c, struct sched_node *n, sched_verdict *
 
 /* How many nodes are enough to choose from. Of thousands, looking at all would cost more than the
  * best of them is worth. */
-static size_t search_enough(const struct sched *s)
+static size_t search_enough(const struct sched *s, const struct sched_profile *profile)
 {
     size_t n = s->n_order;
-    size_t percentage = s->percentage_of_nodes;
+    size_t percentage = profile->percentage_of_nodes < 0 ? s->percentage_of_nodes
+                                                         : (size_t)profile->percentage_of_nodes;
 
     if (n < 100 || percentage >= 100) {
         return n;
@@ -234,18 +252,24 @@ static int search_named(struct sched_cycle *c)
 int sched_cycle_search(struct sched_cycle *c)
 {
     struct sched *s = c->sched;
-    size_t enough = search_enough(s);
+    size_t enough = search_enough(s, c->class->profile);
     size_t i;
 
-    if (c->pod->nominated != NULL && c->pod->nominated->exists) {
+    c->only_nominated = false;
+    if (c->pod->nominated != NULL && c->pod->nominated->exists && !c->tried_nominated) {
         int err = search_node(c, c->pod->nominated);
 
-        if (err != 0 || c->n_nodes > 0) {
+        c->tried_nominated = true;
+        c->only_nominated = c->n_nodes > 0;
+        if (err != 0 || c->only_nominated) {
             return err;
         }
-        sched_verdicts_clear(s); /* It comes again below. */
     }
-    if (c->class->needs->by_name) {
+    if (c->tried_nominated) { /* It comes again below. */
+        sched_verdicts_clear(s);
+        c->n_extender_refused = 0;
+    }
+    if (c->by_name) {
         return search_named(c);
     }
     for (i = 0; i < s->n_order && c->n_nodes < enough; i++) {
@@ -262,8 +286,10 @@ int sched_cycle_search(struct sched_cycle *c)
 /* ---- the best ---- */
 
 /* Brings scores to 0 .. 100 and adds them; where all are equal there is nothing to add. */
-static void totals_add(struct sched_cycle *c, const struct sched_plugin *p)
+static void totals_add(struct sched_cycle *c, size_t plugin)
 {
+    const struct sched_plugin *p = sched_plugins[plugin];
+    int64_t weight = c->class->profile->weights[plugin];
     int64_t *scores = c->sched->scores;
     int64_t most = 0;
 
@@ -278,7 +304,7 @@ static void totals_add(struct sched_cycle *c, const struct sched_plugin *p)
     for (size_t i = 0; i < c->n_nodes; i++) {
         int64_t score = p->normalize == SCHED_BY_ITSELF ? scores[i] : 100 * scores[i] / most;
 
-        c->sched->totals[i] += p->weight * (p->normalize == SCHED_LEAST ? 100 - score : score);
+        c->sched->totals[i] += weight * (p->normalize == SCHED_LEAST ? 100 - score : score);
     }
 }
 
@@ -290,12 +316,12 @@ static void totals_add_shared(struct sched_cycle *c)
         c->sched->totals[i] = at[c->nodes[i]->slot].fixed;
         c->sched->scores[i] = at[c->nodes[i]->slot].taints;
     }
-    totals_add(c, &sched_plugin_taints);
-    if (c->class->needs->n_preferred > 0) {
+    totals_add(c, SCHED_PLUGIN_TAINTS);
+    if (c->class->needs->n_preferred > 0 || c->class->profile->added_affinity != NULL) {
         for (size_t i = 0; i < c->n_nodes; i++) {
             c->sched->scores[i] = at[c->nodes[i]->slot].affinity;
         }
-        totals_add(c, &sched_plugin_affinity);
+        totals_add(c, SCHED_PLUGIN_AFFINITY);
     }
 }
 
@@ -306,7 +332,7 @@ static int totals_add_others(struct sched_cycle *c)
         bool idle = false;
         int err;
 
-        if (p->shared || p->score == NULL) {
+        if (p->shared || c->class->profile->weights[i] == 0) {
             continue;
         }
         err = p->rank(c, &idle);
@@ -317,10 +343,21 @@ static int totals_add_others(struct sched_cycle *c)
             c->sched->scores[j] = p->score(c, c->nodes[j]);
         }
         if (!idle) {
-            totals_add(c, p);
+            totals_add(c, i);
         }
     }
     return 0;
+}
+
+int sched_cycle_score(struct sched_cycle *c)
+{
+    kvs_assert(c->n_nodes > 0);
+    if (c->n_nodes == 1) {
+        c->sched->totals[0] = 0;
+        return 0;
+    }
+    totals_add_shared(c);
+    return totals_add_others(c);
 }
 
 int sched_cycle_choose(struct sched_cycle *c, struct sched_node **ret_node)
@@ -329,14 +366,7 @@ int sched_cycle_choose(struct sched_cycle *c, struct sched_node **ret_node)
     int64_t most = INT64_MIN;
     int err = 0;
 
-    kvs_assert(c->n_nodes > 0);
     s->best.count = 0;
-    if (c->n_nodes == 1) {
-        s->totals[0] = 0;
-    } else {
-        totals_add_shared(c);
-        err = totals_add_others(c);
-    }
     for (size_t i = 0; i < c->n_nodes; i++) {
         most = s->totals[i] > most ? s->totals[i] : most;
     }

@@ -16,12 +16,20 @@ struct sched_cycle {
     struct sched_pod *pod;
     struct sched_class *class;
     struct sched_plan *plan;
-    unsigned idle;             /* bits of plugins that have nothing to filter */
+    uint8_t filters[SCHED_PLUGIN_COUNT]; /* those beyond the plan's that have something to do */
+    size_t n_filters;
     struct sched_node **nodes; /* that will do */
     size_t n_nodes;
+    sched_verdict verdict;     /* of all nodes; SCHED_FITS: each has its own */
+    bool tried_nominated;      /* the search has looked at the nominated node alone */
+    bool only_nominated;       /* ... and has stopped there */
+    size_t n_extender_refused; /* nodes, for reasons that preemption might resolve */
     /* Of plugins, from begin to the end: */
     bool nobody_near; /* no pod anywhere matches the required affinity */
+    bool by_name;     /* only the nodes that the pod names come into question */
     bool lost_volume;
+    bool claim_is_taken;
+    sched_verdict zone_refusal;
     size_t n_ignored; /* nodes that the spread has no score for */
 };
 
@@ -32,10 +40,12 @@ KVS_MUST_USE int sched_cycle_begin(struct sched *s,
                                    sched_verdict *ret_verdict);
 
 /* Looks for nodes that will do, until there are enough to choose from; the verdicts of the others
- * are counted. KVS_E_NOMEM. */
+ * are counted. If the nominated node will do, the first search finds only that. KVS_E_NOMEM. */
 KVS_MUST_USE int sched_cycle_search(struct sched_cycle *c);
 
-/* The best of the nodes that will do; of equals any one. There is at least one. KVS_E_NOMEM. */
+/* Scores the nodes that will do, of which there is at least one, into sched.totals. KVS_E_NOMEM. */
+KVS_MUST_USE int sched_cycle_score(struct sched_cycle *c);
+/* The best of them; of equals any one. KVS_E_NOMEM. */
 KVS_MUST_USE int sched_cycle_choose(struct sched_cycle *c, struct sched_node **ret_node);
 
 /* The verdict about a node with the pods that have been promised a place there. KVS_E_NOMEM. */

@@ -12,9 +12,36 @@
 #include "kube/scheduler/scheduler_int.h"
 #include "kube/scheduler/verdict.h"
 
-static struct sched_decision decision_of(const struct sched_pod *pod)
+struct sched_decision sched_decision_of(const struct sched *s, const struct sched_pod *pod)
 {
-    return (struct sched_decision){.pod = pod->key, .uid = pod->uid};
+    size_t next = 0;
+
+    return (struct sched_decision){
+        .pod = pod->key,
+        .uid = pod->uid,
+        .profile = pod->class->profile,
+        .extender = sched_extender_next(s->config, pod->class->extenders, SCHED_VERB_BIND, &next)};
+}
+
+/* Makes it a decision to ask the next extender that has the verb. False: all have been asked. */
+static bool decide_ask(struct sched *s, enum sched_verb verb, struct sched_decision *d)
+{
+    struct sched_question *q = &s->question;
+
+    if (q->cycle.class->extenders == 0) {
+        return false;
+    }
+    q->next = q->verb == verb ? q->next : 0;
+    q->verb = verb;
+    q->extender = sched_extender_next(s->config, q->cycle.class->extenders, verb, &q->next);
+    if (q->extender == NULL) {
+        return false;
+    }
+    q->state = SCHED_ASKED;
+    d->outcome = SCHED_ASK;
+    d->extender = q->extender;
+    d->verb = verb;
+    return true;
 }
 
 /* ---- a node ---- */
@@ -94,28 +121,23 @@ static int list_victims(struct sched *s, struct sched_pod *pod, struct sched_dec
     return 0;
 }
 
-static int preempt(struct sched_cycle *c, sched_verdict verdict, struct sched_decision *d)
+/* `n`: where room is made; NULL: nowhere, for the reason in sched.preemption. */
+static int
+nominate(struct sched_cycle *c, struct sched_node *n, bool keep, struct sched_decision *d)
 {
     struct sched *s = c->sched;
-    struct sched_node *before = c->pod->nominated;
-    struct sched_node *n;
-    bool keep;
-    int err = sched_preempt(c, verdict != SCHED_FITS, &n, &keep);
 
-    if (err != 0) {
-        return err;
-    }
     if (!keep) {
+        d->renominate = n != c->pod->nominated;
         sched_pod_nominate(s, c->pod, n);
-        d->renominate = n != before;
     }
     d->node = c->pod->nominated != NULL ? c->pod->nominated->name : view_make("", 0);
     if (n != NULL) {
         return list_victims(s, c->pod, d);
     }
-    buf_append_u8(&s->message, ' ');
+    buf_append_str(&s->message, s->preemption.len > 0 ? " " : "");
     buf_append_view(&s->message, buf_view(&s->preemption));
-    return s->message.failed ? KVS_E_NOMEM : 0;
+    return s->message.failed || s->preemption.failed ? KVS_E_NOMEM : 0;
 }
 
 /* Keeps the message for equal pods, if nothing has come of the attempt but that. */
@@ -125,7 +147,7 @@ static int failure_keep(struct sched_cycle *c, const struct sched_decision *d)
 
     class->failed_at = 0;
     buf_clear(&class->failure);
-    if (d->node.len > 0 || d->renominate) {
+    if (d->node.len > 0 || d->renominate || class->extenders != 0) {
         return 0;
     }
     buf_append_view(&class->failure, buf_view(&c->sched->message));
@@ -133,21 +155,70 @@ static int failure_keep(struct sched_cycle *c, const struct sched_decision *d)
     return class->failure.failed ? KVS_E_NOMEM : 0;
 }
 
-static int decide_failed(struct sched_cycle *c,
-                         sched_verdict verdict,
-                         uint64_t now_ms,
-                         struct sched_decision *d)
+static int failure_end(struct sched_cycle *c,
+                       struct sched_node *n,
+                       bool keep,
+                       uint64_t now_ms,
+                       struct sched_decision *d)
 {
-    struct sched *s = c->sched;
-    int err = message_write(s, verdict);
+    int err = nominate(c, n, keep, d);
 
     d->outcome = SCHED_FAILED;
-    c->class->failed_by =
-        verdict == SCHED_FITS ? sched_verdicts_plugins(s) : 1U << s->verdicts[verdict].plugin;
-    err = err != 0 ? err : preempt(c, verdict, d);
     err = err != 0 ? err : failure_keep(c, d);
-    d->message = buf_view(&s->message);
-    return err != 0 ? err : sched_queue_block(s, c->pod, now_ms);
+    d->message = buf_view(&c->sched->message);
+    return err != 0 ? err : sched_queue_block(c->sched, c->pod, now_ms);
+}
+
+/* An extender has had its say about the victims. */
+static int decide_victims(struct sched_cycle *c, uint64_t now_ms, struct sched_decision *d)
+{
+    struct sched *s = c->sched;
+    struct sched_node *n = NULL;
+    int err = 0;
+
+    if (s->question.failure.len > 0) {
+        buf_clear(&s->preemption);
+        buf_append_str(&s->preemption, "preemption: ");
+        buf_append_view(&s->preemption, buf_view(&s->question.failure));
+    } else if (s->candidates.count > 0 && decide_ask(s, SCHED_VERB_PREEMPT, d)) {
+        return 0;
+    } else {
+        err = sched_preempt_among(s, &n);
+    }
+    return err != 0 ? err : failure_end(c, n, n == NULL, now_ms, d);
+}
+
+static int decide_failed(struct sched_cycle *c, uint64_t now_ms, struct sched_decision *d)
+{
+    struct sched *s = c->sched;
+    struct sched_node *n = NULL;
+    bool keep = true;
+    int err = message_write(s, c->verdict);
+
+    c->class->failed_by =
+        c->verdict == SCHED_FITS ? sched_verdicts_plugins(s) : 1U << s->verdicts[c->verdict].plugin;
+    if (s->question.verb == SCHED_VERB_FILTER) {
+        c->class->failed_by |= 1U << SCHED_PLUGIN_EXTENDER; /* it need not give reasons */
+    }
+    buf_clear(&s->preemption);
+    if (err == 0 && c->class->profile->preempts) {
+        err = sched_preempt(c, c->verdict != SCHED_FITS, &n, &keep);
+    }
+    if (err != 0 || (n != NULL && decide_ask(s, SCHED_VERB_PREEMPT, d))) {
+        return err;
+    }
+    return failure_end(c, n, keep, now_ms, d);
+}
+
+/* An extender that cannot be done without has failed. */
+static int decide_error(struct sched_cycle *c, uint64_t now_ms, struct sched_decision *d)
+{
+    d->outcome = SCHED_FAILED;
+    d->is_error = true;
+    d->message = buf_view(&c->sched->question.failure);
+    d->renominate = c->pod->nominated != NULL;
+    sched_pod_nominate(c->sched, c->pod, NULL);
+    return sched_queue_retry(c->sched, c->pod, now_ms);
 }
 
 /* Without nodes there is nothing to say about them. */
@@ -176,31 +247,82 @@ decide_again(struct sched *s, struct sched_pod *pod, uint64_t now_ms, struct sch
 
 /* ---- the whole ---- */
 
+/* The plugins have scored the nodes. */
+static int decide_scored(struct sched_cycle *c, uint64_t now_ms, struct sched_decision *d)
+{
+    struct sched_node *n;
+    int err;
+
+    if (c->n_nodes > 1 && decide_ask(c->sched, SCHED_VERB_PRIORITIZE, d)) {
+        return 0;
+    }
+    err = sched_cycle_choose(c, &n);
+    return err != 0 ? err : decide_bind(c->sched, c->pod, n, now_ms, d);
+}
+
+/* The plugins have filtered the nodes. */
+static int decide_filtered(struct sched_cycle *c, uint64_t now_ms, struct sched_decision *d)
+{
+    struct sched *s = c->sched;
+    int err = 0;
+
+    if (c->only_nominated && (c->n_nodes == 0 || s->question.failure.len > 0)) {
+        c->n_nodes = 0; /* an extender does not want it there */
+        s->question.next = 0;
+        buf_clear(&s->question.failure);
+        err = sched_cycle_search(c);
+    }
+    if (err != 0) {
+        return err;
+    }
+    if (s->question.failure.len > 0) {
+        return decide_error(c, now_ms, d);
+    }
+    if (c->n_nodes == 0) {
+        return decide_failed(c, now_ms, d);
+    }
+    if (decide_ask(s, SCHED_VERB_FILTER, d)) {
+        return 0;
+    }
+    err = sched_cycle_score(c);
+    return err != 0 ? err : decide_scored(c, now_ms, d);
+}
+
 static int decide(struct sched *s, struct sched_pod *pod, uint64_t now_ms, struct sched_decision *d)
 {
+    struct sched_cycle *c = &s->question.cycle;
     sched_verdict verdict;
-    struct sched_cycle c;
-    struct sched_node *n;
     int err;
 
     if (failure_is_known(s, pod)) {
         return decide_again(s, pod, now_ms, d);
     }
-    err = sched_cycle_begin(s, pod, &c, &verdict);
+    s->question.verb = SCHED_VERB_COUNT;
+    buf_clear(&s->question.failure);
+    err = sched_cycle_begin(s, pod, c, &verdict);
+    c->verdict = verdict;
     if (err == 0 && s->n_order == 0) {
         return decide_nowhere(s, pod, now_ms, d);
     }
     if (err == 0 && verdict == SCHED_FITS) {
-        err = sched_cycle_search(&c);
+        err = sched_cycle_search(c);
     }
-    if (err != 0) {
-        return err;
+    return err != 0 ? err : decide_filtered(c, now_ms, d);
+}
+
+static int decide_answered(struct sched *s, uint64_t now_ms, struct sched_decision *d)
+{
+    struct sched_cycle *c = &s->question.cycle;
+
+    s->question.state = SCHED_NOT_ASKING;
+    *d = sched_decision_of(s, c->pod);
+    if (s->question.verb == SCHED_VERB_FILTER) {
+        return decide_filtered(c, now_ms, d);
     }
-    if (c.n_nodes == 0) {
-        return decide_failed(&c, verdict, now_ms, d);
+    if (s->question.verb == SCHED_VERB_PRIORITIZE) {
+        return decide_scored(c, now_ms, d);
     }
-    err = sched_cycle_choose(&c, &n);
-    return err != 0 ? err : decide_bind(s, pod, n, now_ms, d);
+    return decide_victims(c, now_ms, d);
 }
 
 int sched_next(struct sched *s,
@@ -209,9 +331,13 @@ int sched_next(struct sched *s,
                bool *ret_decided)
 {
     struct sched_pod *pod;
-    int err = sched_queue_tick(s, now_ms);
+    int err;
 
-    *ret_decided = false;
+    *ret_decided = s->question.state == SCHED_ANSWERED;
+    if (s->question.state != SCHED_NOT_ASKING) {
+        return *ret_decided ? decide_answered(s, now_ms, ret_decision) : 0;
+    }
+    err = sched_queue_tick(s, now_ms);
     err = err != 0 ? err : sched_prepared_next(s, now_ms, ret_decision, ret_decided);
     if (err != 0 || *ret_decided) {
         return err;
@@ -221,7 +347,7 @@ int sched_next(struct sched *s,
         return 0;
     }
     kvs_assert(pod->node == NULL && !pod->deleting);
-    *ret_decision = decision_of(pod);
+    *ret_decision = sched_decision_of(s, pod);
     err = decide(s, pod, now_ms, ret_decision);
     *ret_decided = err == 0;
     return err;

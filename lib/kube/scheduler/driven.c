@@ -1,5 +1,5 @@
 /* What drivers say of nodes: how many volumes they can attach to one (CSINode), and how much room
- * is left where (CSIStorageCapacity). */
+ * is left where (CSIStorageCapacity); and what they have attached (VolumeAttachment). */
 #include "base/view.h"
 #include "kube/json/edit.h"
 #include "kube/scheduler/class.h"
@@ -15,18 +15,16 @@ struct driven {
     struct kvs_view key;
     struct arena arena;
     /* CSINode: */
-    struct limit *limits;
+    struct sched_limit *limits;
     size_t n_limits;
     /* CSIStorageCapacity: */
     struct kvs_view storage_class;
     struct sched_needs *places; /* NULL: everywhere */
     struct kube_quantity room;
     bool has_room;
-};
-
-struct limit {
-    struct kvs_view driver;
-    int64_t max;
+    /* VolumeAttachment: */
+    struct kvs_view place; /* the node's name, a 0 byte, and the key */
+    struct kvs_view volume;
 };
 
 static void driven_free(struct driven *d)
@@ -48,7 +46,7 @@ static int limits_read(struct driven *d, yyjson_mut_val *object)
 
     d->limits = arena_calloc(&d->arena, yyjson_mut_arr_size(drivers) + 1, sizeof *d->limits);
     while (d->limits != NULL && (driver = yyjson_mut_arr_iter_next(&it)) != NULL) {
-        struct limit *l = &d->limits[d->n_limits];
+        struct sched_limit *l = &d->limits[d->n_limits];
 
         l->max = kube_json_get_int(kube_json_get(driver, "allocatable"), "count", -1);
         if (l->max < 0) {
@@ -105,11 +103,32 @@ static int capacity_read(struct driven *d, yyjson_mut_val *object)
     return kube_json_is_empty(topology) ? 0 : places_read(topology, &d->places);
 }
 
+static int attachment_read(struct sched *s, struct driven *d, yyjson_mut_val *object)
+{
+    yyjson_mut_val *spec = kube_json_get(object, "spec");
+    struct kvs_view volume =
+        kube_json_get_str(kube_json_get(spec, "source"), "persistentVolumeName");
+
+    buf_clear(&s->scratch);
+    buf_append_view(&s->scratch, kube_json_get_str(spec, "nodeName"));
+    buf_append_u8(&s->scratch, 0);
+    buf_append_view(&s->scratch, d->key);
+    if (s->scratch.failed || arena_copy(&d->arena, buf_view(&s->scratch), &d->place) != 0 ||
+        arena_copy(&d->arena, volume, &d->volume) != 0) {
+        return KVS_E_NOMEM;
+    }
+    return sched_keep(&s->attached, d->place, d);
+}
+
 static struct kube_keymap *map_of(struct sched *s, enum sched_kind kind)
 {
-    return kind == SCHED_CSI_DRIVER ? &s->csi_drivers
-           : kind == SCHED_CSI_NODE ? &s->csi_nodes
-                                    : &s->capacities;
+    if (kind == SCHED_CSI_DRIVER) {
+        return &s->csi_drivers;
+    }
+    if (kind == SCHED_CSI_NODE) {
+        return &s->csi_nodes;
+    }
+    return kind == SCHED_ATTACHMENT ? &s->attachments : &s->capacities;
 }
 
 int sched_driven_apply(struct sched *s,
@@ -117,10 +136,13 @@ int sched_driven_apply(struct sched *s,
                        struct kvs_view key,
                        yyjson_mut_val *object)
 {
-    struct driven *d;
+    struct driven *d = kube_keymap_remove(map_of(s, kind), key);
     int err;
 
-    driven_free(kube_keymap_remove(map_of(s, kind), key));
+    if (d != NULL && kind == SCHED_ATTACHMENT) {
+        (void)kube_keymap_remove(&s->attached, d->place);
+    }
+    driven_free(d);
     if (object == NULL || (kind == SCHED_CSI_DRIVER &&
                            !kube_json_get_bool(kube_json_get(object, "spec"), "storageCapacity"))) {
         return 0;
@@ -131,7 +153,9 @@ int sched_driven_apply(struct sched *s,
     }
     arena_init(&d->arena, 0);
     err = arena_copy(&d->arena, key, &d->key);
-    if (err == 0 && kind != SCHED_CSI_DRIVER) {
+    if (err == 0 && kind == SCHED_ATTACHMENT) {
+        err = attachment_read(s, d, object);
+    } else if (err == 0 && kind != SCHED_CSI_DRIVER) {
         err = kind == SCHED_CSI_NODE ? limits_read(d, object) : capacity_read(d, object);
     }
     err = err == 0 ? sched_keep(map_of(s, kind), d->key, d) : err;
@@ -143,8 +167,10 @@ int sched_driven_apply(struct sched *s,
 
 void sched_driven_fini(struct sched *s)
 {
-    struct kube_keymap *const maps[] = {&s->csi_drivers, &s->csi_nodes, &s->capacities};
+    struct kube_keymap *const maps[] = {&s->csi_drivers, &s->csi_nodes, &s->capacities,
+                                        &s->attachments};
 
+    kube_keymap_fini(&s->attached);
     for (size_t i = 0; i < sizeof maps / sizeof maps[0]; i++) {
         struct kube_keymap_at at = {0};
         struct driven *d;
@@ -193,88 +219,30 @@ sched_claim_of(struct sched *s, const struct sched_class *class, struct kvs_view
     return key->failed ? NULL : kube_keymap_get(&s->claims, buf_view(key));
 }
 
-/* Claims of pods on the node: at least as many as there are volumes. */
-static size_t claims_on(const struct sched_node *n)
-{
-    size_t count = 0;
-
-    LIST_FOREACH(it, &n->pods)
-    {
-        count += list_entry(it, struct sched_pod, on_node)->class->n_claims;
-    }
-    return count;
-}
-
-/* Each volume once, however many pods use it. */
-static void count_volume(struct sched *s, struct kvs_view driver, struct sched_volume *v, bool *ok)
-{
-    if (v == NULL || !view_equal(v->driver, driver)) {
-        return;
-    }
-    for (uint32_t i = 0; i < s->counted.count; i++) {
-        if (s->counted.at[i] == v) {
-            return;
-        }
-    }
-    *ok = pointers_add(&s->counted, v) == 0 && *ok;
-}
-
-static size_t made_for(const struct sched *s, struct kvs_view driver)
-{
-    size_t n = 0;
-
-    for (size_t i = 0; i < s->n_wants; i++) {
-        n += s->wants[i].chosen == NULL && !s->wants[i].is_prepared &&
-             view_equal(s->wants[i].storage->provisioner, driver);
-    }
-    return n;
-}
-
-/* Volumes of the driver on the node, with those of the pod at hand. SIZE_MAX: no memory. */
-static size_t count_all(struct sched *s, const struct sched_node *n, struct kvs_view driver)
-{
-    bool ok = true;
-
-    s->counted.count = 0;
-    for (uint32_t i = 0; i < s->wanted.count; i++) {
-        count_volume(s, driver, s->wanted.at[i], &ok);
-    }
-    for (size_t i = 0; i < s->n_wants; i++) {
-        count_volume(s, driver, s->wants[i].chosen, &ok);
-    }
-    if (s->counted.count + made_for(s, driver) == 0) {
-        return 0; /* the pod adds none: it may go there even if there are too many */
-    }
-    LIST_FOREACH(it, &n->pods)
-    {
-        const struct sched_class *class = list_entry(it, struct sched_pod, on_node)->class;
-
-        for (size_t i = 0; i < class->n_claims; i++) {
-            const struct sched_claim *claim = sched_claim_of(s, class, class->claims[i]);
-
-            if (claim != NULL && claim->volume.len > 0) {
-                count_volume(s, driver, kube_keymap_get(&s->volumes, claim->volume), &ok);
-            }
-        }
-    }
-    return ok ? s->counted.count + made_for(s, driver) : SIZE_MAX;
-}
-
-bool sched_within_limits(struct sched *s, const struct sched_node *n)
+const struct sched_limit *
+sched_limits_of(const struct sched *s, const struct sched_node *n, size_t *ret_count)
 {
     const struct driven *d = kube_keymap_get(&s->csi_nodes, n->name);
-    size_t most = 0;
 
-    if (d == NULL || d->n_limits == 0) {
-        return true;
-    }
-    most = claims_on(n) + s->wanted.count + s->n_wants;
-    for (size_t i = 0; i < d->n_limits; i++) {
-        const struct limit *l = &d->limits[i];
+    *ret_count = d == NULL ? 0 : d->n_limits;
+    return d == NULL ? NULL : d->limits;
+}
 
-        if (most > (size_t)l->max && count_all(s, n, l->driver) > (size_t)l->max) {
-            return false;
-        }
+struct kube_keymap_at sched_attached_seek(const struct sched *s, const struct sched_node *n)
+{
+    return kube_keymap_seek(&s->attached, n->name);
+}
+
+bool sched_attached_next(const struct sched *s,
+                         const struct sched_node *n,
+                         struct kube_keymap_at *at,
+                         struct kvs_view *ret_volume)
+{
+    const struct driven *d = kube_keymap_next(&s->attached, at, NULL);
+
+    if (d == NULL || !view_equal_str(n->name, d->place.data)) {
+        return false;
     }
+    *ret_volume = d->volume;
     return true;
 }

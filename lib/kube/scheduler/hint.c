@@ -10,6 +10,21 @@
 /* Plugins whose opinion of one node depends on others. */
 #define HINT_ACROSS (1U << SCHED_PLUGIN_SPREAD | 1U << SCHED_PLUGIN_INTERPOD)
 
+#define HINT_VOLUMES                                                                               \
+    (1U << SCHED_PLUGIN_RESTRICTIONS | 1U << SCHED_PLUGIN_LIMITS | 1U << SCHED_PLUGIN_VOLUMES |    \
+     1U << SCHED_PLUGIN_ZONE)
+
+/* A pod of `class` that leaves may help `blocked` on other nodes than its own. */
+static bool hint_frees(const struct sched_class *blocked, const struct sched_class *class)
+{
+    if ((blocked->failed_by & 1U << SCHED_PLUGIN_RESTRICTIONS) != 0 && class->n_claims > 0 &&
+        blocked->namespace == class->namespace) {
+        return true;
+    }
+    return (blocked->failed_by & 1U << SCHED_PLUGIN_EXTENDER) != 0 ||
+           ((blocked->failed_by & HINT_ACROSS) != 0 && sched_rules_concern(blocked, class));
+}
+
 /* Class and node by themselves would go together. */
 static int
 hint_fits(struct sched *s, struct sched_class *class, const struct sched_node *n, bool *ret_fits)
@@ -80,7 +95,7 @@ int sched_hint_left(struct sched *s,
     LIST_FOREACH_SAFE(it, after, &s->blocked)
     {
         struct sched_class *blocked = list_entry(it, struct sched_class, in_blocked);
-        bool wake = (blocked->failed_by & HINT_ACROSS) != 0 && sched_rules_concern(blocked, class);
+        bool wake = hint_frees(blocked, class);
         int err = wake ? 0 : hint_fits(s, blocked, n, &wake);
 
         err = err == 0 && wake ? sched_queue_wake_class(s, blocked, now_ms) : err;
@@ -111,7 +126,12 @@ static int hint_failed_by(struct sched *s, unsigned plugins, uint64_t now_ms)
 
 int sched_hint_volumes(struct sched *s, uint64_t now_ms)
 {
-    return hint_failed_by(s, 1U << SCHED_PLUGIN_VOLUMES, now_ms);
+    return hint_failed_by(s, HINT_VOLUMES, now_ms);
+}
+
+int sched_hint_extenders(struct sched *s, uint64_t now_ms)
+{
+    return s->config->n_extenders == 0 ? 0 : hint_failed_by(s, 1U << SCHED_PLUGIN_EXTENDER, now_ms);
 }
 
 int sched_hint_namespace(struct sched *s, uint64_t now_ms)

@@ -136,6 +136,7 @@ int sched_owner_apply(struct sched *s,
         owner_free(old);
     }
     ns->owners_changed++;
+    s->changes++; /* default constraints may be required ones */
     if (o != NULL && sched_keep(&s->owners, o->key, o) != 0) {
         owner_free(o);
         return KVS_E_NOMEM;

@@ -91,31 +91,31 @@ void sched_plans_fini(struct sched *s)
     }
 }
 
+static int32_t score_of(const struct sched_cycle *c, const struct sched_node *n, size_t plugin)
+{
+    return c->class->profile->weights[plugin] == 0 ? 0
+                                                   : (int32_t)sched_plugins[plugin]->score(c, n);
+}
+
 int sched_look(struct sched_cycle *c, const struct sched_node *n, struct sched_shared *ret_shared)
 {
+    static const uint8_t as_is[] = {SCHED_PLUGIN_FIT, SCHED_PLUGIN_BALANCED, SCHED_PLUGIN_IMAGES};
+    const struct sched_profile *profile = c->class->profile;
     struct sched_shared shared = {.changed = n->changed};
 
-    for (size_t i = 0; i < SCHED_PLUGIN_COUNT; i++) {
-        const struct sched_plugin *p = sched_plugins[i];
+    for (size_t i = 0; i < profile->n_shared; i++) {
+        int err = sched_plugins[profile->filters.at[i]]->filter(c, n, &shared.verdict);
 
-        if (p->shared && p->filter != NULL) {
-            int err = p->filter(c, n, &shared.verdict);
-
-            if (err != 0 || shared.verdict != SCHED_FITS) {
-                *ret_shared = shared;
-                return err;
-            }
+        if (err != 0 || shared.verdict != SCHED_FITS) {
+            *ret_shared = shared;
+            return err;
         }
     }
-    for (size_t i = 0; i < SCHED_PLUGIN_COUNT; i++) {
-        const struct sched_plugin *p = sched_plugins[i];
-
-        if (p->shared && p->score != NULL && p->normalize == SCHED_AS_IS) {
-            shared.fixed += (int32_t)(p->weight * p->score(c, n));
-        }
+    for (size_t i = 0; i < ARRAY_LEN(as_is); i++) {
+        shared.fixed += (int32_t)profile->weights[as_is[i]] * score_of(c, n, as_is[i]);
     }
-    shared.taints = (int32_t)sched_plugin_taints.score(c, n);
-    shared.affinity = (int32_t)sched_plugin_affinity.score(c, n);
+    shared.taints = score_of(c, n, SCHED_PLUGIN_TAINTS);
+    shared.affinity = score_of(c, n, SCHED_PLUGIN_AFFINITY);
     *ret_shared = shared;
     return 0;
 }

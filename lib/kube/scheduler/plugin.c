@@ -1,5 +1,4 @@
-/* The table of plugins, in the order in which they filter: the first that refuses a node is the one
- * that is named. NodeName is not among them: a pod that names its node is there and never waits. */
+/* The plugins by their numbers; config_plugins.c has their names. */
 #include "kube/scheduler/plugin.h"
 #include "kube/scheduler/scheduler_int.h"
 #include "kube/scheduler/verdict.h"
@@ -10,7 +9,10 @@ const struct sched_plugin *const sched_plugins[SCHED_PLUGIN_COUNT] = {
     [SCHED_PLUGIN_AFFINITY] = &sched_plugin_affinity,
     [SCHED_PLUGIN_PORTS] = &sched_plugin_ports,
     [SCHED_PLUGIN_FIT] = &sched_plugin_fit,
+    [SCHED_PLUGIN_RESTRICTIONS] = &sched_plugin_restrictions,
+    [SCHED_PLUGIN_LIMITS] = &sched_plugin_limits,
     [SCHED_PLUGIN_VOLUMES] = &sched_plugin_volumes,
+    [SCHED_PLUGIN_ZONE] = &sched_plugin_zone,
     [SCHED_PLUGIN_SPREAD] = &sched_plugin_spread,
     [SCHED_PLUGIN_INTERPOD] = &sched_plugin_interpod,
     [SCHED_PLUGIN_BALANCED] = &sched_plugin_balanced,

@@ -1,5 +1,5 @@
-/* What a plugin is: an opinion about a pod and a node. Plugins filter first, in the order of their
- * table; then they score what is left. */
+/* What a plugin is: an opinion about a pod and a node. Plugins filter first, then they score what
+ * is left. The pod's profile says which do, in which order and with which weights. */
 #ifndef KUBE_SCHED_PLUGIN_H
 #define KUBE_SCHED_PLUGIN_H
 
@@ -19,8 +19,6 @@ enum sched_normalize {
 };
 
 struct sched_plugin {
-    const char *name;
-    int64_t weight; /* of its scores */
     /* Looks at class and node only, so that equal pods share what it says. */
     bool shared;
     enum sched_normalize normalize;
@@ -39,13 +37,15 @@ extern const struct sched_plugin sched_plugin_taints;
 extern const struct sched_plugin sched_plugin_affinity;
 extern const struct sched_plugin sched_plugin_ports;
 extern const struct sched_plugin sched_plugin_fit;
+extern const struct sched_plugin sched_plugin_restrictions;
+extern const struct sched_plugin sched_plugin_limits;
 extern const struct sched_plugin sched_plugin_volumes;
+extern const struct sched_plugin sched_plugin_zone;
 extern const struct sched_plugin sched_plugin_spread;
 extern const struct sched_plugin sched_plugin_interpod;
 extern const struct sched_plugin sched_plugin_balanced;
 extern const struct sched_plugin sched_plugin_images;
 
-/* In the order in which they filter. */
 extern const struct sched_plugin *const sched_plugins[SCHED_PLUGIN_COUNT];
 
 #endif

@@ -1,4 +1,5 @@
-/* NodeAffinity: nodeSelector, required and preferred node affinity. */
+/* NodeAffinity: nodeSelector, required and preferred node affinity, also the profile's. */
+#include "kube/scheduler/config.h"
 #include "kube/scheduler/class.h"
 #include "kube/scheduler/cycle.h"
 #include "kube/scheduler/needs.h"
@@ -11,8 +12,10 @@ static int affinity_begin(struct sched_cycle *c, sched_verdict *ret_verdict, boo
 {
     const struct sched_needs *needs = c->class->needs;
 
-    *ret_idle = needs->n_selector == 0 && !needs->has_terms;
-    if (needs->by_name && needs->n_names == 0) {
+    *ret_idle = false;
+    c->by_name =
+        needs->by_name && (c->class->profile->prefilters.bits & 1U << SCHED_PLUGIN_AFFINITY) != 0;
+    if (c->by_name && needs->n_names == 0) {
         *ret_verdict = SCHED_SAID_NODE_CONFLICT;
     }
     return 0;
@@ -21,7 +24,11 @@ static int affinity_begin(struct sched_cycle *c, sched_verdict *ret_verdict, boo
 static int
 affinity_filter(struct sched_cycle *c, const struct sched_node *n, sched_verdict *ret_verdict)
 {
-    if (!sched_needs_match(c->class->needs, &n->face)) {
+    const struct sched_needs *added = c->class->profile->added_affinity;
+
+    if (added != NULL && !sched_needs_match(added, &n->face)) {
+        *ret_verdict = SCHED_SAID_ENFORCED;
+    } else if (!sched_needs_match(c->class->needs, &n->face)) {
         *ret_verdict = SCHED_SAID_NODE_AFFINITY;
     }
     return 0;
@@ -29,12 +36,13 @@ affinity_filter(struct sched_cycle *c, const struct sched_node *n, sched_verdict
 
 static int64_t affinity_score(const struct sched_cycle *c, const struct sched_node *n)
 {
-    return sched_needs_weight(c->class->needs, &n->face);
+    const struct sched_needs *added = c->class->profile->added_affinity;
+
+    return sched_needs_weight(c->class->needs, &n->face) +
+           (added != NULL ? sched_needs_weight(added, &n->face) : 0);
 }
 
 const struct sched_plugin sched_plugin_affinity = {
-    .name = "NodeAffinity",
-    .weight = 2,
     .shared = true,
     .normalize = SCHED_MOST,
     .begin = affinity_begin,

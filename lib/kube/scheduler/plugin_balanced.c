@@ -1,36 +1,49 @@
-/* NodeResourcesBalancedAllocation: processors and memory should be used up together. */
-#include "kube/scheduler/amount.h"
-#include "kube/scheduler/class.h"
+/* NodeResourcesBalancedAllocation: resources should be used up together. */
+#include <math.h>
+
+#include "kube/scheduler/config.h"
 #include "kube/scheduler/cycle.h"
-#include "kube/scheduler/node.h"
 #include "kube/scheduler/plugin.h"
-#include "kube/scheduler/scheduler_int.h"
+#include "kube/scheduler/usage.h"
+
+static double deviation(const double *shares, size_t count)
+{
+    double mean = 0;
+    double sum = 0;
+
+    if (count <= 2) {
+        return count == 2 ? fabs((shares[0] - shares[1]) / 2) : 0;
+    }
+    for (size_t i = 0; i < count; i++) {
+        mean += shares[i];
+    }
+    mean /= (double)count;
+    for (size_t i = 0; i < count; i++) {
+        sum += (shares[i] - mean) * (shares[i] - mean);
+    }
+    return sqrt(sum / (double)count);
+}
 
 static int64_t balanced_score(const struct sched_cycle *c, const struct sched_node *n)
 {
-    double shares[SCHED_MEMORY + 1];
+    const struct sched_scored *resources = &c->class->profile->balanced;
+    double shares[SCHED_SCORED_MAX];
+    bool asks = false;
     size_t count = 0;
-    double apart = 0;
 
-    if (c->class->request[SCHED_CPU] == 0 && c->class->request[SCHED_MEMORY] == 0) {
-        return 0; /* It changes nothing anywhere. */
-    }
-    for (size_t i = 0; i <= SCHED_MEMORY; i++) {
-        if (n->allocatable[i] > 0) {
-            double share = (double)(n->used[i] + c->class->request[i]) / (double)n->allocatable[i];
+    for (size_t i = 0; i < resources->n; i++) {
+        struct sched_usage u = sched_usage_of(c->class, n, resources->at[i].resource, false);
 
-            shares[count++] = share > 1 ? 1 : share;
+        asks = asks || u.asked > 0;
+        if (u.all > 0) {
+            shares[count++] = (double)u.used / (double)u.all;
         }
     }
-    if (count == 2) { /* The standard deviation of two is half of their distance. */
-        apart = (shares[0] - shares[1]) / 2;
-    }
-    return (int64_t)((1 - (apart < 0 ? -apart : apart)) * 100);
+    /* A pod that asks for none of them changes nothing anywhere. */
+    return asks ? (int64_t)((1 - deviation(shares, count)) * 100) : 0;
 }
 
 const struct sched_plugin sched_plugin_balanced = {
-    .name = "NodeResourcesBalancedAllocation",
-    .weight = 1,
     .shared = true,
     .score = balanced_score,
 };

@@ -1,9 +1,11 @@
-/* NodeResourcesFit: what pods request has to be there, and nodes that have more of it left are
- * better. */
+/* NodeResourcesFit: what pods request has to be there; the profile says whether empty or full
+ * nodes are better. */
+#include "kube/scheduler/config.h"
 #include "kube/scheduler/class.h"
 #include "kube/scheduler/cycle.h"
 #include "kube/scheduler/node.h"
 #include "kube/scheduler/plugin.h"
+#include "kube/scheduler/usage.h"
 #include "kube/scheduler/verdict.h"
 
 static int64_t extra_left(const struct sched_node *n, uint32_t resource)
@@ -24,7 +26,7 @@ static bool fit_is_fine(const struct sched_class *class, const struct sched_node
         fine =
             fine && (class->request[i] == 0 || class->request[i] <= n->allocatable[i] - n->used[i]);
     }
-    for (size_t i = 0; i < class->n_extras && fine; i++) {
+    for (size_t i = 0; i < class->n_fitted && fine; i++) {
         fine = class->extras[i].amount <= extra_left(n, class->extras[i].resource);
     }
     return fine;
@@ -36,19 +38,16 @@ static void fit_explain(const struct sched *s,
                         const struct sched_node *n,
                         struct buf *to)
 {
-    static const char *const names[SCHED_AMOUNT_COUNT] = {
-        [SCHED_CPU] = "cpu", [SCHED_MEMORY] = "memory", [SCHED_STORAGE] = "ephemeral-storage"};
-
     if (n->n_pods >= n->pods_max) {
         buf_append(to, "Too many pods", sizeof "Too many pods");
     }
     for (size_t i = 0; i < SCHED_AMOUNT_COUNT; i++) {
         if (class->request[i] > 0 && class->request[i] > n->allocatable[i] - n->used[i]) {
-            buf_printf(to, "Insufficient %s", names[i]);
+            buf_printf(to, "Insufficient %s", sched_amount_names[i]);
             buf_append_u8(to, '\0');
         }
     }
-    for (size_t i = 0; i < class->n_extras; i++) {
+    for (size_t i = 0; i < class->n_fitted; i++) {
         if (class->extras[i].amount > extra_left(n, class->extras[i].resource)) {
             buf_append_str(to, "Insufficient ");
             buf_append_view(to, sched_resource_name(s, class->extras[i].resource));
@@ -74,28 +73,54 @@ static int fit_filter(struct sched_cycle *c, const struct sched_node *n, sched_v
     return err;
 }
 
-/* The share of processors and memory that would be left, in percent; pods that request nothing
- * count for something. */
+/* The straight lines between the points. */
+static int64_t shape_at(const struct sched_profile *p, int64_t utilization)
+{
+    const struct sched_shape_point *to = p->shape;
+    const struct sched_shape_point *from;
+
+    while (utilization > to->utilization && to + 1 < p->shape + p->n_shape) {
+        to++;
+    }
+    if (to == p->shape || utilization > to->utilization) {
+        return to->score;
+    }
+    from = to - 1;
+    return from->score + (to->score - from->score) * (utilization - from->utilization) /
+                             (to->utilization - from->utilization);
+}
+
+/* A weighted mean over the resources; pods that request nothing count for something. */
 static int64_t fit_score(const struct sched_cycle *c, const struct sched_node *n)
 {
+    const struct sched_profile *p = c->class->profile;
+    int64_t weights = 0;
     int64_t sum = 0;
-    int64_t count = 0;
 
-    for (size_t i = 0; i <= SCHED_MEMORY; i++) {
-        int64_t all = n->allocatable[i];
-        int64_t used = n->scored[i] + c->class->scored[i];
+    for (size_t i = 0; i < p->fitted.n; i++) {
+        struct sched_usage u = sched_usage_of(c->class, n, p->fitted.at[i].resource, true);
+        int64_t score;
 
-        if (all > 0) {
-            sum += used > all ? 0 : (all - used) * 100 / all;
-            count++;
+        if (u.all == 0) {
+            continue;
         }
+        if (p->strategy == SCHED_LEAST_ALLOCATED) {
+            score = (u.all - u.used) * 100 / u.all;
+        } else if (p->strategy == SCHED_MOST_ALLOCATED) {
+            score = u.used * 100 / u.all;
+        } else if ((score = shape_at(p, u.used * 100 / u.all)) == 0) {
+            continue;
+        }
+        sum += score * p->fitted.at[i].weight;
+        weights += p->fitted.at[i].weight;
     }
-    return count > 0 ? sum / count : 0;
+    if (weights == 0) {
+        return 0;
+    }
+    return p->strategy == SCHED_BY_SHAPE ? (2 * sum + weights) / (2 * weights) : sum / weights;
 }
 
 const struct sched_plugin sched_plugin_fit = {
-    .name = "NodeResourcesFit",
-    .weight = 1,
     .shared = true,
     .filter = fit_filter,
     .score = fit_score,

@@ -52,8 +52,6 @@ static int64_t images_score(const struct sched_cycle *c, const struct sched_node
 }
 
 const struct sched_plugin sched_plugin_images = {
-    .name = "ImageLocality",
-    .weight = 1,
     .shared = true,
     .score = images_score,
 };

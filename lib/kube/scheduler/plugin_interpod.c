@@ -1,5 +1,6 @@
 /* InterPodAffinity: pods that want to be near others, or far from them; and what the others have to
  * say about that. */
+#include "kube/scheduler/config.h"
 #include "kube/scheduler/class.h"
 #include "kube/scheduler/counter.h"
 #include "kube/scheduler/cycle.h"
@@ -76,11 +77,16 @@ static int interpod_rank(struct sched_cycle *c, bool *ret_idle)
     const struct sched_rules *r = &c->class->rules;
 
     *ret_idle = true;
+    if (r->n_wishes == 0 && c->class->profile->ignores_preferences_of_others) {
+        return 0;
+    }
     for (size_t i = 0; i < r->n_wishes; i++) {
         *ret_idle = *ret_idle && r->wishes[i]->tally.count == 0;
     }
     for (uint32_t i = 0; i < r->terms.count; i++) {
-        *ret_idle = *ret_idle && ((struct sched_term *)r->terms.at[i])->wishes.count == 0;
+        const struct sched_term *t = r->terms.at[i];
+
+        *ret_idle = *ret_idle && t->wishes.count == 0 && t->near.count == 0;
     }
     return 0;
 }
@@ -99,7 +105,12 @@ static int64_t interpod_score(const struct sched_cycle *c, const struct sched_no
         const struct sched_term *t = r->terms.at[i];
         uint32_t domain = sched_domain_of(t->topology, n);
 
-        sum += domain != 0 ? tally_get(&t->wishes, domain) : 0;
+        if (domain != 0 && t->wishes.count > 0) {
+            sum += tally_get(&t->wishes, domain);
+        }
+        if (domain != 0 && t->near.count > 0) {
+            sum += c->class->profile->hard_affinity_weight * tally_get(&t->near, domain);
+        }
     }
     return sum;
 }
@@ -121,8 +132,6 @@ static void interpod_finish(const struct sched_cycle *c, int64_t *scores)
 }
 
 const struct sched_plugin sched_plugin_interpod = {
-    .name = "InterPodAffinity",
-    .weight = 2,
     .normalize = SCHED_BY_ITSELF,
     .begin = interpod_begin,
     .filter = interpod_filter,

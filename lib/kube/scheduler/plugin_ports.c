@@ -30,7 +30,6 @@ ports_filter(struct sched_cycle *c, const struct sched_node *n, sched_verdict *r
 }
 
 const struct sched_plugin sched_plugin_ports = {
-    .name = "NodePorts",
     .shared = true,
     .filter = ports_filter,
 };

@@ -148,8 +148,6 @@ static void spread_finish(const struct sched_cycle *c, int64_t *scores)
 }
 
 const struct sched_plugin sched_plugin_spread = {
-    .name = "PodTopologySpread",
-    .weight = 2,
     .normalize = SCHED_BY_ITSELF,
     .begin = spread_begin,
     .filter = spread_filter,

@@ -46,8 +46,6 @@ static int64_t taints_score(const struct sched_cycle *c, const struct sched_node
 }
 
 const struct sched_plugin sched_plugin_taints = {
-    .name = "TaintToleration",
-    .weight = 3,
     .shared = true,
     .normalize = SCHED_LEAST,
     .filter = taints_filter,

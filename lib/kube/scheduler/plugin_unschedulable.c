@@ -24,7 +24,6 @@ unschedulable_filter(struct sched_cycle *c, const struct sched_node *n, sched_ve
 }
 
 const struct sched_plugin sched_plugin_unschedulable = {
-    .name = "NodeUnschedulable",
     .shared = true,
     .filter = unschedulable_filter,
 };

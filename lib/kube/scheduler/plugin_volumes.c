@@ -1,5 +1,6 @@
 /* VolumeBinding: pods wait for their claims, and go where their volumes can be reached or made. */
 #include "base/view.h"
+#include "kube/scheduler/config.h"
 #include "kube/scheduler/counter.h"
 #include "kube/scheduler/cycle.h"
 #include "kube/scheduler/node.h"
@@ -10,37 +11,37 @@
 #include "kube/scheduler/verdict.h"
 
 /* A claim because of which no node will do. */
-static int claim_refuse(struct sched_cycle *c,
-                        struct kvs_view name,
-                        const char *what,
-                        sched_verdict *ret_verdict)
+static int claim_check(struct sched_cycle *c, size_t i, sched_verdict *ret_verdict)
 {
-    struct buf text;
-    int err;
+    struct sched *s = c->sched;
+    struct kvs_view name = c->class->claims[i];
+    const struct sched_claim *claim = sched_claim_of(s, c->class, name);
 
-    buf_init(&text);
-    buf_append_str(&text, "persistentvolumeclaim \"");
-    buf_append_view(&text, name);
-    buf_append(&text, what, strlen(what) + 1);
-    err = text.failed ? KVS_E_NOMEM
-                      : sched_verdict_get(c->sched, SCHED_PLUGIN_VOLUMES, false, buf_view(&text),
-                                          ret_verdict);
-    buf_fini(&text);
-    return err;
-}
-
-static int claim_check(struct sched_cycle *c, struct kvs_view name, sched_verdict *ret_verdict)
-{
-    const struct sched_claim *claim = sched_claim_of(c->sched, c->class, name);
-
-    if (claim == NULL) {
-        return claim_refuse(c, name, "\" not found", ret_verdict);
+    if (claim == NULL && c->class->ephemeral[i]) {
+        return sched_verdict_say(
+            s, SCHED_PLUGIN_VOLUMES, ret_verdict,
+            "waiting for ephemeral volume controller to create the persistentvolumeclaim \"%.*s\"",
+            VIEW_ARGS(name));
     }
-    if (claim->face->is_deleting) {
-        return claim_refuse(c, name, "\" is being deleted", ret_verdict);
+    if (claim == NULL) {
+        return sched_verdict_say(s, SCHED_PLUGIN_VOLUMES, ret_verdict,
+                                 "persistentvolumeclaim \"%.*s\" not found", VIEW_ARGS(name));
     }
     if (claim->lost) {
-        return claim_refuse(c, name, "\" bound to non-existent persistentvolume \"\"", ret_verdict);
+        return sched_verdict_say(
+            s, SCHED_PLUGIN_VOLUMES, ret_verdict,
+            "persistentvolumeclaim \"%.*s\" bound to non-existent persistentvolume \"%.*s\"",
+            VIEW_ARGS(name), VIEW_ARGS(claim->face->volume));
+    }
+    if (claim->face->is_deleting) {
+        return sched_verdict_say(s, SCHED_PLUGIN_VOLUMES, ret_verdict,
+                                 "persistentvolumeclaim \"%.*s\" is being deleted",
+                                 VIEW_ARGS(name));
+    }
+    if (c->class->ephemeral[i] && !view_equal(claim->owner, c->pod->uid)) {
+        return sched_verdict_say(s, SCHED_PLUGIN_VOLUMES, ret_verdict,
+                                 "PVC %.*s was not created for pod %.*s (pod is not owner)",
+                                 VIEW_ARGS(claim->key), VIEW_ARGS(c->pod->key));
     }
     return 0;
 }
@@ -71,13 +72,16 @@ static int volumes_begin(struct sched_cycle *c, sched_verdict *ret_verdict, bool
     int err = 0;
 
     *ret_idle = class->n_claims == 0;
+    c->lost_volume = false;
     c->sched->wanted.count = 0;
-    sched_wants_clear(c->sched);
     for (size_t i = 0; i < class->n_claims && err == 0 && *ret_verdict == SCHED_FITS; i++) {
-        err = claim_check(c, class->claims[i], ret_verdict);
+        err = claim_check(c, i, ret_verdict);
     }
     for (size_t i = 0; i < class->n_claims && err == 0 && *ret_verdict == SCHED_FITS; i++) {
         err = claim_follow(c, class->claims[i], ret_verdict);
+    }
+    if ((class->profile->filters.bits & 1U << SCHED_PLUGIN_VOLUMES) == 0) {
+        sched_wants_clear(c->sched); /* nothing is chosen for them */
     }
     return err;
 }
@@ -98,14 +102,10 @@ volumes_filter(struct sched_cycle *c, const struct sched_node *n, sched_verdict 
         }
     }
     *ret_verdict = sched_wants_fit(c->sched, n);
-    if (*ret_verdict == SCHED_FITS && !sched_within_limits(c->sched, n)) {
-        *ret_verdict = SCHED_SAID_VOLUME_LIMIT;
-    }
     return 0;
 }
 
 const struct sched_plugin sched_plugin_volumes = {
-    .name = "VolumeBinding",
     .begin = volumes_begin,
     .filter = volumes_filter,
 };

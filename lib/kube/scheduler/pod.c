@@ -152,7 +152,7 @@ static bool pod_is_ours(const struct sched *s, yyjson_mut_val *object)
     struct kvs_view name = kube_json_str(kube_json_get(spec, "schedulerName"));
 
     return kube_json_str(kube_json_get(spec, "nodeName")).len > 0 ||
-           view_equal_str(name.len > 0 ? name : VIEW_LITERAL("default-scheduler"), s->name);
+           sched_config_profile(s->config, name) != NULL;
 }
 
 /* ---- changes ---- */

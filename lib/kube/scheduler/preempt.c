@@ -57,6 +57,13 @@ static int compare_importance(const void *a, const void *b)
     return left->started < right->started ? -1 : left->started > right->started;
 }
 
+static void victims_sort(struct pointers *victims)
+{
+    if (victims->count > 1) {
+        qsort(victims->at, victims->count, sizeof *victims->at, compare_importance);
+    }
+}
+
 /* ---- one node ---- */
 
 /* All pods on the node that are less important, most important first. */
@@ -71,9 +78,7 @@ static int lesser_collect(const struct sched_cycle *c, struct sched_node *n, str
             return KVS_E_NOMEM;
         }
     }
-    if (to->count > 1) {
-        qsort(to->at, to->count, sizeof *to->at, compare_importance);
-    }
+    victims_sort(to);
     return 0;
 }
 
@@ -194,6 +199,10 @@ static int search_look(struct search *r, struct sched_node *n)
         return err;
     }
     r->candidates++;
+    if (r->c->class->extenders != 0 &&
+        sched_candidate_add(&s->candidates, n, &r->victims, harm.violations) != 0) {
+        return KVS_E_NOMEM;
+    }
     if (r->node == NULL || harm_is_less(&harm, &r->best)) {
         struct pointers other = s->victims;
 
@@ -209,11 +218,16 @@ static int search_look(struct search *r, struct sched_node *n)
 static int search_all(struct search *r, size_t n_potential)
 {
     struct sched *s = r->c->sched;
-    size_t enough = n_potential / 10 > 100 ? n_potential / 10 : 100;
+    const struct sched_profile *profile = r->c->class->profile;
+    size_t enough = n_potential * (size_t)profile->candidates_percentage / 100;
     size_t offset = rng_below(&s->rng, s->n_order);
     int err = 0;
 
-    for (size_t i = 0; err == 0 && i < s->n_order && r->candidates < enough; i++) {
+    if (enough < (size_t)profile->candidates_least) {
+        enough = (size_t)profile->candidates_least;
+    }
+    for (size_t i = 0; err == 0 && i < s->n_order && (r->node == NULL || r->candidates < enough);
+         i++) {
         err = search_look(r, s->order[(offset + i) % s->n_order]);
     }
     return err != 0 ? err : sched_cycle_renew(r->c);
@@ -288,6 +302,7 @@ int sched_preempt(struct sched_cycle *c,
     *ret_node = NULL;
     *ret_keep = false;
     s->victims.count = 0;
+    sched_candidates_fini(&s->candidates);
     if (c->class->never_preempts) {
         return preemption_say(s, "not eligible due to preemptionPolicy=Never.");
     }
@@ -300,6 +315,7 @@ int sched_preempt(struct sched_cycle *c,
     sched_verdicts_clear(s);
     s->verdicts[SCHED_SAID_NO_HELP].count = (uint32_t)(s->n_order - n_potential);
     if (n_potential > 0 && anybody_is_less_important(s, c->class->priority)) {
+        s->verdicts[SCHED_SAID_NO_VICTIMS].count = (uint32_t)c->n_extender_refused;
         err = search_all(&r, n_potential);
         pointers_fini(&r.lesser);
         pointers_fini(&r.victims);
@@ -310,12 +326,71 @@ int sched_preempt(struct sched_cycle *c,
         return err;
     }
     if (r.node != NULL) {
-        if (s->victims.count > 1) {
-            qsort(s->victims.at, s->victims.count, sizeof *s->victims.at, compare_importance);
-        }
+        victims_sort(&s->victims);
         *ret_node = r.node;
         return 0;
     }
     err = preemption_say(s, "");
     return err != 0 ? err : sched_verdicts_print(s, &s->preemption);
+}
+
+/* ---- with extenders ---- */
+
+int sched_candidate_add(struct pointers *candidates,
+                        struct sched_node *n,
+                        const struct pointers *victims,
+                        int64_t violations)
+{
+    struct sched_candidate *candidate = kvs_calloc(1, sizeof *candidate);
+    int err = 0;
+
+    if (candidate == NULL || pointers_add(candidates, candidate) != 0) {
+        kvs_free(candidate);
+        return KVS_E_NOMEM;
+    }
+    candidate->node = n;
+    candidate->violations = violations;
+    for (uint32_t i = 0; err == 0 && i < victims->count; i++) {
+        err = pointers_add(&candidate->victims, victims->at[i]);
+    }
+    victims_sort(&candidate->victims);
+    return err;
+}
+
+void sched_candidates_fini(struct pointers *candidates)
+{
+    for (uint32_t i = 0; i < candidates->count; i++) {
+        struct sched_candidate *candidate = candidates->at[i];
+
+        pointers_fini(&candidate->victims);
+        kvs_free(candidate);
+    }
+    pointers_fini(candidates);
+}
+
+int sched_preempt_among(struct sched *s, struct sched_node **ret_node)
+{
+    struct sched_candidate *best = NULL;
+    struct harm least = {0};
+
+    for (uint32_t i = 0; i < s->candidates.count; i++) {
+        struct sched_candidate *candidate = s->candidates.at[i];
+        struct harm harm = {.violations = candidate->violations};
+
+        for (uint32_t j = 0; j < candidate->victims.count; j++) {
+            harm_add(&harm, candidate->victims.at[j]);
+        }
+        if (best == NULL || harm_is_less(&harm, &least)) {
+            best = candidate;
+            least = harm;
+        }
+    }
+    *ret_node = best == NULL ? NULL : best->node;
+    if (best == NULL) {
+        return preemption_say(s, "no candidate node for preemption");
+    }
+    pointers_fini(&s->victims);
+    s->victims = best->victims;
+    best->victims = (struct pointers){0};
+    return 0;
 }

@@ -1,5 +1,6 @@
 #include "kube/scheduler/prepare.h"
 
+#include "kube/scheduler/config.h"
 #include <stdlib.h>
 
 #include "base/assert.h"
@@ -7,8 +8,6 @@
 #include "kube/scheduler/node.h"
 #include "kube/scheduler/pod.h"
 #include "kube/scheduler/scheduler_int.h"
-
-enum { PREPARE_MAX_MS = 600000 }; /* Kubernetes' bindTimeoutSeconds */
 
 /* --- wants ------------------------------------------------------------------------------------ */
 
@@ -196,6 +195,18 @@ static struct sched_prepared *prepared_new(const struct sched *s)
     return p;
 }
 
+/* Profiles may have different timeouts. */
+static void prepared_insert(struct sched *s, struct sched_prepared *p)
+{
+    struct list *after = s->preparing.prev;
+
+    while (after != &s->preparing &&
+           list_entry(after, struct sched_prepared, node)->until_ms > p->until_ms) {
+        after = after->prev;
+    }
+    list_push_front(after, &p->node);
+}
+
 int sched_prepare(struct sched *s, struct sched_pod *pod, uint64_t now_ms, struct sched_decision *d)
 {
     bool fits = sched_wants_fit(s, pod->node) == SCHED_FITS; /* others have been tried since */
@@ -210,9 +221,9 @@ int sched_prepare(struct sched *s, struct sched_pod *pod, uint64_t now_ms, struc
         return KVS_E_NOMEM;
     }
     p->pod = pod;
-    p->until_ms = now_ms + PREPARE_MAX_MS;
+    p->until_ms = now_ms + pod->class->profile->bind_timeout_ms;
     pod->prepared = p;
-    list_push_back(&s->preparing, &p->node);
+    prepared_insert(s, p);
     d->outcome = SCHED_PREPARE;
     d->choices = choices;
     for (size_t i = 0; i < p->n; i++) {
@@ -335,6 +346,7 @@ prepared_fail(struct sched *s, struct sched_pod *pod, uint64_t now_ms, struct sc
     buf_append_view(&s->message, buf_view(&why));
     buf_fini(&why);
     d->outcome = SCHED_FAILED;
+    d->is_error = true;
     d->message = buf_view(&s->message);
     return s->message.failed ? KVS_E_NOMEM : sched_unbind(s, pod->key, pod->uid, now_ms);
 }
@@ -370,7 +382,8 @@ int sched_prepared_next(struct sched *s,
         if (state == PREPARED_WAITS) {
             continue;
         }
-        *d = (struct sched_decision){.pod = pod->key, .uid = pod->uid, .node = pod->node->name};
+        *d = sched_decision_of(s, pod);
+        d->node = pod->node->name;
         *ret_decided = true;
         if (state == PREPARED_FAILED) {
             d->node = view_make("", 0);

@@ -35,7 +35,7 @@ struct sched_promise {
 };
 
 struct sched_prepared {
-    struct list node; /* of sched.preparing, the oldest first */
+    struct list node; /* of sched.preparing, the first to time out first */
     struct sched_pod *pod;
     uint64_t until_ms;
     size_t n;

@@ -7,8 +7,6 @@
 
 #include "base/assert.h"
 
-#define QUEUE_BACKOFF_MS     1000
-#define QUEUE_BACKOFF_MAX_MS 10000
 /* Nobody waits for longer than this without being tried, in case that an event was misjudged. */
 #define QUEUE_BLOCKED_MAX_MS (5 * 60 * 1000)
 #define QUEUE_FLUSH_MS       30000
@@ -169,14 +167,14 @@ static int wait_again(struct sched *s, struct sched_wait *w, uint64_t now_ms)
     return err;
 }
 
-static void wait_back_off(struct sched_wait *w, uint64_t now_ms)
+static void wait_back_off(const struct sched *s, struct sched_wait *w, uint64_t now_ms)
 {
-    uint64_t ms = QUEUE_BACKOFF_MS;
+    uint64_t ms = s->backoff_ms;
 
-    for (unsigned i = 1; i < w->attempts && ms < QUEUE_BACKOFF_MAX_MS; i++) {
+    for (unsigned i = 1; i < w->attempts && ms < s->backoff_max_ms; i++) {
         ms *= 2;
     }
-    w->until_ms = now_ms + (ms < QUEUE_BACKOFF_MAX_MS ? ms : QUEUE_BACKOFF_MAX_MS);
+    w->until_ms = now_ms + (ms < s->backoff_max_ms ? ms : s->backoff_max_ms);
 }
 
 static int wait_get(struct sched_pod *pod, struct sched_wait **ret_wait)
@@ -227,7 +225,7 @@ int sched_queue_block(struct sched *s, struct sched_pod *pod, uint64_t now_ms)
         return err;
     }
     kvs_assert(w->place == SCHED_PLACE_NONE);
-    wait_back_off(w, now_ms);
+    wait_back_off(s, w, now_ms);
     w->since_ms = now_ms;
     w->order = s->next_order++;
     pod->class->blocked.before = before_backoff;
@@ -255,7 +253,7 @@ int sched_queue_retry(struct sched *s, struct sched_pod *pod, uint64_t now_ms)
     }
     wait_leave(s, w);
     w->attempts += w->attempts == 0;
-    wait_back_off(w, now_ms);
+    wait_back_off(s, w, now_ms);
     return wait_again(s, w, now_ms);
 }
 
@@ -334,7 +332,7 @@ uint64_t sched_due_ms(const struct sched *s)
 {
     uint64_t due = s->flush_ms != 0 ? s->flush_ms : UINT64_MAX;
 
-    if (s->active.count > 0) {
+    if (s->active.count > 0 || s->question.state == SCHED_ANSWERED) {
         return 0;
     }
     if (sched_prepared_due_ms(s) < due) {

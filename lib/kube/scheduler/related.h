@@ -3,6 +3,7 @@
 #ifndef KUBE_SCHED_RELATED_H
 #define KUBE_SCHED_RELATED_H
 
+#include "kube/cache/keymap.h"
 #include "kube/scheduler/class.h"
 #include "kube/scheduler/pod.h"
 #include "kube/scheduler/scheduler.h"
@@ -51,7 +52,9 @@ struct sched_claim {
     struct kvs_view key;
     struct claim_face *face;
     struct kvs_view volume; /* that it is bound to; empty: none yet */
+    struct kvs_view owner;  /* uid of its controller */
     bool lost;
+    bool for_one_pod; /* ReadWriteOncePod */
 };
 
 struct sched_volume {
@@ -79,7 +82,7 @@ sched_storage_class_apply(struct sched *s, struct kvs_view key, yyjson_mut_val *
 struct sched_node;
 struct sched_class;
 
-/* A CSIDriver, CSINode or CSIStorageCapacity. */
+/* A CSIDriver, CSINode, CSIStorageCapacity or VolumeAttachment. */
 KVS_MUST_USE int sched_driven_apply(struct sched *s,
                                     enum sched_kind kind,
                                     struct kvs_view key,
@@ -89,9 +92,21 @@ bool sched_has_room(const struct sched *s,
                     const struct sched_storage_class *storage,
                     const struct kube_quantity *size,
                     const struct sched_node *n);
-/* No driver gets more volumes on the node than it can attach, once those of the pod at hand
- * (sched.wanted, sched.wants) are there. */
-bool sched_within_limits(struct sched *s, const struct sched_node *n);
+
+struct sched_limit {
+    struct kvs_view driver;
+    int64_t max; /* volumes that it can attach */
+};
+
+/* Those of a node's drivers that have one. Borrowed until something is applied. */
+const struct sched_limit *
+sched_limits_of(const struct sched *s, const struct sched_node *n, size_t *ret_count);
+/* Iterates over the names of the volumes that are attached to a node. */
+struct kube_keymap_at sched_attached_seek(const struct sched *s, const struct sched_node *n);
+bool sched_attached_next(const struct sched *s,
+                         const struct sched_node *n,
+                         struct kube_keymap_at *at,
+                         struct kvs_view *ret_volume);
 /* A claim of the class; NULL: there is none. */
 struct sched_claim *
 sched_claim_of(struct sched *s, const struct sched_class *class, struct kvs_view name);

@@ -18,6 +18,7 @@ static struct kube_keymap *map_of(struct sched *s, enum sched_kind kind)
         [SCHED_CSI_DRIVER] = &s->csi_drivers,
         [SCHED_CSI_NODE] = &s->csi_nodes,
         [SCHED_CAPACITY] = &s->capacities,
+        [SCHED_ATTACHMENT] = &s->attachments,
         [SCHED_STORAGE_CLASS] = &s->storage_classes,
         [SCHED_VOLUME] = &s->volumes,
         [SCHED_CLAIM] = &s->claims,
@@ -48,6 +49,7 @@ static bool key_of(enum sched_kind kind, struct kvs_view entry, const void *valu
     case SCHED_CSI_DRIVER:
     case SCHED_CSI_NODE:
     case SCHED_CAPACITY:
+    case SCHED_ATTACHMENT:
     case SCHED_STORAGE_CLASS:
     case SCHED_VOLUME:
     case SCHED_CLAIM:

@@ -1,5 +1,6 @@
 #include "kube/scheduler/rules.h"
 
+#include "kube/scheduler/config.h"
 #include "base/view.h"
 #include "kube/scheduler/counter.h"
 #include "kube/scheduler/related.h"
@@ -188,32 +189,40 @@ static int balances_make(struct sched *s,
     return 0;
 }
 
-/* Pods that say nothing about it are spread over nodes and zones by what owns them. */
+/* Pods that say nothing about it are spread by what owns them, as the profile says. */
 static int defaults_make(struct sched *s, struct sched_class *class)
 {
-    struct sched_spread spreads[] = {
+    static const struct sched_spread system[] = {
         {.topology = VIEW_LITERAL(HOSTNAME), .max_skew = 3, .min_domains = 1, .by_affinity = true},
         {.topology = VIEW_LITERAL(ZONE), .max_skew = 5, .min_domains = 1, .by_affinity = true},
     };
-    struct sched_balance *soft = NULL;
-    struct sched_selector *selector;
-    size_t n_soft = 0;
-    int err = sched_owners_select(s, class, &selector);
+    const struct sched_profile *p = class->profile;
+    struct sched_rules *r = &class->rules;
+    size_t n = p->system_spreads ? ARRAY_LEN(system) : p->n_spreads;
+    struct sched_spread *spreads = kvs_calloc(n, sizeof *spreads);
+    struct sched_selector *selector = NULL;
+    struct sched_rules old = *r;
+    int err = spreads == NULL ? KVS_E_NOMEM : sched_owners_select(s, class, &selector);
 
+    r->hard = r->soft = NULL;
+    r->n_hard = r->n_soft = 0;
     if (err == 0 && selector != NULL) {
-        spreads[0].selector = selector;
-        spreads[1].selector = selector;
-        err = balances_make(s, class, spreads, 2, false, false, &soft, &n_soft);
+        for (size_t i = 0; i < n; i++) {
+            spreads[i] = p->system_spreads ? system[i] : p->spreads[i];
+            spreads[i].selector = selector;
+        }
+        err = balances_make(s, class, spreads, n, true, true, &r->hard, &r->n_hard);
+        if (err == 0) {
+            err =
+                balances_make(s, class, spreads, n, false, r->all_topologies, &r->soft, &r->n_soft);
+        }
         sched_selector_unref(selector);
     }
-    if (err != 0) {
-        return err;
-    }
-    /* The new ones first: counters that stay in use need not be counted again. */
-    balances_free(s, &class->rules.soft, &class->rules.n_soft);
-    class->rules.soft = soft;
-    class->rules.n_soft = n_soft;
-    return 0;
+    /* The old ones last: counters that stay in use need not be counted again. */
+    balances_free(s, &old.hard, &old.n_hard);
+    balances_free(s, &old.soft, &old.n_soft);
+    kvs_free(spreads);
+    return err;
 }
 
 /* ---- the whole ---- */
@@ -231,7 +240,7 @@ int sched_rules_prepare(struct sched *s, struct sched_class *class)
                           &r->n_soft) != 0) {
             return KVS_E_NOMEM;
         }
-        r->all_topologies = class->has_spreads;
+        r->all_topologies = class->has_spreads || !class->profile->system_spreads;
         r->ready = true;
         r->made = UINT64_MAX;
         if (sched_terms_meet(s, class) != 0) {

@@ -22,12 +22,13 @@
 static void sched_init(struct sched *s)
 {
     struct kube_keymap *const maps[] = {
-        &s->nodes,           &s->pods,        &s->namespaces, &s->counter_keys, &s->term_keys,
-        &s->images,          &s->owners,      &s->budgets,    &s->claims,       &s->volumes,
-        &s->storage_classes, &s->csi_drivers, &s->csi_nodes,  &s->capacities};
+        &s->nodes,     &s->pods,       &s->namespaces,      &s->counter_keys,
+        &s->term_keys, &s->images,     &s->owners,          &s->budgets,
+        &s->claims,    &s->volumes,    &s->storage_classes, &s->csi_drivers,
+        &s->csi_nodes, &s->capacities, &s->attachments,     &s->attached};
     struct list *const lists[] = {&s->topologies, &s->nodesets, &s->counters,
                                   &s->terms,      &s->plans,    &s->preparing};
-    struct buf *const bufs[] = {&s->message, &s->preemption, &s->scratch};
+    struct buf *const bufs[] = {&s->message, &s->preemption, &s->scratch, &s->question.failure};
 
     for (size_t i = 0; i < sizeof maps / sizeof maps[0]; i++) {
         kube_keymap_init(maps[i]);
@@ -42,6 +43,25 @@ static void sched_init(struct sched *s)
     sched_queue_init(s);
 }
 
+static int sched_configure(struct sched *s, const struct sched_options *options)
+{
+    const struct kvs_view none = {NULL, 0};
+    int err =
+        options->config != NULL ? 0 : sched_config_read(none, none, NULL, &s->own_config, NULL);
+
+    s->config = options->config != NULL ? options->config : s->own_config;
+    s->percentage_of_nodes = options->percentage_of_nodes;
+    s->backoff_ms = options->backoff_ms > 0 ? options->backoff_ms : 1000;
+    s->backoff_max_ms = options->backoff_max_ms > 0 ? options->backoff_max_ms : 10000;
+    for (size_t i = 0; err == 0 && i < s->config->resources.n; i++) {
+        uint32_t resource;
+
+        err = sched_resource_get(s, view_str(s->config->resources.at[i]), &resource);
+        kvs_assert(err != 0 || resource == SCHED_AMOUNT_COUNT + i);
+    }
+    return err;
+}
+
 int sched_new(const struct sched_options *options, struct sched **ret_sched)
 {
     struct sched *s = kvs_calloc(1, sizeof *s);
@@ -51,13 +71,12 @@ int sched_new(const struct sched_options *options, struct sched **ret_sched)
     }
     sched_init(s);
     rng_init(&s->rng, options->seed);
-    s->percentage_of_nodes = options->percentage_of_nodes;
     s->changes = 1;
-    s->name = kvs_strdup(options->name != NULL ? options->name : "default-scheduler");
     s->slots = kvs_calloc(SCHED_SLOTS_FIRST, sizeof(void *));
     s->nowhere = kvs_calloc(SCHED_SLOTS_FIRST, sizeof *s->nowhere);
     s->slots_max = SCHED_SLOTS_FIRST;
-    if (s->name == NULL || s->slots == NULL || s->nowhere == NULL || sched_verdicts_init(s) != 0) {
+    if (sched_configure(s, options) != 0 || s->slots == NULL || s->nowhere == NULL ||
+        sched_verdicts_init(s) != 0) {
         sched_free(s);
         return KVS_E_NOMEM;
     }
@@ -92,7 +111,7 @@ static void objects_free(struct sched *s)
 
 void sched_free(struct sched *s)
 {
-    struct pointers *const sets[] = {&s->best,    &s->wanted,    &s->counted,
+    struct pointers *const sets[] = {&s->best,    &s->wanted,    &s->zoned,    &s->counted,
                                      &s->victims, &s->displaced, &s->resources};
 
     if (s == NULL) {
@@ -133,7 +152,9 @@ void sched_free(struct sched *s)
     kvs_free(s->found);
     kvs_free(s->totals);
     kvs_free(s->scores);
-    kvs_free(s->name);
+    sched_candidates_fini(&s->candidates);
+    buf_fini(&s->question.failure);
+    sched_config_free(s->own_config);
     kvs_free(s);
 }
 
@@ -152,6 +173,7 @@ const char *sched_kind_resource(enum sched_kind kind)
         [SCHED_CSI_DRIVER] = "csidrivers",
         [SCHED_CSI_NODE] = "csinodes",
         [SCHED_CAPACITY] = "csistoragecapacities",
+        [SCHED_ATTACHMENT] = "volumeattachments",
         [SCHED_STORAGE_CLASS] = "storageclasses",
         [SCHED_VOLUME] = "persistentvolumes",
         [SCHED_CLAIM] = "persistentvolumeclaims",
@@ -174,7 +196,7 @@ static int apply_node(struct sched *s, struct kvs_view key, yyjson_mut_val *obje
     kvs_assert(n != NULL);
     err = changes != 0 ? sched_hint_node(s, n, changes, now_ms) : 0;
     sched_node_release(s, n);
-    return err;
+    return err != 0 ? err : sched_hint_extenders(s, now_ms);
 }
 
 int sched_apply(struct sched *s,
@@ -185,6 +207,7 @@ int sched_apply(struct sched *s,
 {
     int err = 0;
 
+    kvs_assert(s->question.state == SCHED_NOT_ASKING);
     switch (kind) {
     case SCHED_NAMESPACE:
         err = sched_namespace_apply(s, key, object);
@@ -201,6 +224,7 @@ int sched_apply(struct sched *s,
     case SCHED_CSI_DRIVER:
     case SCHED_CSI_NODE:
     case SCHED_CAPACITY:
+    case SCHED_ATTACHMENT:
         err = sched_driven_apply(s, kind, key, object);
         return err != 0 ? err : sched_hint_volumes(s, now_ms);
     case SCHED_STORAGE_CLASS:

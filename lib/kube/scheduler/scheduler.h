@@ -13,6 +13,9 @@
  * A pod that was given a node counts as being there from then on: until sched_apply shows it there,
  * or sched_unbind takes it back.
  *
+ * If an extender has a say, the decision is to ask it. From then until sched_next has given the
+ * pod's final decision, only sched_question_write, sched_answer and sched_next may change anything.
+ *
  * One thread. KVS_E_NOMEM from any call means that it may have lost sight of something: free it and
  * begin again. */
 #ifndef KUBE_SCHEDULER_H
@@ -25,15 +28,19 @@
 #include <yyjson.h>
 
 #include "base/attr.h"
+#include "base/buf.h"
+#include "kube/scheduler/config.h"
 #include "kvstore/types.h"
 
 struct sched;
 
 struct sched_options {
-    uint64_t seed;    /* of choices among equals */
-    const char *name; /* pods say whom they want in spec.schedulerName; NULL: default-scheduler */
+    uint64_t seed;                     /* of choices among equals */
+    const struct sched_config *config; /* borrowed; NULL: one default profile */
+    uint64_t backoff_ms;               /* after a pod's first failure, then doubled; 0: 1 s */
+    uint64_t backoff_max_ms;           /* 0: 10 s */
     /* Of how many nodes it looks for a place before it takes the best: 0: by the size of the
-     * cluster, as Kubernetes does; 100: all. */
+     * cluster, as Kubernetes does; 100: all. A profile may have its own. */
     unsigned percentage_of_nodes;
 };
 
@@ -53,6 +60,7 @@ enum sched_kind {
     SCHED_CSI_DRIVER,
     SCHED_CSI_NODE,
     SCHED_CAPACITY,
+    SCHED_ATTACHMENT,
     SCHED_STORAGE_CLASS,
     SCHED_VOLUME,
     SCHED_CLAIM,
@@ -83,6 +91,7 @@ enum sched_outcome {
     SCHED_BIND,    /* the pod goes to `node` */
     SCHED_FAILED,  /* no node takes it now; it will be tried again when that may have changed */
     SCHED_PREPARE, /* it will go to `node`, when its claims are bound as `choices` say */
+    SCHED_ASK,     /* `extender` has to be asked `verb`, and sched_answer called */
 };
 
 /* What a claim gets that has waited for its first pod. */
@@ -101,9 +110,13 @@ struct sched_decision {
     enum sched_outcome outcome;
     struct kvs_view pod; /* "namespace/name" */
     struct kvs_view uid;
-    struct kvs_view node;    /* BIND: where to; FAILED: nominated, as the pod's status should say */
-    bool renominate;         /* FAILED: the status says something else than `node` until now */
-    struct kvs_view message; /* FAILED: "0/3 nodes are available: ..." */
+    const struct sched_profile *profile;
+    const struct sched_extender *extender; /* ASK: whom; BIND: who binds, NULL: the API server */
+    enum sched_verb verb;                  /* ASK */
+    bool is_error;        /* FAILED: not for lack of a node; it is tried again after its backoff */
+    struct kvs_view node; /* BIND: where to; FAILED: nominated, as the pod's status should say */
+    bool renominate;      /* FAILED: the status says something else than `node` until now */
+    struct kvs_view message;            /* FAILED: "0/3 nodes are available: ..." */
     const struct sched_choice *choices; /* PREPARE: what nobody sees to yet; may be none */
     size_t n_choices;
     const struct sched_victim *victims;
@@ -119,6 +132,24 @@ KVS_MUST_USE int sched_next(struct sched *s,
                             uint64_t now_ms,
                             struct sched_decision *ret_decision,
                             bool *ret_decided);
+
+/* The JSON of an object, valid during the call; empty if it has gone. */
+typedef struct kvs_view sched_object_fn(void *ctx, enum sched_kind kind, struct kvs_view key);
+
+/* After a decision to ask: appends the body of the request. Out of memory marks the buffer. */
+void sched_question_write(const struct sched *s,
+                          sched_object_fn *object,
+                          void *ctx,
+                          struct buf *to);
+
+/* The body of the extender's answer; or, if `failure` is not empty, why there is none. The next
+ * sched_next goes on with the same pod. KVS_E_NOMEM. */
+KVS_MUST_USE int sched_answer(struct sched *s, struct kvs_view body, struct kvs_view failure);
+
+/* Of an extender's answer to a binding: KVS_E_INVALID, with the reason appended to `why`, if the
+ * pod is not bound. KVS_E_NOMEM. */
+KVS_MUST_USE int
+sched_binding_check(const struct sched_extender *e, struct kvs_view body, struct buf *why);
 
 /* The binding, or the preparation, did not happen: the pod is given back and tried again, later.
  * Nothing if the pod has gone meanwhile or is another one. KVS_E_NOMEM. */

@@ -17,6 +17,7 @@
 #include "base/map.h"
 #include "base/rand.h"
 #include "kube/cache/keymap.h"
+#include "kube/scheduler/extender.h"
 #include "kube/scheduler/pointers.h"
 #include "kube/scheduler/queue.h"
 #include "kube/scheduler/scheduler.h"
@@ -40,7 +41,10 @@ KVS_MUST_USE static inline int sched_keep(struct kube_keymap *map, struct kvs_vi
 
 struct sched {
     struct rng rng;
-    char *name; /* that pods want in spec.schedulerName */
+    const struct sched_config *config;
+    struct sched_config *own_config; /* if none was given */
+    uint64_t backoff_ms;
+    uint64_t backoff_max_ms;
     unsigned percentage_of_nodes;
     uint64_t changes; /* counts everything that may change a decision */
     uint64_t epoch;   /* counts what makes all plans worthless */
@@ -77,9 +81,11 @@ struct sched {
         csi_drivers;              /* struct sched_driver: those that say how much room they have */
     struct kube_keymap csi_nodes; /* struct sched_limits */
     struct kube_keymap capacities;
-    bool volumes_moved;      /* pods that wait for their claims have to be looked at */
-    struct list preparing;   /* struct sched_prepared: these pods */
-    struct tally priorities; /* pods on nodes, by priority */
+    struct kube_keymap attachments;
+    struct kube_keymap attached; /* the same, by node */
+    bool volumes_moved;          /* pods that wait for their claims have to be looked at */
+    struct list preparing;       /* struct sched_prepared: these pods */
+    struct tally priorities;     /* pods on nodes, by priority */
 
     struct sched_reason *verdicts;
     size_t n_verdicts;
@@ -104,7 +110,8 @@ struct sched {
     size_t found_max;
     struct pointers best;     /* struct sched_node */
     struct pointers wanted;   /* struct sched_volume: of the pod's claims */
-    struct pointers counted;  /* likewise, while volumes of a node are counted */
+    struct pointers zoned;    /* those of them that have labels of zones or regions */
+    struct pointers counted;  /* volumes and claims, while those of a node are counted */
     struct sched_want *wants; /* of its claims that are not bound yet, the smallest first */
     size_t n_wants;
     size_t wants_max;
@@ -118,6 +125,11 @@ struct sched {
     struct sched_victim *victim_list;
     struct kvs_view *displaced_list;
     struct buf scratch;
+    struct pointers candidates; /* struct sched_candidate: for extenders to choose among */
+    struct sched_question question;
 };
+
+/* A decision with all that depends on the pod alone. */
+struct sched_decision sched_decision_of(const struct sched *s, const struct sched_pod *pod);
 
 #endif

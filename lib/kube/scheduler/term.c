@@ -85,6 +85,7 @@ void sched_term_unref(struct sched *s, struct sched_term *t)
     }
     tally_fini(&t->against);
     tally_fini(&t->wishes);
+    tally_fini(&t->near);
     sched_topology_unref(s, t->topology);
     sched_selector_unref(t->selector);
     kvs_free((void *)t->key.data);
@@ -120,6 +121,7 @@ int sched_wish_count(const struct sched_wish *w, const struct sched_node *n, int
     case SCHED_APART:
         return tally_add(&w->term->against, domain, amount);
     case SCHED_NEAR:
+        return tally_add(&w->term->near, domain, amount);
     case SCHED_LIKES:
         return tally_add(&w->term->wishes, domain, amount * w->weight);
     case SCHED_DISLIKES:

@@ -1,6 +1,8 @@
 #include "kube/scheduler/scheduler_int.h"
 #include "kube/scheduler/verdict.h"
 
+#include <stdarg.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -25,6 +27,17 @@ static const struct sched_reason verdict_fixed[SCHED_SAID_COUNT] = {
                                   .plugin = SCHED_PLUGIN_AFFINITY},
     [SCHED_SAID_NOT_NAMED] = {.text = SAYS("node(s) didn't satisfy plugin(s) [NodeAffinity]"),
                               .plugin = SCHED_PLUGIN_AFFINITY},
+    [SCHED_SAID_ENFORCED] = {.text = SAYS("node(s) didn't match scheduler-enforced node affinity"),
+                             .plugin = SCHED_PLUGIN_AFFINITY},
+    [SCHED_SAID_DISK] = {.text = SAYS("node(s) had no available disk"),
+                         .plugin = SCHED_PLUGIN_RESTRICTIONS,
+                         .resolvable = true},
+    [SCHED_SAID_ONE_POD] = {.text = SAYS("node has pod using PersistentVolumeClaim with the same "
+                                         "name and ReadWriteOncePod access mode"),
+                            .plugin = SCHED_PLUGIN_RESTRICTIONS,
+                            .resolvable = true},
+    [SCHED_SAID_ZONE] = {.text = SAYS("node(s) had no available volume zone"),
+                         .plugin = SCHED_PLUGIN_ZONE},
     [SCHED_SAID_PORTS] = {.text =
                               SAYS("node(s) didn't have free ports for the requested pod ports"),
                           .plugin = SCHED_PLUGIN_PORTS,
@@ -40,7 +53,7 @@ static const struct sched_reason verdict_fixed[SCHED_SAID_COUNT] = {
     [SCHED_SAID_UNBOUND] = {.text = SAYS("pod has unbound immediate PersistentVolumeClaims"),
                             .plugin = SCHED_PLUGIN_VOLUMES},
     [SCHED_SAID_VOLUME_LIMIT] = {.text = SAYS("node(s) exceed max volume count"),
-                                 .plugin = SCHED_PLUGIN_VOLUMES,
+                                 .plugin = SCHED_PLUGIN_LIMITS,
                                  .resolvable = true},
     [SCHED_SAID_NO_ROOM] = {.text = SAYS("node(s) did not have enough free storage"),
                             .plugin = SCHED_PLUGIN_VOLUMES},
@@ -151,6 +164,21 @@ int sched_verdict_get(struct sched *s,
                                     .resolvable = resolvable};
     *ret_verdict = (sched_verdict)s->n_verdicts++;
     return 0;
+}
+
+int sched_verdict_say(struct sched *s,
+                      enum sched_plugin_id plugin,
+                      sched_verdict *ret_verdict,
+                      const char *format,
+                      ...)
+{
+    char text[1024]; /* as much as an event has */
+    va_list args;
+
+    va_start(args, format);
+    (void)vsnprintf(text, sizeof text, format, args);
+    va_end(args);
+    return sched_verdict_get(s, plugin, false, view_make(text, strlen(text) + 1), ret_verdict);
 }
 
 /* ---- in words ---- */

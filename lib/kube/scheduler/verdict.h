@@ -17,7 +17,11 @@ enum sched_said {
     SCHED_SAID_NODE_AFFINITY,
     SCHED_SAID_NODE_CONFLICT,
     SCHED_SAID_NOT_NAMED,
+    SCHED_SAID_ENFORCED,
     SCHED_SAID_PORTS,
+    SCHED_SAID_DISK,
+    SCHED_SAID_ONE_POD,
+    SCHED_SAID_ZONE,
     SCHED_SAID_NO_VOLUMES,
     SCHED_SAID_LOST_VOLUME,
     SCHED_SAID_VOLUME_AFFINITY,
@@ -40,12 +44,16 @@ enum sched_plugin_id {
     SCHED_PLUGIN_AFFINITY,
     SCHED_PLUGIN_PORTS,
     SCHED_PLUGIN_FIT,
+    SCHED_PLUGIN_RESTRICTIONS,
+    SCHED_PLUGIN_LIMITS,
     SCHED_PLUGIN_VOLUMES,
+    SCHED_PLUGIN_ZONE,
     SCHED_PLUGIN_SPREAD,
     SCHED_PLUGIN_INTERPOD,
     SCHED_PLUGIN_BALANCED,
     SCHED_PLUGIN_IMAGES,
     SCHED_PLUGIN_COUNT,
+    SCHED_PLUGIN_EXTENDER = SCHED_PLUGIN_COUNT, /* only in verdicts */
 };
 
 struct sched_reason {
@@ -66,6 +74,15 @@ KVS_MUST_USE int sched_verdict_get(struct sched *s,
                                    bool resolvable,
                                    struct kvs_view text,
                                    sched_verdict *ret_verdict);
+
+/* A verdict with one reason, which preemption cannot resolve. KVS_E_NOMEM. */
+KVS_MUST_USE int KVS_PRINTF(4, 5) sched_verdict_say(struct sched *s,
+                                                    enum sched_plugin_id plugin,
+                                                    sched_verdict *ret_verdict,
+                                                    const char *format,
+                                                    ...);
+/* For "%.*s". */
+#define VIEW_ARGS(view) (int)(view).len, (view).len > 0 ? (const char *)(view).data : ""
 
 /* Forgets those that are not fixed, if there are very many: before a pod is looked at. */
 void sched_verdicts_prune(struct sched *s);

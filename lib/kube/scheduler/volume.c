@@ -1,6 +1,7 @@
 /* Claims, volumes and their classes, as far as a pod has to wait for them or goes where they are.
  */
 #include "base/view.h"
+#include "kube/meta/object_meta.h"
 #include "kube/json/edit.h"
 #include "kube/scheduler/related.h"
 #include "kube/scheduler/scheduler_int.h"
@@ -23,6 +24,8 @@ static struct kvs_view text_keep(struct texts *t, struct kvs_view text)
 
 /* --- claims --- */
 
+enum { VOLUME_ONCE_POD = 1 << 3 }; /* among the modes of volume/face.c */
+
 static void claim_free(struct sched_claim *c)
 {
     if (c != NULL) {
@@ -34,6 +37,7 @@ static void claim_free(struct sched_claim *c)
 int sched_claim_apply(struct sched *s, struct kvs_view key, yyjson_mut_val *object)
 {
     struct kvs_view phase = kube_json_get_str(kube_json_get(object, "status"), "phase");
+    struct kvs_view owner = kube_json_get_str(kube_meta_controller(object), "uid");
     struct sched_claim *c;
     struct texts texts;
 
@@ -42,17 +46,19 @@ int sched_claim_apply(struct sched *s, struct kvs_view key, yyjson_mut_val *obje
     if (object == NULL) {
         return 0;
     }
-    c = kvs_calloc(1, sizeof *c + key.len);
+    c = kvs_calloc(1, sizeof *c + key.len + owner.len);
     if (c == NULL) {
         return KVS_E_NOMEM;
     }
     texts.at = (char *)(c + 1);
     c->key = text_keep(&texts, key);
+    c->owner = text_keep(&texts, owner);
     c->lost = view_equal_str(phase, "Lost");
     if (claim_face_new(object, &c->face) != 0 || sched_keep(&s->claims, c->key, c) != 0) {
         claim_free(c);
         return KVS_E_NOMEM;
     }
+    c->for_one_pod = (c->face->modes & VOLUME_ONCE_POD) != 0;
     /* Named and not yet bound is not bound. */
     c->volume = view_equal_str(phase, "Bound") ? c->face->volume : view_make("", 0);
     return 0;

@@ -19,7 +19,7 @@ cases:
   - case: a claim that has lost its volume
     objects: [{kind: PersistentVolumeClaim, metadata: {name: data, namespace: default}, spec: {volumeName: pv}, status: {phase: Lost}}]
     pod: {spec: {volumes: [{name: v, persistentVolumeClaim: {claimName: data}}]}}
-    why: persistentvolumeclaim "data" bound to non-existent persistentvolume ""
+    why: persistentvolumeclaim "data" bound to non-existent persistentvolume "pv"
   - case: a bound claim
     objects: [{kind: PersistentVolume, metadata: {name: pv}, spec: {}}, {kind: PersistentVolumeClaim, metadata: {name: data, namespace: default}, spec: {volumeName: pv}, status: {phase: Bound}}]
     pod: {spec: {volumes: [{name: v, persistentVolumeClaim: {claimName: data}}]}}
@@ -35,13 +35,13 @@ cases:
   - case: a bound claim whose volume has gone
     objects: [{kind: PersistentVolumeClaim, metadata: {name: data, namespace: default}, spec: {volumeName: pv}, status: {phase: Bound}}]
     pod: {spec: {volumes: [{name: v, persistentVolumeClaim: {claimName: data}}]}}
-    why: 2 node(s) unavailable due to one or more pvc(s) bound to non-existent pv(s)
+    why: persistentvolume "pv" not found
   - case: a claim that waits for its first pod
     objects: [{kind: StorageClass, metadata: {name: local}, volumeBindingMode: WaitForFirstConsumer}, {kind: PersistentVolumeClaim, metadata: {name: data, namespace: default}, spec: {storageClassName: local}, status: {phase: Pending}}]
     pod: {spec: {volumes: [{name: v, persistentVolumeClaim: {claimName: data}}]}}
     why: 2 node(s) didn't find available persistent volumes to bind
   - case: an ephemeral volume
-    objects: [{kind: PersistentVolume, metadata: {name: pv}, spec: {}}, {kind: PersistentVolumeClaim, metadata: {name: pod-v, namespace: default}, spec: {volumeName: pv}, status: {phase: Bound}}]
+    objects: [{kind: PersistentVolume, metadata: {name: pv}, spec: {}}, {kind: PersistentVolumeClaim, metadata: {name: pod-v, namespace: default, ownerReferences: [{uid: pod, controller: true}]}, spec: {volumeName: pv}, status: {phase: Bound}}]
     pod: {spec: {volumes: [{name: v, ephemeral: {volumeClaimTemplate: {spec: {}}}}]}}
     best: [a, b]
   - {case: volumes of other kinds, pod: {spec: {volumes: [{name: v, emptyDir: {}}, {name: w, configMap: {name: x}}]}}, best: [a, b]}

@@ -52,6 +52,7 @@ struct driver_call *driver_call_new(struct sched_driver *d,
     at = c->texts;
     c->driver = d;
     c->kind = kind;
+    c->profile = by->profile;
     c->pod = keep(&at, pod);
     c->uid = keep(&at, uid);
     c->node = keep(&at, by->node);
@@ -124,9 +125,8 @@ static void post(struct driver_call *c, enum said what, struct kvs_view message)
         .action = view_str(said[what].action)};
 
     control_split_key(c->pod, &event.about.namespace, &event.about.name);
-    if (c->driver->events != NULL) {
-        control_events_post(c->driver->events, &event);
-    }
+    control_events_post(c->driver->events[c->profile - c->driver->options.sched.config->profiles],
+                        &event);
 }
 
 static void post_text(struct driver_call *c, enum said what, struct buf *text)
@@ -161,10 +161,7 @@ static void place_lost(struct driver_call *c, const char *what)
     struct buf text;
 
     d->n_refused++;
-    if (d->sched != NULL &&
-        sched_unbind(d->sched, c->pod, c->uid, clock_ms(d->options.clock)) != 0) {
-        driver_restart(d);
-    }
+    driver_tell(d, false, c->pod, c->uid);
     if (c->call.status == 0 && c->call.code != NOT_FOUND) {
         buf_init(&text);
         buf_append_str(&text, what);
@@ -173,16 +170,11 @@ static void place_lost(struct driver_call *c, const char *what)
     }
 }
 
-static void bind_ended(struct driver_call *c)
+static void bound(struct driver_call *c)
 {
-    struct sched_driver *d = c->driver;
     struct buf text;
 
-    if (!kube_call_is_ok(&c->call)) {
-        place_lost(c, "binding rejected: running Bind plugin \"DefaultBinder\": ");
-        return;
-    }
-    d->n_scheduled++;
+    c->driver->n_scheduled++;
     buf_init(&text);
     buf_append_str(&text, "Successfully assigned ");
     buf_append_view(&text, c->pod);
@@ -194,12 +186,7 @@ static void bind_ended(struct driver_call *c)
 /* The pod that needed the room looks again. */
 static void victim_stays(struct driver_call *c)
 {
-    struct sched_driver *d = c->driver;
-
-    if (d->sched != NULL &&
-        sched_again(d->sched, c->by, c->by_uid, clock_ms(d->options.clock)) != 0) {
-        driver_restart(d);
-    }
+    driver_tell(c->driver, true, c->by, c->by_uid);
 }
 
 /* True if another call of the same struct is under way. */
@@ -251,7 +238,11 @@ static void call_ended(struct kube_call *call)
     d->written = call->revision > d->written ? call->revision : d->written;
     switch (c->kind) {
     case CALL_BIND:
-        bind_ended(c);
+        if (kube_call_is_ok(call)) {
+            bound(c);
+        } else {
+            place_lost(c, "binding rejected: running Bind plugin \"DefaultBinder\": ");
+        }
         break;
     case CALL_PREPARE:
         if (!kube_call_is_ok(call)) {
@@ -340,24 +331,25 @@ static bool tell_body(struct sched_driver *d,
                       struct buf *body)
 {
     struct kube_item *item = kube_cache_get(d->feeds[SCHED_POD].cache, decision->pod);
+    const char *reason = decision->is_error ? "SchedulerError" : "Unschedulable";
     char now[KUBE_TIME_TEXT_MAX];
     yyjson_mut_val *condition;
     yyjson_mut_val *pod;
     bool was_false;
 
-    if (item == NULL || driver_read(d, item, &pod) != 0) {
+    if (item == NULL || driver_read(d, item, &pod) != 0 ||
+        kube_json_get_str(kube_json_get(pod, "spec"), "nodeName").len > 0) {
         return false;
     }
     condition = scheduled_condition(pod);
     was_false = kube_json_is(condition, "status", "False");
-    if (was_false && !decision->renominate && kube_json_is(condition, "reason", "Unschedulable") &&
+    if (was_false && !decision->renominate && kube_json_is(condition, "reason", reason) &&
         view_equal(kube_json_get_str(condition, "message"), message)) {
         return false;
     }
     now_print(d, now);
     status_begin(body, decision->uid);
-    condition_append(body, "PodScheduled", "False", "Unschedulable", message,
-                     was_false ? NULL : now);
+    condition_append(body, "PodScheduled", "False", reason, message, was_false ? NULL : now);
     if (decision->renominate) {
         buf_append_str(body, ",\"nominatedNodeName\":");
         if (decision->node.len > 0) {
@@ -381,17 +373,12 @@ void driver_call_begun(struct driver_call *c, bool sent)
     }
 }
 
-static void carry_bind(struct sched_driver *d, const struct sched_decision *decision)
+void driver_bind(struct driver_call *c)
 {
-    struct driver_call *c = driver_call_new(d, CALL_BIND, decision->pod, decision->uid, decision);
     struct kvs_view namespace;
     struct kvs_view name;
     struct buf body;
 
-    if (c == NULL) {
-        driver_restart(d);
-        return;
-    }
     control_split_key(c->pod, &namespace, &name);
     buf_init(&body);
     buf_append_str(&body, "{\"apiVersion\":\"v1\",\"kind\":\"Binding\",\"metadata\":{\"name\":");
@@ -406,12 +393,27 @@ static void carry_bind(struct sched_driver *d, const struct sched_decision *deci
     driver_call_begun(c, call_send(c, "POST", "/binding", NULL, &body));
 }
 
+static void carry_bind(struct sched_driver *d, const struct sched_decision *decision)
+{
+    struct driver_call *c = driver_call_new(d, CALL_BIND, decision->pod, decision->uid, decision);
+
+    if (c == NULL) {
+        driver_restart(d);
+    } else {
+        driver_bind(c);
+    }
+}
+
 /* Upstream's limit for the text of an event. */
 static void message_cut(struct kvs_view message, struct buf *to)
 {
     static const char dots[] = " ...";
     size_t max = MESSAGE_MAX - (sizeof dots - 1);
 
+    while (message.len > MESSAGE_MAX && max > 0 &&
+           (((const uint8_t *)message.data)[max] & 0xc0) == 0x80) {
+        max--; /* not within a character */
+    }
     buf_append(to, message.data, message.len <= MESSAGE_MAX ? message.len : max);
     buf_append_str(to, message.len <= MESSAGE_MAX ? "" : dots);
 }
@@ -422,7 +424,8 @@ static void carry_failure(struct sched_driver *d, const struct sched_decision *d
     struct buf message;
     struct buf body;
 
-    d->n_unschedulable++;
+    d->n_refused += decision->is_error;
+    d->n_unschedulable += !decision->is_error;
     if (c == NULL) {
         return; /* It is told with the next attempt. */
     }
@@ -441,6 +444,24 @@ static void carry_failure(struct sched_driver *d, const struct sched_decision *d
     buf_fini(&message);
 }
 
+void driver_bound_by_extender(struct driver_call *c, struct kvs_view failure)
+{
+    const struct sched_decision failed = {.outcome = SCHED_FAILED,
+                                          .pod = c->pod,
+                                          .uid = c->uid,
+                                          .profile = c->profile,
+                                          .is_error = true,
+                                          .message = failure};
+
+    if (failure.len == 0) {
+        bound(c);
+    } else {
+        driver_tell(c->driver, false, c->pod, c->uid);
+        carry_failure(c->driver, &failed);
+    }
+    kvs_free(c);
+}
+
 static void carry_victim(struct sched_driver *d,
                          const struct sched_victim *victim,
                          const struct sched_decision *decision)
@@ -457,7 +478,7 @@ static void carry_victim(struct sched_driver *d,
     now_print(d, now);
     buf_init(&message);
     buf_init(&body);
-    buf_append_str(&message, d->options.name);
+    buf_append_str(&message, decision->profile->name);
     buf_append_str(&message, ": preempting to accommodate a higher priority pod");
     status_begin(&body, victim->uid);
     condition_append(&body, "DisruptionTarget", "True", "PreemptionByScheduler", buf_view(&message),
@@ -482,6 +503,14 @@ carry_displaced(struct sched_driver *d, struct kvs_view pod, const struct sched_
 
 void driver_carry_out(struct sched_driver *d, const struct sched_decision *decision)
 {
+    if (decision->outcome == SCHED_ASK) {
+        driver_ask(d, decision);
+        return;
+    }
+    if (decision->outcome == SCHED_BIND && decision->extender != NULL) {
+        driver_bind_by_extender(d, decision);
+        return;
+    }
     if (decision->outcome == SCHED_BIND) {
         carry_bind(d, decision);
         return;

@@ -6,6 +6,7 @@
 #include "base/assert.h"
 #include "base/attr.h"
 #include "base/metrics.h"
+#include "base/view.h"
 #include "kube/control/control.h"
 #include "kube/scheduler/driver/driver_int.h"
 
@@ -27,6 +28,7 @@ const char *const sched_driver_resources[] = {
     "csidrivers",
     "csinodes",
     "csistoragecapacities",
+    "volumeattachments",
     "storageclasses",
     "persistentvolumes",
     "persistentvolumeclaims",
@@ -129,6 +131,10 @@ static void driver_forget(struct sched_driver *d)
         kube_cache_watch_close(&d->feeds[i].watch);
     }
     d->watching = false;
+    d->consulting = false;
+    buf_fini(&d->postponed);
+    buf_init(&d->postponed);
+    driver_cut_questions(d);
     sched_free(d->sched);
     d->sched = NULL;
 }
@@ -141,10 +147,7 @@ void driver_restart(struct sched_driver *d)
 
 static int driver_load(struct sched_driver *d)
 {
-    const struct sched_options options = {.seed = d->options.seed,
-                                          .name = d->options.name,
-                                          .percentage_of_nodes = d->options.percentage_of_nodes};
-    int err = sched_new(&options, &d->sched);
+    int err = sched_new(&d->options.sched, &d->sched);
 
     for (size_t i = 0; err == 0 && i < SCHED_KIND_COUNT; i++) {
         list_init(&d->feeds[i].watch.node); /* closing is harmless from here on */
@@ -185,10 +188,47 @@ static bool driver_may_load(struct sched_driver *d)
 
 /* ---- turns ---- */
 
+static int tell_now(struct sched_driver *d, bool again, struct kvs_view pod, struct kvs_view uid)
+{
+    uint64_t now_ms = clock_ms(d->options.clock);
+
+    return again ? sched_again(d->sched, pod, uid, now_ms)
+                 : sched_unbind(d->sched, pod, uid, now_ms);
+}
+
+void driver_tell(struct sched_driver *d, bool again, struct kvs_view pod, struct kvs_view uid)
+{
+    if (d->consulting) {
+        buf_append_u8(&d->postponed, again);
+        buf_append_view(&d->postponed, pod);
+        buf_append_u8(&d->postponed, 0);
+        buf_append_view(&d->postponed, uid);
+        buf_append_u8(&d->postponed, 0);
+    } else if (d->sched != NULL && tell_now(d, again, pod, uid) != 0) {
+        driver_restart(d);
+    }
+}
+
+static int tell_postponed(struct sched_driver *d)
+{
+    int err = d->postponed.failed ? KVS_E_NOMEM : 0;
+
+    for (size_t at = 0; err == 0 && at < d->postponed.len;) {
+        const char *entry = (const char *)d->postponed.data + at;
+        struct kvs_view pod = view_str(entry + 1);
+        struct kvs_view uid = view_str(entry + pod.len + 2);
+
+        err = tell_now(d, *entry != 0, pod, uid);
+        at += pod.len + uid.len + 3;
+    }
+    buf_clear(&d->postponed);
+    return err;
+}
+
 static int driver_follow(struct sched_driver *d)
 {
     size_t budget = DRIVER_EVENTS_MAX;
-    int err = 0;
+    int err = tell_postponed(d);
 
     for (size_t i = 0; err == 0 && i < SCHED_KIND_COUNT; i++) {
         err = feed_follow(&d->feeds[i], &budget);
@@ -206,6 +246,7 @@ static int driver_decide(struct sched_driver *d)
     int err = 0;
 
     for (size_t i = 0; err == 0 && decided && d->n_calls < DRIVER_CALLS_MAX; i++) {
+        bool consulted = d->consulting;
         struct sched_decision decision;
 
         if (i == DRIVER_DECISIONS_MAX) {
@@ -214,10 +255,15 @@ static int driver_decide(struct sched_driver *d)
         }
         err = sched_next(d->sched, now_ms, &decision, &decided);
         if (err == 0 && decided) {
+            d->consulting = decision.outcome == SCHED_ASK;
             driver_carry_out(d, &decision);
         }
         if (d->sched == NULL) {
             return 0; /* It had to be given up, and begins again. */
+        }
+        if (consulted && !d->consulting) {
+            loop_hook_mark(&d->hook); /* First what has happened meanwhile. */
+            return err;
         }
     }
     return err;
@@ -248,7 +294,7 @@ static void driver_turn(struct loop_hook *h)
         }
         err = driver_load(d);
     }
-    err = err != 0 ? err : driver_follow(d);
+    err = err != 0 || d->consulting ? err : driver_follow(d);
     err = err != 0 ? err : driver_decide(d);
     if (err != 0) {
         log_warn(d->options.log, "restarting the scheduler", LOG_STR("why", kvs_strerror(err)));
@@ -290,25 +336,60 @@ void sched_driver_metrics(const struct sched_driver *d, struct buf *to)
 
 /* ---- life ---- */
 
+/* Closes the recorders of events, one after the other, and then frees all. */
+static void driver_free(void *ctx)
+{
+    struct sched_driver *d = ctx;
+    void (*cb)(void *ctx) = d->close_cb;
+    void *close_ctx = d->close_ctx;
+
+    if (d->n_events > 0) {
+        control_events_close(d->events[--d->n_events], driver_free, d);
+        return;
+    }
+    arena_fini(&d->arena);
+    buf_fini(&d->postponed);
+    kvs_free(d->events);
+    kvs_free(d);
+    if (cb != NULL) {
+        cb(close_ctx);
+    }
+}
+
+/* Each profile reports under its own name. */
+static int driver_open_events(struct sched_driver *d)
+{
+    const struct sched_config *config = d->options.sched.config;
+    struct control_events_options events = {.loop = d->options.loop,
+                                            .client = d->options.client,
+                                            .clock = d->options.clock,
+                                            .log = d->options.log,
+                                            .host = d->options.host,
+                                            .is_new_style = true};
+
+    d->events = kvs_calloc(config->n_profiles, sizeof(struct control_events *));
+    for (; d->events != NULL && d->n_events < config->n_profiles; d->n_events++) {
+        events.component = config->profiles[d->n_events].name;
+        if (control_events_open(&events, &d->events[d->n_events]) != 0) {
+            return KVS_E_NOMEM;
+        }
+    }
+    return d->events == NULL ? KVS_E_NOMEM : 0;
+}
+
 int sched_driver_open(const struct sched_driver_options *options, struct sched_driver **ret_driver)
 {
     struct sched_driver *d = kvs_calloc(1, sizeof *d);
-    const char *name = options->name != NULL ? options->name : "default-scheduler";
-    const struct control_events_options events = {.loop = options->loop,
-                                                  .client = options->client,
-                                                  .clock = options->clock,
-                                                  .log = options->log,
-                                                  .component = name,
-                                                  .host = options->host,
-                                                  .is_new_style = true};
 
     if (d == NULL) {
         return KVS_E_NOMEM;
     }
     d->options = *options;
-    d->options.name = name;
-    if (control_events_open(&events, &d->events) != 0) {
-        kvs_free(d);
+    arena_init(&d->arena, 0);
+    buf_init(&d->postponed);
+    list_init(&d->exchanges);
+    if (driver_open_events(d) != 0) {
+        driver_free(d);
         return KVS_E_NOMEM;
     }
     for (int i = 0; i < SCHED_KIND_COUNT; i++) {
@@ -320,7 +401,6 @@ int sched_driver_open(const struct sched_driver_options *options, struct sched_d
                                      control_resource(sched_kind_resource((enum sched_kind)i)));
         kvs_assert(f->cache != NULL); /* The client has to follow it. */
     }
-    arena_init(&d->arena, 0);
     loop_hook_init(options->loop, &d->hook, LOOP_PHASE_WORK, driver_turn);
     loop_timer_init(options->loop, &d->timer, driver_timer);
     loop_hook_mark(&d->hook);
@@ -328,42 +408,20 @@ int sched_driver_open(const struct sched_driver_options *options, struct sched_d
     return 0;
 }
 
-static void driver_free(void *ctx)
-{
-    struct sched_driver *d = ctx;
-    void (*cb)(void *ctx) = d->close_cb;
-    void *close_ctx = d->close_ctx;
-
-    arena_fini(&d->arena);
-    kvs_free(d);
-    if (cb != NULL) {
-        cb(close_ctx);
-    }
-}
-
-static void driver_maybe_closed(struct sched_driver *d)
-{
-    struct control_events *events = d->events;
-
-    if (d->closing && d->n_calls == 0 && events != NULL) {
-        d->events = NULL; /* Once. */
-        control_events_close(events, driver_free, d);
-    }
-}
-
+/* Closing counts as a call, so that this is the last one or comes before it. */
 static void driver_closed(struct loop_task *t)
 {
-    driver_maybe_closed(container_of(t, struct sched_driver, closed));
+    driver_call_ended(container_of(t, struct sched_driver, closed));
 }
 
 void driver_call_ended(struct sched_driver *d)
 {
     kvs_assert(d->n_calls > 0);
     d->n_calls--;
-    if (d->closing) {
-        driver_maybe_closed(d);
-    } else {
+    if (!d->closing) {
         loop_hook_mark(&d->hook);
+    } else if (d->n_calls == 0) {
+        driver_free(d);
     }
 }
 
@@ -379,6 +437,7 @@ void sched_driver_close(struct sched_driver *d, void (*cb)(void *ctx), void *ctx
     }
     loop_timer_stop(&d->timer);
     loop_hook_fini(&d->hook);
+    d->n_calls++;
     loop_task_init(&d->closed, driver_closed);
     loop_task_post(d->options.loop, &d->closed);
 }

@@ -13,6 +13,8 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "kube/client/client.h"
+#include "kube/scheduler/driver/links.h"
+#include "kube/scheduler/scheduler.h"
 #include "loop/loop.h"
 
 struct sched_driver;
@@ -21,11 +23,10 @@ struct sched_driver_options {
     struct loop *loop;
     struct kube_client *client; /* its caches are loaded; it follows sched_driver_resources */
     const struct clock *clock;
-    struct log *log; /* may be NULL */
-    uint64_t seed;
-    const char *name;             /* that pods ask for; NULL: default-scheduler; borrowed */
-    unsigned percentage_of_nodes; /* as in struct sched_options */
-    const char *host;             /* of events; may be NULL; borrowed */
+    struct log *log;                 /* may be NULL */
+    struct sched_options sched;      /* with a config */
+    const struct sched_links *links; /* to the extenders of that config */
+    const char *host;                /* of events; may be NULL; borrowed */
 };
 
 /* The resources that the client has to follow, by their plural names, ended by NULL. */

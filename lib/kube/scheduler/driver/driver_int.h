@@ -23,7 +23,11 @@ struct sched_driver {
     struct arena arena; /* of one object at a time */
     struct loop_hook hook;
     struct loop_timer timer;
-    struct control_events *events;
+    struct control_events **events; /* for each profile */
+    size_t n_events;                /* that are open */
+    bool consulting;             /* from a question to an extender until the pod's final decision */
+    struct buf postponed;        /* what ended calls have to tell meanwhile: see driver_tell */
+    struct list exchanges;       /* with extenders, under way */
     uint64_t n_scheduled;        /* since it was opened: bound, */
     uint64_t n_unschedulable;    /* no node for it, */
     uint64_t n_refused;          /* the binding was refused */
@@ -57,6 +61,7 @@ struct driver_call {
     struct kube_call call;
     struct sched_driver *driver;
     enum call_kind kind;
+    const struct sched_profile *profile;
     struct kvs_view pod; /* "namespace/name" */
     struct kvs_view uid;
     struct kvs_view node;
@@ -82,6 +87,20 @@ void driver_call_begun(struct driver_call *c, bool sent);
 
 /* Gives the pod's claims what the decision says. */
 void driver_prepare(struct sched_driver *d, const struct sched_decision *decision);
+
+/* Asks the extender, or has it bind the pod: extender.c. */
+void driver_ask(struct sched_driver *d, const struct sched_decision *decision);
+void driver_bind_by_extender(struct sched_driver *d, const struct sched_decision *decision);
+/* Ends the questions that are under way; their callbacks come later. */
+void driver_cut_questions(struct sched_driver *d);
+
+/* Of a CALL_BIND: sends it to the API server; or ends it as an extender has said, with an empty
+ * `failure` if the pod is bound. Each moves the call. */
+void driver_bind(struct driver_call *c);
+void driver_bound_by_extender(struct driver_call *c, struct kvs_view failure);
+
+/* sched_again, or else sched_unbind; later, if an extender is being consulted. */
+void driver_tell(struct sched_driver *d, bool again, struct kvs_view pod, struct kvs_view uid);
 
 /* A call has ended. */
 void driver_call_ended(struct sched_driver *d);
