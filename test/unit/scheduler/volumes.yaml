@@ -41,7 +41,7 @@ cases:
     pod: {spec: {volumes: [{name: v, persistentVolumeClaim: {claimName: data}}]}}
     why: 2 node(s) didn't find available persistent volumes to bind
   - case: an ephemeral volume
-    objects: [{kind: PersistentVolume, metadata: {name: pv}, spec: {}}, {kind: PersistentVolumeClaim, metadata: {name: pod-v, namespace: default, ownerReferences: [{uid: pod, controller: true}]}, spec: {volumeName: pv}, status: {phase: Bound}}]
+    objects: [{kind: PersistentVolume, metadata: {name: pv}, spec: {}}, {kind: PersistentVolumeClaim, metadata: {name: pod-v, namespace: default, ownerReferences: [{uid: uid, controller: true}]}, spec: {volumeName: pv}, status: {phase: Bound}}]
     pod: {spec: {volumes: [{name: v, ephemeral: {volumeClaimTemplate: {spec: {}}}}]}}
     best: [a, b]
   - {case: volumes of other kinds, pod: {spec: {volumes: [{name: v, emptyDir: {}}, {name: w, configMap: {name: x}}]}}, best: [a, b]}
