@@ -5,8 +5,9 @@
  *   ROOT/pods/UID/volumes/kubernetes.io~csi/NAME/mount        the same, published for one pod; the
  *                                                             device itself with volumeMode Block
  *
- * A file vol_data.json beside each mount says what it is of. These files, and the kernel's list of
- * mounts, are all that is known of mounted volumes: a kubelet that starts goes on from there. */
+ * A file vol_data.json beside each mount says what it is of, and whether the calls for it have
+ * succeeded. These files, and the kernel's list of mounts, are all that is known of mounted
+ * volumes: a kubelet that starts goes on from there. */
 #ifndef KUBELET_CSI_H
 #define KUBELET_CSI_H
 
@@ -67,6 +68,7 @@ struct csi_note {
     struct kvs_view handle;
     bool is_inline;
     bool is_attached; /* by a controller, which has to know that it is in use */
+    bool is_pending; /* the last call for it has not succeeded; what is mounted may be incomplete */
 };
 
 /* Those of one pod, or of all if `uid` is NULL; the arena's. */
@@ -88,8 +90,11 @@ KVS_MUST_USE int csi_note_write(const struct kubelet *k,
                                 const char *folder,
                                 const struct csi_source *source,
                                 bool attached,
+                                bool pending,
                                 const char *uid,
                                 struct kvs_error *error);
+/* The driver has mounted FOLDER/MOUNT, and its call has succeeded. */
+bool csi_is_ready(const char *folder, const char *mount);
 /* Removes the folder with the mount, which is empty. False: something is still mounted, or in it;
  * it stays then. */
 bool csi_folder_remove(const char *folder, const char *mount);

@@ -139,7 +139,7 @@ static void expand(struct growth *g)
 
     csi_pod_folder(k, g->pod->worker->uid, g->source.name, folder);
     (void)snprintf(path, sizeof path, "%s/mount", folder);
-    if (p == NULL || (p->can & 1U << CSI_CAN_EXPAND) == 0 || !csi_is_mounted(path, false) ||
+    if (p == NULL || (p->can & 1U << CSI_CAN_EXPAND) == 0 || !csi_is_ready(folder, "mount") ||
         kube_quantity_parse(size_of(g), &size, NULL) != 0 ||
         csi_read_capability(&g->source, p->can, -1, &g->arena, &request.volume_capability) != 0) {
         next_claim(g);

@@ -1,10 +1,11 @@
 /* Mounts the volumes that a pod has of CSI drivers, one after the other. For each:
  *
  *   CSIDriver --> vol_data.json --> in use, attached --> secrets, tokens --> its turn -->
- *   NodeStageVolume --> NodePublishVolume --> the pod's group
+ *   NodeStageVolume --> NodePublishVolume --> the pod's group --> vol_data.json: done
  *
  * A step does its part at once (true), or begins it and goes on when that is done. What fails ends
- * all; the worker tries again, and what is mounted by then is skipped. */
+ * all; the worker tries again, and skips what is done by then. A mount alone proves nothing:
+ * drivers mount first and fill or resize the volume afterwards. */
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
@@ -19,7 +20,7 @@
 #include "kube/meta/object_meta.h"
 #include "kube/volume/csi.h"
 
-enum { N_STEPS = 11, ATTACH_MS = 2 * 60 * 1000, WHY_BYTES = 1024, NOT_FOUND = 404, TOKEN_S = 3600 };
+enum { N_STEPS = 12, ATTACH_MS = 2 * 60 * 1000, WHY_BYTES = 1024, NOT_FOUND = 404, TOKEN_S = 3600 };
 
 struct csi_mounts {
     struct list node; /* of k->csi.mounts */
@@ -183,21 +184,29 @@ static struct plugin *driver_of(struct csi_mounts *m, const char *what)
     return p;
 }
 
-static bool step_note(struct csi_mounts *m)
+/* False: all has ended. */
+static bool note_published(struct csi_mounts *m, bool pending)
 {
     struct kvs_error error = {0};
     char folder[PATH_BYTES];
 
-    if (driver_of(m, "MountVolume.SetUp") == NULL) {
-        return false;
-    }
     csi_pod_folder(m->kubelet, m->pod->worker->uid, m->source.name, folder);
-    if (csi_note_write(m->kubelet, folder, &m->source, m->driver.attaches, m->pod->worker->uid,
-                       &error) != 0) {
+    if (csi_note_write(m->kubelet, folder, &m->source, m->driver.attaches, pending,
+                       m->pod->worker->uid, &error) != 0) {
         mounts_fail(m, "MountVolume.SetUp", "%s", error.msg);
         return false;
     }
     return true;
+}
+
+static bool step_note(struct csi_mounts *m)
+{
+    return driver_of(m, "MountVolume.SetUp") != NULL && (m->again || note_published(m, true));
+}
+
+static bool step_done(struct csi_mounts *m)
+{
+    return m->again || note_published(m, false);
 }
 
 /* --- attached --------------------------------------------------------------------------------- */
@@ -453,9 +462,14 @@ static bool step_turn(struct csi_mounts *m)
 static void staged(void *ctx, const struct csi_result *result)
 {
     struct csi_mounts *m = ctx;
+    struct kvs_error error = {0};
+    char folder[PATH_BYTES];
 
+    csi_stage_folder(m->kubelet, m->source.driver, m->source.handle, folder);
     if (result->status != RPC_OK) {
         fail_call(m, "MountVolume.MountDevice", result);
+    } else if (csi_note_write(m->kubelet, folder, &m->source, false, false, NULL, &error) != 0) {
+        mounts_fail(m, "MountVolume.MountDevice", "%s", error.msg);
     } else {
         m->step++;
         go(m);
@@ -482,10 +496,10 @@ static bool step_stage(struct csi_mounts *m)
     }
     csi_stage_folder(m->kubelet, m->source.driver, m->source.handle, folder);
     (void)snprintf(m->stage, sizeof m->stage, "%.1000s/globalmount", folder);
-    if (csi_is_mounted(m->stage, false)) {
+    if (csi_is_ready(folder, "globalmount")) {
         return true;
     }
-    if (csi_note_write(m->kubelet, folder, &m->source, false, NULL, &error) != 0 ||
+    if (csi_note_write(m->kubelet, folder, &m->source, false, true, NULL, &error) != 0 ||
         folder_make(m->stage, 0750, &error) != 0) {
         mounts_fail(m, "MountVolume.MountDevice", "%s", error.msg);
     } else if (csi_read_pairs(kube_json_get(m->source.source, "volumeAttributes"), &m->arena,
@@ -575,7 +589,7 @@ static bool step_own(struct csi_mounts *m)
 
 static bool (*const steps[N_STEPS])(struct csi_mounts *m) = {
     step_driver, step_note, step_attached, step_attachment, step_stage_secret, step_publish_secret,
-    step_tokens, step_turn, step_stage,    step_publish,    step_own,
+    step_tokens, step_turn, step_stage,    step_publish,    step_own,          step_done,
 };
 
 /* The volume that the pod claims, as it was found when its link was made; NULL: none. */
@@ -603,7 +617,7 @@ static bool next_volume(struct csi_mounts *m)
         }
         csi_pod_folder(m->kubelet, m->pod->worker->uid, m->source.name, folder);
         (void)snprintf(m->target, sizeof m->target, "%.1000s/mount", folder);
-        if (csi_is_mounted(m->target, false) == m->again) {
+        if (csi_is_ready(folder, "mount") == m->again) {
             return true;
         }
     }

@@ -18,6 +18,7 @@ enum { NOTE_MAX = 64 * 1024, MOUNT_POINT_FIELD = 4 };
 
 #define VOLUMES   "volumes/kubernetes.io~csi"
 #define NOTE_FILE "vol_data.json"
+#define PENDING   "keelsonPending" /* Kubernetes ignores it */
 
 /* --- paths ------------------------------------------------------------------------------------ */
 
@@ -131,6 +132,7 @@ int csi_note_write(const struct kubelet *k,
                    const char *folder,
                    const struct csi_source *source,
                    bool attached,
+                   bool pending,
                    const char *uid,
                    struct kvs_error *error)
 {
@@ -148,6 +150,9 @@ int csi_note_write(const struct kubelet *k,
         add(&text, "attachmentID", view_str(id));
     }
     add(&text, "driverName", source->driver);
+    if (pending) {
+        add(&text, PENDING, view_str("true"));
+    }
     if (uid != NULL) {
         add(&text, "nodeName", node);
         add(&text, "specVolID", source->name);
@@ -182,11 +187,27 @@ static struct csi_note *read_note(const char *folder, struct arena *arena)
         note->folder = arena_strndup(arena, folder, strlen(folder));
         note->driver = kube_json_get_str(root, "driverName");
         note->handle = kube_json_get_str(root, "volumeHandle");
+        note->is_pending = kube_json_get(root, PENDING) != NULL;
         note->is_inline = kube_json_is(root, "volumeLifecycleMode", "Ephemeral");
         note->is_attached = !note->is_inline && kube_json_get(root, "attachmentID") != NULL;
     }
     buf_fini(&text);
     return note != NULL && note->folder != NULL && note->handle.len > 0 ? note : NULL;
+}
+
+bool csi_is_ready(const char *folder, const char *mount)
+{
+    const struct csi_note *note;
+    char path[PATH_BYTES + 32];
+    struct arena arena;
+    bool ready;
+
+    (void)snprintf(path, sizeof path, "%s/%s", folder, mount);
+    arena_init(&arena, 0);
+    note = read_note(folder, &arena);
+    ready = note != NULL && !note->is_pending && csi_is_mounted(path, false);
+    arena_fini(&arena);
+    return ready;
 }
 
 static const struct csi_note *notes_of_pod(const struct kubelet *k,

@@ -123,6 +123,8 @@ static void release_unpublished(void *ctx, const struct csi_result *result)
 {
     struct csi_release *r = ctx;
     struct plugin *p = plugins_find(r->kubelet, r->note->driver);
+    const struct csi_source source = {.driver = r->note->driver, .handle = r->note->handle};
+    struct kvs_error error = {0};
     char path[PATH_BYTES + 16];
     struct stat st;
 
@@ -136,6 +138,8 @@ static void release_unpublished(void *ctx, const struct csi_result *result)
         release_folders(r);
     } else if (p == NULL) {
         release_fail(r, "its driver is not registered");
+    } else if (csi_note_write(r->kubelet, r->stage, &source, false, true, NULL, &error) != 0) {
+        release_fail(r, error.msg); /* after a failed call, the next pod has to stage it again */
     } else {
         csi_call(p->driver, CSI_UNSTAGE,
                  &(Csi__NodeUnstageVolumeRequest){.volume_id = r->note->handle.data,

@@ -34,26 +34,46 @@ struct plugin *plugins_find(struct kubelet *k, struct kvs_view driver)
 
 /* --- the end of a registration ---------------------------------------------------------------- */
 
-static void plugin_notified(void *ctx, const struct csi_result *result)
+static void plugin_retry_later(struct plugin *p)
+{
+    unsigned doublings = p->failures < RETRY_DOUBLINGS ? p->failures : RETRY_DOUBLINGS;
+
+    p->failures++;
+    loop_timer_start(&p->retry, (uint64_t)RETRY_MS << doublings);
+}
+
+static void plugin_refused(void *ctx, const struct csi_result *result)
 {
     (void)ctx;
-    (void)result; /* it sees by itself whether it is used */
+    (void)result; /* it is asked again anyway */
 }
 
 void plugin_refuse(struct plugin *p, const char *why)
 {
-    unsigned doublings = p->failures < RETRY_DOUBLINGS ? p->failures : RETRY_DOUBLINGS;
-
     if (p->state == PLUGIN_GONE) {
         return;
     }
     log_warn(p->kubelet->log, "a plugin is not registered", LOG_STR("socket", p->path),
              LOG_STR("why", why));
     p->state = PLUGIN_NEW;
-    p->failures++;
     csi_call(p->registration, CSI_NOTIFY, &(Plugin__RegistrationStatus){.error = why}, ANSWER_MS,
-             plugin_notified, NULL);
-    loop_timer_start(&p->retry, (uint64_t)RETRY_MS << doublings);
+             plugin_refused, NULL);
+    plugin_retry_later(p);
+}
+
+static void plugin_notified(void *ctx, const struct csi_result *result)
+{
+    struct plugin *p = ctx;
+
+    if (result->status != RPC_OK && p->state == PLUGIN_TOLD) {
+        plugin_retry_later(p);
+    }
+}
+
+static void plugin_notify(struct plugin *p)
+{
+    csi_call(p->registration, CSI_NOTIFY, &(Plugin__RegistrationStatus){.plugin_registered = true},
+             ANSWER_MS, plugin_notified, p);
 }
 
 void plugin_accepted(struct plugin *p)
@@ -61,8 +81,7 @@ void plugin_accepted(struct plugin *p)
     p->state = PLUGIN_TOLD;
     p->failures = 0;
     log_info(p->kubelet->log, "a storage driver is registered", LOG_STR("driver", p->member.name));
-    csi_call(p->registration, CSI_NOTIFY, &(Plugin__RegistrationStatus){.plugin_registered = true},
-             ANSWER_MS, plugin_notified, NULL);
+    plugin_notify(p);
 }
 
 /* True if a call has failed, or nobody wants to know any more. */
@@ -194,7 +213,13 @@ static void plugin_ask(struct plugin *p)
 
 static void plugin_retry(struct loop_timer *t)
 {
-    plugin_ask(container_of(t, struct plugin, retry));
+    struct plugin *p = container_of(t, struct plugin, retry);
+
+    if (p->state == PLUGIN_TOLD) {
+        plugin_notify(p);
+    } else {
+        plugin_ask(p);
+    }
 }
 
 /* --- sockets ---------------------------------------------------------------------------------- */

@@ -70,6 +70,7 @@ class Driver:
         self.capabilities = (STAGE, STATS, EXPAND)
         self.volumes_max = 7
         self.failures = {}  # by method: what its next call fails with
+        self.late_failures = set()  # methods whose next call does its work, and fails then
         self.servers = []
 
     def start(self):
@@ -119,10 +120,16 @@ class Driver:
             self.calls.append((method, request))
             if method in self.failures:
                 context.abort(grpc.StatusCode.INTERNAL, self.failures.pop(method))
-            return function(request, context)
+            answer = function(request, context)
+            if method in self.late_failures:
+                self.late_failures.remove(method)
+                context.abort(grpc.StatusCode.DEADLINE_EXCEEDED, "not finished")
+            return answer
         return handle
 
-    def _notified(self, request, _):
+    def _notified(self, request, context):
+        if "NotifyRegistrationStatus" in self.failures:
+            context.abort(grpc.StatusCode.INTERNAL, self.failures.pop("NotifyRegistrationStatus"))
         self.statuses.append((request.plugin_registered, request.error))
         return _M["Nothing"]()
 
@@ -135,7 +142,7 @@ class Driver:
         return _M["Capabilities"](capabilities=[_M["Capability"](rpc=_M["RpcType"](type=c)) for c in self.capabilities])
 
     def _stage(self, request, _):
-        if not request.volume_capability.HasField("block"):
+        if not request.volume_capability.HasField("block") and not _is_mounted(request.staging_target_path):
             _bind(self.folder(request.volume_id), request.staging_target_path)
         return _M["Nothing"]()
 
@@ -178,6 +185,10 @@ def attach_loop(image):
 def detach_loop(device):
     """Under whatever name it is known."""
     subprocess.run(["losetup", "--detach", f"/dev/loop{os.minor(os.stat(device).st_rdev)}"], check=True)
+
+
+def _is_mounted(path):
+    return subprocess.run(["mountpoint", "-q", path], check=False).returncode == 0
 
 
 def _bind(source, target, readonly=False):
