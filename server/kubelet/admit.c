@@ -170,6 +170,8 @@ bool admit_pod(struct pod *p)
     if (k->shutdown.now.stage != KUBELET_UP) {
         verdict = (struct kubelet_verdict){
             .reason = "NodeShutdown", .message = "Pod was rejected as the node is shutting down."};
+    } else if (cri_needs_apparmor(pod_object(p)) && !support_has_apparmor()) {
+        verdict = (struct kubelet_verdict){.reason = "AppArmor", .message = CRI_NO_APPARMOR};
     } else if (pods == NULL || kubelet_admit(&place, pod_object(p), &arena, &verdict) != 0) {
         verdict = (struct kubelet_verdict){.reason = "UnexpectedAdmissionError",
                                            .message = "the kubelet is out of memory"};

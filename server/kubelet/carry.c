@@ -10,6 +10,7 @@
 #include "describe.h"
 #include "handlers.h"
 #include "kube/kubelet/credentials.h"
+#include "kube/kubelet/nul.h"
 #include "kubelet.h"
 
 enum {
@@ -164,7 +165,10 @@ static void work_run_sandbox(struct work *w)
     int err;
 
     arena_init(&arena, 0);
-    err = describe_sandbox(w->pod, w->attempt, &arena, &request.config, &w->error);
+    err = describe_handler(w->pod, &request.runtime_handler, &w->error);
+    if (err == 0) {
+        err = describe_sandbox(w->pod, w->attempt, &arena, &request.config, &w->error);
+    }
     if (err == 0) {
         cri_call(kubelet_of(w)->cri, CRI_RUN_SANDBOX, &request, SANDBOX_MS, sandbox_runs, w);
     } else {
@@ -213,7 +217,7 @@ static void image_known(void *ctx, const struct cri_result *result)
 
 static void image_pulled(void *ctx, const struct cri_result *result);
 
-/* What the pod's secrets have for the image, as far as it has not been tried. */
+/* What the pod's secrets and the node have for the image, as far as it has not been tried. */
 static int find_credentials(struct work *w,
                             const char *image,
                             struct arena *arena,
@@ -224,7 +228,8 @@ static int find_credentials(struct work *w,
     int err;
 
     buf_init(&missing);
-    err = kubelet_credentials(pod_object(w->pod), &objects, image, arena, ret, &missing);
+    err = kubelet_credentials(pod_object(w->pod), &objects, registries_read(kubelet_of(w), arena),
+                              image, arena, ret, &missing);
     if (err == 0 && missing.len > 0 && w->tried == 0) {
         char text[512];
 
@@ -621,6 +626,8 @@ static void work_supplied(struct supplies_wait *wait)
 
     if (w->what == KUBELET_PREPARE) {
         work_prepare(w);
+    } else if (w->what == KUBELET_RUN_SANDBOX) {
+        work_run_sandbox(w);
     } else if (w->what == KUBELET_PULL_IMAGE) {
         (void)work_pull_image(w); /* there is a first try */
     } else {
@@ -642,16 +649,34 @@ static void work_leave(struct work *w)
     w->answer.present = true;
 }
 
+/* Nothing is made of texts with a NUL byte. True: the work has failed for one. */
+static bool work_refuses_nul(struct work *w)
+{
+    int err = 0;
+
+    if (w->what == KUBELET_PREPARE || w->what == KUBELET_RUN_SANDBOX) {
+        err = kubelet_refuse_nul_in_pod(pod_object(w->pod), &w->error);
+    } else if (w->what == KUBELET_LOOK_IMAGE || w->what == KUBELET_PULL_IMAGE ||
+               w->what == KUBELET_CREATE) {
+        err = kubelet_refuse_nul(pod_container(w->pod, w->container), "container", &w->error);
+    }
+    if (err != 0) {
+        work_settle(w, err, w->what == KUBELET_PREPARE ? "Failed" : NULL);
+    }
+    return err != 0;
+}
+
 static void work_begin(struct work *w)
 {
+    if (work_refuses_nul(w)) {
+        return;
+    }
     if (w->pod->process != NULL) {
         work_leave(w);
     } else if (w->what == KUBELET_PREPARE || w->what == KUBELET_CREATE ||
-               w->what == KUBELET_PULL_IMAGE) {
+               w->what == KUBELET_PULL_IMAGE || w->what == KUBELET_RUN_SANDBOX) {
         w->wait.done = work_supplied;
         supplies_fetch(w->pod, &w->wait);
-    } else if (w->what == KUBELET_RUN_SANDBOX) {
-        work_run_sandbox(w);
     } else if (w->what == KUBELET_STOP_SANDBOX) {
         work_stop_sandbox(w);
     } else if (w->what == KUBELET_LOOK_IMAGE) {

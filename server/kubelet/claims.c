@@ -10,6 +10,7 @@
 #include "csi.h"
 #include "directories.h"
 #include "kube/kubelet/claim.h"
+#include "kube/kubelet/nul.h"
 
 bool claims_is(yyjson_mut_val *volume)
 {
@@ -107,6 +108,7 @@ int claims_find(struct pod *p,
     yyjson_mut_val *node = yyjson_mut_doc_get_root(p->kubelet->node.object);
     yyjson_mut_val *claim = NULL;
     yyjson_mut_val *bound = NULL;
+    struct kvs_error nul;
     struct kvs_view name;
     int err = kubelet_claim_name(pod_object(p), volume, arena, &name);
 
@@ -118,6 +120,11 @@ int claims_find(struct pod *p,
     }
     if (err == 0) {
         err = supplies_object(p, SUPPLY_VOLUME, name, &bound, why);
+    }
+    if (err == 0 &&
+        kubelet_refuse_nul(kube_json_get(bound, "spec"), "its volume's spec", &nul) != 0) {
+        buf_append_str(why, nul.msg);
+        err = KVS_E_INVALID;
     }
     if (err == 0) {
         err = kubelet_claim_path(claim, bound, node, arena, ret, why);

@@ -9,6 +9,7 @@
 #include "kube/kubelet/cgroup.h"
 #include "kube/kubelet/environment.h"
 #include "kube/kubelet/host_files.h"
+#include "kube/kubelet/nul.h"
 #include "kube/kubelet/resolver.h"
 
 enum { RESOLV_CONF_MAX = 64 * 1024 };
@@ -156,10 +157,40 @@ static int describe_hostname(const struct pod *p,
     return err;
 }
 
-static struct cri_confinement describe_confinement(const struct kubelet *k)
+int describe_handler(struct pod *p, const char **ret_handler, struct kvs_error *error)
 {
+    struct kvs_view name =
+        kube_json_get_str(kube_json_get(pod_object(p), "spec"), "runtimeClassName");
+    yyjson_mut_val *class = NULL;
+    struct buf why;
+    int err = 0;
+
+    buf_init(&why);
+    if (name.len > 0) {
+        err = supplies_object(p, SUPPLY_RUNTIME_CLASS, name, &class, &why);
+    }
+    if (name.len > 0 && err == 0 && class == NULL) {
+        buf_printf(&why, "runtimeclass.node.k8s.io \"%s\" not found", (const char *)name.data);
+        err = KVS_E_UNAVAILABLE;
+    }
+    if (told(err, &why, error) == 0) {
+        *ret_handler = cri_text(kube_json_get_str(class, "handler").data);
+        p->worker->recursive_mounts =
+            support_has_recursive_mounts(&p->kubelet->runtime.support, *ret_handler);
+    }
+    buf_fini(&why);
+    return err;
+}
+
+static struct cri_confinement describe_confinement(const struct pod *p)
+{
+    const struct kubelet *k = p->kubelet;
+
     return (struct cri_confinement){.root_dir = k->options.root_dir,
-                                    .seccomp_default = k->settings.seccomp_default};
+                                    .seccomp_default = k->settings.seccomp_default,
+                                    .apparmor = support_has_apparmor(),
+                                    .strict_groups = k->runtime.support.strict_groups,
+                                    .recursive_mounts = p->worker->recursive_mounts};
 }
 
 int describe_sandbox(struct pod *p,
@@ -171,7 +202,7 @@ int describe_sandbox(struct pod *p,
     struct cri_pod pod = {.pod = pod_object(p),
                           .log_root = p->kubelet->options.log_dir,
                           .attempt = attempt,
-                          .node = describe_confinement(p->kubelet)};
+                          .node = describe_confinement(p)};
     Cri__DNSConfig *dns = arena_calloc(arena, 1, sizeof *dns);
     int err = dns == NULL ? KVS_E_NOMEM : describe_dns(p, arena, dns, error);
 
@@ -189,7 +220,8 @@ int describe_sandbox(struct pod *p,
 
 static int take_environment(struct arena *arena,
                             const struct kubelet_variables *variables,
-                            Cri__ContainerConfig *to)
+                            Cri__ContainerConfig *to,
+                            struct buf *why)
 {
     to->envs = pbc_list(arena, variables->n, sizeof **to->envs);
     if (to->envs == NULL) {
@@ -202,6 +234,10 @@ static int take_environment(struct arena *arena,
         pair->value = copy(arena, variables->items[i].value);
         if (pair->key == NULL || pair->value == NULL) {
             return KVS_E_NOMEM;
+        }
+        if (kubelet_has_nul(variables->items[i].value)) {
+            buf_printf(why, "the environment variable %s contains a NUL byte", pair->key);
+            return KVS_E_INVALID;
         }
     }
     return 0;
@@ -241,7 +277,7 @@ static int describe_process(struct pod *p,
         err = kubelet_environment(&needs, arena, ret_environment, why);
     }
     if (err == 0) {
-        err = take_environment(arena, variables, to);
+        err = take_environment(arena, variables, to, why);
     }
     if (err == 0) {
         err = take_words(container, "command", variables, arena, &to->command, &to->n_command, why);
@@ -297,6 +333,17 @@ static int find_target(const struct pod *p,
     return 0;
 }
 
+/* Kubernetes runs such a container, and many charts set these options for all nodes. */
+static void warn_of_selinux(struct pod *p, int at, const Cri__SELinuxOption *o)
+{
+    if (o != NULL &&
+        (o->user[0] != '\0' || o->role[0] != '\0' || o->type[0] != '\0' || o->level[0] != '\0') &&
+        !support_has_selinux()) {
+        pod_tell(p, at, true, "SELinuxNotEnabled",
+                 "seLinuxOptions have no effect: SELinux is not enabled on the node");
+    }
+}
+
 int describe_container(struct pod *p,
                        int at,
                        unsigned attempt,
@@ -308,7 +355,7 @@ int describe_container(struct pod *p,
     yyjson_mut_val *container = pod_container(p, at);
     struct cri_pod pod = {.pod = pod_object(p),
                           .log_root = p->kubelet->options.log_dir,
-                          .node = describe_confinement(p->kubelet)};
+                          .node = describe_confinement(p)};
     struct kubelet_environment environment = {0};
     struct buf why;
     int err = describe_sandbox(p, p->worker->attempts - 1, arena, &ret->sandbox_config, error);
@@ -327,6 +374,7 @@ int describe_container(struct pod *p,
         buf_fini(&why);
     }
     if (err == 0) {
+        warn_of_selinux(p, at, ret->config->linux->security_context->selinux_options);
         *ret->config->linux->resources = describe_resources(p, container);
         err = mounts_describe(p, container, attempt, &environment.variables, arena, ret->config,
                               error);

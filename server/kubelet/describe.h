@@ -15,6 +15,10 @@ struct kubelet_machine describe_machine(const struct kubelet *k);
 /* The path of the pod's cgroup; in `arena`. Errors as kubelet_cgroup_path. */
 KVS_MUST_USE int describe_cgroup(const struct pod *p, struct arena *arena, const char **ret_path);
 
+/* The runtime handler for a new sandbox, "" for the default, after supplies_fetch; it borrows from
+ * the pod. Notes in the worker what that handler supports. KVS_E_*, in words in `error`. */
+KVS_MUST_USE int describe_handler(struct pod *p, const char **ret_handler, struct kvs_error *error);
+
 /* Results borrow from the pod and `arena`. KVS_E_*, in words in `error`. */
 KVS_MUST_USE int describe_sandbox(struct pod *p,
                                   unsigned attempt,

@@ -32,6 +32,7 @@
 #include "machine.h"
 #include "retries.h"
 #include "settings.h"
+#include "support.h"
 
 struct kubelet;
 struct logind;
@@ -159,6 +160,7 @@ enum supply_kind {
     SUPPLY_CLAIM,
     SUPPLY_VOLUME, /* that a claim is bound to */
     SUPPLY_TOKEN,
+    SUPPLY_RUNTIME_CLASS,
     SUPPLY_KINDS,
 };
 
@@ -283,6 +285,12 @@ void runtime_close(struct kubelet *k);
 /* Looks now, not only when the second is over. */
 void runtime_look(struct kubelet *k);
 
+/* --- registries.c ----------------------------------------------------------------------------- */
+
+/* The node's credentials by registry, from the first config.json or .dockercfg that is found; in
+ * `arena`. NULL: there are none. */
+yyjson_mut_val *registries_read(const struct kubelet *k, struct arena *arena);
+
 /* --- rotation.c: the containers' output on disk ----------------------------------------------- */
 
 void rotation_open(struct kubelet *k);
@@ -392,6 +400,7 @@ struct identity_state {
 };
 
 struct runtime_state {
+    struct support support;
     struct loop_timer timer;
     bool looking;
     bool again;

@@ -36,12 +36,13 @@ mounts_add(struct mounting *m, const char *target, const char *source, yyjson_mu
 {
     const char *copy = arena_strndup(m->arena, source, strlen(source));
 
-    *m->to->mounts[m->to->n_mounts++] =
-        (Cri__Mount){.container_path = target,
-                     .host_path = copy,
-                     .readonly = kube_json_get_bool(mount, "readOnly") ||
-                                 volumes_is_readonly(m->pod, kube_json_get_str(mount, "name")),
-                     .propagation = propagation_of(mount)};
+    *m->to->mounts[m->to->n_mounts++] = (Cri__Mount){
+        .container_path = target,
+        .host_path = copy,
+        .readonly = kube_json_get_bool(mount, "readOnly") ||
+                    volumes_is_readonly(m->pod, kube_json_get_str(mount, "name")),
+        .recursive_read_only = m->pod->worker->recursive_mounts && kubelet_wants_recursive(mount),
+        .propagation = propagation_of(mount)};
     return copy == NULL ? KVS_E_NOMEM : 0;
 }
 

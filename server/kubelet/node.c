@@ -185,6 +185,7 @@ static void write_info(const struct kubelet *k, struct buf *to)
 {
     const struct machine *m = &k->node.machine;
 
+    support_write_handlers(&k->runtime.support, to);
     buf_append_str(to, "\"nodeInfo\":{\"machineID\":");
     write_text(to, m->machine_id);
     buf_append_str(to, ",\"systemUUID\":");
@@ -437,16 +438,9 @@ static void node_status_known(void *ctx, const struct cri_result *result)
     } else if (status == NULL) {
         (void)snprintf(why, sizeof why, "container runtime is down");
     }
-    for (size_t i = 0; status != NULL && i < status->status->n_conditions; i++) {
-        const Cri__RuntimeCondition *c = status->status->conditions[i];
-        bool network = strcmp(cri_text(c->type), "NetworkReady") == 0;
-
-        if (!c->status && why[0] == '\0') {
-            (void)snprintf(why, sizeof why,
-                           "container runtime%s not ready: %s=false reason:%s message:%s",
-                           network ? " network" : "", cri_text(c->type), cri_text(c->reason),
-                           cri_text(c->message));
-        }
+    if (status != NULL) {
+        support_read(&k->runtime.support, status);
+        cri_why_not_ready(status, why, sizeof why);
     }
     node_set_ready(k, why);
     node_report(k);

@@ -166,6 +166,11 @@ static void see_sandboxes(struct pod *p, const Cri__ListPodSandboxResponse *list
     const Cri__PodSandbox *newest = newest_of(p, list);
     bool ready = newest != NULL && newest->state == CRI_SANDBOX_READY;
 
+    if (newest != NULL) {
+        p->worker->recursive_mounts =
+            support_has_recursive_mounts(&k->runtime.support, newest->runtime_handler);
+    }
+
     for (size_t i = 0; newest != NULL && i < list->n_items; i++) {
         if (list->items[i] != newest &&
             strcmp(list->items[i]->metadata->uid, p->worker->uid) == 0) {
@@ -363,13 +368,31 @@ static void sandboxes_listed(void *ctx, const struct cri_result *result)
 
 /* --- when ------------------------------------------------------------------------------------- */
 
+static void support_known(void *ctx, const struct cri_result *result)
+{
+    struct kubelet *k = ctx;
+
+    if (result->answer == NULL || k->stopping) {
+        sandboxes_listed(k, &(struct cri_result){.status = result->status, .text = result->text});
+        return;
+    }
+    support_read(&k->runtime.support, result->answer);
+    cri_call(k->cri, CRI_LIST_SANDBOXES, NULL, CALL_MS, sandboxes_listed, k);
+}
+
 static void look(struct loop_timer *t)
 {
     struct kubelet *k = container_of(t, struct kubelet, runtime.timer);
 
     k->runtime.looking = true;
     k->runtime.began_ms = loop_now_ms(k->loop);
-    cri_call(k->cri, CRI_LIST_SANDBOXES, NULL, CALL_MS, sandboxes_listed, k);
+    /* No pod starts before a look has ended, so none starts before it is known what is supported.
+     */
+    if (!k->runtime.support.known || k->runtime.failing) {
+        cri_call(k->cri, CRI_STATUS, NULL, CALL_MS, support_known, k);
+    } else {
+        cri_call(k->cri, CRI_LIST_SANDBOXES, NULL, CALL_MS, sandboxes_listed, k);
+    }
 }
 
 void runtime_look(struct kubelet *k)

@@ -29,6 +29,7 @@ static const struct {
     [SUPPLY_CLAIM] = {"persistentvolumeclaim", "persistentvolumeclaims"},
     [SUPPLY_VOLUME] = {"persistentvolume", "persistentvolumes"},
     [SUPPLY_TOKEN] = {"token", ""},
+    [SUPPLY_RUNTIME_CLASS] = {"runtimeclass", "runtimeclasses"},
 };
 
 struct supply {
@@ -155,6 +156,10 @@ static void want_all(struct pod *p)
     yyjson_mut_arr_iter_init(kube_json_get(spec, "imagePullSecrets"), &iter);
     while ((volume = yyjson_mut_arr_iter_next(&iter)) != NULL) {
         want_reference(p, SUPPLY_SECRET, volume, "name");
+    }
+    if (p->worker->sandbox != KUBELET_SANDBOX_READY &&
+        kube_json_get_str(spec, "runtimeClassName").len > 0) {
+        want_reference(p, SUPPLY_RUNTIME_CLASS, spec, "runtimeClassName");
     }
 }
 
@@ -317,8 +322,8 @@ static void supply_ask(struct supply *s)
     }
     buf_init(&path);
     buf_init(&body);
-    buf_append_str(&path, "/api/v1/");
-    if (s->kind != SUPPLY_VOLUME) {
+    buf_append_str(&path, s->kind == SUPPLY_RUNTIME_CLASS ? "/apis/node.k8s.io/v1/" : "/api/v1/");
+    if (s->kind != SUPPLY_VOLUME && s->kind != SUPPLY_RUNTIME_CLASS) {
         buf_printf(&path, "namespaces/%s/", s->pod->worker->namespace);
     }
     buf_printf(&path, "%s/%s", kinds[s->kind].resource, s->name);

@@ -13,6 +13,7 @@ from harness.started import STEP_S, Started
 
 IMAGE = "pods.test/busybox:1"
 IMAGE_OF_USER = "pods.test/user:1"  # the same, with USER 1234
+IMAGE_OF_NAME = "pods.test/name:1"  # with USER nobody
 Object = dict[str, Any]
 
 

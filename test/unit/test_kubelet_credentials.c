@@ -67,6 +67,8 @@ static void are_found(void **state)
         {"r.example/a", ".dockercfg", "{'r.example':7}", ": "},
         {"r.example/a", ".dockercfg", "{'r.exa", ""},
         {"r.example/a", ".dockercfg", "[]", ""},
+        {"n.example/a", ".dockercfg", "{" USER("n.example", "u") "}", "u:p node:p "},
+        {"r.example/a", ".dockercfg", "{" USER("r.example", "u\\u0000v") "}", ""},
     };
 
     (void)state;
@@ -74,6 +76,7 @@ static void are_found(void **state)
         struct world w = {secret_of(cases[i].entry, cases[i].config)};
         const struct kubelet_lookup objects = {find, &w};
         yyjson_mut_doc *pod = doc_of("{'spec':{'imagePullSecrets':[{'name':'s'},{'name':'t'}]}}");
+        yyjson_mut_doc *node = doc_of("{" USER("n.example/a", "node") "}");
         struct kubelet_credentials found;
         struct buf missing;
         struct arena arena;
@@ -83,8 +86,9 @@ static void are_found(void **state)
         arena_init(&arena, 0);
         buf_init(&missing);
         buf_init(&text);
-        assert_int_equal(kubelet_credentials(yyjson_mut_doc_get_root(pod), &objects, cases[i].image,
-                                             &arena, &found, &missing),
+        assert_int_equal(kubelet_credentials(yyjson_mut_doc_get_root(pod), &objects,
+                                             yyjson_mut_doc_get_root(node), cases[i].image, &arena,
+                                             &found, &missing),
                          0);
         for (size_t j = 0; j < found.n; j++) {
             buf_printf(&text, "%s:%s ", found.items[j].username, found.items[j].password);
@@ -95,6 +99,7 @@ static void are_found(void **state)
         buf_fini(&text);
         buf_fini(&missing);
         arena_fini(&arena);
+        yyjson_mut_doc_free(node);
         yyjson_mut_doc_free(pod);
         yyjson_mut_doc_free(w.secret);
     }

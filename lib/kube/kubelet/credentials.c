@@ -5,6 +5,7 @@
 
 #include "base/attr.h"
 #include "base/view.h"
+#include "kube/kubelet/nul.h"
 
 enum { HOST_MAX = 256 };
 
@@ -15,6 +16,8 @@ struct reading {
     struct kubelet_credentials *to;
     const char *image; /* with its registry, without tag and digest */
     bool is_default;   /* its name does not say which registry */
+    size_t n_before;   /* credentials that stay ahead of all further ones */
+    bool has_nul;      /* a text of the current credential */
     int err;
 };
 
@@ -25,6 +28,7 @@ static const char *copy(struct reading *r, struct kvs_view text)
     if (made == NULL) {
         r->err = KVS_E_NOMEM;
     }
+    r->has_nul = r->has_nul || kubelet_has_nul(text);
     return made;
 }
 
@@ -138,12 +142,15 @@ static void take_credential(struct reading *r, struct kvs_view key, yyjson_mut_v
     if (auth.len > 0) {
         take_auth(r, auth, &c);
     }
+    if (r->has_nul) {
+        return;
+    }
     items = arena_calloc(r->arena, r->to->n + 1, sizeof *items);
     if (items == NULL) {
         r->err = KVS_E_NOMEM;
         return;
     }
-    while (at > 0 && strlen(r->to->items[at - 1].registry) < strlen(c.registry)) {
+    while (at > r->n_before && strlen(r->to->items[at - 1].registry) < strlen(c.registry)) {
         at--;
     }
     for (size_t i = 0; i < r->to->n; i++) {
@@ -153,6 +160,17 @@ static void take_credential(struct reading *r, struct kvs_view key, yyjson_mut_v
     *r->to = (struct kubelet_credentials){items, r->to->n + 1};
 }
 
+static void take_registries(struct reading *r, yyjson_mut_val *registries)
+{
+    yyjson_mut_obj_iter iter = yyjson_mut_obj_iter_with(registries);
+    yyjson_mut_val *key;
+
+    while ((key = yyjson_mut_obj_iter_next(&iter)) != NULL) {
+        r->has_nul = kubelet_has_nul(kube_json_str(key));
+        take_credential(r, kube_json_str(key), yyjson_mut_obj_iter_get_val(key));
+    }
+}
+
 /* `name` is the secret's entry; the older form has no "auths" around its registries. */
 static void take_secret(struct reading *r, yyjson_mut_val *secret, const char *name, bool has_auths)
 {
@@ -160,8 +178,6 @@ static void take_secret(struct reading *r, yyjson_mut_val *secret, const char *n
     struct kvs_view text = kube_json_get_str(kube_json_get(secret, "data"), name);
     yyjson_mut_doc *doc = NULL;
     struct kvs_error error = {0};
-    yyjson_mut_obj_iter iter;
-    yyjson_mut_val *key;
     yyjson_mut_val *registries;
     struct buf why;
 
@@ -169,11 +185,7 @@ static void take_secret(struct reading *r, yyjson_mut_val *secret, const char *n
     if (text.len > 0 && kubelet_decode(r->arena, text, &text, &why) == 0 &&
         kube_json_read(text, &limits, kube_json_heap(), &doc, &error) == 0) {
         registries = yyjson_mut_doc_get_root(doc);
-        registries = has_auths ? kube_json_get(registries, "auths") : registries;
-        yyjson_mut_obj_iter_init(registries, &iter);
-        while ((key = yyjson_mut_obj_iter_next(&iter)) != NULL) {
-            take_credential(r, view_str(yyjson_mut_get_str(key)), yyjson_mut_obj_iter_get_val(key));
-        }
+        take_registries(r, has_auths ? kube_json_get(registries, "auths") : registries);
     }
     yyjson_mut_doc_free(doc);
     buf_fini(&why);
@@ -181,6 +193,7 @@ static void take_secret(struct reading *r, yyjson_mut_val *secret, const char *n
 
 int kubelet_credentials(yyjson_mut_val *pod,
                         const struct kubelet_lookup *objects,
+                        yyjson_mut_val *of_node,
                         const char *image,
                         struct arena *arena,
                         struct kubelet_credentials *ret,
@@ -208,5 +221,7 @@ int kubelet_credentials(yyjson_mut_val *pod,
         take_secret(&r, secret, ".dockerconfigjson", true);
         take_secret(&r, secret, ".dockercfg", false);
     }
+    r.n_before = ret->n;
+    take_registries(&r, of_node);
     return r.err;
 }

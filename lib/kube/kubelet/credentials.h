@@ -1,4 +1,4 @@
-/* Who to be towards a registry: what a pod's imagePullSecrets have for an image. */
+/* Who to be towards a registry: what a pod's imagePullSecrets and the node have for an image. */
 #ifndef KUBE_KUBELET_CREDENTIALS_H
 #define KUBE_KUBELET_CREDENTIALS_H
 
@@ -13,14 +13,17 @@ struct kubelet_credential {
 };
 
 struct kubelet_credentials {
-    struct kubelet_credential *items; /* those for longer names first, to be tried one by one */
+    struct kubelet_credential *items; /* to be tried one by one: the pod's, then the node's; of
+                                         each, those for longer names first */
     size_t n;
 };
 
-/* Appends the names of secrets that are not there to `missing`, separated by ", ". What a secret
- * has that nobody can read is left out, as upstream does. KVS_E_NOMEM. */
+/* `of_node` is a map from registries to credentials, or NULL. Appends the names of secrets that are
+ * not there to `missing`, separated by ", ". What a secret has that nobody can read is left out, as
+ * upstream does. KVS_E_NOMEM. */
 KVS_MUST_USE int kubelet_credentials(yyjson_mut_val *pod,
                                      const struct kubelet_lookup *objects,
+                                     yyjson_mut_val *of_node,
                                      const char *image,
                                      struct arena *arena,
                                      struct kubelet_credentials *ret,

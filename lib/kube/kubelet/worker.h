@@ -63,13 +63,13 @@ struct kubelet_backoff {
 struct kubelet_container {
     const char *name;
     const char *image;
-    const char *mounts; /* JSON of the status' volumeMounts; NULL: none */
-    uint8_t role;       /* enum kubelet_role */
-    uint8_t pull;       /* enum kubelet_pull */
-    uint8_t state;      /* enum kubelet_state */
-    uint8_t doing;      /* the enum kubelet_do that is under way; KUBELET_DO_COUNT: none */
-    uint8_t remains;    /* enum kubelet_remains; `run` is of it */
-    bool probed;        /* others say whether it is ready: kubelet_worker_set_ready */
+    const char *mounts[2]; /* JSON of the status' volumeMounts, by `recursive_mounts`; NULL: none */
+    uint8_t role;          /* enum kubelet_role */
+    uint8_t pull;          /* enum kubelet_pull */
+    uint8_t state;         /* enum kubelet_state */
+    uint8_t doing;         /* the enum kubelet_do that is under way; KUBELET_DO_COUNT: none */
+    uint8_t remains;       /* enum kubelet_remains; `run` is of it */
+    bool probed;           /* others say whether it is ready: kubelet_worker_set_ready */
     bool ready;
     bool started;      /* its startup probe, if any, has succeeded */
     bool ran;          /* `run` is of a container that has been */
@@ -130,7 +130,8 @@ struct kubelet_worker {
     uint8_t sandbox;                 /* enum kubelet_sandbox */
     uint8_t doing;                   /* for the whole pod; KUBELET_DO_COUNT: nothing */
     bool host_network;
-    bool scheduled_known; /* the API has its condition PodScheduled */
+    bool recursive_mounts; /* its runtime handler supports recursiveReadOnly; the caller sets it */
+    bool scheduled_known;  /* the API has its condition PodScheduled */
     bool initialized;
     bool containers_ready;
     bool ready; /* and its readiness gates are open */
@@ -284,6 +285,9 @@ void kubelet_worker_write_status(struct kubelet_worker *w,
                                  const char *runtime,
                                  const char *host_ip,
                                  struct buf *to);
+
+/* Whether an item of volumeMounts asks for recursiveReadOnly, if possible or in any case. */
+bool kubelet_wants_recursive(yyjson_mut_val *mount);
 
 /* --- worker_report.c: the status as the API server has stored it ------------------------------ */
 

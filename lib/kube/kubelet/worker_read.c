@@ -48,7 +48,14 @@ static enum kubelet_pull read_pull(yyjson_mut_val *container)
 }
 
 /* As the status repeats them. */
-static const char *read_mounts(yyjson_mut_val *container, struct room *r)
+bool kubelet_wants_recursive(yyjson_mut_val *mount)
+{
+    return kube_json_get_bool(mount, "readOnly") &&
+           (kube_json_is(mount, "recursiveReadOnly", "Enabled") ||
+            kube_json_is(mount, "recursiveReadOnly", "IfPossible"));
+}
+
+static const char *read_mounts(yyjson_mut_val *container, bool recursive, struct room *r)
 {
     yyjson_mut_val *mounts = kube_json_get(container, "volumeMounts");
     yyjson_mut_arr_iter iter;
@@ -66,9 +73,11 @@ static const char *read_mounts(yyjson_mut_val *container, struct room *r)
         buf_append_json(&json, kube_json_get_str(mount, "mountPath"));
         buf_append_str(&json, ",\"name\":");
         buf_append_json(&json, kube_json_get_str(mount, "name"));
-        buf_append_str(&json, kube_json_get_bool(mount, "readOnly")
-                                  ? ",\"readOnly\":true,\"recursiveReadOnly\":\"Disabled\"}"
-                                  : "}");
+        if (kube_json_get_bool(mount, "readOnly")) {
+            buf_printf(&json, ",\"readOnly\":true,\"recursiveReadOnly\":\"%s\"",
+                       recursive && kubelet_wants_recursive(mount) ? "Enabled" : "Disabled");
+        }
+        buf_append_str(&json, "}");
     }
     buf_append_str(&json, "]");
     if (!json.failed) {
@@ -91,7 +100,7 @@ static void read_container(struct kubelet_container *c,
     struct kubelet_container read = {
         .name = room_text(r, kube_json_get_str(container, "name")),
         .image = room_text(r, kube_json_get_str(container, "image")),
-        .mounts = read_mounts(container, r),
+        .mounts = {read_mounts(container, false, r), read_mounts(container, true, r)},
         .role = (uint8_t)(role == KUBELET_INIT && always ? KUBELET_SIDECAR : role),
         .pull = (uint8_t)read_pull(container),
         .doing = KUBELET_DO_COUNT,
@@ -157,7 +166,7 @@ static void continue_container(struct kubelet_container *c, const struct kubelet
 
     c->name = read->name;
     c->image = read->image;
-    c->mounts = read->mounts;
+    memcpy(c->mounts, read->mounts, sizeof c->mounts);
     if (changed) {
         c->outdated = c->state == KUBELET_RUNNING || c->doing != KUBELET_DO_COUNT ||
                       c->remains != KUBELET_NO_REMAINS;

@@ -204,8 +204,8 @@ static void write_container(const struct kubelet_worker *w,
     }
     buf_append_str(to, "\"state\":");
     write_state(w, c, runtime, to);
-    if (c->mounts != NULL) {
-        buf_printf(to, ",\"volumeMounts\":%s", c->mounts);
+    if (c->mounts[w->recursive_mounts] != NULL) {
+        buf_printf(to, ",\"volumeMounts\":%s", c->mounts[w->recursive_mounts]);
     }
     buf_append_u8(to, '}');
 }

@@ -1,5 +1,6 @@
 #include "kube/kubelet/cri/message.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "kube/kubelet/cri/method.h"
@@ -12,6 +13,32 @@ const char *cri_pairs_get(const struct cri_pairs *pairs, const char *key)
         }
     }
     return "";
+}
+
+void cri_why_not_ready(const Cri__StatusResponse *status, char *why, size_t size)
+{
+    static const struct {
+        const char *type;
+        const char *what;
+    } required[] = {{"RuntimeReady", "container runtime"},
+                    {"NetworkReady", "container runtime network"}};
+
+    for (size_t i = 0; i < ARRAY_LEN(required) && why[0] == '\0'; i++) {
+        const Cri__RuntimeCondition *found = NULL;
+
+        for (size_t j = 0; j < status->status->n_conditions; j++) {
+            if (strcmp(status->status->conditions[j]->type, required[i].type) == 0) {
+                found = status->status->conditions[j];
+            }
+        }
+        if (found == NULL) {
+            (void)snprintf(why, size, "%s not ready: %s is not reported", required[i].what,
+                           required[i].type);
+        } else if (!found->status) {
+            (void)snprintf(why, size, "%s not ready: %s=false reason:%s message:%s",
+                           required[i].what, found->type, found->reason, found->message);
+        }
+    }
 }
 
 const struct pbc_method cri_methods[CRI_METHOD_COUNT] = {

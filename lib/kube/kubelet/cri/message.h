@@ -38,6 +38,11 @@ struct cri_pairs {
 /* The value of a map's key; "" if there is none. */
 const char *cri_pairs_get(const struct cri_pairs *pairs, const char *key);
 
+/* Writes why the node is not ready into `why`, if it is not and `why` is empty. Only RuntimeReady
+ * and NetworkReady count; other conditions are warnings, such as containerd's of deprecated
+ * settings. */
+void cri_why_not_ready(const Cri__StatusResponse *status, char *why, size_t size);
+
 /* Of the other family; NULL: there is none. */
 static inline const char *cri_sandbox_second_ip(const Cri__PodSandboxStatus *s)
 {

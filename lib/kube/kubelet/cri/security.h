@@ -10,7 +10,16 @@
 struct cri_confinement {
     const char *root_dir; /* the kubelet's; seccomp profiles are in its folder "seccomp" */
     bool seccomp_default; /* containers without a profile get the runtime's */
+    bool apparmor;
+    bool strict_groups;    /* supplementalGroupsPolicy: Strict */
+    bool recursive_mounts; /* recursiveReadOnly, with the pod's runtime handler */
 };
+
+#define CRI_NO_APPARMOR "Cannot enforce AppArmor: AppArmor is not enabled on the host"
+
+/* Whether a field or an annotation of the pod asks for an AppArmor profile other than Unconfined.
+ */
+bool cri_needs_apparmor(yyjson_mut_val *pod);
 
 /* KVS_E_INVALID: the node cannot provide what the pod asks for, and `error` says why;
  * KVS_E_NOMEM. */

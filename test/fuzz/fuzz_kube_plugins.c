@@ -1,0 +1,41 @@
+/* Answers of runtimes and storage drivers: any bytes are refused, or give a message that can be
+ * packed and read again. The first byte chooses
+ * the method. */
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base/assert.h"
+#include "base/view.h"
+#include "kube/kubelet/cri/method.h"
+#include "kube/kubelet/csi/message.h"
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+static void fuzz_answer(const struct pbc_method *method, struct kvs_view bytes)
+{
+    const ProtobufCMessageDescriptor *type = pbc_method_types(method)->output;
+    struct arena arena;
+    struct buf again;
+    void *message;
+
+    arena_init(&arena, 0);
+    buf_init(&again);
+    message = pbc_unpack(&arena, type, bytes);
+    if (message != NULL) {
+        pbc_pack(&again, type, message);
+        kvs_assert(pbc_unpack(&arena, type, buf_view(&again)) != NULL);
+    }
+    buf_fini(&again);
+    arena_fini(&arena);
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    if (size > 0) {
+        size_t at = data[0] % (CRI_METHOD_COUNT + CSI_METHOD_COUNT);
+
+        fuzz_answer(at < CRI_METHOD_COUNT ? &cri_methods[at] : &csi_methods[at - CRI_METHOD_COUNT],
+                    view_make(data + 1, size - 1));
+    }
+    return 0;
+}

@@ -1,0 +1,58 @@
+"""Pulling images."""
+import base64
+import json
+import sys
+import tempfile
+
+from harness import started
+from images import write_images
+from space import alone, container, equal
+
+sys.path.append(f"{started.TESTS}/node")
+
+from registry import Registry  # noqa: E402
+
+PORT = 5000
+
+
+def logins(user, password):
+    return {f"localhost:{PORT}": {"auth": base64.b64encode(f"{user}:{password}".encode()).decode()}}
+
+
+@alone
+def case_credentials_of_node(s):
+    """config.json in the kubelet's folder counts before .dockercfg, and after the pod's secrets."""
+    image, node = f"localhost:{PORT}/private/app:1", s.cluster.nodes[0]
+    archive = f"{tempfile.mkdtemp()}/private.tar"
+    machine = s.cluster.on_node("ip route show default").split()[2]
+
+    def pull(name, **spec):
+        s.pod(name, {"name": "c", "image": image, "imagePullPolicy": "Always"}, nodeName=node, restartPolicy="Never", **spec)
+
+    def put(name, content):
+        s.cluster.on_node(f"echo '{json.dumps(content)}' >/var/lib/kubelet/{name}")
+        if s.is_upstream:  # it keeps what it has read for five minutes
+            s.cluster.restart("kubelet")
+
+    write_images(archive, {image: ["sleep", "0"]}, {})
+    # Runtimes use plain HTTP for localhost.
+    s.pod("relay", container(f"exec nc -ll -p {PORT} -e nc {machine} {PORT}", readinessProbe={
+        "tcpSocket": {"port": PORT}, "periodSeconds": 1}), nodeName=node, hostNetwork=True)
+    s.create("secrets", {"metadata": {"name": "wrong"}, "type": "kubernetes.io/dockerconfigjson",
+                         "stringData": {".dockerconfigjson": json.dumps({"auths": logins("reader", "wrong")})}})
+    with Registry(archive, PORT, "reader", "secret", machine) as registry:
+        try:
+            s.wait_ready("relay")
+            pull("nobody")
+            s.wait_event("nobody", "Failed", "ErrImagePull")
+            s.delete("pods/nobody")
+            equal(registry.pulls, [])
+            put(".dockercfg", logins("reader", "secret"))
+            pull("old-form")
+            s.wait_phase("old-form", "Succeeded")
+            put(".dockercfg", logins("reader", "wrong"))
+            put("config.json", {"auths": logins("reader", "secret")})
+            pull("new-form", imagePullSecrets=[{"name": "wrong"}])
+            s.wait_phase("new-form", "Succeeded")
+        finally:
+            s.cluster.on_node("rm -f /var/lib/kubelet/config.json /var/lib/kubelet/.dockercfg")

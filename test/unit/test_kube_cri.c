@@ -1,0 +1,166 @@
+/* What reaches a container runtime, byte for byte, and what is made of its answers. */
+#include "kube_json_text.h"
+
+#include "base/attr.h"
+#include "base/view.h"
+#include "kube/kubelet/cri/config.h"
+#include "kube/kubelet/cri/method.h"
+
+#define POD(metadata, spec)                                                                        \
+    "{'metadata':{'name':'p','namespace':'n','uid':'u'" metadata "},'spec':{" spec "}}"
+#define WITH(context)  "'containers':[{'name':'c','securityContext':{" context "}}]"
+#define OF_POD(field)  "'securityContext':{" field "},"
+#define APPARMOR(type) "'appArmorProfile':{'type':" type "}"
+#define ANNOTATED(text)                                                                            \
+    ",'annotations':{'container.apparmor.security.beta.kubernetes.io/c':'" text "'}"
+
+/* The security context of the first container is packed into `to`. */
+static int pack_security(const char *pod_text, struct buf *to, struct kvs_error *error)
+{
+    const struct cri_confinement node = {.root_dir = "/k", .apparmor = true, .strict_groups = true};
+    yyjson_mut_doc *doc = doc_of(pod_text);
+    yyjson_mut_val *pod = yyjson_mut_doc_get_root(doc);
+    yyjson_mut_val *containers = kube_json_get(kube_json_get(pod, "spec"), "containers");
+    Cri__LinuxContainerSecurityContext *context;
+    struct arena arena;
+    int err;
+
+    arena_init(&arena, 0);
+    err = cri_container_security(&node, pod, yyjson_mut_arr_get_first(containers), NULL, &arena,
+                                 &context, error);
+    if (err == 0) {
+        pbc_pack(to, &cri__linux_container_security_context__descriptor, context);
+    }
+    arena_fini(&arena);
+    yyjson_mut_doc_free(doc);
+    return err;
+}
+
+/* In octal: the tag, the length, the content. This machine may have neither AppArmor nor SELinux to
+ * show their effect. */
+static void security_on_the_wire(void **state)
+{
+    static const struct {
+        const char *pod;
+        struct kvs_view bytes;
+    } cases[] = {
+        {POD("", WITH("'seccompProfile':{'type':'RuntimeDefault'}")), VIEW_LITERAL("\172\0")},
+        {POD("", WITH("'runAsUser':0")), VIEW_LITERAL("\52\0")},
+        {POD("", WITH("'runAsGroup':0")), VIEW_LITERAL("\142\0")},
+        {POD("", WITH(APPARMOR("'RuntimeDefault'"))), VIEW_LITERAL("\202\1\0")},
+        {POD("", WITH(APPARMOR("'RuntimeDefault'"))), VIEW_LITERAL("\112\17runtime/default")},
+        {POD("", OF_POD(APPARMOR("'Localhost','localhostProfile':'x'")) WITH("")),
+         VIEW_LITERAL("\202\1\5\10\2\22\1x")},
+        {POD(ANNOTATED("localhost/y"), OF_POD(APPARMOR("'Unconfined'")) WITH("")),
+         VIEW_LITERAL("\202\1\5\10\2\22\1y")},
+        {POD(ANNOTATED("localhost/y"), WITH("")), VIEW_LITERAL("\112\13localhost/y")},
+        {POD(ANNOTATED("localhost/y"), WITH(APPARMOR("'Unconfined'"))),
+         VIEW_LITERAL("\202\1\2\10\1")},
+        {POD("",
+             OF_POD("'seLinuxOptions':{'user':'u','role':'r','type':'t','level':'l'}") WITH("")),
+         VIEW_LITERAL("\42\14\12\1u\22\1r\32\1t\42\1l")},
+        {POD("", OF_POD("'seLinuxOptions':{'user':'u'}") WITH("'seLinuxOptions':{'type':'t'}")),
+         VIEW_LITERAL("\42\3\32\1t")},
+        {POD("", OF_POD("'supplementalGroupsPolicy':'Strict'") WITH("")), VIEW_LITERAL("\210\1\1")},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        struct kvs_error error = {0};
+        struct buf wire;
+
+        print_message("%s\n", cases[i].pod);
+        buf_init(&wire);
+        assert_int_equal(pack_security(cases[i].pod, &wire, &error), 0);
+        assert_non_null(memmem(wire.data, wire.len, cases[i].bytes.data, cases[i].bytes.len));
+        buf_fini(&wire);
+    }
+}
+
+static void refusals(void **state)
+{
+    static const struct {
+        const char *pod;
+        const char *why;
+    } cases[] = {
+        {POD("", "'hostUsers':false," WITH("'procMount':'Unmasked'")), "user namespaces"},
+        {POD(ANNOTATED("localhost/a\\u0000b"), WITH("")), "NUL byte"},
+        {POD(ANNOTATED("localhost/"), WITH("")), "empty"},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        struct kvs_error error = {0};
+
+        assert_int_equal(pack_security(cases[i].pod, NULL, &error), KVS_E_INVALID);
+        assert_non_null(strstr(error.msg, cases[i].why));
+    }
+}
+
+#define RUNTIME_READY "\12\20\12\14RuntimeReady\20\1"
+#define NETWORK_READY "\12\20\12\14NetworkReady\20\1"
+
+static void only_two_conditions_count(void **state)
+{
+    static const struct {
+        struct kvs_view answer;
+        const char *why;
+    } cases[] = {
+        {VIEW_LITERAL("\12\62" RUNTIME_READY "\12\14\12\12NoWarnings" NETWORK_READY), ""},
+        {VIEW_LITERAL("\12\50" RUNTIME_READY "\12\24\12\14NetworkReady\32\1r\42\1m"),
+         "container runtime network not ready: NetworkReady=false reason:r message:m"},
+        {VIEW_LITERAL("\12\22" NETWORK_READY),
+         "container runtime not ready: RuntimeReady is not reported"},
+        {VIEW_LITERAL(""), "container runtime not ready: RuntimeReady is not reported"},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        const Cri__StatusResponse *status;
+        struct arena arena;
+        char why[200] = "";
+
+        arena_init(&arena, 0);
+        status = pbc_unpack(&arena, &cri__status_response__descriptor, cases[i].answer);
+        assert_non_null(status);
+        cri_why_not_ready(status, why, sizeof why);
+        assert_string_equal(why, cases[i].why);
+        arena_fini(&arena);
+    }
+}
+
+static void absent_parts_of_answers(void **state)
+{
+    const struct kvs_view nothing = VIEW_LITERAL("");
+    const Cri__ContainerStatusResponse *container;
+    const Cri__ImageStatusResponse *image;
+    struct arena arena;
+
+    (void)state;
+    arena_init(&arena, 0);
+    for (size_t i = 0; i < CRI_METHOD_COUNT; i++) {
+        assert_non_null(pbc_unpack(&arena, pbc_method_types(&cri_methods[i])->output, nothing));
+    }
+    container = pbc_unpack(&arena, &cri__container_status_response__descriptor, nothing);
+    assert_string_equal(container->status->metadata->name, "");
+    image = pbc_unpack(&arena, &cri__image_status_response__descriptor, nothing);
+    assert_null(image->image);
+    image = pbc_unpack(&arena, &cri__image_status_response__descriptor, view_make("\12\0", 2));
+    assert_null(image->image->uid);
+    image = pbc_unpack(&arena, &cri__image_status_response__descriptor, view_make("\12\2\52\0", 4));
+    assert_int_equal(image->image->uid->value, 0);
+    assert_null(pbc_unpack(&arena, &cri__image_status_response__descriptor, view_make("\12\2", 2)));
+    arena_fini(&arena);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(security_on_the_wire),
+        cmocka_unit_test(refusals),
+        cmocka_unit_test(only_two_conditions_count),
+        cmocka_unit_test(absent_parts_of_answers),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
