@@ -60,7 +60,7 @@ static const struct kube_node *find(const struct kube_node *node, struct kvs_vie
     struct buf name;
 
     if (memmem(escaped.data, escaped.len, "__", 2) == NULL) {
-        return is_reserved(escaped) ? NULL : kube_node_member(node, escaped);
+        return kube_node_member(node, escaped); /* reserved words, too */
     }
     buf_init(&name);
     for (size_t i = 0; i < node->n_members && found == NULL; i++) {
