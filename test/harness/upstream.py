@@ -23,9 +23,9 @@ class UpstreamApiServer(ApiServer):
 
     def __init__(self, binary, folder, store=None):
         super().__init__(binary)
-        self.upstream = f"{folder}/kube-apiserver"
+        self.upstream = folder
         self.url = store
-        self.kvstored = None
+        self.others = []
 
     def start(self):
         super().start()
@@ -34,11 +34,11 @@ class UpstreamApiServer(ApiServer):
         with open(self.log, "ab") as log:
             if self.url is None:
                 self.url, peer = (f"http://127.0.0.1:{port}" for port in free_ports(2))
-                self.kvstored = subprocess.Popen(
+                self.others.append(subprocess.Popen(
                     [f"{os.path.dirname(self.binary)}/kvstored", "--data-dir", f"{self.folder}/data", "--listen-client-urls", self.url,
-                     "--advertise-client-urls", self.url, "--listen-peer-urls", peer], stdout=log, stderr=log)
+                     "--advertise-client-urls", self.url, "--listen-peer-urls", peer], stdout=log, stderr=log))
             self.process = subprocess.Popen(
-                [self.upstream, f"--etcd-servers={self.url}", f"--secure-port={self.port}", f"--advertise-address={ADDRESS}",
+                [f"{self.upstream}/kube-apiserver", f"--etcd-servers={self.url}", f"--secure-port={self.port}", f"--advertise-address={ADDRESS}",
                  f"--tls-cert-file={pki}/apiserver.crt", f"--tls-private-key-file={pki}/apiserver.key",
                  f"--client-ca-file={pki}/ca.crt", f"--service-account-key-file={pki}/sa.pub",
                  f"--service-account-signing-key-file={pki}/sa.key", "--service-account-issuer=https://kubernetes.default.svc",
@@ -52,11 +52,18 @@ class UpstreamApiServer(ApiServer):
         except OSError:
             return False
 
+    def run_controller(self, name):
+        """One controller of Kubernetes' controller manager, until the server is removed."""
+        with open(self.log, "ab") as log:
+            self.others.append(subprocess.Popen(
+                [f"{self.upstream}/kube-controller-manager", f"--kubeconfig={self.kubeconfig}", f"--controllers={name}",
+                 "--secure-port=0", "--leader-elect=false"], stdout=log, stderr=log))
+
     def stop(self):
         self.kill()
 
     def remove(self):
-        if self.kvstored is not None:
-            self.kvstored.kill()
-            self.kvstored.wait(STEP_S)
+        for process in self.others:
+            process.kill()
+            process.wait(STEP_S)
         super().remove()

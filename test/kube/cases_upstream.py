@@ -230,3 +230,77 @@ def case_upstream_small_answers(server):
         connection.request("POST", path, json.dumps({"metadata": {"name": "w"}, **body}), {"Content-Type": "application/json"})
         expect(("will be treated as 1" in connection.getresponse().headers.get("Warning", "")) == warned, path)
         connection.close()
+
+
+POLICIES = "/apis/admissionregistration.k8s.io/v1/validatingadmissionpolicies"
+# Expressions, with the end of the first line of each one's warning.
+CHECKED = {
+    ("apps", "deployments"): [
+        ("object.spec.replicas > 1 && oldObject.metadata.labels['a'] == object.metadata.namespace", None),
+        ("object.spec.template.spec.containers.all(c, c.ports.all(p, p.containerPort > 0) && c.image != request.namespace)", None),
+        ("object.spec.strategy.rollingUpdate.maxSurge == '1%' && object.metadata.creationTimestamp.getHours() > 0", None),
+        ("object.spec.template.spec.volumes.exists(v, has(v.hostPath)) && namespaceObject.status.phase == params.data.a", None),
+        ("variables.wrong == 1 && authorizer.path('/').check('get').allowed()", None),
+        ("object.replicas > 1", "1:7: undefined field 'replicas'"),
+        ("object.spec.replicas > '1'", "1:22: found no matching overload for '_>_' applied to '(int, string)'"),
+        ("oldObject.spec.template.spec.containers.all(c, has(c.imag))", "undefined field 'imag'"),
+        ("variables.names[0] == 1", "1:20: found no matching overload for '_==_' applied to '(string, int)'"),
+        ("params.binaryData.a == 'x'", "1:21: found no matching overload for '_==_' applied to '(bytes, string)'"),
+    ],
+    ("example.com", "widgets"): [
+        ("object.spec.size > 1 && object.metadata.labels.a == object.kind && object.spec.namespace == object.spec.a__dash__b", None),
+        ("object.spec.size > '1'", "1:18: found no matching overload for '_>_' applied to '(int, string)'"),
+        ("object.spec.maxRetries < 10", "1:12: undefined field 'maxRetries'"),
+        ("object.metadata.label.a == 'b'", "1:16: undefined field 'label'"),
+    ],
+}
+
+
+def checked(server, name, generation=1):
+    def status():
+        found = server.call("GET", f"{POLICIES}/{name}")[1].get("status", {})
+        return found if found.get("observedGeneration") == generation else None
+    checking = wait_until(status, STEP_S, name).get("typeChecking")
+    expect(checking is not None or generation > 1, "clients wait for the field; it only goes with the last warning")
+    return {w["fieldRef"]: w["warning"] for w in (checking or {}).get("expressionWarnings", [])}
+
+
+def check_policy(server, name, group, resources, validations, **spec):
+    rule = {"apiGroups": [group], "apiVersions": ["v1"], "operations": ["CREATE"], "resources": resources}
+    answer = server.call("POST", POLICIES, {"metadata": {"name": name}, "spec": {
+        "matchConstraints": {"resourceRules": [rule]}, "validations": validations, **spec}})
+    expect(answer[0] == 201, answer)
+    return checked(server, name)
+
+
+def case_upstream_policies_are_type_checked(server):
+    fields_of_spec = {"size": {"type": "integer"}, "namespace": {"type": "string"}, "a-b": {"type": "string"}}
+    schema = {"type": "object", "properties": {"spec": {"type": "object", "properties": fields_of_spec, "x-kubernetes-validations": [
+        {"rule": "self.namespace == self.__namespace__"}]}}}
+    define(server, definition(versions=[{"name": "v1", "served": True, "storage": True, "schema": {"openAPIV3Schema": schema}}]))
+    answer = server.call("POST", "/apis/example.com/v1/namespaces/default/widgets",
+                         {"apiVersion": "example.com/v1", "kind": "Widget", "metadata": {"name": "a"}, "spec": {"namespace": "n"}})
+    expect(answer[0] == 201, answer)
+    wait_until(lambda: b"apis/example.com/v1" in raw(server, "/openapi/v3")[1], STEP_S, "the published schema")
+    if isinstance(server, UpstreamApiServer):
+        server.run_controller("validatingadmissionpolicy-status-controller")
+    variables = [{"name": "names", "expression": "object.spec.template.spec.containers.map(c, c.name)"},
+                 {"name": "wrong", "expression": "object.nothing"}]
+    for (group, resource), cases in CHECKED.items():
+        warnings = check_policy(server, resource, group, [resource], [{"expression": text} for text, _ in cases],
+                                variables=variables, paramKind={"apiVersion": "v1", "kind": "ConfigMap"})
+        for i, (text, end) in enumerate(cases):
+            warning = warnings.get(f"spec.validations[{i}].expression")
+            expect(warning is None if end is None else warning and warning.split("\n")[0].endswith(end), (text, warning))
+
+    wrong = {"expression": "has(object.data)", "messageExpression": "'a' + object.metadata.generation"}
+    warnings = check_policy(server, "several", "", ["services", "secrets", "pods", "pods/status", "unknown"], [wrong])
+    expect(warnings["spec.validations[0].expression"] == "\n".join(
+        f"/v1, Kind={kind}: ERROR: <input>:1:4: undefined field 'data'\n | has(object.data)\n | ...^\n" for kind in ("Pod", "Service"))
+        and warnings["spec.validations[0].messageExpression"].count("'(string, int)'") == 3, warnings)
+    expect(server.call("PATCH", f"{POLICIES}/several", {"spec": {"validations": [{"expression": "true"}]}}, MERGE)[0] == 200, "mended")
+    expect(checked(server, "several", 2) == {}, "the warnings go")
+    expect(check_policy(server, "wildcard", "*", ["pods"], [wrong]) == {}, "wildcards are not checked")
+    warnings = check_policy(server, "unknown", "", ["pods"], [{"expression": "params.a == 1"}],
+                            paramKind={"apiVersion": "example.com/v1", "kind": "Unknown"})
+    expect("undeclared reference to 'params'" in warnings["spec.validations[0].expression"], warnings)

@@ -26,8 +26,10 @@ variables_member(const struct cel_type *object, struct kvs_view name, struct are
 }
 
 /* A policy without paramKind has no parameters to name. */
-static int policy_make_env(struct kube_cel_policy *p, size_t n_variables, bool has_params)
+static int
+policy_make_env(struct kube_cel_policy *p, size_t n_variables, const struct cel_type *const *types)
 {
+    bool has_params = types[VAR_PARAMS] != NULL;
     const char *const names[VAR_COUNT] = {
         "object",          "oldObject", "request", NULL, has_params ? "params" : "no params",
         "namespaceObject", "variables"};
@@ -39,11 +41,14 @@ static int policy_make_env(struct kube_cel_policy *p, size_t n_variables, bool h
         return KVS_E_NOMEM;
     }
     for (size_t i = 0; err == 0 && i < n_variables; i++) {
-        err = i == VAR_AUTHORIZER
-                  ? kube_cel_add_authorizer(p->env)
-                  : cel_env_add_variable(p->env, names[i],
-                                         i == VAR_VARIABLES ? &p->variables_type
-                                                            : &cel_type_of[CEL_TYPE_DYN]);
+        const struct cel_type *type = i == VAR_VARIABLES ? &p->variables_type : types[i];
+
+        if (i == VAR_AUTHORIZER) {
+            err = kube_cel_add_authorizer(p->env);
+        } else {
+            err = cel_env_add_variable(p->env, names[i],
+                                       type != NULL ? type : &cel_type_of[CEL_TYPE_DYN]);
+        }
     }
     return err;
 }
@@ -153,26 +158,56 @@ static int policy_read_list(struct kube_cel_policy *p,
     return err;
 }
 
+/* NULL if there is no memory. */
+static struct kube_cel_policy *policy_open(size_t n_variables, const struct cel_type *const *types)
+{
+    struct kube_cel_policy *p = kvs_calloc(1, sizeof *p);
+
+    if (p == NULL) {
+        return NULL;
+    }
+    arena_init(&p->arena, 0);
+    p->variables_type = (struct cel_type){
+        .kind = CEL_TYPE_OBJECT, .name = "kubernetes.variables", .member = variables_member};
+    if (policy_make_env(p, n_variables, types) != 0) {
+        kube_cel_policy_free(p);
+        return NULL;
+    }
+    return p;
+}
+
+int policy_new_typed(yyjson_mut_val *spec,
+                     const struct cel_type *const *types,
+                     struct kube_cel_policy **ret_policy)
+{
+    struct kube_cel_policy *p = policy_open(VAR_COUNT, types);
+
+    if (p == NULL || policy_read_list(p, spec, NULL, "variables", NULL, &p->variables) != 0) {
+        kube_cel_policy_free(p);
+        return KVS_E_NOMEM;
+    }
+    *ret_policy = p;
+    return 0;
+}
+
 int kube_cel_policy_new(yyjson_mut_val *spec,
                         const struct kube_path *path,
                         bool is_webhook,
                         struct kube_errors *errors,
                         struct kube_cel_policy **ret_policy)
 {
-    struct kube_cel_policy *p = kvs_calloc(1, sizeof *p);
+    const struct cel_type *types[VAR_COUNT] = {NULL};
+    struct kube_cel_policy *p;
     int err;
 
+    if (kube_json_is_set(kube_json_get(spec, "paramKind"))) {
+        types[VAR_PARAMS] = &cel_type_of[CEL_TYPE_DYN];
+    }
+    p = policy_open(is_webhook ? VAR_WEBHOOK_COUNT : VAR_COUNT, types);
     if (p == NULL) {
         return KVS_E_NOMEM;
     }
-    arena_init(&p->arena, 0);
-    p->variables_type = (struct cel_type){
-        .kind = CEL_TYPE_OBJECT, .name = "kubernetes.variables", .member = variables_member};
-    err = policy_make_env(p, is_webhook ? VAR_WEBHOOK_COUNT : VAR_COUNT,
-                          kube_json_is_set(kube_json_get(spec, "paramKind")));
-    if (err == 0) {
-        err = policy_read_list(p, spec, path, "matchConditions", errors, &p->conditions);
-    }
+    err = policy_read_list(p, spec, path, "matchConditions", errors, &p->conditions);
     if (err == 0 && !is_webhook) {
         err = policy_read_list(p, spec, path, "variables", errors, &p->variables);
     }

@@ -44,4 +44,11 @@ struct kube_cel_policy {
     struct policy_list validations;
 };
 
+/* A policy with only its variables compiled, in whose `env` others can be. `types` are those of the
+ * run's variables, and are borrowed; a NULL one is dyn, but without a type there are no `params`.
+ * KVS_E_NOMEM. */
+KVS_MUST_USE int policy_new_typed(yyjson_mut_val *spec,
+                                  const struct cel_type *const *types,
+                                  struct kube_cel_policy **ret_policy);
+
 #endif
