@@ -6,7 +6,7 @@ BUILD := build
 # What generators write stays as they write it.
 SOURCES = $(shell git ls-files --cached --others --exclude-standard '*.c' '*.h' ':!proto')
 
-.PHONY: help run run-store build dev test tsan memcheck oracle conformance etcd-tests clients manifests node node-kills ipvs mixed deps need-deps suite released bench fuzz fuzzers format check-format lint tidy clean install packages million
+.PHONY: help run run-store build dev test tsan memcheck oracle conformance etcd-tests clients manifests node node-kills vm ipvs mixed deps need-deps suite released bench fuzz fuzzers format check-format lint tidy clean install packages million
 
 help: ## this list
 	@sed -n 's/^\([a-z-]*\):.*## /\1\t/p' $(MAKEFILE_LIST) | expand -t 14
@@ -56,9 +56,12 @@ oracle: dev ## 2,000 simulated lives of the Raft core on our own engine and on l
 # Where Kubernetes' own programs are built, once.
 UPSTREAM ?= $(BUILD)/kubernetes
 
-conformance: build ## Kubernetes' own conformance tests, on a real node where there is root and a container runtime (slow)
-	@tools/kubernetes-build $(UPSTREAM) e2e.test ginkgo kubectl agnhost nonewprivs pause sample-apiserver
-	@test/conformance/run --bin $(BUILD)/bin --upstream $(UPSTREAM)/bin
+# A folder with Kubernetes' test programs, and which of its tests: conformance, node or other.
+SUITE ?= $(BUILD)/e2e
+SET ?= conformance
+
+conformance: build ## Kubernetes' end-to-end tests on a cluster of keelson start: make conformance SUITE=FOLDER (root; slow)
+	@test/conformance/run --bin $(BUILD)/bin --suite $(SUITE) --set $(SET) --report $(BUILD)/conformance-$(SET)
 
 manifests: build ## install FILES, as projects publish them, with what has to be there BEFORE, and remove them again: make manifests FILES="a.yaml b.yaml.gz"
 	@test/kube/manifests --bin $(BUILD)/bin $(addprefix --before=,$(BEFORE)) $(FILES)
@@ -79,6 +82,9 @@ node: dev ## every test of the kubelet with real containers (root; slow)
 
 node-kills: dev ## a node under rollouts, kills and outages for ten minutes (root)
 	@test/node/faults --bin $(BUILD)/dev/bin
+
+vm: build ## the node tests in a virtual machine with systemd, cgroup v2 and AppArmor (root; slow without KVM)
+	@test/node/vm --bin $(BUILD)/release/bin
 
 ipvs: build ## kube-proxy in mode ipvs, in a virtual machine with Debian's kernel (slow without KVM)
 	@test/proxy/ipvs --apiserver $(CURDIR)/$(BUILD)/bin/kube-apiserver --proxy $(CURDIR)/$(BUILD)/bin/kube-proxy

@@ -1,45 +1,46 @@
-"""The images that Kubernetes' conformance tests run, from its own source and this machine's programs."""
-import glob
+"""The images that Kubernetes' end-to-end tests run, from its test programs and this machine's."""
 import os
 import shutil
 import subprocess
 import sys
+import tempfile
+from typing import Any
 
 sys.path.insert(0, f"{os.path.dirname(os.path.dirname(os.path.abspath(__file__)))}/mixed")
 
 from images import Layer  # noqa: E402
 from oci_archive import Archive, libraries  # noqa: E402
 
-TESTS = "gcr.io/kubernetes-e2e-test-images"
-LIBRARY = "docker.io/library"
-PROGRAMS = ("agnhost", "nonewprivs", "pause", "sample-apiserver")  # of Kubernetes, as tools/kubernetes-build makes them
-TOOLS = ("bash", "curl", "dig", "getent", "nc", "ss")
-STORE = "etcd"
-FOLDERS = ("dev", "etc", "home", "lib", "lib64", "mnt", "proc", "root", "run", "sys", "usr", "usr/bin", "usr/local",
+# Where the suite's names of images begin.
+PUBLIC = "registry.k8s.io"
+PRIVATE = "gcr.io"
+PROGRAMS = ("e2e.test", "ginkgo", "kubectl", "agnhost", "nonewprivs", "pause", "regression-issue-74839", "sample-apiserver")
+# Debian's busybox has no printenv, and its shell drops variables with a dash in the name.
+BASIC_TOOLS = ("bash", "printenv")
+NETWORK_TOOLS = ("curl", "dig", "getent", "ip", "nc", "ss")
+OTHER_TOOLS = ("etcd", "ipcmk", "ipcs")
+FOLDERS = ("bin", "dev", "etc", "home", "lib", "lib64", "mnt", "proc", "root", "run", "sys", "usr", "usr/bin", "usr/local",
            "usr/local/bin", "uploads", "var", "var/run")
 PATH = "PATH=/usr/local/bin:/usr/bin:/bin:/"
-PAGE = "<html><body><h1>It works!</h1></body></html>\n"
+# Its `wget -T SECONDS` crashes.
+WGET = b"""#!/bin/bash
+limit=()
+while [ $# -gt 0 ]; do
+    case $1 in -T) limit=(timeout "$2"); shift ;; *) rest+=("$1") ;; esac
+    shift
+done
+"${limit[@]}" busybox wget "${rest[@]}" || exit 1
+"""
+Image = tuple[list[bytes], dict[str, Any]]  # the layers above the basic one, and its process
 
 
-def missing() -> str:
-    """What this machine lacks of the tools that tests call in containers, or ""."""
-    return ", ".join(tool for tool in (*TOOLS, STORE) if shutil.which(tool) is None)
+def missing(suite: str) -> str:
+    """What is missing of the suite, or of the tools that tests call in containers; or ""."""
+    return ", ".join([*(f"{suite}/{name}" for name in PROGRAMS if not os.path.exists(f"{suite}/{name}")),
+                      *(tool for tool in ("busybox", *BASIC_TOOLS, *NETWORK_TOOLS, *OTHER_TOOLS) if shutil.which(tool) is None)])
 
 
-def _system() -> bytes:
-    layer = Layer()
-    for folder in FOLDERS:
-        layer.add_folder(folder)
-    layer.add_folder("tmp", 0o1777)
-    applets = subprocess.run(["busybox", "--list"], capture_output=True, text=True, check=True).stdout.split()
-    layer.add_busybox(applet for applet in applets if applet != "busybox")
-    for name, text in {"passwd": "root:x:0:0:root:/root:/bin/sh\n", "group": "root:x:0:\n",
-                       "nsswitch.conf": "hosts: files dns\n"}.items():
-        layer.add(f"etc/{name}", text.encode())
-    return layer.finish()
-
-
-def _add_tools(layer: Layer, folder: str, tools: tuple[str, ...]) -> None:
+def _add_tools(layer: Layer, folder: str, tools: tuple[str, ...]) -> Layer:
     """Each with its libraries."""
     loaded = set()
     for tool in tools:
@@ -48,74 +49,85 @@ def _add_tools(layer: Layer, folder: str, tools: tuple[str, ...]) -> None:
         loaded |= set(libraries(program))
     for library in sorted(loaded):
         layer.add_copy(library.lstrip("/"), library)
+    return layer
 
 
-def _tools() -> bytes:
-    """busybox's shell would run its own nc and the like whatever the PATH says."""
+def _basic() -> bytes:
     layer = Layer()
+    for folder in FOLDERS:
+        layer.add_folder(folder)
+    layer.add_folder("tmp", 0o1777)
+    applets = subprocess.run(["busybox", "--list"], capture_output=True, text=True, check=True).stdout.split()
+    layer.add_busybox(applet for applet in applets if applet not in ("busybox", "sh", "wget", *BASIC_TOOLS))
     layer.add_link("bin/sh", "bash")
-    _add_tools(layer, "bin", TOOLS)
-    return layer.finish()
+    layer.add("bin/wget", WGET, 0o755)
+    layer.add("etc/passwd", b"root:x:0:0:root:/root:/bin/sh\nnobody:x:65534:65534::/:/bin/false\n")
+    layer.add("etc/group", b"root:x:0:\nnobody:x:65534:\n")
+    layer.add("etc/nsswitch.conf", b"hosts: files dns\n")
+    return _add_tools(layer, "bin", BASIC_TOOLS).finish()
 
 
-def _store() -> bytes:
+def _file(path: str, data: bytes, mode: int = 0o644) -> bytes:
     layer = Layer()
-    _add_tools(layer, "usr/local/bin", (STORE,))
+    layer.add(path, data, mode)
     return layer.finish()
 
 
-def _copies(pattern: str) -> list[tuple[str, str, int]]:
-    """Into the root of the image."""
-    return [(os.path.basename(path), path, 0o644) for path in sorted(glob.glob(pattern))]
+def _program(suite: str, name: str, path: str = "", mode: int = 0o755) -> bytes:
+    with open(f"{suite}/{name}", "rb") as file:
+        return _file(path or name, file.read(), mode)
 
 
-def _files(*files: tuple[str, str, int], links: dict[str, str] | None = None) -> bytes:
-    """Copies: the path in the image, where it comes from, its mode."""
+def _agnhost_files() -> bytes:
     layer = Layer()
-    for path, source, mode in files:
-        layer.add_copy(path, source, mode)
-    for path, target in (links or {}).items():
-        layer.add_link(path, target)
+    layer.add_link("agnhost-2", "agnhost")
+    layer.add("etc/passwd", b"root:x:0:0:root:/root:/bin/sh\nuser-defined-in-image:x:1000:1000::/:/bin/sh\n")
+    layer.add("etc/group", b"root:x:0:\nuser-defined-in-image:x:1000:\ngroup-defined-in-image:x:50000:user-defined-in-image\n")
+    with tempfile.TemporaryDirectory() as folder:
+        subprocess.run(["openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-subj", "/CN=localhost", "-keyout",
+                        "localhost.key", "-out", "localhost.crt"], cwd=folder, check=True, capture_output=True)
+        for name in os.listdir(folder):
+            layer.add_copy(name, f"{folder}/{name}", 0o644)
     return layer.finish()
 
 
-def _pages() -> dict[str, tuple[list[bytes], dict[str, object]]]:
-    """Web servers. As process 1, busybox's would not end when it is told to."""
-    images = {}
-    for name, versions, folder in (("httpd", ("2.4.38-alpine", "2.4.39-alpine"), "usr/local/apache2/htdocs"),
-                                   ("nginx", ("1.14-alpine", "1.15-alpine"), "usr/share/nginx/html")):
-        layer = Layer()
-        layer.add(f"{folder}/index.html", PAGE.encode())
-        pages = layer.finish()
-        command = ["sh", "-c", f"trap exit TERM QUIT; httpd -f -h /{folder} & wait"]
-        images.update({f"{LIBRARY}/{name}:{version}": ([pages], {"Cmd": command}) for version in versions})
-    return images
+def _web_server(folder: str) -> Image:
+    """As process 1, busybox's would not end when it is told to."""
+    page = _file(f"{folder}/index.html", b"<html><body><h1>It works!</h1></body></html>\n")
+    return [page], {"Cmd": ["sh", "-c", f"trap exit TERM QUIT; httpd -f -h /{folder} & wait"]}
 
 
-def _images(upstream: str) -> dict[str, tuple[list[bytes], dict[str, object]]]:
-    """What each has above busybox, and its process."""
-    source = f"{upstream}/go/src/k8s.io/kubernetes/test/images"
-    tools = _tools()
-    agnhost = _files(("agnhost", f"{upstream}/bin/agnhost", 0o755), *_copies(f"{source}/agnhost/porter/localhost.*"),
-                     links={"agnhost-2": "agnhost"})
+def _images(suite: str) -> dict[str, Image]:
+    """By the last part of the name, without the version."""
+    tools = _add_tools(Layer(), "usr/bin", NETWORK_TOOLS).finish()
+    agnhost = _program(suite, "agnhost")
     return {
-        f"{LIBRARY}/busybox:1.29": ([], {"Cmd": ["sh"]}),
-        "k8s.gcr.io/e2e-test-images/agnhost:2.21": ([tools, agnhost], {"Entrypoint": ["/agnhost"], "Cmd": ["pause"]}),
-        "k8s.gcr.io/pause:3.2": ([_files(("pause", f"{upstream}/bin/pause", 0o755))], {"Cmd": ["/pause"]}),
-        "k8s.gcr.io/etcd:3.4.13-0": ([_store()], {"Cmd": [STORE]}),
-        f"{TESTS}/sample-apiserver:1.17": ([_files(("sample-apiserver", f"{upstream}/bin/sample-apiserver", 0o755))],
-                                           {"Entrypoint": ["/sample-apiserver"]}),
-        f"{TESTS}/jessie-dnsutils:1.0": ([tools], {"Cmd": ["bash"]}),
-        f"{TESTS}/nonewprivs:1.0": ([_files(("usr/local/bin/nnp", f"{upstream}/bin/nonewprivs", 0o4755))], {"Cmd": ["nnp"]}),
-        **{f"{TESTS}/{pet}:1.0": ([agnhost, _files(*_copies(f"{source}/{pet}/html/*"))],
-                                  {"Entrypoint": ["/agnhost"], "Cmd": ["test-webserver"]}) for pet in ("nautilus", "kitten")},
-        **_pages()}
+        "busybox": ([], {"Cmd": ["sh"]}),
+        "alpine": ([], {"Cmd": ["sh"]}),
+        "nonroot": ([], {"Cmd": ["sh"], "User": "1234"}),
+        "agnhost": ([tools, agnhost, _agnhost_files()], {"Entrypoint": ["/agnhost"], "Cmd": ["pause"]}),
+        "pause": ([_program(suite, "pause")], {"Entrypoint": ["/pause"], "User": "65535:65535"}),
+        "etcd": ([_add_tools(Layer(), "usr/local/bin", ("etcd",)).finish()], {"Cmd": ["etcd"]}),
+        "ipc-utils": ([_add_tools(Layer(), "usr/bin", ("ipcmk", "ipcs")).finish()], {"Cmd": ["sh"]}),
+        "jessie-dnsutils": ([tools], {"Cmd": ["bash"]}),
+        "nonewprivs": ([_program(suite, "nonewprivs", "usr/local/bin/nnp", 0o6755)], {"Cmd": ["nnp"]}),
+        "httpd": _web_server("usr/local/apache2/htdocs"),
+        "nginx": _web_server("usr/share/nginx/html"),
+        **{name: ([_program(suite, name)], {"Entrypoint": [f"/{name}"]}) for name in ("sample-apiserver", "regression-issue-74839")},
+        **{pet: ([agnhost, _file("data.json", f'{{"image": "{pet}.jpg"}}\n'.encode())],
+                 {"Entrypoint": ["/agnhost"], "Cmd": ["test-webserver"]}) for pet in ("nautilus", "kitten")}}
 
 
-def write_suite_images(path: str, upstream: str) -> None:
-    """`upstream`: the folder of tools/kubernetes-build."""
-    archive = Archive()
-    system = _system()
-    for name, (layers, process) in _images(upstream).items():
-        archive.add_image(name, [system, *layers], {"Env": [PATH], **process}, compress=False)
-    archive.write(path)
+def write(folder: str, suite: str) -> tuple[str, str]:
+    """Archives with the public images and with the private ones, under the names that this version of the suite has."""
+    names = subprocess.run([f"{suite}/e2e.test", "--list-images"], capture_output=True, text=True, check=True).stdout.split()
+    basic, images = _basic(), _images(suite)
+    for host in (PUBLIC, PRIVATE):
+        archive = Archive()
+        for name in sorted(names):
+            kind = name.rsplit("/", 1)[-1].split(":")[0]
+            if name.startswith(f"{host}/") and kind in images:
+                layers, process = images[kind]
+                archive.add_image(name, [basic, *layers], {"Env": [PATH], "Labels": {"name": name}, **process}, compress=False)
+        archive.write(f"{folder}/{host}.tar")
+    return f"{folder}/{PUBLIC}.tar", f"{folder}/{PRIVATE}.tar"

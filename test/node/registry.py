@@ -13,9 +13,10 @@ class Registry(http.server.ThreadingHTTPServer):
 
     daemon_threads = True
 
-    def __init__(self, archive: str, port: int, user: str = "", password: str = "", address: str = "127.0.0.1") -> None:
+    def __init__(self, archive: str, port: int, user: str = "", password: str | None = "", address: str = "127.0.0.1") -> None:
+        """`password` None: any."""
         super().__init__((address, port), _Handler)
-        self.expected = "Basic " + base64.b64encode(f"{user}:{password}".encode()).decode() if user else ""
+        self.user, self.password = user, password
         self.blobs: dict[str, bytes] = {}
         self.tags: dict[str, str] = {}
         self.pulls: list[str] = []  # the manifests that were asked for
@@ -53,10 +54,14 @@ class _Handler(http.server.BaseHTTPRequestHandler):
         if self.command != "HEAD":
             self.wfile.write(body)
 
+    def _is_allowed(self) -> bool:
+        user, _, password = base64.b64decode(self.headers.get("Authorization", "").removeprefix("Basic ")).decode().partition(":")
+        return not self.server.user or (user == self.server.user and self.server.password in (None, password))
+
     def do_GET(self) -> None:  # pylint: disable=invalid-name
         path = self.path.split("?")[0].removeprefix("/v2/")
         digest = self.server.tags.get(path, path.rsplit("/", 1)[-1])
-        if self.server.expected and self.headers["Authorization"] != self.server.expected:
+        if not self._is_allowed():
             self._answer(401, WWW_Authenticate='Basic realm="images"')
         elif path == "" or digest not in self.server.blobs:
             self._answer(200 if path == "" else 404)
