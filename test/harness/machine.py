@@ -18,7 +18,7 @@ import tempfile
 FOLDERS = ("/", "/usr/local/share/keelson/kernel")
 # What no other module names although it needs it, and what shows this machine's files.
 _ALWAYS = ("crc32c_generic", "virtio_pci", "9pnet_virtio", "9p", "overlay")
-_INIT = """#!/bin/busybox sh
+_MOUNTS = """#!/bin/busybox sh
 export PATH=/bin
 busybox mount -t proc proc /proc
 for module in $(busybox cat /modules); do
@@ -36,10 +36,39 @@ busybox mkdir -p /root/dev/shm /root/dev/pts
 busybox mount -t tmpfs tmpfs /root/dev/shm
 busybox mount -t tmpfs tmpfs /root/run
 busybox ip link set lo up
-busybox chroot /root /bin/sh -c "$(busybox cat /command)"
+"""
+_RUN = """busybox chroot /root /bin/sh -c "$(busybox cat /command)"
 echo "status $?"
 busybox sync
 busybox poweroff -f
+"""
+# With systemd as process 1, which mounts cgroup v2; a disk for what tests write; modules on demand.
+_BOOT = """set -e
+busybox cp /command /root/run/command
+busybox mkdir /disk
+busybox mount -t ext4 -o nobarrier /root/dev/vda /disk
+busybox chmod 1777 /disk
+busybox chroot /root /bin/sh -ec '
+rm -f /.dockerenv
+: >/etc/fstab
+mkdir -p /lib/modules /run/systemd/system
+mount --bind {modules} /lib/modules
+mount --bind {kernel}/kernel /lib/modules/{version}/kernel
+cat >/run/systemd/system/command.service <<END
+[Unit]
+DefaultDependencies=no
+Wants=systemd-journald.service
+SuccessAction=poweroff-immediate
+FailureAction=poweroff-immediate
+[Service]
+Type=oneshot
+ExecStart=/bin/sh -c "sh /run/command; echo status \\$\\$?"
+StandardOutput=tty
+TasksMax=infinity
+END'
+busybox mount --bind /disk /root/var/tmp
+busybox umount /root/proc /root/sys /proc
+exec busybox switch_root /root /lib/systemd/systemd --unit=command.service --show-status=no
 """
 
 
@@ -93,7 +122,7 @@ class _Modules:
         self.files[f"{name}.ko"] = content
 
 
-def _pack(folder: str, modules: _Modules, command: str) -> str:
+def _pack(folder: str, modules: _Modules, start: str, command: str) -> str:
     """The first files that the machine sees, as an archive."""
     root = f"{folder}/root"
     for name in ("bin", "lib", "proc"):
@@ -102,7 +131,7 @@ def _pack(folder: str, modules: _Modules, command: str) -> str:
     for name, content in modules.files.items():
         with open(f"{root}/lib/{name}", "wb") as f:
             f.write(content)
-    for name, text in (("init", _INIT), ("modules", "\n".join(modules.files)), ("command", command)):
+    for name, text in (("init", _MOUNTS + start), ("modules", "\n".join(modules.files)), ("command", command)):
         with open(f"{root}/{name}", "w", encoding="utf-8") as f:
             f.write(text)
     os.chmod(f"{root}/init", 0o755)
@@ -112,23 +141,42 @@ def _pack(folder: str, modules: _Modules, command: str) -> str:
     return f"{folder}/initrd"
 
 
-def run(command: list[str], modules: tuple[str, ...] = (), timeout_s: float = 600, memory_mib: int = 2048) -> int:
-    """Runs a command there, as root, and shows what it prints. `modules`: patterns of those that it needs. Its status."""
+def _prepare_boot(folder: str, kernel: str) -> str:
+    """The disk and the index of the modules in `kernel`. Returns the end of the first program."""
+    version = os.path.basename(kernel)
+    index = f"{folder}/lib/modules/{version}"
+    shutil.copytree(kernel, index, ignore=lambda *_: ["kernel"])
+    os.symlink(f"{kernel}/kernel", f"{index}/kernel")
+    subprocess.run(["depmod", "--basedir", folder, version], check=True)
+    os.remove(f"{index}/kernel")
+    os.mkdir(f"{index}/kernel")
+    subprocess.run(["mkfs.ext4", "-q", "-O", "^has_journal", f"{folder}/disk", "8G"], check=True, stdout=subprocess.DEVNULL)
+    return _BOOT.format(modules=os.path.dirname(index), kernel=kernel, version=version)
+
+
+def run(command: list[str], modules: tuple[str, ...] = (), timeout_s: float = 600, memory_mib: int = 2048,
+        systemd: bool = False) -> int:
+    """Runs a command there, as root, and shows what it prints. `modules`: patterns of those that it needs; with `systemd`,
+    which needs kmod and e2fsprogs, they are loaded on demand and /var/tmp is a disk. Returns its status."""
     found = next(kernel for kernel in map(_find_kernel, _folders()) if kernel)
     needed = _Modules(found[1])
-    for pattern in (*_ALWAYS, *modules):
+    for pattern in (*_ALWAYS, *modules, *(("ext4", "virtio_blk") if systemd else ())):
         needed.add(pattern)
     status = None
     with tempfile.TemporaryDirectory(prefix="keelson-machine-") as folder:
         text = (f"export PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin; "
                 f"cd {shlex.quote(os.getcwd())} && exec {shlex.join(command)} 2>&1")
+        start = _prepare_boot(folder, found[1]) if systemd else _RUN
+        disk = ["-drive", f"file={folder}/disk,format=raw,if=virtio,cache=unsafe"] if systemd else []
+        emulates = os.environ.get("KEELSON_EMULATE") or not os.access("/dev/kvm", os.W_OK)
         machine = subprocess.Popen(
             ["timeout", str(timeout_s), "qemu-system-x86_64",
-             "-accel", "kvm" if os.access("/dev/kvm", os.W_OK) else "tcg,thread=multi", "-cpu", "max",
+             "-accel", "tcg,thread=multi" if emulates else "kvm", "-cpu", "max", *disk,
              "-smp", str(min(os.cpu_count() or 1, 4)), "-m", str(memory_mib),
              "-display", "none", "-serial", "stdio", "-no-reboot", "-nic", "none",
              "-virtfs", "local,path=/,mount_tag=files,security_model=none,readonly=on,multidevs=remap",
-             "-kernel", found[0], "-initrd", _pack(folder, needed, text), "-append", "console=ttyS0 quiet panic=-1 no_timer_check"],
+             "-kernel", found[0], "-initrd", _pack(folder, needed, start, text),
+             "-append", "console=ttyS0 quiet panic=-1 no_timer_check mitigations=off"],
             stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True, errors="replace")
         assert machine.stdout
         for line in machine.stdout:
