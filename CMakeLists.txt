@@ -22,7 +22,9 @@ endif()
 
 # In dependency order: imports only go down this list.
 foreach(module base flags regex cel yaml loop backend mvcc lease jws auth watch apply replica rpc grpcproxy etcd node client kube)
-  if(EXISTS ${PROJECT_SOURCE_DIR}/lib/${module}/CMakeLists.txt)
+  if(module STREQUAL "kube" AND NOT PROTOC_C)
+    message(STATUS "Kubernetes' programs are left out: protoc-c is not installed")
+  elseif(EXISTS ${PROJECT_SOURCE_DIR}/lib/${module}/CMakeLists.txt)
     add_subdirectory(lib/${module})
   endif()
 endforeach()

@@ -9,7 +9,11 @@ pkg_check_modules(XXHASH REQUIRED IMPORTED_TARGET libxxhash)
 # Passwords of the store's users.
 pkg_check_modules(CRYPT REQUIRED IMPORTED_TARGET libcrypt)
 pkg_check_modules(CMOCKA IMPORTED_TARGET cmocka)
-find_program(PROTOC_C protoc-c REQUIRED)
+if(PROJECT_IS_TOP_LEVEL)
+  find_program(PROTOC_C protoc-c REQUIRED)
+else()
+  find_program(PROTOC_C protoc-c) # who embeds the store does not need Kubernetes' part
+endif()
 
 find_library(LMDB_LIBRARY lmdb REQUIRED)
 find_path(LMDB_INCLUDE lmdb.h REQUIRED)
