@@ -54,6 +54,7 @@ void trying_know(struct trying *t, enum kubelet_probe_answer answer, const char 
 
 void trying_finish(struct trying *t)
 {
+    list_remove(&t->node);
     loop_timer_stop(&t->timeout);
     loop_task_init(&t->end, trying_end);
     loop_task_post(t->pod->kubelet->loop, &t->end);
@@ -367,6 +368,7 @@ static void trying_start(const struct trying *wanted)
     kvs_assert(t != NULL); /* whoever waits for it would wait for ever */
     *t = *wanted;
     t->pod->under_way++;
+    list_push_back(&t->pod->kubelet->tryings, &t->node);
     loop_timer_init(t->pod->kubelet->loop, &t->timeout, trying_timeout);
     err = trying_begin(t);
     if (err != 0) {
@@ -404,4 +406,20 @@ void handler_hook(struct pod *p,
                                   .timeout_ms = timeout_ms,
                                   .done = done,
                                   .ctx = ctx});
+}
+
+/* Commands end when the runtime's connection is closed. */
+void handlers_close(struct kubelet *k)
+{
+    LIST_FOREACH_SAFE(it, after, &k->tryings)
+    {
+        struct trying *t = list_entry(it, struct trying, node);
+
+        if (t->client != NULL) {
+            rpc_client_cancel(&t->call);
+        } else if (t->timeout.active) {
+            loop_timer_stop(&t->timeout);
+            trying_timeout(&t->timeout);
+        }
+    }
 }

@@ -25,4 +25,7 @@ void handler_hook(struct pod *p,
                   handler_done_fn *done,
                   void *ctx);
 
+/* The kubelet is stopping: cuts the connections and sleeps of all probes and hooks. */
+void handlers_close(struct kubelet *k);
+
 #endif

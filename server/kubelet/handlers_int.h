@@ -10,6 +10,7 @@
 enum { HANDLER_OUTPUT_MAX = 1024 };
 
 struct trying {
+    struct list node; /* of kubelet->tryings, until trying_finish */
     struct pod *pod;
     int container;
     const char *name; /* of the probe or hook */

@@ -10,6 +10,7 @@
 
 #include "csi.h"
 #include "folder.h"
+#include "handlers.h"
 #include "identity.h"
 #include "kube/client/client_https.h"
 #include "kube/schema/version.h"
@@ -49,8 +50,7 @@ static void kubelet_end(struct loop_timer *t)
     }
 }
 
-/* What is under way ends soon after the runtime was closed, but for hooks that only wait: nobody
- * has to wait for those. */
+/* What is under way ends soon after the runtime was closed. */
 static void kubelet_closed(void *ctx)
 {
     struct kubelet *k = ctx;
@@ -96,6 +96,7 @@ static void kubelet_on_signal(void *ctx, int signum)
     k->stopping = true;
     identity_close(k);
     serve_close(k);
+    handlers_close(k);
     rotation_close(k);
     images_close(k);
     eviction_close(k);
@@ -239,6 +240,7 @@ int kubelet_run(const struct kubelet_options *options, struct kvs_error *error)
     }
     k.log = log_new(LOG_INFO, LOG_FORMAT_JSON, NULL, NULL);
     list_init(&k.pods);
+    list_init(&k.tryings);
     list_init(&k.static_pods);
     list_init(&k.csi.plugins);
     list_init(&k.csi.releases);

@@ -475,6 +475,7 @@ struct kubelet {
     struct list pods; /* all, also those that are leaving */
     struct kube_reflect *pod_watch;
     bool pods_loaded;
+    struct list tryings; /* probes and hooks that are running; handlers.c */
     struct list static_pods;
     struct loop_timer static_timer;
     struct loop_timer rotation_timer;

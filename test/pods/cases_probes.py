@@ -1,6 +1,6 @@
 """Probes and hooks: what they send, and what follows from their answers. Kubernetes' kubelet passes these cases too."""
 from cases_lifecycle import SERVE, SHARED, VOLUMES, command, wait_restarts
-from space import container, equal
+from space import alone, container, equal
 
 # Prints each request as one line. /to/X redirects to X.
 ANSWER = r"""
@@ -109,3 +109,16 @@ def case_probe_has_own_grace(s):
     for name in ("live", "start"):
         equal(wait_restarts(s, "p", 1, name)["lastState"]["terminated"]["exitCode"], 137)
     s.delete("pods/p", gracePeriodSeconds=1)
+
+
+@alone
+def case_kubelet_stops_while_probes_wait(s):
+    """The harness finds a sanitizer's report in the log; the container must not be blamed."""
+    never_answers = "nc -ll -p 80 -e sh -c 'touch /tmp/asked; sleep 1000'"
+    s.pod("p", container(never_answers, livenessProbe={
+        "httpGet": {"port": 80}, "timeoutSeconds": 900, "initialDelaySeconds": 3, "failureThreshold": 1}), nodeName=s.cluster.nodes[0])
+    s.wait_ready("p")
+    s.wait(lambda: "/tmp/asked\n" == s.exec("p", "ls /tmp/asked; true"), "the probe")
+    s.cluster.restart("kubelet")
+    s.wait(lambda: s.exec("p", "ps | grep -c 'sleep 100[0]$'", check=False).strip() == "2", "the next kubelet's probe")
+    equal(s.container_status("p")["restartCount"], 0)
