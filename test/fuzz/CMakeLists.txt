@@ -31,6 +31,7 @@ if(KVS_FUZZ)
   target_link_libraries(fuzz_kube_seal PRIVATE kvs_kube_seal)
   target_link_libraries(fuzz_kube_dns PRIVATE kvs_kube_dns)
   target_link_libraries(fuzz_kube_corefile PRIVATE kvs_kube_dns)
+  target_sources(fuzz_kubelet_http_get PRIVATE ${PROJECT_SOURCE_DIR}/lib/kube/kubelet/http_get.c)
   # One file of kube_client, which would have the registry and all below it built.
   target_sources(fuzz_kube_cut PRIVATE ${PROJECT_SOURCE_DIR}/lib/kube/client/cut.c)
   target_sources(fuzz_kube_cloud PRIVATE ${PROJECT_SOURCE_DIR}/lib/kube/cloud/message.c) # likewise

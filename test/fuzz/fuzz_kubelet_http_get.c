@@ -1,0 +1,64 @@
+/* A probe's path and header, and a server's Location, of any bytes, divided by 0xff: the request
+ * stays one GET with the expected lines, to the same host. */
+#include <stddef.h>
+#include <stdint.h>
+#include <string.h>
+
+#include "base/assert.h"
+#include "base/view.h"
+#include "kube/json/edit.h"
+#include "kube/kubelet/http_get.h"
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+static struct kvs_view take(struct kvs_view *rest)
+{
+    const uint8_t *at = rest->data;
+    const uint8_t *end = rest->len > 0 ? memchr(at, 0xff, rest->len) : NULL;
+    size_t len = end != NULL ? (size_t)(end - at) : rest->len;
+
+    *rest = end != NULL ? view_make(end + 1, rest->len - len - 1) : view_str("");
+    return view_make(at, len);
+}
+
+static void check(const struct kubelet_http_get *g, yyjson_mut_val *action)
+{
+    struct buf text;
+    size_t lines = 0;
+    size_t blanks = 0;
+
+    buf_init(&text);
+    if (kubelet_http_get_write(g, action, &text, &text)) {
+        for (size_t i = 0; i < text.len; i++) {
+            lines += text.data[i] == '\n';
+            blanks += lines == 0 && text.data[i] == ' ';
+        }
+        kvs_assert(lines <= 7 && blanks == 2 && memcmp(text.data, "GET /", 5) == 0);
+    }
+    kvs_assert(strcmp(g->host, "h") == 0 && g->port != 0);
+    buf_fini(&text);
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    struct kvs_view rest = size > 0 ? view_make(data, size) : view_str("");
+    struct kube_edit e = {.doc = kube_json_new(kube_json_heap())};
+    yyjson_mut_val *action = edit_new(&e);
+    yyjson_mut_val *header = edit_new(&e);
+    struct kubelet_http_get g;
+    struct buf why;
+
+    edit_text(&e, action, "path", take(&rest));
+    edit_text(&e, header, "name", take(&rest));
+    edit_text(&e, header, "value", take(&rest));
+    edit_append(&e, action, "httpHeaders", header);
+    buf_init(&why);
+    kubelet_http_get_init(&g, action, "h", 80, false);
+    do {
+        check(&g, action);
+    } while (kubelet_http_get_redirect(&g, 302, take(&rest), &why) == KUBELET_REDIRECT_FOLLOWED);
+    kubelet_http_get_fini(&g);
+    buf_fini(&why);
+    yyjson_mut_doc_free(e.doc);
+    return 0;
+}
