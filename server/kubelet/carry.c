@@ -18,6 +18,7 @@ enum {
     SANDBOX_MS = 4 * 60 * 1000,
     LOOK_MS = 10 * 1000,
     HOOK_MS = 10 * 60 * 1000,
+    COMMAND_MS = 7 * 24 * 3600 * 1000,
     CALL_TEXT_MAX = 1024,
 };
 
@@ -66,7 +67,10 @@ static void work_fail(struct work *w, const char *reason, const char *text)
     log_info(kubelet_of(w)->log, "something could not be done for a pod",
              LOG_STR("what", kubelet_do_name(w->what)), LOG_STR("pod", w->pod->worker->name),
              LOG_STR("why", text));
-    work_end(w, &(struct kubelet_answer){.reason = reason, .text = text, .unsure = w->unsure});
+    work_end(w, &(struct kubelet_answer){.id = w->what == KUBELET_START ? w->answer.id : NULL,
+                                         .reason = reason,
+                                         .text = text,
+                                         .unsure = w->unsure});
 }
 
 /* The runtime has gone meanwhile, or is too slow: it may have done it. */
@@ -80,6 +84,10 @@ static void
 work_read_error(struct work *w, const struct cri_result *result, char text[CALL_TEXT_MAX])
 {
     w->unsure = is_unsure(result);
+    if (w->what == KUBELET_CREATE || w->what == KUBELET_START) {
+        (void)snprintf(text, CALL_TEXT_MAX, "%s", result->text);
+        return;
+    }
     (void)snprintf(text, CALL_TEXT_MAX, "rpc error: code = %s desc = %s",
                    rpc_status_name(result->status), result->text);
 }
@@ -429,59 +437,27 @@ static yyjson_mut_val *hook_of(const struct work *w, const char *name)
     return kube_json_get(kube_json_get(pod_container(w->pod, w->container), "lifecycle"), name);
 }
 
-/* It has been stopped because its hook has failed. */
-static void container_given_up(void *ctx, const struct cri_result *result)
-{
-    struct work *w = ctx;
-    const Cri__ContainerStatusResponse *status = result->answer;
-    struct kubelet_answer answer = {.reason = "PostStartHookError", .text = w->error.msg};
-    struct kubelet_seen end;
-    struct buf message;
-
-    buf_init(&message);
-    if (status != NULL && status->status->state == CRI_EXITED) {
-        end = seen_of(w->pod, w->container, status->status, &message);
-        answer.end = &end;
-    }
-    work_end(w, &answer);
-    buf_fini(&message);
-}
-
-static void container_not_greeted(void *ctx, const struct cri_result *result)
-{
-    struct work *w = ctx;
-
-    (void)result;
-    cri_call(kubelet_of(w)->cri, CRI_CONTAINER_STATUS, CRI_CONTAINER(w->id), LOOK_MS,
-             container_given_up, w);
-}
-
 static void container_greeted(void *ctx, enum kubelet_probe_answer answer, const char *output)
 {
     struct work *w = ctx;
-    int64_t grace_s = w->pod->worker->grace_s;
 
-    if (answer == KUBELET_PROBE_OK || answer == KUBELET_PROBE_WARNING || kubelet_of(w)->stopping) {
-        work_inspect(w);
-        return;
-    }
-    /* What the hook has said may be secret: it stays in the status, as upstream has it. */
-    (void)snprintf(w->error.msg, sizeof w->error.msg, "%s", output);
-    pod_tell(w->pod, w->container, true, "FailedPostStartHook", "PostStartHook failed");
-    pod_tell(w->pod, w->container, false, "Killing", "FailedPostStartHook");
-    cri_call(kubelet_of(w)->cri, CRI_STOP, CRI_STOP_IN(w->id, grace_s),
-             CALL_MS + (unsigned)grace_s * 1000, container_not_greeted, w);
+    work_end(
+        w, &(struct kubelet_answer){.ok = answer == KUBELET_PROBE_OK, .id = w->id, .text = output});
 }
 
-/* It counts as started when its hook has ended. */
+/* A command ends with its container. A request to another host need not. */
+static void work_post_start(struct work *w)
+{
+    bool is_command = kube_json_get(hook_of(w, "postStart"), "exec") != NULL;
+
+    handler_hook(w->pod, w->container, "postStart", is_command ? COMMAND_MS : HOOK_MS,
+                 container_greeted, w);
+}
+
 static void container_runs(struct work *w)
 {
     rotation_link(w->pod, w->container, w->pod->worker->containers[w->container].restarts, w->id);
-    if (hook_of(w, "postStart") != NULL) {
-        handler_hook(w->pod, w->container, "postStart", HOOK_MS, container_greeted, w);
-    } else {
-        work_inspect(w);
-    }
+    work_inspect(w);
 }
 
 /* A call that fails may have started it all the same, if it was interrupted. */
@@ -495,6 +471,7 @@ static void container_checked(void *ctx, const struct cri_result *result)
         return;
     }
     w->unsure = w->unsure || is_unsure(result);
+    w->answer.id = status != NULL ? status->status->image_ref : NULL;
     work_fail(w, NULL, cri_text(w->why));
 }
 
@@ -686,6 +663,8 @@ static void work_begin(struct work *w)
     } else if (w->what == KUBELET_REMOVE) {
         cri_call(kubelet_of(w)->cri, CRI_REMOVE, CRI_CONTAINER(w->id), CALL_MS, container_removed,
                  w);
+    } else if (w->what == KUBELET_POST_START) {
+        work_post_start(w);
     } else if (w->what == KUBELET_PRE_STOP) {
         handler_hook(w->pod, w->container, "preStop", w->grace_s * 1000, container_warned, w);
     } else {

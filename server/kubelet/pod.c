@@ -49,11 +49,7 @@ void pod_tell(struct pod *p, int container, bool warning, const char *reason, co
     text_append_utf8(&text, view_str(message)); /* it may quote a container's output */
     event.message = buf_view(&text);
     if (c != NULL) {
-        (void)snprintf(path, sizeof path, "spec.%s{%s}",
-                       c->role == KUBELET_MAIN        ? "containers"
-                       : c->role == KUBELET_EPHEMERAL ? "ephemeralContainers"
-                                                      : "initContainers",
-                       c->name);
+        (void)snprintf(path, sizeof path, "spec.%s{%s}", kubelet_role_list(c->role), c->name);
         event.about.field_path = view_str(path);
     }
     event.about.api_version = view_str("v1");

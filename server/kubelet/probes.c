@@ -173,7 +173,8 @@ void probes_follow(struct pod *pod)
 {
     for (size_t i = 0; i < pod->n_probers; i++) {
         struct prober *p = &pod->probers[i];
-        bool runs = container_of_prober(p)->state == KUBELET_RUNNING;
+        bool runs =
+            container_of_prober(p)->state == KUBELET_RUNNING && !container_of_prober(p)->starting;
 
         if (!has_probe(&p->probes)) {
             continue;

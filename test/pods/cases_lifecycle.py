@@ -1,5 +1,6 @@
-"""A pod's life: phases, conditions, the order of its containers, hooks and its end. Kubernetes' kubelet passes these cases too."""
-from space import Skip, container, equal
+"""A pod's life: phases, conditions, the order of its containers, hooks and its end. Kubernetes' kubelet passes these cases too,
+except those that it skips."""
+from space import IMAGE_OF_USER, Skip, container, equal
 
 SERVE = "trap 'exit 0' TERM; sleep 1000 & wait"
 DEAF = "exec sleep 1000"  # as process 1 it ignores SIGTERM
@@ -167,12 +168,92 @@ def case_deleted_pending_pod_fails(s):
     equal(status["containerStatuses"][0]["state"], {"waiting": {"reason": "PodInitializing"}})
 
 
+def case_crash_loop(s):
+    """A container that waits for its restart ends with its last exit code when the pod is deleted."""
+    s.pod("p", container("exit 3"), metadata=KEPT)
+    wait_waiting(s, "p", "CrashLoopBackOff")
+    equal(conditions(s.status("p"))["Ready"], ("False", "ContainersNotReady"))
+    equal(s.status("p")["phase"], "Running")
+    status = final_status(s, "p")
+    equal((status["phase"], status["containerStatuses"][0]["state"]["terminated"]["exitCode"]), ("Failed", 3))
+
+
+def case_init_containers(s):
+    s.pod("done", container("true"), initContainers=[container("true", "i"), sidecar(DEAF, "s")], restartPolicy="Never")
+    s.pod("failed", container(SERVE), initContainers=[container("exit 2", "i"), container("true", "j")], restartPolicy="Never")
+    for name, phase, initialized, reason in (("done", "Succeeded", ("True", "PodCompleted"), "PodCompleted"),
+                                             ("failed", "Failed", ("False", "ContainersNotInitialized"), "PodFailed")):
+        equal(conditions(s.wait_phase(name, phase)), {
+            "PodReadyToStartContainers": ("False", None), "Initialized": initialized, "Ready": ("False", reason),
+            "ContainersReady": ("False", reason), "PodScheduled": ("True", None)})
+    equal(s.condition("failed", "Initialized")["message"], "containers with incomplete status: [i j]")
+    equal(s.container_status("failed", "j")["state"], {"waiting": {"reason": "PodInitializing"}})
+
+
+def case_post_start_hook_holds_back_later_containers(s):
+    hook = {"postStart": command("sleep 2; touch /shared/hook")}
+    s.pod("p", container(SERVE, "proxy", lifecycle=hook, **SHARED), container("ls /shared/hook", **SHARED), volumes=VOLUMES, restartPolicy="Never")
+    equal(s.wait(lambda: s.container_status("p").get("state", {}).get("terminated"), "its end")["exitCode"], 0)
+
+
+def case_failed_post_start_hook(s):
+    hooks = {"postStart": command("exit 4"), "preStop": command("echo hook >/dev/termination-log")}
+    s.pod("p", container(DEAF, lifecycle=hooks), restartPolicy="Never")
+    equal(s.wait_phase("p", "Failed")["containerStatuses"][0]["state"]["terminated"]["message"], "hook\n")
+    s.wait_event("p", "FailedPostStartHook")
+
+
+def case_deletion_ends_post_start_hook(s):
+    if s.is_upstream:
+        raise Skip("Kubernetes 1.32 keeps the pod as long as the hook runs")
+    s.pod("p", container(DEAF, lifecycle={"postStart": command("sleep 1000")}))
+    s.wait_event("p", "Started")
+    equal((s.status("p")["phase"], s.container_status("p")["state"]), ("Pending", {"waiting": {"reason": "ContainerCreating"}}))
+    s.delete("pods/p")
+    s.wait_gone("pods/p")
+
+
+def case_containers_that_cannot_start(s):
+    s.pod("command", {**container(""), "command": ["/absent"]}, restartPolicy="Never")
+    s.pod("image", {"name": "c", "image": "pods.test/Capital:1"})
+    status = s.wait_phase("command", "Failed")["containerStatuses"][0]
+    end = status["state"]["terminated"]
+    equal((end["reason"], end["exitCode"], end["message"].startswith("rpc error"), status["imageID"] != ""), ("StartError", 128, False, True))
+    wait_waiting(s, "image", "InvalidImageName")
+
+
+def case_active_deadline(s):
+    s.pod("p", container(DEAF))
+    s.wait_ready("p")
+    s.patch("pods/p", {"spec": {"activeDeadlineSeconds": 1}})
+    status = s.wait_phase("p", "Failed")
+    equal((status["reason"], status["containerStatuses"][0]["state"]["terminated"]["exitCode"]), ("DeadlineExceeded", 137))
+
+
+def case_ephemeral_containers(s):
+    s.pod("p", container(DEAF))
+    s.wait_ready("p")
+    s.patch("pods/p/ephemeralcontainers", {"spec": {"ephemeralContainers": [container("pidof sleep && exit 5", "e", targetContainerName="c")]}})
+    equal(s.wait(lambda: s.container_status("p", "e").get("state", {}).get("terminated"), "its end")["exitCode"], 5)
+    equal((s.status("p")["phase"], s.condition("p", "Ready")["status"], s.container_status("p", "e")["restartCount"]), ("Running", "True", 0))
+
+
+def case_new_image_restarts_under_never(s):
+    s.pod("p", container(DEAF), restartPolicy="Never")
+    s.wait_ready("p")
+    s.patch("pods/p", {"spec": {"containers": [{"name": "c", "image": IMAGE_OF_USER}]}})
+    wait_restarts(s, "p", 1)
+    s.wait_ready("p")
+    equal(s.exec("p", "id -u"), "1234\n")
+
+
 def case_metadata_does_not_steer_the_kubelet(s):
     """An annotation would make a pod critical, labels would make its sandbox another pod's."""
     node = s.cluster.nodes[0]
     source = {"annotations": {"kubernetes.io/config.source": "file"}}
     s.pod("big", container(SERVE, resources={"requests": {"cpu": "10000"}}), metadata=source, nodeName=node)
-    equal(s.wait_phase("big", "Failed")["reason"], "OutOfcpu")
+    status = s.wait_phase("big", "Failed")
+    equal((status["reason"], sorted(status)), ("OutOfcpu", ["message", "phase", "qosClass", "reason", "startTime"]))
     labels = {f"io.kubernetes.pod.{key}": "other" for key in ("name", "namespace", "uid")}
     seen = {"name": "SOURCE", "valueFrom": {"fieldRef": {"fieldPath": "metadata.annotations['kubernetes.io/config.source']"}}}
     equal(s.output("p", container("sleep 4; echo $SOURCE", env=[seen]), metadata={"labels": labels, **source}), "api\n")

@@ -69,6 +69,9 @@ world_answer(struct world *w, const struct kubelet_effect *e, char id[16])
     int at = e->container;
 
     (void)snprintf(id, 16, "id-%u", ++w->made);
+    if (e->what == KUBELET_POST_START) {
+        (void)snprintf(id, 16, "%s", w->worker->containers[at].run.id);
+    }
     if ((w->failing >> e->what & 1) != 0) {
         a.ok = false;
         a.text = "refused";

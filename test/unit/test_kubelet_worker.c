@@ -2,6 +2,8 @@
  * which order, what the status says meanwhile, and what a kubelet that begins anew makes of it. */
 #include "kubelet_world.h"
 
+#include "kube/kubelet/image_name.h"
+
 /* --- what follows what ------------------------------------------------------------------------ */
 
 static void orders(void **state)
@@ -395,8 +397,8 @@ static void a_pod_is_given_up(void **state)
 static void a_pod_is_rejected(void **state)
 {
     static const char *const parts[] = {
-        "'reason':'OutOfcpu','message':'Pod was rejected: too small','hostIP':'10.0.0.1'",
-        "'phase':'Failed'", NULL};
+        "'status':{'reason':'OutOfcpu','message':'Pod was rejected: too small'", "'phase':'Failed'",
+        NULL};
     struct world w;
 
     (void)state;
@@ -614,6 +616,23 @@ static void the_runtime_was_interrupted(void **state)
     }
 }
 
+static void names_of_images(void **state)
+{
+    static const char *const valid[] = {"a", "Reg.Test:5000/a__b/c--d.e:V_1.-", "[::1]:5000/a",
+                                        "a:1@sha256:00", "Reg/a"};
+    static const char *const invalid[] = {"",     "Nginx", "a/B",      "a b",
+                                          "a:",   "a::1",  "a//b",     "a-",
+                                          "a._b", "a:-1",  "${IMAGE}", "https://a.test/b"};
+
+    (void)state;
+    for (size_t i = 0; i < ARRAY_LEN(valid); i++) {
+        assert_null(kubelet_image_name_fault(valid[i]));
+    }
+    for (size_t i = 0; i < ARRAY_LEN(invalid); i++) {
+        assert_non_null(kubelet_image_name_fault(invalid[i]));
+    }
+}
+
 static void an_image_is_not_inspected(void **state)
 {
     static const char *const parts[] = {"'reason':'ImageInspectError'", NULL};
@@ -641,6 +660,7 @@ int main(void)
         cmocka_unit_test(a_lost_sandbox_is_replaced),
         cmocka_unit_test(a_new_kubelet_goes_on),
         cmocka_unit_test(others_were_interrupted),
+        cmocka_unit_test(names_of_images),
         cmocka_unit_test(an_image_is_not_inspected),
         cmocka_unit_test(the_runtime_was_interrupted),
     };

@@ -104,6 +104,38 @@ static void a_sidecar_has_to_start_once(void **state)
     world_end(&w);
 }
 
+#define POST_START ",'lifecycle':{'postStart':{},'preStop':{}}"
+
+static void a_post_start_hook_holds_back(void **state)
+{
+    static const char *const waits[] = {
+        "'phase':'Pending'",
+        "'name':'b','ready':false,'restartCount':0,'started':false,'state':{'waiting'", NULL};
+    static const char *const failed[] = {"'message':'refused','reason':'PostStartHookError'", NULL};
+    struct world w;
+
+    (void)state;
+    world_begin(&w, SPEC("'containers':[" C("a") "," WITH("b", POST_START) "," C("c") "]"));
+    w.hanging = BIT(POST_START);
+    world_run(&w, 10);
+    assert_status(&w, waits);
+    kubelet_worker_delete(w.worker, 30);
+    world_run(&w, 0);
+    assert_string_equal(
+        shown(&w.trace),
+        SANDBOX MADE("a") "; " MADE(
+            "b") "; 0 post-start(b); 10 pre-stop(b); 10 stop(a); 10 stop(b); 10 stop-sandbox");
+    world_end(&w);
+
+    world_begin(&w, ONE(POST_START));
+    w.failing = BIT(POST_START);
+    world_run(&w, 0);
+    assert_string_equal(shown(&w.trace),
+                        SANDBOX MADE("a") "; 0 post-start(a); 0 pre-stop(a); 0 stop(a)");
+    assert_status(&w, failed);
+    world_end(&w);
+}
+
 static void a_deleted_pod_that_waits_has_failed(void **state)
 {
     static const struct {
@@ -304,6 +336,7 @@ int main(void)
         cmocka_unit_test(one_grace_period_for_all),
         cmocka_unit_test(an_unhealthy_container_has_not_succeeded),
         cmocka_unit_test(a_sidecar_has_to_start_once),
+        cmocka_unit_test(a_post_start_hook_holds_back),
         cmocka_unit_test(a_deleted_pod_that_waits_has_failed),
         cmocka_unit_test(failed_stops_back_off),
         cmocka_unit_test(failed_sandboxes_back_off),

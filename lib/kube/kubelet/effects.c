@@ -15,6 +15,7 @@ const char *kubelet_do_name(enum kubelet_do what)
         [KUBELET_PULL_IMAGE] = "pull-image",
         [KUBELET_CREATE] = "create",
         [KUBELET_START] = "start",
+        [KUBELET_POST_START] = "post-start",
         [KUBELET_PRE_STOP] = "pre-stop",
         [KUBELET_STOP] = "stop",
         [KUBELET_HURRY] = "hurry",

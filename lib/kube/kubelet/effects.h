@@ -11,13 +11,14 @@ enum kubelet_do {
     KUBELET_STOP_SANDBOX, /* `id` */
     KUBELET_LOOK_IMAGE,
     KUBELET_PULL_IMAGE,
-    KUBELET_CREATE,   /* `attempt` */
-    KUBELET_START,    /* `id` */
-    KUBELET_PRE_STOP, /* `id`; its hook, for at most `grace_s`. The worker may not wait for it */
-    KUBELET_STOP,     /* `id`, `grace_s` */
-    KUBELET_HURRY,    /* `id`, `grace_s`: another stop beside the effect that is under way */
-    KUBELET_REMOVE,   /* `id` of one that has never run: another one gets its number */
-    KUBELET_TELL,     /* an event; the only one that nobody answers */
+    KUBELET_CREATE,     /* `attempt` */
+    KUBELET_START,      /* `id` */
+    KUBELET_POST_START, /* `id`, which the answer repeats; its hook. A stop may come meanwhile */
+    KUBELET_PRE_STOP,   /* `id`; its hook, for at most `grace_s`. The worker may not wait for it */
+    KUBELET_STOP,       /* `id`, `grace_s` */
+    KUBELET_HURRY,      /* `id`, `grace_s`: another stop beside the effect that is under way */
+    KUBELET_REMOVE,     /* `id` of one that has never run: another one gets its number */
+    KUBELET_TELL,       /* an event; the only one that nobody answers */
     KUBELET_DO_COUNT,
 };
 

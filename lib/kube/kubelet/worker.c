@@ -261,6 +261,32 @@ worker_make_sandbox(struct kubelet_worker *w, int64_t now_ms, struct kubelet_eff
     }
 }
 
+/* Containers start side by side, except around a postStart hook: it can rely on those before it,
+ * and holds back those behind it. Proxies of service meshes use that. */
+static void worker_run_mains(struct kubelet_worker *w,
+                             size_t first,
+                             int64_t now_ms,
+                             struct kubelet_effects *effects)
+{
+    bool any_on_its_way = false;
+    bool held = false;
+
+    for (size_t i = first; i < w->n_containers && w->containers[i].role == KUBELET_MAIN; i++) {
+        const struct kubelet_container *c = &w->containers[i];
+
+        if (c->state != KUBELET_RUNNING && c->has_post_start && any_on_its_way) {
+            held = true;
+        }
+        if (!held || c->state == KUBELET_RUNNING) {
+            container_step(w, i, now_ms, effects);
+        }
+        if (c->starting || (c->state != KUBELET_RUNNING && !container_is_idle(c))) {
+            any_on_its_way = true;
+            held = held || c->has_post_start;
+        }
+    }
+}
+
 /* Ephemeral containers at any time; init containers one by one, then all others. */
 static void
 worker_run_containers(struct kubelet_worker *w, int64_t now_ms, struct kubelet_effects *effects)
@@ -273,14 +299,15 @@ worker_run_containers(struct kubelet_worker *w, int64_t now_ms, struct kubelet_e
     for (size_t i = 0; i < w->n_containers; i++) {
         struct kubelet_container *c = &w->containers[i];
 
-        /* One that has done its work is not asked again because a later one has begun. */
-        if (c->role == KUBELET_EPHEMERAL) {
-            return; /* the last ones */
+        if (!container_comes_first(c)) {
+            worker_run_mains(w, i, now_ms, effects);
+            return;
         }
-        if (c->role != KUBELET_INIT || !container_lets_pass(c)) {
+        /* One that has done its work is not asked again because a later one has begun. */
+        if (c->role == KUBELET_SIDECAR || !container_lets_pass(c)) {
             container_step(w, i, now_ms, effects);
         }
-        if (container_comes_first(c) && !container_lets_pass(c)) {
+        if (!container_lets_pass(c)) {
             return;
         }
     }

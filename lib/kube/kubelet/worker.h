@@ -32,6 +32,10 @@ enum kubelet_role {
     KUBELET_MAIN,
     KUBELET_EPHEMERAL, /* for debugging: never started again, and the pod does not depend on it */
 };
+
+/* The member of a pod's spec that has containers of this role: "initContainers". */
+const char *kubelet_role_list(enum kubelet_role role);
+
 enum kubelet_state { KUBELET_WAITING, KUBELET_RUNNING, KUBELET_EXITED };
 
 /* What a kubelet or a runtime that was interrupted has left of a container that never ran. It is no
@@ -71,14 +75,16 @@ struct kubelet_container {
     uint8_t remains;       /* enum kubelet_remains; `run` is of it */
     bool probed;           /* others say whether it is ready: kubelet_worker_set_ready */
     bool ready;
-    bool started;      /* its startup probe, if any, has succeeded */
-    bool ran;          /* `run` is of a container that has been */
-    bool has_last;     /* `last` is */
-    bool listed;       /* for whoever reads the runtime's lists: it was in this one */
-    bool outdated;     /* what runs, or is being made, is not what the object has now */
-    bool passed;       /* an init container or sidecar: later ones do not wait for it any more */
-    bool stopping;     /* its grace period has begun */
-    bool killed;       /* by the kubelet, as unhealthy: its exit code is no success */
+    bool started;  /* its startup probe, if any, has succeeded */
+    bool ran;      /* `run` is of a container that has been */
+    bool has_last; /* `last` is */
+    bool listed;   /* for whoever reads the runtime's lists: it was in this one */
+    bool outdated; /* what runs, or is being made, is not what the object has now */
+    bool passed;   /* an init container or sidecar: later ones do not wait for it any more */
+    bool stopping; /* its grace period has begun */
+    bool killed;   /* by the kubelet, as unhealthy: its exit code is no success */
+    bool has_post_start;
+    bool starting;     /* it runs, but is shown as waiting until its postStart hook has succeeded */
     bool has_pre_stop; /* a hook that KUBELET_PRE_STOP runs */
     uint8_t failures;  /* runtime calls in a row */
     uint32_t pre_stop_sleep_s; /* a hook that only waits */
@@ -139,7 +145,7 @@ struct kubelet_worker {
     bool over;          /* Succeeded or Failed, or about to be */
     bool failed;        /* whatever its containers' exit codes are */
     bool final;         /* the stored phase is Succeeded or Failed, and cannot change */
-    bool rejected;      /* by the node: its containers have no status */
+    bool rejected;      /* by the node: its status only says why */
     bool changed;       /* since kubelet_worker_write_status */
     unsigned attempts;  /* sandboxes so far */
     uint8_t failures;   /* of runtime calls for the sandbox, since one was ready */
@@ -178,14 +184,12 @@ void kubelet_worker_update(struct kubelet_worker *w, yyjson_mut_val *pod);
 int64_t
 kubelet_worker_step(struct kubelet_worker *w, int64_t now_ms, struct kubelet_effects *effects);
 
-struct kubelet_seen;
-
 /* The answer to an effect. Texts are copied. */
 struct kubelet_answer {
     enum kubelet_do what;
     int container; /* as in the effect */
     bool ok;
-    const char *id; /* of what was made; an image's reference */
+    const char *id; /* of what was made; after a failed START, of the container's image */
     const char *ip; /* of a sandbox */
     const char *second_ip;
     const char *reason; /* of a failure, if it has another one than usual: a constant */
@@ -194,8 +198,6 @@ struct kubelet_answer {
     bool present;       /* LOOK_IMAGE */
     uint64_t size_bytes;
     int64_t took_ms;
-    const struct kubelet_seen
-        *end; /* START: how it has ended meanwhile; NULL: it runs, or never ran */
 };
 
 void kubelet_worker_done(struct kubelet_worker *w,

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "kube/kubelet/image_name.h"
 #include "kube/kubelet/worker_int.h"
 #include "kube/text/duration.h"
 
@@ -104,14 +105,19 @@ static void container_wait(struct kubelet_worker *w,
 
 void container_exited(struct kubelet_worker *w, struct kubelet_container *c, int64_t now_ms)
 {
+    bool hook_failed = c->starting && c->stopping;
+
     c->state = KUBELET_EXITED;
+    c->starting = false;
     c->ran = true;
     c->ready = c->role == KUBELET_INIT && c->run.exit_code == 0; /* it has done its work */
     c->started = false;
     c->stopping = false;
     c->due_ms = now_ms;
     w->changed = true;
-    if (container_restarts(w, c) && !policy_restarts(w, c)) {
+    if (container_restarts(w, c) && hook_failed) {
+        container_wait(w, c, c->waiting, c->why, now_ms + WORKER_SYNC_MS);
+    } else if (container_restarts(w, c) && !policy_restarts(w, c)) {
         /* The API server lets no container leave an end that its policy makes final. */
         container_wait(w, c, NULL, NULL, now_ms);
     }
@@ -273,9 +279,18 @@ static void container_looked(struct kubelet_worker *w,
 {
     int at = answer->container;
     struct kubelet_container *c = &w->containers[at];
+    const char *fault = answer->present ? NULL : kubelet_image_name_fault(c->image);
     char why[1024];
 
-    if (!answer->ok) {
+    if (fault != NULL) {
+        (void)snprintf(why, sizeof why,
+                       "Failed to apply default image tag \"%s\": couldn't parse image name "
+                       "\"%s\": %s",
+                       c->image, c->image, fault);
+        worker_tell(w, at, effects, true, "InspectFailed", "%s", why);
+        worker_tell(w, at, effects, true, "Failed", "Error: InvalidImageName");
+        container_wait(w, c, "InvalidImageName", why, now_ms + WORKER_RETRY_MS);
+    } else if (!answer->ok) {
         worker_tell(w, at, effects, true, "InspectFailed", "Failed to inspect image \"%s\": %s",
                     c->image, answer->text);
         worker_tell(w, at, effects, true, "Failed", "Error: ImageInspectError");
@@ -360,14 +375,20 @@ static bool container_is_interrupted(struct kubelet_container *c,
                                      const struct kubelet_answer *answer,
                                      int64_t now_ms)
 {
-    bool has_run = answer->ok || answer->end != NULL;
-
-    if (has_run || (!answer->unsure && c->remains == KUBELET_NO_REMAINS)) {
+    if (answer->ok || (!answer->unsure && c->remains == KUBELET_NO_REMAINS)) {
         return false;
     }
     c->remains = answer->unsure ? KUBELET_MADE : KUBELET_BROKEN;
     c->due_ms = now_ms + (answer->unsure ? worker_back_off(&c->failures) : 0);
     return true;
+}
+
+static void container_is_up(struct kubelet_worker *w, struct kubelet_container *c)
+{
+    c->starting = false;
+    c->started = !c->probed;
+    c->ready = container_is_service(c) && !c->probed;
+    w->changed = true;
 }
 
 static void container_started(struct kubelet_worker *w,
@@ -384,28 +405,52 @@ static void container_started(struct kubelet_worker *w,
     c->remains = KUBELET_NO_REMAINS;
     c->failures = 0;
     c->run.started_ms = now_ms;
-    w->changed = true;
     if (answer->ok) {
         worker_tell(w, at, effects, false, "Started", "Started container %s", c->name);
         c->state = KUBELET_RUNNING;
-        c->started = !c->probed;
-        c->ready = container_is_service(c) && !c->probed;
+        c->starting = true;
+        if (c->has_post_start) {
+            kubelet_effects_add(effects, &(struct kubelet_effect){.what = KUBELET_POST_START,
+                                                                  .container = at,
+                                                                  .id = c->run.id});
+        } else {
+            container_is_up(w, c);
+        }
         return;
     }
-    if (answer->end != NULL) {
-        container_take_run(&c->run, answer->end);
-    } else {
-        worker_tell(w, at, effects, true, "Failed", "Error: %s", answer->text);
-        c->run.finished_ms = now_ms;
-        c->run.exit_code = EXIT_START_FAILED;
-        worker_set_text(&c->run.reason, "StartError");
-        worker_set_text(&c->run.message, answer->text);
-    }
+    worker_tell(w, at, effects, true, "Failed", "Error: %s", answer->text);
+    c->run.finished_ms = now_ms;
+    c->run.exit_code = EXIT_START_FAILED;
+    worker_set_text(&c->run.image_id, answer->id);
+    worker_set_text(&c->run.reason, "StartError");
+    worker_set_text(&c->run.message, answer->text);
     container_exited(w, c, now_ms);
     if (container_restarts(w, c)) {
-        container_wait(w, c, answer->reason != NULL ? answer->reason : "RunContainerError",
-                       answer->text, now_ms + WORKER_SYNC_MS);
+        container_wait(w, c, "RunContainerError", answer->text, now_ms + WORKER_SYNC_MS);
     }
+}
+
+static void container_post_started(struct kubelet_worker *w,
+                                   const struct kubelet_answer *answer,
+                                   int64_t now_ms,
+                                   struct kubelet_effects *effects)
+{
+    int at = answer->container;
+    struct kubelet_container *c = &w->containers[at];
+
+    if (!c->starting || c->stopping || c->run.id == NULL || strcmp(c->run.id, answer->id) != 0) {
+        return;
+    }
+    if (answer->ok) {
+        container_is_up(w, c);
+        return;
+    }
+    /* What the hook has said may be secret: it goes into the status, not into events. */
+    worker_tell(w, at, effects, true, "FailedPostStartHook", "PostStartHook failed");
+    worker_tell(w, at, effects, false, "Killing", "FailedPostStartHook");
+    c->waiting = "PostStartHookError";
+    worker_set_text(&c->why, answer->text);
+    container_begin_stop(c, (size_t)at, w->grace_s, now_ms, effects);
 }
 
 static void
@@ -450,6 +495,10 @@ void container_done(struct kubelet_worker *w,
 
     if (answer->what == KUBELET_PRE_STOP && c->stopping && c->failures == 0) {
         c->due_ms = now_ms;
+    }
+    if (answer->what == KUBELET_POST_START) {
+        container_post_started(w, answer, now_ms, effects);
+        return;
     }
     if (answer->what == KUBELET_PRE_STOP || answer->what == KUBELET_HURRY) {
         return;

@@ -47,6 +47,12 @@ static inline bool container_is_idle(const struct kubelet_container *c)
     return c->doing == KUBELET_DO_COUNT;
 }
 
+/* As its status has it. */
+static inline enum kubelet_state container_shown_state(const struct kubelet_container *c)
+{
+    return c->starting ? KUBELET_WAITING : c->state;
+}
+
 /* Others wait for it. */
 static inline bool container_comes_first(const struct kubelet_container *c)
 {

@@ -40,6 +40,16 @@ static int64_t time_ms(yyjson_mut_val *object, const char *name)
 
 /* --- containers ------------------------------------------------------------------------------- */
 
+const char *kubelet_role_list(enum kubelet_role role)
+{
+    static const char *const names[] = {[KUBELET_INIT] = "initContainers",
+                                        [KUBELET_SIDECAR] = "initContainers",
+                                        [KUBELET_MAIN] = "containers",
+                                        [KUBELET_EPHEMERAL] = "ephemeralContainers"};
+
+    return names[role];
+}
+
 static enum kubelet_pull read_pull(yyjson_mut_val *container)
 {
     return kube_json_is(container, "imagePullPolicy", "Always")  ? KUBELET_PULL_ALWAYS
@@ -94,7 +104,8 @@ static void read_container(struct kubelet_container *c,
                            struct room *r)
 {
     bool always = kube_json_is(container, "restartPolicy", "Always");
-    yyjson_mut_val *pre_stop = kube_json_get(kube_json_get(container, "lifecycle"), "preStop");
+    yyjson_mut_val *hooks = kube_json_get(container, "lifecycle");
+    yyjson_mut_val *pre_stop = kube_json_get(hooks, "preStop");
     yyjson_mut_val *sleep = kube_json_get(pre_stop, "sleep");
     int64_t sleep_s = kube_json_get_int(sleep, "seconds", 0);
     struct kubelet_container read = {
@@ -104,6 +115,7 @@ static void read_container(struct kubelet_container *c,
         .role = (uint8_t)(role == KUBELET_INIT && always ? KUBELET_SIDECAR : role),
         .pull = (uint8_t)read_pull(container),
         .doing = KUBELET_DO_COUNT,
+        .has_post_start = kube_json_is_set(kube_json_get(hooks, "postStart")),
         .has_pre_stop = kube_json_is_set(pre_stop) && !kube_json_is_set(sleep),
         .pre_stop_sleep_s = sleep_s > 0 ? (uint32_t)earlier(sleep_s, UINT32_MAX) : 0,
         .probed = kube_json_is_set(kube_json_get(container, "readinessProbe")) ||
@@ -118,21 +130,16 @@ static void read_container(struct kubelet_container *c,
 /* Returns how many there are. `to` NULL: only for the size. */
 static size_t read_containers(yyjson_mut_val *spec, struct kubelet_container *to, struct room *r)
 {
-    static const struct {
-        const char *name;
-        enum kubelet_role role;
-    } lists[] = {{"initContainers", KUBELET_INIT},
-                 {"containers", KUBELET_MAIN},
-                 {"ephemeralContainers", KUBELET_EPHEMERAL}};
+    static const enum kubelet_role lists[] = {KUBELET_INIT, KUBELET_MAIN, KUBELET_EPHEMERAL};
     size_t n = 0;
 
     for (size_t i = 0; i < ARRAY_LEN(lists); i++) {
         yyjson_mut_arr_iter iter;
         yyjson_mut_val *container;
 
-        yyjson_mut_arr_iter_init(kube_json_get(spec, lists[i].name), &iter);
+        yyjson_mut_arr_iter_init(kube_json_get(spec, kubelet_role_list(lists[i])), &iter);
         while ((container = yyjson_mut_arr_iter_next(&iter)) != NULL) {
-            read_container(to != NULL ? &to[n] : NULL, container, lists[i].role, r);
+            read_container(to != NULL ? &to[n] : NULL, container, lists[i], r);
             n++;
         }
     }

@@ -58,6 +58,7 @@ static void container_see_next(struct kubelet_container *c, const struct kubelet
         c->has_last = false;
     }
     c->restarts = seen->attempt;
+    c->starting = false;
     c->stopping = false;
     c->killed = false;
 }

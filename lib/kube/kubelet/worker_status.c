@@ -71,7 +71,7 @@ static struct tally tally_of(const struct kubelet_worker *w)
             t.init_pending = t.init_pending || !stopped;
         } else if (c->role == KUBELET_MAIN) {
             t.mains++;
-            t.waiting += c->state == KUBELET_WAITING && !c->has_last;
+            t.waiting += container_shown_state(c) == KUBELET_WAITING && !c->has_last;
             t.exited += c->state == KUBELET_EXITED;
             t.succeeded += stopped && exit_code == 0;
         }
@@ -160,7 +160,7 @@ static void write_state(const struct kubelet_worker *w,
                         const char *runtime,
                         struct buf *to)
 {
-    switch (c->state) {
+    switch (container_shown_state(c)) {
     case KUBELET_RUNNING:
         buf_append_str(to, "{\"running\":{\"startedAt\":");
         write_time(to, c->run.started_ms);
@@ -169,7 +169,7 @@ static void write_state(const struct kubelet_worker *w,
     case KUBELET_EXITED:
         write_terminated(w, &c->run, runtime, to);
         break;
-    default:
+    case KUBELET_WAITING:
         write_waiting(w, c, to);
         break;
     }
@@ -180,7 +180,8 @@ static void write_container(const struct kubelet_worker *w,
                             const char *runtime,
                             struct buf *to)
 {
-    const struct kubelet_run *run = c->state == KUBELET_WAITING ? &c->last : &c->run;
+    const struct kubelet_run *run =
+        container_shown_state(c) == KUBELET_WAITING ? &c->last : &c->run;
 
     buf_append_u8(to, '{');
     if (run->id != NULL) {
@@ -386,36 +387,15 @@ static void write_conditions(const struct kubelet_worker *w, const char *phase, 
 /* Lists of addresses would be merged with the stored ones, which a new sandbox has replaced. */
 #define REPLACE "{\"$patch\":\"replace\"}"
 
-void worker_write_status(const struct kubelet_worker *w,
-                         const char *uid,
-                         const char *runtime,
-                         const char *host_ip,
-                         struct buf *to)
+static void write_addresses(const struct kubelet_worker *w, const char *host_ip, struct buf *to)
 {
-    const char *ip =
-        w->host_network ? (w->sandbox != KUBELET_SANDBOX_NONE ? host_ip : NULL) : w->ip;
-    const char *phase = kubelet_worker_phase(w);
+    const char *ip = w->ip;
 
-    buf_printf(to, "{\"metadata\":{\"uid\":\"%s\"},\"status\":{", uid);
-    buf_append_str(to, "\"$setElementOrder/conditions\":[");
-    buf_append_str(to, is_disrupted(w) ? "{\"type\":\"DisruptionTarget\"}," : "");
-    buf_append_str(to, "{\"type\":\"PodReadyToStartContainers\"},{\"type\":\"Initialized\"},"
-                       "{\"type\":\"Ready\"},{\"type\":\"ContainersReady\"},"
-                       "{\"type\":\"PodScheduled\"}],\"conditions\":[");
-    write_conditions(w, phase, to);
-    buf_append_str(to, "],");
-    if (!w->rejected) {
-        write_containers(w, "containerStatuses", KUBELET_MAIN, runtime, to);
-        write_containers(w, "initContainerStatuses", KUBELET_INIT, runtime, to);
-        write_containers(w, "ephemeralContainerStatuses", KUBELET_EPHEMERAL, runtime, to);
+    if (w->host_network) {
+        ip = w->sandbox != KUBELET_SANDBOX_NONE ? host_ip : NULL;
     }
-    if (w->failure != NULL && strcmp(phase, "Failed") == 0) {
-        buf_printf(to, "\"reason\":\"%s\",\"message\":", w->failure->reason);
-        write_text(to, w->failure->message);
-        buf_append_u8(to, ',');
-    }
-    buf_printf(to, "\"hostIP\":\"%s\",\"hostIPs\":[{\"ip\":\"%s\"}," REPLACE "],\"phase\":\"%s\",",
-               host_ip, host_ip, phase);
+    buf_printf(to, "\"hostIP\":\"%s\",\"hostIPs\":[{\"ip\":\"%s\"}," REPLACE "],", host_ip,
+               host_ip);
     if (ip != NULL) {
         buf_printf(to, "\"podIP\":\"%s\",\"podIPs\":[{\"ip\":\"%s\"}", ip, ip);
         if (!w->host_network && w->second_ip != NULL) {
@@ -423,7 +403,36 @@ void worker_write_status(const struct kubelet_worker *w,
         }
         buf_append_str(to, "," REPLACE "],");
     }
-    buf_append_str(to, "\"startTime\":");
+}
+
+void worker_write_status(const struct kubelet_worker *w,
+                         const char *uid,
+                         const char *runtime,
+                         const char *host_ip,
+                         struct buf *to)
+{
+    const char *phase = kubelet_worker_phase(w);
+
+    buf_printf(to, "{\"metadata\":{\"uid\":\"%s\"},\"status\":{", uid);
+    if (!w->rejected) {
+        buf_append_str(to, "\"$setElementOrder/conditions\":[");
+        buf_append_str(to, is_disrupted(w) ? "{\"type\":\"DisruptionTarget\"}," : "");
+        buf_append_str(to, "{\"type\":\"PodReadyToStartContainers\"},{\"type\":\"Initialized\"},"
+                           "{\"type\":\"Ready\"},{\"type\":\"ContainersReady\"},"
+                           "{\"type\":\"PodScheduled\"}],\"conditions\":[");
+        write_conditions(w, phase, to);
+        buf_append_str(to, "],");
+        write_containers(w, "containerStatuses", KUBELET_MAIN, runtime, to);
+        write_containers(w, "initContainerStatuses", KUBELET_INIT, runtime, to);
+        write_containers(w, "ephemeralContainerStatuses", KUBELET_EPHEMERAL, runtime, to);
+        write_addresses(w, host_ip, to);
+    }
+    if (w->failure != NULL && strcmp(phase, "Failed") == 0) {
+        buf_printf(to, "\"reason\":\"%s\",\"message\":", w->failure->reason);
+        write_text(to, w->failure->message);
+        buf_append_u8(to, ',');
+    }
+    buf_printf(to, "\"phase\":\"%s\",\"startTime\":", phase);
     write_time(to, w->started_ms);
     buf_append_str(to, "}}");
 }
