@@ -1,6 +1,11 @@
 /* Failures on command:  curl -X POST http://127.0.0.1:PORT/nodes/node02/stop */
+#include <errno.h>
+#include <fcntl.h>
 #include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
+#include <sys/random.h>
+#include <unistd.h>
 
 #include "base/view.h"
 #include "hollow.h"
@@ -24,7 +29,7 @@ static void control_write_status(const struct hollow *h, struct buf *to)
         stopped += h->nodes[i].stopped;
     }
     while ((hp = kube_keymap_next(&h->pods, &at, NULL)) != NULL) {
-        running += hp->pod.ready;
+        running += hp->pod.worker->ready;
     }
     buf_printf(to,
                "{\"nodes\":%zu,\"registered\":%zu,\"stopped\":%zu,\"pods\":%zu,\"ready\":%zu,"
@@ -51,6 +56,50 @@ static struct node *control_node(struct hollow *h, struct kvs_view path, struct 
     return nodes_find(h, view_make(name, (size_t)(slash - name)));
 }
 
+/* --- who may give commands -------------------------------------------------------------------- */
+
+/* The file is made anew, so that it has no earlier mode, owner or reader. */
+static int control_make_token(struct hollow *h, const char *path, struct kvs_error *error)
+{
+    uint64_t random[2];
+    int fd = -1;
+    bool ok = getrandom(random, sizeof random, 0) == sizeof random &&
+              (unlink(path) == 0 || errno == ENOENT);
+
+    if (ok) {
+        (void)snprintf(h->authorization, sizeof h->authorization,
+                       "Bearer %016" PRIx64 "%016" PRIx64, random[0], random[1]);
+        fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    }
+    ok = fd >= 0 && dprintf(fd, "%s\n", h->authorization + strlen("Bearer ")) > 0;
+    if (!ok) {
+        (void)snprintf(error->msg, sizeof error->msg, "--control-token-file %.150s: %s", path,
+                       strerror(errno));
+    }
+    if (fd >= 0) {
+        (void)close(fd);
+    }
+    return ok ? 0 : KVS_E_IO;
+}
+
+/* In constant time. */
+static bool control_is_allowed(const struct hollow *h, struct rpc_call *call)
+{
+    size_t len = strlen(h->authorization);
+    struct kvs_view given = {NULL, 0};
+    unsigned differs = 0;
+
+    if (len > 0 && (!rpc_call_header(call, "authorization", &given) || given.len != len)) {
+        return false;
+    }
+    for (size_t i = 0; i < len; i++) {
+        differs |= ((const uint8_t *)given.data)[i] ^ (uint8_t)h->authorization[i];
+    }
+    return differs == 0;
+}
+
+/* --- requests --------------------------------------------------------------------------------- */
+
 static void control_handle(void *ctx, struct rpc_call *call)
 {
     struct hollow *h = ctx;
@@ -61,6 +110,12 @@ static void control_handle(void *ctx, struct rpc_call *call)
     unsigned code = 200;
 
     buf_init(&text);
+    if (n != NULL && !control_is_allowed(h, call)) {
+        buf_append_str(&text, "{\"error\":\"this command needs the header Authorization: Bearer "
+                              "TOKEN, with the token of --control-token-file\"}\n");
+        control_reply(call, 401, &text);
+        return;
+    }
     if (n != NULL && view_equal_str(verb, "stop")) {
         node_stop(n);
     } else if (n != NULL && view_equal_str(verb, "start")) {
@@ -92,6 +147,9 @@ int control_open(struct hollow *h, const char *address, struct kvs_error *error)
     }
     rpc_http(h->control, control_handle, h);
     err = rpc_listen(h->control, &addr, NULL, RPC_LISTEN_HTTP, 0, &port, error);
+    if (err == 0 && h->options.control_token_file != NULL) {
+        err = control_make_token(h, h->options.control_token_file, error);
+    }
     if (err == 0) {
         log_info(h->log, "waiting for commands", LOG_U64("port", port));
     }

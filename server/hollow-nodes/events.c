@@ -81,8 +81,7 @@ static void event_write_about(const struct event_about *about, struct buf *to)
         buf_printf(to, ",\"apiVersion\":\"v1\",\"namespace\":\"%s\"", about->namespace);
     }
     if (about->container != NULL) {
-        buf_printf(to, ",\"fieldPath\":\"spec.%s{%s}\"",
-                   about->init ? "initContainers" : "containers", about->container);
+        buf_printf(to, ",\"fieldPath\":\"spec.%s{%s}\"", about->list, about->container);
     }
     buf_append_str(to, "}");
 }

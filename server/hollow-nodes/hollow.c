@@ -63,6 +63,8 @@ static int hollow_start(struct hollow *h, struct kvs_error *error)
     }
     calls_init(&h->calls, h->loop, h->client);
     kube_keymap_init(&h->pods);
+    kubelet_effects_init(&h->effects);
+    arena_init(&h->objects, 0);
     kubelet_config_open(h);
     err = h->options.events ? events_open(h, &h->events) : 0;
     if (err == 0) {
@@ -92,6 +94,8 @@ static void hollow_free(struct hollow *h)
     nodes_close(h);
     events_close(h->events);
     calls_fini(&h->calls);
+    kubelet_effects_fini(&h->effects);
+    arena_fini(&h->objects);
     for (size_t i = 0; i < h->n_images; i++) {
         kvs_free(h->images[i]);
     }

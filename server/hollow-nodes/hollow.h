@@ -43,7 +43,8 @@ struct hollow_options {
     uint32_t lease_ms;     /* between two renewals; 0: as kubelet-config says */
     uint32_t status_ms;    /* between two reports of a node; likewise */
     bool events;
-    const char *control; /* address; NULL: none */
+    const char *control;            /* address; NULL: none */
+    const char *control_token_file; /* NULL: anybody may give commands */
 };
 
 /* --- calls.c: requests, in turn --------------------------------------------------------------- */
@@ -163,22 +164,26 @@ struct hollow_pod {
     struct static_pod *shows; /* it is a mirror pod; NULL: one of the API server's */
     bool admitted;            /* its node has taken it, or refused it */
     bool sending;
-    bool doomed;  /* somebody deletes it */
+    bool doomed;  /* its object is being deleted */
     bool deleted; /* the API server has been told that nothing of it is left */
     bool gone;    /* freed when the answer comes */
     bool listed;  /* seen in the list that is being read */
     struct pod pod;
 };
 
-/* On its node, but in no table. NULL: out of memory, or it is no pod that can run. */
-struct hollow_pod *hollow_pod_new(struct node *n, yyjson_val *object, struct kvs_view key);
+/* On its node, but in no table. `running_since_ms` not 0: it is a new object for what has been
+ * running since then. NULL: out of memory, or it is no pod that can run. */
+struct hollow_pod *hollow_pod_new(struct node *n,
+                                  yyjson_mut_val *object,
+                                  struct kvs_view key,
+                                  int64_t running_since_ms);
+/* Takes over changes of its object, and corrects the stored status. */
+void hollow_pod_see(struct hollow_pod *hp, yyjson_mut_val *object);
 void hollow_pod_free(struct hollow_pod *hp);
 /* As free, but for an answer that is awaited. */
 void hollow_pod_drop(struct hollow_pod *hp);
-/* Somebody has deleted the pod. */
+/* A mirror pod whose file is gone: it stops, and its object is deleted. */
 void hollow_pod_end(struct hollow_pod *hp);
-/* The definition of a container has changed: it starts again with the next advance. */
-void hollow_pod_restart(struct hollow_pod *hp, size_t container);
 /* Does what is due, and has it reported. */
 void hollow_pod_advance(struct hollow_pod *hp);
 /* A volume cannot be made. */
@@ -187,7 +192,7 @@ void hollow_pod_tell_mount(struct hollow_pod *hp, const char *volume, const char
 /* pod_watch.c: which pods there are. KVS_E_NOMEM. */
 KVS_MUST_USE int pods_follow(struct hollow *h);
 void pods_close(struct hollow *h);
-/* After node_start: goes on, and reports all, since others have spoken for the node. */
+/* After node_start: its pods go on. */
 void pods_resume(struct node *n);
 
 /* --- needs.c: ConfigMaps and Secrets ---------------------------------------------------------- */
@@ -210,8 +215,10 @@ void static_open(struct hollow *h);
 void static_close(struct hollow *h);
 /* Has mirror pods made for those that lack one; too often is harmless. */
 void static_show(struct hollow *h);
-/* A pod has appeared: what it shows goes on as it was. */
-void static_adopt(struct hollow_pod *hp, yyjson_val *object);
+/* The file's pod that an object mirrors; NULL: none. */
+struct static_pod *static_mirrored(struct hollow *h, struct kvs_view key, yyjson_val *object);
+/* Since when it has been running under earlier mirror pods; 0: it has not. NULL is allowed. */
+int64_t static_since_ms(const struct static_pod *sp);
 /* A mirror pod of nothing. */
 bool static_is_orphan(const struct hollow_pod *hp, yyjson_val *object);
 /* A pod is in the table no more. */
@@ -228,7 +235,7 @@ struct event_about {
     const char *name;
     const char *uid;
     const char *container; /* may be NULL */
-    bool init;
+    const char *list;      /* that has it in the spec: "initContainers" */
 };
 
 KVS_MUST_USE int events_open(struct hollow *h, struct events **ret_events);
@@ -245,7 +252,7 @@ void events_tell(struct events *events,
 /* --- control.c: commands over HTTP ------------------------------------------------------------ */
 
 /* POST /nodes/NAME/stop, POST /nodes/NAME/start; GET /status. `address` is "127.0.0.1:0". Errors
- * as stream_listen. */
+ * as stream_listen; KVS_E_IO: the token's file cannot be written. */
 KVS_MUST_USE int control_open(struct hollow *h, const char *address, struct kvs_error *error);
 
 /* --- the whole -------------------------------------------------------------------------------- */
@@ -269,7 +276,10 @@ struct hollow {
     struct events *events; /* NULL: none are told */
     struct node *nodes;
     size_t n_nodes;
-    struct kube_keymap pods; /* struct hollow_pod by key */
+    struct kube_keymap pods;        /* struct hollow_pod by key */
+    struct kubelet_effects effects; /* of the pod that is being stepped */
+    struct arena objects;           /* of the pod's object that is being read */
+    char address[ADDRESS_MAX];      /* that a sandbox has just been given */
     struct list static_pods;
     struct loop_timer static_timer;
     bool listing; /* they are being listed */
@@ -277,6 +287,7 @@ struct hollow {
     size_t n_images;
     struct rng rng;
     struct rpc_server *control; /* may be NULL */
+    char authorization[64];     /* the header that commands need; "": none */
 };
 
 /* Runs until SIGTERM or SIGINT. `error` says why it could not start. */

@@ -42,6 +42,8 @@ main_parse(struct hollow_options *o, bool *help, int argc, char **argv, struct k
         {NULL, "events", FLAG_BOOL, &o->events, "true", "create events, as kubelets do"},
         {"Other", "control", FLAG_STRING, &o->control, "",
          "address to listen on for commands: POST /nodes/node02/stop, .../start, GET /status"},
+        {NULL, "control-token-file", FLAG_STRING, &o->control_token_file, "",
+         "file to write a new bearer token to; stopping and starting nodes then requires it"},
         {NULL, "help", FLAG_BOOL, help, "", "print this text and exit"},
     };
     const struct flags flags = {
@@ -58,6 +60,9 @@ main_parse(struct hollow_options *o, bool *help, int argc, char **argv, struct k
         err = KVS_E_INVALID;
     } else if (err == 0 && o->name != NULL && o->nodes != 1) {
         (void)snprintf(e->msg, sizeof e->msg, "--name requires --nodes 1");
+        err = KVS_E_INVALID;
+    } else if (err == 0 && o->control_token_file != NULL && o->control == NULL) {
+        (void)snprintf(e->msg, sizeof e->msg, "--control-token-file requires --control");
         err = KVS_E_INVALID;
     }
     return err;

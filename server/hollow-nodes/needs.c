@@ -162,7 +162,8 @@ static void need_check(const struct needs *needs, struct need *need, const struc
                yyjson_obj_get(yyjson_obj_get(root, "data"), need->key) == NULL &&
                yyjson_obj_get(yyjson_obj_get(root, "binaryData"), need->key) == NULL) {
         (void)snprintf(answer, sizeof answer, "couldn't find key %s in %s %s/%s", need->key,
-                       need->secret ? "Secret" : "ConfigMap", needs->hp->pod.namespace, need->name);
+                       need->secret ? "Secret" : "ConfigMap", needs->hp->pod.worker->namespace,
+                       need->name);
     }
     memcpy(need->answer, answer, sizeof answer);
     yyjson_doc_free(doc);
@@ -196,7 +197,7 @@ static void needs_ask(struct job *job)
     needs->asking = true;
     buf_init(&path);
     buf_init(&body);
-    buf_printf(&path, "/api/v1/namespaces/%s/%s/%s", needs->hp->pod.namespace,
+    buf_printf(&path, "/api/v1/namespaces/%s/%s/%s", needs->hp->pod.worker->namespace,
                need->secret ? "secrets" : "configmaps", need->name);
     calls_send(&needs->hp->node->hollow->calls, "GET", NULL, &path, &body, needs_answered, needs);
 }
@@ -218,7 +219,7 @@ void needs_open(struct hollow_pod *hp, yyjson_val *object)
     struct needs *needs;
 
     read_needs(&r, spec);
-    if (r.n == 0 || hp->pod.sandbox || hp->pod.over) {
+    if (r.n == 0 || hp->pod.worker->sandbox != KUBELET_SANDBOX_NONE || hp->pod.worker->over) {
         return;
     }
     needs = kvs_calloc(1, sizeof *needs + r.n * sizeof *needs->need);

@@ -1,416 +1,220 @@
 #include "pod.h"
 
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "base/attr.h"
 #include "base/view.h"
 
-enum {
-    BACKOFF_FIRST_MS = 10 * 1000,
-    BACKOFF_MOST_MS = 300 * 1000,
-    BACKOFF_FORGET_MS = 600 * 1000, /* a run that lasted so long is a new beginning */
-    SYNC_MS = 1000,                 /* until the kubelet looks at a pod again */
-    RESYNC_MS = 10 * 1000,          /* likewise, after a failure */
+enum { RESTART_MS = 1000, TEXT_MAX = 1024 }; /* a real node takes a moment to notice an exit */
+
+/* One call of pod_step. */
+struct step {
+    struct pod *pod;
+    const struct pod_host *host;
+    int64_t now_ms;
+    int64_t next_ms; /* when the runtime has something to do */
+    bool busy;       /* the worker has been told something */
 };
 
-/* --- telling ---------------------------------------------------------------------------------- */
-
-static void KVS_PRINTF(6, 7) pod_tell(const struct pod *p,
-                                      const struct pod_container *c,
-                                      const struct pod_host *host,
-                                      bool warning,
-                                      const char *reason,
-                                      const char *format,
-                                      ...)
+/* True if `at_ms` has come; else the next step is no later. */
+static bool is_due(struct step *s, int64_t at_ms)
 {
-    char text[1024]; /* an event's message is no longer */
-    va_list args;
-
-    va_start(args, format);
-    (void)vsnprintf(text, sizeof text, format, args);
-    va_end(args);
-    host->event(host->ctx, p, c, warning, reason, text);
-}
-
-static void
-tell_failed_pull(const struct pod *p, const struct pod_container *c, const struct pod_host *host)
-{
-    struct buf why;
-
-    buf_init(&why);
-    container_write_pull_error(c, &why);
-    buf_append_u8(&why, 0);
-    if (!why.failed) {
-        pod_tell(p, c, host, true, "Failed", "Failed to pull image \"%s\": %s", c->image,
-                 (const char *)why.data);
+    if (at_ms > s->now_ms && at_ms < s->next_ms) {
+        s->next_ms = at_ms;
     }
-    buf_fini(&why);
-    pod_tell(p, c, host, true, "Failed", "Error: ErrImagePull");
+    return at_ms <= s->now_ms;
 }
 
-static void
-tell_crash_backoff(const struct pod *p, const struct pod_container *c, const struct pod_host *host)
+static void answer(struct step *s, struct kubelet_answer a)
 {
-    pod_tell(p, c, host, true, "BackOff",
-             "Back-off restarting failed container %s in pod %s_%s(%s)", c->name, p->name,
-             p->namespace, p->uid);
+    kubelet_worker_done(s->pod->worker, &a, s->now_ms, s->host->effects);
+    s->busy = true;
 }
 
-/* --- starting --------------------------------------------------------------------------------- */
+/* --- containers ------------------------------------------------------------------------------- */
 
-static int64_t earlier(int64_t a, int64_t b)
+/* `finished_ms` 0: it runs. */
+static void show(struct step *s, size_t at, int64_t finished_ms, int exit_code)
 {
-    return a < b ? a : b;
-}
+    const struct kubelet_container *c = &s->pod->worker->containers[at];
+    char image[TEXT_MAX];
 
-static void
-container_wait(struct pod *p, struct pod_container *c, enum pod_waiting why, int64_t due)
-{
-    c->state = CONTAINER_WAITING;
-    c->waiting = (uint8_t)why;
-    c->due_ms = due;
-    p->changed = true;
-}
-
-static uint32_t backoff_next(struct pod_container *c)
-{
-    uint32_t now_ms = c->backoff_ms == 0 ? BACKOFF_FIRST_MS : c->backoff_ms;
-
-    c->backoff_ms = now_ms * 2 > BACKOFF_MOST_MS ? BACKOFF_MOST_MS : now_ms * 2;
-    return now_ms;
-}
-
-/* False: the container waits for its image. */
-static bool
-container_pull(struct pod *p, struct pod_container *c, const struct pod_host *host, int64_t at)
-{
-    bool exists = runtime_has_image(view_str(c->image));
-    bool present = exists && host->has_image(host->ctx, c->image);
-
-    if (present && c->pull != POD_PULL_ALWAYS) {
-        pod_tell(p, c, host, false, "Pulled", "Container image \"%s\" already present on machine",
-                 c->image);
-        return true;
-    }
-    if (c->pull == POD_PULL_NEVER) {
-        pod_tell(p, c, host, true, "ErrImageNeverPull",
-                 "Container image \"%s\" is not present with pull policy of Never", c->image);
-        pod_tell(p, c, host, true, "Failed", "Error: ErrImageNeverPull");
-        container_wait(p, c, WAITING_NEVER_PULL, at + RESYNC_MS);
-        return false;
-    }
-    pod_tell(p, c, host, false, "Pulling", "Pulling image \"%s\"", c->image);
-    if (exists) {
-        pod_tell(
-            p, c, host, false, "Pulled",
-            "Successfully pulled image \"%s\" in %dms (%dms including waiting). Image size: %d "
-            "bytes.",
-            c->image, 1, 1, RUNTIME_IMAGE_BYTES);
-        return true;
-    }
-    tell_failed_pull(p, c, host);
-    c->run.finished_ms = at + backoff_next(c); /* when to try again */
-    c->told = false;
-    container_wait(p, c, WAITING_ERR_IMAGE, at + SYNC_MS);
-    return false;
-}
-
-static void
-container_start(struct pod *p, struct pod_container *c, const struct pod_host *host, int64_t at)
-{
-    if (!container_pull(p, c, host, at)) {
-        return;
-    }
-    if (!c->has_last) {
-        c->backoff_ms = 0; /* what it says was about the image */
-    }
-    if (c->config_error != NULL) {
-        pod_tell(p, c, host, true, "Failed", "Error: %s", c->config_error);
-        container_wait(p, c, WAITING_CONFIG, at + RESYNC_MS);
-        return;
-    }
-    pod_tell(p, c, host, false, "Created", "Created container: %s", c->name);
-    pod_tell(p, c, host, false, "Started", "Started container %s", c->name);
-    c->state = CONTAINER_RUNNING;
-    c->run = (struct pod_run){.started_ms = at};
-    c->ready = c->role != POD_INIT && c->ready_after_ms == 0;
-    c->due_ms = at; /* container_run says when */
-    p->changed = true;
-}
-
-/* --- running and ending ----------------------------------------------------------------------- */
-
-static int64_t container_end_ms(const struct pod_container *c)
-{
-    return c->plan.runs_ms == RUNTIME_FOREVER ? POD_NEVER : c->run.started_ms + c->plan.runs_ms;
-}
-
-static void container_exit(struct pod *p, struct pod_container *c, int exit_code, int64_t at)
-{
-    c->state = CONTAINER_EXITED;
-    c->run.finished_ms = at;
-    c->run.exit_code = exit_code;
-    /* An init container that has done its work is ready. */
-    c->ready = c->role == POD_INIT && exit_code == 0;
-    c->due_ms = at + SYNC_MS;
-    p->changed = true;
-}
-
-static void container_run(struct pod *p, struct pod_container *c, int64_t at)
-{
-    int64_t end = container_end_ms(c);
-    int64_t ready = c->run.started_ms + c->ready_after_ms;
-
-    if (at >= end) {
-        container_exit(p, c, c->plan.exit_code, end);
-        return;
-    }
-    if (!c->ready && c->role != POD_INIT && at >= ready) {
-        c->ready = true;
-        p->changed = true;
-    }
-    c->due_ms = c->ready || c->role == POD_INIT || ready > end ? end : ready;
-}
-
-static bool container_restarts(const struct pod *p, const struct pod_container *c)
-{
-    if (p->deleting || p->over) {
-        return false;
-    }
-    switch (c->role) {
-    case POD_SIDECAR:
-        return true;
-    case POD_INIT:
-        return c->run.exit_code != 0 && p->restart != POD_RESTART_NEVER;
-    default:
-        return p->restart == POD_RESTART_ALWAYS ||
-               (p->restart == POD_RESTART_ON_FAILURE && c->run.exit_code != 0);
-    }
-}
-
-/* The first restart comes at once, the next ones after a while that doubles. */
-static void
-container_restart(struct pod *p, struct pod_container *c, const struct pod_host *host, int64_t at)
-{
-    bool first = c->backoff_ms == 0 || c->run.finished_ms - c->run.started_ms >= BACKOFF_FORGET_MS;
-
-    c->last = c->run;
-    c->has_last = true;
-    if (first) {
-        c->backoff_ms = BACKOFF_FIRST_MS;
-        c->restarts++;
-        container_start(p, c, host, at);
-        return;
-    }
-    c->run.finished_ms += backoff_next(c); /* when it ends */
-    tell_crash_backoff(p, c, host);
-    container_wait(p, c, WAITING_CRASH_BACKOFF, earlier(c->run.finished_ms, at + RESYNC_MS));
-}
-
-/* Waiting for an image: the events of the back-off come a moment before the status says so. */
-static void container_wait_image(struct pod *p,
-                                 struct pod_container *c,
-                                 const struct pod_host *host,
-                                 int64_t at)
-{
-    if (!c->told) {
-        c->told = true;
-        pod_tell(p, c, host, false, "BackOff", "Back-off pulling image \"%s\"", c->image);
-        pod_tell(p, c, host, true, "Failed", "Error: ImagePullBackOff");
-        c->due_ms = at + RESYNC_MS;
-    } else if (at >= c->run.finished_ms && c->waiting == WAITING_IMAGE_BACKOFF) {
-        container_start(p, c, host, at);
+    if (c->run.image != NULL) {
+        (void)snprintf(image, sizeof image, "%s", c->run.image);
     } else {
-        container_wait(p, c, WAITING_IMAGE_BACKOFF,
-                       c->run.finished_ms > at ? c->run.finished_ms : at + SYNC_MS);
+        (void)snprintf(image, sizeof image, "%s%s", c->image,
+                       runtime_default_tag(view_str(c->image)));
+    }
+    kubelet_worker_see(
+        s->pod->worker, at,
+        &(struct kubelet_seen){.id = c->run.id != NULL ? c->run.id : "",
+                               .image = image,
+                               .image_id = image,
+                               .state = finished_ms != 0 ? KUBELET_EXITED : KUBELET_RUNNING,
+                               .attempt = c->restarts,
+                               .started_ms = c->run.started_ms,
+                               .finished_ms = finished_ms,
+                               .exit_code = exit_code},
+        s->now_ms);
+    s->busy = true;
+}
+
+/* It ends as planned, and passes its probes before that. */
+static void run(struct step *s, size_t at)
+{
+    const struct kubelet_container *c = &s->pod->worker->containers[at];
+    const struct pod_container *planned = &s->pod->containers[at];
+    int64_t end_ms = c->run.started_ms + planned->plan.runs_ms;
+
+    if (planned->plan.runs_ms != RUNTIME_FOREVER && is_due(s, end_ms)) {
+        show(s, at, end_ms, planned->plan.exit_code);
+    } else if (c->probed && !c->ready) {
+        bool started = is_due(s, c->run.started_ms + planned->started_after_ms);
+        bool ready = is_due(s, c->run.started_ms + planned->ready_after_ms);
+
+        s->busy = s->busy || ready || started != c->started;
+        kubelet_worker_set_ready(s->pod->worker, at, started, ready, s->now_ms);
     }
 }
 
-static void container_wait_crash(struct pod *p,
-                                 struct pod_container *c,
-                                 const struct pod_host *host,
-                                 int64_t at)
+/* In containerd's words. Names without a registry are Docker's, those without a slash its own. */
+static void write_pull_error(const char *image, char text[TEXT_MAX])
 {
-    if (at >= c->run.finished_ms) {
-        c->restarts++;
-        container_start(p, c, host, at);
-        return;
+    const char *slash = strchr(image, '/');
+    const char *prefix = "docker.io/library/";
+    char name[TEXT_MAX / 4];
+
+    if (slash != NULL) {
+        prefix = memchr(image, '.', (size_t)(slash - image)) != NULL ? "" : "docker.io/";
     }
-    tell_crash_backoff(p, c, host);
-    c->due_ms = earlier(c->run.finished_ms, at + RESYNC_MS);
+    (void)snprintf(name, sizeof name, "%s%s", prefix, image);
+    (void)snprintf(text, TEXT_MAX,
+                   "rpc error: code = NotFound desc = failed to pull and unpack image \"%s\": "
+                   "failed to resolve reference \"%s\": %s: not found",
+                   name, name, name);
 }
 
-static void
-container_replace(struct pod *p, struct pod_container *c, const struct pod_host *host, int64_t at)
+/* --- effects ---------------------------------------------------------------------------------- */
+
+static void carry_out(struct step *s, const struct kubelet_effect *e)
 {
-    c->replaced = false;
-    pod_tell(p, c, host, false, "Killing", "Container %s definition changed, will be restarted",
-             c->name);
-    container_exit(p, c, 0, at);
-    c->due_ms = at;
+    const struct kubelet_worker *w = s->pod->worker;
+    const struct kubelet_container *c = &w->containers[e->container];
+    struct kubelet_answer a = {.what = e->what, .container = e->container, .ok = true};
+    char text[TEXT_MAX];
+
+    if (e->what == KUBELET_PULL_IMAGE) {
+        write_pull_error(c->image, text);
+        a.ok = runtime_has_image(view_str(c->image));
+        a.text = text;
+        a.took_ms = 1;
+        a.size_bytes = RUNTIME_IMAGE_BYTES;
+    } else if (e->what == KUBELET_CREATE) {
+        (void)snprintf(text, sizeof text, "%s_%s_%s_0_%s_%u", w->name, w->namespace, w->uid,
+                       c->name, e->attempt);
+        a.id = text;
+        a.text = s->pod->containers[e->container].config_error;
+        a.ok = a.text == NULL;
+        a.reason = "CreateContainerConfigError";
+    } else if (e->what == KUBELET_POST_START) {
+        a.id = e->id;
+    } else if (e->what == KUBELET_STOP) {
+        show(s, (size_t)e->container, s->now_ms, 0);
+    }
+    answer(s, a);
+    if (e->what == KUBELET_START) {
+        show(s, (size_t)e->container, 0, 0);
+    }
 }
 
-/* What is due at `at`. */
-static void
-container_step(struct pod *p, struct pod_container *c, const struct pod_host *host, int64_t at)
+/* What takes time is left under way, for finish_sandbox and finish_look. */
+static void carry_out_all(struct step *s)
 {
-    if (c->state == CONTAINER_RUNNING && c->replaced) {
-        container_replace(p, c, host, at);
-    } else if (c->state == CONTAINER_RUNNING) {
-        container_run(p, c, at);
-    } else if (c->state == CONTAINER_EXITED) {
-        if (container_restarts(p, c)) {
-            container_restart(p, c, host, at);
+    struct kubelet_effects *effects = s->host->effects;
+
+    for (size_t i = 0; i < effects->n; i++) {
+        const struct kubelet_effect e = effects->items[i]; /* answers add to the list */
+
+        if (e.what == KUBELET_TELL) {
+            if (s->host->event != NULL) {
+                s->host->event(s->host->ctx, &e);
+            }
+        } else if (e.container == KUBELET_WHOLE_POD || e.what == KUBELET_LOOK_IMAGE) {
+            s->busy = true;
         } else {
-            c->due_ms = POD_NEVER;
-        }
-    } else if (c->waiting == WAITING_CRASH_BACKOFF) {
-        container_wait_crash(p, c, host, at);
-    } else if (c->waiting == WAITING_ERR_IMAGE || c->waiting == WAITING_IMAGE_BACKOFF) {
-        container_wait_image(p, c, host, at);
-    } else {
-        container_start(p, c, host, at);
-    }
-}
-
-/* --- the pod ---------------------------------------------------------------------------------- */
-
-/* The next ones may start. */
-static bool init_is_done(const struct pod_container *c)
-{
-    return c->role == POD_SIDECAR ? c->state == CONTAINER_RUNNING || c->has_last
-                                  : c->state == CONTAINER_EXITED && c->run.exit_code == 0;
-}
-
-/* The container whose time is nearest among those that may do something; NULL: none. */
-static struct pod_container *pod_next(const struct pod *p)
-{
-    struct pod_container *next = NULL;
-
-    for (size_t i = 0; i < p->n_containers; i++) {
-        struct pod_container *c = &p->containers[i];
-
-        if (next == NULL || c->due_ms < next->due_ms) {
-            next = c;
-        }
-        if (c->role != POD_MAIN && !init_is_done(c)) {
-            break;
+            carry_out(s, &e);
         }
     }
-    return next == NULL || next->due_ms == POD_NEVER ? NULL : next;
+    kubelet_effects_clear(effects);
 }
 
-static bool pod_is_initialized(const struct pod *p)
+static void finish_sandbox(struct step *s)
 {
-    for (size_t i = 0; i < p->n_containers; i++) {
-        if (p->containers[i].role != POD_MAIN && !init_is_done(&p->containers[i])) {
-            return false;
+    const struct kubelet_worker *w = s->pod->worker;
+    struct kubelet_answer a = {.what = w->doing, .container = KUBELET_WHOLE_POD, .ok = true};
+    bool ends = w->over || w->deleting;
+
+    if (!ends &&
+        (w->doing == KUBELET_PREPARE ? s->pod->blocked : !is_due(s, s->pod->sandbox_due_ms))) {
+        return;
+    }
+    if (w->doing == KUBELET_RUN_SANDBOX && !ends && !w->host_network) {
+        a.ip = s->host->address(s->host->ctx);
+    }
+    answer(s, a);
+}
+
+static void finish_look(struct step *s, size_t at)
+{
+    const struct kubelet_container *c = &s->pod->worker->containers[at];
+
+    if (c->ran && !is_due(s, c->run.finished_ms + RESTART_MS)) {
+        return;
+    }
+    answer(s, (struct kubelet_answer){.what = KUBELET_LOOK_IMAGE,
+                                      .container = (int)at,
+                                      .ok = true,
+                                      .present = runtime_has_image(view_str(c->image)) &&
+                                                 s->host->has_image(s->host->ctx, c->image)});
+    carry_out_all(s); /* one container after the other, as their events show on real nodes */
+}
+
+int64_t pod_step(struct pod *p, const struct pod_host *host, int64_t now_ms)
+{
+    struct step s = {.pod = p, .host = host, .now_ms = now_ms};
+    struct kubelet_worker *w = p->worker;
+
+    do {
+        s.busy = false;
+        s.next_ms = kubelet_worker_step(w, now_ms, host->effects);
+        carry_out_all(&s);
+        if (w->doing != KUBELET_DO_COUNT) {
+            finish_sandbox(&s);
         }
-    }
-    return true;
-}
-
-static bool pod_is_ready(const struct pod *p)
-{
-    for (size_t i = 0; i < p->n_containers; i++) {
-        const struct pod_container *c = &p->containers[i];
-
-        if (c->role != POD_INIT && !c->ready) {
-            return false;
+        for (size_t i = 0; i < p->n_containers; i++) {
+            if (w->containers[i].doing == KUBELET_LOOK_IMAGE) {
+                finish_look(&s, i);
+            } else if (w->containers[i].state == KUBELET_RUNNING) {
+                run(&s, i);
+            }
         }
-    }
-    return p->sandbox && !p->over;
+    } while (s.busy);
+    return s.next_ms;
 }
 
-/* Nothing will run any more: an init container has failed for good, or all others have ended. */
-static bool pod_is_over(const struct pod *p)
-{
-    for (size_t i = 0; i < p->n_containers; i++) {
-        const struct pod_container *c = &p->containers[i];
-        bool ended =
-            c->state == CONTAINER_EXITED && (c->role == POD_SIDECAR || !container_restarts(p, c));
-
-        if (c->role == POD_INIT && ended && c->run.exit_code != 0) {
-            return true;
-        }
-        if (c->role == POD_MAIN && !ended) {
-            return false;
-        }
-    }
-    return true;
-}
-
-static void pod_stop_running(struct pod *p, const struct pod_host *host, int64_t now_ms)
-{
-    for (size_t i = 0; i < p->n_containers; i++) {
-        struct pod_container *c = &p->containers[i];
-
-        if (c->state == CONTAINER_RUNNING) {
-            pod_tell(p, c, host, false, "Killing", "Stopping container %s", c->name);
-            container_exit(p, c, 0, now_ms);
-        }
-        c->due_ms = POD_NEVER;
-    }
-}
-
-/* Conditions follow from the containers. */
-static void pod_conclude(struct pod *p, const struct pod_host *host, int64_t now_ms)
-{
-    bool initialized = pod_is_initialized(p);
-    bool ready;
-
-    if (!p->over && pod_is_over(p)) {
-        p->over = true;
-        p->changed = true;
-        p->since.sandbox_ms = now_ms;
-        pod_stop_running(p, host, now_ms); /* sidecars */
-    }
-    ready = pod_is_ready(p);
-    if (initialized != p->initialized) {
-        p->initialized = initialized;
-        p->since.initialized_ms = now_ms;
-    }
-    if (ready != p->ready) {
-        p->ready = ready;
-        p->since.ready_ms = now_ms;
-    }
-}
-
-static void pod_fail(struct pod *p,
-                     const struct pod_failure *failure,
-                     const struct pod_host *host,
-                     int64_t now_ms)
-{
-    p->failure = failure;
-    p->over = true;
-    p->changed = true;
-    p->since.sandbox_ms = now_ms;
-    pod_stop_running(p, host, now_ms);
-    pod_conclude(p, host, now_ms);
-}
-
-static void pod_exceed(struct pod *p, const struct pod_host *host, int64_t now_ms)
-{
-    static const struct pod_failure too_long = {
-        .reason = "DeadlineExceeded",
-        .message = "Pod was active on the node longer than the specified deadline",
-    };
-
-    pod_tell(p, NULL, host, false, too_long.reason, "%s", too_long.message);
-    pod_fail(p, &too_long, host, now_ms);
-}
+/* --- ports of the node ------------------------------------------------------------------------ */
 
 void pod_reject_ports(struct pod *p, const struct pod_host *host, int64_t now_ms)
 {
-#define WHY "Predicate NodePorts failed: node(s) didn't have free ports for the requested pod ports"
-    static const struct pod_failure no_port = {
-        .reason = "NodePorts", .message = "Pod was rejected: " WHY, .rejected = true};
+    static const struct kubelet_failure no_port = {
+        .reason = "NodePorts",
+        .message = "Predicate NodePorts failed: node(s) didn't have free ports for the requested "
+                   "pod ports",
+        .rejected = true,
+        .grace_s = -1};
 
-    pod_tell(p, NULL, host, true, no_port.reason, WHY);
-#undef WHY
-    pod_fail(p, &no_port, host, now_ms);
+    kubelet_worker_fail(p->worker, &no_port, now_ms, host->effects);
+    carry_out_all(&(struct step){.pod = p, .host = host, .now_ms = now_ms});
 }
 
 static bool port_clashes(const struct pod_port *a, const struct pod_port *b)
@@ -429,112 +233,4 @@ bool pod_ports_clash(const struct pod *a, const struct pod *b)
         }
     }
     return false;
-}
-
-static void pod_make_sandbox(struct pod *p)
-{
-    p->sandbox = true;
-    p->changed = true;
-    p->since.sandbox_ms = p->sandbox_due_ms;
-    for (size_t i = 0; i < p->n_containers; i++) {
-        p->containers[i].due_ms = p->sandbox_due_ms;
-    }
-}
-
-int64_t pod_step(struct pod *p, const struct pod_host *host, int64_t now_ms)
-{
-    struct pod_container *c;
-
-    if (p->over || p->deleting) {
-        return POD_NEVER;
-    }
-    if (now_ms >= p->deadline_ms) {
-        pod_exceed(p, host, now_ms);
-        return POD_NEVER;
-    }
-    if (p->blocked && !p->sandbox) {
-        return p->deadline_ms;
-    }
-    if (!p->sandbox) {
-        if (now_ms < p->sandbox_due_ms) {
-            return earlier(p->sandbox_due_ms, p->deadline_ms);
-        }
-        pod_make_sandbox(p);
-    }
-    while ((c = pod_next(p)) != NULL && c->due_ms <= now_ms) {
-        /* Who waited for another one starts when that one is done. */
-        p->stepped_ms = c->due_ms > p->stepped_ms ? c->due_ms : p->stepped_ms;
-        container_step(p, c, host, p->stepped_ms);
-        pod_conclude(p, host, p->stepped_ms);
-    }
-    return p->over ? POD_NEVER : earlier(c != NULL ? c->due_ms : POD_NEVER, p->deadline_ms);
-}
-
-void pod_stop(struct pod *p, const struct pod_host *host, int64_t now_ms)
-{
-    if (p->deleting) {
-        return;
-    }
-    p->deleting = true;
-    pod_stop_running(p, host, now_ms);
-    pod_conclude(p, host, now_ms);
-}
-
-void pod_continue(struct pod *p, int64_t since_ms)
-{
-    p->sandbox = true;
-    p->changed = true;
-    p->started_ms = since_ms;
-    p->stepped_ms = since_ms;
-    p->since = (struct pod_since){since_ms, since_ms, since_ms};
-    for (size_t i = 0; i < p->n_containers; i++) {
-        struct pod_container *c = &p->containers[i];
-
-        c->state = c->role == POD_INIT ? CONTAINER_EXITED : CONTAINER_RUNNING;
-        c->run = (struct pod_run){.started_ms = since_ms, .finished_ms = since_ms};
-        c->ready = true;
-        c->due_ms = since_ms;
-    }
-}
-
-void pod_restart(struct pod *p, size_t at, int64_t now_ms)
-{
-    struct pod_container *c = &p->containers[at];
-
-    c->replaced = c->state == CONTAINER_RUNNING;
-    c->backoff_ms = 0;
-    c->due_ms = c->replaced ? now_ms + SYNC_MS : now_ms;
-}
-
-const char *pod_phase(const struct pod *p)
-{
-    unsigned n = 0;
-    unsigned waiting = 0;
-    unsigned failed = 0;
-    unsigned exited = 0;
-
-    if (p->failure != NULL) {
-        return "Failed";
-    }
-    for (size_t i = 0; i < p->n_containers; i++) {
-        const struct pod_container *c = &p->containers[i];
-
-        if (c->role == POD_INIT && c->state == CONTAINER_EXITED && c->run.exit_code != 0 &&
-            p->over) {
-            return "Failed";
-        }
-        if (c->role == POD_MAIN) {
-            n++;
-            waiting += c->state == CONTAINER_WAITING && !c->has_last;
-            exited += c->state == CONTAINER_EXITED;
-            failed += c->state == CONTAINER_EXITED && c->run.exit_code != 0;
-        }
-    }
-    if (waiting > 0) {
-        return "Pending";
-    }
-    if (exited == n && (p->over || p->deleting)) {
-        return failed > 0 ? "Failed" : "Succeeded";
-    }
-    return "Running";
 }

@@ -4,42 +4,26 @@
 #include "base/view.h"
 #include "hollow.h"
 
-/* The address that it had before this process was started again. */
-static void hollow_pod_adopt_address(struct hollow_pod *hp, yyjson_val *object)
+static int pods_add(struct hollow *h,
+                    struct node *n,
+                    const struct kube_reflect_object *o,
+                    yyjson_mut_val *object)
 {
-    const char *text = yyjson_get_str(yyjson_ptr_get(object, "/status/podIP"));
-
-    if (text != NULL && !hp->pod.host_network) {
-        hp->address = node_keep_address(hp->node, text);
-    }
-}
-
-/* `restart`: a bit for each container that has another image than before. */
-static int
-pods_add(struct hollow *h, struct node *n, const struct kube_reflect_object *o, uint64_t restart)
-{
-    struct hollow_pod *hp = hollow_pod_new(n, o->root, o->key);
+    struct static_pod *shows = static_mirrored(h, o->key, o->root);
+    struct hollow_pod *hp = hollow_pod_new(n, object, o->key, static_since_ms(shows));
     void *old;
     int err;
 
     if (hp == NULL) {
         return 0; /* no pod that could run */
     }
-    hollow_pod_adopt_address(hp, o->root);
     err = kube_keymap_put(&h->pods, hp->key, hp, &old);
     if (err != 0) {
         hollow_pod_free(hp);
         return err;
     }
-    hp->listed = true;
-    static_adopt(hp, o->root);
+    hp->shows = shows;
     needs_open(hp, o->root);
-    for (size_t i = 0; i < hp->pod.n_containers && i < 64; i++) {
-        if ((restart >> i & 1) != 0) {
-            hollow_pod_restart(hp, i);
-        }
-    }
-    hollow_pod_advance(hp);
     return 0;
 }
 
@@ -53,40 +37,16 @@ static void pods_remove(struct hollow *h, struct kvs_view key)
     }
 }
 
-/* --- changed images --------------------------------------------------------------------------- */
-
-/* Whether the object has another image for the container `at`, counted as in struct pod. */
-static bool image_differs(const struct hollow_pod *hp, yyjson_val *object, size_t at)
-{
-    yyjson_val *init = yyjson_ptr_get(object, "/spec/initContainers");
-    yyjson_val *main = yyjson_ptr_get(object, "/spec/containers");
-    size_t n_init = yyjson_arr_size(init);
-    yyjson_val *container =
-        at < n_init ? yyjson_arr_get(init, at) : yyjson_arr_get(main, at - n_init);
-    const char *image = yyjson_get_str(yyjson_obj_get(container, "image"));
-
-    return image != NULL && strcmp(image, hp->pod.containers[at].image) != 0;
-}
-
-/* The pod is read anew; what ran on another image begins again. */
-static int
-pods_change_images(struct hollow *h, struct hollow_pod *old, const struct kube_reflect_object *o)
-{
-    struct node *n = old->node;
-    uint64_t changed = 0;
-
-    for (size_t i = 0; i < old->pod.n_containers && i < 64; i++) {
-        changed |= (uint64_t)image_differs(old, o->root, i) << i;
-    }
-    if (changed == 0 || old->pod.over || old->doomed) {
-        return 0;
-    }
-    old->address = 0; /* the new one has it */
-    pods_remove(h, o->key);
-    return pods_add(h, n, o, changed);
-}
-
 /* --- objects ---------------------------------------------------------------------------------- */
+
+/* The object as workers read it, until the next call. NULL: out of memory. */
+static yyjson_mut_val *pods_copy(struct hollow *h, yyjson_val *root)
+{
+    yyjson_alc alc = kube_json_arena(&h->objects);
+
+    arena_reset(&h->objects);
+    return yyjson_val_mut_copy(kube_json_new(&alc), root);
+}
 
 static int pods_on_object(void *ctx, const struct kube_reflect_object *o)
 {
@@ -98,35 +58,35 @@ static int pods_on_object(void *ctx, const struct kube_reflect_object *o)
         yyjson_is_str(node_name)
             ? nodes_find(h, view_make(yyjson_get_str(node_name), yyjson_get_len(node_name)))
             : NULL;
+    yyjson_mut_val *object;
     int err = 0;
 
-    if (hp != NULL && (uid == NULL || strcmp(uid, hp->pod.uid) != 0)) {
+    if (hp != NULL && (uid == NULL || strcmp(uid, hp->pod.worker->uid) != 0)) {
         pods_remove(h, o->key); /* another one of the same name */
         hp = NULL;
     }
-    if (hp == NULL && n != NULL) {
-        err = pods_add(h, n, o, 0);
-        hp = kube_keymap_get(&h->pods, o->key);
+    if (n == NULL) {
+        return 0;
+    }
+    object = pods_copy(h, o->root);
+    if (object == NULL) {
+        return KVS_E_NOMEM;
     }
     if (hp == NULL) {
-        return err;
-    }
-    if (n != NULL) {
-        err = pods_change_images(h, hp, o);
+        err = pods_add(h, n, o, object);
         hp = kube_keymap_get(&h->pods, o->key);
     }
     if (hp == NULL) {
         return err;
     }
     hp->listed = true;
-    if (pod_read_change(&hp->pod, o->root)) {
+    hollow_pod_see(hp, object);
+    if (static_is_orphan(hp, o->root)) {
+        hollow_pod_end(hp);
+    } else {
         hollow_pod_advance(hp);
     }
-    if (!hp->doomed && (yyjson_ptr_get(o->root, "/metadata/deletionTimestamp") != NULL ||
-                        static_is_orphan(hp, o->root))) {
-        hollow_pod_end(hp);
-    }
-    return err;
+    return 0;
 }
 
 static int pods_on_deleted(void *ctx, const struct kube_reflect_object *o)

@@ -137,21 +137,24 @@ static const char *mirror_hash(yyjson_val *object)
     return yyjson_get_str(yyjson_obj_get(annotations, "kubernetes.io/config.mirror"));
 }
 
-void static_adopt(struct hollow_pod *hp, yyjson_val *object)
+struct static_pod *static_mirrored(struct hollow *h, struct kvs_view key, yyjson_val *object)
 {
     const char *hash = mirror_hash(object);
 
-    LIST_FOREACH(it, &hp->node->hollow->static_pods)
+    LIST_FOREACH(it, &h->static_pods)
     {
         struct static_pod *sp = list_entry(it, struct static_pod, node);
 
-        if (hash != NULL && strcmp(hash, sp->hash) == 0 && view_equal_str(hp->key, sp->key)) {
-            hp->shows = sp;
-            if (!hp->pod.sandbox && sp->started_ms != 0) {
-                pod_continue(&hp->pod, sp->started_ms);
-            }
+        if (hash != NULL && strcmp(hash, sp->hash) == 0 && view_equal_str(key, sp->key)) {
+            return sp;
         }
     }
+    return NULL;
+}
+
+int64_t static_since_ms(const struct static_pod *sp)
+{
+    return sp != NULL ? sp->started_ms : 0;
 }
 
 bool static_is_orphan(const struct hollow_pod *hp, yyjson_val *object)
@@ -161,10 +164,8 @@ bool static_is_orphan(const struct hollow_pod *hp, yyjson_val *object)
 
 void static_left(struct hollow_pod *hp)
 {
-    const struct pod_container *last = &hp->pod.containers[hp->pod.n_containers - 1];
-
-    if (hp->shows != NULL && last->state == CONTAINER_RUNNING) {
-        hp->shows->started_ms = last->run.started_ms;
+    if (hp->shows != NULL && hp->shows->started_ms == 0) {
+        hp->shows->started_ms = hp->pod.worker->containers[0].run.started_ms;
     }
     LIST_FOREACH(it, &hp->node->hollow->static_pods)
     {

@@ -117,6 +117,21 @@ def case_hollow_pods_live_and_go(server):
         wait_phase(server, "web", "Running")
 
 
+def case_hollow_pods_follow_gates_and_restore_ready(server):
+    def write(kind, value):
+        code, body = server.call("PATCH", f"{PODS}/a/status", {"status": {"conditions": [{"type": kind, "status": value}]}},
+                                 "application/strategic-merge-patch+json")
+        expect(code == 200, body)
+
+    with HollowNodes(server, 1):
+        create(server, "a", "node01", readinessGates=[{"conditionType": "example.com/gate"}])
+        ready = condition(wait_phase(server, "a", "Running"), "Ready")
+        expect((ready["status"], ready["reason"]) == ("False", "ReadinessGatesNotReady"), ready)
+        for kind, value in (("example.com/gate", "True"), ("Ready", "False")):
+            write(kind, value)
+            wait_until(lambda: condition(status(server, "a"), "Ready")["status"] == "True", STEP_S, f"Ready after {kind}")
+
+
 def case_hollow_pods_are_bound(server):
     """As a scheduler does it: nothing happens before."""
     with HollowNodes(server, 2):

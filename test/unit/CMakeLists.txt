@@ -192,10 +192,10 @@ if(CMOCKA_FOUND)
   if(TARGET kvs_kube)
     set(hollow ${CMAKE_SOURCE_DIR}/server/hollow-nodes)
     add_executable(test_hollow_pod test_hollow_pod.c ${hollow}/pod.c ${hollow}/pod_read.c
-      ${hollow}/pod_status.c ${hollow}/runtime.c ${hollow}/text.c)
+      ${hollow}/runtime.c)
     set_target_properties(test_hollow_pod PROPERTIES
       RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/test)
-    target_link_libraries(test_hollow_pod PRIVATE kvs_options kvs_kube PkgConfig::CMOCKA)
+    target_link_libraries(test_hollow_pod PRIVATE kvs_options kvs_kube_kubelet PkgConfig::CMOCKA)
     add_test(NAME unit.hollow_pod COMMAND test_hollow_pod)
     add_executable(test_hollow_recent test_hollow_recent.c ${hollow}/recent.c)
     set_target_properties(test_hollow_recent PROPERTIES

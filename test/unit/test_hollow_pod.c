@@ -103,7 +103,7 @@ static void images_have_tags(void **state)
 
 struct world {
     struct pod pod;
-    void *memory;
+    struct kubelet_effects effects;
     int64_t now_ms;
     bool has_image;
     struct buf trace; /* "12.0 Pulling a, ..." with what kubectl shows between */
@@ -119,23 +119,23 @@ static bool world_has_image(void *ctx, const char *image)
     return had;
 }
 
-static void world_event(void *ctx,
-                        const struct pod *p,
-                        const struct pod_container *c,
-                        bool warning,
-                        const char *reason,
-                        const char *message)
+static const char *world_address(void *ctx)
+{
+    (void)ctx;
+    return "10.0.0.1";
+}
+
+static void world_event(void *ctx, const struct kubelet_effect *e)
 {
     struct world *w = ctx;
 
-    (void)p;
-    (void)message;
-    buf_printf(&w->trace, "%s%s(%s) ", warning ? "!" : "", reason, c != NULL ? c->name : "");
+    buf_printf(&w->trace, "%s%s(%s) ", e->warning ? "!" : "", e->reason,
+               e->container >= 0 ? w->pod.worker->containers[e->container].name : "");
 }
 
 static struct pod_host world_host(struct world *w)
 {
-    return (struct pod_host){.ctx = w, .has_image = world_has_image, .event = world_event};
+    return (struct pod_host){w, &w->effects, world_has_image, world_address, world_event};
 }
 
 static yyjson_doc *parse(const char *text)
@@ -146,15 +146,31 @@ static yyjson_doc *parse(const char *text)
     return doc;
 }
 
+static yyjson_mut_doc *parse_object(const char *text)
+{
+    yyjson_doc *doc = parse(text);
+    yyjson_mut_doc *object = yyjson_doc_mut_copy(doc, NULL);
+
+    yyjson_doc_free(doc);
+    return object;
+}
+
 static void world_init_at(struct world *w, const char *json, uint32_t delay_ms, int64_t now_ms)
 {
-    yyjson_doc *doc = parse(json);
-    size_t size = pod_read_size(yyjson_doc_get_root(doc));
+    yyjson_mut_doc *doc = parse_object(json);
 
-    assert_true(size > 0);
-    *w = (struct world){.memory = malloc(size), .now_ms = now_ms};
-    pod_read(&w->pod, yyjson_doc_get_root(doc), w->memory, now_ms, delay_ms);
-    yyjson_doc_free(doc);
+    *w = (struct world){.now_ms = now_ms};
+    kubelet_effects_init(&w->effects);
+    assert_int_equal(pod_init(&w->pod, yyjson_mut_doc_get_root(doc), now_ms, delay_ms), 0);
+    yyjson_mut_doc_free(doc);
+}
+
+static void world_update(struct world *w, const char *json)
+{
+    yyjson_mut_doc *doc = parse_object(json);
+
+    pod_update(&w->pod, yyjson_mut_doc_get_root(doc));
+    yyjson_mut_doc_free(doc);
 }
 
 /* A pod whose spec is `spec`. */
@@ -171,7 +187,8 @@ static void world_init(struct world *w, const char *spec, uint32_t delay_ms)
 static void world_fini(struct world *w)
 {
     buf_fini(&w->trace);
-    free(w->memory);
+    pod_fini(&w->pod);
+    kubelet_effects_fini(&w->effects);
 }
 
 /* Lets `seconds` pass, from one change to the next. */
@@ -184,10 +201,10 @@ static void world_run(struct world *w, unsigned seconds)
         size_t before = w->trace.len;
         int64_t due = pod_step(&w->pod, &host, w->now_ms);
 
-        if (w->trace.len > before || w->pod.changed) {
-            buf_printf(&w->trace, "%s%s@%" PRId64 "\n", pod_phase(&w->pod), w->pod.ready ? "+" : "",
-                       (w->now_ms - START) / 1000);
-            w->pod.changed = false;
+        if (w->trace.len > before || w->pod.worker->changed) {
+            buf_printf(&w->trace, "%s%s@%" PRId64 "\n", kubelet_worker_phase(w->pod.worker),
+                       w->pod.worker->ready ? "+" : "", (w->now_ms - START) / 1000);
+            w->pod.worker->changed = false;
         }
         if (due > until) {
             w->now_ms = until;
@@ -212,7 +229,7 @@ static yyjson_doc *status_of(struct world *w)
     struct buf json;
 
     buf_init(&json);
-    pod_status_write(&w->pod, "192.0.2.1", "10.0.0.1", &json);
+    kubelet_worker_write_status(w->pod.worker, "u", POD_RUNTIME, "192.0.2.1", &json);
     buf_append_u8(&json, 0);
     doc = parse((const char *)json.data);
     buf_fini(&json);
@@ -240,7 +257,7 @@ static void a_server_starts_and_runs(void **state)
     world_init(&w, "\"containers\":[{\"name\":\"a\",\"image\":\"nginx\"}]", 2000);
     expect_status(&w, STATE, "{\"waiting\":{\"reason\":\"ContainerCreating\"}}");
     world_run(&w, 3600);
-    expect_trace(&w, "Pulling(a) Pulled(a) Created(a) Started(a) Running+@2\n");
+    expect_trace(&w, "Pending@0\nPulling(a) Pulled(a) Created(a) Started(a) Running+@2\n");
     expect_status(&w, STATE, "{\"running\":{\"startedAt\":\"2023-11-14T22:13:22Z\"}}");
     expect_status(&w, "/status/containerStatuses/0/containerID", "\"fakeRuntime://p_n_u_0_a_0\"");
     expect_status(&w, "/status/podIP", "\"10.0.0.1\"");
@@ -302,7 +319,6 @@ static void jobs_end(void **state)
 static void a_deadline_ends_a_pod(void **state)
 {
     struct world w;
-    yyjson_doc *doc;
 
     (void)state;
     world_init(&w,
@@ -310,10 +326,7 @@ static void a_deadline_ends_a_pod(void **state)
                0);
     world_run(&w, 59);
     expect_trace(&w, "Pulling(a) Pulled(a) Created(a) Started(a) Running+@0\n");
-    doc = parse("{\"spec\":{\"activeDeadlineSeconds\":70}}");
-    assert_true(pod_read_change(&w.pod, yyjson_doc_get_root(doc)));
-    assert_false(pod_read_change(&w.pod, yyjson_doc_get_root(doc)));
-    yyjson_doc_free(doc);
+    world_update(&w, "{\"spec\":{\"activeDeadlineSeconds\":70}}");
     world_run(&w, 100);
     expect_trace(&w, "DeadlineExceeded() Killing(a) Failed@70\n");
     expect_status(&w, "/status/reason", "\"DeadlineExceeded\"");
@@ -324,7 +337,7 @@ static void a_deadline_ends_a_pod(void **state)
     world_init(
         &w, "\"activeDeadlineSeconds\":5,\"containers\":[{\"name\":\"a\",\"image\":\"x:404\"}]", 0);
     world_run(&w, 100);
-    assert_string_equal(pod_phase(&w.pod), "Failed");
+    assert_string_equal(kubelet_worker_phase(w.pod.worker), "Failed");
     expect_status(&w, "/status/reason", "\"DeadlineExceeded\"");
     world_fini(&w);
 }
@@ -389,7 +402,7 @@ static void crashes_wait_longer_and_longer(void **state)
     world_run(&w, 3600);
     expect_status(&w, STATE "/waiting/message",
                   "\"back-off 5m0s restarting failed container=a pod=p_n(u)\"");
-    assert_in_range(w.pod.containers[0].restarts, 12, 18);
+    assert_in_range(w.pod.worker->containers[0].restarts, 12, 18);
     world_fini(&w);
 }
 
@@ -399,16 +412,15 @@ static void missing_images_are_tried_again(void **state)
 
     (void)state;
     world_init(&w, "\"containers\":[{\"name\":\"a\",\"image\":\"nginx:missing\"}]", 0);
-    world_run(&w, 9);
-    expect_trace(&w,
-                 "Pulling(a) !Failed(a) !Failed(a) Pending@0\nBackOff(a) !Failed(a) Pending@1\n");
+    world_run(&w, 0);
+    expect_trace(&w, "Pulling(a) !Failed(a) !Failed(a) Pending@0\n");
     expect_status(&w, STATE "/waiting/reason", "\"ErrImagePull\"");
-    world_run(&w, 2);
-    expect_trace(&w, "Pending@11\n");
+    world_run(&w, 9);
+    expect_trace(&w, "BackOff(a) !Failed(a) Pending@1\n");
     expect_status(&w, STATE "/waiting/reason", "\"ImagePullBackOff\"");
     world_run(&w, 2);
     expect_trace(&w,
-                 "Pulling(a) !Failed(a) !Failed(a) Pending@12\nBackOff(a) !Failed(a) Pending@13\n");
+                 "Pulling(a) !Failed(a) !Failed(a) Pending@10\nBackOff(a) !Failed(a) Pending@11\n");
     expect_status(&w, "/status/containerStatuses/0/imageID", "\"\"");
     world_fini(&w);
 }
@@ -451,18 +463,15 @@ static void a_failed_init_container_may_be_the_end(void **state)
 
 static void a_deleted_pod_stops(void **state)
 {
-    struct pod_host host;
     struct world w;
 
     (void)state;
     world_init(&w, "\"containers\":[{\"name\":\"a\",\"image\":\"nginx\"}]", 0);
     world_run(&w, 5);
     buf_clear(&w.trace);
-    host = world_host(&w);
-    pod_stop(&w.pod, &host, w.now_ms);
-    assert_true(w.pod.changed);
-    assert_int_equal(pod_step(&w.pod, &host, w.now_ms + 1000000), POD_NEVER);
-    expect_trace(&w, "Killing(a) ");
+    kubelet_worker_delete(w.pod.worker, 30);
+    world_run(&w, 100);
+    expect_trace(&w, "Killing(a) Succeeded@5\n");
     expect_status(&w, "/status/phase", "\"Succeeded\"");
     expect_status(&w, STATE "/terminated/exitCode", "0");
     world_fini(&w);
@@ -476,9 +485,9 @@ static void another_image_is_another_run(void **state)
     world_init(&w, "\"containers\":[{\"name\":\"a\",\"image\":\"nginx\"}]", 0);
     world_run(&w, 5);
     buf_clear(&w.trace);
-    pod_restart(&w.pod, 0, w.now_ms);
+    world_update(&w, "{\"spec\":{\"containers\":[{\"name\":\"a\",\"image\":\"nginx:2\"}]}}");
     world_run(&w, 100);
-    expect_trace(&w, "Killing(a) Pulled(a) Created(a) Started(a) Running+@6\n");
+    expect_trace(&w, "Killing(a) Running@5\nPulled(a) Created(a) Started(a) Running+@6\n");
     expect_status(&w, "/status/containerStatuses/0/restartCount", "1");
     world_fini(&w);
 }
@@ -495,6 +504,7 @@ static void reported_pods_are_taken_over(void **state)
         "\"containers\":[{\"name\":\"a\",\"image\":\"x\",\"command\":[\"sleep\",\"60\"]}]},"
         "\"status\":{\"phase\":\"Running\",\"podIP\":\"10.0.0.1\",\"startTime\":"
         "\"2023-11-14T22:13:20Z\",\"conditions\":[{\"type\":\"Ready\",\"status\":\"True\"},{"
+        "\"type\":\"ContainersReady\",\"status\":\"True\"},{"
         "\"type\":\"Initialized\",\"status\":\"True\"}],\"containerStatuses\":[{\"name\":\"a\","
         "\"ready\":true,\"restartCount\":2,\"state\":{\"running\":{\"startedAt\":"
         "\"2023-11-14T22:13:30Z\"}}}]}}",
