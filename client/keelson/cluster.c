@@ -315,6 +315,7 @@ static void cluster_add_parts(struct cluster *c, const struct kube_pki_store *pk
     cluster_arg(c, p, "--kubeconfig=%s", c->admin_config);
     cluster_arg(c, p, "--nodes=%u", c->options.hollow);
     cluster_arg(c, p, "--control=127.0.0.1:%u", c->options.port + 1);
+    cluster_arg(c, p, "--control-token-file=%s/hollow-nodes.token", c->run_dir);
 }
 
 static int cluster_make_dir(const char *dir, struct kvs_error *error)

@@ -29,7 +29,7 @@ struct made {
 
 static const struct made made[] = {
     {"logs", {OF_PARTS(".log")}},
-    {"run", {OF_PARTS(".pid"), "lock", "notify", "dns-relay.conf"}},
+    {"run", {OF_PARTS(".pid"), "lock", "notify", "dns-relay.conf", "hollow-nodes.token"}},
     {"manifests",
      {"etcd.yaml", "kube-apiserver.yaml", "kube-controller-manager.yaml", "kube-scheduler.yaml"}},
     {"addons",
