@@ -35,10 +35,12 @@ class UpstreamApiServer(ApiServer):
             if self.url is None:
                 self.url, peer = (f"http://127.0.0.1:{port}" for port in free_ports(2))
                 self.others.append(subprocess.Popen(
-                    [f"{os.path.dirname(self.binary)}/kvstored", "--data-dir", f"{self.folder}/data", "--listen-client-urls", self.url,
+                    [f"{os.path.dirname(self.binary)}/kvstored", "--data-dir", f"{self.folder}/data", "--listen-client-urls",
+                     self.url,
                      "--advertise-client-urls", self.url, "--listen-peer-urls", peer], stdout=log, stderr=log))
             self.process = subprocess.Popen(
-                [f"{self.upstream}/kube-apiserver", f"--etcd-servers={self.url}", f"--secure-port={self.port}", f"--advertise-address={ADDRESS}",
+                [f"{self.upstream}/kube-apiserver", f"--etcd-servers={self.url}", f"--secure-port={self.port}",
+                 f"--advertise-address={ADDRESS}",
                  f"--tls-cert-file={pki}/apiserver.crt", f"--tls-private-key-file={pki}/apiserver.key",
                  f"--client-ca-file={pki}/ca.crt", f"--service-account-key-file={pki}/sa.pub",
                  f"--service-account-signing-key-file={pki}/sa.key", "--service-account-issuer=https://kubernetes.default.svc",

@@ -28,7 +28,8 @@ SCHEMA = {"type": "object", "title": "T", "description": "D", "externalDocs": {"
                "multipleOf": 0.5, "allOf": [{"minimum": 0}], "oneOf": [{"maximum": 1e+30}], "not": {"enum": [7]}},
     "open": {"type": "object", "additionalProperties": True},
     "port": {"x-kubernetes-int-or-string": True, "anyOf": [{"type": "integer"}, {"type": "string"}]},
-    "text": {"type": "string", "format": "byte", "pattern": "^a", "default": "aaaa", "minLength": 1, "maxLength": 9, "nullable": True,
+    "text": {"type": "string", "format": "byte", "pattern": "^a", "default": "aaaa", "minLength": 1, "maxLength": 9,
+             "nullable": True,
              "enum": ["aaaa", "a<>", None]},
 }, "x-kubernetes-validations": [{"rule": "true", "message": "m", "messageExpression": "'e'", "reason": "FieldValueForbidden",
                                  "fieldPath": ".text"}, {"rule": "oldSelf.hasValue() || true", "optionalOldSelf": True}]}
@@ -106,8 +107,8 @@ def case_upstream_selectors_see_converted_objects(server):
         define(server, body)
 
         def put(name, host):
-            answer = server.call("PATCH", f"{V2}/{name}?fieldManager=me", {**route(name), "apiVersion": "example.com/v2",
-                                                                        "spec": {"host": host, "port": 1}}, "application/apply-patch+yaml")
+            applied = {**route(name), "apiVersion": "example.com/v2", "spec": {"host": host, "port": 1}}
+            answer = server.call("PATCH", f"{V2}/{name}?fieldManager=me", applied, "application/apply-patch+yaml")
             expect(answer[0] in (200, 201), answer)
 
         for i in range(120):
@@ -152,9 +153,11 @@ def case_upstream_selectors_see_defaults(server):
                "selectableFields": [{"jsonPath": ".colour"}]}
     define(server, definition(versions=[version]))
     path = "/apis/example.com/v1/namespaces/default/widgets"
-    expect(server.call("POST", path, {"apiVersion": "example.com/v1", "kind": "Widget", "metadata": {"name": "a"}})[0] == 201, "made")
+    expect(server.call("POST", path, {"apiVersion": "example.com/v1", "kind": "Widget", "metadata": {"name": "a"}})[0] == 201,
+           "made")
     schema["properties"]["colour"]["default"] = "red"
-    expect(server.call("PATCH", f"{DEFINITIONS}/widgets.example.com", {"spec": {"versions": [version]}}, MERGE)[0] == 200, "changed")
+    expect(server.call("PATCH", f"{DEFINITIONS}/widgets.example.com", {"spec": {"versions": [version]}}, MERGE)[0] == 200,
+           "changed")
     wait_until(lambda: server.call("GET", f"{path}?fieldSelector=colour%3Dred")[1].get("items"), STEP_S, "selected by its default")
 
 
@@ -171,7 +174,8 @@ def expire_token(server, store):
     rest = server.call("GET", f"{CONFIGMAPS}?limit=2&continue={status['metadata']['continue']}")[1]
     expect([item["metadata"]["name"] for item in rest["items"]] == ["c2", "c3"] and rest["metadata"]["remainingItemCount"] == 1
            and int(rest["metadata"]["resourceVersion"]) >= int(later), rest)
-    refused(server.call("GET", f"{CONFIGMAPS}?resourceVersion={first['resourceVersion']}&resourceVersionMatch=Exact"), 410, "Expired")
+    refused(server.call("GET", f"{CONFIGMAPS}?resourceVersion={first['resourceVersion']}&resourceVersionMatch=Exact"), 410,
+            "Expired")
 
 
 def case_upstream_tokens_expire(server):
@@ -223,9 +227,11 @@ def case_upstream_small_answers(server):
                    server.call("PATCH", f"{pods}/p", {"spec": {"terminationGracePeriodSeconds": -1}}, MERGE)):
         expect(answer[0] in (200, 201) and answer[1]["spec"]["terminationGracePeriodSeconds"] == 1, answer)
     expect(server.call("DELETE", f"{pods}/p")[1]["metadata"]["deletionGracePeriodSeconds"] == 1, "deleted")
-    made = server.call("POST", "/api/v1/namespaces/default/podtemplates", {"metadata": {"name": "t"}, "template": {"spec": spec}})[1]
+    made = server.call("POST", "/api/v1/namespaces/default/podtemplates",
+                       {"metadata": {"name": "t"}, "template": {"spec": spec}})[1]
     expect(made["template"]["spec"]["terminationGracePeriodSeconds"] == -5, "a template keeps it")
-    for path, body, warned in ((pods, {"spec": spec}, False), ("/api/v1/namespaces/default/podtemplates", {"template": {"spec": spec}}, True)):
+    for path, body, warned in ((pods, {"spec": spec}, False),
+                               ("/api/v1/namespaces/default/podtemplates", {"template": {"spec": spec}}, True)):
         connection = server.connect()
         connection.request("POST", path, json.dumps({"metadata": {"name": "w"}, **body}), {"Content-Type": "application/json"})
         expect(("will be treated as 1" in connection.getresponse().headers.get("Warning", "")) == warned, path)
@@ -248,7 +254,8 @@ CHECKED = {
         ("params.binaryData.a == 'x'", "1:21: found no matching overload for '_==_' applied to '(bytes, string)'"),
     ],
     ("example.com", "widgets"): [
-        ("object.spec.size > 1 && object.metadata.labels.a == object.kind && object.spec.namespace == object.spec.a__dash__b", None),
+        ("object.spec.size > 1 && object.metadata.labels.a == object.kind && object.spec.namespace == object.spec.a__dash__b",
+         None),
         ("object.spec.size > '1'", "1:18: found no matching overload for '_>_' applied to '(int, string)'"),
         ("object.spec.maxRetries < 10", "1:12: undefined field 'maxRetries'"),
         ("object.metadata.label.a == 'b'", "1:16: undefined field 'label'"),
@@ -275,8 +282,9 @@ def check_policy(server, name, group, resources, validations, **spec):
 
 def case_upstream_policies_are_type_checked(server):
     fields_of_spec = {"size": {"type": "integer"}, "namespace": {"type": "string"}, "a-b": {"type": "string"}}
-    schema = {"type": "object", "properties": {"spec": {"type": "object", "properties": fields_of_spec, "x-kubernetes-validations": [
-        {"rule": "self.namespace == self.__namespace__"}]}}}
+    rules = [{"rule": "self.namespace == self.__namespace__"}]
+    spec = {"type": "object", "properties": fields_of_spec, "x-kubernetes-validations": rules}
+    schema = {"type": "object", "properties": {"spec": spec}}
     define(server, definition(versions=[{"name": "v1", "served": True, "storage": True, "schema": {"openAPIV3Schema": schema}}]))
     answer = server.call("POST", "/apis/example.com/v1/namespaces/default/widgets",
                          {"apiVersion": "example.com/v1", "kind": "Widget", "metadata": {"name": "a"}, "spec": {"namespace": "n"}})
@@ -296,9 +304,11 @@ def case_upstream_policies_are_type_checked(server):
     wrong = {"expression": "has(object.data)", "messageExpression": "'a' + object.metadata.generation"}
     warnings = check_policy(server, "several", "", ["services", "secrets", "pods", "pods/status", "unknown"], [wrong])
     expect(warnings["spec.validations[0].expression"] == "\n".join(
-        f"/v1, Kind={kind}: ERROR: <input>:1:4: undefined field 'data'\n | has(object.data)\n | ...^\n" for kind in ("Pod", "Service"))
+        f"/v1, Kind={kind}: ERROR: <input>:1:4: undefined field 'data'\n | has(object.data)\n | ...^\n"
+        for kind in ("Pod", "Service"))
         and warnings["spec.validations[0].messageExpression"].count("'(string, int)'") == 3, warnings)
-    expect(server.call("PATCH", f"{POLICIES}/several", {"spec": {"validations": [{"expression": "true"}]}}, MERGE)[0] == 200, "mended")
+    expect(server.call("PATCH", f"{POLICIES}/several", {"spec": {"validations": [{"expression": "true"}]}}, MERGE)[0] == 200,
+           "mended")
     expect(checked(server, "several", 2) == {}, "the warnings go")
     expect(check_policy(server, "wildcard", "*", ["pods"], [wrong]) == {}, "wildcards are not checked")
     warnings = check_policy(server, "unknown", "", ["pods"], [{"expression": "params.a == 1"}],

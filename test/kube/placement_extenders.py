@@ -75,8 +75,10 @@ def case_extender_filters(w):
         return {"nodes": {"items": [n for n in items if "good" in n["metadata"]["labels"]]},
                 "failedNodes": {n["metadata"]["name"]: "not good" for n in items if "good" not in n["metadata"]["labels"]}}
 
-    answers = {"one": {"NodeNames": ["b"]}, "none": {}, "error": {"Error": "out of order"}, "status": 503, "stranger": {"NodeNames": ["z"]},
-               "reasons": {"NodeNames": [], "FailedNodes": {"a": "busy", "b": "busy"}, "FailedAndUnresolvableNodes": {"b": "wrong", "c": "wrong"}}}
+    answers = {"one": {"NodeNames": ["b"]}, "none": {}, "error": {"Error": "out of order"}, "status": 503,
+               "stranger": {"NodeNames": ["z"]},
+               "reasons": {"NodeNames": [], "FailedNodes": {"a": "busy", "b": "busy"},
+                           "FailedAndUnresolvableNodes": {"b": "wrong", "c": "wrong"}}}
     nodes(w)
     with Extender(filter=lambda asked: answers[name_of(asked)]) as names, Extender(filter=whole) as objects:
         w.start(extenders=[names.config("example.com/names", nodeCacheCapable=True), objects.config("example.com/objects")])
@@ -97,9 +99,11 @@ def case_extender_filters(w):
 def case_extender_fails(w):
     """Ignorable ones are asked last, and count for nothing if they fail; a pod is tried again after an error."""
     release = threading.Event()
-    fails = {"late": lambda: release.wait(STEP_S) and {}, "garbage": lambda: b"{", "status": lambda: 500, "fine": lambda: {"NodeNames": []}}
+    fails = {"late": lambda: release.wait(STEP_S) and {}, "garbage": lambda: b"{", "status": lambda: 500,
+             "fine": lambda: {"NodeNames": []}}
     nodes(w)
-    with Extender(filter=lambda asked: fails[name_of(asked)]()) as flaky, Extender(filter=lambda asked: {"NodeNames": ["c"]}) as sure, \
+    with Extender(filter=lambda asked: fails[name_of(asked)]()) as flaky, \
+            Extender(filter=lambda asked: {"NodeNames": ["c"]}) as sure, \
             Extender(filter=lambda asked: release.wait(STEP_S) and {"NodeNames": ["b"]}) as slow:
         w.start(extenders=[flaky.config("example.com/a", ignorable=True, httpTimeout="1s", nodeCacheCapable=True),
                            sure.config("example.com/b", nodeCacheCapable=True),
@@ -154,6 +158,40 @@ def case_extender_binds(w):
         w.place("refused", **how)
 
 
+def case_extender_takes_its_time(w):
+    """A binding fails, a node goes and the scheduler stops, each while a question is open."""
+    def bind(asked):
+        if not go_on.is_set() and has_asked.wait(STEP_S):
+            return {"Error": "not now"}
+        w.make(f"{PODS}/{asked['PodName']}/binding", asked["PodName"], target={"name": asked["Node"]})
+        return {}
+
+    def slowly(_):
+        has_asked.set()
+        go_on.wait(STEP_S)
+        return {"NodeNames": ["b"]}
+
+    has_asked, go_on = threading.Event(), threading.Event()
+    nodes(w)
+    with Extender(bind=bind) as binder, Extender(filter=slowly) as slow:
+        w.start(extenders=[binder.config("example.com/bind", httpTimeout="1m"),
+                           slow.config("example.com/slow", httpTimeout="10m", nodeCacheCapable=True)])
+        w.pod("first", asks={"example.com/bind": "1", "cpu": "4"}, nodeSelector={"kubernetes.io/hostname": "a"})
+        w.until("the binding", lambda: binder.asked)
+        w.pod("second", asks={"example.com/slow": "1"})
+        w.say("first: " + w.until("the refusal", lambda: w.outcome("first")))
+        w.call("DELETE", "/api/v1/nodes/c")
+        go_on.set()
+        w.arrives("second")
+        w.arrives("first")
+        has_asked.clear()
+        go_on.clear()
+        w.pod("third", asks={"example.com/slow": "1"})
+        w.until("the question", has_asked.is_set)
+        w.stop_scheduler()
+        go_on.set()
+
+
 def case_extender_preempts(w):
     def preempt(asked):
         name = name_of(asked)
@@ -163,14 +201,16 @@ def case_extender_preempts(w):
                 "stranger": {"NodeNameToMetaVictims": {"a": {"Pods": [{"UID": "u"}]}}}}[name]
 
     nodes(w, has={"cpu": "2"})
-    uids = {f"{node}{i}": w.pod(f"{node}{i}", asks={"cpu": "1"}, nodeName=node, priority=2 * "abc".index(node) + i)["metadata"]["uid"]
+    uids = {f"{node}{i}": w.pod(f"{node}{i}", asks={"cpu": "1"}, nodeName=node,
+                                priority=2 * "abc".index(node) + i)["metadata"]["uid"]
             for node in "abc" for i in range(2)}
     with Extender(preempt=preempt) as x:
         w.start(extenders=[x.config()])
         for name in ("nothing", "broken", "empty", "stranger"):
             w.place(name, priority=10)
         victims = x.last("preempt", "nothing")["NodeNameToVictims"]
-        w.say(str({node: ([p["metadata"]["name"] for p in v["Pods"]], v["NumPDBViolations"]) for node, v in sorted(victims.items())}))
+        w.say(str({node: ([p["metadata"]["name"] for p in v["Pods"]], v["NumPDBViolations"])
+                   for node, v in sorted(victims.items())}))
         w.place("more", priority=10, keep=True)
         w.victims(2)
         w.delete("c0")

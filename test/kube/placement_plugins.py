@@ -64,7 +64,8 @@ def case_disks_in_pods(w):
     def iscsi(**more):
         return {"iscsi": {"targetPortal": "192.0.2.1", "iqn": "iqn.2001-04.com.example:a", "lun": 0, **more}}
 
-    there = [{"gcePersistentDisk": {"pdName": "g", "readOnly": True}}, {"awsElasticBlockStore": {"volumeID": "e", "readOnly": True}},
+    there = [{"gcePersistentDisk": {"pdName": "g", "readOnly": True}},
+             {"awsElasticBlockStore": {"volumeID": "e", "readOnly": True}},
              rbd("m1", "m2"), iscsi(readOnly=True)]
     w.node("a")
     w.pod("there", nodeName="a", volumes=[{"name": f"v{i}", **source} for i, source in enumerate(there)])
@@ -78,7 +79,8 @@ def case_claims_and_zones(w):
     w.node("a", {ZONE: "z1"})
     w.node("b", {ZONE: "z2", "topology.kubernetes.io/region": "r"})
     w.node("bare")
-    for name, labels in (("z2", {ZONE: "z2"}), ("both", {ZONE: "z3__z1"}), ("old", {"failure-domain.beta.kubernetes.io/zone": "z1"}),
+    for name, labels in (("z2", {ZONE: "z2"}), ("both", {ZONE: "z3__z1"}),
+                         ("old", {"failure-domain.beta.kubernetes.io/zone": "z1"}),
                          ("region", {"topology.kubernetes.io/region": "r"})):
         bound(w, name, labels=labels)
     claim(w, "dangling", volumeName="gone")
@@ -102,7 +104,8 @@ def case_volume_limits(w):
     w.make(f"{STORAGE}/storageclasses", "late", provisioner="d.example.com", volumeBindingMode="WaitForFirstConsumer")
     for node in ("a", "b"):
         w.node(node)
-        w.make(f"{STORAGE}/csinodes", node, spec={"drivers": [{"name": "d.example.com", "nodeID": node, "allocatable": {"count": 2}}]})
+        w.make(f"{STORAGE}/csinodes", node,
+               spec={"drivers": [{"name": "d.example.com", "nodeID": node, "allocatable": {"count": 2}}]})
     for name in ("v1", "v2", "v3", "v4"):
         bound(w, name)
     bound(w, "other", driver="e.example.com")
@@ -208,7 +211,8 @@ def random_profile(rng, name):
             "InterPodAffinity": {"hardPodAffinityWeight": rng.choice([0, 1, 100]),
                                  "ignorePreferredTermsOfExistingPods": rng.random() < 0.3},
             "NodeAffinity": {"addedAffinity": rng.choice([
-                None, {REQUIRED: {"nodeSelectorTerms": [in_zones("z0", "z1")]}}, {PREFERRED: [{"weight": 30, "preference": in_zones("z2")}]}])},
+                None, {REQUIRED: {"nodeSelectorTerms": [in_zones("z0", "z1")]}},
+                {PREFERRED: [{"weight": 30, "preference": in_zones("z2")}]}])},
             "PodTopologySpread": rng.choice([{}, {"defaultingType": "List"}, {"defaultingType": "List", "defaultConstraints": [
                 {"maxSkew": 1, "topologyKey": ZONE, "whenUnsatisfiable": "ScheduleAnyway"},
                 {"maxSkew": 2, "topologyKey": "kubernetes.io/hostname", "whenUnsatisfiable": "DoNotSchedule"}]}])}
@@ -220,28 +224,34 @@ def random_profile(rng, name):
 
 def random_pod(rng):
     def term():
-        return {"topologyKey": rng.choice([ZONE, "kubernetes.io/hostname"]), "labelSelector": {"matchLabels": {"app": rng.choice("xyz")}}}
+        return {"topologyKey": rng.choice([ZONE, "kubernetes.io/hostname"]),
+                "labelSelector": {"matchLabels": {"app": rng.choice("xyz")}}}
 
     asks = {"cpu": f"{rng.randrange(1, 12)}00m"}
     for name, amount in (("memory", f"{rng.randrange(1, 20)}00Mi"), ("ephemeral-storage", "3Gi"), (GPU, "1")):
         if rng.random() < 0.4:
             asks[name] = amount
-    affinity = rng.choice([{}, {}, {}, {"nodeAffinity": {PREFERRED: [{"weight": rng.randrange(1, 101), "preference": in_zones("z1")}]}},
-                           {"podAffinity": {REQUIRED: [term()]}}, {"podAffinity": {PREFERRED: [{"weight": 20, "podAffinityTerm": term()}]}},
+    affinity = rng.choice([{}, {}, {},
+                           {"nodeAffinity": {PREFERRED: [{"weight": rng.randrange(1, 101), "preference": in_zones("z1")}]}},
+                           {"podAffinity": {REQUIRED: [term()]}},
+                           {"podAffinity": {PREFERRED: [{"weight": 20, "podAffinityTerm": term()}]}},
                            {"podAntiAffinity": {PREFERRED: [{"weight": 50, "podAffinityTerm": term()}]}}])
-    return {"asks": asks, "labels": {"app": rng.choice("xyz")}, "affinity": affinity, "container": {"image": rng.choice(["big:1", "x"])}}
+    return {"asks": asks, "labels": {"app": rng.choice("xyz")}, "affinity": affinity,
+            "container": {"image": rng.choice(["big:1", "x"])}}
 
 
 def scores(w, seed):
     rng = random.Random(seed)
     for i in range(9):
         w.node(f"n{i}", {ZONE: f"z{i % 3}"} if i > 0 else {},
-               {"cpu": str(rng.randrange(3, 12)), "memory": f"{rng.randrange(4, 20)}Gi", "ephemeral-storage": "40Gi", GPU: str(rng.randrange(6))},
+               {"cpu": str(rng.randrange(3, 12)), "memory": f"{rng.randrange(4, 20)}Gi", "ephemeral-storage": "40Gi",
+                GPU: str(rng.randrange(6))},
                {"images": [{"names": ["big:1"], "sizeBytes": 900 << 20}] if rng.random() < 0.4 else []},
                taints=[{"key": "t", "effect": "PreferNoSchedule"}] if rng.random() < 0.2 else [])
     w.make("/api/v1/namespaces/default/services", "x", spec={"selector": {"app": "x"}, "ports": [{"port": 80}]})
     with Extender(prioritize=lambda asked: [{"Host": name, "Score": int(name[1:])} for name in asked["NodeNames"]]) as ties:
-        w.start(profiles=[random_profile(rng, f"s{i}") for i in range(12)], extenders=[ties.config(weight=1, nodeCacheCapable=True)])
+        w.start(profiles=[random_profile(rng, f"s{i}") for i in range(12)],
+                extenders=[ties.config(weight=1, nodeCacheCapable=True)])
         for i in range(70):
             if not w.place(f"p{i}", f"s{rng.randrange(12)}", keep=True, **random_pod(rng)).startswith("n"):
                 w.delete(f"p{i}")
@@ -268,7 +278,8 @@ def case_part_of_the_nodes(w):
         w.call("PATCH", f"/api/v1/nodes/n{i}", {"metadata": {"labels": {"full": "yes"}}}, MERGE)
     with Extender(filter=lambda asked: {"NodeNames": asked["NodeNames"][:1]}, preempt=lambda asked: {}) as x:
         w.start(percentageOfNodesToScore=60, parallelism=1, extenders=[x.config(nodeCacheCapable=True)], profiles=[
-            profile("inherits"), {**profile("own"), "percentageOfNodesToScore": 80}, {**profile("auto"), "percentageOfNodesToScore": 0},
+            profile("inherits"), {**profile("own"), "percentageOfNodesToScore": 80},
+            {**profile("auto"), "percentageOfNodesToScore": 0},
             profile("few", {"DefaultPreemption": {"minCandidateNodesPercentage": 0, "minCandidateNodesAbsolute": 3}}),
             profile("half", {"DefaultPreemption": {"minCandidateNodesPercentage": 50, "minCandidateNodesAbsolute": 3}})])
         for name in ("inherits", "own", "auto"):
