@@ -1,5 +1,8 @@
 /* The last word of a container that has ended, for its status: what it left in the file that it has
  * for that, or the end of its output if it failed and its pod wants that. */
+#include <stdio.h>
+#include <string.h>
+
 #include "base/attr.h"
 #include "folder.h"
 #include "kube/kubelet/log_lines.h"
@@ -27,6 +30,25 @@ static void read_output(const struct pod *p, const char *name, unsigned attempt,
     buf_fini(&log);
 }
 
+/* Kubernetes' kubelet gives the file a random name, which only the runtime remembers. */
+static void find_file(const struct pod *p,
+                      const char *name,
+                      const Cri__ContainerStatus *c,
+                      char path[PATH_BYTES])
+{
+    size_t len;
+
+    folder_path(p, path, "/containers/%s/", name);
+    len = strlen(path);
+    for (size_t i = 0; i < c->n_mounts; i++) {
+        if (strncmp(c->mounts[i]->host_path, path, len) == 0) {
+            (void)snprintf(path, PATH_BYTES, "%s", c->mounts[i]->host_path);
+            return;
+        }
+    }
+    folder_path(p, path, "/containers/%s/%u", name, c->metadata->attempt);
+}
+
 void message_read(const struct pod *p, int container, const Cri__ContainerStatus *c, struct buf *to)
 {
     const char *name = p->worker->containers[container].name;
@@ -35,7 +57,7 @@ void message_read(const struct pod *p, int container, const Cri__ContainerStatus
     struct buf own;
 
     buf_init(&own);
-    folder_path(p, path, "/containers/%s/%u", name, c->metadata->attempt);
+    find_file(p, name, c, path);
     (void)folder_read_end(path, MESSAGE_MAX, &own);
     if (own.len == 0 && wants_output(p, container, c)) {
         read_output(p, name, c->metadata->attempt, &own);

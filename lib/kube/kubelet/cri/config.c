@@ -6,8 +6,8 @@
 #include <string.h>
 
 #include "base/attr.h"
-#include "base/checksum.h"
 #include "base/view.h"
+#include "kube/kubelet/container_hash.h"
 #include "kube/meta/object_meta.h"
 
 enum { POD_LABELS = 3, CONTAINER_ANNOTATIONS = 4 };
@@ -184,20 +184,9 @@ int cri_sandbox_config(const struct cri_pod *pod,
 
 /* --- containers ------------------------------------------------------------------------------- */
 
-/* Of what may change in a container's definition. */
-static uint32_t hash_of(yyjson_mut_val *container)
-{
-    struct kvs_view image = kube_json_get_str(container, "image");
-
-    return (uint32_t)checksum64(image.data, image.len, 0);
-}
-
 bool cri_is_outdated(const struct cri_pairs *annotations, yyjson_mut_val *container)
 {
-    char hash[9];
-
-    (void)snprintf(hash, sizeof hash, "%08" PRIx32, hash_of(container));
-    return strcmp(cri_pairs_get(annotations, CRI_CONTAINER_HASH), hash) != 0;
+    return !kubelet_container_has_hash(container, cri_pairs_get(annotations, CRI_CONTAINER_HASH));
 }
 
 static int take_names(const struct cri_pod *pod,
@@ -205,7 +194,8 @@ static int take_names(const struct cri_pod *pod,
                       struct arena *arena,
                       Cri__ContainerConfig *c)
 {
-    const char *hash = print(arena, "%08" PRIx32, hash_of(container));
+    char text[KUBELET_HASH_BYTES];
+    const char *hash = kubelet_container_hash(container, text) ? print(arena, "%s", text) : NULL;
     const char *restarts = print(arena, "%u", c->metadata->attempt);
 
     c->log_path = print(arena, "%s/%u.log", c->metadata->name, c->metadata->attempt);
