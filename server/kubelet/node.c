@@ -242,17 +242,26 @@ static void write_status(const struct kubelet *k, int64_t now_ms, struct buf *to
     buf_append_str(to, "}");
 }
 
+/* Kubernetes' controller manager attaches volumes only to nodes that ask for it. */
+static void write_annotations(const struct kubelet *k, struct buf *to)
+{
+    buf_append_str(
+        to,
+        ",\"annotations\":{\"volumes.kubernetes.io/controller-managed-attach-detach\":\"true\"");
+    if (is_in_cloud(k) && k->options.node_ip != NULL) {
+        buf_append_str(to, ",\"alpha.kubernetes.io/provided-node-ip\":");
+        write_text(to, k->options.node_ip);
+    }
+    buf_append_str(to, "}");
+}
+
 static void write_object(const struct kubelet *k, struct buf *to)
 {
     buf_printf(to,
                "{\"kind\":\"Node\",\"apiVersion\":\"v1\",\"metadata\":{\"name\":\"%s\",\"labels\":",
                k->options.hostname);
     write_labels(k, true, to);
-    if (is_in_cloud(k) && k->options.node_ip != NULL) {
-        buf_append_str(to, ",\"annotations\":{\"alpha.kubernetes.io/provided-node-ip\":");
-        write_text(to, k->options.node_ip);
-        buf_append_str(to, "}");
-    }
+    write_annotations(k, to);
     buf_append_str(to, "},\"spec\":{\"taints\":");
     write_taints(k, to);
     if (k->settings.provider_id[0] != '\0') {
@@ -333,6 +342,7 @@ static void node_label(struct kubelet *k)
     buf_printf(&path, "/api/v1/nodes/%s", k->options.hostname);
     buf_append_str(&body, "{\"metadata\":{\"labels\":");
     write_labels(k, false, &body);
+    write_annotations(k, &body);
     buf_append_str(&body, "}}");
     api_send(k, "PATCH", API_MERGE, &path, &body, node_labelled, k);
 }
