@@ -156,19 +156,25 @@ static void claims_say(const struct pod *p,
         why->len > 0 ? (const char *)why->data : "");
 }
 
-yyjson_mut_val *claims_bound(struct pod *p, yyjson_mut_val *volume)
+bool claims_known(struct pod *p, yyjson_mut_val *volume, struct kubelet_claimed *ret)
 {
-    struct kubelet_claimed found;
     struct arena arena;
     struct buf why;
-    int err;
+    bool known;
 
     arena_init(&arena, 0);
     buf_init(&why);
-    err = claims_find(p, volume, &arena, &found, &why);
+    known = claims_is(volume) && claims_find(p, volume, &arena, ret, &why) == 0;
     buf_fini(&why);
     arena_fini(&arena);
-    return err == 0 ? found.csi : NULL;
+    return known;
+}
+
+yyjson_mut_val *claims_bound(struct pod *p, yyjson_mut_val *volume)
+{
+    struct kubelet_claimed found;
+
+    return claims_known(p, volume, &found) ? found.csi : NULL;
 }
 
 /* To where its driver is going to mount it (csi_mount.c). */
@@ -183,6 +189,21 @@ static int link_driven(struct pod *p,
     csi_pod_folder(p->kubelet, p->worker->uid, found->volume, folder);
     (void)snprintf(path, sizeof path, "%s/mount", folder);
     return claims_link(p, volume, view_str(path), error);
+}
+
+static int link_local(struct pod *p,
+                      yyjson_mut_val *volume,
+                      const struct kubelet_claimed *found,
+                      struct kvs_error *error)
+{
+    char path[PATH_BYTES];
+    int err;
+
+    if (found->is_block || yyjson_mut_arr_size(found->mount_options) == 0) {
+        return claims_link(p, volume, found->path, error);
+    }
+    err = claims_mount_local(p, found, path, error);
+    return err != 0 ? err : claims_link(p, volume, view_str(path), error);
 }
 
 int claims_prepare(struct pod *p, yyjson_mut_val *volume, struct kvs_error *error)
@@ -201,7 +222,7 @@ int claims_prepare(struct pod *p, yyjson_mut_val *volume, struct kvs_error *erro
         err = link_driven(p, volume, &found, error);
     } else {
         err = found.host_path != NULL ? check_host(&found, error) : check_local(&found, error);
-        err = err != 0 ? err : claims_link(p, volume, found.path, error);
+        err = err != 0 ? err : link_local(p, volume, &found, error);
     }
     buf_fini(&why);
     arena_fini(&arena);

@@ -20,6 +20,9 @@ KVS_MUST_USE int claims_find(struct pod *p,
                              struct kubelet_claimed *ret,
                              struct buf *why);
 
+/* The same without a reason, for a volume of any type. `ret` borrows from the pod's supplies. */
+bool claims_known(struct pod *p, yyjson_mut_val *volume, struct kubelet_claimed *ret);
+
 /* The PersistentVolume of a claim, if a CSI driver mounts it; else NULL. The pod's supplies have
  * it.
  */
@@ -27,6 +30,19 @@ yyjson_mut_val *claims_bound(struct pod *p, yyjson_mut_val *volume);
 
 /* Where it is; "" before claims_prepare. */
 void claims_source(const struct pod *p, struct kvs_view name, char path[PATH_BYTES]);
+
+/* --- local_mount.c ---------------------------------------------------------------------------- */
+
+/* Mounts a local volume for the pod at `ret_path`, with its mountOptions. An event names those that
+ * may have no effect. KVS_E_IO, in words in `error`. */
+KVS_MUST_USE int claims_mount_local(struct pod *p,
+                                    const struct kubelet_claimed *found,
+                                    char ret_path[PATH_BYTES],
+                                    struct kvs_error *error);
+
+/* True if `path` is such a mount and is read-only. The runtime has to be told, or it remounts it.
+ */
+bool claims_is_mounted_readonly(const char *path);
 
 /* --- ownership.c ------------------------------------------------------------------------------ */
 

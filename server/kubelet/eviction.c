@@ -212,7 +212,13 @@ static bool any_limits(const struct kubelet *k)
     return false;
 }
 
-/* An evicted pod frees something only once it has ended: until then nobody else goes. */
+static bool is_of_disk(const struct kubelet_threshold *t)
+{
+    return t->signal != KUBELET_MEMORY_AVAILABLE && t->signal != KUBELET_PID_AVAILABLE;
+}
+
+/* An evicted pod frees something only once it has ended and its files are deleted: until then
+ * nobody else goes. */
 static bool is_evicting(const struct kubelet *k)
 {
     LIST_FOREACH(it, &k->pods)
@@ -224,7 +230,7 @@ static bool is_evicting(const struct kubelet *k)
             return true;
         }
     }
-    return false;
+    return k->n_removing > 0 && k->eviction.threshold != NULL && is_of_disk(k->eviction.threshold);
 }
 
 static void look(struct kubelet *k);
@@ -257,8 +263,7 @@ static void look(struct kubelet *k)
     e->stuck = e->stuck && t != NULL;
     if (is_evicting(k)) {
         look_again(k, GONE_MS);
-    } else if (t != NULL && !e->reclaimed && t->signal != KUBELET_MEMORY_AVAILABLE &&
-               t->signal != KUBELET_PID_AVAILABLE) {
+    } else if (t != NULL && !e->reclaimed && is_of_disk(t)) {
         tell_threshold(k, t);
         images_reclaim(k, images_reclaimed);
     } else if (t != NULL || any_limits(k)) {

@@ -5,8 +5,11 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/mount.h>
 #include <sys/stat.h>
 #include <unistd.h>
+
+#include "base/tree.h"
 
 int folder_fail(struct kvs_error *error, const char *path)
 {
@@ -104,4 +107,26 @@ bool folder_read(const char *path, size_t most, struct buf *to)
 bool folder_read_end(const char *path, size_t most, struct buf *to)
 {
     return read_part(path, true, most, to);
+}
+
+bool folder_unmount(const char *path)
+{
+    struct buf points;
+    bool ok;
+
+    buf_init(&points);
+    ok = tree_mounts(path, &points);
+    for (size_t at = 0; ok && at < points.len; at += strlen((char *)points.data + at) + 1) {
+        const char *point = (const char *)points.data + at;
+
+        /* Else the mounts below a shared one would also be unmounted where they came from. */
+        (void)mount(NULL, point, NULL, MS_REC | MS_SLAVE, NULL);
+        (void)umount2(point, MNT_DETACH | UMOUNT_NOFOLLOW);
+    }
+    if (ok && points.len > 0) {
+        buf_clear(&points);
+        ok = tree_mounts(path, &points) && points.len == 0;
+    }
+    buf_fini(&points);
+    return ok;
 }

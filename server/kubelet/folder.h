@@ -28,6 +28,9 @@ bool folder_read(const char *path, size_t most, struct buf *to);
 /* Likewise, the last ones. */
 bool folder_read_end(const char *path, size_t most, struct buf *to);
 
+/* Detaches all mounts at and below `path`. False: some remain, or that cannot be told. */
+KVS_MUST_USE bool folder_unmount(const char *path);
+
 KVS_MUST_USE int folder_fail(struct kvs_error *error, const char *path);
 
 #endif

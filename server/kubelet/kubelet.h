@@ -93,6 +93,7 @@ struct pod {
     struct prober *probers; /* NULL: it has no probes */
     size_t n_probers;       /* of each container that it began with */
     bool removing;          /* the last of it is being removed from the node */
+    bool released;          /* its own volumes have been freed */
     bool growing;           /* its volumes may be: csi_grow.c */
     bool publishing;        /* its volumes, again: csi_mount.c */
     bool admitted;          /* the node has taken it; admit.c */
@@ -168,6 +169,8 @@ void supplies_init(struct pod *p);
 void supplies_fini(struct pod *p);
 /* Has all that the pod refers to read; `done` comes once, later, whatever has become of that. */
 void supplies_fetch(struct pod *p, struct supplies_wait *w);
+/* The next fetch reads configMaps and secrets again, however fresh they are. */
+void supplies_expire(struct pod *p);
 struct kubelet_lookup supplies_lookup(struct pod *p);
 /* One of them as it is known; NULL: there is none. KVS_E_UNAVAILABLE: nobody has told. */
 KVS_MUST_USE int supplies_object(const struct pod *p,
@@ -210,14 +213,21 @@ void services_close(struct kubelet *k);
 KVS_MUST_USE int
 services_of(struct kubelet *k, struct arena *arena, yyjson_mut_val ***ret_items, size_t *ret_n);
 
-/* --- volumes.c, mounts.c: a pod's files ------------------------------------------------------- */
+/* --- volumes.c, mounts.c, teardown.c: a pod's files ------------------------------------------- */
 
 enum { PATH_BYTES = 1024 };
 
 /* Folders of the pod, and its volumes. KVS_E_*: not now, `error` says why. */
 KVS_MUST_USE int volumes_prepare(struct pod *p, struct kvs_error *error);
+/* Before a container mounts the volume: sets it up if that has not been done here, as for a pod
+ * that another kubelet has started, and brings its files up to date. Errors likewise. */
+KVS_MUST_USE int volumes_ensure(struct pod *p, struct kvs_view name, struct kvs_error *error);
 /* Objects that volumes are made of may have changed. */
 void volumes_refresh(struct pod *p);
+/* `next` is about to become the pod's object: new labels or annotations cause a refresh. */
+void volumes_see(struct pod *p, yyjson_mut_val *next);
+/* Its containers have stopped for good: frees its volumes. False: not all are unmounted yet. */
+bool volumes_release(struct pod *p);
 /* Removes all that a pod has on the node's disk; by its uid, since its object may be gone. */
 void volumes_clean(struct kubelet *k, const char *uid);
 /* The same for pods that nobody knows any more: they ended while there was no kubelet. */
@@ -225,6 +235,9 @@ void volumes_sweep(struct kubelet *k);
 /* Where a volume is on the node, and whether containers may only read it, whatever they ask for. */
 void volumes_source(const struct pod *p, struct kvs_view name, char path[PATH_BYTES]);
 bool volumes_is_readonly(const struct pod *p, struct kvs_view name);
+/* The name by which Kubernetes' kubelet files a volume: for a claim that of its PersistentVolume.
+ * `name` ends with a NUL; the result is borrowed from it or from the pod's supplies. */
+const char *volumes_disk_name(struct pod *p, struct kvs_view name);
 /* What a hostPath says of its path holds, or is made to. Errors likewise. */
 KVS_MUST_USE int volumes_check_host(yyjson_mut_val *host, struct kvs_error *error);
 
@@ -461,6 +474,8 @@ struct kubelet {
     struct access_state access;
     struct kubelet_answers measured; /* what was found when somebody asked for figures last */
     unsigned n_working;              /* worker threads, whose answers need what is here */
+    unsigned n_removing;             /* those of them that delete files of pods */
+    unsigned n_removed;              /* how many have begun to, for unique names */
     struct relay_set relays;         /* terminals and forwarded ports */
     struct tls_context *tls;
     struct tls_context *probe_tls; /* any certificate will do */

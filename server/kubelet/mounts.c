@@ -6,6 +6,7 @@
 #include "base/view.h"
 #include "folder.h"
 #include "kube/kubelet/host_files.h"
+#include "kube/kubelet/print.h"
 #include "subpath.h"
 
 enum { HOSTS_MAX = 64 * 1024 };
@@ -48,54 +49,84 @@ mounts_add(struct mounting *m, const char *target, const char *source, yyjson_mu
 
 /* --- volumes ---------------------------------------------------------------------------------- */
 
+/* The API server has checked a subPath, but not what a subPathExpr expands to. */
+static int check_part(const char *part, struct kvs_error *error)
+{
+    if (part[0] == '/') {
+        (void)snprintf(error->msg, sizeof error->msg,
+                       "error SubPath `%.150s` must not be an absolute path", part);
+        return KVS_E_INVALID;
+    }
+    for (const char *at = part; *at != '\0'; at += strspn(at, "/")) {
+        size_t len = strcspn(at, "/");
+
+        if (view_equal_str(view_make(at, len), "..")) {
+            (void)snprintf(error->msg, sizeof error->msg,
+                           "unable to provision SubPath `%.150s`: must not contain '..'", part);
+            return KVS_E_INVALID;
+        }
+        at += len;
+    }
+    return 0;
+}
+
 /* "": the whole volume. */
 static int part_of(const struct mounting *m, yyjson_mut_val *mount, const char **ret_part)
 {
     struct kvs_view expression = kube_json_get_str(mount, "subPathExpr");
-    struct kvs_view part;
+    struct kvs_view part = kube_json_get_str(mount, "subPath");
     struct buf why;
-    int err;
+    int err = 0;
 
-    *ret_part = cri_text(kube_json_get_str(mount, "subPath").data);
-    if (expression.len == 0) {
-        return 0;
-    }
     buf_init(&why);
-    err = kubelet_expand_path(m->arena, expression, m->variables, &part, &why);
-    if (err == 0) {
-        *ret_part = arena_strndup(m->arena, part.data, part.len);
-        err = *ret_part == NULL ? KVS_E_NOMEM : 0;
-    } else {
+    if (expression.len > 0) {
+        err = kubelet_expand_path(m->arena, expression, m->variables, &part, &why);
+    }
+    if (err != 0) {
         (void)snprintf(m->error->msg, sizeof m->error->msg, "%.*s", (int)why.len,
                        why.len > 0 ? (const char *)why.data : "");
     }
     buf_fini(&why);
-    return err;
+    if (err == 0) {
+        *ret_part = arena_strndup(m->arena, part.len > 0 ? part.data : "", part.len);
+        err = *ret_part == NULL ? KVS_E_NOMEM
+                                : folder_check_path(view_make(*ret_part, part.len), m->error);
+    }
+    return err != 0 ? err : check_part(*ret_part, m->error);
+}
+
+/* A relative mountPath starts at the container's root. NULL: out of memory. */
+static const char *target_of(const struct mounting *m, yyjson_mut_val *mount)
+{
+    const char *path = cri_text(kube_json_get_str(mount, "mountPath").data);
+
+    return path[0] == '/' ? path : kubelet_print(m->arena, "/%s", path).data;
 }
 
 static int mount_volume(struct mounting *m, yyjson_mut_val *mount, size_t number)
 {
-    const char *target = cri_text(kube_json_get_str(mount, "mountPath").data);
+    struct kvs_view name = kube_json_get_str(mount, "name");
+    const char *target = target_of(m, mount);
     char source[PATH_BYTES];
     char place[PATH_BYTES];
     const char *part;
-    int err = part_of(m, mount, &part);
+    int err = target == NULL ? KVS_E_NOMEM : part_of(m, mount, &part);
 
+    if (err == 0) {
+        err = volumes_ensure(m->pod, name, m->error);
+    }
     if (err != 0) {
         return err;
     }
-    volumes_source(m->pod, kube_json_get_str(mount, "name"), source);
+    volumes_source(m->pod, name, source);
     if (part[0] == '\0') {
         return mounts_add(m, target, source, mount);
     }
-    folder_path(m->pod, place, "/subpaths");
-    err = folder_make(place, 0750, m->error);
+    folder_path(m->pod, place, "/volume-subpaths/%s/%s", volumes_disk_name(m->pod, name),
+                m->container);
+    err = folder_make_all(place, m->error);
     if (err == 0) {
-        folder_path(m->pod, place, "/subpaths/%s", m->container);
-        err = folder_make(place, 0750, m->error);
-    }
-    if (err == 0) {
-        folder_path(m->pod, place, "/subpaths/%s/%zu", m->container, number);
+        (void)snprintf(place + strlen(place), sizeof place - strlen(place), "/%zu", number);
         err = subpath_mount(source, part, place, m->error);
     }
     return err != 0 ? err : mounts_add(m, target, place, mount);
@@ -112,7 +143,11 @@ static int add_devices(struct mounting *m, yyjson_mut_val *container)
         struct kvs_view name = kube_json_get_str(device, "name");
         Cri__Device *to = m->to->devices[m->to->n_devices++];
         char path[PATH_BYTES];
+        int err = volumes_ensure(m->pod, name, m->error);
 
+        if (err != 0) {
+            return err;
+        }
         volumes_source(m->pod, name, path);
         to->container_path = kube_json_get_str(device, "devicePath").data;
         to->host_path = arena_strndup(m->arena, path, strlen(path));

@@ -122,7 +122,7 @@ static bool is_in_use(const struct pod *p, const char *path)
 {
     LIST_FOREACH(it, &p->kubelet->pods)
     {
-        const struct pod *other = list_entry(it, struct pod, node);
+        struct pod *other = list_entry(it, struct pod, node);
         yyjson_mut_val *volumes =
             kube_json_get(kube_json_get(pod_object(other), "spec"), "volumes");
         yyjson_mut_arr_iter volume = yyjson_mut_arr_iter_with(volumes);
@@ -130,12 +130,9 @@ static bool is_in_use(const struct pod *p, const char *path)
 
         while (other != p && other->worker->sandbox == KUBELET_SANDBOX_READY &&
                !other->worker->over && (item = yyjson_mut_arr_iter_next(&volume)) != NULL) {
-            char its[PATH_BYTES] = "";
+            struct kubelet_claimed its;
 
-            if (claims_is(item)) {
-                claims_source(other, kube_json_get_str(item, "name"), its);
-            }
-            if (strcmp(its, path) == 0) {
+            if (claims_known(other, item, &its) && view_equal_str(its.path, path)) {
                 return true;
             }
         }
@@ -164,17 +161,9 @@ static bool may_own(struct pod *p, struct kvs_view volume, const char *path, int
 }
 
 /* hostPath volumes keep their owners and modes, also those of the default class; so do devices. */
-static bool is_local(struct pod *p, yyjson_mut_val *volume, struct arena *arena)
+static bool is_local(const struct kubelet_claimed *found)
 {
-    struct kubelet_claimed found;
-    struct buf why;
-    bool is;
-
-    buf_init(&why);
-    is = claims_is(volume) && claims_find(p, volume, arena, &found, &why) == 0 &&
-         found.host_path == NULL && !found.is_made && found.csi == NULL && !found.is_block;
-    buf_fini(&why);
-    return is;
+    return found->host_path == NULL && !found->is_made && found->csi == NULL && !found->is_block;
 }
 
 static void own_collect(struct pod *p, struct owning *o)
@@ -187,14 +176,11 @@ static void own_collect(struct pod *p, struct owning *o)
     while (o->paths != NULL && (volume = yyjson_mut_arr_iter_next(&it)) != NULL) {
         struct kvs_view name = kube_json_get_str(volume, "name");
         yyjson_mut_val *claim = kube_json_get(volume, "persistentVolumeClaim");
-        char path[PATH_BYTES];
+        struct kubelet_claimed found;
 
-        if (kube_json_get_bool(claim, "readOnly") || !is_local(p, volume, &o->arena)) {
-            continue;
-        }
-        claims_source(p, name, path);
-        if (path[0] != '\0' && may_own(p, name, path, (int64_t)o->group)) {
-            o->paths[o->n] = arena_strndup(&o->arena, path, strlen(path));
+        if (!kube_json_get_bool(claim, "readOnly") && claims_known(p, volume, &found) &&
+            is_local(&found) && may_own(p, name, found.path.data, (int64_t)o->group)) {
+            o->paths[o->n] = arena_strndup(&o->arena, found.path.data, found.path.len);
             o->n += o->paths[o->n] != NULL;
         }
     }

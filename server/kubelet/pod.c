@@ -189,7 +189,7 @@ static void pod_conclude(struct pod *p)
     struct kubelet_worker *w = p->worker;
     bool ended = (w->deleting || w->over) && kubelet_worker_is_stopped(w);
     /* Others may wait for its volumes, also for those of one that stays as Succeeded. */
-    bool stopped = ended && csi_release(p->kubelet, w->uid) && w->deleting;
+    bool stopped = ended && volumes_release(p) && w->deleting;
 
     if (p->gone) {
         if (stopped && p->under_way == 0 && !p->removing) {
@@ -371,6 +371,7 @@ void pod_update(struct pod *p, struct kvs_view json)
     yyjson_mut_doc *doc = pod_read_bound(p->kubelet, json);
 
     if (doc != NULL) {
+        volumes_see(p, yyjson_mut_doc_get_root(doc));
         yyjson_mut_doc_free(p->doc);
         p->doc = doc;
         kubelet_worker_update(p->worker, pod_object(p));

@@ -2,10 +2,9 @@
  * could lead to anywhere on the node. So the kernel walks the path and stays below the volume, and
  * what it has found is mounted where no container can change it:
  *
- *   ROOT/pods/UID/subpaths/CONTAINER/NUMBER */
+ *   ROOT/pods/UID/volume-subpaths/VOLUME/CONTAINER/NUMBER */
 #include "subpath.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/openat2.h>
@@ -25,25 +24,39 @@ static int open_below(int folder, const char *path)
     return (int)syscall(SYS_openat2, folder, path, &how, sizeof how);
 }
 
-/* The folders of a path that are not there yet. */
+/* The mode is set through a descriptor: a container may put a link there meanwhile. */
+static int make_one(int at, const char *name, mode_t mode)
+{
+    int fd;
+    int err;
+
+    if (mkdirat(at, name, mode) != 0) {
+        return errno == EEXIST ? 0 : -1;
+    }
+    fd = openat(at, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+    err = fd >= 0 ? fchmod(fd, mode) : -1;
+    if (fd >= 0) {
+        (void)close(fd);
+    }
+    return err;
+}
+
+/* Creates the missing directories of `path` with the mode of the volume, and opens the last. */
 static int make_below(int folder, const char *path)
 {
     char part[PATH_BYTES];
-    int at = dup(folder);
+    struct stat volume;
+    int at = fstat(folder, &volume) == 0 ? open_below(folder, ".") : -1;
 
-    while (at >= 0 && *path != '\0') {
-        size_t len = strcspn(path, "/");
-        int next;
+    for (const char *name = path; at >= 0 && *name != '\0';) {
+        size_t len = strcspn(name, "/");
+        int err;
 
-        (void)snprintf(part, sizeof part, "%.*s", (int)len, path);
-        if (len > 0 && mkdirat(at, part, 0755) != 0 && errno != EEXIST) {
-            (void)close(at);
-            return -1;
-        }
-        next = len > 0 ? open_below(at, part) : dup(at);
+        (void)snprintf(part, sizeof part, "%.*s", (int)(name + len - path), path);
+        err = make_one(at, part + (name - path), volume.st_mode & 07777);
         (void)close(at);
-        at = next;
-        path += len + (path[len] == '/');
+        at = err == 0 ? open_below(folder, part) : -1;
+        name += len + strspn(name + len, "/");
     }
     return at;
 }
@@ -54,9 +67,8 @@ static int make_target(const char *target, int source, struct kvs_error *error)
 {
     struct stat st;
 
-    while (umount2(target, MNT_DETACH | UMOUNT_NOFOLLOW) == 0) {
-    }
-    if (fstat(source, &st) != 0 || (remove(target) != 0 && errno != ENOENT) ||
+    if (!folder_unmount(target) || fstat(source, &st) != 0 ||
+        (remove(target) != 0 && errno != ENOENT) ||
         (S_ISDIR(st.st_mode) ? mkdir(target, 0750) : mknod(target, S_IFREG | 0640, 0)) != 0) {
         return folder_fail(error, target);
     }
@@ -96,39 +108,4 @@ int subpath_mount(const char *volume, const char *path, const char *target, stru
         (void)close(folder);
     }
     return err;
-}
-
-/* Only what is no mount any more can be removed: the kernel refuses the others. */
-static bool clean_one(const char *path)
-{
-    while (umount2(path, MNT_DETACH | UMOUNT_NOFOLLOW) == 0) {
-    }
-    return remove(path) == 0 || errno == ENOENT;
-}
-
-static bool clean_folder(const char *path, unsigned depth)
-{
-    DIR *folder = opendir(path);
-    const struct dirent *entry;
-    bool clean = true;
-
-    if (folder == NULL) {
-        return errno == ENOENT;
-    }
-    while ((entry = readdir(folder)) != NULL) {
-        char inside[PATH_BYTES];
-
-        if (strcmp(entry->d_name, ".") == 0 || strcmp(entry->d_name, "..") == 0) {
-            continue;
-        }
-        (void)snprintf(inside, sizeof inside, "%s/%s", path, entry->d_name);
-        clean = (depth > 0 ? clean_folder(inside, depth - 1) : clean_one(inside)) && clean;
-    }
-    (void)closedir(folder);
-    return clean && rmdir(path) == 0;
-}
-
-bool subpath_clean(const char *folder)
-{
-    return clean_folder(folder, 1);
 }

@@ -18,6 +18,7 @@ enum {
     PATIENCE_MS = 5000, /* then what is known has to do */
     NAME_BYTES = 256,
     TOKEN_S = 3600,
+    TOKEN_KEPT_MAX_MS = 24 * 3600 * 1000,
 };
 
 static const struct {
@@ -203,7 +204,7 @@ static void supplies_tell(struct pod *p)
     }
 }
 
-/* A token is renewed when four fifths of its time are over. */
+/* A token is renewed when four fifths of its time are over, or after a day. */
 static void supply_take(struct supply *s, struct kvs_view json)
 {
     const struct kube_json_limits limits = {.bytes_max = SIZE_MAX,
@@ -222,8 +223,9 @@ static void supply_take(struct supply *s, struct kvs_view json)
         int64_t now_ms = kubelet_now_ms(s->pod->kubelet);
         int64_t end_s = kube_json_get_time(kube_json_get(yyjson_mut_doc_get_root(doc), "status"),
                                            "expirationTimestamp");
+        int64_t kept_ms = (end_s * 1000 - now_ms) / 5 * 4;
 
-        s->renew_ms = now_ms + (end_s * 1000 - now_ms) / 5 * 4;
+        s->renew_ms = now_ms + (kept_ms < TOKEN_KEPT_MAX_MS ? kept_ms : TOKEN_KEPT_MAX_MS);
     }
 }
 
@@ -363,6 +365,14 @@ void supplies_fetch(struct pod *p, struct supplies_wait *w)
     } else if (list_empty(&p->supplies_task.node)) {
         p->under_way++;
         loop_task_post(p->kubelet->loop, &p->supplies_task);
+    }
+}
+
+void supplies_expire(struct pod *p)
+{
+    LIST_FOREACH(it, &p->supplies)
+    {
+        list_entry(it, struct supply, node)->read_ms = 0;
     }
 }
 

@@ -1,28 +1,22 @@
-/* A pod's files on the node, below ROOT/pods/UID:
+/* A pod's volumes. Its files on the node are below ROOT/pods/UID:
  *
- *   volumes/NAME                what its volumes hold
- *   volumes/kubernetes.io~csi   volumes that drivers mount (csi.h)
- *   claims/NAME                 links to volumes that it claims (claims.h)
- *   subpaths/CONTAINER/NUMBER   parts of volumes (subpath.c)
- *   containers/NAME/ATTEMPT     the last word of a container (terminationMessagePath)
- *   etc-hosts                   /etc/hosts of its containers */
-#include <dirent.h>
+ *   volumes/kubernetes.io~TYPE/NAME   volumes of its own (own_volume.h) and of drivers (csi.h)
+ *   claims/NAME                       links to volumes that it claims (claims.h)
+ *   volume-subpaths/                  parts of volumes (subpath.c)
+ *   containers/NAME/ATTEMPT           the last word of a container (terminationMessagePath)
+ *   etc-hosts                         /etc/hosts of its containers */
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/mount.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/attr.h"
-#include "base/tree.h"
 #include "base/view.h"
 #include "claims.h"
-#include "csi.h"
 #include "describe.h"
 #include "kube/kubelet/atomic_dir.h"
-#include "kube/text/quantity.h"
-#include "subpath.h"
+#include "own_volume.h"
 
 /* --- volumes ---------------------------------------------------------------------------------- */
 
@@ -79,17 +73,6 @@ write_payload(struct pod *p, yyjson_mut_val *volume, const char *path, struct kv
     return err;
 }
 
-/* Another file system than that of the folder around it. */
-static bool is_mounted(const char *path)
-{
-    char around[PATH_BYTES];
-    struct stat inner;
-    struct stat outer;
-
-    (void)snprintf(around, sizeof around, "%.1000s/..", path);
-    return stat(path, &inner) == 0 && stat(around, &outer) == 0 && inner.st_dev != outer.st_dev;
-}
-
 /* --- folders ---------------------------------------------------------------------------------- */
 
 static yyjson_mut_val *find_volume(const struct pod *p, struct kvs_view name)
@@ -118,9 +101,17 @@ void volumes_source(const struct pod *p, struct kvs_view name, char path[PATH_BY
     } else if (kube_json_is_set(kube_json_get(volume, "csi"))) {
         folder_path(p, path, "/volumes/kubernetes.io~csi/%.*s/mount", (int)name.len,
                     (const char *)name.data);
-    } else {
-        folder_path(p, path, "/volumes/%.*s", (int)name.len, (const char *)name.data);
+    } else if (!own_volume_path(p, volume, path)) {
+        path[0] = '\0';
     }
+}
+
+const char *volumes_disk_name(struct pod *p, struct kvs_view name)
+{
+    yyjson_mut_val *volume = find_volume(p, name);
+    struct kubelet_claimed found;
+
+    return claims_known(p, volume, &found) ? found.volume.data : name.data;
 }
 
 bool volumes_is_readonly(const struct pod *p, struct kvs_view name)
@@ -128,35 +119,8 @@ bool volumes_is_readonly(const struct pod *p, struct kvs_view name)
     yyjson_mut_val *volume = find_volume(p, name);
 
     return kubelet_has_payload(volume) ||
+           kube_json_get_bool(kube_json_get(volume, "csi"), "readOnly") ||
            kube_json_get_bool(kube_json_get(volume, "persistentVolumeClaim"), "readOnly");
-}
-
-/* The pod's group owns what its containers write into it. */
-static int
-prepare_empty(struct pod *p, yyjson_mut_val *empty, const char *path, struct kvs_error *error)
-{
-    yyjson_mut_val *context =
-        kube_json_get(kube_json_get(pod_object(p), "spec"), "securityContext");
-    int64_t group = kube_json_get_int(context, "fsGroup", -1);
-    struct kvs_view limit = kube_json_get_str(empty, "sizeLimit");
-    struct kube_quantity size;
-    char options[64] = "";
-    int err = folder_make(path, 0777, error);
-
-    if (err == 0 && kube_json_is(empty, "medium", "Memory") && !is_mounted(path)) {
-        if (limit.len > 0 && kube_quantity_parse(limit, &size, NULL) == 0) {
-            (void)snprintf(options, sizeof options, "size=%lld",
-                           (long long)kube_quantity_value(&size));
-        }
-        if (mount("tmpfs", path, "tmpfs", 0, options) != 0 || chmod(path, 0777) != 0) {
-            err = folder_fail(error, path);
-        }
-    }
-    if (err == 0 && group >= 0 &&
-        (chown(path, (uid_t)-1, (gid_t)group) != 0 || chmod(path, 02777) != 0)) {
-        err = folder_fail(error, path);
-    }
-    return err;
 }
 
 /* Never opens what exists: it may be a file that a pod or the node is using. */
@@ -207,54 +171,113 @@ int volumes_check_host(yyjson_mut_val *host, struct kvs_error *error)
     return err;
 }
 
-static int prepare_volume(struct pod *p, yyjson_mut_val *volume, struct kvs_error *error)
+/* --- setting up ------------------------------------------------------------------------------- */
+
+/* The member that says what a volume is; NULL if this kubelet implements that type. */
+static const char *unsupported_type(yyjson_mut_val *volume)
 {
-    yyjson_mut_val *empty = kube_json_get(volume, "emptyDir");
+    static const char *const known[] = {
+        "name",        "emptyDir",  "configMap", "secret",    "hostPath",
+        "downwardAPI", "projected", "csi",       "ephemeral", "persistentVolumeClaim"};
+    yyjson_mut_obj_iter it = yyjson_mut_obj_iter_with(volume);
+    yyjson_mut_val *key;
+
+    while ((key = yyjson_mut_obj_iter_next(&it)) != NULL) {
+        size_t i = 0;
+
+        while (i < ARRAY_LEN(known) && !yyjson_mut_equals_str(key, known[i])) {
+            i++;
+        }
+        if (i == ARRAY_LEN(known) && kube_json_is_set(yyjson_mut_obj_iter_get_val(key))) {
+            return yyjson_mut_get_str(key);
+        }
+    }
+    return NULL;
+}
+
+static int set_up(struct pod *p, yyjson_mut_val *volume, struct kvs_error *error)
+{
     yyjson_mut_val *host = kube_json_get(volume, "hostPath");
+    const char *type = unsupported_type(volume);
     char path[PATH_BYTES];
     int err;
 
-    volumes_source(p, kube_json_get_str(volume, "name"), path);
-    if (kube_json_is_set(kube_json_get(volume, "csi"))) {
-        return 0; /* a driver mounts it: csi_mount.c */
+    if (type != NULL) {
+        (void)snprintf(error->msg, sizeof error->msg,
+                       "volumes of type %.40s are not supported by this kubelet; use a CSI driver",
+                       type);
+        return KVS_E_UNSUPPORTED;
     }
     if (host != NULL) {
         return volumes_check_host(host, error);
     }
-    if (empty != NULL) {
-        return prepare_empty(p, empty, path, error);
+    if (!own_volume_path(p, volume, path)) {
+        return 0; /* a driver mounts it: csi_mount.c */
     }
-    if (!kubelet_has_payload(volume)) {
+    err = own_volume_make(p, volume, error);
+    return err == 0 && kubelet_has_payload(volume) ? write_payload(p, volume, path, error) : err;
+}
+
+/* Harmless for a volume that is in use. */
+static int prepare_volume(struct pod *p, yyjson_mut_val *volume, struct kvs_error *error)
+{
+    struct kvs_error why = {0};
+    int err;
+
+    if (claims_is(volume)) {
+        return claims_prepare(p, volume, error); /* it says itself which volume it means */
+    }
+    err = set_up(p, volume, &why);
+    if (err != 0) {
         (void)snprintf(error->msg, sizeof error->msg,
-                       "volumes of this kind are not supported by this kubelet");
-        return KVS_E_INVALID;
+                       "MountVolume.SetUp failed for volume \"%.63s\" : %.150s",
+                       cri_text(kube_json_get_str(volume, "name").data),
+                       why.msg[0] != '\0' ? why.msg : kvs_strerror(err));
     }
-    err = folder_make(path, 0755, error);
-    return err == 0 ? write_payload(p, volume, path, error) : err;
+    return err;
+}
+
+static bool is_listed(yyjson_mut_val *list, struct kvs_view name)
+{
+    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(list);
+    yyjson_mut_val *item;
+
+    while ((item = yyjson_mut_arr_iter_next(&it)) != NULL) {
+        if (view_equal(kube_json_get_str(item, "name"), name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool is_used(const struct pod *p, yyjson_mut_val *volume)
+{
+    struct kvs_view name = kube_json_get_str(volume, "name");
+    yyjson_mut_val *container;
+
+    for (int i = 0; (container = pod_container(p, i)) != NULL; i++) {
+        if (is_listed(kube_json_get(container, "volumeMounts"), name) ||
+            is_listed(kube_json_get(container, "volumeDevices"), name)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 static int prepare_volumes(struct pod *p, struct kvs_error *error)
 {
     yyjson_mut_arr_iter iter;
     yyjson_mut_val *volume;
+    int err = 0;
 
     yyjson_mut_arr_iter_init(kube_json_get(kube_json_get(pod_object(p), "spec"), "volumes"), &iter);
-    while ((volume = yyjson_mut_arr_iter_next(&iter)) != NULL) {
-        struct kvs_error why = {0};
-        int err =
-            claims_is(volume) ? claims_prepare(p, volume, error) : prepare_volume(p, volume, &why);
-
-        if (err != 0 && claims_is(volume)) {
-            return err; /* it says itself which volume it means */
-        }
-        if (err != 0) {
-            (void)snprintf(error->msg, sizeof error->msg,
-                           "MountVolume.SetUp failed for volume \"%.63s\" : %.150s",
-                           cri_text(kube_json_get_str(volume, "name").data), why.msg);
-            return err;
+    while (err == 0 && (volume = yyjson_mut_arr_iter_next(&iter)) != NULL) {
+        own_volume_upgrade(p, volume);
+        if (is_used(p, volume) || claims_is(volume) || unsupported_type(volume) != NULL) {
+            err = prepare_volume(p, volume, error);
         }
     }
-    return 0;
+    return err;
 }
 
 int volumes_prepare(struct pod *p, struct kvs_error *error)
@@ -263,6 +286,7 @@ int volumes_prepare(struct pod *p, struct kvs_error *error)
     char path[PATH_BYTES];
     int err;
 
+    p->released = false;
     (void)snprintf(path, sizeof path, "%s/pods", p->kubelet->options.root_dir);
     err = folder_make(path, 0750, error);
     for (size_t i = 0; i < ARRAY_LEN(folders) && err == 0; i++) {
@@ -275,117 +299,72 @@ int volumes_prepare(struct pod *p, struct kvs_error *error)
     return err == 0 ? prepare_volumes(p, error) : err;
 }
 
+/* --- while the pod runs ----------------------------------------------------------------------- */
+
+static bool is_set_up(const struct pod *p, yyjson_mut_val *volume)
+{
+    char path[PATH_BYTES];
+    char data[PATH_BYTES + 8];
+
+    volumes_source(p, kube_json_get_str(volume, "name"), path);
+    if (claims_is(volume) || kube_json_is_set(kube_json_get(volume, "csi"))) {
+        return path[0] != '\0'; /* a network file system may hang */
+    }
+    (void)snprintf(data, sizeof data, "%s/..data", path);
+    return access(kubelet_has_payload(volume) ? data : path, F_OK) == 0;
+}
+
+int volumes_ensure(struct pod *p, struct kvs_view name, struct kvs_error *error)
+{
+    yyjson_mut_val *volume = find_volume(p, name);
+    struct kvs_error ignored = {0};
+
+    if (volume == NULL) {
+        (void)snprintf(error->msg, sizeof error->msg, "cannot find volume \"%.63s\" to mount",
+                       cri_text(name.data));
+        return KVS_E_INVALID;
+    }
+    if (!is_set_up(p, volume)) {
+        return prepare_volume(p, volume, error);
+    }
+    if (kubelet_has_payload(volume)) {
+        (void)prepare_volume(p, volume, &ignored); /* else it starts with the files that it has */
+    }
+    return 0;
+}
+
 void volumes_refresh(struct pod *p)
 {
     yyjson_mut_arr_iter iter;
     yyjson_mut_val *volume;
 
     yyjson_mut_arr_iter_init(kube_json_get(kube_json_get(pod_object(p), "spec"), "volumes"), &iter);
-    while ((volume = yyjson_mut_arr_iter_next(&iter)) != NULL) {
+    while (!p->released && (volume = yyjson_mut_arr_iter_next(&iter)) != NULL) {
         struct kvs_error why = {0};
-        char path[PATH_BYTES];
+        bool is_due = kubelet_has_payload(volume) ? is_used(p, volume)
+                                                  : claims_is(volume) && !is_set_up(p, volume);
 
-        volumes_source(p, kube_json_get_str(volume, "name"), path);
-        if (kubelet_has_payload(volume) && write_payload(p, volume, path, &why) != 0) {
-            log_info(p->kubelet->log, "a volume stays as it was", LOG_STR("pod", p->worker->name),
-                     LOG_STR("why", why.msg));
+        if (is_due && prepare_volume(p, volume, &why) != 0) {
+            pod_tell(p, KUBELET_WHOLE_POD, true, "FailedMount", why.msg);
         }
     }
 }
 
-/* --- the end ---------------------------------------------------------------------------------- */
-
-/* Volumes in memory end with their mounts. False: one is still there. */
-static bool unmount_volumes(const char *folder)
+void volumes_see(struct pod *p, yyjson_mut_val *next)
 {
-    DIR *volumes = opendir(folder);
-    const struct dirent *entry;
-    bool clean = true;
+    static const char *const maps[] = {"labels", "annotations"};
+    yyjson_mut_val *before = kube_json_get(pod_object(p), "metadata");
+    yyjson_mut_val *after = kube_json_get(next, "metadata");
 
-    while (volumes != NULL && (entry = readdir(volumes)) != NULL) {
-        char path[2 * PATH_BYTES];
+    for (size_t i = 0; i < ARRAY_LEN(maps); i++) {
+        yyjson_mut_val *old = kube_json_get(before, maps[i]);
+        yyjson_mut_val *new = kube_json_get(after, maps[i]);
 
-        (void)snprintf(path, sizeof path, "%s/%s", folder, entry->d_name);
-        if (entry->d_name[0] != '.' && is_mounted(path)) {
-            clean = umount2(path, MNT_DETACH | UMOUNT_NOFOLLOW) == 0 && clean;
+        /* Without the timer a refresh is under way, and will see the new object. */
+        if (old != new && (old == NULL || new == NULL || !kube_json_equal(old, new)) &&
+            p->refresh.active) {
+            supplies_expire(p);
+            loop_timer_start(&p->refresh, 1);
         }
-    }
-    if (volumes != NULL) {
-        (void)closedir(volumes);
-    }
-    return clean;
-}
-
-/* Folders of logs are named NAMESPACE_NAME_UID. */
-static void remove_logs(const struct kubelet *k, const char *uid)
-{
-    DIR *logs = opendir(k->options.log_dir);
-    const struct dirent *entry;
-
-    while (logs != NULL && (entry = readdir(logs)) != NULL) {
-        const char *end = strrchr(entry->d_name, '_');
-
-        if (end != NULL && strcmp(end + 1, uid) == 0) {
-            char path[2 * PATH_BYTES];
-
-            (void)snprintf(path, sizeof path, "%s/%s", k->options.log_dir, entry->d_name);
-            (void)tree_remove(path);
-        }
-    }
-    if (logs != NULL) {
-        (void)closedir(logs);
-    }
-}
-
-void volumes_clean(struct kubelet *k, const char *uid)
-{
-    char folder[PATH_BYTES];
-    char path[PATH_BYTES + 16];
-    bool clean;
-
-    if (!csi_release(k, uid)) {
-        return; /* until its drivers have unmounted them */
-    }
-    cgroups_clean(k, uid);
-    (void)snprintf(folder, sizeof folder, "%s/pods/%s", k->options.root_dir, uid);
-    (void)snprintf(path, sizeof path, "%s/subpaths", folder);
-    clean = subpath_clean(path);
-    (void)snprintf(path, sizeof path, "%s/volumes", folder);
-    /* What is mounted from the same disk cannot be told from a folder of the pod's. */
-    if (clean && unmount_volumes(path) && !csi_is_mounted(folder, true)) {
-        (void)tree_remove(folder);
-    } else {
-        log_warn(k->log, "a pod's folder is kept: something is still mounted in it",
-                 LOG_STR("folder", folder));
-    }
-    remove_logs(k, uid);
-}
-
-static bool is_known(const struct kubelet *k, const char *uid)
-{
-    LIST_FOREACH(it, &k->pods)
-    {
-        if (strcmp(list_entry(it, struct pod, node)->worker->uid, uid) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
-void volumes_sweep(struct kubelet *k)
-{
-    char path[PATH_BYTES];
-    const struct dirent *entry;
-    DIR *pods;
-
-    (void)snprintf(path, sizeof path, "%s/pods", k->options.root_dir);
-    pods = opendir(path);
-    while (pods != NULL && (entry = readdir(pods)) != NULL) {
-        if (entry->d_name[0] != '.' && !is_known(k, entry->d_name)) {
-            volumes_clean(k, entry->d_name);
-        }
-    }
-    if (pods != NULL) {
-        (void)closedir(pods);
     }
 }

@@ -1,5 +1,5 @@
 """Volumes: what containers find in them, and that no data is lost."""
-from space import Skip, container, equal
+from space import IMAGE, Skip, container, equal
 
 SLEEP = "exec sleep 1000"
 # Ends when /e/crash appears, so that a test can have it restarted.
@@ -11,10 +11,10 @@ def at(name, path=None, **fields):
     return {"name": name, "mountPath": path or f"/{name}", **fields}
 
 
-def claim(s, name, **source):
-    """A claim, bound to a new volume with this source on the first node. Returns the pod's volume."""
+def claim(s, name, node=0, **source):
+    """A claim, bound to a new volume with this source on that node. Returns the pod's volume."""
     volume = f"{s.name}-{name}"
-    term = {"matchExpressions": [{"key": "kubernetes.io/hostname", "operator": "In", "values": [s.cluster.nodes[0]]}]}
+    term = {"matchExpressions": [{"key": "kubernetes.io/hostname", "operator": "In", "values": [s.cluster.nodes[node]]}]}
     s.api.must("POST", "/api/v1/persistentvolumes", {"metadata": {"name": volume}, "spec": {
         "capacity": {"storage": "1Gi"}, "accessModes": ["ReadWriteOnce"], "storageClassName": "manual",
         "nodeAffinity": {"required": {"nodeSelectorTerms": [term]}}, **source}})
@@ -25,6 +25,13 @@ def claim_of_class(s, name, **spec):
     s.create("persistentvolumeclaims", {"metadata": {"name": name}, "spec": {
         "accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}, **spec}})
     return {"name": name, "persistentVolumeClaim": {"claimName": name}}
+
+
+def pod_files(s, pod):
+    """A function that runs a script on the pod's node, with its directory in $D."""
+    found = s.get(f"pods/{pod}")
+    node = s.cluster.nodes.index(found["spec"]["nodeName"])
+    return lambda script: s.cluster.on_node(f"D=/var/lib/kubelet/pods/{found['metadata']['uid']}; {script}", node)
 
 
 def crash(s, pod):
@@ -70,12 +77,14 @@ def case_host_path_types(s):
     s.wait_event("wrong", "FailedMount", f"hostPath type check failed: {top}/old is not a directory")
 
 
-def case_fs_group_leaves_default_class_alone(s):
-    spec = {"volumes": [claim_of_class(s, "data")], "securityContext": {"runAsUser": 999, "fsGroup": 999}}
-    s.output("first", container("mkdir -m 700 /data/db", volumeMounts=[at("data")]), **spec)
-    s.delete("pods/first")
-    s.wait_gone("pods/first")
-    equal(s.output("second", container("stat -c %a /data/db", volumeMounts=[at("data")]), **spec), "700\n")
+def case_fs_group_leaves_host_paths_alone(s):
+    s.cluster.on_node(f"mkdir -m 777 /var/lib/{s.name}")
+    volumes = [claim(s, "data", hostPath={"path": f"/var/lib/{s.name}"})]
+    if not s.is_upstream:  # our kubelet makes the directories of the default class
+        volumes.append(claim_of_class(s, "default"))
+    for volume in volumes:
+        shows = container("stat -c '%a %g' /data", volumeMounts=[at(volume["name"], "/data")])
+        equal(s.output(volume["name"], shows, volumes=[volume], securityContext={"fsGroup": 999}), "777 0\n")
 
 
 def case_fs_group_of_local_volume(s):
@@ -95,3 +104,141 @@ def case_fs_group_of_local_volume(s):
     equal(modes("second", fsGroup=7, fsGroupChangePolicy="OnRootMismatch"), "2775 7\n600 7\n")
     equal(modes("third", fsGroup=7), "2775 7\n660 7\n")
     equal(s.cluster.on_node(f"stat -c '%a %g' {top}/other/db"), "600 0\n")
+
+
+def own_volumes(s):
+    """One of each type that lives and dies with its pod. Each has a file `key`, but the emptyDirs."""
+    s.create("configmaps", {"metadata": {"name": "c"}, "data": {"key": "setting\n"}})
+    s.create("secrets", {"metadata": {"name": "s"}, "stringData": {"key": "password\n"}})
+    labels = {"items": [{"path": "key", "fieldRef": {"fieldPath": "metadata.labels"}}]}
+    return [EMPTY, {"name": "m", "emptyDir": {"medium": "Memory"}}, {"name": "c", "configMap": {"name": "c"}},
+            {"name": "s", "secret": {"secretName": "s"}}, {"name": "d", "downwardAPI": labels},
+            {"name": "p", "projected": {"sources": [{"serviceAccountToken": {"path": "key"}}]}}]
+
+
+def case_media_sizes_and_modes(s):
+    volumes = [*own_volumes(s), *({"name": name, "emptyDir": {"medium": "Memory", "sizeLimit": limit}}
+                                  for name, limit in (("small", "1Mi"), ("large", "1Gi")))]
+    fields = {"volumeMounts": [at(volume["name"]) for volume in volumes], "resources": {"limits": {"memory": "64Mi"}}}
+    script = "for v in m s d p small large; do echo $v $(stat -fc %T /$v) $(($(stat -fc '%b * %S' /$v) >> 20)); done"
+    equal(s.output("sizes", container(script, **fields), volumes=volumes).splitlines(),
+          ["m tmpfs 64", "s tmpfs 64", "d tmpfs 64", "p tmpfs 64", "small tmpfs 1", "large tmpfs 64"])
+    modes = container("stat -Lc %a:%g /e /m /c /s /d /p /c/key /s/key /d/key /p/key | xargs", **fields)
+    equal(s.output("plain", modes, volumes=volumes), "777:0 1777:0 777:0 1777:0 1777:0 1777:0 644:0 644:0 644:0 644:0\n")
+    equal(s.output("group", modes, volumes=volumes, securityContext={"fsGroup": 7}),
+          "2777:7 3777:7 2777:7 3777:7 3777:7 3777:7 644:7 644:7 644:7 640:7\n")
+
+
+def case_items_modes_and_optional(s):
+    s.create("secrets", {"metadata": {"name": "s"}, "stringData": {"a": "1", "b": "2", "c": "3"}})
+    items = [{"key": "a", "path": "x/a"}, {"key": "b", "path": "b", "mode": 0o755}, {"key": "none", "path": "none"}]
+    volumes = [{"name": "s", "secret": {"secretName": "s", "defaultMode": 0o400, "items": items, "optional": True}},
+               {"name": "c", "configMap": {"name": "none", "optional": True}},
+               {"name": "unused", "secret": {"secretName": "none"}}, EMPTY]
+    script = "stat -Lc '%n %a' /s/b /s/x/a; ls /c /s | xargs; touch /s/w /relative/w 2>&1 | grep -c Read-only"
+    shows = container(script, volumeMounts=[at("s"), at("c"), at("e", "relative", readOnly=True)])
+    equal(s.output("p", shows, volumes=volumes), "/s/b 755\n/s/x/a 400\n/c: /s: b x\n2\n")
+
+
+def case_new_subpath_has_mode_of_volume(s):
+    shows = container("touch /part/x; stat -c %a /e/a /e/a/b", env=[{"name": "LAST", "value": "b"}],
+                      volumeMounts=[at("e"), at("e", "/part", subPathExpr="a/$(LAST)")])
+    equal(s.output("plain", shows, volumes=[EMPTY], securityContext={"runAsUser": 1000}), "777\n777\n")
+    equal(s.output("group", shows, volumes=[EMPTY], securityContext={"runAsUser": 1000, "fsGroup": 7}), "2777\n2777\n")
+
+
+def case_subpath_stays_in_volume(s):
+    wrong = {"up": ("a/../b", "must not contain '..'"), "absolute": ("/a", "must not be an absolute path"),
+             "link": ("link", "failed to prepare subPath")}
+    for name, (path, _) in wrong.items():
+        mounts = [at("e", subPathExpr="$(PART)")]
+        s.pod(name, container(SLEEP, env=[{"name": "PART", "value": path}], volumeMounts=mounts), volumes=[EMPTY],
+              initContainers=[container("ln -s .. /e/link", "links", volumeMounts=[at("e")])])
+    for name, (_, text) in wrong.items():
+        s.wait_event(name, "Failed", text)
+
+
+def case_finished_pod_frees_its_volumes(s):
+    volumes = own_volumes(s)
+    mounts = [*(at(volume["name"]) for volume in volumes), at("e", "/part", subPath="part")]
+    s.output("p", container("touch /e/key /m/key /part/key", volumeMounts=mounts), volumes=volumes)
+    run = pod_files(s, "p")
+    s.wait(lambda: not run("find $D -name key 2>&1 || true; grep $D /proc/mounts || true"), "the removal of the volumes")
+
+
+def case_mounts_of_containers_are_not_emptied(s):
+    if s.is_upstream:
+        raise Skip("Kubernetes' kubelet deletes through such a mount")
+    top = f"/var/lib/{s.name}"
+    s.cluster.on_node(f"mkdir -p {top}/inner; echo rows >{top}/db; mount -t tmpfs none {top}/inner; echo more >{top}/inner/db")
+    mounts = [at("e", mountPropagation="Bidirectional"), at("h", mountPropagation="Bidirectional")]
+    s.pod("p", container(f"mkdir /e/point; mount -o rbind /h /e/point; {SLEEP}", volumeMounts=mounts,
+                         securityContext={"privileged": True}),
+          volumes=[EMPTY, {"name": "h", "hostPath": {"path": top}}], nodeName=s.cluster.nodes[0])
+    run = pod_files(s, "p")
+    s.wait(lambda: run("cat $D/volumes/*/e/point/inner/db 2>&1 || true") == "more\n", "the propagation to the node")
+    s.delete("pods/p")
+    s.wait(lambda: not run("ls -d $D 2>/dev/null || true"), "the removal of the pod's directory")
+    equal(run(f"cat {top}/db {top}/inner/db"), "rows\nmore\n")
+
+
+def case_annotating_refreshes_volumes(s):
+    """Without a trigger the refresh would come after a minute; four of these would outlast the wait."""
+    s.pod("p", container(SLEEP, volumeMounts=[at("c"), at("d")]), volumes=own_volumes(s))
+    s.wait_ready("p")
+
+    def follows():
+        value = f"v{len(seen)}"
+        s.patch("configmaps/c", {"data": {"key": value}})
+        s.patch("pods/p", {"metadata": {"labels": {"l": value}}})
+        if s.exec("p", "cat /c/key /d/key") == f'{value}l="{value}"':
+            seen.append(value)
+        return len(seen) == 4
+
+    seen = []
+    s.wait(follows, "four refreshes")
+
+
+def case_unsupported_volumes_are_refused(s):
+    if s.is_upstream:
+        raise Skip("Kubernetes' kubelet has these types")
+    sources = {"nfs": ({"nfs": {"server": "127.0.0.1", "path": "/"}}, "volumes of type nfs are not supported"),
+               "git": ({"gitRepo": {"repository": "none"}}, "volumes of type gitRepo are not supported"),
+               "huge": ({"emptyDir": {"medium": "HugePages"}}, 'storage medium "HugePages" is not supported'),
+               "claimed": (claim(s, "v", nfs={"server": "127.0.0.1", "path": "/"}), "neither csi, hostPath nor local")}
+    for name, (source, _) in sources.items():
+        s.pod(name, container(SLEEP, volumeMounts=[at("v")]), volumes=[{"name": "v", **source}])
+    for name, (_, text) in sources.items():
+        s.wait_event(name, "FailedMount", text)
+        equal(s.status(name)["phase"], "Pending")
+
+
+def case_mount_options_of_local_volume(s):
+    top = f"/var/lib/{s.name}"
+    s.cluster.on_node(f"mkdir {top}; echo rows >{top}/db")
+    data = claim(s, "data", local={"path": top}, mountOptions=["ro,noexec", "discard"])
+    s.pod("p", container(SLEEP, volumeMounts=[at("data")]), volumes=[data])
+    s.wait_ready("p")
+    run = pod_files(s, "p")
+    equal(run("grep $D/volumes/kubernetes.io~local-volume /proc/mounts | grep -o ro,noexec"), "ro,noexec\n")
+    if not s.is_upstream:  # there it depends on the runtime
+        assert "Read-only" in s.exec("p", "touch /data/db", check=False)
+        for option in "noexec", "discard":
+            s.wait_event("p", "MountOptionNotEnforced", option)
+    s.delete("pods/p")
+    s.wait(lambda: not run("ls -d $D 2>/dev/null || true"), "the removal of the pod's directory")
+    equal(run(f"cat {top}/db"), "rows\n")
+
+
+def case_ephemeral_container_gets_unused_volume(s):
+    s.pod("p", container(SLEEP), volumes=own_volumes(s))
+    s.wait_ready("p")
+    s.patch("pods/p/ephemeralcontainers", {"spec": {"ephemeralContainers": [
+        {"name": "debug", "image": IMAGE, "command": ["cat", "/s/key"], "volumeMounts": [at("s")]}]}})
+    s.wait(lambda: "terminated" in s.container_status("p", "debug").get("state", {}), "the ephemeral container")
+    equal(s.logs("p", "debug"), "password\n")
+
+
+def case_node_asks_for_attachments(s):
+    node = s.cluster.kubectl("get", "node", s.cluster.nodes[0], "-o", "jsonpath={.metadata.annotations}")
+    assert '"volumes.kubernetes.io/controller-managed-attach-detach":"true"' in node, node

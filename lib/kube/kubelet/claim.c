@@ -174,6 +174,7 @@ int kubelet_claim_path(yyjson_mut_val *claim,
     yyjson_mut_val *spec = kube_json_get(bound, "spec");
     yyjson_mut_val *host = kube_json_get(spec, "hostPath");
     yyjson_mut_val *local = kube_json_get(spec, "local");
+    yyjson_mut_val *options = kube_json_get(spec, "mountOptions");
     bool is_block = kube_json_is(spec, "volumeMode", "Block");
     bool is_here = true;
     int err = check_bound(claim, bound, why);
@@ -201,7 +202,13 @@ int kubelet_claim_path(yyjson_mut_val *claim,
         return refuse_name(why, "volume ", kube_meta_name(bound),
                            " is neither csi, hostPath nor local: this kubelet supports no others");
     }
+    if (host != NULL && yyjson_mut_arr_size(options) > 0) {
+        return refuse_name(why, "MountVolume.MountOptionSupport check failed for volume \"",
+                           kube_meta_name(bound),
+                           "\" : mount options are not supported for this volume type");
+    }
     *ret = (struct kubelet_claimed){.volume = kube_meta_name(bound),
+                                    .mount_options = options,
                                     .host_path = host,
                                     .is_block = is_block,
                                     .path = kube_json_get_str(host != NULL ? host : local, "path")};

@@ -13,6 +13,7 @@ struct kubelet_claimed {
     bool is_made;              /* by the kubelet, for its first pod; `host_path` is NULL */
     bool is_block;             /* a device, not a file system */
     yyjson_mut_val *csi;       /* the object, if a driver mounts it; it has no path then */
+    yyjson_mut_val *mount_options; /* of a local one: a list, or NULL */
     struct kvs_view path;
 };
 
