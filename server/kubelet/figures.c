@@ -6,11 +6,13 @@
 #include "base/alloc.h"
 #include "base/assert.h"
 #include "base/metrics.h"
+#include "claims.h"
 #include "csi.h"
 #include "disks.h"
 #include "identity.h"
 #include "kube/kubelet/usage.h"
 #include "kube/schema/version.h"
+#include "own_volume.h"
 #include "serve.h"
 
 enum {
@@ -122,8 +124,7 @@ static void gather_volumes(struct measuring *m, const struct pod *p, struct kube
             to->volumes[to->n_volumes++] = (struct kubelet_volume_usage){
                 .name = keep(m, name.data),
                 .path = keep(m, path),
-                .is_elsewhere =
-                    kube_json_is(kube_json_get(volume, "emptyDir"), "medium", "Memory")};
+                .is_elsewhere = own_volume_is_tmpfs(volume) || claims_is(volume)};
         }
     }
 }
@@ -155,7 +156,11 @@ static bool gather_pod(struct measuring *m,
         }
     }
     if (m->with_disks && to->n_containers > 0) {
+        char hosts[PATH_BYTES];
+
         gather_volumes(m, p, to);
+        folder_path(p, hosts, "/etc-hosts");
+        to->hosts_path = keep(m, hosts);
     }
     return to->containers != NULL;
 }
@@ -296,6 +301,7 @@ static void read_disks(struct loop_work *work)
         m->node.images.used_bytes = used_bytes;
     }
     for (size_t i = 0; i < m->node.n_pods; i++) {
+        disks_tree(m->node.pods[i].hosts_path, &m->node.pods[i].hosts);
         if (m->pids[i] > 0) {
             disks_links(m->pids[i], &m->arena, &m->node.pods[i].links);
         }

@@ -4,6 +4,7 @@
 
 #include "base/view.h"
 #include "kube/admission/amounts.h"
+#include "kube/kubelet/containers.h"
 #include "kube/kubelet/eviction.h"
 
 /* --- what a pod uses of a disk ---------------------------------------------------------------- */
@@ -35,7 +36,7 @@ static bool is_ephemeral(yyjson_mut_val *pod, const struct kubelet_volume_usage 
     return false;
 }
 
-/* `written`: to the layers over images; `kept`: logs and volumes. */
+/* `written`: to the layers over images; `kept`: logs, volumes and /etc/hosts. */
 static struct use use_of(const struct kubelet_candidate *c, bool written, bool kept)
 {
     struct use sum = {0};
@@ -49,6 +50,9 @@ static struct use use_of(const struct kubelet_candidate *c, bool written, bool k
         if (kept) {
             use_add(&sum, &container->logs);
         }
+    }
+    if (kept) {
+        use_add(&sum, &c->usage->hosts);
     }
     for (size_t i = 0; i < c->usage->n_volumes && kept; i++) {
         if (is_ephemeral(c->pod, &c->usage->volumes[i])) {
@@ -170,11 +174,10 @@ static void write_amount(int64_t amount, bool bytes, struct buf *to)
 
 static yyjson_mut_val *container_named(yyjson_mut_val *pod, const char *name)
 {
-    yyjson_mut_arr_iter it =
-        yyjson_mut_arr_iter_with(kube_json_get(kube_json_get(pod, "spec"), "containers"));
+    struct kubelet_containers all = kubelet_containers(pod);
     yyjson_mut_val *container;
 
-    while ((container = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    while ((container = kubelet_containers_next(&all)) != NULL) {
         if (kube_json_is(container, "name", name)) {
             break;
         }
@@ -323,7 +326,7 @@ bool kubelet_limits_disk(yyjson_mut_val *pod)
 {
     yyjson_mut_val *spec = kube_json_get(pod, "spec");
     yyjson_mut_arr_iter volumes = yyjson_mut_arr_iter_with(kube_json_get(spec, "volumes"));
-    yyjson_mut_arr_iter containers = yyjson_mut_arr_iter_with(kube_json_get(spec, "containers"));
+    struct kubelet_containers containers = kubelet_containers(pod);
     yyjson_mut_val *item;
 
     while ((item = yyjson_mut_arr_iter_next(&volumes)) != NULL) {
@@ -332,7 +335,7 @@ bool kubelet_limits_disk(yyjson_mut_val *pod)
             return true;
         }
     }
-    while ((item = yyjson_mut_arr_iter_next(&containers)) != NULL) {
+    while ((item = kubelet_containers_next(&containers)) != NULL) {
         if (amount_in(item, "limits", "ephemeral-storage").nano > 0) {
             return true;
         }

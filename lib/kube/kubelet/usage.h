@@ -54,7 +54,7 @@ struct kubelet_links {
 struct kubelet_volume_usage {
     const char *name;
     const char *path;  /* on the node */
-    bool is_elsewhere; /* than on the node's disk: in memory, or a driver has it */
+    bool is_elsewhere; /* than in the node's ephemeral storage: in memory, claimed or a driver's */
     struct kubelet_disk disk;
 };
 
@@ -81,6 +81,8 @@ struct kubelet_pod_usage {
     struct kubelet_links links; /* of its own network */
     struct kubelet_volume_usage *volumes;
     size_t n_volumes;
+    const char *hosts_path; /* its /etc/hosts, which containers can write; NULL like log_path */
+    struct kubelet_disk hosts;
 };
 
 struct kubelet_node_usage {

@@ -94,7 +94,8 @@ static void summary_ephemeral(struct kube_edit *e,
 {
     struct kubelet_disk sum = *node;
 
-    sum.used_bytes = sum.inodes_used = 0;
+    sum.used_bytes = pod->hosts.used_bytes;
+    sum.inodes_used = pod->hosts.inodes_used;
     for (size_t i = 0; i < pod->n_containers; i++) {
         const struct kubelet_container_usage *c = &pod->containers[i];
 
