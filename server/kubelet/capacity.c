@@ -20,6 +20,35 @@ static int capacity_share(struct kubelet *k)
     return err;
 }
 
+/* Unlike what is allocatable, this includes the eviction thresholds: a pod is to be evicted before
+ * the kernel kills one. */
+static int capacity_limit(struct kubelet *k, struct buf *why)
+{
+    const struct kubelet_settings *s = &k->settings;
+    const struct kubelet_reserves reserves = {
+        .kube = s->enforce_allocatable ? s->kube_reserved : "",
+        .system = s->enforce_allocatable ? s->system_reserved : "",
+        .thresholds = &(struct kubelet_thresholds){.n = 0}};
+    struct kube_amounts all = kube_amounts_make(&k->node.arena);
+    struct kube_amounts left;
+    int64_t available;
+    int64_t pids;
+    int err;
+
+    machine_processes(&available, &pids);
+    for (size_t i = 0; i < k->node.capacity.n; i++) {
+        kube_amounts_add(&all, k->node.capacity.items[i].name, k->node.capacity.items[i].value);
+    }
+    kube_amounts_add(&all, view_str("pid"), kube_quantity_make(pids, 0, KUBE_QUANTITY_DECIMAL_SI));
+    kube_amounts_sort(&all);
+    err = all.failed ? KVS_E_NOMEM
+                     : kubelet_allocatable_amounts(&all, &reserves, &k->node.arena, &left, why);
+    if (err == 0) {
+        k->cgroups.all = kubelet_node_resources(&(struct kubelet_machine){0}, &left);
+    }
+    return err;
+}
+
 int capacity_open(struct kubelet *k, struct kvs_error *error)
 {
     const struct machine *m = &k->node.machine;
@@ -46,6 +75,9 @@ int capacity_open(struct kubelet *k, struct kvs_error *error)
     }
     if (err == 0) {
         err = capacity_share(k);
+    }
+    if (err == 0) {
+        err = capacity_limit(k, &why);
     }
     if (why.len > 0) {
         (void)snprintf(error->msg, sizeof error->msg, "%.*s", (int)why.len, (const char *)why.data);

@@ -583,10 +583,16 @@ static void volumes_mounted(void *ctx, const char *why)
     }
 }
 
-static void work_prepare(struct work *w)
+static void cgroup_made(void *ctx, const char *why)
 {
-    int err = volumes_prepare(w->pod, &w->error);
+    struct work *w = ctx;
+    int err;
 
+    if (why != NULL) {
+        work_fail(w, "FailedCreatePodContainer", why);
+        return;
+    }
+    err = volumes_prepare(w->pod, &w->error);
     if (err == 0) {
         csi_mount(w->pod, volumes_mounted, w);
     } else {
@@ -602,7 +608,7 @@ static void work_supplied(struct supplies_wait *wait)
     struct work *w = container_of(wait, struct work, wait);
 
     if (w->what == KUBELET_PREPARE) {
-        work_prepare(w);
+        cgroups_prepare(w->pod, cgroup_made, w);
     } else if (w->what == KUBELET_RUN_SANDBOX) {
         work_run_sandbox(w);
     } else if (w->what == KUBELET_PULL_IMAGE) {

@@ -1,165 +1,315 @@
-/* The cgroup around a pod's containers: what they may use together. The runtime makes those of the
- * containers below it, and removes them; this one is ours. With the systemd driver the runtime has
- * systemd make it, which also takes it away. */
-#include <dirent.h>
-#include <errno.h>
-#include <fcntl.h>
+/* The cgroups around all pods, around each QoS class and around each pod. The runtime makes those
+ * of the containers below them. Changes wait in a queue for a worker thread, one at a time and in
+ * order: systemd may be slow, and a static pod's cgroup is removed and made under the same name. */
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
+#include "base/alloc.h"
+#include "base/assert.h"
 #include "base/view.h"
+#include "cgroup_tree.h"
 #include "describe.h"
-#include "folder.h"
 #include "kube/kubelet/cgroup.h"
+#include "kube/kubelet/containers.h"
 
-#define CGROUPS "/sys/fs/cgroup"
+enum { AGAIN_MS = 60 * 1000 };
 
-static bool is_version_2(void)
+struct change {
+    struct list node;
+    struct loop_work work;
+    struct kubelet *kubelet;
+    char path[PATH_BYTES];
+    bool systemd;
+    bool removes;
+    struct kubelet_resources limits;
+    int err;
+    struct kvs_error error;
+    void (*ended)(struct change *c);
+    struct pod *pod;
+    cgroups_done_fn *done;
+    void *ctx;
+};
+
+static bool is_systemd(const struct kubelet *k)
 {
-    return access(CGROUPS "/cgroup.controllers", F_OK) == 0;
+    return strcmp(k->settings.cgroup_driver, "systemd") == 0;
 }
 
-static bool is_ours(const struct kubelet *k)
+/* `uid` "": of the class; KUBELET_GUARANTEED is then that of all pods. "" if it has no valid name.
+ */
+static void
+path_of(const struct kubelet *k, enum kubelet_qos class, const char *uid, char ret[PATH_BYTES])
 {
-    return k->settings.cgroups_per_qos && strcmp(k->settings.cgroup_driver, "systemd") != 0;
-}
-
-/* Values that this machine refuses are no reason not to run a pod. */
-static void write_value(const struct pod *p, const char *path, const char *value)
-{
-    int fd = open(path, O_WRONLY | O_CLOEXEC);
-
-    if (fd < 0 || write(fd, value, strlen(value)) < 0) {
-        log_debug(p->kubelet->log, "a limit of a pod is not set", LOG_STR("file", path),
-                  LOG_STR("value", value), LOG_STR("why", strerror(errno)));
-    }
-    if (fd >= 0) {
-        (void)close(fd);
-    }
-}
-
-/* In version 2 a folder says which controllers those below it have. */
-static int make_all(const struct pod *p, const char *top, const char *path, struct kvs_error *error)
-{
-    char folder[PATH_BYTES];
-    char switches[PATH_BYTES + 32];
-    bool unified = is_version_2();
-
-    for (const char *at = path + 1;; at++) {
-        if (*at != '/' && *at != '\0') {
-            continue;
-        }
-        (void)snprintf(folder, sizeof folder, "%s%.*s", top, (int)(at - path), path);
-        if (mkdir(folder, 0755) != 0 && errno != EEXIST) {
-            return folder_fail(error, folder);
-        }
-        if (*at == '\0') {
-            return 0;
-        }
-        if (unified) {
-            (void)snprintf(switches, sizeof switches, "%s/cgroup.subtree_control", folder);
-            write_value(p, switches, "+cpu +cpuset +memory +pids");
-        }
-    }
-}
-
-int cgroups_prepare(struct pod *p, struct kvs_error *error)
-{
-    const struct kubelet_machine machine = describe_machine(p->kubelet);
-    struct kubelet_cgroup_file files[KUBELET_CGROUP_FILES_MAX];
-    struct kubelet_resources resources;
-    const char *path = NULL;
+    struct kvs_view path;
     struct arena arena;
-    size_t n = 0;
-    int err = 0;
 
-    if (!is_ours(p->kubelet)) {
-        return 0;
-    }
+    ret[0] = '\0';
     arena_init(&arena, 0);
-    err = describe_cgroup(p, &arena, &path);
-    if (err == 0) {
-        err = kubelet_pod_resources(&machine, pod_object(p), &arena, &resources);
-    }
-    if (err == 0) {
-        n = kubelet_cgroup_files(&machine, &resources, is_version_2() ? 2 : 1, files);
-    }
-    for (size_t i = 0; i < n && err == 0; i++) {
-        char top[PATH_BYTES];
-        char file[2 * PATH_BYTES];
-
-        (void)snprintf(top, sizeof top, is_version_2() ? CGROUPS : CGROUPS "/%s",
-                       files[i].controller);
-        if (access(top, F_OK) != 0) {
-            continue; /* the machine does not have this controller */
-        }
-        err = make_all(p, top, path, error);
-        (void)snprintf(file, sizeof file, "%s%s/%s", top, path, files[i].name);
-        write_value(p, file, files[i].value);
+    if (kubelet_cgroup_path(is_systemd(k) ? KUBELET_SYSTEMD : KUBELET_CGROUPFS,
+                            view_str(k->settings.cgroup_root), class, view_str(uid), &arena,
+                            &path) == 0 &&
+        path.len < PATH_BYTES) {
+        memcpy(ret, path.data, path.len + 1);
     }
     arena_fini(&arena);
+}
+
+/* --- the queue -------------------------------------------------------------------------------- */
+
+static void change_run(struct loop_work *work)
+{
+    struct change *c = container_of(work, struct change, work);
+
+    if (c->path[0] == '\0') {
+        (void)snprintf(c->error.msg, sizeof c->error.msg, "the cgroup has no valid name");
+        c->err = KVS_E_INVALID;
+    } else if (c->removes) {
+        c->err = cgroup_tree_remove(c->path, c->systemd, &c->error);
+    } else if (c->err == 0) {
+        c->err = cgroup_tree_apply(c->path, c->systemd, &c->limits, &c->error);
+    }
+}
+
+static void run_first(struct kubelet *k)
+{
+    if (loop_work_submit(k->loop,
+                         &list_entry(k->cgroups.changes.next, struct change, node)->work) != 0) {
+        kvs_assert(!"a worker thread can be had");
+    }
+    k->n_working++;
+}
+
+static void change_done(struct loop_work *work)
+{
+    struct change *c = container_of(work, struct change, work);
+    struct kubelet *k = c->kubelet;
+
+    list_remove(&c->node);
+    if (!list_empty(&k->cgroups.changes)) {
+        run_first(k);
+    }
+    c->ended(c);
+    kvs_free(c);
+    k->n_working--;
+    kubelet_end_if_idle(k);
+}
+
+static void queue(struct kubelet *k, enum kubelet_qos class, const char *uid, struct change change)
+{
+    struct change *c = kvs_malloc(sizeof *c);
+    bool is_idle = list_empty(&k->cgroups.changes);
+
+    kvs_assert(c != NULL); /* a pod would wait for ever */
+    *c = change;
+    c->kubelet = k;
+    c->systemd = is_systemd(k);
+    c->work = (struct loop_work){.run = change_run, .done = change_done};
+    path_of(k, class, uid, c->path);
+    list_init(&c->node);
+    list_push_back(&k->cgroups.changes, &c->node);
+    if (is_idle) {
+        run_first(k);
+    }
+}
+
+/* --- all pods, and their classes -------------------------------------------------------------- */
+
+static void shared_ended(struct change *c)
+{
+    char text[400];
+
+    if (c->err != 0 && !c->kubelet->stopping) {
+        (void)snprintf(text, sizeof text, "Failed to update the limits of %.100s: %s", c->path,
+                       c->error.msg);
+        log_warn(c->kubelet->log, "limits of pods are not enforced", LOG_STR("why", text));
+        node_tell(c->kubelet, true, "FailedNodeAllocatableEnforcement", text);
+    }
+}
+
+/* Burstable pods together get the CPU weight that they request; BestEffort pods the least. */
+static int class_limits(struct kubelet *k, enum kubelet_qos class, struct kubelet_resources *ret)
+{
+    const struct kubelet_machine machine = describe_machine(k);
+    struct arena arena;
+    struct buf pods;
+    int err;
+
+    buf_init(&pods);
+    LIST_FOREACH(it, &k->pods)
+    {
+        const struct pod *p = list_entry(it, struct pod, node);
+        yyjson_mut_val *object = pod_object(p);
+
+        if (p->admitted && !p->released && p->process == NULL) {
+            buf_append(&pods, (const void *)&object, sizeof(yyjson_mut_val *));
+        }
+    }
+    arena_init(&arena, 0);
+    err = pods.failed ? KVS_E_NOMEM
+                      : kubelet_class_resources(&machine, class, (yyjson_mut_val **)pods.data,
+                                                pods.len / sizeof(yyjson_mut_val *), &arena, ret);
+    arena_fini(&arena);
+    buf_fini(&pods);
     return err;
 }
 
+static void update_burstable(struct kubelet *k)
+{
+    struct change c = {.ended = shared_ended};
+
+    if (class_limits(k, KUBELET_BURSTABLE, &c.limits) == 0 &&
+        c.limits.cpu_shares != k->cgroups.burstable_shares) {
+        k->cgroups.burstable_shares = c.limits.cpu_shares;
+        queue(k, KUBELET_BURSTABLE, "", c);
+    }
+}
+
+/* Repeated, for what has failed or has been changed by others. */
+static void update_all(struct loop_timer *t)
+{
+    struct kubelet *k = container_of(t, struct kubelet, cgroups.timer);
+    struct change c = {.ended = shared_ended, .limits = k->cgroups.all};
+
+    queue(k, KUBELET_GUARANTEED, "", c);
+    if (class_limits(k, KUBELET_BEST_EFFORT, &c.limits) == 0) {
+        queue(k, KUBELET_BEST_EFFORT, "", c);
+    }
+    if (k->pods_loaded) {
+        k->cgroups.burstable_shares = 0;
+        update_burstable(k);
+    }
+    loop_timer_start(t, AGAIN_MS);
+}
+
+void cgroups_open(struct kubelet *k)
+{
+    list_init(&k->cgroups.changes);
+    loop_timer_init(k->loop, &k->cgroups.timer, update_all);
+    if (k->settings.cgroups_per_qos) {
+        update_all(&k->cgroups.timer);
+    }
+}
+
+void cgroups_close(struct kubelet *k)
+{
+    loop_timer_stop(&k->cgroups.timer);
+}
+
+/* --- pods ------------------------------------------------------------------------------------- */
+
+static bool has_limits(const struct pod *p)
+{
+    struct kubelet_containers all = kubelet_containers(pod_object(p));
+    yyjson_mut_val *container;
+
+    while ((container = kubelet_containers_next(&all)) != NULL) {
+        yyjson_mut_val *limits = kube_json_get(kube_json_get(container, "resources"), "limits");
+
+        if (kube_json_get(limits, "cpu") != NULL || kube_json_get(limits, "memory") != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void report_unenforced(struct pod *p)
+{
+    if (has_limits(p) && !cgroup_tree_is_writable()) {
+        pod_tell(p, KUBELET_WHOLE_POD, true, "LimitsNotEnforced",
+                 "CPU and memory limits are not enforced: the node may not create cgroups");
+    }
+    if (p->kubelet->settings.pids_max > 0) {
+        pod_tell(p, KUBELET_WHOLE_POD, true, "LimitsNotEnforced",
+                 "podPidsLimit is not enforced: cgroupsPerQOS is false");
+    }
+}
+
+/* A pod starts without a controller that the machine lacks, but not if a limit is refused. */
+static void pod_ended(struct change *c)
+{
+    struct pod *p = c->pod;
+    bool may_start = c->err == 0 || c->err == KVS_E_UNSUPPORTED;
+    char text[400];
+
+    p->has_cgroup = may_start;
+    if (c->err != 0 && (may_start || c->done == NULL) && !c->kubelet->stopping) {
+        pod_tell(p, KUBELET_WHOLE_POD, true, "LimitsNotEnforced", c->error.msg);
+    }
+    pod_release(p);
+    if (c->done == NULL) {
+        pod_step(p);
+        return;
+    }
+    (void)snprintf(text, sizeof text, "unable to ensure pod container exists: %s",
+                   c->error.msg[0] != '\0' ? c->error.msg : kvs_strerror(c->err));
+    c->done(c->ctx, may_start ? NULL : text);
+}
+
+void cgroups_prepare(struct pod *p, cgroups_done_fn *done, void *ctx)
+{
+    struct kubelet *k = p->kubelet;
+    const struct kubelet_machine machine = describe_machine(k);
+    struct change c = {.ended = pod_ended, .pod = p, .done = done, .ctx = ctx};
+    struct arena arena;
+
+    if (!k->settings.cgroups_per_qos) {
+        report_unenforced(p);
+        done(ctx, NULL);
+        return;
+    }
+    arena_init(&arena, 0);
+    c.err = kubelet_pod_resources(&machine, pod_object(p), &arena, &c.limits);
+    arena_fini(&arena);
+    update_burstable(k);
+    p->under_way++;
+    queue(k, kubelet_qos(pod_object(p)), p->worker->uid, c);
+}
+
+void cgroups_adopt(struct pod *p)
+{
+    if (p->kubelet->settings.cgroups_per_qos && !p->has_cgroup && !p->released &&
+        p->process == NULL) {
+        cgroups_prepare(p, NULL, NULL);
+    }
+}
+
+static void removal_ended(struct change *c)
+{
+    if (c->err != 0) {
+        log_warn(c->kubelet->log, "a pod's cgroup is not removed", LOG_STR("path", c->path),
+                 LOG_STR("why", c->error.msg));
+    }
+}
+
+void cgroups_clean(struct kubelet *k, const char *uid)
+{
+    if (!k->settings.cgroups_per_qos) {
+        return;
+    }
+    for (int class = 0; class < KUBELET_QOS_COUNT; class ++) {
+        queue(k, (enum kubelet_qos) class, uid,
+              (struct change){.removes = true, .ended = removal_ended});
+    }
+    update_burstable(k);
+}
+
+/* --- usage ------------------------------------------------------------------------------------ */
+
 uint64_t cgroups_processes(const struct pod *p)
 {
-    const char *path = NULL;
-    char file[PATH_BYTES];
-    struct arena arena;
-    struct buf text;
-    uint64_t n = 0;
+    char path[PATH_BYTES];
 
-    arena_init(&arena, 0);
-    buf_init(&text);
-    if (describe_cgroup(p, &arena, &path) == 0) {
-        (void)snprintf(file, sizeof file, CGROUPS "%s%.900s/pids.current",
-                       is_version_2() ? "" : "/pids", path);
-        if (folder_read(file, 32, &text)) {
-            buf_append_u8(&text, 0);
-            n = text.failed ? 0 : strtoull((const char *)text.data, NULL, 10);
-        }
-    }
-    buf_fini(&text);
-    arena_fini(&arena);
-    return n;
+    path_of(p->kubelet, kubelet_qos(pod_object(p)), p->worker->uid, path);
+    return path[0] != '\0' ? cgroup_tree_processes(path) : 0;
 }
 
-/* In every hierarchy; the runtime has removed what was below. */
-static void remove_cgroup(const char *path)
+int64_t cgroups_available_bytes(const struct kubelet *k)
 {
-    DIR *top = opendir(CGROUPS);
-    const struct dirent *entry;
-    char folder[PATH_BYTES];
+    char path[PATH_BYTES];
 
-    (void)snprintf(folder, sizeof folder, CGROUPS "%s", path);
-    (void)rmdir(folder);
-    while (top != NULL && !is_version_2() && (entry = readdir(top)) != NULL) {
-        if (entry->d_name[0] != '.') {
-            (void)snprintf(folder, sizeof folder, CGROUPS "/%s%s", entry->d_name, path);
-            (void)rmdir(folder);
-        }
+    path_of(k, KUBELET_GUARANTEED, "", path);
+    if (!k->settings.cgroups_per_qos || path[0] == '\0') {
+        return INT64_MAX;
     }
-    if (top != NULL) {
-        (void)closedir(top);
-    }
-}
-
-void cgroups_clean(const struct kubelet *k, const char *uid)
-{
-    const char *root = k->settings.cgroup_root[0] != '\0' ? k->settings.cgroup_root : "/";
-    struct arena arena;
-
-    arena_init(&arena, 0);
-    for (int class = 0; class < KUBELET_QOS_COUNT && is_ours(k); class ++) {
-        struct kvs_view path;
-
-        if (kubelet_cgroup_path(KUBELET_CGROUPFS, view_str(root), (enum kubelet_qos) class,
-                                view_str(uid), &arena, &path) == 0) {
-            remove_cgroup(path.data);
-        }
-    }
-    arena_fini(&arena);
+    return k->cgroups.all.memory_bytes - (int64_t)cgroup_tree_working_bytes(path);
 }

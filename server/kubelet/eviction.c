@@ -43,10 +43,14 @@ static void observe(struct kubelet *k, struct kubelet_observation *to)
 {
     struct kubelet_usage usage;
     int64_t capacity = k->node.machine.memory_bytes;
+    int64_t of_pods = cgroups_available_bytes(k);
 
     machine_usage(&usage);
     to[KUBELET_MEMORY_AVAILABLE] =
         (struct kubelet_observation){capacity - (int64_t)usage.working_bytes, capacity};
+    if (of_pods < to[KUBELET_MEMORY_AVAILABLE].available) { /* they reach their own limit first */
+        to[KUBELET_MEMORY_AVAILABLE].available = of_pods;
+    }
     observe_disk(k->options.root_dir, &to[KUBELET_NODEFS_AVAILABLE], &to[KUBELET_NODEFS_INODES]);
     observe_disk(k->eviction.image_path, &to[KUBELET_IMAGEFS_AVAILABLE],
                  &to[KUBELET_IMAGEFS_INODES]);

@@ -100,6 +100,7 @@ static void kubelet_on_signal(void *ctx, int signum)
     rotation_close(k);
     images_close(k);
     eviction_close(k);
+    cgroups_close(k);
     shutdown_close(k);
     runtime_close(k);
     node_close(k);
@@ -148,6 +149,7 @@ static int kubelet_start(struct kubelet *k, struct kvs_error *error)
         err = capacity_open(k, error);
     }
     if (err == 0) {
+        cgroups_open(k);
         err = identity_open(k, error);
     }
     if (err == 0) {

@@ -23,6 +23,7 @@
 #include "kube/kubelet/eviction.h"
 #include "kube/kubelet/images.h"
 #include "kube/kubelet/lookup.h"
+#include "kube/kubelet/resources.h"
 #include "kube/kubelet/shutdown.h"
 #include "kube/kubelet/variables.h"
 #include "kube/kubelet/worker.h"
@@ -94,6 +95,7 @@ struct pod {
     size_t n_probers;       /* of each container that it began with */
     bool removing;          /* the last of it is being removed from the node */
     bool released;          /* its own volumes have been freed */
+    bool has_cgroup;        /* this process has set its limits */
     bool growing;           /* its volumes may be: csi_grow.c */
     bool publishing;        /* its volumes, again: csi_mount.c */
     bool admitted;          /* the node has taken it; admit.c */
@@ -261,8 +263,20 @@ void message_read(const struct pod *p,
 /* --- cgroups.c: what a pod may use -------------------------------------------------------------
  */
 
-KVS_MUST_USE int cgroups_prepare(struct pod *p, struct kvs_error *error);
-void cgroups_clean(const struct kubelet *k, const char *uid);
+/* Limits all pods together, and their QoS classes. After capacity_open. */
+void cgroups_open(struct kubelet *k);
+void cgroups_close(struct kubelet *k);
+
+/* `why` NULL: the pod may start. */
+typedef void cgroups_done_fn(void *ctx, const char *why);
+
+/* Makes the pod's cgroup, with its limits. `done` comes once, maybe at once. */
+void cgroups_prepare(struct pod *p, cgroups_done_fn *done, void *ctx);
+/* The same for a running pod that an earlier kubelet has started. */
+void cgroups_adopt(struct pod *p);
+void cgroups_clean(struct kubelet *k, const char *uid);
+/* What is left of the memory limit of all pods together; INT64_MAX if there is none. */
+int64_t cgroups_available_bytes(const struct kubelet *k);
 /* How many processes and threads a pod has; 0 if that cannot be told. */
 uint64_t cgroups_processes(const struct pod *p);
 
@@ -455,6 +469,13 @@ struct eviction_state {
     char image_path[PATH_BYTES];               /* of the runtime's; "": not known yet */
 };
 
+struct cgroups_state {
+    struct kubelet_resources all; /* the limits of all pods together; capacity.c */
+    int64_t burstable_shares;     /* as they were queued last */
+    struct list changes;          /* the first is under way */
+    struct loop_timer timer;
+};
+
 struct shutdown_state {
     struct logind *logind; /* NULL: nobody asked for it */
     struct loop_timer timer;
@@ -484,6 +505,7 @@ struct kubelet {
     struct runtime_state runtime;
     struct images_state images;
     struct eviction_state eviction;
+    struct cgroups_state cgroups;
     struct shutdown_state shutdown;
     struct csi_state csi;
     struct kube_keymap by_key;

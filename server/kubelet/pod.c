@@ -15,6 +15,8 @@
 #include "kube/meta/object_meta.h"
 #include "probes.h"
 
+enum { ADOPT_MS = 1000 };
+
 yyjson_mut_val *pod_container(const struct pod *p, int at)
 {
     static const char *const lists[] = {"initContainers", "containers", "ephemeralContainers"};
@@ -272,6 +274,7 @@ static void pod_refreshed(struct supplies_wait *wait)
 
     if (!p->kubelet->stopping && !p->gone) {
         volumes_refresh(p);
+        cgroups_adopt(p);
         csi_grow(p);
         csi_publish_again(p);
         loop_timer_start(&p->refresh, p->kubelet->settings.sync_ms);
@@ -289,7 +292,7 @@ static void pod_refresh(struct loop_timer *t)
         p->refresh_wait.done = pod_refreshed;
         supplies_fetch(p, &p->refresh_wait);
     } else {
-        loop_timer_start(&p->refresh, p->kubelet->settings.sync_ms);
+        loop_timer_start(&p->refresh, p->known ? p->kubelet->settings.sync_ms : ADOPT_MS);
     }
 }
 
@@ -340,6 +343,7 @@ pod_new(struct kubelet *k, struct kvs_view key, struct kvs_view json, struct sta
 {
     yyjson_mut_doc *doc = file != NULL ? pod_read(k, json) : pod_read_bound(k, json);
     struct pod *p = doc != NULL ? kvs_calloc(1, sizeof *p + key.len) : NULL;
+    bool has_begun;
 
     if (p == NULL) {
         yyjson_mut_doc_free(doc);
@@ -361,7 +365,9 @@ pod_new(struct kubelet *k, struct kvs_view key, struct kvs_view json, struct sta
     pod_reconcile(p, pod_object(p));
     probes_init(p);
     loop_timer_init(k->loop, &p->refresh, pod_refresh);
-    loop_timer_start(&p->refresh, p->kubelet->settings.sync_ms);
+    /* The objects of a pod that has already begun may have changed while no kubelet ran. */
+    has_begun = kube_json_get(kube_json_get(pod_object(p), "status"), "startTime") != NULL;
+    loop_timer_start(&p->refresh, has_begun ? ADOPT_MS : k->settings.sync_ms);
     list_push_back(&k->pods, &p->node);
     return p;
 }

@@ -57,6 +57,7 @@ void settings_init(struct kubelet_settings *s)
         .cgroup_root = "",
         .cgroup_driver = "cgroupfs",
         .cgroups_per_qos = true,
+        .enforce_allocatable = true,
         .runtime_endpoint = "unix:///run/containerd/containerd.sock",
         .max_pods = MAX_PODS,
         .lease_s = LEASE_S,
@@ -240,6 +241,16 @@ static void read_bool(yyjson_mut_val *from, const char *name, bool *to)
     }
 }
 
+/* Lists other than these are refused: [pods], [none] and []. */
+static void read_enforcement(const struct reader *r, struct kubelet_settings *s)
+{
+    yyjson_mut_val *list = kube_json_get(r->config, "enforceNodeAllocatable");
+
+    if (kube_json_is_set(list)) {
+        s->enforce_allocatable = yyjson_mut_equals_str(yyjson_mut_arr_get_first(list), "pods");
+    }
+}
+
 static void read_gates(struct reader *r)
 {
     yyjson_mut_obj_iter iter = yyjson_mut_obj_iter_with(kube_json_get(r->config, "featureGates"));
@@ -354,6 +365,7 @@ static void read_all(struct reader *r)
     read_text(r, r->config, "cgroupRoot", &s->cgroup_root);
     read_text(r, r->config, "cgroupDriver", &s->cgroup_driver);
     read_bool(r->config, "cgroupsPerQOS", &s->cgroups_per_qos);
+    read_enforcement(r, s);
     read_text(r, r->config, "staticPodPath", &s->static_pods);
     read_text(r, r->config, "providerID", &s->provider_id);
     read_text(r, r->config, "containerRuntimeEndpoint", &s->runtime_endpoint);
@@ -580,6 +592,7 @@ static void write_texts(struct kube_edit *e, yyjson_mut_val *to, const struct ku
         write_text(e, to, texts[i].name, texts[i].value);
     }
     edit_bool(e, to, "cgroupsPerQOS", s->cgroups_per_qos);
+    write_list(e, to, "enforceNodeAllocatable", s->enforce_allocatable ? "pods" : "none");
     write_list(e, to, "clusterDNS", s->cluster_dns);
 }
 

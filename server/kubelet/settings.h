@@ -35,8 +35,9 @@ struct kubelet_settings {
     uint32_t denied_ms;       /* and what is not */
     const char *cgroup_root;
     const char *cgroup_driver;
-    bool cgroups_per_qos;    /* false: pods have no cgroup of the kubelet's */
-    const char *static_pods; /* folder; NULL: none */
+    bool cgroups_per_qos;     /* false: pods have no cgroup of the kubelet's */
+    bool enforce_allocatable; /* that of all pods leaves the reserves to others */
+    const char *static_pods;  /* folder; NULL: none */
     const char *runtime_endpoint;
     unsigned max_pods;
     uint32_t lease_s;

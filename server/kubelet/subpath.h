@@ -5,7 +5,8 @@
 #include "folder.h"
 
 /* Mounts what `path` below the folder `volume` is on `target`, which is made; folders that are
- * missing are made with the mode of the volume. KVS_E_INVALID: it leads out of the volume; KVS_E_IO; in words in `error`.
+ * missing are made with the mode of the volume. KVS_E_INVALID: it leads out of the volume;
+ * KVS_E_IO; in words in `error`.
  */
 KVS_MUST_USE int
 subpath_mount(const char *volume, const char *path, const char *target, struct kvs_error *error);

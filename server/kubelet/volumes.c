@@ -117,8 +117,10 @@ const char *volumes_disk_name(struct pod *p, struct kvs_view name)
 bool volumes_is_readonly(const struct pod *p, struct kvs_view name)
 {
     yyjson_mut_val *volume = find_volume(p, name);
+    char path[PATH_BYTES];
 
-    return kubelet_has_payload(volume) ||
+    volumes_source(p, name, path);
+    return kubelet_has_payload(volume) || claims_is_mounted_readonly(path) ||
            kube_json_get_bool(kube_json_get(volume, "csi"), "readOnly") ||
            kube_json_get_bool(kube_json_get(volume, "persistentVolumeClaim"), "readOnly");
 }
@@ -286,15 +288,11 @@ int volumes_prepare(struct pod *p, struct kvs_error *error)
     char path[PATH_BYTES];
     int err;
 
-    p->released = false;
     (void)snprintf(path, sizeof path, "%s/pods", p->kubelet->options.root_dir);
     err = folder_make(path, 0750, error);
     for (size_t i = 0; i < ARRAY_LEN(folders) && err == 0; i++) {
         folder_path(p, path, "%s", folders[i]);
         err = folder_make(path, 0750, error);
-    }
-    if (err == 0) {
-        err = cgroups_prepare(p, error);
     }
     return err == 0 ? prepare_volumes(p, error) : err;
 }

@@ -37,7 +37,8 @@ exec unshare --pid --fork --kill-child --mount --mount-proc --cgroup --uts --ipc
         mount -o remount,bind,ro "/proc/sys/$settings"
     done
     mount --make-rshared /
-    exec env -i container=test PATH=/usr/local/bin:/usr/bin:/usr/sbin SYSTEMD_UNIT_PATH={UNITS} SYSTEMD_GENERATOR_PATH=/none \\
+    exec env -i container=test PATH=/usr/local/bin:/usr/bin:/usr/sbin SYSTEMD_GENERATOR_PATH=/none \\
+        SYSTEMD_UNIT_PATH={UNITS}:/run/systemd/system.control:/run/systemd/transient \\
         {SYSTEMD} --system --unit=machine.target --log-target=null --show-status=no
 '
 """

@@ -363,10 +363,16 @@ static void classes_of_pods(void **state)
 static void the_whole_node(void **state)
 {
     yyjson_mut_doc *doc = doc_of("{'cpu':'4','memory':'7Gi','hugepages-2Mi':'10Mi','pods':'110'}");
-    struct kubelet_resources r = kubelet_node_resources(&machine, yyjson_mut_doc_get_root(doc));
+    struct kubelet_resources r;
+    struct kube_amounts amounts;
+    struct arena arena;
     struct buf text;
 
     (void)state;
+    arena_init(&arena, 0);
+    amounts = kube_amounts_read(&arena, yyjson_mut_doc_get_root(doc));
+    r = kubelet_node_resources(&machine, &amounts);
+    arena_fini(&arena);
     buf_init(&text);
     print_files(&text, &machine, &r, 1);
     assert_text(&text, "cpu.shares=4096|memory.limit_in_bytes=7516192768|"

@@ -1,11 +1,13 @@
 #include "kube/kubelet/bus_message.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "base/view.h"
 
 enum {
     VERSION = 1,
+    SIGNATURE_BYTES = 32,
     HEAD_BYTES = 16, /* up to the fields */
     MESSAGE_BYTES_MAX = 1 << 20,
     ORDER = __BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__ ? 'l' : 'B',
@@ -25,7 +27,7 @@ enum field {
 
 static void write_pad(struct buf *to, size_t begin, size_t to_multiple_of)
 {
-    while ((to->len - begin) % to_multiple_of != 0) {
+    while ((to->len - begin) % to_multiple_of != 0 && !to->failed) {
         buf_append_u8(to, 0);
     }
 }
@@ -62,8 +64,53 @@ write_text_field(struct buf *to, size_t begin, enum field field, const char *typ
     write_text(to, begin, text);
 }
 
+/* "a(sv)". The length of an array does not count the padding before its first item. */
+static void write_properties(struct buf *body, const struct bus_property *properties, size_t n)
+{
+    size_t length_at;
+    size_t begin;
+    uint32_t length;
+
+    write_number(body, 0, 0);
+    length_at = body->len - sizeof length;
+    write_pad(body, 0, 8);
+    begin = body->len;
+    for (size_t i = 0; i < n; i++) {
+        write_pad(body, 0, 8);
+        write_text(body, 0, properties[i].name);
+        write_signature(body, (const char[]){properties[i].type, '\0'});
+        if (properties[i].type == 'b') {
+            write_number(body, 0, properties[i].value != 0);
+        } else {
+            write_pad(body, 0, 8);
+            buf_append(body, &properties[i].value, sizeof properties[i].value);
+        }
+    }
+    length = (uint32_t)(body->len - begin);
+    if (!body->failed) {
+        memcpy(body->data + length_at, &length, sizeof length);
+    }
+}
+
+/* Returns the signature of what it has written. */
+static const char *write_unit(const struct bus_call *call, struct buf *body)
+{
+    if (call->unit.properties == NULL) {
+        return "";
+    }
+    if (!call->unit.is_new) {
+        write_number(body, 0, true);
+    }
+    write_properties(body, call->unit.properties, call->unit.n);
+    if (!call->unit.is_new) {
+        return "ba(sv)";
+    }
+    write_properties(body, NULL, 0); /* no auxiliary units: an empty array of structures, too */
+    return "a(sv)a(sa(sv))";
+}
+
 static void
-write_body(const struct bus_call *call, struct buf *body, char signature[BUS_TEXTS_MAX + 2])
+write_body(const struct bus_call *call, struct buf *body, char signature[SIGNATURE_BYTES])
 {
     size_t n = 0;
 
@@ -75,12 +122,12 @@ write_body(const struct bus_call *call, struct buf *body, char signature[BUS_TEX
         write_number(body, 0, (uint32_t)call->number);
         signature[n++] = 'i';
     }
-    signature[n] = '\0';
+    (void)snprintf(signature + n, SIGNATURE_BYTES - n, "%s", write_unit(call, body));
 }
 
 void bus_write_call(const struct bus_call *call, uint32_t serial, struct buf *to)
 {
-    char signature[BUS_TEXTS_MAX + 2];
+    char signature[SIGNATURE_BYTES];
     size_t begin = to->len;
     struct buf fields;
     struct buf body;
@@ -299,4 +346,21 @@ struct kvs_view bus_get_text(const struct bus_message *m)
     struct reader r;
 
     return find_value(m, 's', &r) ? take_text(&r) : view_str("");
+}
+
+bool bus_get_job_end(const struct bus_message *m,
+                     struct kvs_view *ret_unit,
+                     struct kvs_view *ret_result)
+{
+    struct reader r = {.bytes = m->body.data, .len = m->body.len};
+
+    if (m->type != BUS_SIGNAL || !view_equal_str(m->member, "JobRemoved") ||
+        !view_equal_str(m->signature, "uoss")) {
+        return false;
+    }
+    (void)take_number(&r);
+    (void)take_text(&r);
+    *ret_unit = take_text(&r);
+    *ret_result = take_text(&r);
+    return !r.bad;
 }

@@ -1,5 +1,6 @@
-/* Messages of D-Bus, as far as talking to systemd needs them: calls whose arguments are texts and a
- * number, and what is answered and announced. In the machine's byte order. */
+/* Messages of D-Bus, as far as talking to systemd needs them: calls whose arguments are texts, a
+ * number or properties of a unit, and what is answered and announced. In the machine's byte order.
+ */
 #ifndef KUBE_KUBELET_BUS_MESSAGE_H
 #define KUBE_KUBELET_BUS_MESSAGE_H
 
@@ -11,6 +12,12 @@
 
 enum { BUS_TEXTS_MAX = 4 };
 
+struct bus_property {
+    const char *name;
+    char type; /* 'b' or 't' */
+    int64_t value;
+};
+
 struct bus_call {
     const char *service;
     const char *path;
@@ -19,6 +26,13 @@ struct bus_call {
     const char *texts[BUS_TEXTS_MAX]; /* NULL: no more */
     int32_t number;                   /* follows them */
     bool has_number;
+    /* The rest of the arguments of systemd's StartTransientUnit (`is_new`) or SetUnitProperties,
+     * which then lasts until the next boot. */
+    struct {
+        const struct bus_property *properties; /* NULL: it is another call */
+        size_t n;
+        bool is_new;
+    } unit;
 };
 
 enum bus_type { BUS_CALL = 1, BUS_RETURN = 2, BUS_ERROR = 3, BUS_SIGNAL = 4 };
@@ -44,5 +58,9 @@ KVS_MUST_USE int bus_read(struct kvs_view bytes, struct bus_message *ret_message
 bool bus_get_bool(const struct bus_message *m, bool *ret_value);
 bool bus_get_u64(const struct bus_message *m, uint64_t *ret_value);
 struct kvs_view bus_get_text(const struct bus_message *m); /* "" if it is something else */
+/* The signal JobRemoved of systemd: the job's unit, and "done" or why not. */
+bool bus_get_job_end(const struct bus_message *m,
+                     struct kvs_view *ret_unit,
+                     struct kvs_view *ret_result);
 
 #endif

@@ -147,8 +147,7 @@ void kubelet_page_size_print(int64_t bytes, char *ret_text, size_t size)
     (void)snprintf(ret_text, size, "%" PRId64 "%s", bytes, units[unit]);
 }
 
-/* Shares from 2 to 262144 as weights from 1 to 10000. */
-static int64_t weight_of(int64_t shares)
+int64_t kubelet_cpu_weight(int64_t shares)
 {
     return shares >= 262144 ? 10000 : 1 + (shares - 2) * 9999 / 262142;
 }
@@ -169,7 +168,7 @@ static void add_cpu_1(struct files *f, const struct kubelet_resources *r)
 static void add_cpu_2(struct files *f, const struct kubelet_resources *r)
 {
     if (r->cpu_shares > 0) {
-        add(f, "cpu", "cpu.weight", "%" PRId64, weight_of(r->cpu_shares));
+        add(f, "cpu", "cpu.weight", "%" PRId64, kubelet_cpu_weight(r->cpu_shares));
     }
     if (r->cpu_quota_us > 0) {
         add(f, "cpu", "cpu.max", "%" PRId64 " %" PRId64, r->cpu_quota_us, r->cpu_period_us);

@@ -36,6 +36,9 @@ size_t kubelet_cgroup_files(const struct kubelet_machine *machine,
                             int version,
                             struct kubelet_cgroup_file ret_files[KUBELET_CGROUP_FILES_MAX]);
 
+/* Shares from 2 to 262144, of version 1, as weights from 1 to 10000. */
+int64_t kubelet_cpu_weight(int64_t shares);
+
 /* 2097152 is "2MB", as cgroups and runtimes name the size of huge pages. */
 void kubelet_page_size_print(int64_t bytes, char *ret_text, size_t size);
 

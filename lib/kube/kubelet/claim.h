@@ -8,11 +8,11 @@
 #include "kube/json/json.h"
 
 struct kubelet_claimed {
-    struct kvs_view volume;    /* name of the PersistentVolume */
-    yyjson_mut_val *host_path; /* NULL: it is a local one */
-    bool is_made;              /* by the kubelet, for its first pod; `host_path` is NULL */
-    bool is_block;             /* a device, not a file system */
-    yyjson_mut_val *csi;       /* the object, if a driver mounts it; it has no path then */
+    struct kvs_view volume;        /* name of the PersistentVolume */
+    yyjson_mut_val *host_path;     /* NULL: it is a local one */
+    bool is_made;                  /* by the kubelet, for its first pod; `host_path` is NULL */
+    bool is_block;                 /* a device, not a file system */
+    yyjson_mut_val *csi;           /* the object, if a driver mounts it; it has no path then */
     yyjson_mut_val *mount_options; /* of a local one: a list, or NULL */
     struct kvs_view path;
 };

@@ -36,7 +36,7 @@ static struct kube_amount *find(struct kube_amounts *amounts, struct kvs_view na
     return (struct kube_amount *)kube_amounts_find(amounts, name);
 }
 
-/* Numbers of processes are kept by nobody here: they are no amount that pods request. */
+/* "pid" counts only where `from` has it: it is no amount that pods request. */
 static int
 take_reserve(const char *list, const char *what, struct kube_amounts *from, struct buf *why)
 {

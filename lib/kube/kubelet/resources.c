@@ -296,13 +296,19 @@ int kubelet_class_resources(const struct kubelet_machine *machine,
 }
 
 struct kubelet_resources kubelet_node_resources(const struct kubelet_machine *machine,
-                                                yyjson_mut_val *amounts)
+                                                const struct kube_amounts *amounts)
 {
+    struct kube_quantity cpu = total_of(amounts, "cpu");
+    struct kube_quantity memory = total_of(amounts, "memory");
+    struct kube_quantity pids = total_of(amounts, "pid");
     struct kubelet_resources r = {
-        .cpu_shares = shares_of(milli_in(amounts, "cpu")),
-        .memory_bytes = value_in(amounts, "memory"),
+        .cpu_shares = shares_of(kube_quantity_milli(&cpu)),
+        .memory_bytes = kube_quantity_value(&memory),
+        .pids_max = kube_quantity_value(&pids),
     };
 
-    add_all_pages(machine, amounts, &r);
+    for (size_t i = 0; i < amounts->n; i++) {
+        add_pages(machine, amounts->items[i].name, &amounts->items[i].value, &r);
+    }
     return r;
 }

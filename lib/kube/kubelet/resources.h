@@ -12,6 +12,7 @@
 #include <stdint.h>
 
 #include "base/arena.h"
+#include "kube/admission/amounts.h"
 #include "kube/json/json.h"
 
 enum kubelet_qos {
@@ -68,6 +69,6 @@ KVS_MUST_USE int kubelet_class_resources(const struct kubelet_machine *machine,
 
 /* Of all pods together; `amounts` is what the node has less what is reserved for the system. */
 struct kubelet_resources kubelet_node_resources(const struct kubelet_machine *machine,
-                                                yyjson_mut_val *amounts);
+                                                const struct kube_amounts *amounts);
 
 #endif
