@@ -227,6 +227,14 @@ struct control_effect *control_delete_unchanged(struct control_sync *s,
 struct control_effect *
 control_request(struct control_sync *s, const char *method, const char *path, yyjson_mut_val *body);
 
+/* The path of an object's subresource `sub` (may be NULL), or of the list if `name` is empty; then
+ * an empty `namespace` means all. In the arena. */
+struct kvs_view control_path(struct control_sync *s,
+                             const struct kube_resource *r,
+                             const char *sub,
+                             struct kvs_view namespace,
+                             struct kvs_view name);
+
 /* Asks for what no cache has: GET. The key comes again when there is an answer, or none to be had:
  * s->answer. For what a controller can only act upon when it knows it. */
 void control_ask(struct control_sync *s, const char *path);

@@ -159,12 +159,6 @@ struct kube_item *
 control_index_next(struct control_index *x, struct kvs_view value, struct kube_keymap_at *at);
 void control_index_free(struct control *c);
 
-/* --- effect.c --------------------------------------------------------------------------------- */
-
-/* The path of a resource's objects in a namespace (empty: in all); in the arena. */
-struct kvs_view
-control_list_path(struct control_sync *s, const struct kube_resource *r, struct kvs_view namespace);
-
 /* --- one sync --------------------------------------------------------------------------------- */
 
 enum control_method {

@@ -40,11 +40,11 @@ static void effect_append_name(struct buf *to, struct kvs_view name)
     }
 }
 
-static struct kvs_view effect_path(struct control_sync *s,
-                                   const struct kube_resource *r,
-                                   const char *sub,
-                                   struct kvs_view namespace,
-                                   struct kvs_view name)
+struct kvs_view control_path(struct control_sync *s,
+                             const struct kube_resource *r,
+                             const char *sub,
+                             struct kvs_view namespace,
+                             struct kvs_view name)
 {
     struct buf path;
 
@@ -64,12 +64,6 @@ static struct kvs_view effect_path(struct control_sync *s,
         buf_printf(&path, "/%s", sub);
     }
     return effect_keep(s, &path);
-}
-
-struct kvs_view
-control_list_path(struct control_sync *s, const struct kube_resource *r, struct kvs_view namespace)
-{
-    return effect_path(s, r, NULL, namespace, view_make("", 0));
 }
 
 /* --- the list of effects ---------------------------------------------------------------------- */
@@ -138,7 +132,7 @@ struct control_effect *control_create(struct control_sync *s,
     effect_default_text(s, object, "apiVersion", r->group, r->version);
     effect_default_text(s, object, "kind", "", r->kind);
     return effect_add(s, CONTROL_CREATE, "POST", r,
-                      effect_path(s, r, NULL, namespace, view_make("", 0)), object);
+                      control_path(s, r, NULL, namespace, view_make("", 0)), object);
 }
 
 struct control_effect *control_update(struct control_sync *s,
@@ -149,7 +143,7 @@ struct control_effect *control_update(struct control_sync *s,
     const struct kube_resource *r = control_named(s->control, resource);
 
     return effect_add(s, CONTROL_UPDATE, "PUT", r,
-                      effect_path(s, r, sub, kube_meta_namespace(object), kube_meta_name(object)),
+                      control_path(s, r, sub, kube_meta_namespace(object), kube_meta_name(object)),
                       object);
 }
 
@@ -162,7 +156,8 @@ struct control_effect *control_patch(struct control_sync *s,
 {
     const struct kube_resource *r = control_named(s->control, resource);
 
-    return effect_add(s, CONTROL_PATCH, "PATCH", r, effect_path(s, r, sub, namespace, name), patch);
+    return effect_add(s, CONTROL_PATCH, "PATCH", r, control_path(s, r, sub, namespace, name),
+                      patch);
 }
 
 static yyjson_mut_val *
@@ -191,7 +186,7 @@ struct control_effect *control_delete(struct control_sync *s,
     if (grace_s >= 0) {
         edit_int(&s->edit, options, "gracePeriodSeconds", grace_s);
     }
-    return effect_add(s, CONTROL_DELETE, "DELETE", r, effect_path(s, r, NULL, namespace, name),
+    return effect_add(s, CONTROL_DELETE, "DELETE", r, control_path(s, r, NULL, namespace, name),
                       options);
 }
 
@@ -208,7 +203,7 @@ struct control_effect *control_delete_unchanged(struct control_sync *s,
     edit_text(&s->edit, kube_json_get(options, "preconditions"), "resourceVersion",
               view_str(version));
     return effect_add(s, CONTROL_DELETE, "DELETE", r,
-                      effect_path(s, r, NULL, item->namespace, item->name), options);
+                      control_path(s, r, NULL, item->namespace, item->name), options);
 }
 
 struct control_effect *

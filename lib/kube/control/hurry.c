@@ -73,7 +73,7 @@ ask_for_one(struct control_sync *s, const struct kube_resource *r, struct kvs_vi
     struct buf path;
 
     buf_init(&path);
-    buf_append_view(&path, control_list_path(s, r, namespace));
+    buf_append_view(&path, control_path(s, r, NULL, namespace, view_make("", 0)));
     buf_append_str(&path, "?limit=1");
     buf_append_u8(&path, 0);
     if (path.failed) {

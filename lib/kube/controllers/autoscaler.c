@@ -130,7 +130,7 @@ static void write_status(struct autoscaler *a, int64_t desired, bool is_rescaled
     if (is_rescaled) {
         edit_time(e, status, "lastScaleTime", sync_now_s(a->s));
     }
-    edit_count(e, status, "currentReplicas", a->target.replicas);
+    edit_count(e, status, "currentReplicas", a->target.scale.replicas);
     edit_int(e, status, "desiredReplicas", desired);
     edit_copy(e, status, "currentMetrics",
               a->metrics != NULL ? a->metrics : kube_json_get(old, "currentMetrics"));
@@ -228,7 +228,7 @@ static bool measure(struct autoscaler *a)
             name = one.name;
         }
     }
-    if (n_failed == n || (n_failed > 0 && a->wanted < a->target.replicas)) {
+    if (n_failed == n || (n_failed > 0 && a->wanted < a->target.scale.replicas)) {
         say(a, ACTIVE, false, first.failure_reason,
             sync_print(a->s, "the HPA was unable to compute the replica count: %.*s",
                        PRINT_VIEW(first.failure)));
@@ -241,7 +241,7 @@ static bool measure(struct autoscaler *a)
     say(a, ACTIVE, true, "ValidMetricFound",
         sync_print(a->s, "the HPA was able to successfully calculate a replica count from %.*s",
                    PRINT_VIEW(name)));
-    a->reason = a->wanted > a->target.replicas
+    a->reason = a->wanted > a->target.scale.replicas
                     ? (const char *)sync_print(a->s, "%.*s above target", PRINT_VIEW(name)).data
                     : "All metrics below target";
     return true;
@@ -292,7 +292,7 @@ static void limit(struct autoscaler *a)
         .down = read_rules(a, "scaleDown", downscale_ms)};
     struct autoscale_verdict verdict;
 
-    if (a->s->edit.failed || autoscale_limit(&a->known->memory, &limits, a->target.replicas,
+    if (a->s->edit.failed || autoscale_limit(&a->known->memory, &limits, a->target.scale.replicas,
                                              a->wanted, a->now_ms, &verdict) != 0) {
         a->s->edit.failed = true;
         return;
@@ -304,26 +304,9 @@ static void limit(struct autoscaler *a)
 
 /* --- the new size ----------------------------------------------------------------------------- */
 
-/* The scale's condition is the version that was looked at: whoever else scales wins. */
-static struct control_effect *order_scale(struct autoscaler *a)
-{
-    struct kube_edit *e = &a->s->edit;
-    yyjson_mut_val *scale = edit_new(e);
-    yyjson_mut_val *metadata;
-
-    edit_text(e, scale, "kind", VIEW_LITERAL("Scale"));
-    edit_text(e, scale, "apiVersion", VIEW_LITERAL("autoscaling/v1"));
-    metadata = edit_object(e, scale, "metadata");
-    edit_text(e, metadata, "name", kube_meta_name(a->target.object));
-    edit_text(e, metadata, "namespace", kube_meta_namespace(a->target.object));
-    edit_text(e, metadata, "resourceVersion", kube_meta_resource_version(a->target.object));
-    edit_int(e, edit_object(e, scale, "spec"), "replicas", a->wanted);
-    return control_update(a->s, a->target.resource, "scale", scale);
-}
-
 static void rescale(struct autoscaler *a)
 {
-    struct control_effect *e = order_scale(a);
+    struct control_effect *e = scale_write(a->s, &a->target.scale, a->wanted);
     struct kvs_view size =
         sync_print(a->s, "New size: %lld; reason: %s", (long long)a->wanted, a->reason);
     struct kvs_view failed =
@@ -338,7 +321,7 @@ static void rescale(struct autoscaler *a)
     say(a, ABLE, true, "SucceededRescale",
         sync_print(a->s, "the HPA controller was able to update the target scale to %lld",
                    (long long)a->wanted));
-    a->known->from = a->target.replicas;
+    a->known->from = a->target.scale.replicas;
     a->known->to = a->wanted;
     write_status(a, a->wanted, true);
 }
@@ -348,7 +331,7 @@ static void settle_change(struct autoscaler *a)
 {
     struct autoscaler_known *k = a->known;
 
-    if (k->from != k->to && a->target.replicas == k->to &&
+    if (k->from != k->to && a->target.scale.replicas == k->to &&
         autoscale_remember(&k->memory, k->from, k->to, k->looked_ms) != 0) {
         a->s->edit.failed = true;
     }
@@ -360,14 +343,14 @@ static void settle_change(struct autoscaler *a)
 /* Sizes that need no figures. */
 static bool is_plain(struct autoscaler *a)
 {
-    if (a->target.replicas == 0 && a->min != 0) {
+    if (a->target.scale.replicas == 0 && a->min != 0) {
         say(a, ACTIVE, false, "ScalingDisabled",
             VIEW_LITERAL("scaling is disabled since the replica count of the target is zero"));
         a->wanted = 0;
-    } else if (a->target.replicas > a->max) {
+    } else if (a->target.scale.replicas > a->max) {
         a->reason = "Current number of replicas above Spec.MaxReplicas";
         a->wanted = a->max;
-    } else if (a->target.replicas < a->min) {
+    } else if (a->target.scale.replicas < a->min) {
         a->reason = "Current number of replicas below Spec.MinReplicas";
         a->wanted = a->min;
     } else {
@@ -377,10 +360,46 @@ static bool is_plain(struct autoscaler *a)
     return true;
 }
 
+/* False, and users are told, if the target does not say which pods are its own. */
+static bool read_selector(struct autoscaler *a)
+{
+    struct kube_label_selector *selector = &a->known->selector;
+    struct kvs_view message = VIEW_LITERAL("selector is required");
+    struct buf why;
+    int err;
+
+    buf_init(&why);
+    kube_label_selector_fini(selector);
+    err = scale_selector(a->s, &a->target.scale, selector, &why);
+    if (err == KVS_E_NOT_FOUND) {
+        control_event(a->s, a->object, "Warning", "SelectorRequired", "%.*s", PRINT_VIEW(message));
+        say(a, ACTIVE, false, "InvalidSelector",
+            VIEW_LITERAL("the HPA target's scale is missing a selector"));
+    } else if (err != 0) {
+        message = sync_print(a->s, "the selector of the target's scale is invalid: %.*s",
+                             PRINT_VIEW(buf_view(&why)));
+        control_event(a->s, a->object, "Warning", "InvalidSelector", "%.*s", PRINT_VIEW(message));
+        say(a, ACTIVE, false, "InvalidSelector", message);
+    }
+    if (err != 0) {
+        control_event(a->s, a->object, "Warning", "FailedComputeMetricsReplicas", "%.*s",
+                      PRINT_VIEW(message));
+        *selector = (struct kube_label_selector){.nothing = true};
+    }
+    a->s->edit.failed = a->s->edit.failed || err == KVS_E_NOMEM;
+    a->target.selector = *selector;
+    buf_fini(&why);
+    return err == 0;
+}
+
 /* False: metrics have been asked for. */
 static bool decide(struct autoscaler *a)
 {
     if (!is_plain(a)) {
+        if (!read_selector(a)) {
+            write_failure(a);
+            return true;
+        }
         if (!autoscaler_ask(a->s, a->object, &a->target)) {
             return false;
         }
@@ -391,10 +410,10 @@ static bool decide(struct autoscaler *a)
         }
         limit(a);
     }
-    if (a->wanted != a->target.replicas && !a->s->edit.failed) {
+    if (a->wanted != a->target.scale.replicas && !a->s->edit.failed) {
         rescale(a);
     } else {
-        write_status(a, a->target.replicas, false);
+        write_status(a, a->target.scale.replicas, false);
     }
     return true;
 }
@@ -402,38 +421,44 @@ static bool decide(struct autoscaler *a)
 /* False: it has to be looked at once more, with an answer. */
 static bool look(struct autoscaler *a)
 {
+    yyjson_mut_val *reference = kube_json_get(kube_json_get(a->object, "spec"), "scaleTargetRef");
     struct kvs_view why = view_make("", 0);
-    bool is_done;
+    enum scale_result result;
 
-    if (!autoscaler_find_target(a->s, a->object, &a->target, &why)) {
+    /* First: the sync that gets the answer to a question no longer knows of the refusal. */
+    if (a->s->refusal.len > 0) {
+        say(a, ABLE, false, "FailedUpdateScale",
+            sync_print(a->s, "the HPA controller was unable to update the target scale: %.*s",
+                       PRINT_VIEW(a->s->refusal)));
+        a->target.scale.replicas =
+            a->known->from != a->known->to
+                ? a->known->from
+                : kube_json_get_int(kube_json_get(a->object, "status"), "currentReplicas", 0);
+        write_failure(a);
+        return true;
+    }
+    result = scale_read(a->s, kube_meta_namespace(a->object), reference, &a->target.scale, &why);
+    if (result == SCALE_ASKED) {
+        return false;
+    }
+    if (result != SCALE_FOUND) {
         control_event(a->s, a->object, "Warning", "FailedGetScale", "%.*s", PRINT_VIEW(why));
         say(a, ABLE, false, "FailedGetScale",
             sync_print(a->s,
                        "the HPA controller was unable to get the target's current scale: %.*s",
                        PRINT_VIEW(why)));
-        a->target.replicas =
+        a->target.scale.replicas =
             kube_json_get_int(kube_json_get(a->object, "status"), "currentReplicas", 0);
         write_failure(a);
         return true;
     }
     say(a, ABLE, true, "SucceededGetScale",
         VIEW_LITERAL("the HPA controller was able to get the target's current scale"));
-    if (autoscale_begin(&a->known->memory, a->target.replicas, a->now_ms) != 0) {
+    if (autoscale_begin(&a->known->memory, a->target.scale.replicas, a->now_ms) != 0) {
         a->s->edit.failed = true;
     }
-    kube_label_selector_fini(&a->known->selector);
-    a->known->selector = a->target.selector;
     settle_change(a);
-    if (a->s->refusal.len > 0) {
-        say(a, ABLE, false, "FailedUpdateScale",
-            sync_print(a->s, "the HPA controller was unable to update the target scale: %.*s",
-                       PRINT_VIEW(a->s->refusal)));
-        write_failure(a);
-        is_done = true;
-    } else {
-        is_done = decide(a);
-    }
-    return is_done;
+    return decide(a);
 }
 
 static void autoscaler_sync(struct control_sync *s, struct kvs_view key)

@@ -176,7 +176,7 @@ static void append_metric_selector(struct buf *path, const char *name, yyjson_mu
  */
 static bool append_described(struct control_sync *s, struct buf *path, yyjson_mut_val *described)
 {
-    struct kvs_view group = autoscaler_group(described);
+    struct kvs_view group = scale_group(described);
     struct kvs_view kind = kube_json_get_str(described, "kind");
     const struct kube_resource *r;
     size_t at = 0;
@@ -248,7 +248,7 @@ static struct place find_place(struct control_sync *s,
         yyjson_mut_val *described =
             kube_json_get(kube_json_get(metric, sources[source].field), "describedObject");
         struct kvs_view kind = kube_json_get_str(described, "kind");
-        struct kvs_view group = autoscaler_group(described);
+        struct kvs_view group = scale_group(described);
 
         place.refusal = sync_print(s,
                                    "unable to map kind %.*s%s%.*s to resource: no matches for kind "

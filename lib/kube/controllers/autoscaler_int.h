@@ -5,15 +5,13 @@
 #include "kube/controllers/autoscale_count.h"
 #include "kube/controllers/autoscale_limit.h"
 #include "kube/controllers/config.h"
+#include "kube/controllers/scale.h"
 #include "kube/controllers/sync.h"
 
 /* What is scaled. */
 struct autoscaler_target {
-    const char *resource; /* "deployments"; NULL: none of that kind */
-    yyjson_mut_val *object;
-    struct kube_label_selector selector; /* the caller ends it */
-    int64_t replicas;
-    int64_t reported; /* status.replicas */
+    struct scale scale;
+    struct kube_label_selector selector; /* borrowed */
 };
 
 /* What a metrics API said of one metric. */
@@ -42,15 +40,6 @@ struct autoscaler_metric {
 };
 
 /* --- autoscaler_target.c ---------------------------------------------------------------------- */
-
-/* The group of a reference's apiVersion: "apps" of "apps/v1". */
-struct kvs_view autoscaler_group(yyjson_mut_val *reference);
-
-/* False: there is none, and `ret_why` says why. */
-bool autoscaler_find_target(struct control_sync *s,
-                            yyjson_mut_val *object,
-                            struct autoscaler_target *ret_target,
-                            struct kvs_view *ret_why);
 
 /* The pods with the answer, if it was asked what they use. */
 void autoscaler_read_pods(struct control_sync *s,

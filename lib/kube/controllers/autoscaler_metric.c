@@ -192,7 +192,7 @@ make_target(struct control_sync *s, const struct autoscaler_target *t, yyjson_mu
 {
     const struct controllers_config *config = controllers_config(s);
     struct autoscale_target target = {
-        .replicas = t->replicas,
+        .replicas = t->scale.replicas,
         .now_ms = (int64_t)(s->now_ns / 1000000),
         .tolerance = config->autoscaler_tolerance,
         .cpu_initialization_ms = (int64_t)config->autoscaler_cpu_initialization_ms,

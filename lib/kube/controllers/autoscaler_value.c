@@ -106,19 +106,19 @@ static struct kvs_view judge(struct control_sync *s,
     const struct autoscale_value value = {.value = add_values(items),
                                           .target = j->target,
                                           .is_average = j->is_average,
-                                          .replicas = t->replicas,
-                                          .reported = t->reported,
+                                          .replicas = t->scale.replicas,
+                                          .reported = t->scale.reported,
                                           .ready = count_ready(pods),
                                           .tolerance = controllers_config(s)->autoscaler_tolerance};
 
-    if (!j->is_average && t->replicas > 0 && pods->n == 0) {
+    if (!j->is_average && t->scale.replicas > 0 && pods->n == 0) {
         return VIEW_LITERAL("unable to calculate ready pods: no pods returned by selector while "
                             "calculating replica count");
     }
     j->replicas = autoscale_count_value(&value);
     j->value = value.value;
-    if (j->is_average && t->reported > 0) {
-        j->value = value.value / t->reported + (value.value % t->reported > 0);
+    if (j->is_average && t->scale.reported > 0) {
+        j->value = value.value / t->scale.reported + (value.value % t->scale.reported > 0);
     }
     return view_make("", 0);
 }

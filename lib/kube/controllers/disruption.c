@@ -4,14 +4,16 @@
  *   allowed = healthy pods - those that have to be
  *   has to be: minAvailable, or what the pods' controllers want less maxUnavailable */
 #include "base/view.h"
+#include "kube/controllers/claim.h"
 #include "kube/controllers/condition.h"
 #include "kube/controllers/controllers.h"
+#include "kube/controllers/scale.h"
 #include "kube/controllers/sync.h"
 #include "kube/controllers/settle.h"
 #include "kube/json/intstr.h"
 #include "kube/meta/object_meta.h"
 
-enum { DELETION_TIMEOUT_S = 120 };
+enum { DELETION_TIMEOUT_S = 120, UNWATCHED_SCALE_MS = 30000 };
 
 struct budget {
     yyjson_mut_val *object;
@@ -22,36 +24,24 @@ struct budget {
     int64_t expected;
     int64_t healthy;
     int64_t desired;
+    struct kvs_view failure; /* why `expected` is not known */
 };
 
 /* --- how many there should be ----------------------------------------------------------------- */
 
-/* Who decides how many pods there are: a deployment for its replica sets. NULL if nobody does. */
+/* The reference to what decides how many such pods there are: the pod's controller, or the
+ * deployment of its replica set. */
 static yyjson_mut_val *pod_scaler(struct control_sync *s, const struct kube_item *pod)
 {
-    static const struct {
-        const char *kind;
-        const char *resource;
-    } table[] = {
-        {"ReplicaSet", "replicasets"},
-        {"ReplicationController", "replicationcontrollers"},
-        {"StatefulSet", "statefulsets"},
-        {"Deployment", "deployments"},
-    };
-    const struct kube_item *item = pod;
+    yyjson_mut_val *reference = kube_meta_controller(control_read(s, pod));
+    const struct kube_item *set = claim_controller(s->control, &owner_replicaset, pod);
 
-    for (size_t i = 0; i < sizeof table / sizeof table[0]; i++) {
-        if (view_equal_str(item->owner.kind, table[i].kind)) {
-            const struct kube_item *owner =
-                control_item(s->control, table[i].resource, pod->namespace, item->owner.name);
+    if (set != NULL && view_equal_str(set->owner.kind, owner_deployment.kind)) {
+        yyjson_mut_val *above = kube_meta_controller(control_read(s, set));
 
-            if (owner == NULL || !view_equal(owner->uid, item->owner.uid)) {
-                return NULL;
-            }
-            item = owner;
-        }
+        return view_equal_str(scale_group(above), "apps") ? above : reference;
     }
-    return item == pod ? NULL : control_read(s, item);
+    return reference;
 }
 
 static bool is_counted(struct kvs_view *seen, size_t n, struct kvs_view uid)
@@ -64,39 +54,65 @@ static bool is_counted(struct kvs_view *seen, size_t n, struct kvs_view uid)
     return false;
 }
 
-/* What the controllers of the pods want together. False if one pod has none: then nobody can say.
- */
-static bool budget_expect(struct control_sync *s, struct budget *b)
+static enum scale_result budget_add(struct control_sync *s,
+                                    struct budget *b,
+                                    const struct kube_item *pod,
+                                    yyjson_mut_val *scaler)
 {
-    struct kvs_view *seen = arena_calloc(s->arena, b->n_pods + 1, sizeof *seen);
-    struct kvs_view last = {NULL, 0};
+    struct scale scale = {0};
+    enum scale_result result = scale_read(s, pod->namespace, scaler, &scale, &b->failure);
+
+    if (result == SCALE_FOUND &&
+        !view_equal(kube_meta_uid(scale.object), kube_json_get_str(scaler, "uid"))) {
+        result = SCALE_ABSENT;
+    }
+    if (result == SCALE_ABSENT) {
+        b->failure = sync_print(s, "found no controllers for pod \"%.*s\"", PRINT_VIEW(pod->name));
+    }
+    if (result != SCALE_ASKED && scale.resource == NULL) {
+        control_again(s, UNWATCHED_SCALE_MS);
+    }
+    b->expected += scale.replicas;
+    return result;
+}
+
+/* Adds up what the controllers of the pods want. Pods without one count for nothing. */
+static enum scale_result budget_expect(struct control_sync *s, struct budget *b)
+{
+    struct kvs_view *seen = arena_calloc(s->arena, 2 * b->n_pods + 1, sizeof *seen);
+    enum scale_result all = SCALE_FOUND;
+    bool has_unmanaged = false;
     size_t n = 0;
 
-    if (seen == NULL) {
-        s->edit.failed = true;
-        return false;
-    }
+    s->edit.failed = s->edit.failed || seen == NULL;
     for (size_t i = 0; i < b->n_pods && !s->edit.failed; i++) {
+        struct kvs_view owner = b->pods[i]->owner.uid;
+        enum scale_result result = SCALE_FOUND;
         yyjson_mut_val *scaler;
 
-        if (last.len > 0 && view_equal(last, b->pods[i]->owner.uid)) {
-            continue; /* neighbours mostly belong together */
+        has_unmanaged = has_unmanaged || owner.len == 0;
+        if (owner.len == 0 || is_counted(seen, n, owner)) {
+            continue;
         }
-        last = b->pods[i]->owner.uid;
         scaler = pod_scaler(s, b->pods[i]);
-        if (scaler == NULL) {
-            control_event(s, b->object, "Warning", "CalculateExpectedPodCountFailed",
-                          "Failed to calculate the number of expected pods: found no controllers "
-                          "for pod \"%.*s\"",
-                          (int)b->pods[i]->name.len, (const char *)b->pods[i]->name.data);
-            return false;
+        if (!is_counted(seen, n, kube_json_get_str(scaler, "uid"))) {
+            seen[n++] = kube_json_get_str(scaler, "uid");
+            result = budget_add(s, b, b->pods[i], scaler);
         }
-        if (!is_counted(seen, n, kube_meta_uid(scaler))) {
-            seen[n++] = kube_meta_uid(scaler);
-            b->expected += kube_json_get_int(kube_json_get(scaler, "spec"), "replicas", 1);
+        seen[n++] = owner;
+        if (result == SCALE_ASKED) {
+            all = SCALE_ASKED;
+        } else if (result != SCALE_FOUND) {
+            return result;
         }
     }
-    return true;
+    if (all == SCALE_FOUND && has_unmanaged) {
+        control_event(
+            s, b->object, "Warning", "UnmanagedPods",
+            "Some of the selected pods have no controller, so the expected number of pods "
+            "leaves them out. An integer in spec.minAvailable would count them.");
+    }
+    return all;
 }
 
 static int64_t scaled(yyjson_mut_val *value, int64_t total)
@@ -111,23 +127,22 @@ static int64_t scaled(yyjson_mut_val *value, int64_t total)
     return result;
 }
 
-static bool budget_count(struct control_sync *s, struct budget *b)
+static enum scale_result budget_count(struct control_sync *s, struct budget *b)
 {
     yyjson_mut_val *available = kube_json_get(b->spec, "minAvailable");
     yyjson_mut_val *unavailable = kube_json_get(b->spec, "maxUnavailable");
+    enum scale_result result;
 
     if (unavailable == NULL && !yyjson_mut_is_str(available)) {
-        b->expected = (int64_t)b->n_pods;
+        b->expected = available == NULL ? 0 : (int64_t)b->n_pods;
         b->desired = yyjson_mut_get_sint(available);
-        return true;
+        return SCALE_FOUND;
     }
-    if (!budget_expect(s, b)) {
-        return false;
-    }
+    result = budget_expect(s, b);
     b->desired = unavailable == NULL ? scaled(available, b->expected)
                                      : b->expected - scaled(unavailable, b->expected);
     b->desired = b->desired < 0 ? 0 : b->desired;
-    return true;
+    return result;
 }
 
 /* --- how many there are ----------------------------------------------------------------------- */
@@ -206,14 +221,34 @@ budget_allow(struct control_sync *s, struct budget *b, int64_t allowed, const ch
     }
 }
 
+/* No pod may go until the number is known. The other figures stay. */
+static void budget_fail(struct control_sync *s, struct budget *b)
+{
+    int64_t generation = kube_json_get_int(b->status, "observedGeneration", 0);
+
+    control_event(s, b->object, "Warning", "CalculateExpectedPodCountFailed",
+                  "Failed to calculate the number of expected pods: %.*s", PRINT_VIEW(b->failure));
+    edit_int(&s->edit, b->status, "disruptionsAllowed", 0);
+    condition_put(s, b->status,
+                  &(struct condition){.type = "DisruptionAllowed",
+                                      .status = "False",
+                                      .reason = "SyncFailed",
+                                      .message = b->failure});
+    edit_count(&s->edit, condition_find(b->status, "DisruptionAllowed"), "observedGeneration",
+               generation);
+}
+
 static void budget_judge(struct control_sync *s, struct budget *b)
 {
+    enum scale_result result = budget_count(s, b);
     yyjson_mut_val *disrupted;
     int64_t allowed;
 
-    if (!budget_count(s, b)) {
-        b->expected = 0;
-        budget_allow(s, b, 0, "SyncFailed"); /* nobody may go until somebody can say how many */
+    if (result == SCALE_ASKED) {
+        return;
+    }
+    if (result != SCALE_FOUND) {
+        budget_fail(s, b);
         return;
     }
     disrupted = budget_disrupted(s, b);
@@ -284,7 +319,8 @@ static void
 disruption_map_pod(struct control_map *m, const struct kube_item *old, const struct kube_item *now)
 {
     if (old == NULL || now == NULL || old->is_ready != now->is_ready ||
-        old->is_deleting != now->is_deleting || old->n_labels != now->n_labels) {
+        old->is_deleting != now->is_deleting || !claim_labels_equal(old, now) ||
+        !view_equal(old->owner.uid, now->owner.uid)) {
         map_budgets(m, now == NULL ? old : now);
     }
 }
