@@ -156,6 +156,14 @@ static void job_step(struct job *j)
     }
 }
 
+/* spec.managedBy names another controller: its pods and status are that one's. */
+static bool job_is_external(yyjson_mut_val *object)
+{
+    struct kvs_view manager = kube_json_get_str(kube_json_get(object, "spec"), "managedBy");
+
+    return manager.len > 0 && !view_equal_str(manager, "kubernetes.io/job-controller");
+}
+
 static void job_let_go_of(struct control_sync *s, struct kube_item **items, size_t n)
 {
     struct pod *pods = pods_make(s, items, n);
@@ -231,6 +239,9 @@ static void job_sync(struct control_sync *s, struct kvs_view key)
         return;
     }
     object = control_get(s, "jobs", namespace, rest);
+    if (job_is_external(object)) {
+        return;
+    }
     status = kube_json_get(object, "status");
     if (condition_is(status, "Complete", "True") || condition_is(status, "Failed", "True")) {
         job_let_go(s, namespace, kube_meta_uid(object));

@@ -236,6 +236,18 @@ static yyjson_mut_val *job_pod_object(struct job *j)
     return pod;
 }
 
+/* The API server cuts a generateName to this length. The index has to survive that. */
+enum { GENERATE_NAME_MAX = 58 };
+
+static struct kvs_view job_pod_prefix(struct job *j, struct kvs_view index)
+{
+    struct kvs_view name = kube_meta_name(j->object);
+    size_t room = GENERATE_NAME_MAX - index.len - 2;
+
+    name.len = name.len < room ? name.len : room;
+    return sync_print(j->s, "%.*s-%.*s", PRINT_VIEW(name), PRINT_VIEW(index));
+}
+
 static void job_set_index(struct job *j, yyjson_mut_val *pod, int32_t index)
 {
     struct control_sync *s = j->s;
@@ -248,7 +260,7 @@ static void job_set_index(struct job *j, yyjson_mut_val *pod, int32_t index)
     edit_map(&s->edit, annotations, VIEW_LITERAL(JOB_INDEX), text);
     edit_map(&s->edit, edit_object(&s->edit, metadata, "labels"), VIEW_LITERAL(JOB_INDEX), text);
     edit_text(&s->edit, kube_json_get(pod, "spec"), "hostname", name);
-    template_generate_name(s, pod, name);
+    template_generate_name(s, pod, job_pod_prefix(j, text));
     if (j->has_index_limit) {
         edit_map(&s->edit, annotations, VIEW_LITERAL(JOB_INDEX_FAILURES),
                  sync_print(s, "%d", job_index_last_failure(j, index, &last_s)));
