@@ -252,7 +252,7 @@ dependent_blocks(struct control_sync *s, const struct dependent *d, struct kvs_v
     return false;
 }
 
-/* Those that do not block are looked at once it has gone. */
+/* All of them are deleted at once; the owner waits only for those that block it. */
 static void
 delete_dependents(struct control_sync *s, const struct dependent *d, yyjson_mut_val *object)
 {
@@ -261,11 +261,9 @@ delete_dependents(struct control_sync *s, const struct dependent *d, yyjson_mut_
     size_t blocking = 0;
 
     for (size_t i = 0; i < n && !s->edit.failed; i++) {
-        if (dependent_blocks(s, &dependents[i], d->item->uid)) {
-            blocking++;
-            if (!dependents[i].item->is_deleting) {
-                queue_dependent(s, &dependents[i]);
-            }
+        blocking += dependent_blocks(s, &dependents[i], d->item->uid);
+        if (!dependents[i].item->is_deleting) {
+            queue_dependent(s, &dependents[i]);
         }
     }
     if (blocking == 0 && !s->edit.failed && dependents_are_known(s, d, object, false)) {
