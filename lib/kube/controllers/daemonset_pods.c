@@ -341,6 +341,26 @@ static void step_replace(struct daemon_step *step)
     }
 }
 
+/* A node may keep its old pod but not get a new one, after a toleration was removed, say. That pod
+ * goes once it cannot be used, or once enough nodes are served without it. */
+static void step_retire(struct daemon_step *step)
+{
+    struct daemonset *d = step->d;
+    int64_t spare = -d->n_wanted;
+
+    for (size_t i = 0; i < d->n_nodes; i++) {
+        spare += daemon_node_serves(d, &d->nodes[i]);
+    }
+    for (size_t i = 0; i < d->n_nodes; i++) {
+        const struct daemon_node *n = &d->nodes[i];
+        const struct pod *old = n->should_run ? NULL : daemon_old_pod(d, n);
+
+        if (old != NULL && (!daemon_node_serves(d, n) || spare-- > 0)) {
+            step_remove(step, old);
+        }
+    }
+}
+
 /* New pods come beside old ones on as many nodes at a time as the surge allows. */
 static void step_surge(struct daemon_step *step)
 {
@@ -378,6 +398,7 @@ bool daemonset_roll(struct daemonset *d)
     }
     if (d->surge > 0) {
         step_surge(&step);
+        step_retire(&step);
     } else {
         step_replace(&step);
     }
