@@ -465,6 +465,21 @@ rules_keep_status_only(struct kube_rules *rules, yyjson_mut_val *object, yyjson_
                                kube_json_get(old, "metadata"));
 }
 
+/* A deployment's annotations are copied to its replica sets, so they are part of what it asks for.
+ */
+static bool
+rules_annotations_count(struct kube_rules *rules, yyjson_mut_val *object, yyjson_mut_val *old)
+{
+    yyjson_mut_val *now = kube_meta_annotations(object);
+    yyjson_mut_val *before = kube_meta_annotations(old);
+
+    return rules->route->resource->custom == NULL &&
+           strcmp(rules->route->resource->storage, "deployments") == 0 &&
+           rules->route->sub == KUBE_SUB_NONE &&
+           yyjson_mut_obj_size(now) + yyjson_mut_obj_size(before) > 0 &&
+           !kube_json_equal(now, before);
+}
+
 static bool rules_count(struct kube_rules *rules, yyjson_mut_val *object)
 {
     return kube_meta_set_number(rules->doc, object, "generation",
@@ -511,6 +526,7 @@ int kube_rules_update(struct kube_rules *rules,
     if (err == 0) {
         err = rules_spec_changed(r, object, old, &changed);
     }
+    changed = changed || rules_annotations_count(rules, object, old);
     if (err == 0 && changed && rules_counts_generations(r) && !rules_count(rules, object)) {
         err = KVS_E_NOMEM;
     }
