@@ -111,15 +111,20 @@ static int32_t port_read(struct control_sync *s,
     struct kvs_view json = rcbuf_view(pod->json);
     yyjson_doc *doc =
         yyjson_read_opts((char *)(uintptr_t)json.data, json.len, 0, kube_json_heap(), NULL);
-    yyjson_val *containers =
-        yyjson_obj_get(yyjson_obj_get(yyjson_doc_get_root(doc), "spec"), "containers");
-    yyjson_arr_iter iter = yyjson_arr_iter_with(containers);
+    yyjson_val *spec = yyjson_obj_get(yyjson_doc_get_root(doc), "spec");
+    yyjson_arr_iter iter = yyjson_arr_iter_with(yyjson_obj_get(spec, "containers"));
     yyjson_val *container;
     int32_t number = 0;
 
     s->edit.failed = s->edit.failed || doc == NULL;
     while (number == 0 && (container = yyjson_arr_iter_next(&iter)) != NULL) {
         number = port_in_container(container, name, protocol);
+    }
+    iter = yyjson_arr_iter_with(yyjson_obj_get(spec, "initContainers"));
+    while (number == 0 && (container = yyjson_arr_iter_next(&iter)) != NULL) {
+        if (yyjson_equals_str(yyjson_obj_get(container, "restartPolicy"), "Always")) {
+            number = port_in_container(container, name, protocol);
+        }
     }
     yyjson_doc_free(doc);
     return number;

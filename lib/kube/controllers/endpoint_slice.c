@@ -5,10 +5,11 @@
 #include "kube/controllers/sync.h"
 #include "kube/controllers/slices.h"
 #include "kube/controllers/text_id.h"
+#include "kube/controllers/zone_hints.h"
 #include "kube/meta/object_meta.h"
 
 static const struct kvs_view manager = VIEW_LITERAL("endpointslice-controller.k8s.io");
-static const struct kvs_view zone_label = VIEW_LITERAL("topology.kubernetes.io/zone");
+static const struct kvs_view zone_label = VIEW_LITERAL(ZONE_LABEL);
 static const struct kvs_view headless = VIEW_LITERAL("service.kubernetes.io/headless");
 
 /* --- an endpoint ------------------------------------------------------------------------------ */
@@ -17,11 +18,13 @@ static const struct kvs_view headless = VIEW_LITERAL("service.kubernetes.io/head
 struct slice_state {
     struct endpoint_state endpoints; /* first: endpoint.h */
     struct slice_memory slices;
+    struct zone_hints hints;
 };
 
 static void slice_state_fini(void *state)
 {
     slice_memory_fini(&((struct slice_state *)state)->slices);
+    zone_hints_fini(&((struct slice_state *)state)->hints);
     endpoint_state_fini(state);
 }
 
@@ -39,7 +42,9 @@ struct slice_context {
     const struct service *service;
     const struct kube_cache *nodes;
     struct slice_zone *zones; /* ZONES; of nodes that meet in one the last */
-    bool has_hints;
+    bool prefers_close;
+    const struct endpoint *endpoints; /* of one family */
+    const struct kvs_view *hints;     /* for each of these, by zone_hints_assign; may be NULL */
 };
 
 static const struct slice_zone *endpoint_zone(const struct slice_context *c,
@@ -58,7 +63,15 @@ static const struct slice_zone *endpoint_zone(const struct slice_context *c,
     return zone;
 }
 
-/* Traffic stays in the zone where it can. */
+/* The zone that a ready endpoint is to serve; empty: any. */
+static struct kvs_view endpoint_hint(const struct slice_context *c, const struct endpoint *e)
+{
+    if (c->hints != NULL) {
+        return c->hints[e - c->endpoints];
+    }
+    return c->prefers_close ? endpoint_zone(c, e)->name : view_make("", 0);
+}
+
 static void endpoint_add_hints(struct control_sync *s, yyjson_mut_val *to, struct kvs_view zone)
 {
     yyjson_mut_val *hint = edit_new(&s->edit);
@@ -70,10 +83,11 @@ static void endpoint_add_hints(struct control_sync *s, yyjson_mut_val *to, struc
 /* Of all that endpoint_make looks at. */
 static uint64_t endpoint_sum(const struct slice_context *c, const struct endpoint *e)
 {
-    const uint64_t all[] = {
-        e->sum, endpoint_zone(c, e)->sum, e->hostname.len == 0 ? 0 : text_id(e->hostname),
-        (uint64_t)e->pod->is_ready | (uint64_t)e->pod->is_deleting << 1 |
-            (uint64_t)c->service->publishes_not_ready << 2 | (uint64_t)c->has_hints << 3};
+    struct kvs_view hint = endpoint_hint(c, e);
+    const uint64_t all[] = {e->sum, hint.len == 0 ? 0 : text_id(hint), endpoint_zone(c, e)->sum,
+                            e->hostname.len == 0 ? 0 : text_id(e->hostname),
+                            (uint64_t)e->pod->is_ready | (uint64_t)e->pod->is_deleting << 1 |
+                                (uint64_t)c->service->publishes_not_ready << 2};
 
     return text_id(view_make(all, sizeof all));
 }
@@ -104,9 +118,9 @@ static yyjson_mut_val *endpoint_make(struct control_sync *s, const void *ctx, co
     }
     if (zone.len > 0) {
         edit_text(&s->edit, to, "zone", zone);
-        if (is_ready && c->has_hints) {
-            endpoint_add_hints(s, to, zone);
-        }
+    }
+    if (is_ready && endpoint_hint(c, e).len > 0) {
+        endpoint_add_hints(s, to, endpoint_hint(c, e));
     }
     return to;
 }
@@ -165,7 +179,7 @@ static struct slice_group *group_of(struct control_sync *s,
 }
 
 static void groups_add_family(struct control_sync *s,
-                              const struct slice_context *c,
+                              struct slice_context *c,
                               const char *address_type,
                               struct groups *groups)
 {
@@ -183,6 +197,9 @@ static void groups_add_family(struct control_sync *s,
         memcpy(items, groups->items, first * sizeof *items);
         memcpy(numbers, groups->numbers, first * sizeof *numbers);
     }
+    c->endpoints = endpoints;
+    c->hints = zone_hints_assign(s, &((struct slice_state *)s->state)->hints, c->service,
+                                 address_type, endpoints, n);
     groups->items = items;
     groups->numbers = numbers;
     if (groups->trigger_s == 0) {
@@ -236,11 +253,16 @@ static void slice_sync(struct control_sync *s, struct kvs_view key)
 {
     struct slice_state *state = s->state;
     struct slice_context context = {.nodes = control_cache(s->control, "nodes")};
+    struct slice_context families[2];
     struct groups groups = {0};
     const char *types[3];
     struct service service;
     struct slice_owner owner;
 
+    if (view_equal_str(key, ZONE_HINTS_KEY)) {
+        zone_hints_queue(s);
+        return;
+    }
     /* The slices of a service that has gone are the garbage collector's. */
     if (!service_read(s, key, &service) || kube_meta_is_deleting(service.object)) {
         endpoints_trigger_forget(s, key);
@@ -252,10 +274,12 @@ static void slice_sync(struct control_sync *s, struct kvs_view key)
         s->edit.failed = true;
         return;
     }
-    context.has_hints = kube_json_is(service.spec, "trafficDistribution", "PreferClose");
+    context.prefers_close = kube_json_is(service.spec, "trafficDistribution", "PreferClose") &&
+                            !zone_hints_are_wanted(service.object);
     families_of(&service, types);
     for (size_t i = 0; types[i] != NULL; i++) {
-        groups_add_family(s, &context, types[i], &groups);
+        families[i] = context;
+        groups_add_family(s, &families[i], types[i], &groups);
     }
     owner = (struct slice_owner){.kind = "Service",
                                  .namespace = service.namespace,
@@ -266,8 +290,7 @@ static void slice_sync(struct control_sync *s, struct kvs_view key)
                                  .labels = labels_of(s, &service),
                                  .trigger_s = groups.trigger_s};
     if (!s->edit.failed) {
-        slices_settle(s, state == NULL ? NULL : &state->slices, &owner, groups.items, groups.count,
-                      types);
+        slices_settle(s, &state->slices, &owner, groups.items, groups.count, types);
     }
 }
 
@@ -289,8 +312,28 @@ slice_map(struct control_map *m, const struct kube_item *old, const struct kube_
     }
 }
 
+static void
+slice_map_service(struct control_map *m, const struct kube_item *old, const struct kube_item *now)
+{
+    struct slice_state *state = control_map_state(m);
+
+    if (now == NULL) {
+        zone_hints_forget(&state->hints, old->uid);
+    }
+    service_map_service(m, old, now);
+}
+
+static void
+slice_map_node(struct control_map *m, const struct kube_item *old, const struct kube_item *now)
+{
+    struct slice_state *state = control_map_state(m);
+
+    zone_hints_map_node(m, &state->hints, old, now);
+}
+
 static const struct control_watch slice_watches[] = {
-    {"services", service_map_service},
+    {"services", slice_map_service},
+    {"nodes", slice_map_node},
     {"pods", service_map_pod},
     {"endpointslices", slice_map},
     {NULL, NULL},
