@@ -17,6 +17,21 @@ struct daemon_verdict {
     bool should_stay;
 };
 
+/* The toleration of the spec that is for this taint; NULL if there is none. */
+static yyjson_mut_val *toleration_find(yyjson_mut_val *spec, const char *key, const char *effect)
+{
+    yyjson_mut_arr_iter iter = yyjson_mut_arr_iter_with(kube_json_get(spec, "tolerations"));
+    yyjson_mut_val *toleration;
+
+    while ((toleration = yyjson_mut_arr_iter_next(&iter)) != NULL) {
+        if (kube_json_is(toleration, "key", key) && kube_json_is(toleration, "effect", effect) &&
+            kube_json_is(toleration, "operator", "Exists")) {
+            return toleration;
+        }
+    }
+    return NULL;
+}
+
 void daemonset_tolerate(struct control_sync *s, yyjson_mut_val *spec)
 {
     static const struct {
@@ -37,6 +52,11 @@ void daemonset_tolerate(struct control_sync *s, yyjson_mut_val *spec)
         yyjson_mut_val *toleration;
 
         if (taints[i].with_host_network && !kube_json_get_bool(spec, "hostNetwork")) {
+            continue;
+        }
+        toleration = toleration_find(spec, taints[i].key, taints[i].effect);
+        if (toleration != NULL) {
+            kube_json_remove(toleration, "tolerationSeconds");
             continue;
         }
         toleration = edit_new(&s->edit);

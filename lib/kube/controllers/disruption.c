@@ -7,6 +7,7 @@
 #include "kube/controllers/claim.h"
 #include "kube/controllers/condition.h"
 #include "kube/controllers/controllers.h"
+#include "kube/controllers/disruption_target.h"
 #include "kube/controllers/scale.h"
 #include "kube/controllers/sync.h"
 #include "kube/controllers/settle.h"
@@ -281,6 +282,9 @@ static void disruption_sync(struct control_sync *s, struct kvs_view key)
     struct kvs_view name;
     const struct kube_item *item;
 
+    if (disruption_target_sync(s, key)) {
+        return;
+    }
     control_split_key(key, &namespace, &name);
     item = control_item(s->control, "poddisruptionbudgets", namespace, name);
     b.object = control_read(s, item);
@@ -318,6 +322,9 @@ static void map_budgets(struct control_map *m, const struct kube_item *item)
 static void
 disruption_map_pod(struct control_map *m, const struct kube_item *old, const struct kube_item *now)
 {
+    if (now != NULL) {
+        disruption_target_map(m, now);
+    }
     if (old == NULL || now == NULL || old->is_ready != now->is_ready ||
         old->is_deleting != now->is_deleting || !claim_labels_equal(old, now) ||
         !view_equal(old->owner.uid, now->owner.uid)) {

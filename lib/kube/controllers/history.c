@@ -9,6 +9,11 @@
 
 enum { COLLISIONS_MAX = 1000 };
 
+static struct kvs_view hash_label(const struct owner_kind *kind)
+{
+    return view_str(kind == &owner_statefulset ? "controller.kubernetes.io/hash" : REVISION_LABEL);
+}
+
 static int revision_order(const void *left, const void *right)
 {
     const struct revision *a = left;
@@ -49,7 +54,7 @@ static bool history_load(struct control_sync *s,
         r->object = control_read(s, items[i]);
         r->name = items[i]->name;
         r->number = kube_json_get_int(r->object, "revision", 0);
-        (void)kube_item_label(items[i], VIEW_LITERAL(REVISION_LABEL), &r->hash);
+        (void)kube_item_label(items[i], hash_label(kind), &r->hash);
     }
     qsort(h->revisions, h->n, sizeof *h->revisions, revision_order);
     return !s->edit.failed;
@@ -145,8 +150,7 @@ static void history_add(struct control_sync *s,
         edit_copy(&s->edit, metadata, "labels",
                   kube_json_get(kube_json_get(template, "metadata"), "labels"));
     }
-    edit_map(&s->edit, edit_object(&s->edit, metadata, "labels"), VIEW_LITERAL(REVISION_LABEL),
-             r->hash);
+    edit_map(&s->edit, edit_object(&s->edit, metadata, "labels"), hash_label(kind), r->hash);
     if (kube_meta_annotations(owner) != NULL) {
         edit_copy(&s->edit, metadata, "annotations", kube_meta_annotations(owner));
     }

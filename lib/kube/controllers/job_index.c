@@ -47,7 +47,9 @@ void job_count_failed_indexes(struct job *j)
             continue;
         }
         j->failures[j->n_failures++] = p;
-        if (p->fails_index || p->pod.facts.index_failures >= limit) {
+        /* A pod that was released has been counted, or was stopped by the job itself. */
+        if (p->pod.facts.is_job_tracked &&
+            (p->fails_index || p->pod.facts.index_failures >= limit)) {
             given_up[n++] = p->index;
         }
     }

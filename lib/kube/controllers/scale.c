@@ -185,7 +185,8 @@ enum scale_result scale_read(struct control_sync *s,
         result = scale_ask(s, &scale, ret_why);
     }
     if (result == SCALE_FOUND && scale.object == NULL) {
-        *ret_why = sync_print(s, "%s/scale.%s \"%.*s\" not found", r.plural,
+        *ret_why = sync_print(s, "%s%s.%s \"%.*s\" not found", r.plural,
+                              strcmp(r.plural, "statefulsets") == 0 ? "" : "/scale",
                               r.group[0] == '\0' ? "autoscaling" : r.group, PRINT_VIEW(name));
         return SCALE_ABSENT;
     }

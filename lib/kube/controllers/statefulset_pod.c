@@ -229,6 +229,7 @@ void statefulset_create_pod(struct statefulset *set, int64_t ordinal)
         return;
     }
     edit_text(&s->edit, metadata, "name", name);
+    template_generate_name(s, pod, kube_meta_name(set->object));
     edit_map(&s->edit, labels, VIEW_LITERAL(NAME_LABEL), name);
     edit_map(&s->edit, labels, VIEW_LITERAL(INDEX_LABEL),
              sync_print(s, "%lld", (long long)ordinal));

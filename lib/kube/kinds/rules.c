@@ -684,6 +684,7 @@ static bool rules_terminate_namespace(struct kube_rules *rules, yyjson_mut_val *
     if (strcmp(rules->route->resource->storage, "namespaces") != 0) {
         return true;
     }
+    kube_meta_remove(namespace, "deletionGracePeriodSeconds");
     if (status == NULL) {
         status = yyjson_mut_obj(rules->doc);
         if (!rules_put(rules, namespace, "status", status)) {
