@@ -69,22 +69,31 @@ static const struct {
     {"token-cleaner", "tokencleaner", &controller_bootstrap_cleaner, "token-cleaner", true},
 };
 
-/* Kubernetes has them, this program does not: they can only be left out, as installers do. */
-static const char *const selection_missing[] = {
-    "cloud-node-lifecycle",
-    "legacy-service-account-token-cleaner",
-    "legacy-serviceaccount-token-cleaner",
-    "node-route",
-    "resource-claim",
-    "resourceclaim",
-    "route",
-    "selinux-warning",
-    "service-cidr",
-    "storage-version-gc",
-    "storage-version-migrator",
-    "storageversion-garbage-collector",
-    "validatingadmissionpolicy-status",
-    "volumeattributesclass-protection",
+#define IN_CLOUD  "it is part of cloud-controller-manager"
+#define NO_TOKENS "the API server neither issues nor accepts the tokens that it would clean up"
+#define GATED_OFF "its API is off by default in Kubernetes 1.32, and is not served"
+
+/* Kubernetes has them, and they have nothing to do here: they can only be left out, as installers
+ * do. */
+static const struct {
+    const char *name;
+    const char *reason;
+} selection_missing[] = {
+    {"cloud-node-lifecycle", IN_CLOUD},
+    {"kube-apiserver-serving-clustertrustbundle-publisher", GATED_OFF},
+    {"legacy-service-account-token-cleaner", NO_TOKENS},
+    {"legacy-serviceaccount-token-cleaner", NO_TOKENS},
+    {"node-route", IN_CLOUD},
+    {"resource-claim", GATED_OFF},
+    {"resourceclaim", GATED_OFF},
+    {"route", IN_CLOUD},
+    {"selinux-warning", "it is off by default in Kubernetes 1.32"},
+    {"service-cidr", GATED_OFF},
+    {"storage-version-gc", GATED_OFF},
+    {"storage-version-migrator", GATED_OFF},
+    {"storageversion-garbage-collector", GATED_OFF},
+    {"validatingadmissionpolicy-status", "the API server writes that status"},
+    {"volumeattributesclass-protection", GATED_OFF},
 };
 
 #define N_ALL (sizeof selection_all / sizeof selection_all[0])
@@ -119,14 +128,15 @@ static size_t selection_find(const char *name, size_t len)
     return i;
 }
 
-static bool selection_is_missing(const char *name, size_t len)
+/* NULL if it is not one of those. */
+static const char *selection_why_missing(const char *name, size_t len)
 {
     for (size_t i = 0; i < ARRAY_LEN(selection_missing); i++) {
-        if (name_is(selection_missing[i], name, len)) {
-            return true;
+        if (name_is(selection_missing[i].name, name, len)) {
+            return selection_missing[i].reason;
         }
     }
-    return false;
+    return NULL;
 }
 
 static int selection_error(struct kvs_error *error, const char *format, ...) KVS_PRINTF(2, 3);
@@ -151,18 +161,19 @@ selection_read(struct kvs_view word, enum choice choices[SELECTION_MAX], struct 
     const char *name = (const char *)word.data + off;
     size_t len = name_len(name, word.len - off);
     size_t at = selection_find(name, len);
+    const char *reason = selection_why_missing(name, len);
 
     if (at < N_ALL && choices[at] == CHOICE_NONE) {
         choices[at] = off ? CHOICE_OFF : CHOICE_ON;
     }
-    if (at < N_ALL || (off && selection_is_missing(name, len))) {
+    if (at < N_ALL || (off && reason != NULL)) {
         return 0;
     }
-    return selection_error(error,
-                           selection_is_missing(name, len)
-                               ? "--controllers: \"%.*s\" is not supported"
-                               : "--controllers: unknown controller \"%.*s\"",
-                           (int)len, name);
+    if (reason != NULL) {
+        return selection_error(error, "--controllers: \"%.*s\" is not supported: %s", (int)len,
+                               name, reason);
+    }
+    return selection_error(error, "--controllers: unknown controller \"%.*s\"", (int)len, name);
 }
 
 int selection_make(struct selection *s,

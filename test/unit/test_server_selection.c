@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/attr.h"
+#include "base/view.h"
 #include "controller-manager/selection.h"
 
 static bool runs(const struct selection *s, const char *name)
@@ -60,7 +61,8 @@ static void mistakes(void **state)
         const char *message;
     } cases[] = {
         {"*,-deploymnt", "--controllers: unknown controller \"deploymnt\""},
-        {"route", "--controllers: \"route\" is not supported"},
+        {"route",
+         "--controllers: \"route\" is not supported: it is part of cloud-controller-manager"},
         {"-job", "--controllers: no controllers selected"},
     };
 
@@ -72,6 +74,45 @@ static void mistakes(void **state)
         assert_int_equal(selection_make(&s, cases[i].list, NULL, &error), KVS_E_INVALID);
         assert_string_equal(error.msg, cases[i].message);
     }
+}
+
+/* Each controller that `kube-controller-manager --help` of 1.32.3 lists runs, or a reason is given.
+ */
+static void all_of_kubernetes(void **state)
+{
+    const char *names =
+        "bootstrap-signer,certificatesigningrequest-approving,"
+        "certificatesigningrequest-cleaner,certificatesigningrequest-signing,"
+        "cloud-node-lifecycle,clusterrole-aggregation,cronjob,daemonset,deployment,"
+        "disruption,endpoints,endpointslice,endpointslice-mirroring,ephemeral-volume,"
+        "garbage-collector,horizontal-pod-autoscaler,job,"
+        "kube-apiserver-serving-clustertrustbundle-publisher,"
+        "legacy-serviceaccount-token-cleaner,namespace,node-ipam,node-lifecycle,node-route,"
+        "persistentvolume-attach-detach,persistentvolume-binder,persistentvolume-expander,"
+        "persistentvolume-protection,persistentvolumeclaim-protection,pod-garbage-collector,"
+        "replicaset,replicationcontroller,resourceclaim,resourcequota,"
+        "root-ca-certificate-publisher,selinux-warning,service-cidr,service-lb,"
+        "serviceaccount,serviceaccount-token,statefulset,storage-version-migrator,"
+        "storageversion-garbage-collector,taint-eviction,token-cleaner,ttl-after-finished,"
+        "ttl,validatingadmissionpolicy-status,volumeattributesclass-protection";
+    struct kvs_view name;
+    size_t n_running = 0;
+
+    (void)state;
+    while (view_next_item(&names, &name)) {
+        struct selection s;
+        struct kvs_error error;
+        char list[96];
+
+        (void)snprintf(list, sizeof list, "%.*s-controller", (int)name.len,
+                       (const char *)name.data);
+        if (selection_make(&s, list, NULL, &error) == 0) {
+            n_running++;
+        } else {
+            assert_non_null(strstr(error.msg, "is not supported: "));
+        }
+    }
+    assert_int_equal(n_running, 37);
 }
 
 static void accounts(void **state)
@@ -87,6 +128,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(choices),
         cmocka_unit_test(mistakes),
+        cmocka_unit_test(all_of_kubernetes),
         cmocka_unit_test(accounts),
     };
 
