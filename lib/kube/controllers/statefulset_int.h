@@ -36,11 +36,10 @@ statefulset_claim_name(struct statefulset *set, yyjson_mut_val *template, int64_
 /* The ordinal of the pod that a claim is for; -1 if its name is not one that the set gives. */
 int64_t statefulset_claim_ordinal(yyjson_mut_val *object, struct kvs_view claim_name);
 
-/* "`verb` Pod `name` in StatefulSet NAME `how`", for events; in the arena. */
-struct kvs_view statefulset_pod_event(struct statefulset *set,
-                                      const char *verb,
-                                      struct kvs_view name,
-                                      const char *how);
+/* Events for the outcome of an update of a pod or of its claims. */
+void statefulset_report_update(struct statefulset *set,
+                               struct control_effect *e,
+                               const struct kube_item *pod);
 
 /* Orders the updates that make the owners of the claims match the retention policy. Effects that
  * are ordered later wait for them. */

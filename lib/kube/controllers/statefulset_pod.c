@@ -35,6 +35,13 @@ static struct kvs_view pod_name(struct statefulset *set, int64_t ordinal)
                       (long long)ordinal);
 }
 
+static struct kvs_view
+pod_event(struct statefulset *set, const char *verb, struct kvs_view name, const char *how)
+{
+    return sync_print(set->s, "%s Pod %.*s in StatefulSet %.*s %s", verb, PRINT_VIEW(name),
+                      PRINT_VIEW(kube_meta_name(set->object)), how);
+}
+
 /* --- claims ----------------------------------------------------------------------------------- */
 
 struct kvs_view
@@ -141,7 +148,7 @@ static bool claims_are_usable(struct statefulset *set, int64_t ordinal)
         if (claim->is_deleting) {
             control_event(set->s, set->object, "Warning", "FailedCreate",
                           "%.*s pvc %.*s is being deleted",
-                          PRINT_VIEW(statefulset_pod_event(set, "create", pod, "failed error:")),
+                          PRINT_VIEW(pod_event(set, "create", pod, "failed error:")),
                           PRINT_VIEW(claim->name));
             return false;
         }
@@ -204,15 +211,6 @@ static void pod_put_volumes(struct statefulset *set, yyjson_mut_val *spec, int64
     edit_put(&s->edit, spec, "volumes", volumes);
 }
 
-struct kvs_view statefulset_pod_event(struct statefulset *set,
-                                      const char *verb,
-                                      struct kvs_view name,
-                                      const char *how)
-{
-    return sync_print(set->s, "%s Pod %.*s in StatefulSet %.*s %s", verb, PRINT_VIEW(name),
-                      PRINT_VIEW(kube_meta_name(set->object)), how);
-}
-
 void statefulset_create_pod(struct statefulset *set, int64_t ordinal)
 {
     struct control_sync *s = set->s;
@@ -242,9 +240,19 @@ void statefulset_create_pod(struct statefulset *set, int64_t ordinal)
     }
     e = control_create(s, "pods", kube_meta_namespace(set->object), pod);
     control_event_done(s, e, set->object, "SuccessfulCreate",
-                       statefulset_pod_event(set, "create", name, "successful").data);
+                       pod_event(set, "create", name, "successful").data);
     control_event_failed(s, e, set->object, "FailedCreate",
-                         statefulset_pod_event(set, "create", name, "failed error: %M").data);
+                         pod_event(set, "create", name, "failed error: %M").data);
+}
+
+void statefulset_report_update(struct statefulset *set,
+                               struct control_effect *e,
+                               const struct kube_item *pod)
+{
+    control_event_done(set->s, e, set->object, "SuccessfulUpdate",
+                       pod_event(set, "update", pod->name, "successful").data);
+    control_event_failed(set->s, e, set->object, "FailedUpdate",
+                         pod_event(set, "update", pod->name, "failed error: %M").data);
 }
 
 bool statefulset_mend_pod(struct statefulset *set, const struct pod *pod, int64_t ordinal)
@@ -263,7 +271,10 @@ bool statefulset_mend_pod(struct statefulset *set, const struct pod *pod, int64_
     edit_map(&s->edit, labels, VIEW_LITERAL(NAME_LABEL), pod->item->name);
     edit_map(&s->edit, labels, VIEW_LITERAL(INDEX_LABEL),
              sync_print(s, "%lld", (long long)ordinal));
-    (void)control_patch(s, "pods", NULL, pod->item->namespace, pod->item->name, patch);
+    edit_text(&s->edit, kube_meta_get(patch), "uid", pod->item->uid);
+    statefulset_report_update(
+        set, control_patch(s, "pods", NULL, pod->item->namespace, pod->item->name, patch),
+        pod->item);
     return true;
 }
 
@@ -275,7 +286,7 @@ void statefulset_delete_pod(struct statefulset *set, const struct pod *pod)
 
     e = control_delete(s, "pods", item->namespace, item->name, item->uid, -1, NULL);
     control_event_done(s, e, set->object, "SuccessfulDelete",
-                       statefulset_pod_event(set, "delete", item->name, "successful").data);
+                       pod_event(set, "delete", item->name, "successful").data);
     control_event_failed(s, e, set->object, "FailedDelete",
-                         statefulset_pod_event(set, "delete", item->name, "failed error: %M").data);
+                         pod_event(set, "delete", item->name, "failed error: %M").data);
 }

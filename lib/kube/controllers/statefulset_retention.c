@@ -98,15 +98,6 @@ static struct control_effect *claim_hand_over(struct statefulset *set,
     return control_update(s, "persistentvolumeclaims", NULL, claim);
 }
 
-static void
-report_update(struct statefulset *set, struct control_effect *e, const struct kube_item *pod)
-{
-    control_event_done(set->s, e, set->object, "SuccessfulUpdate",
-                       statefulset_pod_event(set, "update", pod->name, "successful").data);
-    control_event_failed(set->s, e, set->object, "FailedUpdate",
-                         statefulset_pod_event(set, "update", pod->name, "failed error: %M").data);
-}
-
 /* Returns how many updates were ordered. */
 static size_t retain_for_pod(struct statefulset *set, const struct pod *pod, int64_t ordinal)
 {
@@ -134,7 +125,7 @@ static size_t retain_for_pod(struct statefulset *set, const struct pod *pod, int
         statefulset_report_conflict(set, claim, pod->item);
         e = claim_hand_over(set, claim, pod->item, keeper);
         if (n++ == 0 && pod->phase == POD_RUNNING && ordinal >= set->first && ordinal < set->end) {
-            report_update(set, e, pod->item);
+            statefulset_report_update(set, e, pod->item);
         }
     }
     return n;
