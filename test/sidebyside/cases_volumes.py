@@ -1,0 +1,185 @@
+"""Persistent volumes and claims, ephemeral volumes, attachments."""
+
+CLAIM = "PersistentVolumeClaim/c"
+USES = "volumes: [{name: v, persistentVolumeClaim: {claimName: c}}]"
+BODY = "storageClassName: $NS-class, accessModes: [ReadWriteOnce], resources: {requests: {storage: 2Gi}}"
+
+
+def volume(s, name, spec="", size="2Gi", meta=""):
+    ref = s.make(f"PersistentVolume/{name}", f"spec: {{storageClassName: $NS-class, accessModes: [ReadWriteOnce], "
+                 f"capacity: {{storage: {size}}}, csi: {{driver: $NS-driver, volumeHandle: {name}}}}}",
+                 f"spec: {{{spec}}}, metadata: {{{meta}}}")
+    s.status(ref, "phase: Available")
+    return ref
+
+
+def claim(s, spec=""):
+    s.make(CLAIM, f"spec: {{{BODY}}}", f"spec: {{{spec}}}")
+
+
+def bound(s, spec=""):
+    claim(s, spec)
+    s.status(CLAIM, "phase: Bound")
+
+
+def storage_class(s, body="", provisioner="example.com/p"):
+    s.make("StorageClass/class", f"provisioner: {provisioner}, {body}")
+
+
+def case_claim_takes_the_smallest_volume_that_fits(s):
+    for name, size in (("small", "1Gi"), ("right", "3Gi"), ("large", "9Gi")):
+        volume(s, name, size=size)
+    volume(s, "read-only", "accessModes: [ReadOnlyMany]")
+    volume(s, "block", "volumeMode: Block")
+    bound(s)
+    s.look("bound")
+
+
+def case_claim_selector(s):
+    volume(s, "plain")
+    volume(s, "chosen", size="5Gi", meta="labels: {tier: gold}")
+    bound(s, "selector: {matchLabels: {tier: gold}}")
+    s.look("bound")
+
+
+def case_claim_volume_name(s):
+    volume(s, "plain")
+    volume(s, "named", size="5Gi")
+    bound(s, "volumeName: $NS-named")
+    s.look("bound")
+
+
+def case_claim_of_a_volume_that_is_too_small(s):
+    volume(s, "small", size="1Gi")
+    claim(s, "volumeName: $NS-small")
+    s.event("VolumeMismatch")
+    s.look("pending")
+
+
+def case_volume_claim_ref(s):
+    volume(s, "plain")
+    volume(s, "reserved", "claimRef: {namespace: $NS, name: c}", "5Gi")
+    bound(s)
+    s.look("bound")
+
+
+def case_claim_of_a_missing_class(s):
+    claim(s)
+    s.event("ProvisioningFailed")
+    s.look("pending")
+    volume(s, "late", "claimRef: {namespace: $NS, name: other}")
+    s.patch("PersistentVolume/late", "spec: {claimRef: null}")
+    s.status(CLAIM, "phase: Bound")
+    s.look("a volume has come")
+
+
+def case_claim_waits_for_a_provisioner(s):
+    storage_class(s)
+    s.look("a class")
+    claim(s)
+    s.event("ExternalProvisioning")
+    s.look("pending")
+
+
+def case_claim_waits_for_its_first_consumer(s):
+    storage_class(s, "volumeBindingMode: WaitForFirstConsumer", "kubernetes.io/no-provisioner")
+    s.node("a")
+    s.node("b")
+    volume(s, "v", "nodeAffinity: {required: {nodeSelectorTerms: [{matchExpressions: [{key: kubernetes.io/hostname, "
+                   "operator: In, values: [$NS-b]}]}]}}")
+    s.look("a volume")
+    claim(s)
+    s.event("WaitForFirstConsumer")
+    s.look("pending")
+    s.pod("p", USES)
+    s.running(1)
+    s.look("the pod is where the volume is")
+
+
+def case_volume_reclaim_retain(s):
+    ref = volume(s, "v")
+    bound(s)
+    s.delete(CLAIM)
+    s.status(ref, "phase: Released")
+    s.look("released")
+    s.patch(ref, "spec: {claimRef: null}")
+    s.status(ref, "phase: Available")
+    s.look("available again")
+
+
+def case_volume_reclaim_delete_is_left_to_its_provisioner(s):
+    ref = volume(s, "v", "persistentVolumeReclaimPolicy: Delete",
+                 meta="annotations: {pv.kubernetes.io/provisioned-by: example.com/p}")
+    bound(s)
+    s.delete(CLAIM)
+    s.status(ref, "phase: Released")
+    s.look("released")
+
+
+def case_claim_and_volume_protection(s):
+    ref = volume(s, "v")
+    bound(s)
+    s.pod("p", f"nodeName: $NS-a, {USES}")
+    s.running(1)
+    s.look("in use")
+    s.delete(ref)
+    s.delete(CLAIM)
+    s.look("both stay")
+    s.delete("Pod/p")
+    s.gone(CLAIM, ref)
+    s.look("both have gone")
+
+
+def case_claim_is_lost(s):
+    ref = volume(s, "v")
+    bound(s)
+    s.delete(ref)
+    s.patch(ref, "metadata: {finalizers: null}")
+    s.status(CLAIM, "phase: Lost")
+    s.look("lost")
+
+
+def case_claim_expansion(s):
+    storage_class(s, "allowVolumeExpansion: true")
+    volume(s, "v")
+    bound(s)
+    s.look("bound")
+    s.patch(CLAIM, "spec: {resources: {requests: {storage: 3Gi}}}")
+    s.event("ExternalExpanding")
+    s.look("left to the driver")
+
+
+def case_ephemeral_volume(s):
+    s.pod("p", "schedulerName: none, volumes: [{name: v, ephemeral: {volumeClaimTemplate: {metadata: {labels: {l: x}}, "
+               f"spec: {{{BODY}}}}}}}}}]")
+    s.event("ProvisioningFailed")
+    s.look("the pod has its claim")
+    s.delete("Pod/p")
+    s.gone("PersistentVolumeClaim/p-v")
+    s.look("both have gone")
+
+
+def attachable(s, driver):
+    s.make("CSIDriver/driver", f"spec: {{{driver}}}")
+    s.node("a", "metadata: {annotations: {volumes.kubernetes.io/controller-managed-attach-detach: 'true'}}")
+    volume(s, "v")
+    bound(s)
+    s.look("bound")
+    s.pod("p", f"nodeName: $NS-a, {USES}")
+    s.running(1)
+
+
+def case_volume_is_attached_and_detached(s):
+    attachable(s, "attachRequired: true")
+    attachment, = s.some("VolumeAttachment", 1)
+    s.patch(attachment, "status: {attached: true}", "status")
+    s.event("SuccessfulAttachVolume")
+    s.look("attached")
+    s.delete("Pod/p")
+    s.gone(attachment)
+    s.look("detached")
+
+
+def case_volume_needs_no_attachment(s):
+    attachable(s, "attachRequired: false")
+    s.look("no attachment")

@@ -1,0 +1,38 @@
+# What may differ between Kubernetes 1.32.3 and ours.
+#   lines      regular expressions for whole lines of the test's report
+#   scenarios  patterns of names; default: all
+#   sometimes  true if it depends on timing. Any other entry that a full run does not need fails the test.
+
+- reason: Kubernetes 1.32 finds a sidecar's named port for Endpoints only. We find it for EndpointSlices, too.
+  scenarios: [endpoints_named_port_of_a_sidecar]
+  lines: ['EndpointSlice/web-\* ports: real null, ours \[\{"name": "a", "port": 15001, "protocol": "TCP"\}\]']
+
+- reason: The same warning in our own words.
+  scenarios: [statefulset_foreign_claim]
+  lines: ['only (real|ours): event StatefulSet/db Warning ConflictingController: .*']
+
+- reason: The same warning in our own words.
+  scenarios: [budget_of_unmanaged_pods]
+  lines: ['only (real|ours): event PodDisruptionBudget/b Warning UnmanagedPods: .*']
+
+- reason: We also say why the pod is deleted.
+  scenarios: [statefulset_replaces_a_failed_pod]
+  lines: ['only ours: event StatefulSet/db Warning RecreatingFailedPod: .*']
+
+- reason: We attach volumes to every node; Kubernetes only to those with the annotation controller-managed-attach-detach.
+  scenarios: [claim_waits_for_its_first_consumer, claim_and_volume_protection]
+  lines: ['only ours: VolumeAttachment/csi-HASH']
+
+- reason: Our API server serves metrics.k8s.io itself, and has no figures of played nodes. Kubernetes lacks that API here.
+  scenarios: [autoscaler_min_replicas, autoscaler_max_replicas_of_a_custom_resource]
+  lines:
+  - 'only (real|ours): event \S+ Warning Failed\w+: .*unable to get metrics for resource cpu: .*'
+  - '\S+ status.conditions.ScalingActive.message: real .*unable to fetch metrics.*, ours .*no metrics returned.*'
+
+- reason: Kubernetes reports an empty entry for a metric that it could not get. We keep the last figures.
+  scenarios: [autoscaler_min_replicas, autoscaler_max_replicas_of_a_custom_resource]
+  lines: ['\S+ status.currentMetrics: real \[\{"type": ""\}\], ours null']
+
+- reason: With a history limit of 0, Kubernetes deletes a finished job before it reports it, and may then miss it.
+  scenarios: ['cronjob_*_history_limit']
+  lines: ['only ours: event CronJob/c Normal SawCompletedJob: .*', 'only real: event CronJob/c Normal MissingJob: .*']

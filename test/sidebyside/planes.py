@@ -1,0 +1,131 @@
+"""The two control planes: ours, and one of Kubernetes' own programs. Both are context managers with `connect`."""
+import http.client
+import json
+import os
+import shutil
+import ssl
+import subprocess
+import tempfile
+
+from harness import network
+from harness.control_plane import ControlPlane
+from harness.kube import STEP_S
+from harness.processes import free_ports, wait_until
+
+# Played nodes send no heartbeats.
+MANAGER_FLAGS = ("--node-monitor-grace-period=1h", "--node-startup-grace-period=1h", "--node-eviction-rate=100",
+                 "--secondary-node-eviction-rate=100", "--unhealthy-zone-threshold=1",
+                 "--horizontal-pod-autoscaler-sync-period=2s")
+
+
+class Ours(ControlPlane):
+    """The controllers work on the store, as `keelson start` has it, or, with `through_api`, under their own roles."""
+
+    n_nodes = 0
+    headers = {}
+
+    def __init__(self, binaries, through_api=False):
+        super().__init__(binaries, api_flags=())
+        self.through_api = through_api
+
+    def start_nodes(self):
+        pass
+
+    def start_part(self, name, flags):
+        if name == "kube-controller-manager":
+            if self.through_api:
+                pki = self.server.pki
+                flags = [f"--kubeconfig={pki}/controller-manager.conf", f"--root-ca-file={pki}/ca.crt"]
+            flags = [*flags, *MANAGER_FLAGS]
+        super().start_part(name, flags)
+
+    def start_controllers(self):
+        """They run already, and follow new custom resources at once."""
+
+    def connect(self, timeout_s):
+        return self.server.connect(timeout_s=timeout_s)
+
+
+class Real:
+    """The caller is in a network namespace of its own (network.run_apart)."""
+
+    headers = {"Authorization": "Bearer admin"}
+    ADDRESS = "192.0.2.10"
+
+    def __init__(self, programs, etcd):
+        self.programs = programs
+        self.etcd = etcd
+        self.folder = tempfile.mkdtemp(prefix="keelson-test-")
+        self.ca = f"{self.folder}/apiserver.crt"
+        self.port, self.store_port, self.peer_port = free_ports(3)
+        self.parts = {}
+
+    def version(self):
+        return network.run(f"{self.programs}/kube-apiserver", "--version").strip()
+
+    def __enter__(self):
+        try:
+            self._start()
+        except BaseException:
+            self.__exit__()
+            raise
+        return self
+
+    def __exit__(self, *_):
+        for process in self.parts.values():
+            process.kill()
+            process.wait()
+        shutil.rmtree(self.folder, ignore_errors=True)
+
+    def _run(self, program, *flags):
+        name = os.path.basename(program)
+        with open(f"{self.folder}/{name}.log", "wb") as log:
+            self.parts[name] = subprocess.Popen([program, *flags], stdout=log, stderr=log)
+
+    def _start(self):
+        folder, store, peer = self.folder, f"http://127.0.0.1:{self.store_port}", f"http://127.0.0.1:{self.peer_port}"
+        network.run("ip", "address", "replace", f"{self.ADDRESS}/32", "dev", "lo")
+        network.run("openssl", "genrsa", "-out", f"{folder}/sa.key", "2048")
+        with open(f"{folder}/tokens", "w", encoding="ascii") as f:
+            f.write("admin,admin,1,system:masters\n")
+        with open(f"{folder}/kubeconfig", "w", encoding="ascii") as f:
+            json.dump({"apiVersion": "v1", "kind": "Config", "current-context": "c",
+                       "contexts": [{"name": "c", "context": {"cluster": "c", "user": "u"}}],
+                       "clusters": [{"name": "c", "cluster": {"server": f"https://127.0.0.1:{self.port}",
+                                                              "certificate-authority": self.ca}}],
+                       "users": [{"name": "u", "user": {"token": "admin"}}]}, f)
+        self._run(self.etcd, f"--data-dir={folder}/etcd", f"--listen-client-urls={store}", f"--advertise-client-urls={store}",
+                  f"--listen-peer-urls={peer}", f"--initial-advertise-peer-urls={peer}", f"--initial-cluster=default={peer}",
+                  "--unsafe-no-fsync")
+        self._run(f"{self.programs}/kube-apiserver", f"--etcd-servers={store}", f"--secure-port={self.port}",
+                  "--bind-address=127.0.0.1", f"--advertise-address={self.ADDRESS}", f"--cert-dir={folder}",
+                  f"--token-auth-file={folder}/tokens",
+                  "--authorization-mode=Node,RBAC", "--service-cluster-ip-range=10.96.0.0/16",
+                  "--service-account-issuer=https://kubernetes.default.svc.cluster.local",
+                  f"--service-account-key-file={folder}/sa.key", f"--service-account-signing-key-file={folder}/sa.key")
+        wait_until(self._is_ready, 6 * STEP_S, "kube-apiserver being ready", interval_s=0.2)
+
+    def _is_ready(self):
+        for name, process in self.parts.items():
+            if process.poll() is not None:
+                with open(f"{self.folder}/{name}.log", errors="replace", encoding="utf-8") as log:
+                    raise RuntimeError(f"{name} ended with {process.returncode}:\n{log.read()[-2000:]}")
+        try:
+            connection = self.connect(STEP_S)
+            connection.request("GET", "/readyz", headers=self.headers)
+            return connection.getresponse().status == 200
+        except OSError:
+            return False
+
+    def start_controllers(self):
+        """After the custom resources are defined: the garbage collector looks for new ones only every 30 s."""
+        common = (f"--kubeconfig={self.folder}/kubeconfig", "--secure-port=0", "--leader-elect=false", "--kube-api-qps=1000",
+                  "--kube-api-burst=1000")
+        self._run(f"{self.programs}/kube-controller-manager", *common, *MANAGER_FLAGS, "--node-monitor-period=1s",
+                  f"--service-account-private-key-file={self.folder}/sa.key", f"--root-ca-file={self.ca}",
+                  "--pvclaimbinder-sync-period=2s")
+        self._run(f"{self.programs}/kube-scheduler", *common)
+
+    def connect(self, timeout_s):
+        return http.client.HTTPSConnection("127.0.0.1", self.port, context=ssl.create_default_context(cafile=self.ca),
+                                           timeout=timeout_s)
