@@ -6,7 +6,7 @@ BUILD := build
 # What generators write stays as they write it.
 SOURCES = $(shell git ls-files --cached --others --exclude-standard '*.c' '*.h' ':!proto')
 
-.PHONY: help run run-store build dev test tsan memcheck oracle conformance etcd-tests clients manifests node node-kills vm ipvs mixed sidebyside deps need-deps suite released bench fuzz fuzzers format check-format lint tidy clean install packages million
+.PHONY: help run run-store build dev test tsan memcheck oracle conformance etcd-tests clients manifests node node-kills postgres vm ipvs mixed sidebyside deps need-deps suite released bench fuzz fuzzers format check-format lint tidy clean install packages million
 
 help: ## this list
 	@sed -n 's/^\([a-z-]*\):.*## /\1\t/p' $(MAKEFILE_LIST) | expand -t 14
@@ -79,6 +79,9 @@ clients: dev ## unmodified clients of etcd get the same answers from etcd and kv
 
 node: dev ## every test of the kubelet with real containers (root; slow)
 	@test/node/run --all --bin $(BUILD)/dev/bin
+
+postgres: dev ## PostgreSQL in a StatefulSet keeps its rows through crashes and restarts (root)
+	@test/pods/postgres --bin $(BUILD)/dev/bin
 
 node-kills: dev ## a node under rollouts, kills and outages for ten minutes (root)
 	@test/node/faults --bin $(BUILD)/dev/bin
