@@ -6,7 +6,7 @@ if(TARGET kvs_kube_cri AND TARGET kvs_server_shared)
     host.c certificate.c identity.c join.c
     rotation.c images.c capacity.c admit.c message.c disks.c claims.c directories.c ownership.c eviction.c shutdown.c logind.c log_parts.c log_links.c pipes.c
     support.c registries.c
-    own_volume.c teardown.c local_mount.c cgroup_tree.c slices.c
+    own_volume.c teardown.c local_mount.c cgroup_tree.c slices.c static_uid.c
     plugins.c csi_node.c csi_places.c csi_turn.c csi_mount.c csi_release.c csi_usage.c csi_grow.c)
   target_link_libraries(kubelet PRIVATE kvs_server_shared PkgConfig::ZLIB)
   install(TARGETS kubelet)

@@ -298,6 +298,15 @@ bool static_on_deleted(struct kubelet *k, const struct kube_reflect_object *o);
 /* The uid of the object that shows it; "": there is none yet. */
 const char *static_mirror(const struct static_pod *s);
 
+enum { STATIC_UID_BYTES = 33 };
+
+/* Replaces `uid` if Kubernetes' kubelet has started this pod since `file` last changed. `prefix`
+ * is "NAMESPACE_NAME_". */
+void static_find_uid(const struct kubelet *k,
+                     const char *file,
+                     const char *prefix,
+                     char uid[STATIC_UID_BYTES]);
+
 /* --- supervised.c: static pods whose processes others run ------------------------------------- */
 
 /* Reads from the pod whether it is one. */

@@ -32,10 +32,11 @@ struct static_pod {
     struct list node; /* of kubelet->static_pods */
     struct kubelet *kubelet;
     char key[KEY_BYTES];
-    char hash[HASH_BYTES];  /* of its file: who it is, as long as it stays the same */
-    char mirror[UID_BYTES]; /* uid of its mirror pod; "": there is none */
-    yyjson_mut_doc *doc;    /* the pod */
-    struct pod *pod;        /* NULL: what its file said before is still ending */
+    char hash[HASH_BYTES];      /* of its file: who it is, as long as it stays the same */
+    char uid[STATIC_UID_BYTES]; /* the same, unless it was taken over: static_uid.c */
+    char mirror[UID_BYTES];     /* uid of its mirror pod; "": there is none */
+    yyjson_mut_doc *doc;        /* the pod */
+    struct pod *pod;            /* NULL: what its file said before is still ending */
     struct loop_timer show;
     bool listed;
     bool showing;
@@ -82,7 +83,7 @@ static int static_write(struct static_pod *s, struct buf *to)
                s->kubelet->options.hostname, s->kubelet->node.uid);
     kube_json_remove(metadata, "uid");
     edit_put(&edit, metadata, "ownerReferences", edit_json(&edit, buf_view(&owner)));
-    edit_text(&edit, edit_object(&edit, metadata, "annotations"), MIRROR, view_str(s->hash));
+    edit_text(&edit, edit_object(&edit, metadata, "annotations"), MIRROR, view_str(s->uid));
     err = edit.failed ? KVS_E_NOMEM : kube_json_write(to, yyjson_mut_doc_get_root(doc));
     buf_fini(&owner);
     yyjson_mut_doc_free(doc);
@@ -161,7 +162,7 @@ bool static_on_object(struct kubelet *k, const struct kube_reflect_object *o)
     if (hash == NULL || uid == NULL) {
         return false;
     }
-    if (s == NULL || strcmp(s->hash, hash) != 0 ||
+    if (s == NULL || strcmp(s->uid, hash) != 0 ||
         yyjson_obj_get(metadata, "deletionTimestamp") != NULL) {
         mirror_delete(k, o->key, uid);
         return true;
@@ -200,7 +201,8 @@ const char *static_mirror(const struct static_pod *s)
 /* --- files ------------------------------------------------------------------------------------ */
 
 /* What a kubelet adds to a file's pod. */
-static void static_complete(struct static_pod *s, struct kube_edit *e, yyjson_mut_val *root)
+static void
+static_complete(struct static_pod *s, const char *file, struct kube_edit *e, yyjson_mut_val *root)
 {
     static const char tolerations[] = "[{\"operator\":\"Exists\",\"effect\":\"NoExecute\"}]";
     yyjson_mut_val *metadata = edit_object(e, root, "metadata");
@@ -211,14 +213,21 @@ static void static_complete(struct static_pod *s, struct kube_edit *e, yyjson_mu
     struct kvs_view name = kube_json_get_str(metadata, "name");
     char seen[KUBE_TIME_TEXT_MAX];
     char full[256];
+    char prefix[KEY_BYTES];
 
     (void)kube_time_print_micro(
         (struct kube_time){now_ms / 1000, (int32_t)(now_ms % 1000) * 1000000}, seen);
     (void)snprintf(full, sizeof full, "%.*s-%s", (int)name.len, (const char *)name.data, node);
     edit_text(e, metadata, "name", view_str(full));
     edit_default_text(e, metadata, "namespace", "default");
-    edit_text(e, metadata, "uid", view_str(s->hash));
-    edit_text(e, annotations, "kubernetes.io/config.hash", view_str(s->hash));
+    (void)snprintf(prefix, sizeof prefix, "%.63s_%s_",
+                   cri_text(kube_json_get_str(metadata, "namespace").data), full);
+    (void)snprintf(s->uid, sizeof s->uid, "%s", s->hash);
+    if (!s->kubelet->static_loaded) {
+        static_find_uid(s->kubelet, file, prefix, s->uid);
+    }
+    edit_text(e, metadata, "uid", view_str(s->uid));
+    edit_text(e, annotations, "kubernetes.io/config.hash", view_str(s->uid));
     edit_text(e, annotations, "kubernetes.io/config.seen", view_str(seen));
     edit_text(e, annotations, "kubernetes.io/config.source", view_str("file"));
     edit_text(e, spec, "nodeName", view_str(node));
@@ -229,7 +238,8 @@ static void static_complete(struct static_pod *s, struct kube_edit *e, yyjson_mu
     }
 }
 
-static int static_parse(struct static_pod *s, struct kvs_view text, struct kvs_error *error)
+static int
+static_parse(struct static_pod *s, const char *file, struct kvs_view text, struct kvs_error *error)
 {
     const struct kube_json_limits limits = kube_json_limits_default();
     const struct kube_change change = {
@@ -251,7 +261,7 @@ static int static_parse(struct static_pod *s, struct kvs_view text, struct kvs_e
                    (unsigned long long)checksum64(text.data, text.len, 0),
                    (unsigned long long)checksum64(text.data, text.len, 1));
     yyjson_mut_doc_set_root(s->doc, root);
-    static_complete(s, &edit, root);
+    static_complete(s, file, &edit, root);
     return edit.failed ? KVS_E_NOMEM : kube_strategy_default(&change, root);
 }
 
@@ -296,7 +306,8 @@ static void static_run(struct static_pod *s)
 }
 
 /* A file that is as it was changes nothing. */
-static int static_add(struct kubelet *k, struct kvs_view text, struct kvs_error *error)
+static int
+static_add(struct kubelet *k, const char *file, struct kvs_view text, struct kvs_error *error)
 {
     struct static_pod *s = kvs_calloc(1, sizeof *s);
     struct static_pod *known;
@@ -310,7 +321,7 @@ static int static_add(struct kubelet *k, struct kvs_view text, struct kvs_error 
     list_init(&s->node);
     loop_timer_init(k->loop, &s->show, static_show);
     s->doc = kube_json_new(kube_json_heap());
-    err = s->doc == NULL ? KVS_E_NOMEM : static_parse(s, text, error);
+    err = s->doc == NULL ? KVS_E_NOMEM : static_parse(s, file, text, error);
     known = err == 0 ? static_find(k, view_str(s->key)) : NULL;
     if (known != NULL) {
         known->listed = known->listed || strcmp(known->hash, s->hash) == 0;
@@ -334,7 +345,7 @@ static void static_read_file(struct kubelet *k, const char *name)
     buf_init(&text);
     err = text_file_read(path, KUBE_JSON_BYTES_MAX, &text, &error);
     if (err == 0) {
-        err = static_add(k, buf_view(&text), &error);
+        err = static_add(k, path, buf_view(&text), &error);
     }
     if (err != 0) {
         log_warn(k->log, "a static pod's file is of no use", LOG_STR("file", path),

@@ -1,9 +1,11 @@
 """Our kubelet takes over running pods from another: Kubernetes' own ($PEERS), or our previous release ($KEELSON_PREVIOUS)."""
+import json
 import os
+import shutil
 import tempfile
 
 import real_node
-from cases_volumes import at, claim, crash, own_volumes, pod_files
+from cases_volumes import EMPTY, at, claim, crash, own_volumes, pod_files
 from harness.started import OTHER_KUBELET
 from space import Skip, alone, container, equal
 
@@ -13,10 +15,23 @@ SHOW = "cat /e/key /m/key /local/key /host/key /part/key /c/key /s/key /file; st
 SHOWN = "e\nm\nlocal\nhost\npart\nsetting\npassword\nsetting\n700\n700\n"
 
 
+def script(text):
+    path = f"{tempfile.mkdtemp()}/kubelet"
+    with open(path, "w", encoding="utf-8") as file:
+        file.write(text)
+    os.chmod(path, 0o755)
+    return path
+
+
+def kubernetes_kubelet(s, manifests=""):
+    text = OTHER_KUBELET.format(settings=" ".join(real_node.SETTINGS), program=find(s, "PEERS", "k132/bin/kubelet"))
+    return script(text.replace("--pod-manifest-path=", f"--pod-manifest-path={manifests}"))
+
+
 def use_kubelet(s, node, program):
     """None: ours again."""
     ours = os.path.realpath(f"{s.cluster.bindir}/kubelet")
-    s.cluster.on_node(f"mount --bind {program} {ours}" if program else f"umount --lazy {ours} || true", node)
+    s.cluster.on_node(f"umount --lazy {ours} || true; {f'mount --bind {program} {ours}' if program else ''}", node)
     s.cluster.restart("kubelet", node=node)
 
 
@@ -70,12 +85,36 @@ def find(s, variable, path):
 
 @alone
 def case_from_kubernetes(s):
-    program = find(s, "PEERS", "k132/bin/kubelet")
-    wrapper = f"{tempfile.mkdtemp()}/kubelet"
-    with open(wrapper, "w", encoding="utf-8") as file:
-        file.write(OTHER_KUBELET.format(settings=" ".join(real_node.SETTINGS), program=program))
-    os.chmod(wrapper, 0o755)
-    take_over(s, wrapper, hand_back=True)
+    take_over(s, kubernetes_kubelet(s), hand_back=True)
+
+
+@alone
+def case_static_pod_from_kubernetes(s):
+    node, manifests = len(s.cluster.nodes) - 1, tempfile.mkdtemp()
+    theirs = kubernetes_kubelet(s, manifests)
+    copy = shutil.copy(f"{s.cluster.bindir}/kubelet", tempfile.mkdtemp())
+    ours = script(f'#!/bin/sh\nexec {copy} "$@" --pod-manifest-path={manifests}\n')
+    pod = f"p-{s.cluster.nodes[node]}"
+    runs = container("echo first >>/e/key; exec sleep 1000", volumeMounts=[at("e")])
+    with open(f"{manifests}/p.json", "w", encoding="ascii") as file:
+        json.dump({"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "p", "namespace": s.name},
+                   "spec": {"terminationGracePeriodSeconds": 1, "containers": [runs], "volumes": [EMPTY]}}, file)
+
+    def shows(word):
+        s.wait(lambda: s.exec(pod, "cat /e/key", check=False) == f"{word}\n", f"{word} in the emptyDir")
+
+    try:
+        use_kubelet(s, node, theirs)
+        s.wait_ready(pod)
+        s.exec(pod, "echo kept >/e/key")
+        use_kubelet(s, node, ours)
+        s.output("later", container("true"), nodeName=s.cluster.nodes[node])
+        shows("kept")
+        s.cluster.on_node(f"sed -i s/first/second/ {manifests}/p.json", node)
+        use_kubelet(s, node, ours)
+        shows("second")
+    finally:
+        use_kubelet(s, node, None)
 
 
 @alone
