@@ -3,7 +3,7 @@ import json
 
 from cases_volumes import EMPTY, SLEEP, at, claim, pod_files
 from harness import cgroups
-from space import alone, container, equal
+from space import alone, container, equal, slow
 
 
 def limits(s, pod, up=0):
@@ -80,3 +80,31 @@ def case_ephemeral_storage_limit(s):
     run = pod_files(s, "volume")
     s.wait(lambda: not run("find $D -name f 2>&1 || true"), "the removal of the evicted pod's emptyDir")
     equal(s.status("claim")["phase"], "Running")
+
+
+@alone
+def case_refused_limit_keeps_pod_from_starting(s):
+    try:
+        s.cluster.configure_kubelet(podPidsLimit=1 << 30)  # more than the kernel takes
+        s.pod("p", container(SLEEP))
+        s.wait_event("p", "FailedCreatePodContainer", "unable to ensure pod container exists")
+        equal(s.status("p")["phase"], "Pending")
+    finally:
+        s.cluster.configure_kubelet(podPidsLimit=None)
+    s.wait_ready("p")
+
+
+@slow
+@alone
+def case_eviction_near_limit_of_all_pods(s):
+    name = s.cluster.nodes[-1]
+    memory = json.loads(s.api.must("GET", f"/api/v1/nodes/{name}"))["status"]["capacity"]["memory"]
+    try:
+        s.cluster.configure_kubelet(systemReserved={"memory": f"{int(memory.removesuffix('Ki')) - (400 << 10)}Ki"})
+        fills = container(f"dd if=/dev/zero of=/e/f bs=1M count=290; dd if=/dev/zero of=/dev/shm/f bs=1M count=30; {SLEEP}",
+                          volumeMounts=[at("e")])
+        s.pod("p", fills, volumes=[{**EMPTY, "emptyDir": {"medium": "Memory"}}], nodeName=name)
+        status = s.wait_phase("p", "Failed")
+        assert status["reason"] == "Evicted" and "low on resource: memory" in status["message"], status
+    finally:
+        s.cluster.configure_kubelet(systemReserved=None)
