@@ -100,11 +100,8 @@ enum control_knowledge control_knows_all(struct control_sync *s,
     if (cache->loaded && cache->revision >= revision) {
         return CONTROL_KNOWN;
     }
-    if (r->custom == NULL) {
-        (void)control_has_seen(s, cache, revision);
-        return CONTROL_PENDING;
-    }
-    /* A list of one namespace that has none of them needs no conversion, and so works. */
+    /* A list of a namespace that has none of them works without a conversion webhook. A list also
+     * makes Kubernetes' API server find out how far the store is, which a watch does not. */
     answer = ask_for_one(s, r, namespace);
     if (answer == NULL) {
         hurry_begin(s->control, cache, revision);

@@ -15,6 +15,8 @@ struct count {
     yyjson_mut_val *hard;
     struct kube_amounts used; /* one for each of `hard` */
     bool *is_unknown;         /* likewise: its objects cannot be listed now */
+    bool is_new;              /* its limits have not been counted for yet */
+    bool is_early;            /* and some cache is behind */
     uint64_t revision;        /* of the quota */
 };
 
@@ -74,6 +76,11 @@ static void count_all(struct control_sync *s, struct count *c, struct kvs_view n
 
         if (!r->namespaced || kube_resource_is_event(r) || !is_counted(c, r)) {
             continue;
+        }
+        /* Objects from before the limit were not charged, and nothing else would count them. */
+        if (r->custom == NULL && c->is_new &&
+            control_knows_all(s, r, namespace, c->revision) != CONTROL_KNOWN) {
+            c->is_early = true;
         }
         if (r->custom != NULL && control_knows_all(s, r, namespace, c->revision) != CONTROL_KNOWN) {
             for (size_t i = 0; i < c->used.n; i++) {
@@ -143,10 +150,15 @@ static void quota_sync(struct control_sync *s, struct kvs_view key)
     c.used = amounts_of_hard(s, c.hard);
     c.is_unknown = arena_calloc(s->arena, c.used.n + 1, sizeof *c.is_unknown);
     c.revision = item->revision;
+    c.is_new = !kube_json_equal(c.hard, kube_json_get(kube_json_get(c.quota, "status"), "hard"));
+    c.is_early = false;
     s->edit.failed = s->edit.failed || c.is_unknown == NULL;
     count_all(s, &c, namespace);
     if (s->edit.failed || c.used.failed) {
         s->edit.failed = true;
+        return;
+    }
+    if (c.is_early) {
         return;
     }
     quota_report(s, &c);
