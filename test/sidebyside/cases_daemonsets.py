@@ -138,3 +138,36 @@ def case_daemonset_selector_adopts(s):
     s.workload(AGENT, "updateStrategy: {type: OnDelete}")
     s.status(AGENT, "numberReady: 1")
     s.look("adopted")
+
+
+def case_daemonset_surge_replaces_an_unready_pod_at_once(s):
+    nodes(s)
+    s.workload(AGENT, SURGE, image="unready:1")
+    s.running(2)
+    s.set_image(AGENT, "unready:2")
+    s.status(AGENT, "updatedNumberScheduled: 2")
+    s.some("Pod", 2)
+    s.look("both nodes")
+
+
+def case_daemonset_leaves_a_node_with_a_no_execute_taint(s):
+    nodes(s)
+    s.workload(AGENT, pod="tolerations: [{key: k, operator: Exists}]", spec="updateStrategy: {type: OnDelete}")
+    s.patch("Node/b", TAINT % "NoExecute")
+    ready(s, 2)
+    s.patch(AGENT, "spec: {template: {spec: {tolerations: null}}}")
+    s.some("Pod", 1)
+    s.look("one node")
+
+
+def case_daemonset_node_name(s):
+    nodes(s)
+    s.workload(AGENT, pod="nodeName: $NS-b")
+    ready(s, 1)
+    s.look("one node")
+
+
+def case_daemonset_pod_that_does_not_fit(s):
+    s.workload(AGENT, container="resources: {requests: {cpu: '9'}}")
+    s.event("FailedScheduling")
+    s.look("pending")

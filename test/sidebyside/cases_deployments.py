@@ -222,3 +222,32 @@ def case_replicationcontroller_selector_and_min_ready_seconds(s):
     s.patch(ref, "spec: {selector: {app: other}, template: {metadata: {labels: {app: other}}}}")
     s.running(2)
     s.look("the first pod is released")
+
+
+def case_deployment_rollover(s):
+    deploy(s, 1, ONE_BY_ONE)
+    s.set_image(WEB, "unready:2")
+    s.running(2)
+    s.status(WEB, "replicas: 2")
+    s.set_image(WEB, "app:3")
+    s.some("Pod", 1, "spec: {containers: [{image: 'app:3'}]}")
+    rolled_out(s, 1)
+    s.look("the broken set was skipped")
+
+
+def case_deployment_created_paused(s):
+    s.workload(WEB, "paused: true")
+    s.condition(WEB, "Progressing", "Unknown")
+    s.look("no set")
+
+
+def case_deployment_loses_availability(s):
+    deploy(s, 1)
+    s.report(s.running(1)[0], ready=False)
+    s.condition(WEB, "Available", "False")
+    s.look("unavailable")
+
+
+def case_deployment_without_a_progress_deadline(s):
+    deploy(s, 1, "progressDeadlineSeconds: 2147483647")
+    s.look("no condition Progressing")

@@ -172,3 +172,33 @@ def case_topology_mode_auto_avoids_overload(s):
     service(s, "trafficDistribution: PreferClose", AUTO)
     s.event("TopologyAwareHintsDisabled")
     s.look("no hints")
+
+
+def case_endpoints_when_the_selector_is_removed(s):
+    start(s, "one")
+    service(s)
+    behind(s, "one")
+    s.wait("Endpoints/web", "subsets: [{}]")
+    s.patch(WEB, "spec: {selector: null}")
+    s.some("EndpointSlice", 1, "metadata: {ownerReferences: [{kind: Endpoints}]}")
+    s.look("what was there is mirrored")
+
+
+def case_endpoints_when_a_selector_is_added(s):
+    start(s, "one")
+    service(s, "selector: null")
+    s.make("Endpoints/web", "subsets: [{ports: [{port: 80}], addresses: [{ip: 192.0.2.1}]}]")
+    s.some("EndpointSlice", 1)
+    s.patch(WEB, "spec: {selector: {app: web}}")
+    behind(s, "one")
+    s.look("the mirror has gone")
+
+
+def case_endpoints_follow_ports_and_labels(s):
+    start(s, "one")
+    s.pod("waiting", image="pending:1")
+    service(s, meta="labels: {old: x}")
+    behind(s, "one")
+    s.patch(WEB, "metadata: {labels: {old: null, new: x}}, spec: {ports: [{name: new, port: 81, protocol: SCTP}]}")
+    s.some("EndpointSlice", 1, "ports: [{port: 81}]")
+    s.look("changed")

@@ -212,6 +212,46 @@ def case_job_deleted_with_running_pods(s):
     s.look("the pod is released")
 
 
+def case_job_counts_a_deleted_pod_as_failed(s):
+    s.workload(JOB, "backoffLimit: 0")
+    s.status(JOB, "ready: 1")
+    s.delete(s.running(1)[0])
+    s.condition(JOB, "Failed")
+    s.look("failed")
+
+
+def case_job_with_no_completions_to_do(s):
+    s.workload(JOB, "completions: 0")
+    s.condition(JOB, "Complete")
+    s.look("complete")
+
+
+def case_job_suspended_has_no_deadline(s):
+    s.workload(JOB, "suspend: true, activeDeadlineSeconds: 1")
+    s.condition(JOB, "Suspended")
+    s.patch(JOB, "spec: {template: {spec: {nodeSelector: {kubernetes.io/hostname: $NS-a}}}}")
+    s.look("suspended")
+
+
+def case_job_fails_only_when_its_pods_have_ended(s):
+    s.workload(JOB, "completions: 2, parallelism: 2, backoffLimit: 0")
+    s.hold_pods()
+    s.report(s.running(2)[0], exit_code=1)
+    s.condition(JOB, "FailureTarget")
+    s.look("one terminates")
+    s.hold_pods(False)
+    s.condition(JOB, "Failed")
+    s.look("failed")
+
+
+def case_job_releases_a_pod_whose_labels_change(s):
+    s.workload(JOB, "manualSelector: true, selector: {matchLabels: {app: j}}")
+    s.status(JOB, "ready: 1")
+    s.patch(s.running(1)[0], "metadata: {labels: {app: other}}")
+    s.running(2)
+    s.look("released and replaced")
+
+
 def make_due(s, day):
     """Cron jobs run yearly, and are told that they last ran long ago."""
     s.patch(CRON, "spec: {suspend: true, %s}" % (YEARLY % day))

@@ -6,6 +6,7 @@ QUOTA = "ResourceQuota/q"
 def quota(s, hard, more=""):
     s.make(QUOTA, f"spec: {{hard: {{{hard}}}, {more}}}")
     s.until("the first count", lambda: s.wait(QUOTA)["status"].get("used"))
+    s.look("counted")  # by then admission knows the quota, too
 
 
 def try_pod(s, name, resources=""):
@@ -32,9 +33,7 @@ def case_quota_counts_what_exists(s):
     s.attempt("Secret/three")
     s.look("above the limit")
     s.delete("Secret/one")
-    s.patch(QUOTA, "spec: {hard: {secrets: '3'}}")
-    s.status(QUOTA, "hard: {secrets: '3'}")
-    s.patch(QUOTA, "spec: {hard: {count/configmaps: '3'}}")
+    s.patch(QUOTA, "spec: {hard: {secrets: '3', count/configmaps: '3'}}")
     s.status(QUOTA, "used: {secrets: '1', count/configmaps: '1'}")
     s.look("raised")
 
@@ -44,6 +43,9 @@ def case_quota_of_custom_resources(s):
     s.attempt("Herd/one")
     s.attempt("Herd/two")
     s.look("one fits")
+    s.delete("Herd/one")
+    s.status(QUOTA, "used: {count/herds.example.com: '0'}")
+    s.look("given back")
 
 
 def case_quota_of_services(s):
@@ -80,7 +82,6 @@ def case_quota_scope_selector(s):
     s.pod("high", "priorityClassName: $NS-high")
     s.running(2)
     quota(s, "pods: '5'", "scopeSelector: {matchExpressions: [{scopeName: PriorityClass, operator: In, values: [$NS-high]}]}")
-    s.look("one pod")
 
 
 def case_quota_counts_init_containers_and_extended_resources(s):
@@ -88,7 +89,6 @@ def case_quota_counts_init_containers_and_extended_resources(s):
     s.pod("p", f"schedulerName: none, initContainers: [{{name: side, image: 'i:1', restartPolicy: Always, {size % '100m'}}}, "
                f"{{name: once, image: 'i:1', {size % '500m'}}}]", container=size % "200m")
     quota(s, "cpu: '1', requests.example.com/gpu: '4'")
-    s.look("counted")
 
 
 def case_limit_range(s):

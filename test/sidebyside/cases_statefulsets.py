@@ -207,3 +207,54 @@ def case_statefulset_claim_lost(s):
     s.patch("Pod/db-0", "metadata: {annotations: {look: again}}")
     s.wait(claim(0))
     s.look("the claim is there again")
+
+
+def case_statefulset_retention_of_claims_without_a_pod(s):
+    with_claims(s, 2, "whenDeleted: Delete")
+    s.scale(DB, 1)
+    s.gone("Pod/db-1")
+    s.patch(DB, "spec: {persistentVolumeClaimRetentionPolicy: {whenDeleted: Retain}}")
+    s.wait(claim(0), "metadata: {ownerReferences: null}")
+    s.look("retained")
+
+
+def case_statefulset_grows_again_while_a_pod_terminates(s):
+    with_claims(s, 2, "whenScaled: Delete")
+    s.hold_pods()
+    s.scale(DB, 1)
+    s.wait(claim(1), "metadata: {ownerReferences: [{name: db-1}]}")
+    s.wait("Pod/db-1", "metadata: {deletionGracePeriodSeconds: 30}")
+    s.scale(DB, 2)
+    s.status(DB, "replicas: 2")
+    s.look("the pod still terminates")
+
+
+def case_statefulset_parallel_rolling_update(s):
+    s.workload(DB, "replicas: 3, podManagementPolicy: Parallel, updateStrategy: {rollingUpdate: {maxUnavailable: 2}}")
+    ready(s, 3)
+    s.set_image(DB, "unready:2")
+    s.wait("Pod/db-2", "spec: {containers: [{image: 'unready:2'}]}, status: {phase: Running}")
+    s.look("one at a time")
+
+
+def case_statefulset_rollback(s):
+    s.workload(DB, meta="annotations: {kubernetes.io/change-cause: first}")
+    for image in ("app:2", "app:1"):
+        ready(s, 1)
+        s.set_image(DB, image)
+        s.wait("Pod/db-0", f"spec: {{containers: [{{image: '{image}'}}]}}, status: {{phase: Running}}")
+    s.look("the first revision is the newest")
+
+
+def case_statefulset_claim_replaces_a_volume_of_the_template(s):
+    s.workload(DB, CLAIMS, "nodeName: $NS-a, volumes: [{name: other, emptyDir: {}}, {name: d, emptyDir: {}}]")
+    ready(s, 1)
+    s.look("created")
+
+
+def case_statefulset_is_orphaned_with_its_claims(s):
+    with_claims(s, 1, "whenDeleted: Delete")
+    s.look("created")
+    s.delete(DB, "Orphan")
+    s.gone(DB)
+    s.look("all stays")

@@ -1,4 +1,5 @@
 """Persistent volumes and claims, ephemeral volumes, attachments."""
+from scene import alone
 
 CLAIM = "PersistentVolumeClaim/c"
 USES = "volumes: [{name: v, persistentVolumeClaim: {claimName: c}}]"
@@ -183,3 +184,32 @@ def case_volume_is_attached_and_detached(s):
 def case_volume_needs_no_attachment(s):
     attachable(s, "attachRequired: false")
     s.look("no attachment")
+
+
+@alone
+def case_claim_gets_a_default_class_later(s):
+    s.make(CLAIM, f"spec: {{{BODY}}}", "spec: {storageClassName: null}")
+    s.event("FailedBinding")
+    storage_class(s, "metadata: {annotations: {storageclass.kubernetes.io/is-default-class: 'true'}}")
+    s.event("ExternalProvisioning")
+    s.look("assigned")
+    s.delete("StorageClass/class")
+
+
+def case_claim_is_provisioned_for_a_selected_node(s):
+    storage_class(s, "volumeBindingMode: WaitForFirstConsumer")
+    s.look("a class")
+    claim(s)
+    s.event("WaitForFirstConsumer")
+    s.look("pending")
+    s.pod("p", USES)
+    s.event("ExternalProvisioning")
+    s.look("the node is selected")
+
+
+def case_ephemeral_volume_does_not_take_a_foreign_claim(s):
+    s.make("PersistentVolumeClaim/p-v", f"spec: {{{BODY}}}")
+    s.look("a claim")
+    s.pod("p", f"schedulerName: none, volumes: [{{name: v, ephemeral: {{volumeClaimTemplate: {{spec: {{{BODY}}}}}}}}}]")
+    s.event("FailedBinding")
+    s.look("refused")

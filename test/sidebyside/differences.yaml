@@ -36,3 +36,13 @@
 - reason: With a history limit of 0, Kubernetes deletes a finished job before it reports it, and may then miss it.
   scenarios: ['cronjob_*_history_limit']
   lines: ['only ours: event CronJob/c Normal SawCompletedJob: .*', 'only real: event CronJob/c Normal MissingJob: .*']
+
+- reason: A change to Retain also reaches claims that have no pod. Kubernetes would delete those with the set.
+  scenarios: [statefulset_retention_of_claims_without_a_pod]
+  lines: ['PersistentVolumeClaim/d-db-1 metadata.ownerReferences: real .*uid of db .*, ours null']
+
+- reason: A claim is kept if its ordinal is wanted again before its pod has gone. Kubernetes deletes it with the pod.
+  scenarios: [statefulset_grows_again_while_a_pod_terminates]
+  lines:
+  - 'PersistentVolumeClaim/d-db-1 metadata.ownerReferences: real .*uid of db-1 .*, ours null'
+  - 'only ours: event StatefulSet/db Normal SuccessfulUpdate: update Pod db-1 .*'
