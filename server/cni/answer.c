@@ -97,6 +97,11 @@ void answer_loopback(const struct cni_call *call, struct buf *to)
 {
     static const unsigned char none[WIRE_MAC_BYTES];
 
+    if (strcmp(call->version, "0.2.0") == 0) {
+        buf_append_str(to, "{\"cniVersion\": \"0.2.0\", \"ip4\": {\"ip\": \"127.0.0.1/8\"}, "
+                           "\"ip6\": {\"ip\": \"::1/128\"}, \"dns\": {}}\n");
+        return;
+    }
     buf_printf(to, "{\"cniVersion\": \"%s\",\n \"interfaces\": [", call->version);
     add_interface("lo", none, to);
     add_sandbox(call, to);

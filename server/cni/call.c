@@ -127,6 +127,12 @@ static int read_version(struct cni_call *call, yyjson_mut_val *config, struct cn
 {
     const char *wanted = text_of(config, "cniVersion", "0.1.0");
 
+    /* cri-dockerd sets up the loopback in this version, whatever the network's is. */
+    if (wanted != NULL && strcmp(wanted, "0.2.0") == 0 &&
+        kube_json_is(config, "type", "loopback")) {
+        call->version = "0.2.0";
+        return 0;
+    }
     for (size_t i = 0; wanted != NULL && cni_versions[i] != NULL; i++) {
         if (strcmp(wanted, cni_versions[i]) == 0) {
             call->version = cni_versions[i];
