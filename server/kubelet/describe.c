@@ -213,7 +213,10 @@ int describe_sandbox(struct pod *p,
     if (err == 0) {
         err = describe_cgroup(p, arena, &pod.cgroup_parent);
     }
-    return err != 0 ? err : cri_sandbox_config(&pod, arena, ret, error);
+    if (err == 0) {
+        err = cri_sandbox_config(&pod, arena, ret, error);
+    }
+    return err != 0 ? err : folder_make_all((*ret)->log_directory, error);
 }
 
 /* --- containers ------------------------------------------------------------------------------- */
@@ -344,6 +347,16 @@ static void warn_of_selinux(struct pod *p, int at, const Cri__SELinuxOption *o)
     }
 }
 
+/* Only containerd makes it itself. */
+static int make_log_folder(const Cri__CreateContainerRequest *request, struct kvs_error *error)
+{
+    char path[PATH_BYTES];
+
+    (void)snprintf(path, sizeof path, "%s/%s", request->sandbox_config->log_directory,
+                   request->config->metadata->name);
+    return folder_make(path, 0755, error);
+}
+
 int describe_container(struct pod *p,
                        int at,
                        unsigned attempt,
@@ -379,5 +392,5 @@ int describe_container(struct pod *p,
         err = mounts_describe(p, container, attempt, &environment.variables, arena, ret->config,
                               error);
     }
-    return err;
+    return err != 0 ? err : make_log_folder(ret, error);
 }

@@ -19,7 +19,8 @@ KVS_MUST_USE int describe_cgroup(const struct pod *p, struct arena *arena, const
  * the pod. Notes in the worker what that handler supports. KVS_E_*, in words in `error`. */
 KVS_MUST_USE int describe_handler(struct pod *p, const char **ret_handler, struct kvs_error *error);
 
-/* Results borrow from the pod and `arena`. KVS_E_*, in words in `error`. */
+/* Both make the folder for logs. Results borrow from the pod and `arena`. KVS_E_*, in words in
+ * `error`. */
 KVS_MUST_USE int describe_sandbox(struct pod *p,
                                   unsigned attempt,
                                   struct arena *arena,

@@ -49,17 +49,17 @@ static void passing_ended(void *ctx, unsigned code)
     passing_free(ctx);
 }
 
-/* "http://127.0.0.1:41231/exec/TOKEN" into address and path. */
+/* "http://127.0.0.1:41231/exec/TOKEN" into address and path. cri-dockerd leaves out "http:". */
 static int split_url(const char *url, struct net_addr *ret_addr, struct kvs_view *ret_path)
 {
-    const char *host = strstr(url, "://");
-    const char *path = host != NULL ? strchr(host + 3, '/') : NULL;
+    const char *host = strstr(url, "//");
+    const char *path = host != NULL ? strchr(host + 2, '/') : NULL;
     char front[NET_TEXT_MAX];
 
-    if (path == NULL || (size_t)(path - url) >= sizeof front) {
+    if (path == NULL || snprintf(front, sizeof front, "%s%.*s", host == url ? "http:" : "",
+                                 (int)(path - url), url) >= (int)sizeof front) {
         return KVS_E_ADDRESS;
     }
-    (void)snprintf(front, sizeof front, "%.*s", (int)(path - url), url);
     *ret_path = view_str(path);
     return net_addr_parse(front, ret_addr);
 }

@@ -24,6 +24,23 @@ static void plain_logs_stay_as_they_are(void **state)
     buf_fini(&out);
 }
 
+static void logs_of_docker_are_read(void **state)
+{
+    static const char log[] =
+        "{\"log\":\"a \\u003c\",\"stream\":\"stdout\",\"time\":\"2026-12-01T10:00:01.5Z\"}\n"
+        "{\"log\":\"cut\n"
+        "{\"log\":\"b\\n\",\"stream\":\"stderr\",\"time\":\"2026-12-01T10:00:02Z\"}\n";
+    struct kubelet_log_lines lines = {.timestamps = true, .left_bytes = -1};
+    struct buf out;
+
+    (void)state;
+    buf_init(&out);
+    assert_true(kubelet_log_lines_feed(&lines, view_str(log), &out));
+    buf_append_u8(&out, 0);
+    assert_string_equal((const char *)out.data, "2026-12-01T10:00:01.500000000Z a <b\n");
+    buf_fini(&out);
+}
+
 /* However it is cut into pieces, the same comes out. */
 static void logs_are_what_was_written(void **state)
 {
@@ -124,6 +141,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(logs_are_what_was_written),
+        cmocka_unit_test(logs_of_docker_are_read),
         cmocka_unit_test(plain_logs_stay_as_they_are),
         cmocka_unit_test(the_last_lines_are_found),
         cmocka_unit_test(the_last_word_is_the_end_of_the_output),

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/view.h"
+#include "kube/json/json.h"
 
 struct parts {
     struct kvs_view time;
@@ -74,10 +75,8 @@ static bool lines_put_time(struct kubelet_log_lines *l, struct kvs_view time, st
     return lines_put(l, view_str(text), to);
 }
 
-/* `line` without its end. */
-static bool lines_take(struct kubelet_log_lines *l, struct kvs_view line, struct buf *to)
+static bool lines_put_parts(struct kubelet_log_lines *l, struct parts p, struct buf *to)
 {
-    struct parts p = parts_of(line);
     bool begins = !l->in_line;
 
     if (is_before(p.time, &l->since)) {
@@ -86,6 +85,29 @@ static bool lines_take(struct kubelet_log_lines *l, struct kvs_view line, struct
     l->in_line = !p.whole;
     return (!l->timestamps || !begins || lines_put_time(l, p.time, to)) &&
            lines_put(l, p.text, to) && (!p.whole || lines_put(l, view_str("\n"), to));
+}
+
+/* `line` without its end. One of Docker's that cannot be read is left out. */
+static bool lines_take(struct kubelet_log_lines *l, struct kvs_view line, struct buf *to)
+{
+    const struct kube_json_limits limits = kube_json_limits_default();
+    yyjson_mut_doc *doc;
+    struct parts p;
+    bool more;
+
+    if (line.len == 0 || *(const char *)line.data != '{') {
+        return lines_put_parts(l, parts_of(line), to);
+    }
+    if (kube_json_read(line, &limits, kube_json_heap(), &doc, NULL) != 0) {
+        return true;
+    }
+    p.time = kube_json_get_str(yyjson_mut_doc_get_root(doc), "time");
+    p.text = kube_json_get_str(yyjson_mut_doc_get_root(doc), "log");
+    p.whole = p.text.len > 0 && ((const char *)p.text.data)[p.text.len - 1] == '\n';
+    p.text.len -= p.whole;
+    more = lines_put_parts(l, p, to);
+    yyjson_mut_doc_free(doc);
+    return more;
 }
 
 bool kubelet_log_lines_feed(struct kubelet_log_lines *l, struct kvs_view bytes, struct buf *to)

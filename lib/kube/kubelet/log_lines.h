@@ -2,6 +2,7 @@
  *
  *     2026-12-01T10:00:00.123456789Z stdout F a whole line
  *     2026-12-01T10:00:00.123456789Z stderr P the first part of a long one, without its end
+ *     {"log":"Docker Engine's form\n","stream":"stdout","time":"2026-12-01T10:00:00.123456789Z"}
  *
  * Pure: bytes in, bytes out. */
 #ifndef KUBE_KUBELET_LOG_LINES_H

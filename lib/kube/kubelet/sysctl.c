@@ -95,8 +95,7 @@ is_allowed(const char *unsafe, yyjson_mut_val *spec, struct kvs_view name, struc
     return true;
 }
 
-/* Names may have slashes in place of dots, as the files have them; those in between swap. */
-static struct kvs_view with_dots(struct kvs_view name, char to[256])
+struct kvs_view kubelet_sysctl_with_dots(struct kvs_view name, char to[256])
 {
     const char *from = name.data;
     const char *first = name.len > 0 ? strpbrk(from, "./") : NULL;
@@ -120,7 +119,7 @@ bool kubelet_sysctls_allow(const char *unsafe, yyjson_mut_val *pod, struct buf *
     while ((item = yyjson_mut_arr_iter_next(&it)) != NULL) {
         char name[256];
 
-        if (!is_allowed(unsafe, spec, with_dots(kube_json_get_str(item, "name"), name), why)) {
+        if (!is_allowed(unsafe, spec, kubelet_sysctl_with_dots(kube_json_get_str(item, "name"), name), why)) {
             return false;
         }
     }

@@ -8,6 +8,8 @@
 #include "base/attr.h"
 #include "base/view.h"
 #include "kube/kubelet/container_hash.h"
+#include "kube/kubelet/print.h"
+#include "kube/kubelet/sysctl.h"
 #include "kube/meta/object_meta.h"
 
 enum { POD_LABELS = 3, CONTAINER_ANNOTATIONS = 4 };
@@ -107,7 +109,14 @@ static int take_sysctls(struct arena *arena, yyjson_mut_val *spec, Cri__LinuxPod
         return KVS_E_NOMEM;
     }
     while ((item = yyjson_mut_arr_iter_next(&iter)) != NULL) {
-        put(to->sysctls, &to->n_sysctls, text_of(item, "name"), text_of(item, "value"));
+        char room[256];
+        struct kvs_view dotted = kubelet_sysctl_with_dots(kube_json_get_str(item, "name"), room);
+        const char *name = kubelet_print(arena, "%.*s", KUBELET_TEXT(dotted)).data;
+
+        if (name == NULL) {
+            return KVS_E_NOMEM;
+        }
+        put(to->sysctls, &to->n_sysctls, name, text_of(item, "value"));
     }
     return 0;
 }
@@ -238,6 +247,7 @@ int cri_container_config(const struct cri_pod *pod,
     }
     c->metadata = (Cri__ContainerMetadata){.name = text_of(container, "name"), .attempt = attempt};
     c->image.image = image != NULL ? image->id : text_of(container, "image");
+    c->image.user_specified_image = text_of(container, "image"); /* CRI-O requires it */
     c->linux.resources = &c->resources;
     c->config = (Cri__ContainerConfig){.metadata = &c->metadata,
                                        .image = &c->image,
