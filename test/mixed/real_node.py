@@ -13,6 +13,7 @@ import tempfile
 import urllib.request
 from typing import NamedTuple
 
+from harness import runtimes
 from harness.control_plane import ControlPlane
 from harness.kube import kubectls
 from harness.processes import wait_until
@@ -103,7 +104,8 @@ def run_apart(command: list[str]) -> int:
     """Runs it with namespaces of its own and a folder (TMPDIR) that goes with it. Returns the exit status."""
     folder = tempfile.mkdtemp(prefix="keelson-node-")
     try:
-        return subprocess.run([*APART, *command], env={**os.environ, "TMPDIR": folder}, check=False).returncode
+        environment = {**os.environ, "TMPDIR": folder, "PATH": runtimes.search_path(folder)}
+        return subprocess.run([*APART, *command], env=environment, check=False).returncode
     finally:
         # Should this process have been interrupted, the last of those inside may still be ending.
         wait_until(lambda: remove_cgroups(os.path.basename(folder)), STEP_S, "the containers' end")

@@ -10,7 +10,8 @@ MASKED = ("/proc/asound /proc/acpi /proc/kcore /proc/keys /proc/latency_stats /p
           "/proc/sched_debug /proc/scsi /sys/firmware /sys/devices/virtual/powercap").split()
 READ_ONLY = "/proc/bus /proc/fs /proc/irq /proc/sys /proc/sysrq-trigger".split()
 APPARMOR = "container.apparmor.security.beta.kubernetes.io/c"
-IDS = "echo $(id -u):$(id -g)"
+MOUNTS = "awk '{print $5, substr($6, 1, 2)}' /proc/self/mountinfo"
+IDS = "echo $(id -u 2>/dev/null):$(id -g 2>/dev/null)"  # busybox dislikes the line that CRI-O adds to /etc/passwd
 
 
 def status(field, pid="self"):
@@ -49,6 +50,10 @@ def node_status(s):
     return json.loads(s.api.must("GET", f"/api/v1/nodes/{s.cluster.nodes[0]}"))["status"]
 
 
+def known_handler(s):
+    return "docker" if s.runtime == "docker" else "runc"
+
+
 def case_users_and_groups(s):
     equal(outputs(s, "image", confined(IDS, "root"), confined(IDS, "number", IMAGE_OF_USER), confined(IDS, "name", IMAGE_OF_NAME),
                   confined(IDS, "zero", IMAGE_OF_USER, runAsUser=0), confined(IDS, "group", runAsGroup=3000),
@@ -61,9 +66,12 @@ def case_users_and_groups(s):
 
 
 def case_group_of_pod_alone(s):
-    if s.is_upstream:
-        raise Skip("Kubernetes gives the sandbox a group without a user, which containerd refuses")
-    equal(s.output("p", confined(IDS, "c", IMAGE_OF_USER), securityContext={"runAsGroup": 8}), "1234:8\n")
+    s.pod("p", confined(IDS, "c", IMAGE_OF_USER), restartPolicy="Never", securityContext={"runAsGroup": 8})
+    if s.is_upstream:  # it gives the sandbox a group without a user
+        s.wait_event("p", "FailedCreatePodSandBox", "without user")
+    else:
+        s.wait_phase("p", "Succeeded")
+        equal(s.logs("p"), "1234:8\n")
 
 
 def case_supplemental_groups(s):
@@ -110,14 +118,18 @@ def case_capabilities_and_privileges(s):
                  "escalates": "0", "stays": "1", "writes": "yes", "reads": "no"})
 
 
-def case_masked_paths_and_privileged(s):
-    mounts = "awk '{print $5, substr($6, 1, 2)}' /proc/self/mountinfo"
-    seen = outputs(s, "p", confined(mounts, "plain", procMount="Default"),
-                   confined(f"{mounts}; mount -t tmpfs none /tmp && echo mounts yes", "privileged", privileged=True))
-    plain, privileged = (dict(line.split() for line in seen[name].splitlines()) for name in ("plain", "privileged"))
-    equal([path for path in MASKED if os.path.exists(path) and path not in plain], [])
-    equal([path for path in READ_ONLY if os.path.exists(path) and plain.get(path) != "ro"], [])
-    equal(([path for path in MASKED + READ_ONLY if path in privileged], privileged["mounts"]), ([], "yes"))
+def case_masked_paths(s):
+    seen = dict(line.split() for line in s.output("p", confined(MOUNTS, "c", procMount="Default")).splitlines())
+    equal([path for path in MASKED if os.path.exists(path) and path not in seen], [])
+    equal([path for path in READ_ONLY if os.path.exists(path) and seen.get(path) != "ro"], [])
+
+
+def case_privileged(s):
+    held = int(s.cluster.on_node(status("CapBnd")), 16)
+    if s.runtime == "cri-o" and held & held + 1:
+        raise Skip("CRI-O asks for all capabilities, and this machine lacks some")
+    text = s.output("p", confined(f"{MOUNTS}; mount -t tmpfs none /tmp", "c", privileged=True))
+    equal([line for line in text.splitlines() if line.split()[0] in MASKED + READ_ONLY], [])
 
 
 def case_seccomp(s):
@@ -198,7 +210,7 @@ def case_host_users(s):
 
 
 def case_runtime_class(s):
-    for name, handler in (("known", "runc"), ("unknown", "no-such-handler")):
+    for name, handler in (("known", known_handler(s)), ("unknown", "no-such-handler")):
         s.apply({"apiVersion": "node.k8s.io/v1", "kind": "RuntimeClass", "metadata": {"name": f"{s.name}-{name}"}, "handler": handler})
     s.pod("unknown", container("true"), runtimeClassName=f"{s.name}-unknown")
     s.pod("deleted", container("true"), runtimeClassName=f"{s.name}-known", schedulingGates=[{"name": "later"}])
@@ -223,11 +235,12 @@ def case_recursive_read_only(s):
     s.cluster.on_node(f"mkdir -p /run/{s.name}/below; mount -t tmpfs none /run/{s.name}/below")
     s.pod("p", *map(writer, ("Disabled", "IfPossible", "Enabled")), restartPolicy="Never", nodeName=s.cluster.nodes[0],
           automountServiceAccountToken=False, volumes=[{"name": "h", "hostPath": {"path": f"/run/{s.name}"}}])
-    equal(outcome("disabled"), ("written", "Disabled"))
+    plain = "refused" if s.runtime == "docker" else "written"  # Docker 25 and later make every read-only mount recursive
+    equal(outcome("disabled"), (plain, "Disabled"))
     if any(not h.get("name") and h["features"]["recursiveReadOnlyMounts"] for h in node_status(s).get("runtimeHandlers", [])):
         equal([outcome("ifpossible"), outcome("enabled")], [("refused", "Enabled")] * 2)
     else:
-        equal(outcome("ifpossible"), ("written", "Disabled"))
+        equal(outcome("ifpossible"), (plain, "Disabled"))
         equal(refusal(s, "p", "enabled"), ("CreateContainerConfigError", "failed to resolve recursive read-only mode: volume \"h\" "
                                            "requested recursive read-only mode, but it is not supported by the runtime"))
 
@@ -253,7 +266,7 @@ def case_texts_are_not_cut_at_nul(s):
     for name, (one, spec) in pods.items():
         s.pod(name, one, restartPolicy="Never", **spec)
     equal(s.output("annotation", container("echo ran"), metadata={"annotations": {"a": "a\0b"}}), "ran\n")
-    for name in pods:
+    for name in list(pods)[:3] if s.is_upstream else pods:  # it leaves the rest to the OCI runtime, and crun cuts them
         s.wait(lambda: any(e["type"] == "Warning" and e["reason"] != "FailedScheduling" and (s.is_upstream or "NUL byte" in e["message"])
                            for e in s.events(name)), f"the refusal of {name}")
         equal(s.container_status(name).get("state", {}).get("terminated", {}).get("reason") == "Completed", False)
@@ -272,7 +285,7 @@ def case_labels_do_not_steer_the_kubelet(s):
 @alone
 def case_filters_survive_a_restart(s):
     """Of the kubelet and then of the container: the sandbox's handler is known again without its RuntimeClass."""
-    s.apply({"apiVersion": "node.k8s.io/v1", "kind": "RuntimeClass", "metadata": {"name": s.name}, "handler": "runc"})
+    s.apply({"apiVersion": "node.k8s.io/v1", "kind": "RuntimeClass", "metadata": {"name": s.name}, "handler": known_handler(s)})
     mounts = [{"name": "v", "mountPath": "/v"}, {"name": "v", "mountPath": "/ro", "readOnly": True, "recursiveReadOnly": "IfPossible"}]
     s.pod("p", {**confined(f"{status('Seccomp')}; until rm /v/end 2>/dev/null; do sleep 0.2; done", "c",
                            seccompProfile={"type": "RuntimeDefault"}), "volumeMounts": mounts},

@@ -35,7 +35,9 @@ def case_credentials_of_node(s):
             s.cluster.restart("kubelet")
 
     write_images(archive, {image: ["sleep", "0"]}, {})
-    # Runtimes use plain HTTP for localhost.
+    # Runtimes use plain HTTP for localhost; containerd 2 has to be told.
+    hosts = f"/etc/containerd/certs.d/localhost:{PORT}"
+    s.cluster.on_node(f"mkdir -p {hosts}; echo '[host.\"http://localhost:{PORT}\"]' >{hosts}/hosts.toml")
     s.pod("relay", container(f"exec nc -ll -p {PORT} -e nc {machine} {PORT}", readinessProbe={
         "tcpSocket": {"port": PORT}, "periodSeconds": 1}), nodeName=node, hostNetwork=True)
     s.create("secrets", {"metadata": {"name": "wrong"}, "type": "kubernetes.io/dockerconfigjson",

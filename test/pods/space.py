@@ -83,6 +83,12 @@ class Space:
         api.must("POST", "/api/v1/namespaces", {"metadata": {"name": name}})
         self.wait(lambda: self.get("serviceaccounts/default") and self.get("configmaps/kube-root-ca.crt"), "the namespace")
 
+    @property
+    def runtime(self) -> str:
+        """containerd, cri-o or docker."""
+        node = json.loads(self.api.must("GET", f"/api/v1/nodes/{self.cluster.nodes[0]}"))
+        return str(node["status"]["nodeInfo"]["containerRuntimeVersion"]).split(":", maxsplit=1)[0]
+
     def kubectl(self, *arguments: str, stdin: str | None = None, check: bool = True) -> str:
         return self.cluster.kubectl(f"--namespace={self.name}", *arguments, stdin=stdin, check=check)
 
