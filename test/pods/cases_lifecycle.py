@@ -86,7 +86,7 @@ def case_readiness_gates(s):
 def case_termination_messages(s):
     write = "printf '{}' >/dev/termination-log; exit 1".format
     s.pod("p", container(write(r"caf\351\0!"), "raw"), container(write("%04000d"), "long"),
-          container(r"for i in $(seq 1500); do printf '\303\244'; done; echo; exit 1", "cut", terminationMessagePolicy="FallbackToLogsOnError"),
+          container(r"echo $(printf '\303\244%.0s' $(seq 1500)); exit 1", "cut", terminationMessagePolicy="FallbackToLogsOnError"),
           container("echo x >/tmp/why", "path", terminationMessagePath="/tmp/why"), restartPolicy="Never")
     messages = {item["name"]: item["state"]["terminated"]["message"] for item in s.wait_phase("p", "Failed")["containerStatuses"]}
     equal(list(messages), ["cut", "long", "path", "raw"])  # sorted by name
@@ -216,10 +216,13 @@ def case_deletion_ends_post_start_hook(s):
 def case_containers_that_cannot_start(s):
     s.pod("command", {**container(""), "command": ["/absent"]}, restartPolicy="Never")
     s.pod("image", {"name": "c", "image": "pods.test/Capital:1"})
+    wait_waiting(s, "image", "InvalidImageName")
+    if s.runtime == "cri-o":  # it looks for the command when it creates the container
+        wait_waiting(s, "command", "CreateContainerError")
+        return
     status = s.wait_phase("command", "Failed")["containerStatuses"][0]
     end = status["state"]["terminated"]
     equal((end["reason"], end["exitCode"], end["message"].startswith("rpc error"), status["imageID"] != ""), ("StartError", 128, False, True))
-    wait_waiting(s, "image", "InvalidImageName")
 
 
 def case_active_deadline(s):

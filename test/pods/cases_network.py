@@ -8,7 +8,7 @@ import urllib.request
 
 from harness import network
 from harness.started import run
-from space import alone, container, equal
+from space import Skip, alone, container, equal
 
 WEB = "echo reached >/tmp/index.html; exec httpd -f -p 80 -h /tmp"
 
@@ -59,6 +59,8 @@ def case_host_port_answers_and_goes(s):
 
 
 def case_host_port_on_one_host_ip(s):
+    if s.runtime == "cri-o":
+        raise Skip("CRI-O maps host ports itself, and not those of the loopback")
     web(s, "p", nodeName=s.cluster.nodes[0], container={"ports": [{"containerPort": 80, "hostPort": 18081, "hostIP": "127.0.0.1"}]})
     s.wait(lambda: "reached" in s.cluster.on_node("busybox wget -qO- http://127.0.0.1:18081/", check=False), "an answer")
     equal(status_of(s.status("p")["hostIP"], 18081), 0)

@@ -90,7 +90,8 @@ def case_exec_probes(s):
     wait_container_ready(s, "variable")
     if not s.is_upstream:  # it loses this event
         s.wait_event("p", "Unhealthy", "Readiness probe failed: caf\ufffd")
-    s.wait_event("p", "Unhealthy", 'Readiness probe failed: command timed out: "sleep 30" timed out after 1s')
+    detail = "" if s.runtime == "cri-o" else ': "sleep 30" timed out after 1s'  # CRI-O gives it as the command's output
+    s.wait_event("p", "Unhealthy", f"Readiness probe failed: command timed out{detail}")
 
 
 def case_liveness_kill_is_no_success(s):
