@@ -83,7 +83,7 @@ int folder_write(const char *path, mode_t mode, struct kvs_view text, struct kvs
 
 static bool read_part(const char *path, bool end, size_t most, struct buf *to)
 {
-    int fd = open(path, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
+    int fd = open(path, O_RDONLY | O_CLOEXEC | (end ? O_NOFOLLOW : 0));
     uint8_t *at = fd >= 0 ? buf_reserve(to, most) : NULL;
     ssize_t n;
 

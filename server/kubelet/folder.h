@@ -25,7 +25,7 @@ folder_write(const char *path, mode_t mode, struct kvs_view text, struct kvs_err
 
 /* Appends at most `most` bytes. False: it cannot be read. */
 bool folder_read(const char *path, size_t most, struct buf *to);
-/* Likewise, the last ones. */
+/* Likewise, the last ones. For files that containers write, so it follows no symbolic link. */
 bool folder_read_end(const char *path, size_t most, struct buf *to);
 
 /* Detaches all mounts at and below `path`. False: some remain, or that cannot be told. */

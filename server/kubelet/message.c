@@ -1,6 +1,8 @@
 /* The last word of a container that has ended, for its status: what it left in the file that it has
  * for that, or the end of its output if it failed and its pod wants that. */
+#include <limits.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/attr.h"
@@ -20,11 +22,12 @@ static bool wants_output(const struct pod *p, int container, const Cri__Containe
 static void read_output(const struct pod *p, const char *name, unsigned attempt, struct buf *to)
 {
     char path[PATH_BYTES];
+    char real[PATH_MAX]; /* with Docker the log is a link to its own file */
     struct buf log;
 
     buf_init(&log);
     rotation_path(p, name, attempt, path);
-    if (folder_read_end(path, LOG_END_BYTES, &log)) {
+    if (realpath(path, real) != NULL && folder_read_end(real, LOG_END_BYTES, &log)) {
         kubelet_log_lines_last(buf_view(&log), OUTPUT_LINES, OUTPUT_MAX, to);
     }
     buf_fini(&log);

@@ -30,7 +30,7 @@ def case_credentials_of_node(s):
         s.pod(name, {"name": "c", "image": image, "imagePullPolicy": "Always"}, nodeName=node, restartPolicy="Never", **spec)
 
     def put(name, content):
-        s.cluster.on_node(f"echo '{json.dumps(content)}' >/var/lib/kubelet/{name}")
+        s.cluster.on_node(f"echo '{json.dumps(content)}' >/run/{name}; ln -sf /run/{name} /var/lib/kubelet/")
         if s.is_upstream:  # it keeps what it has read for five minutes
             s.cluster.restart("kubelet")
 

@@ -49,6 +49,16 @@ def case_cluster_names_resolve(s):
     wait_for_name(s, "p", "kubernetes.default.svc.cluster.local", "10.96.0.1")
 
 
+@alone
+def case_resolv_conf_may_be_a_link(s):
+    """As with systemd-resolved."""
+    s.cluster.on_node("mv /etc/resolv.conf /etc/resolv.kept; echo nameserver 192.0.2.53 >/run/resolv.conf; ln -s /run/resolv.conf /etc")
+    try:
+        equal(s.output("p", container("cat /etc/resolv.conf"), dnsPolicy="Default", nodeName=s.cluster.nodes[0]), "nameserver 192.0.2.53\n")
+    finally:
+        s.cluster.on_node("mv /etc/resolv.kept /etc/resolv.conf")
+
+
 def case_host_port_answers_and_goes(s):
     web(s, "p", container={"ports": [{"containerPort": 80, "hostPort": 18080}]})
     node = s.status("p")["hostIP"]
