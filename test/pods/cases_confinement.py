@@ -125,9 +125,7 @@ def case_masked_paths(s):
 
 
 def case_privileged(s):
-    held = int(s.cluster.on_node(status("CapBnd")), 16)
-    if s.runtime == "cri-o" and held & held + 1:
-        raise Skip("CRI-O asks for all capabilities, and this machine lacks some")
+    s.need_privileged()
     text = s.output("p", confined(f"{MOUNTS}; mount -t tmpfs none /tmp", "c", privileged=True))
     equal([line for line in text.splitlines() if line.split()[0] in MASKED + READ_ONLY], [])
 

@@ -169,6 +169,7 @@ def case_finished_pod_frees_its_volumes(s):
 def case_mounts_of_containers_are_not_emptied(s):
     if s.is_upstream:
         raise Skip("Kubernetes' kubelet deletes through such a mount")
+    s.need_privileged()
     top = f"/var/lib/{s.name}"
     s.cluster.on_node(f"mkdir -p {top}/inner; echo rows >{top}/db; mount -t tmpfs none {top}/inner; echo more >{top}/inner/db")
     mounts = [at("e", mountPropagation="Bidirectional"), at("h", mountPropagation="Bidirectional")]

@@ -89,6 +89,12 @@ class Space:
         node = json.loads(self.api.must("GET", f"/api/v1/nodes/{self.cluster.nodes[0]}"))
         return str(node["status"]["nodeInfo"]["containerRuntimeVersion"]).split(":", maxsplit=1)[0]
 
+    def need_privileged(self) -> None:
+        """Skips the case if privileged containers cannot run."""
+        held = int(self.cluster.on_node("grep CapBnd /proc/self/status").split()[1], 16)
+        if self.runtime == "cri-o" and held & (held + 1):
+            raise Skip("CRI-O gives privileged containers all capabilities, and this machine lacks some")
+
     def kubectl(self, *arguments: str, stdin: str | None = None, check: bool = True) -> str:
         return self.cluster.kubectl(f"--namespace={self.name}", *arguments, stdin=stdin, check=check)
 
