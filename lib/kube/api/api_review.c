@@ -7,6 +7,7 @@
 #include "kube/api/api_audit.h"
 #include "kube/api/api_auth.h"
 #include "kube/api/api_decide.h"
+#include "kube/kinds/unsupported.h"
 
 struct review {
     struct api_call *call;
@@ -119,12 +120,34 @@ review_texts(struct review *r, yyjson_mut_val *list, const struct kvs_view **ret
     return 0;
 }
 
+static int review_extra(struct review *r, struct kube_user *user)
+{
+    yyjson_mut_val *map = kube_json_get(r->spec, "extra");
+    yyjson_mut_obj_iter iter = yyjson_mut_obj_iter_with(map);
+    struct kube_user_extra *extra =
+        arena_calloc(r->call->arena, yyjson_mut_obj_size(map) + 1, sizeof *extra);
+    yyjson_mut_val *key;
+    int err = extra == NULL ? KVS_E_NOMEM : 0;
+
+    user->extra = extra;
+    while (err == 0 && (key = yyjson_mut_obj_iter_next(&iter)) != NULL) {
+        struct kube_user_extra *one = &extra[user->n_extra++];
+
+        one->key = kube_json_str(key);
+        err = review_texts(r, yyjson_mut_obj_iter_get_val(key), &one->values, &one->n_values);
+    }
+    return err;
+}
+
 static int review_access_of(struct review *r)
 {
     struct kube_user user = {.name = kube_json_get_str(r->spec, "user"),
                              .uid = kube_json_get_str(r->spec, "uid")};
     int err = review_texts(r, kube_json_get(r->spec, "groups"), &user.groups, &user.n_groups);
 
+    if (err == 0) {
+        err = review_extra(r, &user);
+    }
     if (err != 0) {
         return err;
     }
@@ -308,6 +331,7 @@ static int review_run(struct review *r, int (*fill)(struct review *r))
         return err;
     }
     api_audit_heard(r->call, q->object);
+    kube_warn_unsupported(r->call->route.resource, q->object, NULL, &q->warnings);
     r->doc = q->doc;
     r->spec = kube_json_get(q->object, "spec");
     r->status = yyjson_mut_obj(q->doc);

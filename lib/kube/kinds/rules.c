@@ -8,6 +8,7 @@
 #include "kube/json/tree.h"
 #include "kube/custom/custom.h"
 #include "kube/kinds/strategy.h"
+#include "kube/kinds/unsupported.h"
 #include "kube/meta/condition.h"
 #include "kube/meta/field_error.h"
 #include "kube/meta/meta_validate.h"
@@ -160,6 +161,9 @@ static int rules_warn(struct kube_rules *rules, yyjson_mut_val *object, yyjson_m
     change.old = old;
     if (rules->warnings != NULL) {
         kube_strategy_warn(&change, object, rules->warnings);
+    }
+    if (rules->warnings != NULL && change.sub == KUBE_SUB_NONE) {
+        kube_warn_unsupported(change.resource, object, old, rules->warnings);
     }
     return rules->warnings != NULL && rules->warnings->failed ? KVS_E_NOMEM : 0;
 }
