@@ -12,6 +12,7 @@
 #include "kube/api/api_usage_ask.h"
 #include "kube/api/gzip.h"
 #include "kube/api/warning.h"
+#include "kube/custom/custom.h"
 
 /* As kube-apiserver: below, it is not worth the client's time. */
 enum { GZIP_LEAST_BYTES = 128 * 1024 };
@@ -135,6 +136,26 @@ void api_drop(struct api_call *c)
     rpc_fail(c->call, RPC_CANCELED, NULL);
 }
 
+/* Sets the field that says that the request's version of a custom resource is deprecated. Returns
+ * how many it has set: 0 or 1. */
+static size_t reply_deprecation(struct api_call *c, struct rpc_http_field *field)
+{
+    const struct kube_resource *resource = c->route.resource;
+    const char *values[KUBE_WARNINGS_MAX];
+    const char *text;
+
+    if (resource == NULL || resource->custom == NULL) {
+        return 0;
+    }
+    text = kube_defined_of(resource)->warning;
+    if (text == NULL ||
+        kube_warnings_print(view_make(text, strlen(text) + 1), c->arena, values) == 0) {
+        return 0;
+    }
+    *field = (struct rpc_http_field){"warning", values[0]};
+    return 1;
+}
+
 void api_reply(struct api_call *c,
                unsigned code,
                const char *type,
@@ -143,6 +164,7 @@ void api_reply(struct api_call *c,
                struct buf *body)
 {
     struct rpc_http_field all[RPC_HTTP_FIELDS_MAX];
+    size_t n = n_fields < RPC_HTTP_FIELDS_MAX ? reply_deprecation(c, all) : 0;
 
     if (body->failed) {
         buf_fini(body);
@@ -150,14 +172,17 @@ void api_reply(struct api_call *c,
         return;
     }
     api_count(c, code);
-    if (n_fields + ARRAY_LEN(gzip_fields) <= RPC_HTTP_FIELDS_MAX &&
+    if (n + n_fields + ARRAY_LEN(gzip_fields) <= RPC_HTTP_FIELDS_MAX &&
         reply_takes_gzip(c, body->len) && reply_compress(body)) {
-        memcpy(all, gzip_fields, sizeof gzip_fields);
+        memcpy(all + n, gzip_fields, sizeof gzip_fields);
+        n += ARRAY_LEN(gzip_fields);
+    }
+    if (n > 0) {
         if (n_fields > 0) {
-            memcpy(all + ARRAY_LEN(gzip_fields), fields, n_fields * sizeof *fields);
+            memcpy(all + n, fields, n_fields * sizeof *fields);
         }
         fields = all;
-        n_fields += ARRAY_LEN(gzip_fields);
+        n_fields += n;
     }
     rpc_http_reply(c->call, code, type, fields, n_fields, buf_take(body));
 }
@@ -352,8 +377,9 @@ void api_begin(struct api_call *c,
                uint64_t bytes,
                const struct rpc_stream_ops *ops)
 {
-    struct rpc_http_field fields[] = {
-        {"cache-control", "no-cache, private"}, gzip_fields[0], gzip_fields[1]};
+    struct rpc_http_field fields[2 + ARRAY_LEN(gzip_fields)] = {
+        {"cache-control", "no-cache, private"}};
+    size_t n = 1 + reply_deprecation(c, &fields[1]);
 
     c->has_begun = true;
     buf_init(&c->indented);
@@ -362,7 +388,11 @@ void api_begin(struct api_call *c,
     if (reply_takes_gzip(c, bytes)) {
         c->gzip = gzip_new(); /* without memory for it: as it is */
     }
-    rpc_http_begin(c->call, 200, type, fields, c->gzip == NULL ? 1 : ARRAY_LEN(fields), ops);
+    if (c->gzip != NULL) {
+        memcpy(fields + n, gzip_fields, sizeof gzip_fields);
+        n += ARRAY_LEN(gzip_fields);
+    }
+    rpc_http_begin(c->call, 200, type, fields, n, ops);
 }
 
 /* Through gzip, if that is on. */
