@@ -7,7 +7,7 @@ const struct flag del_flags[] = {
     {NULL, "prefix", FLAG_BOOL, NULL, "false", "delete keys with matching prefix"},
     {NULL, "from-key", FLAG_BOOL, NULL, "false", "delete keys that are equal or greater bytewise"},
     {NULL, "prev-kv", FLAG_BOOL, NULL, "false", "return deleted key-value pairs"},
-    {NULL, "range", FLAG_BOOL, NULL, "false", "delete the range [key, range_end)"},
+    {NULL, "range", FLAG_NO_EFFECT_BOOL, NULL, "true", "delete the range [key, range_end)"},
     FLAG_END,
 };
 

@@ -44,7 +44,6 @@ struct arguments {
     uint32_t autoscaler_downscale_ms;
     uint32_t autoscaler_cpu_initialization_ms;
     uint32_t autoscaler_readiness_delay_ms;
-    uint32_t monitor_period_ms;
     uint32_t monitor_grace_ms;
     uint32_t startup_grace_ms;
     uint32_t lease_ms;
@@ -164,7 +163,7 @@ static int main_parse(struct arguments *a, int argc, char **argv, struct kvs_err
          "key of --cluster-signing-cert-file"},
         {NULL, "cluster-signing-duration", FLAG_STRING, &a->signing_duration, "8760h",
          "maximum validity of signed certificates"},
-        {NULL, "node-monitor-period", FLAG_DURATION_MS, &a->monitor_period_ms, "5s",
+        {NULL, "node-monitor-period", FLAG_NO_EFFECT, NULL, "5s",
          "accepted for compatibility; nodes are checked every 5 s"},
         {NULL, "node-monitor-grace-period", FLAG_DURATION_MS, &a->monitor_grace_ms, "40s",
          "how long a node may be silent before it is marked unreachable"},
@@ -402,7 +401,6 @@ int main(int argc, char **argv)
                           .autoscaler_downscale_ms = 300000,
                           .autoscaler_cpu_initialization_ms = 300000,
                           .autoscaler_readiness_delay_ms = 30000,
-                          .monitor_period_ms = 5000,
                           .monitor_grace_ms = 40000,
                           .startup_grace_ms = 60000,
                           .lease_ms = 15000,

@@ -36,7 +36,7 @@ struct field {
 static const struct field fields[] = {
     {"address", GUARD, TEXT, ""},
     {"allowedUnsafeSysctls", USED, LIST, ""},
-    {"apiVersion", USED, TEXT, ""},
+    {"apiVersion", IGNORED, TEXT, "\"kubelet.config.k8s.io/v1beta1\""},
     {"authentication", GUARD, OBJECT, ""},
     {"authentication.anonymous", GUARD, OBJECT, ""},
     {"authentication.anonymous.enabled", GUARD, BOOL, ""},
