@@ -378,7 +378,7 @@ static void node_reported(void *ctx, const struct kube_call *call)
         next_ms = exists || n->report_again ? 1 : next_look_ms(k);
     } else if (call->code == 404) {
         n->registered = false; /* somebody has deleted it */
-        next_ms = 1;
+        next_ms = k->settings.register_node ? 1 : RETRY_MS;
     } else if (call->status != 0 && !n->registered) {
         next_ms = FIRST_LOOKS_MS; /* the API server may be starting, too */
     } else {
