@@ -1,8 +1,11 @@
 """The kubelet's settings, as far as they show without a container runtime. Each is given in the file, and then as a flag."""
 import os
+import pathlib
+import socket
 import subprocess
 
 from harness.bench import Skipped, listens
+from harness.kube import STEP_S
 from harness.processes import free_ports
 
 TUNABLES = {"vm/overcommit_memory": 1, "vm/panic_on_oom": 0, "kernel/panic": 10, "kernel/panic_on_oops": 1,
@@ -192,3 +195,45 @@ def case_feature_gates(b):
     b.server.call("DELETE", "/apis/certificates.k8s.io/v1/certificatesigningrequests")
     start(b, flags=["--rotate-server-certificates"])
     b.until(requests, "the request of the flag")
+
+
+def case_soft_eviction(b):
+    """The pressure is reported at once, and acted on after the grace period."""
+    config = {"evictionSoft": {"memory.available": "99%"}, "evictionSoftGracePeriod": {"memory.available": "1s"}}
+    flags = ["--eviction-soft=memory.available<99%", "--eviction-soft-grace-period=memory.available=1s"]
+    for how in ({"config": config}, {"flags": flags}):
+        start(b, **how)
+        b.until(lambda: condition(b, "MemoryPressure")["status"] == "True", "the pressure")
+        b.until(lambda: any(event["reason"] == "EvictionThresholdMet" and event["involvedObject"]["name"] == b.node
+                            for event in b.get("/api/v1/namespaces/default/events")["items"]), "the end of the grace period")
+
+
+def case_without_registration(b):
+    """It reports to a node that somebody else creates. The server's log tells when it has tried."""
+    for how in ({"config": {"registerNode": False}}, {"flags": ["--register-node=false"]}):
+        start(b, **how)
+        b.until(lambda: f"/nodes/{b.node}/status" in pathlib.Path(b.server.log).read_text(encoding="utf-8"), "a report")
+        assert b.server.call("POST", "/api/v1/nodes", {"metadata": {"name": b.node}})[0] == 201
+        b.until(lambda: node_of(b)["status"].get("conditions"), "its report")
+
+
+def case_runtime_endpoint(b):
+    in_file, in_flag = f"{b.folder}/file.sock", f"{b.folder}/flag.sock"
+    for path, how in ((in_file, {"config": {"containerRuntimeEndpoint": f"unix://{in_file}"}}),
+                      (in_flag, {"flags": [f"--container-runtime-endpoint=unix://{in_flag}"]})):
+        with socket.socket(socket.AF_UNIX) as runtime:
+            runtime.bind(path)
+            runtime.listen()
+            runtime.settimeout(STEP_S)
+            start(b, **how)
+            runtime.accept()[0].close()
+        node_of(b)
+
+
+def case_static_pods(b):
+    for number, how in enumerate(({"config": {"staticPodPath": f"{b.folder}/0"}},
+                                  {"flags": [f"--pod-manifest-path={b.folder}/1"]})):
+        b.write(f"{number}/pod.json", {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "own"},
+                                       "spec": {"containers": [{"name": "c", "image": "i"}]}})
+        start(b, **how)
+        b.until(lambda: b.get(f"/api/v1/namespaces/default/pods/own-{b.node}"), "the mirror pod")
