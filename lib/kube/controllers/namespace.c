@@ -41,6 +41,7 @@ struct remaining {
 };
 
 struct content {
+    int64_t deleted_s; /* the namespace's deletionTimestamp */
     struct remaining *resources;
     size_t n_resources;
     struct remaining *finalizers;
@@ -78,6 +79,19 @@ static void content_add_finalizer(struct control_sync *s, struct content *c, str
     c->finalizers[c->n_finalizers++] = (struct remaining){name, 1};
 }
 
+/* The namespace may have gone and come back without its cache showing that yet. What was created
+ * since its deletion is left alone until the cache has caught up. */
+static bool
+content_is_ours(struct control_sync *s, const struct content *c, const struct kube_item *item)
+{
+    struct kube_cache *namespaces = control_cache(s->control, "namespaces");
+
+    return item->revision <= namespaces->revision ||
+           kube_json_get_time(kube_meta_get(control_read(s, item)), "creationTimestamp") <
+               c->deleted_s ||
+           control_has_seen(s, namespaces, item->revision);
+}
+
 static void content_add(struct control_sync *s,
                         struct content *c,
                         const struct kube_resource *r,
@@ -88,8 +102,10 @@ static void content_add(struct control_sync *s,
 
     c->n_objects++;
     if (!item->is_deleting) {
-        (void)control_delete(s, control_name(r), item->namespace, item->name, item->uid, -1,
-                             "Background");
+        if (content_is_ours(s, c, item)) {
+            (void)control_delete(s, control_name(r), item->namespace, item->name, item->uid, -1,
+                                 "Background");
+        }
         c->is_changing = true;
         return;
     }
@@ -120,10 +136,11 @@ static struct kvs_view resource_title(struct control_sync *s, const struct kube_
 }
 
 /* Deletes what is not being deleted yet, and counts what is still there. */
-static struct content content_delete(struct control_sync *s, struct kvs_view namespace)
+static struct content content_delete(struct control_sync *s, yyjson_mut_val *namespace)
 {
-    const struct control_filter filter = {.namespace = namespace};
-    struct content c = {0};
+    const struct control_filter filter = {.namespace = kube_meta_name(namespace)};
+    struct content c = {.deleted_s =
+                            kube_json_get_time(kube_meta_get(namespace), "deletionTimestamp")};
     const struct kube_resource *r;
     size_t n_resources = 0;
     size_t at = 0;
@@ -412,7 +429,7 @@ static void namespace_sync(struct control_sync *s, struct kvs_view name)
     if (s->edit.failed || namespace_waits(s, name, object)) {
         return;
     }
-    content = content_delete(s, name);
+    content = content_delete(s, object);
     if (content.n_objects == 0) {
         content_check(s, &content, item);
     }
