@@ -208,8 +208,8 @@ struct control_effect *control_patch(struct control_sync *s,
                                      struct kvs_view namespace,
                                      struct kvs_view name,
                                      yyjson_mut_val *patch);
-/* Deletes the object that has `uid`, whatever has changed in it: for pods, whose status changes all
- * the time. `grace_s` -1: the object's own; `propagation` NULL: default. */
+/* Deletes the object that has `uid`, whatever has changed in it. `grace_s` -1: the object's own;
+ * `propagation` NULL: default. */
 struct control_effect *control_delete(struct control_sync *s,
                                       const char *resource,
                                       struct kvs_view namespace,

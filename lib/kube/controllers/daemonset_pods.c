@@ -105,7 +105,7 @@ static bool step_carry_out(struct daemon_step *step)
     for (size_t i = 0; i < step->n_remove && i < DAEMON_BURST && !s->edit.failed; i++) {
         const struct kube_item *item = step->remove[i]->item;
 
-        e = control_delete(s, "pods", namespace, item->name, item->uid, -1, NULL);
+        e = control_delete_unchanged(s, "pods", item, NULL);
         control_event_done(s, e, d->object, "SuccessfulDelete",
                            sync_print(s, "Deleted pod: %.*s", PRINT_VIEW(item->name)).data);
         control_event_failed(s, e, d->object, "FailedDelete", "Error deleting: %M");

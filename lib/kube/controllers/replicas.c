@@ -83,8 +83,7 @@ static void replicas_delete(struct replicas *r, size_t n)
     }
     for (size_t i = 0; i < n && i < REPLICAS_BURST && !s->edit.failed; i++) {
         const struct kube_item *item = r->pods[i].item;
-        struct control_effect *e =
-            control_delete(s, "pods", item->namespace, item->name, item->uid, -1, NULL);
+        struct control_effect *e = control_delete_unchanged(s, "pods", item, NULL);
 
         control_event_done(s, e, r->object, "SuccessfulDelete",
                            sync_print(s, "Deleted pod: %.*s", PRINT_VIEW(item->name)).data);

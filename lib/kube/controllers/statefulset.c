@@ -143,7 +143,9 @@ static bool statefulset_settle(struct statefulset *set, const struct pod *pod, i
     if (pod->phase == POD_PENDING && !pod->item->is_deleting) {
         (void)statefulset_create_claims(set, ordinal); /* Somebody has deleted them. */
     }
-    (void)statefulset_mend_pod(set, pod, ordinal);
+    if (statefulset_mend_pod(set, pod, ordinal)) {
+        return false;
+    }
     return !pod->item->is_deleting && pod_serves(set, pod);
 }
 

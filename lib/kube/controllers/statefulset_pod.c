@@ -284,7 +284,7 @@ void statefulset_delete_pod(struct statefulset *set, const struct pod *pod)
     const struct kube_item *item = pod->item;
     struct control_effect *e;
 
-    e = control_delete(s, "pods", item->namespace, item->name, item->uid, -1, NULL);
+    e = control_delete_unchanged(s, "pods", item, NULL);
     control_event_done(s, e, set->object, "SuccessfulDelete",
                        pod_event(set, "delete", item->name, "successful").data);
     control_event_failed(s, e, set->object, "FailedDelete",
