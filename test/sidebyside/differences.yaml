@@ -46,3 +46,8 @@
   lines:
   - 'PersistentVolumeClaim/d-db-1 metadata.ownerReferences: real .*uid of db-1 .*, ours null'
   - 'only ours: event StatefulSet/db Normal SuccessfulUpdate: update Pod db-1 .*'
+
+- reason: A new budget may be seen before its pods, which come by another watch.
+  scenarios: ['budget_*']
+  sometimes: true
+  lines: ['only ours: event PodDisruptionBudget/\w+ Normal NoPods: .*']
