@@ -50,10 +50,6 @@ def node_status(s):
     return json.loads(s.api.must("GET", f"/api/v1/nodes/{s.cluster.nodes[0]}"))["status"]
 
 
-def known_handler(s):
-    return "docker" if s.runtime == "docker" else "runc"
-
-
 def case_users_and_groups(s):
     equal(outputs(s, "image", confined(IDS, "root"), confined(IDS, "number", IMAGE_OF_USER), confined(IDS, "name", IMAGE_OF_NAME),
                   confined(IDS, "zero", IMAGE_OF_USER, runAsUser=0), confined(IDS, "group", runAsGroup=3000),
@@ -208,7 +204,7 @@ def case_host_users(s):
 
 
 def case_runtime_class(s):
-    for name, handler in (("known", known_handler(s)), ("unknown", "no-such-handler")):
+    for name, handler in (("known", s.handler), ("unknown", "no-such-handler")):
         s.apply({"apiVersion": "node.k8s.io/v1", "kind": "RuntimeClass", "metadata": {"name": f"{s.name}-{name}"}, "handler": handler})
     s.pod("unknown", container("true"), runtimeClassName=f"{s.name}-unknown")
     s.pod("deleted", container("true"), runtimeClassName=f"{s.name}-known", schedulingGates=[{"name": "later"}])
@@ -283,7 +279,7 @@ def case_labels_do_not_steer_the_kubelet(s):
 @alone
 def case_filters_survive_a_restart(s):
     """Of the kubelet and then of the container: the sandbox's handler is known again without its RuntimeClass."""
-    s.apply({"apiVersion": "node.k8s.io/v1", "kind": "RuntimeClass", "metadata": {"name": s.name}, "handler": known_handler(s)})
+    s.apply({"apiVersion": "node.k8s.io/v1", "kind": "RuntimeClass", "metadata": {"name": s.name}, "handler": s.handler})
     mounts = [{"name": "v", "mountPath": "/v"}, {"name": "v", "mountPath": "/ro", "readOnly": True, "recursiveReadOnly": "IfPossible"}]
     s.pod("p", {**confined(f"{status('Seccomp')}; until rm /v/end 2>/dev/null; do sleep 0.2; done", "c",
                            seccompProfile={"type": "RuntimeDefault"}), "volumeMounts": mounts},

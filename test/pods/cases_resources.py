@@ -16,7 +16,7 @@ def wants(cpu, mebibytes):
 
 def case_pod_limits(s):
     """The sidecar counts with the init container after it, and with the main one."""
-    s.apply({"apiVersion": "node.k8s.io/v1", "kind": "RuntimeClass", "metadata": {"name": s.name}, "handler": "runc",
+    s.apply({"apiVersion": "node.k8s.io/v1", "kind": "RuntimeClass", "metadata": {"name": s.name}, "handler": s.handler,
              "overhead": {"podFixed": {"cpu": "10m", "memory": "1Mi"}}})
     first = [container(SLEEP, "side", restartPolicy="Always", resources=wants(50, 20)),
              container("true", "init", resources=wants(50, 100))]

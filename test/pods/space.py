@@ -89,6 +89,11 @@ class Space:
         node = json.loads(self.api.must("GET", f"/api/v1/nodes/{self.cluster.nodes[0]}"))
         return str(node["status"]["nodeInfo"]["containerRuntimeVersion"]).split(":", maxsplit=1)[0]
 
+    @property
+    def handler(self) -> str:
+        """A runtime handler that the nodes have."""
+        return "docker" if self.runtime == "docker" else "runc"
+
     def need_privileged(self) -> None:
         """Skips the case if privileged containers cannot run."""
         held = int(self.cluster.on_node("grep CapBnd /proc/self/status").split()[1], 16)
