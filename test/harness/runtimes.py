@@ -2,7 +2,7 @@
 
     containerd   containerd, containerd-shim-runc-v2, ctr
     CRI-O        crio, pinns, conmon, skopeo
-    Docker       cri-dockerd, dockerd, docker, and those of containerd
+    Docker       cri-dockerd, dockerd, docker, socat (for port-forward), and those of containerd
 
 Nodes start `containerd` and load images with `ctr`. For the other runtimes this file stands in for both: it starts the runtime on
 containerd's socket, with the folders and the pause image of containerd's configuration.
@@ -127,8 +127,9 @@ def _to_docker_archive(oci: bytes, path: str) -> list[str]:
 
     images = {image["annotations"]["io.containerd.image.name"]: json.loads(files[blob(image)])
               for image in json.loads(files["index.json"])["manifests"]}
-    files["manifest.json"] = json.dumps([{"RepoTags": [name], "Config": blob(image["config"]), "Layers": list(map(blob, image["layers"]))}
-                                         for name, image in images.items()]).encode()
+    files["manifest.json"] = json.dumps([
+        {"RepoTags": [name], "Config": blob(image["config"]), "Layers": [blob(layer) for layer in image["layers"]]}
+        for name, image in images.items()]).encode()
     with tarfile.open(path, "w") as tar:
         for name, data in files.items():
             member = tarfile.TarInfo(name)
@@ -146,7 +147,8 @@ def _import(runtime: str, source: str) -> None:
         with open(STORAGE, encoding="utf-8") as storage:
             store = f"containers-storage:[overlay@{storage.read()}+/run/containers/storage]"
         for name in names:
-            subprocess.run(["skopeo", "--insecure-policy", "copy", f"docker-archive:{archive.name}:{name}", store + name], check=True)
+            subprocess.run(["skopeo", "--insecure-policy", "copy", f"docker-archive:{archive.name}:{name}", store + name],
+                           check=True)
 
 
 def _stand_in(folder: str, program: str, *arguments: str) -> None:

@@ -95,7 +95,8 @@ def case_run_as_non_root(s):
                 restartPolicy="Never", securityContext={"runAsNonRoot": True})["metadata"]["uid"]
     for name, why in (("root", "container has runAsNonRoot and image will run as root"),
                       ("zero", "container's runAsUser breaks non-root policy"),
-                      ("name", "container has runAsNonRoot and image has non-numeric user (nobody), cannot verify user is non-root")):
+                      ("name", "container has runAsNonRoot and image has non-numeric user (nobody), "
+                               "cannot verify user is non-root")):
         equal(refusal(s, "p", name), ("CreateContainerConfigError", f'{why} (pod: "p_{s.name}({uid})", container: {name})'))
     s.wait(lambda: all("terminated" in s.container_status("p", name)["state"] for name in ("number", "exempt")), "the others")
     equal((s.logs("p", "number"), s.logs("p", "exempt")), ("1234:0\n", "0:0\n"))
@@ -139,9 +140,10 @@ def case_seccomp(s):
 
 def case_seccomp_profile_of_node(s):
     def under(profile):
-        return confined("mkdir /tmp/x 2>/dev/null || echo confined", "c", seccompProfile={"type": "Localhost", "localhostProfile": profile})
+        return confined("mkdir /tmp/x 2>/dev/null || echo confined", "c",
+                        seccompProfile={"type": "Localhost", "localhostProfile": profile})
 
-    s.cluster.on_node(f"mkdir -p /var/lib/kubelet/seccomp/a; echo '{json.dumps(NO_MKDIR)}' >/var/lib/kubelet/seccomp/a/no-mkdir.json")
+    s.cluster.on_node(f"cd /var/lib/kubelet; mkdir -p seccomp/a; echo '{json.dumps(NO_MKDIR)}' >seccomp/a/no-mkdir.json")
     s.pod("missing", under("a/missing.json"))
     equal(s.output("p", under("a/no-mkdir.json"), nodeName=s.cluster.nodes[0]), "confined\n")
     reason, message = refusal(s, "missing")
@@ -205,7 +207,8 @@ def case_host_users(s):
 
 def case_runtime_class(s):
     for name, handler in (("known", s.handler), ("unknown", "no-such-handler")):
-        s.apply({"apiVersion": "node.k8s.io/v1", "kind": "RuntimeClass", "metadata": {"name": f"{s.name}-{name}"}, "handler": handler})
+        s.apply({"apiVersion": "node.k8s.io/v1", "kind": "RuntimeClass", "metadata": {"name": f"{s.name}-{name}"},
+                 "handler": handler})
     s.pod("unknown", container("true"), runtimeClassName=f"{s.name}-unknown")
     s.pod("deleted", container("true"), runtimeClassName=f"{s.name}-known", schedulingGates=[{"name": "later"}])
     equal(s.output("known", container("echo ran"), runtimeClassName=f"{s.name}-known"), "ran\n")
@@ -261,8 +264,8 @@ def case_texts_are_not_cut_at_nul(s):
         s.pod(name, one, restartPolicy="Never", **spec)
     equal(s.output("annotation", container("echo ran"), metadata={"annotations": {"a": "a\0b"}}), "ran\n")
     for name in list(pods)[:3] if s.is_upstream else pods:  # it leaves the rest to the OCI runtime, and crun cuts them
-        s.wait(lambda: any(e["type"] == "Warning" and e["reason"] != "FailedScheduling" and (s.is_upstream or "NUL byte" in e["message"])
-                           for e in s.events(name)), f"the refusal of {name}")
+        s.wait(lambda: any(e["reason"] == "Failed" if s.is_upstream else "NUL byte" in e["message"] for e in s.events(name)),
+               f"the refusal of {name}")
         equal(s.container_status(name).get("state", {}).get("terminated", {}).get("reason") == "Completed", False)
     s.api.must("DELETE", f"/api/v1/persistentvolumes/{s.name}")
 
@@ -280,7 +283,8 @@ def case_labels_do_not_steer_the_kubelet(s):
 def case_filters_survive_a_restart(s):
     """Of the kubelet and then of the container: the sandbox's handler is known again without its RuntimeClass."""
     s.apply({"apiVersion": "node.k8s.io/v1", "kind": "RuntimeClass", "metadata": {"name": s.name}, "handler": s.handler})
-    mounts = [{"name": "v", "mountPath": "/v"}, {"name": "v", "mountPath": "/ro", "readOnly": True, "recursiveReadOnly": "IfPossible"}]
+    mounts = [{"name": "v", "mountPath": "/v"},
+              {"name": "v", "mountPath": "/ro", "readOnly": True, "recursiveReadOnly": "IfPossible"}]
     s.pod("p", {**confined(f"{status('Seccomp')}; until rm /v/end 2>/dev/null; do sleep 0.2; done", "c",
                            seccompProfile={"type": "RuntimeDefault"}), "volumeMounts": mounts},
           runtimeClassName=s.name, nodeName=s.cluster.nodes[0], volumes=[{"name": "v", "emptyDir": {}}])

@@ -223,7 +223,8 @@ def case_containers_that_cannot_start(s):
     status = s.wait_phase("command", "Failed")["containerStatuses"][0]
     end = status["state"]["terminated"]
     expected = ("ContainerCannotRun", 127) if s.runtime == "docker" else ("StartError", 128)
-    equal((end["reason"], end["exitCode"], end["message"].startswith("rpc error"), status["imageID"] != ""), (*expected, False, True))
+    equal((end["reason"], end["exitCode"], end["message"].startswith("rpc error"), status["imageID"] != ""),
+          (*expected, False, True))
 
 
 def case_active_deadline(s):

@@ -52,9 +52,9 @@ def case_cluster_names_resolve(s):
 @alone
 def case_resolv_conf_may_be_a_link(s):
     """As with systemd-resolved."""
-    s.cluster.on_node("mv /etc/resolv.conf /etc/resolv.kept; echo nameserver 192.0.2.53 >/run/resolv.conf; ln -s /run/resolv.conf /etc")
+    s.cluster.on_node("cd /etc; mv resolv.conf resolv.kept; echo search link.test >/run/resolv.conf; ln -s /run/resolv.conf")
     try:
-        equal(s.output("p", container("cat /etc/resolv.conf"), dnsPolicy="Default", nodeName=s.cluster.nodes[0]), "nameserver 192.0.2.53\n")
+        equal(s.output("p", container("grep ^search /etc/resolv.conf"), nodeName=s.cluster.nodes[0]).split()[-1], "link.test")
     finally:
         s.cluster.on_node("mv /etc/resolv.kept /etc/resolv.conf")
 

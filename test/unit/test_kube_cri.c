@@ -45,6 +45,7 @@ static void security_on_the_wire(void **state)
         struct kvs_view bytes;
     } cases[] = {
         {POD("", WITH("'seccompProfile':{'type':'RuntimeDefault'}")), VIEW_LITERAL("\172\0")},
+        {POD("", WITH("")), VIEW_LITERAL("\152\35/sys/devices/virtual/powercap")},
         {POD("", WITH("'runAsUser':0")), VIEW_LITERAL("\52\0")},
         {POD("", WITH("'runAsGroup':0")), VIEW_LITERAL("\142\0")},
         {POD("", WITH(APPARMOR("'RuntimeDefault'"))), VIEW_LITERAL("\202\1\0")},

@@ -89,7 +89,7 @@ seed_new(struct seal_kms *k, const Kms__EncryptedObject *e, const uint8_t *diges
     }
     seed_make_room(k);
     memcpy(s->digest, digest, sizeof s->digest);
-    s->type = e->encrypted_dek_source_type;
+    s->type = (int)e->encrypted_dek_source_type;
     list_push_front(&k->seeds, &s->node);
     k->n_seeds++;
     return s;

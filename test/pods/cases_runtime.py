@@ -1,0 +1,50 @@
+"""What the kubelet passes on from the container runtime; runtimes differ in all of it."""
+import json
+import re
+import subprocess
+import urllib.request
+
+from space import IMAGE, container, equal
+
+WEB = "echo reached >/tmp/index.html; exec httpd -f -p 80 -h /tmp"
+
+
+def case_exec_and_attach(s):
+    s.pod("p", container("read -r line; echo got $line", stdin=True), restartPolicy="Never")
+    s.wait_ready("p")
+    equal(s.kubectl("exec", "-i", "p", "--", "cat", stdin="in\n"), "in\n")
+    equal("exit code 3" in s.exec("p", "exit 3", check=False), True)
+    s.kubectl("attach", "-i", "p", stdin="this\n")
+    s.wait_phase("p", "Succeeded")
+    equal(s.logs("p"), "got this\n")
+
+
+def case_port_forward(s):
+    s.pod("p", container(WEB, readinessProbe={"tcpSocket": {"port": 80}, "periodSeconds": 1}))
+    s.wait_ready("p")
+    command = ["kubectl", f"--kubeconfig={s.cluster.kubeconfig}", f"--cache-dir={s.cluster.dir}.cache", f"--namespace={s.name}",
+               "port-forward", "--address=127.0.0.1", "p", ":80"]
+    with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as forward:
+        try:
+            address = re.search(r"127\.0\.0\.1:\d+", forward.stdout.readline())[0]
+            with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(f"http://{address}/", timeout=60) as answer:
+                equal(answer.read(), b"reached\n")
+        finally:
+            forward.kill()
+
+
+def case_usage_and_images(s):
+    node = s.cluster.nodes[0]
+
+    def usage():
+        summary = json.loads(s.api.must("GET", f"/api/v1/nodes/{node}/proxy/stats/summary"))
+        found = [one for pod in summary["pods"] if pod["podRef"]["namespace"] == s.name for one in pod["containers"]]
+        return found and found[0].get("memory", {}).get("workingSetBytes") and (found[0], summary["node"])
+
+    s.pod("p", container("sleep 1000"), nodeName=node)
+    s.wait_ready("p")
+    one, whole = s.wait(usage, "the container's usage")
+    equal((one["cpu"]["usageCoreNanoSeconds"] > 0, whole["runtime"]["imageFs"]["capacityBytes"] > 0), (True, True))
+    status = s.container_status("p")
+    equal((status["image"], status["containerID"].split("://")[0]), (IMAGE, s.runtime))
+    s.wait(lambda: IMAGE in str(json.loads(s.api.must("GET", f"/api/v1/nodes/{node}"))["status"]["images"]), "the node's images")
