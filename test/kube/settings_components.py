@@ -163,6 +163,22 @@ def case_simulated_nodes(b):
     assert not b.get(f"/api/v1/nodes/{b.name}-09")
 
 
+def case_simulated_events(b):
+    pods = "/api/v1/namespaces/default/pods"
+
+    def start(name, flag):
+        b.stop_all()
+        b.start("hollow-nodes", f"--kubeconfig={b.server.kubeconfig}", "--nodes=1", f"--name={name}", flag)
+        b.server.call("POST", pods, {"metadata": {"name": name},
+                                     "spec": {"nodeName": name, "containers": [{"name": "c", "image": "i"}]}})
+
+    start(f"{b.name}-a", "--events=false")
+    b.until(lambda: b.get(f"{pods}/{b.name}-a")["status"]["phase"] == "Running", "a pod that runs")
+    start(f"{b.name}-b", "--events=true")
+    b.until(lambda: f"{b.name}-b" in json.dumps(b.get("/api/v1/namespaces/default/events")), "events")
+    assert f"{b.name}-a" not in json.dumps(b.get("/api/v1/namespaces/default/events"))
+
+
 def case_dns(b):
     port = free_ports(1)[0]
     corefile = b.write("Corefile", ". {\n  bind 127.0.0.1\n  errors\n}\n")

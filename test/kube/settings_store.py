@@ -134,6 +134,26 @@ def case_store_tls(b):
     assert all(codes) and all(ctl(b, address, *flags, "get", "a").returncode == 0 for flags in tries[:2]), codes
 
 
+def case_store_peers(b):
+    """With TLS 1.2, a client whose certificate is refused learns that in the handshake."""
+    def is_admitted(pair):
+        done = subprocess.run(["openssl", "s_client", "-tls1_2", f"-connect=127.0.0.1:{port}", f"-cert={pair[0]}",
+                               f"-key={pair[1]}"], input=b"", capture_output=True, check=False, timeout=STEP_S)
+        return done.returncode == 0
+
+    authority = Authority(b.folder, "ca")
+    ann, bob = authority.issue("ann"), authority.issue("bob", "IP:127.0.0.1,DNS:bob.example.com")
+    for flag, wanted in (("--peer-cert-allowed-cn=ann", [True, False]),
+                         ("--peer-cert-allowed-hostname=bob.example.com", [False, True])):
+        port = free_ports(1)[0]
+        peer = f"https://127.0.0.1:{port}"
+        store(b, f"--listen-peer-urls={peer}", f"--initial-advertise-peer-urls={peer}", f"--initial-cluster=one={peer}", flag,
+              f"--peer-cert-file={ann[0]}", f"--peer-key-file={ann[1]}", f"--peer-trusted-ca-file={authority.ca}",
+              "--peer-client-cert-auth")
+        b.until(lambda port=port: listens("127.0.0.1", port), "the port for members")
+        assert [is_admitted(pair) for pair in (ann, bob)] == wanted, flag
+
+
 def case_store_proxies(b):
     def proxy(command, *flags):
         port = free_ports(1)[0]
