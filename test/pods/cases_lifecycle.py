@@ -1,6 +1,10 @@
 """A pod's life: phases, conditions, the order of its containers, hooks and its end. Kubernetes' kubelet passes these cases too,
 except those that it skips."""
-from space import IMAGE_OF_USER, Skip, container, equal
+import json
+import os
+import signal
+
+from space import IMAGE_OF_USER, Skip, alone, container, equal
 
 SERVE = "trap 'exit 0' TERM; sleep 1000 & wait"
 DEAF = "exec sleep 1000"  # as process 1 it ignores SIGTERM
@@ -107,12 +111,14 @@ def case_sidecar_start_is_awaited(s):
 def case_termination_order(s):
     """All hooks run at once. Sidecars get SIGTERM after the main container has ended, the last one first."""
     def noting(name, wait=""):
-        return f"trap '{wait}echo {name} >>/shared/order; cp /shared/order /dev/termination-log; exit 0' TERM; touch /shared/{name}; sleep 1000 & wait"
+        return (f"trap '{wait}echo {name} >>/shared/order; cp /shared/order /dev/termination-log; exit 0' TERM; "
+                f"touch /shared/{name}; sleep 1000 & wait")
 
     hook = {"preStop": command("echo hook >>/shared/order")}
     s.pod("p", container(noting("main", "until grep -q hook /shared/order; do sleep 0.2; done; "), **SHARED,
                          readinessProbe={**command("cd /shared; ls main first second"), "periodSeconds": 1, "timeoutSeconds": 20}),
-          initContainers=[sidecar(noting("first"), "first", lifecycle=hook, **SHARED), sidecar(noting("second"), "second", **SHARED)],
+          initContainers=[sidecar(noting("first"), "first", lifecycle=hook, **SHARED),
+                          sidecar(noting("second"), "second", **SHARED)],
           volumes=VOLUMES, metadata=KEPT, terminationGracePeriodSeconds=600)
     s.wait_ready("p")
     status = final_status(s, "p")
@@ -123,7 +129,8 @@ def case_termination_order(s):
 def case_sidecars_share_the_grace_period(s):
     """The main container outlives the grace period by up to 2 s; the sidecars do not wait for that, nor for each other."""
     trapping = "trap 'echo term >/dev/termination-log' TERM; while :; do sleep 0.2; done"
-    s.pod("p", container(DEAF), initContainers=[sidecar(trapping, "a"), sidecar(DEAF, "b", lifecycle={"preStop": {"sleep": {"seconds": 600}}})],
+    s.pod("p", container(DEAF),
+          initContainers=[sidecar(trapping, "a"), sidecar(DEAF, "b", lifecycle={"preStop": {"sleep": {"seconds": 600}}})],
           metadata=KEPT, terminationGracePeriodSeconds=600)
     s.wait_ready("p")
     status = final_status(s, "p", gracePeriodSeconds=2)
@@ -147,7 +154,8 @@ def case_second_delete_shortens_grace(s):
 
 
 def case_no_grace_period_still_signals(s):
-    s.pod("p", container("trap 'exit 7' TERM; touch /tmp/up; sleep 1000 & wait", readinessProbe={**command("ls /tmp/up"), "periodSeconds": 1}),
+    s.pod("p", container("trap 'exit 7' TERM; touch /tmp/up; sleep 1000 & wait",
+                         readinessProbe={**command("ls /tmp/up"), "periodSeconds": 1}),
           metadata=KEPT, terminationGracePeriodSeconds=0)
     s.wait_ready("p")
     equal(final_status(s, "p")["containerStatuses"][0]["state"]["terminated"]["exitCode"], 7)
@@ -192,7 +200,8 @@ def case_init_containers(s):
 
 def case_post_start_hook_holds_back_later_containers(s):
     hook = {"postStart": command("sleep 2; touch /shared/hook")}
-    s.pod("p", container(SERVE, "proxy", lifecycle=hook, **SHARED), container("ls /shared/hook", **SHARED), volumes=VOLUMES, restartPolicy="Never")
+    s.pod("p", container(SERVE, "proxy", lifecycle=hook, **SHARED), container("ls /shared/hook", **SHARED), volumes=VOLUMES,
+          restartPolicy="Never")
     equal(s.wait(lambda: s.container_status("p").get("state", {}).get("terminated"), "its end")["exitCode"], 0)
 
 
@@ -238,9 +247,11 @@ def case_active_deadline(s):
 def case_ephemeral_containers(s):
     s.pod("p", container(DEAF))
     s.wait_ready("p")
-    s.patch("pods/p/ephemeralcontainers", {"spec": {"ephemeralContainers": [container("pidof sleep && exit 5", "e", targetContainerName="c")]}})
+    s.patch("pods/p/ephemeralcontainers",
+            {"spec": {"ephemeralContainers": [container("pidof sleep && exit 5", "e", targetContainerName="c")]}})
     equal(s.wait(lambda: s.container_status("p", "e").get("state", {}).get("terminated"), "its end")["exitCode"], 5)
-    equal((s.status("p")["phase"], s.condition("p", "Ready")["status"], s.container_status("p", "e")["restartCount"]), ("Running", "True", 0))
+    equal((s.status("p")["phase"], s.condition("p", "Ready")["status"], s.container_status("p", "e")["restartCount"]),
+          ("Running", "True", 0))
 
 
 def case_new_image_restarts_under_never(s):
@@ -250,6 +261,67 @@ def case_new_image_restarts_under_never(s):
     wait_restarts(s, "p", 1)
     s.wait_ready("p")
     equal(s.exec("p", "id -u"), "1234\n")
+
+
+def case_lost_sandbox_is_replaced(s):
+    """Init containers run again, and the status has only the new address."""
+    s.pod("p", container(DEAF, **SHARED), initContainers=[container("echo run >>/shared/runs", "i", **SHARED)], volumes=VOLUMES,
+          shareProcessNamespace=True)
+    s.wait_ready("p")
+    s.exec("p", "kill 1", check=False)  # the sandbox's own process
+    wait_restarts(s, "p", 1)
+    s.wait_ready("p")
+    status = s.status("p")
+    equal(status["podIPs"], [{"ip": status["podIP"]}])
+    assert f"inet {status['podIP']}/" in s.exec("p", "ip -4 address")
+    equal(s.exec("p", "cat /shared/runs"), "run\nrun\n")
+
+
+def case_static_pod(s):
+    """Its mirror's status is restored too, and a user's pod that takes its name cannot end it."""
+    if s.is_upstream:
+        raise Skip("Kubernetes' kubelet runs without static pods here")
+    node = s.cluster.nodes[0]
+    name, path = f"file-{node}", f"{s.cluster.dir}/manifests/{s.name}.json"
+    manifest = {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "file", "namespace": s.name},
+                "spec": {"containers": [container(DEAF)], "terminationGracePeriodSeconds": 1}}
+
+    def take_name():
+        s.api("DELETE", f"{s.path}/pods/{name}", {"gracePeriodSeconds": 0})
+        return s.api("POST", f"{s.path}/pods",
+                     {"metadata": {"name": name}, "spec": {"nodeName": node, **manifest["spec"]}})[0] == 201
+
+    with open(path, "w", encoding="ascii") as file:
+        json.dump(manifest, file)
+    try:
+        s.wait_ready(name)
+        before = s.container_status(name)["containerID"]
+        set_condition(s, name, "Ready", "False")
+        s.wait_ready(name)
+        s.wait(take_name, "the name")
+        s.delete(f"pods/{name}", gracePeriodSeconds=0)
+        s.wait_ready(name)
+        equal(s.container_status(name)["containerID"], before)
+    finally:
+        os.remove(path)
+
+
+@alone
+def case_restarted_kubelet_keeps_statuses(s):
+    node = s.cluster.nodes[-1]
+    probe = {**command("true"), "periodSeconds": 1, "timeoutSeconds": 20}
+    s.pod("gated", container(DEAF), initContainers=[sidecar(DEAF, "s", startupProbe=probe)], nodeName=node,
+          readinessGates=[{"conditionType": "pods.test/a"}])
+    s.pod("rejected", container(DEAF, resources={"requests": {"cpu": "10000"}}), nodeName=node)
+    s.pod("late", {"name": "c", "image": "pods.test/absent:1", "imagePullPolicy": "Never"}, nodeName=node, activeDeadlineSeconds=2)
+    s.wait(lambda: s.condition("gated", "ContainersReady").get("status") == "True", "its containers")
+    s.wait_phase("rejected", "Failed")
+    s.wait(lambda: "terminated" in s.container_status("late").get("state", {}), "the deadline")
+    before = {name: s.status(name) for name in ("gated", "rejected", "late")}
+    s.cluster.restart("kubelet", signal.SIGKILL, -1)
+    s.output("after", container("sleep 2"), nodeName=node)
+    for name, status in before.items():
+        equal(s.status(name), status)
 
 
 def case_metadata_does_not_steer_the_kubelet(s):

@@ -18,7 +18,8 @@ printf "HTTP/1.1 $status\r\nContent-Length: 4\r\nConnection: close\r\n\r\nbody"
 
 
 def server(**fields):
-    return container('echo "$ANSWER" >/tmp/answer; exec nc -ll -p 80 -e sh /tmp/answer', "server", env=[{"name": "ANSWER", "value": ANSWER}],
+    return container('echo "$ANSWER" >/tmp/answer; exec nc -ll -p 80 -e sh /tmp/answer', "server",
+                     env=[{"name": "ANSWER", "value": ANSWER}],
                      ports=[{"name": "web", "containerPort": 80}], **fields)
 
 
@@ -27,7 +28,8 @@ def probed(name, **probe):
 
 
 def get(path, **headers):
-    return {"port": 80, "path": path, "httpHeaders": [{"name": name.replace("_", "-"), "value": value} for name, value in headers.items()]}
+    fields = [{"name": name.replace("_", "-"), "value": value} for name, value in headers.items()]
+    return {"port": 80, "path": path, "httpHeaders": fields}
 
 
 def wait_request(s, path):
@@ -74,19 +76,31 @@ def case_text_stays_text(s):
 
 
 def case_http_hooks(s):
-    """Any status counts as success, and a hook that names HTTPS falls back to HTTP."""
+    """Any status counts as success, and redirects are followed."""
     listens = {"tcpSocket": {"port": 80}, "periodSeconds": 1, "failureThreshold": 100}
-    s.pod("p", container(SERVE, lifecycle={"postStart": {"httpGet": get("/start\nbroken")}, "preStop": {"httpGet": get("/to//stop")}},
-                         livenessProbe={**command("false"), "periodSeconds": 1, "failureThreshold": 1}),
+    hooks = {"postStart": {"httpGet": get("/start\nbroken")}, "preStop": {"httpGet": get("/to//stop")}}
+    s.pod("p", container(SERVE, lifecycle=hooks, livenessProbe={**command("false"), "periodSeconds": 1, "failureThreshold": 1}),
           initContainers=[server(restartPolicy="Always", startupProbe=listens)])
     assert "User-Agent: kube-lifecycle/1.32" in wait_request(s, "/start%0Abroken")
     wait_request(s, "/stop")
     equal([event["message"] for event in s.events("p") if "Hook" in event["reason"]], [])
 
 
+def case_https_hook_falls_back(s):
+    """The server answers at once, so also a TLS handshake."""
+    answer = r'printf "HTTP/1.1 200 OK\r\n"; sleep 1; printf "Content-Length: 0\r\n\r\n"; sleep 1'
+    plain = container(f"exec nc -ll -p 80 -e sh -c '{answer}'", "server", restartPolicy="Always",
+                      startupProbe={"tcpSocket": {"port": 80}, "periodSeconds": 1, "failureThreshold": 100})
+    s.pod("p", container(SERVE, lifecycle={"postStart": {"httpGet": {"port": 80, "scheme": "HTTPS"}}}), initContainers=[plain])
+    if not s.is_upstream:  # it loses this event
+        s.wait_event("p", "LifecycleHTTPFallback", "got HTTP response, retry with HTTP succeeded")
+    s.wait_ready("p")
+
+
 def case_exec_probes(s):
     s.pod("p", {**probed("variable", exec={"command": ["test", "$(A)$$(A)", "=", "b$$(A)"]}), "env": [{"name": "A", "value": "b"}]},
-          probed("bytes", **command(r"printf 'caf\351'; exit 1")), probed("slow", exec={"command": ["sleep", "30"]}, timeoutSeconds=1))
+          probed("bytes", **command(r"printf 'caf\351'; exit 1")),
+          probed("slow", exec={"command": ["sleep", "30"]}, timeoutSeconds=1))
     wait_container_ready(s, "variable")
     if not s.is_upstream:  # it loses this event
         s.wait_event("p", "Unhealthy", "Readiness probe failed: caf\ufffd")
@@ -98,14 +112,16 @@ def case_liveness_kill_is_no_success(s):
     """The first run hangs, and exits with 0 on SIGTERM. The second one does the job."""
     script = "[ -e /shared/hung ] && exit 0; trap 'rm /shared/bad; exit 0' TERM; touch /shared/hung /shared/bad; sleep 1000 & wait"
     probe = {**command("! test -e /shared/bad"), "periodSeconds": 1, "failureThreshold": 1, "timeoutSeconds": 20}
-    s.pod("p", container(script, livenessProbe=probe, **SHARED), volumes=VOLUMES, restartPolicy="OnFailure", terminationGracePeriodSeconds=30)
+    s.pod("p", container(script, livenessProbe=probe, **SHARED), volumes=VOLUMES, restartPolicy="OnFailure",
+          terminationGracePeriodSeconds=30)
     equal(s.wait_phase("p", "Succeeded")["containerStatuses"][0]["restartCount"], 1)
     s.wait_event("p", "Killing", "Container c failed liveness probe, will be restarted")
 
 
 def case_probe_has_own_grace(s):
     failing = {**command("false"), "periodSeconds": 1, "failureThreshold": 1, "terminationGracePeriodSeconds": 1}
-    s.pod("p", container("exec sleep 1000", "live", livenessProbe=failing), container("exec sleep 1000", "start", startupProbe=failing),
+    s.pod("p", container("exec sleep 1000", "live", livenessProbe=failing),
+          container("exec sleep 1000", "start", startupProbe=failing),
           terminationGracePeriodSeconds=600)
     for name in ("live", "start"):
         equal(wait_restarts(s, "p", 1, name)["lastState"]["terminated"]["exitCode"], 137)
@@ -117,7 +133,8 @@ def case_kubelet_stops_while_probes_wait(s):
     """The harness finds a sanitizer's report in the log; the container must not be blamed."""
     never_answers = "nc -ll -p 80 -e sh -c 'touch /tmp/asked; sleep 1000'"
     s.pod("p", container(never_answers, livenessProbe={
-        "httpGet": {"port": 80}, "timeoutSeconds": 900, "initialDelaySeconds": 3, "failureThreshold": 1}), nodeName=s.cluster.nodes[0])
+        "httpGet": {"port": 80}, "timeoutSeconds": 900, "initialDelaySeconds": 3, "failureThreshold": 1}),
+          nodeName=s.cluster.nodes[0])
     s.wait_ready("p")
     s.wait(lambda: "/tmp/asked\n" == s.exec("p", "ls /tmp/asked; true"), "the probe")
     s.cluster.restart("kubelet")

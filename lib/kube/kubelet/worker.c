@@ -405,7 +405,7 @@ static void worker_lost_sandbox(struct kubelet_worker *w, int64_t now_ms)
 {
     w->sandbox = w->over || w->deleting ? KUBELET_SANDBOX_STOPPED : KUBELET_SANDBOX_NONE;
     w->changed = true;
-    w->since.sandbox_ms = now_ms;
+    w->since.sandbox_ms = w->final ? w->since.sandbox_ms : now_ms;
     for (size_t i = 0; i < w->n_containers && w->sandbox == KUBELET_SANDBOX_NONE; i++) {
         container_begin_again(w, &w->containers[i], now_ms);
     }

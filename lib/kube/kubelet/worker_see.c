@@ -165,7 +165,7 @@ void kubelet_worker_see_sandbox(struct kubelet_worker *w,
     }
     if (!ready && w->sandbox == KUBELET_SANDBOX_READY) {
         w->sandbox = w->over || w->deleting ? KUBELET_SANDBOX_STOPPED : KUBELET_SANDBOX_LOST;
-        w->since.sandbox_ms = now_ms;
+        w->since.sandbox_ms = w->final ? w->since.sandbox_ms : now_ms;
         w->changed = true;
     }
     worker_conclude(w, now_ms);
