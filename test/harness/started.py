@@ -22,6 +22,7 @@ STEP_S = float(os.environ.get("KEELSON_STEP_S", "120"))
 NETWORKS = 10  # keelson0 to keelson9
 # Another kubelet in the place of ours. It wants its cgroup to exist, and it would change settings of the whole machine.
 OTHER_KUBELET = """#!/bin/sh -e
+if [ "$1" = --check-config ]; then exit 0; fi  # only ours can; else the node would keep its old settings
 for setting in {settings}; do
     mountpoint -q "/proc/sys/$setting" && continue
     copy=/run/$(echo "$setting" | tr / .)

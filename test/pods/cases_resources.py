@@ -3,7 +3,7 @@ import json
 
 from cases_volumes import EMPTY, SLEEP, at, claim, pod_files
 from harness import cgroups
-from space import alone, container, equal, slow
+from space import Skip, alone, container, equal, slow
 
 
 def limits(s, pod, up=0):
@@ -84,6 +84,8 @@ def case_ephemeral_storage_limit(s):
 
 @alone
 def case_refused_limit_keeps_pod_from_starting(s):
+    if s.is_upstream:
+        raise Skip("Kubernetes' kubelet starts the pod")
     try:
         s.cluster.configure_kubelet(podPidsLimit=1 << 30)  # more than the kernel takes
         s.pod("p", container(SLEEP))
