@@ -1,5 +1,5 @@
 # kvs_proto_library(kvs_cri_proto proto/plugins cri): a static target of what protobuf-c generates
-# from the named files of a folder. The headers are included as "cri.pb-c.h".
+# from the named files of a folder. The headers are included as <cri.pb-c.h>.
 function(kvs_proto_library target folder)
   set(from ${PROJECT_SOURCE_DIR}/${folder})
   set(to ${PROJECT_BINARY_DIR}/proto)

@@ -119,7 +119,8 @@ bool kubelet_sysctls_allow(const char *unsafe, yyjson_mut_val *pod, struct buf *
     while ((item = yyjson_mut_arr_iter_next(&it)) != NULL) {
         char name[256];
 
-        if (!is_allowed(unsafe, spec, kubelet_sysctl_with_dots(kube_json_get_str(item, "name"), name), why)) {
+        if (!is_allowed(unsafe, spec,
+                        kubelet_sysctl_with_dots(kube_json_get_str(item, "name"), name), why)) {
             return false;
         }
     }

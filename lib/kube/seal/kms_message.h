@@ -3,7 +3,8 @@
 #ifndef KUBE_SEAL_KMS_MESSAGE_H
 #define KUBE_SEAL_KMS_MESSAGE_H
 
-#include "kms.pb-c.h"
+#include <kms.pb-c.h>
+
 #include "kube/pbc/pbc.h"
 
 /* What the plugin has decrypted is a value's key (servers before 1.29), or a seed for seal_seed. */

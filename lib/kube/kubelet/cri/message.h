@@ -3,7 +3,8 @@
 #ifndef KUBE_CRI_MESSAGE_H
 #define KUBE_CRI_MESSAGE_H
 
-#include "cri.pb-c.h"
+#include <cri.pb-c.h>
+
 #include "kube/pbc/pbc.h"
 
 #define CRI_SANDBOX_READY CRI__POD_SANDBOX_STATE__SANDBOX_READY

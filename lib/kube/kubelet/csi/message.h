@@ -3,9 +3,10 @@
 #ifndef KUBE_CSI_MESSAGE_H
 #define KUBE_CSI_MESSAGE_H
 
-#include "csi.pb-c.h"
+#include <csi.pb-c.h>
+#include <registration.pb-c.h>
+
 #include "kube/pbc/pbc.h"
-#include "registration.pb-c.h"
 
 /* What goes into a map field. */
 struct csi_pairs {
