@@ -61,7 +61,8 @@ def _answers(path: str) -> bool:
 
 def _serve_crio(root: str, cri: dict[str, Any]) -> NoReturn:
     _write(STORAGE, f"{root}/crio")
-    registries = _write("/run/crio-registries.conf", '[[registry]]\nlocation = "localhost:5000"\ninsecure = true\n')
+    registries = _write("/run/crio-registries.conf", 'unqualified-search-registries = ["docker.io"]\n'
+                        '[[registry]]\nlocation = "localhost:5000"\ninsecure = true\n')
     handlers = "".join(f"""
         [crio.runtime.runtimes.{name}]
         runtime_path = "{shutil.which(name)}"
