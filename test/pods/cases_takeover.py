@@ -1,4 +1,4 @@
-"""Our kubelet takes over running pods from another: Kubernetes' own ($PEERS), or our previous release ($KEELSON_PREVIOUS)."""
+"""Our kubelet takes over running pods from another: Kubernetes' own ($KEELSON_UPSTREAM), or our previous release ($KEELSON_PREVIOUS)."""
 import json
 import os
 import shutil
@@ -24,7 +24,7 @@ def script(text):
 
 
 def kubernetes_kubelet(s, manifests=""):
-    text = OTHER_KUBELET.format(settings=" ".join(real_node.SETTINGS), program=find(s, "PEERS", "k132/bin/kubelet"))
+    text = OTHER_KUBELET.format(settings=" ".join(real_node.SETTINGS), program=find(s, "KEELSON_UPSTREAM", "kubelet"))
     return script(text.replace("--pod-manifest-path=", f"--pod-manifest-path={manifests}"))
 
 
