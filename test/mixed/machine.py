@@ -22,6 +22,7 @@ for processes in /sys/fs/cgroup/"$1"/cgroup.procs /sys/fs/cgroup/*/"$1"/cgroup.p
 done
 exec unshare --pid --fork --kill-child --mount --mount-proc --cgroup --uts --ipc sh -ec '
     if [ -e /sys/fs/cgroup/cgroup.controllers ]; then
+        mount -t tmpfs tmpfs /sys/fs/cgroup  # the kernel refuses a file system directly on top of itself
         mount -t cgroup2 cgroup2 /sys/fs/cgroup
     else
         hierarchies=$(cd /sys/fs/cgroup && for name in */tasks; do echo "${{name%/tasks}}"; done)
