@@ -240,6 +240,9 @@ static void client_on_data(void *ctx, struct kvs_view data)
         return;
     }
     c->received_at_ms = loop_now_ms(c->loop);
+    if (c->ping_waiting) { /* the timeout may be longer than the interval */
+        loop_timer_start(&c->keepalive, c->options.keepalive_interval_ms);
+    }
     c->ping_waiting = false;
     if (!h2_wire_feed(&c->wire, data)) {
         client_close_stream(c, c->wire.broken ? "out of memory" : "HTTP/2 protocol error");

@@ -304,6 +304,9 @@ static void conn_on_data(void *ctx, struct kvs_view data)
     struct rpc_conn *c = ctx;
 
     c->received_at_ms = loop_now_ms(c->server->loop);
+    if (c->ping_waiting && !c->closing) { /* the timeout may be longer than the interval */
+        loop_timer_start(&c->ping_timer, c->server->limits.ping_interval_ms);
+    }
     c->ping_waiting = false;
     if (c->kind == CONN_SNIFF) {
         conn_sniff(c, &data);
