@@ -342,6 +342,11 @@ int control_election_open(const struct control_election_options *options,
     e->options.lease_ms = options->lease_ms == 0 ? LEASE_MS : options->lease_ms;
     e->options.renew_ms = options->renew_ms == 0 ? RENEW_MS : options->renew_ms;
     e->options.retry_ms = options->retry_ms == 0 ? RETRY_MS : options->retry_ms;
+    if (e->options.renew_ms >= e->options.lease_ms) { /* there could be two leaders */
+        e->options.renew_ms = e->options.lease_ms / 3 * 2;
+        log_warn(options->log, "the renew deadline must be shorter than the lease duration",
+                 LOG_U64("used-ms", e->options.renew_ms));
+    }
     (void)snprintf(e->identity, sizeof e->identity, "%s", options->identity);
     e->options.identity = e->identity;
     loop_timer_init(options->loop, &e->timer, election_turn);

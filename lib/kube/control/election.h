@@ -25,7 +25,8 @@ struct control_election_options {
     const char *namespace; /* NULL: "kube-system" */
     const char *identity;  /* of this process: host and something random; copied */
     unsigned lease_ms;     /* 0: 15000 */
-    unsigned renew_ms;     /* give up leading without a renewal for so long; 0: 10000 */
+    unsigned renew_ms;     /* give up leading without a renewal for so long; 0: 10000. Kept below
+                              lease_ms */
     unsigned retry_ms;     /* 0: 2000 */
     /* This process leads from now on, and its caches show all that the last leader has done. */
     void (*lead)(void *ctx);
