@@ -153,6 +153,8 @@ static void choose_pod(struct control_sync *s,
     if (node_name.len == 0) {
         if (pod->is_deleting) {
             c->unscheduled[c->n_unscheduled++] = pod;
+        } else if (pod_has_ended(pod)) {
+            c->ended[c->n_ended++] = pod;
         }
         return;
     }
