@@ -110,7 +110,8 @@ wait_revision(struct migrate *m, struct kvs_client *client, const char *who, kvs
     bool said = false;
 
     while (ask_revision(client, ret, &error) != 0) {
-        if (error.code == KVS_E_PERMISSION || error.code == KVS_E_TLS) {
+        if (error.code == KVS_E_PERMISSION || error.code == KVS_E_TLS ||
+            error.code == KVS_E_AUTH_FAILED || error.code == KVS_E_PERMISSION_DENIED) {
             return ctl_fail_kvs(&error);
         }
         if (!said) {
