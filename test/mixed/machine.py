@@ -18,9 +18,9 @@ JOURNAL = "[Journal]\nStorage=volatile\nReadKMsg=no\nAudit=no\nForwardToWall=no\
 # In the cgroup $1 of each hierarchy, which is the root of those that it sees; the kernel's settings stay as they are.
 BOOT = f"""set -e
 for processes in /sys/fs/cgroup/"$1"/cgroup.procs /sys/fs/cgroup/*/"$1"/cgroup.procs; do
-    if [ -e "$processes" ]; then echo $$ > "$processes"; fi
+    if [ -e "$processes" ]; then echo 0 > "$processes"; fi
 done
-exec unshare --pid --fork --kill-child --mount --mount-proc --cgroup --uts --ipc sh -ec '
+exec unshare --cgroup sh -ec '
     if [ -e /sys/fs/cgroup/cgroup.controllers ]; then
         mount -t tmpfs tmpfs /sys/fs/cgroup  # the kernel refuses a file system directly on top of itself
         mount -t cgroup2 cgroup2 /sys/fs/cgroup
@@ -70,7 +70,9 @@ class Machine:
         for unit in ("systemd-journald.service", "systemd-journald.socket", "containerd.service",
                      *(f"{server}.service" for server in servers)):
             shutil.copy(f"{INSTALLED}/{unit}", UNITS)
-        self.process = subprocess.Popen(["sh", "-c", BOOT, "boot", os.path.basename(self.folder)])
+        # unshare itself stays outside: in version 2, a cgroup with a process cannot hand controllers down.
+        self.process = subprocess.Popen(["unshare", "--pid", "--fork", "--kill-child", "--mount", "--mount-proc", "--uts", "--ipc",
+                                         "sh", "-c", BOOT, "boot", os.path.basename(self.folder)])
         wait_until(self._is_up, STEP_S, "systemd")
         self("systemctl", "start", "systemd-journald")
 
