@@ -113,7 +113,8 @@ def _images(suite: str) -> dict[str, Image]:
         "nonewprivs": ([_program(suite, "nonewprivs", "usr/local/bin/nnp", 0o6755)], {"Cmd": ["nnp"]}),
         "httpd": _web_server("usr/local/apache2/htdocs"),
         "nginx": _web_server("usr/share/nginx/html"),
-        **{name: ([_program(suite, name)], {"Entrypoint": [f"/{name}"]}) for name in ("sample-apiserver", "regression-issue-74839")},
+        **{name: ([_program(suite, name)], {"Entrypoint": [f"/{name}"]})
+           for name in ("sample-apiserver", "regression-issue-74839")},
         **{pet: ([agnhost, _file("data.json", f'{{"image": "{pet}.jpg"}}\n'.encode())],
                  {"Entrypoint": ["/agnhost"], "Cmd": ["test-webserver"]}) for pet in ("nautilus", "kitten")}}
 

@@ -23,7 +23,8 @@ def web(s, name, **more):
 def status_of(address, port=80, path="/"):
     """Of a GET from the machine; 0 without an answer."""
     try:
-        with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(f"http://{address}:{port}{path}", timeout=2) as answer:
+        direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+        with direct.open(f"http://{address}:{port}{path}", timeout=2) as answer:
             return answer.status
     except urllib.error.HTTPError as error:
         return error.code
@@ -78,7 +79,8 @@ def case_host_port_on_one_host_ip(s):
 
 def case_large_policies_are_enforced(s):
     """Many exceptions, which overlap; many peers on many ports."""
-    client, other, excepting, wide = (web(s, name, nodeName=s.cluster.nodes[0]) for name in ("client", "other", "excepting", "wide"))
+    client, other, excepting, wide = (web(s, name, nodeName=s.cluster.nodes[0])
+                                      for name in ("client", "other", "excepting", "wide"))
     exceptions = [*(f"10.{i}.0.0/23" for i in range(200)), "10.0.0.0/16", "10.0.0.0/24", "10.0.0.0/24", f"{other}/32"]
     peers = [{"ipBlock": {"cidr": f"172.16.{i // 250}.{i % 250}/32"}} for i in range(2000)]
     s.apply(policy("excepting", "excepting", {"from": [{"ipBlock": {"cidr": "10.0.0.0/8", "except": exceptions}}]}),

@@ -1,4 +1,4 @@
-"""Our kubelet takes over running pods from another: Kubernetes' own ($KEELSON_UPSTREAM), or our previous release ($KEELSON_PREVIOUS)."""
+"""Our kubelet takes over running pods from Kubernetes' own ($KEELSON_UPSTREAM) or our previous release ($KEELSON_PREVIOUS)."""
 import json
 import os
 import shutil
