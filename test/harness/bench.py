@@ -57,6 +57,10 @@ class Bench:
         self.running.remove(process)
         return status
 
+    def kill(self, process):
+        process.kill()
+        self.ended(process)
+
     def stop_all(self):
         for process in list(self.running):
             process.terminate()

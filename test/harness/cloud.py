@@ -1,4 +1,5 @@
 """A cloud for tests: instances, load balancers and routes, behind the protocol of cloud-controller-manager(8)."""
+import contextlib
 import json
 import os
 import socketserver
@@ -30,8 +31,9 @@ class Cloud:
             def handle(self) -> None:
                 outer.connections.append(self.request)
                 lock = threading.Lock()
-                for line in self.rfile:
-                    threading.Thread(target=self.answer, args=(json.loads(line), lock), daemon=True).start()
+                with contextlib.suppress(ConnectionResetError):
+                    for line in self.rfile:
+                        threading.Thread(target=self.answer, args=(json.loads(line), lock), daemon=True).start()
 
             def answer(self, request: dict, lock: threading.Lock) -> None:
                 answer = outer.answer(request["method"], request.get("params", {}))

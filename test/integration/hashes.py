@@ -94,7 +94,7 @@ def leader_that_differs_accuses_itself(server):
     """It is the only one that compares, and two others agree with each other."""
     with Cluster(server, 3, start=False) as c:
         wrong = c.nodes[0]
-        wrong.flags = ["--corrupt-check-time=300ms"]
+        wrong.flags = ["--experimental-corrupt-check-time=300ms"]
         c.start()
         put(wrong, 20)
         wrong_id = member_id(wrong)

@@ -237,3 +237,18 @@ def case_static_pods(b):
                                        "spec": {"containers": [{"name": "c", "image": "i"}]}})
         start(b, **how)
         b.until(lambda: b.get(f"/api/v1/namespaces/default/pods/own-{b.node}"), "the mirror pod")
+
+
+def case_static_pods_are_checked(b):
+    """Each file is written after the previous one was seen. At the default of 20 s, that would take a minute."""
+    def add_next():
+        if not names or b.get(f"/api/v1/namespaces/default/pods/{names[-1]}-{b.node}"):
+            names.append(f"p{len(names)}")
+            b.write(f"{folder}/{names[-1]}.json", {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": names[-1]},
+                                                   "spec": {"containers": [{"name": "c", "image": "i"}]}})
+        return len(names) > 4
+
+    for folder, config, flags in (("file", {"fileCheckFrequency": "50ms"}, []), ("flag", {}, ["--file-check-frequency=50ms"])):
+        names = []
+        start(b, config, [f"--pod-manifest-path={b.folder}/{folder}", *flags])
+        b.until(add_next, "four mirror pods")

@@ -24,15 +24,24 @@ def answer(b, address, *words):
     return json.loads(done.stdout)
 
 
-def store(b, *flags, scheme="http"):
+def store(b, *flags, scheme="http", port=None):
     """A new cluster of one; returns where it serves clients. b.peer_port is its other port."""
-    port, b.peer_port = free_ports(2)
+    free, b.peer_port = free_ports(2)
+    port = port or free
     peer = f"http://127.0.0.1:{b.peer_port}"
     b.start("kvstored", "--name=one", f"--data-dir={b.folder}/{port}", f"--listen-client-urls={scheme}://127.0.0.1:{port}",
             f"--advertise-client-urls={scheme}://localhost:{port}", f"--listen-peer-urls={peer}",
             f"--initial-advertise-peer-urls={peer}", f"--initial-cluster=one={peer}", *flags)
     b.until(lambda: listens("127.0.0.1", port), "the store")
     return f"{scheme}://127.0.0.1:{port}"
+
+
+def proxy_of(b, command, endpoints, *flags):
+    """Starts a gateway or a grpc-proxy; returns its port."""
+    port = free_ports(1)[0]
+    b.start("kvstored", command, "start", f"--listen-addr=127.0.0.1:{port}", f"--endpoints={endpoints}", *flags)
+    b.until(lambda: listens("127.0.0.1", port), "the proxy")
+    return port
 
 
 def port_of(address):
@@ -59,6 +68,7 @@ def speaks_tls_1_2(port):
 
 def case_store_identity(b):
     first = store(b, "--initial-cluster-token=a")
+    b.until(lambda: "clientURLs" in answer(b, first, "member", "list")["members"][0], "its announcement")
     listed = answer(b, first, "member", "list")
     member, = listed["members"]
     assert (member["name"], member["clientURLs"]) == ("one", [f"http://localhost:{port_of(first)}"]), member
@@ -97,8 +107,7 @@ def case_store_notifies(b):
         watcher = b.start("kvctl", f"--endpoints={store(b, flag)}", "watch", "a", "--progress-notify")
         before = b.logs().count("progress notify")
         b.until(lambda before=before: b.logs().count("progress notify") > before, "a notification")
-        watcher.kill()
-        b.ended(watcher)
+        b.kill(watcher)
 
 
 def case_store_logs(b):
@@ -156,11 +165,7 @@ def case_store_peers(b):
 
 def case_store_proxies(b):
     def proxy(command, *flags):
-        port = free_ports(1)[0]
-        b.start("kvstored", command, "start", f"--listen-addr=127.0.0.1:{port}", f"--endpoints=127.0.0.1:{port_of(address)}",
-                *flags)
-        b.until(lambda: listens("127.0.0.1", port), "the proxy")
-        return port
+        return proxy_of(b, command, f"127.0.0.1:{port_of(address)}", *flags)
 
     address = store(b)
     answer(b, address, "put", "large", "x" * 3000)

@@ -1,0 +1,110 @@
+"""How the API server reaches kubelets, its audit files, and the lifetime of tokens and certificates."""
+import base64
+import contextlib
+import glob
+import gzip
+import http.server
+import json
+import ssl
+import subprocess
+import threading
+
+from harness.kube import signing_request
+from integration.secured import Authority
+from settings_managers import manage, own_server
+
+CORE = "/api/v1/namespaces/default"
+
+
+class Echo(http.server.BaseHTTPRequestHandler):
+    """Answers with the name in the client's certificate."""
+
+    def do_GET(self):  # noqa: N802
+        name = self.connection.getpeercert()["subject"][0][0][1]
+        body = json.dumps({"client": name}).encode()
+        self.send_response(200)
+        self.send_header("Content-Type", "application/json")
+        self.send_header("Content-Length", str(len(body)))
+        self.end_headers()
+        self.wfile.write(body)
+
+    def log_message(self, *_):
+        pass
+
+
+@contextlib.contextmanager
+def echo(authority):
+    """Its port."""
+    context = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH, cafile=authority.ca)
+    context.load_cert_chain(*authority.issue("server"))
+    context.verify_mode = ssl.CERT_REQUIRED
+    with http.server.ThreadingHTTPServer(("127.0.0.1", 0), Echo) as server:
+        server.socket = context.wrap_socket(server.socket, server_side=True)
+        threading.Thread(target=server.serve_forever, args=(0.05,), daemon=True).start()
+        try:
+            yield server.server_port
+        finally:
+            server.shutdown()
+
+
+def restart(server, *flags):
+    server.stop()
+    server.flags = list(flags)
+    server.start()
+
+
+def case_api_reaches_kubelets(b):
+    """Nothing listens at the node's internal address."""
+    authority = Authority(b.folder, "ca")
+    cert, key = authority.issue("for-kubelets")
+    flags = [f"--kubelet-client-certificate={cert}", f"--kubelet-client-key={key}"]
+    external = "--kubelet-preferred-address-types=ExternalIP"
+    with own_server(b) as server, echo(authority) as port:
+        server.call("POST", "/api/v1/nodes", {"metadata": {"name": "a"}, "status": {
+            "addresses": [{"type": "InternalIP", "address": "127.0.0.2"}, {"type": "ExternalIP", "address": "127.0.0.1"}],
+            "daemonEndpoints": {"kubeletEndpoint": {"Port": port}}}})
+        for more, reaches in (([], False), ([external, f"--kubelet-certificate-authority={server.pki}/ca.crt"], False),
+                              ([external, f"--kubelet-certificate-authority={authority.ca}"], True)):
+            restart(server, *flags, *more)
+            code, answer = server.call("GET", "/api/v1/nodes/a/proxy/pods")
+            assert (code == 200 and answer["client"] == "for-kubelets") == reaches, (more, answer)
+
+
+def case_api_keeps_audit_files(b):
+    policy = b.write("policy.json", {"apiVersion": "audit.k8s.io/v1", "kind": "Policy", "rules": [
+        {"level": "Request", "verbs": ["create"], "resources": [{"resources": ["configmaps"]}]}]})
+    old = b.write("audit/log-2001-01-01T00-00-00.000.txt", "old")
+    with own_server(b) as server:
+        restart(server, f"--audit-policy-file={policy}", f"--audit-log-path={b.folder}/audit/log.txt", "--audit-log-maxsize=1",
+                "--audit-log-maxage=1", "--audit-log-compress")
+        for name in "abcd":
+            server.call("POST", f"{CORE}/configmaps", {"metadata": {"name": name}, "data": {"a": "x" * 400000}})
+        b.until(lambda: not glob.glob(f"{old}*") and not glob.glob(f"{b.folder}/audit/log-*.txt")
+                and glob.glob(f"{b.folder}/audit/*.gz"), "a compressed file in place of the old one")
+    with gzip.open(min(glob.glob(f"{b.folder}/audit/*.gz")), "rt") as file:
+        assert any(json.loads(line).get("requestObject", {}).get("metadata", {}).get("name") == "a" for line in file)
+
+
+def case_api_issues_tokens(b):
+    b.server.call("POST", f"{CORE}/serviceaccounts", {"metadata": {"name": b.name}})
+    answer = b.server.call("POST", f"{CORE}/serviceaccounts/{b.name}/token", {"spec": {"expirationSeconds": 777}})[1]
+    token = answer["status"]["token"]
+    claims = json.loads(base64.urlsafe_b64decode(token.split(".")[1] + "=="))
+    assert claims["exp"] - claims["iat"] == 777, claims
+
+
+def case_api_signs_for_usages(b):
+    requests = "/apis/certificates.k8s.io/v1/certificatesigningrequests"
+    with own_server(b) as server:
+        manage(b, "--controllers=csrsigning", f"--cluster-signing-cert-file={server.pki}/ca.crt",
+               f"--cluster-signing-key-file={server.pki}/ca.key")
+        for name, usages in (("a", ["client auth"]), ("b", ["client auth", "digital signature"])):
+            made = server.call("POST", requests, {"metadata": {"name": name}, "spec": {
+                "request": signing_request("/CN=a"), "signerName": "kubernetes.io/kube-apiserver-client",
+                "usages": usages}})[1]
+            made["status"] = {"conditions": [{"type": "Approved", "status": "True"}]}
+            server.call("PUT", f"{requests}/{name}/approval", made)
+            signed = b.until(lambda name=name: b.get(f"{requests}/{name}")["status"].get("certificate"), "the certificate")
+            text = subprocess.run(["openssl", "x509", "-noout", "-text"], input=base64.b64decode(signed), capture_output=True,
+                                  check=True).stdout
+            assert b"Client Authentication" in text and (b"Digital Signature" in text) == (name == "b"), text
