@@ -127,6 +127,9 @@ static void prober_due(struct loop_timer *t)
     struct prober *p = container_of(t, struct prober, timer);
     struct kubelet_probe_try tried;
 
+    if (p->pod->kubelet->stopping) {
+        return; /* a new probe would outlive its pod */
+    }
     while (kubelet_probes_take(&p->probes, kubelet_now_ms(p->pod->kubelet), &tried)) {
         prober_try(p, tried);
     }
