@@ -91,6 +91,14 @@ def _agnhost_files() -> bytes:
     return layer.finish()
 
 
+def _own_shell() -> bytes:
+    """A test compares an error message of /bin/sh with busybox's. Those that need bash call `sh` by the PATH."""
+    layer = Layer()
+    layer.add_link("bin/sh", "busybox")
+    layer.add_link("usr/local/bin/sh", "/bin/bash")
+    return layer.finish()
+
+
 def _web_server(folder: str) -> Image:
     """As process 1, busybox's would not end when it is told to."""
     page = _file(f"{folder}/index.html", b"<html><body><h1>It works!</h1></body></html>\n")
@@ -102,7 +110,7 @@ def _images(suite: str) -> dict[str, Image]:
     tools = _add_tools(Layer(), "usr/bin", NETWORK_TOOLS).finish()
     agnhost = _program(suite, "agnhost")
     return {
-        "busybox": ([], {"Cmd": ["sh"]}),
+        "busybox": ([_own_shell()], {"Cmd": ["sh"]}),
         "alpine": ([], {"Cmd": ["sh"]}),
         "nonroot": ([], {"Cmd": ["sh"], "User": "1234"}),
         "agnhost": ([tools, agnhost, _agnhost_files()], {"Entrypoint": ["/agnhost"], "Cmd": ["pause"]}),
