@@ -99,6 +99,20 @@ static int check_host(const struct kubelet_claimed *found, struct kvs_error *err
     return err;
 }
 
+static bool is_for_one_pod(yyjson_mut_val *bound)
+{
+    yyjson_mut_arr_iter it =
+        yyjson_mut_arr_iter_with(kube_json_get(kube_json_get(bound, "spec"), "accessModes"));
+    yyjson_mut_val *mode;
+
+    while ((mode = yyjson_mut_arr_iter_next(&it)) != NULL) {
+        if (yyjson_mut_equals_str(mode, "ReadWriteOncePod")) {
+            return true;
+        }
+    }
+    return false;
+}
+
 int claims_find(struct pod *p,
                 yyjson_mut_val *volume,
                 struct arena *arena,
@@ -128,6 +142,7 @@ int claims_find(struct pod *p,
     }
     if (err == 0) {
         err = kubelet_claim_path(claim, bound, node, arena, ret, why);
+        ret->is_exclusive = is_for_one_pod(bound);
     }
     return err != 0 ? err : kubelet_claim_use(pod_object(p), volume, ret, why);
 }
@@ -206,6 +221,51 @@ static int link_local(struct pod *p,
     return err != 0 ? err : claims_link(p, volume, view_str(path), error);
 }
 
+/* From its link until its volumes are released, also if the API server has the pod no more. */
+static bool holds(const struct pod *p, struct kvs_view claim, struct arena *arena)
+{
+    yyjson_mut_arr_iter it =
+        yyjson_mut_arr_iter_with(kube_json_get(kube_json_get(pod_object(p), "spec"), "volumes"));
+    yyjson_mut_val *volume;
+
+    while (!p->released && (volume = yyjson_mut_arr_iter_next(&it)) != NULL) {
+        struct kvs_view name = {0};
+        char path[PATH_BYTES] = "";
+
+        if (claims_is(volume) && (kubelet_claim_name(pod_object(p), volume, arena, &name) != 0 ||
+                                  view_equal(name, claim))) {
+            claims_source(p, kube_json_get_str(volume, "name"), path);
+        }
+        if (path[0] != '\0') {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The scheduler does not see pods that name their node, nor those that were deleted by force. */
+static bool is_taken(const struct pod *p, yyjson_mut_val *volume, struct arena *arena)
+{
+    struct kvs_view claim;
+
+    if (kubelet_claim_name(pod_object(p), volume, arena, &claim) != 0) {
+        return true;
+    }
+    if (holds(p, claim, arena)) {
+        return false;
+    }
+    LIST_FOREACH(it, &p->kubelet->pods)
+    {
+        const struct pod *other = list_entry(it, struct pod, node);
+
+        if (strcmp(other->worker->namespace, p->worker->namespace) == 0 &&
+            holds(other, claim, arena)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 int claims_prepare(struct pod *p, yyjson_mut_val *volume, struct kvs_error *error)
 {
     struct kubelet_claimed found;
@@ -218,6 +278,12 @@ int claims_prepare(struct pod *p, yyjson_mut_val *volume, struct kvs_error *erro
     err = claims_find(p, volume, &arena, &found, &why);
     if (err != 0) {
         claims_say(p, volume, &why, error);
+    } else if (found.is_exclusive && is_taken(p, volume, &arena)) {
+        (void)snprintf(error->msg, sizeof error->msg,
+                       "MountVolume.SetUp failed for volume \"%.60s\" : volume uses the "
+                       "ReadWriteOncePod access mode and is already in use by another pod",
+                       (const char *)found.volume.data);
+        err = KVS_E_UNAVAILABLE;
     } else if (found.csi != NULL) {
         err = link_driven(p, volume, &found, error);
     } else {

@@ -243,3 +243,21 @@ def case_ephemeral_container_gets_unused_volume(s):
 def case_node_asks_for_attachments(s):
     node = s.cluster.kubectl("get", "node", s.cluster.nodes[0], "-o", "jsonpath={.metadata.annotations}")
     assert '"volumes.kubernetes.io/controller-managed-attach-detach":"true"' in node, node
+
+
+def case_volume_for_one_pod(s):
+    """Pods that name their node pass the scheduler by. The first one ignores SIGTERM, and is deleted by force."""
+    once = {"accessModes": ["ReadWriteOncePod"]}
+    s.cluster.on_node(f"mkdir /var/lib/{s.name}")
+    claim(s, "volume", local={"path": f"/var/lib/{s.name}"}, claimRef={"namespace": s.name, "name": "data"}, **once)
+    data = claim_of_class(s, "data", storageClassName="manual", volumeName=f"{s.name}-volume", **once)
+    where = {"volumes": [data], "nodeName": s.cluster.nodes[0]}
+    s.pod("first", container("while :; do echo first >>/data/log; sleep 0.2; done", volumeMounts=[at("data")]), **where,
+          terminationGracePeriodSeconds=10)
+    s.wait_ready("first")
+    s.pod("second", container("echo second >>/data/log; sleep 1; uniq /data/log", volumeMounts=[at("data")]), **where,
+          restartPolicy="Never")
+    s.wait_event("second", "FailedMount", "ReadWriteOncePod access mode and is already in use by another pod")
+    s.delete("pods/first", gracePeriodSeconds=0)
+    s.wait_phase("second", "Succeeded")
+    equal(s.logs("second"), "first\nsecond\n")

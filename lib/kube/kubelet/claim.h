@@ -12,6 +12,7 @@ struct kubelet_claimed {
     yyjson_mut_val *host_path;     /* NULL: it is a local one */
     bool is_made;                  /* by the kubelet, for its first pod; `host_path` is NULL */
     bool is_block;                 /* a device, not a file system */
+    bool is_exclusive;             /* ReadWriteOncePod */
     yyjson_mut_val *csi;           /* the object, if a driver mounts it; it has no path then */
     yyjson_mut_val *mount_options; /* of a local one: a list, or NULL */
     struct kvs_view path;
