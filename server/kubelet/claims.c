@@ -211,13 +211,16 @@ static int link_local(struct pod *p,
                       const struct kubelet_claimed *found,
                       struct kvs_error *error)
 {
+    /* So that the kubelet cannot write there either, as it would for a missing subPath. */
+    bool readonly = found->host_path == NULL && !found->is_made &&
+                    kube_json_get_bool(kube_json_get(volume, "persistentVolumeClaim"), "readOnly");
     char path[PATH_BYTES];
     int err;
 
-    if (found->is_block || yyjson_mut_arr_size(found->mount_options) == 0) {
+    if (found->is_block || (!readonly && yyjson_mut_arr_size(found->mount_options) == 0)) {
         return claims_link(p, volume, found->path, error);
     }
-    err = claims_mount_local(p, found, path, error);
+    err = claims_mount_local(p, found, readonly, path, error);
     return err != 0 ? err : claims_link(p, volume, view_str(path), error);
 }
 

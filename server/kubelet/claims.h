@@ -33,10 +33,11 @@ void claims_source(const struct pod *p, struct kvs_view name, char path[PATH_BYT
 
 /* --- local_mount.c ---------------------------------------------------------------------------- */
 
-/* Mounts a local volume for the pod at `ret_path`, with its mountOptions. An event names those that
- * may have no effect. KVS_E_IO, in words in `error`. */
+/* Mounts a local volume for the pod at `ret_path`, with its mountOptions; `readonly` overrides
+ * them. An event names those that may have no effect. KVS_E_IO, in words in `error`. */
 KVS_MUST_USE int claims_mount_local(struct pod *p,
                                     const struct kubelet_claimed *found,
+                                    bool readonly,
                                     char ret_path[PATH_BYTES],
                                     struct kvs_error *error);
 

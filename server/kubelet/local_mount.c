@@ -1,4 +1,4 @@
-/* mountOptions of local volumes: the pod gets a bind mount that has them. */
+/* Local volumes with mountOptions or a read-only claim: the pod gets a bind mount. */
 #include <stdio.h>
 #include <string.h>
 #include <sys/mount.h>
@@ -73,6 +73,7 @@ bool claims_is_mounted_readonly(const char *path)
 
 int claims_mount_local(struct pod *p,
                        const struct kubelet_claimed *found,
+                       bool readonly,
                        char ret_path[PATH_BYTES],
                        struct kvs_error *error)
 {
@@ -95,6 +96,7 @@ int claims_mount_local(struct pod *p,
     while ((option = yyjson_mut_arr_iter_next(&it)) != NULL) {
         take_options(p, cri_text(kube_json_str(option).data), &flags);
     }
+    flags |= readonly ? MS_RDONLY : 0;
     return mount(NULL, ret_path, NULL, MS_REMOUNT | MS_BIND | flags, NULL) != 0
                ? folder_fail(error, ret_path)
                : 0;

@@ -175,11 +175,10 @@ static void own_collect(struct pod *p, struct owning *o)
     o->paths = arena_calloc(&o->arena, yyjson_mut_arr_size(volumes), sizeof *o->paths);
     while (o->paths != NULL && (volume = yyjson_mut_arr_iter_next(&it)) != NULL) {
         struct kvs_view name = kube_json_get_str(volume, "name");
-        yyjson_mut_val *claim = kube_json_get(volume, "persistentVolumeClaim");
         struct kubelet_claimed found;
 
-        if (!kube_json_get_bool(claim, "readOnly") && claims_known(p, volume, &found) &&
-            is_local(&found) && may_own(p, name, found.path.data, (int64_t)o->group)) {
+        if (!volumes_is_readonly(p, name) && claims_known(p, volume, &found) && is_local(&found) &&
+            may_own(p, name, found.path.data, (int64_t)o->group)) {
             o->paths[o->n] = arena_strndup(&o->arena, found.path.data, found.path.len);
             o->n += o->paths[o->n] != NULL;
         }

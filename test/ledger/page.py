@@ -26,7 +26,7 @@ SETTINGS = """
 ## Configuration files and flags
 
 A warning goes to standard error or to the log when the program starts. What is refused stops the start, and so does a flag that the
-program does not know.
+program does not know. A feature gate of the kubelet that cannot be changed brings a warning, too.
 """
 STORED_HEAD = """
 ## Stored for other programs

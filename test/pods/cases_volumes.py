@@ -261,3 +261,16 @@ def case_volume_for_one_pod(s):
     s.delete("pods/first", gracePeriodSeconds=0)
     s.wait_phase("second", "Succeeded")
     equal(s.logs("second"), "first\nsecond\n")
+
+
+def case_read_only_volumes_stay_as_they_are(s):
+    top = f"/var/lib/{s.name}"
+    s.cluster.on_node(f"mkdir -p -m 755 {top}/option {top}/claim; touch {top}/option/f; chmod 600 {top}/option/f")
+    option = claim(s, "option", local={"path": f"{top}/option"}, mountOptions=["ro"])
+    claimed = claim(s, "claim", local={"path": f"{top}/claim"})
+    claimed["persistentVolumeClaim"]["readOnly"] = True
+    s.pod("part", container(SLEEP, volumeMounts=[at("claim", subPath="new")]), volumes=[claimed])
+    s.output("group", container("true", volumeMounts=[at("option")]), volumes=[option], securityContext={"fsGroup": 9})
+    s.wait(lambda: s.container_status("part").get("state", {}).get("waiting", {}).get("reason") == "CreateContainerConfigError",
+           "the refusal")
+    equal(s.cluster.on_node(f"cd {top}; stat -c '%n %a %g' * */*"), "claim 755 0\noption 755 0\noption/f 600 0\n")
