@@ -454,7 +454,7 @@ static void requests_against_the_protocol_are_reset(void **state)
         {5, {"content-length", "4"}},
         {5, {"content-length", "6"}},
         {5, {"content-length", "x"}},
-        {5, {"x", " led by a space"}},
+        {5, {"x", "two\nlines"}},
         {5, {"", "no name"}},
     };
     struct kvs_view payload = {0};
