@@ -154,7 +154,7 @@ int kube_policy_status_open(struct kube_registry *registry,
     loop_timer_init(kube_registry_loop(registry), &s->timer, status_look);
     api_follow_open(&s->policies, registry, kube_registry_cache(registry, s->resource),
                     status_wake);
-    loop_timer_start(&s->timer, SETTLE_MS);
+    s->done = s->policies.cache->revision; /* a start alone changes no stored policy */
     *ret_status = s;
     return 0;
 }
