@@ -357,22 +357,23 @@ static bool claim_may_be_of(struct kvs_view claim, struct kvs_view set)
     return end > set.len + 2 && view_equal(view_make(text + end - 1 - set.len, set.len), set);
 }
 
-/* A claim has come or gone, or has other owners. */
+/* A claim has come, or has other owners. One that has gone is not replaced at once: `kubectl
+ * delete` would take the new one for the old, and wait for ever. */
 static void statefulset_map_claim(struct control_map *m,
                                   const struct kube_item *old,
                                   const struct kube_item *now)
 {
-    const struct kube_item *claim = now == NULL ? old : now;
     const struct kube_cache *sets = control_cache(control_map_control(m), "statefulsets");
-    struct kube_keymap_at at = kube_cache_seek(sets, claim->namespace);
+    struct kube_keymap_at at;
     const struct kube_item *set;
 
-    if (old != NULL && now != NULL && old->n_owners == now->n_owners &&
-        view_equal(old->owner.uid, now->owner.uid)) {
+    if (now == NULL || (old != NULL && old->n_owners == now->n_owners &&
+                        view_equal(old->owner.uid, now->owner.uid))) {
         return;
     }
-    while ((set = kube_cache_next(sets, &at, claim->namespace)) != NULL) {
-        if (claim_may_be_of(claim->name, set->name)) {
+    at = kube_cache_seek(sets, now->namespace);
+    while ((set = kube_cache_next(sets, &at, now->namespace)) != NULL) {
+        if (claim_may_be_of(now->name, set->name)) {
             control_map_key(m, set->key);
         }
     }

@@ -128,6 +128,8 @@ static bool claim_is_stale(const struct kube_item *claim, struct kvs_view pod)
     return false;
 }
 
+enum { CLAIM_GONE_MS = 2000 }; /* how often such a claim is looked at */
+
 /* False if a new pod would get a claim that is about to go. */
 static bool claims_are_usable(struct statefulset *set, int64_t ordinal)
 {
@@ -141,6 +143,9 @@ static bool claims_are_usable(struct statefulset *set, int64_t ordinal)
 
         if (claim == NULL) {
             continue;
+        }
+        if (claim_is_stale(claim, pod) || claim->is_deleting) {
+            control_again(set->s, CLAIM_GONE_MS);
         }
         if (claim_is_stale(claim, pod)) {
             return false;
