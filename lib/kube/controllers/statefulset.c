@@ -333,7 +333,13 @@ static void statefulset_sync(struct control_sync *s, struct kvs_view key)
 static void
 statefulset_map_pod(struct control_map *m, const struct kube_item *old, const struct kube_item *now)
 {
-    if (old == NULL || now == NULL || !pod_counts_as_before(old, now)) {
+    struct kvs_view phase = {0};
+
+    if (now != NULL) { /* a pending pod may have lost its claim */
+        (void)kube_item_field(now, VIEW_LITERAL("status.phase"), &phase);
+    }
+    if (old == NULL || now == NULL || view_equal_str(phase, "Pending") ||
+        !pod_counts_as_before(old, now)) {
         claim_map(m, &owner_statefulset, old, now);
     }
 }
