@@ -1,5 +1,5 @@
-/* A pod between its object and its worker: stepped by a timer of its own, reported when it has
- * changed.
+/* Connects a pod's API object to its worker. A per-pod timer steps the worker, and changes are
+ * reported.
  *
  *   object appears ----> pod_step ---> PATCH status ---> ...
  *   deletionTimestamp -> pod_step ---> PATCH status ---> DELETE, grace 0, this uid ---> gone */

@@ -1,5 +1,5 @@
-/* Back-off for runtime calls that no worker orders: the removal of sandboxes and containers that
- * nobody needs. Each look at the runtime finds them again until a call has succeeded. */
+/* Back-off for runtime calls that no worker orders: the removal of unused sandboxes and
+ * containers. Each poll of the runtime finds them again until a call has succeeded. */
 #ifndef KUBELET_RETRIES_H
 #define KUBELET_RETRIES_H
 

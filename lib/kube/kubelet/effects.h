@@ -18,7 +18,7 @@ enum kubelet_do {
     KUBELET_STOP,       /* `id`, `grace_s` */
     KUBELET_HURRY,      /* `id`, `grace_s`: another stop beside the effect that is under way */
     KUBELET_REMOVE,     /* `id` of one that has never run: another one gets its number */
-    KUBELET_TELL,       /* an event; the only one that nobody answers */
+    KUBELET_TELL,       /* an event; the only effect without an answer */
     KUBELET_DO_COUNT,
 };
 

@@ -143,7 +143,7 @@ void sched_question_write(const struct sched *s,
                           struct buf *to);
 
 /* The body of the extender's answer; or, if `failure` is not empty, why there is none. The next
- * sched_next goes on with the same pod. KVS_E_NOMEM. */
+ * sched_next continues with the same pod. KVS_E_NOMEM. */
 KVS_MUST_USE int sched_answer(struct sched *s, struct kvs_view body, struct kvs_view failure);
 
 /* Of an extender's answer to a binding: KVS_E_INVALID, with the reason appended to `why`, if the
