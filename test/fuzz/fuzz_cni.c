@@ -48,7 +48,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     arena_init(&arena, 0);
     code = cni_call_read(&environment, view_make(data + 1, size - 1), &arena, &call, &fault);
     kvs_assert(code == fault.code && memchr(fault.msg, '\0', sizeof fault.msg) != NULL);
-    if (code == 0 && call.command != CNI_VERSION) {
+    if (code == 0 && call.command == CNI_DEL) { /* succeeds also with what ADD refuses */
+        kvs_assert(call.was_never_added || (call.network != NULL && call.folder[0] == '/'));
+    } else if (code == 0 && call.command != CNI_VERSION) {
         kvs_assert(call.version != NULL && (call.is_loopback || call.network != NULL));
         (void)answer_has(call.previous, &ip);
     }
