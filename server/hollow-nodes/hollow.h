@@ -111,8 +111,9 @@ struct node {
     uint64_t images;  /* bits of hollow->images */
     bool stopped;     /* on command: no heartbeat, nothing happens on it */
     bool registered;
-    bool reporting; /* under way */
-    bool reported;  /* once, at least */
+    bool reporting;    /* under way */
+    bool reported;     /* once, at least */
+    bool report_again; /* something changed while a report was under way */
     bool leasing;
     bool leased;
     bool lease_exists;

@@ -118,7 +118,7 @@ static void node_reported(void *ctx, const struct kube_call *call)
 
     n->reporting = false;
     if (kube_call_is_ok(call) || exists) {
-        next_ms = exists ? 1 : node_next_ms(h, h->status_ms, !n->reported);
+        next_ms = exists || n->report_again ? 1 : node_next_ms(h, h->status_ms, !n->reported);
         n->reported = !exists;
         if (!n->registered) {
             node_tell_start(n);
@@ -139,6 +139,7 @@ static void node_report(struct job *job)
     struct buf path;
     struct buf body;
 
+    n->report_again = n->reporting;
     if (n->reporting || n->stopped) {
         return;
     }
@@ -312,6 +313,21 @@ static void node_set_extended(struct node *n, yyjson_val *status)
     }
 }
 
+/* The node controller sets Ready to Unknown when leases are late; only a report sets it back. */
+static void node_restore_ready(struct node *n, yyjson_val *status)
+{
+    yyjson_arr_iter iter = yyjson_arr_iter_with(yyjson_obj_get(status, "conditions"));
+    yyjson_val *condition;
+
+    while ((condition = yyjson_arr_iter_next(&iter)) != NULL) {
+        if (!n->stopped && yyjson_equals_str(yyjson_obj_get(condition, "type"), "Ready") &&
+            !yyjson_equals_str(yyjson_obj_get(condition, "status"), "True")) {
+            n->ready_ms = hollow_now_ms(n->hollow);
+            calls_queue(&n->hollow->calls, QUEUE_NODE, &n->report);
+        }
+    }
+}
+
 static int node_on_object(void *ctx, const struct kube_reflect_object *o)
 {
     struct node *n = nodes_find(ctx, o->key);
@@ -330,6 +346,7 @@ static int node_on_object(void *ctx, const struct kube_reflect_object *o)
         node_set_pod_net(n, net);
     }
     node_set_extended(n, yyjson_obj_get(o->root, "status"));
+    node_restore_ready(n, yyjson_obj_get(o->root, "status"));
     return 0;
 }
 

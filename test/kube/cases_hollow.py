@@ -63,6 +63,19 @@ def case_hollow_nodes_report(server):
                    STEP_S, "a renewal")
 
 
+def case_hollow_nodes_restore_ready(server):
+    """After the node controller has given up on a node, and without waiting for the next periodic report."""
+    def ready():
+        return condition(server.call("GET", "/api/v1/nodes/node01")[1]["status"], "Ready")["status"]
+
+    with HollowNodes(server, 1, ["--status-interval", "1000h"]):
+        for _ in range(3):
+            unknown = {"status": {"conditions": [{"type": "Ready", "status": "Unknown"}]}}
+            code, body = server.call("PATCH", "/api/v1/nodes/node01/status", unknown, "application/strategic-merge-patch+json")
+            expect(code == 200 and condition(body["status"], "Ready")["status"] == "Unknown", body)
+            wait_until(lambda: ready() == "True", STEP_S, "the node being Ready again")
+
+
 def case_hollow_nodes_offer_what_others_advertise(server):
     def patch(capacity):
         code, body = server.call("PATCH", "/api/v1/nodes/node02/status", {"status": {"capacity": capacity}},
