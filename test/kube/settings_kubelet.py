@@ -3,6 +3,7 @@ import os
 import pathlib
 import socket
 import subprocess
+import time
 
 from harness.bench import Skipped, listens
 from harness.kube import STEP_S
@@ -36,11 +37,16 @@ def condition(b, kind):
 
 
 def seeing(b, files):
-    """A command before the kubelet's that shows it other files, {path: text}, in a mount namespace of its own."""
+    """A command before the kubelet's that shows it other files, {path: text}, in a mount namespace of its own.
+
+    They are below b.folder/seen. None: it is there already."""
     unshare = ["unshare", "--user", "--map-root-user", "--mount"]
     if subprocess.run([*unshare, "true"], check=False, capture_output=True).returncode != 0:
         raise Skipped("no user namespaces")
-    mounts = [f"mount --bind {b.write('seen' + path, text)} {path}" for path, text in files.items()]
+    for path, text in files.items():
+        if text is not None:
+            b.write(f"seen{path}", text)
+    mounts = [f"mount --bind {b.folder}/seen{path} {path}" for path in files]
     return [*unshare, "sh", "-c", " && ".join([*mounts, 'exec "$@"']), "sh"]
 
 
@@ -195,6 +201,11 @@ def case_feature_gates(b):
     b.server.call("DELETE", "/apis/certificates.k8s.io/v1/certificatesigningrequests")
     start(b, flags=["--rotate-server-certificates"])
     b.until(requests, "the request of the flag")
+    b.stop_all()
+    b.server.call("DELETE", "/apis/certificates.k8s.io/v1/certificatesigningrequests")
+    start(b, flags=["--rotate-certificates"])  # its directory has no client certificate yet
+    b.until(lambda: "kubernetes.io/kube-apiserver-client-kubelet" in [r["spec"]["signerName"] for r in requests()],
+            "the request for a client certificate")
 
 
 def case_soft_eviction(b):
@@ -208,11 +219,46 @@ def case_soft_eviction(b):
                             for event in b.get("/api/v1/namespaces/default/events")["items"]), "the end of the grace period")
 
 
+def stays_under_pressure(b, **how):
+    """Of 1000 process IDs 100 have to be free, and 200 more once that was not so. Returns a function that sets the free ones."""
+    def set_free(count):
+        with open(f"{b.folder}/seen/proc/loadavg", "r+", encoding="ascii") as file:  # never empty
+            file.write(f"0 0 0 1/{1000 - count} 1\n")
+
+    def attempts():
+        return sum(event["count"] for event in b.get("/api/v1/namespaces/default/events")["items"]
+                   if event["reason"] == "EvictionThresholdMet" and event["involvedObject"]["name"] == b.node)
+
+    start(b, **how, wrapper=seeing(b, {"/proc/sys/kernel/pid_max": "1000\n", "/proc/loadavg": "0 0 0 1/950 1\n"}))
+    before = b.until(attempts, "the threshold being met")
+    set_free(250)
+    b.until(lambda: attempts() > before, "another attempt to reclaim")
+    assert condition(b, "PIDPressure")["status"] == "True"
+    return set_free
+
+
+def case_minimum_reclaim(b):
+    stays_under_pressure(b, config={"evictionHard": {"pid.available": "100"}, "evictionMinimumReclaim": {"pid.available": "200"}})
+
+
+def case_minimum_reclaim_and_transition_flags(b):
+    """By default the pressure would be reported for five more minutes."""
+    set_free = stays_under_pressure(b, flags=["--eviction-hard=pid.available<100", "--eviction-minimum-reclaim=pid.available=200",
+                                              "--eviction-pressure-transition-period=1s"])
+    set_free(350)
+    b.until(lambda: condition(b, "PIDPressure")["status"] == "False", "the end of the pressure")
+
+
 def case_without_registration(b):
-    """It reports to a node that somebody else creates. The server's log tells when it has tried."""
+    """It reports to a node that somebody else creates. The server's log tells when it has tried, which it does once a second."""
+    def reports():
+        return pathlib.Path(b.server.log).read_text(encoding="utf-8").count(f"/nodes/{b.node}/status")
+
     for how in ({"config": {"registerNode": False}}, {"flags": ["--register-node=false"]}):
+        began = time.monotonic()
         start(b, **how)
-        b.until(lambda: f"/nodes/{b.node}/status" in pathlib.Path(b.server.log).read_text(encoding="utf-8"), "a report")
+        b.until(lambda: reports() >= 8, "eight reports")
+        assert reports() <= 6 + time.monotonic() - began  # a change of the status is reported at once
         assert b.server.call("POST", "/api/v1/nodes", {"metadata": {"name": b.node}})[0] == 201
         b.until(lambda: node_of(b)["status"].get("conditions"), "its report")
 

@@ -85,8 +85,8 @@ class Node(real_node.RealNodePlane):
             "apiVersion": "kubelet.config.k8s.io/v1beta1", "kind": "KubeletConfiguration",
             "authentication": {"x509": {"clientCAFile": f"{self.server.pki}/ca.crt"}},
             "evictionHard": {"memory.available": "1Mi"},  # a full disk is no reason not to test
-            **self.config, "clusterDNS": self.cluster_dns, "cgroupRoot": cgroup_of(place),
-            "resolvConf": self._write("resolv.conf", "nameserver 127.0.0.1\n")})
+            "resolvConf": self._write("resolv.conf", "nameserver 127.0.0.1\n"),
+            **self.config, "clusterDNS": self.cluster_dns, "cgroupRoot": cgroup_of(place)})
         return [f"--config={config}", f"--kubeconfig={self._identity(place.name)}", f"--root-dir={place.root}/kubelet",
                 f"--hostname-override={place.name}", f"--node-ip={place.address}", f"--pod-manifest-path={place.root}/static",
                 f"--pod-infra-container-image={real_node.PAUSE}"]

@@ -97,6 +97,15 @@ def case_https_hook_falls_back(s):
     s.wait_ready("p")
 
 
+def case_tcp_hook_fails(s):
+    """The API accepts tcpSocket in a hook only for compatibility: it fails although the port is open."""
+    listens = {"tcpSocket": {"port": 80}, "periodSeconds": 1, "failureThreshold": 100}
+    s.pod("p", container("exec sleep 1000", lifecycle={"postStart": {"tcpSocket": {"port": 80}}}),
+          initContainers=[server(restartPolicy="Always", startupProbe=listens)], restartPolicy="Never")
+    s.wait_event("p", "FailedPostStartHook")
+    s.wait_phase("p", "Failed")
+
+
 def case_exec_probes(s):
     s.pod("p", {**probed("variable", exec={"command": ["test", "$(A)$$(A)", "=", "b$$(A)"]}), "env": [{"name": "A", "value": "b"}]},
           probed("bytes", **command(r"printf 'caf\351'; exit 1")),
