@@ -183,6 +183,10 @@ static void serve_allowed(struct kubelet *k, struct rpc_call *call)
     struct serve_request r = {.kubelet = k, .call = call, .query = rpc_http_query(call)};
     bool is_split = request_split(&r, rpc_call_path(call));
 
+    if (r.n_parts > 0 && strcmp(r.parts[0], "logs") == 0) {
+        serve_node_logs(&r);
+        return;
+    }
     for (size_t i = 0; i < ARRAY_LEN(places) && is_split; i++) {
         if (r.n_parts >= places[i].n_least && r.n_parts <= places[i].n_most &&
             strcmp(r.parts[0], places[i].name) == 0) {

@@ -27,6 +27,11 @@ void KVS_PRINTF(3, 4) serve_text(struct rpc_call *call, unsigned code, const cha
 /* /containerLogs/NAMESPACE/POD/CONTAINER */
 void serve_logs(const struct serve_request *r);
 
+/* --- node_logs.c ------------------------------------------------------------------------------ */
+
+/* /logs/PATH, of any depth: `parts` is not used. */
+void serve_node_logs(const struct serve_request *r);
+
 /* --- figures.c: /stats/summary, /metrics, /metrics/resource, /metrics/cadvisor ---------------- */
 
 void serve_stats(const struct serve_request *r);

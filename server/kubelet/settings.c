@@ -51,6 +51,7 @@ void settings_init(struct kubelet_settings *s)
         .healthz_address = "127.0.0.1",
         .healthz_port = HEALTHZ_PORT,
         .token_webhook = true,
+        .node_logs = true,
         .token_ms = TOKEN_MS,
         .allowed_ms = ALLOWED_MS,
         .denied_ms = DENIED_MS,
@@ -390,6 +391,7 @@ static void read_all(struct reader *r)
     read_shutdown(r);
     read_host(r);
     read_gates(r);
+    read_bool(r->config, "enableSystemLogHandler", &s->node_logs);
     read_bool(r->config, "registerNode", &s->register_node);
     read_bool(r->config, "rotateCertificates", &s->rotate_certificates);
     read_bool(r->config, "serverTLSBootstrap", &s->server_bootstrap);
@@ -624,6 +626,7 @@ int settings_write(const struct kubelet_settings *s, struct buf *to)
     edit_bool(&e, config, "failSwapOn", s->fail_swap_on);
     edit_bool(&e, config, "failCgroupV1", s->fail_cgroup_v1);
     edit_bool(&e, config, "seccompDefault", s->seccomp_default);
+    edit_bool(&e, config, "enableSystemLogHandler", s->node_logs);
     edit_bool(&e, config, "registerNode", s->register_node);
     edit_bool(&e, config, "rotateCertificates", s->rotate_certificates);
     edit_bool(&e, config, "serverTLSBootstrap", s->server_bootstrap);

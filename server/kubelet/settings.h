@@ -30,6 +30,7 @@ struct kubelet_settings {
     bool anonymous;           /* those who do not say who they are may ask, too */
     bool token_webhook;       /* tokens are reviewed by the API server */
     bool always_allow;        /* whoever is known may do everything */
+    bool node_logs;           /* /logs/ serves /var/log */
     uint32_t token_ms;        /* how long its answers hold: about tokens, */
     uint32_t allowed_ms;      /* about what is allowed, */
     uint32_t denied_ms;       /* and what is not */

@@ -15,8 +15,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-/* -1 with errno: EXDEV if it leads out of the folder. */
-static int open_below(int folder, const char *path)
+int subpath_open_below(int folder, const char *path)
 {
     const struct open_how how = {.flags = O_PATH | O_CLOEXEC,
                                  .resolve = RESOLVE_BENEATH | RESOLVE_NO_MAGICLINKS};
@@ -46,7 +45,7 @@ static int make_below(int folder, const char *path)
 {
     char part[PATH_BYTES];
     struct stat volume;
-    int at = fstat(folder, &volume) == 0 ? open_below(folder, ".") : -1;
+    int at = fstat(folder, &volume) == 0 ? subpath_open_below(folder, ".") : -1;
 
     for (const char *name = path; at >= 0 && *name != '\0';) {
         size_t len = strcspn(name, "/");
@@ -55,7 +54,7 @@ static int make_below(int folder, const char *path)
         (void)snprintf(part, sizeof part, "%.*s", (int)(name + len - path), path);
         err = make_one(at, part + (name - path), volume.st_mode & 07777);
         (void)close(at);
-        at = err == 0 ? open_below(folder, part) : -1;
+        at = err == 0 ? subpath_open_below(folder, part) : -1;
         name += len + strspn(name + len, "/");
     }
     return at;
@@ -78,7 +77,7 @@ static int make_target(const char *target, int source, struct kvs_error *error)
 int subpath_mount(const char *volume, const char *path, const char *target, struct kvs_error *error)
 {
     int folder = open(volume, O_PATH | O_DIRECTORY | O_CLOEXEC);
-    int found = folder >= 0 ? open_below(folder, path) : -1;
+    int found = folder >= 0 ? subpath_open_below(folder, path) : -1;
     char source[64];
     int err = 0;
 

@@ -11,4 +11,7 @@
 KVS_MUST_USE int
 subpath_mount(const char *volume, const char *path, const char *target, struct kvs_error *error);
 
+/* An O_PATH descriptor of `path` in `folder`. -1 with errno: EXDEV if it leads out of it. */
+int subpath_open_below(int folder, const char *path);
+
 #endif

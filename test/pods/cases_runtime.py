@@ -48,3 +48,17 @@ def case_usage_and_images(s):
     status = s.container_status("p")
     equal((status["image"], status["containerID"].split("://")[0]), (IMAGE, s.runtime))
     s.wait(lambda: IMAGE in str(json.loads(s.api.must("GET", f"/api/v1/nodes/{node}"))["status"]["images"]), "the node's images")
+
+
+def case_node_logs(s):
+    """Through the API server, as `kubectl get --raw` asks. Kubernetes' kubelet passes this case too."""
+    node, top = s.cluster.nodes[0], f"/var/log/{s.name}"
+    s.cluster.on_node(f"mkdir -p {top}/dir; echo line >'{top}/a <b>'; ln -s '{top}/a <b>' {top}/link")
+    for logs in (f"/api/v1/nodes/{node}/proxy/logs", f"/api/v1/nodes/{node}:10250/proxy/logs"):
+        assert f'<a href="{s.name}/">{s.name}/</a>' in s.api.must("GET", f"{logs}/")
+        equal(s.api.must("GET", f"{logs}/{s.name}/").split("<pre>")[1],
+              '\n<a href="a%20%3Cb%3E">a &lt;b&gt;</a>\n<a href="dir/">dir/</a>\n<a href="link">link</a>\n</pre>\n')
+        equal([s.api("GET", f"{logs}/{s.name}/{name}") for name in ("a%20%3Cb%3E", "link", "missing")],
+              [(200, "line\n"), (200, "line\n"), (404, "404 page not found\n")])
+        equal(s.api("GET", f"{logs}/{s.name}/dir")[0], 301)
+    s.cluster.on_node(f"rm -r {top}")

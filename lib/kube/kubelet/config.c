@@ -74,7 +74,7 @@ static const struct field fields[] = {
     {"enableDebuggingHandlers", REFUSED, BOOL, "true"},
     {"enableProfilingHandler", IGNORED, BOOL, "false"},
     {"enableServer", REFUSED, BOOL, "true"},
-    {"enableSystemLogHandler", IGNORED, BOOL, "false"},
+    {"enableSystemLogHandler", GUARD, BOOL, ""},
     {"enableSystemLogQuery", REFUSED, BOOL, "false"},
     {"enforceNodeAllocatable", REFUSED, LIST, "[\"pods\"] [\"none\"]"},
     {"eventBurst", IGNORED, INT, ""},
