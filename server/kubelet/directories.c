@@ -39,13 +39,29 @@ static void remove_run(struct loop_work *work)
     r->error = tree_remove(r->path);
 }
 
+/* As a Status: the controller manager copies its message to the volume. */
+static void reply_failure(const struct removing *r)
+{
+    char message[PATH_BYTES + 200];
+    struct buf body;
+
+    (void)snprintf(message, sizeof message, "%s cannot be removed: %s", r->path,
+                   strerror(r->error));
+    buf_init(&body);
+    buf_append_str(&body, "{\"kind\":\"Status\",\"apiVersion\":\"v1\",\"status\":\"Failure\","
+                          "\"code\":500,\"message\":");
+    buf_append_json(&body, view_str(message));
+    buf_append_str(&body, "}");
+    serve_body(r->call, 500, "application/json", &body);
+}
+
 static void remove_done(struct loop_work *work)
 {
     struct removing *r = container_of(work, struct removing, work);
 
     r->kubelet->n_working--;
     if (r->error != 0) {
-        serve_text(r->call, 500, "%s cannot be removed: %s", r->path, strerror(r->error));
+        reply_failure(r);
     } else {
         serve_text(r->call, 200, "ok");
     }

@@ -58,10 +58,14 @@ static bool volume_is_foreign(yyjson_mut_val *volume)
            (by.len < sizeof own || memcmp(by.data, own, sizeof own - 1) != 0);
 }
 
-/* The kubelet said no the last time, or was not there: that is told, and it is asked again. */
+/* The kubelet said no the last time, or was not there: a new reason is reported, and it is asked
+ * again. */
 static void volume_remove(struct control_sync *s, yyjson_mut_val *volume)
 {
-    if (s->refusal.len > 0 && !volume_is(volume, "Failed")) {
+    yyjson_mut_val *status = kube_json_get(volume, "status");
+
+    if (s->refusal.len > 0 && !view_equal(kube_json_get_str(status, "message"), s->refusal)) {
+        kube_json_remove(status, "phase"); /* so that Failed is written again */
         volume_fail(s, volume, "VolumeFailedDelete", s->refusal);
     } else {
         binder_remove_directory(s, volume);
