@@ -11,6 +11,7 @@
 #include "directories.h"
 #include "kube/kubelet/claim.h"
 #include "kube/kubelet/nul.h"
+#include "kube/relay/params.h"
 
 bool claims_is(yyjson_mut_val *volume)
 {
@@ -26,6 +27,50 @@ void claims_source(const struct pod *p, struct kvs_view name, char path[PATH_BYT
     folder_path(p, link, "/claims/%.*s", (int)name.len, (const char *)name.data);
     len = readlink(link, path, PATH_BYTES - 1);
     path[len > 0 ? len : 0] = '\0';
+}
+
+/* --- its group -------------------------------------------------------------------------------- */
+
+static bool parse_group(struct kvs_view text, int64_t *ret_group)
+{
+    return relay_params_number(text, ret_group) && *ret_group >= 0 && *ret_group < UINT32_MAX;
+}
+
+bool claims_group(const struct pod *p, struct kvs_view name, int64_t *ret_group)
+{
+    char path[PATH_BYTES];
+    struct buf text;
+    bool has;
+
+    folder_path(p, path, "/claims/%.*s.gid", (int)name.len, (const char *)name.data);
+    buf_init(&text);
+    has = folder_read(path, PATH_BYTES, &text) && parse_group(buf_view(&text), ret_group);
+    buf_fini(&text);
+    return has;
+}
+
+static int keep_group(struct pod *p,
+                      yyjson_mut_val *volume,
+                      const struct kubelet_claimed *found,
+                      struct kvs_error *error)
+{
+    char path[PATH_BYTES];
+    char text[400];
+    int64_t group;
+
+    folder_path(p, path, "/claims/%s.gid", cri_text(kube_json_get_str(volume, "name").data));
+    if (parse_group(found->group, &group)) {
+        return folder_write(path, 0640, found->group, error);
+    }
+    if (found->group.len > 0) {
+        (void)snprintf(text, sizeof text,
+                       KUBELET_VOLUME_GROUP
+                       " of volume \"%.253s\" is ignored: it is not a group ID",
+                       (const char *)found->volume.data);
+        pod_tell(p, KUBELET_WHOLE_POD, true, "InvalidVolumeGroup", text);
+    }
+    (void)unlink(path);
+    return 0;
 }
 
 /* --- where a volume is ------------------------------------------------------------------------ */
@@ -292,6 +337,9 @@ int claims_prepare(struct pod *p, yyjson_mut_val *volume, struct kvs_error *erro
     } else {
         err = found.host_path != NULL ? check_host(&found, error) : check_local(&found, error);
         err = err != 0 ? err : link_local(p, volume, &found, error);
+    }
+    if (err == 0) {
+        err = keep_group(p, volume, &found, error);
     }
     buf_fini(&why);
     arena_fini(&arena);

@@ -31,6 +31,9 @@ yyjson_mut_val *claims_bound(struct pod *p, yyjson_mut_val *volume);
 /* Where it is; "" before claims_prepare. */
 void claims_source(const struct pod *p, struct kvs_view name, char path[PATH_BYTES]);
 
+/* The supplemental group that it had at claims_prepare, kept in claims/NAME.gid. False: none. */
+bool claims_group(const struct pod *p, struct kvs_view name, int64_t *ret_group);
+
 /* --- local_mount.c ---------------------------------------------------------------------------- */
 
 /* Mounts a local volume for the pod at `ret_path`, with its mountOptions; `readonly` overrides

@@ -182,15 +182,18 @@ int describe_handler(struct pod *p, const char **ret_handler, struct kvs_error *
     return err;
 }
 
-static struct cri_confinement describe_confinement(const struct pod *p)
+static int
+describe_confinement(const struct pod *p, struct arena *arena, struct cri_confinement *ret)
 {
     const struct kubelet *k = p->kubelet;
 
-    return (struct cri_confinement){.root_dir = k->options.root_dir,
+    *ret = (struct cri_confinement){.root_dir = k->options.root_dir,
                                     .seccomp_default = k->settings.seccomp_default,
                                     .apparmor = support_has_apparmor(),
                                     .strict_groups = k->runtime.support.strict_groups,
                                     .recursive_mounts = p->worker->recursive_mounts};
+    ret->volume_groups = volumes_groups(p, arena, &ret->n_volume_groups);
+    return ret->volume_groups != NULL ? 0 : KVS_E_NOMEM;
 }
 
 int describe_sandbox(struct pod *p,
@@ -199,14 +202,15 @@ int describe_sandbox(struct pod *p,
                      Cri__PodSandboxConfig **ret,
                      struct kvs_error *error)
 {
-    struct cri_pod pod = {.pod = pod_object(p),
-                          .log_root = p->kubelet->options.log_dir,
-                          .attempt = attempt,
-                          .node = describe_confinement(p)};
+    struct cri_pod pod = {
+        .pod = pod_object(p), .log_root = p->kubelet->options.log_dir, .attempt = attempt};
     Cri__DNSConfig *dns = arena_calloc(arena, 1, sizeof *dns);
     int err = dns == NULL ? KVS_E_NOMEM : describe_dns(p, arena, dns, error);
 
     pod.dns = dns;
+    if (err == 0) {
+        err = describe_confinement(p, arena, &pod.node);
+    }
     if (err == 0) {
         err = describe_hostname(p, arena, &pod.hostname, error);
     }
@@ -366,14 +370,15 @@ int describe_container(struct pod *p,
                        struct kvs_error *error)
 {
     yyjson_mut_val *container = pod_container(p, at);
-    struct cri_pod pod = {.pod = pod_object(p),
-                          .log_root = p->kubelet->options.log_dir,
-                          .node = describe_confinement(p)};
+    struct cri_pod pod = {.pod = pod_object(p), .log_root = p->kubelet->options.log_dir};
     struct kubelet_environment environment = {0};
     struct buf why;
     int err = describe_sandbox(p, p->worker->attempts - 1, arena, &ret->sandbox_config, error);
 
     ret->pod_sandbox_id = p->worker->sandbox_id;
+    if (err == 0) {
+        err = describe_confinement(p, arena, &pod.node);
+    }
     if (err == 0) {
         err = find_target(p, container, &pod.target_id, error);
     }

@@ -237,6 +237,9 @@ void volumes_sweep(struct kubelet *k);
 /* Where a volume is on the node, and whether containers may only read it, whatever they ask for. */
 void volumes_source(const struct pod *p, struct kvs_view name, char path[PATH_BYTES]);
 bool volumes_is_readonly(const struct pod *p, struct kvs_view name);
+/* The supplemental groups of the claimed volumes that containers use, in `arena`. NULL: out of
+ * memory. */
+const int64_t *volumes_groups(const struct pod *p, struct arena *arena, size_t *ret_n);
 /* The name by which Kubernetes' kubelet files a volume: for a claim that of its PersistentVolume.
  * `name` ends with a NUL; the result is borrowed from it or from the pod's supplies. */
 const char *volumes_disk_name(struct pod *p, struct kvs_view name);

@@ -266,6 +266,23 @@ static bool is_used(const struct pod *p, yyjson_mut_val *volume)
     return false;
 }
 
+const int64_t *volumes_groups(const struct pod *p, struct arena *arena, size_t *ret_n)
+{
+    yyjson_mut_val *volumes = kube_json_get(kube_json_get(pod_object(p), "spec"), "volumes");
+    yyjson_mut_arr_iter iter = yyjson_mut_arr_iter_with(volumes);
+    int64_t *groups = arena_calloc(arena, yyjson_mut_arr_size(volumes) + 1, sizeof *groups);
+    yyjson_mut_val *volume;
+
+    *ret_n = 0;
+    while (groups != NULL && (volume = yyjson_mut_arr_iter_next(&iter)) != NULL) {
+        if (claims_is(volume) && is_used(p, volume) &&
+            claims_group(p, kube_json_get_str(volume, "name"), &groups[*ret_n])) {
+            (*ret_n)++;
+        }
+    }
+    return groups;
+}
+
 static int prepare_volumes(struct pod *p, struct kvs_error *error)
 {
     yyjson_mut_arr_iter iter;

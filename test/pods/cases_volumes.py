@@ -11,14 +11,14 @@ def at(name, path=None, **fields):
     return {"name": name, "mountPath": path or f"/{name}", **fields}
 
 
-def claim(s, name, node=0, **source):
+def claim(s, name, node=0, annotations=None, **source):
     """A claim, bound to a new volume with this source on that node. Returns the pod's volume."""
     volume = f"{s.name}-{name}"
     term = {"matchExpressions": [{"key": "kubernetes.io/hostname", "operator": "In", "values": [s.cluster.nodes[node]]}]}
-    s.api.must("POST", "/api/v1/persistentvolumes", {"metadata": {"name": volume}, "spec": {
+    s.api.must("POST", "/api/v1/persistentvolumes", {"metadata": {"name": volume, "annotations": annotations}, "spec": {
         "capacity": {"storage": "1Gi"}, "accessModes": ["ReadWriteOnce"], "storageClassName": "manual",
         "nodeAffinity": {"required": {"nodeSelectorTerms": [term]}}, **source}})
-    return claim_of_class(s, name, storageClassName="manual", volumeName=volume)
+    return claim_of_class(s, name, storageClassName="manual", volumeName=volume, volumeMode=source.get("volumeMode"))
 
 
 def claim_of_class(s, name, **spec):
@@ -61,6 +61,27 @@ def case_deleted_claim_spares_mounts_in_it(s):
     equal(s.api(*removal)[0], 500)
     equal(s.cluster.on_node(f"cat {kept}/db; umount {point}"), "rows\n")
     equal(s.api(*removal)[0], 200)
+
+
+def case_failed_removal_shows_current_reason(s):
+    if s.is_upstream:
+        raise Skip("only our kubelet has such volumes")
+    top, volume = f"/var/lib/kubelet/provisioned/{s.name}", f"/api/v1/persistentvolumes/{s.name}"
+
+    def wait_for_reason():
+        s.wait(lambda: "cannot be removed: Device or resource busy" in s.api.must("GET", volume), "the reason")
+
+    s.cluster.on_node(f"mkdir -p {top}/point; mount -t tmpfs none {top}/point")
+    notes = {"pv.kubernetes.io/provisioned-by": "keelson.io/node-directory",
+             "volume.kubernetes.io/selected-node": s.cluster.nodes[0]}
+    s.api.must("POST", "/api/v1/persistentvolumes", {"metadata": {"name": s.name, "annotations": notes}, "spec": {
+        "capacity": {"storage": "1Gi"}, "accessModes": ["ReadWriteOnce"], "hostPath": {"path": top},
+        "persistentVolumeReclaimPolicy": "Delete", "claimRef": {"namespace": s.name, "name": "gone", "uid": "gone"}}})
+    wait_for_reason()
+    s.api.must("PATCH", f"{volume}/status", {"status": {"message": "an earlier reason"}}, "application/merge-patch+json")
+    wait_for_reason()
+    s.cluster.on_node(f"umount {top}/point")
+    s.wait(lambda: s.api("GET", volume)[0] == 404, "the removal")
 
 
 def case_host_path_types(s):
@@ -229,6 +250,49 @@ def case_mount_options_of_local_volume(s):
     s.delete("pods/p")
     s.wait(lambda: not run("ls -d $D 2>/dev/null || true"), "the removal of the pod's directory")
     equal(run(f"cat {top}/db"), "rows\n")
+
+
+def case_mount_options_annotation_is_refused(s):
+    """Only types that this kubelet does not mount may have it."""
+    for source in ({"hostPath": {"path": "/v"}}, {"local": {"path": "/v"}}, {"csi": {"driver": "d.test", "volumeHandle": "v"}}):
+        try:
+            claim(s, "v", annotations={"volume.beta.kubernetes.io/mount-options": "ro"}, **source)
+        except AssertionError as refusal:
+            assert "Forbidden: may not specify mount options for this volume type" in str(refusal), refusal
+        else:
+            raise AssertionError(f"{source} was accepted")
+
+
+def case_group_of_volume(s):
+    """Also for the next run of the container. A volume that no container uses adds none."""
+    top = f"/var/lib/{s.name}"
+    s.cluster.on_node(f"mkdir {top}; echo rows >{top}/db; chgrp 4321 {top}/db; chmod 640 {top}/db")
+    groups = {"data": "4321", "twice": "77", "wrong": "staff", "unused": "99"}
+    volumes = [claim(s, name, annotations={"pv.beta.kubernetes.io/gid": group}, hostPath={"path": top})
+               for name, group in groups.items()]
+    s.pod("p", container(CRASHES, volumeMounts=[at("e"), at("data"), at("twice"), at("wrong")]), volumes=[EMPTY, *volumes],
+          securityContext={"runAsUser": 5, "runAsGroup": 6, "supplementalGroups": [77]})
+    s.wait_ready("p")
+    equal(s.exec("p", "id -G; cat /data/db"), "6 77 4321\nrows\n")
+    crash(s, "p")
+    equal(s.exec("p", "id -G"), "6 77 4321\n")
+    if not s.is_upstream:  # it says nothing
+        s.wait_event("p", "InvalidVolumeGroup", f"{s.name}-wrong")
+
+
+def case_ephemeral_container_gets_device(s):
+    """The device has a number for local use and no driver: the container only looks at it."""
+    device = f"/var/lib/{s.name}"
+    if s.is_upstream:
+        raise Skip("Kubernetes' kubelet opens the device")
+    if s.cluster.on_node(f"mknod {device} b 240 9 2>/dev/null || echo no"):
+        raise Skip("device files cannot be created")
+    s.pod("p", container(SLEEP), volumes=[claim(s, "disk", local={"path": device}, volumeMode="Block")])
+    s.wait_ready("p")
+    s.patch("pods/p/ephemeralcontainers", {"spec": {"ephemeralContainers": [
+        container("stat -c '%F %t:%T' /dev/disk", "debug", volumeDevices=[{"name": "disk", "devicePath": "/dev/disk"}])]}})
+    s.wait(lambda: "terminated" in s.container_status("p", "debug").get("state", {}), "the ephemeral container")
+    equal(s.logs("p", "debug"), "block special file f0:9\n")
 
 
 def case_ephemeral_container_gets_unused_volume(s):

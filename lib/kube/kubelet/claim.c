@@ -175,6 +175,7 @@ int kubelet_claim_path(yyjson_mut_val *claim,
     yyjson_mut_val *host = kube_json_get(spec, "hostPath");
     yyjson_mut_val *local = kube_json_get(spec, "local");
     yyjson_mut_val *options = kube_json_get(spec, "mountOptions");
+    struct kvs_view group = kube_json_get_str(kube_meta_annotations(bound), KUBELET_VOLUME_GROUP);
     bool is_block = kube_json_is(spec, "volumeMode", "Block");
     bool is_here = true;
     int err = check_bound(claim, bound, why);
@@ -191,7 +192,7 @@ int kubelet_claim_path(yyjson_mut_val *claim,
     }
     if (kube_json_is_set(kube_json_get(spec, "csi"))) {
         *ret = (struct kubelet_claimed){
-            .volume = kube_meta_name(bound), .csi = bound, .is_block = is_block};
+            .volume = kube_meta_name(bound), .csi = bound, .is_block = is_block, .group = group};
         return 0;
     }
     if (host != NULL && is_block) {
@@ -209,6 +210,7 @@ int kubelet_claim_path(yyjson_mut_val *claim,
     }
     *ret = (struct kubelet_claimed){.volume = kube_meta_name(bound),
                                     .mount_options = options,
+                                    .group = group,
                                     .host_path = host,
                                     .is_block = is_block,
                                     .path = kube_json_get_str(host != NULL ? host : local, "path")};

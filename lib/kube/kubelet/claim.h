@@ -7,6 +7,8 @@
 #include "base/buf.h"
 #include "kube/json/json.h"
 
+#define KUBELET_VOLUME_GROUP "pv.beta.kubernetes.io/gid"
+
 struct kubelet_claimed {
     struct kvs_view volume;        /* name of the PersistentVolume */
     yyjson_mut_val *host_path;     /* NULL: it is a local one */
@@ -16,6 +18,7 @@ struct kubelet_claimed {
     yyjson_mut_val *csi;           /* the object, if a driver mounts it; it has no path then */
     yyjson_mut_val *mount_options; /* of a local one: a list, or NULL */
     struct kvs_view path;
+    struct kvs_view group; /* its annotation KUBELET_VOLUME_GROUP, unchecked; may be empty */
 };
 
 /* The name of the claim that a volume of the pod refers to, or that was made for it; empty: none.

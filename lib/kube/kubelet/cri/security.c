@@ -114,13 +114,24 @@ static int64_t *groups_of(struct making *m, size_t *ret_n)
     yyjson_mut_val *more = of_pod(m, "supplementalGroups");
     yyjson_mut_val *group = of_pod(m, "fsGroup");
     yyjson_mut_arr_iter iter = yyjson_mut_arr_iter_with(more);
-    int64_t *groups = allocate(m, yyjson_mut_arr_size(more) + 1, sizeof *groups);
+    int64_t *groups =
+        allocate(m, yyjson_mut_arr_size(more) + 1 + m->node->n_volume_groups, sizeof *groups);
 
     if (groups != NULL && kube_json_is_set(group)) {
         groups[(*ret_n)++] = yyjson_mut_get_sint(group);
     }
     while (groups != NULL && (group = yyjson_mut_arr_iter_next(&iter)) != NULL) {
         groups[(*ret_n)++] = yyjson_mut_get_sint(group);
+    }
+    for (size_t i = 0; groups != NULL && i < m->node->n_volume_groups; i++) {
+        size_t at = 0;
+
+        while (at < *ret_n && groups[at] != m->node->volume_groups[i]) {
+            at++;
+        }
+        if (at == *ret_n) {
+            groups[(*ret_n)++] = m->node->volume_groups[i];
+        }
     }
     return groups;
 }

@@ -11,8 +11,10 @@ struct cri_confinement {
     const char *root_dir; /* the kubelet's; seccomp profiles are in its folder "seccomp" */
     bool seccomp_default; /* containers without a profile get the runtime's */
     bool apparmor;
-    bool strict_groups;    /* supplementalGroupsPolicy: Strict */
-    bool recursive_mounts; /* recursiveReadOnly, with the pod's runtime handler */
+    bool strict_groups;           /* supplementalGroupsPolicy: Strict */
+    bool recursive_mounts;        /* recursiveReadOnly, with the pod's runtime handler */
+    const int64_t *volume_groups; /* supplemental groups that the pod's volumes add */
+    size_t n_volume_groups;
 };
 
 #define CRI_NO_APPARMOR "Cannot enforce AppArmor: AppArmor is not enabled on the host"
