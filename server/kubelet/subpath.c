@@ -62,16 +62,13 @@ static int make_below(int folder, const char *path)
 
 /* An empty file or directory to mount on. After a restart of the container the target is still the
  * previous bind mount: opening it would open the user's file. */
-static int make_target(const char *target, int source, struct kvs_error *error)
+static bool make_target(const char *target, int source)
 {
     struct stat st;
 
-    if (!folder_unmount(target) || fstat(source, &st) != 0 ||
-        (remove(target) != 0 && errno != ENOENT) ||
-        (S_ISDIR(st.st_mode) ? mkdir(target, 0750) : mknod(target, S_IFREG | 0640, 0)) != 0) {
-        return folder_fail(error, target);
-    }
-    return 0;
+    return folder_unmount(target) && fstat(source, &st) == 0 &&
+           (remove(target) == 0 || errno == ENOENT) &&
+           (S_ISDIR(st.st_mode) ? mkdir(target, 0750) : mknod(target, S_IFREG | 0640, 0)) == 0;
 }
 
 int subpath_mount(const char *volume, const char *path, const char *target, struct kvs_error *error)
@@ -84,21 +81,16 @@ int subpath_mount(const char *volume, const char *path, const char *target, stru
     if (folder >= 0 && found < 0 && errno == ENOENT) {
         found = make_below(folder, path);
     }
-    if (found < 0) {
-        err = errno == EXDEV ? KVS_E_INVALID : folder_fail(error, path);
-    }
-    if (err == KVS_E_INVALID) {
+    (void)snprintf(source, sizeof source, "/proc/self/fd/%d", found);
+    if (found < 0 && errno == EXDEV) {
         (void)snprintf(error->msg, sizeof error->msg,
                        "failed to prepare subPath: \"%.150s\" leads out of its volume", path);
-    }
-    if (err == 0) {
-        err = make_target(target, found, error);
-    }
-    if (err == 0) {
-        (void)snprintf(source, sizeof source, "/proc/self/fd/%d", found);
-        if (mount(source, target, NULL, MS_BIND, NULL) != 0) {
-            err = folder_fail(error, target);
-        }
+        err = KVS_E_INVALID;
+    } else if (found < 0 || !make_target(target, found) ||
+               mount(source, target, NULL, MS_BIND, NULL) != 0) {
+        (void)snprintf(error->msg, sizeof error->msg, "failed to prepare subPath \"%.150s\": %s",
+                       path, strerror(errno));
+        err = KVS_E_IO;
     }
     if (found >= 0) {
         (void)close(found);

@@ -337,4 +337,5 @@ def case_read_only_volumes_stay_as_they_are(s):
     s.output("group", container("true", volumeMounts=[at("option")]), volumes=[option], securityContext={"fsGroup": 9})
     s.wait(lambda: s.container_status("part").get("state", {}).get("waiting", {}).get("reason") == "CreateContainerConfigError",
            "the refusal")
+    s.wait_event("part", "Failed", "subPath")
     equal(s.cluster.on_node(f"cd {top}; stat -c '%n %a %g' * */*"), "claim 755 0\noption 755 0\noption/f 600 0\n")
