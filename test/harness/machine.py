@@ -18,6 +18,10 @@ import tempfile
 FOLDERS = ("/", "/usr/local/share/keelson/kernel")
 # What no other module names although it needs it, and what shows this machine's files.
 _ALWAYS = ("crc32c_generic", "virtio_pci", "9pnet_virtio", "9p", "overlay")
+# Programs start several times faster so: a second processor costs more than it gives, and code at a random address is
+# translated again each time.
+_EMULATED = ["-accel", "tcg", "-cpu", "Nehalem", "-smp", "1"]
+_EMULATED_SETTINGS = "norandmaps tsc=reliable clocksource=tsc init_on_alloc=0 preempt=none"
 _MOUNTS = """#!/bin/busybox sh
 export PATH=/bin
 busybox mount -t proc proc /proc
@@ -155,9 +159,10 @@ def _prepare_boot(folder: str, kernel: str) -> str:
 
 
 def run(command: list[str], modules: tuple[str, ...] = (), timeout_s: float = 600, memory_mib: int = 2048,
-        systemd: bool = False) -> int:
+        systemd: bool = False, prefix: str = "") -> int:
     """Runs a command there, as root, and shows what it prints. `modules`: patterns of those that it needs; with `systemd`,
-    which needs kmod and e2fsprogs, they are loaded on demand and /var/tmp is a disk. Returns its status."""
+    which needs kmod and e2fsprogs, they are loaded on demand and /var/tmp is a disk. `prefix` starts each line. Returns
+    its status."""
     found = next(kernel for kernel in map(_find_kernel, _folders()) if kernel)
     needed = _Modules(found[1])
     for pattern in (*_ALWAYS, *modules, *(("ext4", "virtio_blk") if systemd else ())):
@@ -168,22 +173,23 @@ def run(command: list[str], modules: tuple[str, ...] = (), timeout_s: float = 60
                 f"cd {shlex.quote(os.getcwd())} && exec {shlex.join(command)} 2>&1")
         start = _prepare_boot(folder, found[1]) if systemd else _RUN
         disk = ["-drive", f"file={folder}/disk,format=raw,if=virtio,cache=unsafe"] if systemd else []
-        emulates = os.environ.get("KEELSON_EMULATE") or not os.access("/dev/kvm", os.W_OK)
+        processor = ["-accel", "kvm", "-cpu", "max", "-smp", str(min(os.cpu_count() or 1, 4))]
+        settings = "console=ttyS0 quiet loglevel=3 panic=-1 no_timer_check mitigations=off"
+        if os.environ.get("KEELSON_EMULATE") or not os.access("/dev/kvm", os.W_OK):
+            processor, settings = _EMULATED, f"{settings} {_EMULATED_SETTINGS}"
         machine = subprocess.Popen(
-            ["timeout", str(timeout_s), "qemu-system-x86_64",
-             "-accel", "tcg,thread=multi" if emulates else "kvm", "-cpu", "max", *disk,
-             "-smp", str(min(os.cpu_count() or 1, 4)), "-m", str(memory_mib),
+            ["timeout", str(timeout_s), "qemu-system-x86_64", *processor, *disk, "-m", str(memory_mib),
              "-display", "none", "-serial", "stdio", "-no-reboot", "-nic", "none",
              "-virtfs", "local,path=/,mount_tag=files,security_model=none,readonly=on,multidevs=remap",
              "-kernel", found[0], "-initrd", _pack(folder, needed, start, text),
-             "-append", "console=ttyS0 quiet panic=-1 no_timer_check mitigations=off"],
+             "-append", settings],
             stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True, errors="replace")
         assert machine.stdout
         for line in machine.stdout:
             if match := re.match(r"status (\d+)\s*$", line):
                 status = int(match[1])
             else:
-                sys.stdout.write(line.rstrip("\r\n") + "\n")
+                sys.stdout.write(prefix + line.rstrip("\r\n") + "\n")
                 sys.stdout.flush()
         machine.wait()
     if status is None:

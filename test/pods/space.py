@@ -151,7 +151,7 @@ class Space:
 
     @staticmethod
     def wait(condition: Callable[[], Any], what: str) -> Any:
-        return wait_until(condition, STEP_S, what, 0.25)
+        return wait_until(condition, STEP_S, what, STEP_S / 480)
 
     def wait_ready(self, pod: str) -> None:
         self.wait(lambda: self.condition(pod, "Ready").get("status") == "True", f"the readiness of {pod}")
