@@ -111,6 +111,7 @@ class Started:
         self.images = images
         self.dir = f"{tempfile.mkdtemp()}/c"
         self.kubeconfig = f"{self.dir}/kubeconfig"
+        self.manifests = f"{self.dir}/manifests"
         self.nodes = ["minikube", *(f"minikube-m{number:02}" for number in range(2, machines + 1))]
 
     def keelson(self, command: str, *arguments: str, check: bool = True) -> str:

@@ -282,7 +282,7 @@ def case_static_pod(s):
     if s.is_upstream:
         raise Skip("Kubernetes' kubelet runs without static pods here")
     node = s.cluster.nodes[0]
-    name, path = f"file-{node}", f"{s.cluster.dir}/manifests/{s.name}.json"
+    name, path = f"file-{node}", f"{s.cluster.manifests}/{s.name}.json"
     manifest = {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "file", "namespace": s.name},
                 "spec": {"containers": [container(DEAF)], "terminationGracePeriodSeconds": 1}}
 
