@@ -57,6 +57,7 @@ def _basic() -> bytes:
     for folder in FOLDERS:
         layer.add_folder(folder)
     layer.add_folder("tmp", 0o1777)
+    layer.add_folder("var/tmp", 0o1777)
     applets = subprocess.run(["busybox", "--list"], capture_output=True, text=True, check=True).stdout.split()
     layer.add_busybox(applet for applet in applets if applet not in ("busybox", "sh", "wget", *BASIC_TOOLS))
     layer.add_link("bin/sh", "bash")
@@ -109,11 +110,12 @@ def _images(suite: str) -> dict[str, Image]:
     """By the last part of the name, without the version."""
     tools = _add_tools(Layer(), "usr/bin", NETWORK_TOOLS).finish()
     agnhost = _program(suite, "agnhost")
+    dns = [_program(suite, "coredns")] if os.path.exists(f"{suite}/coredns") else []
     return {
         "busybox": ([_own_shell()], {"Cmd": ["sh"]}),
         "alpine": ([], {"Cmd": ["sh"]}),
         "nonroot": ([], {"Cmd": ["sh"], "User": "1234"}),
-        "agnhost": ([tools, agnhost, _agnhost_files()], {"Entrypoint": ["/agnhost"], "Cmd": ["pause"]}),
+        "agnhost": ([tools, agnhost, *dns, _agnhost_files()], {"Entrypoint": ["/agnhost"], "Cmd": ["pause"]}),
         "pause": ([_program(suite, "pause")], {"Entrypoint": ["/pause"], "User": "65535:65535"}),
         "etcd": ([_add_tools(Layer(), "usr/local/bin", ("etcd",)).finish()], {"Cmd": ["etcd"]}),
         "ipc-utils": ([_add_tools(Layer(), "usr/bin", ("ipcmk", "ipcs")).finish()], {"Cmd": ["sh"]}),

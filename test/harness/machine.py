@@ -46,7 +46,8 @@ echo "status $?"
 busybox sync
 busybox poweroff -f
 """
-# With systemd as process 1, which mounts cgroup v2; a disk for what tests write; modules on demand.
+# With systemd as process 1, which mounts cgroup v2; a disk for what tests write; modules on demand, apart from
+# those that kube-proxy and the runtime expect a distribution to have loaded.
 _BOOT = """set -e
 busybox cp /command /root/run/command
 busybox mkdir /disk
@@ -55,7 +56,7 @@ busybox chmod 1777 /disk
 busybox chroot /root /bin/sh -ec '
 rm -f /.dockerenv
 : >/etc/fstab
-mkdir -p /lib/modules /run/systemd/system
+mkdir -p /lib/modules /run/lock /run/systemd/system
 mount --bind {modules} /lib/modules
 mount --bind {kernel}/kernel /lib/modules/{version}/kernel
 cat >/run/systemd/system/command.service <<END
@@ -66,6 +67,7 @@ SuccessAction=poweroff-immediate
 FailureAction=poweroff-immediate
 [Service]
 Type=oneshot
+ExecStartPre=/sbin/modprobe --all br_netfilter nf_conntrack tun
 ExecStart=/bin/sh -c "sh /run/command; echo status \\$\\$?"
 StandardOutput=tty
 TasksMax=infinity
