@@ -22,9 +22,11 @@ struct api {
     struct rpc_call *watch; /* at most one is open */
     unsigned lists;         /* first pages */
     unsigned watches;
-    bool bookmarks;    /* at the beginning of watches */
-    bool pages_expire; /* once */
-    char token[80];    /* the Authorization of the last request */
+    bool bookmarks;     /* at the beginning of watches */
+    uint64_t cached;    /* what they tell, if not 0, as upstream's watch cache */
+    bool lists_refresh; /* that cache */
+    bool pages_expire;  /* once */
+    char token[80];     /* the Authorization of the last request */
     char body[80];
 };
 
@@ -174,7 +176,7 @@ static void watch(struct rpc_call *c, uint64_t revision)
         }
     }
     if (api.bookmarks) {
-        tell("BOOKMARK", &(struct object){"", api.revision});
+        tell("BOOKMARK", &(struct object){"", api.cached != 0 ? api.cached : api.revision});
     }
 }
 
@@ -197,6 +199,11 @@ static void handle(void *ctx, struct rpc_call *c)
         reply(c, 201, &text);
     } else if (number_in(query, "resourceVersion=") > 0) {
         watch(c, number_in(query, "resourceVersion="));
+    } else if (number_in(query, "limit=") == 1) {
+        api.cached = api.lists_refresh ? api.revision : api.cached;
+        buf_init(&text);
+        buf_append_str(&text, "{\"items\":[],\"metadata\":{}}");
+        reply(c, 200, &text);
     } else {
         list(c, number_in(query, "continue="));
     }
@@ -414,10 +421,41 @@ static void a_wait_asks_how_far_the_server_is(void **state)
     kube_client_wait(client, cache(), &wait, 150);
     fixture_wait(&fx, wait.revision == 0);
     assert_int_equal(cache()->revision, 200);
-    assert_int_equal(api.watches, 2);
     put("b");
     fixture_wait(&fx, cache_has("ns/b", 201));
     assert_int_equal(api.lists, 1);
+}
+
+static void wait_behind_a_watch_cache(bool lists_refresh)
+{
+    struct kube_cache_wait wait = {.cb = waited};
+
+    put("a");
+    open_client();
+    fixture_wait(&fx, api.watch != NULL);
+    api.cached = api.revision;
+    api.lists_refresh = lists_refresh;
+    api.revision = 200;
+    api.bookmarks = true;
+    kube_client_wait(client, cache(), &wait, 150);
+    fixture_wait(&fx, wait.revision == 0);
+    assert_true(cache_has("ns/a", 101));
+    put("b");
+    fixture_wait(&fx, cache_has("ns/b", 201));
+}
+
+static void a_wait_makes_a_watch_cache_catch_up(void **state)
+{
+    (void)state;
+    wait_behind_a_watch_cache(true);
+    assert_int_equal(api.lists, 1);
+}
+
+static void a_wait_lists_again_if_nothing_else_tells(void **state)
+{
+    (void)state;
+    wait_behind_a_watch_cache(false);
+    assert_int_equal(api.lists, 2);
 }
 
 /* --- calls ------------------------------------------------------------------------------------ */
@@ -479,6 +517,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(nonsense_is_answered_with_a_list, setup, teardown),
         cmocka_unit_test_setup_teardown(a_server_may_go_and_come_back, setup, teardown),
         cmocka_unit_test_setup_teardown(a_wait_asks_how_far_the_server_is, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_wait_makes_a_watch_cache_catch_up, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_wait_lists_again_if_nothing_else_tells, setup, teardown),
         cmocka_unit_test_setup_teardown(calls_tell_what_they_wrote, setup, teardown),
         cmocka_unit_test_setup(closing_ends_calls, setup),
     };

@@ -14,11 +14,13 @@ enum {
     PAUSE_LEAST_MS = 20,
     PAUSE_MOST_MS = 5000,
     HURRIED_S = 5, /* a watch that is to tell how far the server is; upstream's tells 2 s before */
+    STUCK_MS = 10000, /* of hurrying in vain, until a new list */
 };
 
 enum reflect_state {
     REFLECT_LISTING,
     REFLECT_WATCHING,
+    REFLECT_PROBING, /* a list of one object, which is not read */
     REFLECT_PAUSED,
     REFLECT_CLOSED, /* freed when its request has ended */
 };
@@ -41,9 +43,13 @@ struct kube_reflect {
     char *query; /* "" or "&labelSelector=..." */
     enum reflect_state state;
     struct rpc_client_http request;
-    bool answered; /* bytes of this answer have come */
-    bool hurry;    /* the next watch is a short one, and begins at once */
-    bool hurried;  /* this one is, and has not told yet how far the server is */
+    bool answered;     /* bytes of this answer have come */
+    bool hurry;        /* the next watch is a short one, and begins at once */
+    bool hurried;      /* this one is, and has not told yet how far the server is */
+    bool probe;        /* before the next watch */
+    uint64_t stuck_at; /* the revision at the last hurry; 0: none */
+    uint64_t stuck_ms; /* of the loop: the first hurry at that revision */
+    bool probed;       /* at that revision */
     enum reflect_outcome outcome;
     struct cut cut;
     struct buf key;
@@ -292,7 +298,7 @@ static void reflect_on_message(struct rpc_client_call *call, struct kvs_view dat
     struct kube_reflect *r = container_of(call, struct kube_reflect, request.call);
     int err = 0;
 
-    if (r->state == REFLECT_CLOSED) {
+    if (r->state == REFLECT_CLOSED || r->state == REFLECT_PROBING) {
         return;
     }
     if (!r->answered) {
@@ -356,7 +362,7 @@ static void reflect_on_done(struct rpc_client_call *call,
         reflect_free(r);
         return;
     }
-    if (r->hurry && r->loaded && !reflect_is_expired(r)) {
+    if (r->state == REFLECT_PROBING || (r->hurry && !reflect_is_expired(r))) {
         reflect_start(r);
         return;
     }
@@ -406,6 +412,8 @@ static void reflect_path(const struct kube_reflect *r, struct buf *to)
         if (r->hurry) {
             buf_printf(to, "&timeoutSeconds=%d", HURRIED_S);
         }
+    } else if (r->state == REFLECT_PROBING) {
+        buf_append_str(to, "limit=1");
     } else if (!r->unpaged) {
         buf_printf(to, "limit=%d", PAGE_OBJECTS);
     }
@@ -422,7 +430,12 @@ static void reflect_start(struct kube_reflect *r)
     struct buf path;
     int err;
 
-    r->state = r->loaded ? REFLECT_WATCHING : REFLECT_LISTING;
+    if (!r->loaded) {
+        r->state = REFLECT_LISTING;
+    } else {
+        r->state = r->probe ? REFLECT_PROBING : REFLECT_WATCHING;
+    }
+    r->probe = false;
     r->outcome = OUTCOME_NONE;
     r->answered = false;
     cut_reset(&r->cut);
@@ -431,8 +444,10 @@ static void reflect_start(struct kube_reflect *r)
     question.path = buf_view(&path);
     err = path.failed ? KVS_E_NOMEM : kube_https_start(r->https, &r->request, &question);
     buf_fini(&path);
-    r->hurried = r->hurry;
-    r->hurry = false;
+    if (r->state != REFLECT_PROBING) {
+        r->hurried = r->hurry;
+        r->hurry = false;
+    }
     if (err != 0) {
         reflect_pause(r);
     }
@@ -481,12 +496,31 @@ int kube_reflect_open(struct loop *l,
     return 0;
 }
 
+/* Kubernetes' API server tells the revision of its watch cache, which stands still while the
+ * resource is quiet. A list makes that cache ask etcd how far it is. With an etcd before 3.5.13
+ * even that does not help, and only a whole list tells. */
 void kube_reflect_hurry(struct kube_reflect *r)
 {
-    if (r->state == REFLECT_WATCHING && !r->hurry && !r->hurried) {
-        r->hurry = true;
-        rpc_client_cancel(&r->request.call);
+    uint64_t now_ms = loop_now_ms(r->loop);
+
+    if (r->state != REFLECT_WATCHING || r->hurry) {
+        return;
     }
+    if (r->stuck_at != r->revision) {
+        r->stuck_at = r->revision;
+        r->stuck_ms = now_ms;
+        r->probed = false;
+    } else if (now_ms - r->stuck_ms >= STUCK_MS) {
+        r->stuck_at = 0;
+        r->loaded = false;
+    } else if (r->hurried && r->probed) {
+        return;
+    } else {
+        r->probe = true;
+        r->probed = true;
+    }
+    r->hurry = true;
+    rpc_client_cancel(&r->request.call);
 }
 
 void kube_reflect_close(struct kube_reflect *r)
@@ -496,7 +530,7 @@ void kube_reflect_close(struct kube_reflect *r)
     if (r == NULL) {
         return;
     }
-    under_way = r->state == REFLECT_LISTING || r->state == REFLECT_WATCHING;
+    under_way = r->state != REFLECT_PAUSED;
     r->state = REFLECT_CLOSED;
     loop_timer_stop(&r->pause);
     if (under_way) {

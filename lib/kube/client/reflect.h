@@ -50,8 +50,9 @@ KVS_MUST_USE int kube_reflect_open(struct loop *l,
                                    struct kube_reflect **ret_reflect);
 
 /* Asks how far the server is, by watching anew: servers tell at the beginning of a watch or shortly
- * before its end, and this one is short. Progress follows, now or within seconds. Not from a
- * callback of its own. */
+ * before its end, and this one is short. To be repeated while progress is awaited: a server that
+ * tells none is made to catch up, and after 10 s the resource is listed again. Not from a callback
+ * of its own. */
 void kube_reflect_hurry(struct kube_reflect *r);
 
 /* No callback comes any more. Not from one of its own. NULL is allowed. */
