@@ -1,5 +1,6 @@
 """Profiles, plugins and their arguments."""
 import random
+import time
 
 from placement_extenders import Extender
 from placement_world import MERGE, ZONE, off, on, profile
@@ -183,6 +184,64 @@ def case_default_constraints(w):
     w.place("alone", labels={"app": "alone"}, **at("bare"))
     w.delete("web0")
     w.arrives("web2")
+
+
+def case_policies_of_default_constraints(w):
+    """Zone z1 has one pod of the service. z2 has none, and its node is tainted. matchLabelKeys has no effect in Kubernetes."""
+    settings = {"plain": {}, "taints": {"nodeTaintsPolicy": "Honor"}, "affinity": {"nodeAffinityPolicy": "Ignore"},
+                "domains": {"nodeTaintsPolicy": "Honor", "minDomains": 2}, "keys": {"matchLabelKeys": ["version"]}}
+    w.node("a", {ZONE: "z1"})
+    w.node("b", {ZONE: "z2"}, taints=[{"key": "k", "effect": "NoSchedule"}])
+    w.make("/api/v1/namespaces/default/services", "web", spec={"selector": {"app": "web"}, "ports": [{"port": 80}]})
+    w.pod("there", labels={"app": "web", "version": "1"}, nodeName="a")
+    w.start(profiles=[profile(name, {"PodTopologySpread": {"defaultingType": "List", "defaultConstraints": [
+        {"maxSkew": 1, "topologyKey": ZONE, "whenUnsatisfiable": "DoNotSchedule", **more}]}}, postFilter=off("*"))
+        for name, more in settings.items()])
+    for name in ("plain", "taints", "domains", "keys"):
+        w.place(name, name, labels={"app": "web", "version": "2"})
+    for name in ("plain", "affinity"):
+        w.place(f"{name}-selects-a", name, labels={"app": "web"}, **at("a"))
+    assert w.real or "has matchLabelKeys, which have no effect" in w.log_text()
+
+
+def case_added_affinity_to_a_field(w):
+    def to(node):
+        term = {"matchFields": [{"key": "metadata.name", "operator": "In", "values": [node]}]}
+        return profile(f"to-{node}", {"NodeAffinity": {"addedAffinity": {REQUIRED: {"nodeSelectorTerms": [term]}}}})
+
+    w.node("a")
+    w.node("b")
+    w.start(profiles=[to("a"), to("b")])
+    w.place("first", "to-a")
+    w.place("second", "to-b")
+
+
+def case_profile_without_defaults(w):
+    """Each plugin is named at its extension points. The node has room for one of the first two pods."""
+    w.node("a")
+    w.make(f"{STORAGE}/storageclasses", "late", provisioner="d.example.com", volumeBindingMode="WaitForFirstConsumer")
+    claim(w, "data", storageClassName="late")
+    w.pod("early", asks={"cpu": "3"})
+    w.pod("important", asks={"cpu": "3"}, priority=10)
+    filters = on("NodeResourcesFit", "VolumeBinding")
+    w.start(profiles=[profile("default-scheduler", multiPoint=off("*"), queueSort=on("PrioritySort"), preFilter=filters,
+                              filter=filters, reserve=on("VolumeBinding"), preBind=on("VolumeBinding"), bind=on("DefaultBinder"))])
+    w.arrives("important")
+    w.pod("user", volumes=uses("data"))
+    w.say("the claim's node: " + w.until("the claim's node", lambda: w.call("GET", f"{CLAIMS}/data")["metadata"].get(
+        "annotations", {}).get("volume.kubernetes.io/selected-node")))
+
+
+def case_backoff(w):
+    """The default would retry after 1 s, and a limit of 10 s would put the sixth attempt after 34 s."""
+    times = []
+    w.node("a")
+    with Extender(filter=lambda _: times.append(time.monotonic()) or 500) as failing:
+        w.start(podInitialBackoffSeconds=2, podMaxBackoffSeconds=2, extenders=[failing.config()])
+        w.pod("p")
+        w.until("six attempts", lambda: len(times) >= 6)
+        w.stop_scheduler()
+    w.say(f"each pause is at least 1.9 s: {all(b - a >= 1.9 for a, b in zip(times, times[1:]))}")
 
 
 def case_own_lease(w):
