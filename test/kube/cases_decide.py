@@ -130,6 +130,23 @@ def case_decide_with_configuration(server):
         expect(alice(server, "GET", "/api")[0] == 500, "the last configuration that was good")
 
 
+def case_upstream_authorizers_are_counted_by_name(server):
+    def counts():
+        return {line for line in server.call("GET", "/metrics")[1].splitlines()
+                if line.startswith("apiserver_authorization_decisions_total")}
+
+    series = 'apiserver_authorization_decisions_total{{decision="{}",name="{}",type="{}"}} {}'.format
+    with contextlib.closing(Reviewer(server.folder, "access", decide)) as hook:
+        guard = webhook(hook, "guard.example.com", "request.user == 'alice'")
+        path = write(f"{server.folder}/authorization.json", {"type": "RBAC", "name": "rbac"}, guard)
+        restart(server, tokens(server), f"--authorization-config={path}")
+        codes = [alice(server, *asked)[0] for asked in (("GET", MAPS), ("GET", MAPS), ("DELETE", f"{MAPS}/a"), ("GET", f"{MAPS}/a"))]
+        expect(codes == [200, 200, 403, 403], codes)
+        wait_until(lambda: alice(server, "GET", "/api")[0] == 200, STEP_S, "the default roles")
+        expect(counts() == {series("allowed", "guard.example.com", "Webhook", 2), series("denied", "guard.example.com", "Webhook", 1),
+                            series("allowed", "rbac", "RBAC", 1)}, counts())
+
+
 def case_decide_for_policies(server):
     """`authorizer` in policies and conditions says what the server would, also where a webhook decides."""
     secrets = "authorizer.group('').resource('secrets').namespace('default')"

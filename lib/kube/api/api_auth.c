@@ -468,6 +468,9 @@ static int auth_decide(struct api_call *c, const struct kube_access *access, boo
     buf_init(&reason);
     err = api_decide(c, &c->user, access, c->audit == NULL ? NULL : &reason, &decision);
     if (err == 0) {
+        if (decision.count != NULL) {
+            (*decision.count)++;
+        }
         api_audit_decided(c, decision.allowed, buf_view(&reason));
         *ret_allowed = decision.allowed;
         c->failure = decision.allowed ? NULL : decision.error;

@@ -5,6 +5,7 @@
 #include "base/alloc.h"
 #include "base/attr.h"
 #include "base/log.h"
+#include "base/metrics.h"
 #include "base/text_file.h"
 #include "base/view.h"
 #include "kube/api/api_auth.h"
@@ -13,12 +14,18 @@
 #include "kube/client/kubeconfig.h"
 #include "kube/delegate/reviews.h"
 
+struct decider_counts {
+    uint64_t allowed;
+    uint64_t denied;
+};
+
 struct api_decisions {
     struct kube_api *api;
     struct kube_decision_options options;
     struct api_file file;
     struct deciders *deciders;
     struct api_reviewer **webhooks; /* one for each decider; NULL: it is none */
+    struct decider_counts *counts;  /* one for each decider */
 };
 
 /* --- the configuration ------------------------------------------------------------------------ */
@@ -52,7 +59,8 @@ static int
 decisions_use(struct api_decisions *d, struct deciders *deciders, struct kvs_error *error)
 {
     struct api_reviewer **webhooks = kvs_calloc(deciders->n + 1, sizeof(struct api_reviewer *));
-    int err = webhooks == NULL ? KVS_E_NOMEM : 0;
+    struct decider_counts *counts = kvs_calloc(deciders->n + 1, sizeof *counts);
+    int err = webhooks == NULL || counts == NULL ? KVS_E_NOMEM : 0;
 
     for (size_t i = 0; err == 0 && i < deciders->n; i++) {
         struct decider *decider = &deciders->items[i];
@@ -68,10 +76,13 @@ decisions_use(struct api_decisions *d, struct deciders *deciders, struct kvs_err
     if (err != 0) {
         webhooks_free(webhooks, deciders);
         deciders_free(deciders);
+        kvs_free(counts);
         return err;
     }
     webhooks_free(d->webhooks, d->deciders);
     deciders_free(d->deciders);
+    kvs_free(d->counts);
+    d->counts = counts;
     d->webhooks = webhooks;
     d->deciders = deciders;
     return 0;
@@ -183,7 +194,33 @@ void api_decisions_free(struct api_decisions *d)
         api_file_close(&d->file);
         webhooks_free(d->webhooks, d->deciders);
         deciders_free(d->deciders);
+        kvs_free(d->counts);
         kvs_free(d);
+    }
+}
+
+#define DECISIONS "apiserver_authorization_decisions_total"
+
+static void
+decider_metric(const struct decider *decider, const char *decision, uint64_t count, struct buf *to)
+{
+    char labels[320];
+
+    if (count > 0) {
+        (void)snprintf(labels, sizeof labels, "decision=\"%s\",name=\"%s\",type=\"%s\"", decision,
+                       decider->name, decider_kind_name(decider->kind));
+        metrics_u64(to, DECISIONS, labels, count);
+    }
+}
+
+void api_decisions_metrics(const struct kube_api *api, struct buf *to)
+{
+    const struct api_decisions *d = api->auth->decisions;
+
+    metrics_head(to, DECISIONS, "counter", "Requests that an authorizer has allowed or denied.");
+    for (size_t i = 0; i < d->deciders->n; i++) {
+        decider_metric(&d->deciders->items[i], "allowed", d->counts[i].allowed, to);
+        decider_metric(&d->deciders->items[i], "denied", d->counts[i].denied, to);
     }
 }
 
@@ -323,6 +360,9 @@ int api_decide(struct api_call *c,
             break;
         case DECIDER_KIND_COUNT:
             break;
+        }
+        if (decision.allowed || decision.denied) {
+            decision.count = decision.allowed ? &d->counts[i].allowed : &d->counts[i].denied;
         }
     }
     *ret_decision = decision;

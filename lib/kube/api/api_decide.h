@@ -26,6 +26,7 @@ struct api_decision {
     bool allowed;
     bool denied;       /* by a word that ends the matter; else nobody allows it */
     const char *error; /* why somebody could not be asked, in the call's arena; NULL */
+    uint64_t *count; /* the metric of this decision, until the next turn of the loop; NULL: none */
 };
 
 /* 0, API_WAITS, KVS_E_NOMEM. `reason` (may be NULL, else it is empty) gets why, or why not. */
@@ -34,6 +35,10 @@ KVS_MUST_USE int api_decide(struct api_call *c,
                             const struct kube_access *access,
                             struct buf *reason,
                             struct api_decision *ret_decision);
+
+/* Appends how many requests each authorizer has allowed and denied since the configuration was
+ * read. */
+void api_decisions_metrics(const struct kube_api *api, struct buf *to);
 
 /* Some decisions are a webhook's: nobody can list what a user may do. */
 bool api_decisions_ask(const struct kube_api *api);

@@ -5,6 +5,7 @@
 #include "base/attr.h"
 #include "base/view.h"
 #include "kube/api/api_audit.h"
+#include "kube/api/api_decide.h"
 #include "kube/api/api_convert.h"
 #include "kube/api/api_extension.h"
 #include "kube/api/api_flow.h"
@@ -366,6 +367,7 @@ bool api_metrics_page(struct api_call *c)
     api_metrics_write(&api->metrics, api->registry, n_watches, &page);
     kube_sealer_metrics(kube_store_sealer(kube_registry_store(api->registry)), &page);
     api_flow_metrics(api->flow, &page);
+    api_decisions_metrics(api, &page);
     api_reply(c, 200, "text/plain; version=0.0.4; charset=utf-8", NULL, 0, &page);
     return true;
 }

@@ -101,6 +101,8 @@ void deciders_free(struct deciders *deciders)
 static int
 flags_add(const struct decider_flags *f, struct kvs_view mode, struct deciders *to, struct buf *why)
 {
+    static const char *const names[DECIDER_KIND_COUNT] = {
+        [DECIDER_NODE] = "node", [DECIDER_RBAC] = "rbac", [DECIDER_WEBHOOK] = "default"};
     enum decider_kind kind;
 
     if (!decider_kind_find(mode, &kind)) {
@@ -115,7 +117,7 @@ flags_add(const struct decider_flags *f, struct kvs_view mode, struct deciders *
         }
     }
     to->items[to->n++] = (struct decider){.kind = kind,
-                                          .name = "default",
+                                          .name = names[kind],
                                           .kubeconfig = f->kubeconfig,
                                           .version = f->version,
                                           .timeout_ms = DECIDER_TIMEOUT_MAX_MS,

@@ -11,6 +11,9 @@
 
 enum decider_kind { DECIDER_NODE, DECIDER_RBAC, DECIDER_WEBHOOK, DECIDER_KIND_COUNT };
 
+/* "Node", "RBAC", "Webhook". */
+const char *decider_kind_name(enum decider_kind kind);
+
 struct decider_conditions;
 
 struct decider {

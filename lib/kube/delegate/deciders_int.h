@@ -24,8 +24,6 @@ struct decider_parts {
     struct cel_env *env; /* variable: request */
 };
 
-/* "Node", "RBAC", "Webhook". */
-const char *decider_kind_name(enum decider_kind kind);
 /* False: there is none of that name. */
 bool decider_kind_find(struct kvs_view name, enum decider_kind *ret_kind);
 
