@@ -20,6 +20,7 @@ class Webhooks(HttpsServer):
     def __init__(self, folder: str, paths: dict[str, Callable[[dict], dict]], host: str = "127.0.0.1") -> None:
         self.paths = paths
         self.seen: list[tuple[str, dict]] = []
+        self.review_version = ""  # apiVersion of the last request
         self.status = 200
         super().__init__(folder, "hook", self._answer, host)
         with open(self.certificate, "rb") as f:
@@ -27,6 +28,7 @@ class Webhooks(HttpsServer):
 
     def _answer(self, _method: str, path: str, body: bytes) -> tuple[int, dict]:
         review = json.loads(body)
+        self.review_version = review["apiVersion"]
         self.seen.append((path, review["request"]))
         answer = {"uid": review["request"]["uid"], **self.paths[path.split("?")[0]](review["request"])}
         return self.status, {"apiVersion": review["apiVersion"], "kind": review["kind"], "response": answer}

@@ -288,6 +288,17 @@ def case_convert_wrongly(server):
         expect(event["type"] == "ERROR" and "connection refused" in event["object"]["message"], event)
 
 
+def case_upstream_conversion_review_versions(server):
+    """The first listed version that the server knows is sent."""
+    with webhooks(server.folder, {"/convert": converting(convert)}) as hooks:
+        define(server, routes(hooks))
+        for listed, sent in ((["v9", "v1beta1", "v1"], "v1beta1"), (["v1", "v1beta1"], "v1")):
+            change = {"spec": {"conversion": {"webhook": {"conversionReviewVersions": listed}}}}
+            expect(server.call("PATCH", f"{DEFINITIONS}/routes.example.com", change, MERGE)[0] == 200, listed)
+            wait_until(lambda sent=sent: server.call("POST", f"{V1}?dryRun=All", route("a"))[0] == 201
+                       and hooks.review_version == f"apiextensions.k8s.io/{sent}", STEP_S, f"a review in {sent}")
+
+
 def case_convert_by_service(server):
     """The webhook is behind a service of the cluster, and has a certificate for its name."""
     host = address()
@@ -308,6 +319,11 @@ def case_convert_by_service(server):
         expect(server.call("POST", f"{core}/endpoints", endpoints)[0] == 201, "its endpoints")
         wait_until(lambda: server.call("POST", V1, route("a"))[0] == 201, STEP_S, "the endpoints being known")
         expect(server.call("GET", f"{V2}/a")[1]["spec"] == {"host": "a", "port": 1}, "converted")
+        change = {"spec": {"conversion": {"webhook": {"clientConfig": {"service": {"port": 8443}}}}}}
+        expect(server.call("PATCH", f"{DEFINITIONS}/routes.example.com", change, MERGE)[0] == 200, "another port")
+        wait_until(lambda: server.call("POST", f"{V1}?dryRun=All", route("b"))[0] == 500, STEP_S, "a port that the service lacks")
+        expect(server.call("PATCH", f"{core}/services/hook", {"spec": {"ports": [{"port": 8443}]}}, MERGE)[0] == 200, "its port")
+        wait_until(lambda: server.call("POST", V1, route("b"))[0] == 201, STEP_S, "the webhook at the new port")
 
 
 def case_convert_for_admission(server):

@@ -6,10 +6,12 @@ import subprocess
 from cases_api import expect, refused
 from cases_custom import DEFINITIONS, define, definition
 from cases_kubectl import KUBECTL, says
+from cases_login import restart
 from cases_openapi import OLD_PROTO, get
 from harness.extension import GROUP, extension, openapi
 from harness.kube import STEP_S
 from harness.processes import wait_until
+from integration.secured import Authority
 
 SERVICES = "/apis/apiregistration.k8s.io/v1/apiservices"
 FLUNDERS = f"/apis/{GROUP}/v1alpha1/namespaces/default/flunders"
@@ -84,6 +86,22 @@ def case_extension(server):
         discovered(server)
         expect(server.call("DELETE", f"{SERVICES}/{name}")[0] == 200, "deleted")
         wait_until(lambda: server.call("GET", FLUNDERS)[0] == 404, STEP_S, "nobody serves it")
+
+
+def case_extension_sees_the_given_certificate(server):
+    """It trusts a CA that has not signed the server's own certificate."""
+    host = address()
+    if host is None:
+        print("skipped: --proxy-client-cert-file, this machine has only loopback addresses")
+        return
+    authority = Authority(f"{server.folder}/other", "ca")
+    cert, key = authority.issue("proxy")
+    with extension(server.folder, host, authority.ca) as other:
+        name = register(server, caBundle=base64.b64encode(other.certificate).decode())[1]["metadata"]["name"]
+        expose(server, host, other.port)
+        wait_until(lambda: available(server, name)[1] == "FailedDiscoveryCheck", STEP_S, "the refused certificate")
+        restart(server, f"--proxy-client-cert-file={cert}", f"--proxy-client-key-file={key}")
+        wait_until(lambda: server.call("GET", FLUNDERS)[0] == 200, STEP_S, "a forwarded request")
 
 
 def forwarded(server, other):

@@ -3,6 +3,7 @@ import base64
 import json
 import os
 import subprocess
+import time
 import urllib.request
 
 from cases_api import expect
@@ -230,6 +231,23 @@ def case_seal_kms(server):
            metrics, metrics)
     server.stop()
     expect(files_hold(server, b"k8s:enc:kms:v2:mock:") and not files_hold(server, b"swordfish"), "the files")
+    plugin.stop()
+
+
+class SlowPlugin(KmsPlugin):
+    """Takes longer to encrypt than the default timeout of 3 s."""
+
+    def _answer(self, request):
+        if request:
+            time.sleep(3.5)
+        return super()._answer(request)
+
+
+def case_seal_kms_timeout(server):
+    plugin = SlowPlugin(server.folder).start()
+    restart(server, {"kms": {"apiVersion": "v2", "name": "mock", "endpoint": plugin.endpoint, "timeout": "10m"}})
+    wait_until(lambda: server.call("POST", SECRETS, {"metadata": {"name": "a"}})[0] == 201, 60, "the slow answer being used")
+    expect(plugin.calls["Encrypt"] == 1, plugin.calls)
     plugin.stop()
 
 
