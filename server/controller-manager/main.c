@@ -39,6 +39,7 @@ struct arguments {
     const char *log_level;
     struct signing signing;
     const char *signing_duration;
+    const char *token_clean_up_period;
     const char *autoscaler_tolerance;
     uint32_t autoscaler_period_ms;
     uint32_t autoscaler_downscale_ms;
@@ -163,6 +164,10 @@ static int main_parse(struct arguments *a, int argc, char **argv, struct kvs_err
          "key of --cluster-signing-cert-file"},
         {NULL, "cluster-signing-duration", FLAG_STRING, &a->signing_duration, "8760h",
          "maximum validity of signed certificates"},
+        {NULL, "legacy-service-account-token-clean-up-period", FLAG_STRING,
+         &a->token_clean_up_period, "8760h",
+         "how long a token secret that its service account lists may be unused before it is marked "
+         "as invalid, and then before it is deleted"},
         {NULL, "node-monitor-period", FLAG_NO_EFFECT, NULL, "5s",
          "accepted for compatibility; nodes are checked every 5 s"},
         {NULL, "node-monitor-grace-period", FLAG_DURATION_MS, &a->monitor_grace_ms, "40s",
@@ -297,21 +302,28 @@ static int main_balancers(const char *ranges, struct kvs_error *error)
     return err == KVS_E_INVALID ? main_fail(error, "--load-balancer-ip-ranges", why.msg) : err;
 }
 
-static int main_signing(struct arguments *a, struct kvs_error *error)
+/* A positive duration, which may be longer than a FLAG_DURATION_MS. */
+static int
+main_seconds(const char *flag, const char *text, uint64_t *ret_s, struct kvs_error *error)
 {
-    const struct kvs_view text = {a->signing_duration, strlen(a->signing_duration)};
     int64_t ns;
 
-    if (kube_duration_parse(text, &ns, NULL) != 0 || ns <= 0) {
-        return main_fail(error, "--cluster-signing-duration", a->signing_duration);
+    if (kube_duration_parse(view_str(text), &ns, NULL) != 0 || ns <= 0) {
+        return main_fail(error, flag, text);
     }
-    a->config.signing_s = (uint64_t)ns / 1000000000;
+    *ret_s = (uint64_t)ns / 1000000000;
+    return 0;
+}
+
+static int main_signing(struct arguments *a, struct kvs_error *error)
+{
     a->config.node_request = manager_node_request;
     if (a->signing.cert_file != NULL && a->signing.key_file != NULL) {
         a->config.sign = manager_sign;
         a->config.sign_ctx = &a->signing;
     }
-    return 0;
+    return main_seconds("--cluster-signing-duration", a->signing_duration, &a->config.signing_s,
+                        error);
 }
 
 /* What the table of flags cannot say. */
@@ -338,6 +350,10 @@ static int main_settle(struct arguments *a, struct kvs_error *error)
     }
     if (err == 0) {
         err = main_signing(a, error);
+    }
+    if (err == 0) {
+        err = main_seconds("--legacy-service-account-token-clean-up-period",
+                           a->token_clean_up_period, &c->token_clean_up_s, error);
     }
     if (err == 0) {
         err = main_balancers(c->load_balancer_ranges, error);
@@ -395,6 +411,7 @@ int main(int argc, char **argv)
                           .unhealthy_zone_threshold = "0.55",
                           .log_level = "info",
                           .signing_duration = "8760h",
+                          .token_clean_up_period = "8760h",
                           .own_accounts = true,
                           .autoscaler_tolerance = "0.1",
                           .autoscaler_period_ms = 15000,

@@ -19,6 +19,8 @@ static const struct {
 } selection_all[] = {
     {"serviceaccount", NULL, &controller_service_account, "service-account-controller", false},
     {"serviceaccount-token", NULL, &controller_token, NULL, false},
+    {"legacy-serviceaccount-token-cleaner", "legacy-service-account-token-cleaner",
+     &controller_token_cleaner, "legacy-service-account-token-cleaner", false},
     {"root-ca-certificate-publisher", "root-ca-cert-publisher", &controller_root_ca,
      "root-ca-cert-publisher", false},
     {"namespace", NULL, &controller_namespace, "namespace-controller", false},
@@ -70,7 +72,6 @@ static const struct {
 };
 
 #define IN_CLOUD  "it is part of cloud-controller-manager"
-#define NO_TOKENS "the API server neither issues nor accepts the tokens that it would clean up"
 #define GATED_OFF "its API is off by default in Kubernetes 1.32, and is not served"
 
 /* Kubernetes has them, and they have nothing to do here: they can only be left out, as installers
@@ -81,8 +82,6 @@ static const struct {
 } selection_missing[] = {
     {"cloud-node-lifecycle", IN_CLOUD},
     {"kube-apiserver-serving-clustertrustbundle-publisher", GATED_OFF},
-    {"legacy-service-account-token-cleaner", NO_TOKENS},
-    {"legacy-serviceaccount-token-cleaner", NO_TOKENS},
     {"node-route", IN_CLOUD},
     {"resource-claim", GATED_OFF},
     {"resourceclaim", GATED_OFF},

@@ -54,12 +54,12 @@ class UpstreamApiServer(ApiServer):
         except OSError:
             return False
 
-    def run_controller(self, name):
+    def run_controller(self, name, *flags):
         """One controller of Kubernetes' controller manager, until the server is removed."""
         with open(self.log, "ab") as log:
             self.others.append(subprocess.Popen(
                 [f"{self.upstream}/kube-controller-manager", f"--kubeconfig={self.kubeconfig}", f"--controllers={name}",
-                 "--secure-port=0", "--leader-elect=false"], stdout=log, stderr=log))
+                 "--secure-port=0", "--leader-elect=false", *flags], stdout=log, stderr=log))
 
     def stop(self):
         self.kill()

@@ -11,6 +11,7 @@ from cases_answers import PROTO, fields, raw, unwrap
 from cases_api import CONFIGMAPS, create, expect, refused
 from cases_convert import MERGE, V1, V2, convert, route, routes
 from cases_custom import DEFINITIONS, define, definition
+from cases_tokens import manager
 from harness.kube import STEP_S, ApiServer
 from harness.processes import Cluster, wait_until
 from harness.upstream import UpstreamApiServer
@@ -314,3 +315,9 @@ def case_upstream_policies_are_type_checked(server):
     warnings = check_policy(server, "unknown", "", ["pods"], [{"expression": "params.a == 1"}],
                             paramKind={"apiVersion": "example.com/v1", "kind": "Unknown"})
     expect("undeclared reference to 'params'" in warnings["spec.validations[0].expression"], warnings)
+
+
+def case_upstream_our_controller_manager_leads(server):
+    """A new leader waits until all its caches have seen its Lease. Most resources are quiet."""
+    with manager(server, os.path.dirname(server.binary)):
+        wait_until(lambda: server.call("GET", "/api/v1/namespaces/default/serviceaccounts/default")[0] == 200, STEP_S, "its work")

@@ -295,7 +295,8 @@ static int try_token(struct bearer *b, const struct buf *token, const char *audi
     int err;
 
     arena_init(&arena, 0);
-    err = kube_authenticate(b->authenticator, &arena, buf_view(token), &audiences, &user);
+    err = kube_authenticate(b->authenticator, &arena, buf_view(token), &audiences,
+                            &(struct kube_token_use){0}, &user);
     if (err == 0) {
         yyjson_mut_doc *doc = kube_json_new(kube_json_heap());
 

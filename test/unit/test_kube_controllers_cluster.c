@@ -104,6 +104,7 @@ static void run(const char *name, size_t n_min)
         {"root-ca", configured(&copies[3], &controller_root_ca, &with_ca)},
         {"service-account", &controller_service_account},
         {"token", &controller_token},
+        {"token-cleaner", &controller_token_cleaner},
         {"taint-eviction", &controller_taint_eviction},
         {"ephemeral", &controller_ephemeral_volume},
         {"volume-binder", &controller_volume_binder},

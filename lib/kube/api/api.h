@@ -23,6 +23,7 @@ struct kube_api;
 #define KUBE_KUBELET_ADDRESS_TYPES "InternalIP,ExternalIP,Hostname"
 
 struct audit_policy;
+struct kube_token_usage;
 
 /* What is written down of requests (kube/audit). */
 struct kube_audit {
@@ -67,11 +68,12 @@ struct kube_api_options {
     const struct kube_front_proxy *proxies; /* settled; outlives the server. NULL: there are none */
     const char *token_key_file; /* signs tokens of service accounts, made if it is not there; NULL:
                                    there are none */
-    const char *token_public_file; /* its public half, for others */
-    const char *token_file;        /* static tokens (kube/auth/token_file.h); NULL: none */
-    bool bootstrap_tokens;         /* let nodes join (kube/auth/bootstrap_token.h) */
-    const char *proxy_cert_file;   /* the server's, as a front proxy of extension API servers; NULL:
-                                      none. Both outlive the server */
+    const char *token_public_file;        /* its public half, for others */
+    const char *token_file;               /* static tokens (kube/auth/token_file.h); NULL: none */
+    struct kube_token_usage *token_usage; /* outlives the server; NULL: uses are not recorded */
+    bool bootstrap_tokens;                /* let nodes join (kube/auth/bootstrap_token.h) */
+    const char *proxy_cert_file; /* the server's, as a front proxy of extension API servers; NULL:
+                                    none. Both outlive the server */
     const char *proxy_key_file;
     const char *kubelet_cert_file; /* the server's, as a client of kubelets; NULL: none */
     const char *kubelet_key_file;

@@ -9,6 +9,7 @@
 #include "kube/api/api_audit.h"
 #include "kube/api/api_decide.h"
 #include "kube/api/api_login.h"
+#include "kube/api/token_usage.h"
 #include "kube/auth/user_extra.h"
 
 enum { IMPERSONATED_MAX = 256 }; /* groups and extra values of one request */
@@ -60,6 +61,7 @@ int api_auth_new(const struct kube_api_options *options,
     a->refs = 1;
     a->issuer = options->issuer;
     a->proxies = options->proxies;
+    a->token_usage = options->token_usage;
     a->log = options->log;
     list_init(&a->waiting);
     buf_init(&a->ca);
@@ -96,6 +98,7 @@ void api_auth_free(struct api_auth *a)
         a->decisions = NULL;
         a->authorizer = NULL;
         a->authenticator = NULL;
+        a->token_usage = NULL;
         api_auth_unref(a);
     }
 }
@@ -218,8 +221,23 @@ int api_authenticate(struct api_call *c,
                      struct kube_user *ret_user,
                      struct buf *why)
 {
-    int err = kube_authenticate(c->api->auth->authenticator, c->arena, token, audiences, ret_user);
+    const struct api_auth *a = c->api->auth;
+    struct kube_token_use use = {0};
+    int err = kube_authenticate(a->authenticator, c->arena, token, audiences, &use, ret_user);
 
+    if (use.unrecorded != NULL && a->token_usage != NULL) {
+        kube_token_usage_record(a->token_usage, use.unrecorded->key);
+    }
+    if (use.is_generated) {
+        c->warning =
+            "299 - \"Use tokens from the TokenRequest API or manually created secret-based "
+            "tokens instead of auto-generated secret-based tokens.\"";
+    }
+    if (use.is_invalidated) {
+        buf_append_str(why, "the token's secret has the label " KUBE_TOKEN_INVALID_SINCE
+                            "; remove the label to allow the token again");
+        return err;
+    }
     return err == KVS_E_INVALID ? api_login_token(c, token, audiences, ret_user, why) : err;
 }
 

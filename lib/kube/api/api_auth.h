@@ -25,6 +25,7 @@ struct api_auth {
     struct buf ca;       /* the cluster's, as PEM: for whoever gets a token in a secret */
     const char *issuer;  /* borrowed from the options */
     const struct kube_front_proxy *proxies; /* likewise; NULL: there are none */
+    struct kube_token_usage *token_usage;   /* likewise; NULL once the server has gone */
     struct log *log;
 };
 

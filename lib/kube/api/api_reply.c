@@ -5,13 +5,13 @@
 #include "base/attr.h"
 #include "base/view.h"
 #include "kube/api/api_audit.h"
-#include "kube/api/api_decide.h"
 #include "kube/api/api_convert.h"
 #include "kube/api/api_extension.h"
 #include "kube/api/api_flow.h"
 #include "kube/api/api_int.h"
 #include "kube/api/api_usage_ask.h"
 #include "kube/api/gzip.h"
+#include "kube/api/api_decide.h"
 #include "kube/api/warning.h"
 #include "kube/custom/custom.h"
 
@@ -137,14 +137,18 @@ void api_drop(struct api_call *c)
     rpc_fail(c->call, RPC_CANCELED, NULL);
 }
 
-/* Sets the field that says that the request's version of a custom resource is deprecated. Returns
- * how many it has set: 0 or 1. */
+/* Sets the field that says that the request's token, or else its version of a custom resource, is
+ * deprecated. Returns how many it has set: 0 or 1. */
 static size_t reply_deprecation(struct api_call *c, struct rpc_http_field *field)
 {
     const struct kube_resource *resource = c->route.resource;
     const char *values[KUBE_WARNINGS_MAX];
     const char *text;
 
+    if (c->warning != NULL) {
+        *field = (struct rpc_http_field){"warning", c->warning};
+        return 1;
+    }
     if (resource == NULL || resource->custom == NULL) {
         return 0;
     }

@@ -1,9 +1,7 @@
 /* Secrets of type kubernetes.io/service-account-token: whoever creates one gets a token of the
  * account in it, which is good for as long as the secret and the account are there. For programs
  * outside the cluster that cannot ask for a new token every hour. A token that is taken out is
- * replaced by a new one.
- *
- * The token is one like all others, bound to the secret; it has no end that anybody will see. */
+ * written again. */
 #include <stdio.h>
 #include <string.h>
 
@@ -17,8 +15,6 @@
 #define ACCOUNT "kubernetes.io/service-account."
 
 enum { CA_BYTES_MAX = 1 << 20, KEY_MAX = 512 };
-
-#define LIFE_S (INT64_C(100) * 365 * 24 * 3600)
 
 int api_secret_load_ca(struct api_auth *a, const char *file, struct kvs_error *error)
 {
@@ -85,20 +81,10 @@ static int secret_sign(struct api_call *c,
                        struct buf *token)
 {
     const struct api_auth *a = c->api->auth;
-    const struct clock *clock = clock_system();
-    struct kvs_view issuer = view_str(a->issuer);
-    int64_t now_s = (int64_t)(clock->wall_ns(clock->ctx) / 1000000000);
-    const struct kube_account_token claims = {
-        .issuer = issuer,
-        .audiences = &issuer,
-        .n_audiences = 1,
-        .issued_s = now_s,
-        .not_before_s = now_s,
-        .expires_s = now_s + LIFE_S,
-        .id = kube_meta_uid(q->object),
-        .namespace = c->route.namespace,
-        .account = *account,
-        .secret = {kube_meta_name(q->object), kube_meta_uid(q->object)}};
+    const struct kube_account_token claims = {.is_legacy = true,
+                                              .namespace = c->route.namespace,
+                                              .account = *account,
+                                              .secret = {.name = kube_meta_name(q->object)}};
     struct buf payload;
     int err;
 
@@ -145,7 +131,7 @@ int api_secret_check(struct api_call *c, struct kube_request *q, yyjson_mut_val 
     int err;
 
     if (strcmp(c->route.resource->plural, "secrets") != 0 ||
-        !kube_json_is(q->object, "type", "kubernetes.io/service-account-token") ||
+        !kube_json_is(q->object, "type", KUBE_TOKEN_TYPE) ||
         kube_json_get(kube_json_get(q->object, "data"), "token") != NULL ||
         !kube_meta_annotation(q->object, VIEW_LITERAL(ACCOUNT "name"), &name)) {
         return 0;

@@ -24,6 +24,7 @@
 #include "kube/api/presence.h"
 #include "kube/api/definer.h"
 #include "kube/api/registrar.h"
+#include "kube/api/token_usage.h"
 #include "kube/api/upkeep.h"
 #include "kube/audit/policy.h"
 #include "kube/pki/pki.h"
@@ -66,6 +67,7 @@ struct apiserver {
     struct kube_api *api;                 /* NULL until it serves */
     struct kube_presence *presence;       /* likewise */
     struct kube_upkeep *upkeep;           /* likewise */
+    struct kube_token_usage *token_usage; /* likewise */
     struct kube_definer *definer;         /* likewise */
     struct kube_registrar *registrar;     /* likewise */
     struct kube_flow_keeper *flow_keeper; /* likewise */
@@ -336,6 +338,7 @@ static void apiserver_close_next(void *ctx)
     struct kube_api *api = s->api;
     struct kube_presence *presence = s->presence;
     struct kube_upkeep *upkeep = s->upkeep;
+    struct kube_token_usage *token_usage = s->token_usage;
     struct kube_definer *definer = s->definer;
     struct kube_registrar *registrar = s->registrar;
     struct kube_flow_keeper *flow_keeper = s->flow_keeper;
@@ -352,6 +355,9 @@ static void apiserver_close_next(void *ctx)
     } else if (upkeep != NULL) {
         s->upkeep = NULL;
         kube_upkeep_close(upkeep, apiserver_close_next, s);
+    } else if (token_usage != NULL) {
+        s->token_usage = NULL;
+        kube_token_usage_close(token_usage, apiserver_close_next, s);
     } else if (definer != NULL) {
         s->definer = NULL;
         kube_definer_close(definer, apiserver_close_next, s);
@@ -440,6 +446,7 @@ static int apiserver_serve(struct apiserver *s)
         .token_key_file = apiserver_file(given->token_key_file, p->token_key),
         .token_public_file = apiserver_file(given->token_public_file, p->token_public),
         .token_file = s->options->token_file,
+        .token_usage = s->token_usage,
         .bootstrap_tokens = s->options->bootstrap_tokens,
         .proxy_cert_file = own_proxy ? p->proxy_cert : given->proxy_cert_file,
         .proxy_key_file = own_proxy ? p->proxy_key : given->proxy_key_file,
@@ -515,6 +522,9 @@ static void apiserver_created(void *ctx, int status)
 
     if (s->stopping) {
         return;
+    }
+    if (status == 0) {
+        status = kube_token_usage_open(s->registry, s->log, &s->token_usage);
     }
     if (status == 0) {
         status = apiserver_serve(s);

@@ -1,10 +1,14 @@
 #include "kube/api/bootstrap.h"
 
+#include <stdio.h>
+
 #include "base/alloc.h"
 #include "base/assert.h"
 #include "base/attr.h"
+#include "base/clock.h"
 #include "base/view.h"
 #include "kube/api/bootstrap_policy.h"
+#include "kube/auth/secret_token.h"
 
 #define NAMESPACE(name) "", "namespaces", name, "{\"metadata\":{\"name\":\"" name "\"}}"
 #define PRIORITY(name, value, description)                                                         \
@@ -15,8 +19,8 @@
 static const struct {
     const char *group;
     const char *plural;
-    const char *name;
-    const char *body;
+    const char *key;
+    const char *body; /* NULL: the one that has today's date */
 } objects[] = {
     {NAMESPACE("default")},
     {NAMESPACE("kube-system")},
@@ -29,6 +33,7 @@ static const struct {
               "2000000000",
               "Used for system critical pods that must run in the cluster, but can be moved to "
               "another node if necessary.")},
+    {"", "configmaps", "kube-system/" KUBE_TOKEN_TRACKING, NULL},
 };
 
 enum { CONFLICT = 409 };
@@ -43,6 +48,7 @@ struct kube_bootstrap {
     struct kube_route route;
     struct kube_query query;
     struct kube_request request;
+    char body[160];
 };
 
 static const struct kube_resource *bootstrap_resource(size_t at)
@@ -88,10 +94,27 @@ static void bootstrap_done(struct kube_request *q)
     bootstrap_end(b, err);
 }
 
+static struct kvs_view bootstrap_tracking(struct kube_bootstrap *b)
+{
+    const struct clock *clock = clock_system();
+    char text[KUBE_TIME_TEXT_MAX];
+    struct kvs_view today =
+        kube_token_day((int64_t)(clock->wall_ns(clock->ctx) / 1000000000), text);
+
+    (void)snprintf(b->body, sizeof b->body,
+                   "{\"metadata\":{\"name\":\"" KUBE_TOKEN_TRACKING
+                   "\"},\"data\":{\"since\":\"%.*s\"}}",
+                   (int)today.len, text);
+    return view_str(b->body);
+}
+
 static int bootstrap_next(struct kube_bootstrap *b)
 {
+    const char *body = objects[b->at].body;
+
     arena_reset(&b->arena);
     b->route.resource = bootstrap_resource(b->at);
+    b->route.namespace = view_str(b->route.resource->namespaced ? "kube-system" : "");
     kube_request_init(&b->request);
     b->request.cb = bootstrap_done;
     b->request.arena = &b->arena;
@@ -99,7 +122,7 @@ static int bootstrap_next(struct kube_bootstrap *b)
     b->request.query = &b->query;
     b->request.media = KUBE_MEDIA_JSON;
     b->request.user_agent = VIEW_LITERAL("kube-apiserver");
-    b->request.body = view_str(objects[b->at].body);
+    b->request.body = body != NULL ? view_str(body) : bootstrap_tracking(b);
     return kube_registry_submit(b->registry, &b->request);
 }
 
@@ -149,7 +172,7 @@ bool kube_bootstrap_is_missing(struct kube_registry *registry)
     for (size_t i = 0; i < ARRAY_LEN(objects); i++) {
         const struct kube_cache *cache = kube_registry_cache(registry, bootstrap_resource(i));
 
-        if (cache->loaded && kube_cache_get(cache, view_str(objects[i].name)) == NULL) {
+        if (cache->loaded && kube_cache_get(cache, view_str(objects[i].key)) == NULL) {
             return true;
         }
     }

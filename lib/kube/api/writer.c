@@ -71,6 +71,9 @@ void kube_writer_start(struct kube_writer *w,
     if (err == 0) {
         err = arena_copy(&w->arena, name, &w->route.name);
     }
+    if (err == 0 && w->namespace.len > 0) {
+        err = arena_copy(&w->arena, w->namespace, &w->route.namespace);
+    }
     w->request.arena = &w->arena;
     w->request.route = &w->route;
     w->request.query = &w->query;

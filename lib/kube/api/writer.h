@@ -8,8 +8,9 @@
 struct kube_writer {
     struct kube_registry *registry; /* in; likewise below */
     struct log *log;
-    const char *what;    /* "a custom resource definition": for the log */
-    const char *manager; /* of the fields; NULL: named after the program */
+    const char *what;          /* "a custom resource definition": for the log */
+    const char *manager;       /* of the fields; NULL: named after the program */
+    struct kvs_view namespace; /* of the next write; copied then */
     /* The write is over. False: it failed, or its end takes longer; look again later. A conflict
      * counts as success, since another server was faster. */
     void (*cb)(struct kube_writer *w, bool ok);

@@ -7,6 +7,9 @@
 
 #define EXTRA "authentication.kubernetes.io/"
 
+#define LEGACY_ISSUER "kubernetes/serviceaccount"
+#define LEGACY        "kubernetes.io/serviceaccount/"
+
 enum { AUDIENCES_MAX = 64, EXTRAS_MAX = 5 };
 
 /* --- writing ---------------------------------------------------------------------------------- */
@@ -31,33 +34,51 @@ static bool token_add_object(yyjson_mut_doc *doc,
            token_add_text(doc, value, "uid", o->uid) && yyjson_mut_obj_add_val(doc, to, key, value);
 }
 
+static bool
+token_add_legacy(yyjson_mut_doc *doc, yyjson_mut_val *root, const struct kube_account_token *t)
+{
+    return yyjson_mut_obj_add_str(doc, root, "iss", LEGACY_ISSUER) &&
+           token_add_text(doc, root, LEGACY "namespace", t->namespace) &&
+           token_add_text(doc, root, LEGACY "secret.name", t->secret.name) &&
+           token_add_text(doc, root, LEGACY "service-account.name", t->account.name) &&
+           token_add_text(doc, root, LEGACY "service-account.uid", t->account.uid);
+}
+
+static bool
+token_add_bound(yyjson_mut_doc *doc, yyjson_mut_val *root, const struct kube_account_token *t)
+{
+    yyjson_mut_val *audiences = yyjson_mut_arr(doc);
+    yyjson_mut_val *own = yyjson_mut_obj(doc);
+    bool ok = true;
+
+    for (size_t i = 0; i < t->n_audiences && ok; i++) {
+        ok = yyjson_mut_arr_add_strn(doc, audiences, t->audiences[i].data, t->audiences[i].len);
+    }
+    return ok && yyjson_mut_obj_add_val(doc, root, "aud", audiences) &&
+           yyjson_mut_obj_add_int(doc, root, "exp", t->expires_s) &&
+           yyjson_mut_obj_add_int(doc, root, "iat", t->issued_s) &&
+           token_add_text(doc, root, "iss", t->issuer) && token_add_text(doc, root, "jti", t->id) &&
+           token_add_text(doc, own, "namespace", t->namespace) &&
+           token_add_object(doc, own, "node", &t->node) &&
+           token_add_object(doc, own, "pod", &t->pod) &&
+           token_add_object(doc, own, "secret", &t->secret) &&
+           token_add_object(doc, own, "serviceaccount", &t->account) &&
+           yyjson_mut_obj_add_val(doc, root, "kubernetes.io", own) &&
+           yyjson_mut_obj_add_int(doc, root, "nbf", t->not_before_s);
+}
+
 static yyjson_mut_val *token_json(yyjson_mut_doc *doc, const struct kube_account_token *t)
 {
     yyjson_mut_val *root = yyjson_mut_obj(doc);
-    yyjson_mut_val *audiences = yyjson_mut_arr(doc);
-    yyjson_mut_val *own = yyjson_mut_obj(doc);
+    bool ok = t->is_legacy ? token_add_legacy(doc, root, t) : token_add_bound(doc, root, t);
     struct buf subject;
-    bool ok = true;
 
     buf_init(&subject);
     buf_append_str(&subject, KUBE_SERVICE_ACCOUNT_USER);
     buf_append_view(&subject, t->namespace);
     buf_append_str(&subject, ":");
     buf_append_view(&subject, t->account.name);
-    for (size_t i = 0; i < t->n_audiences && ok; i++) {
-        ok = yyjson_mut_arr_add_strn(doc, audiences, t->audiences[i].data, t->audiences[i].len);
-    }
-    ok = ok && !subject.failed && yyjson_mut_obj_add_val(doc, root, "aud", audiences) &&
-         yyjson_mut_obj_add_int(doc, root, "exp", t->expires_s) &&
-         yyjson_mut_obj_add_int(doc, root, "iat", t->issued_s) &&
-         token_add_text(doc, root, "iss", t->issuer) && token_add_text(doc, root, "jti", t->id) &&
-         token_add_text(doc, own, "namespace", t->namespace) &&
-         token_add_object(doc, own, "node", &t->node) &&
-         token_add_object(doc, own, "pod", &t->pod) &&
-         token_add_object(doc, own, "secret", &t->secret) &&
-         token_add_object(doc, own, "serviceaccount", &t->account) &&
-         yyjson_mut_obj_add_val(doc, root, "kubernetes.io", own) &&
-         yyjson_mut_obj_add_int(doc, root, "nbf", t->not_before_s) &&
+    ok = ok && !subject.failed &&
          yyjson_mut_obj_add_strncpy(doc, root, "sub", (const char *)subject.data, subject.len);
     buf_fini(&subject);
     return ok ? root : NULL;
@@ -118,6 +139,29 @@ static bool token_time(yyjson_mut_val *root, const char *key, int64_t *ret_s)
     return yyjson_mut_is_int(value) && *ret_s >= 0;
 }
 
+static bool token_read_legacy(yyjson_mut_val *root, struct kube_account_token *t)
+{
+    t->namespace = kube_json_get_str(root, LEGACY "namespace");
+    t->account.name = kube_json_get_str(root, LEGACY "service-account.name");
+    t->account.uid = kube_json_get_str(root, LEGACY "service-account.uid");
+    t->secret.name = kube_json_get_str(root, LEGACY "secret.name");
+    return t->account.uid.len > 0 && t->secret.name.len > 0;
+}
+
+static bool token_read_bound(yyjson_mut_val *root, struct kube_account_token *t)
+{
+    yyjson_mut_val *own = kube_json_get(root, "kubernetes.io");
+
+    t->id = kube_json_get_str(root, "jti");
+    t->namespace = kube_json_get_str(own, "namespace");
+    t->account = token_object(own, "serviceaccount");
+    t->pod = token_object(own, "pod");
+    t->secret = token_object(own, "secret");
+    t->node = token_object(own, "node");
+    return token_time(root, "exp", &t->expires_s) && token_time(root, "nbf", &t->not_before_s) &&
+           token_time(root, "iat", &t->issued_s);
+}
+
 int kube_account_token_read(struct arena *arena,
                             struct kvs_view payload,
                             struct kube_account_token *ret_token)
@@ -129,23 +173,15 @@ int kube_account_token_read(struct arena *arena,
     struct kvs_view name;
     yyjson_mut_doc *doc;
     yyjson_mut_val *root;
-    yyjson_mut_val *own;
     int err = kube_json_read(payload, &limits, &alc, &doc, NULL);
 
     if (err != 0) {
         return err == KVS_E_NOMEM ? err : KVS_E_INVALID;
     }
     root = yyjson_mut_doc_get_root(doc);
-    own = kube_json_get(root, "kubernetes.io");
     t.issuer = kube_json_get_str(root, "iss");
-    t.id = kube_json_get_str(root, "jti");
-    t.namespace = kube_json_get_str(own, "namespace");
-    t.account = token_object(own, "serviceaccount");
-    t.pod = token_object(own, "pod");
-    t.secret = token_object(own, "secret");
-    t.node = token_object(own, "node");
-    if (!token_time(root, "exp", &t.expires_s) || !token_time(root, "nbf", &t.not_before_s) ||
-        !token_time(root, "iat", &t.issued_s) ||
+    t.is_legacy = view_equal_str(t.issuer, LEGACY_ISSUER);
+    if (!(t.is_legacy ? token_read_legacy(root, &t) : token_read_bound(root, &t)) ||
         !kube_user_service_account(kube_json_get_str(root, "sub"), &namespace, &name) ||
         !view_equal(namespace, t.namespace) || !view_equal(name, t.account.name)) {
         return KVS_E_INVALID;

@@ -15,6 +15,8 @@ struct kube_token_object {
 };
 
 struct kube_account_token {
+    /* The format of tokens in secrets: it has only namespace, account and the secret's name. */
+    bool is_legacy;
     struct kvs_view issuer;
     const struct kvs_view *audiences;
     size_t n_audiences;

@@ -228,15 +228,18 @@ int kube_authenticate(struct kube_authenticator *a,
                       struct arena *arena,
                       struct kvs_view token,
                       struct kube_token_audiences *audiences,
+                      struct kube_token_use *use,
                       struct kube_user *ret_user)
 {
     struct kvs_view own = view_str(a->options.issuer);
     struct kube_token_audiences none = {NULL, 0};
     const struct kube_user *user = a->file == NULL ? NULL : token_file_find(a->file, token);
+    struct kube_token_audiences met;
     struct known_token *k = NULL;
     int err;
 
     audiences = audiences == NULL ? &none : audiences;
+    met = *audiences;
     if (user != NULL) {
         err = kube_token_audiences_meet(arena, own, &own, 1, audiences);
         return err != 0 ? err : kube_user_copy(arena, user, ret_user);
@@ -251,14 +254,26 @@ int kube_authenticate(struct kube_authenticator *a,
         return KVS_E_INVALID;
     }
     err = known_get(a, token, &k);
-    if (err == 0 && !known_is_good(a, k)) {
+    if (err != 0) {
+        return err;
+    }
+    if (k->claims.is_legacy) {
+        err = kube_token_audiences_meet(arena, own, &own, 1, &met);
+    } else if (known_is_good(a, k)) {
+        err =
+            kube_token_audiences_meet(arena, own, k->claims.audiences, k->claims.n_audiences, &met);
+    } else {
         err = KVS_E_INVALID;
     }
-    if (err == 0) {
-        err = kube_token_audiences_meet(arena, own, k->claims.audiences, k->claims.n_audiences,
-                                        audiences);
+    if (err == 0 && kube_token_is_of_secret(&k->claims)) {
+        err = kube_secret_token_check(arena, a->options.secrets, a->options.accounts, token,
+                                      &k->claims, authenticator_now_s(a), use);
     }
-    return err != 0 ? err : kube_user_copy(arena, &k->user, ret_user);
+    if (err != 0) {
+        return err;
+    }
+    *audiences = met;
+    return kube_user_copy(arena, &k->user, ret_user);
 }
 
 int kube_authenticator_new(const struct kube_authenticator_options *options,

@@ -13,6 +13,7 @@
 #include "base/clock.h"
 #include "kube/auth/account_token.h"
 #include "kube/auth/jwt.h"
+#include "kube/auth/secret_token.h"
 #include "kube/cache/cache.h"
 #include "kvstore/err.h"
 
@@ -54,11 +55,13 @@ KVS_MUST_USE int kube_token_audiences_meet(struct arena *arena,
                                            struct kube_token_audiences *audiences);
 
 /* The user is in `arena`. `audiences` may be NULL: this server's. KVS_E_INVALID if the token is
- * nobody's; KVS_E_NOMEM. */
+ * nobody's; KVS_E_NOMEM. `use` comes zeroed, and is set for a token in a secret, also if that is
+ * refused. */
 KVS_MUST_USE int kube_authenticate(struct kube_authenticator *a,
                                    struct arena *arena,
                                    struct kvs_view token,
                                    struct kube_token_audiences *audiences,
+                                   struct kube_token_use *use,
                                    struct kube_user *ret_user);
 
 #endif

@@ -16,14 +16,4 @@ bool node_allows(struct kube_authorizer *a,
                  const struct kube_access *access,
                  struct buf *reason);
 
-/* What objects pods refer to. */
-enum pod_reference {
-    POD_SECRET,
-    POD_CONFIG_MAP,
-    POD_CLAIM,
-};
-
-/* Does the pod's specification name this object anywhere: in volumes, environments, for pulling? */
-bool pod_refers_to(yyjson_mut_val *spec, enum pod_reference kind, struct kvs_view name);
-
 #endif

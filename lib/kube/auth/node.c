@@ -8,6 +8,7 @@
 #include "base/rcbuf.h"
 #include "base/view.h"
 #include "kube/auth/authorizer_int.h"
+#include "kube/auth/pod_reference.h"
 #include "kube/auth/rbac_int.h"
 #include "kube/select/field_selector.h"
 #include "kube/text/quote.h"

@@ -1,9 +1,10 @@
 /* Which secrets, config maps and claims a pod names. Wherever in a specification they stand, the
  * member says what is named: one table of members instead of the twenty places. */
+#include "kube/auth/pod_reference.h"
+
 #include <string.h>
 
 #include "base/view.h"
-#include "kube/auth/authorizer_int.h"
 
 enum { DEPTH_MAX = 16 }; /* volumes of projections are 6 deep */
 

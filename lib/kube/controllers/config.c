@@ -17,6 +17,7 @@ const struct controllers_config *controllers_config_default(void)
         .autoscaler_cpu_initialization_ms = 300 * 1000,
         .autoscaler_readiness_delay_ms = 30 * 1000,
         .autoscaler_tolerance = 0.1,
+        .token_clean_up_s = UINT64_C(365) * 24 * 3600,
     };
 
     return &defaults;

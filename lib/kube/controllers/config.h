@@ -53,6 +53,8 @@ struct controllers_config {
      * program gives them theirs. */
     const char *load_balancer_ranges;
     uint64_t signing_s; /* a certificate is good for so long at most */
+    uint64_t
+        token_clean_up_s; /* of disuse, until a generated token is invalid; then until it goes */
 };
 
 /* The defaults of kube-controller-manager, but 40 s of grace for nodes. Static. */

@@ -21,6 +21,7 @@ extern const struct controller controller_autoscaler;
 
 extern const struct controller controller_service_account;
 extern const struct controller controller_token;
+extern const struct controller controller_token_cleaner;
 extern const struct controller controller_root_ca;
 extern const struct controller controller_namespace;
 extern const struct controller controller_garbage;
