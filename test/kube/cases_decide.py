@@ -140,11 +140,12 @@ def case_upstream_authorizers_are_counted_by_name(server):
         guard = webhook(hook, "guard.example.com", "request.user == 'alice'")
         path = write(f"{server.folder}/authorization.json", {"type": "RBAC", "name": "rbac"}, guard)
         restart(server, tokens(server), f"--authorization-config={path}")
-        codes = [alice(server, *asked)[0] for asked in (("GET", MAPS), ("GET", MAPS), ("DELETE", f"{MAPS}/a"), ("GET", f"{MAPS}/a"))]
+        requests = (("GET", MAPS), ("GET", MAPS), ("DELETE", f"{MAPS}/a"), ("GET", f"{MAPS}/a"))
+        codes = [alice(server, *request)[0] for request in requests]
         expect(codes == [200, 200, 403, 403], codes)
         wait_until(lambda: alice(server, "GET", "/api")[0] == 200, STEP_S, "the default roles")
-        expect(counts() == {series("allowed", "guard.example.com", "Webhook", 2), series("denied", "guard.example.com", "Webhook", 1),
-                            series("allowed", "rbac", "RBAC", 1)}, counts())
+        expect(counts() == {series("allowed", "guard.example.com", "Webhook", 2), series("allowed", "rbac", "RBAC", 1),
+                            series("denied", "guard.example.com", "Webhook", 1)}, counts())
 
 
 def case_decide_for_policies(server):

@@ -116,7 +116,8 @@ def case_token_of_an_earlier_release(server):
     text = header + "." + encode(json.dumps({
         "aud": [issuer], "exp": 4900000000, "iat": 1700000000, "nbf": 1700000000, "iss": issuer, "jti": secret,
         "sub": "system:serviceaccount:default:ci", "kubernetes.io": {
-            "namespace": "default", "secret": {"name": "old", "uid": secret}, "serviceaccount": {"name": "ci", "uid": uid}}}).encode())
+            "namespace": "default", "secret": {"name": "old", "uid": secret},
+            "serviceaccount": {"name": "ci", "uid": uid}}}).encode())
     token = text + "." + encode(subprocess.run(["openssl", "dgst", "-sha256", "-sign", f"{server.pki}/sa.key"], input=text.encode(),
                                                capture_output=True, check=True).stdout)
     store_token(server, "old", token)
@@ -156,6 +157,7 @@ def case_upstream_unused_tokens_are_cleaned(server):
                  "--controllers=legacy-serviceaccount-token-cleaner-controller",
                  "--legacy-service-account-token-clean-up-period=1s"):
         wait_until(lambda: server.call("GET", f"{CORE}/secrets/x-expired")[0] == 404
-                   and all(is_today(labels(server, name).get(INVALID_SINCE)) for name in ("x-stale", "x-unused")), STEP_S, "the clean-up")
+                   and all(is_today(labels(server, name).get(INVALID_SINCE)) for name in ("x-stale", "x-unused")),
+                   STEP_S, "the clean-up")
     now = {name: labels(server, name) for name in kept}
     expect(now == kept, now)

@@ -39,7 +39,8 @@ def autoscale(b, resource, target, *flags, replicas=1, **spec):
     b.server.call("PATCH", f"{TARGETS}/web", {"spec": {"replicas": replicas}}, MERGE)
     code, made = b.server.call("POST", SCALERS, {"metadata": {"name": "web"}, "spec": {
         "scaleTargetRef": {"apiVersion": "apps/v1", "kind": "ReplicaSet", "name": "web"}, "maxReplicas": 20, **spec,
-        "metrics": [{"type": "Resource", "resource": {"name": resource, "target": {"type": "AverageValue", "averageValue": target}}}]}})
+        "metrics": [{"type": "Resource", "resource": {
+            "name": resource, "target": {"type": "AverageValue", "averageValue": target}}}]}})
     assert code == 201, made
     manage(b, "--controllers=horizontalpodautoscaling", "--use-service-account-credentials=false", PERIOD, *flags)
 
