@@ -144,6 +144,7 @@ class Started:
 
     def start(self) -> None:
         self.keelson("start", "--machines", str(self.machines), "--hollow", "0")
+        wait_until(lambda: len(self.kubectl("get", "nodes", "-o", "name").split()) >= self.machines, STEP_S, "all nodes", 0.2)
         self.kubectl("wait", "--for=condition=Ready", "nodes", *self.nodes, f"--timeout={STEP_S:.0f}s")
 
     def logs(self) -> str:

@@ -1,13 +1,9 @@
 """The ledger's own files, and the rule that each field is in exactly one group."""
 import glob
 import json
-import re
 
 import cases
-from entry import STORED, TESTED, UNTESTED, read
-
-UNTESTED_FILE = "test/ledger/untested.txt"
-LIMIT = re.compile(r"^at most (\d+)$", re.M)
+from entry import STORED, TESTED, read
 
 
 def listed(root, path):
@@ -42,7 +38,7 @@ def why_not_shown(root, heading, word):
 def settle(root, entries):
     """Puts the entries, {(owner, name): Entry}, into their groups. Yields what is wrong."""
     files = [(path, TESTED) for path in sorted(glob.glob("test/ledger/tested/*.txt", root_dir=root))]
-    for path, group in (*files, ("test/ledger/stored.txt", STORED), (UNTESTED_FILE, UNTESTED)):
+    for path, group in (*files, ("test/ledger/stored.txt", STORED)):
         for place, heading, owner, name, word in listed(root, path):
             entry = entries.get((owner, name))
             if entry is None:
@@ -57,21 +53,3 @@ def settle(root, entries):
     for entry in entries.values():
         if not entry.group:
             yield f"{entry}: neither tested nor unsupported; see test/ledger/README.md"
-    count, limit = sum(entry.group == UNTESTED for entry in entries.values()), int(LIMIT.search(read(root, UNTESTED_FILE))[1])
-    if count > limit:
-        yield f"{UNTESTED_FILE}: {count} entries, {limit} allowed; this list only shrinks"
-    elif count < limit:
-        yield f"{UNTESTED_FILE}: only {count} entries are left; test/ledger/check --write lowers the limit"
-
-
-def shrink_untested(root, entries):
-    """Takes out what has a test by now or is gone, and lowers the limit. Call it after settle."""
-    def keep(line):
-        owner, names = line[1], line[2].split()
-        names = [name for name in names if (owner, name) in entries and entries[owner, name].group == UNTESTED]
-        return f"  {owner}: {' '.join(names)}\n" if names else ""
-
-    count = sum(entry.group == UNTESTED for entry in entries.values())
-    text = re.sub(r"^ +(.*?): (.*)\n", keep, read(root, UNTESTED_FILE), flags=re.M)
-    with open(f"{root}/{UNTESTED_FILE}", "w", encoding="utf-8") as f:
-        f.write(LIMIT.sub(lambda limit: f"at most {min(count, int(limit[1]))}", text))

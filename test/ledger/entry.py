@@ -4,7 +4,7 @@ import os
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 WARNING, REFUSED, DROPPED = UNSUPPORTED = "warning", "refused", "dropped"
-STORED, TESTED, UNTESTED = "stored", "tested", "untested"
+STORED, TESTED = "stored", "tested"
 
 
 @dataclasses.dataclass

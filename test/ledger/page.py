@@ -10,8 +10,7 @@ HEAD = """# Unsupported fields and settings
 
 This page lists every field of a `spec`, field of a configuration file and flag that Keelson knows but does not act on.
 None is accepted in silence. It is printed from the [ledger](../test/ledger/README.md), whose check sends each of them to the
-program. All others have a test of their effect,
-except for [these](../test/ledger/untested.txt), which are implemented but have none yet.
+program. All others have a test of their effect.
 
 A value in parentheses describes what Keelson does anyway, and is accepted without a message. So is an empty value.
 """
