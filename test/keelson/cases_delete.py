@@ -1,6 +1,7 @@
 """`keelson delete` removes what keelson has made, and nothing else."""
 import os
 import shutil
+import subprocess
 
 
 def expect(good, what):
@@ -111,3 +112,25 @@ def case_of_the_first_release(keelson):
     expect("Stopped" in keelson.run("stop", "--dir", project), "stop")
     keelson.run("delete", "--dir", project)
     expect(tree(project) == before, tree(project).keys() ^ before.keys())
+
+
+def case_mounted_data_survives(keelson):
+    """A folder or file that is mounted in a node's directory is not the cluster's: nothing is deleted until it is unmounted."""
+    apart = ["unshare", "--mount", *([] if os.geteuid() == 0 else ["--map-root-user"])]
+    if subprocess.run([*apart, "true"], capture_output=True, check=False).returncode != 0:
+        print("skipped: case_mounted_data_survives needs mount namespaces")
+        return
+    home, data = f"{keelson.folder}/cluster", f"{keelson.folder}/data"
+    keelson.start(home)
+    keelson.run("stop", "--dir", home)
+    volume = f"{home}/machines/minikube/var/my volume"
+    for path in (f"{data}/rows", f"{home}/machines/.keelson", f"{volume}/file"):  # as a node with containers leaves it
+        write(path)
+    before = tree(keelson.folder)
+    for source, target in ((data, volume), (f"{data}/rows", f"{volume}/file"), (data, f"{home}/machines/minikube")):
+        done = subprocess.run([*apart, "sh", "-c", 'mount --bind "$1" "$2" && exec "$3" delete --dir "$4"', "sh", source, target,
+                               keelson.program, home], env=keelson.env, capture_output=True, text=True, check=False)
+        expect(done.returncode == 1 and f"{target}: is a mount point" in done.stderr, done)
+        expect(tree(keelson.folder) == before, tree(keelson.folder).keys() ^ before.keys())
+    keelson.run("delete", "--dir", home)
+    expect(not os.path.exists(home) and tree(data) == {f"{data}/rows": b"mine\n"}, tree(keelson.folder).keys())

@@ -1,0 +1,41 @@
+"""Options of `keelson start`."""
+import os
+import signal
+import subprocess
+
+from cases_delete import expect
+from harness.bench import listens
+from harness.keelson import STEP_S, free_row
+
+
+def case_chosen_ports(keelson):
+    """The API server and the store answer there, also after a start without the options."""
+    folder, port, store_port = f"{keelson.folder}/cluster", free_row(4), free_row(2)
+    pki = f"{folder}/pki/store"
+    keelson.started.append(folder)
+    for options in (["--port", str(port), "--store-port", str(store_port)], []):
+        keelson.run("start", "--dir", folder, "--machines", "0", "--hollow", "0", *options)
+        expect(f"https://127.0.0.1:{port}" in keelson.run("kubeconfig", "--dir", folder) and listens("127.0.0.1", port), "port")
+        keys = subprocess.run([f"{os.path.dirname(keelson.program)}/kvctl", f"--endpoints=https://127.0.0.1:{store_port}",
+                               f"--cacert={pki}/ca.crt", f"--cert={pki}/client.crt", f"--key={pki}/client.key",
+                               f"--dial-timeout={STEP_S:g}s", f"--command-timeout={STEP_S:g}s", "get", "--prefix", "--keys-only",
+                               "/registry/namespaces/"], capture_output=True, text=True, check=False)
+        expect("/registry/namespaces/default" in keys.stdout, keys)
+        keelson.run("stop", "--dir", folder)
+        expect(not listens("127.0.0.1", port) and not listens("127.0.0.1", store_port), "the ports are another program's")
+
+
+def case_foreground(keelson):
+    """The command stays while the cluster runs, and Ctrl-C stops both."""
+    folder, port = f"{keelson.folder}/cluster", free_row(6)
+    keelson.started.append(folder)
+    with subprocess.Popen([keelson.program, "start", "--foreground", "--dir", folder, "--port", str(port), "--store-port",
+                           str(port + 4), "--machines", "0", "--hollow", "0"], env=keelson.env, stdout=subprocess.PIPE, text=True,
+                          start_new_session=True) as process:
+        try:
+            expect("Ctrl-C stops it.\n" in process.stdout, "it has ended")
+            expect("apiserver: Running" in keelson.run("status", "--dir", folder) and process.poll() is None, "status")
+        finally:
+            os.killpg(process.pid, signal.SIGINT)  # as a terminal does
+        expect(process.wait(4 * STEP_S) == 0, process.returncode)
+    expect("host: Stopped" in keelson.run("status", "--dir", folder, status=7) and not listens("127.0.0.1", port), "it still runs")
