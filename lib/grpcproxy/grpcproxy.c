@@ -84,6 +84,7 @@ int grpcproxy_new(struct loop *loop,
     p->loop = loop;
     p->log = log;
     p->way.loop = loop;
+    p->way.log = log;
     list_init(&p->way.streams);
     arena_init(&p->arena, 0);
     follow_init(&p->follow, &p->way);

@@ -9,6 +9,7 @@
 /* What all calls share. Outlives them. */
 struct passage_way {
     struct loop *loop;
+    struct log *log; /* may be NULL */
     struct upstream *upstream;
     struct space space;
     struct list streams; /* struct passage_stream, for the end */
@@ -33,6 +34,9 @@ void passage_unary(void *ctx, struct rpc_call *call);
 
 /* Server streams, and those that go both ways. */
 void passage_stream(void *ctx, struct rpc_call *call);
+
+/* Logs the call's method and client, at the level debug. */
+void passage_log(const struct passage_route *route, const struct rpc_call *call);
 
 /* Ends all streams with UNAVAILABLE. */
 void passage_end_streams(struct passage_way *way);

@@ -235,6 +235,7 @@ void passage_stream(void *ctx, struct rpc_call *call)
     const struct passage_route *route = ctx;
     struct passage_stream *s = kvs_calloc(1, sizeof *s);
 
+    passage_log(route, call);
     if (s == NULL) {
         rpc_fail_err(call, KVS_E_NOMEM);
         return;

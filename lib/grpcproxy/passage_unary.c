@@ -39,6 +39,12 @@ bool passage_was_cut(const struct rpc_client_call *call, enum rpc_status status)
     return status == RPC_UNAVAILABLE && !rpc_client_takes_calls(call->client);
 }
 
+void passage_log(const struct passage_route *route, const struct rpc_call *call)
+{
+    log_debug(route->way->log, "forwarding call", LOG_STR("method", route->method->path),
+              LOG_STR("client", rpc_call_peer(call)->address));
+}
+
 static void unary_begin(struct unary *u);
 
 static void unary_reply(struct unary *u, struct kvs_view response)
@@ -123,6 +129,7 @@ void passage_unary(void *ctx, struct rpc_call *call)
     struct unary *u = arena_calloc(arena, 1, sizeof *u);
     int err;
 
+    passage_log(route, call);
     if (u == NULL) {
         rpc_fail_err(call, KVS_E_NOMEM);
         return;

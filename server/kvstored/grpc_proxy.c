@@ -93,7 +93,7 @@ static int proxy_parse(struct grpc_proxy *g, int argc, char **argv, struct kvs_e
          "maximum size of a message from members"},
         {NULL, "namespace", FLAG_STRING, &g->options.space, "",
          "prefix that all keys of clients get"},
-        {"Other", "debug", FLAG_BOOL, &g->debug, "false", "log more"},
+        {"Other", "debug", FLAG_BOOL, &g->debug, "false", "log each call, except watches"},
         {NULL, "help", FLAG_BOOL, &g->help, "false", "print this text and exit"},
         {NULL, "discovery-srv", FLAG_REFUSED, NULL, "", "name the members with --endpoints"},
         {NULL, "discovery-srv-name", FLAG_NO_EFFECT, NULL, "", "for --discovery-srv"},

@@ -4,6 +4,8 @@ import re
 import socket
 import ssl
 import subprocess
+import time
+import urllib.request
 
 from harness.bench import listens
 from harness.kube import STEP_S
@@ -44,6 +46,23 @@ def case_members_elect(b):
     before = term(careful), term(eager)
     b.until(lambda: term(eager) > before[1] + 35, "many elections")
     assert term(careful) == before[0]
+
+
+def case_members_keep_time(b):
+    """No election before a whole timeout has passed; then there are pauses between the heartbeats."""
+    def received():
+        with urllib.request.urlopen(f"{address}/metrics", timeout=STEP_S) as page:
+            return re.findall(r"^etcd_network_peer_received_bytes_total.*", page.read().decode(), re.M)[0]
+
+    def is_quiet():
+        before = received()
+        time.sleep(0.15)
+        return received() == before
+
+    began = time.monotonic()
+    address = members(b, 2, "--heartbeat-interval=500", "--election-timeout=2500", "--initial-election-tick-advance=false")[0]
+    assert time.monotonic() - began >= 2.4
+    b.until(is_quiet, "a pause that the default of 100 ms does not leave")
 
 
 def case_members_join(b):
@@ -149,3 +168,15 @@ def case_proxy_tls(b):
     codes = [subprocess.run(["openssl", "x509", f"-in={certificate}", f"-checkend={years * 365 * 86400}"], capture_output=True,
                             check=False).returncode for years in (2, 4)]
     assert codes == [0, 1], codes
+
+
+def case_proxy_debug(b):
+    address = store(b)
+    for flags in ([], ["--debug"]):
+        proxy = f"127.0.0.1:{proxy_of(b, 'grpc-proxy', address, *flags)}"
+        answer(b, proxy, "put", "a", "1")
+        assert ctl(b, proxy, "snapshot", "save", f"{b.folder}/saved").returncode == 0
+        b.running[-1].terminate()
+        assert b.ended(b.running[-1]) == 0
+        methods = set(re.findall(r'"level":"debug".*"method":"/etcdserverpb.(.*?)","client":"127.0.0.1:', b.logs()))
+        assert methods >= {"KV/Put", "Maintenance/Snapshot"} if flags else not methods, methods

@@ -102,6 +102,17 @@ def case_store_compacts(b):
             "a compaction")
 
 
+def case_store_compaction_modes(b):
+    """The same retention is a time or a number of revisions. Compaction by revision, every five minutes, has a unit test."""
+    def is_compacted(address):
+        return answer(b, address, "put", "a", "1") and "compacted" in ctl(b, address, "get", "a", "--rev=2").stderr
+
+    by_revision = store(b, "--auto-compaction-mode=revision", "--auto-compaction-retention=500ms")
+    by_time = store(b, "--auto-compaction-mode=periodic", "--auto-compaction-retention=1s")
+    b.until(lambda: is_compacted(by_revision) or is_compacted(by_time), "a compaction")
+    assert not is_compacted(by_revision)
+
+
 def case_store_notifies(b):
     for flag in ("--watch-progress-notify-interval=100ms", "--experimental-watch-progress-notify-interval=100ms"):
         watcher = b.start("kvctl", f"--endpoints={store(b, flag)}", "watch", "a", "--progress-notify")

@@ -36,6 +36,8 @@ struct drive {
     unsigned n_members;  /* 0: 1 */
     int64_t quota_bytes; /* 0: plenty */
     uint32_t max_request_bytes;
+    enum node_compaction compaction_mode;
+    uint64_t compaction_retention;
 
     char dir[64];
     struct sim_disk *disk;
@@ -351,6 +353,8 @@ static inline int drive_new_node(struct drive *d, struct mvcc *mvcc)
         .max_learners = 1,
         .progress_notify_ms = 1000,
         .strict_reconfig = true,
+        .compaction_mode = d->compaction_mode,
+        .compaction_retention = d->compaction_retention,
     };
     const struct node_env env = {
         .clock = &d->clock,
