@@ -6,8 +6,9 @@ if(TARGET kube-proxy AND TARGET kube-apiserver AND EXISTS /usr/bin/python3)
     kvs_label_tests(proxy 300 proxy.${mode})
     set_tests_properties(proxy.${mode} PROPERTIES SKIP_RETURN_CODE 77)
   endforeach()
-  foreach(test network policies)
-    add_test(NAME proxy.${test} COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/${test}
+  foreach(script ${CMAKE_CURRENT_SOURCE_DIR}/network ${CMAKE_CURRENT_SOURCE_DIR}/policies)
+    get_filename_component(test ${script} NAME)
+    add_test(NAME proxy.${test} COMMAND /usr/bin/python3 ${script}
       --apiserver $<TARGET_FILE:kube-apiserver> --proxy $<TARGET_FILE:kube-proxy>)
     kvs_label_tests(proxy 300 proxy.${test})
     set_tests_properties(proxy.${test} PROPERTIES SKIP_RETURN_CODE 77)

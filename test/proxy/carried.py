@@ -157,13 +157,29 @@ def case_at_once(w) -> None:  # type: ignore[no-untyped-def]
 
 def case_ports_of_its_own(w) -> None:  # type: ignore[no-untyped-def]
     """They are in the range that was allowed, and lead nowhere without a service's address."""
-    w.stop_proxy()
-    w.start_proxy(*w.flags, "--proxy-port-range=23000-23099")
     address = make(w, "ranged", 7005, _digest)
-    rules = network.run("iptables", "-t", "nat", "-S", "KUBE-PORTALS-CONTAINER").splitlines()
-    port = next(int(rule.split()[-1]) for rule in rules if f"-d {address}/32" in rule)
-    assert 23000 <= port <= 23099, port
-    assert network.ask(w.outside, "192.0.2.1", port) == "refused"
-    assert network.ask(None, "127.0.0.1", port) == "refused"
-    w.stop_proxy()
-    w.start_proxy(*w.flags)
+    for first, flag in ((23000, "--proxy-port-range=23000-23099"), (24000, w.config_flag(portRange="24000-24099"))):
+        w.restart_with(flag)
+        wait_until(lambda: answers(w.pods["c"], address), STEP_S, "an answer")
+        rules = network.run("iptables", "-t", "nat", "-S", "KUBE-PORTALS-CONTAINER").splitlines()
+        port = next(int(rule.split()[-1]) for rule in rules if f"-d {address}/32" in rule)
+        assert first <= port <= first + 99, port
+        assert network.ask(w.outside, "192.0.2.1", port) == "refused"
+        assert network.ask(None, "127.0.0.1", port) == "refused"
+    w.restart_with()
+
+
+def case_idle_udp_client(w) -> None:  # type: ignore[no-untyped-def]
+    """The socket towards its endpoint is closed after the timeout, which is 250 ms by default."""
+    def asked_at() -> float | None:
+        now = time.monotonic()
+        return now if network.ask(w.pods["c"], address, 99, udp=True)[0] == "a" else None
+
+    address = w.service("idle", {"talk": ("UDP", 99)})
+    w.endpoints("idle", "a", {"talk": ("UDP", 8081)})
+    for flag in ("--udp-timeout=1s", w.config_flag(udpIdleTimeout="1s")):
+        w.restart_with(flag)
+        began = wait_until(asked_at, STEP_S, "an answer")
+        wait_until(lambda: not network.run("ss", "-Hun", "dst", f"{w.pods['a'].ip}:8081"), STEP_S, "the socket's end")
+        assert time.monotonic() - began >= 0.99, flag  # timers count whole milliseconds
+    w.restart_with()

@@ -1,6 +1,7 @@
 """Cases of the mode ipvs alone."""
 from __future__ import annotations
 
+import pathlib
 import re
 import socket
 import struct
@@ -89,3 +90,48 @@ def case_other_servers(w) -> None:  # type: ignore[no-untyped-def]
     assert "198.51.100.5:80" in servers()
     network.run("ipvsadm", "-D", "-t", "198.51.100.5:80")
     restart(w)
+
+
+def case_servers_by_file(w) -> None:  # type: ignore[no-untyped-def]
+    """The scheduler and the excluded ranges, from the configuration file."""
+    address = w.service("by-file")
+    w.endpoints("by-file", "a")
+    for other in ("198.51.100.5:80", "198.51.101.5:80"):
+        network.run("ipvsadm", "-A", "-t", other, "-s", "rr")
+    w.restart_with(w.config_flag(ipvs={"scheduler": "sh", "excludeCIDRs": ["198.51.101.0/24"]}))
+    found = servers()
+    assert found[f"{address}:80"][0] == "sh" and "198.51.101.5:80" in found and "198.51.100.5:80" not in found, found
+    w.restart_with()
+
+
+def case_timeouts(w) -> None:  # type: ignore[no-untyped-def]
+    """What is not set stays as it is in the kernel."""
+    for flags, seconds in ((["--ipvs-tcp-timeout=101s", "--ipvs-tcpfin-timeout=102s", "--ipvs-udp-timeout=103s"], "101 102 103"),
+                           ([w.config_flag(ipvs={"tcpTimeout": "15m", "tcpFinTimeout": "2m", "udpTimeout": "5m"})], "900 120 300"),
+                           (["--ipvs-udp-timeout=4m"], "900 120 240")):
+        w.restart_with(*flags)
+        shown = network.run("ipvsadm", "-L", "--timeout")
+        assert shown.strip() == f"Timeout (tcp tcpfin udp): {seconds}", shown
+    w.restart_with()
+
+
+def case_strict_arp(w) -> None:  # type: ignore[no-untyped-def]
+    """A neighbour that asks for a service's address gets an answer by default, and none with the setting."""
+    def is_resolved() -> bool:
+        with w.outside.inside():
+            network.run("ip", "neighbour", "flush", "dev", "eth0")
+            network.ask(None, address, 80)
+            return "lladdr" in network.run("ip", "neighbour", "show", address)
+
+    address = w.service("unannounced")
+    w.endpoints("unannounced", "a")
+    with w.outside.inside():
+        network.run("ip", "route", "add", address, "dev", "eth0")
+    settings = [pathlib.Path(f"/proc/sys/net/ipv4/conf/all/arp_{name}") for name in ("ignore", "announce")]
+    for flag in ("--ipvs-strict-arp", w.config_flag(ipvs={"strictARP": True})):
+        wait_until(is_resolved, STEP_S, "an ARP reply")
+        w.restart_with(flag)
+        assert not is_resolved() and [file.read_text(encoding="ascii") for file in settings] == ["1\n", "2\n"], flag
+        for file in settings:
+            file.write_text("0", encoding="ascii")
+    w.restart_with()

@@ -17,6 +17,10 @@ enum {
     IPT_SET_MAX = 32 /* the kernel's limit, with a NUL */
 };
 
+/* The nfacct counter has upstream's name. The rule only counts. */
+#define IPT_LOCALHOST_COUNTER "localhost_nps_accepted_pkts"
+#define IPT_COUNT_LOCALHOST   "-d 127.0.0.0/8 -m nfacct --nfacct-name " IPT_LOCALHOST_COUNTER
+
 /* Who has a chain; several may. */
 enum ipt_mode { IPT_IPTABLES = 1, IPT_USERSPACE = 2, IPT_IPVS = 4 };
 

@@ -198,6 +198,9 @@ static void ipt_external_local(struct ipt_port *p)
 
 static void ipt_external_chain(struct ipt_port *p)
 {
+    if (p->settings->counts_localhost && p->port->node_port != 0 && !p->port->is_six) {
+        buf_append_str(&p->to->text, IPT_COUNT_LOCALHOST "\n");
+    }
     if (p->port->service->external_local) {
         ipt_external_local(p);
     } else {

@@ -47,6 +47,7 @@ struct proxy_settings {
     struct kube_ip_range node_ports[PROXY_RANGES_MAX]; /* addresses that answer at node ports */
     size_t n_node_ports;                               /* 0: all of the node's */
     bool no_localhost_node_ports;                      /* mode iptables: none at 127.0.0.0/8 */
+    bool counts_localhost; /* ... or their use is counted; the driver sets it, if the kernel can */
     /* Mode userspace: which ports it may take for itself (0: the kernel chooses), and when a silent
      * UDP client is forgotten. */
     uint16_t first_port;

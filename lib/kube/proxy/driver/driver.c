@@ -7,6 +7,7 @@
 #include "base/view.h"
 #include "kube/proxy/driver/conntrack.h"
 #include "kube/proxy/driver/driver_int.h"
+#include "kube/proxy/driver/localhost_counter.h"
 
 enum { PAUSE_LEAST_MS = 500, PAUSE_MOST_MS = 30000 };
 
@@ -180,6 +181,11 @@ static int driver_script(struct proxy_driver *d, struct arena *arena)
 
     buf_clear(&d->job.scripts[0]);
     buf_clear(&d->job.scripts[1]);
+    if (!d->has_begun) { /* also after a failure: the counter may have been deleted */
+        d->settings.counts_localhost = d->ops == &proxy_kernel_iptables &&
+                                       !d->settings.no_localhost_node_ports &&
+                                       localhost_counter_prepare();
+    }
     for (int six = 0; six < 2 && err == 0 && !d->has_begun && !d->afresh; six++) {
         if (six == 0 || d->ops->has_six(d->kernel)) {
             err = d->ops->find(d->kernel, six != 0, arena, &found[six]);
@@ -615,7 +621,12 @@ static void metrics_seconds(struct buf *to, const char *name, const char *help, 
 void proxy_driver_metrics(const struct proxy_driver *d, struct buf *to)
 {
     const size_t *pending = d->world.n_changes;
+    uint64_t packets;
 
+    if (d->settings.counts_localhost && localhost_counter_read(&packets)) {
+        metrics_counter(to, "kubeproxy_iptables_localhost_nodeports_accepted_packets_total",
+                        "[ALPHA] Packets accepted at node ports on loopback addresses", packets);
+    }
     metrics_histogram(to, "kubeproxy_sync_proxy_rules_duration_seconds",
                       "[ALPHA] SyncProxyRules latency in seconds", &d->sync);
     proxy_latency_print(&d->latency, to);
