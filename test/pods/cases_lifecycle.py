@@ -155,7 +155,7 @@ def case_second_delete_shortens_grace(s):
 
 def case_no_grace_period_still_signals(s):
     s.pod("p", container("trap 'exit 7' TERM; touch /tmp/up; sleep 1000 & wait",
-                         readinessProbe={**command("ls /tmp/up"), "periodSeconds": 1}),
+                         readinessProbe={**command("ls /tmp/up"), "periodSeconds": 1, "timeoutSeconds": 20}),
           metadata=KEPT, terminationGracePeriodSeconds=0)
     s.wait_ready("p")
     equal(final_status(s, "p")["containerStatuses"][0]["state"]["terminated"]["exitCode"], 7)
@@ -206,8 +206,10 @@ def case_post_start_hook_holds_back_later_containers(s):
 
 
 def case_failed_post_start_hook(s):
-    hooks = {"postStart": command("exit 4"), "preStop": command("echo hook >/dev/termination-log")}
-    s.pod("p", container(DEAF, lifecycle=hooks), restartPolicy="Never")
+    hooks = {"postStart": command("until test -e /tmp/up; do sleep 0.2; done; exit 4"),
+             "preStop": command("echo hook >/dev/termination-log")}
+    s.pod("p", container("trap 'exit 1' TERM; touch /tmp/up; sleep 1000 & wait", lifecycle=hooks), restartPolicy="Never",
+          terminationGracePeriodSeconds=600)
     equal(s.wait_phase("p", "Failed")["containerStatuses"][0]["state"]["terminated"]["message"], "hook\n")
     s.wait_event("p", "FailedPostStartHook")
 
