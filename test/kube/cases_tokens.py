@@ -104,6 +104,16 @@ def case_upstream_token_is_revoked(server):
     expect(use(server, orphan)[0] == 401, "the account is another one")
 
 
+def case_no_token_for_an_earlier_account(server):
+    """Kubernetes accepts such a secret and then deletes it."""
+    uid = make_account(server)
+    for given, expected in (("1234", 400), (uid, 201)):
+        notes = {"kubernetes.io/service-account.name": "ci", "kubernetes.io/service-account.uid": given}
+        code, answer = server.call("POST", f"{CORE}/secrets", {
+            "type": "kubernetes.io/service-account-token", "metadata": {"name": "restored", "annotations": notes}})
+        expect(code == expected, answer)
+
+
 def case_token_of_an_earlier_release(server):
     """A bound token whose id is the uid of its secret."""
     def encode(data):

@@ -100,11 +100,17 @@ static int secret_fill(struct api_call *c, struct kube_request *q, struct kvs_vi
 {
     const struct api_auth *a = c->api->auth;
     struct kube_token_object account = {.name = name};
+    struct kvs_view wanted = kube_json_get_str(kube_meta_annotations(q->object), ACCOUNT "uid");
     struct buf token;
     int err = secret_account(c, q, name, &account.uid);
 
     if (err != 0) {
         return err;
+    }
+    if (wanted.len > 0 && !view_equal(wanted, account.uid)) {
+        kube_status_bad_request(&q->status, "the annotation " ACCOUNT "uid is not the uid of the "
+                                            "service account of that name");
+        return KVS_E_INVALID;
     }
     buf_init(&token);
     err = secret_sign(c, q, &account, &token);
