@@ -33,6 +33,9 @@ void claims_source(const struct pod *p, struct kvs_view name, char path[PATH_BYT
 
 static bool parse_group(struct kvs_view text, int64_t *ret_group)
 {
+    if (text.len > 0 && *(const char *)text.data == '+') {
+        text = view_make((const char *)text.data + 1, text.len - 1);
+    }
     return relay_params_number(text, ret_group) && *ret_group >= 0 && *ret_group < UINT32_MAX;
 }
 

@@ -199,7 +199,9 @@ static int open_inside(const char *name)
         errno = ENOENT;
         return -1;
     }
-    path[strlen(path) - 1] = '\0';
+    for (len = strlen(path); path[len - 1] == '/'; len--) {
+        path[len - 1] = '\0';
+    }
     if (realpath(TOP, top) == NULL || realpath(path, resolved) == NULL) {
         return -1;
     }

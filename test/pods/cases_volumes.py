@@ -267,7 +267,7 @@ def case_group_of_volume(s):
     """Also for the next run of the container. A volume that no container uses adds none."""
     top = f"/var/lib/{s.name}"
     s.cluster.on_node(f"mkdir {top}; echo rows >{top}/db; chgrp 4321 {top}/db; chmod 640 {top}/db")
-    groups = {"data": "4321", "twice": "77", "wrong": "staff", "unused": "99"}
+    groups = {"data": "+04321", "twice": "77", "wrong": "staff", "unused": "99"}
     volumes = [claim(s, name, annotations={"pv.beta.kubernetes.io/gid": group}, hostPath={"path": top})
                for name, group in groups.items()]
     s.pod("p", container(CRASHES, volumeMounts=[at("e"), at("data"), at("twice"), at("wrong")]), volumes=[EMPTY, *volumes],
