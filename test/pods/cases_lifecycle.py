@@ -267,8 +267,9 @@ def case_new_image_restarts_under_never(s):
 
 def case_lost_sandbox_is_replaced(s):
     """Init containers run again, and the status has only the new address."""
-    s.pod("p", container(DEAF, **SHARED), initContainers=[container("echo run >>/shared/runs", "i", **SHARED)], volumes=VOLUMES,
-          shareProcessNamespace=True)
+    may_signal = {"appArmorProfile": {"type": "Unconfined"}}
+    s.pod("p", container(DEAF, **SHARED, securityContext=may_signal), volumes=VOLUMES, shareProcessNamespace=True,
+          initContainers=[container("echo run >>/shared/runs", "i", **SHARED)])
     s.wait_ready("p")
     s.exec("p", "kill 1", check=False)  # the sandbox's own process
     wait_restarts(s, "p", 1)
