@@ -46,7 +46,7 @@ def case_node_logs(b):
         '<a href="wtmp">wtmp</a>', "</pre>"]), page
     assert fetch(b, f"/logs/{odd}") == (200, text, "")
     assert fetch(b, "/logs/wtmp") == (200, "application/octet-stream", "a\0b")
-    assert fetch(b, "/logs/pods/a/b/c/d/e/0.log") == fetch(b, "/logs/link") == fetch(b, "/logs/link/") == (200, text, "<html>line\n")
+    assert {fetch(b, f"/logs/{name}") for name in ("pods/a/b/c/d/e/0.log", "link", "link/")} == {(200, text, "<html>line\n")}
     assert [fetch(b, path, "Location")[:2] for path in ("/logs", "/logs/pods/a")] == [(301, "logs/"), (301, "a/")]
 
     outside = b.write("outside", "secret")
