@@ -203,6 +203,12 @@ int node_mount(struct node *n, struct kvs_error *error)
     if (err == 0) {
         err = mount_over(n, "/etc", etc, error);
     }
+    if (err == 0) { /* the machine's describes other networks, and often only root can read it */
+        err = mount_own(n, "/etc/cni", error);
+    }
+    if (err == 0) {
+        err = make_folder("/etc/cni/net.d", error);
+    }
     if (err == 0) {
         err = mount_over(n, "/opt", opt, error);
     }
