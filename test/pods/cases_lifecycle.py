@@ -178,12 +178,22 @@ def case_deleted_pending_pod_fails(s):
 
 def case_crash_loop(s):
     """A container that waits for its restart ends with its last exit code when the pod is deleted."""
-    s.pod("p", container("exit 3"), metadata=KEPT)
-    wait_waiting(s, "p", "CrashLoopBackOff")
-    equal(conditions(s.status("p"))["Ready"], ("False", "ContainersNotReady"))
-    equal(s.status("p")["phase"], "Running")
-    status = final_status(s, "p")
-    equal((status["phase"], status["containerStatuses"][0]["state"]["terminated"]["exitCode"]), ("Failed", 3))
+    def is_waiting(status):
+        return any(one["state"].get("waiting", {}).get("reason") == "CrashLoopBackOff"
+                   for one in status.get("containerStatuses", ())) and status
+
+    def ends_while_waiting(name):
+        """False if the back-off ended before the deletion arrived."""
+        s.pod(name, container("exit 3"), metadata=KEPT)
+        before = s.wait(lambda: is_waiting(s.status(name)), "CrashLoopBackOff")
+        equal((before["phase"], conditions(before)["Ready"]), ("Running", ("False", "ContainersNotReady")))
+        after = final_status(s, name)
+        if after["containerStatuses"][0]["restartCount"] > before["containerStatuses"][0]["restartCount"]:
+            return False
+        equal((after["phase"], after["containerStatuses"][0]["state"]["terminated"]["exitCode"]), ("Failed", 3))
+        return True
+
+    assert any(ends_while_waiting(f"p{attempt}") for attempt in range(5))
 
 
 def case_init_containers(s):
