@@ -1,4 +1,5 @@
 """Daemon sets."""
+import time
 
 AGENT = "DaemonSet/agent"
 TAINT = "spec: {taints: [{key: k, effect: %s}]}"
@@ -78,6 +79,7 @@ def case_daemonset_max_unavailable(s):
 def case_daemonset_max_surge(s):
     s.workload(AGENT, SURGE)
     ready(s, 1)
+    time.sleep(1)  # the status counts a node's oldest pod; within one second their random names decide which that is
     s.set_image(AGENT, "unready:2")
     s.running(2)
     s.look("two on the node")
