@@ -85,6 +85,7 @@ class OnSocket(Started):
             self.cleanup.callback(self.keelson, "delete", check=False)
             port, store_port = free_ports(2)
             self.keelson("start", "--machines=0", "--hollow=0", f"--port={port}", f"--store-port={store_port}")
+            wait_until(lambda: self.kubectl("get", "nodes", "-o=name"), STEP_S, "the simulated node", 0.1)
             self.kubectl("cordon", self.simulated)
             self._start_kubelet()
             self.cleanup.callback(self._remove_pods)
