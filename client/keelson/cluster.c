@@ -293,7 +293,7 @@ static void cluster_add_parts(struct cluster *c, const struct kube_pki_store *pk
     cluster_add_apiserver(c, pki);
     p = cluster_add(c, "kube-controller-manager", "kube-controller-manager", apiserver);
     cluster_store_args(c, p, pki);
-    cluster_arg(c, p, "--metrics-kubeconfig=%s", c->admin_config);
+    cluster_arg(c, p, "--kubeconfig=%s/controller-manager.conf", c->pki_dir);
     cluster_arg(c, p, "--root-ca-file=%s/ca.crt", c->pki_dir);
     cluster_arg(c, p, "--cluster-signing-cert-file=%s/ca.crt", c->pki_dir);
     cluster_arg(c, p, "--cluster-signing-key-file=%s/ca.key", c->pki_dir);
@@ -304,6 +304,7 @@ static void cluster_add_parts(struct cluster *c, const struct kube_pki_store *pk
     }
     p = cluster_add(c, "kube-scheduler", "kube-scheduler", apiserver);
     cluster_store_args(c, p, pki);
+    cluster_arg(c, p, "--kubeconfig=%s/scheduler.conf", c->pki_dir);
     cluster_serving_args(c, p, c->options.port + 2);
     if (c->options.machines == 0) {
         cluster_add_kubelet(c, apiserver);

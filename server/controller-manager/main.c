@@ -131,17 +131,17 @@ static int main_parse(struct arguments *a, int argc, char **argv, struct kvs_err
     struct controllers_config *c = &a->config;
     const struct flag table[] = {
         {"Cluster", "store", FLAG_STRING, &o->store, "",
-         "endpoints of the store: https://a:2379,https://b:2379"},
+         "watch the store at these endpoints instead of the API server: "
+         "https://a:2379,https://b:2379"},
         {NULL, "etcd-cafile", FLAG_STRING, &o->store_tls.ca_file, "",
          "CA of the store's server certificates"},
         {NULL, "etcd-certfile", FLAG_STRING, &o->store_tls.cert_file, "",
          "client certificate for the store"},
         {NULL, "etcd-keyfile", FLAG_STRING, &o->store_tls.key_file, "", "key of --etcd-certfile"},
         {NULL, "kubeconfig", FLAG_STRING, &o->kubeconfig, "",
-         "connect to an API server instead of the store"},
+         "the API server to use; with --store it gets the writes"},
         {NULL, "metrics-kubeconfig", FLAG_STRING, &o->metrics_kubeconfig, "",
-         "with --store, an API server for autoscaling, admission webhooks and directories of "
-         "volumes"},
+         "with --store, the same as --kubeconfig"},
         {NULL, "use-service-account-credentials", FLAG_BOOL, &a->own_accounts, "true",
          "with --kubeconfig, run each controller as its own service account, with tokens requested "
          "by the kubeconfig's user"},

@@ -75,14 +75,15 @@ static int main_parse(struct arguments *a, int argc, char **argv, struct kvs_err
     struct scheduler_config *c = &a->config;
     const struct flag table[] = {
         {"Cluster", "store", FLAG_STRING, &o->store, "",
-         "endpoints of the store: https://a:2379,https://b:2379"},
+         "watch the store at these endpoints instead of the API server: "
+         "https://a:2379,https://b:2379"},
         {NULL, "etcd-cafile", FLAG_STRING, &o->store_tls.ca_file, "",
          "CA of the store's server certificates"},
         {NULL, "etcd-certfile", FLAG_STRING, &o->store_tls.cert_file, "",
          "client certificate for the store"},
         {NULL, "etcd-keyfile", FLAG_STRING, &o->store_tls.key_file, "", "key of --etcd-certfile"},
         {NULL, "kubeconfig", FLAG_STRING, &a->kubeconfig, "",
-         "connect to an API server instead of the store"},
+         "the API server to use; with --store it gets the writes"},
         {NULL, "config", FLAG_STRING, &a->config_file, "",
          "file with a KubeSchedulerConfiguration"},
         {"Leading", "leader-elect", FLAG_BOOL, &c->leader_elect, "true",

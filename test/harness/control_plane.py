@@ -49,9 +49,10 @@ class ControlPlane:
         access = [f"--store={store}", f"--etcd-cafile={pki}/store/ca.crt", f"--etcd-certfile={pki}/store/client.crt",
                   f"--etcd-keyfile={pki}/store/client.key"]
         self.start_part("kube-controller-manager", self._upstream_manager_flags() if "kube-controller-manager" in self.theirs
-                        else [*access, f"--metrics-kubeconfig={self.server.kubeconfig}", f"--root-ca-file={pki}/ca.crt",
+                        else [*access, f"--kubeconfig={pki}/controller-manager.conf", f"--root-ca-file={pki}/ca.crt",
                               f"--cluster-signing-cert-file={pki}/ca.crt", f"--cluster-signing-key-file={pki}/ca.key"])
-        self.start_part("kube-scheduler", self._upstream_scheduler_flags() if "kube-scheduler" in self.theirs else access)
+        self.start_part("kube-scheduler", self._upstream_scheduler_flags() if "kube-scheduler" in self.theirs
+                        else [*access, f"--kubeconfig={pki}/scheduler.conf"])
         self.start_nodes()
         wait_until(self._has_nodes, STEP_S, "all nodes being ready")
 

@@ -1,11 +1,14 @@
 """Options of `keelson start`."""
+import json
 import os
+import shutil
 import signal
 import subprocess
 
 from cases_delete import expect
 from harness.bench import listens
 from harness.keelson import STEP_S, free_row
+from harness.processes import wait_until
 
 
 def case_chosen_ports(keelson):
@@ -39,3 +42,25 @@ def case_foreground(keelson):
             os.killpg(process.pid, signal.SIGINT)  # as a terminal does
         expect(process.wait(4 * STEP_S) == 0, process.returncode)
     expect("host: Stopped" in keelson.run("status", "--dir", folder, status=7) and not listens("127.0.0.1", port), "it still runs")
+
+
+def case_encrypted_secrets(keelson):
+    """Controllers go on after the first encrypted object, and start when there is one."""
+    if not shutil.which("kubectl"):
+        print("skipped: case_encrypted_secrets needs kubectl")
+        return
+    folder, config = f"{keelson.folder}/cluster", f"{keelson.folder}/encryption.json"
+    with open(config, "w", encoding="ascii") as f:
+        json.dump({"apiVersion": "apiserver.config.k8s.io/v1", "kind": "EncryptionConfiguration", "resources": [
+            {"resources": ["secrets"], "providers": [{"secretbox": {"keys": [{"name": "a", "secret": "A" * 43 + "="}]}}]}]}, f)
+
+    def kubectl(*args):
+        return subprocess.run(["kubectl", f"--kubeconfig={folder}/kubeconfig", f"--cache-dir={keelson.folder}/cache", *args],
+                              capture_output=True, text=True, check=True).stdout
+
+    for name in ("first", "second"):
+        keelson.start(folder, KEELSON_APISERVER_ENCRYPTION_PROVIDER_CONFIG=config)
+        kubectl("create", "secret", "generic", name, "--from-literal=a=b")
+        kubectl("create", "deployment", name, "--image=image")
+        wait_until(lambda name=name: kubectl("get", "pods", "-o=name", f"-l=app={name}"), STEP_S, "a pod of the deployment")
+        keelson.run("stop", "--dir", folder)

@@ -477,6 +477,15 @@ static void apiserver_shown(void *ctx)
     }
 }
 
+/* A flag that writes which bypass this server would not honour; NULL if there is none. */
+static const char *apiserver_strict_setting(const struct kube_apiserver_options *o)
+{
+    if (o->encryption != NULL) {
+        return "--encryption-provider-config";
+    }
+    return o->audit_policy != NULL ? "--audit-policy-file" : NULL;
+}
+
 static int apiserver_show(struct apiserver *s)
 {
     const struct kube_presence_options o = {
@@ -486,6 +495,8 @@ static int apiserver_show(struct apiserver *s)
         .address =
             kube_presence_address(s->options->advertise_address, s->address) ? s->address : NULL,
         .port = kube_api_port(s->api),
+        .strict_setting = apiserver_strict_setting(s->options),
+        .plugins_off = s->options->plugins_off,
         .log = s->log,
         .first = apiserver_shown,
         .first_ctx = s};

@@ -18,10 +18,11 @@
 #include "base/assert.h"
 #include "base/attr.h"
 #include "base/view.h"
+#include "kube/registry/direct.h"
 
 enum { PERIOD_MS = 10000, LEASE_S = 15, SERVERS_MAX = 64 };
 
-static const char leases[] = "masterleases/";
+static const char leases[] = KUBE_SERVERS_PREFIX;
 
 /* A server: what its key says. */
 struct presence_server {
@@ -43,6 +44,7 @@ struct kube_presence {
     struct kube_query query;
     struct kube_request request;
     struct buf key;
+    struct buf value;
     struct buf body;
     bool busy;
     bool closing;
@@ -101,6 +103,7 @@ static void presence_free(struct kube_presence *p)
     loop_timer_stop(&p->timer);
     arena_fini(&p->arena);
     buf_fini(&p->key);
+    buf_fini(&p->value);
     buf_fini(&p->body);
     kvs_free(p);
     if (cb != NULL) {
@@ -390,6 +393,7 @@ static void presence_granted(struct kube_store_grant *g)
         p->write = (struct kube_store_write){.cb = presence_shown,
                                              .op = KUBE_STORE_PUT,
                                              .key = buf_view(&p->key),
+                                             .value = buf_view(&p->value),
                                              .expected = KUBE_STORE_ANY,
                                              .lease = g->lease};
         err = kube_store_write(kube_registry_store(p->options.registry), &p->write);
@@ -405,9 +409,7 @@ static int presence_begin(struct kube_presence *p)
 
     p->grant.cb = presence_granted;
     p->grant.ttl_s = LEASE_S;
-    err = p->options.address == NULL
-              ? presence_look(p)
-              : kube_store_grant(kube_registry_store(p->options.registry), &p->grant);
+    err = kube_store_grant(kube_registry_store(p->options.registry), &p->grant);
     p->busy = err == 0;
     return err;
 }
@@ -436,11 +438,13 @@ int kube_presence_open(const struct kube_presence_options *options,
     p->options = *options;
     arena_init(&p->arena, 0);
     buf_init(&p->key);
+    buf_init(&p->value);
+    kube_direct_announce(options->strict_setting, options->plugins_off, &p->value);
     buf_init(&p->body);
     buf_printf(&p->key, "%s%s%s:%u", kube_registry_prefix(options->registry), leases,
                options->address == NULL ? "" : options->address, options->port);
     loop_timer_init(options->loop, &p->timer, presence_again);
-    err = p->key.failed ? KVS_E_NOMEM : presence_begin(p);
+    err = p->key.failed || p->value.failed ? KVS_E_NOMEM : presence_begin(p);
     if (err != 0) {
         presence_free(p);
         return err;

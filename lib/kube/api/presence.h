@@ -18,6 +18,9 @@ struct kube_presence_options {
     const struct kube_address_ranges *ranges;
     const char *address; /* that others reach this server at: IPv4; NULL: they cannot */
     uint16_t port;
+    /* For kube_direct_announce, whose text is the value of this server's key. */
+    const char *strict_setting;
+    const char *plugins_off;
     struct log *log;
     /* Runs once, later, when the first round has ended, however: may be NULL. */
     void (*first)(void *ctx);

@@ -1,12 +1,11 @@
 /* The objects of a cluster, as its own programs use them: caches that follow resources, and calls.
  * Two ways lead there, and whoever uses this does not know which:
  *
- *     scheduler, controllers ---> kube_client ---+--- store: the registry, in this process
+ *     scheduler, controllers ---> kube_client ---+--- store: watched; calls go to an API server
  *     hollow nodes, node programs ---^           `--- HTTPS: an API server, by a kubeconfig
  *
  * A call is a request of the Kubernetes API: method, path with its query, body; the answer is the
- * object, or a Status. On the store it takes the same way as a call to an API server, but for HTTP:
- * the same defaults, admission, validation and conditional write.
+ * object, or a Status.
  *
  * Contract of calls: caller-allocated; a submit returns an error and the callback never runs, or 0
  * and it runs exactly once, later, on the loop, as the last use of the struct. Loop thread. */

@@ -24,12 +24,13 @@ struct https_client;
 
 struct https_follow {
     struct https_client *client;
-    struct kube_cache cache;
+    struct kube_cache *cache; /* `own`, or one that is borrowed (kube_client_fill) */
+    struct kube_cache own;
     struct kube_reflect *reflect;
     bool loaded; /* once, at least */
 };
 
-/* A custom resource, followed since somebody has asked for it. */
+/* A resource that is followed on demand: a custom one, or one with a borrowed cache. */
 struct https_custom {
     struct list node;
     struct https_follow follow;
@@ -44,7 +45,7 @@ struct https_client {
     struct kube_accounts *accounts;
     struct https_follow *follows;
     size_t n_follows;
-    size_t n_loaded;
+    size_t n_unloaded; /* built-in resources that have not been listed yet */
     struct kube_definitions_follow definitions; /* of custom resources, if they are followed */
     struct list customs;                        /* struct https_custom.node */
     bool closing;
@@ -96,17 +97,17 @@ static void follow_reset(void *ctx)
 {
     struct https_follow *f = ctx;
 
-    kube_cache_reset(&f->cache);
+    kube_cache_reset(f->cache);
 }
 
 static int follow_put(void *ctx, const struct kube_reflect_object *o)
 {
     struct https_follow *f = ctx;
     struct kube_item *item;
-    int err = https_item(f->cache.resource, o, &item);
+    int err = https_item(f->cache->resource, o, &item);
 
     if (err == 0) {
-        err = kube_cache_put(&f->cache, item);
+        err = kube_cache_put(f->cache, item);
         if (err != 0) {
             kube_item_unref(item);
         }
@@ -118,16 +119,15 @@ static void follow_loaded(void *ctx, uint64_t revision)
 {
     struct https_follow *f = ctx;
 
-    kube_cache_loaded(&f->cache, revision);
+    kube_cache_loaded(f->cache, revision);
     if (f->loaded) {
         return;
     }
     f->loaded = true;
-    if (f->cache.resource->custom != NULL) {
+    if (f->cache->resource->custom != NULL) {
         return; /* nobody waits for them to begin */
     }
-    f->client->n_loaded++;
-    if (f->client->n_loaded == f->client->n_follows && f->client->ready_cb != NULL) {
+    if (--f->client->n_unloaded == 0 && f->client->ready_cb != NULL) {
         loop_task_post(f->client->loop, &f->client->ready);
     }
 }
@@ -136,30 +136,30 @@ static int follow_changed(void *ctx, const struct kube_reflect_object *o)
 {
     struct https_follow *f = ctx;
     struct kube_item *item;
-    int err = https_item(f->cache.resource, o, &item);
+    int err = https_item(f->cache->resource, o, &item);
 
-    return err != 0 ? err : kube_cache_apply_put(&f->cache, item);
+    return err != 0 ? err : kube_cache_apply_put(f->cache, item);
 }
 
 static int follow_deleted(void *ctx, const struct kube_reflect_object *o)
 {
     struct https_follow *f = ctx;
 
-    return kube_cache_apply_delete(&f->cache, o->key, o->revision);
+    return kube_cache_apply_delete(f->cache, o->key, o->revision);
 }
 
 static void follow_progress(void *ctx, uint64_t revision)
 {
     struct https_follow *f = ctx;
 
-    kube_cache_progress(&f->cache, revision);
+    kube_cache_progress(f->cache, revision);
 }
 
 static void follow_wake(void *ctx)
 {
     struct https_follow *f = ctx;
 
-    kube_cache_wake(&f->cache);
+    kube_cache_wake(f->cache);
 }
 
 static const struct kube_reflect_ops follow_ops = {
@@ -189,24 +189,56 @@ static struct kube_cache *https_custom_cache(struct https_client *c,
     LIST_FOREACH(it, &c->customs)
     {
         x = list_entry(it, struct https_custom, node);
-        if (x->follow.cache.resource->storage == resource->storage) {
-            return &x->follow.cache;
+        if (x->follow.cache->resource->storage == resource->storage) {
+            return x->follow.cache;
         }
     }
     x = kvs_calloc(1, sizeof *x);
-    if (x == NULL || kube_cache_init(&x->follow.cache, resource, WINDOW_EVENTS) != 0) {
+    if (x == NULL || kube_cache_init(&x->follow.own, resource, WINDOW_EVENTS) != 0) {
         kvs_free(x);
         return NULL;
     }
+    x->follow.cache = &x->follow.own;
     x->follow.client = c;
     if (kube_reflect_open(c->loop, c->log, c->https, resource, NULL, &follow_ops, &x->follow,
                           &x->follow.reflect) != 0) {
-        kube_cache_fini(&x->follow.cache);
+        kube_cache_fini(x->follow.cache);
         kvs_free(x);
         return NULL;
     }
     list_push_back(&c->customs, &x->node);
-    return &x->follow.cache;
+    return x->follow.cache;
+}
+
+int kube_client_fill(struct kube_client *client, struct kube_cache *cache)
+{
+    struct https_client *c = https_of(client);
+    struct https_custom *x = kvs_calloc(1, sizeof *x);
+
+    if (x == NULL) {
+        return KVS_E_NOMEM;
+    }
+    x->follow.client = c;
+    x->follow.cache = cache;
+    if (kube_reflect_open(c->loop, c->log, c->https, cache->resource, NULL, &follow_ops, &x->follow,
+                          &x->follow.reflect) != 0) {
+        kvs_free(x);
+        return KVS_E_NOMEM;
+    }
+    c->n_unloaded += cache->resource->custom == NULL;
+    list_push_back(&c->customs, &x->node);
+    return 0;
+}
+
+bool kube_client_fills(struct kube_client *client, const struct kube_cache *cache)
+{
+    LIST_FOREACH(it, &https_of(client)->customs)
+    {
+        if (list_entry(it, struct https_custom, node)->follow.cache == cache) {
+            return true;
+        }
+    }
+    return false;
 }
 
 /* Versions of one resource share a cache, as in the registry. */
@@ -220,11 +252,11 @@ static struct kube_cache *https_cache(struct kube_client *client,
     }
 
     for (size_t i = 0; i < c->n_follows; i++) {
-        const struct kube_resource *followed = c->follows[i].cache.resource;
+        const struct kube_resource *followed = c->follows[i].cache->resource;
 
         if (followed == resource || (followed->storage != NULL && resource->storage != NULL &&
                                      strcmp(followed->storage, resource->storage) == 0)) {
-            return &c->follows[i].cache;
+            return c->follows[i].cache;
         }
     }
     return NULL;
@@ -235,18 +267,18 @@ static void https_wake(struct loop_task *t)
     struct https_client *c = container_of(t, struct https_client, wake);
 
     for (size_t i = 0; i < c->n_follows; i++) {
-        kube_cache_wake(&c->follows[i].cache);
+        kube_cache_wake(c->follows[i].cache);
     }
     LIST_FOREACH(it, &c->customs)
     {
-        kube_cache_wake(&list_entry(it, struct https_custom, node)->follow.cache);
+        kube_cache_wake(list_entry(it, struct https_custom, node)->follow.cache);
     }
 }
 
 /* True if somebody waits for what has not come; then the server is asked. */
 static bool follow_is_late(struct https_follow *f)
 {
-    bool late = kube_cache_wanted(&f->cache) > f->cache.revision;
+    bool late = kube_cache_wanted(f->cache) > f->cache->revision;
 
     if (late) {
         kube_reflect_hurry(f->reflect);
@@ -309,7 +341,7 @@ static bool https_is_ready(const struct kube_client *client)
     const struct https_client *c = https_of(client);
 
     for (size_t i = 0; i < c->n_follows; i++) {
-        if (!c->follows[i].cache.loaded) {
+        if (!c->follows[i].cache->loaded) {
             return false;
         }
     }
@@ -319,8 +351,10 @@ static bool https_is_ready(const struct kube_client *client)
 static void https_tell_ready(struct loop_task *t)
 {
     struct https_client *c = container_of(t, struct https_client, ready);
+    void (*cb)(void *ctx) = c->ready_cb;
 
-    c->ready_cb(c->ready_ctx);
+    c->ready_cb = NULL;
+    cb(c->ready_ctx);
 }
 
 static void https_on_ready(struct kube_client *client, void (*cb)(void *ctx), void *ctx)
@@ -329,7 +363,7 @@ static void https_on_ready(struct kube_client *client, void (*cb)(void *ctx), vo
 
     c->ready_cb = cb;
     c->ready_ctx = ctx;
-    if (c->n_loaded == c->n_follows) {
+    if (c->n_unloaded == 0) {
         loop_task_post(c->loop, &c->ready);
     }
 }
@@ -349,12 +383,14 @@ static void https_free(struct https_client *c)
     kube_https_close(c->https); /* what is under way ends in here */
     kube_accounts_close(c->accounts);
     for (size_t i = 0; i < c->n_follows; i++) {
-        kube_cache_fini(&c->follows[i].cache);
+        kube_cache_fini(c->follows[i].cache);
     }
     while (!list_empty(&c->customs)) {
         x = list_entry(c->customs.next, struct https_custom, node);
         list_remove(&x->node);
-        kube_cache_fini(&x->follow.cache);
+        if (x->follow.cache == &x->follow.own) {
+            kube_cache_fini(&x->follow.own);
+        }
         kvs_free(x);
     }
     kube_definitions_follow_free(&c->definitions);
@@ -402,12 +438,14 @@ static int
 https_follow(struct https_client *c, const struct kube_client_follow *what, size_t window)
 {
     struct https_follow *f = &c->follows[c->n_follows];
-    int err = kube_cache_init(&f->cache, what->resource, window);
+    int err = kube_cache_init(&f->own, what->resource, window);
 
     if (err != 0) {
         return err;
     }
     c->n_follows++;
+    c->n_unloaded++;
+    f->cache = &f->own;
     f->client = c;
     return kube_reflect_open(c->loop, c->log, c->https, what->resource, what->query, &follow_ops, f,
                              &f->reflect);

@@ -34,6 +34,11 @@ KVS_MUST_USE int kube_client_open_https(const struct kube_client_https_options *
                                         struct kube_client **ret_client,
                                         struct kvs_error *error);
 
+/* From now on the client lists and watches the resource of `cache` into that cache, which it
+ * borrows until it is closed. KVS_E_NOMEM. */
+KVS_MUST_USE int kube_client_fill(struct kube_client *client, struct kube_cache *cache);
+bool kube_client_fills(struct kube_client *client, const struct kube_cache *cache);
+
 /* Its connection, for kube_https_use_pair; the client's. */
 struct kube_https *kube_client_connection(struct kube_client *client);
 

@@ -35,7 +35,7 @@ struct component {
     struct kube_registry *registry;
     struct control_election *election;
     struct component_serving *serving;
-    struct kube_https *api; /* for what is not stored */
+    struct kube_client *api; /* beside a store; closed with the client */
     enum component_work work;
     bool loaded; /* the caches */
     bool leading;
@@ -279,25 +279,37 @@ static size_t component_resources(const struct component *c, const struct kube_r
     return n;
 }
 
-static int component_open_https(struct component *c)
+/* A client of the API server; without `follows` it only makes calls. */
+static int component_open_https(struct component *c,
+                                const char *kubeconfig,
+                                bool follows,
+                                struct kube_client **ret_client)
 {
     const struct kube_resource *all[RESOURCES_MAX];
     struct kube_client_follow follow[RESOURCES_MAX];
     const struct kube_client_https_options o = {.loop = c->shared.loop,
                                                 .log = c->shared.log,
-                                                .kubeconfig = c->options->kubeconfig,
+                                                .kubeconfig = kubeconfig,
                                                 .agent = c->options->name,
                                                 .account = c->options->account,
                                                 .follow = follow,
-                                                .n_follow = component_resources(c, all)};
+                                                .n_follow =
+                                                    follows ? component_resources(c, all) : 0};
 
     for (size_t i = 0; i < o.n_follow; i++) {
         follow[i] = (struct kube_client_follow){.resource = all[i]};
     }
-    return kube_client_open_https(&o, &c->shared.client, c->error);
+    return kube_client_open_https(&o, ret_client, c->error);
 }
 
-static int component_open_store(struct component *c)
+static int component_fill_encrypted(void *ctx, struct kube_cache *cache)
+{
+    const struct component *c = ctx;
+
+    return c->stopping ? KVS_E_CLOSED : kube_client_fill(c->api, cache);
+}
+
+static int component_open_store(struct component *c, const char *kubeconfig)
 {
     const struct kube_resource *all[RESOURCES_MAX];
     struct kvs_client_options o;
@@ -308,10 +320,6 @@ static int component_open_store(struct component *c)
                                       .seed = c->shared.seed};
     int err;
 
-    if (c->options->store == NULL || *c->options->store == '\0') {
-        return component_fail(c, KVS_E_INVALID, "no cluster",
-                              "--kubeconfig names the API server, or --store the store");
-    }
     kvs_client_options_init(&o);
     o.endpoints = c->options->store;
     o.tls = c->options->store_tls;
@@ -319,22 +327,36 @@ static int component_open_store(struct component *c)
     if (err == 0) {
         err = kube_store_new(c->shared.loop, client, &c->store);
     }
+    if (err == 0 && kubeconfig != NULL) {
+        err = component_open_https(c, kubeconfig, false, &c->api);
+        c->shared.client = c->api; /* to be closed, should a later step fail */
+        r.fill_encrypted = component_fill_encrypted;
+        r.fill_ctx = c;
+    }
     if (err == 0) {
         r.store = c->store;
         r.follow = all;
         r.n_follow = component_resources(c, all);
         err = kube_registry_open(&r, &c->registry);
     }
-    if (err == 0) {
-        err = kube_client_open_store(c->shared.loop, c->registry, c->options->name,
-                                     &c->shared.client);
+    return err != 0
+               ? err
+               : kube_client_open_store(c->registry, c->api, c->options->name, &c->shared.client);
+}
+
+static int component_connect(struct component *c)
+{
+    const struct kube_component_options *o = c->options;
+
+    if (o->store != NULL && *o->store != '\0') {
+        return component_open_store(c,
+                                    o->kubeconfig != NULL ? o->kubeconfig : o->metrics_kubeconfig);
     }
-    if (err == 0 && c->options->metrics_kubeconfig != NULL) {
-        err = kube_https_open(c->shared.loop, c->shared.log, c->options->metrics_kubeconfig,
-                              c->options->name, &c->api, c->error);
-        kube_client_store_api(c->shared.client, c->api);
+    if (o->kubeconfig == NULL) {
+        return component_fail(c, KVS_E_INVALID, "no cluster",
+                              "--kubeconfig names the API server, or --store the store");
     }
-    return err;
+    return component_open_https(c, o->kubeconfig, true, &c->shared.client);
 }
 
 static int component_open(struct component *c)
@@ -360,7 +382,7 @@ static int component_open(struct component *c)
         err = component_serve(c);
     }
     if (err == 0) {
-        err = c->options->kubeconfig != NULL ? component_open_https(c) : component_open_store(c);
+        err = component_connect(c);
     }
     if (err == 0) {
         kube_client_on_ready(c->shared.client, component_ready, c);
@@ -382,13 +404,12 @@ int kube_component_run(const struct kube_component_options *options, struct kvs_
     if (err != 0) {
         component_stop(&c, err);
     }
-    if (!c.stopping || c.registry != NULL) {
+    if (!c.stopping || c.registry != NULL || c.shared.client != NULL) {
         heap_care_start(&heap, c.shared.loop);
         loop_run(c.shared.loop);
         heap_care_stop(&heap);
     }
     component_serving_free(c.serving);
-    kube_https_close(c.api);
     kube_store_free(c.store);
     loop_free(c.shared.loop);
     log_free(c.shared.log);

@@ -37,12 +37,12 @@ struct kube_component_serving {
 };
 
 struct kube_component_options {
-    const char *name;  /* "kube-scheduler": the lease's, and who manages fields */
-    const char *store; /* endpoints of the store, "https://a:2379,https://b:2379" ... */
+    const char *name; /* "kube-scheduler": the lease's, and who manages fields */
+    const char
+        *store; /* to watch: "https://a:2379,https://b:2379"; NULL: the API server is watched */
     struct kvs_client_tls store_tls;
-    const char *kubeconfig; /* ... or an API server's; one of the two */
-    /* With a store, an API server for what is not in it: what pods use. NULL: nobody is asked. */
-    const char *metrics_kubeconfig;
+    const char *kubeconfig; /* of the API server that gets all calls; NULL: they are direct */
+    const char *metrics_kubeconfig; /* stands in for `kubeconfig` if there is a store */
     /* Over an API server, the service account of each part of the work; client_https.h. */
     const char *(*account)(const char *part);
     const char *const *resources; /* plural names to follow, ended by NULL; NULL: all but events */

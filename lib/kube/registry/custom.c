@@ -3,7 +3,6 @@
 #include <string.h>
 
 #include "base/alloc.h"
-#include "base/assert.h"
 #include "base/attr.h"
 #include "base/view.h"
 #include "kube/registry/registry_int.h"
@@ -67,6 +66,7 @@ static struct custom_keeper *keeper_new(struct kube_registry *r, const struct ku
         keeper_free(k);
         return NULL;
     }
+    kube_feed_set_delegate(k->feed, &r->delegate);
     list_push_back(&r->custom.keepers, &k->node);
     return k;
 }
@@ -100,13 +100,14 @@ int registry_custom_open(struct kube_registry *r)
         kube_registry_cache(r, kube_resource_find(view_str("apiextensions.k8s.io"), view_str("v1"),
                                                   view_str("customresourcedefinitions")));
 
-    kvs_assert(cache != NULL); /* It is always followed. */
-    return kube_definitions_follow_open(&r->custom.follow, cache, r->log);
+    return cache == NULL ? 0 : kube_definitions_follow_open(&r->custom.follow, cache, r->log);
 }
 
 const struct kube_catalog *kube_registry_catalog(struct kube_registry *r)
 {
-    return kube_definitions_follow_catalog(&r->custom.follow);
+    return r->custom.follow.definitions == NULL
+               ? NULL
+               : kube_definitions_follow_catalog(&r->custom.follow);
 }
 
 uint64_t kube_registry_revision(const struct kube_registry *r)

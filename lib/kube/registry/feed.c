@@ -60,6 +60,7 @@ void feed_maybe_closed(struct kube_feed *f)
     }
     feed_forget_sealed(f);
     kvs_free(f->sealed);
+    kvs_free(f->delegated);
     buf_fini(&f->plain);
     kvs_free(f->from.data);
     kvs_free(f);
@@ -100,7 +101,7 @@ static int feed_apply(struct kube_feed *f, const struct kvs_event *e)
 static void feed_progress(struct kube_feed *f, kvs_revision revision)
 {
     for (size_t i = 0; i < f->n_targets; i++) {
-        if (f->targets[i].cache->loaded) {
+        if (f->targets[i].cache->loaded && !f->delegated[i]) {
             kube_cache_progress(f->targets[i].cache, (uint64_t)revision);
         }
     }
@@ -112,7 +113,7 @@ static bool feed_is_wanted(const struct kube_feed *f)
     for (size_t i = 0; i < f->n_targets; i++) {
         const struct kube_cache *c = f->targets[i].cache;
 
-        if (c->loaded && kube_cache_wanted(c) > c->revision) {
+        if (c->loaded && !f->delegated[i] && kube_cache_wanted(c) > c->revision) {
             return true;
         }
     }
@@ -135,7 +136,7 @@ static void feed_hurry_again(struct loop_timer *t)
 /* An event that the caches were told to have already: some watch may have been told so, too. */
 static bool feed_was_misled(const struct kube_feed *f, const struct kvs_watch_resp *resp)
 {
-    return resp->n_events > 0 && f->n_targets > 0 &&
+    return resp->n_events > 0 && f->n_targets > 0 && !f->delegated[0] &&
            (uint64_t)resp->events[0].kv.mod_revision <= f->targets[0].cache->revision;
 }
 
@@ -399,7 +400,10 @@ int kube_feed_open(struct loop *l,
     f->targets = targets;
     f->n_targets = n_targets;
     f->sealed = kvs_calloc(n_targets, sizeof *f->sealed);
-    if (f->sealed == NULL) {
+    f->delegated = kvs_calloc(n_targets, sizeof *f->delegated);
+    if (f->sealed == NULL || f->delegated == NULL) {
+        kvs_free(f->sealed);
+        kvs_free(f->delegated);
         kvs_free(f);
         return KVS_E_NOMEM;
     }
@@ -418,6 +422,11 @@ int kube_feed_open(struct loop *l,
 void kube_feed_need_all(struct kube_feed *f)
 {
     f->needs_all = true;
+}
+
+void kube_feed_set_delegate(struct kube_feed *f, const struct kube_feed_delegate *delegate)
+{
+    f->delegate = *delegate;
 }
 
 void kube_feed_close(struct kube_feed *f, void (*cb)(void *ctx), void *ctx)

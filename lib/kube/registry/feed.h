@@ -38,6 +38,16 @@ KVS_MUST_USE int kube_feed_open(struct loop *l,
  * not see. Others do without the resources of those. Before the loop turns. */
 void kube_feed_need_all(struct kube_feed *f);
 
+/* Takes over, for good, the filling of a cache whose objects cannot be decrypted here. KVS_E_*: the
+ * feed keeps the cache and lists again. */
+struct kube_feed_delegate {
+    int (*fill)(void *ctx, struct kube_cache *cache);
+    void *ctx;
+};
+
+/* Copies `delegate`, whose `fill` may be NULL. Before the loop turns. */
+void kube_feed_set_delegate(struct kube_feed *f, const struct kube_feed_delegate *delegate);
+
 /* `cb` (may be NULL) runs once, when nothing is under way any more; at once if nothing was. */
 void kube_feed_close(struct kube_feed *f, void (*cb)(void *ctx), void *ctx);
 

@@ -45,6 +45,8 @@ struct kube_feed {
     struct buf plain;
     struct kvs_blob *sealed; /* of each target: the key of an object that cannot be decrypted */
     size_t n_sealed;
+    struct kube_feed_delegate delegate;
+    bool *delegated; /* of each target: the delegate fills its cache */
     bool needs_all;
     bool has_new_keys; /* since the list began */
     struct kube_seal_wait keys;
@@ -66,7 +68,7 @@ void feed_list_again(struct kube_feed *f);
 
 /* --- feed_list.c --- */
 
-/* Whose key it is; NULL: nobody's. */
+/* Whose key it is; NULL: nobody's, or its target has been delegated. */
 const struct kube_feed_target *feed_target(const struct kube_feed *f, struct kvs_view key);
 struct kvs_view feed_key(const struct kube_feed_target *t, struct kvs_view key);
 

@@ -29,7 +29,7 @@ const struct kube_feed_target *feed_target(const struct kube_feed *f, struct kvs
         return NULL;
     }
     low--;
-    if (key.len <= f->targets[low].prefix.len ||
+    if (f->delegated[low] || key.len <= f->targets[low].prefix.len ||
         memcmp(key.data, f->targets[low].prefix.data, f->targets[low].prefix.len) != 0) {
         return NULL;
     }
@@ -62,6 +62,20 @@ bool feed_is_sealed_by(const struct kube_feed *f,
     return by->data != NULL && view_equal(view_make(by->data, by->len), key);
 }
 
+static int feed_delegate(struct kube_feed *f, const struct kube_feed_target *t)
+{
+    int err;
+
+    kube_cache_reset(t->cache);
+    err = f->delegate.fill(f->delegate.ctx, t->cache);
+    if (err == 0) {
+        f->delegated[t - f->targets] = true;
+        log_info(f->log, "objects are encrypted in the store; watching them through the API server",
+                 LOG_STR("resource", t->cache->resource->plural));
+    }
+    return err;
+}
+
 /* KVS_E_NOMEM. */
 static int feed_seal(struct kube_feed *f, const struct kube_feed_target *t, const struct kvs_kv *kv)
 {
@@ -79,8 +93,7 @@ static int feed_seal(struct kube_feed *f, const struct kube_feed_target *t, cons
         kube_store_sealer(f->store) != NULL || !f->needs_all
             ? "cannot decrypt a stored object; its resource cannot be listed until the key is "
               "in --encryption-provider-config"
-            : "cannot decrypt a stored object; only kube-apiserver has keys: use --kubeconfig "
-              "instead of the store",
+            : "cannot decrypt a stored object; only kube-apiserver has keys: add --kubeconfig",
         LOG_STR("resource", t->cache->resource->plural), LOG_STR("key", key));
     return 0;
 }
@@ -135,7 +148,7 @@ int feed_item(struct kube_feed *f,
     }
     err = kube_store_open(f->store, kv, &f->plain, &value);
     if (err == KVS_E_PERMISSION) {
-        return feed_seal(f, t, kv);
+        return f->delegate.fill != NULL ? feed_delegate(f, t) : feed_seal(f, t, kv);
     }
     if (err == 0) {
         err = kube_item_new(t->cache->resource, feed_key(t, kv->key), value,
@@ -225,7 +238,7 @@ static void feed_listed(struct kube_feed *f)
         return;
     }
     for (size_t i = 0; i < f->n_targets; i++) {
-        if (!feed_is_sealed(f, &f->targets[i])) {
+        if (!feed_is_sealed(f, &f->targets[i]) && !f->delegated[i]) {
             kube_cache_loaded(f->targets[i].cache, (uint64_t)f->revision);
         }
     }
@@ -264,7 +277,9 @@ static void feed_page(struct kube_store_message *m)
 void feed_list(struct kube_feed *f)
 {
     for (size_t i = 0; i < f->n_targets; i++) {
-        kube_cache_reset(f->targets[i].cache);
+        if (!f->delegated[i]) {
+            kube_cache_reset(f->targets[i].cache);
+        }
     }
     feed_forget_sealed(f);
     feed_await_keys(f);

@@ -74,7 +74,7 @@ static const char *const followed_always[] = {
     KUBE_DEFINITIONS_STORAGE,
     "mutatingwebhookconfigurations",
     "validatingwebhookconfigurations",
-    "validatingadmissionpolicybindings",
+    "validatingadmissionpolicies",
 };
 
 static bool registry_follows(const struct kube_registry_options *options,
@@ -83,7 +83,7 @@ static bool registry_follows(const struct kube_registry_options *options,
     if (resource->storage == NULL || options->follow == NULL) {
         return resource->storage != NULL;
     }
-    for (size_t i = 0; i < ARRAY_LEN(followed_always); i++) {
+    for (size_t i = 0; options->fill_encrypted == NULL && i < ARRAY_LEN(followed_always); i++) {
         if (strcmp(resource->storage, followed_always[i]) == 0) {
             return true;
         }
@@ -165,6 +165,7 @@ int kube_registry_open(const struct kube_registry_options *options,
     list_init(&r->paging);
     list_init(&r->custom.keepers);
     r->serves = options->serves;
+    r->delegate = (struct kube_feed_delegate){options->fill_encrypted, options->fill_ctx};
     registry_set_ranges(r, options->ranges);
     rng_init(&r->rng, options->seed);
     r->expiry.ttl_s = options->event_ttl_s == 0 ? EVENT_TTL_S : (int64_t)options->event_ttl_s;
@@ -186,6 +187,7 @@ int kube_registry_open(const struct kube_registry_options *options,
         registry_free(r);
         return err;
     }
+    kube_feed_set_delegate(r->feed, &r->delegate);
     if (!r->serves) {
         kube_feed_need_all(r->feed);
     }
@@ -249,24 +251,6 @@ void kube_registry_wait(struct kube_registry *r,
     } else {
         kube_feed_hurry(c->resource->custom != NULL ? registry_custom_feed(c) : r->feed);
     }
-}
-
-bool kube_registry_has_hooks(struct kube_registry *r)
-{
-    static const char *const plurals[] = {"mutatingwebhookconfigurations",
-                                          "validatingwebhookconfigurations",
-                                          "validatingadmissionpolicybindings"};
-
-    for (size_t i = 0; i < ARRAY_LEN(plurals); i++) {
-        const struct kube_cache *cache =
-            kube_registry_cache(r, kube_resource_find(view_str("admissionregistration.k8s.io"),
-                                                      view_str("v1"), view_str(plurals[i])));
-
-        if (cache->objects.count > 0) {
-            return true;
-        }
-    }
-    return false;
 }
 
 struct kube_store *kube_registry_store(struct kube_registry *r)

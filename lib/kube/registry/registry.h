@@ -38,6 +38,10 @@ struct kube_registry_options {
      * among them. */
     const struct kube_resource *const *follow;
     size_t n_follow;
+    /* If set, the registry only keeps the caches of `follow` and takes no requests. This fills
+     * those whose objects are encrypted (struct kube_feed_delegate). */
+    int (*fill_encrypted)(void *ctx, struct kube_cache *cache);
+    void *fill_ctx;
     unsigned event_ttl_s;                     /* how long events are kept; 0: an hour */
     const struct kube_address_ranges *ranges; /* of services; NULL: the defaults. Copied. */
     unsigned plugins_off;                     /* bits of admission's (enum kube_plugin) */
@@ -75,9 +79,6 @@ void kube_registry_wait(struct kube_registry *r,
                         struct kube_cache *c,
                         struct kube_cache_wait *w,
                         uint64_t revision);
-
-/* Others want to be asked about objects (webhooks): only an API server does that. */
-bool kube_registry_has_hooks(struct kube_registry *r);
 
 struct kube_store *kube_registry_store(struct kube_registry *r);
 /* "/registry/" */

@@ -32,6 +32,7 @@ struct kube_registry {
     struct rng rng;
     char *prefix;
     struct kube_feed *feed;
+    struct kube_feed_delegate delegate;
     struct kube_feed_target *targets; /* sorted by prefix; each owns its prefix and its cache */
     size_t n_targets;
     struct kube_cache **by_resource; /* by kube_resource_index; NULL: not followed */
