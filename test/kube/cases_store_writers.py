@@ -1,5 +1,7 @@
 """Schedulers and controller managers that watch the store: their writes are admitted, audited and encrypted, or refused."""
+import concurrent.futures
 import json
+import os
 
 from cases_api import expect
 from cases_hollow import program
@@ -141,3 +143,19 @@ def case_store_writers_without_an_api_server(server):
         restart(server)
         replica_set(server, "again")
         wait_until(lambda: pods_of(server, "again"), STEP_S, "a pod once the rules are gone")
+
+
+def case_store_writers_find_their_kubeconfigs_once_the_server_is_ready(server):
+    def is_ready():
+        try:
+            return server.call("GET", "/readyz")[0] == 200
+        except OSError:
+            return False
+
+    server.stop()
+    os.unlink(f"{server.pki}/scheduler.conf")
+    with concurrent.futures.ThreadPoolExecutor(1) as pool:
+        started = pool.submit(server.start)
+        wait_until(is_ready, STEP_S, "readiness", 0)
+        expect(os.path.exists(f"{server.pki}/scheduler.conf"), "ready before the start was complete")
+        started.result()

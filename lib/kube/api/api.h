@@ -93,6 +93,9 @@ KVS_MUST_USE int kube_api_open(const struct kube_api_options *options,
 
 uint16_t kube_api_port(const struct kube_api *api);
 
+/* Everything around the server is set up: /readyz and /healthz may pass. */
+void kube_api_started(struct kube_api *api);
+
 /* Goes on serving, but is not ready any more: balancers look for another server. */
 void kube_api_retire(struct kube_api *api);
 

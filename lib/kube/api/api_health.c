@@ -22,6 +22,16 @@ static bool health_caches(const void *api)
     return kube_registry_is_ready(((const struct kube_api *)api)->registry);
 }
 
+void kube_api_started(struct kube_api *api)
+{
+    api->is_started = true;
+}
+
+static bool health_started(const void *api)
+{
+    return ((const struct kube_api *)api)->is_started;
+}
+
 static bool health_stays(const void *api)
 {
     const struct kube_api *a = api;
@@ -46,6 +56,7 @@ static const struct kube_health_check checks[] = {
     {"etcd", KUBE_HEALTH_ALL, health_store},
     {"etcd-readiness", KUBE_HEALTH_READY, health_store},
     {"informer-sync", KUBE_HEALTH_READY, health_caches},
+    {"poststarthook/bootstrap-controller", KUBE_HEALTH_READY | KUBE_HEALTH_OLD, health_started},
     {"shutdown", KUBE_HEALTH_READY, health_stays},
     {NULL, 0, NULL},
 };

@@ -62,6 +62,7 @@ struct kube_api {
     struct api_limit limits[2];        /* of reads, of writes */
     uint32_t request_timeout_ms;       /* 0: none */
     bool retiring;                     /* serves, and tells balancers to look for another server */
+    bool is_started;
     bool closing;
     bool drained; /* no connection is left, and perhaps calls that wait for the store */
     struct loop_task closed;

@@ -465,12 +465,13 @@ static int apiserver_serve(struct apiserver *s)
 static void apiserver_shown(void *ctx)
 {
     struct apiserver *s = ctx;
-    int err = apiserver_kubeconfigs(s, &s->paths);
+    int err = s->stopping ? KVS_E_CLOSED : apiserver_kubeconfigs(s, &s->paths);
 
     if (err != 0) {
         apiserver_stop(s, err);
         return;
     }
+    kube_api_started(s->api);
     log_info(s->log, "serving", LOG_I64("port", kube_api_port(s->api)));
     if (s->options->ready != NULL) {
         s->options->ready(s->options->ready_ctx, kube_api_port(s->api));
