@@ -326,6 +326,17 @@ static int settle_gateway(struct wire *w, int bridge, const struct kube_ip_range
     return err == EEXIST ? 0 : err;
 }
 
+/* A pod could announce itself as the node's IPv6 router (CVE-2020-10749). The setting does not
+ * exist on a kernel without IPv6. */
+static void ignore_router_advertisements(const char *bridge)
+{
+    struct kvs_error ignored = {0};
+    char name[64];
+
+    (void)snprintf(name, sizeof name, "net/ipv6/conf/%s/accept_ra", bridge);
+    (void)sysctl_set(name, 0, &ignored);
+}
+
 int wire_bridge(struct wire *w,
                 const struct cni_call *call,
                 struct wire_end *ret_bridge,
@@ -339,6 +350,9 @@ int wire_bridge(struct wire *w,
     if (err == 0 && ret_bridge->index == 0) {
         err = make_bridge(w, call);
         err = err != 0 ? err : wire_find(&w->node, call->bridge, ret_bridge);
+    }
+    if (err == 0) {
+        ignore_router_advertisements(call->bridge);
     }
     if (err == 0 && (ret_bridge->flags & IFF_UP) == 0) {
         err = switch_end(&w->node, ret_bridge->index, true, NULL);
