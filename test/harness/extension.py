@@ -64,6 +64,11 @@ class Extension:
                     self.say(outer.pages[path])
                 elif path == f"/apis/{GROUP}/v1alpha1":
                     self.say(RESOURCES)
+                elif path.endswith("/moved"):
+                    self.send_response(302)
+                    self.send_header("Location", f"https://{address}:{outer.port}/")
+                    self.send_header("Content-Length", "0")
+                    self.end_headers()
                 elif "watch=" in self.path:
                     self.follow()
                 elif path.endswith("/flunders"):

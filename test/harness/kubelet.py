@@ -17,10 +17,10 @@ class Kubelet:
     `logs` are texts by container, `more` queues of what follows them (None: the end), `asked` the requests that came,
     `pages` functions that answer a path with a text."""
 
-    def __init__(self, pki, folder):
+    def __init__(self, pki, folder, address="127.0.0.1"):
         name = f"{folder}/kubelet"
         with open(f"{name}.ext", "w", encoding="ascii") as f:
-            f.write("extendedKeyUsage=serverAuth\nsubjectAltName=IP:127.0.0.1\n")
+            f.write(f"extendedKeyUsage=serverAuth\nsubjectAltName=IP:{address}\n")
         self._run("req", "-new", "-nodes", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-keyout", f"{name}.key",
                   "-subj", "/O=system:nodes/CN=system:node:n", "-out", f"{name}.csr")
         self._run("x509", "-req", "-days", "2", "-in", f"{name}.csr", "-out", f"{name}.crt", "-CA", f"{pki}/ca.crt", "-CAkey",
@@ -29,7 +29,7 @@ class Kubelet:
         self.more = {}
         self.asked = []
         self.pages = {}
-        self.server = _Server(("127.0.0.1", 0), _Handler)
+        self.server = _Server((address, 0), _Handler)
         self.server.kubelet = self
         context = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH, cafile=f"{pki}/ca.crt")
         context.load_cert_chain(f"{name}.crt", f"{name}.key")

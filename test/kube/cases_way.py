@@ -1,6 +1,7 @@
 """The way into a pod: logs, streams and proxies, through the API server to a kubelet of this test."""
 import concurrent.futures
 import contextlib
+import functools
 import http.client
 import http.server
 import os
@@ -13,6 +14,7 @@ import tempfile
 import threading
 import urllib.parse
 
+from cases_extension import address as own_address
 from cases_hollow import expect
 from harness.duplex import Duplex
 from harness.https_server import ThreadingServer
@@ -24,10 +26,10 @@ POD = "/api/v1/namespaces/default/pods/p"
 
 
 @contextlib.contextmanager
-def node(server, containers=("main",)):
-    """A kubelet with the pod p."""
-    with tempfile.TemporaryDirectory(prefix="keelson-test-") as folder, Kubelet(server.pki, folder) as kubelet:
-        status = {"addresses": [{"type": "Hostname", "address": "n.invalid"}, {"type": "InternalIP", "address": "127.0.0.1"}],
+def node(server, containers=("main",), host="127.0.0.1"):
+    """A kubelet with the pod p. The proxy of a node does not lead to loopback."""
+    with tempfile.TemporaryDirectory(prefix="keelson-test-") as folder, Kubelet(server.pki, folder, host) as kubelet:
+        status = {"addresses": [{"type": "Hostname", "address": "n.invalid"}, {"type": "InternalIP", "address": host}],
                   "daemonEndpoints": {"kubeletEndpoint": {"Port": kubelet.port}}}
         code, body = server.call("POST", "/api/v1/nodes", {"metadata": {"name": "n"}, "status": status})
         expect(code == 201, body)
@@ -37,6 +39,18 @@ def node(server, containers=("main",)):
         expect(code == 201, body)
         server.call("PATCH", f"{POD}/status", {"status": {"phase": "Running"}}, "application/merge-patch+json")
         yield kubelet
+
+
+def with_own_address(case):
+    """Gives a case an address of this machine that is not on loopback, or skips it."""
+    @functools.wraps(case)
+    def run(server):
+        host = own_address()
+        if host is None:
+            print(f"skipped: {case.__name__}, this machine has only loopback addresses")
+        else:
+            case(server, host)
+    return run
 
 
 def upgraded(server, method, path, protocol, *fields, identity="admin"):
@@ -125,10 +139,11 @@ def case_logs_follow(server):
         lines.put(None)
 
 
-def case_proxy_node(server):
+@with_own_address
+def case_proxy_node(server, host):
     """Requests arrive as they were sent, without who sent them; links lead back through the proxy."""
     path = "/api/v1/nodes/n/proxy"
-    with node(server) as kubelet:
+    with node(server, host=host) as kubelet:
         for method in ("GET", "POST", "PUT", "PATCH", "DELETE", "OPTIONS"):
             body = "" if method == "GET" else "body"
             code, text = server.call(method, f"{path}/a%2Fb/c/?x=%20y&watch=nonsense", body,
@@ -141,7 +156,7 @@ def case_proxy_node(server):
         answer = connection.getresponse()
         expect((answer.status, answer.headers["X-Kubelet"], answer.read()) == (200, "yes", b""), answer.headers)
         for to, location in (("/x?y=1", f"{path}/x?y=1"), ("x", "x"), ("https://elsewhere/x", "https://elsewhere/x"),
-                             (f"https://127.0.0.1:{kubelet.port}/x", f"{path}/x"), (f"{path}/x", f"{path}/x")):
+                             (f"https://{host}:{kubelet.port}/x", f"{path}/x"), (f"{path}/x", f"{path}/x")):
             connection.request("GET", f"{path}/moved?to={urllib.parse.quote(to, safe='')}")
             answer = connection.getresponse()
             expect((answer.status, answer.headers["Location"], answer.read()) == (302, location, b""), answer.headers["Location"])
@@ -154,7 +169,6 @@ def case_proxy_node(server):
         expect((code, text) == (200, f'<a href="{path}/x">') and "accept-encoding" not in kubelet.asked[-1][2], text)
         code, text = server.call("GET", f"/api/v1/nodes/n:{kubelet.port}/proxy/")
         expect(code == 200, text)
-        refused(server.call("GET", "/api/v1/nodes/n:1/proxy/"), 400, "address not allowed", "BadRequest")
         refused(server.call("GET", "/api/v1/nodes/a:b:c/proxy/"), 400, 'invalid node request "a:b:c"', "BadRequest")
 
 
@@ -177,8 +191,9 @@ def case_proxy_elsewhere(server):
                 "ServiceUnavailable")
 
 
-def case_streams_refused(server):
-    with node(server) as kubelet:
+@with_own_address
+def case_streams_refused(server, host):
+    with node(server, host=host) as kubelet:
         for sub in ("exec", "attach", "portforward"):
             refused(server.call("POST", f"{POD}/{sub}", ""), 400, "Upgrade request required", "BadRequest")
         connection, head = upgraded(server, "POST", f"{POD}/exec?command=ls", "SPDY/3.1")
@@ -186,7 +201,7 @@ def case_streams_refused(server):
         connection.close()
         kubelet.server.shutdown()
         kubelet.server.server_close()
-        address = f"127.0.0.1:{kubelet.port}"
+        address = f"{host}:{kubelet.port}"
         refused(server.call("GET", f"{POD}/log"), 500, f'Get "https://{address}/containerLogs/default/p/main": dial tcp '
                 f"{address}: connect: connection refused")
         refused(server.call("GET", "/api/v1/nodes/n/proxy/"), 503, "error trying to reach service: dial tcp "
@@ -201,11 +216,12 @@ def socket_bytes_max():
     return sum(int(pathlib.Path(f"/proc/sys/net/ipv4/tcp_{side}mem").read_text("ascii").split()[2]) for side in "rw")
 
 
-def case_upgrade_copies(server):
+@with_own_address
+def case_upgrade_copies(server, host):
     """Whatever the protocol is, bytes go both ways as they are, whoever is slow."""
     block = os.urandom(1 << 20)
     held_max = 4 * socket_bytes_max() + 8 * len(block)  # two connections, there and back
-    with node(server):
+    with node(server, host=host):
         connection, head = upgraded(server, "GET", "/api/v1/nodes/n/proxy/echo", "echo")
         expect(head.startswith("HTTP/1.1 101 ") and "\r\nupgrade: echo\r\n" in head.lower(), head)
         duplex = Duplex(connection)

@@ -63,11 +63,14 @@ def case_api_reaches_kubelets(b):
         server.call("POST", "/api/v1/nodes", {"metadata": {"name": "a"}, "status": {
             "addresses": [{"type": "InternalIP", "address": "127.0.0.2"}, {"type": "ExternalIP", "address": "127.0.0.1"}],
             "daemonEndpoints": {"kubeletEndpoint": {"Port": port}}}})
+        server.call("POST", f"{CORE}/serviceaccounts", {"metadata": {"name": "default"}})
+        server.call("POST", f"{CORE}/pods", {"metadata": {"name": "p"}, "spec": {
+            "nodeName": "a", "containers": [{"name": "c", "image": "i"}]}})
         for more, reaches in (([], False), ([external, f"--kubelet-certificate-authority={server.pki}/ca.crt"], False),
                               ([external, f"--kubelet-certificate-authority={authority.ca}"], True)):
             restart(server, *flags, *more)
-            code, answer = server.call("GET", "/api/v1/nodes/a/proxy/pods")
-            assert (code == 200 and answer["client"] == "for-kubelets") == reaches, (more, answer)
+            code, answer = server.call("GET", f"{CORE}/pods/p/log")
+            assert (code == 200 and json.loads(answer)["client"] == "for-kubelets") == reaches, (more, answer)
 
 
 def case_api_keeps_audit_files(b):

@@ -2,8 +2,10 @@
 #include <string.h>
 
 #include "base/view.h"
+#include "kube/api/api_auth.h"
 #include "kube/api/api_extension_int.h"
 #include "kube/api/api_flow.h"
+#include "kube/auth/front_proxy.h"
 #include "kube/openapi/discovery.h"
 #include "kube/openapi/extend.h"
 #include "kube/relay/params.h"
@@ -109,6 +111,17 @@ static void call_refuse(struct api_call *c, struct kvs_view why)
     kube_status_fini(&status);
 }
 
+/* The client would follow it with its credentials (CVE-2022-3172). */
+static void call_refuse_redirect(struct api_call *c, struct kvs_view why)
+{
+    struct kube_status status;
+
+    kube_status_init(&status);
+    kube_status_plain(&status, RELAY_REDIRECT, why);
+    api_reply_status(c, &status);
+    kube_status_fini(&status);
+}
+
 static void call_on_refuse(void *ctx, unsigned code, struct kvs_view text)
 {
     struct extension_call *f = ctx;
@@ -117,6 +130,10 @@ static void call_on_refuse(void *ctx, unsigned code, struct kvs_view text)
 
     if (code == RELAY_GONE) {
         api_drop(f->call);
+        return;
+    }
+    if (code == RELAY_REDIRECT) {
+        call_refuse_redirect(f->call, text);
         return;
     }
     e = extensions_of(f->set, rpc_call_path(f->call->call));
@@ -156,7 +173,8 @@ call_write(struct api_call *c, const struct net_addr *target, bool upgrade, stru
     buf_fini(&path);
     ok = ok && user_put(to, &c->user);
     if (ok) {
-        relay_request_fields(to, c->call, upgrade);
+        relay_request_fields_except(to, c->call, upgrade, kube_front_proxy_names_user,
+                                    c->api->auth->proxies);
         relay_request_end(to, c->call);
     }
     return to->failed ? KVS_E_NOMEM : ok ? 0 : KVS_E_INVALID;
@@ -191,6 +209,7 @@ static int call_go(struct api_extension *e, struct api_call *c)
             .tls = e->tls,
             .request = buf_view(&request),
             .upgrade = upgrade,
+            .refuses_redirects = true,
             .endless = upgrade || relay_params_bool(rpc_http_query(c->call), "watch")};
 
         err = relay_start(c->call, &o, &owner);

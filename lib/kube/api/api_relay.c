@@ -9,7 +9,9 @@
 #include <strings.h>
 
 #include "base/view.h"
+#include "kube/api/api_auth.h"
 #include "kube/api/api_relay_int.h"
+#include "kube/auth/front_proxy.h"
 #include "kube/relay/params.h"
 #include "kube/relay/proxy.h"
 
@@ -252,7 +254,8 @@ static bool relay_write_request(const struct api_relay *r, struct buf *to)
         buf_append_str(to, "Connection: close\r\n\r\n");
         return true;
     }
-    relay_request_fields(to, call, r->upgrade);
+    relay_request_fields_except(to, call, r->upgrade, kube_front_proxy_names_user,
+                                r->call->api->auth->proxies);
     relay_request_end(to, call);
     return true;
 }
@@ -291,6 +294,7 @@ static void relay_go(struct api_relay *r)
                               .upgrade = r->upgrade,
                               .endless = r->upgrade || is_log,
                               .explains = is_log,
+                              .refuses_redirects = r->upgrade, /* CVE-2020-8559 */
                               .type = is_log ? "text/plain" : NULL,
                               .locate = r->prefix.len == 0 ? NULL : relay_on_locate};
     struct buf request;
@@ -314,6 +318,35 @@ static void relay_go(struct api_relay *r)
     if (err != 0) {
         bridge_free(o.bridge);
         relay_links_free(o.links);
+        kube_status_fini(&r->status);
+        api_fail(r->call);
+    }
+}
+
+static void relay_resolve(struct loop_work *w)
+{
+    struct api_relay *r = container_of(w, struct api_relay, lookup);
+
+    r->lookup_err = relay_check_resolved(r->target.host, &r->status);
+}
+
+static void relay_resolved(struct loop_work *w)
+{
+    struct api_relay *r = container_of(w, struct api_relay, lookup);
+
+    if (r->lookup_err != 0) {
+        relay_done(r);
+    } else if (rpc_call_is_canceled(r->call->call)) {
+        relay_on_refuse(r, RELAY_GONE, view_make("", 0));
+    } else {
+        relay_go(r);
+    }
+}
+
+static void relay_check_name(struct api_relay *r)
+{
+    r->lookup = (struct loop_work){.run = relay_resolve, .done = relay_resolved};
+    if (loop_work_submit(r->call->api->loop, &r->lookup) != 0) {
         kube_status_fini(&r->status);
         api_fail(r->call);
     }
@@ -346,7 +379,9 @@ void api_relay_admitted(struct api_relay *r)
         return;
     }
     err = api_relay_find(r);
-    if (err == 0) {
+    if (err == 0 && r->checks_name) {
+        relay_check_name(r);
+    } else if (err == 0) {
         relay_go(r);
     } else if (err == KVS_E_NOMEM) {
         kube_status_fini(&r->status);

@@ -14,7 +14,10 @@ struct api_relay {
     const char *client_protocol; /* WebSocket's, which we translate; NULL: nothing to translate */
     /* The target: */
     struct net_addr target;
-    bool is_kubelet;        /* it gets our certificate */
+    bool is_kubelet;         /* it gets our certificate */
+    bool checks_name;        /* its host is a name whose addresses have to be checked ... */
+    struct loop_work lookup; /* ... on a worker */
+    int lookup_err;
     struct kvs_view path;   /* there, with the query */
     struct kvs_view prefix; /* of a proxy: what the client's path has before that */
 };

@@ -8,6 +8,7 @@
 #include "kube/json/json.h"
 #include "kube/relay/kubelet.h"
 #include "kube/relay/proxy.h"
+#include "kube/text/ip.h"
 
 /* --- objects ---------------------------------------------------------------------------------- */
 
@@ -83,22 +84,26 @@ static int target_kubelet(struct api_relay *r, struct kvs_view name)
                                  &r->status);
 }
 
-/* Another port than the kubelet's is asked like any other server. */
+/* A node says itself what its address is, so that must not lead to this machine (CVE-2022-3294).
+ * Another port than the kubelet's is asked like any other server. */
 static int target_node(struct api_relay *r, const struct relay_name *name)
 {
     struct net_addr other;
+    struct kube_ip ip;
     int err = target_kubelet(r, name->name);
 
-    if (err != 0 || name->port.len == 0) {
+    if (err == 0 && name->port.len > 0) {
+        err = relay_node_target(&r->target, name, &other, &r->status);
+        if (err == 0 && other.port != r->target.port) {
+            r->is_kubelet = false;
+            r->target = other;
+        }
+    }
+    if (err != 0) {
         return err;
     }
-    err = relay_node_target(&r->target, name, &other, &r->status);
-    if (err == 0 && other.port != r->target.port) {
-        r->is_kubelet = false;
-        r->target = other;
-        err = relay_check_host(view_str(other.host), &r->status);
-    }
-    return err;
+    r->checks_name = !kube_ip_parse(view_str(r->target.host), &ip);
+    return r->checks_name ? 0 : relay_check_host(view_str(r->target.host), &r->status);
 }
 
 /* --- pods, and services that lead to them ----------------------------------------------------- */

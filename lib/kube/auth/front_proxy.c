@@ -70,6 +70,29 @@ int kube_front_proxy_settle(struct kube_front_proxy *p,
     return 0;
 }
 
+static bool list_matches(const char *list, struct kvs_view header, bool as_prefix)
+{
+    struct kvs_view item;
+
+    while (view_next_item(&list, &item)) {
+        if (item.len > 0 && (as_prefix ? item.len <= header.len : item.len == header.len) &&
+            strncasecmp(item.data, header.data, item.len) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool kube_front_proxy_names_user(const void *proxy, struct kvs_view header)
+{
+    const struct kube_front_proxy *p = proxy;
+
+    return p != NULL && (list_matches(p->username_headers, header, false) ||
+                         list_matches(p->uid_headers, header, false) ||
+                         list_matches(p->group_headers, header, false) ||
+                         list_matches(p->extra_prefixes, header, true));
+}
+
 bool kube_front_proxy_allows(const struct kube_front_proxy *p, const char *common_name)
 {
     return *p->allowed_names == '\0' ||

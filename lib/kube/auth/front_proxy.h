@@ -36,6 +36,10 @@ KVS_MUST_USE int kube_front_proxy_settle(struct kube_front_proxy *p,
 /* May who has a certificate of the CA with this common name (NULL: none) speak for others? */
 bool kube_front_proxy_allows(const struct kube_front_proxy *p, const char *common_name);
 
+/* True if a header of this name says who asks. `proxy` is a struct kube_front_proxy, or NULL.
+ * Extension servers believe these headers, so a client's own are never passed on. */
+bool kube_front_proxy_names_user(const void *proxy, struct kvs_view header);
+
 /* Who asks, by the headers of one that may. Borrows them; lists are in `arena`. KVS_E_INVALID:
  * nobody is named; KVS_E_NOMEM. */
 KVS_MUST_USE int kube_front_proxy_user(const struct kube_front_proxy *p,

@@ -1,5 +1,6 @@
 #include "kube/relay/proxy.h"
 
+#include <netdb.h>
 #include <string.h>
 
 #include "base/attr.h"
@@ -41,9 +42,9 @@ bool relay_name_parse(struct kvs_view text, struct relay_name *ret_name)
 
 int relay_check_host(struct kvs_view host, struct kube_status *status)
 {
-    static const char *const ranges[] = {"0.0.0.0/32",   "127.0.0.0/8", "169.254.0.0/16",
-                                         "224.0.0.0/24", "::/127",      "fe80::/10",
-                                         "ff01::/16",    "ff02::/16"};
+    static const char *const ranges[] = {
+        "0.0.0.0/32",         "127.0.0.0/8", "169.254.0.0/16", "224.0.0.0/4",
+        "255.255.255.255/32", "::/127",      "fe80::/10",      "ff00::/8"};
     struct kube_ip_range range;
     struct kube_ip ip;
 
@@ -58,6 +59,28 @@ int relay_check_host(struct kvs_view host, struct kube_status *status)
         }
     }
     return 0;
+}
+
+int relay_check_resolved(const char *host, struct kube_status *status)
+{
+    const struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
+    struct addrinfo *found;
+    char text[NI_MAXHOST];
+    int err = getaddrinfo(host, NULL, &hints, &found);
+
+    if (err != 0) {
+        kube_status_bad_request(status, "lookup %s: %s", host, gai_strerror(err));
+        return KVS_E_INVALID;
+    }
+    for (const struct addrinfo *at = found; err == 0 && at != NULL; at = at->ai_next) {
+        if (getnameinfo(at->ai_addr, at->ai_addrlen, text, sizeof text, NULL, 0, NI_NUMERICHOST) !=
+            0) {
+            text[0] = '\0';
+        }
+        err = relay_check_host(view_str(text), status);
+    }
+    freeaddrinfo(found);
+    return err;
 }
 
 static bool target_set(struct net_addr *target, struct kvs_view host, int64_t port, bool tls)

@@ -20,6 +20,8 @@ KVS_MUST_USE bool relay_name_parse(struct kvs_view text, struct relay_name *ret_
 /* Loopback and the like are the API server's own, whoever says that they are a pod's.
  * KVS_E_INVALID with `status` set; likewise below. */
 KVS_MUST_USE int relay_check_host(struct kvs_view host, struct kube_status *status);
+/* The same for all addresses of a name. Blocks. */
+KVS_MUST_USE int relay_check_resolved(const char *host, struct kube_status *status);
 
 /* The port that is meant on a node whose kubelet is at `kubelet`. */
 KVS_MUST_USE int relay_node_target(const struct net_addr *kubelet,

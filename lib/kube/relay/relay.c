@@ -20,6 +20,7 @@ struct relay {
     unsigned code; /* of the answer; 0: none yet */
     bool begun;    /* it goes to the client */
     bool upgraded;
+    bool redirected;         /* and that is refused */
     bool rewrites;           /* it is a page with links */
     bool waits;              /* for the client to read */
     uint64_t received_bytes; /* from the other server */
@@ -267,6 +268,16 @@ static size_t relay_fields(const struct relay *r,
     return n;
 }
 
+static bool relay_is_redirect(unsigned status, const struct rpc_http_field *fields, size_t n)
+{
+    for (size_t i = 0; status / 100 == 3 && i < n; i++) {
+        if (strcmp(fields[i].name, "location") == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void
 relay_on_head(void *ctx, unsigned status, const struct rpc_http_field *fields, size_t n_fields)
 {
@@ -275,7 +286,9 @@ relay_on_head(void *ctx, unsigned status, const struct rpc_http_field *fields, s
     size_t n;
 
     r->code = status;
-    if (r->call == NULL || (r->options.explains && status != 101 && status / 100 != 2) ||
+    r->redirected = r->options.refuses_redirects && relay_is_redirect(status, fields, n_fields);
+    if (r->call == NULL || r->redirected ||
+        (r->options.explains && status != 101 && status / 100 != 2) ||
         (status == 101 && !r->options.upgrade)) {
         return;
     }
@@ -334,7 +347,11 @@ static void relay_on_end(void *ctx, int err, const char *text)
     struct relay *r = ctx;
 
     r->exchange = NULL;
-    if (r->call != NULL && !r->begun) {
+    if (r->call != NULL && r->redirected) {
+        relay_refuse(
+            r, RELAY_REDIRECT,
+            view_str("the backend attempted to redirect this request, which is not permitted"));
+    } else if (r->call != NULL && !r->begun) {
         relay_refuse(r, r->code, r->code == 0 ? view_str(text) : buf_view(&r->explanation));
     } else if (r->call != NULL && err != 0 && !r->upgraded) {
         rpc_fail(r->call, RPC_UNAVAILABLE, text); /* likewise */

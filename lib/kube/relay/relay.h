@@ -17,7 +17,8 @@
 
 enum {
     RELAY_GONE = 499, /* the client has left before there was an answer */
-    RELAY_DIAL = 0,   /* no answer from the other server; the text says why */
+    RELAY_REDIRECT = 502,
+    RELAY_DIAL = 0, /* no answer from the other server; the text says why */
 };
 
 /* All of a server's that have a connection left. */
@@ -47,6 +48,7 @@ struct relay_options {
     bool upgrade;            /* the client has asked for another protocol, and may get it */
     bool endless;            /* relay_set_stop cuts it */
     bool explains;           /* an answer that is no success becomes a refusal */
+    bool refuses_redirects;  /* a redirect becomes the refusal RELAY_REDIRECT */
     const char *type;        /* of the answer, whatever the server says; static. NULL: as it says */
     /* Between two protocols; moved. NULL: bytes go as they are. */
     struct bridge *bridge;
@@ -77,6 +79,12 @@ KVS_MUST_USE bool relay_request_begin(struct buf *to,
 /* Appends the client's own fields, but for those that are about its connection to us, and who it
  * is: the other server has no business with its token. */
 void relay_request_fields(struct buf *to, struct rpc_call *call, bool upgrade);
+/* The same without those for which `drops` is true. Names are in lower case. */
+void relay_request_fields_except(struct buf *to,
+                                 struct rpc_call *call,
+                                 bool upgrade,
+                                 bool (*drops)(const void *ctx, struct kvs_view name),
+                                 const void *ctx);
 /* Appends what asks for a SPDY connection. `version` as X-Stream-Protocol-Version has it. */
 void relay_request_spdy(struct buf *to, const char *version);
 /* Appends the rest, with the call's body. */

@@ -98,6 +98,15 @@ static bool request_is_for_page(struct rpc_call *call)
 
 void relay_request_fields(struct buf *to, struct rpc_call *call, bool upgrade)
 {
+    relay_request_fields_except(to, call, upgrade, NULL, NULL);
+}
+
+void relay_request_fields_except(struct buf *to,
+                                 struct rpc_call *call,
+                                 bool upgrade,
+                                 bool (*drops)(const void *ctx, struct kvs_view name),
+                                 const void *ctx)
+{
     struct kvs_view client = request_client(call);
     struct kvs_view protocol;
     struct kvs_view value;
@@ -106,7 +115,8 @@ void relay_request_fields(struct buf *to, struct rpc_call *call, bool upgrade)
     bool page = request_is_for_page(call);
 
     while (rpc_call_header_next(call, &at, &name, &value)) {
-        if (!request_field_stays(name) && !(page && view_equal_str(name, "accept-encoding")) &&
+        if (!request_field_stays(name) && (drops == NULL || !drops(ctx, name)) &&
+            !(page && view_equal_str(name, "accept-encoding")) &&
             memchr(value.data, '\n', value.len) == NULL &&
             memchr(value.data, '\r', value.len) == NULL) {
             request_put(to, name, value);
