@@ -136,9 +136,24 @@ run_meets_conditions(struct hook_run *run, size_t at, const struct kube_resource
     return matches;
 }
 
+/* Webhooks are not asked about admission's own configuration, nor policies about policies: a broken
+ * one could not be repaired. */
+static bool is_admission_configuration(const struct kube_resource *r)
+{
+    return r->custom == NULL && strcmp(r->group, "admissionregistration.k8s.io") == 0;
+}
+
+static bool is_policy_configuration(const struct kube_resource *r)
+{
+    return is_admission_configuration(r) &&
+           (strcmp(r->plural, "validatingadmissionpolicies") == 0 ||
+            strcmp(r->plural, "validatingadmissionpolicybindings") == 0);
+}
+
 static bool run_asks(struct hook_run *run, size_t at, const struct kube_resource **ret_resource)
 {
-    return kube_hook_matches(&run->table->hooks.items[at], &run->request, ret_resource) &&
+    return !is_admission_configuration(run->request.resource) &&
+           kube_hook_matches(&run->table->hooks.items[at], &run->request, ret_resource) &&
            run_meets_conditions(run, at, *ret_resource) && run_may_ask(run, at);
 }
 
@@ -380,9 +395,8 @@ void api_hooks_ask(struct api_call *c, struct kube_request *q)
 {
     struct api_hooks *hooks = c->api->hooks;
 
-    /* Nobody is asked about who is asked: a broken webhook could not be repaired. */
     if ((c->route.action == KUBE_ACTION_GET && !is_connect(&c->route)) ||
-        strcmp(c->route.resource->group, "admissionregistration.k8s.io") == 0 ||
+        is_policy_configuration(c->route.resource) ||
         (hooks->sources[0].cache->objects.count == 0 &&
          hooks->sources[1].cache->objects.count == 0 && !api_policies_exist(c->api->policies))) {
         return;
