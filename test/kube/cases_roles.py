@@ -74,6 +74,7 @@ def case_default_roles_reach_existing_clusters(server):
                  for rule in item.get("rules") or [] if "leasecandidates" not in rule.get("resources", [])]
         api.must("PATCH", f"{RBAC}/clusterroles/{item['metadata']['name']}", {"rules": rules})
     for resource, member in (("roles", "rules"), ("rolebindings", "subjects")):
-        api.must("PATCH", f"{RBAC}/namespaces/kube-system/{resource}/system::leader-locking-kube-controller-manager", {member: None})
+        api.must("PATCH", f"{RBAC}/namespaces/kube-system/{resource}/system::leader-locking-kube-controller-manager",
+                 {member: None})
     server.stop()
     expect_none(differences(server.start()))

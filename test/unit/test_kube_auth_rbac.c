@@ -165,7 +165,7 @@ static const struct {
      "kube-scheduler",
      true},
     {"system:kube-scheduler",
-     "PUT /apis/coordination.k8s.io/v1/namespaces/kube-system/leases/other", false},
+     "PUT /apis/coordination.k8s.io/v1/namespaces/default/leases/other", false},
     {"system:kube-scheduler", "GET /api/v1/namespaces/x/secrets", false},
     {"system:kube-controller-manager", "GET /apis/apps/v1/replicasets", true},
     {"system:kube-controller-manager", "POST /api/v1/namespaces/x/pods", false},
