@@ -71,8 +71,4 @@ const char *admit_member(struct kube_admission *a, yyjson_mut_val *object, const
 /* A pod that a kubelet shows because its machine runs it: nobody here decides about it. */
 bool admit_is_mirror_pod(yyjson_mut_val *pod);
 
-/* True if a pod names a secret or config map anywhere. */
-bool admit_pod_has_secrets(yyjson_mut_val *pod);
-bool admit_pod_has_config_maps(yyjson_mut_val *pod);
-
 #endif

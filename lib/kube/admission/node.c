@@ -1,7 +1,10 @@
 /* NodeRestriction: a kubelet writes about its own node and the pods on it, and cannot draw work to
  * itself by labels or taints. TaintNodesByCondition: a node is not ready until it says so. */
+#include <stdlib.h>
+
 #include "base/attr.h"
 #include "kube/admission/admission_int.h"
+#include "kube/kinds/pod_reference.h"
 #include "kube/meta/object_meta.h"
 
 /* --- TaintNodesByCondition -------------------------------------------------------------------- */
@@ -26,6 +29,29 @@ void admit_taints(struct kube_admission *a)
         }
     }
     edit_push(&a->edit, taints, edit_json(&a->edit, view_str(taint)));
+}
+
+/* --- comparing with the stored object --------------------------------------------------------- */
+
+/* An absent field equals an empty list or map. */
+static bool values_differ(yyjson_mut_val *a, yyjson_mut_val *b)
+{
+    if (kube_json_is_empty(a) || kube_json_is_empty(b)) {
+        return kube_json_is_empty(a) != kube_json_is_empty(b);
+    }
+    return !kube_json_equal(a, b);
+}
+
+static bool field_changed(const struct kube_admission *a, const char *part, const char *field)
+{
+    return values_differ(kube_json_get(kube_json_get(a->object, part), field),
+                         kube_json_get(kube_json_get(a->old, part), field));
+}
+
+/* The name that the object will have; generateName does not count. */
+static struct kvs_view exact_name(const struct kube_admission *a)
+{
+    return a->route->name.len > 0 ? a->route->name : kube_meta_name(a->object);
 }
 
 /* --- pods ------------------------------------------------------------------------------------- */
@@ -57,36 +83,26 @@ static void node_check_owner(struct kube_admission *a, const char *node, yyjson_
     }
 }
 
-static bool pod_has_claims(yyjson_mut_val *spec)
-{
-    yyjson_mut_arr_iter at = yyjson_mut_arr_iter_with(kube_json_get(spec, "volumes"));
-    yyjson_mut_val *volume;
-
-    while ((volume = yyjson_mut_arr_iter_next(&at)) != NULL) {
-        if (kube_json_is_set(kube_json_get(volume, "persistentVolumeClaim"))) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* What a kubelet could read by creating a pod that names it. */
 static void node_check_references(struct kube_admission *a, const char *node)
 {
-    yyjson_mut_val *spec = kube_json_get(a->object, "spec");
-    const char *what = NULL;
+    static const struct {
+        enum pod_reference kind;
+        const char *name;
+    } kinds[] = {
+        {POD_SERVICE_ACCOUNT, "a service account"},
+        {POD_SECRET, "secrets"},
+        {POD_CONFIG_MAP, "configmaps"},
+        {POD_TRUST_BUNDLE, "clustertrustbundles"},
+        {POD_CLAIM, "persistentvolumeclaims"},
+        {POD_RESOURCE_CLAIM, "resourceclaims"},
+    };
 
-    if (kube_json_get_str(spec, "serviceAccountName").len > 0) {
-        what = "a service account";
-    } else if (admit_pod_has_secrets(a->object)) {
-        what = "secrets";
-    } else if (admit_pod_has_config_maps(a->object)) {
-        what = "configmaps";
-    } else if (pod_has_claims(spec)) {
-        what = "persistentvolumeclaims";
-    }
-    if (what != NULL) {
-        admit_forbid(a, "node \"%s\" can not create pods that reference %s", node, what);
+    for (size_t i = 0; a->err == 0 && i < ARRAY_LEN(kinds); i++) {
+        if (pod_refers_to_any(a->object, kinds[i].kind)) {
+            admit_forbid(a, "node \"%s\" can not create pods that reference %s", node,
+                         kinds[i].name);
+        }
     }
 }
 
@@ -116,17 +132,15 @@ static void node_create_pod(struct kube_admission *a, const char *node)
 
 static void node_pod_status(struct kube_admission *a, const char *node)
 {
-    yyjson_mut_val *labels = kube_meta_labels(a->object);
-    yyjson_mut_val *before = kube_meta_labels(a->old);
-
     if (!kube_json_is(kube_json_get(a->old, "spec"), "nodeName", node)) {
         admit_forbid(a,
                      "node \"%s\" can only update pod status for pods with spec.nodeName set to "
                      "itself",
                      node);
-    } else if (!(kube_json_is_empty(labels) && kube_json_is_empty(before)) &&
-               (labels == NULL || before == NULL || !kube_json_equal(labels, before))) {
+    } else if (field_changed(a, "metadata", "labels")) {
         admit_forbid(a, "node \"%s\" cannot update labels through pod status", node);
+    } else if (field_changed(a, "status", "resourceClaimStatuses")) {
+        admit_forbid(a, "node \"%s\" cannot update resource claim statuses", node);
     }
 }
 
@@ -204,35 +218,59 @@ static bool label_is_forbidden(struct kvs_view label)
            !label_is_of_kubelet(label, domain);
 }
 
-/* Forbidden labels of `labels` that are not the same in `others`. */
-static void
-labels_collect(yyjson_mut_val *labels, yyjson_mut_val *others, bool only_missing, struct buf *to)
+static int label_order(const void *a, const void *b)
 {
-    yyjson_mut_obj_iter at = yyjson_mut_obj_iter_with(labels);
+    const struct kube_label *x = a;
+    const struct kube_label *y = b;
+
+    return view_compare(x->key, y->key);
+}
+
+/* Appends the labels of `object` that a kubelet may not set; returns the new count. */
+static size_t labels_collect(yyjson_mut_val *object, struct kube_label *to, size_t n)
+{
+    yyjson_mut_obj_iter at = yyjson_mut_obj_iter_with(kube_meta_labels(object));
     yyjson_mut_val *key;
 
     while ((key = yyjson_mut_obj_iter_next(&at)) != NULL) {
-        yyjson_mut_val *other = kube_json_get_view(others, kube_json_str(key));
-        yyjson_mut_val *value = yyjson_mut_obj_iter_get_val(key);
-        bool differs = other == NULL ||
-                       (!only_missing && !view_equal(kube_json_str(value), kube_json_str(other)));
-
-        if (differs && label_is_forbidden(kube_json_str(key))) {
-            buf_append_str(to, to->len == 0 ? "" : ", ");
-            buf_append_view(to, kube_json_str(key));
+        if (label_is_forbidden(kube_json_str(key))) {
+            to[n++] = (struct kube_label){kube_json_str(key),
+                                          kube_json_str(yyjson_mut_obj_iter_get_val(key))};
         }
+    }
+    return n;
+}
+
+/* Sorted together, a label that has not changed is a pair of equal neighbors. */
+static void labels_changed(struct kube_admission *a, struct buf *to)
+{
+    size_t n = yyjson_mut_obj_size(kube_meta_labels(a->object)) +
+               yyjson_mut_obj_size(kube_meta_labels(a->old));
+    struct kube_label *labels = arena_calloc(a->arena, n + 1, sizeof *labels);
+
+    if (labels == NULL) {
+        to->failed = true;
+        return;
+    }
+    n = labels_collect(a->old, labels, labels_collect(a->object, labels, 0));
+    qsort(labels, n, sizeof *labels, label_order);
+    for (size_t i = 0; i < n; i++) {
+        bool is_pair = i + 1 < n && view_equal(labels[i].key, labels[i + 1].key);
+
+        if (!is_pair || !view_equal(labels[i].value, labels[i + 1].value)) {
+            buf_append_str(to, to->len == 0 ? "" : ", ");
+            buf_append_view(to, labels[i].key);
+        }
+        i += is_pair;
     }
 }
 
 static void node_check_labels(struct kube_admission *a, const char *node)
 {
-    yyjson_mut_val *labels = kube_meta_labels(a->object);
-    yyjson_mut_val *before = kube_meta_labels(a->old);
     struct buf found;
 
     buf_init(&found);
-    labels_collect(labels, before, false, &found);
-    labels_collect(before, labels, true, &found);
+    labels_changed(a, &found);
     if (found.failed) {
         a->edit.failed = true;
     } else if (found.len > 0 && a->operation == KUBE_OPERATION_CREATE) {
@@ -244,26 +282,85 @@ static void node_check_labels(struct kube_admission *a, const char *node)
     buf_fini(&found);
 }
 
-static bool node_taints_changed(const struct kube_admission *a)
-{
-    yyjson_mut_val *taints = kube_json_get(kube_json_get(a->object, "spec"), "taints");
-    yyjson_mut_val *before = kube_json_get(kube_json_get(a->old, "spec"), "taints");
-
-    if (kube_json_is_empty(taints) || kube_json_is_empty(before)) {
-        return kube_json_is_empty(taints) != kube_json_is_empty(before);
-    }
-    return !kube_json_equal(taints, before);
-}
-
 static void node_itself(struct kube_admission *a, const char *node)
 {
-    if (!view_equal_str(admit_name(a), node)) {
+    bool is_update = a->operation == KUBE_OPERATION_UPDATE;
+    bool sets_source =
+        kube_json_is_set(kube_json_get(kube_json_get(a->object, "spec"), "configSource"));
+
+    if (!view_equal_str(exact_name(a), node)) {
         admit_forbid(a, "node \"%s\" is not allowed to modify node \"%s\"", node,
-                     admit_text(a, admit_name(a)));
-    } else if (a->operation == KUBE_OPERATION_UPDATE && node_taints_changed(a)) {
+                     admit_text(a, exact_name(a)));
+    } else if (sets_source && (!is_update || field_changed(a, "spec", "configSource"))) {
+        admit_forbid(a, "node \"%s\" is not allowed to set a new configSource", node);
+    } else if (is_update && field_changed(a, "spec", "taints")) {
         admit_forbid(a, "node \"%s\" is not allowed to modify taints", node);
+    } else if (is_update && field_changed(a, "metadata", "ownerReferences")) {
+        /* The garbage collector would delete the node, which could register again without its
+         * taints (CVE-2025-5187). */
+        admit_forbid(a, "node \"%s\" is not allowed to modify ownerReferences", node);
     } else if (a->operation != KUBE_OPERATION_DELETE) {
         node_check_labels(a, node);
+    }
+}
+
+/* --- claims ----------------------------------------------------------------------------------- */
+
+static bool claim_field_is_free(struct kvs_view field)
+{
+    static const char *const fields[] = {
+        "resourceVersion",    "managedFields",             /* of the metadata */
+        "capacity",           "conditions",                /* of the status */
+        "allocatedResources", "allocatedResourceStatuses", /* likewise */
+    };
+
+    for (size_t i = 0; i < ARRAY_LEN(fields); i++) {
+        if (view_equal_str(field, fields[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A field of `a` that is different in `b` and that a kubelet may not change; empty: none. */
+static struct kvs_view claim_changed_field(yyjson_mut_val *a, yyjson_mut_val *b)
+{
+    yyjson_mut_obj_iter at = yyjson_mut_obj_iter_with(a);
+    yyjson_mut_val *key;
+
+    while ((key = yyjson_mut_obj_iter_next(&at)) != NULL) {
+        struct kvs_view name = kube_json_str(key);
+
+        if (!claim_field_is_free(name) &&
+            values_differ(yyjson_mut_obj_iter_get_val(key), kube_json_get_view(b, name))) {
+            return name;
+        }
+    }
+    return view_str("");
+}
+
+/* A kubelet reports how far it has expanded a volume, and nothing else. */
+static void node_claim(struct kube_admission *a, const char *node)
+{
+    static const char *const parts[] = {"metadata", "spec", "status"};
+
+    if (a->route->sub != KUBE_SUB_STATUS) {
+        admit_forbid(a, "may only update PVC status");
+    }
+    for (size_t i = 0; a->err == 0 && i < ARRAY_LEN(parts); i++) {
+        yyjson_mut_val *now = kube_json_get(a->object, parts[i]);
+        yyjson_mut_val *before = kube_json_get(a->old, parts[i]);
+        struct kvs_view field = claim_changed_field(now, before);
+
+        if (field.len == 0) {
+            field = claim_changed_field(before, now);
+        }
+        if (field.len > 0) {
+            admit_forbid(a,
+                         "node \"%s\" is not allowed to update fields other than status.quantity "
+                         "and status.conditions: %s.%s",
+                         node, parts[i], admit_text(a, field));
+        }
     }
 }
 
@@ -278,16 +375,14 @@ static void node_admit(struct kube_admission *a, const char *node)
     } else if (strcmp(storage, "minions") == 0) {
         node_itself(a, node);
     } else if (strcmp(storage, "persistentvolumeclaims") == 0) {
-        if (a->route->sub != KUBE_SUB_STATUS) {
-            admit_forbid(a, "may only update PVC status");
-        }
+        node_claim(a, node);
     } else if (strcmp(storage, "leases") == 0) {
         if (!view_equal_str(a->route->namespace, "kube-node-lease")) {
             admit_forbid(a, "can only access leases in the \"kube-node-lease\" system namespace");
-        } else if (!view_equal_str(admit_name(a), node)) {
+        } else if (!view_equal_str(exact_name(a), node)) {
             admit_forbid(a, "can only access node lease with the same name as the requesting node");
         }
-    } else if (strcmp(storage, "csinodes") == 0 && !view_equal_str(admit_name(a), node)) {
+    } else if (strcmp(storage, "csinodes") == 0 && !view_equal_str(exact_name(a), node)) {
         admit_forbid(a, "can only access CSINode with the same name as the requesting node");
     }
 }

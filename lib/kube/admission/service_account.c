@@ -2,6 +2,7 @@
  * cluster's CA and its namespace, in a volume of three sources. */
 #include "base/attr.h"
 #include "kube/admission/admission_int.h"
+#include "kube/kinds/pod_reference.h"
 #include "kube/meta/object_meta.h"
 
 #define TOKEN_PATH "/var/run/secrets/kubernetes.io/serviceaccount"
@@ -303,7 +304,7 @@ static void account_check_mirror(struct kube_admission *a, yyjson_mut_val *spec)
 {
     if (kube_json_get_str(spec, "serviceAccountName").len > 0) {
         admit_forbid(a, "a mirror pod may not reference service accounts");
-    } else if (admit_pod_has_secrets(a->object)) {
+    } else if (pod_refers_to_any(a->object, POD_SECRET)) {
         admit_forbid(a, "a mirror pod may not reference secrets");
     } else if (mirror_pod_has_token(spec)) {
         admit_forbid(a, "a mirror pod may not use ServiceAccountToken volume projections");

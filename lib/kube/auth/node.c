@@ -8,10 +8,10 @@
 #include "base/rcbuf.h"
 #include "base/view.h"
 #include "kube/auth/authorizer_int.h"
-#include "kube/auth/pod_reference.h"
 #include "kube/auth/rbac_int.h"
+#include "kube/kinds/pod_reference.h"
+#include "kube/meta/object_meta.h"
 #include "kube/select/field_selector.h"
-#include "kube/text/quote.h"
 
 enum { NAMESPACE_MAX = 63 };
 
@@ -55,25 +55,27 @@ static bool node_has_pod(const struct node_question *q, const struct kube_item *
     return kube_item_field(pod, VIEW_LITERAL("spec.nodeName"), &node) && view_equal(node, q->node);
 }
 
-static bool pod_names(const struct kube_item *pod, enum pod_reference kind, struct kvs_view name)
+/* Nodes create mirror pods themselves, so those give them no access. */
+static bool pod_names(const struct kube_item *item, enum pod_reference kind, struct kvs_view name)
 {
     yyjson_mut_doc *doc;
+    struct kvs_view hash;
     bool found = false;
 
-    if (rbac_parse(pod, &doc) == 0) {
-        found = pod_refers_to(kube_json_get(yyjson_mut_doc_get_root(doc), "spec"), kind, name);
+    if (rbac_parse(item, &doc) == 0) {
+        yyjson_mut_val *pod = yyjson_mut_doc_get_root(doc);
+
+        found = !kube_meta_annotation(pod, VIEW_LITERAL("kubernetes.io/config.mirror"), &hash) &&
+                pod_refers_to(pod, kind, name);
         yyjson_mut_doc_free(doc);
     }
     return found;
 }
 
-/* Calls `fn` for the node's pods of a namespace until it says yes. */
-typedef bool node_pod_fn(const struct kube_item *pod, int kind, struct kvs_view name);
-
+/* True if a pod of the node refers to that object. */
 static bool node_any_pod(const struct node_question *q,
                          struct kvs_view namespace,
-                         node_pod_fn *fn,
-                         int kind,
+                         enum pod_reference kind,
                          struct kvs_view name)
 {
     const struct kube_cache *pods = q->authorizer->caches.pods;
@@ -89,93 +91,69 @@ static bool node_any_pod(const struct node_question *q,
     at = kube_keymap_seek(&pods->objects, view_make(prefix, namespace.len + 1));
     while ((pod = kube_keymap_next(&pods->objects, &at, NULL)) != NULL &&
            view_equal(pod->namespace, namespace)) {
-        if (node_has_pod(q, pod) && fn(pod, kind, name)) {
+        if (node_has_pod(q, pod) && pod_names(pod, kind, name)) {
             return true;
         }
     }
     return false;
-}
-
-static bool node_pod_names(const struct kube_item *pod, int kind, struct kvs_view name)
-{
-    return pod_names(pod, (enum pod_reference)kind, name);
-}
-
-static bool node_pod_runs_as(const struct kube_item *pod, int kind, struct kvs_view name)
-{
-    struct kvs_view account;
-
-    (void)kind;
-    return kube_item_field(pod, VIEW_LITERAL("spec.serviceAccountName"), &account) &&
-           view_equal(account, name);
 }
 
 static bool node_unrelated(const struct node_question *q)
 {
     if (q->reason != NULL) {
-        buf_append_str(q->reason, "no relationship found between node ");
-        kube_quote(q->reason, q->node);
-        buf_append_str(q->reason, " and this object");
+        buf_append_str(q->reason, "no relationship found between node '");
+        buf_append_view(q->reason, q->node);
+        buf_append_str(q->reason, "' and this object");
     }
     return false;
+}
+
+static bool node_has_name(const struct node_question *q)
+{
+    return q->access->name.len > 0 || node_question_refuse(q, "No Object name found");
+}
+
+static bool node_gets_one(const struct node_question *q)
+{
+    if (!node_verb_in(q, "get")) {
+        return node_question_refuse(q, "can only get individual resources of this type");
+    }
+    if (q->access->sub.len > 0) {
+        return node_question_refuse(q, "cannot get subresource");
+    }
+    return node_has_name(q);
 }
 
 /* --- volumes ---------------------------------------------------------------------------------- */
 
-/* A volume is the node's if a claim of its pods has it. */
-static bool node_has_volume(const struct node_question *q, struct kvs_view volume)
+/* The volume's claimRef decides. A claim's volumeName is only a wish that any user can write. */
+static bool node_has_volume(const struct node_question *q, yyjson_mut_val *volume)
 {
-    const struct kube_cache *claims = q->authorizer->caches.claims;
-    struct kube_keymap_at at = {0, 0};
-    const struct kube_item *claim;
-    yyjson_mut_doc *doc;
-    bool found = false;
+    yyjson_mut_val *claim = kube_json_get(kube_json_get(volume, "spec"), "claimRef");
 
-    while (!found && (claim = kube_keymap_next(&claims->objects, &at, NULL)) != NULL) {
-        if (rbac_parse(claim, &doc) == 0) {
-            yyjson_mut_val *spec = kube_json_get(yyjson_mut_doc_get_root(doc), "spec");
-
-            found = view_equal(kube_json_get_str(spec, "volumeName"), volume) &&
-                    node_any_pod(q, claim->namespace, node_pod_names, POD_CLAIM, claim->name);
-            yyjson_mut_doc_free(doc);
-        }
-    }
-    return found;
-}
-
-/* What its driver needs on the node, not what it needs to make or to attach it. */
-static bool volume_names_secret(yyjson_mut_val *volume, const struct kube_access *a)
-{
-    static const char *const members[] = {"nodeStageSecretRef", "nodePublishSecretRef",
-                                          "nodeExpandSecretRef"};
-    yyjson_mut_val *source = kube_json_get(kube_json_get(volume, "spec"), "csi");
-
-    for (size_t i = 0; i < sizeof members / sizeof members[0]; i++) {
-        yyjson_mut_val *ref = kube_json_get(source, members[i]);
-
-        if (ref != NULL && view_equal(kube_json_get_str(ref, "name"), a->name) &&
-            view_equal(kube_json_get_str(ref, "namespace"), a->namespace)) {
-            return true;
-        }
-    }
-    return false;
+    return node_any_pod(q, kube_json_get_str(claim, "namespace"), POD_CLAIM,
+                        kube_json_get_str(claim, "name"));
 }
 
 static bool node_mounts_with(const struct node_question *q)
 {
     const struct kube_cache *volumes = q->authorizer->caches.volumes;
+    const struct kube_access *a = q->access;
     struct kube_keymap_at at = {0, 0};
-    const struct kube_item *volume;
+    const struct kube_item *item;
     yyjson_mut_doc *doc;
     bool found = false;
 
-    while (!found && (volume = kube_keymap_next(&volumes->objects, &at, NULL)) != NULL) {
-        struct kvs_view json = rcbuf_view(volume->json);
+    while (!found && (item = kube_keymap_next(&volumes->objects, &at, NULL)) != NULL) {
+        struct kvs_view json = rcbuf_view(item->json);
 
-        if (memmem(json.data, json.len, q->access->name.data, q->access->name.len) != NULL &&
-            rbac_parse(volume, &doc) == 0) {
-            found = volume_names_secret(yyjson_mut_doc_get_root(doc), q->access) &&
-                    node_has_volume(q, volume->name);
+        /* The search only saves parsing; it allows nothing. */
+        if (memmem(json.data, json.len, a->name.data, a->name.len) != NULL &&
+            rbac_parse(item, &doc) == 0) {
+            yyjson_mut_val *volume = yyjson_mut_doc_get_root(doc);
+
+            found = volume_mount_needs_secret(volume, a->namespace, a->name) &&
+                    node_has_volume(q, volume);
             yyjson_mut_doc_free(doc);
         }
     }
@@ -197,10 +175,10 @@ static bool node_reads_named(const struct node_question *q, enum pod_reference k
     if (a->namespace.len == 0) {
         return node_question_refuse(q, "can only read namespaced object of this type");
     }
-    if (a->name.len == 0) {
-        return node_question_refuse(q, "No Object name found");
+    if (!node_has_name(q)) {
+        return false;
     }
-    return node_any_pod(q, a->namespace, node_pod_names, (int)kind, a->name) ||
+    return node_any_pod(q, a->namespace, kind, a->name) ||
            (kind == POD_SECRET && node_mounts_with(q)) || node_unrelated(q);
 }
 
@@ -217,25 +195,29 @@ static bool node_config_map(const struct node_question *q)
 static bool node_claim(const struct node_question *q)
 {
     const struct kube_access *a = q->access;
+    bool is_status = view_equal_str(a->sub, "status");
 
-    if (view_equal_str(a->sub, "status")) {
-        if (!node_verb_in(q, "update patch")) {
-            return node_question_refuse(q, "can only update/patch status subresource");
-        }
-    } else if (!node_verb_in(q, "get")) {
-        return node_question_refuse(q, "can only get individual resources of this type");
-    } else if (a->sub.len > 0) {
-        return node_question_refuse(q, "cannot get subresource");
+    if (is_status && !node_verb_in(q, "update patch")) {
+        return node_question_refuse(q, "can only get/update/patch this type");
     }
-    return node_any_pod(q, a->namespace, node_pod_names, POD_CLAIM, a->name) || node_unrelated(q);
+    return (is_status ? node_has_name(q) : node_gets_one(q)) &&
+           (node_any_pod(q, a->namespace, POD_CLAIM, a->name) || node_unrelated(q));
 }
 
 static bool node_volume(const struct node_question *q)
 {
-    if (!node_verb_in(q, "get") || q->access->name.len == 0) {
-        return node_question_refuse(q, "can only get individual resources of this type");
+    const struct kube_item *item = kube_cache_get(q->authorizer->caches.volumes, q->access->name);
+    yyjson_mut_doc *doc;
+    bool own = false;
+
+    if (!node_gets_one(q)) {
+        return false;
     }
-    return node_has_volume(q, q->access->name) || node_unrelated(q);
+    if (item != NULL && rbac_parse(item, &doc) == 0) {
+        own = node_has_volume(q, yyjson_mut_doc_get_root(doc));
+        yyjson_mut_doc_free(doc);
+    }
+    return own || node_unrelated(q);
 }
 
 static bool node_attachment(const struct node_question *q)
@@ -245,8 +227,8 @@ static bool node_attachment(const struct node_question *q)
     yyjson_mut_doc *doc;
     bool own = false;
 
-    if (!node_verb_in(q, "get")) {
-        return node_question_refuse(q, "can only get individual resources of this type");
+    if (!node_gets_one(q)) {
+        return false;
     }
     if (item != NULL && rbac_parse(item, &doc) == 0) {
         yyjson_mut_val *spec = kube_json_get(yyjson_mut_doc_get_root(doc), "spec");
@@ -265,9 +247,9 @@ static bool node_token(const struct node_question *q)
         return node_question_refuse(q, "can only create tokens for individual service accounts");
     }
     if (!view_equal_str(a->sub, "token")) {
-        return node_question_refuse(q, "can only create token subresource of service account");
+        return node_question_refuse(q, "can only create token subresource of serviceaccount");
     }
-    return node_any_pod(q, a->namespace, node_pod_runs_as, 0, a->name) || node_unrelated(q);
+    return node_any_pod(q, a->namespace, POD_SERVICE_ACCOUNT, a->name) || node_unrelated(q);
 }
 
 static bool node_lease(const struct node_question *q)
@@ -367,9 +349,14 @@ static bool node_pod(const struct node_question *q)
     if (!node_verb_in(q, "get list watch")) {
         return false;
     }
+    if (node_verb_in(q, "get") && !node_has_name(q)) {
+        return false;
+    }
+    if (!node_verb_in(q, "get") && node_selects_itself(q)) {
+        return true;
+    }
     if (a->name.len == 0) {
-        return node_selects_itself(q) ||
-               node_question_refuse(q,
+        return node_question_refuse(q,
                                     "can only list/watch pods with spec.nodeName field selector");
     }
     buf_init(&key);

@@ -5,11 +5,11 @@
 #include <string.h>
 
 #include "base/rcbuf.h"
-#include "kube/auth/pod_reference.h"
 #include "kube/auth/secret_token.h"
 #include "kube/controllers/config.h"
 #include "kube/controllers/controllers.h"
 #include "kube/controllers/sync.h"
+#include "kube/kinds/pod_reference.h"
 #include "kube/meta/object_meta.h"
 
 /* False also if `day` is no date. */
@@ -43,7 +43,7 @@ static bool secret_is_in_a_pod(struct control_sync *s, yyjson_mut_val *secret)
         struct kvs_view json = rcbuf_view(pods[i]->json);
 
         if (memmem(json.data, json.len, name.data, name.len) != NULL &&
-            pod_refers_to(kube_json_get(control_read(s, pods[i]), "spec"), POD_SECRET, name)) {
+            pod_refers_to(control_read(s, pods[i]), POD_SECRET, name)) {
             return true;
         }
     }
