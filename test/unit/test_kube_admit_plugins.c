@@ -1,6 +1,8 @@
 /* Admission, plugin by plugin: what requests get, and why they are refused. */
 #include "kube_admit.h"
 
+#include "kube/admission/pod_security.h"
+
 #define ACCOUNTS                                                                                   \
     {"v1/namespaces", "default", "{'metadata':{'name':'default'},'status':{'phase':'Active'}}"},   \
     {                                                                                              \
@@ -577,6 +579,94 @@ static void test_pod_security_warns(void **state)
     cluster_fini(&c);
 }
 
+#define SECURITY_CONFIG(rest)                                                                      \
+    "{'apiVersion':'pod-security.admission.config.k8s.io/"                                         \
+    "v1','kind':'PodSecurityConfiguration'," rest "}"
+
+static int security_read(const char *quoted,
+                         struct arena *arena,
+                         struct kube_pod_security *settings,
+                         struct kvs_error *error)
+{
+    struct buf text = text_of(quoted);
+    struct kube_edit e = {.doc = kube_json_new(kube_json_heap())};
+    int err = kube_pod_security_read(edit_json(&e, buf_view(&text)), arena, settings, error);
+
+    yyjson_mut_doc_free(e.doc);
+    buf_fini(&text);
+    return err;
+}
+
+static void test_pod_security_configuration(void **state)
+{
+    static const struct thing things[] = {NAMESPACE("")};
+    static const struct {
+        const char *configuration;
+        int err;
+        const char *annotation;
+    } rows[] = {
+        {SECURITY_CONFIG("'defaults':null"), 0, "enforce-policy\":\"privileged:latest"},
+        {SECURITY_CONFIG(
+             "'defaults':{'enforce':'baseline','enforce-version':'v1.30'},'exemptions':{'usernames'"
+             ":['other'],'namespaces':['other'],'runtimeClasses':['other']}"),
+         KVS_E_INVALID, "enforce-policy\":\"baseline:v1.30"},
+        {SECURITY_CONFIG("'defaults':{'audit':'baseline'}"), 0, "audit-violations"},
+        {SECURITY_CONFIG("'defaults':{'enforce':'baseline'},'exemptions':{'usernames':['eve']}"), 0,
+         "exempt\":\"user"},
+        {SECURITY_CONFIG(
+             "'defaults':{'enforce':'baseline'},'exemptions':{'namespaces':['default']}"),
+         0, "exempt\":\"namespace"},
+        {SECURITY_CONFIG(
+             "'defaults':{'enforce':'baseline'},'exemptions':{'runtimeClasses':['vm']}"),
+         0, "exempt\":\"runtimeClass"},
+    };
+    static const struct request pod = {
+        "v1/pods", POD(",'hostPID':true,'runtimeClassName':'vm'"), NULL, "", "", "eve"};
+
+    (void)state;
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        struct kube_pod_security settings;
+        struct kvs_error error = {0};
+        struct cluster c;
+
+        cluster_init(&c, things, ARRAY_LEN(things));
+        request_begin(&c, &pod);
+        assert_int_equal(security_read(rows[i].configuration, &c.arena, &settings, &error), 0);
+        c.a.pod_security = &settings;
+        c.a.plugins = 1u << KUBE_PLUGIN_POD_SECURITY;
+        assert_int_equal(kube_admission_validate(&c.a), rows[i].err);
+        assert_non_null(
+            memmem(c.a.audit.data, c.a.audit.len, rows[i].annotation, strlen(rows[i].annotation)));
+        cluster_fini(&c);
+    }
+}
+
+static void test_pod_security_configuration_is_refused(void **state)
+{
+    static const char *const rows[][2] = {
+        {"{'kind':'PodSecurityConfiguration'}", "apiVersion"},
+        {SECURITY_CONFIG("'default':{}"), "\"default\": unknown field"},
+        {SECURITY_CONFIG("'defaults':'restricted'"), "must be an object"},
+        {SECURITY_CONFIG("'defaults':{'enforce':'strict'}"), "enforce: \"strict\": must be one of"},
+        {SECURITY_CONFIG("'defaults':{'warn-version':1.3}"), "warn-version"},
+        {SECURITY_CONFIG("'exemptions':{'namespaces':['A']}"), "namespaces: \"A\": invalid name"},
+        {SECURITY_CONFIG("'exemptions':{'usernames':['a','a']}"), "duplicate value"},
+        {SECURITY_CONFIG("'exemptions':{'usernames':'a'}"), "must be a list"},
+    };
+    struct arena arena;
+
+    (void)state;
+    arena_init(&arena, 0);
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        struct kube_pod_security settings;
+        struct kvs_error error = {0};
+
+        assert_int_equal(security_read(rows[i][0], &arena, &settings, &error), KVS_E_INVALID);
+        assert_non_null(strstr(error.msg, rows[i][1]));
+    }
+    arena_fini(&arena);
+}
+
 /* --- the chain -------------------------------------------------------------------------------- */
 
 static void test_plugins_can_be_off(void **state)
@@ -705,6 +795,8 @@ int main(void)
         cmocka_unit_test(test_without_memory),
         cmocka_unit_test(test_pod_security),
         cmocka_unit_test(test_pod_security_warns),
+        cmocka_unit_test(test_pod_security_configuration),
+        cmocka_unit_test(test_pod_security_configuration_is_refused),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -17,6 +17,8 @@
 #include "kube/rest/status.h"
 #include "kube/rest/user.h"
 
+struct kube_pod_security;
+
 /* In the order of the chain. */
 enum kube_plugin {
     KUBE_PLUGIN_NAMESPACE_LIFECYCLE,
@@ -57,17 +59,20 @@ enum kube_operation {
 struct kube_admission {
     enum kube_operation operation;
     const struct kube_route *route;
-    unsigned plugins;                 /* bits of those that are on */
-    struct kube_cache *const *caches; /* by kube_resource_index */
-    const struct kube_user *user;     /* who asks; NULL: the server itself */
-    yyjson_mut_doc *doc;              /* of the objects; new values are taken from it */
-    struct arena *arena;              /* outlives the answer */
-    yyjson_mut_val *object;           /* NULL: a deletion */
-    yyjson_mut_val *old;              /* NULL: a creation */
+    unsigned plugins;                             /* bits of those that are on */
+    const struct kube_pod_security *pod_security; /* NULL: no defaults, no exemptions */
+    struct kube_cache *const *caches;             /* by kube_resource_index */
+    const struct kube_user *user;                 /* who asks; NULL: the server itself */
+    yyjson_mut_doc *doc;                          /* of the objects; new values are taken from it */
+    struct arena *arena;                          /* outlives the answer */
+    yyjson_mut_val *object;                       /* NULL: a deletion */
+    yyjson_mut_val *old;                          /* NULL: a creation */
     struct rng *rng;
     struct kube_status *status; /* set with KVS_E_INVALID */
     struct buf *warnings;       /* texts, each ended by a 0 byte; may be NULL */
-    bool stale;                 /* out: see above */
+    struct kvs_view
+        audit;  /* out: audit annotations, JSON members each after a comma; in the arena */
+    bool stale; /* out: see above */
     /* out, with `stale`: an object that a controller is about to make; empty: none */
     const struct kube_resource *awaited_resource;
     struct kvs_view awaited; /* its key in the cache; in the arena */

@@ -190,6 +190,13 @@ void api_audit_decided(struct api_call *c, bool allowed, struct kvs_view reason)
     }
 }
 
+void api_audit_admission(struct api_call *c, struct kvs_view members)
+{
+    if (c->audit != NULL) {
+        c->audit->event.admission = members;
+    }
+}
+
 void api_audit_violations(struct api_call *c, struct kvs_view json)
 {
     if (c->audit != NULL &&

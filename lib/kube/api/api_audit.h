@@ -19,6 +19,8 @@ void api_audit_impersonated(struct api_call *c);
 void api_audit_decided(struct api_call *c, bool allowed, struct kvs_view reason);
 /* What admission policies have against the request, as JSON; replaces what was said before. */
 void api_audit_violations(struct api_call *c, struct kvs_view json);
+/* The annotations of admission plugins (kube_admission.audit); borrowed from the call's arena. */
+void api_audit_admission(struct api_call *c, struct kvs_view members);
 
 /* What the client has sent, with its defaults. The first one counts. */
 void api_audit_heard(struct api_call *c, yyjson_mut_val *object);

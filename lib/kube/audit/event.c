@@ -170,6 +170,7 @@ static void write_annotations(struct buf *to, const struct audit_event *e)
         write_member(to,
                      ",\"annotations\":{\"authorization.k8s.io/decision\":", view_str(e->decision));
         write_member(to, ",\"authorization.k8s.io/reason\":", e->reason);
+        buf_append_view(to, e->admission);
         if (e->violations.len > 0) {
             write_member(
                 to, ",\"validation.policy.admission.k8s.io/validation_failure\":", e->violations);

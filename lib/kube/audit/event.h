@@ -27,6 +27,7 @@ struct audit_event {
     const char *decision;            /* of authorization: "allow", "forbid"; NULL: not asked */
     struct kvs_view reason;
     struct kvs_view violations; /* JSON: what policies have against it; without data: nothing */
+    struct kvs_view admission;  /* annotations of plugins: JSON members, each after a comma */
     struct kube_time received;
 };
 

@@ -38,9 +38,10 @@ struct kube_registry_options {
      * among them. */
     const struct kube_resource *const *follow;
     size_t n_follow;
-    unsigned event_ttl_s;                     /* how long events are kept; 0: an hour */
-    const struct kube_address_ranges *ranges; /* of services; NULL: the defaults. Copied. */
-    unsigned plugins_off;                     /* bits of admission's (enum kube_plugin) */
+    unsigned event_ttl_s;                         /* how long events are kept; 0: an hour */
+    const struct kube_address_ranges *ranges;     /* of services; NULL: the defaults. Copied. */
+    unsigned plugins_off;                         /* bits of admission's (enum kube_plugin) */
+    const struct kube_pod_security *pod_security; /* NULL: no defaults, no exemptions */
 };
 
 /* Borrows what the options point to until it is closed. KVS_E_NOMEM. */
@@ -196,6 +197,9 @@ kube_request_scale(struct kube_request *q, yyjson_mut_val *object, yyjson_mut_va
 /* For hooks: q->object becomes what a Scale of it says. KVS_E_INVALID with q->status set;
  * KVS_E_NOMEM. */
 KVS_MUST_USE int kube_request_rescale(struct kube_request *q, yyjson_mut_val *scale);
+
+/* True for an update or apply that creates the object if it is missing. */
+bool kube_request_may_create(const struct kube_request *q);
 
 /* What the request's object is, by group, version and kind: the resource, or another type. */
 const struct kube_resource *kube_request_type(const struct kube_request *q);
