@@ -7,7 +7,8 @@ import re
 
 from cases_api import expect, refused
 from cases_kubectl import KUBECTL, kubectl, says
-from harness.kube import ApiServer
+from harness.kube import STEP_S, ApiServer
+from harness.processes import wait_until
 
 RBAC = "/apis/rbac.authorization.k8s.io/v1"
 TOKENS = 'alice-secret,alice,u-1,developers\nboss-secret,boss,u-2,"system:masters"\n'
@@ -140,22 +141,21 @@ def case_account_tokens(server):
 
 
 def case_tokens_in_secrets(server):
-    """A secret of that type gets a token, made in one go with its account, which is good until one of both goes."""
+    """A secret of that type gets a token, which is good until one of both goes."""
     server.call("POST", "/api/v1/namespaces/default/serviceaccounts", {"metadata": {"name": "ci"}})
     secrets = "/api/v1/namespaces/default/secrets"
     secret = {"metadata": {"name": "s", "annotations": {"kubernetes.io/service-account.name": "ci"}},
               "type": "kubernetes.io/service-account-token"}
-    code, body = server.call("POST", secrets, secret)
-    expect(code == 201 and base64.b64decode(body["data"]["namespace"]) == b"default", body)
+    expect(server.call("POST", secrets, secret)[0] == 201, "create")
+    wait_until(lambda: "data" in server.call("GET", f"{secrets}/s")[1], STEP_S, "the token")
+    body = server.call("GET", f"{secrets}/s")[1]
+    expect(base64.b64decode(body["data"]["namespace"]) == b"default", body)
     expect(body["metadata"]["annotations"]["kubernetes.io/service-account.uid"], body)
     with open(f"{server.pki}/ca.crt", "rb") as f:
         expect(base64.b64decode(body["data"]["ca.crt"]) == f.read(), "the cluster's CA")
     bearer = {"Authorization": "Bearer " + base64.b64decode(body["data"]["token"]).decode()}
     me = server.call("POST", "/apis/authentication.k8s.io/v1/selfsubjectreviews", {}, identity=None, headers=bearer)[1]
     expect(me["status"]["userInfo"]["username"] == "system:serviceaccount:default:ci", me)
-    secret["metadata"]["annotations"]["kubernetes.io/service-account.name"] = "none"
-    secret["metadata"]["name"] = "other"
-    refused(server.call("POST", secrets, secret), 404, "NotFound", 'serviceaccounts "none" not found')
     expect(server.call("DELETE", f"{secrets}/s")[0] == 200, "delete")
     server.call("GET", secrets)
     refused(server.call("GET", "/api", identity=None, headers=bearer), 401, "Unauthorized")

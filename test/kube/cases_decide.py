@@ -54,6 +54,20 @@ def case_decide_by_webhook(server):
         expect(code == 200 and hook.seen[-1]["spec"]["user"] == "joe", answer)
 
 
+def case_decide_creation_by_apply(server):
+    """An apply that creates the object asks about the verb create too."""
+    def allow(spec):
+        attributes = spec["resourceAttributes"]
+        return {"allowed": attributes["verb"] == "patch" or attributes["name"] == "new"}
+
+    with contextlib.closing(Reviewer(server.folder, "access", allow)) as hook:
+        restart(server, tokens(server), "--authorization-mode=Webhook", f"--authorization-webhook-config-file={hook.kubeconfig}")
+        server.call("POST", MAPS, make("there"))
+        codes = [server.call("PATCH", f"{MAPS}/{name}?fieldManager=m", make(name), "application/apply-patch+yaml", None, ALICE)[0]
+                 for name in ("new", "other", "there")]
+        expect(codes == [201, 403, 200], codes)
+
+
 def case_decide_for_signers(server):
     """Who may approve requests for certificates has to be allowed to for their signer, too."""
     signers = []

@@ -105,13 +105,15 @@ def case_upstream_token_is_revoked(server):
 
 
 def case_no_token_for_an_earlier_account(server):
-    """Kubernetes accepts such a secret and then deletes it."""
+    """Secrets are filled in order, so the first has been looked at when the second has its token."""
     uid = make_account(server)
-    for given, expected in (("1234", 400), (uid, 201)):
+    for name, given in (("a-stale", "1234"), ("b-current", uid)):
         notes = {"kubernetes.io/service-account.name": "ci", "kubernetes.io/service-account.uid": given}
         code, answer = server.call("POST", f"{CORE}/secrets", {
-            "type": "kubernetes.io/service-account-token", "metadata": {"name": "restored", "annotations": notes}})
-        expect(code == expected, answer)
+            "type": "kubernetes.io/service-account-token", "metadata": {"name": name, "annotations": notes}})
+        expect(code == 201, answer)
+    wait_until(lambda: "data" in server.call("GET", f"{CORE}/secrets/b-current")[1], STEP_S, "the token")
+    expect("data" not in server.call("GET", f"{CORE}/secrets/a-stale")[1], "no token for the earlier account")
 
 
 def case_token_of_an_earlier_release(server):

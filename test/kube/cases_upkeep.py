@@ -110,8 +110,14 @@ def case_a_token_that_is_taken_out_is_replaced(server):
     expect(server.call("POST", accounts, {"metadata": {"name": "ci"}})[0] == 201, "account")
     expect(server.call("POST", secrets, secret)[0] == 201, "secret")
     merge = "application/merge-patch+json"
+
+    def filled():
+        data = server.call("GET", f"{secrets}/s")[1].get("data", {})
+        return "token" in data and data
+    wait_until(filled, 30, "the token")
     code, body = server.call("PATCH", f"{secrets}/s", {"data": {"token": None, "mine": "eA=="}}, merge)
-    expect(code == 200 and body["data"].get("token") and body["data"]["mine"] == "eA==", body)
+    expect(code == 200 and "token" not in body["data"], body)
+    expect(wait_until(filled, 30, "a new token")["mine"] == "eA==", "other keys stay")
     code, body = server.call("PATCH", f"{secrets}/s", {"metadata": {"labels": {"a": "b"}}}, merge)
     kept = body["data"]["token"]
     expect(server.call("GET", f"{secrets}/s")[1]["data"]["token"] == kept, "others stay")

@@ -137,7 +137,6 @@ static inline void fixture_open(struct fixture *f)
     caches = (struct kube_authorizer_caches){
         .rbac = {&f->roles, &f->cluster_roles, &f->role_bindings, &f->cluster_role_bindings},
         .pods = &f->pods,
-        .claims = &f->claims,
         .volumes = &f->volumes,
         .attachments = &f->attachments};
     assert_int_equal(kube_authorizer_new(&caches, &f->authorizer), 0);

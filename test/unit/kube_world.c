@@ -212,7 +212,8 @@ static int world_change(struct world_call *c,
             assert_int_equal(kube_patch_merge(doc, object, body, NULL), 0);
         }
         world_normalise(doc, route->resource, object);
-        err = kube_rules_update(rules, object, old, &same, &gone);
+        err = route->sub == KUBE_SUB_BINDING ? 0
+                                             : kube_rules_update(rules, object, old, &same, &gone);
     }
     *ret_object = gone ? NULL : object;
     return err;

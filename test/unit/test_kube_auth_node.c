@@ -21,7 +21,7 @@ static const struct {
     {"persistentvolumeclaims",
      "{'metadata':{'name':'data','namespace':'x'},'spec':{'volumeName':'pv1'}}"},
     {"persistentvolumes",
-     "{'metadata':{'name':'pv1'},'spec':{'csi':{"
+     "{'metadata':{'name':'pv1'},'spec':{'claimRef':{'namespace':'x','name':'data'},'csi':{"
      "'nodeStageSecretRef':{'name':'stage','namespace':'storage'},"
      "'controllerPublishSecretRef':{'name':'attach','namespace':'storage'}}}}"},
     {"persistentvolumes", "{'metadata':{'name':'pv2'},'spec':{'csi':{"
@@ -78,33 +78,30 @@ static const struct {
     {"GET", CORE_X "configmaps/root-ca", "", NULL},
     {"GET", CORE_X "configmaps/env", "", NULL},
     {"GET", "/api/v1/namespaces/storage/secrets/stage", "", NULL},
-    {"GET", CORE_X "secrets/stage", "",
-     "no relationship found between node \"n1\" and this object"},
+    {"GET", CORE_X "secrets/stage", "", "no relationship found between node 'n1' and this object"},
     {"GET", "/api/v1/namespaces/storage/secrets/attach", "",
-     "no relationship found between node \"n1\" and this object"},
+     "no relationship found between node 'n1' and this object"},
     {"GET", "/api/v1/namespaces/storage/secrets/other", "",
-     "no relationship found between node \"n1\" and this object"},
-    {"GET", CORE_X "secrets/theirs", "",
-     "no relationship found between node \"n1\" and this object"},
+     "no relationship found between node 'n1' and this object"},
+    {"GET", CORE_X "secrets/theirs", "", "no relationship found between node 'n1' and this object"},
     {"GET", CORE_X "secrets/nobodys", "",
-     "no relationship found between node \"n1\" and this object"},
-    {"GET", CORE_X "configmaps/tls", "",
-     "no relationship found between node \"n1\" and this object"},
+     "no relationship found between node 'n1' and this object"},
+    {"GET", CORE_X "configmaps/tls", "", "no relationship found between node 'n1' and this object"},
     {"GET", "/api/v1/namespaces/xy/secrets/tls", "",
-     "no relationship found between node \"n1\" and this object"},
+     "no relationship found between node 'n1' and this object"},
     {"GET", CORE_X "secrets", "", "No Object name found"},
     {"GET", "/api/v1/secrets", "", "can only read namespaced object of this type"},
     {"PUT", CORE_X "secrets/tls", "", "can only read resources of this type"},
     {"GET", CORE_X "persistentvolumeclaims/data", "", NULL},
     {"GET", "/api/v1/persistentvolumes/pv1", "", NULL},
     {"GET", "/api/v1/persistentvolumes/pv2", "",
-     "no relationship found between node \"n1\" and this object"},
+     "no relationship found between node 'n1' and this object"},
     {"GET", "/apis/storage.k8s.io/v1/volumeattachments/at1", "", NULL},
     {"GET", "/apis/storage.k8s.io/v1/volumeattachments/at2", "",
-     "no relationship found between node \"n1\" and this object"},
+     "no relationship found between node 'n1' and this object"},
     {"POST", CORE_X "serviceaccounts/robot/token", "", NULL},
     {"POST", CORE_X "serviceaccounts/other/token", "",
-     "no relationship found between node \"n1\" and this object"},
+     "no relationship found between node 'n1' and this object"},
     {"GET", CORE_X "serviceaccounts/robot", "",
      "can only create tokens for individual service accounts"},
     {"POST", "/apis/authentication.k8s.io/v1/tokenreviews", "", NULL},
@@ -114,7 +111,7 @@ static const struct {
      "can only list/watch pods with spec.nodeName field selector"},
     {"GET", "/api/v1/pods", "", "can only list/watch pods with spec.nodeName field selector"},
     {"GET", CORE_X "pods/web", "", NULL},
-    {"GET", CORE_X "pods/db", "", "no relationship found between node \"n1\" and this object"},
+    {"GET", CORE_X "pods/db", "", "no relationship found between node 'n1' and this object"},
     {"PATCH", CORE_X "pods/web/status", "", NULL},
     {"DELETE", CORE_X "pods/web", "", NULL},
     {"POST", "/api/v1/nodes", "", NULL},
@@ -222,7 +219,8 @@ static const struct {
      ROLE("{'verbs':['get'],'apiGroups':[''],'resources':['secrets'],'resourceNames':['s']}"),
      "roles." RBAC " \"r\" is forbidden: user \"alice" ATTEMPT
      "{APIGroups:[\"\"], Resources:[\"secrets\"], ResourceNames:[\"s\"], Verbs:[\"get\"]}"},
-    {"alice g", "clusterroles", "{'metadata':{'name':'c'},'aggregationRule':{},'rules':null}",
+    {"alice g", "clusterroles",
+     "{'metadata':{'name':'c'},'aggregationRule':{'clusterRoleSelectors':[{}]},'rules':null}",
      "clusterroles." RBAC " \"c\" is forbidden: must have cluster-admin privileges to use the "
      "aggregationRule"},
     {"bert g", "roles", ROLE("{'verbs':['*'],'apiGroups':['*'],'resources':['*']}"), NULL},
@@ -251,7 +249,7 @@ static void test_escalation(void **state)
 
         kube_status_init(&status);
         err = kube_escalation_check(f->authorizer, someone(&who, grants[i].who), r,
-                                    view_str(r->namespaced ? "x" : ""),
+                                    view_str(r->namespaced ? "x" : ""), view_str(""),
                                     yyjson_mut_doc_get_root(doc), NULL, &status);
         buf_append_u8(&status.message, 0);
         if (grants[i].refusal == NULL) {
@@ -283,10 +281,10 @@ static void test_upkeep(void **state)
 
     kube_status_init(&status);
     assert_int_equal(kube_escalation_check(f->authorizer, someone(&who, "alice"), r, view_str("x"),
-                                           yyjson_mut_doc_get_root(without),
+                                           view_str(""), yyjson_mut_doc_get_root(without),
                                            yyjson_mut_doc_get_root(old), &status),
                      0);
-    assert_int_equal(kube_escalation_check(f->authorizer, &who.user, r, view_str("x"),
+    assert_int_equal(kube_escalation_check(f->authorizer, &who.user, r, view_str("x"), view_str(""),
                                            yyjson_mut_doc_get_root(label),
                                            yyjson_mut_doc_get_root(old), &status),
                      KVS_E_INVALID);
@@ -323,7 +321,7 @@ static void test_too_many(void **state)
     assert_true(yyjson_mut_obj_add_val(doc, role, "rules", rules));
     kube_status_init(&status);
     assert_int_equal(kube_escalation_check(f->authorizer, someone(&who, "alice"), r, view_str("x"),
-                                           role, NULL, &status),
+                                           view_str(""), role, NULL, &status),
                      KVS_E_INVALID);
     kube_status_fini(&status);
     yyjson_mut_doc_free(doc);

@@ -5,6 +5,7 @@
 
 #include "base/alloc.h"
 #include "base/clock.h"
+#include "base/text_file.h"
 #include "base/view.h"
 #include "kube/api/api_audit.h"
 #include "kube/api/api_decide.h"
@@ -32,7 +33,6 @@ static int auth_open_authorizer(struct api_auth *a, struct kube_registry *r)
                  .role_bindings = auth_cache(r, rbac, "rolebindings"),
                  .cluster_role_bindings = auth_cache(r, rbac, "clusterrolebindings")},
         .pods = auth_cache(r, "", "pods"),
-        .claims = auth_cache(r, "", "persistentvolumeclaims"),
         .volumes = auth_cache(r, "", "persistentvolumes"),
         .attachments = auth_cache(r, "storage.k8s.io", "volumeattachments")};
 
@@ -66,7 +66,7 @@ int api_auth_new(const struct kube_api_options *options,
     list_init(&a->waiting);
     buf_init(&a->ca);
     if (options->client_ca_file != NULL) {
-        err = api_secret_load_ca(a, options->client_ca_file, error);
+        err = text_file_read(options->client_ca_file, KUBE_JSON_BYTES_MAX, &a->ca, error);
     }
     if (err == 0 && options->token_key_file != NULL) {
         err = api_key_open(a, options->loop, options->token_key_file, options->token_public_file,

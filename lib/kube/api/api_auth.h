@@ -71,11 +71,6 @@ KVS_MUST_USE int api_authenticate(struct api_call *c,
 bool api_review(struct api_call *c);
 void api_token(struct api_call *c);
 
-/* The certificate that clients of the cluster check servers with. KVS_E_IO. */
-KVS_MUST_USE int api_secret_load_ca(struct api_auth *a, const char *file, struct kvs_error *error);
-/* Part of a request's `check`: fills secrets that are to hold an account's token. */
-KVS_MUST_USE int api_secret_check(struct api_call *c, struct kube_request *q, yyjson_mut_val *old);
-
 /* /.well-known/openid-configuration and /openid/v1/jwks: true if the path is one of them, and the
  * call is complete. */
 bool api_issuer(struct api_call *c);

@@ -7,6 +7,7 @@
 #include "base/view.h"
 #include "kube/api/api_auth.h"
 #include "kube/api/api_decide.h"
+#include "kube/kinds/operation.h"
 #include "kube/meta/object_meta.h"
 #include "kube/pki/signing.h"
 
@@ -310,16 +311,22 @@ static bool status_differs(yyjson_mut_val *a, yyjson_mut_val *b, const char *mem
     return x == NULL || y == NULL ? x != y : !kube_json_equal(x, y);
 }
 
+/* NULL: the request decides nothing for a signer. */
+static const char *signer_verb(const struct api_call *c)
+{
+    const struct kube_operation_rule *rule = kube_operation_rule(&c->route);
+
+    return rule == NULL ? NULL : rule->signer_verb;
+}
+
 static int certificate_check_update(struct api_call *c, struct kube_request *q, yyjson_mut_val *old)
 {
-    if (c->route.sub == KUBE_SUB_APPROVAL) {
-        return certificate_check_decision(c, q, old, "approve");
-    }
-    if (c->route.sub == KUBE_SUB_STATUS && (status_differs(q->object, old, "certificate") ||
-                                            status_differs(q->object, old, "conditions"))) {
-        return certificate_check_decision(c, q, old, "sign");
-    }
-    return 0;
+    const char *verb = signer_verb(c);
+    bool decides = c->route.sub == KUBE_SUB_APPROVAL ||
+                   status_differs(q->object, old, "certificate") ||
+                   status_differs(q->object, old, "conditions");
+
+    return verb != NULL && decides ? certificate_check_decision(c, q, old, verb) : 0;
 }
 
 /* The signer of a request never changes, so what is said about it now is there when it counts. */
@@ -331,9 +338,7 @@ int api_certificate_prepare(struct api_call *c)
     bool allowed;
     int err;
 
-    if (strcmp(c->route.resource->plural, "certificatesigningrequests") != 0 ||
-        (c->route.sub != KUBE_SUB_APPROVAL && c->route.sub != KUBE_SUB_STATUS) ||
-        c->route.action == KUBE_ACTION_GET) {
+    if (signer_verb(c) == NULL) {
         return 0;
     }
     item = kube_cache_get(kube_registry_cache(c->api->registry, c->route.resource), c->route.name);
@@ -344,7 +349,7 @@ int api_certificate_prepare(struct api_call *c)
         return KVS_E_NOMEM; /* it was JSON when it came */
     }
     err = signer_allows(
-        c, c->route.sub == KUBE_SUB_APPROVAL ? "approve" : "sign",
+        c, signer_verb(c),
         kube_json_get_str(kube_json_get(yyjson_mut_doc_get_root(doc), "spec"), "signerName"),
         &allowed);
     yyjson_mut_doc_free(doc);
@@ -380,6 +385,26 @@ certificate_check_subject(const struct certificate *c, struct kube_request *q, s
     return err;
 }
 
+/* The part of NodeRestriction that reads certificate requests: a node asks the kubelet signers only
+ * in its own name. */
+static int
+certificate_check_node(const struct certificate *c, struct kube_request *q, struct kvs_view name)
+{
+    struct kvs_view node;
+
+    if ((q->admission.plugins & (1u << KUBE_PLUGIN_NODE_RESTRICTION)) == 0 ||
+        !kube_user_node(q->user, &node) ||
+        (!kube_json_is(c->spec, "signerName", "kubernetes.io/kubelet-serving") &&
+         !kube_json_is(c->spec, "signerName", "kubernetes.io/kube-apiserver-client-kubelet")) ||
+        kube_pki_request_is_for(c->pem, q->user->name)) {
+        return 0;
+    }
+    kube_status_forbidden(&q->status, q->route->resource, name,
+                          "can only create a node CSR with CN=system:node:%.*s", (int)node.len,
+                          (const char *)node.data);
+    return KVS_E_INVALID;
+}
+
 int api_certificate_check(struct api_call *c, struct kube_request *q, yyjson_mut_val *old)
 {
     struct certificate request = {.spec = kube_json_get(q->object, "spec"),
@@ -387,7 +412,8 @@ int api_certificate_check(struct api_call *c, struct kube_request *q, yyjson_mut
     struct kvs_view name = kube_meta_name(q->object);
     int err;
 
-    if (strcmp(c->route.resource->plural, "certificatesigningrequests") != 0) {
+    if (c->route.resource->custom != NULL ||
+        strcmp(c->route.resource->plural, "certificatesigningrequests") != 0) {
         return 0;
     }
     if (old != NULL) {
@@ -407,5 +433,8 @@ int api_certificate_check(struct api_call *c, struct kube_request *q, yyjson_mut
         kube_status_invalid(&q->status, c->route.resource, name, &request.errors);
     }
     kube_errors_fini(&request.errors);
+    if (err == 0) {
+        err = certificate_check_node(&request, q, name);
+    }
     return err != 0 ? err : certificate_check_subject(&request, q, name);
 }

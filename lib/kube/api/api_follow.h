@@ -9,6 +9,7 @@ struct api_follow {
     struct kube_cache_watch watch;
     struct loop_timer timer; /* opens the watch again when it has expired */
     void (*cb)(struct api_follow *f);
+    void (*event)(struct api_follow *f, const struct kube_event *e); /* instead of `cb` */
     bool is_open;
 };
 
@@ -17,6 +18,12 @@ void api_follow_open(struct api_follow *f,
                      struct kube_registry *registry,
                      struct kube_cache *cache,
                      void (*cb)(struct api_follow *f));
+/* For those who need to know what has changed: `event` gets each one, or NULL when some were lost.
+ */
+void api_follow_events(struct api_follow *f,
+                       struct kube_registry *registry,
+                       struct kube_cache *cache,
+                       void (*event)(struct api_follow *f, const struct kube_event *e));
 void api_follow_close(struct api_follow *f);
 
 #endif

@@ -6,11 +6,11 @@
 #include "kube/api/api_audit.h"
 #include "kube/api/api_auth.h"
 #include "kube/api/api_certificate.h"
+#include "kube/api/api_decide.h"
 #include "kube/api/api_hook.h"
 #include "kube/auth/escalation.h"
 
 struct api_object_call {
-    struct api_key_wait key;
     struct api_fresh fresh;
     struct api_call *call;
     struct kube_request request;
@@ -36,6 +36,7 @@ static void api_object_done(struct kube_request *q)
 {
     struct api_object_call *o = container_of(q, struct api_object_call, request);
 
+    api_audit_admission(o->call, q->admission.audit);
     api_reply_request(o->call, q);
     kube_request_fini(q);
     kvs_free(o);
@@ -46,18 +47,43 @@ static void api_object_heard(struct kube_request *q, yyjson_mut_val *object)
     api_audit_heard(container_of(q, struct api_object_call, request)->call, object);
 }
 
-/* Roles and bindings give no more than their author has; some secrets get a token. */
+static struct kube_access create_access(const struct api_call *c)
+{
+    struct kube_access access = c->access;
+
+    access.verb = VIEW_LITERAL("create");
+    return access;
+}
+
+/* An update or apply that creates the object also needs the verb create. */
+static int api_object_check_create(struct api_call *c, struct kube_status *status)
+{
+    const struct kube_access access = create_access(c);
+    struct api_decision decision;
+    struct buf reason;
+    int err;
+
+    buf_init(&reason);
+    err = api_decide(c, &c->user, &access, &reason, &decision);
+    if (err == 0 && !decision.allowed) {
+        err = kube_access_forbidden(&access, &c->user, buf_view(&reason), c->arena, status);
+        err = err == 0 ? KVS_E_INVALID : err;
+    }
+    buf_fini(&reason);
+    return err;
+}
+
+/* The permissions that depend on the object (kube/kinds/operation.h). */
 static int api_object_check(struct kube_request *q, yyjson_mut_val *old)
 {
     struct api_call *c = container_of(q, struct api_object_call, request)->call;
-
     int err = kube_escalation_check(c->api->auth->authorizer, &c->user, c->route.resource,
-                                    c->route.namespace, q->object, old, &q->status);
+                                    c->route.namespace, c->route.name, q->object, old, &q->status);
 
-    if (err == 0) {
-        err = api_certificate_check(c, q, old);
+    if (err == 0 && old == NULL && c->route.action != KUBE_ACTION_CREATE) {
+        err = api_object_check_create(c, &q->status);
     }
-    return err == 0 ? api_secret_check(c, q, old) : err;
+    return err == 0 ? api_certificate_check(c, q, old) : err;
 }
 
 static void api_object_too_large(struct api_call *c)
@@ -70,9 +96,8 @@ static void api_object_too_large(struct api_call *c)
     kube_status_fini(&status);
 }
 
-static void api_object_submit(struct api_key_wait *w)
+static void api_object_submit(struct api_object_call *o)
 {
-    struct api_object_call *o = container_of(w, struct api_object_call, key);
     struct api_call *c = o->call;
     int err = kube_registry_submit(c->api->registry, &o->request);
 
@@ -89,7 +114,7 @@ static void api_object_is_fresh(struct api_fresh *f)
     struct api_object_call *o = container_of(f, struct api_object_call, fresh);
 
     if (f->status == 0) {
-        api_object_submit(&o->key);
+        api_object_submit(o);
         return;
     }
     if (f->status == KVS_E_FUTURE_REV) {
@@ -110,11 +135,23 @@ static bool api_object_revision(struct api_object_call *o)
            kube_revision_parse(c->query.resource_version, &o->revision, &o->request.status) == 0;
 }
 
-/* A secret may get a token, and the key for that may not be there in the server's first second. */
-static bool api_object_needs_key(const struct api_call *c)
+/* `check` cannot wait for an authorization webhook, so its questions are asked beforehand; the call
+ * remembers the answers. API_WAITS; KVS_E_NOMEM. */
+static int api_object_prepare(struct api_call *c)
 {
-    return c->route.action == KUBE_ACTION_CREATE &&
-           strcmp(c->route.resource->plural, "secrets") == 0;
+    struct kube_access access = create_access(c);
+    struct api_decision decision;
+    struct kube_request q;
+    bool may_create;
+
+    if (!api_decisions_ask(c->api)) {
+        return 0;
+    }
+    api_request_init(c, &q);
+    may_create = kube_request_may_create(&q);
+    kube_request_fini(&q);
+    return may_create ? api_decide(c, &c->user, &access, NULL, &decision)
+                      : api_certificate_prepare(c);
 }
 
 void api_object(struct api_call *c)
@@ -124,7 +161,7 @@ void api_object(struct api_call *c)
     int err;
 
     c->go_on = api_object;
-    err = api_certificate_prepare(c);
+    err = api_object_prepare(c);
     if (err == API_WAITS) {
         return;
     }
@@ -145,7 +182,6 @@ void api_object(struct api_call *c)
     }
     o->call = c;
     o->revision = 0;
-    o->key.cb = api_object_submit;
     api_request_init(c, &o->request);
     o->request.cb = api_object_done;
     o->request.check = api_object_check;
@@ -156,9 +192,7 @@ void api_object(struct api_call *c)
         api_object_done(&o->request);
     } else if (cache != NULL && o->revision > cache->revision) {
         api_fresh_start(&o->fresh, c->api->registry, cache, o->revision, api_object_is_fresh);
-    } else if (api_object_needs_key(c)) {
-        api_key_wait(c->api->auth, &o->key);
     } else {
-        api_object_submit(&o->key);
+        api_object_submit(o);
     }
 }

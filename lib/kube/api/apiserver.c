@@ -24,6 +24,7 @@
 #include "kube/api/presence.h"
 #include "kube/api/definer.h"
 #include "kube/api/registrar.h"
+#include "kube/api/token_issuer.h"
 #include "kube/api/token_usage.h"
 #include "kube/api/upkeep.h"
 #include "kube/audit/policy.h"
@@ -68,6 +69,7 @@ struct apiserver {
     struct kube_presence *presence;       /* likewise */
     struct kube_upkeep *upkeep;           /* likewise */
     struct kube_token_usage *token_usage; /* likewise */
+    struct kube_token_issuer *issuer;     /* likewise */
     struct kube_definer *definer;         /* likewise */
     struct kube_registrar *registrar;     /* likewise */
     struct kube_flow_keeper *flow_keeper; /* likewise */
@@ -339,6 +341,7 @@ static void apiserver_close_next(void *ctx)
     struct kube_presence *presence = s->presence;
     struct kube_upkeep *upkeep = s->upkeep;
     struct kube_token_usage *token_usage = s->token_usage;
+    struct kube_token_issuer *issuer = s->issuer;
     struct kube_definer *definer = s->definer;
     struct kube_registrar *registrar = s->registrar;
     struct kube_flow_keeper *flow_keeper = s->flow_keeper;
@@ -358,6 +361,9 @@ static void apiserver_close_next(void *ctx)
     } else if (token_usage != NULL) {
         s->token_usage = NULL;
         kube_token_usage_close(token_usage, apiserver_close_next, s);
+    } else if (issuer != NULL) {
+        s->issuer = NULL;
+        kube_token_issuer_close(issuer, apiserver_close_next, s);
     } else if (definer != NULL) {
         s->definer = NULL;
         kube_definer_close(definer, apiserver_close_next, s);
@@ -528,6 +534,9 @@ static void apiserver_created(void *ctx, int status)
     }
     if (status == 0) {
         status = apiserver_serve(s);
+    }
+    if (status == 0) {
+        status = kube_token_issuer_open(s->api, &s->issuer);
     }
     if (status == 0) {
         status = kube_upkeep_open(&s->trust, s->log, &s->upkeep);

@@ -5,6 +5,7 @@
 #include "base/view.h"
 #include "kube/rest/query.h"
 #include "kube/select/field_selector.h"
+#include "kube/text/names.h"
 #include "kube/text/quote.h"
 
 enum { SEGMENTS_MAX = 8 }; /* more say nothing about access */
@@ -76,13 +77,14 @@ static int access_lower(struct arena *arena, struct kvs_view method, struct kvs_
     return 0;
 }
 
-/* Of a collection: what is done to it, and the one name that a field selector may ask for. A query
+/* Of a collection: what is done to it, and the one name that a list or watch may select. A query
  * that cannot be read is refused later; here it asks for everything. */
 static int access_collection(struct arena *arena, struct kvs_view query, struct kube_access *a)
 {
     struct kube_query *q = arena_calloc(arena, 1, sizeof *q);
     struct kube_field_selector fields;
     struct kube_status status;
+    struct kube_name_messages messages;
     struct kvs_view name;
     int err;
 
@@ -109,7 +111,9 @@ static int access_collection(struct arena *arena, struct kvs_view query, struct 
     if (err != 0) {
         return err == KVS_E_NOMEM ? err : 0;
     }
-    err = kube_field_selector_exact(&fields, VIEW_LITERAL("metadata.name"), &name)
+    err = !view_equal_str(a->verb, "deletecollection") &&
+                  kube_field_selector_exact(&fields, VIEW_LITERAL("metadata.name"), &name) &&
+                  kube_name_path_segment(name, &messages)
               ? arena_copy(arena, name, &a->name)
               : 0;
     kube_field_selector_fini(&fields);

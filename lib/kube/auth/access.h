@@ -25,6 +25,7 @@ struct kube_access {
     struct kvs_view sub;              /* "log"; empty: the object itself */
     struct kvs_view namespace;        /* empty: cluster scope, or all */
     struct kvs_view name;             /* empty: any */
+    bool every_name;                  /* a permission to grant: only rules without names cover it */
     struct kvs_view fields;           /* the field selector of a list or watch, as it came */
     const struct kube_query *options; /* of a collection that is read or deleted, as far as they can
                                          be read; NULL: none */

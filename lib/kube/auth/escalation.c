@@ -146,7 +146,8 @@ static int escalation_check_aggregate(struct escalation *e)
          .is_resource = true,
          .group = all[0],
          .version = all[0],
-         .resource = all[0]},
+         .resource = all[0],
+         .every_name = true},
         {.verb = all[0], .path = all[0]},
     };
 
@@ -158,19 +159,22 @@ static int escalation_check_aggregate(struct escalation *e)
     return KVS_E_INVALID;
 }
 
-static int escalation_check_role(struct escalation *e, yyjson_mut_val *object)
+static bool role_aggregates(yyjson_mut_val *role)
+{
+    return !kube_json_is_empty(
+        kube_json_get(kube_json_get(role, "aggregationRule"), "clusterRoleSelectors"));
+}
+
+static int escalation_check_role(struct escalation *e,
+                                 struct kvs_view name_in_url,
+                                 yyjson_mut_val *object,
+                                 yyjson_mut_val *old)
 {
     struct rbac_rules *rules;
-    int err = 0;
+    int err;
 
-    if (escalation_may(e, "escalate", e->resource->plural, e->namespace, e->name)) {
+    if (escalation_may(e, "escalate", e->resource->plural, e->namespace, name_in_url)) {
         return 0;
-    }
-    if (yyjson_mut_is_obj(kube_json_get(object, "aggregationRule"))) {
-        err = escalation_check_aggregate(e);
-    }
-    if (err != 0) {
-        return err;
     }
     rules = rbac_rules_read(kube_json_get(object, "rules"));
     if (rules == NULL) {
@@ -179,6 +183,9 @@ static int escalation_check_role(struct escalation *e, yyjson_mut_val *object)
     escalation_look(e, rules);
     err = escalation_result(e);
     kvs_free(rules);
+    if (err == 0 && (role_aggregates(object) || role_aggregates(old))) {
+        err = escalation_check_aggregate(e);
+    }
     return err;
 }
 
@@ -206,6 +213,7 @@ int kube_escalation_check(struct kube_authorizer *a,
                           const struct kube_user *user,
                           const struct kube_resource *resource,
                           struct kvs_view namespace,
+                          struct kvs_view name_in_url,
                           yyjson_mut_val *object,
                           yyjson_mut_val *old,
                           struct kube_status *status)
@@ -219,12 +227,13 @@ int kube_escalation_check(struct kube_authorizer *a,
     bool role = strstr(resource->plural, "roles") != NULL;
     int err;
 
-    if (strcmp(resource->group, "rbac.authorization.k8s.io") != 0 ||
+    if (resource->custom != NULL || strcmp(resource->group, "rbac.authorization.k8s.io") != 0 ||
         kube_user_in(user, KUBE_GROUP_MASTERS) || escalation_only_upkeep(object, old)) {
         return 0;
     }
     arena_init(&e.arena, 0);
-    err = role ? escalation_check_role(&e, object) : escalation_check_binding(&e, object);
+    err = role ? escalation_check_role(&e, name_in_url, object, old)
+               : escalation_check_binding(&e, object);
     arena_fini(&e.arena);
     return err;
 }

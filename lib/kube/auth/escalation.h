@@ -12,6 +12,7 @@ KVS_MUST_USE int kube_escalation_check(struct kube_authorizer *a,
                                        const struct kube_user *user,
                                        const struct kube_resource *resource,
                                        struct kvs_view namespace,
+                                       struct kvs_view name_in_url, /* empty in a POST */
                                        yyjson_mut_val *object,
                                        yyjson_mut_val *old,
                                        struct kube_status *status);

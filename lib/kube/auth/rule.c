@@ -193,7 +193,7 @@ bool rbac_rule_allows(const struct rbac_rule *rule,
         return rule_has_path(rule, access->path);
     }
     return rule_has_resource(rule, access) && texts_have_or_all(rule->groups, access->group) &&
-           (rule->names.n == 0 || texts_have(rule->names, access->name));
+           (rule->names.n == 0 || (!access->every_name && texts_have(rule->names, access->name)));
 }
 
 bool rbac_rules_allow(const struct rbac_rules *rules,
@@ -226,7 +226,8 @@ static bool rule_each_name(const struct rbac_rule *rule,
                            void *ctx)
 {
     p->name = view_make("", 0);
-    if (rule->names.n == 0) {
+    p->every_name = rule->names.n == 0;
+    if (p->every_name) {
         return fn(ctx, p);
     }
     for (size_t i = 0; i < rule->names.n; i++) {

@@ -7,6 +7,7 @@
 #include "kube/json/json.h"
 #include "kube/json/tree.h"
 #include "kube/custom/custom.h"
+#include "kube/kinds/operation.h"
 #include "kube/kinds/strategy.h"
 #include "kube/kinds/unsupported.h"
 #include "kube/meta/condition.h"
@@ -111,12 +112,6 @@ static bool rules_counts_generations(const struct kube_resource *r)
         }
     }
     return r->custom != NULL;
-}
-
-/* A client may not say what the server observes; a kubelet registers its node with a status. */
-static bool rules_clears_status(const struct kube_resource *r)
-{
-    return (r->subresources & KUBE_SUB_STATUS) != 0 && strcmp(r->storage, "minions") != 0;
 }
 
 static void rules_random(struct kube_rules *rules, uint8_t to[16])
@@ -236,8 +231,9 @@ int kube_rules_create(struct kube_rules *rules, yyjson_mut_val *object)
     }
     (void)yyjson_mut_obj_remove_key(metadata, "resourceVersion");
     (void)yyjson_mut_obj_remove_key(metadata, "generation");
-    if (rules_clears_status(r)) {
-        (void)yyjson_mut_obj_remove_key(object, "status");
+    err = kube_operation_confine(rules->route, rules->doc, object, NULL);
+    if (err != 0) {
+        return err;
     }
     rules_random(rules, random);
     err =
@@ -419,56 +415,6 @@ static int rules_spec_changed(const struct kube_resource *r,
     return 0;
 }
 
-/* Metadata can be changed together with a status, but for what these kinds keep to themselves. */
-static bool
-rules_keep_metadata(struct kube_rules *rules, yyjson_mut_val *metadata, yyjson_mut_val *old)
-{
-    enum { MEMBERS_MAX = 4 };
-    static const struct {
-        const char *storage;
-        const char *members[MEMBERS_MAX];
-    } kept[] = {
-        {"pods", {"ownerReferences"}},
-        {"deployments", {"labels"}},
-        {"volumeattachments", {"labels", "annotations", "finalizers", "ownerReferences"}},
-        {"validatingadmissionpolicies", {"labels", "annotations", "finalizers", "ownerReferences"}},
-        {"flowschemas", {"labels", "annotations", "finalizers", "ownerReferences"}},
-        {"prioritylevelconfigurations", {"labels", "annotations", "finalizers", "ownerReferences"}},
-    };
-
-    for (size_t i = 0; i < ARRAY_LEN(kept); i++) {
-        if (strcmp(rules->route->resource->storage, kept[i].storage) != 0) {
-            continue;
-        }
-        for (size_t m = 0; m < MEMBERS_MAX && kept[i].members[m] != NULL; m++) {
-            if (!rules_carry(rules, metadata, old, kept[i].members[m])) {
-                return false;
-            }
-        }
-    }
-    return true;
-}
-
-/* A change of the status alone: everything else is as it was, metadata apart. */
-static bool
-rules_keep_status_only(struct kube_rules *rules, yyjson_mut_val *object, yyjson_mut_val *old)
-{
-    yyjson_mut_obj_iter iter;
-    yyjson_mut_val *key;
-
-    yyjson_mut_obj_iter_init((yyjson_mut_val *)(uintptr_t)old, &iter);
-    while ((key = yyjson_mut_obj_iter_next(&iter)) != NULL) {
-        const char *name = yyjson_mut_get_str(key);
-
-        if (strcmp(name, "status") != 0 && strcmp(name, "metadata") != 0 &&
-            !rules_carry(rules, object, old, name)) {
-            return false;
-        }
-    }
-    return rules_keep_metadata(rules, kube_json_get(object, "metadata"),
-                               kube_json_get(old, "metadata"));
-}
-
 /* A deployment's annotations are copied to its replica sets, so they are part of what it asks for.
  */
 static bool
@@ -514,19 +460,17 @@ int kube_rules_update(struct kube_rules *rules,
     yyjson_mut_val *metadata = kube_json_get(object, "metadata");
     yyjson_mut_val *old_metadata = kube_json_get(old, "metadata");
     bool changed = false;
-    bool ok;
     int err = rules_check_identity(rules, metadata, old_metadata);
 
     if (err != 0) {
         return err;
     }
-    ok = rules_carry_metadata(rules, metadata, old_metadata);
-    if (ok && (rules->route->sub == KUBE_SUB_STATUS || rules->route->sub == KUBE_SUB_APPROVAL)) {
-        ok = rules_keep_status_only(rules, object, old);
-    } else if (ok && (r->subresources & KUBE_SUB_STATUS) != 0) {
-        ok = rules_carry(rules, object, old, "status");
+    err = rules_carry_metadata(rules, metadata, old_metadata)
+              ? kube_operation_confine(rules->route, rules->doc, object, old)
+              : KVS_E_NOMEM;
+    if (err == 0) {
+        err = rules_prepare_update(rules, object, old);
     }
-    err = ok ? rules_prepare_update(rules, object, old) : KVS_E_NOMEM;
     if (err == 0) {
         err = rules_spec_changed(r, object, old, &changed);
     }
@@ -537,7 +481,7 @@ int kube_rules_update(struct kube_rules *rules,
     if (err == 0) {
         err = kube_tree_equal(object, old, ret_same);
     }
-    *ret_gone = rules_is_finished(metadata) && !rules_has_spec_finalizers(r, object);
+    *ret_gone = rules_is_finished(kube_meta_get(object)) && !rules_has_spec_finalizers(r, object);
     return err == 0 ? rules_validate_update(rules, object, old) : err;
 }
 

@@ -478,3 +478,16 @@ int kube_pki_check_client(struct kvs_view pem, struct kvs_error *error)
     X509_REQ_free(from);
     return err;
 }
+
+bool kube_pki_request_is_for(struct kvs_view pem, struct kvs_view user)
+{
+    X509_REQ *from = request_read(pem, NULL);
+    X509_NAME *subject = NULL;
+    int at = -1;
+    bool is_for = from != NULL && subject_read(from, &subject, NULL) == 0 &&
+                  view_equal(subject_next(subject, NID_commonName, &at), user);
+
+    X509_NAME_free(subject);
+    X509_REQ_free(from);
+    return is_for;
+}

@@ -4,6 +4,7 @@
 #ifndef KUBE_PKI_SIGNING_H
 #define KUBE_PKI_SIGNING_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -37,5 +38,7 @@ KVS_MUST_USE int kube_pki_check_request(struct kvs_view pem, struct kvs_error *e
 /* Whether a request (a right one) may be made to the signer kubernetes.io/kube-apiserver-client:
  * administrators do not come from there. Errors likewise. */
 KVS_MUST_USE int kube_pki_check_client(struct kvs_view pem, struct kvs_error *error);
+/* True if `pem` is a request whose only common name is `user`. */
+bool kube_pki_request_is_for(struct kvs_view pem, struct kvs_view user);
 
 #endif

@@ -16,7 +16,7 @@
 #include "base/assert.h"
 #include "base/attr.h"
 #include "base/view.h"
-#include "kube/openapi/discovery.h"
+#include "kube/kinds/operation.h"
 #include "kube/registry/registry_int.h"
 
 enum { TRIES_MAX = 100, NAMES_TRIED = 8 };
@@ -189,11 +189,12 @@ static bool request_may_rename(const struct kube_request *q)
     return q->tries < NAMES_TRIED && kube_json_get_str(metadata, "generateName").len > 0;
 }
 
-/* An apply of the object itself makes it if it is not there. */
-static bool request_makes(const struct kube_request *q)
+bool kube_request_may_create(const struct kube_request *q)
 {
-    return q->route->action == KUBE_ACTION_PATCH && q->media == KUBE_MEDIA_APPLY_PATCH &&
-           q->route->sub == KUBE_SUB_NONE;
+    const struct kube_operation_rule *rule = kube_operation_rule(q->route);
+
+    return rule != NULL && rule->creates &&
+           (q->route->action != KUBE_ACTION_PATCH || q->media == KUBE_MEDIA_APPLY_PATCH);
 }
 
 static bool request_creates(const struct kube_request *q)
@@ -239,7 +240,7 @@ static int request_lost(struct kube_request *q, const struct kube_store_write *w
     if (request_creates(q)) {
         return request_may_rename(q) ? request_create(q) : request_exists(q, w);
     }
-    if (!is_there && (!request_makes(q) || q->tries >= TRIES_MAX)) {
+    if (!is_there && (!kube_request_may_create(q) || q->tries >= TRIES_MAX)) {
         return request_not_found(q);
     }
     if (q->tries >= TRIES_MAX) {
@@ -306,7 +307,7 @@ static int request_found(struct kube_request *q, const struct kube_store_read *r
         return r->status;
     }
     if (!r->found) {
-        return request_makes(q) ? request_create(q) : request_not_found(q);
+        return kube_request_may_create(q) ? request_create(q) : request_not_found(q);
     }
     if (q->route->action == KUBE_ACTION_GET) {
         return request_show(q, r->value, r->mod_revision);
@@ -407,19 +408,6 @@ static void request_start(struct kube_request *q)
     request_proceed(q, request_begin(q));
 }
 
-/* What may be done with the resource, or with its subresource. */
-static unsigned request_verbs(const struct kube_route *route)
-{
-    const struct kube_sub_facts *f;
-
-    for (size_t i = 0; route->sub != KUBE_SUB_NONE && (f = kube_sub_facts_at(i)) != NULL; i++) {
-        if (f->sub == route->sub) {
-            return f->verbs;
-        }
-    }
-    return route->resource->verbs;
-}
-
 /* Subresources that somebody else serves: tokens and streams. */
 #define SUBS_ELSEWHERE                                                                             \
     ((unsigned)KUBE_SUB_TOKEN | KUBE_SUB_LOG | KUBE_SUB_EXEC | KUBE_SUB_ATTACH |                   \
@@ -429,8 +417,7 @@ static int request_check_verb(struct kube_request *q)
 {
     const struct kube_route *route = q->route;
 
-    if (route->resource->storage == NULL ||
-        (request_verbs(route) & kube_action_verb(route->action)) == 0 ||
+    if (route->resource->storage == NULL || kube_operation_rule(route) == NULL ||
         (route->sub & SUBS_ELSEWHERE) != 0 || route->action == KUBE_ACTION_LIST ||
         route->action == KUBE_ACTION_WATCH) {
         kube_status_no_method(&q->status, NULL, "");

@@ -206,6 +206,27 @@ static int request_place(struct kube_request *q)
                : kube_meta_set_text(q->doc, q->object, "namespace", q->route->namespace);
 }
 
+/* An update or apply is about to create the object. With a uid, it was meant for one that has been
+ * deleted, and does not bring that back. */
+static int request_check_missing(struct kube_request *q)
+{
+    struct kvs_view uid = kube_meta_uid(q->object);
+    int err = request_check_applied_name(q);
+
+    if (err == 0 && uid.len > 0 && q->route->action == KUBE_ACTION_UPDATE) {
+        return request_not_found(q);
+    }
+    if (err == 0 && uid.len > 0) {
+        kube_status_conflict(&q->status, q->route->resource, q->route->name,
+                             "uid mismatch: the provided object specified UID %.*s, and no "
+                             "existing object was found",
+                             (int)uid.len, (const char *)uid.data);
+        return KVS_E_INVALID;
+    }
+    kube_meta_remove(q->object, "resourceVersion");
+    return err;
+}
+
 static int build_new(struct kube_request *q)
 {
     bool is_apply = q->route->action == KUBE_ACTION_PATCH;
@@ -214,8 +235,8 @@ static int build_new(struct kube_request *q)
     if (outcome == 0) {
         outcome = is_apply ? request_patch(q, NULL, &q->object) : request_decode(q, &q->object);
     }
-    if (outcome == 0 && is_apply) {
-        outcome = request_check_applied_name(q);
+    if (outcome == 0 && q->route->action != KUBE_ACTION_CREATE) {
+        outcome = request_check_missing(q);
     }
     if (outcome == 0) {
         outcome = request_default(q, q->object);

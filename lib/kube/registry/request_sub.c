@@ -43,6 +43,9 @@ const struct kube_resource *kube_request_type(const struct kube_request *q)
     }
 }
 
+/* The only metadata that a request to the subresource scale passes on. */
+static const char *const identity[] = {"name", "namespace", "uid", "resourceVersion"};
+
 /* --- scale ------------------------------------------------------------------------------------ */
 
 /* Where an object has its scale; definitions of custom resources say so. */
@@ -219,7 +222,6 @@ static int scale_check(struct kube_request *q, int64_t replicas)
  * versions then compares the client's. */
 static int scale_merge(struct kube_request *q, yyjson_mut_val *scale, yyjson_mut_val *to)
 {
-    static const char *const identity[] = {"name", "namespace", "uid", "resourceVersion"};
     int64_t replicas = kube_json_get_int(kube_json_get(scale, "spec"), "replicas", 0);
     yyjson_mut_val *metadata = kube_json_get(to, "metadata");
     int err = scale_check(q, replicas);
@@ -285,10 +287,14 @@ int request_scale_patch(struct kube_request *q, yyjson_mut_val **patch)
         !yyjson_mut_obj_add_str(q->doc, object, "kind", r->kind)) {
         return KVS_E_NOMEM;
     }
-    metadata = kube_json_get(*patch, "metadata");
-    if (metadata != NULL &&
-        !yyjson_mut_obj_add_val(q->doc, object, "metadata", kube_json_copy(q->doc, metadata))) {
+    metadata = yyjson_mut_obj_add_obj(q->doc, object, "metadata");
+    if (metadata == NULL ||
+        !scale_copy(q, metadata, kube_meta_get(*patch), identity, ARRAY_LEN(identity))) {
         return KVS_E_NOMEM;
+    }
+    if (kube_json_is_set(replicas) && !yyjson_mut_is_int(replicas)) {
+        kube_status_bad_request(&q->status, "spec.replicas of a Scale must be an integer");
+        return KVS_E_INVALID;
     }
     *patch = object;
     return yyjson_mut_is_int(replicas) ? scale_put(q, object, yyjson_mut_get_sint(replicas)) : 0;
@@ -319,7 +325,7 @@ int request_redirect(struct kube_request *q)
     yyjson_mut_val *binding;
     int err;
 
-    if (strcmp(q->route->resource->plural, "bindings") != 0 ||
+    if (q->route->resource->custom != NULL || strcmp(q->route->resource->plural, "bindings") != 0 ||
         q->route->action != KUBE_ACTION_CREATE) {
         return 0;
     }

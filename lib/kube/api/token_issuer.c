@@ -1,0 +1,298 @@
+#include "kube/api/token_issuer.h"
+
+#include <string.h>
+
+#include "base/alloc.h"
+#include "base/base64.h"
+#include "base/view.h"
+#include "kube/api/api_auth.h"
+#include "kube/api/api_follow.h"
+#include "kube/api/writer.h"
+#include "kube/auth/secret_token.h"
+#include "kube/json/edit.h"
+#include "kube/meta/object_meta.h"
+
+#define ACCOUNT "kubernetes.io/service-account."
+
+enum { KEY_POLL_MS = 50, RETRY_MS = 5000 };
+
+struct queued_secret {
+    struct list node;
+    char key[];
+};
+
+struct kube_token_issuer {
+    struct api_auth *auth;
+    struct kube_writer writer;
+    struct api_follow secrets;
+    struct api_follow accounts;
+    struct list queue;      /* struct queued_secret.node */
+    struct loop_task turn;  /* takes the next one off the queue */
+    struct loop_timer scan; /* queues all token secrets */
+    void (*close_cb)(void *ctx);
+    void *close_ctx;
+};
+
+static void issuer_wake(struct kube_token_issuer *t)
+{
+    loop_task_post(kube_registry_loop(t->writer.registry), &t->turn);
+}
+
+static void issuer_retry(struct kube_token_issuer *t, uint64_t delay_ms)
+{
+    if (!t->writer.closing) {
+        loop_timer_start(&t->scan, delay_ms);
+    }
+}
+
+/* --- one secret ------------------------------------------------------------------------------- */
+
+/* NULL: it does not exist, or is a later one of the same name. */
+static const struct kube_item *
+secret_account(const struct kube_token_issuer *t, struct kube_edit *e, yyjson_mut_val *secret)
+{
+    struct kvs_view uid = kube_json_get_str(kube_meta_annotations(secret), ACCOUNT "uid");
+    const struct kube_item *account;
+    struct buf key;
+
+    buf_init(&key);
+    buf_append_view(&key, kube_meta_namespace(secret));
+    buf_append_str(&key, "/");
+    buf_append_view(&key, kube_json_get_str(kube_meta_annotations(secret), ACCOUNT "name"));
+    account = key.failed ? NULL : kube_cache_get(t->accounts.cache, buf_view(&key));
+    e->failed = e->failed || key.failed;
+    buf_fini(&key);
+    return account != NULL && (uid.len == 0 || view_equal(uid, account->uid)) ? account : NULL;
+}
+
+static void
+secret_set(struct kube_edit *e, yyjson_mut_val *secret, const char *key, struct kvs_view bytes)
+{
+    size_t len = base64_size(bytes.len);
+    char *text = kvs_malloc(len + 1);
+
+    if (text == NULL) {
+        e->failed = true;
+        return;
+    }
+    base64_encode(text, bytes);
+    edit_text(e, edit_object(e, secret, "data"), key, view_make(text, len));
+    kvs_free(text);
+}
+
+static void secret_fill(const struct api_auth *auth,
+                        struct kube_edit *e,
+                        yyjson_mut_val *secret,
+                        const struct kube_item *account)
+{
+    const struct kube_account_token claims = {
+        .is_legacy = true,
+        .namespace = account->namespace,
+        .account = {.name = account->name, .uid = account->uid},
+        .secret = {.name = kube_meta_name(secret)}};
+    struct buf payload;
+    struct buf token;
+
+    buf_init(&payload);
+    buf_init(&token);
+    kube_account_token_write(&claims, &payload);
+    if (payload.failed || jwt_sign(auth->key, buf_view(&payload), &token) != 0) {
+        e->failed = true;
+    } else {
+        secret_set(e, secret, "token", buf_view(&token));
+        secret_set(e, secret, "ca.crt", buf_view(&auth->ca));
+        secret_set(e, secret, "namespace", account->namespace);
+        edit_text(e, kube_meta_annotations(secret), ACCOUNT "uid", account->uid);
+    }
+    buf_fini(&payload);
+    buf_fini(&token);
+}
+
+static void issuer_fill(struct kube_token_issuer *t, const struct kube_item *item)
+{
+    struct kube_edit e = {.doc = kube_json_new(kube_json_heap())};
+    yyjson_mut_val *secret = e.doc == NULL ? NULL : edit_json(&e, rcbuf_view(item->json));
+    const struct kube_item *account = NULL;
+
+    if (secret != NULL && kube_json_is(secret, "type", KUBE_TOKEN_TYPE) &&
+        !kube_json_get_bool(secret, "immutable") &&
+        kube_json_get_str(kube_json_get(secret, "data"), "token").len == 0) {
+        account = secret_account(t, &e, secret);
+    }
+    if (account != NULL) {
+        secret_fill(t->auth, &e, secret, account);
+    }
+    if (secret == NULL || e.failed) {
+        issuer_retry(t, RETRY_MS);
+    } else if (account != NULL) {
+        t->writer.namespace = item->namespace;
+        kube_writer_start(&t->writer, t->secrets.cache->resource, KUBE_ACTION_UPDATE, KUBE_SUB_NONE,
+                          item->name, secret);
+    }
+    yyjson_mut_doc_free(e.doc);
+}
+
+/* --- the queue -------------------------------------------------------------------------------- */
+
+static void issuer_queue(struct kube_token_issuer *t, const struct kube_item *secret)
+{
+    struct queued_secret *queued;
+    struct kvs_view type;
+
+    if (!kube_item_field(secret, VIEW_LITERAL("type"), &type) ||
+        !view_equal_str(type, KUBE_TOKEN_TYPE) || secret->is_deleting) {
+        return;
+    }
+    queued = kvs_calloc(1, sizeof *queued + secret->key.len + 1);
+    if (queued == NULL) {
+        issuer_retry(t, RETRY_MS);
+        return;
+    }
+    memcpy(queued->key, secret->key.data, secret->key.len);
+    list_push_back(&t->queue, &queued->node);
+    issuer_wake(t);
+}
+
+/* `namespace` empty: all. */
+static void issuer_queue_all(struct kube_token_issuer *t, struct kvs_view namespace)
+{
+    struct kube_keymap_at at = kube_cache_seek(t->secrets.cache, namespace);
+    const struct kube_item *secret;
+
+    while ((secret = kube_cache_next(t->secrets.cache, &at, namespace)) != NULL) {
+        issuer_queue(t, secret);
+    }
+}
+
+static void issuer_clear(struct kube_token_issuer *t)
+{
+    while (!list_empty(&t->queue)) {
+        kvs_free(list_entry(list_pop_front(&t->queue), struct queued_secret, node));
+    }
+}
+
+static void issuer_scan(struct loop_timer *timer)
+{
+    struct kube_token_issuer *t = container_of(timer, struct kube_token_issuer, scan);
+
+    issuer_clear(t);
+    issuer_queue_all(t, view_str(""));
+}
+
+static void issuer_saw_secret(struct api_follow *f, const struct kube_event *event)
+{
+    struct kube_token_issuer *t = container_of(f, struct kube_token_issuer, secrets);
+
+    if (event == NULL) {
+        issuer_retry(t, 1);
+    } else if (event->type != KUBE_EVENT_DELETED) {
+        issuer_queue(t, event->item);
+    }
+}
+
+static void issuer_saw_account(struct api_follow *f, const struct kube_event *event)
+{
+    struct kube_token_issuer *t = container_of(f, struct kube_token_issuer, accounts);
+
+    if (event == NULL) {
+        issuer_retry(t, 1);
+    } else if (event->type == KUBE_EVENT_ADDED && list_empty(&t->queue)) {
+        issuer_queue_all(t, event->item->namespace);
+    } else if (event->type == KUBE_EVENT_ADDED) {
+        issuer_retry(t, 1); /* a scan replaces the queue, so that it stays bounded */
+    }
+}
+
+static void issuer_free(struct kube_token_issuer *t)
+{
+    void (*cb)(void *ctx) = t->close_cb;
+    void *ctx = t->close_ctx;
+
+    issuer_clear(t);
+    api_auth_unref(t->auth);
+    kvs_free(t);
+    cb(ctx);
+}
+
+/* One secret in each turn of the loop: signing takes a millisecond. */
+static void issuer_turn(struct loop_task *task)
+{
+    struct kube_token_issuer *t = container_of(task, struct kube_token_issuer, turn);
+    struct queued_secret *queued;
+    const struct kube_item *secret;
+
+    if (t->writer.busy || (list_empty(&t->queue) && !t->writer.closing)) {
+        return;
+    }
+    if (t->writer.closing) {
+        issuer_free(t);
+        return;
+    }
+    if (t->auth->key == NULL) {
+        issuer_clear(t);
+        if (t->auth->making_key) {
+            issuer_retry(t, KEY_POLL_MS);
+        }
+        return;
+    }
+    queued = list_entry(list_pop_front(&t->queue), struct queued_secret, node);
+    secret = kube_cache_get(t->secrets.cache, view_str(queued->key));
+    kvs_free(queued);
+    if (secret != NULL) {
+        issuer_fill(t, secret);
+    }
+    issuer_wake(t);
+}
+
+static void issuer_written(struct kube_writer *w, bool ok)
+{
+    struct kube_token_issuer *t = container_of(w, struct kube_token_issuer, writer);
+
+    if (!ok) {
+        issuer_retry(t, RETRY_MS);
+    }
+    issuer_wake(t);
+}
+
+/* --- life ------------------------------------------------------------------------------------- */
+
+static struct kube_cache *issuer_cache(struct kube_registry *registry, const char *plural)
+{
+    return kube_registry_cache(registry,
+                               kube_resource_find(view_str(""), view_str("v1"), view_str(plural)));
+}
+
+int kube_token_issuer_open(struct kube_api *api, struct kube_token_issuer **ret_issuer)
+{
+    struct kube_token_issuer *t = kvs_calloc(1, sizeof *t);
+    struct kube_registry *registry = api->registry;
+
+    if (t == NULL) {
+        return KVS_E_NOMEM;
+    }
+    t->auth = api_auth_ref(api->auth);
+    t->writer = (struct kube_writer){.registry = registry,
+                                     .log = api->log,
+                                     .what = "a service account token secret",
+                                     .cb = issuer_written};
+    list_init(&t->queue);
+    loop_task_init(&t->turn, issuer_turn);
+    loop_timer_init(kube_registry_loop(registry), &t->scan, issuer_scan);
+    api_follow_events(&t->secrets, registry, issuer_cache(registry, "secrets"), issuer_saw_secret);
+    api_follow_events(&t->accounts, registry, issuer_cache(registry, "serviceaccounts"),
+                      issuer_saw_account);
+    issuer_queue_all(t, view_str(""));
+    *ret_issuer = t;
+    return 0;
+}
+
+void kube_token_issuer_close(struct kube_token_issuer *t, void (*cb)(void *ctx), void *ctx)
+{
+    t->writer.closing = true;
+    t->close_cb = cb;
+    t->close_ctx = ctx;
+    loop_timer_stop(&t->scan);
+    api_follow_close(&t->secrets);
+    api_follow_close(&t->accounts);
+    issuer_wake(t);
+}
