@@ -117,7 +117,7 @@ def writes(uid):
         mirror({}, 403, "can only create mirror pods", annotations=None),
         mirror({}, 403, "with an owner reference set to itself", ownerReferences=None),
         mirror({"nodeName": "n2"}, 403, "with spec.nodeName set to itself"),
-        mirror({"serviceAccountName": "robot"}, 403, "that reference a service account"),
+        mirror({"serviceAccountName": "robot"}, 403, "can not create pods that reference"),
         mirror({"imagePullSecrets": [{"name": "s"}]}, 403, "that reference secrets"),
         mirror({"volumes": [{"name": "v", "configMap": {"name": "c"}}]}, 403, "that reference configmaps"),
         mirror({"volumes": [{"name": "v", "persistentVolumeClaim": {"claimName": "c"}}]}, 403, "reference persistentvolumeclaims"),

@@ -194,11 +194,12 @@ static void issuer_saw_account(struct api_follow *f, const struct kube_event *ev
 {
     struct kube_token_issuer *t = container_of(f, struct kube_token_issuer, accounts);
 
-    if (event == NULL) {
-        issuer_retry(t, 1);
-    } else if (event->type == KUBE_EVENT_ADDED && list_empty(&t->queue)) {
+    if (event != NULL && event->type != KUBE_EVENT_ADDED) {
+        return;
+    }
+    if (event != NULL && list_empty(&t->queue)) {
         issuer_queue_all(t, event->item->namespace);
-    } else if (event->type == KUBE_EVENT_ADDED) {
+    } else {
         issuer_retry(t, 1); /* a scan replaces the queue, so that it stays bounded */
     }
 }
