@@ -116,6 +116,15 @@ def case_no_token_for_an_earlier_account(server):
     expect("data" not in server.call("GET", f"{CORE}/secrets/a-stale")[1], "no token for the earlier account")
 
 
+def case_token_while_the_key_is_made(server):
+    """At its first start the server makes its signing key in the background."""
+    server.stop()
+    for name in ("sa.key", "sa.pub"):
+        os.unlink(f"{server.pki}/{name}")
+    make_account(server.start())
+    expect(use(server, make_token(server, "first"))[0] == 200, "it is valid")
+
+
 def case_token_of_an_earlier_release(server):
     """A bound token whose id is the uid of its secret."""
     def encode(data):
