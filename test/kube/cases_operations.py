@@ -5,7 +5,7 @@ import itertools
 
 from access import APPLY, MERGE, RBAC, Client, expect_none
 from cases_api import expect
-from cases_custom import define, definition
+from cases_custom import DEFINITIONS, define, definition
 from harness.kube import STEP_S, signing_request
 from harness.processes import wait_until
 from harness.upstream import UpstreamApiServer
@@ -183,7 +183,8 @@ def wrong_changes(api, path, entry, sample, numbers, is_upstream):
             code, answer = api.call(method, f"{path}/{sub}".rstrip("/") + ("?fieldManager=m&force=true" if media == APPLY else ""),
                                     merged(shown if method == "PUT" else head, change), content_type=media)
         after = api.must("GET", path)
-        changed = {name for name, (part, field) in tried.items() if before.get(part, {}).get(field) != after.get(part, {}).get(field)}
+        changed = {name for name, (part, field) in tried.items()
+                   if before.get(part, {}).get(field) != after.get(part, {}).get(field)}
         if code != 200 or changed != CHANGES.get(f"{resource}/{sub}", CHANGES[sub]) & set(tried):
             yield method, media, path, sub, code, sorted(changed), answer.get("message")
 
@@ -229,7 +230,7 @@ def case_upstream_rbac_corners(server):
         ("PUT", f"{roles}/named", role("named", "list"), 201, ""),
         ("GET", by_name, None, 200, ""),
         ("DELETE", by_name, None, 403, "cannot deletecollection"),
-        ("PATCH", f"{RBAC}/clusterroles/view", {"aggregationRule": None, "rules": None}, 403, "must have cluster-admin privileges")]))
+        ("PATCH", f"{RBAC}/clusterroles/view", {"aggregationRule": None, "rules": None}, 403, "must have cluster-admin")]))
 
 
 def case_upstream_custom_resources_with_built_in_names(server):
@@ -237,13 +238,14 @@ def case_upstream_custom_resources_with_built_in_names(server):
     api = Client(server)
     api.must("POST", "/api/v1/namespaces/default/serviceaccounts", {"metadata": {"name": "ci"}})
     for plural, kind in (("bindings", "Binding"), ("secrets", "Secret"), ("certificatesigningrequests", "Request")):
-        api.must("POST", "/apis/apiextensions.k8s.io/v1/customresourcedefinitions", {"metadata": {"name": f"{plural}.a.test"}, "spec": {
+        api.must("POST", DEFINITIONS, {"metadata": {"name": f"{plural}.a.test"}, "spec": {
             "group": "a.test", "scope": "Cluster" if kind == "Request" else "Namespaced", "names": {"plural": plural, "kind": kind},
             "versions": [{"name": "v1", "served": True, "storage": True, "schema": {"openAPIV3Schema": ANY}}]}})
         path = f"/apis/a.test/v1/{'' if kind == 'Request' else 'namespaces/default/'}{plural}"
         wait_until(lambda path=path: api.call("GET", path)[0] == 200, STEP_S, plural)
-        api.must("POST", path, {"apiVersion": "a.test/v1", "kind": kind, "type": "kubernetes.io/service-account-token", "metadata": {
-            "name": "x", "annotations": {"kubernetes.io/service-account.name": "ci"}}, "target": {"name": "n"}})
+        api.must("POST", path, {"apiVersion": "a.test/v1", "kind": kind, "target": {"name": "n"}, "metadata": {
+            "name": "x", "annotations": {"kubernetes.io/service-account.name": "ci"}},
+            "type": "kubernetes.io/service-account-token"})
         expect("data" not in api.must("GET", f"{path}/x"), plural)
     expect_none(api.wrong_answers(None, [
         ("GET", "/apis/a.test/v1/namespaces/default/certificatesigningrequests/x", None, 404, ""),

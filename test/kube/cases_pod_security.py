@@ -124,11 +124,13 @@ def check_workloads(api):
     for root, resource, body in (
             *(("apis/apps/v1", resource, {"spec": {"selector": {"matchLabels": {"a": "b"}}, "template": template}})
               for resource in ("deployments", "replicasets", "daemonsets", "statefulsets")),
-            ("api/v1", "replicationcontrollers", {"spec": {"template": template}}), ("api/v1", "podtemplates", {"template": template}),
+            ("api/v1", "replicationcontrollers", {"spec": {"template": template}}),
+            ("api/v1", "podtemplates", {"template": template}),
             ("apis/batch/v1", "jobs", {"spec": job}),
             ("apis/batch/v1", "cronjobs", {"spec": {"schedule": "@daily", "jobTemplate": {"spec": job}}})):
         api.must("POST", f"/{root}/namespaces/work/{resource}", {"metadata": {"name": "w"}, **body})
-        expect(api.warnings == ['would violate PodSecurity "baseline:v1.30": host namespaces (hostPID=true)'], (resource, api.warnings))
+        expect(api.warnings == ['would violate PodSecurity "baseline:v1.30": host namespaces (hostPID=true)'],
+               (resource, api.warnings))
     api.must("POST", "/api/v1/namespaces/work/podtemplates",
              {"metadata": {"name": "noted"}, "template": pod({}, notes={f"{APPARMOR}c0": "unconfined"})})
     expect('would violate PodSecurity "baseline:v1.30": forbidden AppArmor profile (annotation must not set AppArmor profile type '
