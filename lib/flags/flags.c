@@ -7,6 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/arena.h"
+#include "base/assert.h"
 #include "base/nearest.h"
 
 extern char **environ;
@@ -25,6 +27,18 @@ static int flags_fail(struct kvs_error *ret_error, const char *format, ...)
     (void)vsnprintf(ret_error->msg, sizeof ret_error->msg, format, args);
     va_end(args);
     return KVS_E_INVALID;
+}
+
+int flag_invalid(struct kvs_error *error, const char *name, const char *value, const char *why)
+{
+    return flags_fail(error, "invalid --%s \"%.80s\": %s", name, value, why);
+}
+
+void flag_table_add(struct flag_table *table, const struct flag *flags, size_t n)
+{
+    kvs_assert(table->n + n <= FLAG_TABLE_MAX);
+    memcpy(table->items + table->n, flags, n * sizeof *flags);
+    table->n += n;
 }
 
 bool flag_is_bool(const struct flag *flag)
@@ -48,10 +62,33 @@ static const struct flag *flags_find(const struct flags *f, const char *name, si
     return NULL;
 }
 
+/* Adds to the flag's earlier values; one from the environment is replaced. NULL: out of memory. */
+static const char *flags_join(const struct flags *f, const struct flag *flag, const char *value)
+{
+    const char *before = *(const char **)flag->target;
+    char name[FLAG_ENV_NAME_MAX] = "";
+    size_t size;
+    char *joined;
+
+    if (f->env_prefix != NULL) {
+        flag_env_name(f->env_prefix, flag, name);
+    }
+    if (before == NULL || *before == '\0' || before == getenv(name)) {
+        return value;
+    }
+    size = strlen(before) + strlen(value) + 2;
+    joined = arena_alloc(f->arena, size);
+    if (joined != NULL) {
+        (void)snprintf(joined, size, "%s%s%s", before, *value == '\0' ? "" : ",", value);
+    }
+    return joined;
+}
+
 /* What follows when the flag has a value. */
 static int flags_give(const struct flags *f, const struct flag *flag, const char *value)
 {
-    int err = flag_assign(flag, value);
+    const char *whole = flag->type == FLAG_CSV ? flags_join(f, flag, value) : value;
+    int err = whole == NULL ? KVS_E_NOMEM : flag_assign(flag, whole);
 
     if (err != 0) {
         return err;

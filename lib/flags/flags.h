@@ -11,14 +11,15 @@
 #include "kvstore/err.h"
 
 enum flag_type {
-    FLAG_STRING,           /* const char ** */
-    FLAG_LIST,             /* struct flag_list *: one more each time that it is given */
-    FLAG_BOOL,             /* bool * */
-    FLAG_UINT,             /* unsigned * */
-    FLAG_U32,              /* uint32_t * */
-    FLAG_U64,              /* uint64_t * */
-    FLAG_I64,              /* int64_t * */
-    FLAG_DURATION_MS,      /* uint32_t *: "1h30m", "500ms", "5s" */
+    FLAG_STRING,      /* const char ** */
+    FLAG_LIST,        /* struct flag_list *: one more each time that it is given */
+    FLAG_CSV,         /* const char **, NULL at first: repeated values are joined with commas */
+    FLAG_BOOL,        /* bool * */
+    FLAG_UINT,        /* unsigned * */
+    FLAG_U32,         /* uint32_t * */
+    FLAG_U64,         /* uint64_t * */
+    FLAG_I64,         /* int64_t * */
+    FLAG_DURATION_MS, /* uint32_t *: "1h30m", "500ms", "5s" */
     FLAG_LONG_DURATION_MS, /* uint64_t *: likewise, for more than 49 days */
     FLAG_NO_EFFECT,        /* accepted for compatibility; takes a value; the target is not used */
     FLAG_NO_EFFECT_BOOL,
@@ -43,6 +44,22 @@ struct flag {
     const char *default_text; /* for the help text (and FLAG_REFUSED); NULL or "" prints none */
     const char *help;
 };
+
+enum { FLAG_TABLE_MAX = 256 };
+
+/* A program's flags, collected from several tables. All zero is empty. */
+struct flag_table {
+    struct flag items[FLAG_TABLE_MAX];
+    size_t n;
+};
+
+/* Copies `n` flags to the end of the table, which must have room. */
+void flag_table_add(struct flag_table *table, const struct flag *flags, size_t n);
+
+/* Sets `error` to `invalid --NAME "VALUE": WHY` and returns KVS_E_INVALID. */
+int flag_invalid(struct kvs_error *error, const char *name, const char *value, const char *why);
+
+struct arena;
 
 enum flags_style {
     FLAGS_GO,     /* Go's flag package, as etcd: --name value, --name=value, -name */
@@ -76,6 +93,7 @@ struct flags {
     enum flags_style style;
     const struct flag_letter *letters; /* closed by a NULL name; may be NULL */
     bool *given;                       /* for each flag of the table; may be NULL */
+    struct arena *arena;               /* holds joined values; required with FLAG_CSV */
 };
 
 enum flags_wrong { FLAGS_UNKNOWN, FLAGS_NO_VALUE, FLAGS_BAD_VALUE };

@@ -11,6 +11,7 @@
 
 #include "base/alloc.h"
 #include "base/assert.h"
+#include "base/tls_policy.h"
 #include "loop/tls_int.h"
 
 enum { TLS_FILES = 5 };
@@ -25,7 +26,8 @@ struct tls_file {
 struct tls_context {
     unsigned refs;
     SSL_CTX *ssl_ctx;
-    X509_STORE *proxies; /* CAs of front proxies; NULL: there are none */
+    X509_STORE *proxies;     /* CAs of front proxies; NULL: there are none */
+    struct tls_named *named; /* NULL: one certificate for all names */
     bool server;
     struct tls_options options; /* strings are ours */
     struct tls_file files[TLS_FILES];
@@ -193,7 +195,8 @@ static int tls_build(struct tls_context *t, struct kvs_error *error)
         err = tls_error(error, "TLS versions", NULL);
     } else if (o->ciphers != NULL && SSL_CTX_set_cipher_list(ctx, o->ciphers) != 1) {
         err = tls_error(error, "cipher list", o->ciphers);
-    } else if (o->cipher_suites != NULL && !tls_use_suites(ctx, o->cipher_suites, error)) {
+    } else if ((o->cipher_suites != NULL && !tls_use_suites(ctx, o->cipher_suites, error)) ||
+               (o->policy != NULL && !tls_use_policy(ctx, o->policy, error))) {
         err = KVS_E_TLS;
     } else {
         err = tls_load_key_pair(ctx, o, error);
@@ -208,6 +211,9 @@ static int tls_build(struct tls_context *t, struct kvs_error *error)
     if (err != 0) {
         SSL_CTX_free(ctx);
         return err;
+    }
+    if (t->named != NULL) {
+        SSL_CTX_set_cert_cb(ctx, tls_named_choose, t->named);
     }
     SSL_CTX_free(t->ssl_ctx);
     X509_STORE_free(t->proxies);
@@ -272,6 +278,9 @@ static int tls_context_new(const struct tls_options *options,
     t->files[4].name = (char *)(uintptr_t)t->options.proxy_ca_file;
     for (int i = 0; i < TLS_FILES; i++) {
         (void)tls_file_changed(&t->files[i]); /* before reading: a change while reading is seen */
+    }
+    if (err == 0 && options->policy != NULL && options->policy->n_named > 0) {
+        err = tls_named_new(options->policy, &t->named, error);
     }
     if (err == 0) {
         err = tls_build(t, error);
@@ -343,6 +352,7 @@ void tls_context_free(struct tls_context *t)
     }
     SSL_CTX_free(t->ssl_ctx);
     X509_STORE_free(t->proxies);
+    tls_named_free(t->named);
     for (int i = 0; i < TLS_FILES; i++) {
         kvs_free(t->files[i].name);
     }
@@ -386,10 +396,15 @@ struct tls_context *tls_context_ref(struct tls_context *t)
     return t;
 }
 
-SSL *tls_context_session(struct tls_context *t)
+SSL_CTX *tls_context_current(struct tls_context *t)
 {
     tls_context_refresh(t);
-    return SSL_new(t->ssl_ctx);
+    return t->ssl_ctx;
+}
+
+SSL *tls_context_session(struct tls_context *t)
+{
+    return SSL_new(tls_context_current(t));
 }
 
 const struct tls_options *tls_context_options(const struct tls_context *t)

@@ -9,6 +9,7 @@
 #include "loop/addr.h"
 
 struct tls_context;
+struct tls_policy;
 
 enum tls_version {
     TLS_VERSION_DEFAULT, /* least: 1.2; most: what the library has */
@@ -40,6 +41,7 @@ struct tls_options {
                                 * none of them nothing is spoken. NULL: the default */
     enum tls_version min_version;
     enum tls_version max_version;
+    const struct tls_policy *policy; /* server: base/tls_policy.h; outlives the context; NULL */
 };
 
 /* Reads the files. `error` (may be NULL) says what is wrong with which file. KVS_E_TLS,

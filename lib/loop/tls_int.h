@@ -56,6 +56,24 @@ X509_STORE *tls_read_ca_file(SSL_CTX *ctx, const char *file);
  * `error` (may be NULL). */
 bool tls_use_suites(SSL_CTX *ctx, const char *names, struct kvs_error *error);
 
+/* Applies the versions and cipher suites of a policy. Errors as above. */
+bool tls_use_policy(SSL_CTX *ctx, const struct tls_policy *policy, struct kvs_error *error);
+
+/* The context's certificate and key, read again if their files have changed. Borrowed. */
+SSL_CTX *tls_context_current(struct tls_context *t);
+
+/* ---- certificates chosen by server name (tls_named.c) ---- */
+
+struct tls_named;
+
+/* Reads those of the policy. KVS_E_INVALID, KVS_E_TLS, KVS_E_NOMEM; `error` may be NULL. */
+KVS_MUST_USE int tls_named_new(const struct tls_policy *policy,
+                               struct tls_named **ret_named,
+                               struct kvs_error *error);
+void tls_named_free(struct tls_named *named); /* NULL is allowed */
+/* SSL_CTX_set_cert_cb's callback; `named` is a struct tls_named. */
+int tls_named_choose(SSL *ssl, void *named);
+
 /* The text of OpenSSL's oldest queued error, which is removed with all others. */
 void tls_error_text(char *text, size_t size, const char *what);
 

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/buf.h"
+#include "base/tls_policy.h"
 #include "base/view.h"
 #include "loop/tls_int.h"
 
@@ -32,8 +33,25 @@ static void suite_append(struct buf *list, const char *name)
     buf_append_str(list, name);
 }
 
+/* Go knows these and hardening guides still list some, but OpenSSL is usually built without. */
+static bool suite_is_obsolete(const char *name)
+{
+    static const char *const obsolete[] = {
+        "TLS_RSA_WITH_3DES_EDE_CBC_SHA", "TLS_ECDHE_RSA_WITH_3DES_EDE_CBC_SHA",
+        "TLS_RSA_WITH_RC4_128_SHA", "TLS_ECDHE_RSA_WITH_RC4_128_SHA",
+        "TLS_ECDHE_ECDSA_WITH_RC4_128_SHA"};
+
+    for (size_t i = 0; i < ARRAY_LEN(obsolete); i++) {
+        if (strcmp(name, obsolete[i]) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* TLS 1.3 has suites of its own, whose names do not say how keys are exchanged. */
-static bool suites_sort(const char *names, struct buf *old, struct buf *tls13, char *ret_unknown)
+static bool suites_sort(
+    const char *names, bool skip_obsolete, struct buf *old, struct buf *tls13, char *ret_unknown)
 {
     struct kvs_view item;
 
@@ -42,6 +60,9 @@ static bool suites_sort(const char *names, struct buf *old, struct buf *tls13, c
         const char *found;
 
         (void)snprintf(name, sizeof name, "%.*s", (int)item.len, (const char *)item.data);
+        if (skip_obsolete && suite_is_obsolete(name)) {
+            continue;
+        }
         found = suite_find(name);
         if (found == NULL) {
             memcpy(ret_unknown, name, sizeof name);
@@ -69,7 +90,14 @@ static bool suites_use(SSL_CTX *ctx, const struct buf *old, const struct buf *tl
                         : SSL_CTX_set_min_proto_version(ctx, TLS1_3_VERSION) == 1;
 }
 
-bool tls_use_suites(SSL_CTX *ctx, const char *names, struct kvs_error *error)
+/* Go's servers always offer all suites of TLS 1.3. */
+static bool suites_use_as_go(SSL_CTX *ctx, const struct buf *old)
+{
+    return old->len > 1 ? SSL_CTX_set_cipher_list(ctx, (const char *)old->data) == 1
+                        : SSL_CTX_set_min_proto_version(ctx, TLS1_3_VERSION) == 1;
+}
+
+static bool suites_apply(SSL_CTX *ctx, const char *names, bool as_go, struct kvs_error *error)
 {
     char unknown[SUITE_NAME_MAX] = "";
     struct buf old;
@@ -78,7 +106,8 @@ bool tls_use_suites(SSL_CTX *ctx, const char *names, struct kvs_error *error)
 
     buf_init(&old);
     buf_init(&tls13);
-    ok = suites_sort(names, &old, &tls13, unknown) && suites_use(ctx, &old, &tls13);
+    ok = suites_sort(names, as_go, &old, &tls13, unknown) &&
+         (as_go ? suites_use_as_go(ctx, &old) : suites_use(ctx, &old, &tls13));
     if (!ok && error != NULL) {
         error->code = KVS_E_TLS;
         (void)snprintf(error->msg, sizeof error->msg,
@@ -90,4 +119,18 @@ bool tls_use_suites(SSL_CTX *ctx, const char *names, struct kvs_error *error)
     buf_fini(&tls13);
     ERR_clear_error();
     return ok;
+}
+
+bool tls_use_suites(SSL_CTX *ctx, const char *names, struct kvs_error *error)
+{
+    return suites_apply(ctx, names, false, error);
+}
+
+bool tls_use_policy(SSL_CTX *ctx, const struct tls_policy *policy, struct kvs_error *error)
+{
+    if (policy->only_tls13 && SSL_CTX_set_min_proto_version(ctx, TLS1_3_VERSION) != 1) {
+        return false;
+    }
+    return policy->cipher_suites == NULL || policy->cipher_suites[0] == '\0' ||
+           suites_apply(ctx, policy->cipher_suites, true, error);
 }

@@ -3,6 +3,10 @@ add_library(kvs_server_shared STATIC limits.c notify.c)
 target_link_libraries(kvs_server_shared PRIVATE kvs_options)
 target_include_directories(kvs_server_shared PUBLIC ${PROJECT_SOURCE_DIR}/server)
 
+# The flags that all of Kubernetes' programs have.
+add_library(kvs_server_process STATIC process_flags.c)
+target_link_libraries(kvs_server_process PRIVATE kvs_options PUBLIC kvs_flags kvs_server_shared)
+
 # Log files that are full.
 add_library(kvs_server_rotation STATIC log_rotation.c)
 target_link_libraries(kvs_server_rotation PRIVATE kvs_options PUBLIC kvs_flags kvs_yaml kvs_server_shared PkgConfig::ZLIB)

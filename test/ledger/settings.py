@@ -32,12 +32,20 @@ def flag_entry(owner, name, kind, default):
     return entry
 
 
+def shared_flags(root, program, text):
+    """Those of each function of server/shared/process_flags.c that the program's source calls."""
+    for function, body in re.findall(r"^void (\w+\()(.*?)^}", read(root, "server/shared/process_flags.c"), re.M | re.S):
+        if function in text:
+            yield from (flag_entry(program, *flag) for flag in FLAG.findall(body))
+
+
 def flags(root):
     for folder, program in programs(root).items():
         for path in sorted(glob.glob(f"{folder}/*.c", root_dir=root)):
             text = read(root, path)
             command = re.fullmatch(r"client/kvctl/cmd_(\w+)\.c", path)
             owner = f"kvctl {command[1].replace('_', '-')}" if command else SUBCOMMANDS.get(path, program)
+            yield from shared_flags(root, owner, text)
             for name, kind, default in FLAG.findall(text):
                 yield flag_entry(owner, name, kind, default)
             for suffix, names in re.findall(r"^static const char \*const without_effect(\w*)(.*?)^}", text, re.M | re.S):
