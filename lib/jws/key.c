@@ -62,6 +62,33 @@ int jws_key_read(struct kvs_view text, enum jws_key_form form, struct jws_key **
     return 0;
 }
 
+/* Up to the end of the next line that ends a PEM block, or all that is left. */
+static struct kvs_view key_next_block(struct kvs_view *text)
+{
+    static const char mark[] = "-----END ";
+    const char *begin = text->data;
+    const char *last = memmem(begin, text->len, mark, sizeof mark - 1);
+    const char *end = last == NULL ? NULL : memchr(last, '\n', text->len - (size_t)(last - begin));
+    size_t len = end == NULL ? text->len : (size_t)(end - begin) + 1;
+
+    *text = view_make(begin + len, text->len - len);
+    return view_make(begin, len);
+}
+
+int jws_key_read_next(struct kvs_view *text, struct jws_key **ret_key)
+{
+    int err = KVS_E_INVALID;
+
+    *ret_key = NULL;
+    while (err == KVS_E_INVALID && text->len > 0) {
+        struct kvs_view block = key_next_block(text);
+        bool is_private = memmem(block.data, block.len, "PRIVATE KEY-----", 16) != NULL;
+
+        err = jws_key_read(block, is_private ? JWS_PRIVATE : JWS_PUBLIC, ret_key);
+    }
+    return err == KVS_E_INVALID ? 0 : err;
+}
+
 void jws_key_free(struct jws_key *key)
 {
     if (key == NULL) {

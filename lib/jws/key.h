@@ -18,6 +18,9 @@ enum jws_key_form {
 /* KVS_E_INVALID: there is no such key in `text`; KVS_E_NOMEM. */
 KVS_MUST_USE int
 jws_key_read(struct kvs_view text, enum jws_key_form form, struct jws_key **ret_key);
+/* The next key of a PEM text with several: a private key, a public key or a certificate; other
+ * blocks are skipped. Moves `text` on; `ret_key` is NULL at the end. KVS_E_NOMEM. */
+KVS_MUST_USE int jws_key_read_next(struct kvs_view *text, struct jws_key **ret_key);
 void jws_key_free(struct jws_key *key); /* NULL is allowed */
 
 bool jws_key_fits(const struct jws_key *key, const struct jws_method *method);

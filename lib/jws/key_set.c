@@ -228,7 +228,8 @@ int jws_key_set_verify(const struct jws_key_set *set,
 
 /* --- writing ---------------------------------------------------------------------------------- */
 
-static void number_write(const struct jws_key *key, const char *name, struct buf *to)
+/* Padded to `width` bytes; 0: as short as possible. */
+static void number_write(const struct jws_key *key, const char *name, size_t width, struct buf *to)
 {
     unsigned char bytes[NUMBER_MAX];
     BIGNUM *number = NULL;
@@ -236,7 +237,7 @@ static void number_write(const struct jws_key *key, const char *name, struct buf
 
     if (EVP_PKEY_get_bn_param(key->pair, name, &number) == 1 &&
         BN_num_bytes(number) <= (int)sizeof bytes) {
-        len = BN_bn2bin(number, bytes);
+        len = width == 0 ? BN_bn2bin(number, bytes) : BN_bn2binpad(number, bytes, (int)width);
     }
     BN_free(number);
     if (len < 0) {
@@ -246,16 +247,23 @@ static void number_write(const struct jws_key *key, const char *name, struct buf
     }
 }
 
-void jws_key_set_write(const struct jws_key *key,
-                       const struct jws_method *method,
-                       struct kvs_view name,
-                       struct buf *to)
+void jws_key_set_write_item(const struct jws_key *key,
+                            const struct jws_method *method,
+                            struct kvs_view name,
+                            struct buf *to)
 {
-    buf_append_str(to, "{\"keys\":[{\"use\":\"sig\",\"kty\":\"RSA\",\"kid\":\"");
+    bool is_ec = method->family == JWS_EC;
+
+    buf_printf(to, "{\"use\":\"sig\",\"kty\":\"%s\",\"kid\":\"", is_ec ? "EC" : "RSA");
     buf_append_view(to, name);
-    buf_printf(to, "\",\"alg\":\"%s\",\"n\":\"", jws_method_name(method));
-    number_write(key, OSSL_PKEY_PARAM_RSA_N, to);
-    buf_append_str(to, "\",\"e\":\"");
-    number_write(key, OSSL_PKEY_PARAM_RSA_E, to);
-    buf_append_str(to, "\"}]}");
+    if (is_ec) {
+        buf_printf(to, "\",\"crv\":\"P-%u", jws_key_bits(key));
+    }
+    buf_printf(to, "\",\"alg\":\"%s\",\"%s\":\"", jws_method_name(method), is_ec ? "x" : "n");
+    number_write(key, is_ec ? OSSL_PKEY_PARAM_EC_PUB_X : OSSL_PKEY_PARAM_RSA_N,
+                 method->number_bytes, to);
+    buf_printf(to, "\",\"%s\":\"", is_ec ? "y" : "e");
+    number_write(key, is_ec ? OSSL_PKEY_PARAM_EC_PUB_Y : OSSL_PKEY_PARAM_RSA_E,
+                 method->number_bytes, to);
+    buf_append_str(to, "\"}");
 }

@@ -22,10 +22,10 @@ KVS_MUST_USE int jws_key_set_verify(const struct jws_key_set *set,
                                     struct kvs_view token,
                                     struct buf *to);
 
-/* Appends a set of this one key of RSA. Out of memory marks the buffer. */
-void jws_key_set_write(const struct jws_key *key,
-                       const struct jws_method *method,
-                       struct kvs_view name,
-                       struct buf *to);
+/* Appends one RSA or ECDSA key as an item of a set's "keys". Out of memory marks the buffer. */
+void jws_key_set_write_item(const struct jws_key *key,
+                            const struct jws_method *method,
+                            struct kvs_view name,
+                            struct buf *to);
 
 #endif

@@ -41,9 +41,9 @@ def case_operator_kubeadm(server):
 
 def case_operator_refusals(server):
     """What this server does not do is refused with the flag's name."""
-    for flag, says in (("--authorization-mode=AlwaysAllow", 'invalid --authorization-mode "AlwaysAllow"'),
+    for flag, says in (("--authorization-mode=ABAC", 'invalid --authorization-mode "ABAC"'),
                        ("--enable-admission-plugins=PodSecurityPolicy", 'invalid --enable-admission-plugins "PodSec'),
-                       ("--allow-privileged=false", "--allow-privileged is not supported"),
+                       ("--service-account-lookup=false", "--service-account-lookup is not supported"),
                        ("--insecure-port=8080", "--insecure-port is not supported")):
         done = subprocess.run([server.binary, flag], capture_output=True, text=True, timeout=60, check=False)
         expect(done.returncode == 2 and says in done.stderr, done)

@@ -97,7 +97,7 @@ static inline void request_begin(struct cluster *c, const struct request *q)
                                                 : q->old == NULL  ? KUBE_OPERATION_CREATE
                                                                   : KUBE_OPERATION_UPDATE,
                                    .route = &c->route,
-                                   .plugins = KUBE_PLUGINS_ALL,
+                                   .plugins = KUBE_PLUGINS_DEFAULT,
                                    .caches = c->caches,
                                    .doc = change.doc,
                                    .arena = &c->arena,

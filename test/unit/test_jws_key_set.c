@@ -85,7 +85,9 @@ static struct jws_key *rsa_new(const char *name, struct jws_key_set **ret_set)
     BIO_free(bio);
     EVP_PKEY_free(pair);
     buf_init(&text);
-    jws_key_set_write(key, jws_method_find(view_str("RS256")), view_str(name), &text);
+    buf_append_str(&text, "{\"keys\":[");
+    jws_key_set_write_item(key, jws_method_find(view_str("RS256")), view_str(name), &text);
+    buf_append_str(&text, "]}");
     assert_int_equal(jws_key_set_read(buf_view(&text), ret_set), 0);
     buf_fini(&text);
     return key;

@@ -592,7 +592,7 @@ static void test_plugins_can_be_off(void **state)
     request_begin(&c, &request);
     assert_int_equal(kube_plugins_disable("", &c.a.plugins, &error), 0);
     assert_int_equal(kube_plugins_disable("ServiceAccount,Priority", &c.a.plugins, &error), 0);
-    assert_int_equal(c.a.plugins, KUBE_PLUGINS_ALL & ~(1u << KUBE_PLUGIN_SERVICE_ACCOUNT) &
+    assert_int_equal(c.a.plugins, KUBE_PLUGINS_DEFAULT & ~(1u << KUBE_PLUGIN_SERVICE_ACCOUNT) &
                                       ~(1u << KUBE_PLUGIN_PRIORITY));
     expect_outcome(&c, &request, request_admit(&c));
     assert_int_equal(kube_plugins_disable("Nope", &c.a.plugins, &error), KVS_E_INVALID);

@@ -22,7 +22,7 @@ static void test_mistakes(void **state)
         {KIND "]}", "authorizers: Required value: at least one authorization mode must be defined"},
         {KIND "{'type':'ABAC','name':'a'}]}",
          "authorizers[0].type: Unsupported value: \"ABAC\": supported values: \"Node\", \"RBAC\", "
-         "\"Webhook\""},
+         "\"Webhook\", \"AlwaysAllow\", \"AlwaysDeny\""},
         {KIND "{'type':'RBAC','name':'a'},{'type':'Node','name':'a'}]}",
          "authorizers[1].name: Duplicate value: \"a\""},
         {KIND "{'type':'RBAC','name':'a','webhook':{}}]}",

@@ -26,6 +26,23 @@ static const struct {
     [KUBE_PLUGIN_RUNTIME_CLASS] = {"RuntimeClass", admit_runtime_mutate, admit_runtime_validate},
     [KUBE_PLUGIN_DEFAULT_INGRESS_CLASS] = {"DefaultIngressClass", admit_ingress_class, NULL},
     [KUBE_PLUGIN_RESOURCE_QUOTA] = {"ResourceQuota", NULL, NULL}, /* quota.h */
+    /* Off by default. */
+    [KUBE_PLUGIN_ALWAYS_ADMIT] = {"AlwaysAdmit", NULL, NULL},
+    [KUBE_PLUGIN_NAMESPACE_EXISTS] = {"NamespaceExists", NULL, admit_namespace_exists},
+    [KUBE_PLUGIN_ANTI_AFFINITY] = {"LimitPodHardAntiAffinityTopology", NULL, admit_anti_affinity},
+    [KUBE_PLUGIN_ALWAYS_PULL] = {"AlwaysPullImages", admit_pull_mutate, admit_pull_validate},
+    [KUBE_PLUGIN_NODE_SELECTOR] = {"PodNodeSelector", admit_selector_mutate,
+                                   admit_selector_validate},
+    [KUBE_PLUGIN_TOLERATION_RESTRICTION] = {"PodTolerationRestriction", admit_restriction_mutate,
+                                            admit_restriction_validate},
+    [KUBE_PLUGIN_EXTENDED_TOLERATION] = {"ExtendedResourceToleration", admit_extended, NULL},
+    [KUBE_PLUGIN_DENY_EXTERNAL_IPS] = {"DenyServiceExternalIPs", NULL, admit_external_ips},
+    [KUBE_PLUGIN_ALWAYS_DENY] = {"AlwaysDeny", admit_deny, NULL},
+    /* These wait for others or need a clock: kube/api/api_plugins.h. */
+    [KUBE_PLUGIN_NAMESPACE_PROVISION] = {"NamespaceAutoProvision", NULL, NULL},
+    [KUBE_PLUGIN_IMAGE_POLICY] = {"ImagePolicyWebhook", NULL, NULL},
+    [KUBE_PLUGIN_EVENT_RATE] = {"EventRateLimit", NULL, NULL},
+    [KUBE_PLUGIN_OWNER_PERMISSION] = {"OwnerReferencesPermissionEnforcement", NULL, NULL},
 };
 
 /* --- which ------------------------------------------------------------------------------------ */
@@ -36,32 +53,60 @@ const char *kube_plugin_name(enum kube_plugin plugin)
     return plugins[plugin].name;
 }
 
-static int plugin_disable(struct kvs_view name, unsigned *enabled, struct kvs_error *error)
+/* Upstream's plugins that are no switches here. */
+static const struct {
+    const char *name;
+    bool is_on; /* always; else it belongs to an API that is off in 1.32, and does nothing */
+} fixed[] = {
+    {"CertificateApproval", true},           {"CertificateSigning", true},
+    {"CertificateSubjectRestriction", true}, {"MutatingAdmissionWebhook", true},
+    {"ValidatingAdmissionWebhook", true},    {"ValidatingAdmissionPolicy", true},
+    {"ClusterTrustBundleAttest", false},     {"MutatingAdmissionPolicy", false},
+};
+
+static int plugin_refuse(struct kvs_view name, const char *why, struct kvs_error *error)
+{
+    error->code = KVS_E_INVALID;
+    (void)snprintf(error->msg, sizeof error->msg, "admission plugin \"%.*s\" %s", (int)name.len,
+                   (const char *)name.data, why);
+    return KVS_E_INVALID;
+}
+
+static int plugin_set(struct kvs_view name, bool on, unsigned *enabled, struct kvs_error *error)
 {
     for (unsigned i = 0; i < KUBE_PLUGIN_COUNT; i++) {
         if (view_equal_str(name, plugins[i].name)) {
-            *enabled &= ~(1u << i);
+            *enabled = on ? *enabled | 1u << i : *enabled & ~(1u << i);
             return 0;
         }
     }
-    error->code = KVS_E_INVALID;
-    (void)snprintf(error->msg, sizeof error->msg, "admission plugin \"%.*s\" is unknown",
-                   (int)name.len, (const char *)name.data);
-    return KVS_E_INVALID;
+    for (size_t i = 0; i < ARRAY_LEN(fixed); i++) {
+        if (view_equal_str(name, fixed[i].name)) {
+            return on || !fixed[i].is_on ? 0 : plugin_refuse(name, "cannot be disabled", error);
+        }
+    }
+    return plugin_refuse(name, "is unknown", error);
+}
+
+static int plugins_set(const char *names, bool on, unsigned *enabled, struct kvs_error *error)
+{
+    struct kvs_view name;
+    int err = 0;
+
+    while (err == 0 && view_next_item(&names, &name)) {
+        err = name.len == 0 ? 0 : plugin_set(name, on, enabled, error);
+    }
+    return err;
 }
 
 int kube_plugins_disable(const char *names, unsigned *enabled, struct kvs_error *error)
 {
-    while (*names != '\0') {
-        size_t len = strcspn(names, ",");
-        int err = len == 0 ? 0 : plugin_disable(view_make(names, len), enabled, error);
+    return plugins_set(names, false, enabled, error);
+}
 
-        if (err != 0) {
-            return err;
-        }
-        names += len + (names[len] == ',');
-    }
-    return 0;
+int kube_plugins_enable(const char *names, unsigned *enabled, struct kvs_error *error)
+{
+    return plugins_set(names, true, enabled, error);
 }
 
 /* --- the chain -------------------------------------------------------------------------------- */
@@ -101,6 +146,7 @@ int kube_admission_mutate(struct kube_admission *a)
 int kube_admission_validate(struct kube_admission *a)
 {
     admit_begin(a);
+    admit_privileged(a);
     for (unsigned i = 0; i < KUBE_PLUGIN_COUNT && admit_goes_on(a); i++) {
         if (plugins[i].validate != NULL && (a->plugins & (1u << i)) != 0) {
             plugins[i].validate(a);

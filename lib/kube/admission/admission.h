@@ -19,32 +19,59 @@
 
 /* In the order of the chain. */
 enum kube_plugin {
+    KUBE_PLUGIN_ALWAYS_ADMIT,
+    KUBE_PLUGIN_NAMESPACE_PROVISION,
     KUBE_PLUGIN_NAMESPACE_LIFECYCLE,
+    KUBE_PLUGIN_NAMESPACE_EXISTS,
+    KUBE_PLUGIN_ANTI_AFFINITY,
     KUBE_PLUGIN_LIMIT_RANGER,
     KUBE_PLUGIN_SERVICE_ACCOUNT,
     KUBE_PLUGIN_NODE_RESTRICTION,
     KUBE_PLUGIN_TAINT_NODES,
+    KUBE_PLUGIN_ALWAYS_PULL,
+    KUBE_PLUGIN_IMAGE_POLICY,
     KUBE_PLUGIN_POD_SECURITY,
+    KUBE_PLUGIN_NODE_SELECTOR,
     KUBE_PLUGIN_PRIORITY,
     KUBE_PLUGIN_DEFAULT_TOLERATIONS,
+    KUBE_PLUGIN_TOLERATION_RESTRICTION,
+    KUBE_PLUGIN_EVENT_RATE,
+    KUBE_PLUGIN_EXTENDED_TOLERATION,
     KUBE_PLUGIN_DEFAULT_STORAGE_CLASS,
     KUBE_PLUGIN_STORAGE_PROTECTION,
+    KUBE_PLUGIN_OWNER_PERMISSION,
     KUBE_PLUGIN_CLAIM_RESIZE,
     KUBE_PLUGIN_RUNTIME_CLASS,
     KUBE_PLUGIN_DEFAULT_INGRESS_CLASS,
+    KUBE_PLUGIN_DENY_EXTERNAL_IPS,
     KUBE_PLUGIN_RESOURCE_QUOTA,
+    KUBE_PLUGIN_ALWAYS_DENY,
     KUBE_PLUGIN_COUNT,
 };
 
-#define KUBE_PLUGINS_ALL ((1u << KUBE_PLUGIN_COUNT) - 1)
+#define KUBE_PLUGINS_OPTIONAL                                                                      \
+    (1u << KUBE_PLUGIN_ALWAYS_ADMIT | 1u << KUBE_PLUGIN_NAMESPACE_PROVISION |                      \
+     1u << KUBE_PLUGIN_NAMESPACE_EXISTS | 1u << KUBE_PLUGIN_ANTI_AFFINITY |                        \
+     1u << KUBE_PLUGIN_ALWAYS_PULL | 1u << KUBE_PLUGIN_IMAGE_POLICY |                              \
+     1u << KUBE_PLUGIN_NODE_SELECTOR | 1u << KUBE_PLUGIN_TOLERATION_RESTRICTION |                  \
+     1u << KUBE_PLUGIN_EVENT_RATE | 1u << KUBE_PLUGIN_EXTENDED_TOLERATION |                        \
+     1u << KUBE_PLUGIN_OWNER_PERMISSION | 1u << KUBE_PLUGIN_DENY_EXTERNAL_IPS |                    \
+     1u << KUBE_PLUGIN_ALWAYS_DENY)
+
+#define KUBE_PLUGINS_DEFAULT (((1u << KUBE_PLUGIN_COUNT) - 1) & ~KUBE_PLUGINS_OPTIONAL)
+
+struct kube_admission_config; /* config.h */
 
 /* "NamespaceLifecycle"; as --disable-admission-plugins has it. */
 const char *kube_plugin_name(enum kube_plugin plugin);
 
 /* Removes the plugins of a list (names with commas between them, "" for none) from `plugins`.
- * KVS_E_INVALID with a text in `error`: there is no such plugin. */
+ * KVS_E_INVALID with a text in `error`: there is no such plugin, or it cannot be disabled. */
 KVS_MUST_USE int
 kube_plugins_disable(const char *names, unsigned *plugins, struct kvs_error *error);
+
+/* Likewise adds them. */
+KVS_MUST_USE int kube_plugins_enable(const char *names, unsigned *plugins, struct kvs_error *error);
 
 enum kube_operation {
     KUBE_OPERATION_CREATE,
@@ -57,13 +84,14 @@ enum kube_operation {
 struct kube_admission {
     enum kube_operation operation;
     const struct kube_route *route;
-    unsigned plugins;                 /* bits of those that are on */
-    struct kube_cache *const *caches; /* by kube_resource_index */
-    const struct kube_user *user;     /* who asks; NULL: the server itself */
-    yyjson_mut_doc *doc;              /* of the objects; new values are taken from it */
-    struct arena *arena;              /* outlives the answer */
-    yyjson_mut_val *object;           /* NULL: a deletion */
-    yyjson_mut_val *old;              /* NULL: a creation */
+    unsigned plugins;                           /* bits of those that are on */
+    const struct kube_admission_config *config; /* NULL: the defaults */
+    struct kube_cache *const *caches;           /* by kube_resource_index */
+    const struct kube_user *user;               /* who asks; NULL: the server itself */
+    yyjson_mut_doc *doc;                        /* of the objects; new values are taken from it */
+    struct arena *arena;                        /* outlives the answer */
+    yyjson_mut_val *object;                     /* NULL: a deletion */
+    yyjson_mut_val *old;                        /* NULL: a creation */
     struct rng *rng;
     struct kube_status *status; /* set with KVS_E_INVALID */
     struct buf *warnings;       /* texts, each ended by a 0 byte; may be NULL */

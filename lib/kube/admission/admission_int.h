@@ -21,6 +21,37 @@ admit_fn admit_storage_protection;
 admit_fn admit_claim_resize;
 admit_fn admit_runtime_mutate, admit_runtime_validate;
 admit_fn admit_ingress_class;
+admit_fn admit_namespace_exists;
+admit_fn admit_anti_affinity;
+admit_fn admit_pull_mutate, admit_pull_validate;
+admit_fn admit_selector_mutate, admit_selector_validate;
+admit_fn admit_restriction_mutate, admit_restriction_validate;
+admit_fn admit_extended;
+admit_fn admit_external_ips;
+admit_fn admit_deny;
+
+/* No plugin: --allow-privileged=false. */
+admit_fn admit_privileged;
+
+/* The request's namespace, parsed. NULL: it is missing, and the request is refused. */
+yyjson_mut_val *admit_own_namespace(struct kube_admission *a);
+
+/* "a=b,c=d" as a map in `e`'s document. NULL: it is none, or out of memory. */
+yyjson_mut_val *admit_labels_parse(struct kube_edit *e, struct kvs_view text);
+
+/* A list of at most 100 tolerations with members of the right types. */
+bool admit_tolerations_are_valid(yyjson_mut_val *list);
+
+/* Texts, sorted for look-ups. In the arena; a failure marks the request's edit. */
+struct admit_set {
+    struct kvs_view *items;
+    size_t n;
+};
+
+struct admit_set admit_set_new(struct kube_admission *a, size_t room);
+void admit_set_add(struct admit_set *set, struct kvs_view text);
+void admit_set_sort(struct admit_set *set);
+bool admit_set_has(const struct admit_set *set, struct kvs_view text);
 
 /* No plugins: the user in a new request for a certificate; a word on webhooks. */
 admit_fn admit_requester;

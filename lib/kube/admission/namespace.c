@@ -68,3 +68,21 @@ void admit_namespace(struct kube_admission *a)
         namespace_is_ending(a, namespace);
     }
 }
+
+yyjson_mut_val *admit_own_namespace(struct kube_admission *a)
+{
+    yyjson_mut_val *found = admit_find(a, "namespaces", view_str(""), a->route->namespace);
+
+    if (found == NULL && !a->edit.failed) {
+        namespace_is_missing(a, a->route->namespace);
+    }
+    return found;
+}
+
+/* NamespaceExists. Deletions pass, so that objects of a lost namespace can be removed. */
+void admit_namespace_exists(struct kube_admission *a)
+{
+    if (a->operation != KUBE_OPERATION_DELETE && a->route->namespace.len > 0) {
+        (void)admit_own_namespace(a);
+    }
+}

@@ -1,6 +1,7 @@
 /* What plugins stand on: how they refuse a request, and find objects in the caches. */
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/assert.h"
@@ -147,4 +148,38 @@ void admit_walk_begin(const struct kube_admission *a,
 const struct kube_item *admit_walk_next(struct admit_walk *w)
 {
     return kube_cache_next(w->cache, &w->at, w->namespace);
+}
+
+/* --- sets of texts ---------------------------------------------------------------------------- */
+
+static int text_order(const void *a, const void *b)
+{
+    return view_compare(*(const struct kvs_view *)a, *(const struct kvs_view *)b);
+}
+
+struct admit_set admit_set_new(struct kube_admission *a, size_t room)
+{
+    struct admit_set set = {arena_calloc(a->arena, room + 1, sizeof *set.items), 0};
+
+    a->edit.failed = a->edit.failed || set.items == NULL;
+    return set;
+}
+
+void admit_set_add(struct admit_set *set, struct kvs_view text)
+{
+    if (set->items != NULL) {
+        set->items[set->n++] = text;
+    }
+}
+
+void admit_set_sort(struct admit_set *set)
+{
+    if (set->n > 0) {
+        qsort(set->items, set->n, sizeof *set->items, text_order);
+    }
+}
+
+bool admit_set_has(const struct admit_set *set, struct kvs_view text)
+{
+    return set->n > 0 && bsearch(&text, set->items, set->n, sizeof text, text_order) != NULL;
 }

@@ -1,6 +1,7 @@
 /* What pods get for the failure of their node, and from their runtime class. */
 #include "base/attr.h"
 #include "kube/admission/admission_int.h"
+#include "kube/admission/config.h"
 #include "kube/json/json.h"
 #include "kube/meta/object_meta.h"
 #include "kube/text/quantity.h"
@@ -25,19 +26,17 @@ static bool pod_tolerates(yyjson_mut_val *tolerations, const char *taint)
     return false;
 }
 
-/* Five minutes for a node that is not ready or out of reach to come back. */
+/* Time for a node that is not ready or out of reach to come back. */
 void admit_tolerations(struct kube_admission *a)
 {
-    static const struct {
+    const struct {
         const char *taint;
-        const char *toleration;
+        int64_t seconds;
     } added[] = {
         {"node.kubernetes.io/not-ready",
-         "{\"key\":\"node.kubernetes.io/not-ready\",\"operator\":\"Exists\",\"effect\":"
-         "\"NoExecute\",\"tolerationSeconds\":300}"},
+         a->config == NULL ? KUBE_TOLERATION_S : a->config->not_ready_s},
         {"node.kubernetes.io/unreachable",
-         "{\"key\":\"node.kubernetes.io/unreachable\",\"operator\":\"Exists\",\"effect\":"
-         "\"NoExecute\",\"tolerationSeconds\":300}"},
+         a->config == NULL ? KUBE_TOLERATION_S : a->config->unreachable_s},
     };
     yyjson_mut_val *spec = kube_json_get(a->object, "spec");
 
@@ -46,8 +45,13 @@ void admit_tolerations(struct kube_admission *a)
     }
     for (size_t i = 0; i < ARRAY_LEN(added); i++) {
         if (!pod_tolerates(kube_json_get(spec, "tolerations"), added[i].taint)) {
-            edit_push(&a->edit, edit_list(&a->edit, spec, "tolerations"),
-                      edit_json(&a->edit, view_str(added[i].toleration)));
+            yyjson_mut_val *toleration = edit_new(&a->edit);
+
+            edit_text(&a->edit, toleration, "key", view_str(added[i].taint));
+            edit_text(&a->edit, toleration, "operator", view_str("Exists"));
+            edit_text(&a->edit, toleration, "effect", view_str("NoExecute"));
+            edit_int(&a->edit, toleration, "tolerationSeconds", added[i].seconds);
+            edit_append(&a->edit, spec, "tolerations", toleration);
         }
     }
 }

@@ -15,6 +15,7 @@
 #include "kube/api/api_flow.h"
 #include "kube/api/api_hook.h"
 #include "kube/api/api_login.h"
+#include "kube/api/api_plugins.h"
 #include "kube/api/api_policy.h"
 #include "kube/api/api_usage_ask.h"
 #include "kube/rest/query.h"
@@ -248,6 +249,7 @@ static void api_free(struct kube_api *api)
     api_converter_free(api->converter);
     api_policies_free(api->policies);
     api_extensions_free(api->extensions);
+    api_plugins_free(api->plugins);
     api_flow_free(api->flow);
     api_metrics_fini(&api->metrics);
     tls_context_free(api->tls);
@@ -285,6 +287,7 @@ api_listen(struct kube_api *api, const struct kube_api_options *options, struct 
                                     .ca_file = options->client_ca_file,
                                     .proxy_ca_file =
                                         options->proxies == NULL ? NULL : options->proxies->ca_file,
+                                    .policy = options->tls_policy,
                                     .admit_unverified = true}; /* they may have a token */
     int err = tls_context_new_server(&tls, &api->tls, error);
 
@@ -310,7 +313,7 @@ static int api_open_kubelets(struct kube_api *api,
     return err != 0 ? err : tls_context_new_client(&any, &api->kubelets.any_tls, error);
 }
 
-static int api_serve(struct kube_api *api)
+static int api_serve(struct kube_api *api, unsigned streams_max)
 {
     struct rpc_limits limits = {.http_body_max = BODY_MAX, .streams_max = STREAMS_MAX};
     struct kube_status status;
@@ -323,6 +326,7 @@ static int api_serve(struct kube_api *api)
     if (api->too_large.failed) {
         return KVS_E_NOMEM;
     }
+    limits.streams_max = streams_max == 0 ? limits.streams_max : streams_max;
     limits.http_too_large = (const char *)api->too_large.data;
     return rpc_server_new(api->loop, &limits, api->log, &api->server);
 }
@@ -341,6 +345,8 @@ int kube_api_open(const struct kube_api_options *options,
     api->registry = options->registry;
     api->log = options->log;
     api->audit = options->audit;
+    api->disabled_metrics = options->disabled_metrics;
+    api->watch_timeout_s = options->watch_timeout_s;
     api->request_timeout_ms = options->request_timeout_ms;
     if (!options->fairness) {
         api->limits[0].max = options->reads_max;
@@ -381,10 +387,13 @@ int kube_api_open(const struct kube_api_options *options,
         err = api_flow_new(api, options->reads_max + options->writes_max, &api->flow);
     }
     if (err == 0) {
+        err = api_plugins_new(api, options->admission, &api->plugins, error);
+    }
+    if (err == 0) {
         err = api_open_kubelets(api, options, error);
     }
     if (err == 0) {
-        err = api_serve(api);
+        err = api_serve(api, options->streams_max);
     }
     if (err == 0) {
         rpc_http(api->server, api_handle, api);

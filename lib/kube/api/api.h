@@ -50,6 +50,20 @@ struct kube_decision_options {
     struct decider_flags flags;
 };
 
+/* Tokens of service accounts. All of it outlives the server. */
+struct kube_token_options {
+    const char *const *other_issuers; /* accepted besides the one that new tokens get */
+    size_t n_other_issuers;
+    const struct kvs_view *audiences; /* of this server; at least one */
+    size_t n_audiences;
+    const char *const *key_files; /* keys that verify tokens besides the one that signs */
+    size_t n_key_files;
+    const char *jwks_uri;      /* for the discovery document; NULL: on this server */
+    const char *external_host; /* its name there, with or without a port; NULL: its address */
+    int64_t expiration_max_s;  /* 0: no limit */
+    bool extends;              /* tokens that kubelets mount by default are valid for a year */
+};
+
 struct kube_api_options {
     struct loop *loop;
     struct kube_registry *registry;
@@ -80,7 +94,13 @@ struct kube_api_options {
     const char *kubelet_ca_file; /* who signs theirs; NULL: anybody */
     const char
         *kubelet_address_types; /* in order of preference, outlives the server; NULL: above */
-    const char *issuer;         /* of the tokens, and their audience; outlives the server */
+    const char *issuer;         /* of the tokens; outlives the server */
+    struct kube_token_options tokens;
+    const struct tls_policy *tls_policy; /* outlives the server, as the next two; NULL: default */
+    const char *disabled_metrics;        /* with commas; NULL: none */
+    const struct kube_admission_config *admission; /* NULL: the default plugins */
+    unsigned streams_max;                          /* of an HTTP/2 connection; 0: the default */
+    unsigned watch_timeout_s; /* a watch without its own lasts this to twice this; 0: the default */
     struct kube_login_options login;
     struct kube_decision_options decisions; /* flags.modes NULL: Node, RBAC */
 };

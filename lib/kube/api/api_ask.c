@@ -53,8 +53,13 @@ static int ask_find(struct api_ask *a,
     int err = yyjson_mut_is_obj(service)
                   ? target_of_service(a, api, service, chance, ret_target)
                   : target_of_url(a, kube_json_get_str(client, "url"), ret_target);
-    size_t len = strlen(a->url);
+    char *path = err == 0 ? strchr(a->url + sizeof "https://" - 1, '/') : NULL;
+    size_t len;
 
+    if (path != NULL) {
+        api_exchange_clean_path(path);
+    }
+    len = strlen(a->url);
     (void)snprintf(a->url + len, sizeof a->url - len, "?timeout=%us", timeout_s);
     return err;
 }

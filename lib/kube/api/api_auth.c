@@ -44,14 +44,18 @@ int api_auth_new(const struct kube_api_options *options,
                  struct kvs_error *error)
 {
     struct kube_registry *r = options->registry;
-    struct kube_authenticator_options o = {.clock = clock_system(),
-                                           .issuer = options->issuer,
-                                           .token_file = options->token_file,
-                                           .bootstrap_tokens = options->bootstrap_tokens,
-                                           .accounts = auth_cache(r, "", "serviceaccounts"),
-                                           .pods = auth_cache(r, "", "pods"),
-                                           .secrets = auth_cache(r, "", "secrets"),
-                                           .nodes = auth_cache(r, "", "nodes")};
+    struct kube_authenticator_options o = {
+        .clock = clock_system(),
+        .issuer = options->issuer,
+        .other_issuers = options->tokens.other_issuers,
+        .n_other_issuers = options->tokens.n_other_issuers,
+        .audiences = {options->tokens.audiences, options->tokens.n_audiences},
+        .token_file = options->token_file,
+        .bootstrap_tokens = options->bootstrap_tokens,
+        .accounts = auth_cache(r, "", "serviceaccounts"),
+        .pods = auth_cache(r, "", "pods"),
+        .secrets = auth_cache(r, "", "secrets"),
+        .nodes = auth_cache(r, "", "nodes")};
     struct api_auth *a = kvs_calloc(1, sizeof *a);
     int err = 0;
 
@@ -60,6 +64,8 @@ int api_auth_new(const struct kube_api_options *options,
     }
     a->refs = 1;
     a->issuer = options->issuer;
+    a->tokens = options->tokens;
+    a->audiences = o.audiences;
     a->proxies = options->proxies;
     a->token_usage = options->token_usage;
     a->log = options->log;

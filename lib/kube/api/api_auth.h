@@ -24,6 +24,8 @@ struct api_auth {
     struct list waiting; /* struct api_key_wait.node */
     struct buf ca;       /* the cluster's, as PEM: for whoever gets a token in a secret */
     const char *issuer;  /* borrowed from the options */
+    struct kube_token_options tokens;       /* likewise */
+    struct kube_token_audiences audiences;  /* of this server; likewise */
     const struct kube_front_proxy *proxies; /* likewise; NULL: there are none */
     struct kube_token_usage *token_usage;   /* likewise; NULL once the server has gone */
     struct log *log;

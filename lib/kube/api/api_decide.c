@@ -358,6 +358,14 @@ int api_decide(struct api_call *c,
         case DECIDER_WEBHOOK:
             err = question_ask(&q, decider, d->webhooks[i]);
             break;
+        case DECIDER_ALLOW:
+            decision.allowed = true;
+            break;
+        case DECIDER_DENY: /* has no opinion: the next one may still allow it */
+            if (reason != NULL) {
+                buf_printf(reason, "%sEverything is forbidden.", reason->len > 0 ? "\n" : "");
+            }
+            break;
         case DECIDER_KIND_COUNT:
             break;
         }

@@ -43,6 +43,27 @@ int api_exchange_target(struct kvs_view url, struct net_addr *ret_target, struct
     return net_addr_parse(where, ret_target) != 0 ? KVS_E_INVALID : 0;
 }
 
+void api_exchange_clean_path(char *path)
+{
+    size_t kept = 0;
+
+    for (const char *at = path; *at != '\0';) {
+        struct kvs_view segment = view_make(at + 1, strcspn(at + 1, "/"));
+
+        at += segment.len + 1;
+        if (view_equal_str(segment, "..")) {
+            const char *slash = memrchr(path, '/', kept);
+
+            kept = slash == NULL ? 0 : (size_t)(slash - path);
+        } else if (segment.len > 0 && !view_equal_str(segment, ".")) {
+            path[kept++] = '/';
+            memmove(path + kept, segment.data, segment.len);
+            kept += segment.len;
+        }
+    }
+    path[kept == 0 ? 1 : kept] = '\0';
+}
+
 static void
 exchange_on_head(void *ctx, unsigned status, const struct rpc_http_field *fields, size_t n_fields)
 {

@@ -46,6 +46,10 @@ void api_exchange_fini(struct api_exchange *x);
 KVS_MUST_USE int
 api_exchange_target(struct kvs_view url, struct net_addr *ret_target, struct kvs_view *ret_path);
 
+/* Cleans a path that begins with a slash in place, as Go's clients do with a webhook's: no empty
+ * segments, no "." and "..", no slash at the end. */
+void api_exchange_clean_path(char *path);
+
 /* Again after `cb`, if need be. KVS_E_INVALID: the path is none; KVS_E_NOMEM. `cb` does not run
  * then. */
 KVS_MUST_USE int api_exchange_start(struct api_exchange *x,

@@ -54,6 +54,9 @@ struct kube_api {
     struct api_converter *converter;   /* api_convert.h */
     struct api_policies *policies;     /* api_policy.h */
     struct api_extensions *extensions; /* api_extension.h */
+    struct api_plugins *plugins;       /* api_plugins.h; NULL: none */
+    const char *disabled_metrics;      /* with commas; NULL: none */
+    unsigned watch_timeout_s;          /* 0: the default */
     struct list asks;                  /* questions about users: struct api_exchange.node */
     unsigned n_waiting;                /* calls that wait for such an answer */
     uint64_t n_reviewers;              /* that there have been */
@@ -115,6 +118,14 @@ struct api_wait {
     bool failed;             /* out of memory: one is missing */
 };
 
+/* What api_plugins.h keeps of a call. */
+struct api_plugin_state {
+    struct kube_request *request;
+    int (*next)(struct kube_request *q, enum kube_hook_stage stage); /* NULL: none */
+    bool is_counted;
+    bool is_provisioned;
+};
+
 /* One call, in its own arena. */
 struct api_call {
     struct kube_api *api;
@@ -132,6 +143,7 @@ struct api_call {
     const struct kube_printer *printer; /* of tables; NULL: not yet */
     struct api_fresh definitions;       /* may have one for the path */
     struct api_wait wait;
+    struct api_plugin_state plugins;
     void (*go_on)(struct api_call *c); /* after a wait; NULL: it cannot wait now */
     void *go_on_ctx;                   /* its own */
     bool is_known;                     /* who sent it, before they speak for somebody else */

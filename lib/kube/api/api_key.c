@@ -57,6 +57,24 @@ static void key_made(struct loop_work *w)
     api_auth_unref(a);
 }
 
+/* The files are read before the server answers, so that a bad one stops the start. */
+static int key_open_all(struct api_auth *a,
+                        const char *private_file,
+                        const char *public_file,
+                        struct kvs_error *error)
+{
+    int err =
+        access(private_file, F_OK) == 0 ? 0 : kube_pki_ensure_key(private_file, public_file, error);
+
+    if (err == 0) {
+        err = jwt_key_open(private_file, &a->key, error);
+    }
+    for (size_t i = 0; err == 0 && i < a->tokens.n_key_files; i++) {
+        err = jwt_key_trust(a->key, a->tokens.key_files[i], error);
+    }
+    return err;
+}
+
 int api_key_open(struct api_auth *a,
                  struct loop *loop,
                  const char *private_file,
@@ -67,9 +85,8 @@ int api_key_open(struct api_auth *a,
     struct key_making *m;
     int err;
 
-    if (access(private_file, F_OK) == 0) {
-        err = jwt_key_open(private_file, &a->key, error);
-        return err;
+    if (access(private_file, F_OK) == 0 || a->tokens.n_key_files > 0) {
+        return key_open_all(a, private_file, public_file, error);
     }
     m = kvs_calloc(1, sizeof *m + len + strlen(public_file) + 1);
     if (m == NULL) {

@@ -21,7 +21,7 @@ enum { CA_BYTES_MAX = 1 << 20, WEBHOOK_TIMEOUT_MS = 30000 };
 
 struct api_login {
     struct kube_api *api;
-    const char *issuer; /* the cluster's own: what its tokens are for */
+    const char *issuer; /* the cluster's own */
     struct kube_login_options options;
     struct api_file file;
     struct login_config *config;  /* NULL: there are no issuers */
@@ -298,8 +298,8 @@ static int login_by_webhook(struct api_call *c,
                             struct buf *why)
 {
     const struct api_login *l = c->api->auth->login;
-    const struct kvs_view own = view_str(l->issuer);
-    const struct kvs_view *asked = audiences->n == 0 ? &own : audiences->at;
+    const struct kube_token_audiences *own = &c->api->auth->audiences;
+    const struct kvs_view *asked = audiences->n == 0 ? own->at : audiences->at;
     struct review_token_answer answer;
     struct kvs_view text = {"", 0};
     struct buf question;
@@ -307,7 +307,7 @@ static int login_by_webhook(struct api_call *c,
 
     buf_init(&question);
     err = review_token_write(l->options.webhook_version, token, asked,
-                             audiences->n == 0 ? 1 : audiences->n, &question);
+                             audiences->n == 0 ? own->n : audiences->n, &question);
     if (err == 0) {
         err = api_reviewer_ask(l->webhook, c, buf_view(&question), &text);
     }
@@ -321,8 +321,8 @@ static int login_by_webhook(struct api_call *c,
     }
     if (err == 0) {
         err = kube_token_audiences_meet(
-            c->arena, own, answer.n_audiences == 0 ? &own : answer.audiences,
-            answer.n_audiences == 0 ? 1 : answer.n_audiences, audiences);
+            c->arena, own, answer.n_audiences == 0 ? own->at : answer.audiences,
+            answer.n_audiences == 0 ? own->n : answer.n_audiences, audiences);
     }
     if (err == 0) {
         *ret_user = answer.user;
@@ -338,13 +338,13 @@ int api_login_token(struct api_call *c,
 {
     const struct api_login *l = c->api->auth->login;
     const struct login_issuer *issuer = login_issuer(l, token);
-    const struct kvs_view own = view_str(l->issuer);
+    const struct kube_token_audiences *own = &c->api->auth->audiences;
     int err = KVS_E_INVALID;
 
     if (issuer != NULL) {
         err = login_by_issuer(c, issuer, token, ret_user, why);
         if (err == 0) {
-            err = kube_token_audiences_meet(c->arena, own, &own, 1, audiences);
+            err = kube_token_audiences_meet(c->arena, own, own->at, own->n, audiences);
         }
     }
     if (err == KVS_E_INVALID && l->webhook != NULL) {

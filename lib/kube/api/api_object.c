@@ -7,6 +7,7 @@
 #include "kube/api/api_auth.h"
 #include "kube/api/api_certificate.h"
 #include "kube/api/api_hook.h"
+#include "kube/api/api_plugins.h"
 #include "kube/auth/escalation.h"
 
 struct api_object_call {
@@ -138,6 +139,9 @@ void api_object(struct api_call *c)
         api_object_too_large(c);
         return;
     }
+    if (api_plugins_provision(c, api_object)) {
+        return;
+    }
     o = kvs_malloc(sizeof *o);
     if (o == NULL) {
         api_fail(c);
@@ -152,6 +156,7 @@ void api_object(struct api_call *c)
     o->request.heard = c->audit == NULL ? NULL : api_object_heard;
     api_audit_patch(c);
     api_hooks_ask(c, &o->request);
+    api_plugins_ask(c, &o->request);
     if (!api_object_revision(o)) {
         api_object_done(&o->request);
     } else if (cache != NULL && o->revision > cache->revision) {

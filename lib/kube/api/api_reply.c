@@ -3,6 +3,7 @@
 
 #include "base/alloc.h"
 #include "base/attr.h"
+#include "base/metrics_filter.h"
 #include "base/view.h"
 #include "kube/api/api_audit.h"
 #include "kube/api/api_convert.h"
@@ -372,6 +373,7 @@ bool api_metrics_page(struct api_call *c)
     kube_sealer_metrics(kube_store_sealer(kube_registry_store(api->registry)), &page);
     api_flow_metrics(api->flow, &page);
     api_decisions_metrics(api, &page);
+    metrics_filter(&page, api->disabled_metrics);
     api_reply(c, 200, "text/plain; version=0.0.4; charset=utf-8", NULL, 0, &page);
     return true;
 }

@@ -81,9 +81,11 @@ static int reviewer_set_up(struct api_reviewer *r, struct kvs_error *error)
 {
     const struct kubeconfig *c = &r->config;
     char host[NET_TEXT_MAX];
+    char path[512];
 
-    (void)snprintf(r->path, sizeof r->path, "%.500s?timeout=%us",
-                   c->prefix[0] == '\0' ? "/" : c->prefix, r->options.timeout_ms / 1000);
+    (void)snprintf(path, sizeof path, "/%.500s", c->prefix);
+    api_exchange_clean_path(path);
+    (void)snprintf(r->path, sizeof r->path, "%s?timeout=%us", path, r->options.timeout_ms / 1000);
     (void)snprintf(r->url, sizeof r->url, "%s://%s%s", c->server.tls ? "https" : "http",
                    net_addr_text(&c->server, host), r->path);
     buf_append_str(&r->fields, "User-Agent: kube-apiserver\r\n");

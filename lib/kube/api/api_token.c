@@ -20,6 +20,8 @@
 enum {
     EXPIRES_DEFAULT_S = 3600,
     EXPIRES_LEAST_S = 600,
+    EXPIRES_MOUNTED_S = 3607, /* what the ServiceAccount admission plugin asks for */
+    EXPIRES_EXTENDED_S = 365 * 24 * 3600,
     OBJECT_KEY_MAX = 512,
 };
 
@@ -81,6 +83,7 @@ static int token_read_expiry(struct token_call *t, yyjson_mut_val *spec)
 {
     yyjson_mut_val *value = kube_json_get(spec, "expirationSeconds");
     int64_t seconds = yyjson_mut_is_int(value) ? yyjson_mut_get_sint(value) : EXPIRES_DEFAULT_S;
+    int64_t most = t->auth->tokens.expiration_max_s;
     const struct clock *clock = clock_system();
 
     if (seconds < EXPIRES_LEAST_S) {
@@ -90,6 +93,13 @@ static int token_read_expiry(struct token_call *t, yyjson_mut_val *spec)
     if (seconds > EXPIRES_MOST_S) {
         return token_invalid(t, "expirationSeconds", kube_bad_int(seconds),
                              "may not specify a duration larger than 2^32 seconds");
+    }
+    if (most > 0 && seconds > most) {
+        buf_printf(&t->request.warnings,
+                   "requested expiration of %" PRId64 " seconds shortened to %" PRId64 " seconds",
+                   seconds, most);
+        buf_append_u8(&t->request.warnings, 0);
+        seconds = most;
     }
     t->claims.issued_s = (int64_t)(clock->wall_ns(clock->ctx) / 1000000000);
     t->claims.not_before_s = t->claims.issued_s;
@@ -102,7 +112,7 @@ static int token_read_expiry(struct token_call *t, yyjson_mut_val *spec)
 
 static int token_read_audiences(struct token_call *t, yyjson_mut_val *spec)
 {
-    struct kvs_view own = view_str(t->auth->issuer);
+    const struct kube_token_audiences *own = &t->auth->audiences;
     yyjson_mut_val *list = kube_json_get(spec, "audiences");
     struct kvs_view *audiences =
         arena_calloc(t->call->arena, yyjson_mut_arr_size(list) + 1, sizeof *audiences);
@@ -120,10 +130,15 @@ static int token_read_audiences(struct token_call *t, yyjson_mut_val *spec)
     if (t->claims.n_audiences > 0) {
         return 0;
     }
-    audiences[t->claims.n_audiences++] = own;
+    t->claims.audiences = own->at;
+    t->claims.n_audiences = own->n;
     list = yyjson_mut_arr(t->request.doc);
-    return yyjson_mut_arr_add_strn(t->request.doc, list, own.data, own.len) &&
-                   yyjson_mut_obj_put(spec, yyjson_mut_str(t->request.doc, "audiences"), list)
+    for (size_t i = 0; i < own->n; i++) {
+        if (!yyjson_mut_arr_add_strn(t->request.doc, list, own->at[i].data, own->at[i].len)) {
+            return KVS_E_NOMEM;
+        }
+    }
+    return yyjson_mut_obj_put(spec, yyjson_mut_str(t->request.doc, "audiences"), list)
                ? 0
                : KVS_E_NOMEM;
 }
@@ -313,8 +328,9 @@ static int token_answer(struct token_call *t)
     struct kube_request *q = &t->request;
     yyjson_mut_val *status = yyjson_mut_obj(q->doc);
     char time[KUBE_TIME_TEXT_MAX];
+    int64_t told_s = t->claims.warn_after_s != 0 ? t->claims.warn_after_s : t->claims.expires_s;
 
-    (void)kube_time_print((struct kube_time){.seconds = t->claims.expires_s}, time);
+    (void)kube_time_print((struct kube_time){.seconds = told_s}, time);
     if (!yyjson_mut_obj_add_strncpy(q->doc, status, "token", (const char *)t->token.data,
                                     t->token.len) ||
         !yyjson_mut_obj_add_strcpy(q->doc, status, "expirationTimestamp", time) ||
@@ -337,6 +353,27 @@ static void token_sign(struct loop_work *w)
     struct token_call *t = container_of(w, struct token_call, work);
 
     t->err = jwt_sign(t->auth->key, buf_view(&t->payload), &t->token);
+}
+
+/* For programs that never read their mounted token again. The kubelet is told the usual time. */
+static void token_extend(struct token_call *t)
+{
+    struct kube_account_token *claims = &t->claims;
+
+    if (!t->auth->tokens.extends || claims->pod.name.len == 0 ||
+        claims->expires_s - claims->issued_s != EXPIRES_MOUNTED_S) {
+        return;
+    }
+    for (size_t i = 0; i < claims->n_audiences; i++) {
+        struct kube_token_audiences one = {&claims->audiences[i], 1};
+        const struct kube_token_audiences *own = &t->auth->audiences;
+
+        if (kube_token_audiences_meet(t->call->arena, own, own->at, own->n, &one) != 0) {
+            return;
+        }
+    }
+    claims->warn_after_s = claims->expires_s;
+    claims->expires_s = claims->issued_s + EXPIRES_EXTENDED_S;
 }
 
 static int token_build(struct token_call *t)
@@ -362,6 +399,7 @@ static int token_build(struct token_call *t)
     kube_uid_print(random, t->id);
     t->claims.id = view_str(t->id);
     t->claims.issuer = view_str(t->auth->issuer);
+    token_extend(t);
     kube_account_token_write(&t->claims, &t->payload);
     return t->payload.failed ? KVS_E_NOMEM : 0;
 }
@@ -463,39 +501,4 @@ void api_token(struct api_call *c)
     } else {
         token_ask(t, KUBE_HOOK_MUTATE, token_mutated);
     }
-}
-
-/* --- for those who verify tokens by themselves ------------------------------------------------ */
-
-bool api_issuer(struct api_call *c)
-{
-    static const char jwks[] = "/openid/v1/jwks";
-    static const char configuration[] = "/.well-known/openid-configuration";
-    const struct api_auth *a = c->api->auth;
-    struct kvs_view path = rpc_call_path(c->call);
-    struct buf json;
-
-    if (path.len > 1 && ((const char *)path.data)[path.len - 1] == '/') {
-        path.len--;
-    }
-    if (a->key == NULL || !(view_equal_str(path, jwks) || view_equal_str(path, configuration))) {
-        return false;
-    }
-    if (api_refuse_method(c)) {
-        return true;
-    }
-    buf_init(&json);
-    if (view_equal_str(path, jwks)) {
-        jwt_key_set(a->key, &json);
-    } else {
-        buf_printf(&json,
-                   "{\"issuer\":\"%s\",\"jwks_uri\":\"https://%s/openid/v1/jwks\","
-                   "\"response_types_supported\":[\"id_token\"],"
-                   "\"subject_types_supported\":[\"public\"],"
-                   "\"id_token_signing_alg_values_supported\":[\"RS256\"]}",
-                   a->issuer, c->api->address);
-    }
-    api_reply_plain(c, 200, &json);
-    buf_fini(&json);
-    return true;
 }

@@ -424,8 +424,11 @@ static void api_watch_start_timers(struct api_watch *w)
     int64_t timeout_s = w->call->query.timeout_s;
 
     if (timeout_s == 0) {
+        unsigned least_s = w->call->api->watch_timeout_s;
+
+        least_s = least_s == 0 ? TIMEOUT_LEAST_S : least_s;
         rng_init(&rng, loop_now_ms(l) ^ (uint64_t)(uintptr_t)w);
-        timeout_s = TIMEOUT_LEAST_S + (int64_t)rng_below(&rng, TIMEOUT_LEAST_S);
+        timeout_s = least_s + (int64_t)rng_below(&rng, least_s);
     }
     timeout_s = timeout_s < 0 ? 0 : timeout_s > INT32_MAX ? INT32_MAX : timeout_s;
     loop_timer_start(&w->timeout, (uint64_t)timeout_s * 1000);

@@ -7,8 +7,9 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/random.h>
-#include <sys/stat.h>
+#include <unistd.h>
 
+#include "base/alloc.h"
 #include "base/attr.h"
 #include "base/clock.h"
 #include "base/log.h"
@@ -16,7 +17,9 @@
 #include "kube/api/api.h"
 #include "kube/api/api_decide.h"
 #include "kube/api/api_login.h"
+#include "kube/api/apiserver_files.h"
 #include "kube/api/bootstrap.h"
+#include "kube/api/compactor.h"
 #include "kube/api/flow_keeper.h"
 #include "kube/api/manifests.h"
 #include "kube/pki/identity.h"
@@ -32,27 +35,9 @@
 #include "kube/registry/repair.h"
 #include "loop/heap.h"
 
-enum { PATH_LEN_MAX = 1024, GRACE_MS = 10000, STORE_READY_MS = 30000, CERT_DAYS = 365 };
+enum { GRACE_MS = 10000, STORE_READY_MS = 30000, COMPACTION_MS = 300000 };
 
 static const char embedded_prefix[] = "embedded:";
-
-/* In the folder of certificates. */
-struct paths {
-    char ca_cert[PATH_LEN_MAX];
-    char ca_key[PATH_LEN_MAX];
-    char server_cert[PATH_LEN_MAX];
-    char server_key[PATH_LEN_MAX];
-    char admin_cert[PATH_LEN_MAX];
-    char admin_key[PATH_LEN_MAX];
-    char kubelet_cert[PATH_LEN_MAX]; /* of this server, as kubelets know it */
-    char kubelet_key[PATH_LEN_MAX];
-    char proxy_ca_cert[PATH_LEN_MAX];
-    char proxy_ca_key[PATH_LEN_MAX];
-    char proxy_cert[PATH_LEN_MAX]; /* of this server, as extension API servers know it */
-    char proxy_key[PATH_LEN_MAX];
-    char token_key[PATH_LEN_MAX];
-    char token_public[PATH_LEN_MAX];
-};
 
 struct apiserver {
     const struct kube_apiserver_options *options;
@@ -77,9 +62,10 @@ struct apiserver {
     struct kube_front_proxy proxies; /* settled */
     struct kube_trust trust;
     struct kube_address_ranges ranges;
-    unsigned plugins_off;
-    struct audit_policy *audit; /* NULL: nothing is recorded */
-    struct loop_timer delay;    /* until it stops */
+    struct kube_compactor compactor;
+    struct audit_webhook *audit_webhook; /* NULL: none, or not yet */
+    struct audit_policy *audit;          /* NULL: nothing is recorded */
+    struct loop_timer delay;             /* until it stops */
     bool stopping;
     int status;
 };
@@ -102,7 +88,15 @@ void kube_apiserver_options_init(struct kube_apiserver_options *options)
         .decisions = {.flags = {.version = "v1beta1",
                                 .allowed_ttl_ms = 300000,
                                 .denied_ttl_ms = 30000}},
-        .log_level = KVS_LOG_INFO};
+        .store_prefix = "/registry/",
+        .compaction_ms = KUBE_COMPACTION_DEFAULT,
+        .audit_webhook = {.buffer_size = 10000,
+                          .batch_size = 400,
+                          .wait_ms = 30000,
+                          .backoff_ms = 10000,
+                          .qps = 10,
+                          .burst = 15},
+        .log_level = LOG_INFO};
 }
 
 static int apiserver_error(struct kvs_error *error, int code, const char *what, const char *why)
@@ -110,102 +104,6 @@ static int apiserver_error(struct kvs_error *error, int code, const char *what, 
     error->code = code;
     (void)snprintf(error->msg, sizeof error->msg, "%s: %s", what, why);
     return code;
-}
-
-/* --- certificates ----------------------------------------------------------------------------- */
-
-static void apiserver_paths(const char *dir, struct paths *p)
-{
-    (void)snprintf(p->ca_cert, PATH_LEN_MAX, "%s/ca.crt", dir);
-    (void)snprintf(p->ca_key, PATH_LEN_MAX, "%s/ca.key", dir);
-    (void)snprintf(p->server_cert, PATH_LEN_MAX, "%s/apiserver.crt", dir);
-    (void)snprintf(p->server_key, PATH_LEN_MAX, "%s/apiserver.key", dir);
-    (void)snprintf(p->admin_cert, PATH_LEN_MAX, "%s/admin.crt", dir);
-    (void)snprintf(p->admin_key, PATH_LEN_MAX, "%s/admin.key", dir);
-    (void)snprintf(p->kubelet_cert, PATH_LEN_MAX, "%s/apiserver-kubelet-client.crt", dir);
-    (void)snprintf(p->kubelet_key, PATH_LEN_MAX, "%s/apiserver-kubelet-client.key", dir);
-    (void)snprintf(p->proxy_ca_cert, PATH_LEN_MAX, "%s/front-proxy-ca.crt", dir);
-    (void)snprintf(p->proxy_ca_key, PATH_LEN_MAX, "%s/front-proxy-ca.key", dir);
-    (void)snprintf(p->proxy_cert, PATH_LEN_MAX, "%s/front-proxy-client.crt", dir);
-    (void)snprintf(p->proxy_key, PATH_LEN_MAX, "%s/front-proxy-client.key", dir);
-    (void)snprintf(p->token_key, PATH_LEN_MAX, "%s/sa.key", dir);
-    (void)snprintf(p->token_public, PATH_LEN_MAX, "%s/sa.pub", dir);
-}
-
-/* Every folder on the way, private. */
-static int apiserver_make_dir(const char *dir)
-{
-    char path[PATH_LEN_MAX];
-    size_t len = strlen(dir);
-
-    if (len == 0 || len >= sizeof path) {
-        return KVS_E_INVALID;
-    }
-    memcpy(path, dir, len + 1);
-    for (size_t i = 1; i <= len; i++) {
-        if (path[i] == '/' || path[i] == '\0') {
-            char kept = path[i];
-
-            path[i] = '\0';
-            (void)mkdir(path, 0700); /* there already, or the next step fails and says why */
-            path[i] = kept;
-        }
-    }
-    return 0;
-}
-
-static int apiserver_certificates(const struct kube_apiserver_options *o,
-                                  const struct paths *p,
-                                  struct kvs_error *error)
-{
-    const char *const names[] = {"kubernetes",
-                                 "kubernetes.default",
-                                 "kubernetes.default.svc",
-                                 "kubernetes.default.svc.cluster.local",
-                                 "localhost",
-                                 "127.0.0.1",
-                                 "::1",
-                                 "10.96.0.1",
-                                 o->advertise_address == NULL ? "127.0.0.1" : o->advertise_address};
-    const struct kube_pki_subject server = {.common_name = "kube-apiserver",
-                                            .names = names,
-                                            .n_names = sizeof names / sizeof names[0],
-                                            .server = true,
-                                            .days = CERT_DAYS};
-    const struct kube_pki_subject admin = {.common_name = "kubernetes-admin",
-                                           .organization = "system:masters",
-                                           .client = true,
-                                           .days = CERT_DAYS};
-    const struct kube_pki_subject kubelets = {.common_name = "kube-apiserver-kubelet-client",
-                                              .organization = "system:masters",
-                                              .client = true,
-                                              .days = CERT_DAYS};
-    const struct kube_pki_subject proxy = {
-        .common_name = "front-proxy-client", .client = true, .days = CERT_DAYS};
-    int err;
-
-    if (apiserver_make_dir(o->cert_dir) != 0) {
-        return apiserver_error(error, KVS_E_INVALID, o->cert_dir, "not a writable directory");
-    }
-    err = kube_pki_ensure_ca(p->ca_cert, p->ca_key, "kubernetes", error);
-    if (err == 0) {
-        err = kube_pki_ensure(p->ca_cert, p->ca_key, p->server_cert, p->server_key, &server, error);
-    }
-    if (err == 0) {
-        err = kube_pki_ensure(p->ca_cert, p->ca_key, p->admin_cert, p->admin_key, &admin, error);
-    }
-    if (err == 0) {
-        err = kube_pki_ensure(p->ca_cert, p->ca_key, p->kubelet_cert, p->kubelet_key, &kubelets,
-                              error);
-    }
-    if (err == 0) {
-        err = kube_pki_ensure_ca(p->proxy_ca_cert, p->proxy_ca_key, "front-proxy-ca", error);
-    }
-    if (err == 0) {
-        err = kube_pki_ensure(p->proxy_ca_cert, p->proxy_ca_key, p->proxy_cert, p->proxy_key,
-                              &proxy, error);
-    }
-    return err;
 }
 
 /* For the cluster's other parts, and last for the administrator, whose file says that all is there.
@@ -270,9 +168,11 @@ static int apiserver_open_node(struct apiserver *s, const char *dir, struct kvs_
     o.listen_client_urls = NULL;
     o.listen_peer_urls = NULL;
     o.log_level = KVS_LOG_WARN;
-    o.auto_compaction_mode = "periodic";
-    /* History lasts one to two of these. Clients expect it to be gone within ten minutes. */
-    o.auto_compaction_retention = "4m30s";
+    if (s->options->compaction_ms == KUBE_COMPACTION_DEFAULT) {
+        o.auto_compaction_mode = "periodic";
+        /* History lasts one to two of these. Clients expect it to be gone within ten minutes. */
+        o.auto_compaction_retention = "4m30s";
+    }
     err = apiserver_listen_store(s, &o, &files);
     if (err != 0) {
         return err;
@@ -317,7 +217,7 @@ static int apiserver_open_sealer(struct apiserver *s)
     const struct kube_sealer_options o = {.loop = s->loop,
                                           .log = s->log,
                                           .path = s->options->encryption,
-                                          .prefix = "/registry/",
+                                          .prefix = s->options->store_prefix,
                                           .reloads = s->options->encryption_reloads};
 
     if (o.path == NULL) {
@@ -336,6 +236,7 @@ static void apiserver_close_next(void *ctx)
 {
     struct apiserver *s = ctx;
     struct kube_api *api = s->api;
+    struct audit_webhook *audit_webhook = s->audit_webhook;
     struct kube_presence *presence = s->presence;
     struct kube_upkeep *upkeep = s->upkeep;
     struct kube_token_usage *token_usage = s->token_usage;
@@ -352,6 +253,9 @@ static void apiserver_close_next(void *ctx)
     } else if (presence != NULL) {
         s->presence = NULL;
         kube_presence_close(presence, apiserver_close_next, s);
+    } else if (audit_webhook != NULL) {
+        s->audit_webhook = NULL;
+        audit_webhook_close(audit_webhook, apiserver_close_next, s);
     } else if (upkeep != NULL) {
         s->upkeep = NULL;
         kube_upkeep_close(upkeep, apiserver_close_next, s);
@@ -387,6 +291,7 @@ static void apiserver_stop(struct apiserver *s, int status)
         return;
     }
     loop_timer_stop(&s->delay);
+    kube_compactor_stop(&s->compactor);
     s->stopping = true;
     s->status = status;
     apiserver_close_next(s);
@@ -419,6 +324,30 @@ static const char *apiserver_file(const char *given, const char *own)
     return given == NULL ? own : given;
 }
 
+static void apiserver_audit(void *ctx, struct kvs_blob line)
+{
+    const struct apiserver *s = ctx;
+
+    if (s->audit_webhook != NULL) {
+        audit_webhook_add(s->audit_webhook, (struct kvs_view){line.data, line.len});
+    }
+    if (s->options->audit_write != NULL) {
+        s->options->audit_write(s->options->audit_ctx, line);
+    } else {
+        kvs_free(line.data);
+    }
+}
+
+/* Where the public half of a new signing key goes. A key file that exists is never overwritten. */
+static const char *apiserver_public_file(const struct apiserver *s)
+{
+    const struct kube_token_options *tokens = &s->options->tokens;
+
+    return tokens->n_key_files > 0 && access(tokens->key_files[0], F_OK) != 0
+               ? tokens->key_files[0]
+               : s->paths.token_public;
+}
+
 static int apiserver_serve(struct apiserver *s)
 {
     const struct paths *p = &s->paths;
@@ -429,9 +358,10 @@ static int apiserver_serve(struct apiserver *s)
         .loop = s->loop,
         .registry = s->registry,
         .log = s->log,
-        .audit = {.policy = s->options->audit_write == NULL ? NULL : s->audit,
-                  .write = s->options->audit_write,
-                  .ctx = s->options->audit_ctx},
+        .audit = {.policy =
+                      given->audit_write == NULL && s->audit_webhook == NULL ? NULL : s->audit,
+                  .write = apiserver_audit,
+                  .ctx = s},
         .bind_address = s->options->bind_address,
         .port = s->options->port,
         .advertise = s->options->advertise_address,
@@ -444,7 +374,13 @@ static int apiserver_serve(struct apiserver *s)
         .client_ca_file = apiserver_file(given->client_ca_file, p->ca_cert),
         .proxies = &s->proxies,
         .token_key_file = apiserver_file(given->token_key_file, p->token_key),
-        .token_public_file = apiserver_file(given->token_public_file, p->token_public),
+        .token_public_file = apiserver_public_file(s),
+        .tokens = given->tokens,
+        .tls_policy = given->tls_policy,
+        .disabled_metrics = given->disabled_metrics,
+        .admission = given->admission,
+        .streams_max = given->streams_max,
+        .watch_timeout_s = given->watch_timeout_s,
         .token_file = s->options->token_file,
         .token_usage = s->token_usage,
         .bootstrap_tokens = s->options->bootstrap_tokens,
@@ -483,8 +419,12 @@ static int apiserver_show(struct apiserver *s)
         .loop = s->loop,
         .registry = s->registry,
         .ranges = &s->ranges,
-        .address =
-            kube_presence_address(s->options->advertise_address, s->address) ? s->address : NULL,
+        .address = !s->options->no_endpoints &&
+                           kube_presence_address(s->options->advertise_address, s->address)
+                       ? s->address
+                       : NULL,
+        .node_port = s->options->service_node_port,
+        .no_endpoints = s->options->no_endpoints,
         .port = kube_api_port(s->api),
         .log = s->log,
         .first = apiserver_shown,
@@ -516,6 +456,16 @@ static void apiserver_flows_kept(void *ctx)
     }
 }
 
+static void apiserver_start_compactor(struct apiserver *s)
+{
+    uint32_t interval_ms = s->options->compaction_ms;
+
+    if (interval_ms == KUBE_COMPACTION_DEFAULT) {
+        interval_ms = s->node != NULL ? 0 : COMPACTION_MS; /* an embedded store does it itself */
+    }
+    kube_compactor_start(&s->compactor, s->loop, s->store, s->log, interval_ms);
+}
+
 static void apiserver_created(void *ctx, int status)
 {
     struct apiserver *s = ctx;
@@ -526,10 +476,15 @@ static void apiserver_created(void *ctx, int status)
     if (status == 0) {
         status = kube_token_usage_open(s->registry, s->log, &s->token_usage);
     }
+    if (status == 0 && s->options->audit_webhook.kubeconfig != NULL) {
+        status = audit_webhook_open(&s->options->audit_webhook, s->loop, s->log, &s->audit_webhook,
+                                    s->error);
+    }
     if (status == 0) {
         status = apiserver_serve(s);
     }
     if (status == 0) {
+        apiserver_start_compactor(s);
         status = kube_upkeep_open(&s->trust, s->log, &s->upkeep);
     }
     if (status == 0) {
@@ -605,7 +560,9 @@ static int apiserver_open_registry(struct apiserver *s)
     int err;
 
     o.ranges = &s->ranges;
-    o.plugins_off = s->plugins_off;
+    o.prefix = s->options->store_prefix;
+    o.admission = s->options->admission;
+    o.not_served = s->options->not_served;
     if (getrandom(&o.seed, sizeof o.seed, 0) != (ssize_t)sizeof o.seed) {
         return apiserver_error(s->error, KVS_E_INTERNAL, "getrandom", "cannot get random bytes");
     }
@@ -667,12 +624,8 @@ static int apiserver_read_audit(struct apiserver *s)
 static int apiserver_read_options(struct apiserver *s)
 {
     const struct kube_apiserver_options *o = s->options;
-    unsigned on = KUBE_PLUGINS_ALL;
     int err = kube_address_ranges_parse(o->service_ips, o->node_ports, &s->ranges, s->error);
 
-    if (err == 0 && o->plugins_off != NULL) {
-        err = kube_plugins_disable(o->plugins_off, &on, s->error);
-    }
     if (err == 0) {
         err = apiserver_read_audit(s);
     }
@@ -682,7 +635,6 @@ static int apiserver_read_options(struct apiserver *s)
     if (err == 0) {
         err = api_decisions_check(&o->decisions, s->error);
     }
-    s->plugins_off = KUBE_PLUGINS_ALL & ~on;
     apiserver_paths(o->cert_dir, &s->paths);
     s->proxies = o->proxies;
     return err != 0 ? err : kube_front_proxy_settle(&s->proxies, s->paths.proxy_ca_cert, s->error);
@@ -722,7 +674,7 @@ int kube_apiserver_run(const struct kube_apiserver_options *options, struct kvs_
     int err = loop_new(&s.loop);
 
     if (err == 0) {
-        s.log = log_new((enum log_level)options->log_level, LOG_FORMAT_JSON, NULL, NULL);
+        s.log = log_new(options->log_level, options->log_format, NULL, NULL);
         err = apiserver_open(&s);
     }
     if (err == 0) {

@@ -7,13 +7,19 @@
 #include <stdint.h>
 
 #include "kube/api/api.h"
+#include "kube/api/audit_webhook.h"
 #include "kube/auth/front_proxy.h"
 #include "kvstore/client.h"
 #include "kvstore/node.h"
 
+/* Five minutes; an embedded store compacts itself. */
+#define KUBE_COMPACTION_DEFAULT UINT32_MAX
+
 struct kube_apiserver_options {
     const char *store; /* "embedded:DIR", or endpoints: "https://a:2379,https://b:2379" */
     struct kvs_client_tls store_tls;
+    const char *store_prefix; /* of all keys, with a slash at both ends */
+    uint32_t compaction_ms;   /* between compactions of the store; 0: none */
     /* URLs at which an embedded store serves others, too (scheduler, controllers, etcdctl); https
      * only lets in who has a certificate of the store's own CA (kube/pki/pki_store.h). NULL:
      * nobody. */
@@ -31,8 +37,17 @@ struct kube_apiserver_options {
     struct kube_decision_options decisions; /* who decides what they may do */
     const char *service_ips;                /* range of services' addresses: "10.96.0.0/16" */
     const char *node_ports;                 /* "30000-32767" */
-    const char *manifests;   /* folder of objects to create unless they exist; NULL: none */
-    const char *plugins_off; /* of admission, by name, with commas; NULL: all are on */
+    const char *manifests; /* folder of objects to create unless they exist; NULL: none */
+    const struct kube_admission_config *admission; /* NULL: the defaults */
+    const bool *not_served; /* built-in resources, by kube_resource_index; NULL: all are served */
+    uint16_t service_node_port; /* of the service `kubernetes`; 0: none */
+    bool no_endpoints;          /* its endpoints are left to somebody else */
+    /* As in struct kube_api_options. */
+    struct kube_token_options tokens;
+    const struct tls_policy *tls_policy;
+    const char *disabled_metrics;
+    unsigned streams_max;
+    unsigned watch_timeout_s;
     /* Who may speak for others by headers, as --requestheader-* say. */
     struct kube_front_proxy proxies;
     /* Shown to extension API servers, as --proxy-client-* say; NULL: a certificate made here. */
@@ -54,7 +69,6 @@ struct kube_apiserver_options {
     const char *tls_cert_file;
     const char *tls_key_file;
     const char *token_key_file;
-    const char *token_public_file;
     /* What is encrypted in the store, as --encryption-provider-config has it; NULL: nothing. */
     const char *encryption;
     bool encryption_reloads;  /* when that file has changed */
@@ -62,7 +76,9 @@ struct kube_apiserver_options {
     /* Gets each line of the audit log, to be freed with kvs_free; must not block. NULL: nobody. */
     void (*audit_write)(void *ctx, struct kvs_blob line);
     void *audit_ctx;
-    enum kvs_log_level log_level;
+    struct audit_webhook_options audit_webhook; /* kubeconfig NULL: none */
+    enum log_level log_level;
+    enum log_format log_format;
     /* Runs on the server's thread once it serves; may be NULL. */
     void (*ready)(void *ctx, uint16_t port);
     void *ready_ctx;

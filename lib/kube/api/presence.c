@@ -143,8 +143,13 @@ static void service_write(struct kube_presence *p)
                    "{\"metadata\":{\"name\":\"kubernetes\",\"labels\":{\"component\":"
                    "\"apiserver\",\"provider\":\"kubernetes\"}},\"spec\":{\"clusterIP\":\"");
     ip_print(p->options.ranges->of[KUBE_ADDRESS_IP].first, &p->body);
-    buf_printf(&p->body, "\",\"ports\":[{\"name\":\"https\",\"port\":443,\"targetPort\":%u}]}}",
+    buf_printf(&p->body, "\",\"ports\":[{\"name\":\"https\",\"port\":443,\"targetPort\":%u",
                p->options.port);
+    if (p->options.node_port != 0) {
+        buf_printf(&p->body, ",\"nodePort\":%u}],\"type\":\"NodePort\"}}", p->options.node_port);
+    } else {
+        buf_append_str(&p->body, "}]}}");
+    }
 }
 
 /* The servers on the port of the one at `from`: they stand together. Returns where the next begin.
@@ -275,7 +280,7 @@ static int presence_write(struct kube_presence *p, const struct kube_resource *r
 /* Writes the next object that is not what it should be; at the end the round is over. */
 static void presence_next_object(struct kube_presence *p)
 {
-    size_t n = p->n_servers == 0 ? 1 : ARRAY_LEN(objects);
+    size_t n = p->n_servers == 0 || p->options.no_endpoints ? 1 : ARRAY_LEN(objects);
 
     for (; p->at < n && !p->closing; p->at++) {
         const struct kube_resource *r = kube_resource_find(

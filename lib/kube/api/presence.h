@@ -18,6 +18,8 @@ struct kube_presence_options {
     const struct kube_address_ranges *ranges;
     const char *address; /* that others reach this server at: IPv4; NULL: they cannot */
     uint16_t port;
+    uint16_t node_port; /* of the service, when it is created; 0: it has none */
+    bool no_endpoints;  /* somebody else keeps them */
     struct log *log;
     /* Runs once, later, when the first round has ended, however: may be NULL. */
     void (*first)(void *ctx);

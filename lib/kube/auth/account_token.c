@@ -63,6 +63,8 @@ token_add_bound(yyjson_mut_doc *doc, yyjson_mut_val *root, const struct kube_acc
            token_add_object(doc, own, "pod", &t->pod) &&
            token_add_object(doc, own, "secret", &t->secret) &&
            token_add_object(doc, own, "serviceaccount", &t->account) &&
+           (t->warn_after_s == 0 ||
+            yyjson_mut_obj_add_int(doc, own, "warnafter", t->warn_after_s)) &&
            yyjson_mut_obj_add_val(doc, root, "kubernetes.io", own) &&
            yyjson_mut_obj_add_int(doc, root, "nbf", t->not_before_s);
 }

@@ -23,7 +23,8 @@ struct kube_account_token {
     int64_t issued_s; /* since 1970 */
     int64_t not_before_s;
     int64_t expires_s;
-    struct kvs_view id; /* of the token */
+    int64_t warn_after_s; /* when it would have expired had it not been extended; 0; not read */
+    struct kvs_view id;   /* of the token */
     struct kvs_view namespace;
     struct kube_token_object account;
     struct kube_token_object pod; /* bound to at most one of these ... */

@@ -167,6 +167,16 @@ static bool bound_is_there(const struct kube_cache *cache,
     return true;
 }
 
+static bool issuer_is_known(const struct kube_authenticator_options *o, struct kvs_view issuer)
+{
+    for (size_t i = 0; i < o->n_other_issuers; i++) {
+        if (view_equal_str(issuer, o->other_issuers[i])) {
+            return true;
+        }
+    }
+    return view_equal_str(issuer, o->issuer);
+}
+
 static bool known_is_good(const struct kube_authenticator *a, struct known_token *k)
 {
     const struct kube_authenticator_options *o = &a->options;
@@ -174,7 +184,7 @@ static bool known_is_good(const struct kube_authenticator *a, struct known_token
     int64_t now_s = authenticator_now_s(a);
 
     return now_s < t->expires_s + LEEWAY_S && now_s >= t->not_before_s - LEEWAY_S &&
-           view_equal_str(t->issuer, o->issuer) &&
+           issuer_is_known(o, t->issuer) &&
            bound_is_there(o->accounts, t->namespace, &t->account, now_s, &k->seen[0]) &&
            bound_is_there(o->pods, t->namespace, &t->pod, now_s, &k->seen[1]) &&
            bound_is_there(o->secrets, t->namespace, &t->secret, now_s, &k->seen[2]) &&
@@ -196,13 +206,13 @@ static bool audience_in(const struct kvs_view *list, size_t n, struct kvs_view a
 }
 
 int kube_token_audiences_meet(struct arena *arena,
-                              struct kvs_view own,
+                              const struct kube_token_audiences *own,
                               const struct kvs_view *has,
                               size_t n_has,
                               struct kube_token_audiences *audiences)
 {
-    const struct kvs_view *asked = audiences->n == 0 ? &own : audiences->at;
-    size_t n_asked = audiences->n == 0 ? 1 : audiences->n;
+    const struct kvs_view *asked = audiences->n == 0 ? own->at : audiences->at;
+    size_t n_asked = audiences->n == 0 ? own->n : audiences->n;
     struct kvs_view *common = arena_calloc(arena, n_asked, sizeof *common);
     size_t n = 0;
 
@@ -231,7 +241,10 @@ int kube_authenticate(struct kube_authenticator *a,
                       struct kube_token_use *use,
                       struct kube_user *ret_user)
 {
-    struct kvs_view own = view_str(a->options.issuer);
+    const struct kvs_view issuer = view_str(a->options.issuer);
+    const struct kube_token_audiences only = {&issuer, 1};
+    const struct kube_token_audiences *own =
+        a->options.audiences.n > 0 ? &a->options.audiences : &only;
     struct kube_token_audiences none = {NULL, 0};
     const struct kube_user *user = a->file == NULL ? NULL : token_file_find(a->file, token);
     struct kube_token_audiences met;
@@ -241,11 +254,11 @@ int kube_authenticate(struct kube_authenticator *a,
     audiences = audiences == NULL ? &none : audiences;
     met = *audiences;
     if (user != NULL) {
-        err = kube_token_audiences_meet(arena, own, &own, 1, audiences);
+        err = kube_token_audiences_meet(arena, own, own->at, own->n, audiences);
         return err != 0 ? err : kube_user_copy(arena, user, ret_user);
     }
     if (a->options.bootstrap_tokens && kube_bootstrap_token_is(token)) {
-        err = kube_token_audiences_meet(arena, own, &own, 1, audiences);
+        err = kube_token_audiences_meet(arena, own, own->at, own->n, audiences);
         return err != 0 ? err
                         : kube_bootstrap_token_user(arena, a->options.secrets,
                                                     authenticator_now_s(a), token, ret_user);
@@ -258,7 +271,7 @@ int kube_authenticate(struct kube_authenticator *a,
         return err;
     }
     if (k->claims.is_legacy) {
-        err = kube_token_audiences_meet(arena, own, &own, 1, &met);
+        err = kube_token_audiences_meet(arena, own, own->at, own->n, &met);
     } else if (known_is_good(a, k)) {
         err =
             kube_token_audiences_meet(arena, own, k->claims.audiences, k->claims.n_audiences, &met);

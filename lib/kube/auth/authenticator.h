@@ -19,12 +19,21 @@
 
 struct kube_authenticator;
 
+/* What a token review tells besides the user. */
+struct kube_token_audiences {
+    const struct kvs_view *at; /* in: asked for; none: the server's own. Out: those that it has */
+    size_t n;
+};
+
 struct kube_authenticator_options {
     const struct clock *clock;
     const struct jwt_key *key; /* NULL: no service accounts */
-    const char *issuer;        /* also the audience of this server */
-    const char *token_file;    /* NULL: none */
-    bool bootstrap_tokens;     /* of nodes that join (bootstrap_token.h) */
+    const char *issuer;
+    const char *const *other_issuers; /* whose tokens are accepted, too */
+    size_t n_other_issuers;
+    struct kube_token_audiences audiences; /* of this server; none: `issuer` */
+    const char *token_file;                /* NULL: none */
+    bool bootstrap_tokens;                 /* of nodes that join (bootstrap_token.h) */
     struct kube_cache *accounts;
     struct kube_cache *pods;
     struct kube_cache *secrets;
@@ -40,16 +49,10 @@ void kube_authenticator_set_key(struct kube_authenticator *a, const struct jwt_k
 /* NULL is allowed. */
 void kube_authenticator_free(struct kube_authenticator *a);
 
-/* What a token review tells besides the user. */
-struct kube_token_audiences {
-    const struct kvs_view *at; /* in: asked for; none: the server's own. Out: those that it has */
-    size_t n;
-};
-
-/* Leaves of what is asked for, or else of this server alone, what a token is meant for: `has`. In
+/* Leaves of what is asked for, or else of `own`, what a token is meant for: `has`. In
  * `arena`. KVS_E_INVALID: nothing, and `audiences` stays as it was; KVS_E_NOMEM. */
 KVS_MUST_USE int kube_token_audiences_meet(struct arena *arena,
-                                           struct kvs_view own,
+                                           const struct kube_token_audiences *own,
                                            const struct kvs_view *has,
                                            size_t n_has,
                                            struct kube_token_audiences *audiences);

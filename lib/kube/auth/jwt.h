@@ -1,5 +1,5 @@
-/* JSON web tokens signed with RS256, as service accounts have them (RFC 7519). Only this form is
- * read: no other algorithm, no unsigned tokens, no keys from elsewhere.
+/* JSON web tokens as service accounts have them (RFC 7519). The key decides the algorithm: RS256,
+ * ES256, ES384 or ES512. No other is read, no unsigned tokens, no keys from elsewhere.
  *
  * A key is constant once it is open; any number of threads. */
 #ifndef KUBE_AUTH_JWT_H
@@ -11,18 +11,21 @@
 
 struct jwt_key;
 
-/* From a PEM file with an RSA key (kube_pki_ensure_key). KVS_E_IO, KVS_E_TLS, KVS_E_NOMEM, in words
- * in `error`. */
+/* From a PEM file with an RSA or ECDSA private key (kube_pki_ensure_key). KVS_E_IO, KVS_E_TLS,
+ * KVS_E_NOMEM, in words in `error`. */
 KVS_MUST_USE int
 jwt_key_open(const char *private_file, struct jwt_key **ret_key, struct kvs_error *error);
+/* Also accepts tokens of each key in a PEM file: public keys, private keys or certificates. Before
+ * the key is in use. Errors as above. */
+KVS_MUST_USE int jwt_key_trust(struct jwt_key *key, const char *file, struct kvs_error *error);
 /* NULL is allowed. */
 void jwt_key_free(struct jwt_key *key);
 
 /* Appends the token of a payload. KVS_E_TLS, KVS_E_NOMEM. Takes a millisecond. */
 KVS_MUST_USE int jwt_sign(const struct jwt_key *key, struct kvs_view payload, struct buf *to);
 
-/* Appends the payload of a token that this key has signed. KVS_E_INVALID for anything else;
- * KVS_E_NOMEM. Takes some 30 us. */
+/* Appends the payload of a token that this key or a trusted one has signed. KVS_E_INVALID for
+ * anything else; KVS_E_NOMEM. Takes some 30 us. */
 KVS_MUST_USE int jwt_verify(const struct jwt_key *key, struct kvs_view token, struct buf *to);
 
 /* Appends "HEADER..SIGNATURE", the HS256 signature of `content` without it (RFC 7515, appendix F),
@@ -32,8 +35,10 @@ KVS_MUST_USE int jwt_sign_detached(struct kvs_view id,
                                    struct kvs_view content,
                                    struct buf *to);
 
-/* Appends the public key as a JSON web key set (RFC 7517), for those who verify tokens by
+/* Appends the public keys as a JSON web key set (RFC 7517), for those who verify tokens by
  * themselves. Out of memory marks the buffer. */
 void jwt_key_set(const struct jwt_key *key, struct buf *to);
+/* Appends their algorithms as a JSON list. Likewise. */
+void jwt_key_methods(const struct jwt_key *key, struct buf *to);
 
 #endif

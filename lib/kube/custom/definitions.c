@@ -1,5 +1,6 @@
 /* From definitions to resources: what each version is called and serves, kept up to date. */
 #include "kube/custom/custom.h"
+#include "kube/custom/served.h"
 
 #include <string.h>
 
@@ -501,6 +502,11 @@ int kube_definitions_commit(struct kube_definitions *d)
     err = kube_catalog_set(d->catalog, served, n);
     kvs_free(served);
     return err;
+}
+
+int kube_definitions_hide(struct kube_definitions *d, const bool *hidden)
+{
+    return kube_catalog_hide(d->catalog, hidden);
 }
 
 const struct kube_catalog *kube_definitions_catalog(const struct kube_definitions *d)

@@ -9,8 +9,11 @@
 
 enum { MEMORY_MAX = 16 << 20 };
 
-static const char *const kind_names[DECIDER_KIND_COUNT] = {
-    [DECIDER_NODE] = "Node", [DECIDER_RBAC] = "RBAC", [DECIDER_WEBHOOK] = "Webhook"};
+static const char *const kind_names[DECIDER_KIND_COUNT] = {[DECIDER_NODE] = "Node",
+                                                           [DECIDER_RBAC] = "RBAC",
+                                                           [DECIDER_WEBHOOK] = "Webhook",
+                                                           [DECIDER_ALLOW] = "AlwaysAllow",
+                                                           [DECIDER_DENY] = "AlwaysDeny"};
 
 const char *decider_kind_name(enum decider_kind kind)
 {
@@ -101,13 +104,17 @@ void deciders_free(struct deciders *deciders)
 static int
 flags_add(const struct decider_flags *f, struct kvs_view mode, struct deciders *to, struct buf *why)
 {
-    static const char *const names[DECIDER_KIND_COUNT] = {
-        [DECIDER_NODE] = "node", [DECIDER_RBAC] = "rbac", [DECIDER_WEBHOOK] = "default"};
+    static const char *const names[DECIDER_KIND_COUNT] = {[DECIDER_NODE] = "node",
+                                                          [DECIDER_RBAC] = "rbac",
+                                                          [DECIDER_WEBHOOK] = "default",
+                                                          [DECIDER_ALLOW] = "alwaysallow",
+                                                          [DECIDER_DENY] = "alwaysdeny"};
     enum decider_kind kind;
 
     if (!decider_kind_find(mode, &kind)) {
-        buf_printf(why, "\"%.*s\" is not a valid mode: there are Node, RBAC and Webhook",
-                   (int)mode.len, (const char *)mode.data);
+        buf_printf(
+            why, "\"%.*s\" is not a valid mode: use Node, RBAC, Webhook, AlwaysAllow or AlwaysDeny",
+            (int)mode.len, (const char *)mode.data);
         return KVS_E_INVALID;
     }
     for (size_t i = 0; i < to->n; i++) {

@@ -9,9 +9,16 @@
 #include "base/buf.h"
 #include "kube/json/json.h"
 
-enum decider_kind { DECIDER_NODE, DECIDER_RBAC, DECIDER_WEBHOOK, DECIDER_KIND_COUNT };
+enum decider_kind {
+    DECIDER_NODE,
+    DECIDER_RBAC,
+    DECIDER_WEBHOOK,
+    DECIDER_ALLOW,
+    DECIDER_DENY,
+    DECIDER_KIND_COUNT
+};
 
-/* "Node", "RBAC", "Webhook". */
+/* "Node", "RBAC", "Webhook", "AlwaysAllow", "AlwaysDeny". */
 const char *decider_kind_name(enum decider_kind kind);
 
 struct decider_conditions;

@@ -200,7 +200,7 @@ void kube_discovery_resources(const struct kube_catalog *catalog,
     for (size_t i = 0; i < kube_catalog_count(catalog); i++) {
         const struct kube_resource *r = kube_catalog_at(catalog, i);
 
-        if (!resource_is_of(r, group, version)) {
+        if (!resource_is_of(r, group, version) || !kube_catalog_serves(catalog, r)) {
             continue;
         }
         buf_append_str(to, first ? "" : ",");
@@ -272,7 +272,8 @@ static void write_aggregated_version(const struct kube_catalog *catalog,
     for (size_t i = 0; i < kube_catalog_count(catalog); i++) {
         const struct kube_resource *r = kube_catalog_at(catalog, i);
 
-        if (resource_is_of(r, view_str(group), view_str(version))) {
+        if (resource_is_of(r, view_str(group), view_str(version)) &&
+            kube_catalog_serves(catalog, r)) {
             buf_append_str(to, first ? "" : ",");
             first = false;
             write_aggregated_resource(r, to);

@@ -7,6 +7,7 @@
 #include "base/assert.h"
 #include "base/attr.h"
 #include "base/view.h"
+#include "kube/custom/served.h"
 #include "kube/registry/registry_int.h"
 
 enum { WINDOW_DEFAULT = 1024, EVENT_TTL_S = 3600 };
@@ -159,7 +160,7 @@ int kube_registry_open(const struct kube_registry_options *options,
     r->store = options->store;
     r->clock = options->clock;
     r->log = options->log;
-    r->plugins_off = options->plugins_off;
+    r->admission = options->admission;
     list_init(&r->charging);
     list_init(&r->waiting);
     list_init(&r->paging);
@@ -177,6 +178,9 @@ int kube_registry_open(const struct kube_registry_options *options,
     }
     if (err == 0) {
         err = registry_custom_open(r);
+    }
+    if (err == 0 && options->not_served != NULL) {
+        err = kube_definitions_hide(r->custom.follow.definitions, options->not_served);
     }
     if (err == 0) {
         err = kube_feed_open(r->loop, r->store, view_str(r->prefix), r->targets, r->n_targets,

@@ -38,9 +38,10 @@ struct kube_registry_options {
      * among them. */
     const struct kube_resource *const *follow;
     size_t n_follow;
-    unsigned event_ttl_s;                     /* how long events are kept; 0: an hour */
-    const struct kube_address_ranges *ranges; /* of services; NULL: the defaults. Copied. */
-    unsigned plugins_off;                     /* bits of admission's (enum kube_plugin) */
+    unsigned event_ttl_s;                          /* how long events are kept; 0: an hour */
+    const struct kube_address_ranges *ranges;      /* of services; NULL: the defaults. Copied. */
+    const struct kube_admission_config *admission; /* NULL: the default plugins */
+    const bool *not_served; /* as kube_catalog_hide takes it; NULL: all are served */
 };
 
 /* Borrows what the options point to until it is closed. KVS_E_NOMEM. */

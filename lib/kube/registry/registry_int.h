@@ -38,7 +38,7 @@ struct kube_registry {
     struct kube_cache *namespaces;
     struct kube_cache *budgets; /* for the disruption of pods */
     struct kube_address_ranges ranges;
-    unsigned plugins_off;
+    const struct kube_admission_config *admission; /* NULL: the defaults */
     struct registry_expiry expiry;
     struct registry_custom custom;
     struct kube_converter *converter; /* conversion.h; NULL: nobody asks webhooks */

@@ -10,6 +10,7 @@
 #include "base/assert.h"
 #include "base/attr.h"
 #include "base/view.h"
+#include "kube/admission/config.h"
 #include "kube/admission/quota.h"
 #include "kube/managed/managed_fields.h"
 #include "kube/meta/object_meta.h"
@@ -29,7 +30,9 @@ static void admit_prepare(struct kube_request *q,
 
     q->admission = (struct kube_admission){.operation = operation,
                                            .route = q->route,
-                                           .plugins = KUBE_PLUGINS_ALL & ~r->plugins_off,
+                                           .plugins = r->admission == NULL ? KUBE_PLUGINS_DEFAULT
+                                                                           : r->admission->plugins,
+                                           .config = r->admission,
                                            .caches = r->by_resource,
                                            .user = q->user,
                                            .doc = q->doc,

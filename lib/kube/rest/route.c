@@ -165,7 +165,8 @@ static bool route_path(struct kube_route *route, struct segments *s)
     for (size_t i = 0; i < kube_catalog_count(s->catalog); i++) {
         const struct kube_resource *r = kube_catalog_at(s->catalog, i);
 
-        if (view_equal_str(route->group, r->group) && view_equal_str(route->version, r->version)) {
+        if (view_equal_str(route->group, r->group) && view_equal_str(route->version, r->version) &&
+            kube_catalog_serves(s->catalog, r)) {
             return true;
         }
     }

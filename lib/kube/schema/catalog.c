@@ -13,6 +13,7 @@ struct kube_catalog {
     struct kube_group *groups; /* the built-in ones, then others */
     size_t n_groups;
     const char **versions; /* of those groups, each list ended by NULL */
+    const bool *hidden;    /* NULL: none are */
     uint64_t generation;
 };
 
@@ -127,6 +128,20 @@ static bool versions_have(const char *const *versions, size_t n, const char *ver
     return false;
 }
 
+/* Of the built-in ones; `version` NULL: in any. */
+static bool catalog_has_any(const struct kube_catalog *c, const char *group, const char *version)
+{
+    for (size_t i = 0; c->hidden != NULL && i < kube_resource_count(); i++) {
+        const struct kube_resource *r = kube_resource_at(i);
+
+        if (!c->hidden[i] && strcmp(r->group, group) == 0 &&
+            (version == NULL || strcmp(r->version, version) == 0)) {
+            return true;
+        }
+    }
+    return c->hidden == NULL;
+}
+
 /* Those that the group is built in with, then those of its custom resources; NULL behind the last.
  * Returns where the next list may begin. */
 static const char **
@@ -136,7 +151,9 @@ group_set_versions(const struct kube_catalog *c, struct kube_group *g, const cha
     size_t n = 0;
 
     for (size_t i = 0; own != NULL && own->versions[i] != NULL; i++) {
-        to[n++] = own->versions[i];
+        if (catalog_has_any(c, g->name, own->versions[i])) {
+            to[n++] = own->versions[i];
+        }
     }
     for (size_t i = 0; i < c->n_custom; i++) {
         if (strcmp(c->custom[i]->group, g->name) == 0 &&
@@ -164,7 +181,9 @@ static int catalog_make_groups(struct kube_catalog *c)
         return KVS_E_NOMEM;
     }
     for (size_t i = 0; i < built_in; i++) {
-        c->groups[c->n_groups++].name = kube_group_at(i)->name;
+        if (catalog_has_any(c, kube_group_at(i)->name, NULL)) {
+            c->groups[c->n_groups++].name = kube_group_at(i)->name;
+        }
     }
     for (size_t i = 0; i < c->n_custom; i++) {
         bool is_new = i == 0 || strcmp(c->custom[i - 1]->group, c->custom[i]->group) != 0;
@@ -210,7 +229,8 @@ void kube_catalog_free(struct kube_catalog *c)
 
 int kube_catalog_set(struct kube_catalog *c, const struct kube_resource *const *custom, size_t n)
 {
-    struct kube_catalog next = {.n_custom = n, .generation = c->generation + 1};
+    struct kube_catalog next = {
+        .n_custom = n, .hidden = c->hidden, .generation = c->generation + 1};
 
     next.custom = kvs_calloc(n + 1, sizeof(const struct kube_resource *));
     if (next.custom == NULL) {
@@ -227,6 +247,18 @@ int kube_catalog_set(struct kube_catalog *c, const struct kube_resource *const *
     catalog_clear(c);
     *c = next;
     return 0;
+}
+
+int kube_catalog_hide(struct kube_catalog *c, const bool *hidden)
+{
+    c->hidden = hidden;
+    return kube_catalog_set(c, c->custom, c->n_custom);
+}
+
+bool kube_catalog_serves(const struct kube_catalog *c, const struct kube_resource *r)
+{
+    return c == NULL || c->hidden == NULL || r->custom != NULL ||
+           !c->hidden[kube_resource_index(r)];
 }
 
 uint64_t kube_catalog_generation(const struct kube_catalog *c)
@@ -263,7 +295,7 @@ const struct kube_resource *kube_catalog_find(const struct kube_catalog *c,
             r = c->custom[i];
         }
     }
-    return r;
+    return r != NULL && kube_catalog_serves(c, r) ? r : NULL;
 }
 
 size_t kube_catalog_group_count(const struct kube_catalog *c)

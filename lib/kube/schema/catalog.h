@@ -19,6 +19,12 @@ void kube_catalog_free(struct kube_catalog *c); /* NULL is allowed */
 KVS_MUST_USE int
 kube_catalog_set(struct kube_catalog *c, const struct kube_resource *const *custom, size_t n);
 
+/* Stops serving the built-in resources that are true in `hidden`, by kube_resource_index; borrowed.
+ * They are no longer found, and versions and groups without any other are not listed;
+ * kube_catalog_at still has them. KVS_E_NOMEM. */
+KVS_MUST_USE int kube_catalog_hide(struct kube_catalog *c, const bool *hidden);
+bool kube_catalog_serves(const struct kube_catalog *c, const struct kube_resource *r);
+
 /* Counts the changes: what was made from the catalog is outdated when it is another. */
 uint64_t kube_catalog_generation(const struct kube_catalog *c);
 

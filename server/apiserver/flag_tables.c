@@ -1,0 +1,286 @@
+/* The flags that take effect. Upstream's others are in unsupported.c. */
+#include "arguments.h"
+
+static void add_store(struct flag_table *table, struct arguments *a)
+{
+    struct kube_apiserver_options *o = &a->options;
+    const struct flag flags[] = {
+        {"Store", "store", FLAG_STRING, &o->store, "embedded:default.keelson",
+         "embedded:DIR for a store in this process, or endpoints of a store: "
+         "https://a:2379,https://b:2379"},
+        {NULL, "store-listen", FLAG_STRING, &o->store_listen, "",
+         "URL on which the embedded store serves other programs, such as the scheduler and "
+         "etcdctl"},
+        {NULL, "etcd-servers", FLAG_CSV, &a->etcd_servers, "",
+         "same as --store (Kubernetes' name)"},
+        {NULL, "etcd-cafile", FLAG_STRING, &o->store_tls.ca_file, "",
+         "CA of the store's server certificates"},
+        {NULL, "etcd-certfile", FLAG_STRING, &o->store_tls.cert_file, "",
+         "client certificate for the store"},
+        {NULL, "etcd-keyfile", FLAG_STRING, &o->store_tls.key_file, "", "key of --etcd-certfile"},
+        {NULL, "etcd-prefix", FLAG_STRING, &a->prefix, "/registry",
+         "prefix of all keys in the store"},
+        {NULL, "etcd-compaction-interval", FLAG_DURATION_MS, &o->compaction_ms, "5m0s",
+         "how often to compact the store's history; 0: never"},
+        {NULL, "storage-backend", FLAG_STRING, &a->backend, "etcd3", "etcd3, the only one"},
+        {"Encryption", "encryption-provider-config", FLAG_STRING, &o->encryption, "",
+         "file with the EncryptionConfiguration that says which objects are encrypted in the "
+         "store, "
+         "and how"},
+        {NULL, "encryption-provider-config-automatic-reload", FLAG_BOOL, &o->encryption_reloads,
+         "false", "use that file's new contents when it has changed"},
+    };
+
+    flag_table_add(table, flags, ARRAY_LEN(flags));
+}
+
+static void add_serving(struct flag_table *table, struct arguments *a)
+{
+    struct kube_apiserver_options *o = &a->options;
+    const struct flag flags[] = {
+        {"Serving", "bind-address", FLAG_STRING, &o->bind_address, "0.0.0.0",
+         "address to listen on; several: 127.0.0.1,10.0.0.1"},
+        {NULL, "secure-port", FLAG_UINT, &a->port, "6443", "HTTPS port; 0: any free port"},
+        {NULL, "advertise-address", FLAG_STRING, &o->advertise_address, "127.0.0.1",
+         "address at which clients reach this server"},
+        {NULL, "cert-dir", FLAG_STRING, &o->cert_dir, "default.keelson/pki",
+         "directory of the CA and certificates; created on the first start"},
+        {NULL, "write-kubeconfig", FLAG_STRING, &o->kubeconfig, "",
+         "file to write the administrator's kubeconfig to"},
+        {NULL, "tls-cert-file", FLAG_STRING, &o->tls_cert_file, "",
+         "serving certificate; default: created in --cert-dir"},
+        {NULL, "tls-private-key-file", FLAG_STRING, &o->tls_key_file, "", "key of --tls-cert-file"},
+        {NULL, "enable-priority-and-fairness", FLAG_BOOL, &o->fairness, "true",
+         "divide the places for requests as flow schemas and priority levels say, and let requests "
+         "wait for one"},
+        {NULL, "max-requests-inflight", FLAG_UINT, &o->reads_max, "400",
+         "places for reading requests; with priority and fairness they are added to those for "
+         "changing ones. 0 for both: any number"},
+        {NULL, "max-mutating-requests-inflight", FLAG_UINT, &o->writes_max, "200",
+         "places for changing requests"},
+        {NULL, "request-timeout", FLAG_DURATION_MS, &o->request_timeout_ms, "1m0s",
+         "how long a request may take, unless it is a watch, a log or the like; 0s: any time"},
+        {NULL, "shutdown-delay-duration", FLAG_DURATION_MS, &o->shutdown_delay_ms, "0s",
+         "how long to go on serving, no longer ready, when told to stop"},
+        {NULL, "min-request-timeout", FLAG_UINT, &o->watch_timeout_s, "1800",
+         "seconds that a watch without its own timeout lasts at least; at most twice that"},
+        {NULL, "http2-max-streams-per-connection", FLAG_UINT, &o->streams_max, "250",
+         "concurrent requests on one HTTP/2 connection"},
+        {NULL, "external-hostname", FLAG_STRING, &o->tokens.external_host, "",
+         "name of this server in the OpenID discovery document"},
+        {NULL, "runtime-config", FLAG_CSV, &a->runtime_config, "",
+         "built-in APIs to disable or enable: batch/v1=false, apps/v1/daemonsets=false, "
+         "api/all=false"},
+    };
+
+    flag_table_add(table, flags, ARRAY_LEN(flags));
+}
+
+static void add_users(struct flag_table *table, struct arguments *a)
+{
+    struct kube_apiserver_options *o = &a->options;
+    const struct flag flags[] = {
+        {"Users", "client-ca-file", FLAG_STRING, &o->client_ca_file, "",
+         "CA of the users' certificates; default: created in --cert-dir"},
+        {NULL, "anonymous-auth", FLAG_BOOL, &a->anonymous, "true",
+         "accept requests without an identity, as the user system:anonymous"},
+        {NULL, "token-auth-file", FLAG_STRING, &o->token_file, "",
+         "file with static tokens, one per line: token,user,uid,\"group1,group2\""},
+        {NULL, "enable-bootstrap-token-auth", FLAG_BOOL, &o->bootstrap_tokens, "false",
+         "let nodes join with tokens from secrets of type bootstrap.kubernetes.io/token in "
+         "kube-system"},
+        {NULL, "requestheader-client-ca-file", FLAG_STRING, &o->proxies.ca_file, "",
+         "CA of front proxies, which pass on the user in request headers; default: "
+         "front-proxy-ca.crt in --cert-dir, with the other --requestheader flags as kubeadm sets "
+         "them"},
+        {NULL, "requestheader-allowed-names", FLAG_CSV, &o->proxies.allowed_names, "",
+         "common names allowed in front proxy certificates; empty: any"},
+        {NULL, "requestheader-username-headers", FLAG_CSV, &o->proxies.username_headers, "",
+         "headers with the user name: X-Remote-User"},
+        {NULL, "requestheader-uid-headers", FLAG_CSV, &o->proxies.uid_headers, "",
+         "headers with the user's UID: X-Remote-Uid"},
+        {NULL, "requestheader-group-headers", FLAG_CSV, &o->proxies.group_headers, "",
+         "headers with the user's groups: X-Remote-Group"},
+        {NULL, "requestheader-extra-headers-prefix", FLAG_CSV, &o->proxies.extra_prefixes, "",
+         "prefixes of headers with extra user information: X-Remote-Extra-"},
+        {NULL, "proxy-client-cert-file", FLAG_STRING, &o->proxy_cert_file, "",
+         "client certificate for extension API servers; default: created in --cert-dir"},
+        {NULL, "proxy-client-key-file", FLAG_STRING, &o->proxy_key_file, "",
+         "key of --proxy-client-cert-file"},
+    };
+
+    flag_table_add(table, flags, ARRAY_LEN(flags));
+}
+
+static void add_tokens(struct flag_table *table, struct arguments *a)
+{
+    struct kube_apiserver_options *o = &a->options;
+    const struct flag flags[] = {
+        {"Service accounts", "service-account-issuer", FLAG_LIST, &a->issuers,
+         "https://kubernetes.default.svc.cluster.local",
+         "issuer of service account tokens; if repeated, the first issues and all are accepted"},
+        {NULL, "service-account-signing-key-file", FLAG_STRING, &o->token_key_file, "",
+         "RSA or ECDSA private key that signs tokens; default: created in --cert-dir"},
+        {NULL, "service-account-key-file", FLAG_LIST, &a->key_files, "",
+         "file with keys or certificates whose tokens are also accepted; may be repeated"},
+        {NULL, "api-audiences", FLAG_CSV, &a->audience_names, "",
+         "a token must be for one of these audiences; default: the issuers"},
+        {NULL, "service-account-max-token-expiration", FLAG_LONG_DURATION_MS, &a->expiration_max_ms,
+         "0s", "longest validity of a token, at least 1h; 0s: no limit"},
+        {NULL, "service-account-extend-token-expiration", FLAG_BOOL, &o->tokens.extends, "false",
+         "make pods' default tokens valid for a year, for programs that never reload them"},
+        {NULL, "service-account-jwks-uri", FLAG_STRING, &o->tokens.jwks_uri, "",
+         "https URL of the keys in the OpenID discovery document; default: on this server"},
+    };
+
+    flag_table_add(table, flags, ARRAY_LEN(flags));
+}
+
+static void add_webhooks(struct flag_table *table, struct arguments *a)
+{
+    struct kube_apiserver_options *o = &a->options;
+    const struct flag flags[] = {
+        {"Users of others", "authentication-config", FLAG_STRING, &o->login.config_file, "",
+         "file with an AuthenticationConfiguration: OpenID issuers, anonymous users; reloaded when "
+         "it changes"},
+        {NULL, "oidc-issuer-url", FLAG_STRING, &o->login.oidc.issuer_url, "",
+         "https URL of an OpenID issuer whose tokens are accepted"},
+        {NULL, "oidc-client-id", FLAG_STRING, &o->login.oidc.client_id, "",
+         "client ID that these tokens have to be issued to"},
+        {NULL, "oidc-username-claim", FLAG_STRING, &o->login.oidc.username_claim, "sub",
+         "claim with the user name"},
+        {NULL, "oidc-username-prefix", FLAG_STRING, &o->login.oidc.username_prefix, "",
+         "prefix of user names; default: the issuer's URL and #, except for the claim email; -: "
+         "none"},
+        {NULL, "oidc-groups-claim", FLAG_STRING, &o->login.oidc.groups_claim, "",
+         "claim with the user's groups"},
+        {NULL, "oidc-groups-prefix", FLAG_STRING, &o->login.oidc.groups_prefix, "",
+         "prefix of groups"},
+        {NULL, "oidc-required-claim", FLAG_LIST, &a->required_claims, "",
+         "claim that tokens must have: key=value; may be repeated"},
+        {NULL, "oidc-signing-algs", FLAG_CSV, &o->login.oidc.signing_algs, "RS256",
+         "accepted signing algorithms, comma-separated"},
+        {NULL, "oidc-ca-file", FLAG_STRING, &o->login.oidc_ca_file, "",
+         "CA of the issuer's certificate; default: the system's"},
+        {NULL, "authentication-token-webhook-config-file", FLAG_STRING, &o->login.webhook_file, "",
+         "kubeconfig of a webhook that is asked about tokens nobody else knows"},
+        {NULL, "authentication-token-webhook-version", FLAG_STRING, &o->login.webhook_version,
+         "v1beta1", "version of the TokenReviews that it gets"},
+        {NULL, "authentication-token-webhook-cache-ttl", FLAG_DURATION_MS, &o->login.webhook_ttl_ms,
+         "2m", "how long to remember its answers"},
+        {"Authorization", "authorization-mode", FLAG_CSV, &o->decisions.flags.modes, "Node,RBAC",
+         "who decides, in this order: Node, RBAC, Webhook, AlwaysAllow, AlwaysDeny"},
+        {NULL, "authorization-config", FLAG_STRING, &o->decisions.config_file, "",
+         "file with an AuthorizationConfiguration instead, for several webhooks; reloaded when it "
+         "changes"},
+        {NULL, "authorization-webhook-config-file", FLAG_STRING, &o->decisions.flags.kubeconfig, "",
+         "kubeconfig of the webhook of --authorization-mode"},
+        {NULL, "authorization-webhook-version", FLAG_STRING, &o->decisions.flags.version, "v1beta1",
+         "version of the SubjectAccessReviews that it gets"},
+        {NULL, "authorization-webhook-cache-authorized-ttl", FLAG_DURATION_MS,
+         &o->decisions.flags.allowed_ttl_ms, "5m", "how long to remember what it allows"},
+        {NULL, "authorization-webhook-cache-unauthorized-ttl", FLAG_DURATION_MS,
+         &o->decisions.flags.denied_ttl_ms, "30s", "how long to remember what it does not allow"},
+    };
+
+    flag_table_add(table, flags, ARRAY_LEN(flags));
+}
+
+static void add_cluster(struct flag_table *table, struct arguments *a)
+{
+    struct kube_apiserver_options *o = &a->options;
+    const struct flag flags[] = {
+        {"Kubelets", "kubelet-client-certificate", FLAG_STRING, &o->kubelet_cert_file, "",
+         "client certificate for kubelets; default: created in --cert-dir"},
+        {NULL, "kubelet-client-key", FLAG_STRING, &o->kubelet_key_file, "",
+         "key of --kubelet-client-certificate"},
+        {NULL, "kubelet-certificate-authority", FLAG_STRING, &o->kubelet_ca_file, "",
+         "CA of the kubelets' serving certificates; default: not verified"},
+        {NULL, "kubelet-preferred-address-types", FLAG_CSV, &o->kubelet_address_types,
+         "InternalIP,ExternalIP,Hostname",
+         "types of node addresses to use, in order of preference"},
+        {"Cluster", "service-cluster-ip-range", FLAG_STRING, &o->service_ips, "10.96.0.0/16",
+         "address range for services"},
+        {NULL, "service-node-port-range", FLAG_STRING, &o->node_ports, "30000-32767",
+         "port range for services of type NodePort"},
+        {NULL, "create-manifests", FLAG_STRING, &o->manifests, "",
+         "directory of manifests; objects that do not exist yet are created at startup"},
+        {NULL, "event-ttl", FLAG_DURATION_MS, &a->event_ttl_ms, "1h", "how long to keep events"},
+        {NULL, "endpoint-reconciler-type", FLAG_STRING, &a->reconciler, "lease",
+         "how the endpoints of the service kubernetes are kept: lease or none"},
+        {NULL, "kubernetes-service-node-port", FLAG_UINT, &a->node_port, "0",
+         "node port of the service kubernetes, when it is created; 0: none"},
+        {"Admission", "enable-admission-plugins", FLAG_CSV, &a->plugins_on, "",
+         "admission plugins to enable besides the default ones"},
+        {NULL, "disable-admission-plugins", FLAG_CSV, &a->plugins_off, "",
+         "default admission plugins to disable"},
+        {NULL, "admission-control-config-file", FLAG_STRING, &a->admission_file, "",
+         "file with an AdmissionConfiguration"},
+        {NULL, "allow-privileged", FLAG_BOOL, &a->admission.allows_privileged, "true",
+         "accept privileged containers"},
+        {NULL, "default-not-ready-toleration-seconds", FLAG_I64, &a->admission.not_ready_s, "300",
+         "how long pods stay on a node that is not ready, unless they say otherwise"},
+        {NULL, "default-unreachable-toleration-seconds", FLAG_I64, &a->admission.unreachable_s,
+         "300", "the same for a node that is unreachable"},
+    };
+
+    flag_table_add(table, flags, ARRAY_LEN(flags));
+}
+
+static void add_audit(struct flag_table *table, struct arguments *a)
+{
+    struct kube_apiserver_options *o = &a->options;
+    const struct flag flags[] = {
+        {"Audit log", "audit-policy-file", FLAG_STRING, &o->audit_policy, "",
+         "file with the Policy that says which requests are recorded"},
+        {NULL, "audit-log-path", FLAG_STRING, &a->audit_path, "",
+         "file to record them in; -: standard output"},
+        {NULL, "audit-log-maxsize", FLAG_UINT, &a->audit_megabytes, "100",
+         "megabytes after which a new file is begun"},
+        {NULL, "audit-log-maxbackup", FLAG_UINT, &a->audit_rotation.n_backups, "0",
+         "how many full files to keep; 0: all"},
+        {NULL, "audit-log-maxage", FLAG_UINT, &a->audit_rotation.age_days, "0",
+         "days to keep full files; 0: for ever"},
+        {NULL, "audit-log-compress", FLAG_BOOL, &a->audit_rotation.compress, "false",
+         "compress full files with gzip"},
+        {NULL, "audit-log-format", FLAG_STRING, &a->audit_format, "json", "json, one event a line"},
+        {"Audit webhook", "audit-webhook-config-file", FLAG_STRING, &o->audit_webhook.kubeconfig,
+         "", "kubeconfig of a webhook that gets the events in batches"},
+        {NULL, "audit-webhook-batch-buffer-size", FLAG_UINT, &o->audit_webhook.buffer_size, "10000",
+         "events that may wait; further ones are dropped"},
+        {NULL, "audit-webhook-batch-max-size", FLAG_UINT, &o->audit_webhook.batch_size, "400",
+         "events in a batch"},
+        {NULL, "audit-webhook-batch-max-wait", FLAG_DURATION_MS, &o->audit_webhook.wait_ms, "30s",
+         "how long to wait for a batch to fill"},
+        {NULL, "audit-webhook-batch-throttle-enable", FLAG_BOOL, &a->audit_throttles, "true",
+         "limit the rate of batches"},
+        {NULL, "audit-webhook-batch-throttle-qps", FLAG_STRING, &a->audit_qps, "10",
+         "batches a second"},
+        {NULL, "audit-webhook-batch-throttle-burst", FLAG_UINT, &o->audit_webhook.burst, "15",
+         "batches that may exceed that rate"},
+        {NULL, "audit-webhook-initial-backoff", FLAG_DURATION_MS, &o->audit_webhook.backoff_ms,
+         "10s", "how long to wait before a failed batch is sent again"},
+    };
+
+    flag_table_add(table, flags, ARRAY_LEN(flags));
+}
+
+void arguments_add_flags(struct flag_table *table, struct arguments *a)
+{
+    const struct flag last[] = {
+        {"Other", "version", FLAG_BOOL, &a->version, "", "print the version and exit"},
+        {NULL, "help", FLAG_BOOL, &a->help, "", "print this text and exit"},
+    };
+
+    add_store(table, a);
+    add_serving(table, a);
+    process_flags_add_tls(table, &a->process);
+    add_users(table, a);
+    add_tokens(table, a);
+    add_webhooks(table, a);
+    add_cluster(table, a);
+    add_audit(table, a);
+    process_flags_add(table, &a->process);
+    arguments_add_unsupported(table);
+    flag_table_add(table, last, ARRAY_LEN(last));
+}

@@ -1,0 +1,13 @@
+/* --runtime-config: which built-in APIs are served. */
+#ifndef APISERVER_RUNTIME_CONFIG_H
+#define APISERVER_RUNTIME_CONFIG_H
+
+#include <stdbool.h>
+
+#include "kvstore/err.h"
+
+/* Sets `hidden`, which has kube_resource_count() items that are false, as `text` says. Warns on
+ * standard error if all alpha or beta APIs are asked for. KVS_E_INVALID, in words in `error`. */
+KVS_MUST_USE int runtime_config_read(const char *text, bool *hidden, struct kvs_error *error);
+
+#endif
