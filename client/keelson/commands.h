@@ -18,6 +18,10 @@ int cmd_merge(const struct cluster *c);
 /* Prints what a shell needs for kubectl, etcdctl and kvctl: eval "$(keelson env)". */
 int cmd_env(struct cluster *c);
 
+/* cmd_envtest.c: prints a folder for KUBEBUILDER_ASSETS with links to the programs in `bin`. `dir`
+ * NULL: in the user's cache. */
+int cmd_envtest(const char *bin, const char *dir);
+
 enum { LOGS_ALL = -1 };
 
 struct logs_wanted {

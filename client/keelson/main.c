@@ -29,6 +29,7 @@ static const char usage[] =
     "                       open a shell in a node that runs containers, or run a command there\n"
     "  keelson image load FILE | build -t NAME FOLDER | list\n"
     "                       container images on the nodes\n"
+    "  keelson envtest      print a folder for KUBEBUILDER_ASSETS, to run envtest suites\n"
     "  keelson version      print the version\n"
     "\n";
 
@@ -260,6 +261,11 @@ static int run_env(struct cluster *c, const struct arguments *a)
     return cmd_env(c);
 }
 
+static int run_envtest(struct cluster *c, const struct arguments *a)
+{
+    return cmd_envtest(c->bin, a->options.dir);
+}
+
 static int run_logs(struct cluster *c, const struct arguments *a)
 {
     const struct logs_wanted wanted = {.words = a->words + 1,
@@ -304,6 +310,7 @@ static const struct command {
     {"start", run_start, -1, 1},          {"status", run_status, 7, 1}, {"stop", run_stop, 0, 1},
     {"delete", run_delete, 1, 1},         {"env", run_env, 1, 1},       {"logs", run_logs, 1, 3},
     {"kubeconfig", run_kubeconfig, 1, 1}, {"ssh", run_ssh, 1, 2},       {"image", run_image, 1, 3},
+    {"envtest", run_envtest, -1, 1},
 };
 
 /* Users do not call it, so that it is not suggested to them. */

@@ -110,7 +110,7 @@ set(CPACK_DEBIAN_LIBKVSTORE-DEV_PACKAGE_DEPENDS "libkvstore0 (= ${PROJECT_VERSIO
 libssl-dev, libxxhash-dev, libyyjson-dev, liblmdb-dev")
 set(CPACK_DEBIAN_KVSTORED_PACKAGE_DEPENDS "adduser")
 set(CPACK_DEBIAN_KVSTORED_PACKAGE_RECOMMENDS "kvctl")
-set(CPACK_DEBIAN_KEELSON_PACKAGE_RECOMMENDS "kubernetes-client")
+set(CPACK_DEBIAN_KEELSON_PACKAGE_RECOMMENDS "kubernetes-client, kvstored")
 set(CPACK_DEBIAN_KEELSON_PACKAGE_SUGGESTS "containerd, runc, containernetworking-plugins")
 set(scripts ${CMAKE_CURRENT_SOURCE_DIR})
 set(CPACK_DEBIAN_KVSTORED_PACKAGE_CONTROL_EXTRA
