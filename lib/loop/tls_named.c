@@ -12,7 +12,7 @@
 struct named_pair {
     struct tls_context *context; /* holds the pair, and reloads it */
     char *text;
-    const char *names; /* in `text`, with commas; NULL: those of the certificate */
+    const char *names; /* in `text`, with commas; NULL: only the certificate's own */
 };
 
 struct tls_named {
@@ -113,19 +113,15 @@ static bool name_is(const char *pattern, size_t len, const char *host)
 
 static enum named_match pair_match(const struct named_pair *p, const char *host)
 {
+    X509 *cert = SSL_CTX_get0_certificate(tls_context_current(p->context));
+    const char *names = p->names == NULL ? "" : p->names;
     enum named_match best = MATCH_NONE;
-    const char *names = p->names;
     struct kvs_view name;
 
-    if (names == NULL) {
-        X509 *cert = SSL_CTX_get0_certificate(tls_context_current(p->context));
-
-        if (X509_check_host(cert, host, 0, X509_CHECK_FLAG_NO_WILDCARDS, NULL) == 1) {
-            return MATCH_CERT;
-        }
-        return X509_check_host(cert, host, 0, X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS, NULL) == 1
-                   ? MATCH_CERT_WILDCARD
-                   : MATCH_NONE;
+    if (X509_check_host(cert, host, 0, X509_CHECK_FLAG_NO_WILDCARDS, NULL) == 1) {
+        best = MATCH_CERT;
+    } else if (X509_check_host(cert, host, 0, X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS, NULL) == 1) {
+        best = MATCH_CERT_WILDCARD;
     }
     while (view_next_item(&names, &name)) {
         const char *pattern = name.data;
@@ -133,7 +129,7 @@ static enum named_match pair_match(const struct named_pair *p, const char *host)
         if (name_is(pattern, name.len, host)) {
             return MATCH_GIVEN;
         }
-        if (name.len > 1 && pattern[0] == '*' &&
+        if (best < MATCH_GIVEN_WILDCARD && name.len > 1 && pattern[0] == '*' &&
             name_is(pattern + 1, name.len - 1, strchr(host, '.'))) {
             best = MATCH_GIVEN_WILDCARD;
         }

@@ -103,7 +103,8 @@ def check_tokens(server):
 
 
 def check_tls(server):
-    for name, stem in (("a.example.com", "a"), ("x.b.example.com", "b"), ("b.example.com", "pki/apiserver"), (None, "pki/apiserver")):
+    for name, stem in (("a.example.com", "a"), ("x.b.example.com", "b"), ("b.example.com", "b"),
+                       ("c.example.com", "pki/apiserver"), (None, "pki/apiserver")):
         with handshake(server, name) as connection:
             expect(connection.getpeercert(True) == ssl.PEM_cert_to_DER_cert(read(f"{server.folder}/{stem}.crt")), name)
     for ciphers, good in (("ECDHE-ECDSA-AES128-GCM-SHA256", True), ("ECDHE-ECDSA-CHACHA20-POLY1305", True),
