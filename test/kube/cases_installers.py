@@ -99,7 +99,8 @@ def check_tokens(server):
     keys = server.call("GET", "/openid/v1/jwks")[1]
     key = next(key for key in (json.loads(keys) if isinstance(keys, str) else keys)["keys"] if key["kid"] == head["kid"])
     point = b"".join(base64.urlsafe_b64decode(key[name] + "==") for name in "xy")
-    expect(key["crv"] == "P-384" and openssl("pkey", "-in", f"{server.folder}/signer.key", "-pubout", "-outform", "DER")[-96:] == point, key)
+    expect(key["crv"] == "P-384" and openssl("pkey", "-in", f"{server.folder}/signer.key", "-pubout", "-outform",
+                                             "DER")[-96:] == point, key)
 
 
 def check_tls(server):
@@ -117,7 +118,8 @@ def check_tls(server):
 
 
 def check_apis(server):
-    for path, code in (("/apis/batch", 404), ("/apis/batch/v1", 404), ("/apis/batch/v1/jobs", 404), ("/apis/apps/v1/daemonsets", 404),
+    for path, code in (("/apis/batch", 404), ("/apis/batch/v1", 404), ("/apis/batch/v1/jobs", 404),
+                       ("/apis/apps/v1/daemonsets", 404),
                        ("/apis/apps/v1/deployments", 200), ("/apis/autoscaling/v1", 404), ("/apis/autoscaling/v2", 200),
                        ("/debug/pprof/", 404)):
         expect(server.call("GET", path)[0] == code, path)
@@ -161,10 +163,12 @@ def case_installer_store_and_logs(server):
     secret = base64.b64encode(b"k" * 32).decode()
     sealing = "--encryption-provider-config=" + write(f"{server.folder}/seal.json", {
         "apiVersion": "apiserver.config.k8s.io/v1", "kind": "EncryptionConfiguration", "resources": [{
-            "resources": ["configmaps"], "providers": [{"aescbc": {"keys": [{"name": "k", "secret": secret}]}}, {"identity": {}}]}]})
+            "resources": ["configmaps"], "providers": [{"aescbc": {"keys": [{"name": "k", "secret": secret}]}},
+                                                       {"identity": {}}]}]})
     store = f"127.0.0.1:{free_ports(1)[0]}"
     server.call("POST", maps, {"metadata": {"name": "before"}})
-    start_with(server, "--etcd-prefix=/a//b/", sealing, f"--store-listen=http://{store}", "--etcd-compaction-interval=50ms", "--v=4",
+    start_with(server, "--etcd-prefix=/a//b/", sealing, f"--store-listen=http://{store}", "--etcd-compaction-interval=50ms",
+               "--v=4",
                "--logging-format=text", "--tls-min-version=VersionTLS13", "--external-hostname=api.example.com", tokens(server),
                "--authorization-mode=AlwaysAllow")
     expect(server.call("GET", f"{maps}/before")[0] == 404, "another prefix")
@@ -219,7 +223,8 @@ def case_installer_audit_webhook_falls_behind(server):
         return 200, {}
 
     with contextlib.closing(HttpsServer(server.folder, "audit", answer)) as hook:
-        policy = {"apiVersion": "audit.k8s.io/v1", "kind": "Policy", "omitStages": ["RequestReceived"], "rules": [{"level": "Metadata"}]}
+        policy = {"apiVersion": "audit.k8s.io/v1", "kind": "Policy", "omitStages": ["RequestReceived"],
+                  "rules": [{"level": "Metadata"}]}
         restart(server, "--audit-policy-file=" + write(f"{server.folder}/policy.json", policy),
                 "--audit-webhook-config-file=" + webhook_config(f"{server.folder}/audit", hook.url, hook.certificate),
                 f"--audit-log-path={server.folder}/audit.log", "--audit-webhook-batch-max-size=1",
@@ -244,13 +249,15 @@ def case_installer_refusals(server):
     for flag, says in (
             ("--tls-min-version=1.3", "invalid --tls-min-version"), ("--tls-cipher-suites=AES", 'cipher suite "AES"'),
             ("--tls-sni-cert-key=a.crt", "invalid --tls-sni-cert-key"), ("--storage-backend=etcd2", "invalid --storage-backend"),
-            ("--runtime-config=resource.k8s.io/v1beta1", "this API is not supported"), ("--runtime-config=api/all=false", "namespaces"),
+            ("--runtime-config=resource.k8s.io/v1beta1", "this API is not supported"),
+            ("--runtime-config=api/all=false", "namespaces"),
             ("--service-account-max-token-expiration=1m", "between 1 hour"), (f"--service-account-key-file={server.log}", "no key"),
             ("--disable-admission-plugins=ValidatingAdmissionWebhook", "cannot be disabled"),
             ("--enable-admission-plugins=EventRateLimit", "needs a configuration"),
             (config("ResourceQuota", {}), "ResourceQuota: a configuration for this plugin is not supported"),
             (config("PodNodeSelector", {"podNodeSelectorConfig": {}}), 'unknown field "podNodeSelectorConfig"')):
-        done = subprocess.run([server.binary, f"--store=embedded:{server.folder}/other", f"--cert-dir={server.pki}", "--secure-port=0",
+        done = subprocess.run([server.binary, f"--store=embedded:{server.folder}/other", f"--cert-dir={server.pki}",
+                               "--secure-port=0",
                                "--bind-address=127.0.0.1", flag], capture_output=True, text=True, check=False, timeout=STEP_S)
         expect(done.returncode in (1, 2) and says in done.stderr and "Sanitizer" not in done.stderr, (flag, done.stderr))
 
@@ -269,7 +276,8 @@ def case_installer_envtest(server):
     with contextlib.ExitStack() as stack, open(server.log, "ab") as log:
         for words in ([f"{assets}/etcd", f"--advertise-client-urls=http://127.0.0.1:{client}", f"--data-dir={server.folder}/etcd",
                        f"--listen-client-urls=http://127.0.0.1:{client}", f"--listen-peer-urls=http://127.0.0.1:{peer}"],
-                      [f"{assets}/kube-apiserver", "--allow-privileged=true", "--authorization-mode=RBAC", "--bind-address=127.0.0.1",
+                      [f"{assets}/kube-apiserver", "--allow-privileged=true", "--authorization-mode=RBAC",
+                       "--bind-address=127.0.0.1",
                        f"--cert-dir={certs}", f"--client-ca-file={server.pki}/ca.crt", "--disable-admission-plugins=ServiceAccount",
                        f"--etcd-servers=http://127.0.0.1:{client}", f"--secure-port={port}",
                        f"--service-account-issuer=https://127.0.0.1:{port}/", f"--service-account-key-file={certs}/sa-signer.crt",

@@ -38,10 +38,12 @@ def tolerations(spec):
 
 
 def check_pods(server):
-    for name, annotations in (("own", {"node-selector": "zone=a, disk=ssd", "defaultTolerations": '[{"key":"own","operator":"Exists"}]'}),
+    for name, annotations in (("own", {"node-selector": "zone=a, disk=ssd",
+                                       "defaultTolerations": '[{"key":"own","operator":"Exists"}]'}),
                               ("strict", {"tolerationsWhitelist": '[{"operator":"Exists","effect":"NoExecute"}]',
                                           "defaultTolerations": "", "node-selector": ""})):
-        server.call("POST", NAMESPACES, {"metadata": {"name": name, "annotations": {ANNOTATION + k: v for k, v in annotations.items()}}})
+        server.call("POST", NAMESPACES, {"metadata": {"name": name,
+                                                      "annotations": {ANNOTATION + k: v for k, v in annotations.items()}}})
     usual = [("not-ready", 20), ("unreachable", 40)]
     spec = admitted(server, pod(initContainers=[{"name": "i", "image": "i:2", "imagePullPolicy": "Never"}]))
     expect({c["imagePullPolicy"] for c in spec["containers"] + spec["initContainers"]} == {"Always"}, spec)
@@ -63,7 +65,8 @@ def check_pods(server):
             ("default", pod({"image": "bad"}), 403, "image policy webhook backend denied one or more images: not signed")):
         refused(server.call("POST", f"{NAMESPACES}/{namespace}/pods", body), code, ending)
     template = {"spec": pod({"securityContext": {"privileged": True}}, restartPolicy="Never")["spec"]}
-    refused(server.call("POST", "/apis/batch/v1/namespaces/default/jobs", {"metadata": {"name": "j"}, "spec": {"template": template}}),
+    refused(server.call("POST", "/apis/batch/v1/namespaces/default/jobs",
+                        {"metadata": {"name": "j"}, "spec": {"template": template}}),
             422, "spec.template.spec.containers[0].securityContext.privileged: Forbidden: disallowed by cluster policy")
 
 
@@ -75,7 +78,8 @@ def check_images(server, backend):
                                         "annotations": {"a.image-policy.k8s.io/ticket": "7"}}, backend.seen[-1])
     refused(server.call("PATCH", f"{CORE}/pods/p", [{"op": "replace", "path": "/spec/containers/0/image", "value": "bad"}],
                         "application/json-patch+json"), 403, "not signed")
-    refused(server.call("PATCH", f"{CORE}/pods/p/ephemeralcontainers", {"spec": {"ephemeralContainers": [{"name": "e", "image": "bad"}]}},
+    refused(server.call("PATCH", f"{CORE}/pods/p/ephemeralcontainers",
+                        {"spec": {"ephemeralContainers": [{"name": "e", "image": "bad"}]}},
                         MERGE), 403, "not signed")
     backend.code = 400
     expect(server.call("POST", f"{CORE}/pods?dryRun=All", pod({"image": "new"}))[0] == 403, "a backend that fails")
@@ -124,7 +128,8 @@ def check_webhook_paths(server):
         server.call("POST", "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations", {
             "metadata": {"name": "a"}, "webhooks": [{
                 "name": f"n{i}.example.com", "admissionReviewVersions": ["v1"], "sideEffects": "None",
-                "rules": [{"apiGroups": [""], "apiVersions": ["v1"], "operations": ["CREATE"], "resources": ["pods", "namespaces"]}],
+                "rules": [{"apiGroups": [""], "apiVersions": ["v1"], "operations": ["CREATE"],
+                           "resources": ["pods", "namespaces"]}],
                 "clientConfig": {"caBundle": bundle, "url": hook.url + path}} for i, path in enumerate(("//a", "/b/./x/..//c/"))]})
         wait_until(lambda: admitted(server, pod({"image": f"i:{len(paths)}"}), "own") and paths, STEP_S, "the webhooks")
         expect(sorted(paths) == ["/a", "/b/c"], paths)
@@ -166,8 +171,10 @@ def case_upstream_optional_plugins(server):
 
 def case_plugins_spare_earlier_objects(server):
     server.call("POST", f"{CORE}/pods", pod({"securityContext": {"privileged": True}}))
-    server.call("POST", f"{CORE}/services", {"metadata": {"name": "s"}, "spec": {"ports": [{"port": 1}], "externalIPs": ["192.0.2.1"]}})
-    restart(server, "--allow-privileged=false", "--enable-admission-plugins=AlwaysPullImages,DenyServiceExternalIPs,NamespaceExists",
+    server.call("POST", f"{CORE}/services", {"metadata": {"name": "s"},
+                                             "spec": {"ports": [{"port": 1}], "externalIPs": ["192.0.2.1"]}})
+    restart(server, "--allow-privileged=false",
+            "--enable-admission-plugins=AlwaysPullImages,DenyServiceExternalIPs,NamespaceExists",
             "--disable-admission-plugins=NamespaceLifecycle")
     for path in ("pods/p", "services/s"):
         expect(server.call("PATCH", f"{CORE}/{path}", {"metadata": {"labels": {"a": "b"}}}, MERGE)[0] == 200, path)
