@@ -5,6 +5,7 @@
 
 #include "base/attr.h"
 #include "kube/admission/admission_int.h"
+#include "kube/admission/config.h"
 #include "kube/admission/pod_security_int.h"
 #include "kube/meta/object_meta.h"
 
@@ -17,7 +18,7 @@ static const struct kube_pod_security *settings_of(const struct kube_admission *
 {
     static const struct kube_pod_security none;
 
-    return a->pod_security != NULL ? a->pod_security : &none;
+    return a->config != NULL ? &a->config->pod_security : &none;
 }
 
 static bool names_have(struct security_names names, struct kvs_view name)

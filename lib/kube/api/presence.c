@@ -146,8 +146,13 @@ static void service_write(struct kube_presence *p)
                    "{\"metadata\":{\"name\":\"kubernetes\",\"labels\":{\"component\":"
                    "\"apiserver\",\"provider\":\"kubernetes\"}},\"spec\":{\"clusterIP\":\"");
     ip_print(p->options.ranges->of[KUBE_ADDRESS_IP].first, &p->body);
-    buf_printf(&p->body, "\",\"ports\":[{\"name\":\"https\",\"port\":443,\"targetPort\":%u}]}}",
+    buf_printf(&p->body, "\",\"ports\":[{\"name\":\"https\",\"port\":443,\"targetPort\":%u",
                p->options.port);
+    if (p->options.node_port != 0) {
+        buf_printf(&p->body, ",\"nodePort\":%u}],\"type\":\"NodePort\"}}", p->options.node_port);
+    } else {
+        buf_append_str(&p->body, "}]}}");
+    }
 }
 
 /* The servers on the port of the one at `from`: they stand together. Returns where the next begin.
@@ -278,7 +283,7 @@ static int presence_write(struct kube_presence *p, const struct kube_resource *r
 /* Writes the next object that is not what it should be; at the end the round is over. */
 static void presence_next_object(struct kube_presence *p)
 {
-    size_t n = p->n_servers == 0 ? 1 : ARRAY_LEN(objects);
+    size_t n = p->n_servers == 0 || p->options.no_endpoints ? 1 : ARRAY_LEN(objects);
 
     for (; p->at < n && !p->closing; p->at++) {
         const struct kube_resource *r = kube_resource_find(
@@ -439,7 +444,7 @@ int kube_presence_open(const struct kube_presence_options *options,
     arena_init(&p->arena, 0);
     buf_init(&p->key);
     buf_init(&p->value);
-    kube_direct_announce(options->strict_setting, options->plugins_off, &p->value);
+    kube_direct_announce(options->strict_setting, options->plugins, &p->value);
     buf_init(&p->body);
     buf_printf(&p->key, "%s%s%s:%u", kube_registry_prefix(options->registry), leases,
                options->address == NULL ? "" : options->address, options->port);

@@ -12,12 +12,17 @@
 
 enum { TEXT_MAX = 1024 };
 
-void kube_direct_announce(const char *setting, const char *plugins_off, struct buf *to)
+void kube_direct_announce(const char *setting, unsigned plugins, struct buf *to)
 {
     if (setting != NULL) {
         buf_printf(to, REFUSED "%s", setting);
-    } else {
-        buf_printf(to, ALLOWED "%s", plugins_off != NULL ? plugins_off : "");
+        return;
+    }
+    buf_append_str(to, ALLOWED);
+    for (unsigned i = 0; i < KUBE_PLUGIN_COUNT; i++) {
+        if ((KUBE_PLUGINS_DEFAULT & ~plugins & 1u << i) != 0) {
+            buf_printf(to, "%s,", kube_plugin_name(i));
+        }
     }
 }
 
@@ -42,7 +47,7 @@ static void server_read(struct kvs_view value, unsigned *ret_plugins, struct buf
     struct kvs_error ignored = {0};
     char text[TEXT_MAX];
 
-    *ret_plugins = KUBE_PLUGINS_ALL;
+    *ret_plugins = KUBE_PLUGINS_DEFAULT;
     if (text_after(value, REFUSED, text)) {
         buf_printf(to_reason, "an API server runs with %s", text);
     } else if (!text_after(value, ALLOWED, text) ||
@@ -151,7 +156,7 @@ bool kube_direct_allows(struct kube_registry *r,
                         const struct kube_resource *resource,
                         struct kube_status *ret_status)
 {
-    unsigned plugins = KUBE_PLUGINS_ALL;
+    unsigned plugins = KUBE_PLUGINS_DEFAULT;
     struct buf reason;
     bool allows;
 
@@ -160,7 +165,9 @@ bool kube_direct_allows(struct kube_registry *r,
     hooks_read(r, resource->plural, &reason);
     allows = reason.len == 0 && !reason.failed;
     if (allows) {
-        r->plugins_off = KUBE_PLUGINS_ALL & ~plugins;
+        kube_admission_config_init(&r->direct);
+        r->direct.plugins = plugins;
+        r->admission = &r->direct;
     } else {
         buf_append_str(&reason, "; add --kubeconfig, so that writes go through an API server");
         kube_status_unavailable(ret_status, buf_view(&reason));

@@ -10,9 +10,8 @@
 #define KUBE_SERVERS_PREFIX "masterleases/"
 
 /* Appends the value for an API server's key. `setting` is a flag of that server which direct writes
- * cannot honour, or NULL. `plugins_off` are its disabled admission plugins, with commas, or NULL.
- */
-void kube_direct_announce(const char *setting, const char *plugins_off, struct buf *to);
+ * cannot honour, or NULL. `plugins` are the bits of its enabled admission plugins. */
+void kube_direct_announce(const char *setting, unsigned plugins, struct buf *to);
 
 /* Whether `resource` may be written now; `servers` is a current list of the API servers' keys. If
  * so, the registry takes over their disabled plugins. Otherwise `ret_status` says why not. */

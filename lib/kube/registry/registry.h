@@ -42,10 +42,10 @@ struct kube_registry_options {
      * those whose objects are encrypted (struct kube_feed_delegate). */
     int (*fill_encrypted)(void *ctx, struct kube_cache *cache);
     void *fill_ctx;
-    unsigned event_ttl_s;                         /* how long events are kept; 0: an hour */
-    const struct kube_address_ranges *ranges;     /* of services; NULL: the defaults. Copied. */
-    unsigned plugins_off;                         /* bits of admission's (enum kube_plugin) */
-    const struct kube_pod_security *pod_security; /* NULL: no defaults, no exemptions */
+    unsigned event_ttl_s;                          /* how long events are kept; 0: an hour */
+    const struct kube_address_ranges *ranges;      /* of services; NULL: the defaults. Copied. */
+    const struct kube_admission_config *admission; /* NULL: the default plugins */
+    const bool *not_served; /* as kube_catalog_hide takes it; NULL: all are served */
 };
 
 /* Borrows what the options point to until it is closed. KVS_E_NOMEM. */

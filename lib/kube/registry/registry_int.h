@@ -3,6 +3,7 @@
 #define KUBE_REGISTRY_INT_H
 
 #include "base/rand.h"
+#include "kube/admission/config.h"
 #include "kube/codec/decode.h"
 #include "kube/cache/definitions.h"
 #include "kube/kinds/rules.h"
@@ -39,8 +40,8 @@ struct kube_registry {
     struct kube_cache *namespaces;
     struct kube_cache *budgets; /* for the disruption of pods */
     struct kube_address_ranges ranges;
-    unsigned plugins_off;
-    const struct kube_pod_security *pod_security;
+    const struct kube_admission_config *admission; /* NULL: the defaults */
+    struct kube_admission_config direct; /* what `admission` is for direct writes (direct.h) */
     struct registry_expiry expiry;
     struct registry_custom custom;
     struct kube_converter *converter; /* conversion.h; NULL: nobody asks webhooks */
