@@ -232,7 +232,7 @@ static void connect_add_path(struct stream_connect *c, const char *path)
     struct sockaddr_un *at = (struct sockaddr_un *)&c->addrs[c->n_addrs++];
 
     at->sun_family = AF_UNIX;
-    (void)snprintf(at->sun_path, sizeof at->sun_path, "%s", path);
+    (void)snprintf(at->sun_path, sizeof at->sun_path, "%.*s", (int)sizeof at->sun_path - 1, path);
 }
 
 /* Addresses that need no lookup; "localhost" is one so that it costs no worker thread. */

@@ -18,7 +18,7 @@ static const char *suite_find(const char *name)
     if (strcmp(found, missing) == 0 && strlen(name) < SUITE_NAME_MAX - 8) {
         char whole[SUITE_NAME_MAX]; /* two of Go's names leave out the hash */
 
-        (void)snprintf(whole, sizeof whole, "%s_SHA256", name);
+        (void)snprintf(whole, sizeof whole, "%.*s_SHA256", SUITE_NAME_MAX - 8, name);
         found = strstr(name, "CHACHA20_POLY1305") != NULL ? OPENSSL_cipher_name(whole) : missing;
     }
     return strcmp(found, missing) == 0 ? NULL : found;
