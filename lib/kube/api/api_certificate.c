@@ -43,9 +43,8 @@ static void certificate_print_bytes(struct buf *to, struct kvs_view bytes)
     buf_append_str(to, "}");
 }
 
-static int certificate_read_pem(struct certificate *c, struct arena *arena)
+static int certificate_read_pem(struct certificate *c, struct kvs_view text, struct arena *arena)
 {
-    struct kvs_view text = kube_json_get_str(c->spec, "request");
     uint8_t *bytes = arena_alloc(arena, text.len / 4 * 3 + 3);
     size_t bad_at;
     size_t len;
@@ -310,6 +309,29 @@ static bool status_differs(yyjson_mut_val *a, yyjson_mut_val *b, const char *mem
     return x == NULL || y == NULL ? x != y : !kube_json_equal(x, y);
 }
 
+static int certificate_check_issued(struct kube_request *q)
+{
+    struct kube_path status = kube_path_root("status");
+    struct kube_path path = kube_path_child(&status, "certificate");
+    struct kvs_error error = {0};
+    struct certificate issued = {0};
+    int err = certificate_read_pem(
+        &issued, kube_json_get_str(kube_json_get(q->object, "status"), "certificate"), q->arena);
+
+    if (err == 0 && issued.pem.len > 0) {
+        err = kube_pki_check_certificates(issued.pem, &error);
+    }
+    if (err == KVS_E_INVALID) {
+        kube_errors_init(&issued.errors);
+        kube_errors_invalid(&issued.errors, &path, kube_bad_string(view_str("<certificate data>")),
+                            error.msg);
+        kube_status_invalid(&q->status, q->route->resource, kube_meta_name(q->object),
+                            &issued.errors);
+        kube_errors_fini(&issued.errors);
+    }
+    return err;
+}
+
 static int certificate_check_update(struct api_call *c, struct kube_request *q, yyjson_mut_val *old)
 {
     if (c->route.sub == KUBE_SUB_APPROVAL) {
@@ -317,7 +339,9 @@ static int certificate_check_update(struct api_call *c, struct kube_request *q, 
     }
     if (c->route.sub == KUBE_SUB_STATUS && (status_differs(q->object, old, "certificate") ||
                                             status_differs(q->object, old, "conditions"))) {
-        return certificate_check_decision(c, q, old, "sign");
+        int err = status_differs(q->object, old, "certificate") ? certificate_check_issued(q) : 0;
+
+        return err != 0 ? err : certificate_check_decision(c, q, old, "sign");
     }
     return 0;
 }
@@ -393,7 +417,7 @@ int api_certificate_check(struct api_call *c, struct kube_request *q, yyjson_mut
     if (old != NULL) {
         return certificate_check_update(c, q, old);
     }
-    err = certificate_read_pem(&request, q->arena);
+    err = certificate_read_pem(&request, kube_json_get_str(request.spec, "request"), q->arena);
     if (err != 0) {
         return err;
     }

@@ -1,9 +1,12 @@
 /* CAs that several programs trust, as one text. */
 #include <openssl/bio.h>
+#include <openssl/err.h>
 #include <openssl/pem.h>
+#include <string.h>
 #include <time.h>
 
-#include "kube/pki/pki.h"
+#include "kube/pki/pki_int.h"
+#include "kube/pki/signing.h"
 
 enum { EXPIRED_S = 300 }; /* so long after its end a certificate is left out: clocks differ */
 
@@ -64,4 +67,46 @@ int kube_pki_join(struct kvs_view a, struct kvs_view b, struct buf *to)
 
     sk_X509_pop_free(certs, X509_free);
     return ok ? 0 : KVS_E_NOMEM;
+}
+
+static int block_check(const char *type,
+                       const char *header,
+                       const unsigned char *der,
+                       long len,
+                       struct kvs_error *error)
+{
+    X509 *cert;
+
+    if (strcmp(type, PEM_STRING_X509) != 0) {
+        return pki_error(error, KVS_E_INVALID, "only CERTIFICATE PEM blocks are allowed");
+    }
+    if (header[0] != '\0') {
+        return pki_error(error, KVS_E_INVALID, "no PEM block headers are permitted");
+    }
+    cert = d2i_X509(NULL, &der, len);
+    X509_free(cert);
+    return cert != NULL ? 0 : pki_error(error, KVS_E_INVALID, "x509: malformed certificate");
+}
+
+int kube_pki_check_certificates(struct kvs_view pem, struct kvs_error *error)
+{
+    BIO *bio = pki_open_text(pem);
+    unsigned char *der;
+    char *header;
+    char *type;
+    long len;
+    size_t n = 0;
+    int err = bio == NULL ? KVS_E_NOMEM : 0;
+
+    for (; err == 0 && PEM_read_bio(bio, &type, &header, &der, &len) == 1; n++) {
+        err = block_check(type, header, der, len, error);
+        OPENSSL_free(type);
+        OPENSSL_free(header);
+        OPENSSL_free(der);
+    }
+    BIO_free(bio);
+    ERR_clear_error();
+    return err != 0 || n > 0
+               ? err
+               : pki_error(error, KVS_E_INVALID, "must contain at least one CERTIFICATE PEM block");
 }

@@ -34,6 +34,8 @@ KVS_MUST_USE int kube_pki_node_request(const struct kube_pki_request *request, s
 /* Whether `pem` is a request, signed with its own key. KVS_E_INVALID: why it is none, in words in
  * `error`, as Kubernetes says it. */
 KVS_MUST_USE int kube_pki_check_request(struct kvs_view pem, struct kvs_error *error);
+/* Whether `pem` has one or more certificates and no other PEM blocks. Errors likewise. */
+KVS_MUST_USE int kube_pki_check_certificates(struct kvs_view pem, struct kvs_error *error);
 /* Whether a request (a right one) may be made to the signer kubernetes.io/kube-apiserver-client:
  * administrators do not come from there. Errors likewise. */
 KVS_MUST_USE int kube_pki_check_client(struct kvs_view pem, struct kvs_error *error);
