@@ -259,6 +259,10 @@ static bool job_say_end(struct job *j, bool is_over)
     if (!is_over) {
         return false;
     }
+    /* A suspended job can finish without having started; the API server wants a start time. */
+    if (!kube_json_is_set(kube_json_get(j->status, "startTime"))) {
+        edit_time(&j->s->edit, j->status, "startTime", sync_now_s(j->s));
+    }
     end.type = is_good ? "Complete" : "Failed";
     condition_set(j->s, j->status, &end);
     if (is_good) {
