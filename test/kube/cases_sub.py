@@ -270,7 +270,9 @@ def case_approval(server):
     code, body = server.call("PUT", f"{path}/a/approval", made)
     expect(code == 200 and "certificate" not in body["status"] and body["status"]["conditions"][0]["lastUpdateTime"], body)
     expect((body["metadata"]["labels"], body["metadata"]["annotations"]) == ({"team": "a"}, {"seen-by": "bob"}), body)
-    code, same = server.call("PUT", f"{path}/a/status", dict(body, status={"certificate": "eA=="}))
+    refused(server.call("PUT", f"{path}/a/status", dict(body, status={})), 422, "Invalid",
+            'updates may not remove a condition of type "Approved"')
+    code, same = server.call("PUT", f"{path}/a/status", body)
     expect(code == 200 and same["status"]["conditions"][0]["type"] == "Approved", same)
     same["status"]["conditions"].append({"type": "Denied", "status": "True"})
     refused(server.call("PUT", f"{path}/a/approval", same), 422, "Invalid",

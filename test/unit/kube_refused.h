@@ -61,14 +61,17 @@ object_of(const struct kube_change *change, const char *quoted, bool create)
 /* False: it is said what was expected. */
 static inline bool check(const struct sample *s)
 {
+    struct kube_gates gates = {0};
     struct kube_change change = {.resource = resource_of(s->resource),
-                                 .doc = kube_json_new(kube_json_heap())};
+                                 .doc = kube_json_new(kube_json_heap()),
+                                 .gates = &gates};
     struct kube_errors errors;
     struct buf got;
     yyjson_mut_val *object;
     bool right;
 
     assert_non_null(change.doc);
+    assert_int_equal(kube_gates_parse("ImageVolume=true", &gates, &(struct kvs_error){0}), 0);
     object = object_of(&change, s->object, s->old == NULL);
     kube_errors_init(&errors);
     buf_init(&got);

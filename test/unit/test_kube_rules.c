@@ -120,8 +120,6 @@ static void test_create_refused(void **state)
         unsigned code;
         const char *text;
     } cases[] = {
-        {"{'metadata':{'name':'a','resourceVersion':'1'}}", 400,
-         "resourceVersion should not be set"},
         {"{'metadata':{'name':'a','namespace':'other'}}", 400, "does not match the namespace"},
         {"{'metadata':{}}", 422, "metadata.name: Required value: name or generateName is required"},
         {"{'metadata':{'name':'A'}}", 422, "RFC 1123 subdomain"},

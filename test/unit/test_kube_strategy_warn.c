@@ -195,12 +195,11 @@ static const struct sample workloads[] = {
     {"v1/podtemplates", OBJECT("1", TWICE), NULL, HIDES("")},
     {"apps/v1/statefulsets",
      OBJECT("1",
-            "'spec':{" TWICE ",'revisionHistoryLimit':-1,'volumeClaimTemplates':[{'spec':{"
+            "'spec':{" TWICE ",'volumeClaimTemplates':[{'spec':{"
             "'resources':{'requests':{'storage':'1m'}}}}]}"),
      NULL,
      HIDES("spec.") "|spec.volumeClaimTemplates[0].resources.requests[storage]: fractional byte "
-                    "value \"1m\" is invalid, must be an integer|spec.revisionHistoryLimit: a "
-                    "negative value retains all historical revisions; a value >= 0 is recommended"},
+                    "value \"1m\" is invalid, must be an integer"},
     {"batch/v1/jobs",
      OBJECT("1",
             "'spec':{'completionMode':'Indexed','completions':100001,'parallelism':10001," TWICE

@@ -115,6 +115,11 @@ static int default_message(yyjson_mut_doc *doc,
         const struct kube_field *f = kube_field_flat(m, pos);
         yyjson_mut_val *before = values[pos];
 
+        /* Kubernetes stores protobuf, where an empty list is no list. */
+        if (yyjson_mut_is_arr(before) && f->shape == KUBE_SHAPE_LIST &&
+            yyjson_mut_arr_size(before) == 0) {
+            (void)yyjson_mut_set_null(before);
+        }
         err = set_default(doc, f, &values[pos]);
         changed = changed || values[pos] != before;
         if (err == 0 && values[pos] != NULL) {

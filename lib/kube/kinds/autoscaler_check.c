@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "kube/kinds/pod_int.h"
 #include "kube/kinds/texts.h"
 
 /* --- what is measured ------------------------------------------------------------------------- */
@@ -134,7 +135,13 @@ static void check_resource_metric(const struct check *source)
 
 static void check_container_metric(const struct check *source)
 {
+    struct kvs_view name = kube_json_get_str(source->object, "name");
+    struct kube_path path = kube_path_child(source->path, "name");
+
     need_resource_name(source);
+    if (name.len > 0) {
+        pod_check_resource_name(source->errors, &path, name);
+    }
     check_filled(source, "container", "must specify a container", kube_name_dns1123_label);
     check_resource_target(source);
 }
@@ -289,6 +296,24 @@ static void check_cpu_target(const struct check *spec)
     }
 }
 
+/* Without pods only metrics of other objects can say when to scale up again. */
+static void check_scale_to_zero(const struct check *spec)
+{
+    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(kube_json_get(spec->object, "metrics"));
+    bool can_wake = kube_json_get_int(spec->object, "minReplicas", 1) != 0;
+    yyjson_mut_val *metric;
+
+    while ((metric = yyjson_mut_arr_iter_next(&it)) != NULL) {
+        can_wake = can_wake || kube_json_is(metric, "type", "Object") ||
+                   kube_json_is(metric, "type", "External");
+    }
+    if (!can_wake) {
+        check_forbid(spec, "metrics",
+                     "must specify at least one Object or External metric to support scaling to "
+                     "zero replicas");
+    }
+}
+
 void autoscaler_validate(const struct kube_change *change,
                          yyjson_mut_val *object,
                          struct kube_errors *errors)
@@ -302,6 +327,7 @@ void autoscaler_validate(const struct kube_change *change,
     check_counts(&spec);
     check_enter(&spec, "scaleTargetRef", &part_path, &part);
     check_reference(&part, "", "");
+    check_scale_to_zero(&spec);
     if (strcmp(change->resource->version, "v1") == 0) {
         check_cpu_target(&spec);
         return;

@@ -237,6 +237,53 @@ static void read_indexes(struct indexes *x, struct kvs_view text)
     }
 }
 
+void job_check_indexes(const struct check *c, const char *name, int64_t completions)
+{
+    struct indexes x = {.completions = completions, .last = -1};
+    struct kvs_view text = pod_text(c->object, name);
+
+    read_indexes(&x, text);
+    if (x.why[0] != '\0') {
+        pod_say(c, name, kube_bad_string(text), "error parsing %s: %s", name, x.why);
+    }
+}
+
+/* Takes the next valid interval from `text`; false at its end. */
+static bool next_interval(struct kvs_view *text, int64_t completions, int64_t ret_bounds[2])
+{
+    while (text->len > 0) {
+        const char *at = text->data;
+        const char *comma = memchr(at, ',', text->len);
+        size_t len = comma == NULL ? text->len : (size_t)(comma - at);
+        size_t taken = comma == NULL ? len : len + 1;
+        struct indexes x = {.completions = completions, .last = -1};
+
+        read_interval(&x, view_make(at, len));
+        *text = view_make(at + taken, text->len - taken);
+        if (x.total > 0) {
+            ret_bounds[0] = x.last - x.total + 1;
+            ret_bounds[1] = x.last;
+            return true;
+        }
+    }
+    return false;
+}
+
+int64_t job_shared_index(struct kvs_view a, struct kvs_view b, int64_t completions)
+{
+    int64_t x[2];
+    int64_t y[2];
+    bool more = next_interval(&a, completions, x) && next_interval(&b, completions, y);
+
+    while (more) {
+        if (x[0] <= y[1] && y[0] <= x[1]) {
+            return x[0] > y[0] ? x[0] : y[0];
+        }
+        more = x[0] <= y[0] ? next_interval(&a, completions, x) : next_interval(&b, completions, y);
+    }
+    return -1;
+}
+
 static void check_count(const struct check *rule, const struct indexes *x, bool has_indexes)
 {
     yyjson_mut_val *value = kube_json_get(rule->object, "succeededCount");

@@ -1,8 +1,11 @@
 /* Requests to sign certificates: what was asked for stays, approval has a subresource of its own,
  * and conditions that decide a request are never taken back. */
+#include <stdio.h>
+
 #include "kube/kinds/check.h"
 
 static const char *const decisions[] = {"Approved", "Denied", "Failed"};
+enum { N_APPROVALS = 2 }; /* the decisions that only /approval may make */
 
 static yyjson_mut_val *conditions_of(yyjson_mut_val *object)
 {
@@ -39,27 +42,18 @@ static void condition_stamp(struct kube_edit *e, yyjson_mut_val *item, yyjson_mu
     }
 }
 
-/* The status is the signer's, but for decisions: those are as they were. */
+/* The status is the signer's, but it cannot edit a decision. Adding or removing one is invalid. */
 static void keep_decisions(struct kube_edit *e, yyjson_mut_val *object, yyjson_mut_val *old)
 {
-    enum { N_KEPT = 2 }; /* the signer itself says Failed */
-    yyjson_mut_val *list = conditions_of(object);
+    static const char *const members[] = {"status", "reason", "message", "lastUpdateTime",
+                                          "lastTransitionTime"};
 
-    for (size_t i = 0; i < N_KEPT; i++) {
+    for (size_t i = 0; i < N_APPROVALS; i++) {
         yyjson_mut_val *before = certificate_condition(conditions_of(old), view_str(decisions[i]));
-        yyjson_mut_val *now = certificate_condition(list, view_str(decisions[i]));
-        yyjson_mut_val *copy;
+        yyjson_mut_val *now = certificate_condition(conditions_of(object), view_str(decisions[i]));
 
-        if (before == NULL || now != NULL) {
-            continue;
-        }
-        if (list == NULL) {
-            list = yyjson_mut_arr(e->doc);
-            edit_put(e, edit_object(e, object, "status"), "conditions", list);
-        }
-        copy = kube_json_copy(e->doc, before);
-        if (copy == NULL || !yyjson_mut_arr_append(list, copy)) {
-            e->failed = true;
+        for (size_t m = 0; before != NULL && now != NULL && m < ARRAY_LEN(members); m++) {
+            edit_copy(e, now, members[m], kube_json_get(before, members[m]));
         }
     }
 }
@@ -103,13 +97,18 @@ static void check_condition(const struct check *item, void *ctx)
     } else {
         check_required_one_of(item, "status", any, ARRAY_LEN(any));
     }
+    if (decides) {
+        size_t which = view_equal_str(type, decisions[0]) ? 0 : 1;
+
+        decided[which] = true;
+        if (decided[1 - which]) {
+            check_say(item, "type", kube_bad_string(type),
+                      "Approved and Denied conditions are mutually exclusive");
+        }
+    }
     if (check_seen(item, "type")) {
         kube_errors_duplicate(item->errors, &path, kube_bad_string(type));
-    } else if (decides && *decided) {
-        check_say(item, "type", kube_bad_string(type),
-                  "Approved and Denied conditions are mutually exclusive");
     }
-    *decided = *decided || decides;
 }
 
 void certificate_validate(const struct kube_change *change,
@@ -121,9 +120,9 @@ void certificate_validate(const struct kube_change *change,
                            .errors = errors,
                            .path = &path,
                            .object = kube_json_get(object, "status")};
-    bool decided = false;
+    bool decided[N_APPROVALS] = {false};
 
-    check_each(&status, "conditions", check_condition, &decided);
+    check_each(&status, "conditions", check_condition, decided);
 }
 
 void certificate_validate_update(const struct kube_change *change,
@@ -133,22 +132,22 @@ void certificate_validate_update(const struct kube_change *change,
 {
     struct kube_path path = kube_path_root("status");
     struct check status = {.change = change, .errors = errors, .path = &path};
+    struct kvs_view issued = kube_json_get_str(kube_json_get(old, "status"), "certificate");
+    char why[64];
 
     for (size_t i = 0; i < ARRAY_LEN(decisions); i++) {
-        struct buf text;
+        bool had = certificate_condition(conditions_of(old), view_str(decisions[i])) != NULL;
+        bool has = certificate_condition(conditions_of(object), view_str(decisions[i])) != NULL;
+        bool may_add = i >= N_APPROVALS || change->sub == KUBE_SUB_APPROVAL;
 
-        if (certificate_condition(conditions_of(old), view_str(decisions[i])) == NULL ||
-            certificate_condition(conditions_of(object), view_str(decisions[i])) != NULL) {
-            continue;
+        if (had ? !has : has && !may_add) {
+            (void)snprintf(why, sizeof why, "updates may not %s a condition of type \"%s\"",
+                           had ? "remove" : "add", decisions[i]);
+            check_forbid(&status, "conditions", why);
         }
-        buf_init(&text);
-        buf_printf(&text, "updates may not remove a condition of type \"%s\"", decisions[i]);
-        buf_append_u8(&text, 0);
-        if (text.failed) {
-            errors->failed = true;
-        } else {
-            check_forbid(&status, "conditions", (const char *)text.data);
-        }
-        buf_fini(&text);
+    }
+    if (issued.len > 0 &&
+        !view_equal(issued, kube_json_get_str(kube_json_get(object, "status"), "certificate"))) {
+        check_forbid(&status, "certificate", "updates may not modify existing certificate content");
     }
 }

@@ -429,20 +429,22 @@ static bool is_counted(struct kvs_view resource)
     return check_is_extended(resource);
 }
 
-static void check_quantity(const struct check *map, struct kvs_view name, struct kvs_view text)
+void check_quantity(struct kube_errors *errors,
+                    const struct kube_path *path,
+                    struct kvs_view name,
+                    struct kvs_view text)
 {
     enum { MILLI = 1000 };
-    struct kube_path path = kube_path_key(map->path, name);
     struct kube_quantity q;
 
     if (kube_quantity_parse(text, &q, NULL) != 0) {
         return; /* Decoding has refused it. */
     }
     if (q.nano < 0) {
-        kube_errors_invalid(map->errors, &path, kube_bad_string(text), CHECK_NOT_NEGATIVE);
+        kube_errors_invalid(errors, path, kube_bad_string(text), CHECK_NOT_NEGATIVE);
     }
     if (is_counted(name) && kube_quantity_milli(&q) % MILLI != 0) {
-        kube_errors_invalid(map->errors, &path, kube_bad_string(text), "must be an integer");
+        kube_errors_invalid(errors, path, kube_bad_string(text), "must be an integer");
     }
 }
 
@@ -458,9 +460,12 @@ void check_quantities(const struct check *c,
     check_enter(c, name, &path, &map);
     it = yyjson_mut_obj_iter_with(map.object);
     while ((key = yyjson_mut_obj_iter_next(&it)) != NULL) {
+        struct kube_path at = kube_path_key(&path, kube_json_str(key));
+
         if (names != NULL) {
             names(&map, kube_json_str(key));
         }
-        check_quantity(&map, kube_json_str(key), kube_json_str(yyjson_mut_obj_iter_get_val(key)));
+        check_quantity(c->errors, &at, kube_json_str(key),
+                       kube_json_str(yyjson_mut_obj_iter_get_val(key)));
     }
 }

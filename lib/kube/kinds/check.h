@@ -96,6 +96,11 @@ void check_index(const struct check *c,
                  const char *field,
                  struct kube_keymap *ret);
 
+/* An amount of the resource `name`: not negative, and whole if the resource is counted. */
+void check_quantity(struct kube_errors *errors,
+                    const struct kube_path *path,
+                    struct kvs_view name,
+                    struct kvs_view text);
 /* Quantities by resource name under `name`. `names` (may be NULL) judges the names. */
 void check_quantities(const struct check *c,
                       const char *name,
@@ -109,15 +114,21 @@ void check_container_resource(const struct check *map, struct kvs_view name);
 void check_affinity(const struct check *spec);
 void check_spreading(const struct check *spec);
 void check_node_selector(const struct check *selector);
+check_item_fn check_toleration;
+/* An annotation that holds a JSON list of a message (enum kube_message_id): calls `fn` for each. */
+void check_annotated_list(const struct check *annotations,
+                          const char *key,
+                          size_t message,
+                          check_item_fn *fn);
 void check_tolerations(const struct check *c); /* the member "tolerations" */
 void check_taint_effect(const struct check *c, bool required);
 /* A pod template; one that a change leaves as it was is not judged again, since an earlier release
  * may have let it in. `metadata` alone is all that is asked of stateful sets. */
 void check_template(const struct check *template);
 void check_template_metadata(const struct check *template);
-/* Whether its selector selects the pods that `spec` makes; `unreadable` (may be NULL) is said of
- * one that cannot be read. */
 void check_claim_spec(const struct check *spec);
-void check_selector_matches(const struct check *spec, const char *unreadable);
+/* Whether its selector selects the pods that `spec` makes. False if the selector cannot be read;
+ * `unreadable` (may be NULL) is said of it then. */
+bool check_selector_matches(const struct check *spec, const char *unreadable);
 
 #endif

@@ -154,7 +154,8 @@ static bool is_less(struct kvs_view a_text, struct kvs_view b_text, bool or_equa
     struct kube_quantity b;
     int order;
 
-    if (kube_quantity_parse(a_text, &a, NULL) != 0 || kube_quantity_parse(b_text, &b, NULL) != 0) {
+    if (kube_quantity_parse(a_text.len > 0 ? a_text : view_str("0"), &a, NULL) != 0 ||
+        kube_quantity_parse(b_text.len > 0 ? b_text : view_str("0"), &b, NULL) != 0) {
         return false;
     }
     order = kube_quantity_compare(&a, &b);
@@ -171,36 +172,69 @@ static bool claim_shrinks(yyjson_mut_val *claim, yyjson_mut_val *old)
            is_less(request, kube_json_get_str(capacity, "storage"), true);
 }
 
+/* A class may be filled in once, also from the annotation, which may go then. */
+static bool claim_keeps_class(const struct check *spec, yyjson_mut_val *claim, yyjson_mut_val *old)
+{
+    static const char key[] = "volume.beta.kubernetes.io/storage-class";
+    struct kube_path metadata = kube_path_root("metadata");
+    struct kube_path annotations = kube_path_child(&metadata, "annotations");
+    struct kube_path path = kube_path_child(&annotations, key);
+    yyjson_mut_val *class = kube_json_get(spec->object, "storageClassName");
+    yyjson_mut_val *old_class = kube_json_get(spec->old, "storageClassName");
+    yyjson_mut_val *note = kube_json_get(kube_meta_annotations(claim), key);
+    yyjson_mut_val *old_note = kube_json_get(kube_meta_annotations(old), key);
+    bool is_filled = old_class == NULL && class != NULL &&
+                     (old_note == NULL || check_equal(spec, class, old_note));
+
+    if (!view_equal(check_text_of(note), check_text_of(old_note)) && !(is_filled && note == NULL)) {
+        kube_errors_invalid(spec->errors, &path, kube_bad_string(check_text_of(note)),
+                            CHECK_IMMUTABLE);
+    }
+    return is_filled || check_equal(spec, class, old_class);
+}
+
+/* A bound claim may ask for another size. */
+static bool claim_keeps_resources(const struct check *spec, bool is_bound)
+{
+    struct kube_edit e = {.doc = spec->change->doc};
+    yyjson_mut_val *old = kube_json_get(spec->old, "resources");
+    yyjson_mut_val *now = kube_json_get(spec->object, "resources");
+
+    if (is_bound && kube_json_get(now, "requests") != NULL) {
+        now = kube_json_copy(e.doc, now);
+        edit_copy(&e, kube_json_get(now, "requests"), "storage",
+                  kube_json_get(kube_json_get(old, "requests"), "storage"));
+        spec->errors->failed = spec->errors->failed || e.failed || now == NULL;
+    }
+    return check_equal(spec, now, old);
+}
+
 void claim_validate_update(const struct kube_change *change,
                            yyjson_mut_val *object,
                            yyjson_mut_val *old_object,
                            struct kube_errors *errors)
 {
-    static const char *const fixed[] = {"accessModes", "selector",   "storageClassName",
-                                        "volumeMode",  "dataSource", "dataSourceRef"};
+    static const char *const fixed[] = {"accessModes", "selector", "volumeMode", "dataSource",
+                                        "dataSourceRef"};
     struct kube_path path = kube_path_root("spec");
-    struct kube_path resources = kube_path_child(&path, "resources");
-    struct kube_path requests = kube_path_child(&resources, "requests");
-    struct kube_path storage = kube_path_child(&requests, "storage");
-    struct check spec = {
-        .change = change, .errors = errors, .path = &path, .object = kube_json_get(object, "spec")};
+    struct kube_path storage = kube_path_child(&path, "resources.requests.storage");
     yyjson_mut_val *old = kube_json_get(old_object, "spec");
-    bool bound = kube_json_get_str(old, "volumeName").len > 0;
-    bool same = !bound || check_equal(&spec, kube_json_get(spec.object, "volumeName"),
-                                      kube_json_get(old, "volumeName"));
-    bool may_resize = kube_json_is(kube_json_get(old_object, "status"), "phase", "Bound");
+    struct check spec = {.change = change,
+                         .errors = errors,
+                         .path = &path,
+                         .object = kube_json_get(object, "spec"),
+                         .old = old};
+    bool same = claim_keeps_class(&spec, object, old_object) &&
+                claim_keeps_resources(
+                    &spec, kube_json_is(kube_json_get(old_object, "status"), "phase", "Bound"));
 
-    if (!may_resize) {
-        same = same && check_equal(&spec, kube_json_get(spec.object, "resources"),
-                                   kube_json_get(old, "resources"));
+    if (kube_json_get_str(old, "volumeName").len > 0) {
+        same = same && check_equal(&spec, kube_json_get(spec.object, "volumeName"),
+                                   kube_json_get(old, "volumeName"));
     }
-    /* A class that was not known at first may be filled in. */
     for (size_t i = 0; i < ARRAY_LEN(fixed); i++) {
-        yyjson_mut_val *before = kube_json_get(old, fixed[i]);
-
-        if (kube_json_is_set(before) || strcmp(fixed[i], "storageClassName") != 0) {
-            same = same && check_equal(&spec, kube_json_get(spec.object, fixed[i]), before);
-        }
+        same = same && check_equal(&spec, kube_json_get(spec.object, fixed[i]),
+                                   kube_json_get(old, fixed[i]));
     }
     if (!same) {
         kube_errors_forbidden(errors, &path,

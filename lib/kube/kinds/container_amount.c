@@ -66,8 +66,9 @@ static bool is_shared(struct kvs_view name)
     return is_native(name) && !is_huge_pages(name);
 }
 
-static void
-check_resource_name(struct kube_errors *errors, const struct kube_path *path, struct kvs_view name)
+void pod_check_resource_name(struct kube_errors *errors,
+                             const struct kube_path *path,
+                             struct kvs_view name)
 {
     bool plain = memchr(name.data, '/', name.len) == NULL;
     bool known = is_huge_pages(name) || is_among(name, of_containers, ARRAY_LEN(of_containers));
@@ -124,7 +125,7 @@ static void check_pages(const struct amount *a)
 
 static void check_amount(const struct amount *a)
 {
-    check_resource_name(a->resources->errors, &a->path, a->name);
+    pod_check_resource_name(a->resources->errors, &a->path, a->name);
     if (a->q.nano < 0) {
         say(a, CHECK_NOT_NEGATIVE);
     }

@@ -89,7 +89,7 @@ static void warn_profiles(struct pod_warnings *w, const struct check *container)
     }
     if (!yyjson_mut_is_obj(kube_json_get(context, "appArmorProfile")) &&
         !yyjson_mut_is_obj(kube_json_get(of_pod, "appArmorProfile")) &&
-        !(w->is_pod && kube_json_is(kube_json_get(w->spec->object, "os"), "name", "windows"))) {
+        !w->is_pod) { /* pod_prepare.c warns of pods */
         warn_annotation(w, container, "container.apparmor.security.beta.kubernetes.io/",
                         "deprecated since v1.30; use the \"appArmorProfile\" field instead");
     }

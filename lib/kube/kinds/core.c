@@ -34,6 +34,28 @@ void secret_default(struct kube_edit *e, yyjson_mut_val *secret)
     edit_default_text(e, secret, "type", "Opaque");
 }
 
+/* Of a reference to a secret only the name is kept. */
+static void secret_reference_clean(struct kube_edit *e, yyjson_mut_val *reference)
+{
+    yyjson_mut_val *name = kube_json_get(reference, "name");
+
+    (void)yyjson_mut_obj_clear(reference);
+    edit_copy(e, reference, "name", name);
+}
+
+void service_account_prepare_create(struct kube_edit *e, yyjson_mut_val *account)
+{
+    edit_each(e, account, "secrets", secret_reference_clean);
+}
+
+void service_account_prepare_update(struct kube_edit *e,
+                                    yyjson_mut_val *account,
+                                    yyjson_mut_val *old)
+{
+    (void)old;
+    service_account_prepare_create(e, account);
+}
+
 /* --- namespaces ------------------------------------------------------------------------------- */
 
 void namespace_default(struct kube_edit *e, yyjson_mut_val *object)
@@ -115,6 +137,23 @@ void node_default(struct kube_edit *e, yyjson_mut_val *node)
     if (yyjson_mut_is_obj(spec)) {
         ranges_default(e, spec);
     }
+}
+
+/* Dynamic kubelet configuration has been removed; its fields stay only where they are stored. */
+void node_prepare_update(struct kube_edit *e, yyjson_mut_val *node, yyjson_mut_val *old)
+{
+    (void)e;
+    if (kube_json_get(kube_json_get(old, "spec"), "configSource") == NULL) {
+        kube_json_remove(kube_json_get(node, "spec"), "configSource");
+    }
+    if (kube_json_get(kube_json_get(old, "status"), "config") == NULL) {
+        kube_json_remove(kube_json_get(node, "status"), "config");
+    }
+}
+
+void node_prepare_create(struct kube_edit *e, yyjson_mut_val *node)
+{
+    node_prepare_update(e, node, NULL);
 }
 
 /* --- limits ----------------------------------------------------------------------------------- */

@@ -4,7 +4,10 @@
 
 #include "base/base64.h"
 #include "kube/json/tree.h"
+#include "kube/kinds/status.h"
 #include "kube/kinds/texts.h"
+#include "kube/meta/object_meta.h"
+#include "kube/schema_sizes.h"
 #include "kube/text/ip.h"
 #include "kube/text/quote.h"
 
@@ -107,10 +110,9 @@ void config_map_validate_update(const struct kube_change *change,
     check_frozen(&root, old);
 }
 
-/* `member` is "data"; Kubernetes writes "data[%s]" for some types, and clients compare that. */
-static void need_secret_key(const struct check *root, const char *member, const char *key)
+static void need_secret_key(const struct check *root, const char *key)
 {
-    struct kube_path path = kube_path_root(member);
+    struct kube_path path = kube_path_root("data");
     struct kube_path at = kube_path_key(&path, view_str(key));
 
     kube_errors_required(root->errors, &at, "");
@@ -168,7 +170,7 @@ static void check_token_secret(const struct check *root)
 static void check_docker_secret(const struct check *root, const char *key)
 {
     if (secret_value(root, key) == NULL) {
-        need_secret_key(root, "data", key);
+        need_secret_key(root, key);
     } else {
         check_secret_json(root, key);
     }
@@ -180,7 +182,7 @@ static void check_tls_secret(const struct check *root)
 
     for (size_t i = 0; i < ARRAY_LEN(keys); i++) {
         if (secret_value(root, keys[i]) == NULL) {
-            need_secret_key(root, "data", keys[i]);
+            need_secret_key(root, keys[i]);
         }
     }
 }
@@ -199,12 +201,12 @@ static void check_secret_type(const struct check *root)
         check_tls_secret(root);
     } else if (view_equal_str(type, "kubernetes.io/ssh-auth")) {
         if (kube_json_str(secret_value(root, "ssh-privatekey")).len == 0) {
-            need_secret_key(root, "data[%s]", "ssh-privatekey");
+            need_secret_key(root, "ssh-privatekey");
         }
     } else if (view_equal_str(type, "kubernetes.io/basic-auth") &&
                secret_value(root, "username") == NULL && secret_value(root, "password") == NULL) {
-        need_secret_key(root, "data[%s]", "username");
-        need_secret_key(root, "data[%s]", "password");
+        need_secret_key(root, "username");
+        need_secret_key(root, "password");
     }
 }
 
@@ -231,31 +233,32 @@ void secret_validate_update(const struct kube_change *change,
 
 /* --- namespaces and nodes --------------------------------------------------------------------- */
 
+/* Errors name the item only in a write to the finalize subresource. */
+static void check_finalizer(const struct check *item, void *ctx)
+{
+    static const char *const standard[] = {"kubernetes", "orphan", "foregroundDeletion"};
+    struct kvs_view name = check_text_of(item->object);
+    struct check at = *item;
+
+    (void)ctx;
+    at.path = item->change->sub == KUBE_SUB_FINALIZE ? item->path : item->path->parent;
+    check_item(&at, kube_name_qualified);
+    if (!check_is_among(name, standard, ARRAY_LEN(standard)) &&
+        memchr(name.data, '/', name.len) == NULL) {
+        kube_errors_invalid(at.errors, at.path, kube_bad_string(name),
+                            "name is neither a standard finalizer name nor is it fully qualified");
+    }
+}
+
 void namespace_validate(const struct kube_change *change,
                         yyjson_mut_val *object,
                         struct kube_errors *errors)
 {
-    struct kube_path spec = kube_path_root("spec");
-    struct kube_path path = kube_path_child(&spec, "finalizers");
-    yyjson_mut_arr_iter it =
-        yyjson_mut_arr_iter_with(kube_json_get(kube_json_get(object, "spec"), "finalizers"));
-    yyjson_mut_val *item;
-    struct kube_name_messages messages;
+    struct kube_path path = kube_path_root("spec");
+    struct check spec = {
+        .change = change, .errors = errors, .path = &path, .object = kube_json_get(object, "spec")};
 
-    (void)change;
-    while ((item = yyjson_mut_arr_iter_next(&it)) != NULL) {
-        struct kvs_view name = check_text_of(item);
-
-        if (!kube_name_qualified(name, &messages)) {
-            kube_errors_names(errors, &path, name, &messages);
-        }
-        if (!view_equal_str(name, "kubernetes") &&
-            (name.len == 0 || memchr(name.data, '/', name.len) == NULL)) {
-            kube_errors_invalid(errors, &path, kube_bad_string(name),
-                                "name is neither a standard finalizer name nor is it fully "
-                                "qualified");
-        }
-    }
+    check_each(&spec, "finalizers", check_finalizer, NULL);
 }
 
 static bool taint_seen(const struct check *taint)
@@ -332,19 +335,62 @@ static void check_pod_ranges(const struct check *spec)
     yyjson_mut_val *list = kube_json_get(spec->object, name);
     struct kube_ip_range a;
     struct kube_ip_range b;
+    struct kube_path path = kube_path_child(spec->path, name);
+    bool are_valid;
 
     check_each(spec, name, check_pod_range, NULL);
     if (yyjson_mut_arr_size(list) < 2) {
         return;
     }
-    if (yyjson_mut_arr_size(list) > 2 ||
-        !kube_ip_range_parse(kube_json_str(yyjson_mut_arr_get(list, 0)), &a) ||
-        !kube_ip_range_parse(kube_json_str(yyjson_mut_arr_get(list, 1)), &b) ||
-        a.ip.is_four == b.ip.is_four) {
+    are_valid = kube_ip_range_parse(kube_json_str(yyjson_mut_arr_get(list, 0)), &a) &&
+                kube_ip_range_parse(kube_json_str(yyjson_mut_arr_get(list, 1)), &b);
+    if (!are_valid) {
+        kube_errors_add(spec->errors, KUBE_ERROR_INTERNAL, &path, kube_bad_omitted(),
+                        "invalid PodCIDRs: failed to check for dual stack");
+    }
+    if (yyjson_mut_arr_size(list) > 2 || !are_valid || a.ip.is_four == b.ip.is_four) {
         check_say_list(spec, name, "string",
                        "may specify no more than one CIDR for each IP family");
     }
     check_each(spec, name, check_range_once, NULL);
+}
+
+static void check_node_amounts(const struct check *status, const char *name)
+{
+    struct kube_path map = kube_path_child(status->path, name);
+    yyjson_mut_obj_iter it = yyjson_mut_obj_iter_with(kube_json_get(status->object, name));
+    yyjson_mut_val *key;
+
+    while ((key = yyjson_mut_obj_iter_next(&it)) != NULL) {
+        struct kube_path path = kube_path_child(&map, yyjson_mut_get_str(key));
+
+        check_quantity(status->errors, &path, kube_json_str(key),
+                       kube_json_str(yyjson_mut_obj_iter_get_val(key)));
+    }
+}
+
+static void check_node_address(const struct check *address, void *ctx)
+{
+    struct buf text;
+
+    (void)ctx;
+    buf_init(&text);
+    if (kube_json_write(&text, address->object) != 0 || text.failed) {
+        address->errors->failed = true;
+    } else if (check_seen_text(address, buf_view(&text))) {
+        kube_errors_duplicate(address->errors, address->path, kube_bad_text(buf_view(&text)));
+    }
+    buf_fini(&text);
+}
+
+void node_check_status(const struct check *status, yyjson_mut_val *node)
+{
+    (void)node;
+    check_node_amounts(status, "capacity");
+    check_node_amounts(status, "allocatable");
+    if (status->change->old != NULL) {
+        check_each(status, "addresses", check_node_address, NULL);
+    }
 }
 
 /* Errors about taints stand at "metadata", where taints once were annotations. */
@@ -358,8 +404,16 @@ void node_validate(const struct kube_change *change,
         .change = change, .errors = errors, .path = &path, .object = kube_json_get(object, "spec")};
     struct check taints = {
         .change = change, .errors = errors, .path = &taints_path, .object = spec.object};
+    struct kube_path annotations_path = kube_path_child(&taints_path, "annotations");
+    struct check annotations = {.change = change,
+                                .errors = errors,
+                                .path = &annotations_path,
+                                .object = kube_meta_annotations(object)};
 
+    check_annotated_list(&annotations, "scheduler.alpha.kubernetes.io/taints",
+                         KUBE_MESSAGE_CORE_V1_TAINT, check_taint);
     check_each(&taints, "taints", check_taint, NULL);
+    status_validate(change, object, errors);
     check_pod_ranges(&spec);
 }
 

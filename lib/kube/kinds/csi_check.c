@@ -233,7 +233,7 @@ static void check_topology_key(const struct check *key, void *driver)
 
 static void check_node_driver(const struct check *driver, void *ctx)
 {
-    enum { NODE_ID_MAX = 192 };
+    enum { NODE_ID_MAX = 256 };
     struct kvs_view id = kube_json_get_str(driver->object, "nodeID");
     struct kube_path path;
     struct kube_path name = kube_path_child(driver->path, "name");
@@ -244,7 +244,7 @@ static void check_node_driver(const struct check *driver, void *ctx)
     check_driver_name(driver, "name");
     (void)check_required(driver, "nodeID");
     if (id.len > NODE_ID_MAX) {
-        check_say(driver, "nodeID", kube_bad_string(id), "must be 192 characters or less");
+        check_say(driver, "nodeID", kube_bad_string(id), "must be 256 characters or less");
     }
     check_enter(driver, "allocatable", &path, &allocatable);
     check_not_negative(&allocatable, "count");
@@ -332,25 +332,6 @@ static void check_attached(const struct check *spec)
     }
 }
 
-static void check_attachment_status(yyjson_mut_val *object, struct kube_errors *errors)
-{
-    static const char *const failures[] = {"attachError", "detachError"};
-    enum { MESSAGE_MAX = 1024, METADATA_MAX = 256 * 1024 };
-    struct kube_path path = kube_path_root("status");
-    struct check status = {
-        .errors = errors, .path = &path, .object = kube_json_get(object, "status")};
-
-    for (size_t i = 0; i < ARRAY_LEN(failures); i++) {
-        yyjson_mut_val *failure = kube_json_get(status.object, failures[i]);
-        struct kube_path at = kube_path_child(&path, failures[i]);
-        struct kube_path message = kube_path_child(&at, "message");
-
-        if (kube_json_get_str(failure, "message").len > MESSAGE_MAX) {
-            kube_errors_too_long(errors, &message, METADATA_MAX);
-        }
-    }
-}
-
 void attachment_validate(const struct kube_change *change,
                          yyjson_mut_val *object,
                          struct kube_errors *errors)
@@ -364,7 +345,6 @@ void attachment_validate(const struct kube_change *change,
     (void)check_required(&spec, "attacher");
     check_attached(&spec);
     check_always(&spec, "nodeName", kube_name_dns1123_subdomain);
-    check_attachment_status(object, errors);
     if (change->old == NULL) { /* What is older may have worse names. */
         check_driver_name(&spec, "attacher");
         check_enter(&spec, "source", &source_path, &source);

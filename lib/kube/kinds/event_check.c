@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "kube/kinds/pod_int.h"
 #include "kube/kinds/texts.h"
 #include "kube/meta/object_meta.h"
 
@@ -121,8 +122,6 @@ static void check_new_event(const struct check *event)
     check_no_legacy(event);
 }
 
-/* Nothing of an event is fixed: Kubernetes compares a changed one with itself, and clients count on
- * that (its conformance suite changes a note). */
 void event_validate(const struct kube_change *change,
                     yyjson_mut_val *object,
                     struct kube_errors *errors)
@@ -136,5 +135,41 @@ void event_validate(const struct kube_change *change,
     }
     if (!is_core(change) && change->old == NULL) {
         check_new_event(&event);
+    }
+}
+
+/* Through events.k8s.io only the series can change; through the core group everything. */
+void event_validate_update(const struct kube_change *change,
+                           yyjson_mut_val *object,
+                           yyjson_mut_val *old,
+                           struct kube_errors *errors)
+{
+    static const char *const fixed[][2] = {{"regarding", "involvedObject"},
+                                           {"reason", "reason"},
+                                           {"note", "message"},
+                                           {"deprecatedSource", "source"},
+                                           {"deprecatedFirstTimestamp", "firstTimestamp"},
+                                           {"deprecatedLastTimestamp", "lastTimestamp"},
+                                           {"deprecatedCount", "count"},
+                                           {"type", "type"},
+                                           {"eventTime", "eventTime"},
+                                           {"action", "action"},
+                                           {"related", "related"},
+                                           {"reportingController", "reportingController"},
+                                           {"reportingInstance", "reportingInstance"}};
+    struct check event = {.change = change, .errors = errors, .object = object};
+
+    if (is_core(change)) {
+        return;
+    }
+    if (!check_equal(&event, kube_json_get(object, "series"), kube_json_get(old, "series"))) {
+        check_series(&event);
+    }
+    for (size_t i = 0; i < ARRAY_LEN(fixed); i++) {
+        yyjson_mut_val *value = kube_json_get(object, fixed[i][0]);
+
+        if (!check_equal(&event, value, kube_json_get(old, fixed[i][0]))) {
+            pod_say_json(&event, fixed[i][1], value, CHECK_IMMUTABLE);
+        }
     }
 }

@@ -1,27 +1,12 @@
 /* Pods: defaults, and the status of a new one. */
 #include <string.h>
 
+#include "kube/kinds/image.h"
+#include "kube/kinds/pod_int.h"
 #include "kube/kinds/qos.h"
 #include "kube/kinds/strategy_int.h"
 
 /* --- containers ------------------------------------------------------------------------------- */
-
-/* No tag and no digest is the tag latest, which is pulled always. */
-static bool image_is_latest(struct kvs_view image)
-{
-    const char *text = image.data;
-    size_t tag = image.len;
-
-    for (size_t i = image.len; i > 0 && text[i - 1] != '/'; i--) {
-        if (text[i - 1] == '@') {
-            return false;
-        }
-        if (text[i - 1] == ':') {
-            tag = i;
-        }
-    }
-    return tag == image.len || view_equal_str(view_make(text + tag, image.len - tag), "latest");
-}
 
 static void http_get_default(struct kube_edit *e, yyjson_mut_val *action)
 {
@@ -184,7 +169,7 @@ void pod_volume_default(struct kube_edit *e, yyjson_mut_val *volume)
         edit_default_pointer(e, source, "type", "");
     }
     source = kube_json_get(volume, "image");
-    if (yyjson_mut_is_obj(source)) {
+    if (yyjson_mut_is_obj(source) && kube_gates_is_on(e->change->gates, "ImageVolume")) {
         pull_default(e, source, "reference", "pullPolicy");
     }
     source = kube_json_get(volume, "azureDisk");
@@ -245,9 +230,26 @@ void pod_spec_default(struct kube_edit *e, yyjson_mut_val *spec, bool is_pod)
     }
 }
 
+/* podIP is the first of podIPs. Where they differ it counts, since old kubelets set only that. */
+static void ips_default(struct kube_edit *e, yyjson_mut_val *status)
+{
+    struct kvs_view ip = kube_json_get_str(status, "podIP");
+    yyjson_mut_val *first = yyjson_mut_arr_get_first(kube_json_get(status, "podIPs"));
+
+    if (ip.len == 0 && kube_json_get(first, "ip") != NULL) {
+        edit_copy(e, status, "podIP", kube_json_get(first, "ip"));
+    } else if (ip.len > 0 && !view_equal(kube_json_get_str(first, "ip"), ip)) {
+        first = edit_new(e);
+        edit_text(e, first, "ip", ip);
+        kube_json_remove(status, "podIPs");
+        edit_append(e, status, "podIPs", first);
+    }
+}
+
 void pod_default(struct kube_edit *e, yyjson_mut_val *pod)
 {
     pod_spec_default(e, edit_object(e, pod, "spec"), true);
+    ips_default(e, kube_json_get(pod, "status"));
 }
 
 /* --- a new pod -------------------------------------------------------------------------------- */
@@ -279,13 +281,16 @@ void pod_prepare_create(struct kube_edit *e, yyjson_mut_val *pod)
     }
     edit_default_text(e, status, "phase", "Pending");
     edit_default_text(e, status, "qosClass", kube_pod_qos(kube_json_get(pod, "spec")));
+    pod_prepare_affinity(e, pod);
+    pod_prepare_app_armor(e, pod);
 }
 
 /* Of what was sent, only the ephemeral containers count. */
 static void
 pod_keep_all_but_ephemeral(struct kube_edit *e, yyjson_mut_val *pod, yyjson_mut_val *old)
 {
-    static const char *const kept[] = {"labels", "annotations", "ownerReferences", "finalizers"};
+    static const char *const kept[] = {"generateName", "labels", "annotations", "ownerReferences",
+                                       "finalizers"};
     yyjson_mut_val *metadata = kube_json_get(pod, "metadata");
     yyjson_mut_val *ephemeral = kube_json_get(kube_json_get(pod, "spec"), "ephemeralContainers");
 
@@ -296,17 +301,14 @@ pod_keep_all_but_ephemeral(struct kube_edit *e, yyjson_mut_val *pod, yyjson_mut_
     }
 }
 
-/* Ephemeral containers are added through their subresource only: an update may leave them out. */
 void pod_prepare_update(struct kube_edit *e, yyjson_mut_val *pod, yyjson_mut_val *old)
 {
-    yyjson_mut_val *spec = kube_json_get(pod, "spec");
+    yyjson_mut_val *class = kube_json_get(kube_json_get(old, "status"), "qosClass");
 
     if (e->change->sub == KUBE_SUB_EPHEMERALCONTAINERS) {
         pod_keep_all_but_ephemeral(e, pod, old);
-        return;
-    }
-    if (e->change->sub == KUBE_SUB_NONE && spec != NULL) {
-        edit_copy(e, spec, "ephemeralContainers",
-                  kube_json_get(kube_json_get(old, "spec"), "ephemeralContainers"));
+    } else if (e->change->sub == KUBE_SUB_STATUS &&
+               kube_json_get_str(kube_json_get(pod, "status"), "qosClass").len == 0) {
+        edit_copy(e, edit_object(e, pod, "status"), "qosClass", class);
     }
 }

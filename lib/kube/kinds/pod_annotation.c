@@ -3,12 +3,14 @@
 #include <string.h>
 
 #include "kube/kinds/pod_int.h"
+#include "kube/schema_sizes.h"
 #include "kube/text/quote.h"
 
 #define SECCOMP_POD       "seccomp.security.alpha.kubernetes.io/pod"
 #define SECCOMP_CONTAINER "container.seccomp.security.alpha.kubernetes.io/"
 #define APP_ARMOR         "container.apparmor.security.beta.kubernetes.io/"
 #define MIRROR            "kubernetes.io/config.mirror"
+#define TOLERATIONS       "scheduler.alpha.kubernetes.io/tolerations"
 #define DELETION_COST     "controller.kubernetes.io/pod-deletion-cost"
 
 static struct kvs_view behind(struct kvs_view text, const char *prefix)
@@ -121,6 +123,9 @@ void pod_check_annotations(const struct check *spec,
                                 "must be a 32bit integer");
         } else if (view_equal_str(name, SECCOMP_POD) || pod_begins(name, SECCOMP_CONTAINER)) {
             check_seccomp(&map, yyjson_mut_get_str(key), value);
+        } else if (view_equal_str(name, TOLERATIONS)) {
+            check_annotated_list(&map, TOLERATIONS, KUBE_MESSAGE_CORE_V1_TOLERATION,
+                                 check_toleration);
         } else if (pod_begins(name, APP_ARMOR)) {
             check_app_armor(spec, &path, behind(name, APP_ARMOR), value);
         }
@@ -194,8 +199,7 @@ static void match_container(const struct check *container, void *ctx)
     }
 }
 
-/* In a pod, the profile in a container's annotation goes before the pod's own. */
-void pod_check_profiles_match(const struct check *spec, yyjson_mut_val *metadata, bool is_pod)
+void pod_check_profiles_match(const struct check *spec, yyjson_mut_val *metadata)
 {
     struct match m = {.annotations = kube_json_get(metadata, "annotations"),
                       .prefix = SECCOMP_CONTAINER,
@@ -218,8 +222,7 @@ void pod_check_profiles_match(const struct check *spec, yyjson_mut_val *metadata
     pod_each_container(spec, match_container, &m);
     if (!kube_json_is(kube_json_get(spec->object, "os"), "name", "windows")) {
         m = (struct match){.annotations = m.annotations,
-                           .of_pod =
-                               is_pod ? NULL : kube_json_get(context.object, "appArmorProfile"),
+                           .of_pod = kube_json_get(context.object, "appArmorProfile"),
                            .prefix = APP_ARMOR,
                            .field = "appArmorProfile"};
         pod_each_container(spec, match_container, &m);

@@ -282,7 +282,7 @@ static void check_new_pod(const struct check *spec, yyjson_mut_val *metadata)
         !kube_json_is_empty(kube_json_get(spec->object, "schedulingGates"))) {
         check_forbid(spec, "nodeName", "cannot be set until all schedulingGates have been cleared");
     }
-    pod_check_profiles_match(spec, metadata, true);
+    pod_check_profiles_match(spec, metadata);
 }
 
 void pod_validate(const struct kube_change *change, yyjson_mut_val *pod, struct kube_errors *errors)

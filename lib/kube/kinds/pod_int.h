@@ -2,7 +2,7 @@
  * paths and the texts are those of Kubernetes 1.32's ValidatePodSpec, its slips included: a few
  * errors name the list where one expects the item.
  *
- * Members of features that 1.32 has switched off are kept by this server, so they are checked. */
+ * Fields of features that are off are checked where they have not been dropped (gated.h). */
 #ifndef KUBE_STRATEGY_POD_INT_H
 #define KUBE_STRATEGY_POD_INT_H
 
@@ -77,6 +77,10 @@ void pod_check_containers(struct pod_rules *rules);
 void pod_check_env(const struct check *container);
 void pod_check_mounts(const struct check *container, const struct pod_rules *rules);
 void pod_check_running(const struct check *container, const struct pod_rules *rules);
+/* The name of something that containers may ask for. */
+void pod_check_resource_name(struct kube_errors *errors,
+                             const struct kube_path *path,
+                             struct kvs_view name);
 /* Limits, requests and claims. */
 void pod_check_resources(const struct check *resources, const struct pod_rules *rules);
 /* A list of amounts; errors name it as one of limits. */
@@ -95,6 +99,10 @@ void pod_check_host_process(const struct check *spec);
 void pod_check_os(const struct check *spec);
 void pod_check_host_users(const struct check *spec);
 
+/* ---- new pods: pod_prepare.c ---- */
+
+strategy_edit_fn pod_prepare_affinity, pod_prepare_app_armor;
+
 /* ---- annotations: pod_annotation.c ---- */
 
 /* Those that mean something; `annotations` is how errors name them. */
@@ -102,7 +110,7 @@ void pod_check_annotations(const struct check *spec,
                            yyjson_mut_val *metadata,
                            const struct kube_path *annotations);
 /* Whether profiles in annotations and in fields are the same, on creation. */
-void pod_check_profiles_match(const struct check *spec, yyjson_mut_val *metadata, bool is_pod);
+void pod_check_profiles_match(const struct check *spec, yyjson_mut_val *metadata);
 void pod_check_annotation_changes(const struct check *metadata, yyjson_mut_val *old);
 
 #endif

@@ -121,7 +121,9 @@ static bool is_sysctl(struct kvs_view name)
 
 static bool is_of_ipc(struct kvs_view name)
 {
-    return pod_begins(name, "kernel.shm") || pod_begins(name, "kernel.msg") ||
+    return pod_begins(name, "kernel/shm") || pod_begins(name, "kernel/msg") ||
+           pod_begins(name, "fs/mqueue/") || view_equal_str(name, "kernel/sem") ||
+           pod_begins(name, "kernel.shm") || pod_begins(name, "kernel.msg") ||
            pod_begins(name, "fs.mqueue.") || view_equal_str(name, "kernel.sem");
 }
 
@@ -142,7 +144,8 @@ static void check_sysctl(const struct check *sysctl, void *ctx)
     } else if (kube_keymap_get(sysctl->seen, name) != NULL) {
         kube_errors_duplicate(sysctl->errors, &path, kube_bad_string(name));
     }
-    if (kube_json_get_bool(spec->object, "hostNetwork") && pod_begins(name, "net.")) {
+    if (kube_json_get_bool(spec->object, "hostNetwork") &&
+        (pod_begins(name, "net.") || pod_begins(name, "net/"))) {
         check_say(sysctl, "name", kube_bad_string(name),
                   "may not be specified when 'hostNetwork' is true");
     } else if (kube_json_get_bool(spec->object, "hostIPC") && is_of_ipc(name)) {

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "kube/kinds/pod_int.h"
+#include "kube/meta/object_meta.h"
 
 static void check_deadline(const struct check *spec, yyjson_mut_val *old)
 {
@@ -357,10 +358,14 @@ static void check_changes(const struct check *spec, yyjson_mut_val *old)
 {
     struct kube_edit e = {.doc = spec->change->doc, .change = spec->change};
     yyjson_mut_val *munged;
+    int64_t deadline = kube_json_get_int(spec->object, "activeDeadlineSeconds", 0);
 
     if (!check_same_number(spec, old, "containers") ||
         !check_same_number(spec, old, "initContainers")) {
         return;
+    }
+    if (deadline < 0 || deadline > INT32_MAX) {
+        return; /* The check of the spec has refused it. */
     }
     check_deadline(spec, old);
     check_tolerations_kept(spec, old);
@@ -393,7 +398,11 @@ void pod_validate_update(const struct kube_change *change,
     yyjson_mut_val *old = kube_json_get(old_pod, "spec");
 
     pod_check_annotation_changes(&metadata, kube_json_get(old_pod, "metadata"));
-    if (change->sub == KUBE_SUB_EPHEMERALCONTAINERS) {
+    if (change->sub == KUBE_SUB_EPHEMERALCONTAINERS &&
+        kube_json_get(kube_meta_annotations(old_pod), "kubernetes.io/config.mirror") != NULL) {
+        path = kube_path_root("");
+        kube_errors_forbidden(errors, &path, "static pods do not support ephemeral containers");
+    } else if (change->sub == KUBE_SUB_EPHEMERALCONTAINERS) {
         check_ephemeral_kept(&spec, old);
     } else {
         check_changes(&spec, old);

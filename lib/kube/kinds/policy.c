@@ -158,26 +158,6 @@ void webhooks_default(struct kube_edit *e, yyjson_mut_val *object)
     edit_each(e, object, "webhooks", webhook_default);
 }
 
-/* --- leases ----------------------------------------------------------------------------------- */
-
-/* Elections that the control plane coordinates are an alpha feature, and off: what belongs to them
- * is dropped. */
-void lease_prepare_create(struct kube_edit *e, yyjson_mut_val *lease)
-{
-    yyjson_mut_val *spec = kube_json_get(lease, "spec");
-
-    (void)e;
-    (void)yyjson_mut_obj_remove_key(spec, "strategy");
-    (void)yyjson_mut_obj_remove_key(spec, "preferredHolder");
-}
-
-void lease_prepare_update(struct kube_edit *e, yyjson_mut_val *lease, yyjson_mut_val *old)
-{
-    if (!kube_json_is_set(kube_json_get(kube_json_get(old, "spec"), "strategy"))) {
-        lease_prepare_create(e, lease);
-    }
-}
-
 /* --- admission policies ----------------------------------------------------------------------- */
 
 static void match_default(struct kube_edit *e, yyjson_mut_val *match)

@@ -212,7 +212,7 @@ void priority_class_validate(const struct kube_change *change,
         check_forbid(&root, "value",
                      "maximum allowed value of a user defined priority is 1000000000");
     }
-    if (kube_json_is_set(kube_json_get(object, "preemptionPolicy"))) {
+    if (change->old == NULL && kube_json_is_set(kube_json_get(object, "preemptionPolicy"))) {
         check_required_one_of(&root, "preemptionPolicy", policies, ARRAY_LEN(policies));
     }
 }

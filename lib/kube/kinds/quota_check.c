@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "kube/kinds/status.h"
 #include "kube/kinds/texts.h"
 
 /* --- names of resources ----------------------------------------------------------------------- */
@@ -228,7 +229,7 @@ static void check_ratios(const struct check *limit)
                            (const char *)text.data);
             kube_errors_invalid(limit->errors, &at, kube_bad_string(text), why);
         }
-        if (amount(min, name) > 0 && kube_json_get_view(max, name) != NULL &&
+        if (amount(min, name) != 0 && kube_json_get_view(max, name) != NULL &&
             ratio > amount(max, name) / amount(min, name)) {
             (void)snprintf(why, sizeof why, "ratio %.*s is greater than max/min = %f",
                            (int)text.len, (const char *)text.data,
@@ -418,6 +419,13 @@ static void check_scope_selector(const struct check *spec)
         seen[scope] = true;
     }
     check_conflicts(spec, seen);
+}
+
+void quota_check_status(const struct check *status, yyjson_mut_val *quota)
+{
+    (void)quota;
+    check_quantities(status, "hard", check_quota_name);
+    check_quantities(status, "used", check_quota_name);
 }
 
 void quota_validate(const struct kube_change *change,

@@ -7,6 +7,8 @@
 #include "kube/json/json.h"
 #include "kube/json/tree.h"
 #include "kube/custom/custom.h"
+#include "kube/kinds/gated.h"
+#include "kube/kinds/ratchet.h"
 #include "kube/kinds/strategy.h"
 #include "kube/kinds/unsupported.h"
 #include "kube/meta/condition.h"
@@ -94,7 +96,7 @@ static bool rules_counts_generations(const struct kube_resource *r)
         "ingressclasses",
         "networkpolicies",
         "poddisruptionbudgets",
-        "priorityclasses",
+        "podtemplates",
         "endpointslices",
         "apiextensions.k8s.io/customresourcedefinitions",
         "flowschemas",
@@ -151,7 +153,9 @@ static struct kube_change rules_change(const struct kube_rules *rules)
     return (struct kube_change){.resource = rules->route->resource,
                                 .sub = rules->route->sub,
                                 .doc = rules->doc,
-                                .stored = rules->stored};
+                                .stored = rules->stored,
+                                .gates = rules->gates,
+                                .warnings = rules->warnings};
 }
 
 static int rules_warn(struct kube_rules *rules, yyjson_mut_val *object, yyjson_mut_val *old)
@@ -163,7 +167,7 @@ static int rules_warn(struct kube_rules *rules, yyjson_mut_val *object, yyjson_m
         kube_strategy_warn(&change, object, rules->warnings);
     }
     if (rules->warnings != NULL && change.sub == KUBE_SUB_NONE) {
-        kube_warn_unsupported(change.resource, object, old, rules->warnings);
+        kube_warn_unsupported(change.resource, object, old, !rules->has_no_nodes, rules->warnings);
     }
     return rules->warnings != NULL && rules->warnings->failed ? KVS_E_NOMEM : 0;
 }
@@ -195,16 +199,30 @@ rules_validate_update(struct kube_rules *rules, yyjson_mut_val *object, yyjson_m
     kube_errors_init(&errors);
     kube_meta_validate_update(object, old, &meta, &path, &errors);
     kube_strategy_validate_update(&change, object, old, &errors);
+    if (change.resource->custom == NULL &&
+        strcmp(change.resource->storage, KUBE_DEFINITIONS_STORAGE) != 0) {
+        kube_ratchet(&change, &meta, old, &errors);
+    }
     err = rules_conclude(rules, object, &errors);
     return err == 0 ? rules_warn(rules, object, old) : err;
+}
+
+static int rules_drop_gated(struct kube_rules *rules, yyjson_mut_val *object, yyjson_mut_val *old)
+{
+    struct kube_change change = rules_change(rules);
+
+    change.old = old;
+    change.warnings = rules->has_no_nodes ? NULL : rules->warnings;
+    return kube_drop_gated(&change, object);
 }
 
 static int rules_prepare_create(struct kube_rules *rules, yyjson_mut_val *object)
 {
     struct kube_change change = rules_change(rules);
+    int err = rules_drop_gated(rules, object, NULL);
 
     change.now = kube_meta_text(object, "creationTimestamp");
-    return kube_strategy_prepare_create(&change, object);
+    return err != 0 ? err : kube_strategy_prepare_create(&change, object);
 }
 
 static int
@@ -212,9 +230,11 @@ rules_prepare_update(struct kube_rules *rules, yyjson_mut_val *object, yyjson_mu
 {
     struct kube_change change = rules_change(rules);
     char now[KUBE_TIME_TEXT_MAX];
+    int err;
 
     change.now = view_make(now, kube_time_print(rules_time(rules->now_ns), now));
-    return kube_strategy_prepare_update(&change, object, old);
+    err = kube_strategy_prepare_update(&change, object, old);
+    return err != 0 ? err : rules_drop_gated(rules, object, old);
 }
 
 int kube_rules_create(struct kube_rules *rules, yyjson_mut_val *object)
@@ -224,31 +244,36 @@ int kube_rules_create(struct kube_rules *rules, yyjson_mut_val *object)
     uint8_t random[16];
     int err;
 
-    if (kube_json_get_str(metadata, "resourceVersion").len > 0 &&
-        !kube_json_is(metadata, "resourceVersion", "0")) {
-        kube_status_bad_request(rules->status,
-                                "resourceVersion should not be set on objects to be created");
-        return KVS_E_INVALID;
-    }
     err = rules_check_namespace(rules, metadata);
     if (err != 0) {
         return err;
     }
-    (void)yyjson_mut_obj_remove_key(metadata, "resourceVersion");
-    (void)yyjson_mut_obj_remove_key(metadata, "generation");
     if (rules_clears_status(r)) {
         (void)yyjson_mut_obj_remove_key(object, "status");
     }
     rules_random(rules, random);
     err =
         kube_meta_prepare_create(rules->doc, object, rules_time(rules->now_ns), random, rules->rng);
-    if (err == 0 && rules_counts_generations(r)) {
+    if (err == 0 && (rules_counts_generations(r) || strcmp(r->storage, "priorityclasses") == 0)) {
         err = kube_meta_set_number(rules->doc, object, "generation", 1);
     }
     if (err == 0) {
         err = rules_prepare_create(rules, object);
     }
     return err != 0 ? err : rules_validate(rules, object);
+}
+
+int kube_rules_check_unstored(struct kube_rules *rules, yyjson_mut_val *object)
+{
+    struct kvs_view version = kube_meta_resource_version(object);
+    bool is_number = version.len > 0 && strspn(version.data, "0123456789") == version.len;
+
+    if (is_number && strspn(version.data, "0") < version.len) {
+        kube_status_plain(rules->status, 500,
+                          view_str("resourceVersion should not be set on objects to be created"));
+        return KVS_E_INVALID;
+    }
+    return 0;
 }
 
 /* --- changes ---------------------------------------------------------------------------------- */
@@ -368,15 +393,18 @@ static int rules_check_identity(struct kube_rules *rules,
 static bool
 rules_carry_metadata(struct kube_rules *rules, yyjson_mut_val *metadata, yyjson_mut_val *old)
 {
-    static const char *const carried[] = {
-        "generateName",
-        "selfLink",
-        "resourceVersion",
-        "generation",
-        "creationTimestamp",
-        "deletionTimestamp",
-        "deletionGracePeriodSeconds",
-    };
+    static const char *const carried[] = {"selfLink", "resourceVersion", "generation",
+                                          "creationTimestamp"};
+    static const char since[] = "deletionTimestamp";
+    static const char grace[] = "deletionGracePeriodSeconds";
+    /* Otherwise these two are the client's, and validation refuses a change. */
+    bool is_ignored = rules->route->sub == KUBE_SUB_STATUS && rules->route->resource->graceful;
+
+    if (((is_ignored || kube_json_get(old, since) != NULL) &&
+         !rules_carry(rules, metadata, old, since)) ||
+        (kube_json_get(metadata, grace) == NULL && !rules_carry(rules, metadata, old, grace))) {
+        return false;
+    }
 
     for (size_t i = 0; i < sizeof carried / sizeof carried[0]; i++) {
         if (!rules_carry(rules, metadata, old, carried[i])) {
@@ -397,7 +425,10 @@ static int rules_spec_changed(const struct kube_resource *r,
     yyjson_mut_obj_iter iter;
     yyjson_mut_val *key;
 
-    *ret_changed = false;
+    /* A member may have been removed. */
+    *ret_changed =
+        yyjson_mut_obj_size(object) - (has_status && kube_json_get(object, "status") != NULL) !=
+        yyjson_mut_obj_size(old) - (has_status && kube_json_get(old, "status") != NULL);
     yyjson_mut_obj_iter_init(object, &iter);
     while (!*ret_changed && (key = yyjson_mut_obj_iter_next(&iter)) != NULL) {
         struct kvs_view name = kube_json_str(key);
@@ -432,6 +463,8 @@ rules_keep_metadata(struct kube_rules *rules, yyjson_mut_val *metadata, yyjson_m
         {"deployments", {"labels"}},
         {"volumeattachments", {"labels", "annotations", "finalizers", "ownerReferences"}},
         {"validatingadmissionpolicies", {"labels", "annotations", "finalizers", "ownerReferences"}},
+        {"apiregistration.k8s.io/apiservices",
+         {"labels", "annotations", "finalizers", "ownerReferences"}},
         {"flowschemas", {"labels", "annotations", "finalizers", "ownerReferences"}},
         {"prioritylevelconfigurations", {"labels", "annotations", "finalizers", "ownerReferences"}},
     };
@@ -469,16 +502,17 @@ rules_keep_status_only(struct kube_rules *rules, yyjson_mut_val *object, yyjson_
                                kube_json_get(old, "metadata"));
 }
 
-/* A deployment's annotations are copied to its replica sets, so they are part of what it asks for.
- */
+/* A deployment's annotations are copied to its replica sets, and a slice's labels say whose it is:
+ * they are part of what the object asks for. */
 static bool
-rules_annotations_count(struct kube_rules *rules, yyjson_mut_val *object, yyjson_mut_val *old)
+rules_metadata_counts(struct kube_rules *rules, yyjson_mut_val *object, yyjson_mut_val *old)
 {
-    yyjson_mut_val *now = kube_meta_annotations(object);
-    yyjson_mut_val *before = kube_meta_annotations(old);
+    const struct kube_resource *r = rules->route->resource;
+    bool is_slice = strcmp(r->storage, "endpointslices") == 0;
+    yyjson_mut_val *now = is_slice ? kube_meta_labels(object) : kube_meta_annotations(object);
+    yyjson_mut_val *before = is_slice ? kube_meta_labels(old) : kube_meta_annotations(old);
 
-    return rules->route->resource->custom == NULL &&
-           strcmp(rules->route->resource->storage, "deployments") == 0 &&
+    return r->custom == NULL && (is_slice || strcmp(r->storage, "deployments") == 0) &&
            rules->route->sub == KUBE_SUB_NONE &&
            yyjson_mut_obj_size(now) + yyjson_mut_obj_size(before) > 0 &&
            !kube_json_equal(now, before);
@@ -486,8 +520,10 @@ rules_annotations_count(struct kube_rules *rules, yyjson_mut_val *object, yyjson
 
 static bool rules_count(struct kube_rules *rules, yyjson_mut_val *object)
 {
+    int64_t generation = kube_meta_generation(object);
+
     return kube_meta_set_number(rules->doc, object, "generation",
-                                kube_meta_generation(object) + 1) == 0;
+                                generation + (generation < INT64_MAX)) == 0;
 }
 
 static bool rules_is_finished(yyjson_mut_val *metadata)
@@ -530,8 +566,10 @@ int kube_rules_update(struct kube_rules *rules,
     if (err == 0) {
         err = rules_spec_changed(r, object, old, &changed);
     }
-    changed = changed || rules_annotations_count(rules, object, old);
-    if (err == 0 && changed && rules_counts_generations(r) && !rules_count(rules, object)) {
+    changed = changed || rules_metadata_counts(rules, object, old);
+    if (err == 0 && changed &&
+        (rules_counts_generations(r) || strcmp(r->storage, "csidrivers") == 0) &&
+        !rules_count(rules, object)) {
         err = KVS_E_NOMEM;
     }
     if (err == 0) {
@@ -678,7 +716,7 @@ static bool rules_mark(struct kube_rules *rules, yyjson_mut_val *object, int64_t
 
     return kube_meta_set_time(rules->doc, object, "deletionTimestamp", rules_time(at_ns)) == 0 &&
            kube_meta_set_number(rules->doc, object, "deletionGracePeriodSeconds", grace_s) == 0 &&
-           (!rules_counts_generations(rules->route->resource) || rules_count(rules, object));
+           (kube_meta_generation(object) == 0 || rules_count(rules, object));
 }
 
 static bool rules_terminate_namespace(struct kube_rules *rules, yyjson_mut_val *namespace)

@@ -11,6 +11,7 @@
 #include "kube/json/json.h"
 #include "kube/rest/route.h"
 #include "kube/rest/status.h"
+#include "kube/schema/gates.h"
 
 /* What the rules need to know of a request. */
 struct kube_rules {
@@ -22,11 +23,17 @@ struct kube_rules {
     struct kube_status *status; /* set when KVS_E_INVALID is returned */
     yyjson_mut_val *stored;     /* what changes, as it is stored; NULL: in the request's version */
     struct buf *warnings;       /* texts for the client, each ended by a 0 byte; NULL: not wanted */
+    const struct kube_gates *gates; /* NULL: the defaults */
+    bool has_no_nodes;              /* warnings about what kubelets do are left out */
 };
 
 /* `object` is about to be created under `rules->route`: sets namespace, name, uid, times,
  * generation; drops what only the server may say. KVS_E_INVALID, KVS_E_NOMEM. */
 KVS_MUST_USE int kube_rules_create(struct kube_rules *rules, yyjson_mut_val *object);
+
+/* A new object has passed admission and is about to be stored: it may not have a resourceVersion.
+ * KVS_E_INVALID. */
+KVS_MUST_USE int kube_rules_check_unstored(struct kube_rules *rules, yyjson_mut_val *object);
 
 /* `object` is about to replace `old` (the stored one, of the same document, with its
  * resourceVersion): checks identity and optimistic concurrency, carries over what an update may not

@@ -1,6 +1,7 @@
 /* Where a pod may run: affinity, spreading, tolerations. */
 #include <stdio.h>
 
+#include "kube/json/tree.h"
 #include "kube/kinds/check.h"
 #include "kube/select/label_selector.h"
 #include "kube/text/quote.h"
@@ -196,6 +197,63 @@ static void check_label_keys(const struct check *c,
     }
 }
 
+struct term_keys {
+    const struct check *term;
+    struct kube_keymap indexes;     /* of matchLabelKeys: a size_t for each */
+    struct kube_tree_index *labels; /* matchLabels */
+};
+
+/* A new pod's selector has been given the keys of matchLabelKeys, so a second use is the client's.
+ */
+static void check_key_not_selected(const struct check *expression, void *ctx)
+{
+    const struct term_keys *keys = ctx;
+    struct kvs_view key = kube_json_get_str(expression->object, "key");
+    bool is_repeated =
+        check_seen(expression, "key") || kube_tree_index_find(keys->labels, key) != NULL;
+    const size_t *index = kube_keymap_get(&keys->indexes, key);
+
+    if (is_repeated && index != NULL) {
+        struct kube_path path = kube_path_index(keys->term->path, *index);
+
+        kube_errors_invalid(expression->errors, &path, kube_bad_string(key),
+                            "exists in both matchLabelKeys and labelSelector");
+    }
+}
+
+static void note_key(const struct check *key, void *ctx)
+{
+    struct term_keys *keys = ctx;
+    size_t *index = arena_alloc(&key->errors->arena, sizeof *index);
+    void *before = NULL;
+
+    if (index == NULL ||
+        kube_keymap_put(&keys->indexes, kube_json_str(key->object), index, &before) != 0) {
+        key->errors->failed = true;
+        return;
+    }
+    *index = key->path->index;
+}
+
+static void check_keys_not_selected(const struct check *term)
+{
+    struct kube_tree_index labels;
+    struct term_keys keys = {.term = term, .labels = &labels};
+    struct kube_path path;
+    struct check selector;
+
+    check_enter(term, "labelSelector", &path, &selector);
+    if (kube_tree_index_init(&labels, kube_json_get(selector.object, "matchLabels")) != 0) {
+        term->errors->failed = true;
+        return;
+    }
+    kube_keymap_init(&keys.indexes);
+    check_each(term, "matchLabelKeys", note_key, &keys);
+    check_each(&selector, "matchExpressions", check_key_not_selected, &keys);
+    kube_keymap_fini(&keys.indexes);
+    kube_tree_index_fini(&labels);
+}
+
 static void check_pod_term(const struct check *term, void *ctx)
 {
     struct kube_keymap not ;
@@ -209,6 +267,7 @@ static void check_pod_term(const struct check *term, void *ctx)
                      "exists in both matchLabelKeys and mismatchLabelKeys");
     check_label_keys(term, "mismatchLabelKeys", NULL, NULL);
     kube_keymap_fini(&not );
+    check_keys_not_selected(term);
     if (kube_json_get_str(term->object, "topologyKey").len == 0) {
         check_need(term, "topologyKey", "can not be empty");
     }
@@ -408,7 +467,7 @@ static void check_operator(const struct check *toleration)
     }
 }
 
-static void check_toleration(const struct check *toleration, void *ctx)
+void check_toleration(const struct check *toleration, void *ctx)
 {
     struct kvs_view op = kube_json_get_str(toleration->object, "operator");
     struct kvs_view effect = kube_json_get_str(toleration->object, "effect");

@@ -34,6 +34,13 @@ bool kube_service_is_exposed(yyjson_mut_val *spec)
             !kube_json_is_empty(kube_json_get(spec, "externalIPs")));
 }
 
+static void ip_mode_default(struct kube_edit *e, yyjson_mut_val *ingress)
+{
+    if (kube_json_get_str(ingress, "ip").len > 0) {
+        edit_default_pointer(e, ingress, "ipMode", "VIP");
+    }
+}
+
 void service_default(struct kube_edit *e, yyjson_mut_val *service)
 {
     yyjson_mut_val *spec = edit_object(e, service, "spec");
@@ -44,11 +51,25 @@ void service_default(struct kube_edit *e, yyjson_mut_val *service)
     if (kube_service_is_exposed(spec)) {
         edit_default_text(e, spec, "externalTrafficPolicy", "Cluster");
     }
-    if (!kube_json_is(spec, "type", "ExternalName")) {
+    if (kube_json_is(spec, "type", "ClusterIP") || kube_json_is(spec, "type", "NodePort") ||
+        kube_json_is(spec, "type", "LoadBalancer")) {
         edit_default_text(e, spec, "internalTrafficPolicy", "Cluster");
     }
     if (kube_json_is(spec, "type", "LoadBalancer")) {
         edit_default_bool(e, spec, "allocateLoadBalancerNodePorts", true);
+        edit_each(e, kube_json_get(kube_json_get(service, "status"), "loadBalancer"), "ingress",
+                  ip_mode_default);
+    }
+}
+
+/* Only a LoadBalancer has the address of one. */
+void service_prepare_update(struct kube_edit *e, yyjson_mut_val *service, yyjson_mut_val *old)
+{
+    (void)old;
+    if (e->change->sub == KUBE_SUB_NONE &&
+        !kube_json_is(kube_json_get(service, "spec"), "type", "LoadBalancer")) {
+        kube_json_remove(kube_json_get(kube_json_get(service, "status"), "loadBalancer"),
+                         "ingress");
     }
 }
 
@@ -76,6 +97,25 @@ static void slice_port_default(struct kube_edit *e, yyjson_mut_val *port)
 void endpointslice_default(struct kube_edit *e, yyjson_mut_val *slice)
 {
     edit_each(e, slice, "ports", slice_port_default);
+}
+
+static void topology_drop(struct kube_edit *e, yyjson_mut_val *endpoint)
+{
+    (void)e;
+    kube_json_remove(endpoint, "deprecatedTopology");
+}
+
+/* deprecatedTopology cannot be written through v1. */
+void endpointslice_prepare_create(struct kube_edit *e, yyjson_mut_val *slice)
+{
+    edit_each(e, slice, "endpoints", topology_drop);
+}
+
+void endpointslice_prepare_update(struct kube_edit *e, yyjson_mut_val *slice, yyjson_mut_val *old)
+{
+    if (!kube_json_equal(kube_json_get(slice, "endpoints"), kube_json_get(old, "endpoints"))) {
+        endpointslice_prepare_create(e, slice);
+    }
 }
 
 void ingress_class_default(struct kube_edit *e, yyjson_mut_val *object)

@@ -30,10 +30,16 @@ void volume_prepare_update(struct kube_edit *e, yyjson_mut_val *volume, yyjson_m
     static const char since[] = "lastPhaseTransitionTime";
     yyjson_mut_val *status = kube_json_get(volume, "status");
     yyjson_mut_val *before = kube_json_get(old, "status");
+    struct kvs_view given = kube_json_get_str(status, since);
 
-    if (status != NULL &&
-        !view_equal(kube_json_get_str(status, "phase"), kube_json_get_str(before, "phase")) &&
-        view_equal(kube_json_get_str(status, since), kube_json_get_str(before, since))) {
+    if (status == NULL) {
+        return;
+    }
+    if (view_equal(kube_json_get_str(status, "phase"), kube_json_get_str(before, "phase"))) {
+        if (given.len == 0) {
+            edit_copy(e, status, since, kube_json_get(before, since));
+        }
+    } else if (given.len == 0 || view_equal(given, kube_json_get_str(before, since))) {
         edit_text(e, status, since, e->change->now);
     }
 }

@@ -7,6 +7,7 @@
 #include "kube/codec/decode.h"
 #include "kube/custom/custom.h"
 #include "kube/custom/definition.h"
+#include "kube/kinds/status.h"
 #include "kube/kinds/strategy_int.h"
 
 static const struct kube_strategy strategies[] = {
@@ -23,22 +24,25 @@ static const struct kube_strategy strategies[] = {
      daemonset_validate, daemonset_validate_update, daemonset_warn},
     {"statefulsets", statefulset_default, NULL, NULL, statefulset_validate,
      statefulset_validate_update, statefulset_warn},
+    {"controllerrevisions", NULL, NULL, NULL, revision_validate, revision_validate_update, NULL},
     {"jobs", job_default, job_prepare_create, NULL, job_validate, job_validate_update, job_warn},
     {"cronjobs", cronjob_default, NULL, NULL, cronjob_validate, NULL, cronjob_warn},
-    {"services/specs", service_default, NULL, NULL, service_validate, service_validate_update,
-     service_warn},
+    {"services/specs", service_default, NULL, service_prepare_update, service_validate,
+     service_validate_update, service_warn},
     {"services/endpoints", endpoints_default, NULL, NULL, endpoints_validate, NULL, NULL},
-    {"endpointslices", endpointslice_default, NULL, NULL, endpointslice_validate,
-     endpointslice_validate_update, endpointslice_warn},
+    {"endpointslices", endpointslice_default, endpointslice_prepare_create,
+     endpointslice_prepare_update, endpointslice_validate, endpointslice_validate_update,
+     endpointslice_warn},
     {"ingress", NULL, NULL, NULL, ingress_validate, NULL, ingress_warn},
     {"ingressclasses", ingress_class_default, NULL, NULL, ingress_class_validate,
      ingress_class_validate_update, NULL},
     {"networkpolicies", network_policy_default, NULL, NULL, network_policy_validate, NULL, NULL},
     {"configmaps", NULL, NULL, NULL, config_map_validate, config_map_validate_update, NULL},
-    {"secrets", secret_default, NULL, NULL, secret_validate, secret_validate_update, NULL},
+    {"secrets", secret_default, NULL, NULL, secret_validate, secret_validate_update, secret_warn},
     {"namespaces", namespace_default, namespace_prepare_create, namespace_prepare_update,
      namespace_validate, NULL, NULL},
-    {"minions", node_default, NULL, NULL, node_validate, node_validate_update, node_warn},
+    {"minions", node_default, node_prepare_create, node_prepare_update, node_validate,
+     node_validate_update, node_warn},
     {"limitranges", limit_range_default, limit_range_prepare_create, NULL, limit_range_validate,
      NULL, NULL},
     {"resourcequotas", NULL, NULL, NULL, quota_validate, quota_validate_update, NULL},
@@ -52,7 +56,7 @@ static const struct kube_strategy strategies[] = {
      NULL},
     {"csinodes", NULL, NULL, NULL, csi_node_validate, csi_node_validate_update, NULL},
     {"csistoragecapacities", NULL, NULL, NULL, storage_capacity_validate,
-     storage_capacity_validate_update, NULL},
+     storage_capacity_validate_update, storage_capacity_warn},
     {"volumeattachments", NULL, NULL, NULL, attachment_validate, attachment_validate_update, NULL},
     {"horizontalpodautoscalers", autoscaler_default, autoscaler_prepare_create,
      autoscaler_prepare_update, autoscaler_validate, NULL, NULL},
@@ -67,8 +71,8 @@ static const struct kube_strategy strategies[] = {
     {"poddisruptionbudgets", NULL, NULL, NULL, disruption_budget_validate, NULL, NULL},
     {"certificatesigningrequests", NULL, NULL, certificate_prepare_update, certificate_validate,
      certificate_validate_update, NULL},
-    {"leases", NULL, lease_prepare_create, lease_prepare_update, lease_validate, NULL, NULL},
-    {"events", NULL, NULL, NULL, event_validate, NULL, NULL},
+    {"leases", NULL, NULL, NULL, lease_validate, NULL, NULL},
+    {"events", NULL, NULL, NULL, event_validate, event_validate_update, NULL},
     {"runtimeclasses", NULL, NULL, NULL, runtime_class_validate, runtime_class_validate_update,
      runtime_class_warn},
     {"validatingadmissionpolicies", admission_policy_default, NULL, NULL, admission_policy_validate,
@@ -81,7 +85,8 @@ static const struct kube_strategy strategies[] = {
     {"flowschemas", flow_schema_default, NULL, NULL, flow_schema_validate, NULL, NULL},
     {"prioritylevelconfigurations", priority_level_default, NULL, NULL, priority_level_validate,
      NULL, NULL},
-    {"serviceaccounts", NULL, NULL, NULL, NULL, NULL, service_account_warn},
+    {"serviceaccounts", NULL, service_account_prepare_create, service_account_prepare_update, NULL,
+     NULL, service_account_warn},
     {"apiregistration.k8s.io/apiservices", api_service_default, api_service_prepare_create, NULL,
      api_service_validate, NULL, NULL},
     {KUBE_DEFINITIONS_STORAGE, kube_definition_default, kube_definition_prepare,
@@ -200,10 +205,14 @@ void kube_strategy_validate_update(const struct kube_change *change,
     if (change->resource->custom != NULL) {
         strategy_validate_custom(change, object, old, errors); /* its status, too */
     }
-    if (strategy == NULL || change->sub == KUBE_SUB_STATUS) {
+    if (strategy == NULL) {
         return;
     }
     with_old.old = old;
+    if (change->sub == KUBE_SUB_STATUS) {
+        status_validate(&with_old, object, errors);
+        return;
+    }
     if (strategy->validate != NULL) {
         strategy->validate(&with_old, object, errors);
     }

@@ -10,6 +10,7 @@
 
 #include "kube/json/json.h"
 #include "kube/meta/field_error.h"
+#include "kube/schema/gates.h"
 #include "kube/schema/resource.h"
 
 /* What the strategy is asked for. */
@@ -21,6 +22,8 @@ struct kube_change {
     yyjson_mut_val *stored;    /* what is being changed, in the version in which its resource is
                                   stored; NULL if that is the request's */
     yyjson_mut_val *old;       /* what is being changed, set for validation; NULL: a new object */
+    const struct kube_gates *gates; /* NULL: the defaults */
+    struct buf *warnings;           /* for what is found while an object is prepared; may be NULL */
 };
 
 /* Fills what a client left out. Works on objects as a client sent them and on stored ones, for

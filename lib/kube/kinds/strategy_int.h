@@ -47,15 +47,17 @@ strategy_carry_fn daemonset_prepare_update;
 strategy_edit_fn deployment_default, replicaset_default, controller_default, daemonset_default,
     statefulset_default, job_default, job_prepare_create, cronjob_default, pod_template_default;
 strategy_check_fn deployment_validate, replicaset_validate, controller_validate, daemonset_validate,
-    statefulset_validate, job_validate, cronjob_validate, pod_template_validate;
+    statefulset_validate, job_validate, cronjob_validate, pod_template_validate, revision_validate;
 strategy_check_update_fn deployment_validate_update, replicaset_validate_update,
-    daemonset_validate_update, statefulset_validate_update, job_validate_update;
+    daemonset_validate_update, statefulset_validate_update, job_validate_update,
+    revision_validate_update;
 
 strategy_warn_fn pod_warn, pod_template_warn, replicas_warn, daemonset_warn, statefulset_warn,
     job_warn, cronjob_warn;
 
 strategy_edit_fn service_default, endpoints_default, endpointslice_default, ingress_class_default,
-    network_policy_default;
+    network_policy_default, endpointslice_prepare_create;
+strategy_carry_fn service_prepare_update, endpointslice_prepare_update;
 strategy_check_fn service_validate, endpoints_validate, endpointslice_validate, ingress_validate,
     ingress_class_validate, network_policy_validate;
 strategy_check_update_fn service_validate_update, endpointslice_validate_update,
@@ -63,7 +65,8 @@ strategy_check_update_fn service_validate_update, endpointslice_validate_update,
 
 strategy_edit_fn secret_default, namespace_default, namespace_prepare_create, node_default,
     limit_range_default, limit_range_prepare_create;
-strategy_carry_fn namespace_prepare_update;
+strategy_edit_fn node_prepare_create, service_account_prepare_create;
+strategy_carry_fn namespace_prepare_update, node_prepare_update, service_account_prepare_update;
 strategy_check_fn config_map_validate, secret_validate, namespace_validate, node_validate,
     limit_range_validate, quota_validate;
 strategy_check_update_fn config_map_validate_update, secret_validate_update, node_validate_update,
@@ -86,13 +89,12 @@ strategy_check_update_fn volume_validate_update, claim_validate_update,
 
 strategy_edit_fn autoscaler_default, role_binding_default, priority_class_default, webhooks_default,
     autoscaler_prepare_create, admission_policy_default, admission_binding_default;
-strategy_edit_fn lease_prepare_create;
-strategy_carry_fn autoscaler_prepare_update, lease_prepare_update;
+strategy_carry_fn autoscaler_prepare_update;
 strategy_check_fn autoscaler_validate, role_validate, cluster_role_validate, role_binding_validate,
     priority_class_validate, disruption_budget_validate, lease_validate, webhooks_validate,
     event_validate, runtime_class_validate, admission_policy_validate, admission_binding_validate;
 strategy_check_update_fn role_binding_validate_update, priority_class_validate_update,
-    runtime_class_validate_update;
+    runtime_class_validate_update, event_validate_update;
 
 strategy_edit_fn flow_schema_default, priority_level_default;
 strategy_check_fn flow_schema_validate, priority_level_validate;
@@ -102,7 +104,8 @@ strategy_check_fn certificate_validate;
 strategy_check_update_fn certificate_validate_update;
 
 strategy_warn_fn service_warn, ingress_warn, endpointslice_warn, volume_warn, claim_warn,
-    storage_class_warn, node_warn, runtime_class_warn, service_account_warn;
+    storage_class_warn, node_warn, runtime_class_warn, service_account_warn, secret_warn,
+    storage_capacity_warn;
 
 /* ---- parts that several kinds have ---- */
 

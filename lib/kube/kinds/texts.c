@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "kube/codec/decode.h"
 #include "kube/text/quote.h"
 
 struct kvs_view check_text_of(yyjson_mut_val *value)
@@ -119,6 +120,45 @@ bool check_list_has(yyjson_mut_val *list, const char *text)
         }
     }
     return false;
+}
+
+void check_annotated_list(const struct check *annotations,
+                          const char *key,
+                          size_t message,
+                          check_item_fn *fn)
+{
+    const struct kube_json_limits limits = kube_json_limits_default();
+    struct kvs_view text = kube_json_get_str(annotations->object, key);
+    yyjson_mut_doc *doc = annotations->change->doc;
+    struct check holder = *annotations;
+    struct kube_report report;
+    yyjson_mut_val *list = NULL;
+    yyjson_mut_arr_iter it;
+    yyjson_mut_val *item;
+    int err;
+
+    if (text.len == 0) {
+        return;
+    }
+    err = kube_json_read_into(doc, text, &limits, &list, NULL);
+    if (err == 0 && !yyjson_mut_is_arr(list) && !yyjson_mut_is_null(list)) {
+        err = KVS_E_INVALID;
+    }
+    it = yyjson_mut_arr_iter_with(err == 0 ? list : NULL);
+    kube_report_init(&report, false);
+    while (err == 0 && (item = yyjson_mut_arr_iter_next(&it)) != NULL) {
+        err = kube_decode(doc, kube_message_at(message), item, &report);
+    }
+    kube_report_fini(&report);
+    holder.object = yyjson_mut_obj(doc);
+    if (err == 0 && yyjson_mut_obj_add_val(doc, holder.object, key, list)) {
+        check_each(&holder, key, fn, NULL);
+    } else if (err == 0 || err == KVS_E_NOMEM) {
+        annotations->errors->failed = true;
+    } else {
+        kube_errors_invalid(annotations->errors, annotations->path, kube_bad_string(view_str(key)),
+                            "must be a JSON list of objects");
+    }
 }
 
 void check_say_list(const struct check *c, const char *name, const char *type, const char *why)

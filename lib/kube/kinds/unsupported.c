@@ -1,5 +1,7 @@
 #include "kube/kinds/unsupported.h"
 
+#include <string.h>
+
 #include "base/attr.h"
 #include "base/view.h"
 #include "kube/json/zero.h"
@@ -104,6 +106,7 @@ static bool is_usual(const struct unsupported *u, yyjson_mut_val *value)
 static void walk(const struct kube_message *m, /* NOLINT(misc-no-recursion) */
                  yyjson_mut_val *value,
                  const struct kube_path *path,
+                 bool has_nodes,
                  struct buf *out)
 {
     size_t id = kube_message_id_of(m);
@@ -114,10 +117,11 @@ static void walk(const struct kube_message *m, /* NOLINT(misc-no-recursion) */
     for (size_t i = 0; (next = yyjson_mut_arr_iter_next(&items)) != NULL; i++) {
         struct kube_path at = kube_path_index(path, i);
 
-        walk(m, next, &at, out);
+        walk(m, next, &at, has_nodes, out);
     }
     for (size_t i = 0; i < ARRAY_LEN(table); i++) {
-        if (table[i].message == id && !is_usual(&table[i], kube_json_get(value, table[i].field))) {
+        if (table[i].message == id && (has_nodes || strcmp(table[i].warning, KUBELET) != 0) &&
+            !is_usual(&table[i], kube_json_get(value, table[i].field))) {
             warn_at(out, path, table[i].field, table[i].warning);
         }
     }
@@ -129,7 +133,7 @@ static void walk(const struct kube_message *m, /* NOLINT(misc-no-recursion) */
         if (f != NULL && f->type == KUBE_TYPE_MESSAGE && f->shape != KUBE_SHAPE_MAP) {
             struct kube_path at = kube_path_child(path, kube_field_name(f));
 
-            walk(kube_field_message(f), inner, &at, out);
+            walk(kube_field_message(f), inner, &at, has_nodes, out);
         }
     }
 }
@@ -137,6 +141,7 @@ static void walk(const struct kube_message *m, /* NOLINT(misc-no-recursion) */
 void kube_warn_unsupported(const struct kube_resource *resource,
                            yyjson_mut_val *object,
                            yyjson_mut_val *old,
+                           bool has_nodes,
                            struct buf *out)
 {
     const struct kube_kind *kind = kube_kind_find(
@@ -151,6 +156,6 @@ void kube_warn_unsupported(const struct kube_resource *resource,
     }
     f = kube_field_named(kube_kind_message(kind), view_str(name));
     if (f != NULL && f->type == KUBE_TYPE_MESSAGE) {
-        walk(kube_field_message(f), spec, &path, out);
+        walk(kube_field_message(f), spec, &path, has_nodes, out);
     }
 }

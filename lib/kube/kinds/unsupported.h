@@ -8,10 +8,12 @@
 #include "kube/schema/resource.h"
 
 /* Appends a warning (warn.h) for each such field that `object` sets to other than its default.
- * `old` is what it replaces, or NULL: a write that leaves the spec as it is brings no warning. */
+ * `old` is what it replaces, or NULL: a write that leaves the spec as it is brings no warning.
+ * Without `has_nodes` nothing is said about kubelets: test suites run an API server alone. */
 void kube_warn_unsupported(const struct kube_resource *resource,
                            yyjson_mut_val *object,
                            yyjson_mut_val *old,
+                           bool has_nodes,
                            struct buf *out);
 
 #endif

@@ -1,6 +1,8 @@
 /* What is deprecated, or has no effect, in objects other than pods. */
 #include <string.h>
 
+#include "base/alloc.h"
+#include "base/base64.h"
 #include "kube/kinds/warn.h"
 
 #define STORAGE_CLASS_ANNOTATION "volume.beta.kubernetes.io/storage-class"
@@ -215,5 +217,54 @@ void service_account_warn(const struct kube_change *change, yyjson_mut_val *obje
         warn_of_annotation(out, object, key,
                            "deprecated in v1.32+; prefer separate namespaces to isolate access to "
                            "mounted secrets");
+    }
+}
+
+static bool has_pem(yyjson_mut_val *secret, const char *key, struct buf *out)
+{
+    struct kvs_view text = kube_json_get_str(kube_json_get(secret, "data"), key);
+    uint8_t *bytes = kvs_malloc(text.len + 4);
+    size_t len = 0;
+    size_t ignored;
+    bool has = bytes != NULL && base64_decode(bytes, text, &len, &ignored) &&
+               memmem(bytes, len, "-----BEGIN ", strlen("-----BEGIN ")) != NULL;
+
+    out->failed = out->failed || bytes == NULL;
+    kvs_free(bytes);
+    return has;
+}
+
+/* Whether key and certificate belong together is not checked. */
+void secret_warn(const struct kube_change *change, yyjson_mut_val *object, struct buf *out)
+{
+    (void)change;
+    if (!kube_json_is(object, "type", "kubernetes.io/tls")) {
+        return;
+    }
+    if (!has_pem(object, "tls.crt", out)) {
+        warn_say(out, "tls: failed to find any PEM data in certificate input");
+    } else if (!has_pem(object, "tls.key", out)) {
+        warn_say(out, "tls: failed to find any PEM data in key input");
+    }
+}
+
+void storage_capacity_warn(const struct kube_change *change,
+                           yyjson_mut_val *object,
+                           struct buf *out)
+{
+    struct kube_path path = kube_path_root("nodeTopology");
+    struct kube_path labels = kube_path_child(&path, "matchLabels");
+    yyjson_mut_val *selector = kube_json_get(object, "nodeTopology");
+    yyjson_mut_obj_iter it = yyjson_mut_obj_iter_with(kube_json_get(selector, "matchLabels"));
+    yyjson_mut_val *key;
+
+    (void)change;
+    warn_of_node_term(out, &path, selector);
+    while ((key = yyjson_mut_obj_iter_next(&it)) != NULL) {
+        const char *why = warn_of_node_label(kube_json_str(key));
+
+        if (why != NULL) {
+            warn_at(out, &labels, yyjson_mut_get_str(key), why);
+        }
     }
 }

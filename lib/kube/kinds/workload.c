@@ -122,15 +122,19 @@ void daemonset_prepare_update(struct kube_edit *e, yyjson_mut_val *object, yyjso
 
 static void claim_template_default(struct kube_edit *e, yyjson_mut_val *claim)
 {
-    edit_default_text(e, claim, "apiVersion", "v1");
-    edit_default_text(e, claim, "kind", "PersistentVolumeClaim");
+    edit_text(e, claim, "apiVersion", view_str("v1"));
+    edit_text(e, claim, "kind", view_str("PersistentVolumeClaim"));
     claim_default(e, claim);
 }
 
 void statefulset_default(struct kube_edit *e, yyjson_mut_val *object)
 {
     yyjson_mut_val *spec = edit_object(e, object, "spec");
-    yyjson_mut_val *rolling = rolling_default(e, spec, "updateStrategy");
+    yyjson_mut_val *strategy = edit_object(e, spec, "updateStrategy");
+    /* Unlike in other kinds, a type that is given does not bring rollingUpdate with it. */
+    bool is_bare = kube_json_get_str(strategy, "type").len > 0 &&
+                   kube_json_get(strategy, "rollingUpdate") == NULL;
+    yyjson_mut_val *rolling = is_bare ? NULL : rolling_default(e, spec, "updateStrategy");
     yyjson_mut_val *retention = edit_object(e, spec, "persistentVolumeClaimRetentionPolicy");
 
     edit_default_text(e, spec, "podManagementPolicy", "OrderedReady");

@@ -1,8 +1,10 @@
 /* What makes workloads valid: templates that their selectors select, counts, ways to update. */
 #include <stdio.h>
+#include <stdlib.h>
 
 #include "kube/kinds/pod_int.h"
 #include "kube/meta/meta_validate.h"
+#include "kube/meta/object_meta.h"
 #include "kube/select/label_selector.h"
 
 #define NO_MATCH "`selector` does not match template `labels`"
@@ -48,7 +50,7 @@ void check_template(const struct check *template)
     check_template_metadata(template);
     check_enter(template, "spec", &path, &spec);
     pod_check_spec(&spec, NULL);
-    pod_check_profiles_match(&spec, kube_json_get(template->object, "metadata"), false);
+    pod_check_profiles_match(&spec, kube_json_get(template->object, "metadata"));
     if (!kube_json_is_empty(kube_json_get(spec.object, "ephemeralContainers"))) {
         check_forbid(&spec, "ephemeralContainers",
                      "ephemeral containers not allowed in pod template");
@@ -95,7 +97,7 @@ static void say_selector(const struct check *spec, const char *why)
 
 /* Selectors that cannot be read are wrong for other reasons, and said to be so elsewhere; some
  * kinds say it once more. */
-void check_selector_matches(const struct check *spec, const char *unreadable)
+bool check_selector_matches(const struct check *spec, const char *unreadable)
 {
     yyjson_mut_val *selector = kube_json_get(spec->object, "selector");
     yyjson_mut_val *template = kube_json_get(spec->object, "template");
@@ -109,12 +111,13 @@ void check_selector_matches(const struct check *spec, const char *unreadable)
         say_selector(spec, unreadable);
     }
     if (err != 0) {
-        return;
+        return false;
     }
     if (!kube_label_selector_matches(&parsed, labels)) {
         say_no_match(spec, labels);
     }
     kube_label_selector_fini(&parsed);
+    return true;
 }
 
 /* Pods that run for ever. `kind` as messages have it. */
@@ -226,6 +229,21 @@ static void check_deployment_strategy(const struct check *spec)
     }
 }
 
+/* What extensions/v1beta1 had as a field. */
+static void check_rollback(const struct check *spec, yyjson_mut_val *object)
+{
+    struct kvs_view text =
+        pod_text(kube_meta_annotations(object), "deprecated.deployment.rollback.to");
+    char *end;
+    long long revision = strtoll(text.data, &end, 10);
+
+    if (*end != '\0') {
+        check_say(spec, "rollback.version", kube_bad_string(text), "must be an integer");
+    } else if (revision < 0) {
+        check_say(spec, "rollback.version", kube_bad_int(revision), CHECK_NOT_NEGATIVE);
+    }
+}
+
 static void check_progress(const struct check *spec)
 {
     yyjson_mut_val *deadline = kube_json_get(spec->object, "progressDeadlineSeconds");
@@ -247,11 +265,13 @@ void deployment_validate(const struct kube_change *change,
 
     check_not_negative(&spec, "replicas");
     workload_selector(&spec, true, "empty selector is invalid for deployment");
-    check_selector_matches(&spec, "invalid label selector");
-    check_lasting(&spec, "ReplicaSet");
+    if (check_selector_matches(&spec, "invalid label selector")) {
+        check_lasting(&spec, "ReplicaSet");
+    }
     check_deployment_strategy(&spec);
     check_not_negative(&spec, "minReadySeconds");
     check_not_negative(&spec, "revisionHistoryLimit");
+    check_rollback(&spec, object);
     check_progress(&spec);
 }
 
@@ -285,8 +305,9 @@ void replicaset_validate(const struct kube_change *change,
     check_not_negative(&spec, "replicas");
     check_not_negative(&spec, "minReadySeconds");
     workload_selector(&spec, true, "empty selector is invalid for deployment");
-    check_selector_matches(&spec, "invalid label selector");
-    check_lasting(&spec, "ReplicaSet");
+    if (check_selector_matches(&spec, "invalid label selector")) {
+        check_lasting(&spec, "ReplicaSet");
+    }
 }
 
 void replicaset_validate_update(const struct kube_change *change,

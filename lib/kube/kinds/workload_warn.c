@@ -64,17 +64,14 @@ void statefulset_warn(const struct kube_change *change, yyjson_mut_val *object, 
     for (size_t i = 0; (claim = yyjson_mut_arr_iter_next(&it)) != NULL; i++) {
         yyjson_mut_val *amounts = kube_json_get(kube_json_get(claim, "spec"), "resources");
         struct kube_path at = kube_path_index(&list, i);
-        struct kube_path resources = kube_path_child(&at, "resources");
+        struct kube_path resources =
+            kube_path_child(&at, change->old == NULL ? "resources" : "Spec.resources");
 
         for (size_t m = 0; m < ARRAY_LEN(maps); m++) {
             struct kube_path map = kube_path_child(&resources, maps[m]);
 
             warn_of_fraction(out, &map, kube_json_get(amounts, maps[m]), "storage");
         }
-    }
-    if (kube_json_get_int(spec, "revisionHistoryLimit", 0) < 0) {
-        warn_at(out, &path, "revisionHistoryLimit",
-                "a negative value retains all historical revisions; a value >= 0 is recommended");
     }
 }
 

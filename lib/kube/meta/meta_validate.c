@@ -27,7 +27,7 @@ static const struct {
     {"", "Namespace", KUBE_NAME_LABEL},
     {"", "Service", KUBE_NAME_DNS1035},
     {"", "Event", KUBE_NAME_PATH_SEGMENT},
-    {"events.k8s.io", "Event", KUBE_NAME_PATH_SEGMENT},
+    {"apps", "StatefulSet", KUBE_NAME_LABEL},
     {"certificates.k8s.io", "CertificateSigningRequest", KUBE_NAME_PATH_SEGMENT},
     {"policy", "PodDisruptionBudget", KUBE_NAME_PATH_SEGMENT},
     {"rbac.authorization.k8s.io", "ClusterRole", KUBE_NAME_PATH_SEGMENT},
@@ -638,6 +638,9 @@ void kube_meta_validate_update(yyjson_mut_val *object,
 {
     struct kube_path at_version = kube_path_child(path, "resourceVersion");
     struct kube_path at_generation = kube_path_child(path, "generation");
+    struct kube_path at_generate = kube_path_child(path, "generateName");
+    struct kvs_view generate = kube_meta_text(object, "generateName");
+    struct kube_name_messages messages;
     struct kvs_view version = kube_meta_resource_version(object);
 
     kvs_assert(errors != NULL && rules != NULL);
@@ -652,8 +655,12 @@ void kube_meta_validate_update(yyjson_mut_val *object,
         kube_errors_invalid(errors, &at_generation, kube_bad_int(kube_meta_generation(object)),
                             "must not be decremented");
     }
+    if (generate.len > 0 && !kube_name_check(rules->name, generate, true, &messages)) {
+        kube_errors_names(errors, &at_generate, generate, &messages);
+    }
     meta_validate_immutable(object, old, path, errors);
     meta_validate_common(object, path, errors);
+    meta_validate_finalizers(object, path, errors);
     meta_validate_managed(object, path, errors);
     if (!rules->is_custom) {
         meta_validate_standard(object, path, errors);
