@@ -160,6 +160,7 @@ int kube_registry_open(const struct kube_registry_options *options,
     r->clock = options->clock;
     r->log = options->log;
     r->plugins_off = options->plugins_off;
+    r->gates = options->gates;
     list_init(&r->charging);
     list_init(&r->waiting);
     list_init(&r->paging);

@@ -22,6 +22,7 @@
 #include "kube/rest/route.h"
 #include "kube/rest/user.h"
 #include "kube/schema/catalog.h"
+#include "kube/schema/gates.h"
 
 struct kube_registry;
 
@@ -41,6 +42,7 @@ struct kube_registry_options {
     unsigned event_ttl_s;                     /* how long events are kept; 0: an hour */
     const struct kube_address_ranges *ranges; /* of services; NULL: the defaults. Copied. */
     unsigned plugins_off;                     /* bits of admission's (enum kube_plugin) */
+    struct kube_gates gates;                  /* all zero: the defaults */
 };
 
 /* Borrows what the options point to until it is closed. KVS_E_NOMEM. */

@@ -39,6 +39,7 @@ struct kube_registry {
     struct kube_cache *budgets; /* for the disruption of pods */
     struct kube_address_ranges ranges;
     unsigned plugins_off;
+    struct kube_gates gates;
     struct registry_expiry expiry;
     struct registry_custom custom;
     struct kube_converter *converter; /* conversion.h; NULL: nobody asks webhooks */

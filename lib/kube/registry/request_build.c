@@ -103,6 +103,14 @@ int request_answer_same(struct kube_request *q)
 
 /* --- building --------------------------------------------------------------------------------- */
 
+static bool has_no_nodes(struct kube_registry *r)
+{
+    const struct kube_cache *nodes =
+        kube_registry_cache(r, kube_resource_find(view_str(""), view_str("v1"), view_str("nodes")));
+
+    return nodes != NULL && nodes->objects.count == 0;
+}
+
 struct kube_rules request_rules(struct kube_request *q)
 {
     struct kube_registry *r = q->registry;
@@ -114,7 +122,9 @@ struct kube_rules request_rules(struct kube_request *q)
                                .rng = &r->rng,
                                .status = &q->status,
                                .stored = q->kept,
-                               .warnings = &q->warnings};
+                               .warnings = &q->warnings,
+                               .gates = &r->gates,
+                               .has_no_nodes = has_no_nodes(r)};
 }
 
 /* Tells of what the client has sent, unless it is a patch. */
@@ -145,8 +155,10 @@ static int request_fresh(struct kube_request *q)
 
 static int request_default(struct kube_request *q, yyjson_mut_val *object)
 {
-    const struct kube_change change = {
-        .resource = q->route->resource, .sub = q->route->sub, .doc = q->doc};
+    const struct kube_change change = {.resource = q->route->resource,
+                                       .sub = q->route->sub,
+                                       .doc = q->doc,
+                                       .gates = &q->registry->gates};
 
     return kube_strategy_default(&change, object);
 }
@@ -222,6 +234,9 @@ static int build_new(struct kube_request *q)
     }
     if (outcome == 0) {
         request_tell(q);
+        /* Before the field manager sees them: the client cannot own what the server removes. */
+        kube_meta_remove(q->object, "deletionTimestamp");
+        kube_meta_remove(q->object, "deletionGracePeriodSeconds");
         outcome = request_place(q);
     }
     if (outcome == 0) {
@@ -236,6 +251,13 @@ static int build_new_rules(struct kube_request *q)
     int outcome = kube_rules_create(&rules, q->object);
 
     return outcome == 0 ? request_ask(q, NULL) : outcome;
+}
+
+static int build_new_version(struct kube_request *q)
+{
+    struct kube_rules rules = request_rules(q);
+
+    return q->dry_run ? 0 : kube_rules_check_unstored(&rules, q->object);
 }
 
 static int build_new_key(struct kube_request *q)
@@ -319,8 +341,9 @@ static int build_connected(struct kube_request *q)
 
 static build_step *const steps_of_connect[] = {build_mutate, build_validate, build_connected};
 static build_step *const steps_of_create[] = {
-    build_new,      build_mutate,  build_mutated,  build_new_rules,     request_check_rules,
-    build_validate, build_new_key, request_charge, request_convert_new, request_write};
+    build_new,           build_mutate,        build_mutated, build_new_rules,
+    request_check_rules, build_validate,      build_new_key, request_charge,
+    build_new_version,   request_convert_new, request_write};
 static build_step *const steps_of_change[] = {
     build_changed,        build_mutate,        build_mutated,
     build_changed_rules,  request_check_rules, build_validate,
