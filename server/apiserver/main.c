@@ -23,6 +23,7 @@ struct arguments {
     bool anonymous;
     struct flag_list required_claims;
     const char *plugins_on;
+    struct flag_list gates;
     const char *audit_path;
     const char *audit_format;
     struct log_rotation audit_rotation;
@@ -257,6 +258,8 @@ static int main_parse(struct arguments *a, int argc, char **argv, struct kvs_err
          "default admission plugins to disable, comma-separated"},
         {NULL, "enable-admission-plugins", FLAG_STRING, &a->plugins_on, "",
          "admission plugins that have to be there; all that there are are enabled"},
+        {NULL, "feature-gates", FLAG_LIST, &a->gates, "",
+         "feature gates: Name=true,Other=false; most can only be set to their default"},
         {NULL, "event-ttl", FLAG_DURATION_MS, &a->event_ttl_ms, "1h", "how long to keep events"},
         {"Encryption", "encryption-provider-config", FLAG_STRING, &o->encryption, "",
          "file with the EncryptionConfiguration that says which objects are encrypted in the "
@@ -315,6 +318,9 @@ static int main_parse(struct arguments *a, int argc, char **argv, struct kvs_err
     }
     if (err == 0) {
         err = main_check_users(a, error);
+    }
+    for (size_t i = 0; err == 0 && i < a->gates.n; i++) {
+        err = kube_gates_parse(a->gates.items[i], &o->gates, error);
     }
     a->audit_rotation.size_bytes = (uint64_t)(a->audit_megabytes == 0 ? 100 : a->audit_megabytes)
                                    << 20;

@@ -32,6 +32,9 @@ def case_fields_unsupported_warn(server):
     text = "299 - \"{}: not supported on nodes that run Keelson's kubelet\""
     volumes = [{"name": "a", "emptyDir": {}}, {"name": "b", "nfs": {"server": "s", "path": "/"}}]
     path = "/apis/batch/v1/namespaces/default/cronjobs"
+    alone = warnings(server, "POST", f"{CORE}/pods?dryRun=All", {"metadata": {"name": "a"}, "spec": {**POD, "volumes": volumes}})
+    expect(alone == (201, []), "a cluster without nodes has no kubelet to warn of")
+    create(server, "/api/v1/nodes", "a")
     body = {"metadata": {"name": "a"}, "spec": {"schedule": "* * * * *", "jobTemplate": {"spec": {"template": {"spec": {
         **POD, "restartPolicy": "Never", "volumes": volumes}}}}}}
     told = [text.format("spec.jobTemplate.spec.template.spec.volumes[1].nfs")]

@@ -59,7 +59,7 @@ class Api:
         for name in self.reachable(lambda name, field: not warning(name, field) and (self.short[name], field) not in unsupported):
             for field in self.fields(name):
                 entry = Entry(self.short[name], field)
-                if warning(name, field):
+                if warning(name, field) and (entry.owner, field) not in unsupported:
                     entry.group, (entry.note, entry.accepted) = WARNING, warning(name, field)
                 else:
                     entry.group = unsupported.get((entry.owner, field), "")

@@ -18,8 +18,9 @@ API = """
 ## API objects
 
 The API server stores a field with a warning all the same, since Kubernetes' own kubelets and controllers may be part of the
-cluster. kubectl prints the warning. On Keelson's kubelet, a pod with an unsupported kind of volume, or with `hostUsers: false`,
-does not start. Fields that are refused or dropped do not work in Kubernetes 1.32 either.
+cluster. kubectl prints the warning; warnings about the kubelet are given once the cluster has a node. On Keelson's kubelet, a pod
+with an unsupported kind of volume, or with `hostUsers: false`, does not start. Fields that are refused or dropped do not work in
+Kubernetes 1.32 either; most belong to a [feature gate](operations.md#feature-gates) that is off.
 """
 SETTINGS = """
 ## Configuration files and flags

@@ -92,10 +92,11 @@ def problem(connection, api, samples, entry, name):
     stored = call("GET", f"{path}/{body['metadata']['name']}")[1]
     call("DELETE", f"{path}/{body['metadata']['name']}")
     sent, kept = (follow(value, way[:-1]).get(entry.name) for value in (body, stored))
-    return "" if kept == (None if entry.group == DROPPED else sent) else f"{sent} came back as {kept}"
+    return "" if (kept in (None, "Default") if entry.group == DROPPED else kept == sent) else f"{sent} came back as {kept}"
 
 
 def problems(server, api, samples, entries):
+    server.call("POST", "/api/v1/nodes", {"metadata": {"name": "a"}})  # without one, nothing is said of kubelets
     connection = server.connect()
     names = (f"sample-{n}" for n in itertools.count())
     for entry in entries:

@@ -606,6 +606,7 @@ static int apiserver_open_registry(struct apiserver *s)
 
     o.ranges = &s->ranges;
     o.plugins_off = s->plugins_off;
+    o.gates = s->options->gates;
     if (getrandom(&o.seed, sizeof o.seed, 0) != (ssize_t)sizeof o.seed) {
         return apiserver_error(s->error, KVS_E_INTERNAL, "getrandom", "cannot get random bytes");
     }

@@ -8,6 +8,7 @@
 
 #include "kube/api/api.h"
 #include "kube/auth/front_proxy.h"
+#include "kube/schema/gates.h"
 #include "kvstore/client.h"
 #include "kvstore/node.h"
 
@@ -33,6 +34,7 @@ struct kube_apiserver_options {
     const char *node_ports;                 /* "30000-32767" */
     const char *manifests;   /* folder of objects to create unless they exist; NULL: none */
     const char *plugins_off; /* of admission, by name, with commas; NULL: all are on */
+    struct kube_gates gates; /* all zero: the defaults */
     /* Who may speak for others by headers, as --requestheader-* say. */
     struct kube_front_proxy proxies;
     /* Shown to extension API servers, as --proxy-client-* say; NULL: a certificate made here. */
