@@ -394,9 +394,12 @@ static void write_addresses(const struct kubelet_worker *w, const char *host_ip,
     if (w->host_network) {
         ip = w->sandbox != KUBELET_SANDBOX_NONE ? host_ip : NULL;
     }
-    buf_printf(to, "\"hostIP\":\"%s\",\"hostIPs\":[{\"ip\":\"%s\"}," REPLACE "],", host_ip,
-               host_ip);
-    if (ip != NULL) {
+    /* A machine may have no address, and an empty one makes the whole status invalid. */
+    if (host_ip[0] != '\0') {
+        buf_printf(to, "\"hostIP\":\"%s\",\"hostIPs\":[{\"ip\":\"%s\"}," REPLACE "],", host_ip,
+                   host_ip);
+    }
+    if (ip != NULL && ip[0] != '\0') {
         buf_printf(to, "\"podIP\":\"%s\",\"podIPs\":[{\"ip\":\"%s\"}", ip, ip);
         if (!w->host_network && w->second_ip != NULL) {
             buf_printf(to, ",{\"ip\":\"%s\"}", w->second_ip);
