@@ -93,9 +93,9 @@ static int move_link(const char *dir, const char *name, const char *target, stru
     char next[PATH_MAX];
     char current[PATH_MAX];
 
-    (void)snprintf(next, sizeof next, "%s/%s-updated.pem", dir, name);
-    if ((size_t)snprintf(current, sizeof current, "%s/%s-current.pem", dir, name) >=
-        sizeof current) {
+    if ((size_t)snprintf(next, sizeof next, "%s/%s-updated.pem", dir, name) >= sizeof next ||
+        (size_t)snprintf(current, sizeof current, "%s/%s-current.pem", dir, name) >=
+            sizeof current) {
         return pki_error(error, KVS_E_INVALID, "%s: file name too long", dir);
     }
     (void)unlink(next); /* of a process that was killed in between */
