@@ -331,7 +331,7 @@ static int review_run(struct review *r, int (*fill)(struct review *r))
         return err;
     }
     api_audit_heard(r->call, q->object);
-    kube_warn_unsupported(r->call->route.resource, q->object, NULL, &q->warnings);
+    kube_warn_unsupported(r->call->route.resource, q->object, NULL, true, &q->warnings);
     r->doc = q->doc;
     r->spec = kube_json_get(q->object, "spec");
     r->status = yyjson_mut_obj(q->doc);
