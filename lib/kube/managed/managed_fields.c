@@ -1,4 +1,5 @@
 /* managedFields of creates, updates and patches. */
+#include "kube/schema_sizes.h"
 #include "kube/managed/managed_fields.h"
 
 #include <stdlib.h>
@@ -52,17 +53,20 @@ static int managed_make_strip(struct managed *m)
     return err != 0 ? err : kube_field_set_make(&m->arena, top, ARRAY_LEN(top), &m->strip);
 }
 
-/* Writers of the object never own its status, those of the status nothing of its spec. */
+/* Writers of the object never own its status, those of the status nothing of its spec. Nobody
+ * owns the spec of a signing request, which cannot change. */
 static int managed_make_reset(struct managed *m)
 {
-    struct kube_field_node node = managed_named("status", true);
+    struct kube_field_node nodes[] = {managed_named("spec", true), managed_named("status", true)};
+    const struct kube_manager *by = m->manager;
 
-    if (strcmp(m->manager->subresource, "status") == 0) {
-        node = managed_named("spec", true);
-    } else if (!m->manager->has_status) {
-        return 0;
+    if (by->type == kube_message_at(KUBE_MESSAGE_CERTIFICATES_V1_CERTIFICATESIGNINGREQUEST)) {
+        return kube_field_set_make(&m->arena, nodes, by->subresource[0] == '\0' ? 2 : 1, &m->reset);
     }
-    return kube_field_set_make(&m->arena, &node, 1, &m->reset);
+    if (strcmp(by->subresource, "status") == 0) {
+        return kube_field_set_make(&m->arena, &nodes[0], 1, &m->reset);
+    }
+    return by->has_status ? kube_field_set_make(&m->arena, &nodes[1], 1, &m->reset) : 0;
 }
 
 int managed_init(struct managed *m, const struct kube_manager *manager)

@@ -14,7 +14,9 @@
 static struct typed_at typed_value(const struct kube_field *f)
 {
     const struct kube_message *m = kube_field_message(f);
-    bool is_whole = m == NULL || (m->flags & (KUBE_MESSAGE_ATOMIC | KUBE_MESSAGE_IS_LIST)) != 0;
+    /* The one field that overrides what its type says: +structType=granular. */
+    bool is_whole = m == NULL || ((m->flags & (KUBE_MESSAGE_ATOMIC | KUBE_MESSAGE_IS_LIST)) != 0 &&
+                                  strcmp(kube_field_name(f), "claimRef") != 0);
 
     return (struct typed_at){
         .shape = is_whole ? TYPED_LEAF : TYPED_STRUCT, .message = m, .field = f};
