@@ -7,22 +7,24 @@
 
 #include "base/alloc.h"
 #include "base/assert.h"
+#include "kube/text/ip.h"
 #include "kube/admission/address_int.h"
 
 /* --- text ------------------------------------------------------------------------------------- */
 
 bool address_parse_ip(struct kvs_view text, struct kube_address *ret_address)
 {
-    char copy[ADDRESS_TEXT_MAX];
+    char copy[KUBE_IP_TEXT_MAX];
+    struct kube_ip ip;
     struct in6_addr six;
     struct in_addr four;
     uint32_t end;
 
-    if (text.len == 0 || text.len >= sizeof copy) {
+    /* As validation reads it: "010.1.1.1" must not get past the allocator. */
+    if (!kube_ip_parse(text, &ip)) {
         return false;
     }
-    memcpy(copy, text.data, text.len);
-    copy[text.len] = '\0';
+    (void)kube_ip_print(&ip, copy);
     if (inet_pton(AF_INET, copy, &four) == 1) {
         *ret_address = (struct kube_address){.kind = KUBE_ADDRESS_IP, .number = ntohl(four.s_addr)};
         return true;

@@ -195,7 +195,7 @@ static void default_policy(struct families *f)
 {
     struct kvs_view before = kube_json_get_str(f->old, "ipFamilyPolicy");
 
-    if (kube_json_get_str(f->spec, "ipFamilyPolicy").len > 0) {
+    if (kube_json_is_set(kube_json_get(f->spec, "ipFamilyPolicy"))) {
         return;
     }
     if (before.len > 0) {
