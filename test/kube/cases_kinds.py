@@ -106,10 +106,28 @@ STORED = (
     (f"{CORE}/persistentvolumeclaims", {"spec": {**CLAIM, "volumeAttributesClassName": "a", "dataSourceRef": {
         "kind": "PersistentVolumeClaim", "name": "a", "namespace": "b"}}},
      {"spec|volumeAttributesClassName": None, "spec|dataSourceRef": None}),
-    ("/api/v1/nodes", {"spec": {"configSource": {}}}, {"spec": {}}),
+    ("/api/v1/nodes", {"spec": {"configSource": {}}}, {"spec|configSource": None}),
     (f"{CORE}/limitranges", {"metadata": {"generation": 3}, "spec": {"limits": []}},
      {"spec": {"limits": None}, "metadata|generation": 3}),
     (f"{CORE}/serviceaccounts", {"secrets": [{"name": "a", "namespace": "b"}]}, {"secrets": [{"name": "a"}]}),
+    (f"{CORE}/pods", {"spec": {"containers": [{**CONTAINER, "image": "a" * 64}]}},
+     {"spec|containers|0|imagePullPolicy": "IfNotPresent"}),
+    (f"{CORE}/services", {"spec": {"type": "ExternalName", "externalName": "a", "internalTrafficPolicy": "Local"}},
+     {"spec|internalTrafficPolicy": None}),
+    (CSRS, {"spec": {"signerName": "example.com/a", "usages": ["client auth"]}}, {"metadata|managedFields": None}),
+)
+
+# Collection, a new object, and the fields for which it is refused.
+PORTS = {"ports": [{"port": 80}]}
+REFUSED = (
+    (f"{CORE}/services", {"spec": {**PORTS, "clusterIP": "010.001.001.001"}}, "spec.clusterIPs"),
+    (f"{CORE}/services", {"spec": {**PORTS, "ipFamilyPolicy": ""}}, "spec.ipFamilyPolicy"),
+    (f"{CORE}/services", {"spec": {**PORTS, "internalTrafficPolicy": ""}}, "spec.internalTrafficPolicy"),
+    (f"{CORE}/services", {"spec": {"type": "NodePort", "ports": [{"port": 80, "nodePort": -1}]}}, "spec.ports[0].nodePort"),
+    ("/apis/batch/v1/namespaces/default/jobs", {"spec": {"completionMode": "", "template": {"spec": ONCE}}},
+     "spec.completionMode"),
+    ("/apis/node.k8s.io/v1/runtimeclasses", {"handler": "h", "overhead": {"podFixed": {"example.com/a": "1m"}}},
+     "overhead.limits[example.com/a]"),
 )
 
 # Collection, a valid object, a change, and the fields for which that is refused.
@@ -145,6 +163,9 @@ def case_upstream_kinds(server):
     for i, (path, body, wanted) in enumerate(STORED):
         made = make(server, path, f"stored-{i}", body)
         wrong += [(path, place, at(made, place)) for place, value in wanted.items() if at(made, place) != value]
+    for path, body, wanted in REFUSED:
+        found = causes(server.call("POST", path, {**body, "metadata": {"name": "refused"}}))
+        wrong += [(path, body, found)] * (found != wanted)
     for i, (path, body, change, wanted) in enumerate(CHANGES):
         make(server, path, f"changed-{i}", body)
         found = causes(server.call("PATCH", f"{path}/changed-{i}", change, MERGE))

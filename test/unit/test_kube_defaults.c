@@ -304,7 +304,8 @@ static const struct sample others[] = {
 static const struct sample created[] = {
     {"v1/pods", CONTAINER("'image':'a'"), "/status", "{'phase':'Pending','qosClass':'BestEffort'}"},
     {"v1/pods", "{'spec':{'containers':[],'schedulingGates':[{'name':'g'}]}}", "/status/conditions",
-     "[{'type':'PodScheduled','status':'False','lastProbeTime':null,'lastTransitionTime':null,"
+     "[{'type':'PodScheduled','status':'False','lastProbeTime':null,'lastTransitionTime':'2026-01-"
+     "02T03:04:05Z',"
      "'reason':'SchedulingGated','message':'Scheduling is blocked due to non-empty scheduling "
      "gates'}]"},
     {"v1/pods", LIMITED(""), "/status/qosClass", "'Guaranteed'"},

@@ -400,7 +400,8 @@ static void names_by_kind(void **state)
         {"", "Service", "svc", "1svc"},
         {"rbac.authorization.k8s.io", "ClusterRole", "system:Node", "a/b"},
         {"certificates.k8s.io", "CertificateSigningRequest", "node-csr-7Q_Dg", "a/b"},
-        {"events.k8s.io", "Event", "Pod_a.17", "a%b"},
+        {"", "Event", "Pod_a.17", "a%b"},
+        {"events.k8s.io", "Event", "a.17", "Pod_a.17"},
         {"example.com", "Service", "1svc", "A"},
     };
     struct kube_name_messages messages;

@@ -290,7 +290,7 @@ static void test_delete_pod(void **state)
         o = object(&f, text);
         assert_int_equal(delete_with(&f, o, options, &same, &gone), 0);
         assert_int_equal(gone, cases[i].gone);
-        assert_int_equal(kube_meta_is_deleting(o), !cases[i].gone);
+        assert_true(kube_meta_is_deleting(o));
         if (!gone) {
             assert_true(kube_meta_number(o, "deletionGracePeriodSeconds", &grace));
             assert_int_equal(grace, cases[i].grace);

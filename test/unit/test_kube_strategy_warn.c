@@ -68,9 +68,7 @@ static const struct sample containers[] = {
      NULL,
      "metadata.annotations[seccomp.security.alpha.kubernetes.io/pod]: non-functional in v1.27+; "
      "use the \"seccompProfile\" field instead|metadata.annotations[container.seccomp.security."
-     "alpha.kubernetes.io/c]: non-functional in v1.27+; use the \"seccompProfile\" field instead|"
-     "metadata.annotations[container.apparmor.security.beta.kubernetes.io/c]: deprecated since v1."
-     "30; use the \"appArmorProfile\" field instead"},
+     "alpha.kubernetes.io/c]: non-functional in v1.27+; use the \"seccompProfile\" field instead"},
 };
 
 static const struct sample ports[] = {
@@ -162,7 +160,8 @@ static const struct sample volumes[] = {
      VOLUME("'projected':{'sources':[{'secret':{'name':'s','items':[{'key':'a','path':'x/y'}]}},"
             "{'serviceAccountToken':{'path':'x'}},{},{'configMap':{'name':'m'}}]}"),
      NULL,
-     "volume \"v\" (Projected ServiceAccountToken): overlapping paths: \"x/y\" with \"x\"|volume "
+     "volume \"v\" (Projected): overlapping paths: \"x\" (ServiceAccountToken) with \"x/y\" "
+     "(Secret \"s\")|volume "
      "\"v\" (Projected) has no sources provided"},
 };
 

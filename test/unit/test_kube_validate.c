@@ -441,7 +441,9 @@ static const struct sample others[] = {
      "value: 0: must be greater than or equal to `minReplicas`]"},
     {"autoscaling/v2/horizontalpodautoscalers",
      "{'spec':{'scaleTargetRef':{'kind':'D','name':'d'},'minReplicas':0,'maxReplicas':1}}", NULL,
-     "spec.minReplicas: Invalid value: 0: must be greater than or equal to 1"},
+     "[spec.minReplicas: Invalid value: 0: must be greater than or equal to 1, spec.metrics: "
+     "Forbidden: must specify at least one Object or External metric to support scaling to zero "
+     "replicas]"},
     {"autoscaling/v2/horizontalpodautoscalers",
      "{'spec':{'scaleTargetRef':{'kind':'D','name':'d'},'minReplicas':3,'maxReplicas':2}}", NULL,
      "spec.maxReplicas: Invalid value: 2: must be greater than or equal to `minReplicas`"},
@@ -512,7 +514,7 @@ static const struct sample changes[] = {
     {"v1/pods", "{'spec':{'containers':[{'name':'c','image':'b'}]}}",
      "{'spec':{'containers':[{'name':'c','image':'i'}]}}", ""},
     {"v1/pods", "{'spec':{'containers':[{'name':'c','image':''}]}}",
-     "{'spec':{'containers':[{'name':'c','image':'i'}]}}",
+     "{'spec':{'containers':[{'name':'c','image':'i:1'}]}}",
      "spec.containers[0].image: Required value"},
     {"v1/pods", "{'spec':{'containers':[{'name':'c','image':'i'}],'restartPolicy':'Never'}}",
      "{'spec':{'containers':[{'name':'c','image':'i'}]}}",

@@ -12,7 +12,7 @@ static const struct sample changes[] = {
     {"v1/pods", "{'spec':{'containers':[{'name':'c','image':'j'}]}}",
      "{'spec':{'containers':[{'name':'c','image':'i'}]}}", ""},
     {"v1/pods", "{'spec':{'containers':[{'name':'c','image':'j '}]}}",
-     "{'spec':{'containers':[{'name':'c','image':'i'}]}}",
+     "{'spec':{'containers':[{'name':'c','image':'i:1'}]}}",
      "spec.containers[0].image: Invalid value: \"j \": must not have leading or trailing "
      "whitespace"},
     {"v1/pods",

@@ -37,7 +37,8 @@ static const struct sample nodes[] = {
      "metadata.taints[1].effect: Required value]"},
     {"v1/nodes", "{'spec':{'podCIDRs':['10.0.0.0/24','x']}}", NULL,
      "[spec.podCIDRs[1]: Invalid value: \"x\": must be a valid CIDR value, (e.g. 10.9.8.0/24 or "
-     "2001:db8::/64), spec.podCIDRs: Invalid value: []string{\"10.0.0.0/24\", \"x\"}: may specify "
+     "2001:db8::/64), spec.podCIDRs: Internal error: invalid PodCIDRs: failed to check for dual "
+     "stack, spec.podCIDRs: Invalid value: []string{\"10.0.0.0/24\", \"x\"}: may specify "
      "no more than one CIDR for each IP family]"},
     {"v1/nodes", "{'spec':{'podCIDRs':['10.0.1.0/24'],'podCIDR':'10.0.1.0/24'}}",
      "{'spec':{'podCIDRs':['10.0.0.0/24'],'podCIDR':'10.0.0.0/24'}}",
@@ -267,7 +268,9 @@ static const struct sample counts[] = {
     {V1, SCALER(",'minReplicas':4"), NULL,
      "spec.maxReplicas: Invalid value: 3: must be greater than or equal to `minReplicas`"},
     {V1, SCALER(",'minReplicas':0,'targetCPUUtilizationPercentage':0"), NULL,
-     "[spec.minReplicas: Invalid value: 0: must be greater than or equal to 1, "
+     "[spec.minReplicas: Invalid value: 0: must be greater than or equal to 1, spec.metrics: "
+     "Forbidden: must specify at least one Object or External metric to support scaling to zero "
+     "replicas, "
      "spec.metrics[0].resource.target.averageUtilization: Invalid value: 0: must be greater than "
      "0]"},
     {V2, SCALER(""), NULL, ""},
@@ -362,7 +365,8 @@ static const struct sample events[] = {
      "value: , count: Invalid value: \"\": needs to be unset]"},
     {EVENT, EVENT_OF("Loud", "R", "other"), NULL,
      "type: Invalid value: \"\": has invalid value: Loud"},
-    {EVENT, EVENT_OF("Normal", "S", "default"), EVENT_OF("Normal", "R", "default"), ""},
+    {EVENT, EVENT_OF("Normal", "S", "default"), EVENT_OF("Normal", "R", "default"),
+     "reason: Invalid value: \"S\": field is immutable"},
     {"v1/events", "{'metadata':{'namespace':'x'},'involvedObject':{'namespace':'y','kind':'Pod'}}",
      NULL, "involvedObject.namespace: Invalid value: \"y\": does not match event.namespace"},
     {"v1/events", "{'metadata':{'namespace':'x'},'involvedObject':{'kind':'Pod'}}", NULL,

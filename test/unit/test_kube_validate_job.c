@@ -125,17 +125,21 @@ static const struct sample jobs[] = {
      "metadata.name: Invalid value: \"a.b\": will not able to create pod with invalid DNS label: a."
      "b-1"},
     {"batch/v1/jobs",
-     "{'metadata':{'name':'j','uid':'u'},'spec':{'suspend':true,'selector':{'matchLabels':{}},"
+     "{'metadata':{'name':'j','uid':'u'},'spec':{'suspend':true,'manualSelector':true,'selector':{'"
+     "matchLabels':{}},"
      "'template':{'spec':{'containers':[{'name':'c','image':'i'}],'restartPolicy':'Never',"
      "'nodeSelector':{'a':'b'}}}}}",
-     "{'metadata':{'name':'j','uid':'u'},'spec':{'suspend':true,'selector':{'matchLabels':{}},"
+     "{'metadata':{'name':'j','uid':'u'},'spec':{'suspend':true,'manualSelector':true,'selector':{'"
+     "matchLabels':{}},"
      "'template':{'spec':{'containers':[{'name':'c','image':'i'}],'restartPolicy':'Never'}}}}",
      ""},
     {"batch/v1/jobs",
-     "{'metadata':{'name':'j','uid':'u'},'spec':{'selector':{'matchLabels':{}},"
+     "{'metadata':{'name':'j','uid':'u'},'spec':{'manualSelector':true,'selector':{'matchLabels':{}"
+     "},"
      "'template':{'spec':{'containers':[{'name':'c','image':'i'}],'restartPolicy':'Never',"
      "'nodeSelector':{'a':'b'}}}}}",
-     "{'metadata':{'name':'j','uid':'u'},'spec':{'selector':{'matchLabels':{}},"
+     "{'metadata':{'name':'j','uid':'u'},'spec':{'manualSelector':true,'selector':{'matchLabels':{}"
+     "},"
      "'template':{'spec':{'containers':[{'name':'c','image':'i'}],'restartPolicy':'Never'}}}}",
      "spec.template: Invalid value: {\"metadata\":{\"creationTimestamp\":null},"
      "\"spec\":{\"containers\":[{\"name\":\"c\",\"image\":\"i\",\"resources\":{},"
@@ -145,10 +149,12 @@ static const struct sample jobs[] = {
      "\"schedulerName\":\"default-scheduler\",\"terminationGracePeriodSeconds\":30,"
      "\"securityContext\":{}}}: field is immutable"},
     {"batch/v1/jobs",
-     "{'metadata':{'name':'j','uid':'u'},'spec':{'selector':{'matchLabels':{}},"
+     "{'metadata':{'name':'j','uid':'u'},'spec':{'manualSelector':true,'selector':{'matchLabels':{}"
+     "},"
      "'completionMode':'Indexed','completions':3,'parallelism':2,"
      "'template':{'spec':{'containers':[{'name':'c','image':'i'}],'restartPolicy':'Never'}}}}",
-     "{'metadata':{'name':'j','uid':'u'},'spec':{'selector':{'matchLabels':{}},"
+     "{'metadata':{'name':'j','uid':'u'},'spec':{'manualSelector':true,'selector':{'matchLabels':{}"
+     "},"
      "'completionMode':'Indexed','completions':2,'parallelism':2,"
      "'template':{'spec':{'containers':[{'name':'c','image':'i'}],'restartPolicy':'Never'}}}}",
      "spec.completions: Invalid value: 3: can only be modified in tandem with spec.parallelism"},

@@ -70,4 +70,8 @@ bool kube_decode_is_empty(const struct kube_field *field, yyjson_mut_val *value)
 KVS_MUST_USE int
 kube_default(yyjson_mut_doc *doc, const struct kube_message *message, yyjson_mut_val *value);
 
+/* Makes null of every empty list in a decoded value. Kubernetes stores protobuf, where an empty
+ * list is no list. */
+void kube_null_empty_lists(const struct kube_message *message, yyjson_mut_val *value);
+
 #endif

@@ -115,11 +115,6 @@ static int default_message(yyjson_mut_doc *doc,
         const struct kube_field *f = kube_field_flat(m, pos);
         yyjson_mut_val *before = values[pos];
 
-        /* Kubernetes stores protobuf, where an empty list is no list. */
-        if (yyjson_mut_is_arr(before) && f->shape == KUBE_SHAPE_LIST &&
-            yyjson_mut_arr_size(before) == 0) {
-            (void)yyjson_mut_set_null(before);
-        }
         err = set_default(doc, f, &values[pos]);
         changed = changed || values[pos] != before;
         if (err == 0 && values[pos] != NULL) {
@@ -132,4 +127,31 @@ static int default_message(yyjson_mut_doc *doc,
 int kube_default(yyjson_mut_doc *doc, const struct kube_message *message, yyjson_mut_val *value)
 {
     return default_message(doc, message, value, 0);
+}
+
+/* Follows the schema, and decoding has limited the depth. */
+/* NOLINTNEXTLINE(misc-no-recursion) */
+void kube_null_empty_lists(const struct kube_message *message, yyjson_mut_val *value)
+{
+    yyjson_mut_arr_iter items = yyjson_mut_arr_iter_with(value);
+    yyjson_mut_obj_iter members = yyjson_mut_obj_iter_with(value);
+    yyjson_mut_val *next;
+
+    while ((next = yyjson_mut_arr_iter_next(&items)) != NULL) {
+        kube_null_empty_lists(message, next);
+    }
+    while ((next = yyjson_mut_obj_iter_next(&members)) != NULL) {
+        const struct kube_field *f = kube_field_named(message, kube_json_str(next));
+        yyjson_mut_val *inner = yyjson_mut_obj_iter_get_val(next);
+
+        if (f == NULL || f->shape == KUBE_SHAPE_MAP) {
+            continue;
+        }
+        if (f->shape == KUBE_SHAPE_LIST && yyjson_mut_is_arr(inner) &&
+            yyjson_mut_arr_size(inner) == 0) {
+            (void)yyjson_mut_set_null(inner);
+        } else if (f->type == KUBE_TYPE_MESSAGE) {
+            kube_null_empty_lists(kube_field_message(f), inner);
+        }
+    }
 }

@@ -35,6 +35,8 @@ static void service_check_name(const struct check *root, const struct check *spe
     struct kvs_view group = kube_json_get_str(spec->object, "group");
     struct kvs_view version = kube_json_get_str(spec->object, "version");
     struct kvs_view name = kube_json_get_str(kube_json_get(root->object, "metadata"), "name");
+    struct kvs_view prefix =
+        kube_json_get_str(kube_json_get(root->object, "metadata"), "generateName");
     struct kube_path path;
     struct check metadata;
     struct buf wanted;
@@ -45,12 +47,13 @@ static void service_check_name(const struct check *root, const struct check *spe
     buf_append_view(&wanted, version);
     buf_append_str(&wanted, ".");
     buf_append_view(&wanted, group);
-    if (!view_equal(name, buf_view(&wanted))) {
+    if (prefix.len > 0 || (name.len > 0 && !view_equal(name, buf_view(&wanted)))) {
         buf_append_str(&why, "must be `spec.version+\".\"+spec.group`: ");
         kube_quote(&why, buf_view(&wanted));
         buf_append_u8(&why, 0);
         check_enter(root, "metadata", &path, &metadata);
-        check_say(&metadata, "name", kube_bad_string(name),
+        check_say(&metadata, prefix.len > 0 ? "generateName" : "name",
+                  kube_bad_string(prefix.len > 0 ? prefix : name),
                   why.failed ? "" : (const char *)why.data);
     }
     buf_fini(&wanted);

@@ -78,7 +78,8 @@ static void check_indexed(const struct check *job)
         check_say(job, "parallelism", kube_bad_int(number_of(job, "parallelism")),
                   "must be less than or equal to 100000 when completion mode is Indexed");
     }
-    if (has_completions && failed > number_of(job, "completions")) {
+    if (has_completions && kube_json_is_set(kube_json_get(job->object, "maxFailedIndexes")) &&
+        failed > number_of(job, "completions")) {
         check_say(job, "maxFailedIndexes", kube_bad_int(failed),
                   "must be less than or equal to completions");
     }
@@ -164,7 +165,8 @@ void job_check_spec(const struct check *job)
     pod_one_of(job, "completionMode", modes, ARRAY_LEN(modes));
     if (kube_json_is(job->object, "completionMode", "Indexed")) {
         check_indexed(job);
-    } else if (kube_json_is(job->object, "completionMode", "NonIndexed")) {
+    } else if (kube_json_is(job->object, "completionMode", "NonIndexed") ||
+               !kube_json_is_set(kube_json_get(job->object, "completionMode"))) {
         check_not_indexed(job);
     }
     job_check_failure_policy(job);
@@ -277,8 +279,7 @@ void job_validate(const struct kube_change *change,
     yyjson_mut_val *selector = kube_json_get(job.object, "selector");
     yyjson_mut_val *metadata = kube_json_get(object, "metadata");
 
-    if (change->old == NULL && !kube_json_get_bool(job.object, "manualSelector") &&
-        kube_json_is_set(selector)) {
+    if (!kube_json_get_bool(job.object, "manualSelector") && kube_json_is_set(selector)) {
         check_own_selector(&job, metadata);
     }
     job_check_spec(&job);

@@ -242,7 +242,11 @@ static void check_ephemeral_container(const struct check *container, void *ctx)
         kube_errors_not_found(container->errors, &path, kube_bad_string(target));
     }
     for (size_t i = 0; i < ARRAY_LEN(services); i++) {
-        if (!kube_json_is_empty(kube_json_get(container->object, services[i]))) {
+        yyjson_mut_val *value = kube_json_get(container->object, services[i]);
+
+        /* Only resources is no pointer: it is always there. */
+        if (strcmp(services[i], "resources") == 0 ? !kube_json_is_empty(value)
+                                                  : kube_json_is_set(value)) {
             check_forbid(container, services[i], "cannot be set for an Ephemeral Container");
         }
     }

@@ -57,12 +57,15 @@ static bool is_name(const char *at, const char *end)
 
 bool image_is_latest(struct kvs_view image)
 {
+    enum { ID_DIGITS = 64 };
     const char *text = image.data;
     const char *digest = image.len == 0 ? NULL : memchr(text, '@', image.len);
     const char *end;
     const char *colon;
 
-    if (image.len == 0) {
+    /* Such digits are the id of an image, which is no name. */
+    if (image.len == 0 ||
+        (image.len == ID_DIGITS && strspn(text, "0123456789abcdef") == ID_DIGITS)) {
         return false;
     }
     end = digest != NULL ? digest : text + image.len;

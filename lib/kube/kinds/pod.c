@@ -261,7 +261,7 @@ static void pod_say_gated(struct kube_edit *e, yyjson_mut_val *status)
     yyjson_mut_val *condition = yyjson_mut_arr_add_obj(e->doc, conditions);
 
     edit_put(e, condition, "lastProbeTime", yyjson_mut_null(e->doc));
-    edit_put(e, condition, "lastTransitionTime", yyjson_mut_null(e->doc));
+    edit_text(e, condition, "lastTransitionTime", e->change->now);
     edit_default_text(e, condition, "message",
                       "Scheduling is blocked due to non-empty scheduling gates");
     edit_default_text(e, condition, "reason", "SchedulingGated");
@@ -289,8 +289,8 @@ void pod_prepare_create(struct kube_edit *e, yyjson_mut_val *pod)
 static void
 pod_keep_all_but_ephemeral(struct kube_edit *e, yyjson_mut_val *pod, yyjson_mut_val *old)
 {
-    static const char *const kept[] = {"generateName", "labels", "annotations", "ownerReferences",
-                                       "finalizers"};
+    static const char *const kept[] = {"generateName",    "labels",     "annotations",
+                                       "ownerReferences", "finalizers", "managedFields"};
     yyjson_mut_val *metadata = kube_json_get(pod, "metadata");
     yyjson_mut_val *ephemeral = kube_json_get(kube_json_get(pod, "spec"), "ephemeralContainers");
 

@@ -1,3 +1,5 @@
+#include "kube/kinds/warn.h"
+#include "kube/codec/decode.h"
 #include "kube/kinds/rules.h"
 
 #include <string.h>
@@ -207,10 +209,18 @@ rules_validate_update(struct kube_rules *rules, yyjson_mut_val *object, yyjson_m
     return err == 0 ? rules_warn(rules, object, old) : err;
 }
 
-static int rules_drop_gated(struct kube_rules *rules, yyjson_mut_val *object, yyjson_mut_val *old)
+/* What is not stored. */
+static int rules_drop(struct kube_rules *rules, yyjson_mut_val *object, yyjson_mut_val *old)
 {
+    const struct kube_resource *r = rules->route->resource;
+    const struct kube_kind *kind =
+        kube_kind_find(view_str(r->group), view_str(r->version), view_str(r->kind));
     struct kube_change change = rules_change(rules);
 
+    if (kind != NULL && r->custom == NULL && strcmp(r->storage, KUBE_DEFINITIONS_STORAGE) != 0) {
+        kube_null_empty_lists(kube_kind_message(kind), object);
+        kube_null_empty_lists(kube_kind_message(kind), old); /* as earlier releases stored it */
+    }
     change.old = old;
     change.warnings = rules->has_no_nodes ? NULL : rules->warnings;
     return kube_drop_gated(&change, object);
@@ -219,7 +229,7 @@ static int rules_drop_gated(struct kube_rules *rules, yyjson_mut_val *object, yy
 static int rules_prepare_create(struct kube_rules *rules, yyjson_mut_val *object)
 {
     struct kube_change change = rules_change(rules);
-    int err = rules_drop_gated(rules, object, NULL);
+    int err = rules_drop(rules, object, NULL);
 
     change.now = kube_meta_text(object, "creationTimestamp");
     return err != 0 ? err : kube_strategy_prepare_create(&change, object);
@@ -234,7 +244,7 @@ rules_prepare_update(struct kube_rules *rules, yyjson_mut_val *object, yyjson_mu
 
     change.now = view_make(now, kube_time_print(rules_time(rules->now_ns), now));
     err = kube_strategy_prepare_update(&change, object, old);
-    return err != 0 ? err : rules_drop_gated(rules, object, old);
+    return err != 0 ? err : rules_drop(rules, object, old);
 }
 
 int kube_rules_create(struct kube_rules *rules, yyjson_mut_val *object)
@@ -773,6 +783,13 @@ int kube_rules_delete(struct kube_rules *rules,
     if (err != 0) {
         return err;
     }
+    if (rules->warnings != NULL && options->propagation == KUBE_PROPAGATION_DEFAULT &&
+        strcmp(r->storage, "jobs") == 0) {
+        warn_say(rules->warnings,
+                 "child pods are preserved by default when jobs are deleted; set "
+                 "propagationPolicy=Background to remove them or set propagationPolicy=Orphan to "
+                 "suppress this warning");
+    }
     if (!rules_set_propagation(rules, options, object, &changed) ||
         (!pending && !rules_end_definition(rules, object))) {
         return KVS_E_NOMEM;
@@ -781,7 +798,8 @@ int kube_rules_delete(struct kube_rules *rules,
             rules_has_spec_finalizers(r, object);
     *ret_gone = !waits && grace == 0;
     *ret_same = pending && !*ret_gone && grace >= before && !changed;
-    if (*ret_gone || (pending && grace >= before)) {
+    /* A pod is marked even if it goes at once: the answer shows it. */
+    if ((*ret_gone && !r->graceful) || (pending && grace >= before)) {
         return 0;
     }
     return rules_mark(rules, object, grace) && rules_terminate_namespace(rules, object)

@@ -1,6 +1,7 @@
 /* What makes classes of container runtimes valid. */
 #include <string.h>
 
+#include "kube/kinds/pod_int.h"
 #include "kube/kinds/texts.h"
 #include "kube/meta/meta_validate.h"
 #include "kube/text/quote.h"
@@ -9,23 +10,13 @@
 static void check_overhead(const struct check *root)
 {
     struct kube_path path = kube_path_root("overhead");
-    struct kube_path limits_path = kube_path_child(&path, "limits");
-    yyjson_mut_val *fixed = kube_json_get(kube_json_get(root->object, "overhead"), "podFixed");
-    struct check limits = {
-        .change = root->change, .errors = root->errors, .path = &limits_path, .object = fixed};
-    yyjson_mut_obj_iter it = yyjson_mut_obj_iter_with(fixed);
-    yyjson_mut_val *key;
+    const struct check overhead = {
+        .change = root->change,
+        .errors = root->errors,
+        .path = &path,
+        .object = kube_json_get(kube_json_get(root->object, "overhead"), "podFixed")};
 
-    while ((key = yyjson_mut_obj_iter_next(&it)) != NULL) {
-        struct kvs_view text = kube_json_str(yyjson_mut_obj_iter_get_val(key));
-        struct kube_path at = kube_path_key(&limits_path, kube_json_str(key));
-        struct kube_quantity q;
-
-        check_container_resource(&limits, kube_json_str(key));
-        if (kube_quantity_parse(text, &q, NULL) == 0 && q.nano < 0) {
-            kube_errors_invalid(root->errors, &at, kube_bad_string(text), CHECK_NOT_NEGATIVE);
-        }
-    }
+    pod_check_overhead(&overhead);
 }
 
 /* All but how long it is tolerated. */

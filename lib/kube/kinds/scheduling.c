@@ -1,6 +1,7 @@
 /* Where a pod may run: affinity, spreading, tolerations. */
 #include <stdio.h>
 
+#include "kube/kinds/pod_int.h"
 #include "kube/json/tree.h"
 #include "kube/kinds/check.h"
 #include "kube/select/label_selector.h"
@@ -392,8 +393,8 @@ static void check_spread(const struct check *constraint, void *ctx)
     check_one_of(constraint, "whenUnsatisfiable", actions, ARRAY_LEN(actions));
     check_spread_once(constraint, ctx);
     check_min_domains(constraint);
-    check_one_of(constraint, "nodeAffinityPolicy", policies, ARRAY_LEN(policies));
-    check_one_of(constraint, "nodeTaintsPolicy", policies, ARRAY_LEN(policies));
+    pod_one_of(constraint, "nodeAffinityPolicy", policies, ARRAY_LEN(policies));
+    pod_one_of(constraint, "nodeTaintsPolicy", policies, ARRAY_LEN(policies));
     index_selector(constraint, &selected);
     check_label_keys(constraint, "matchLabelKeys", &selected,
                      "exists in both matchLabelKeys and labelSelector");

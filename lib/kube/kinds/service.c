@@ -53,7 +53,7 @@ void service_default(struct kube_edit *e, yyjson_mut_val *service)
     }
     if (kube_json_is(spec, "type", "ClusterIP") || kube_json_is(spec, "type", "NodePort") ||
         kube_json_is(spec, "type", "LoadBalancer")) {
-        edit_default_text(e, spec, "internalTrafficPolicy", "Cluster");
+        edit_default_pointer(e, spec, "internalTrafficPolicy", "Cluster");
     }
     if (kube_json_is(spec, "type", "LoadBalancer")) {
         edit_default_bool(e, spec, "allocateLoadBalancerNodePorts", true);
@@ -62,10 +62,24 @@ void service_default(struct kube_edit *e, yyjson_mut_val *service)
     }
 }
 
+/* A name has no traffic. What is no policy stays, to be refused. */
+void service_prepare_create(struct kube_edit *e, yyjson_mut_val *service)
+{
+    static const char policy[] = "internalTrafficPolicy";
+    yyjson_mut_val *spec = kube_json_get(service, "spec");
+
+    (void)e;
+    if (kube_json_is(spec, "type", "ExternalName") &&
+        (kube_json_is(spec, policy, "Cluster") || kube_json_is(spec, policy, "Local"))) {
+        kube_json_remove(spec, policy);
+    }
+}
+
 /* Only a LoadBalancer has the address of one. */
 void service_prepare_update(struct kube_edit *e, yyjson_mut_val *service, yyjson_mut_val *old)
 {
     (void)old;
+    service_prepare_create(e, service);
     if (e->change->sub == KUBE_SUB_NONE &&
         !kube_json_is(kube_json_get(service, "spec"), "type", "LoadBalancer")) {
         kube_json_remove(kube_json_get(kube_json_get(service, "status"), "loadBalancer"),

@@ -62,6 +62,7 @@ static void check_node_port(const struct check *port, void *service)
         kube_errors_forbidden(port->errors, &path, "may not be used when `type` is 'ClusterIP'");
         return;
     }
+    check_range(port, "nodePort", 1, UINT16_MAX);
     if (port_seen(port, "nodePort")) {
         kube_errors_duplicate(port->errors, &path, kube_bad_int(number));
     }

@@ -138,19 +138,32 @@ void check_volume_spec(const struct check *spec, struct kvs_view name, bool is_i
 static void check_mount_options(const struct check *spec, yyjson_mut_val *object)
 {
     static const char key[] = "volume.beta.kubernetes.io/mount-options";
-    static const char *const unable[] = {"hostPath", "flocker", "fc",        "flexVolume",    "csi",
-                                         "local",    "scaleIO", "storageos", "portworxVolume"};
+    static const char *const able[] = {"gcePersistentDisk",
+                                       "awsElasticBlockStore",
+                                       "glusterfs",
+                                       "nfs",
+                                       "rbd",
+                                       "quobyte",
+                                       "iscsi",
+                                       "cinder",
+                                       "cephfs",
+                                       "azureFile",
+                                       "vsphereVolume",
+                                       "azureDisk",
+                                       "photonPersistentDisk"};
     yyjson_mut_val *annotations = kube_json_get(kube_json_get(object, "metadata"), "annotations");
     struct kube_path metadata = kube_path_root("metadata");
     struct kube_path path = kube_path_child(&metadata, "annotations");
     struct kube_path at = kube_path_child(&path, key);
 
-    for (size_t i = 0; kube_json_get(annotations, key) != NULL && i < ARRAY_LEN(unable); i++) {
-        if (kube_json_is_set(kube_json_get(spec->object, unable[i]))) {
-            kube_errors_forbidden(spec->errors, &at,
-                                  "may not specify mount options for this volume type");
+    for (size_t i = 0; i < ARRAY_LEN(able); i++) {
+        if (kube_json_is_set(kube_json_get(spec->object, able[i]))) {
             return;
         }
+    }
+    if (kube_json_get(annotations, key) != NULL) {
+        kube_errors_forbidden(spec->errors, &at,
+                              "may not specify mount options for this volume type");
     }
 }
 

@@ -56,7 +56,7 @@ strategy_warn_fn pod_warn, pod_template_warn, replicas_warn, daemonset_warn, sta
     job_warn, cronjob_warn;
 
 strategy_edit_fn service_default, endpoints_default, endpointslice_default, ingress_class_default,
-    network_policy_default, endpointslice_prepare_create;
+    network_policy_default, service_prepare_create, endpointslice_prepare_create;
 strategy_carry_fn service_prepare_update, endpointslice_prepare_update;
 strategy_check_fn service_validate, endpoints_validate, endpointslice_validate, ingress_validate,
     ingress_class_validate, network_policy_validate;

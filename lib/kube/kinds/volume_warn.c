@@ -51,10 +51,8 @@ static void warn_plugin(const struct check *volume, void *ctx)
 /* The paths that a volume has so far. */
 struct files {
     struct pod_warnings *w;
-    struct kube_keymap paths;
+    struct kube_keymap paths; /* each with its source */
     struct kvs_view volume;
-    const char *kind;     /* "ConfigMap" */
-    struct kvs_view from; /* its name; NULL data: it has none */
     bool is_projected;
 };
 
@@ -87,29 +85,71 @@ static struct kvs_view files_overlap(const struct files *f, struct kvs_view path
     return next;
 }
 
-static void files_warn(struct files *f, struct kvs_view path, struct kvs_view other)
+static const struct source_kind {
+    const char *member;
+    const char *kind;
+    bool has_name;
+} source_kinds[] = {
+    {"configMap", "ConfigMap", true},
+    {"secret", "Secret", true},
+    {"downwardAPI", "DownwardAPI", false},
+    {"serviceAccountToken", "ServiceAccountToken", false},
+    {"clusterTrustBundle", "ClusterTrustBundle", true},
+};
+
+/* `source` is a volume, or one of those that a projected one joins. NULL: it has no files. */
+static const struct source_kind *kind_of_source(yyjson_mut_val *source)
+{
+    for (size_t i = 0; i < ARRAY_LEN(source_kinds); i++) {
+        if (yyjson_mut_is_obj(kube_json_get(source, source_kinds[i].member))) {
+            return &source_kinds[i];
+        }
+    }
+    return NULL;
+}
+
+static void print_source(struct buf *out, yyjson_mut_val *source)
+{
+    const struct source_kind *kind = kind_of_source(source);
+    yyjson_mut_val *from = kube_json_get(source, kind->member);
+
+    buf_printf(out, " (%s", kind->kind);
+    if (kind->has_name) {
+        buf_append_u8(out, ' ');
+        kube_quote(out, pod_text(from, kube_json_get(from, "secretName") != NULL   ? "secretName"
+                                       : kube_json_get(from, "signerName") != NULL ? "signerName"
+                                                                                   : "name"));
+    }
+    buf_append_u8(out, ')');
+}
+
+static void
+files_warn(struct files *f, yyjson_mut_val *source, struct kvs_view path, struct kvs_view other)
 {
     struct buf *out = f->w->out;
-    bool swap = f->is_projected && path.len < other.len;
 
     buf_append_str(out, "volume ");
     kube_quote(out, f->volume);
-    buf_printf(out, " (%s%s", f->is_projected ? "Projected " : "", f->kind);
-    if (f->from.data != NULL) {
-        buf_append_u8(out, ' ');
-        kube_quote(out, f->from);
+    if (f->is_projected) {
+        buf_append_str(out, " (Projected)");
+    } else {
+        print_source(out, source);
     }
-    buf_append_str(out, "): overlapping paths: ");
-    kube_quote(out, swap ? other : path);
+    buf_append_str(out, ": overlapping paths: ");
+    kube_quote(out, path);
+    if (f->is_projected) {
+        print_source(out, source);
+    }
     buf_append_str(out, " with ");
-    kube_quote(out, swap ? path : other);
+    kube_quote(out, other);
+    if (f->is_projected) {
+        print_source(out, kube_keymap_get(&f->paths, other));
+    }
     buf_append_u8(out, 0);
 }
 
-/* `object` is any value: the map needs one. */
-static void files_add(struct files *f, yyjson_mut_val *object)
+static void files_add(struct files *f, yyjson_mut_val *source, struct kvs_view path)
 {
-    struct kvs_view path = pod_text(object, "path");
     struct kvs_view other;
     void *before = NULL;
 
@@ -121,47 +161,23 @@ static void files_add(struct files *f, yyjson_mut_val *object)
     }
     other = files_overlap(f, path);
     if (other.len > 0) {
-        files_warn(f, path, other);
+        files_warn(f, source, path, other);
     }
-    if (kube_keymap_put(&f->paths, path, object, &before) != 0) {
+    if (kube_keymap_put(&f->paths, path, source, &before) != 0) {
         f->w->out->failed = true;
     }
 }
 
-/* `source` is a volume, or one of those that a projected one joins. */
 static void files_add_source(struct files *f, yyjson_mut_val *source)
 {
-    static const struct {
-        const char *member;
-        const char *kind;
-        const char *name;
-        const char *projected_name;
-    } sources[] = {
-        {"configMap", "ConfigMap", "name", "name"},
-        {"secret", "Secret", "secretName", "name"},
-        {"downwardAPI", "DownwardAPI", NULL, NULL},
-        {"serviceAccountToken", "ServiceAccountToken", NULL, NULL},
-        {"clusterTrustBundle", "ClusterTrustBundle", "name", "name"},
-    };
+    const struct source_kind *kind = kind_of_source(source);
+    yyjson_mut_val *from = kind == NULL ? NULL : kube_json_get(source, kind->member);
+    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(kube_json_get(from, "items"));
+    yyjson_mut_val *item;
 
-    for (size_t i = 0; i < ARRAY_LEN(sources); i++) {
-        yyjson_mut_val *from = kube_json_get(source, sources[i].member);
-        const char *name = f->is_projected ? sources[i].projected_name : sources[i].name;
-        yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(kube_json_get(from, "items"));
-        yyjson_mut_val *item;
-
-        if (!yyjson_mut_is_obj(from)) {
-            continue;
-        }
-        f->kind = sources[i].kind;
-        f->from = name == NULL ? view_make(NULL, 0) : pod_text(from, name);
-        if (name != NULL && f->from.len == 0 && kube_json_get(from, "signerName") != NULL) {
-            f->from = pod_text(from, "signerName");
-        }
-        files_add(f, from);
-        while ((item = yyjson_mut_arr_iter_next(&it)) != NULL) {
-            files_add(f, item);
-        }
+    files_add(f, source, pod_text(from, "path"));
+    while ((item = yyjson_mut_arr_iter_next(&it)) != NULL) {
+        files_add(f, source, pod_text(item, "path"));
     }
 }
 

@@ -38,16 +38,18 @@ void warn_of_ip(struct buf *out, const struct kube_path *path, struct kvs_view t
 {
     char canonical[KUBE_IP_TEXT_MAX];
     struct kube_ip ip;
+    bool is_ip = kube_ip_parse(text, &ip);
 
-    if (!kube_ip_parse(text, &ip)) {
+    if (text.len == 0 || view_equal_str(text, "None")) {
         return;
     }
-    if (has_leading_zero(text)) {
+    if (!is_ip || has_leading_zero(text)) {
         kube_path_print(path, out);
         buf_append_str(out, ": IP address was accepted, but will be invalid in a future Kubernetes "
                             "release: ParseAddr(");
         kube_quote(out, text);
-        warn_say(out, "): IPv4 field has octet with leading zero");
+        warn_say(out,
+                 is_ip ? "): IPv4 field has octet with leading zero" : "): unable to parse IP");
     } else if (!ip.is_four) {
         (void)kube_ip_print(&ip, canonical);
         if (!view_equal_str(text, canonical)) {

@@ -118,6 +118,8 @@ void volume_warn(const struct kube_change *change, yyjson_mut_val *object, struc
     (void)change;
     warn_of_annotation(out, object, STORAGE_CLASS_ANNOTATION,
                        "deprecated since v1.8; use \"storageClassName\" attribute instead");
+    warn_of_annotation(out, object, "volume.beta.kubernetes.io/mount-options",
+                       "deprecated since v1.31; use \"mountOptions\" attribute instead");
     if (kube_json_is(spec, "persistentVolumeReclaimPolicy", "Recycle")) {
         warn_at(out, &path, "persistentVolumeReclaimPolicy",
                 "The Recycle reclaim policy is deprecated. Instead, the recommended approach is to "

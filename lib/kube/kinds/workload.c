@@ -78,11 +78,18 @@ void controller_default(struct kube_edit *e, yyjson_mut_val *object)
     labels_default(e, object, labels);
 }
 
+/* Counts the templates of a daemon set; its pods are labelled with the number. Only the server says
+ * it, whatever a client sends. */
+#define TEMPLATE_GENERATION "deprecated.daemonset.template.generation"
+
 void daemonset_default(struct kube_edit *e, yyjson_mut_val *object)
 {
     yyjson_mut_val *spec = edit_object(e, object, "spec");
     yyjson_mut_val *rolling = rolling_default(e, spec, "updateStrategy");
 
+    /* The field manager sees it. */
+    edit_default_text(e, edit_object(e, edit_object(e, object, "metadata"), "annotations"),
+                      TEMPLATE_GENERATION, "0");
     if (rolling != NULL) {
         edit_default_int(e, rolling, "maxUnavailable", 1);
         edit_default_int(e, rolling, "maxSurge", 0);
@@ -90,10 +97,6 @@ void daemonset_default(struct kube_edit *e, yyjson_mut_val *object)
     edit_default_int(e, spec, "revisionHistoryLimit", 10);
     (void)template_default(e, spec);
 }
-
-/* Counts the templates of a daemon set; its pods are labelled with the number. Only the server says
- * it, whatever a client sends. */
-#define TEMPLATE_GENERATION "deprecated.daemonset.template.generation"
 
 static void daemonset_set_generation(struct kube_edit *e, yyjson_mut_val *object, int64_t number)
 {
@@ -173,11 +176,11 @@ static void job_spec_default(struct kube_edit *e, yyjson_mut_val *spec)
         edit_default_int(e, spec, "parallelism", 1);
     }
     edit_default_int(e, spec, "backoffLimit", per_index ? INT32_MAX : 6);
-    edit_default_text(e, spec, "completionMode", "NonIndexed");
+    edit_default_pointer(e, spec, "completionMode", "NonIndexed");
     edit_default_bool(e, spec, "suspend", false);
     edit_default_bool(e, spec, "manualSelector", false);
-    edit_default_text(e, spec, "podReplacementPolicy",
-                      kube_json_is_set(policy) ? "Failed" : "TerminatingOrFailed");
+    edit_default_pointer(e, spec, "podReplacementPolicy",
+                         kube_json_is_set(policy) ? "Failed" : "TerminatingOrFailed");
     edit_each(e, policy, "rules", failure_rule_default);
 }
 

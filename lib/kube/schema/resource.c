@@ -153,7 +153,7 @@ static const struct kube_resource resources[] = {
     {SCHEDULING, "PriorityClass", "priorityclasses", "priorityclass", "pc", "", "priorityclasses",
      ALL, 0, false, false, false, NULL},
     {STORAGE, "CSIDriver", "csidrivers", "csidriver", "", "", "csidrivers", ALL, 0, false, false,
-     false, NULL},
+     true, NULL},
     {STORAGE, "CSINode", "csinodes", "csinode", "", "", "csinodes", ALL, 0, false, false, true,
      NULL},
     {STORAGE, "CSIStorageCapacity", "csistoragecapacities", "csistoragecapacity", "", "",
