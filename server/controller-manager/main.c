@@ -243,7 +243,7 @@ static int main_parse(struct arguments *a, int argc, char **argv, struct kvs_err
 static int main_fail(struct kvs_error *error, const char *what, const char *value)
 {
     error->code = KVS_E_INVALID;
-    (void)snprintf(error->msg, sizeof error->msg, "%s: %s", what, value);
+    (void)snprintf(error->msg, sizeof error->msg, "%s: %.200s", what, value);
     return KVS_E_INVALID;
 }
 
