@@ -190,6 +190,8 @@ void kube_request_fini(struct kube_request *q);
 /* Only reads the body, into q->object of q->doc: for requests that store nothing. KVS_E_INVALID
  * with q->status set; KVS_E_NOMEM. */
 KVS_MUST_USE int kube_request_read(struct kube_request *q);
+/* Gives what was read so its managedFields. Errors likewise. */
+KVS_MUST_USE int kube_request_manage(struct kube_registry *r, struct kube_request *q);
 
 /* For hooks: the Scale of an object, in q->doc. KVS_E_INVALID with q->status set; KVS_E_NOMEM. */
 KVS_MUST_USE int

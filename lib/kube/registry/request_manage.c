@@ -104,6 +104,12 @@ int request_manage(struct kube_request *q, yyjson_mut_val *old)
     return err;
 }
 
+int kube_request_manage(struct kube_registry *r, struct kube_request *q)
+{
+    q->registry = r;
+    return request_manage(q, NULL);
+}
+
 /* ---- apply ---- */
 
 static int request_bad_yaml(struct kube_request *q, int err, const struct kvs_error *error)
