@@ -65,7 +65,8 @@ static void priority_set_policy(struct kube_admission *a, yyjson_mut_val *spec, 
 {
     struct kvs_view given = kube_json_get_str(spec, "preemptionPolicy");
 
-    if (given.len > 0 && !view_equal_str(given, policy)) {
+    if (kube_json_is_set(kube_json_get(spec, "preemptionPolicy")) &&
+        !view_equal_str(given, policy)) {
         admit_forbid(a,
                      "the string value of PreemptionPolicy (%s) must not be provided in pod spec; "
                      "priority admission controller computed %s from the given PriorityClass name",
