@@ -177,6 +177,28 @@ def case_upstream_kinds(server):
     expect(not wrong and codes == [404, 422, 201, 500], (wrong, codes))
 
 
+def case_upstream_reviews(server):
+    """A node may list its own pods, and a review with a selector says so."""
+    def ask(metadata=None, **selectors):
+        return server.call("POST", "/apis/authorization.k8s.io/v1/subjectaccessreviews", {"metadata": metadata or {}, "spec": {
+            "user": "system:node:a", "groups": ["system:nodes"],
+            "resourceAttributes": {"verb": "list", "resource": "pods", **selectors}}})
+
+    def on_node(operator, *values):
+        return {"requirements": [{"key": "spec.nodeName", "operator": operator, "values": values}]}
+
+    for selectors, allowed, is_ignored in (
+            ({}, False, False), ({"fieldSelector": on_node("In", "a")}, True, False),
+            ({"fieldSelector": {"rawSelector": "spec.nodeName=a"}, "labelSelector": {"rawSelector": "("}}, True, True),
+            ({"fieldSelector": on_node("In", "b,spec.nodeName=a")}, False, False),
+            ({"fieldSelector": on_node("In", "a", "b")}, False, True), ({"labelSelector": on_node("New")}, False, True)):
+        status = ask(**selectors)[1]["status"]
+        expect((status["allowed"], "evaluationError" in status) == (allowed, is_ignored), (selectors, status))
+    found = [causes(ask({"name": "a"})), causes(ask(fieldSelector={})), causes(ask(labelSelector=on_node("In")))]
+    expect(found == ["metadata", "spec.resourceAttributes.fieldSelector.requirements",
+                     "spec.resourceAttributes.labelSelector.requirements[0].values"], found)
+
+
 def case_feature_gates(server):
     """What was stored while a gate was on keeps its fields, and so do the pods that a controller makes of it."""
     def confined(pod):

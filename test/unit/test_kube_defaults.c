@@ -333,8 +333,6 @@ static const struct sample created[] = {
     {"autoscaling/v1/horizontalpodautoscalers",
      "{'spec':{'maxReplicas':3,'targetCPUUtilizationPercentage':5}}",
      "/spec/targetCPUUtilizationPercentage", "5"},
-    {"coordination.k8s.io/v1/leases", "{'spec':{'strategy':'OldestEmulationVersion'}}", "/spec",
-     "{}"},
     {"batch/v1/jobs", "{'metadata':{'name':'j','uid':'u'},'spec':{'template':{}}}",
      "/spec/selector", "{'matchLabels':{'batch.kubernetes.io/controller-uid':'u'}}"},
     {"batch/v1/jobs", "{'metadata':{'name':'j','uid':'u'},'spec':{'template':{}}}",

@@ -3,11 +3,13 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "base/clock.h"
 #include "base/view.h"
 #include "kube/api/api_audit.h"
 #include "kube/api/api_auth.h"
 #include "kube/api/api_decide.h"
-#include "kube/kinds/unsupported.h"
+#include "kube/kinds/review.h"
+#include "kube/meta/object_meta.h"
 
 struct review {
     struct api_call *call;
@@ -30,73 +32,79 @@ static int review_result(bool ok)
 
 /* --- may they --------------------------------------------------------------------------------- */
 
-static int review_invalid(struct review *r, const char *field, const char *detail)
+static int review_validate(struct review *r, enum kube_review_kind kind)
 {
+    const struct kube_change change = {.resource = r->call->route.resource, .doc = r->doc};
     struct kube_errors errors;
-    const struct kube_path spec = kube_path_root("spec");
-    const struct kube_path path = kube_path_child(&spec, field);
+    int err;
 
     kube_errors_init(&errors);
-    kube_errors_invalid(&errors, &path, kube_bad_omitted(), detail);
-    kube_status_invalid(&r->request.status, r->call->route.resource, view_make("", 0), &errors);
+    kube_review_validate(&change, kind, r->request.object, &errors);
+    err = kube_errors_result(&errors);
+    if (err == KVS_E_INVALID) {
+        kube_status_invalid(&r->request.status, change.resource, view_make("", 0), &errors);
+    }
     kube_errors_fini(&errors);
-    return KVS_E_INVALID;
+    return err;
 }
 
 /* spec.resourceAttributes or spec.nonResourceAttributes, one of them. */
-static int review_access(struct review *r, struct kube_access *ret_access)
+static struct kube_access review_access(const struct review *r)
 {
     yyjson_mut_val *resource = kube_json_get(r->spec, "resourceAttributes");
     yyjson_mut_val *path = kube_json_get(r->spec, "nonResourceAttributes");
 
-    if (yyjson_mut_is_obj(resource) == yyjson_mut_is_obj(path)) {
-        return review_invalid(r, "resourceAttributes",
-                              "exactly one of nonResourceAttributes or resourceAttributes must be "
-                              "specified");
-    }
     if (yyjson_mut_is_obj(path)) {
-        *ret_access = (struct kube_access){.verb = kube_json_get_str(path, "verb"),
-                                           .path = kube_json_get_str(path, "path")};
-        return 0;
+        return (struct kube_access){.verb = kube_json_get_str(path, "verb"),
+                                    .path = kube_json_get_str(path, "path")};
     }
-    *ret_access = (struct kube_access){.verb = kube_json_get_str(resource, "verb"),
-                                       .is_resource = true,
-                                       .group = kube_json_get_str(resource, "group"),
-                                       .version = kube_json_get_str(resource, "version"),
-                                       .resource = kube_json_get_str(resource, "resource"),
-                                       .sub = kube_json_get_str(resource, "subresource"),
-                                       .namespace = kube_json_get_str(resource, "namespace"),
-                                       .name = kube_json_get_str(resource, "name")};
-    return 0;
+    return (struct kube_access){.verb = kube_json_get_str(resource, "verb"),
+                                .is_resource = true,
+                                .group = kube_json_get_str(resource, "group"),
+                                .version = kube_json_get_str(resource, "version"),
+                                .resource = kube_json_get_str(resource, "resource"),
+                                .sub = kube_json_get_str(resource, "subresource"),
+                                .namespace = kube_json_get_str(resource, "namespace"),
+                                .name = kube_json_get_str(resource, "name")};
 }
 
 static int review_decide(struct review *r, const struct kube_user *user)
 {
+    struct kube_access access = review_access(r);
     struct api_decision decision;
-    struct kube_access access;
     struct buf reason;
+    struct buf fields;
+    struct buf trouble;
     bool ok = true;
-    int err = review_access(r, &access);
+    int err;
 
-    if (err != 0) {
-        return err;
-    }
     buf_init(&reason);
-    err = api_decide(r->call, user, &access, &reason, &decision);
+    buf_init(&fields);
+    buf_init(&trouble);
+    kube_review_selectors(kube_json_get(r->spec, "resourceAttributes"), &fields, &trouble);
+    access.fields = buf_view(&fields);
+    err = fields.failed ? KVS_E_NOMEM : api_decide(r->call, user, &access, &reason, &decision);
+    if (err == 0 && decision.error != NULL) {
+        buf_printf(&trouble, "%s%s", trouble.len > 0 ? "; " : "", decision.error);
+    }
     if (err == 0) {
-        ok = yyjson_mut_obj_add_bool(r->doc, r->status, "allowed", decision.allowed) &&
+        ok = !trouble.failed &&
+             yyjson_mut_obj_add_bool(r->doc, r->status, "allowed", decision.allowed) &&
              (!decision.denied || yyjson_mut_obj_add_bool(r->doc, r->status, "denied", true)) &&
              (reason.len == 0 || review_add_text(r, "reason", buf_view(&reason))) &&
-             (decision.error == NULL ||
-              review_add_text(r, "evaluationError", view_str(decision.error)));
+             (trouble.len == 0 || review_add_text(r, "evaluationError", buf_view(&trouble)));
     }
+    buf_fini(&trouble);
+    buf_fini(&fields);
     buf_fini(&reason);
     return err == 0 ? review_result(ok) : err;
 }
 
 static int review_self_access(struct review *r)
 {
-    return review_decide(r, &r->call->user);
+    int err = review_validate(r, KUBE_REVIEW_SELF);
+
+    return err != 0 ? err : review_decide(r, &r->call->user);
 }
 
 /* The texts of a list, in the call's arena. */
@@ -143,32 +151,23 @@ static int review_access_of(struct review *r)
 {
     struct kube_user user = {.name = kube_json_get_str(r->spec, "user"),
                              .uid = kube_json_get_str(r->spec, "uid")};
-    int err = review_texts(r, kube_json_get(r->spec, "groups"), &user.groups, &user.n_groups);
+    int err = review_validate(r, r->call->route.resource->namespaced ? KUBE_REVIEW_LOCAL
+                                                                     : KUBE_REVIEW_OTHER);
 
+    if (err == 0) {
+        err = review_texts(r, kube_json_get(r->spec, "groups"), &user.groups, &user.n_groups);
+    }
     if (err == 0) {
         err = review_extra(r, &user);
     }
-    if (err != 0) {
-        return err;
-    }
-    if (user.name.len == 0 && user.n_groups == 0) {
-        return review_invalid(r, "user", "at least one of user or group must be specified");
-    }
-    return review_decide(r, &user);
+    return err != 0 ? err : review_decide(r, &user);
 }
 
-static int review_local_access(struct review *r)
+/* Of the question, the answer repeats nothing. */
+static bool review_forget(struct review *r, const char *member)
 {
-    struct kvs_view namespace =
-        kube_json_get_str(kube_json_get(r->spec, "resourceAttributes"), "namespace");
-
-    if (kube_json_get(r->spec, "nonResourceAttributes") != NULL) {
-        return review_invalid(r, "nonResourceAttributes", "disallowed on this kind of request");
-    }
-    if (!view_equal(namespace, r->call->route.namespace)) {
-        return review_invalid(r, "resourceAttributes", "must match metadata.namespace");
-    }
-    return review_access_of(r);
+    return yyjson_mut_obj_put(r->request.object, yyjson_mut_str(r->doc, member),
+                              yyjson_mut_obj(r->doc));
 }
 
 /* --- what may I ------------------------------------------------------------------------------- */
@@ -246,7 +245,7 @@ static int review_self_rules(struct review *r)
     }
     kube_rbac_each(kube_authorizer_rbac(r->call->api->auth->authorizer), &r->call->user, namespace,
                    review_add_rules, &rules);
-    rules.ok = rules.ok &&
+    rules.ok = rules.ok && review_forget(r, "metadata") && review_forget(r, "spec") &&
                yyjson_mut_obj_add_val(r->doc, r->status, "resourceRules", rules.resources) &&
                yyjson_mut_obj_add_val(r->doc, r->status, "nonResourceRules", rules.paths) &&
                yyjson_mut_obj_add_bool(r->doc, r->status, "incomplete", incomplete != NULL);
@@ -261,9 +260,13 @@ static int review_self_rules(struct review *r)
 
 static int review_self(struct review *r)
 {
+    const struct clock *clock = clock_system();
+    const struct kube_time now = {.seconds = (int64_t)(clock->wall_ns(clock->ctx) / 1000000000)};
     yyjson_mut_val *info = kube_user_json(r->doc, &r->call->user);
 
-    return review_result(info != NULL &&
+    return review_result(info != NULL && review_forget(r, "metadata") &&
+                         kube_meta_set_time(r->doc, r->request.object, "creationTimestamp", now) ==
+                             0 &&
                          yyjson_mut_obj_add_val(r->doc, r->status, "userInfo", info));
 }
 
@@ -289,7 +292,8 @@ static int review_token(struct review *r)
         err = api_authenticate(r->call, token, &audiences, &user, &why);
     }
     if (err == KVS_E_INVALID) {
-        ok = review_add_text(r, "error",
+        ok = yyjson_mut_obj_add_obj(r->doc, r->status, "user") != NULL &&
+             review_add_text(r, "error",
                              why.len == 0 ? VIEW_LITERAL("invalid bearer token") : buf_view(&why));
         buf_fini(&why);
         return review_result(ok);
@@ -316,11 +320,37 @@ static const struct {
 } reviews[] = {
     {"selfsubjectaccessreviews", review_self_access},
     {"subjectaccessreviews", review_access_of},
-    {"localsubjectaccessreviews", review_local_access},
+    {"localsubjectaccessreviews", review_access_of},
     {"selfsubjectrulesreviews", review_self_rules},
     {"selfsubjectreviews", review_self},
     {"tokenreviews", review_token},
 };
+
+/* The metadata as that of any new object. */
+static int review_place(struct review *r)
+{
+    static const char *const wiped[] = {"uid", "selfLink", "creationTimestamp", "deletionTimestamp",
+                                        "deletionGracePeriodSeconds"};
+    struct kube_request *q = &r->request;
+    struct kvs_view namespace = r->call->route.namespace;
+    struct kvs_view given = kube_meta_text(q->object, "namespace");
+
+    for (size_t i = 0; i < ARRAY_LEN(wiped); i++) {
+        if (kube_json_is_set(kube_json_get(kube_json_get(q->object, "metadata"), wiped[i]))) {
+            kube_meta_remove(q->object, wiped[i]);
+        }
+    }
+    if (namespace.len == 0) {
+        kube_meta_remove(q->object, "namespace");
+        return 0;
+    }
+    if (given.len > 0 && !view_equal(given, namespace)) {
+        kube_status_bad_request(&q->status, "the namespace of the provided object does not match "
+                                            "the namespace sent on the request");
+        return KVS_E_INVALID;
+    }
+    return kube_meta_set_text(q->doc, q->object, "namespace", namespace);
+}
 
 static int review_run(struct review *r, int (*fill)(struct review *r))
 {
@@ -331,11 +361,16 @@ static int review_run(struct review *r, int (*fill)(struct review *r))
         return err;
     }
     api_audit_heard(r->call, q->object);
-    kube_warn_unsupported(r->call->route.resource, q->object, NULL, true, &q->warnings);
     r->doc = q->doc;
     r->spec = kube_json_get(q->object, "spec");
     r->status = yyjson_mut_obj(q->doc);
-    err = fill(r);
+    err = review_place(r);
+    if (err == 0) {
+        err = kube_request_manage(r->call->api->registry, q);
+    }
+    if (err == 0) {
+        err = fill(r);
+    }
     if (err == 0 && !yyjson_mut_obj_put(q->object, yyjson_mut_str(q->doc, "status"), r->status)) {
         err = KVS_E_NOMEM;
     }

@@ -134,6 +134,7 @@ static int token_read(struct token_call *t)
 
     if (err == 0) {
         api_audit_heard(t->call, t->request.object);
+        err = kube_request_manage(t->call->api->registry, &t->request);
     }
     return err;
 }

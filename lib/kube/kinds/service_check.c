@@ -99,7 +99,8 @@ static void check_external_name(const struct check *spec)
     struct kvs_view name = kube_json_get_str(spec->object, "externalName");
 
     for (size_t i = 0; i < ARRAY_LEN(of_addresses); i++) {
-        if (!kube_json_is_empty(kube_json_get(spec->object, of_addresses[i]))) {
+        if (!kube_json_is_empty(kube_json_get(spec->object, of_addresses[i])) ||
+            (i == 0 && kube_json_get_str(spec->object, "clusterIP").len > 0)) {
             check_forbid(spec, of_addresses[i], "may not be set for ExternalName services");
         }
     }
