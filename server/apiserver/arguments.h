@@ -35,6 +35,7 @@ struct arguments {
     struct flag_list key_files;
     const char *audience_names;
     uint64_t expiration_max_ms;
+    const char *gates;
     const char *plugins_on;
     const char *plugins_off;
     const char *audit_format;

@@ -205,6 +205,8 @@ static void add_cluster(struct flag_table *table, struct arguments *a)
          "port range for services of type NodePort"},
         {NULL, "create-manifests", FLAG_STRING, &o->manifests, "",
          "directory of manifests; objects that do not exist yet are created at startup"},
+        {NULL, "feature-gates", FLAG_CSV, &a->gates, "",
+         "feature gates: Name=true,Other=false; most can only be set to their default"},
         {NULL, "event-ttl", FLAG_DURATION_MS, &a->event_ttl_ms, "1h", "how long to keep events"},
         {NULL, "endpoint-reconciler-type", FLAG_STRING, &a->reconciler, "lease",
          "how the endpoints of the service kubernetes are kept: lease or none"},

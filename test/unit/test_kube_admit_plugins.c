@@ -1,7 +1,7 @@
 /* Admission, plugin by plugin: what requests get, and why they are refused. */
 #include "kube_admit.h"
 
-#include "kube/admission/pod_security.h"
+#include "kube/admission/config.h"
 
 #define ACCOUNTS                                                                                   \
     {"v1/namespaces", "default", "{'metadata':{'name':'default'},'status':{'phase':'Active'}}"},   \
@@ -625,14 +625,16 @@ static void test_pod_security_configuration(void **state)
 
     (void)state;
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
-        struct kube_pod_security settings;
+        struct kube_admission_config config;
         struct kvs_error error = {0};
         struct cluster c;
 
+        kube_admission_config_init(&config);
         cluster_init(&c, things, ARRAY_LEN(things));
         request_begin(&c, &pod);
-        assert_int_equal(security_read(rows[i].configuration, &c.arena, &settings, &error), 0);
-        c.a.pod_security = &settings;
+        assert_int_equal(
+            security_read(rows[i].configuration, &c.arena, &config.pod_security, &error), 0);
+        c.a.config = &config;
         c.a.plugins = 1u << KUBE_PLUGIN_POD_SECURITY;
         assert_int_equal(kube_admission_validate(&c.a), rows[i].err);
         assert_non_null(

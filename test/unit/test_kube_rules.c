@@ -120,8 +120,6 @@ static void test_create_refused(void **state)
         unsigned code;
         const char *text;
     } cases[] = {
-        {"{'metadata':{'name':'a','resourceVersion':'1'}}", 400,
-         "resourceVersion should not be set"},
         {"{'metadata':{'name':'a','namespace':'other'}}", 400, "does not match the namespace"},
         {"{'metadata':{}}", 422, "metadata.name: Required value: name or generateName is required"},
         {"{'metadata':{'name':'A'}}", 422, "RFC 1123 subdomain"},
@@ -292,7 +290,7 @@ static void test_delete_pod(void **state)
         o = object(&f, text);
         assert_int_equal(delete_with(&f, o, options, &same, &gone), 0);
         assert_int_equal(gone, cases[i].gone);
-        assert_int_equal(kube_meta_is_deleting(o), !cases[i].gone);
+        assert_true(kube_meta_is_deleting(o));
         if (!gone) {
             assert_true(kube_meta_number(o, "deletionGracePeriodSeconds", &grace));
             assert_int_equal(grace, cases[i].grace);

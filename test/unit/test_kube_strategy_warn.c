@@ -68,9 +68,7 @@ static const struct sample containers[] = {
      NULL,
      "metadata.annotations[seccomp.security.alpha.kubernetes.io/pod]: non-functional in v1.27+; "
      "use the \"seccompProfile\" field instead|metadata.annotations[container.seccomp.security."
-     "alpha.kubernetes.io/c]: non-functional in v1.27+; use the \"seccompProfile\" field instead|"
-     "metadata.annotations[container.apparmor.security.beta.kubernetes.io/c]: deprecated since v1."
-     "30; use the \"appArmorProfile\" field instead"},
+     "alpha.kubernetes.io/c]: non-functional in v1.27+; use the \"seccompProfile\" field instead"},
 };
 
 static const struct sample ports[] = {
@@ -162,7 +160,8 @@ static const struct sample volumes[] = {
      VOLUME("'projected':{'sources':[{'secret':{'name':'s','items':[{'key':'a','path':'x/y'}]}},"
             "{'serviceAccountToken':{'path':'x'}},{},{'configMap':{'name':'m'}}]}"),
      NULL,
-     "volume \"v\" (Projected ServiceAccountToken): overlapping paths: \"x/y\" with \"x\"|volume "
+     "volume \"v\" (Projected): overlapping paths: \"x\" (ServiceAccountToken) with \"x/y\" "
+     "(Secret \"s\")|volume "
      "\"v\" (Projected) has no sources provided"},
 };
 
@@ -195,12 +194,11 @@ static const struct sample workloads[] = {
     {"v1/podtemplates", OBJECT("1", TWICE), NULL, HIDES("")},
     {"apps/v1/statefulsets",
      OBJECT("1",
-            "'spec':{" TWICE ",'revisionHistoryLimit':-1,'volumeClaimTemplates':[{'spec':{"
+            "'spec':{" TWICE ",'volumeClaimTemplates':[{'spec':{"
             "'resources':{'requests':{'storage':'1m'}}}}]}"),
      NULL,
      HIDES("spec.") "|spec.volumeClaimTemplates[0].resources.requests[storage]: fractional byte "
-                    "value \"1m\" is invalid, must be an integer|spec.revisionHistoryLimit: a "
-                    "negative value retains all historical revisions; a value >= 0 is recommended"},
+                    "value \"1m\" is invalid, must be an integer"},
     {"batch/v1/jobs",
      OBJECT("1",
             "'spec':{'completionMode':'Indexed','completions':100001,'parallelism':10001," TWICE

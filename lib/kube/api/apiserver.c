@@ -431,6 +431,7 @@ static const char *apiserver_strict_setting(const struct kube_apiserver_options 
     } settings[] = {
         {o->encryption != NULL, "--encryption-provider-config"},
         {o->audit_policy != NULL, "--audit-policy-file"},
+        {memchr(o->gates.is_switched, true, sizeof o->gates.is_switched) != NULL, "--feature-gates"},
         {o->not_served != NULL, "--runtime-config"},
         {a != NULL && (a->plugins & KUBE_PLUGINS_OPTIONAL) != 0, "--enable-admission-plugins"},
         {a != NULL && a->doc != NULL, "--admission-control-config-file"},
@@ -603,6 +604,7 @@ static int apiserver_open_registry(struct apiserver *s)
     o.prefix = s->options->store_prefix;
     o.admission = s->options->admission;
     o.not_served = s->options->not_served;
+    o.gates = s->options->gates;
     if (getrandom(&o.seed, sizeof o.seed, 0) != (ssize_t)sizeof o.seed) {
         return apiserver_error(s->error, KVS_E_INTERNAL, "getrandom", "cannot get random bytes");
     }

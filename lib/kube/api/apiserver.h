@@ -9,6 +9,7 @@
 #include "kube/api/api.h"
 #include "kube/api/audit_webhook.h"
 #include "kube/auth/front_proxy.h"
+#include "kube/schema/gates.h"
 #include "kvstore/client.h"
 #include "kvstore/node.h"
 
@@ -48,6 +49,7 @@ struct kube_apiserver_options {
     const char *disabled_metrics;
     unsigned streams_max;
     unsigned watch_timeout_s;
+    struct kube_gates gates; /* all zero: the defaults */
     /* Who may speak for others by headers, as --requestheader-* say. */
     struct kube_front_proxy proxies;
     /* Shown to extension API servers, as --proxy-client-* say; NULL: a certificate made here. */

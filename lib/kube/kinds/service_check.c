@@ -62,6 +62,7 @@ static void check_node_port(const struct check *port, void *service)
         kube_errors_forbidden(port->errors, &path, "may not be used when `type` is 'ClusterIP'");
         return;
     }
+    check_range(port, "nodePort", 1, UINT16_MAX);
     if (port_seen(port, "nodePort")) {
         kube_errors_duplicate(port->errors, &path, kube_bad_int(number));
     }
@@ -98,7 +99,8 @@ static void check_external_name(const struct check *spec)
     struct kvs_view name = kube_json_get_str(spec->object, "externalName");
 
     for (size_t i = 0; i < ARRAY_LEN(of_addresses); i++) {
-        if (!kube_json_is_empty(kube_json_get(spec->object, of_addresses[i]))) {
+        if (!kube_json_is_empty(kube_json_get(spec->object, of_addresses[i])) ||
+            (i == 0 && kube_json_get_str(spec->object, "clusterIP").len > 0)) {
             check_forbid(spec, of_addresses[i], "may not be set for ExternalName services");
         }
     }

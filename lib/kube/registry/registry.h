@@ -22,6 +22,7 @@
 #include "kube/rest/route.h"
 #include "kube/rest/user.h"
 #include "kube/schema/catalog.h"
+#include "kube/schema/gates.h"
 
 struct kube_registry;
 
@@ -46,6 +47,7 @@ struct kube_registry_options {
     const struct kube_address_ranges *ranges;      /* of services; NULL: the defaults. Copied. */
     const struct kube_admission_config *admission; /* NULL: the default plugins */
     const bool *not_served; /* as kube_catalog_hide takes it; NULL: all are served */
+    struct kube_gates gates;                  /* all zero: the defaults */
 };
 
 /* Borrows what the options point to until it is closed. KVS_E_NOMEM. */
@@ -190,6 +192,8 @@ void kube_request_fini(struct kube_request *q);
 /* Only reads the body, into q->object of q->doc: for requests that store nothing. KVS_E_INVALID
  * with q->status set; KVS_E_NOMEM. */
 KVS_MUST_USE int kube_request_read(struct kube_request *q);
+/* Gives what was read so its managedFields. Errors likewise. */
+KVS_MUST_USE int kube_request_manage(struct kube_registry *r, struct kube_request *q);
 
 /* For hooks: the Scale of an object, in q->doc. KVS_E_INVALID with q->status set; KVS_E_NOMEM. */
 KVS_MUST_USE int

@@ -42,6 +42,7 @@ struct kube_registry {
     struct kube_address_ranges ranges;
     const struct kube_admission_config *admission; /* NULL: the defaults */
     struct kube_admission_config direct; /* what `admission` is for direct writes (direct.h) */
+    struct kube_gates gates;
     struct registry_expiry expiry;
     struct registry_custom custom;
     struct kube_converter *converter; /* conversion.h; NULL: nobody asks webhooks */
