@@ -92,6 +92,7 @@ static void call_free(struct rpc_call *c)
     rpc_out_clear(&c->flow.out);
     rpc_in_fini(&c->in);
     call_release_held(c);
+    call_leave_account(c);
     buf_fini(&c->backlog);
     if (s->n_free_calls >= CALLS_FREE_MAX || s->freed) {
         arena_fini(&c->arena);
@@ -151,6 +152,7 @@ static bool call_hold_header(struct rpc_call *c, size_t len)
     } else {
         s->held_bytes += len;
         c->header_held += len;
+        call_recount(c);
         return true;
     }
     return false;
@@ -367,15 +369,20 @@ void call_reject_header(struct rpc_call *c)
     call_reject_http(c, 431, text);
 }
 
-bool call_awaits_continue(struct rpc_call *c)
+bool call_expects_continue(struct rpc_call *c)
 {
     struct kvs_view expect;
 
-    return !c->rejected && !c->answered && rpc_call_header(c, "expect", &expect) &&
-           expect.len == 12 && strncasecmp(expect.data, "100-continue", 12) == 0;
+    return rpc_call_header(c, "expect", &expect) && expect.len == 12 &&
+           strncasecmp(expect.data, "100-continue", 12) == 0;
 }
 
-void call_route(struct rpc_call *c)
+bool call_awaits_continue(struct rpc_call *c)
+{
+    return !c->rejected && !c->answered && c->body_state == BODY_WHOLE && call_expects_continue(c);
+}
+
+void call_route(struct rpc_call *c, bool has_body)
 {
     struct kvs_view type;
 
@@ -395,6 +402,10 @@ void call_route(struct rpc_call *c)
     }
     if (c->kind != RPC_BIDI && !c->rejected && !c->body_over) {
         loop_timer_start(&c->body_timer, c->server->limits.body_timeout_ms);
+    }
+    if (has_body && c->server->limits.http_headers_first && !c->is_grpc && !c->rejected) {
+        c->body_state = BODY_HELD_BACK;
+        call_dispatch(c, c->server->http_handler, c->server->http_ctx);
     }
 }
 
@@ -513,17 +524,16 @@ static void call_body_stream(struct rpc_call *c, struct kvs_view data)
     }
 }
 
-static void call_reject_long_body(struct rpc_call *c);
-
 static void call_body_http(struct rpc_call *c, struct kvs_view data)
 {
     if (data.len > c->server->limits.http_body_max - c->in.part.len) {
-        call_reject_long_body(c);
+        call_reject_http(c, 413, "request body too large");
         return;
     }
     if (rpc_in_append(&c->in, data) != RPC_IN_MORE) {
         call_reject_http(c, 503, "unfinished requests use too much memory");
     }
+    call_recount(c);
 }
 
 /* Body bytes that nobody wants any more: read for a while, so that the client sees its answer. */
@@ -539,8 +549,12 @@ static void call_discard(struct rpc_call *c, size_t len)
 
 void call_body(struct rpc_call *c, struct kvs_view data)
 {
-    if (c->rejected || c->answered || c->canceled) {
+    if (c->rejected || c->answered || c->canceled || c->body_state == BODY_DROPPED) {
         call_discard(c, data.len);
+        return;
+    }
+    if (c->body_state != BODY_WHOLE) {
+        body_take(c, data);
         return;
     }
     if (c->kind == RPC_BIDI) {
@@ -577,6 +591,8 @@ void call_body_end(struct rpc_call *c)
     }
     if (c->kind == RPC_BIDI) {
         call_half_close(c);
+    } else if (c->body_state != BODY_WHOLE) {
+        body_end(c);
     } else if (!c->is_grpc) {
         c->request = buf_view(&c->in.part);
         call_dispatch(c, c->server->http_handler, c->server->http_ctx);
@@ -705,6 +721,7 @@ void call_wake(struct rpc_call *c)
     if (c->conn->kind == CONN_H2) {
         h2_flow_wake(&c->flow);
     }
+    call_recount(c);
     conn_mark_dirty(c->conn);
 }
 
@@ -720,8 +737,7 @@ void call_reject(struct rpc_call *c, enum rpc_status status, const char *text)
     call_send_end(c);
 }
 
-static void
-call_reject_as(struct rpc_call *c, unsigned http_status, const char *type, const char *text)
+void call_reject_http(struct rpc_call *c, unsigned http_status, const char *text)
 {
     if (c->answered || c->conn == NULL) {
         return;
@@ -735,25 +751,9 @@ call_reject_as(struct rpc_call *c, unsigned http_status, const char *type, const
     if (rpc_out_copy(&c->flow.out, c->server->pool, view_str(text)) != 0) {
         text = "";
     }
-    http_send_headers(c, http_status, type, NULL, 0, strlen(text));
+    http_send_headers(c, http_status, "text/plain; charset=utf-8", NULL, 0, strlen(text));
     c->flow.out.finished = true;
     call_wake(c);
-}
-
-void call_reject_http(struct rpc_call *c, unsigned http_status, const char *text)
-{
-    call_reject_as(c, http_status, "text/plain; charset=utf-8", text);
-}
-
-static void call_reject_long_body(struct rpc_call *c)
-{
-    const char *json = c->server->limits.http_too_large;
-
-    if (json != NULL) {
-        call_reject_as(c, 413, "application/json", json);
-    } else {
-        call_reject_http(c, 413, "request body too large");
-    }
 }
 
 /* ---- timers ---- */
@@ -825,8 +825,12 @@ static void call_body_timeout_cb(struct loop_timer *t)
 {
     struct rpc_call *c = container_of(t, struct rpc_call, body_timer);
 
-    if (c->answered) {
+    if (c->answered && c->conn->kind == CONN_H1) {
+        conn_close_after_flush(c->conn);
+    } else if (c->answered) {
         h2_call_reset(c, NGHTTP2_NO_ERROR); /* it had its time to take the answer */
+    } else if (c->body_state != BODY_WHOLE) {
+        body_fail(c, KVS_E_TIMEOUT);
     } else if (c->is_grpc) {
         call_reject(c, RPC_CANCELED, "timed out waiting for the request body");
     } else {
@@ -846,6 +850,7 @@ void call_want_writable(struct rpc_call *c)
 
 void call_drained(struct rpc_call *c)
 {
+    call_recount(c);
     if (c->flow.out.bytes >= RPC_QUEUE_LOW) {
         return;
     }
@@ -925,6 +930,9 @@ void call_off_wire(struct rpc_call *c)
     bool whole = c->answered && c->flow.out.finished && c->flow.out.bytes == 0 && !c->canceled;
 
     kvs_assert(conn != NULL && !c->in_feed);
+    if (c->account == NULL) {
+        call_leave_account(c);
+    }
     c->conn = NULL;
     c->flow.wire = NULL;
     list_remove(&c->node);

@@ -50,6 +50,7 @@ static int h1_text(struct h1 *h, const char *at, size_t len)
         return 0;
     }
     buf_append(&h->text, at, len);
+    conn_count_unparsed(h->conn, h->text.len);
     return h->text.failed ? -1 : 0;
 }
 
@@ -129,13 +130,13 @@ static int on_header_value_complete(llhttp_t *parser)
     return err;
 }
 
-static void h1_continue(struct h1 *h)
+void h1_call_continue(struct rpc_call *c)
 {
     static const char line[] = "HTTP/1.1 100 Continue\r\n\r\n";
 
-    if (h->parser.http_minor > 0 && call_awaits_continue(h->call) &&
-        stream_write(h->conn->stream, line, sizeof line - 1) != 0) {
-        conn_close(h->conn);
+    if (c->conn->h1->parser.http_minor > 0 &&
+        stream_write(c->conn->stream, line, sizeof line - 1) != 0) {
+        conn_close(c->conn);
     }
 }
 
@@ -155,11 +156,21 @@ static int on_headers_complete(llhttp_t *parser)
     }
     parser->upgrade =
         0; /* the handler may change the protocol; to the parser it is a plain request */
-    call_route(call);
+    if (h->text.capacity > H1_PENDING_MAX) {
+        buf_fini(&h->text);
+        buf_init(&h->text);
+    }
+    conn_count_unparsed(h->conn, 0);
+    if ((parser->flags & F_CHUNKED) == 0) {
+        call->body_expected = parser->content_length;
+    }
+    call_route(call, call->body_expected > 0);
     if (call->rejected) {
         return -1;
     }
-    h1_continue(h);
+    if (call_awaits_continue(call)) {
+        h1_call_continue(call);
+    }
     return 0;
 }
 
@@ -176,6 +187,9 @@ static int on_message_complete(llhttp_t *parser)
     struct h1 *h = h1_of(parser);
 
     h->answering = true;
+    if (h->call->answered) {
+        conn_mark_dirty(h->conn); /* the answer has only waited for this */
+    }
     call_body_end(h->call);
     return HPE_PAUSED;
 }
@@ -198,7 +212,7 @@ static void h1_bad_request(struct h1 *h)
     struct rpc_call *call = h->call != NULL ? h->call : call_new(h->conn, 0);
 
     h->call = call;
-    if (call == NULL) {
+    if (call == NULL || call->held || call->answered) { /* the answer is the handler's */
         conn_close(h->conn);
         return;
     }
@@ -294,6 +308,15 @@ static void h1_put_fields(struct buf *b, const struct rpc_http_field *fields, si
     }
 }
 
+/* A call is answered before the end of its body. If that end is sure to come soon, the rest is
+ * discarded and the connection goes on. */
+static bool h1_abandons_body(struct rpc_call *c)
+{
+    return c->body_state == BODY_DROPPED && !c->body_over &&
+           (c->body_expected > c->server->limits.http_body_max || c->body_error == KVS_E_TIMEOUT ||
+            (call_expects_continue(c) && !c->continued));
+}
+
 void h1_call_headers(struct rpc_call *c,
                      unsigned status,
                      const char *content_type,
@@ -304,7 +327,7 @@ void h1_call_headers(struct rpc_call *c,
     struct h1 *h = c->conn->h1;
     struct buf b;
 
-    if (c->rejected) { /* before its end, which nobody waits for */
+    if (c->rejected || h1_abandons_body(c)) { /* before its end, which nobody waits for */
         h->keep_alive = false;
         h->answering = true;
     }
@@ -434,6 +457,9 @@ static bool h1_flush_one(struct rpc_conn *conn)
     }
     if (!c->flow.out.finished || c->flow.out.bytes > 0 || !h->answering) {
         return false;
+    }
+    if (h->keep_alive && stream_queued(conn->stream) > STREAM_QUEUE_HIGH) {
+        return false; /* answers without a body would pile up; on_writable goes on */
     }
     if (h->chunked && !c->head_request && stream_write(conn->stream, "0\r\n\r\n", 5) != 0) {
         conn_close(conn);

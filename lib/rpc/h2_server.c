@@ -5,6 +5,8 @@
 #include "base/view.h"
 #include "rpc/rpc_server_int.h"
 
+enum { FRAMES_QUEUED_MAX = 20000 }; /* besides a few for each stream */
+
 static const uint8_t drain_ping[8] = {'d', 'r', 'a', 'i', 'n', 'i', 'n', 'g'};
 
 static struct rpc_conn *conn_of(void *user_data)
@@ -245,7 +247,7 @@ static bool call_body_is_whole(const struct rpc_call *call)
 }
 
 /* The client holds its body back until it hears that it is wanted. */
-static void call_send_continue(struct rpc_call *call)
+void h2_call_continue(struct rpc_call *call)
 {
     const nghttp2_nv status = h2_field(":status", "100", 3);
     struct rpc_conn *c = call->conn;
@@ -277,9 +279,9 @@ static void conn_headers_complete(struct rpc_conn *c, struct rpc_call *call, con
     }
     if (f->headers.cat == NGHTTP2_HCAT_REQUEST) {
         call->body_over = end;
-        call_route(call);
+        call_route(call, !end);
         if (!end && call_awaits_continue(call)) {
-            call_send_continue(call);
+            h2_call_continue(call);
         }
     }
     if (end) {
@@ -466,6 +468,7 @@ static void conn_hold_longs(struct rpc_conn *c)
 
     s->held_bytes += c->longs.block.len - c->longs_held;
     c->longs_held = c->longs.block.len;
+    conn_count_unparsed(c, c->longs_held);
     if (c->longs_held > 0 && s->held_bytes > s->limits.recv_total_max) {
         h2_conn_punish(c, "unfinished requests use too much memory");
     }
@@ -498,6 +501,12 @@ void h2_conn_data(struct rpc_conn *c, struct kvs_view data)
             return;
         }
         c->close_after = true; /* nghttp2 has put a GOAWAY into the queue */
+    }
+    /* Resets and window updates pile up in nghttp2 for a client that sends and does not read. */
+    if (nghttp2_session_get_outbound_queue_size(c->wire.session) >
+        FRAMES_QUEUED_MAX + 4 * (size_t)c->server->limits.streams_max) {
+        conn_close(c);
+        return;
     }
     if (!c->in_headers && !c->longs.in_block) {
         loop_timer_stop(&c->header_timer);

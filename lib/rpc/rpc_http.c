@@ -117,6 +117,7 @@ void http_send_headers(struct rpc_call *c,
         fields = all;
         n_fields += c->n_added;
     }
+    body_drop(c, KVS_E_CLOSED);
     if (c->conn->kind == CONN_H2) {
         http_h2_headers(c, status, content_type, fields, n_fields, length);
     } else {

@@ -52,6 +52,8 @@ static void limits_fill(struct rpc_limits *l)
     default_size(&l->http_body_max, 2 * 1024 * 1024);
     default_size(&l->header_max, 1024 * 1024);
     default_size(&l->arena_max, 512 * 1024 * 1024);
+    default_size(&l->client_bytes_max, 32 * 1024 * 1024);
+    default_size(&l->clients_bytes_max, 96 * 1024 * 1024);
     default_number(&l->connections_max, 10000);
     default_number(&l->streams_max, 10000);
     default_number(&l->json_calls_max, UINT_MAX);
@@ -175,8 +177,35 @@ void conn_close_when_taken(struct rpc_conn *c)
     stream_close_taken(c->stream);
 }
 
+static void conn_watch_idle(struct rpc_conn *c)
+{
+    unsigned after_ms = c->server->limits.h2_idle_timeout_ms;
+
+    if (after_ms > 0 && c->kind == CONN_H2 && c->n_calls == 0 && !c->closing) {
+        loop_timer_start(&c->idle_timer, after_ms);
+    }
+}
+
+/* The GOAWAY tells a client that has just sent a request to send it again elsewhere. */
+static void conn_idle_cb(struct loop_timer *t)
+{
+    struct rpc_conn *c = container_of(t, struct rpc_conn, idle_timer);
+
+    if (c->n_calls > 0 || c->closing) {
+        return;
+    }
+    if (stream_queued(c->stream) >= STREAM_QUEUE_HIGH ||
+        nghttp2_session_terminate_session(c->wire.session, NGHTTP2_NO_ERROR) != 0) {
+        conn_close(c);
+        return;
+    }
+    c->close_after = true;
+    conn_mark_dirty(c);
+}
+
 void conn_call_ended(struct rpc_conn *c)
 {
+    conn_watch_idle(c);
     conn_mark_dirty(c); /* a draining connection may have nothing left to do */
 }
 
@@ -187,6 +216,9 @@ static void conn_cut(struct rpc_conn *c)
     list_remove(&c->dirty);
     loop_timer_stop(&c->header_timer);
     loop_timer_stop(&c->ping_timer);
+    loop_timer_stop(&c->idle_timer);
+    conn_count_unparsed(c, 0);
+    conn_leave_account(c);
     while (!list_empty(&c->calls)) {
         call_off_wire(list_entry(c->calls.next, struct rpc_call, node));
     }
@@ -263,6 +295,7 @@ static void conn_start_h2(struct rpc_conn *c)
     }
     loop_timer_stop(&c->header_timer);
     loop_timer_start(&c->ping_timer, c->server->limits.ping_interval_ms);
+    conn_watch_idle(c);
     h2_conn_data(c, view_make(preface, CONN_PREFACE_BYTES));
     if (c->server->draining && !c->closing) {
         h2_conn_drain(c);
@@ -335,7 +368,7 @@ static void listener_accept_cb(void *ctx, struct stream *stream)
     struct rpc_server *s = l->server;
     struct rpc_conn *c;
 
-    if (s->figures.connections >= s->limits.connections_max) {
+    if (s->figures.connections >= s->limits.connections_max && !server_evict_connection(s)) {
         s->figures.connections_refused++;
         stream_close(stream);
         return;
@@ -355,7 +388,9 @@ static void listener_accept_cb(void *ctx, struct stream *stream)
     list_init(&c->turns);
     loop_timer_init(s->loop, &c->header_timer, conn_header_timeout_cb);
     loop_timer_init(s->loop, &c->ping_timer, conn_ping_cb);
+    loop_timer_init(s->loop, &c->idle_timer, conn_idle_cb);
     loop_timer_start(&c->header_timer, s->limits.header_timeout_ms);
+    conn_join_account(c, &s->anonymous);
     list_push_back(&s->conns, &c->node);
     s->figures.connections++;
     s->figures.connections_accepted++;
@@ -408,6 +443,7 @@ int rpc_server_new(struct loop *l,
         s->limits = *limits;
     }
     limits_fill(&s->limits);
+    server_budget_init(s);
     list_init(&s->methods);
     list_init(&s->listeners);
     list_init(&s->conns);
@@ -556,6 +592,7 @@ void server_free_if_unused(struct rpc_server *s)
     loop_task_cancel(&s->turn);
     loop_task_cancel(&s->json_next);
     call_free_pooled(s);
+    map_fini(&s->accounts);
     nghttp2_session_callbacks_del(s->callbacks);
     nghttp2_option_del(s->option);
     rpc_pool_unref(s->pool);

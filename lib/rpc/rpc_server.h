@@ -42,7 +42,6 @@ struct rpc_limits {
     size_t send_total_max;      /* bytes of replies that a connection has not taken yet; above,
                                    its new calls are refused [64 MiB] */
     size_t http_body_max;       /* bytes of an HTTP request's body [2 MiB] */
-    const char *http_too_large; /* JSON that answers a longer one; borrowed [a line of text] */
     size_t header_max;          /* bytes of a request's URL and headers, 32 per field added; above,
                                    it is answered with 431 [1 MiB, as Go's servers] */
     size_t arena_max;           /* bytes that a call's arena hands out [512 MiB] */
@@ -63,7 +62,23 @@ struct rpc_limits {
     unsigned ping_timeout_ms;  /* [20 s] */
     bool ping_without_stream;  /* allow keepalive pings without calls [false] */
     bool times_calls;          /* for rpc_method_figures.handling [false] */
+
+    unsigned h2_idle_timeout_ms; /* HTTP/2 without a call [none] */
+    /* The HTTP handler runs when the headers are there, and asks for the body with
+     * rpc_http_read_body; body_timeout_ms is then for the whole body [false]. */
+    bool http_headers_first;
+
+    /* Budgets, in bytes of headers, bodies and unsent answers. They are off unless the first is
+     * set. With them, a connection beyond connections_max replaces the least recently used one of
+     * the anonymous clients, if those have over a tenth, or else of the client that has most. */
+    size_t anonymous_bytes_max; /* of all calls without rpc_call_set_client together; above, the
+                                   connection that holds most is closed */
+    size_t client_bytes_max;    /* of a named client: rpc_call_is_over_budget [32 MiB] */
+    size_t clients_bytes_max;   /* of all of those; above, each may hold 256 KiB [96 MiB] */
 };
+
+/* For a port with health checks, metrics and the like, which takes no large requests. */
+extern const struct rpc_limits rpc_limits_for_pages;
 
 enum rpc_kind {
     RPC_UNARY,         /* one request, one response */
@@ -151,6 +166,13 @@ bool rpc_call_header_next(const struct rpc_call *c,
 
 /* Address and certificate of the client. NULL once the connection is gone. */
 const struct stream_peer *rpc_call_peer(const struct rpc_call *c);
+
+/* Charges the call and its connection to the client with this id from now on. An exempt call is
+ * never over budget. KVS_E_NOMEM. */
+KVS_MUST_USE int rpc_call_set_client(struct rpc_call *c, uint64_t id, bool is_exempt);
+
+/* True if the call's client holds too much memory: the handler should refuse the call. */
+bool rpc_call_is_over_budget(const struct rpc_call *c);
 
 /* As given to rpc_listen. */
 unsigned rpc_call_listener_tag(const struct rpc_call *c);
@@ -257,6 +279,20 @@ struct kvs_view rpc_http_method(const struct rpc_call *c);
 
 /* After the "?", not decoded; empty if none. */
 struct kvs_view rpc_http_query(const struct rpc_call *c);
+
+/* With http_headers_first: true until rpc_call_request has the whole body. */
+bool rpc_http_has_unread_body(const struct rpc_call *c);
+
+/* Lets the body in. 0: rpc_call_request has it. RPC_BODY_PENDING: `on_body` gets the result later,
+ * unless the call is cancelled or answered before. KVS_E_TOO_LONG (http_body_max), KVS_E_BUSY (the
+ * client's budget), KVS_E_TIMEOUT, KVS_E_CLOSED (skipped, or the client is gone); the handler still
+ * has to complete the call. */
+enum { RPC_BODY_PENDING = 1 };
+KVS_MUST_USE int rpc_http_read_body(struct rpc_call *c,
+                                    void (*on_body)(struct rpc_call *c, int err));
+
+/* Discards an unread body, as an answer does. */
+void rpc_http_skip_body(struct rpc_call *c);
 
 /* A response has no more fields than this. */
 enum { RPC_HTTP_FIELDS_MAX = 128 };

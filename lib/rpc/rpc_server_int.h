@@ -8,6 +8,7 @@
 #define RPC_RPC_SERVER_INT_H
 
 #include "base/list.h"
+#include "base/map.h"
 #include "rpc/h2_long.h"
 #include "rpc/h2_wire.h"
 #include "rpc/rpc_server.h"
@@ -46,6 +47,15 @@ struct rpc_rate {
     uint64_t at_ms;
 };
 
+/* What one client holds (rpc_budget.c). */
+struct rpc_account {
+    uint64_t id;
+    unsigned refs; /* of calls and connections */
+    size_t bytes;
+    struct list conns; /* struct rpc_conn.of_account, the least recently used first */
+    unsigned n_conns;
+};
+
 struct rpc_server {
     struct loop *loop;
     struct log *log;
@@ -78,6 +88,10 @@ struct rpc_server {
     unsigned n_orphans; /* calls without a connection that the handler's side holds */
     unsigned n_streams; /* transport streams not yet reported closed */
     size_t held_bytes;  /* of requests received in part */
+
+    struct map accounts; /* of named clients, by id */
+    struct rpc_account anonymous;
+    size_t named_bytes; /* the sum over `accounts` */
 
     char date[HTTP_DATE_SIZE]; /* of `date_s`, as answers tell it */
     uint64_t date_s;
@@ -128,11 +142,17 @@ struct rpc_conn {
     struct list turns;   /* calls with a piece of work to do */
     size_t out_bytes;    /* queued in calls */
 
+    struct rpc_account *account; /* of its last named call; NULL: it is being closed */
+    struct list of_account;
+    size_t anonymous_bytes; /* its share of that budget, with ... */
+    size_t unparsed_bytes;  /* ... what has come of a header that is not complete */
+
     uint8_t sniffed[CONN_PREFACE_BYTES];
     unsigned n_sniffed;
 
     struct loop_timer header_timer; /* preface, header block, HTTP/1.1 idle */
     struct loop_timer ping_timer;
+    struct loop_timer idle_timer; /* HTTP/2 */
     bool in_headers;
     bool ping_waiting;
     bool goaway_final; /* the second GOAWAY of a drain was sent */
@@ -149,6 +169,9 @@ struct call_field {
     struct kvs_view name;
     struct kvs_view value;
 };
+
+/* Of a call whose handler has run at the headers; all others are at BODY_WHOLE. */
+enum body_state { BODY_WHOLE, BODY_HELD_BACK, BODY_READING, BODY_DROPPED };
 
 struct rpc_call {
     struct h2_flow flow; /* H1 uses flow.out only */
@@ -188,6 +211,15 @@ struct rpc_call {
     uint64_t deadline_ms;
     struct loop_timer deadline;
     struct loop_timer body_timer;
+
+    enum body_state body_state;
+    int body_error; /* why it was dropped */
+    void (*on_body)(struct rpc_call *c, int err);
+    bool continued; /* "100 Continue" was sent for rpc_http_read_body */
+
+    struct rpc_account *account; /* NULL: anonymous, charged through `conn` */
+    size_t charged_bytes;
+    bool is_exempt;
 
     bool header_too_big;
     bool header_refused;    /* all requests together are too much */
@@ -239,9 +271,11 @@ KVS_MUST_USE int call_set_path(struct rpc_call *c, struct kvs_view path);
 void call_reject_header(struct rpc_call *c);
 
 /* All headers are here: finds out what it is, refuses what is not served. */
-void call_route(struct rpc_call *c);
+void call_route(struct rpc_call *c, bool has_body);
 
 /* True if the client waits for a "100 Continue" before it sends the body. */
+bool call_expects_continue(struct rpc_call *c);
+/* ... and it is due after call_route. */
 bool call_awaits_continue(struct rpc_call *c);
 
 /* Bytes of the body; the end of the body. */
@@ -265,6 +299,28 @@ void call_drained(struct rpc_call *c);
 void server_run_writable(struct rpc_server *s);
 void server_run_resumed(struct rpc_server *s);
 void server_run_closing(struct rpc_server *s);
+
+/* ---- rpc_body.c ---- */
+
+void body_take(struct rpc_call *c, struct kvs_view data);
+void body_end(struct rpc_call *c);
+/* Frees what has come of an unread body; the rest is discarded. */
+void body_drop(struct rpc_call *c, int why);
+/* The same, and tells a handler that waits for it. */
+void body_fail(struct rpc_call *c, int err);
+
+/* ---- rpc_budget.c ---- */
+
+void server_budget_init(struct rpc_server *s);
+/* Closes a connection to make room for a new one; false if none may be closed. */
+bool server_evict_connection(struct rpc_server *s);
+void conn_join_account(struct rpc_conn *c, struct rpc_account *a);
+void conn_leave_account(struct rpc_conn *c);
+/* Both may close any connection that has anonymous calls. */
+void conn_count_unparsed(struct rpc_conn *c, size_t bytes);
+void call_recount(struct rpc_call *c);
+/* An anonymous call has to be on the wire still, if anything is charged to it. */
+void call_leave_account(struct rpc_call *c);
 
 /* ---- rpc_turn.c ---- */
 
@@ -298,6 +354,7 @@ void h2_conn_drain(struct rpc_conn *c);
 
 /* Response headers, with f->out as the body; or, `end`, headers only (trailers-only). */
 void h2_call_headers(struct rpc_call *c, const nghttp2_nv *fields, size_t n_fields, bool end);
+void h2_call_continue(struct rpc_call *c);
 void h2_call_reset(struct rpc_call *c, uint32_t error);
 
 /* Bytes of the stream's window are free again. */
@@ -321,6 +378,7 @@ void h1_call_headers(struct rpc_call *c,
                      const struct rpc_http_field *fields,
                      size_t n_fields,
                      size_t length);
+void h1_call_continue(struct rpc_call *c);
 /* The reply cannot be completed: the client sees the connection break. */
 void h1_call_abort(struct rpc_call *c);
 /* The 101 that ends HTTP on the connection. */
