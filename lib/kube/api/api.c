@@ -8,6 +8,7 @@
 #include "base/attr.h"
 #include "base/view.h"
 #include "kube/api/api_auth.h"
+#include "kube/api/api_body.h"
 #include "kube/api/api_convert.h"
 #include "kube/api/api_decide.h"
 #include "kube/api/api_exchange.h"
@@ -16,6 +17,7 @@
 #include "kube/api/api_hook.h"
 #include "kube/api/api_login.h"
 #include "kube/api/api_policy.h"
+#include "kube/api/api_share.h"
 #include "kube/api/api_usage_ask.h"
 #include "kube/rest/query.h"
 #include "kube/text/quote.h"
@@ -25,6 +27,9 @@ enum {
     /* What is somewhat too large is read all the same: it is refused with a Status then. */
     BODY_MAX = API_BODY_MAX + (1 << 20),
     STREAMS_MAX = 250,
+    BODY_TIMEOUT_MS = 60 * 1000,
+    IDLE_TIMEOUT_MS = 90 * 1000,
+    ANONYMOUS_BYTES_MAX = 16 << 20,
 };
 
 /* --- what ------------------------------------------------------------------------------------- */
@@ -190,7 +195,7 @@ static void api_proceed(struct api_call *c)
     int err;
 
     if (!api_passes(c, api_may, api_proceed) || api_late_refuse(c) || api_open_path(c) ||
-        api_issuer(c) || api_extension(c)) {
+        api_issuer(c) || api_body_is_missing(c) || api_extension(c)) {
         return;
     }
     kube_status_init(&status);
@@ -205,19 +210,32 @@ static void api_proceed(struct api_call *c)
 /* There is a place for it. */
 static void api_admitted(struct api_call *c)
 {
+    const struct api_stopwatch watch = api_share_start(c);
+
     api_late_start(c);
     api_proceed(c);
+    api_share_stop(&watch);
 }
 
-static void api_arrived(struct api_call *c)
+static void api_has_turn(struct api_call *c)
 {
-    if (!api_passes(c, api_identify, api_arrived)) {
-        return;
-    }
     if (c->api->flow == NULL) {
         api_admitted(c);
     } else {
         api_flow_enter(c, api_admitted);
+    }
+}
+
+/* A call takes a seat only now, so that slow bodies hold none. */
+static void api_has_body(struct api_call *c)
+{
+    api_share_enter(c, api_has_turn);
+}
+
+static void api_arrived(struct api_call *c)
+{
+    if (api_passes(c, api_identify, api_arrived) && api_share_charge(c)) {
+        api_body_read(c, api_has_body);
     }
 }
 
@@ -249,12 +267,12 @@ static void api_free(struct kube_api *api)
     api_policies_free(api->policies);
     api_extensions_free(api->extensions);
     api_flow_free(api->flow);
+    api_shares_free(api->shares);
     api_metrics_fini(&api->metrics);
     tls_context_free(api->tls);
     tls_context_free(api->kubelets.tls);
     tls_context_free(api->kubelets.any_tls);
     api_auth_free(api->auth);
-    buf_fini(&api->too_large);
     kvs_free(api);
 }
 
@@ -312,19 +330,16 @@ static int api_open_kubelets(struct kube_api *api,
 
 static int api_serve(struct kube_api *api)
 {
-    struct rpc_limits limits = {.http_body_max = BODY_MAX, .streams_max = STREAMS_MAX};
-    struct kube_status status;
+    const struct rpc_limits limits = {.http_body_max = BODY_MAX,
+                                      .streams_max = STREAMS_MAX,
+                                      .http_headers_first = true,
+                                      .body_timeout_ms = BODY_TIMEOUT_MS,
+                                      .h2_idle_timeout_ms = IDLE_TIMEOUT_MS,
+                                      .recv_total_max = SIZE_MAX / 2, /* the budgets hold instead */
+                                      .anonymous_bytes_max = ANONYMOUS_BYTES_MAX};
+    int err = api_shares_new(&api->shares);
 
-    kube_status_init(&status);
-    kube_status_too_large(&status, API_BODY_MAX);
-    kube_status_write(&status, &api->too_large);
-    kube_status_fini(&status);
-    buf_append_u8(&api->too_large, 0);
-    if (api->too_large.failed) {
-        return KVS_E_NOMEM;
-    }
-    limits.http_too_large = (const char *)api->too_large.data;
-    return rpc_server_new(api->loop, &limits, api->log, &api->server);
+    return err != 0 ? err : rpc_server_new(api->loop, &limits, api->log, &api->server);
 }
 
 int kube_api_open(const struct kube_api_options *options,
@@ -350,7 +365,6 @@ int kube_api_open(const struct kube_api_options *options,
     list_init(&api->watches);
     relay_set_init(&api->relays, api_relays_idle);
     api_metrics_init(&api->metrics);
-    buf_init(&api->too_large);
     list_init(&api->asks);
     err = api_auth_new(options, &api->auth, error);
     if (err == 0) {

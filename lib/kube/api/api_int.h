@@ -57,8 +57,8 @@ struct kube_api {
     struct list asks;                  /* questions about users: struct api_exchange.node */
     unsigned n_waiting;                /* calls that wait for such an answer */
     uint64_t n_reviewers;              /* that there have been */
-    struct buf too_large;              /* a Status, for bodies that are not read to their end */
     struct api_flow *flow;             /* api_flow.h; NULL: the limits hold instead */
+    struct api_shares *shares;         /* api_share.h */
     struct api_limit limits[2];        /* of reads, of writes */
     uint32_t request_timeout_ms;       /* 0: none */
     bool retiring;                     /* serves, and tells balancers to look for another server */
@@ -140,6 +140,7 @@ struct api_call {
     uint64_t begun_ns;
     struct api_audit *audit; /* api_audit.h; NULL: the call is not recorded */
     struct api_limit *limit; /* counts this call; NULL: none does */
+    struct api_turn *turn;   /* api_share.h; NULL: it has none */
     struct kube_flow_request flow;
     struct loop_timer timeout; /* of its wait, then of all of it */
     bool has_begun;            /* api_begin */
@@ -225,6 +226,8 @@ bool api_is_read(const struct api_call *c);
 /* False: there are too many requests, and the call is complete. */
 bool api_limit_enter(struct api_call *c);
 void api_limit_leave(struct api_call *c);
+/* Completes the call with 429. */
+void api_limit_refuse(struct api_call *c);
 /* The call's route is known: it counts as in flight. */
 void api_routed(struct api_call *c);
 /* After each call that has ended: the last one lets the server go. */

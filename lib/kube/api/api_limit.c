@@ -12,7 +12,7 @@ static bool limit_is_long(const struct kube_route *route)
            (route->action == KUBE_ACTION_WATCH || (route->sub & subs) != 0);
 }
 
-static void limit_refuse(struct api_call *c)
+void api_limit_refuse(struct api_call *c)
 {
     static const struct rpc_http_field fields[] = {{"retry-after", "1"},
                                                    {"x-content-type-options", "nosniff"}};
@@ -31,7 +31,7 @@ bool api_limit_enter(struct api_call *c)
         return true;
     }
     if (limit->n >= limit->max && !kube_user_in(&c->user, KUBE_GROUP_MASTERS)) {
-        limit_refuse(c);
+        api_limit_refuse(c);
         return false;
     }
     limit->n++;

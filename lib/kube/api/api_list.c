@@ -25,6 +25,7 @@
 enum {
     PIECE = 500,                      /* objects looked at in one turn of the loop */
     ENCODED_COSTS = 9,                /* as much as so many more */
+    ENCODED_BYTES_PER_COST = 2048,    /* and one more for so many of its bytes */
     QUEUE_BYTES = 4 * RPC_QUEUE_HIGH, /* references: it is not memory that this costs */
 };
 
@@ -38,6 +39,13 @@ static void api_list_free(struct api_list_call *l)
     kvs_free(l);
 }
 
+static void api_list_spend(size_t *budget, const struct kube_item *item)
+{
+    size_t cost = ENCODED_COSTS + item->json->len / ENCODED_BYTES_PER_COST;
+
+    *budget -= *budget < cost ? *budget : cost;
+}
+
 /* An item as this client gets it: a reference of the caller's. Whatever has to be made anew counts
  * as more than one object. */
 static int api_list_shape(struct api_list_call *l,
@@ -45,10 +53,11 @@ static int api_list_shape(struct api_list_call *l,
                           size_t *budget,
                           struct kube_item **ret)
 {
+    bool is_unshaped = l->call->route.resource->custom != NULL && item->shapes == NULL;
     int err = api_shape_item(l->call, item, ret);
 
-    if (err == 0 && (*ret != item || l->call->format == API_TABLE)) {
-        *budget -= *budget < ENCODED_COSTS ? *budget : ENCODED_COSTS;
+    if (err == 0 && (*ret != item || is_unshaped || l->call->format == API_TABLE)) {
+        api_list_spend(budget, item);
     }
     return err;
 }
@@ -348,7 +357,9 @@ static int api_list_measure_item(struct api_list_call *l, struct kube_item *item
         l->bytes += item->json->len;
         return 0;
     }
-    *budget -= item->proto != NULL || *budget < ENCODED_COSTS ? 0 : ENCODED_COSTS;
+    if (item->proto == NULL) {
+        api_list_spend(budget, item);
+    }
     err = api_list_shape(l, item, budget, &shaped);
     if (err != 0) {
         return err;

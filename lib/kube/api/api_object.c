@@ -7,6 +7,7 @@
 #include "kube/api/api_auth.h"
 #include "kube/api/api_certificate.h"
 #include "kube/api/api_hook.h"
+#include "kube/api/api_share.h"
 #include "kube/auth/escalation.h"
 
 struct api_object_call {
@@ -35,8 +36,11 @@ void api_request_init(struct api_call *c, struct kube_request *q)
 static void api_object_done(struct kube_request *q)
 {
     struct api_object_call *o = container_of(q, struct api_object_call, request);
+    const struct api_stopwatch watch =
+        o->call->turn != NULL ? api_share_start(o->call) : (struct api_stopwatch){.api = NULL};
 
     api_reply_request(o->call, q);
+    api_share_stop(&watch);
     kube_request_fini(q);
     kvs_free(o);
 }

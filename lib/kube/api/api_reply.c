@@ -9,6 +9,7 @@
 #include "kube/api/api_extension.h"
 #include "kube/api/api_flow.h"
 #include "kube/api/api_int.h"
+#include "kube/api/api_share.h"
 #include "kube/api/api_usage_ask.h"
 #include "kube/api/gzip.h"
 #include "kube/api/api_decide.h"
@@ -95,6 +96,7 @@ void api_count(struct api_call *c, unsigned code)
     loop_timer_stop(&c->timeout);
     api_flow_leave(c);
     api_limit_leave(c);
+    api_share_leave(c);
     if (c->inflight != NULL) {
         (*c->inflight)--;
         c->inflight = NULL;
