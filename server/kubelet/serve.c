@@ -270,7 +270,7 @@ static void serve_no_relays(struct relay_set *set)
 int serve_open(struct kubelet *k, struct kvs_error *error)
 {
     const struct kubelet_settings *s = &k->settings;
-    int err = rpc_server_new(k->loop, NULL, k->log, &k->server);
+    int err = rpc_server_new(k->loop, &rpc_limits_for_pages, k->log, &k->server);
 
     relay_set_init(&k->relays, serve_no_relays);
     if (err != 0) {

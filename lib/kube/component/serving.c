@@ -140,7 +140,7 @@ int component_serving_open(const struct component_serving_options *options,
     (void)snprintf(addr.host, sizeof addr.host, "%s", options->where->address);
     err = serving_make_tls(s, error);
     if (err == 0) {
-        err = rpc_server_new(options->loop, NULL, options->log, &s->server);
+        err = rpc_server_new(options->loop, &rpc_limits_for_pages, options->log, &s->server);
     }
     if (err == 0) {
         rpc_http(s->server, serving_handle, s);

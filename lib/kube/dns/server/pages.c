@@ -73,7 +73,7 @@ static void pages_add(struct dns_pages *p, enum page page, const struct dns_plac
 static int pages_listen(struct dns_pages *p, struct kvs_error *error)
 {
     struct dns_server *s = p->server;
-    int err = rpc_server_new(s->loop, NULL, s->log, &p->rpc);
+    int err = rpc_server_new(s->loop, &rpc_limits_for_pages, s->log, &p->rpc);
 
     if (err != 0) {
         return err;

@@ -7,8 +7,9 @@
 #include "kube/dns/server/server_int.h"
 
 enum {
-    CONNS_MAX = 2000,   /* of a port */
-    IDLE_MS = 10 * 1000 /* of a connection */
+    QUEUE_MAX_BYTES = 1 << 20, /* of answers that a connection has not taken */
+    CONNS_MAX = 2000,          /* of a port */
+    IDLE_MS = 10 * 1000        /* of a connection */
 };
 
 static struct kube_ip ip_of_bytes(const uint8_t bytes[KUBE_IP_BYTES])
@@ -55,7 +56,8 @@ void conn_send(struct dns_conn *conn, struct kvs_view message)
     uint8_t head[2];
 
     dns_put16(head, (unsigned)message.len);
-    if (stream_write(conn->stream, head, sizeof head) != 0 ||
+    if (stream_queued(conn->stream) > QUEUE_MAX_BYTES ||
+        stream_write(conn->stream, head, sizeof head) != 0 ||
         stream_write(conn->stream, message.data, message.len) != 0) {
         stream_close(conn->stream);
     }

@@ -57,7 +57,7 @@ static int balancer_listen(struct proxy_balancers *all, struct balancer *b, stru
 {
     const struct net_addr addr = {.port = b->port};
     uint16_t port;
-    int err = rpc_server_new(all->loop, NULL, all->log, &b->server);
+    int err = rpc_server_new(all->loop, &rpc_limits_for_pages, all->log, &b->server);
 
     if (err == 0) {
         rpc_http(b->server, balancer_answer, b);

@@ -131,7 +131,7 @@ int proxy_serving_open(const struct proxy_serving_options *options,
         return KVS_E_NOMEM;
     }
     s->options = *options;
-    err = rpc_server_new(options->loop, NULL, options->log, &s->server);
+    err = rpc_server_new(options->loop, &rpc_limits_for_pages, options->log, &s->server);
     if (err == 0) {
         rpc_http(s->server, serving_handle, s);
         err = serving_listen(s, options->health, TAG_HEALTH, error);
