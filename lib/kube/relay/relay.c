@@ -68,6 +68,30 @@ static void relay_refuse(struct relay *r, unsigned code, struct kvs_view text)
     r->owner.refuse(r->owner.ctx, code, text);
 }
 
+/* Reads from a side only while the queues that it fills have room. A bridge answers the client's
+ * pings itself, so there the client fills its own queue, too. */
+static void relay_pace(struct relay *r)
+{
+    bool echoes = r->upgraded && r->options.bridge != NULL;
+    bool server_is_full;
+
+    if (r->call == NULL || r->exchange == NULL) {
+        return;
+    }
+    r->waits = rpc_queue_is_full(r->call);
+    server_is_full = r->upgraded && rpc_exchange_is_full(r->exchange);
+    if (r->waits) {
+        rpc_exchange_pause(r->exchange);
+    } else {
+        rpc_exchange_resume(r->exchange);
+    }
+    if (server_is_full || (echoes && r->waits)) {
+        rpc_stream_pause(r->call);
+    } else if (r->upgraded) {
+        rpc_stream_resume(r->call);
+    }
+}
+
 /* --- between two protocols -------------------------------------------------------------------- */
 
 static void relay_fail(struct relay *r)
@@ -105,6 +129,9 @@ static void relay_translate(struct relay *r, struct kvs_view data, bool from_cli
     buf_init(&to_server);
     goes_on = from_client ? bridge_from_client(b, data, &to_client, &to_server)
                           : bridge_from_server(b, data, &to_client, &to_server);
+    if (!from_client && rpc_exchange_is_full(r->exchange)) {
+        buf_clear(&to_server); /* answers to pings of a server that does not read */
+    }
     relay_send(r, &to_client, &to_server, goes_on);
 }
 
@@ -190,9 +217,7 @@ static void relay_on_message(struct rpc_call *call, struct kvs_view data)
     } else if (rpc_exchange_write(r->exchange, data) == KVS_E_NOMEM) {
         relay_fail(r);
     }
-    if (rpc_exchange_is_full(r->exchange)) {
-        rpc_stream_pause(call);
-    }
+    relay_pace(r);
 }
 
 static void relay_on_call_writable(struct rpc_call *call)
@@ -200,9 +225,7 @@ static void relay_on_call_writable(struct rpc_call *call)
     struct relay *r = rpc_call_user(call);
 
     r->waits = false;
-    if (r->exchange != NULL) {
-        rpc_exchange_resume(r->exchange);
-    }
+    relay_pace(r);
 }
 
 uint64_t relay_received(struct rpc_call *call, bool *ret_waits)
@@ -314,19 +337,12 @@ static void relay_on_data(void *ctx, struct kvs_view data)
                KVS_E_NOMEM) {
         relay_fail(r);
     }
-    if (rpc_queue_is_full(r->call)) {
-        r->waits = true;
-        rpc_exchange_pause(r->exchange);
-    }
+    relay_pace(r);
 }
 
 static void relay_on_writable(void *ctx)
 {
-    struct relay *r = ctx;
-
-    if (r->call != NULL && r->upgraded) {
-        rpc_stream_resume(r->call);
-    }
+    relay_pace(ctx);
 }
 
 static void relay_on_end(void *ctx, int err, const char *text)
