@@ -12,6 +12,7 @@
 
 struct yaml_events {
     yaml_parser_t parser;
+    const char *refusal; /* NULL, or which limit the text is beyond */
 };
 
 /* Borrows `text` until yaml_events_fini. KVS_E_NOMEM. */
@@ -19,7 +20,8 @@ KVS_MUST_USE int yaml_events_init(struct yaml_events *e, struct kvs_view text);
 void yaml_events_fini(struct yaml_events *e);
 
 /* The next event, the caller's to end with yaml_event_delete. KVS_E_NOMEM; KVS_E_MALFORMED with
- * "yaml: line 3: ..." in `error` (may be NULL). */
+ * "yaml: line 3: ..." in `error` (may be NULL), also if the first document has more than 32
+ * directives or a tag prefix of more than 256 bytes. */
 KVS_MUST_USE int
 yaml_events_next(struct yaml_events *e, yaml_event_t *ret_event, struct kvs_error *error);
 

@@ -2,11 +2,17 @@
 
 #include <string.h>
 
+/* Deep nesting makes a text hundreds of times as long: beyond this a piece goes on in one line. */
+enum { INDENTED_BYTES_MAX = 16 << 20 };
+
 static void indent_line(const struct kube_json_indent *at, struct buf *to)
 {
     static const char spaces[] = "                                ";
     size_t left = (size_t)at->depth * 2;
 
+    if (to->len > INDENTED_BYTES_MAX) {
+        return;
+    }
     buf_append_str(to, "\n");
     while (left > 0) {
         size_t n = left < sizeof spaces - 1 ? left : sizeof spaces - 1;

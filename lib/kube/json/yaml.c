@@ -6,13 +6,15 @@
 #include "base/alloc.h"
 #include "base/arena.h"
 #include "base/assert.h"
+#include "base/checksum.h"
+#include "base/map.h"
 #include "base/view.h"
 #include "kube/json/json.h"
 #include "kube/json/tree.h"
 #include "kube/json/yaml_int.h"
 #include "yaml/events.h"
 
-enum { DEPTH_MAX = KUBE_JSON_DEPTH_MAX, ANCHORS_MAX = 10000 };
+enum { DEPTH_MAX = KUBE_JSON_DEPTH_MAX, ANCHORS_MAX = 10000, DUPLICATES_BYTES_MAX = 64 * 1024 };
 
 /* A list or map that is being read. */
 struct yaml_level {
@@ -39,9 +41,10 @@ struct yaml_reader {
     unsigned depth_max;
     unsigned depth;
     struct yaml_level levels[DEPTH_MAX];
-    struct yaml_anchor *anchors;
-    size_t n_anchors;
+    struct map anchors; /* struct yaml_anchor, by a hash of the name */
+    size_t n_values;
     size_t copies;
+    size_t copied_bytes;
     yyjson_mut_val *root;
     struct buf *duplicates;
     struct kvs_error *error;
@@ -54,28 +57,38 @@ static int yaml_fail(struct yaml_reader *r, int code, size_t line, const char *t
 
 /* ---- values into their places ---- */
 
+/* NULL: there is none, and `ret_id` is free for it. The seed differs from run to run, so that
+ * nobody can choose names that collide. */
+static struct yaml_anchor *
+yaml_find_anchor(const struct yaml_reader *r, struct kvs_view name, uint64_t *ret_id)
+{
+    struct yaml_anchor *anchor;
+
+    *ret_id = checksum64(name.data, name.len, (uintptr_t)r);
+    while ((anchor = map_get(&r->anchors, *ret_id)) != NULL && !view_equal(anchor->name, name)) {
+        ++*ret_id;
+    }
+    return anchor;
+}
+
 static int yaml_keep_anchor(struct yaml_reader *r, struct kvs_view name, yyjson_mut_val *value)
 {
+    struct yaml_anchor *anchor;
+    uint64_t id;
+
     if (name.len == 0) {
         return 0;
     }
-    for (size_t i = 0; i < r->n_anchors; i++) {
-        if (view_equal(r->anchors[i].name, name)) {
-            r->anchors[i].value = value;
-            return 0;
-        }
-    }
-    if (r->n_anchors == ANCHORS_MAX) {
+    anchor = yaml_find_anchor(r, name, &id);
+    if (anchor == NULL && r->anchors.count == ANCHORS_MAX) {
         return yaml_fail(r, KVS_E_TOO_LONG, 0, "too many anchors");
     }
-    if (r->anchors == NULL) {
-        r->anchors = arena_calloc(&r->arena, ANCHORS_MAX, sizeof *r->anchors);
-        if (r->anchors == NULL) {
-            return KVS_E_NOMEM;
-        }
+    anchor = anchor != NULL ? anchor : arena_alloc(&r->arena, sizeof *anchor);
+    if (anchor == NULL) {
+        return KVS_E_NOMEM;
     }
-    r->anchors[r->n_anchors++] = (struct yaml_anchor){name, value};
-    return 0;
+    *anchor = (struct yaml_anchor){name, value};
+    return map_put(&r->anchors, id, anchor);
 }
 
 static int yaml_bad_merge(struct yaml_reader *r)
@@ -183,6 +196,9 @@ yaml_put(struct yaml_reader *r, yyjson_mut_val *value, const yaml_event_t *event
 {
     struct yaml_level *level = r->depth == 0 ? NULL : &r->levels[r->depth - 1];
 
+    if (++r->n_values > KUBE_YAML_VALUES_MAX) {
+        return yaml_fail(r, KVS_E_TOO_LONG, 0, "more than 300000 keys and values");
+    }
     if (level == NULL) {
         r->root = value;
         return 0;
@@ -226,7 +242,7 @@ static int yaml_open(struct yaml_reader *r, const yaml_event_t *event)
 
 static void yaml_found_duplicate(struct yaml_reader *r, size_t line, struct kvs_view key)
 {
-    if (r->duplicates != NULL) {
+    if (r->duplicates != NULL && r->duplicates->len < DUPLICATES_BYTES_MAX) {
         buf_printf(r->duplicates, "\n  line %zu: key \"%.*s\" already set in map", line,
                    (int)key.len, (const char *)key.data);
     }
@@ -259,52 +275,103 @@ static int yaml_unique(struct yaml_reader *r, const struct yaml_level *level)
     return err;
 }
 
+static size_t yaml_text_bytes(yyjson_mut_val *value)
+{
+    yyjson_mut_arr_iter items = yyjson_mut_arr_iter_with(value);
+    yyjson_mut_obj_iter members = yyjson_mut_obj_iter_with(value);
+    size_t bytes = kube_json_str(value).len;
+    yyjson_mut_val *next;
+
+    while ((next = yyjson_mut_arr_iter_next(&items)) != NULL) {
+        bytes += yaml_text_bytes(next);
+    }
+    while ((next = yyjson_mut_obj_iter_next(&members)) != NULL) {
+        bytes += kube_json_str(next).len + yaml_text_bytes(yyjson_mut_obj_iter_get_val(next));
+    }
+    return bytes;
+}
+
 static int yaml_copy(struct yaml_reader *r, yyjson_mut_val *value, yyjson_mut_val **ret_copy)
 {
     if (!kube_tree_depth_within(value, r->depth_max - r->depth, &r->copies)) {
         return yaml_fail(r, KVS_E_TOO_LONG, 0, "exceeded max depth");
     }
-    if (r->copies > KUBE_YAML_COPIES_MAX) {
+    r->copied_bytes += yaml_text_bytes(value);
+    if (r->copies > KUBE_YAML_COPIES_MAX || r->copied_bytes > KUBE_YAML_COPIED_BYTES_MAX) {
         return yaml_fail(r, KVS_E_TOO_LONG, 0, "document contains excessive aliasing");
     }
     *ret_copy = kube_json_copy(r->doc, value);
     return *ret_copy == NULL ? KVS_E_NOMEM : 0;
 }
 
-static int yaml_merge_one(struct yaml_reader *r, yyjson_mut_val *map, yyjson_mut_val *from)
+static int yaml_merge_one(struct yaml_reader *r,
+                          yyjson_mut_val *map,
+                          struct kube_tree_index *own,
+                          yyjson_mut_val *from)
 {
-    struct kube_tree_index index;
     yyjson_mut_obj_iter it = yyjson_mut_obj_iter_with(from);
     yyjson_mut_val *key;
-    int err = kube_tree_index_init(&index, map);
+    int err = 0;
 
-    r->copies += index.count;
     while (err == 0 && (key = yyjson_mut_obj_iter_next(&it)) != NULL) {
         yyjson_mut_val *name;
         yyjson_mut_val *value;
 
-        if (kube_tree_index_find(&index, kube_json_str(key)) != NULL) {
+        if (kube_tree_index_find(own, kube_json_str(key)) != NULL) {
             continue;
         }
+        r->copied_bytes += kube_json_str(key).len;
         err = yaml_copy(r, yyjson_mut_obj_iter_get_val(key), &value);
         name = kube_json_copy(r->doc, key);
         if (err == 0) {
             err = name != NULL && yyjson_mut_obj_add(map, name, value) ? 0 : KVS_E_NOMEM;
         }
     }
+    return err;
+}
+
+static int yaml_keep_first(yyjson_mut_val *map)
+{
+    yyjson_mut_obj_iter it = yyjson_mut_obj_iter_with(map);
+    struct kube_tree_index index;
+    yyjson_mut_val *key;
+    int err = kube_tree_index_init(&index, map);
+
+    while (err == 0 && (key = yyjson_mut_obj_iter_next(&it)) != NULL) {
+        struct kube_tree_slot *slot = kube_tree_index_find(&index, kube_json_str(key));
+
+        kvs_assert(slot != NULL);
+        if (slot->is_used) {
+            (void)yyjson_mut_obj_iter_remove(&it);
+        }
+        slot->is_used = true;
+    }
     kube_tree_index_fini(&index);
     return err;
+}
+
+/* The map's own keys count, then those of the earlier of `merges`. */
+static int yaml_merge(struct yaml_reader *r, yyjson_mut_val *map, yyjson_mut_val *merges)
+{
+    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(merges);
+    struct kube_tree_index own;
+    yyjson_mut_val *from;
+    int err = kube_tree_index_init(&own, map);
+
+    while (err == 0 && (from = yyjson_mut_arr_iter_next(&it)) != NULL) {
+        err = yaml_merge_one(r, map, &own, from);
+    }
+    kube_tree_index_fini(&own);
+    return err == 0 && yyjson_mut_arr_size(merges) > 1 ? yaml_keep_first(map) : err;
 }
 
 static int yaml_close(struct yaml_reader *r, const yaml_event_t *event)
 {
     struct yaml_level level = r->levels[--r->depth];
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(level.merges);
-    yyjson_mut_val *from;
     int err = yyjson_mut_is_obj(level.container) ? yaml_unique(r, &level) : 0;
 
-    while (err == 0 && (from = yyjson_mut_arr_iter_next(&it)) != NULL) {
-        err = yaml_merge_one(r, level.container, from);
+    if (err == 0 && level.merges != NULL) {
+        err = yaml_merge(r, level.container, level.merges);
     }
     if (err == 0) {
         err = yaml_keep_anchor(r, level.anchor, level.container);
@@ -346,15 +413,15 @@ static int yaml_scalar(struct yaml_reader *r, const yaml_event_t *event)
 static int yaml_alias(struct yaml_reader *r, const yaml_event_t *event)
 {
     struct kvs_view name = view_str((const char *)event->data.alias.anchor);
+    uint64_t id;
+    const struct yaml_anchor *anchor = yaml_find_anchor(r, name, &id);
     yyjson_mut_val *copy;
     char text[160];
     int err;
 
-    for (size_t i = 0; i < r->n_anchors; i++) {
-        if (view_equal(r->anchors[i].name, name)) {
-            err = yaml_copy(r, r->anchors[i].value, &copy);
-            return err != 0 ? err : yaml_put(r, copy, event, false);
-        }
+    if (anchor != NULL) {
+        err = yaml_copy(r, anchor->value, &copy);
+        return err != 0 ? err : yaml_put(r, copy, event, false);
     }
     (void)snprintf(text, sizeof text, "unknown anchor '%.*s' referenced", (int)name.len,
                    (const char *)name.data);
@@ -487,11 +554,13 @@ static int yaml_read(struct yaml_reader *r, struct kvs_view text, yyjson_mut_val
         return err;
     }
     arena_init(&r->arena, 0);
+    map_init(&r->anchors);
     err = yaml_run(r);
     if (err == 0) {
         *ret_value = r->root != NULL ? r->root : yyjson_mut_null(r->doc);
         err = *ret_value == NULL ? KVS_E_NOMEM : 0;
     }
+    map_fini(&r->anchors);
     arena_fini(&r->arena);
     yaml_events_fini(&r->events);
     return err;

@@ -8,8 +8,12 @@
 #include "base/attr.h"
 #include "kube/json/json.h"
 
+/* Keys and values of a document. libyaml takes ten times as long for each as the JSON reader. */
+#define KUBE_YAML_VALUES_MAX 300000
 /* Values that aliases may add together: what makes a small text large. */
 #define KUBE_YAML_COPIES_MAX 100000
+/* And bytes of the texts among them. */
+#define KUBE_YAML_COPIED_BYTES_MAX KUBE_JSON_BYTES_MAX
 
 /* Reads the first document into `doc`; an empty text is null. `duplicates` (may be NULL) gets a
  * line break and "  line 3: key \"a\" already set in map" for each key that a map has twice; the

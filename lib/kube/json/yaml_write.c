@@ -8,15 +8,27 @@
 #include "kube/json/yaml.h"
 #include "kube/json/yaml_int.h"
 
+/* Deep nesting makes a text hundreds of times as long as its JSON. */
+enum { INDENTED_BYTES_MAX = 16 << 20 };
+
 struct yaml_writer {
+    struct buf *to;
+    size_t start; /* of the document in it */
     yaml_emitter_t emitter;
     yaml_event_t event;
 };
 
-static int yaml_append(void *to, unsigned char *text, size_t len)
+static bool yaml_is_too_long(const struct yaml_writer *w)
 {
-    buf_append(to, text, len);
-    return !((struct buf *)to)->failed;
+    return w->to->len - w->start > INDENTED_BYTES_MAX;
+}
+
+static int yaml_append(void *ctx, unsigned char *text, size_t len)
+{
+    struct yaml_writer *w = ctx;
+
+    buf_append(w->to, text, len);
+    return !w->to->failed && !yaml_is_too_long(w);
 }
 
 /* `made`: what the event's constructor has returned; 0: out of memory. */
@@ -189,16 +201,32 @@ static void yaml_drop_end(struct buf *to)
     }
 }
 
+/* JSON is YAML, too. A list stays one of lines, since callers join such lists. */
+static bool yaml_write_compact(struct buf *to, yyjson_mut_val *value)
+{
+    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(value);
+    bool is_list = yyjson_mut_is_arr(value);
+    bool ok = true;
+
+    for (yyjson_mut_val *next = is_list ? yyjson_mut_arr_iter_next(&it) : value; ok && next != NULL;
+         next = yyjson_mut_arr_iter_next(&it)) {
+        buf_append_str(to, is_list ? "- " : "");
+        ok = kube_json_write(to, next) == 0;
+        buf_append_str(to, "\n");
+    }
+    return ok && !to->failed;
+}
+
 int kube_yaml_write(struct buf *to, yyjson_mut_val *value)
 {
-    struct yaml_writer w;
+    struct yaml_writer w = {.to = to, .start = to->len};
     bool ok;
 
     if (yaml_emitter_initialize(&w.emitter) == 0) {
         to->failed = true;
         return KVS_E_NOMEM;
     }
-    yaml_emitter_set_output(&w.emitter, yaml_append, to);
+    yaml_emitter_set_output(&w.emitter, yaml_append, &w);
     yaml_emitter_set_unicode(&w.emitter, 1);
     ok = yaml_emit(&w, yaml_stream_start_event_initialize(&w.event, YAML_UTF8_ENCODING)) &&
          yaml_emit(&w, yaml_document_start_event_initialize(&w.event, NULL, NULL, NULL, 1)) &&
@@ -206,6 +234,10 @@ int kube_yaml_write(struct buf *to, yyjson_mut_val *value)
          yaml_emit(&w, yaml_document_end_event_initialize(&w.event, 1)) &&
          yaml_emit(&w, yaml_stream_end_event_initialize(&w.event));
     yaml_emitter_delete(&w.emitter);
+    if (yaml_is_too_long(&w)) {
+        to->len = w.start;
+        ok = yaml_write_compact(to, value);
+    }
     yaml_drop_end(to);
     to->failed = to->failed || !ok;
     return ok ? 0 : KVS_E_NOMEM;
