@@ -12,6 +12,7 @@
 #include "kube/codec/decode.h"
 #include "kube/codec/proto.h"
 #include "kube/json/json.h"
+#include "kube/json/stored.h"
 #include "kube/select/selectable.h"
 
 enum { REVISION_TEXT_MAX = 24, PATH_PART_MAX = 64 };
@@ -440,6 +441,20 @@ static int item_normalise(yyjson_doc *from, struct kvs_view text, struct buf *js
     return err;
 }
 
+/* The text of an object that is too deep to be read as it is. */
+static int item_make_readable(struct kvs_view text, struct buf *json)
+{
+    yyjson_mut_doc *doc = kube_json_new(kube_json_heap());
+    yyjson_mut_val *object;
+    int err = doc == NULL ? KVS_E_NOMEM : kube_stored_read_into(doc, text, &object);
+
+    if (err == 0) {
+        err = kube_json_write(json, object);
+    }
+    yyjson_mut_doc_free(doc);
+    return err;
+}
+
 static int item_from_json(const struct kube_resource *r,
                           struct kvs_view key,
                           struct kvs_view value,
@@ -450,19 +465,21 @@ static int item_from_json(const struct kube_resource *r,
     yyjson_read_err error;
     yyjson_doc *doc = yyjson_read_opts((char *)(uintptr_t)value.data, value.len, YYJSON_READ_NOFLAG,
                                        kube_json_heap(), &error);
+    bool is_readable;
     struct buf json;
     int err;
 
     if (doc == NULL) {
         return error.code == YYJSON_READ_ERROR_MEMORY_ALLOCATION ? KVS_E_NOMEM : KVS_E_MALFORMED;
     }
-    if (is_normal || item_is_normal(yyjson_doc_get_root(doc))) {
+    is_readable = kube_stored_is_readable(doc);
+    if (is_readable && (is_normal || item_is_normal(yyjson_doc_get_root(doc)))) {
         err = item_from_doc(r, key, doc, value, revision, ret_item);
     } else {
         buf_init(&json);
-        err = item_normalise(doc, value, &json);
+        err = is_readable ? item_normalise(doc, value, &json) : item_make_readable(value, &json);
         if (err == 0) {
-            err = item_from_json(r, key, buf_view(&json), revision, true, ret_item);
+            err = item_from_json(r, key, buf_view(&json), revision, is_readable, ret_item);
         }
         buf_fini(&json);
     }

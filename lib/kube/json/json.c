@@ -7,6 +7,7 @@
 
 #include "base/alloc.h"
 #include "base/assert.h"
+#include "kube/json/stored.h"
 
 struct kube_json_limits kube_json_limits_default(void)
 {
@@ -102,6 +103,12 @@ static bool depth_is_within(yyjson_doc *doc, unsigned depth_max)
         }
     }
     return true;
+}
+
+bool kube_stored_is_readable(yyjson_doc *doc)
+{
+    return yyjson_doc_get_val_count(doc) < KUBE_JSON_DEPTH_MAX ||
+           depth_is_within(doc, KUBE_JSON_DEPTH_MAX);
 }
 
 /* What Go's decoder says of the character at which it stopped. */

@@ -1,5 +1,6 @@
 /* What a feed reads of each object, and the list that it begins with. One that cannot be decrypted
  * is not left out: whoever lists the others would take it for deleted. */
+#include <stdio.h>
 #include <string.h>
 
 #include "base/alloc.h"
@@ -142,8 +143,11 @@ int feed_item(struct kube_feed *f,
                             (uint64_t)kv->mod_revision, ret_item);
     }
     if (err == KVS_E_MALFORMED) {
+        char key[512];
+
+        (void)snprintf(key, sizeof key, "%.*s", (int)kv->key.len, (const char *)kv->key.data);
         log_error(f->log, "cannot decode a stored object",
-                  LOG_STR("resource", t->cache->resource->plural),
+                  LOG_STR("resource", t->cache->resource->plural), LOG_STR("key", key),
                   LOG_I64("revision", kv->mod_revision));
         return 0;
     }

@@ -144,6 +144,13 @@ KVS_MUST_USE int request_key_of(struct kube_request *q,
 
 struct kube_rules request_rules(struct kube_request *q);
 
+/* --- memory: request_memory.c --- */
+
+/* Sets q->doc to a new document with a limit on its memory. KVS_E_NOMEM. */
+KVS_MUST_USE int request_new_doc(struct kube_request *q);
+/* Returns `err`, or KVS_E_INVALID with q->status set if that limit was its cause. */
+int request_explain_memory(struct kube_request *q, int err);
+
 /* --- other versions of custom resources: request_convert.c --- */
 
 /* Calls `next`, which returns an outcome, with the stored value in the request's version: later, if

@@ -75,6 +75,7 @@ void request_end(struct kube_request *q, int err)
 {
     bool is_new = q->state == REQUEST_NEW;
 
+    err = request_explain_memory(q, err);
     if (err == KVS_E_NOMEM || q->json.failed) {
         kube_status_internal(&q->status, "out of memory");
     } else if (err != 0 && q->status.code == 0) {
@@ -222,10 +223,11 @@ static int request_exists(struct kube_request *q, const struct kube_store_write 
         int err =
             request_decode_stored(q, q->route->resource, w->current, w->current_revision, &there);
 
-        if (err != 0) {
+        if (err == KVS_E_NOMEM) {
             return err;
         }
-        is_ending = kube_json_get(kube_json_get(there, "metadata"), "deletionTimestamp") != NULL;
+        is_ending = err == 0 &&
+                    kube_json_get(kube_json_get(there, "metadata"), "deletionTimestamp") != NULL;
     }
     kube_status_already_exists(&q->status, q->route->resource, name, is_ending);
     return KVS_E_INVALID;

@@ -9,6 +9,7 @@
 #include "base/view.h"
 #include "kube/codec/decode.h"
 #include "kube/codec/proto.h"
+#include "kube/json/stored.h"
 #include "kube/json/yaml.h"
 #include "kube/kinds/convert.h"
 #include "kube/registry/registry_int.h"
@@ -379,8 +380,9 @@ int request_decode(struct kube_request *q, yyjson_mut_val **ret_object)
 
 int kube_request_read(struct kube_request *q)
 {
-    q->doc = kube_json_new(kube_json_heap());
-    return q->doc == NULL ? KVS_E_NOMEM : request_decode(q, &q->object);
+    int err = request_new_doc(q);
+
+    return err != 0 ? err : request_explain_memory(q, request_decode(q, &q->object));
 }
 
 /* --- stored objects --------------------------------------------------------------------------- */
@@ -391,12 +393,10 @@ int request_decode_stored(struct kube_request *q,
                           uint64_t revision,
                           yyjson_mut_val **ret_object)
 {
-    const struct kube_json_limits limits = {KUBE_JSON_BYTES_MAX * 8, KUBE_JSON_DEPTH_MAX};
     const struct kube_kind *kind;
     char text[24];
-    int err = kube_proto_is_envelope(value)
-                  ? kube_proto_decode(q->doc, value, &kind, ret_object)
-                  : kube_json_read_into(q->doc, value, &limits, ret_object, NULL);
+    int err = kube_proto_is_envelope(value) ? kube_proto_decode(q->doc, value, &kind, ret_object)
+                                            : kube_stored_read_into(q->doc, value, ret_object);
     const struct kube_resource *stored_as;
     yyjson_mut_val *metadata;
     yyjson_mut_val *version;
@@ -426,7 +426,7 @@ int request_decode_stored(struct kube_request *q,
             err = request_normalise(q, resource, *ret_object);
         }
     }
-    return err == KVS_E_INVALID ? KVS_E_MALFORMED : err;
+    return err == KVS_E_INVALID || err == KVS_E_TOO_LONG ? KVS_E_MALFORMED : err;
 }
 
 /* --- options of a deletion -------------------------------------------------------------------- */

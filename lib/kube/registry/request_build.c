@@ -6,6 +6,9 @@
 #include "base/assert.h"
 #include "base/attr.h"
 #include "base/view.h"
+#include "kube/json/edit.h"
+#include "kube/json/stored.h"
+#include "kube/json/tree.h"
 #include "kube/kinds/convert.h"
 #include "kube/kinds/strategy.h"
 #include "kube/managed/managed_fields.h"
@@ -139,8 +142,7 @@ static int request_fresh(struct kube_request *q)
     q->gone = false;
     q->n_parts = 0;
     buf_clear(&q->warnings);
-    q->doc = kube_json_new(kube_json_heap());
-    return q->doc == NULL ? KVS_E_NOMEM : 0;
+    return request_new_doc(q);
 }
 
 static int request_default(struct kube_request *q, yyjson_mut_val *object)
@@ -309,6 +311,26 @@ static int build_ended(struct kube_request *q)
     return outcome == 0 && q->same ? request_answer_same(q) : outcome;
 }
 
+/* ... of the deletion of an object that cannot be read: nobody could ever remove its finalizers */
+
+static int build_discarded(struct kube_request *q)
+{
+    struct kube_delete_options options;
+    int err = request_delete_options(q, &options);
+    struct kvs_view version =
+        kube_json_get_str(kube_json_get(q->old, "metadata"), "resourceVersion");
+    struct kvs_view uid = kube_json_get_str(kube_json_get(q->old, "metadata"), "uid");
+
+    if (err == 0 &&
+        ((options.uid.len > 0 && !view_equal(options.uid, uid)) ||
+         (options.resource_version.len > 0 && !view_equal(options.resource_version, version)))) {
+        kube_status_modified(&q->status, q->route->resource, q->route->name);
+        return KVS_E_INVALID;
+    }
+    q->gone = true;
+    return err;
+}
+
 static int request_write(struct kube_request *q);
 
 static int build_connected(struct kube_request *q)
@@ -327,6 +349,8 @@ static build_step *const steps_of_change[] = {
     build_changed_charge, request_convert_new, request_write};
 static build_step *const steps_of_delete[] = {build_ending, build_mutate,        build_validate,
                                               build_ended,  request_convert_new, request_write};
+static build_step *const steps_of_discard[] = {build_ending, build_mutate, build_validate,
+                                               build_discarded, request_write};
 static build_step *const steps_of_action[] = {
     request_read_action, request_manage_action, build_mutate, request_check_action,
     build_validate,      request_act,           request_write};
@@ -383,6 +407,46 @@ static int request_build_change(struct kube_request *q, struct kvs_view stored, 
                                                                            : steps_of_change);
 }
 
+/* A value that is encrypted may only lack its key here. */
+static bool request_is_unreadable(struct kube_request *q, struct kvs_view stored)
+{
+    static const char sealed[] = "k8s:enc:";
+    yyjson_mut_val *object;
+
+    return (stored.len < sizeof sealed || memcmp(stored.data, sealed, sizeof sealed - 1) != 0) &&
+           request_fresh(q) == 0 &&
+           request_decode_stored(q, kube_resource_storage(q->route->resource), stored,
+                                 q->base_revision, &object) == KVS_E_MALFORMED;
+}
+
+/* Admission and the client see what is known of the object without reading it. */
+static int request_discard(struct kube_request *q)
+{
+    const struct kube_resource *r = q->route->resource;
+    const struct kube_cache *cache = kube_registry_cache(q->registry, r);
+    const struct kube_item *item = cache == NULL ? NULL : request_cached(q, cache);
+    struct kube_edit e = {.doc = q->doc};
+    char text[KUBE_API_VERSION_MAX];
+    yyjson_mut_val *metadata;
+
+    q->old = edit_new(&e);
+    (void)snprintf(text, sizeof text, "%s%s%s", r->group, r->group[0] == '\0' ? "" : "/",
+                   r->version);
+    edit_text(&e, q->old, "kind", view_str(r->kind));
+    edit_text(&e, q->old, "apiVersion", view_str(text));
+    metadata = edit_object(&e, q->old, "metadata");
+    edit_text(&e, metadata, "name", q->route->name);
+    if (r->namespaced) {
+        edit_text(&e, metadata, "namespace", q->route->namespace);
+    }
+    if (item != NULL && item->revision == q->base_revision) {
+        edit_text(&e, metadata, "uid", item->uid);
+    }
+    (void)snprintf(text, sizeof text, "%llu", (unsigned long long)q->base_revision);
+    edit_text(&e, metadata, "resourceVersion", view_str(text));
+    return e.failed ? KVS_E_NOMEM : request_begin_steps(q, steps_of_discard);
+}
+
 /* --- writing ---------------------------------------------------------------------------------- */
 
 /* The object in the version in which its resource is stored. */
@@ -403,6 +467,30 @@ static int request_store_as(struct kube_request *q, yyjson_mut_val **ret_object)
     err = kube_convert(q->doc, *ret_object, r, storage, q->kept);
     /* What only another version's schema knows stays in a custom resource. */
     return err == 0 && r->custom == NULL ? request_normalise(q, storage, *ret_object) : err;
+}
+
+/* Nothing is stored that cannot be read back. An object that an earlier release has stored above
+ * the limit may stay there. */
+static int request_check_depth(struct kube_request *q)
+{
+    char text[100];
+
+    if (kube_tree_depth_within(q->object, KUBE_STORED_DEPTH_MAX, NULL)) {
+        return 0;
+    }
+    if (!kube_tree_depth_within(q->old, KUBE_STORED_DEPTH_MAX, NULL)) {
+        if (!kube_tree_depth_within(q->object, KUBE_TREE_DEPTH_MAX, NULL)) {
+            kube_json_remove(kube_json_get(q->object, "metadata"), "managedFields");
+        }
+        if (kube_tree_depth_within(q->object, KUBE_TREE_DEPTH_MAX, NULL)) {
+            return 0;
+        }
+    }
+    (void)snprintf(text, sizeof text,
+                   REQUEST_TOO_DEEP ": more than %d levels, with its managedFields",
+                   KUBE_STORED_DEPTH_MAX);
+    kube_status_too_much(&q->status, view_str(text));
+    return KVS_E_INVALID;
 }
 
 /* What is stored has no resourceVersion: it is the revision of the write. */
@@ -427,6 +515,9 @@ static int request_write(struct kube_request *q)
 {
     int err = request_normalise(q, q->route->resource, q->object);
 
+    if (err == 0 && !q->gone) {
+        err = request_check_depth(q);
+    }
     if (err == 0 && !q->gone) {
         err = request_encode(q);
     }
@@ -454,11 +545,18 @@ static int request_write(struct kube_request *q)
 
 int request_change(struct kube_request *q, struct kvs_view stored)
 {
+    int outcome;
+
     if (request_waits_for_lease(q)) {
         return REQUEST_WAITING;
     }
     q->is_outdated = kube_convert_is_outdated(q->route->resource, stored);
-    return request_in_version(q, stored, q->base_revision, request_build_change);
+    outcome = request_in_version(q, stored, q->base_revision, request_build_change);
+    if (outcome == KVS_E_MALFORMED && q->route->action == KUBE_ACTION_DELETE &&
+        request_is_unreadable(q, stored)) {
+        return request_discard(q);
+    }
+    return outcome;
 }
 
 int request_connect(struct kube_request *q)
