@@ -10,6 +10,7 @@
 
 #include <cmocka.h>
 
+#include "base/alloc.h"
 #include "base/attr.h"
 #include "base/rand.h"
 #include "base/view.h"
@@ -376,6 +377,36 @@ static void test_patience_ends(void **state)
     kube_cache_watch_close(&w);
 }
 
+static void test_history_has_a_limit_in_bytes(void **state)
+{
+    enum { OBJECT_BYTES = 20 << 20 };
+    static const char head[] = "{\"metadata\":{\"uid\":\"u\"},\"a\":\"";
+    struct fixture *f = *state;
+    char *text = kvs_malloc(OBJECT_BYTES);
+    struct kube_cache_watch w;
+
+    assert_non_null(text);
+    memset(text, 'x', OBJECT_BYTES);
+    memcpy(text, head, sizeof head - 1);
+    text[OBJECT_BYTES - 2] = '"';
+    text[OBJECT_BYTES - 1] = '}';
+    load(f, 1);
+    assert_int_equal(kube_cache_watch_open(&f->cache, &w, 1, readable), 0);
+    for (uint64_t i = 0; i < 6; i++) {
+        struct kube_item *item;
+
+        assert_int_equal(kube_item_new(f->cache.resource, view_str("ns/a"),
+                                       view_make(text, OBJECT_BYTES), 2 + i, &item),
+                         0);
+        assert_int_equal(kube_cache_apply_put(&f->cache, item), 0);
+    }
+    assert_true(f->cache.old_bytes < (size_t)4 * OBJECT_BYTES);
+    assert_true(kube_cache_watch_expired(&f->cache, &w));
+    kube_cache_check(&f->cache);
+    kube_cache_watch_close(&w);
+    kvs_free(text);
+}
+
 /* A client that has listed many objects is as far behind as that took. */
 static void test_window_grows_with_the_objects(void **state)
 {
@@ -523,6 +554,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_slow_watch_expires, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_window_grows_for_who_is_behind, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_patience_ends, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_history_has_a_limit_in_bytes, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_window_grows_with_the_objects, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_reset_expires, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_waiters, set_up, tear_down),

@@ -11,6 +11,8 @@ enum {
     NAMESPACE_MAX = 253,
     WINDOW_MAX = 64 * 1024, /* events, however patient */
     PATIENCE_BYTES = 32 << 20,
+    OLD_BYTES_MAX = 48 << 20,    /* of old objects in a window, whoever has not seen them, ... */
+    OLD_BYTES_PER_OBJECT = 2048, /* ... and so many more for each object of the cache */
     TRIMMED_AT_ONCE = 256,
 };
 
@@ -165,6 +167,9 @@ static void cache_make_room(struct kube_cache *c)
 {
     size_t size = c->window_size * 2;
 
+    while (c->old_bytes > OLD_BYTES_MAX + c->objects.count * OLD_BYTES_PER_OBJECT) {
+        cache_drop_oldest(c);
+    }
     if (c->end - c->first < c->window_size) {
         return;
     }
