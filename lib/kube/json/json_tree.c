@@ -6,6 +6,7 @@
 #include "base/view.h"
 #include "kube/json/json.h"
 #include "kube/json/json_member.h"
+#include "kube/json/tree.h"
 #include "kube/text/timestamp.h"
 
 struct kvs_view kube_json_str(yyjson_mut_val *value)
@@ -97,7 +98,26 @@ static bool arrays_equal(yyjson_mut_val *a, yyjson_mut_val *b)
     return true;
 }
 
-/* Trees are mostly in the same order: the search goes on behind the last hit. */
+/* The members of `a` from `key` on. Without memory for an index it only takes longer. */
+static bool rest_equal(yyjson_mut_obj_iter *a, yyjson_mut_val *key, yyjson_mut_val *b)
+{
+    struct kube_tree_index index;
+    bool is_indexed = kube_tree_index_init(&index, b) == 0;
+    bool equal = true;
+
+    for (; equal && key != NULL; key = yyjson_mut_obj_iter_next(a)) {
+        const struct kube_tree_slot *slot = kube_tree_index_find(&index, kube_json_str(key));
+        yyjson_mut_val *other = slot != NULL  ? kube_tree_slot_value(slot)
+                                : !is_indexed ? kube_json_get_view(b, kube_json_str(key))
+                                              : NULL;
+
+        equal = kube_json_equal(yyjson_mut_obj_iter_get_val(key), other);
+    }
+    kube_tree_index_fini(&index);
+    return equal;
+}
+
+/* Trees are mostly in the same order. */
 static bool objects_equal(yyjson_mut_val *a, yyjson_mut_val *b)
 {
     yyjson_mut_obj_iter x = yyjson_mut_obj_iter_with(a);
@@ -105,10 +125,13 @@ static bool objects_equal(yyjson_mut_val *a, yyjson_mut_val *b)
     yyjson_mut_val *key;
 
     while ((key = yyjson_mut_obj_iter_next(&x)) != NULL) {
-        yyjson_mut_val *other =
-            yyjson_mut_obj_iter_getn(&y, yyjson_mut_get_str(key), yyjson_mut_get_len(key));
+        yyjson_mut_val *other = yyjson_mut_obj_iter_next(&y);
 
-        if (other == NULL || !kube_json_equal(yyjson_mut_obj_iter_get_val(key), other)) {
+        if (!view_equal(kube_json_str(key), kube_json_str(other))) {
+            return rest_equal(&x, key, b);
+        }
+        if (!kube_json_equal(yyjson_mut_obj_iter_get_val(key),
+                             yyjson_mut_obj_iter_get_val(other))) {
             return false;
         }
     }
