@@ -1,4 +1,6 @@
 /* Label and field selectors: grammar, messages, matching, canonical text. */
+#include <stdio.h>
+
 #include "base/alloc.h"
 #include "kube/select/field_selector.h"
 #include "kube/select/label_selector.h"
@@ -174,16 +176,22 @@ static void label_matches(void **state)
 
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
-        struct kube_label_selector s;
-
         print_message("%s\n", cases[i].text);
-        assert_int_equal(kube_label_selector_parse(view_str(cases[i].text), &s, NULL), 0);
-        assert_int_equal(kube_label_selector_matches(&s, yyjson_mut_doc_get_root(doc)),
-                         cases[i].matches);
-        assert_int_equal(kube_label_selector_matches_labels(&s, labels, 4), cases[i].matches);
-        assert_int_equal(kube_label_selector_matches(&s, NULL), cases[i].matches_none);
-        assert_int_equal(kube_label_selector_matches_labels(&s, NULL, 0), cases[i].matches_none);
-        kube_label_selector_fini(&s);
+        for (int is_long = 0; is_long < 2; is_long++) { /* long ones are matched another way */
+            struct kube_label_selector s;
+            char text[200];
+
+            (void)snprintf(text, sizeof text, "%s%s%s", is_long ? "!a,!b,!c,!d,!m,!o,!x,!y,!z" : "",
+                           is_long && cases[i].text[0] != '\0' ? "," : "", cases[i].text);
+            assert_int_equal(kube_label_selector_parse(view_str(text), &s, NULL), 0);
+            assert_int_equal(kube_label_selector_matches(&s, yyjson_mut_doc_get_root(doc)),
+                             cases[i].matches);
+            assert_int_equal(kube_label_selector_matches_labels(&s, labels, 4), cases[i].matches);
+            assert_int_equal(kube_label_selector_matches(&s, NULL), cases[i].matches_none);
+            assert_int_equal(kube_label_selector_matches_labels(&s, NULL, 0),
+                             cases[i].matches_none);
+            kube_label_selector_fini(&s);
+        }
     }
     yyjson_mut_doc_free(doc);
 }

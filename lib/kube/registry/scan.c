@@ -3,7 +3,10 @@
 #include "base/buf.h"
 #include "base/view.h"
 
-enum { AHEAD = 4 };
+enum {
+    AHEAD = 4,
+    TERMS_PER_OBJECT = 64, /* of selectors: so many cost as much as one more object */
+};
 
 int kube_scan_open(struct kube_scan *s,
                    struct kube_cache *cache,
@@ -54,8 +57,17 @@ static void scan_prefetch(const struct kube_scan *s)
     }
 }
 
+static size_t scan_cost(const struct kube_filter *f)
+{
+    size_t terms = (f->has_labels ? f->labels.count : 0) + (f->has_fields ? f->fields.count : 0);
+
+    return 1 + terms / TERMS_PER_OBJECT;
+}
+
 struct kube_item *kube_scan_next(struct kube_scan *s, size_t *budget)
 {
+    size_t cost = scan_cost(s->filter);
+
     while (!s->ended && *budget > 0) {
         struct kube_item *item;
 
@@ -65,7 +77,7 @@ struct kube_item *kube_scan_next(struct kube_scan *s, size_t *budget)
             s->ended = true;
             break;
         }
-        --*budget;
+        *budget -= cost < *budget ? cost : *budget;
         s->cache->n_read++;
         if (kube_filter_matches(s->filter, item)) {
             return item;

@@ -282,8 +282,93 @@ static bool label_requirement_matches(const struct kube_label_requirement *r,
     return false;
 }
 
+/* A long selector is not compared with each label: the labels are looked up in it. */
+
+static bool label_needs_key(const struct kube_label_requirement *r)
+{
+    return !label_requirement_matches(r, NULL);
+}
+
+static size_t label_count_needs(const struct kube_label_selector *s)
+{
+    size_t n = 0;
+
+    for (size_t i = 0; i < s->count; i++) {
+        n += label_needs_key(&s->items[i]);
+    }
+    return n;
+}
+
+/* The first requirement whose key is not before `key`. */
+static size_t label_seek(const struct kube_label_selector *s, struct kvs_view key)
+{
+    size_t low = 0;
+    size_t high = s->count;
+
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+
+        if (view_compare(s->items[middle].key, key) < 0) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    return low;
+}
+
+/* False if a requirement rejects the label. `n_met` grows by those that need it. */
+static bool
+label_passes(const struct kube_label_selector *s, struct kube_label label, size_t *n_met)
+{
+    for (size_t i = label_seek(s, label.key);
+         i < s->count && view_equal(s->items[i].key, label.key); i++) {
+        if (!label_requirement_matches(&s->items[i], &label.value)) {
+            return false;
+        }
+        *n_met += label_needs_key(&s->items[i]);
+    }
+    return true;
+}
+
+static bool label_long_matches(const struct kube_label_selector *s, yyjson_mut_val *labels)
+{
+    yyjson_mut_obj_iter it = yyjson_mut_obj_iter_with(labels);
+    yyjson_mut_val *key;
+    size_t n_met = 0;
+
+    while ((key = yyjson_mut_obj_iter_next(&it)) != NULL) {
+        yyjson_mut_val *value = yyjson_mut_obj_iter_get_val(key);
+        const struct kube_label label = {
+            view_make(yyjson_mut_get_str(key), yyjson_mut_get_len(key)),
+            view_make(yyjson_mut_get_str(value), yyjson_mut_get_len(value))};
+
+        if (yyjson_mut_is_str(value) && !label_passes(s, label, &n_met)) {
+            return false;
+        }
+    }
+    return !s->nothing && n_met >= label_count_needs(s);
+}
+
+static bool label_long_matches_labels(const struct kube_label_selector *s,
+                                      const struct kube_label *labels,
+                                      size_t n_labels)
+{
+    size_t n_met = 0;
+
+    for (size_t i = 0; i < n_labels; i++) {
+        if (!label_passes(s, labels[i], &n_met)) {
+            return false;
+        }
+    }
+    return !s->nothing && n_met >= label_count_needs(s);
+}
+
 bool kube_label_selector_matches(const struct kube_label_selector *s, yyjson_mut_val *labels)
 {
+    if (s->count > LABEL_SELECTOR_LINEAR) {
+        return label_long_matches(s, labels);
+    }
     for (size_t i = 0; i < s->count; i++) {
         const struct kube_label_requirement *r = &s->items[i];
         yyjson_mut_val *found = yyjson_mut_obj_getn(labels, r->key.data, r->key.len);
@@ -305,6 +390,9 @@ bool kube_label_selector_matches_labels(const struct kube_label_selector *s,
                                         const struct kube_label *labels,
                                         size_t n_labels)
 {
+    if (s->count > LABEL_SELECTOR_LINEAR) {
+        return label_long_matches_labels(s, labels, n_labels);
+    }
     for (size_t i = 0; i < s->count; i++) {
         const struct kvs_view *value = NULL;
 
