@@ -118,12 +118,8 @@ apply_without(struct applying *a, const struct kube_field_set *set, yyjson_mut_v
 /* All that anybody owns. */
 static int apply_owned(struct applying *a, const struct kube_field_set **ret_set)
 {
-    int err = 0;
+    int err = managed_unite(&a->m, a->m.entries, a->m.n, ret_set);
 
-    *ret_set = NULL;
-    for (size_t i = 0; err == 0 && i < a->m.n; i++) {
-        err = kube_field_set_union(&a->m.arena, *ret_set, a->m.entries[i].set, ret_set);
-    }
     return err == 0 ? apply_ensure(a, *ret_set, ret_set) : err;
 }
 

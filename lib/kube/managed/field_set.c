@@ -394,6 +394,32 @@ static int set_operate_node(struct arena *a,
     return err;
 }
 
+/* Not a union. The small sets of many managers are each compared with one large change, which is
+ * not walked for each of them. */
+static int set_operate_small(struct arena *a,
+                             const struct kube_field_set *x,
+                             const struct kube_field_set *y,
+                             enum set_operation op,
+                             const struct kube_field_set **ret_set)
+{
+    struct kube_field_set *set;
+    int err = set_new(a, x->n, &set);
+
+    for (size_t i = 0; err == 0 && i < x->n; i++) {
+        const struct kube_field_node *other = kube_field_set_find(y, &x->nodes[i].element);
+
+        if (other != NULL) {
+            err = set_operate_node(a, &x->nodes[i], other, op, set);
+        } else if (op != SET_INTERSECTION) {
+            set_add(set, &x->nodes[i]);
+        }
+    }
+    if (err == 0) {
+        *ret_set = set_or_none(set);
+    }
+    return err;
+}
+
 static int set_operate(struct arena *a,
                        const struct kube_field_set *x,
                        const struct kube_field_set *y,
@@ -408,6 +434,9 @@ static int set_operate(struct arena *a,
     if (x == NULL || y == NULL) {
         *ret_set = op == SET_INTERSECTION ? NULL : op == SET_UNION && x == NULL ? y : x;
         return 0;
+    }
+    if (op != SET_UNION && x->n < y->n / 8) {
+        return set_operate_small(a, x, y, op, ret_set);
     }
     err = set_new(a, x->n + y->n, &set);
     while (err == 0 && (i < x->n || j < y->n)) {

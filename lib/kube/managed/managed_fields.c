@@ -9,6 +9,7 @@
 #include "kube/codec/wire_time.h"
 #include "kube/json/json_member.h"
 #include "kube/json/json.h"
+#include "kube/json/list_index.h"
 #include "kube/json/tree.h"
 #include "kube/managed/managed_fields_int.h"
 #include "kube/text/timestamp.h"
@@ -149,7 +150,6 @@ static int managed_read_entry(struct managed *m, yyjson_mut_val *from)
                                   .subresource = kube_json_get_str(from, "subresource"),
                                   .time = kube_json_get_str(from, "time"),
                                   .applied = view_equal_str(operation, "Apply")};
-    struct managed_entry *same;
     int err;
 
     if ((!entry.applied && !view_equal_str(operation, "Update")) || entry.api_version.len == 0 ||
@@ -161,12 +161,66 @@ static int managed_read_entry(struct managed *m, yyjson_mut_val *from)
     if (err != 0) {
         return err == KVS_E_TOO_LONG ? KVS_E_MALFORMED : err;
     }
-    same = managed_same(m, &entry);
-    if (same != NULL) {
-        *same = entry; /* Of one identity the last counts. */
+    return managed_add(m, &entry);
+}
+
+/* Of pointers to entries: those of one identity stand together, in the order in which they came. */
+static int managed_identity_order(const void *a, const void *b)
+{
+    const struct managed_entry *x = *(struct managed_entry *const *)a;
+    const struct managed_entry *y = *(struct managed_entry *const *)b;
+    int order =
+        x->applied != y->applied ? x->applied - y->applied : view_compare(x->manager, y->manager);
+
+    order = order != 0 ? order : view_compare(x->subresource, y->subresource);
+    order = order != 0 || x->applied ? order : view_compare(x->api_version, y->api_version);
+    return order != 0 ? order : x < y ? -1 : x > y;
+}
+
+/* Of one identity the last counts. */
+static int managed_unique(struct managed *m)
+{
+    struct managed_entry **sorted = arena_calloc(&m->arena, m->n, sizeof(struct managed_entry *));
+    size_t kept = 0;
+
+    if (sorted == NULL) {
+        return KVS_E_NOMEM;
+    }
+    for (size_t i = 0; i < m->n; i++) {
+        sorted[i] = &m->entries[i];
+    }
+    qsort(sorted, m->n, sizeof(struct managed_entry *), managed_identity_order);
+    for (size_t i = 0; i + 1 < m->n; i++) {
+        if (managed_is(sorted[i], sorted[i + 1])) {
+            sorted[i]->api_version.len = 0; /* no entry that was read has none */
+        }
+    }
+    for (size_t i = 0; i < m->n; i++) {
+        if (m->entries[i].api_version.len > 0) {
+            m->entries[kept++] = m->entries[i];
+        }
+    }
+    m->n = kept;
+    return 0;
+}
+
+int managed_unite(struct managed *m,
+                  const struct managed_entry *entries,
+                  size_t n,
+                  const struct kube_field_set **ret_set)
+{
+    const struct kube_field_set *halves[2] = {NULL, NULL};
+    int err;
+
+    if (n < 2) {
+        *ret_set = n == 0 ? NULL : entries[0].set;
         return 0;
     }
-    return managed_add(m, &entry);
+    err = managed_unite(m, entries, n / 2, &halves[0]);
+    if (err == 0) {
+        err = managed_unite(m, entries + n / 2, n - n / 2, &halves[1]);
+    }
+    return err != 0 ? err : kube_field_set_union(&m->arena, halves[0], halves[1], ret_set);
 }
 
 int managed_read(struct managed *m, yyjson_mut_val *object)
@@ -179,6 +233,9 @@ int managed_read(struct managed *m, yyjson_mut_val *object)
     m->n = 0;
     while (err == 0 && (entry = yyjson_mut_arr_iter_next(&it)) != NULL) {
         err = managed_read_entry(m, entry);
+    }
+    if (err == 0 && m->n > 1) {
+        err = managed_unique(m);
     }
     if (err != 0) {
         m->n = 0;
@@ -333,7 +390,8 @@ static int managed_cap(struct managed *m)
 {
     size_t updates = 0;
     size_t first = SIZE_MAX;
-    int err = 0;
+    struct managed_entry *ancient;
+    size_t n = 0;
 
     for (size_t i = 0; i < m->n; i++) {
         updates += !m->entries[i].applied && m->entries[i].set != NULL ? 1 : 0;
@@ -341,8 +399,12 @@ static int managed_cap(struct managed *m)
     if (updates <= KUBE_MANAGED_UPDATES_MAX) {
         return 0;
     }
+    ancient = arena_calloc(&m->arena, updates, sizeof *ancient);
+    if (ancient == NULL) {
+        return KVS_E_NOMEM;
+    }
     qsort(m->entries, m->n, sizeof *m->entries, managed_order); /* updates are last, oldest first */
-    for (size_t i = 0; err == 0 && i < m->n && updates > KUBE_MANAGED_UPDATES_MAX; i++) {
+    for (size_t i = 0; i < m->n && updates > KUBE_MANAGED_UPDATES_MAX; i++) {
         struct managed_entry *e = &m->entries[i];
 
         if (e->applied || e->set == NULL) {
@@ -350,17 +412,17 @@ static int managed_cap(struct managed *m)
         }
         if (first == SIZE_MAX) {
             first = i;
+            ancient[n++] = *e;
         } else if (view_equal(m->entries[first].api_version, e->api_version)) {
             m->entries[first].manager = VIEW_LITERAL("ancient-changes");
             m->entries[first].subresource = view_make(NULL, 0);
             m->entries[first].time = e->time;
-            err = kube_field_set_union(&m->arena, m->entries[first].set, e->set,
-                                       &m->entries[first].set);
+            ancient[n++] = *e;
             e->set = NULL;
             updates--;
         }
     }
-    return err;
+    return managed_unite(m, ancient, n, &m->entries[first].set);
 }
 
 int managed_track(struct managed *m,
@@ -466,43 +528,24 @@ int kube_managed_update(const struct kube_manager *manager,
 
 /* ---- times ---- */
 
-static bool managed_entries_equal(yyjson_mut_val *a, yyjson_mut_val *b)
-{
-    static const char *const names[] = {"manager",    "operation", "apiVersion",
-                                        "fieldsType", "fieldsV1",  "subresource"};
-
-    for (size_t i = 0; i < ARRAY_LEN(names); i++) {
-        yyjson_mut_val *x = kube_json_get(a, names[i]);
-        yyjson_mut_val *y = kube_json_get(b, names[i]);
-
-        if ((x == NULL) != (y == NULL) || (x != NULL && !kube_json_equal(x, y))) {
-            return false;
-        }
-    }
-    return true;
-}
-
 /* In any order: times are part of it. */
 static bool managed_lists_equal(yyjson_mut_val *a, yyjson_mut_val *b)
 {
     yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(a);
+    struct kube_list_index others;
     yyjson_mut_val *entry;
+    bool equal = true;
 
     if (yyjson_mut_arr_size(a) != yyjson_mut_arr_size(b)) {
         return false;
     }
-    while ((entry = yyjson_mut_arr_iter_next(&it)) != NULL) {
-        yyjson_mut_arr_iter others = yyjson_mut_arr_iter_with(b);
-        yyjson_mut_val *other = NULL;
-
-        do {
-            other = yyjson_mut_arr_iter_next(&others);
-        } while (other != NULL && !managed_entries_equal(entry, other));
-        if (other == NULL) {
-            return false;
-        }
+    kube_list_index_init(&others, b,
+                         "manager,operation,apiVersion,fieldsType,subresource,fieldsV1");
+    while (equal && (entry = yyjson_mut_arr_iter_next(&it)) != NULL) {
+        equal = kube_list_index_find(&others, entry) != NULL;
     }
-    return true;
+    kube_list_index_fini(&others);
+    return equal;
 }
 
 bool kube_managed_only_times(yyjson_mut_doc *doc, yyjson_mut_val *object, yyjson_mut_val *old)

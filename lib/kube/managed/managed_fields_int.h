@@ -44,6 +44,12 @@ KVS_MUST_USE int managed_write(struct managed *m, yyjson_mut_val *object);
 struct managed_entry *managed_find(struct managed *m, struct kvs_view manager, bool applied);
 KVS_MUST_USE int managed_add(struct managed *m, const struct managed_entry *entry);
 
+/* The union of the sets of `n` entries. KVS_E_NOMEM. */
+KVS_MUST_USE int managed_unite(struct managed *m,
+                               const struct managed_entry *entries,
+                               size_t n,
+                               const struct kube_field_set **ret_set);
+
 /* An object of the type with nothing in it, in normal form. */
 KVS_MUST_USE int managed_empty_object(struct managed *m, yyjson_mut_val **ret_object);
 
