@@ -149,6 +149,9 @@ static bool maps_equal(struct cel_run *run, const struct cel_value *a, const str
     struct cel_value value_a;
     struct cel_value value_b;
 
+    if (a->u.ref.class == b->u.ref.class && a->u.ref.class->equal != NULL) {
+        return a->u.ref.class->equal(run, a, b);
+    }
     if (a->u.ref.class->len(a) != b->u.ref.class->len(b)) {
         return false;
     }

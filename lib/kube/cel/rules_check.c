@@ -6,6 +6,8 @@
 #include "kube/cel/rules_int.h"
 #include "kube/cel/schema.h"
 #include "kube/cel/value.h"
+#include "kube/json/list_index.h"
+#include "kube/json/tree.h"
 
 enum {
     RUN_BYTES_MAX = 64 << 20, /* of memory, for one rule */
@@ -239,44 +241,50 @@ static void check_value(struct check *c,
                         struct pair pair,
                         const struct kube_path *path);
 
-/* What an item of a list was: the one with its keys. */
-static yyjson_mut_val *
-old_item(const struct kube_node *list, yyjson_mut_val *old, yyjson_mut_val *item)
-{
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(old);
-    yyjson_mut_val *candidate;
-
-    while (list->list_type == KUBE_LIST_MAP &&
-           (candidate = yyjson_mut_arr_iter_next(&it)) != NULL) {
-        const char *keys = list->list_keys;
-        struct kvs_view key;
-        bool is_it = true;
-
-        while (is_it && view_next_item(&keys, &key)) {
-            is_it =
-                kube_json_equal(kube_json_get_view(candidate, key), kube_json_get_view(item, key));
-        }
-        if (is_it) {
-            return candidate;
-        }
-    }
-    return NULL;
-}
-
+/* An item of a list was the one with its keys; only lists that are maps have such. */
 static void check_items(struct check *c,
                         const struct rule_node *r,
                         const struct pair *pair,
                         const struct kube_path *path)
 {
     yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(pair->now);
+    struct kube_list_index old;
     yyjson_mut_val *item;
 
+    kube_list_index_init(&old, r->node->list_type == KUBE_LIST_MAP ? pair->old : NULL,
+                         r->node->list_keys);
     for (size_t i = 0; !c->is_over && (item = yyjson_mut_arr_iter_next(&it)) != NULL; i++) {
         struct kube_path at = kube_path_index(path, i);
 
         check_value(c, r->items,
-                    (struct pair){item, old_item(r->node, pair->old, item), pair->is_same}, &at);
+                    (struct pair){item, kube_list_index_find(&old, item), pair->is_same}, &at);
     }
+    kube_list_index_fini(&old);
+}
+
+static void check_map_values(struct check *c,
+                             const struct rule_node *r,
+                             const struct pair *pair,
+                             const struct kube_path *path)
+{
+    yyjson_mut_obj_iter it = yyjson_mut_obj_iter_with(pair->now);
+    struct kube_tree_index old;
+    yyjson_mut_val *key;
+
+    if (kube_tree_index_init(&old, pair->old) != 0) {
+        c->errors->failed = true;
+        return;
+    }
+    while (!c->is_over && (key = yyjson_mut_obj_iter_next(&it)) != NULL) {
+        struct kube_path at = kube_path_key(path, kube_json_str(key));
+        const struct kube_tree_slot *was = kube_tree_index_find(&old, at.name);
+
+        check_value(c, r->values,
+                    (struct pair){yyjson_mut_obj_iter_get_val(key),
+                                  was == NULL ? NULL : kube_tree_slot_value(was), pair->is_same},
+                    &at);
+    }
+    kube_tree_index_fini(&old);
 }
 
 static void check_members(struct check *c,
@@ -284,9 +292,6 @@ static void check_members(struct check *c,
                           const struct pair *pair,
                           const struct kube_path *path)
 {
-    yyjson_mut_obj_iter it = yyjson_mut_obj_iter_with(pair->now);
-    yyjson_mut_val *key;
-
     for (size_t i = 0; i < r->n_members && !c->is_over; i++) {
         struct kube_path at = {.parent = path, .name = r->members[i].name};
 
@@ -295,13 +300,8 @@ static void check_members(struct check *c,
                                   kube_json_get_view(pair->old, at.name), pair->is_same},
                     &at);
     }
-    while (r->values != NULL && !c->is_over && (key = yyjson_mut_obj_iter_next(&it)) != NULL) {
-        struct kube_path at = kube_path_key(path, kube_json_str(key));
-
-        check_value(c, r->values,
-                    (struct pair){yyjson_mut_obj_iter_get_val(key),
-                                  kube_json_get_view(pair->old, at.name), pair->is_same},
-                    &at);
+    if (r->values != NULL) {
+        check_map_values(c, r, pair, path);
     }
 }
 

@@ -9,6 +9,7 @@
 #include "kube/cel/schema.h"
 #include "kube/cel/schema_int.h"
 #include "kube/cel/value.h"
+#include "kube/json/list_index.h"
 
 static yyjson_mut_val *tree(const struct cel_value *v)
 {
@@ -73,31 +74,6 @@ static bool same_item(struct cel_run *run,
     return true;
 }
 
-/* Lists that are sets or maps have no order: each item has one that it is equal to. */
-static bool lists_equal(struct cel_run *run, const struct cel_value *a, const struct cel_value *b)
-{
-    struct cel_cursor at_b = {0};
-    struct cel_value key;
-    struct cel_value item_a;
-    struct cel_value item_b;
-
-    if (tree_len(a) != b->u.ref.class->len(b)) {
-        return false;
-    }
-    while (b->u.ref.class->next(run, b, &at_b, &key, &item_b)) {
-        struct cel_cursor at_a = {0};
-        bool is_there = false;
-
-        while (!is_there && cel_step(run, 1) && list_next(run, a, &at_a, &key, &item_a)) {
-            is_there = same_item(run, node_of(a), &item_a, &item_b);
-        }
-        if (!is_there || !cel_equal(run, &item_a, &item_b)) {
-            return false;
-        }
-    }
-    return true;
-}
-
 /* The item of `in` that stands for `item`, or false. */
 static bool find_item(struct cel_run *run,
                       const struct kube_node *list,
@@ -114,6 +90,38 @@ static bool find_item(struct cel_run *run,
         }
     }
     return false;
+}
+
+/* Lists that are sets or maps have no order: each item has one that it is equal to. Most are found
+ * by their JSON; equal values with different texts, such as durations, have to be searched for. */
+static bool lists_equal(struct cel_run *run, const struct cel_value *a, const struct cel_value *b)
+{
+    const struct kube_node *list = node_of(a);
+    bool has_tree = b->u.ref.class->next == list_next;
+    struct cel_cursor at_b = {0};
+    struct kube_list_index index;
+    struct cel_value key;
+    struct cel_value item_a;
+    struct cel_value item_b;
+    bool equal = true;
+
+    if (tree_len(a) != b->u.ref.class->len(b) || !cel_step(run, tree_len(a))) {
+        return false;
+    }
+    kube_list_index_init(&index, has_tree ? tree(a) : NULL,
+                         list->list_type == KUBE_LIST_MAP ? list->list_keys : NULL);
+    while (equal && b->u.ref.class->next(run, b, &at_b, &key, &item_b)) {
+        yyjson_mut_val *same =
+            has_tree ? kube_list_index_find(&index, (yyjson_mut_val *)(uintptr_t)at_b.at) : NULL;
+
+        if (same != NULL) {
+            item_a = kube_cel_typed(run, list->items, same);
+        }
+        equal = (same != NULL || find_item(run, list, a, &item_b, &item_a)) &&
+                cel_equal(run, &item_a, &item_b);
+    }
+    kube_list_index_fini(&index);
+    return equal;
 }
 
 /* Sets and maps are merged: items of `b` take the places of those that they stand for. */
@@ -225,9 +233,10 @@ static bool map_next(struct cel_run *run,
     return true;
 }
 
-/* Of objects: their trees say it, whatever the schema makes of them. */
+/* Of objects and maps: their trees say it, whatever the schema makes of them. */
 static bool objects_equal(struct cel_run *run, const struct cel_value *a, const struct cel_value *b)
 {
+    yyjson_mut_obj_iter others = yyjson_mut_obj_iter_with(tree(b));
     struct cel_cursor cursor = {0};
     struct cel_value key;
     struct cel_value value_a;
@@ -239,7 +248,8 @@ static bool objects_equal(struct cel_run *run, const struct cel_value *a, const 
     while (cel_step(run, 1) && map_next(run, a, &cursor, &key, &value_a)) {
         struct cel_value value_b;
 
-        other = kube_json_get_view(tree(b), key.u.text);
+        /* Both are sorted, and the search goes on behind the last hit. */
+        other = yyjson_mut_obj_iter_getn(&others, key.u.text.data, key.u.text.len);
         if (other == NULL) {
             return false;
         }
@@ -252,7 +262,7 @@ static bool objects_equal(struct cel_run *run, const struct cel_value *a, const 
 }
 
 static const struct cel_class map_class = {
-    .name = "map", .len = tree_len, .find = map_find, .next = map_next};
+    .name = "map", .len = tree_len, .find = map_find, .next = map_next, .equal = objects_equal};
 static const struct cel_class object_class = {.name = "object",
                                               .len = tree_len,
                                               .find = object_find,

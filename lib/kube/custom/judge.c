@@ -5,6 +5,7 @@
 #include "base/view.h"
 #include "kube/custom/judge.h"
 #include "kube/json/json_member.h"
+#include "kube/json/list_index.h"
 #include "kube/text/quote.h"
 
 /* What looking at one value costs of the budget, in steps of a pattern. */
@@ -183,42 +184,6 @@ static void judge_junctions(const struct kube_judge *j,
 
 /* ---- lists ---- */
 
-static bool has_same_keys(const char *keys, yyjson_mut_val *a, yyjson_mut_val *b)
-{
-    struct kvs_view key;
-
-    while (view_next_item(&keys, &key)) {
-        if (!kube_json_equal(kube_json_get_view(a, key), kube_json_get_view(b, key))) {
-            return false;
-        }
-    }
-    return true;
-}
-
-/* What an item was. Only items with keys can be found again; they mostly keep their order, so the
- * search goes on where the last one was found. */
-static yyjson_mut_val *old_item(const struct kube_judge *j,
-                                const struct kube_node *node,
-                                yyjson_mut_val *value,
-                                yyjson_mut_val **at)
-{
-    yyjson_mut_val *begin = *at;
-
-    if (begin == NULL || node->list_type != KUBE_LIST_MAP) {
-        return NULL;
-    }
-    do {
-        yyjson_mut_val *item = *at;
-
-        *at = item->next; /* a list is a ring */
-        if (has_same_keys(node->list_keys, value, item)) {
-            return item;
-        }
-        *j->steps -= *j->steps > 0 ? 1 : 0;
-    } while (*at != begin && *j->steps > 0);
-    return NULL;
-}
-
 static void judge_size(const struct kube_judge *j,
                        const struct kube_node_rules *rules,
                        const struct kube_subject *s,
@@ -253,17 +218,20 @@ static void judge_list(const struct kube_judge *j,
                        struct kube_verdict *verdict)
 {
     yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(s->value);
-    yyjson_mut_val *old = yyjson_mut_arr_get_first(s->old);
+    struct kube_list_index old;
     yyjson_mut_val *value;
 
+    /* Only items with keys can be found again. */
+    kube_list_index_init(&old, node->list_type == KUBE_LIST_MAP ? s->old : NULL, node->list_keys);
     verdict->matches += 2;
     for (size_t i = 0; node->items != NULL && (value = yyjson_mut_arr_iter_next(&it)) != NULL;
          i++) {
         struct kube_path at = kube_path_index(s->path, i);
-        struct kube_subject item = {value, old_item(j, node, value, &old), &at};
+        struct kube_subject item = {value, kube_list_index_find(&old, value), &at};
 
         judge_below(j, node->items, &item, verdict);
     }
+    kube_list_index_fini(&old);
     if (node->rules != NULL) {
         judge_size(j, node->rules, s, verdict);
     }
@@ -309,6 +277,7 @@ static void judge_members(const struct kube_judge *j,
 {
     yyjson_mut_obj_iter it = yyjson_mut_obj_iter_with(s->value);
     yyjson_mut_obj_iter old = yyjson_mut_obj_iter_with(s->old);
+    yyjson_mut_val *old_key = yyjson_mut_obj_iter_next(&old);
     yyjson_mut_val *key;
 
     while ((key = yyjson_mut_obj_iter_next(&it)) != NULL) {
@@ -320,9 +289,12 @@ static void judge_members(const struct kube_judge *j,
         if ((member != NULL) != named) {
             continue;
         }
-        /* Both are sorted: the next one is found at once. */
-        if (s->old != NULL && (s->path != j->base || !is_type_name(name))) {
-            below.old = yyjson_mut_obj_iter_getn(&old, name.data, name.len);
+        while (old_key != NULL && view_compare(kube_json_str(old_key), name) < 0) {
+            old_key = yyjson_mut_obj_iter_next(&old); /* both are sorted */
+        }
+        if (old_key != NULL && view_equal(kube_json_str(old_key), name) &&
+            (s->path != j->base || !is_type_name(name))) {
+            below.old = yyjson_mut_obj_iter_get_val(old_key);
         }
         judge_below(j, named ? member : node->values, &below, verdict);
     }
