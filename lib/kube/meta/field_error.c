@@ -119,7 +119,9 @@ void kube_errors_add(struct kube_errors *errors,
     size_t field_len;
 
     kvs_assert(type < KUBE_ERROR_TYPE_COUNT && detail != NULL);
-    if (errors->count >= KUBE_ERRORS_MAX) {
+    /* Errors quote values, and a thousand may quote the same large one. */
+    if (errors->count >= KUBE_ERRORS_MAX ||
+        (errors->count > 0 && errors->arena.used_bytes > (size_t)4 << 20)) {
         return;
     }
     buf_init(&text);

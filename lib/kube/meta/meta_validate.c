@@ -6,6 +6,7 @@
 
 #include "base/assert.h"
 #include "kube/json/json.h"
+#include "kube/json/list_index.h"
 #include "kube/meta/object_meta.h"
 #include "kube/text/quote.h"
 
@@ -422,12 +423,15 @@ meta_new_finalizers(yyjson_mut_val *object, yyjson_mut_val *old, struct kvs_view
     yyjson_mut_val *item;
     size_t n = 0;
     size_t kept = 0;
+    struct kube_list_index before;
 
+    kube_list_index_init(&before, kube_meta_finalizers(old), NULL);
     while ((item = yyjson_mut_arr_iter_next(&it)) != NULL) {
-        if (!kube_meta_has_finalizer(old, kube_json_str(item))) {
+        if (kube_list_index_find(&before, item) == NULL) {
             ret_extra[n++] = kube_json_str(item);
         }
     }
+    kube_list_index_fini(&before);
     if (n > 1) {
         qsort(ret_extra, n, sizeof *ret_extra, meta_compare_views);
     }
