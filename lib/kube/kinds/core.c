@@ -17,7 +17,10 @@ secret_put(struct kube_edit *e, yyjson_mut_val *data, struct kvs_view key, struc
         return;
     }
     base64_encode(text, bytes);
-    edit_map(e, data, key, view_make(text, len));
+    if (!yyjson_mut_obj_add(data, yyjson_mut_strncpy(e->doc, key.data, key.len),
+                            yyjson_mut_strncpy(e->doc, text, len))) {
+        e->failed = true;
+    }
     kvs_free(text);
 }
 
@@ -29,6 +32,11 @@ void secret_default(struct kube_edit *e, yyjson_mut_val *secret)
     while ((key = yyjson_mut_obj_iter_next(&it)) != NULL) {
         secret_put(e, edit_object(e, secret, "data"), kube_json_str(key),
                    kube_json_str(yyjson_mut_obj_iter_get_val(key)));
+    }
+    /* Of keys that are in both the last stays, which is that of stringData. */
+    if (it.max > 0 &&
+        kube_json_sort_members(kube_json_get(secret, "data"), false, NULL, NULL, NULL) != 0) {
+        e->failed = true;
     }
     (void)yyjson_mut_obj_remove_key(secret, "stringData");
     edit_default_text(e, secret, "type", "Opaque");
