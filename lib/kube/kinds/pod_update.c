@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "kube/json/list_index.h"
 #include "kube/kinds/pod_int.h"
 
 static void check_deadline(const struct check *spec, yyjson_mut_val *old)
@@ -21,44 +22,23 @@ static void check_deadline(const struct check *spec, yyjson_mut_val *old)
     }
 }
 
-/* All but how long it is tolerated. */
-static bool toleration_equal(yyjson_mut_val *a, yyjson_mut_val *b)
-{
-    static const char *const fields[] = {"key", "operator", "value", "effect"};
-
-    for (size_t i = 0; i < ARRAY_LEN(fields); i++) {
-        if (!view_equal(kube_json_get_str(a, fields[i]), kube_json_get_str(b, fields[i]))) {
-            return false;
-        }
-    }
-    return true;
-}
-
-static bool toleration_kept(yyjson_mut_val *list, yyjson_mut_val *toleration)
-{
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(list);
-    yyjson_mut_val *item;
-
-    while ((item = yyjson_mut_arr_iter_next(&it)) != NULL) {
-        if (toleration_equal(item, toleration)) {
-            return true;
-        }
-    }
-    return false;
-}
-
+/* All but how long it is tolerated has to stay. */
 static void check_tolerations_kept(const struct check *spec, yyjson_mut_val *old)
 {
     yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(kube_json_get(old, "tolerations"));
+    struct kube_list_index kept;
     yyjson_mut_val *toleration;
 
+    kube_list_index_init(&kept, kube_json_get(spec->object, "tolerations"),
+                         "key,operator,value,effect");
     while ((toleration = yyjson_mut_arr_iter_next(&it)) != NULL) {
-        if (!toleration_kept(kube_json_get(spec->object, "tolerations"), toleration)) {
+        if (kube_list_index_find(&kept, toleration) == NULL) {
             check_forbid(spec, "tolerations",
                          "existing toleration can not be modified except its tolerationSeconds");
-            return;
+            break;
         }
     }
+    kube_list_index_fini(&kept);
 }
 
 static void check_gate_known(const struct check *gate, void *ctx)
