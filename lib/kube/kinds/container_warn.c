@@ -71,7 +71,7 @@ static void warn_annotation(struct pod_warnings *w,
     buf_append_u8(&key, 0);
     if (key.failed) {
         w->out->failed = true;
-    } else if (kube_json_get(w->annotations, (const char *)key.data) != NULL) {
+    } else if (check_lookup(&w->index, view_str((const char *)key.data)) != NULL) {
         path = kube_path_key(w->annotated, view_str((const char *)key.data));
         warn_at(w->out, &path, NULL, text);
     }

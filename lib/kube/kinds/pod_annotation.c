@@ -2,6 +2,8 @@
  * the same as these, and marks of its own. */
 #include <string.h>
 
+#include "kube/cache/keymap.h"
+#include "kube/kinds/lookup.h"
 #include "kube/kinds/pod_int.h"
 #include "kube/text/quote.h"
 
@@ -54,31 +56,33 @@ static void check_seccomp(const struct check *annotations, const char *key, stru
     }
 }
 
-static bool has_container(yyjson_mut_val *spec, struct kvs_view name)
+static void note_container(const struct check *container, void *names)
 {
-    static const char *const lists[] = {"initContainers", "containers", "ephemeralContainers"};
+    void *old;
 
-    for (size_t i = 0; i < ARRAY_LEN(lists); i++) {
-        yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(kube_json_get(spec, lists[i]));
-        yyjson_mut_val *container;
-
-        while ((container = yyjson_mut_arr_iter_next(&it)) != NULL) {
-            if (view_equal(pod_text(container, "name"), name)) {
-                return true;
-            }
-        }
+    if (kube_keymap_put(names, pod_text(container->object, "name"), container->object, &old) != 0) {
+        container->errors->failed = true;
     }
-    return false;
+}
+
+/* `names` is filled when it is needed first. */
+static bool has_container(const struct check *spec, struct kube_keymap *names, struct kvs_view name)
+{
+    if (names->count == 0) {
+        pod_each_container(spec, note_container, names);
+    }
+    return kube_keymap_get(names, name) != NULL;
 }
 
 static void check_app_armor(const struct check *spec,
+                            struct kube_keymap *names,
                             const struct kube_path *path,
                             struct kvs_view name,
                             struct kvs_view profile)
 {
     struct buf why;
 
-    if (!has_container(spec->object, name)) {
+    if (!has_container(spec, names, name)) {
         kube_errors_invalid(spec->errors, path, kube_bad_string(name), "container not found");
     }
     if (profile.len == 0 || view_equal_str(profile, "runtime/default") ||
@@ -102,9 +106,11 @@ void pod_check_annotations(const struct check *spec,
                            const struct kube_path *annotations)
 {
     struct check map = *spec;
+    struct kube_keymap names;
     yyjson_mut_obj_iter it;
     yyjson_mut_val *key;
 
+    kube_keymap_init(&names);
     map.path = annotations;
     map.object = kube_json_get(metadata, "annotations");
     it = yyjson_mut_obj_iter_with(map.object);
@@ -122,9 +128,10 @@ void pod_check_annotations(const struct check *spec,
         } else if (view_equal_str(name, SECCOMP_POD) || pod_begins(name, SECCOMP_CONTAINER)) {
             check_seccomp(&map, yyjson_mut_get_str(key), value);
         } else if (pod_begins(name, APP_ARMOR)) {
-            check_app_armor(spec, &path, behind(name, APP_ARMOR), value);
+            check_app_armor(spec, &names, &path, behind(name, APP_ARMOR), value);
         }
     }
+    kube_keymap_fini(&names);
 }
 
 /* --- against fields --------------------------------------------------------------------------- */
@@ -166,7 +173,8 @@ static void check_match(const struct check *profile, struct kvs_view value, bool
 
 struct match {
     yyjson_mut_val *annotations;
-    yyjson_mut_val *of_pod; /* the pod's AppArmor profile */
+    struct kube_tree_index *index; /* of those */
+    yyjson_mut_val *of_pod;        /* the pod's AppArmor profile */
     const char *prefix;
     const char *field;
     bool seccomp;
@@ -188,7 +196,7 @@ static void match_container(const struct check *container, void *ctx)
     check_enter(container, "securityContext", &context_path, &context);
     check_enter(&context, m->field, &path, &profile);
     profile.object = yyjson_mut_is_obj(profile.object) ? profile.object : m->of_pod;
-    value = kube_json_get(m->annotations, key);
+    value = check_lookup(m->index, view_str(key));
     if (value != NULL && yyjson_mut_is_obj(profile.object)) {
         check_match(&profile, kube_json_str(value), m->seccomp);
     }
@@ -206,10 +214,12 @@ void pod_check_profiles_match(const struct check *spec, yyjson_mut_val *metadata
     struct kube_path path;
     struct check context;
     struct check profile;
+    struct kube_tree_index index;
 
     if (kube_json_is_empty(m.annotations)) {
         return;
     }
+    m.index = check_index_map(spec, &index, m.annotations);
     check_enter(spec, "securityContext", &context_path, &context);
     check_enter(&context, "seccompProfile", &path, &profile);
     if (of_pod != NULL && yyjson_mut_is_obj(profile.object)) {
@@ -218,12 +228,14 @@ void pod_check_profiles_match(const struct check *spec, yyjson_mut_val *metadata
     pod_each_container(spec, match_container, &m);
     if (!kube_json_is(kube_json_get(spec->object, "os"), "name", "windows")) {
         m = (struct match){.annotations = m.annotations,
+                           .index = &index,
                            .of_pod =
                                is_pod ? NULL : kube_json_get(context.object, "appArmorProfile"),
                            .prefix = APP_ARMOR,
                            .field = "appArmorProfile"};
         pod_each_container(spec, match_container, &m);
     }
+    kube_tree_index_fini(&index);
 }
 
 /* --- changes ---------------------------------------------------------------------------------- */
@@ -257,20 +269,25 @@ void pod_check_annotation_changes(const struct check *metadata, yyjson_mut_val *
     yyjson_mut_val *now = kube_json_get(metadata->object, "annotations");
     yyjson_mut_val *before = kube_json_get(old, "annotations");
     yyjson_mut_obj_iter it = yyjson_mut_obj_iter_with(before);
+    struct kube_tree_index index;
     yyjson_mut_val *key;
 
+    (void)check_index_map(metadata, &index, now);
     while ((key = yyjson_mut_obj_iter_next(&it)) != NULL) {
         yyjson_mut_val *value = yyjson_mut_obj_iter_get_val(key);
 
-        if (is_fixed(key) &&
-            !view_equal(pod_text(now, yyjson_mut_get_str(key)), kube_json_str(value))) {
+        if (is_fixed(key) && !view_equal(kube_json_str(check_lookup(&index, kube_json_str(key))),
+                                         kube_json_str(value))) {
             say_fixed(metadata, key, false);
         }
     }
+    kube_tree_index_fini(&index);
+    (void)check_index_map(metadata, &index, before);
     it = yyjson_mut_obj_iter_with(now);
     while ((key = yyjson_mut_obj_iter_next(&it)) != NULL) {
-        if (is_fixed(key) && kube_json_get_view(before, kube_json_str(key)) == NULL) {
+        if (is_fixed(key) && check_lookup(&index, kube_json_str(key)) == NULL) {
             say_fixed(metadata, key, true);
         }
     }
+    kube_tree_index_fini(&index);
 }

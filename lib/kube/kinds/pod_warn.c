@@ -207,7 +207,9 @@ void pod_warn_template(struct buf *out, const struct kube_path *path, yyjson_mut
                              .is_pod = path == NULL};
 
     kube_errors_init(&errors);
+    (void)check_index_map(&spec, &w.index, w.annotations);
     warn_spec(&w);
+    kube_tree_index_fini(&w.index);
     out->failed = out->failed || errors.failed;
     kube_errors_fini(&errors);
 }

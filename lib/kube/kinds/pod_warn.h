@@ -3,12 +3,14 @@
 #ifndef KUBE_STRATEGY_POD_WARN_H
 #define KUBE_STRATEGY_POD_WARN_H
 
+#include "kube/kinds/lookup.h"
 #include "kube/kinds/warn.h"
 
 struct pod_warnings {
     struct buf *out;
     const struct check *spec;
     yyjson_mut_val *annotations;
+    struct kube_tree_index index;      /* of those */
     const struct kube_path *annotated; /* how warnings name the annotations */
     bool is_pod;
 };
