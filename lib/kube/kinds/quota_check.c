@@ -2,6 +2,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "kube/json/list_index.h"
+#include "kube/kinds/lookup.h"
 #include "kube/kinds/texts.h"
 
 /* --- names of resources ----------------------------------------------------------------------- */
@@ -124,12 +126,13 @@ static void check_order(const struct check *limit, const struct limit_order *o)
 {
     struct kube_path path = kube_path_child(limit->path, o->at);
     yyjson_mut_obj_iter it = yyjson_mut_obj_iter_with(kube_json_get(limit->object, o->low));
-    yyjson_mut_val *upper = kube_json_get(limit->object, o->high);
+    struct kube_tree_index upper;
     yyjson_mut_val *key;
 
+    (void)check_index_map(limit, &upper, kube_json_get(limit->object, o->high));
     while ((key = yyjson_mut_obj_iter_next(&it)) != NULL) {
         struct kvs_view a_text = kube_json_str(yyjson_mut_obj_iter_get_val(key));
-        struct kvs_view b_text = kube_json_str(kube_json_get_view(upper, kube_json_str(key)));
+        struct kvs_view b_text = kube_json_str(check_lookup(&upper, kube_json_str(key)));
         struct kube_path at = kube_path_key(&path, kube_json_str(key));
         struct kube_quantity a;
         struct kube_quantity b;
@@ -145,6 +148,7 @@ static void check_order(const struct check *limit, const struct limit_order *o)
         kube_errors_invalid(limit->errors, &at,
                             kube_bad_string(strcmp(o->shown, o->low) == 0 ? a_text : b_text), why);
     }
+    kube_tree_index_fini(&upper);
 }
 
 static const char *const limit_maps[] = {"max", "min", "default", "defaultRequest",
@@ -195,9 +199,9 @@ static void check_limit_type(const struct check *limit)
     }
 }
 
-static double amount(yyjson_mut_val *map, struct kvs_view name)
+static double amount(yyjson_mut_val *value)
 {
-    struct kvs_view text = kube_json_str(kube_json_get_view(map, name));
+    struct kvs_view text = kube_json_str(value);
     struct kube_quantity q = {0};
 
     return text.len > 0 && kube_quantity_parse(text, &q, NULL) == 0 ? kube_quantity_float(&q) : 0;
@@ -207,35 +211,39 @@ static double amount(yyjson_mut_val *map, struct kvs_view name)
  * limits allow. */
 static void check_ratios(const struct check *limit)
 {
-    yyjson_mut_val *min = kube_json_get(limit->object, "min");
-    yyjson_mut_val *max = kube_json_get(limit->object, "max");
+    struct kube_tree_index mins;
+    struct kube_tree_index maxes;
     struct kube_path path;
     struct check map;
     yyjson_mut_obj_iter it;
     yyjson_mut_val *key;
     char why[160];
 
+    (void)check_index_map(limit, &mins, kube_json_get(limit->object, "min"));
+    (void)check_index_map(limit, &maxes, kube_json_get(limit->object, "max"));
     check_enter(limit, "maxLimitRequestRatio", &path, &map);
     it = yyjson_mut_obj_iter_with(map.object);
     while ((key = yyjson_mut_obj_iter_next(&it)) != NULL) {
         struct kvs_view name = kube_json_str(key);
         struct kvs_view text = kube_json_str(yyjson_mut_obj_iter_get_val(key));
         struct kube_path at = kube_path_key(&path, name);
-        double ratio = amount(map.object, name);
+        double ratio = amount(yyjson_mut_obj_iter_get_val(key));
+        double min = amount(check_lookup(&mins, name));
+        yyjson_mut_val *max = check_lookup(&maxes, name);
 
         if (ratio < 1) {
             (void)snprintf(why, sizeof why, "ratio %.*s is less than 1", (int)text.len,
                            (const char *)text.data);
             kube_errors_invalid(limit->errors, &at, kube_bad_string(text), why);
         }
-        if (amount(min, name) > 0 && kube_json_get_view(max, name) != NULL &&
-            ratio > amount(max, name) / amount(min, name)) {
+        if (min > 0 && max != NULL && ratio > amount(max) / min) {
             (void)snprintf(why, sizeof why, "ratio %.*s is greater than max/min = %f",
-                           (int)text.len, (const char *)text.data,
-                           amount(max, name) / amount(min, name));
+                           (int)text.len, (const char *)text.data, amount(max) / min);
             kube_errors_invalid(limit->errors, &at, kube_bad_string(text), why);
         }
     }
+    kube_tree_index_fini(&mins);
+    kube_tree_index_fini(&maxes);
 }
 
 static void check_limit(const struct check *limit, void *ctx)
@@ -331,6 +339,14 @@ static size_t scope_misses(const struct check *spec, size_t scope)
     return n;
 }
 
+/* The same for each scope, and for an unknown one. */
+static void scopes_miss(const struct check *spec, size_t ret_misses[ARRAY_LEN(scopes) + 1])
+{
+    for (size_t i = 0; i <= ARRAY_LEN(scopes); i++) {
+        ret_misses[i] = scope_misses(spec, i);
+    }
+}
+
 static void check_conflicts(const struct check *spec, const bool seen[ARRAY_LEN(scopes)])
 {
     for (size_t i = 0; i < 4; i += 2) { /* The first four are two pairs. */
@@ -342,17 +358,21 @@ static void check_conflicts(const struct check *spec, const bool seen[ARRAY_LEN(
 
 static void check_scopes(const struct check *spec)
 {
+    enum { SAID_MAX = 32 }; /* each error quotes the whole list */
     yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(kube_json_get(spec->object, "scopes"));
     bool seen[ARRAY_LEN(scopes) + 1] = {false};
+    size_t misses[ARRAY_LEN(scopes) + 1];
     yyjson_mut_val *item;
+    size_t said = 0;
 
+    scopes_miss(spec, misses);
     while ((item = yyjson_mut_arr_iter_next(&it)) != NULL) {
         size_t scope = scope_find(check_text_of(item));
 
-        if (scope == ARRAY_LEN(scopes)) {
+        if (scope == ARRAY_LEN(scopes) && said++ < SAID_MAX) {
             check_say_list(spec, "scopes", SCOPE_TYPE, "unsupported scope");
         }
-        for (size_t n = scope_misses(spec, scope); n > 0; n--) {
+        for (size_t n = misses[scope]; n > 0 && said++ < SAID_MAX; n--) {
             check_say_list(spec, "scopes", SCOPE_TYPE, "unsupported scope applied to resource");
         }
         seen[scope] = true;
@@ -398,7 +418,9 @@ static void check_scope_selector(const struct check *spec)
     yyjson_mut_arr_iter it;
     yyjson_mut_val *item;
     bool seen[ARRAY_LEN(scopes) + 1] = {false};
+    size_t misses[ARRAY_LEN(scopes) + 1];
 
+    scopes_miss(spec, misses);
     check_enter(spec, "scopeSelector", &path, &selector);
     list = kube_path_child(&path, "matchExpressions");
     it = yyjson_mut_arr_iter_with(kube_json_get(selector.object, "matchExpressions"));
@@ -410,7 +432,7 @@ static void check_scope_selector(const struct check *spec)
         if (scope == ARRAY_LEN(scopes)) {
             check_say(&at, "scopeName", kube_bad_string(name), "unsupported scope");
         }
-        for (size_t n = scope_misses(spec, scope); n > 0; n--) {
+        for (size_t n = misses[scope]; n > 0 && spec->errors->count < KUBE_ERRORS_MAX; n--) {
             kube_errors_invalid(spec->errors, &list, kube_bad_string(name),
                                 "unsupported scope applied to resource");
         }
@@ -436,14 +458,16 @@ void quota_validate(const struct kube_change *change,
 static bool has_all(yyjson_mut_val *a, yyjson_mut_val *b)
 {
     yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(b);
+    struct kube_list_index index;
     yyjson_mut_val *item;
+    bool has = true;
 
-    while ((item = yyjson_mut_arr_iter_next(&it)) != NULL) {
-        if (!check_list_has(a, yyjson_mut_get_str(item))) {
-            return false;
-        }
+    kube_list_index_init(&index, a, NULL);
+    while (has && (item = yyjson_mut_arr_iter_next(&it)) != NULL) {
+        has = kube_list_index_find(&index, item) != NULL;
     }
-    return true;
+    kube_list_index_fini(&index);
+    return has;
 }
 
 void quota_validate_update(const struct kube_change *change,

@@ -36,7 +36,8 @@ static void check_capacity(const struct check *spec)
         buf_fini(&text);
     }
     it = yyjson_mut_obj_iter_with(capacity.object);
-    while ((key = yyjson_mut_obj_iter_next(&it)) != NULL) {
+    /* More than one is an error already, and each is looked up among all. */
+    while (it.idx < 16 && (key = yyjson_mut_obj_iter_next(&it)) != NULL) {
         check_more_than_none(&capacity, kube_json_str(key));
     }
 }

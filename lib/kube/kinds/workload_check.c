@@ -303,10 +303,13 @@ void replicaset_validate_update(const struct kube_change *change,
 static bool map_selects(yyjson_mut_val *selector, yyjson_mut_val *labels)
 {
     yyjson_mut_obj_iter it = yyjson_mut_obj_iter_with(selector);
+    yyjson_mut_obj_iter among = yyjson_mut_obj_iter_with(labels);
     yyjson_mut_val *key;
 
+    /* Both are sorted, and the search goes on behind the last hit. */
     while ((key = yyjson_mut_obj_iter_next(&it)) != NULL) {
-        yyjson_mut_val *value = kube_json_get_view(labels, kube_json_str(key));
+        yyjson_mut_val *value =
+            yyjson_mut_obj_iter_getn(&among, yyjson_mut_get_str(key), yyjson_mut_get_len(key));
 
         if (value == NULL ||
             !view_equal(kube_json_str(value), kube_json_str(yyjson_mut_obj_iter_get_val(key)))) {
