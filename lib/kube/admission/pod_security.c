@@ -28,8 +28,12 @@ static void found_add(struct found *f, struct kvs_view text)
 /* Each text once. */
 static void found_add_once(struct found *f, struct kvs_view text)
 {
+    enum { NAMED_BYTES_MAX = 4096 }; /* each text is searched for in all before it */
     struct buf quoted;
 
+    if (f->text.len > NAMED_BYTES_MAX) {
+        return;
+    }
     buf_init(&quoted);
     buf_append_str(&quoted, "\"");
     buf_append_view(&quoted, text);
