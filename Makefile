@@ -6,7 +6,7 @@ BUILD := build
 # What generators write stays as they write it.
 SOURCES = $(shell git ls-files --cached --others --exclude-standard '*.c' '*.h' ':!proto')
 
-.PHONY: help run run-store build dev test tsan memcheck oracle conformance etcd-tests clients manifests node node-kills postgres vm ipvs mixed sidebyside deps need-deps suite released bench fuzz fuzzers format check-format lint tidy clean install packages million
+.PHONY: help run run-store build dev test tsan memcheck growth oracle conformance etcd-tests clients manifests node node-kills postgres vm ipvs mixed sidebyside deps need-deps suite released bench fuzz fuzzers format check-format lint tidy clean install packages million
 
 help: ## this list
 	@sed -n 's/^\([a-z-]*\):.*## /\1\t/p' $(MAKEFILE_LIST) | expand -t 14
@@ -49,6 +49,11 @@ memcheck: need-deps ## the unit tests under valgrind
 	@cmake --preset memcheck >$(BUILD)/cmake-memcheck.log 2>&1 || { cat $(BUILD)/cmake-memcheck.log; exit 1; }
 	@cmake --build --preset memcheck --target memcheck-programs -j $(JOBS)
 	@ctest --test-dir $(BUILD)/memcheck -C memcheck -L memcheck --output-on-failure -j $(JOBS) --no-tests=error
+
+growth: need-deps ## the API server's work grows no faster than the lists, maps and texts of a request
+	@cmake --preset steps >$(BUILD)/cmake-steps.log 2>&1 || { cat $(BUILD)/cmake-steps.log; exit 1; }
+	@cmake --build --preset steps --target kube-apiserver -j $(JOBS)
+	@test/growth/run --apiserver $(BUILD)/steps/bin/kube-apiserver
 
 oracle: dev ## 2,000 simulated lives of the Raft core on our own engine and on libraft
 	@cmake --build --preset dev --target oracle
