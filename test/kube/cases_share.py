@@ -76,6 +76,7 @@ def case_input_that_is_multiplied(server):
     for body, why in ((head + "a: &a " + "x" * 100000 + "\nb: [" + "*a," * 90000 + "]", "excessive aliasing"),
                       (head + "a: &a {? " + "x" * 100000 + " : 1}\nb: [" + "{<<: *a}," * 9000 + "]", "excessive aliasing"),
                       (head + "a: [" + "1," * 300000 + "]", "more than 300000 keys and values"),
+                      (head + "a: " + "[" * 190 + "1," * 30000 + "]" * 190, "more than 300000 keys and values"),
                       ("".join(f"%TAG !a{i}! x\n" for i in range(100000)) + "---\n" + head, "too many directives"),
                       ("%TAG !a! " + "x" * 100000 + "\n---\n" + head + "a: [" + "!a!b c," * 90000 + "]", "is too long")):
         refused(server.call("POST", CONFIGMAPS, body, "application/yaml"), 400, "BadRequest", why)

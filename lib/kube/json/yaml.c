@@ -196,7 +196,8 @@ yaml_put(struct yaml_reader *r, yyjson_mut_val *value, const yaml_event_t *event
 {
     struct yaml_level *level = r->depth == 0 ? NULL : &r->levels[r->depth - 1];
 
-    if (++r->n_values > KUBE_YAML_VALUES_MAX) {
+    r->n_values += 1 + r->depth / 16;
+    if (r->n_values > KUBE_YAML_VALUES_MAX) {
         return yaml_fail(r, KVS_E_TOO_LONG, 0, "more than 300000 keys and values");
     }
     if (level == NULL) {

@@ -8,7 +8,8 @@
 #include "base/attr.h"
 #include "kube/json/json.h"
 
-/* Keys and values of a document. libyaml takes ten times as long for each as the JSON reader. */
+/* Keys and values of a document. libyaml takes ten times as long for each as the JSON reader, and
+ * looks at every open bracket for each: one counts once more for each 16 levels above it. */
 #define KUBE_YAML_VALUES_MAX 300000
 /* Values that aliases may add together: what makes a small text large. */
 #define KUBE_YAML_COPIES_MAX 100000
