@@ -271,7 +271,7 @@ int arguments_parse(struct arguments *a, int argc, char **argv, struct kvs_error
 {
     static int (*const steps[])(struct arguments * a, struct kvs_error * error) = {
         settle_process, settle_store,     settle_serving, settle_users,
-        settle_tokens,  settle_admission, settle_audit, settle_gates};
+        settle_tokens,  settle_admission, settle_audit,   settle_gates};
     struct flag_table table = {.n = 0};
     struct flags flags = {
         .table = table.items, .env_prefix = "KEELSON_APISERVER_", .arena = &a->arena};

@@ -431,13 +431,16 @@ static const char *apiserver_strict_setting(const struct kube_apiserver_options 
     } settings[] = {
         {o->encryption != NULL, "--encryption-provider-config"},
         {o->audit_policy != NULL, "--audit-policy-file"},
-        {memchr(o->gates.is_switched, true, sizeof o->gates.is_switched) != NULL, "--feature-gates"},
+        {memchr(o->gates.is_switched, true, sizeof o->gates.is_switched) != NULL,
+         "--feature-gates"},
         {o->not_served != NULL, "--runtime-config"},
         {a != NULL && (a->plugins & KUBE_PLUGINS_OPTIONAL) != 0, "--enable-admission-plugins"},
         {a != NULL && a->doc != NULL, "--admission-control-config-file"},
         {a != NULL && !a->allows_privileged, "--allow-privileged=false"},
-        {a != NULL && a->not_ready_s != KUBE_TOLERATION_S, "--default-not-ready-toleration-seconds"},
-        {a != NULL && a->unreachable_s != KUBE_TOLERATION_S, "--default-unreachable-toleration-seconds"},
+        {a != NULL && a->not_ready_s != KUBE_TOLERATION_S,
+         "--default-not-ready-toleration-seconds"},
+        {a != NULL && a->unreachable_s != KUBE_TOLERATION_S,
+         "--default-unreachable-toleration-seconds"},
     };
 
     for (size_t i = 0; i < ARRAY_LEN(settings); i++) {

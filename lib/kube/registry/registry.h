@@ -46,8 +46,8 @@ struct kube_registry_options {
     unsigned event_ttl_s;                          /* how long events are kept; 0: an hour */
     const struct kube_address_ranges *ranges;      /* of services; NULL: the defaults. Copied. */
     const struct kube_admission_config *admission; /* NULL: the default plugins */
-    const bool *not_served; /* as kube_catalog_hide takes it; NULL: all are served */
-    struct kube_gates gates;                  /* all zero: the defaults */
+    const bool *not_served;  /* as kube_catalog_hide takes it; NULL: all are served */
+    struct kube_gates gates; /* all zero: the defaults */
 };
 
 /* Borrows what the options point to until it is closed. KVS_E_NOMEM. */
