@@ -275,7 +275,7 @@ static void
 events_put(yyjson_mut_doc *doc, yyjson_mut_val *to, const char *name, struct kvs_view text)
 {
     if (text.len > 0) {
-        (void)yyjson_mut_obj_add_strn(doc, to, name, text.data, text.len);
+        (void)yyjson_mut_obj_add_strncpy(doc, to, name, text.data, text.len);
     }
 }
 
