@@ -211,6 +211,11 @@ static int world_change(struct world_call *c,
         } else {
             assert_int_equal(kube_patch_merge(doc, object, body, NULL), 0);
         }
+        if (route->sub == KUBE_SUB_STATUS && strcmp(route->resource->plural, "services") == 0) {
+            const struct kube_change change = {.resource = route->resource, .doc = doc};
+
+            assert_int_equal(kube_strategy_default(&change, object), 0); /* ipMode */
+        }
         world_normalise(doc, route->resource, object);
         err = kube_rules_update(rules, object, old, &same, &gone);
     }
@@ -453,12 +458,16 @@ void world_put(struct kube_world *w, const char *json)
     const struct kube_resource *r = kube_resource_by_kind(
         view_make(at == 0 ? "" : api_version.data, at), version, kube_json_get_str(object, "kind"));
     const struct kube_change change = {.resource = r, .doc = doc};
+    static const char generation[] = "deprecated.daemonset.template.generation";
 
     if (r == NULL) {
         fail_msg("no such kind: %s", text);
     }
     world_normalise(doc, r, object);
     assert_int_equal(kube_strategy_default(&change, object), 0);
+    if (kube_json_is(kube_meta_annotations(object), generation, "0")) { /* never stored so */
+        kube_json_remove(kube_meta_annotations(object), generation);
+    }
     world_normalise(doc, r, object);
     world_store(w, w->caches[kube_resource_index(r)], object);
     world_progress(w);

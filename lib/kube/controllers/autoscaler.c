@@ -132,6 +132,9 @@ static void write_status(struct autoscaler *a, int64_t desired, bool is_rescaled
     }
     edit_count(e, status, "currentReplicas", a->target.scale.replicas);
     edit_int(e, status, "desiredReplicas", desired);
+    if (a->metrics != NULL && yyjson_mut_arr_size(a->metrics) == 0) {
+        a->metrics = yyjson_mut_null(e->doc); /* as it is stored */
+    }
     edit_copy(e, status, "currentMetrics",
               a->metrics != NULL ? a->metrics : kube_json_get(old, "currentMetrics"));
     edit_copy(e, status, "conditions", kube_json_get(old, "conditions"));
