@@ -68,7 +68,7 @@ def case_login_with_flags(server):
             refused(bearer(server, issuer.sign(**claims)), 401, "Unauthorized", "Unauthorized")
         refused(bearer(server, token[:-4] + "AAAA"), 401, "Unauthorized", "Unauthorized")
         review = server.call("POST", TOKENS, {"spec": {"token": issuer.sign(sub="jane", tenant="c")}})[1]["status"]
-        expect(review == {"error": "oidc: required claim tenant value does not match. Got = c, want = a,b"}, review)
+        expect(review == {"user": {}, "error": "oidc: required claim tenant value does not match. Got = c, want = a,b"}, review)
         if KUBECTL:
             says(server, f"--kubeconfig={strangers_config(server)} --token={token} auth whoami", r"Username +https://.*#jane")
 
@@ -209,7 +209,7 @@ def case_login_webhook(server):
         for bad in ("bad", "\xff"):
             refused(bearer(server, bad), 401, "Unauthorized", "Unauthorized")
         status = server.call("POST", TOKENS, {"spec": {"token": "bad"}})[1]["status"]
-        expect(status == {"error": "never seen"}, status)
+        expect(status == {"user": {}, "error": "never seen"}, status)
         hook.code = 404
         refused(bearer(server, "later"), 401, "Unauthorized", "Unauthorized")
         hook.code = 200

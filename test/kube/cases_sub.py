@@ -248,7 +248,7 @@ def case_signers_have_their_people(server):
         answer = server.call("PUT", f"{path}/{name}/approval", made, headers={"Impersonate-User": "bob"})
         if allowed:
             expect(answer[0] == 200, answer)
-            answer[1]["status"]["certificate"] = "eA=="
+            answer[1]["status"]["conditions"].append({"type": "Failed", "status": "True"})
             refused(server.call("PUT", f"{path}/{name}/status", answer[1], headers={"Impersonate-User": "bob"}), 403,
                     "Forbidden", f'user not permitted to sign requests with signerName "{signer}"')
         else:
