@@ -45,6 +45,7 @@ struct stream_peer {
     bool verified;                    /* a certificate was presented and checked against the CA */
     bool is_proxy;                    /* likewise, against that of front proxies (tls.h) */
     const char *fingerprint;          /* of the certificate: SHA-256 in hex; NULL if none */
+    int64_t not_after_s;              /* its expiry, since 1970; 0 if none */
     const char *common_name;          /* of its subject; NULL if none */
     const char *const *organizations; /* likewise, all of them in order */
     size_t n_organizations;

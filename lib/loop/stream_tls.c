@@ -273,6 +273,15 @@ static void tls_read_fingerprint(struct stream *s, X509 *cert)
     s->peer.fingerprint = s->tls->fingerprint;
 }
 
+static void tls_read_expiry(struct stream *s, X509 *cert)
+{
+    struct tm end;
+
+    if (ASN1_TIME_to_tm(X509_get0_notAfter(cert), &end) == 1) {
+        s->peer.not_after_s = timegm(&end);
+    }
+}
+
 static void tls_read_common_name(struct stream *s, X509 *cert)
 {
     const ASN1_STRING *name = tls_common_name(cert);
@@ -343,6 +352,7 @@ static void tls_read_peer(struct stream *s)
     s->peer.verified = SSL_get_verify_mode(t->ssl) != SSL_VERIFY_NONE &&
                        SSL_get_verify_result(t->ssl) == X509_V_OK;
     tls_read_fingerprint(s, cert);
+    tls_read_expiry(s, cert);
     tls_read_common_name(s, cert);
     tls_read_organizations(s, cert);
     tls_read_names(s, cert);

@@ -98,7 +98,7 @@ def case_metrics(server):
     expect(code == 200, page)
     watch.close()
     for line in ('apiserver_request_total{code="201",component="apiserver",dry_run="",group="",resource="configmaps",'
-                 'scope="namespace",subresource="",verb="POST",version="v1"} 1',
+                 'scope="resource",subresource="",verb="POST",version="v1"} 1',
                  'apiserver_request_total{code="404",component="apiserver",dry_run="",group="",resource="configmaps",'
                  'scope="resource",subresource="",verb="GET",version="v1"} 1',
                  'apiserver_longrunning_requests{component="apiserver",verb="WATCH"} 1',
@@ -128,9 +128,12 @@ def case_health_without_the_store(server):
         try:
             other.start()
             expect(other.call("GET", "/readyz") == (200, "ok"), "ready")
+            expect("\napiserver_storage_size_bytes" in other.call("GET", "/metrics")[1], "the store's size")
             cluster.nodes[0].kill()
             wait_until(lambda: other.call("GET", "/readyz")[0] == 500, STEP_S, "a server that is not ready")
             expect("[-]etcd failed" in other.call("GET", "/readyz")[1], "the reason")
+            code, page = other.call("GET", "/metrics")
+            expect(code == 200 and "apiserver_storage_size_bytes" not in page, "metrics without the size")
             cluster.nodes[0].start()
             wait_until(lambda: other.call("GET", "/readyz")[0] == 200, STEP_S, "a server that is ready again")
         finally:

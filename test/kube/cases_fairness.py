@@ -5,6 +5,7 @@ import socket
 
 from cases_api import CONFIGMAPS, expect, make, refused
 from cases_auth import ALICE, RBAC, with_tokens
+from harness.metrics import Page
 from harness.processes import wait_until
 from harness.webhook import slow, webhooks
 
@@ -123,6 +124,7 @@ def case_fairness_queue(server):
     with_alice(server)
     late = ask(server, CONFIGMAPS + "?timeout=200ms", ALICE, None)
     expect(late.status == 429 and late.headers["Retry-After"] == "1", (late.status, late.headers))
+    expect(ask(server, "/apis/chosen/v1/namespaces/a/chosen?timeout=200ms", ALICE, None).status == 429, "a made-up path")
     with concurrent.futures.ThreadPoolExecutor(2) as pool:
         gone = server.connect(None)
         gone.request("GET", CONFIGMAPS, headers=ALICE)
@@ -140,6 +142,12 @@ def case_fairness_queue(server):
     metrics = server.call("GET", "/metrics")[1]
     for reason in ("time-out", "cancelled"):
         expect(f'rejected_requests_total{{flow_schema="hers",priority_level="hers",reason="{reason}"}}' in metrics, reason)
+    expect("chosen" not in metrics, "a label has a client's text")
+    page = Page(metrics)
+    expect(page.sum("apiserver_request_terminations_total", code="429", resource="configmaps", verb="LIST"), "the refusal")
+    whole, own = (page.sum(f"apiserver_request_{name}_seconds_sum", resource="configmaps", verb="LIST")
+                  for name in ("duration", "sli_duration"))
+    expect(whole - own > 0.001, f"the SLI leaves out the queue, where it waited for several other requests: {whole}, {own}")
 
 
 def case_fairness_watch(server):

@@ -213,6 +213,8 @@ static void api_admitted(struct api_call *c)
 {
     const struct api_stopwatch watch = api_share_start(c);
 
+    api_metrics_wait_end(c);
+    c->timing.is_admitted = true;
     api_late_start(c);
     api_proceed(c);
     api_share_stop(&watch);
@@ -230,6 +232,7 @@ static void api_has_turn(struct api_call *c)
 /* A call takes a seat only now, so that slow bodies hold none. */
 static void api_has_body(struct api_call *c)
 {
+    api_metrics_wait_begin(c);
     api_share_enter(c, api_has_turn);
 }
 

@@ -85,11 +85,19 @@ static int ask_failed(struct api_ask *a, int err, const char *why)
     return err;
 }
 
+static void ask_count(const struct api_ask *a, unsigned code)
+{
+    const char *host = a->url + sizeof "https://" - 1;
+
+    api_metrics_posted(&a->api->metrics, view_make(host, strcspn(host, "/?")), code);
+}
+
 static void ask_ended(struct api_exchange *x, const char *failure)
 {
     struct api_ask *a = container_of(x, struct api_ask, exchange);
     char why[64];
 
+    ask_count(a, failure != NULL ? 0 : x->code);
     a->answer = buf_view(&x->body);
     if (failure != NULL) {
         (void)ask_failed(a, x->err, failure);
@@ -147,6 +155,7 @@ int api_ask_start(struct api_ask *a,
     path = strchr(a->url + sizeof "https://" - 1, '/');
     o.path = view_str(path == NULL ? "/" : path);
     o.tls = *tls;
+    a->api = api;
     err = api_exchange_start(&a->exchange, &o);
     return err == KVS_E_INVALID ? ask_failed(a, err, "the URL is none") : err;
 }

@@ -16,6 +16,7 @@ struct api_ask {
     struct kvs_view answer;        /* out: the body, if `error` has no code; the ask's */
     struct kvs_error error;        /* out: why there is no answer, as Kubernetes says it */
 
+    struct kube_api *api;
     struct api_exchange exchange;
 };
 

@@ -215,5 +215,6 @@ void api_extensions_free(struct api_extensions *x)
     if (!x->stopped) { /* the server could not be opened */
         api_extensions_stop(x);
     }
+    metrics_family_fini(&x->outages);
     kvs_free(x);
 }

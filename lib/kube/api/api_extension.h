@@ -33,4 +33,7 @@ KVS_MUST_USE int api_extensions_describe(struct api_extensions *x,
 /* Another number when that has changed. */
 uint64_t api_extensions_documents(const struct api_extensions *x);
 
+/* Appends the availability of APIServices to /metrics. */
+void api_extensions_metrics(const struct api_extensions *x, struct buf *to);
+
 #endif

@@ -291,10 +291,12 @@ bool api_extension(struct api_call *c)
         return e != NULL;
     }
     api_routed(c);
+    c->timing.is_aggregated = true;
     err = e->is_available ? call_go(e, c) : KVS_E_INVALID;
     if (err == KVS_E_NOMEM) {
         api_fail(c);
     } else if (err != 0) {
+        api_metrics_terminated(c, 503);
         call_refuse(c, view_str("service unavailable"));
     }
     return true;

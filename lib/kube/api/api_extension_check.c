@@ -103,6 +103,7 @@ static bool extension_write(struct api_extension *e)
     struct kvs_view now;
     char text[KUBE_TIME_TEXT_MAX];
     yyjson_mut_doc *doc;
+    bool was_available;
     bool writes;
 
     if (item == NULL ||
@@ -113,8 +114,13 @@ static bool extension_write(struct api_extension *e)
         text, kube_time_print(
                   (struct kube_time){.seconds = (int64_t)(clock->wall_ns(clock->ctx) / 1000000000)},
                   text));
+    was_available = kube_json_is(kube_condition_find(yyjson_mut_doc_get_root(doc), "Available"),
+                                 "status", "True");
     writes = extension_condition(e, yyjson_mut_doc_get_root(doc), &condition) &&
              kube_condition_set(doc, yyjson_mut_doc_get_root(doc), &condition, now) == 0;
+    if (writes && was_available && !e->is_available) {
+        extension_outage_begin(e);
+    }
     if (writes) {
         kube_writer_start(&x->writer, x->resource, KUBE_ACTION_UPDATE, KUBE_SUB_STATUS, e->name,
                           yyjson_mut_doc_get_root(doc));
@@ -140,6 +146,7 @@ static void extensions_written(struct kube_writer *w, bool ok)
 {
     struct api_extensions *x = container_of(w, struct api_extensions, writer);
 
+    extensions_outage_end(x, ok);
     if (x->stopped) {
         api_close_if_unused(x->api);
     } else if (ok) {

@@ -62,6 +62,8 @@ struct api_extensions {
     struct rng chance;
     unsigned n_checks;  /* under way, and documents that are asked for */
     uint64_t documents; /* counts their changes */
+    struct metrics_family outages;
+    char outage[METRICS_VALUE_BYTES + 64]; /* labels of the one that is being written; "": none */
     bool stopped;
 };
 
@@ -76,6 +78,10 @@ bool extension_replaces_ours(const struct api_extension *e);
 
 /* Asks it for its OpenAPI document, if that is due. */
 void extension_ask_document(struct api_extension *e);
+
+/* The write that begins turns its condition from True to False; any write has ended. */
+void extension_outage_begin(const struct api_extension *e);
+void extensions_outage_end(struct api_extensions *x, bool written);
 
 void extensions_writer_init(struct api_extensions *x);
 /* Writes the first condition that differs from what was found. */

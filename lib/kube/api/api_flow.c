@@ -189,6 +189,7 @@ static void flow_refuse(struct api_call *c)
                    kube_flow_retry_after(&c->flow, clock->wall_ns(clock->ctx) / 1000000000));
     buf_init(&text);
     buf_append_str(&text, "Too many requests, please try again later.\n");
+    api_metrics_terminated(c, 429);
     api_reply(c, 429, "text/plain; charset=utf-8", fields, ARRAY_LEN(fields), &text);
 }
 

@@ -184,6 +184,7 @@ static void question_end(struct api_ask *a)
     struct hook_question *question = container_of(a, struct hook_question, ask);
     int err = a->error.code;
 
+    api_metrics_wait_end(question->run->q->hook_ctx);
     if (err == KVS_E_NOMEM) {
         question->run->err = err;
     } else if (err != 0) {
@@ -238,6 +239,8 @@ static int question_send(struct hook_question *question)
         run->err = err;
     } else if (err != 0) {
         question_unanswered(question);
+    } else {
+        api_metrics_wait_begin(run->q->hook_ctx);
     }
     return err;
 }

@@ -151,6 +151,7 @@ struct api_call {
     const char *failure; /* why nobody could decide about it, for an answer in plain text; NULL */
     const char *warning; /* about its credentials, as a header's value; static; NULL: none */
     uint64_t begun_ns;
+    struct api_timing timing;
     struct api_audit *audit; /* api_audit.h; NULL: the call is not recorded */
     struct api_limit *limit; /* counts this call; NULL: none does */
     struct api_turn *turn;   /* api_share.h; NULL: it has none */

@@ -60,6 +60,7 @@ static void late_tell(struct loop_timer *t)
 
     kube_status_init(&status);
     kube_status_late(&status);
+    api_metrics_terminated(c, status.code);
     api_give_up(c, &status);
     kube_status_fini(&status);
 }

@@ -20,6 +20,7 @@ void api_limit_refuse(struct api_call *c)
 
     buf_init(&text);
     buf_append_str(&text, "Too many requests, please try again later.\n");
+    api_metrics_terminated(c, 429);
     api_reply(c, 429, "text/plain; charset=utf-8", fields, ARRAY_LEN(fields), &text);
 }
 

@@ -1,32 +1,48 @@
-/* What the server counts of its requests, and the /metrics page: names, labels and buckets of
- * kube-apiserver, so that its dashboards and alerts work. One thread. */
+/* What the server measures of its requests, and the /metrics page: names, labels and buckets of
+ * kube-apiserver, so that its dashboards and alerts work. Out of memory, a measurement is lost.
+ * Loop thread. */
 #ifndef KUBE_API_METRICS_H
 #define KUBE_API_METRICS_H
 
-#include "base/map.h"
+#include "base/metrics_family.h"
 #include "kube/registry/registry.h"
 #include "kube/rest/route.h"
 
+struct api_call;
+
 struct api_metrics {
-    struct map series;    /* struct api_series by what its labels say */
+    struct map series; /* struct api_series, by its labels */
+    struct metrics_family terminations;
+    struct metrics_family certificates;
+    struct metrics_family outgoing;
     unsigned inflight[2]; /* requests that read; that write */
     uint64_t watch_events;
+};
+
+/* Of one call. All zero at first. */
+struct api_timing {
+    uint64_t waited_ns; /* in queues and for admission webhooks */
+    uint64_t since_ns;  /* of the current wait */
+    unsigned n_waits;   /* that overlap now */
+    bool is_admitted;   /* it has left the queues */
+    bool is_aggregated; /* an extension server serves it, and counts it */
 };
 
 void api_metrics_init(struct api_metrics *m);
 void api_metrics_fini(struct api_metrics *m);
 
-/* An answer is complete. `route` NULL: it was about no resource. Out of memory: not counted. */
-void api_metrics_count(struct api_metrics *m,
-                       const struct kube_route *route,
-                       bool dry_run,
-                       unsigned code,
-                       uint64_t took_ns);
+/* The time between these two does not count for the latency SLI. Waits may overlap. */
+void api_metrics_wait_begin(struct api_call *c);
+void api_metrics_wait_end(struct api_call *c);
 
-/* Appends the page. `n_watches` are open now. */
-void api_metrics_write(const struct api_metrics *m,
-                       struct kube_registry *registry,
-                       size_t n_watches,
-                       struct buf *to);
+/* The client has its answer. */
+void api_metrics_count(struct api_call *c, unsigned code);
+/* The call is refused or cut off because of load, time, or an unavailable extension server. */
+void api_metrics_terminated(struct api_call *c, unsigned code);
+/* A POST to a webhook has ended. `code` 0: without an answer. */
+void api_metrics_posted(struct api_metrics *m, struct kvs_view host, unsigned code);
+
+/* Appends all of these. */
+void api_metrics_write(const struct api_metrics *m, struct buf *to);
 
 #endif

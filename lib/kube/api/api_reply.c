@@ -3,7 +3,6 @@
 
 #include "base/alloc.h"
 #include "base/attr.h"
-#include "base/metrics_filter.h"
 #include "base/view.h"
 #include "kube/api/api_audit.h"
 #include "kube/api/api_convert.h"
@@ -13,7 +12,6 @@
 #include "kube/api/api_share.h"
 #include "kube/api/api_usage_ask.h"
 #include "kube/api/gzip.h"
-#include "kube/api/api_decide.h"
 #include "kube/api/warning.h"
 #include "kube/custom/custom.h"
 
@@ -81,12 +79,9 @@ void api_close_if_unused(struct kube_api *api)
 /* What the client has heard. */
 static void reply_told(struct api_call *c, unsigned code)
 {
-    const struct clock *clock = loop_clock(c->api->loop);
-
     reply_log(c, code);
     api_audit_end(c, code);
-    api_metrics_count(&c->api->metrics, &c->route, c->query.dry_run, code,
-                      clock_ns(clock) - c->begun_ns);
+    api_metrics_count(c, code);
 }
 
 void api_count(struct api_call *c, unsigned code)
@@ -356,28 +351,6 @@ void api_reply_request(struct api_call *c, struct kube_request *q)
         api_reply_object(c, q->code, fields, 1 + reply_warn(c, buf_view(&q->warnings), &fields[1]),
                          &q->json);
     }
-}
-
-bool api_metrics_page(struct api_call *c)
-{
-    struct kube_api *api = c->api;
-    size_t n_watches = 0;
-    struct buf page;
-
-    if (!view_equal_str(rpc_call_path(c->call), "/metrics")) {
-        return false;
-    }
-    for (const struct list *at = api->watches.next; at != &api->watches; at = at->next) {
-        n_watches++;
-    }
-    buf_init(&page);
-    api_metrics_write(&api->metrics, api->registry, n_watches, &page);
-    kube_sealer_metrics(kube_store_sealer(kube_registry_store(api->registry)), &page);
-    api_flow_metrics(api->flow, &page);
-    api_decisions_metrics(api, &page);
-    metrics_filter(&page, api->disabled_metrics);
-    api_reply(c, 200, "text/plain; version=0.0.4; charset=utf-8", NULL, 0, &page);
-    return true;
 }
 
 /* --- answers in pieces ------------------------------------------------------------------------ */

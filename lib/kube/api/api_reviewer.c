@@ -251,8 +251,12 @@ static bool review_retries(struct review *v)
 static void review_ended(struct api_exchange *x, const char *failure)
 {
     struct review *v = container_of(x, struct review, exchange);
+    char host[NET_TEXT_MAX];
     char why[64];
 
+    api_metrics_posted(&v->reviewer->api->metrics,
+                       view_str(net_addr_text(&v->reviewer->config.server, host)),
+                       failure != NULL ? 0 : x->code);
     if (failure != NULL) {
         review_failed(v, failure);
     } else if (x->code / 100 == 2) {

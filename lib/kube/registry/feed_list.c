@@ -7,6 +7,7 @@
 #include "base/attr.h"
 #include "base/view.h"
 #include "kube/registry/feed_int.h"
+#include "kube/registry/store_metrics.h"
 
 enum { PAGE_KEYS = 250 };
 
@@ -191,7 +192,7 @@ static void feed_read_page(struct kube_feed *f)
                                 .limit = PAGE_KEYS,
                                 .revision = f->revision};
 
-    if (kvs_range(kube_store_client(f->store), &req, NULL, feed_page_cb, f) != 0) {
+    if (kube_store_range(f->store, &req, feed_page_cb, f) != 0) {
         feed_pause(f);
         return;
     }

@@ -6,6 +6,7 @@
 #include "base/attr.h"
 #include "base/view.h"
 #include "kube/registry/registry_int.h"
+#include "kube/registry/store_metrics.h"
 
 enum {
     CHUNK_KEYS = 250, /* what is decoded in one go */
@@ -247,7 +248,7 @@ static int page_ask(struct kube_page *p)
     if (kube_filter_is_everything(p->filter) && p->limit > 0 && p->limit < CHUNK_KEYS) {
         req.limit = (int64_t)p->limit;
     }
-    err = kvs_range(kube_store_client(p->registry->store), &req, NULL, page_cb, p);
+    err = kube_store_range(p->registry->store, &req, page_cb, p);
     p->registry->n_paging += err == 0;
     return err;
 }

@@ -9,6 +9,7 @@
 #include "base/view.h"
 #include "kube/custom/served.h"
 #include "kube/registry/registry_int.h"
+#include "kube/registry/store_metrics.h"
 
 enum { WINDOW_DEFAULT = 1024, EVENT_TTL_S = 3600 };
 
@@ -176,6 +177,7 @@ int kube_registry_open(const struct kube_registry_options *options,
     r->targets = kvs_calloc(kube_resource_count(), sizeof *r->targets);
     r->by_resource = kvs_calloc(kube_resource_count(), sizeof(struct kube_cache *));
     if (r->prefix != NULL && r->targets != NULL && r->by_resource != NULL) {
+        kube_store_meter_set_prefix(kube_store_meter(r->store), strlen(r->prefix));
         err = registry_add_targets(r, options);
     }
     if (err == 0) {

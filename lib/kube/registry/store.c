@@ -5,11 +5,13 @@
 #include "base/attr.h"
 #include "base/buf.h"
 #include "base/view.h"
+#include "kube/registry/store_metrics.h"
 
 struct kube_store {
     struct loop *loop;
     struct kvs_client *client;
     struct kube_sealer *sealer; /* NULL: nothing is encrypted */
+    struct kube_store_meter *meter;
     struct loop_mbox *mbox;
     struct loop_hook hook; /* sends the turn's barriers as one read */
     struct list barriers;  /* struct kube_store_barrier.node: wait for the hook */
@@ -47,14 +49,17 @@ static void store_flush(struct loop_hook *h);
 int kube_store_new(struct loop *l, struct kvs_client *client, struct kube_store **ret_store)
 {
     struct kube_store *s = kvs_calloc(1, sizeof *s);
+    struct kube_store_meter *meter = kube_store_meter_new();
 
-    if (s == NULL || loop_mbox_new(l, store_deliver, s, &s->mbox) != 0) {
+    if (s == NULL || meter == NULL || loop_mbox_new(l, store_deliver, s, &s->mbox) != 0) {
+        kube_store_meter_free(meter);
         kvs_free(s);
         kvs_client_close(client);
         return KVS_E_NOMEM;
     }
     s->loop = l;
     s->client = client;
+    s->meter = meter;
     list_init(&s->barriers);
     loop_hook_init(l, &s->hook, LOOP_PHASE_WORK, store_flush);
     *ret_store = s;
@@ -64,6 +69,11 @@ int kube_store_new(struct loop *l, struct kvs_client *client, struct kube_store 
 struct kvs_client *kube_store_client(struct kube_store *s)
 {
     return s->client;
+}
+
+struct kube_store_meter *kube_store_meter(struct kube_store *s)
+{
+    return s->meter;
 }
 
 /* --- encrypted values ------------------------------------------------------------------------- */
@@ -169,7 +179,7 @@ int kube_store_read(struct kube_store *s, struct kvs_view key, struct kube_store
 
     *r = (struct kube_store_read){
         .cb = r->cb, .store = s, .message = {.deliver = store_read_deliver}};
-    return kvs_range(s->client, &req, NULL, store_read_cb, r);
+    return kube_store_range(s, &req, store_read_cb, r);
 }
 
 /* --- lists, leases ---------------------------------------------------------------------------- */
@@ -216,7 +226,7 @@ int kube_store_list(struct kube_store *s, struct kvs_view prefix, struct kube_st
     if (!end.failed) {
         end.data[end.len - 1]++;
         req.range_end = buf_view(&end);
-        err = kvs_range(s->client, &req, NULL, store_list_cb, l);
+        err = kube_store_range(s, &req, store_list_cb, l);
     }
     buf_fini(&end);
     return err;
@@ -313,7 +323,7 @@ static void store_flush(struct loop_hook *h)
         round->message.deliver = store_round_deliver;
         list_init(&round->barriers);
         list_splice_back(&round->barriers, &s->barriers);
-        err = kvs_range(s->client, &req, NULL, store_round_cb, round);
+        err = kube_store_range(s, &req, store_round_cb, round);
         if (err != 0) {
             list_splice_back(&s->barriers, &round->barriers);
             kvs_free(round);
@@ -459,6 +469,14 @@ static int store_txn_add(struct kube_store *s,
     return err;
 }
 
+static const char *store_operation(const struct kube_store_write *w)
+{
+    if (w->op == KUBE_STORE_PUT) {
+        return w->expected == 0 ? "create" : "update";
+    }
+    return w->op == KUBE_STORE_DELETE ? "delete" : "get";
+}
+
 int kube_store_write(struct kube_store *s, struct kube_store_write *w)
 {
     const struct kube_store_part first = {
@@ -487,7 +505,7 @@ int kube_store_write(struct kube_store *s, struct kube_store_write *w)
     w->store = s;
     w->message.deliver = store_write_deliver;
     if (err == 0) {
-        err = kvs_txn(s->client, &t.req, NULL, store_write_cb, w);
+        err = kube_store_txn(s, store_operation(w), w->key, &t.req, store_write_cb, w);
     }
     for (size_t i = 0; i < t.n_sealed; i++) {
         buf_fini(&t.sealed[i]);
@@ -507,5 +525,6 @@ void kube_store_free(struct kube_store *s)
     loop_mbox_free(s->mbox);     /* delivers them */
     store_fail_barriers(s, KVS_E_CANCELED);
     loop_hook_fini(&s->hook);
+    kube_store_meter_free(s->meter);
     kvs_free(s);
 }
