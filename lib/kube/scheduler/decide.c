@@ -14,9 +14,12 @@
 
 struct sched_decision sched_decision_of(const struct sched *s, const struct sched_pod *pod)
 {
+    const struct sched_wait *w = pod->wait;
     size_t next = 0;
 
     return (struct sched_decision){
+        .history = w == NULL ? (struct sched_history){0}
+                             : (struct sched_history){w->attempts, w->queued_ms, w->tried_ms},
         .pod = pod->key,
         .uid = pod->uid,
         .profile = pod->class->profile,
@@ -347,6 +350,7 @@ int sched_next(struct sched *s,
         return 0;
     }
     kvs_assert(pod->node == NULL && !pod->deleting);
+    pod->wait->tried_ms = now_ms;
     *ret_decision = sched_decision_of(s, pod);
     err = decide(s, pod, now_ms, ret_decision);
     *ret_decided = err == 0;

@@ -383,6 +383,7 @@ int sched_prepared_next(struct sched *s,
             continue;
         }
         *d = sched_decision_of(s, pod);
+        d->follows_prepare = true;
         d->node = pod->node->name;
         *ret_decided = true;
         if (state == PREPARED_FAILED) {

@@ -141,6 +141,8 @@ static int wait_activate(struct sched *s, struct sched_wait *w, uint64_t now_ms)
     int err;
 
     kvs_assert(w->place == SCHED_PLACE_NONE);
+    w->queued_ms = w->was_active ? w->queued_ms : now_ms;
+    w->was_active = true;
     w->since_ms = now_ms;
     w->order = s->next_order++;
     err = heap_add(&s->active, w);

@@ -45,6 +45,9 @@ struct sched_wait {
     uint64_t until_ms; /* of its backoff */
     uint64_t order;    /* of equals */
     unsigned attempts;
+    bool was_active;
+    uint64_t queued_ms; /* as in struct sched_history */
+    uint64_t tried_ms;
 };
 
 void sched_queue_init(struct sched *s);

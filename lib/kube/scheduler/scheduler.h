@@ -106,6 +106,13 @@ struct sched_victim {
     struct kvs_view uid;
 };
 
+/* How long a pod has been waiting for a node, on the clock of `now_ms`. */
+struct sched_history {
+    unsigned attempts;  /* so far; 0: the rest is not known */
+    uint64_t queued_ms; /* when it could first be tried: gates do not count */
+    uint64_t tried_ms;  /* when the last attempt began */
+};
+
 struct sched_decision {
     enum sched_outcome outcome;
     struct kvs_view pod; /* "namespace/name" */
@@ -124,6 +131,8 @@ struct sched_decision {
     /* Pods that were nominated for the same node and lose it: "namespace/name" each. */
     const struct kvs_view *displaced;
     size_t n_displaced;
+    struct sched_history history;
+    bool follows_prepare; /* it ends an attempt whose node an earlier PREPARE has named */
 };
 
 /* Decides about the next pod of the queue. False in `ret_decided`: none is waiting now. What the

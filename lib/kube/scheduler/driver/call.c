@@ -53,6 +53,8 @@ struct driver_call *driver_call_new(struct sched_driver *d,
     c->driver = d;
     c->kind = kind;
     c->profile = by->profile;
+    c->history = by->history;
+    c->attempt_ns = d->timing.attempt_ns;
     c->pod = keep(&at, pod);
     c->uid = keep(&at, uid);
     c->node = keep(&at, by->node);
@@ -161,6 +163,7 @@ static void place_lost(struct driver_call *c, const char *what)
     struct buf text;
 
     d->n_refused++;
+    driver_time_attempt(d, c->profile, "error", c->attempt_ns);
     driver_tell(d, false, c->pod, c->uid);
     if (c->call.status == 0 && c->call.code != NOT_FOUND) {
         buf_init(&text);
@@ -175,6 +178,8 @@ static void bound(struct driver_call *c)
     struct buf text;
 
     c->driver->n_scheduled++;
+    driver_time_attempt(c->driver, c->profile, "scheduled", c->attempt_ns);
+    driver_time_pod(c->driver, &c->history);
     buf_init(&text);
     buf_append_str(&text, "Successfully assigned ");
     buf_append_view(&text, c->pod);
@@ -456,6 +461,7 @@ void driver_bound_by_extender(struct driver_call *c, struct kvs_view failure)
     if (failure.len == 0) {
         bound(c);
     } else {
+        driver_time_attempt(c->driver, c->profile, "error", c->attempt_ns);
         driver_tell(c->driver, false, c->pod, c->uid);
         carry_failure(c->driver, &failed);
     }
@@ -519,6 +525,8 @@ void driver_carry_out(struct sched_driver *d, const struct sched_decision *decis
         driver_prepare(d, decision);
         return;
     }
+    driver_time_attempt(d, decision->profile, decision->is_error ? "error" : "unschedulable",
+                        d->timing.attempt_ns);
     carry_failure(d, decision);
     for (size_t i = 0; i < decision->n_victims && d->sched != NULL; i++) {
         carry_victim(d, &decision->victims[i], decision);

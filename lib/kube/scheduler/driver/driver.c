@@ -253,9 +253,13 @@ static int driver_decide(struct sched_driver *d)
             loop_hook_mark(&d->hook);
             return 0;
         }
+        if (!consulted) {
+            d->timing.attempt_ns = clock_ns(d->options.clock);
+        }
         err = sched_next(d->sched, now_ms, &decision, &decided);
         if (err == 0 && decided) {
             d->consulting = decision.outcome == SCHED_ASK;
+            driver_time_decision(d, &decision);
             driver_carry_out(d, &decision);
         }
         if (d->sched == NULL) {
@@ -332,6 +336,7 @@ void sched_driver_metrics(const struct sched_driver *d, struct buf *to)
     metrics_u64(to, pending, "queue=\"backoff\"", waiting.backoff);
     metrics_u64(to, pending, "queue=\"unschedulable\"", waiting.unschedulable);
     metrics_u64(to, pending, "queue=\"gated\"", waiting.gated);
+    driver_timing_write(&d->timing, to);
 }
 
 /* ---- life ---- */
@@ -347,6 +352,7 @@ static void driver_free(void *ctx)
         control_events_close(d->events[--d->n_events], driver_free, d);
         return;
     }
+    driver_timing_fini(&d->timing);
     arena_fini(&d->arena);
     buf_fini(&d->postponed);
     kvs_free(d->events);

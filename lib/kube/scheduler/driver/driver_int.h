@@ -2,6 +2,7 @@
 #ifndef KUBE_SCHEDULER_DRIVER_INT_H
 #define KUBE_SCHEDULER_DRIVER_INT_H
 
+#include "base/metrics_family.h"
 #include "kube/control/events.h"
 #include "kube/scheduler/driver/driver.h"
 #include "kube/scheduler/scheduler.h"
@@ -13,6 +14,13 @@ struct driver_feed {
     struct kube_cache *cache;
     struct kube_cache_watch watch;
     uint64_t seen; /* revision up to which the mind knows everything */
+};
+
+struct driver_timing {
+    struct metrics_family algorithm;
+    struct metrics_family attempts;
+    struct metrics_family pods;
+    uint64_t attempt_ns; /* when the attempt began that the current decision belongs to */
 };
 
 struct sched_driver {
@@ -34,6 +42,7 @@ struct sched_driver {
     size_t n_calls;              /* under way */
     uint64_t written;            /* revision of the last write to a pod */
     struct kube_cache_wait seen; /* ... until the cache of pods has it, before a new start */
+    struct driver_timing timing;
     bool waits;
     bool closing;
     struct loop_task closed;
@@ -67,6 +76,8 @@ struct driver_call {
     struct kvs_view node;
     struct kvs_view by; /* MARK, DELETE: the pod that needs the room, and its uid */
     struct kvs_view by_uid;
+    struct sched_history history;
+    uint64_t attempt_ns; /* when the attempt began */
     char texts[];
 };
 
@@ -101,6 +112,17 @@ void driver_bound_by_extender(struct driver_call *c, struct kvs_view failure);
 
 /* sched_again, or else sched_unbind; later, if an extender is being consulted. */
 void driver_tell(struct sched_driver *d, bool again, struct kvs_view pod, struct kvs_view uid);
+
+/* Durations for /metrics: timing.c. A decision has been made; an attempt has ended with `result`
+ * ("scheduled", "unschedulable", "error"); a pod has been bound. */
+void driver_time_decision(struct sched_driver *d, const struct sched_decision *decision);
+void driver_time_attempt(struct sched_driver *d,
+                         const struct sched_profile *profile,
+                         const char *result,
+                         uint64_t begun_ns);
+void driver_time_pod(struct sched_driver *d, const struct sched_history *history);
+void driver_timing_write(const struct driver_timing *t, struct buf *to);
+void driver_timing_fini(struct driver_timing *t);
 
 /* A call has ended. */
 void driver_call_ended(struct sched_driver *d);
