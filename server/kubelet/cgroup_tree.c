@@ -199,3 +199,35 @@ uint64_t cgroup_tree_working_bytes(const char *path)
 
     return used > cache ? used - cache : 0;
 }
+
+static void read_file(void *path, const char *controller, const char *name, struct buf *to)
+{
+    char file[FILE_PATH_BYTES];
+
+    locate(controller, path, name, file);
+    (void)folder_read(file, STAT_BYTES, to);
+}
+
+/* Each runtime names a container's cgroup in its own way, so the pod's is searched. */
+void cgroup_tree_measure(struct kubelet_pod_usage *pod)
+{
+    char folder[FILE_PATH_BYTES];
+    char path[PATH_BYTES];
+    const struct dirent *entry;
+    DIR *dir;
+
+    locate("memory", pod->cgroup_path, "", folder);
+    dir = opendir(folder);
+    if (dir == NULL) {
+        return;
+    }
+    while ((entry = readdir(dir)) != NULL) {
+        for (size_t i = 0; i < pod->n_containers; i++) {
+            if (kubelet_usage_is_cgroup_of(entry->d_name, pod->containers[i].id)) {
+                (void)snprintf(path, sizeof path, "%s/%s", pod->cgroup_path, entry->d_name);
+                kubelet_usage_cgroup(version(), read_file, path, &pod->containers[i].cgroup);
+            }
+        }
+    }
+    (void)closedir(dir);
+}

@@ -4,6 +4,7 @@
 #define KUBELET_CGROUP_TREE_H
 
 #include "kube/kubelet/resources.h"
+#include "kube/kubelet/usage.h"
 
 /* False: this process, and so the runtime beside it, may not make cgroups. */
 bool cgroup_tree_is_writable(void);
@@ -21,5 +22,7 @@ KVS_MUST_USE int cgroup_tree_remove(const char *path, bool systemd, struct kvs_e
 /* Its processes and threads; its memory less the inactive file cache. 0 if they cannot be read. */
 uint64_t cgroup_tree_processes(const char *path);
 uint64_t cgroup_tree_working_bytes(const char *path);
+/* Sets `cgroup` of those of the pod's containers that have one below its `cgroup_path`. */
+void cgroup_tree_measure(struct kubelet_pod_usage *pod);
 
 #endif

@@ -14,6 +14,7 @@
 
 #include "disks.h"
 #include "folder.h"
+#include "measures.h"
 
 enum { LOOK_EVERY_MS = 10 * 1000, GONE_MS = 1000, CALL_MS = 10 * 1000, AT_ONCE_S = 1 };
 
@@ -120,10 +121,12 @@ static struct kubelet_candidate *candidates_of(struct kubelet *k,
     return *ret_pods != NULL ? all : NULL;
 }
 
-static void evict(struct pod *p, struct buf *why, bool disrupted, int64_t grace_s)
+static void
+evict(struct pod *p, const char *signal, struct buf *why, bool disrupted, int64_t grace_s)
 {
     buf_append_u8(why, 0);
     if (!why->failed) {
+        measures_evicted(p->kubelet, signal);
         log_warn(p->kubelet->log, "a pod is evicted", LOG_STR("pod", p->worker->name),
                  LOG_STR("why", (const char *)why->data));
         pod_fail(p, &(struct kubelet_failure){.reason = "Evicted",
@@ -143,11 +146,13 @@ static bool evict_limited(struct kubelet *k,
     bool any = false;
 
     for (size_t i = 0; i < n; i++) {
+        const char *signal;
         struct buf why;
 
         buf_init(&why);
-        if (kubelet_exceeds_disk(&candidates[i], own_disk, &why)) {
-            evict(pods[candidates[i].at], &why, false, AT_ONCE_S);
+        signal = kubelet_exceeds_disk(&candidates[i], own_disk, &why);
+        if (signal != NULL) {
+            evict(pods[candidates[i].at], signal, &why, false, AT_ONCE_S);
             any = true;
         }
         buf_fini(&why);
@@ -174,7 +179,8 @@ static bool evict_first(struct kubelet *k,
     }
     buf_init(&why);
     kubelet_eviction_message(&candidates[0], t, k->eviction.observed, &why);
-    evict(pods[candidates[0].at], &why, true, t->soft ? k->settings.eviction_grace_s : AT_ONCE_S);
+    evict(pods[candidates[0].at], kubelet_signal_name(t->signal), &why, true,
+          t->soft ? k->settings.eviction_grace_s : AT_ONCE_S);
     buf_fini(&why);
     return true;
 }

@@ -6,13 +6,15 @@
 #include "base/alloc.h"
 #include "base/assert.h"
 #include "base/metrics.h"
+#include "cgroup_tree.h"
 #include "claims.h"
 #include "csi.h"
+#include "describe.h"
 #include "disks.h"
-#include "identity.h"
 #include "kube/kubelet/usage.h"
-#include "kube/schema/version.h"
+#include "measures.h"
 #include "own_volume.h"
+#include "probes.h"
 #include "serve.h"
 
 enum {
@@ -21,8 +23,6 @@ enum {
     TREE_KEPT_MS = 60 * 1000,
     PID_KEPT_MS = 3600 * 1000,
 };
-
-#define METRICS_TYPE "text/plain; version=0.0.4; charset=utf-8"
 
 typedef int figures_write_fn(struct buf *to, const struct kubelet_node_usage *node);
 
@@ -37,6 +37,7 @@ struct measuring {
     figures_write_fn *write;
     figures_done_fn *done; /* in place of a call */
     bool with_disks;
+    bool with_cgroups; /* only with disks */
     struct arena arena;
     struct kubelet_node_usage node;
     const char *image_path;
@@ -161,6 +162,9 @@ static bool gather_pod(struct measuring *m,
         gather_volumes(m, p, to);
         folder_path(p, hosts, "/etc-hosts");
         to->hosts_path = keep(m, hosts);
+    }
+    if (m->with_cgroups && describe_cgroup(p, &m->arena, &to->cgroup_path) != 0) {
+        to->cgroup_path = NULL;
     }
     return to->containers != NULL;
 }
@@ -302,6 +306,9 @@ static void read_disks(struct loop_work *work)
     }
     for (size_t i = 0; i < m->node.n_pods; i++) {
         disks_tree(m->node.pods[i].hosts_path, &m->node.pods[i].hosts);
+        if (m->node.pods[i].cgroup_path != NULL) {
+            cgroup_tree_measure(&m->node.pods[i]);
+        }
         if (m->pids[i] > 0) {
             disks_links(m->pids[i], &m->arena, &m->node.pods[i].links);
         }
@@ -448,8 +455,10 @@ static void measured(void *ctx, const struct cri_result *result)
     }
 }
 
+enum depth { CPU_AND_MEMORY, WITH_DISKS, WITH_CGROUPS };
+
 static void
-measure(const struct serve_request *r, const char *type, bool with_disks, figures_write_fn *write)
+measure(const struct serve_request *r, const char *type, enum depth depth, figures_write_fn *write)
 {
     struct measuring *m = kvs_calloc(1, sizeof *m);
 
@@ -460,7 +469,8 @@ measure(const struct serve_request *r, const char *type, bool with_disks, figure
     m->kubelet = r->kubelet;
     m->call = r->call;
     m->type = type;
-    m->with_disks = with_disks;
+    m->with_disks = depth >= WITH_DISKS;
+    m->with_cgroups = depth == WITH_CGROUPS;
     m->write = write;
     arena_init(&m->arena, 0);
     cri_call(r->kubelet->cri, CRI_LIST_STATS, NULL, CALL_MS, measured, m);
@@ -492,43 +502,30 @@ static int write_cadvisor(struct buf *to, const struct kubelet_node_usage *node)
     return 0;
 }
 
-/* The kubelet itself. */
-static void serve_own(const struct serve_request *r)
+static void serve_page(const struct serve_request *r,
+                       void (*write)(const struct kubelet *k, struct buf *to))
 {
-    uint64_t n_running = 0;
-    uint64_t n_exited = 0;
-    uint64_t n_pods = 0;
     struct buf body;
 
-    LIST_FOREACH(it, &r->kubelet->pods)
-    {
-        const struct kubelet_worker *w = list_entry(it, struct pod, node)->worker;
-
-        n_pods += w->sandbox == KUBELET_SANDBOX_READY;
-        for (size_t i = 0; i < w->n_containers; i++) {
-            n_running += w->containers[i].state == KUBELET_RUNNING;
-            n_exited += w->containers[i].state == KUBELET_EXITED;
-        }
-    }
     buf_init(&body);
-    metrics_gauge(&body, "kubelet_running_pods", "Number of pods that have a running pod sandbox",
-                  n_pods);
-    metrics_head(&body, "kubelet_running_containers", "gauge",
-                 "Number of containers currently running");
-    metrics_u64(&body, "kubelet_running_containers", "container_state=\"exited\"", n_exited);
-    metrics_u64(&body, "kubelet_running_containers", "container_state=\"running\"", n_running);
-    metrics_head(&body, "kubelet_node_name", "gauge", "The node's name. The count is always 1.");
-    buf_printf(&body, "kubelet_node_name{node=\"%s\"} 1\n", r->kubelet->options.hostname);
-    identity_metrics(r->kubelet, &body);
-    kube_version_metrics(&body);
-    metrics_process(&body);
+    write(r->kubelet, &body);
     serve_body(r->call, 200, METRICS_TYPE, &body);
+}
+
+/* The only check behind /healthz is that the kubelet answers. */
+static void write_health(const struct kubelet *k, struct buf *to)
+{
+    static const char name[] = "kubernetes_healthcheck";
+
+    (void)k;
+    metrics_head(to, name, "gauge", "1 if the health check passes, else 0.");
+    metrics_u64(to, name, "name=\"ping\",type=\"healthz\"", 1);
 }
 
 void serve_stats(const struct serve_request *r)
 {
     if (strcmp(r->parts[1], "summary") == 0) {
-        measure(r, "application/json", true, kubelet_usage_summary);
+        measure(r, "application/json", WITH_DISKS, kubelet_usage_summary);
     } else {
         serve_text(r->call, 404, "404 page not found\n");
     }
@@ -539,11 +536,15 @@ void serve_metrics(const struct serve_request *r)
     const char *which = r->n_parts > 1 ? r->parts[1] : "";
 
     if (which[0] == '\0') {
-        serve_own(r);
+        measures_serve(r);
     } else if (strcmp(which, "resource") == 0) {
-        measure(r, METRICS_TYPE, false, write_resource);
+        measure(r, METRICS_TYPE, CPU_AND_MEMORY, write_resource);
     } else if (strcmp(which, "cadvisor") == 0) {
-        measure(r, METRICS_TYPE, true, write_cadvisor);
+        measure(r, METRICS_TYPE, WITH_CGROUPS, write_cadvisor);
+    } else if (strcmp(which, "probes") == 0) {
+        serve_page(r, probes_metrics);
+    } else if (strcmp(which, "slis") == 0) {
+        serve_page(r, write_health);
     } else {
         serve_text(r->call, 404, "404 page not found\n");
     }

@@ -14,6 +14,7 @@
 #include "identity.h"
 #include "kube/client/client_https.h"
 #include "kube/schema/version.h"
+#include "measures.h"
 #include "shared/notify.h"
 
 enum { END_MAX_MS = 2000 };
@@ -194,6 +195,7 @@ static void kubelet_free(struct kubelet *k)
     kubelet_answers_fini(&k->measured);
     kubelet_images_fini(&k->images.known);
     cri_free(k->cri);
+    measures_close(k);
     log_free(k->log);
     loop_free(k->loop);
 }
@@ -252,6 +254,7 @@ int kubelet_run(const struct kubelet_options *options, struct kvs_error *error)
     kubelet_answers_init(&k.access.users);
     kubelet_answers_init(&k.access.rights);
     kubelet_answers_init(&k.measured);
+    measures_open(&k);
     err = folder_make_all(k.options.root_dir, error); /* its disk is the node's capacity */
     kubelet_name(&k);
     err = err == 0 ? kubelet_await_signals(&k) : err;

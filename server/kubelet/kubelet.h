@@ -11,6 +11,7 @@
 
 #include "base/list.h"
 #include "base/log.h"
+#include "base/metrics_family.h"
 #include "certificate.h"
 #include "kube/cache/keymap.h"
 #include "kube/client/client.h"
@@ -66,6 +67,14 @@ struct supplies_wait {
     void (*done)(struct supplies_wait *w);
 };
 
+/* measures.h */
+struct pod_timing {
+    const char *operation; /* what its worker is busy with; NULL: nothing */
+    uint64_t since_ns;     /* of that */
+    bool has_worked;
+    bool has_started; /* it has been seen in a phase after Pending */
+};
+
 struct pod {
     struct kubelet *kubelet;
     struct list node;    /* of kubelet->pods */
@@ -76,8 +85,9 @@ struct pod {
     unsigned under_way; /* calls that will answer to it */
     uint64_t acted_ms;  /* when the last of them did, on the loop's clock */
     uint64_t born_ms;   /* when it came, likewise */
-    bool listed;        /* seen in the list that is being read */
-    bool known;         /* the runtime has said what it has of it */
+    struct pod_timing timing;
+    bool listed; /* seen in the list that is being read */
+    bool known;  /* the runtime has said what it has of it */
     bool reporting;
     bool deleting_object;
     bool gone;               /* the API server has it no more */
@@ -494,6 +504,16 @@ struct shutdown_state {
     struct kubelet_shutdown now;
 };
 
+/* measures.h */
+struct measures_state {
+    struct metrics_family starts;
+    struct metrics_family work;
+    struct metrics_family relists;
+    struct metrics_family intervals;
+    struct metrics_family evictions;
+    uint64_t relist_ns; /* when the last one began; 0: none has */
+};
+
 struct kubelet {
     struct kubelet_options options;
     struct kubelet_settings settings;
@@ -520,6 +540,7 @@ struct kubelet {
     struct cgroups_state cgroups;
     struct shutdown_state shutdown;
     struct csi_state csi;
+    struct measures_state measures;
     struct kube_keymap by_key;
     struct list pods; /* all, also those that are leaving */
     struct kube_reflect *pod_watch;

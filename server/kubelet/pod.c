@@ -13,6 +13,7 @@
 #include "csi.h"
 #include "kube/json/edit.h"
 #include "kube/meta/object_meta.h"
+#include "measures.h"
 #include "probes.h"
 
 enum { ADOPT_MS = 1000 };
@@ -224,6 +225,7 @@ void pod_step(struct pod *p)
     kubelet_effects_clear(&k->effects);
     due_ms = kubelet_worker_step(p->worker, now_ms, &k->effects);
     pod_carry_out(p);
+    measures_follow(p);
     if (due_ms != KUBELET_NEVER) {
         loop_timer_start(&p->timer, due_ms > now_ms ? (uint64_t)(due_ms - now_ms) : 1);
     }

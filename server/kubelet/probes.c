@@ -2,12 +2,14 @@
  * handlers.c asks the container. */
 #include "probes.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "base/alloc.h"
 #include "base/assert.h"
 #include "base/attr.h"
+#include "base/metrics.h"
 #include "base/view.h"
 #include "handlers.h"
 
@@ -16,6 +18,7 @@ struct prober {
     int container;
     struct kubelet_probes probes;
     struct loop_timer timer;
+    uint64_t n_results[KUBELET_PROBE_COUNT][2]; /* successful, failed */
 };
 
 static bool has_probe(const struct kubelet_probes *p)
@@ -90,6 +93,9 @@ static void prober_answered(void *ctx, enum kubelet_probe_answer answer, const c
     kvs_free(ctx);
     if (probing.pod->kubelet->stopping) {
         return;
+    }
+    if (answer != KUBELET_PROBE_BROKEN) {
+        p->n_results[probing.tried.kind][answer == KUBELET_PROBE_FAILED]++;
     }
     result = kubelet_probes_answer(&p->probes, probing.tried, answer, now_ms);
     if (result.tell) {
@@ -192,6 +198,41 @@ void probes_follow(struct pod *pod)
             continue;
         }
         prober_schedule(p);
+    }
+}
+
+/* --- metrics ---------------------------------------------------------------------------------- */
+
+static void prober_metrics(const struct prober *p, struct buf *to)
+{
+    static const char *const types[KUBELET_PROBE_COUNT] = {
+        [KUBELET_STARTUP] = "Startup",
+        [KUBELET_READINESS] = "Readiness",
+        [KUBELET_LIVENESS] = "Liveness",
+    };
+    static const char *const results[] = {"successful", "failed"};
+    const struct kubelet_worker *w = p->pod->worker;
+
+    for (size_t kind = 0; kind < KUBELET_PROBE_COUNT; kind++) {
+        for (size_t i = 0; i < ARRAY_LEN(results) && p->probes.each[kind].period_ms != 0; i++) {
+            buf_printf(to,
+                       "prober_probe_total{container=\"%s\",namespace=\"%s\",pod=\"%s\","
+                       "pod_uid=\"%s\",probe_type=\"%s\",result=\"%s\"} %" PRIu64 "\n",
+                       container_of_prober(p)->name, w->namespace, w->name, w->uid, types[kind],
+                       results[i], p->n_results[kind][i]);
+        }
+    }
+}
+
+void probes_metrics(const struct kubelet *k, struct buf *to)
+{
+    metrics_head(to, "prober_probe_total", "counter", "Probes of containers, by their result.");
+    for (const struct list *at = k->pods.next; at != &k->pods; at = at->next) {
+        const struct pod *pod = list_entry(at, struct pod, node);
+
+        for (size_t i = 0; i < pod->n_probers; i++) {
+            prober_metrics(&pod->probers[i], to);
+        }
     }
 }
 

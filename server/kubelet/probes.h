@@ -9,5 +9,7 @@ void probes_init(struct pod *p);
 void probes_fini(struct pod *p);
 /* Containers may have begun or ended: probes do, too. */
 void probes_follow(struct pod *p);
+/* Appends /metrics/probes. */
+void probes_metrics(const struct kubelet *k, struct buf *to);
 
 #endif

@@ -5,6 +5,7 @@
 
 #include "base/attr.h"
 #include "log_files.h"
+#include "measures.h"
 
 enum { LOOK_EVERY_MS = 1000, CALL_MS = 10 * 1000, REMOVE_MS = 120 * 1000, SWEEP_MS = 60 * 1000 };
 
@@ -13,6 +14,7 @@ static void look_end(struct kubelet *k, bool ok)
     struct runtime_state *r = &k->runtime;
     bool again = r->again;
 
+    measures_relist_end(k);
     r->looking = false;
     r->again = false;
     if (ok == r->failing) {
@@ -384,6 +386,7 @@ static void look(struct loop_timer *t)
 {
     struct kubelet *k = container_of(t, struct kubelet, runtime.timer);
 
+    measures_relist_begin(k);
     k->runtime.looking = true;
     k->runtime.began_ms = loop_now_ms(k->loop);
     /* No pod starts before a look has ended, so none starts before it is known what is supported.

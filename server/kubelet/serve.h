@@ -17,6 +17,8 @@ struct serve_request {
 /* The first value of a query's option, decoded into the call's arena; NULL if there is none. */
 const char *serve_option(const struct serve_request *r, const char *name);
 
+#define METRICS_TYPE "text/plain; version=0.0.4; charset=utf-8"
+
 /* Moves `body`. */
 void serve_body(struct rpc_call *call, unsigned code, const char *type, struct buf *body);
 
@@ -32,10 +34,15 @@ void serve_logs(const struct serve_request *r);
 /* /logs/PATH, of any depth: `parts` is not used. */
 void serve_node_logs(const struct serve_request *r);
 
-/* --- figures.c: /stats/summary, /metrics, /metrics/resource, /metrics/cadvisor ---------------- */
+/* --- figures.c: /stats/summary, /metrics and the pages below it ------------------------------- */
 
 void serve_stats(const struct serve_request *r);
 void serve_metrics(const struct serve_request *r);
+
+/* --- volume_metrics.c ------------------------------------------------------------------------- */
+
+/* Answers with `page`, which it moves, and kubelet_volume_stats_* behind it. */
+void serve_with_volume_metrics(const struct serve_request *r, struct buf *page);
 
 /* --- streams.c: /exec and /attach/NAMESPACE/POD[/UID]/CONTAINER, /portForward/NAMESPACE/POD[/UID]
  */

@@ -390,7 +390,7 @@ static void limits(void **state)
         print_message("%s\n", cases[i].pod.pod);
         buf_init(&text);
         assert_int_equal(kubelet_limits_disk(candidate.pod), cases[i].has);
-        assert_int_equal(kubelet_exceeds_disk(&candidate, cases[i].own_disk, &text),
+        assert_int_equal(kubelet_exceeds_disk(&candidate, cases[i].own_disk, &text) != NULL,
                          cases[i].message[0] != '\0');
         assert_text(&text, cases[i].message);
         buf_fini(&text);

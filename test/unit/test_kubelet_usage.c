@@ -269,11 +269,75 @@ static void cadvisor(void **state)
     buf_fini(&got);
 }
 
+/* `ctx`: names and contents of files, ended by NULL. */
+static void read_file(void *ctx, const char *controller, const char *name, struct buf *to)
+{
+    assert_int_equal(strncmp(name, controller, strlen(controller)), 0);
+    for (const char **at = ctx; *at != NULL; at += 2) {
+        buf_append_str(to, strcmp(at[0], name) == 0 ? at[1] : "");
+    }
+}
+
+static void cgroup_files(void **state)
+{
+    static const char cpu1[] = "nr_periods 50\nnr_throttled 7\nthrottled_time 1500000000\n";
+    static const char cpu2[] =
+        "usage_usec 9\nnr_periods 50\nnr_throttled 7\nthrottled_usec 1500000\n";
+    struct {
+        int version;
+        const char *files[11];
+        int64_t expected[KUBELET_CGROUP_VALUES]; /* -1: not known */
+    } cases[] = {
+        {1,
+         {"cpu.cfs_quota_us", "10000\n", "cpu.stat", cpu1, "memory.stat",
+          "cache 1\nswap 2\ntotal_cache 4096\ntotal_swapcached 3\ntotal_swap 8192\n",
+          "memory.oom_control", "oom_kill_disable 0\nunder_oom 0\noom_kill 2\n"},
+         {50, 7, 1500000000, 4096, 8192, 2}},
+        {1,
+         {"cpu.cfs_quota_us", "-1\n", "cpu.stat", cpu1, "memory.stat", "total_cache 0\n"},
+         {-1, -1, -1, 0, -1, -1}},
+        {2,
+         {"cpu.max", "10000 100000\n", "cpu.stat", cpu2, "memory.stat",
+          "anon 1\ninactive_file 2\nfile_mapped 3\nfile 4096\n", "memory.swap.current", "8192\n",
+          "memory.events", "oom 5\noom_kill 2\noom_group_kill 1\n"},
+         {50, 7, 1500000000, 4096, 8192, 2}},
+        {2,
+         {"cpu.max", "max 100000\n", "cpu.stat", cpu2, "memory.stat", "file "},
+         {-1, -1, -1, -1, -1, -1}},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        struct kubelet_cgroup_usage got;
+
+        kubelet_usage_cgroup(cases[i].version, read_file, cases[i].files, &got);
+        for (size_t v = 0; v < KUBELET_CGROUP_VALUES; v++) {
+            assert_int_equal(got.is_known[v] ? (int64_t)got.values[v] : -1, cases[i].expected[v]);
+        }
+    }
+}
+
+static void cgroup_names(void **state)
+{
+    static const char *const its[] = {"1f", "crio-1f", "cri-containerd-1f.scope",
+                                      "docker-1f.scope"};
+    static const char *const others[] = {"crio-conmon-1f.scope", "1f0", "01f", "2f", ".."};
+
+    (void)state;
+    for (size_t i = 0; i < ARRAY_LEN(its); i++) {
+        assert_true(kubelet_usage_is_cgroup_of(its[i], "1f"));
+    }
+    for (size_t i = 0; i < ARRAY_LEN(others); i++) {
+        assert_false(kubelet_usage_is_cgroup_of(others[i], "1f"));
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(summary), cmocka_unit_test(disks),    cmocka_unit_test(links),
-        cmocka_unit_test(rates),   cmocka_unit_test(resource), cmocka_unit_test(cadvisor),
+        cmocka_unit_test(summary),      cmocka_unit_test(disks),        cmocka_unit_test(links),
+        cmocka_unit_test(rates),        cmocka_unit_test(resource),     cmocka_unit_test(cadvisor),
+        cmocka_unit_test(cgroup_files), cmocka_unit_test(cgroup_names),
     };
 
     return cmocka_run_group_tests(tests, add_up, NULL);

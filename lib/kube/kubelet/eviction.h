@@ -70,9 +70,15 @@ void kubelet_eviction_message(const struct kubelet_candidate *candidate,
 /* Has it limits for what it keeps on the node's disk? */
 bool kubelet_limits_disk(yyjson_mut_val *pod);
 
-/* True if it is over one of them; appends which one. Only bytes on disk count. */
-bool kubelet_exceeds_disk(const struct kubelet_candidate *candidate,
-                          bool own_image_disk,
-                          struct buf *to);
+/* The eviction signals for them, as kubelet_evictions has them. */
+#define KUBELET_EMPTYDIR_LIMIT  "emptydirfs.limit"
+#define KUBELET_POD_LIMIT       "ephemeralpodfs.limit"
+#define KUBELET_CONTAINER_LIMIT "ephemeralcontainerfs.limit"
+
+/* If it is over one of them, returns the signal and appends a message; else NULL. Only bytes on
+ * disk count. */
+const char *kubelet_exceeds_disk(const struct kubelet_candidate *candidate,
+                                 bool own_image_disk,
+                                 struct buf *to);
 
 #endif

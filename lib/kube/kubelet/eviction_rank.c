@@ -313,13 +313,19 @@ static bool exceeds_container(const struct kubelet_candidate *c, bool own_disk, 
     return false;
 }
 
-bool kubelet_exceeds_disk(const struct kubelet_candidate *candidate,
-                          bool own_image_disk,
-                          struct buf *to)
+const char *
+kubelet_exceeds_disk(const struct kubelet_candidate *candidate, bool own_image_disk, struct buf *to)
 {
-    return candidate->usage != NULL &&
-           (exceeds_volume(candidate, to) || exceeds_total(candidate, to) ||
-            exceeds_container(candidate, own_image_disk, to));
+    if (candidate->usage == NULL) {
+        return NULL;
+    }
+    if (exceeds_volume(candidate, to)) {
+        return KUBELET_EMPTYDIR_LIMIT;
+    }
+    if (exceeds_total(candidate, to)) {
+        return KUBELET_POD_LIMIT;
+    }
+    return exceeds_container(candidate, own_image_disk, to) ? KUBELET_CONTAINER_LIMIT : NULL;
 }
 
 bool kubelet_limits_disk(yyjson_mut_val *pod)

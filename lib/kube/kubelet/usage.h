@@ -58,6 +58,22 @@ struct kubelet_volume_usage {
     struct kubelet_disk disk;
 };
 
+/* What only a container's cgroup tells, not the runtime. */
+enum kubelet_cgroup_value {
+    KUBELET_CFS_PERIODS, /* these three only with a CPU limit */
+    KUBELET_CFS_THROTTLED,
+    KUBELET_CFS_THROTTLED_NS,
+    KUBELET_CACHE_BYTES,
+    KUBELET_SWAP_BYTES,
+    KUBELET_OOM_KILLS,
+    KUBELET_CGROUP_VALUES,
+};
+
+struct kubelet_cgroup_usage {
+    uint64_t values[KUBELET_CGROUP_VALUES];
+    bool is_known[KUBELET_CGROUP_VALUES];
+};
+
 struct kubelet_container_usage {
     const char *name;
     const char *id;
@@ -67,6 +83,7 @@ struct kubelet_container_usage {
     struct kubelet_disk written; /* over its image */
     const char *log_path;        /* the folder; NULL: disks are not asked for */
     struct kubelet_disk logs;
+    struct kubelet_cgroup_usage cgroup;
 };
 
 struct kubelet_pod_usage {
@@ -83,6 +100,7 @@ struct kubelet_pod_usage {
     size_t n_volumes;
     const char *hosts_path; /* its /etc/hosts, which containers can write; NULL like log_path */
     struct kubelet_disk hosts;
+    const char *cgroup_path; /* NULL: cgroups are not asked for */
 };
 
 struct kubelet_node_usage {
@@ -111,6 +129,19 @@ void kubelet_usage_rate(struct kubelet_answers *before,
  * items are `arena`'s. KVS_E_NOMEM. */
 KVS_MUST_USE int
 kubelet_usage_links(const char *text, struct arena *arena, struct kubelet_links *ret_links);
+
+/* Appends the content of a cgroup's file; nothing if it cannot be read. */
+typedef void
+kubelet_cgroup_read_fn(void *ctx, const char *controller, const char *name, struct buf *to);
+
+/* Reads a cgroup of `version` 1 or 2. What its files do not have is not known. */
+void kubelet_usage_cgroup(int version,
+                          kubelet_cgroup_read_fn *read_file,
+                          void *ctx,
+                          struct kubelet_cgroup_usage *ret_usage);
+
+/* True if `name`, a directory in a pod's cgroup, is the cgroup of the container `id`. */
+bool kubelet_usage_is_cgroup_of(const char *name, const char *id);
 
 /* Each appends a whole answer: /stats/summary (KVS_E_NOMEM), /metrics/resource, /metrics/cadvisor.
  */

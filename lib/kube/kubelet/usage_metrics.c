@@ -65,6 +65,22 @@ static void write_value(struct buf *to,
 
 enum { LABELS_MAX = 2048 };
 
+/* Returns their length. */
+static size_t container_labels(const struct kubelet_pod_usage *pod,
+                               const struct kubelet_container_usage *c,
+                               bool is_cadvisor,
+                               char to[LABELS_MAX])
+{
+    int n = snprintf(to, LABELS_MAX, "container=\"%s\",namespace=\"%s\",pod=\"%s\"", c->name,
+                     pod->namespace, pod->name);
+
+    if (is_cadvisor) {
+        n += snprintf(to + n, LABELS_MAX - (size_t)n, ",image=\"%.1000s\",name=\"%.100s\"",
+                      c->image, c->id);
+    }
+    return (size_t)n;
+}
+
 static void write_containers(struct buf *to,
                              const struct series *s,
                              const struct kubelet_node_usage *node,
@@ -77,13 +93,10 @@ static void write_containers(struct buf *to,
 
         for (size_t j = 0; j < pod->n_containers; j++) {
             const struct kubelet_container_usage *c = &pod->containers[j];
-            int n = snprintf(labels, sizeof labels, "container=\"%s\",namespace=\"%s\",pod=\"%s\"",
-                             c->name, pod->namespace, pod->name);
+            size_t n = container_labels(pod, c, is_cadvisor, labels);
 
-            if (is_cadvisor) {
-                (void)snprintf(labels + n, sizeof labels - (size_t)n,
-                               ",image=\"%.1000s\",name=\"%.100s\"%s", c->image, c->id,
-                               s->value == CPU ? ",cpu=\"total\"" : "");
+            if (is_cadvisor && s->value == CPU) {
+                (void)snprintf(labels + n, sizeof labels - n, ",cpu=\"total\"");
             }
             write_value(to, s, labels, &c->usage, &c->written, c->began_ms);
         }
@@ -190,6 +203,62 @@ static void write_network(struct buf *to, const struct kubelet_node_usage *node)
     }
 }
 
+/* --- cgroups ---------------------------------------------------------------------------------- */
+
+static void write_cgroup_value(struct buf *to,
+                               const char *name,
+                               const struct kubelet_pod_usage *pod,
+                               const struct kubelet_container_usage *c,
+                               enum kubelet_cgroup_value which)
+{
+    const uint64_t second_ns = 1000000000;
+    uint64_t value = c->cgroup.values[which];
+    char labels[LABELS_MAX];
+
+    (void)container_labels(pod, c, true, labels);
+    buf_printf(to, "%s{%s} ", name, labels);
+    if (which == KUBELET_CFS_THROTTLED_NS) {
+        buf_printf(to, "%" PRIu64 ".%09" PRIu64, value / second_ns, value % second_ns);
+    } else {
+        buf_printf(to, "%" PRIu64, value);
+    }
+    buf_printf(to, " %" PRId64 "\n", c->usage.at_ms);
+}
+
+static void write_cgroups(struct buf *to, const struct kubelet_node_usage *node)
+{
+    static const struct {
+        const char *name;
+        const char *type;
+        const char *help;
+    } series[KUBELET_CGROUP_VALUES] = {
+        [KUBELET_CFS_PERIODS] = {"container_cpu_cfs_periods_total", "counter",
+                                 "Periods of the CPU limit in which the container has run."},
+        [KUBELET_CFS_THROTTLED] = {"container_cpu_cfs_throttled_periods_total", "counter",
+                                   "Periods in which it has reached its CPU limit."},
+        [KUBELET_CFS_THROTTLED_NS] = {"container_cpu_cfs_throttled_seconds_total", "counter",
+                                      "Seconds that it has waited because of its CPU limit."},
+        [KUBELET_CACHE_BYTES] = {"container_memory_cache", "gauge", "Bytes in the page cache."},
+        [KUBELET_SWAP_BYTES] = {"container_memory_swap", "gauge", "Bytes that are swapped out."},
+        [KUBELET_OOM_KILLS] = {"container_oom_events_total", "counter",
+                               "Processes of the container that were killed for lack of memory."},
+    };
+
+    for (int v = 0; v < KUBELET_CGROUP_VALUES; v++) {
+        metrics_head(to, series[v].name, series[v].type, series[v].help);
+        for (size_t i = 0; i < node->n_pods; i++) {
+            const struct kubelet_pod_usage *pod = &node->pods[i];
+
+            for (size_t j = 0; j < pod->n_containers; j++) {
+                if (pod->containers[j].cgroup.is_known[v]) {
+                    write_cgroup_value(to, series[v].name, pod, &pod->containers[j],
+                                       (enum kubelet_cgroup_value)v);
+                }
+            }
+        }
+    }
+}
+
 /* --- all of it -------------------------------------------------------------------------------- */
 
 void kubelet_usage_cadvisor(struct buf *to, const struct kubelet_node_usage *node)
@@ -214,6 +283,7 @@ void kubelet_usage_cadvisor(struct buf *to, const struct kubelet_node_usage *nod
                     &node->usage, &node->disk, node->began_ms);
         write_containers(to, &series[i], node, true);
     }
+    write_cgroups(to, node);
     write_network(to, node);
     metrics_head(to, "container_fs_limit_bytes", "gauge",
                  "Number of bytes that can be consumed by the container on this filesystem.");

@@ -8,6 +8,7 @@
 #include "base/assert.h"
 #include "base/attr.h"
 #include "base/buf.h"
+#include "base/metrics_family.h"
 #include "base/view.h"
 #include "rpc/rpc_client.h"
 
@@ -19,6 +20,9 @@ struct cri {
     struct loop *loop;
     struct rpc_client *client; /* NULL: closed */
     unsigned version;          /* index into versions: the one that was understood last */
+    struct metrics_family calls;
+    struct metrics_family errors;
+    struct metrics_family durations;
 };
 
 struct cri_call {
@@ -28,14 +32,90 @@ struct cri_call {
     unsigned version;
     bool tried_both;
     unsigned timeout_ms;
+    uint64_t begun_ns;
     struct buf request;
     cri_done_fn *done;
     void *ctx;
     struct loop_task failed; /* it could not even be sent */
 };
 
+/* --- metrics ---------------------------------------------------------------------------------- */
+
+static const char *const operations[CRI_METHOD_COUNT] = {
+    [CRI_VERSION] = "version",
+    [CRI_STATUS] = "status",
+    [CRI_RUN_SANDBOX] = "run_podsandbox",
+    [CRI_STOP_SANDBOX] = "stop_podsandbox",
+    [CRI_REMOVE_SANDBOX] = "remove_podsandbox",
+    [CRI_SANDBOX_STATUS] = "podsandbox_status",
+    [CRI_LIST_SANDBOXES] = "list_podsandbox",
+    [CRI_CREATE] = "create_container",
+    [CRI_START] = "start_container",
+    [CRI_STOP] = "stop_container",
+    [CRI_REMOVE] = "remove_container",
+    [CRI_CONTAINER_STATUS] = "container_status",
+    [CRI_LIST_CONTAINERS] = "list_containers",
+    [CRI_LIST_STATS] = "list_container_stats",
+    [CRI_REOPEN_LOG] = "reopen_container_log",
+    [CRI_EXEC_SYNC] = "exec_sync",
+    [CRI_EXEC] = "exec",
+    [CRI_ATTACH] = "attach",
+    [CRI_PORT_FORWARD] = "port_forward",
+    [CRI_IMAGE_STATUS] = "image_status",
+    [CRI_LIST_IMAGES] = "list_images",
+    [CRI_PULL] = "pull_image",
+    [CRI_REMOVE_IMAGE] = "remove_image",
+    [CRI_IMAGE_FS] = "image_fs_info",
+};
+
+/* 0.005 * 2.5^n, with the rounding that Kubernetes' labels have. */
+static const double seconds[] = {0.005,
+                                 0.0125,
+                                 0.03125,
+                                 0.078125,
+                                 0.1953125,
+                                 0.48828125,
+                                 1.220703125,
+                                 3.0517578125,
+                                 7.62939453125,
+                                 19.073486328125,
+                                 47.6837158203125,
+                                 119.20928955078125,
+                                 298.0232238769531,
+                                 745.0580596923828};
+
+static const struct metrics_spec calls = {.name = "kubelet_runtime_operations_total",
+                                          .help = "Calls to the container runtime."};
+static const struct metrics_spec errors = {.name = "kubelet_runtime_operations_errors_total",
+                                           .help = "Calls to the container runtime that failed."};
+static const struct metrics_spec durations = {"kubelet_runtime_operations_duration_seconds",
+                                              "Seconds that calls to the container runtime take.",
+                                              seconds, ARRAY_LEN(seconds)};
+
+static void call_count(const struct cri_call *c, bool failed)
+{
+    struct cri *cri = c->cri;
+    char labels[64];
+
+    (void)snprintf(labels, sizeof labels, "operation_type=\"%s\"", operations[c->method]);
+    metrics_family_add(&cri->calls, &calls, labels, 1);
+    metrics_family_add(&cri->errors, &errors, labels, failed ? 1 : 0);
+    metrics_family_add(&cri->durations, &durations, labels,
+                       (double)(clock_ns(loop_clock(cri->loop)) - c->begun_ns) / 1e9);
+}
+
+void cri_metrics(const struct cri *c, struct buf *to)
+{
+    metrics_family_write(&c->calls, &calls, to);
+    metrics_family_write(&c->errors, &errors, to);
+    metrics_family_write(&c->durations, &durations, to);
+}
+
+/* --- calls ------------------------------------------------------------------------------------ */
+
 static void call_end(struct cri_call *c, const struct cri_result *result)
 {
+    call_count(c, result->status != RPC_OK);
     c->done(c->ctx, result);
     buf_fini(&c->request);
     kvs_free(c);
@@ -117,6 +197,7 @@ void cri_call(struct cri *cri,
     c->method = method;
     c->version = cri->version;
     c->timeout_ms = timeout_ms;
+    c->begun_ns = clock_ns(loop_clock(cri->loop));
     c->done = done;
     c->ctx = ctx;
     buf_init(&c->request);
@@ -160,7 +241,13 @@ void cri_close(struct cri *c)
 
 void cri_free(struct cri *c)
 {
+    if (c == NULL) {
+        return;
+    }
     cri_close(c);
+    metrics_family_fini(&c->calls);
+    metrics_family_fini(&c->errors);
+    metrics_family_fini(&c->durations);
     kvs_free(c);
 }
 

@@ -5,6 +5,7 @@
 #ifndef KUBE_CRI_H
 #define KUBE_CRI_H
 
+#include "base/buf.h"
 #include "kube/kubelet/cri/message.h"
 #include "kube/kubelet/cri/method.h"
 #include "loop/loop.h"
@@ -42,5 +43,8 @@ void cri_call(struct cri *c,
 
 /* "unix:///run/containerd/containerd.sock" is not there: the text of the last failure; "". */
 const char *cri_last_error(const struct cri *c);
+
+/* Appends kubelet_runtime_operations_*: the calls that have ended. */
+void cri_metrics(const struct cri *c, struct buf *to);
 
 #endif

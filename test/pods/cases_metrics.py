@@ -1,0 +1,76 @@
+"""The kubelet's metrics: what alerts and recording rules read is there, and follows what pods do."""
+from cases_volumes import EMPTY, SLEEP, at, claim
+from harness import cgroups
+from harness.metrics import Page
+from space import container, equal
+
+
+def scrape(s, page=""):
+    return Page(s.api.must("GET", f"/api/v1/nodes/{s.cluster.nodes[0]}/proxy/metrics{page}"))
+
+
+def case_containers(s):
+    busy = container(f"head -c 2000000 /dev/zero >/tmp/f; timeout 3 sh -c 'while :; do :; done'; {SLEEP}", "busy",
+                     resources={"limits": {"cpu": "50m"}})
+    probe = {"exec": {"command": ["test", "-e", "/tmp/ready"]}, "periodSeconds": 1, "timeoutSeconds": 20}
+    s.pod("p", busy, container(SLEEP, readinessProbe=probe, resources={"limits": {"memory": "32Mi"}}),
+          nodeName=s.cluster.nodes[0])
+    pod = {"namespace": s.name, "pod": "p"}
+
+    def probes(result):
+        return scrape(s, "/probes").sum("prober_probe_total", probe_type="Readiness", result=result, container="c", **pod)
+
+    def of_busy(name):
+        return scrape(s, "/cadvisor").sum(f"container_{name}", container="busy", **pod) or 0
+
+    s.wait(lambda: probes("failed"), "a failed probe")
+    assert not probes("successful")
+    s.exec("p", "touch /tmp/ready")
+    s.wait(lambda: probes("successful"), "a successful probe")
+    s.wait(lambda: of_busy("cpu_cfs_throttled_periods_total"), "throttling")
+    s.wait(lambda: of_busy("memory_cache") >= 1000000, "the written file in the cache")
+    page = scrape(s, "/cadvisor")
+    page.check("cadvisor", without=("container_memory_swap",))  # not every kernel accounts it
+    periods, throttled, seconds = (page.sum(f"container_cpu_cfs_{name}_total", **pod)
+                                   for name in ("periods", "throttled_periods", "throttled_seconds"))
+    assert periods >= throttled and seconds > 0, (periods, throttled, seconds)
+    equal(page.sum("container_cpu_cfs_periods_total", container="c", **pod), None)
+    equal(page.sum("container_oom_events_total", **pod), 0)
+    # With version 2 the whole container is killed. Kubernetes' kubelet does not show the kill at once.
+    if not cgroups.UNIFIED and not s.is_upstream:
+        s.exec("p", "exec dd if=/dev/zero of=/dev/null bs=200M count=1", check=False)
+        assert scrape(s, "/cadvisor").sum("container_oom_events_total", container="c", **pod) >= 1
+    s.delete("pods/p")
+    s.wait(lambda: probes("failed") is None, "the end of the pod's series")
+
+
+def case_node(s):
+    folder = f"/var/lib/{s.name}"
+    s.cluster.on_node(f"mkdir {folder}; mount -t tmpfs -o size=4m,nr_inodes=100 none {folder}")
+    try:
+        data = claim(s, "data", local={"path": folder})
+        before = scrape(s)
+        for name in "one", "two":
+            s.pod(name, container(f"head -c 1048576 /dev/zero >/data/{name}; {SLEEP}", volumeMounts=[at("data")]), volumes=[data])
+        s.pod("full", container(f"head -c 3000000 /dev/zero >/e/f; {SLEEP}", volumeMounts=[at("e")]),
+              volumes=[{**EMPTY, "emptyDir": {"sizeLimit": "1Mi"}}], nodeName=s.cluster.nodes[0])
+
+        def stats():
+            page = scrape(s)
+            return [page.sum(f"kubelet_volume_stats_{name}", namespace=s.name, persistentvolumeclaim="data")
+                    for name in ("capacity_bytes", "used_bytes", "available_bytes", "inodes", "inodes_used", "inodes_free")]
+
+        s.wait(lambda: stats() == [4 << 20, 2 << 20, 2 << 20, 100, 3, 97], "the half full volume")
+        equal(s.wait_phase("full", "Failed")["reason"], "Evicted")
+        page = scrape(s)
+        page.check("kubelet")
+        for name, labels, least in (("kubelet_evictions", {"eviction_signal": "emptydirfs.limit"}, 1),
+                                    ("kubelet_pod_start_duration_seconds_count", {}, 3),
+                                    ("kubelet_pod_worker_duration_seconds_count", {"operation_type": "create"}, 3),
+                                    ("kubelet_pleg_relist_duration_seconds_count", {}, 1),
+                                    ("kubelet_runtime_operations_total", {"operation_type": "run_podsandbox"}, 3)):
+            assert page.sum(name, **labels) - (before.sum(name, **labels) or 0) >= least, name
+        s.api.must("GET", f"/api/v1/nodes/{s.cluster.nodes[0]}/proxy/healthz")  # Kubernetes' kubelet shows the last result
+        equal(scrape(s, "/slis").sum("kubernetes_healthcheck", name="ping", type="healthz"), 1)
+    finally:
+        s.cluster.on_node(f"umount -l {folder}")
