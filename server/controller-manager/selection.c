@@ -7,6 +7,7 @@
 #include "base/attr.h"
 #include "base/view.h"
 #include "kube/controllers/controllers.h"
+#include "kube/controllers/policy_status.h"
 
 /* By the names that --controllers of Kubernetes 1.32 knows, without "-controller", and those of
  * earlier versions where they differ. */
@@ -67,6 +68,8 @@ static const struct {
      "certificate-controller", false},
     {"certificatesigningrequest-cleaner", "csrcleaner", &controller_certificate_cleaner,
      "certificate-controller", false},
+    {"validatingadmissionpolicy-status", NULL, &controller_policy_status,
+     "validatingadmissionpolicy-status-controller", false},
     {"bootstrap-signer", "bootstrapsigner", &controller_bootstrap_signer, "bootstrap-signer", true},
     {"token-cleaner", "tokencleaner", &controller_bootstrap_cleaner, "token-cleaner", true},
 };
@@ -91,7 +94,6 @@ static const struct {
     {"storage-version-gc", GATED_OFF},
     {"storage-version-migrator", GATED_OFF},
     {"storageversion-garbage-collector", GATED_OFF},
-    {"validatingadmissionpolicy-status", "the API server writes that status"},
     {"volumeattributesclass-protection", GATED_OFF},
 };
 

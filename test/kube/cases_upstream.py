@@ -291,8 +291,17 @@ def case_upstream_policies_are_type_checked(server):
                          {"apiVersion": "example.com/v1", "kind": "Widget", "metadata": {"name": "a"}, "spec": {"namespace": "n"}})
     expect(answer[0] == 201, answer)
     wait_until(lambda: b"apis/example.com/v1" in raw(server, "/openapi/v3")[1], STEP_S, "the published schema")
+    controller = "validatingadmissionpolicy-status-controller"
     if isinstance(server, UpstreamApiServer):
-        server.run_controller("validatingadmissionpolicy-status-controller")
+        server.run_controller(controller)
+        expect_type_checks(server)
+    else:
+        with manager(server, os.path.dirname(server.binary), "--leader-elect=false", f"--controllers={controller}",
+                     "--use-service-account-credentials"):
+            expect_type_checks(server)
+
+
+def expect_type_checks(server):
     variables = [{"name": "names", "expression": "object.spec.template.spec.containers.map(c, c.name)"},
                  {"name": "wrong", "expression": "object.nothing"}]
     for (group, resource), cases in CHECKED.items():

@@ -24,7 +24,6 @@
 #include "kube/api/flow_keeper.h"
 #include "kube/api/manifests.h"
 #include "kube/pki/identity.h"
-#include "kube/api/policy_status.h"
 #include "kube/api/presence.h"
 #include "kube/api/definer.h"
 #include "kube/api/registrar.h"
@@ -59,7 +58,6 @@ struct apiserver {
     struct kube_definer *definer;         /* likewise */
     struct kube_registrar *registrar;     /* likewise */
     struct kube_flow_keeper *flow_keeper; /* likewise */
-    struct kube_policy_status *policies;  /* likewise */
     char address[PRESENCE_ADDRESS_MAX];
     struct paths paths;
     struct kube_front_proxy proxies; /* settled */
@@ -247,7 +245,6 @@ static void apiserver_close_next(void *ctx)
     struct kube_definer *definer = s->definer;
     struct kube_registrar *registrar = s->registrar;
     struct kube_flow_keeper *flow_keeper = s->flow_keeper;
-    struct kube_policy_status *policies = s->policies;
     struct kube_repair *repair = s->repair;
     struct kube_registry *registry = s->registry;
 
@@ -272,9 +269,6 @@ static void apiserver_close_next(void *ctx)
     } else if (definer != NULL) {
         s->definer = NULL;
         kube_definer_close(definer, apiserver_close_next, s);
-    } else if (policies != NULL) {
-        s->policies = NULL;
-        kube_policy_status_close(policies, apiserver_close_next, s);
     } else if (flow_keeper != NULL) {
         s->flow_keeper = NULL;
         kube_flow_keeper_close(flow_keeper, apiserver_close_next, s);
@@ -533,9 +527,6 @@ static void apiserver_created(void *ctx, int status)
     }
     if (status == 0) {
         status = kube_definer_open(s->registry, s->log, &s->definer);
-    }
-    if (status == 0) {
-        status = kube_policy_status_open(s->registry, s->log, &s->policies);
     }
     if (status == 0) {
         status =

@@ -4,6 +4,7 @@
 
 #include "base/assert.h"
 #include "base/view.h"
+#include "kube/control/catalog.h"
 #include "kube/control/control_int.h"
 
 const struct kube_resource *control_resource(const char *plural)
@@ -33,9 +34,14 @@ const struct kube_resource *control_find_resource(struct control *c, struct kvs_
     return NULL;
 }
 
+const struct kube_catalog *control_catalog(struct control *c)
+{
+    return kube_client_catalog(c->options.client);
+}
+
 const struct kube_resource *control_next_resource(struct control *c, size_t *at)
 {
-    const struct kube_catalog *catalog = kube_client_catalog(c->options.client);
+    const struct kube_catalog *catalog = control_catalog(c);
 
     while (*at < kube_catalog_count(catalog)) {
         const struct kube_resource *r = kube_catalog_at(catalog, (*at)++);
