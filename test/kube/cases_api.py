@@ -299,7 +299,7 @@ def case_watch_begins_with_what_is_there(server):
                          "&resourceVersionMatch=NotOlderThan")
     events = [watch.next() for _ in range(4)]
     expect([e["type"] for e in events] == ["ADDED", "ADDED", "ADDED", "BOOKMARK"], events)
-    expect(events[3]["object"]["metadata"]["annotations"] == {"k8s.io/initial-events-end": "true"}, events[3])
+    expect(events[3]["object"]["metadata"]["annotations"]["k8s.io/initial-events-end"] == "true", events[3])
     watch.close()
 
 

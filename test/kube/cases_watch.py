@@ -48,7 +48,7 @@ def case_a_bookmark_comes_after_its_events(server):
     later = fill(server, 100, 50)  # while the client is still reading
     expect([e["object"]["metadata"]["name"] for e in events] == everything, "all, and no bookmark between them")
     end = watch.next()
-    expect(end["object"]["metadata"].get("annotations") == {"k8s.io/initial-events-end": "true"}
+    expect(end["object"]["metadata"]["annotations"]["k8s.io/initial-events-end"] == "true"
            and last <= revision(end["object"]), end)
     names = [watch.next()["object"]["metadata"]["name"] for _ in range(50)]
     expect(names == [f"c{i:04}" for i in range(100, 150)] and revision(end["object"]) < later, names)

@@ -19,6 +19,7 @@
 #include "base/view.h"
 #include "kube/api/api_audit.h"
 #include "kube/api/api_list_int.h"
+#include "kube/api/api_watch_list.h"
 #include "kube/codec/proto.h"
 #include "kube/kinds/convert.h"
 
@@ -527,7 +528,7 @@ static int api_list_go_on(struct api_list_call *l, struct kube_status *status)
 static int api_list_plan(struct api_list_call *l, struct kube_status *status)
 {
     const struct kube_query *q = &l->call->query;
-    int err = kube_list_options_check(q, status);
+    int err = api_list_options_check(l->call, status);
 
     l->page.limit = q->limit;
     if (err == 0 && q->continue_token.len > 0) {

@@ -325,11 +325,16 @@ static bool media_refuse_shape(const struct api_call *c, struct kube_status *sta
 bool api_negotiate(struct api_call *c, struct kube_status *status)
 {
     bool is_watch = c->route.kind == KUBE_ROUTE_RESOURCE && c->route.action == KUBE_ACTION_WATCH;
+    unsigned forms = media_forms(&c->route);
 
     if (c->route.kind == KUBE_ROUTE_OTHER) {
         return true; /* these have one form each */
     }
-    if (!api_accept(c, media_forms(&c->route)) || (is_watch && c->text == API_YAML)) {
+    /* A table cannot carry the annotation that ends the initial events. */
+    if (is_watch && c->query.send_initial_events && c->query.bookmarks) {
+        forms &= ~(unsigned)API_FORM_TABLE;
+    }
+    if (!api_accept(c, forms) || (is_watch && c->text == API_YAML)) {
         kube_status_not_acceptable(
             status, "only the following media types are accepted: %s",
             is_watch ? "application/json;stream=watch, " API_PROTO_TYPE ";stream=watch"

@@ -18,6 +18,7 @@
 #include "kube/api/api_batch.h"
 #include "kube/api/api_flow.h"
 #include "kube/api/api_int.h"
+#include "kube/api/api_watch_list.h"
 #include "kube/kinds/convert.h"
 
 enum {
@@ -161,14 +162,25 @@ static bool api_watch_status(struct api_watch *w, const char *message)
 static bool api_watch_bookmark(struct api_watch *w, uint64_t revision, bool initial)
 {
     const struct kube_resource *r = api_shape_resource(w->call);
-    char text[384];
-    int len = snprintf(text, sizeof text,
-                       "{\"kind\":\"%s\",\"apiVersion\":\"%s%s%s\",\"metadata\":"
-                       "{\"resourceVersion\":\"%" PRIu64 "\",\"creationTimestamp\":null%s}}",
-                       r->kind, r->group, r->group[0] == '\0' ? "" : "/", r->version, revision,
-                       initial ? ",\"annotations\":{\"k8s.io/initial-events-end\":\"true\"}" : "");
+    struct buf json;
+    bool ok;
 
-    return api_watch_frame(w, "BOOKMARK", view_make(text, (size_t)len));
+    buf_init(&json);
+    buf_printf(&json,
+               "{\"kind\":\"%s\",\"apiVersion\":\"%s%s%s\",\"metadata\":"
+               "{\"resourceVersion\":\"%" PRIu64 "\",\"creationTimestamp\":null",
+               r->kind, r->group, r->group[0] == '\0' ? "" : "/", r->version, revision);
+    if (initial) {
+        buf_append_str(&json, ",\"annotations\":");
+        api_watch_list_annotations(w->call, &json);
+    }
+    buf_append_str(&json, "}}");
+    if (json.failed) {
+        rpc_http_end(w->call->call);
+    }
+    ok = !json.failed && api_watch_frame(w, "BOOKMARK", buf_view(&json));
+    buf_fini(&json);
+    return ok;
 }
 
 /* --- events that a webhook converts ----------------------------------------------------------- */
@@ -498,10 +510,12 @@ static void api_watch_refuse(struct api_watch *w, struct kube_status *status)
 
 static int api_watch_set_cursor(struct api_watch *w)
 {
-    bool all = w->revision == 0;
+    const struct kube_query *q = &w->call->query;
+    /* A watch has a resourceVersionMatch only together with sendInitialEvents, true or false. */
+    bool all = w->revision == 0 && (q->send_initial_events || q->resource_version_match.len == 0);
     int err;
 
-    w->revision = all ? w->cache->revision : w->revision;
+    w->revision = w->revision == 0 ? w->cache->revision : w->revision;
     w->scan.ended = true;
     err = kube_cache_watch_open(w->cache, &w->watch, w->revision, api_watch_readable);
     w->watching = err == 0;
@@ -583,7 +597,7 @@ void api_watch(struct api_call *c)
         err = w->batch == NULL ? KVS_E_NOMEM : 0;
     }
     if (err == 0) {
-        err = kube_list_options_check(&c->query, &status);
+        err = api_list_options_check(c, &status);
     }
     if (err == 0) {
         err = kube_revision_parse(c->query.resource_version, &w->revision, &status);

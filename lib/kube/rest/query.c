@@ -236,6 +236,26 @@ static int query_pair(struct arena *arena,
     return err;
 }
 
+bool kube_query_has(struct arena *arena, struct kvs_view query, const char *name)
+{
+    const char *from = query.len == 0 ? "" : query.data;
+    const char *end = from + query.len;
+
+    while (from < end) {
+        const char *ampersand = memchr(from, '&', (size_t)(end - from));
+        size_t len = (size_t)((ampersand == NULL ? end : ampersand) - from);
+        struct kvs_view found;
+        struct kvs_view value;
+
+        if (query_pair(arena, view_make(from, len), &found, &value) == 0 &&
+            view_equal_str(found, name)) {
+            return true;
+        }
+        from += len + 1;
+    }
+    return false;
+}
+
 /* Of an option that is there twice the first counts, as in Go. Only dryRun is a list. */
 static bool query_is_new(const struct kvs_view *names, size_t n)
 {

@@ -24,6 +24,10 @@ KVS_MUST_USE int kube_query_parse(struct arena *arena,
                                   struct kube_query *ret_query,
                                   struct kube_status *status);
 
+/* True if a query that kube_query_parse has accepted has the option, with whatever value. Without
+ * memory it has none. */
+bool kube_query_has(struct arena *arena, struct kvs_view query, const char *name);
+
 /* Are the options such that `action` may have them? KVS_E_INVALID with `status` set (400 for what
  * is no number, 422 for what is no value of the option); KVS_E_NOMEM. */
 KVS_MUST_USE int
