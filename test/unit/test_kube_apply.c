@@ -351,11 +351,9 @@ static void refusals(void **state)
            .message = WRONG_TYPE("errors:\n  .x: field not declared in schema\n  .y: field not "
                                  "declared in schema")},
           {.manager = "a",
-           .body = CONTAINERS("{'image':'i'}"),
+           .body = CONTAINERS("{'image':'i'},{'image':'j'}"),
            .code = 500,
-           .message = WRONG_TYPE(".spec.containers: element 0: associative list with keys has an "
-                                 "element that omits key field \"name\" (and doesn't have default "
-                                 "value)")},
+           .message = WRONG_TYPE(".spec.containers: duplicate entries for key [name=\"\"]")},
           {.manager = "a",
            .body = CONTAINERS("{'name':'c'},{'name':'c'}"),
            .code = 500,

@@ -210,6 +210,11 @@ static int typed_key(const struct kube_typed *t,
         member = kube_node_member(list->node->items, key);
         return typed_key_default(t, member, ret_value);
     }
+    /* OpenAPI gives the zero value as the default of a field that Go always writes. */
+    if (text == NULL && f != NULL &&
+        (f->flags & (KUBE_FIELD_POINTER | KUBE_FIELD_OMITEMPTY)) == 0) {
+        text = f->type == KUBE_TYPE_STRING ? "\"\"" : f->type == KUBE_TYPE_INT32 ? "0" : NULL;
+    }
     if (text == NULL) {
         return KVS_E_INVALID;
     }
@@ -325,6 +330,36 @@ static void entries_of_map(yyjson_mut_val *map, struct typed_entries *to)
     }
 }
 
+/* Keeps the first of equal entries, which are next to each other. */
+static int entries_fold(const struct kube_typed *t, struct typed_entries *entries)
+{
+    size_t kept = 0;
+    size_t n;
+
+    for (size_t i = 0; i < entries->n; i += n) {
+        struct typed_entry first = entries->at[i];
+
+        n = 1;
+        while (i + n < entries->n &&
+               kube_element_compare(&first.element, &entries->at[i + n].element) == 0) {
+            n++;
+        }
+        if (n > 1 && first.element.kind != KUBE_ELEMENT_FIELD) {
+            struct typed_entry *all = arena_calloc(t->arena, n, sizeof *all);
+
+            if (all == NULL) {
+                return KVS_E_NOMEM;
+            }
+            memcpy(all, &entries->at[i], n * sizeof *all);
+            first.duplicates = all;
+            first.n_duplicates = n;
+        }
+        entries->at[kept++] = first;
+    }
+    entries->n = kept;
+    return 0;
+}
+
 int typed_entries_of(const struct kube_typed *t,
                      const struct typed_at *at,
                      yyjson_mut_val *value,
@@ -332,7 +367,6 @@ int typed_entries_of(const struct kube_typed *t,
 {
     bool fits = typed_is_list(at) ? yyjson_mut_is_arr(value) : yyjson_mut_is_obj(value);
     size_t room = fits ? yyjson_mut_get_len(value) : 0;
-    size_t kept = 0;
     int err = 0;
 
     *ret_entries =
@@ -346,14 +380,7 @@ int typed_entries_of(const struct kube_typed *t,
         entries_of_map(value, ret_entries);
     }
     qsort(ret_entries->at, ret_entries->n, sizeof *ret_entries->at, entry_compare);
-    for (size_t i = 0; i < ret_entries->n; i++) {
-        if (kept == 0 || kube_element_compare(&ret_entries->at[kept - 1].element,
-                                              &ret_entries->at[i].element) != 0) {
-            ret_entries->at[kept++] = ret_entries->at[i];
-        }
-    }
-    ret_entries->n = kept;
-    return err;
+    return err != 0 ? err : entries_fold(t, ret_entries);
 }
 
 struct typed_entry *typed_entries_find(const struct typed_entries *entries,

@@ -32,7 +32,9 @@ static int fields_below(const struct kube_typed *t,
         nodes[i].element = entries.at[i].element;
         nodes[i].is_member = at->shape != TYPED_STRUCT || yyjson_mut_is_null(child) ||
                              (yyjson_mut_is_obj(child) && yyjson_mut_obj_size(child) == 0);
-        err = fields_of(t, &below, child, &nodes[i]);
+        if (entries.at[i].duplicates == NULL) {
+            err = fields_of(t, &below, child, &nodes[i]);
+        }
     }
     return err != 0 ? err : kube_field_set_make(t->arena, nodes, entries.n, ret_set);
 }
@@ -94,16 +96,38 @@ struct pairs {
     size_t n;
 };
 
+static bool duplicates_equal(const struct typed_entry *a, const struct typed_entry *b)
+{
+    bool equal = a->n_duplicates == b->n_duplicates;
+
+    for (size_t i = 0; equal && i < a->n_duplicates; i++) {
+        equal = kube_json_equal(a->duplicates[i].value, b->duplicates[i].value);
+    }
+    return equal;
+}
+
+/* Either entry may be NULL. Items with the same key count as one value without fields. */
 static int compare_entry(const struct kube_typed *t,
                          const struct typed_at *at,
                          const struct kube_element *element,
-                         yyjson_mut_val *const values[2],
+                         const struct typed_entry *from,
+                         const struct typed_entry *to,
                          struct pairs *pairs)
 {
     const struct typed_at below = typed_below(at, element);
     struct difference d = {{.element = *element}, {.element = *element}, {.element = *element}};
-    int err = compare_values(t, &below, values[0], values[1], &d);
+    bool from_many = from != NULL && from->duplicates != NULL;
+    bool to_many = to != NULL && to->duplicates != NULL;
+    yyjson_mut_val *before = from == NULL || from_many ? NULL : from->value;
+    yyjson_mut_val *after = to == NULL || to_many ? NULL : to->value;
+    int err = before == NULL && after == NULL ? 0 : compare_values(t, &below, before, after, &d);
 
+    if (from_many && to_many) {
+        d.modified.is_member = !duplicates_equal(from, to);
+    } else {
+        d.removed.is_member = d.removed.is_member || from_many;
+        d.added.is_member = d.added.is_member || to_many;
+    }
     pairs->nodes[0][pairs->n] = d.removed;
     pairs->nodes[1][pairs->n] = d.modified;
     pairs->nodes[2][pairs->n] = d.added;
@@ -144,17 +168,15 @@ static int compare_below(const struct kube_typed *t,
 
     for (size_t i = 0; err == 0 && i < pairs.from.n; i++) {
         const struct kube_element *element = &pairs.from.at[i].element;
-        const struct typed_entry *other = typed_entries_find(&pairs.to, element);
-        yyjson_mut_val *values[2] = {pairs.from.at[i].value, other == NULL ? NULL : other->value};
 
-        err = compare_entry(t, at, element, values, &pairs);
+        err = compare_entry(t, at, element, &pairs.from.at[i],
+                            typed_entries_find(&pairs.to, element), &pairs);
     }
     for (size_t i = 0; err == 0 && i < pairs.to.n; i++) {
         const struct kube_element *element = &pairs.to.at[i].element;
-        yyjson_mut_val *values[2] = {NULL, pairs.to.at[i].value};
 
         if (typed_entries_find(&pairs.from, element) == NULL) {
-            err = compare_entry(t, at, element, values, &pairs);
+            err = compare_entry(t, at, element, NULL, &pairs.to.at[i], &pairs);
         }
     }
     for (int i = 0; err == 0 && i < 3; i++) {

@@ -61,6 +61,9 @@ struct typed_entry {
     yyjson_mut_val *value;
     size_t at;    /* place in the value */
     bool is_seen; /* for the caller */
+    /* Of a key that a list has more than once: all of its items, in order. Otherwise NULL. */
+    const struct typed_entry *duplicates;
+    size_t n_duplicates;
 };
 
 struct typed_entries {
