@@ -15,6 +15,9 @@ enum cel_feature {
         1 << 2, /* items of a list that is written out have one type, as members of a map */
     CEL_FREE_TESTS = 1 << 3, /* has() costs nothing by itself */
     CEL_STRICT = 1 << 4, /* constants that cannot be converted, or are no pattern, are refused */
+    /* Estimates as in Kubernetes: the name of a type has the size of the first variable, and
+     * comparing two values of a library's type costs 1. */
+    CEL_SCHEMA_ESTIMATES = 1 << 5,
 };
 
 struct cel_env;

@@ -104,6 +104,12 @@ static struct estimate estimate_select(struct checker *c, struct node *node)
 
 /* ---- calls ---- */
 
+/* A library's value without members: an address, a quantity. */
+static bool is_opaque(const struct cel_type *t)
+{
+    return t->kind == CEL_TYPE_OBJECT && t->member == NULL;
+}
+
 static struct estimate estimate_call(struct checker *c, struct node *node)
 {
     struct estimate e = {.cost = {UINT64_MAX, 0}, .size = CEL_SIZE_UNKNOWN};
@@ -122,6 +128,11 @@ static struct estimate estimate_call(struct checker *c, struct node *node)
         if (size.min <= size.max) {
             e.size = e.size.min <= e.size.max ? cel_range_union(e.size, size) : size;
         }
+    }
+    if ((c->env->features & CEL_SCHEMA_ESTIMATES) != 0 &&
+        view_equal_str(node->u.call.name, "_==_") && is_opaque(args[0].type) &&
+        is_opaque(args[1].type)) {
+        e.cost = fixed(1);
     }
     for (size_t i = 0; i < n; i++) {
         e.cost = cel_range_add(e.cost, estimate_node(c, node->u.call.args[i])->cost);
@@ -202,20 +213,34 @@ static struct estimate estimate_fold(struct checker *c, struct node *node)
     };
 }
 
-static struct estimate estimate_const(const struct node *node)
+/* Kubernetes takes the size of any name that it does not know from `self`, the first variable. */
+static struct cel_range type_name_size(const struct checker *c)
+{
+    if ((c->env->features & CEL_SCHEMA_ESTIMATES) == 0) {
+        return CEL_SIZE_UNKNOWN;
+    }
+    for (const struct env_name *name = c->env->names; name != NULL; name = name->next) {
+        if (!name->is_constant && name->slot == 0) {
+            return (struct cel_range){0, name->type->has_size ? name->type->size_max : 0};
+        }
+    }
+    return CEL_SIZE_UNKNOWN;
+}
+
+static struct estimate estimate_const(const struct checker *c, const struct node *node)
 {
     const struct cel_value *v = &node->u.constant;
 
     /* The name of a type is a variable to the reference implementation. */
     return (struct estimate){.cost = fixed(v->kind == CEL_TYPE),
-                             .size = v->kind == CEL_TYPE ? CEL_SIZE_UNKNOWN : fixed(cel_size(v))};
+                             .size = v->kind == CEL_TYPE ? type_name_size(c) : fixed(cel_size(v))};
 }
 
 static struct estimate estimate_kind(struct checker *c, struct node *node)
 {
     switch (node->kind) {
     case NODE_CONST:
-        return estimate_const(node);
+        return estimate_const(c, node);
     case NODE_IDENT:
         return estimate_ident(c, node);
     case NODE_SELECT:

@@ -173,9 +173,10 @@ def case_decide_for_policies(server):
         rule = {"apiGroups": [""], "apiVersions": ["v1"], "operations": ["CREATE"], "resources": ["configmaps"]}
         code, made = policy(
             server, "may", {"expression": f"{secrets}.check(object.data.verb).allowed()",
-                            "messageExpression": f"'no: ' + {secrets}.check(object.data.verb).reason()"},
+                            "messageExpression": "'no: ' + variables.why"},
             {"expression": "authorizer.requestResource.check('sign').allowed() && !authorizer.serviceAccount('default', "
-                           "'robot').path('/x').check('get').allowed()"}, matchConstraints={"resourceRules": [rule]})
+                           "'robot').path('/x').check('get').allowed()"}, matchConstraints={"resourceRules": [rule]},
+            variables=[{"name": "why", "expression": f"{secrets}.check(object.data.verb).reason()"}])
         expect(code == 201, made)
         bind(server, "may")
         configure(server, VALIDATING, "v", admission.hook("v.example.com", "/a", matchConditions=[

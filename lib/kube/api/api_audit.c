@@ -205,6 +205,14 @@ void api_audit_violations(struct api_call *c, struct kvs_view json)
     }
 }
 
+void api_audit_policy_annotations(struct api_call *c, struct kvs_view members)
+{
+    if (c->audit != NULL &&
+        (members.len == 0 || arena_copy(c->arena, members, &c->audit->event.of_policies) != 0)) {
+        c->audit->event.of_policies = view_make("", 0);
+    }
+}
+
 /* The object's own name and the like, where the URL does not have them. */
 static void audit_note_metadata(struct api_call *c, yyjson_mut_val *metadata)
 {

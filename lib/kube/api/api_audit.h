@@ -19,6 +19,8 @@ void api_audit_impersonated(struct api_call *c);
 void api_audit_decided(struct api_call *c, bool allowed, struct kvs_view reason);
 /* What admission policies have against the request, as JSON; replaces what was said before. */
 void api_audit_violations(struct api_call *c, struct kvs_view json);
+/* The auditAnnotations of policies, as JSON members, each after a comma. Copies, and replaces. */
+void api_audit_policy_annotations(struct api_call *c, struct kvs_view members);
 /* The annotations of admission plugins (kube_admission.audit); borrowed from the call's arena. */
 void api_audit_admission(struct api_call *c, struct kvs_view members);
 

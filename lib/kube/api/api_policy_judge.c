@@ -9,6 +9,7 @@
 #include "base/view.h"
 #include "kube/api/api_audit.h"
 #include "kube/api/api_authority.h"
+#include "kube/api/policy_annotations.h"
 #include "kube/meta/object_meta.h"
 #include "kube/webhook/review.h"
 
@@ -22,6 +23,7 @@ struct judgement {
     bool is_denied;                  /* and the request's status says why */
     struct buf audited;              /* JSON, for the audit log */
     size_t n_audited;
+    struct policy_annotations annotations;
 };
 
 /* --- verdicts --------------------------------------------------------------------------------- */
@@ -139,6 +141,13 @@ static int judge_found(void *ctx, const struct kube_cel_finding *finding)
 
     if (finding->is_failure && policy_ignores_failure(j->binding)) {
         return 0;
+    }
+    if (finding->annotation != NULL) { /* whatever the binding's actions are */
+        return finding->is_failure
+                   ? judge_deny(j, finding->reason, finding->message)
+                   : policy_annotations_add(&j->annotations,
+                                            kube_meta_name(j->binding->policy->object),
+                                            finding->annotation, finding->message);
     }
     if (binding_does(j->binding, "Warn")) {
         judge_warn(j, finding->message);
@@ -344,6 +353,7 @@ int api_policies_judge(struct api_policies *p,
     int err = policies_refresh(p);
 
     buf_init(&j.audited);
+    policy_annotations_init(&j.annotations);
     for (size_t i = 0; err == 0 && i < p->n_bindings; i++) {
         const struct api_binding *binding = &p->bindings[i];
         const struct kube_resource *r = policy_version(binding, request);
@@ -364,6 +374,12 @@ int api_policies_judge(struct api_policies *p,
     buf_append_str(&j.audited, j.n_audited > 0 ? "]" : "");
     err = err == 0 && j.audited.failed ? KVS_E_NOMEM : err;
     api_audit_violations(q->hook_ctx, buf_view(&j.audited));
+    buf_clear(&j.audited);
+    policy_annotations_write(&j.annotations, &j.audited);
+    err = err == 0 && j.audited.failed ? KVS_E_NOMEM : err;
+    api_audit_policy_annotations(q->hook_ctx,
+                                 j.audited.failed ? view_make("", 0) : buf_view(&j.audited));
+    policy_annotations_fini(&j.annotations);
     buf_fini(&j.audited);
     return err == 0 && j.is_denied ? KVS_E_INVALID : err;
 }

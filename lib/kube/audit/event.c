@@ -171,6 +171,7 @@ static void write_annotations(struct buf *to, const struct audit_event *e)
                      ",\"annotations\":{\"authorization.k8s.io/decision\":", view_str(e->decision));
         write_member(to, ",\"authorization.k8s.io/reason\":", e->reason);
         buf_append_view(to, e->admission);
+        buf_append_view(to, e->of_policies);
         if (e->violations.len > 0) {
             write_member(
                 to, ",\"validation.policy.admission.k8s.io/validation_failure\":", e->violations);

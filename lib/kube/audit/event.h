@@ -26,8 +26,9 @@ struct audit_event {
     struct kvs_view response_object; /* JSON */
     const char *decision;            /* of authorization: "allow", "forbid"; NULL: not asked */
     struct kvs_view reason;
-    struct kvs_view violations; /* JSON: what policies have against it; without data: nothing */
-    struct kvs_view admission;  /* annotations of plugins: JSON members, each after a comma */
+    struct kvs_view violations;  /* JSON: what policies have against it; without data: nothing */
+    struct kvs_view of_policies; /* their auditAnnotations: JSON members, each after a comma */
+    struct kvs_view admission;   /* annotations of plugins: JSON members, each after a comma */
     struct kube_time received;
 };
 

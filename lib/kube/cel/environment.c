@@ -24,7 +24,23 @@ static bool zone_offset(struct kvs_view name, int64_t seconds, int32_t *ret_offs
         .kind = CEL_TYPE_OBJECT, .name = (type_name)                                               \
     }
 
-static int add_all(struct cel_env *env)
+static int add_library(struct cel_env *env, const struct cel_library *library, bool is_strict)
+{
+    int err = 0;
+
+    for (size_t i = 0; i < library->n_functions && err == 0; i++) {
+        const struct cel_library one = {&library->functions[i], 1};
+        const char *signature = library->functions[i].signature;
+
+        if (!is_strict || (strcmp(signature, "(string).reverse() -> string") != 0 &&
+                           strcmp(signature, "(kubernetes.Quantity).sign() -> int") != 0)) {
+            err = cel_env_add_library(env, &one);
+        }
+    }
+    return err;
+}
+
+static int add_all(struct cel_env *env, bool is_strict)
 {
     static const struct cel_library *const libraries[] = {
         &cel_optionals, &cel_strings,    &cel_formatting, &cel_sets,        &kube_cel_quantity,
@@ -40,7 +56,7 @@ static int add_all(struct cel_env *env)
     int err = cel_env_add_standard(env);
 
     for (size_t i = 0; i < ARRAY_LEN(libraries) && err == 0; i++) {
-        err = cel_env_add_library(env, libraries[i]);
+        err = add_library(env, libraries[i], is_strict);
     }
     for (size_t i = 0; i < ARRAY_LEN(types) && err == 0; i++) {
         err = cel_env_add_type(env, types[i].name, &types[i]);
@@ -51,21 +67,31 @@ static int add_all(struct cel_env *env)
     return err;
 }
 
-struct cel_env *kube_cel_env_new(void)
+static struct cel_env *environment_new(bool is_strict)
 {
-    struct cel_env *env =
-        cel_env_new(NULL, CEL_OPTIONALS | CEL_SAME_ITEMS | CEL_FREE_TESTS | CEL_STRICT);
+    struct cel_env *env = cel_env_new(NULL, CEL_OPTIONALS | CEL_SAME_ITEMS | CEL_FREE_TESTS |
+                                                CEL_STRICT | CEL_SCHEMA_ESTIMATES);
 
     if (env == NULL) {
         return NULL;
     }
     cel_env_set_zones(env, zone_offset);
     cel_env_set_costs(env, kube_cel_costs, kube_cel_n_costs);
-    if (add_all(env) != 0) {
+    if (add_all(env, is_strict) != 0) {
         cel_env_free(env);
         return NULL;
     }
     return env;
+}
+
+struct cel_env *kube_cel_env_new(void)
+{
+    return environment_new(false);
+}
+
+struct cel_env *kube_cel_env_new_strict(void)
+{
+    return environment_new(true);
 }
 
 struct cel_value

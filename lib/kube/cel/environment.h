@@ -11,5 +11,8 @@
 /* The common part, without variables; each user builds its own on it. NULL if out of memory. Any
  * thread. */
 struct cel_env *kube_cel_env_new(void);
+/* The same for expressions that are being submitted. It lacks two functions that Kubernetes 1.32
+ * does not have; expressions stored by earlier releases may use them. */
+struct cel_env *kube_cel_env_new_strict(void);
 
 #endif

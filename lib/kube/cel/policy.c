@@ -4,6 +4,7 @@
 
 #include "base/alloc.h"
 #include "base/view.h"
+#include "kube/cel/admission_type.h"
 #include "kube/cel/environment.h"
 #include "kube/cel/policy_int.h"
 
@@ -19,38 +20,50 @@ variables_member(const struct cel_type *object, struct kvs_view name, struct are
         const struct policy_expression *e = &p->variables.items[i];
 
         if (view_equal_str(name, e->name)) {
-            return e->program == NULL ? &cel_type_of[CEL_TYPE_DYN] : cel_program_type(e->program);
+            const struct cel_type *type = e->program == NULL ? NULL : cel_program_type(e->program);
+
+            /* Kubernetes forgets these types of variables. */
+            return type == NULL || (p->is_strict && (type->kind == CEL_TYPE_OBJECT ||
+                                                     type->kind == CEL_TYPE_OPTIONAL))
+                       ? &cel_type_of[CEL_TYPE_DYN]
+                       : type;
         }
     }
     return NULL;
 }
 
-/* A policy without paramKind has no parameters to name. */
-static int
-policy_make_env(struct kube_cel_policy *p, size_t n_variables, const struct cel_type *const *types)
+/* A policy without paramKind has no parameters to name. NULL if there is no memory. */
+static struct cel_env *policy_make_env(struct kube_cel_policy *p,
+                                       size_t n_variables,
+                                       const struct cel_type *const *types,
+                                       bool has_authorizer)
 {
-    bool has_params = types[VAR_PARAMS] != NULL;
-    const char *const names[VAR_COUNT] = {
-        "object",          "oldObject", "request", NULL, has_params ? "params" : "no params",
-        "namespaceObject", "variables"};
-    int err = 0;
+    const char *const names[VAR_COUNT] = {[VAR_OBJECT] = "object",
+                                          [VAR_OLD_OBJECT] = "oldObject",
+                                          [VAR_REQUEST] = "request",
+                                          [VAR_AUTHORIZER] = "no authorizer",
+                                          [VAR_NAMESPACE] = "namespaceObject",
+                                          [VAR_PARAMS] =
+                                              types[VAR_PARAMS] != NULL ? "params" : "no params",
+                                          [VAR_VARIABLES] = "variables"};
+    struct cel_env *env = p->common == NULL ? NULL : cel_env_new(p->common, 0);
+    int err = env == NULL ? KVS_E_NOMEM : 0;
 
-    p->common = kube_cel_env_new();
-    p->env = p->common == NULL ? NULL : cel_env_new(p->common, 0);
-    if (p->env == NULL) {
-        return KVS_E_NOMEM;
-    }
     for (size_t i = 0; err == 0 && i < n_variables; i++) {
         const struct cel_type *type = i == VAR_VARIABLES ? &p->variables_type : types[i];
 
-        if (i == VAR_AUTHORIZER) {
-            err = kube_cel_add_authorizer(p->env);
+        if (i == VAR_AUTHORIZER && has_authorizer) {
+            err = kube_cel_add_authorizer(env);
         } else {
-            err = cel_env_add_variable(p->env, names[i],
+            err = cel_env_add_variable(env, names[i],
                                        type != NULL ? type : &cel_type_of[CEL_TYPE_DYN]);
         }
     }
-    return err;
+    if (err != 0) {
+        cel_env_free(env);
+        return NULL;
+    }
+    return env;
 }
 
 /* NULL if there is no memory. */
@@ -61,33 +74,45 @@ static const char *policy_text(struct kube_cel_policy *p, yyjson_mut_val *from, 
     return arena_strndup(&p->arena, text.len == 0 ? "" : text.data, text.len);
 }
 
-/* Types that are only known at run time are all right. */
-static bool has_type(const struct cel_program *program, enum cel_type_kind kind)
-{
-    const struct cel_type *type = cel_program_type(program);
+/* What an expression is for. */
+enum policy_use { USE_VARIABLE, USE_CONDITION, USE_MESSAGE, USE_ANNOTATION };
 
-    return kind == CEL_TYPE_DYN || type->kind == kind || type->kind == CEL_TYPE_DYN;
+static bool
+has_type(const struct kube_cel_policy *p, const struct cel_program *program, enum policy_use use)
+{
+    enum cel_type_kind kind = cel_program_type(program)->kind;
+
+    if (use == USE_VARIABLE || (kind == CEL_TYPE_DYN && !p->is_strict)) {
+        return true;
+    }
+    return kind == (use == USE_CONDITION ? CEL_TYPE_BOOL : CEL_TYPE_STRING) ||
+           (use == USE_ANNOTATION && kind == CEL_TYPE_NULL);
 }
 
-/* `ret_program` is NULL if it cannot be compiled, or is of another type than `kind`. */
+/* `ret_program` is NULL if it cannot be compiled, or its type does not suit `use`. */
 static int policy_compile(struct kube_cel_policy *p,
                           const char *text,
-                          enum cel_type_kind kind,
+                          enum policy_use use,
                           const struct kube_path *path,
                           struct kube_errors *errors,
                           struct cel_program **ret_program)
 {
+    static const char *const wanted[] = {[USE_VARIABLE] = "",
+                                         [USE_CONDITION] = "bool",
+                                         [USE_MESSAGE] = "string",
+                                         [USE_ANNOTATION] = "one of [string null_type]"};
+    const struct cel_env *env = use == USE_MESSAGE && p->is_strict ? p->message_env : p->env;
     struct buf why;
     int err;
 
     buf_init(&why);
     buf_append_str(&why, "compilation failed: ");
     *ret_program = NULL;
-    err = cel_compile(p->env, view_str(text), 0, ret_program, &why);
-    if (err == 0 && !has_type(*ret_program, kind)) {
+    err = cel_compile(env, view_str(text), 0, ret_program, &why);
+    if (err == 0 && !has_type(p, *ret_program, use)) {
         buf_clear(&why);
-        buf_append_str(&why, "must evaluate to ");
-        cel_type_print(&cel_type_of[kind], &why);
+        buf_printf(&why, "must evaluate to %s but got ", wanted[use]);
+        cel_type_print(cel_program_type(*ret_program), &why);
         cel_program_free(*ret_program);
         *ret_program = NULL;
         err = KVS_E_INVALID;
@@ -105,27 +130,28 @@ static int policy_compile(struct kube_cel_policy *p,
 
 static int policy_read(struct kube_cel_policy *p,
                        yyjson_mut_val *from,
-                       enum cel_type_kind kind,
+                       enum policy_use use,
                        const struct kube_path *path,
                        struct kube_errors *errors,
                        struct policy_expression *e)
 {
-    const struct kube_path expression = kube_path_child(path, "expression");
+    const char *field = use == USE_ANNOTATION ? "valueExpression" : "expression";
+    const struct kube_path expression = kube_path_child(path, field);
     const struct kube_path message = kube_path_child(path, "messageExpression");
     const char *explains = policy_text(p, from, "messageExpression");
     int err;
 
-    e->name = policy_text(p, from, "name");
-    e->text = policy_text(p, from, "expression");
+    e->name = policy_text(p, from, use == USE_ANNOTATION ? "key" : "name");
+    e->text = policy_text(p, from, field);
     e->said = policy_text(p, from, "message");
     e->reason = policy_text(p, from, "reason");
     if (explains == NULL || e->name == NULL || e->text == NULL || e->said == NULL ||
         e->reason == NULL) {
         return KVS_E_NOMEM;
     }
-    err = policy_compile(p, e->text, kind, &expression, errors, &e->program);
+    err = policy_compile(p, e->text, use, &expression, errors, &e->program);
     if (err == 0 && explains[0] != '\0') {
-        err = policy_compile(p, explains, CEL_TYPE_STRING, &message, errors, &e->message);
+        err = policy_compile(p, explains, USE_MESSAGE, &message, errors, &e->message);
     }
     return err;
 }
@@ -138,6 +164,9 @@ static int policy_read_list(struct kube_cel_policy *p,
                             struct policy_list *ret_list)
 {
     const struct kube_path path = kube_path_child(spec_path, name);
+    enum policy_use use = ret_list == &p->variables     ? USE_VARIABLE
+                          : ret_list == &p->annotations ? USE_ANNOTATION
+                                                        : USE_CONDITION;
     yyjson_mut_val *list = kube_json_get(spec, name);
     yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(list);
     yyjson_mut_val *from;
@@ -151,15 +180,15 @@ static int policy_read_list(struct kube_cel_policy *p,
     while (err == 0 && (from = yyjson_mut_arr_iter_next(&it)) != NULL) {
         const struct kube_path at = kube_path_index(&path, ret_list->n);
 
-        err = policy_read(p, from, ret_list == &p->variables ? CEL_TYPE_DYN : CEL_TYPE_BOOL, &at,
-                          errors, &ret_list->items[ret_list->n++]);
+        err = policy_read(p, from, use, &at, errors, &ret_list->items[ret_list->n++]);
         p->n_compiled = p->variables.n;
     }
     return err;
 }
 
 /* NULL if there is no memory. */
-static struct kube_cel_policy *policy_open(size_t n_variables, const struct cel_type *const *types)
+static struct kube_cel_policy *
+policy_open(size_t n_variables, const struct cel_type *const *types, bool is_strict)
 {
     struct kube_cel_policy *p = kvs_calloc(1, sizeof *p);
 
@@ -169,7 +198,11 @@ static struct kube_cel_policy *policy_open(size_t n_variables, const struct cel_
     arena_init(&p->arena, 0);
     p->variables_type = (struct cel_type){
         .kind = CEL_TYPE_OBJECT, .name = "kubernetes.variables", .member = variables_member};
-    if (policy_make_env(p, n_variables, types) != 0) {
+    p->is_strict = is_strict;
+    p->common = is_strict ? kube_cel_env_new_strict() : kube_cel_env_new();
+    p->env = policy_make_env(p, n_variables, types, true);
+    p->message_env = is_strict ? policy_make_env(p, n_variables, types, false) : NULL;
+    if (p->env == NULL || (is_strict && p->message_env == NULL)) {
         kube_cel_policy_free(p);
         return NULL;
     }
@@ -180,7 +213,7 @@ int policy_new_typed(yyjson_mut_val *spec,
                      const struct cel_type *const *types,
                      struct kube_cel_policy **ret_policy)
 {
-    struct kube_cel_policy *p = policy_open(VAR_COUNT, types);
+    struct kube_cel_policy *p = policy_open(VAR_COUNT, types, false);
 
     if (p == NULL || policy_read_list(p, spec, NULL, "variables", NULL, &p->variables) != 0) {
         kube_cel_policy_free(p);
@@ -203,7 +236,11 @@ int kube_cel_policy_new(yyjson_mut_val *spec,
     if (kube_json_is_set(kube_json_get(spec, "paramKind"))) {
         types[VAR_PARAMS] = &cel_type_of[CEL_TYPE_DYN];
     }
-    p = policy_open(is_webhook ? VAR_WEBHOOK_COUNT : VAR_COUNT, types);
+    if (errors != NULL) {
+        types[VAR_REQUEST] = kube_cel_request_type();
+        types[VAR_NAMESPACE] = kube_cel_namespace_type();
+    }
+    p = policy_open(is_webhook ? VAR_WEBHOOK_COUNT : VAR_COUNT, types, errors != NULL);
     if (p == NULL) {
         return KVS_E_NOMEM;
     }
@@ -213,6 +250,9 @@ int kube_cel_policy_new(yyjson_mut_val *spec,
     }
     if (err == 0 && !is_webhook) {
         err = policy_read_list(p, spec, path, "validations", errors, &p->validations);
+    }
+    if (err == 0 && !is_webhook) {
+        err = policy_read_list(p, spec, path, "auditAnnotations", errors, &p->annotations);
     }
     if (err != 0) {
         kube_cel_policy_free(p);
@@ -245,7 +285,8 @@ static bool list_asks(const struct policy_list *list)
 
 bool kube_cel_policy_asks(const struct kube_cel_policy *p)
 {
-    return list_asks(&p->conditions) || list_asks(&p->variables) || list_asks(&p->validations);
+    return list_asks(&p->conditions) || list_asks(&p->variables) || list_asks(&p->validations) ||
+           list_asks(&p->annotations);
 }
 
 void kube_cel_policy_free(struct kube_cel_policy *p)
@@ -256,7 +297,9 @@ void kube_cel_policy_free(struct kube_cel_policy *p)
     list_free(&p->conditions);
     list_free(&p->variables);
     list_free(&p->validations);
+    list_free(&p->annotations);
     cel_env_free(p->env);
+    cel_env_free(p->message_env);
     cel_env_free(p->common);
     arena_fini(&p->arena);
     kvs_free(p);

@@ -11,8 +11,9 @@
 struct kube_cel_policy;
 
 /* Compiles the expressions of a policy's spec; with `is_webhook` the matchConditions of a webhook.
- * It stands at `path`, and may go afterwards. What is wrong with an expression is added to `errors`
- * (may be NULL); it fails then whenever it is asked. KVS_E_NOMEM. */
+ * It stands at `path`, and may go afterwards. With `errors`, it is only checked, as strictly as
+ * Kubernetes does, and must not be run. With NULL, types may be left to run time, as earlier
+ * releases allowed; an expression that is wrong fails whenever it is asked. KVS_E_NOMEM. */
 KVS_MUST_USE int kube_cel_policy_new(yyjson_mut_val *spec,
                                      const struct kube_path *path,
                                      bool is_webhook,
@@ -39,16 +40,18 @@ KVS_MUST_USE int kube_cel_policy_matches(const struct kube_cel_policy *policy,
                                          bool *ret_matches,
                                          struct buf *message);
 
-/* What one validation has against a request. */
+/* What one validation has against a request, or the result of an audit annotation. */
 struct kube_cel_finding {
     bool is_failure; /* it could not be judged, so the policy's failurePolicy decides */
     size_t index;    /* of the validation; 0 for a condition that failed */
     struct kvs_view message;
-    const char *reason; /* "Invalid", "Forbidden", ...: the policy's */
+    const char *reason;     /* "Invalid", "Forbidden", ...: the policy's */
+    const char *annotation; /* its key, and `message` is its value or failure; NULL: a validation */
 };
 
-/* Calls `found` for each validation that does not hold; for none if the policy's conditions say
- * that the request is none of its business. KVS_E_NOMEM, and what `found` returns but 0 ends it. */
+/* Calls `found` for each validation that does not hold, then for each audit annotation that has
+ * a value or fails; for none if the policy's conditions say that the request is none of its
+ * business. KVS_E_NOMEM, and what `found` returns but 0 ends it. */
 KVS_MUST_USE int kube_cel_policy_judge(const struct kube_cel_policy *policy,
                                        const struct kube_cel_policy_input *input,
                                        int (*found)(void *ctx,

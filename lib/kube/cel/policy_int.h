@@ -12,15 +12,15 @@ enum policy_variable {
     VAR_OLD_OBJECT,
     VAR_REQUEST,
     VAR_AUTHORIZER,
+    VAR_NAMESPACE,
     VAR_WEBHOOK_COUNT, /* webhooks have no more */
     VAR_PARAMS = VAR_WEBHOOK_COUNT,
-    VAR_NAMESPACE,
     VAR_VARIABLES,
     VAR_COUNT,
 };
 
 struct policy_expression {
-    const char *name; /* of a variable; NULL */
+    const char *name; /* of a variable, or the key of an annotation */
     const char *text;
     const char *said;            /* message; "" */
     const char *reason;          /* "" */
@@ -39,9 +39,12 @@ struct kube_cel_policy {
     size_t n_compiled;
     struct cel_env *common;
     struct cel_env *env;
+    struct cel_env *message_env; /* of messageExpressions, if `is_strict`: without authorizer */
+    bool is_strict;              /* it is being submitted, and will not run */
     struct policy_list conditions;
     struct policy_list variables;
     struct policy_list validations;
+    struct policy_list annotations;
 };
 
 /* A policy with only its variables compiled, in whose `env` others can be. `types` are those of the

@@ -234,6 +234,39 @@ static int listener_tell(const struct policy_listener *l,
     return err;
 }
 
+/* Annotations have a budget of their own. Earlier releases stored some that cannot be compiled, and
+ * never ran them; these are skipped. */
+static int
+policy_annotate(struct policy_run *r, const struct policy_listener *l, struct buf *message)
+{
+    const struct policy_list *list = &r->policy->annotations;
+    int err = 0;
+
+    r->cost = 0;
+    for (size_t i = 0; err == 0 && i < list->n && r->cost <= KUBE_CEL_OBJECT_COST_MAX; i++) {
+        struct kube_cel_finding finding = {
+            .index = i, .reason = "Invalid", .annotation = list->items[i].name};
+        struct cel_value value;
+
+        if (list->items[i].program == NULL) {
+            continue;
+        }
+        finding.is_failure = !expression_run(r, &list->items[i], &value, message);
+        if (finding.is_failure) {
+            finding.message = buf_view(message);
+        } else if (value.kind == CEL_STRING) {
+            finding.message = kube_cel_trim(value.u.text);
+        }
+        if (message->failed) {
+            err = KVS_E_NOMEM;
+        } else if (finding.message.len > 0) {
+            err = l->found(l->ctx, &finding);
+        }
+        buf_clear(message);
+    }
+    return err;
+}
+
 static int policy_ask(struct policy_run *r, const struct policy_listener *l, struct buf *message)
 {
     const struct kube_cel_policy *p = r->policy;
@@ -255,7 +288,7 @@ static int policy_ask(struct policy_run *r, const struct policy_listener *l, str
             err = listener_tell(l, e->reason[0] == '\0' ? "Invalid" : e->reason, false, i, message);
         }
     }
-    return err;
+    return matches && err == 0 ? policy_annotate(r, l, message) : err;
 }
 
 int kube_cel_policy_judge(const struct kube_cel_policy *policy,

@@ -7,6 +7,7 @@
 #include "base/alloc.h"
 #include "base/view.h"
 #include "kube/cel/environment.h"
+#include "kube/cel/field_path.h"
 #include "kube/cel/rules_int.h"
 #include "kube/cel/schema.h"
 #include "kube/cel/schema_int.h"
@@ -232,9 +233,9 @@ static void check_comparing(struct compiler *c,
     struct kube_path option = kube_path_child(path, "optionalOldSelf");
     struct buf why;
 
-    if (!rule->is_transition && rule->takes_no_old) {
-        kube_errors_invalid(c->errors, &option, kube_bad_bool(true),
-                            "optionalOldSelf may not be set if oldSelf is not used in rule");
+    if (!rule->is_transition && rule->has_option) {
+        kube_errors_invalid(c->errors, &option, kube_bad_bool(rule->takes_no_old),
+                            "may not be set if oldSelf is not used in rule");
     }
     if (!rule->is_transition || place->alone == NULL) {
         return;
@@ -248,6 +249,25 @@ static void check_comparing(struct compiler *c,
                         why.failed ? "" : (char *)why.data);
     c->no_memory = c->no_memory || why.failed;
     buf_fini(&why);
+}
+
+static void compile_field_path(struct compiler *c,
+                               const struct kube_node *node,
+                               struct rule *rule,
+                               const struct kube_path *path)
+{
+    struct kube_path at = kube_path_child(path, "fieldPath");
+    struct buf place;
+
+    buf_init(&place);
+    if (!kube_cel_field_path(node, rule->field_path, &place)) {
+        kube_errors_invalid(c->errors, &at, kube_bad_string(rule->field_path),
+                            "fieldPath must be a valid path");
+    } else if (place.failed || (place.len > 0 && arena_copy(&c->rules->arena, buf_view(&place),
+                                                            &rule->place) != 0)) {
+        c->no_memory = true;
+    }
+    buf_fini(&place);
 }
 
 static void compile_rule(struct compiler *c,
@@ -265,7 +285,9 @@ static void compile_rule(struct compiler *c,
     rule->message_text = text_of(source, "messageExpression");
     rule->reason = text_of(source, "reason");
     rule->field_path = text_of(source, "fieldPath");
+    rule->has_option = yyjson_is_bool(yyjson_obj_get(source, "optionalOldSelf"));
     rule->takes_no_old = yyjson_is_true(yyjson_obj_get(source, "optionalOldSelf"));
+    compile_field_path(c, node->node, rule, path);
     env = rule->takes_no_old ? node->optional_env : node->env;
     rule->program = compile(c, env, rule->text, CEL_TYPE_BOOL,
                             "cel expression must evaluate to a bool", &rule->error);
@@ -273,6 +295,7 @@ static void compile_rule(struct compiler *c,
         if (rule->error != NULL) {
             refuse(c, rule, path, "rule", rule->error);
         }
+        check_comparing(c, rule, path, place);
         return;
     }
     rule->is_transition = cel_program_uses(rule->program, RULE_OLD_SELF);
@@ -436,7 +459,7 @@ int kube_cel_rules_new(const struct kube_structural *schema,
     }
     kube_errors_init(&ignored);
     arena_init(&rules->arena, 0);
-    rules->common = kube_cel_env_new();
+    rules->common = errors != NULL ? kube_cel_env_new_strict() : kube_cel_env_new();
     c.no_memory = rules->common == NULL;
     if (!c.no_memory) {
         rules->root = compile_node(&c, kube_structural_root(schema), &place);

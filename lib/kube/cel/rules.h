@@ -25,4 +25,11 @@ void kube_cel_rules_check(const struct kube_cel_rules *rules,
                           yyjson_mut_val *old,
                           struct kube_errors *errors);
 
+/* Adds the rules that the schema's own defaults break, below `path`, which is the schema's. Takes
+ * the cost from `budget`; running out of it is an error. */
+void kube_cel_rules_check_defaults(const struct kube_cel_rules *rules,
+                                   const struct kube_path *path,
+                                   uint64_t *budget,
+                                   struct kube_errors *errors);
+
 #endif

@@ -162,16 +162,21 @@ static void broken(struct check *c,
                    const struct kube_path *path,
                    struct kvs_view why)
 {
-    /* The field path begins with a dot. */
-    struct kvs_view below =
-        rule->field_path.len > 1
-            ? view_make((const char *)rule->field_path.data + 1, rule->field_path.len - 1)
-            : VIEW_LITERAL("");
-    struct kube_path at = {.parent = path, .name = below};
-    const struct kube_path *place = below.len > 0 ? &at : path;
     char *text = why.data == NULL ? NULL : arena_strndup(&c->arena, why.data, why.len);
+    struct kube_path at;
+    const struct kube_path *place = rule->place.len > 0 ? &at : path;
+    struct buf whole;
 
-    if (text == NULL) {
+    buf_init(&whole);
+    if (path != NULL) {
+        kube_path_print(path, &whole);
+    }
+    buf_append_view(&whole, rule->place);
+    at = (struct kube_path){.name = buf_view(&whole)};
+    if (path == NULL && whole.len > 0 && whole.data[0] == '.') {
+        at.name = view_make(whole.data + 1, whole.len - 1);
+    }
+    if (text == NULL || whole.failed) {
         c->errors->failed = true;
     } else if (view_equal_str(rule->reason, "FieldValueForbidden")) {
         kube_errors_forbidden(c->errors, place, text);
@@ -182,6 +187,7 @@ static void broken(struct check *c,
     } else {
         kube_errors_invalid(c->errors, place, shown(r->node), text);
     }
+    buf_fini(&whole);
 }
 
 static void check_rule(struct check *c,
@@ -336,4 +342,56 @@ void kube_cel_rules_check(const struct kube_cel_rules *rules,
     arena_init(&c.arena, RUN_BYTES_MAX);
     check_value(&c, rules->root, (struct pair){object, old, false}, NULL);
     arena_fini(&c.arena);
+}
+
+/* ---- defaults ---- */
+
+static void check_default(struct check *c, const struct rule_node *r, const struct kube_path *path)
+{
+    struct kube_path at = kube_path_child(path, "default");
+    yyjson_mut_doc *doc = kube_json_new(kube_json_heap());
+    yyjson_mut_val *value = doc == NULL ? NULL : yyjson_val_mut_copy(doc, r->node->default_value);
+    size_t before = c->errors->count;
+
+    if (value == NULL) {
+        c->errors->failed = true;
+    } else {
+        check_value(c, r, (struct pair){value, NULL, false}, &at);
+    }
+    if (c->errors->count == before) { /* for the rules that compare */
+        check_value(c, r, (struct pair){value, value, false}, &at);
+    }
+    yyjson_mut_doc_free(doc);
+}
+
+/* Kubernetes does not look below additionalProperties. */
+static void check_defaults(struct check *c, const struct rule_node *r, const struct kube_path *path)
+{
+    struct kube_path items = kube_path_child(path, "items");
+    struct kube_path in = kube_path_child(path, "properties");
+
+    if (r->node->default_value != NULL) {
+        check_default(c, r, path);
+    }
+    if (r->items != NULL) {
+        check_defaults(c, r->items, &items);
+    }
+    for (size_t i = 0; i < r->n_members && !c->is_over; i++) {
+        struct kube_path at = kube_path_key(&in, r->members[i].name);
+
+        check_defaults(c, r->members[i].rules, &at);
+    }
+}
+
+void kube_cel_rules_check_defaults(const struct kube_cel_rules *rules,
+                                   const struct kube_path *path,
+                                   uint64_t *budget,
+                                   struct kube_errors *errors)
+{
+    struct check c = {.errors = errors, .budget = *budget};
+
+    arena_init(&c.arena, RUN_BYTES_MAX);
+    check_defaults(&c, rules->root, path);
+    arena_fini(&c.arena);
+    *budget = c.budget;
 }

@@ -12,10 +12,14 @@ static int error_order(const void *left, const void *right)
     return order != 0 ? order : strcmp(a->body, b->body);
 }
 
-static void remove_known(struct kube_errors *errors, struct kube_errors *known)
+void kube_ratchet_known(struct kube_errors *errors, struct kube_errors *known)
 {
     size_t n = 0;
 
+    errors->failed = errors->failed || known->failed;
+    if (known->count == 0 || errors->count >= KUBE_ERRORS_MAX) {
+        return;
+    }
     qsort(known->items, known->count, sizeof known->items[0], error_order);
     for (size_t i = 0; i < errors->count; i++) {
         if (bsearch(&errors->items[i], known->items, known->count, sizeof known->items[0],
@@ -45,9 +49,6 @@ void kube_ratchet(const struct kube_change *change,
     if (change->sub != KUBE_SUB_STATUS) {
         kube_strategy_validate(change, old, &known);
     }
-    if (known.count > 0) {
-        remove_known(errors, &known);
-    }
-    errors->failed = errors->failed || known.failed;
+    kube_ratchet_known(errors, &known);
     kube_errors_fini(&known);
 }

@@ -14,4 +14,8 @@ void kube_ratchet(const struct kube_change *change,
                   yyjson_mut_val *old,
                   struct kube_errors *errors);
 
+/* Removes from `errors` those that are in `known`, which gets sorted. Removes nothing from a full
+ * list, since that may lack errors that are new. */
+void kube_ratchet_known(struct kube_errors *errors, struct kube_errors *known);
+
 #endif

@@ -9,7 +9,6 @@
 #include "kube/schema/schema.h"
 #include "kube/schema_sizes.h"
 
-#define API_SERVER  "not supported by Keelson's API server"
 #define CONTROLLERS "not supported by Keelson's controller manager"
 #define KUBELET     "not supported on nodes that run Keelson's kubelet"
 
@@ -22,8 +21,6 @@ struct unsupported {
 
 /* test/ledger reads this table, and prints docs/unsupported.md from it. */
 static const struct unsupported table[] = {
-    {KUBE_MESSAGE_ADMISSIONREGISTRATION_V1_VALIDATINGADMISSIONPOLICYSPEC, "auditAnnotations",
-     API_SERVER, NULL},
     {KUBE_MESSAGE_APPS_V1_ROLLINGUPDATESTATEFULSETSTRATEGY, "maxUnavailable", CONTROLLERS, "1"},
     {KUBE_MESSAGE_CORE_V1_CONTAINER, "resizePolicy", KUBELET, NULL},
     {KUBE_MESSAGE_CORE_V1_LOCALVOLUMESOURCE, "fsType", KUBELET, NULL},

@@ -3,8 +3,10 @@
 #include <string.h>
 
 #include "base/view.h"
+#include "kube/cel/environment.h"
 #include "kube/cel/policy.h"
 #include "kube/cel/rules.h"
+#include "kube/kinds/ratchet.h"
 #include "kube/meta/object_meta.h"
 #include "kube/registry/registry_int.h"
 
@@ -36,35 +38,75 @@ static int rules_of(const struct kube_resource *r, const struct kube_cel_rules *
     return 0;
 }
 
-/* All versions' rules; their schemas have been found to be valid. */
-static int definition_compile(yyjson_mut_val *definition, struct kube_errors *errors)
+/* What is wrong with the expressions of an object. */
+struct findings {
+    struct kube_errors errors;
+    struct kube_errors defaults; /* of a definition: defaults that break rules; reported first */
+};
+
+typedef int compile_fn(yyjson_mut_val *object, struct findings *found);
+
+static yyjson_mut_val *schema_of(yyjson_mut_val *version)
+{
+    return kube_json_get(kube_json_get(version, "schema"), "openAPIV3Schema");
+}
+
+static int schema_compile(yyjson_mut_val *schema,
+                          const struct kube_path *in,
+                          uint64_t *budget,
+                          struct findings *found)
+{
+    const struct kube_path path = kube_path_child(in, "openAPIV3Schema");
+    struct kube_structural *compiled = NULL;
+    struct kube_cel_rules *rules = NULL;
+    yyjson_doc *doc;
+    int err;
+
+    if (schema == NULL) {
+        return 0;
+    }
+    doc = yyjson_mut_val_imut_copy(schema, kube_json_heap());
+    err =
+        doc == NULL ? KVS_E_NOMEM : kube_structural_new(yyjson_doc_get_root(doc), &compiled, NULL);
+    if (err == 0) {
+        err = kube_cel_rules_new(compiled, &path, &found->errors, &rules);
+    }
+    if (rules != NULL) {
+        kube_cel_rules_check_defaults(rules, &path, budget, &found->defaults);
+    }
+    kube_cel_rules_free(rules);
+    kube_structural_free(compiled);
+    yyjson_doc_free(doc);
+    return err;
+}
+
+/* All versions' rules; their schemas have been found to be valid. Kubernetes reports a schema that
+ * all versions share once, as spec.validation. */
+static int definition_compile(yyjson_mut_val *definition, struct findings *found)
 {
     const struct kube_path spec = kube_path_root("spec");
-    const struct kube_path versions = kube_path_child(&spec, "versions");
-    yyjson_mut_arr_iter it =
-        yyjson_mut_arr_iter_with(kube_json_get(kube_json_get(definition, "spec"), "versions"));
+    const struct kube_path common = kube_path_child(&spec, "validation");
+    const struct kube_path path = kube_path_child(&spec, "versions");
+    yyjson_mut_val *versions = kube_json_get(kube_json_get(definition, "spec"), "versions");
+    yyjson_mut_val *first = schema_of(yyjson_mut_arr_get_first(versions));
+    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(versions);
+    uint64_t budget = KUBE_CEL_OBJECT_COST_MAX;
     yyjson_mut_val *version;
+    bool is_common = true;
     int err = 0;
 
+    while (is_common && (version = yyjson_mut_arr_iter_next(&it)) != NULL) {
+        is_common = kube_json_equal(schema_of(version), first);
+    }
+    if (is_common) {
+        return schema_compile(first, &common, &budget, found);
+    }
+    it = yyjson_mut_arr_iter_with(versions);
     for (size_t i = 0; err == 0 && (version = yyjson_mut_arr_iter_next(&it)) != NULL; i++) {
-        yyjson_mut_val *schema = kube_json_get(kube_json_get(version, "schema"), "openAPIV3Schema");
-        const struct kube_path at = kube_path_index(&versions, i);
+        const struct kube_path at = kube_path_index(&path, i);
         const struct kube_path in = kube_path_child(&at, "schema");
-        const struct kube_path path = kube_path_child(&in, "openAPIV3Schema");
-        struct kube_structural *compiled = NULL;
-        struct kube_cel_rules *rules = NULL;
-        yyjson_doc *doc =
-            schema == NULL ? NULL : yyjson_mut_val_imut_copy(schema, kube_json_heap());
 
-        if (doc != NULL) {
-            err = kube_structural_new(yyjson_doc_get_root(doc), &compiled, NULL);
-        }
-        if (err == 0 && compiled != NULL) {
-            err = kube_cel_rules_new(compiled, &path, errors, &rules);
-        }
-        kube_cel_rules_free(rules);
-        kube_structural_free(compiled);
-        yyjson_doc_free(doc);
+        err = schema_compile(schema_of(version), &in, &budget, found);
     }
     return err;
 }
@@ -81,14 +123,14 @@ static int compile_at(yyjson_mut_val *from,
     return err;
 }
 
-static int policy_compile(yyjson_mut_val *policy, struct kube_errors *errors)
+static int policy_compile(yyjson_mut_val *policy, struct findings *found)
 {
     const struct kube_path path = kube_path_root("spec");
 
-    return compile_at(kube_json_get(policy, "spec"), &path, false, errors);
+    return compile_at(kube_json_get(policy, "spec"), &path, false, &found->errors);
 }
 
-static int webhooks_compile(yyjson_mut_val *configuration, struct kube_errors *errors)
+static int webhooks_compile(yyjson_mut_val *configuration, struct findings *found)
 {
     const struct kube_path path = kube_path_root("webhooks");
     yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(kube_json_get(configuration, "webhooks"));
@@ -100,7 +142,7 @@ static int webhooks_compile(yyjson_mut_val *configuration, struct kube_errors *e
         const struct kube_path at = kube_path_index(&path, i++);
 
         if (yyjson_mut_arr_size(kube_json_get(hook, "matchConditions")) > 0) {
-            err = compile_at(hook, &at, true, errors);
+            err = compile_at(hook, &at, true, &found->errors);
         }
     }
     return err;
@@ -109,7 +151,7 @@ static int webhooks_compile(yyjson_mut_val *configuration, struct kube_errors *e
 /* Which objects have expressions, besides custom resources. */
 static const struct {
     const char *storage;
-    int (*compile)(yyjson_mut_val *object, struct kube_errors *errors);
+    compile_fn *compile;
 } compilers[] = {
     {KUBE_DEFINITIONS_STORAGE, definition_compile},
     {"validatingadmissionpolicies", policy_compile},
@@ -117,7 +159,7 @@ static const struct {
     {"validatingwebhookconfigurations", webhooks_compile},
 };
 
-static int (*compiler_of(const struct kube_request *q))(yyjson_mut_val *, struct kube_errors *)
+static compile_fn *compiler_of(const struct kube_request *q)
 {
     for (size_t i = 0; i < ARRAY_LEN(compilers) && q->route->sub == KUBE_SUB_NONE; i++) {
         if (strcmp(q->route->resource->storage, compilers[i].storage) == 0) {
@@ -127,28 +169,59 @@ static int (*compiler_of(const struct kube_request *q))(yyjson_mut_val *, struct
     return NULL;
 }
 
+static void findings_init(struct findings *found)
+{
+    kube_errors_init(&found->errors);
+    kube_errors_init(&found->defaults);
+}
+
+static void findings_fini(struct findings *found)
+{
+    kube_errors_fini(&found->errors);
+    kube_errors_fini(&found->defaults);
+}
+
+/* Expressions that an earlier release has stored may stay, though they are refused today. */
+static int compile_changes(struct kube_request *q, compile_fn *compile, struct findings *found)
+{
+    struct findings known;
+    int err = compile(q->object, found);
+
+    if (err != 0 || q->old == NULL || found->errors.count + found->defaults.count == 0) {
+        return err;
+    }
+    findings_init(&known);
+    err = compile(q->old, &known);
+    kube_ratchet_known(&found->errors, &known.errors);
+    kube_ratchet_known(&found->defaults, &known.defaults);
+    findings_fini(&known);
+    return err;
+}
+
 int request_check_rules(struct kube_request *q)
 {
     const struct kube_resource *r = q->route->resource;
-    int (*compile)(yyjson_mut_val *, struct kube_errors *) = compiler_of(q);
+    compile_fn *compile = compiler_of(q);
     const struct kube_cel_rules *rules = NULL;
-    struct kube_errors errors;
+    const struct kube_errors *errors;
+    struct findings found;
     int err = 0;
 
     if (r->custom == NULL && compile == NULL) {
         return 0;
     }
-    kube_errors_init(&errors);
-    err = compile != NULL ? compile(q->object, &errors) : rules_of(r, &rules);
+    findings_init(&found);
+    err = compile != NULL ? compile_changes(q, compile, &found) : rules_of(r, &rules);
     if (rules != NULL) {
-        kube_cel_rules_check(rules, q->object, q->old, &errors);
+        kube_cel_rules_check(rules, q->object, q->old, &found.errors);
     }
+    errors = kube_errors_result(&found.defaults) != 0 ? &found.defaults : &found.errors;
     if (err == 0) {
-        err = kube_errors_result(&errors);
+        err = kube_errors_result(errors);
     }
     if (err == KVS_E_INVALID) {
-        kube_status_invalid(&q->status, r, kube_meta_name(q->object), &errors);
+        kube_status_invalid(&q->status, r, kube_meta_name(q->object), errors);
     }
-    kube_errors_fini(&errors);
+    findings_fini(&found);
     return err;
 }

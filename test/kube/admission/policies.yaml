@@ -36,11 +36,11 @@ cases:
   policy: {validations: [{expression: "false", message: plain, messageExpression: "'a\\nb'"}]}
   expect: [{denied: plain}]
 - case: valid-message-expression-is-too-long
-  policy: {validations: [{expression: "false", message: plain, messageExpression: "object.data.long"}]}
+  policy: {validations: [{expression: "false", message: plain, messageExpression: "string(object.data.long)"}]}
   requests: [POST configmaps: {data: {long: {text: x, times: 5121}}}, POST configmaps: {data: {long: {text: x, times: 1000}}}]
   expect: [{denied: plain}, {denied: {text: x, times: 1000}}]
 - case: valid-message-expression-fails
-  policy: {validations: [{expression: "false", message: plain, messageExpression: "object.data.none"}]}
+  policy: {validations: [{expression: "false", message: plain, messageExpression: "string(object.data.none)"}]}
   expect: [{denied: plain}]
 - case: valid-reason-forbidden
   policy: {validations: [{expression: "false", reason: Forbidden}]}
@@ -100,7 +100,7 @@ cases:
 
 # --- variables
 - case: var-used
-  policy: {variables: [{name: x, expression: "object.data.x"}], validations: [{expression: "variables.x == '2'", messageExpression: "variables.x"}]}
+  policy: {variables: [{name: x, expression: "object.data.x"}], validations: [{expression: "variables.x == '2'", messageExpression: "string(variables.x)"}]}
   expect: [{denied: "1"}]
 - case: var-of-another
   policy:
