@@ -75,12 +75,17 @@ static const struct {
      "{'apiVersion':'events.k8s.io/v1','kind':'Event','reportingController':'c','note':'m'}", NULL,
      "{'apiVersion':'v1','kind':'Event','message':'m','reportingComponent':'c'}"},
     {"autoscaling", "HorizontalPodAutoscaler", "autoscaling", "v2", "v1",
-     "{'apiVersion':'autoscaling/v2','spec':{'maxReplicas':4,'behavior':{},'metrics':[" PODS
+     "{'apiVersion':'autoscaling/v2','spec':{'maxReplicas':4,'metrics':[" PODS
      "," CPU("target", "'type':'Utilization',", "80") "]},'status':{'currentMetrics':[" CPU(
          "current", "", "7") "],'conditions':[]}}",
      NULL,
      "{'apiVersion':'autoscaling/v1','spec':{'maxReplicas':4,'targetCPUUtilizationPercentage':80},"
-     "'status':{'currentCPUUtilizationPercentage':7}}"},
+     "'status':{'currentCPUUtilizationPercentage':7},'metadata':{'annotations':{"
+     "'autoscaling.alpha.kubernetes.io/current-metrics':'[{\\'type\\':\\'Resource\\',"
+     "\\'resource\\':{\\'name\\':\\'cpu\\',\\'currentAverageUtilization\\':7,"
+     "\\'currentAverageValue\\':\\'0\\'}}]','autoscaling.alpha.kubernetes.io/metrics':"
+     "'[{\\'type\\':\\'Pods\\',\\'pods\\':{\\'metricName\\':\\'m\\',"
+     "\\'targetAverageValue\\':\\'0\\'}}]'}}}"},
     {"autoscaling", "HorizontalPodAutoscaler", "autoscaling", "v1", "v2",
      "{'apiVersion':'autoscaling/v1','spec':{'maxReplicas':4,'targetCPUUtilizationPercentage':90}}",
      "{'spec':{'behavior':{'scaleUp':{}},'metrics':[" CPU("target", "", "80") "," PODS "]}}",

@@ -326,7 +326,8 @@ static const struct sample counts[] = {
      "Invalid value: 0: must be greater than zero, spec.behavior.scaleUp.policies[1].type: "
      "Unsupported value: \"X\": supported values: \"Percent\", \"Pods\", "
      "spec.behavior.scaleUp.policies[1].periodSeconds: Invalid value: 2000: must be less than or "
-     "equal to 1800]"},
+     "equal to 1800, spec.behavior.scaleDown.policies: Required value: must specify at least one "
+     "Policy]"},
     {BUDGET, "{'spec':{'minAvailable':1}}", NULL, ""},
     {BUDGET, "{'spec':{'minAvailable':1,'maxUnavailable':1}}", NULL,
      "spec: Invalid value: {\"minAvailable\":1,\"maxUnavailable\":1}: minAvailable and "

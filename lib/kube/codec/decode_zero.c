@@ -57,6 +57,30 @@ bool kube_decode_is_empty(const struct kube_field *f, yyjson_mut_val *value)
     }
 }
 
+/* Validation tells an empty value of these fields from none, and refuses it. */
+static bool
+stays_empty(const struct kube_message *m, const struct kube_field *f, yyjson_mut_val *value)
+{
+    static const struct {
+        const char *message;
+        const char *field;
+    } fields[] = {
+        {"io.k8s.api.autoscaling.v2.HPAScalingRules", "policies"},
+        {"io.k8s.api.core.v1.EphemeralContainer", "ports"},
+        {"io.k8s.api.core.v1.EphemeralContainer", "resizePolicy"},
+        {"io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.JSONSchemaProps",
+         "dependencies"},
+    };
+
+    for (size_t i = 0; i < ARRAY_LEN(fields) && yyjson_mut_is_ctn(value); i++) {
+        if (strcmp(kube_field_name(f), fields[i].field) == 0 &&
+            strcmp(kube_message_name(m), fields[i].message) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* A missing field that has to be there all the same. */
 static bool is_due(const struct kube_field *f)
 {
@@ -138,7 +162,8 @@ int kube_decode_arrange(yyjson_mut_doc *doc,
         yyjson_mut_val *key = keys[pos];
         yyjson_mut_val *value = values[pos];
 
-        if (value != NULL ? omit && kube_decode_is_empty(f, value) : !is_due(f)) {
+        if (value != NULL ? omit && kube_decode_is_empty(f, value) && !stays_empty(m, f, value)
+                          : !is_due(f)) {
             continue;
         }
         key = key != NULL ? key : yyjson_mut_str(doc, kube_field_name(f));

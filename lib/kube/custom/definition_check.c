@@ -95,20 +95,23 @@ static void check_own_name(const struct definition *d)
 {
     struct kvs_view plural = kube_json_get_str(kube_json_get(d->spec, "names"), "plural");
     struct kvs_view group = kube_json_get_str(d->spec, "group");
-    struct kvs_view name = kube_meta_name(d->object);
+    static const char *const fields[] = {"generateName", "name"};
     struct kube_path metadata = kube_path_root("metadata");
-    struct kube_path at = kube_path_child(&metadata, "name");
     struct buf wanted;
 
     buf_init(&wanted);
     buf_append_view(&wanted, plural);
     buf_append_str(&wanted, ".");
     buf_append_view(&wanted, group);
-    if (wanted.failed) {
-        d->errors->failed = true;
-    } else if (name.len > 0 && !view_equal(name, buf_view(&wanted))) {
-        kube_errors_invalid(d->errors, &at, kube_bad_string(name),
-                            "must be spec.names.plural+\".\"+spec.group");
+    d->errors->failed = d->errors->failed || wanted.failed;
+    for (size_t i = 0; i < ARRAY_LEN(fields) && !wanted.failed; i++) {
+        struct kvs_view name = kube_meta_text(d->object, fields[i]);
+        struct kube_path at = kube_path_child(&metadata, fields[i]);
+
+        if (name.len > 0 && !view_equal(name, buf_view(&wanted))) {
+            kube_errors_invalid(d->errors, &at, kube_bad_string(name),
+                                "must be spec.names.plural+\".\"+spec.group");
+        }
     }
     buf_fini(&wanted);
 }

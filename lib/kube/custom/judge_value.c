@@ -309,7 +309,7 @@ static bool is_multiple(yyjson_mut_val *value, yyjson_val *factor)
     double times;
 
     if (b <= 0) {
-        return true; /* such a definition is refused */
+        return false;
     }
     if (yyjson_mut_is_int(value) && yyjson_is_int(factor)) {
         return yyjson_mut_get_sint(value) % yyjson_get_sint(factor) == 0;
@@ -361,7 +361,11 @@ static void judge_number(const struct kube_judge *j,
     int order;
 
     if (rules->multiple_of != NULL && !is_multiple(s->value, rules->multiple_of)) {
-        refuse_number(j, s, "should be a multiple of ", rules->multiple_of);
+        refuse_number(j, s,
+                      yyjson_get_num(rules->multiple_of) > 0
+                          ? "should be a multiple of "
+                          : "has a multipleOf that must be positive: ",
+                      rules->multiple_of);
         verdict->is_invalid = true;
     }
     order = rules->minimum == NULL ? 1 : kube_compare_numbers(s->value, rules->minimum);

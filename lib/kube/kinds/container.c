@@ -244,9 +244,8 @@ static void check_ephemeral_container(const struct check *container, void *ctx)
     for (size_t i = 0; i < ARRAY_LEN(services); i++) {
         yyjson_mut_val *value = kube_json_get(container->object, services[i]);
 
-        /* Only resources is no pointer: it is always there. */
-        if (strcmp(services[i], "resources") == 0 ? !kube_json_is_empty(value)
-                                                  : kube_json_is_set(value)) {
+        /* Only resources is always there. An empty list has become null, and counts. */
+        if (strcmp(services[i], "resources") == 0 ? !kube_json_is_empty(value) : value != NULL) {
             check_forbid(container, services[i], "cannot be set for an Ephemeral Container");
         }
     }

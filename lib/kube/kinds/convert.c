@@ -7,6 +7,7 @@
 #include "base/view.h"
 #include "kube/codec/decode.h"
 #include "kube/json/edit.h"
+#include "kube/kinds/autoscaler_annotations.h"
 
 static void convert_api_version(const struct kube_resource *r, char *text, size_t size)
 {
@@ -93,6 +94,7 @@ static void convert_to_v1(struct kube_edit *e, yyjson_mut_val *object)
     yyjson_mut_val *spec = edit_object(e, object, "spec");
     yyjson_mut_val *status = kube_json_get(object, "status");
 
+    autoscaler_annotations_set(e, object);
     edit_copy(e, spec, "targetCPUUtilizationPercentage",
               metric_cpu(kube_json_get(spec, "metrics"), "target"));
     (void)yyjson_mut_obj_remove_key(spec, "metrics");
@@ -151,6 +153,7 @@ static void convert_to_v2(struct kube_edit *e, yyjson_mut_val *object, yyjson_mu
     yyjson_mut_val *status = edit_object(e, object, "status");
     yyjson_mut_val *kept_status = kube_json_get(kept, "status");
 
+    autoscaler_annotations_remove(object);
     convert_metrics(e, spec, "metrics", "target", kube_json_get(spec, target),
                     kube_json_get(kept, "spec"));
     (void)yyjson_mut_obj_remove_key(spec, target);

@@ -1,6 +1,7 @@
 /* Autoscalers, bindings of roles, classes of priority, webhooks: defaults. */
 #include <string.h>
 
+#include "kube/kinds/autoscaler_annotations.h"
 #include "kube/kinds/strategy_int.h"
 
 #define RBAC_GROUP "rbac.authorization.k8s.io"
@@ -66,6 +67,7 @@ void autoscaler_default(struct kube_edit *e, yyjson_mut_val *object)
 
     edit_default_int(e, spec, "minReplicas", 1);
     if (strcmp(e->change->resource->version, "v1") == 0) {
+        autoscaler_annotations_default(e, object);
         return;
     }
     if (kube_json_is_empty(kube_json_get(spec, "metrics"))) {
@@ -79,9 +81,7 @@ void autoscaler_default(struct kube_edit *e, yyjson_mut_val *object)
 /* Version 1 has the processors only: they are looked at unless something else is. */
 void autoscaler_prepare_create(struct kube_edit *e, yyjson_mut_val *object)
 {
-    if (strcmp(e->change->resource->version, "v1") == 0) {
-        edit_default_int(e, edit_object(e, object, "spec"), CPU_TARGET, CPU_PERCENT);
-    }
+    autoscaler_prepare_update(e, object, NULL);
 }
 
 static bool measures_others(yyjson_mut_val *stored)
@@ -101,9 +101,12 @@ static bool measures_others(yyjson_mut_val *stored)
 
 void autoscaler_prepare_update(struct kube_edit *e, yyjson_mut_val *object, yyjson_mut_val *old)
 {
-    (void)old;
+    if (strcmp(e->change->resource->version, "v1") != 0) {
+        return;
+    }
+    autoscaler_annotations_keep(e, object, old, e->change->warnings);
     if (!measures_others(e->change->stored)) {
-        autoscaler_prepare_create(e, object);
+        edit_default_int(e, edit_object(e, object, "spec"), CPU_TARGET, CPU_PERCENT);
     }
 }
 

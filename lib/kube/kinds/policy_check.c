@@ -59,8 +59,14 @@ void role_validate(const struct kube_change *change,
 
 static void check_role_selector(const struct check *selector, void *ctx)
 {
+    size_t before = selector->errors->count;
+
     (void)ctx;
     kube_label_selector_validate(selector->object, false, selector->path, selector->errors);
+    if (selector->errors->count > before) {
+        kube_errors_invalid(selector->errors, selector->path, kube_bad_null(),
+                            "invalid label selector.");
+    }
 }
 
 void cluster_role_validate(const struct kube_change *change,

@@ -13,6 +13,7 @@
 #include "kube/kinds/operation.h"
 #include "kube/kinds/ratchet.h"
 #include "kube/kinds/strategy.h"
+#include "kube/kinds/texts.h"
 #include "kube/kinds/unsupported.h"
 #include "kube/meta/condition.h"
 #include "kube/meta/field_error.h"
@@ -125,11 +126,22 @@ static void rules_random(struct kube_rules *rules, uint8_t to[16])
     memcpy(to, words, sizeof words);
 }
 
+/* In other groups, a finalizer without a "/" has to be one of Kubernetes' own. */
+static bool rules_takes_any_finalizer(const struct kube_resource *r)
+{
+    static const char *const groups[] = {
+        "admissionregistration.k8s.io", "apiextensions.k8s.io", "apiregistration.k8s.io",
+        "coordination.k8s.io",          "node.k8s.io",          "policy"};
+
+    return r->custom != NULL || check_is_among(view_str(r->group), groups, ARRAY_LEN(groups));
+}
+
 static struct kube_meta_rules rules_of_metadata(const struct kube_resource *r)
 {
     return (struct kube_meta_rules){.name =
                                         kube_name_rule_of(view_str(r->group), view_str(r->kind)),
-                                    .is_namespaced = r->namespaced};
+                                    .is_namespaced = r->namespaced,
+                                    .is_custom = rules_takes_any_finalizer(r)};
 }
 
 /* 0, or the status says what is invalid. Ends `errors`. */
@@ -196,8 +208,7 @@ rules_validate_update(struct kube_rules *rules, yyjson_mut_val *object, yyjson_m
     kube_errors_init(&errors);
     kube_meta_validate_update(object, old, &meta, &path, &errors);
     kube_strategy_validate_update(&change, object, old, &errors);
-    if (change.resource->custom == NULL &&
-        strcmp(change.resource->storage, KUBE_DEFINITIONS_STORAGE) != 0) {
+    if (change.resource->custom == NULL) {
         kube_ratchet(&change, &meta, old, &errors);
     }
     err = rules_conclude(rules, object, &errors);
@@ -743,6 +754,11 @@ int kube_rules_delete(struct kube_rules *rules,
     /* A pod is marked even if it goes at once: the answer shows it. */
     if ((*ret_gone && !r->graceful) || (pending && grace >= before)) {
         return 0;
+    }
+    if (strcmp(r->storage, KUBE_DEFINITIONS_STORAGE) ==
+        0) { /* no grace period, no new generation */
+        return kube_meta_set_time(rules->doc, object, "deletionTimestamp",
+                                  rules_time(rules->now_ns));
     }
     return rules_mark(rules, object, grace) && rules_terminate_namespace(rules, object)
                ? 0

@@ -7,6 +7,7 @@
 #include "kube/codec/decode.h"
 #include "kube/custom/custom.h"
 #include "kube/custom/definition.h"
+#include "kube/kinds/custom_object.h"
 #include "kube/kinds/status.h"
 #include "kube/kinds/strategy_int.h"
 
@@ -128,6 +129,7 @@ static void strategy_validate_custom(const struct kube_change *change,
         return;
     }
     kube_structural_validate(schema, object, old, errors);
+    custom_object_check_scale(change, object, old, errors);
 }
 
 int kube_strategy_default(const struct kube_change *change, yyjson_mut_val *object)
@@ -225,6 +227,9 @@ void kube_strategy_warn(const struct kube_change *change, yyjson_mut_val *object
 {
     const struct kube_strategy *strategy = kube_strategy_find(change->resource->storage);
 
+    if (change->resource->custom != NULL && change->sub == KUBE_SUB_NONE) {
+        custom_object_warn(change, object, out);
+    }
     if (strategy != NULL && strategy->warn != NULL && change->sub == KUBE_SUB_NONE) {
         strategy->warn(change, object, out);
     }

@@ -220,6 +220,7 @@ void job_prepare_create(struct kube_edit *e, yyjson_mut_val *object)
     yyjson_mut_val *labels;
     yyjson_mut_val *selector;
     bool inherited = kube_json_is_empty(own);
+    struct kube_name_messages messages;
 
     if (kube_json_get_bool(spec, "manualSelector")) {
         return;
@@ -233,7 +234,9 @@ void job_prepare_create(struct kube_edit *e, yyjson_mut_val *object)
     if (kube_json_get(selector, "batch.kubernetes.io/controller-uid") == NULL) {
         edit_map(e, selector, view_str("batch.kubernetes.io/controller-uid"), uid);
     }
-    if (inherited && labels != NULL) {
+    /* A name that is no label value is reported once, in the template. */
+    if (inherited && labels != NULL &&
+        (own != NULL || kube_name_label_value(kube_json_get_str(metadata, "name"), &messages))) {
         edit_copy(e, metadata, "labels", labels);
     }
 }

@@ -435,7 +435,7 @@ int request_decode_stored(struct kube_request *q,
 static void request_options_as_query(yyjson_mut_val *options, struct kube_query *query)
 {
     yyjson_mut_val *orphan = kube_json_get(options, "orphanDependents");
-    struct kvs_view propagation = kube_json_get_str(options, "propagationPolicy");
+    yyjson_mut_val *propagation = kube_json_get(options, "propagationPolicy");
     yyjson_mut_arr_iter iter;
     yyjson_mut_val *value;
 
@@ -444,8 +444,8 @@ static void request_options_as_query(yyjson_mut_val *options, struct kube_query 
         kube_query_set(query, VIEW_LITERAL("orphanDependents"),
                        view_str(yyjson_mut_get_bool(orphan) ? "true" : "false"));
     }
-    if (propagation.len > 0) {
-        kube_query_set(query, VIEW_LITERAL("propagationPolicy"), propagation);
+    if (yyjson_mut_is_str(propagation)) {
+        kube_query_set(query, VIEW_LITERAL("propagationPolicy"), kube_json_str(propagation));
     }
     yyjson_mut_arr_iter_init(kube_json_get(options, "dryRun"), &iter);
     while ((value = yyjson_mut_arr_iter_next(&iter)) != NULL) {

@@ -540,6 +540,7 @@ static int request_check_depth(struct kube_request *q)
 /* What is stored has no resourceVersion: it is the revision of the write. */
 static int request_encode(struct kube_request *q)
 {
+    const struct kube_resource *r = q->route->resource;
     yyjson_mut_val *metadata = kube_json_get(q->object, "metadata");
     yyjson_mut_val *stored;
     int err;
@@ -551,7 +552,14 @@ static int request_encode(struct kube_request *q)
         return q->value.failed ? KVS_E_NOMEM : 0;
     }
     err = request_store_as(q, &stored);
-    return err == 0 ? kube_json_write(&q->value, stored) : err;
+    err = err == 0 ? kube_json_write(&q->value, stored) : err;
+    /* The annotations of an autoscaler in v1 follow from what is stored. */
+    if (err == 0 && stored != q->object && strcmp(r->storage, "horizontalpodautoscalers") == 0) {
+        q->object = stored;
+        err = kube_convert(q->doc, stored, kube_resource_storage(r), r, NULL);
+        err = err == 0 ? request_normalise(q, r, stored) : err;
+    }
+    return err;
 }
 
 /* The object is built. A dry run asks the store whether it could be written. */
@@ -564,6 +572,10 @@ static int request_write(struct kube_request *q)
     }
     if (err == 0 && !q->gone) {
         err = request_encode(q);
+    }
+    /* A new custom object is stored without its status; the answer has the defaults of a read. */
+    if (err == 0 && q->base_revision == 0 && q->route->resource->custom != NULL) {
+        err = request_default(q, q->object);
     }
     if (err != 0) {
         return err;

@@ -259,6 +259,37 @@ static int evict_delete(struct kube_request *q,
     return same ? request_answer_same(q) : kube_condition_set(q->doc, pod, &disrupted, now);
 }
 
+/* Options that a deletion may have, but an eviction may not. */
+static int evict_check_options(struct kube_request *q, yyjson_mut_val *options)
+{
+    static const char unsafe[] = "ignoreStoreReadErrorWithClusterBreakingPotential";
+    const struct kube_path root = kube_path_root("deleteOptions");
+    const struct kube_path path = kube_path_child(&root, unsafe);
+    yyjson_mut_val *dry_run = kube_json_get(options, "dryRun");
+    struct kube_errors errors;
+    int err;
+
+    if (q->query->dry_run && yyjson_mut_arr_size(dry_run) > 0 &&
+        (yyjson_mut_arr_size(dry_run) > 1 ||
+         !view_equal_str(kube_json_str(yyjson_mut_arr_get_first(dry_run)), "All"))) {
+        kube_status_plain(&q->status, 500,
+                          view_str("Non-matching dry-run options in request and content"));
+        return KVS_E_INVALID;
+    }
+    if (!kube_json_get_bool(options, unsafe)) {
+        return 0;
+    }
+    kube_errors_init(&errors);
+    kube_errors_invalid(&errors, &path, kube_bad_bool(true),
+                        "can not be set for pod eviction, try after removing the option");
+    err = kube_errors_result(&errors);
+    if (err == KVS_E_INVALID) {
+        kube_status_invalid(&q->status, kube_request_type(q), q->route->name, &errors);
+    }
+    kube_errors_fini(&errors);
+    return err;
+}
+
 int request_evict(struct kube_request *q, yyjson_mut_val *pod, yyjson_mut_val *eviction)
 {
     struct kube_delete_options options = {.grace_period_s = -1};
@@ -266,8 +297,12 @@ int request_evict(struct kube_request *q, yyjson_mut_val *pod, yyjson_mut_val *e
     char text[KUBE_TIME_TEXT_MAX];
     size_t len =
         kube_time_print((struct kube_time){.seconds = (int64_t)(rules.now_ns / 1000000000)}, text);
-    int outcome = request_read_options(q, &options, kube_json_get(eviction, "deleteOptions"));
+    yyjson_mut_val *given = kube_json_get(eviction, "deleteOptions");
+    int outcome = evict_check_options(q, given);
 
+    if (outcome == 0) {
+        outcome = request_read_options(q, &options, given);
+    }
     if (outcome == 0) {
         outcome = evict_get_leave(q, pod, view_make(text, len));
     }

@@ -95,7 +95,8 @@ static void check_propagation(const struct kube_query *q, struct kube_errors *er
     if (q->says_orphan) {
         kube_errors_invalid(errors, &path, kube_bad_string(q->propagation_policy),
                             "orphanDependents and deletionPropagation cannot be both set");
-    } else if (!kube_propagation_parse(q->propagation_policy, &parsed)) {
+    } else if (q->propagation_policy.len == 0 ||
+               !kube_propagation_parse(q->propagation_policy, &parsed)) {
         kube_errors_not_supported(errors, &path, kube_bad_string(q->propagation_policy), policies,
                                   ARRAY_LEN(policies));
     }
