@@ -352,6 +352,36 @@ static void test_cache_is_full(void **state)
     dns_cache_fini(&c);
 }
 
+static void test_cache_disabled_in_zone(void **state)
+{
+    static const char *const questions[] = {"local A", "a.local A", "a.test A"};
+    struct dns_cache_options o = {
+        .is_on = true, .success_max = 3, .success_ttl = 60, .no_success = true};
+    struct dns_name zone;
+    struct dns_cache c;
+
+    (void)state;
+    dns_cache_init(&c, &o, 1);
+    for (size_t i = 0; i < ARRAY_LEN(questions); i++) {
+        uint8_t question[600];
+        uint8_t answer[DNS_UDP_BYTES];
+        struct dns_writer w;
+        struct dns_query q;
+
+        assert_int_equal(
+            dns_query_read(view_make(question, dns_text_question(questions[i], question)), &q), 0);
+        if (i == 0) {
+            zone = q.name;
+            o.no_success_zones = (struct dns_zones){.names = &zone, .n = 1};
+        }
+        dns_write_begin(&w, answer, sizeof answer, &q);
+        dns_write_address(&w, DNS_ANSWER, NULL, 9, (const uint8_t[16]){0});
+        assert_int_equal(dns_cache_put(&c, &q, view_make(answer, dns_write_end(&w)), 10),
+                         i == 2 ? 9 : 0);
+    }
+    dns_cache_fini(&c);
+}
+
 /* --- messages --------------------------------------------------------------------------------- */
 
 #define HEAD "\x12\x34\x01\x00\x00\x01\x00\x00\x00\x00\x00\x00"
@@ -449,8 +479,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_answers),       cmocka_unit_test(test_alias_loop),
         cmocka_unit_test(test_autopath),      cmocka_unit_test(test_cache),
-        cmocka_unit_test(test_cache_is_full), cmocka_unit_test(test_messages),
-        cmocka_unit_test(test_shuffle),
+        cmocka_unit_test(test_cache_is_full), cmocka_unit_test(test_cache_disabled_in_zone),
+        cmocka_unit_test(test_messages),      cmocka_unit_test(test_shuffle),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -20,7 +20,10 @@ static const char kubeadm[] = ".:53 {\n"
                               "    forward . /etc/resolv.conf {\n"
                               "       max_concurrent 1000\n"
                               "    }\n"
-                              "    cache 30\n"
+                              "    cache 30 {\n"
+                              "       disable success cluster.local\n"
+                              "       disable denial cluster.local\n"
+                              "    }\n"
                               "    loop\n"
                               "    reload\n"
                               "    loadbalance\n"
@@ -104,6 +107,8 @@ static void test_kubeadm(void **state)
     assert_int_equal(b->forwards[0].max_concurrent, 1000);
     assert_int_equal(b->cache.success_ttl, 30);
     assert_int_equal(b->cache.denial_ttl, 30);
+    assert_int_equal(b->cache.no_success_zones.n, 1);
+    assert_int_equal(b->cache.no_denial_zones.n, 1);
     assert_int_equal(c.reload_ms, 30000);
     assert_int_equal(c.reload_jitter_ms, 15000);
     assert_true(c.cluster.is_on && c.cluster.endpoints && !c.cluster.pods);

@@ -132,8 +132,14 @@ static bool message_ttl(struct kvs_view message, uint32_t *ret_ttl, bool *ret_ha
     return more == 0;
 }
 
+static bool zones_cover(const struct dns_zones *zones, const struct dns_name *name)
+{
+    return zones->n == 0 || dns_zones_match(zones, name) != NULL;
+}
+
 /* False: it is not to be kept. */
 static bool cache_judge(const struct dns_cache *c,
+                        const struct dns_name *name,
                         struct kvs_view message,
                         enum dns_cache_kind *ret_kind,
                         uint32_t *ret_ttl)
@@ -152,12 +158,12 @@ static bool cache_judge(const struct dns_cache *c,
     if (rcode == DNS_OK && has_answer) {
         *ret_kind = DNS_CACHE_SUCCESS;
         *ret_ttl = clamp(ttl, o->success_ttl_min, o->success_ttl);
-        return !o->no_success;
+        return !(o->no_success && zones_cover(&o->no_success_zones, name));
     }
     *ret_kind = DNS_CACHE_DENIAL;
     *ret_ttl =
         rcode == DNS_SERVER_FAILURE ? o->failure_ttl : clamp(ttl, o->denial_ttl_min, o->denial_ttl);
-    return !o->no_denial && *ret_ttl > 0 &&
+    return !(o->no_denial && zones_cover(&o->no_denial_zones, name)) && *ret_ttl > 0 &&
            (rcode == DNS_OK || rcode == DNS_NAME_ERROR || rcode == DNS_SERVER_FAILURE);
 }
 
@@ -191,7 +197,7 @@ uint32_t dns_cache_put(struct dns_cache *c,
     uint32_t ttl;
     size_t max;
 
-    if (message.len > DNS_MESSAGE_MAX || !cache_judge(c, message, &kind, &ttl)) {
+    if (message.len > DNS_MESSAGE_MAX || !cache_judge(c, &q->name, message, &kind, &ttl)) {
         return 0;
     }
     if (old != NULL) {

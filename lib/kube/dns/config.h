@@ -37,6 +37,8 @@ struct dns_cache_options {
     bool keep_ttl;
     bool no_success;
     bool no_denial;
+    struct dns_zones no_success_zones; /* where `no_success` applies; none: everywhere */
+    struct dns_zones no_denial_zones;
 };
 
 enum dns_policy { DNS_POLICY_RANDOM, DNS_POLICY_ROUND_ROBIN, DNS_POLICY_SEQUENTIAL };

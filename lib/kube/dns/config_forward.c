@@ -267,16 +267,19 @@ cache_stale(struct config_reader *r, const struct corefile_line *line, struct dn
     return err;
 }
 
+/* "disable success|denial [ZONE...]" */
 static int cache_disable(struct config_reader *r,
                          const struct corefile_line *line,
                          struct dns_cache_options *c)
 {
-    int err = config_count(r, line, 1, 1);
+    int err = config_count(r, line, 1, SIZE_MAX);
 
     if (err == 0 && strcmp(line->words[1].text, "success") == 0) {
         c->no_success = true;
+        err = config_zones(r, line->words + 2, line->n_words - 2, &c->no_success_zones);
     } else if (err == 0 && strcmp(line->words[1].text, "denial") == 0) {
         c->no_denial = true;
+        err = config_zones(r, line->words + 2, line->n_words - 2, &c->no_denial_zones);
     } else if (err == 0) {
         err = corefile_fail(r->error, &line->words[1], "cannot disable '%s'", line->words[1].text);
     }
