@@ -532,7 +532,7 @@ static const struct nft_common nft_commons[] = {
      "$ip daddr @cluster-ips goto refuse\n"
      "$ports meta l4proto . th dport vmap @no-endpoint-nodeports\n"},
     {"masquerading", NULL,
-     "$ip saddr . $ip daddr @hairpin-connections masquerade fully-random\n"
+     "ct status dnat $ip saddr . $ip daddr @hairpin-connections masquerade fully-random\n"
      "meta mark & $mark == 0 return\n"
      "meta mark set meta mark ^ $mark\n"
      "masquerade fully-random\n"},
