@@ -12,6 +12,7 @@
 #include "base/alloc.h"
 #include "base/assert.h"
 #include "base/tls_policy.h"
+#include "loop/tls_client_ca.h"
 #include "loop/tls_int.h"
 
 enum { TLS_FILES = 5 };
@@ -153,13 +154,14 @@ static int tls_admit(int ok, X509_STORE_CTX *store)
 static int
 tls_set_up_peer(SSL_CTX *ctx, const struct tls_options *o, bool server, struct kvs_error *e)
 {
+    bool has_ca = !server || o->ca_file != NULL || o->ca_text != NULL || o->require_peer_cert;
     int mode = SSL_VERIFY_PEER;
     int err;
 
-    if (server && o->ca_file == NULL && !o->require_peer_cert) {
+    if (!has_ca && o->proxy_ca_file == NULL) {
         return 0; /* nobody is asked for a certificate */
     }
-    err = tls_load_ca(ctx, o, e);
+    err = has_ca ? tls_load_ca(ctx, o, e) : 0;
     if (err == 0 && o->crl_file != NULL && !tls_use_crl_file(ctx, o->crl_file)) {
         err = tls_error(e, "revocation list", o->crl_file);
     }
@@ -342,6 +344,24 @@ int tls_context_use_pair(struct tls_context *t, const char *file, struct kvs_err
         tls_show(t, &before);
     }
     tls_free_shown(err == 0 ? &before : &after);
+    return err;
+}
+
+int tls_context_use_client_ca(struct tls_context *t, const char *pem, struct kvs_error *error)
+{
+    const char *before = t->options.ca_text;
+    const char *after = pem;
+    int err = tls_copy(&after);
+
+    kvs_assert(t->server && t->options.ca_file == NULL);
+    if (err == 0) {
+        t->options.ca_text = after;
+        err = tls_build(t, error);
+    }
+    if (err != 0) {
+        t->options.ca_text = before;
+    }
+    kvs_free((char *)(uintptr_t)(err == 0 ? before : after));
     return err;
 }
 

@@ -13,31 +13,28 @@
 #include "kube/controllers/config.h"
 #include "kube/controllers/controllers.h"
 #include "kube/controllers/node_ranges.h"
-#include "kube/pki/signing.h"
 #include "kube/schema/version.h"
 #include "kube/text/duration.h"
+#include "kube/text/ip.h"
 #include "selection.h"
+#include "shared/component_flags.h"
 #include "shared/limits.h"
 #include "shared/notify.h"
+#include "signers.h"
+#include "unsupported.h"
 
 enum { ROOT_CA_MAX = 65536 };
 
-/* Where certificates come from. */
-struct signing {
-    const char *cert_file;
-    const char *key_file;
-};
-
 struct arguments {
     struct kube_component_options component;
+    struct component_flags shared;
     struct controllers_config config;
     const char *controllers;
     const char *root_ca_file;
     const char *eviction_rate;
     const char *secondary_eviction_rate;
     const char *unhealthy_zone_threshold;
-    const char *log_level;
-    struct signing signing;
+    struct signers signers;
     const char *signing_duration;
     const char *token_clean_up_period;
     const char *autoscaler_tolerance;
@@ -47,9 +44,6 @@ struct arguments {
     uint32_t autoscaler_readiness_delay_ms;
     uint32_t monitor_grace_ms;
     uint32_t startup_grace_ms;
-    uint32_t lease_ms;
-    uint32_t renew_ms;
-    uint32_t retry_ms;
     bool own_accounts;
     bool allocate_node_cidrs;
     bool no_effect;
@@ -95,73 +89,25 @@ static void manager_stop(void *ctx, void (*done)(void *done_ctx), void *done_ctx
     control_close(m->control, done, done_ctx);
 }
 
-static struct kube_pki_request pki_request(const struct controllers_signing *from)
-{
-    return (struct kube_pki_request){.signer = from->signer,
-                                     .pem = from->pem,
-                                     .usages = from->usages,
-                                     .n_usages = from->n_usages,
-                                     .seconds = from->seconds};
-}
-
-static int manager_node_request(const struct controllers_signing *request, struct buf *to_user)
-{
-    const struct kube_pki_request r = pki_request(request);
-
-    return kube_pki_node_request(&r, to_user);
-}
-
-/* Reads the CA's files each time: they may be others by then. */
-static int manager_sign(void *ctx,
-                        const struct controllers_signing *request,
-                        struct buf *to_cert,
-                        struct kvs_error *error)
-{
-    const struct signing *with = ctx;
-    const struct kube_pki_request r = pki_request(request);
-
-    return kube_pki_sign(with->cert_file, with->key_file, &r, to_cert, error);
-}
-
 /* --- flags ------------------------------------------------------------------------------------ */
 
 static int main_parse(struct arguments *a, int argc, char **argv, struct kvs_error *error)
 {
     struct kube_component_options *o = &a->component;
     struct controllers_config *c = &a->config;
-    const struct flag table[] = {
-        {"Cluster", "store", FLAG_STRING, &o->store, "",
-         "watch the store at these endpoints instead of the API server: "
-         "https://a:2379,https://b:2379"},
-        {NULL, "etcd-cafile", FLAG_STRING, &o->store_tls.ca_file, "",
-         "CA of the store's server certificates"},
-        {NULL, "etcd-certfile", FLAG_STRING, &o->store_tls.cert_file, "",
-         "client certificate for the store"},
-        {NULL, "etcd-keyfile", FLAG_STRING, &o->store_tls.key_file, "", "key of --etcd-certfile"},
-        {NULL, "kubeconfig", FLAG_STRING, &o->kubeconfig, "",
-         "the API server to use; with --store it gets the writes"},
-        {NULL, "metrics-kubeconfig", FLAG_STRING, &o->metrics_kubeconfig, "",
+    const struct flag own[] = {
+        {NULL, "secure-port", FLAG_UINT, &o->serving.port, "10257",
+         "HTTPS port for /healthz, /livez, /readyz and /metrics; 0: disabled"},
+        {"Controllers", "metrics-kubeconfig", FLAG_STRING, &o->metrics_kubeconfig, "",
          "with --store, the same as --kubeconfig"},
         {NULL, "use-service-account-credentials", FLAG_BOOL, &a->own_accounts, "true",
          "with --kubeconfig, run each controller as its own service account, with tokens requested "
          "by the kubeconfig's user"},
-        {"Leading", "leader-elect", FLAG_BOOL, &o->leader_elect, "true",
-         "work only while holding the Lease kube-system/kube-controller-manager"},
-        {NULL, "leader-elect-lease-duration", FLAG_DURATION_MS, &a->lease_ms, "15s",
-         "how long others wait after the last renewal before taking over"},
-        {NULL, "leader-elect-renew-deadline", FLAG_DURATION_MS, &a->renew_ms, "10s",
-         "how long the leader retries a renewal before it gives up"},
-        {NULL, "leader-elect-retry-period", FLAG_DURATION_MS, &a->retry_ms, "2s",
-         "time between attempts to acquire or renew the Lease"},
-        {"Controllers", "controllers", FLAG_STRING, &a->controllers, "*",
+        {NULL, "controllers", FLAG_CSV, &a->controllers, "*",
          "controllers to run: * for all except bootstrap-signer and token-cleaner, NAME to add "
          "one, -NAME to remove one"},
         {NULL, "root-ca-file", FLAG_STRING, &a->root_ca_file, "",
          "CA file to publish in each namespace as ConfigMap kube-root-ca.crt"},
-        {NULL, "cluster-signing-cert-file", FLAG_STRING, &a->signing.cert_file, "",
-         "CA that signs approved CertificateSigningRequests; empty: they are not signed"},
-        {NULL, "cluster-signing-key-file", FLAG_STRING, &a->signing.key_file, "",
-         "key of --cluster-signing-cert-file"},
         {NULL, "cluster-signing-duration", FLAG_STRING, &a->signing_duration, "8760h",
          "maximum validity of signed certificates"},
         {NULL, "legacy-service-account-token-clean-up-period", FLAG_STRING,
@@ -190,6 +136,8 @@ static int main_parse(struct arguments *a, int argc, char **argv, struct kvs_err
          "assign each node an address range from --cluster-cidr"},
         {NULL, "cluster-cidr", FLAG_STRING, &c->cluster_cidr, "",
          "address range for pods; with a comma, one of IPv4 and one of IPv6"},
+        {NULL, "service-cluster-ip-range", FLAG_STRING, &c->service_cidr, "",
+         "address ranges of services, which nodes get no part of"},
         {NULL, "node-cidr-mask-size", FLAG_UINT, &c->node_cidr_mask_size, "24",
          "mask size of a node's IPv4 range"},
         {NULL, "node-cidr-mask-size-ipv4", FLAG_UINT, &c->node_cidr_mask_size, "24", "the same"},
@@ -214,26 +162,23 @@ static int main_parse(struct arguments *a, int argc, char **argv, struct kvs_err
         {NULL, "horizontal-pod-autoscaler-initial-readiness-delay", FLAG_DURATION_MS,
          &a->autoscaler_readiness_delay_ms, "30s",
          "a pod that was ready last before this time after its start has never been ready"},
-        {"Serving", "secure-port", FLAG_UINT, &o->serving.port, "10257",
-         "HTTPS port for /healthz, /livez, /readyz and /metrics; 0: disabled"},
-        {NULL, "bind-address", FLAG_STRING, &o->serving.address, "127.0.0.1",
-         "address to listen on"},
-        {NULL, "tls-cert-file", FLAG_STRING, &o->serving.cert_file, "",
-         "server certificate; empty: self-signed"},
-        {NULL, "tls-private-key-file", FLAG_STRING, &o->serving.key_file, "",
-         "key of --tls-cert-file"},
-        {NULL, "client-ca-file", FLAG_STRING, &o->serving.client_ca_file, "",
-         "CA of client certificates for /metrics; groups system:masters and system:monitoring have "
-         "access"},
-        {"Other", "log-level", FLAG_STRING, &a->log_level, "info", "debug, info, warn or error"},
-        {NULL, "version", FLAG_BOOL, &a->version, "", "print the version and exit"},
+        {"Other", "version", FLAG_BOOL, &a->version, "", "print the version and exit"},
         {NULL, "help", FLAG_BOOL, &a->help, "", "print this text and exit"},
     };
-    const struct flags flags = {.table = table,
-                                .n = sizeof table / sizeof table[0],
-                                .env_prefix = "KEELSON_CONTROLLER_MANAGER_"};
-    int err = flags_parse(&flags, argc, argv, error);
+    struct flag_table table = {.n = 0};
+    struct flags flags = {.table = table.items,
+                          .env_prefix = "KEELSON_CONTROLLER_MANAGER_",
+                          .arena = &a->shared.arena};
+    int err;
 
+    component_flags_add(&table, &a->shared);
+    flag_table_add(&table, own, ARRAY_LEN(own));
+    process_flags_add_tls(&table, &a->shared.process);
+    process_flags_add(&table, &a->shared.process);
+    signers_add_flags(&table, &a->signers);
+    unsupported_add(&table);
+    flags.n = table.n;
+    err = flags_parse(&flags, argc, argv, error);
     if (err == 0 && a->help) {
         flags_print(&flags);
     }
@@ -317,20 +262,34 @@ main_seconds(const char *flag, const char *text, uint64_t *ret_s, struct kvs_err
 
 static int main_signing(struct arguments *a, struct kvs_error *error)
 {
-    a->config.node_request = manager_node_request;
-    if (a->signing.cert_file != NULL && a->signing.key_file != NULL) {
-        a->config.sign = manager_sign;
-        a->config.sign_ctx = &a->signing;
+    int err = signers_settle(&a->signers, &a->config, error);
+
+    return err != 0 ? err
+                    : main_seconds("--cluster-signing-duration", a->signing_duration,
+                                   &a->config.signing_s, error);
+}
+
+static int main_service_ranges(const char *ranges, struct kvs_error *error)
+{
+    const char *list = ranges != NULL ? ranges : "";
+    bool seen[2] = {false, false};
+    struct kube_ip_range range;
+    struct kvs_view cidr;
+
+    while (view_next_item(&list, &cidr)) {
+        if (!kube_ip_range_parse(cidr, &range) || seen[range.ip.is_four]) {
+            return flag_invalid(error, "service-cluster-ip-range", ranges,
+                                "use one CIDR, or one of each IP family");
+        }
+        seen[range.ip.is_four] = true;
     }
-    return main_seconds("--cluster-signing-duration", a->signing_duration, &a->config.signing_s,
-                        error);
+    return 0;
 }
 
 /* What the table of flags cannot say. */
 static int main_settle(struct arguments *a, struct kvs_error *error)
 {
     struct controllers_config *c = &a->config;
-    int level = log_level_parse(a->log_level);
     int err = main_rate("--node-eviction-rate", a->eviction_rate, &c->node_eviction_rate, error);
 
     if (err == 0) {
@@ -361,8 +320,8 @@ static int main_settle(struct arguments *a, struct kvs_error *error)
     if (err == 0 && a->allocate_node_cidrs && c->cluster_cidr != NULL) {
         err = main_pod_ranges(c, error);
     }
-    if (err == 0 && level < 0) {
-        err = main_fail(error, "--log-level", a->log_level);
+    if (err == 0) {
+        err = main_service_ranges(c->service_cidr, error);
     }
     if (!a->allocate_node_cidrs) {
         c->cluster_cidr = NULL;
@@ -373,17 +332,14 @@ static int main_settle(struct arguments *a, struct kvs_error *error)
     c->autoscaler_readiness_delay_ms = a->autoscaler_readiness_delay_ms;
     c->node_monitor_grace_ms = a->monitor_grace_ms;
     c->node_startup_grace_ms = a->startup_grace_ms;
-    a->component.log_level = (enum log_level)level;
-    a->component.lease_ms = a->lease_ms;
-    a->component.renew_ms = a->renew_ms;
-    a->component.retry_ms = a->retry_ms;
-    return err;
+    return err != 0 ? err : component_flags_settle(&a->shared, error);
 }
 
 static int main_run(struct arguments *a, struct kvs_error *error)
 {
     struct manager m = {0};
-    int err = selection_make(&m.selection, a->controllers, &a->config, error);
+    int err = selection_make(&m.selection, a->controllers != NULL ? a->controllers : "*",
+                             &a->config, error);
 
     if (err != 0) {
         return err;
@@ -401,46 +357,36 @@ static int main_run(struct arguments *a, struct kvs_error *error)
 
 int main(int argc, char **argv)
 {
-    struct arguments a = {.component = {.name = "kube-controller-manager",
-                                        .leader_elect = true,
-                                        .serving = {.address = "127.0.0.1", .port = 10257}},
-                          .config = *controllers_config_default(),
-                          .controllers = "*",
-                          .eviction_rate = "0.1",
-                          .secondary_eviction_rate = "0.01",
-                          .unhealthy_zone_threshold = "0.55",
-                          .log_level = "info",
-                          .signing_duration = "8760h",
-                          .token_clean_up_period = "8760h",
-                          .own_accounts = true,
-                          .autoscaler_tolerance = "0.1",
-                          .autoscaler_period_ms = 15000,
-                          .autoscaler_downscale_ms = 300000,
-                          .autoscaler_cpu_initialization_ms = 300000,
-                          .autoscaler_readiness_delay_ms = 30000,
-                          .monitor_grace_ms = 40000,
-                          .startup_grace_ms = 60000,
-                          .lease_ms = 15000,
-                          .renew_ms = 10000,
-                          .retry_ms = 2000};
+    struct arguments a = {
+        .component = {.name = "kube-controller-manager", .serving = {.port = 10257}},
+        .config = *controllers_config_default(),
+        .eviction_rate = "0.1",
+        .secondary_eviction_rate = "0.01",
+        .unhealthy_zone_threshold = "0.55",
+        .signing_duration = "8760h",
+        .token_clean_up_period = "8760h",
+        .own_accounts = true,
+        .autoscaler_tolerance = "0.1",
+        .autoscaler_period_ms = 15000,
+        .autoscaler_downscale_ms = 300000,
+        .autoscaler_cpu_initialization_ms = 300000,
+        .autoscaler_readiness_delay_ms = 30000,
+        .monitor_grace_ms = 40000,
+        .startup_grace_ms = 60000};
     struct kvs_error error = {0};
-    int err = main_parse(&a, argc, argv, &error);
+    int err;
 
-    if (err == 0 && a.help) {
-        return 0;
-    }
-    if (err == 0 && a.version) {
+    component_flags_init(&a.shared, &a.component);
+    err = main_parse(&a, argc, argv, &error);
+    if (err == 0 && !a.help && a.version) {
         (void)printf("Kubernetes %s\n", KUBE_VERSION);
-        return 0;
-    }
-    if (err == 0) {
+    } else if (err == 0 && !a.help) {
         err = main_settle(&a, &error);
-    }
-    if (err == 0) {
-        err = main_run(&a, &error);
+        err = err != 0 ? err : main_run(&a, &error);
     }
     if (err != 0) {
         (void)fprintf(stderr, "kube-controller-manager: %s\n", error.msg);
     }
+    component_flags_fini(&a.shared);
     return err == 0 ? 0 : 1;
 }

@@ -234,6 +234,8 @@ void access_check(struct kubelet *k, struct rpc_call *call, access_allowed_fn *a
                          .call = call,
                          .allowed = allowed,
                          .access = kubelet_access_of(rpc_http_method(call), rpc_call_path(call))};
+    log_debug(k->log, "request", LOG_STR("verb", a->access.verb),
+              LOG_STR("subresource", a->access.subresource));
     buf_init(&a->user);
     buf_init(&a->question);
     if (peer != NULL && peer->verified && is_master(peer)) {

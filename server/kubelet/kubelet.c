@@ -240,7 +240,7 @@ int kubelet_run(const struct kubelet_options *options, struct kvs_error *error)
     if (err != 0) {
         return err;
     }
-    k.log = log_new(LOG_INFO, LOG_FORMAT_JSON, NULL, NULL);
+    k.log = log_new(k.settings.process.level, k.settings.process.format, NULL, NULL);
     list_init(&k.pods);
     list_init(&k.tryings);
     list_init(&k.static_pods);

@@ -4,15 +4,22 @@
 #include <string.h>
 
 #include "base/view.h"
+#include "field_flags.h"
 #include "flags/flags.h"
 #include "host.h"
 #include "kubelet.h"
+#include "unsupported.h"
 
-static int
-parse(struct kubelet_options *o, bool *help, bool quiet, int argc, char **argv, struct kvs_error *e)
+static int parse(struct kubelet_options *o,
+                 struct field_flags *fields,
+                 bool *help,
+                 bool quiet,
+                 int argc,
+                 char **argv,
+                 struct kvs_error *e)
 {
     struct kubelet_settings *s = &o->settings;
-    const struct flag table[] = {
+    const struct flag own[] = {
         {"Cluster", "kubeconfig", FLAG_STRING, &o->kubeconfig, "",
          "kubeconfig with the node's identity: user system:node:NAME in group system:nodes"},
         {NULL, "bootstrap-kubeconfig", FLAG_STRING, &o->bootstrap_kubeconfig, "",
@@ -77,6 +84,10 @@ parse(struct kubelet_options *o, bool *help, bool quiet, int argc, char **argv, 
         {NULL, "cgroup-driver", FLAG_STRING, &s->cgroup_driver, "cgroupfs",
          "cgroupfs or systemd; must match the container runtime"},
         {NULL, "cgroup-root", FLAG_STRING, &s->cgroup_root, "", "parent cgroup of all pods"},
+        {NULL, "cgroups-per-qos", FLAG_BOOL, &s->cgroups_per_qos, "true",
+         "create cgroups for QoS classes and pods"},
+        {NULL, "cpu-cfs-quota", FLAG_BOOL, &s->cpu_quota, "true",
+         "enforce the CPU limits of containers"},
         {NULL, "cluster-dns", FLAG_STRING, &s->cluster_dns, "",
          "DNS servers for pods: address,address"},
         {NULL, "cluster-domain", FLAG_STRING, &s->cluster_domain, "cluster.local",
@@ -107,21 +118,28 @@ parse(struct kubelet_options *o, bool *help, bool quiet, int argc, char **argv, 
         {NULL, "network-plugin", FLAG_NO_EFFECT, NULL, "cni", "no effect: always cni"},
         {NULL, "fail-swap-on", FLAG_STRING, &o->fail_swap_on, "false",
          "true: do not start on a machine with swap"},
+        {NULL, "fail-cgroupv1", FLAG_BOOL, &s->fail_cgroup_v1, "false",
+         "do not start on a machine without cgroup v2"},
+        {NULL, "protect-kernel-defaults", FLAG_BOOL, &s->protect_kernel, "false",
+         "do not start unless the kernel has the settings that Kubernetes expects"},
         {NULL, "feature-gates", FLAG_STRING, &s->flag_gates, "",
          "A=true,B=false; a gate that cannot be changed brings a warning"},
         {NULL, "runtime-cgroups", FLAG_NO_EFFECT, NULL, "", "no effect"},
         {NULL, "kubelet-cgroups", FLAG_NO_EFFECT, NULL, "", "no effect"},
         {NULL, "volume-plugin-dir", FLAG_NO_EFFECT, NULL, "", "no effect"},
-        {NULL, "v", FLAG_NO_EFFECT, NULL, "0", "no effect"},
         {NULL, "version", FLAG_BOOL, &o->version, "", "print the version and exit"},
         {NULL, "help", FLAG_BOOL, help, "", "print this text and exit"},
     };
-    const struct flags flags = {.table = table,
-                                .n = sizeof table / sizeof table[0],
-                                .env_prefix = "KUBELET_",
-                                .quiet = quiet};
-    int err = flags_parse(&flags, argc, argv, e);
+    struct flag_table table = {.n = 0};
+    struct flags flags = {
+        .table = table.items, .env_prefix = "KUBELET_", .quiet = quiet, .arena = &s->arena};
+    int err;
 
+    flag_table_add(&table, own, ARRAY_LEN(own));
+    field_flags_add(&table, fields);
+    unsupported_add(&table);
+    flags.n = table.n;
+    err = flags_parse(&flags, argc, argv, e);
     if (err == 0 && *help) {
         flags_print(&flags);
     }
@@ -156,16 +174,15 @@ static int
 configure(struct kubelet_options *o, bool *help, int argc, char **argv, struct kvs_error *e)
 {
     const struct flag swap = {.type = FLAG_BOOL, .target = &o->settings.fail_swap_on};
-    int err = parse(o, help, true, argc, argv, e);
+    struct field_flags fields;
+    int err = parse(o, &fields, help, true, argc, argv, e);
 
     if (err != 0 || *help || o->version) {
         return err;
     }
-    if (o->config != NULL) {
-        err = settings_read(&o->settings, o->config, e);
-    }
+    err = settings_read(&o->settings, o->config, &fields, e);
     if (err == 0) {
-        err = parse(o, help, false, argc, argv, e);
+        err = parse(o, &fields, help, false, argc, argv, e);
     }
     if (err == 0 && o->fail_swap_on != NULL && flag_assign(&swap, o->fail_swap_on) != 0) {
         (void)snprintf(e->msg, sizeof e->msg,

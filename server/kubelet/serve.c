@@ -221,6 +221,7 @@ static int serve_open_tls(struct kubelet *k, struct kvs_error *error)
     struct tls_options tls = {.cert_file = k->settings.cert_file,
                               .key_file = k->settings.key_file,
                               .ca_file = k->settings.client_ca_file,
+                              .policy = &k->settings.process.tls,
                               .admit_unverified = true};
     struct buf cert;
     struct buf key;

@@ -7,6 +7,7 @@
 #include "base/attr.h"
 #include "base/text_file.h"
 #include "base/view.h"
+#include "field_flags.h"
 #include "kube/json/edit.h"
 #include "kube/json/yaml.h"
 #include "kube/kubelet/config.h"
@@ -349,6 +350,23 @@ static void read_shutdown(struct reader *r)
     }
 }
 
+static void read_process(struct reader *r)
+{
+    struct process_flags *p = &r->settings->process;
+    yyjson_mut_val *logging = kube_json_get(r->config, "logging");
+    int64_t verbosity = kube_json_get_int(logging, "verbosity", 0);
+
+    if (verbosity < 0 || verbosity > INT32_MAX) {
+        read_bad(r, "logging.verbosity", "is out of range");
+    }
+    p->verbosity = (unsigned)verbosity;
+    read_text(r, logging, "format", &p->format_name);
+    read_text(r, r->config, "tlsMinVersion", &p->tls_version);
+    if (yyjson_mut_arr_size(kube_json_get(r->config, "tlsCipherSuites")) > 0) {
+        read_list(r, "tlsCipherSuites", &p->tls.cipher_suites);
+    }
+}
+
 static void read_all(struct reader *r)
 {
     struct kubelet_settings *s = r->settings;
@@ -390,6 +408,7 @@ static void read_all(struct reader *r)
     read_access(r);
     read_shutdown(r);
     read_host(r);
+    read_process(r);
     read_gates(r);
     read_bool(r->config, "enableSystemLogHandler", &s->node_logs);
     read_bool(r->config, "registerNode", &s->register_node);
@@ -431,7 +450,10 @@ static int read_known(struct reader *r)
     return err;
 }
 
-int settings_read(struct kubelet_settings *s, const char *file, struct kvs_error *error)
+int settings_read(struct kubelet_settings *s,
+                  const char *file,
+                  const struct field_flags *flags,
+                  struct kvs_error *error)
 {
     const struct kube_json_limits limits = kube_json_limits_default();
     yyjson_mut_doc *doc = kube_json_new(kube_json_heap());
@@ -441,13 +463,22 @@ int settings_read(struct kubelet_settings *s, const char *file, struct kvs_error
     int err;
 
     buf_init(&text);
-    err = doc == NULL ? KVS_E_NOMEM : text_file_read(file, KUBE_JSON_BYTES_MAX, &text, error);
+    if (file == NULL) {
+        buf_append_str(&text, "kind: KubeletConfiguration");
+    }
+    err = doc == NULL || text.failed ? KVS_E_NOMEM : 0;
+    if (err == 0 && file != NULL) {
+        err = text_file_read(file, KUBE_JSON_BYTES_MAX, &text, error);
+    }
     if (err == 0) {
         err = kube_yaml_read_into(doc, buf_view(&text), &limits, &r.config, NULL, &why);
     }
     if (err == 0 && !kube_json_is(r.config, "kind", "KubeletConfiguration")) {
         (void)snprintf(why.msg, sizeof why.msg, "it is no KubeletConfiguration");
         err = KVS_E_INVALID;
+    }
+    if (err == 0) {
+        err = field_flags_merge(flags, doc, r.config, error);
     }
     if (err == 0) {
         r.error = &why;
@@ -458,7 +489,8 @@ int settings_read(struct kubelet_settings *s, const char *file, struct kvs_error
         err = r.err;
     }
     if (why.msg[0] != '\0') {
-        (void)snprintf(error->msg, sizeof error->msg, "%.100s: %.140s", file, why.msg);
+        (void)snprintf(error->msg, sizeof error->msg, "%.100s: %.140s",
+                       file != NULL ? file : "flags", why.msg);
     }
     buf_fini(&text);
     yyjson_mut_doc_free(doc);
@@ -501,7 +533,7 @@ int settings_check(struct kubelet_settings *s, struct kvs_error *error)
         (void)snprintf(error->msg, sizeof error->msg, "%.*s", (int)why.len, (const char *)why.data);
     }
     buf_fini(&why);
-    return err;
+    return err != 0 ? err : process_flags_settle(&s->process, error);
 }
 
 /* --- what is in force ------------------------------------------------------------------------- */
@@ -598,6 +630,27 @@ static void write_texts(struct kube_edit *e, yyjson_mut_val *to, const struct ku
     write_list(e, to, "clusterDNS", s->cluster_dns);
 }
 
+static void write_limits(struct kube_edit *e, yyjson_mut_val *to, const struct kubelet_settings *s)
+{
+    char size[sizeof "-9223372036854775808"];
+
+    (void)snprintf(size, sizeof size, "%lld", (long long)s->log_bytes);
+    write_text(e, to, "containerLogMaxSize", size);
+    edit_int(e, to, "containerLogMaxFiles", s->log_files);
+    edit_bool(e, to, "cpuCFSQuota", s->cpu_quota);
+    write_duration(e, to, "cpuCFSQuotaPeriod", s->cpu_period_ms);
+    edit_int(e, to, "imageGCHighThresholdPercent", s->image_high_percent);
+    edit_int(e, to, "imageGCLowThresholdPercent", s->image_low_percent);
+    write_duration(e, to, "imageMinimumGCAge", s->image_min_age_ms);
+    edit_int(e, to, "nodeStatusMaxImages", s->status_images);
+    edit_int(e, to, "podPidsLimit", s->pids_max > 0 ? s->pids_max : -1);
+    write_duration(e, to, "syncFrequency", s->sync_ms);
+    write_text(e, to, "tlsMinVersion", s->process.tls_version);
+    if (s->process.tls.cipher_suites != NULL) {
+        write_list(e, to, "tlsCipherSuites", s->process.tls.cipher_suites);
+    }
+}
+
 int settings_write(const struct kubelet_settings *s, struct buf *to)
 {
     struct kube_edit e = {.doc = kube_json_new(kube_json_heap())};
@@ -612,6 +665,7 @@ int settings_write(const struct kubelet_settings *s, struct buf *to)
     config = edit_object(&e, top, "kubeletconfig");
     write_texts(&e, config, s);
     write_access(&e, config, s);
+    write_limits(&e, config, s);
     edit_int(&e, config, "port", s->port);
     edit_int(&e, config, "healthzPort", s->healthz_port);
     edit_int(&e, config, "maxPods", s->max_pods);

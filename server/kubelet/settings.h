@@ -10,6 +10,9 @@
 #include "kube/kubelet/shutdown.h"
 #include "kube/kubelet/thresholds.h"
 #include "kvstore/err.h"
+#include "shared/process_flags.h"
+
+struct field_flags;
 
 /* What a KubeletConfiguration can say, and flags, too. Texts are borrowed from the arena or from
  * argv; lists have commas. */
@@ -74,6 +77,7 @@ struct kubelet_settings {
     uint32_t log_check_ms;                    /* between two looks at the size of logs */
     const char *file_gates;                   /* "A=true,B=false" */
     const char *flag_gates;                   /* likewise, and they win */
+    struct process_flags process;             /* logging and TLS; settings_check */
     struct kubelet_shutdown_periods shutdown; /* 0: pods end with the machine */
 };
 
@@ -104,10 +108,13 @@ void settings_fini(struct kubelet_settings *s);
 /* "Webhook" or "AlwaysAllow"; false for anything else. */
 bool settings_set_mode(struct kubelet_settings *s, struct kvs_view mode);
 
-/* Takes over what a KubeletConfiguration file says. KVS_E_IO, KVS_E_MALFORMED, KVS_E_INVALID,
- * KVS_E_NOMEM, in words in `error`. Warns on standard error of what has no effect. */
-KVS_MUST_USE int
-settings_read(struct kubelet_settings *s, const char *file, struct kvs_error *error);
+/* Takes over what a KubeletConfiguration file (NULL: none) and `flags` say. KVS_E_IO,
+ * KVS_E_MALFORMED, KVS_E_INVALID, KVS_E_NOMEM, in words in `error`. Warns on standard error of what
+ * has no effect. */
+KVS_MUST_USE int settings_read(struct kubelet_settings *s,
+                               const char *file,
+                               const struct field_flags *flags,
+                               struct kvs_error *error);
 
 /* What file and flags say together has to make sense. KVS_E_INVALID, in words in `error`. Applies
  * the feature gates, and warns on standard error of those without effect. */

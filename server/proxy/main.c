@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/arena.h"
 #include "base/view.h"
 #include "config.h"
 #include "flags/flags.h"
@@ -13,6 +14,7 @@
 #include "kube/schema/version.h"
 #include "shared/limits.h"
 #include "shared/notify.h"
+#include "shared/process_flags.h"
 
 struct arguments {
     struct proxy_process_options process;
@@ -33,7 +35,9 @@ struct arguments {
     const char *excluded;
     const char *health_address;
     const char *metrics_address;
-    const char *log_level;
+    const char *server;
+    struct process_flags shared;
+    struct arena arena;
     bool cleanup;
     bool check;
     bool version;
@@ -44,8 +48,10 @@ static int main_parse(struct arguments *a, int argc, char **argv, struct kvs_err
 {
     struct proxy_config *c = &a->config;
     struct proxy_conntrack *t = &c->conntrack;
-    const struct flag table[] = {
+    const struct flag own[] = {
         {"Cluster", "kubeconfig", FLAG_STRING, &a->kubeconfig, "", "kubeconfig of the API server"},
+        {NULL, "master", FLAG_STRING, &a->server, "",
+         "URL of the API server; overrides the one in the kubeconfig"},
         {NULL, "config", FLAG_STRING, &a->config_file, "", "file with a KubeProxyConfiguration"},
         {NULL, "check-config", FLAG_BOOL, &a->check, "",
          "check the --config file and the flags, and exit: status 1 if they are not valid"},
@@ -70,6 +76,8 @@ static int main_parse(struct arguments *a, int argc, char **argv, struct kvs_err
          "bit of the packet mark that requests masquerading"},
         {NULL, "nodeport-addresses", FLAG_STRING, &a->node_ports, "",
          "node IP ranges that serve node ports; default: all node IPs"},
+        {NULL, "iptables-localhost-nodeports", FLAG_BOOL, &c->localhost_node_ports, "true",
+         "iptables mode: serve node ports on loopback addresses"},
         {NULL, "iptables-sync-period", FLAG_DURATION_MS, &c->sync_ms, "30s",
          "how often to check that the rules are still in place"},
         {NULL, "iptables-min-sync-period", FLAG_DURATION_MS, &c->min_sync_ms, "0s",
@@ -115,8 +123,7 @@ static int main_parse(struct arguments *a, int argc, char **argv, struct kvs_err
          "address of /proxyMode and /metrics"},
         {NULL, "bind-address-hard-fail", FLAG_BOOL, &c->must_bind, "false",
          "exit if one of these addresses is in use"},
-        {"Other", "log-level", FLAG_STRING, &a->log_level, "info", "debug, info, warn, error"},
-        {NULL, "oom-score-adj", FLAG_I64, &c->oom_score, "",
+        {"Other", "oom-score-adj", FLAG_I64, &c->oom_score, "",
          "oom_score_adj of this process, -1000 to 1000; default: inherited"},
         {NULL, "version", FLAG_BOOL, &a->version, "", "print the version and exit"},
         {NULL, "help", FLAG_BOOL, &a->help, "", "print this help and exit"},
@@ -126,13 +133,22 @@ static int main_parse(struct arguments *a, int argc, char **argv, struct kvs_err
         {NULL, "kube-api-burst", FLAG_NO_EFFECT, NULL, "", "no effect"},
         {NULL, "kube-api-content-type", FLAG_NO_EFFECT, NULL, "application/json", "no effect"},
         {NULL, "kube-api-qps", FLAG_NO_EFFECT, NULL, "", "no effect"},
-        {NULL, "profiling", FLAG_NO_EFFECT_BOOL, NULL, "false", "no effect"},
-        {NULL, "v", FLAG_NO_EFFECT, NULL, "0", "no effect: use --log-level"},
+        {NULL, "boot-id-file", FLAG_NO_EFFECT, NULL, "", "no effect: it is a setting of cAdvisor"},
+        {NULL, "machine-id-file", FLAG_NO_EFFECT, NULL, "",
+         "no effect: it is a setting of cAdvisor"},
+        {NULL, "init-only", FLAG_REFUSED_BOOL, NULL, "false",
+         "kube-proxy changes the kernel's settings when it starts; run it without an init "
+         "container"},
+        {NULL, "write-config-to", FLAG_REFUSED, NULL, "", "read /configz of a running kube-proxy"},
     };
-    const struct flags flags = {
-        .table = table, .n = sizeof table / sizeof table[0], .env_prefix = "KEELSON_PROXY_"};
-    int err = flags_parse(&flags, argc, argv, error);
+    struct flag_table table = {.n = 0};
+    struct flags flags = {.table = table.items, .env_prefix = "KEELSON_PROXY_", .arena = &a->arena};
+    int err;
 
+    flag_table_add(&table, own, ARRAY_LEN(own));
+    process_flags_add(&table, &a->shared);
+    flags.n = table.n;
+    err = flags_parse(&flags, argc, argv, error);
     if (err == 0 && a->help) {
         flags_print(&flags);
     }
@@ -276,7 +292,6 @@ static int main_detect(struct arguments *a, struct kvs_error *error)
 static int main_settle(struct arguments *a, struct kvs_error *error)
 {
     struct proxy_config *c = &a->config;
-    int level = log_level_parse(a->log_level);
     int err;
 
     /* The mode decides which section of the file counts, also if only the flag names it. */
@@ -287,11 +302,9 @@ static int main_settle(struct arguments *a, struct kvs_error *error)
     }
     main_merge(a);
     err = main_ipvs(a, error);
+    err = err != 0 ? err : process_flags_settle(&a->shared, error);
     if (err != 0) {
         return err;
-    }
-    if (level < 0) {
-        return main_refuse(error, "log-level", a->log_level);
     }
     if (c->masquerade_bit > 31) {
         return main_refuse(error, "iptables-masquerade-bit", "must be between 0 and 31");
@@ -299,7 +312,8 @@ static int main_settle(struct arguments *a, struct kvs_error *error)
     if (c->sync_ms == 0) {
         return main_refuse(error, "iptables-sync-period", "must be greater than 0");
     }
-    if (a->kubeconfig == NULL) {
+    a->server = a->server != NULL && a->server[0] != '\0' ? a->server : NULL;
+    if (a->kubeconfig == NULL && a->server == NULL) {
         return main_refuse(error, "kubeconfig", "is required");
     }
     a->settings.no_localhost_node_ports = !c->localhost_node_ports;
@@ -307,6 +321,7 @@ static int main_settle(struct arguments *a, struct kvs_error *error)
     a->settings.masquerade_mark = 1U << c->masquerade_bit;
     a->settings.udp_idle_ms = c->udp_idle_ms != 0 ? c->udp_idle_ms : 250;
     a->process = (struct proxy_process_options){.kubeconfig = a->kubeconfig,
+                                                .server = a->server,
                                                 .node = a->node,
                                                 .mode = a->mode,
                                                 .settings = &a->settings,
@@ -317,13 +332,37 @@ static int main_settle(struct arguments *a, struct kvs_error *error)
                                                 .health_address = a->health_address,
                                                 .metrics_address = a->metrics_address,
                                                 .must_bind = c->must_bind,
-                                                .log_level = (enum log_level)level,
+                                                .disabled_metrics = a->shared.disabled_metrics,
+                                                .log_level = a->shared.level,
+                                                .log_format = a->shared.format,
                                                 .ready = main_ready};
     err = main_ports(a, error);
     if (err == 0) {
         err = main_detect(a, error);
     }
     return err != 0 ? err : main_ranges(a, error);
+}
+
+static int main_run(struct arguments *a, struct kvs_error *error)
+{
+    int err;
+
+    if (a->version) {
+        (void)printf("Kubernetes %s\n", KUBE_VERSION);
+        return 0;
+    }
+    if (a->cleanup) {
+        proxy_driver_clean();
+        return 0;
+    }
+    err = main_settle(a, error);
+    if (err != 0 || a->check) {
+        return err;
+    }
+    (void)signal(SIGPIPE, SIG_IGN);
+    limits_raise_files();
+    limits_set_oom_score(a->config.oom_score);
+    return proxy_process_run(&a->process, error);
 }
 
 int main(int argc, char **argv)
@@ -347,33 +386,18 @@ int main(int argc, char **argv)
                           .pods = "",
                           .node_ports = "",
                           .health_address = "0.0.0.0:10256",
-                          .metrics_address = "127.0.0.1:10249",
-                          .log_level = "info"};
+                          .metrics_address = "127.0.0.1:10249"};
     struct kvs_error error = {0};
-    int err = main_parse(&a, argc, argv, &error);
+    int err;
 
-    if (err == 0 && a.help) {
-        return 0;
-    }
-    if (err == 0 && a.version) {
-        (void)printf("Kubernetes %s\n", KUBE_VERSION);
-        return 0;
-    }
-    if (err == 0 && a.cleanup) {
-        proxy_driver_clean();
-        return 0;
-    }
-    if (err == 0) {
-        err = main_settle(&a, &error);
-    }
-    if (err == 0 && !a.check) {
-        (void)signal(SIGPIPE, SIG_IGN);
-        limits_raise_files();
-        limits_set_oom_score(a.config.oom_score);
-        err = proxy_process_run(&a.process, &error);
+    arena_init(&a.arena, 0);
+    err = main_parse(&a, argc, argv, &error);
+    if (err == 0 && !a.help) {
+        err = main_run(&a, &error);
     }
     if (err != 0) {
         (void)fprintf(stderr, "kube-proxy: %s\n", error.msg);
     }
+    arena_fini(&a.arena);
     return err == 0 ? 0 : 1;
 }

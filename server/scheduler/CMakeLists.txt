@@ -1,6 +1,6 @@
 if(TARGET kvs_kube_scheduler_driver)
   kvs_program(kube-scheduler SRCS main.c config.c DEPS flags kube_component kube_scheduler_driver)
-  target_link_libraries(kube-scheduler PRIVATE kvs_server_config)
+  target_link_libraries(kube-scheduler PRIVATE kvs_server_config kvs_server_component)
   install(TARGETS kube-scheduler)
   install(FILES ${PROJECT_SOURCE_DIR}/man/kube-scheduler.8 DESTINATION ${CMAKE_INSTALL_MANDIR}/man8)
 endif()

@@ -9,15 +9,15 @@
 #include "kube/component/component.h"
 #include "kube/scheduler/driver/driver.h"
 #include "kube/schema/version.h"
+#include "shared/component_flags.h"
 #include "shared/limits.h"
 #include "shared/notify.h"
 
 struct arguments {
     struct kube_component_options component;
     struct scheduler_config config;
-    const char *kubeconfig;
+    struct component_flags shared;
     const char *config_file;
-    const char *log_level;
     bool version;
     bool help;
 };
@@ -69,78 +69,76 @@ static void work_stop(void *ctx, void (*done)(void *done_ctx), void *done_ctx)
 
 /* --- flags ------------------------------------------------------------------------------------ */
 
-static int main_parse(struct arguments *a, int argc, char **argv, struct kvs_error *error)
+static bool is_given(const struct flags *flags, const char *name)
+{
+    for (size_t i = 0; i < flags->n; i++) {
+        if (strcmp(flags->table[i].name, name) == 0) {
+            return flags->given[i];
+        }
+    }
+    return false;
+}
+
+/* As upstream, the file's kubeconfig wins over the flag, and the flags for leader election win over
+ * the file. */
+static int main_read_config(struct arguments *a, const struct flags *flags, struct kvs_error *error)
 {
     struct kube_component_options *o = &a->component;
     struct scheduler_config *c = &a->config;
-    const struct flag table[] = {
-        {"Cluster", "store", FLAG_STRING, &o->store, "",
-         "watch the store at these endpoints instead of the API server: "
-         "https://a:2379,https://b:2379"},
-        {NULL, "etcd-cafile", FLAG_STRING, &o->store_tls.ca_file, "",
-         "CA of the store's server certificates"},
-        {NULL, "etcd-certfile", FLAG_STRING, &o->store_tls.cert_file, "",
-         "client certificate for the store"},
-        {NULL, "etcd-keyfile", FLAG_STRING, &o->store_tls.key_file, "", "key of --etcd-certfile"},
-        {NULL, "kubeconfig", FLAG_STRING, &a->kubeconfig, "",
-         "the API server to use; with --store it gets the writes"},
-        {NULL, "config", FLAG_STRING, &a->config_file, "",
-         "file with a KubeSchedulerConfiguration"},
-        {"Leading", "leader-elect", FLAG_BOOL, &c->leader_elect, "true",
-         "work only while holding the Lease kube-system/kube-scheduler"},
-        {NULL, "leader-elect-lease-duration", FLAG_DURATION_MS, &c->lease_ms, "15s",
-         "how long others wait after the last renewal before taking over"},
-        {NULL, "leader-elect-renew-deadline", FLAG_DURATION_MS, &c->renew_ms, "10s",
-         "how long the leader retries a renewal before it gives up"},
-        {NULL, "leader-elect-retry-period", FLAG_DURATION_MS, &c->retry_ms, "2s",
-         "time between attempts to acquire or renew the Lease"},
-        {"Serving", "secure-port", FLAG_UINT, &o->serving.port, "10259",
-         "HTTPS port for /healthz, /livez, /readyz and /metrics; 0: disabled"},
-        {NULL, "bind-address", FLAG_STRING, &o->serving.address, "127.0.0.1",
-         "address to listen on"},
-        {NULL, "tls-cert-file", FLAG_STRING, &o->serving.cert_file, "",
-         "server certificate; empty: self-signed"},
-        {NULL, "tls-private-key-file", FLAG_STRING, &o->serving.key_file, "",
-         "key of --tls-cert-file"},
-        {NULL, "client-ca-file", FLAG_STRING, &o->serving.client_ca_file, "",
-         "CA of client certificates for /metrics; groups system:masters and system:monitoring have "
-         "access"},
-        {"Other", "log-level", FLAG_STRING, &a->log_level, "info", "debug, info, warn or error"},
-        {NULL, "version", FLAG_BOOL, &a->version, "", "print the version and exit"},
-        {NULL, "help", FLAG_BOOL, &a->help, "", "print this text and exit"},
-    };
-    const struct flags flags = {
-        .table = table, .n = sizeof table / sizeof table[0], .env_prefix = "KEELSON_SCHEDULER_"};
-    int err = flags_parse(&flags, argc, argv, error);
+    int err;
 
-    if (err == 0 && a->help) {
-        flags_print(&flags);
-    }
+    c->leader_elect = o->leader_elect;
+    c->lease_ms = o->lease_ms;
+    c->renew_ms = o->renew_ms;
+    c->retry_ms = o->retry_ms;
+    err = config_read(a->config_file, c, error);
+    o->kubeconfig = c->kubeconfig[0] != '\0' ? c->kubeconfig : o->kubeconfig;
+    o->leader_elect = is_given(flags, "leader-elect") ? o->leader_elect : c->leader_elect;
+    o->lease_name = is_given(flags, "leader-elect-resource-name") ? o->lease_name : c->lease_name;
+    o->lease_namespace = is_given(flags, "leader-elect-resource-namespace") ? o->lease_namespace
+                                                                            : c->lease_namespace;
+    o->lease_ms = is_given(flags, "leader-elect-lease-duration") ? o->lease_ms : c->lease_ms;
+    o->renew_ms = is_given(flags, "leader-elect-renew-deadline") ? o->renew_ms : c->renew_ms;
+    o->retry_ms = is_given(flags, "leader-elect-retry-period") ? o->retry_ms : c->retry_ms;
     return err;
 }
 
-/* Where both speak, the file wins over flags, as upstream has it. */
-static int main_settle(struct arguments *a, struct kvs_error *error)
+static int main_parse(struct arguments *a, int argc, char **argv, struct kvs_error *error)
 {
-    struct kube_component_options *o = &a->component;
-    int level = log_level_parse(a->log_level);
-    int err = config_read(a->config_file, &a->config, error);
+    const struct flag own[] = {
+        {NULL, "secure-port", FLAG_UINT, &a->component.serving.port, "10259",
+         "HTTPS port for /healthz, /livez, /readyz and /metrics; 0: disabled"},
+        {"Scheduling", "config", FLAG_STRING, &a->config_file, "",
+         "file with a KubeSchedulerConfiguration"},
+        {NULL, "pod-max-in-unschedulable-pods-duration", FLAG_REFUSED, NULL, "5m0s",
+         "unschedulable pods are tried again after 5m0s at the latest"},
+        {NULL, "write-config-to", FLAG_REFUSED, NULL, "",
+         "write the file by hand; see kube-scheduler(8)"},
+        {"Other", "version", FLAG_BOOL, &a->version, "", "print the version and exit"},
+        {NULL, "help", FLAG_BOOL, &a->help, "", "print this text and exit"},
+    };
+    bool given[FLAG_TABLE_MAX] = {false};
+    struct flag_table table = {.n = 0};
+    struct flags flags = {.table = table.items,
+                          .env_prefix = "KEELSON_SCHEDULER_",
+                          .arena = &a->shared.arena,
+                          .given = given};
+    int err;
 
-    if (err == 0 && level < 0) {
-        error->code = KVS_E_INVALID;
-        (void)snprintf(error->msg, sizeof error->msg,
-                       "invalid --log-level \"%s\": use debug, info, warn or error", a->log_level);
-        err = KVS_E_INVALID;
+    component_flags_add(&table, &a->shared);
+    flag_table_add(&table, own, ARRAY_LEN(own));
+    process_flags_add_tls(&table, &a->shared.process);
+    process_flags_add(&table, &a->shared.process);
+    flags.n = table.n;
+    err = flags_parse(&flags, argc, argv, error);
+    if (err == 0 && a->help) {
+        flags_print(&flags);
     }
-    o->log_level = (enum log_level)level;
-    o->kubeconfig = a->config.kubeconfig[0] != '\0' ? a->config.kubeconfig : a->kubeconfig;
-    o->leader_elect = a->config.leader_elect;
-    o->lease_name = a->config.lease_name;
-    o->lease_namespace = a->config.lease_namespace;
-    o->lease_ms = a->config.lease_ms;
-    o->renew_ms = a->config.renew_ms;
-    o->retry_ms = a->config.retry_ms;
-    return err;
+    if (err != 0 || a->help || a->version) {
+        return err;
+    }
+    err = main_read_config(a, &flags, error);
+    return err != 0 ? err : component_flags_settle(&a->shared, error);
 }
 
 static int main_run(struct arguments *a, struct kvs_error *error)
@@ -164,28 +162,22 @@ static int main_run(struct arguments *a, struct kvs_error *error)
 int main(int argc, char **argv)
 {
     struct arguments a = {
-        .component = {.name = "kube-scheduler", .serving = {.address = "127.0.0.1", .port = 10259}},
-        .config = {.leader_elect = true, .lease_ms = 15000, .renew_ms = 10000, .retry_ms = 2000},
-        .log_level = "info"};
+        .component = {.name = "kube-scheduler",
+                      .serving = {.port = 10259, .access = {.tolerate_lookup_failure = true}}}};
     struct kvs_error error = {0};
-    int err = main_parse(&a, argc, argv, &error);
+    int err;
 
-    if (err == 0 && a.help) {
-        return 0;
-    }
-    if (err == 0 && a.version) {
+    component_flags_init(&a.shared, &a.component);
+    err = main_parse(&a, argc, argv, &error);
+    if (err == 0 && !a.help && a.version) {
         (void)printf("Kubernetes %s\n", KUBE_VERSION);
-        return 0;
-    }
-    if (err == 0) {
-        err = main_settle(&a, &error);
-    }
-    if (err == 0) {
+    } else if (err == 0 && !a.help) {
         err = main_run(&a, &error);
     }
     if (err != 0) {
         (void)fprintf(stderr, "kube-scheduler: %s\n", error.msg);
     }
     sched_config_free(a.config.sched);
+    component_flags_fini(&a.shared);
     return err == 0 ? 0 : 1;
 }

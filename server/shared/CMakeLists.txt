@@ -16,3 +16,9 @@ if(TARGET kvs_kube)
   add_library(kvs_server_config STATIC config_file.c)
   target_link_libraries(kvs_server_config PRIVATE kvs_options PUBLIC kvs_flags kvs_kube kvs_server_shared)
 endif()
+
+# The flags of scheduler and controller manager.
+if(TARGET kvs_kube_component)
+  add_library(kvs_server_component STATIC component_flags.c)
+  target_link_libraries(kvs_server_component PRIVATE kvs_options PUBLIC kvs_server_process kvs_kube_component)
+endif()

@@ -87,7 +87,7 @@ def case_elections(b):
         for program, flags in components(b):
             way = [f"--kubeconfig={server.kubeconfig}"] if program.startswith("cloud") else direct
             leads(b, server, program, *flags, *way, *times)
-        leads(b, server, "kube-scheduler", "--leader-elect=false", "--config=" + b.write("scheduler.json", {
+        leads(b, server, "kube-scheduler", "--config=" + b.write("scheduler.json", {
             "apiVersion": "kubescheduler.config.k8s.io/v1", "kind": "KubeSchedulerConfiguration",
             "clientConnection": {"kubeconfig": server.kubeconfig},
             "leaderElection": {"leaderElect": True, "leaseDuration": "77s", "renewDeadline": "60s", "retryPeriod": "100ms"}}))

@@ -17,8 +17,9 @@ UNINITIALIZED = {"key": "node.cloudprovider.kubernetes.io/uninitialized", "value
 
 
 @contextlib.contextmanager
-def own_server(b):
+def own_server(b, *flags):
     shared, b.server = b.server, ApiServer(b.server.binary)
+    b.server.flags += flags
     try:
         yield b.server.start()
         b.stop_all()

@@ -51,7 +51,6 @@ static void files(void **state)
               "  verbosity: 0\n",
          ""},
         {HEAD "logging: {verbosity: 4, format: json}\nenableControllerAttachDetach: false\n",
-         "logging.verbosity is accepted, but has no effect\n"
          "enableControllerAttachDetach is accepted, but has no effect\n"},
         /* Mistakes stop the start only where something is guarded. */
         {HEAD "maxPods: \"3\"\n", "maxPods has no effect: it must be an integer\n"},
@@ -81,8 +80,7 @@ static void files(void **state)
         {HEAD "memorySwap:\n  swapBehavior: LimitedSwap\n",
          "memorySwap: {\"swapBehavior\":\"LimitedSwap\"} is not supported by this kubelet, only "
          "{\"swapBehavior\":\"\"} {\"swapBehavior\":\"NoSwap\"}"},
-        {HEAD "tlsCipherSuites:\n- TLS_AES_128_GCM_SHA256\n",
-         "tlsCipherSuites: [\"TLS_AES_128_GCM_SHA256\"] is not supported by this kubelet"},
+        {HEAD "tlsCipherSuites: TLS_AES_128_GCM_SHA256\n", "tlsCipherSuites must be a list"},
         /* What nobody knows. */
         {HEAD "maxPod: 3\n", "unknown field \"maxPod\"; did you mean \"maxPods\"?"},
         {HEAD "evictionhard: {}\n",

@@ -302,7 +302,7 @@ int kube_accounts_open(const struct kube_client_https_options *options,
     all->closing = closing;
     list_init(&all->accounts);
     err = kube_https_open_anonymous(options->loop, options->log, options->kubeconfig,
-                                    options->agent, &all->https, error);
+                                    options->server, options->agent, &all->https, error);
     if (err != 0) {
         kvs_free(all);
         return err;

@@ -499,8 +499,8 @@ int kube_client_open_https(const struct kube_client_https_options *options,
     loop_task_init(&c->wake, https_wake);
     loop_task_init(&c->ready, https_tell_ready);
     loop_task_init(&c->close, https_close_now);
-    err = kube_https_open(options->loop, options->log, options->kubeconfig, options->agent,
-                          &c->https, error);
+    err = kube_https_open_at(options->loop, options->log, options->kubeconfig, options->server,
+                             options->agent, &c->https, error);
     if (err == 0 && options->account != NULL) {
         err = kube_accounts_open(options, c->https, &c->closing, &c->accounts, error);
     }

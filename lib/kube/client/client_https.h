@@ -18,6 +18,7 @@ struct kube_client_https_options {
     struct loop *loop;
     struct log *log;        /* may be NULL */
     const char *kubeconfig; /* file; its current context is used */
+    const char *server;     /* URL in place of the kubeconfig's; NULL */
     const char *agent;      /* User-Agent: "hollow-node/v1.32.3" */
     const struct kube_client_follow *follow;
     size_t n_follow;

@@ -94,11 +94,12 @@ static void https_forget_user(struct kubeconfig *config)
 static int https_init(struct kube_https *https,
                       struct loop *l,
                       const char *kubeconfig,
+                      const char *server,
                       const char *agent,
                       bool anonymous,
                       struct kvs_error *error)
 {
-    int err = kubeconfig_read(kubeconfig, &https->config, error);
+    int err = kubeconfig_read_for(kubeconfig, server, &https->config, error);
 
     if (err != 0) {
         return err;
@@ -129,6 +130,7 @@ static int https_init(struct kube_https *https,
 static int https_open(struct loop *l,
                       struct log *log,
                       const char *kubeconfig,
+                      const char *server,
                       const char *agent,
                       bool anonymous,
                       struct kube_https **ret_https,
@@ -142,7 +144,7 @@ static int https_open(struct loop *l,
         return KVS_E_NOMEM;
     }
     https->log = log;
-    err = https_init(https, l, kubeconfig, agent, anonymous, error);
+    err = https_init(https, l, kubeconfig, server, agent, anonymous, error);
     if (err != 0) {
         kube_https_close(https);
         return err;
@@ -158,17 +160,29 @@ int kube_https_open(struct loop *l,
                     struct kube_https **ret_https,
                     struct kvs_error *error)
 {
-    return https_open(l, log, kubeconfig, agent, false, ret_https, error);
+    return https_open(l, log, kubeconfig, NULL, agent, false, ret_https, error);
+}
+
+int kube_https_open_at(struct loop *l,
+                       struct log *log,
+                       const char *kubeconfig,
+                       const char *server,
+                       const char *agent,
+                       struct kube_https **ret_https,
+                       struct kvs_error *error)
+{
+    return https_open(l, log, kubeconfig, server, agent, false, ret_https, error);
 }
 
 int kube_https_open_anonymous(struct loop *l,
                               struct log *log,
                               const char *kubeconfig,
+                              const char *server,
                               const char *agent,
                               struct kube_https **ret_https,
                               struct kvs_error *error)
 {
-    return https_open(l, log, kubeconfig, agent, true, ret_https, error);
+    return https_open(l, log, kubeconfig, server, agent, true, ret_https, error);
 }
 
 int kube_https_use_pair(struct kube_https *https, const char *file, struct kvs_error *error)

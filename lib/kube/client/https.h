@@ -21,10 +21,20 @@ KVS_MUST_USE int kube_https_open(struct loop *l,
                                  struct kube_https **ret_https,
                                  struct kvs_error *error);
 
+/* The same with another server than the kubeconfig's, as in kubeconfig_read_for. */
+KVS_MUST_USE int kube_https_open_at(struct loop *l,
+                                    struct log *log,
+                                    const char *kubeconfig,
+                                    const char *server,
+                                    const char *agent,
+                                    struct kube_https **ret_https,
+                                    struct kvs_error *error);
+
 /* The same without the kubeconfig's user: each request says by itself who asks. */
 KVS_MUST_USE int kube_https_open_anonymous(struct loop *l,
                                            struct log *log,
                                            const char *kubeconfig,
+                                           const char *server,
                                            const char *agent,
                                            struct kube_https **ret_https,
                                            struct kvs_error *error);

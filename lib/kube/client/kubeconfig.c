@@ -18,6 +18,7 @@ enum { FILE_BYTES_MAX = 4 << 20 };
 struct reader {
     struct kubeconfig *config;
     const char *file;
+    const char *server; /* overrides the file's; NULL */
     struct kvs_error *error;
 };
 
@@ -210,8 +211,8 @@ static int reader_server(struct reader *r, const char *url)
 static int reader_cluster(struct reader *r, yyjson_mut_val *cluster)
 {
     struct tls_options *tls = &r->config->tls;
-    const char *url;
-    int err = reader_text(r, cluster, "server", &url);
+    const char *url = r->server;
+    int err = url != NULL ? 0 : reader_text(r, cluster, "server", &url);
 
     if (err == 0) {
         err = url == NULL ? kubeconfig_fail(r, "the cluster has no server") : reader_server(r, url);
@@ -365,15 +366,32 @@ static int reader_read_pod(struct reader *r, struct buf *to)
 
 int kubeconfig_read(const char *file, struct kubeconfig *ret_config, struct kvs_error *error)
 {
+    return kubeconfig_read_for(file, NULL, ret_config, error);
+}
+
+int kubeconfig_read_for(const char *file,
+                        const char *server,
+                        struct kubeconfig *ret_config,
+                        struct kvs_error *error)
+{
     struct kubeconfig config = {.prefix = ""};
-    struct reader r = {
-        .config = &config, .file = file != NULL ? file : "kubeconfig", .error = error};
+    struct reader r = {.config = &config,
+                       .file = file != NULL ? file : "kubeconfig",
+                       .server = server,
+                       .error = error};
     struct buf text;
     int err;
 
     arena_init(&config.arena, 0);
     buf_init(&text);
-    err = file != NULL ? reader_read(&r, file, &text) : reader_read_pod(&r, &text);
+    if (file == NULL && server != NULL) {
+        buf_append_str(
+            &text, "{current-context: a, contexts: [{name: a, context: {cluster: a, user: a}}], "
+                   "clusters: [{name: a, cluster: {}}], users: [{name: a, user: {}}]}");
+        err = text.failed ? reader_nomem(&r) : 0;
+    } else {
+        err = file != NULL ? reader_read(&r, file, &text) : reader_read_pod(&r, &text);
+    }
     if (err == 0) {
         err = reader_parse(&r, buf_view(&text));
     }

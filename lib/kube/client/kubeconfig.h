@@ -24,6 +24,12 @@ struct kubeconfig {
  * `error`. */
 KVS_MUST_USE int
 kubeconfig_read(const char *file, struct kubeconfig *ret_config, struct kvs_error *error);
+/* The same with the URL `server` (NULL: none) in place of the file's. With a `server` and without
+ * a `file`, there are no credentials. */
+KVS_MUST_USE int kubeconfig_read_for(const char *file,
+                                     const char *server,
+                                     struct kubeconfig *ret_config,
+                                     struct kvs_error *error);
 void kubeconfig_fini(struct kubeconfig *c);
 
 /* The first word of a file that holds a token. Errors as above. */

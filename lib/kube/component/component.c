@@ -17,7 +17,7 @@
 #include "kube/schema/version.h"
 #include "loop/heap.h"
 
-enum { HOST_MAX = 128, IDENTITY_MAX = 192, RESOURCES_MAX = 256 };
+enum { HOST_MAX = 128, IDENTITY_MAX = 192, RESOURCES_MAX = 256, LEASE_LABEL_MAX = 272 };
 
 enum component_work {
     WORK_NONE,
@@ -231,9 +231,10 @@ static const struct kube_health_check component_checks[] = {
 static void component_metrics(void *ctx, struct buf *to)
 {
     const struct component *c = ctx;
-    char name[64];
+    const char *lease = c->options->lease_name;
+    char name[LEASE_LABEL_MAX];
 
-    (void)snprintf(name, sizeof name, "name=\"%s\"", c->options->name);
+    (void)snprintf(name, sizeof name, "name=\"%s\"", lease != NULL ? lease : c->options->name);
     metrics_head(to, "leader_election_master_status", "gauge",
                  "[ALPHA] 1 if this process is the leader, 0 if it is on standby.");
     metrics_u64(to, "leader_election_master_status", name, c->leading);
@@ -244,6 +245,15 @@ static void component_metrics(void *ctx, struct buf *to)
     metrics_process(to);
 }
 
+static void component_serving_failed(void *ctx, const char *why)
+{
+    struct component *c = ctx;
+
+    if (!c->stopping) {
+        component_stop(c, component_fail(c, KVS_E_INVALID, "cannot look up the client CA", why));
+    }
+}
+
 static int component_serve(struct component *c)
 {
     const struct component_serving_options o = {.loop = c->shared.loop,
@@ -252,6 +262,7 @@ static int component_serve(struct component *c)
                                                 .name = c->options->name,
                                                 .checks = component_checks,
                                                 .metrics = component_metrics,
+                                                .failed = component_serving_failed,
                                                 .ctx = c};
 
     return o.where->port == 0 ? 0 : component_serving_open(&o, &c->serving, c->error);
@@ -290,6 +301,7 @@ static int component_open_https(struct component *c,
     const struct kube_client_https_options o = {.loop = c->shared.loop,
                                                 .log = c->shared.log,
                                                 .kubeconfig = kubeconfig,
+                                                .server = c->options->server,
                                                 .agent = c->options->name,
                                                 .account = c->options->account,
                                                 .follow = follow,
@@ -315,6 +327,7 @@ static int component_open_store(struct component *c, const char *kubeconfig)
     struct kvs_client_options o;
     struct kvs_client *client;
     struct kube_registry_options r = {.loop = c->shared.loop,
+                                      .prefix = c->options->store_prefix,
                                       .clock = c->shared.clock,
                                       .log = c->shared.log,
                                       .seed = c->shared.seed};
@@ -327,7 +340,7 @@ static int component_open_store(struct component *c, const char *kubeconfig)
     if (err == 0) {
         err = kube_store_new(c->shared.loop, client, &c->store);
     }
-    if (err == 0 && kubeconfig != NULL) {
+    if (err == 0 && (kubeconfig != NULL || c->options->server != NULL)) {
         err = component_open_https(c, kubeconfig, false, &c->api);
         c->shared.client = c->api; /* to be closed, should a later step fail */
         r.fill_encrypted = component_fill_encrypted;
@@ -352,7 +365,7 @@ static int component_connect(struct component *c)
         return component_open_store(c,
                                     o->kubeconfig != NULL ? o->kubeconfig : o->metrics_kubeconfig);
     }
-    if (o->kubeconfig == NULL) {
+    if (o->kubeconfig == NULL && o->server == NULL) {
         return component_fail(c, KVS_E_INVALID, "no cluster",
                               "--kubeconfig names the API server, or --store the store");
     }
@@ -399,7 +412,7 @@ int kube_component_run(const struct kube_component_options *options, struct kvs_
     if (err != 0) {
         return component_fail(&c, err, options->name, kvs_strerror(err));
     }
-    c.shared.log = log_new(options->log_level, LOG_FORMAT_JSON, NULL, NULL);
+    c.shared.log = log_new(options->log_level, options->log_format, NULL, NULL);
     err = component_open(&c);
     if (err != 0) {
         component_stop(&c, err);

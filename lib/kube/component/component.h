@@ -13,6 +13,8 @@
 #include "base/buf.h"
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/tls_policy.h"
+#include "kube/auth/front_proxy.h"
 #include "kube/client/client.h"
 #include "kvstore/client.h"
 #include "loop/loop.h"
@@ -27,13 +29,32 @@ struct kube_component {
     const char *host; /* this machine's name */
 };
 
+#define KUBE_COMPONENT_OPEN_PATHS "/healthz,/readyz,/livez,/healthz/*,/readyz/*,/livez/*"
+
+/* Delegated authentication and authorization. All zero: only certificates count. */
+struct kube_component_access {
+    const char *authentication_kubeconfig; /* for TokenReviews; NULL: tokens are ignored */
+    const char *authorization_kubeconfig;  /* for SubjectAccessReviews; NULL: none are made */
+    bool skip_lookup;                      /* of the client CA in the cluster; client_ca.h */
+    bool tolerate_lookup_failure;
+    uint32_t token_ms; /* how long answers are cached */
+    uint32_t allowed_ms;
+    uint32_t denied_ms;
+    const char *open_paths; /* with commas, may end with "*"; NULL: KUBE_COMPONENT_OPEN_PATHS */
+    struct kube_front_proxy proxies; /* settled, if it has a `ca_file` */
+};
+
 /* Where it answers how it is, and its figures (HTTPS). */
 struct kube_component_serving {
     const char *address;
     unsigned port;         /* 0: nowhere */
     const char *cert_file; /* NULL: one is made at each start; likewise the key */
     const char *key_file;
-    const char *client_ca_file; /* of those who may see figures; NULL: nobody */
+    const char *cert_dir; /* without `cert_file`: where the certificate is kept; NULL: nowhere */
+    const char *client_ca_file;          /* of client certificates; NULL: the cluster's, or none */
+    const struct tls_policy *tls_policy; /* may be NULL */
+    const char *disabled_metrics;        /* with commas; NULL: none */
+    struct kube_component_access access;
 };
 
 struct kube_component_options {
@@ -41,7 +62,9 @@ struct kube_component_options {
     const char
         *store; /* to watch: "https://a:2379,https://b:2379"; NULL: the API server is watched */
     struct kvs_client_tls store_tls;
-    const char *kubeconfig; /* of the API server that gets all calls; NULL: they are direct */
+    const char *store_prefix; /* NULL: "/registry/" */
+    const char *server;       /* URL of the API server, in place of the kubeconfig's; NULL */
+    const char *kubeconfig;   /* of the API server that gets all calls; NULL: they are direct */
     const char *metrics_kubeconfig; /* stands in for `kubeconfig` if there is a store */
     /* Over an API server, the service account of each part of the work; client_https.h. */
     const char *(*account)(const char *part);
@@ -53,6 +76,7 @@ struct kube_component_options {
     unsigned renew_ms;
     unsigned retry_ms;
     enum log_level log_level;
+    enum log_format log_format;
     struct kube_component_serving serving;
     /* The caches are loaded: it works, or waits for its turn. May be NULL. */
     void (*ready)(void *ctx);

@@ -1,6 +1,5 @@
-/* What a component answers over HTTPS: how it is (/healthz, /livez, /readyz) to everybody, its
- * figures (/metrics) to whom the cluster has given a certificate in the group system:masters or
- * system:monitoring. Loop thread. */
+/* What a component serves over HTTPS: /healthz, /livez, /readyz and /metrics, to those whom
+ * access.h allows. Loop thread. */
 #ifndef KUBE_COMPONENT_SERVING_H
 #define KUBE_COMPONENT_SERVING_H
 
@@ -17,7 +16,8 @@ struct component_serving_options {
     const char *name;                           /* for a certificate that is made here */
     const struct kube_health_check *checks;
     void (*metrics)(void *ctx, struct buf *to);
-    void *ctx; /* of both */
+    void (*failed)(void *ctx, const char *why); /* as in client_ca.h */
+    void *ctx;                                  /* of all */
 };
 
 /* Borrows what the options point to. Errors as rpc_listen, KVS_E_TLS, KVS_E_NOMEM, in words in

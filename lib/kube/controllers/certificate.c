@@ -83,7 +83,8 @@ static void certificate_sync(struct control_sync *s, struct kvs_view name)
 
     if (config->sign == NULL || !signer_is_ours(kube_json_get_str(spec, "signerName")) ||
         !certificate_is_due(kube_json_get(object, "status")) ||
-        !certificate_read(s, spec, &request)) {
+        !certificate_read(s, spec, &request) ||
+        (config->has_signer != NULL && !config->has_signer(config->sign_ctx, request.signer))) {
         return;
     }
     request.seconds = request_seconds(s, spec);

@@ -32,6 +32,7 @@ struct controllers_config {
     struct kvs_view root_ca; /* PEM, published in each namespace; empty: nothing is */
     /* "10.244.0.0/16,fd00:10:244::/56": nodes get parts of them; NULL: they do not */
     const char *cluster_cidr;
+    const char *service_cidr;     /* likewise: no node gets a part that overlaps them; NULL: none */
     unsigned node_cidr_mask_size; /* of a node's part */
     unsigned node_cidr_mask_size_ipv6;
     uint64_t node_monitor_grace_ms;
@@ -42,6 +43,7 @@ struct controllers_config {
     double unhealthy_zone_threshold;
     unsigned terminated_pod_gc_threshold; /* 0: terminated pods stay */
     controllers_sign_fn *sign;            /* NULL: certificates are signed by somebody else */
+    bool (*has_signer)(void *sign_ctx, struct kvs_view signer); /* NULL: `sign` has all */
     void *sign_ctx;
     controllers_node_request_fn *node_request; /* NULL: nobody approves them */
     uint64_t autoscaler_period_ms;             /* between two looks at what a target's pods use */

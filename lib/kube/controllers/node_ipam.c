@@ -59,6 +59,12 @@ static void ipam_begin(struct control_sync *s, struct ipam *ipam)
                              config->node_cidr_mask_size_ipv6) != 0;
         ipam->n_ranges += !s->edit.failed;
     }
+    list = config->service_cidr != NULL ? config->service_cidr : "";
+    while (view_next_item(&list, &cidr)) {
+        for (size_t i = 0; i < ipam->n_ranges; i++) {
+            node_ranges_exclude(&ipam->ranges[i], cidr);
+        }
+    }
     for (size_t i = 0; i < n && !s->edit.failed; i++) {
         (void)ipam_take(s, ipam, control_read(s, nodes[i]));
     }

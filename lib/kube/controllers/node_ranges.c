@@ -119,14 +119,30 @@ static int part_assign(struct node_ranges *r, struct kvs_view node, size_t part)
     return err;
 }
 
-static bool is_inside(const struct node_ranges *r, const uint8_t *address)
+/* The first `bits` of the address are those of the range. */
+static bool has_prefix(const struct node_ranges *r, const uint8_t *address, unsigned bits)
 {
-    for (unsigned i = 0; i < r->bits; i++) {
+    for (unsigned i = 0; i < bits; i++) {
         if (bits_read(address, i, i + 1) != bits_read(r->base, i, i + 1)) {
             return false;
         }
     }
     return true;
+}
+
+void node_ranges_exclude(struct node_ranges *r, struct kvs_view cidr)
+{
+    struct cidr other;
+    unsigned bits;
+
+    if (!cidr_parse(cidr, &other) || other.is_six != r->is_six ||
+        !has_prefix(r, other.address, other.bits < r->bits ? other.bits : r->bits)) {
+        return;
+    }
+    bits = other.bits < r->bits ? r->bits : other.bits;
+    bits = bits > r->node_bits ? r->node_bits : bits;
+    r->excluded_from = bits_read(other.address, r->bits, bits) << (r->node_bits - bits);
+    r->excluded_to = r->excluded_from + ((size_t)1 << (r->node_bits - bits));
 }
 
 int node_ranges_take(struct node_ranges *r, struct kvs_view node, struct kvs_view cidr)
@@ -135,7 +151,7 @@ int node_ranges_take(struct node_ranges *r, struct kvs_view node, struct kvs_vie
     size_t part;
 
     if (!cidr_parse(cidr, &own) || own.is_six != r->is_six || own.bits != r->node_bits ||
-        !is_inside(r, own.address)) {
+        !has_prefix(r, own.address, r->bits)) {
         return 0;
     }
     part = bits_read(own.address, r->bits, r->node_bits);
@@ -152,7 +168,8 @@ static size_t part_find_free(const struct node_ranges *r)
     for (size_t i = 0; i < r->count; i++) {
         size_t part = (r->next + i) % r->count;
 
-        if ((r->taken[part / 8] & 1u << part % 8) == 0) {
+        if ((r->taken[part / 8] & 1u << part % 8) == 0 &&
+            (part < r->excluded_from || part >= r->excluded_to)) {
             return part;
         }
     }

@@ -15,10 +15,12 @@ struct node_ranges {
     bool is_six;
     unsigned bits; /* of the range */
     unsigned node_bits;
-    size_t count;       /* how many parts there are */
-    uint8_t *taken;     /* a bit for each */
-    size_t next;        /* where to look for a free one */
-    struct map by_node; /* name's hash -> its part, counted from 1 */
+    size_t count;         /* how many parts there are */
+    uint8_t *taken;       /* a bit for each */
+    size_t next;          /* where to look for a free one */
+    size_t excluded_from; /* these parts are never given away */
+    size_t excluded_to;   /* exclusive */
+    struct map by_node;   /* name's hash -> its part, counted from 1 */
 };
 
 #define NODE_RANGE_TEXT_MAX 52
@@ -30,6 +32,10 @@ KVS_MUST_USE int node_ranges_init(struct node_ranges *r,
                                   unsigned bits_of_four,
                                   unsigned bits_of_six);
 void node_ranges_fini(struct node_ranges *r);
+
+/* Parts that overlap `cidr` are not given away. It replaces an earlier one that overlaps the range.
+ * Ignored if it is of the other family, or no CIDR. */
+void node_ranges_exclude(struct node_ranges *r, struct kvs_view cidr);
 
 /* The node has this one; one that is not a part of the range is nobody's business. KVS_E_NOMEM. */
 KVS_MUST_USE int

@@ -5,6 +5,7 @@
 #include "base/attr.h"
 #include "base/view.h"
 #include "kube/json/edit.h"
+#include "kube/rest/user.h"
 
 /* --- what is asked for ------------------------------------------------------------------------ */
 
@@ -77,6 +78,19 @@ static int review_read(struct kvs_view text, yyjson_mut_doc **ret_doc, yyjson_mu
     return err;
 }
 
+/* `info` is a UserInfo in `doc`. */
+static int user_write(struct buf *to, yyjson_mut_doc *doc, yyjson_mut_val *info)
+{
+    struct kube_edit e = {.doc = doc};
+    yyjson_mut_val *user = edit_new(&e);
+
+    edit_text(&e, user, "user", kube_json_get_str(info, "username"));
+    edit_copy(&e, user, "uid", kube_json_get(info, "uid"));
+    edit_copy(&e, user, "groups", kube_json_get(info, "groups"));
+    edit_copy(&e, user, "extra", kube_json_get(info, "extra"));
+    return e.failed ? KVS_E_NOMEM : kube_json_write(to, user);
+}
+
 int kubelet_user_of_review(struct buf *to, struct kvs_view review)
 {
     yyjson_mut_doc *doc = NULL;
@@ -87,17 +101,39 @@ int kubelet_user_of_review(struct buf *to, struct kvs_view review)
         return err;
     }
     if (kube_json_get_bool(status, "authenticated")) {
-        yyjson_mut_val *from = kube_json_get(status, "user");
-        struct kube_edit e = {.doc = doc};
-        yyjson_mut_val *user = edit_new(&e);
-
-        edit_text(&e, user, "user", kube_json_get_str(from, "username"));
-        edit_copy(&e, user, "uid", kube_json_get(from, "uid"));
-        edit_copy(&e, user, "groups", kube_json_get(from, "groups"));
-        edit_copy(&e, user, "extra", kube_json_get(from, "extra"));
-        err = e.failed ? KVS_E_NOMEM : kube_json_write(to, user);
+        err = user_write(to, doc, kube_json_get(status, "user"));
     }
     yyjson_mut_doc_free(doc);
+    return err;
+}
+
+int kubelet_user_write(struct buf *to, const struct kube_user *user)
+{
+    yyjson_mut_doc *doc = kube_json_new(kube_json_heap());
+    yyjson_mut_val *info = doc != NULL ? kube_user_json(doc, user) : NULL;
+    int err = info != NULL ? user_write(to, doc, info) : KVS_E_NOMEM;
+
+    yyjson_mut_doc_free(doc);
+    return err;
+}
+
+/* Appends a SubjectAccessReview whose spec has `attributes` as `name`. Frees the document. */
+static int review_finish(struct buf *to,
+                         struct kube_edit *e,
+                         struct kvs_view user,
+                         const char *name,
+                         yyjson_mut_val *attributes)
+{
+    yyjson_mut_val *review = edit_new(e);
+    yyjson_mut_val *spec = edit_json(e, user);
+    int err;
+
+    edit_put(e, spec, name, attributes);
+    edit_text(e, review, "apiVersion", view_str("authorization.k8s.io/v1"));
+    edit_text(e, review, "kind", view_str("SubjectAccessReview"));
+    edit_put(e, review, "spec", spec);
+    err = e->failed ? KVS_E_NOMEM : kube_json_write(to, review);
+    yyjson_mut_doc_free(e->doc);
     return err;
 }
 
@@ -107,28 +143,35 @@ int kubelet_access_review(struct buf *to,
                           const char *node)
 {
     struct kube_edit e = {.doc = kube_json_new(kube_json_heap())};
-    yyjson_mut_val *review;
-    yyjson_mut_val *spec;
     yyjson_mut_val *what;
-    int err;
 
     if (e.doc == NULL) {
         return KVS_E_NOMEM;
     }
-    review = edit_new(&e);
-    spec = edit_json(&e, user);
-    what = edit_object(&e, spec, "resourceAttributes");
+    what = edit_new(&e);
     edit_text(&e, what, "verb", view_str(access->verb));
     edit_text(&e, what, "version", view_str("v1"));
     edit_text(&e, what, "resource", view_str("nodes"));
     edit_text(&e, what, "subresource", view_str(access->subresource));
     edit_text(&e, what, "name", view_str(node));
-    edit_text(&e, review, "apiVersion", view_str("authorization.k8s.io/v1"));
-    edit_text(&e, review, "kind", view_str("SubjectAccessReview"));
-    edit_put(&e, review, "spec", spec);
-    err = e.failed ? KVS_E_NOMEM : kube_json_write(to, review);
-    yyjson_mut_doc_free(e.doc);
-    return err;
+    return review_finish(to, &e, user, "resourceAttributes", what);
+}
+
+int kubelet_path_review(struct buf *to,
+                        struct kvs_view user,
+                        const char *verb,
+                        struct kvs_view path)
+{
+    struct kube_edit e = {.doc = kube_json_new(kube_json_heap())};
+    yyjson_mut_val *what;
+
+    if (e.doc == NULL) {
+        return KVS_E_NOMEM;
+    }
+    what = edit_new(&e);
+    edit_text(&e, what, "verb", view_str(verb));
+    edit_text(&e, what, "path", path);
+    return review_finish(to, &e, user, "nonResourceAttributes", what);
 }
 
 int kubelet_access_allowed(struct kvs_view review, bool *ret_allowed)

@@ -1,8 +1,11 @@
-/* Who may ask a kubelet for what: the reviews that it has the API server make. Any thread. */
+/* Who may ask a kubelet for what: the reviews that it has the API server make. Scheduler and
+ * controller managers use them for their ports, too. Any thread. */
 #ifndef KUBE_KUBELET_ACCESS_H
 #define KUBE_KUBELET_ACCESS_H
 
 #include "base/buf.h"
+
+struct kube_user;
 
 /* What a request is, as nodes/SUBRESOURCE of the API. */
 struct kubelet_access {
@@ -29,11 +32,18 @@ void kubelet_token_review(struct buf *to, struct kvs_view token);
  * KVS_E_MALFORMED, KVS_E_NOMEM. */
 KVS_MUST_USE int kubelet_user_of_review(struct buf *to, struct kvs_view review);
 
+/* Appends a user in that form. KVS_E_NOMEM. */
+KVS_MUST_USE int kubelet_user_write(struct buf *to, const struct kube_user *user);
+
 /* Appends a SubjectAccessReview. Errors likewise. */
 KVS_MUST_USE int kubelet_access_review(struct buf *to,
                                        struct kvs_view user,
                                        const struct kubelet_access *access,
                                        const char *node);
+
+/* The same for a path that is no resource: `verb` "get", `path` "/metrics". */
+KVS_MUST_USE int
+kubelet_path_review(struct buf *to, struct kvs_view user, const char *verb, struct kvs_view path);
 
 /* What an answered SubjectAccessReview says. Errors likewise. */
 KVS_MUST_USE int kubelet_access_allowed(struct kvs_view review, bool *ret_allowed);

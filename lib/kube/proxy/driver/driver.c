@@ -546,8 +546,8 @@ int proxy_driver_open(const struct proxy_driver_options *options,
     loop_timer_init(options->loop, &d->pause, driver_pause_over);
     loop_timer_init(options->loop, &d->look, driver_look);
     loop_timer_start_repeat(&d->look, options->sync_ms, options->sync_ms);
-    err = kube_https_open(options->loop, options->log, options->kubeconfig, "kube-proxy", &d->https,
-                          error);
+    err = kube_https_open_at(options->loop, options->log, options->kubeconfig, options->server,
+                             "kube-proxy", &d->https, error);
     if (err == 0) {
         err = proxy_announcer_open(options->loop, options->log, &d->announcer);
     }

@@ -22,6 +22,7 @@ struct proxy_driver_options {
     struct loop *loop;
     struct log *log; /* may be NULL */
     const char *kubeconfig;
+    const char *server;   /* URL in place of the kubeconfig's; NULL */
     const char *node;     /* this node's name */
     const char *mode;     /* "iptables", "nftables"; NULL or another: the default one */
     uint32_t sync_ms;     /* how often it looks whether its rules are still there */

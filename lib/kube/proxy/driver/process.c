@@ -88,6 +88,7 @@ static int process_open(struct process *p, struct kvs_error *error)
     const struct proxy_driver_options driver = {.loop = p->loop,
                                                 .log = p->log,
                                                 .kubeconfig = o->kubeconfig,
+                                                .server = o->server,
                                                 .node = p->node,
                                                 .mode = o->mode,
                                                 .sync_ms = o->sync_ms,
@@ -136,7 +137,7 @@ int proxy_process_run(const struct proxy_process_options *options, struct kvs_er
     if (err != 0) {
         return err;
     }
-    p.log = log_new(options->log_level, LOG_FORMAT_JSON, NULL, NULL);
+    p.log = log_new(options->log_level, options->log_format, NULL, NULL);
     process_name(&p);
     err = process_open(&p, error);
     if (err == 0) {

@@ -6,6 +6,7 @@
 
 #include "base/alloc.h"
 #include "base/metrics.h"
+#include "base/metrics_filter.h"
 #include "base/view.h"
 #include "kube/proxy/driver/configz.h"
 #include "kube/schema/version.h"
@@ -70,6 +71,7 @@ static void serving_metrics(const struct proxy_serving *s, struct buf *body)
     proxy_driver_metrics(s->options.driver, body);
     kube_version_metrics(body);
     metrics_process(body);
+    metrics_filter(body, s->options.process->disabled_metrics);
 }
 
 static void serving_handle(void *ctx, struct rpc_call *call)
@@ -81,6 +83,7 @@ static void serving_handle(void *ctx, struct rpc_call *call)
     unsigned code = 200;
     struct buf body;
 
+    log_debug(s->options.log, "request", LOG_STR("port", is_health ? "health" : "metrics"));
     if (is_health && (view_equal_str(path, "/healthz") || view_equal_str(path, "/livez"))) {
         serving_health(s, call, view_equal_str(path, "/livez"));
         return;

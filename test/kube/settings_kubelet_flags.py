@@ -1,0 +1,84 @@
+"""The kubelet's flags that set fields of its configuration, and its settings for TLS and logs."""
+import json
+import os
+import pathlib
+
+from settings_components import run
+from settings_kubelet import TUNABLES, node_of, seeing, start
+from settings_serving import fetch, handshake
+
+AES128 = "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256"
+# A flag, its field, a value in the file, and the value that overrides it. Other cases test the effects of the fields.
+FIELDS = (
+    ("--authentication-token-webhook-cache-ttl=7s", "authentication.webhook.cacheTTL", "1s", "7s"),
+    ("--authorization-webhook-cache-authorized-ttl=8s", "authorization.webhook.cacheAuthorizedTTL", "1s", "8s"),
+    ("--authorization-webhook-cache-unauthorized-ttl=9s", "authorization.webhook.cacheUnauthorizedTTL", "1s", "9s"),
+    ("--cgroups-per-qos=false", "cgroupsPerQOS", True, False),
+    ("--container-log-max-files=7", "containerLogMaxFiles", 3, 7),
+    ("--container-log-max-size=1Ki", "containerLogMaxSize", "1Mi", "1024"),
+    ("--cpu-cfs-quota=false", "cpuCFSQuota", True, False),
+    ("--cpu-cfs-quota-period=50ms", "cpuCFSQuotaPeriod", "10ms", "50ms"),
+    ("--enforce-node-allocatable=", "enforceNodeAllocatable", ["pods"], ["none"]),
+    ("--image-gc-high-threshold=99", "imageGCHighThresholdPercent", 50, 99),
+    ("--image-gc-low-threshold=98", "imageGCLowThresholdPercent", 40, 98),
+    ("--minimum-image-ttl-duration=11s", "imageMinimumGCAge", "1s", "11s"),
+    ("--node-status-max-images=3", "nodeStatusMaxImages", 1, 3),
+    ("--node-status-update-frequency=12s", "nodeStatusUpdateFrequency", "1s", "12s"),
+    ("--pod-max-pids=77", "podPidsLimit", 1, 77),
+    ("--sync-frequency=13s", "syncFrequency", "1s", "13s"))
+
+
+def place(config, path):
+    *way, last = path.split(".")
+    for step in way:
+        config = config.setdefault(step, {})
+    return config, last
+
+
+def case_flags_override_fields(b):
+    config = {}
+    for _, path, value, _ in FIELDS:
+        parent, name = place(config, path)
+        parent[name] = value
+    kubelet = start(b, config, [*(row[0] for row in FIELDS), f"--client-ca-file={b.server.pki}/ca.crt", "--oom-score-adj=432",
+                                "--max-open-files=777", "--read-only-port=0", "--event-qps=0"])
+    node_of(b)
+    shown = json.loads(fetch(b.port, "/configz", f"{b.server.pki}/admin")[1])["kubeletconfig"]
+    for flag, path, _, value in FIELDS:
+        parent, name = place(shown, path)
+        assert parent[name] == value, (flag, parent[name])
+    assert pathlib.Path(f"/proc/{kubelet.pid}/oom_score_adj").read_text(encoding="ascii") == "432\n"
+    assert " 777 " in pathlib.Path(f"/proc/{kubelet.pid}/limits").read_text(encoding="ascii")
+    assert "has no effect" not in b.logs()
+    for flag, says in (("--image-gc-low-threshold=90", "has to be below"), ("--pod-max-pids=many", "invalid --pod-max-pids"),
+                       ("--enforce-node-allocatable=kube-reserved", "is not supported"), ("--tls-min-version=1.3", "invalid")):
+        done = run(b, "kubelet", "--check-config", flag)
+        assert done.returncode == 2 and says in done.stderr, done
+
+
+def case_host_guards_as_flags(b):
+    kubelet = start(b, flags=["--fail-cgroupv1"])
+    if os.path.exists("/sys/fs/cgroup/cgroup.controllers"):
+        node_of(b)
+    else:
+        assert b.ended(kubelet) == 1 and "failCgroupV1: this machine does not use cgroup v2" in b.logs()
+    wrong = seeing(b, {f"/proc/sys/{name}": f"{value + 1}\n" for name, value in TUNABLES.items()})
+    assert b.ended(start(b, flags=["--protect-kernel-defaults"], wrapper=wrong)) == 1
+    assert "protectKernelDefaults: the kernel must have these settings" in b.logs()
+
+
+def case_kubelet_tls_and_logs(b):
+    for how in ({"config": {"tlsCipherSuites": [AES128], "logging": {"verbosity": 4, "format": "text"}}},
+                {"flags": [f"--tls-cipher-suites={AES128}", "--v=4", "--logging-format=text"]}):
+        b.stop_all()
+        b.write("log", "")
+        start(b, **how)
+        node_of(b)
+        assert handshake(b.port, tls12_cipher="ECDHE-ECDSA-AES128-GCM-SHA256")
+        assert not handshake(b.port, tls12_cipher="ECDHE-ECDSA-AES256-GCM-SHA384")
+        fetch(b.port, "/pods")
+        assert "debug" in b.logs().lower() and '"level"' not in b.logs(), b.logs()
+    for how in ({"config": {"tlsMinVersion": "VersionTLS13"}}, {"flags": ["--tls-min-version=VersionTLS13"]}):
+        start(b, **how)
+        node_of(b)
+        assert handshake(b.port) and not handshake(b.port, tls12_cipher="ALL")
