@@ -6,7 +6,7 @@ BUILD := build
 # What generators write stays as they write it.
 SOURCES = $(shell git ls-files --cached --others --exclude-standard '*.c' '*.h' ':!proto')
 
-.PHONY: help run run-store build dev test tsan memcheck growth oracle conformance etcd-tests clients manifests node node-kills postgres vm ipvs mixed sidebyside deps need-deps suite released bench fuzz fuzzers format check-format lint tidy clean install packages million
+.PHONY: help run run-store build dev test tsan memcheck growth oracle conformance etcd-tests clients manifests node node-kills postgres vm ipvs mixed kubeadm sidebyside deps need-deps suite released bench fuzz fuzzers format check-format lint tidy clean install packages million
 
 help: ## this list
 	@sed -n 's/^\([a-z-]*\):.*## /\1\t/p' $(MAKEFILE_LIST) | expand -t 14
@@ -101,6 +101,9 @@ mixed: build ## control planes of Kubernetes' programs and ours (slow)
 	@tools/kubernetes-build $(UPSTREAM) kube-scheduler kube-controller-manager kubelet kubeadm
 	@test/mixed/join --bin $(BUILD)/bin --upstream $(UPSTREAM)/bin
 	@test/mixed/run --bin $(BUILD)/bin --upstream $(UPSTREAM)/bin
+
+kubeadm: build ## kubeadm init and join with our programs; kubeadm and kubectl of 1.32 are in the folder KUBERNETES (root)
+	@test/mixed/init --bin $(BUILD)/bin --upstream "$(or $(KUBERNETES),$(error give KUBERNETES, a folder with kubeadm and kubectl))"
 
 sidebyside: build ## controllers and scheduler beside Kubernetes' own, whose programs are in the folder KUBERNETES (root; slow)
 	@test/sidebyside/run --bin $(BUILD)/bin --real "$(or $(KUBERNETES),$(error give KUBERNETES, a folder with kube-apiserver, kube-controller-manager and kube-scheduler))"

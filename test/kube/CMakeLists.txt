@@ -55,3 +55,8 @@ if(TARGET kubelet AND TARGET kube-controller-manager AND EXISTS /usr/bin/python3
   add_test(NAME kube.settings COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/settings ${CMAKE_BINARY_DIR}/bin)
   kvs_label_tests(kube 600 kube.settings)
 endif()
+if(TARGET kvstored AND TARGET kube-controller-manager AND EXISTS /usr/bin/python3)
+  add_test(NAME kube.kubeadm COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/kubeadm ${CMAKE_BINARY_DIR}/bin)
+  kvs_label_tests(kube 300 kube.kubeadm)
+  set_tests_properties(kube.kubeadm PROPERTIES SKIP_RETURN_CODE 77)
+endif()
