@@ -11,15 +11,19 @@
 #include "base/assert.h"
 #include "base/buf.h"
 #include "base/view.h"
+#include "loop/stream_pair.h"
+#include "rpc/rpc_tunnel.h"
 
 enum {
     EXCHANGE_HEADER_MAX = 1 << 20,
     EXCHANGE_DIAL_MS = 30000, /* as Kubernetes' clients of kubelets */
+    EXCHANGE_DRAIN_MS = 5000, /* for a tunnel to send what it has, after its stream has closed */
 };
 
 struct rpc_exchange {
     llhttp_t parser;
-    struct stream *stream;
+    struct stream *stream;     /* NULL: closed, and the tunnel is ending */
+    struct rpc_tunnel *tunnel; /* NULL: there is none, or it has ended */
     const struct rpc_exchange_ops *ops;
     void *ctx;
     struct net_addr target;
@@ -33,6 +37,7 @@ struct rpc_exchange {
     size_t header_bytes;
 
     bool is_head;
+    bool is_connect;
     bool answered; /* on_head has run */
     bool upgraded;
     bool complete;
@@ -111,18 +116,22 @@ static int on_header_value_complete(llhttp_t *parser)
     return 0;
 }
 
-/* 1: there is no body, whatever the fields say. */
+/* 1: there is no body, whatever the fields say. 2: nor is what follows HTTP. */
 static int on_headers_complete(llhttp_t *parser)
 {
     struct rpc_exchange *e = exchange_of(parser);
 
     if (parser->status_code >= 200 || parser->status_code == 101) {
         e->answered = true;
-        e->upgraded = parser->status_code == 101;
+        e->upgraded = parser->status_code == (e->is_connect ? 200 : 101);
         e->ops->on_head(e->ctx, parser->status_code, e->fields, e->n_fields);
     }
     e->n_fields = 0;
     arena_fini(&e->arena);
+    if (e->is_connect && e->upgraded) {
+        parser->upgrade = 1;
+        return 2;
+    }
     return e->is_head ? 1 : 0;
 }
 
@@ -209,6 +218,27 @@ static void exchange_explain(struct rpc_exchange *e, int err, const char *text)
     (void)snprintf(e->why, sizeof e->why, "%s", err == 0 ? "EOF" : text);
 }
 
+static void exchange_end(struct rpc_exchange *e)
+{
+    loop_timer_stop(&e->dial);
+    e->ops->on_end(e->ctx, e->err, e->why);
+    arena_fini(&e->arena);
+    buf_fini(&e->text);
+    kvs_free(e);
+}
+
+static void exchange_on_tunnel_end(void *ctx, const char *why)
+{
+    struct rpc_exchange *e = ctx;
+
+    e->tunnel = NULL;
+    if (e->stream == NULL) {
+        exchange_end(e);
+    } else if (why != NULL) {
+        exchange_fail(e, KVS_E_CONNECT, why);
+    }
+}
+
 static void exchange_on_close(void *ctx, int err, const char *text)
 {
     struct rpc_exchange *e = ctx;
@@ -219,11 +249,17 @@ static void exchange_on_close(void *ctx, int err, const char *text)
     if (!e->closing && !e->complete && !(e->upgraded && err == 0)) {
         exchange_explain(e, err, text);
     }
-    loop_timer_stop(&e->dial);
-    e->ops->on_end(e->ctx, e->err, e->why);
-    arena_fini(&e->arena);
-    buf_fini(&e->text);
-    kvs_free(e);
+    if (e->tunnel == NULL) {
+        exchange_end(e);
+        return;
+    }
+    e->stream = NULL;
+    e->closing = true;
+    if (e->err == 0 && rpc_tunnel_is_open(e->tunnel)) {
+        loop_timer_start(&e->dial, EXCHANGE_DRAIN_MS);
+    } else {
+        rpc_tunnel_cut(e->tunnel);
+    }
 }
 
 static const struct stream_ops exchange_stream_ops = {.on_open = exchange_on_open,
@@ -237,21 +273,46 @@ static void exchange_dial_cb(struct loop_timer *t)
     char address[NET_TEXT_MAX];
     char why[sizeof e->why];
 
+    if (e->stream == NULL) {
+        rpc_tunnel_cut(e->tunnel);
+        return;
+    }
     (void)snprintf(why, sizeof why, "dial tcp %s: i/o timeout", net_addr_text(&e->target, address));
     exchange_fail(e, KVS_E_TIMEOUT, why);
 }
 
 /* --- the owner's side ------------------------------------------------------------------------- */
 
-int rpc_exchange_start(struct loop *l,
-                       const struct net_addr *target,
-                       struct tls_context *tls,
-                       struct kvs_view request,
-                       bool is_head,
-                       const struct rpc_exchange_ops *ops,
-                       void *ctx,
-                       struct rpc_exchange **ret_exchange)
+static int exchange_connect(struct rpc_exchange *e,
+                            struct loop *l,
+                            const struct rpc_proxy *proxy,
+                            struct tls_context *tls)
 {
+    const struct rpc_tunnel_owner owner = {exchange_on_tunnel_end, e};
+    const char *alpn = tls == NULL ? NULL : "http/1.1";
+    int err;
+
+    if (proxy == NULL) {
+        return stream_connect(l, &e->target, tls, alpn, &exchange_stream_ops, e, &e->stream);
+    }
+    err = stream_await(l, e->target.host, tls, alpn, &exchange_stream_ops, e, &e->stream);
+    if (err == 0 && rpc_tunnel_open(l, proxy, &e->target, e->stream, &owner, &e->tunnel) != 0) {
+        exchange_fail(e, KVS_E_NOMEM, "out of memory");
+    }
+    return err;
+}
+
+int rpc_exchange_start_via(struct loop *l,
+                           const struct rpc_proxy *proxy,
+                           const struct net_addr *target,
+                           struct tls_context *tls,
+                           struct kvs_view request,
+                           bool is_head,
+                           const struct rpc_exchange_ops *ops,
+                           void *ctx,
+                           struct rpc_exchange **ret_exchange)
+{
+    static const char connect[] = "CONNECT ";
     struct rpc_exchange *e = kvs_calloc(1, sizeof *e);
     int err;
 
@@ -262,12 +323,13 @@ int rpc_exchange_start(struct loop *l,
     e->ctx = ctx;
     e->target = *target;
     e->is_head = is_head;
+    e->is_connect =
+        request.len >= sizeof connect && memcmp(request.data, connect, sizeof connect - 1) == 0;
     buf_init(&e->text);
     arena_init(&e->arena, 0);
     llhttp_init(&e->parser, HTTP_RESPONSE, &exchange_settings);
     loop_timer_init(l, &e->dial, exchange_dial_cb);
-    err = stream_connect(l, target, tls, tls == NULL ? NULL : "http/1.1", &exchange_stream_ops, e,
-                         &e->stream);
+    err = exchange_connect(e, l, proxy, tls);
     if (err != 0) {
         kvs_free(e);
         return err;
@@ -281,6 +343,18 @@ int rpc_exchange_start(struct loop *l,
     return 0;
 }
 
+int rpc_exchange_start(struct loop *l,
+                       const struct net_addr *target,
+                       struct tls_context *tls,
+                       struct kvs_view request,
+                       bool is_head,
+                       const struct rpc_exchange_ops *ops,
+                       void *ctx,
+                       struct rpc_exchange **ret_exchange)
+{
+    return rpc_exchange_start_via(l, NULL, target, tls, request, is_head, ops, ctx, ret_exchange);
+}
+
 int rpc_exchange_write(struct rpc_exchange *e, struct kvs_view data)
 {
     return e->closing ? KVS_E_CLOSED : stream_write(e->stream, data.data, data.len);
@@ -288,17 +362,21 @@ int rpc_exchange_write(struct rpc_exchange *e, struct kvs_view data)
 
 bool rpc_exchange_is_full(const struct rpc_exchange *e)
 {
-    return stream_queued(e->stream) >= STREAM_QUEUE_HIGH;
+    return e->stream != NULL && stream_queued(e->stream) >= STREAM_QUEUE_HIGH;
 }
 
 void rpc_exchange_pause(struct rpc_exchange *e)
 {
-    stream_pause(e->stream);
+    if (e->stream != NULL) {
+        stream_pause(e->stream);
+    }
 }
 
 void rpc_exchange_resume(struct rpc_exchange *e)
 {
-    stream_resume(e->stream);
+    if (e->stream != NULL) {
+        stream_resume(e->stream);
+    }
 }
 
 void rpc_exchange_close(struct rpc_exchange *e)
@@ -312,5 +390,10 @@ void rpc_exchange_close(struct rpc_exchange *e)
 void rpc_exchange_cut(struct rpc_exchange *e, const char *why)
 {
     exchange_fail(e, KVS_E_CLOSED, why);
-    stream_close(e->stream);
+    if (e->stream != NULL) {
+        stream_close(e->stream);
+    }
+    if (e->tunnel != NULL) {
+        rpc_tunnel_cut(e->tunnel);
+    }
 }

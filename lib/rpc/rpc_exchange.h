@@ -1,5 +1,6 @@
 /* One HTTP/1.1 request on a connection of its own, for servers that are not ours: kubelets, pods.
- * The answer comes as it arrives; after a 101 the connection carries bytes both ways.
+ * The answer comes as it arrives; after a 101, or a 200 to CONNECT, the connection carries bytes
+ * both ways.
  *
  *   start -> on_head -> on_data ... -> on_end
  *      `--------------------------------^  no answer, or none that could be understood
@@ -15,6 +16,12 @@
 #include "rpc/rpc_server.h"
 
 struct rpc_exchange;
+
+/* An HTTP proxy that makes tunnels with CONNECT. */
+struct rpc_proxy {
+    struct net_addr address;
+    struct tls_context *tls; /* towards the proxy; NULL: in the clear */
+};
 
 struct rpc_exchange_ops {
     /* Status and fields, names in lower case; they die with the callback. */
@@ -43,6 +50,18 @@ KVS_MUST_USE int rpc_exchange_start(struct loop *l,
                                     const struct rpc_exchange_ops *ops,
                                     void *ctx,
                                     struct rpc_exchange **ret_exchange);
+
+/* The same through `proxy` (NULL: directly), whose TLS context is borrowed until on_end. The proxy
+ * resolves the name of the target. */
+KVS_MUST_USE int rpc_exchange_start_via(struct loop *l,
+                                        const struct rpc_proxy *proxy,
+                                        const struct net_addr *target,
+                                        struct tls_context *tls,
+                                        struct kvs_view request,
+                                        bool is_head,
+                                        const struct rpc_exchange_ops *ops,
+                                        void *ctx,
+                                        struct rpc_exchange **ret_exchange);
 
 /* Sends further bytes. Copies. KVS_E_NOMEM, KVS_E_CLOSED (on_end tells the rest). */
 KVS_MUST_USE int rpc_exchange_write(struct rpc_exchange *e, struct kvs_view data);

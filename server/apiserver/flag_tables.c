@@ -199,6 +199,8 @@ static void add_cluster(struct flag_table *table, struct arguments *a)
         {NULL, "kubelet-preferred-address-types", FLAG_CSV, &o->kubelet_address_types,
          "InternalIP,ExternalIP,Hostname",
          "types of node addresses to use, in order of preference"},
+        {NULL, "egress-selector-config-file", FLAG_STRING, &a->egress_file, "",
+         "EgressSelectorConfiguration: a proxy for connections to nodes, pods and services"},
         {"Cluster", "service-cluster-ip-range", FLAG_STRING, &o->service_ips, "10.96.0.0/16",
          "address range for services"},
         {NULL, "service-node-port-range", FLAG_STRING, &o->node_ports, "30000-32767",

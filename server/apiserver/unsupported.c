@@ -76,8 +76,6 @@ static const struct flag refused[] = {
     {NULL, "strict-transport-security-directives", FLAG_REFUSED, NULL, "",
      "add the header in a reverse proxy"},
     {NULL, "debug-socket-path", FLAG_REFUSED, NULL, "", "there is no Go profiler to serve"},
-    {NULL, "egress-selector-config-file", FLAG_REFUSED, NULL, "",
-     "the server connects to nodes and webhooks directly"},
     {NULL, "emulated-version", FLAG_REFUSED, NULL, "1.32", "the API is that of 1.32"},
     {NULL, "enable-garbage-collector", FLAG_REFUSED_BOOL, NULL, "true",
      "deletions always honor owner references"},

@@ -149,6 +149,28 @@ static int reader_texts(const struct reader *r,
     return 0;
 }
 
+static int reader_list(const struct reader *r,
+                       yyjson_mut_val *value,
+                       const struct config_field *field,
+                       const char *place)
+{
+    yyjson_mut_arr_iter iter = yyjson_mut_arr_iter_with(value);
+    const struct config_list *list = field->target;
+    yyjson_mut_val *item;
+    int err = yyjson_mut_is_arr(value) ? 0 : config_fail(r, "%s must be a list", place);
+
+    for (size_t i = 0; err == 0 && (item = yyjson_mut_arr_iter_next(&iter)) != NULL; i++) {
+        char inner[PLACE_MAX];
+        const char *problem;
+
+        (void)snprintf(inner, sizeof inner, "%.60s[%zu]", place, i);
+        err = reader_object(r, item, field->fields, inner);
+        problem = err == 0 ? list->take(list->ctx) : NULL;
+        err = problem == NULL ? err : config_fail(r, "%s: %s", inner, problem);
+    }
+    return err;
+}
+
 static int reader_value(const struct reader *r,
                         yyjson_mut_val *value,
                         const struct config_field *field,
@@ -191,6 +213,8 @@ static int reader_value(const struct reader *r,
         return kube_json_write(field->target, value) == 0 ? 0 : config_fail(r, "out of memory");
     case CONFIG_OBJECT:
         return reader_object(r, value, field->fields, place);
+    case CONFIG_LIST:
+        return reader_list(r, value, field, place);
     case CONFIG_NONE:
         return yyjson_mut_is_ctn(value) && yyjson_mut_arr_size(value) == 0 &&
                        yyjson_mut_obj_size(value) == 0

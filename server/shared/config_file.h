@@ -21,7 +21,14 @@ enum config_field_type {
     CONFIG_ANY,      /* likewise, and is not looked at */
     CONFIG_JSON,     /* struct buf *: gets the value as JSON, for another reader */
     CONFIG_OBJECT,   /* with fields of its own */
+    CONFIG_LIST,     /* of such objects; struct config_list * */
     CONFIG_NONE,     /* has to be empty: what it asks for is not there */
+};
+
+struct config_list {
+    /* Runs after the fields of each item have been read. Returns NULL, or what is wrong. */
+    const char *(*take)(void *ctx);
+    void *ctx;
 };
 
 struct config_field {

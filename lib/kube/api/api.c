@@ -328,6 +328,7 @@ static int api_open_kubelets(struct kube_api *api,
                                     .insecure_skip_verify = options->kubelet_ca_file == NULL};
     int err = tls_context_new_client(&tls, &api->kubelets.tls, error);
 
+    api->cluster_proxy = options->cluster_proxy;
     api->kubelets.address_types = options->kubelet_address_types == NULL
                                       ? KUBE_KUBELET_ADDRESS_TYPES
                                       : options->kubelet_address_types;

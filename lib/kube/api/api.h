@@ -64,6 +64,8 @@ struct kube_token_options {
     bool extends;              /* tokens that kubelets mount by default are valid for a year */
 };
 
+struct rpc_proxy;
+
 struct kube_api_options {
     struct loop *loop;
     struct kube_registry *registry;
@@ -89,6 +91,8 @@ struct kube_api_options {
     const char *proxy_cert_file; /* the server's, as a front proxy of extension API servers; NULL:
                                     none. Both outlive the server */
     const char *proxy_key_file;
+    /* For connections to nodes, pods and services; outlives the server. NULL: they are direct. */
+    const struct rpc_proxy *cluster_proxy;
     const char *kubelet_cert_file; /* the server's, as a client of kubelets; NULL: none */
     const char *kubelet_key_file;
     const char *kubelet_ca_file; /* who signs theirs; NULL: anybody */

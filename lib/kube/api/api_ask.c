@@ -155,6 +155,7 @@ int api_ask_start(struct api_ask *a,
     path = strchr(a->url + sizeof "https://" - 1, '/');
     o.path = view_str(path == NULL ? "/" : path);
     o.tls = *tls;
+    o.via = yyjson_mut_is_obj(kube_json_get(client, "service")) ? api->cluster_proxy : NULL;
     a->api = api;
     err = api_exchange_start(&a->exchange, &o);
     return err == KVS_E_INVALID ? ask_failed(a, err, "the URL is none") : err;

@@ -127,8 +127,8 @@ int api_exchange_start(struct api_exchange *x, const struct api_exchange_options
     buf_init(&request);
     err = exchange_write(options, &request);
     if (err == 0) {
-        err = rpc_exchange_start(options->loop, options->target, options->tls, buf_view(&request),
-                                 false, &ops, x, &x->connection);
+        err = rpc_exchange_start_via(options->loop, options->via, options->target, options->tls,
+                                     buf_view(&request), false, &ops, x, &x->connection);
     }
     buf_fini(&request);
     if (err == 0) {

@@ -27,6 +27,7 @@ struct api_exchange {
 
 struct api_exchange_options {
     struct loop *loop;
+    const struct rpc_proxy *via; /* NULL: directly */
     const struct net_addr *target;
     struct tls_context *tls; /* borrowed until `cb`; NULL: in the clear */
     struct kvs_view method;

@@ -205,6 +205,7 @@ static int call_go(struct api_extension *e, struct api_call *c)
         const struct relay_options o = {
             .loop = c->api->loop,
             .set = &c->api->relays,
+            .via = c->api->cluster_proxy,
             .target = &target,
             .tls = e->tls,
             .request = buf_view(&request),

@@ -258,9 +258,10 @@ static int check_ask(struct api_extension *e, const struct net_addr *target)
         buf_append_str(&request,
                        "Accept: application/json\r\nConnection: close\r\n" EXTENSION_OUR_NAME
                        "\r\n");
-        err = request.failed ? KVS_E_NOMEM
-                             : rpc_exchange_start(x->api->loop, target, e->tls, buf_view(&request),
-                                                  false, &check_ops, e, &e->exchange);
+        err = request.failed
+                  ? KVS_E_NOMEM
+                  : rpc_exchange_start_via(x->api->loop, x->api->cluster_proxy, target, e->tls,
+                                           buf_view(&request), false, &check_ops, e, &e->exchange);
     }
     buf_fini(&request);
     buf_fini(&path);

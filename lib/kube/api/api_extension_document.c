@@ -60,6 +60,7 @@ void extension_ask_document(struct api_extension *e)
     struct net_addr target;
     const char *reason;
     const struct api_exchange_options options = {.loop = x->api->loop,
+                                                 .via = x->api->cluster_proxy,
                                                  .target = &target,
                                                  .tls = e->tls,
                                                  .method = VIEW_LITERAL("GET"),

@@ -289,6 +289,7 @@ static void relay_go(struct api_relay *r)
     bool is_log = r->call->route.sub == KUBE_SUB_LOG;
     struct relay_options o = {.loop = r->call->api->loop,
                               .set = &r->call->api->relays,
+                              .via = r->call->api->cluster_proxy,
                               .target = &r->target,
                               .tls = relay_tls(r),
                               .upgrade = r->upgrade,

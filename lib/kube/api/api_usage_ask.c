@@ -296,10 +296,10 @@ static int node_start(struct usage_node *n, const struct net_addr *target)
         request.failed = true;
     }
     buf_append_str(&request, "Connection: close\r\n\r\n");
-    err = request.failed
-              ? KVS_E_NOMEM
-              : rpc_exchange_start(api->loop, target, target->tls ? api->kubelets.tls : NULL,
-                                   buf_view(&request), false, &ops, n, &n->exchange);
+    err = request.failed ? KVS_E_NOMEM
+                         : rpc_exchange_start_via(api->loop, api->cluster_proxy, target,
+                                                  target->tls ? api->kubelets.tls : NULL,
+                                                  buf_view(&request), false, &ops, n, &n->exchange);
     buf_fini(&request);
     return err;
 }

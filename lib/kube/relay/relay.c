@@ -402,9 +402,9 @@ int relay_start(struct rpc_call *call,
     r->options = *options;
     list_init(&r->node);
     buf_init(&r->explanation);
-    err = rpc_exchange_start(options->loop, options->target, options->tls, options->request,
-                             view_equal_str(rpc_http_method(call), "HEAD"), &relay_exchange_ops, r,
-                             &r->exchange);
+    err = rpc_exchange_start_via(options->loop, options->via, options->target, options->tls,
+                                 options->request, view_equal_str(rpc_http_method(call), "HEAD"),
+                                 &relay_exchange_ops, r, &r->exchange);
     if (err != 0) {
         kvs_free(r);
         return err;

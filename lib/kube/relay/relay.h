@@ -41,7 +41,8 @@ struct relay_owner {
 
 struct relay_options {
     struct loop *loop;
-    struct relay_set *set; /* outlives it */
+    struct relay_set *set;       /* outlives it */
+    const struct rpc_proxy *via; /* NULL: directly */
     const struct net_addr *target;
     struct tls_context *tls; /* borrowed until the end; NULL: in the clear */
     struct kvs_view request; /* relay_request_*; copied */
