@@ -1,5 +1,6 @@
 #include "kube/relay/kubelet.h"
 
+#include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -51,6 +52,19 @@ static void node_refuse(yyjson_mut_val *addresses, struct kube_status *status)
     buf_fini(&text);
 }
 
+/* A node chooses this text, and it goes into request lines; a slash would make it a unix socket. */
+static bool is_host(struct kvs_view text)
+{
+    const unsigned char *at = text.data;
+
+    for (size_t i = 0; i < text.len; i++) {
+        if (!isalnum(at[i]) && (at[i] == '\0' || strchr(".:-_%", at[i]) == NULL)) {
+            return false;
+        }
+    }
+    return text.len > 0;
+}
+
 int relay_kubelet_address(yyjson_mut_val *node,
                           const char *types,
                           struct net_addr *ret_address,
@@ -65,7 +79,7 @@ int relay_kubelet_address(yyjson_mut_val *node,
     while (view_next_item(&types, &type)) {
         struct kvs_view host = node_address(addresses, type);
 
-        if (host.len > 0 && host.len < sizeof ret_address->host) {
+        if (is_host(host) && host.len < sizeof ret_address->host) {
             *ret_address = (struct net_addr){.port = port > 0 && port <= UINT16_MAX ? (uint16_t)port
                                                                                     : KUBELET_PORT,
                                              .tls = true};
