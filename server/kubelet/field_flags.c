@@ -21,6 +21,8 @@ static const struct flag fields[N_FIELD_FLAGS] = {
     {NULL, "container-log-max-size", FLAG_STRING, NULL, "10Mi", "containerLogMaxSize"},
     {NULL, "cpu-cfs-quota-period", FLAG_STRING, NULL, "100ms", "cpuCFSQuotaPeriod"},
     {NULL, "enforce-node-allocatable", FLAG_CSV, NULL, "pods", "enforceNodeAllocatable"},
+    {NULL, "event-burst", FLAG_I64, NULL, "100", "eventBurst"},
+    {NULL, "event-qps", FLAG_I64, NULL, "0", "eventRecordQPS"},
     {NULL, "image-gc-high-threshold", FLAG_I64, NULL, "85", "imageGCHighThresholdPercent"},
     {NULL, "image-gc-low-threshold", FLAG_I64, NULL, "80", "imageGCLowThresholdPercent"},
     {NULL, "logging-format", FLAG_STRING, NULL, "json", "logging.format"},

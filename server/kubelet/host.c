@@ -10,6 +10,7 @@
 
 #include "base/attr.h"
 #include "shared/limits.h"
+#include "util_chains.h"
 
 enum { LINE_MAX_BYTES = 64 };
 
@@ -116,6 +117,9 @@ int host_prepare(const struct kubelet_settings *s, struct kvs_error *error)
     }
     if (err != 0) {
         return err;
+    }
+    if (s->util_chains) {
+        util_chains_make();
     }
     limits_set_oom_score(s->oom_score);
     limits_raise_files();

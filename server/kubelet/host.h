@@ -5,9 +5,10 @@
 
 #include "settings.h"
 
-/* Checks protectKernelDefaults, failSwapOn and failCgroupV1, then sets oomScoreAdj and
- * maxOpenFiles. KVS_E_INVALID, in words in `error`: the machine is not as demanded, or that cannot
- * be found out. What the process may not set is a warning on standard error. */
+/* Checks protectKernelDefaults, failSwapOn and failCgroupV1, then applies
+ * makeIPTablesUtilChains, oomScoreAdj and maxOpenFiles. KVS_E_INVALID, in words in `error`: the
+ * machine is not as demanded, or that cannot be found out. What the process may not set is a
+ * warning on standard error. */
 KVS_MUST_USE int host_prepare(const struct kubelet_settings *s, struct kvs_error *error);
 
 #endif

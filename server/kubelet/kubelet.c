@@ -129,7 +129,9 @@ static int kubelet_start(struct kubelet *k, struct kvs_error *error)
                                                   .clock = loop_clock(k->loop),
                                                   .log = k->log,
                                                   .component = "kubelet",
-                                                  .host = k->options.hostname};
+                                                  .host = k->options.hostname,
+                                                  .qps = k->settings.event_qps,
+                                                  .burst = k->settings.event_burst};
     struct control_events_options with_client = events;
     int err = folder_make_all(k->options.log_dir, error);
 

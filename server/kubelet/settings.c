@@ -278,6 +278,7 @@ static void read_host(struct reader *r)
     read_bool(r->config, "protectKernelDefaults", &s->protect_kernel);
     read_bool(r->config, "failSwapOn", &s->fail_swap_on);
     read_bool(r->config, "failCgroupV1", &s->fail_cgroup_v1);
+    read_bool(r->config, "makeIPTablesUtilChains", &s->util_chains);
     read_number(r, "maxOpenFiles", INT32_MAX, &s->max_open_files);
     s->oom_score = kube_json_get_int(r->config, "oomScoreAdj", s->oom_score);
 }
@@ -360,6 +361,8 @@ static void read_process(struct reader *r)
         read_bad(r, "logging.verbosity", "is out of range");
     }
     p->verbosity = (unsigned)verbosity;
+    read_number(r, "eventRecordQPS", INT32_MAX, &r->settings->event_qps);
+    read_number(r, "eventBurst", INT32_MAX, &r->settings->event_burst);
     read_text(r, logging, "format", &p->format_name);
     read_text(r, r->config, "tlsMinVersion", &p->tls_version);
     if (yyjson_mut_arr_size(kube_json_get(r->config, "tlsCipherSuites")) > 0) {
@@ -639,6 +642,8 @@ static void write_limits(struct kube_edit *e, yyjson_mut_val *to, const struct k
     edit_int(e, to, "containerLogMaxFiles", s->log_files);
     edit_bool(e, to, "cpuCFSQuota", s->cpu_quota);
     write_duration(e, to, "cpuCFSQuotaPeriod", s->cpu_period_ms);
+    edit_int(e, to, "eventRecordQPS", s->event_qps);
+    edit_bool(e, to, "makeIPTablesUtilChains", s->util_chains);
     edit_int(e, to, "imageGCHighThresholdPercent", s->image_high_percent);
     edit_int(e, to, "imageGCLowThresholdPercent", s->image_low_percent);
     write_duration(e, to, "imageMinimumGCAge", s->image_min_age_ms);

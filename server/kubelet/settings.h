@@ -72,6 +72,9 @@ struct kubelet_settings {
     bool protect_kernel; /* these three: host.h */
     bool fail_swap_on;
     bool fail_cgroup_v1;
+    bool util_chains;
+    unsigned event_qps;                       /* 0: no limit */
+    unsigned event_burst;                     /* 0: the default */
     int64_t oom_score;                        /* of the kubelet itself; LIMITS_OOM_KEEP */
     unsigned max_open_files;                  /* likewise; 0: as many as it may have */
     uint32_t log_check_ms;                    /* between two looks at the size of logs */

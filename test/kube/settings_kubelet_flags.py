@@ -2,10 +2,16 @@
 import json
 import os
 import pathlib
+import shutil
+import subprocess
+import time
 
 from settings_components import run
 from settings_kubelet import TUNABLES, node_of, seeing, start
 from settings_serving import fetch, handshake
+
+from harness.bench import Skipped
+from harness.kube import STEP_S
 
 AES128 = "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256"
 # A flag, its field, a value in the file, and the value that overrides it. Other cases test the effects of the fields.
@@ -82,3 +88,32 @@ def case_kubelet_tls_and_logs(b):
         start(b, **how)
         node_of(b)
         assert handshake(b.port) and not handshake(b.port, tls12_cipher="ALL")
+
+
+def case_event_rate(b):
+    """Three events at the start of a node. A busy machine only makes the bound easier to meet."""
+    def written():
+        return [e for e in b.get("/api/v1/namespaces/default/events")["items"] if e["involvedObject"]["name"] == b.node]
+
+    for how in ({"config": {"eventRecordQPS": 1, "eventBurst": 1}}, {"flags": ["--event-qps=1", "--event-burst=1"]}):
+        b.stop_all()
+        begun = time.monotonic()
+        start(b, **how)
+        b.until(lambda: len(written()) >= 3, "three events")
+        assert len(written()) <= time.monotonic() - begun + 1.1, written()
+
+
+def case_iptables_util_chains(b):
+    """In a network namespace of its own, where the kubelet finds no kubeconfig and ends."""
+    if os.geteuid() != 0 or not shutil.which("iptables-save"):
+        raise Skipped("it needs root and iptables")
+    config = b.write("chains.json", {"apiVersion": "kubelet.config.k8s.io/v1beta1", "kind": "KubeletConfiguration",
+                                     "makeIPTablesUtilChains": True})
+    for given, made in (("--v=0", 0), ("--make-iptables-util-chains", 1), (f"--config={config}", 1)):
+        done = subprocess.run(
+            ["unshare", "--net", "sh", "-c", '"$@"; "$@"; iptables-save', "sh", f"{b.binaries}/kubelet", given,
+             f"--kubeconfig={b.folder}/none", f"--root-dir={b.folder}/root", f"--pod-log-dir={b.folder}/logs"],
+            capture_output=True, text=True, timeout=STEP_S, check=True)
+        for line in (":KUBE-IPTABLES-HINT", "-A INPUT -j KUBE-FIREWALL", "-A OUTPUT -j KUBE-FIREWALL",
+                     "-A KUBE-FIREWALL ! -s 127.0.0.0/8 -d 127.0.0.0/8"):
+            assert done.stdout.count(line) == made, (line, done)

@@ -23,6 +23,8 @@
 enum {
     ENTRIES_MAX = 4096,
     CALLS_MAX = 256,
+    WAITING_MAX = 1000,
+    WRITE_BURST = 100,
     SIMILAR_MAX = 10,
     SIMILAR_S = 600,
     BURST = 25,
@@ -31,7 +33,8 @@ enum {
     NOT_FOUND = 404,
 };
 
-#define NS_PER_S UINT64_C(1000000000)
+#define NS_PER_S  UINT64_C(1000000000)
+#define NS_PER_MS UINT64_C(1000000)
 
 static const char combined[] = "(combined from similar events): ";
 
@@ -52,7 +55,8 @@ struct events_entry {
     /* EVENT only */
     unsigned told; /* the count that the stored event has */
     uint64_t last_ns;
-    bool busy;
+    bool busy;            /* a call is under way, or it waits for its turn */
+    struct list waiting;  /* in control_events.waiting, while it does */
     struct kvs_blob body; /* of the creation, but for count and times */
     char namespace[64];
     char name[NAME_MAX_BYTES];
@@ -65,6 +69,10 @@ struct control_events {
     struct list used;
     size_t n_calls;
     uint64_t n_dropped;
+    struct list waiting; /* held back by options.qps, oldest first */
+    size_t n_waiting;
+    struct loop_timer turn;
+    uint64_t full_ns; /* loop time at which the whole burst is available again */
     bool closing;
     void (*close_cb)(void *ctx);
     void *close_ctx;
@@ -162,7 +170,7 @@ static void events_time_micro(uint64_t ns, char text[KUBE_TIME_TEXT_MAX])
         text);
 }
 
-static void entry_send(struct events_entry *e);
+static void entry_submit(struct events_entry *e);
 
 static void events_closed(struct control_events *ev)
 {
@@ -199,7 +207,7 @@ static void entry_sent(struct kube_call *call)
         return;
     }
     if (kube_call_is_ok(call) && e->told < e->count) {
-        entry_send(e);
+        entry_submit(e);
     }
 }
 
@@ -267,6 +275,55 @@ static void entry_send(struct events_entry *e)
     }
     buf_fini(&path);
     buf_fini(&body);
+}
+
+/* --- the rate limit --------------------------------------------------------------------------- */
+
+static void events_drop(struct control_events *ev)
+{
+    ev->n_dropped++;
+    log_debug(ev->options.log, "too many events at once; dropping some",
+              LOG_U64("dropped", ev->n_dropped));
+}
+
+static void events_take_turns(struct loop_timer *timer)
+{
+    struct control_events *ev = container_of(timer, struct control_events, turn);
+    const uint64_t each_ns = NS_PER_S / ev->options.qps;
+    const uint64_t burst = ev->options.burst > 0 ? ev->options.burst : WRITE_BURST;
+    const uint64_t now_ns = loop_now_ms(ev->options.loop) * NS_PER_MS;
+
+    ev->full_ns = ev->full_ns > now_ns ? ev->full_ns : now_ns;
+    while (!list_empty(&ev->waiting)) {
+        struct events_entry *e = list_entry(ev->waiting.next, struct events_entry, waiting);
+        uint64_t owed_ns = ev->full_ns - now_ns;
+
+        if (owed_ns > (burst - 1) * each_ns) {
+            loop_timer_start(&ev->turn, (owed_ns - (burst - 1) * each_ns) / NS_PER_MS + 1);
+            return;
+        }
+        ev->full_ns += each_ns;
+        list_remove(&e->waiting);
+        ev->n_waiting--;
+        e->busy = false;
+        entry_send(e);
+    }
+}
+
+static void entry_submit(struct events_entry *e)
+{
+    struct control_events *ev = e->owner;
+
+    if (ev->n_calls >= CALLS_MAX || ev->n_waiting == WAITING_MAX) {
+        events_drop(ev);
+    } else if (ev->options.qps == 0) {
+        entry_send(e);
+    } else {
+        e->busy = true;
+        list_push_back(&ev->waiting, &e->waiting);
+        ev->n_waiting++;
+        events_take_turns(&ev->turn);
+    }
 }
 
 /* --- the event's text ------------------------------------------------------------------------- */
@@ -411,12 +468,8 @@ static void events_send(struct control_events *ev,
     }
     e->count++;
     e->last_ns = now_ns;
-    if (!e->busy && ev->n_calls < CALLS_MAX) {
-        entry_send(e);
-    } else if (!e->busy) {
-        ev->n_dropped++;
-        log_debug(ev->options.log, "too many events at once; dropping some",
-                  LOG_U64("dropped", ev->n_dropped));
+    if (!e->busy) {
+        entry_submit(e);
     }
 }
 
@@ -457,6 +510,8 @@ int control_events_open(const struct control_events_options *options,
     ev->options = *options;
     map_init(&ev->entries);
     list_init(&ev->used);
+    list_init(&ev->waiting);
+    loop_timer_init(options->loop, &ev->turn, events_take_turns);
     *ret_events = ev;
     return 0;
 }
@@ -470,6 +525,7 @@ void control_events_close(struct control_events *ev, void (*cb)(void *ctx), void
 {
     kvs_assert(!ev->closing);
     ev->closing = true;
+    loop_timer_stop(&ev->turn);
     ev->close_cb = cb;
     ev->close_ctx = ctx;
     if (ev->n_calls == 0) {

@@ -47,6 +47,8 @@ struct control_events_options {
     /* As programs write them that use events.k8s.io, of Kubernetes' only the scheduler: one time,
      * to the microsecond, and a series if it comes again. `kubectl describe` lists these first. */
     bool is_new_style;
+    unsigned qps;   /* writes per second; 0: no limit. Up to 1,000 events wait for their turn */
+    unsigned burst; /* writes at once, with `qps`; 0: 100 */
 };
 
 /* KVS_E_NOMEM. */

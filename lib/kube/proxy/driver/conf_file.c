@@ -10,7 +10,7 @@
 
 #include "base/text_file.h"
 #include "base/view.h"
-#include "kube/proxy/driver/file_fill.h"
+#include "base/file_fill.h"
 
 enum { FILE_BYTES_MAX = 1 << 20 };
 

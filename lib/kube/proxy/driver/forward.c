@@ -4,7 +4,7 @@
 
 #include "base/buf.h"
 #include "base/view.h"
-#include "kube/proxy/driver/program.h"
+#include "base/program.h"
 
 #define MARK "--comment pod-network -j ACCEPT\n"
 

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "base/view.h"
-#include "kube/proxy/driver/program.h"
+#include "base/program.h"
 #include "kube/proxy/words.h"
 
 /* Another program may be changing rules: wait for it. */

@@ -13,7 +13,7 @@
 #include "kube/proxy/driver/ip_list.h"
 #include "kube/proxy/driver/iptables.h"
 #include "kube/proxy/driver/kernel.h"
-#include "kube/proxy/driver/program.h"
+#include "base/program.h"
 #include "kube/proxy/driver/servers.h"
 #include "kube/proxy/driver/sysctl.h"
 #include "kube/proxy/words.h"

@@ -1,5 +1,5 @@
 /* Input and output are files in memory, so that neither side ever waits for the other. */
-#include "kube/proxy/driver/program.h"
+#include "base/program.h"
 
 #include <errno.h>
 #include <spawn.h>
@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 #include "base/attr.h"
-#include "kube/proxy/driver/file_fill.h"
+#include "base/file_fill.h"
 
 extern char **environ;
 

@@ -1,6 +1,6 @@
 /* Runs a program of the system with a text as its input. Blocking; any thread. */
-#ifndef KUBE_PROXY_PROGRAM_H
-#define KUBE_PROXY_PROGRAM_H
+#ifndef BASE_PROGRAM_H
+#define BASE_PROGRAM_H
 
 #include "base/buf.h"
 #include "kvstore/err.h"

@@ -1,6 +1,6 @@
 /* Writes a whole text, however little the kernel takes at a time. Blocking; any thread. */
-#ifndef KUBE_PROXY_FILE_FILL_H
-#define KUBE_PROXY_FILE_FILL_H
+#ifndef BASE_FILE_FILL_H
+#define BASE_FILE_FILL_H
 
 #include <errno.h>
 #include <unistd.h>
