@@ -6,7 +6,7 @@ BUILD := build
 # What generators write stays as they write it.
 SOURCES = $(shell git ls-files --cached --others --exclude-standard '*.c' '*.h' ':!proto')
 
-.PHONY: help run run-store build dev test tsan memcheck growth oracle conformance etcd-tests clients manifests node node-kills postgres vm ipvs mixed kubeadm sidebyside deps need-deps suite released bench fuzz fuzzers format check-format lint tidy clean install packages million
+.PHONY: help run run-store build dev test tsan memcheck growth oracle conformance etcd-tests clients manifests node node-kills postgres vm ipvs mixed peers compare kubeadm sidebyside deps need-deps suite released bench fuzz fuzzers format check-format lint tidy clean install packages million
 
 help: ## this list
 	@sed -n 's/^\([a-z-]*\):.*## /\1\t/p' $(MAKEFILE_LIST) | expand -t 14
@@ -102,11 +102,20 @@ mixed: build ## control planes of Kubernetes' programs and ours (slow)
 	@test/mixed/join --bin $(BUILD)/bin --upstream $(UPSTREAM)/bin
 	@test/mixed/run --bin $(BUILD)/bin --upstream $(UPSTREAM)/bin
 
-kubeadm: build ## kubeadm init and join with our programs; kubeadm and kubectl of 1.32 are in the folder KUBERNETES (root)
-	@test/mixed/init --bin $(BUILD)/bin --upstream "$(or $(KUBERNETES),$(error give KUBERNETES, a folder with kubeadm and kubectl))"
+PEERS ?= $(BUILD)/peers
+KUBERNETES ?= $(PEERS)/k132/bin
 
-sidebyside: build ## controllers and scheduler beside Kubernetes' own, whose programs are in the folder KUBERNETES (root; slow)
-	@test/sidebyside/run --bin $(BUILD)/bin --real "$(or $(KUBERNETES),$(error give KUBERNETES, a folder with kube-apiserver, kube-controller-manager and kube-scheduler))"
+peers: ## get the programs of Kubernetes 1.32.3 and 1.34.3 into PEERS (build/peers); needs micromamba, mamba or conda
+	@tools/peers "$(PEERS)"
+
+compare: build ## every test that compares with Kubernetes' programs: those of make peers, or in KUBERNETES (root; slow)
+	@test/peers/run $(BUILD)/bin "$(KUBERNETES)"
+
+kubeadm: build ## kubeadm init and join of 1.32 with our programs; likewise (root)
+	@test/mixed/init --bin $(BUILD)/bin --upstream "$(KUBERNETES)"
+
+sidebyside: build ## controllers and scheduler beside Kubernetes' own; a part of make compare (root; slow)
+	@test/sidebyside/run --bin $(BUILD)/bin --real "$(KUBERNETES)"
 
 deps: ## install what is needed (Debian 12 or 13; root or sudo)
 	@tools/deps
