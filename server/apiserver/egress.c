@@ -1,12 +1,9 @@
 #include "egress.h"
 
-#include <stdio.h>
 #include <string.h>
 #include <strings.h>
 
 #include "shared/config_file.h"
-
-#define FLAG "--egress-selector-config-file"
 
 enum { NETWORKS = 3, CLUSTER = 0 };
 
@@ -44,6 +41,9 @@ static const char *transport_problem(const struct selection *s)
     }
     if ((s->url[0] == '\0') == (s->socket[0] == '\0')) {
         return "HTTPConnect needs either transport.tcp.url or transport.uds.udsName";
+    }
+    if (s->socket[0] != '\0' && s->socket[0] != '/') {
+        return "udsName must be an absolute path";
     }
     if (strncmp(s->url, "https://", sizeof "https://" - 1) == 0) {
         return s->cert_file[0] == '\0' || s->key_file[0] == '\0'
@@ -102,50 +102,33 @@ static int file_read(const char *path, struct reader *r, struct kvs_error *error
         {"egressSelections", CONFIG_LIST, .target = &list, .fields = selection},
         {0}};
 
-    return config_file_read(FLAG, path, "EgressSelectorConfiguration", fields, error);
+    return config_file_read("--egress-selector-config-file", path, "EgressSelectorConfiguration",
+                            fields, error);
 }
 
-static int egress_invalid(const char *path, const char *why, struct kvs_error *error)
+/* An empty text gives NULL. False if there is no memory. */
+static bool keep(struct arena *arena, const char *text, const char **ret_copy)
 {
-    error->code = KVS_E_INVALID;
-    (void)snprintf(error->msg, sizeof error->msg, FLAG ": %.100s: %.100s", path, why);
-    return KVS_E_INVALID;
+    *ret_copy = *text == '\0' ? NULL : arena_strndup(arena, text, strlen(text));
+    return *text == '\0' || *ret_copy != NULL;
 }
 
-static int proxy_make(const char *path,
-                      const struct selection *s,
-                      struct rpc_proxy *ret_proxy,
-                      struct kvs_error *error)
-{
-    const struct tls_options tls = {.ca_file = s->ca_file[0] == '\0' ? NULL : s->ca_file,
-                                    .cert_file = s->cert_file,
-                                    .key_file = s->key_file};
-
-    if (s->socket[0] != '\0') {
-        return net_addr_unix(s->socket, &ret_proxy->address) == 0
-                   ? 0
-                   : egress_invalid(path, "udsName must be the absolute path of a socket", error);
-    }
-    if (net_addr_parse(s->url, &ret_proxy->address) != 0 || ret_proxy->address.host[0] == '\0') {
-        return egress_invalid(path, "url must have a host and a port, and no path", error);
-    }
-    return ret_proxy->address.tls ? tls_context_new_client(&tls, &ret_proxy->tls, error) : 0;
-}
-
-int egress_read(const char *path, struct rpc_proxy *ret_proxy, struct kvs_error *error)
+int egress_read(const char *path,
+                struct arena *arena,
+                struct kube_cluster_proxy *ret_proxy,
+                struct kvs_error *error)
 {
     struct reader r = {.seen = {false}};
-    int err;
+    const struct selection *s = &r.cluster;
+    int err = path == NULL || *path == '\0' ? 0 : file_read(path, &r, error);
 
-    *ret_proxy = (struct rpc_proxy){.tls = NULL};
-    if (path == NULL || *path == '\0') {
-        return 0;
-    }
-    err = file_read(path, &r, error);
     if (err != 0) {
         return err;
     }
-    return strcmp(r.cluster.protocol, "HTTPConnect") == 0
-               ? proxy_make(path, &r.cluster, ret_proxy, error)
-               : 0;
+    return keep(arena, s->socket[0] != '\0' ? s->socket : s->url, &ret_proxy->url) &&
+                   keep(arena, s->ca_file, &ret_proxy->ca_file) &&
+                   keep(arena, s->cert_file, &ret_proxy->cert_file) &&
+                   keep(arena, s->key_file, &ret_proxy->key_file)
+               ? 0
+               : KVS_E_NOMEM;
 }

@@ -21,14 +21,12 @@ static void main_ready(void *ctx, uint16_t port)
 static int main_run(struct arguments *a, struct kvs_error *error)
 {
     struct audit_log *log = NULL;
-    struct rpc_proxy proxy = {.tls = NULL};
     int err = kube_admission_config_read(&a->admission, a->admission_file, error);
 
     (void)signal(SIGPIPE, SIG_IGN);
     limits_raise_files();
     if (err == 0) {
-        err = egress_read(a->egress_file, &proxy, error);
-        a->options.cluster_proxy = proxy.address.host[0] == '\0' ? NULL : &proxy;
+        err = egress_read(a->egress_file, &a->arena, &a->options.cluster_proxy, error);
     }
     if (err == 0 && a->audit_path != NULL) {
         err = audit_log_open(a->audit_path, &a->audit_rotation, &log, error);
@@ -39,8 +37,6 @@ static int main_run(struct arguments *a, struct kvs_error *error)
         err = kube_apiserver_run(&a->options, error);
     }
     audit_log_close(log);
-    a->options.cluster_proxy = NULL;
-    tls_context_free(proxy.tls);
     return err;
 }
 

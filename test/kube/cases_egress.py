@@ -157,6 +157,7 @@ def case_egress_refusals(server):
             ([("cluster", {**uds, "transport": {"tcp": {"url": "https://127.0.0.1:1"}}})], "needs tlsConfig"),
             ([("cluster", {**uds, "transport": {"tcp": {"url": "http://127.0.0.1"}}})], "a host and a port"),
             ([("cluster", {**uds, "transprt": {}})], 'did you mean "transport"')):
-        done = subprocess.run([server.binary, f"--store=embedded:{server.folder}/unused", selector(server, *selections)],
+        done = subprocess.run([server.binary, f"--store=embedded:{server.folder}/other", f"--cert-dir={server.pki}",
+                               f"--secure-port={free_ports(1)[0]}", selector(server, *selections)],
                               capture_output=True, text=True, timeout=STEP_S, check=False)
         expect(done.returncode != 0 and says in done.stderr, done)

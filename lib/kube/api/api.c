@@ -277,6 +277,10 @@ static void api_free(struct kube_api *api)
     tls_context_free(api->tls);
     tls_context_free(api->kubelets.tls);
     tls_context_free(api->kubelets.any_tls);
+    if (api->cluster_proxy != NULL) {
+        tls_context_free(api->cluster_proxy->tls);
+        kvs_free(api->cluster_proxy);
+    }
     api_auth_free(api->auth);
     kvs_free(api);
 }
@@ -328,11 +332,38 @@ static int api_open_kubelets(struct kube_api *api,
                                     .insecure_skip_verify = options->kubelet_ca_file == NULL};
     int err = tls_context_new_client(&tls, &api->kubelets.tls, error);
 
-    api->cluster_proxy = options->cluster_proxy;
     api->kubelets.address_types = options->kubelet_address_types == NULL
                                       ? KUBE_KUBELET_ADDRESS_TYPES
                                       : options->kubelet_address_types;
     return err != 0 ? err : tls_context_new_client(&any, &api->kubelets.any_tls, error);
+}
+
+static int api_open_cluster_proxy(struct kube_api *api,
+                                  const struct kube_cluster_proxy *given,
+                                  struct kvs_error *error)
+{
+    const struct tls_options tls = {
+        .ca_file = given->ca_file, .cert_file = given->cert_file, .key_file = given->key_file};
+    struct net_addr address;
+
+    if (given->url == NULL) {
+        return 0;
+    }
+    if ((given->url[0] == '/' ? net_addr_unix : net_addr_parse)(given->url, &address) != 0 ||
+        address.host[0] == '\0') {
+        error->code = KVS_E_INVALID;
+        (void)snprintf(error->msg, sizeof error->msg,
+                       "egress proxy \"%.120s\": expected a host and a port, or the absolute path "
+                       "of a socket",
+                       given->url);
+        return KVS_E_INVALID;
+    }
+    api->cluster_proxy = kvs_calloc(1, sizeof *api->cluster_proxy);
+    if (api->cluster_proxy == NULL) {
+        return KVS_E_NOMEM;
+    }
+    api->cluster_proxy->address = address;
+    return address.tls ? tls_context_new_client(&tls, &api->cluster_proxy->tls, error) : 0;
 }
 
 static int api_serve(struct kube_api *api, unsigned streams_max)
@@ -408,6 +439,9 @@ int kube_api_open(const struct kube_api_options *options,
     }
     if (err == 0) {
         err = api_open_kubelets(api, options, error);
+    }
+    if (err == 0) {
+        err = api_open_cluster_proxy(api, &options->cluster_proxy, error);
     }
     if (err == 0) {
         err = api_serve(api, options->streams_max);

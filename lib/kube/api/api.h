@@ -64,7 +64,13 @@ struct kube_token_options {
     bool extends;              /* tokens that kubelets mount by default are valid for a year */
 };
 
-struct rpc_proxy;
+/* An HTTP proxy for connections to nodes, pods and services. */
+struct kube_cluster_proxy {
+    const char *url; /* "https://host:port", "http://host:port" or a socket's path; NULL: none */
+    const char *ca_file;   /* with https; NULL: the system's */
+    const char *cert_file; /* with https: this server's, as a client */
+    const char *key_file;
+};
 
 struct kube_api_options {
     struct loop *loop;
@@ -91,8 +97,7 @@ struct kube_api_options {
     const char *proxy_cert_file; /* the server's, as a front proxy of extension API servers; NULL:
                                     none. Both outlive the server */
     const char *proxy_key_file;
-    /* For connections to nodes, pods and services; outlives the server. NULL: they are direct. */
-    const struct rpc_proxy *cluster_proxy;
+    struct kube_cluster_proxy cluster_proxy;
     const char *kubelet_cert_file; /* the server's, as a client of kubelets; NULL: none */
     const char *kubelet_key_file;
     const char *kubelet_ca_file; /* who signs theirs; NULL: anybody */

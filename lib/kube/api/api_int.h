@@ -48,7 +48,7 @@ struct kube_api {
     struct api_openapi *openapi;
     struct api_metrics metrics;
     struct api_kubelets kubelets;
-    const struct rpc_proxy *cluster_proxy; /* as in the options */
+    struct rpc_proxy *cluster_proxy; /* NULL: connections are direct */
     struct relay_set relays;
     struct api_usage *usage;           /* api_usage_ask.h */
     struct api_hooks *hooks;           /* api_hook.h */

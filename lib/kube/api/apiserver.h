@@ -61,7 +61,7 @@ struct kube_apiserver_options {
     const char *kubelet_key_file;
     const char *kubelet_ca_file;
     const char *kubelet_address_types;
-    const struct rpc_proxy *cluster_proxy; /* as in kube_api_options */
+    struct kube_cluster_proxy cluster_proxy;
     unsigned reads_max; /* requests at once, as --max-requests-inflight; 0: any number */
     unsigned writes_max;
     bool fairness;               /* as --enable-priority-and-fairness */
