@@ -1,5 +1,6 @@
 """Guards from advisories.txt that no other test covers."""
 import base64
+import http.server
 import re
 
 from access import Client, expect_none
@@ -11,6 +12,7 @@ from harness.extension import extension
 from harness.kube import STEP_S
 from harness.processes import wait_until
 from harness.upstream import UpstreamApiServer
+from harness.webhook import webhooks
 
 CORE = "/api/v1/namespaces/default"
 
@@ -91,3 +93,25 @@ def check_nothing_is_kept(server):
                         headers={"User-Agent": "chosen", "Content-Type": "chosen/chosen", **headers})
     expect(not re.findall(".*chosen.*", server.call("GET", "/metrics")[1]), "a metric has a client's text")
     expect("chosen-token" not in server.log_text(), server.log_text())
+
+
+def case_webhook_redirect_is_not_followed(server):
+    class Redirect(http.server.BaseHTTPRequestHandler):
+        def do_POST(self):  # noqa: N802
+            self.rfile.read(int(self.headers["Content-Length"]))
+            asked.append(self.path.partition("?")[0])
+            self.send_response(307)
+            self.send_header("Location", f"{hooks.url}/private")
+            self.end_headers()
+
+        def log_message(self, *_):
+            pass
+
+    asked = []
+    with webhooks(server.folder, {}) as hooks:
+        hooks.server.RequestHandlerClass = Redirect
+        Client(server).must("POST", "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations",
+                            {"metadata": {"name": "c"}, "webhooks": [hooks.hook("a.example.com", "/hook")]})
+        wait_until(lambda: "answered 307" in server.call("POST", f"{CORE}/configmaps?dryRun=All", {"metadata": {"name": "a"}})[1].get(
+            "message", ""), STEP_S, "the failed call")
+    expect(set(asked) == {"/hook"}, asked)

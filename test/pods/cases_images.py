@@ -45,8 +45,10 @@ def case_credentials_of_node(s):
     with Registry(archive, PORT, "reader", "secret", machine) as registry:
         try:
             s.wait_ready("relay")
+            s.cluster.on_node("""echo '{"auths": {"a": "hunter2' >/var/lib/kubelet/.dockercfg""")
             pull("nobody")
             s.wait_event("nobody", "Failed", "ErrImagePull")
+            equal("hunter2" in s.cluster.logs() + json.dumps(s.events("nobody")), False)
             s.delete("pods/nobody")
             equal(registry.pulls, [])
             put(".dockercfg", logins("reader", "secret"))
