@@ -101,7 +101,7 @@ static int flags_give(const struct flags *f, const struct flag *flag, const char
     }
     if (f->warn != NULL) {
         f->warn(f->warn_ctx, flag->name, "accepted, but has no effect");
-    } else if (flag->default_text == NULL || strcmp(value, flag->default_text) != 0) {
+    } else if (!flag_is_default(flag, value)) {
         warnx("warning: --%s is accepted, but has no effect", flag->name);
     }
     return 0;

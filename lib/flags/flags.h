@@ -131,6 +131,9 @@ void flags_print(const struct flags *f);
 /* Writes a value through the flag's target. KVS_E_INVALID. */
 KVS_MUST_USE int flag_assign(const struct flag *flag, const char *value);
 
+/* True if `value` means the flag's default: "True" for "true", "5m" for "5m0s", "0.0" for "0". */
+bool flag_is_default(const struct flag *flag, const char *value);
+
 /* A boolean: given without a value, it is true. */
 bool flag_is_bool(const struct flag *flag);
 

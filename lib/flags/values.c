@@ -77,6 +77,34 @@ static int flags_add_to_list(struct flag_list *list, const char *value)
     return 0;
 }
 
+static bool is_same_number(const char *a, const char *b)
+{
+    char *end_a;
+    char *end_b;
+    double x = strtod(a, &end_a);
+    double y = strtod(b, &end_b);
+
+    return end_a != a && *end_a == '\0' && end_b != b && *end_b == '\0' && x <= y && x >= y;
+}
+
+bool flag_is_default(const struct flag *flag, const char *value)
+{
+    const char *usual = flag->default_text;
+    uint64_t ms[2];
+    bool on[2];
+
+    if (usual == NULL) {
+        return false;
+    }
+    if (flag_is_bool(flag)) {
+        return flags_parse_bool(value, &on[0]) == 0 && flags_parse_bool(usual, &on[1]) == 0 &&
+               on[0] == on[1];
+    }
+    return strcmp(value, usual) == 0 || is_same_number(value, usual) ||
+           (duration_parse_ms(value, UINT64_MAX, &ms[0]) &&
+            duration_parse_ms(usual, UINT64_MAX, &ms[1]) && ms[0] == ms[1]);
+}
+
 int flag_assign(const struct flag *flag, const char *value)
 {
     uint64_t number = 0;
@@ -111,7 +139,7 @@ int flag_assign(const struct flag *flag, const char *value)
         return 0;
     case FLAG_REFUSED:
     case FLAG_REFUSED_BOOL:
-        return *value == '\0' || strcmp(value, flag->default_text) == 0 ? 0 : KVS_E_INVALID;
+        return *value == '\0' || flag_is_default(flag, value) ? 0 : KVS_E_INVALID;
     }
     return KVS_E_INVALID;
 }
