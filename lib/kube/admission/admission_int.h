@@ -102,4 +102,7 @@ const char *admit_member(struct kube_admission *a, yyjson_mut_val *object, const
 /* A pod that a kubelet shows because its machine runs it: nobody here decides about it. */
 bool admit_is_mirror_pod(yyjson_mut_val *pod);
 
+/* The name of a claim's storage class; the old annotation wins over the field. Empty: none. */
+struct kvs_view admit_claim_class(yyjson_mut_val *claim);
+
 #endif

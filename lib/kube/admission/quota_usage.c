@@ -4,6 +4,7 @@
 
 #include "base/attr.h"
 #include "base/view.h"
+#include "kube/admission/admission_int.h"
 #include "kube/admission/quota.h"
 #include "kube/json/edit.h"
 #include "kube/meta/object_meta.h"
@@ -237,12 +238,20 @@ static void usage_of_claim(struct kube_amounts *to, yyjson_mut_val *claim)
 {
     yyjson_mut_val *spec = kube_json_get(claim, "spec");
     yyjson_mut_val *requests = kube_json_get(kube_json_get(spec, "resources"), "requests");
-    struct kvs_view class = kube_json_get_str(spec, "storageClassName");
+    yyjson_mut_val *given = kube_json_get(kube_json_get(claim, "status"), "allocatedResources");
+    struct kvs_view class = admit_claim_class(claim);
     struct kube_quantity size;
+    struct kube_quantity allocated;
     bool has_size = kube_quantity_parse(kube_json_get_str(requests, "storage"), &size, NULL) == 0;
     struct buf prefix;
     const char *text;
 
+    /* A request can be lowered after an expansion; the volume stays as large. */
+    if (has_size &&
+        kube_quantity_parse(kube_json_get_str(given, "storage"), &allocated, NULL) == 0 &&
+        kube_quantity_compare(&allocated, &size) > 0) {
+        size = allocated;
+    }
     usage_count(to, "persistentvolumeclaims", 1);
     if (has_size) {
         usage_add(to, "", view_str("requests.storage"), size);

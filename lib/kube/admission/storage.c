@@ -7,6 +7,17 @@
 
 /* --- DefaultStorageClass, DefaultIngressClass ------------------------------------------------- */
 
+static const char class_annotation[] = "volume.beta.kubernetes.io/storage-class";
+
+struct kvs_view admit_claim_class(yyjson_mut_val *claim)
+{
+    struct kvs_view name;
+
+    return kube_meta_annotation(claim, view_str(class_annotation), &name)
+               ? name
+               : kube_json_get_str(kube_json_get(claim, "spec"), "storageClassName");
+}
+
 static bool class_is_default(yyjson_mut_val *class, const char *annotation)
 {
     struct kvs_view value;
@@ -47,8 +58,7 @@ void admit_storage_class(struct kube_admission *a)
 
     if (a->operation != KUBE_OPERATION_CREATE || !admit_is(a, "persistentvolumeclaims") ||
         kube_json_is_set(kube_json_get(spec, "storageClassName")) ||
-        kube_meta_annotation(a->object, view_str("volume.beta.kubernetes.io/storage-class"),
-                             &beta)) {
+        kube_meta_annotation(a->object, view_str(class_annotation), &beta)) {
         return; /* An empty name is a choice, too. */
     }
     class = class_default(a, "storageclasses", "storageclass.kubernetes.io/is-default-class");
@@ -103,7 +113,7 @@ static bool claim_size(yyjson_mut_val *claim, struct kube_quantity *ret_size)
 
 static bool claim_may_grow(struct kube_admission *a)
 {
-    struct kvs_view name = kube_json_get_str(kube_json_get(a->old, "spec"), "storageClassName");
+    struct kvs_view name = admit_claim_class(a->old);
     yyjson_mut_val *class =
         name.len == 0 ? NULL : admit_find(a, "storageclasses", view_str(""), name);
 
