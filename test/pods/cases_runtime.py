@@ -62,3 +62,10 @@ def case_node_logs(s):
               [(200, "line\n"), (200, "line\n"), (404, "404 page not found\n")])
         equal(s.api("GET", f"{logs}/{s.name}/dir")[0], 301)
     s.cluster.on_node(f"rm -r {top}")
+
+
+def case_exec_with_many_arguments(s):
+    s.pod("p", container("exec sleep 1000"))
+    s.wait_ready("p")
+    words = [str(number) for number in range(500)]
+    equal(s.kubectl("exec", "p", "--", "echo", *words).split(), words)

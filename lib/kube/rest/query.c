@@ -6,7 +6,7 @@
 #include "base/view.h"
 #include "kube/text/duration.h"
 
-enum { PAIRS_MAX = 64 };
+enum { NAMES_MAX = 64 };
 
 static int hex_digit(char c)
 {
@@ -259,7 +259,7 @@ bool kube_query_has(struct arena *arena, struct kvs_view query, const char *name
 /* Of an option that is there twice the first counts, as in Go. Only dryRun is a list. */
 static bool query_is_new(const struct kvs_view *names, size_t n)
 {
-    for (size_t i = 0; i < n && !view_equal_str(names[n], "dryRun"); i++) {
+    for (size_t i = 0; i < n; i++) {
         if (view_equal(names[i], names[n])) {
             return false;
         }
@@ -274,19 +274,16 @@ int kube_query_parse(struct arena *arena,
 {
     const char *from = query.len == 0 ? "" : query.data;
     const char *end = from + query.len;
-    struct kvs_view names[PAIRS_MAX];
+    struct kvs_view names[NAMES_MAX + 1];
 
     *ret_query = (struct kube_query){.grace_period_s = -1};
-    for (size_t n = 0; from < end; n++) {
+    for (size_t n = 0; from < end;) {
         const char *ampersand = memchr(from, '&', (size_t)(end - from));
         size_t len = (size_t)((ampersand == NULL ? end : ampersand) - from);
         struct kvs_view value;
+        bool is_new;
         int err;
 
-        if (n == PAIRS_MAX) {
-            kube_status_bad_request(status, "too many options in the query");
-            return KVS_E_INVALID;
-        }
         err = query_pair(arena, view_make(from, len), &names[n], &value);
         if (err == KVS_E_INVALID) {
             kube_status_bad_request(status, "invalid URL escape in query");
@@ -294,9 +291,16 @@ int kube_query_parse(struct arena *arena,
         if (err != 0) {
             return err;
         }
-        if (query_is_new(names, n)) {
+        is_new = query_is_new(names, n);
+        if (is_new && n == NAMES_MAX) {
+            kube_status_bad_request(status, "more than %d different options in the query",
+                                    NAMES_MAX);
+            return KVS_E_INVALID;
+        }
+        if (is_new || view_equal_str(names[n], "dryRun")) {
             kube_query_set(ret_query, names[n], value);
         }
+        n += is_new;
         from += len + 1;
     }
     return 0;
