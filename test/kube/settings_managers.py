@@ -181,3 +181,31 @@ def case_simulated_pods(b):
         assert (phase("idle"), phase("slow")) == ("Pending", "Pending")
         with open(token, encoding="ascii") as file:
             assert (stop(), stop(Authorization=f"Bearer {file.read().strip()}")) == (401, 200)
+
+
+def case_managers_without_some_apis(b):
+    """The others run; a job whose owner cannot be looked up stays; the one that needs the API starts when it is back."""
+    def make(path, body):
+        code, made = b.server.call("POST", path, body)
+        assert code == 201, made
+        return made
+
+    batch, job = "/apis/batch/v1/namespaces/default", {"template": {"spec": {**POD, "restartPolicy": "Never"}}}
+    with own_server(b):
+        owner = make(f"{batch}/cronjobs", {"metadata": {"name": "c"}, "spec": {"schedule": "@yearly", "jobTemplate": {"spec": job}}})
+        make(f"{batch}/jobs", {"spec": job, "metadata": {"name": "j", "ownerReferences": [
+            {"apiVersion": "batch/v1", "kind": "CronJob", "name": "c", "uid": owner["metadata"]["uid"]}]}})
+        b.server.stop()
+        b.server.flags.append("--runtime-config=batch/v1/cronjobs=false,autoscaling/v2=false")
+        b.server.start()
+        manage(b)
+        b.until(lambda: b.get(PODS)["items"], "the pod of the job")
+        make("/api/v1/namespaces", {"metadata": {"name": "n"}})
+        b.server.call("DELETE", "/api/v1/namespaces/n")
+        b.until(lambda: b.server.call("GET", "/api/v1/namespaces/n")[0] == 404, "the deletion of a namespace")
+        assert b.get(f"{batch}/jobs/j") and "does not serve a resource" in b.logs()
+        b.server.stop()
+        b.server.flags.pop()
+        b.server.start()
+        b.server.call("DELETE", f"{batch}/cronjobs/c")
+        b.until(lambda: b.server.call("GET", f"{batch}/jobs/j")[0] == 404, "the collection of the job")

@@ -97,6 +97,7 @@ void kube_cache_reset(struct kube_cache *c)
 {
     cache_forget(c);
     c->loaded = false;
+    c->unserved = false;
     c->generation++;
     c->wake_needed = true;
 }

@@ -61,7 +61,8 @@ struct kube_cache {
     uint64_t since;    /* events after this revision are in the window, if there were any */
     uint64_t revision; /* everything up to here is in */
     bool loaded;
-    bool sealed;         /* whoever feeds cannot decrypt an object: it is not loaded until it can */
+    bool sealed;   /* whoever feeds cannot decrypt an object: it is not loaded until it can */
+    bool unserved; /* the API server has the resource turned off: it counts as loaded and empty */
     uint64_t generation; /* counts loads: an older watch has expired */
     struct list watches; /* struct kube_cache_watch.node */
     struct list waiters; /* struct kube_cache_wait.node, by revision */

@@ -132,6 +132,16 @@ static void follow_loaded(void *ctx, uint64_t revision)
     }
 }
 
+/* At a revision that nobody waits for, so that nothing is concluded from its being empty. */
+static void follow_unserved(void *ctx)
+{
+    struct https_follow *f = ctx;
+
+    kube_cache_reset(f->cache);
+    f->cache->unserved = true;
+    follow_loaded(f, 1);
+}
+
 static int follow_changed(void *ctx, const struct kube_reflect_object *o)
 {
     struct https_follow *f = ctx;
@@ -169,6 +179,7 @@ static const struct kube_reflect_ops follow_ops = {
     .changed = follow_changed,
     .deleted = follow_deleted,
     .progress = follow_progress,
+    .unserved = follow_unserved,
     .wake = follow_wake,
 };
 

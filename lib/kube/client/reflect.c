@@ -54,6 +54,7 @@ struct kube_reflect {
     struct cut cut;
     struct buf key;
     struct buf token;  /* of the next page; empty: the first one */
+    bool unserved;     /* the owner has been told so */
     bool unpaged;      /* a page had expired: all at once */
     bool loaded;       /* `revision` is where to go on */
     uint64_t revision; /* of the list, then of the last event */
@@ -283,12 +284,31 @@ static int reflect_on_cut(struct kube_reflect *r, enum cut_result result)
     return KVS_E_INTERNAL;
 }
 
+/* --runtime-config can turn off any group but the core one. */
+static bool reflect_is_unserved(const struct kube_reflect *r)
+{
+    return r->state == REFLECT_LISTING && r->request.code == 404 && r->ops->unserved != NULL &&
+           r->resource->custom == NULL && r->resource->group[0] != '\0';
+}
+
+static void reflect_on_unserved(struct kube_reflect *r)
+{
+    if (!r->unserved) {
+        r->unserved = true;
+        log_warn(r->log, "the API server does not serve a resource; what needs it does not run",
+                 LOG_STR("resource", r->resource->plural), LOG_STR("group", r->resource->group));
+        r->ops->unserved(r->ctx);
+        r->ops->wake(r->ctx);
+    }
+}
+
 static void reflect_begin_answer(struct kube_reflect *r)
 {
     r->answered = true;
     r->cut.mode = r->state == REFLECT_WATCHING && r->request.code == 200 ? CUT_EVENTS : CUT_LIST;
     if (r->state == REFLECT_LISTING && r->request.code == 200 && r->token.len == 0) {
         r->loaded = false;
+        r->unserved = false;
         r->ops->reset(r->ctx);
     }
 }
@@ -298,7 +318,7 @@ static void reflect_on_message(struct rpc_client_call *call, struct kvs_view dat
     struct kube_reflect *r = container_of(call, struct kube_reflect, request.call);
     int err = 0;
 
-    if (r->state == REFLECT_CLOSED || r->state == REFLECT_PROBING) {
+    if (r->state == REFLECT_CLOSED || r->state == REFLECT_PROBING || reflect_is_unserved(r)) {
         return;
     }
     if (!r->answered) {
@@ -365,6 +385,9 @@ static void reflect_on_done(struct rpc_client_call *call,
     if (r->state == REFLECT_PROBING || (r->hurry && !reflect_is_expired(r))) {
         reflect_start(r);
         return;
+    }
+    if (reflect_is_unserved(r)) {
+        reflect_on_unserved(r);
     }
     if (status != RPC_OK) {
         log_info(r->log, "no response from the API server",

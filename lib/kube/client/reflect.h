@@ -35,7 +35,9 @@ struct kube_reflect_ops {
     int (*changed)(void *ctx, const struct kube_reflect_object *o);
     int (*deleted)(void *ctx, const struct kube_reflect_object *o); /* its last state */
     void (*progress)(void *ctx, uint64_t revision); /* nothing else happened up to there */
-    void (*wake)(void *ctx);                        /* after one or more of the above */
+    /* The server does not have this built-in resource; it is asked again now and then. Optional. */
+    void (*unserved)(void *ctx);
+    void (*wake)(void *ctx); /* after one or more of the above */
 };
 
 /* Borrows `https`, which is closed after it; `log` may be NULL. `query` ("labelSelector=...") is

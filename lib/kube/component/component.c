@@ -170,6 +170,18 @@ static void component_lost(void *ctx)
     }
 }
 
+/* An API server creates namespaces before it is ready. */
+static void component_check_prefix(const struct component *c)
+{
+    const struct kube_cache *namespaces = kube_client_cache(
+        c->shared.client, kube_resource_find(view_str(""), view_str("v1"), view_str("namespaces")));
+
+    if (c->registry != NULL && namespaces != NULL && namespaces->objects.count == 0) {
+        log_warn(c->shared.log, "the store has no namespaces; unless the API server has yet to "
+                                "start, check --store and --etcd-prefix");
+    }
+}
+
 static void component_ready(void *ctx)
 {
     struct component *c = ctx;
@@ -193,6 +205,7 @@ static void component_ready(void *ctx)
     }
     c->loaded = true;
     log_info(c->shared.log, "caches synced");
+    component_check_prefix(c);
     if (c->options->ready != NULL) {
         c->options->ready(c->options->ctx);
     }

@@ -148,6 +148,16 @@ static bool control_sees_all(const struct control *c)
     return true;
 }
 
+static bool worker_can_run(const struct control_worker *w)
+{
+    for (size_t i = 0; i < w->n_follows; i++) {
+        if (w->follows[i].is_needed && w->follows[i].cache->unserved) {
+            return false;
+        }
+    }
+    return true;
+}
+
 static void control_turn(struct loop_hook *h)
 {
     struct control *c = container_of(h, struct control, hook);
@@ -171,7 +181,7 @@ static void control_turn(struct loop_hook *h)
     }
     for (size_t n = 0; n < SYNCS_PER_TURN && control_has_room(c);) {
         struct control_worker *w = &c->workers[c->next];
-        struct control_key *k = control_queue_take(w);
+        struct control_key *k = worker_can_run(w) ? control_queue_take(w) : NULL;
 
         c->next = (c->next + 1) % c->n_workers;
         if (k != NULL) {
@@ -263,14 +273,18 @@ static size_t worker_count_follows(struct control *c, const struct control_watch
 }
 
 /* Versions of one resource share a cache: the first that has it stands for all. */
-static void worker_follow(struct control_worker *w, struct kube_cache *cache, control_map_fn *map)
+static void worker_follow(struct control_worker *w,
+                          struct kube_cache *cache,
+                          control_map_fn *map,
+                          bool is_needed)
 {
     for (size_t i = 0; i < w->n_follows; i++) {
         if (w->follows[i].cache == cache && w->follows[i].map == map) {
             return;
         }
     }
-    w->follows[w->n_follows++] = (struct control_follow){.worker = w, .cache = cache, .map = map};
+    w->follows[w->n_follows++] =
+        (struct control_follow){.worker = w, .cache = cache, .map = map, .is_needed = is_needed};
 }
 
 static int worker_open_follows(struct control_worker *w)
@@ -285,14 +299,14 @@ static int worker_open_follows(struct control_worker *w)
     for (const struct control_watch *watch = w->controller->watches; watch->resource != NULL;
          watch++) {
         if (strcmp(watch->resource, "*") != 0) {
-            worker_follow(w, control_cache(c, watch->resource), watch->map);
+            worker_follow(w, control_cache(c, watch->resource), watch->map, true);
             continue;
         }
         for (size_t i = 0; i < kube_resource_count(); i++) {
             struct kube_cache *cache = kube_client_cache(c->options.client, kube_resource_at(i));
 
             if (cache != NULL) {
-                worker_follow(w, cache, watch->map);
+                worker_follow(w, cache, watch->map, false);
             }
         }
     }

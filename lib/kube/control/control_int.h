@@ -47,6 +47,7 @@ struct control_follow {
     struct control_worker *worker;
     struct kube_cache *cache;
     control_map_fn *map;
+    bool is_needed; /* the controller names it; it does not run while the resource is not served */
     struct kube_cache_watch watch;
 };
 

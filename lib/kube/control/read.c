@@ -39,6 +39,13 @@ const struct kube_catalog *control_catalog(struct control *c)
     return kube_client_catalog(c->options.client);
 }
 
+static bool builtin_is_served(struct control *c, const struct kube_resource *r)
+{
+    const struct kube_cache *cache = kube_client_cache(c->options.client, r);
+
+    return cache == NULL || !cache->unserved;
+}
+
 const struct kube_resource *control_next_resource(struct control *c, size_t *at)
 {
     const struct kube_catalog *catalog = control_catalog(c);
@@ -47,7 +54,8 @@ const struct kube_resource *control_next_resource(struct control *c, size_t *at)
         const struct kube_resource *r = kube_catalog_at(catalog, (*at)++);
 
         if (r->storage != NULL &&
-            (r->custom != NULL ? r->custom->is_preferred : control_resource(r->plural) == r)) {
+            (r->custom != NULL ? r->custom->is_preferred
+                               : control_resource(r->plural) == r && builtin_is_served(c, r))) {
             return r;
         }
     }

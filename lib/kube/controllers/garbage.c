@@ -96,7 +96,7 @@ static enum owner_state owner_look(struct control_sync *s,
         r == NULL || r->storage == NULL ? NULL : control_cache(s->control, control_name(r));
     const struct kube_item *owner;
 
-    if (cache == NULL) {
+    if (cache == NULL || cache->unserved) {
         return OWNER_THERE;
     }
     if (r->namespaced && item->namespace.len == 0) {
