@@ -39,6 +39,7 @@ struct cluster_saved {
     unsigned port;
     unsigned store_port;
     unsigned machines;
+    bool wants_no_machines; /* --machines 0 was given, as opposed to containers being impossible */
     char name[CLUSTER_NAME_MAX];   /* of the control plane's node */
     char found[CLUSTER_FOUND_MAX]; /* what was there before it, by line */
 };

@@ -16,6 +16,7 @@
 #include "resolvers.h"
 #include "rootless.h"
 #include "shell.h"
+#include "variables.h"
 
 struct start {
     struct cluster *c;
@@ -68,7 +69,7 @@ static int start_finish(struct start *s)
 {
     struct kvs_error error = {0};
 
-    if (kubeconfig_write(s->c, &error) != 0) {
+    if (variables_keep(s->c, &error) != 0 || kubeconfig_write(s->c, &error) != 0) {
         (void)fprintf(stderr, "keelson: %s\n", error.msg);
         return 1;
     }
@@ -231,7 +232,7 @@ int cmd_start(struct cluster *c, bool foreground, bool merge)
         (void)fprintf(stderr, "keelson: the cluster in %s is already running\n", c->dir);
         return 1;
     }
-    if (cluster_settle(c, &error) != 0) {
+    if (cluster_settle(c, &error) != 0 || variables_restore(c, &error) != 0) {
         return start_fail(&error);
     }
     rootless = geteuid() != 0 && c->options.machines > 0;

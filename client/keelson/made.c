@@ -64,7 +64,7 @@ static const struct made made[] = {
       "controller-manager.crt",
       "controller-manager.key",
       "controller-manager.conf"}},
-    {"", {"env", "kubeconfig", "merged", "settings"}},
+    {"", {"env", "kubeconfig", "merged", "settings", "program-variables"}},
 };
 
 /* The data of store nodes, and what each has (docs/format.md). */
@@ -226,9 +226,9 @@ static bool is_empty_folder(const char *path)
 int cluster_claim(struct cluster *c, struct kvs_error *error)
 {
     /* These are written anew, or all that is in them is used; the others can be shared. */
-    static const char *const alone[] = {"env",       "kubeconfig", "merged", "settings",
-                                        "manifests", "addons",     "store",  "etcd-1",
-                                        "etcd-2",    "etcd-3",     "etcd-4", "etcd-5"};
+    static const char *const alone[] = {
+        "env",    "kubeconfig", "merged", "settings", "manifests", "addons",           "store",
+        "etcd-1", "etcd-2",     "etcd-3", "etcd-4",   "etcd-5",    "program-variables"};
     struct finder f = {.found = c->saved.found};
     char path[CLUSTER_PATH_MAX];
     struct stat info;

@@ -19,7 +19,8 @@
 
 enum { API_PORT = 6443, STORE_PORT = 2379, STEP = 10000, LAST_PORT = 65000, HOLLOW = 3 };
 
-#define FOUND "found\n"
+#define FOUND  "found\n"
+#define CHOSEN " chosen"
 
 /* --- ports ------------------------------------------------------------------------------------ */
 
@@ -90,6 +91,7 @@ void cluster_load(struct cluster *c)
     }
     name = strstr(text, "\nmachines ");
     (void)(name != NULL && sscanf(name, "\nmachines %u", &s->machines));
+    s->wants_no_machines = strstr(text, "\nmachines 0" CHOSEN "\n") != NULL;
     name = strstr(text, "\nname ");
     (void)snprintf(s->name, sizeof s->name, "%.*s", name == NULL ? 0 : (int)strcspn(name + 6, "\n"),
                    name == NULL ? "" : name + 6);
@@ -113,9 +115,9 @@ int cluster_save(const struct cluster *c, struct kvs_error *error)
     (void)snprintf(fresh, sizeof fresh, "%.1000s.new", path);
     file = fopen(fresh, "we");
     ok = file != NULL &&
-         fprintf(file, "nodes %u port %u store-port %u\nname %s\nmachines %u\n" FOUND "%s",
+         fprintf(file, "nodes %u port %u store-port %u\nname %s\nmachines %u%s\n" FOUND "%s",
                  c->options.store_nodes, c->options.port, c->options.store_port, c->options.name,
-                 c->options.machines, c->saved.found) > 0;
+                 c->options.machines, c->saved.wants_no_machines ? CHOSEN : "", c->saved.found) > 0;
     ok = file != NULL && fclose(file) == 0 && ok && rename(fresh, path) == 0;
     if (!ok) {
         error->code = KVS_E_IO;
@@ -181,8 +183,13 @@ static int settle_name(struct cluster *c, struct kvs_error *error)
 static int settle_machines(struct cluster *c, struct kvs_error *error)
 {
     struct cluster_options *o = &c->options;
-    bool capable = o->machines != 0 && capable_of_containers(c->missing, sizeof c->missing);
+    bool capable;
 
+    if (o->machines == CLUSTER_NOT_GIVEN && c->saved.wants_no_machines) {
+        o->machines = 0;
+    }
+    c->saved.wants_no_machines = o->machines == 0;
+    capable = o->machines != 0 && capable_of_containers(c->missing, sizeof c->missing);
     if (!capable && o->machines != 0 && o->machines != CLUSTER_NOT_GIVEN) {
         return settle_fail(error, "--machines %u: containers need %.200s", o->machines, c->missing);
     }

@@ -16,8 +16,9 @@ def case_chosen_ports(keelson):
     folder, port, store_port = f"{keelson.folder}/cluster", free_row(4), free_row(2)
     pki = f"{folder}/pki/store"
     keelson.started.append(folder)
-    for options in (["--port", str(port), "--store-port", str(store_port)], []):
-        keelson.run("start", "--dir", folder, "--machines", "0", "--hollow", "0", *options)
+    for options in (["--port", str(port), "--store-port", str(store_port), "--machines", "0"], []):
+        keelson.run("start", "--dir", folder, "--hollow", "0", *options)
+        expect(not os.path.exists(f"{folder}/logs/node-1.log"), "--machines 0 is kept")
         expect(f"https://127.0.0.1:{port}" in keelson.run("kubeconfig", "--dir", folder) and listens("127.0.0.1", port), "port")
         keys = subprocess.run([f"{os.path.dirname(keelson.program)}/kvctl", f"--endpoints=https://127.0.0.1:{store_port}",
                                f"--cacert={pki}/ca.crt", f"--cert={pki}/client.crt", f"--key={pki}/client.key",
@@ -58,8 +59,9 @@ def case_encrypted_secrets(keelson):
         return subprocess.run(["kubectl", f"--kubeconfig={folder}/kubeconfig", f"--cache-dir={keelson.folder}/cache", *args],
                               capture_output=True, text=True, check=True).stdout
 
-    for name in ("first", "second"):
-        keelson.start(folder, KEELSON_APISERVER_ENCRYPTION_PROVIDER_CONFIG=config)
+    for name, variables in ("first", {"KEELSON_APISERVER_ENCRYPTION_PROVIDER_CONFIG": config}), ("second", {}):
+        keelson.start(folder, **variables)
+        expect(kubectl("get", "secrets", "-o=name") == ("" if variables else "secret/first\n"), "the kept variable")
         kubectl("create", "secret", "generic", name, "--from-literal=a=b")
         kubectl("create", "deployment", name, "--image=image")
         wait_until(lambda name=name: kubectl("get", "pods", "-o=name", f"-l=app={name}"), STEP_S, "a pod of the deployment")
