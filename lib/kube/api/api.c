@@ -299,6 +299,10 @@ static int api_listen_all(struct kube_api *api,
         (void)snprintf(addr.host, sizeof addr.host, "%.*s", (int)len, at);
         err = rpc_listen(api->server, &addr, api->tls, RPC_LISTEN_HTTP, 0, &api->port, error);
         addr.port = api->port;
+        api->self = addr;
+        if (strcmp(addr.host, "0.0.0.0") == 0 || strcmp(addr.host, "::") == 0) {
+            api->self.host[0] = '\0'; /* loopback */
+        }
         at += len + (at[len] == ',');
     }
     return err;

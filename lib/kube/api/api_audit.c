@@ -1,5 +1,7 @@
 #include "kube/api/api_audit.h"
 
+#include <stdio.h>
+
 #include "base/alloc.h"
 #include "base/attr.h"
 #include "base/view.h"
@@ -210,6 +212,13 @@ void api_audit_policy_annotations(struct api_call *c, struct kvs_view members)
     if (c->audit != NULL &&
         (members.len == 0 || arena_copy(c->arena, members, &c->audit->event.of_policies) != 0)) {
         c->audit->event.of_policies = view_make("", 0);
+    }
+}
+
+void api_audit_issued(struct api_call *c, const char *id)
+{
+    if (c->audit != NULL) {
+        (void)snprintf(c->audit->event.issued_id, sizeof c->audit->event.issued_id, "JTI=%s", id);
     }
 }
 

@@ -24,6 +24,9 @@ void api_audit_policy_annotations(struct api_call *c, struct kvs_view members);
 /* The annotations of admission plugins (kube_admission.audit); borrowed from the call's arena. */
 void api_audit_admission(struct api_call *c, struct kvs_view members);
 
+/* The id of the token in the answer. Copies. */
+void api_audit_issued(struct api_call *c, const char *id);
+
 /* What the client has sent, with its defaults. The first one counts. */
 void api_audit_heard(struct api_call *c, yyjson_mut_val *object);
 /* The same for a patch, which is the call's body. */

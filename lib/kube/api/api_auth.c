@@ -247,6 +247,26 @@ int api_authenticate(struct api_call *c,
     return err == KVS_E_INVALID ? api_login_token(c, token, audiences, ret_user, why) : err;
 }
 
+/* In Kubernetes the controller manager writes tokens into secrets, and rules name that user. */
+static bool auth_is_issuer(struct api_call *c, struct kvs_view token)
+{
+    static const struct kvs_view groups[] = {VIEW_LITERAL("system:authenticated")};
+    const char *own = c->api->auth->issuer_token;
+    unsigned differs = token.len == 0 || token.len != strlen(own);
+
+    if (differs == 0) {
+        for (size_t i = 0; i < token.len; i++) { /* in constant time */
+            differs |= (unsigned)(((const unsigned char *)token.data)[i] ^ (unsigned char)own[i]);
+        }
+    }
+    if (differs == 0) {
+        c->user = (struct kube_user){.name = VIEW_LITERAL("system:kube-controller-manager"),
+                                     .groups = groups,
+                                     .n_groups = ARRAY_LEN(groups)};
+    }
+    return differs == 0;
+}
+
 /* Clients are only told that they are nobody; operators also read why. */
 static int auth_by_token(struct api_call *c, struct kvs_view token)
 {
@@ -285,7 +305,7 @@ static int auth_find_user(struct api_call *c)
         return auth_certificate(c, peer);
     }
     if (auth_bearer(c->call, &token)) {
-        return auth_by_token(c, token);
+        return auth_is_issuer(c, token) ? 0 : auth_by_token(c, token);
     }
     return (has_cert && (!peer->verified || (proxies != NULL && !is_proxy))) ||
                    !api_login_admits_anonymous(c)

@@ -28,6 +28,7 @@ struct api_auth {
     struct kube_token_audiences audiences;  /* of this server; likewise */
     const struct kube_front_proxy *proxies; /* likewise; NULL: there are none */
     struct kube_token_usage *token_usage;   /* likewise; NULL once the server has gone */
+    char issuer_token[64]; /* with which token_issuer.c calls this server; empty: none */
     struct log *log;
 };
 

@@ -44,7 +44,8 @@ struct kube_api {
     struct api_auth *auth; /* api_auth.h */
     char address[300];     /* host:port, as discovery tells it */
     uint16_t port;
-    struct list watches; /* struct api_watch.node */
+    struct net_addr self; /* where it reaches itself */
+    struct list watches;  /* struct api_watch.node */
     struct api_openapi *openapi;
     struct api_metrics metrics;
     struct api_kubelets kubelets;

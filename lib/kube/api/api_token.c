@@ -346,6 +346,9 @@ static void token_signed(struct loop_work *w)
 {
     struct token_call *t = container_of(w, struct token_call, work);
 
+    if (t->err == 0) {
+        api_audit_issued(t->call, t->id);
+    }
     token_end(t, t->err == 0 ? token_answer(t) : t->err);
 }
 

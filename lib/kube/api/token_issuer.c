@@ -1,20 +1,27 @@
 #include "kube/api/token_issuer.h"
 
 #include <string.h>
+#include <sys/random.h>
 
 #include "base/alloc.h"
 #include "base/base64.h"
 #include "base/view.h"
 #include "kube/api/api_auth.h"
+#include "kube/api/api_exchange.h"
 #include "kube/api/api_follow.h"
-#include "kube/api/writer.h"
 #include "kube/auth/secret_token.h"
 #include "kube/json/edit.h"
 #include "kube/meta/object_meta.h"
 
 #define ACCOUNT "kubernetes.io/service-account."
 
-enum { KEY_POLL_MS = 50, RETRY_MS = 5000 };
+enum {
+    KEY_POLL_MS = 50,
+    RETRY_MS = 5000,
+    RETRY_MAX_MS = 300000,
+    WRITE_MS = 60000,
+    TOKEN_BYTES = 33
+};
 
 struct queued_secret {
     struct list node;
@@ -23,7 +30,14 @@ struct queued_secret {
 
 struct kube_token_issuer {
     struct api_auth *auth;
-    struct kube_writer writer;
+    struct loop *loop;
+    struct log *log;
+    struct net_addr server;
+    struct tls_context *tls;
+    struct api_exchange write;
+    bool busy;
+    bool closing;
+    uint32_t retry_ms; /* after a write that failed */
     struct api_follow secrets;
     struct api_follow accounts;
     struct list queue;      /* struct queued_secret.node */
@@ -35,12 +49,12 @@ struct kube_token_issuer {
 
 static void issuer_wake(struct kube_token_issuer *t)
 {
-    loop_task_post(kube_registry_loop(t->writer.registry), &t->turn);
+    loop_task_post(t->loop, &t->turn);
 }
 
 static void issuer_retry(struct kube_token_issuer *t, uint64_t delay_ms)
 {
-    if (!t->writer.closing) {
+    if (!t->closing) {
         loop_timer_start(&t->scan, delay_ms);
     }
 }
@@ -108,6 +122,40 @@ static void secret_fill(const struct api_auth *auth,
     buf_fini(&token);
 }
 
+/* Through the server's own port, so that it is authorized, admitted and audited like any write. */
+static bool
+issuer_write(struct kube_token_issuer *t, const struct kube_item *item, yyjson_mut_val *secret)
+{
+    struct api_exchange_options o = {.loop = t->loop,
+                                     .target = &t->server,
+                                     .tls = t->tls,
+                                     .method = VIEW_LITERAL("PUT"),
+                                     .timeout_ms = WRITE_MS};
+    struct buf path;
+    struct buf field;
+    struct buf body;
+
+    buf_init(&path);
+    buf_init(&field);
+    buf_init(&body);
+    buf_printf(&path, "/api/v1/namespaces/%.*s/secrets/%.*s", (int)item->namespace.len,
+               (const char *)item->namespace.data, (int)item->name.len,
+               (const char *)item->name.data);
+    buf_printf(&field,
+               "Authorization: Bearer %s\r\nUser-Agent: kube-apiserver/tokens-controller\r\n",
+               t->auth->issuer_token);
+    if (kube_json_write(&body, secret) == 0 && !path.failed && !field.failed) {
+        o.path = buf_view(&path);
+        o.field = buf_view(&field);
+        o.body = buf_view(&body);
+        t->busy = api_exchange_start(&t->write, &o) == 0;
+    }
+    buf_fini(&path);
+    buf_fini(&field);
+    buf_fini(&body);
+    return t->busy;
+}
+
 static void issuer_fill(struct kube_token_issuer *t, const struct kube_item *item)
 {
     struct kube_edit e = {.doc = kube_json_new(kube_json_heap())};
@@ -122,12 +170,8 @@ static void issuer_fill(struct kube_token_issuer *t, const struct kube_item *ite
     if (account != NULL) {
         secret_fill(t->auth, &e, secret, account);
     }
-    if (secret == NULL || e.failed) {
+    if (secret == NULL || e.failed || (account != NULL && !issuer_write(t, item, secret))) {
         issuer_retry(t, RETRY_MS);
-    } else if (account != NULL) {
-        t->writer.namespace = item->namespace;
-        kube_writer_start(&t->writer, t->secrets.cache->resource, KUBE_ACTION_UPDATE, KUBE_SUB_NONE,
-                          item->name, secret);
     }
     yyjson_mut_doc_free(e.doc);
 }
@@ -210,6 +254,8 @@ static void issuer_free(struct kube_token_issuer *t)
     void *ctx = t->close_ctx;
 
     issuer_clear(t);
+    api_exchange_fini(&t->write);
+    tls_context_free(t->tls);
     api_auth_unref(t->auth);
     kvs_free(t);
     cb(ctx);
@@ -222,10 +268,10 @@ static void issuer_turn(struct loop_task *task)
     struct queued_secret *queued;
     const struct kube_item *secret;
 
-    if (t->writer.busy || (list_empty(&t->queue) && !t->writer.closing)) {
+    if (t->busy || (list_empty(&t->queue) && !t->closing)) {
         return;
     }
-    if (t->writer.closing) {
+    if (t->closing) {
         issuer_free(t);
         return;
     }
@@ -245,12 +291,21 @@ static void issuer_turn(struct loop_task *task)
     issuer_wake(t);
 }
 
-static void issuer_written(struct kube_writer *w, bool ok)
+/* After a conflict or a deletion, the cache has news. */
+static void issuer_written(struct api_exchange *x, const char *failure)
 {
-    struct kube_token_issuer *t = container_of(w, struct kube_token_issuer, writer);
+    struct kube_token_issuer *t = container_of(x, struct kube_token_issuer, write);
 
-    if (!ok) {
-        issuer_retry(t, RETRY_MS);
+    t->busy = false;
+    if (failure == NULL && (x->code == 200 || x->code == 404 || x->code == 409)) {
+        t->retry_ms = RETRY_MS;
+    } else if (!t->closing) {
+        log_warn(t->log, "cannot write a token into a secret; trying again",
+                 LOG_U64("status", x->code), LOG_STR("reason", failure != NULL ? failure : ""));
+        if (!t->scan.active) {
+            issuer_retry(t, t->retry_ms);
+            t->retry_ms = t->retry_ms < RETRY_MAX_MS / 2 ? 2 * t->retry_ms : RETRY_MAX_MS;
+        }
     }
     issuer_wake(t);
 }
@@ -267,15 +322,24 @@ int kube_token_issuer_open(struct kube_api *api, struct kube_token_issuer **ret_
 {
     struct kube_token_issuer *t = kvs_calloc(1, sizeof *t);
     struct kube_registry *registry = api->registry;
+    const struct tls_options any = {.insecure_skip_verify = true}; /* this process has the port */
+    uint8_t token[TOKEN_BYTES];
 
     if (t == NULL) {
         return KVS_E_NOMEM;
     }
+    if (getrandom(token, sizeof token, 0) != (ssize_t)sizeof token ||
+        tls_context_new_client(&any, &t->tls, NULL) != 0) {
+        kvs_free(t);
+        return KVS_E_INTERNAL;
+    }
     t->auth = api_auth_ref(api->auth);
-    t->writer = (struct kube_writer){.registry = registry,
-                                     .log = api->log,
-                                     .what = "a service account token secret",
-                                     .cb = issuer_written};
+    base64_encode(t->auth->issuer_token, view_make(token, sizeof token));
+    t->loop = api->loop;
+    t->log = api->log;
+    t->server = api->self;
+    t->retry_ms = RETRY_MS;
+    api_exchange_init(&t->write, issuer_written);
     list_init(&t->queue);
     loop_task_init(&t->turn, issuer_turn);
     loop_timer_init(kube_registry_loop(registry), &t->scan, issuer_scan);
@@ -289,7 +353,8 @@ int kube_token_issuer_open(struct kube_api *api, struct kube_token_issuer **ret_
 
 void kube_token_issuer_close(struct kube_token_issuer *t, void (*cb)(void *ctx), void *ctx)
 {
-    t->writer.closing = true;
+    t->closing = true;
+    api_exchange_cut(&t->write, "the server is stopping");
     t->close_cb = cb;
     t->close_ctx = ctx;
     loop_timer_stop(&t->scan);

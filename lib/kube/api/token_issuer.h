@@ -1,6 +1,7 @@
 /* Writes a token into each Secret of type kubernetes.io/service-account-token that has none, once
  * its service account exists. This is a separate write, so that whoever may only create secrets
- * does not find the token in the response. Loop thread. */
+ * does not find the token in the response. It is a request to the server's own port as
+ * system:kube-controller-manager. Loop thread. */
 #ifndef KUBE_TOKEN_ISSUER_H
 #define KUBE_TOKEN_ISSUER_H
 
@@ -9,7 +10,7 @@
 struct kube_token_issuer;
 
 /* Uses the key, CA, registry and log of `api`; the last two are borrowed until it is closed.
- * KVS_E_NOMEM. */
+ * KVS_E_NOMEM, KVS_E_INTERNAL. */
 KVS_MUST_USE int kube_token_issuer_open(struct kube_api *api,
                                         struct kube_token_issuer **ret_issuer);
 

@@ -172,6 +172,10 @@ static void write_annotations(struct buf *to, const struct audit_event *e)
         write_member(to, ",\"authorization.k8s.io/reason\":", e->reason);
         buf_append_view(to, e->admission);
         buf_append_view(to, e->of_policies);
+        if (e->issued_id[0] != '\0') {
+            write_member(to, ",\"authentication.kubernetes.io/issued-credential-id\":",
+                         view_str(e->issued_id));
+        }
         if (e->violations.len > 0) {
             write_member(
                 to, ",\"validation.policy.admission.k8s.io/validation_failure\":", e->violations);

@@ -29,6 +29,7 @@ struct audit_event {
     struct kvs_view violations;  /* JSON: what policies have against it; without data: nothing */
     struct kvs_view of_policies; /* their auditAnnotations: JSON members, each after a comma */
     struct kvs_view admission;   /* annotations of plugins: JSON members, each after a comma */
+    char issued_id[48];          /* of the token that the request has made; empty: none */
     struct kube_time received;
 };
 

@@ -354,6 +354,19 @@ int request_check_remade(struct kube_request *q)
     return err;
 }
 
+/* Of a body that is not the object itself, such as an eviction. */
+static int request_check_namespace(struct kube_request *q, yyjson_mut_val *body)
+{
+    struct kvs_view given = kube_json_get_str(kube_json_get(body, "metadata"), "namespace");
+
+    if (given.len == 0 || q->route->namespace.len == 0 || view_equal(given, q->route->namespace)) {
+        return 0;
+    }
+    kube_status_bad_request(&q->status, "the namespace of the provided object does not match the "
+                                        "namespace sent on the request");
+    return KVS_E_INVALID;
+}
+
 int request_decode(struct kube_request *q, yyjson_mut_val **ret_object)
 {
     const struct kube_resource *type = kube_request_type(q);
@@ -371,6 +384,9 @@ int request_decode(struct kube_request *q, yyjson_mut_val **ret_object)
     }
     if (err == 0) {
         err = request_typed(q, type, *ret_object, q->route->action != KUBE_ACTION_DELETE);
+    }
+    if (err == 0 && q->route->sub != KUBE_SUB_NONE && q->route->action == KUBE_ACTION_CREATE) {
+        err = request_check_namespace(q, *ret_object);
     }
     if (err == 0 && q->heard != NULL && type != q->route->resource) {
         q->heard(q, *ret_object); /* options, a scale: nothing is added to these */
