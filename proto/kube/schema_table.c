@@ -10487,14 +10487,14 @@ const struct kube_enum kube_table_enums[62] = {
     {182, 2}, /* DoNotSchedule ScheduleAnyway */
     {184, 2}, /* Honor Ignore */
     {186, 3}, /* Bidirectional HostToContainer None */
-    {189, 1}, /* FQDN */
-    {190, 3}, /* Exact ImplementationSpecific Prefix */
-    {193, 2}, /* Egress Ingress */
-    {195, 2}, /* AlwaysAllow IfHealthyBudget */
-    {197, 2}, /* Immediate WaitForFirstConsumer */
+    {189, 3}, /* FQDN IPv4 IPv6 */
+    {192, 3}, /* Exact ImplementationSpecific Prefix */
+    {195, 2}, /* Egress Ingress */
+    {197, 2}, /* AlwaysAllow IfHealthyBudget */
+    {199, 2}, /* Immediate WaitForFirstConsumer */
 };
 
-const uint32_t kube_table_enum_values[199] = {
+const uint32_t kube_table_enum_values[201] = {
     88112, 88123, 88129, 88134, 88141, 88146, 88159, 88164, 88172, 88181, 88187, 88189, 88197,
     88187, 88208, 88216, 88223, 88230, 88237, 88243, 88248, 88253, 88272, 88282, 88243, 88288,
     88297, 88311, 88297, 88320, 88333, 88282, 88342, 88349, 88357, 88365, 88376, 88383, 88403,
@@ -10509,8 +10509,8 @@ const uint32_t kube_table_enum_values[199] = {
     88376, 88980, 89033, 89397, 88164, 89407, 89418, 89428, 89407, 89439, 89465, 89479, 89494,
     88995, 89007, 89020, 88403, 88406, 89368, 89508, 89517, 89527, 89540, 89553, 89562, 88141,
     88189, 89571, 0, 89577, 89582, 89587, 89603, 89620, 89632, 89642, 89653, 89670, 89020,
-    89676, 89690, 89705, 88134, 89711, 89725, 88141, 89741, 88123, 89746, 89769, 89776, 89783,
-    89791, 89803, 89819, 89829,
+    89676, 89690, 89705, 88134, 89711, 89725, 88141, 89741, 89577, 89582, 88123, 89746, 89769,
+    89776, 89783, 89791, 89803, 89819, 89829,
 };
 
 const struct kube_kind kube_table_kinds[317] = {

@@ -21,6 +21,7 @@ enum {
     INITIAL_EVENTS = 1u << 13,
     TIMEOUT = 1u << 14,
     WATCH = 1u << 15,
+    ORPHAN = 1u << 16,
     WRITE = DRY_RUN | FIELD_MANAGER | FIELD_VALIDATION,
     SELECT = FIELD_SELECTOR | LABEL_SELECTOR | CONTINUE | LIMIT | VERSION | VERSION_MATCH | TIMEOUT,
 };
@@ -60,6 +61,7 @@ static const struct parameter parameters_table[] = {
      "In a watch, begin with events for the objects there are, ended by a bookmark."},
     {"timeoutSeconds", "integer", "Ends the list or watch after so long."},
     {"watch", "boolean", "Answer with a stream of changes instead of a list."},
+    {"orphanDependents", "boolean", "Deprecated: use propagationPolicy. True means Orphan."},
 };
 
 static const struct parameter pretty = {"pretty", "string",
@@ -76,8 +78,8 @@ static const unsigned action_parameters[OPENAPI_ACTION_COUNT] = {
     [OPENAPI_POST] = WRITE,
     [OPENAPI_PUT] = WRITE,
     [OPENAPI_PATCH_OBJECT] = WRITE | FORCE,
-    [OPENAPI_DELETE] = DRY_RUN | GRACE_PERIOD | PROPAGATION,
-    [OPENAPI_DELETECOLLECTION] = SELECT | DRY_RUN | GRACE_PERIOD | PROPAGATION,
+    [OPENAPI_DELETE] = DRY_RUN | GRACE_PERIOD | PROPAGATION | ORPHAN,
+    [OPENAPI_DELETECOLLECTION] = SELECT | DRY_RUN | GRACE_PERIOD | PROPAGATION | ORPHAN,
 };
 
 unsigned openapi_action_parameters(enum openapi_action action)

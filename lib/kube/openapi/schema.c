@@ -66,13 +66,41 @@ static void openapi_put_enum(struct openapi *o, yyjson_mut_val *schema, const st
     openapi_put(o, schema, "enum", values);
 }
 
+/* Fields of a CRD's schema that take values of several types. OPENAPI_SPECIAL_COUNT for others. */
+static enum openapi_special openapi_union_of(const struct kube_field *f)
+{
+    static const struct {
+        const char *field;
+        enum openapi_special special;
+    } unions[] = {{"additionalItems", OPENAPI_SCHEMA_OR_BOOL},
+                  {"additionalProperties", OPENAPI_SCHEMA_OR_BOOL},
+                  {"default", OPENAPI_JSON},
+                  {"dependencies", OPENAPI_SCHEMA_OR_STRINGS},
+                  {"enum", OPENAPI_JSON},
+                  {"example", OPENAPI_JSON},
+                  {"items", OPENAPI_SCHEMA_OR_ARRAY}};
+    const struct kube_message *m = kube_message_at(KUBE_MESSAGE_APIEXTENSIONS_V1_JSONSCHEMAPROPS);
+
+    for (size_t i = 0; i < ARRAY_LEN(unions); i++) {
+        if (strcmp(kube_field_name(f), unions[i].field) == 0 &&
+            kube_field_named(m, view_str(unions[i].field)) == f) {
+            return unions[i].special;
+        }
+    }
+    return OPENAPI_SPECIAL_COUNT;
+}
+
 /* The value, or each element: its type or a reference. Lists with a name (ExtraValue) have no
  * definition of their own. */
 static yyjson_mut_val *openapi_value(struct openapi *o, const struct kube_field *f)
 {
     const struct kube_message *m = kube_field_message(f);
+    enum openapi_special special = openapi_union_of(f);
     yyjson_mut_val *schema;
 
+    if (special != OPENAPI_SPECIAL_COUNT) {
+        return openapi_ref(o, openapi_special_id(special));
+    }
     if (m != NULL && (m->flags & KUBE_MESSAGE_IS_LIST) != 0) {
         return openapi_list_of(o, kube_field_own(m, 0));
     }
@@ -180,9 +208,11 @@ openapi_with_list_type(struct openapi *o, yyjson_mut_val *schema, const struct k
         return schema;
     }
     schema = openapi_open_ref(o, schema);
-    openapi_put_text(
-        o, schema, f->shape == KUBE_SHAPE_LIST ? "x-kubernetes-list-type" : "x-kubernetes-map-type",
-        type);
+    openapi_put_text(o, schema,
+                     f->shape == KUBE_SHAPE_LIST || f->type == KUBE_TYPE_BYTES
+                         ? "x-kubernetes-list-type"
+                         : "x-kubernetes-map-type",
+                     type);
     if (rule->list_type == KUBE_LIST_MAP) {
         keys = openapi_array(o);
         for (size_t i = 0; kube_rule_key(rule, i, &key); i++) {

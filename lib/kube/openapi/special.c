@@ -2,6 +2,8 @@
 #include "base/assert.h"
 #include "kube/openapi/openapi_int.h"
 
+#define EXTENSIONS "io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1."
+
 static const struct {
     const char *name;
     const char *v3;
@@ -60,6 +62,13 @@ static const struct {
          "\"goVersion\":{\"type\":\"string\"},\"compiler\":{\"type\":\"string\"},"
          "\"platform\":{\"type\":\"string\"}}}",
          NULL},
+    [OPENAPI_JSON] = {EXTENSIONS "JSON", "{\"description\":\"Any JSON value.\"}", NULL},
+    [OPENAPI_SCHEMA_OR_ARRAY] = {EXTENSIONS "JSONSchemaPropsOrArray",
+                                 "{\"description\":\"A schema or a list of schemas.\"}", NULL},
+    [OPENAPI_SCHEMA_OR_BOOL] = {EXTENSIONS "JSONSchemaPropsOrBool",
+                                "{\"description\":\"A schema or a boolean.\"}", NULL},
+    [OPENAPI_SCHEMA_OR_STRINGS] = {EXTENSIONS "JSONSchemaPropsOrStringArray",
+                                   "{\"description\":\"A schema or a list of strings.\"}", NULL},
 };
 
 const char *openapi_special_name(enum openapi_special special)
