@@ -268,8 +268,8 @@ def case_fields_of_priority_levels(server):
             f'apiserver_flowcontrol_{which}_limit_seats{{priority_level="{level}"}}')), 0) for which in ("nominal", "lower")]
 
     create(server, f"{FLOW}/prioritylevelconfigurations", "a", spec={"type": "Limited", "limited": {
-        "nominalConcurrencyShares": 25, "lendablePercent": 40, "limitResponse": {"type": "Reject"}}})
-    wait_until(lambda: seats("a") == [50, 30], STEP_S, "25 of 300 shares of 600 seats")
+        "nominalConcurrencyShares": 55, "lendablePercent": 40, "limitResponse": {"type": "Reject"}}})
+    wait_until(lambda: seats("a") == [110, 66], STEP_S, "55 of 300 shares of 600 seats")
     server.call("PATCH", f"{FLOW}/prioritylevelconfigurations/exempt",
                 {"spec": {"exempt": {"nominalConcurrencyShares": 300, "lendablePercent": 10}}}, MERGE)
     wait_until(lambda: seats("exempt") == [300, 270], STEP_S, "half of the seats")

@@ -43,8 +43,8 @@ def case_flags_of_places(server):
 
 
 def case_flags_of_seats(server):
-    restart(server, "--max-requests-inflight=2550")
-    line = 'apiserver_flowcontrol_nominal_limit_seats{priority_level="workload-low"} 1000\n'  # 100 of 275 shares of 2750 seats
+    restart(server, "--max-requests-inflight=2250")
+    line = 'apiserver_flowcontrol_nominal_limit_seats{priority_level="workload-low"} 1000\n'  # 100 of 245 shares of 2450 seats
     wait_until(lambda: line in server.call("GET", "/metrics")[1], STEP_S, "the seats")
 
 

@@ -49,6 +49,11 @@ static bool health_kms(const void *api)
     return kube_sealer_is_well(health_sealer(api));
 }
 
+#define STEP(name)                                                                                 \
+    {                                                                                              \
+        "poststarthook/" name, KUBE_HEALTH_ALL, health_started                                     \
+    }
+
 static const struct kube_health_check checks[] = {
     {"kms-providers", KUBE_HEALTH_ALL, health_kms}, /* the first one: see health_checks */
     {"ping", KUBE_HEALTH_ALL, health_always},
@@ -56,7 +61,34 @@ static const struct kube_health_check checks[] = {
     {"etcd", KUBE_HEALTH_ALL, health_store},
     {"etcd-readiness", KUBE_HEALTH_READY, health_store},
     {"informer-sync", KUBE_HEALTH_READY, health_caches},
-    {"poststarthook/bootstrap-controller", KUBE_HEALTH_READY | KUBE_HEALTH_OLD, health_started},
+    /* Steps of the start (apiserver.c) under Kubernetes' names. Each passes once all are done. */
+    /* The caches are loaded, including those of admission, CRDs and APIServices. */
+    STEP("generic-apiserver-start-informers"),
+    STEP("start-apiserver-admission-initializer"),
+    STEP("start-apiextensions-informers"),
+    STEP("crd-informer-synced"),
+    STEP("start-kube-aggregator-informers"),
+    /* bootstrap.h, repair.h, trust.h, token_usage.h, definer.h */
+    STEP("start-system-namespaces-controller"),
+    STEP("rbac/bootstrap-roles"),
+    STEP("scheduling/bootstrap-system-priority-classes"),
+    STEP("start-service-ip-repair-controllers"),
+    STEP("start-cluster-authentication-info-controller"),
+    STEP("start-legacy-token-tracking-controller"),
+    STEP("start-apiextensions-controllers"),
+    /* api_extension.h: routes to APIServices, checks them, and fetches their documents */
+    STEP("apiservice-registration-controller"),
+    STEP("apiservice-status-remote-available-controller"),
+    STEP("apiservice-discovery-controller"),
+    STEP("apiservice-openapi-controller"),
+    STEP("apiservice-openapiv3-controller"),
+    /* api_flow.h, flow_keeper.h, registrar.h, presence.h */
+    STEP("priority-and-fairness-config-consumer"),
+    STEP("priority-and-fairness-config-producer"),
+    STEP("kube-apiserver-autoregistration"),
+    STEP("apiservice-status-local-available-controller"),
+    {"autoregister-completion", KUBE_HEALTH_ALL, health_started},
+    STEP("bootstrap-controller"),
     {"shutdown", KUBE_HEALTH_READY, health_stays},
     {NULL, 0, NULL},
 };

@@ -101,10 +101,11 @@ static void registrar_create(struct kube_registrar *r,
     edit_text(&e, spec, "version", view_str(version));
     edit_int(&e, spec, "groupPriorityMinimum", priority);
     edit_int(&e, spec, "versionPriority",
-             priority == 1000   ? 100
-             : group[0] == '\0' ? 1
-             : is_newer         ? 30
-                                : 15);
+             priority == 1000                                     ? 100
+             : group[0] == '\0'                                   ? 1
+             : is_newer                                           ? 30
+             : strcmp(group, "flowcontrol.apiserver.k8s.io") == 0 ? 21
+                                                                  : 15);
     if (e.failed) {
         loop_timer_start(&r->timer, RETRY_MS);
     } else {

@@ -16,7 +16,7 @@ static const struct {
     {"catch-all", 5, 0, 0, 0},
     {"system", 30, 33, 64, 6},
     {"node-high", 40, 25, 64, 6},
-    {"leader-election", 40, 0, 16, 4},
+    {"leader-election", 10, 0, 16, 4},
     {"workload-high", 40, 50, 128, 6},
     {"workload-low", 100, 90, 128, 6},
     {"global-default", 20, 50, 128, 6},
