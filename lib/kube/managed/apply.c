@@ -354,6 +354,7 @@ static int apply_check_conflicts(struct applying *a, const struct kube_compariso
 {
     struct conflicts c = {.arena = &a->m.arena};
     const struct kube_field_set *changed;
+    const struct kube_field_set *other = NULL;
     const struct kube_field_set *allowed = NULL;
     int err = kube_field_set_union(&a->m.arena, comparison->modified, comparison->added, &changed);
 
@@ -363,12 +364,19 @@ static int apply_check_conflicts(struct applying *a, const struct kube_compariso
     if (err == 0) {
         err = kube_field_set_difference(&a->m.arena, changed, allowed, false, &changed);
     }
+    if (err == 0) {
+        err = kube_field_set_union(&a->m.arena, a->m.other.modified, a->m.other.added, &other);
+    }
+    if (err == 0) {
+        err = kube_field_set_difference(&a->m.arena, other, allowed, false, &other);
+    }
     for (size_t i = 0; err == 0 && i < a->m.n; i++) {
         const struct kube_field_set *both;
 
         c.with = &a->m.entries[i];
         if (i != a->self) {
-            err = kube_field_set_intersection(&a->m.arena, c.with->set, changed, &both);
+            err = kube_field_set_intersection(
+                &a->m.arena, c.with->set, managed_is_other(&a->m, c.with) ? other : changed, &both);
             if (err == 0) {
                 err = kube_field_set_each(both, conflict_found, &c);
             }

@@ -54,6 +54,25 @@ static int managed_make_strip(struct managed *m)
     return err != 0 ? err : kube_field_set_make(&m->arena, top, ARRAY_LEN(top), &m->strip);
 }
 
+/* Of some kinds, a write to the status cannot change the metadata or the labels either. */
+static int managed_make_status_reset(struct managed *m)
+{
+    size_t type = m->manager->type == NULL ? SIZE_MAX : kube_message_id_of(m->manager->type);
+    struct kube_field_node labels = managed_named("labels", true);
+    struct kube_field_node nodes[] = {
+        managed_named("spec", true),
+        managed_named("metadata",
+                      type == KUBE_MESSAGE_STORAGE_V1_VOLUMEATTACHMENT ||
+                          type == KUBE_MESSAGE_FLOWCONTROL_V1_FLOWSCHEMA ||
+                          type == KUBE_MESSAGE_FLOWCONTROL_V1_PRIORITYLEVELCONFIGURATION ||
+                          type == KUBE_MESSAGE_ADMISSIONREGISTRATION_V1_VALIDATINGADMISSIONPOLICY)};
+    int err = type == KUBE_MESSAGE_APPS_V1_DEPLOYMENT
+                  ? kube_field_set_make(&m->arena, &labels, 1, &nodes[1].below)
+                  : 0;
+
+    return err != 0 ? err : kube_field_set_make(&m->arena, nodes, ARRAY_LEN(nodes), &m->reset);
+}
+
 /* Writers of the object never own its status, those of the status nothing of its spec. Nobody
  * owns the spec of a signing request, which cannot change. */
 static int managed_make_reset(struct managed *m)
@@ -65,7 +84,7 @@ static int managed_make_reset(struct managed *m)
         return kube_field_set_make(&m->arena, nodes, by->subresource[0] == '\0' ? 2 : 1, &m->reset);
     }
     if (strcmp(by->subresource, "status") == 0) {
-        return kube_field_set_make(&m->arena, &nodes[0], 1, &m->reset);
+        return managed_make_status_reset(m);
     }
     return by->has_status ? kube_field_set_make(&m->arena, &nodes[1], 1, &m->reset) : 0;
 }
@@ -355,14 +374,14 @@ int managed_empty_object(struct managed *m, yyjson_mut_val **ret_object)
     return err;
 }
 
-int managed_compare(struct managed *m,
-                    yyjson_mut_val *from,
-                    yyjson_mut_val *to,
-                    struct kube_comparison *ret_comparison)
+static int compare_as(struct managed *m,
+                      const struct kube_message *type,
+                      yyjson_mut_val *from,
+                      yyjson_mut_val *to,
+                      struct kube_comparison *c)
 {
-    struct kube_comparison *c = ret_comparison;
     const struct kube_field_set **sets[3] = {&c->removed, &c->modified, &c->added};
-    int err = kube_typed_compare(&m->typed, m->manager->type, from, to, c);
+    int err = kube_typed_compare(&m->typed, type, from, to, c);
 
     for (int i = 0; err == 0 && i < 3; i++) {
         err = kube_field_set_difference(&m->arena, *sets[i], m->reset, true, sets[i]);
@@ -370,20 +389,73 @@ int managed_compare(struct managed *m,
     return err;
 }
 
+/* No built-in kind has more than two versions. */
+static int compare_other(struct managed *m, yyjson_mut_val *from, yyjson_mut_val *to)
+{
+    const struct kube_manager *by = m->manager;
+
+    m->other_version.len = 0;
+    for (size_t i = 0; by->convert != NULL && i < m->n; i++) {
+        struct kvs_view version = m->entries[i].api_version;
+        const struct kube_message *type;
+        int err;
+
+        if (view_equal(version, by->api_version)) {
+            continue;
+        }
+        err = by->convert(by->ctx, version, &from, &type);
+        if (err == 0) {
+            err = by->convert(by->ctx, version, &to, &type);
+        }
+        if (err != 0) {
+            return err == KVS_E_INVALID ? 0 : err;
+        }
+        m->other_version = version;
+        return compare_as(m, type, from, to, &m->other);
+    }
+    return 0;
+}
+
+int managed_compare(struct managed *m,
+                    yyjson_mut_val *from,
+                    yyjson_mut_val *to,
+                    struct kube_comparison *ret_comparison)
+{
+    int err = compare_as(m, m->manager->type, from, to, ret_comparison);
+
+    return err != 0 ? err : compare_other(m, from, to);
+}
+
+bool managed_is_other(const struct managed *m, const struct managed_entry *entry)
+{
+    return m->other_version.len > 0 && view_equal(entry->api_version, m->other_version);
+}
+
+static int
+all_changes(struct managed *m, const struct kube_comparison *c, const struct kube_field_set **ret)
+{
+    int err = kube_field_set_union(&m->arena, c->modified, c->added, ret);
+
+    return err != 0 ? err : kube_field_set_union(&m->arena, *ret, c->removed, ret);
+}
+
 int managed_reduce(struct managed *m,
                    const struct managed_entry *self,
                    const struct kube_comparison *comparison)
 {
     const struct kube_field_set *changed;
-    int err = kube_field_set_union(&m->arena, comparison->modified, comparison->added, &changed);
+    const struct kube_field_set *other = NULL;
+    int err = all_changes(m, comparison, &changed);
 
     if (err == 0) {
-        err = kube_field_set_union(&m->arena, changed, comparison->removed, &changed);
+        err = all_changes(m, &m->other, &other);
     }
     for (size_t i = 0; err == 0 && i < m->n; i++) {
-        if (&m->entries[i] != self) {
-            err = kube_field_set_difference(&m->arena, m->entries[i].set, changed, false,
-                                            &m->entries[i].set);
+        struct managed_entry *e = &m->entries[i];
+
+        if (e != self) {
+            err = kube_field_set_difference(
+                &m->arena, e->set, managed_is_other(m, e) ? other : changed, false, &e->set);
         }
     }
     return err;

@@ -27,6 +27,13 @@ struct kube_manager {
     const char *subresource;              /* "status"; "" for the object itself */
     int64_t now_s;
     bool has_status; /* the status is a subresource: the object's own writers never own it */
+    /* For kinds whose versions have different fields; otherwise NULL. Makes a copy of `object` in
+     * another version. KVS_E_INVALID if that cannot be done; KVS_E_NOMEM. */
+    int (*convert)(void *ctx,
+                   struct kvs_view api_version,
+                   yyjson_mut_val **object,
+                   const struct kube_message **ret_type);
+    void *ctx;
 };
 
 /* The first word of a User-Agent, up to "/", without what is not printable. Borrows if it can,

@@ -26,6 +26,9 @@ struct managed {
     size_t room;
     const struct kube_field_set *strip; /* what is never owned */
     const struct kube_field_set *reset; /* what this kind of request cannot set */
+    /* The last comparison again, for entries of the kind's other version. */
+    struct kvs_view other_version; /* empty: there are none */
+    struct kube_comparison other;
 };
 
 /* Scratch of one request. */
@@ -58,6 +61,9 @@ KVS_MUST_USE int managed_compare(struct managed *m,
                                  yyjson_mut_val *from,
                                  yyjson_mut_val *to,
                                  struct kube_comparison *ret_comparison);
+
+/* True if m->other counts for the entry. */
+bool managed_is_other(const struct managed *m, const struct managed_entry *entry);
 
 /* All but `self` (may be NULL) lose what has changed. */
 KVS_MUST_USE int managed_reduce(struct managed *m,

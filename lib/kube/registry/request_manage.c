@@ -4,7 +4,9 @@
 
 #include "base/assert.h"
 #include "base/view.h"
+#include "kube/json/edit.h"
 #include "kube/json/yaml.h"
+#include "kube/kinds/convert.h"
 #include "kube/managed/apply.h"
 #include "kube/managed/managed_fields.h"
 #include "kube/meta/field_error.h"
@@ -63,6 +65,31 @@ struct request_manager {
     char api_version[KUBE_API_VERSION_MAX];
 };
 
+static int manager_convert(void *ctx,
+                           struct kvs_view api_version,
+                           yyjson_mut_val **object,
+                           const struct kube_message **ret_type)
+{
+    struct kube_request *q = ctx;
+    const struct kube_resource *from = q->route->resource;
+    const struct kube_resource *to;
+    struct kube_edit e = {.doc = q->doc};
+    int err;
+
+    *object = kube_json_copy(q->doc, *object);
+    if (*object == NULL) {
+        return KVS_E_NOMEM;
+    }
+    edit_text(&e, *object, "apiVersion", api_version);
+    to = kube_convert_version(from, *object);
+    if (e.failed || to == from) {
+        return e.failed ? KVS_E_NOMEM : KVS_E_INVALID;
+    }
+    *ret_type = kube_kind_message(request_kind_of(to));
+    err = kube_convert(q->doc, *object, from, to, q->kept);
+    return err != 0 ? err : request_normalise(q, to, *object);
+}
+
 static int request_manager(struct kube_request *q, struct request_manager *m)
 {
     const struct kube_resource *r =
@@ -79,6 +106,10 @@ static int request_manager(struct kube_request *q, struct request_manager *m)
         .subresource = q->route->sub == KUBE_SUB_NONE ? "" : kube_subresource_name(q->route->sub),
         .now_s = (int64_t)(clock->wall_ns(clock->ctx) / 1000000000),
         .has_status = (r->subresources & KUBE_SUB_STATUS) != 0};
+    if (r->custom == NULL && !request_is_action(q) && kube_resource_has_versions(r)) {
+        m->manager.convert = manager_convert;
+        m->manager.ctx = q;
+    }
     if (m->manager.name.len == 0) {
         m->manager.name = kube_manager_of_agent(q->user_agent, m->agent);
     }
