@@ -60,7 +60,7 @@ def case_updates_are_conditional(server):
     expect(server.call("PUT", f"{CONFIGMAPS}/a", same)[1] == same, "no change, no new version")
     other = dict(first, metadata={**first["metadata"], "uid": "00000000-0000-4000-8000-000000000000"})
     refused(server.call("PUT", f"{CONFIGMAPS}/a", other), 409, "Conflict", "UID in precondition")
-    refused(server.call("PUT", f"{CONFIGMAPS}/b", first), 404, "NotFound")
+    refused(server.call("PUT", f"{CONFIGMAPS}/b", {"metadata": {"name": "b"}}), 404, "NotFound")
 
 
 def case_no_update_is_lost(server):

@@ -212,10 +212,17 @@ def case_feature_gates(server):
     restart(server, "--feature-gates=UserNamespacesSupport=true, SidecarContainers=true",
             "--feature-gates=kube:SupplementalGroupsPolicy=true")
     expect(confined(make(server, f"{CORE}/pods", "old", {"spec": CONFINED})), "the gates are on")
+    sets = "/apis/apps/v1/namespaces/default/replicasets"
+    uids = {name: make(server, sets, name, {"spec": {"selector": {"matchLabels": {"a": "b"}}, "template": {
+        "metadata": {"labels": {"a": "b"}}, "spec": spec}}})["metadata"]["uid"]
+        for name, spec in (("confined", CONFINED), ("plain", {"containers": CONFINED["containers"]}))}
     restart(server, "--feature-gates=UserNamespacesSupport=false,SupplementalGroupsPolicy=false")
     expect(confined(server.call("PATCH", f"{CORE}/pods/old", {"spec": {"activeDeadlineSeconds": 9}}, MERGE)[1]), "an update")
-    owner = {"apiVersion": "apps/v1", "kind": "ReplicaSet", "name": "a", "uid": "u", "controller": True}
-    expect(confined(make(server, f"{CORE}/pods", "owned", {"metadata": {"ownerReferences": [owner]}, "spec": CONFINED})), "a copy")
+    for i, (name, uid, keeps) in enumerate((("confined", uids["confined"], True), ("confined", "another", False),
+                                            ("plain", uids["plain"], False), ("none", "u", False))):
+        owner = {"apiVersion": "apps/v1", "kind": "ReplicaSet", "name": name, "uid": uid, "controller": True}
+        pod = make(server, f"{CORE}/pods", f"owned-{i}", {"metadata": {"ownerReferences": [owner]}, "spec": CONFINED})
+        expect(confined(pod) == keeps, (owner, pod))
     make(server, "/api/v1/nodes", "a", {})
     code, told = warnings(server, "POST", f"{CORE}/pods", {"metadata": {"name": "new"}, "spec": CONFINED})
     expect(code == 201 and [text.split(":")[0] for text in told if "without this protection" in text] == [

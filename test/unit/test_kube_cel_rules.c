@@ -52,7 +52,8 @@ static void judge(const char *schema,
     }
     if (object != NULL && rules != NULL) {
         kube_cel_rules_check(rules, yyjson_mut_doc_get_root(docs[0]),
-                             docs[1] == NULL ? NULL : yyjson_mut_doc_get_root(docs[1]), &errors);
+                             docs[1] == NULL ? NULL : yyjson_mut_doc_get_root(docs[1]), &errors,
+                             NULL);
         kube_errors_print(&errors, broken);
     }
     kube_errors_fini(&errors);
@@ -285,7 +286,7 @@ static void without_memory(void **state)
             assert_non_null(rules);
             kube_errors_fini(&errors);
             kube_errors_init(&errors);
-            kube_cel_rules_check(rules, yyjson_mut_doc_get_root(object), NULL, &errors);
+            kube_cel_rules_check(rules, yyjson_mut_doc_get_root(object), NULL, &errors, NULL);
             assert_int_not_equal(kube_errors_result(&errors), 0);
             err = allocations_left == 0 ? KVS_E_NOMEM : 0;
         } else {

@@ -1,8 +1,12 @@
 /* Tables: what kubectl shows, made of the kind's printer. */
+#include <string.h>
+
 #include "base/attr.h"
 #include "base/view.h"
 #include "kube/api/api_int.h"
 #include "kube/json/json.h"
+#include "kube/kinds/autoscaler_annotations.h"
+#include "kube/meta/object_meta.h"
 #include "kube/printer/printer.h"
 
 /* One for the whole answer, though a definition may change meanwhile. */
@@ -64,6 +68,26 @@ bool api_table_check(const struct api_call *c, struct kube_status *status)
     return false;
 }
 
+/* Kubernetes keeps these as fields internally, and adds the annotations only to whole objects. */
+static void table_drop_annotations(const struct kube_resource *r, yyjson_mut_val *object)
+{
+    yyjson_mut_val *annotations = kube_meta_annotations(object);
+
+    if (r->custom != NULL) {
+        return;
+    }
+    if (strcmp(r->kind, "DaemonSet") == 0) {
+        kube_json_remove(annotations, "deprecated.daemonset.template.generation");
+    } else if (strcmp(r->kind, "Deployment") == 0) {
+        kube_json_remove(annotations, "deprecated.deployment.rollback.to");
+    } else if (strcmp(r->kind, "HorizontalPodAutoscaler") == 0) {
+        autoscaler_annotations_remove(object);
+    }
+    if (yyjson_mut_obj_size(annotations) == 0) {
+        kube_meta_remove(object, "annotations");
+    }
+}
+
 /* What goes with a row: the metadata, everything, or nothing. */
 static void
 table_object(const struct api_call *c, yyjson_mut_val *object, struct kvs_view json, struct buf *to)
@@ -73,6 +97,7 @@ table_object(const struct api_call *c, yyjson_mut_val *object, struct kvs_view j
     } else if (view_equal_str(c->query.include_object, "Object")) {
         buf_append_view(to, json);
     } else {
+        table_drop_annotations(c->route.resource, object);
         buf_printf(to, "{\"kind\":\"PartialObjectMetadata\",\"apiVersion\":\"%s\",\"metadata\":",
                    api_shape_version(c));
         if (kube_json_write(to, kube_json_get(object, "metadata")) != 0) {

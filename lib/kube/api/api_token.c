@@ -15,6 +15,7 @@
 #include "kube/api/api_audit.h"
 #include "kube/api/api_auth.h"
 #include "kube/api/api_hook.h"
+#include "kube/json/edit.h"
 #include "kube/meta/object_meta.h"
 
 enum {
@@ -148,8 +149,12 @@ static int token_read(struct token_call *t)
     int err = kube_request_read(&t->request);
 
     if (err == 0) {
+        struct kube_edit e = {.doc = t->request.doc};
+
+        edit_default_int(&e, edit_object(&e, t->request.object, "spec"), "expirationSeconds",
+                         EXPIRES_DEFAULT_S);
         api_audit_heard(t->call, t->request.object);
-        err = kube_request_manage(t->call->api->registry, &t->request);
+        err = e.failed ? KVS_E_NOMEM : kube_request_manage(t->call->api->registry, &t->request);
     }
     return err;
 }

@@ -19,7 +19,7 @@ variables_member(const struct cel_type *object, struct kvs_view name, struct are
     for (size_t i = 0; i < p->n_compiled; i++) {
         const struct policy_expression *e = &p->variables.items[i];
 
-        if (view_equal_str(name, e->name)) {
+        if (view_equal_str(name, e->name) && e->text[0] != '\0') {
             const struct cel_type *type = e->program == NULL ? NULL : cel_program_type(e->program);
 
             /* Kubernetes forgets these types of variables. */
@@ -117,7 +117,8 @@ static int policy_compile(struct kube_cel_policy *p,
         *ret_program = NULL;
         err = KVS_E_INVALID;
     }
-    if (err == KVS_E_INVALID && errors != NULL) {
+    /* Validation has reported an empty one as missing. */
+    if (err == KVS_E_INVALID && errors != NULL && (text[0] != '\0' || errors->count == 0)) {
         buf_append_u8(&why, 0);
         if (!why.failed) {
             kube_errors_invalid(errors, path, kube_bad_string(view_str(text)),

@@ -18,12 +18,13 @@ KVS_MUST_USE int kube_cel_rules_new(const struct kube_structural *schema,
 void kube_cel_rules_free(struct kube_cel_rules *rules); /* NULL is allowed */
 
 /* Adds what an object breaks. `old` is what it was, NULL for a new one: rules that compare with it
- * run only for values that can be found in it again. What has not changed may stay as it is. Any
- * number of threads at a time. */
+ * run only for values that can be found in it again. Rules that an unchanged value breaks are added
+ * to `unchanged` instead, which may be NULL or `errors`. Any number of threads at a time. */
 void kube_cel_rules_check(const struct kube_cel_rules *rules,
                           yyjson_mut_val *object,
                           yyjson_mut_val *old,
-                          struct kube_errors *errors);
+                          struct kube_errors *errors,
+                          struct kube_errors *unchanged);
 
 /* Adds the rules that the schema's own defaults break, below `path`, which is the schema's. Takes
  * the cost from `budget`; running out of it is an error. */

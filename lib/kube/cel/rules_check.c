@@ -16,8 +16,9 @@ enum {
 
 struct check {
     struct kube_errors *errors;
-    uint64_t budget; /* of costs, for all rules */
-    bool is_over;    /* nothing further is run */
+    struct kube_errors *unchanged; /* for rules that unchanged values break; NULL: not wanted */
+    uint64_t budget;               /* of costs, for all rules */
+    bool is_over;                  /* nothing further is run */
     struct arena arena;
 };
 
@@ -157,6 +158,7 @@ message(struct check *c, const struct rule *rule, struct cel_run *run, struct bu
 }
 
 static void broken(struct check *c,
+                   struct kube_errors *errors,
                    const struct rule_node *r,
                    const struct rule *rule,
                    const struct kube_path *path,
@@ -177,15 +179,15 @@ static void broken(struct check *c,
         at.name = view_make(whole.data + 1, whole.len - 1);
     }
     if (text == NULL || whole.failed) {
-        c->errors->failed = true;
+        errors->failed = true;
     } else if (view_equal_str(rule->reason, "FieldValueForbidden")) {
-        kube_errors_forbidden(c->errors, place, text);
+        kube_errors_forbidden(errors, place, text);
     } else if (view_equal_str(rule->reason, "FieldValueRequired")) {
-        kube_errors_required(c->errors, place, text);
+        kube_errors_required(errors, place, text);
     } else if (view_equal_str(rule->reason, "FieldValueDuplicate")) {
-        kube_errors_duplicate(c->errors, place, shown(r->node));
+        kube_errors_duplicate(errors, place, shown(r->node));
     } else {
-        kube_errors_invalid(c->errors, place, shown(r->node), text);
+        kube_errors_invalid(errors, place, shown(r->node), text);
     }
     buf_fini(&whole);
 }
@@ -197,6 +199,7 @@ static void check_rule(struct check *c,
                        const struct kube_path *path)
 {
     struct cel_run run = {.arena = &c->arena, .cost_max = KUBE_CEL_CALL_COST_MAX};
+    struct kube_errors *errors = rule->is_transition || !pair->is_same ? c->errors : c->unchanged;
     struct cel_value variables[RULE_VARIABLES];
     struct cel_value old = cel_null();
     struct cel_value value;
@@ -214,9 +217,9 @@ static void check_rule(struct check *c,
         say_error(c, r, rule, path, &run, value.u.text);
     } else if (c->is_over) {
         run_out(c, r, path);
-    } else if (!value.u.boolean && (rule->is_transition || !pair->is_same)) {
+    } else if (!value.u.boolean && errors != NULL) {
         buf_init(&text);
-        broken(c, r, rule, path, message(c, rule, &run, &text));
+        broken(c, errors, r, rule, path, message(c, rule, &run, &text));
         buf_fini(&text);
     }
     arena_reset(&c->arena);
@@ -335,9 +338,10 @@ static void check_value(struct check *c,
 void kube_cel_rules_check(const struct kube_cel_rules *rules,
                           yyjson_mut_val *object,
                           yyjson_mut_val *old,
-                          struct kube_errors *errors)
+                          struct kube_errors *errors,
+                          struct kube_errors *unchanged)
 {
-    struct check c = {.errors = errors, .budget = KUBE_CEL_OBJECT_COST_MAX};
+    struct check c = {.errors = errors, .unchanged = unchanged, .budget = KUBE_CEL_OBJECT_COST_MAX};
 
     arena_init(&c.arena, RUN_BYTES_MAX);
     check_value(&c, rules->root, (struct pair){object, old, false}, NULL);

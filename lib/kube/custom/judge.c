@@ -450,3 +450,19 @@ void kube_structural_validate(const struct kube_structural *s,
     kube_judge_embedded(errors, &s->root, object, NULL);
     judge_lists(&s->root, object, old, errors);
 }
+
+void kube_structural_validate_status(const struct kube_structural *s,
+                                     yyjson_mut_val *object,
+                                     yyjson_mut_val *old,
+                                     struct kube_errors *errors)
+{
+    const struct kube_path path = kube_path_root("status");
+    const struct kube_node *node = kube_node_member(&s->root, path.name);
+    yyjson_mut_val *status = kube_json_get(object, "status");
+
+    if (node != NULL && status != NULL) {
+        kube_judge(errors, node, status, NULL, &path);
+        kube_judge_embedded(errors, node, status, &path);
+    }
+    judge_lists(&s->root, object, old, errors);
+}

@@ -63,6 +63,18 @@ static void check_value(const struct default_check *c, yyjson_mut_doc *doc)
     kube_report_fini(&report);
 }
 
+/* Kubernetes divides an integer by the whole part of the factor. */
+static void check_factor(const struct default_check *c)
+{
+    yyjson_val *factor = c->node->rules == NULL ? NULL : c->node->rules->multiple_of;
+    double number = yyjson_get_num(factor);
+
+    if (yyjson_is_int(c->node->default_value) && number > 0 && number < 0x1p53 &&
+        (number < 1 || yyjson_get_sint(c->node->default_value) % (int64_t)number != 0)) {
+        refuse_default(c, "an integer has to be a multiple of the whole part of multipleOf");
+    }
+}
+
 static void check_default(struct kube_errors *errors,
                           const struct kube_node *node,
                           const struct kube_path *path)
@@ -70,12 +82,16 @@ static void check_default(struct kube_errors *errors,
     struct kube_path at = kube_path_child(path, "default");
     struct default_check c = {.errors = errors, .node = node, .path = &at};
     yyjson_mut_doc *doc = kube_json_new(kube_json_heap());
+    size_t before = errors->count;
 
     c.value = doc == NULL ? NULL : yyjson_val_mut_copy(doc, node->default_value);
     if (c.value == NULL || kube_custom_sort(c.value, NULL, NULL) != 0) {
         errors->failed = true;
     } else {
         check_value(&c, doc);
+        if (errors->count == before) {
+            check_factor(&c);
+        }
     }
     yyjson_mut_doc_free(doc);
 }

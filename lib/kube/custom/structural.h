@@ -85,4 +85,11 @@ void kube_structural_validate(const struct kube_structural *s,
                               yyjson_mut_val *old,
                               struct kube_errors *errors);
 
+/* Likewise for a write to the status subresource. All of the status has to be valid, changed or
+ * not, as in Kubernetes 1.32.3. */
+void kube_structural_validate_status(const struct kube_structural *s,
+                                     yyjson_mut_val *object,
+                                     yyjson_mut_val *old,
+                                     struct kube_errors *errors);
+
 #endif

@@ -1,5 +1,6 @@
 #include "kube/kinds/custom_object.h"
 
+#include <math.h>
 #include <string.h>
 
 #include "base/view.h"
@@ -66,6 +67,35 @@ void custom_object_check_scale(const struct kube_change *change,
         const struct kube_path path = kube_path_root(scale->selector_path);
 
         kube_errors_invalid(errors, &path, kube_bad_string(VIEW_LITERAL("")), "should be a string");
+    }
+}
+
+static void check_notation(yyjson_mut_val *object, const char *field, struct kube_errors *errors)
+{
+    const struct kube_path path = kube_path_root(field);
+    yyjson_mut_val *value = value_at(object, field);
+    double number = yyjson_mut_get_real(value);
+
+    if (yyjson_mut_is_real(value) && fabs(number) <= 0x1p53 && (double)(int64_t)number == number) {
+        kube_errors_invalid(errors, &path, kube_bad_int((int64_t)number),
+                            "should be an integer, without a decimal point or an exponent");
+    }
+}
+
+void custom_object_check_notation(const struct kube_change *change,
+                                  yyjson_mut_val *object,
+                                  struct kube_errors *errors)
+{
+    const struct kube_custom_scale *scale = &kube_defined_of(change->resource)->scale;
+
+    if (scale->spec_path == NULL) {
+        return;
+    }
+    if (change->sub == KUBE_SUB_NONE) {
+        check_notation(object, scale->spec_path, errors);
+    }
+    if (change->sub == KUBE_SUB_STATUS || (change->resource->subresources & KUBE_SUB_STATUS) == 0) {
+        check_notation(object, scale->status_path, errors);
     }
 }
 

@@ -185,46 +185,68 @@ static uint64_t choose(const struct kube_change *change, uint64_t found, uint64_
     return drop;
 }
 
-/* A template has such fields only if it was stored while they were kept. Its pods must not lose
- * them, and a Deployment would not recognize a ReplicaSet that had. */
-static bool is_from_template(yyjson_mut_val *object)
+/* The fields that `object` uses; it may be NULL. */
+static uint64_t fields_of(const struct kube_kind *kind, yyjson_mut_val *object)
 {
-    static const char *const owners[][2] = {
-        {"apps/v1", "DaemonSet"},       {"apps/v1", "Deployment"}, {"apps/v1", "ReplicaSet"},
-        {"apps/v1", "StatefulSet"},     {"batch/v1", "CronJob"},   {"batch/v1", "Job"},
-        {"v1", "ReplicationController"}};
-    yyjson_mut_val *owner = kube_meta_controller(object);
+    struct walk w = {0};
 
-    for (size_t i = 0; i < ARRAY_LEN(owners); i++) {
-        if (kube_json_is(owner, "apiVersion", owners[i][0]) &&
-            kube_json_is(owner, "kind", owners[i][1])) {
-            return !kube_json_is(object, "kind", "PersistentVolumeClaim");
-        }
+    if (kind != NULL) {
+        (void)walk(&w, kube_kind_message(kind), object, NULL);
     }
-    return false;
+    return w.found;
 }
 
-int kube_drop_gated(const struct kube_change *change, yyjson_mut_val *object)
+static const struct kube_kind *kind_of(const struct kube_resource *r)
 {
-    const struct kube_resource *r = change->resource;
-    const struct kube_kind *kind =
-        r->custom != NULL
-            ? NULL
-            : kube_kind_find(view_str(r->group), view_str(r->version), view_str(r->kind));
+    return r->custom != NULL
+               ? NULL
+               : kube_kind_find(view_str(r->group), view_str(r->version), view_str(r->kind));
+}
+
+/* A template has such fields only if it was stored while they were kept. Its pods must not lose
+ * them, and a Deployment would not recognize a ReplicaSet that had. */
+const struct kube_resource *kube_gated_owner(const struct kube_change *change,
+                                             yyjson_mut_val *object)
+{
+    static const char *const owners[][4] = {
+        {"Pod", "apps/v1", "apps", "DaemonSet"},        {"Pod", "apps/v1", "apps", "ReplicaSet"},
+        {"Pod", "apps/v1", "apps", "StatefulSet"},      {"Pod", "batch/v1", "batch", "Job"},
+        {"Pod", "v1", "", "ReplicationController"},     {"Job", "batch/v1", "batch", "CronJob"},
+        {"ReplicaSet", "apps/v1", "apps", "Deployment"}};
+    yyjson_mut_val *owner = kube_meta_controller(object);
+
+    for (size_t i = 0; owner != NULL && i < ARRAY_LEN(owners); i++) {
+        if (strcmp(change->resource->kind, owners[i][0]) == 0 &&
+            kube_json_is(owner, "apiVersion", owners[i][1]) &&
+            kube_json_is(owner, "kind", owners[i][3]) &&
+            choose(change, fields_of(kind_of(change->resource), object), 0) != 0) {
+            return kube_resource_by_kind(view_str(owners[i][2]), view_str("v1"),
+                                         view_str(owners[i][3]));
+        }
+    }
+    return NULL;
+}
+
+int kube_drop_gated(const struct kube_change *change, yyjson_mut_val *object, yyjson_mut_val *owner)
+{
+    const struct kube_kind *kind = kind_of(change->resource);
     struct walk now = {.edit = {.doc = change->doc}, .warnings = change->warnings};
-    struct walk before = {0};
+    uint64_t used;
 
     /* Only claims lose fields in a write to their status. */
-    if (kind == NULL ||
-        (change->sub == KUBE_SUB_STATUS && strcmp(r->kind, "PersistentVolumeClaim") != 0)) {
+    if (kind == NULL || (change->sub == KUBE_SUB_STATUS &&
+                         strcmp(change->resource->kind, "PersistentVolumeClaim") != 0)) {
         return 0;
     }
-    (void)walk(&now, kube_kind_message(kind), object, NULL);
-    if (now.found == 0 || (change->old == NULL && is_from_template(object))) {
+    now.found = fields_of(kind, object);
+    if (now.found == 0) {
         return 0;
     }
-    (void)walk(&before, kube_kind_message(kind), change->old, NULL);
-    now.drop = choose(change, now.found, before.found);
+    used = owner == NULL ? fields_of(kind, change->old)
+                         : fields_of(kube_kind_find_api(kube_json_get_str(owner, "apiVersion"),
+                                                        kube_json_get_str(owner, "kind")),
+                                     owner);
+    now.drop = choose(change, now.found, used);
     (void)walk(&now, kube_kind_message(kind), object, NULL);
     return now.edit.failed ? KVS_E_NOMEM : 0;
 }

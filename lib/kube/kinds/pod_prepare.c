@@ -30,10 +30,11 @@ static void term_add_keys(struct kube_edit *e, yyjson_mut_val *term, struct kube
                 kube_json_str(label == NULL ? NULL : kube_tree_slot_value(label));
             yyjson_mut_val *requirement;
 
-            /* A longer value is invalid, and must not be multiplied first. */
-            if (label == NULL || value.len > LABEL_VALUE_MAX) {
+            if (label == NULL) {
                 continue;
             }
+            /* A value that is too long stays invalid, but must not be multiplied in full. */
+            value.len = value.len > LABEL_VALUE_MAX ? LABEL_VALUE_MAX + 1 : value.len;
             requirement = edit_new(e);
             edit_copy(e, requirement, "key", key);
             edit_text(e, requirement, "operator", view_str(lists[i][1]));

@@ -150,6 +150,10 @@ rules_conclude(struct kube_rules *rules, yyjson_mut_val *object, struct kube_err
 {
     int err = kube_errors_result(errors);
 
+    if (err == KVS_E_INVALID && rules->add_errors != NULL) {
+        rules->add_errors(rules->ctx, errors);
+        err = kube_errors_result(errors);
+    }
     if (err == KVS_E_INVALID) {
         kube_status_invalid(rules->status, rules->route->resource, kube_meta_name(object), errors);
     }
@@ -229,7 +233,7 @@ static int rules_drop(struct kube_rules *rules, yyjson_mut_val *object, yyjson_m
     }
     change.old = old;
     change.warnings = rules->has_no_nodes ? NULL : rules->warnings;
-    return kube_drop_gated(&change, object);
+    return kube_drop_gated(&change, object, rules->owner);
 }
 
 static int rules_prepare_create(struct kube_rules *rules, yyjson_mut_val *object)
@@ -257,6 +261,7 @@ int kube_rules_create(struct kube_rules *rules, yyjson_mut_val *object)
 {
     const struct kube_resource *r = rules->route->resource;
     yyjson_mut_val *metadata = kube_json_get(object, "metadata");
+    yyjson_mut_val *deleted = kube_json_get(metadata, "deletionTimestamp");
     uint8_t random[16];
     int err;
 
@@ -271,6 +276,12 @@ int kube_rules_create(struct kube_rules *rules, yyjson_mut_val *object)
     rules_random(rules, random);
     err =
         kube_meta_prepare_create(rules->doc, object, rules_time(rules->now_ns), random, rules->rng);
+    /* The applier owns it, and could not apply the same again without it. A pod must not get one:
+     * quotas would not count it. */
+    if (err == 0 && deleted != NULL && rules->route->action == KUBE_ACTION_PATCH && !r->graceful &&
+        !rules_put(rules, kube_meta_get(object), "deletionTimestamp", deleted)) {
+        err = KVS_E_NOMEM;
+    }
     if (err == 0 && (rules_counts_generations(r) || strcmp(r->storage, "priorityclasses") == 0)) {
         err = kube_meta_set_number(rules->doc, object, "generation", 1);
     }
@@ -514,6 +525,11 @@ int kube_rules_update(struct kube_rules *rules,
     const struct kube_resource *r = rules->route->resource;
     yyjson_mut_val *metadata = kube_json_get(object, "metadata");
     yyjson_mut_val *old_metadata = kube_json_get(old, "metadata");
+    /* Counts even if what differs is dropped afterwards. */
+    bool has_other_endpoints =
+        strcmp(r->storage, "endpointslices") == 0 &&
+        yyjson_mut_arr_size(kube_json_get(object, "endpoints")) > 0 &&
+        !kube_json_equal(kube_json_get(object, "endpoints"), kube_json_get(old, "endpoints"));
     bool changed = false;
     int err = rules_check_identity(rules, metadata, old_metadata);
 
@@ -529,7 +545,7 @@ int kube_rules_update(struct kube_rules *rules,
     if (err == 0) {
         err = rules_spec_changed(r, object, old, &changed);
     }
-    changed = changed || rules_metadata_counts(rules, object, old);
+    changed = changed || has_other_endpoints || rules_metadata_counts(rules, object, old);
     if (err == 0 && changed &&
         (rules_counts_generations(r) || strcmp(r->storage, "csidrivers") == 0) &&
         !rules_count(rules, object)) {

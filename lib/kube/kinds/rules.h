@@ -9,6 +9,7 @@
 
 #include "base/rand.h"
 #include "kube/json/json.h"
+#include "kube/meta/field_error.h"
 #include "kube/rest/route.h"
 #include "kube/rest/status.h"
 #include "kube/schema/gates.h"
@@ -24,7 +25,11 @@ struct kube_rules {
     yyjson_mut_val *stored;     /* what changes, as it is stored; NULL: in the request's version */
     struct buf *warnings;       /* texts for the client, each ended by a 0 byte; NULL: not wanted */
     const struct kube_gates *gates; /* NULL: the defaults */
-    bool has_no_nodes;              /* warnings about what kubelets do are left out */
+    yyjson_mut_val *owner;          /* the controller of a new object, as stored; NULL: none */
+    /* Adds further errors to those of an invalid object; may be NULL. */
+    void (*add_errors)(void *ctx, struct kube_errors *errors);
+    void *ctx;
+    bool has_no_nodes; /* warnings about what kubelets do are left out */
 };
 
 /* `object` is about to be created under `rules->route`: sets namespace, name, uid, times,

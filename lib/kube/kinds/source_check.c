@@ -240,7 +240,8 @@ void check_sources(const struct check *volume, const struct source_owner *owner)
         if (!yyjson_mut_is_obj(source.object)) {
             continue;
         }
-        if (n++ == 0) {
+        /* Kubernetes lets a persistent volume have a flexVolume after another source. */
+        if (n++ == 0 || (owner->pod == NULL && strcmp(s->type, "flexVolume") == 0)) {
             path = kube_path_child(volume->path, s->shown != NULL ? s->shown : s->type);
             check_source(&source, s, owner);
         } else {

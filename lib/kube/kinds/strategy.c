@@ -128,7 +128,11 @@ static void strategy_validate_custom(const struct kube_change *change,
         errors->failed = true;
         return;
     }
-    kube_structural_validate(schema, object, old, errors);
+    if (change->sub == KUBE_SUB_STATUS) {
+        kube_structural_validate_status(schema, object, old, errors);
+    } else {
+        kube_structural_validate(schema, object, old, errors);
+    }
     custom_object_check_scale(change, object, old, errors);
 }
 

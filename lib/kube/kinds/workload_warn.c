@@ -1,4 +1,6 @@
 /* Warnings about what makes pods: their templates, and names that pods inherit. */
+#include <string.h>
+
 #include "kube/kinds/pod_warn.h"
 #include "kube/meta/object_meta.h"
 
@@ -48,7 +50,10 @@ void replicas_warn(const struct kube_change *change, yyjson_mut_val *object, str
     if (change->old == NULL) {
         warn_of_name(out, object, in_pods);
     }
-    daemonset_warn(change, object, out);
+    /* Kubernetes does not look at the new template of a ReplicationController. */
+    if (change->old == NULL || strcmp(change->resource->storage, "controllers") != 0) {
+        daemonset_warn(change, object, out);
+    }
 }
 
 void statefulset_warn(const struct kube_change *change, yyjson_mut_val *object, struct buf *out)

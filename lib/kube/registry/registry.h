@@ -164,6 +164,7 @@ struct kube_request {
     int (*converted)(struct kube_request *q);    /* what follows; an outcome */
     int (*opened)(struct kube_request *q, struct kvs_view value, uint64_t revision);
     bool is_outdated; /* it is stored in another version than it would be now */
+    bool has_spaces;  /* request_revision.c */
     bool gone;
     bool stale; /* what is stored has to be encrypted anew: written even if nothing changes */
     uint64_t base_revision;          /* of what the object was made from; 0: it is new */

@@ -148,6 +148,27 @@ KVS_MUST_USE int request_key_of(struct kube_request *q,
 
 struct kube_rules request_rules(struct kube_request *q);
 
+/* The object is not there and is not created: sets the status. In an update, a uid is a
+ * precondition, so that is a conflict. KVS_E_INVALID, KVS_E_NOMEM. */
+KVS_MUST_USE int request_missing(struct kube_request *q);
+
+/* --- the formatting of a ControllerRevision's data: request_revision.c --- */
+
+/* `stored` is the value that is about to be changed: sets q->has_spaces. */
+void request_revision_open(struct kube_request *q, struct kvs_view stored);
+/* A step: sets q->has_spaces for a new revision, and refuses a change that would alter it. */
+KVS_MUST_USE int request_revision_check(struct kube_request *q);
+/* Records q->has_spaces in q->value. KVS_E_NOMEM. */
+KVS_MUST_USE int request_revision_mark(struct kube_request *q);
+
+/* --- owners: request_owner.c --- */
+
+/* A step: of equal owner references in q->object, keeps the first and warns. */
+KVS_MUST_USE int request_unique_owners(struct kube_request *q);
+/* The stored workload that controls q->object, if that decides which fields it keeps
+ * (kube/kinds/gated.h); otherwise `*ret_owner` is left alone. An outcome. */
+KVS_MUST_USE int request_find_owner(struct kube_request *q, yyjson_mut_val **ret_owner);
+
 /* --- memory: request_memory.c --- */
 
 /* Sets q->doc to a new document with a limit on its memory. KVS_E_NOMEM. */
@@ -214,6 +235,10 @@ KVS_MUST_USE int request_typed(struct kube_request *q,
                                yyjson_mut_val *object,
                                bool judge);
 
+/* Refuses a whole number that is written as a fraction ("2.0") where a custom object has the
+ * replicas of its scale. `object` is JSON as the client sent it. KVS_E_INVALID, KVS_E_NOMEM. */
+KVS_MUST_USE int request_check_replicas(struct kube_request *q, yyjson_mut_val *object);
+
 /* Findings become warnings of the answer. */
 void request_warn(struct kube_request *q, const struct kube_report *report);
 
@@ -275,6 +300,8 @@ KVS_MUST_USE int request_check_applied_name(struct kube_request *q);
 
 /* KVS_E_INVALID if the object, or what a definition says, does not pass them. */
 KVS_MUST_USE int request_check_rules(struct kube_request *q);
+/* For kube_rules.add_errors; `ctx` is the request. */
+void request_add_rule_errors(void *ctx, struct kube_errors *errors);
 
 /* --- subresources that are not the object itself: request_sub.c, request_evict.c --- */
 

@@ -243,7 +243,7 @@ static int request_lost(struct kube_request *q, const struct kube_store_write *w
         return request_may_rename(q) ? request_create(q) : request_exists(q, w);
     }
     if (!is_there && (!kube_request_may_create(q) || q->tries >= TRIES_MAX)) {
-        return request_not_found(q);
+        return request_missing(q);
     }
     if (q->tries >= TRIES_MAX) {
         return request_give_up(q);
@@ -309,7 +309,7 @@ static int request_found(struct kube_request *q, const struct kube_store_read *r
         return r->status;
     }
     if (!r->found) {
-        return kube_request_may_create(q) ? request_create(q) : request_not_found(q);
+        return kube_request_may_create(q) ? request_create(q) : request_missing(q);
     }
     if (q->route->action == KUBE_ACTION_GET) {
         return request_show(q, r->value, r->mod_revision);

@@ -1,7 +1,10 @@
 /* What a request carries: an object or options, decoded and checked against the resource that it
  * was sent to. Texts as kube-apiserver's handlers have them. */
+#include <ctype.h>
+#include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/assert.h"
@@ -12,6 +15,8 @@
 #include "kube/json/stored.h"
 #include "kube/json/yaml.h"
 #include "kube/kinds/convert.h"
+#include "kube/kinds/custom_object.h"
+#include "kube/meta/object_meta.h"
 #include "kube/registry/registry_int.h"
 #include "kube/rest/query.h"
 
@@ -354,6 +359,52 @@ int request_check_remade(struct kube_request *q)
     return err;
 }
 
+int request_check_replicas(struct kube_request *q, yyjson_mut_val *object)
+{
+    const struct kube_change change = {.resource = kube_request_type(q), .sub = q->route->sub};
+    struct kube_errors errors;
+    int err;
+
+    if (change.resource->custom == NULL || q->media == KUBE_MEDIA_YAML) {
+        return 0;
+    }
+    kube_errors_init(&errors);
+    custom_object_check_notation(&change, object, &errors);
+    err = kube_errors_result(&errors);
+    if (err == KVS_E_INVALID) {
+        kube_status_invalid(&q->status, change.resource, kube_meta_name(object), &errors);
+    }
+    kube_errors_fini(&errors);
+    return err;
+}
+
+/* Kubernetes decodes this annotation of a Deployment into a number. */
+static int request_check_rollback(struct kube_request *q, yyjson_mut_val *object)
+{
+    static const char key[] = "deprecated.deployment.rollback.to";
+    const struct kube_resource *type = kube_request_type(q);
+    struct kvs_view text;
+    char *end;
+
+    if (type->custom != NULL || strcmp(type->kind, "Deployment") != 0) {
+        return 0;
+    }
+    text = kube_json_get_str(kube_meta_annotations(object), key);
+    if (text.len == 0 ||
+        (q->old != NULL &&
+         view_equal(text, kube_json_get_str(kube_meta_annotations(q->old), key)))) {
+        return 0;
+    }
+    errno = 0;
+    (void)strtoll(text.data, &end, 10);
+    if (errno == 0 && end == (const char *)text.data + text.len &&
+        !isspace(*(const unsigned char *)text.data)) {
+        return 0;
+    }
+    return request_cannot_be(
+        q, "failed to parse annotation[deprecated.deployment.rollback.to] as int64: ", text);
+}
+
 int request_decode(struct kube_request *q, yyjson_mut_val **ret_object)
 {
     const struct kube_resource *type = kube_request_type(q);
@@ -370,7 +421,13 @@ int request_decode(struct kube_request *q, yyjson_mut_val **ret_object)
         err = request_check_kind(q, type, *ret_object);
     }
     if (err == 0) {
+        err = request_check_replicas(q, *ret_object);
+    }
+    if (err == 0) {
         err = request_typed(q, type, *ret_object, q->route->action != KUBE_ACTION_DELETE);
+    }
+    if (err == 0) {
+        err = request_check_rollback(q, *ret_object);
     }
     if (err == 0 && q->heard != NULL && type != q->route->resource) {
         q->heard(q, *ret_object); /* options, a scale: nothing is added to these */

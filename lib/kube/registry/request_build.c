@@ -127,6 +127,8 @@ struct kube_rules request_rules(struct kube_request *q)
                                .stored = q->kept,
                                .warnings = &q->warnings,
                                .gates = &r->gates,
+                               .add_errors = request_add_rule_errors,
+                               .ctx = q,
                                .has_no_nodes = has_no_nodes(r)};
 }
 
@@ -220,6 +222,39 @@ static int request_place(struct kube_request *q)
                : kube_meta_set_text(q->doc, q->object, "namespace", q->route->namespace);
 }
 
+static int request_refuse_deleted(struct kube_request *q, struct kvs_view uid)
+{
+    kube_status_conflict(&q->status, q->route->resource, q->route->name,
+                         "StorageError: invalid object, Code: 4, Key: %.*s, ResourceVersion: 0, "
+                         "AdditionalErrorMsg: Precondition failed: UID in precondition: %.*s, UID "
+                         "in object meta: ",
+                         (int)q->key.len, (const char *)q->key.data, (int)uid.len,
+                         (const char *)uid.data);
+    return KVS_E_INVALID;
+}
+
+int request_missing(struct kube_request *q)
+{
+    struct kvs_view uid;
+    int err;
+
+    if (q->route->action != KUBE_ACTION_UPDATE || q->route->sub == KUBE_SUB_SCALE) {
+        return request_not_found(q);
+    }
+    err = request_fresh(q);
+    if (err == 0) {
+        err = request_decode(q, &q->object);
+    }
+    if (err == 0) {
+        err = request_check_applied_name(q);
+    }
+    if (err != 0) {
+        return err;
+    }
+    uid = kube_meta_uid(q->object);
+    return uid.len > 0 ? request_refuse_deleted(q, uid) : request_not_found(q);
+}
+
 /* An update or apply is about to create the object. With a uid, it was meant for one that has been
  * deleted, and does not bring that back. */
 static int request_check_missing(struct kube_request *q)
@@ -228,7 +263,7 @@ static int request_check_missing(struct kube_request *q)
     int err = request_check_applied_name(q);
 
     if (err == 0 && uid.len > 0 && q->route->action == KUBE_ACTION_UPDATE) {
-        return request_not_found(q);
+        return request_refuse_deleted(q, uid);
     }
     if (err == 0 && uid.len > 0) {
         kube_status_conflict(&q->status, q->route->resource, q->route->name,
@@ -257,10 +292,12 @@ static int build_new(struct kube_request *q)
     }
     if (outcome == 0) {
         request_tell(q);
+        outcome = request_place(q);
+    }
+    if (outcome == 0 && !is_apply) {
         /* Before the field manager sees them: the client cannot own what the server removes. */
         kube_meta_remove(q->object, "deletionTimestamp");
         kube_meta_remove(q->object, "deletionGracePeriodSeconds");
-        outcome = request_place(q);
     }
     if (outcome == 0) {
         outcome = request_manage(q, NULL);
@@ -271,8 +308,11 @@ static int build_new(struct kube_request *q)
 static int build_new_rules(struct kube_request *q)
 {
     struct kube_rules rules = request_rules(q);
-    int outcome = kube_rules_create(&rules, q->object);
+    int outcome = request_find_owner(q, &rules.owner);
 
+    if (outcome == 0) {
+        outcome = kube_rules_create(&rules, q->object);
+    }
     return outcome == 0 ? request_ask(q, NULL) : outcome;
 }
 
@@ -384,12 +424,13 @@ static int build_connected(struct kube_request *q)
 
 static build_step *const steps_of_connect[] = {build_mutate, build_validate, build_connected};
 static build_step *const steps_of_create[] = {
-    build_new,           build_mutate,        build_mutated, build_new_rules,
-    request_check_rules, build_validate,      build_new_key, request_charge,
-    build_new_version,   request_convert_new, request_write};
+    build_new,       build_mutate,        build_mutated,          request_unique_owners,
+    build_new_rules, request_check_rules, request_revision_check, build_validate,
+    build_new_key,   request_charge,      build_new_version,      request_convert_new,
+    request_write};
 static build_step *const steps_of_change[] = {
-    build_changed,        build_mutate,        build_mutated,
-    build_changed_rules,  request_check_rules, build_validate,
+    build_changed,        build_mutate,        build_mutated,          request_unique_owners,
+    build_changed_rules,  request_check_rules, request_revision_check, build_validate,
     build_changed_charge, request_convert_new, request_write};
 static build_step *const steps_of_delete[] = {build_ending, build_mutate,        build_validate,
                                               build_ended,  request_convert_new, request_write};
@@ -446,6 +487,7 @@ static int request_build_change(struct kube_request *q, struct kvs_view stored, 
     if (err != 0) {
         return err;
     }
+    request_revision_open(q, stored);
     return request_begin_steps(q, request_is_action(q)                     ? steps_of_action
                                   : q->route->action == KUBE_ACTION_DELETE ? steps_of_delete
                                                                            : steps_of_change);
@@ -553,6 +595,7 @@ static int request_encode(struct kube_request *q)
     }
     err = request_store_as(q, &stored);
     err = err == 0 ? kube_json_write(&q->value, stored) : err;
+    err = err == 0 ? request_revision_mark(q) : err;
     /* The annotations of an autoscaler in v1 follow from what is stored. */
     if (err == 0 && stored != q->object && strcmp(r->storage, "horizontalpodautoscalers") == 0) {
         q->object = stored;

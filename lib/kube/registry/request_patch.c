@@ -320,5 +320,8 @@ int request_patch(struct kube_request *q, yyjson_mut_val *old, yyjson_mut_val **
     if (err == 0) {
         err = request_check_kind(q, type, *ret_object);
     }
+    if (err == 0) {
+        err = request_check_replicas(q, *ret_object);
+    }
     return err == 0 ? patch_typed(q, type, patch, *ret_object) : err;
 }

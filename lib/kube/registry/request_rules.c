@@ -198,6 +198,60 @@ static int compile_changes(struct kube_request *q, compile_fn *compile, struct f
     return err;
 }
 
+/* A rule that an unchanged value breaks is only a warning, except in a write to the status: there
+ * Kubernetes 1.32.3 checks the whole object as it is. */
+static void
+check_object(struct kube_request *q, const struct kube_cel_rules *rules, struct kube_errors *errors)
+{
+    struct kube_errors tolerated;
+
+    kube_errors_init(&tolerated);
+    kube_cel_rules_check(rules, q->object, q->old, errors,
+                         q->route->sub == KUBE_SUB_STATUS ? errors : &tolerated);
+    for (size_t i = 0; i < tolerated.count; i++) {
+        buf_printf(&q->warnings, "%s: %s", tolerated.items[i].field, tolerated.items[i].body);
+        buf_append_u8(&q->warnings, 0);
+    }
+    kube_errors_fini(&tolerated);
+}
+
+/* Rules rely on the types and sizes that the schema gives. */
+static bool keeps_rules_from_running(const struct kube_errors *errors)
+{
+    for (size_t i = 0; i < errors->count; i++) {
+        enum kube_error_type type = errors->items[i].type;
+
+        if (type == KUBE_ERROR_NOT_SUPPORTED || type == KUBE_ERROR_REQUIRED ||
+            type == KUBE_ERROR_TOO_LONG || type == KUBE_ERROR_TOO_MANY ||
+            type == KUBE_ERROR_TYPE_INVALID) {
+            return true;
+        }
+    }
+    return errors->count >= KUBE_ERRORS_MAX;
+}
+
+void request_add_rule_errors(void *ctx, struct kube_errors *errors)
+{
+    struct kube_request *q = ctx;
+    compile_fn *compile = compiler_of(q);
+    const struct kube_cel_rules *rules = NULL;
+    int err = q->route->resource->custom == NULL ? 0 : rules_of(q->route->resource, &rules);
+
+    if (rules != NULL && keeps_rules_from_running(errors)) {
+        kube_errors_invalid(errors, NULL, kube_bad_null(),
+                            "some validation rules were not checked because the object was "
+                            "invalid; correct the existing errors to complete validation");
+    } else if (rules != NULL) {
+        check_object(q, rules, errors);
+    } else if (compile != NULL && compile != definition_compile) {
+        struct findings found = {.errors = *errors};
+
+        err = compile(q->object, &found);
+        *errors = found.errors;
+    }
+    errors->failed = errors->failed || err != 0;
+}
+
 int request_check_rules(struct kube_request *q)
 {
     const struct kube_resource *r = q->route->resource;
@@ -213,7 +267,7 @@ int request_check_rules(struct kube_request *q)
     findings_init(&found);
     err = compile != NULL ? compile_changes(q, compile, &found) : rules_of(r, &rules);
     if (rules != NULL) {
-        kube_cel_rules_check(rules, q->object, q->old, &found.errors);
+        check_object(q, rules, &found.errors);
     }
     errors = kube_errors_result(&found.defaults) != 0 ? &found.defaults : &found.errors;
     if (err == 0) {
