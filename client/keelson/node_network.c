@@ -14,7 +14,7 @@ enum { BATCH_MAX = 1024 };
 static int network_fail(struct kvs_error *error, const char *what)
 {
     error->code = KVS_E_UNAVAILABLE;
-    (void)snprintf(error->msg, sizeof error->msg, "%s: %s", what, strerror(errno));
+    (void)snprintf(error->msg, sizeof error->msg, "%.200s: %s", what, strerror(errno));
     return KVS_E_UNAVAILABLE;
 }
 

@@ -91,7 +91,7 @@ int config_u32(struct config_reader *r,
                uint32_t most,
                uint32_t *ret_number)
 {
-    uint64_t n;
+    uint64_t n = 0;
     int err = config_number(r, w, least, most, &n);
 
     if (err == 0) {
