@@ -6,7 +6,7 @@ BUILD := build
 # What generators write stays as they write it.
 SOURCES = $(shell git ls-files --cached --others --exclude-standard '*.c' '*.h' ':!proto')
 
-.PHONY: help run run-store build dev test tsan memcheck growth oracle conformance etcd-tests clients manifests node node-kills postgres vm ipvs mixed sidebyside deps need-deps suite released bench fuzz fuzzers format check-format lint tidy clean install packages million
+.PHONY: help run run-store build dev test tsan memcheck growth oracle conformance envtest etcd-tests clients manifests node node-kills postgres vm ipvs mixed sidebyside deps need-deps suite released bench fuzz fuzzers format check-format lint tidy clean install packages million
 
 help: ## this list
 	@sed -n 's/^\([a-z-]*\):.*## /\1\t/p' $(MAKEFILE_LIST) | expand -t 14
@@ -67,6 +67,9 @@ SET ?= conformance
 
 conformance: build ## Kubernetes' end-to-end tests on a cluster of keelson start: make conformance SUITE=FOLDER (root; slow)
 	@test/conformance/run --bin $(BUILD)/bin --suite $(SUITE) --set $(SET) --report $(BUILD)/conformance-$(SET)
+
+envtest: build ## controller-runtime's own tests on our programs: make envtest SUITE=FOLDER (root)
+	@test/envtest/run --bin $(BUILD)/bin --suite $(SUITE) --report $(BUILD)/envtest
 
 manifests: build ## install FILES, as projects publish them, with what has to be there BEFORE, and remove them again: make manifests FILES="a.yaml b.yaml.gz"
 	@test/kube/manifests --bin $(BUILD)/bin $(addprefix --before=,$(BEFORE)) $(FILES)
