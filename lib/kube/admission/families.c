@@ -109,7 +109,7 @@ check_ip(struct families *f, const struct kube_path *element, size_t i, struct k
     struct kvs_view first =
         kube_json_str(yyjson_mut_arr_get_first(kube_json_get(f->spec, "clusterIPs")));
     struct kube_name_messages messages;
-    char why[64];
+    char why[96];
 
     if (!kube_name_ip(ip, &messages)) {
         kube_errors_names(&f->errors, element, ip, &messages);
