@@ -20,7 +20,9 @@
 enum {
     LISTEN_BACKLOG = 1024,
     LISTEN_SOCKETS_MAX = 8,
-    LISTEN_ACCEPTS_MAX = 64,      /* in one turn, of one socket */
+    LISTEN_ACCEPTS_MAX = 64, /* in one turn, of one socket */
+    LISTEN_TLS_ACCEPTS_MAX = 16,
+    LISTEN_TLS_ACCEPT_MS = 4,
     LISTEN_PAUSE_MS = 100,        /* when accepting fails */
     LISTEN_FILES_FREE = 128,      /* connections leave as many descriptors for files, */
     LISTEN_FILES_FREE_PART = 4,   /* or this part of a low limit */
@@ -45,6 +47,7 @@ struct listener {
     bool shared;
     char *path;          /* of a unix socket: removed in the end; NULL */
     uint64_t refused_ms; /* the last refusal that was logged; 0: none */
+    uint64_t accepted_ms;
     struct loop_timer pause;
     uint16_t port;
     unsigned n_sockets;
@@ -134,14 +137,27 @@ static void listener_pause(struct listener *l)
     loop_timer_start(&l->pause, LISTEN_PAUSE_MS);
 }
 
+/* Each TLS connection brings a handshake of a millisecond or two into the next turn. Accepting one
+ * a turn, and more only if turns are long anyway, keeps a flood of them from delaying everybody. */
+static uint64_t listener_accepts_max(struct listener *l)
+{
+    uint64_t n = 1 + (loop_now_ms(l->loop) - l->accepted_ms) / LISTEN_TLS_ACCEPT_MS;
+
+    l->accepted_ms = loop_now_ms(l->loop);
+    return l->tls == NULL               ? LISTEN_ACCEPTS_MAX
+           : n < LISTEN_TLS_ACCEPTS_MAX ? n
+                                        : LISTEN_TLS_ACCEPTS_MAX;
+}
+
 static void listener_ready_cb(uv_poll_t *poll, int status, int events)
 {
     struct listener_socket *socket = container_of(poll, struct listener_socket, poll);
     struct listener *l = socket->listener;
+    uint64_t most = listener_accepts_max(l);
 
     (void)status;
     (void)events;
-    for (int i = 0; i < LISTEN_ACCEPTS_MAX && !l->closing; i++) {
+    for (uint64_t i = 0; i < most && !l->closing; i++) {
         int fd = accept4(socket->fd, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
 
         if (fd >= 0) {

@@ -289,6 +289,10 @@ static bool stream_write_some(struct stream *s)
     }
     n = stream_bufs(s, bufs);
     if (n == 0) {
+        if (s->tls != NULL && s->tls->cipher.capacity > TLS_KEPT_BYTES) {
+            buf_fini(&s->tls->cipher);
+            buf_init(&s->tls->cipher);
+        }
         return false;
     }
     s->loop->totals.n_writes++;

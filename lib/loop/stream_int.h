@@ -131,6 +131,8 @@ void stream_connect_cancel(struct stream *s);
 void stream_connected(struct stream *s);
 
 /* stream_tls.c: everything that knows OpenSSL's stream side. */
+enum { TLS_KEPT_BYTES = 4096 }; /* an empty buffer that is larger is freed */
+
 struct tls_session {
     struct stream *stream;
     SSL *ssl;
@@ -142,6 +144,8 @@ struct tls_session {
     BIO_METHOD *sink; /* of the BIO into which ssl writes: to `cipher` while that is filled ... */
     struct buf aside; /* ... else here: answers to what came in, until the next flush */
     bool filling;
+    uint8_t head[9]; /* the first bytes from a client: the headers of a record and a ClientHello */
+    uint8_t head_len;
     struct buf cipher;  /* for the peer, being written; not moved while a write is pending */
     char alpn_wire[64]; /* length-prefixed names */
     unsigned alpn_wire_len;

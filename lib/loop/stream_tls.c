@@ -2,6 +2,7 @@
  * writes goes straight to where the socket is written from. Plaintext waits in the stream's queue
  * and is encrypted when the socket can take it. */
 #include <arpa/inet.h>
+#include <openssl/buffer.h>
 #include <openssl/err.h>
 #include <openssl/x509v3.h>
 #include <stdio.h>
@@ -16,6 +17,7 @@
 enum {
     TLS_RECORD_BYTES = 16 * 1024,
     TLS_CIPHER_HIGH = 64 * 1024, /* encrypt ahead of the socket up to here */
+    TLS_HELLO_MAX = 32 * 1024,   /* real ones have about 2 kB */
     TLS_NAMES_MAX = 64,
     TLS_EXPIRY_CHECK_MS = 60 * 60 * 1000, /* the wall clock may be set meanwhile */
 };
@@ -462,9 +464,43 @@ static void tls_deliver(struct stream *s)
     }
 }
 
+/* OpenSSL allocates what the header of a ClientHello announces, up to 128 KiB, before any of it has
+ * come. That header follows the first record's, unless the record is too short for it. */
+static bool tls_hello_is_too_long(struct tls_session *t, const uint8_t *data, size_t len)
+{
+    const uint8_t *h = t->head;
+
+    if (t->head_len == sizeof t->head || SSL_is_server(t->ssl) != 1) {
+        return false;
+    }
+    for (size_t i = 0; i < len && t->head_len < sizeof t->head; i++) {
+        t->head[t->head_len++] = data[i];
+    }
+    return t->head_len == sizeof t->head && h[0] == SSL3_RT_HANDSHAKE &&
+           ((h[3] << 8 | h[4]) < 4 || (h[6] << 16 | h[7] << 8 | h[8]) > TLS_HELLO_MAX);
+}
+
+/* A memory BIO never shrinks by itself, and there are many streams. */
+static void tls_release_input(struct tls_session *t)
+{
+    BUF_MEM *memory = NULL;
+
+    (void)BIO_get_mem_ptr(t->in, &memory);
+    if (memory != NULL && memory->length == 0 && memory->max > TLS_KEPT_BYTES) {
+        memory = BUF_MEM_new();
+        if (memory != NULL) {
+            (void)BIO_set_mem_buf(t->in, memory, BIO_CLOSE);
+        }
+    }
+}
+
 void stream_tls_input(struct stream *s, const uint8_t *data, size_t len)
 {
     kvs_assert(len <= READ_BUFFER_BYTES);
+    if (tls_hello_is_too_long(s->tls, data, len)) {
+        stream_fail(s, KVS_E_TLS, "TLS handshake: the ClientHello is too long");
+        return;
+    }
     if (BIO_write(s->tls->in, data, (int)len) != (int)len) {
         stream_fail(s, KVS_E_NOMEM, "out of memory");
         return;
@@ -474,6 +510,9 @@ void stream_tls_input(struct stream *s, const uint8_t *data, size_t len)
     }
     if (s->state == STREAM_READY) {
         tls_deliver(s);
+        if (s->state != STREAM_CLOSING) {
+            tls_release_input(s->tls);
+        }
         if (s->state != STREAM_CLOSING && s->tls->aside.len > 0) {
             stream_mark_dirty(s); /* a key update, an alert */
         }

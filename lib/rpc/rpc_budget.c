@@ -9,7 +9,10 @@
 #include "rpc/rpc_server_int.h"
 
 enum {
-    HEADER_FREE_BYTES = 8 * 1024,   /* of each call: ordinary watches do not add up to a budget */
+    HEADER_FREE_BYTES = 8 * 1024, /* of each call: ordinary watches do not add up to a budget */
+    QUERY_FREE_BYTES = 4 * 1024,
+    QUERY_FACTOR = 16,              /* a parsed selector takes so many times its text */
+    HANDSHAKES_MAX = 1024,          /* at once: each takes some 50 kB */
     CLIENT_FREE_BYTES = 256 * 1024, /* that a client may hold whatever the others hold */
 };
 
@@ -33,6 +36,7 @@ void server_budget_init(struct rpc_server *s)
         s->limits.connections_max = (unsigned)(files.rlim_cur / 4 * 3);
     }
     map_init(&s->accounts);
+    list_init(&s->handshakes);
     list_init(&s->anonymous.conns);
     s->anonymous.refs = 1;
 }
@@ -97,6 +101,31 @@ static void conn_evict(struct rpc_conn *c, const char *why)
               LOG_STR("remote-addr", stream_peer(c->stream)->address), LOG_STR("reason", why));
     conn_leave_account(c);
     conn_close(c);
+}
+
+void conn_end_handshake(struct rpc_conn *c)
+{
+    if (!list_empty(&c->handshake)) {
+        list_remove(&c->handshake);
+        c->server->n_handshakes--;
+    }
+}
+
+void conn_begin_handshake(struct rpc_conn *c)
+{
+    struct rpc_server *s = c->server;
+
+    if (!budget_is_on(s)) {
+        return;
+    }
+    if (s->n_handshakes == HANDSHAKES_MAX) {
+        struct rpc_conn *oldest = list_entry(s->handshakes.next, struct rpc_conn, handshake);
+
+        conn_end_handshake(oldest);
+        conn_evict(oldest, "too many unfinished TLS handshakes");
+    }
+    list_push_back(&s->handshakes, &c->handshake);
+    s->n_handshakes++;
 }
 
 bool server_evict_connection(struct rpc_server *s)
@@ -188,6 +217,9 @@ void call_recount(struct rpc_call *c)
 {
     if (budget_is_on(c->server) && (c->account != NULL || c->conn != NULL)) {
         call_charge(c, beyond(c->header_bytes, c->account != NULL ? HEADER_FREE_BYTES : 0) +
+                           (c->account != NULL
+                                ? QUERY_FACTOR * beyond(rpc_http_query(c).len, QUERY_FREE_BYTES)
+                                : 0) +
                            c->in.part.len +
                            beyond(c->flow.out.bytes, c->started ? RPC_QUEUE_HIGH : 0));
     }

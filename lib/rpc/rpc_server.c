@@ -219,6 +219,7 @@ static void conn_cut(struct rpc_conn *c)
     loop_timer_stop(&c->idle_timer);
     conn_count_unparsed(c, 0);
     conn_leave_account(c);
+    conn_end_handshake(c);
     while (!list_empty(&c->calls)) {
         call_off_wire(list_entry(c->calls.next, struct rpc_call, node));
     }
@@ -359,8 +360,15 @@ static void conn_on_writable(void *ctx)
     conn_mark_dirty(ctx);
 }
 
-static const struct stream_ops conn_stream_ops = {
-    .on_data = conn_on_data, .on_writable = conn_on_writable, .on_close = conn_on_close};
+static void conn_on_open(void *ctx)
+{
+    conn_end_handshake(ctx);
+}
+
+static const struct stream_ops conn_stream_ops = {.on_open = conn_on_open,
+                                                  .on_data = conn_on_data,
+                                                  .on_writable = conn_on_writable,
+                                                  .on_close = conn_on_close};
 
 static void listener_accept_cb(void *ctx, struct stream *stream)
 {
@@ -386,6 +394,7 @@ static void listener_accept_cb(void *ctx, struct stream *stream)
     list_init(&c->calls);
     list_init(&c->working);
     list_init(&c->turns);
+    list_init(&c->handshake);
     loop_timer_init(s->loop, &c->header_timer, conn_header_timeout_cb);
     loop_timer_init(s->loop, &c->ping_timer, conn_ping_cb);
     loop_timer_init(s->loop, &c->idle_timer, conn_idle_cb);
@@ -395,6 +404,9 @@ static void listener_accept_cb(void *ctx, struct stream *stream)
     s->figures.connections++;
     s->figures.connections_accepted++;
     s->n_streams++;
+    if (stream_peer(stream)->tls) {
+        conn_begin_handshake(c);
+    }
     stream_set_ops(stream, &conn_stream_ops, c);
 }
 

@@ -89,7 +89,9 @@ struct rpc_server {
     unsigned n_streams; /* transport streams not yet reported closed */
     size_t held_bytes;  /* of requests received in part */
 
-    struct map accounts; /* of named clients, by id */
+    struct map accounts;    /* of named clients, by id */
+    struct list handshakes; /* struct rpc_conn.handshake, oldest first */
+    unsigned n_handshakes;
     struct rpc_account anonymous;
     size_t named_bytes; /* the sum over `accounts` */
 
@@ -144,6 +146,7 @@ struct rpc_conn {
 
     struct rpc_account *account; /* of its last named call; NULL: it is being closed */
     struct list of_account;
+    struct list handshake;  /* in server->handshakes, until TLS is set up */
     size_t anonymous_bytes; /* its share of that budget, with ... */
     size_t unparsed_bytes;  /* ... what has come of a header that is not complete */
 
@@ -316,6 +319,9 @@ void server_budget_init(struct rpc_server *s);
 bool server_evict_connection(struct rpc_server *s);
 void conn_join_account(struct rpc_conn *c, struct rpc_account *a);
 void conn_leave_account(struct rpc_conn *c);
+/* Counts unfinished TLS handshakes; beyond their limit, the oldest connection is closed. */
+void conn_begin_handshake(struct rpc_conn *c);
+void conn_end_handshake(struct rpc_conn *c); /* harmless if it has none */
 /* Both may close any connection that has anonymous calls. */
 void conn_count_unparsed(struct rpc_conn *c, size_t bytes);
 void call_recount(struct rpc_call *c);

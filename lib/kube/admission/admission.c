@@ -11,7 +11,8 @@ static const struct {
     admit_fn *mutate;
     admit_fn *validate;
 } plugins[KUBE_PLUGIN_COUNT] = {
-    [KUBE_PLUGIN_NAMESPACE_LIFECYCLE] = {"NamespaceLifecycle", admit_namespace, NULL},
+    /* Twice: the namespace may begin to terminate while the request waits for a hook or worker. */
+    [KUBE_PLUGIN_NAMESPACE_LIFECYCLE] = {"NamespaceLifecycle", admit_namespace, admit_namespace},
     [KUBE_PLUGIN_LIMIT_RANGER] = {"LimitRanger", admit_limits_mutate, admit_limits_validate},
     [KUBE_PLUGIN_SERVICE_ACCOUNT] = {"ServiceAccount", admit_account, NULL},
     [KUBE_PLUGIN_NODE_RESTRICTION] = {"NodeRestriction", admit_node, NULL},

@@ -211,13 +211,13 @@ static void api_proceed(struct api_call *c)
 /* There is a place for it. */
 static void api_admitted(struct api_call *c)
 {
-    const struct api_stopwatch watch = api_share_start(c);
+    struct api_shares *shares = api_share_start(c);
 
     api_metrics_wait_end(c);
     c->timing.is_admitted = true;
     api_late_start(c);
     api_proceed(c);
-    api_share_stop(&watch);
+    api_share_stop(shares);
 }
 
 static void api_has_turn(struct api_call *c)
@@ -239,7 +239,10 @@ static void api_has_body(struct api_call *c)
 static void api_arrived(struct api_call *c)
 {
     if (api_passes(c, api_identify, api_arrived) && api_share_charge(c)) {
+        struct api_shares *shares = api_share_start(c);
+
         api_body_read(c, api_has_body);
+        api_share_stop(shares);
     }
 }
 
@@ -343,7 +346,7 @@ static int api_serve(struct kube_api *api, unsigned streams_max)
                                       .h2_idle_timeout_ms = IDLE_TIMEOUT_MS,
                                       .recv_total_max = SIZE_MAX / 2, /* the budgets hold instead */
                                       .anonymous_bytes_max = ANONYMOUS_BYTES_MAX};
-    int err = api_shares_new(&api->shares);
+    int err = api_shares_new(api->loop, &api->shares);
 
     return err != 0 ? err : rpc_server_new(api->loop, &limits, api->log, &api->server);
 }

@@ -58,7 +58,7 @@ struct kube_api {
     const char *disabled_metrics;      /* with commas; NULL: none */
     unsigned watch_timeout_s;          /* 0: the default */
     struct list asks;                  /* questions about users: struct api_exchange.node */
-    unsigned n_waiting;                /* calls that wait for such an answer */
+    unsigned n_waiting;                /* calls that wait for such an answer, or for a worker */
     uint64_t n_reviewers;              /* that there have been */
     struct api_flow *flow;             /* api_flow.h; NULL: the limits hold instead */
     struct api_shares *shares;         /* api_share.h */
@@ -155,11 +155,14 @@ struct api_call {
     struct api_audit *audit; /* api_audit.h; NULL: the call is not recorded */
     struct api_limit *limit; /* counts this call; NULL: none does */
     struct api_turn *turn;   /* api_share.h; NULL: it has none */
+    uint64_t client;         /* likewise */
+    bool is_exempt;          /* likewise */
     struct kube_flow_request flow;
     struct loop_timer timeout; /* of its wait, then of all of it */
     bool has_begun;            /* api_begin */
     bool is_late;              /* api_give_up: what comes now, nobody hears */
     unsigned *inflight;        /* counts this call; NULL: not yet, or no more */
+    struct buf *yaml;          /* the answer, if a worker has made it; NULL: none has */
     /* Of an answer in pieces: */
     struct kube_json_indent indent;
     struct buf indented;
@@ -242,6 +245,7 @@ bool api_limit_enter(struct api_call *c);
 void api_limit_leave(struct api_call *c);
 /* Completes the call with 429. */
 void api_limit_refuse(struct api_call *c);
+void api_limit_refuse_for(struct api_call *c, unsigned retry_after_s);
 /* The call's route is known: it counts as in flight. */
 void api_routed(struct api_call *c);
 /* After each call that has ended: the last one lets the server go. */

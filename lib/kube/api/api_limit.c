@@ -1,5 +1,7 @@
 /* How many requests may be under way at once. Watches, logs and the like go on for long and do not
  * count; administrators get in whatever the number. */
+#include <stdio.h>
+
 #include "base/attr.h"
 #include "kube/api/api_int.h"
 
@@ -14,10 +16,17 @@ static bool limit_is_long(const struct kube_route *route)
 
 void api_limit_refuse(struct api_call *c)
 {
-    static const struct rpc_http_field fields[] = {{"retry-after", "1"},
-                                                   {"x-content-type-options", "nosniff"}};
+    api_limit_refuse_for(c, 1);
+}
+
+void api_limit_refuse_for(struct api_call *c, unsigned retry_after_s)
+{
+    char seconds[16];
+    const struct rpc_http_field fields[] = {{"retry-after", seconds},
+                                            {"x-content-type-options", "nosniff"}};
     struct buf text;
 
+    (void)snprintf(seconds, sizeof seconds, "%u", retry_after_s);
     buf_init(&text);
     buf_append_str(&text, "Too many requests, please try again later.\n");
     api_metrics_terminated(c, 429);

@@ -18,7 +18,9 @@
 #include "base/attr.h"
 #include "base/view.h"
 #include "kube/api/api_audit.h"
+#include "kube/api/api_flow.h"
 #include "kube/api/api_list_int.h"
+#include "kube/api/api_share.h"
 #include "kube/api/api_watch_list.h"
 #include "kube/codec/proto.h"
 #include "kube/kinds/convert.h"
@@ -30,14 +32,50 @@ enum {
     QUEUE_BYTES = 4 * RPC_QUEUE_HIGH, /* references: it is not memory that this costs */
 };
 
+static void api_list_continue(struct rpc_call *call);
+
 static void api_list_free(struct api_list_call *l)
 {
+    loop_timer_stop(&l->pause);
+    api_list_yaml_cancel(l);
     api_list_convert_end(l);
     kube_page_close(&l->page);
     kube_filter_fini(&l->filter);
     buf_fini(&l->type);
     buf_fini(&l->tail);
     kvs_free(l);
+}
+
+static void api_list_pause_over(struct loop_timer *t)
+{
+    struct api_list_call *l = container_of(t, struct api_list_call, pause);
+
+    if (l->resume != NULL) {
+        rpc_call_in_turn(l->call->call, l->resume);
+    } else {
+        api_flow_leave(l->call);
+    }
+}
+
+/* Runs one piece on the client's time. While the client is paused, `again` follows later instead.
+ */
+static void api_list_pace(struct rpc_call *call,
+                          void (*piece)(struct rpc_call *call),
+                          void (*again)(struct rpc_call *call))
+{
+    struct api_list_call *l = rpc_call_user(call);
+    uint64_t pause_ms = api_share_pause_ms(l->call);
+    struct api_shares *shares;
+
+    if (pause_ms > 0 && kube_page_hold(&l->page) == 0) {
+        l->resume = again;
+        loop_timer_start(&l->pause, pause_ms);
+        return;
+    }
+    loop_timer_stop(&l->pause);
+    shares = api_share_start(l->call);
+    piece(call);
+    api_share_stop(shares);
 }
 
 static void api_list_spend(size_t *budget, const struct kube_item *item)
@@ -57,7 +95,8 @@ static int api_list_shape(struct api_list_call *l,
     bool is_unshaped = l->call->route.resource->custom != NULL && item->shapes == NULL;
     int err = api_shape_item(l->call, item, ret);
 
-    if (err == 0 && (*ret != item || is_unshaped || l->call->format == API_TABLE)) {
+    if (err == 0 && (*ret != item || is_unshaped || l->call->format == API_TABLE ||
+                     l->call->text != API_COMPACT || l->call->gzip != NULL)) {
         api_list_spend(budget, item);
     }
     return err;
@@ -131,7 +170,9 @@ static int api_list_write_item(struct api_list_call *l, struct kube_item *item)
         return api_list_write_proto(l->call, item);
     }
     if (l->call->text == API_YAML) {
-        return api_list_write_yaml(l, item);
+        return l->call->format != API_TABLE && item->json->len >= KUBE_LARGE_BYTES
+                   ? api_list_yaml_start(l, item, api_list_continue)
+                   : api_list_write_yaml(l, item);
     }
     return l->call->format == API_TABLE ? api_list_write_row(l, item)
                                         : api_list_write_json(l, item);
@@ -185,7 +226,7 @@ static int api_list_write_piece(struct api_list_call *l)
     struct kube_item *item;
     int err = 0;
 
-    while (err == 0 && rpc_stream_queued(l->call->call) < QUEUE_BYTES &&
+    while (err == 0 && l->yaml == NULL && rpc_stream_queued(l->call->call) < QUEUE_BYTES &&
            (item = kube_page_next(&l->page, &budget)) != NULL) {
         struct kube_item *shaped;
 
@@ -202,12 +243,16 @@ static int api_list_write_piece(struct api_list_call *l)
     return err;
 }
 
-static void api_list_continue(struct rpc_call *call)
+static void api_list_send_piece(struct rpc_call *call)
 {
     struct api_list_call *l = rpc_call_user(call);
     int err = api_list_write_piece(l);
 
-    if (err == 0 && l->page.ended) {
+    if (rpc_queue_is_full(call)) {
+        l->resume = NULL;
+        loop_timer_start(&l->pause, API_UNREAD_MS);
+    }
+    if (err == 0 && l->yaml == NULL && l->page.ended) {
         kube_page_close(&l->page); /* the client may take its time for the rest */
         err = api_list_write_end(l);
         if (err == 0) {
@@ -215,13 +260,18 @@ static void api_list_continue(struct rpc_call *call)
         }
     } else if (err == 0) {
         err = kube_page_hold(&l->page);
-        if (err == 0 && rpc_stream_queued(call) < QUEUE_BYTES) {
+        if (err == 0 && l->yaml == NULL && rpc_stream_queued(call) < QUEUE_BYTES) {
             rpc_call_in_turn(call, api_list_continue);
         }
     }
     if (err != 0 && err != KVS_E_CLOSED) {
         rpc_fail(call, RPC_RESOURCE_EXHAUSTED, "out of memory"); /* cut short, visibly */
     }
+}
+
+static void api_list_continue(struct rpc_call *call)
+{
+    api_list_pace(call, api_list_send_piece, api_list_continue);
 }
 
 static void api_list_writable(struct rpc_call *call)
@@ -386,7 +436,7 @@ void api_list_drop(struct api_list_call *l)
 
 /* The first pass. It need not be complete if nothing but the size is to be known, and that about;
  * YAML begins otherwise if there is nothing. */
-void api_list_measure(struct rpc_call *call)
+static void api_list_measure_piece(struct rpc_call *call)
 {
     struct api_list_call *l = rpc_call_user(call);
     struct kube_page *p = &l->page;
@@ -417,6 +467,11 @@ void api_list_measure(struct rpc_call *call)
     l->bytes += p->ended ? 0 : l->bytes * kube_page_left(p) / PIECE;
     kube_page_rewind(p);
     api_list_send(l);
+}
+
+void api_list_measure(struct rpc_call *call)
+{
+    api_list_pace(call, api_list_measure_piece, api_list_measure);
 }
 
 /* The page can be read: as it is, or once a webhook has converted it. Metadata alone is the same in
@@ -556,6 +611,7 @@ void api_list(struct api_call *c)
     kube_status_init(&status);
     if (l != NULL) {
         l->call = c;
+        loop_timer_init(c->api->loop, &l->pause, api_list_pause_over);
         l->page = (struct kube_page){.registry = c->api->registry,
                                      .resource = cache->resource,
                                      .cache = cache,

@@ -17,8 +17,11 @@ struct api_list_call {
     bool any;          /* whatever the cache has will do */
     uint64_t bytes;    /* of the items */
     size_t n_sent;
-    struct buf type; /* with which each item begins, and which is left out */
-    struct buf tail; /* in YAML, what stands behind the items */
+    struct loop_timer pause;               /* of the client */
+    void (*resume)(struct rpc_call *call); /* NULL: it waits for the client to read */
+    struct api_list_yaml *yaml;            /* the item that a worker is writing; NULL: none */
+    struct buf type;                       /* with which each item begins, and which is left out */
+    struct buf tail;                       /* in YAML, what stands behind the items */
     /* While a webhook converts the objects: */
     struct api_batch *batch;
     struct kube_item **converted; /* a reference each */
@@ -31,6 +34,14 @@ struct api_list_call {
 void api_list_convert(struct rpc_call *call);
 /* Harmless if nothing was converted. */
 void api_list_convert_end(struct api_list_call *l);
+
+/* api_list_yaml.c: has a worker write a large item as YAML, sends that, and calls `go_on` in the
+ * call's turn. l->yaml is set meanwhile. KVS_E_NOMEM. */
+KVS_MUST_USE int api_list_yaml_start(struct api_list_call *l,
+                                     struct kube_item *item,
+                                     void (*go_on)(struct rpc_call *call));
+/* The list is about to be freed. Harmless if no worker has an item. */
+void api_list_yaml_cancel(struct api_list_call *l);
 
 /* The first pass. */
 void api_list_measure(struct rpc_call *call);

@@ -115,10 +115,10 @@ static void metrics_reply(struct api_call *c, int64_t size_bytes)
 static void metrics_sized(struct kube_store_size *size)
 {
     struct api_call *c = container_of(size, struct scrape, size)->call;
-    const struct api_stopwatch watch = api_share_start(c);
+    struct api_shares *shares = api_share_start(c);
 
     metrics_reply(c, size->bytes);
-    api_share_stop(&watch);
+    api_share_stop(shares);
 }
 
 bool api_metrics_page(struct api_call *c)

@@ -17,6 +17,8 @@ struct api_object_call {
     struct api_call *call;
     struct kube_request request;
     uint64_t revision; /* that has to have been seen; 0: any */
+    struct kube_job job;
+    struct buf yaml;
 };
 
 void api_request_init(struct api_call *c, struct kube_request *q)
@@ -34,17 +36,47 @@ void api_request_init(struct api_call *c, struct kube_request *q)
     q->body = rpc_call_request(c->call);
 }
 
-static void api_object_done(struct kube_request *q)
+static void api_object_reply(struct api_object_call *o)
 {
-    struct api_object_call *o = container_of(q, struct api_object_call, request);
-    const struct api_stopwatch watch =
-        o->call->turn != NULL ? api_share_start(o->call) : (struct api_stopwatch){.api = NULL};
+    struct kube_request *q = &o->request;
+    struct api_shares *shares = api_share_start(o->call);
 
     api_audit_admission(o->call, q->admission.audit);
     api_reply_request(o->call, q);
-    api_share_stop(&watch);
     kube_request_fini(q);
     kvs_free(o);
+    api_share_stop(shares);
+}
+
+static void api_object_make_yaml(struct kube_job *job)
+{
+    struct api_object_call *o = container_of(job, struct api_object_call, job);
+
+    api_yaml(buf_view(&o->request.json), &o->yaml);
+}
+
+static void api_object_has_yaml(struct kube_job *job)
+{
+    struct api_object_call *o = container_of(job, struct api_object_call, job);
+
+    o->call->yaml = &o->yaml;
+    api_object_reply(o);
+}
+
+/* Writing YAML takes many times as long as any other form. */
+static void api_object_done(struct kube_request *q)
+{
+    struct api_object_call *o = container_of(q, struct api_object_call, request);
+    const struct api_call *c = o->call;
+
+    if (c->text != API_YAML || c->format != API_JSON || c->is_partial || q->status.code != 0 ||
+        q->json.len < KUBE_LARGE_BYTES) {
+        api_object_reply(o);
+        return;
+    }
+    buf_init(&o->yaml);
+    o->job = (struct kube_job){.run = api_object_make_yaml, .done = api_object_has_yaml};
+    api_share_submit(c, &o->job);
 }
 
 static void api_object_heard(struct kube_request *q, yyjson_mut_val *object)
@@ -194,6 +226,7 @@ void api_object(struct api_call *c)
     o->request.cb = api_object_done;
     o->request.check = api_object_check;
     o->request.heard = c->audit == NULL ? NULL : api_object_heard;
+    api_share_pace(c, &o->request);
     api_audit_patch(c);
     api_hooks_ask(c, &o->request);
     api_plugins_ask(c, &o->request);

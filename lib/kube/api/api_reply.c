@@ -227,6 +227,9 @@ static const char *reply_form(struct api_call *c, struct buf *json)
     if (c->format == API_PROTO && api_proto_object(buf_view(json), &other)) {
         type = API_PROTO_TYPE;
         reply_replace(json, &other);
+    } else if (c->yaml != NULL) {
+        type = API_YAML_TYPE;
+        reply_replace(json, c->yaml);
     } else if (c->text == API_YAML) {
         type = API_YAML_TYPE;
         api_yaml(buf_view(json), &other);

@@ -172,10 +172,14 @@ static bool review_forget(struct review *r, const char *member)
 
 /* --- what may I ------------------------------------------------------------------------------- */
 
+/* A role is listed once for each of its bindings. */
+enum { REVIEW_TEXTS_MAX = 100000 };
+
 struct review_rules {
     struct review *review;
     yyjson_mut_val *resources;
     yyjson_mut_val *paths;
+    size_t n_texts;
     bool ok;
 };
 
@@ -190,6 +194,7 @@ static void review_list(struct review_rules *rules,
     for (size_t i = 0; i < texts->n && rules->ok; i++) {
         rules->ok = yyjson_mut_arr_add_strncpy(doc, list, texts->at[i].data, texts->at[i].len);
     }
+    rules->n_texts += texts->n;
     if (texts->n > 0) {
         rules->ok = rules->ok && yyjson_mut_obj_add_val(doc, to, key, list);
     }
@@ -199,7 +204,7 @@ static void review_add_rules(void *ctx, const struct rbac_rules *from)
 {
     struct review_rules *rules = ctx;
 
-    for (size_t i = 0; i < from->n; i++) {
+    for (size_t i = 0; i < from->n && rules->n_texts <= REVIEW_TEXTS_MAX; i++) {
         const struct rbac_rule *rule = &from->at[i];
         yyjson_mut_val *to = yyjson_mut_obj(rules->review->doc);
 
@@ -245,6 +250,9 @@ static int review_self_rules(struct review *r)
     }
     kube_rbac_each(kube_authorizer_rbac(r->call->api->auth->authorizer), &r->call->user, namespace,
                    review_add_rules, &rules);
+    if (rules.n_texts > REVIEW_TEXTS_MAX) {
+        incomplete = "the list of rules is cut off after 100000 verbs, resources and names";
+    }
     rules.ok = rules.ok && review_forget(r, "metadata") && review_forget(r, "spec") &&
                yyjson_mut_obj_add_val(r->doc, r->status, "resourceRules", rules.resources) &&
                yyjson_mut_obj_add_val(r->doc, r->status, "nonResourceRules", rules.paths) &&

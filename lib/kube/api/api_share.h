@@ -6,36 +6,45 @@
  * Priority and fairness counts requests, whatever they cost. Before a request gets there, it waits
  * here while its client
  *  - has too many bytes of large objects under way, each of which takes many times its size, or
- *  - pauses, because its last request held the thread for long while others were using the server.
+ *  - is paused, because it has used the thread for a while and others are using the server too.
+ *
+ * Work that has begun also waits during a pause (api_share_pause_ms). A client that held the thread
+ * for very long at once is refused for a time.
  */
 #ifndef KUBE_API_SHARE_H
 #define KUBE_API_SHARE_H
 
 #include "kube/api/api_int.h"
 
+/* A list or watch gives up its seat when its client has not read for this long. */
+enum { API_UNREAD_MS = 50 };
+
 struct api_shares;
 
 /* KVS_E_NOMEM. */
-KVS_MUST_USE int api_shares_new(struct api_shares **ret_shares);
+KVS_MUST_USE int api_shares_new(struct loop *loop, struct api_shares **ret_shares);
 void api_shares_free(struct api_shares *s); /* NULL is allowed */
 
-/* Charges the call to its user, who is known. False: the client holds too much memory, and the call
- * is complete. */
+/* Charges the call to its user, who is known. False: the client holds too much memory or is
+ * refused for a time, and the call is complete. */
 bool api_share_charge(struct api_call *c);
 
 /* Runs `go` when it is the call's turn, perhaps from within; or completes the call with 429. */
 void api_share_enter(struct api_call *c, void (*go)(struct api_call *c));
 
 /* Charges the thread's time from start to stop to the call's client. The call may be completed in
- * between. */
-struct api_stopwatch {
-    struct kube_api *api; /* NULL: nothing is charged */
-    uint64_t id;
-    uint64_t begun_ns;
-};
+ * between. Pairs may nest: the outermost one counts. Start returns the argument of stop. */
+struct api_shares *api_share_start(const struct api_call *c);
+void api_share_stop(struct api_shares *all);
 
-struct api_stopwatch api_share_start(const struct api_call *c);
-void api_share_stop(const struct api_stopwatch *w);
+/* How long a call that has begun should wait before its next piece of work; 0: not at all. */
+uint64_t api_share_pause_ms(const struct api_call *c);
+
+/* Runs a job of the call on a worker thread. */
+void api_share_submit(const struct api_call *c, struct kube_job *job);
+
+/* Makes the request of the call use all of the above. */
+void api_share_pace(struct api_call *c, struct kube_request *q);
 
 /* The call is complete. */
 void api_share_leave(struct api_call *c);

@@ -18,12 +18,14 @@
 #include "kube/api/api_batch.h"
 #include "kube/api/api_flow.h"
 #include "kube/api/api_int.h"
+#include "kube/api/api_share.h"
 #include "kube/api/api_watch_list.h"
 #include "kube/kinds/convert.h"
 
 enum {
     BOOKMARK_MS = 60 * 1000,
     PIECE = 500,            /* objects or events looked at in one go */
+    BUDGET_WAIT_MS = 20,    /* until a client that holds too much memory is looked at again */
     TIMEOUT_LEAST_S = 1800, /* without timeoutSeconds: this to twice this, as kube-apiserver */
 };
 
@@ -43,6 +45,7 @@ struct api_watch {
     struct kube_item *after;       /* of a change: the next to go into the batch; a reference */
     struct kube_item *before;      /* of a change: converted, if it matched; a reference */
     struct kube_cache_wait behind; /* until the cache has caught up with the others */
+    struct loop_timer pause;
     struct loop_timer bookmark;
     struct loop_timer timeout;
     struct kube_flow_watched *watched; /* it counts for what writes cost */
@@ -352,17 +355,42 @@ static void api_watch_go_on(struct rpc_call *call)
     api_watch_pump(rpc_call_user(call));
 }
 
+/* One change may go to any number of a client's watches, each of which may encode and queue it. */
+static bool api_watch_pauses(struct api_watch *w)
+{
+    uint64_t pause_ms =
+        rpc_call_is_over_budget(w->call->call) ? BUDGET_WAIT_MS : api_share_pause_ms(w->call);
+
+    if (pause_ms > 0) {
+        api_flow_leave(w->call);
+        loop_timer_start(&w->pause, pause_ms);
+    }
+    return pause_ms > 0;
+}
+
+static void api_watch_pause_over(struct loop_timer *t)
+{
+    struct api_watch *w = container_of(t, struct api_watch, pause);
+
+    api_flow_leave(w->call);
+    rpc_call_in_turn(w->call->call, api_watch_go_on);
+}
+
 static void api_watch_pump(struct api_watch *w)
 {
     struct rpc_call *call = w->call->call;
+    struct api_shares *shares = api_share_start(w->call);
     size_t budget = PIECE;
     bool more = true;
 
-    while (more && budget > 0 && !rpc_queue_is_full(call)) {
+    while (more && budget > 0 && !rpc_queue_is_full(call) && !api_watch_pauses(w)) {
         more = api_watch_step(w, &budget);
     }
+    api_share_stop(shares);
     if (w->scan.ended) {
         api_flow_leave(w->call); /* the rest comes as others write */
+    } else if (rpc_queue_is_full(call)) {
+        loop_timer_start(&w->pause, API_UNREAD_MS);
     }
     if (kube_scan_hold(&w->scan) != 0) {
         rpc_http_end(call); /* better none than one with a gap */
@@ -397,6 +425,7 @@ static void api_watch_free(struct api_watch *w)
     api_batch_free(w->batch);
     kube_item_unref(w->after);
     kube_item_unref(w->before);
+    loop_timer_stop(&w->pause);
     loop_timer_stop(&w->bookmark);
     loop_timer_stop(&w->timeout);
     list_remove(&w->node);
@@ -587,6 +616,7 @@ void api_watch(struct api_call *c)
         w->cache = kube_registry_cache(c->api->registry, c->route.resource);
         list_push_back(&c->api->watches, &w->node);
         list_init(&w->behind.node);
+        loop_timer_init(c->api->loop, &w->pause, api_watch_pause_over);
         loop_timer_init(c->api->loop, &w->bookmark, api_watch_due_bookmark);
         loop_timer_init(c->api->loop, &w->timeout, api_watch_due_timeout);
         err = kube_filter_parse(&c->route, &c->query, &w->filter, &status);

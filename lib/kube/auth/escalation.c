@@ -17,8 +17,12 @@ struct escalation {
     struct kube_status *status;
     struct arena arena;
     struct rbac_missing missing;
+    uint64_t searched_bytes; /* of the index, when the check began */
     int err;
 };
+
+/* The work is the product of the permissions granted and the rules held. */
+#define SEARCHED_BYTES_MAX ((uint64_t)512 << 20)
 
 /* --- what the user has ------------------------------------------------------------------------ */
 
@@ -29,12 +33,26 @@ static bool escalation_has(void *ctx, const struct kube_access *permission)
     return kube_rbac_allows(kube_authorizer_rbac(e->authorizer), e->user, permission, NULL);
 }
 
+/* Beyond the limit nothing more is reported as missing, and the check fails. */
+static bool escalation_has_or_gives_up(void *ctx, const struct kube_access *permission)
+{
+    struct escalation *e = ctx;
+
+    if (kube_rbac_searched_bytes(kube_authorizer_rbac(e->authorizer)) - e->searched_bytes >
+        SEARCHED_BYTES_MAX) {
+        e->missing.too_many = true;
+        return true;
+    }
+    return escalation_has(e, permission);
+}
+
 static void escalation_look(void *ctx, const struct rbac_rules *rules)
 {
     struct escalation *e = ctx;
 
     if (e->err == 0) {
-        e->err = rbac_missing_add(&e->missing, &e->arena, rules, e->namespace, escalation_has, e);
+        e->err = rbac_missing_add(&e->missing, &e->arena, rules, e->namespace,
+                                  escalation_has_or_gives_up, e);
     }
 }
 
@@ -232,6 +250,7 @@ int kube_escalation_check(struct kube_authorizer *a,
         return 0;
     }
     arena_init(&e.arena, 0);
+    e.searched_bytes = kube_rbac_searched_bytes(kube_authorizer_rbac(a));
     err = role ? escalation_check_role(&e, name_in_url, object, old)
                : escalation_check_binding(&e, object);
     arena_fini(&e.arena);

@@ -44,6 +44,10 @@ void kube_rbac_explain(struct kube_rbac *r,
                        struct kvs_view namespace,
                        struct buf *to);
 
+/* A measure of the work of all calls of kube_rbac_allows: the sizes of the roles that they
+ * searched. */
+uint64_t kube_rbac_searched_bytes(const struct kube_rbac *r);
+
 /* Calls `fn` with the rules of every binding of the user that holds in `namespace`. */
 typedef void kube_rbac_rules_fn(void *ctx, const struct rbac_rules *rules);
 void kube_rbac_each(struct kube_rbac *r,

@@ -63,20 +63,30 @@ static bool rbac_search(struct kube_rbac *r,
 /* --- yes or no -------------------------------------------------------------------------------- */
 
 struct rbac_question {
+    struct kube_rbac *rbac;
     const struct kube_access *access;
     unsigned verb_bit;
     const struct rbac_grant *by; /* out */
 };
 
-static bool rbac_role_allows(const struct rbac_role *role, const struct rbac_question *q)
+/* Each role once, however many bindings name it. */
+static bool rbac_own_rules_allow(struct rbac_role *role, const struct rbac_question *q)
+{
+    if (role->rules == NULL || role->asked == q->rbac->n_questions) {
+        return false;
+    }
+    role->asked = q->rbac->n_questions;
+    q->rbac->searched_bytes += role->item->json->len;
+    return rbac_rules_allow(role->rules, q->access, q->verb_bit);
+}
+
+static bool rbac_role_allows(struct rbac_role *role, const struct rbac_question *q)
 {
     if (role->n_selectors == 0) {
-        return role->rules != NULL && rbac_rules_allow(role->rules, q->access, q->verb_bit);
+        return rbac_own_rules_allow(role, q);
     }
     for (size_t i = 0; i < role->n_parts; i++) {
-        const struct rbac_rules *rules = role->parts[i]->rules;
-
-        if (rules != NULL && rbac_rules_allow(rules, q->access, q->verb_bit)) {
+        if (rbac_own_rules_allow(role->parts[i], q)) {
             return true;
         }
     }
@@ -128,8 +138,9 @@ bool kube_rbac_allows(struct kube_rbac *r,
                       const struct kube_access *access,
                       struct buf *why)
 {
-    struct rbac_question q = {.access = access, .verb_bit = rbac_verb_bit(access->verb)};
+    struct rbac_question q = {.rbac = r, .access = access, .verb_bit = rbac_verb_bit(access->verb)};
 
+    r->n_questions++;
     if (!rbac_search(r, user, access->namespace, rbac_grant_allows, &q)) {
         return false;
     }
@@ -137,6 +148,11 @@ bool kube_rbac_allows(struct kube_rbac *r,
         rbac_write_grant(r, q.by, why);
     }
     return true;
+}
+
+uint64_t kube_rbac_searched_bytes(const struct kube_rbac *r)
+{
+    return r->searched_bytes;
 }
 
 /* --- rules ------------------------------------------------------------------------------------ */

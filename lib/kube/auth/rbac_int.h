@@ -20,7 +20,8 @@ struct rbac_role {
     size_t n_selectors; /* > 0: an aggregated one */
     struct rbac_role **parts;
     size_t n_parts;
-    uint64_t mark; /* of the last walk that came here */
+    uint64_t mark;  /* of the last walk that came here */
+    uint64_t asked; /* the last question that it did not allow */
     char text[];
 };
 
@@ -62,6 +63,8 @@ struct kube_rbac {
     struct name_table users;
     struct name_table groups;
     uint64_t mark;
+    uint64_t n_questions;
+    uint64_t searched_bytes;
     unsigned n_visits; /* calls that hand out rules */
     bool stale;        /* to be built again */
     bool parts_stale;  /* aggregated roles are to be put together again */

@@ -25,6 +25,14 @@ void kube_cel_rules_check(const struct kube_cel_rules *rules,
                           yyjson_mut_val *old,
                           struct kube_errors *errors);
 
+/* Likewise, but gives up at a cost of `cost_max`, which is below the limit of one rule. False then,
+ * and `errors` mean nothing. */
+bool kube_cel_rules_try(const struct kube_cel_rules *rules,
+                        yyjson_mut_val *object,
+                        yyjson_mut_val *old,
+                        uint64_t cost_max,
+                        struct kube_errors *errors);
+
 /* Adds the rules that the schema's own defaults break, below `path`, which is the schema's. Takes
  * the cost from `budget`; running out of it is an error. */
 void kube_cel_rules_check_defaults(const struct kube_cel_rules *rules,

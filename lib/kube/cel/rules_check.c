@@ -17,6 +17,7 @@ enum {
 struct check {
     struct kube_errors *errors;
     uint64_t budget; /* of costs, for all rules */
+    bool is_trial;   /* the budget also stops a rule that is running */
     bool is_over;    /* nothing further is run */
     struct arena arena;
 };
@@ -196,7 +197,8 @@ static void check_rule(struct check *c,
                        const struct pair *pair,
                        const struct kube_path *path)
 {
-    struct cel_run run = {.arena = &c->arena, .cost_max = KUBE_CEL_CALL_COST_MAX};
+    struct cel_run run = {.arena = &c->arena,
+                          .cost_max = c->is_trial ? c->budget + 1 : KUBE_CEL_CALL_COST_MAX};
     struct cel_value variables[RULE_VARIABLES];
     struct cel_value old = cel_null();
     struct cel_value value;
@@ -342,6 +344,20 @@ void kube_cel_rules_check(const struct kube_cel_rules *rules,
     arena_init(&c.arena, RUN_BYTES_MAX);
     check_value(&c, rules->root, (struct pair){object, old, false}, NULL);
     arena_fini(&c.arena);
+}
+
+bool kube_cel_rules_try(const struct kube_cel_rules *rules,
+                        yyjson_mut_val *object,
+                        yyjson_mut_val *old,
+                        uint64_t cost_max,
+                        struct kube_errors *errors)
+{
+    struct check c = {.errors = errors, .budget = cost_max, .is_trial = true};
+
+    arena_init(&c.arena, RUN_BYTES_MAX);
+    check_value(&c, rules->root, (struct pair){object, old, false}, NULL);
+    arena_fini(&c.arena);
+    return !c.is_over;
 }
 
 /* ---- defaults ---- */

@@ -97,6 +97,12 @@ KVS_MUST_USE int kube_custom_webhook(const struct kube_defined *c, yyjson_mut_do
 KVS_MUST_USE int kube_custom_schema(const struct kube_defined *c,
                                     const struct kube_structural **ret_schema);
 
+/* A copy that no change of the definition touches, and that one other thread may use. It compiles
+ * its own schema and knows no other version. Made and freed on the definitions' thread. NULL if
+ * there is no memory. */
+KVS_MUST_USE struct kube_defined *kube_custom_copy(const struct kube_defined *c);
+void kube_custom_copy_free(struct kube_defined *c); /* NULL is allowed */
+
 /* The schema as the definition has it, for OpenAPI: NULL if it has none. `ret_doc` is the caller's
  * to free. KVS_E_NOMEM. */
 KVS_MUST_USE int

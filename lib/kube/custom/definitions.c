@@ -590,6 +590,30 @@ int kube_custom_schema(const struct kube_defined *c, const struct kube_structura
     return err;
 }
 
+struct kube_defined *kube_custom_copy(const struct kube_defined *c)
+{
+    struct rcbuf *json = version_of(c)->json;
+    struct definition_version *v = kvs_calloc(1, sizeof *v);
+
+    if (v == NULL) {
+        return NULL;
+    }
+    v->json = json == NULL ? NULL : rcbuf_ref(json);
+    v->defined = (struct kube_defined){
+        .resource = c->resource, .custom = c->custom, .checksum = c->checksum, .scale = c->scale};
+    v->defined.resource.custom = &v->defined.custom;
+    v->defined.custom.storage = &v->defined.resource;
+    return &v->defined;
+}
+
+void kube_custom_copy_free(struct kube_defined *c)
+{
+    if (c != NULL) {
+        version_forget(version_of(c));
+        kvs_free(version_of(c));
+    }
+}
+
 /* ---- life ---- */
 
 struct kube_definitions *kube_definitions_new(void)

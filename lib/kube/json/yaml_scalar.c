@@ -17,7 +17,8 @@
 static bool yaml_is_one_of(struct kvs_view text, const char *const *names, size_t n)
 {
     for (size_t i = 0; i < n; i++) {
-        if (view_equal_str(text, names[i])) {
+        if ((text.len == 0 || *(const char *)text.data == names[i][0]) &&
+            view_equal_str(text, names[i])) {
             return true;
         }
     }

@@ -88,17 +88,21 @@ static int value_compare_maps(yyjson_mut_val *a, yyjson_mut_val *b)
 
 static int value_compare(yyjson_mut_val *a, yyjson_mut_val *b)
 {
-    int x = value_rank(a);
-    int y = value_rank(b);
+    int x;
+    int y;
 
+    if (yyjson_mut_is_str(a) && yyjson_mut_is_str(b)) {
+        return view_compare(view_make(a->uni.str, unsafe_yyjson_get_len(a)),
+                            view_make(b->uni.str, unsafe_yyjson_get_len(b)));
+    }
+    x = value_rank(a);
+    y = value_rank(b);
     if (x != y) {
         return x < y ? -1 : 1;
     }
     switch (x) {
     case 0:
         return value_compare_numbers(a, b);
-    case 1:
-        return view_compare(kube_json_str(a), kube_json_str(b));
     case 2:
         return (int)yyjson_mut_get_bool(a) - (int)yyjson_mut_get_bool(b);
     case 3:
@@ -125,6 +129,25 @@ static int node_compare(const void *a, const void *b)
     const struct kube_field_node *y = b;
 
     return kube_element_compare(&x->element, &y->element);
+}
+
+/* Most callers walk sorted entries, and most of the nodes that a comparison makes are empty.
+ * Returns how many are not. */
+static size_t nodes_sort(struct kube_field_node *nodes, size_t n)
+{
+    bool is_sorted = true;
+    size_t kept = 0;
+
+    for (size_t i = 0; i < n; i++) {
+        if (nodes[i].is_member || nodes[i].below != NULL) {
+            is_sorted = is_sorted && (kept == 0 || node_compare(&nodes[kept - 1], &nodes[i]) <= 0);
+            nodes[kept++] = nodes[i];
+        }
+    }
+    if (!is_sorted) {
+        qsort(nodes, kept, sizeof *nodes, node_compare);
+    }
+    return kept;
 }
 
 /* ---- making ---- */
@@ -157,12 +180,17 @@ int kube_field_set_make(struct arena *a,
                         const struct kube_field_set **ret_set)
 {
     struct kube_field_set *set;
-    int err = set_new(a, n, &set);
+    int err;
 
+    n = nodes_sort(nodes, n);
+    if (n == 0) {
+        *ret_set = NULL;
+        return 0;
+    }
+    err = set_new(a, n, &set);
     if (err != 0) {
         return err;
     }
-    qsort(nodes, n, sizeof *nodes, node_compare);
     for (size_t i = 0; err == 0 && i < n; i++) {
         struct kube_field_node *last = set->n == 0 ? NULL : &set->nodes[set->n - 1];
 

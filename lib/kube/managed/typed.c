@@ -330,6 +330,16 @@ static void entries_of_map(yyjson_mut_val *map, struct typed_entries *to)
     }
 }
 
+static bool entries_ascend(const struct typed_entries *entries)
+{
+    for (size_t i = 1; i < entries->n; i++) {
+        if (kube_element_compare(&entries->at[i - 1].element, &entries->at[i].element) >= 0) {
+            return false;
+        }
+    }
+    return true;
+}
+
 /* Keeps the first of equal entries, which are next to each other. */
 static int entries_fold(const struct kube_typed *t, struct typed_entries *entries)
 {
@@ -378,6 +388,9 @@ int typed_entries_of(const struct kube_typed *t,
         err = entries_of_list(t, at, value, ret_entries);
     } else if (fits) {
         entries_of_map(value, ret_entries);
+    }
+    if (err == 0 && entries_ascend(ret_entries)) {
+        return 0;
     }
     qsort(ret_entries->at, ret_entries->n, sizeof *ret_entries->at, entry_compare);
     return err != 0 ? err : entries_fold(t, ret_entries);

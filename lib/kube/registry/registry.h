@@ -14,10 +14,12 @@
 #include "base/arena.h"
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/rand.h"
 #include "kube/admission/address.h"
 #include "kube/cache/cache.h"
 #include "kube/json/json.h"
 #include "kube/registry/conversion.h"
+#include "kube/registry/pacer.h"
 #include "kube/registry/store.h"
 #include "kube/rest/route.h"
 #include "kube/rest/user.h"
@@ -110,6 +112,23 @@ enum kube_hook_stage { KUBE_HOOK_MUTATE, KUBE_HOOK_VALIDATE };
 
 enum { KUBE_HOOK_WAITS = 1 };
 
+struct kube_request;
+
+/* The registry's: see request_pace.c. */
+struct kube_request_pace {
+    bool is_large;
+    struct loop_timer pause;
+    struct kube_job job;
+    int (*step)(struct kube_request *q); /* that a worker has; NULL: none */
+    int outcome;
+    /* What that step gets instead of the loop's state: */
+    struct kube_route route;
+    const struct kube_route *shared_route;
+    struct kube_defined *defined; /* of a custom resource; lives as long as the try's document */
+    struct rng rng;
+    bool has_no_nodes;
+};
+
 /* One request for one object or its subresource, as kube_route_parse made it of method, path and
  * query. Caller-allocated; the callback runs once, later, and is the last use. What it points to
  * lives until then. */
@@ -126,6 +145,8 @@ struct kube_request {
      * each try. Patches are the body as it is. NULL: nobody is. */
     void (*heard)(struct kube_request *q, yyjson_mut_val *object);
     void *hook_ctx;                     /* in: the hook's */
+    struct kube_pacer *pacer;           /* in: may be NULL */
+    void *pacer_ctx;                    /* in */
     void (*cb)(struct kube_request *q); /* in */
     struct arena *arena;                /* in: everything the request makes */
     const struct kube_route *route;     /* in */
@@ -145,6 +166,7 @@ struct kube_request {
     unsigned tries;
     bool dry_run;
     bool is_fresh;  /* the caches have seen all that was acknowledged before the request came */
+    bool is_cached; /* the try began with the cache's object, which may be outdated */
     bool has_leave; /* an eviction: the pod's disruption budget has been asked */
     struct kube_store_barrier barrier;
     struct kube_cache_wait wait;
@@ -180,6 +202,7 @@ struct kube_request {
     struct kube_cache *awaited_in;
     struct loop_timer patience;
     bool has_waited;
+    struct kube_request_pace pace;
     struct kube_store_read read;
     struct kube_store_write write;
     struct buf value;

@@ -148,6 +148,23 @@ KVS_MUST_USE int request_key_of(struct kube_request *q,
 
 struct kube_rules request_rules(struct kube_request *q);
 
+/* Returns `outcome`, unless that would end a try that began with the cache's object: then the
+ * object is read from the store for another try. */
+KVS_MUST_USE int request_confirm(struct kube_request *q, int outcome);
+
+/* --- sharing the loop: request_pace.c --- */
+
+/* As the pacer's start, stop and pause_ms; they do nothing without a pacer. */
+struct kube_pacer *request_clock_start(struct kube_request *q);
+void request_clock_stop(struct kube_pacer *p);
+uint64_t request_pause_ms(struct kube_request *q);
+/* As request_go_on, after the client's pause. */
+KVS_MUST_USE int request_go_on_paced(struct kube_request *q);
+/* Runs a pure step on a worker; the try goes on afterwards. Needs a pacer. An outcome. */
+KVS_MUST_USE int request_offload(struct kube_request *q, int (*step)(struct kube_request *q));
+/* Likewise if the request is large; otherwise it calls the step. */
+KVS_MUST_USE int request_compute(struct kube_request *q, int (*step)(struct kube_request *q));
+
 /* --- memory: request_memory.c --- */
 
 /* Sets q->doc to a new document with a limit on its memory. KVS_E_NOMEM. */
@@ -174,6 +191,9 @@ KVS_MUST_USE int request_convert_new(struct kube_request *q);
 
 /* The kind of a resource; it has one. */
 const struct kube_kind *request_kind_of(const struct kube_resource *resource);
+
+/* Refuses a body that is no stored object and far larger than any real one: KVS_E_INVALID. */
+KVS_MUST_USE int request_check_size(struct kube_request *q);
 
 /* Decodes the request's body into q->doc: an object of the resource, or what its subresource takes
  * (request_type). */

@@ -8,7 +8,7 @@
  *   build -> REFRESH -> from the start: a cache would have it refused, but may be behind.
  *   build -> WAITING -> from the start: a lease, a turn, a controller or a budget comes first.
  *
- * An apply of what is not there goes on like a create. Building (request_build.c) is synchronous;
+ * An apply of what is not there goes on like a create. Building is in request_build.c;
  * what it and every other step returns is carried out in request_proceed. */
 #include <string.h>
 
@@ -16,6 +16,7 @@
 #include "base/assert.h"
 #include "base/attr.h"
 #include "base/view.h"
+#include "kube/custom/custom.h"
 #include "kube/kinds/operation.h"
 #include "kube/registry/registry_int.h"
 
@@ -48,6 +49,7 @@ void kube_request_init(struct kube_request *q)
 void kube_request_fini(struct kube_request *q)
 {
     yyjson_mut_doc_free(q->doc);
+    kube_custom_copy_free(q->pace.defined);
     kube_item_unref(q->source);
     kube_status_fini(&q->status);
     buf_fini(&q->json);
@@ -160,7 +162,10 @@ void request_proceed(struct kube_request *q, int outcome)
 
 void kube_request_go_on(struct kube_request *q, int err)
 {
+    struct kube_pacer *p = request_clock_start(q);
+
     request_proceed(q, err != 0 ? err : request_go_on(q));
+    request_clock_stop(p);
 }
 
 /* Others have been faster too often. */
@@ -289,13 +294,16 @@ static int request_written(struct kube_request *q, const struct kube_store_write
 void request_write_cb(struct kube_store_write *w)
 {
     struct kube_request *q = container_of(w, struct kube_request, write);
+    struct kube_pacer *p = request_clock_start(q);
 
+    q->is_cached = false;
     if (w->status == KVS_E_LEASE_NOT_FOUND) {
         q->registry->expiry.until_ns = 0; /* the store is another one now: with a new lease */
         request_restart(q, 0);
-        return;
+    } else {
+        request_proceed(q, request_written(q, w));
     }
-    request_proceed(q, request_written(q, w));
+    request_clock_stop(p);
 }
 
 /* --- the start -------------------------------------------------------------------------------- */
@@ -322,8 +330,10 @@ static int request_found(struct kube_request *q, const struct kube_store_read *r
 static void request_read_cb(struct kube_store_read *r)
 {
     struct kube_request *q = container_of(r, struct kube_request, read);
+    struct kube_pacer *p = request_clock_start(q);
 
     request_proceed(q, request_found(q, r));
+    request_clock_stop(p);
 }
 
 static int request_read(struct kube_request *q)
@@ -341,6 +351,7 @@ static void request_get_told(struct kube_store_barrier *b)
 {
     struct kube_request *q = container_of(b, struct kube_request, barrier);
     const struct kube_cache *cache = kube_registry_cache(q->registry, q->route->resource);
+    struct kube_pacer *p = request_clock_start(q);
     int outcome = b->status;
 
     if (outcome == 0) {
@@ -348,6 +359,7 @@ static void request_get_told(struct kube_store_barrier *b)
                                                                   : request_read(q);
     }
     request_proceed(q, outcome);
+    request_clock_stop(p);
 }
 
 static int request_get(struct kube_request *q)
@@ -360,31 +372,38 @@ static int request_get(struct kube_request *q)
     return REQUEST_WAITING;
 }
 
-/* A change begins with what the cache shows, which saves a read: the write is on the condition that
- * it is still so. Whatever else comes of it (a refusal, nothing to change) only counts if it comes
- * of what the store has: that is read then, and at once if others are asked about it. */
-static int request_change_cached(struct kube_request *q)
+int request_confirm(struct kube_request *q, int outcome)
 {
-    const struct kube_cache *cache = kube_registry_cache(q->registry, q->route->resource);
-    struct kube_item *item = NULL;
-    int outcome;
-
-    if (cache != NULL && cache->loaded && q->hook == NULL && q->route->sub != KUBE_SUB_EVICTION) {
-        item = request_cached(q, cache);
-    }
-    if (item == NULL || !request_is_converted(q, item)) {
-        return request_read(q);
-    }
-    q->base_revision = item->revision;
-    q->stale = false; /* nothing to change: that is looked at again */
-    outcome = request_change(q, rcbuf_view(item->json));
-    if (outcome == KVS_E_NOMEM || (outcome > 0 && outcome != REQUEST_ANSWERED)) {
+    if (!q->is_cached || outcome == KVS_E_NOMEM || (outcome > 0 && outcome != REQUEST_ANSWERED)) {
         return outcome;
     }
+    q->is_cached = false;
     kube_status_fini(&q->status);
     kube_status_init(&q->status);
     buf_clear(&q->json);
     return request_read(q);
+}
+
+/* A change begins with what the cache shows, which saves a read: the write is on the condition that
+ * it is still so. Whatever else comes of it (a refusal, nothing to change) only counts if it comes
+ * of what the store has: that is read then, and at once if others are asked about it, or if a
+ * second try would be expensive. */
+static int request_change_cached(struct kube_request *q)
+{
+    const struct kube_cache *cache = kube_registry_cache(q->registry, q->route->resource);
+    struct kube_item *item = NULL;
+
+    if (cache != NULL && cache->loaded && q->hook == NULL && q->route->sub != KUBE_SUB_EVICTION) {
+        item = request_cached(q, cache);
+    }
+    if (item == NULL || !request_is_converted(q, item) ||
+        item->json->len + q->body.len >= KUBE_LARGE_BYTES) {
+        return request_read(q);
+    }
+    q->base_revision = item->revision;
+    q->stale = false; /* nothing to change: that is looked at again */
+    q->is_cached = true;
+    return request_confirm(q, request_change(q, rcbuf_view(item->json)));
 }
 
 static int request_begin(struct kube_request *q)
@@ -406,8 +425,12 @@ static int request_begin(struct kube_request *q)
 
 static void request_start(struct kube_request *q)
 {
+    struct kube_pacer *p = request_clock_start(q);
+
     q->base_revision = 0;
+    q->is_cached = false;
     request_proceed(q, request_begin(q));
+    request_clock_stop(p);
 }
 
 /* Subresources that somebody else serves: tokens and streams. */
@@ -451,7 +474,10 @@ int kube_registry_submit(struct kube_registry *r, struct kube_request *q)
     q->registry = r;
     q->state = REQUEST_NEW;
     q->dry_run = q->query->dry_run;
-    err = request_redirect(q);
+    err = request_check_size(q);
+    if (err == 0) {
+        err = request_redirect(q);
+    }
     if (err == 0) {
         err = request_check_verb(q);
     }

@@ -15,6 +15,10 @@
 #include "kube/registry/registry_int.h"
 #include "kube/rest/query.h"
 
+/* Options, reviews, bindings and the like are decoded on the loop. This leaves room for the most
+ * annotations that an object may have. */
+enum { UNSTORED_BYTES_MAX = 320 * 1024 };
+
 static const char accepted_objects[] =
     "application/json, application/yaml, application/vnd.kubernetes.protobuf";
 
@@ -354,6 +358,18 @@ int request_check_remade(struct kube_request *q)
     return err;
 }
 
+int request_check_size(struct kube_request *q)
+{
+    const struct kube_resource *r = q->route->resource;
+
+    if (q->body.len > UNSTORED_BYTES_MAX && (r->storage == NULL || kube_request_type(q) != r ||
+                                             q->route->action == KUBE_ACTION_DELETECOLLECTION)) {
+        kube_status_too_large(&q->status, UNSTORED_BYTES_MAX);
+        return KVS_E_INVALID;
+    }
+    return 0;
+}
+
 int request_decode(struct kube_request *q, yyjson_mut_val **ret_object)
 {
     const struct kube_resource *type = kube_request_type(q);
@@ -380,8 +396,9 @@ int request_decode(struct kube_request *q, yyjson_mut_val **ret_object)
 
 int kube_request_read(struct kube_request *q)
 {
-    int err = request_new_doc(q);
+    int err = request_check_size(q);
 
+    err = err != 0 ? err : request_new_doc(q);
     return err != 0 ? err : request_explain_memory(q, request_decode(q, &q->object));
 }
 

@@ -1,11 +1,12 @@
-/* What a request makes of an object, and what the client gets to see of it. Synchronous; at its end
- * the object is on its way to the store, or the request has its answer. */
+/* What a request makes of an object, and what the client gets to see of it. At its end the object
+ * is on its way to the store, or the request has its answer. */
 #include <stdio.h>
 #include <string.h>
 
 #include "base/assert.h"
 #include "base/attr.h"
 #include "base/view.h"
+#include "kube/custom/custom.h"
 #include "kube/json/edit.h"
 #include "kube/json/stored.h"
 #include "kube/json/tree.h"
@@ -117,32 +118,37 @@ static bool has_no_nodes(struct kube_registry *r)
 struct kube_rules request_rules(struct kube_request *q)
 {
     struct kube_registry *r = q->registry;
+    bool is_on_worker = q->pace.step != NULL;
 
     return (struct kube_rules){.route = q->route,
                                .query = q->query,
                                .doc = q->doc,
                                .now_ns = r->clock->wall_ns(r->clock->ctx),
-                               .rng = &r->rng,
+                               .rng = is_on_worker ? &q->pace.rng : &r->rng,
                                .status = &q->status,
                                .stored = q->kept,
                                .warnings = &q->warnings,
                                .gates = &r->gates,
-                               .has_no_nodes = has_no_nodes(r)};
+                               .has_no_nodes =
+                                   is_on_worker ? q->pace.has_no_nodes : has_no_nodes(r)};
 }
 
 /* Tells of what the client has sent, unless it is a patch. */
-static void request_tell(struct kube_request *q)
+static int build_tell(struct kube_request *q)
 {
     if (q->heard != NULL && q->route->action != KUBE_ACTION_PATCH &&
         q->route->sub != KUBE_SUB_SCALE) {
         q->heard(q, q->object);
     }
+    return 0;
 }
 
 /* A try begins with a document of its own. */
 static int request_fresh(struct kube_request *q)
 {
     yyjson_mut_doc_free(q->doc);
+    kube_custom_copy_free(q->pace.defined);
+    q->pace.defined = NULL;
     q->object = NULL;
     q->old = NULL;
     q->kept = NULL;
@@ -166,9 +172,9 @@ static int request_default(struct kube_request *q, yyjson_mut_val *object)
 }
 
 /* The last word of whoever made the request. What it refuses may rest on caches that are behind. */
-static int request_ask(struct kube_request *q, yyjson_mut_val *old)
+static int build_ask(struct kube_request *q)
 {
-    int err = q->check == NULL ? 0 : q->check(q, old);
+    int err = q->check == NULL ? 0 : q->check(q, q->old);
 
     if (err != KVS_E_INVALID || q->is_fresh) {
         return err;
@@ -181,7 +187,8 @@ static int request_ask(struct kube_request *q, yyjson_mut_val *old)
 /* --- steps ------------------------------------------------------------------------------------
  *
  * A try goes through a list of them. Each returns 0, and the next one follows; anything else is an
- * outcome. Between the hooks others may be asked, and the try waits for them. */
+ * outcome. Between the hooks others may be asked, and the try waits for them. What goes through
+ * request_compute may run on a worker thread: see request_pace.c for what it may touch. */
 
 typedef int build_step(struct kube_request *q);
 
@@ -197,11 +204,31 @@ static int build_mutate(struct kube_request *q)
     return build_hook(q, KUBE_HOOK_MUTATE);
 }
 
+static int compute_mutated(struct kube_request *q)
+{
+    int err = request_check_remade(q);
+
+    return err == 0 ? request_default(q, q->object) : err;
+}
+
 static int build_mutated(struct kube_request *q)
 {
-    int err = q->hook == NULL ? 0 : request_check_remade(q);
+    return q->hook == NULL ? 0 : request_compute(q, compute_mutated);
+}
 
-    return err == 0 && q->hook != NULL ? request_default(q, q->object) : err;
+static int compute_managed(struct kube_request *q)
+{
+    return request_manage(q, q->old);
+}
+
+static int build_managed(struct kube_request *q)
+{
+    return request_compute(q, compute_managed);
+}
+
+static int build_admit(struct kube_request *q)
+{
+    return request_admit(q, q->old);
 }
 
 static int build_validate(struct kube_request *q)
@@ -241,39 +268,42 @@ static int request_check_missing(struct kube_request *q)
     return err;
 }
 
-static int build_new(struct kube_request *q)
+static int compute_new(struct kube_request *q)
 {
-    bool is_apply = q->route->action == KUBE_ACTION_PATCH;
-    int outcome = request_fresh(q);
+    int outcome = q->route->action == KUBE_ACTION_PATCH ? request_patch(q, NULL, &q->object)
+                                                        : request_decode(q, &q->object);
 
-    if (outcome == 0) {
-        outcome = is_apply ? request_patch(q, NULL, &q->object) : request_decode(q, &q->object);
-    }
     if (outcome == 0 && q->route->action != KUBE_ACTION_CREATE) {
         outcome = request_check_missing(q);
     }
-    if (outcome == 0) {
-        outcome = request_default(q, q->object);
-    }
-    if (outcome == 0) {
-        request_tell(q);
-        /* Before the field manager sees them: the client cannot own what the server removes. */
-        kube_meta_remove(q->object, "deletionTimestamp");
-        kube_meta_remove(q->object, "deletionGracePeriodSeconds");
-        outcome = request_place(q);
-    }
-    if (outcome == 0) {
-        outcome = request_manage(q, NULL);
-    }
-    return outcome == 0 ? request_admit(q, NULL) : outcome;
+    return outcome == 0 ? request_default(q, q->object) : outcome;
+}
+
+static int build_new(struct kube_request *q)
+{
+    int err = request_fresh(q);
+
+    return err == 0 ? request_compute(q, compute_new) : err;
+}
+
+/* Before the field manager sees them: the client cannot own what the server removes. */
+static int build_new_metadata(struct kube_request *q)
+{
+    kube_meta_remove(q->object, "deletionTimestamp");
+    kube_meta_remove(q->object, "deletionGracePeriodSeconds");
+    return request_place(q);
+}
+
+static int compute_new_rules(struct kube_request *q)
+{
+    struct kube_rules rules = request_rules(q);
+
+    return kube_rules_create(&rules, q->object);
 }
 
 static int build_new_rules(struct kube_request *q)
 {
-    struct kube_rules rules = request_rules(q);
-    int outcome = kube_rules_create(&rules, q->object);
-
-    return outcome == 0 ? request_ask(q, NULL) : outcome;
+    return request_compute(q, compute_new_rules);
 }
 
 static int build_new_version(struct kube_request *q)
@@ -290,33 +320,36 @@ static int build_new_key(struct kube_request *q)
 
 /* ... of a change: a client has said what the object shall be, or its status, or its scale */
 
+static int compute_changed(struct kube_request *q)
+{
+    int outcome = q->route->action == KUBE_ACTION_PATCH ? request_patch(q, q->old, &q->object)
+                                                        : request_decode(q, &q->object);
+
+    return outcome == 0 ? request_default(q, q->object) : outcome;
+}
+
+/* Decoding a Scale calls q->heard, so it stays on the loop. */
 static int build_changed(struct kube_request *q)
 {
     int outcome;
 
-    if (q->route->sub == KUBE_SUB_SCALE) {
-        outcome = request_scale(q, q->old, &q->object);
-    } else if (q->route->action == KUBE_ACTION_PATCH) {
-        outcome = request_patch(q, q->old, &q->object);
-    } else {
-        outcome = request_decode(q, &q->object);
+    if (q->route->sub != KUBE_SUB_SCALE) {
+        return request_compute(q, compute_changed);
     }
-    if (outcome == 0) {
-        outcome = request_default(q, q->object);
-    }
-    if (outcome == 0) {
-        request_tell(q);
-        outcome = request_manage(q, q->old);
-    }
-    return outcome == 0 ? request_admit(q, q->old) : outcome;
+    outcome = request_scale(q, q->old, &q->object);
+    return outcome == 0 ? request_default(q, q->object) : outcome;
+}
+
+static int compute_changed_rules(struct kube_request *q)
+{
+    struct kube_rules rules = request_rules(q);
+
+    return kube_rules_update(&rules, q->object, q->old, &q->same, &q->gone);
 }
 
 static int build_changed_rules(struct kube_request *q)
 {
-    struct kube_rules rules = request_rules(q);
-    int outcome = kube_rules_update(&rules, q->object, q->old, &q->same, &q->gone);
-
-    return outcome == 0 ? request_ask(q, q->old) : outcome;
+    return request_compute(q, compute_changed_rules);
 }
 
 static int build_changed_charge(struct kube_request *q)
@@ -374,6 +407,8 @@ static int build_discarded(struct kube_request *q)
     return err;
 }
 
+static int build_normal(struct kube_request *q);
+static int build_encoded(struct kube_request *q);
 static int request_write(struct kube_request *q);
 
 static int build_connected(struct kube_request *q)
@@ -384,20 +419,22 @@ static int build_connected(struct kube_request *q)
 
 static build_step *const steps_of_connect[] = {build_mutate, build_validate, build_connected};
 static build_step *const steps_of_create[] = {
-    build_new,           build_mutate,        build_mutated, build_new_rules,
-    request_check_rules, build_validate,      build_new_key, request_charge,
-    build_new_version,   request_convert_new, request_write};
+    build_new,      build_tell,    build_new_metadata, build_managed,     build_admit,
+    build_mutate,   build_mutated, build_new_rules,    build_ask,         request_check_rules,
+    build_validate, build_new_key, request_charge,     build_new_version, request_convert_new,
+    build_normal,   build_encoded, request_write};
 static build_step *const steps_of_change[] = {
-    build_changed,        build_mutate,        build_mutated,
-    build_changed_rules,  request_check_rules, build_validate,
-    build_changed_charge, request_convert_new, request_write};
-static build_step *const steps_of_delete[] = {build_ending, build_mutate,        build_validate,
-                                              build_ended,  request_convert_new, request_write};
-static build_step *const steps_of_discard[] = {build_ending, build_mutate, build_validate,
-                                               build_discarded, request_write};
+    build_changed,        build_tell,          build_managed, build_admit,         build_mutate,
+    build_mutated,        build_changed_rules, build_ask,     request_check_rules, build_validate,
+    build_changed_charge, request_convert_new, build_normal,  build_encoded,       request_write};
+static build_step *const steps_of_delete[] = {build_ending,  build_mutate,        build_validate,
+                                              build_ended,   request_convert_new, build_normal,
+                                              build_encoded, request_write};
+static build_step *const steps_of_discard[] = {build_ending,    build_mutate, build_validate,
+                                               build_discarded, build_normal, request_write};
 static build_step *const steps_of_action[] = {
-    request_read_action, request_manage_action, build_mutate, request_check_action,
-    build_validate,      request_act,           request_write};
+    request_read_action, request_manage_action, build_mutate,  request_check_action, build_validate,
+    request_act,         build_normal,          build_encoded, request_write};
 static build_step *const steps_of_mutate[] = {request_manage_action, build_mutate,
                                               request_check_action, build_connected};
 static build_step *const steps_of_validate[] = {build_validate, build_connected};
@@ -418,7 +455,7 @@ static int request_begin_steps(struct kube_request *q, build_step *const *steps)
     q->steps = steps;
     q->step = 0;
     q->same = false;
-    return request_go_on(q);
+    return request_go_on_paced(q);
 }
 
 /* The stored value as an object of the request's version, with what it lacks. */
@@ -562,19 +599,35 @@ static int request_encode(struct kube_request *q)
     return err;
 }
 
-/* The object is built. A dry run asks the store whether it could be written. */
-static int request_write(struct kube_request *q)
+static int compute_normal(struct kube_request *q)
 {
     int err = request_normalise(q, q->route->resource, q->object);
 
-    if (err == 0 && !q->gone) {
-        err = request_check_depth(q);
+    return err == 0 && !q->gone ? request_check_depth(q) : err;
+}
+
+static int build_normal(struct kube_request *q)
+{
+    return request_compute(q, compute_normal);
+}
+
+/* Converting a custom object needs the definition's other versions, so it stays on the loop. */
+static int build_encoded(struct kube_request *q)
+{
+    if (q->gone) {
+        return 0;
     }
-    if (err == 0 && !q->gone) {
-        err = request_encode(q);
-    }
+    return q->route->resource->custom != NULL ? request_encode(q)
+                                              : request_compute(q, request_encode);
+}
+
+/* The object is built. A dry run asks the store whether it could be written. */
+static int request_write(struct kube_request *q)
+{
+    int err = 0;
+
     /* A new custom object is stored without its status; the answer has the defaults of a read. */
-    if (err == 0 && q->base_revision == 0 && q->route->resource->custom != NULL) {
+    if (q->base_revision == 0 && q->route->resource->custom != NULL) {
         err = request_default(q, q->object);
     }
     if (err != 0) {
@@ -606,6 +659,7 @@ int request_change(struct kube_request *q, struct kvs_view stored)
     if (request_waits_for_lease(q)) {
         return REQUEST_WAITING;
     }
+    q->pace.is_large = q->pacer != NULL && q->body.len + stored.len >= KUBE_LARGE_BYTES;
     q->is_outdated = kube_convert_is_outdated(q->route->resource, stored);
     outcome = request_in_version(q, stored, q->base_revision, request_build_change);
     if (outcome == KVS_E_MALFORMED && q->route->action == KUBE_ACTION_DELETE &&
@@ -627,6 +681,7 @@ int request_ask_at(struct kube_request *q, enum kube_hook_stage stage)
 
 int request_create(struct kube_request *q)
 {
+    q->pace.is_large = q->pacer != NULL && q->body.len >= KUBE_LARGE_BYTES;
     return request_waits_for_lease(q) ? REQUEST_WAITING : request_begin_steps(q, steps_of_create);
 }
 

@@ -12,13 +12,14 @@
 #include "kube/registry/registry_int.h"
 #include "kube/rest/list.h"
 
-enum { PARTS_MAX = 16, CONVERTED_MAX = 100, NOT_FOUND = 404 };
+enum { PARTS_MAX = 16, CONVERTED_MAX = 100, NOT_FOUND = 404, BYTES_MAX = 256 * 1024 };
 
 struct collection;
 
 /* One deletion under way. */
 struct collection_part {
-    struct collection *of;
+    struct collection *of; /* NULL: the part is free */
+    size_t bytes;
     struct arena arena;
     struct kube_route route;
     struct kube_request request;
@@ -31,6 +32,7 @@ struct collection {
     size_t n_left; /* that the limit spares */
     size_t next;
     size_t n_under_way;
+    size_t bytes_under_way;
     uint64_t revision;
     struct kube_filter filter;
     struct kube_page page; /* without a cache */
@@ -101,7 +103,7 @@ static void collection_end(struct collection *c)
 
 /* --- the parts -------------------------------------------------------------------------------- */
 
-static bool collection_next(struct collection *c, struct collection_part *part);
+static bool collection_fill(struct collection *c);
 
 /* The first refusal is the answer; what it borrows goes with the part. */
 static void collection_take_status(struct kube_request *q, struct kube_status *status)
@@ -129,23 +131,27 @@ static void collection_part_done(struct kube_request *part_request)
     kube_request_fini(&part->request);
     arena_fini(&part->arena);
     c->n_under_way--;
-    if (!collection_next(c, part) && c->n_under_way == 0) {
+    c->bytes_under_way -= part->bytes;
+    part->of = NULL;
+    if (!collection_fill(c)) {
         collection_end(c);
     }
 }
 
-/* False if there is nothing more to do. */
+/* False if there is nothing more to do now. A decoded object takes many times its size. */
 static bool collection_next(struct collection *c, struct collection_part *part)
 {
     struct kube_request *q = c->request;
     const struct kube_item *item;
     int err;
 
-    if (c->next == c->n || q->status.code != 0) {
+    if (c->next == c->n || q->status.code != 0 || c->bytes_under_way >= BYTES_MAX) {
         return false;
     }
     item = c->items[c->next++];
     part->of = c;
+    part->bytes = item->json->len + q->body.len;
+    c->bytes_under_way += part->bytes;
     part->route = *q->route;
     part->route.action = KUBE_ACTION_DELETE;
     part->route.namespace = item->namespace;
@@ -162,19 +168,28 @@ static bool collection_next(struct collection *c, struct collection_part *part)
     part->request.user = q->user;
     part->request.hook = q->hook;
     part->request.hook_ctx = q->hook_ctx;
+    part->request.pacer = q->pacer;
+    part->request.pacer_ctx = q->pacer_ctx;
     c->n_under_way++;
     err = kube_registry_submit(q->registry, &part->request);
     kvs_assert(err == 0);
     return true;
 }
 
+/* Begins as many deletions as there is room for. False if none is under way. */
+static bool collection_fill(struct collection *c)
+{
+    for (size_t i = 0;
+         i < PARTS_MAX && (c->parts[i].of != NULL || collection_next(c, &c->parts[i])); i++) {
+    }
+    return c->n_under_way > 0;
+}
+
 /* Begins with the first objects. False if there are none. */
 static bool collection_start(struct collection *c)
 {
     collection_cut(c);
-    for (size_t i = 0; i < PARTS_MAX && collection_next(c, &c->parts[i]); i++) {
-    }
-    return c->n_under_way > 0;
+    return collection_fill(c);
 }
 
 /* --- what there is ---------------------------------------------------------------------------- */

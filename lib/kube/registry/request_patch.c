@@ -148,7 +148,11 @@ static int patch_invalid(struct kube_request *q,
     buf_init(&value);
     buf_init(&text);
     if (q->media == KUBE_MEDIA_STRATEGIC_PATCH) {
-        patch_print(q->arena, &value, patch);
+        struct arena arena;
+
+        arena_init(&arena, 0);
+        patch_print(&arena, &value, patch);
+        arena_fini(&arena);
         patch_explain(&text, why);
     } else {
         value.failed = kube_json_write(&value, object) != 0 || value.failed;

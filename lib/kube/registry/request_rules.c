@@ -10,6 +10,9 @@
 #include "kube/meta/object_meta.h"
 #include "kube/registry/registry_int.h"
 
+/* Rules that cost more, about 5 ms, start again on a worker. */
+enum { LOOP_COST_MAX = 100000 };
+
 static void rules_free(void *rules)
 {
     kube_cel_rules_free(rules);
@@ -198,7 +201,7 @@ static int compile_changes(struct kube_request *q, compile_fn *compile, struct f
     return err;
 }
 
-int request_check_rules(struct kube_request *q)
+static int rules_check(struct kube_request *q)
 {
     const struct kube_resource *r = q->route->resource;
     compile_fn *compile = compiler_of(q);
@@ -207,13 +210,14 @@ int request_check_rules(struct kube_request *q)
     struct findings found;
     int err = 0;
 
-    if (r->custom == NULL && compile == NULL) {
-        return 0;
-    }
     findings_init(&found);
     err = compile != NULL ? compile_changes(q, compile, &found) : rules_of(r, &rules);
-    if (rules != NULL) {
+    if (rules != NULL && (q->pacer == NULL || q->pace.step != NULL)) {
         kube_cel_rules_check(rules, q->object, q->old, &found.errors);
+    } else if (rules != NULL &&
+               !kube_cel_rules_try(rules, q->object, q->old, LOOP_COST_MAX, &found.errors)) {
+        findings_fini(&found);
+        return request_offload(q, rules_check);
     }
     errors = kube_errors_result(&found.defaults) != 0 ? &found.defaults : &found.errors;
     if (err == 0) {
@@ -224,4 +228,14 @@ int request_check_rules(struct kube_request *q)
     }
     findings_fini(&found);
     return err;
+}
+
+int request_check_rules(struct kube_request *q)
+{
+    const struct kube_resource *r = q->route->resource;
+    const struct kube_cel_rules *rules = NULL;
+    int err = r->custom == NULL ? 0 : rules_of(r, &rules);
+
+    return err == 0 && (rules != NULL || compiler_of(q) != NULL) ? request_compute(q, rules_check)
+                                                                 : err;
 }

@@ -17,10 +17,12 @@ struct kube_store {
     struct list barriers;  /* struct kube_store_barrier.node: wait for the hook */
     unsigned n_rounds;     /* under way */
     struct kube_store_barrier probe;
-    uint64_t probed_ns; /* since when that is under way; 0: it is not */
+    bool is_probing;
+    struct loop_timer probe_timer;
+    unsigned probe_ticks; /* for how long it has been under way */
 };
 
-enum { ROUNDS_MAX = 2, PROBE_MS = 2000 };
+enum { ROUNDS_MAX = 2, PROBE_TICK_MS = 100, PROBE_TICKS = 20 };
 
 /* The barriers of one turn, or of several. */
 struct store_round {
@@ -344,19 +346,29 @@ void kube_store_barrier(struct kube_store *s, struct kube_store_barrier *b)
 
 static void store_probed(struct kube_store_barrier *b)
 {
-    container_of(b, struct kube_store, probe)->probed_ns = 0;
+    struct kube_store *s = container_of(b, struct kube_store, probe);
+
+    s->is_probing = false;
+    s->probe_ticks = 0;
+    loop_timer_stop(&s->probe_timer);
+}
+
+/* Ticks, not the clock: while the loop is held up, an answer cannot be seen. */
+static void store_probe_tick(struct loop_timer *t)
+{
+    container_of(t, struct kube_store, probe_timer)->probe_ticks++;
 }
 
 bool kube_store_answers(struct kube_store *s)
 {
-    uint64_t now_ns = clock_ns(loop_clock(s->loop));
-
-    if (s->probed_ns == 0) {
-        s->probed_ns = now_ns;
+    if (!s->is_probing) {
+        s->is_probing = true;
         s->probe.cb = store_probed;
+        loop_timer_init(s->loop, &s->probe_timer, store_probe_tick);
+        loop_timer_start_repeat(&s->probe_timer, PROBE_TICK_MS, PROBE_TICK_MS);
         kube_store_barrier(s, &s->probe);
     }
-    return s->probe.status == 0 && now_ns - s->probed_ns < (uint64_t)PROBE_MS * 1000000;
+    return s->probe.status == 0 && s->probe_ticks < PROBE_TICKS;
 }
 
 /* --- writes ----------------------------------------------------------------------------------- */
@@ -524,6 +536,7 @@ void kube_store_free(struct kube_store *s)
     kvs_client_close(s->client); /* posts every completion */
     loop_mbox_free(s->mbox);     /* delivers them */
     store_fail_barriers(s, KVS_E_CANCELED);
+    loop_timer_stop(&s->probe_timer);
     loop_hook_fini(&s->hook);
     kube_store_meter_free(s->meter);
     kvs_free(s);

@@ -188,6 +188,9 @@ static int label_reserve(struct kube_label_selector *s)
     return 0;
 }
 
+static bool label_requirement_matches(const struct kube_label_requirement *r,
+                                      const struct kvs_view *value);
+
 int label_selector_add(struct kube_label_selector *s,
                        struct kvs_view key,
                        enum kube_label_op op,
@@ -217,6 +220,7 @@ int label_selector_add(struct kube_label_selector *s,
     if (n_values > 1) {
         qsort(values, n_values, sizeof *values, label_selector_compare_views);
     }
+    s->n_needed += !label_requirement_matches(&r, NULL);
     s->items[s->count++] = r;
     return 0;
 }
@@ -284,21 +288,6 @@ static bool label_requirement_matches(const struct kube_label_requirement *r,
 
 /* A long selector is not compared with each label: the labels are looked up in it. */
 
-static bool label_needs_key(const struct kube_label_requirement *r)
-{
-    return !label_requirement_matches(r, NULL);
-}
-
-static size_t label_count_needs(const struct kube_label_selector *s)
-{
-    size_t n = 0;
-
-    for (size_t i = 0; i < s->count; i++) {
-        n += label_needs_key(&s->items[i]);
-    }
-    return n;
-}
-
 /* The first requirement whose key is not before `key`. */
 static size_t label_seek(const struct kube_label_selector *s, struct kvs_view key)
 {
@@ -326,7 +315,7 @@ label_passes(const struct kube_label_selector *s, struct kube_label label, size_
         if (!label_requirement_matches(&s->items[i], &label.value)) {
             return false;
         }
-        *n_met += label_needs_key(&s->items[i]);
+        *n_met += !label_requirement_matches(&s->items[i], NULL);
     }
     return true;
 }
@@ -347,7 +336,7 @@ static bool label_long_matches(const struct kube_label_selector *s, yyjson_mut_v
             return false;
         }
     }
-    return !s->nothing && n_met >= label_count_needs(s);
+    return !s->nothing && n_met >= s->n_needed;
 }
 
 static bool label_long_matches_labels(const struct kube_label_selector *s,
@@ -361,7 +350,7 @@ static bool label_long_matches_labels(const struct kube_label_selector *s,
             return false;
         }
     }
-    return !s->nothing && n_met >= label_count_needs(s);
+    return !s->nothing && n_met >= s->n_needed;
 }
 
 bool kube_label_selector_matches(const struct kube_label_selector *s, yyjson_mut_val *labels)

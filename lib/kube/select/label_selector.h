@@ -42,7 +42,8 @@ struct kube_label_selector {
     struct kube_label_requirement *items;
     size_t count;
     size_t capacity;
-    bool nothing; /* matches no object; without requirements and not this: matches all */
+    size_t n_needed; /* requirements that fail if their key is absent */
+    bool nothing;    /* matches no object; without requirements and not this: matches all */
 };
 
 /* One label of an object that keeps them decoded. */
