@@ -26,6 +26,15 @@ void kube_cel_rules_check(const struct kube_cel_rules *rules,
                           struct kube_errors *errors,
                           struct kube_errors *unchanged);
 
+/* Likewise, but gives up at a cost of `cost_max`, which is below the limit of one rule. False then,
+ * and `errors` mean nothing. */
+bool kube_cel_rules_try(const struct kube_cel_rules *rules,
+                        yyjson_mut_val *object,
+                        yyjson_mut_val *old,
+                        uint64_t cost_max,
+                        struct kube_errors *errors,
+                        struct kube_errors *unchanged);
+
 /* Adds the rules that the schema's own defaults break, below `path`, which is the schema's. Takes
  * the cost from `budget`; running out of it is an error. */
 void kube_cel_rules_check_defaults(const struct kube_cel_rules *rules,

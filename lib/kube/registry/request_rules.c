@@ -10,6 +10,9 @@
 #include "kube/meta/object_meta.h"
 #include "kube/registry/registry_int.h"
 
+/* Rules that cost more, about 5 ms, start again on a worker. */
+enum { LOOP_COST_MAX = 100000 };
+
 static void rules_free(void *rules)
 {
     kube_cel_rules_free(rules);
@@ -199,20 +202,43 @@ static int compile_changes(struct kube_request *q, compile_fn *compile, struct f
 }
 
 /* A rule that an unchanged value breaks is only a warning, except in a write to the status: there
- * Kubernetes 1.32.3 checks the whole object as it is. */
-static void
+ * Kubernetes 1.32.3 checks the whole object as it is. False if the rules cost too much for the
+ * loop: `errors` mean nothing then. */
+static bool
 check_object(struct kube_request *q, const struct kube_cel_rules *rules, struct kube_errors *errors)
 {
     struct kube_errors tolerated;
+    struct kube_errors *unchanged = q->route->sub == KUBE_SUB_STATUS ? errors : &tolerated;
+    bool is_complete = true;
 
     kube_errors_init(&tolerated);
-    kube_cel_rules_check(rules, q->object, q->old, errors,
-                         q->route->sub == KUBE_SUB_STATUS ? errors : &tolerated);
-    for (size_t i = 0; i < tolerated.count; i++) {
+    if (q->pacer == NULL || q->pace.step != NULL) {
+        kube_cel_rules_check(rules, q->object, q->old, errors, unchanged);
+    } else {
+        is_complete =
+            kube_cel_rules_try(rules, q->object, q->old, LOOP_COST_MAX, errors, unchanged);
+    }
+    for (size_t i = 0; is_complete && i < tolerated.count; i++) {
         buf_printf(&q->warnings, "%s: %s", tolerated.items[i].field, tolerated.items[i].body);
         buf_append_u8(&q->warnings, 0);
     }
     kube_errors_fini(&tolerated);
+    return is_complete;
+}
+
+/* An object that is invalid anyway is not worth a worker. */
+static bool rules_are_too_expensive(struct kube_request *q, const struct kube_cel_rules *rules)
+{
+    struct kube_errors ignored;
+    bool is_complete;
+
+    if (q->pacer == NULL || q->pace.step != NULL) {
+        return false;
+    }
+    kube_errors_init(&ignored);
+    is_complete = kube_cel_rules_try(rules, q->object, q->old, LOOP_COST_MAX, &ignored, &ignored);
+    kube_errors_fini(&ignored);
+    return !is_complete;
 }
 
 /* Rules rely on the types and sizes that the schema gives. */
@@ -237,12 +263,12 @@ void request_add_rule_errors(void *ctx, struct kube_errors *errors)
     const struct kube_cel_rules *rules = NULL;
     int err = q->route->resource->custom == NULL ? 0 : rules_of(q->route->resource, &rules);
 
-    if (rules != NULL && keeps_rules_from_running(errors)) {
+    if (rules != NULL && (keeps_rules_from_running(errors) || rules_are_too_expensive(q, rules))) {
         kube_errors_invalid(errors, NULL, kube_bad_null(),
                             "some validation rules were not checked because the object was "
                             "invalid; correct the existing errors to complete validation");
     } else if (rules != NULL) {
-        check_object(q, rules, errors);
+        (void)check_object(q, rules, errors);
     } else if (compile != NULL && compile != definition_compile) {
         struct findings found = {.errors = *errors};
 
@@ -252,7 +278,7 @@ void request_add_rule_errors(void *ctx, struct kube_errors *errors)
     errors->failed = errors->failed || err != 0;
 }
 
-int request_check_rules(struct kube_request *q)
+static int rules_check(struct kube_request *q)
 {
     const struct kube_resource *r = q->route->resource;
     compile_fn *compile = compiler_of(q);
@@ -261,13 +287,11 @@ int request_check_rules(struct kube_request *q)
     struct findings found;
     int err = 0;
 
-    if (r->custom == NULL && compile == NULL) {
-        return 0;
-    }
     findings_init(&found);
     err = compile != NULL ? compile_changes(q, compile, &found) : rules_of(r, &rules);
-    if (rules != NULL) {
-        check_object(q, rules, &found.errors);
+    if (rules != NULL && !check_object(q, rules, &found.errors)) {
+        findings_fini(&found);
+        return request_offload(q, rules_check);
     }
     errors = kube_errors_result(&found.defaults) != 0 ? &found.defaults : &found.errors;
     if (err == 0) {
@@ -278,4 +302,14 @@ int request_check_rules(struct kube_request *q)
     }
     findings_fini(&found);
     return err;
+}
+
+int request_check_rules(struct kube_request *q)
+{
+    const struct kube_resource *r = q->route->resource;
+    const struct kube_cel_rules *rules = NULL;
+    int err = r->custom == NULL ? 0 : rules_of(r, &rules);
+
+    return err == 0 && (rules != NULL || compiler_of(q) != NULL) ? request_compute(q, rules_check)
+                                                                 : err;
 }
