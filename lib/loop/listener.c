@@ -20,9 +20,9 @@
 enum {
     LISTEN_BACKLOG = 1024,
     LISTEN_SOCKETS_MAX = 8,
-    LISTEN_ACCEPTS_MAX = 64, /* in one turn, of one socket */
-    LISTEN_TLS_ACCEPTS_MAX = 16,
-    LISTEN_TLS_ACCEPT_MS = 4,
+    LISTEN_ACCEPTS_MAX = 64,    /* in one turn, of one socket */
+    LISTEN_TLS_ACCEPTS_MAX = 4, /* each brings a handshake into the next turn */
+    LISTEN_TLS_DEBT_MS = 5,
     LISTEN_PAUSE_MS = 100,        /* when accepting fails */
     LISTEN_FILES_FREE = 128,      /* connections leave as many descriptors for files, */
     LISTEN_FILES_FREE_PART = 4,   /* or this part of a low limit */
@@ -47,7 +47,6 @@ struct listener {
     bool shared;
     char *path;          /* of a unix socket: removed in the end; NULL */
     uint64_t refused_ms; /* the last refusal that was logged; 0: none */
-    uint64_t accepted_ms;
     struct loop_timer pause;
     uint16_t port;
     unsigned n_sockets;
@@ -127,37 +126,38 @@ static void listener_pause_cb(struct loop_timer *timer)
     listener_poll(container_of(timer, struct listener, pause));
 }
 
-/* Files and outgoing connections have taken the last descriptors, or there is no memory. Who wants
- * to connect waits in the kernel's queue meanwhile. */
-static void listener_pause(struct listener *l)
+/* Who wants to connect waits in the kernel's queue meanwhile. */
+static void listener_pause(struct listener *l, uint64_t pause_ms)
 {
     for (unsigned i = 0; i < l->n_sockets; i++) {
         (void)uv_poll_stop(&l->sockets[i].poll);
     }
-    loop_timer_start(&l->pause, LISTEN_PAUSE_MS);
+    loop_timer_start(&l->pause, pause_ms);
 }
 
-/* Each TLS connection brings a handshake of a millisecond or two into the next turn. Accepting one
- * a turn, and more only if turns are long anyway, keeps a flood of them from delaying everybody. */
-static uint64_t listener_accepts_max(struct listener *l)
+/* Handshakes get half of the time at most, so that a flood of them does not delay everybody. */
+static uint64_t listener_debt_ms(const struct listener *l)
 {
-    uint64_t n = 1 + (loop_now_ms(l->loop) - l->accepted_ms) / LISTEN_TLS_ACCEPT_MS;
+    uint64_t now_ns = clock_ns(loop_clock(l->loop));
+    uint64_t until_ns = l->loop->handshakes_until_ns;
 
-    l->accepted_ms = loop_now_ms(l->loop);
-    return l->tls == NULL               ? LISTEN_ACCEPTS_MAX
-           : n < LISTEN_TLS_ACCEPTS_MAX ? n
-                                        : LISTEN_TLS_ACCEPTS_MAX;
+    return l->tls != NULL && until_ns > now_ns ? (until_ns - now_ns) / 1000000 : 0;
 }
 
 static void listener_ready_cb(uv_poll_t *poll, int status, int events)
 {
     struct listener_socket *socket = container_of(poll, struct listener_socket, poll);
     struct listener *l = socket->listener;
-    uint64_t most = listener_accepts_max(l);
+    int most = l->tls != NULL ? LISTEN_TLS_ACCEPTS_MAX : LISTEN_ACCEPTS_MAX;
+    uint64_t debt_ms = listener_debt_ms(l);
 
     (void)status;
     (void)events;
-    for (uint64_t i = 0; i < most && !l->closing; i++) {
+    if (debt_ms >= LISTEN_TLS_DEBT_MS) {
+        listener_pause(l, debt_ms);
+        return;
+    }
+    for (int i = 0; i < most && !l->closing; i++) {
         int fd = accept4(socket->fd, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
 
         if (fd >= 0) {
@@ -165,7 +165,7 @@ static void listener_ready_cb(uv_poll_t *poll, int status, int events)
         } else if (errno == EAGAIN) {
             return;
         } else if (errno != EINTR && errno != ECONNABORTED) {
-            listener_pause(l);
+            listener_pause(l, LISTEN_PAUSE_MS); /* no descriptor or no memory is left */
             return;
         }
     }

@@ -62,7 +62,8 @@ struct loop {
     struct chunk *free_chunks;
     unsigned n_free_chunks;
     unsigned n_streams;
-    unsigned n_work; /* submitted and not yet done */
+    unsigned n_work;              /* submitted and not yet done */
+    uint64_t handshakes_until_ns; /* when accepted handshakes will have had half of the time */
     struct stream_totals totals;
 };
 

@@ -18,6 +18,7 @@ enum {
     TLS_RECORD_BYTES = 16 * 1024,
     TLS_CIPHER_HIGH = 64 * 1024, /* encrypt ahead of the socket up to here */
     TLS_HELLO_MAX = 32 * 1024,   /* real ones have about 2 kB */
+    TLS_DEBT_MAX_NS = 50 * 1000 * 1000,
     TLS_NAMES_MAX = 64,
     TLS_EXPIRY_CHECK_MS = 60 * 60 * 1000, /* the wall clock may be set meanwhile */
 };
@@ -399,8 +400,19 @@ static void tls_limit_client(struct stream *s)
 
 /* ---- bytes ---- */
 
+static void tls_charge_handshake(struct loop *l, uint64_t begun_ns)
+{
+    uint64_t now_ns = clock_ns(loop_clock(l));
+    uint64_t from_ns = l->handshakes_until_ns > begun_ns ? l->handshakes_until_ns : begun_ns;
+    uint64_t until_ns = from_ns + 2 * (now_ns - begun_ns);
+
+    l->handshakes_until_ns =
+        until_ns < now_ns + TLS_DEBT_MAX_NS ? until_ns : now_ns + TLS_DEBT_MAX_NS;
+}
+
 void stream_tls_handshake(struct stream *s)
 {
+    uint64_t begun_ns = clock_ns(loop_clock(s->loop));
     SSL *ssl = s->tls->ssl;
     int ok;
     int why;
@@ -408,6 +420,9 @@ void stream_tls_handshake(struct stream *s)
     ERR_clear_error();
     ok = SSL_do_handshake(ssl);
     why = SSL_get_error(ssl, ok);
+    if (SSL_is_server(ssl) == 1) {
+        tls_charge_handshake(s->loop, begun_ns);
+    }
     stream_mark_dirty(s);
     if (ok == 1) {
         tls_read_peer(s);

@@ -11,8 +11,9 @@
 enum {
     HEADER_FREE_BYTES = 8 * 1024, /* of each call: ordinary watches do not add up to a budget */
     QUERY_FREE_BYTES = 4 * 1024,
-    QUERY_FACTOR = 16,              /* a parsed selector takes so many times its text */
-    HANDSHAKES_MAX = 1024,          /* at once: each takes some 50 kB */
+    QUERY_FACTOR = 16,     /* a parsed selector takes so many times its text */
+    HANDSHAKES_MAX = 1024, /* at once: each takes some 50 kB */
+    CLIENT_CONNS = 2048,   /* of one client, some 35 kB each: beyond, its idle ones are closed */
     CLIENT_FREE_BYTES = 256 * 1024, /* that a client may hold whatever the others hold */
 };
 
@@ -103,6 +104,21 @@ static void conn_evict(struct rpc_conn *c, const char *why)
     conn_close(c);
 }
 
+/* Looks at two for each one that joins, so the idle ones cannot grow. */
+static void account_close_idle(struct rpc_account *a)
+{
+    for (int i = 0; i < 2 && a->n_conns > CLIENT_CONNS; i++) {
+        struct rpc_conn *c = list_entry(a->conns.next, struct rpc_conn, of_account);
+
+        if (c->n_calls == 0 && stream_queued(c->stream) == 0) {
+            conn_evict(c, "too many idle connections");
+        } else {
+            list_remove(&c->of_account);
+            list_push_back(&a->conns, &c->of_account);
+        }
+    }
+}
+
 void conn_end_handshake(struct rpc_conn *c)
 {
     if (!list_empty(&c->handshake)) {
@@ -118,6 +134,7 @@ void conn_begin_handshake(struct rpc_conn *c)
     if (!budget_is_on(s)) {
         return;
     }
+    account_close_idle(&s->anonymous);
     if (s->n_handshakes == HANDSHAKES_MAX) {
         struct rpc_conn *oldest = list_entry(s->handshakes.next, struct rpc_conn, handshake);
 
@@ -251,6 +268,9 @@ int rpc_call_set_client(struct rpc_call *c, uint64_t id, bool is_exempt)
     call_recount(c);
     if (!c->conn->closing) {
         conn_join_account(c->conn, a);
+    }
+    if (!is_exempt) {
+        account_close_idle(a);
     }
     return 0;
 }

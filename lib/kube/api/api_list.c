@@ -75,7 +75,7 @@ static void api_list_pace(struct rpc_call *call,
     loop_timer_stop(&l->pause);
     shares = api_share_start(l->call);
     piece(call);
-    api_share_stop(shares);
+    api_share_stop_turn(shares);
 }
 
 static void api_list_spend(size_t *budget, const struct kube_item *item)

@@ -14,7 +14,9 @@ enum {
     NS_PER_MS = 1000000,
     UNDER_WAY_BYTES = 2 << 20, /* of a client's large requests; one may always run */
     PIECE_NS = NS_PER_MS,      /* of CPU: shorter pieces of work are not counted */
-    SLICE_NS = 5 * NS_PER_MS,  /* of counted work, after which a client pauses for as long */
+    SLICE_NS = 5 * NS_PER_MS,  /* of counted work, after which a client pauses ... */
+    PAUSE_FACTOR = 3,          /* ... for so many times as long */
+    TURN_NS = 3 * NS_PER_MS,   /* as PIECE_NS, for work that runs once a turn */
     /* What a client takes of one turn of the loop beyond STALL_NS, it pays for with a ban that is
      * so many times as long: others then wait for it less than 1 % of the time. */
     STALL_NS = 80 * NS_PER_MS,
@@ -417,7 +419,8 @@ static void share_spend(struct share *s, uint64_t used_ns, bool may_ban)
     }
     s->spent_ns += used_ns;
     if (s->spent_ns >= SLICE_NS) {
-        s->paused_until_ms = later_ms(s->paused_until_ms, now_ms) + s->spent_ns / NS_PER_MS;
+        s->paused_until_ms =
+            later_ms(s->paused_until_ms, now_ms) + PAUSE_FACTOR * s->spent_ns / NS_PER_MS;
         s->spent_ns = 0;
     }
     s->kept_until_ms = later_ms(s->banned_until_ms, now_ms + COMPANY_MS);
@@ -479,6 +482,16 @@ void api_share_stop(struct api_shares *all)
         shares_lap(all);
         all->watch.is_on = false;
     }
+}
+
+void api_share_stop_turn(struct api_shares *all)
+{
+    struct stopwatch *w = &all->watch;
+
+    if (w->depth == 1 && w->is_on && clock_ns(loop_clock(all->loop)) - w->lap_ns < TURN_NS) {
+        w->is_on = false;
+    }
+    api_share_stop(all);
 }
 
 /* A millisecond longer than new requests wait, which may be the renewal of a lease. */

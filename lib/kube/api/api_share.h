@@ -36,6 +36,9 @@ void api_share_enter(struct api_call *c, void (*go)(struct api_call *c));
  * between. Pairs may nest: the outermost one counts. Start returns the argument of stop. */
 struct api_shares *api_share_start(const struct api_call *c);
 void api_share_stop(struct api_shares *all);
+/* Instead of stop, for a piece of rpc_call_in_turn: there is only one a turn, so a short one is
+ * free. */
+void api_share_stop_turn(struct api_shares *all);
 
 /* How long a call that has begun should wait before its next piece of work; 0: not at all. */
 uint64_t api_share_pause_ms(const struct api_call *c);
