@@ -173,6 +173,17 @@ KVS_MUST_USE int request_unique_owners(struct kube_request *q);
  * (kube/kinds/gated.h); otherwise `*ret_owner` is left alone. An outcome. */
 KVS_MUST_USE int request_find_owner(struct kube_request *q, yyjson_mut_val **ret_owner);
 
+/* Begins a try with a new document. KVS_E_NOMEM. */
+KVS_MUST_USE int request_fresh(struct kube_request *q);
+/* Gives `object` the defaults of the request's resource. KVS_E_NOMEM. */
+KVS_MUST_USE int request_default(struct kube_request *q, yyjson_mut_val *object);
+
+/* --- the last steps of a write, in this order: request_encode.c. Each returns an outcome. --- */
+
+KVS_MUST_USE int request_make_normal(struct kube_request *q);
+KVS_MUST_USE int request_make_value(struct kube_request *q);
+KVS_MUST_USE int request_write(struct kube_request *q);
+
 /* --- sharing the loop: request_pace.c --- */
 
 /* As the pacer's start, stop and pause_ms; they do nothing without a pacer. */

@@ -1,5 +1,5 @@
-/* What a request makes of an object, and what the client gets to see of it. At its end the object
- * is on its way to the store, or the request has its answer. */
+/* The steps in which a request builds an object. At their end the object is on its way to the
+ * store, or the request has its answer. */
 #include <stdio.h>
 #include <string.h>
 
@@ -46,65 +46,6 @@ int request_set_key(struct kube_request *q, struct kvs_view name)
     return request_key_of(q, q->route->resource, q->route->namespace, name, &q->key);
 }
 
-/* --- answers ---------------------------------------------------------------------------------- */
-
-/* The object as the client gets it, with the revision of its last change: itself, its Scale, or,
- * of an action, only that it is done. */
-static int request_answer(struct kube_request *q, unsigned code, uint64_t revision)
-{
-    yyjson_mut_val *metadata = kube_json_get(q->object, "metadata");
-    yyjson_mut_val *shown = q->object;
-    char text[24];
-    yyjson_mut_val *value;
-    int err = 0;
-
-    q->code = code;
-    if (request_is_action(q)) {
-        q->code = 201;
-        buf_append_str(&q->json, "{\"kind\":\"Status\",\"apiVersion\":\"v1\",\"metadata\":{},"
-                                 "\"status\":\"Success\",\"code\":201}");
-        return REQUEST_ANSWERED;
-    }
-    if (revision > 0) {
-        (void)snprintf(text, sizeof text, "%llu", (unsigned long long)revision);
-        value = yyjson_mut_strcpy(q->doc, text);
-        if (value == NULL ||
-            !yyjson_mut_obj_put(metadata, yyjson_mut_str(q->doc, "resourceVersion"), value)) {
-            return KVS_E_NOMEM;
-        }
-    }
-    if (q->route->sub == KUBE_SUB_SCALE) {
-        err = request_scale_of(q, q->object, &shown);
-    }
-    if (err == 0) {
-        err = kube_json_write(&q->json, shown);
-    }
-    return err == 0 ? REQUEST_ANSWERED : err;
-}
-
-static unsigned request_code(const struct kube_request *q)
-{
-    return q->base_revision == 0 ? 201 : 200;
-}
-
-int request_answer_write(struct kube_request *q, uint64_t revision)
-{
-    yyjson_mut_val *metadata = kube_json_get(q->object, "metadata");
-
-    if (q->gone && q->route->action == KUBE_ACTION_DELETE && !q->route->resource->shows_deleted) {
-        q->code = 200;
-        kube_status_write_deleted(q->route->resource, q->route->name,
-                                  kube_json_get_str(metadata, "uid"), &q->json);
-        return REQUEST_ANSWERED;
-    }
-    return request_answer(q, request_code(q), q->gone ? 0 : revision);
-}
-
-int request_answer_same(struct kube_request *q)
-{
-    return request_answer(q, request_code(q), q->base_revision);
-}
-
 /* --- building --------------------------------------------------------------------------------- */
 
 static bool has_no_nodes(struct kube_registry *r)
@@ -146,7 +87,7 @@ static int build_tell(struct kube_request *q)
 }
 
 /* A try begins with a document of its own. */
-static int request_fresh(struct kube_request *q)
+int request_fresh(struct kube_request *q)
 {
     yyjson_mut_doc_free(q->doc);
     kube_custom_copy_free(q->pace.defined);
@@ -163,7 +104,7 @@ static int request_fresh(struct kube_request *q)
     return request_new_doc(q);
 }
 
-static int request_default(struct kube_request *q, yyjson_mut_val *object)
+int request_default(struct kube_request *q, yyjson_mut_val *object)
 {
     const struct kube_change change = {.resource = q->route->resource,
                                        .sub = q->route->sub,
@@ -458,10 +399,6 @@ static int build_discarded(struct kube_request *q)
     return err;
 }
 
-static int build_normal(struct kube_request *q);
-static int build_encoded(struct kube_request *q);
-static int request_write(struct kube_request *q);
-
 static int build_connected(struct kube_request *q)
 {
     q->code = 200;
@@ -470,11 +407,11 @@ static int build_connected(struct kube_request *q)
 
 static build_step *const steps_of_connect[] = {build_mutate, build_validate, build_connected};
 static build_step *const steps_of_create[] = {
-    build_new,           build_tell,    build_new_metadata,  build_managed,
-    build_admit,         build_mutate,  build_mutated,       build_owners,
-    build_new_rules,     build_ask,     request_check_rules, request_revision_check,
-    build_validate,      build_new_key, request_charge,      build_new_version,
-    request_convert_new, build_normal,  build_encoded,       request_write};
+    build_new,           build_tell,          build_new_metadata,  build_managed,
+    build_admit,         build_mutate,        build_mutated,       build_owners,
+    build_new_rules,     build_ask,           request_check_rules, request_revision_check,
+    build_validate,      build_new_key,       request_charge,      build_new_version,
+    request_convert_new, request_make_normal, request_make_value,  request_write};
 static build_step *const steps_of_change[] = {build_changed,
                                               build_tell,
                                               build_managed,
@@ -489,17 +426,18 @@ static build_step *const steps_of_change[] = {build_changed,
                                               build_validate,
                                               build_changed_charge,
                                               request_convert_new,
-                                              build_normal,
-                                              build_encoded,
+                                              request_make_normal,
+                                              request_make_value,
                                               request_write};
-static build_step *const steps_of_delete[] = {build_ending,  build_mutate,        build_validate,
-                                              build_ended,   request_convert_new, build_normal,
-                                              build_encoded, request_write};
-static build_step *const steps_of_discard[] = {build_ending,    build_mutate, build_validate,
-                                               build_discarded, build_normal, request_write};
+static build_step *const steps_of_delete[] = {
+    build_ending,        build_mutate,        build_validate,     build_ended,
+    request_convert_new, request_make_normal, request_make_value, request_write};
+static build_step *const steps_of_discard[] = {build_ending,    build_mutate,        build_validate,
+                                               build_discarded, request_make_normal, request_write};
 static build_step *const steps_of_action[] = {
-    request_read_action, request_manage_action, build_mutate,  request_check_action, build_validate,
-    request_act,         build_normal,          build_encoded, request_write};
+    request_read_action,  request_manage_action, build_mutate,
+    request_check_action, build_validate,        request_act,
+    request_make_normal,  request_make_value,    request_write};
 static build_step *const steps_of_mutate[] = {request_manage_action, build_mutate,
                                               request_check_action, build_connected};
 static build_step *const steps_of_validate[] = {build_validate, build_connected};
@@ -594,131 +532,6 @@ static int request_discard(struct kube_request *q)
     return e.failed ? KVS_E_NOMEM : request_begin_steps(q, steps_of_discard);
 }
 
-/* --- writing ---------------------------------------------------------------------------------- */
-
-/* The object in the version in which its resource is stored. */
-static int request_store_as(struct kube_request *q, yyjson_mut_val **ret_object)
-{
-    const struct kube_resource *r = q->route->resource;
-    const struct kube_resource *storage = kube_resource_storage(r);
-    int err;
-
-    *ret_object = q->object;
-    if (storage == r) {
-        return 0;
-    }
-    *ret_object = kube_json_copy(q->doc, q->object);
-    if (*ret_object == NULL) {
-        return KVS_E_NOMEM;
-    }
-    err = kube_convert(q->doc, *ret_object, r, storage, q->kept);
-    /* What only another version's schema knows stays in a custom resource. */
-    return err == 0 && r->custom == NULL ? request_normalise(q, storage, *ret_object) : err;
-}
-
-/* Nothing is stored that cannot be read back. An object that an earlier release has stored above
- * the limit may stay there. */
-static int request_check_depth(struct kube_request *q)
-{
-    char text[100];
-
-    if (kube_tree_depth_within(q->object, KUBE_STORED_DEPTH_MAX, NULL)) {
-        return 0;
-    }
-    if (!kube_tree_depth_within(q->old, KUBE_STORED_DEPTH_MAX, NULL)) {
-        if (!kube_tree_depth_within(q->object, KUBE_TREE_DEPTH_MAX, NULL)) {
-            kube_json_remove(kube_json_get(q->object, "metadata"), "managedFields");
-        }
-        if (kube_tree_depth_within(q->object, KUBE_TREE_DEPTH_MAX, NULL)) {
-            return 0;
-        }
-    }
-    (void)snprintf(text, sizeof text,
-                   REQUEST_TOO_DEEP ": more than %d levels, with its managedFields",
-                   KUBE_STORED_DEPTH_MAX);
-    kube_status_too_much(&q->status, view_str(text));
-    return KVS_E_INVALID;
-}
-
-/* What is stored has no resourceVersion: it is the revision of the write. */
-static int request_encode(struct kube_request *q)
-{
-    const struct kube_resource *r = q->route->resource;
-    yyjson_mut_val *metadata = kube_json_get(q->object, "metadata");
-    yyjson_mut_val *stored;
-    int err;
-
-    (void)yyjson_mut_obj_remove_key(metadata, "resourceVersion");
-    buf_clear(&q->value);
-    if (q->source != NULL) {
-        buf_append_view(&q->value, rcbuf_view(q->source->json));
-        return q->value.failed ? KVS_E_NOMEM : 0;
-    }
-    err = request_store_as(q, &stored);
-    err = err == 0 ? kube_json_write(&q->value, stored) : err;
-    err = err == 0 ? request_revision_mark(q) : err;
-    /* The annotations of an autoscaler in v1 follow from what is stored. */
-    if (err == 0 && stored != q->object && strcmp(r->storage, "horizontalpodautoscalers") == 0) {
-        q->object = stored;
-        err = kube_convert(q->doc, stored, kube_resource_storage(r), r, NULL);
-        err = err == 0 ? request_normalise(q, r, stored) : err;
-    }
-    return err;
-}
-
-static int compute_normal(struct kube_request *q)
-{
-    int err = request_normalise(q, q->route->resource, q->object);
-
-    return err == 0 && !q->gone ? request_check_depth(q) : err;
-}
-
-static int build_normal(struct kube_request *q)
-{
-    return request_compute(q, compute_normal);
-}
-
-/* Converting a custom object needs the definition's other versions, so it stays on the loop. */
-static int build_encoded(struct kube_request *q)
-{
-    if (q->gone) {
-        return 0;
-    }
-    return q->route->resource->custom != NULL ? request_encode(q)
-                                              : request_compute(q, request_encode);
-}
-
-/* The object is built. A dry run asks the store whether it could be written. */
-static int request_write(struct kube_request *q)
-{
-    int err = 0;
-
-    /* A new custom object is stored without its status; the answer has the defaults of a read. */
-    if (q->base_revision == 0 && q->route->resource->custom != NULL) {
-        err = request_default(q, q->object);
-    }
-    if (err != 0) {
-        return err;
-    }
-    q->write = (struct kube_store_write){.cb = request_write_cb,
-                                         .op = q->dry_run ? KUBE_STORE_CHECK
-                                               : q->gone  ? KUBE_STORE_DELETE
-                                                          : KUBE_STORE_PUT,
-                                         .key = q->key,
-                                         .value = buf_view(&q->value),
-                                         .expected = q->base_revision,
-                                         .lease = request_lease(q),
-                                         .parts = q->parts,
-                                         .n_parts = q->n_parts};
-    err = kube_store_write(q->registry->store, &q->write);
-    if (err == KVS_E_UNAVAILABLE) {
-        kube_status_internal(&q->status,
-                             "the object cannot be encrypted: its KMS provider does not "
-                             "answer");
-    }
-    return err == 0 ? REQUEST_WRITING : err;
-}
-
 int request_change(struct kube_request *q, struct kvs_view stored)
 {
     int outcome;
@@ -750,57 +563,4 @@ int request_create(struct kube_request *q)
 {
     q->pace.is_large = q->pacer != NULL && q->body.len >= KUBE_LARGE_BYTES;
     return request_waits_for_lease(q) ? REQUEST_WAITING : request_begin_steps(q, steps_of_create);
-}
-
-static int show_value(struct kube_request *q, struct kvs_view stored, uint64_t revision)
-{
-    int err = request_fresh(q);
-
-    if (err == 0) {
-        err = request_decode_stored(q, q->route->resource, stored, revision, &q->object);
-    }
-    if (err == 0 && q->route->resource->custom != NULL) {
-        err = request_default(q, q->object);
-    }
-    return err == 0 ? request_answer(q, 200, 0) : err;
-}
-
-int request_show(struct kube_request *q, struct kvs_view stored, uint64_t revision)
-{
-    return request_in_version(q, stored, revision, show_value);
-}
-
-struct kvs_view request_key_below(const struct kube_request *q)
-{
-    size_t below = strlen(q->registry->prefix) + strlen(q->route->resource->storage) + 1;
-
-    return view_make((const char *)q->key.data + below, q->key.len - below);
-}
-
-struct kube_item *request_cached(const struct kube_request *q, const struct kube_cache *cache)
-{
-    return kube_cache_get(cache, request_key_below(q));
-}
-
-int request_show_cached(struct kube_request *q, const struct kube_cache *cache)
-{
-    const struct kube_resource *r = q->route->resource;
-    struct kube_item *item = request_cached(q, cache);
-    int err;
-
-    if (item == NULL) {
-        return request_not_found(q);
-    }
-    if (q->route->sub == KUBE_SUB_SCALE || !request_is_converted(q, item) ||
-        (r->custom == NULL && kube_resource_has_versions(r))) {
-        return request_show(q, rcbuf_view(item->json), item->revision);
-    }
-    err = kube_convert_item(r, item, &item);
-    if (err != 0) {
-        return err;
-    }
-    q->code = 200;
-    buf_append_view(&q->json, rcbuf_view(item->json));
-    kube_item_unref(item);
-    return q->json.failed ? KVS_E_NOMEM : REQUEST_ANSWERED;
 }
