@@ -1,0 +1,63 @@
+/* What api_share.c and api_share_time.c share. */
+#ifndef KUBE_API_SHARE_INT_H
+#define KUBE_API_SHARE_INT_H
+
+#include "base/map.h"
+#include "kube/api/api_share.h"
+#include "kube/api/api_workers.h"
+
+enum { COMPANY_MS = 1000 }; /* for so long after its last request, a client counts as active */
+
+/* Who is using the thread, and since when. */
+struct stopwatch {
+    unsigned depth;
+    bool is_on;
+    bool may_ban;
+    uint64_t id;
+    uint64_t lap_ns;
+    uint64_t read_ns; /* when the CPU clock was last read */
+    uint64_t cpu_ns;  /* what it showed */
+};
+
+struct api_shares {
+    struct loop *loop;
+    struct kube_pacer pacer;
+    struct api_workers workers;
+    struct stopwatch watch;
+    struct map clients; /* struct share, by id; only those with something to keep */
+    uint64_t seed;      /* of ids, so that nobody can choose a name with another client's */
+    uint64_t last_id;   /* of the last request */
+    uint64_t last_ms;
+    uint64_t other_ms; /* of the last request of any other client */
+};
+
+struct share {
+    struct api_shares *all;
+    struct loop *loop;
+    uint64_t id;
+    size_t under_way_bytes;
+    unsigned n_small;
+    uint64_t spent_ns; /* since the last pause */
+    uint64_t turn_ms;  /* the turn of the loop in which it last worked ... */
+    uint64_t turn_ns;  /* ... and for how long */
+    uint64_t paused_until_ms;
+    uint64_t banned_until_ms;
+    uint64_t kept_until_ms;
+    struct list waiting; /* struct api_turn.node */
+    unsigned n_waiting;
+    struct loop_timer due; /* lets the next call in, or frees this */
+};
+
+extern const struct kube_pacer shares_pacer;
+
+bool client_is_system(const struct api_call *c);
+/* Another client than `id` is active. */
+bool shares_have_company(const struct api_shares *all, uint64_t id, uint64_t now_ms);
+/* The client's share, made if need be; it frees itself. NULL if out of memory. */
+struct share *share_get(struct api_shares *all, uint64_t id);
+/* What is left of its pause. */
+uint64_t share_pause_ms(const struct share *s);
+/* Has the waiting calls looked at when the pause is over. */
+void share_wake(struct share *s);
+
+#endif
