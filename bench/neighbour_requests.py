@@ -21,7 +21,8 @@ DRY = "?dryRun=All&fieldManager=m"
 # "SERIAL" in a body becomes a new number each time.
 Request = collections.namedtuple("Request", "method path body media accept coding", defaults=(None, JSON, JSON, "identity"))
 # stored: (path, object) to create first. watches: requests that stay open. held: the state of connections that are only kept open.
-Load = collections.namedtuple("Load", "request stored connections watches reads_watches held", defaults=(None, (), None, (), True, None))
+Load = collections.namedtuple("Load", "request stored connections watches reads_watches held",
+                              defaults=(None, (), None, (), True, None))
 Stored = tuple[str, dict[str, Any]]
 
 
@@ -96,9 +97,10 @@ def proto(kind: bytes, metadata: bytes, rest: bytes = b"") -> bytes:
 
 
 def roles(n: int) -> list[Stored]:
-    role = named("r", rules=[{"apiGroups": [""], "resources": ["pods"], "verbs": ["get"], "resourceNames": [k]} for k in keys(15000, "r")])
-    return [(f"{RBAC}/roles", role), *((f"{RBAC}/rolebindings", named(f"b{i}", roleRef={"kind": "Role", "name": "r"},
-                                                                      subjects=[{"kind": "User", "name": "loud"}])) for i in range(n))]
+    role = named("r", rules=[{"apiGroups": [""], "resources": ["pods"], "verbs": ["get"], "resourceNames": [k]}
+                             for k in keys(15000, "r")])
+    binding = {"roleRef": {"kind": "Role", "name": "r"}, "subjects": [{"kind": "User", "name": "loud"}]}
+    return [(f"{RBAC}/roles", role), *((f"{RBAC}/rolebindings", named(f"b{i}", **binding)) for i in range(n))]
 
 
 def watched(accept: str, query: str = "", reads: bool = True) -> Load:
@@ -115,7 +117,8 @@ WORST: dict[str, Callable[[], Load]] = {
     "create, 3 MiB of labels": lambda: Load(Request("POST", MAPS, {"metadata": {"name": "c", "labels": keys(230000)}})),
     "create, 3 MiB of empty items": lambda: Load(Request("POST", PODS, pod(containers=[{}] * 1000000))),
     "create, 100,000 empty items": lambda: Load(Request("POST", PODS, pod(containers=[{}] * 100000))),
-    "create, stringData": lambda: Load(Request("POST", f"{CORE}/secrets", named("s", data=keys(100000), stringData=keys(100000, "b")))),
+    "create, stringData": lambda: Load(Request("POST", f"{CORE}/secrets", named("s", data=keys(100000),
+                                                                                stringData=keys(100000, "b")))),
     "create, 100,000 variables": lambda: Load(Request("POST", DEPLOYMENTS + DRY, deployment(env(100000)))),
     "create, 200 connections": lambda: Load(Request("POST", PODS + DRY, pod(container=env(3000))), connections=200),
     "protobuf, labels": lambda: Load(Request("POST", MAPS, proto(b"ConfigMap", b"".join(
@@ -135,7 +138,8 @@ WORST: dict[str, Callable[[], Load]] = {
     "strategic patch, variables": lambda: Load(Request("PATCH", f"{DEPLOYMENTS}/d{DRY}", deployment(env(100000)), STRATEGIC),
                                                [(DEPLOYMENTS, deployment(env(20000)))]),
     "JSON patch, 10,000 operations": lambda: Load(Request("PATCH", f"{MAPS}/labels{DRY}", [
-        {"op": "move", "from": f"/metadata/labels/{k}", "path": f"/metadata/labels/b{k}"} for k in keys(10000)], JSON_PATCH), large_maps()),
+        {"op": "move", "from": f"/metadata/labels/{k}", "path": f"/metadata/labels/b{k}"} for k in keys(10000)], JSON_PATCH),
+        large_maps()),
     "small patch, large object": lambda: Load(Request("PATCH", f"{MAPS}/labels{DRY}", {"data": {"a": "b"}}, MERGE), large_maps()),
     "writes of 1 MB": lambda: Load(Request("PATCH", f"{MAPS}/m0", {"data": {"b": "SERIAL"}}, MERGE), noisy_maps(1)),
     "custom, 100,000 items": lambda: Load(Request("POST", WIDGETS + DRY, widget([{"name": k} for k in keys(100000)])), [KEYED]),
@@ -159,8 +163,8 @@ WORST: dict[str, Callable[[], Load]] = {
     "300 watches, long selector": lambda: watched(JSON, "&" + long_selector()),
     "access review, 1,000 bindings": lambda: Load(Request("POST", REVIEW, {"spec": {"resourceAttributes": {
         "namespace": "default", "verb": "get", "resource": "pods", "name": "x"}}}), roles(1000)),
-    "rules review, 1,000 bindings": lambda: Load(Request("POST", REVIEW.replace("access", "rules"), {"spec": {"namespace": "default"}}),
-                                                 roles(1000)),
+    "rules review, 1,000 bindings": lambda: Load(
+        Request("POST", REVIEW.replace("access", "rules"), {"spec": {"namespace": "default"}}), roles(1000)),
     "role, escalation check": lambda: Load(Request("POST", f"{RBAC}/roles{DRY}", named("r2", rules=[
         {"apiGroups": [""], "resources": ["pods"], "verbs": ["get"], "resourceNames": list(keys(99000))}])), roles(1)),
     "connections, idle": lambda: Load(held="idle"),

@@ -35,7 +35,8 @@ def widget(name, items):
 
 def without_identity(value):
     if isinstance(value, dict):
-        return {k: without_identity(v) for k, v in value.items() if k not in ("uid", "resourceVersion", "creationTimestamp", "time")}
+        return {k: without_identity(v) for k, v in value.items()
+                if k not in ("uid", "resourceVersion", "creationTimestamp", "time")}
     return [without_identity(v) for v in value] if isinstance(value, list) else value
 
 
@@ -80,7 +81,8 @@ def case_workers_give_the_same_answers(server):
         n = 0
         while not answers[-1].done():
             n += 1
-            expect(server.call("PATCH", f"{DEFINITIONS}/widgets.example.com", {"metadata": {"labels": {"n": str(n)}}}, MERGE)[0] == 200, n)
+            patch = {"metadata": {"labels": {"n": str(n)}}}
+            expect(server.call("PATCH", f"{DEFINITIONS}/widgets.example.com", patch, MERGE)[0] == 200, n)
     expect(all(a.result()[0] == 201 and a.result()[1]["size"] == "small" for a in answers), "created")
 
 
@@ -137,14 +139,15 @@ def case_limits_on_work(server):
     refused(server.call("POST", f"{REVIEWS}/selfsubjectaccessreviews", "{}".ljust(400000)), 413, "RequestEntityTooLarge", "327680")
     for path in (CONFIGMAPS, f"{CONFIGMAPS}/a"):
         refused(server.call("DELETE", path, "{}".ljust(400000)), 413, "RequestEntityTooLarge", "327680")
-    refused(server.call("GET", f"{CONFIGMAPS}?labelSelector=" + ",".join(keys(60000))), 400, "BadRequest", "longer than 262144 bytes")
+    refused(server.call("GET", f"{CONFIGMAPS}?labelSelector=" + ",".join(keys(60000))), 400, "BadRequest", "262144 bytes")
 
     make_client(server.pki, "alice")
     rules = [{"apiGroups": ["*"], "resources": ["roles", "pods"], "verbs": ["create", "get"]},
              {"apiGroups": [""], "resources": ["secrets"], "verbs": ["get"], "resourceNames": list(keys(40000))}]
     expect(server.call("POST", f"{RBAC}/roles", {"metadata": {"name": "r"}, "rules": rules})[0] == 201, "role")
     for i in range(5):
-        binding = {"metadata": {"name": f"b{i}"}, "roleRef": {"kind": "Role", "name": "r"}, "subjects": [{"kind": "User", "name": "alice"}]}
+        binding = {"metadata": {"name": f"b{i}"}, "roleRef": {"kind": "Role", "name": "r"},
+                   "subjects": [{"kind": "User", "name": "alice"}]}
         expect(server.call("POST", f"{RBAC}/rolebindings", binding)[0] == 201, "binding")
     expect(server.call("GET", f"{RBAC}/rolebindings")[0] == 200, "in the cache")
 
@@ -154,7 +157,8 @@ def case_limits_on_work(server):
 
     expect(grant(1000)[0] == 201, "a role counts once, whatever the number of its bindings")
     refused(grant(3000), 403, "Forbidden", "more than can be looked at")
-    status = server.call("POST", f"{REVIEWS}/selfsubjectrulesreviews", {"spec": {"namespace": "default"}}, identity="alice")[1]["status"]
+    review = {"spec": {"namespace": "default"}}
+    status = server.call("POST", f"{REVIEWS}/selfsubjectrulesreviews", review, identity="alice")[1]["status"]
     expect(status["incomplete"] and "cut off" in status["evaluationError"], status["incomplete"])
 
 
