@@ -20,8 +20,9 @@
 enum {
     LISTEN_BACKLOG = 1024,
     LISTEN_SOCKETS_MAX = 8,
-    LISTEN_ACCEPTS_MAX = 64,    /* in one turn, of one socket */
-    LISTEN_TLS_ACCEPTS_MAX = 4, /* each brings a handshake into the next turn */
+    LISTEN_ACCEPTS_MAX = 64, /* in one turn, of one socket */
+    LISTEN_TLS_ACCEPTS_MAX = 8,
+    LISTEN_TLS_ACCEPT_MS = 10,
     LISTEN_TLS_DEBT_MS = 5,
     LISTEN_PAUSE_MS = 100,        /* when accepting fails */
     LISTEN_FILES_FREE = 128,      /* connections leave as many descriptors for files, */
@@ -47,6 +48,7 @@ struct listener {
     bool shared;
     char *path;          /* of a unix socket: removed in the end; NULL */
     uint64_t refused_ms; /* the last refusal that was logged; 0: none */
+    uint64_t polled_ms;
     struct loop_timer pause;
     uint16_t port;
     unsigned n_sockets;
@@ -144,11 +146,24 @@ static uint64_t listener_debt_ms(const struct listener *l)
     return l->tls != NULL && until_ns > now_ns ? (until_ns - now_ns) / 1000000 : 0;
 }
 
+/* Each TLS connection brings a handshake into the next turn: one a turn, and more only if turns are
+ * long anyway. */
+static uint64_t listener_accepts_max(struct listener *l)
+{
+    uint64_t n = 1 + (loop_now_ms(l->loop) - l->polled_ms) / LISTEN_TLS_ACCEPT_MS;
+
+    l->polled_ms = loop_now_ms(l->loop);
+    if (l->tls == NULL) {
+        return LISTEN_ACCEPTS_MAX;
+    }
+    return n < LISTEN_TLS_ACCEPTS_MAX ? n : LISTEN_TLS_ACCEPTS_MAX;
+}
+
 static void listener_ready_cb(uv_poll_t *poll, int status, int events)
 {
     struct listener_socket *socket = container_of(poll, struct listener_socket, poll);
     struct listener *l = socket->listener;
-    int most = l->tls != NULL ? LISTEN_TLS_ACCEPTS_MAX : LISTEN_ACCEPTS_MAX;
+    uint64_t most = listener_accepts_max(l);
     uint64_t debt_ms = listener_debt_ms(l);
 
     (void)status;
@@ -157,7 +172,7 @@ static void listener_ready_cb(uv_poll_t *poll, int status, int events)
         listener_pause(l, debt_ms);
         return;
     }
-    for (int i = 0; i < most && !l->closing; i++) {
+    for (uint64_t i = 0; i < most && !l->closing; i++) {
         int fd = accept4(socket->fd, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
 
         if (fd >= 0) {
