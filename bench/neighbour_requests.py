@@ -109,7 +109,7 @@ def watched(accept: str, query: str = "", reads: bool = True) -> Load:
 
 
 def long_selector() -> str:
-    return "labelSelector=" + ",".join(keys(38000, "!z"))
+    return "labelSelector=" + ",".join(keys(9700, "!z"))
 
 
 WORST: dict[str, Callable[[], Load]] = {
@@ -126,8 +126,8 @@ WORST: dict[str, Callable[[], Load]] = {
     "protobuf, empty items": lambda: Load(Request("POST", PODS, proto(b"Pod", b"", field(2, field(2, b"") * 1500000)), PROTO)),
     "YAML, numbers": lambda: Load(Request("POST", MAPS, "a: [" + "1," * 299000 + "]", YAML)),
     "YAML, nested": lambda: Load(Request("POST", MAPS, "[" * 190 + "1," * 299000 + "]" * 190, YAML)),
-    "YAML, aliases": lambda: Load(Request("POST", REVIEW, "a: &a " + "x" * 50000 + "\nb: [" + "*a," * 90000 + "]", YAML)),
-    "review, YAML": lambda: Load(Request("POST", REVIEW, "a: [" + "1," * 163000 + "]", YAML)),
+    "YAML, aliases": lambda: Load(Request("POST", REVIEW, "a: &a " + "x" * 30000 + "\nb: [" + "*a," * 11000 + "]", YAML)),
+    "review, YAML": lambda: Load(Request("POST", REVIEW, "a: [" + "1," * 32000 + "]", YAML)),
     "review, labels": lambda: Load(Request("POST", REVIEW, {"metadata": {"labels": keys(29000)}})),
     "apply, 50,000 labels": lambda: Load(Request("PATCH", f"{MAPS}/labels{DRY}", labelled(first="b"), APPLY), large_maps()),
     "apply, 90,000 variables": lambda: Load(Request("PATCH", f"{DEPLOYMENTS}/d{DRY}", deployment(env(90000)), APPLY),

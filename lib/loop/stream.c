@@ -503,6 +503,18 @@ void stream_connected(struct stream *s)
     stream_begin(s);
 }
 
+/* The kernel would take megabytes for a client that does not read: all of it encrypted in vain, and
+ * outside the owner's budgets. */
+static void stream_limit_unsent(struct stream *s)
+{
+    const int bytes = STREAM_QUEUE_HIGH / 2;
+    uv_os_fd_t fd;
+
+    if (uv_fileno((uv_handle_t *)&s->tcp, &fd) == 0) {
+        (void)setsockopt(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &bytes, sizeof bytes);
+    }
+}
+
 int stream_accepted(struct stream *s, struct tls_context *tls, const char *alpn, bool clear_too)
 {
     int err = 0;
@@ -510,6 +522,7 @@ int stream_accepted(struct stream *s, struct tls_context *tls, const char *alpn,
     s->state = STREAM_CONNECTING;
     s->clear_too = clear_too && tls != NULL;
     if (tls != NULL) {
+        stream_limit_unsent(s);
         err = stream_tls_start(s, tls, alpn, NULL);
     }
     if (err != 0) {

@@ -112,6 +112,6 @@ def case_webhook_redirect_is_not_followed(server):
         hooks.server.RequestHandlerClass = Redirect
         Client(server).must("POST", "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations",
                             {"metadata": {"name": "c"}, "webhooks": [hooks.hook("a.example.com", "/hook")]})
-        wait_until(lambda: "answered 307" in server.call("POST", f"{CORE}/configmaps?dryRun=All", {"metadata": {"name": "a"}})[1].get(
-            "message", ""), STEP_S, "the failed call")
+        wait_until(lambda: "answered 307" in str(server.call("POST", f"{CORE}/configmaps?dryRun=All", {"metadata": {"name": "a"}})),
+                   STEP_S, "the failed call")
     expect(set(asked) == {"/hook"}, asked)

@@ -93,7 +93,7 @@ def case_upstream_egress_to_kubelets(server):
                 routes[f"127.0.0.1:{kubelet.port}"] = kubelet.port
                 expect(server.call("GET", f"{POD}/log") == (200, kubelet.logs["main"].decode()), "3 MB of logs")
                 for kubectl in KUBECTLS[:1]:
-                    done = subprocess.run([kubectl, f"--kubeconfig={server.kubeconfig}", "exec", "-i", "p", "-c", "main", "--", "cat"],
+                    done = subprocess.run([kubectl, f"--kubeconfig={server.kubeconfig}", "exec", "-i", "p", "-cmain", "--", "cat"],
                                           input=kubelet.logs["main"], capture_output=True, timeout=STEP_S, check=False)
                     expect(done.stdout == kubelet.logs["main"], done.stderr)
             kubelet.asked.clear()

@@ -139,10 +139,10 @@ def case_limits_on_work(server):
     refused(server.call("POST", f"{REVIEWS}/selfsubjectaccessreviews", "{}".ljust(400000)), 413, "RequestEntityTooLarge", "327680")
     for path in (CONFIGMAPS, f"{CONFIGMAPS}/a"):
         refused(server.call("DELETE", path, "{}".ljust(400000)), 413, "RequestEntityTooLarge", "327680")
-    refused(server.call("GET", f"{CONFIGMAPS}?labelSelector=" + ",".join(keys(60000))), 400, "BadRequest", "262144 bytes")
+    refused(server.call("GET", f"{CONFIGMAPS}?labelSelector=" + ",".join(keys(60000))), 400, "BadRequest", "65536 bytes")
 
     make_client(server.pki, "alice")
-    rules = [{"apiGroups": ["*"], "resources": ["roles", "pods"], "verbs": ["create", "get"]},
+    rules = [{"apiGroups": ["*"], "resources": ["roles", "rolebindings", "pods"], "verbs": ["create", "get"]},
              {"apiGroups": [""], "resources": ["secrets"], "verbs": ["get"], "resourceNames": list(keys(40000))}]
     expect(server.call("POST", f"{RBAC}/roles", {"metadata": {"name": "r"}, "rules": rules})[0] == 201, "role")
     for i in range(5):
@@ -155,8 +155,10 @@ def case_limits_on_work(server):
         rule = {"apiGroups": [""], "resources": ["pods"], "verbs": ["get"], "resourceNames": list(keys(n))}
         return server.call("POST", f"{RBAC}/roles?dryRun=All", {"metadata": {"name": "s"}, "rules": [rule]}, identity="alice")
 
-    expect(grant(1000)[0] == 201, "a role counts once, whatever the number of its bindings")
+    expect(grant(250)[0] == 201, "a role counts once, whatever the number of its bindings")
     refused(grant(3000), 403, "Forbidden", "more than can be looked at")
+    expect(server.call("POST", f"{RBAC}/rolebindings?dryRun=All", {**binding, "metadata": {"name": "c"}},
+                       identity="alice")[0] == 201, "a role that she has")
     review = {"spec": {"namespace": "default"}}
     status = server.call("POST", f"{REVIEWS}/selfsubjectrulesreviews", review, identity="alice")[1]["status"]
     expect(status["incomplete"] and "cut off" in status["evaluationError"], status["incomplete"])

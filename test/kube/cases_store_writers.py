@@ -75,27 +75,30 @@ def wait_for_log(server, name, text):
 
 def case_store_writers_go_through_the_api(server):
     """Pods and a custom resource are encrypted. The first round starts before there is any such pod."""
-    encrypted = ("pods", "things.example.test")
-    store = open_store(server, *audit_flags(server),
-                       f"--encryption-provider-config={configure(server, keys('aesgcm', 0), {'identity': {}}, resources=encrypted)}")
+    config = configure(server, keys("aesgcm", 0), {"identity": {}}, resources=("pods", "things.example.test"))
+    store = open_store(server, *audit_flags(server), f"--encryption-provider-config={config}")
     room = {"cpu": "1", "memory": "1Gi", "pods": "10"}
     create(server, "/api/v1/nodes", {"metadata": {"name": "n"}, "status": {"capacity": room, "allocatable": room}})
-    create(server, "/apis/apiextensions.k8s.io/v1/customresourcedefinitions", {"metadata": {"name": "things.example.test"}, "spec": {
-        "group": "example.test", "scope": "Namespaced", "names": {"plural": "things", "kind": "Thing"},
-        "versions": [{"name": "v1", "served": True, "storage": True, "schema": {"openAPIV3Schema": {"type": "object"}}}]}})
+    create(server, "/apis/apiextensions.k8s.io/v1/customresourcedefinitions", {
+        "metadata": {"name": "things.example.test"},
+        "spec": {"group": "example.test", "scope": "Namespaced", "names": {"plural": "things", "kind": "Thing"},
+                 "versions": [{"name": "v1", "served": True, "storage": True, "schema": {"openAPIV3Schema": {"type": "object"}}}]}})
     things = "/apis/example.test/v1/namespaces/default/things"
     for name in ("first", "second"):
         with program(server, "kube-controller-manager", "--store", store, f"--kubeconfig={server.pki}/controller-manager.conf"), \
              program(server, "kube-scheduler", "--store", store, f"--kubeconfig={server.pki}/scheduler.conf"):
             wait_for_log(server, "kube-controller-manager", "caches synced")
             replica_set(server, name)
-            pod, = wait_until(lambda name=name: [p for p in pods_of(server, name) if p["spec"].get("nodeName")], STEP_S, "a bound pod")
-            create(server, things, {"apiVersion": "example.test/v1", "kind": "Thing", "metadata": {"name": name, "ownerReferences": [
-                {"apiVersion": "v1", "kind": "Pod", "name": pod["metadata"]["name"], "uid": pod["metadata"]["uid"]}]}})
+            pod, = wait_until(lambda name=name: [p for p in pods_of(server, name) if p["spec"].get("nodeName")], STEP_S,
+                              "a bound pod")
+            owner = {"apiVersion": "v1", "kind": "Pod", "name": pod["metadata"]["name"], "uid": pod["metadata"]["uid"]}
+            create(server, things, {"apiVersion": "example.test/v1", "kind": "Thing",
+                                    "metadata": {"name": name, "ownerReferences": [owner]}})
             server.call("DELETE", f"{PODS}/{pod['metadata']['name']}?gracePeriodSeconds=0")
-            wait_until(lambda name=name: server.call("GET", f"{things}/{name}")[0] == 404, STEP_S, "the pod's dependent being collected")
+            wait_until(lambda name=name: server.call("GET", f"{things}/{name}")[0] == 404, STEP_S, "the dependent's deletion")
             wait_until(lambda name=name: pods_of(server, name), STEP_S, "a pod in its place")
-    expect(not files_hold(server, b'"generateName":"first-"') and files_hold(server, b'"name":"first"'), "a pod is in the store as plain text")
+    expect(not files_hold(server, b'"generateName":"first-"') and files_hold(server, b'"name":"first"'),
+           "a pod is in the store as plain text")
     with program(server, "kube-controller-manager", "--store", store, f"--metrics-kubeconfig={server.kubeconfig}"):
         deny_pods(server, f"request.userInfo.username != '{REPLICAS}' && !request.dryRun")
         trial = {"metadata": {"name": "trial"}, "spec": {"containers": [{"name": "c", "image": "image"}]}}

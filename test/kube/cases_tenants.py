@@ -60,7 +60,8 @@ def case_upstream_token_of_a_secret_is_admitted_and_audited(server):
         "matchConstraints": {"resourceRules": [{"apiGroups": [""], "apiVersions": ["v1"], "resources": ["secrets"],
                                                 "operations": ["CREATE", "UPDATE"], "resourceNames": ["denied"]}]},
         "validations": [{"expression": "!has(object.data) || !('token' in object.data)"}]}})
-    api.must("POST", f"{POLICIES}ybindings", {"metadata": {"name": "p"}, "spec": {"policyName": "p", "validationActions": ["Deny"]}})
+    api.must("POST", f"{POLICIES}ybindings", {"metadata": {"name": "p"},
+                                              "spec": {"policyName": "p", "validationActions": ["Deny"]}})
     api.must("POST", f"{CORE}/serviceaccounts", {"metadata": {"name": "a"}})
     wait_until(lambda: server.call("POST", f"{CORE}/secrets?dryRun=All", secret("denied", data={"token": "YQ=="}))[0] == 422,
                STEP_S, "the policy")

@@ -192,7 +192,8 @@ def case_managers_without_some_apis(b):
 
     batch, job = "/apis/batch/v1/namespaces/default", {"template": {"spec": {**POD, "restartPolicy": "Never"}}}
     with own_server(b):
-        owner = make(f"{batch}/cronjobs", {"metadata": {"name": "c"}, "spec": {"schedule": "@yearly", "jobTemplate": {"spec": job}}})
+        owner = make(f"{batch}/cronjobs", {"metadata": {"name": "c"},
+                                           "spec": {"schedule": "@yearly", "jobTemplate": {"spec": job}}})
         make(f"{batch}/jobs", {"spec": job, "metadata": {"name": "j", "ownerReferences": [
             {"apiVersion": "batch/v1", "kind": "CronJob", "name": "c", "uid": owner["metadata"]["uid"]}]}})
         b.server.stop()

@@ -38,11 +38,6 @@ static struct {
 
 /* --- the store -------------------------------------------------------------------------------- */
 
-struct kvs_client *kube_store_client(struct kube_store *s)
-{
-    return (struct kvs_client *)s;
-}
-
 void kube_store_post(struct kube_store *s, struct kube_store_message *m)
 {
     (void)s;
@@ -73,18 +68,16 @@ int kube_store_open(struct kube_store *s,
     return 0;
 }
 
-int kvs_range(struct kvs_client *c,
-              const struct kvs_range_req *req,
-              const struct kvs_call_options *options,
-              kvs_range_cb cb,
-              void *ctx)
+int kube_store_range(struct kube_store *s,
+                     const struct kvs_range_req *req,
+                     kvs_range_cb cb,
+                     void *ctx)
 {
     struct reader *r = container_of(ctx, struct reader, page);
     unsigned i = (unsigned)(r - world.readers);
     unsigned number = 0;
 
-    (void)c;
-    (void)options;
+    (void)s;
     assert_int_equal(req->revision, 7);
     (void)sscanf((const char *)req->key.data, "/registry/pods/a/p%u", &number);
     world.from[i] = r->n_asked++ == 0 ? 0 : number + 1;

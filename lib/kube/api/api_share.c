@@ -14,6 +14,7 @@ enum {
     /* Small requests under way of a client that was paused in the last COMPANY_MS. They keep their
      * seats of priority and fairness during a pause, and must leave some to the others. */
     SMALL_MAX = 8,
+    QUERY_FACTOR = 16, /* a selector costs as much as a body of so many times its size */
     WAITING_MAX = 1000,
     WAIT_MAX_MS = 15000,
 };
@@ -249,8 +250,10 @@ static size_t stored_bytes(const struct api_call *c)
 /* 0: it is not counted. Watches and the like would never give their room back. */
 static size_t call_bytes(const struct api_call *c)
 {
-    size_t bytes =
-        kube_access_is_long(&c->access) ? 0 : rpc_call_request(c->call).len + stored_bytes(c);
+    size_t bytes = kube_access_is_long(&c->access)
+                       ? 0
+                       : rpc_call_request(c->call).len + stored_bytes(c) +
+                             QUERY_FACTOR * rpc_http_query(c->call).len;
 
     return bytes < KUBE_LARGE_BYTES ? 0 : bytes;
 }

@@ -1,5 +1,6 @@
 #include "kube/auth/escalation.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/alloc.h"
@@ -18,11 +19,12 @@ struct escalation {
     struct arena arena;
     struct rbac_missing missing;
     uint64_t searched_bytes; /* of the index, when the check began */
+    struct buf held;         /* uintptr_t, sorted: the rules of the roles that the user has */
     int err;
 };
 
 /* The work is the product of the permissions granted and the rules held. */
-#define SEARCHED_BYTES_MAX ((uint64_t)512 << 20)
+#define SEARCHED_BYTES_MAX ((uint64_t)128 << 20)
 
 /* --- what the user has ------------------------------------------------------------------------ */
 
@@ -46,6 +48,19 @@ static bool escalation_has_or_gives_up(void *ctx, const struct kube_access *perm
     return escalation_has(e, permission);
 }
 
+static int address_order(const void *a, const void *b)
+{
+    return (*(const uintptr_t *)a > *(const uintptr_t *)b) -
+           (*(const uintptr_t *)a < *(const uintptr_t *)b);
+}
+
+static void escalation_hold(void *ctx, const struct rbac_rules *rules)
+{
+    uintptr_t address = (uintptr_t)rules;
+
+    buf_append(ctx, &address, sizeof address);
+}
+
 static void escalation_look(void *ctx, const struct rbac_rules *rules)
 {
     struct escalation *e = ctx;
@@ -54,6 +69,35 @@ static void escalation_look(void *ctx, const struct rbac_rules *rules)
         e->err = rbac_missing_add(&e->missing, &e->arena, rules, e->namespace,
                                   escalation_has_or_gives_up, e);
     }
+}
+
+/* Most parts of an aggregated role such as edit are also parts of the one who grants it. */
+static void escalation_look_unless_held(void *ctx, const struct rbac_rules *rules)
+{
+    struct escalation *e = ctx;
+    uintptr_t address = (uintptr_t)rules;
+
+    if (e->held.len == 0 || bsearch(&address, e->held.data, e->held.len / sizeof address,
+                                    sizeof address, address_order) == NULL) {
+        escalation_look(e, rules);
+    }
+}
+
+/* False if there is no such role. */
+static bool
+escalation_look_at_role(struct escalation *e, struct kvs_view kind, struct kvs_view name)
+{
+    struct kube_rbac *rbac = kube_authorizer_rbac(e->authorizer);
+    bool exists;
+
+    buf_init(&e->held);
+    kube_rbac_each(rbac, e->user, e->namespace, escalation_hold, &e->held);
+    if (e->held.len > 0) {
+        qsort(e->held.data, e->held.len / sizeof(uintptr_t), sizeof(uintptr_t), address_order);
+    }
+    exists = kube_rbac_role(rbac, kind, e->namespace, name, escalation_look_unless_held, e);
+    buf_fini(&e->held);
+    return exists;
 }
 
 static int escalation_refuse(struct escalation *e)
@@ -219,8 +263,7 @@ static int escalation_check_binding(struct escalation *e, yyjson_mut_val *object
     if (escalation_may(e, "bind", cluster ? "clusterroles" : "roles", e->namespace, name)) {
         return 0;
     }
-    if (!kube_rbac_role(kube_authorizer_rbac(e->authorizer), kind, e->namespace, name,
-                        escalation_look, e)) {
+    if (!escalation_look_at_role(e, kind, name)) {
         kube_status_not_found(e->status, &role, name);
         return KVS_E_INVALID;
     }

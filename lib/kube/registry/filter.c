@@ -11,7 +11,7 @@
 #include "kube/select/selectable.h"
 #include "kube/text/quote.h"
 
-enum { SELECTOR_BYTES_MAX = 256 * 1024 };
+enum { SELECTOR_BYTES_MAX = 64 * 1024 };
 
 /* Kinds with fields of their own say it in other words than those that only have a name. */
 static void filter_unknown(const struct kube_resource *r, struct kvs_view field, struct buf *why)

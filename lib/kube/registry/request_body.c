@@ -22,7 +22,7 @@
 
 /* Options, reviews, bindings and the like are decoded on the loop. This leaves room for the most
  * annotations that an object may have. */
-enum { UNSTORED_BYTES_MAX = 320 * 1024 };
+enum { UNSTORED_BYTES_MAX = 320 * 1024, UNSTORED_YAML_BYTES_MAX = 64 * 1024 };
 
 static const char accepted_objects[] =
     "application/json, application/yaml, application/vnd.kubernetes.protobuf";
@@ -425,10 +425,13 @@ static int request_check_rollback(struct kube_request *q, yyjson_mut_val *object
 int request_check_size(struct kube_request *q)
 {
     const struct kube_resource *r = q->route->resource;
+    size_t most = q->media == KUBE_MEDIA_YAML || q->media == KUBE_MEDIA_APPLY_PATCH
+                      ? UNSTORED_YAML_BYTES_MAX
+                      : UNSTORED_BYTES_MAX;
 
-    if (q->body.len > UNSTORED_BYTES_MAX && (r->storage == NULL || kube_request_type(q) != r ||
-                                             q->route->action == KUBE_ACTION_DELETECOLLECTION)) {
-        kube_status_too_large(&q->status, UNSTORED_BYTES_MAX);
+    if (q->body.len > most && (r->storage == NULL || kube_request_type(q) != r ||
+                               q->route->action == KUBE_ACTION_DELETECOLLECTION)) {
+        kube_status_too_large(&q->status, most);
         return KVS_E_INVALID;
     }
     return 0;
