@@ -14,6 +14,7 @@
 #include "base/attr.h"
 #include "base/view.h"
 #include "kube/registry/registry_int.h"
+#include "kube/registry/store_metrics.h"
 
 enum { PAGES = 6, OBJECTS = 600, UNDER_WAY_MAX = 2 };
 
