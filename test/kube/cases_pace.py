@@ -139,7 +139,8 @@ def case_limits_on_work(server):
     refused(server.call("POST", f"{REVIEWS}/selfsubjectaccessreviews", "{}".ljust(400000)), 413, "RequestEntityTooLarge", "327680")
     for path in (CONFIGMAPS, f"{CONFIGMAPS}/a"):
         refused(server.call("DELETE", path, "{}".ljust(400000)), 413, "RequestEntityTooLarge", "327680")
-    refused(server.call("GET", f"{CONFIGMAPS}?labelSelector=" + ",".join(keys(60000))), 400, "BadRequest", "65536 bytes")
+    refused(server.call("GET", f"{CONFIGMAPS}?labelSelector=" + ",".join(keys(60000))), 400, "BadRequest", "10000 requirements")
+    refused(server.call("GET", f"{CONFIGMAPS}?fieldSelector=" + "metadata.name!%3Da," * 10000), 400, "BadRequest", "10000 terms")
 
     make_client(server.pki, "alice")
     rules = [{"apiGroups": ["*"], "resources": ["roles", "rolebindings", "pods"], "verbs": ["create", "get"]},

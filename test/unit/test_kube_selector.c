@@ -2,6 +2,7 @@
 #include <stdio.h>
 
 #include "base/alloc.h"
+#include "base/rand.h"
 #include "kube/select/field_selector.h"
 #include "kube/select/label_selector.h"
 #include "kube_expect.h"
@@ -452,6 +453,80 @@ static void without_memory(void **state)
     assert_true(n > 1);
 }
 
+static bool label_text_matches(const char *text, struct kube_label label)
+{
+    struct kube_label_selector s;
+    bool matches;
+
+    assert_int_equal(kube_label_selector_parse(view_str(text), &s, NULL), 0);
+    matches = kube_label_selector_matches_labels(&s, &label, 1);
+    kube_label_selector_fini(&s);
+    return matches;
+}
+
+static struct kvs_view field_of_label(void *ctx, struct kvs_view field)
+{
+    const struct kube_label *label = ctx;
+
+    return view_equal(field, label->key) ? label->value : view_str("");
+}
+
+static bool field_text_matches(const char *text, struct kube_label label)
+{
+    struct kube_field_selector s;
+    bool matches;
+
+    assert_int_equal(kube_field_selector_parse(view_str(text), &s, NULL), 0);
+    matches = kube_field_selector_matches(&s, field_of_label, &label);
+    kube_field_selector_fini(&s);
+    return matches;
+}
+
+/* Random selectors of 12 terms with at most one that fails alone. */
+static void check_conjunctions(const char *const *terms,
+                               size_t n_terms,
+                               bool (*matches)(const char *, struct kube_label))
+{
+    static const char *const values[] = {"1", "2", "3", "4", "x"};
+    struct rng rng;
+
+    rng_init(&rng, 1);
+    for (int round = 0; round < 2000; round++) {
+        const struct kube_label label = {view_str(rng_percent(&rng, 80) ? "a" : "b"),
+                                         view_str(values[rng_below(&rng, ARRAY_LEN(values))])};
+        uint64_t failing = rng_below(&rng, 24);
+        char text[512];
+        size_t len = 0;
+
+        for (uint64_t i = 0; i < 12; i++) {
+            const char *term;
+
+            do {
+                term = terms[rng_below(&rng, n_terms)];
+            } while (matches(term, label) == (i == failing));
+            len += (size_t)snprintf(text + len, sizeof text - len, "%s%s", i > 0 ? "," : "", term);
+        }
+        if (matches(text, label) != (failing >= 12)) {
+            fail_msg("round %d: %s", round, text);
+        }
+    }
+}
+
+/* Long selectors are merged by key. */
+static void long_selectors(void **state)
+{
+    static const char *const labels[] = {
+        "a",    "!a",          "b",          "!b",         "a=1",           "a==2",
+        "a!=1", "a!=3",        "a in (1,2)", "a in (2,3)", "a in (1,3,x)",  "a>1",
+        "a>2",  "a notin (4)", "a<3",        "a<4",        "a notin (2,x)", "b in (1,2,3)"};
+    static const char *const fields[] = {"a=1",  "a==2", "a=",   "a!=", "a!=1",
+                                         "a!=2", "a!=x", "b!=3", "b=",  "b=4"};
+
+    (void)state;
+    check_conjunctions(labels, ARRAY_LEN(labels), label_text_matches);
+    check_conjunctions(fields, ARRAY_LEN(fields), field_text_matches);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -459,7 +534,7 @@ int main(void)
         cmocka_unit_test(label_matches),  cmocka_unit_test(label_objects),
         cmocka_unit_test(label_index),    cmocka_unit_test(label_validation),
         cmocka_unit_test(field_texts),    cmocka_unit_test(field_matches),
-        cmocka_unit_test(without_memory),
+        cmocka_unit_test(without_memory), cmocka_unit_test(long_selectors),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -11,8 +11,6 @@
 #include "kube/select/selectable.h"
 #include "kube/text/quote.h"
 
-enum { SELECTOR_BYTES_MAX = 64 * 1024 };
-
 /* Kinds with fields of their own say it in other words than those that only have a name. */
 static void filter_unknown(const struct kube_resource *r, struct kvs_view field, struct buf *why)
 {
@@ -78,11 +76,6 @@ int kube_filter_parse(const struct kube_route *route,
     struct buf why;
     int err = 0;
 
-    if (query->label_selector.len + query->field_selector.len > SELECTOR_BYTES_MAX) {
-        kube_status_bad_request(status, "the selectors are longer than %d bytes",
-                                SELECTOR_BYTES_MAX);
-        return KVS_E_INVALID;
-    }
     buf_init(&why);
     if (query->label_selector.len > 0) {
         err = kube_label_selector_parse(query->label_selector, &f.labels, &why);

@@ -143,12 +143,57 @@ static int field_parse_term(struct field_parse *p, struct kvs_view part)
     return err;
 }
 
+static int field_compare_runs(const struct kube_field_term *x, const struct kube_field_term *y)
+{
+    int order = view_compare(x->field, y->field);
+
+    return order != 0 ? order : (int)x->is_negated - (int)y->is_negated;
+}
+
+static int field_compare_terms(const void *a, const void *b)
+{
+    const struct kube_field_term *x = *(const struct kube_field_term *const *)a;
+    const struct kube_field_term *y = *(const struct kube_field_term *const *)b;
+    int order = field_compare_runs(x, y);
+
+    return order != 0 ? order : view_compare(x->value, y->value);
+}
+
+/* Matching then reads each field once, however many terms name it. */
+static int field_index(struct kube_field_selector *s)
+{
+    s->sorted = arena_calloc(&s->arena, s->count, sizeof *s->sorted);
+    s->run_ends = arena_calloc(&s->arena, s->count, sizeof *s->run_ends);
+    if (s->sorted == NULL || s->run_ends == NULL) {
+        return KVS_E_NOMEM;
+    }
+    for (size_t i = 0; i < s->count; i++) {
+        s->sorted[i] = &s->items[i];
+    }
+    qsort(s->sorted, s->count, sizeof *s->sorted, field_compare_terms);
+    for (size_t i = 1; i <= s->count; i++) {
+        if (i == s->count || field_compare_runs(s->sorted[i - 1], s->sorted[i]) != 0) {
+            s->run_ends[s->n_runs++] = i;
+        }
+    }
+    return 0;
+}
+
+enum { FIELD_TERMS_MAX = 10000 };
+
 static int field_parse_all(struct field_parse *p)
 {
     size_t n_parts = p->text.len > 0 ? field_split(p->text, NULL) : 0;
-    struct kvs_view *parts = arena_calloc(&p->selector->arena, n_parts, sizeof *parts);
+    struct kvs_view *parts;
     int err = 0;
 
+    if (n_parts > FIELD_TERMS_MAX) {
+        if (p->why != NULL) {
+            buf_append_str(p->why, "a field selector may have at most 10000 terms");
+        }
+        return KVS_E_INVALID;
+    }
+    parts = arena_calloc(&p->selector->arena, n_parts, sizeof *parts);
     p->selector->items = arena_calloc(&p->selector->arena, n_parts, sizeof *p->selector->items);
     if (parts == NULL || p->selector->items == NULL) {
         return KVS_E_NOMEM;
@@ -160,7 +205,7 @@ static int field_parse_all(struct field_parse *p)
     for (size_t i = 0; err == 0 && i < n_parts; i++) {
         err = parts[i].len > 0 ? field_parse_term(p, parts[i]) : 0;
     }
-    return err;
+    return err == 0 ? field_index(p->selector) : err;
 }
 
 int kube_field_selector_parse(struct kvs_view text,
@@ -193,12 +238,26 @@ void kube_field_selector_fini(struct kube_field_selector *s)
 
 /* ---- use ---- */
 
+static int field_compare_value(const void *value, const void *term)
+{
+    return view_compare(*(const struct kvs_view *)value,
+                        (*(const struct kube_field_term *const *)term)->value);
+}
+
+static bool field_run_matches(const struct kube_field_term **run, size_t n, struct kvs_view value)
+{
+    if (run[0]->is_negated) {
+        return bsearch(&value, run, n, sizeof *run, field_compare_value) == NULL;
+    }
+    return view_equal(value, run[0]->value) && view_equal(value, run[n - 1]->value);
+}
+
 bool kube_field_selector_matches(const struct kube_field_selector *s, kube_field_fn get, void *ctx)
 {
-    for (size_t i = 0; i < s->count; i++) {
-        const struct kube_field_term *term = &s->items[i];
+    for (size_t i = 0, first = 0; i < s->n_runs; first = s->run_ends[i++]) {
+        const struct kube_field_term **run = &s->sorted[first];
 
-        if (view_equal(get(ctx, term->field), term->value) == term->is_negated) {
+        if (!field_run_matches(run, s->run_ends[i] - first, get(ctx, run[0]->field))) {
             return false;
         }
     }

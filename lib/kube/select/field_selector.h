@@ -20,13 +20,17 @@ struct kube_field_selector {
     struct arena arena;
     struct kube_field_term *items; /* `count` of them, in the order of their texts */
     size_t count;
+    const struct kube_field_term **sorted; /* by field, operator and value */
+    size_t *run_ends; /* in `sorted`, of each run of terms with one field and operator */
+    size_t n_runs;
 };
 
 /* The value of `field` of the object at hand; "" if it has none. Borrowed for the call. */
 typedef struct kvs_view (*kube_field_fn)(void *ctx, struct kvs_view field);
 
 /* Copies `text`; on success the caller ends `ret_selector` with fini. KVS_E_INVALID with
- * Kubernetes' text appended to `why` (may be NULL), KVS_E_NOMEM. Any thread. */
+ * Kubernetes' text appended to `why` (may be NULL), also for more than 10,000 terms; KVS_E_NOMEM.
+ * Any thread. */
 KVS_MUST_USE int kube_field_selector_parse(struct kvs_view text,
                                            struct kube_field_selector *ret_selector,
                                            struct buf *why);

@@ -220,7 +220,6 @@ int label_selector_add(struct kube_label_selector *s,
     if (n_values > 1) {
         qsort(values, n_values, sizeof *values, label_selector_compare_views);
     }
-    s->n_needed += !label_requirement_matches(&r, NULL);
     s->items[s->count++] = r;
     return 0;
 }
@@ -234,11 +233,18 @@ static int label_compare_requirements(const void *a, const void *b)
     return order != 0 ? order : x->order < y->order ? -1 : x->order > y->order;
 }
 
-void label_selector_seal(struct kube_label_selector *s)
+int label_selector_seal(struct kube_label_selector *s)
 {
+    int err;
+
     if (s->count > 1) {
         qsort(s->items, s->count, sizeof *s->items, label_compare_requirements);
     }
+    err = s->count > LABEL_SELECTOR_LINEAR ? label_selector_merge(s) : 0;
+    for (size_t i = 0; err == 0 && i < s->n_merged; i++) {
+        s->n_needed += !label_requirement_matches(&s->merged[i], NULL);
+    }
+    return err;
 }
 
 /* ---- matching ---- */
@@ -292,12 +298,12 @@ static bool label_requirement_matches(const struct kube_label_requirement *r,
 static size_t label_seek(const struct kube_label_selector *s, struct kvs_view key)
 {
     size_t low = 0;
-    size_t high = s->count;
+    size_t high = s->n_merged;
 
     while (low < high) {
         size_t middle = low + (high - low) / 2;
 
-        if (view_compare(s->items[middle].key, key) < 0) {
+        if (view_compare(s->merged[middle].key, key) < 0) {
             low = middle + 1;
         } else {
             high = middle;
@@ -311,11 +317,11 @@ static bool
 label_passes(const struct kube_label_selector *s, struct kube_label label, size_t *n_met)
 {
     for (size_t i = label_seek(s, label.key);
-         i < s->count && view_equal(s->items[i].key, label.key); i++) {
-        if (!label_requirement_matches(&s->items[i], &label.value)) {
+         i < s->n_merged && view_equal(s->merged[i].key, label.key); i++) {
+        if (!label_requirement_matches(&s->merged[i], &label.value)) {
             return false;
         }
-        *n_met += !label_requirement_matches(&s->items[i], NULL);
+        *n_met += !label_requirement_matches(&s->merged[i], NULL);
     }
     return true;
 }

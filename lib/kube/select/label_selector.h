@@ -42,7 +42,9 @@ struct kube_label_selector {
     struct kube_label_requirement *items;
     size_t count;
     size_t capacity;
-    size_t n_needed; /* requirements that fail if their key is absent */
+    struct kube_label_requirement *merged; /* of a long selector: one for each key and operator */
+    size_t n_merged;
+    size_t n_needed; /* those of `merged` that fail if their key is absent */
     bool nothing;    /* matches no object; without requirements and not this: matches all */
 };
 
@@ -53,7 +55,8 @@ struct kube_label {
 };
 
 /* Parses a query. Copies `text`; on success the caller ends `ret_selector` with fini. KVS_E_INVALID
- * with Kubernetes' text appended to `why` (may be NULL), KVS_E_NOMEM. Any thread. */
+ * with Kubernetes' text appended to `why` (may be NULL), also for more than 10,000 requirements;
+ * KVS_E_NOMEM. Any thread. */
 KVS_MUST_USE int kube_label_selector_parse(struct kvs_view text,
                                            struct kube_label_selector *ret_selector,
                                            struct buf *why);

@@ -13,8 +13,11 @@ KVS_MUST_USE int label_selector_add(struct kube_label_selector *s,
                                     size_t n_values,
                                     struct buf *why);
 
-/* Sorts the requirements by key: the last step of making a selector. */
-void label_selector_seal(struct kube_label_selector *s);
+/* Sorts the requirements by key: the last step of making a selector. KVS_E_NOMEM. */
+KVS_MUST_USE int label_selector_seal(struct kube_label_selector *s);
+
+/* Fills `merged`, sorted by key, from the requirements. KVS_E_NOMEM. */
+KVS_MUST_USE int label_selector_merge(struct kube_label_selector *s);
 
 /* Order of two views, for qsort. */
 int label_selector_compare_views(const void *a, const void *b);

@@ -326,6 +326,9 @@ static int label_parse_one(struct label_parse *p)
     return err;
 }
 
+/* Two bytes of text can be a requirement, which takes about 200 bytes of memory. */
+enum { LABEL_REQUIREMENTS_MAX = 10000 };
+
 static int label_parse_all(struct label_parse *p)
 {
     label_advance(p);
@@ -343,6 +346,12 @@ static int label_parse_all(struct label_parse *p)
         }
         if (p->token != LABEL_TOKEN_COMMA) {
             return label_refuse(p, ", expected: ',' or 'end of string'");
+        }
+        if (p->selector->count == LABEL_REQUIREMENTS_MAX) {
+            if (p->why != NULL) {
+                buf_append_str(p->why, "a label selector may have at most 10000 requirements");
+            }
+            return KVS_E_INVALID;
         }
         label_advance(p);
         if (!label_next_is_word(p) && p->token != LABEL_TOKEN_NOT) {
@@ -370,11 +379,13 @@ int kube_label_selector_parse(struct kvs_view text,
         p.end = nul != NULL ? nul : p.at + copy.len; /* As Kubernetes' scanner does. */
         err = label_parse_all(&p);
     }
+    if (err == 0) {
+        err = label_selector_seal(&s);
+    }
     if (err != 0) {
         arena_fini(&s.arena);
         return err;
     }
-    label_selector_seal(&s);
     *ret_selector = s;
     return 0;
 }

@@ -119,11 +119,13 @@ int kube_label_selector_read(yyjson_mut_val *object,
         return 0;
     }
     err = label_read_all(&s, object, why);
+    if (err == 0) {
+        err = label_selector_seal(&s);
+    }
     if (err != 0) {
         arena_fini(&s.arena);
         return err;
     }
-    label_selector_seal(&s);
     *ret_selector = s;
     return 0;
 }
