@@ -76,10 +76,10 @@ static int on_url(llhttp_t *parser, const char *at, size_t len)
 static struct kvs_view h1_origin_form(struct kvs_view url)
 {
     const char *at = url.data;
-    const char *scheme = url.len > 0 ? memmem(at, url.len, "://", 3) : NULL;
+    const char *scheme = url.len > 0 && at[0] != '/' ? memmem(at, url.len, "://", 3) : NULL;
     const char *slash;
 
-    if (url.len == 0 || at[0] == '/' || scheme == NULL) {
+    if (scheme == NULL) {
         return url;
     }
     scheme += 3;
@@ -146,6 +146,7 @@ static int on_headers_complete(llhttp_t *parser)
     struct rpc_call *call = h->call;
 
     h->headers_done = true;
+    h->conn->head_bytes = 0;
     loop_timer_stop(&h->conn->header_timer);
     call->http_method = view_str(llhttp_method_name((llhttp_method_t)parser->method));
     call->head_request = parser->method == HTTP_HEAD;
@@ -524,6 +525,11 @@ void h1_conn_data(struct rpc_conn *c, struct kvs_view data)
     if (h->pending.len >= H1_PENDING_MAX) {
         stream_pause(c->stream);
     }
+}
+
+bool h1_conn_is_in_head(const struct rpc_conn *c)
+{
+    return c->h1->call != NULL && !c->h1->headers_done;
 }
 
 void h1_conn_drain(struct rpc_conn *c)

@@ -264,6 +264,7 @@ static void conn_headers_complete(struct rpc_conn *c, struct rpc_call *call, con
     bool end = (f->hd.flags & NGHTTP2_FLAG_END_STREAM) != 0;
 
     c->in_headers = false;
+    c->head_bytes = 0;
     if (call == NULL) {
         return;
     }

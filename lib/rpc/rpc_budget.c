@@ -15,6 +15,9 @@ enum {
     HANDSHAKES_MAX = 1024, /* at once: each takes some 50 kB */
     CLIENT_CONNS = 2048,   /* of one client, some 35 kB each: beyond, its idle ones are closed */
     CLIENT_FREE_BYTES = 256 * 1024, /* that a client may hold whatever the others hold */
+    LONG_HEAD_BYTES = 32 * 1024,
+    /* 20 MB/s for all long headers. One costs about 10 ns a byte before its user is known. */
+    LONG_HEAD_NS_PER_BYTE = 50,
 };
 
 const struct rpc_limits rpc_limits_for_pages = {
@@ -209,6 +212,23 @@ void conn_count_unparsed(struct rpc_conn *c, size_t bytes)
         c->unparsed_bytes = bytes;
         conn_charge(c, before, bytes);
     }
+}
+
+void conn_pace_head(struct rpc_conn *c, size_t len)
+{
+    struct rpc_server *s = c->server;
+    uint64_t now_ns = loop_now_ms(s->loop) * 1000000;
+
+    c->head_bytes += len;
+    if (!budget_is_on(s) || c->head_bytes <= LONG_HEAD_BYTES) {
+        return;
+    }
+    if (s->long_heads_until_ns < now_ns) {
+        s->long_heads_until_ns = now_ns;
+    }
+    s->long_heads_until_ns += len * LONG_HEAD_NS_PER_BYTE;
+    stream_pause(c->stream);
+    loop_timer_start(&c->head_pause, (s->long_heads_until_ns - now_ns) / 1000000);
 }
 
 static void call_charge(struct rpc_call *c, size_t bytes)

@@ -217,6 +217,7 @@ static void conn_cut(struct rpc_conn *c)
     loop_timer_stop(&c->header_timer);
     loop_timer_stop(&c->ping_timer);
     loop_timer_stop(&c->idle_timer);
+    loop_timer_stop(&c->head_pause);
     conn_count_unparsed(c, 0);
     conn_leave_account(c);
     conn_end_handshake(c);
@@ -333,6 +334,19 @@ static void conn_sniff(struct rpc_conn *c, struct kvs_view *data)
     }
 }
 
+static bool conn_is_in_head(const struct rpc_conn *c)
+{
+    if (c->kind == CONN_H2) {
+        return c->in_headers || c->longs.in_block;
+    }
+    return c->kind == CONN_H1 && h1_conn_is_in_head(c);
+}
+
+static void conn_head_pause_cb(struct loop_timer *t)
+{
+    stream_resume(container_of(t, struct rpc_conn, head_pause)->stream);
+}
+
 static void conn_on_data(void *ctx, struct kvs_view data)
 {
     struct rpc_conn *c = ctx;
@@ -352,6 +366,9 @@ static void conn_on_data(void *ctx, struct kvs_view data)
         h2_conn_data(c, data);
     } else if (c->kind == CONN_H1) {
         h1_conn_data(c, data);
+    }
+    if (!c->closing && conn_is_in_head(c)) {
+        conn_pace_head(c, data.len);
     }
 }
 
@@ -398,6 +415,7 @@ static void listener_accept_cb(void *ctx, struct stream *stream)
     loop_timer_init(s->loop, &c->header_timer, conn_header_timeout_cb);
     loop_timer_init(s->loop, &c->ping_timer, conn_ping_cb);
     loop_timer_init(s->loop, &c->idle_timer, conn_idle_cb);
+    loop_timer_init(s->loop, &c->head_pause, conn_head_pause_cb);
     loop_timer_start(&c->header_timer, s->limits.header_timeout_ms);
     conn_join_account(c, &s->anonymous);
     list_push_back(&s->conns, &c->node);

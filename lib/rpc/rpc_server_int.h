@@ -92,6 +92,7 @@ struct rpc_server {
     struct map accounts;    /* of named clients, by id */
     struct list handshakes; /* struct rpc_conn.handshake, oldest first */
     unsigned n_handshakes;
+    uint64_t long_heads_until_ns; /* when what has been read of long headers is within their rate */
     struct rpc_account anonymous;
     size_t named_bytes; /* the sum over `accounts` */
 
@@ -149,6 +150,9 @@ struct rpc_conn {
     struct list handshake;  /* in server->handshakes, until TLS is set up */
     size_t anonymous_bytes; /* its share of that budget, with ... */
     size_t unparsed_bytes;  /* ... what has come of a header that is not complete */
+
+    size_t head_bytes;            /* received since the unfinished header began, about */
+    struct loop_timer head_pause; /* goes on reading it */
 
     uint8_t sniffed[CONN_PREFACE_BYTES];
     unsigned n_sniffed;
@@ -322,6 +326,9 @@ void conn_leave_account(struct rpc_conn *c);
 /* Counts unfinished TLS handshakes; beyond their limit, the oldest connection is closed. */
 void conn_begin_handshake(struct rpc_conn *c);
 void conn_end_handshake(struct rpc_conn *c); /* harmless if it has none */
+/* `len` bytes were read, and ended within a request's header. If that is long, reading pauses to
+ * keep all long headers within their rate. */
+void conn_pace_head(struct rpc_conn *c, size_t len);
 /* Both may close any connection that has anonymous calls. */
 void conn_count_unparsed(struct rpc_conn *c, size_t bytes);
 void call_recount(struct rpc_call *c);
@@ -373,6 +380,7 @@ void h2_conn_punish(struct rpc_conn *c, const char *why);
 
 KVS_MUST_USE int h1_conn_start(struct rpc_conn *c);
 void h1_conn_data(struct rpc_conn *c, struct kvs_view data);
+bool h1_conn_is_in_head(const struct rpc_conn *c);
 void h1_conn_flush(struct rpc_conn *c);
 void h1_conn_drain(struct rpc_conn *c);
 void h1_conn_free(struct rpc_conn *c);

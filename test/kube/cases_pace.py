@@ -140,7 +140,9 @@ def case_limits_on_work(server):
     for path in (CONFIGMAPS, f"{CONFIGMAPS}/a"):
         refused(server.call("DELETE", path, "{}".ljust(400000)), 413, "RequestEntityTooLarge", "327680")
     refused(server.call("GET", f"{CONFIGMAPS}?labelSelector=" + ",".join(keys(60000))), 400, "BadRequest", "10000 requirements")
-    refused(server.call("GET", f"{CONFIGMAPS}?fieldSelector=" + "metadata.name!%3Da," * 10000), 400, "BadRequest", "10000 terms")
+    refused(server.call("GET", f"{CONFIGMAPS}?fieldSelector=" + "metadata.name!%3Da," * 1000), 400, "BadRequest", "1000 terms")
+    refused(server.call("GET", f"{CONFIGMAPS}?labelSelector=a+in+({'b,' * 50000}c)"), 400, "BadRequest", "50000 values")
+    refused(server.call("GET", f"{CONFIGMAPS}?{'a=b&' * 10001}"), 400, "BadRequest", "10000 options")
 
     make_client(server.pki, "alice")
     rules = [{"apiGroups": ["*"], "resources": ["roles", "rolebindings", "pods"], "verbs": ["create", "get"]},

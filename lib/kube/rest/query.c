@@ -6,7 +6,8 @@
 #include "base/view.h"
 #include "kube/text/duration.h"
 
-enum { NAMES_MAX = 64 };
+/* The query is read before its user is authorized. */
+enum { NAMES_MAX = 64, PAIRS_MAX = 10000 };
 
 static int hex_digit(char c)
 {
@@ -277,13 +278,17 @@ int kube_query_parse(struct arena *arena,
     struct kvs_view names[NAMES_MAX + 1];
 
     *ret_query = (struct kube_query){.grace_period_s = -1};
-    for (size_t n = 0; from < end;) {
+    for (size_t n = 0, n_pairs = 1; from < end; n_pairs++) {
         const char *ampersand = memchr(from, '&', (size_t)(end - from));
         size_t len = (size_t)((ampersand == NULL ? end : ampersand) - from);
         struct kvs_view value;
         bool is_new;
         int err;
 
+        if (n_pairs > PAIRS_MAX) {
+            kube_status_bad_request(status, "more than %d options in the query", PAIRS_MAX);
+            return KVS_E_INVALID;
+        }
         err = query_pair(arena, view_make(from, len), &names[n], &value);
         if (err == KVS_E_INVALID) {
             kube_status_bad_request(status, "invalid URL escape in query");

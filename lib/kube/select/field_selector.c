@@ -179,7 +179,7 @@ static int field_index(struct kube_field_selector *s)
     return 0;
 }
 
-enum { FIELD_TERMS_MAX = 10000 };
+enum { FIELD_TERMS_MAX = 1000 }; /* they are parsed before the user is authorized */
 
 static int field_parse_all(struct field_parse *p)
 {
@@ -189,7 +189,7 @@ static int field_parse_all(struct field_parse *p)
 
     if (n_parts > FIELD_TERMS_MAX) {
         if (p->why != NULL) {
-            buf_append_str(p->why, "a field selector may have at most 10000 terms");
+            buf_append_str(p->why, "a field selector may have at most 1000 terms");
         }
         return KVS_E_INVALID;
     }

@@ -29,7 +29,7 @@ struct kube_field_selector {
 typedef struct kvs_view (*kube_field_fn)(void *ctx, struct kvs_view field);
 
 /* Copies `text`; on success the caller ends `ret_selector` with fini. KVS_E_INVALID with
- * Kubernetes' text appended to `why` (may be NULL), also for more than 10,000 terms; KVS_E_NOMEM.
+ * Kubernetes' text appended to `why` (may be NULL), also for more than 1,000 terms; KVS_E_NOMEM.
  * Any thread. */
 KVS_MUST_USE int kube_field_selector_parse(struct kvs_view text,
                                            struct kube_field_selector *ret_selector,

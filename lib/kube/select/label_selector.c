@@ -191,6 +191,16 @@ static int label_reserve(struct kube_label_selector *s)
 static bool label_requirement_matches(const struct kube_label_requirement *r,
                                       const struct kvs_view *value);
 
+static bool label_values_are_sorted(const struct kvs_view *values, size_t n)
+{
+    for (size_t i = 1; i < n; i++) {
+        if (view_compare(values[i - 1], values[i]) > 0) {
+            return false;
+        }
+    }
+    return true;
+}
+
 int label_selector_add(struct kube_label_selector *s,
                        struct kvs_view key,
                        enum kube_label_op op,
@@ -217,7 +227,7 @@ int label_selector_add(struct kube_label_selector *s,
     if (err != 0) {
         return err;
     }
-    if (n_values > 1) {
+    if (!label_values_are_sorted(values, n_values)) {
         qsort(values, n_values, sizeof *values, label_selector_compare_views);
     }
     s->items[s->count++] = r;

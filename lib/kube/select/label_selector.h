@@ -55,8 +55,8 @@ struct kube_label {
 };
 
 /* Parses a query. Copies `text`; on success the caller ends `ret_selector` with fini. KVS_E_INVALID
- * with Kubernetes' text appended to `why` (may be NULL), also for more than 10,000 requirements;
- * KVS_E_NOMEM. Any thread. */
+ * with Kubernetes' text appended to `why` (may be NULL), also for more than 10,000 requirements or
+ * 50,000 values; KVS_E_NOMEM. Any thread. */
 KVS_MUST_USE int kube_label_selector_parse(struct kvs_view text,
                                            struct kube_label_selector *ret_selector,
                                            struct buf *why);

@@ -29,6 +29,9 @@ enum label_token {
     LABEL_TOKEN_LESS,
 };
 
+/* Two bytes of text can be a value or a requirement; these take about 30 ms to parse. */
+enum { LABEL_REQUIREMENTS_MAX = 10000, LABEL_VALUES_MAX = 50000 };
+
 struct label_parse {
     const char *at;
     const char *end;
@@ -38,6 +41,7 @@ struct label_parse {
     struct kvs_view *values; /* of the requirement at hand, in the arena */
     size_t n_values;
     size_t values_max;
+    size_t n_all_values;
     struct buf *why; /* may be NULL */
 };
 
@@ -127,8 +131,19 @@ static int label_refuse(struct label_parse *p, const char *expected)
 
 /* ---- values ---- */
 
+static int label_too_many(struct label_parse *p, int most, const char *what)
+{
+    if (p->why != NULL) {
+        buf_printf(p->why, "a label selector may have at most %d %s", most, what);
+    }
+    return KVS_E_INVALID;
+}
+
 static int label_value_add(struct label_parse *p, struct kvs_view value)
 {
+    if (p->n_all_values++ == LABEL_VALUES_MAX) {
+        return label_too_many(p, LABEL_VALUES_MAX, "values");
+    }
     if (p->n_values == p->values_max) {
         size_t max = p->values_max > 0 ? p->values_max * 2 : 4;
         struct kvs_view *values = arena_calloc(&p->selector->arena, max, sizeof *values);
@@ -326,9 +341,6 @@ static int label_parse_one(struct label_parse *p)
     return err;
 }
 
-/* Two bytes of text can be a requirement, which takes about 200 bytes of memory. */
-enum { LABEL_REQUIREMENTS_MAX = 10000 };
-
 static int label_parse_all(struct label_parse *p)
 {
     label_advance(p);
@@ -348,10 +360,7 @@ static int label_parse_all(struct label_parse *p)
             return label_refuse(p, ", expected: ',' or 'end of string'");
         }
         if (p->selector->count == LABEL_REQUIREMENTS_MAX) {
-            if (p->why != NULL) {
-                buf_append_str(p->why, "a label selector may have at most 10000 requirements");
-            }
-            return KVS_E_INVALID;
+            return label_too_many(p, LABEL_REQUIREMENTS_MAX, "requirements");
         }
         label_advance(p);
         if (!label_next_is_word(p) && p->token != LABEL_TOKEN_NOT) {
