@@ -3,7 +3,7 @@
  *   pick -> started -> done
  *    | ^        |
  *    v |        v
- *   waiting   retry (repeatable, UNAVAILABLE, time left)
+ *   waiting   retry (repeatable and UNAVAILABLE, or refused by a learner; time left)
  *
  * What is not repeatable is tried once: it starts only on a connection that is up, so that a
  * failure before that is surely unsent and everything later may have happened. */
@@ -61,10 +61,15 @@ static uint64_t call_left_ms(const struct remote_call *rc)
 
 /* ---- the end of a try ---- */
 
-static bool call_may_retry(const struct remote_call *rc, enum rpc_status status)
+/* A learner refuses before it does anything, so even a write may go to another endpoint. */
+static bool call_may_retry(const struct remote_call *rc, enum rpc_status status, int code)
 {
-    return status == RPC_UNAVAILABLE && rc->call->repeatable && !rc->canceled &&
-           rc->n_tries < RETRIES_MAX && call_left_ms(rc) > RETRY_DELAY_MS;
+    bool is_safe = code == KVS_E_NOT_SUPPORTED_FOR_LEARNER
+                       ? rc->only == NULL && rc->remote->n_endpoints > 1
+                       : status == RPC_UNAVAILABLE && rc->call->repeatable;
+
+    return is_safe && !rc->canceled && rc->n_tries < RETRIES_MAX &&
+           call_left_ms(rc) > RETRY_DELAY_MS;
 }
 
 static void call_retry_cb(struct loop_timer *t)
@@ -110,7 +115,7 @@ static void call_done_cb(struct rpc_client_call *rpc,
         call_succeed(rc, response);
     } else if (call_login_again(rc, status, text)) {
         return;
-    } else if (call_may_retry(rc, status)) {
+    } else if (status != RPC_OK && call_may_retry(rc, status, remote_code(status, text))) {
         unsigned round = rc->n_tries % (unsigned)rc->remote->n_endpoints;
 
         loop_timer_start(&rc->retry, round == 0 ? RETRY_DELAY_MS : 1);
@@ -185,7 +190,11 @@ static void call_login_cb(struct login_wait *w, int code, const char *text)
     struct remote_call *rc = container_of(w, struct remote_call, login);
 
     loop_timer_stop(&rc->retry);
-    if (code != 0) {
+    if (code == KVS_E_NOT_SUPPORTED_FOR_LEARNER &&
+        call_may_retry(rc, RPC_FAILED_PRECONDITION, code)) {
+        rc->n_tries++;
+        loop_timer_start(&rc->retry, RETRY_DELAY_MS);
+    } else if (code != 0) {
         call_end(rc, code, text, NULL);
     } else {
         call_pick(rc);
@@ -194,7 +203,8 @@ static void call_login_cb(struct login_wait *w, int code, const char *text)
 
 static void call_pick(struct remote_call *rc)
 {
-    struct endpoint *ep = endpoint_pick(rc->remote, rc->only);
+    /* Not before a login, which would then get every second endpoint only. */
+    struct endpoint *ep = login_is_needed(rc->remote) ? NULL : endpoint_pick(rc->remote, rc->only);
     uint64_t left = call_left_ms(rc);
 
     if (left == 0) {

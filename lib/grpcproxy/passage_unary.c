@@ -72,6 +72,10 @@ static void unary_on_done(struct rpc_client_call *asked,
     } else if (u->method->repeatable && passage_was_cut(asked, status) &&
                u->tries < PASSAGE_TRIES_MAX && !rpc_call_is_canceled(u->call)) {
         unary_begin(u);
+    } else if (!u->method->repeatable && status == RPC_DEADLINE_EXCEEDED) {
+        rpc_fail_err(u->call, KVS_E_TIMEOUT); /* see rpc_call_set_writes */
+    } else if (!u->method->repeatable && status == RPC_CANCELED) {
+        rpc_fail(u->call, RPC_UNAVAILABLE, text);
     } else {
         rpc_fail(u->call, status, text);
     }
@@ -83,6 +87,7 @@ static void unary_ask(struct unary *u, struct rpc_client *connection)
                                     u->metadata.n, u->request, passage_time_left(u->way, u->call));
 
     u->tries++;
+    rpc_call_set_writes(u->call, !u->method->repeatable);
     if (err != 0) {
         rpc_fail_err(u->call, err);
     }

@@ -174,6 +174,7 @@ static void contender_joined_cb(struct node_write *w)
     struct contender *c = contender_of(w);
 
     if (service_write_ok(c->call)) {
+        rpc_call_set_writes(c->call->rpc, false); /* at the deadline its key is deleted */
         c->created = contender_created(c);
         contender_look(c);
     }

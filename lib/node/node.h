@@ -335,6 +335,9 @@ struct node_auth {
 
 KVS_MUST_USE int node_auth(struct node *n, const struct auth_caller *caller, struct node_auth *a);
 
+/* True for operations that change users, roles or whether authentication is on. */
+bool node_auth_is_change(enum kvs_auth_op op);
+
 /* Who has the web token; `ret_caller` borrows until the next call. False: nobody, or it is over. */
 bool node_jwt_user(struct node *n, struct kvs_view token, struct auth_caller *ret_caller);
 

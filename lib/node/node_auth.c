@@ -158,6 +158,11 @@ static int auth_answer(struct node_auth *a, struct auth_store *s)
     return err != 0 ? err : answers[a->req.op](a, s);
 }
 
+bool node_auth_is_change(enum kvs_auth_op op)
+{
+    return answers[op] == NULL && op != KVS_AUTH_AUTHENTICATE;
+}
+
 /* --- Changes ---------------------------------------------------------------------------------- */
 
 /* What the client is to show from now on. */

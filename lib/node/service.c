@@ -28,6 +28,21 @@ int service_check_leader(struct service *s, struct rpc_call *call)
     return 0;
 }
 
+/* Go clients recognize a learner's refusal, and try another endpoint, by its text and its code. The
+ * code is UNAVAILABLE up to etcd 3.5 and FAILED_PRECONDITION from 3.6 on. */
+void service_fail_rpc(struct rpc_call *call, int err)
+{
+    struct kvs_view version;
+
+    if (err == KVS_E_NOT_SUPPORTED_FOR_LEARNER &&
+        rpc_call_header(call, "client-api-version", &version) &&
+        (view_equal_str(version, "3.4") || view_equal_str(version, "3.5"))) {
+        rpc_fail(call, RPC_UNAVAILABLE, kvs_strerror(err));
+    } else {
+        rpc_fail_err(call, err);
+    }
+}
+
 bool service_stream_start(struct service *s,
                           struct service_stream *stream,
                           struct rpc_call *call,

@@ -110,4 +110,7 @@ void service_stream_end(struct service_stream *stream);
 /* 0, or KVS_E_NO_LEADER for a call with "hasleader: true" while there is none. */
 KVS_MUST_USE int service_check_leader(struct service *s, struct rpc_call *call);
 
+/* As rpc_fail_err, with the status that the caller's version of etcd's client expects. */
+void service_fail_rpc(struct rpc_call *call, int err);
+
 #endif

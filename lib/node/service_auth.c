@@ -63,6 +63,7 @@ static void auth_handle(struct service *s, struct rpc_call *rpc, enum kvs_auth_o
     a->req.op = op;
     a->arena = rpc_call_arena(rpc);
     a->cb = auth_done;
+    rpc_call_set_writes(rpc, node_auth_is_change(op));
     err = node_auth(s->node, &c->caller, a);
     if (err != 0) {
         service_fail(c, err);

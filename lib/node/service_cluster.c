@@ -89,6 +89,7 @@ static void member_change_submit(struct service_call *c, enum node_change_type t
 {
     int err;
 
+    rpc_call_set_writes(c->rpc, true);
     c->u.change.type = type;
     c->u.change.cb = member_change_cb;
     err = node_change_members(c->service->node, &c->u.change);

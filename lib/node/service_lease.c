@@ -340,7 +340,7 @@ static void lease_keepalive_handle(void *ctx, struct rpc_call *call)
     err = node_read_check(s->service->node, false);
     if (err != 0) {
         kvs_free(s);
-        rpc_fail_err(call, err);
+        service_fail_rpc(call, err);
         return;
     }
     if (!service_stream_start(s->service, &s->stream, call, &lease_ops)) {

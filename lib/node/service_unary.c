@@ -73,6 +73,7 @@ bool service_permit_read(struct service_call *c, struct kvs_view key, struct kvs
 
 struct node_write *service_write(struct service_call *c)
 {
+    rpc_call_set_writes(c->rpc, true);
     c->u.write.arena = rpc_call_arena(c->rpc);
     c->u.write.caller = &c->caller;
     return &c->u.write;
@@ -81,7 +82,7 @@ struct node_write *service_write(struct service_call *c)
 void service_fail(struct service_call *c, int err)
 {
     kvs_assert(err != 0);
-    rpc_fail_err(c->rpc, err);
+    service_fail_rpc(c->rpc, err);
 }
 
 void service_fill_header(const struct service_call *c, struct kvs_header *header)

@@ -262,7 +262,7 @@ static void watch_handle(void *ctx, struct rpc_call *call)
     err = node_watch_open(s->node, WATCH_CREDIT_BYTES, &c->watch);
     if (err != 0) {
         kvs_free(c);
-        rpc_fail_err(call, err);
+        service_fail_rpc(call, err);
         return;
     }
     if (!service_stream_start(s, &c->stream, call, &watch_ops)) {

@@ -257,6 +257,7 @@ static bool call_read_timeout(struct rpc_call *c)
         call_reject(c, RPC_INTERNAL, "malformed grpc-timeout");
         return false;
     }
+    ms++; /* the loop's time is rounded down, and the client's own timer should fire first */
     c->deadline_ms = loop_now_ms(c->server->loop) + ms;
     loop_timer_start(&c->deadline, ms);
     return true;
@@ -809,7 +810,11 @@ static void call_deadline_cb(struct loop_timer *t)
         loop_timer_start(&c->deadline, CALL_OVERDUE_MS);
         return;
     }
-    call_decide(c, RPC_DEADLINE_EXCEEDED, "context deadline exceeded");
+    if (c->writes) {
+        call_decide(c, RPC_UNAVAILABLE, kvs_strerror(KVS_E_TIMEOUT));
+    } else {
+        call_decide(c, RPC_DEADLINE_EXCEEDED, "context deadline exceeded");
+    }
     c->canceled = true;
     if (c->replying) {
         call_cut(c);

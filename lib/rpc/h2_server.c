@@ -99,7 +99,8 @@ static int on_begin_headers(nghttp2_session *session, const nghttp2_frame *frame
     if (frame->headers.cat != NGHTTP2_HCAT_REQUEST) {
         return 0;
     }
-    call = c->close_after ? NULL : call_new(c, frame->hd.stream_id);
+    /* The queued GOAWAY says that this stream was not processed: the client will send it again. */
+    call = c->close_after || c->goaway_final ? NULL : call_new(c, frame->hd.stream_id);
     if (call == NULL) {
         return NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE;
     }

@@ -97,6 +97,11 @@ uint64_t rpc_call_deadline_ms(const struct rpc_call *c)
     return c->deadline_ms;
 }
 
+void rpc_call_set_writes(struct rpc_call *c, bool writes)
+{
+    c->writes = writes;
+}
+
 bool rpc_call_is_canceled(const struct rpc_call *c)
 {
     return c->canceled;

@@ -180,6 +180,11 @@ unsigned rpc_call_listener_tag(const struct rpc_call *c);
 /* Milliseconds of loop_now_ms at which the client gives up; 0: never. */
 uint64_t rpc_call_deadline_ms(const struct rpc_call *c);
 
+/* Whether the call may still change something after its deadline. If so, the deadline is answered
+ * with KVS_E_TIMEOUT (UNAVAILABLE): etcd's Go client sends any request again that was answered with
+ * DEADLINE_EXCEEDED or CANCELLED before its own timer fired. */
+void rpc_call_set_writes(struct rpc_call *c, bool writes);
+
 /* The client is gone, cancelled, or its deadline passed. */
 bool rpc_call_is_canceled(const struct rpc_call *c);
 

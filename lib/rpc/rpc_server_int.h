@@ -249,6 +249,7 @@ struct rpc_call {
     bool upgraded;     /* rpc_http_upgrade */
     bool replying;     /* rpc_reply_begin */
     bool overdue;      /* ... and still at it when the deadline came */
+    bool writes;       /* rpc_call_set_writes */
     uint64_t reply_left;
     const struct rpc_stream_ops *ops;
     void (*on_cancel)(struct rpc_call *c);

@@ -175,6 +175,53 @@ static void test_err_table_has_no_doubles(void **state)
     }
 }
 
+static bool is_among(int code, const int *codes, size_t n)
+{
+    for (size_t i = 0; i < n; i++) {
+        if (codes[i] == code) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* What etcd's Go client does with each error. A new error with one of these statuses has to be
+ * added here, after checking that it is never the answer to a write that may have been applied. */
+static void test_err_what_the_go_client_repeats(void **state)
+{
+    /* CANCELLED, DEADLINE_EXCEEDED, UNAUTHENTICATED. They go to calls that were not started, that
+     * only read, or whose client has gone. */
+    static const int any_request[] = {KVS_E_WATCH_CANCELED, KVS_E_CANCELED, KVS_E_DEADLINE_EXCEEDED,
+                                      KVS_E_INVALID_AUTH_TOKEN};
+    /* UNAVAILABLE. Only these may leave the outcome of a write open. */
+    static const int reads_only[] = {KVS_E_NO_LEADER,
+                                     KVS_E_LEADER_CHANGED,
+                                     KVS_E_STOPPED,
+                                     KVS_E_TIMEOUT,
+                                     KVS_E_TIMEOUT_LEADER_FAIL,
+                                     KVS_E_TIMEOUT_CONNECTION_LOST,
+                                     KVS_E_UNHEALTHY,
+                                     KVS_E_AGAIN,
+                                     KVS_E_BUSY,
+                                     KVS_E_CLOSED,
+                                     KVS_E_CONNECT,
+                                     KVS_E_TLS,
+                                     KVS_E_UNAVAILABLE};
+
+    (void)state;
+    for (size_t i = 0; i < ARRAY_LEN(err_rows); i++) {
+        int code = err_rows[i].code;
+        int grpc = err_rows[i].grpc;
+
+        assert_int_equal(grpc == 1 || grpc == 4 || grpc == 16,
+                         is_among(code, any_request, ARRAY_LEN(any_request)));
+        assert_int_equal(grpc == 14, is_among(code, reads_only, ARRAY_LEN(reads_only)));
+        /* With these texts it takes UNAVAILABLE for a request that was never sent. */
+        assert_string_not_equal(err_rows[i].text, "there is no address available");
+        assert_string_not_equal(err_rows[i].text, "there is no connection available");
+    }
+}
+
 static void test_err_knows_what_is_fatal(void **state)
 {
     static const int fatal[] = {KVS_E_IO, KVS_E_FULL, KVS_E_DAMAGED, KVS_E_VERSION, KVS_E_LOCKED};
@@ -204,6 +251,7 @@ int main(void)
         cmocka_unit_test(test_log_drops_what_is_below),
         cmocka_unit_test(test_log_levels_by_name),
         cmocka_unit_test(test_err_table_has_no_doubles),
+        cmocka_unit_test(test_err_what_the_go_client_repeats),
         cmocka_unit_test(test_err_knows_what_is_fatal),
     };
 

@@ -73,6 +73,34 @@ static void test_writes_are_not_repeated(void **state)
     assert_int_equal(s.n_calls, 1);
 }
 
+/* Of all errors in the table, only UNAVAILABLE repeats a read, and none a write. */
+static void test_what_each_error_repeats(void **state)
+{
+    static const int codes[] = {
+#define X(name, code, grpc, text) code,
+        KVS_ERR_MAP(X)
+#undef X
+    };
+
+    (void)state;
+    for (size_t i = 0; i < ARRAY_LEN(codes); i++) {
+        const struct script_answer error = {.status =
+                                                (enum rpc_status)kvs_err_grpc_status(codes[i]),
+                                            .text = kvs_strerror(codes[i])};
+        struct script s = {.answers = {error, error}, .n_answers = 2};
+        bool repeats = error.status == RPC_UNAVAILABLE;
+        struct kvs_client *c;
+
+        script_start(&s);
+        c = script_client(s.endpoint);
+        assert_int_equal(put(c, NULL), codes[i]);
+        assert_int_equal(get(c, NULL, NULL), repeats ? 0 : codes[i]);
+        kvs_client_close(c);
+        script_stop(&s);
+        assert_int_equal(s.n_calls, repeats ? 3 : 2);
+    }
+}
+
 static void test_only_transactions_of_reads_are_repeated(void **state)
 {
     struct script s = {.answers = {UNAVAILABLE, {.status = RPC_OK}, UNAVAILABLE}, .n_answers = 3};
@@ -381,6 +409,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_reads_are_repeated),
         cmocka_unit_test(test_writes_are_not_repeated),
+        cmocka_unit_test(test_what_each_error_repeats),
         cmocka_unit_test(test_only_transactions_of_reads_are_repeated),
         cmocka_unit_test(test_errors_are_told_by_text_then_by_status),
         cmocka_unit_test(test_deadline),
