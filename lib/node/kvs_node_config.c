@@ -1,5 +1,4 @@
 /* What the options say, as the parts of a node want to hear it. */
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -213,37 +212,47 @@ static int64_t config_quota_bytes(const struct kvs_node_options *o)
     return o->quota_backend_bytes > 0 ? o->quota_backend_bytes : CONFIG_QUOTA_BYTES;
 }
 
-/* A bare number counts `unit_ms`. */
-static bool config_duration(const char *text, uint64_t unit_ms, uint64_t *ret_ms)
+/* Milliseconds or revisions, read as etcd does: a bare number is hours or revisions, and a duration
+ * where revisions are meant counts its nanoseconds. */
+static bool config_retention(const char *text, bool periodic, struct log *log, uint64_t *ret_amount)
 {
-    char *end;
-    unsigned long number;
+    const uint64_t unit = periodic ? 3600000 : 1;
+    const char *digits = *text == '+' ? text + 1 : text;
+    struct kvs_view bad_unit;
+    int64_t ns;
 
-    errno = 0;
-    number = strtoul(text, &end, 10);
-    if (*text >= '0' && *text <= '9' && *end == '\0') {
-        *ret_ms = number * unit_ms;
-        return errno == 0 && number <= UINT32_MAX;
+    if (*digits != '\0' && digits[strspn(digits, "0123456789")] == '\0') {
+        uint64_t number = strtoull(digits, NULL, 10); /* saturates */
+
+        *ret_amount = number * unit;
+        return number <= INT64_MAX / unit;
     }
-    return duration_parse_ms(text, UINT64_MAX, ret_ms);
+    if (duration_parse(view_str(text), &ns, &bad_unit) != DURATION_OK || ns < 0) {
+        return false;
+    }
+    *ret_amount = periodic ? ((uint64_t)ns + 999999) / 1000000 : (uint64_t)ns;
+    if (!periodic && ns > 0) {
+        log_warn(log,
+                 "--auto-compaction-retention is a duration, but --auto-compaction-mode=revision "
+                 "needs a number",
+                 LOG_I64("kept-revisions", ns));
+    }
+    return true;
 }
 
-static int config_compaction(const struct kvs_node_options *o,
-                             struct node_config *config,
-                             struct kvs_error *ret_error)
+static int
+config_compaction(const struct kvs_node *k, struct node_config *config, struct kvs_error *ret_error)
 {
-    const char *mode = o->auto_compaction_mode != NULL ? o->auto_compaction_mode : "periodic";
-    const char *retention = o->auto_compaction_retention;
-    bool periodic = strcmp(mode, "periodic") == 0;
+    const char *mode = k->options.auto_compaction_mode;
+    const char *retention = k->options.auto_compaction_retention;
+    bool periodic = mode == NULL || strcmp(mode, "periodic") == 0;
 
     if (!periodic && strcmp(mode, "revision") != 0) {
         return kvs_node_error(ret_error, KVS_E_INVALID, "unknown --auto-compaction-mode \"%s\"",
                               mode);
     }
-    if (retention == NULL || *retention == '\0') {
-        return 0;
-    }
-    if (!config_duration(retention, periodic ? 3600000 : 1, &config->compaction_retention)) {
+    if (retention != NULL && *retention != '\0' &&
+        !config_retention(retention, periodic, k->log, &config->compaction_retention)) {
         return kvs_node_error(ret_error, KVS_E_INVALID, "bad --auto-compaction-retention \"%s\"",
                               retention);
     }
@@ -320,5 +329,5 @@ int kvs_node_config(const struct kvs_node *k,
         .jwt = k->jwt,
     };
     err = config_auth(o, ret_config, ret_error);
-    return err != 0 ? err : config_compaction(o, ret_config, ret_error);
+    return err != 0 ? err : config_compaction(k, ret_config, ret_error);
 }

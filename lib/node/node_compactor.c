@@ -2,7 +2,8 @@
  * leader proposes, the others keep the record so that a new leader can go on.
  *
  *   periodic   the revision is noted every tenth of the period; each period (at most an hour) the
- *              store is compacted to the revision noted one retention ago
+ *              store is compacted to the revision noted one retention ago; if that fails, it is
+ *              tried again a tenth later
  *   revision   every five minutes to the present revision minus the retention */
 #include "base/assert.h"
 #include "node/node_int.h"
@@ -18,27 +19,28 @@ static uint64_t compactor_period_ms(const struct node *n)
     return retention_ms < COMPACTOR_PERIOD_MAX_MS ? retention_ms : COMPACTOR_PERIOD_MAX_MS;
 }
 
-static void compactor_propose(struct node *n, kvs_revision revision)
+static bool compactor_propose(struct node *n, kvs_revision revision)
 {
     struct apply_entry entry = {.kind = APPLY_COMPACT, .u.compact = {.revision = revision}};
 
-    if (!replica_is_leader(n->replica) || revision <= mvcc_compact_revision(n->mvcc) ||
-        revision >= mvcc_revision(n->mvcc)) {
-        return;
+    if (!replica_is_leader(n->replica) || revision <= 0 ||
+        revision <= mvcc_compact_revision(n->mvcc) || node_submit_quiet(n, &entry) != 0) {
+        return false;
     }
-    if (node_submit_quiet(n, &entry) == 0) {
-        log_info(n->env.log, "automatic compaction", LOG_I64("revision", revision));
-    }
+    log_info(n->env.log, "automatic compaction", LOG_I64("revision", revision));
+    return true;
 }
 
+/* Notes are far enough apart for the ring to span the retention, however long that is. */
 static void compactor_note(struct node *n, uint64_t now_ms)
 {
     struct node_compactor *c = &n->compactor;
 
-    if (c->n_notes == NODE_COMPACTOR_NOTES) {
-        c->first = (c->first + 1) % NODE_COMPACTOR_NOTES;
-        c->n_notes--;
+    if (now_ms < c->note_ms) {
+        return;
     }
+    c->note_ms = now_ms + n->config.compaction_retention / NODE_COMPACTOR_NOTES + 1;
+    kvs_assert(c->n_notes < NODE_COMPACTOR_NOTES);
     c->notes[(c->first + c->n_notes++) % NODE_COMPACTOR_NOTES] =
         (struct node_compactor_note){now_ms, mvcc_revision(n->mvcc)};
 }
@@ -60,18 +62,17 @@ static kvs_revision compactor_due_revision(struct node *n, uint64_t now_ms)
 static void compactor_tick_periodic(struct node *n, uint64_t now_ms)
 {
     struct node_compactor *c = &n->compactor;
-    kvs_revision revision;
+    kvs_revision revision = compactor_due_revision(n, now_ms);
+    bool last_failed = c->proposed > mvcc_compact_revision(n->mvcc); /* lost, or refused */
 
     c->due_ms = now_ms + compactor_period_ms(n) / COMPACTOR_NOTES_PER_ROUND + 1;
     compactor_note(n, now_ms);
-    revision = compactor_due_revision(n, now_ms);
     if (revision > 0) {
-        c->waiting = revision;
+        c->expired = revision;
     }
-    if (c->waiting > 0 && now_ms >= c->round_ms) {
+    if ((now_ms >= c->round_ms || last_failed) && compactor_propose(n, c->expired)) {
         c->round_ms = now_ms + compactor_period_ms(n);
-        compactor_propose(n, c->waiting);
-        c->waiting = 0;
+        c->proposed = c->expired;
     }
 }
 
@@ -85,7 +86,8 @@ void node_compactor_tick(struct node *n, uint64_t now_ms)
         return;
     }
     if (n->compactor.due_ms != 0) {
-        compactor_propose(n, mvcc_revision(n->mvcc) - (int64_t)n->config.compaction_retention);
+        (void)compactor_propose(n,
+                                mvcc_revision(n->mvcc) - (int64_t)n->config.compaction_retention);
     }
     n->compactor.due_ms = now_ms + COMPACTOR_REVISION_MS;
 }

@@ -57,10 +57,12 @@ struct node_compactor_note {
 };
 
 struct node_compactor {
-    uint64_t due_ms;      /* next note, or next compaction by revision */
-    uint64_t round_ms;    /* not before: next compaction by time */
-    kvs_revision waiting; /* due, but the round is not over */
-    kvs_revision removed; /* up to here the store has let go of history, and the log says so */
+    uint64_t due_ms;       /* next note, or next compaction by revision */
+    uint64_t round_ms;     /* not before: next compaction by time */
+    uint64_t note_ms;      /* not before: next note */
+    kvs_revision expired;  /* the latest one that is older than the retention */
+    kvs_revision proposed; /* by this member, last */
+    kvs_revision removed;  /* up to here the store has let go of history, and the log says so */
     size_t first;
     size_t n_notes;
     struct node_compactor_note notes[NODE_COMPACTOR_NOTES];

@@ -50,7 +50,8 @@ if(CMOCKA_FOUND)
     endif()
   endforeach()
   # A node whose log is on the simulator's disk: node_drive.h.
-  foreach(test test_node_write test_node_requests test_node_close test_node_metrics test_node_peers)
+  foreach(test test_node_write test_node_requests test_node_close test_node_metrics test_node_peers
+      test_node_compactor)
     if(TARGET ${test})
       target_link_libraries(${test} PRIVATE kvs_sim_disk)
     endif()

@@ -450,22 +450,6 @@ static void test_writes_of_a_user_are_limited(void **state)
     }
 }
 
-static void test_compaction_by_revision_keeps_so_many(void **state)
-{
-    struct drive *d = *state;
-
-    d->compaction_mode = NODE_COMPACT_REVISION;
-    d->compaction_retention = 3;
-    open_alone(d);
-    for (int round = 1; round <= 2; round++) {
-        for (int i = 0; i < 10; i++) {
-            assert_int_equal(drive_put_wait(d, "k", 3), 0);
-        }
-        drive_pass_ms(d, 5 * 60 * 1000);
-        assert_int_equal(mvcc_compact_revision(node_mvcc(d->node)), 1 + 10 * round - 3);
-    }
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -486,7 +470,6 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_writes_a_second_are_limited, setup, teardown),
         cmocka_unit_test_setup_teardown(test_writes_of_a_user_are_limited, setup, teardown),
         cmocka_unit_test_setup_teardown(test_a_failing_log_stops_the_node, setup, teardown),
-        cmocka_unit_test_setup_teardown(test_compaction_by_revision_keeps_so_many, setup, teardown),
     };
 
     return cmocka_run_group_tests_name("node_write", tests, NULL, NULL);
