@@ -132,13 +132,17 @@ static void source_copied_cb(struct node_copy *c)
 int node_snapshot_open(void *ctx, struct replica_snapshot_open *request)
 {
     struct node *n = ctx;
+    uint64_t index_min = request->index_min;
     int err;
 
     if (n->snapshot_request != NULL) {
         return KVS_E_BUSY;
     }
+    if (node_conf_at(n, index_min) == NULL) {
+        index_min = mvcc_applied_index(n->mvcc); /* the members of an older state are forgotten */
+    }
     n->snapshot_copy = (struct node_copy){.cb = source_copied_cb};
-    err = node_copy_store(n, request->index_min, &n->snapshot_copy);
+    err = node_copy_store(n, index_min, &n->snapshot_copy);
     if (err == 0) {
         n->snapshot_request = request;
     }
