@@ -54,6 +54,9 @@ KVS_MUST_USE int apply_refound(struct apply *a,
                                size_t n_members,
                                struct kvs_view raft_conf);
 
+/* After apply_refound: records `id`, which is no member, as removed. Errors as there. */
+KVS_MUST_USE int apply_refound_without(struct apply *a, uint64_t id);
+
 /* --- Applying --------------------------------------------------------------------------------- */
 
 struct apply_input {

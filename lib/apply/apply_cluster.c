@@ -301,6 +301,13 @@ int apply_refound(struct apply *a,
     return first_members(a, cluster_id, members, n_members, raft_conf);
 }
 
+int apply_refound_without(struct apply *a, uint64_t id)
+{
+    int err = members_find(&a->members, id) < 0 ? members_remove(&a->members, id) : KVS_E_INVALID;
+
+    return err != 0 ? err : persist_member_removed(a, id, NULL);
+}
+
 uint64_t apply_cluster_id(const struct apply *a)
 {
     return a->members.cluster_id;

@@ -112,6 +112,9 @@ struct kvs_node {
 #define KVS_NODE_NOT_FOUND_TEXT                                                                    \
     "couldn't find local name \"%s\" in the initial cluster configuration"
 
+/* The peer URLs to advertise: those of the options, or a default. Never NULL or empty. */
+const char *kvs_node_peer_urls(const struct kvs_node_options *o);
+
 /* The initial cluster of the options, or this member alone; strings live in the options or in
  * `arena`. NULL: out of memory. */
 const char *kvs_node_initial_cluster(const struct kvs_node_options *o, struct arena *arena);

@@ -1,6 +1,7 @@
 /* --force-new-cluster: a member whose cluster is lost goes on alone. Everything in its log counts,
- * whether a majority had it or not; then the others are taken out of the member table, and the log
- * begins anew behind that. Started with the flag again after a crash, it does the same again. */
+ * whether a majority had it or not; then the others are recorded as removed, so that they stop if
+ * they come back, and the log begins anew behind that. Started with the flag again after a crash,
+ * it does the same again. */
 #include "base/view.h"
 #include "node/kvs_node.h"
 
@@ -20,6 +21,7 @@ alone_apply_one(struct apply *a, uint64_t index, const struct core_entry *entry,
     }
     err = core_conf_entry_decode(entry->data, &conf, &context);
     if (err == 0) {
+        (void)replica_conf_id(context, &context);
         err = core_conf_entry_encode(&conf, (struct kvs_view){0}, &bare);
     }
     if (err == 0) {
@@ -44,19 +46,16 @@ static int alone_apply_log(struct kvs_node *k, struct apply *a, const struct rep
     return err;
 }
 
-/* Addresses are those of the flags, as for a member that founds a cluster. */
+/* Addresses are those of the flags, as for a member that founds a cluster. It need not be in the
+ * table: the log may end with its own removal. */
 static int alone_take_members(struct kvs_node *k, struct apply *a)
 {
-    const struct kvs_member *self = apply_member_find(a, k->member_id);
     struct ident_cluster cluster = {.cluster_id = k->cluster_id, .n_members = 1};
     struct kvs_view *urls = NULL;
     struct rcbuf *conf;
     size_t n_urls = 0;
-    int err = self == NULL ? KVS_E_MEMBER_NOT_FOUND : 0;
+    int err = ident_parse_urls(kvs_node_peer_urls(&k->options), &k->arena, &urls, &n_urls);
 
-    if (err == 0) {
-        err = ident_parse_urls(k->options.initial_advertise_peer_urls, &k->arena, &urls, &n_urls);
-    }
     if (err != 0) {
         return err;
     }
@@ -70,6 +69,29 @@ static int alone_take_members(struct kvs_node *k, struct apply *a)
     if (err == 0) {
         err = apply_refound(a, k->cluster_id, cluster.members, 1, rcbuf_view(conf));
         rcbuf_unref(conf);
+    }
+    return err;
+}
+
+static int alone_remove_others(struct kvs_node *k, struct apply *a)
+{
+    size_t n_members;
+    size_t n_removed;
+    const struct kvs_member *members = apply_members(a, &n_members);
+    const uint64_t *removed = apply_members_removed(a, &n_removed);
+    size_t n_ids = n_members + n_removed;
+    uint64_t *ids = arena_calloc(&k->arena, n_ids, sizeof *ids);
+    int err;
+
+    if (ids == NULL) {
+        return KVS_E_NOMEM;
+    }
+    for (size_t i = 0; i < n_ids; i++) {
+        ids[i] = i < n_members ? members[i].id : removed[i - n_members];
+    }
+    err = alone_take_members(k, a);
+    for (size_t i = 0; i < n_ids && err == 0; i++) {
+        err = ids[i] != k->member_id ? apply_refound_without(a, ids[i]) : 0;
     }
     return err;
 }
@@ -116,7 +138,7 @@ int kvs_node_go_alone(struct kvs_node *k,
         err = alone_apply_log(k, apply, &log->state);
     }
     if (err == 0) {
-        err = alone_take_members(k, apply);
+        err = alone_remove_others(k, apply);
     }
     if (err == 0) {
         err = alone_store(k);

@@ -15,11 +15,17 @@ static const char *first_peer_urls(const struct kvs_node_options *o)
     return urls != NULL && *urls != '\0' ? urls : NULL;
 }
 
+/* A store of its own: one member that nobody connects to still needs an address for its id. */
+const char *kvs_node_peer_urls(const struct kvs_node_options *o)
+{
+    const char *given = first_peer_urls(o);
+
+    return given != NULL ? given : "http://localhost:2380";
+}
+
 const char *kvs_node_initial_cluster(const struct kvs_node_options *o, struct arena *arena)
 {
-    /* A store of its own: one member that nobody connects to still needs an address for its id. */
-    const char *given = first_peer_urls(o);
-    const char *peer = given != NULL ? given : "http://localhost:2380";
+    const char *peer = kvs_node_peer_urls(o);
     size_t len = strlen(o->name) + strlen(peer) + 2;
     char *text;
 

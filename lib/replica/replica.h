@@ -356,4 +356,8 @@ const struct core_conf *replica_conf(const struct replica *r);
  * Borrowed until the next call. */
 uint64_t replica_conf_next(const struct replica *r, uint64_t after, struct kvs_view *ret_context);
 
+/* Splits the context of a CONFIG entry (core_conf_entry_decode) into the change's id, which is
+ * returned, and the owner's context. */
+uint64_t replica_conf_id(struct kvs_view bytes, struct kvs_view *ret_context);
+
 #endif

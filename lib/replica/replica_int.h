@@ -278,10 +278,6 @@ void replica_transfer_check(struct replica *r);
 void replica_transfer_tick(struct replica *r, uint64_t now_ms);
 void replica_transfer_stop(struct replica *r);
 
-/* replica_flush.c */
-/* Splits the bytes of a CONFIG entry into the change's id and the owner's context. */
-uint64_t replica_conf_id(struct kvs_view bytes, struct kvs_view *ret_context);
-
 /* replica_keep.c */
 void replica_keep_start(struct replica *r);
 void replica_keep_applied(struct replica *r, const struct core_entry *entry);

@@ -19,6 +19,7 @@ struct embedded {
     char dir[64];
     struct kvs_node *node;
     struct kvs_client *client;
+    bool force_new_cluster;
 };
 
 static void discard_log(void *ctx, const char *line, size_t len)
@@ -37,6 +38,7 @@ static void embedded_start(struct embedded *e)
     options.data_dir = e->dir;
     options.listen_client_urls = NULL;
     options.listen_peer_urls = NULL;
+    options.force_new_cluster = e->force_new_cluster;
     options.log_fn = discard_log;
     if (kvs_node_open(&options, &e->node, &error) != 0) {
         fail_msg("%s", error.msg);
@@ -246,12 +248,32 @@ static void test_calls_after_the_node_has_stopped(void **state)
     assert_int_not_equal(kvs_range_sync(e->client, &req, NULL, &resp, NULL), 0);
 }
 
+static void test_a_new_cluster_is_forced_without_peer_urls(void **state)
+{
+    struct embedded *e = *state;
+    const struct kvs_put_req put = {.key = VIEW_LITERAL("k")};
+    const struct kvs_range_req get = {.key = VIEW_LITERAL("k")};
+    const struct kvs_put_resp *written;
+    const struct kvs_range_resp *found;
+
+    assert_int_equal(kvs_put_sync(e->client, &put, NULL, &written, NULL), 0);
+    kvs_resp_free(written);
+    embedded_stop(e);
+    e->force_new_cluster = true;
+    embedded_start(e);
+    assert_int_equal(kvs_range_sync(e->client, &get, NULL, &found, NULL), 0);
+    assert_int_equal(found->n_kvs, 1);
+    kvs_resp_free(found);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(test_what_was_put_is_there_after_a_restart, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(test_options_of_an_older_program, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_a_new_cluster_is_forced_without_peer_urls, setup,
+                                        teardown),
         cmocka_unit_test_setup_teardown(test_watch_sees_every_put, setup, teardown),
         cmocka_unit_test_setup_teardown(test_pages_are_one_revision, setup, teardown),
         cmocka_unit_test_setup_teardown(test_lock_excludes, setup, teardown),
