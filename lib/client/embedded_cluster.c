@@ -37,7 +37,11 @@ static int member_list_start(struct node_call *c, struct node *n)
 {
     const struct kvs_member_list_req *req = c->req;
 
-    return req->linearizable ? call_read_later(c, n, member_list_read_cb) : member_list_answer(c);
+    if (!req->linearizable) {
+        return member_list_answer(c);
+    }
+    c->u.read = (struct node_read){.cb = member_list_read_cb};
+    return call_later(c, node_read_cluster(n, &c->u.read));
 }
 
 static int member_add_answer(struct node_call *c)

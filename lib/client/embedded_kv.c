@@ -210,7 +210,7 @@ static void lease_keepalive_cb(struct node_lease_op *op)
 static int lease_keepalive_start(struct node_call *c, struct node *n)
 {
     const struct kvs_lease_keepalive_req *req = c->req;
-    int err = node_read_check(n, false);
+    int err = node_serve_check(n, false);
 
     if (err != 0) {
         return err;
@@ -224,7 +224,7 @@ static int lease_list_start(struct node_call *c, struct node *n)
 {
     struct kvs_lease_list_resp *resp = c->resp;
     const struct lease_table *leases = node_leases(n);
-    int err = node_read_check(n, false);
+    int err = node_serve_check(n, false);
 
     if (err != 0) {
         return err;

@@ -54,15 +54,10 @@ void kvs_node_describe(void *ctx, struct peer_question *question)
 
     if (a != NULL) {
         *a = (struct join_answer){.read.cb = join_read_cb, .k = k, .question = question};
-        err = node_read(k->node, &a->read);
+        err = node_read_cluster(k->node, &a->read);
     }
-    if (err == 0) {
-        return;
-    }
-    kvs_free(a);
-    if (err == KVS_E_CORRUPT) { /* The member that replaces the bad one has to get in. */
-        join_describe(k, question);
-    } else {
+    if (err != 0) {
+        kvs_free(a);
         peer_question_answer(question, (struct kvs_view){0});
     }
 }

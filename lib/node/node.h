@@ -220,11 +220,17 @@ struct node_read {
 /* Waits until what is read now is linearizable. Serializable reads need no waiting: read at once
  * after node_read_check. */
 KVS_MUST_USE int node_read(struct node *n, struct node_read *r);
+/* The same for members, users and the like, which are also served under the alarm CORRUPT: the
+ * operator needs them to replace the member. */
+KVS_MUST_USE int node_read_cluster(struct node *n, struct node_read *r);
 void node_read_cancel(struct node *n, struct node_read *r);
 
 /* 0, or why this member may not answer a read: KVS_E_NOT_SUPPORTED_FOR_LEARNER (linearizable ones),
  * KVS_E_CORRUPT, KVS_E_STOPPED. */
 KVS_MUST_USE int node_read_check(const struct node *n, bool serializable);
+
+/* The same without KVS_E_CORRUPT, for requests that return no stored values. */
+KVS_MUST_USE int node_serve_check(const struct node *n, bool serializable);
 
 /* --- watches -------------------------------------------------------------------------------- */
 

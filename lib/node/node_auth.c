@@ -361,7 +361,7 @@ static void auth_read_cb(struct node_read *r)
 static int auth_read(struct node_auth *a)
 {
     a->read = (struct node_read){.cb = auth_read_cb};
-    return node_read(a->node, &a->read);
+    return node_read_cluster(a->node, &a->read);
 }
 
 static void auth_step_read(struct node_auth *a)

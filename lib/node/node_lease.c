@@ -175,7 +175,7 @@ static void lease_op_step(struct node *n, struct node_lease_op *op)
 
 static int lease_op_submit(struct node *n, struct node_lease_op *op, bool renew)
 {
-    int err = node_read_check(n, false);
+    int err = node_serve_check(n, false);
 
     if (err != 0) {
         return err;

@@ -71,7 +71,7 @@ static int node_change_check_urls(const struct node_change *c)
 static int node_change_prepare(struct node *n, struct node_change *c)
 {
     bool adds = c->type == NODE_CHANGE_ADD || c->type == NODE_CHANGE_ADD_LEARNER;
-    int err = node_read_check(n, false);
+    int err = node_serve_check(n, false);
 
     if (err == 0 && adds) {
         err = node_change_check_urls(c);

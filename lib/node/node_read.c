@@ -4,7 +4,7 @@
 #include "base/sabotage.h"
 #include "node/node_int.h"
 
-int node_read_check(const struct node *n, bool serializable)
+int node_serve_check(const struct node *n, bool serializable)
 {
     if (n->failed != 0 || n->closing || !n->started) {
         return KVS_E_STOPPED;
@@ -12,7 +12,14 @@ int node_read_check(const struct node *n, bool serializable)
     if (!serializable && node_is_learner(n)) {
         return KVS_E_NOT_SUPPORTED_FOR_LEARNER;
     }
-    return apply_alarm_is_set(n->apply, KVS_ALARM_CORRUPT) ? KVS_E_CORRUPT : 0;
+    return 0;
+}
+
+int node_read_check(const struct node *n, bool serializable)
+{
+    int err = node_serve_check(n, serializable);
+
+    return err == 0 && apply_alarm_is_set(n->apply, KVS_ALARM_CORRUPT) ? KVS_E_CORRUPT : err;
 }
 
 static void node_read_finish(struct node_read *r, int status)
@@ -61,6 +68,13 @@ static int node_read_ask(struct node *n, struct node_read *r)
 int node_read(struct node *n, struct node_read *r)
 {
     int err = node_read_check(n, false);
+
+    return err != 0 ? err : node_read_cluster(n, r);
+}
+
+int node_read_cluster(struct node *n, struct node_read *r)
+{
+    int err = node_serve_check(n, false);
 
     if (err != 0) {
         return err;

@@ -123,9 +123,9 @@ static void node_hash_done(struct node_work *w)
 
 int node_hash(struct node *n, kvs_revision revision, struct node_hash *h)
 {
-    int err = node_read_check(n, true);
+    int err = node_serve_check(n, true);
 
-    if (err == 0 || err == KVS_E_CORRUPT) {
+    if (err == 0) {
         err = mvcc_hash_begin(n->mvcc, revision, &h->hash);
     }
     if (err != 0) {

@@ -49,7 +49,7 @@ static void member_list_handle(void *ctx, struct rpc_call *rpc)
         return;
     }
     c->u.read.cb = member_list_read_cb;
-    err = node_read(c->service->node, &c->u.read);
+    err = node_read_cluster(c->service->node, &c->u.read);
     if (err != 0) {
         service_fail(c, err);
     }

@@ -113,7 +113,7 @@ static void downgrade_validate(struct service_call *c)
     int err;
 
     c->u.read.cb = downgrade_read_cb;
-    err = node_read(c->service->node, &c->u.read);
+    err = node_read_cluster(c->service->node, &c->u.read);
     if (err != 0) {
         service_fail(c, err);
     }

@@ -146,7 +146,7 @@ static void lease_list_handle(void *ctx, struct rpc_call *call)
     if (c == NULL || !service_permit_user(c)) {
         return;
     }
-    err = node_read_check(c->service->node, false);
+    err = node_serve_check(c->service->node, false);
     if (err != 0) {
         service_fail(c, err);
         return;
@@ -337,7 +337,7 @@ static void lease_keepalive_handle(void *ctx, struct rpc_call *call)
     }
     s->service = ctx;
     list_init(&s->ops);
-    err = node_read_check(s->service->node, false);
+    err = node_serve_check(s->service->node, false);
     if (err != 0) {
         kvs_free(s);
         service_fail_rpc(call, err);
