@@ -220,11 +220,17 @@ struct node_read {
 /* Waits until what is read now is linearizable. Serializable reads need no waiting: read at once
  * after node_read_check. */
 KVS_MUST_USE int node_read(struct node *n, struct node_read *r);
+/* The same for members, users and the like, which are also served under the alarm CORRUPT: the
+ * operator needs them to replace the member. */
+KVS_MUST_USE int node_read_cluster(struct node *n, struct node_read *r);
 void node_read_cancel(struct node *n, struct node_read *r);
 
 /* 0, or why this member may not answer a read: KVS_E_NOT_SUPPORTED_FOR_LEARNER (linearizable ones),
  * KVS_E_CORRUPT, KVS_E_STOPPED. */
 KVS_MUST_USE int node_read_check(const struct node *n, bool serializable);
+
+/* The same without KVS_E_CORRUPT, for requests that return no stored values. */
+KVS_MUST_USE int node_serve_check(const struct node *n, bool serializable);
 
 /* --- watches -------------------------------------------------------------------------------- */
 
@@ -334,6 +340,9 @@ struct node_auth {
 };
 
 KVS_MUST_USE int node_auth(struct node *n, const struct auth_caller *caller, struct node_auth *a);
+
+/* True for operations that change users, roles or whether authentication is on. */
+bool node_auth_is_change(enum kvs_auth_op op);
 
 /* Who has the web token; `ret_caller` borrows until the next call. False: nobody, or it is over. */
 bool node_jwt_user(struct node *n, struct kvs_view token, struct auth_caller *ret_caller);

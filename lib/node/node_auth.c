@@ -158,6 +158,11 @@ static int auth_answer(struct node_auth *a, struct auth_store *s)
     return err != 0 ? err : answers[a->req.op](a, s);
 }
 
+bool node_auth_is_change(enum kvs_auth_op op)
+{
+    return answers[op] == NULL && op != KVS_AUTH_AUTHENTICATE;
+}
+
 /* --- Changes ---------------------------------------------------------------------------------- */
 
 /* What the client is to show from now on. */
@@ -356,7 +361,7 @@ static void auth_read_cb(struct node_read *r)
 static int auth_read(struct node_auth *a)
 {
     a->read = (struct node_read){.cb = auth_read_cb};
-    return node_read(a->node, &a->read);
+    return node_read_cluster(a->node, &a->read);
 }
 
 static void auth_step_read(struct node_auth *a)
