@@ -6,7 +6,7 @@ BUILD := build
 # What generators write stays as they write it.
 SOURCES = $(shell git ls-files --cached --others --exclude-standard '*.c' '*.h' ':!proto')
 
-.PHONY: help run run-store build dev test tsan memcheck growth oracle conformance envtest etcd-tests clients manifests node node-kills postgres vm ipvs mixed peers compare kubeadm sidebyside deps need-deps suite released bench fuzz fuzzers format check-format lint tidy clean install packages million
+.PHONY: help run run-store build dev test tsan memcheck growth oracle conformance envtest etcd-tests clients nemesis manifests node node-kills postgres vm ipvs mixed peers compare kubeadm sidebyside deps need-deps suite released bench fuzz fuzzers format check-format lint tidy clean install packages million
 
 help: ## this list
 	@sed -n 's/^\([a-z-]*\):.*## /\1\t/p' $(MAKEFILE_LIST) | expand -t 14
@@ -84,6 +84,18 @@ etcd-tests: build ## etcd's own end-to-end tests on kvstored; with ETCD_TESTS=3.
 clients: dev ## unmodified clients of etcd get the same answers from etcd and kvstored (slow)
 	@tools/etcd-clients $(BUILD)/clients
 	@test/clients/run --server $(BUILD)/dev/bin/kvstored --clients $(BUILD)/clients
+
+SECONDS ?= 3600
+# The released commit for mixed versions, and the folder with its kvstored. With OLD= all members are current.
+RELEASE ?= 4947dd1
+OLD ?= $(BUILD)/releases/keelson-$(RELEASE)
+
+nemesis: need-deps ## the store under partitions, kills, full disks and more, with a checked history; SECONDS (3600), SEED (random)
+	@cmake --preset release >$(BUILD)/cmake-release.log 2>&1 || { cat $(BUILD)/cmake-release.log; exit 1; }
+	@cmake --build --preset release --target kvstored skew -j $(JOBS)
+	@$(if $(filter file,$(origin OLD)),tools/earlier-release $(RELEASE) $(OLD))
+	@test/nemesis/run --server $(BUILD)/release/bin/kvstored --skew $(BUILD)/release/test/libskew.so --seconds $(SECONDS) \
+		$(addprefix --seed=,$(SEED)) $(addprefix --old=,$(OLD))
 
 node: dev ## every test of the kubelet with real containers (root; slow)
 	@test/node/run --all --bin $(BUILD)/dev/bin
