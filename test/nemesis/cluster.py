@@ -3,7 +3,6 @@ import contextlib
 import os
 import shutil
 import struct
-import subprocess
 from collections.abc import Callable, Iterable
 from typing import Any
 
@@ -27,7 +26,8 @@ class Member(Node):
         self.host = Host(self.name, {f"10.19.{number}.2/24": f"10.19.{number}.1"})
         run("ip", "address", "add", f"10.19.{number}.1/24", "dev", self.host.link)
         os.mkdir(self.data_dir)
-        run("mount", "-t", "tmpfs", "-o", f"size={DISK_BYTES},mode=700", "tmpfs", self.data_dir)
+        run("mount", "-t", "tmpfs", "-o", "mode=700", "tmpfs", self.data_dir)
+        self.free_disk()
         self.skew_path = f"{folder}/{self.name}.skew"
         self.wall_s = self.monotonic_s = 0
         with open(self.skew_path, "wb") as file:
@@ -69,13 +69,17 @@ class Member(Node):
         with open(self.skew_path, "r+b") as file:
             file.write(struct.pack("qq", wall_s, monotonic_s))
 
+    def _resize_disk(self, size: int) -> None:
+        # Given the source too, mount does not repeat the old options, whose uid= a user namespace would refuse.
+        run("mount", "-o", f"remount,size={size}", "tmpfs", self.data_dir)
+
     def fill_disk(self) -> None:
-        """Shrinks the disk to what is in use. That fails, and changes nothing, if the member writes more meanwhile."""
-        subprocess.run(["mount", "-o", f"remount,size={shutil.disk_usage(self.data_dir).used}", self.data_dir],
-                       capture_output=True, check=False)
+        """Shrinks the disk to what is in use. Changes nothing if the member writes more meanwhile."""
+        with contextlib.suppress(RuntimeError):
+            self._resize_disk(shutil.disk_usage(self.data_dir).used)
 
     def free_disk(self) -> None:
-        run("mount", "-o", f"remount,size={DISK_BYTES}", self.data_dir)
+        self._resize_disk(DISK_BYTES)
 
     def dispose(self, keep_data: bool = False) -> None:
         self.kill()
