@@ -174,7 +174,7 @@ func (w *workload) recentRevision(random *rand.Rand) int64 {
 	return 1
 }
 
-// sendRequests sends about 100 requests a second in small bursts. It does not wait for answers, so a member that hangs
+// sendRequests sends about 75 requests a second in small bursts. It does not wait for answers, so a member that hangs
 // does not take the load off the others.
 func (w *workload) sendRequests(random *rand.Rand) {
 	for sleep(w.load, between(random, 10, 70)) {
