@@ -6,7 +6,7 @@ BUILD := build
 # What generators write stays as they write it.
 SOURCES = $(shell git ls-files --cached --others --exclude-standard '*.c' '*.h' ':!proto')
 
-.PHONY: help run run-store build dev test tsan memcheck growth oracle conformance envtest etcd-tests clients manifests node node-kills postgres vm ipvs mixed peers compare kubeadm sidebyside deps need-deps suite released bench fuzz fuzzers format check-format lint tidy clean install packages million
+.PHONY: help run run-store build dev test tsan memcheck growth oracle conformance envtest etcd-tests clients manifests node node-kills postgres vm ipvs mixed peers compare kubeadm sidebyside deps need-deps suite released bench fuzz fuzzers format check-format lint tidy clean install packages million imports
 
 help: ## this list
 	@sed -n 's/^\([a-z-]*\):.*## /\1\t/p' $(MAKEFILE_LIST) | expand -t 14
@@ -167,6 +167,12 @@ packages: build ## Debian packages in build/packages, each with a list of its co
 
 million: build ## an etcd with a million keys moves over, under load and cold (ten minutes)
 	@KEELSON_KEYS=1000000 KEELSON_SLOW=40 test/migrate/run --server $(BUILD)/release/bin/kvstored an_etcd_moves_over_under_load many_keys_move_over_cold
+
+imports: build ## random histories on etcd 3.4 and 3.5; each import has to equal the restarted etcd (five minutes)
+	@tools/etcd-3.5 $(BUILD)/etcd-3.5
+	@for etcd in /usr/bin/etcd $(abspath $(BUILD))/etcd-3.5/etcd; do \
+		KEELSON_ETCD=$$etcd KEELSON_SEED=$${KEELSON_SEED:-$$(date +%s)} KEELSON_ROUNDS=40 \
+		test/migrate/run --server $(BUILD)/release/bin/kvstored an_import_equals_the_restarted_etcd || exit 1; done
 
 clean: ## remove build/
 	rm -rf $(BUILD)

@@ -2,6 +2,7 @@
  * gets its name only after the sum was found right and everything is on disk. */
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -298,6 +299,22 @@ static const struct flag restore_flags[] = {
     FLAG_END,
 };
 
+static void choice_report(const struct ctl *ctl, const struct kvs_snapshot_choice *choice)
+{
+    if (ctl->n_args > 1) {
+        (void)printf("Restored from %s, which has the newest log (term %" PRIu64 ", index %" PRIu64
+                     ")\n",
+                     ctl->args[choice->newest], choice->term, choice->index);
+    }
+    if (choice->n_voters > 0 && choice->n_voters_given <= choice->n_voters / 2) {
+        (void)fprintf(stderr,
+                      "Warning: only %zu of this etcd cluster's %zu voting members given: writes "
+                      "that only the others have are missing. To be sure, restore again with the "
+                      "data directories of at least %zu members as arguments.\n",
+                      choice->n_voters_given, choice->n_voters, choice->n_voters / 2 + 1);
+    }
+}
+
 static int restore_run(struct ctl *ctl)
 {
     char data_dir[PATH_MAX_BYTES];
@@ -306,9 +323,11 @@ static int restore_run(struct ctl *ctl)
                                             .skip_hash_check = ctl_bool(ctl, "skip-hash-check"),
                                             .mark_compacted = ctl_bool(ctl, "mark-compacted"),
                                             .bump_revision = ctl_int(ctl, "bump-revision")};
+    struct kvs_snapshot_choice choice;
     struct kvs_error error;
 
-    if (ctl->n_args != 1) {
+    /* Only etcd's data directories come several at a time. */
+    if (ctl->n_args == 0 || (ctl->n_args > 1 && !is_folder(ctl->args[0]))) {
         return ctl_fail(EXIT_BAD_ARGS, "snapshot restore requires exactly one argument");
     }
     if (how.mark_compacted != (how.bump_revision != 0)) {
@@ -328,13 +347,16 @@ static int restore_run(struct ctl *ctl)
         }
         options.data_dir = data_dir;
     }
-    return kvs_snapshot_restore_as(ctl->args[0], &options, &how, &error) == 0
-               ? EXIT_OK
-               : ctl_fail_kvs(&error);
+    if (kvs_snapshot_choose(ctl->args, (size_t)ctl->n_args, &choice, &error) != 0 ||
+        kvs_snapshot_restore_as(ctl->args[choice.newest], &options, &how, &error) != 0) {
+        return ctl_fail_kvs(&error);
+    }
+    choice_report(ctl, &choice);
+    return EXIT_OK;
 }
 
 const struct command command_snapshot_restore = {
-    "snapshot restore", "<filename>",
+    "snapshot restore", "<filename> | <etcd data directory>...",
     "Creates a member of a new cluster from a snapshot file or a stopped etcd's data directory",
     restore_flags, restore_run};
 const struct command command_snapshot_save = {

@@ -171,8 +171,8 @@ KVS_MUST_USE int apply_alarm_check(const struct apply *a, const struct apply_ent
 /* Users, roles and logins; changed by entries only. */
 struct auth_store *apply_auth_store(struct apply *a);
 
-/* What another store had, for one that is made of it: before the first entry. Copies. KVS_E_NOMEM:
- * throw the state away. */
+/* What another store had, for one that is made of it; stored with the next entry. Copies.
+ * KVS_E_NOMEM: throw the state away. */
 KVS_MUST_USE int apply_load_user(struct apply *a, const struct auth_user *user);
 KVS_MUST_USE int apply_load_role(struct apply *a, const struct auth_role *role);
 KVS_MUST_USE int apply_load_auth_state(struct apply *a, const struct auth_state *state);

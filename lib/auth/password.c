@@ -38,6 +38,14 @@ static bool text_take(char *to, size_t size, struct kvs_view text)
 
 int auth_password_hash(struct kvs_view password, unsigned cost, struct buf *to)
 {
+    return auth_password_hash_salted(password, cost, NULL, to);
+}
+
+int auth_password_hash_salted(struct kvs_view password,
+                              unsigned cost,
+                              const uint8_t *salt,
+                              struct buf *to)
+{
     struct work *w = kvs_calloc(1, sizeof *w);
     const char *hash = NULL;
 
@@ -45,7 +53,8 @@ int auth_password_hash(struct kvs_view password, unsigned cost, struct buf *to)
         return KVS_E_NOMEM;
     }
     if (text_take(w->password, sizeof w->password, password) &&
-        crypt_gensalt_rn("$2b$", cost, NULL, 0, w->setting, sizeof w->setting) != NULL) {
+        crypt_gensalt_rn("$2b$", cost, (const char *)salt, salt != NULL ? AUTH_SALT_BYTES : 0,
+                         w->setting, sizeof w->setting) != NULL) {
         hash = crypt_rn(w->password, w->setting, &w->data, sizeof w->data);
     }
     if (hash != NULL) {

@@ -5,6 +5,7 @@
 
 #include "base/bytes.h"
 #include "base/view.h"
+#include "etcd/db.h"
 #include "rpc/pb.h"
 
 #define FIELD(num, k, type, member)                                                                \
@@ -55,20 +56,20 @@ static const struct pb_field role_fields[] = {
 const struct pb_message etcd_role_message = MESSAGE(role_fields, struct auth_role);
 
 struct auth_import {
-    struct apply *to;
+    struct auth_store *to;
     struct arena arena; /* of one record */
     struct auth_state state;
 };
-
-typedef int (*record_fn)(struct auth_import *i, struct kvs_view key, struct kvs_view value);
 
 static int name_check(struct kvs_view name)
 {
     return name.len == 0 ? KVS_E_DAMAGED : name.len > AUTH_NAME_BYTES_MAX ? KVS_E_TOO_LONG : 0;
 }
 
-static int state_read(struct auth_import *i, struct kvs_view key, struct kvs_view value)
+static int state_read(void *ctx, struct kvs_view key, struct kvs_view value)
 {
+    struct auth_import *i = ctx;
+
     if (view_equal_str(key, "authEnabled") && value.len == 1) {
         i->state.enabled = *(const uint8_t *)value.data == 1;
     } else if (view_equal_str(key, "authRevision") && value.len == 8) {
@@ -77,8 +78,9 @@ static int state_read(struct auth_import *i, struct kvs_view key, struct kvs_vie
     return 0;
 }
 
-static int user_read(struct auth_import *i, struct kvs_view key, struct kvs_view value)
+static int user_read(void *ctx, struct kvs_view key, struct kvs_view value)
 {
+    struct auth_import *i = ctx;
     struct auth_user user;
     int err = pb_decode(&i->arena, value, &etcd_user_message, &user);
 
@@ -92,11 +94,16 @@ static int user_read(struct auth_import *i, struct kvs_view key, struct kvs_view
     if (err == 0 && user.hash.len > AUTH_HASH_BYTES_MAX) {
         err = KVS_E_DAMAGED;
     }
-    return err != 0 ? err : apply_load_user(i->to, &user);
+    if (err == 0) {
+        err = auth_user_put(i->to, &user);
+    }
+    arena_reset(&i->arena);
+    return err;
 }
 
-static int role_read(struct auth_import *i, struct kvs_view key, struct kvs_view value)
+static int role_read(void *ctx, struct kvs_view key, struct kvs_view value)
 {
+    struct auth_import *i = ctx;
     struct auth_role role;
     int err = pb_decode(&i->arena, value, &etcd_role_message, &role);
 
@@ -109,43 +116,45 @@ static int role_read(struct auth_import *i, struct kvs_view key, struct kvs_view
 
         err = type >= KVS_PERM_READ && type <= KVS_PERM_READWRITE ? 0 : KVS_E_DAMAGED;
     }
-    return err != 0 ? err : apply_load_role(i->to, &role);
-}
-
-static int bucket_read(struct auth_import *i, const struct bolt *b, const char *name, record_fn fn)
-{
-    struct bolt_bucket bucket;
-    struct bolt_cursor c;
-    struct kvs_view key;
-    struct kvs_view value;
-    int err = bolt_find(b, name, &bucket);
-
     if (err == 0) {
-        err = bolt_begin(b, &bucket, &c);
+        err = auth_role_put(i->to, &role);
     }
-    while (err == 0 && (err = bolt_next(&c, &key, &value, NULL)) == 0) {
-        arena_reset(&i->arena);
-        err = fn(i, key, value);
-    }
-    return err == KVS_E_NOT_FOUND ? 0 : err == KVS_E_MALFORMED ? KVS_E_DAMAGED : err;
+    arena_reset(&i->arena);
+    return err;
 }
 
-int etcd_auth_import(const struct bolt *b, struct apply *to)
+int etcd_auth_read(const struct bolt *b, struct auth_store *to)
 {
     struct auth_import i = {.to = to, .state = {.revision = 1}};
     int err;
 
     arena_init(&i.arena, 0);
-    err = bucket_read(&i, b, "authRoles", role_read);
+    err = etcd_bucket_scan(b, "authRoles", role_read, &i);
     if (err == 0) {
-        err = bucket_read(&i, b, "authUsers", user_read);
+        err = etcd_bucket_scan(b, "authUsers", user_read, &i);
     }
     if (err == 0) {
-        err = bucket_read(&i, b, "auth", state_read);
+        err = etcd_bucket_scan(b, "auth", state_read, &i);
     }
-    if (err == 0) {
-        err = apply_load_auth_state(to, &i.state);
-    }
+    auth_state_set(to, &i.state);
     arena_fini(&i.arena);
+    return err;
+}
+
+int etcd_auth_import(const struct bolt *b, struct apply *to)
+{
+    struct auth_store *s = auth_store_new();
+    int err = s != NULL ? etcd_auth_read(b, s) : KVS_E_NOMEM;
+
+    for (size_t at = 0; err == 0 && at < auth_role_count(s); at++) {
+        err = apply_load_role(to, auth_role_at(s, at));
+    }
+    for (size_t at = 0; err == 0 && at < auth_user_count(s); at++) {
+        err = apply_load_user(to, auth_user_at(s, at));
+    }
+    if (err == 0) {
+        err = apply_load_auth_state(to, auth_state(s));
+    }
+    auth_store_free(s);
     return err;
 }

@@ -10,7 +10,10 @@
 extern const struct pb_message etcd_user_message;
 extern const struct pb_message etcd_role_message;
 
-/* Before the first entry is applied. KVS_E_DAMAGED, KVS_E_TOO_LONG (a name), KVS_E_NOMEM. */
+/* Fills the empty store `to`. KVS_E_DAMAGED, KVS_E_TOO_LONG (a name), KVS_E_NOMEM. */
+KVS_MUST_USE int etcd_auth_read(const struct bolt *b, struct auth_store *to);
+
+/* The same for a state machine, before its first entry is applied. */
 KVS_MUST_USE int etcd_auth_import(const struct bolt *b, struct apply *to);
 
 #endif

@@ -22,7 +22,7 @@ static int revision_read(struct kvs_view from, kvs_revision *ret_main, uint32_t 
     }
     main = load_be64(at);
     sub = load_be64(at + 9);
-    if (main == 0 || main > INT64_MAX || sub > UINT32_MAX) {
+    if (main > INT64_MAX || sub > UINT32_MAX) {
         return KVS_E_DAMAGED;
     }
     *ret_main = (kvs_revision)main;
@@ -67,7 +67,7 @@ int etcd_change_read(struct kvs_view key, struct kvs_view value, struct mvcc_cha
     kvs_revision main;
     int err = revision_read(key, &main, &c.sub);
 
-    if (err != 0 || (key.len != ETCD_REVISION_BYTES && !c.deleted) ||
+    if (err != 0 || main == 0 || (key.len != ETCD_REVISION_BYTES && !c.deleted) ||
         (c.deleted && ((const uint8_t *)key.data)[ETCD_REVISION_BYTES] != 't') ||
         !kv_read(value, &c.kv) || (!c.deleted && value.len > 0 && c.kv.mod_revision != main)) {
         return KVS_E_DAMAGED;
@@ -103,6 +103,23 @@ int etcd_meta_read(const struct bolt *b, struct etcd_meta *ret_meta)
     }
     *ret_meta = meta;
     return err == KVS_E_NOT_FOUND ? 0 : err;
+}
+
+int etcd_bucket_scan(const struct bolt *b, const char *name, etcd_record_fn fn, void *ctx)
+{
+    struct bolt_bucket bucket;
+    struct bolt_cursor c;
+    struct kvs_view key;
+    struct kvs_view value;
+    int err = bolt_find(b, name, &bucket);
+
+    if (err == 0) {
+        err = bolt_begin(b, &bucket, &c);
+    }
+    while (err == 0 && (err = bolt_next(&c, &key, &value, NULL)) == 0) {
+        err = fn(ctx, key, value);
+    }
+    return err == KVS_E_NOT_FOUND ? 0 : err == KVS_E_MALFORMED ? KVS_E_DAMAGED : err;
 }
 
 /* leasepb.Lease: id, TTL, remaining TTL */

@@ -32,6 +32,12 @@ etcd_change_read(struct kvs_view key, struct kvs_view value, struct mvcc_change 
 
 KVS_MUST_USE int etcd_meta_read(const struct bolt *b, struct etcd_meta *ret_meta);
 
+/* Calls `fn` for each record of the bucket `name`, if there is one, until it returns an error.
+ * KVS_E_DAMAGED. */
+typedef int (*etcd_record_fn)(void *ctx, struct kvs_view key, struct kvs_view value);
+KVS_MUST_USE int
+etcd_bucket_scan(const struct bolt *b, const char *name, etcd_record_fn fn, void *ctx);
+
 /* All leases, in order of their ids, in `arena`. KVS_E_DAMAGED, KVS_E_NOMEM. */
 KVS_MUST_USE int etcd_leases_read(const struct bolt *b,
                                   struct arena *arena,

@@ -1,15 +1,18 @@
-/* Entries of etcd's log as entries of ours. */
+/* The request in an entry of etcd's log, decoded into our types. */
 #ifndef ETCD_ENTRY_H
 #define ETCD_ENTRY_H
 
-#include "base/arena.h"
-#include "base/attr.h"
-#include "base/buf.h"
-#include "kvstore/types.h"
+#include "apply/entry.h"
 
-/* Appends what entry `data` does to keys and leases, or nothing if it does neither. `arena` is for
- * what is needed meanwhile. KVS_E_INVALID: it changes users or roles. KVS_E_DAMAGED, KVS_E_NOMEM.
- */
-KVS_MUST_USE int etcd_entry_translate(struct kvs_view data, struct arena *arena, struct buf *to);
+struct etcd_request {
+    uint64_t id;
+    struct auth_caller caller;
+    struct apply_entry entry; /* kind 0: the request changes nothing that is imported */
+    struct kvs_auth_req auth; /* for kind APPLY_AUTH, instead of entry.u.auth */
+};
+
+/* The result borrows from `data` and `arena`. KVS_E_DAMAGED, KVS_E_NOMEM. */
+KVS_MUST_USE int
+etcd_entry_read(struct kvs_view data, struct arena *arena, struct etcd_request *ret_request);
 
 #endif

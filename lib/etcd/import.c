@@ -2,31 +2,24 @@
  *
  *   1. the database: history, then users and roles
  *   2. leases, as entries that grant them
- *   3. the log after the database, entry by entry, if there is one
+ *   3. the log after the database, entry by entry, as etcd replays it (replay.h)
  *
  * Entries are numbered anew. A log's end that etcd may not have committed is applied as well: its
  * own leader would commit it after a restart, and clients may have been told that it is there. */
 #include "etcd/import.h"
 
-#include <dirent.h>
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
-
 #include "apply/apply.h"
-#include "base/alloc.h"
 #include "base/assert.h"
 #include "base/view.h"
 #include "etcd/crc32c.h"
 #include "etcd/auth.h"
 #include "etcd/db.h"
-#include "etcd/entry.h"
-#include "etcd/log.h"
+#include "etcd/log_files.h"
+#include "etcd/replay.h"
 #include "etcd/source.h"
 
-#define FLUSH_BYTES   ((size_t)16 << 20)
-#define SEGMENT_CHARS 37 /* SEQUENCE-INDEX.wal */
-#define TERM          1  /* of all entries: the log of the new cluster goes on after them */
+#define FLUSH_BYTES ((size_t)16 << 20)
+#define TERM        1 /* of all entries: the log of the new cluster goes on after them */
 
 struct import {
     const struct import_source *source;
@@ -119,15 +112,12 @@ static int import_apply(struct import *i, struct kvs_view entry, int *ret_status
 {
     const struct apply_input input = {.index = mvcc_applied_index(i->mvcc) + 1, .term = TERM};
     struct apply_result result;
-    int err = import_store_if_large(i);
+    int err = apply_entry(i->apply, &input, entry, &result);
 
-    if (err == 0) {
-        err = apply_entry(i->apply, &input, entry, &result);
-    }
     if (err == 0 && ret_status != NULL) {
         *ret_status = result.status;
     }
-    return err;
+    return err != 0 ? err : import_store_if_large(i);
 }
 
 static int import_own(struct import *i, const struct apply_entry *entry)
@@ -167,140 +157,45 @@ static int import_leases(struct import *i)
     return err;
 }
 
-static int import_entry(struct import *i, const struct etcd_log_entry *e)
+/* A snapshot file needs no log, so this advice always works. */
+static int import_needs_etcd(const struct import *i, const char *what)
 {
-    int err = 0;
+    return import_error(i->error, KVS_E_INVALID,
+                        "cannot tell what etcd does with %s at the end of its log: start etcd "
+                        "again, run `kvctl snapshot save FILE`, and restore from that file",
+                        what);
+}
+
+static int
+import_entry(struct import *i, struct etcd_replay *replay, const struct etcd_log_entry *e)
+{
+    int err;
 
     arena_reset(&i->arena);
     buf_clear(&i->entry);
-    if (!e->configuration) {
-        err = etcd_entry_translate(e->data, &i->arena, &i->entry);
-    }
-    if (err == KVS_E_INVALID) {
-        return import_error(i->error, err,
-                            "etcd changed users or roles right before %s was left, and has that in "
-                            "its log only: start that etcd once more and stop it with SIGTERM",
-                            i->source->path);
+    err = etcd_replay_entry(replay, e, &i->arena, &i->entry);
+    if (err == KVS_E_UNSUPPORTED) {
+        return import_needs_etcd(i, replay->undecided);
     }
     return err != 0 ? err : import_apply(i, buf_view(&i->entry), NULL);
 }
 
-/* ---- the log's files ---- */
-
-struct segment {
-    char name[SEGMENT_CHARS + 1];
-    struct import_map map;
-};
-
-struct segments {
-    struct segment *list; /* in order */
-    size_t n;
-    size_t from; /* earlier ones are in the database */
-};
-
-static bool segment_is(const char *name)
-{
-    return strlen(name) == SEGMENT_CHARS && name[16] == '-' && strcmp(name + 33, ".wal") == 0;
-}
-
-static int segment_compare(const void *a, const void *b)
-{
-    return strcmp(((const struct segment *)a)->name, ((const struct segment *)b)->name);
-}
-
-static uint64_t segment_first(const struct segment *s)
-{
-    return strtoull(s->name + 17, NULL, 16);
-}
-
-static int segments_list(struct segments *s, DIR *dir)
-{
-    const struct dirent *entry;
-
-    while ((entry = readdir(dir)) != NULL) {
-        struct segment *list;
-
-        if (!segment_is(entry->d_name)) {
-            continue;
-        }
-        list = kvs_realloc(s->list, (s->n + 1) * sizeof *list);
-        if (list == NULL) {
-            return KVS_E_NOMEM;
-        }
-        s->list = list;
-        list[s->n] = (struct segment){.map.fd = -1};
-        memcpy(list[s->n++].name, entry->d_name, SEGMENT_CHARS);
-    }
-    return 0;
-}
-
-static int segments_find(const struct import *i, struct segments *s)
-{
-    DIR *dir = opendir(i->source->wal);
-    int err = dir != NULL ? segments_list(s, dir) : 0;
-
-    if (dir != NULL) {
-        (void)closedir(dir);
-    }
-    if (err != 0) {
-        return err;
-    }
-    if (s->n == 0) {
-        return import_error(i->error, KVS_E_NOT_FOUND,
-                            "%s has no log; if etcd kept it elsewhere (--wal-dir), make %s a link "
-                            "to there",
-                            i->source->path, i->source->wal);
-    }
-    qsort(s->list, s->n, sizeof *s->list, segment_compare);
-    while (s->from + 1 < s->n && segment_first(&s->list[s->from + 1]) <= i->meta.index + 1) {
-        s->from++;
-    }
-    return 0;
-}
-
-static int segments_read(const struct import *i, struct segments *s, struct etcd_log *log)
-{
-    for (size_t at = s->from; at < s->n; at++) {
-        char path[8192];
-        int err;
-
-        (void)snprintf(path, sizeof path, "%s/%s", i->source->wal, s->list[at].name);
-        err = import_map_open(path, &s->list[at].map);
-        if (err == 0) {
-            err = etcd_log_add(log, s->list[at].map.bytes, at + 1 == s->n);
-        }
-        if (err != 0) {
-            return import_error(i->error, err, "cannot read etcd's log %s: %s", path,
-                                kvs_strerror(err));
-        }
-    }
-    return 0;
-}
-
-static void segments_free(struct segments *s)
-{
-    for (size_t at = 0; at < s->n; at++) {
-        import_map_close(&s->list[at].map);
-    }
-    kvs_free(s->list);
-}
-
 static int import_log(struct import *i)
 {
-    struct segments segments = {0};
-    struct etcd_log log;
-    int err;
+    struct etcd_log_files files;
+    struct etcd_replay replay;
+    int err = etcd_log_files_read(i->source, i->meta.index, &files, i->error);
 
-    etcd_log_init(&log, i->meta.index);
-    err = segments_find(i, &segments);
-    if (err == 0) {
-        err = segments_read(i, &segments, &log);
+    if (err == 0 && files.log.lacks_snapshot) {
+        err = import_needs_etcd(i, "a snapshot from its leader");
     }
-    for (size_t at = 0; at < log.n_entries && err == 0; at++) {
-        err = import_entry(i, &log.entries[at]);
+    if (err == 0 && files.log.n_entries > 0) {
+        err = etcd_replay_init(&replay, &i->source->bolt, i->apply);
     }
-    etcd_log_fini(&log);
-    segments_free(&segments);
+    for (size_t at = 0; at < files.log.n_entries && err == 0; at++) {
+        err = import_entry(i, &replay, &files.log.entries[at]);
+    }
+    etcd_log_files_fini(&files);
     return err;
 }
 

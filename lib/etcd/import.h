@@ -39,7 +39,8 @@ KVS_MUST_USE int import_summarise(const struct import_source *s, struct import_s
 
 /* Fills the empty store `to`, whose jobs run on `device`, and stores it. The result depends on the
  * source alone: members of a new cluster that are made from the same files are equal.
- * KVS_E_DAMAGED, KVS_E_INVALID, KVS_E_NOMEM or a fatal code: throw the store away. */
+ * KVS_E_DAMAGED, KVS_E_INVALID (only etcd can tell what its log does), KVS_E_NOMEM or a fatal code:
+ * throw the store away. */
 KVS_MUST_USE int import_run(const struct import_source *s,
                             struct mvcc *to,
                             struct backend_inline *device,

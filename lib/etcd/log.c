@@ -29,11 +29,10 @@ void etcd_log_fini(struct etcd_log *log)
     *log = (struct etcd_log){0};
 }
 
-/* Numbers in `ret_numbers[1..3]`, the bytes of field `bytes_field` in `ret_bytes`. */
-static bool read_fields(struct kvs_view from,
-                        uint32_t bytes_field,
-                        uint64_t ret_numbers[4],
-                        struct kvs_view *ret_bytes)
+bool etcd_fields_read(struct kvs_view from,
+                      uint32_t bytes_field,
+                      uint64_t ret_numbers[4],
+                      struct kvs_view *ret_bytes)
 {
     struct pb_reader r = pb_reader_make(from);
     uint32_t number;
@@ -61,7 +60,7 @@ static bool record_read(struct kvs_view from, struct wal_record *ret_record)
     uint64_t numbers[4] = {0};
     struct kvs_view data = {0};
 
-    if (!read_fields(from, 3, numbers, &data)) {
+    if (!etcd_fields_read(from, 3, numbers, &data)) {
         return false;
     }
     *ret_record = (struct wal_record){numbers[1], (uint32_t)numbers[2], data};
@@ -97,13 +96,41 @@ static int log_add_entry(struct etcd_log *log, struct kvs_view data)
     uint64_t numbers[4] = {0};
     struct etcd_log_entry e = {0};
 
-    if (!read_fields(data, 4, numbers, &e.data)) {
+    if (!etcd_fields_read(data, 4, numbers, &e.data)) {
         return KVS_E_DAMAGED;
     }
     e.configuration = numbers[1] != ENTRY_NORMAL;
     e.term = numbers[2];
     e.index = numbers[3];
-    return e.index <= log->after ? 0 : log_append(log, &e);
+    log->last_index = e.index;
+    log->last_term = e.term;
+    if (e.index <= log->after) {
+        log->n_entries = 0; /* what was read so far is an earlier leader's, and was replaced */
+        return 0;
+    }
+    return log_append(log, &e);
+}
+
+/* A member's own snapshot lies within its log. One from the leader takes the log's place. */
+static int log_add_snapshot(struct etcd_log *log, struct kvs_view data)
+{
+    uint64_t numbers[4] = {0}; /* walpb.Snapshot: index, term */
+    struct kvs_view members;
+
+    if (!etcd_fields_read(data, 3, numbers, &members)) {
+        return KVS_E_DAMAGED;
+    }
+    if (numbers[1] <= log->last_index && numbers[2] <= log->last_term) {
+        return 0;
+    }
+    log->last_index = numbers[1];
+    log->last_term = numbers[2];
+    log->n_entries = 0;
+    if (log->last_index > log->after) {
+        log->after = log->last_index;
+        log->lacks_snapshot = true;
+    }
+    return 0;
 }
 
 /* ---- segments ---- */
@@ -158,7 +185,9 @@ int etcd_log_add(struct etcd_log *log, struct kvs_view segment, bool last)
             !record_is_right(log, &record)) {
             return last && has_zero_sector(segment, at, at + (size_t)len) ? 0 : KVS_E_DAMAGED;
         }
-        err = record.type == RECORD_ENTRY ? log_add_entry(log, record.data) : 0;
+        err = record.type == RECORD_ENTRY      ? log_add_entry(log, record.data)
+              : record.type == RECORD_SNAPSHOT ? log_add_snapshot(log, record.data)
+                                               : 0;
         if (err != 0) {
             return err;
         }

@@ -29,7 +29,10 @@ struct etcd_log {
     size_t n_entries;
     size_t capacity;
     struct kvs_view metadata; /* whose log it is; borrows from the last segment */
-    uint32_t crc;             /* running; 0 before the first segment */
+    uint64_t last_index;      /* where the log ends, whether or not the database has that entry */
+    uint64_t last_term;
+    bool lacks_snapshot; /* the leader replaced the log with a snapshot that is ahead of `after` */
+    uint32_t crc;        /* running; 0 before the first segment */
 };
 
 void etcd_log_init(struct etcd_log *log, uint64_t after);
@@ -38,5 +41,12 @@ void etcd_log_fini(struct etcd_log *log);
 /* Adds what a segment holds; those before it were added. Borrows the bytes. `last`: nothing follows
  * it. KVS_E_DAMAGED, KVS_E_NOMEM. */
 KVS_MUST_USE int etcd_log_add(struct etcd_log *log, struct kvs_view segment, bool last);
+
+/* Reads one of etcd's small messages: the bytes of field `bytes_field` (0: none), and the other
+ * fields from 1 to 3 as numbers. Absent fields are left as they are. False: malformed. */
+bool etcd_fields_read(struct kvs_view from,
+                      uint32_t bytes_field,
+                      uint64_t ret_numbers[4],
+                      struct kvs_view *ret_bytes);
 
 #endif

@@ -1,5 +1,7 @@
 /* What a snapshot file holds, without a node. */
 #include "base/assert.h"
+#include "etcd/auth_diff.h"
+#include "etcd/choose.h"
 #include "etcd/import.h"
 #include "kvstore/node.h"
 #include "mvcc/mvcc.h"
@@ -65,4 +67,26 @@ int kvs_snapshot_status(const char *path,
     *ret_status = (struct kvs_snapshot_status){
         .size_bytes = s.size_bytes, .revision = s.revision, .n_records = s.n_records};
     return 0;
+}
+
+int kvs_snapshot_choose(const char *const *paths,
+                        size_t n_paths,
+                        struct kvs_snapshot_choice *ret_choice,
+                        struct kvs_error *ret_error)
+{
+    struct kvs_error error = {0};
+    int err = etcd_choose(paths, n_paths, ret_choice, &error);
+
+    return err == 0 ? 0
+                    : kvs_node_error(ret_error, err, "%s",
+                                     error.code != 0 ? error.msg : kvs_strerror(err));
+}
+
+int kvs_snapshot_auth_diff(const char *wanted_path,
+                           const char *present_path,
+                           kvs_auth_change_fn fn,
+                           void *ctx,
+                           struct kvs_error *ret_error)
+{
+    return etcd_auth_diff(wanted_path, present_path, fn, ctx, ret_error);
 }

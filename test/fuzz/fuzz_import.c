@@ -77,7 +77,7 @@ static void read_log(const uint8_t *data, size_t size)
     etcd_log_init(&log, 0);
     (void)(etcd_log_add(&log, view_make(data, size), true) + 0);
     for (size_t i = 0; i < log.n_entries; i++) {
-        kvs_assert(log.entries[i].index == i + 1);
+        kvs_assert(log.entries[i].index == log.after + i + 1);
     }
     etcd_log_fini(&log);
 }
@@ -94,14 +94,13 @@ static void read_restored(const uint8_t *data, size_t size, struct arena *arena)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct arena arena;
-    struct buf entry;
+    struct etcd_request request;
     uint8_t *copy;
 
     if (size < 2) {
         return 0;
     }
     arena_init(&arena, 0);
-    buf_init(&entry);
     copy = malloc(size - 1);
     kvs_assert(copy != NULL);
     memcpy(copy, data + 1, size - 1);
@@ -116,13 +115,12 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         read_restored(copy, size - 1, &arena);
         break;
     case 3:
-        (void)(etcd_entry_translate(view_make(copy, size - 1), &arena, &entry) + 0);
+        (void)(etcd_entry_read(view_make(copy, size - 1), &arena, &request) + 0);
         break;
     default:
         import_directory(view_make(copy, size - 1));
     }
     free(copy);
-    buf_fini(&entry);
     arena_fini(&arena);
     return 0;
 }

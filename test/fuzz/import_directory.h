@@ -12,11 +12,13 @@
 #include "apply/apply.h"
 #include "base/pb_wire.h"
 #include "etcd/bolt_write.h"
+#include "etcd/choose.h"
 #include "etcd/crc32c.h"
 #include "etcd/export.h"
 #include "etcd/import.h"
 
-static const char *const buckets[] = {"auth", "authRoles", "authUsers", "key", "lease", "meta"};
+static const char *const buckets[] = {"alarm", "auth",  "authRoles", "authUsers", "cluster",
+                                      "key",   "lease", "members",   "meta"};
 
 enum { PLACE_LOG = ARRAY_LEN(buckets), HEAD_BYTES = 3, PATH_BYTES = 128 };
 
@@ -167,6 +169,7 @@ static void import_directory(struct kvs_view input)
     const struct bolt_end end = db_write(input, NULL, NULL);
     struct import_source *source;
     struct import_summary summary;
+    struct kvs_snapshot_choice choice;
     struct drive_store store = {0};
     struct etcd_file db;
     struct etcd_file log;
@@ -182,6 +185,9 @@ static void import_directory(struct kvs_view input)
     file_make(&log, store.dir, "wal", "0000000000000000-0000000000000000.wal", &content);
     buf_fini(&content);
 
+    if (etcd_choose((const char *const[]){store.dir, store.dir}, 2, &choice, NULL) == 0) {
+        kvs_assert(choice.n_voters_given <= 1);
+    }
     err = import_open(store.dir, &source, NULL);
     kvs_assert(err == 0);
     err = import_summarise(source, &summary);

@@ -3,6 +3,8 @@
 #include "mvcc_fixture.h"
 
 #include "apply/apply.h"
+#include "base/pb_wire.h"
+#include "etcd/crc32c.h"
 #include "etcd/db.h"
 #include "etcd/entry.h"
 #include "etcd/log.h"
@@ -256,22 +258,20 @@ static size_t log_read(const uint8_t *bytes, size_t len, int *ret_err)
 {
     struct etcd_log log;
     struct arena arena;
-    struct buf entry;
+    struct etcd_request request;
     size_t n;
 
     etcd_log_init(&log, 0);
     arena_init(&arena, 0);
-    buf_init(&entry);
     *ret_err = etcd_log_add(&log, view_make(bytes, len), true);
     for (size_t i = 0; i < log.n_entries; i++) {
         if (!log.entries[i].configuration) {
-            int err = etcd_entry_translate(log.entries[i].data, &arena, &entry);
+            int err = etcd_entry_read(log.entries[i].data, &arena, &request);
 
-            assert_true(err == 0 || err == KVS_E_INVALID || err == KVS_E_DAMAGED);
+            assert_true(err == 0 || err == KVS_E_DAMAGED);
         }
     }
     n = log.n_entries;
-    buf_fini(&entry);
     arena_fini(&arena);
     etcd_log_fini(&log);
     return n;
@@ -312,6 +312,68 @@ static void test_damage_is_no_end_of_the_log(void **state)
     (void)log_read(f->bytes, f->len, &err);
     assert_int_equal(err, KVS_E_DAMAGED);
     free(f);
+}
+
+struct wal_item {
+    bool snapshot;
+    uint64_t term; /* 0 ends a list */
+    uint64_t index;
+};
+
+/* Entries are without data, so nothing of the result borrows from the segment. */
+static void log_of(const struct wal_item *items, uint64_t after, struct etcd_log *ret_log)
+{
+    struct buf segment;
+    uint32_t sum = 0;
+
+    buf_init(&segment);
+    for (const struct wal_item *i = items; i->term != 0; i++) {
+        uint8_t data[32];
+        uint8_t record[64];
+        uint8_t *end =
+            pb_put_number(pb_put_number(data, 2, i->term), i->snapshot ? 1 : 3, i->index);
+        struct kvs_view view = view_make(data, (size_t)(end - data));
+
+        sum = crc32c(sum, view.data, view.len);
+        end = pb_put_bytes(pb_put_number(pb_put_number(record, 1, i->snapshot ? 5 : 2), 2, sum), 3,
+                           view);
+        buf_append_le64(&segment, (uint64_t)(end - record));
+        buf_append(&segment, record, (size_t)(end - record));
+    }
+    etcd_log_init(ret_log, after);
+    assert_int_equal(etcd_log_add(ret_log, buf_view(&segment), true), 0);
+    buf_fini(&segment);
+}
+
+static void test_what_a_later_leader_replaced_is_gone(void **state)
+{
+    static const struct {
+        struct wal_item items[6];
+        uint64_t after;
+        size_t n_entries;
+        struct wal_item last; /* snapshot: the database lacks it */
+    } cases[] = {
+        /* by an entry that the database has */
+        {{{0, 1, 1}, {0, 1, 2}, {0, 1, 3}, {0, 2, 2}}, 2, 0, {0, 2, 2}},
+        /* by a snapshot that the database has, or has not */
+        {{{0, 1, 1}, {0, 1, 2}, {0, 1, 3}, {1, 2, 2}}, 2, 0, {0, 2, 2}},
+        {{{0, 1, 1}, {0, 1, 2}, {1, 1, 9}}, 1, 0, {1, 1, 9}},
+        {{{0, 1, 1}, {1, 1, 9}, {0, 1, 10}}, 9, 1, {0, 1, 10}},
+        /* the member's own snapshot replaces nothing */
+        {{{0, 1, 1}, {0, 1, 2}, {0, 2, 3}, {1, 1, 2}}, 2, 1, {0, 2, 3}},
+    };
+
+    (void)state;
+    for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
+        struct etcd_log log;
+
+        log_of(cases[i].items, cases[i].after, &log);
+        assert_int_equal(log.n_entries, cases[i].n_entries);
+        assert_int_equal(log.last_term, cases[i].last.term);
+        assert_int_equal(log.last_index, cases[i].last.index);
+        assert_int_equal(log.lacks_snapshot, cases[i].last.snapshot);
+        etcd_log_fini(&log);
+    }
 }
 
 /* ---- a directory that was restored ---- */
@@ -383,6 +445,7 @@ int main(void)
         cmocka_unit_test(test_either_first_page_will_do),
         cmocka_unit_test(test_log_ends_where_it_was_cut),
         cmocka_unit_test(test_damage_is_no_end_of_the_log),
+        cmocka_unit_test(test_what_a_later_leader_replaced_is_gone),
         cmocka_unit_test(test_who_was_restored),
         cmocka_unit_test(test_damage_to_what_was_restored),
     };

@@ -197,6 +197,39 @@ KVS_API KVS_MUST_USE int kvs_snapshot_status(const char *path,
  * none. Further as kvs_snapshot_status. */
 KVS_API KVS_MUST_USE int kvs_snapshot_etcd_hash(const char *path, uint32_t *ret_hash);
 
+struct kvs_snapshot_choice {
+    size_t newest; /* index into `paths` */
+    uint64_t term; /* of the last entry in its log */
+    uint64_t index;
+    size_t n_voters;       /* of its cluster; 0: the only path is no etcd's data directory */
+    size_t n_voters_given; /* unless these are a majority, a member not given may have more */
+};
+
+/* Finds the newest of the data directories of a stopped etcd cluster; the order of `paths` does not
+ * matter. A single path may also be anything else that kvs_snapshot_restore takes. Any thread;
+ * blocks. KVS_E_INVALID (not directories of one cluster), KVS_E_LOCKED, KVS_E_DAMAGED,
+ * KVS_E_NOT_FOUND (no log), KVS_E_VERSION, KVS_E_PERMISSION, KVS_E_IO, KVS_E_NOMEM; `ret_error`
+ * (may be NULL) says it in words. */
+KVS_API KVS_MUST_USE int kvs_snapshot_choose(const char *const *paths,
+                                             size_t n_paths,
+                                             struct kvs_snapshot_choice *ret_choice,
+                                             struct kvs_error *ret_error);
+
+struct kvs_auth_req;
+typedef int (*kvs_auth_change_fn)(void *ctx, const struct kvs_auth_req *req);
+
+/* Compares users, roles, password hashes and whether authentication is on in two snapshot files of
+ * etcd's format. Calls `fn` with each request that the store of `present_path` needs to become like
+ * that of `wanted_path`, in the order to send them; `req` is borrowed. Any thread; blocks. Returns
+ * the first error of `fn`, leaving `ret_error` (may be NULL) alone; or, with words there,
+ * KVS_E_NOT_FOUND or KVS_E_INVALID (no such snapshot), KVS_E_DAMAGED, KVS_E_TOO_LONG (a name),
+ * KVS_E_PERMISSION, KVS_E_IO, KVS_E_NOMEM. */
+KVS_API KVS_MUST_USE int kvs_snapshot_auth_diff(const char *wanted_path,
+                                                const char *present_path,
+                                                kvs_auth_change_fn fn,
+                                                void *ctx,
+                                                struct kvs_error *ret_error);
+
 /* Makes the data directory of a member of a new cluster from a file that was filled by
  * kvs_snapshot, here or by an etcd, or from the data directory of an etcd that is stopped (its
  * `member` folder: database and log): kvs_node_open with the same options starts it. Each member of
