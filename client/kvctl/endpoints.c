@@ -11,7 +11,7 @@ static void add(struct endpoints *e, const char *text, size_t len)
     e->names[e->count++] = name;
 }
 
-static void from_flag(const char *list, struct endpoints *e)
+void endpoints_add(const char *list, struct endpoints *e)
 {
     while (*list != '\0') {
         size_t len = strcspn(list, ",");
@@ -51,7 +51,7 @@ int endpoints_get(struct ctl *ctl, struct endpoints *ret_endpoints)
     if (ctl_bool(ctl, "cluster")) {
         return from_members(ctl, ret_endpoints);
     }
-    from_flag(ctl_string(ctl, "endpoints"), ret_endpoints);
+    endpoints_add(ctl_string(ctl, "endpoints"), ret_endpoints);
     return ctl_client(ctl) != NULL ? 0 : EXIT_BAD_CONNECTION;
 }
 

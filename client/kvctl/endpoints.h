@@ -11,6 +11,9 @@ struct endpoints {
 
 /* With --cluster set, asks the cluster for its members. 0 or an exit code. */
 int endpoints_get(struct ctl *ctl, struct endpoints *ret_endpoints);
+
+/* Appends those of a comma-separated list. */
+void endpoints_add(const char *list, struct endpoints *e);
 void endpoints_free(struct endpoints *e);
 
 #endif

@@ -122,6 +122,35 @@ int lease_copies_need(struct lease_copies *l, kvs_lease_id id, struct kvs_error 
     return err;
 }
 
+int lease_copies_revoke(struct lease_copies *l,
+                        kvs_lease_id id,
+                        kvs_revision *ret_revision,
+                        struct kvs_error *ret_error)
+{
+    const struct kvs_lease_revoke_req revoke = {.id = id};
+    const struct kvs_lease_ttl_req ask = {.id = id};
+    const struct kvs_lease_revoke_resp *revoked;
+    const struct kvs_lease_ttl_resp *ttl;
+    int err = kvs_lease_revoke_sync(l->to, &revoke, NULL, &revoked, ret_error);
+
+    if (copies_has(l, id)) { /* after an error it may be gone as well */
+        atomic_store(&l->copies[copies_find(l, id)]->gone, true);
+    }
+    if (err != 0) {
+        return err;
+    }
+    *ret_revision = revoked->header.revision;
+    kvs_resp_free(revoked);
+    /* What fails here, the next lease_copies_sync makes up for. */
+    if (kvs_lease_ttl_sync(l->from, &ask, NULL, &ttl, NULL) == 0) {
+        if (ttl->granted_ttl_s > 0) {
+            (void)lease_copies_need(l, id, NULL);
+        }
+        kvs_resp_free(ttl);
+    }
+    return 0;
+}
+
 static int id_compare(const void *a, const void *b)
 {
     kvs_lease_id x = *(const kvs_lease_id *)a;
@@ -158,7 +187,9 @@ int lease_copies_sync(struct lease_copies *l, struct kvs_error *ret_error)
     kvs_lease_id *ids = ctl_alloc(n * sizeof *ids);
 
     if (err == 0) {
-        memcpy(ids, list->leases, n * sizeof *ids);
+        for (size_t i = 0; i < n; i++) {
+            ids[i] = list->leases[i];
+        }
         qsort(ids, n, sizeof *ids, id_compare);
         kvs_resp_free(list);
     }

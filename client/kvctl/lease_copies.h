@@ -26,8 +26,15 @@ void lease_copies_fini(struct lease_copies *l);
 /* The lease exists on the target from now on. 0 or a code. */
 int lease_copies_need(struct lease_copies *l, kvs_lease_id id, struct kvs_error *ret_error);
 
+/* Revokes the lease on the target, which deletes its keys there; `ret_revision` is the target's
+ * afterwards. If the source still has the lease, it is granted again. 0 or a code. */
+int lease_copies_revoke(struct lease_copies *l,
+                        kvs_lease_id id,
+                        kvs_revision *ret_revision,
+                        struct kvs_error *ret_error);
+
 /* Makes what the source has, and ends what it has not, unless keys are attached to it: their
- * deletion is still to come. 0 or a code. */
+ * deletion is still to come. No change may be in flight. 0 or a code. */
 int lease_copies_sync(struct lease_copies *l, struct kvs_error *ret_error);
 
 #endif

@@ -20,13 +20,14 @@ struct address {
 };
 
 /* "https://[::1]:2379/", "host:port" */
-static bool address_read(const struct ctl *ctl, const char *endpoint, struct address *a)
+static bool
+address_read(const struct kvs_client_options *options, const char *endpoint, struct address *a)
 {
     const char *at = strstr(endpoint, "://");
     const char *colon;
     size_t len;
 
-    a->tls = at != NULL ? strncmp(endpoint, "https", 5) == 0 : !ctl_bool(ctl, "insecure-transport");
+    a->tls = at != NULL ? strncmp(endpoint, "https", 5) == 0 : options->use_tls;
     at = at != NULL ? at + 3 : endpoint;
     len = strcspn(at, "/");
     colon = memrchr(at, ':', len);
@@ -73,21 +74,21 @@ static int address_connect(const struct address *a)
 
 /* ---- TLS, as the flags have it ---- */
 
-static SSL_CTX *tls_settings(const struct ctl *ctl)
+static SSL_CTX *tls_settings(const struct kvs_client_tls *tls)
 {
     SSL_CTX *settings = SSL_CTX_new(TLS_client_method());
-    const char *ca = ctl_string(ctl, "cacert");
-    const char *cert = ctl_string(ctl, "cert");
+    const char *ca = tls->ca_file;
+    const char *cert = tls->cert_file;
     bool ok = settings != NULL;
 
-    if (ok && !ctl_bool(ctl, "insecure-skip-tls-verify")) {
+    if (ok && !tls->skip_verify) {
         SSL_CTX_set_verify(settings, SSL_VERIFY_PEER, NULL);
-        ok = *ca != '\0' ? SSL_CTX_load_verify_locations(settings, ca, NULL) == 1
-                         : SSL_CTX_set_default_verify_paths(settings) == 1;
+        ok = ca != NULL ? SSL_CTX_load_verify_locations(settings, ca, NULL) == 1
+                        : SSL_CTX_set_default_verify_paths(settings) == 1;
     }
-    if (ok && *cert != '\0') {
-        ok = SSL_CTX_use_certificate_chain_file(settings, cert) == 1 &&
-             SSL_CTX_use_PrivateKey_file(settings, ctl_string(ctl, "key"), SSL_FILETYPE_PEM) == 1;
+    if (ok && cert != NULL) {
+        ok = tls->key_file != NULL && SSL_CTX_use_certificate_chain_file(settings, cert) == 1 &&
+             SSL_CTX_use_PrivateKey_file(settings, tls->key_file, SSL_FILETYPE_PEM) == 1;
     }
     if (!ok) {
         SSL_CTX_free(settings);
@@ -151,17 +152,25 @@ static char *exchange(SSL *tls, int fd, const struct address *a, const char *pat
 
 char *page_get(const struct ctl *ctl, const char *endpoint, const char *path)
 {
+    struct kvs_client_options options;
+
+    ctl_client_options(ctl, &options);
+    return page_get_as(&options, endpoint, path);
+}
+
+char *page_get_as(const struct kvs_client_options *options, const char *endpoint, const char *path)
+{
     struct address a;
     SSL_CTX *settings = NULL;
     SSL *tls = NULL;
     char *body = NULL;
-    int fd = address_read(ctl, endpoint, &a) ? address_connect(&a) : -1;
+    int fd = address_read(options, endpoint, &a) ? address_connect(&a) : -1;
 
     if (fd < 0) {
         return NULL;
     }
     if (a.tls) {
-        settings = tls_settings(ctl);
+        settings = tls_settings(&options->tls);
         tls = settings != NULL ? tls_connect(settings, &a, fd) : NULL;
     }
     if (!a.tls || tls != NULL) {

@@ -4,7 +4,10 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { IN_FLIGHT_MAX = 256, OPS_MAX = 128 };
+#include "base/view.h"
+#include "large_revision.h"
+
+enum { IN_FLIGHT_MAX = 256 };
 
 struct flight {
     struct replay *replay;
@@ -68,6 +71,16 @@ int replay_wait(struct replay *r, struct kvs_error *ret_error)
     return ret_error->code;
 }
 
+bool replay_failed(struct replay *r)
+{
+    bool failed;
+
+    (void)pthread_mutex_lock(&r->lock);
+    failed = r->error.code != 0;
+    (void)pthread_mutex_unlock(&r->lock);
+    return failed;
+}
+
 kvs_revision replay_done(struct replay *r)
 {
     kvs_revision done;
@@ -87,7 +100,7 @@ static void answered_cb(void *ctx, const struct kvs_error *error, const struct k
     struct kvs_error found = *error;
 
     if (error->code == 0 && !resp->succeeded) {
-        found.code = KVS_E_AGAIN; /* one before it was lost */
+        found = (struct kvs_error){KVS_E_AGAIN, "the target is not at the revision before"};
     } else if (error->code == 0 && resp->header.revision != f->revision) {
         (void)replay_diverged(r, f->revision);
     }
@@ -132,8 +145,9 @@ static bool replay_send(struct replay *r, const struct kvs_txn_req *req, kvs_rev
     *f = (struct flight){r, revision};
     err = kvs_txn(r->to, req, &options, answered_cb, f);
     if (err != 0) {
-        const struct kvs_error error = {.code = err, .msg = "cannot send a change"};
+        struct kvs_error error = {.code = err};
 
+        (void)snprintf(error.msg, sizeof error.msg, "cannot send a change: %s", kvs_strerror(err));
         ctl_free(f);
         (void)replay_fail(r, &error);
         (void)pthread_mutex_lock(&r->lock);
@@ -188,122 +202,58 @@ static void replay_remember(struct replay *r, const struct kvs_event *last)
 
 /* ---- operations ---- */
 
-static struct kvs_op op_make(const struct replay *r, const struct kvs_event *e)
+/* Keys of a lease lie anywhere and in any number: only revoking it deletes them in one revision. */
+static bool replay_revoke(struct replay *r, kvs_lease_id lease, kvs_revision revision)
 {
-    if (e->type == KVS_EVENT_DELETE) {
-        return (struct kvs_op){.type = KVS_OP_DELETE, .u.del.key = e->kv.key};
-    }
-    return (struct kvs_op){.type = KVS_OP_PUT,
-                           .u.put = {.key = e->kv.key,
-                                     .value = e->kv.value,
-                                     .lease = r->leases != NULL ? e->kv.lease : 0}};
-}
-
-static int key_compare(struct kvs_view a, struct kvs_view b)
-{
-    int order = memcmp(a.data, b.data, a.len < b.len ? a.len : b.len);
-
-    return order != 0 ? order : (a.len > b.len) - (a.len < b.len);
-}
-
-/* How many events from the first on delete ascending keys. */
-static size_t deletions(const struct kvs_event *events, size_t n)
-{
-    size_t run = 0;
-
-    while (run < n && events[run].type == KVS_EVENT_DELETE &&
-           (run == 0 || key_compare(events[run - 1].kv.key, events[run].kv.key) < 0)) {
-        run++;
-    }
-    return run;
-}
-
-/* The key and a zero: what follows it next. */
-static struct kvs_view key_after(struct kvs_view key)
-{
-    char *copy = ctl_alloc(key.len + 1);
-
-    memcpy(copy, key.data, key.len);
-    return (struct kvs_view){copy, key.len + 1};
-}
-
-/* Deletes `events`, ascending, as few ranges: between two of them there may be keys that stay. Adds
- * the ranges to `ops`, which has room for them; their ends are for the caller to free. */
-static bool merge_deletions(
-    struct replay *r, const struct kvs_event *events, size_t n, struct kvs_op *ops, size_t *n_ops)
-{
-    struct kvs_range_req req = {.key = events[0].kv.key, .keys_only = true};
-    const struct kvs_range_resp *resp;
     struct kvs_error error;
-    size_t at = 0;
-    bool joined = false;
-    int err;
+    kvs_revision reached;
 
-    req.range_end = key_after(events[n - 1].kv.key);
-    err = kvs_range_sync(r->to, &req, NULL, &resp, &error);
-    ctl_free((void *)(uintptr_t)req.range_end.data);
-    if (err != 0) {
+    if (lease_copies_revoke(r->leases, lease, &reached, &error) != 0) {
         return replay_fail(r, &error);
     }
-    for (size_t i = 0; i < resp->n_kvs && at < n; i++) {
-        bool goes = key_compare(resp->kvs[i].key, events[at].kv.key) == 0;
-
-        if (goes && !joined) {
-            ops[(*n_ops)++] =
-                (struct kvs_op){.type = KVS_OP_DELETE, .u.del.key = events[at].kv.key};
-        }
-        if (goes) {
-            ctl_free((void *)(uintptr_t)ops[*n_ops - 1].u.del.range_end.data);
-            ops[*n_ops - 1].u.del.range_end = key_after(events[at++].kv.key);
-        }
-        joined = goes;
+    if (reached != revision) {
+        return replay_diverged(r, revision);
     }
-    kvs_resp_free(resp);
+    (void)pthread_mutex_lock(&r->lock);
+    r->done = revision;
+    (void)pthread_mutex_unlock(&r->lock);
     return true;
 }
 
-/* A revision with more changes than a transaction has operations was made by deleting ranges, or by
- * the end of a lease. */
 static bool replay_large(struct replay *r, const struct kvs_event *events, size_t n)
 {
-    struct kvs_op *ops = ctl_alloc(n * sizeof *ops);
+    struct large_revision large;
     struct kvs_compare compares[2];
-    struct kvs_txn_req req = {.compares = compares, .success = ops};
+    struct kvs_txn_req req = {.compares = compares};
     struct kvs_error error;
-    bool ok = replay_wait(r, &error) == 0;
+    bool ok;
 
-    for (size_t at = 0; ok && at < n;) {
-        size_t run = deletions(&events[at], n - at);
-
-        if (run > 1) {
-            ok = merge_deletions(r, &events[at], run, ops, &req.n_success);
-            at += run;
-        } else {
-            ops[req.n_success++] = op_make(r, &events[at++]);
-        }
+    if (replay_wait(r, &error) != 0) {
+        return false;
     }
-    if (ok) {
+    if (large_revision_plan(&large, r->to, events, n, &error) != 0) {
+        ok = replay_fail(r, &error);
+    } else if (large.lease != 0) {
+        ok = replay_revoke(r, large.lease, events[0].kv.mod_revision);
+    } else {
+        req.success = large.ops;
+        req.n_success = large.n_ops;
         req.n_compares = compare_guard(r, compares);
         compare_own(&events[0], &compares[req.n_compares++]);
         ok = replay_send(r, &req, events[0].kv.mod_revision);
     }
-    for (size_t i = 0; i < req.n_success; i++) {
-        if (ops[i].type == KVS_OP_DELETE) {
-            ctl_free((void *)(uintptr_t)ops[i].u.del.range_end.data);
-        }
-    }
-    ctl_free(ops);
+    large_revision_fini(&large);
     return ok;
 }
 
 static bool replay_small(struct replay *r, const struct kvs_event *events, size_t n)
 {
-    struct kvs_op ops[OPS_MAX];
+    struct kvs_op ops[TXN_OPS_MAX];
     struct kvs_compare compares[2];
     struct kvs_txn_req req = {.compares = compares, .success = ops, .n_success = n};
 
     for (size_t i = 0; i < n; i++) {
-        ops[i] = op_make(r, &events[i]);
+        ops[i] = event_op(&events[i]);
     }
     req.n_compares = compare_guard(r, compares);
     compare_own(&events[0], &compares[req.n_compares++]);
@@ -328,7 +278,7 @@ static bool replay_check(struct replay *r, const struct kvs_event *e)
     } else {
         same = resp->n_kvs == 1 && resp->kvs[0].mod_revision == e->kv.mod_revision &&
                resp->kvs[0].create_revision == e->kv.create_revision &&
-               key_compare(resp->kvs[0].value, e->kv.value) == 0;
+               view_equal(resp->kvs[0].value, e->kv.value);
     }
     kvs_resp_free(resp);
     return same || replay_diverged(r, r->sent);
@@ -338,7 +288,7 @@ static bool replay_leases(struct replay *r, const struct kvs_event *events, size
 {
     struct kvs_error error;
 
-    for (size_t i = 0; i < n && r->leases != NULL; i++) {
+    for (size_t i = 0; i < n; i++) {
         if (events[i].kv.lease != 0 &&
             lease_copies_need(r->leases, events[i].kv.lease, &error) != 0) {
             return replay_fail(r, &error);
@@ -362,7 +312,7 @@ bool replay_revision(struct replay *r, const struct kvs_event *events, size_t n)
         return replay_diverged(r, r->sent + 1);
     }
     if (!replay_leases(r, events, n) ||
-        !(n <= OPS_MAX ? replay_small(r, events, n) : replay_large(r, events, n))) {
+        !(n <= TXN_OPS_MAX ? replay_small(r, events, n) : replay_large(r, events, n))) {
         return false;
     }
     replay_remember(r, &events[n - 1]);

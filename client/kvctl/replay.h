@@ -1,9 +1,9 @@
 /* A store's changes, written to another one revision for revision.
  *
- * Each revision becomes one transaction. Many are on their way at a time, so each is on the
- * condition that the one before has happened and that it has not happened itself: whatever gets
- * lost, late or double, the target is at some revision of the source, and replay_begin goes on from
- * there. */
+ * Each revision becomes one transaction, or revokes a lease. Many are on their way at a time, so
+ * each is on the condition that the one before has happened and that it has not happened itself:
+ * whatever gets lost, late or double, the target is at some revision of the source, and
+ * replay_begin goes on from there. */
 #ifndef KVCTL_REPLAY_H
 #define KVCTL_REPLAY_H
 
@@ -14,10 +14,10 @@
 
 struct replay {
     struct kvs_client *to;
-    struct lease_copies *leases; /* NULL: written without leases */
-    const char *endpoint;        /* one for all, which keeps them in order */
-    kvs_revision sent;           /* revision of the last change that was sent */
-    char *guard;                 /* a key that it changed; NULL: not known */
+    struct lease_copies *leases;
+    const char *endpoint; /* one for all, which keeps them in order */
+    kvs_revision sent;    /* revision of the last change that was sent */
+    char *guard;          /* a key that it changed; NULL: not known */
     size_t guard_len;
     bool guard_deleted;
 
@@ -40,6 +40,9 @@ bool replay_revision(struct replay *r, const struct kvs_event *events, size_t n)
 
 /* Until nothing is on its way. 0 or the error's code. */
 int replay_wait(struct replay *r, struct kvs_error *ret_error);
+
+/* Whether a change has failed since replay_begin. Does not wait. */
+bool replay_failed(struct replay *r);
 
 kvs_revision replay_done(struct replay *r);
 

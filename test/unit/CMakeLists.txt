@@ -172,7 +172,8 @@ if(CMOCKA_FOUND)
     add_test(NAME unit.server_cloud COMMAND test_server_cloud)
     kvs_label_tests(unit 120 unit.server_cloud)
   endif()
-  add_executable(test_kvctl_replay test_kvctl_replay.c ${PROJECT_SOURCE_DIR}/client/kvctl/replay.c)
+  add_executable(test_kvctl_replay test_kvctl_replay.c ${PROJECT_SOURCE_DIR}/client/kvctl/replay.c
+    ${PROJECT_SOURCE_DIR}/client/kvctl/large_revision.c)
   target_include_directories(test_kvctl_replay PRIVATE ${PROJECT_SOURCE_DIR}/client)
   set_target_properties(test_kvctl_replay PROPERTIES
     RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/test)

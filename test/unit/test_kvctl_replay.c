@@ -21,6 +21,11 @@ void *ctl_alloc(size_t size)
     return calloc(1, size + 1);
 }
 
+void *ctl_realloc(void *old, size_t size)
+{
+    return realloc(old, size);
+}
+
 void ctl_free(void *memory)
 {
     free(memory);
@@ -32,6 +37,32 @@ int lease_copies_need(struct lease_copies *l, kvs_lease_id id, struct kvs_error 
     (void)id;
     (void)ret_error;
     return 0;
+}
+
+int lease_copies_revoke(struct lease_copies *l,
+                        kvs_lease_id id,
+                        kvs_revision *ret_revision,
+                        struct kvs_error *ret_error)
+{
+    (void)l;
+    (void)id;
+    (void)ret_error;
+    *ret_revision = 0;
+    return KVS_E_LEASE_NOT_FOUND;
+}
+
+int kvs_lease_ttl_sync(struct kvs_client *client,
+                       const struct kvs_lease_ttl_req *req,
+                       const struct kvs_call_options *options,
+                       const struct kvs_lease_ttl_resp **ret_resp,
+                       struct kvs_error *ret_error)
+{
+    (void)client;
+    (void)req;
+    (void)options;
+    (void)ret_resp;
+    (void)ret_error;
+    return KVS_E_LEASE_NOT_FOUND;
 }
 
 void kvs_resp_free(const void *resp)
@@ -103,6 +134,10 @@ static void deletions_are_not_left_out(void **state)
     store.range_error = KVS_E_UNAVAILABLE;
     assert_false(replay_revision(&r, events, KEYS + 1));
     assert_int_equal(replay_wait(&r, &error), KVS_E_UNAVAILABLE);
+    store.range_error = 0; /* it answers, but has none of the keys */
+    replay_begin(&r, "target", 1);
+    assert_false(replay_revision(&r, events, KEYS + 1));
+    assert_int_equal(replay_wait(&r, &error), KVS_E_AGAIN);
     assert_int_equal(store.n_txns, 0);
     replay_fini(&r);
 }
