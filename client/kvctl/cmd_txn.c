@@ -1,6 +1,7 @@
 /* txn: comparisons, then the operations for success, then those for failure, each list ended by an
  * empty line; the operations are written as the commands get, put and del. */
 #include <ctype.h>
+#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -17,15 +18,11 @@ static const struct flag txn_flags[] = {
     FLAG_END,
 };
 
-/* One line of input without its end; NULL at the end of the input. */
-static char *read_line(char *line)
-{
-    if (fgets(line, LINE_MAX_BYTES, stdin) == NULL) {
-        return NULL;
-    }
-    line[strcspn(line, "\n")] = '\0';
-    return line;
-}
+struct input {
+    char *line; /* LINE_MAX_BYTES */
+    bool has_op;
+    int code; /* of the error that has ended the reading */
+};
 
 static const char *skip_spaces(const char *at)
 {
@@ -33,6 +30,34 @@ static const char *skip_spaces(const char *at)
         at++;
     }
     return at;
+}
+
+/* Reads a line, without its end, into in->line. False at the end of a list and after an error.
+ * Unlike with etcdctl, the empty lines after the last operation may be left out. */
+static bool read_line(struct input *in)
+{
+    size_t len;
+
+    if (in->code != 0) {
+        return false;
+    }
+    if (fgets(in->line, LINE_MAX_BYTES, stdin) == NULL) {
+        if (ferror(stdin)) {
+            in->code = ctl_fail(EXIT_INVALID_INPUT, "cannot read the input: %s", strerror(errno));
+        } else if (!in->has_op) {
+            in->code = ctl_fail(EXIT_INVALID_INPUT, "EOF\nthe input ends before any operation");
+        }
+        return false;
+    }
+    len = strcspn(in->line, "\n");
+    if (in->line[len] != '\n') {
+        in->code = feof(stdin)
+                       ? ctl_fail(EXIT_INVALID_INPUT, "EOF\nthe input ends in the middle of a line")
+                       : ctl_fail(EXIT_INVALID_INPUT, "a line has 2 MiB or more, or a zero byte");
+        return false;
+    }
+    in->line[len] = '\0';
+    return *skip_spaces(in->line) != '\0';
 }
 
 /* ---- comparisons: target("key") op "value" ---- */
@@ -135,14 +160,14 @@ static int parse_compare(const char *line, char *key, char *value, struct kvs_co
     return 0;
 }
 
-static int read_compares(struct kvs_txn_builder *b, char *line)
+static int read_compares(struct kvs_txn_builder *b, struct input *in)
 {
-    while (read_line(line) != NULL && *skip_spaces(line) != '\0') {
-        size_t room = strlen(line) + 1;
+    while (read_line(in)) {
+        size_t room = strlen(in->line) + 1;
         struct kvs_compare compare;
         char *key = ctl_alloc(room);
         char *value = ctl_alloc(room);
-        int code = parse_compare(line, key, value, &compare);
+        int code = parse_compare(in->line, key, value, &compare);
 
         if (code == 0) {
             kvs_txn_builder_if(b, &compare);
@@ -153,7 +178,7 @@ static int read_compares(struct kvs_txn_builder *b, char *line)
             return code;
         }
     }
-    return 0;
+    return in->code;
 }
 
 /* ---- operations ---- */
@@ -165,6 +190,11 @@ static int parse_op_words(struct ctl *ctl, const char *name, struct kvs_op *op, 
         return get_request(ctl, &op->u.range, ret_memory);
     }
     if (strcmp(name, "put") == 0) {
+        if (ctl->n_args == 1 && !ctl_bool(ctl, "ignore-value")) {
+            /* Its value would be the rest of the transaction. */
+            return ctl_fail(EXIT_BAD_ARGS,
+                            "put command needs 1 argument and input from stdin or 2 arguments");
+        }
         op->type = KVS_OP_PUT;
         return put_request(ctl, &op->u.put, ret_memory);
     }
@@ -211,17 +241,14 @@ static int read_op(struct kvs_txn_builder *b,
 }
 
 static int read_ops(struct kvs_txn_builder *b,
-                    char *line,
+                    struct input *in,
                     void (*add)(struct kvs_txn_builder *b, const struct kvs_op *op))
 {
-    while (read_line(line) != NULL && *skip_spaces(line) != '\0') {
-        int code = read_op(b, line, add);
-
-        if (code != 0) {
-            return code;
-        }
+    while (read_line(in)) {
+        in->code = read_op(b, in->line, add);
+        in->has_op = true;
     }
-    return 0;
+    return in->code;
 }
 
 static void prompt(struct ctl *ctl, const char *text)
@@ -234,20 +261,20 @@ static void prompt(struct ctl *ctl, const char *text)
 
 static int read_txn(struct ctl *ctl, struct kvs_txn_builder *b)
 {
-    char *line = ctl_alloc(LINE_MAX_BYTES);
+    struct input in = {.line = ctl_alloc(LINE_MAX_BYTES)};
     int code;
 
     prompt(ctl, "compares:");
-    code = read_compares(b, line);
+    code = read_compares(b, &in);
     if (code == 0) {
         prompt(ctl, "success requests (get, put, del):");
-        code = read_ops(b, line, kvs_txn_builder_then);
+        code = read_ops(b, &in, kvs_txn_builder_then);
     }
     if (code == 0) {
         prompt(ctl, "failure requests (get, put, del):");
-        code = read_ops(b, line, kvs_txn_builder_else);
+        code = read_ops(b, &in, kvs_txn_builder_else);
     }
-    ctl_free(line);
+    ctl_free(in.line);
     return code;
 }
 

@@ -410,6 +410,16 @@ def test_mistyped(kvctl, _):
         assert suggested == ([f"did you mean {suggestion}?"] if suggestion else []), done
 
 
+def test_txn_without_its_last_empty_lines(kvctl, server):
+    """etcdctl refuses these; earlier releases of kvctl took them."""
+    with Cluster(server) as c:
+        assert call(kvctl, c.endpoints, "txn", text_in="\nput a 1\n") == "SUCCESS\n\nOK\n"
+        assert call(kvctl, c.endpoints, "txn", text_in='mod("a") = "0"\n\n\nget a\n') == "FAILURE\n\na\n1\n"
+        done = subprocess.run([kvctl, "--endpoints", c.endpoints[0], "txn"], input=f"\nput a {'x' * (2 << 20)}\n\n\n",
+                              text=True, capture_output=True, timeout=60)
+        assert done.returncode == 3 and "2 MiB" in done.stderr, done.stderr[:200]
+
+
 def test_environment(kvctl, _):
     """A variable that makes no sense leaves the default, as with etcdctl, and is named."""
     env = dict(os.environ, KVCTL_HEX="maybe", ETCDCTL_WRITE_OUT="none")
