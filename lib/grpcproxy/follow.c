@@ -88,6 +88,14 @@ void follower_on_canceled(struct follower *w, const struct kvs_watch_resp *resp)
     struct follow_stream *s = w->stream;
     struct kvs_watch_resp own = *resp;
 
+    /* The watch was running, and the member refuses to take it up again, usually because the login
+     * has expired. Clients log in again when their stream breaks, and resume their watches. */
+    if (w->created && resp->created && resp->compact_revision == 0) {
+        follower_free(w);
+        follow_stream_fail(s, RPC_UNAVAILABLE,
+                           "the proxy cannot resume a watch with the login of this stream");
+        return;
+    }
     own.created = !w->created; /* clients wait for that first */
     own.watch_id = w->created ? w->id : resp->watch_id;
     follower_free(w);

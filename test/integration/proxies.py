@@ -186,6 +186,38 @@ def a_client_that_does_not_read_holds_nobody_up(server):
             reader.close()
 
 
+@scenario
+def a_watch_whose_login_is_refused_can_be_resumed(server):
+    """The stream ends as it would at a member, so that the client logs in again; the watch is not canceled."""
+    if is_etcd(server):
+        raise Skip("behind etcd's proxy the watch falls silent")
+    with Cluster(server, 1, ["--bcrypt-cost=4"]) as c, grpc_proxy(server, c) as proxy, Client(proxy.endpoint) as client:
+        client.call("UserAdd", name="root", password="r")
+        client.call("UserGrantRole", user="root", role="root")
+        # First the stream has no login, then one that is void.
+        for method, fields in (("AuthEnable", {}), ("UserChangePassword", {"name": "root", "password": "r"})):
+            watch = client.watch()
+            watch.create(key=b"k")
+            assert not watch.receive(10 * SLOW).canceled
+            client.call(method, **fields)
+            c.nodes[0].stop()
+            c.start()
+            try:
+                raise AssertionError(f"the stream goes on with {watch.receive(30 * SLOW)}")
+            except RpcError as e:
+                assert e.code == "UNAVAILABLE" and "login" in e.text, e
+            refused = client.watch()  # a new watch is refused as ever
+            refused.create(key=b"k")
+            assert refused.receive(10 * SLOW).canceled
+            refused.close()
+            client.login("root", "r")
+        revision = client.call("Put", key=b"k", value=b"v").header.revision
+        watch = client.watch()
+        watch.create(key=b"k", start_revision=revision)
+        assert watch.receive(10 * SLOW).created and watch.receive(10 * SLOW).events[0].kv.value == b"v"
+        watch.close()
+
+
 def once_and_open(messages):
     """Sends these, and keeps the client's side of a stream open until the call is canceled."""
     yield from messages
