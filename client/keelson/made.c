@@ -70,7 +70,7 @@ static const struct made made[] = {
 /* The data of store nodes, and what each has (docs/format.md). */
 static const char *const stores[] = {"store", "etcd-1", "etcd-2", "etcd-3", "etcd-4", "etcd-5"};
 static const struct made made_in_store[] = {
-    {"/store", {"data.mdb", "lock.mdb"}},
+    {"/store", {"data.mdb", "lock.mdb", "levels", "levels.part"}},
     {"/wal", {"lock", "spare", HEX4 HEX4 HEX4 HEX4 ".wal"}},
     {"", {"lock", "snapshot.part"}},
 };

@@ -6,6 +6,7 @@
 #include "apply/apply.h"
 
 #include "apply/apply_int.h"
+#include "apply/feature.h"
 #include "base/alloc.h"
 #include "base/assert.h"
 #include "base/checksum.h"
@@ -123,6 +124,7 @@ int apply_entry(struct apply *a,
         }
         ret_result->kind = entry.kind;
         ret_result->request_id = entry.request_id;
+        feature_note_applied(a, bytes);
         err = apply_permit(a, &entry);
         if (err != 0 && !apply_is_result(err)) {
             return err;

@@ -17,6 +17,7 @@ struct apply {
     struct auth_store *auth;
     char downgrade[APPLY_VERSION_MAX]; /* target version */
     size_t downgrade_len;              /* 0: none is announced */
+    uint32_t level_applied;            /* highest of the entries that this process has applied */
     struct arena scratch;              /* of the entry that is being applied */
     struct buf record;                 /* of the record that is being written */
 };

@@ -370,3 +370,11 @@ uint64_t apply_entry_request_id(struct kvs_view bytes)
                ? load_le64(at + 2)
                : 0;
 }
+
+enum apply_kind apply_entry_kind(struct kvs_view bytes, bool *ret_has_caller)
+{
+    const uint8_t *at = bytes.data;
+
+    *ret_has_caller = at[0] == ENTRY_WITH_CALLER;
+    return (enum apply_kind)at[1];
+}

@@ -126,4 +126,7 @@ apply_decode(struct kvs_view bytes, struct arena *arena, struct apply_entry *ret
 /* The request id in an entry's bytes without decoding the rest; 0 if there is none. */
 uint64_t apply_entry_request_id(struct kvs_view bytes);
 
+/* Likewise the kind, and whether a caller follows. `bytes` must be a valid entry. */
+enum apply_kind apply_entry_kind(struct kvs_view bytes, bool *ret_has_caller);
+
 #endif

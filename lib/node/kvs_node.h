@@ -7,6 +7,7 @@
  *   kvs_node_first.c     what the first members of a cluster know without asking
  *   kvs_node_join.c      what a newcomer asks, and a member answers
  *   kvs_node_compare.c   members compare their data
+ *   kvs_node_probe.c     members ask for each other's level
  *   kvs_node_alone.c     a member that goes on without the others
  *   kvs_node_open.c      what is started in which order
  *   kvs_node_live.c      ticks, turns, wakes: what the parts call while the node lives
@@ -67,6 +68,8 @@ struct kvs_node {
     struct loop_timer compare_due; /* the next comparison of data, if this member leads then */
     struct compare *compare;       /* under way; NULL: none */
     void (*compare_ended)(struct kvs_node *k); /* who waits for its end */
+    struct list probes;                        /* questions for a member's level */
+    void (*probes_ended)(struct kvs_node *k);
     struct loop_hook flush;
     struct loop_mbox *wakes; /* from the log and backend threads */
     struct list wake_log;
@@ -160,6 +163,14 @@ KVS_MUST_USE int kvs_node_compare_first(struct kvs_node *k, struct kvs_error *re
 void kvs_node_compare(struct kvs_node *k);
 /* Calls `then` when no comparison is under way, which may be at once. The node has closed. */
 void kvs_node_end_compare(struct kvs_node *k, void (*then)(struct kvs_node *k));
+
+/* kvs_node_probe.c. A question for the hash at this revision asks for the member's level. */
+#define KVS_NODE_PROBE_REVISION INT64_MAX
+void kvs_node_tell_levels(struct kvs_node *k, struct peer_question *question);
+/* For peer_transport_options; `ctx` is the node. */
+void kvs_node_peer_link(void *ctx, uint64_t id, const struct net_addr *addr);
+/* After the transport has closed: calls `then` when no question is left, which may be at once. */
+void kvs_node_end_probes(struct kvs_node *k, void (*then)(struct kvs_node *k));
 
 /* kvs_node_log.c. What options.log_package_levels says (may be NULL), before anybody logs. */
 void kvs_node_set_log_levels(struct log *log, const char *list);

@@ -68,9 +68,14 @@ void kvs_node_tell_hash(void *ctx,
                         kvs_revision revision)
 {
     struct kvs_node *k = ctx;
-    struct compare_answer *a = k->node != NULL ? kvs_calloc(1, sizeof *a) : NULL;
+    struct compare_answer *a;
     int err;
 
+    if (revision == KVS_NODE_PROBE_REVISION) {
+        kvs_node_tell_levels(k, question);
+        return;
+    }
+    a = k->node != NULL ? kvs_calloc(1, sizeof *a) : NULL;
     if (a == NULL) {
         peer_question_answer(question, (struct kvs_view){0});
         return;

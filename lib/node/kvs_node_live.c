@@ -183,6 +183,7 @@ int kvs_node_new_loop(struct kvs_node *k)
     list_init(&k->wake_log);
     list_init(&k->wake_backend);
     list_init(&k->wake_local);
+    list_init(&k->probes);
     loop_timer_init(k->loop, &k->store_due, live_on_store_due);
     loop_timer_init(k->loop, &k->compare_due, live_on_compare_due);
     if (getrandom(&k->seed, sizeof k->seed, 0) != (ssize_t)sizeof k->seed) {

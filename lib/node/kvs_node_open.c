@@ -18,6 +18,7 @@
 #include "base/view.h"
 #include "node/data_dir.h"
 #include "node/kvs_node.h"
+#include "node/node_level.h"
 #include "replica/log_thread.h"
 
 #define OPEN_PATH_MAX      4096
@@ -176,6 +177,7 @@ static int open_transport(struct kvs_node *k, struct kvs_error *ret_error)
         .check_address = !k->options.peer_access.skip_client_san_verification,
         .describe = kvs_node_describe,
         .hash = kvs_node_tell_hash,
+        .link = kvs_node_peer_link,
         .ctx = k,
     };
     int err = kvs_node_addresses(k->options.listen_peer_urls, listen, &options.n_listen, ret_error);
@@ -325,6 +327,9 @@ static int open_start(struct kvs_node *k, struct kvs_node_log *log, bool new_clu
 {
     int err = new_cluster ? kvs_node_found_store(k) : 0;
 
+    if (err == 0) {
+        err = node_levels_open(k->node);
+    }
     if (err == 0 && k->cluster.n_members > 0 && !new_cluster) {
         err = kvs_node_join_peers(k);
     }

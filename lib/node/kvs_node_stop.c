@@ -24,7 +24,7 @@ static void stop_transport_closed(void *ctx)
     struct kvs_node *k = ctx;
 
     k->transport = NULL;
-    stop_done(k);
+    kvs_node_end_probes(k, stop_done);
 }
 
 static void stop_transport(struct kvs_node *k)

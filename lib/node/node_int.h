@@ -123,7 +123,8 @@ struct node {
     bool is_published;                  /* said so in the log */
     struct node_conf confs[NODE_CONFS]; /* newest first */
     size_t n_confs;
-    bool admits_guests; /* what the transport was told */
+    bool admits_guests;         /* what the transport was told */
+    struct node_levels *levels; /* NULL: see node_level.h */
     /* The configuration that the entry being applied carries. */
     struct core_conf applying_conf;
     uint64_t applying_conf_index;

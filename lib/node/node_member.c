@@ -13,6 +13,7 @@
 #include "base/view.h"
 #include "node/ident.h"
 #include "node/node_int.h"
+#include "node/node_level.h"
 
 /* --- asking for a change --- */
 
@@ -239,7 +240,7 @@ static int node_policy_check(struct node *n, const struct apply_member_change *c
     int err = apply_member_check(n->apply, change, n->config.max_learners);
 
     if (err == 0 && change->op == APPLY_MEMBER_PROMOTE &&
-        !replica_learner_ready(n->replica, change->id)) {
+        (!replica_learner_ready(n->replica, change->id) || !node_level_may_vote(n, change->id))) {
         err = KVS_E_LEARNER_NOT_READY;
     }
     return err != 0 ? err : node_strict_check(n, change);
@@ -315,7 +316,7 @@ static bool node_may_be_promoted(struct node *n, const struct kvs_member *m)
     struct replica_status status;
 
     if (m->is_learner || !core_conf_is_learner(replica_conf(n->replica), m->id) ||
-        !replica_learner_ready(n->replica, m->id)) {
+        !replica_learner_ready(n->replica, m->id) || !node_level_may_vote(n, m->id)) {
         return false;
     }
     replica_status(n->replica, &status);

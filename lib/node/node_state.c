@@ -102,6 +102,7 @@ void node_free(struct node *n)
     }
     apply_free(n->apply);
     mvcc_close(n->mvcc);
+    kvs_free(n->levels);
     map_fini(&n->writes_by_id);
     buf_fini(&n->scratch);
     buf_fini(&n->jwt_memory);

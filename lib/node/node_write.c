@@ -22,6 +22,7 @@
 #include "base/sabotage.h"
 #include "base/view.h"
 #include "node/node_int.h"
+#include "node/node_level.h"
 
 static void node_write_forget(struct node *n, struct node_write *w)
 {
@@ -56,14 +57,18 @@ static void node_write_wait(struct node *n, struct node_write *w)
 }
 
 /* Hands the entry to the replica; a write that finds no leader waits for one, and for the store if
- * that cannot keep up. */
+ * that cannot keep up, and for members that have not told their level yet. */
 static int node_write_propose(struct node *n, struct node_write *w)
 {
     struct rcbuf *entry = rcbuf_ref(w->entry);
-    int err = mvcc_is_busy(n->mvcc) && !w->urgent
+    int err =
+        node_feature_check(n, feature_of_entry(rcbuf_view(entry)), w->arena, &w->result.limit);
+
+    if (err == 0) {
+        err = mvcc_is_busy(n->mvcc) && !w->urgent
                   ? KVS_E_BUSY
                   : replica_propose_buf(n->replica, entry, &w->batch);
-
+    }
     list_remove(&w->link);
     w->waits = false;
     w->term = 0;
@@ -148,6 +153,9 @@ int node_submit_quiet(struct node *n, struct apply_entry *entry)
     entry->request_id = 0;
     buf_clear(&n->scratch);
     err = apply_encode(entry, &n->scratch);
+    if (err == 0) {
+        err = node_feature_check(n, feature_of_entry(buf_view(&n->scratch)), NULL, NULL);
+    }
     if (err == 0) {
         err = replica_propose(n->replica, buf_view(&n->scratch), NULL);
     }

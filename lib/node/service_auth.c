@@ -32,13 +32,24 @@ static const struct {
 #undef X
 };
 
+static void auth_fail(struct service_call *c, int err)
+{
+    const char *text = err == KVS_E_NOT_CAPABLE ? c->u.auth.write.result.limit : NULL;
+
+    if (text != NULL) {
+        rpc_fail(c->rpc, (enum rpc_status)kvs_err_grpc_status(err), text);
+    } else {
+        service_fail(c, err);
+    }
+}
+
 static void auth_done(struct node_auth *a)
 {
     struct service_call *c = container_of(a, struct service_call, u.auth);
     struct buf b;
 
     if (a->status != 0) {
-        service_fail(c, a->status);
+        auth_fail(c, a->status);
         return;
     }
     buf_init(&b);
@@ -65,7 +76,7 @@ static void auth_handle(struct service *s, struct rpc_call *rpc, enum kvs_auth_o
     a->cb = auth_done;
     err = node_auth(s->node, &c->caller, a);
     if (err != 0) {
-        service_fail(c, err);
+        auth_fail(c, err);
     }
 }
 

@@ -76,6 +76,7 @@ struct info_state {
     struct loop_timer timer;
     struct rcbuf *answer;
     struct peer_hello hello; /* the question */
+    bool asked;
     int status;
 };
 
@@ -95,6 +96,7 @@ static void info_on_open(void *ctx)
     struct info_state *s = ctx;
     struct rcbuf *frame = peer_hello_encode(PEER_FRAME_HELLO, &s->hello);
 
+    s->asked = true;
     if (s->hello.kind == PEER_STREAM_HASH) {
         loop_timer_start(&s->timer, PEER_HASH_MS);
     }
@@ -150,6 +152,7 @@ static void info_on_close(void *ctx, int err, const char *text)
     struct rcbuf *answer = s->answer;
 
     loop_timer_stop(&s->timer);
+    q->hung_up = s->asked && s->status == 0 && answer == NULL;
     q->status = s->status != 0 ? s->status : err;
     if (q->status == 0 && answer == NULL) {
         q->status = KVS_E_CONNECT;

@@ -34,6 +34,16 @@ static void link_drop_queue(struct peer_link *l)
     l->queue_bytes = 0;
 }
 
+static void link_note_down(struct peer *peer)
+{
+    peer->stats.connected = false;
+    peer->stats.connected_since_ms = 0;
+    peer->stats.disconnects++;
+    if (peer->t->link != NULL) {
+        peer->t->link(peer->t->owner_ctx, peer->id, NULL);
+    }
+}
+
 static void link_detach(struct peer_link *l)
 {
     loop_timer_stop(&l->timer);
@@ -44,9 +54,7 @@ static void link_detach(struct peer_link *l)
     }
     link_drop_queue(l);
     if (l->state == PEER_LINK_UP && l->kind == TRANSPORT_RAFT) {
-        l->peer->stats.connected = false;
-        l->peer->stats.connected_since_ms = 0;
-        l->peer->stats.disconnects++;
+        link_note_down(l->peer);
     }
     l->state = PEER_LINK_IDLE;
 }
@@ -183,6 +191,9 @@ void peer_link_up(struct peer_link *l)
     peer->stats.connected = true;
     peer->stats.connected_since_ms = loop_now_ms(peer->t->loop);
     log_info(peer->t->log, "peer became active", LOG_HEX("peer-id", peer->id));
+    if (peer->t->link != NULL) {
+        peer->t->link(peer->t->owner_ctx, peer->id, &peer->urls[l->url_at % peer->n_urls]);
+    }
     if (peer->t->has_events) {
         peer->t->events.connected(peer->t->events.ctx, peer->id);
     }
@@ -206,9 +217,7 @@ void peer_link_down(struct peer_link *l, int err, const char *text)
                  LOG_STR("error", text != NULL && text[0] != '\0' ? text : kvs_strerror(err)));
     }
     if (was_up && l->kind == TRANSPORT_RAFT) {
-        peer->stats.connected = false;
-        peer->stats.connected_since_ms = 0;
-        peer->stats.disconnects++;
+        link_note_down(peer);
     }
     if (l->kind == TRANSPORT_RAFT) {
         link_pause(l);

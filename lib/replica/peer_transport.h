@@ -43,6 +43,9 @@ struct peer_transport_options {
     void (*describe)(void *ctx, struct peer_question *question);
     /* The member `from` asks for the hash of the data as of `revision`; likewise. */
     void (*hash)(void *ctx, struct peer_question *question, uint64_t from, kvs_revision revision);
+    /* The outgoing Raft connection to `peer` is up at `addr` (borrowed), or down (NULL). May come
+     * from inside a call into the transport, and must not make one. May be NULL. */
+    void (*link)(void *ctx, uint64_t peer, const struct net_addr *addr);
     void *ctx;
 };
 
@@ -81,6 +84,7 @@ struct peer_info_request {
     uint64_t member_id;   /* out: whom we spoke to */
     struct kvs_view info; /* out: what its owner answered; dies with the callback */
     char text[128];       /* out: of an error */
+    bool hung_up;         /* out: the question was sent, and the connection closed without a word */
     void *state;          /* the transport's */
 };
 

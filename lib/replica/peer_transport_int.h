@@ -112,6 +112,7 @@ struct peer_transport {
     unsigned handshake_ms;
     void (*describe)(void *ctx, struct peer_question *question);
     void (*hash)(void *ctx, struct peer_question *question, uint64_t from, kvs_revision revision);
+    void (*link)(void *ctx, uint64_t peer, const struct net_addr *addr);
     void *owner_ctx;
 
     struct listener *listeners[PEER_LISTEN_MAX];
