@@ -281,6 +281,16 @@ static void cluster_serving_args(struct cluster *c, struct part *p, unsigned por
     cluster_arg(c, p, "--client-ca-file=%s/ca.crt", c->pki_dir);
 }
 
+/* There is one of each, and renewing its lease would write to disk every two seconds. */
+static void cluster_election_args(struct cluster *c, struct part *p, const char *variable)
+{
+    const char *chosen = getenv(variable);
+
+    if (c->options.store_nodes == 1 && (chosen == NULL || *chosen == '\0')) {
+        cluster_arg(c, p, "--leader-elect=false");
+    }
+}
+
 static void cluster_add_parts(struct cluster *c, const struct kube_pki_store *pki)
 {
     struct part *p;
@@ -298,6 +308,7 @@ static void cluster_add_parts(struct cluster *c, const struct kube_pki_store *pk
     cluster_arg(c, p, "--cluster-signing-cert-file=%s/ca.crt", c->pki_dir);
     cluster_arg(c, p, "--cluster-signing-key-file=%s/ca.key", c->pki_dir);
     cluster_serving_args(c, p, c->options.port + 3);
+    cluster_election_args(c, p, "KEELSON_CONTROLLER_MANAGER_LEADER_ELECT");
     if (c->options.machines > 0) {
         cluster_arg(c, p, "--allocate-node-cidrs");
         cluster_arg(c, p, "--cluster-cidr=%s", c->fabric.pods);
@@ -306,6 +317,7 @@ static void cluster_add_parts(struct cluster *c, const struct kube_pki_store *pk
     cluster_store_args(c, p, pki);
     cluster_arg(c, p, "--kubeconfig=%s/scheduler.conf", c->pki_dir);
     cluster_serving_args(c, p, c->options.port + 2);
+    cluster_election_args(c, p, "KEELSON_SCHEDULER_LEADER_ELECT");
     if (c->options.machines == 0) {
         cluster_add_kubelet(c, apiserver);
     }

@@ -1,4 +1,5 @@
 """Options of `keelson start`."""
+import base64
 import json
 import os
 import shutil
@@ -43,6 +44,26 @@ def case_foreground(keelson):
             os.killpg(process.pid, signal.SIGINT)  # as a terminal does
         expect(process.wait(4 * STEP_S) == 0, process.returncode)
     expect("host: Stopped" in keelson.run("status", "--dir", folder, status=7) and not listens("127.0.0.1", port), "it still runs")
+
+
+def case_leader_election(keelson):
+    """Off, since its renewals would be most of what an idle cluster writes; a kept variable turns it on."""
+    folder, port = f"{keelson.folder}/cluster", free_row(2)
+    pki = f"{folder}/pki/store"
+
+    def leases():
+        return subprocess.run([f"{os.path.dirname(keelson.program)}/kvctl", f"--endpoints=https://127.0.0.1:{port}",
+                               f"--cacert={pki}/ca.crt", f"--cert={pki}/client.crt", f"--key={pki}/client.key",
+                               f"--dial-timeout={STEP_S:g}s", f"--command-timeout={STEP_S:g}s", "get", "--prefix", "-w=json",
+                               "/registry/leases/kube-system/kube-"], capture_output=True, text=True, check=True).stdout
+
+    for variables in {"KEELSON_SCHEDULER_LEADER_ELECT": "true"}, {}:
+        keelson.start(folder, "--store-port", str(port), **variables)
+        first = json.loads(wait_until(lambda: '"kvs"' in leases() and leases(), STEP_S, "a lease"))["kvs"]
+        wait_until(lambda first=first: json.loads(leases())["kvs"] != first, STEP_S, "its renewal")
+        keys = [base64.b64decode(kv["key"]) for kv in json.loads(leases())["kvs"]]
+        expect(keys == [b"/registry/leases/kube-system/kube-scheduler"], keys)
+        keelson.run("stop", "--dir", folder)
 
 
 def case_encrypted_secrets(keelson):
