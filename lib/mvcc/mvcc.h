@@ -45,8 +45,11 @@ struct mvcc_options {
     size_t freeze_bytes;           /* a generation of this size is written out */
     uint32_t freeze_ms;            /* ... or of this age */
     uint32_t freeze_quiet_ms;      /* ... or, from 1/16 of that size on, without a change so long */
-    uint32_t release_quiet_ms;     /* without a change so long: memory of large batches is freed */
-    size_t overlay_max_bytes;      /* more unwritten bytes than this: mvcc_is_busy */
+    /* In a cluster of one, a generation below 1/128 of that size is written no sooner than this
+     * after the previous one: a commit rewrites a dozen pages, however little has changed. */
+    uint32_t small_gap_ms;
+    uint32_t release_quiet_ms; /* without a change so long: memory of large batches is freed */
+    size_t overlay_max_bytes;  /* more unwritten bytes than this: mvcc_is_busy */
     /* One step of a compaction is a transaction: at most so many records looked at or deleted ...
      * ... and so much time, if there is a clock, before it commits. */
     uint32_t compact_step;
@@ -61,8 +64,8 @@ struct mvcc_options {
     void *progress_ctx;
 };
 
-/* Defaults: 32 MiB, 5000 ms, 500 ms, 1500 ms, 96 MiB, 10000 records, 15 ms, 4 MiB, no clock, 100
- * keys. */
+/* Defaults: 32 MiB, 5000 ms, 500 ms, no gap, 1500 ms, 96 MiB, 10000 records, 15 ms, 4 MiB, no
+ * clock, 100 keys. */
 void mvcc_options_init(struct mvcc_options *options);
 
 /* Opens or creates the store in `options->dir`. O(1) in the number of keys.

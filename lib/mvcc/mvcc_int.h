@@ -99,6 +99,7 @@ struct mvcc {
     bool dirty_seen;    /* dirty_since_ms is valid */
     uint64_t now_ms;    /* as of the last tick */
     uint64_t dirty_since_ms;
+    uint64_t small_at_ms;   /* a small generation is not due before */
     uint64_t changed_ms;    /* last tick that found an entry applied since the one before */
     uint64_t changed_index; /* what was applied at that tick */
     size_t batch_bytes;     /* of the generation stored last */

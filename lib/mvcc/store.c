@@ -272,10 +272,19 @@ static size_t store_batch_bytes(const struct mvcc *m)
     return first ? m->options.freeze_bytes / m->n_turns * (m->turn + 1) : m->options.freeze_bytes;
 }
 
+/* Only a single member waits longer. It applies its whole log when it starts, whereas one of
+ * several may serve the stored state until it has found a leader. */
+static uint64_t store_aged_ms(const struct mvcc *m)
+{
+    uint64_t aged = m->dirty_since_ms + m->options.freeze_ms;
+    bool small = gen_bytes(mvcc_active(m)) < m->options.freeze_bytes / 128;
+
+    return small && m->n_turns == 1 && m->small_at_ms > aged ? m->small_at_ms : aged;
+}
+
 static bool store_due(const struct mvcc *m)
 {
-    return m->now_ms - m->dirty_since_ms >= m->options.freeze_ms ||
-           gen_bytes(mvcc_active(m)) >= store_batch_bytes(m) ||
+    return m->now_ms >= store_aged_ms(m) || gen_bytes(mvcc_active(m)) >= store_batch_bytes(m) ||
            (m->now_ms - m->changed_ms >= m->options.freeze_quiet_ms && store_worth_it(m));
 }
 
@@ -300,7 +309,7 @@ void mvcc_tick(struct mvcc *m, uint64_t now_ms)
 
 static uint64_t store_deadline_ms(const struct mvcc *m)
 {
-    uint64_t aged = m->dirty_since_ms + m->options.freeze_ms;
+    uint64_t aged = store_aged_ms(m);
     uint64_t quiet = m->changed_ms + m->options.freeze_quiet_ms;
 
     if (!m->dirty_seen) {
@@ -397,6 +406,7 @@ static void store_job_succeeded(struct mvcc *m, struct store_job *j)
     m->figures.n_compacted += j->n_deleted;
     if (j->kind == JOB_STORE) {
         metrics_observe_ns(&m->figures.commits, j->commit_ns);
+        m->small_at_ms = m->now_ms + m->options.small_gap_ms;
         m->batch_bytes = j->gen_bytes;
         m->batch_max_bytes =
             m->batch_bytes > m->batch_max_bytes ? m->batch_bytes : m->batch_max_bytes;

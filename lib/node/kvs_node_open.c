@@ -23,6 +23,7 @@
 
 #define OPEN_PATH_MAX      4096
 #define OPEN_REQUEST_BYTES (10u * 1024 * 1024) /* above, a warning: as etcd */
+#define OPEN_SMALL_GAP_MS  60000
 
 struct open_paths {
     char store[OPEN_PATH_MAX];
@@ -130,6 +131,7 @@ static int open_store(struct kvs_node *k, const char *dir, struct kvs_error *ret
     mvcc_options_init(&options);
     options.dir = dir;
     options.device = backend_thread_device(k->backend);
+    options.small_gap_ms = OPEN_SMALL_GAP_MS;
     options.hash_seed = k->seed;
     options.clock = loop_clock(k->loop);
     options.progress = kvs_node_store_progress;

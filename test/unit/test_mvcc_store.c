@@ -159,6 +159,40 @@ static void test_stores_much_when_quiet(void **state)
     assert_true(mvcc_is_clean(f->m));
 }
 
+/* Puts `value` at `now_ms`; the batch is to be stored at `due_ms`, and no sooner. */
+static void expect_stored_at(struct fixture *f, const char *value, uint64_t now_ms, uint64_t due_ms)
+{
+    fixture_put(f, "a", value);
+    mvcc_tick(f->m, now_ms);
+    assert_int_equal(mvcc_deadline_ms(f->m), due_ms);
+    mvcc_tick(f->m, due_ms - 1);
+    assert_false(mvcc_is_storing(f->m));
+    mvcc_tick(f->m, due_ms);
+    assert_true(mvcc_is_storing(f->m));
+    backend_inline_drain(&f->device);
+}
+
+static void test_stores_little_rarely(void **state)
+{
+    static char much[50000];
+    struct fixture *f = *state;
+    struct mvcc_options options = fixture_options(f);
+
+    fixture_close(f);
+    options.freeze_bytes = 128 * (sizeof much - 1000);
+    options.freeze_ms = 5000;
+    options.small_gap_ms = 60000;
+    assert_int_equal(mvcc_open(&options, &f->m, NULL), 0);
+    f->index = 0;
+    memset(much, 'v', sizeof much - 1);
+    expect_stored_at(f, "the first", 1000, 6000);
+    expect_stored_at(f, "soon after", 7000, 66000);
+    expect_stored_at(f, much, 67000, 72000);
+    expect_stored_at(f, "long after", 200000, 205000);
+    mvcc_take_turns(f->m, 0, 3);
+    expect_stored_at(f, "one of three members", 206000, 211000);
+}
+
 /* Puts values of 10,000 bytes until a batch is stored. Returns how many it took. */
 static int puts_until_stored(struct fixture *f, const char *value)
 {
@@ -825,6 +859,7 @@ int main(void)
         WITH_STORE(test_keys_are_in_order_whatever_came_first),
         WITH_STORE(test_values_are_shared_with_the_entry),
         WITH_STORE(test_stores_much_when_quiet),
+        WITH_STORE(test_stores_little_rarely),
         WITH_STORE(test_memory_is_released_when_quiet),
         WITH_STORE(test_members_store_in_turns),
         WITH_STORE(test_files_that_were_exchanged_end_the_store),
