@@ -56,6 +56,8 @@ struct disk {
     /* Reserves space; the file grows to offset + len and reads as zero where nothing was written.
      */
     int (*allocate)(void *ctx, struct disk_file *file, uint64_t offset, uint64_t len);
+    /* A hint that small writes follow from `offset` on; changes no data. May be NULL. */
+    void (*expect_small_writes)(void *ctx, struct disk_file *file, uint64_t offset);
     void *ctx;
 };
 

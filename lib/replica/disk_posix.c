@@ -14,8 +14,11 @@
 #include "base/alloc.h"
 #include "base/assert.h"
 
+#define FOLIO_BYTES_MAX ((uint64_t)2 << 20)
+
 struct disk_file {
     int fd;
+    uint64_t split_end; /* see posix_expect_small_writes */
 };
 
 struct disk_lock {
@@ -164,7 +167,7 @@ static int posix_open(void *ctx, const char *path, enum disk_open how, struct di
     if (file == NULL) {
         return KVS_E_NOMEM;
     }
-    file->fd = open(path, flags, 0600);
+    *file = (struct disk_file){.fd = open(path, flags, 0600)};
     if (file->fd < 0) {
         int rv = posix_error(errno);
 
@@ -273,6 +276,22 @@ static int posix_allocate(void *ctx, struct disk_file *file, uint64_t offset, ui
     return posix_error(errno);
 }
 
+/* Linux caches what was read or written in bulk in large folios, and a write of any size makes a
+ * whole folio dirty. Dropping the folios and reading ahead brings them back as single pages. */
+static void posix_expect_small_writes(void *ctx, struct disk_file *file, uint64_t offset)
+{
+    uint64_t start = offset - offset % FOLIO_BYTES_MAX;
+
+    (void)ctx;
+    if (offset < file->split_end) {
+        return;
+    }
+    file->split_end = start + FOLIO_BYTES_MAX;
+    (void)posix_fadvise(file->fd, (off_t)start, (off_t)FOLIO_BYTES_MAX, POSIX_FADV_DONTNEED);
+    (void)posix_fadvise(file->fd, (off_t)offset, (off_t)(file->split_end - offset),
+                        POSIX_FADV_WILLNEED);
+}
+
 const struct disk *disk_posix(void)
 {
     static const struct disk disk = {
@@ -292,6 +311,7 @@ const struct disk *disk_posix(void)
         .sync = posix_sync,
         .truncate = posix_truncate,
         .allocate = posix_allocate,
+        .expect_small_writes = posix_expect_small_writes,
     };
 
     return &disk;

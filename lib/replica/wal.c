@@ -252,6 +252,9 @@ int wal_mark(struct wal *w)
         wal_end(w) + wal_record_bytes(0) + WAL_SEAL_BYTES > wal_current(w)->bytes) {
         return w->failed;
     }
+    if (w->disk->expect_small_writes != NULL) { /* The log is idle, and all of it is clean. */
+        w->disk->expect_small_writes(w->disk->ctx, w->file, w->written);
+    }
     if (wal_record_begin(w, 0) == NULL) {
         return w->failed;
     }

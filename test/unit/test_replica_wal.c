@@ -476,15 +476,63 @@ static void test_format(void **state)
     assert_memory_equal(bytes + 4232, "seven\0\0\0", 8);
 }
 
+/* What the kernel has accounted to this process; 0 where it keeps no account. */
+static uint64_t accounted_bytes(void)
+{
+    char text[512] = "";
+    FILE *file = fopen("/proc/self/io", "re");
+    const char *at;
+
+    if (file != NULL) {
+        text[fread(text, 1, sizeof text - 1, file)] = '\0';
+        (void)fclose(file);
+    }
+    at = strstr(text, "\nwrite_bytes: ");
+    return at != NULL ? strtoull(at + strlen("\nwrite_bytes: "), NULL, 10) : 0;
+}
+
+/* With large folios, each of these would be 64 KiB or more. */
+static void test_idle_log_dirties_single_pages(void **state)
+{
+    enum { SYNCS = 20 };
+    struct fixture *f = *state;
+    uint64_t before;
+
+    f->options.segment_bytes_first = f->options.segment_bytes_max = 1024 * 1024;
+    assert_int_equal(try_open(f), 0);
+    append_big(f, 1, 100000);
+    assert_int_equal(wal_mark(f->wal), 0);
+    before = accounted_bytes();
+    if (before == 0) {
+        skip();
+    }
+    for (uint64_t i = 0; i < SYNCS; i++) {
+        append_big(f, 2 + i, 100);
+    }
+    assert_in_range(accounted_bytes() - before, 0, SYNCS * 4 * (uint64_t)sysconf(_SC_PAGESIZE));
+    reopen(f);
+    assert_int_equal(f->seen->n, 1 + SYNCS);
+}
+
 int main(void)
 {
 #define WAL_TEST(fn) cmocka_unit_test_setup_teardown(fn, setup, teardown)
     const struct CMUnitTest tests[] = {
-        WAL_TEST(test_empty),      WAL_TEST(test_reopen),          WAL_TEST(test_overwrite),
-        WAL_TEST(test_from_index), WAL_TEST(test_rotate_and_trim), WAL_TEST(test_reset),
-        WAL_TEST(test_large),      WAL_TEST(test_locked),          WAL_TEST(test_version),
-        WAL_TEST(test_ids),        WAL_TEST(test_options),         WAL_TEST(test_entry_refused),
-        WAL_TEST(test_format),     WAL_TEST(test_spare_deleted),
+        WAL_TEST(test_empty),
+        WAL_TEST(test_reopen),
+        WAL_TEST(test_overwrite),
+        WAL_TEST(test_from_index),
+        WAL_TEST(test_rotate_and_trim),
+        WAL_TEST(test_reset),
+        WAL_TEST(test_large),
+        WAL_TEST(test_locked),
+        WAL_TEST(test_version),
+        WAL_TEST(test_ids),
+        WAL_TEST(test_options),
+        WAL_TEST(test_entry_refused),
+        WAL_TEST(test_format),
+        WAL_TEST(test_spare_deleted),
+        WAL_TEST(test_idle_log_dirties_single_pages),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
