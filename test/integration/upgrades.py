@@ -177,6 +177,9 @@ def with_old_members_added(server: str, kind: type[Releases]) -> None:
                        15 * SLOW, "the old member catching up or stopping")
             if learner:
                 assert "in sync with leader" in outcome(a, "MemberPromote", ID=old_id)
+            else:  # The leader promotes in its ticks; the end of a lease shows that some have passed.
+                try_call(a, "LeaseGrant", TTL=1)
+                wait_until(lambda: not try_call(a, "LeaseLeases").leases, 15 * SLOW, "the end of the lease", 0.2)
             old.kill()
             assert outcome(a, "Put", key=b"k") == "done"
             remove(old, old_id)
