@@ -155,8 +155,8 @@ WORST: dict[str, Callable[[], Load]] = {
     "list, selector on one key": lambda: Load(Request("GET", f"{MAPS}?labelSelector={','.join(keys(10000, 'k1!%3Dv'))}"
                                                       f"&fieldSelector={','.join(keys(1000, 'metadata.name!%3Dv'))}"),
                                               small_maps(2000)),
-    "list, 1 MiB of selector values": lambda: Load(Request("GET", f"{MAPS}?labelSelector=k1+in+({','.join(keys(50000, 'v' * 15))})"),
-                                                   small_maps(2000)),
+    "list, 1 MiB of selector values": lambda: Load(
+        Request("GET", f"{MAPS}?labelSelector=k1+in+({','.join(keys(50000, 'v' * 15))})"), small_maps(2000)),
     "1 MiB of query, 16 connections": lambda: Load(Request("GET", f"{MAPS}?{('a=' + '%62' * 33 + '&') * 10000}"), connections=16),
     "300 lists, unread": lambda: Load(None, [(MAPS, named(f"m{i}", data={"a": "x" * 10000})) for i in range(1000)],
                                       watches=[Request("GET", MAPS)] * 300, reads_watches=False),

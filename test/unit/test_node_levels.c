@@ -118,8 +118,8 @@ static void test_levels_of_entries(void **state)
 {
     (void)state;
     for (uint8_t version = 1; version <= 2; version++) {
-        for (uint8_t kind = 1; kind < APPLY_KIND_COUNT; kind++) {
-            const uint8_t head[10] = {version, kind};
+        for (int kind = 1; kind < APPLY_KIND_COUNT; kind++) {
+            const uint8_t head[10] = {version, (uint8_t)kind};
             uint32_t level = feature_level(feature_of_entry(view_make(head, sizeof head)));
 
             assert_int_equal(level == FEATURE_LEVEL_FIRST, version == 1 && kind <= 10);
