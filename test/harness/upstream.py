@@ -7,7 +7,13 @@ from harness.kube import STEP_S, ApiServer
 from harness.processes import free_ports, wait_until
 
 ADDRESS = "192.0.2.10"
-OUR_DEFAULTS = ("--authorization-mode=Node,RBAC", "--enable-admission-plugins=NodeRestriction", "--allow-privileged")
+OUR_DEFAULTS = ("--enable-admission-plugins=NodeRestriction", "--allow-privileged")
+
+
+def with_our_defaults(flags):
+    """Kubernetes adds repeated authorization modes up, and refuses them beside a configuration file."""
+    chosen = any(flag.startswith(("--authorization-mode", "--authorization-config")) for flag in flags)
+    return [*OUR_DEFAULTS, *([] if chosen else ["--authorization-mode=Node,RBAC"]), *flags]
 
 
 def isolate():
@@ -45,7 +51,7 @@ class UpstreamApiServer(ApiServer):
                  f"--tls-cert-file={pki}/apiserver.crt", f"--tls-private-key-file={pki}/apiserver.key",
                  f"--client-ca-file={pki}/ca.crt", f"--service-account-key-file={pki}/sa.pub",
                  f"--service-account-signing-key-file={pki}/sa.key", "--service-account-issuer=https://kubernetes.default.svc",
-                 "--service-cluster-ip-range=10.96.0.0/16", *OUR_DEFAULTS, *self.flags], stdout=log, stderr=log)
+                 "--service-cluster-ip-range=10.96.0.0/16", *with_our_defaults(self.flags)], stdout=log, stderr=log)
         wait_until(self._is_ready, 6 * STEP_S, "Kubernetes' API server being ready")
         return self
 
