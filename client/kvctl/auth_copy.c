@@ -56,12 +56,12 @@ static int source_enabled(const struct auth_copy *c,
                           struct auth_version *v,
                           struct kvs_error *ret_error)
 {
-    const struct kvs_auth_req nobody = {.op = KVS_AUTH_AUTHENTICATE};
+    const struct kvs_auth_req empty_login = {.op = KVS_AUTH_AUTHENTICATE};
     const struct kvs_auth_resp *resp = NULL;
     int err = KVS_E_AUTH_FAILED;
 
     if (!c->copied.enabled || v->revision != c->copied.revision) {
-        err = kvs_auth_sync(c->from, &nobody, options, &resp, ret_error);
+        err = kvs_auth_sync(c->from, &empty_login, options, &resp, ret_error);
         kvs_resp_free(resp);
     }
     v->enabled = err != KVS_E_AUTH_NOT_ENABLED;

@@ -3,7 +3,7 @@
  * Each revision becomes one transaction, or revokes a lease. Many are on their way at a time, so
  * each is on the condition that the one before has happened and that it has not happened itself:
  * whatever gets lost, late or double, the target is at some revision of the source, and
- * replay_begin goes on from there. */
+ * replay_begin resumes from there. */
 #ifndef KVCTL_REPLAY_H
 #define KVCTL_REPLAY_H
 

@@ -72,7 +72,7 @@ static int password_set(struct etcd_replay *r,
     if (req->hashed_password.len > 0) {
         return password_decode(request, arena);
     }
-    /* Since 3.5 an empty password leaves an empty hash, which nobody can log in with. */
+    /* Since 3.5 an empty password leaves an empty hash, so every login fails. */
     if (req->password.len == 0 && r->version == 0) {
         return etcd_replay_undecided(r, "an empty password");
     }
