@@ -144,6 +144,14 @@ static int start_state(struct core *c, const struct core_start *start)
     bool founds =
         start->hard.vote >= CORE_VOTE_MET || (is_founding(start) && start->hard.term == 0);
 
+    if (founds && !is_founding(start) && term > start->hard.term) {
+        /* A later term shows that all founders have met (core_founding.c). If this one has not, it
+         * has lost a disk, and must not pass for a founder of the later term. */
+        if (start->hard.vote == CORE_VOTE_NEW) {
+            return KVS_E_DAMAGED;
+        }
+        founds = false;
+    }
     c->term = start->hard.term;
     c->vote = founds ? CORE_NONE : start->hard.vote;
     if (term > c->term) {

@@ -245,8 +245,8 @@ struct core_snapshot {
  * too. Founders that begin with a common state instead say CORE_VOTE_NEW in `hard`. First start of
  * a joining member: all zero. `entries` are consecutive from `first_index` and may begin before or
  * at snapshot.index + 1: older ones serve lagging followers. If they do not connect to the snapshot
- * (it was installed and the log not yet restarted) they are dropped and the first persist batch
- * says `reset`. */
+ * (it was installed, or fetched by a repair, and the log not yet restarted) they are dropped and
+ * the first persist batch says `reset`. A snapshot of a later term than `hard` raises the term. */
 struct core_start {
     struct core_hard_state hard;
     struct core_snapshot snapshot;    /* what the state machine has: applied = snapshot.index */
@@ -257,7 +257,8 @@ struct core_start {
 };
 
 /* `start` NULL is all zero. KVS_E_NOMEM; KVS_E_INVALID for a bad config; KVS_E_DAMAGED if the
- * entries leave a gap after the snapshot, terms descend or a CONFIG entry cannot be decoded. */
+ * entries leave a gap after the snapshot, terms descend, a CONFIG entry cannot be decoded, or a
+ * founder that has not met the others has a later term than it began with. */
 KVS_MUST_USE int
 core_new(const struct core_config *config, const struct core_start *start, struct core **ret_core);
 void core_free(struct core *c); /* NULL is allowed */

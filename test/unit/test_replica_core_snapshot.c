@@ -300,6 +300,43 @@ static void test_start_with_a_log_that_does_not_connect(void **state)
     drive_fini(&d);
 }
 
+/* As after a repair: the state is another member's, and later than all that this one has heard. */
+static void test_start_with_a_state_of_a_later_term(void **state)
+{
+    struct core_start from = disk(5, 40, 4);
+    struct drive d;
+
+    (void)state;
+    assert_int_equal(start(&d, &from), 0);
+    assert_int_equal(drive_status(&d).term, 4);
+    assert_int_equal(drive_status(&d).vote, 2); /* the same term: the vote stands */
+    drive_fini(&d);
+    from = disk(5, 40, 6);
+    assert_int_equal(start(&d, &from), 0);
+    assert_int_equal(drive_status(&d).term, 6);
+    assert_int_equal(drive_status(&d).vote, CORE_NONE);
+    assert_int_equal(drive_status(&d).commit, 40);
+    assert_int_equal(drive_status(&d).last_term, 6);
+    drive_fini(&d);
+}
+
+static void test_founder_with_a_state_of_a_later_term(void **state)
+{
+    struct core_start from = {
+        .hard = {.term = 1, .vote = CORE_VOTE_MET},
+        .snapshot = {.index = 40, .term = 6, .conf = drive_conf(3, 0)},
+    };
+    struct drive d;
+
+    (void)state;
+    assert_int_equal(start(&d, &from), 0);
+    assert_int_equal(drive_status(&d).term, 6);
+    assert_int_equal(drive_status(&d).waits_for, CORE_NONE);
+    drive_fini(&d);
+    from.hard.vote = CORE_VOTE_NEW; /* the others have gone on with an earlier disk of this one */
+    assert_int_equal(start(&d, &from), KVS_E_DAMAGED);
+}
+
 static void test_start_with_damage(void **state)
 {
     struct core_start from = disk(12, 10, 3);
@@ -371,6 +408,8 @@ int main(void)
         cmocka_unit_test(test_start_keeps_older_entries),
         cmocka_unit_test(test_start_right_after_the_snapshot),
         cmocka_unit_test(test_start_with_a_log_that_does_not_connect),
+        cmocka_unit_test(test_start_with_a_state_of_a_later_term),
+        cmocka_unit_test(test_founder_with_a_state_of_a_later_term),
         cmocka_unit_test(test_start_with_damage),
         cmocka_unit_test(test_start_after_a_torn_founding),
         cmocka_unit_test(test_start_of_a_joining_member),
