@@ -112,7 +112,8 @@ static enum peer_refusal conn_check(struct peer_conn *c, const struct peer_hello
     if (peer_is_removed(t, h->from)) {
         return PEER_REFUSED_REMOVED;
     }
-    if (h->to != t->member_id) {
+    /* Who has lost its store may know only addresses. */
+    if (h->to != t->member_id && !(h->kind == PEER_STREAM_COPY && h->to == 0)) {
         return PEER_REFUSED_TARGET;
     }
     if (peer_find(t, h->from) == NULL && peer_guest_admit(c, h) == NULL) {
@@ -159,7 +160,7 @@ static int conn_on_hello(struct peer_conn *c, enum peer_frame_type type, struct 
     why = conn_check(c, &h);
     if (why != PEER_REFUSED_COUNT) {
         conn_refuse(c, why, &h);
-    } else if (h.kind == PEER_STREAM_HASH) {
+    } else if (h.kind == PEER_STREAM_HASH || h.kind == PEER_STREAM_COPY) {
         return peer_question_ask(c, &h);
     } else {
         conn_welcome(c, &h);
@@ -172,7 +173,7 @@ static int conn_on_first_frame(struct peer_conn *c, struct rcbuf *frame)
 {
     enum peer_frame_type type;
     struct kvs_view payload;
-    int rc = c->cert_check != NULL ? KVS_E_MALFORMED : 0;
+    int rc = c->cert_check != NULL || c->question != NULL || c->copy != NULL ? KVS_E_MALFORMED : 0;
 
     if (rc == 0 && !c->cert_fits) {
         rc = peer_cert_check(c, frame);
@@ -383,6 +384,11 @@ static void conn_on_data(void *ctx, struct kvs_view data)
     }
 }
 
+static void conn_on_writable(void *ctx)
+{
+    peer_copy_continue(ctx);
+}
+
 static void conn_on_close(void *ctx, int err, const char *text)
 {
     struct peer_conn *c = ctx;
@@ -395,6 +401,7 @@ static void conn_on_close(void *ctx, int err, const char *text)
         conn_log_tls_refusal(c, text);
     }
     peer_cert_abandon(c);
+    peer_copy_abandon(c);
     if (c->peer != NULL && !c->outgoing && c->peer->incoming[c->kind] == c) {
         c->peer->incoming[c->kind] = NULL;
     }
@@ -414,6 +421,7 @@ static void conn_on_close(void *ctx, int err, const char *text)
 const struct stream_ops peer_conn_ops = {
     .on_open = conn_on_open,
     .on_data = conn_on_data,
+    .on_writable = conn_on_writable,
     .on_close = conn_on_close,
 };
 
@@ -445,6 +453,20 @@ static uint64_t conn_patience_ms(const struct peer_conn *c)
     return (uint64_t)c->t->ping_ms * PEER_PINGS_MISSED_MAX;
 }
 
+static void conn_tick_unwelcomed(struct peer_conn *c, uint64_t now_ms)
+{
+    bool prepares_copy = c->question != NULL && c->question->kind == PEER_STREAM_COPY;
+    uint64_t limit_ms = c->question != NULL ? PEER_HASH_MS : c->t->handshake_ms;
+
+    if (c->copy != NULL) {
+        peer_copy_tick(c, now_ms);
+    } else if (now_ms - c->since_ms >= (prepares_copy ? PEER_COPY_PREPARE_MS : limit_ms)) {
+        peer_conn_close(c);
+    } else if (prepares_copy) {
+        conn_write_own(c, peer_ping_encode(PEER_FRAME_PING, 0)); /* keeps the other side waiting */
+    }
+}
+
 void peer_conn_tick(struct peer_conn *c, uint64_t now_ms, uint64_t held_up_ms)
 {
     uint64_t silent_ms = now_ms - c->heard_ms;
@@ -457,9 +479,7 @@ void peer_conn_tick(struct peer_conn *c, uint64_t now_ms, uint64_t held_up_ms)
     c->heard_ms += held_up_ms;
     silent_ms -= held_up_ms;
     if (!c->welcomed) {
-        if (now_ms - c->since_ms >= (c->question != NULL ? PEER_HASH_MS : c->t->handshake_ms)) {
-            peer_conn_close(c);
-        }
+        conn_tick_unwelcomed(c, now_ms);
         return;
     }
     if (!c->outgoing) {

@@ -14,7 +14,8 @@ enum {
     FRAME_RESERVED_AT = 6,
     FRAME_SUM_AT = 8,
     HELLO_BYTES = 36,
-    HELLO_REVISION_BYTES = 8,
+    HELLO_ARGUMENT_BYTES = 8, /* of a question: revision or index */
+    INFO_BYTES = 16,
     REFUSED_BYTES = 4,
     PING_BYTES = 8,
 };
@@ -123,6 +124,11 @@ void peer_frame_split(const struct rcbuf *frame,
         (struct kvs_view){frame->data + PEER_FRAME_HEADER, frame->len - PEER_FRAME_HEADER};
 }
 
+static bool hello_has_argument(const struct peer_hello *hello)
+{
+    return hello->kind == PEER_STREAM_HASH || hello->kind == PEER_STREAM_COPY;
+}
+
 static size_t hello_bytes(const struct peer_hello *hello)
 {
     size_t len = HELLO_BYTES;
@@ -132,9 +138,9 @@ static size_t hello_bytes(const struct peer_hello *hello)
     if (hello->n_urls > 0) {
         len += 4;
     }
-    if (hello->kind == PEER_STREAM_HASH) {
+    if (hello_has_argument(hello)) {
         kvs_assert(hello->n_urls == 0);
-        len += HELLO_REVISION_BYTES;
+        len += HELLO_ARGUMENT_BYTES;
     }
     for (size_t i = 0; i < hello->n_urls; i++) {
         len += 4 + hello->urls[i].len;
@@ -176,6 +182,8 @@ struct rcbuf *peer_hello_encode(enum peer_frame_type type, const struct peer_hel
     }
     if (hello->kind == PEER_STREAM_HASH) {
         store_le64(to + HELLO_BYTES, (uint64_t)hello->revision);
+    } else if (hello->kind == PEER_STREAM_COPY) {
+        store_le64(to + HELLO_BYTES, hello->index_min);
     }
     peer_frame_seal(frame);
     return frame;
@@ -223,11 +231,15 @@ static int hello_decode_urls(const uint8_t *at, size_t left, struct peer_hello *
 /* What follows the fixed part in the protocols that are known. */
 static int hello_decode_rest(const uint8_t *at, size_t left, struct peer_hello *hello)
 {
-    if (hello->kind == PEER_STREAM_HASH) {
-        if (hello->protocol != PEER_PROTOCOL || left != HELLO_REVISION_BYTES) {
+    if (hello_has_argument(hello)) {
+        if (hello->protocol != PEER_PROTOCOL || left != HELLO_ARGUMENT_BYTES) {
             return KVS_E_MALFORMED;
         }
-        hello->revision = (kvs_revision)load_le64(at);
+        if (hello->kind == PEER_STREAM_HASH) {
+            hello->revision = (kvs_revision)load_le64(at);
+        } else {
+            hello->index_min = load_le64(at);
+        }
         return 0;
     }
     if (hello->protocol == PEER_PROTOCOL_INTRODUCTION) {
@@ -247,7 +259,7 @@ int peer_hello_decode(struct kvs_view payload, struct peer_hello *ret_hello)
         return KVS_E_MALFORMED;
     }
     kind = load_le32(from + 8);
-    if (kind < PEER_STREAM_RAFT || kind > PEER_STREAM_HASH) {
+    if (kind < PEER_STREAM_RAFT || kind > PEER_STREAM_COPY) {
         return KVS_E_MALFORMED;
     }
     h.protocol = load_le32(from + 4);
@@ -301,6 +313,52 @@ int peer_ping_decode(struct kvs_view payload, uint64_t *ret_stamp)
         return KVS_E_MALFORMED;
     }
     *ret_stamp = load_le64(payload.data);
+    return 0;
+}
+
+static size_t info_fixed_bytes(enum peer_stream_kind kind)
+{
+    return kind == PEER_STREAM_COPY ? INFO_BYTES + 8 : INFO_BYTES;
+}
+
+struct rcbuf *peer_info_encode(enum peer_stream_kind kind, const struct peer_info *info)
+{
+    size_t fixed = info_fixed_bytes(kind);
+    struct rcbuf *frame = peer_frame_new(PEER_FRAME_INFO, fixed + info->data.len);
+    uint8_t *to;
+
+    if (frame == NULL) {
+        return NULL;
+    }
+    to = peer_frame_payload(frame);
+    store_le64(to, info->cluster_id);
+    store_le64(to + 8, info->member_id);
+    if (kind == PEER_STREAM_COPY) {
+        store_le64(to + INFO_BYTES, info->file_bytes);
+    }
+    if (info->data.len > 0) {
+        memcpy(to + fixed, info->data.data, info->data.len);
+    }
+    peer_frame_seal(frame);
+    return frame;
+}
+
+int peer_info_decode(enum peer_stream_kind kind,
+                     struct kvs_view payload,
+                     struct peer_info *ret_info)
+{
+    const uint8_t *from = payload.data;
+    size_t fixed = info_fixed_bytes(kind);
+
+    if (payload.len < fixed) {
+        return KVS_E_MALFORMED;
+    }
+    *ret_info = (struct peer_info){
+        .cluster_id = load_le64(from),
+        .member_id = load_le64(from + 8),
+        .file_bytes = kind == PEER_STREAM_COPY ? load_le64(from + INFO_BYTES) : 0,
+        .data = {from + fixed, payload.len - fixed},
+    };
     return 0;
 }
 

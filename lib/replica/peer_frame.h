@@ -74,6 +74,7 @@ enum peer_stream_kind {
     PEER_STREAM_SNAPSHOT,
     PEER_STREAM_INFO, /* no member yet: asks for the cluster's description */
     PEER_STREAM_HASH, /* a member: asks for the hash of the other's data */
+    PEER_STREAM_COPY, /* a member: asks for a copy of the other's store */
 };
 
 enum peer_refusal {
@@ -105,6 +106,7 @@ struct peer_hello {
     uint64_t from;
     uint64_t to;
     kvs_revision revision; /* that PEER_STREAM_HASH asks for; else 0 */
+    uint64_t index_min;    /* that PEER_STREAM_COPY asks for; else 0 */
     /* Of an introduction, else none: one at least, printable ASCII. Borrowed. */
     struct kvs_view urls[PEER_HELLO_URLS_MAX];
     size_t n_urls;
@@ -121,6 +123,20 @@ KVS_MUST_USE struct rcbuf *peer_ping_encode(enum peer_frame_type type, uint64_t 
 KVS_MUST_USE int peer_hello_decode(struct kvs_view payload, struct peer_hello *ret_hello);
 KVS_MUST_USE int peer_refused_decode(struct kvs_view payload, enum peer_refusal *ret_why);
 KVS_MUST_USE int peer_ping_decode(struct kvs_view payload, uint64_t *ret_stamp);
+
+/* The payload of INFO. */
+struct peer_info {
+    uint64_t cluster_id;
+    uint64_t member_id;
+    uint64_t file_bytes;  /* that follow in chunks; only in answers to PEER_STREAM_COPY */
+    struct kvs_view data; /* the owner's; borrowed */
+};
+
+/* `kind` is that of the question. A sealed frame, NULL if out of memory; KVS_E_MALFORMED. */
+KVS_MUST_USE struct rcbuf *peer_info_encode(enum peer_stream_kind kind,
+                                            const struct peer_info *info);
+KVS_MUST_USE int
+peer_info_decode(enum peer_stream_kind kind, struct kvs_view payload, struct peer_info *ret_info);
 
 /* "cluster id mismatch" and so on. Static. */
 const char *peer_refusal_text(enum peer_refusal why);

@@ -398,6 +398,7 @@ int peer_transport_new(const struct peer_transport_options *options,
     t->handshake_ms = options->handshake_ms > 0 ? options->handshake_ms : PEER_HANDSHAKE_MS;
     t->describe = options->describe;
     t->hash = options->hash;
+    t->copy = options->copy;
     t->link = options->link;
     t->owner_ctx = options->ctx;
     list_init(&t->peers);

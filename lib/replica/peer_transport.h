@@ -43,6 +43,9 @@ struct peer_transport_options {
     void (*describe)(void *ctx, struct peer_question *question);
     /* The member `from` asks for the hash of the data as of `revision`; likewise. */
     void (*hash)(void *ctx, struct peer_question *question, uint64_t from, kvs_revision revision);
+    /* `from` asks for a copy of the store as of `index_min` or later (0: for no file); likewise.
+     * It may be a guest: the owner checks that it is a member. */
+    void (*copy)(void *ctx, struct peer_question *question, uint64_t from, uint64_t index_min);
     /* The outgoing Raft connection to `peer` is up at `addr` (borrowed), or down (NULL). May come
      * from inside a call into the transport, and must not make one. May be NULL. */
     void (*link)(void *ctx, uint64_t peer, const struct net_addr *addr);
@@ -71,6 +74,20 @@ void peer_transport_close(struct peer_transport *p, peer_transport_close_cb cb, 
  * frees `question`. */
 void peer_question_answer(struct peer_question *question, struct kvs_view info);
 
+struct peer_file {
+    int fd;
+    uint64_t size_bytes;
+    /* Gives `fd` back, once: maybe inside peer_question_send, or after the transport has closed. */
+    void (*release)(void *ctx, int fd);
+    void *ctx;
+};
+
+/* As peer_question_answer, for a question for a copy: `file` (copied) follows `info`, in bounded
+ * memory. A receiver that takes nothing for 30 s is cut off. */
+void peer_question_send(struct peer_question *question,
+                        struct kvs_view info,
+                        const struct peer_file *file);
+
 /* ---- asking a member of an existing cluster, before one has an identity ---- */
 
 struct peer_info_request;
@@ -85,6 +102,7 @@ struct peer_info_request {
     struct kvs_view info; /* out: what its owner answered; dies with the callback */
     char text[128];       /* out: of an error */
     bool hung_up;         /* out: the question was sent, and the connection closed without a word */
+    bool removed;         /* out: refused, because the asking member was removed */
     void *state;          /* the transport's */
 };
 
@@ -113,6 +131,26 @@ KVS_MUST_USE int peer_hash_fetch(struct loop *loop,
                                  struct tls_context *tls,
                                  unsigned timeout_ms,
                                  const struct peer_hash_question *question,
+                                 struct peer_info_request *request);
+
+struct peer_copy_question {
+    uint64_t cluster_id;
+    uint64_t from;
+    uint64_t index_min;
+    /* Gets the file's `size_bytes` in order, checksums verified; `data` is borrowed. Anything but 0
+     * ends the request with that status. */
+    int (*write)(void *ctx, uint64_t size_bytes, struct kvs_view data);
+    void *ctx;
+};
+
+/* As peer_info_fetch; asks whichever member is at `addr` for a copy of its store. With status 0 the
+ * file is complete, if the answer had one. `timeout_ms` is the longest silence before the answer.
+ */
+KVS_MUST_USE int peer_copy_fetch(struct loop *loop,
+                                 const struct net_addr *addr,
+                                 struct tls_context *tls,
+                                 unsigned timeout_ms,
+                                 const struct peer_copy_question *question,
                                  struct peer_info_request *request);
 
 /* Nobody waits for the answer any more: `cb` runs soon, with KVS_E_CANCELED unless it is there. */

@@ -5,7 +5,8 @@
  *   peer_link.c        an outgoing connection: dialling, back-off, queue
  *   peer_conn.c        any connection: frames, handshake, pings
  *   peer_cert.c        a certificate held against the address of who shows it
- *   peer_info.c        the question of a process that is no member yet, from both sides
+ *   peer_info.c        questions on connections of their own, from both sides
+ *   peer_copy.c        sends the file that follows an answer
  *
  * A connection belongs to a link (outgoing) or to the transport's list of incoming ones; it loses
  * its peer when that is removed, and is freed in on_close only. */
@@ -29,14 +30,19 @@ enum {
     PEER_LISTEN_MAX = 16,
     PEER_URLS_MAX = 16,
     PEER_REFUSED_LOG_MS = 60000,
+    PEER_COPY_CHUNK_BYTES = 256 * 1024,
+    PEER_COPY_PREPARE_MS = 600000, /* until the answer: the store is copied and verified first */
+    PEER_COPY_STALL_MS = 30000,
 };
 
 struct peer_link;
 struct peer;
 struct peer_cert_check;
+struct peer_copy;
 
 struct peer_question {
     struct peer_conn *conn; /* NULL: nobody waits any more */
+    enum peer_stream_kind kind;
 };
 
 struct peer_conn {
@@ -46,6 +52,7 @@ struct peer_conn {
     struct peer *peer;              /* NULL: not known, or removed meanwhile */
     struct peer_link *link;         /* outgoing only; NULL once it was given up */
     struct peer_question *question; /* that the owner has not answered yet */
+    struct peer_copy *copy;         /* that is being sent */
     enum transport_stream kind;
     bool outgoing;
     bool introduced;                    /* outgoing: we have said where we can be reached */
@@ -112,6 +119,7 @@ struct peer_transport {
     unsigned handshake_ms;
     void (*describe)(void *ctx, struct peer_question *question);
     void (*hash)(void *ctx, struct peer_question *question, uint64_t from, kvs_revision revision);
+    void (*copy)(void *ctx, struct peer_question *question, uint64_t from, uint64_t index_min);
     void (*link)(void *ctx, uint64_t peer, const struct net_addr *addr);
     void *owner_ctx;
 
@@ -174,6 +182,15 @@ void peer_link_down(struct peer_link *l, int err, const char *text);
 /* peer_info.c */
 /* Passes on what `h` asks. */
 int peer_question_ask(struct peer_conn *c, const struct peer_hello *h);
+
+/* peer_copy.c */
+/* Takes `file`, unless it fails. KVS_E_NOMEM. */
+KVS_MUST_USE int peer_copy_start(struct peer_conn *c, const struct peer_file *file);
+/* The connection's queue may have room. */
+void peer_copy_continue(struct peer_conn *c);
+void peer_copy_tick(struct peer_conn *c, uint64_t now_ms);
+/* The connection is going. */
+void peer_copy_abandon(struct peer_conn *c);
 
 /* peer_conn.c */
 extern const struct stream_ops peer_conn_ops;

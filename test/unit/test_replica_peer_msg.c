@@ -172,12 +172,16 @@ static struct rcbuf *sample(int which)
         hello.kind = PEER_STREAM_HASH;
         hello.revision = 1234567;
         return peer_hello_encode(PEER_FRAME_HELLO, &hello);
+    case 9:
+        hello.kind = PEER_STREAM_COPY;
+        hello.index_min = 7654321;
+        return peer_hello_encode(PEER_FRAME_HELLO, &hello);
     default:
         return NULL;
     }
 }
 
-enum { SAMPLES = 9 };
+enum { SAMPLES = 10 };
 
 static int decode(struct rcbuf *frame, enum peer_frame_type type, struct kvs_view payload)
 {
