@@ -348,6 +348,18 @@ int stored_member(struct kvs_view key,
     return tag == MEMBERS_MEMBER ? member_decode(id, value, arena, ret_member) : KVS_E_NOT_FOUND;
 }
 
+int stored_cluster_id(struct kvs_view value, uint64_t *ret_id)
+{
+    struct reader r;
+
+    reader_init(&r, value);
+    if (value.len > 0 && read_u8(&r) != RECORD_VERSION) {
+        return KVS_E_VERSION;
+    }
+    *ret_id = read_le64(&r);
+    return r.err != 0 ? KVS_E_DAMAGED : 0;
+}
+
 int stored_alarm(struct kvs_view key, struct kvs_alarm *ret_alarm)
 {
     uint8_t tag = 0;

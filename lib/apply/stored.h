@@ -27,6 +27,11 @@ KVS_MUST_USE int stored_member(struct kvs_view key,
                                struct kvs_member *ret_member,
                                bool *ret_removed);
 
+/* Table `members`: the key of the record with the cluster's id. */
+#define STORED_CLUSTER_KEY "c"
+
+KVS_MUST_USE int stored_cluster_id(struct kvs_view value, uint64_t *ret_id);
+
 /* Table `auth`: the first byte of a record's key, after which comes the name. */
 #define STORED_AUTH_STATE 's'
 #define STORED_AUTH_USER  'u'

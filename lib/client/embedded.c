@@ -49,8 +49,10 @@ static void embedded_home_cb(void *ctx, struct list *message)
         m->away = false;
         e->n_away--;
     }
-    if (m->status == KVS_E_STOPPED) {
+    if (m->status == KVS_E_STOPPED && local_node_ends(e->node)) {
         e->base.gone = true; /* a node that has stopped does not start again */
+    } else if (m->status == KVS_E_STOPPED) {
+        m->status = KVS_E_UNAVAILABLE; /* it repairs itself */
     }
     m->back(m);
 }

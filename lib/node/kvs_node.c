@@ -176,11 +176,33 @@ static int options_check(const struct kvs_node_options *o, struct kvs_error *ret
 
 /* --- life --- */
 
+/* Until the node is down for good. */
+static void kvs_node_run(struct kvs_node *k)
+{
+    struct kvs_error error = {0};
+    int err = 0;
+
+    while (err == 0) {
+        if (k->repair != NULL) {
+            err = kvs_node_repair(k, &error);
+            err = err != 0 ? err : kvs_node_bring_up(k, &error);
+            continue;
+        }
+        loop_run(k->loop);
+        if (k->damage.code == 0) {
+            return;
+        }
+        err = kvs_node_plan_repair(k, &error);
+    }
+    k->exit_code = err != KVS_E_CANCELED ? err : 0;
+    (void)snprintf(k->exit_text, sizeof k->exit_text, "%s", error.msg);
+}
+
 static void *kvs_node_main(void *arg)
 {
     struct kvs_node *k = arg;
 
-    loop_run(k->loop);
+    kvs_node_run(k);
     kvs_node_shut_door(k);
     kvs_node_tear_down(k); /* here: what hangs on the loop belongs to this thread */
     atomic_store(&k->state, KVS_NODE_STOPPED);
@@ -207,6 +229,7 @@ static struct kvs_node *kvs_node_new(const struct kvs_node_options *options)
     arena_init(&k->arena, 0);
     atomic_init(&k->refs, 1);
     list_init(&k->local_streams);
+    buf_init(&k->members.bytes);
     k->news = mbox_new(NULL, NULL);
     k->tasks = mbox_new(kvs_node_wake_tasks, k);
     k->log = log_new(levels[options->log_level],
@@ -262,8 +285,10 @@ int kvs_node_open(const struct kvs_node_options *options,
     err = kvs_node_bring_up(k, ret_error);
     if (err == 0 && pthread_create(&k->thread, NULL, kvs_node_main, k) != 0) {
         /* The loop is ours until a thread runs it: take the orderly way down on this one. */
-        kvs_node_begin_stop(k, KVS_E_AGAIN);
-        loop_run(k->loop);
+        if (k->repair == NULL) {
+            kvs_node_begin_stop(k, KVS_E_AGAIN);
+            loop_run(k->loop);
+        }
         err = kvs_node_error(ret_error, KVS_E_AGAIN, "cannot start a thread");
     }
     if (err != 0) {
@@ -281,7 +306,6 @@ int kvs_node_wait_ready(struct kvs_node *k, unsigned timeout_ms)
     uint64_t until_ms = clock_ms(clock_system()) + timeout_ms;
     struct list news;
 
-    list_init(&news);
     while (atomic_load(&k->state) == KVS_NODE_STARTING) {
         uint64_t now_ms = clock_ms(clock_system());
         uint64_t left_ms = until_ms > now_ms ? until_ms - now_ms : 0;
@@ -289,6 +313,7 @@ int kvs_node_wait_ready(struct kvs_node *k, unsigned timeout_ms)
         if (left_ms == 0) {
             return KVS_E_TIMEOUT;
         }
+        list_init(&news);
         (void)mbox_wait_timeout(k->news, &news,
                                 left_ms < KVS_NODE_WAIT_SLICE_MS ? (unsigned)left_ms
                                                                  : KVS_NODE_WAIT_SLICE_MS);

@@ -9,6 +9,9 @@
  *   kvs_node_compare.c   members compare their data
  *   kvs_node_probe.c     members ask for each other's level
  *   kvs_node_alone.c     a member that goes on without the others
+ *   kvs_node_members.c   keeps the members' addresses outside the store
+ *   kvs_node_donor.c     gives a copy of the store to a member that repairs itself
+ *   kvs_node_repair.c    replaces a damaged store or log (kvs_node_repair.h)
  *   kvs_node_open.c      what is started in which order
  *   kvs_node_live.c      ticks, turns, wakes: what the parts call while the node lives
  *   kvs_node_stop.c      the way down: leadership, clients, node, log, transport, loop
@@ -20,6 +23,7 @@
 #include <stdatomic.h>
 
 #include "base/arena.h"
+#include "base/buf.h"
 #include "base/mbox.h"
 #include "kvstore/node.h"
 #include "loop/loop.h"
@@ -31,6 +35,7 @@
 #include "replica/wal.h"
 
 #define KVS_NODE_LISTENERS_MAX 16
+#define KVS_NODE_PATH_MAX      4096
 
 /* In the data directory: what snapshot_restore.c has not finished. */
 #define KVS_NODE_RESTORE_PART "restore.part"
@@ -43,15 +48,31 @@ enum kvs_node_state {
     KVS_NODE_STOPPED,
 };
 
+struct kvs_node_paths {
+    char store[KVS_NODE_PATH_MAX];
+    char wal[KVS_NODE_PATH_MAX];
+};
+
+/* The file `members` in the log's directory. */
+struct kvs_node_members {
+    struct buf bytes; /* what it holds or is about to; empty: not known */
+    uint64_t index;   /* applied when the members were last looked at */
+    struct loop_work work;
+    bool saving; /* the worker reads `bytes` */
+    int error;   /* of that work: errno */
+};
+
 struct kvs_node {
     struct kvs_node_options options; /* strings in `arena` */
     struct arena arena;
     struct log *log;
     struct disk_lock *lock; /* of the data directory */
+    struct kvs_node_paths paths;
     uint64_t seed;
 
     /* Other threads look at these. */
     atomic_bool stop_requested;
+    atomic_bool ends; /* the node has failed or stops, and will not come up again */
     _Atomic enum kvs_node_state state;
     struct mbox *news;      /* to whoever waits: posted when `state` changes */
     struct list news_ready; /* the two messages */
@@ -96,6 +117,15 @@ struct kvs_node {
     struct kvs_view *advertised;  /* client URLs */
     size_t n_advertised;
     uint16_t client_port; /* of the first listener */
+
+    /* Repair. */
+    struct kvs_node_members members;
+    bool donating;           /* a copy for another member is being made or sent */
+    struct kvs_error damage; /* code 0: none was found since the last repair */
+    struct repair *repair;   /* planned; the node is down */
+    uint64_t n_repairs;
+    uint64_t repaired_ms;     /* the end of the last one */
+    unsigned repair_pause_ms; /* from then until the next one may begin */
 
     /* The way down. */
     bool stopping;
@@ -175,6 +205,26 @@ void kvs_node_peer_link(void *ctx, uint64_t id, const struct net_addr *addr);
 /* After the transport has closed: calls `then` when no question is left, which may be at once. */
 void kvs_node_end_probes(struct kvs_node *k, void (*then)(struct kvs_node *k));
 
+/* kvs_node_members.c. Each tick: rewrites the file, on a worker, if the members have changed. */
+void kvs_node_members_tick(struct kvs_node *k);
+/* What was saved last; strings live in `arena`. KVS_E_NOT_FOUND, KVS_E_DAMAGED, KVS_E_NOMEM. */
+KVS_MUST_USE int kvs_node_members_load(const struct kvs_node *k,
+                                       struct arena *arena,
+                                       uint64_t *ret_member_id,
+                                       struct ident_cluster *ret_cluster);
+
+/* kvs_node_donor.c. For peer_transport_options; `ctx` is the node. */
+void kvs_node_donate(void *ctx, struct peer_question *question, uint64_t from, uint64_t index_min);
+
+/* kvs_node_repair.c. With `damage` set and the node down: sets `repair`, or says why this member
+ * cannot repair itself. Touches no network. KVS_E_DAMAGED, KVS_E_NOMEM, errors of wal_open. */
+KVS_MUST_USE int kvs_node_plan_repair(struct kvs_node *k, struct kvs_error *ret_error);
+/* Turns the loop until the files are replaced, however long that takes, and frees `repair`.
+ * KVS_E_CANCELED: kvs_node_stop. KVS_E_MEMBER_NOT_FOUND: this member was removed. */
+KVS_MUST_USE int kvs_node_repair(struct kvs_node *k, struct kvs_error *ret_error);
+/* Frees `repair`, if there is one. */
+void kvs_node_drop_repair(struct kvs_node *k);
+
 /* kvs_node_log.c. What options.log_package_levels says (may be NULL), before anybody logs. */
 void kvs_node_set_log_levels(struct log *log, const char *list);
 
@@ -232,7 +282,8 @@ void kvs_node_env(struct kvs_node *k, struct node_env *env);
 void kvs_node_begin_turns(struct kvs_node *k);
 void kvs_node_begin_ticks(struct kvs_node *k);
 
-/* kvs_node_open.c: from options to a started node; on failure everything is undone. */
+/* kvs_node_open.c: from options to a started node, or to a planned repair (`repair` is set), after
+ * which it is called again. On failure the node is down, and kvs_node_tear_down is left to do. */
 KVS_MUST_USE int kvs_node_bring_up(struct kvs_node *k, struct kvs_error *ret_error);
 
 /* kvs_node_stop.c. Loop thread; `code` 0: on request. When already stopping, a failure hastens it.
@@ -240,6 +291,9 @@ KVS_MUST_USE int kvs_node_bring_up(struct kvs_node *k, struct kvs_error *ret_err
 void kvs_node_begin_stop(struct kvs_node *k, int code);
 /* Each tick: writes under way get their time. */
 void kvs_node_stop_tick(struct kvs_node *k);
+/* The node is down: closes what is left of it, so that it can be brought up again. The loop, the
+ * lock of the data directory and the certificates stay. */
+void kvs_node_reset(struct kvs_node *k);
 /* After loop_run has returned, or when bring_up failed: frees what is left. */
 void kvs_node_tear_down(struct kvs_node *k);
 

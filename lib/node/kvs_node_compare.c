@@ -33,7 +33,8 @@ static void compare_tell(struct compare_answer *a, int status, const struct mvcc
 {
     uint8_t bytes[COMPARE_ANSWER_BYTES];
 
-    store_le32(bytes, (uint32_t)status);
+    /* A member that reports damage gets the alarm. This one is about to repair itself instead. */
+    store_le32(bytes, (uint32_t)(status == KVS_E_DAMAGED ? KVS_E_STOPPED : status));
     store_le64(bytes + 4, r->hash);
     store_le64(bytes + 12, (uint64_t)r->revision);
     store_le64(bytes + 20, (uint64_t)r->compact_revision);
@@ -302,9 +303,6 @@ static void compare_own_cb(struct node_hash *h)
 {
     struct compare *c = container_of(h, struct compare, own);
 
-    if (h->status == KVS_E_DAMAGED && !c->k->stopping) {
-        compare_accuse(c->k, c->k->member_id, h->result.revision);
-    }
     if (h->status != 0 || c->k->stopping || !compare_ask_all(c)) {
         compare_end(c);
     }

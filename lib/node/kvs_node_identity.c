@@ -28,7 +28,7 @@ static int identity_check_log(const struct kvs_node_log *log,
                               "the store has entries up to %" PRIu64 ", but the log is missing",
                               stored_index);
     }
-    if (log->found.base_index > stored_index && log->found.base_index > 1) {
+    if (log->found.base_index > stored_index && log->found.last_index > 1) {
         return kvs_node_error(ret_error, KVS_E_DAMAGED,
                               "entries are missing: the log starts after entry %" PRIu64
                               ", but the store ends at entry %" PRIu64,

@@ -81,6 +81,12 @@ static void live_stopped(void *ctx, int code, const char *text)
     struct kvs_node *k = ctx;
 
     k->failed = code;
+    /* Raft reports a loss of entries with the same code. That is no case for a repair. */
+    if (code == KVS_E_DAMAGED && mvcc_failure(node_mvcc(k->node)) == code && !k->stopping) {
+        (void)kvs_node_error(&k->damage, code, "%s", text);
+    } else {
+        atomic_store(&k->ends, true);
+    }
     (void)snprintf(k->exit_text, sizeof k->exit_text, "%s: %s%s", text, kvs_strerror(code),
                    code == KVS_E_FULL
                        ? "; free some disk space and restart: no acknowledged write is lost"
@@ -136,6 +142,18 @@ static void live_check_ready(struct kvs_node *k)
     }
 }
 
+/* Whoever waits for a node that repairs itself waits until it serves again. */
+static void live_set_starting(struct kvs_node *k)
+{
+    struct list unread;
+
+    if (k->damage.code != 0 && atomic_load(&k->state) == KVS_NODE_READY) {
+        list_init(&unread);
+        (void)mbox_take(k->news, &unread); /* `news_ready` will be posted again */
+        atomic_store(&k->state, KVS_NODE_STARTING);
+    }
+}
+
 static void live_on_flush(struct loop_hook *hook)
 {
     struct kvs_node *k = container_of(hook, struct kvs_node, flush);
@@ -154,6 +172,7 @@ static void live_on_tick(struct loop_timer *timer)
     struct kvs_node *k = container_of(timer, struct kvs_node, tick);
 
     if (k->failed != 0) {
+        live_set_starting(k);
         kvs_node_begin_stop(k, k->failed);
     } else if (atomic_load(&k->stop_requested)) {
         kvs_node_begin_stop(k, 0);
@@ -163,6 +182,7 @@ static void live_on_tick(struct loop_timer *timer)
     }
     kvs_node_stop_tick(k);
     node_tick(k->node);
+    kvs_node_members_tick(k);
     if (k->rpc != NULL && !k->stopping) {
         service_tick(&k->service);
     }

@@ -19,23 +19,18 @@
 #include "node/data_dir.h"
 #include "node/kvs_node.h"
 #include "node/node_level.h"
+#include "node/repair_files.h"
 #include "replica/log_thread.h"
 
-#define OPEN_PATH_MAX      4096
 #define OPEN_REQUEST_BYTES (10u * 1024 * 1024) /* above, a warning: as etcd */
 #define OPEN_SMALL_GAP_MS  60000
-
-struct open_paths {
-    char store[OPEN_PATH_MAX];
-    char wal[OPEN_PATH_MAX];
-};
 
 /* --- disk --- */
 
 /* With the directories above it. Nobody else needs to look inside. */
 static int open_make_dir(struct kvs_node *k, const char *path, struct kvs_error *ret_error)
 {
-    char parent[OPEN_PATH_MAX];
+    char parent[KVS_NODE_PATH_MAX];
     struct stat st;
 
     for (const char *slash = strchr(path + 1, '/'); slash != NULL; slash = strchr(slash + 1, '/')) {
@@ -64,7 +59,7 @@ static int open_check_restored(const struct kvs_node_options *o,
                                const char *wal_dir,
                                struct kvs_error *ret_error)
 {
-    char path[OPEN_PATH_MAX + 32];
+    char path[KVS_NODE_PATH_MAX + 32];
     struct stat st;
 
     (void)snprintf(path, sizeof path, "%s/" KVS_NODE_RESTORE_PART, o->data_dir);
@@ -74,7 +69,8 @@ static int open_check_restored(const struct kvs_node_options *o,
                                 "%s: a snapshot restore was interrupted; run it again", path);
 }
 
-static int open_paths_make(struct kvs_node *k, struct open_paths *p, struct kvs_error *ret_error)
+static int
+open_paths_make(struct kvs_node *k, struct kvs_node_paths *p, struct kvs_error *ret_error)
 {
     const struct kvs_node_options *o = &k->options;
     struct stat st;
@@ -111,7 +107,7 @@ static int open_paths_make(struct kvs_node *k, struct open_paths *p, struct kvs_
 static int open_lock(struct kvs_node *k, struct kvs_error *ret_error)
 {
     const struct disk *disk = disk_posix();
-    char path[OPEN_PATH_MAX];
+    char path[KVS_NODE_PATH_MAX];
     int len = snprintf(path, sizeof path, "%s/lock", k->options.data_dir);
     int err = len > 0 && (size_t)len < sizeof path ? disk->lock(disk->ctx, path, &k->lock)
                                                    : KVS_E_INVALID;
@@ -179,6 +175,7 @@ static int open_transport(struct kvs_node *k, struct kvs_error *ret_error)
         .check_address = !k->options.peer_access.skip_client_san_verification,
         .describe = kvs_node_describe,
         .hash = kvs_node_tell_hash,
+        .copy = kvs_node_donate,
         .link = kvs_node_peer_link,
         .ctx = k,
     };
@@ -307,6 +304,7 @@ static int open_clients(struct kvs_node *k, struct kvs_error *ret_error)
         k->service.origins = o->cors;
         k->service.hosts = o->host_whitelist;
         k->service.extensive_metrics = o->extensive_metrics;
+        k->service.n_repairs = k->n_repairs;
     }
     if (err == 0) {
         err = open_listen(k, o->listen_client_urls,
@@ -385,13 +383,13 @@ static int open_running(struct kvs_node *k,
     return err;
 }
 
-static int open_all(struct kvs_node *k, struct kvs_node_log *log, struct kvs_error *ret_error)
+/* What lasts as long as the handle. */
+static int open_once(struct kvs_node *k, struct kvs_error *ret_error)
 {
-    struct open_paths paths;
     int err = kvs_node_new_loop(k);
 
     if (err == 0) {
-        err = open_paths_make(k, &paths, ret_error);
+        err = open_paths_make(k, &k->paths, ret_error);
     }
     if (err == 0) {
         err = kvs_node_load_tls(k, ret_error);
@@ -403,23 +401,43 @@ static int open_all(struct kvs_node *k, struct kvs_node_log *log, struct kvs_err
         err = kvs_node_advertised(k, ret_error);
     }
     if (err == 0) {
-        err = kvs_node_identify(k, paths.wal, ret_error);
+        err = kvs_node_identify(k, k->paths.wal, ret_error);
     }
-    if (err != 0) {
-        return err;
-    }
-    err = open_lock(k, ret_error);
-    if (err != 0) {
-        return err;
-    }
-    err = open_store(k, paths.store, ret_error);
+    return err != 0 ? err : open_lock(k, ret_error);
+}
+
+static int open_all(struct kvs_node *k, struct kvs_node_log *log, struct kvs_error *ret_error)
+{
+    int err = k->lock == NULL ? open_once(k, ret_error) : 0;
+
     if (err == 0) {
-        err = kvs_node_open_log(k, paths.wal, log, ret_error);
+        err = repair_files_recover(&k->paths, ret_error);
+    }
+    if (err == 0) {
+        err = open_store(k, k->paths.store, ret_error);
+    }
+    if (err == 0) {
+        err = kvs_node_open_log(k, k->paths.wal, log, ret_error);
     }
     if (err == 0 && k->options.force_new_cluster && mvcc_stored_index(k->store) > 0) {
-        err = kvs_node_go_alone(k, paths.wal, log, ret_error);
+        err = kvs_node_go_alone(k, k->paths.wal, log, ret_error);
     }
-    return err != 0 ? err : open_running(k, log, paths.store, ret_error);
+    return err != 0 ? err : open_running(k, log, k->paths.store, ret_error);
+}
+
+static int open_failed(struct kvs_node *k, int err, const char *text, struct kvs_error *ret_error)
+{
+    if (err == KVS_E_DAMAGED && k->lock != NULL) {
+        (void)kvs_node_error(&k->damage, err, "%s", text);
+    }
+    if (k->loop != NULL) {
+        kvs_node_begin_stop(k, err);
+        if (!k->down) {
+            loop_run(k->loop); /* the rest of stopping takes turns */
+        }
+    }
+    return k->damage.code != 0 ? kvs_node_plan_repair(k, ret_error)
+                               : kvs_node_error(ret_error, err, "%s", text);
 }
 
 int kvs_node_bring_up(struct kvs_node *k, struct kvs_error *ret_error)
@@ -436,15 +454,9 @@ int kvs_node_bring_up(struct kvs_node *k, struct kvs_error *ret_error)
         (void)wal_close(log.wal); /* the first error is the one to report */
     }
     if (err != 0) {
-        if (k->loop != NULL) {
-            kvs_node_begin_stop(k, err);
-            if (!k->down) {
-                loop_run(k->loop); /* the rest of stopping takes turns */
-            }
-        }
-        return kvs_node_error(ret_error, err, "%s",
-                              error.msg[0] != '\0' ? error.msg : kvs_strerror(err));
+        return open_failed(k, err, error.msg[0] != '\0' ? error.msg : kvs_strerror(err), ret_error);
     }
+    k->local_closed = false;
     kvs_node_begin_ticks(k);
     log_info(k->log, "started", LOG_STR("name", k->options.name),
              LOG_HEX("local-member-id", k->member_id), LOG_HEX("cluster-id", k->cluster_id));

@@ -145,6 +145,9 @@ void kvs_node_begin_stop(struct kvs_node *k, int code)
     }
     k->stopping = true;
     k->exit_code = code;
+    if (k->damage.code == 0) {
+        atomic_store(&k->ends, true);
+    }
     if (code == 0) {
         log_info(k->log, "stopping");
         k->transfer.transfer.cb = stop_transferred_cb;
@@ -155,13 +158,25 @@ void kvs_node_begin_stop(struct kvs_node *k, int code)
     }
 }
 
-void kvs_node_tear_down(struct kvs_node *k)
+void kvs_node_reset(struct kvs_node *k)
 {
     kvs_assert(k->node == NULL && k->log_device == NULL);
     rpc_server_free(k->rpc);
     k->rpc = NULL;
     mvcc_close(k->store); /* NULL unless the node never got it */
     k->store = NULL;
+    k->cluster.n_members = 0;
+    k->compare_ended = NULL;
+    k->probes_ended = NULL;
+    k->stopping = false;
+    k->down = false;
+    k->failed = 0;
+}
+
+void kvs_node_tear_down(struct kvs_node *k)
+{
+    kvs_node_reset(k);
+    kvs_node_drop_repair(k);
     backend_thread_free(k->backend);
     k->backend = NULL;
     if (k->loop != NULL) {
@@ -172,6 +187,7 @@ void kvs_node_tear_down(struct kvs_node *k)
         disk_posix()->unlock(disk_posix()->ctx, k->lock);
         k->lock = NULL;
     }
+    buf_fini(&k->members.bytes);
     auth_jwt_free(k->jwt);
     tls_context_free(k->client_tls);
     tls_context_free(k->peer_server_tls);

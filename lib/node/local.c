@@ -8,6 +8,11 @@ bool local_post(struct kvs_node *k, struct local_task *t)
     return mbox_offer(k->tasks, &t->link);
 }
 
+bool local_node_ends(struct kvs_node *k)
+{
+    return atomic_load(&k->ends);
+}
+
 void local_stream_add(struct kvs_node *k, struct local_stream *s)
 {
     loop_assert_owner(k->loop);
@@ -46,6 +51,7 @@ void kvs_node_end_local_streams(struct kvs_node *k)
 void kvs_node_shut_door(struct kvs_node *k)
 {
     kvs_assert(k->node == NULL && list_empty(&k->local_streams));
+    atomic_store(&k->ends, true);
     mbox_stop(k->tasks);
     kvs_node_run_tasks(k);
 }

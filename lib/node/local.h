@@ -30,6 +30,9 @@ struct local_task {
 /* False: the node's thread has ended, `run` never runs. Any thread. */
 KVS_MUST_USE bool local_post(struct kvs_node *k, struct local_task *t);
 
+/* False: a node that has closed is repairing itself, and may serve again. Any thread. */
+bool local_node_ends(struct kvs_node *k);
+
 /* Something open on the node. `end` is called once, on the node's thread, when the node is about
  * to close: the stream lets go of the node and has been removed. */
 struct local_stream {

@@ -6,7 +6,7 @@
 
 int node_serve_check(const struct node *n, bool serializable)
 {
-    if (n->failed != 0 || n->closing || !n->started) {
+    if (n->failed != 0 || n->closing || !n->started || mvcc_failure(n->mvcc) != 0) {
         return KVS_E_STOPPED;
     }
     if (!serializable && node_is_learner(n)) {

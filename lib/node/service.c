@@ -38,6 +38,9 @@ void service_fail_rpc(struct rpc_call *call, int err)
         rpc_call_header(call, "client-api-version", &version) &&
         (view_equal_str(version, "3.4") || view_equal_str(version, "3.5"))) {
         rpc_fail(call, RPC_UNAVAILABLE, kvs_strerror(err));
+    } else if (err == KVS_E_DAMAGED) {
+        /* Clients then repeat a read at another member; they never repeat a write for it. */
+        rpc_fail(call, RPC_UNAVAILABLE, "etcdserver: server stopped: stored data is damaged");
     } else {
         rpc_fail_err(call, err);
     }

@@ -37,6 +37,7 @@ struct service {
     struct list held;         /* calls whose login is not known here yet */
     struct list held_streams; /* likewise; of struct service_stream */
     bool ending;
+    uint64_t n_repairs;     /* by this process, before the service began */
     const char *origins;    /* of web pages that are served, with commas; NULL: all */
     bool extensive_metrics; /* how long calls take, too */
     const char *hosts;      /* that requests without TLS may name; NULL: all */
@@ -110,7 +111,8 @@ void service_stream_end(struct service_stream *stream);
 /* 0, or KVS_E_NO_LEADER for a call with "hasleader: true" while there is none. */
 KVS_MUST_USE int service_check_leader(struct service *s, struct rpc_call *call);
 
-/* As rpc_fail_err, with the status that the caller's version of etcd's client expects. */
+/* As rpc_fail_err, with the status that the caller's version of etcd's client expects, and one that
+ * sends it to another member if this one has found damage. */
 void service_fail_rpc(struct rpc_call *call, int err);
 
 #endif

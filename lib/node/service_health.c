@@ -18,6 +18,9 @@ static void health_check_handle(void *ctx, struct rpc_call *rpc)
         rpc_fail(rpc, RPC_NOT_FOUND, "unknown service");
         return;
     }
+    if (node_serve_check(((struct service *)ctx)->node, true) != 0) {
+        resp.status = KVS_HEALTH_NOT_SERVING;
+    }
     SERVICE_REPLY(c, health_check_resp, &resp);
 }
 

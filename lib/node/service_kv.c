@@ -176,7 +176,7 @@ static void range_stream_on_writable(struct rpc_call *rpc)
     }
     if (err != 0) {
         range_stream_free(s);
-        rpc_fail_err(rpc, err);
+        service_fail_rpc(rpc, err);
     }
 }
 

@@ -228,6 +228,9 @@ void service_metrics_write(struct service *s, struct buf *b)
     replica_status(node_replica(s->node), status);
     metrics_server(b, s->node, status);
     metrics_store(b, s->node);
+    metrics_counter(b, "kvstore_repairs_total",
+                    "Times that this process replaced damaged data by another member's.",
+                    s->n_repairs);
     metrics_disk(b, node_log_stats(s->node), mvcc_figures(node_mvcc(s->node)));
     metrics_peers(b, status);
     metrics_connections(b, node_config(s->node)->member_id, status);

@@ -6,6 +6,7 @@
 
 #include "base/assert.h"
 #include "base/view.h"
+#include "node/repair_format.h"
 #include "replica/peer_msg.h"
 #include "replica/peer_parser.h"
 
@@ -15,6 +16,23 @@ static void same(struct rcbuf *a, struct rcbuf *b)
 {
     kvs_assert(b != NULL && view_equal(rcbuf_view(a), rcbuf_view(b)));
     rcbuf_unref(b);
+}
+
+static void fuzz_info(struct rcbuf *frame, enum peer_stream_kind kind, struct kvs_view payload)
+{
+    struct repair_answer answer;
+    struct peer_info info;
+    struct arena arena;
+
+    if (peer_info_decode(kind, payload, &info) != 0) {
+        return;
+    }
+    same(frame, peer_info_encode(kind, &info));
+    arena_init(&arena, 0);
+    if (repair_answer_decode(info.data, &arena, &answer) == 0) {
+        kvs_assert(answer.status <= 0 && answer.cluster.n_members <= IDENT_MEMBERS_MAX);
+    }
+    arena_fini(&arena);
 }
 
 static void fuzz_payload(struct rcbuf *frame, enum peer_frame_type type, struct kvs_view payload)
@@ -47,6 +65,10 @@ static void fuzz_payload(struct rcbuf *frame, enum peer_frame_type type, struct 
         peer_hello_decode(payload, &hello) == 0 && hello.protocol <= PEER_PROTOCOL_INTRODUCTION &&
         hello.protocol > 0) {
         same(frame, peer_hello_encode(type, &hello));
+    }
+    if (type == PEER_FRAME_INFO) {
+        fuzz_info(frame, PEER_STREAM_HASH, payload);
+        fuzz_info(frame, PEER_STREAM_COPY, payload);
     }
     if (type == PEER_FRAME_REFUSED && peer_refused_decode(payload, &why) == 0) {
         same(frame, peer_refused_encode(why));

@@ -269,7 +269,7 @@ static void test_half_a_restore(void **state)
     run("rm -r", s->data_dir, "/store"); /* killed between the two names */
     for (int i = 0; i < 2; i++) {
         assert_int_equal(kvs_node_open(&s->options, &node, &error), KVS_E_DAMAGED);
-        assert_non_null(strstr(error.msg, "the log starts after entry"));
+        assert_non_null(strstr(error.msg, "/store/data.mdb: stored data is damaged"));
     }
 }
 

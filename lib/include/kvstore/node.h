@@ -153,7 +153,9 @@ KVS_API void kvs_node_options_init_sized(struct kvs_node_options *options, size_
 #define kvs_node_options_init(options) kvs_node_options_init_sized((options), sizeof *(options))
 
 /* Opens or creates the data directory, recovers, and starts the node's threads; returns when the
- * ports are open. The node may not have a leader yet (kvs_node_wait_ready).
+ * ports are open. The node may not have a leader yet (kvs_node_wait_ready). A member of a cluster
+ * whose files are damaged returns at once, and opens its ports when it has repaired itself from the
+ * others; during a repair, now or later, it is not ready and its clients get KVS_E_UNAVAILABLE.
  * `ret_error` says in words what went wrong; it may be NULL. Any thread; blocks for the recovery.
  * KVS_E_INVALID (options), KVS_E_LOCKED, KVS_E_DAMAGED, KVS_E_VERSION, KVS_E_IO, KVS_E_ADDRESS,
  * KVS_E_NOMEM. */
