@@ -19,6 +19,24 @@ from harness.processes import free_ports, wait_until
 from harness.webhook import webhooks
 
 FLAG = "--egress-selector-config-file"
+NOT_NOW = BlockingIOError, ssl.SSLWantReadError, ssl.SSLWantWriteError
+
+
+def pump(one, two):
+    """Copies both ways until one side ends. Never blocks on a write: an echo stops reading until its output is read."""
+    other, unsent, ended = {one: two, two: one}, {one: b"", two: b""}, None
+    for end in other:
+        end.setblocking(False)
+    while ended is None or unsent[other[ended]]:
+        readable, writable, _ = select.select([end for end in other if ended is None and not unsent[other[end]]],
+                                              [end for end in other if unsent[end]], [])
+        for end in writable:
+            with contextlib.suppress(*NOT_NOW):
+                unsent[end] = unsent[end][end.send(unsent[end]):]
+        for end in readable:
+            with contextlib.suppress(*NOT_NOW):
+                unsent[other[end]] = end.recv(1 << 16)
+                ended = ended if unsent[other[end]] else end
 
 
 class Tunnel(socketserver.StreamRequestHandler):
@@ -33,13 +51,7 @@ class Tunnel(socketserver.StreamRequestHandler):
             return
         with socket.create_connection(("127.0.0.1", self.server.routes[target])) as far:
             self.wfile.write(b"HTTP/1.1 200 OK\r\n\r\n")
-            other = {self.request: far, far: self.request}
-            while True:
-                source = select.select(list(other), [], [])[0][0]
-                data = source.recv(1 << 16)
-                if not data:
-                    return
-                other[source].sendall(data)
+            pump(self.request, far)
 
 
 @contextlib.contextmanager
