@@ -87,6 +87,7 @@ struct apply_result {
     kvs_revision revision;
     const struct kvs_event *events;
     size_t n_events;
+    bool swept; /* the revision has too many events to be here: the history has them */
 
     /* If status is 0 and input.reply was given. Headers carry revision and term only. Everything
      * they show is in input.reply. Of member changes: see apply_members. */

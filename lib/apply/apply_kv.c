@@ -28,7 +28,8 @@ static int kv_end(struct apply *a, int err, struct apply_result *ret)
     ret->status = err;
     ret->events = commit.events;
     ret->n_events = commit.n_events;
-    return 0;
+    ret->swept = commit.swept;
+    return commit.swept ? apply_limits_measure(a) : 0;
 }
 
 int apply_put(struct apply *a,

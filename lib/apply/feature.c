@@ -18,6 +18,11 @@ static bool limits_are_set(const struct apply *a)
     return a->limits.n_items > 0;
 }
 
+static bool store_is_migrated(const struct apply *a)
+{
+    return mvcc_format(a->store) != MVCC_FORMAT_FIRST;
+}
+
 static const struct {
     uint32_t level;
     const char *name;
@@ -27,6 +32,7 @@ static const struct {
     [FEATURE_AUTH] = {FEATURE_LEVEL_AUTH, "users and roles", auth_is_on},
     [FEATURE_DOWNGRADE] = {FEATURE_LEVEL_AUTH, "downgrades", downgrade_is_announced},
     [FEATURE_LIMITS] = {FEATURE_LEVEL_AUTH, "limits", limits_are_set},
+    [FEATURE_FORMAT_2] = {FEATURE_LEVEL_SUMS, "files of store format 2", store_is_migrated},
 };
 _Static_assert(ARRAY_LEN(features) == FEATURE_COUNT, "one row per feature");
 

@@ -15,7 +15,8 @@ enum {
     FEATURE_LEVEL_UNKNOWN = 0,
     FEATURE_LEVEL_FIRST = 1, /* release 4947dd1 */
     FEATURE_LEVEL_AUTH = 2,  /* release 518d0edf */
-    FEATURE_LEVEL_OWN = FEATURE_LEVEL_AUTH,
+    FEATURE_LEVEL_SUMS = 3,  /* store format 2 */
+    FEATURE_LEVEL_OWN = FEATURE_LEVEL_SUMS,
 };
 
 enum feature {
@@ -23,6 +24,7 @@ enum feature {
     FEATURE_AUTH,
     FEATURE_DOWNGRADE,
     FEATURE_LIMITS,
+    FEATURE_FORMAT_2,
     FEATURE_COUNT,
 };
 

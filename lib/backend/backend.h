@@ -3,7 +3,11 @@
  *
  * One writer at a time, any number of readers, each on its own consistent snapshot. Every commit
  * is synced before it returns. An input/output error is sticky: whatever wrote before it may be on
- * disk or not, so the process has to stop (kvs_err_is_fatal). */
+ * disk or not, so the process has to stop (kvs_err_is_fatal).
+ *
+ * In an environment with sums, each record has a checksum over its table, key and value, and each
+ * table a digest of these. Callers see neither: every read verifies what it returns, and fails with
+ * KVS_E_DAMAGED, which is sticky too. */
 #ifndef BACKEND_BACKEND_H
 #define BACKEND_BACKEND_H
 
@@ -17,6 +21,7 @@
 struct backend;
 struct backend_txn;
 struct backend_cursor;
+struct backend_scrub;
 
 /* Longest key of a table, and longest value of a table with duplicates. */
 #define BACKEND_KEY_MAX 511
@@ -27,7 +32,7 @@ enum backend_table {
     BACKEND_META,
     BACKEND_CUR,
     BACKEND_HIST,
-    BACKEND_IDX, /* sorted duplicates of equal size */
+    BACKEND_IDX, /* sorted duplicates of equal size; stays empty in an environment with sums */
     BACKEND_LEASE_KEYS,
     BACKEND_LEASES,
     BACKEND_MEMBERS,
@@ -41,7 +46,14 @@ struct backend_options {
     size_t
         map_bytes; /* address space for the file, a bound of its size; 0: the disk's size twice */
     unsigned readers_max; /* snapshots open at a time; 0: 1024 */
+    bool sums;            /* of an environment that is created; an existing one stays as it is */
+    /* Instead of the environment of `dir`, a file at this path that is made for backend_replace: it
+     * has no snapshots, and its commits are not synced. NULL: none. */
+    const char *draft;
 };
+
+/* The one record of BACKEND_META that never has a checksum, so that every release can read it. */
+extern const struct kvs_view backend_key_format;
 
 struct backend_size {
     uint64_t file_bytes;                       /* pages in the file, free ones included */
@@ -64,6 +76,19 @@ void backend_unref(struct backend *b);
 
 /* 0, or the fatal code of the first failure. Any thread. */
 int backend_failure(const struct backend *b);
+
+/* What was found, if that failure is KVS_E_DAMAGED. Static storage. Any thread. */
+const char *backend_damage(const struct backend *b);
+
+/* Makes KVS_E_DAMAGED the failure of the environment, and returns it. `what`: static storage. */
+int backend_damaged(struct backend_txn *txn, const char *what);
+int backend_set_damaged(struct backend *b, const char *what);
+
+/* True while the calling thread runs code of LMDB, which can crash on a damaged page.
+ * Async-signal-safe. */
+bool backend_is_inside(void);
+
+bool backend_has_sums(const struct backend_txn *txn);
 
 /* A snapshot of what is committed now. May be used by any one thread at a time.
  * KVS_E_TOO_LONG if readers_max are open, KVS_E_NOMEM, or a fatal code. Any thread. */
@@ -120,6 +145,9 @@ KVS_MUST_USE int backend_get_size(struct backend *b, struct backend_size *ret_si
  * the size of its file. Any thread; readers may be at work. */
 void backend_release_map(struct backend *b);
 
+/* True if anything was read since the last call. Any thread. */
+bool backend_take_was_read(struct backend *b);
+
 /* Lets the heap of the calling thread have huge pages, for large write transactions of that thread.
  * Once, before the first of them: it costs about a thousand page faults, and what it says of the
  * addresses stays true when their memory is given back. */
@@ -133,7 +161,8 @@ void backend_release_heap(void);
 unsigned backend_refs(const struct backend *b);
 
 /* Cursors end before their transaction. Each call that moves returns KVS_E_NOT_FOUND past the
- * last record; views as those of backend_get. */
+ * last record; views as those of backend_get. With sums, a cursor of a snapshot that goes from the
+ * first record to the end also verifies the table's digest. */
 KVS_MUST_USE int backend_cursor_open(struct backend_txn *txn,
                                      enum backend_table table,
                                      struct backend_cursor **ret_cursor);
@@ -184,5 +213,32 @@ void backend_copy_close(struct backend *b, struct backend_txn *txn);
  * synced, atomically: a crash leaves the old or the new. An environment that is open there goes
  * on with the old data until it is closed; open a new one afterwards. KVS_E_IO. */
 KVS_MUST_USE int backend_replace(const char *dir, const char *path);
+
+/* False if the file system of `dir` has less than `bytes` free. */
+bool backend_has_room(const char *dir, uint64_t bytes);
+
+/* For environments without sums: false if the record is damaged. */
+typedef bool (*backend_record_fn)(enum backend_table table,
+                                  struct kvs_view key,
+                                  struct kvs_view value);
+
+/* Verifies the file at `path`, which nobody writes, without LMDB and whatever it contains: all of
+ * it, or only what leads to the tables. `check` may be NULL. Blocks; any thread. KVS_E_DAMAGED,
+ * KVS_E_VERSION, KVS_E_IO, KVS_E_NOMEM; `ret_error` (may be NULL) says what is wrong. */
+KVS_MUST_USE int
+backend_verify(const char *path, bool whole, backend_record_fn check, struct kvs_error *ret_error);
+
+/* The same for an open environment, in steps between its write transactions. NULL if out of
+ * memory. */
+KVS_MUST_USE struct backend_scrub *backend_scrub_new(backend_record_fn check);
+void backend_scrub_free(struct backend_scrub *s); /* NULL is allowed */
+
+/* `b` borrows `s` for its writes and steps. Rewind it first unless `b` is the same file. */
+void backend_scrub_attach(struct backend *b, struct backend_scrub *s);
+void backend_scrub_rewind(struct backend_scrub *s);
+
+/* Reads about `bytes` more. KVS_E_AGAIN: there is more; 0: the pass is complete, and the next call
+ * begins another. Errors as backend_verify. The writer's thread, outside of its transactions. */
+KVS_MUST_USE int backend_scrub_step(struct backend *b, uint64_t bytes, struct kvs_error *ret_error);
 
 #endif

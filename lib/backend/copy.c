@@ -33,6 +33,17 @@ static int backend_temp_file(const char *dir, int *ret_fd)
     return 0;
 }
 
+static int backend_copy_to(struct backend *b, int fd)
+{
+    int rc;
+
+    backend_enter();
+    rc = mdb_env_copyfd2(b->env, fd, MDB_CP_COMPACT);
+    backend_leave();
+    backend_release_map(b);
+    return rc;
+}
+
 int backend_copy(struct backend *b, const char *dir, int *ret_fd, uint64_t *ret_bytes)
 {
     struct stat st;
@@ -42,7 +53,7 @@ int backend_copy(struct backend *b, const char *dir, int *ret_fd, uint64_t *ret_
     if (rc != 0) {
         return backend_translate(NULL, rc);
     }
-    rc = mdb_env_copyfd2(b->env, fd, MDB_CP_COMPACT);
+    rc = backend_copy_to(b, fd);
     if (rc == 0 && fstat(fd, &st) != 0) {
         rc = errno;
     }
@@ -69,11 +80,14 @@ int backend_shrink(struct backend *b, const char *dir, bool *ret_replaced)
     if (fd < 0) {
         return backend_translate(NULL, errno);
     }
-    rc = mdb_env_copyfd2(b->env, fd, MDB_CP_COMPACT);
+    rc = backend_translate(NULL, backend_copy_to(b, fd));
     (void)close(fd); /* what it has not written is found by the sync */
+    if (rc == 0) {
+        rc = backend_verify(path, true, NULL, NULL);
+    }
     if (rc != 0) {
         (void)unlink(path);
-        return backend_translate(NULL, rc);
+        return rc;
     }
     *ret_replaced = true;
     return backend_replace(dir, path);
@@ -109,7 +123,12 @@ int backend_copy_open(const char *path, struct backend **ret_backend, struct bac
         return KVS_E_NOMEM;
     }
     atomic_init(&b->refs, 1);
-    if ((rc = mdb_env_create(&b->env)) != 0 ||
+    if ((rc = backend_verify(path, false, NULL, NULL)) != 0) {
+        backend_unref(b);
+        return rc;
+    }
+    /* LMDB raises the size of the map to that of the data. */
+    if ((rc = mdb_env_create(&b->env)) != 0 || (rc = mdb_env_set_mapsize(b->env, 1)) != 0 ||
         (rc = mdb_env_set_maxdbs(b->env, BACKEND_TABLE_COUNT)) != 0 ||
         (rc = mdb_env_open(b->env, path, MDB_RDONLY | MDB_NOSUBDIR | MDB_NOLOCK | MDB_NOTLS, 0)) !=
             0 ||
@@ -122,11 +141,13 @@ int backend_copy_open(const char *path, struct backend **ret_backend, struct bac
         backend_unref(b);
         return rc;
     }
-    rc = backend_open_tables(b, t->txn, false);
+    rc = backend_translate(NULL, backend_open_tables(b, t->txn, false));
+    if (rc == 0 && b->sums) {
+        rc = backend_load_digests(t);
+    }
     if (rc != 0) {
         backend_copy_close(b, t);
-        /* An environment without our tables is not one of ours. */
-        return rc == MDB_NOTFOUND ? KVS_E_DAMAGED : backend_translate(NULL, rc);
+        return rc;
     }
     *ret_backend = b;
     *ret_txn = t;

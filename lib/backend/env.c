@@ -20,10 +20,9 @@
 #endif
 #define BACKEND_DEFAULT_READERS_MAX 1024
 
-static const struct {
-    const char *name;
-    unsigned flags;
-} backend_tables[] = {
+_Thread_local volatile bool backend_inside;
+
+const struct backend_table_info backend_tables[BACKEND_TABLE_COUNT] = {
     [BACKEND_META] = {"meta", 0},
     [BACKEND_CUR] = {"cur", 0},
     [BACKEND_HIST] = {"hist", 0},
@@ -34,7 +33,6 @@ static const struct {
     [BACKEND_ALARMS] = {"alarms", 0},
     [BACKEND_AUTH] = {"auth", 0},
 };
-_Static_assert(ARRAY_LEN(backend_tables) == BACKEND_TABLE_COUNT, "one row per table");
 
 static int backend_code(int rc)
 {
@@ -54,6 +52,9 @@ static int backend_code(int rc)
     case MDB_CORRUPTED:
     case MDB_PAGE_NOTFOUND:
     case MDB_INVALID:
+    case MDB_INCOMPATIBLE:
+    case MDB_CURSOR_FULL:
+    case MDB_PAGE_FULL:
         return KVS_E_DAMAGED;
     case MDB_VERSION_MISMATCH:
         return KVS_E_VERSION;
@@ -64,12 +65,17 @@ static int backend_code(int rc)
     }
 }
 
-static bool backend_disk_is_full(const char *path)
+bool backend_has_room(const char *dir, uint64_t bytes)
 {
     struct statvfs disk;
 
-    return statvfs(path, &disk) == 0 && disk.f_blocks > 0 &&
-           (uint64_t)disk.f_bavail * disk.f_frsize < 64 * 1024;
+    return statvfs(dir, &disk) != 0 || disk.f_blocks == 0 ||
+           (uint64_t)disk.f_bavail * disk.f_frsize >= bytes;
+}
+
+static bool backend_disk_is_full(const char *path)
+{
+    return !backend_has_room(path, 64 * 1024);
 }
 
 /* A full disk cuts a write short, which LMDB tells as EIO. */
@@ -92,6 +98,31 @@ int backend_translate(struct backend *b, int rc)
     return code;
 }
 
+int backend_set_damaged(struct backend *b, const char *what)
+{
+    const char *none = NULL;
+
+    (void)atomic_compare_exchange_strong(&b->damage, &none, what);
+    return backend_translate(b, MDB_CORRUPTED);
+}
+
+int backend_damaged(struct backend_txn *txn, const char *what)
+{
+    return backend_set_damaged(txn->backend, what);
+}
+
+const char *backend_damage(const struct backend *b)
+{
+    const char *what = atomic_load(&b->damage);
+
+    return what != NULL ? what : "a page is malformed";
+}
+
+bool backend_is_inside(void)
+{
+    return backend_inside;
+}
+
 int backend_describe(struct kvs_error *ret_error, int code, const char *what, int rc)
 {
     if (ret_error != NULL) {
@@ -103,15 +134,45 @@ int backend_describe(struct kvs_error *ret_error, int code, const char *what, in
 
 int backend_open_tables(struct backend *b, MDB_txn *txn, bool create)
 {
-    for (int i = 0; i < BACKEND_TABLE_COUNT; i++) {
-        unsigned flags = backend_tables[i].flags | (create ? MDB_CREATE : 0);
-        int rc = mdb_dbi_open(txn, backend_tables[i].name, flags, &b->tables[i]);
+    MDB_val key = backend_val(backend_key_digests);
+    MDB_val value;
+    MDB_stat stat;
+    int rc = mdb_env_stat(b->env, &stat);
 
-        if (rc != 0) {
-            return rc;
-        }
+    for (int i = 0; rc == 0 && i < BACKEND_TABLE_COUNT; i++) {
+        unsigned flags = backend_tables[i].flags | (create ? MDB_CREATE : 0);
+
+        rc = mdb_dbi_open(txn, backend_tables[i].name, flags, &b->tables[i]);
     }
-    return 0;
+    if (rc != 0) {
+        return rc == MDB_NOTFOUND ? MDB_CORRUPTED : rc;
+    }
+    b->page_shift = (unsigned)__builtin_ctz(stat.ms_psize);
+    rc = mdb_get(txn, b->tables[BACKEND_META], &key, &value);
+    b->sums = rc == 0;
+    return rc == MDB_NOTFOUND ? 0 : rc;
+}
+
+/* Tables are only made in a new environment: elsewhere a missing one is damage. */
+static int backend_set_up_tables(struct backend *b, bool sums)
+{
+    struct backend_txn t = {.backend = b, .writes = true};
+    int rc = mdb_txn_begin(b->env, NULL, 0, &t.txn);
+    bool is_new = rc == 0 && mdb_txn_id(t.txn) == 1;
+
+    if (rc != 0) {
+        return rc;
+    }
+    rc = backend_open_tables(b, t.txn, is_new);
+    if (rc == 0 && is_new && sums) {
+        b->sums = true;
+        rc = backend_store_digests(&t) == 0 ? 0 : ENOMEM; /* nothing is written before the commit */
+    }
+    if (rc != 0) {
+        mdb_txn_abort(t.txn);
+        return rc;
+    }
+    return mdb_txn_commit(t.txn);
 }
 
 /* Twice what the file system holds: the disk is full before the map is, also when it has been
@@ -142,7 +203,9 @@ backend_open_env(struct backend *b, const struct backend_options *o, unsigned re
             (rc = mdb_env_set_maxreaders(b->env, readers_max)) != 0) {
             return rc;
         }
-        rc = mdb_env_open(b->env, o->dir, MDB_NOTLS | MDB_NORDAHEAD, 0600);
+        rc = o->draft != NULL
+                 ? mdb_env_open(b->env, o->draft, MDB_NOSUBDIR | MDB_NOLOCK | MDB_NOSYNC, 0600)
+                 : mdb_env_open(b->env, o->dir, MDB_NOTLS | MDB_NORDAHEAD, 0600);
         if (rc != ENOMEM || map_bytes <= BACKEND_MAP_MIN_BYTES) {
             return rc;
         }
@@ -155,7 +218,6 @@ backend_open_env(struct backend *b, const struct backend_options *o, unsigned re
 static int backend_setup(struct backend *b, const struct backend_options *o, const char **ret_what)
 {
     unsigned readers_max = o->readers_max > 0 ? o->readers_max : BACKEND_DEFAULT_READERS_MAX;
-    MDB_txn *txn;
     int dead;
     int rc;
 
@@ -169,15 +231,7 @@ static int backend_setup(struct backend *b, const struct backend_options *o, con
     /* Slots of a process that was killed would keep its pages for ever. */
     (void)mdb_reader_check(b->env, &dead);
     *ret_what = "cannot open the database's tables";
-    if ((rc = mdb_txn_begin(b->env, NULL, 0, &txn)) != 0) {
-        return rc;
-    }
-    rc = backend_open_tables(b, txn, true);
-    if (rc != 0) {
-        mdb_txn_abort(txn);
-        return rc;
-    }
-    return mdb_txn_commit(txn);
+    return backend_set_up_tables(b, o->sums);
 }
 
 int backend_open(const struct backend_options *options,
@@ -244,10 +298,13 @@ static int backend_count_free(MDB_txn *txn, uint64_t *ret_pages)
     int rc = mdb_cursor_open(txn, 0, &cursor);
 
     if (rc == 0) {
-        while ((rc = mdb_cursor_get(cursor, &key, &data, MDB_NEXT)) == 0) {
+        while ((rc = backend_move_cursor(cursor, &key, &data, MDB_NEXT)) == 0) {
             size_t n;
 
-            kvs_assert(data.mv_size >= sizeof n);
+            if (data.mv_size < sizeof n) {
+                rc = MDB_CORRUPTED;
+                break;
+            }
             memcpy(&n, data.mv_data, sizeof n);
             pages += n;
         }
@@ -272,6 +329,9 @@ static int backend_measure(struct backend *b, MDB_txn *txn, struct backend_size 
     }
     if (rc == 0) {
         rc = backend_count_free(txn, &free_pages);
+    }
+    if (rc == 0 && free_pages > info.me_last_pgno) {
+        rc = MDB_CORRUPTED;
     }
     if (rc == 0) {
         size->file_bytes = ((uint64_t)info.me_last_pgno + 1) * stat.ms_psize;

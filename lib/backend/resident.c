@@ -1,9 +1,9 @@
 /* The memory that batches need and leave in this process: the mapped file's pages, and the heap.
  *
- * LMDB takes a block of 4 KiB for each page that it changes, 60 MB for a large batch of random
- * keys. glibc makes the heap of a thread writable page by page, and the first touch of each is a
- * fault: after a pause they were a third of what a batch cost and more. Huge pages need one fault
- * for 2 MiB.
+ * LMDB takes a block of 4 KiB for each page that it changes, 12 MB or more for a large batch of
+ * random keys. glibc makes the heap of a thread writable page by page, and the first touch of each
+ * is a fault: after a pause they were a third of what a batch cost and more. Huge pages need one
+ * fault for 2 MiB.
  *
  * LMDB reads through a shared mapping: each page that was ever touched counts as ours until it is
  * unmapped, although it is the kernel's page cache that holds it. Dropping our reference costs a
@@ -70,6 +70,11 @@ void backend_release_map(struct backend *b)
         /* Advice: nothing is lost if it is not taken. */
         (void)madvise(b->map.base, b->map.bytes, MADV_DONTNEED);
     }
+}
+
+bool backend_take_was_read(struct backend *b)
+{
+    return atomic_exchange_explicit(&b->was_read, false, memory_order_relaxed);
 }
 
 /* Advice: nothing is lost if it is not taken. */

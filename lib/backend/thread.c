@@ -46,7 +46,7 @@ static void backend_thread_submit(struct backend_device *d, struct backend_job *
     mbox_post(t->todo, &job->link);
 }
 
-/* Signals are for the owner's thread. */
+/* Signals are for the owner's thread, except those of a fault: blocked, they skip its handler. */
 static int backend_thread_start(struct backend_thread *t)
 {
     sigset_t all;
@@ -54,6 +54,9 @@ static int backend_thread_start(struct backend_thread *t)
     int rc;
 
     (void)sigfillset(&all);
+    (void)sigdelset(&all, SIGSEGV);
+    (void)sigdelset(&all, SIGBUS);
+    (void)sigdelset(&all, SIGFPE);
     (void)pthread_sigmask(SIG_SETMASK, &all, &before);
     rc = pthread_create(&t->thread, NULL, backend_thread_main, t);
     (void)pthread_sigmask(SIG_SETMASK, &before, NULL);

@@ -10,7 +10,10 @@
  * turns. Only the end of a window is recorded: after a crash it is done again from its beginning.
  * That is why hist comes last: its records lead to the keys, so those have to be there until idx is
  * done, and they need no other memory then: what idx does not name goes. It is also why versions
- * from before the window go first: nothing leads to them once their successors are gone. */
+ * from before the window go first: nothing leads to them once their successors are gone.
+ *
+ * In format 2 the index does not list old versions, so a window is only gathered and then deleted
+ * in order of revision. */
 #include "base/assert.h"
 #include "base/view.h"
 #include "mvcc/mvcc_int.h"
@@ -51,7 +54,7 @@ static int compact_window_run(struct compact_window *w,
     if (err == 0 && w->phase == COMPACT_IDX) {
         err = compact_delete_idx(w, txn, &budget);
     }
-    if (err == 0 && w->phase == COMPACT_HIST) {
+    if (err == 0 && w->phase == COMPACT_HIST && !backend_has_sums(txn)) {
         err = compact_delete_hist(w, txn, &budget);
     }
     *ret_ended = w->phase == COMPACT_HIST && rev_equal(w->hist_at, w->end);
@@ -87,7 +90,9 @@ static int compact_run(struct store_job *j, struct compacted_record *p, bool *re
         backend_end(txn);
         return err;
     }
-    return backend_commit(txn);
+    err = backend_commit(txn);
+    backend_release_map(j->backend);
+    return err;
 }
 
 int compact_job_step(struct store_job *j)

@@ -8,11 +8,18 @@
 #include "base/clock.h"
 #include "mvcc/record.h"
 
+/* Format 2 has only the first two, and its `olds` are all that goes. */
 enum compact_phase {
     COMPACT_GATHER, /* reads the window's records: notes whose keys have versions to lose */
     COMPACT_OLD,    /* hist: the versions from before the window that it replaced */
     COMPACT_IDX,    /* idx: what those keys lose up to the target, in order of the keys */
     COMPACT_HIST,   /* hist: the window's records that idx does not name any more, in order */
+};
+
+struct compact_old {
+    kvs_revision main;
+    uint32_t sub;
+    bool tombstone; /* format 2: its key leaves the index, unless it was written again */
 };
 
 /* Zero: none. Belongs to the backend's thread while a job is in flight, else to the loop's. */
@@ -28,7 +35,7 @@ struct compact_window {
     size_t n_keys;
     size_t keys_capacity;
     size_t keys_at; /* next one of COMPACT_IDX */
-    struct rev *olds;
+    struct compact_old *olds;
     size_t n_olds;
     size_t olds_capacity;
     size_t olds_at;     /* next one of COMPACT_OLD */

@@ -7,6 +7,8 @@
 #include "base/view.h"
 #include "mvcc/compact.h"
 #include "mvcc/dbkey.h"
+#include "mvcc/index.h"
+#include "mvcc/mvcc_int.h"
 
 enum { DELETE_BATCH = 256 };
 
@@ -23,24 +25,44 @@ static int delete_hist(struct compact_window *w, struct backend_txn *txn, struct
     return err == KVS_E_NOT_FOUND ? 0 : err; /* before a crash, or with an earlier window */
 }
 
+/* Takes a key out of the index if the deletion at `rev` is still its newest version. */
+static int delete_dead_key(struct backend_txn *txn, struct rev rev)
+{
+    struct kvs_view value = {0};
+    struct record deletion;
+    struct record newest;
+    struct dbkey dbkey;
+    int err = txn_get_rev(txn, rev, true, &deletion);
+
+    if (err != 0 || (err = dbkey_find(txn, deletion.key, &dbkey)) != 0 ||
+        (err = backend_get(txn, BACKEND_CUR, dbkey.view, &value)) != 0 ||
+        (err = index_decode_newest(dbkey.view, value, &newest)) != 0) {
+        return err == KVS_E_NOT_FOUND ? KVS_E_DAMAGED : err;
+    }
+    return rev_equal(newest.mod, rev) ? backend_delete(txn, BACKEND_CUR, dbkey.view) : 0;
+}
+
 int compact_delete_olds(struct compact_window *w,
                         struct backend_txn *txn,
                         struct compact_budget *budget)
 {
     kvs_assert(w->phase == COMPACT_OLD);
     while (w->olds_at < w->n_olds) {
+        const struct compact_old *old = &w->olds[w->olds_at];
+        struct rev rev = {old->main, old->sub};
         int err;
 
         if (!compact_budget_take(budget)) {
             return 0;
         }
-        err = delete_hist(w, txn, w->olds[w->olds_at]);
-        if (err != 0) {
+        if ((old->tombstone && (err = delete_dead_key(txn, rev)) != 0) ||
+            (err = delete_hist(w, txn, rev)) != 0) {
             return err;
         }
         w->olds_at++;
     }
-    w->phase = COMPACT_IDX;
+    w->phase = backend_has_sums(txn) ? COMPACT_HIST : COMPACT_IDX;
+    w->hist_at = backend_has_sums(txn) ? w->end : w->hist_at;
     return 0;
 }
 

@@ -7,6 +7,7 @@
 #include "base/alloc.h"
 #include "base/assert.h"
 #include "base/view.h"
+#include "mvcc/mvcc_int.h"
 
 enum { WINDOW_CHUNK_BYTES = 1 << 18 };
 
@@ -84,22 +85,25 @@ static int window_add_key(struct compact_window *w, struct kvs_view key)
     return 0;
 }
 
-static int window_add_old(struct compact_window *w, struct rev rev)
+static int window_add_old(struct compact_window *w, struct rev rev, bool tombstone)
 {
-    struct rev *olds = window_grow(w->olds, w->n_olds, &w->olds_capacity, sizeof *olds);
+    struct compact_old *olds = window_grow(w->olds, w->n_olds, &w->olds_capacity, sizeof *olds);
 
     if (olds == NULL) {
         return KVS_E_NOMEM;
     }
     w->olds = olds;
-    olds[w->n_olds++] = rev;
+    olds[w->n_olds++] = (struct compact_old){rev.main, rev.sub, tombstone};
     w->bytes += sizeof *olds;
     return 0;
 }
 
 static int window_compare_revs(const void *a, const void *b)
 {
-    return rev_compare(*(const struct rev *)a, *(const struct rev *)b);
+    const struct compact_old *x = a;
+    const struct compact_old *y = b;
+
+    return rev_compare((struct rev){x->main, x->sub}, (struct rev){y->main, y->sub});
 }
 
 static int window_compare_keys(const void *a, const void *b)
@@ -109,18 +113,19 @@ static int window_compare_keys(const void *a, const void *b)
 
 /* A record at or below the target costs its key the version that it replaced, and a deletion below
  * it costs itself. Whatever is exactly at the target stays, for watchers that start there. */
-static int window_look(struct compact_window *w, const struct record *r)
+static int window_look(struct compact_window *w, const struct record *r, bool indexed)
 {
     bool replaces = r->prev.main != 0 && r->prev.main < w->target;
+    bool goes = r->tombstone && r->mod.main < w->target;
     int err = 0;
 
-    if (replaces && rev_compare(r->prev, w->begin) < 0) {
-        err = window_add_old(w, r->prev);
+    if (replaces && (indexed || rev_compare(r->prev, w->begin) < 0)) {
+        err = window_add_old(w, r->prev, false);
     }
-    if (err == 0 && (replaces || (r->tombstone && r->mod.main < w->target))) {
-        err = window_add_key(w, r->key);
+    if (err == 0 && indexed) {
+        return goes ? window_add_old(w, r->mod, true) : 0;
     }
-    return err;
+    return err == 0 && (replaces || goes) ? window_add_key(w, r->key) : err;
 }
 
 static void window_gathered(struct compact_window *w)
@@ -135,6 +140,7 @@ static void window_gathered(struct compact_window *w)
 }
 
 static int window_read(struct compact_window *w,
+                       struct backend_txn *txn,
                        struct backend_cursor *cursor,
                        size_t max_bytes,
                        struct compact_budget *budget)
@@ -161,8 +167,8 @@ static int window_read(struct compact_window *w,
         if (!compact_budget_take(budget)) {
             return 0;
         }
-        if ((err = record_hist_decode(rev, value, true, &record)) != 0 ||
-            (err = window_look(w, &record)) != 0) {
+        if ((err = txn_decode_version(txn, rev, value, true, &record)) != 0 ||
+            (err = window_look(w, &record, backend_has_sums(txn))) != 0) {
             return err;
         }
         err = backend_next(cursor, &key, &value);
@@ -185,7 +191,7 @@ int compact_window_gather(struct compact_window *w,
 
     kvs_assert(w->open && w->phase == COMPACT_GATHER);
     if (err == 0) {
-        err = window_read(w, cursor, max_bytes, budget);
+        err = window_read(w, txn, cursor, max_bytes, budget);
         backend_cursor_close(cursor);
     }
     return err;

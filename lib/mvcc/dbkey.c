@@ -4,14 +4,17 @@
 #include "base/bytes.h"
 #include "base/checksum.h"
 #include "base/view.h"
-#include "mvcc/record.h"
+#include "mvcc/index.h"
 
 #define DBKEY_HASH_AT   DBKEY_SHORT_MAX
 #define DBKEY_NUMBER_AT (DBKEY_SHORT_MAX + 8)
 
-/* True (in *ret_same) if the records under an idx entry whose newest is `newest` are `key`'s. */
-static int
-dbkey_same(struct backend_txn *txn, struct kvs_view newest, struct kvs_view key, bool *ret_same)
+/* True (in *ret_same) if the entry `dbkey` of the index, with the value `newest`, is `key`'s. */
+static int dbkey_same(struct backend_txn *txn,
+                      struct kvs_view dbkey,
+                      struct kvs_view newest,
+                      struct kvs_view key,
+                      bool *ret_same)
 {
     uint8_t rev_bytes[RECORD_REV_BYTES];
     struct kvs_view value;
@@ -20,6 +23,11 @@ dbkey_same(struct backend_txn *txn, struct kvs_view newest, struct kvs_view key,
     bool tombstone;
     int err;
 
+    if (backend_has_sums(txn)) {
+        err = index_decode_newest(dbkey, newest, &record);
+        *ret_same = err == 0 && view_equal(record.key, key);
+        return err;
+    }
     if ((err = record_idx_decode(newest, &rev, &tombstone)) != 0) {
         return err;
     }
@@ -51,7 +59,7 @@ dbkey_probe(struct backend_cursor *c, struct backend_txn *txn, struct kvs_view k
         uint32_t number = load_be32((const uint8_t *)at.data + DBKEY_NUMBER_AT);
         bool same;
 
-        if ((err = dbkey_same(txn, value, key, &same)) != 0) {
+        if ((err = dbkey_same(txn, at, value, key, &same)) != 0) {
             return err;
         }
         if (same) {
@@ -79,7 +87,7 @@ static int dbkey_find_long(struct backend_txn *txn, struct kvs_view key, struct 
     store_be64(ret->bytes + DBKEY_HASH_AT, checksum64(key.data, key.len, 0));
     store_be32(ret->bytes + DBKEY_NUMBER_AT, 0);
     ret->view = view_make(ret->bytes, sizeof ret->bytes);
-    err = backend_cursor_open(txn, BACKEND_IDX, &c);
+    err = backend_cursor_open(txn, backend_has_sums(txn) ? BACKEND_CUR : BACKEND_IDX, &c);
     if (err != 0) {
         return err;
     }

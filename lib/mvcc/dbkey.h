@@ -5,9 +5,9 @@
  * Order: among short keys that of the keys; a long key sorts right after its 480-byte prefix, and
  * long keys with one prefix are next to each other, in no useful order (scan.c sorts them).
  *
- * The number is chosen when the key first enters idx and is the key's own until compaction has
- * removed its last record from there, so idx alone says which numbers are taken. It may differ
- * between members; nothing outside of the file depends on it. */
+ * The number is chosen when the key first enters the index (cur; idx in format 1) and is the key's
+ * own until compaction has removed it from there, so the index alone says which numbers are taken.
+ * It may differ between members; nothing outside of the file depends on it. */
 #ifndef MVCC_DBKEY_H
 #define MVCC_DBKEY_H
 
@@ -45,8 +45,8 @@ static inline struct kvs_view dbkey_prefix(struct kvs_view key_or_dbkey)
  * KVS_E_NOT_FOUND, KVS_E_DAMAGED, KVS_E_NOMEM. */
 KVS_MUST_USE int dbkey_find(struct backend_txn *txn, struct kvs_view key, struct dbkey *ret);
 
-/* As dbkey_find, but chooses a free one if there is none. The caller puts it into idx before the
- * next call for another key. */
+/* As dbkey_find, but chooses a free one if there is none. The caller puts it into the index before
+ * the next call for another key. */
 KVS_MUST_USE int dbkey_assign(struct backend_txn *txn, struct kvs_view key, struct dbkey *ret);
 
 #endif

@@ -3,6 +3,7 @@
 #include "base/alloc.h"
 #include "base/view.h"
 #include "mvcc/dbkey.h"
+#include "mvcc/index.h"
 #include "mvcc/mvcc_int.h"
 
 struct mvcc_dump {
@@ -10,6 +11,7 @@ struct mvcc_dump {
     struct backend_cursor *hist;
     struct backend_cursor *idx;
     kvs_revision condemned; /* changes below it may be; 0: none */
+    kvs_revision revision;  /* changes above it are of an unfinished batch */
     bool started;
 };
 
@@ -24,6 +26,7 @@ static int dump_init(struct mvcc_dump *d)
         (err = backend_cursor_open(d->txn, BACKEND_HIST, &d->hist)) != 0) {
         return err;
     }
+    d->revision = state.revision;
     d->condemned = state.compact > compacted.finished ? state.compact : 0;
     return backend_cursor_open(d->txn, BACKEND_IDX, &d->idx);
 }
@@ -66,7 +69,12 @@ static int dump_keeps(struct mvcc_dump *d, const struct record *r, bool *ret_kee
     bool tombstone;
     int err = 0;
 
-    if (r->mod.main < d->condemned && !r->tombstone) {
+    if (r->mod.main < d->condemned && !r->tombstone && backend_has_sums(d->txn)) {
+        struct record live;
+
+        err = index_get(d->txn, r->key, d->condemned, &live);
+        newest = err == 0 ? live.mod : newest;
+    } else if (r->mod.main < d->condemned && !r->tombstone) {
         err = dbkey_find(d->txn, r->key, &dbkey);
         if (err == 0) {
             record_idx_encode((struct rev){d->condemned, UINT32_MAX}, false, from);
@@ -76,7 +84,8 @@ static int dump_keeps(struct mvcc_dump *d, const struct record *r, bool *ret_kee
             err = record_idx_decode(entry, &newest, &tombstone);
         }
     }
-    *ret_keeps = r->mod.main >= d->condemned || rev_equal(newest, r->mod);
+    *ret_keeps =
+        r->mod.main <= d->revision && (r->mod.main >= d->condemned || rev_equal(newest, r->mod));
     return err == KVS_E_NOT_FOUND ? 0 : err;
 }
 
@@ -92,7 +101,7 @@ static int dump_read(struct mvcc_dump *d, bool verify, struct record *ret_record
     if (err == 0) {
         err = record_rev_decode(key, &rev);
     }
-    return err != 0 ? err : record_hist_decode(rev, value, verify, ret_record);
+    return err != 0 ? err : txn_decode_version(d->txn, rev, value, verify, ret_record);
 }
 
 int mvcc_dump_next(struct mvcc_dump *d, bool verify, struct mvcc_change *ret_change)

@@ -6,7 +6,8 @@
 int format_load(struct backend_txn *txn)
 {
     struct kvs_view value = {0};
-    int err = backend_get(txn, BACKEND_META, meta_key_format, &value);
+    int err = backend_get(txn, BACKEND_META, backend_key_format, &value);
+    uint32_t version;
 
     if (err != 0) {
         return err == KVS_E_NOT_FOUND ? KVS_E_DAMAGED : err;
@@ -14,22 +15,30 @@ int format_load(struct backend_txn *txn)
     if (value.len != 4) {
         return KVS_E_DAMAGED;
     }
-    return load_le32(value.data) == RECORD_FORMAT_VERSION ? 0 : KVS_E_VERSION;
+    version = load_le32(value.data);
+    if (backend_has_sums(txn)) { /* a later format has other digests, which the backend refuses */
+        return version == MVCC_FORMAT_OWN ? 0 : KVS_E_DAMAGED;
+    }
+    return version == MVCC_FORMAT_FIRST ? 0
+           : version == MVCC_FORMAT_OWN ? KVS_E_DAMAGED
+                                        : KVS_E_VERSION;
 }
 
 /* Marks a new environment. One that has data but no mark is not ours to touch. */
-static int format_mark(struct backend_txn *txn)
+int format_mark(struct backend_txn *txn)
 {
     uint8_t version[4];
     int err;
 
     for (int table = 0; table < BACKEND_TABLE_COUNT; table++) {
-        if (backend_count(txn, (enum backend_table)table) > 0) {
+        uint64_t n_digests = table == BACKEND_META && backend_has_sums(txn);
+
+        if (backend_count(txn, (enum backend_table)table) > n_digests) {
             return KVS_E_DAMAGED;
         }
     }
-    store_le32(version, RECORD_FORMAT_VERSION);
-    err = backend_put(txn, BACKEND_META, meta_key_format, view_make(version, sizeof version));
+    store_le32(version, backend_has_sums(txn) ? MVCC_FORMAT_OWN : MVCC_FORMAT_FIRST);
+    err = backend_put(txn, BACKEND_META, backend_key_format, view_make(version, sizeof version));
     return err;
 }
 
@@ -42,7 +51,7 @@ int format_init(struct backend *b)
     if (err != 0) {
         return err;
     }
-    err = backend_get(txn, BACKEND_META, meta_key_format, &value);
+    err = backend_get(txn, BACKEND_META, backend_key_format, &value);
     backend_end(txn);
     if (err != KVS_E_NOT_FOUND) {
         return err; /* format_load looks at what it says */

@@ -47,6 +47,7 @@ void gen_unref(struct gen *g)
         rcbuf_unref(g->owners[i]);
     }
     kvs_free(g->owners);
+    kvs_free(g->sweeps);
     map_fini(&g->leases);
     arena_fini(&g->arena);
     kvs_free(g->versions);
@@ -223,7 +224,7 @@ int gen_add(struct gen *g,
     struct gen_version *v;
     struct gen_key *k;
 
-    kvs_assert(!g->frozen && r->mod.main > 0);
+    kvs_assert(!g->frozen && r->mod.main > 0 && !r->bare);
     if (gen_reserve(g) != 0) {
         return KVS_E_NOMEM;
     }
@@ -235,6 +236,7 @@ int gen_add(struct gen *g,
     }
     *v = (struct gen_version){.record = *r, .older = k->newest, .replaced_lease = replaced_lease};
     v->record.key = k->key;
+    v->at = g->n_versions;
     if (gen_keep_value(g, owner, &v->record.value) != 0 || gen_attach_lease(g, v) != 0) {
         return KVS_E_NOMEM;
     }
@@ -271,17 +273,36 @@ int gen_add_meta(struct gen *g,
     return 0;
 }
 
-const struct gen_version *gen_version_at(const struct gen_key *k, kvs_revision rev)
+int gen_add_sweep(struct gen *g, struct gen_sweep sweep)
+{
+    struct gen_sweep *sweeps = kvs_realloc(g->sweeps, (g->n_sweeps + 1) * sizeof *sweeps);
+
+    kvs_assert(!g->frozen && sweep.count > 0);
+    if (sweeps == NULL) {
+        return KVS_E_NOMEM;
+    }
+    g->sweeps = sweeps;
+    if (arena_copy(&g->arena, sweep.begin, &sweep.begin) != 0 ||
+        arena_copy(&g->arena, sweep.end, &sweep.end) != 0) {
+        return KVS_E_NOMEM;
+    }
+    sweep.at = g->n_versions;
+    g->sweeps[g->n_sweeps++] = sweep;
+    g->dirty = true;
+    return 0;
+}
+
+const struct gen_version *gen_version_before(const struct gen_key *k, struct rev until)
 {
     const struct gen_version *v = k->newest;
 
-    while (v != NULL && v->record.mod.main > rev) {
+    while (v != NULL && rev_compare(v->record.mod, until) >= 0) {
         v = v->older;
     }
     return v;
 }
 
-size_t gen_version_lower_bound(const struct gen *g, kvs_revision rev)
+static size_t gen_version_place(const struct gen *g, struct rev rev)
 {
     size_t low = 0;
     size_t high = g->n_versions;
@@ -289,7 +310,7 @@ size_t gen_version_lower_bound(const struct gen *g, kvs_revision rev)
     while (low < high) {
         size_t mid = low + (high - low) / 2;
 
-        if (g->versions[mid]->record.mod.main < rev) {
+        if (rev_compare(g->versions[mid]->record.mod, rev) < 0) {
             low = mid + 1;
         } else {
             high = mid;
@@ -298,14 +319,15 @@ size_t gen_version_lower_bound(const struct gen *g, kvs_revision rev)
     return low;
 }
 
+size_t gen_version_lower_bound(const struct gen *g, kvs_revision rev)
+{
+    return gen_version_place(g, (struct rev){rev, 0});
+}
+
 const struct gen_version *gen_version_find(const struct gen *g, struct rev rev)
 {
-    size_t at = gen_version_lower_bound(g, rev.main);
+    size_t at = gen_version_place(g, rev);
 
-    /* The subs of one main revision are 0, 1, 2 ... and never split between generations. */
-    if (at < g->n_versions && rev.sub < g->n_versions - at &&
-        rev_equal(g->versions[at + rev.sub]->record.mod, rev)) {
-        return g->versions[at + rev.sub];
-    }
-    return NULL;
+    return at < g->n_versions && rev_equal(g->versions[at]->record.mod, rev) ? g->versions[at]
+                                                                             : NULL;
 }

@@ -34,6 +34,17 @@ struct gen_version {
     struct gen_version *older;
     struct gen_version *lease_next; /* attached to the same lease, earlier */
     kvs_lease_id replaced_lease;    /* of the version that this one replaced */
+    size_t at;                      /* in versions[] */
+};
+
+/* The deletion of a large range, without a version for each key. The keys that are live right
+ * before `first` get the deletions from `first` on, in their order. */
+struct gen_sweep {
+    struct kvs_view begin;
+    struct kvs_view end; /* empty: to the end of the key space */
+    struct rev first;
+    uint64_t count;
+    size_t at; /* it comes before versions[at] */
 };
 
 struct gen_key {
@@ -74,6 +85,9 @@ struct gen {
     size_t n_versions;
     size_t versions_capacity;
 
+    struct gen_sweep *sweeps; /* in order of revision */
+    size_t n_sweeps;
+
     struct rcbuf **owners; /* of values that were not copied, one reference each */
     size_t n_owners;
     size_t owners_capacity;
@@ -113,8 +127,11 @@ KVS_MUST_USE int gen_add_meta(struct gen *g,
                               struct kvs_view value,
                               bool deleted);
 
-/* Newest version with main revision <= rev, or NULL. */
-const struct gen_version *gen_version_at(const struct gen_key *k, kvs_revision rev);
+/* Adds a sweep, newer than all versions; copies, and sets `at`. KVS_E_NOMEM. */
+KVS_MUST_USE int gen_add_sweep(struct gen *g, struct gen_sweep sweep);
+
+/* Newest version before `until`, or NULL. */
+const struct gen_version *gen_version_before(const struct gen_key *k, struct rev until);
 
 /* The version of exactly `rev`, or NULL. */
 const struct gen_version *gen_version_find(const struct gen *g, struct rev rev);

@@ -12,6 +12,8 @@
 #include "base/view.h"
 #include "mvcc/mvcc_int.h"
 
+#define HASH_MAPPED_BYTES ((size_t)16 << 20)
+
 struct mvcc_hash {
     struct mvcc_hash_result result;
     struct backend *backend; /* one reference */
@@ -19,6 +21,8 @@ struct mvcc_hash {
     struct backend_cursor *cursor;
     struct compacted_record compacted;
     kvs_revision compact; /* 0: never */
+    kvs_revision stored;  /* what the snapshot has above it is of an unfinished batch */
+    size_t mapped_bytes;
     bool started;
     bool finished;
 };
@@ -83,29 +87,27 @@ static int hash_add(struct mvcc_hash *h, const struct record *r, const struct mv
 }
 
 /* The generations' part: what the snapshot does not have. */
-static int hash_add_applied(struct mvcc_hash *h, const struct mvcc_view *v, kvs_revision stored)
+static int hash_add_applied(struct mvcc_hash *h, struct mvcc *m)
 {
-    for (unsigned i = 0; i < v->n_gens; i++) {
-        const struct gen *g = v->gens[i];
+    struct mvcc_read read = read_internal(m, m->state.revision);
+    struct mvcc_history *history;
+    struct record r;
+    int err;
 
-        for (size_t at = gen_version_lower_bound(g, stored + 1); at < g->n_versions; at++) {
-            const struct record *r = &g->versions[at]->record;
-            int err = 0;
-
-            if (r->mod.main <= h->result.revision) {
-                err = hash_add(h, r, v);
-            }
-            if (err != 0) {
-                return err;
-            }
-        }
+    read.compact_revision = 0; /* generations are complete */
+    err = mvcc_history_open(&read, h->stored + 1, h->result.revision, &history);
+    if (err != 0) {
+        return err;
     }
-    return 0;
+    while ((err = history_next_record(history, &r)) == 0 && (err = hash_add(h, &r, m->view)) == 0) {
+    }
+    mvcc_history_close(history);
+    return err == KVS_E_NOT_FOUND ? 0 : err;
 }
 
 static int hash_prepare(struct mvcc_hash *h, struct mvcc *m)
 {
-    struct state_record stored;
+    struct state_record stored = {0};
     int err = backend_read_begin(m->backend, &h->txn);
 
     if (err == 0) {
@@ -118,7 +120,8 @@ static int hash_prepare(struct mvcc_hash *h, struct mvcc *m)
         err = backend_cursor_open(h->txn, BACKEND_HIST, &h->cursor);
     }
     /* The snapshot may be newer than the store's view: a job may be done but not reported. */
-    return err != 0 ? err : hash_add_applied(h, m->view, stored.revision);
+    h->stored = stored.revision;
+    return err != 0 ? err : hash_add_applied(h, m);
 }
 
 int mvcc_hash_begin(struct mvcc *m, kvs_revision rev, struct mvcc_hash **ret_hash)
@@ -159,10 +162,15 @@ static int hash_add_stored(struct mvcc_hash *h, struct kvs_view key, struct kvs_
     if (err != 0) {
         return err;
     }
-    if (rev.main > h->result.revision) {
+    if (rev.main > h->result.revision || rev.main > h->stored) {
         return KVS_E_NOT_FOUND;
     }
-    err = record_hist_decode(rev, value, true, &r);
+    h->mapped_bytes += key.len + value.len;
+    if (h->mapped_bytes >= HASH_MAPPED_BYTES) {
+        h->mapped_bytes = 0;
+        backend_release_map(h->backend);
+    }
+    err = txn_decode_version(h->txn, rev, value, true, &r);
     if (err == 0 && rev.main < h->compacted.finished) {
         r.prev.main = 0; /* gone for sure: spare the lookup */
     }
@@ -190,7 +198,7 @@ int mvcc_hash_run(struct mvcc_hash *h, size_t records)
         h->finished = true;
         return 0;
     }
-    return err != 0 ? err : KVS_E_AGAIN;
+    return err != 0 ? read_result(h->txn, err) : KVS_E_AGAIN;
 }
 
 void mvcc_hash_end(struct mvcc_hash *h, struct mvcc_hash_result *ret_result)

@@ -16,9 +16,14 @@ struct mvcc_history {
     struct backend_cursor *cursor; /* on hist */
     bool started;
     bool snap_ended;
+    bool ended;
     unsigned n_gens_left; /* generations not begun yet, counted from the oldest */
     const struct gen *gen;
     size_t gen_at;
+    size_t sweep_at;        /* the next sweep of `gen` */
+    struct mvcc_iter swept; /* in the one before it, if `sweeping` */
+    struct rev swept_next;
+    bool sweeping;
     struct rev prev; /* of the last event */
 };
 
@@ -55,6 +60,9 @@ int mvcc_history_open(struct mvcc_read *r,
 void mvcc_history_close(struct mvcc_history *h)
 {
     if (h != NULL) {
+        if (h->sweeping) {
+            iter_fini(&h->swept);
+        }
         backend_cursor_close(h->cursor);
         kvs_free(h);
     }
@@ -78,21 +86,63 @@ static int history_next_stored(struct mvcc_history *h, struct record *ret_record
     if (err == 0) {
         err = record_rev_decode(key, &rev);
     }
-    return err != 0 ? err : record_hist_decode(rev, value, true, ret_record);
+    return err != 0 ? read_result(h->view->snap->txn, err)
+                    : txn_decode_version(h->view->snap->txn, rev, value, true, ret_record);
+}
+
+static int history_next_swept(struct mvcc_history *h, struct record *ret_record)
+{
+    struct record old;
+    int err = iter_next(&h->swept, &old);
+
+    if (err == 0) {
+        *ret_record = (struct record){
+            .key = old.key, .mod = h->swept_next, .prev = old.mod, .tombstone = true};
+        h->swept_next.sub++;
+    } else if (err == KVS_E_NOT_FOUND) {
+        iter_fini(&h->swept);
+        h->sweeping = false;
+    }
+    return err;
+}
+
+static int history_begin_sweep(struct mvcc_history *h, const struct gen_sweep *sweep)
+{
+    int err = 0;
+
+    if (sweep->first.main >= h->from) {
+        err = iter_init_swept(&h->swept, h->view, sweep);
+        h->sweeping = err == 0;
+        h->swept_next = sweep->first;
+    }
+    return err;
 }
 
 /* Generations from the oldest to the active one. */
 static int history_next_applied(struct mvcc_history *h, struct record *ret_record)
 {
-    while (h->gen == NULL || h->gen_at >= h->gen->n_versions) {
-        if (h->n_gens_left == 0) {
-            return KVS_E_NOT_FOUND;
+    for (;;) {
+        const struct gen *g = h->gen;
+        int err = h->sweeping ? history_next_swept(h, ret_record) : KVS_E_NOT_FOUND;
+
+        if (err != KVS_E_NOT_FOUND) {
+            return err;
         }
-        h->gen = h->view->gens[--h->n_gens_left];
-        h->gen_at = gen_version_lower_bound(h->gen, h->from);
+        if (g != NULL && h->sweep_at < g->n_sweeps && g->sweeps[h->sweep_at].at <= h->gen_at) {
+            if ((err = history_begin_sweep(h, &g->sweeps[h->sweep_at++])) != 0) {
+                return err;
+            }
+        } else if (g != NULL && h->gen_at < g->n_versions) {
+            *ret_record = g->versions[h->gen_at++]->record;
+            return 0;
+        } else if (h->n_gens_left == 0) {
+            return KVS_E_NOT_FOUND;
+        } else {
+            h->gen = h->view->gens[--h->n_gens_left];
+            h->gen_at = gen_version_lower_bound(h->gen, h->from);
+            h->sweep_at = 0;
+        }
     }
-    *ret_record = h->gen->versions[h->gen_at++]->record;
-    return 0;
 }
 
 static int history_next(struct mvcc_history *h, struct record *ret_record)
@@ -108,20 +158,22 @@ static int history_next(struct mvcc_history *h, struct record *ret_record)
     return history_next_applied(h, ret_record);
 }
 
+int history_next_record(struct mvcc_history *h, struct record *ret_record)
+{
+    int err = h->ended ? KVS_E_NOT_FOUND : history_next(h, ret_record);
+
+    h->ended = err == KVS_E_NOT_FOUND || (err == 0 && ret_record->mod.main > h->to);
+    return h->ended ? KVS_E_NOT_FOUND : err;
+}
+
 int mvcc_history_next(struct mvcc_history *h, struct kvs_event *ret_event)
 {
     struct record record;
     struct kvs_event event = {0};
-    int err = history_next(h, &record);
+    int err = history_next_record(h, &record);
 
     if (err != 0) {
         return err;
-    }
-    if (record.mod.main > h->to) {
-        h->snap_ended = true; /* stay at the end */
-        h->n_gens_left = 0;
-        h->gen = NULL;
-        return KVS_E_NOT_FOUND;
     }
     kvs_dassert(record.mod.main >= h->from);
     event.type = record.tombstone ? KVS_EVENT_DELETE : KVS_EVENT_PUT;
@@ -142,7 +194,7 @@ int mvcc_history_prev(struct mvcc_history *h, struct kvs_kv *ret_kv)
     }
     err = view_get_rev(h->view, h->prev, &record);
     if (err != 0) {
-        return err == KVS_E_NOT_FOUND ? KVS_E_DAMAGED : err;
+        return read_result(h->view->snap->txn, err == KVS_E_NOT_FOUND ? KVS_E_DAMAGED : err);
     }
     record_to_kv(&record, ret_kv);
     return 0;

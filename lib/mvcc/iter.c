@@ -3,14 +3,17 @@
 #include "base/alloc.h"
 #include "base/assert.h"
 #include "base/view.h"
+#include "mvcc/index.h"
 #include "mvcc/mvcc_int.h"
+
+#define ITER_RELEASE_KEYS 65536
 
 /* From `k` on, the first key inside the range with a version that the iterator may see. */
 static void iter_gen_settle(const struct mvcc_iter *it, struct iter_gen *g, struct gen_key *k)
 {
     const struct gen_version *version = NULL;
 
-    while (k != NULL && (version = gen_version_at(k, it->rev)) == NULL) {
+    while (k != NULL && (version = gen_version_before(k, it->until)) == NULL) {
         k = k->next[0];
     }
     if (k != NULL && it->end.len > 0 && view_compare(k->key, it->end) >= 0) {
@@ -19,29 +22,55 @@ static void iter_gen_settle(const struct mvcc_iter *it, struct iter_gen *g, stru
     *g = (struct iter_gen){k, version};
 }
 
+static int iter_init_until(struct mvcc_iter *it,
+                           const struct mvcc_view *view,
+                           struct kvs_view begin,
+                           struct kvs_view end,
+                           struct rev until)
+{
+    kvs_revision snap_rev = view->snap->state.revision;
+
+    *it = (struct mvcc_iter){.view = view, .until = until, .end = end};
+    for (unsigned i = 0; i < view->n_gens; i++) {
+        struct gen *g = view->gens[i];
+
+        /* A generation that is newer than the revision as a whole has nothing to say. */
+        if (g->n_versions > 0 && rev_compare(g->versions[0]->record.mod, until) < 0) {
+            gen_link(g);
+            iter_gen_settle(it, &it->gens[i], gen_seek(g, begin));
+        }
+        it->has_sweeps = it->has_sweeps || g->n_sweeps > 0;
+    }
+    return scan_open(&it->scan, view->snap, until.main <= snap_rev ? until.main - 1 : snap_rev,
+                     begin, end);
+}
+
 int iter_init(struct mvcc_iter *it,
               const struct mvcc_view *view,
               struct kvs_view begin,
               struct kvs_view range_end,
               kvs_revision rev)
 {
-    kvs_revision snap_rev = view->snap->state.revision;
-
     kvs_assert(range_end.len > 0);
-    *it = (struct mvcc_iter){.view = view, .rev = rev};
-    if (!view_is_open_end(range_end)) {
-        it->end = range_end;
-    }
-    for (unsigned i = 0; i < view->n_gens; i++) {
-        struct gen *g = view->gens[i];
+    return iter_init_until(it, view, begin,
+                           view_is_open_end(range_end) ? (struct kvs_view){0} : range_end,
+                           (struct rev){rev + 1, 0});
+}
 
-        /* A generation that is newer than the revision as a whole has nothing to say. */
-        if (g->n_versions > 0 && g->versions[0]->record.mod.main <= rev) {
-            gen_link(g);
-            iter_gen_settle(it, &it->gens[i], gen_seek(g, begin));
-        }
-    }
-    return scan_open(&it->scan, view->snap, rev < snap_rev ? rev : snap_rev, begin, it->end);
+int iter_init_swept(struct mvcc_iter *it,
+                    const struct mvcc_view *view,
+                    const struct gen_sweep *sweep)
+{
+    int err = iter_init_until(it, view, sweep->begin, sweep->end, sweep->first);
+
+    it->scan.with_values = false;
+    it->releases_map = true;
+    return err;
+}
+
+void mvcc_iter_skip_values(struct mvcc_iter *it)
+{
+    it->scan.with_values = !it->scan.indexed; /* format 1 has one checksum for key and value */
 }
 
 void iter_fini(struct mvcc_iter *it)
@@ -57,6 +86,9 @@ static int iter_fill_scan(struct mvcc_iter *it)
 
     if (it->scan_valid || it->scan_ended) {
         return 0;
+    }
+    if (it->releases_map && ++it->n_scanned % ITER_RELEASE_KEYS == 0) {
+        backend_release_map(it->view->snap->backend);
     }
     err = scan_next(&it->scan, &it->scan_record);
     it->scan_valid = err == 0;
@@ -95,7 +127,7 @@ static void iter_take_gen(struct mvcc_iter *it, int least, int scan_order)
     }
 }
 
-int iter_next(struct mvcc_iter *it, struct record *ret_record)
+static int iter_merge(struct mvcc_iter *it, struct record *ret_record)
 {
     for (;;) {
         int least = iter_least_gen(it);
@@ -125,6 +157,20 @@ int iter_next(struct mvcc_iter *it, struct record *ret_record)
             return 0;
         }
     }
+}
+
+int iter_next(struct mvcc_iter *it, struct record *ret_record)
+{
+    struct backend_txn *txn = it->view->snap->txn;
+    int err;
+
+    do {
+        err = iter_merge(it, ret_record);
+    } while (err == 0 && it->has_sweeps && view_swept(it->view, ret_record, it->until));
+    if (err == 0 && it->scan.with_values && !it->scan.count_only) {
+        err = record_fill(txn, ret_record);
+    }
+    return err == 0 ? 0 : read_result(txn, err);
 }
 
 int iter_count(struct mvcc_iter *it, int64_t *ret_count)

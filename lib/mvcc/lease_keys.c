@@ -5,6 +5,7 @@
 #include "base/alloc.h"
 #include "base/bytes.h"
 #include "base/view.h"
+#include "mvcc/batch.h"
 #include "mvcc/dbkey.h"
 #include "mvcc/mvcc_int.h"
 
@@ -61,7 +62,9 @@ static int lease_keys_add_stored(struct lease_keys *l, struct kvs_view entry)
     }
     err = backend_get(l->read->view->snap->txn, BACKEND_CUR, dbkey, &value);
     if (err == 0) {
-        err = record_cur_decode(dbkey, value, false, &record);
+        err = backend_has_sums(l->read->view->snap->txn)
+                  ? index_decode_newest(dbkey, value, &record)
+                  : record_cur_decode(dbkey, value, false, &record);
     }
     if (err != 0) {
         return err == KVS_E_NOT_FOUND ? KVS_E_DAMAGED : err;
@@ -157,5 +160,33 @@ int mvcc_lease_keys(struct mvcc_read *r,
         err = lease_keys_finish(&l, ret_keys, ret_n);
     }
     kvs_free(l.keys);
-    return err;
+    return read_result(r->view->snap->txn, err);
+}
+
+int lease_keys_move(struct backend_txn *txn,
+                    struct kvs_view dbkey,
+                    kvs_lease_id before,
+                    kvs_lease_id now)
+{
+    uint8_t bytes[8 + DBKEY_LONG_LEN];
+    struct kvs_view entry = view_make(bytes, 8 + dbkey.len);
+
+    if (before == now) {
+        return 0;
+    }
+    memcpy(bytes + 8, dbkey.data, dbkey.len);
+    if (before != 0) {
+        int err;
+
+        store_be64(bytes, (uint64_t)before);
+        err = backend_delete(txn, BACKEND_LEASE_KEYS, entry);
+        if (err != 0) {
+            return err == KVS_E_NOT_FOUND ? KVS_E_DAMAGED : err;
+        }
+    }
+    if (now == 0) {
+        return 0;
+    }
+    store_be64(bytes, (uint64_t)now);
+    return backend_put(txn, BACKEND_LEASE_KEYS, entry, (struct kvs_view){0});
 }

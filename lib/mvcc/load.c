@@ -41,7 +41,7 @@ int mvcc_load(struct mvcc *m, const struct mvcc_change *c)
         r.version = kv->version;
         r.lease = kv->lease;
     }
-    err = view_get(m->view, kv->key, hash, kv->mod_revision, true, &old);
+    err = view_get(m->view, kv->key, hash, kv->mod_revision, false, &old);
     if (err != 0 && err != KVS_E_NOT_FOUND) {
         return mvcc_fail(m, err);
     }

@@ -20,7 +20,8 @@ int mvcc_measure(struct mvcc *m, struct kvs_view prefix, int64_t *ret_keys, int6
     if (err != 0) {
         return mvcc_fail(m, err);
     }
-    it.scan.verify = false;
+    it.scan.with_values = false;
+    it.releases_map = true;
     while ((err = iter_next(&it, &record)) == 0 && has_prefix(record.key, prefix)) {
         (*ret_keys)++;
         *ret_bytes += (int64_t)(record.key.len + record.value.len);

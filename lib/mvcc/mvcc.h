@@ -11,7 +11,7 @@
  *     +-------------+            +--------+   +-----------------------------+
  *                                    | one LMDB transaction, backend thread
  *                                    v
- *                        cur, hist, idx, lease_keys, meta
+ *                        index, history, lease_keys, meta
  *
  * Applied writes live in the active generation (memory). When it is old or large it is frozen and
  * written by the backend device in one transaction together with the applied index; then it is
@@ -38,6 +38,12 @@
 
 struct mvcc;
 
+/* Of the file (docs/format.md). Both are read and written. */
+enum { MVCC_FORMAT_FIRST = 1, MVCC_FORMAT_OWN = 2 };
+
+/* While this file is in the store's directory, the next mvcc_open verifies everything. */
+#define MVCC_VERIFY_FILE "verify"
+
 struct mvcc_options {
     const char *dir;               /* of the LMDB files; copied */
     size_t map_bytes;              /* bound of the file's size; 0: backend's default */
@@ -58,17 +64,26 @@ struct mvcc_options {
     const struct clock *clock;   /* for the backend's thread, too; NULL: none, as in a simulation */
     uint32_t count_keep_min;     /* counts of ranges with more keys are remembered */
     uint64_t hash_seed;          /* of the in-memory hash tables: random in production */
+    unsigned new_format;         /* of a store that is created */
+    uint32_t sweep_min_keys;     /* a range of more keys is deleted without memory for each ... */
+    uint32_t sweep_step_keys;    /* ... and written in transactions of at most so many */
+    bool verify;                 /* the whole file before it is opened ... */
+    uint64_t verify_max_bytes;   /* ... as one of up to this size always is */
+    uint64_t scrub_interval_ms;  /* between the starts of two passes over the file; 0: none */
+    uint32_t scrub_step_bytes;   /* read at a time ... */
+    uint32_t scrub_pause_ms;     /* ... before such a pause */
     /* After each completion of the device: the stored index, the compaction or the failure may
      * have moved. May be NULL. */
     void (*progress)(void *ctx);
     void *progress_ctx;
 };
 
-/* Defaults: 32 MiB, 5000 ms, 500 ms, no gap, 1500 ms, 96 MiB, 10000 records, 15 ms, 4 MiB, no
- * clock, 100 keys. */
+/* Defaults: 6 MiB, 5000 ms, 500 ms, no gap, 1500 ms, 16 MiB, 10000 records, 15 ms, 4 MiB, no
+ * clock, 100 keys; format 2; 4096 and 32768 keys; 64 MiB; no scrub, 1 MiB, 100 ms. */
 void mvcc_options_init(struct mvcc_options *options);
 
-/* Opens or creates the store in `options->dir`. O(1) in the number of keys.
+/* Opens or creates the store in `options->dir`. O(1) in the number of keys unless the whole file is
+ * verified, or a crash has interrupted the deletion of a large range.
  * KVS_E_VERSION (written by an unknown version), KVS_E_DAMAGED, KVS_E_IO, KVS_E_NOMEM. */
 KVS_MUST_USE int
 mvcc_open(const struct mvcc_options *options, struct mvcc **ret_store, struct kvs_error *ret_error);
@@ -94,14 +109,20 @@ uint64_t mvcc_applied_term(const struct mvcc *m);
 uint64_t mvcc_stored_index(const struct mvcc *m);
 uint64_t mvcc_stored_term(const struct mvcc *m);
 
-/* 0, or why the store has to stop: sticky. Any call that applies returns it, too. */
+/* 0, or why the store has to stop: sticky. Any call that applies returns it, too. Damage that a
+ * read finds is one; the next mvcc_tick reports it as progress. */
 int mvcc_failure(const struct mvcc *m);
+
+/* What is wrong, if that is KVS_E_DAMAGED. Borrowed. */
+const char *mvcc_damage(const struct mvcc *m);
+
+unsigned mvcc_format(const struct mvcc *m);
 
 /* Bytes of the LMDB file as of the last store, and of the generations in memory. */
 void mvcc_get_size(const struct mvcc *m, struct backend_size *ret_file, size_t *ret_overlay_bytes);
 
-/* Sizes as etcd means them: every revision counts once. The file has the newest values a second
- * time, so that reads find them by key, and indexes that etcd keeps in memory. */
+/* Sizes as etcd means them. In format 1 they leave out the index and the second copy of the newest
+ * values. */
 struct mvcc_data_size {
     uint64_t total_bytes;  /* free pages included */
     uint64_t in_use_bytes; /* without them */
@@ -112,6 +133,7 @@ void mvcc_get_data_size(const struct mvcc *m, struct mvcc_data_size *ret_size);
 struct mvcc_figures {
     struct metrics_histogram commits; /* how long the disk took for a batch, if there is a clock */
     uint64_t n_compacted;             /* revisions that compactions have removed */
+    uint64_t n_scrubs;                /* complete passes */
 };
 
 /* Since the store was opened. Borrowed. */
@@ -120,6 +142,9 @@ const struct mvcc_figures *mvcc_figures(const struct mvcc *m);
 /* Rewrites the file without its free pages, as soon as nothing else is stored. Reads and writes go
  * on. Returns a ticket for mvcc_has_shrunk; options.progress tells when to look. */
 uint64_t mvcc_shrink(struct mvcc *m);
+
+/* The same, in format 2 if the file has format 1. Needs free space of the size of the data. */
+uint64_t mvcc_migrate(struct mvcc *m);
 
 /* True once that has ended; `ret_err` 0, or why the file is as it was (KVS_E_FULL, KVS_E_IO). */
 bool mvcc_has_shrunk(const struct mvcc *m, uint64_t ticket, int *ret_err);
@@ -213,6 +238,9 @@ KVS_MUST_USE int mvcc_iter_open(struct mvcc_read *r,
 /* KVS_E_NOT_FOUND at the end. */
 KVS_MUST_USE int mvcc_iter_next(struct mvcc_iter *it, struct kvs_kv *ret_kv);
 void mvcc_iter_close(struct mvcc_iter *it); /* NULL is allowed */
+
+/* From now on, values have their length, but their bytes must not be looked at. Much cheaper. */
+void mvcc_iter_skip_values(struct mvcc_iter *it);
 
 /* Keys attached to `lease` as of the view, sorted. The array and its keys are in `arena`.
  * KVS_E_NOMEM, KVS_E_DAMAGED. */
@@ -315,7 +343,12 @@ struct mvcc_commit {
     kvs_revision revision; /* of the store now; that of the events if there are any */
     const struct kvs_event *events;
     size_t n_events;
+    bool swept; /* a large range was deleted: there are no events here, the history has them all */
 };
+
+/* Whether the prev_kv of events has the bytes of its value, or only their number. At first it has;
+ * that costs each write a read. */
+void mvcc_want_prev_values(struct mvcc *m, bool wanted);
 
 /* The revision grows by one if anything changed. The entry counts as applied. */
 void mvcc_txn_end(struct mvcc *m, struct mvcc_commit *ret_commit);
@@ -375,7 +408,7 @@ KVS_MUST_USE int mvcc_dump_open(struct backend_txn *txn, struct mvcc_dump **ret_
 void mvcc_dump_close(struct mvcc_dump *d); /* NULL is allowed */
 
 /* In order of revisions; views live as long as the transaction. `verify` false: the value may be
- * damaged, and is not read. KVS_E_NOT_FOUND at the end, KVS_E_DAMAGED. */
+ * damaged, and need not be read. KVS_E_NOT_FOUND at the end, KVS_E_DAMAGED. */
 KVS_MUST_USE int mvcc_dump_next(struct mvcc_dump *d, bool verify, struct mvcc_change *ret_change);
 
 /* ---- Hash ------------------------------------------------------------------------------------ */
@@ -417,8 +450,8 @@ struct mvcc_snapshot {
 /* The environment behind the store, with a reference for a worker; backend_unref it. */
 struct backend *mvcc_backend_ref(struct mvcc *m);
 
-/* A consistent copy of what is stored, for another member or a backup. Blocks; any thread.
- * KVS_E_IO, KVS_E_FULL, KVS_E_NOMEM. */
+/* A consistent, verified copy of what is stored, for another member or a backup. Blocks; any
+ * thread. KVS_E_IO, KVS_E_FULL, KVS_E_NOMEM; KVS_E_DAMAGED, which is the store's failure. */
 KVS_MUST_USE int
 mvcc_snapshot_take(struct backend *b, const char *dir, struct mvcc_snapshot *ret_snapshot);
 
@@ -428,6 +461,10 @@ KVS_MUST_USE int mvcc_snapshot_look(struct backend_txn *txn, struct mvcc_snapsho
 /* Looks into a copy at `path`: `ret_snapshot` without the descriptor. Blocks; any thread.
  * KVS_E_VERSION, KVS_E_DAMAGED. */
 KVS_MUST_USE int mvcc_snapshot_inspect(const char *path, struct mvcc_snapshot *ret_snapshot);
+
+/* Verifies all of a copy. Blocks; any thread. KVS_E_DAMAGED, KVS_E_VERSION, KVS_E_IO, KVS_E_NOMEM;
+ * `ret_error` (may be NULL) names the file and what is wrong. */
+KVS_MUST_USE int mvcc_snapshot_verify(const char *path, struct kvs_error *ret_error);
 
 /* Replaces the whole state by the copy at `path`, which moves into the store's directory (same
  * file system); generations in memory are forgotten, open reads keep what they see. Atomic: after

@@ -8,6 +8,10 @@
 #include "mvcc/gen.h"
 #include "mvcc/mvcc.h"
 
+#define STORE_PATH_MAX     4096
+#define STORE_FILE         "data.mdb"
+#define STORE_MIGRATE_PART "migrate.part"
+
 /* An LMDB snapshot and what it holds. References: views. Loop thread. */
 struct snap {
     unsigned refs;
@@ -30,7 +34,8 @@ enum job_kind {
     JOB_NONE,
     JOB_STORE,   /* writes m->view's frozen generation */
     JOB_COMPACT, /* one step of deleting compacted history */
-    JOB_SHRINK,  /* the same data in a file without free pages */
+    JOB_SHRINK,  /* the same data in a file without free pages, or in format 2 */
+    JOB_SCRUB,   /* one step of verifying the file */
 };
 
 /* The one job of the store that can be in flight. Everything that completing it needs is
@@ -54,6 +59,9 @@ struct store_job {
     kvs_revision compact_target;
     const char *dir;          /* JOB_SHRINK: the store's; borrowed */
     size_t map_bytes;         /* likewise */
+    bool migrates;            /* likewise */
+    bool pass_ended;          /* out: JOB_SCRUB */
+    struct kvs_error error;   /* out: likewise */
     struct backend *fresh;    /* out: the environment in the new file */
     int shrink_err;           /* out: why there is none */
     struct backend_size size; /* out */
@@ -67,6 +75,8 @@ struct apply {
     uint64_t index;
     uint64_t term;
     uint32_t n_changes;
+    bool swept;          /* n_changes is not the number of events, which are not kept any more */
+    bool prev_values;    /* see mvcc_want_prev_values */
     struct rcbuf *owner; /* see mvcc_txn_lend; borrowed */
     struct arena scratch;
     struct kvs_event *events;
@@ -79,6 +89,8 @@ struct mvcc {
     struct backend *backend;
     struct mvcc_view *view; /* gens[0] is the active generation */
     int failure;
+    struct kvs_error found; /* by the scrub */
+    unsigned format;
 
     struct state_record state;  /* as applied */
     struct state_record stored; /* as in LMDB */
@@ -88,11 +100,16 @@ struct mvcc {
 
     struct compact_window window; /* the job's while `storing` */
     bool heap_prepared;           /* the job's, too: of the backend's thread, for large batches */
-    size_t touched_bytes;         /* the job's, too: stored since the file's pages were let go */
+    struct backend_scrub *scrub;  /* the job's, too; NULL: none */
+    uint64_t scrub_at_ms;         /* its next step; 0: not planned yet */
+    uint64_t scrub_began_ms;      /* this pass */
+    uint64_t map_due_ms;          /* next look at whether the file is still read */
+    bool map_is_used;             /* it was read since its pages were released */
     struct store_job job;
     bool storing;       /* the job is with the device */
     bool flush;         /* store as soon as possible */
     bool shrink;        /* as soon as nothing else is stored */
+    bool migrate;       /* ... and in format 2 */
     uint64_t n_shrinks; /* ended */
     int shrink_err;     /* of the last one */
     bool due;           /* the active generation is old or large enough */
@@ -123,6 +140,30 @@ static inline struct gen *mvcc_active(const struct mvcc *m)
  * gone. What failed before that is in j->shrink_err. */
 KVS_MUST_USE int shrink_job(struct store_job *j);
 
+/* migrate.c: as backend_shrink. */
+KVS_MUST_USE int migrate_file(struct store_job *j, bool *ret_replaced);
+
+/* ---- verify.c ------------------------------------------------------------------------------ */
+
+/* KVS_E_IO if it is too long. */
+int store_path(const char *dir, const char *name, char path[STORE_PATH_MAX]);
+
+bool verify_old_record(enum backend_table table, struct kvs_view key, struct kvs_view value);
+KVS_MUST_USE int verify_file(const char *path, bool whole, struct kvs_error *ret_error);
+KVS_MUST_USE int verify_before_open(const struct mvcc *m, struct kvs_error *ret_error);
+void verify_at_next_start(const char *dir);
+
+/* Fills `ret_error` (may be NULL); returns `err`. */
+int verify_describe(struct kvs_error *ret_error, int err, const char *path, const char *what);
+
+/* Plans the first scrub, and reports damage that reads have found. */
+void verify_tick(struct mvcc *m);
+KVS_MUST_USE int scrub_job_step(struct store_job *j);
+void scrub_job_done(struct mvcc *m, const struct store_job *j);
+
+/* Returns `err`; if it is KVS_E_DAMAGED, that is the store's failure from now on. Any thread. */
+int read_result(struct backend_txn *txn, int err);
+
 /* ---- view.c -------------------------------------------------------------------------------- */
 
 /* Opens a snapshot of what is committed. Any thread. */
@@ -145,12 +186,16 @@ read_revision(const struct mvcc_read *r, kvs_revision rev, kvs_revision *ret_rev
 
 uint64_t view_hash(const struct mvcc_view *v, struct kvs_view key);
 
-/* The live record of `key` as of `rev`. KVS_E_NOT_FOUND if there is none or it is deleted. */
+/* True if a sweep before `until` has deleted this version. */
+bool view_swept(const struct mvcc_view *v, const struct record *r, struct rev until);
+
+/* The live record of `key` as of `rev`; without `with_value` it may be bare. KVS_E_NOT_FOUND if
+ * there is none or it is deleted. */
 KVS_MUST_USE int view_get(const struct mvcc_view *v,
                           struct kvs_view key,
                           uint64_t hash,
                           kvs_revision rev,
-                          bool verify,
+                          bool with_value,
                           struct record *ret_record);
 
 /* The record of exactly `rev`, a tombstone included. KVS_E_NOT_FOUND. */
@@ -160,15 +205,23 @@ KVS_MUST_USE int view_get_rev(const struct mvcc_view *v, struct rev rev, struct 
 KVS_MUST_USE int
 txn_get_rev(struct backend_txn *txn, struct rev rev, bool verify, struct record *ret_record);
 
+/* Decodes a record of table hist in the format that `txn` has. */
+KVS_MUST_USE int txn_decode_version(struct backend_txn *txn,
+                                    struct rev rev,
+                                    struct kvs_view value,
+                                    bool verify,
+                                    struct record *ret_record);
+
 /* ---- scan.c: the snapshot's keys of a range in key order --------------------------------------
  */
 
 struct scan {
     const struct snap *snap;
     kvs_revision rev; /* the snapshot's or less */
-    bool past;        /* less: through idx instead of cur alone */
+    bool indexed;     /* format 2: records may be bare */
+    bool past;        /* format 1 at a lesser revision: through idx instead of cur alone */
     bool count_only;  /* fill in nothing but the key, if it is cheap */
-    bool verify;
+    bool with_values; /* format 1: they are verified */
     bool started;
     bool ended;
     bool pending; /* raw_* is the next entry, not used yet */
@@ -208,8 +261,11 @@ struct iter_gen {
 
 struct mvcc_iter {
     const struct mvcc_view *view;
-    kvs_revision rev;
+    struct rev until;    /* it sees the changes before this one */
     struct kvs_view end; /* empty: to the end of the key space */
+    bool has_sweeps;
+    bool releases_map; /* for a single pass over a large range */
+    uint64_t n_scanned;
     struct scan scan;
     bool scan_ended;
     bool scan_valid;
@@ -225,6 +281,13 @@ KVS_MUST_USE int iter_init(struct mvcc_iter *it,
                            struct kvs_view range_end,
                            kvs_revision rev);
 KVS_MUST_USE int iter_next(struct mvcc_iter *it, struct record *ret_record);
+
+/* The versions that a sweep of the view deletes, in its order; they may be bare. */
+KVS_MUST_USE int
+iter_init_swept(struct mvcc_iter *it, const struct mvcc_view *view, const struct gen_sweep *sweep);
+
+/* history.c: as mvcc_history_next. */
+KVS_MUST_USE int history_next_record(struct mvcc_history *h, struct record *ret_record);
 
 /* Counts what is left. */
 KVS_MUST_USE int iter_count(struct mvcc_iter *it, int64_t *ret_count);
@@ -248,8 +311,17 @@ void store_release(struct mvcc *m);
 KVS_MUST_USE int store_job_write(struct store_job *j);
 KVS_MUST_USE int compact_job_step(struct store_job *j);
 
-/* Opens `dir` and reads the state. */
+/* Gives the file's mapped pages back when it is no longer read (release.c). */
+void store_release_map(struct mvcc *m);
+
+/* A view of the active generation alone; the snapshot is still missing. NULL without memory. */
+struct mvcc_view *store_view_new(struct mvcc *m, struct gen *active);
+void store_set_view(struct mvcc *m, struct mvcc_view *v);
+
+/* open.c: opens `dir` and reads the state; opens only the environment. */
 KVS_MUST_USE int store_load(struct mvcc *m, struct kvs_error *ret_error);
+KVS_MUST_USE int
+store_open_backend(const struct mvcc *m, struct backend **ret, struct kvs_error *ret_error);
 
 /* The two records of table meta that change; defaults if they are not there. */
 KVS_MUST_USE int state_load(struct backend_txn *txn, struct state_record *ret_state);
@@ -259,7 +331,9 @@ KVS_MUST_USE int format_load(struct backend_txn *txn);
 /* Marks an environment that is new. KVS_E_DAMAGED if it has data but no mark. */
 KVS_MUST_USE int format_init(struct backend *b);
 
-extern const struct kvs_view meta_key_format;
+/* Writes the version that goes with the environment. */
+KVS_MUST_USE int format_mark(struct backend_txn *txn);
+
 extern const struct kvs_view meta_key_state;
 extern const struct kvs_view meta_key_compacted;
 

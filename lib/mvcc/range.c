@@ -139,7 +139,8 @@ static int range_fetch_one(const struct mvcc_read *r,
                            int64_t *ret_count)
 {
     struct record record;
-    int err = view_get(r->view, req->key, view_hash(r->view, req->key), rev, true, &record);
+    int err = view_get(r->view, req->key, view_hash(r->view, req->key), rev,
+                       !req->keys_only && !req->count_only, &record);
 
     if (err == KVS_E_NOT_FOUND) {
         *ret_count = 0;
@@ -203,7 +204,9 @@ static int range_fetch_many(const struct mvcc_read *r,
     if (err != 0) {
         return err;
     }
-    it.scan.verify = !req->keys_only || req->sort_target == KVS_SORT_VALUE;
+    if (req->keys_only && req->sort_target != KVS_SORT_VALUE) {
+        mvcc_iter_skip_values(&it);
+    }
     /* One more than the limit is fetched, to sort as etcd does. */
     while (err == 0 && !req->count_only && (!limited || fetched <= req->limit) &&
            (err = iter_next(&it, &record)) == 0) {

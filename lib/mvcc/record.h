@@ -1,6 +1,5 @@
-/* Records as they are on disk (docs/format.md), and their decoded form, which versions in memory
- * share. Every record carries a checksum bound to its key: LMDB has none, so a damaged page would
- * otherwise turn into a wrong answer. */
+/* The decoded form of a version, which those in memory share; the records of table meta; and
+ * versions as format 1 has them on disk (docs/format.md). For format 2 see index.h. */
 #ifndef MVCC_RECORD_H
 #define MVCC_RECORD_H
 
@@ -39,9 +38,8 @@ struct record {
     int64_t version;
     kvs_lease_id lease;
     bool tombstone;
+    bool bare; /* read from the index: `value` has a length but no data, until record_fill */
 };
-
-#define RECORD_FORMAT_VERSION 1
 
 #define RECORD_REV_BYTES  12 /* key of hist: main BE, sub BE */
 #define RECORD_IDX_BYTES  16 /* value of idx: ~main BE, ~sub BE, flags BE */

@@ -31,14 +31,13 @@ static bool release_is_possible(const struct mvcc *m)
 
 static int release_reopen(struct mvcc *m)
 {
-    struct backend_options options = {.dir = m->dir, .map_bytes = m->options.map_bytes};
     int err;
 
     snap_unref(m->view->snap);
     m->view->snap = NULL;
     backend_unref(m->backend);
     m->backend = NULL;
-    err = backend_open(&options, &m->backend, NULL);
+    err = store_open_backend(m, &m->backend, NULL);
     return err != 0 ? err : snap_open(m->backend, &m->view->snap);
 }
 
@@ -64,4 +63,20 @@ void store_release(struct mvcc *m)
     if (m->options.progress != NULL) {
         m->options.progress(m->options.progress_ctx);
     }
+}
+
+/* While reads go on, the pages would only be mapped again. */
+void store_release_map(struct mvcc *m)
+{
+    bool was_read;
+
+    if (m->failure != 0 || m->now_ms < m->map_due_ms) {
+        return;
+    }
+    m->map_due_ms = m->now_ms + m->options.freeze_quiet_ms;
+    was_read = backend_take_was_read(m->backend);
+    if (m->map_is_used && !was_read) {
+        backend_release_map(m->backend);
+    }
+    m->map_is_used = was_read;
 }

@@ -1,8 +1,10 @@
 /* One range of the snapshot, in the exact order of the whole keys.
  *
- * At the snapshot's own revision, table cur is read alone, values inline. Further back, idx leads
- * (it knows deleted keys, too); a key that has not changed since takes its value from cur, which
- * follows in step, and only the others cost a lookup in hist.
+ * Format 2 reads the index, and the history only for keys that have changed since the revision.
+ *
+ * Format 1: at the snapshot's own revision, table cur is read alone, values inline. Further back,
+ * idx leads (it knows deleted keys, too); a key that has not changed since takes its value from
+ * cur, which follows in step, and only the others cost a lookup in hist.
  *
  * Long keys with one 480-byte prefix come in no useful order: they are gathered as a bunch and
  * sorted. Memory for that is bounded by the keys that share a prefix. */
@@ -12,6 +14,7 @@
 #include "base/assert.h"
 #include "base/view.h"
 #include "mvcc/dbkey.h"
+#include "mvcc/index.h"
 #include "mvcc/mvcc_int.h"
 
 int scan_open(struct scan *s,
@@ -20,8 +23,9 @@ int scan_open(struct scan *s,
               struct kvs_view begin,
               struct kvs_view end)
 {
-    *s = (struct scan){.snap = snap, .rev = rev, .begin = begin, .end = end, .verify = true};
-    s->past = rev < snap->state.revision;
+    *s = (struct scan){.snap = snap, .rev = rev, .begin = begin, .end = end, .with_values = true};
+    s->indexed = backend_has_sums(snap->txn);
+    s->past = !s->indexed && rev < snap->state.revision;
     return backend_cursor_open(snap->txn, s->past ? BACKEND_IDX : BACKEND_CUR, &s->main);
 }
 
@@ -101,9 +105,9 @@ scan_past(struct scan *s, struct kvs_view dbkey, struct kvs_view newest, struct 
     }
     if (unchanged) {
         err = scan_follow(s, dbkey, &value);
-        return err != 0 ? err : record_cur_decode(dbkey, value, s->verify, ret_record);
+        return err != 0 ? err : record_cur_decode(dbkey, value, s->with_values, ret_record);
     }
-    err = txn_get_rev(s->snap->txn, rev, s->verify, ret_record);
+    err = txn_get_rev(s->snap->txn, rev, s->with_values, ret_record);
     return err == KVS_E_NOT_FOUND ? KVS_E_DAMAGED : err;
 }
 
@@ -111,6 +115,11 @@ scan_past(struct scan *s, struct kvs_view dbkey, struct kvs_view newest, struct 
 static int scan_take(struct scan *s, struct record *ret_record)
 {
     s->pending = false;
+    if (s->indexed) {
+        int err = index_decode_newest(s->raw_key, s->raw_value, ret_record);
+
+        return err != 0 ? err : index_rewind(s->snap->txn, s->rev, ret_record);
+    }
     if (s->past) {
         return scan_past(s, s->raw_key, s->raw_value, ret_record);
     }
@@ -118,7 +127,7 @@ static int scan_take(struct scan *s, struct record *ret_record)
         *ret_record = (struct record){.key = s->raw_key};
         return 0;
     }
-    return record_cur_decode(s->raw_key, s->raw_value, s->verify, ret_record);
+    return record_cur_decode(s->raw_key, s->raw_value, s->with_values, ret_record);
 }
 
 static bool scan_contains(const struct scan *s, struct kvs_view key)

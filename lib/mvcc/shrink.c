@@ -6,16 +6,20 @@
 
 int shrink_job(struct store_job *j)
 {
-    const struct backend_options options = {.dir = j->dir, .map_bytes = j->map_bytes};
     bool replaced;
-    int err = backend_shrink(j->backend, j->dir, &replaced);
+    int err =
+        j->migrates ? migrate_file(j, &replaced) : backend_shrink(j->backend, j->dir, &replaced);
 
     if (!replaced) {
         j->shrink_err = err;
-        return 0;
+        return err == KVS_E_DAMAGED ? backend_set_damaged(j->backend, "a copy failed its check")
+                                    : 0;
+    }
+    if (j->m->scrub != NULL) {
+        backend_scrub_rewind(j->m->scrub);
     }
     if (err == 0) {
-        err = backend_open(&options, &j->fresh, NULL);
+        err = store_open_backend(j->m, &j->fresh, NULL);
     }
     if (err == 0) {
         j->backend = j->fresh;
@@ -32,6 +36,12 @@ uint64_t mvcc_shrink(struct mvcc *m)
     store_kick(m);
     /* One that runs may have begun before what the caller wants to be rid of was removed. */
     return m->n_shrinks + (running ? 2 : 1);
+}
+
+uint64_t mvcc_migrate(struct mvcc *m)
+{
+    m->migrate = true;
+    return mvcc_shrink(m);
 }
 
 bool mvcc_has_shrunk(const struct mvcc *m, uint64_t ticket, int *ret_err)

@@ -59,6 +59,17 @@ int mvcc_snapshot_inspect(const char *path, struct mvcc_snapshot *ret_snapshot)
     return err;
 }
 
+int mvcc_snapshot_verify(const char *path, struct kvs_error *ret_error)
+{
+    struct mvcc_snapshot s;
+    int err = verify_file(path, true, ret_error);
+
+    if (err == 0 && (err = mvcc_snapshot_inspect(path, &s)) != 0) {
+        (void)verify_describe(ret_error, err, path, "cannot read the state");
+    }
+    return err;
+}
+
 int mvcc_snapshot_take(struct backend *b, const char *dir, struct mvcc_snapshot *ret_snapshot)
 {
     struct mvcc_snapshot s;
@@ -68,14 +79,14 @@ int mvcc_snapshot_take(struct backend *b, const char *dir, struct mvcc_snapshot 
     int err = backend_copy(b, dir, &fd, &bytes);
 
     if (err != 0) {
-        return err;
+        return err == KVS_E_DAMAGED ? backend_set_damaged(b, "the file cannot be copied") : err;
     }
     /* The file has no name; which commit the copy shows is only written inside. */
     (void)snprintf(path, sizeof path, "/proc/self/fd/%d", fd);
-    err = mvcc_snapshot_inspect(path, &s);
-    if (err != 0) {
+    if ((err = verify_file(path, true, NULL)) != 0 ||
+        (err = mvcc_snapshot_inspect(path, &s)) != 0) {
         (void)close(fd);
-        return err;
+        return err == KVS_E_DAMAGED ? backend_set_damaged(b, "a copy failed its check") : err;
     }
     s.fd = fd;
     s.size_bytes = bytes;
@@ -103,6 +114,7 @@ static int install_reload(struct mvcc *m)
     compact_window_close(&m->window);
     count_cache_clear(&m->counts);
     m->flush = false;
+    m->migrate = false;
     m->due = false;
     m->dirty_seen = false;
     m->compact_at_ms = 0;

@@ -1,10 +1,10 @@
-/* The store as an object: opening, state, and when to store what.
+/* The store as an object: its state, and when to store what.
  *
  *            mvcc_tick / mvcc_flush / completion
  *                        |
  *                        v           run() on the backend's thread
  *   idle --store_kick--> storing --------------------------------> done: new view, idle
- *                        (one job: a generation, or one step of a compaction)
+ *                        (one job: a generation, a new file, a step of compaction or scrub)
  *
  * A step of a compaction that is due goes first; the next one is due only after a pause, in which a
  * generation that waits is stored: neither starves. */
@@ -14,19 +14,22 @@
 #include "base/view.h"
 #include "mvcc/mvcc_int.h"
 
-#include <stdio.h>
-
-#define STORE_FREEZE_BYTES     ((size_t)32 << 20)
+#define STORE_FREEZE_BYTES     ((size_t)6 << 20)
 #define STORE_FREEZE_MS        5000
 #define STORE_FREEZE_QUIET_MS  500
 #define STORE_RELEASE_QUIET_MS 1500
-#define STORE_OVERLAY_BYTES    ((size_t)96 << 20)
+#define STORE_OVERLAY_BYTES    ((size_t)16 << 20)
 #define STORE_COMPACT_STEP     10000
 #define STORE_COMPACT_STEP_MS  15
 #define STORE_COMPACT_WINDOW   ((size_t)4 << 20)
 #define STORE_COMPACT_PAUSE_MS 10
 #define STORE_COMPACT_REST     2 /* times what the step took */
 #define STORE_COUNT_KEEP_MIN   100
+#define STORE_SWEEP_MIN_KEYS   4096
+#define STORE_SWEEP_STEP_KEYS  32768
+#define STORE_VERIFY_MAX_BYTES ((uint64_t)64 << 20)
+#define STORE_SCRUB_STEP_BYTES (1u << 20)
+#define STORE_SCRUB_PAUSE_MS   100
 
 void mvcc_options_init(struct mvcc_options *options)
 {
@@ -38,7 +41,13 @@ void mvcc_options_init(struct mvcc_options *options)
                                      .compact_step = STORE_COMPACT_STEP,
                                      .compact_step_ms = STORE_COMPACT_STEP_MS,
                                      .compact_window_bytes = STORE_COMPACT_WINDOW,
-                                     .count_keep_min = STORE_COUNT_KEEP_MIN};
+                                     .count_keep_min = STORE_COUNT_KEEP_MIN,
+                                     .new_format = MVCC_FORMAT_OWN,
+                                     .sweep_min_keys = STORE_SWEEP_MIN_KEYS,
+                                     .sweep_step_keys = STORE_SWEEP_STEP_KEYS,
+                                     .verify_max_bytes = STORE_VERIFY_MAX_BYTES,
+                                     .scrub_step_bytes = STORE_SCRUB_STEP_BYTES,
+                                     .scrub_pause_ms = STORE_SCRUB_PAUSE_MS};
 }
 
 int mvcc_fail(struct mvcc *m, int err)
@@ -50,8 +59,7 @@ int mvcc_fail(struct mvcc *m, int err)
     return err;
 }
 
-/* A view of an empty active generation; the snapshot is still missing. */
-static struct mvcc_view *store_view_new(struct mvcc *m, struct gen *active)
+struct mvcc_view *store_view_new(struct mvcc *m, struct gen *active)
 {
     struct mvcc_view *v = view_new(m->options.hash_seed);
 
@@ -61,100 +69,10 @@ static struct mvcc_view *store_view_new(struct mvcc *m, struct gen *active)
     return v;
 }
 
-static void store_set_view(struct mvcc *m, struct mvcc_view *v)
+void store_set_view(struct mvcc *m, struct mvcc_view *v)
 {
     view_unref(m->view);
     m->view = v;
-}
-
-static int store_load_state(struct mvcc *m)
-{
-    struct mvcc_view *view;
-    struct gen *active = gen_new();
-    int err;
-
-    if (active == NULL) {
-        return KVS_E_NOMEM;
-    }
-    view = store_view_new(m, active);
-    gen_unref(active);
-    if (view == NULL) {
-        return KVS_E_NOMEM;
-    }
-    if ((err = snap_open(m->backend, &view->snap)) != 0 ||
-        (err = format_load(view->snap->txn)) != 0 ||
-        (err = compacted_load(view->snap->txn, &m->compacted)) != 0 ||
-        (err = backend_get_size(m->backend, &m->size)) != 0) {
-        view_unref(view);
-        return err;
-    }
-    m->state = view->snap->state;
-    m->stored = m->state;
-    store_set_view(m, view);
-    return 0;
-}
-
-int store_load(struct mvcc *m, struct kvs_error *ret_error)
-{
-    struct backend_options options = {.dir = m->dir, .map_bytes = m->options.map_bytes};
-    int err = backend_open(&options, &m->backend, ret_error);
-
-    if (err != 0) {
-        return err;
-    }
-    err = format_init(m->backend);
-    if (err == 0) {
-        err = store_load_state(m);
-    }
-    if (err != 0 && ret_error != NULL) {
-        ret_error->code = err;
-        (void)snprintf(ret_error->msg, sizeof ret_error->msg, "cannot read the state in %s: %s",
-                       m->dir, kvs_strerror(err));
-    }
-    return err;
-}
-
-int mvcc_open(const struct mvcc_options *options,
-              struct mvcc **ret_store,
-              struct kvs_error *ret_error)
-{
-    struct mvcc *m = kvs_calloc(1, sizeof *m);
-    int err = KVS_E_NOMEM;
-
-    kvs_assert(options->dir != NULL && options->device != NULL && options->compact_step > 1);
-    if (m == NULL) {
-        return KVS_E_NOMEM;
-    }
-    m->options = *options;
-    m->n_turns = 1;
-    arena_init(&m->apply.scratch, 0);
-    m->dir = kvs_strdup(options->dir);
-    if (m->dir != NULL) {
-        err = store_load(m, ret_error);
-    }
-    if (err != 0) {
-        mvcc_close(m);
-        return err;
-    }
-    m->options.dir = m->dir;
-    *ret_store = m;
-    return 0;
-}
-
-void mvcc_close(struct mvcc *m)
-{
-    if (m == NULL) {
-        return;
-    }
-    kvs_assert(!m->storing && m->n_reads == 0);
-    compact_window_close(&m->window);
-    view_unref(m->view);
-    backend_unref(m->backend);
-    arena_fini(&m->apply.scratch);
-    count_cache_fini(&m->counts);
-    kvs_free(m->apply.events);
-    kvs_free(m->dir);
-    kvs_free(m);
 }
 
 kvs_revision mvcc_revision(const struct mvcc *m)
@@ -192,9 +110,9 @@ uint64_t mvcc_stored_term(const struct mvcc *m)
     return m->stored.term;
 }
 
-int mvcc_failure(const struct mvcc *m)
+unsigned mvcc_format(const struct mvcc *m)
 {
-    return m->failure;
+    return m->format;
 }
 
 static size_t store_overlay_bytes(const struct mvcc *m)
@@ -218,7 +136,9 @@ void mvcc_get_data_size(const struct mvcc *m, struct mvcc_data_size *ret_size)
     const struct backend_size *file = &m->size;
     uint64_t beside = file->table_bytes[BACKEND_CUR] + file->table_bytes[BACKEND_IDX];
 
-    kvs_assert(beside <= file->in_use_bytes);
+    if (m->format != MVCC_FORMAT_FIRST || beside > file->in_use_bytes) {
+        beside = 0;
+    }
     ret_size->total_bytes = file->file_bytes - beside;
     ret_size->in_use_bytes = file->in_use_bytes - beside;
     ret_size->new_bytes = store_overlay_bytes(m);
@@ -303,8 +223,10 @@ void mvcc_tick(struct mvcc *m, uint64_t now_ms)
         }
         m->due = store_due(m);
     }
+    verify_tick(m);
     store_kick(m);
     store_release(m);
+    store_release_map(m);
 }
 
 static uint64_t store_deadline_ms(const struct mvcc *m)
@@ -330,6 +252,9 @@ uint64_t mvcc_deadline_ms(const struct mvcc *m)
     }
     if (store_compaction_pending(m) && m->compact_at_ms < deadline) {
         deadline = m->compact_at_ms;
+    }
+    if (m->scrub_at_ms != 0 && m->scrub_at_ms < deadline) {
+        deadline = m->scrub_at_ms;
     }
     return deadline;
 }
@@ -357,6 +282,9 @@ static int store_job_run(struct backend_job *job)
     if (sabotaged(SABOTAGE_STORE_INDEX_APART) && j->kind == JOB_STORE) {
         j->gen->state.index = j->m->state.index;
         j->gen->state.term = j->m->state.term;
+    }
+    if (j->kind == JOB_SCRUB) {
+        return scrub_job_step(j);
     }
     err = j->kind == JOB_STORE    ? store_job_write(j)
           : j->kind == JOB_SHRINK ? shrink_job(j)
@@ -396,6 +324,10 @@ static void store_shrunk(struct mvcc *m, struct store_job *j)
         j->fresh = NULL;
         m->batch_max_bytes = 0;
     }
+    if (j->migrates && j->shrink_err == 0) {
+        m->format = MVCC_FORMAT_OWN;
+        compact_window_close(&m->window);
+    }
 }
 
 static void store_job_succeeded(struct mvcc *m, struct store_job *j)
@@ -430,10 +362,13 @@ static void store_job_done(struct backend_job *job)
 
     kvs_assert(m->storing && !m->apply.open);
     m->storing = false;
-    if (job->status == 0) {
+    if (job->status == 0 && j->kind == JOB_SCRUB) {
+        scrub_job_done(m, j);
+    } else if (job->status == 0) {
         store_job_succeeded(m, j);
     } else if (m->failure == 0) {
         m->failure = job->status;
+        m->found = j->error;
     }
     snap_unref(j->snap);
     view_unref(j->view);
@@ -465,6 +400,7 @@ store_submit(struct mvcc *m, enum job_kind kind, struct gen *gen, struct mvcc_vi
                                 .window = &m->window,
                                 .dir = m->dir,
                                 .map_bytes = m->options.map_bytes,
+                                .migrates = m->migrate && m->format == MVCC_FORMAT_FIRST,
                                 .compacted = m->compacted,
                                 .compact_target = m->stored.compact,
                                 .view = next};
@@ -521,6 +457,7 @@ static void store_submit_shrink(struct mvcc *m)
     if (next != NULL) {
         m->shrink = false;
         store_submit(m, JOB_SHRINK, NULL, next);
+        m->migrate = false;
     }
 }
 
@@ -528,11 +465,16 @@ void store_kick(struct mvcc *m)
 {
     bool store = mvcc_active(m)->dirty && (m->flush || m->due);
     bool compact = store_compaction_pending(m) && (m->now_ms >= m->compact_at_ms || m->shrink);
+    bool scrub = m->scrub_at_ms != 0 && m->now_ms >= m->scrub_at_ms;
 
     if (m->storing || m->failure != 0) {
         return;
     }
-    if (compact) {
+    if (m->migrate) {
+        store_submit_shrink(m);
+    } else if (scrub) {
+        store_submit(m, JOB_SCRUB, NULL, NULL);
+    } else if (compact) {
         store_submit_compaction(m);
     } else if (store) {
         store_submit_generation(m);

@@ -1,18 +1,17 @@
-/* Writing a frozen generation, on the backend's thread: one LMDB transaction that holds all of it,
- * the applied index included, or nothing.
+/* Writing a frozen generation, on the backend's thread. Its last transaction, which is the only one
+ * unless it has a sweep, holds the applied index and the other modules' records.
  *
- * Order matters twice: hist goes first, since a long key is recognised by its records there
- * (dbkey.c); keys go in order, so that neighbours share pages and each page is written once. */
+ * Format 2 is written by batch.c. In format 1, order matters twice: hist goes first, since a long
+ * key is recognised by its records there (dbkey.c); keys go in order, so that neighbours share
+ * pages and each page is written once. */
 #include "base/assert.h"
-#include "base/bytes.h"
 #include "base/view.h"
+#include "mvcc/batch.h"
 #include "mvcc/dbkey.h"
 #include "mvcc/mvcc_int.h"
 
 #define STORE_LARGE_BYTES ((size_t)4 << 20)
-#define STORE_TOUCH_BYTES ((size_t)64 << 20)
 
-const struct kvs_view meta_key_format = {"format", 6};
 const struct kvs_view meta_key_state = {"state", 5};
 const struct kvs_view meta_key_compacted = {"compacted", 9};
 
@@ -65,33 +64,6 @@ put_cur(struct backend_txn *txn, struct kvs_view dbkey, const struct record *r, 
     return scratch->failed ? KVS_E_NOMEM : backend_put(txn, BACKEND_CUR, dbkey, buf_view(scratch));
 }
 
-/* Moves the key from the lease that it had in LMDB to the one that it has now. */
-static int
-put_lease(struct backend_txn *txn, struct kvs_view dbkey, kvs_lease_id before, kvs_lease_id now)
-{
-    uint8_t bytes[8 + DBKEY_LONG_LEN];
-    struct kvs_view entry = view_make(bytes, 8 + dbkey.len);
-
-    if (before == now) {
-        return 0;
-    }
-    memcpy(bytes + 8, dbkey.data, dbkey.len);
-    if (before != 0) {
-        int err;
-
-        store_be64(bytes, (uint64_t)before);
-        err = backend_delete(txn, BACKEND_LEASE_KEYS, entry);
-        if (err != 0) {
-            return err == KVS_E_NOT_FOUND ? KVS_E_DAMAGED : err;
-        }
-    }
-    if (now == 0) {
-        return 0;
-    }
-    store_be64(bytes, (uint64_t)now);
-    return backend_put(txn, BACKEND_LEASE_KEYS, entry, (struct kvs_view){0});
-}
-
 static int put_key(struct backend_txn *txn, const struct gen_key *k, struct buf *scratch)
 {
     const struct gen_version *oldest = k->newest;
@@ -109,7 +81,7 @@ static int put_key(struct backend_txn *txn, const struct gen_key *k, struct buf 
         err = put_cur(txn, dbkey.view, newest, scratch);
     }
     if (err == 0) {
-        err = put_lease(txn, dbkey.view, oldest->replaced_lease, newest->lease);
+        err = lease_keys_move(txn, dbkey.view, oldest->replaced_lease, newest->lease);
     }
     return err;
 }
@@ -135,17 +107,25 @@ static int put_state(struct backend_txn *txn, const struct state_record *state)
     return backend_put(txn, BACKEND_META, meta_key_state, view_make(value, sizeof value));
 }
 
-static int put_generation(struct backend_txn *txn, const struct gen *g, struct buf *scratch)
+static int put_old_format(struct backend_txn *txn, const struct gen *g, struct buf *scratch)
 {
     int err = put_hist(txn, g, scratch);
 
+    kvs_assert(g->n_sweeps == 0);
     for (const struct gen_key *k = g->head[0]; err == 0 && k != NULL; k = k->next[0]) {
         err = put_key(txn, k, scratch);
     }
+    return err;
+}
+
+static int put_generation(struct batch *b, const struct gen *g)
+{
+    int err = backend_has_sums(b->txn) ? batch_write(b, g) : put_old_format(b->txn, g, &b->scratch);
+
     if (err == 0) {
-        err = put_metas(txn, g);
+        err = put_metas(b->txn, g);
     }
-    return err != 0 ? err : put_state(txn, &g->state);
+    return err != 0 ? err : put_state(b->txn, &g->state);
 }
 
 /* A node that hardly writes never needs it. */
@@ -157,40 +137,24 @@ static void store_job_prepare(struct store_job *j)
     }
 }
 
-/* The pages of the file that were looked at count as this process's memory. While large batches
- * follow each other most of them are needed again at once, and to touch each anew is dear. */
-static void store_job_let_go(struct store_job *j)
-{
-    j->m->touched_bytes += j->gen_bytes;
-    if (j->gen_bytes < STORE_LARGE_BYTES || j->m->touched_bytes >= STORE_TOUCH_BYTES) {
-        backend_release_map(j->backend);
-        j->m->touched_bytes = 0;
-    }
-}
-
 int store_job_write(struct store_job *j)
 {
-    struct backend_txn *txn;
-    struct buf scratch;
+    struct batch b = {.backend = j->backend,
+                      .compact = j->compact_target,
+                      .step_keys = j->m->options.sweep_step_keys};
     uint64_t begun_ns;
     int err;
 
-    store_job_prepare(j);
-    err = backend_write_begin(j->backend, &txn);
     kvs_assert(j->gen->frozen && j->gen->pending == NULL);
+    store_job_prepare(j);
+    err = batch_begin(&b);
     if (err != 0) {
         return err;
     }
-    buf_init(&scratch);
-    err = put_generation(txn, j->gen, &scratch);
-    buf_fini(&scratch);
-    if (err != 0) {
-        backend_end(txn);
-        return err;
-    }
+    err = put_generation(&b, j->gen);
     begun_ns = j->clock != NULL ? clock_ns(j->clock) : 0;
-    err = backend_commit(txn);
+    err = batch_end(&b, err);
     j->commit_ns = j->clock != NULL ? clock_ns(j->clock) - begun_ns : 0;
-    store_job_let_go(j);
+    backend_release_map(j->backend); /* the pages that were read have just been replaced */
     return err;
 }

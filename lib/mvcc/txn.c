@@ -125,6 +125,9 @@ static int compare_range(const struct txn_run *t, const struct kvs_compare *c, b
     if (err != 0) {
         return err;
     }
+    if (c->target != KVS_COMPARE_VALUE) {
+        mvcc_iter_skip_values(&it);
+    }
     while (holds && (err = iter_next(&it, &record)) == 0) {
         any = true;
         holds = compare_holds(c, &record);
@@ -146,7 +149,8 @@ static int compare_one(const struct txn_run *t, const struct kvs_compare *c, boo
     if (c->range_end.len > 0) {
         return compare_range(t, c, ret_holds);
     }
-    err = view_get(v, c->key, view_hash(v, c->key), t->read.revision, true, &record);
+    err = view_get(v, c->key, view_hash(v, c->key), t->read.revision,
+                   c->target == KVS_COMPARE_VALUE, &record);
     if (err != 0 && err != KVS_E_NOT_FOUND) {
         return err;
     }

@@ -7,6 +7,7 @@
 #include "base/alloc.h"
 #include "base/assert.h"
 #include "base/view.h"
+#include "mvcc/index.h"
 #include "mvcc/mvcc_int.h"
 #include "mvcc/range.h"
 
@@ -54,6 +55,7 @@ void mvcc_txn_begin(struct mvcc *m, uint64_t index, uint64_t term)
     m->apply.index = index;
     m->apply.term = term;
     m->apply.n_changes = 0;
+    m->apply.swept = false;
     m->apply.owner = NULL;
     apply_trim(&m->apply);
 }
@@ -64,6 +66,11 @@ void mvcc_txn_lend(struct mvcc *m, struct rcbuf *owner)
     m->apply.owner = owner;
 }
 
+void mvcc_want_prev_values(struct mvcc *m, bool wanted)
+{
+    m->apply.prev_values = wanted;
+}
+
 void mvcc_txn_end(struct mvcc *m, struct mvcc_commit *ret_commit)
 {
     kvs_assert(m->apply.open);
@@ -71,7 +78,8 @@ void mvcc_txn_end(struct mvcc *m, struct mvcc_commit *ret_commit)
     if (m->apply.n_changes > 0) {
         m->state.revision++;
     }
-    *ret_commit = (struct mvcc_commit){m->state.revision, m->apply.events, m->apply.n_changes};
+    *ret_commit = (struct mvcc_commit){m->state.revision, m->apply.events,
+                                       m->apply.swept ? 0 : m->apply.n_changes, m->apply.swept};
     mvcc_set_applied(m, m->apply.index, m->apply.term);
 }
 
@@ -124,7 +132,7 @@ static int apply_reserve_event(struct apply *a)
     size_t capacity = a->events_capacity > 0 ? a->events_capacity * 2 : 16;
     struct kvs_event *events;
 
-    if (a->n_changes < a->events_capacity) {
+    if (a->swept || a->n_changes < a->events_capacity) {
         return 0;
     }
     events = kvs_realloc(a->events, capacity * sizeof *events);
@@ -152,7 +160,11 @@ static int apply_change(struct mvcc *m, struct record *r, uint64_t hash, const s
     if (err != 0) {
         return err;
     }
-    event = &m->apply.events[m->apply.n_changes++];
+    m->apply.n_changes++;
+    if (m->apply.swept) {
+        return 0;
+    }
+    event = &m->apply.events[m->apply.n_changes - 1];
     *event = (struct kvs_event){.type = r->tombstone ? KVS_EVENT_DELETE : KVS_EVENT_PUT,
                                 .has_prev = old != NULL};
     record_to_kv(&v->record, &event->kv);
@@ -167,10 +179,11 @@ static int apply_change(struct mvcc *m, struct record *r, uint64_t hash, const s
 static int apply_lookup(struct mvcc *m,
                         struct kvs_view key,
                         uint64_t hash,
+                        bool with_value,
                         struct record *buffer,
                         const struct record **ret_old)
 {
-    int err = view_get(m->view, key, hash, apply_revision(m), true, buffer);
+    int err = view_get(m->view, key, hash, apply_revision(m), with_value, buffer);
 
     if (err != 0 && err != KVS_E_NOT_FOUND) {
         return err;
@@ -181,13 +194,15 @@ static int apply_lookup(struct mvcc *m,
 
 static int write_apply_put(struct mvcc *m,
                            const struct kvs_put_req *req,
+                           bool answers,
                            const struct record **ret_old,
                            struct record *buffer)
 {
     uint64_t hash = view_hash(m->view, req->key);
     struct record r = {.key = req->key, .value = req->value, .lease = req->lease};
     const struct record *old;
-    int err = apply_lookup(m, req->key, hash, buffer, &old);
+    bool with_value = m->apply.prev_values || req->ignore_value || (answers && req->prev_kv);
+    int err = apply_lookup(m, req->key, hash, with_value, buffer, &old);
 
     if (err != 0) {
         return err;
@@ -228,7 +243,7 @@ int mvcc_txn_put(struct mvcc *m,
     if (m->failure != 0) {
         return m->failure;
     }
-    err = write_apply_put(m, req, &old, &buffer);
+    err = write_apply_put(m, req, ret_resp != NULL, &old, &buffer);
     if (err == 0 && ret_resp != NULL) {
         resp.header.revision = apply_revision(m);
         resp.has_prev = req->prev_kv && old != NULL;
@@ -250,6 +265,7 @@ struct victims {
     struct record *records;
     size_t n;
     size_t capacity;
+    uint64_t n_all; /* more than n: too many to be kept, they are swept */
 };
 
 static int victims_add(struct arena *arena, struct victims *v, const struct record *r)
@@ -268,17 +284,19 @@ static int victims_add(struct arena *arena, struct victims *v, const struct reco
         v->capacity = capacity;
     }
     v->records[v->n++] = *r;
+    v->n_all++;
     return 0;
 }
 
 static int apply_find_victims(struct mvcc *m, const struct kvs_delete_req *req, struct victims *v)
 {
+    size_t max = m->format == MVCC_FORMAT_FIRST ? SIZE_MAX : m->options.sweep_min_keys;
     struct mvcc_iter it;
     struct record record;
     int err;
 
     if (req->range_end.len == 0) {
-        err = view_get(m->view, req->key, view_hash(m->view, req->key), apply_revision(m), true,
+        err = view_get(m->view, req->key, view_hash(m->view, req->key), apply_revision(m), false,
                        &record);
         if (err == 0) {
             return victims_add(&m->apply.scratch, v, &record);
@@ -289,45 +307,68 @@ static int apply_find_victims(struct mvcc *m, const struct kvs_delete_req *req, 
     if (err != 0) {
         return err;
     }
-    while ((err = iter_next(&it, &record)) == 0 &&
-           (err = victims_add(&m->apply.scratch, v, &record)) == 0) {
+    mvcc_iter_skip_values(&it);
+    it.releases_map = true;
+    while (err == 0 && (err = iter_next(&it, &record)) == 0) {
+        if (v->n < max) {
+            err = victims_add(&m->apply.scratch, v, &record);
+        } else {
+            v->n_all++;
+        }
     }
     iter_fini(&it);
     return err == KVS_E_NOT_FOUND ? 0 : err;
 }
 
-static int write_apply_delete(struct mvcc *m, const struct victims *v)
+static int write_apply_delete(struct mvcc *m, struct victims *v)
 {
     for (size_t i = 0; i < v->n; i++) {
-        const struct record *old = &v->records[i];
+        struct record *old = &v->records[i];
         struct record r = {.key = old->key, .tombstone = true};
-        int err = apply_change(m, &r, view_hash(m->view, old->key), old);
+        int err = m->apply.prev_values ? record_fill(m->view->snap->txn, old) : 0;
 
-        if (err != 0) {
+        if (err != 0 || (err = apply_change(m, &r, view_hash(m->view, old->key), old)) != 0) {
             return err;
         }
     }
     return 0;
 }
 
-static int
-delete_respond(struct arena *arena, const struct victims *v, struct kvs_delete_resp *resp)
+static int write_apply_sweep(struct mvcc *m, const struct kvs_delete_req *req, uint64_t count)
 {
-    resp->prev_kvs = arena_calloc(arena, v->n, sizeof *resp->prev_kvs);
-    if (resp->prev_kvs == NULL) {
-        return KVS_E_NOMEM;
-    }
-    resp->n_prev_kvs = v->n;
-    for (size_t i = 0; i < v->n; i++) {
-        int err;
+    const struct gen_sweep sweep = {
+        .begin = req->key,
+        .end = view_is_open_end(req->range_end) ? (struct kvs_view){0} : req->range_end,
+        .first = {apply_revision(m), m->apply.n_changes},
+        .count = count,
+    };
+    int err = count <= UINT32_MAX - m->apply.n_changes ? gen_add_sweep(mvcc_active(m), sweep)
+                                                       : KVS_E_TOO_LONG;
 
-        record_to_kv(&v->records[i], &resp->prev_kvs[i]);
-        err = range_copy_kv(arena, &resp->prev_kvs[i]);
-        if (err != 0) {
-            return err;
-        }
+    if (err == 0) {
+        m->apply.n_changes += (uint32_t)count;
+        m->apply.swept = true;
+        m->flush = true; /* until it is stored, ranges walk over all of its keys */
     }
-    return 0;
+    return err;
+}
+
+/* Before the keys are deleted. */
+static int delete_respond(struct mvcc *m,
+                          const struct kvs_delete_req *req,
+                          struct arena *arena,
+                          struct kvs_delete_resp *resp)
+{
+    const struct kvs_range_req range = {.key = req->key, .range_end = req->range_end};
+    struct mvcc_read read = read_internal(m, apply_header_revision(m));
+    struct kvs_range_resp found;
+    int err = mvcc_range(&read, &range, arena, &found);
+
+    if (err == 0 && (err = range_copy_bytes(arena, &found)) == 0) {
+        resp->prev_kvs = found.kvs;
+        resp->n_prev_kvs = found.n_kvs;
+    }
+    return err;
 }
 
 int mvcc_txn_delete(struct mvcc *m,
@@ -337,6 +378,7 @@ int mvcc_txn_delete(struct mvcc *m,
 {
     struct kvs_delete_resp resp = {0};
     struct victims victims = {0};
+    bool too_large = false;
     int err;
 
     kvs_assert(m->apply.open && req->key.len > 0);
@@ -344,20 +386,18 @@ int mvcc_txn_delete(struct mvcc *m,
         return m->failure;
     }
     err = apply_find_victims(m, req, &victims);
-    if (err == 0) {
-        err = write_apply_delete(m, &victims);
+    if (err == 0 && ret_resp != NULL && req->prev_kv && victims.n_all > 0) {
+        err = delete_respond(m, req, arena, &resp);
+        too_large = answer_is_too_large(arena, err);
+    }
+    if (err == 0 || too_large) {
+        err = victims.n_all > victims.n ? write_apply_sweep(m, req, victims.n_all)
+                                        : write_apply_delete(m, &victims);
     }
     if (err == 0 && ret_resp != NULL) {
         resp.header.revision = apply_header_revision(m);
-        resp.deleted = (int64_t)victims.n;
-        if (req->prev_kv && victims.n > 0) {
-            err = delete_respond(arena, &victims, &resp);
-        }
-        if (answer_is_too_large(arena, err)) {
-            resp = (struct kvs_delete_resp){0};
-            err = 0;
-        }
-        *ret_resp = resp;
+        resp.deleted = (int64_t)victims.n_all;
+        *ret_resp = too_large ? (struct kvs_delete_resp){0} : resp;
     }
     return mvcc_fail(m, err);
 }

@@ -15,6 +15,8 @@
 /* Other members read the name when they join. */
 #define OPTIONS_NAME_MAX 1024
 
+#define OPTIONS_SCRUB_MS (24 * 3600 * 1000)
+
 void kvs_node_options_init_sized(struct kvs_node_options *options, size_t size)
 {
     const struct kvs_node_options defaults = {
@@ -37,6 +39,7 @@ void kvs_node_options_init_sized(struct kvs_node_options *options, size_t size)
         .enable_grpc_gateway = true,
         .initial_election_tick_advance = true,
         .log_level = KVS_LOG_INFO,
+        .scrub_interval_ms = OPTIONS_SCRUB_MS,
     };
 
     kvs_assert(size >= KVS_NODE_OPTIONS_FIRST && size <= sizeof defaults);
@@ -113,7 +116,8 @@ static int options_copy(struct kvs_node *k, const struct kvs_node_options *optio
         &o->log_package_levels,
     };
 
-    memcpy(o, options, options->size); /* what an older program does not know is zero */
+    o->scrub_interval_ms = OPTIONS_SCRUB_MS;
+    memcpy(o, options, options->size); /* all else that an older program does not know is zero */
     for (size_t i = 0; i < ARRAY_LEN(strings); i++) {
         int err = options_copy_string(k, strings[i]);
 
@@ -299,6 +303,11 @@ int kvs_node_wait_ready(struct kvs_node *k, unsigned timeout_ms)
 void kvs_node_stop(struct kvs_node *k)
 {
     atomic_store(&k->stop_requested, true); /* seen by the next tick */
+}
+
+bool kvs_node_is_in_store(void)
+{
+    return backend_is_inside();
 }
 
 int kvs_node_wait(struct kvs_node *k, struct kvs_error *ret_error)

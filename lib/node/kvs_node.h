@@ -255,9 +255,12 @@ int kvs_node_error(struct kvs_error *ret_error, int code, const char *format, ..
 /* The size of the options in programs that know only their first version. */
 #define KVS_NODE_OPTIONS_FIRST offsetof(struct kvs_node_options, client_access)
 
+#define KVS_NODE_OPTIONS_SECOND offsetof(struct kvs_node_options, scrub_interval_ms)
+
 static inline bool kvs_node_options_known(const struct kvs_node_options *o)
 {
-    return o->size == KVS_NODE_OPTIONS_FIRST || o->size == sizeof *o;
+    return o->size == KVS_NODE_OPTIONS_FIRST || o->size == KVS_NODE_OPTIONS_SECOND ||
+           o->size == sizeof *o;
 }
 
 #endif

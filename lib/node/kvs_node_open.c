@@ -132,6 +132,10 @@ static int open_store(struct kvs_node *k, const char *dir, struct kvs_error *ret
     options.dir = dir;
     options.device = backend_thread_device(k->backend);
     options.small_gap_ms = OPEN_SMALL_GAP_MS;
+    options.verify = k->options.initial_corrupt_check;
+    options.scrub_interval_ms = k->options.scrub_interval_ms;
+    /* Unless it founds a cluster alone, it does not know yet what the other members can read. */
+    options.new_format = k->cluster.n_members == 1 ? MVCC_FORMAT_OWN : MVCC_FORMAT_FIRST;
     options.hash_seed = k->seed;
     options.clock = loop_clock(k->loop);
     options.progress = kvs_node_store_progress;

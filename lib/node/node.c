@@ -197,7 +197,8 @@ void node_store_progress(void *node)
     int err = mvcc_failure(n->mvcc);
 
     if (err != 0) {
-        node_report(n, err, "cannot write to the store");
+        node_report(n, err,
+                    err == KVS_E_DAMAGED ? mvcc_damage(n->mvcc) : "cannot write to the store");
     }
     if (n->closing) {
         node_maybe_closed(n);
@@ -223,6 +224,7 @@ void node_tick(struct node *n)
     node_figures_tick(n, now_ms);
     replica_tick(n->replica);
     mvcc_tick(n->mvcc, now_ms);
+    node_migrate_tick(n, now_ms);
     node_writes_tick(n, now_ms);
     node_reads_tick(n, now_ms);
     node_lease_tick(n, now_ms);

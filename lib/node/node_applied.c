@@ -45,7 +45,12 @@ static void node_count_applied(struct node *n, const struct apply_result *result
 static void node_applied(struct node *n, const struct apply_result *result)
 {
     node_count_applied(n, result);
-    if (result->n_events > 0) {
+    if (result->swept) {
+        n->keys_known = false;
+        watch_hub_reset(n->hub, result->revision, mvcc_compact_revision(n->mvcc), &n->effects);
+        node_watch_drain(n);
+        node_watch_catch_up(n); /* before a compaction can overtake them */
+    } else if (result->n_events > 0) {
         node_figures_events(n, result->events, result->n_events);
         watch_on_commit(n->hub, result->revision, result->events, result->n_events, &n->effects);
         node_watch_drain(n);
@@ -79,8 +84,10 @@ static void node_apply_data(struct node *n, uint64_t index, const struct core_en
         .owner = entry->owner,
     };
     struct apply_result result;
-    int err = apply_entry(n->apply, &input, entry->data, &result);
+    int err;
 
+    mvcc_want_prev_values(n->mvcc, watch_wants_prev(n->hub));
+    err = apply_entry(n->apply, &input, entry->data, &result);
     if (err != 0) {
         node_fail(n, err, "cannot apply a log entry");
         return;

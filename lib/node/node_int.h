@@ -138,6 +138,8 @@ struct node {
     struct list copies;  /* that wait for the store */
     struct list shrinks; /* likewise, of struct node_shrink */
     struct node_shrink first_shrink;
+    uint64_t migration;     /* the store's ticket; 0: none is under way */
+    uint64_t migrate_at_ms; /* not before; 0: not planned */
     struct node_copy snapshot_copy;
     struct replica_snapshot_open *snapshot_request; /* NULL: none is being made */
     bool alarm_raised;                              /* NOSPACE proposed and not yet applied */
@@ -160,6 +162,9 @@ struct node {
 void node_shrinks_progress(struct node *n, int err);
 /* If the configuration wants it, and there is enough to gain. */
 void node_shrink_at_start(struct node *n);
+
+/* node_migrate.c */
+void node_migrate_tick(struct node *n, uint64_t now_ms);
 
 /* node_limit.c. KVS_E_TOO_MANY_REQUESTS: a second; w->result.limit says whose. */
 KVS_MUST_USE int

@@ -55,6 +55,7 @@ static int range_stream_measure(struct range_stream *s)
     struct kvs_kv kv;
     int err;
 
+    mvcc_iter_skip_values(s->it);
     while ((err = mvcc_iter_next(s->it, &kv)) == 0) {
         if (s->req.limit <= 0 || s->n_kvs < s->req.limit) {
             range_stream_view(s, &kv);
@@ -252,6 +253,9 @@ static int range_stream_open(struct service_call *c,
     if (err != 0) {
         range_stream_free(s);
         return err;
+    }
+    if (req->keys_only) {
+        mvcc_iter_skip_values(s->it);
     }
     *ret_stream = s;
     return 0;

@@ -82,6 +82,11 @@ static void metrics_store(struct buf *b, struct node *n)
                   "Older name of etcd_mvcc_db_total_size_in_bytes.", size.total_bytes);
     metrics_gauge(b, "kvstore_file_bytes", "Database file size in bytes, indexes included.",
                   file.file_bytes);
+    metrics_gauge(b, "kvstore_store_format", "Format version of the database file.",
+                  mvcc_format(node_mvcc(n)));
+    metrics_counter(b, "kvstore_scrub_passes_total",
+                    "Background checks of the whole database file that found no damage.",
+                    mvcc_figures(node_mvcc(n))->n_scrubs);
     metrics_gauge(b, "etcd_debugging_mvcc_keys_total", "Keys in the store.",
                   (uint64_t)node_key_count(n));
     metrics_counter(b, "etcd_debugging_mvcc_db_compaction_keys_total",

@@ -409,7 +409,6 @@ static int restore_begin(struct restore *r)
 static int restore_own(struct restore *r, const char *path)
 {
     char data[RESTORE_PATH_MAX];
-    struct mvcc_snapshot snapshot;
     int err;
 
     restore_path(r, KVS_NODE_RESTORE_PART "/store/data.mdb", data);
@@ -417,7 +416,7 @@ static int restore_own(struct restore *r, const char *path)
     if (err != 0) {
         return err;
     }
-    err = mvcc_snapshot_inspect(data, &snapshot);
+    err = mvcc_snapshot_verify(data, NULL);
     if (err == KVS_E_DAMAGED) {
         return kvs_node_error(r->error, err, "%s is damaged, or no snapshot of kvstored or etcd",
                               path);

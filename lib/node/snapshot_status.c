@@ -59,6 +59,10 @@ int kvs_snapshot_status(const char *path,
     if (err != KVS_E_NOT_FOUND) {
         return err;
     }
+    err = mvcc_snapshot_verify(path, ret_error);
+    if (err != 0) {
+        return err;
+    }
     err = mvcc_snapshot_inspect(path, &s);
     if (err != 0) {
         return kvs_node_error(ret_error, err, "%s: %s", path, kvs_strerror(err));

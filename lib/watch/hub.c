@@ -400,6 +400,11 @@ void watch_hub_reset(struct watch_hub *h,
     watch_on_compact(h, compacted, effects);
 }
 
+bool watch_wants_prev(const struct watch_hub *h)
+{
+    return h->n_prev_kv > 0;
+}
+
 void watch_stats(const struct watch_hub *h, struct watch_stats *ret_stats)
 {
     *ret_stats = (struct watch_stats){

@@ -186,11 +186,15 @@ void watch_on_commit(struct watch_hub *h,
                      size_t n_events,
                      struct watch_effects *effects);
 
+/* True if watch_on_commit looks at the values of previous versions. */
+bool watch_wants_prev(const struct watch_hub *h);
+
 /* History below `revision` is gone: watchers that would need it are canceled. Out of memory, the
  * rest follows with the next catch-up. */
 void watch_on_compact(struct watch_hub *h, kvs_revision revision, struct watch_effects *effects);
 
-/* The store was replaced by a snapshot: everybody reads on from its cursor. */
+/* The store was replaced by a snapshot, or a revision comes without its events: everybody reads on
+ * from its cursor. */
 void watch_hub_reset(struct watch_hub *h,
                      kvs_revision revision,
                      kvs_revision compacted,

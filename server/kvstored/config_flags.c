@@ -87,6 +87,8 @@ static const struct config_row config_rows[] = {
      "interval at which the leader compares all members' data; 0: never"},
     {NULL, "experimental-corrupt-check-time", FLAG_DURATION_MS, AT(node.corrupt_check_ms), "0s",
      "older name of --corrupt-check-time"},
+    {NULL, "scrub-interval", FLAG_DURATION_MS, AT(node.scrub_interval_ms), "24h",
+     "time between background checks of the store's file for damage; 0: none"},
     {NULL, "feature-gates", FLAG_STRING, AT(feature_gates), "",
      "'InitialCorruptCheck=true' is the same as --initial-corrupt-check"},
 

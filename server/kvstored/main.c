@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "config.h"
+#include "crash.h"
 #include "gateway.h"
 #include "grpc_proxy.h"
 #include "log_output.h"
@@ -103,6 +104,7 @@ int main(int argc, char **argv)
         return 0;
     }
     main_set_up_heap();
+    crash_guard_store(config.node.data_dir, argv);
     (void)signal(SIGPIPE, SIG_IGN);
     limits_raise_files();
     err = log_output_open(&config, &output, &error);

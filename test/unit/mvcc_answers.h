@@ -162,6 +162,10 @@ static inline void drive_model_txn(struct drive *d,
 static inline void
 drive_check_commit(const struct drive *d, int first, const struct mvcc_commit *commit)
 {
+    if (commit->swept) { /* the history has its events, and is checked */
+        CHECK(commit->n_events == 0 && commit->revision == d->model.revision);
+        return;
+    }
     CHECK(commit->revision == d->model.revision);
     CHECK((int)commit->n_events == d->model.n_versions - first);
     for (size_t i = 0; i < commit->n_events; i++) {

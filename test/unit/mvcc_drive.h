@@ -1,7 +1,7 @@
 /* Drives a store and the model of it with the same operations, with storing, crashes, compaction,
  * snapshots and long-lived reads in between. Where the choices come from (a seed, a fuzzer's
  * bytes) is the caller's business. A second store applies the same entries with storing at other
- * times: hashes must agree all the same. */
+ * times, in either format and without sweeps: hashes must agree all the same. */
 #ifndef TEST_MVCC_DRIVE_H
 #define TEST_MVCC_DRIVE_H
 
@@ -11,6 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/alloc.h"
 #include "base/arena.h"
 #include "base/rand.h"
 #include "mvcc/mvcc.h"
@@ -67,6 +68,8 @@ struct drive_store {
     struct backend_inline device;
     struct mvcc *m;
     uint64_t now_ms;
+    unsigned new_format;
+    bool sweeps;
 };
 
 struct drive {
@@ -117,6 +120,12 @@ static inline void drive_store_open(struct drive_store *s)
     options.compact_window_bytes = 300; /* a handful of keys */
     options.count_keep_min = 2;
     options.hash_seed = 42;
+    options.new_format = s->new_format;
+    options.sweep_min_keys = s->sweeps ? 2 : UINT32_MAX;
+    options.sweep_step_keys = 2;
+    options.scrub_interval_ms = 1; /* a leaf at a time, between all kinds of writes */
+    options.scrub_step_bytes = 1;
+    options.scrub_pause_ms = 300;
     backend_inline_init(&s->device);
     err = mvcc_open(&options, &s->m, &error);
     if (err != 0) {
@@ -145,7 +154,7 @@ static inline void drive_store_free(struct drive_store *s)
     (void)unlink(path);
     snprintf(path, sizeof path, "%s/lock.mdb", s->dir);
     (void)unlink(path);
-    (void)rmdir(s->dir);
+    kvs_assert(rmdir(s->dir) == 0);
 }
 
 /* ---- Entries -------------------------------------------------------------------------------- */
@@ -698,11 +707,40 @@ static inline void drive_replay(struct drive *d, struct drive_store *s)
     CHECK(mvcc_compact_revision(s->m) == (d->model.compact > 0 ? d->model.compact : 0));
 }
 
+static inline void *drive_realloc(void *ctx, void *old, size_t size)
+{
+    uint64_t *left = ctx;
+
+    return *left > 0 && (*left)-- > 0 ? realloc(old, size) : NULL;
+}
+
+static inline void drive_free(void *ctx, void *memory)
+{
+    (void)ctx;
+    free(memory);
+}
+
+/* A job that runs out of memory leaves what a crash at that point would: some of its commits. */
+static inline void drive_cut_job(struct drive *d)
+{
+    uint64_t left = choose(&d->c, 40);
+    const struct kvs_allocator scarce = {drive_realloc, drive_free, &left};
+
+    mvcc_flush(d->a.m);
+    kvs_alloc_set(&scarce);
+    (void)backend_inline_step(&d->a.device);
+    kvs_alloc_set(NULL);
+    CHECK(mvcc_failure(d->a.m) == 0 || mvcc_failure(d->a.m) == KVS_E_NOMEM);
+}
+
 static inline void drive_crash(struct drive *d)
 {
     uint64_t stored = mvcc_stored_index(d->a.m);
 
     drive_end_reading(d);
+    if (choose_percent(&d->c, 70)) {
+        drive_cut_job(d);
+    }
     backend_inline_drop(&d->a.device);
     mvcc_close(d->a.m);
     drive_store_open(&d->a);
@@ -717,6 +755,7 @@ static inline void drive_check_space(struct drive *d)
     struct backend_txn *txn;
     uint64_t hist = 0;
     uint64_t cur = 0;
+    uint64_t indexed = 0;
     uint64_t leases = 0;
 
     for (int i = 0; mvcc_physical_revision(d->a.m) < mvcc_compact_revision(d->a.m); i++) {
@@ -733,13 +772,16 @@ static inline void drive_check_space(struct drive *d)
     }
     for (int key = 0; key < d->model.n_keys; key++) {
         int at = model_get(&d->model, key, d->model.revision);
+        int newest = model_newest(&d->model, key, d->model.revision);
 
         cur += at >= 0;
+        indexed += at >= 0 || (newest >= 0 && d->model.versions[newest].main >= d->model.compact);
         leases += at >= 0 && d->model.versions[at].lease != 0;
     }
     CHECK(backend_read_begin(backend, &txn) == 0);
-    CHECK(backend_count(txn, BACKEND_HIST) == hist && backend_count(txn, BACKEND_IDX) == hist);
-    CHECK(backend_count(txn, BACKEND_CUR) == cur &&
+    CHECK(backend_count(txn, BACKEND_HIST) == hist);
+    CHECK(backend_count(txn, BACKEND_IDX) == (backend_has_sums(txn) ? 0 : hist));
+    CHECK(backend_count(txn, BACKEND_CUR) == (backend_has_sums(txn) ? indexed : cur) &&
           backend_count(txn, BACKEND_LEASE_KEYS) == leases);
     backend_end(txn);
     backend_unref(backend);
@@ -767,13 +809,14 @@ static inline void drive_restart(struct drive *d)
 /* Store b's state replaces that of a, as for a member that fell behind. */
 static inline void drive_install(struct drive *d)
 {
-    struct backend *backend = mvcc_backend_ref(d->b.m);
+    struct backend *backend;
     struct mvcc_snapshot s;
     char path[128];
     char from[64];
 
     backend_inline_drain(&d->a.device);
     backend_inline_drain(&d->b.device);
+    backend = mvcc_backend_ref(d->b.m);
     CHECK(mvcc_snapshot_take(backend, d->b.dir, &s) == 0);
     backend_unref(backend);
     CHECK(s.index == mvcc_stored_index(d->b.m) && s.index <= d->n_log);
@@ -808,6 +851,8 @@ static inline void drive_step(struct drive *d)
     } else if (kind < 970) {
         mvcc_flush(d->b.m);
         (void)backend_inline_step(&d->b.device);
+    } else if (kind < 973) {
+        (void)mvcc_migrate(choose_percent(&d->c, 70) ? d->a.m : d->b.m);
     } else if (kind < 985) {
         drive_check_hash(d);
     } else if (kind < 992) {
@@ -826,6 +871,9 @@ static inline void drive_init(struct drive *d, struct choices choices)
     arena_init(&d->keep, 0);
     d->log = calloc(DRIVE_ENTRIES_MAX, sizeof *d->log);
     kvs_assert(d->log != NULL);
+    d->a.sweeps = true;
+    d->a.new_format = choose_percent(&d->c, 30) ? MVCC_FORMAT_FIRST : MVCC_FORMAT_OWN;
+    d->b.new_format = choose_percent(&d->c, 50) ? MVCC_FORMAT_FIRST : MVCC_FORMAT_OWN;
     drive_store_new(&d->a);
     drive_store_new(&d->b);
 }

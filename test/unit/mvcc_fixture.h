@@ -28,6 +28,7 @@ struct fixture {
     uint64_t index;
     struct mvcc_commit commit; /* of the last write */
     int progress;
+    unsigned new_format; /* 0: the default */
 };
 
 static inline void fixture_progress(void *ctx)
@@ -47,6 +48,7 @@ static inline struct mvcc_options fixture_options(struct fixture *f)
     options.device = &f->device.device;
     options.freeze_ms = 1000;
     options.compact_step = 3;
+    options.new_format = f->new_format != 0 ? f->new_format : options.new_format;
     options.progress = fixture_progress;
     options.progress_ctx = f;
     return options;
@@ -68,7 +70,7 @@ static inline void fixture_close(struct fixture *f)
     f->m = NULL;
 }
 
-static inline int fixture_setup(void **state)
+static inline int fixture_setup_format(void **state, unsigned format)
 {
     struct fixture *f = calloc(1, sizeof *f); /* not cmocka's: a test may set up again */
 
@@ -76,9 +78,20 @@ static inline int fixture_setup(void **state)
     snprintf(f->dir, sizeof f->dir, "/tmp/mvcc.XXXXXX");
     assert_non_null(mkdtemp(f->dir));
     arena_init(&f->arena, 0);
+    f->new_format = format;
     fixture_open(f);
     *state = f;
     return 0;
+}
+
+static inline int fixture_setup(void **state)
+{
+    return fixture_setup_format(state, 0);
+}
+
+static inline int fixture_setup_old(void **state)
+{
+    return fixture_setup_format(state, MVCC_FORMAT_FIRST);
 }
 
 static inline int fixture_teardown(void **state)
@@ -92,6 +105,8 @@ static inline int fixture_teardown(void **state)
     snprintf(path, sizeof path, "%s/data.mdb", f->dir);
     (void)unlink(path);
     snprintf(path, sizeof path, "%s/lock.mdb", f->dir);
+    (void)unlink(path);
+    snprintf(path, sizeof path, "%s/" MVCC_VERIFY_FILE, f->dir);
     (void)unlink(path);
     assert_int_equal(rmdir(f->dir), 0);
     arena_fini(&f->arena);
@@ -169,7 +184,7 @@ static inline struct mvcc_hash_result fixture_hash(struct fixture *f, kvs_revisi
     return result;
 }
 
-/* Records in hist; idx has as many unless a compaction is under way. */
+/* Records in the history. */
 static inline uint64_t fixture_hist_count(struct fixture *f)
 {
     struct backend *b = mvcc_backend_ref(f->m);
@@ -178,7 +193,6 @@ static inline uint64_t fixture_hist_count(struct fixture *f)
 
     assert_int_equal(backend_read_begin(b, &txn), 0);
     count = backend_count(txn, BACKEND_HIST);
-    assert_int_equal(backend_count(txn, BACKEND_IDX), count);
     backend_end(txn);
     backend_unref(b);
     return count;

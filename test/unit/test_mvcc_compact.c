@@ -190,13 +190,13 @@ static void test_step_ends_with_its_time(void **state)
     assert_int_equal(count_steps(f, &options), 1);
     options.compact_step_ms = 5;
     n = count_steps(f, &options);
-    /* Gathered, deleted from idx, from hist; five looks at the clock a step. */
-    assert_in_range(n, 3 * N_VERSIONS / (5 * RECORDS_PER_LOOK),
-                    3 * N_VERSIONS / (4 * RECORDS_PER_LOOK));
+    /* Gathered, then deleted; five looks at the clock a step. */
+    assert_in_range(n, 2 * N_VERSIONS / (5 * RECORDS_PER_LOOK),
+                    2 * N_VERSIONS / (4 * RECORDS_PER_LOOK));
     options.compact_step_ms = 0; /* goes on all the same */
     n = count_steps(f, &options);
-    assert_in_range(n, 3 * N_VERSIONS / RECORDS_PER_LOOK - 10,
-                    3 * N_VERSIONS / RECORDS_PER_LOOK + 10);
+    assert_in_range(n, 2 * N_VERSIONS / RECORDS_PER_LOOK - 10,
+                    2 * N_VERSIONS / RECORDS_PER_LOOK + 10);
 }
 
 static void test_step_ends_with_its_records(void **state)
@@ -207,7 +207,7 @@ static void test_step_ends_with_its_records(void **state)
 
     options.compact_step = 100;
     n = count_steps(f, &options);
-    assert_in_range(n, 3 * N_VERSIONS / 100 - 2, 3 * N_VERSIONS / 100 + 2);
+    assert_in_range(n, 2 * N_VERSIONS / 100 - 2, 2 * N_VERSIONS / 100 + 2);
 }
 
 /* While there are writes, the next step begins after a multiple of what the last one took. */

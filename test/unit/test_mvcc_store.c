@@ -646,6 +646,7 @@ damage(struct fixture *f, enum backend_table table, const char *key, size_t key_
 static void test_damaged_value_is_no_answer(void **state)
 {
     struct fixture *f = *state;
+    struct mvcc_options options = fixture_options(f);
     struct kvs_range_req req = {.key = VIEW_LITERAL("a"), .range_end = VIEW_LITERAL("z")};
     struct kvs_range_resp resp;
     struct mvcc_read r;
@@ -656,7 +657,8 @@ static void test_damaged_value_is_no_answer(void **state)
     fixture_put(f, "b", "value");
     fixture_store(f);
     damage(f, BACKEND_CUR, "a", 1, 2);
-    fixture_open(f);
+    options.verify_max_bytes = 0;
+    assert_int_equal(mvcc_open(&options, &f->m, NULL), 0);
     mvcc_read_begin(f->m, &r);
     assert_int_equal(mvcc_get(&r, view_str("a"), 0, &kv), KVS_E_DAMAGED);
     mvcc_read_end(&r);
@@ -849,6 +851,8 @@ static void test_equal_hashes_are_told_apart(void **state)
     buf_fini(&bytes);
 }
 
+#define WITH_FORMAT_1(test)                                                                        \
+    cmocka_unit_test_setup_teardown(test, fixture_setup_old, fixture_teardown)
 #define WITH_STORE(test) cmocka_unit_test_setup_teardown(test, fixture_setup, fixture_teardown)
 
 int main(void)
@@ -873,13 +877,13 @@ int main(void)
         WITH_STORE(test_lease_keys),
         WITH_STORE(test_hash_depends_on_state_alone),
         WITH_STORE(test_hash_of_a_short_life),
-        WITH_STORE(test_damaged_value_is_no_answer),
+        WITH_FORMAT_1(test_damaged_value_is_no_answer),
         WITH_STORE(test_damaged_state_refuses_to_open),
-        WITH_STORE(test_unknown_version_refuses_to_open),
+        WITH_FORMAT_1(test_unknown_version_refuses_to_open),
         WITH_STORE(test_foreign_data_refuses_to_open),
         WITH_STORE(test_snapshot_and_install),
         WITH_STORE(test_bad_snapshot_is_refused),
-        WITH_STORE(test_equal_hashes_are_told_apart),
+        WITH_FORMAT_1(test_equal_hashes_are_told_apart),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -136,7 +136,7 @@ struct kvs_node_options {
     unsigned bcrypt_cost;      /* of new passwords: each step doubles the time of a login; 0: 10 */
     unsigned auth_token_ttl_s; /* of a login that is not used; 0: 300 */
 
-    bool initial_corrupt_check; /* do not start with other data than the other members have */
+    bool initial_corrupt_check; /* verify the file, and compare it with the others', at the start */
     uint32_t corrupt_check_ms;  /* how often the leader compares all members' data; 0: never */
 
     /* Levels for parts of the log: "raft=DEBUG,etcdserver=WARNING". Parts are etcd's packages, or
@@ -145,6 +145,9 @@ struct kvs_node_options {
 
     uint32_t
         bootstrap_defrag_mb; /* rewrite the file at the start if so much of it is free; 0: no */
+    uint32_t reserved;       /* padding in older programs: never looked at */
+
+    uint32_t scrub_interval_ms; /* between background checks of the whole file; a day; 0: none */
 };
 
 /* Fills in etcd's defaults. A program that was compiled with an older, shorter struct keeps it. */
@@ -168,6 +171,12 @@ KVS_API KVS_MUST_USE int kvs_node_wait_ready(struct kvs_node *node, unsigned tim
 /* Asks the node to stop: leadership is handed over, clients get GOAWAY, the store is written out.
  * Returns at once; async-signal-safe. */
 KVS_API void kvs_node_stop(struct kvs_node *node);
+
+/* True while the calling thread runs code that trusts the pages of a store's file. If a fatal
+ * signal arrives then, the file is probably damaged: a handler can create the empty file
+ * `store/verify` in the data directory, which has all of it verified at the next start.
+ * Async-signal-safe. */
+KVS_API bool kvs_node_is_in_store(void);
 
 /* Blocks until the node has stopped, for whatever reason. 0 after kvs_node_stop;
  * KVS_E_MEMBER_NOT_FOUND when it was removed from the cluster; a fatal code otherwise, with
