@@ -28,6 +28,11 @@ static int files_sync_dir(const char *dir)
     return disk_posix()->sync_dir(disk_posix()->ctx, dir);
 }
 
+static bool files_link(const char *path, const char *other_name)
+{
+    return link(path, other_name) == 0;
+}
+
 static int files_remove_entry(void *ctx, const char *name)
 {
     char path[REPAIR_PATH_MAX];
@@ -94,9 +99,11 @@ int repair_files_verify(const struct kvs_node_paths *paths,
 {
     char path[REPAIR_PATH_MAX];
     uint64_t found_id = 0;
-    int err;
+    int err = mvcc_snapshot_verify(repair_path(path, paths->store, REPAIR_PART), ret_error);
 
-    (void)repair_path(path, paths->store, REPAIR_PART);
+    if (err != 0) {
+        return err;
+    }
     err = files_look(path, ret_copy, &found_id);
     if (err == 0 && found_id != cluster_id) {
         err = KVS_E_CLUSTER_ID_MISMATCH;
@@ -108,16 +115,20 @@ int repair_files_replace_store(const struct kvs_node_paths *paths, uint64_t size
 {
     char kept[REPAIR_PATH_MAX];
     char path[REPAIR_PATH_MAX];
+    int err;
 
     if (keep) {
         (void)unlink(repair_path(kept, paths->store, STORE_DAMAGED));
     }
     /* A link, so that data.mdb is never missing. The repair does not depend on it. */
-    if (keep && files_have_room(paths->store, size_bytes + REPAIR_RESERVE_BYTES) &&
-        link(repair_path(path, paths->store, "data.mdb"), kept) != 0) {
-        errno = 0;
+    if (keep && files_have_room(paths->store, size_bytes + REPAIR_RESERVE_BYTES)) {
+        (void)files_link(repair_path(path, paths->store, "data.mdb"), kept);
     }
-    return backend_replace(paths->store, repair_path(path, paths->store, REPAIR_PART));
+    err = backend_replace(paths->store, repair_path(path, paths->store, REPAIR_PART));
+    if (err == 0) {
+        (void)unlink(repair_path(path, paths->store, MVCC_VERIFY_FILE)); /* the copy is verified */
+    }
+    return err;
 }
 
 /* --- log --- */
@@ -161,9 +172,7 @@ static int log_finish(const char *wal)
     (void)repair_path(first, wal, name);
     (void)mkdir(repair_path(move.damaged, wal, LOG_DAMAGED), 0700);
     if (stat(repair_path(fresh, ready, name), &st) == 0) {
-        if (link(first, repair_path(path, move.damaged, name)) != 0) {
-            errno = 0; /* trimmed, or kept already */
-        }
+        (void)files_link(first, repair_path(path, move.damaged, name)); /* unless it was trimmed */
         if (rename(fresh, first) != 0) {
             return KVS_E_IO;
         }

@@ -73,18 +73,20 @@ def metric(node: Node, name: str) -> int | None:
     return None
 
 
-class Caller(contextlib.closing):  # type: ignore[type-arg]
+class Caller:
     """A connection to a peer port that has sent its HELLO."""
 
     def __init__(self, node: Node, stream: int, cluster: int, sender: int, to: int = 0, rest: bytes = b"", protocol: int = 1):
         self.socket = socket.create_connection(("127.0.0.1", node.peer_port), timeout=READY_S)
-        super().__init__(self.socket)
         hello = b"KVSP" + struct.pack("<IIQQQ", protocol, stream, cluster, sender, to) + rest
         head = struct.pack("<IBBH", len(hello), HELLO, 1, 0)
         self.socket.sendall(head + struct.pack("<Q", _XXH3(hello, len(hello), struct.unpack("<Q", head)[0])) + hello)
 
     def __enter__(self) -> "Caller":
         return self
+
+    def __exit__(self, *_: object) -> None:
+        self.socket.close()
 
     def _take(self, n: int) -> bytes:
         data = b""

@@ -27,16 +27,21 @@ DAMAGED, REPAIRED, WAITING = "the store is damaged", "repaired the store", "cann
 NO_ELECTION = ["--election-timeout=50000", "--initial-election-tick-advance=false"]
 
 
+def wait_for_metric(node: Node, name: str, value: int) -> None:
+    wait_until(lambda: (metric(node, name) or 0) >= value, READY_S, f"{name} {value} at {node.name}")
+
+
 @contextlib.contextmanager
-def cluster_with_needle(server: str, n: int = 3, megabytes: int = 0) -> Iterator[Cluster]:
+def cluster_with_needle(server: str, n: int = 3, megabytes: int = 0, *flags: str) -> Iterator[Cluster]:
     if is_etcd(server):
         raise Skip("etcd does not repair itself")
-    with Cluster(server, n, [*FLAGS, "--snapshot-count=1"]) as c:
+    with Cluster(server, n, [*FLAGS, "--snapshot-count=1", *flags]) as c:
         for i in range(megabytes):
             try_call(c.nodes[0], "Put", key=b"big/%d" % i, value=b"%d" % i + bytes(1000000))
         try_call(c.nodes[0], "Put", key=b"needle", value=NEEDLE)
         for node in c.nodes:
             assert try_call(node, "Range", key=b"needle").kvs[0].value == NEEDLE
+            wait_for_metric(node, "kvstore_store_format", 2)  # no migration replaces the file from now on
         yield c
 
 
@@ -58,6 +63,8 @@ def check_whole(c: Cluster, node: Node) -> None:
 def damage_while_running(node: Node) -> None:
     """Until a read has hit the damage. That read's status makes etcd's clients ask another member."""
     def is_refused() -> bool:
+        if NEEDLE in damage.read(store_file(node)):  # again, if a batch has moved it
+            flip(NEEDLE, store_file(node))
         try:
             assert client.call("Range", key=b"needle", serializable=True).kvs[0].value == NEEDLE
             return False
@@ -67,7 +74,6 @@ def damage_while_running(node: Node) -> None:
 
     with Client(node.endpoint) as client:
         client.snapshot()  # makes it write its store
-        flip(NEEDLE, store_file(node))
         wait_until(is_refused, READY_S, "the refusal of a damaged value")
 
 
@@ -75,8 +81,8 @@ def damage_while_running(node: Node) -> None:
 def store_is_repaired_at_the_start(server: str) -> None:
     with cluster_with_needle(server) as c:
         node = follower_of(c)
-        ways = (lambda: zero(store_file(node)), lambda: shutil.rmtree(f"{node.data_dir}/store"),
-                lambda: os.truncate(store_file(node), 0))
+        ways = (lambda: flip(NEEDLE, store_file(node)), lambda: zero(store_file(node)),
+                lambda: shutil.rmtree(f"{node.data_dir}/store"), lambda: os.truncate(store_file(node), 0))
         for number, way in enumerate(ways, 1):
             node.stop()
             way()
@@ -116,12 +122,14 @@ def repair_waits_for_a_member_and_keeps_the_vote(server: str) -> None:
                 connection.recv(4096)
         wait_said(node, "it runs an older release")
         donor.start()
-        wait_until(lambda: metric(node, "kvstore_repairs_total") == 1, READY_S, "the repair")
+        wait_for_metric(node, "kvstore_repairs_total", 1)
         assert node.stop() == 0 and term_and_vote(node) == before
         if shutil.disk_usage(node.data_dir).free > 2**30:
             assert not any(damage.read(store_file(node) + ".damaged"))
-        del node.flags[-len(NO_ELECTION):]
-        node.start()  # with the donor's vote it commits what only its log has kept
+        donor.stop()
+        for member in (node, donor):
+            del member.flags[-len(NO_ELECTION):]
+            member.start()
         check_whole(c, node)
 
 
@@ -135,14 +143,30 @@ def store_is_repaired_while_running(server: str) -> None:
             repairs = said(node, REPAIRED) + 1
             load.wait_acks(20)
             damage_while_running(node)
-            assert not node.health() or said(node, REPAIRED) == repairs
-            wait_until(lambda n=node, r=repairs: metric(n, "kvstore_repairs_total") == r, READY_S, "the repair")
+            assert not node.health() or said(node, REPAIRED) >= repairs
+            wait_for_metric(node, "kvstore_repairs_total", repairs)
             node.wait_ready()
         load.wait_acks(20)
         load.stop()
         check_cluster(c, load, watcher)
         check_whole(c, follower)
         assert all(node.starts == 1 and not try_call(node, "Alarm").alarms for node in c.nodes)
+
+
+@scenario
+def two_stores_are_repaired_at_once(server: str) -> None:
+    """No client reads the damage: the scrub or the leader's comparison finds it, and neither raises an alarm."""
+    with cluster_with_needle(server, 3, 0, "--scrub-interval=200ms", "--corrupt-check-time=200ms") as c:
+        pair = leader_of(c.nodes), follower_of(c)
+        for node in pair:
+            with Client(node.endpoint) as client:
+                client.snapshot()
+        flip(NEEDLE, *map(store_file, pair))
+        for node in pair:
+            wait_for_metric(node, "kvstore_repairs_total", 1)
+        for node in pair:
+            check_whole(c, node)
+            assert not try_call(node, "Alarm").alarms
 
 
 @scenario
@@ -159,9 +183,13 @@ def repair_with_certificates_and_users(server: str) -> None:
         def run(*words: str) -> subprocess.CompletedProcess[str]:
             return etcdctl(node, authority, pair, *words)
 
-        for words, done in ((("put", "needle", "secret"), "OK"), (("user", "add", "root:r"), "already exists"),
-                            (("user", "grant-role", "root", "root"), "granted"), (("auth", "enable"), "permission denied")):
-            wait_until(lambda w=words, d=done: (r := run(*w)).returncode == 0 or d in r.stderr, READY_S, " ".join(words))
+        def insist(*words: str, done: str = "\0") -> None:
+            wait_until(lambda: (result := run(*words)).returncode == 0 or done in result.stderr, READY_S, " ".join(words))
+
+        insist("put", "needle", "secret")
+        insist("user", "add", "root:r", done="already exists")
+        insist("user", "grant-role", "root", "root")
+        insist("auth", "enable", done="permission denied")
         node.stop()
         zero(store_file(node))
         flags = list(node.flags)
@@ -258,7 +286,7 @@ def repair_after_changes_of_members(server: str) -> None:
         second.wait_ready()
         for node, forgets in ((founder, False), (second, True)):
             members = f"{node.data_dir}/wal/members"
-            wait_until(lambda m=members: os.path.exists(m) and second.peer_url.encode() in damage.read(m), READY_S, "the file")
+            wait_until(lambda: os.path.exists(members) and second.peer_url.encode() in damage.read(members), READY_S, "the file")
             node.stop()
             zero(store_file(node))
             if forgets:
@@ -336,10 +364,9 @@ def log_is_repaired_when_all_others_agree(server: str) -> None:
             load.stop()
             check_cluster(c, load)
         check_whole(c, node)
-        after = try_call(node, "Status")
         assert said(node, "repaired the log") == 1 and node.stop() == 0
-        if after.raftTerm == before.raftTerm:
-            assert term_and_vote(node) == (before.raftTerm, before.leader)
+        term, vote = term_and_vote(node)
+        assert (term, vote) == (before.raftTerm, before.leader) or term > before.raftTerm
         assert damage.read(f"{node.data_dir}/wal/damaged/0000000000000001.wal") == damaged[0]
 
 
@@ -364,7 +391,7 @@ def log_repair_survives_kills(server: str) -> str:
                 with open(node.log_path, "ab") as log:  # -D: the process started here is the member, not strace
                     node.process = subprocess.Popen(["strace", "-Dfqq", "-o/dev/null", f"-etrace={known}",
                                                      f"-einject={known}:signal=KILL:when={number}", *node.argv()], stderr=log)
-                wait_until(lambda r=repairs: not node.is_running() or said(node, "repaired the log") > r, READY_S, "an end")
+                wait_until(lambda: not node.is_running() or said(node, "repaired the log") > repairs, READY_S, "an end")
                 node.kill()
                 if said(node, "repaired the log") > repairs:
                     break

@@ -51,8 +51,9 @@ static int setup(void **state)
     struct pair *p = calloc(1, sizeof *p);
 
     assert_non_null(p);
-    (void)snprintf(p->a.url, sizeof p->a.url, "http://127.0.0.1:%u", local_free_port());
-    (void)snprintf(p->b.url, sizeof p->b.url, "http://127.0.0.2:%u", local_free_port());
+    /* Addresses of their own: the ports have to stay free while a member is down. */
+    (void)snprintf(p->a.url, sizeof p->a.url, "http://127.0.19.1:%u", local_free_port());
+    (void)snprintf(p->b.url, sizeof p->b.url, "http://127.0.19.2:%u", local_free_port());
     (void)snprintf(p->cluster, sizeof p->cluster, "a=%s,b=%s", p->a.url, p->b.url);
     member_first_open(&p->a, "a", p->cluster);
     member_first_open(&p->b, "b", p->cluster);
@@ -77,7 +78,6 @@ static void flip_needles(const char *path)
 {
     int fd = open(path, O_RDWR | O_CLOEXEC);
     struct stat st = {0};
-    unsigned found = 0;
     char *bytes;
 
     assert_true(fd >= 0 && fstat(fd, &st) == 0);
@@ -86,10 +86,9 @@ static void flip_needles(const char *path)
     assert_int_equal(pread(fd, bytes, (size_t)st.st_size, 0), st.st_size);
     for (off_t at = 0; at + (off_t)sizeof needle <= st.st_size; at++) {
         if (memcmp(bytes + at, needle, sizeof needle - 1) == 0) {
-            found += pwrite(fd, "b", 1, at) == 1;
+            assert_int_equal(pwrite(fd, "b", 1, at), 1);
         }
     }
-    assert_true(found > 0);
     free(bytes);
     assert_int_equal(close(fd), 0);
 }
@@ -117,6 +116,7 @@ static void test_calls_and_watches_go_on_after_a_repair(void **state)
     kvs_revision revision;
     int err;
 
+    assert_int_equal(get_needle(&p->b, false), 0);
     member_close(&p->a); /* writes the store */
     member_open(&p->a);
     assert_int_equal(kvs_node_wait_ready(p->a.store.node, LOCAL_READY_MS), 0);
@@ -126,8 +126,10 @@ static void test_calls_and_watches_go_on_after_a_repair(void **state)
     kvs_resp_free(resp);
     member_close(&p->b);
 
-    flip_needles(p->a.file);
-    err = get_needle(&p->a, true);
+    do { /* again if a migration has replaced the file meanwhile */
+        flip_needles(p->a.file);
+        err = get_needle(&p->a, true);
+    } while (err == 0);
     assert_true(err == KVS_E_DAMAGED || err == KVS_E_UNAVAILABLE); /* the scrub may be first */
     while (kvs_node_wait_ready(p->a.store.node, 0) == 0) {
         assert_int_equal(get_needle(&p->a, true), KVS_E_UNAVAILABLE);
