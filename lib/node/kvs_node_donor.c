@@ -105,7 +105,7 @@ static int donor_begin(struct kvs_node *k, struct peer_question *question, uint6
     if (index_min > mvcc_applied_index(node_mvcc(k->node))) {
         return KVS_E_AGAIN;
     }
-    if (k->donating) {
+    if (k->donating || node_stalled(k->node) != NULL) {
         return KVS_E_BUSY;
     }
     d = kvs_malloc(sizeof *d);

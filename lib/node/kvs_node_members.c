@@ -18,7 +18,7 @@ enum { MEMBERS_FILE_MAX = IDENT_MEMBERS_MAX * (IDENT_URLS_MAX + 2) * IDENT_URL_B
 static int members_read(const struct kvs_node *k, struct buf *to)
 {
     char path[REPAIR_PATH_MAX];
-    int fd = open(repair_path(path, k->paths.wal, "members"), O_RDONLY | O_CLOEXEC);
+    int fd = open(repair_path(path, k->paths.wal, REPAIR_MEMBERS), O_RDONLY | O_CLOEXEC);
     uint8_t block[4096];
     ssize_t n;
 
@@ -55,11 +55,11 @@ static int members_write(const struct kvs_node *k)
 {
     char part[REPAIR_PATH_MAX];
     char path[REPAIR_PATH_MAX];
-    int fd = open(repair_path(part, k->paths.wal, "members.part"),
+    int fd = open(repair_path(part, k->paths.wal, REPAIR_MEMBERS ".part"),
                   O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
     int error = fd < 0 ? errno : file_fill(fd, buf_view(&k->members.bytes));
 
-    (void)repair_path(path, k->paths.wal, "members");
+    (void)repair_path(path, k->paths.wal, REPAIR_MEMBERS);
     if (error == 0 && (fsync(fd) != 0 || rename(part, path) != 0)) {
         error = errno;
     }

@@ -92,7 +92,7 @@ static void plan_sources(struct repair *r)
     }
 }
 
-/* KVS_E_NOT_FOUND: there is no log, or one that has never been written to. */
+/* KVS_E_NOT_FOUND: there is no log. */
 static int plan_read_log(struct repair *r, struct wal_recovered *ret_found, struct kvs_error *error)
 {
     struct kvs_node *k = r->k;
@@ -105,8 +105,10 @@ static int plan_read_log(struct repair *r, struct wal_recovered *ret_found, stru
         return err;
     }
     (void)wal_close(wal); /* a failure shows at the next start */
+    /* Either its records are gone, or it is new: then it has no file `members` and no repair. */
     if (ret_found->last_index == 0 && ret_found->hard.term == 0) {
-        return KVS_E_NOT_FOUND;
+        *error = k->damage;
+        return KVS_E_DAMAGED;
     }
     k->cluster_id = ret_found->cluster_id;
     k->member_id = ret_found->member_id;

@@ -256,5 +256,8 @@ int repair_files_recover(const struct kvs_node_paths *paths, struct kvs_error *r
     char path[REPAIR_PATH_MAX];
 
     (void)unlink(repair_path(path, paths->store, REPAIR_PART));
+    if (!wal_exists(disk_posix(), paths->wal)) {
+        (void)unlink(repair_path(path, paths->wal, REPAIR_MEMBERS));
+    }
     return log_error_of(paths->wal, log_finish(paths->wal), ret_error);
 }

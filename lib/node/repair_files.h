@@ -11,11 +11,14 @@
 /* In the store's directory: the copy while it is received. In the log's: the new log. */
 #define REPAIR_PART "repair.part"
 
+/* In the log's directory: see kvs_node_members.c. */
+#define REPAIR_MEMBERS "members"
+
 /* Writes "dir/name" to `path` and returns it. */
 const char *repair_path(char path[REPAIR_PATH_MAX], const char *dir, const char *name);
 
 /* Before store and log are opened: completes a replacement of the log that a crash has interrupted,
- * and removes an unfinished copy. KVS_E_IO. */
+ * and removes an unfinished copy, and the members of a log that is gone. KVS_E_IO. */
 KVS_MUST_USE int repair_files_recover(const struct kvs_node_paths *paths,
                                       struct kvs_error *ret_error);
 

@@ -39,9 +39,9 @@ def flip(needle: bytes, *paths: str) -> None:
     assert found, f"{needle!r} is not in {paths}"
 
 
-def zero(path: str) -> None:
+def zero(path: str, start: int = 0) -> None:
     with open(path, "r+b") as file:
-        file.write(bytes(os.path.getsize(path)))
+        os.pwrite(file.fileno(), bytes(os.path.getsize(path) - start), start)
 
 
 def term_and_vote(node: Node) -> tuple[int, int]:

@@ -31,6 +31,8 @@ def members_with_lost_data_are_replaced(op: Operator) -> None:
     op.put(b, "behind")
     b.kill()
     assert damage(b.data_dir, b"needle-in-the-log")
+    with open(f"{b.data_dir}/wal/members", "wb"):  # or it would repair itself
+        pass
     b.start()
     ends(b, "bad record")
     op.replace(b, by=c)

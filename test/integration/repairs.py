@@ -42,6 +42,7 @@ def cluster_with_needle(server: str, n: int = 3, megabytes: int = 0, *flags: str
         for node in c.nodes:
             assert try_call(node, "Range", key=b"needle").kvs[0].value == NEEDLE
             wait_for_metric(node, "kvstore_store_format", 2)  # no migration replaces the file from now on
+            wait_until(lambda: os.path.exists(f"{node.data_dir}/wal/members"), READY_S, "the file of members")
         yield c
 
 
@@ -324,6 +325,7 @@ def no_repair_without_a_log_or_when_forced(server: str) -> None:
     with cluster_with_needle(server) as c:
         node = follower_of(c)
         node.stop()
+        store = damage.read(store_file(node))
         zero(store_file(node))
         node.flags.append("--force-new-cluster")
         node.start()
@@ -331,8 +333,15 @@ def no_repair_without_a_log_or_when_forced(server: str) -> None:
         node.flags.pop()
         for path in segments(node):
             os.unlink(path)
+        shutil.copytree(f"{node.data_dir}/wal", rest := f"{c.folder}/rest")
         node.start()
-        ends(node, "kvstored: ")
+        ends(node, "data.mdb: stored data is damaged")
+        shutil.copytree(rest, f"{node.data_dir}/wal", dirs_exist_ok=True)
+        with open(store_file(node), "wb") as file:
+            file.write(store)
+        for _ in range(2):  # the first start leaves an empty log
+            node.start()
+            ends(node, "but the log is missing")
         shutil.rmtree(node.data_dir)
         node.start()
         ends(node, "has already been bootstrapped")
@@ -368,6 +377,10 @@ def log_is_repaired_when_all_others_agree(server: str) -> None:
         term, vote = term_and_vote(node)
         assert (term, vote) == (before.raftTerm, before.leader) or term > before.raftTerm
         assert damage.read(f"{node.data_dir}/wal/damaged/0000000000000001.wal") == damaged[0]
+        zero(segments(node)[0], 4096)  # all records, so that no bad one is left
+        node.start()
+        check_whole(c, node)
+        assert said(node, "repaired the log") == 2
 
 
 @scenario
