@@ -3,6 +3,7 @@ import contextlib
 import os
 import random
 import shutil
+import signal
 import socket
 import struct
 import subprocess
@@ -44,6 +45,16 @@ def cluster_with_needle(server: str, n: int = 3, megabytes: int = 0, *flags: str
             wait_for_metric(node, "kvstore_store_format", 2)  # no migration replaces the file from now on
             wait_until(lambda: os.path.exists(f"{node.data_dir}/wal/members"), READY_S, "the file of members")
         yield c
+
+
+def stop_in_order(node: Node) -> None:
+    """The thread of a repair may write to the log before the main thread has its signal handlers."""
+    def handles_sigterm() -> bool:
+        caught = damage.read(f"/proc/{node.process.pid}/status").split(b"SigCgt:")[1].split()[0]
+        return bool(int(caught, 16) >> (signal.SIGTERM - 1) & 1)
+
+    wait_until(handles_sigterm, READY_S, "a handler for SIGTERM")
+    assert node.stop(READY_S) == 0
 
 
 def follower_of(c: Cluster) -> Node:
@@ -113,7 +124,8 @@ def repair_waits_for_a_member_and_keeps_the_vote(server: str) -> None:
         zero(store_file(node))
         node.start()
         wait_said(node, WAITING)
-        assert not node.health() and node.stop() == 0
+        assert not node.health()
+        stop_in_order(node)
         for member in (node, donor):
             member.flags += NO_ELECTION
         with socket.create_server(("127.0.0.1", old.peer_port)) as listener:
@@ -124,7 +136,8 @@ def repair_waits_for_a_member_and_keeps_the_vote(server: str) -> None:
         wait_said(node, "it runs an older release")
         donor.start()
         wait_for_metric(node, "kvstore_repairs_total", 1)
-        assert node.stop() == 0 and term_and_vote(node) == before
+        stop_in_order(node)
+        assert term_and_vote(node) == before
         if shutil.disk_usage(node.data_dir).free > 2**30:
             assert not any(damage.read(store_file(node) + ".damaged"))
         donor.stop()
@@ -198,7 +211,8 @@ def repair_with_certificates_and_users(server: str) -> None:
         node.flags += ["--peer-cert-file", foreign[0], "--peer-key-file", foreign[1]]
         node.start()
         wait_said(node, WAITING)
-        assert node.stop() == 0 and not any(said(other, "copying the store") for other in c.nodes)
+        stop_in_order(node)
+        assert not any(said(other, "copying the store") for other in c.nodes)
         node.flags = flags
         node.start()
         node.wait_ready()
