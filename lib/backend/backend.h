@@ -111,6 +111,23 @@ KVS_MUST_USE int backend_get(struct backend_txn *txn,
                              struct kvs_view key,
                              struct kvs_view *ret_value);
 
+#define BACKEND_LOCATE_MAX 16
+
+/* For reading many records faster: finds where each key, of at least 8 bytes, probably is. A place
+ * may be NULL, and is valid until the transaction ends. */
+void backend_locate(struct backend_txn *txn,
+                    enum backend_table table,
+                    const struct kvs_view *keys,
+                    size_t n,
+                    const void **ret_places);
+
+/* As backend_get, with such a place or NULL. */
+KVS_MUST_USE int backend_get_at(struct backend_txn *txn,
+                                enum backend_table table,
+                                struct kvs_view key,
+                                const void *place,
+                                struct kvs_view *ret_value);
+
 /* Adds or replaces (a table with duplicates: adds). Copies. KVS_E_FULL, KVS_E_IO, KVS_E_NOMEM;
  * after an error only backend_end is left. */
 KVS_MUST_USE int backend_put(struct backend_txn *txn,

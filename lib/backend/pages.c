@@ -27,9 +27,8 @@ _Static_assert(sizeof(size_t) == 8, "LMDB's page numbers have the size of size_t
 #define META_MAGIC 0xBEEFC0DEu
 #define NO_ROOT    UINT64_MAX
 
-enum { PAGE_HEAD = 16, NODE_HEAD = 8, META_BYTES = 152, DEPTH_MAX = 32, N_METAS = 2 };
+enum { META_BYTES = 152, DEPTH_MAX = 32, N_METAS = 2 };
 enum { PAGE_BYTES_MIN = 4096, PAGE_BYTES_MAX = 32768 };
-enum { PAGE_BRANCH = 1, PAGE_LEAF = 2, PAGE_OVERFLOW = 4, PAGE_META = 8, PAGE_FIXED = 0x20 };
 enum { NODE_OVERFLOW = 1, NODE_TREE = 2, NODE_DUPLICATES = 4 };
 
 /* A page, and what its parent says about it. */
@@ -55,11 +54,6 @@ struct walker {
     struct pages_walk *w;
     bool fixed; /* the tree holds the duplicates of one key */
 };
-
-static unsigned load_u16(const uint8_t *at)
-{
-    return at[0] | (unsigned)at[1] << 8;
-}
 
 int pages_fault(struct pages *p, const char *format, ...)
 {
@@ -92,20 +86,26 @@ static int pages_read(struct pages *p, uint64_t offset, void *to, size_t len)
     return 0;
 }
 
-int pages_tree_decode(struct pages *p, struct kvs_view from, struct pages_tree *ret)
+bool pages_tree_parse(struct kvs_view from, struct pages_tree *ret)
 {
     const uint8_t *at = from.data;
 
     if (from.len != PAGES_TREE_BYTES) {
-        return pages_fault(p, "the root of a table is malformed");
+        return false;
     }
-    *ret = (struct pages_tree){.flags = load_u16(at + 4),
-                               .depth = load_u16(at + 6),
+    *ret = (struct pages_tree){.flags = pages_u16(at + 4),
+                               .depth = pages_u16(at + 6),
                                .entries = load_le64(at + 32),
                                .root = load_le64(at + 40)};
-    if (ret->depth > DEPTH_MAX || (ret->root == NO_ROOT) != (ret->depth == 0) ||
-        (ret->root == NO_ROOT && ret->entries != 0)) {
-        return pages_fault(p, "the root of a table is malformed");
+    return ret->root == NO_ROOT ? ret->depth == 0 && ret->entries == 0
+                                : ret->depth > 0 && ret->depth <= DEPTH_MAX;
+}
+
+int pages_tree_decode(struct pages *p, struct kvs_view from, struct pages_tree *ret)
+{
+    if (!pages_tree_parse(from, ret)) {
+        (void)pages_fault(p, "the root of a table is malformed");
+        return KVS_E_DAMAGED;
     }
     return 0;
 }
@@ -115,7 +115,7 @@ static int meta_read(struct pages *p, uint64_t number, uint8_t meta[META_BYTES])
     int err = pages_read(p, number * p->page_bytes, meta, META_BYTES);
     size_t page_bytes = err == 0 ? load_le32(meta + 40) : 0;
 
-    if (err == 0 && (load_le64(meta) != number || load_u16(meta + 10) != PAGE_META ||
+    if (err == 0 && (load_le64(meta) != number || pages_u16(meta + 10) != PAGE_META ||
                      load_le32(meta + 16) != META_MAGIC || page_bytes < PAGE_BYTES_MIN ||
                      page_bytes > PAGE_BYTES_MAX || (page_bytes & (page_bytes - 1)) != 0 ||
                      (number > 0 && page_bytes != p->page_bytes))) {
@@ -197,7 +197,7 @@ static int page_read(struct pages *p, uint64_t number, unsigned flags, uint8_t *
                   ? pages_read(p, number * p->page_bytes, to, len)
                   : page_fault(p, number, "does not exist");
 
-    if (err == 0 && (load_le64(to) != number || load_u16(to + 10) != flags)) {
+    if (err == 0 && (load_le64(to) != number || pages_u16(to + 10) != flags)) {
         return page_fault(p, number, "has a wrong header");
     }
     return err;
@@ -235,17 +235,17 @@ static int overflow_read(struct walker *k, const struct node *n, struct kvs_view
 /* False if node `i` is not inside the page. */
 static bool node_read(const struct pages *p, const uint8_t *page, size_t i, struct node *ret)
 {
-    size_t at = load_u16(page + PAGE_HEAD + 2 * i);
-    bool leaf = load_u16(page + 10) == PAGE_LEAF;
+    size_t at = pages_u16(page + PAGE_HEAD + 2 * i);
+    bool leaf = pages_u16(page + 10) == PAGE_LEAF;
     size_t inner_len = 0;
 
-    if (at < load_u16(page + 14) || at % 2 != 0 || at + NODE_HEAD > p->page_bytes) {
+    if (at < pages_u16(page + 14) || at % 2 != 0 || at + NODE_HEAD > p->page_bytes) {
         return false;
     }
     ret->value_len = load_le32(page + at);
-    ret->flags = load_u16(page + at + 4);
-    ret->child = ret->value_len | (uint64_t)ret->flags << 32;
-    ret->key = view_make(page + at + NODE_HEAD, load_u16(page + at + 6));
+    ret->flags = pages_u16(page + at + 4);
+    ret->child = pages_child(page + at);
+    ret->key = view_make(page + at + NODE_HEAD, pages_u16(page + at + 6));
     if (leaf) {
         inner_len = (ret->flags & NODE_OVERFLOW) != 0 ? sizeof(uint64_t) : ret->value_len;
     }
@@ -289,7 +289,7 @@ page_check(const struct walker *k, const struct place *at, const uint8_t *page, 
         }
         last = n.key;
     }
-    return used == k->p->page_bytes - load_u16(page + 14)
+    return used == k->p->page_bytes - pages_u16(page + 14)
                ? 0
                : page_fault(k->p, at->number, "is malformed");
 }
@@ -345,7 +345,8 @@ static int leaf_walk(struct walker *k, const struct place *at, const uint8_t *pa
             visited = true;
         }
     }
-    if (!visited || k->p->read_bytes < w->until_read) {
+    /* Never in the last leaf: a table that keeps growing would not end. */
+    if (!visited || at->high.len == 0 || k->p->read_bytes < w->until_read) {
         return 0;
     }
     memcpy(w->after, n.key.data, n.key.len);
@@ -388,9 +389,9 @@ static int page_enter(struct walker *k, const struct place *at, uint8_t *page)
     if (err != 0) {
         return err;
     }
-    end = load_u16(page + 12);
-    if (end <= PAGE_HEAD || end % 2 != 0 || end > load_u16(page + 14) ||
-        load_u16(page + 14) > p->page_bytes) {
+    end = pages_u16(page + 12);
+    if (end <= PAGE_HEAD || end % 2 != 0 || end > pages_u16(page + 14) ||
+        pages_u16(page + 14) > p->page_bytes) {
         return page_fault(p, at->number, "is malformed");
     }
     if ((flags & PAGE_FIXED) != 0) {

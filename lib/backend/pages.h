@@ -6,8 +6,20 @@
 
 #include "backend/backend.h"
 #include "base/buf.h"
+#include "base/bytes.h"
 
-#define PAGES_TREE_BYTES 48
+enum { PAGE_HEAD = 16, NODE_HEAD = 8, PAGES_TREE_BYTES = 48 };
+enum { PAGE_BRANCH = 1, PAGE_LEAF = 2, PAGE_OVERFLOW = 4, PAGE_META = 8, PAGE_FIXED = 0x20 };
+
+static inline unsigned pages_u16(const uint8_t *at)
+{
+    return at[0] | (unsigned)at[1] << 8;
+}
+
+static inline uint64_t pages_child(const uint8_t *branch_node)
+{
+    return load_le32(branch_node) | (uint64_t)pages_u16(branch_node + 4) << 32;
+}
 
 struct pages_tree {
     unsigned flags; /* LMDB's, of the table */
@@ -45,7 +57,8 @@ struct pages_walk {
  * KVS_E_DAMAGED, KVS_E_VERSION, KVS_E_IO. */
 KVS_MUST_USE int pages_read_meta(struct pages *p);
 
-/* `from` is a table's record in the main tree. KVS_E_DAMAGED. */
+/* `from` is a table's record in the main tree. False, or KVS_E_DAMAGED, if it is malformed. */
+bool pages_tree_parse(struct kvs_view from, struct pages_tree *ret);
 KVS_MUST_USE int pages_tree_decode(struct pages *p, struct kvs_view from, struct pages_tree *ret);
 
 /* 0 at the end of the tree; KVS_E_AGAIN at a pause, after which the tree may change.

@@ -23,7 +23,7 @@ struct reader {
     bool failed;
 };
 
-static uint64_t read_number(struct reader *r, uint64_t max)
+static inline uint64_t read_number(struct reader *r, uint64_t max)
 {
     uint64_t value = 0;
 

@@ -68,10 +68,16 @@ int format_init(struct backend *b)
     return backend_commit(txn);
 }
 
+/* Earlier releases read "state" before the version, and would call a checksum there damage. */
+struct kvs_view meta_key_state(const struct backend_txn *txn)
+{
+    return view_str(backend_has_sums(txn) ? "applied" : "state");
+}
+
 int state_load(struct backend_txn *txn, struct state_record *ret_state)
 {
     struct kvs_view value = {0};
-    int err = backend_get(txn, BACKEND_META, meta_key_state, &value);
+    int err = backend_get(txn, BACKEND_META, meta_key_state(txn), &value);
 
     if (err == KVS_E_NOT_FOUND) {
         *ret_state = (struct state_record){.revision = 1, .compact = -1};

@@ -1,5 +1,6 @@
 #include "mvcc/index.h"
 
+#include "base/assert.h"
 #include "base/view.h"
 #include "mvcc/dbkey.h"
 
@@ -45,17 +46,18 @@ void index_advance(struct index_entry *e,
     e->newest = *r;
 }
 
-int version_read(struct backend_txn *txn,
-                 struct rev rev,
-                 struct record *ret_record,
-                 struct links *ret_links)
+static int version_read_at(struct backend_txn *txn,
+                           struct rev rev,
+                           const void *place,
+                           struct record *ret_record,
+                           struct links *ret_links)
 {
     uint8_t key[RECORD_REV_BYTES];
     struct kvs_view value = {0};
     int err;
 
     record_rev_encode(rev, key);
-    err = backend_get(txn, BACKEND_HIST, view_make(key, sizeof key), &value);
+    err = backend_get_at(txn, BACKEND_HIST, view_make(key, sizeof key), place, &value);
     if (err == 0) {
         err = version_decode(rev, value, ret_record, ret_links);
     }
@@ -64,6 +66,14 @@ int version_read(struct backend_txn *txn,
         return KVS_E_DAMAGED;
     }
     return err;
+}
+
+int version_read(struct backend_txn *txn,
+                 struct rev rev,
+                 struct record *ret_record,
+                 struct links *ret_links)
+{
+    return version_read_at(txn, rev, NULL, ret_record, ret_links);
 }
 
 int index_rewind(struct backend_txn *txn, kvs_revision rev, struct record *record)
@@ -102,7 +112,28 @@ int index_get(struct backend_txn *txn,
     return index_rewind(txn, rev, ret_record);
 }
 
+void records_locate(struct backend_txn *txn,
+                    const struct record *records,
+                    size_t n,
+                    const void **ret_places)
+{
+    uint8_t bytes[BACKEND_LOCATE_MAX][RECORD_REV_BYTES];
+    struct kvs_view keys[BACKEND_LOCATE_MAX];
+
+    kvs_assert(n > 0 && n <= BACKEND_LOCATE_MAX);
+    for (size_t i = 0; i < n; i++) {
+        record_rev_encode(records[i].mod, bytes[i]);
+        keys[i] = view_make(bytes[i], RECORD_REV_BYTES);
+    }
+    backend_locate(txn, BACKEND_HIST, keys, n, ret_places);
+}
+
 int record_fill(struct backend_txn *txn, struct record *record)
+{
+    return record_fill_at(txn, record, NULL);
+}
+
+int record_fill_at(struct backend_txn *txn, struct record *record, const void *place)
 {
     struct record whole;
     struct links links;
@@ -111,7 +142,7 @@ int record_fill(struct backend_txn *txn, struct record *record)
     if (!record->bare) {
         return 0;
     }
-    err = version_read(txn, record->mod, &whole, &links);
+    err = version_read_at(txn, record->mod, place, &whole, &links);
     if (err != 0) {
         return err;
     }

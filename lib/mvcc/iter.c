@@ -159,18 +159,47 @@ static int iter_merge(struct mvcc_iter *it, struct record *ret_record)
     }
 }
 
-int iter_next(struct mvcc_iter *it, struct record *ret_record)
+static int iter_live(struct mvcc_iter *it, struct record *ret_record)
 {
-    struct backend_txn *txn = it->view->snap->txn;
     int err;
 
     do {
         err = iter_merge(it, ret_record);
     } while (err == 0 && it->has_sweeps && view_swept(it->view, ret_record, it->until));
-    if (err == 0 && it->scan.with_values && !it->scan.count_only) {
-        err = record_fill(txn, ret_record);
+    return err;
+}
+
+/* Few at first: many ranges have a small limit. */
+static int iter_look_ahead(struct mvcc_iter *it)
+{
+    size_t want = it->n_ahead < BACKEND_LOCATE_MAX / 2 ? 2 * it->n_ahead + 2 : BACKEND_LOCATE_MAX;
+    int err = 0;
+
+    it->ahead_at = 0;
+    it->n_ahead = 0;
+    while (it->n_ahead < want && (err = iter_live(it, &it->ahead[it->n_ahead])) == 0) {
+        it->n_ahead++;
     }
-    return err == 0 ? 0 : read_result(txn, err);
+    if (it->n_ahead > 0) {
+        records_locate(it->view->snap->txn, it->ahead, it->n_ahead, it->places);
+    }
+    return err == KVS_E_NOT_FOUND && it->n_ahead > 0 ? 0 : err;
+}
+
+int iter_next(struct mvcc_iter *it, struct record *ret_record)
+{
+    struct backend_txn *txn = it->view->snap->txn;
+    bool fills = it->scan.indexed && it->scan.with_values && !it->scan.count_only;
+    int err;
+
+    if (it->ahead_at == it->n_ahead) {
+        err = fills ? iter_look_ahead(it) : iter_live(it, ret_record);
+        if (err != 0 || !fills) {
+            return err == 0 ? 0 : read_result(txn, err);
+        }
+    }
+    *ret_record = it->ahead[it->ahead_at++];
+    return fills ? record_fill_at(txn, ret_record, it->places[it->ahead_at - 1]) : 0;
 }
 
 int iter_count(struct mvcc_iter *it, int64_t *ret_count)

@@ -60,6 +60,8 @@ static int migrate_table(struct migration *g, struct backend *source, enum backe
     for (err = backend_seek(c, key, &key, &value); err == 0; err = backend_next(c, &key, &value)) {
         if (table == BACKEND_HIST) {
             err = migrate_version(g, key, value);
+        } else if (table == BACKEND_META && view_equal(key, meta_key_state(g->from))) {
+            err = backend_put(g->to.txn, table, meta_key_state(g->to.txn), value);
         } else if (table != BACKEND_META || !view_equal(key, backend_key_format)) {
             err = backend_put(g->to.txn, table, key, value);
         }

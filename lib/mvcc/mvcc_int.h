@@ -272,6 +272,12 @@ struct mvcc_iter {
     struct record scan_record;
     struct iter_gen gens[2];
     void *owned; /* copies of begin and end */
+
+    /* The next records, whose values are located together. */
+    size_t n_ahead;
+    size_t ahead_at;
+    struct record ahead[BACKEND_LOCATE_MAX];
+    const void *places[BACKEND_LOCATE_MAX];
 };
 
 /* In the caller's storage; borrows begin and end (an etcd pair that names more than one key). */
@@ -334,7 +340,7 @@ KVS_MUST_USE int format_init(struct backend *b);
 /* Writes the version that goes with the environment. */
 KVS_MUST_USE int format_mark(struct backend_txn *txn);
 
-extern const struct kvs_view meta_key_state;
+struct kvs_view meta_key_state(const struct backend_txn *txn);
 extern const struct kvs_view meta_key_compacted;
 
 #endif

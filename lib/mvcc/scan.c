@@ -208,7 +208,9 @@ int scan_next(struct scan *s, struct record *ret_record)
             err = scan_gather(s);
         } else {
             err = scan_take(s, ret_record);
-            if (err == 0 && view_compare(ret_record->key, s->begin) >= 0) {
+            /* The seek was to the first bytes of a long key. */
+            if (err == 0 &&
+                (!dbkey_is_long(s->begin) || view_compare(ret_record->key, s->begin) >= 0)) {
                 return 0;
             }
         }

@@ -12,7 +12,6 @@
 
 #define STORE_LARGE_BYTES ((size_t)4 << 20)
 
-const struct kvs_view meta_key_state = {"state", 5};
 const struct kvs_view meta_key_compacted = {"compacted", 9};
 
 static int put_hist(struct backend_txn *txn, const struct gen *g, struct buf *scratch)
@@ -104,7 +103,7 @@ static int put_state(struct backend_txn *txn, const struct state_record *state)
     uint8_t value[STATE_BYTES];
 
     state_encode(state, value);
-    return backend_put(txn, BACKEND_META, meta_key_state, view_make(value, sizeof value));
+    return backend_put(txn, BACKEND_META, meta_key_state(txn), view_make(value, sizeof value));
 }
 
 static int put_old_format(struct backend_txn *txn, const struct gen *g, struct buf *scratch)

@@ -678,7 +678,7 @@ static void test_damaged_state_refuses_to_open(void **state)
 
     fixture_put(f, "a", "1");
     fixture_store(f);
-    damage(f, BACKEND_META, "state", 5, 9);
+    damage(f, BACKEND_META, "applied", 7, 9);
     assert_int_equal(mvcc_open(&options, &f->m, &error), KVS_E_DAMAGED);
     assert_non_null(strstr(error.msg, f->dir));
     f->m = NULL;
