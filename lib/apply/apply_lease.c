@@ -40,17 +40,18 @@ static int lease_delete_keys(struct apply *a,
                              struct mvcc_commit *ret_commit)
 {
     struct mvcc_read read;
-    struct kvs_view *keys;
-    size_t n_keys;
+    struct kvs_view *keys = NULL;
+    size_t n_keys = 0;
+    bool swept;
     int err;
 
-    mvcc_read_begin(a->store, &read);
-    err = mvcc_lease_keys(&read, id, &a->scratch, &keys, &n_keys);
-    mvcc_read_end(&read);
-    if (err != 0) {
-        return err;
-    }
     mvcc_txn_begin(a->store, input->index, input->term);
+    err = mvcc_txn_sweep_lease(a->store, id, &swept);
+    if (err == 0 && !swept) {
+        mvcc_read_begin(a->store, &read);
+        err = mvcc_lease_keys(&read, id, &a->scratch, &keys, &n_keys);
+        mvcc_read_end(&read);
+    }
     n_keys -= sabotaged(SABOTAGE_LEASE_KEYS_LEFT) && n_keys > 1;
     for (size_t i = 0; i < n_keys && err == 0; i++) {
         struct kvs_delete_req del = {.key = keys[i]};
@@ -63,7 +64,7 @@ static int lease_delete_keys(struct apply *a,
     }
     mvcc_txn_end(a->store, ret_commit);
     kvs_assert(err != 0 || ret_commit->n_events == n_keys);
-    return err;
+    return err == 0 && swept ? apply_limits_measure(a) : err;
 }
 
 int apply_lease_revoke(struct apply *a,
@@ -93,6 +94,7 @@ int apply_lease_revoke(struct apply *a,
     ret->changed |= APPLY_CHANGED_LEASES;
     ret->events = commit.events;
     ret->n_events = commit.n_events;
+    ret->swept = commit.swept;
     ret->u.lease_revoke.header = apply_header(a, input);
     return 0;
 }

@@ -1,5 +1,5 @@
 kvs_module(backend
-  SRCS env.c txn.c cursor.c copy.c thread.c inline.c resident.c sums.c pages.c scrub.c locate.c
+  SRCS env.c txn.c cursor.c copy.c thread.c inline.c resident.c sums.c pages.c scrub.c roots.c locate.c
   DEPS base
   LIBS lmdb Threads::Threads)
 if(KVS_VALGRIND)

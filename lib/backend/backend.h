@@ -98,7 +98,8 @@ KVS_MUST_USE int backend_read_begin(struct backend *b, struct backend_txn **ret_
  * One thread from begin to end. KVS_E_NOMEM or a fatal code. */
 KVS_MUST_USE int backend_write_begin(struct backend *b, struct backend_txn **ret_txn);
 
-/* Writes and syncs; `txn` is gone whatever the result. KVS_E_IO, KVS_E_FULL: fatal and sticky. */
+/* Writes and syncs; `txn` is gone whatever the result. KVS_E_IO, KVS_E_FULL, KVS_E_DAMAGED:
+ * fatal and sticky. After KVS_E_NOMEM it may be on disk, and nothing more may be written. */
 KVS_MUST_USE int backend_commit(struct backend_txn *txn);
 
 /* Ends a snapshot, or throws a write transaction away. NULL is allowed. */

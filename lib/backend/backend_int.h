@@ -42,6 +42,8 @@ struct backend {
     bool sums;
     unsigned page_shift;
     struct backend_scrub *scrub; /* borrowed; the writer's */
+    bool is_draft;
+    uint64_t roots_sum; /* the writer's */
     MDB_env *env;
     MDB_dbi tables[BACKEND_TABLE_COUNT];
     struct backend_map map;
@@ -132,7 +134,11 @@ KVS_MUST_USE int backend_check_gap(struct backend_txn *txn,
                                    struct kvs_view key,
                                    const MDB_val *next_key);
 
-/* ---- txn.c, scrub.c, env.c ---- */
+/* ---- txn.c, roots.c, scrub.c ---- */
+
+/* After a commit, and before a write transaction. KVS_E_DAMAGED, KVS_E_NOMEM. */
+KVS_MUST_USE int backend_note_roots(struct backend *b);
+KVS_MUST_USE int backend_check_roots(struct backend *b);
 
 KVS_MUST_USE int backend_load_digests(struct backend_txn *txn);
 KVS_MUST_USE int backend_store_digests(struct backend_txn *txn);

@@ -55,6 +55,9 @@ static int backend_code(int rc)
     case MDB_INCOMPATIBLE:
     case MDB_CURSOR_FULL:
     case MDB_PAGE_FULL:
+    case MDB_BAD_TXN: /* these three: the list of tables or a meta page cannot be read */
+    case MDB_BAD_DBI:
+    case MDB_MAP_RESIZED:
         return KVS_E_DAMAGED;
     case MDB_VERSION_MISMATCH:
         return KVS_E_VERSION;
@@ -254,6 +257,13 @@ int backend_open(const struct backend_options *options,
     if (rc != 0) {
         backend_unref(b);
         return backend_describe(ret_error, backend_code(rc), what, rc);
+    }
+    b->is_draft = options->draft != NULL;
+    rc = backend_note_roots(b);
+    if (rc != 0) {
+        backend_unref(b);
+        return backend_describe(ret_error, rc, "cannot read the database",
+                                rc == KVS_E_NOMEM ? ENOMEM : MDB_CORRUPTED);
     }
     backend_find_map(b);
     *ret_backend = b;

@@ -30,7 +30,7 @@ static int backend_begin(struct backend *b, bool writes, struct backend_txn **re
     int err = backend_failure(b);
     int rc;
 
-    if (err != 0) {
+    if (err != 0 || (writes && (err = backend_check_roots(b)) != 0)) {
         return err;
     }
     t = kvs_malloc(sizeof *t);
@@ -90,7 +90,7 @@ int backend_commit(struct backend_txn *txn)
     backend_leave();
     kvs_free(txn);
     /* Any failure here leaves it open what is on the disk: only stopping is safe. */
-    return backend_translate(b, rc);
+    return rc != 0 ? backend_translate(b, rc) : backend_note_roots(b);
 }
 
 void backend_end(struct backend_txn *txn)

@@ -161,8 +161,8 @@ static int run_write(struct batch *b, const struct gen *g, size_t begin, size_t 
 
 /* The next live keys of the range. They are copied: writes move them. */
 static int sweep_gather(struct batch *b,
+                        const struct gen_sweep *s,
                         struct kvs_view begin,
-                        struct kvs_view end,
                         struct arena *arena,
                         struct kvs_view *keys,
                         size_t *ret_n)
@@ -170,7 +170,7 @@ static int sweep_gather(struct batch *b,
     const struct snap newest = {.txn = b->txn, .state.revision = INT64_MAX};
     struct record record;
     struct scan scan;
-    int err = scan_open(&scan, &newest, INT64_MAX, begin, end);
+    int err = scan_open(&scan, &newest, INT64_MAX, begin, s->end);
 
     *ret_n = 0;
     if (err != 0) {
@@ -178,7 +178,9 @@ static int sweep_gather(struct batch *b,
     }
     while (err == 0 && *ret_n < b->step_keys && arena->used_bytes < b->step_keys * 32 &&
            (err = scan_next(&scan, &record)) == 0) {
-        err = arena_copy(arena, record.key, &keys[(*ret_n)++]);
+        if (s->lease == 0 || record.lease == s->lease) {
+            err = arena_copy(arena, record.key, &keys[(*ret_n)++]);
+        }
     }
     scan_close(&scan);
     return err == KVS_E_NOT_FOUND ? 0 : err;
@@ -210,7 +212,7 @@ static int sweep_steps(struct batch *b, const struct gen_sweep *s, struct kvs_vi
 
     arena_init(&arena, 0);
     buf_init(&last);
-    while ((err = sweep_gather(b, begin, s->end, &arena, keys, &n)) == 0 && n > 0) {
+    while ((err = sweep_gather(b, s, begin, &arena, keys, &n)) == 0 && n > 0) {
         for (size_t i = 0; err == 0 && i < n; i++, done++) {
             err = sweep_key(b, keys[i], (struct rev){s->first.main, s->first.sub + (uint32_t)done});
         }

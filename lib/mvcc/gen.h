@@ -42,6 +42,7 @@ struct gen_version {
 struct gen_sweep {
     struct kvs_view begin;
     struct kvs_view end; /* empty: to the end of the key space */
+    kvs_lease_id lease;  /* only keys that are attached to it; 0: all */
     struct rev first;
     uint64_t count;
     size_t at; /* it comes before versions[at] */

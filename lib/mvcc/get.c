@@ -98,7 +98,7 @@ bool view_swept(const struct mvcc_view *v, const struct record *r, struct rev un
             const struct gen_sweep *s = &v->gens[i]->sweeps[k];
 
             if (rev_compare(r->mod, s->first) < 0 && rev_compare(s->first, until) < 0 &&
-                view_compare(r->key, s->begin) >= 0 &&
+                (s->lease == 0 || s->lease == r->lease) && view_compare(r->key, s->begin) >= 0 &&
                 (s->end.len == 0 || view_compare(r->key, s->end) < 0)) {
                 return true;
             }

@@ -65,6 +65,7 @@ int iter_init_swept(struct mvcc_iter *it,
 
     it->scan.with_values = false;
     it->releases_map = true;
+    it->lease = sweep->lease;
     return err;
 }
 
@@ -165,7 +166,8 @@ static int iter_live(struct mvcc_iter *it, struct record *ret_record)
 
     do {
         err = iter_merge(it, ret_record);
-    } while (err == 0 && it->has_sweeps && view_swept(it->view, ret_record, it->until));
+    } while (err == 0 && ((it->lease != 0 && ret_record->lease != it->lease) ||
+                          (it->has_sweeps && view_swept(it->view, ret_record, it->until))));
     return err;
 }
 

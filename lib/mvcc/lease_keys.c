@@ -163,6 +163,29 @@ int mvcc_lease_keys(struct mvcc_read *r,
     return read_result(r->view->snap->txn, err);
 }
 
+int lease_keys_estimate(const struct mvcc_view *v, kvs_lease_id lease, uint64_t *ret_n)
+{
+    uint8_t prefix[8];
+    struct backend_cursor *c;
+    struct kvs_view entry;
+    struct kvs_view value;
+    int err = backend_cursor_open(v->snap->txn, BACKEND_LEASE_KEYS, &c);
+
+    *ret_n = 0;
+    if (err != 0) {
+        return err;
+    }
+    store_be64(prefix, (uint64_t)lease);
+    err = backend_seek(c, view_make(prefix, sizeof prefix), &entry, &value);
+    while (err == 0 && entry.len > sizeof prefix &&
+           memcmp(entry.data, prefix, sizeof prefix) == 0) {
+        (*ret_n)++;
+        err = backend_next(c, &entry, &value);
+    }
+    backend_cursor_close(c);
+    return err == KVS_E_NOT_FOUND ? 0 : err;
+}
+
 int lease_keys_move(struct backend_txn *txn,
                     struct kvs_view dbkey,
                     kvs_lease_id before,

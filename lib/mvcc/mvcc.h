@@ -192,7 +192,7 @@ struct mvcc_read {
     kvs_revision compact_revision;
 };
 
-/* Never fails. */
+/* Never fails. Inside a transaction, only before its first change. */
 void mvcc_read_begin(struct mvcc *m, struct mvcc_read *ret_read);
 void mvcc_read_end(struct mvcc_read *r);
 
@@ -314,6 +314,10 @@ KVS_MUST_USE int mvcc_txn_range(struct mvcc *m,
                                 const struct kvs_range_req *req,
                                 struct arena *arena,
                                 struct kvs_range_resp *ret_resp);
+
+/* As the first operation: if the lease has very many keys, deletes them in their order and sets
+ * `ret_swept`. Otherwise nothing happens, and the caller deletes them. Fatal errors as above. */
+KVS_MUST_USE int mvcc_txn_sweep_lease(struct mvcc *m, kvs_lease_id lease, bool *ret_swept);
 
 /* What the puts inside a transaction depend on besides keys: whether a lease exists, and whoever
  * else may refuse them (NULL: nobody), with an error that is part of the answer, or a fatal one. */
@@ -454,6 +458,10 @@ struct backend *mvcc_backend_ref(struct mvcc *m);
  * thread. KVS_E_IO, KVS_E_FULL, KVS_E_NOMEM; KVS_E_DAMAGED, which is the store's failure. */
 KVS_MUST_USE int
 mvcc_snapshot_take(struct backend *b, const char *dir, struct mvcc_snapshot *ret_snapshot);
+
+/* Before a copy: KVS_E_DAMAGED, the store's failure, if the file does not show an entry that was
+ * stored, as with a damaged meta page. KVS_E_NOMEM. Any thread. */
+KVS_MUST_USE int mvcc_snapshot_expect(struct backend *b, uint64_t stored_index);
 
 /* What `txn` sees: `ret_snapshot` without descriptor and size. KVS_E_VERSION, KVS_E_DAMAGED. */
 KVS_MUST_USE int mvcc_snapshot_look(struct backend_txn *txn, struct mvcc_snapshot *ret_snapshot);

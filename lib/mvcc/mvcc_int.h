@@ -263,6 +263,7 @@ struct mvcc_iter {
     const struct mvcc_view *view;
     struct rev until;    /* it sees the changes before this one */
     struct kvs_view end; /* empty: to the end of the key space */
+    kvs_lease_id lease;  /* only keys that are attached to it; 0: all */
     bool has_sweeps;
     bool releases_map; /* for a single pass over a large range */
     uint64_t n_scanned;
@@ -291,6 +292,10 @@ KVS_MUST_USE int iter_next(struct mvcc_iter *it, struct record *ret_record);
 /* The versions that a sweep of the view deletes, in its order; they may be bare. */
 KVS_MUST_USE int
 iter_init_swept(struct mvcc_iter *it, const struct mvcc_view *view, const struct gen_sweep *sweep);
+
+/* lease_keys.c: how many keys the lease has in the snapshot. */
+KVS_MUST_USE int
+lease_keys_estimate(const struct mvcc_view *v, kvs_lease_id lease, uint64_t *ret_n);
 
 /* history.c: as mvcc_history_next. */
 KVS_MUST_USE int history_next_record(struct mvcc_history *h, struct record *ret_record);

@@ -35,6 +35,23 @@ int mvcc_snapshot_look(struct backend_txn *txn, struct mvcc_snapshot *ret_snapsh
     return 0;
 }
 
+int mvcc_snapshot_expect(struct backend *b, uint64_t stored_index)
+{
+    struct state_record state;
+    struct backend_txn *txn;
+    int err = backend_read_begin(b, &txn);
+
+    if (err != 0) {
+        return err;
+    }
+    err = read_result(txn, state_load(txn, &state));
+    if (err == 0 && state.index < stored_index) {
+        err = backend_damaged(txn, "the file shows an older state than was stored");
+    }
+    backend_end(txn);
+    return err;
+}
+
 int mvcc_snapshot_inspect(const char *path, struct mvcc_snapshot *ret_snapshot)
 {
     struct mvcc_snapshot s;

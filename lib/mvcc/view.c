@@ -66,7 +66,7 @@ void view_unref(struct mvcc_view *v)
 
 void mvcc_read_begin(struct mvcc *m, struct mvcc_read *ret_read)
 {
-    kvs_assert(!m->apply.open);
+    kvs_assert(!m->apply.open || m->apply.n_changes == 0);
     *ret_read = read_internal(m, m->state.revision);
     (void)view_ref(m->view);
     m->n_reads++;

@@ -13,6 +13,7 @@
 
 #define APPLY_KEEP_EVENTS 4096
 #define APPLY_KEEP_BYTES  ((size_t)1 << 20)
+#define SWEEP_LEASE_SHARE 32
 
 int mvcc_put_check(const struct kvs_put_req *req)
 {
@@ -334,7 +335,21 @@ static int write_apply_delete(struct mvcc *m, struct victims *v)
     return 0;
 }
 
-static int write_apply_sweep(struct mvcc *m, const struct kvs_delete_req *req, uint64_t count)
+static int write_apply_sweep(struct mvcc *m, const struct gen_sweep *sweep)
+{
+    int err = sweep->count <= UINT32_MAX - m->apply.n_changes
+                  ? gen_add_sweep(mvcc_active(m), *sweep)
+                  : KVS_E_TOO_LONG;
+
+    if (err == 0) {
+        m->apply.n_changes += (uint32_t)sweep->count;
+        m->apply.swept = true;
+        m->flush = true; /* until it is stored, ranges walk over all of its keys */
+    }
+    return err;
+}
+
+static int write_sweep_range(struct mvcc *m, const struct kvs_delete_req *req, uint64_t count)
 {
     const struct gen_sweep sweep = {
         .begin = req->key,
@@ -342,14 +357,44 @@ static int write_apply_sweep(struct mvcc *m, const struct kvs_delete_req *req, u
         .first = {apply_revision(m), m->apply.n_changes},
         .count = count,
     };
-    int err = count <= UINT32_MAX - m->apply.n_changes ? gen_add_sweep(mvcc_active(m), sweep)
-                                                       : KVS_E_TOO_LONG;
 
-    if (err == 0) {
-        m->apply.n_changes += (uint32_t)count;
-        m->apply.swept = true;
-        m->flush = true; /* until it is stored, ranges walk over all of its keys */
+    return write_apply_sweep(m, &sweep);
+}
+
+/* It walks over all keys, so the lease must have a good share of them. */
+static int write_sweep_lease(struct mvcc *m, kvs_lease_id lease)
+{
+    struct gen_sweep sweep = {.begin = view_make("", 1),
+                              .lease = lease,
+                              .first = {apply_revision(m), m->apply.n_changes}};
+    struct mvcc_iter it;
+    int64_t count = 0;
+    uint64_t stored;
+    int err = lease_keys_estimate(m->view, lease, &stored);
+
+    if (err != 0 || stored <= m->options.sweep_min_keys ||
+        stored < backend_count(m->view->snap->txn, BACKEND_CUR) / SWEEP_LEASE_SHARE) {
+        return err;
     }
+    err = iter_init_swept(&it, m->view, &sweep);
+    if (err != 0) {
+        return err;
+    }
+    err = iter_count(&it, &count);
+    iter_fini(&it);
+    sweep.count = (uint64_t)count;
+    return err != 0 || count == 0 ? err : write_apply_sweep(m, &sweep);
+}
+
+int mvcc_txn_sweep_lease(struct mvcc *m, kvs_lease_id lease, bool *ret_swept)
+{
+    int err = m->failure;
+
+    kvs_assert(m->apply.open && m->apply.n_changes == 0 && lease != 0);
+    if (err == 0 && m->format != MVCC_FORMAT_FIRST) {
+        err = mvcc_fail(m, write_sweep_lease(m, lease));
+    }
+    *ret_swept = m->apply.swept;
     return err;
 }
 
@@ -391,7 +436,7 @@ int mvcc_txn_delete(struct mvcc *m,
         too_large = answer_is_too_large(arena, err);
     }
     if (err == 0 || too_large) {
-        err = victims.n_all > victims.n ? write_apply_sweep(m, req, victims.n_all)
+        err = victims.n_all > victims.n ? write_sweep_range(m, req, victims.n_all)
                                         : write_apply_delete(m, &victims);
     }
     if (err == 0 && ret_resp != NULL) {

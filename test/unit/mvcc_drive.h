@@ -51,7 +51,15 @@ static inline bool choices_left(const struct choices *c)
     return c->bytes == NULL || c->at < c->len;
 }
 
-enum entry_kind { ENTRY_NOOP, ENTRY_PUT, ENTRY_DELETE, ENTRY_TXN, ENTRY_COMPACT, ENTRY_META };
+enum entry_kind {
+    ENTRY_NOOP,
+    ENTRY_PUT,
+    ENTRY_DELETE,
+    ENTRY_TXN,
+    ENTRY_COMPACT,
+    ENTRY_META,
+    ENTRY_REVOKE
+};
 
 struct entry {
     enum entry_kind kind;
@@ -59,6 +67,7 @@ struct entry {
     struct kvs_delete_req del;
     struct kvs_txn_req *txn;
     kvs_revision compact;
+    kvs_lease_id lease;
     unsigned meta_key;
     unsigned meta_value; /* 0: delete */
 };
@@ -350,6 +359,41 @@ static inline int drive_apply_meta(struct mvcc *m, const struct entry *e)
                               : mvcc_meta_put(m, BACKEND_ALARMS, key, value);
 }
 
+static inline int drive_apply_revoke(struct mvcc *m, kvs_lease_id lease)
+{
+    struct kvs_view *keys;
+    struct mvcc_read r;
+    struct arena arena;
+    size_t n = 0;
+    bool swept;
+    int err = mvcc_txn_sweep_lease(m, lease, &swept);
+
+    arena_init(&arena, 0);
+    if (err == 0 && !swept) {
+        mvcc_read_begin(m, &r);
+        err = mvcc_lease_keys(&r, lease, &arena, &keys, &n);
+        mvcc_read_end(&r);
+    }
+    for (size_t i = 0; err == 0 && i < n; i++) {
+        err = mvcc_txn_delete(m, &(struct kvs_delete_req){.key = keys[i]}, NULL, NULL);
+    }
+    arena_fini(&arena);
+    return err;
+}
+
+static inline void drive_model_revoke(struct drive *d, kvs_lease_id lease)
+{
+    for (int key = 0; key < d->model.n_keys; key++) {
+        int at = model_get(&d->model, key, d->model.revision);
+
+        if (at >= 0 && d->model.versions[at].lease == lease) {
+            struct kvs_delete_resp resp = {.deleted = 1, .header.revision = d->model.revision + 1};
+
+            drive_model_delete(d, &(struct kvs_delete_req){.key = d->model.keys[key]}, &resp);
+        }
+    }
+}
+
 /* `answer` false: as on a member where nobody waits. */
 static inline void drive_apply(struct mvcc *m,
                                const struct entry *e,
@@ -374,6 +418,8 @@ static inline void drive_apply(struct mvcc *m,
         out->err = mvcc_txn_delete(m, &e->del, arena, answer ? &out->del : NULL);
     } else if (e->kind == ENTRY_TXN) {
         out->err = mvcc_txn_execute(m, e->txn, &drive_leases, arena, answer ? &out->txn : NULL);
+    } else if (e->kind == ENTRY_REVOKE) {
+        out->err = drive_apply_revoke(m, e->lease);
     } else {
         out->err = drive_apply_meta(m, e);
     }
@@ -417,6 +463,9 @@ drive_model_apply(struct drive *d, const struct entry *e, const struct outcome *
             at = 0;
             drive_model_txn(d, e->txn, path, &at, &out->txn);
         }
+    } else if (e->kind == ENTRY_REVOKE) {
+        CHECK(out->err == 0);
+        drive_model_revoke(d, e->lease);
     } else {
         d->meta[e->meta_key] = e->meta_value;
     }
@@ -436,6 +485,11 @@ static inline bool drive_make_entry(struct drive *d, struct entry *e)
         e->kind = ENTRY_PUT;
         e->put = drive_put(d);
         return mvcc_put_check(&e->put) == 0;
+    }
+    if (kind < 53) {
+        e->kind = ENTRY_REVOKE;
+        e->lease = 1 + (kvs_lease_id)choose(&d->c, DRIVE_LEASES - 1);
+        return true;
     }
     if (kind < 60) {
         e->kind = ENTRY_DELETE;

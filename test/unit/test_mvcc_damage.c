@@ -167,6 +167,38 @@ static void test_a_damaged_store_gives_no_copy(void **state)
     assert_int_equal(mvcc_failure(f->m), KVS_E_DAMAGED);
 }
 
+/* With the meta pages swapped, LMDB goes on from the commit before the last. */
+static void test_an_older_state_is_neither_copied_nor_continued(void **state)
+{
+    struct fixture *f = *state;
+    uint8_t metas[2][PAGE];
+    char path[128];
+    size_t len;
+
+    for (int writes = 0; writes < 2; writes++) {
+        struct backend *b = mvcc_backend_ref(f->m);
+        int fd = open_file(f, path, &len);
+
+        fill(f);
+        assert_int_equal(pread(fd, metas, sizeof metas, 0), sizeof metas);
+        assert_int_equal(pwrite(fd, metas[1], PAGE, 0) + pwrite(fd, metas[0], PAGE, PAGE),
+                         2 * PAGE);
+        if (writes) {
+            fixture_put(f, "new", "value");
+            mvcc_flush(f->m);
+            backend_inline_drain(&f->device);
+        } else {
+            assert_int_equal(mvcc_snapshot_expect(b, f->index), KVS_E_DAMAGED);
+        }
+        assert_int_equal(mvcc_failure(f->m), KVS_E_DAMAGED);
+        backend_unref(b);
+        fixture_close(f);
+        assert_int_equal(pwrite(fd, metas, sizeof metas, 0), sizeof metas);
+        (void)close(fd);
+        fixture_open(f);
+    }
+}
+
 /* A large file opens unchecked, but not once damage was found in it. */
 static void test_damage_is_remembered(void **state)
 {
@@ -275,6 +307,7 @@ int main(void)
         WITH_STORE(test_a_flip_is_found_or_harmless),
         WITH_STORE(test_a_damaged_key_is_not_absent),
         WITH_STORE(test_a_damaged_store_gives_no_copy),
+        WITH_STORE(test_an_older_state_is_neither_copied_nor_continued),
         WITH_STORE(test_damage_is_remembered),
         WITH_STORE(test_scrub_is_paced_and_follows_writes),
         WITH_STORE(test_scrub_finds_an_old_page),
