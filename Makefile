@@ -145,6 +145,7 @@ bench: build ## ours and etcd 3.5 side by side, ROUNDS (3) times, also with TLS;
 	@tools/etcd-3.5 $(BUILD)/etcd-3.5
 	@bench/run --etcd $(BUILD)/etcd-3.5/etcd --rounds $(ROUNDS) $(BUILD)/bin
 	@bench/run --etcd $(BUILD)/etcd-3.5/etcd --rounds $(ROUNDS) secure $(BUILD)/bin
+	@bench/run --etcd $(BUILD)/etcd-3.5/etcd --rounds $(ROUNDS) store $(BUILD)/bin
 	@bench/kube $(BUILD)/bin
 	@bench/schedule $(BUILD)/bin
 
