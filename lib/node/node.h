@@ -22,6 +22,7 @@
 #include "auth/token.h"
 #include "backend/device.h"
 #include "base/arena.h"
+#include "base/buf.h"
 #include "base/clock.h"
 #include "base/log.h"
 #include "kvstore/requests.h"
@@ -291,7 +292,7 @@ enum node_change_type {
 };
 
 /* A change of the members: decided by the leader, wherever it is asked for; complete when it is
- * applied here. */
+ * applied here. While another change runs it waits, up to its deadline (KVS_E_TIMEOUT). */
 struct node_change {
     void (*cb)(struct node_change *c); /* in */
     enum node_change_type type;        /* in */
@@ -302,6 +303,8 @@ struct node_change {
     struct list link; /* the node's, from here on */
     struct node *node;
     struct replica_conf_change conf;
+    struct buf entry;
+    bool is_waiting; /* for another change to end; it is not in any log */
     uint64_t deadline_ms;
 };
 

@@ -20,6 +20,7 @@
 static void node_change_finish(struct node_change *c, int status)
 {
     list_remove(&c->link);
+    buf_fini(&c->entry);
     c->status = status;
     c->cb(c);
 }
@@ -30,6 +31,11 @@ static void node_change_conf_cb(struct replica_conf_change *conf)
 {
     struct node_change *c = container_of(conf, struct node_change, conf);
 
+    /* The other change may be one that no client knows of: the promotion of a new voter. */
+    if (conf->status == KVS_E_BUSY) {
+        c->is_waiting = true;
+        return;
+    }
     if (conf->status != 0) {
         node_change_finish(c, conf->status);
         return;
@@ -88,7 +94,7 @@ static int node_change_prepare(struct node *n, struct node_change *c)
 }
 
 /* What the table here already refuses need not travel to the leader. */
-static int node_change_encode(struct node *n, const struct node_change *c)
+static int node_change_encode(struct node *n, struct node_change *c)
 {
     const struct apply_entry entry = {
         .kind = APPLY_MEMBER_CHANGE,
@@ -103,38 +109,45 @@ static int node_change_encode(struct node *n, const struct node_change *c)
     if (err == 0 && c->type == NODE_CHANGE_UPDATE) {
         err = node_change_check_urls(c);
     }
-    buf_clear(&n->scratch);
-    return err != 0 ? err : apply_encode(&entry, &n->scratch);
+    return err != 0 ? err : apply_encode(&entry, &c->entry);
+}
+
+static int node_change_propose(struct node *n, struct node_change *c)
+{
+    const struct core_change change = {node_change_map[c->type].core, c->member_id};
+
+    return replica_change_conf(n->replica, &change, 1, buf_view(&c->entry), &c->conf);
 }
 
 int node_change_members(struct node *n, struct node_change *c)
 {
-    const struct core_change change = {node_change_map[c->type].core, 0};
-    struct core_change with_id = change;
     int err = node_change_prepare(n, c);
 
+    buf_init(&c->entry);
+    c->conf = (struct replica_conf_change){.cb = node_change_conf_cb};
     if (err == 0) {
         err = node_change_encode(n, c);
     }
+    if (err == 0) {
+        err = node_change_propose(n, c);
+    }
     if (err != 0) {
+        buf_fini(&c->entry);
         return err;
     }
-    with_id.id = c->member_id;
     c->node = n;
+    c->is_waiting = false;
     c->deadline_ms = node_deadline_ms(n);
-    c->conf = (struct replica_conf_change){.cb = node_change_conf_cb};
-    err = replica_change_conf(n->replica, &with_id, 1, buf_view(&n->scratch), &c->conf);
-    if (err == 0) {
-        list_push_back(&n->changes, &c->link);
-        n->env.wake(n->env.ctx);
-    }
-    return err;
+    list_push_back(&n->changes, &c->link);
+    n->env.wake(n->env.ctx);
+    return 0;
 }
 
 void node_change_cancel(struct node *n, struct node_change *c)
 {
     replica_conf_cancel(n->replica, &c->conf);
     list_remove(&c->link);
+    buf_fini(&c->entry);
 }
 
 /* Callbacks may cancel any other change: nothing but the front of the list is held on to. */
@@ -165,6 +178,20 @@ static void node_changes_expire(struct node *n, uint64_t now_ms)
         }
     }
     node_changes_finish_all(n, &due, KVS_E_TIMEOUT);
+}
+
+/* The oldest one: the leader takes one at a time. */
+static void node_changes_retry(struct node *n)
+{
+    LIST_FOREACH(it, &n->changes)
+    {
+        struct node_change *c = list_entry(it, struct node_change, link);
+
+        if (c->is_waiting) {
+            c->is_waiting = node_change_propose(n, c) != 0;
+            return;
+        }
+    }
 }
 
 void node_changes_stop(struct node *n, int err)
@@ -409,6 +436,7 @@ void node_member_tick(struct node *n, uint64_t now_ms)
     const struct kvs_member *self = apply_member_find(n->apply, n->config.member_id);
 
     node_changes_expire(n, now_ms);
+    node_changes_retry(n);
     node_promote_caught_up(n, now_ms);
     if (!n->is_published && self != NULL && replica_leader(n->replica) != 0 &&
         node_is_published(n, self)) {

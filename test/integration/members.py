@@ -1,4 +1,5 @@
 """Membership: growing from one, learners, removal of the leader, shrinking to one, replacing all."""
+import concurrent.futures
 import time
 
 from harness.api import Client, RpcError
@@ -194,6 +195,24 @@ def restarted_right_after_member_add(server):
                 load.wait_acks(50)
                 load.stop()
                 check_cluster(c, load)
+
+
+@scenario
+def changes_wait_for_each_other(server):
+    """Each is asked for once, at the same time, of the leader and of followers."""
+    if is_etcd(server):
+        raise Skip("etcd drops a change while another one runs")
+    with Cluster(server, 3, ["--max-learners=6"]) as c:
+        def add(through, learner):
+            with Client(through.endpoint) as client:
+                return client.call("MemberAdd", peerURLs=[learner.peer_url], isLearner=True, timeout_s=30).member.ID
+
+        founders = list(c.nodes)
+        learners = [c.add_node(founders) for _ in range(6)]
+        with concurrent.futures.ThreadPoolExecutor(len(learners)) as pool:
+            added = list(pool.map(add, founders * 2, learners))
+        try_call(founders[0], "Range", key=b"-")
+        assert sorted(m.ID for m in try_call(founders[0], "MemberList").members if m.isLearner) == sorted(added)
 
 
 def sleeper_among_strangers(server, value_bytes, writes, flags=()):
