@@ -304,7 +304,8 @@ struct node_change {
     struct node *node;
     struct replica_conf_change conf;
     struct buf entry;
-    bool is_waiting; /* for another change to end; it is not in any log */
+    bool is_waiting; /* to be proposed again; it is not in any log */
+    uint64_t unhealthy_until_ms;
     uint64_t deadline_ms;
 };
 

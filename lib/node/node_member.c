@@ -25,14 +25,25 @@ static void node_change_finish(struct node_change *c, int status)
     c->cb(c);
 }
 
+/* Busy: the other change may be one that no client knows of, the promotion of a new voter.
+ * Unhealthy: after each of the leader's quorum checks, nobody is active until the next answer. */
+static bool node_change_may_wait(struct node_change *c, int refusal)
+{
+    uint64_t now_ms = node_now_ms(c->node);
+
+    if (refusal == KVS_E_UNHEALTHY && c->unhealthy_until_ms == 0) {
+        c->unhealthy_until_ms = now_ms + c->node->config.election_ms / 2;
+    }
+    return refusal == KVS_E_BUSY || (refusal == KVS_E_UNHEALTHY && now_ms < c->unhealthy_until_ms);
+}
+
 /* The replica's word comes just before the entry itself is applied: a success is passed on at the
  * end of the batch, when the member table shows it. */
 static void node_change_conf_cb(struct replica_conf_change *conf)
 {
     struct node_change *c = container_of(conf, struct node_change, conf);
 
-    /* The other change may be one that no client knows of: the promotion of a new voter. */
-    if (conf->status == KVS_E_BUSY) {
+    if (node_change_may_wait(c, conf->status)) {
         c->is_waiting = true;
         return;
     }
@@ -137,6 +148,7 @@ int node_change_members(struct node *n, struct node_change *c)
     }
     c->node = n;
     c->is_waiting = false;
+    c->unhealthy_until_ms = 0;
     c->deadline_ms = node_deadline_ms(n);
     list_push_back(&n->changes, &c->link);
     n->env.wake(n->env.ctx);
@@ -237,26 +249,26 @@ static void node_count_voters(struct node *n, uint64_t without, struct node_vote
 }
 
 /* etcd's --strict-reconfig-check: a change must leave a quorum of started members, and of members
- * that answer now. */
+ * that answer now. For the latter, a new learner counts as the voter that it is to become. */
 static int node_strict_check(struct node *n, const struct apply_member_change *change)
 {
     bool removes = change->op == APPLY_MEMBER_REMOVE;
-    bool adds_voter = (change->op == APPLY_MEMBER_ADD && !change->is_learner) ||
-                      change->op == APPLY_MEMBER_PROMOTE;
+    bool adds = change->op == APPLY_MEMBER_ADD || change->op == APPLY_MEMBER_PROMOTE;
+    bool adds_learner = change->op == APPLY_MEMBER_ADD && change->is_learner;
     const struct kvs_member *member = apply_member_find(n->apply, change->id);
     struct node_voters v;
     size_t quorum;
 
-    if (!n->config.strict_reconfig || (!removes && !adds_voter) ||
+    if (!n->config.strict_reconfig || (!removes && !adds) ||
         (removes && member != NULL && member->is_learner)) {
         return 0;
     }
     node_count_voters(n, removes ? change->id : 0, &v);
-    if (adds_voter && v.total == 1 && v.started == 1) {
+    if (adds && v.total == 1 && (adds_learner || v.started == 1)) {
         return 0; /* from one to two: the only way to grow */
     }
-    quorum = (v.total + (adds_voter ? 1 : 0)) / 2 + 1;
-    if (v.started < quorum && !(removes && v.started == v.total)) {
+    quorum = (v.total + (adds ? 1 : 0)) / 2 + 1;
+    if (!adds_learner && v.started < quorum && !(removes && v.started == v.total)) {
         return KVS_E_MEMBER_NOT_ENOUGH_STARTED;
     }
     return v.active >= (removes ? v.total / 2 + 1 : quorum) ? 0 : KVS_E_UNHEALTHY;

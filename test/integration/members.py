@@ -215,6 +215,29 @@ def changes_wait_for_each_other(server):
         assert sorted(m.ID for m in try_call(founders[0], "MemberList").members if m.isLearner) == sorted(added)
 
 
+@scenario
+def no_learner_is_added_that_could_not_be_promoted(server):
+    """Two running members are no majority of four."""
+    with Cluster(server, 3) as c:
+        away = c.nodes[2]
+        away.kill()
+        leader = leader_of(c.nodes)
+
+        def refusal():
+            """Until the leader has missed the member, the learner is added."""
+            try:
+                with Client(leader.endpoint) as client:
+                    added = client.call("MemberAdd", peerURLs=[c.add_node().peer_url], isLearner=True).member.ID
+            except RpcError as e:
+                return e
+            try_call(leader, "MemberRemove", ID=added)
+
+        error = wait_until(refusal, 30, "the refusal", 0.5)
+        assert (error.code, error.text) == ("UNAVAILABLE", "etcdserver: unhealthy cluster"), error
+        away.start()
+        assert try_call(leader, "MemberAdd", peerURLs=[c.add_node().peer_url], isLearner=True).member.isLearner
+
+
 def sleeper_among_strangers(server, value_bytes, writes, flags=()):
     """Three members; one sleeps while the other two are replaced one by one, and wakes up to a cluster
     in which it knows nobody."""
