@@ -238,6 +238,28 @@ def no_learner_is_added_that_could_not_be_promoted(server):
         assert try_call(leader, "MemberAdd", peerURLs=[c.add_node().peer_url], isLearner=True).member.isLearner
 
 
+@scenario
+def a_promotion_survives_restarts(server):
+    def has_two_voters(node):
+        return [m.isLearner for m in try_call(node, "MemberList").members] == [False, False]
+
+    with Cluster(server, 1, ["--snapshot-count=10"]) as c:
+        second, second_id = join(c, c.nodes[0], learner=True)
+        try_call(c.nodes[0], "MemberPromote", ID=second_id)
+        for node in c.nodes:
+            node.kill()
+        c.start()
+        for i in range(30):
+            try_call(c.nodes[i % 2], "Put", key=b"k")
+        assert all(map(has_two_voters, c.nodes))
+        for node in c.nodes:
+            node.stop()
+        for node in c.nodes:  # alone, so the answer comes from its own disk
+            node.start()
+            assert has_two_voters(node) and not try_call(node, "Status").isLearner
+            node.kill()
+
+
 def sleeper_among_strangers(server, value_bytes, writes, flags=()):
     """Three members; one sleeps while the other two are replaced one by one, and wakes up to a cluster
     in which it knows nobody."""
