@@ -7,10 +7,24 @@
 #include "backend/backend.h"
 #include "base/buf.h"
 #include "base/view.h"
+#include "mvcc/index.h"
 #include "mvcc/record.h"
 
+static int decode(struct backend_txn *txn,
+                  struct rev rev,
+                  struct kvs_view from,
+                  struct record *ret_record,
+                  struct links *ret_links)
+{
+    return backend_has_sums(txn) ? version_decode(rev, from, ret_record, ret_links)
+                                 : record_hist_decode(rev, from, true, ret_record);
+}
+
 /* The newest record of `key`. 0, or KVS_E_NOT_FOUND and others. */
-static int find(struct backend_txn *txn, struct kvs_view key, struct record *ret_record)
+static int find(struct backend_txn *txn,
+                struct kvs_view key,
+                struct record *ret_record,
+                struct links *ret_links)
 {
     struct backend_cursor *c;
     struct kvs_view at;
@@ -21,11 +35,13 @@ static int find(struct backend_txn *txn, struct kvs_view key, struct record *ret
     for (err = err != 0 ? err : backend_seek(c, (struct kvs_view){0}, &at, &value); err == 0;
          err = backend_next(c, &at, &value)) {
         struct record r;
+        struct links links = {0};
         struct rev rev;
 
-        if (record_rev_decode(at, &rev) == 0 && record_hist_decode(rev, value, true, &r) == 0 &&
+        if (record_rev_decode(at, &rev) == 0 && decode(txn, rev, value, &r, &links) == 0 &&
             view_equal(r.key, key)) {
             *ret_record = r;
+            *ret_links = links;
             found = 0;
         }
     }
@@ -36,22 +52,34 @@ static int find(struct backend_txn *txn, struct kvs_view key, struct record *ret
 static int change(struct backend_txn *txn, struct kvs_view key)
 {
     uint8_t rev[RECORD_REV_BYTES];
+    char value[256];
     struct record r;
+    struct links links;
     struct buf hist;
     struct buf cur;
-    int err = find(txn, key, &r);
+    int err = find(txn, key, &r, &links);
 
     if (err != 0) {
         return err;
     }
-    r.value = view_str("something else");
+    /* Of the same length, which the index of format 2 has too. */
+    if (r.value.len == 0 || r.value.len > sizeof value) {
+        return KVS_E_INVALID;
+    }
+    memcpy(value, r.value.data, r.value.len);
+    value[0] ^= 1;
+    r.value = view_make(value, r.value.len);
     buf_init(&hist);
     buf_init(&cur);
     record_rev_encode(r.mod, rev);
-    record_hist_encode(&r, &hist);
-    record_cur_encode(&r, key, &cur);
+    if (backend_has_sums(txn)) {
+        version_encode(&r, &links, &hist);
+    } else {
+        record_hist_encode(&r, &hist);
+        record_cur_encode(&r, key, &cur);
+    }
     err = backend_put(txn, BACKEND_HIST, view_make(rev, sizeof rev), buf_view(&hist));
-    if (err == 0) {
+    if (err == 0 && cur.len > 0) {
         err = backend_put(txn, BACKEND_CUR, key, buf_view(&cur));
     }
     buf_fini(&hist);
