@@ -4,6 +4,7 @@ import hashlib
 import os
 import pathlib
 import random
+import re
 import shutil
 from collections.abc import Iterator
 from typing import Any
@@ -220,7 +221,7 @@ def killed_alone(server: str, kind: type[Releases], release: str) -> str:
 
 
 def killed_in_a_cluster(server: str, kind: type[Releases]) -> str:
-    """Clients write throughout, so the copy has to catch up."""
+    """Clients write throughout."""
     number = seed()
     print(f"KEELSON_SEED={number}")
     with cluster_of(server, kind, 3, SECOND) as (cluster, releases):
@@ -278,9 +279,25 @@ def migration_waits_for_disk_space(server: str) -> None:
         shutil.rmtree(node.data_dir)
         with small_disk(node.data_dir, 200):
             old.install(node)
-            grow_disk(node.data_dir, (shutil.disk_usage(node.data_dir).used + 30000000) >> 20)
+            grow_disk(node.data_dir, (shutil.disk_usage(node.data_dir).used + BULK_VALUES * BULK_BYTES * 3 // 4) >> 20)
             node.start()
-            raise AssertionError("to do")
+            node.wait_ready()
+            wait_until(lambda: "cannot migrate" in node.log_tail(), READY_S, "the failure of the migration")
+            assert re.search("cannot migrate.*no space left on device", node.log_tail()), node.log_tail()
+            assert store_format(node) == 1 and not os.path.exists(part_of(node))
+            old.check(node)
+            with old.client(node) as client:
+                client.call("Put", key=b"on a full disk")
+                expected = everything(client)
+            assert node.stop() == 0, node.log_tail()
+
+            grow_disk(node.data_dir, 200)
+            node.start()
+            node.wait_ready()
+            all_migrate(node)
+            with old.client(node) as client:
+                assert everything(client) == expected
+            assert node.stop() == 0  # while it has its disk
 
 
 @scenario

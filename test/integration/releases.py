@@ -1,4 +1,4 @@
-"""Members of earlier releases, for the scenarios of upgrades.py: the real programs, or imitations."""
+"""Members of earlier releases, for the scenarios of upgrades.py and formats.py: the real programs, or imitations."""
 import contextlib
 import ctypes
 import os
@@ -6,7 +6,7 @@ import socket
 import struct
 import threading
 
-from harness.processes import Node, free_ports
+from harness.processes import READY_S, Node, free_ports
 
 from .scenario import Skip
 
@@ -32,10 +32,13 @@ class Programs(contextlib.AbstractContextManager):
 
 
 class Imitations(contextlib.AbstractContextManager):
-    """The current program behind a relay that treats the question for its level as the release does."""
+    """The current program behind a relay that treats the question for its level as the release does. It is not told that others
+    are current either, so it keeps format 1 as long as it is not alone."""
 
     def __init__(self, server: str) -> None:
         self.releases: dict[str, str] = {}
+        self.names: dict[int, str] = {}  # by member id
+        self.named = threading.Condition()
         self.listeners: list[socket.socket] = []
         self.xxh3 = ctypes.CDLL("libxxhash.so.0").XXH3_64bits_withSeed
         self.xxh3.argtypes, self.xxh3.restype = (ctypes.c_char_p, ctypes.c_size_t, ctypes.c_uint64), ctypes.c_uint64
@@ -58,15 +61,26 @@ class Imitations(contextlib.AbstractContextManager):
             while True:
                 threading.Thread(target=self._relay, args=(listener.accept()[0], name, port), daemon=True).start()
 
+    def _release_of(self, member: int) -> str:
+        """An id is known once somebody has connected to that member."""
+        with self.named:
+            if not self.named.wait_for(lambda: member in self.names, READY_S):
+                raise TimeoutError
+            return self.releases[self.names[member]]
+
     def _relay(self, outer: socket.socket, name: str, port: int) -> None:
         with contextlib.suppress(OSError, struct.error), outer, socket.create_connection(("127.0.0.1", port)) as inner:
             head = outer.recv(16, socket.MSG_WAITALL)
             length, seed = struct.unpack_from("<I", head)[0], struct.unpack_from("<Q", head)[0]
             hello = outer.recv(length, socket.MSG_WAITALL)
-            if struct.unpack_from("<I", hello, 8)[0] == HASH_STREAM:
+            stream, _, sender, receiver = struct.unpack_from("<IQQQ", hello, 8)
+            with self.named:
+                self.names[receiver] = name
+                self.named.notify_all()
+            if stream == HASH_STREAM:
                 if self.releases[name] == FIRST:
                     return
-                if self.releases[name] == SECOND:  # just another revision in the future
+                if self.releases[name] == SECOND or self._release_of(sender) != CURRENT:  # just another revision in the future
                     hello = hello[:36] + struct.pack("<q", 1 << 62)
                     head = head[:8] + struct.pack("<Q", self.xxh3(hello, len(hello), seed))
             inner.sendall(head + hello)
