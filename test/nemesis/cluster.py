@@ -1,8 +1,10 @@
 """Members as processes, each with its own network namespace, disk and clocks. The test's namespace routes between them."""
 import contextlib
 import os
+import re
 import shutil
 import struct
+import urllib.request
 from collections.abc import Callable, Iterable
 from typing import Any
 
@@ -63,6 +65,21 @@ class Member(Node):
         except RpcError as error:
             self.last_error = f"{method}: {error}"
             return None
+
+    def metric(self, name: str) -> float | None:
+        """None if it has no such metric, or does not answer."""
+        try:
+            with urllib.request.urlopen(f"{self.client_url}/metrics", timeout=2) as page:
+                found = re.search(rf"^{name} (\S+)", page.read().decode(), re.M)
+        except OSError:
+            return None
+        return float(found[1]) if found else None
+
+    def store_format(self) -> float | None:
+        return self.metric("kvstore_store_format")
+
+    def is_migrating(self) -> bool:
+        return os.path.exists(f"{self.data_dir}/store/migrate.part")
 
     def shift_clocks(self, wall_s: int, monotonic_s: int) -> None:
         self.wall_s, self.monotonic_s = wall_s, monotonic_s
@@ -133,7 +150,7 @@ class Cluster:
         while self._rules:
             run("ip", "rule", "delete", *self._rules.pop())
 
-    def wait(self, condition: Callable[[], Any], what: str) -> Any:
+    def wait(self, condition: Callable[[], Any], what: str, interval_s: float = 0.1) -> Any:
         """The first true value of the condition. Fails at once if a member has ended without a reason."""
         def attempt() -> Any:
             for member in self.members:
@@ -142,7 +159,7 @@ class Cluster:
             return condition()
 
         try:
-            return wait_until(attempt, READY_S, what, 0.1)
+            return wait_until(attempt, READY_S, what, interval_s)
         except TimeoutError as error:
             errors = "".join(f"\n    {member.name}: {member.last_error}" for member in self.members if member.last_error)
             raise Failure(f"{error}{errors}") from None

@@ -5,10 +5,11 @@ the time for which a fault lasts.
 """
 import re
 import time
-import urllib.request
 from collections.abc import Callable
 from random import Random
 from typing import Any
+
+from harness.processes import READY_S
 
 from .cluster import Failure, Member
 from .nemesis import Nemesis, names
@@ -131,16 +132,6 @@ def full_disk(n: Nemesis, random: Random) -> str:
     return member.name
 
 
-def wall_clock_s(member: Member) -> float | None:
-    """The process's start time, which moves with its wall clock."""
-    try:
-        with urllib.request.urlopen(f"{member.client_url}/metrics", timeout=2) as page:
-            found = re.search(r"^process_start_time_seconds (\S+)", page.read().decode(), re.M)
-    except OSError:
-        return None
-    return float(found[1]) if found else None
-
-
 @fault
 def wall_clock(n: Nemesis, random: Random) -> str:
     """Every member's jumps, forward or back, and stays wrong. That excuses nothing."""
@@ -149,7 +140,8 @@ def wall_clock(n: Nemesis, random: Random) -> str:
     member = next(m for m in n.cluster.members if not n.is_old(m))
     shift = random.choice([-2, 2]) * YEAR_S
     member.shift_clocks(shift, member.monotonic_s)
-    n.cluster.wait(lambda: (shown := wall_clock_s(member)) and abs(shown - time.time() - shift) < 86400,
+    # The process's start time moves with its wall clock.
+    n.cluster.wait(lambda: (shown := member.metric("process_start_time_seconds")) and abs(shown - time.time() - shift) < 86400,
                    f"the jump of {member.name}'s clock")
     time.sleep(random.uniform(1, 2))
     return ", ".join(f"{m.name} {m.wall_s:+} s" for m in n.cluster.members)
@@ -186,11 +178,45 @@ def fall_behind(n: Nemesis, random: Random) -> str:
 
 @fault
 def restart(n: Nemesis, random: Random) -> str:
-    """By SIGTERM. In a mixed cluster it upgrades a member."""
-    old = [member for member in n.cluster.members if n.is_old(member)]
-    member = random.choice(old) if old else victim(n, random)
+    """By SIGTERM. In a mixed cluster it upgrades a member, but leaves the last one to `last_upgrade`."""
+    old = n.old_members()
+    member = random.choice(old) if len(old) > 1 else victim(n, random)
+    if [member] == old:
+        member = random.choice(n.cluster.others(member))
     n.restart(member)
-    return f"{member.name}{' upgraded' if old else ''}"
+    return f"{member.name}{' upgraded' if member in old else ''}"
+
+
+def last_upgrade(n: Nemesis, random: Random) -> str:
+    """Once in a mixed round. All members begin to migrate their stores; one is killed at it, and another may be away or cut off."""
+    *earlier, last = n.old_members()
+    for member in earlier:
+        n.restart(member)
+        n.recover()
+    n.command(ballast=48)
+    bystander, state = random.choice(n.cluster.others(last)), random.choice(["running", "dead", "cut off"])
+    killed = random.choice(n.cluster.others(bystander))
+    if state == "dead":
+        bystander.kill()
+    elif state == "cut off":
+        n.cluster.cut([bystander], n.cluster.others(bystander))
+    n.restart(last)
+    # If the others do not know the bystander's level, they wait for it.
+    give_up = time.monotonic() + (READY_S if state == "running" else 5)
+    n.cluster.wait(lambda: killed.is_migrating() or killed.store_format() == 2 or time.monotonic() > give_up,
+                   f"the migration of {killed.name}", 0.002)
+    time.sleep(random.choice([0, 0.005, 0.02]))
+    killed.kill()
+    when = "while migrating" if killed.is_migrating() else "outside its migration"
+    killed.start()
+    if state != "running":  # so that it needs a snapshot, which is of format 2 by now
+        n.wait_writes()
+        n.command(ballast=48)
+        n.wait_writes(100)
+    n.cluster.heal()
+    if state == "dead":
+        bystander.start()
+    return f"{names([*earlier, last])} upgraded, {bystander.name} {state}, {killed.name} killed {when}"
 
 
 def change_members(n: Nemesis, through: Member, method: str, already_done: str, **fields: Any) -> None:
@@ -229,7 +255,7 @@ def add(n: Nemesis, random: Random) -> str:
 
 
 def remove(n: Nemesis, random: Random) -> str:
-    """Members of an earlier release are left to `restart`, so that a cluster stays mixed for long."""
+    """Members of an earlier release are upgraded instead, so that a cluster stays mixed for long."""
     member = victim(n, random)
     if n.is_old(member):
         member = next(m for m in n.cluster.members if not n.is_old(m))

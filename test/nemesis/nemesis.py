@@ -43,6 +43,9 @@ class Nemesis:
     def is_old(self, member: Member) -> bool:
         return member.binary != self.programs.server
 
+    def old_members(self) -> list[Member]:
+        return [member for member in self.cluster.members if self.is_old(member)]
+
     def announce(self) -> None:
         self.command(members=[{"name": m.name, "endpoint": m.endpoint, "old": self.is_old(m)} for m in self.cluster.members])
 
@@ -66,6 +69,10 @@ class Nemesis:
     def recover(self) -> None:
         self.cluster.wait_serving(self.cluster.members)
         self.wait_writes()
+        if old := self.old_members():
+            for member in self.cluster.others(*old):
+                if member.is_migrating() or self.cluster.wait(member.store_format, f"the metrics of {member.name}") != 1:
+                    raise Failure(f"{member.name} migrates its store beside {names(old)} of the earlier release")
 
     def stop(self, member: Member) -> None:
         status = member.stop(READY_S)
@@ -94,6 +101,8 @@ class Nemesis:
         self.recover()
 
     def finish(self) -> None:
+        for member in self.cluster.members:
+            self.cluster.wait(lambda: member.store_format() == 2, f"the migration of {member.name}")
         self.command(finish=READY_S)
         for member in self.cluster.members:
             self.stop(member)
