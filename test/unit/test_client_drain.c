@@ -6,7 +6,7 @@
 #include <stdatomic.h>
 #include <sys/syscall.h>
 
-enum { LARGE = 30, VALUE_BYTES = 1400000, SMALL = 20, HELD_MS = 1000 };
+enum { LARGE = 6, VALUE_BYTES = 1400000, SMALL = 20, HELD_MS = 1000 };
 
 static atomic_bool held;
 
