@@ -20,8 +20,21 @@
 static void node_change_finish(struct node_change *c, int status)
 {
     list_remove(&c->link);
+    buf_fini(&c->entry);
     c->status = status;
     c->cb(c);
+}
+
+/* Busy: the other change may be one that no client knows of, the promotion of a new voter.
+ * Unhealthy: after each of the leader's quorum checks, nobody is active until the next answer. */
+static bool node_change_may_wait(struct node_change *c, int refusal)
+{
+    uint64_t now_ms = node_now_ms(c->node);
+
+    if (refusal == KVS_E_UNHEALTHY && c->unhealthy_until_ms == 0) {
+        c->unhealthy_until_ms = now_ms + c->node->config.election_ms / 2;
+    }
+    return refusal == KVS_E_BUSY || (refusal == KVS_E_UNHEALTHY && now_ms < c->unhealthy_until_ms);
 }
 
 /* The replica's word comes just before the entry itself is applied: a success is passed on at the
@@ -30,6 +43,10 @@ static void node_change_conf_cb(struct replica_conf_change *conf)
 {
     struct node_change *c = container_of(conf, struct node_change, conf);
 
+    if (node_change_may_wait(c, conf->status)) {
+        c->is_waiting = true;
+        return;
+    }
     if (conf->status != 0) {
         node_change_finish(c, conf->status);
         return;
@@ -88,7 +105,7 @@ static int node_change_prepare(struct node *n, struct node_change *c)
 }
 
 /* What the table here already refuses need not travel to the leader. */
-static int node_change_encode(struct node *n, const struct node_change *c)
+static int node_change_encode(struct node *n, struct node_change *c)
 {
     const struct apply_entry entry = {
         .kind = APPLY_MEMBER_CHANGE,
@@ -103,38 +120,46 @@ static int node_change_encode(struct node *n, const struct node_change *c)
     if (err == 0 && c->type == NODE_CHANGE_UPDATE) {
         err = node_change_check_urls(c);
     }
-    buf_clear(&n->scratch);
-    return err != 0 ? err : apply_encode(&entry, &n->scratch);
+    return err != 0 ? err : apply_encode(&entry, &c->entry);
+}
+
+static int node_change_propose(struct node *n, struct node_change *c)
+{
+    const struct core_change change = {node_change_map[c->type].core, c->member_id};
+
+    return replica_change_conf(n->replica, &change, 1, buf_view(&c->entry), &c->conf);
 }
 
 int node_change_members(struct node *n, struct node_change *c)
 {
-    const struct core_change change = {node_change_map[c->type].core, 0};
-    struct core_change with_id = change;
     int err = node_change_prepare(n, c);
 
+    buf_init(&c->entry);
+    c->conf = (struct replica_conf_change){.cb = node_change_conf_cb};
     if (err == 0) {
         err = node_change_encode(n, c);
     }
+    if (err == 0) {
+        err = node_change_propose(n, c);
+    }
     if (err != 0) {
+        buf_fini(&c->entry);
         return err;
     }
-    with_id.id = c->member_id;
     c->node = n;
+    c->is_waiting = false;
+    c->unhealthy_until_ms = 0;
     c->deadline_ms = node_deadline_ms(n);
-    c->conf = (struct replica_conf_change){.cb = node_change_conf_cb};
-    err = replica_change_conf(n->replica, &with_id, 1, buf_view(&n->scratch), &c->conf);
-    if (err == 0) {
-        list_push_back(&n->changes, &c->link);
-        n->env.wake(n->env.ctx);
-    }
-    return err;
+    list_push_back(&n->changes, &c->link);
+    n->env.wake(n->env.ctx);
+    return 0;
 }
 
 void node_change_cancel(struct node *n, struct node_change *c)
 {
     replica_conf_cancel(n->replica, &c->conf);
     list_remove(&c->link);
+    buf_fini(&c->entry);
 }
 
 /* Callbacks may cancel any other change: nothing but the front of the list is held on to. */
@@ -165,6 +190,20 @@ static void node_changes_expire(struct node *n, uint64_t now_ms)
         }
     }
     node_changes_finish_all(n, &due, KVS_E_TIMEOUT);
+}
+
+/* The oldest one: the leader takes one at a time. */
+static void node_changes_retry(struct node *n)
+{
+    LIST_FOREACH(it, &n->changes)
+    {
+        struct node_change *c = list_entry(it, struct node_change, link);
+
+        if (c->is_waiting) {
+            c->is_waiting = node_change_propose(n, c) != 0;
+            return;
+        }
+    }
 }
 
 void node_changes_stop(struct node *n, int err)
@@ -210,26 +249,26 @@ static void node_count_voters(struct node *n, uint64_t without, struct node_vote
 }
 
 /* etcd's --strict-reconfig-check: a change must leave a quorum of started members, and of members
- * that answer now. */
+ * that answer now. For the latter, a new learner counts as the voter that it is to become. */
 static int node_strict_check(struct node *n, const struct apply_member_change *change)
 {
     bool removes = change->op == APPLY_MEMBER_REMOVE;
-    bool adds_voter = (change->op == APPLY_MEMBER_ADD && !change->is_learner) ||
-                      change->op == APPLY_MEMBER_PROMOTE;
+    bool adds = change->op == APPLY_MEMBER_ADD || change->op == APPLY_MEMBER_PROMOTE;
+    bool adds_learner = change->op == APPLY_MEMBER_ADD && change->is_learner;
     const struct kvs_member *member = apply_member_find(n->apply, change->id);
     struct node_voters v;
     size_t quorum;
 
-    if (!n->config.strict_reconfig || (!removes && !adds_voter) ||
+    if (!n->config.strict_reconfig || (!removes && !adds) ||
         (removes && member != NULL && member->is_learner)) {
         return 0;
     }
     node_count_voters(n, removes ? change->id : 0, &v);
-    if (adds_voter && v.total == 1 && v.started == 1) {
+    if (adds && v.total == 1 && (adds_learner || v.started == 1)) {
         return 0; /* from one to two: the only way to grow */
     }
-    quorum = (v.total + (adds_voter ? 1 : 0)) / 2 + 1;
-    if (v.started < quorum && !(removes && v.started == v.total)) {
+    quorum = (v.total + (adds ? 1 : 0)) / 2 + 1;
+    if (!adds_learner && v.started < quorum && !(removes && v.started == v.total)) {
         return KVS_E_MEMBER_NOT_ENOUGH_STARTED;
     }
     return v.active >= (removes ? v.total / 2 + 1 : quorum) ? 0 : KVS_E_UNHEALTHY;
@@ -409,6 +448,7 @@ void node_member_tick(struct node *n, uint64_t now_ms)
     const struct kvs_member *self = apply_member_find(n->apply, n->config.member_id);
 
     node_changes_expire(n, now_ms);
+    node_changes_retry(n);
     node_promote_caught_up(n, now_ms);
     if (!n->is_published && self != NULL && replica_leader(n->replica) != 0 &&
         node_is_published(n, self)) {

@@ -1,4 +1,5 @@
 """Membership: growing from one, learners, removal of the leader, shrinking to one, replacing all."""
+import concurrent.futures
 import time
 
 from harness.api import Client, RpcError
@@ -194,6 +195,69 @@ def restarted_right_after_member_add(server):
                 load.wait_acks(50)
                 load.stop()
                 check_cluster(c, load)
+
+
+@scenario
+def changes_wait_for_each_other(server):
+    """Each is asked for once, at the same time, of the leader and of followers."""
+    if is_etcd(server):
+        raise Skip("etcd drops a change while another one runs")
+    with Cluster(server, 3, ["--max-learners=6"]) as c:
+        def add(through, learner):
+            with Client(through.endpoint) as client:
+                return client.call("MemberAdd", peerURLs=[learner.peer_url], isLearner=True, timeout_s=30).member.ID
+
+        founders = list(c.nodes)
+        learners = [c.add_node(founders) for _ in range(6)]
+        with concurrent.futures.ThreadPoolExecutor(len(learners)) as pool:
+            added = list(pool.map(add, founders * 2, learners))
+        try_call(founders[0], "Range", key=b"-")
+        assert sorted(m.ID for m in try_call(founders[0], "MemberList").members if m.isLearner) == sorted(added)
+
+
+@scenario
+def no_learner_is_added_that_could_not_be_promoted(server):
+    """Two running members are no majority of four."""
+    with Cluster(server, 3) as c:
+        away = c.nodes[2]
+        away.kill()
+        leader = leader_of(c.nodes)
+
+        def refusal():
+            """Until the leader has missed the member, the learner is added."""
+            try:
+                with Client(leader.endpoint) as client:
+                    added = client.call("MemberAdd", peerURLs=[c.add_node().peer_url], isLearner=True).member.ID
+            except RpcError as e:
+                return e
+            try_call(leader, "MemberRemove", ID=added)
+
+        error = wait_until(refusal, 30, "the refusal", 0.5)
+        assert (error.code, error.text) == ("UNAVAILABLE", "etcdserver: unhealthy cluster"), error
+        away.start()
+        assert try_call(leader, "MemberAdd", peerURLs=[c.add_node().peer_url], isLearner=True).member.isLearner
+
+
+@scenario
+def a_promotion_survives_restarts(server):
+    def has_two_voters(node):
+        return [m.isLearner for m in try_call(node, "MemberList").members] == [False, False]
+
+    with Cluster(server, 1, ["--snapshot-count=10"]) as c:
+        second, second_id = join(c, c.nodes[0], learner=True)
+        try_call(c.nodes[0], "MemberPromote", ID=second_id)
+        for node in c.nodes:
+            node.kill()
+        c.start()
+        for i in range(30):
+            try_call(c.nodes[i % 2], "Put", key=b"k")
+        assert all(map(has_two_voters, c.nodes))
+        for node in c.nodes:
+            node.stop()
+        for node in c.nodes:  # alone, so the answer comes from its own disk
+            node.start()
+            assert has_two_voters(node) and not try_call(node, "Status").isLearner
+            node.kill()
 
 
 def sleeper_among_strangers(server, value_bytes, writes, flags=()):
