@@ -251,7 +251,7 @@ def check_snapshot_status(kvctl, path, of_etcd):
     assert code == 0 and list(found) == ["hash", "revision", "totalKey", "totalSize"], text
     assert found["hash"] == int(digest[:8], 16) and found["revision"] == 3, text
     assert found["totalSize"] == size - 32 and found["totalKey"] >= 3, text
-    kb = round((size - 32) / 1000)
+    kb = round(int((size - 32) / 100 + 0.5) / 10)  # rounded twice, as by etcdctl
     assert status("simple")[1] == f"{found['hash']:x}, 3, {found['totalKey']}, {kb} kB\n"
     assert status("fields")[1].splitlines() == [
         f'"Hash" : {found["hash"]}', '"Revision" : 3', f'"Keys" : {found["totalKey"]}',
