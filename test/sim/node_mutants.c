@@ -5,7 +5,16 @@
 #include "base/sabotage.h"
 #include "replica/core_int.h"
 
+static bool repair_drops_log;
+
+bool node_mutant_repair_drops_log(void)
+{
+    return repair_drops_log;
+}
+
 #ifdef KVS_SABOTAGE
+#define REPAIR_MUTANT "repair-drops-log-and-vote"
+
 enum sabotage sabotage_now;
 
 /* Those of the core first, then those of whole nodes. */
@@ -37,12 +46,17 @@ _Static_assert(sizeof names / sizeof names[0] == MUTANT_COUNT - 1 + SABOTAGE_COU
 
 const char *node_mutant_name(size_t at)
 {
-    return at < sizeof names / sizeof names[0] ? names[at] : NULL;
+    const size_t n = sizeof names / sizeof names[0];
+
+    return at < n ? names[at] : at == n ? REPAIR_MUTANT : NULL;
 }
 
 bool node_mutant_set(const char *name)
 {
-    for (size_t i = 0; node_mutant_name(i) != NULL; i++) {
+    core_sabotage = MUTANT_NONE;
+    sabotage_now = SABOTAGE_NONE;
+    repair_drops_log = strcmp(name, REPAIR_MUTANT) == 0;
+    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
         if (strcmp(name, names[i]) == 0) {
             core_sabotage = i < MUTANT_COUNT - 1 ? (enum core_mutant)(i + 1) : MUTANT_NONE;
             sabotage_now =
@@ -50,7 +64,7 @@ bool node_mutant_set(const char *name)
             return true;
         }
     }
-    return false;
+    return repair_drops_log;
 }
 #else
 const char *node_mutant_name(size_t at)

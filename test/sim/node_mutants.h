@@ -11,4 +11,7 @@ const char *node_mutant_name(size_t at);
 /* The one that is in force from now on; false if there is no such. */
 bool node_mutant_set(const char *name);
 
+/* The one fault that is in the simulator's own code: a repair that keeps neither log nor vote. */
+bool node_mutant_repair_drops_log(void);
+
 #endif

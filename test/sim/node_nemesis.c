@@ -230,7 +230,7 @@ static void nemesis_change(struct world *w)
     struct rng *rng = &w->sim.rng;
     unsigned members = nemesis_members(w);
 
-    if (nm->changing) {
+    if (nm->changing || damage_is_pending(&w->sim)) {
         return;
     }
     nm->change_at = world_pick(w);
@@ -331,6 +331,9 @@ void nemesis_start(struct world *w)
     nm->downtime_percent = (unsigned)rng_between(rng, 3, 40);
     nm->on = true;
     sim_at(&w->sim, 1500000, nemesis_step, NULL, w, 0);
+    if (w->sim.seed % 5 == 1 && (nm->faults & FAULT_LOST_DISK) == 0) {
+        damage_start(w);
+    }
 }
 
 /* --- the operator --- */

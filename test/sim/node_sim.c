@@ -290,6 +290,7 @@ static void sim_tick(struct sim *s, struct sim_event *e)
     }
 }
 
+/* NULL: it has found the damage that was done to it. */
 static struct mvcc *sim_open_store(struct sim_node *n)
 {
     struct kvs_error error = {0};
@@ -308,9 +309,15 @@ static struct mvcc *sim_open_store(struct sim_node *n)
     options.progress = sim_progress;
     options.progress_ctx = n;
     err = mvcc_open(&options, &mvcc, &error);
+    if (err == KVS_E_DAMAGED && n->damage == SIM_DAMAGE_HIDDEN) {
+        sim_trace(n->sim, "node %u needs a repair: %s", n->at, error.msg);
+        n->damage = SIM_DAMAGE_FOUND;
+        return NULL;
+    }
     if (err != 0) {
         sim_fail(n->sim, "node %u does not start: %s", n->at, error.msg);
     }
+    n->damage = SIM_DAMAGE_NONE;
     return mvcc;
 }
 
@@ -437,6 +444,9 @@ static void sim_start(struct sim_node *n)
     n->stopped = false;
     n->closed = false;
     mvcc = sim_open_store(n);
+    if (mvcc == NULL) {
+        return;
+    }
     wal = sim_open_wal(n, mvcc_stored_index(mvcc), &state, &found);
     new_cluster = n->founder && mvcc_applied_index(mvcc) == 0 && found.last_index <= 1;
     if (new_cluster && found.last_index == 0) {
@@ -541,6 +551,9 @@ void sim_end(struct sim_node *n, enum sim_end how)
 void sim_restart(struct sim_node *n)
 {
     kvs_assert(!n->up && n->member);
+    if (n->damage == SIM_DAMAGE_FOUND) {
+        return;
+    }
     sim_trace(n->sim, "node %u starts", n->at);
     sim_note(n->sim, 0xbeef0000 + n->at);
     sim_start(n);
@@ -582,6 +595,7 @@ static void sim_empty_disk(struct sim_node *n)
     sim_disk_free(n->disk);
     sim_new_disk(n);
     n->seen_stored = n->led_term = 0;
+    n->damage = SIM_DAMAGE_NONE;
 }
 
 void sim_lose_disk(struct sim_node *n)

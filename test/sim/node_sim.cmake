@@ -18,7 +18,8 @@ if(KVS_TSAN)
 endif()
 add_test(NAME sim.node_random COMMAND node_sim --seeds ${lives} --jobs 2)
 add_test(NAME sim.node_repeatable COMMAND node_sim --repeat 42)
-kvs_label_tests(sim 180 sim.node_random sim.node_repeatable)
+add_test(NAME sim.node_repeatable_with_damage COMMAND node_sim --repeat 41)
+kvs_label_tests(sim 180 sim.node_random sim.node_repeatable sim.node_repeatable_with_damage)
 
 # Lives that once failed. What a seed lives through changes with the code; what it showed has a unit
 # test as well (test_node_peers, test_replica_guests).

@@ -11,6 +11,7 @@
  *   node_watcher.c      clients: watches that resume
  *   node_nemesis.c      faults and changes of members
  *   node_losses.c       disks that forget
+ *   node_damage.c       stores that are damaged, and their repair
  *   node_sim_run.c      one life: chaos, healing, verdict
  *
  * The store's file is a real LMDB environment in a scratch folder; its jobs run whole or, at a
@@ -67,6 +68,12 @@ struct sim_frame {
     struct rcbuf *frame; /* NULL: `from` became unreachable */
 };
 
+enum sim_damage {
+    SIM_DAMAGE_NONE,
+    SIM_DAMAGE_HIDDEN, /* the node has not started since */
+    SIM_DAMAGE_FOUND,  /* it stays down until it is repaired */
+};
+
 struct sim_node {
     struct sim *sim;
     unsigned at; /* in sim->nodes */
@@ -86,6 +93,7 @@ struct sim_node {
     struct sim_disk *copy; /* an older state, with that of the store in `dir`.copy; or NULL */
     bool lossy;            /* has lost its disk, or part of it */
     bool lost;             /* has said so, and is to be removed */
+    enum sim_damage damage;
     struct node *node;
     struct log_device *log;
     struct backend_inline backend;
@@ -167,6 +175,8 @@ struct sim {
     uint64_t frames_sent;
     uint64_t events;
     uint64_t crashes;
+    uint64_t damages;
+    uint64_t repairs;
     /* By index and by term: the term of the entry, the leader. 0: not seen. */
     uint64_t *entry_terms;
     size_t n_entry_terms;
@@ -193,7 +203,7 @@ void sim_at(
 bool sim_run(struct sim *s, uint64_t for_us, bool (*done)(struct sim *s, void *ctx), void *ctx);
 
 void sim_end(struct sim_node *n, enum sim_end how);
-void sim_restart(struct sim_node *n); /* of one that is down */
+void sim_restart(struct sim_node *n); /* of one that is down; with a damaged store it stays so */
 void sim_heal(struct sim *s);         /* no cuts, no loss; those that are down come back */
 void sim_calm(struct sim *s);         /* the same without restarts */
 void sim_pause(struct sim_node *n, uint64_t for_us);

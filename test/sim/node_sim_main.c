@@ -99,6 +99,8 @@ static void add(struct world_result *sum, const struct world_result *r)
     sum->watched += r->watched;
     sum->ends += r->ends;
     sum->snapshots += r->snapshots;
+    sum->damages += r->damages;
+    sum->repairs += r->repairs;
 }
 
 static void tell(int fd, const struct report *report)
@@ -249,10 +251,10 @@ static int run_lives(struct options *o)
     printf("%" PRIu64 " lives of %.1f virtual hours in %.1f s (%.1f a second): %" PRIu64
            " events, %" PRIu64 " requests (%" PRIu64 " acknowledged), %" PRIu64
            " revisions, %" PRIu64 " watch events, %" PRIu64 " ends of nodes, %" PRIu64
-           " snapshots installed\n",
+           " snapshots installed, %" PRIu64 " stores damaged (%" PRIu64 " repaired)\n",
            sum.done, (double)sum.sum.virtual_us / 3.6e9, took, (double)sum.done / took,
            sum.sum.events, sum.sum.ops, sum.sum.acknowledged, sum.sum.revisions, sum.sum.watched,
-           sum.sum.ends, sum.sum.snapshots);
+           sum.sum.ends, sum.sum.snapshots, sum.sum.damages, sum.sum.repairs);
     return rc;
 }
 

@@ -352,6 +352,8 @@ static void world_count(const struct world *w, struct world_result *r)
         .ops = w->n_ops,
         .revisions = (uint64_t)truth_last(&w->truth),
         .ends = w->sim.crashes,
+        .damages = w->sim.damages,
+        .repairs = w->sim.repairs,
     };
     for (size_t i = 0; i < w->n_ops; i++) {
         r->acknowledged += w->ops[i]->status == 0;

@@ -223,6 +223,9 @@ void nemesis_start(struct world *w);
 void nemesis_remove(struct world *w, struct sim_node *n);
 /* A disk is copied, or forgets. */
 void losses_step(struct sim *s);
+/* From now on stores are damaged while the nemesis is on, one at a time, and repaired. */
+void damage_start(struct world *w);
+bool damage_is_pending(const struct sim *s);
 /* Ends what has failed and starts it again; from the beginning to the end. */
 void keeper_start(struct world *w);
 
@@ -258,6 +261,8 @@ struct world_result {
     uint64_t watched;
     uint64_t ends;
     uint64_t snapshots;
+    uint64_t damages;
+    uint64_t repairs;
 };
 
 struct world_options {
