@@ -6,7 +6,7 @@ BUILD := build
 # What generators write stays as they write it.
 SOURCES = $(shell git ls-files --cached --others --exclude-standard '*.c' '*.h' ':!proto')
 
-.PHONY: help run run-store build dev test tsan memcheck growth oracle conformance envtest etcd-tests clients nemesis manifests node node-kills postgres vm ipvs mixed peers compare kubeadm sidebyside deps need-deps suite released bench fuzz fuzzers format check-format lint tidy clean install packages million imports
+.PHONY: help run run-store build dev test tsan memcheck growth oracle conformance envtest etcd-tests clients nemesis damage manifests node node-kills postgres vm ipvs mixed peers compare kubeadm sidebyside deps need-deps suite released bench fuzz fuzzers format check-format lint tidy clean install packages million imports
 
 help: ## this list
 	@sed -n 's/^\([a-z-]*\):.*## /\1\t/p' $(MAKEFILE_LIST) | expand -t 14
@@ -96,6 +96,13 @@ nemesis: need-deps ## the store under partitions, kills, full disks and more, wi
 	@$(if $(filter file,$(origin OLD)),tools/earlier-release $(RELEASE) $(OLD))
 	@test/nemesis/run --server $(BUILD)/release/bin/kvstored --skew $(BUILD)/release/test/libskew.so --seconds $(SECONDS) \
 		$(addprefix --seed=,$(SEED)) $(addprefix --old=,$(OLD))
+
+CASES ?= 3000
+
+damage: need-deps ## bit flips, zeroed and swapped pages in the store's files and backups; CASES (3000) from SEED (0) on
+	@cmake --preset release >$(BUILD)/cmake-release.log 2>&1 || { cat $(BUILD)/cmake-release.log; exit 1; }
+	@cmake --build --preset release --target kvstored kvctl -j $(JOBS)
+	@test/damage/run --server $(BUILD)/release/bin/kvstored --cases $(CASES) $(addprefix --first=,$(SEED))
 
 node: dev ## every test of the kubelet with real containers (root; slow)
 	@test/node/run --all --bin $(BUILD)/dev/bin

@@ -1,0 +1,12 @@
+# The first seeds of `make damage`.
+if(NOT TARGET kvstored OR NOT TARGET kvctl OR NOT EXISTS /usr/bin/python3)
+  return()
+endif()
+set(run /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/run)
+execute_process(COMMAND ${run} --help RESULT_VARIABLE failed OUTPUT_QUIET)
+if(failed)
+  message(STATUS "damage tests are left out: python3-grpcio is not installed (make deps)")
+  return()
+endif()
+add_test(NAME damage.sample COMMAND ${run} --server $<TARGET_FILE:kvstored> --cases 60)
+kvs_label_tests(damage 300 damage.sample)

@@ -1,0 +1,112 @@
+"""Cases with a single member. Each returns its outcome, or raises Failure."""
+import itertools
+import os
+
+from harness.api import RpcError
+from harness.processes import Node
+
+from . import answers, member
+from .member import Failure
+from .places import STORE, Damage
+from .store import Case, Store, inflict
+
+CHECKED_BYTES = 64 << 20  # a file up to this size is checked at every start
+
+
+def launch(store: Store, *flags: str) -> bool:
+    """Whether the member serves; otherwise it has exited."""
+    node = store.nodes[0]
+    node.kill()
+    node.flags = [*store.flags, *flags]
+    node.start()
+    return member.comes_up(node)
+
+
+def start_check(store: Store, case: Case) -> str:
+    """Any file is damaged while the member is stopped. It refuses to start, or nothing is ever wrong."""
+    node, contents = store.nodes[0], store.contents
+    damage = case.choose(store.files[0])
+    inflict(node, damage)
+    if not launch(store, "--initial-corrupt-check"):
+        member.check_exit(node, damage.file)
+        return "refused"
+    store.before.check(answers.reads(node, contents))
+    store.writes.check(answers.writes(node, contents))
+    if member.stop(node) != 0 or not launch(store, "--initial-corrupt-check"):
+        raise Failure(f"passed the check, but failed after further writes: {node.log_tail(1).strip()}")
+    store.after.check(answers.reads(node, contents))
+    return "harmless"
+
+
+def serves_unchecked(store: Store, damage: Damage, large: bool, *flags: str) -> bool:
+    """Gets a damage past the check at the start: in a file that is too large for it, or while the member runs."""
+    node = store.nodes[0]
+    if not large:
+        member.start([node], *store.flags, *flags)
+    inflict(node, damage)
+    if large:
+        os.truncate(os.path.join(node.data_dir, STORE), CHECKED_BYTES + (1 << 20))
+    return not large or launch(store, *flags)
+
+
+def choose_unchecked(store: Store, case: Case) -> tuple[Damage, bool]:
+    large = case.rng.random() < 0.5
+    case.setting = "stopped, large file" if large else "running"
+    return case.choose(store.files[0], [STORE]), large
+
+
+def scrub_finds(store: Store, damage: Damage, large: bool) -> bool:
+    """Nothing is read before the scrub has had its turn, and nothing may be wrong after it."""
+    node = store.nodes[0]
+    if serves_unchecked(store, damage, large, "--scrub-interval=5ms"):
+        member.await_scrub(node, STORE)
+    if not node.is_running() or member.has_reported(node, STORE):
+        member.check_exit(node, STORE)
+        return True
+    store.before.check(answers.reads(node, store.contents))
+    store.writes.check(answers.writes(node, store.contents))
+    store.after.check(answers.reads(node, store.contents))
+    return False
+
+
+def scrub(store: Store, case: Case) -> str:
+    return "stopped" if scrub_finds(store, *choose_unchecked(store, case)) else "harmless"
+
+
+def fails_on_requests(node: Node, store: Store, case: Case, incomplete: list[str]) -> bool:
+    """Reads, then writes. Adds the answers that lack records, or have earlier versions, to `incomplete`."""
+    try:
+        for expected, (name, answer) in itertools.chain(
+                zip(itertools.repeat(store.before), answers.reads(node, store.contents, case.rotation)),
+                zip(itertools.repeat(store.writes), answers.writes(node, store.contents))):
+            if not expected.is_right(name, answer):
+                expected.check_records(name, answer)
+                incomplete.append(name)
+    except RpcError as error:
+        member.poll(lambda: not node.is_running(), f"the exit after the error '{error}'")
+        return True
+    return False
+
+
+def read(store: Store, case: Case) -> str:
+    """Without the scrub: requests meet the damage. Writes on top of it must not hide it from the next check."""
+    node = store.nodes[0]
+    damage, large = choose_unchecked(store, case)
+    incomplete: list[str] = []
+    if not serves_unchecked(store, damage, large, "--scrub-interval=0"):
+        outcome = "refused"
+    elif fails_on_requests(node, store, case, incomplete) or member.stop(node) != 0:
+        outcome = "stopped"
+    elif not launch(store, "--initial-corrupt-check"):
+        outcome = "refused later"
+    else:
+        store.after.check(answers.reads(node, store.contents))
+        outcome = "harmless"
+    if outcome != "harmless":
+        member.check_exit(node, STORE)
+    if not incomplete or node.fault():
+        return outcome
+    store.reset()
+    if not scrub_finds(store, damage, large):
+        raise Failure(f"the scrub does not find what made answers incomplete: {incomplete}")
+    return "incomplete until the scrub"
