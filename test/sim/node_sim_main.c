@@ -289,7 +289,7 @@ static uint64_t mutant_first_seed(const char *name)
     static const struct {
         const char *name;
         uint64_t seed;
-    } rare[] = {{"leaving-member-cut-off-early", 4232}};
+    } rare[] = {{"leaving-member-cut-off-early", 5289}};
 
     for (size_t i = 0; i < ARRAY_LEN(rare); i++) {
         if (strcmp(name, rare[i].name) == 0) {
