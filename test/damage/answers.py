@@ -1,5 +1,6 @@
 """Asks a member for everything that it stores, and compares with the answers of a member without damage."""
 import contextlib
+import copy
 from collections.abc import Iterator
 from typing import Any
 
@@ -125,3 +126,13 @@ class Expected:
         for record in records(answer) if name != "limits" else ():
             if record not in known:
                 raise Failure(f"{name}: served what was never written: {record!r:.200}")
+
+    def check_the_check(self) -> None:
+        """check_records accepts a missing record and refuses an altered one."""
+        answer = copy.deepcopy(self.answers["gets 0"])
+        del answer.responses[0]
+        self.check_records("gets 0", answer)
+        answer.responses[0].response_range.kvs[0].value += b"!"
+        with contextlib.suppress(Failure):
+            self.check_records("gets 0", answer)
+            raise AssertionError("an altered value passes")

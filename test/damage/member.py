@@ -66,7 +66,7 @@ def stop(node: Node) -> int:
 def has_reported(node: Node, file: str) -> bool:
     """Whether its log names the file in more than an informational line."""
     with open(node.log_path, errors="replace") as log:
-        return any(os.path.basename(file) in line and '"level":"info"' not in line for line in log)
+        return any(f"/{os.path.basename(file)}" in line and '"level":"info"' not in line for line in log)
 
 
 def check_exit(node: Node, file: str) -> None:

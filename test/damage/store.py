@@ -30,7 +30,8 @@ class Store:
         self.after = answers.Expected(answers.reads(node, self.contents), self.contents)
         self.stop()
         assert [version_of(kv) for kv in self.before.answers["all keys"].kvs] == sorted(self.contents.current.values())
-        assert not any(member.has_reported(node, name) for name in self.files[0].contents if "." in name)
+        assert not any(member.has_reported(node, name) for name in self.files[0].contents)
+        self.before.check_the_check()
 
     def fill(self) -> None:
         """A restart after each step commits it, which leaves free pages and earlier versions of pages."""
