@@ -263,6 +263,7 @@ struct mvcc_iter {
     const struct mvcc_view *view;
     struct rev until;    /* it sees the changes before this one */
     struct kvs_view end; /* empty: to the end of the key space */
+    kvs_lease_id lease;  /* only keys that are attached to it; 0: all */
     bool has_sweeps;
     bool releases_map; /* for a single pass over a large range */
     uint64_t n_scanned;
@@ -272,6 +273,12 @@ struct mvcc_iter {
     struct record scan_record;
     struct iter_gen gens[2];
     void *owned; /* copies of begin and end */
+
+    /* The next records, whose values are located together. */
+    size_t n_ahead;
+    size_t ahead_at;
+    struct record ahead[BACKEND_LOCATE_MAX];
+    const void *places[BACKEND_LOCATE_MAX];
 };
 
 /* In the caller's storage; borrows begin and end (an etcd pair that names more than one key). */
@@ -285,6 +292,10 @@ KVS_MUST_USE int iter_next(struct mvcc_iter *it, struct record *ret_record);
 /* The versions that a sweep of the view deletes, in its order; they may be bare. */
 KVS_MUST_USE int
 iter_init_swept(struct mvcc_iter *it, const struct mvcc_view *view, const struct gen_sweep *sweep);
+
+/* lease_keys.c: how many keys the lease has in the snapshot. */
+KVS_MUST_USE int
+lease_keys_estimate(const struct mvcc_view *v, kvs_lease_id lease, uint64_t *ret_n);
 
 /* history.c: as mvcc_history_next. */
 KVS_MUST_USE int history_next_record(struct mvcc_history *h, struct record *ret_record);
@@ -334,7 +345,7 @@ KVS_MUST_USE int format_init(struct backend *b);
 /* Writes the version that goes with the environment. */
 KVS_MUST_USE int format_mark(struct backend_txn *txn);
 
-extern const struct kvs_view meta_key_state;
+struct kvs_view meta_key_state(const struct backend_txn *txn);
 extern const struct kvs_view meta_key_compacted;
 
 #endif

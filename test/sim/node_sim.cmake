@@ -18,7 +18,8 @@ if(KVS_TSAN)
 endif()
 add_test(NAME sim.node_random COMMAND node_sim --seeds ${lives} --jobs 2)
 add_test(NAME sim.node_repeatable COMMAND node_sim --repeat 42)
-kvs_label_tests(sim 180 sim.node_random sim.node_repeatable)
+add_test(NAME sim.node_repeatable_with_damage COMMAND node_sim --repeat 41)
+kvs_label_tests(sim 180 sim.node_random sim.node_repeatable sim.node_repeatable_with_damage)
 
 # Lives that once failed. What a seed lives through changes with the code; what it showed has a unit
 # test as well (test_node_peers, test_replica_guests).
@@ -37,7 +38,7 @@ foreach(module jws auth backend mvcc lease watch apply)
   list(APPEND sabotage_sources ${sources})
 endforeach()
 file(GLOB sources CONFIGURE_DEPENDS ${sim_lib}/replica/*.c)
-list(FILTER sources EXCLUDE REGEX "/peer_(cert|conn|guest|info|link|parser|transport)\\.c$")
+list(FILTER sources EXCLUDE REGEX "/peer_(cert|conn|copy|guest|info|link|parser|transport)\\.c$")
 list(APPEND sabotage_sources ${sources})
 kvs_sabotaged_program(node_sim_sabotaged ${node_sim_sources} ${sabotage_sources} sim_disk.c)
 target_link_libraries(node_sim_sabotaged PRIVATE lmdb PkgConfig::OPENSSL PkgConfig::CRYPT PkgConfig::YYJSON)
