@@ -249,6 +249,10 @@ int backend_scrub_step(struct backend *b, uint64_t bytes, struct kvs_error *ret_
     if (err == 0) {
         err = scrub_report(s, scrub_step(s, bytes), ret_error);
     }
+    if (err == 0 && (err = backend_check_roots(b)) != 0) {
+        (void)pages_fault(&s->pages, "the lists of tables or free pages have changed on disk");
+        (void)scrub_report(s, err, ret_error);
+    }
     if (err != KVS_E_AGAIN) {
         backend_scrub_rewind(s);
     }
