@@ -261,8 +261,9 @@ static int status_run(struct ctl *ctl)
     }
     code = kvs_snapshot_status(ctl->args[0], &inside, &error);
     if (code == KVS_E_DAMAGED) { /* the sum was right */
-        return ctl_fail(EXIT_ERROR, "%s is complete, but no snapshot of kvstored or etcd",
-                        ctl->args[0]);
+        return ctl_fail(EXIT_ERROR,
+                        "%s is complete, but damaged or no snapshot of kvstored or etcd (%s)",
+                        ctl->args[0], error.msg);
     }
     if (code != 0) {
         return ctl_fail_kvs(&error);

@@ -19,6 +19,7 @@ enum {
     PAUSE_MS_MAX = 30000,
     PAUSE_FORGET_MS = 300000,
     MESSAGE_PATH_MAX = 100, /* the rest of a message has to fit behind it */
+    MESSAGE_DAMAGE_MAX = 150,
 };
 
 static uint64_t repair_now_ms(const struct kvs_node *k)
@@ -150,6 +151,26 @@ static int plan_store(struct repair *r, const struct wal_recovered *found, struc
                           cut ? "..." : "", cut ? path + len - MESSAGE_PATH_MAX : path, obstacle);
 }
 
+/* `error` names the file and the damage. */
+static int plan_log(struct repair *r, const struct wal_recovered *found, struct kvs_error *error)
+{
+    const char *obstacle = plan_obstacle(r, found);
+    const struct kvs_error damage = *error;
+    size_t len = strlen(damage.msg);
+    bool cut = len > MESSAGE_DAMAGE_MAX;
+
+    log_error(r->k->log, "the log is damaged", LOG_STR("error", damage.msg),
+              LOG_STR("next", obstacle != NULL ? "stopping; see kvctl snapshot restore --help"
+                                               : "asking all other members for their term"));
+    if (obstacle == NULL) {
+        return 0;
+    }
+    return kvs_node_error(error, KVS_E_DAMAGED,
+                          "%s%s; replace this member or, if it is the only one, run: kvctl "
+                          "snapshot restore BACKUP --data-dir NEW",
+                          cut ? "..." : "", damage.msg + (cut ? len - MESSAGE_DAMAGE_MAX : 0));
+}
+
 static int plan_make(struct repair *r, struct kvs_error *error)
 {
     struct kvs_node *k = r->k;
@@ -168,12 +189,7 @@ static int plan_make(struct repair *r, struct kvs_error *error)
     if (!r->log_damaged) {
         return plan_store(r, &found, error);
     }
-    if (plan_obstacle(r, &found) != NULL) {
-        return err;
-    }
-    log_error(k->log, "the log is damaged", LOG_STR("error", error->msg),
-              LOG_STR("next", "asking all other members for their term"));
-    return 0;
+    return plan_log(r, &found, error);
 }
 
 void kvs_node_drop_repair(struct kvs_node *k)

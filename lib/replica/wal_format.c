@@ -74,6 +74,16 @@ uint64_t wal_header_encode(const struct wal_header *h, uint8_t *to)
     return sum;
 }
 
+/* True if the checksum is that of this version: then only the version field is damaged. */
+static bool header_was_ours(const uint8_t *from, uint64_t sum)
+{
+    uint8_t ours[H_SUM];
+
+    memcpy(ours, from, sizeof ours);
+    store_le32(ours + H_VERSION, WAL_VERSION);
+    return checksum64(ours, sizeof ours, 0) == sum;
+}
+
 int wal_header_decode(const uint8_t *from, struct wal_header *ret_header, uint64_t *ret_seed)
 {
     uint64_t sum = load_le64(from + H_SUM);
@@ -85,7 +95,7 @@ int wal_header_decode(const uint8_t *from, struct wal_header *ret_header, uint64
     }
     /* Before the checksum: another version may have it elsewhere. */
     if (load_le32(from + H_VERSION) != WAL_VERSION) {
-        return KVS_E_VERSION;
+        return header_was_ours(from, sum) ? KVS_E_DAMAGED : KVS_E_VERSION;
     }
     if (checksum64(from, H_SUM, 0) != sum) {
         return KVS_E_DAMAGED;

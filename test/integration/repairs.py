@@ -332,6 +332,12 @@ def damaged_single_member_says_how_to_restore(server: str) -> None:
         node.start()
         ends(node, message)
         assert said(node, "kvstored: ") == 2 and not said(node, WAITING)
+    with cluster_with_needle(server, 1) as c:
+        node = c.nodes[0]
+        node.stop()
+        zero(segments(node)[0])
+        node.start()
+        ends(node, ".wal: offset 0: bad header; replace this member or, if it is the only one, run: kvctl snapshot restore")
 
 
 @scenario
