@@ -395,6 +395,7 @@ int core_peer_status(const struct core *c, uint64_t id, struct core_peer_status 
         .match = id == c->config.id ? c->persisted : p->match,
         .next = p->next,
         .active = p->active || id == c->config.id,
+        .responsive = p->active || p->was_active || id == c->config.id,
         .learner = core_set_has(&core_conf_now(c)->learners, id),
     };
     return 0;

@@ -461,7 +461,8 @@ struct core_peer_status {
     enum core_peer_state state;
     uint64_t match;
     uint64_t next;
-    bool active; /* heard from in the last one or two election timeouts */
+    bool active;     /* heard from since the last quorum check, so briefly false after each */
+    bool responsive; /* active, or active before that check and not unreachable since */
     bool learner;
 };
 

@@ -205,6 +205,9 @@ void core_unreachable(struct core *c, uint64_t peer)
 {
     struct core_peer *p = core_peer_get(c, peer);
 
+    if (p != NULL) {
+        p->was_active = false;
+    }
     if (c->role == CORE_LEADER && p != NULL && p->state == CORE_PEER_REPLICATE) {
         core_peer_probe(p, p->match + 1);
     }

@@ -157,6 +157,7 @@ struct core_peer {
     bool paused;          /* PROBE: a message is out */
     bool nudge;           /* REPLICATE: ask where it is, an APPEND may have been lost */
     bool active;          /* heard from since the last check */
+    bool was_active;      /* ... before the last check, and not unreachable since */
     bool wants_snapshot;  /* not yet told to the owner */
     uint64_t installed;   /* the snapshot that the owner has told to be there; for libraft/ */
     bool leaving;

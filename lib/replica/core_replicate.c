@@ -294,6 +294,7 @@ static void check_quorum(struct core *c)
     bool heard = core_quorum(c, peer_active) != 0;
 
     for (size_t i = 0; i < c->n_peers; i++) {
+        c->peers[i].was_active = c->peers[i].active;
         c->peers[i].active = false;
     }
     if (c->config.check_quorum && !heard) {

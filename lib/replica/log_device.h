@@ -9,8 +9,9 @@
  *
  * Promises: done_cb runs exactly once, later, on the loop thread, only from log_deliver(). APPENDs
  * complete in the order of submission. A TRIM completes after everything submitted before it; later
- * APPENDs may overtake it. After the first failure every job, waiting or later, completes with that
- * same status: the disk can no longer be trusted, stop the process. */
+ * APPENDs may overtake it. So does a READ, whose failure concerns only itself. After any other
+ * failure every job, waiting or later, completes with that same status: the disk can no longer be
+ * trusted, stop the process. */
 #ifndef REPLICA_LOG_DEVICE_H
 #define REPLICA_LOG_DEVICE_H
 
@@ -31,6 +32,7 @@ typedef void (*log_close_cb)(void *ctx);
 enum log_job_type {
     LOG_APPEND = 0, /* hard state, reset and entries: in this order, durable together */
     LOG_TRIM = 1,   /* wal_trim(index) */
+    LOG_READ = 2,   /* wal_read(read); its on_entry runs on the device's thread */
     LOG_JOB_TYPE_COUNT,
 };
 
@@ -45,6 +47,7 @@ struct log_job {
     uint64_t term;
     const struct wal_entry *entries;
     size_t n_entries;
+    struct wal_read *read;
     log_done_cb done_cb;
 
     int status; /* out: 0 or the failure */

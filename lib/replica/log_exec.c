@@ -101,6 +101,21 @@ void log_exec_trims(struct log_exec *x, struct list *jobs, struct list *done)
     exec_finish(x, &group, done);
 }
 
+void log_exec_reads(struct log_exec *x, struct list *jobs, struct list *done)
+{
+    struct list group;
+
+    list_init(&group);
+    (void)exec_select(jobs, LOG_READ, &group);
+    LIST_FOREACH(it, &group)
+    {
+        struct log_job *job = list_entry(it, struct log_job, node);
+
+        job->status = x->failed != 0 ? x->failed : wal_read(x->wal, job->read);
+    }
+    list_splice_back(done, &group);
+}
+
 bool log_exec_prepare(struct log_exec *x)
 {
     bool more = false;

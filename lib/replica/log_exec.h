@@ -16,8 +16,9 @@ struct log_exec {
  * `done`, each with its status. The wal's thread. */
 void log_exec_appends(struct log_exec *x, struct list *jobs, struct list *done);
 
-/* Likewise the TRIMs. */
+/* Likewise the TRIMs, and the READs. */
 void log_exec_trims(struct log_exec *x, struct list *jobs, struct list *done);
+void log_exec_reads(struct log_exec *x, struct list *jobs, struct list *done);
 
 /* What is done between jobs: wal_prepare() and wal_mark(). A failure is told to the next job. */
 bool log_exec_prepare(struct log_exec *x); /* true: there is more to do */

@@ -109,6 +109,7 @@ size_t log_inline_run(struct log_device *d, size_t jobs_max)
     if (n > 0) {
         log_exec_appends(&in->exec, &jobs, &in->done);
         log_exec_trims(&in->exec, &jobs, &in->done);
+        log_exec_reads(&in->exec, &jobs, &in->done);
         (void)log_exec_prepare(&in->exec);
     }
     return n;

@@ -75,6 +75,7 @@ static void *thread_run(void *ctx)
         log_exec_appends(&t->exec, &jobs, &done);
         thread_post(t, &done); /* Before the trims: removing files takes its time. */
         log_exec_trims(&t->exec, &jobs, &done);
+        log_exec_reads(&t->exec, &jobs, &done);
         thread_post(t, &done);
         kvs_assert(list_empty(&jobs));
         more = log_exec_prepare(&t->exec);

@@ -76,6 +76,9 @@ replica_on_raft(struct replica *r, uint64_t from, struct rcbuf *frame, struct kv
     if (!replica_core_ok(r, rc)) {
         return 0;
     }
+    if (rc == 0 && msg.type == CORE_MSG_APPEND_REPLY) {
+        replica_feed_reply(r, &msg);
+    }
     replica_wake(r);
     return rc;
 }
@@ -303,6 +306,7 @@ int replica_new(const struct replica_config *config,
     list_init(&r->rounds);
     list_init(&r->conf_submits);
     list_init(&r->conf_changes);
+    list_init(&r->feeds);
     list_init(&r->sends);
     *ret_replica = r;
     return 0;
@@ -402,7 +406,7 @@ void replica_maybe_closed(struct replica *r)
     if (!r->closing || r->n_async > 0) {
         return;
     }
-    kvs_assert(list_empty(&r->sends) && r->recv == NULL);
+    kvs_assert(list_empty(&r->feeds) && list_empty(&r->sends) && r->recv == NULL);
     core_free(r->core);
     if (r->spare_batch != NULL) {
         replica_batch_free(r->spare_batch);
@@ -423,6 +427,7 @@ void replica_close(struct replica *r, replica_close_cb cb, void *ctx)
     }
     r->n_async++; /* Nothing below completes the close before all of it was started. */
     replica_requests_stop(r);
+    replica_feeds_stop(r);
     replica_sends_stop(r);
     replica_recv_stop(r);
     r->n_async--;
@@ -561,6 +566,7 @@ void replica_status(const struct replica *r, struct replica_status *ret_status)
     s->proposals_dropped = r->proposals_dropped;
     s->leader_changes = r->leader_changes;
     s->stalls = r->stalls;
+    s->entries_fed = r->entries_fed;
     s->snapshots_sent = r->snapshots_sent;
     s->snapshots_failed = r->snapshots_failed;
     s->snapshots_installed = r->snapshots_installed;

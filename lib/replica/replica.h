@@ -44,10 +44,10 @@ struct replica_limits {
     uint64_t keep_entries;          /* kept in memory behind the durable state; 5,000 */
     uint64_t keep_entries_max;      /* ... if they are small; 100,000 */
     size_t keep_bytes_max;          /* ... in bytes, four times that for keep_entries; 8 MiB */
-    size_t unstored_bytes_max; /* applied, and not yet stored: above, no more is taken; 128 MiB */
-    size_t hold_bytes_max; /* for a follower that is being served, or gets a snapshot; 256 MiB */
-    size_t snapshot_chunk_bytes;  /* 256 KiB */
-    unsigned snapshot_window;     /* unacknowledged chunks; 8 */
+    size_t unstored_bytes_max;   /* applied, and not yet stored: above, no more is taken; 128 MiB */
+    size_t hold_bytes_max;       /* on disk only, for a follower that is catching up; 256 MiB */
+    size_t snapshot_chunk_bytes; /* 256 KiB */
+    unsigned snapshot_window;    /* unacknowledged chunks; 8 */
     unsigned snapshot_timeout_ms; /* without progress; 30,000 */
 };
 
@@ -319,7 +319,8 @@ struct replica_status {
     size_t unstored_bytes; /* of them what the backend has not made durable */
     uint64_t proposals_dropped;
     uint64_t leader_changes;
-    uint64_t stalls; /* of this member's disks */
+    uint64_t stalls;      /* of this member's disks */
+    uint64_t entries_fed; /* read from the log's files for followers */
     uint64_t snapshots_sent;
     uint64_t snapshots_failed;
     uint64_t snapshots_installed;

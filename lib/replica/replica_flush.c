@@ -311,7 +311,9 @@ static void flush_effects(struct replica *r, const struct core_effects *e)
         flush_conf(r);
     }
     for (size_t i = 0; i < e->n_snapshot_to; i++) {
-        replica_send_start(r, e->snapshot_to[i]);
+        if (!replica_feed_start(r, e->snapshot_to[i])) {
+            replica_send_start(r, e->snapshot_to[i]);
+        }
     }
     if (e->offered) {
         replica_recv_offer(r, e->offer_from, e->offer_index);
@@ -411,7 +413,7 @@ static void flush_ticks(struct replica *r)
     flush_early_election(r);
     flush_founding(r);
     replica_requests_tick(r);
-    r->keep_due = r->kept_first <= r->stored; /* A follower may have caught up. */
+    r->keep_due = r->held.base < r->stored; /* A follower may have caught up. */
 }
 
 void replica_flush(struct replica *r)
@@ -422,6 +424,7 @@ void replica_flush(struct replica *r)
     kvs_assert(!r->in_flush);
     r->in_flush = true;
     flush_ticks(r);
+    replica_feeds_step(r);
     replica_sends_step(r);
     replica_recv_step(r);
     for (int i = 0; i < REPLICA_FLUSH_ROUNDS && !r->failed; i++) {

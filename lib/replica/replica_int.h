@@ -146,6 +146,20 @@ struct snap_installed {
     unsigned left;
 };
 
+enum { HELD_RUNS = 32 };
+
+/* Entries that have left memory and stay in the log's files for followers (replica_keep.c). Their
+ * size is known per run, so it counts until a whole run is released. */
+struct held {
+    uint64_t base; /* of the entry before the first */
+    size_t bytes;
+    size_t n_runs;
+    struct {
+        uint64_t last;
+        size_t bytes;
+    } runs[HELD_RUNS]; /* oldest first */
+};
+
 struct replica {
     struct replica_config config;
     struct log *log;
@@ -204,10 +218,12 @@ struct replica {
     size_t kept_bytes;
     size_t unstored_bytes; /* of entries (stored, applied] */
     bool puts_off;         /* more than may be: see replica_puts_off */
+    struct held held;
     uint64_t trimmed;
     bool trimming;
     bool keep_due;
 
+    struct list feeds;
     struct list sends;
     struct snap_recv *recv;
     struct snap_installed installed;
@@ -218,6 +234,7 @@ struct replica {
     uint64_t proposals_dropped;
     uint64_t leader_changes;
     uint64_t stalls;
+    uint64_t entries_fed;
     uint64_t snapshots_sent;
     uint64_t snapshots_failed;
     uint64_t snapshots_installed;
@@ -286,6 +303,16 @@ void replica_keep_stored(struct replica *r, uint64_t index);
 void replica_keep(struct replica *r);
 /* True if `m` is not for the core now: the backend is too far behind the log. */
 bool replica_puts_off(struct replica *r, const struct core_msg *m);
+
+/* replica_feed.c */
+/* In the place of a snapshot; false if the log's files do not hold what `peer` needs. */
+bool replica_feed_start(struct replica *r, uint64_t peer);
+/* An APPEND_REPLY that the core has accepted as well-formed. */
+void replica_feed_reply(struct replica *r, const struct core_msg *m);
+void replica_feeds_step(struct replica *r);
+void replica_feeds_stop(struct replica *r);
+/* Entries up to here may be trimmed as far as feeds are concerned. */
+uint64_t replica_feeds_hold(const struct replica *r);
 
 /* replica_snap_send.c */
 void replica_send_start(struct replica *r, uint64_t peer);

@@ -1,17 +1,20 @@
 /* How much of the log is kept behind the durable state, so that a follower that lags a little is
  * served from memory and not by a snapshot.
  *
- *   kept_first            stored      applied      last
- *       |---- kept_bytes ----|-----------|-----------|
- *       forgotten from here: while there are too many and nobody needs them
+ *   held.base       kept_first            stored      applied      last
+ *       |-- disk only --|---- kept_bytes ----|-----------|-----------|
+ *                       forgotten from here while there are too many
  *
  * Nothing above what the backend has stored is ever forgotten, nothing that the core has not
- * applied either. The disk keeps what memory keeps, rounded up to whole segments.
+ * applied either. The disk keeps what memory keeps and, up to a limit, what a follower still needs
+ * (replica_feed.c), rounded up to whole segments.
  *
  * So a backend that is slower than the log would fill the memory. When too much waits for it,
  * nothing more is taken: APPENDs are dropped as if lost, and the leader stops when its window is
  * full; other members' proposals are refused. Heartbeats go on, and with them everything else once
  * there is room. */
+#include <string.h>
+
 #include "base/alloc.h"
 #include "base/assert.h"
 #include "base/sabotage.h"
@@ -29,6 +32,7 @@ void replica_keep_start(struct replica *r)
 
     core_status(r->core, &status);
     r->kept_first = status.first_index;
+    r->held = (struct held){.base = r->kept_first - 1};
     r->kept_bytes = 0;
     r->unstored_bytes = 0;
     kvs_assert(r->kept_first <= r->applied + 1 && r->stored == r->applied);
@@ -99,7 +103,9 @@ bool replica_puts_off(struct replica *r, const struct core_msg *m)
 /* What followers that are there, and receivers of snapshots, still need begins after this. */
 static uint64_t keep_hold(const struct replica *r)
 {
-    uint64_t hold = replica_sends_hold(r);
+    uint64_t sends = replica_sends_hold(r);
+    uint64_t feeds = replica_feeds_hold(r);
+    uint64_t hold = sends < feeds ? sends : feeds;
     const struct core_conf *conf = core_conf(r->core);
     const struct core_set *sets[] = {&conf->voters, &conf->outgoing, &conf->learners};
 
@@ -108,15 +114,15 @@ static uint64_t keep_hold(const struct replica *r)
             struct core_peer_status peer;
             uint64_t has;
 
-            if (core_peer_status(r->core, sets[s]->ids[i], &peer) != 0 || !peer.active ||
+            if (core_peer_status(r->core, sets[s]->ids[i], &peer) != 0 || !peer.responsive ||
                 sets[s]->ids[i] == r->config.member_id) {
                 continue;
             }
             has = peer.match;
-            if (has + 1 < r->kept_first && peer.state == CORE_PEER_PROBE) {
+            if (has < r->held.base && peer.state == CORE_PEER_PROBE) {
                 has = peer.next - 1; /* it got a snapshot, and its answer is not here yet */
             }
-            if (has + 1 >= r->kept_first && has < hold) {
+            if (has >= r->held.base && has < hold) {
                 hold = has;
             }
         }
@@ -131,7 +137,7 @@ static bool keep_alone(const struct replica *r)
     return conf->voters.n + conf->outgoing.n + conf->learners.n + conf->learners_next.n <= 1;
 }
 
-static bool keep_too_many(const struct replica *r, bool alone, uint64_t hold)
+static bool keep_too_many(const struct replica *r, bool alone)
 {
     const struct replica_limits *l = &r->config.limits;
     uint64_t n = r->applied + 1 - r->kept_first;
@@ -140,10 +146,30 @@ static bool keep_too_many(const struct replica *r, bool alone, uint64_t hold)
     if (alone) {
         return n > REPLICA_SOLE_KEEP;
     }
-    if (r->kept_first > hold) {
-        return r->kept_bytes > l->hold_bytes_max;
-    }
     return n > l->keep_entries_max || r->kept_bytes > l->keep_bytes_max * factor;
+}
+
+/* Entries up to `last`, of this size, have left memory. */
+static void held_add(struct held *h, uint64_t last, size_t bytes, size_t bytes_max)
+{
+    if (h->n_runs == 0 ||
+        (h->n_runs < HELD_RUNS && h->runs[h->n_runs - 1].bytes > bytes_max / HELD_RUNS)) {
+        h->runs[h->n_runs++].bytes = 0;
+    }
+    h->runs[h->n_runs - 1].last = last;
+    h->runs[h->n_runs - 1].bytes += bytes;
+    h->bytes += bytes;
+}
+
+/* Releases entries up to `index`, and more if the rest is too large. */
+static void held_release(struct held *h, uint64_t index, size_t bytes_max)
+{
+    while (h->n_runs > 0 && (h->runs[0].last <= index || h->bytes > bytes_max)) {
+        index = h->runs[0].last > index ? h->runs[0].last : index;
+        h->bytes -= h->runs[0].bytes;
+        memmove(h->runs, h->runs + 1, --h->n_runs * sizeof *h->runs);
+    }
+    h->base = index > h->base ? index : h->base;
 }
 
 static void keep_trim_cb(struct log_job *log_job)
@@ -185,21 +211,28 @@ static void keep_trim(struct replica *r, uint64_t index)
 
 void replica_keep(struct replica *r)
 {
-    uint64_t first = r->kept_first;
+    size_t hold_bytes_max = r->config.limits.hold_bytes_max;
+    size_t bytes = r->kept_bytes;
+    uint64_t base = r->held.base;
     bool alone = keep_alone(r);
     uint64_t hold = keep_hold(r);
     uint64_t durable = sabotaged(SABOTAGE_TRIM_BEYOND_STORED) ? r->applied : r->stored;
 
     r->keep_due = false;
-    while (r->kept_first <= durable && keep_too_many(r, alone, hold)) {
+    while (r->kept_first <= durable && keep_too_many(r, alone)) {
         const struct core_entry *e = core_entry(r->core, r->kept_first);
 
         kvs_assert(e != NULL && r->kept_bytes >= keep_cost(e));
         r->kept_bytes -= keep_cost(e);
         r->kept_first++;
     }
-    if (r->kept_first > first) {
+    if (r->kept_bytes < bytes) {
         core_compact(r->core, r->kept_first - 1);
-        keep_trim(r, r->kept_first - 1);
+        held_add(&r->held, r->kept_first - 1, bytes - r->kept_bytes, hold_bytes_max);
+        r->dirty = true; /* A follower may need what was forgotten. */
+    }
+    held_release(&r->held, hold < r->kept_first ? hold : r->kept_first - 1, hold_bytes_max);
+    if (r->held.base > base) {
+        keep_trim(r, r->held.base);
     }
 }

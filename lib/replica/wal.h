@@ -148,6 +148,24 @@ KVS_MUST_USE int wal_prepare(struct wal *w, bool *ret_more);
  * is told from an unfinished write. When idle, after wal_sync. Final: KVS_E_IO. */
 KVS_MUST_USE int wal_mark(struct wal *w);
 
+/* A read of the entries [from, to], which may take several calls. */
+struct wal_read {
+    uint64_t from;  /* advances with each entry that is delivered */
+    uint64_t to;    /* may be raised between calls */
+    uint64_t bytes; /* a call returns after about this much of the files, with or without entries */
+    wal_entry_fn on_entry;
+    void *ctx;
+    uint64_t prev_term; /* out: of the entry before the first one that this call wanted */
+    uint64_t segment;   /* where the next call goes on; 0 at first */
+    uint64_t offset;
+};
+
+/* Delivers entries that were appended, with their checksums verified. They must not be replaced
+ * between two calls. KVS_E_NOT_FOUND: not all of them are in the log, or the term before them is
+ * unknown; KVS_E_DAMAGED; KVS_E_IO; KVS_E_NOMEM; what on_entry returned. An error ends the read,
+ * and a failed read is not final for the log. */
+KVS_MUST_USE int wal_read(struct wal *w, struct wal_read *read);
+
 /* --- queries -------------------------------------------------------------------------------- */
 
 struct wal_stats {

@@ -1,9 +1,10 @@
 """SIGSTOP: a node that is there and does nothing is worse than one that is gone."""
 from harness.api import Client
-from harness.load import Follower, Load, check_cluster, leader_of
-from harness.processes import Cluster, wait_until
+from harness.load import Follower, Load, check_cluster, check_hashes, leader_of
+from harness.processes import Cluster, is_etcd, wait_until
 
-from .scenario import scenario
+from .damage import metric, said, wait_said
+from .scenario import Skip, scenario
 
 
 @scenario
@@ -56,3 +57,36 @@ def follower_stopped_and_resumed(server):
             wait_until(stopped.health, 30, "the follower healthy")
             check_cluster(c, load)
         assert leader_of(c.nodes) is leader, "a follower's pause changed the leader"
+
+
+@scenario
+def slow_follower_is_served_from_the_log_files(server):
+    """It misses more than the leader keeps in memory, and catches up without a snapshot."""
+    if is_etcd(server):
+        raise Skip("etcd keeps the entries in memory")
+    with Cluster(server, 3, ["--snapshot-count=1"]) as c:
+        for node in c.nodes:
+            wait_until(lambda: metric(node, "kvstore_store_format") == 2, 30, "the migration")
+        first = leader_of(c.nodes)
+        leader, slow = (n for n in c.nodes if n is not first)
+        leader.stop()
+        leader.flags += ["--election-timeout=50000", "--log-level=debug"]  # it takes that long to give up on a follower
+        leader.start()
+        wait_until(leader.health, 30, "the restarted member")
+        with Client(leader.endpoint) as client:
+            with Client(leader_of(c.nodes).endpoint) as old:
+                old.call("MoveLeader", targetID=client.call("Status").header.member_id)
+            client.call("Put", key=b"first")
+            with Client(slow.endpoint) as other:
+                assert other.call("Range", key=b"first").kvs
+            slow.pause()
+            try:
+                for i in range(60):
+                    revision = client.call("Put", key=b"big/%d" % i, value=bytes(1000000), timeout_s=30).header.revision
+                wait_said(leader, "serving a follower from the log's files")
+            finally:
+                slow.resume()
+        with Client(slow.endpoint) as other:
+            wait_until(lambda: other.call("Status").header.revision >= revision, 60, "the follower catches up")
+        check_hashes(c, revision)
+        assert not said(leader, "sending database snapshot")

@@ -99,6 +99,7 @@ static void add(struct world_result *sum, const struct world_result *r)
     sum->watched += r->watched;
     sum->ends += r->ends;
     sum->snapshots += r->snapshots;
+    sum->fed += r->fed;
     sum->damages += r->damages;
     sum->repairs += r->repairs;
 }
@@ -251,10 +252,11 @@ static int run_lives(struct options *o)
     printf("%" PRIu64 " lives of %.1f virtual hours in %.1f s (%.1f a second): %" PRIu64
            " events, %" PRIu64 " requests (%" PRIu64 " acknowledged), %" PRIu64
            " revisions, %" PRIu64 " watch events, %" PRIu64 " ends of nodes, %" PRIu64
-           " snapshots installed, %" PRIu64 " stores damaged (%" PRIu64 " repaired)\n",
+           " snapshots installed, %" PRIu64 " entries read from log files, %" PRIu64
+           " stores damaged (%" PRIu64 " repaired)\n",
            sum.done, (double)sum.sum.virtual_us / 3.6e9, took, (double)sum.done / took,
            sum.sum.events, sum.sum.ops, sum.sum.acknowledged, sum.sum.revisions, sum.sum.watched,
-           sum.sum.ends, sum.sum.snapshots, sum.sum.damages, sum.sum.repairs);
+           sum.sum.ends, sum.sum.snapshots, sum.sum.fed, sum.sum.damages, sum.sum.repairs);
     return rc;
 }
 

@@ -363,6 +363,10 @@ static void world_count(const struct world *w, struct world_result *r)
     }
     for (unsigned i = 0; i < SIM_NODES_MAX; i++) {
         if (w->sim.nodes[i].up) {
+            struct replica_status status;
+
+            replica_status(node_replica(w->sim.nodes[i].node), &status);
+            r->fed += status.entries_fed;
             r->snapshots += node_stats(w->sim.nodes[i].node)->snapshots_installed;
         }
     }

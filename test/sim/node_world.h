@@ -261,6 +261,7 @@ struct world_result {
     uint64_t watched;
     uint64_t ends;
     uint64_t snapshots;
+    uint64_t fed;
     uint64_t damages;
     uint64_t repairs;
 };

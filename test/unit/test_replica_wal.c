@@ -381,6 +381,8 @@ static void test_version(void **state)
     assert_int_equal(try_open(f), 0);
     assert_int_equal(wal_close(f->wal), 0);
     patch(f, 8, "\x02", 1);
+    assert_int_equal(try_open(f), KVS_E_DAMAGED); /* The checksum is still that of version 1. */
+    patch(f, 16, "another layout", 14);
     assert_int_equal(try_open(f), KVS_E_VERSION);
     assert_non_null(strstr(f->error.msg, "0000000000000001.wal"));
 }
@@ -514,6 +516,76 @@ static void test_idle_log_dirties_single_pages(void **state)
     assert_int_equal(f->seen->n, 1 + SYNCS);
 }
 
+/* Reads to the end in calls of `bytes`; returns how many calls that took. */
+static unsigned read_back(struct fixture *f, uint64_t from, uint64_t to, uint64_t bytes)
+{
+    struct wal_read read = {.from = from, .to = to, .bytes = bytes, .on_entry = see};
+    unsigned calls = 0;
+
+    read.ctx = f->seen;
+    f->seen->n = 0;
+    for (; read.from <= to; calls++) {
+        uint64_t before = read.from - 1;
+
+        assert_int_equal(wal_read(f->wal, &read), 0);
+        assert_int_equal(read.prev_term, before == 0 ? 0 : before < 1500 ? 1 : 2);
+    }
+    assert_int_equal(f->seen->n, to - from + 1);
+    for (size_t i = 0; i < f->seen->n; i++) {
+        assert_int_equal(f->seen->entries[i].index, from + i);
+        assert_int_equal(f->seen->entries[i].term, from + i < 1500 ? 1 : 2);
+        assert_int_equal(strtoull(f->seen->text[i] + 1, NULL, 10), from + i);
+    }
+    return calls;
+}
+
+static int try_read(struct fixture *f, uint64_t from, uint64_t to)
+{
+    struct wal_read read = {.from = from, .to = to, .bytes = UINT64_MAX, .on_entry = see};
+
+    read.ctx = f->seen;
+    f->seen->n = 0;
+    return wal_read(f->wal, &read);
+}
+
+/* Entries 1500 to 3000 are replaced, across several segments. */
+static void test_read_while_open(void **state)
+{
+    struct fixture *f = *state;
+    char path[160];
+    FILE *file;
+
+    assert_int_equal(try_open(f), 0);
+    for (uint64_t i = 1; i <= 3000; i++) {
+        append(f, i, 1);
+    }
+    for (uint64_t i = 1500; i <= 4000; i++) {
+        append(f, i, 2);
+    }
+    assert_int_equal(read_back(f, 1, 4000, UINT64_MAX), 1);
+    assert_true(read_back(f, 1400, 1600, 4096) > 20);
+    for (uint64_t from = 2; from <= 4000; from += 199) {
+        (void)read_back(f, from, from + 3 < 4000 ? from + 3 : 4000, 1);
+    }
+    reopen(f);
+    (void)read_back(f, 2900, 4000, 50000);
+    assert_int_equal(try_read(f, 4000, 4001), KVS_E_NOT_FOUND);
+    assert_int_equal(wal_trim(f->wal, 1000), 0);
+    assert_true(wal_base_index(f->wal) > 0);
+    assert_int_equal(try_read(f, wal_base_index(f->wal), 1000), KVS_E_NOT_FOUND);
+    (void)read_back(f, wal_base_index(f->wal) + 1, 4000, 50000);
+
+    (void)snprintf(path, sizeof path, "%s/0000000000000002.wal", f->dir);
+    file = fopen(path, "r+b");
+    assert_non_null(file);
+    assert_int_equal(fseek(file, WAL_HEADER_BYTES + WAL_RECORD_HEAD_BYTES + 32, SEEK_SET), 0);
+    assert_int_equal(fputc('!', file), '!');
+    assert_int_equal(fclose(file), 0);
+    assert_int_equal(try_read(f, wal_base_index(f->wal) + 1, 4000), KVS_E_DAMAGED);
+    assert_int_equal(f->seen->n, 0);
+    append(f, 4001, 2);
+}
+
 int main(void)
 {
 #define WAL_TEST(fn) cmocka_unit_test_setup_teardown(fn, setup, teardown)
@@ -524,6 +596,7 @@ int main(void)
         WAL_TEST(test_from_index),
         WAL_TEST(test_rotate_and_trim),
         WAL_TEST(test_reset),
+        WAL_TEST(test_read_while_open),
         WAL_TEST(test_large),
         WAL_TEST(test_locked),
         WAL_TEST(test_version),

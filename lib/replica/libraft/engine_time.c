@@ -131,6 +131,7 @@ static int leader_tick(struct core *c)
     leaving_tick(c);
     for (size_t i = 0; i < c->n_peers; i++) {
         c->peers[i].paused = false;
+        c->peers[i].was_active = forget ? c->peers[i].active : c->peers[i].was_active;
         c->peers[i].active = c->peers[i].active && !forget;
     }
     c->election_elapsed = forget ? 0 : c->election_elapsed;
