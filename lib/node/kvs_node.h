@@ -205,13 +205,13 @@ void kvs_node_peer_link(void *ctx, uint64_t id, const struct net_addr *addr);
 /* After the transport has closed: calls `then` when no question is left, which may be at once. */
 void kvs_node_end_probes(struct kvs_node *k, void (*then)(struct kvs_node *k));
 
+struct repair_members;
+
 /* kvs_node_members.c. Each tick: rewrites the file, on a worker, if the members have changed. */
 void kvs_node_members_tick(struct kvs_node *k);
 /* What was saved last; strings live in `arena`. KVS_E_NOT_FOUND, KVS_E_DAMAGED, KVS_E_NOMEM. */
-KVS_MUST_USE int kvs_node_members_load(const struct kvs_node *k,
-                                       struct arena *arena,
-                                       uint64_t *ret_member_id,
-                                       struct ident_cluster *ret_cluster);
+KVS_MUST_USE int
+kvs_node_members_load(const struct kvs_node *k, struct arena *arena, struct repair_members *ret);
 
 /* kvs_node_donor.c. For peer_transport_options; `ctx` is the node. */
 void kvs_node_donate(void *ctx, struct peer_question *question, uint64_t from, uint64_t index_min);

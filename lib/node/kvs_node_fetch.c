@@ -20,19 +20,24 @@ struct fetch {
     int fd;
     bool done;
     int status;
+    int disk_status; /* of this member's disk */
 };
 
 int repair_note(struct repair *r, const struct net_addr *addr, int code, const char *format, ...)
 {
     char url[NET_TEXT_MAX];
     char text[320];
+    char note[NET_TEXT_MAX + sizeof text + 2];
     va_list args;
 
     va_start(args, format);
     (void)vsnprintf(text, sizeof text, format, args);
     va_end(args);
-    buf_printf(&r->why, "%s%s%s%s", r->why.len > 0 ? "; " : "",
-               addr != NULL ? net_addr_url(addr, url) : "", addr != NULL ? ": " : "", text);
+    (void)snprintf(note, sizeof note, "%s%s%s", addr != NULL ? net_addr_url(addr, url) : "",
+                   addr != NULL ? ": " : "", text);
+    if (r->why.len == 0 || memmem(r->why.data, r->why.len, note, strlen(note)) == NULL) {
+        buf_printf(&r->why, "%s%s", r->why.len > 0 ? "; " : "", note);
+    }
     return code;
 }
 
@@ -78,7 +83,8 @@ static int fetch_write(void *ctx, uint64_t size_bytes, struct kvs_view data)
     struct fetch *f = ctx;
     int err = f->fd < 0 ? fetch_begin(f, size_bytes) : 0;
 
-    return err != 0 ? err : fetch_code(file_fill(f->fd, data));
+    f->disk_status = err != 0 ? err : fetch_code(file_fill(f->fd, data));
+    return f->disk_status;
 }
 
 static void fetch_answered_cb(struct peer_info_request *request)
@@ -110,7 +116,7 @@ static int fetch_run(struct fetch *f, const struct net_addr *addr, uint64_t inde
         (void)loop_turn(k->loop, true);
     }
     if (f->fd >= 0 && close(f->fd) != 0 && f->status == 0) {
-        f->status = fetch_code(errno);
+        f->disk_status = fetch_code(errno);
     }
     return err != 0 ? err : f->status;
 }
@@ -129,6 +135,16 @@ static const char *fetch_refusal_text(int status)
     }
 }
 
+static bool fetch_was_removed(const struct repair *r, uint64_t id)
+{
+    for (size_t i = 0; i < r->removed.n; i++) {
+        if (r->removed.ids[i] == id) {
+            return true;
+        }
+    }
+    return false;
+}
+
 int repair_ask(struct repair *r,
                const struct net_addr *addr,
                uint64_t index_min,
@@ -141,6 +157,13 @@ int repair_ask(struct repair *r,
     err = fetch_run(&f, addr, index_min);
     if (atomic_load(&r->k->stop_requested)) {
         return KVS_E_CANCELED;
+    }
+    if (fetch_was_removed(r, f.request.member_id)) {
+        return repair_note(r, addr, KVS_E_UNAVAILABLE, "it was removed from this cluster");
+    }
+    if (f.disk_status != 0) {
+        return repair_note(r, NULL, f.disk_status, "cannot write the copy to %s: %s",
+                           r->k->paths.store, kvs_strerror(f.disk_status));
     }
     if (f.request.removed) {
         return KVS_E_MEMBER_NOT_FOUND;

@@ -32,10 +32,7 @@ static int members_read(const struct kvs_node *k, struct buf *to)
     return to->failed ? KVS_E_NOMEM : 0;
 }
 
-int kvs_node_members_load(const struct kvs_node *k,
-                          struct arena *arena,
-                          uint64_t *ret_member_id,
-                          struct ident_cluster *ret_cluster)
+int kvs_node_members_load(const struct kvs_node *k, struct arena *arena, struct repair_members *ret)
 {
     const struct buf *known = &k->members.bytes;
     struct buf file;
@@ -44,8 +41,7 @@ int kvs_node_members_load(const struct kvs_node *k,
     buf_init(&file);
     err = known->len > 0 ? 0 : members_read(k, &file);
     if (err == 0) {
-        err = repair_members_decode(buf_view(known->len > 0 ? known : &file), arena, ret_member_id,
-                                    ret_cluster);
+        err = repair_members_decode(buf_view(known->len > 0 ? known : &file), arena, ret);
     }
     buf_fini(&file);
     return err;
@@ -102,12 +98,14 @@ static void members_encode(struct kvs_node *k, struct buf *to)
 {
     size_t n_members;
     const struct kvs_member *members = apply_members(node_apply(k->node), &n_members);
+    size_t n_removed;
+    const uint64_t *removed = apply_members_removed(node_apply(k->node), &n_removed);
     struct buf list;
 
     buf_init(&list);
     ident_info_encode(&list, members, n_members, replica_conf(node_replica(k->node)));
     if (n_members > 0 && !list.failed) { /* a joining member has none yet */
-        repair_members_encode(to, k->cluster_id, k->member_id, buf_view(&list));
+        repair_members_encode(to, k->cluster_id, k->member_id, removed, n_removed, buf_view(&list));
     }
     buf_fini(&list);
 }

@@ -351,6 +351,21 @@ static int open_log_thread(struct kvs_node *k, struct kvs_node_log *log)
 }
 
 /* From a recovered log on. */
+/* The log's entries must not be applied to another cluster's state. */
+static int
+open_check_cluster(struct kvs_node *k, const char *store_dir, struct kvs_error *ret_error)
+{
+    uint64_t id = apply_cluster_id(node_apply(k->node));
+
+    if (id == 0 || id == k->cluster_id) {
+        return 0;
+    }
+    return kvs_node_error(ret_error, KVS_E_DAMAGED,
+                          "the store belongs to cluster %" PRIx64 ", but the log to %" PRIx64
+                          ": %s",
+                          id, k->cluster_id, store_dir);
+}
+
 static int open_running(struct kvs_node *k,
                         struct kvs_node_log *log,
                         const char *store_dir,
@@ -376,6 +391,9 @@ static int open_running(struct kvs_node *k,
     }
     if (err == 0) {
         err = open_node(k, store_dir, ret_error);
+    }
+    if (err == 0) {
+        err = open_check_cluster(k, store_dir, ret_error);
     }
     if (err == 0 && k->options.initial_corrupt_check && !new_cluster && k->cluster.n_members == 0) {
         err = kvs_node_compare_first(k, ret_error);

@@ -76,17 +76,17 @@ static void plan_add_initial_cluster(struct repair *r)
 static void plan_sources(struct repair *r)
 {
     struct kvs_node *k = r->k;
-    struct ident_cluster saved;
-    uint64_t self = 0;
-    bool known = kvs_node_members_load(k, &r->arena, &self, &saved) == 0;
+    struct repair_members saved;
+    bool known = kvs_node_members_load(k, &r->arena, &saved) == 0;
 
     if (known && r->log_damaged) {
-        k->cluster_id = saved.cluster_id;
-        k->member_id = self;
+        k->cluster_id = saved.cluster.cluster_id;
+        k->member_id = saved.member_id;
     }
-    known = known && saved.cluster_id == k->cluster_id && self == k->member_id;
+    known = known && saved.cluster.cluster_id == k->cluster_id && saved.member_id == k->member_id;
     if (known) {
-        plan_add_sources(r, &saved, self, false);
+        plan_add_sources(r, &saved.cluster, k->member_id, false);
+        r->removed = saved.removed;
     }
     if (known ? r->n_sources > 0 : !r->log_damaged) {
         plan_add_initial_cluster(r);

@@ -28,6 +28,7 @@ struct repair {
     uint64_t index_min; /* where an intact log begins */
     struct net_addr sources[REPAIR_SOURCES_MAX];
     size_t n_sources;
+    struct repair_removed removed; /* they may live on in the cluster that this one has left */
     struct repair_survey survey;
 
     /* The attempt under way. */

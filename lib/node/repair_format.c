@@ -10,7 +10,7 @@
 
 #define MEMBERS_MAGIC "KVSM"
 
-enum { ANSWER_HEAD_BYTES = 24, MEMBERS_HEAD_BYTES = 20, MEMBERS_SUM_BYTES = 8 };
+enum { ANSWER_HEAD_BYTES = 24, MEMBERS_HEAD_BYTES = 24, MEMBERS_SUM_BYTES = 8 };
 enum { ANSWER_LEADER = 1, ANSWER_SETTLED = 2 };
 
 void repair_answer_encode(struct buf *b, const struct repair_answer *answer)
@@ -43,23 +43,29 @@ int repair_answer_decode(struct kvs_view bytes,
 void repair_members_encode(struct buf *b,
                            uint64_t cluster_id,
                            uint64_t member_id,
+                           const uint64_t *removed,
+                           size_t n_removed,
                            struct kvs_view members)
 {
+    size_t first = n_removed > REPAIR_REMOVED_MAX ? n_removed - REPAIR_REMOVED_MAX : 0;
+
     buf_append_str(b, MEMBERS_MAGIC);
     buf_append_le64(b, cluster_id);
     buf_append_le64(b, member_id);
+    buf_append_le32(b, (uint32_t)(n_removed - first));
+    for (size_t i = first; i < n_removed; i++) {
+        buf_append_le64(b, removed[i]);
+    }
     buf_append_view(b, members);
     if (!b->failed) {
         buf_append_le64(b, checksum64(b->data, b->len, 0));
     }
 }
 
-int repair_members_decode(struct kvs_view bytes,
-                          struct arena *arena,
-                          uint64_t *ret_member_id,
-                          struct ident_cluster *ret_cluster)
+int repair_members_decode(struct kvs_view bytes, struct arena *arena, struct repair_members *ret)
 {
     const uint8_t *at = bytes.data;
+    size_t head = MEMBERS_HEAD_BYTES;
     size_t len;
     int err;
 
@@ -70,9 +76,15 @@ int repair_members_decode(struct kvs_view bytes,
     if (memcmp(at, MEMBERS_MAGIC, 4) != 0 || load_le64(at + len) != checksum64(at, len, 0)) {
         return KVS_E_DAMAGED;
     }
-    ret_cluster->cluster_id = load_le64(at + 4);
-    *ret_member_id = load_le64(at + 12);
-    err = ident_info_decode(view_make(at + MEMBERS_HEAD_BYTES, len - MEMBERS_HEAD_BYTES), arena,
-                            ret_cluster);
+    ret->cluster.cluster_id = load_le64(at + 4);
+    ret->member_id = load_le64(at + 12);
+    ret->removed.n = load_le32(at + 20);
+    if (ret->removed.n > REPAIR_REMOVED_MAX || ret->removed.n > (len - head) / 8) {
+        return KVS_E_DAMAGED;
+    }
+    for (size_t i = 0; i < ret->removed.n; i++, head += 8) {
+        ret->removed.ids[i] = load_le64(at + head);
+    }
+    err = ident_info_decode(view_make(at + head, len - head), arena, &ret->cluster);
     return err == KVS_E_MALFORMED ? KVS_E_DAMAGED : err;
 }

@@ -22,16 +22,30 @@ void repair_answer_encode(struct buf *b, const struct repair_answer *answer);
 KVS_MUST_USE int
 repair_answer_decode(struct kvs_view bytes, struct arena *arena, struct repair_answer *ret_answer);
 
-/* Fills the empty `b`; `members` is what ident_info_encode has written. */
+enum { REPAIR_REMOVED_MAX = 1024 };
+
+struct repair_removed {
+    uint64_t ids[REPAIR_REMOVED_MAX];
+    size_t n;
+};
+
+struct repair_members {
+    uint64_t member_id; /* of the member that wrote the file */
+    struct ident_cluster cluster;
+    struct repair_removed removed;
+};
+
+/* Fills the empty `b`; `members` is what ident_info_encode has written. Of `removed`, the last
+ * REPAIR_REMOVED_MAX are kept. */
 void repair_members_encode(struct buf *b,
                            uint64_t cluster_id,
                            uint64_t member_id,
+                           const uint64_t *removed,
+                           size_t n_removed,
                            struct kvs_view members);
 
 /* Strings live in `arena`. KVS_E_DAMAGED, KVS_E_NOMEM. */
-KVS_MUST_USE int repair_members_decode(struct kvs_view bytes,
-                                       struct arena *arena,
-                                       uint64_t *ret_member_id,
-                                       struct ident_cluster *ret_cluster);
+KVS_MUST_USE int
+repair_members_decode(struct kvs_view bytes, struct arena *arena, struct repair_members *ret);
 
 #endif

@@ -321,6 +321,51 @@ def repair_after_changes_of_members(server: str) -> None:
 
 
 @scenario
+def no_repair_from_the_cluster_that_was_left(server: str) -> None:
+    """After --force-new-cluster the old members live on under the same cluster id, and --initial-cluster names them."""
+    with cluster_with_needle(server) as c:
+        survivor, *old = c.nodes
+        for node in c.nodes:
+            node.stop()
+        survivor.flags.append("--force-new-cluster")
+        survivor.start()
+        survivor.wait_ready()
+        survivor.flags.pop()
+        added = join(c, survivor)[0]
+        added.wait_ready()
+        try_call(survivor, "Put", key=b"side", value=b"new")
+        wait_until(lambda: added.peer_url.encode() in damage.read(f"{survivor.data_dir}/wal/members"), READY_S, "the file")
+        for node in (survivor, added):
+            node.stop()
+        for node in old:
+            node.start()
+        for _ in range(20):  # further than the survivor's log begins
+            try_call(old[0], "Put", key=b"side", value=b"old")
+        zero(store_file(survivor))
+        survivor.start()
+        wait_said(survivor, "it was removed from this cluster")
+        assert not said(survivor, REPAIRED)
+        for node in old:
+            node.stop()
+        added.start()
+        check_whole(c, survivor)
+        assert try_call(survivor, "Range", key=b"side").kvs[0].value == b"new"
+
+
+@scenario
+def store_of_another_cluster_is_replaced(server: str) -> None:
+    with cluster_with_needle(server) as c, Cluster(server, 1, [*FLAGS, "--initial-cluster-token=another"]) as other:
+        node, stranger = follower_of(c), other.nodes[0]
+        try_call(stranger, "Put", key=b"foreign")
+        stranger.stop()
+        node.stop()
+        shutil.copy(store_file(stranger), store_file(node))
+        node.start()
+        check_whole(c, node)
+        assert said(node, "the store belongs to cluster") and not try_call(node, "Range", key=b"foreign").kvs
+
+
+@scenario
 def damaged_single_member_says_how_to_restore(server: str) -> None:
     with cluster_with_needle(server, 1) as c:
         node = c.nodes[0]
