@@ -5,6 +5,7 @@
 #include <stdint.h>
 
 #include "base/assert.h"
+#include "base/checksum.h"
 #include "base/view.h"
 #include "node/repair_format.h"
 #include "replica/peer_msg.h"
@@ -33,6 +34,25 @@ static void fuzz_info(struct rcbuf *frame, enum peer_stream_kind kind, struct kv
         kvs_assert(answer.status <= 0 && answer.cluster.n_members <= IDENT_MEMBERS_MAX);
     }
     arena_fini(&arena);
+}
+
+/* The same bytes as the file `members`, behind its magic and checksum. */
+static void fuzz_members(struct kvs_view body)
+{
+    static struct repair_members members;
+    struct arena arena;
+    struct buf file;
+
+    buf_init(&file);
+    arena_init(&arena, 0);
+    buf_append_str(&file, "KVSM");
+    buf_append_view(&file, body);
+    buf_append_le64(&file, checksum64(file.data, file.len, 0));
+    if (repair_members_decode(buf_view(&file), &arena, &members) == 0) {
+        kvs_assert(members.removed.n * 8 < body.len);
+    }
+    arena_fini(&arena);
+    buf_fini(&file);
 }
 
 static void fuzz_payload(struct rcbuf *frame, enum peer_frame_type type, struct kvs_view payload)
@@ -109,6 +129,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     }
     if (data[0] == 0 || data[0] >= PEER_FRAME_TYPE_COUNT) {
         fuzz_stream(view_make(data + 1, size - 1));
+        fuzz_members(view_make(data + 1, size - 1));
         return 0;
     }
     frame = peer_frame_copy((enum peer_frame_type)data[0], view_make(data + 1, size - 1));
