@@ -7,7 +7,10 @@
 #include "base/view.h"
 #include "large_revision.h"
 
-enum { IN_FLIGHT_MAX = 256 };
+enum {
+    IN_FLIGHT_MAX = 256,
+    ONE_FRAME_BYTES = 8192, /* of keys and values; later requests overtake one of several frames */
+};
 
 struct flight {
     struct replay *replay;
@@ -35,6 +38,7 @@ void replay_begin(struct replay *r, const char *endpoint, kvs_revision revision)
     r->guard = NULL;
     r->sent = revision;
     r->done = revision;
+    r->awaited = revision;
     r->error = (struct kvs_error){0};
 }
 
@@ -123,7 +127,7 @@ static bool replay_enter(struct replay *r)
     bool ok;
 
     (void)pthread_mutex_lock(&r->lock);
-    while (r->error.code == 0 && r->in_flight == IN_FLIGHT_MAX) {
+    while (r->error.code == 0 && (r->in_flight == IN_FLIGHT_MAX || r->done < r->awaited)) {
         (void)pthread_cond_wait(&r->changed, &r->lock);
     }
     ok = r->error.code == 0;
@@ -190,8 +194,24 @@ static void compare_own(const struct kvs_event *e, struct kvs_compare *ret)
     *ret = c;
 }
 
-static void replay_remember(struct replay *r, const struct kvs_event *last)
+/* That a key is missing proves its deletion only if the target is known to have created it. */
+static kvs_revision guard_needs(const struct kvs_event *e)
 {
+    if (e->type != KVS_EVENT_DELETE) {
+        return 0;
+    }
+    return e->has_prev ? e->prev_kv.create_revision : e->kv.mod_revision;
+}
+
+static void replay_remember(struct replay *r, const struct kvs_event *events, size_t n)
+{
+    const struct kvs_event *last = &events[n - 1];
+    size_t bytes = 0;
+
+    for (size_t i = 0; i < n; i++) {
+        bytes += events[i].kv.key.len + events[i].kv.value.len;
+    }
+    r->awaited = bytes > ONE_FRAME_BYTES ? last->kv.mod_revision : guard_needs(last);
     ctl_free(r->guard);
     r->guard = ctl_alloc(last->kv.key.len);
     memcpy(r->guard, last->kv.key.data, last->kv.key.len);
@@ -305,7 +325,7 @@ bool replay_revision(struct replay *r, const struct kvs_event *events, size_t n)
         if (!replay_check(r, &events[n - 1])) {
             return false;
         }
-        replay_remember(r, &events[n - 1]);
+        replay_remember(r, events, n);
         return true;
     }
     if (revision != r->sent + 1) {
@@ -315,6 +335,6 @@ bool replay_revision(struct replay *r, const struct kvs_event *events, size_t n)
         !(n <= TXN_OPS_MAX ? replay_small(r, events, n) : replay_large(r, events, n))) {
         return false;
     }
-    replay_remember(r, &events[n - 1]);
+    replay_remember(r, events, n);
     return true;
 }

@@ -20,6 +20,7 @@ struct replay {
     char *guard;          /* a key that it changed; NULL: not known */
     size_t guard_len;
     bool guard_deleted;
+    kvs_revision awaited; /* has to be done before the next change is sent */
 
     pthread_mutex_t lock; /* what follows belongs to both threads */
     pthread_cond_t changed;

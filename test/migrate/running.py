@@ -1,5 +1,6 @@
 """An etcd at work moves over: its clients write all the time, and find everything in the same place."""
 import os
+import random
 import subprocess
 import threading
 import time
@@ -7,7 +8,7 @@ import time
 from harness.api import Client, RpcError
 from harness.load import Load, check_history, leader_of, read_history
 from harness.processes import ETCD, Cluster, wait_until
-from integration.scenario import SLOW, scenario
+from integration.scenario import SLOW, scenario, seed
 
 from .store import TIMEOUT_S, contents, kvctl, put, restore
 
@@ -119,6 +120,35 @@ def an_etcd_moves_over_under_load(server):
             assert client.call("Range", key=b"held").count == 1
             wait_until(lambda: not client.call("Range", key=b"held").count, 10 * LEASE_TTL_S, "the lease's end")
     return f"{KEYS} keys; {before} writes before, {load.count() - before} after; {took_s:.1f} s to catch up and compare"
+
+
+@scenario
+def revisions_keep_their_order(server):
+    """Small requests overtake a large one, and a key that comes and goes is missing both before and after."""
+    print("seed", number := seed())
+    rng = random.Random(number)
+    with Cluster(ETCD) as etcd, Cluster(server, start=False) as ours:
+        file = os.path.join(etcd.folder, "file")
+        with Client(etcd.nodes[0].endpoint) as there:
+            there.call("Put", key=b"first")
+            kvctl(server, "--endpoints", etcd.nodes[0].endpoint, "snapshot", "save", file)
+            for i in range(150):
+                there.call("Put", key=b"k%d" % rng.randrange(8), value=bytes(rng.choice([1, 1, 5000, 8000, 20000, 70000])))
+                there.call("Put", key=b"brief")
+                there.call("DeleteRange", key=rng.choice([b"brief", b"brief", b"k%d" % rng.randrange(8)]))
+                there.call("Put", key=b"new/%d" % i)
+            restore(server, file, ours)
+            ours.start()
+            migration = Migration(server, etcd, ours, "--cut-over")
+            try:
+                migration.wait_line("etcd can be stopped now")
+            finally:
+                migration.process.terminate()
+                migration.wait_end()
+            with Client(ours.nodes[0].endpoint) as here:
+                last = contents(there)[1]
+                for revision in range(last, 1, -13):
+                    assert contents(here, revision) == contents(there, revision), revision
 
 
 def pages(client):
