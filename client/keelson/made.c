@@ -16,7 +16,8 @@
 
 enum { NAMES_MAX = 32, NAME_LEN_MAX = 32 };
 
-#define HEX4 "[0-9a-f][0-9a-f][0-9a-f][0-9a-f]"
+#define HEX4    "[0-9a-f][0-9a-f][0-9a-f][0-9a-f]"
+#define SEGMENT HEX4 HEX4 HEX4 HEX4 ".wal"
 #define OF_PARTS(end)                                                                              \
     "etcd-[1-5]" end, "kube-apiserver" end, "kube-controller-manager" end, "kube-scheduler" end,   \
         "kubelet" end, "hollow-nodes" end, "node-[1-9]" end, "dns-relay" end
@@ -70,8 +71,13 @@ static const struct made made[] = {
 /* The data of store nodes, and what each has (docs/format.md). */
 static const char *const stores[] = {"store", "etcd-1", "etcd-2", "etcd-3", "etcd-4", "etcd-5"};
 static const struct made made_in_store[] = {
-    {"/store", {"data.mdb", "lock.mdb", "levels", "levels.part"}},
-    {"/wal", {"lock", "spare", HEX4 HEX4 HEX4 HEX4 ".wal"}},
+    {"/store",
+     {"data.mdb", "data.mdb.damaged", "lock.mdb", "levels", "levels.part", "verify", "migrate.part",
+      "repair.part", "shrink.part"}},
+    {"/wal/damaged", {SEGMENT}},
+    {"/wal/repair.part", {"lock", "spare", SEGMENT}},
+    {"/wal/repair.ready", {"lock", "spare", SEGMENT}},
+    {"/wal", {"lock", "spare", "members", "members.part", SEGMENT}},
     {"", {"lock", "snapshot.part"}},
 };
 
