@@ -405,6 +405,9 @@ static void https_free(struct https_client *c)
         kvs_free(x);
     }
     kube_definitions_follow_free(&c->definitions);
+    loop_timer_stop(&c->hurry);
+    loop_task_cancel(&c->wake); /* answers that came after https_close may have posted them again */
+    loop_task_cancel(&c->ready);
     kvs_free(c->follows);
     kvs_free(c);
 }
