@@ -37,7 +37,8 @@ if(KVS_FUZZ)
   # One file of kube_client, which would have the registry and all below it built.
   target_sources(fuzz_kube_cut PRIVATE ${PROJECT_SOURCE_DIR}/lib/kube/client/cut.c)
   target_sources(fuzz_kube_cloud PRIVATE ${PROJECT_SOURCE_DIR}/lib/kube/cloud/message.c) # likewise
-  target_sources(fuzz_peer_msg PRIVATE ${PROJECT_SOURCE_DIR}/lib/node/repair_format.c ${PROJECT_SOURCE_DIR}/lib/node/ident_info.c)
+  target_sources(fuzz_peer_msg PRIVATE ${PROJECT_SOURCE_DIR}/lib/node/repair_format.c ${PROJECT_SOURCE_DIR}/lib/node/ident_info.c
+    ${PROJECT_SOURCE_DIR}/lib/node/levels.c)
   target_sources(fuzz_cni PRIVATE ${PROJECT_SOURCE_DIR}/server/cni/call.c ${PROJECT_SOURCE_DIR}/server/cni/answer.c
     ${PROJECT_SOURCE_DIR}/server/cni/records.c)
   target_include_directories(fuzz_cni PRIVATE ${PROJECT_SOURCE_DIR}/server/cni)

@@ -7,6 +7,7 @@
 #include "base/assert.h"
 #include "base/checksum.h"
 #include "base/view.h"
+#include "node/levels.h"
 #include "node/repair_format.h"
 #include "replica/peer_msg.h"
 #include "replica/peer_parser.h"
@@ -53,6 +54,17 @@ static void fuzz_members(struct kvs_view body)
     }
     arena_fini(&arena);
     buf_fini(&file);
+}
+
+static void fuzz_levels(struct kvs_view report)
+{
+    struct levels levels = {0};
+    uint32_t level;
+
+    if (levels_merge(&levels, report, &level) != 0) {
+        kvs_assert(levels.n_notes == 0);
+    }
+    kvs_assert(levels.n_notes <= LEVELS_MAX);
 }
 
 static void fuzz_payload(struct rcbuf *frame, enum peer_frame_type type, struct kvs_view payload)
@@ -130,6 +142,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (data[0] == 0 || data[0] >= PEER_FRAME_TYPE_COUNT) {
         fuzz_stream(view_make(data + 1, size - 1));
         fuzz_members(view_make(data + 1, size - 1));
+        fuzz_levels(view_make(data + 1, size - 1));
         return 0;
     }
     frame = peer_frame_copy((enum peer_frame_type)data[0], view_make(data + 1, size - 1));

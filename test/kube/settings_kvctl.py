@@ -63,9 +63,10 @@ def case_ctl_checks(b):
     address = store(b)
     answer(b, address, "put", "/used/a", "1")
     assert 'prefix "/used/" has keys' in ctl(b, address, "check", "datascale", "--prefix=/used/").stderr
-    # It writes more than 10 MB, of which the deletions stay.
+    # The deletions stay, in history and index. Before compaction and defragmentation the file has twice this size.
     said = ctl(b, address, "check", "datascale", "--auto-compact", "--auto-defrag").stdout
-    assert "[10000 key-value" in said and answer(b, address, "endpoint", "status")[0]["Status"]["dbSize"] < 10e6, said
+    status = answer(b, address, "endpoint", "status")[0]["Status"]
+    assert "[10000 key-value" in said and status["dbSize"] < min(35e6, 1.1 * status["dbSizeInUse"]), (said, status)
     larger = b.start("kvctl", f"--endpoints={address}", "check", "datascale", "--load=m")
     b.until(lambda: "[100000 key-value" in b.logs(), "the larger load")
     b.kill(larger)
