@@ -49,7 +49,7 @@ struct pages_walk {
     void *ctx;
     bool claims;         /* counts the pages in `claimed` */
     uint64_t until_read; /* pauses after the leaf with which pages.read_bytes reaches this */
-    size_t after_len;    /* in and out: the walk goes on after this key; 0: from the start */
+    size_t after_len;    /* in and out: the walk resumes after this key; 0: from the start */
     uint8_t after[BACKEND_KEY_MAX];
 };
 

@@ -37,7 +37,7 @@ static void migrate_ended(struct node *n, int err, uint64_t now_ms)
     n->migration = 0;
     n->migrate_at_ms = err != 0 ? now_ms + MIGRATE_RETRY_MS : 0;
     if (err != 0) {
-        log_warn(n->env.log, "cannot migrate the store to format 2; it keeps format 1 for now",
+        log_warn(n->env.log, "cannot migrate the store to format 2; keeping format 1 and retrying",
                  LOG_STR("error", kvs_strerror(err)));
     } else if (mvcc_format(n->mvcc) == MVCC_FORMAT_OWN) {
         log_info(n->env.log, "migrated the store to format 2");
