@@ -208,6 +208,12 @@ void stream_hear_out(struct stream *s)
     s->hears_out = true;
 }
 
+/* Called before the queue shrinks: an owner that has seen it full waits for on_writable. */
+static void stream_note_high(struct stream *s)
+{
+    s->was_high = s->was_high || stream_queued(s) >= STREAM_QUEUE_HIGH;
+}
+
 static void stream_write_failed(struct stream *s, int err)
 {
     if (!s->hears_out || s->state != STREAM_READY) {
@@ -215,6 +221,7 @@ static void stream_write_failed(struct stream *s, int err)
         return;
     }
     s->mute = true;
+    stream_note_high(s);
     stream_queue_consume(&s->out, s->out.bytes);
     if (s->tls != NULL) {
         buf_clear(&s->tls->cipher);
@@ -223,6 +230,7 @@ static void stream_write_failed(struct stream *s, int err)
 
 static void stream_written(struct stream *s, size_t len)
 {
+    stream_note_high(s);
     if (s->tls != NULL) {
         buf_consume(&s->tls->cipher, len);
     } else {
@@ -363,7 +371,6 @@ void loop_flush_streams(struct loop *l)
     for (struct list *node = list_pop_front(&dirty); node != NULL; node = list_pop_front(&dirty)) {
         struct stream *s = list_entry(node, struct stream, dirty);
 
-        s->was_high = s->was_high || stream_queued(s) >= STREAM_QUEUE_HIGH;
         stream_flush(s);
         if (s->was_high && s->state == STREAM_READY && stream_queued(s) < STREAM_QUEUE_LOW) {
             s->was_high = false;

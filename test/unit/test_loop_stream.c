@@ -129,6 +129,7 @@ struct client {
     size_t received;
     size_t expected;
     uint32_t check;
+    unsigned n_writable;
     int err;
     bool open;
     bool closed;
@@ -526,6 +527,68 @@ static void clients_reach_unix_sockets(void **state)
     assert_int_equal(net_addr_unix("tcp://127.0.0.1:1", &srv.addr), KVS_E_ADDRESS);
 }
 
+static void fill_queue(void *ctx, struct kvs_view data)
+{
+    static const uint8_t filler[STREAM_QUEUE_HIGH];
+    struct client *c = ctx;
+
+    c->received += data.len;
+    assert_int_equal(stream_write(c->stream, filler, sizeof filler - stream_queued(c->stream)), 0);
+}
+
+static void count_writable(void *ctx)
+{
+    ((struct client *)ctx)->n_writable++;
+}
+
+static void drain(int fd)
+{
+    static uint8_t sink[65536];
+
+    while (recv(fd, sink, sizeof sink, MSG_DONTWAIT) > 0) {
+    }
+}
+
+/* The queue becomes full, and a pending write completes, between two flushes. */
+static void a_queue_that_was_briefly_full_reports_writable(void **state)
+{
+    static const struct stream_ops ops = {client_open, fill_queue, count_writable, client_close};
+    static const uint8_t piece[4096];
+    struct loop *l = fixture_loop();
+    struct server srv = {.loop = l};
+    struct client c = {.server = &srv};
+    struct sockaddr_un address = {.sun_family = AF_UNIX};
+    int listener = socket(AF_UNIX, SOCK_STREAM, 0);
+    int session;
+
+    (void)state;
+    (void)snprintf(address.sun_path, sizeof address.sun_path, "%.90s.full", files.cert);
+    assert_int_equal(bind(listener, (struct sockaddr *)&address, sizeof address), 0);
+    assert_int_equal(listen(listener, 1), 0);
+    assert_int_equal(net_addr_unix(address.sun_path, &srv.addr), 0);
+    assert_int_equal(stream_connect(l, &srv.addr, NULL, NULL, &ops, &c, &c.stream), 0);
+    while (!c.open) {
+        assert_true(loop_turn(l, true));
+    }
+    session = accept(listener, NULL, NULL);
+    while (stream_queued(c.stream) == 0) {
+        assert_int_equal(stream_write(c.stream, piece, sizeof piece), 0);
+        assert_true(loop_turn(l, false));
+    }
+    assert_int_equal(write(session, "x", 1), 1);
+    do {
+        drain(session);
+        assert_true(loop_turn(l, false));
+    } while (c.received == 0 || stream_queued(c.stream) > 0);
+    assert_true(loop_turn(l, false));
+    assert_int_equal(c.n_writable, 1);
+    (void)close(session);
+    (void)close(listener);
+    (void)unlink(address.sun_path);
+    loop_run(l);
+    loop_free(l);
+}
+
 static void nobody_listens(void **state)
 {
     struct loop *l = fixture_loop();
@@ -774,6 +837,7 @@ int main(void)
         cmocka_unit_test(certificates_may_be_texts),
         cmocka_unit_test(garbage_instead_of_tls_is_an_error),
         cmocka_unit_test(clients_reach_unix_sockets),
+        cmocka_unit_test(a_queue_that_was_briefly_full_reports_writable),
         cmocka_unit_test(nobody_listens),
         cmocka_unit_test(a_silent_address_has_the_next_one_tried),
         cmocka_unit_test(all_addresses_are_both_families),
