@@ -33,7 +33,7 @@
 #include "loop/loop.h"
 #include "machine.h"
 #include "retries.h"
-#include "settings.h"
+#include "options.h"
 #include "support.h"
 
 struct kubelet;

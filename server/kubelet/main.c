@@ -8,6 +8,7 @@
 #include "flags/flags.h"
 #include "host.h"
 #include "kubelet.h"
+#include "settings.h"
 #include "unsupported.h"
 
 static int parse(struct kubelet_options *o,
@@ -218,7 +219,8 @@ int main(int argc, char **argv)
                                       .sandbox_image = "registry.k8s.io/pause:3.10",
                                       .labels = "",
                                       .taints = "",
-                                      .cloud_provider = ""};
+                                      .cloud_provider = "",
+                                      .write_settings = settings_write};
     struct kvs_error error = {0};
     bool help = false;
     int status = 0;

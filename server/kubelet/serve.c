@@ -77,7 +77,7 @@ static void serve_configz(const struct serve_request *r)
     struct buf body;
 
     buf_init(&body);
-    if (settings_write(&r->kubelet->settings, &body) != 0) {
+    if (r->kubelet->options.write_settings(&r->kubelet->settings, &body) != 0) {
         body.failed = true;
     }
     serve_body(r->call, 200, "application/json", &body);
