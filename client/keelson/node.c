@@ -9,7 +9,7 @@
 
 #include "base/attr.h"
 #include "node_config.h"
-#include "shared/notify.h"
+#include "base/notify.h"
 
 enum { TEXT_MAX = 2 * NODE_PATH_MAX };
 

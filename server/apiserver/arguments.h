@@ -6,7 +6,7 @@
 #include "kube/admission/config.h"
 #include "kube/api/apiserver.h"
 #include "shared/log_rotation.h"
-#include "shared/process_flags.h"
+#include "flags/process_flags.h"
 
 /* `options` points into the rest, so this must not move. */
 struct arguments {

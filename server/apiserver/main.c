@@ -9,7 +9,7 @@
 #include "egress.h"
 #include "kube/schema/version.h"
 #include "shared/limits.h"
-#include "shared/notify.h"
+#include "base/notify.h"
 
 static void main_ready(void *ctx, uint16_t port)
 {

@@ -15,7 +15,7 @@
 #include "kube/text/ip.h"
 #include "selection.h"
 #include "shared/limits.h"
-#include "shared/notify.h"
+#include "base/notify.h"
 
 /* Questions under way: those of a pass over all routes, and one for each sync. */
 enum { CALLS_MAX = 1024, SYNCS_MAX = 256 };

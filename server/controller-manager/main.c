@@ -19,7 +19,7 @@
 #include "selection.h"
 #include "shared/component_flags.h"
 #include "shared/limits.h"
-#include "shared/notify.h"
+#include "base/notify.h"
 #include "signers.h"
 #include "unsupported.h"
 

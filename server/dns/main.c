@@ -8,7 +8,7 @@
 #include "kube/dns/server/server.h"
 #include "kube/schema/version.h"
 #include "shared/limits.h"
-#include "shared/notify.h"
+#include "base/notify.h"
 
 struct arguments {
     struct dns_server_options server;

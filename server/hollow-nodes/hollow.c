@@ -1,6 +1,6 @@
 /* The process from its start to its end. */
 #include "hollow.h"
-#include "shared/notify.h"
+#include "base/notify.h"
 
 #include <signal.h>
 #include <stdio.h>

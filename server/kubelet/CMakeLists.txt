@@ -8,7 +8,7 @@ if(TARGET kvs_kube_cri AND TARGET kvs_server_shared)
     support.c registries.c
     own_volume.c teardown.c local_mount.c cgroup_tree.c slices.c static_uid.c
     plugins.c csi_node.c csi_places.c csi_turn.c csi_mount.c csi_release.c csi_usage.c csi_grow.c)
-  target_link_libraries(kubelet PRIVATE kvs_server_process PkgConfig::ZLIB)
+  target_link_libraries(kubelet PRIVATE kvs_process_flags kvs_server_shared PkgConfig::ZLIB)
   install(TARGETS kubelet)
   install(FILES ${PROJECT_SOURCE_DIR}/man/kubelet.8 DESTINATION ${CMAKE_INSTALL_MANDIR}/man8)
 endif()

@@ -11,7 +11,7 @@
 #include "folder.h"
 #include "kube/json/json.h"
 #include "kube/pki/request.h"
-#include "shared/notify.h"
+#include "base/notify.h"
 
 enum {
     FILE_BYTES_MAX = 1 << 20,

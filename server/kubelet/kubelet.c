@@ -15,7 +15,7 @@
 #include "kube/client/client_https.h"
 #include "kube/schema/version.h"
 #include "measures.h"
-#include "shared/notify.h"
+#include "base/notify.h"
 
 enum { END_MAX_MS = 2000 };
 

@@ -18,7 +18,7 @@
 #include "kube/client/reflect.h"
 #include "kube/admission/amounts.h"
 #include "kube/control/events.h"
-#include "kube/kubelet/answers.h"
+#include "kube/auth/answer_cache.h"
 #include "kube/kubelet/cri/config.h"
 #include "kube/kubelet/cri/cri.h"
 #include "kube/kubelet/eviction.h"

@@ -9,7 +9,7 @@
 #include "base/buf.h"
 #include "kube/kubelet/shutdown.h"
 #include "kube/kubelet/thresholds.h"
-#include "shared/process_flags.h"
+#include "flags/process_flags.h"
 
 /* What a KubeletConfiguration can say, and flags, too. Texts are borrowed from the arena or from
  * argv; lists have commas. */

@@ -12,7 +12,7 @@
 #include "grpc_proxy.h"
 #include "log_output.h"
 #include "shared/limits.h"
-#include "shared/notify.h"
+#include "base/notify.h"
 #include "warnings.h"
 
 /* The one global: what a signal stops. Set once, before the handlers are. */

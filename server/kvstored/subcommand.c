@@ -7,7 +7,7 @@
 #include <sys/socket.h>
 
 #include "base/view.h"
-#include "shared/notify.h"
+#include "base/notify.h"
 
 enum { SUBCOMMAND_ARGS_MAX = 64 };
 

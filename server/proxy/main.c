@@ -13,8 +13,8 @@
 #include "kube/proxy/driver/process.h"
 #include "kube/schema/version.h"
 #include "shared/limits.h"
-#include "shared/notify.h"
-#include "shared/process_flags.h"
+#include "base/notify.h"
+#include "flags/process_flags.h"
 
 struct arguments {
     struct proxy_process_options process;

@@ -11,7 +11,7 @@
 #include "kube/schema/version.h"
 #include "shared/component_flags.h"
 #include "shared/limits.h"
-#include "shared/notify.h"
+#include "base/notify.h"
 
 struct arguments {
     struct kube_component_options component;

@@ -1,11 +1,7 @@
-# What every server shares: limits, word to the service manager. Uses the public headers only.
-add_library(kvs_server_shared STATIC limits.c notify.c)
-target_link_libraries(kvs_server_shared PRIVATE kvs_options)
+# What every server shares: limits of the process.
+add_library(kvs_server_shared STATIC limits.c)
+target_link_libraries(kvs_server_shared PRIVATE kvs_options PUBLIC kvs_base)
 target_include_directories(kvs_server_shared PUBLIC ${PROJECT_SOURCE_DIR}/server)
-
-# The flags that all of Kubernetes' programs have.
-add_library(kvs_server_process STATIC process_flags.c)
-target_link_libraries(kvs_server_process PRIVATE kvs_options PUBLIC kvs_flags kvs_server_shared)
 
 # Log files that are full.
 add_library(kvs_server_rotation STATIC log_rotation.c)
@@ -20,5 +16,5 @@ endif()
 # The flags of scheduler and controller manager.
 if(TARGET kvs_kube_component)
   add_library(kvs_server_component STATIC component_flags.c)
-  target_link_libraries(kvs_server_component PRIVATE kvs_options PUBLIC kvs_server_process kvs_kube_component)
+  target_link_libraries(kvs_server_component PRIVATE kvs_options PUBLIC kvs_process_flags kvs_server_shared kvs_kube_component)
 endif()

@@ -11,7 +11,7 @@
 
 #include "base/arena.h"
 #include "kube/component/component.h"
-#include "shared/process_flags.h"
+#include "flags/process_flags.h"
 
 /* Must not move. The options borrow from it until component_flags_fini. */
 struct component_flags {

@@ -33,12 +33,12 @@ def flag_entry(owner, name, kind, default):
 
 
 def shared_flags(root, program, text):
-    """Those of each function of server/shared/process_flags.c that the program's source calls, and of component_flags.c."""
+    """Those of each function of lib/flags/process_flags.c that the program's source calls, and of component_flags.c."""
     if "component_flags_add(" in text:
         yield from (flag_entry(program, *flag) for flag in FLAG.findall(read(root, "server/shared/component_flags.c")))
     if "process_flags_add" not in text:
         return
-    for function, body in re.findall(r"^void (\w+\()(.*?)^}", read(root, "server/shared/process_flags.c"), re.M | re.S):
+    for function, body in re.findall(r"^void (\w+\()(.*?)^}", read(root, "lib/flags/process_flags.c"), re.M | re.S):
         if function in text:
             yield from (flag_entry(program, *flag) for flag in FLAG.findall(body))
 

@@ -8,8 +8,8 @@
 #include "base/attr.h"
 #include "base/view.h"
 #include "kube/client/https_call.h"
-#include "kube/kubelet/access.h"
-#include "kube/kubelet/answers.h"
+#include "kube/auth/delegated.h"
+#include "kube/auth/answer_cache.h"
 
 enum {
     VERB_MAX = 16,
@@ -33,7 +33,7 @@ struct request {
     struct rpc_call *call;
     struct kube_call review;
     char verb[VERB_MAX];
-    struct buf user;     /* as kube/kubelet/access.h keeps them; empty: not authenticated */
+    struct buf user;     /* as kube/auth/delegated.h keeps them; empty: not authenticated */
     struct buf question; /* the key in a cache */
     yyjson_mut_doc *parsed_user;
 };

@@ -7,7 +7,7 @@
 
 #include "base/arena.h"
 #include "base/buf.h"
-#include "kube/kubelet/answers.h"
+#include "kube/auth/answer_cache.h"
 
 /* In the order of /proc/net/dev. */
 enum kubelet_link_count {

@@ -1,4 +1,4 @@
-#include "shared/notify.h"
+#include "base/notify.h"
 
 #include <stddef.h>
 #include <stdlib.h>

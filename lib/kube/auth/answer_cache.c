@@ -1,4 +1,4 @@
-#include "kube/kubelet/answers.h"
+#include "kube/auth/answer_cache.h"
 
 #include <string.h>
 

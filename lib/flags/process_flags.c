@@ -1,4 +1,4 @@
-#include "shared/process_flags.h"
+#include "flags/process_flags.h"
 
 #include <err.h>
 #include <string.h>

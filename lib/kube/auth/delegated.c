@@ -1,4 +1,4 @@
-#include "kube/kubelet/access.h"
+#include "kube/auth/delegated.h"
 
 #include <string.h>
 
