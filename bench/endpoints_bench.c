@@ -14,7 +14,7 @@
 
 #include <cmocka.h>
 
-#include "kube/controllers/controllers.h"
+#include "kube/control/controllers/controllers.h"
 #include "unit/kube_world.h"
 
 enum { REPLACED = 5 };

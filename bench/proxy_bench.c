@@ -12,8 +12,8 @@
 #include <unistd.h>
 
 #include "base/view.h"
-#include "kube/proxy/driver/kernel.h"
-#include "kube/proxy/world.h"
+#include "kube/node/proxy/driver/kernel.h"
+#include "kube/node/proxy/world.h"
 
 enum { CHANGES = 100, PACKETS = 2000 };
 

@@ -10,8 +10,8 @@
 
 #include "base/assert.h"
 #include "base/view.h"
-#include "kube/json/json.h"
-#include "kube/scheduler/scheduler.h"
+#include "kube/object/json/json.h"
+#include "kube/control/scheduler/scheduler.h"
 
 struct bench {
     struct sched *s;

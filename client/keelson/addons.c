@@ -6,7 +6,7 @@
 
 #include "base/attr.h"
 #include "cluster.h"
-#include "kube/schema/version.h"
+#include "kube/object/schema/version.h"
 
 static void write_kubeadm(FILE *to, const struct cluster *c)
 {

@@ -9,7 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "kube/pki/pki_store.h"
+#include "kube/access/pki/pki_store.h"
 #include "shell.h"
 
 /* --- finding ---------------------------------------------------------------------------------- */

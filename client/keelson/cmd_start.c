@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 #include "commands.h"
-#include "kube/schema/version.h"
+#include "kube/object/schema/version.h"
 #include "kubeconfig.h"
 #include "resolvers.h"
 #include "rootless.h"

@@ -9,8 +9,8 @@
 #include <unistd.h>
 
 #include "base/text_file.h"
-#include "kube/json/edit.h"
-#include "kube/json/yaml.h"
+#include "kube/object/json/edit.h"
+#include "kube/object/json/yaml.h"
 
 enum { FILE_BYTES_MAX = 4 << 20 };
 

@@ -5,8 +5,8 @@
 #include <time.h>
 
 #include "base/view.h"
-#include "kube/json/json.h"
-#include "kube/text/timestamp.h"
+#include "kube/object/json/json.h"
+#include "kube/object/text/timestamp.h"
 
 enum { NS_PER_MS = 1000000, MS_PER_S = 1000 };
 

@@ -11,8 +11,8 @@
 
 #include "base/tree.h"
 #include "cluster.h"
-#include "kube/pki/identity.h"
-#include "kube/pki/pki.h"
+#include "kube/access/pki/identity.h"
+#include "kube/access/pki/pki.h"
 #include "resolvers.h"
 #include "rootless.h"
 

@@ -7,7 +7,7 @@
 #include "base/nearest.h"
 #include "commands.h"
 #include "flags/flags.h"
-#include "kube/schema/version.h"
+#include "kube/object/schema/version.h"
 #include "node.h"
 #include "node_config.h"
 #include "shell.h"

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "cluster.h"
-#include "kube/schema/version.h"
+#include "kube/object/schema/version.h"
 
 /* One static pod. Requests and probes are kubeadm's. */
 struct manifest {

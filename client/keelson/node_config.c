@@ -9,10 +9,10 @@
 #include "base/attr.h"
 #include "base/text_file.h"
 #include "command.h"
-#include "kube/client/client_https.h"
-#include "kube/json/edit.h"
-#include "kube/json/yaml.h"
-#include "kube/schema/version.h"
+#include "kube/storage/client/client_https.h"
+#include "kube/object/json/edit.h"
+#include "kube/object/json/yaml.h"
+#include "kube/object/schema/version.h"
 
 /* A cluster that is starting answers soon, and may refuse for a moment while its roles are made. */
 enum { RETRY_MS = 50, ANSWER_MS = 30000, REFUSAL_MS = 2000, BYTES_MAX = 1 << 20, FIELDS_MAX = 4 };

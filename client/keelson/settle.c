@@ -15,7 +15,7 @@
 #include "base/attr.h"
 #include "capable.h"
 #include "cluster.h"
-#include "kube/text/names.h"
+#include "kube/object/text/names.h"
 
 enum { API_PORT = 6443, STORE_PORT = 2379, STEP = 10000, LAST_PORT = 65000, HOLLOW = 3 };
 

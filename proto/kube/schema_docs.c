@@ -12,7 +12,7 @@
  * is distributed on an "AS IS" BASIS, WITHOUT WARRANTIES OR CONDITIONS OF ANY KIND, either express
  * or implied. See the License for the specific language governing permissions and limitations under
  * the License. */
-#include "kube/schema/schema_table.h"
+#include "kube/object/schema/schema_table.h"
 
 const char kube_table_doc_strings[542243] =
     "\0"

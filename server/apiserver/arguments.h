@@ -3,7 +3,7 @@
 #define APISERVER_ARGUMENTS_H
 
 #include "base/arena.h"
-#include "kube/admission/config.h"
+#include "kube/access/admission/config.h"
 #include "kube/api/apiserver.h"
 #include "shared/log_rotation.h"
 #include "flags/process_flags.h"

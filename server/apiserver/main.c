@@ -7,7 +7,7 @@
 #include "arguments.h"
 #include "audit_log.h"
 #include "egress.h"
-#include "kube/schema/version.h"
+#include "kube/object/schema/version.h"
 #include "shared/limits.h"
 #include "base/notify.h"
 

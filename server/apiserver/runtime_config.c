@@ -5,7 +5,7 @@
 
 #include "base/view.h"
 #include "flags/flags.h"
-#include "kube/schema/resource.h"
+#include "kube/object/schema/resource.h"
 
 /* The more specific key wins, whatever the order of the list. */
 enum rank { RANK_ALL, RANK_LEVEL, RANK_VERSION, RANK_RESOURCE, RANK_COUNT };

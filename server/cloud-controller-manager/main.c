@@ -1,6 +1,6 @@
 /* cloud-controller-manager: what a cloud does for a cluster, as a program, with Kubernetes' flags
- * where they mean something. The controllers are in lib/kube/cloud; how they run is in
- * lib/kube/control. */
+ * where they mean something. The controllers are in lib/kube/control/cloud; how they run is in
+ * lib/kube/control/runner. */
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
@@ -8,11 +8,11 @@
 #include "base/view.h"
 #include "config.h"
 #include "flags/flags.h"
-#include "kube/cloud/cloud.h"
-#include "kube/cloud/socket.h"
-#include "kube/component/component.h"
-#include "kube/schema/version.h"
-#include "kube/text/ip.h"
+#include "kube/control/cloud/cloud.h"
+#include "kube/control/cloud/socket.h"
+#include "kube/control/component/component.h"
+#include "kube/object/schema/version.h"
+#include "kube/object/text/ip.h"
 #include "selection.h"
 #include "shared/limits.h"
 #include "base/notify.h"

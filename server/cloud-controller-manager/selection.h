@@ -5,7 +5,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "kube/cloud/cloud.h"
+#include "kube/control/cloud/cloud.h"
 #include "kvstore/err.h"
 
 enum { SELECTION_MAX = 4 };

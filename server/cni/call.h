@@ -8,8 +8,8 @@
 #include <stdint.h>
 
 #include "base/attr.h"
-#include "kube/json/json.h"
-#include "kube/text/ip.h"
+#include "kube/object/json/json.h"
+#include "kube/object/text/ip.h"
 
 enum cni_code {
     CNI_BAD_VERSION = 1,

@@ -6,7 +6,7 @@
 
 #include "answer.h"
 #include "flags/flags.h"
-#include "kube/schema/version.h"
+#include "kube/object/schema/version.h"
 #include "ports.h"
 
 /* --- commands --------------------------------------------------------------------------------- */

@@ -3,9 +3,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "kube/proxy/driver/conntrack.h"
-#include "kube/proxy/driver/nft.h"
-#include "kube/proxy/driver/sysctl.h"
+#include "kube/node/proxy/driver/conntrack.h"
+#include "kube/node/proxy/driver/nft.h"
+#include "kube/node/proxy/driver/sysctl.h"
 
 /* Clients whose answers would pass the node by: pods of the same bridge, and the node's own
  * loopback. */

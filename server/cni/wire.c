@@ -15,7 +15,7 @@
 #include <unistd.h>
 
 #include "base/checksum.h"
-#include "kube/proxy/driver/sysctl.h"
+#include "kube/node/proxy/driver/sysctl.h"
 #include "records.h"
 
 static int wire_fail(struct cni_fault *fault, const char *what, const char *name, int why)

@@ -8,7 +8,7 @@
 #include <net/if.h>
 
 #include "call.h"
-#include "kube/proxy/driver/netlink.h"
+#include "kube/node/proxy/driver/netlink.h"
 
 enum { WIRE_MAC_BYTES = 6 };
 

@@ -1,5 +1,6 @@
 /* kube-controller-manager: the controllers as a program, with Kubernetes' flags where they mean
- * something. What they do is in lib/kube/controllers; how they run in lib/kube/control. */
+ * something. What they do is in lib/kube/control/controllers; how they run in
+ * lib/kube/control/runner. */
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -8,14 +9,14 @@
 #include "base/text_file.h"
 #include "base/view.h"
 #include "flags/flags.h"
-#include "kube/component/component.h"
-#include "kube/controllers/address_pool.h"
-#include "kube/controllers/config.h"
-#include "kube/controllers/controllers.h"
-#include "kube/controllers/node_ranges.h"
-#include "kube/schema/version.h"
-#include "kube/text/duration.h"
-#include "kube/text/ip.h"
+#include "kube/control/component/component.h"
+#include "kube/control/controllers/address_pool.h"
+#include "kube/control/controllers/config.h"
+#include "kube/control/controllers/controllers.h"
+#include "kube/control/controllers/node_ranges.h"
+#include "kube/object/schema/version.h"
+#include "kube/object/text/duration.h"
+#include "kube/object/text/ip.h"
 #include "selection.h"
 #include "shared/component_flags.h"
 #include "shared/limits.h"

@@ -6,8 +6,8 @@
 
 #include "base/attr.h"
 #include "base/view.h"
-#include "kube/controllers/controllers.h"
-#include "kube/controllers/policy_status.h"
+#include "kube/control/controllers/controllers.h"
+#include "kube/control/controllers/policy_status.h"
 
 /* By the names that --controllers of Kubernetes 1.32 knows, without "-controller", and those of
  * earlier versions where they differ. */

@@ -2,7 +2,7 @@
 #ifndef CONTROLLER_MANAGER_SELECTION_H
 #define CONTROLLER_MANAGER_SELECTION_H
 
-#include "kube/controllers/config.h"
+#include "kube/control/controllers/config.h"
 
 enum { SELECTION_MAX = 64 };
 

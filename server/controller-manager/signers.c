@@ -4,7 +4,7 @@
 
 #include "base/attr.h"
 #include "base/view.h"
-#include "kube/pki/signing.h"
+#include "kube/access/pki/signing.h"
 
 /* In the order of `each`. */
 static const struct {

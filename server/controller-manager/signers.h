@@ -3,7 +3,7 @@
 #define CONTROLLER_MANAGER_SIGNERS_H
 
 #include "flags/flags.h"
-#include "kube/controllers/config.h"
+#include "kube/control/controllers/config.h"
 
 enum { N_SIGNERS = 4 };
 

@@ -1,12 +1,12 @@
 /* kube-dns: DNS for the cluster, in place of CoreDNS. It takes CoreDNS' flags; the work is done in
- * lib/kube/dns. */
+ * lib/kube/node/dns. */
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "flags/flags.h"
-#include "kube/dns/server/server.h"
-#include "kube/schema/version.h"
+#include "kube/node/dns/driver/server.h"
+#include "kube/object/schema/version.h"
 #include "shared/limits.h"
 #include "base/notify.h"
 

@@ -6,8 +6,8 @@
 #include <stdio.h>
 
 #include "base/alloc.h"
-#include "kube/client/client_https.h"
-#include "kube/schema/version.h"
+#include "kube/storage/client/client_https.h"
+#include "kube/object/schema/version.h"
 #include "rpc/rpc_server.h"
 
 int64_t hollow_now_ms(const struct hollow *h)

@@ -12,9 +12,9 @@
 #include "base/list.h"
 #include "base/log.h"
 #include "base/rand.h"
-#include "kube/cache/keymap.h"
-#include "kube/client/client.h"
-#include "kube/client/reflect.h"
+#include "kube/object/cache/keymap.h"
+#include "kube/storage/client/client.h"
+#include "kube/storage/client/reflect.h"
 #include "loop/loop.h"
 #include "pod.h"
 

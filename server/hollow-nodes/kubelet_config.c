@@ -3,8 +3,8 @@
  * more. */
 #include "base/view.h"
 #include "hollow.h"
-#include "kube/json/yaml.h"
-#include "kube/text/duration.h"
+#include "kube/object/json/yaml.h"
+#include "kube/object/text/duration.h"
 
 enum {
     LEASE_S = 40,

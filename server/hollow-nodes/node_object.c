@@ -5,8 +5,8 @@
 
 #include "base/view.h"
 #include "hollow.h"
-#include "kube/schema/version.h"
-#include "kube/text/timestamp.h"
+#include "kube/object/schema/version.h"
+#include "kube/object/text/timestamp.h"
 #include "text.h"
 
 /* The part of "a;b;c" that is this node's turn. */

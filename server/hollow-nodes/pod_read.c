@@ -6,8 +6,8 @@
 #include "base/assert.h"
 #include "base/attr.h"
 #include "base/view.h"
-#include "kube/kubelet/print.h"
-#include "kube/meta/object_meta.h"
+#include "kube/node/kubelet/print.h"
+#include "kube/object/meta/object_meta.h"
 #include "pod.h"
 
 enum { WORDS_MAX = 32, DELAY_MAX_S = 86400 };

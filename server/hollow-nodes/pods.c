@@ -10,7 +10,7 @@
 #include "base/attr.h"
 #include "base/view.h"
 #include "hollow.h"
-#include "kube/meta/object_meta.h"
+#include "kube/object/meta/object_meta.h"
 
 /* --- what pods see and say -------------------------------------------------------------------- */
 

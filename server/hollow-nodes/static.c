@@ -15,9 +15,9 @@
 #include "base/alloc.h"
 #include "base/checksum.h"
 #include "hollow.h"
-#include "kube/json/edit.h"
-#include "kube/json/yaml.h"
-#include "kube/text/timestamp.h"
+#include "kube/object/json/edit.h"
+#include "kube/object/json/yaml.h"
+#include "kube/object/text/timestamp.h"
 
 /* A pod is back when a kubelet looks at its pods the next time. At once would be too early for
  * kubectl delete, which could miss that it was gone. */

@@ -1,6 +1,6 @@
 #include "text.h"
 
-#include "kube/text/timestamp.h"
+#include "kube/object/text/timestamp.h"
 
 void text_write(struct buf *to, const char *text, const char *suffix)
 {

@@ -12,8 +12,8 @@
 
 #include "base/alloc.h"
 #include "base/view.h"
-#include "kube/json/json.h"
-#include "kube/auth/delegated.h"
+#include "kube/object/json/json.h"
+#include "kube/access/auth/delegated.h"
 #include "serve.h"
 
 struct asking {
@@ -21,7 +21,7 @@ struct asking {
     struct rpc_call *call;
     access_allowed_fn *allowed;
     struct kubelet_access access;
-    struct buf user;     /* as kube/auth/delegated.h keeps them */
+    struct buf user;     /* as kube/access/auth/delegated.h keeps them */
     struct buf question; /* the token or the review that the API server is asked about */
 };
 

@@ -1,6 +1,6 @@
 /* Whether the node takes a pod: asked once, before anything is made for it. What a kubelet before
  * this one has begun goes on whatever has changed since. */
-#include "kube/kubelet/admit.h"
+#include "kube/node/kubelet/admit.h"
 
 #include <stdio.h>
 #include <string.h>

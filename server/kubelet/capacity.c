@@ -1,7 +1,7 @@
 /* What the node has, and what of that its pods may use. */
 #include <stdio.h>
 
-#include "kube/kubelet/reserve.h"
+#include "kube/node/kubelet/reserve.h"
 #include "kubelet.h"
 
 /* Containers read it, too: the downward API. */

@@ -9,8 +9,8 @@
 #include "csi.h"
 #include "describe.h"
 #include "handlers.h"
-#include "kube/kubelet/credentials.h"
-#include "kube/kubelet/nul.h"
+#include "kube/node/kubelet/credentials.h"
+#include "kube/node/kubelet/nul.h"
 #include "kubelet.h"
 
 enum {

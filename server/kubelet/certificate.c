@@ -9,8 +9,8 @@
 #include "base/text_file.h"
 #include "base/view.h"
 #include "folder.h"
-#include "kube/json/json.h"
-#include "kube/pki/request.h"
+#include "kube/object/json/json.h"
+#include "kube/access/pki/request.h"
 #include "base/notify.h"
 
 enum {

@@ -12,11 +12,11 @@
 
 #include "base/log.h"
 #include "base/rand.h"
-#include "kube/client/client.h"
-#include "kube/client/https_call.h"
-#include "kube/client/reflect.h"
-#include "kube/kubelet/certificate.h"
-#include "kube/pki/pair.h"
+#include "kube/storage/client/client.h"
+#include "kube/storage/client/https_call.h"
+#include "kube/storage/client/reflect.h"
+#include "kube/node/kubelet/certificate.h"
+#include "kube/access/pki/pair.h"
 #include "loop/loop.h"
 
 enum { CERTIFICATE_PATH_BYTES = 4096 + 64 };

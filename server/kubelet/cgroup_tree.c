@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "folder.h"
-#include "kube/kubelet/cgroup.h"
+#include "kube/node/kubelet/cgroup.h"
 #include "slices.h"
 
 #define CGROUPS "/sys/fs/cgroup"

@@ -3,8 +3,8 @@
 #ifndef KUBELET_CGROUP_TREE_H
 #define KUBELET_CGROUP_TREE_H
 
-#include "kube/kubelet/resources.h"
-#include "kube/kubelet/usage.h"
+#include "kube/node/kubelet/resources.h"
+#include "kube/node/kubelet/usage.h"
 
 /* False: this process, and so the runtime beside it, may not make cgroups. */
 bool cgroup_tree_is_writable(void);

@@ -9,8 +9,8 @@
 #include "base/view.h"
 #include "cgroup_tree.h"
 #include "describe.h"
-#include "kube/kubelet/cgroup.h"
-#include "kube/kubelet/containers.h"
+#include "kube/node/kubelet/cgroup.h"
+#include "kube/node/kubelet/containers.h"
 
 enum { AGAIN_MS = 60 * 1000 };
 

@@ -9,9 +9,9 @@
 #include "base/view.h"
 #include "csi.h"
 #include "directories.h"
-#include "kube/kubelet/claim.h"
-#include "kube/kubelet/nul.h"
-#include "kube/relay/params.h"
+#include "kube/node/kubelet/claim.h"
+#include "kube/node/kubelet/nul.h"
+#include "kube/api/relay/params.h"
 
 bool claims_is(yyjson_mut_val *volume)
 {

@@ -5,7 +5,7 @@
 #define KUBELET_CLAIMS_H
 
 #include "folder.h"
-#include "kube/kubelet/claim.h"
+#include "kube/node/kubelet/claim.h"
 
 bool claims_is(yyjson_mut_val *volume);
 

@@ -12,10 +12,10 @@
 #define KUBELET_CSI_H
 
 #include "folder.h"
-#include "kube/kubelet/csi/csi.h"
-#include "kube/kubelet/csi/members.h"
-#include "kube/kubelet/csi/volume.h"
-#include "kube/kubelet/usage.h"
+#include "kube/node/kubelet/csi/csi.h"
+#include "kube/node/kubelet/csi/members.h"
+#include "kube/node/kubelet/csi/volume.h"
+#include "kube/node/kubelet/usage.h"
 
 enum { CSI_CALL_MS = 2 * 60 * 1000 };
 

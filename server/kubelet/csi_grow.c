@@ -10,8 +10,8 @@
 #include "base/view.h"
 #include "claims.h"
 #include "csi.h"
-#include "kube/meta/object_meta.h"
-#include "kube/text/quantity.h"
+#include "kube/object/meta/object_meta.h"
+#include "kube/object/text/quantity.h"
 
 struct growth {
     struct pod *pod;

@@ -17,8 +17,8 @@
 #include "base/view.h"
 #include "claims.h"
 #include "csi.h"
-#include "kube/meta/object_meta.h"
-#include "kube/volume/csi.h"
+#include "kube/object/meta/object_meta.h"
+#include "kube/object/volume/csi.h"
 
 enum { N_STEPS = 12, ATTACH_MS = 2 * 60 * 1000, WHY_BYTES = 1024, NOT_FOUND = 404, TOKEN_S = 3600 };
 

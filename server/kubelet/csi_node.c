@@ -9,7 +9,7 @@
 #include "base/attr.h"
 #include "base/view.h"
 #include "csi.h"
-#include "kube/meta/object_meta.h"
+#include "kube/object/meta/object_meta.h"
 
 enum { RETRY_MS = 1000, NOT_FOUND = 404, CONFLICT = 409 };
 

@@ -12,7 +12,7 @@
 #include "base/attr.h"
 #include "base/view.h"
 #include "csi.h"
-#include "kube/volume/csi.h"
+#include "kube/object/volume/csi.h"
 
 enum { NOTE_MAX = 64 * 1024, MOUNT_POINT_FIELD = 4 };
 

@@ -6,11 +6,11 @@
 #include "base/attr.h"
 #include "base/view.h"
 #include "folder.h"
-#include "kube/kubelet/cgroup.h"
-#include "kube/kubelet/environment.h"
-#include "kube/kubelet/host_files.h"
-#include "kube/kubelet/nul.h"
-#include "kube/kubelet/resolver.h"
+#include "kube/node/kubelet/cgroup.h"
+#include "kube/node/kubelet/environment.h"
+#include "kube/node/kubelet/host_files.h"
+#include "kube/node/kubelet/nul.h"
+#include "kube/node/kubelet/resolver.h"
 
 enum { RESOLV_CONF_MAX = 64 * 1024 };
 

@@ -2,8 +2,8 @@
 #ifndef KUBELET_DESCRIBE_H
 #define KUBELET_DESCRIBE_H
 
-#include "kube/kubelet/downward.h"
-#include "kube/kubelet/resources.h"
+#include "kube/node/kubelet/downward.h"
+#include "kube/node/kubelet/resources.h"
 #include "kubelet.h"
 
 /* The pod as the downward API tells of it; `addresses` are the caller's, and live as long. */

@@ -11,8 +11,8 @@
 #include "base/tree.h"
 #include "base/view.h"
 #include "folder.h"
-#include "kube/text/names.h"
-#include "kube/volume/volume.h"
+#include "kube/object/text/names.h"
+#include "kube/object/volume/volume.h"
 
 int directories_make(const char *path, struct kvs_error *error)
 {

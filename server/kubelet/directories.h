@@ -1,4 +1,4 @@
-/* Volumes that are directories of this node: VOLUME_DIRECTORIES (kube/volume/volume.h). */
+/* Volumes that are directories of this node: VOLUME_DIRECTORIES (kube/object/volume/volume.h). */
 #ifndef KUBELET_DIRECTORIES_H
 #define KUBELET_DIRECTORIES_H
 

@@ -5,8 +5,8 @@
  * again |                                   |
  *            `---------- one pod goes <-- what each pod uses
  *
- * What is decided is in lib/kube/kubelet/eviction.h. */
-#include "kube/kubelet/eviction.h"
+ * What is decided is in lib/kube/node/kubelet/eviction.h. */
+#include "kube/node/kubelet/eviction.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -5,7 +5,7 @@
 
 #include "base/attr.h"
 #include "base/view.h"
-#include "kube/json/edit.h"
+#include "kube/object/json/edit.h"
 
 enum { FIELD_NAME_MAX = 64 };
 

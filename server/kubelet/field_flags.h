@@ -4,7 +4,7 @@
 #define KUBELET_FIELD_FLAGS_H
 
 #include "flags/flags.h"
-#include "kube/json/json.h"
+#include "kube/object/json/json.h"
 
 enum { N_FIELD_FLAGS = 22 };
 

@@ -11,7 +11,7 @@
 #include "csi.h"
 #include "describe.h"
 #include "disks.h"
-#include "kube/kubelet/usage.h"
+#include "kube/node/kubelet/usage.h"
 #include "measures.h"
 #include "own_volume.h"
 #include "probes.h"

@@ -4,7 +4,7 @@
 
 #include "base/view.h"
 #include "handlers_int.h"
-#include "kube/kubelet/print.h"
+#include "kube/node/kubelet/print.h"
 
 static void http_send(struct trying *t);
 

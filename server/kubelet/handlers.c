@@ -11,7 +11,7 @@
 #include "base/pb_wire.h"
 #include "base/view.h"
 #include "handlers_int.h"
-#include "kube/kubelet/print.h"
+#include "kube/node/kubelet/print.h"
 #include "loop/stream.h"
 
 enum { SERVING = 1, EXEC_SLACK_MS = 2000 };

@@ -2,7 +2,7 @@
 #ifndef KUBELET_HANDLERS_H
 #define KUBELET_HANDLERS_H
 
-#include "kube/kubelet/probe.h"
+#include "kube/node/kubelet/probe.h"
 #include "kubelet.h"
 
 /* `output` is what it said, for people; it dies with the callback. */

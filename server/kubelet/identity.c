@@ -6,7 +6,7 @@
 #include "base/attr.h"
 #include "base/metrics.h"
 #include "base/view.h"
-#include "kube/client/client_https.h"
+#include "kube/storage/client/client_https.h"
 #include "loop/tls.h"
 
 /* --- to the API server ------------------------------------------------------------------------ */

@@ -11,7 +11,7 @@
 #include "base/view.h"
 #include "certificate.h"
 #include "identity.h"
-#include "kube/client/kubeconfig.h"
+#include "kube/storage/client/kubeconfig.h"
 
 enum { FILE_BYTES_MAX = 1 << 20 };
 

@@ -12,8 +12,8 @@
 #include "folder.h"
 #include "handlers.h"
 #include "identity.h"
-#include "kube/client/client_https.h"
-#include "kube/schema/version.h"
+#include "kube/storage/client/client_https.h"
+#include "kube/object/schema/version.h"
 #include "measures.h"
 #include "base/notify.h"
 

@@ -5,7 +5,7 @@
  *        `------- status, lease ---------|--- answers <---------------------------+
  *                 node.c                 `--- runtime.c: what has changed by itself, once a second
  *
- * What is to be done is decided in lib/kube/kubelet; here it is carried out. One thread. */
+ * What is to be done is decided in lib/kube/node/kubelet; here it is carried out. One thread. */
 #ifndef KUBELET_KUBELET_H
 #define KUBELET_KUBELET_H
 
@@ -13,23 +13,23 @@
 #include "base/log.h"
 #include "base/metrics_family.h"
 #include "certificate.h"
-#include "kube/cache/keymap.h"
-#include "kube/client/client.h"
-#include "kube/client/reflect.h"
-#include "kube/admission/amounts.h"
-#include "kube/control/events.h"
-#include "kube/auth/answer_cache.h"
-#include "kube/kubelet/cri/config.h"
-#include "kube/kubelet/cri/cri.h"
-#include "kube/kubelet/eviction.h"
-#include "kube/kubelet/images.h"
-#include "kube/kubelet/lookup.h"
-#include "kube/kubelet/resources.h"
-#include "kube/kubelet/shutdown.h"
-#include "kube/kubelet/variables.h"
-#include "kube/kubelet/worker.h"
-#include "kube/relay/relay.h"
-#include "kube/schema/version.h"
+#include "kube/object/cache/keymap.h"
+#include "kube/storage/client/client.h"
+#include "kube/storage/client/reflect.h"
+#include "kube/access/admission/amounts.h"
+#include "kube/control/runner/events.h"
+#include "kube/access/auth/answer_cache.h"
+#include "kube/node/kubelet/cri/config.h"
+#include "kube/node/kubelet/cri/cri.h"
+#include "kube/node/kubelet/eviction.h"
+#include "kube/node/kubelet/images.h"
+#include "kube/node/kubelet/lookup.h"
+#include "kube/node/kubelet/resources.h"
+#include "kube/node/kubelet/shutdown.h"
+#include "kube/node/kubelet/variables.h"
+#include "kube/node/kubelet/worker.h"
+#include "kube/api/relay/relay.h"
+#include "kube/object/schema/version.h"
 #include "loop/loop.h"
 #include "machine.h"
 #include "retries.h"

@@ -5,7 +5,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "kube/kubelet/usage.h"
+#include "kube/node/kubelet/usage.h"
 
 enum { MACHINE_TEXT_MAX = 256 };
 

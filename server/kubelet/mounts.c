@@ -5,8 +5,8 @@
 
 #include "base/view.h"
 #include "folder.h"
-#include "kube/kubelet/host_files.h"
-#include "kube/kubelet/print.h"
+#include "kube/node/kubelet/host_files.h"
+#include "kube/node/kubelet/print.h"
 #include "subpath.h"
 
 enum { HOSTS_MAX = 64 * 1024 };

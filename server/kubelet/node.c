@@ -9,9 +9,9 @@
 #include "base/checksum.h"
 #include "base/view.h"
 #include "csi.h"
-#include "kube/kubelet/reserve.h"
-#include "kube/schema/version.h"
-#include "kube/text/timestamp.h"
+#include "kube/node/kubelet/reserve.h"
+#include "kube/object/schema/version.h"
+#include "kube/object/text/timestamp.h"
 #include "kubelet.h"
 
 enum { RETRY_MS = 1000, FIRST_LOOKS_MS = 100, CALL_MS = 10 * 1000, RENEWALS = 4 };

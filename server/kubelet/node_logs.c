@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 #include "base/view.h"
-#include "kube/rest/query.h"
+#include "kube/object/rest/query.h"
 #include "serve.h"
 #include "subpath.h"
 

@@ -7,8 +7,8 @@
 
 #include "base/arena.h"
 #include "base/buf.h"
-#include "kube/kubelet/shutdown.h"
-#include "kube/kubelet/thresholds.h"
+#include "kube/node/kubelet/shutdown.h"
+#include "kube/node/kubelet/thresholds.h"
 #include "flags/process_flags.h"
 
 /* What a KubeletConfiguration can say, and flags, too. Texts are borrowed from the arena or from

@@ -10,7 +10,7 @@
 #include "base/attr.h"
 #include "base/tree.h"
 #include "describe.h"
-#include "kube/kubelet/payload.h"
+#include "kube/node/kubelet/payload.h"
 
 /* The directories are those of Kubernetes' kubelet, so that either can take over from the other. */
 static const struct own_type {

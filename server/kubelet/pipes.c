@@ -14,7 +14,7 @@
 #include "base/alloc.h"
 #include "base/view.h"
 #include "folder.h"
-#include "kube/json/json.h"
+#include "kube/object/json/json.h"
 #include "loop/ready.h"
 
 enum { OUTPUT, ERRORS, OUTPUT_COUNT };

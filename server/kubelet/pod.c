@@ -11,8 +11,8 @@
 #include "base/text_file.h"
 #include "base/view.h"
 #include "csi.h"
-#include "kube/json/edit.h"
-#include "kube/meta/object_meta.h"
+#include "kube/object/json/edit.h"
+#include "kube/object/meta/object_meta.h"
 #include "measures.h"
 #include "probes.h"
 

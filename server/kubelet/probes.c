@@ -1,5 +1,5 @@
-/* Probes of a pod's containers. When they run and what follows is decided in kube/kubelet/probe.h;
- * handlers.c asks the container. */
+/* Probes of a pod's containers. When they run and what follows is decided in
+ * kube/node/kubelet/probe.h; handlers.c asks the container. */
 #include "probes.h"
 
 #include <inttypes.h>

@@ -2,7 +2,7 @@
 #ifndef KUBELET_PROBES_H
 #define KUBELET_PROBES_H
 
-#include "kube/kubelet/probe.h"
+#include "kube/node/kubelet/probe.h"
 #include "kubelet.h"
 
 void probes_init(struct pod *p);

@@ -10,9 +10,9 @@
 #include "base/attr.h"
 #include "base/view.h"
 #include "directories.h"
-#include "kube/json/edit.h"
-#include "kube/pki/pki.h"
-#include "kube/relay/params.h"
+#include "kube/object/json/edit.h"
+#include "kube/access/pki/pki.h"
+#include "kube/api/relay/params.h"
 #include "loop/tls.h"
 
 enum { CERT_DAYS = 365, TAG_HEALTHZ = 1 };

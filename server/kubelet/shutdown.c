@@ -1,5 +1,5 @@
 /* Pods end before their machine does: logind tells when, and waits for as long as we hold its lock.
- * What ends, and when, is decided in lib/kube/kubelet/shutdown.c. */
+ * What ends, and when, is decided in lib/kube/node/kubelet/shutdown.c. */
 #include "base/attr.h"
 #include "kubelet.h"
 #include "logind.h"

@@ -8,8 +8,8 @@
 #include <unistd.h>
 
 #include "base/view.h"
-#include "kube/kubelet/bus_message.h"
-#include "kube/kubelet/cgroup.h"
+#include "kube/node/kubelet/bus_message.h"
+#include "kube/node/kubelet/cgroup.h"
 
 #define SOCKET  "/run/systemd/private"
 #define SYSTEMD "org.freedesktop.systemd1"

@@ -3,7 +3,7 @@
 #ifndef KUBELET_SLICES_H
 #define KUBELET_SLICES_H
 
-#include "kube/kubelet/resources.h"
+#include "kube/node/kubelet/resources.h"
 
 /* Starts the slice `unit` with these limits, or changes those of one that exists. `version` is that
  * of the machine's cgroups. KVS_E_IO, in words in `error`. */

@@ -5,9 +5,9 @@
 
 #include "base/alloc.h"
 #include "base/view.h"
-#include "kube/relay/params.h"
-#include "kube/relay/relay.h"
-#include "kube/rest/query.h"
+#include "kube/api/relay/params.h"
+#include "kube/api/relay/relay.h"
+#include "kube/object/rest/query.h"
 #include "pipes.h"
 #include "serve.h"
 

@@ -8,9 +8,9 @@
 #include "base/alloc.h"
 #include "base/attr.h"
 #include "base/view.h"
-#include "kube/kubelet/claim.h"
-#include "kube/kubelet/payload.h"
-#include "kube/meta/object_meta.h"
+#include "kube/node/kubelet/claim.h"
+#include "kube/node/kubelet/payload.h"
+#include "kube/object/meta/object_meta.h"
 #include "kubelet.h"
 
 enum {

@@ -2,7 +2,7 @@
 #ifndef KUBELET_SUPPORT_H
 #define KUBELET_SUPPORT_H
 
-#include "kube/kubelet/cri/message.h"
+#include "kube/node/kubelet/cri/message.h"
 
 enum { HANDLER_NAME_BYTES = 64, HANDLERS_MAX = 32 };
 

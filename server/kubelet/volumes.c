@@ -15,7 +15,7 @@
 #include "base/view.h"
 #include "claims.h"
 #include "describe.h"
-#include "kube/kubelet/atomic_dir.h"
+#include "kube/node/kubelet/atomic_dir.h"
 #include "own_volume.h"
 
 /* --- volumes ---------------------------------------------------------------------------------- */

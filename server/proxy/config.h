@@ -5,7 +5,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "kube/proxy/settings.h"
+#include "kube/node/proxy/settings.h"
 #include "shared/config_file.h"
 
 /* What was there before stays where the file says nothing, or 0 or an empty text, which ask for the

@@ -1,5 +1,5 @@
 /* kube-proxy: the proxy of services as a program, with Kubernetes' flags where they mean something.
- * What it decides is in lib/kube/proxy, what it does in lib/kube/proxy/driver. */
+ * What it decides is in lib/kube/node/proxy, what it does in lib/kube/node/proxy/driver. */
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -9,9 +9,9 @@
 #include "base/view.h"
 #include "config.h"
 #include "flags/flags.h"
-#include "kube/proxy/driver/driver.h"
-#include "kube/proxy/driver/process.h"
-#include "kube/schema/version.h"
+#include "kube/node/proxy/driver/driver.h"
+#include "kube/node/proxy/driver/process.h"
+#include "kube/object/schema/version.h"
 #include "shared/limits.h"
 #include "base/notify.h"
 #include "flags/process_flags.h"

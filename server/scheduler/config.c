@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "base/view.h"
-#include "kube/text/names.h"
+#include "kube/object/text/names.h"
 
 static int file_read(const char *path,
                      struct scheduler_config *config,

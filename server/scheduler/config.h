@@ -5,7 +5,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "kube/scheduler/config.h"
+#include "kube/control/scheduler/config.h"
 #include "kvstore/err.h"
 #include "shared/config_file.h"
 

@@ -1,14 +1,15 @@
 /* kube-scheduler: the scheduler as a program, with Kubernetes' flags where they mean something.
- * What it thinks is in lib/kube/scheduler, what it does in lib/kube/scheduler/driver. */
+ * What it thinks is in lib/kube/control/scheduler, what it does in
+ * lib/kube/control/scheduler/driver. */
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "config.h"
 #include "flags/flags.h"
-#include "kube/component/component.h"
-#include "kube/scheduler/driver/driver.h"
-#include "kube/schema/version.h"
+#include "kube/control/component/component.h"
+#include "kube/control/scheduler/driver/driver.h"
+#include "kube/object/schema/version.h"
 #include "shared/component_flags.h"
 #include "shared/limits.h"
 #include "base/notify.h"

@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "base/view.h"
-#include "kube/schema/gates.h"
-#include "kube/text/names.h"
+#include "kube/object/schema/gates.h"
+#include "kube/object/text/names.h"
 
 enum { LEASE_MS = 15000, RENEW_MS = 10000, RETRY_MS = 2000, CACHE_MS = 10000 };
 

@@ -10,7 +10,7 @@
 #define SHARED_COMPONENT_FLAGS_H
 
 #include "base/arena.h"
-#include "kube/component/component.h"
+#include "kube/control/component/component.h"
 #include "flags/process_flags.h"
 
 /* Must not move. The options borrow from it until component_flags_fini. */

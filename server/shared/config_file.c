@@ -8,9 +8,9 @@
 #include "base/nearest.h"
 #include "base/text_file.h"
 #include "flags/flags.h"
-#include "kube/json/json.h"
-#include "kube/json/yaml.h"
-#include "kube/json/zero.h"
+#include "kube/object/json/json.h"
+#include "kube/object/json/yaml.h"
+#include "kube/object/json/zero.h"
 
 enum { CONFIG_FILE_MAX = 1 << 20, PLACE_MAX = 128 };
 

@@ -9,11 +9,11 @@
 
 #include "base/alloc.h"
 #include "base/view.h"
-#include "kube/codec/decode.h"
-#include "kube/codec/proto.h"
-#include "kube/json/json.h"
-#include "kube/json/yaml.h"
-#include "kube/printer/printer.h"
+#include "kube/object/codec/decode.h"
+#include "kube/object/codec/proto.h"
+#include "kube/object/json/json.h"
+#include "kube/object/json/yaml.h"
+#include "kube/object/printer/printer.h"
 
 #define SKIPPED 77
 

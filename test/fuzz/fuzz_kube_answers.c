@@ -9,12 +9,12 @@
 
 #include "base/assert.h"
 #include "base/view.h"
-#include "kube/openapi/discovery.h"
-#include "kube/openapi/extend.h"
-#include "kube/openapi/foreign.h"
-#include "kube/patch/patch_json.h"
-#include "kube/webhook/conversion.h"
-#include "kube/webhook/review.h"
+#include "kube/object/openapi/discovery.h"
+#include "kube/object/openapi/extend.h"
+#include "kube/object/openapi/foreign.h"
+#include "kube/object/patch/patch_json.h"
+#include "kube/access/webhook/conversion.h"
+#include "kube/access/webhook/review.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -9,9 +9,9 @@
 #include "base/alloc.h"
 #include "base/assert.h"
 #include "base/base64.h"
-#include "kube/auth/account_token.h"
-#include "kube/auth/rule.h"
-#include "kube/auth/token_file.h"
+#include "kube/access/auth/account_token.h"
+#include "kube/access/auth/rule.h"
+#include "kube/access/auth/token_file.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -6,7 +6,7 @@
 
 #include "base/assert.h"
 #include "base/view.h"
-#include "kube/relay/bridge.h"
+#include "kube/api/relay/bridge.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

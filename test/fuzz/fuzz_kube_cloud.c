@@ -5,7 +5,7 @@
 
 #include "base/assert.h"
 #include "base/view.h"
-#include "kube/cloud/message.h"
+#include "kube/control/cloud/message.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

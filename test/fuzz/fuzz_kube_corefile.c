@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "base/assert.h"
-#include "kube/dns/config.h"
+#include "kube/node/dns/config.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

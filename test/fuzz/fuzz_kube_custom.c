@@ -7,8 +7,8 @@
 
 #include "base/assert.h"
 #include "base/view.h"
-#include "kube/custom/definition.h"
-#include "kube/custom/structural.h"
+#include "kube/object/custom/definition.h"
+#include "kube/object/custom/structural.h"
 #include "kube/schema_sizes.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

@@ -5,7 +5,7 @@
 
 #include "base/assert.h"
 #include "base/view.h"
-#include "kube/client/cut.h"
+#include "kube/storage/client/cut.h"
 
 enum { ITEM_MAX = 512 };
 

@@ -6,9 +6,9 @@
 #include "base/assert.h"
 #include "base/view.h"
 #include "jws/key_set.h"
-#include "kube/delegate/deciders.h"
-#include "kube/delegate/login.h"
-#include "kube/delegate/reviews.h"
+#include "kube/access/external/deciders.h"
+#include "kube/access/external/login.h"
+#include "kube/access/external/reviews.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

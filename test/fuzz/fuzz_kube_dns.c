@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "base/assert.h"
-#include "kube/dns/chain.h"
+#include "kube/node/dns/chain.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -6,8 +6,8 @@
 #include "base/alloc.h"
 #include "base/assert.h"
 #include "base/view.h"
-#include "kube/codec/decode.h"
-#include "kube/codec/proto.h"
+#include "kube/object/codec/decode.h"
+#include "kube/object/codec/proto.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -5,7 +5,7 @@
 
 #include "base/assert.h"
 #include "base/view.h"
-#include "kube/relay/links.h"
+#include "kube/api/relay/links.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -7,9 +7,9 @@
 
 #include "base/assert.h"
 #include "base/view.h"
-#include "kube/codec/decode.h"
-#include "kube/managed/apply.h"
-#include "kube/managed/field_set.h"
+#include "kube/object/codec/decode.h"
+#include "kube/object/managed/apply.h"
+#include "kube/object/managed/field_set.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -7,10 +7,10 @@
 #include <yyjson.h>
 
 #include "base/assert.h"
-#include "kube/json/json.h"
-#include "kube/json/tree.h"
-#include "kube/patch/patch_json.h"
-#include "kube/patch/patch_merge.h"
+#include "kube/object/json/json.h"
+#include "kube/object/json/tree.h"
+#include "kube/object/patch/patch_json.h"
+#include "kube/object/patch/patch_merge.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

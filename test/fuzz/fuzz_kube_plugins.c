@@ -5,8 +5,8 @@
 
 #include "base/assert.h"
 #include "base/view.h"
-#include "kube/kubelet/cri/method.h"
-#include "kube/kubelet/csi/message.h"
+#include "kube/node/kubelet/cri/method.h"
+#include "kube/node/kubelet/csi/message.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -10,8 +10,8 @@
 #include "base/assert.h"
 #include "base/text_file.h"
 #include "base/tree.h"
-#include "kube/admission/config.h"
-#include "kube/registry/registry.h"
+#include "kube/access/admission/config.h"
+#include "kube/storage/registry/registry.h"
 #include "kvstore/node.h"
 #include "request_mutator.h"
 

@@ -6,7 +6,7 @@
 
 #include "base/assert.h"
 #include "base/view.h"
-#include "kube/rest/route.h"
+#include "kube/object/rest/route.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

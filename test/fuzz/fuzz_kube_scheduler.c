@@ -7,9 +7,9 @@
 
 #include "base/assert.h"
 #include "base/view.h"
-#include "kube/json/json.h"
-#include "kube/meta/object_meta.h"
-#include "kube/scheduler/scheduler.h"
+#include "kube/object/json/json.h"
+#include "kube/object/meta/object_meta.h"
+#include "kube/control/scheduler/scheduler.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -6,8 +6,8 @@
 
 #include "base/assert.h"
 #include "base/view.h"
-#include "kube/json/json.h"
-#include "kube/scheduler/scheduler.h"
+#include "kube/object/json/json.h"
+#include "kube/control/scheduler/scheduler.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

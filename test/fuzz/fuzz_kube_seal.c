@@ -7,8 +7,8 @@
 #include "base/assert.h"
 #include "base/attr.h"
 #include "base/view.h"
-#include "kube/seal/config.h"
-#include "kube/seal/kms_message.h"
+#include "kube/storage/encryption/config.h"
+#include "kube/storage/encryption/kms_message.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

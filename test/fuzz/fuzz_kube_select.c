@@ -6,7 +6,7 @@
 
 #include "base/assert.h"
 #include "base/view.h"
-#include "kube/json/json_select.h"
+#include "kube/object/json/json_select.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -7,9 +7,9 @@
 
 #include "base/assert.h"
 #include "base/view.h"
-#include "kube/json/json.h"
-#include "kube/json/tree.h"
-#include "kube/patch/patch_strategic.h"
+#include "kube/object/json/json.h"
+#include "kube/object/json/tree.h"
+#include "kube/object/patch/patch_strategic.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -6,15 +6,15 @@
 
 #include "base/assert.h"
 #include "base/view.h"
-#include "kube/json/intstr.h"
-#include "kube/select/field_selector.h"
-#include "kube/select/label_selector.h"
-#include "kube/text/cron.h"
-#include "kube/text/duration.h"
-#include "kube/text/names.h"
-#include "kube/text/quantity.h"
-#include "kube/text/quote.h"
-#include "kube/text/timestamp.h"
+#include "kube/object/json/intstr.h"
+#include "kube/object/select/field_selector.h"
+#include "kube/object/select/label_selector.h"
+#include "kube/object/text/cron.h"
+#include "kube/object/text/duration.h"
+#include "kube/object/text/names.h"
+#include "kube/object/text/quantity.h"
+#include "kube/object/text/quote.h"
+#include "kube/object/text/timestamp.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -6,8 +6,8 @@
 #include "base/assert.h"
 #include "base/buf.h"
 #include "base/view.h"
-#include "kube/json/tree.h"
-#include "kube/json/yaml.h"
+#include "kube/object/json/tree.h"
+#include "kube/object/json/yaml.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

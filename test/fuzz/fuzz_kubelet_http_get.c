@@ -6,8 +6,8 @@
 
 #include "base/assert.h"
 #include "base/view.h"
-#include "kube/json/edit.h"
-#include "kube/kubelet/http_get.h"
+#include "kube/object/json/edit.h"
+#include "kube/node/kubelet/http_get.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

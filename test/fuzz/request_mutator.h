@@ -5,8 +5,8 @@
 #include "base/attr.h"
 #include "base/rand.h"
 #include "base/view.h"
-#include "kube/json/json.h"
-#include "kube/schema/schema.h"
+#include "kube/object/json/json.h"
+#include "kube/object/schema/schema.h"
 
 enum { MUTATOR_DEPTH_MAX = 12 };
 

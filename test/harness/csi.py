@@ -1,7 +1,7 @@
 """A driver of the Container Storage Interface whose volumes are folders, or files behind loop devices, and what its sidecars
 do with the API.
 
-Numbers are from the published csi.proto and pluginregistration's api.proto, independently of lib/kube/kubelet/csi. Maps are
+Numbers are from the published csi.proto and pluginregistration's api.proto, independently of lib/kube/node/kubelet/csi. Maps are
 lists of pairs on the wire, and here.
 """
 import os

@@ -1,4 +1,4 @@
-"""The table of lib/kube/kinds/operation.c: which permission each verb needs, and which fields it changes."""
+"""The table of lib/kube/object/kinds/operation.c: which permission each verb needs, and which fields it changes."""
 import base64
 import copy
 import itertools

@@ -4,7 +4,7 @@ import re
 
 from entry import WARNING, Entry, read
 
-WARNINGS = "lib/kube/kinds/unsupported.c"
+WARNINGS = "lib/kube/object/kinds/unsupported.c"
 
 
 class Api:

@@ -59,7 +59,7 @@ def flags(root):
 
 def kubelet_fields(root):
     samples = {"INT": 7, "TEXT": "7s", "LIST": ["a"], "MAP": {"a": "b"}}
-    rows = re.findall(rf'\{{"([\w.]+)",\s*([A-Z]+),\s*([A-Z]+),\s*{STRING}\}}', read(root, "lib/kube/kubelet/config.c"))
+    rows = re.findall(rf'\{{"([\w.]+)",\s*([A-Z]+),\s*([A-Z]+),\s*{STRING}\}}', read(root, "lib/kube/node/kubelet/config.c"))
     for place, use, kind, values in rows:
         values = values.replace('\\"', '"')
         if kind != "OBJECT" and place not in ENVELOPE:
@@ -112,7 +112,7 @@ def api_server_fields(root, binaries):
     for owner, first in (("AuthenticationConfiguration", b"anonymous"), ("AuthorizationConfiguration", b"authorizers")):
         start = program.index(b'{"type":"object","properties":{"' + first)
         yield from schema_fields(json.loads(program[start:program.index(b"\0", start)]), owner)
-    for owner, pattern in (("EncryptionConfiguration", "lib/kube/seal/config*.c"), ("audit Policy", "lib/kube/audit/*_read.c")):
+    for owner, pattern in (("EncryptionConfiguration", "lib/kube/storage/encryption/config*.c"), ("audit Policy", "lib/kube/access/audit/*_read.c")):
         text = "".join(read(root, path) for path in sorted(glob.glob(pattern, root_dir=root)))
         names = re.findall(STRING, "".join(re.findall(r"const (?:known|method_names)\[\] = \{(.*?)\}", text, re.S)))
         assert names, f"no lists of names in {pattern}"
@@ -121,7 +121,7 @@ def api_server_fields(root, binaries):
 
 def scheduler_fields(root):
     """The readers of profiles and extenders refuse each name that they have not taken; no other text there has that form."""
-    for path in sorted(glob.glob("lib/kube/scheduler/config*.c", root_dir=root)):
+    for path in sorted(glob.glob("lib/kube/control/scheduler/config*.c", root_dir=root)):
         owner = "scheduler extender" if "extenders" in path else "scheduler profile"
         names = re.findall(r'"([a-z][A-Za-z]*)"', read(root, path))
         yield from (Entry(owner, name) for name in names if name not in (*ENVELOPE, "profiles", "extenders"))

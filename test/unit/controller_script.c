@@ -12,8 +12,8 @@
 #include "base/alloc.h"
 #include "base/rcbuf.h"
 #include "base/view.h"
-#include "kube/json/yaml.h"
-#include "kube/patch/patch_merge.h"
+#include "kube/object/json/yaml.h"
+#include "kube/object/patch/patch_merge.h"
 #include "kube_world.h"
 
 enum { LINE_MAX_BYTES = 65536, WORDS_MAX = 32 };

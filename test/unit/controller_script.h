@@ -21,7 +21,7 @@
 #ifndef UNIT_CONTROLLER_SCRIPT_H
 #define UNIT_CONTROLLER_SCRIPT_H
 
-#include "kube/control/control.h"
+#include "kube/control/runner/control.h"
 
 struct script_controller {
     const char *name; /* in scripts; NULL ends a list */

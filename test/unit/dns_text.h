@@ -14,7 +14,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
-#include "kube/dns/chain.h"
+#include "kube/node/dns/chain.h"
 
 enum { DNS_TEXT_MAX = 1 << 16, DNS_TEXT_RECORDS = 512 };
 

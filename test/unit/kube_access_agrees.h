@@ -7,8 +7,8 @@
 #include <string.h>
 
 #include "base/view.h"
-#include "kube/auth/access.h"
-#include "kube/rest/route.h"
+#include "kube/access/auth/access.h"
+#include "kube/object/rest/route.h"
 
 /* The first difference; NULL if there is none. */
 static inline const char *access_differs(const struct kube_access *a, const struct kube_route *r)

@@ -5,10 +5,10 @@
 
 #include "kube_refused.h"
 
-#include "kube/admission/address.h"
-#include "kube/admission/admission.h"
-#include "kube/admission/quota.h"
-#include "kube/meta/object_meta.h"
+#include "kube/access/admission/address.h"
+#include "kube/access/admission/admission.h"
+#include "kube/access/admission/quota.h"
+#include "kube/object/meta/object_meta.h"
 
 enum { ADMIT_WINDOW = 16 };
 

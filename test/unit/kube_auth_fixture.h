@@ -6,9 +6,9 @@
 
 #include <stdio.h>
 
-#include "kube/auth/authorizer.h"
-#include "kube/auth/policy.h"
-#include "kube/meta/object_meta.h"
+#include "kube/access/auth/authorizer.h"
+#include "kube/access/auth/policy.h"
+#include "kube/object/meta/object_meta.h"
 
 #define RBAC "rbac.authorization.k8s.io"
 

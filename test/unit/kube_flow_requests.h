@@ -1,11 +1,11 @@
-/* Requests for tests of lib/kube/flow: who, and what of. */
+/* Requests for tests of lib/kube/access/flow: who, and what of. */
 #ifndef UNIT_KUBE_FLOW_REQUESTS_H
 #define UNIT_KUBE_FLOW_REQUESTS_H
 
 #include "kube_json_text.h"
 
 #include "base/arena.h"
-#include "kube/flow/flow.h"
+#include "kube/access/flow/flow.h"
 
 #define MS UINT64_C(1000000)
 

@@ -8,8 +8,8 @@
 
 #include "base/alloc.h"
 #include "base/view.h"
-#include "kube/codec/decode.h"
-#include "kube/json/json.h"
+#include "kube/object/codec/decode.h"
+#include "kube/object/json/json.h"
 
 static inline struct buf text_of(const char *quoted)
 {

@@ -10,7 +10,7 @@
 #include <cmocka.h>
 
 #include "base/attr.h"
-#include "kube/kinds/strategy.h"
+#include "kube/object/kinds/strategy.h"
 #include "kube_json_text.h"
 
 struct sample {

@@ -10,11 +10,11 @@
 #include "base/alloc.h"
 #include "base/attr.h"
 #include "base/view.h"
-#include "kube/codec/decode.h"
-#include "kube/kinds/rules.h"
-#include "kube/kinds/strategy.h"
-#include "kube/meta/object_meta.h"
-#include "kube/patch/patch_merge.h"
+#include "kube/object/codec/decode.h"
+#include "kube/object/kinds/rules.h"
+#include "kube/object/kinds/strategy.h"
+#include "kube/object/meta/object_meta.h"
+#include "kube/object/patch/patch_merge.h"
 
 enum { NS_PER_MS = 1000000, WINDOW = 4096, TURNS_MAX = 100000 };
 

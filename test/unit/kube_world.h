@@ -10,9 +10,9 @@
 
 #include "base/clock.h"
 #include "base/rand.h"
-#include "kube/cache/cache.h"
-#include "kube/client/client_int.h"
-#include "kube/control/control.h"
+#include "kube/object/cache/cache.h"
+#include "kube/storage/client/client_int.h"
+#include "kube/control/runner/control.h"
 #include "loop/loop.h"
 
 struct kube_world {

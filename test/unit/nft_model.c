@@ -9,7 +9,7 @@
 #include <cmocka.h>
 
 #include "base/view.h"
-#include "kube/text/ip.h"
+#include "kube/object/text/ip.h"
 
 enum { NAME_MAX_LEN = 256, RULE_MAX_LEN = 512, THINGS_MAX = 4096, DEPTH_MAX = 8 };
 

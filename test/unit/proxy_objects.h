@@ -9,8 +9,8 @@
 #include <cmocka.h>
 
 #include "base/view.h"
-#include "kube/json/json.h"
-#include "kube/json/yaml.h"
+#include "kube/object/json/json.h"
+#include "kube/object/json/yaml.h"
 
 /* The object as a watch hands it over; freed by the caller. */
 static inline yyjson_doc *object_read(const char *text)

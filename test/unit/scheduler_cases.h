@@ -9,9 +9,9 @@
 
 #include "base/buf.h"
 #include "base/view.h"
-#include "kube/json/json.h"
-#include "kube/json/yaml.h"
-#include "kube/scheduler/scheduler.h"
+#include "kube/object/json/json.h"
+#include "kube/object/json/yaml.h"
+#include "kube/control/scheduler/scheduler.h"
 
 /* ---- short forms into objects ---- */
 

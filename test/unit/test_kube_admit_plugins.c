@@ -1,7 +1,7 @@
 /* Admission, plugin by plugin: what requests get, and why they are refused. */
 #include "kube_admit.h"
 
-#include "kube/admission/config.h"
+#include "kube/access/admission/config.h"
 
 #define ACCOUNTS                                                                                   \
     {"v1/namespaces", "default", "{'metadata':{'name':'default'},'status':{'phase':'Active'}}"},   \

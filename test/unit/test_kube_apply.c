@@ -1,8 +1,8 @@
 /* Server-side apply: histories of applies and updates, with what is left and who owns it. */
 #include "kube_json_text.h"
 
-#include "kube/managed/apply.h"
-#include "kube/managed/field_set.h"
+#include "kube/object/managed/apply.h"
+#include "kube/object/managed/field_set.h"
 #include "kube_expect.h"
 
 #define CONFIGMAP "'apiVersion':'v1','kind':'ConfigMap','metadata':{'name':'c'}"

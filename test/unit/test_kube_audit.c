@@ -9,7 +9,7 @@
 
 #include "base/attr.h"
 #include "base/view.h"
-#include "kube/audit/event.h"
+#include "kube/access/audit/event.h"
 
 #define HEAD "{\"apiVersion\":\"audit.k8s.io/v1\",\"kind\":\"Policy\","
 

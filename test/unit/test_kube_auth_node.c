@@ -1,7 +1,7 @@
 /* Nodes and what they may see of others; who may give which rights to whom. */
 #include "kube_auth_fixture.h"
 
-#include "kube/auth/escalation.h"
+#include "kube/access/auth/escalation.h"
 
 static const struct {
     const char *plural;

@@ -6,7 +6,7 @@
 #include "base/attr.h"
 #include "base/buf.h"
 #include "base/view.h"
-#include "kube/auth/front_proxy.h"
+#include "kube/access/auth/front_proxy.h"
 
 /* --- flags ------------------------------------------------------------------------------------ */
 

@@ -6,8 +6,8 @@
 #include <openssl/pem.h>
 #include <unistd.h>
 
-#include "kube/auth/authenticator.h"
-#include "kube/auth/token_file.h"
+#include "kube/access/auth/authenticator.h"
+#include "kube/access/auth/token_file.h"
 
 #define ISSUER "https://issuer.example"
 

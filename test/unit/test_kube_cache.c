@@ -1,5 +1,5 @@
 /* The watch cache: what it holds, what watches see of it, when they expire. */
-#include "kube/cache/cache.h"
+#include "kube/object/cache/cache.h"
 
 #include <limits.h>
 #include <setjmp.h>

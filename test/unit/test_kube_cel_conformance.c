@@ -1,6 +1,6 @@
 /* The conformance tests of the extension for network addresses, which Kubernetes has, too. */
 #include "cel_conformance.h"
-#include "kube/cel/environment.h"
+#include "kube/object/cel/environment.h"
 
 static void conformance(void **state)
 {

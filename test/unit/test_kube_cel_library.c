@@ -9,8 +9,8 @@
 
 #include "base/view.h"
 #include "cel/program.h"
-#include "kube/cel/environment.h"
-#include "kube/cel/value.h"
+#include "kube/object/cel/environment.h"
+#include "kube/object/cel/value.h"
 
 static const char object[] =
     "{\"metadata\": {\"name\": \"web\", \"labels\": {\"app\": \"web\", \"a.b/c-d\": \"x\"}},"

@@ -9,7 +9,7 @@
 
 #include "base/alloc.h"
 #include "base/view.h"
-#include "kube/cel/rules.h"
+#include "kube/object/cel/rules.h"
 #include "kvstore/err.h"
 
 /* The errors of a schema's rules, and then those of an object. ' stands for ". */

@@ -9,8 +9,8 @@
 
 #include "base/view.h"
 #include "cel/program.h"
-#include "kube/cel/environment.h"
-#include "kube/cel/schema.h"
+#include "kube/object/cel/environment.h"
+#include "kube/object/cel/schema.h"
 
 static const char schema_text[] =
     "{\"type\": \"object\", \"properties\": {"

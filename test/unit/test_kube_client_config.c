@@ -10,7 +10,7 @@
 
 #include <cmocka.h>
 
-#include "kube/client/kubeconfig.h"
+#include "kube/storage/client/kubeconfig.h"
 
 static char folder[] = "/tmp/keelson-config-XXXXXX";
 static char file[64];

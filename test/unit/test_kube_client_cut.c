@@ -9,7 +9,7 @@
 
 #include "base/attr.h"
 #include "base/view.h"
-#include "kube/client/cut.h"
+#include "kube/storage/client/cut.h"
 
 /* Feeds `text` in pieces of `step` and writes down what came out: "item;...frame item;". */
 static void cut_all(enum cut_mode mode, const char *text, size_t step, struct buf *out)

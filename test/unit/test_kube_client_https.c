@@ -3,7 +3,7 @@
 #include <inttypes.h>
 #include <unistd.h>
 
-#include "kube/client/client_https.h"
+#include "kube/storage/client/client_https.h"
 #include "rpc_fixture.h"
 
 enum { OBJECTS_MAX = 64, PAGE = 2 };

@@ -6,8 +6,8 @@
 #include "base/attr.h"
 #include "base/view.h"
 #include "controller_script.h"
-#include "kube/cloud/cloud.h"
-#include "kube/cloud/message.h"
+#include "kube/control/cloud/cloud.h"
+#include "kube/control/cloud/message.h"
 
 static const struct cloud_config config = {
     .cluster_name = "test", .cluster_cidr = "10.244.0.0/16", .monitor_ms = 5000};

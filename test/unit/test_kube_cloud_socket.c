@@ -9,7 +9,7 @@
 
 #include "base/attr.h"
 #include "base/view.h"
-#include "kube/cloud/socket.h"
+#include "kube/control/cloud/socket.h"
 
 enum { LONG_MS = 60000 };
 

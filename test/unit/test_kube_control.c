@@ -1,5 +1,5 @@
 /* The controllers' loop, with controllers made for it: keys, effects, failures, time, events. */
-#include "kube/control/control.h"
+#include "kube/control/runner/control.h"
 
 #include <limits.h>
 #include <setjmp.h>
@@ -13,7 +13,7 @@
 #include "base/attr.h"
 #include "base/view.h"
 #include "kube_world.h"
-#include "kube/meta/object_meta.h"
+#include "kube/object/meta/object_meta.h"
 
 #define CONFIG(name, data)                                                                         \
     "{'apiVersion':'v1','kind':'ConfigMap','metadata':{'name':'" name "','namespace':'a'},"        \

@@ -1,6 +1,6 @@
 /* Leader election between processes, here two elections on one API server in memory. Their timers
  * run in milliseconds, their leases by the test's clock. */
-#include "kube/control/election.h"
+#include "kube/control/runner/election.h"
 
 #include <limits.h>
 #include <setjmp.h>

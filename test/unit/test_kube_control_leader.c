@@ -1,5 +1,5 @@
 /* A new leader whose caches are late: it does not begin before they show what the last one did. */
-#include "kube/control/election.h"
+#include "kube/control/runner/election.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

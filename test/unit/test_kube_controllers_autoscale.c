@@ -6,9 +6,9 @@
 
 #include "base/attr.h"
 #include "controller_script.h"
-#include "kube/controllers/autoscale_count.h"
-#include "kube/controllers/autoscale_limit.h"
-#include "kube/controllers/controllers.h"
+#include "kube/control/controllers/autoscale_count.h"
+#include "kube/control/controllers/autoscale_limit.h"
+#include "kube/control/controllers/controllers.h"
 
 /* --- counting --------------------------------------------------------------------------------- */
 

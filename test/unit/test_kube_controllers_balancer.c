@@ -3,9 +3,9 @@
 
 #include "base/view.h"
 #include "controller_script.h"
-#include "kube/controllers/address_pool.h"
-#include "kube/controllers/config.h"
-#include "kube/controllers/controllers.h"
+#include "kube/control/controllers/address_pool.h"
+#include "kube/control/controllers/config.h"
+#include "kube/control/controllers/controllers.h"
 
 static struct kube_ip ip(const char *text)
 {

@@ -7,8 +7,8 @@
 
 #include "base/view.h"
 #include "controller_script.h"
-#include "kube/controllers/config.h"
-#include "kube/controllers/controllers.h"
+#include "kube/control/controllers/config.h"
+#include "kube/control/controllers/controllers.h"
 
 #define CONFIG                                                                                     \
     .node_cidr_mask_size = 24, .node_monitor_grace_ms = 40000, .node_startup_grace_ms = 60000,     \

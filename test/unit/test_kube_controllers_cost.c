@@ -6,7 +6,7 @@
 
 #include <cmocka.h>
 
-#include "kube/controllers/controllers.h"
+#include "kube/control/controllers/controllers.h"
 #include "kube_world.h"
 
 enum { SERVICES = 5 };

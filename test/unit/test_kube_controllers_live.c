@@ -10,7 +10,7 @@
 
 #include "base/rcbuf.h"
 #include "base/view.h"
-#include "kube/controllers/controllers.h"
+#include "kube/control/controllers/controllers.h"
 #include "kube_world.h"
 
 static struct kube_world *world;

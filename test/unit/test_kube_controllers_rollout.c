@@ -13,9 +13,9 @@
 #include "base/buf.h"
 #include "base/rcbuf.h"
 #include "base/view.h"
-#include "kube/controllers/controllers.h"
-#include "kube/json/json.h"
-#include "kube/meta/object_meta.h"
+#include "kube/control/controllers/controllers.h"
+#include "kube/object/json/json.h"
+#include "kube/object/meta/object_meta.h"
 #include "kube_world.h"
 
 static const struct controller *const controllers[] = {

@@ -6,7 +6,7 @@
 #include <cmocka.h>
 
 #include "controller_script.h"
-#include "kube/controllers/controllers.h"
+#include "kube/control/controllers/controllers.h"
 
 static void run(const char *name, size_t n_min)
 {

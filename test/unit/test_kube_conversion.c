@@ -1,5 +1,5 @@
 /* What a conversion webhook is asked, and which of its answers count. */
-#include "kube/webhook/conversion.h"
+#include "kube/access/webhook/conversion.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

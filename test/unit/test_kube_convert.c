@@ -1,6 +1,6 @@
 /* Versions of one resource: events under two names, autoscalers v1 and v2; what stays of the one
  * when it is written as the other. */
-#include "kube/kinds/convert.h"
+#include "kube/object/kinds/convert.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "kube/codec/proto.h"
+#include "kube/object/codec/proto.h"
 #include "kube_json_text.h"
 
 static const struct kube_resource *

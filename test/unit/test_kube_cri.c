@@ -3,8 +3,8 @@
 
 #include "base/attr.h"
 #include "base/view.h"
-#include "kube/kubelet/cri/config.h"
-#include "kube/kubelet/cri/method.h"
+#include "kube/node/kubelet/cri/config.h"
+#include "kube/node/kubelet/cri/method.h"
 
 #define POD(metadata, spec)                                                                        \
     "{'metadata':{'name':'p','namespace':'n','uid':'u'" metadata "},'spec':{" spec "}}"

@@ -1,7 +1,7 @@
 /* Schedules: grammar, messages and next times, across changes of the clock. */
-#include "kube/text/cron.h"
+#include "kube/object/text/cron.h"
 
-#include "kube/text/timestamp.h"
+#include "kube/object/text/timestamp.h"
 #include "kube_expect.h"
 
 static int64_t at(const char *text)

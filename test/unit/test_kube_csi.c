@@ -2,9 +2,9 @@
 #include "kube_json_text.h"
 
 #include "base/attr.h"
-#include "kube/kubelet/csi/members.h"
-#include "kube/kubelet/csi/volume.h"
-#include "kube/volume/csi.h"
+#include "kube/node/kubelet/csi/members.h"
+#include "kube/node/kubelet/csi/volume.h"
+#include "kube/object/volume/csi.h"
 
 static void assert_text(struct buf *got, const char *want)
 {

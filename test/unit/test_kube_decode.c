@@ -5,7 +5,7 @@
 #include <stdio.h>
 
 #include "base/attr.h"
-#include "kube/text/quantity.h"
+#include "kube/object/text/quantity.h"
 
 struct decoded {
     yyjson_mut_doc *doc;

@@ -1,6 +1,6 @@
 /* What is filled in: each case is an object as a client sends it, a JSON pointer, and what stands
  * there afterwards ("-": nothing). */
-#include "kube/kinds/strategy.h"
+#include "kube/object/kinds/strategy.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -9,7 +9,7 @@
 #include <cmocka.h>
 
 #include "base/attr.h"
-#include "kube/json/tree.h"
+#include "kube/object/json/tree.h"
 #include "kube_json_text.h"
 
 struct sample {

@@ -6,8 +6,8 @@
 #include <string.h>
 
 #include "base/attr.h"
-#include "kube/custom/definition.h"
-#include "kube/patch/patch_json.h"
+#include "kube/object/custom/definition.h"
+#include "kube/object/patch/patch_json.h"
 #include "kube/schema_sizes.h"
 
 #define LABEL                                                                                      \

@@ -1,8 +1,8 @@
 /* AuthorizationConfigurations, and what webhooks are asked and answer. */
 #include "kube_json_text.h"
 
-#include "kube/delegate/deciders.h"
-#include "kube/delegate/reviews.h"
+#include "kube/access/external/deciders.h"
+#include "kube/access/external/reviews.h"
 
 #define KIND                                                                                       \
     "{'apiVersion':'apiserver.config.k8s.io/"                                                      \

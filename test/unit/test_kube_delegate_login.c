@@ -1,7 +1,7 @@
 /* AuthenticationConfigurations: what is wrong with them, and whom they make of claims. */
 #include "kube_json_text.h"
 
-#include "kube/delegate/login.h"
+#include "kube/access/external/login.h"
 
 #define OWN "https://own.example"
 #define KIND                                                                                       \

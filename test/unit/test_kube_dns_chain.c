@@ -2,7 +2,7 @@
  * messages out. Other servers are a table. */
 #include "dns_text.h"
 
-#include "kube/dns/record_text.h"
+#include "kube/node/dns/record_text.h"
 
 static const char corefile[] =
     ". {\n"

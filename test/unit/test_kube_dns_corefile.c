@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "kube/dns/config.h"
+#include "kube/node/dns/config.h"
 
 static const char kubeadm[] = ".:53 {\n"
                               "    errors\n"

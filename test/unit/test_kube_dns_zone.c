@@ -2,7 +2,7 @@
  * CoreDNS keeps for its plugin `kubernetes`, and the edges of the specification. */
 #include "dns_text.h"
 
-#include "kube/dns/zone.h"
+#include "kube/node/dns/zone.h"
 
 #define SLICE(service, ports, endpoints)                                                           \
     "{'metadata':{'labels':{'kubernetes.io/service-name':'" service "'}},'ports':[" ports          \

@@ -1,5 +1,5 @@
 /* Go's durations and kubectl's ages. */
-#include "kube/text/duration.h"
+#include "kube/object/text/duration.h"
 
 #include "kube_expect.h"
 

@@ -1,8 +1,8 @@
 /* Validation errors: how paths, values and lists print. */
-#include "kube/meta/field_error.h"
+#include "kube/object/meta/field_error.h"
 
 #include "base/alloc.h"
-#include "kube/text/quote.h"
+#include "kube/object/text/quote.h"
 #include "kube_expect.h"
 
 static void paths(void **state)

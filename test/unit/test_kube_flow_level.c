@@ -11,7 +11,7 @@
 #include <stdlib.h>
 
 #include "base/attr.h"
-#include "kube/flow/flow_int.h"
+#include "kube/access/flow/flow_int.h"
 
 enum { REQUESTS_MAX = 64 };
 

@@ -2,8 +2,8 @@
 #include "kube_flow_requests.h"
 
 #include "base/attr.h"
-#include "kube/flow/flow_int.h"
-#include "kube/kinds/flow_standard.h"
+#include "kube/access/flow/flow_int.h"
+#include "kube/object/kinds/flow_standard.h"
 
 #define ALL_RESOURCES                                                                              \
     "'resourceRules':[{'verbs':['*'],'apiGroups':['*'],'resources':['*'],'namespaces':['*'],"      \

@@ -4,7 +4,7 @@
 #include <math.h>
 
 #include "base/attr.h"
-#include "kube/flow/flow_int.h"
+#include "kube/access/flow/flow_int.h"
 
 enum { LEVELS_MAX = 4 };
 

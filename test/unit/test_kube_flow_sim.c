@@ -4,7 +4,7 @@
 
 #include "base/attr.h"
 #include "base/rand.h"
-#include "kube/flow/flow_int.h"
+#include "kube/access/flow/flow_int.h"
 
 enum {
     SEEDS = 40,

@@ -2,9 +2,9 @@
 #include "kube_json_text.h"
 
 #include "base/attr.h"
-#include "kube/flow/upkeep.h"
-#include "kube/kinds/flow_standard.h"
-#include "kube/kinds/strategy.h"
+#include "kube/access/flow/upkeep.h"
+#include "kube/object/kinds/flow_standard.h"
+#include "kube/object/kinds/strategy.h"
 #include "kube_expect.h"
 
 /* A standard object, changed. `spec` NULL: it is as this release wants it. */

@@ -1,5 +1,5 @@
 /* IntOrString and the arithmetic of rolling updates. */
-#include "kube/json/intstr.h"
+#include "kube/object/json/intstr.h"
 
 #include "kube_expect.h"
 

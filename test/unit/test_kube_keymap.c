@@ -1,5 +1,5 @@
 /* The ordered map against a sorted array: random puts, removals, look-ups and scans. */
-#include "kube/cache/keymap.h"
+#include "kube/object/cache/keymap.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

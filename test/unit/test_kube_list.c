@@ -1,6 +1,6 @@
 /* Frames of lists, tokens of pages, conditions. */
 #include "base/base64.h"
-#include "kube/rest/list.h"
+#include "kube/object/rest/list.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -9,9 +9,9 @@
 #include <cmocka.h>
 
 #include "base/view.h"
-#include "kube/json/json_member.h"
-#include "kube/meta/condition.h"
-#include "kube/rest/query.h"
+#include "kube/object/json/json_member.h"
+#include "kube/object/meta/condition.h"
+#include "kube/object/rest/query.h"
 #include "kube_json_text.h"
 
 static void assert_text(const struct buf *is, const char *wanted)

@@ -1,9 +1,9 @@
 /* Sets of fields: reading, writing, algebra, paths; what writers own. */
 #include "kube_json_text.h"
 
-#include "kube/managed/field_set.h"
-#include "kube/managed/managed_fields.h"
-#include "kube/managed/typed.h"
+#include "kube/object/managed/field_set.h"
+#include "kube/object/managed/managed_fields.h"
+#include "kube/object/managed/typed.h"
 #include "kube_expect.h"
 
 struct sets {

@@ -2,9 +2,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "kube/json/json.h"
-#include "kube/meta/meta_validate.h"
-#include "kube/meta/object_meta.h"
+#include "kube/object/json/json.h"
+#include "kube/object/meta/meta_validate.h"
+#include "kube/object/meta/object_meta.h"
 #include "kube_expect.h"
 
 static yyjson_mut_doc *tree(const char *json)

@@ -1,5 +1,5 @@
 /* Kubernetes' name grammars and the messages that go with them. */
-#include "kube/text/names.h"
+#include "kube/object/text/names.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -3,9 +3,9 @@
 #include "kube_json_text.h"
 
 #include "base/pb_wire.h"
-#include "kube/openapi/v2.h"
-#include "kube/openapi/v3.h"
-#include "kube/schema/resource.h"
+#include "kube/object/openapi/v2.h"
+#include "kube/object/openapi/v3.h"
+#include "kube/object/schema/resource.h"
 
 static yyjson_mut_doc *read_text(const struct buf *text)
 {

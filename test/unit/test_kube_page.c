@@ -1,6 +1,6 @@
 /* Lists of the past, which the store has to tell: a few are read at a time, in turn, and those that
  * nobody waits for any more are not read at all. The store is the test's. */
-#include "kube/registry/page.h"
+#include "kube/storage/registry/page.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -13,8 +13,8 @@
 #include "base/arena.h"
 #include "base/attr.h"
 #include "base/view.h"
-#include "kube/registry/registry_int.h"
-#include "kube/registry/store_metrics.h"
+#include "kube/storage/registry/registry_int.h"
+#include "kube/storage/registry/store_metrics.h"
 
 enum { PAGES = 6, OBJECTS = 600, UNDER_WAY_MAX = 2 };
 

@@ -3,9 +3,9 @@
 #include <stdlib.h>
 
 #include "base/alloc.h"
-#include "kube/json/tree.h"
-#include "kube/patch/patch_json.h"
-#include "kube/patch/patch_merge.h"
+#include "kube/object/json/tree.h"
+#include "kube/object/patch/patch_json.h"
+#include "kube/object/patch/patch_merge.h"
 #include "kube_expect.h"
 
 static yyjson_mut_doc *tree_of(const char *json, size_t len)

@@ -1,7 +1,7 @@
 /* Strategic merge patches: cases after apimachinery's own, and what its texts say. */
 #include "kube_json_text.h"
 
-#include "kube/patch/patch_strategic.h"
+#include "kube/object/patch/patch_strategic.h"
 #include "kube_expect.h"
 
 static int apply(

@@ -10,11 +10,11 @@
 
 #include "base/text_file.h"
 #include "base/view.h"
-#include "kube/pki/identity.h"
-#include "kube/pki/pair.h"
-#include "kube/pki/pki.h"
-#include "kube/pki/request.h"
-#include "kube/pki/signing.h"
+#include "kube/access/pki/identity.h"
+#include "kube/access/pki/pair.h"
+#include "kube/access/pki/pki.h"
+#include "kube/access/pki/request.h"
+#include "kube/access/pki/signing.h"
 
 enum { PATH_LEN = 128 };
 

@@ -1,5 +1,5 @@
 /* Tables: objects in, rows of cells out, as Kubernetes 1.32 prints them. */
-#include "kube/printer/printer.h"
+#include "kube/object/printer/printer.h"
 
 #include "kube_json_text.h"
 #include "kube_printer_rows.h"

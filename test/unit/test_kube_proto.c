@@ -3,7 +3,7 @@
 #include "kube_json_text.h"
 
 #include "base/attr.h"
-#include "kube/codec/proto.h"
+#include "kube/object/codec/proto.h"
 
 struct bytes {
     const char *data;

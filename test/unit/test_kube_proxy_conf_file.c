@@ -9,7 +9,7 @@
 
 #include "base/text_file.h"
 #include "base/view.h"
-#include "kube/proxy/driver/conf_file.h"
+#include "kube/node/proxy/driver/conf_file.h"
 
 struct place {
     char top[64];

@@ -8,8 +8,8 @@
 
 #include "base/alloc.h"
 #include "base/view.h"
-#include "kube/proxy/words.h"
-#include "kube/proxy/fate.h"
+#include "kube/node/proxy/words.h"
+#include "kube/node/proxy/fate.h"
 
 static void test_fate(void **state)
 {

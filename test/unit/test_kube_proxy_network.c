@@ -3,7 +3,7 @@
 
 #include <stdio.h>
 
-#include "kube/proxy/pod_network.h"
+#include "kube/node/proxy/pod_network.h"
 
 struct network {
     struct proxy_settings settings;

@@ -1,7 +1,7 @@
 /* Who answers at a service's address on one node. */
 #include "proxy_objects.h"
 
-#include "kube/proxy/plan.h"
+#include "kube/node/proxy/plan.h"
 #include "kube_expect.h"
 
 #define SERVICE(spec) "{metadata: {name: web, namespace: ns}, spec: {" spec "}}"

@@ -14,7 +14,7 @@
 
 #include "base/alloc.h"
 #include "base/text_file.h"
-#include "kube/proxy/policy/world.h"
+#include "kube/node/proxy/policy/world.h"
 #include "nft_model.h"
 
 enum { LINE_MAX_LEN = 1024, WORD_MAX_LEN = 256, PODS_MAX = 32 };

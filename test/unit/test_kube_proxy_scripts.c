@@ -14,7 +14,7 @@
 #include "proxy_objects.h"
 
 #include "base/text_file.h"
-#include "kube/proxy/world.h"
+#include "kube/node/proxy/world.h"
 #include "kube_expect.h"
 
 struct script {

@@ -8,7 +8,7 @@
 #include <cmocka.h>
 
 #include "base/view.h"
-#include "kube/proxy/turns.h"
+#include "kube/node/proxy/turns.h"
 
 struct step {
     const char *what;

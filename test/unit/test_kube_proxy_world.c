@@ -6,7 +6,7 @@
 #include <stdlib.h>
 
 #include "base/alloc.h"
-#include "kube/proxy/world.h"
+#include "kube/node/proxy/world.h"
 #include "kube_expect.h"
 
 #define SERVICE(ip)                                                                                \

@@ -1,5 +1,5 @@
 /* resource.Quantity: what Kubernetes accepts, computes and prints. */
-#include "kube/text/quantity.h"
+#include "kube/object/text/quantity.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -2,8 +2,8 @@
  * is before it has sent what was until then, as etcd before 3.4.25 and 3.5.8 does. */
 #include "client_script.h"
 
-#include "kube/registry/feed.h"
-#include "kube/registry/progress.h"
+#include "kube/storage/registry/feed.h"
+#include "kube/storage/registry/progress.h"
 
 #define KEY "/registry/configmaps/ns/a"
 #define OBJECT                                                                                     \

@@ -1,5 +1,5 @@
 /* Where requests about nodes, pods and services lead, and in which words they are refused. */
-#include "kube/relay/proxy.h"
+#include "kube/api/relay/proxy.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -9,9 +9,9 @@
 
 #include "base/attr.h"
 #include "base/view.h"
-#include "kube/relay/kubelet.h"
-#include "kube/relay/links.h"
-#include "kube/relay/params.h"
+#include "kube/api/relay/kubelet.h"
+#include "kube/api/relay/links.h"
+#include "kube/api/relay/params.h"
 
 struct objects {
     struct arena arena;

@@ -1,6 +1,6 @@
 /* WebSocket clients and SPDY kubelets: what the one says is what the other hears, however the bytes
  * are cut. */
-#include "kube/relay/bridge.h"
+#include "kube/api/relay/bridge.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -10,7 +10,7 @@
 
 #include "base/attr.h"
 #include "base/view.h"
-#include "kube/relay/spdy.h"
+#include "kube/api/relay/spdy.h"
 #include "rpc/websocket.h"
 
 #define ALL                                                                                        \

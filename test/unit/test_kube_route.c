@@ -1,5 +1,5 @@
 /* Paths and queries of the API, taken apart; and the table that they lead to. */
-#include "kube/rest/route.h"
+#include "kube/object/rest/route.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -8,10 +8,10 @@
 #include <cmocka.h>
 
 #include "base/view.h"
-#include "kube/json/json.h"
-#include "kube/openapi/discovery.h"
-#include "kube/rest/query.h"
-#include "kube/schema/schema.h"
+#include "kube/object/json/json.h"
+#include "kube/object/openapi/discovery.h"
+#include "kube/object/rest/query.h"
+#include "kube/object/schema/schema.h"
 
 struct parsed {
     struct arena arena;

@@ -1,5 +1,5 @@
 /* What holds for every kind: creation, optimistic concurrency, generation, status, deletion. */
-#include "kube/kinds/rules.h"
+#include "kube/object/kinds/rules.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -9,8 +9,8 @@
 #include <cmocka.h>
 
 #include "base/view.h"
-#include "kube/kinds/strategy.h"
-#include "kube/meta/object_meta.h"
+#include "kube/object/kinds/strategy.h"
+#include "kube/object/meta/object_meta.h"
 #include "kube_json_text.h"
 
 /* 2026-01-02T03:04:05Z */

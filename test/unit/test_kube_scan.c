@@ -1,6 +1,6 @@
 /* Reading a cache in pieces: as of one revision, while it changes, and at no price for what is not
  * looked at. */
-#include "kube/registry/scan.h"
+#include "kube/storage/registry/scan.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -5,7 +5,7 @@
 
 #include "base/attr.h"
 #include "base/view.h"
-#include "kube/schema/schema.h"
+#include "kube/object/schema/schema.h"
 #include "kube/schema_sizes.h"
 
 static const struct kube_kind *kind_of(const char *api_version, const char *kind)

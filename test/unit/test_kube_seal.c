@@ -11,9 +11,9 @@
 
 #include "base/attr.h"
 #include "base/view.h"
-#include "kube/seal/config.h"
-#include "kube/seal/seal.h"
-#include "kube/seal/secretbox.h"
+#include "kube/storage/encryption/config.h"
+#include "kube/storage/encryption/seal.h"
+#include "kube/storage/encryption/secretbox.h"
 
 #define PLAIN   "{\"kind\":\"Secret\"}"
 #define CONTEXT "/registry/secrets/default/a"

@@ -5,7 +5,7 @@
 
 #include <cmocka.h>
 
-#include "kube/registry/filter.h"
+#include "kube/storage/registry/filter.h"
 #include "kube_json_text.h"
 
 struct selection {

@@ -3,8 +3,8 @@
 
 #include "base/alloc.h"
 #include "base/rand.h"
-#include "kube/select/field_selector.h"
-#include "kube/select/label_selector.h"
+#include "kube/object/select/field_selector.h"
+#include "kube/object/select/label_selector.h"
 #include "kube_expect.h"
 
 static yyjson_mut_doc *tree(const char *json)

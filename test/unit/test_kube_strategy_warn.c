@@ -1,6 +1,6 @@
 /* What clients are told about pods that are valid all the same. Texts are those of
  * Kubernetes 1.32; "|" stands between two of them. */
-#include "kube/kinds/strategy.h"
+#include "kube/object/kinds/strategy.h"
 
 #include "kube_refused.h"
 

@@ -1,6 +1,6 @@
 /* What clients are told about objects that are valid, but deprecated or without effect. Texts are
  * those of Kubernetes 1.32. */
-#include "kube/kinds/strategy.h"
+#include "kube/object/kinds/strategy.h"
 
 #include "kube_refused.h"
 

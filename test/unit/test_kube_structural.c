@@ -5,7 +5,7 @@
 #include <stdio.h>
 
 #include "base/attr.h"
-#include "kube/custom/structural.h"
+#include "kube/object/custom/structural.h"
 
 static struct kube_structural *structural_of(const char *schema)
 {

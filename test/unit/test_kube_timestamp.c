@@ -1,5 +1,5 @@
 /* RFC 3339 as metav1.Time and MicroTime read and write it. */
-#include "kube/text/timestamp.h"
+#include "kube/object/text/timestamp.h"
 
 #include "kube_expect.h"
 

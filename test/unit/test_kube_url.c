@@ -6,8 +6,8 @@
 #include <cmocka.h>
 
 #include "base/view.h"
-#include "kube/text/ip.h"
-#include "kube/text/url.h"
+#include "kube/object/text/ip.h"
+#include "kube/object/text/url.h"
 
 static void test_addresses(void **state)
 {

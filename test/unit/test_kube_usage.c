@@ -1,5 +1,5 @@
 /* What kubelets say their nodes use, and what is made of it: two pages in, objects out. */
-#include "kube/usage/usage.h"
+#include "kube/api/usage/usage.h"
 
 #include "kube_json_text.h"
 

@@ -1,6 +1,6 @@
 /* What of a pod may change once it is there. Texts are those of
  * Kubernetes 1.32. */
-#include "kube/kinds/strategy.h"
+#include "kube/object/kinds/strategy.h"
 
 #include "kube_refused.h"
 

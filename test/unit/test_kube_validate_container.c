@@ -1,6 +1,6 @@
 /* Containers of pods: environment, mounts, amounts, probes, and visitors. Texts are those of
  * Kubernetes 1.32. */
-#include "kube/kinds/strategy.h"
+#include "kube/object/kinds/strategy.h"
 
 #include "kube_refused.h"
 

@@ -1,5 +1,5 @@
 /* What is wrong with flow schemas and priority levels, in Kubernetes' words. */
-#include "kube/kinds/strategy.h"
+#include "kube/object/kinds/strategy.h"
 
 #include "kube_refused.h"
 

@@ -1,6 +1,6 @@
 /* Jobs and schedules of jobs: counts, indexes, policies, and what may change. Texts are those of
  * Kubernetes 1.32. */
-#include "kube/kinds/strategy.h"
+#include "kube/object/kinds/strategy.h"
 
 #include "kube_refused.h"
 

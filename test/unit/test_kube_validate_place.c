@@ -1,6 +1,6 @@
 /* Names, DNS, and where pods may run. Texts are those of
  * Kubernetes 1.32. */
-#include "kube/kinds/strategy.h"
+#include "kube/object/kinds/strategy.h"
 
 #include "kube_refused.h"
 

@@ -1,5 +1,5 @@
 /* What makes a pod wrong. Texts are those of Kubernetes 1.32. */
-#include "kube/kinds/strategy.h"
+#include "kube/object/kinds/strategy.h"
 
 #include "kube_refused.h"
 

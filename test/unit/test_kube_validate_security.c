@@ -1,6 +1,6 @@
 /* What pods may do on their node, and on which system they run. Texts are those of
  * Kubernetes 1.32. */
-#include "kube/kinds/strategy.h"
+#include "kube/object/kinds/strategy.h"
 
 #include "kube_refused.h"
 

@@ -1,5 +1,5 @@
 /* Which webhooks a request concerns; questions, and answers that are none. */
-#include "kube/webhook/hooks.h"
+#include "kube/access/webhook/hooks.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -8,7 +8,7 @@
 #include <cmocka.h>
 
 #include "base/view.h"
-#include "kube/webhook/review.h"
+#include "kube/access/webhook/review.h"
 
 #define RULE(operations, groups, versions, resources)                                              \
     "\"rules\":[{\"operations\":[" operations "],\"apiGroups\":[" groups                           \

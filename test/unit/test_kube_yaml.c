@@ -1,7 +1,7 @@
 /* YAML 1.1 as sigs.k8s.io/yaml makes JSON of it. */
 #include "kube_json_text.h"
 
-#include "kube/json/yaml.h"
+#include "kube/object/json/yaml.h"
 #include "kube_expect.h"
 
 static int read_into(yyjson_mut_doc *doc,

@@ -1,7 +1,7 @@
 /* YAML as files have it: in other encodings, with Windows' line ends, several documents in one. */
 #include "kube_json_text.h"
 
-#include "kube/json/yaml.h"
+#include "kube/object/json/yaml.h"
 #include "kube_expect.h"
 
 static void expect_json(struct kvs_view text, const char *json)

@@ -2,8 +2,8 @@
 #include "kube_json_text.h"
 
 #include "base/attr.h"
-#include "kube/auth/delegated.h"
-#include "kube/auth/answer_cache.h"
+#include "kube/access/auth/delegated.h"
+#include "kube/access/auth/answer_cache.h"
 #include "kube_expect.h"
 
 static void requests(void **state)

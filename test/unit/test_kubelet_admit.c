@@ -3,9 +3,9 @@
 #include "kube_json_text.h"
 
 #include "base/attr.h"
-#include "kube/kubelet/admit.h"
-#include "kube/kubelet/reserve.h"
-#include "kube/kubelet/sysctl.h"
+#include "kube/node/kubelet/admit.h"
+#include "kube/node/kubelet/reserve.h"
+#include "kube/node/kubelet/sysctl.h"
 
 #define GI (INT64_C(1) << 30)
 

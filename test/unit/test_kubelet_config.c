@@ -2,8 +2,8 @@
 #include "kube_json_text.h"
 
 #include "base/attr.h"
-#include "kube/json/yaml.h"
-#include "kube/kubelet/config.h"
+#include "kube/object/json/yaml.h"
+#include "kube/node/kubelet/config.h"
 #include "kube_expect.h"
 
 #define HEAD "apiVersion: kubelet.config.k8s.io/v1beta1\nkind: KubeletConfiguration\n"

@@ -4,12 +4,12 @@
 
 #include "base/attr.h"
 #include "base/rand.h"
-#include "kube/kubelet/cgroup.h"
-#include "kube/kubelet/environment.h"
-#include "kube/kubelet/host_files.h"
-#include "kube/kubelet/payload.h"
-#include "kube/kubelet/probe.h"
-#include "kube/kubelet/resolver.h"
+#include "kube/node/kubelet/cgroup.h"
+#include "kube/node/kubelet/environment.h"
+#include "kube/node/kubelet/host_files.h"
+#include "kube/node/kubelet/payload.h"
+#include "kube/node/kubelet/probe.h"
+#include "kube/node/kubelet/resolver.h"
 
 enum { ROUNDS = 4000 };
 

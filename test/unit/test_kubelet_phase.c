@@ -3,7 +3,7 @@
 #include "kube_json_text.h"
 
 #include "base/attr.h"
-#include "kube/kubelet/worker.h"
+#include "kube/node/kubelet/worker.h"
 
 /* A letter is a container:
  *

@@ -20,8 +20,8 @@
 #include "kube/api/api_policy.h"
 #include "kube/api/api_share.h"
 #include "kube/api/api_usage_ask.h"
-#include "kube/rest/query.h"
-#include "kube/text/quote.h"
+#include "kube/object/rest/query.h"
+#include "kube/object/text/quote.h"
 #include "loop/stream.h"
 
 enum {

@@ -11,10 +11,10 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "kube/auth/front_proxy.h"
-#include "kube/delegate/deciders.h"
-#include "kube/delegate/login.h"
-#include "kube/registry/registry.h"
+#include "kube/access/auth/front_proxy.h"
+#include "kube/access/external/deciders.h"
+#include "kube/access/external/login.h"
+#include "kube/storage/registry/registry.h"
 #include "loop/loop.h"
 
 struct kube_api;
@@ -25,7 +25,7 @@ struct kube_api;
 struct audit_policy;
 struct kube_token_usage;
 
-/* What is written down of requests (kube/audit). */
+/* What is written down of requests (kube/access/audit). */
 struct kube_audit {
     const struct audit_policy *policy; /* outlives the server; NULL: nothing */
     /* Gets each line, to be freed with kvs_free; must not block. */
@@ -90,10 +90,10 @@ struct kube_api_options {
     const struct kube_front_proxy *proxies; /* settled; outlives the server. NULL: there are none */
     const char *token_key_file; /* signs tokens of service accounts, made if it is not there; NULL:
                                    there are none */
-    const char *token_public_file;        /* its public half, for others */
-    const char *token_file;               /* static tokens (kube/auth/token_file.h); NULL: none */
+    const char *token_public_file; /* its public half, for others */
+    const char *token_file;        /* static tokens (kube/access/auth/token_file.h); NULL: none */
     struct kube_token_usage *token_usage; /* outlives the server; NULL: uses are not recorded */
-    bool bootstrap_tokens;                /* let nodes join (kube/auth/bootstrap_token.h) */
+    bool bootstrap_tokens;                /* let nodes join (kube/access/auth/bootstrap_token.h) */
     const char *proxy_cert_file; /* the server's, as a front proxy of extension API servers; NULL:
                                     none. Both outlive the server */
     const char *proxy_key_file;

@@ -5,9 +5,9 @@
 #include "base/alloc.h"
 #include "base/attr.h"
 #include "base/view.h"
-#include "kube/audit/event.h"
-#include "kube/json/yaml.h"
-#include "kube/meta/object_meta.h"
+#include "kube/access/audit/event.h"
+#include "kube/object/json/yaml.h"
+#include "kube/object/meta/object_meta.h"
 
 /* An answer that is longer is left out of the log. */
 enum { ANSWER_MAX = 64 << 20 };

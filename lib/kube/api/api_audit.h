@@ -1,5 +1,5 @@
-/* What the audit log gets of a call (kube/audit): a line when it has come, one when it is complete,
- * and of what goes on for long one when the answer begins.
+/* What the audit log gets of a call (kube/access/audit): a line when it has come, one when it is
+ * complete, and of what goes on for long one when the answer begins.
  *
  *   api_audit_begin -> user, decision, objects -> [api_audit_start] -> api_audit_end
  *

@@ -11,7 +11,7 @@
 #include "kube/api/api_decide.h"
 #include "kube/api/api_login.h"
 #include "kube/api/token_usage.h"
-#include "kube/auth/user_extra.h"
+#include "kube/access/auth/user_extra.h"
 
 enum { IMPERSONATED_MAX = 256 }; /* groups and extra values of one request */
 

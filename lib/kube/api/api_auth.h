@@ -10,8 +10,8 @@
 #define KUBE_API_AUTH_H
 
 #include "kube/api/api_int.h"
-#include "kube/auth/authenticator.h"
-#include "kube/auth/authorizer.h"
+#include "kube/access/auth/authenticator.h"
+#include "kube/access/auth/authorizer.h"
 
 struct api_auth {
     unsigned refs;                            /* the server, and work that goes on without it */

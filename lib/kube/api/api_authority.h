@@ -4,8 +4,8 @@
 #define KUBE_API_AUTHORITY_H
 
 #include "kube/api/api_int.h"
-#include "kube/cel/authorizer.h"
-#include "kube/webhook/hooks.h"
+#include "kube/object/cel/authorizer.h"
+#include "kube/access/webhook/hooks.h"
 
 /* In the request's arena; NULL if out of memory. While c->go_on is set, a decision that has to be
  * waited for clears it: the call goes on when it is there, and all that was found out without it is

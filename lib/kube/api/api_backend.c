@@ -5,7 +5,7 @@
 #include "base/alloc.h"
 #include "base/base64.h"
 #include "base/view.h"
-#include "kube/relay/proxy.h"
+#include "kube/api/relay/proxy.h"
 
 /* KVS_E_INVALID: there is none. */
 static int backend_object(struct kube_api *api,

@@ -3,7 +3,7 @@
 #include "base/alloc.h"
 #include "base/assert.h"
 #include "base/attr.h"
-#include "kube/kinds/convert.h"
+#include "kube/object/kinds/convert.h"
 
 struct api_batch *api_batch_new(struct kube_registry *registry,
                                 const struct kube_resource *to,

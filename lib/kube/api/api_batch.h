@@ -7,7 +7,7 @@
 #ifndef KUBE_API_BATCH_H
 #define KUBE_API_BATCH_H
 
-#include "kube/registry/conversion.h"
+#include "kube/storage/registry/conversion.h"
 
 enum {
     API_BATCH_MAX = 100,       /* objects: read and written in one turn of the loop */

@@ -7,9 +7,9 @@
 #include "base/view.h"
 #include "kube/api/api_auth.h"
 #include "kube/api/api_decide.h"
-#include "kube/kinds/operation.h"
-#include "kube/meta/object_meta.h"
-#include "kube/pki/signing.h"
+#include "kube/object/kinds/operation.h"
+#include "kube/object/meta/object_meta.h"
+#include "kube/access/pki/signing.h"
 
 enum {
     SECONDS_MIN = 600,

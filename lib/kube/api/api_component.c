@@ -5,8 +5,8 @@
 #include "base/attr.h"
 #include "base/view.h"
 #include "kube/api/api_int.h"
-#include "kube/json/json.h"
-#include "kube/text/timestamp.h"
+#include "kube/object/json/json.h"
+#include "kube/object/text/timestamp.h"
 
 static const struct {
     const char *name;

@@ -6,10 +6,10 @@
 #include "base/view.h"
 #include "kube/api/api_hook.h"
 #include "kube/api/api_relay_int.h"
-#include "kube/json/edit.h"
-#include "kube/relay/params.h"
-#include "kube/rest/query.h"
-#include "kube/schema/schema.h"
+#include "kube/object/json/edit.h"
+#include "kube/api/relay/params.h"
+#include "kube/object/rest/query.h"
+#include "kube/object/schema/schema.h"
 
 struct connect {
     struct kube_request request;

@@ -5,11 +5,11 @@
 #include "base/alloc.h"
 #include "base/view.h"
 #include "kube/api/api_ask.h"
-#include "kube/custom/custom.h"
-#include "kube/kinds/convert.h"
-#include "kube/meta/object_meta.h"
-#include "kube/registry/conversion.h"
-#include "kube/webhook/conversion.h"
+#include "kube/object/custom/custom.h"
+#include "kube/object/kinds/convert.h"
+#include "kube/object/meta/object_meta.h"
+#include "kube/storage/registry/conversion.h"
+#include "kube/access/webhook/conversion.h"
 
 enum {
     TIMEOUT_S = 30, /* as kube-apiserver */

@@ -11,8 +11,8 @@
 #include "kube/api/api_auth.h"
 #include "kube/api/api_file.h"
 #include "kube/api/api_reviewer.h"
-#include "kube/client/kubeconfig.h"
-#include "kube/delegate/reviews.h"
+#include "kube/storage/client/kubeconfig.h"
+#include "kube/access/external/reviews.h"
 
 struct decider_counts {
     uint64_t allowed;

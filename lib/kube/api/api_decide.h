@@ -7,7 +7,7 @@
 #define KUBE_API_DECIDE_H
 
 #include "kube/api/api_int.h"
-#include "kube/auth/access.h"
+#include "kube/access/auth/access.h"
 
 struct api_decisions;
 

@@ -9,8 +9,8 @@
 #include "base/view.h"
 #include "kube/api/api_extension.h"
 #include "kube/api/api_int.h"
-#include "kube/openapi/discovery.h"
-#include "kube/schema/version.h"
+#include "kube/object/openapi/discovery.h"
+#include "kube/object/schema/version.h"
 
 static const char *api_aggregated_version(const struct api_call *c)
 {

@@ -3,8 +3,8 @@
 #include <stdio.h>
 
 #include "base/view.h"
-#include "kube/relay/relay.h"
-#include "kube/text/url.h"
+#include "kube/api/relay/relay.h"
+#include "kube/object/text/url.h"
 
 enum { ANSWER_MAX = 8 << 20 };
 

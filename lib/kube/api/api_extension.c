@@ -5,7 +5,7 @@
 #include "base/alloc.h"
 #include "base/attr.h"
 #include "base/view.h"
-#include "kube/openapi/extend.h"
+#include "kube/object/openapi/extend.h"
 
 /* --- one server ------------------------------------------------------------------------------- */
 

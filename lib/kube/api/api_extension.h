@@ -5,7 +5,7 @@
 #define KUBE_API_EXTENSION_H
 
 #include "kube/api/api_int.h"
-#include "kube/openapi/foreign.h"
+#include "kube/object/openapi/foreign.h"
 
 struct api_extensions;
 

@@ -5,10 +5,10 @@
 #include "kube/api/api_auth.h"
 #include "kube/api/api_extension_int.h"
 #include "kube/api/api_flow.h"
-#include "kube/auth/front_proxy.h"
-#include "kube/openapi/discovery.h"
-#include "kube/openapi/extend.h"
-#include "kube/relay/params.h"
+#include "kube/access/auth/front_proxy.h"
+#include "kube/object/openapi/discovery.h"
+#include "kube/object/openapi/extend.h"
+#include "kube/api/relay/params.h"
 
 struct extension_call {
     struct api_call *call;

@@ -10,7 +10,7 @@
 #include "base/attr.h"
 #include "base/view.h"
 #include "kube/api/api_extension_int.h"
-#include "kube/text/timestamp.h"
+#include "kube/object/text/timestamp.h"
 #include "rpc/rpc_exchange.h"
 
 enum {

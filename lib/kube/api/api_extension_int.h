@@ -9,8 +9,8 @@
 #include "kube/api/api_extension.h"
 #include "kube/api/api_follow.h"
 #include "kube/api/writer.h"
-#include "kube/meta/condition.h"
-#include "kube/meta/object_meta.h"
+#include "kube/object/meta/condition.h"
+#include "kube/object/meta/object_meta.h"
 
 enum { EXTENSION_WHY_MAX = 600 };
 

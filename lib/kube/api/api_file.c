@@ -3,7 +3,7 @@
 #include "base/attr.h"
 #include "base/text_file.h"
 #include "base/view.h"
-#include "kube/json/json.h"
+#include "kube/object/json/json.h"
 
 enum { LOOK_MS = 5000 };
 

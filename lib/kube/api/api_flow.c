@@ -6,7 +6,7 @@
 #include "base/attr.h"
 #include "base/view.h"
 #include "kube/api/api_follow.h"
-#include "kube/relay/params.h"
+#include "kube/api/relay/params.h"
 
 enum { WAIT_MAX_MS = 60000, NS_PER_MS = 1000000 };
 

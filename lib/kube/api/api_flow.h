@@ -1,6 +1,6 @@
-/* Priority and fairness (kube/flow) at the door of the API server: each call asks for a place when
- * it is known who asks for what, and gives it back with its answer, a watch as soon as it has
- * begun.
+/* Priority and fairness (kube/access/flow) at the door of the API server: each call asks for a
+ * place when it is known who asks for what, and gives it back with its answer, a watch as soon as
+ * it has begun.
  *
  * All calls share one thread, so a place is held by those that wait: for the store, a webhook, a
  * kubelet, a client that takes its time for a long list. One that is answered at once holds it to

@@ -2,7 +2,7 @@
 #ifndef KUBE_API_FOLLOW_H
 #define KUBE_API_FOLLOW_H
 
-#include "kube/registry/registry.h"
+#include "kube/storage/registry/registry.h"
 
 struct api_follow {
     struct kube_cache *cache;

@@ -4,7 +4,7 @@
 #include "base/attr.h"
 #include "base/view.h"
 #include "kube/api/api_int.h"
-#include "kube/rest/health.h"
+#include "kube/object/rest/health.h"
 
 static bool health_always(const void *api)
 {

@@ -1,7 +1,7 @@
 /* Objects on their way from one version to another: at once, or by another webhook. */
 #include "base/view.h"
 #include "kube/api/api_hook_int.h"
-#include "kube/kinds/convert.h"
+#include "kube/object/kinds/convert.h"
 
 static void convert_clear(struct hook_convert *c)
 {

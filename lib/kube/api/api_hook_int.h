@@ -5,10 +5,10 @@
 #include "base/rand.h"
 #include "kube/api/api_ask.h"
 #include "kube/api/api_hook.h"
-#include "kube/cel/policy.h"
-#include "kube/meta/object_meta.h"
-#include "kube/registry/conversion.h"
-#include "kube/webhook/hooks.h"
+#include "kube/object/cel/policy.h"
+#include "kube/object/meta/object_meta.h"
+#include "kube/storage/registry/conversion.h"
+#include "kube/access/webhook/hooks.h"
 
 /* All webhooks of one kind, as their configurations were at one time. */
 struct hook_table {

@@ -8,9 +8,9 @@
 #include "base/assert.h"
 #include "base/log.h"
 #include "base/view.h"
-#include "kube/kinds/convert.h"
-#include "kube/patch/patch_json.h"
-#include "kube/webhook/review.h"
+#include "kube/object/kinds/convert.h"
+#include "kube/object/patch/patch_json.h"
+#include "kube/access/webhook/review.h"
 
 /* --- an answer -------------------------------------------------------------------------------- */
 

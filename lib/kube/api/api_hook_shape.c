@@ -5,7 +5,7 @@
 #include "base/view.h"
 #include "kube/api/api_hook_int.h"
 #include "kube/api/api_policy.h"
-#include "kube/kinds/convert.h"
+#include "kube/object/kinds/convert.h"
 
 /* It has been asked already, and that was all. */
 static bool run_is_past(const struct hook_run *run, size_t at)

@@ -10,7 +10,7 @@
 #include "base/alloc.h"
 #include "base/attr.h"
 #include "kube/api/api_auth.h"
-#include "kube/pki/pki.h"
+#include "kube/access/pki/pki.h"
 
 struct key_making {
     struct loop_work work;

@@ -11,7 +11,7 @@
 #define KUBE_API_KEYS_H
 
 #include "kube/api/api_int.h"
-#include "kube/delegate/login.h"
+#include "kube/access/external/login.h"
 
 struct api_keys;
 

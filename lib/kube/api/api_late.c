@@ -4,8 +4,8 @@
 #include "base/duration.h"
 #include "base/view.h"
 #include "kube/api/api_int.h"
-#include "kube/relay/params.h"
-#include "kube/text/duration.h"
+#include "kube/api/relay/params.h"
+#include "kube/object/text/duration.h"
 
 enum { NS_PER_MS = 1000000 };
 

@@ -22,8 +22,8 @@
 #include "kube/api/api_list_int.h"
 #include "kube/api/api_share.h"
 #include "kube/api/api_watch_list.h"
-#include "kube/codec/proto.h"
-#include "kube/kinds/convert.h"
+#include "kube/object/codec/proto.h"
+#include "kube/object/kinds/convert.h"
 
 enum {
     PIECE = 500,                      /* objects looked at in one turn of the loop */

@@ -4,7 +4,7 @@
 
 #include "kube/api/api_batch.h"
 #include "kube/api/api_int.h"
-#include "kube/registry/page.h"
+#include "kube/storage/registry/page.h"
 
 struct api_list_call {
     struct api_call *call;

@@ -14,8 +14,8 @@
 #include "kube/api/api_file.h"
 #include "kube/api/api_keys.h"
 #include "kube/api/api_reviewer.h"
-#include "kube/client/kubeconfig.h"
-#include "kube/delegate/reviews.h"
+#include "kube/storage/client/kubeconfig.h"
+#include "kube/access/external/reviews.h"
 
 enum { CA_BYTES_MAX = 1 << 20, WEBHOOK_TIMEOUT_MS = 30000 };
 

@@ -9,7 +9,7 @@
 #define KUBE_API_LOGIN_H
 
 #include "kube/api/api_int.h"
-#include "kube/auth/authenticator.h"
+#include "kube/access/auth/authenticator.h"
 
 struct api_login;
 

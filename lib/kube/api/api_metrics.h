@@ -5,8 +5,8 @@
 #define KUBE_API_METRICS_H
 
 #include "base/metrics_family.h"
-#include "kube/registry/registry.h"
-#include "kube/rest/route.h"
+#include "kube/storage/registry/registry.h"
+#include "kube/object/rest/route.h"
 
 struct api_call;
 

@@ -10,8 +10,8 @@
 #include "kube/api/api_flow.h"
 #include "kube/api/api_int.h"
 #include "kube/api/api_share.h"
-#include "kube/registry/store_metrics.h"
-#include "kube/schema/version.h"
+#include "kube/storage/registry/store_metrics.h"
+#include "kube/object/schema/version.h"
 
 /* The page is needed most when the store does not answer. */
 enum { SIZE_TIMEOUT_MS = 1000 };

@@ -10,7 +10,7 @@
 #include "kube/api/api_hook.h"
 #include "kube/api/api_plugins.h"
 #include "kube/api/api_share.h"
-#include "kube/auth/escalation.h"
+#include "kube/access/auth/escalation.h"
 
 struct api_object_call {
     struct api_fresh fresh;
@@ -110,7 +110,7 @@ static int api_object_check_create(struct api_call *c, struct kube_status *statu
     return err;
 }
 
-/* The permissions that depend on the object (kube/kinds/operation.h). */
+/* The permissions that depend on the object (kube/object/kinds/operation.h). */
 static int api_object_check(struct kube_request *q, yyjson_mut_val *old)
 {
     struct api_call *c = container_of(q, struct api_object_call, request)->call;

@@ -13,8 +13,8 @@
 #include "base/view.h"
 #include "kube/api/api_extension.h"
 #include "kube/api/api_int.h"
-#include "kube/openapi/v2.h"
-#include "kube/openapi/v3.h"
+#include "kube/object/openapi/v2.h"
+#include "kube/object/openapi/v3.h"
 
 enum {
     KEPT_MS = 5 * 60 * 1000,

@@ -2,7 +2,7 @@
  * deleted, and blockOwnerDeletion holds up the owner's deletion: both need that permission. */
 #include "kube/api/api_decide.h"
 #include "kube/api/api_plugins.h"
-#include "kube/meta/object_meta.h"
+#include "kube/object/meta/object_meta.h"
 
 enum { BLOCKING_MAX = 100 }; /* each is looked up among the old ones, and may cost a webhook call */
 

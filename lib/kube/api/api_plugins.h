@@ -1,11 +1,11 @@
-/* The optional admission plugins that ask others or need a clock, and so are not in kube/admission:
- * NamespaceAutoProvision, ImagePolicyWebhook, EventRateLimit and
+/* The optional admission plugins that ask others or need a clock, and so are not in
+ * kube/access/admission: NamespaceAutoProvision, ImagePolicyWebhook, EventRateLimit and
  * OwnerReferencesPermissionEnforcement. The last three run before validating webhooks.
  * Loop thread. */
 #ifndef KUBE_API_PLUGINS_H
 #define KUBE_API_PLUGINS_H
 
-#include "kube/admission/config.h"
+#include "kube/access/admission/config.h"
 #include "kube/api/api_int.h"
 #include "kube/api/event_rate.h"
 

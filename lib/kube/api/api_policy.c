@@ -7,7 +7,7 @@
 
 #include "base/alloc.h"
 #include "base/view.h"
-#include "kube/meta/object_meta.h"
+#include "kube/object/meta/object_meta.h"
 
 /* --- reading ---------------------------------------------------------------------------------- */
 

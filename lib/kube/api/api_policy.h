@@ -4,8 +4,8 @@
 #define KUBE_API_POLICY_H
 
 #include "kube/api/api_int.h"
-#include "kube/cel/policy.h"
-#include "kube/webhook/hooks.h"
+#include "kube/object/cel/policy.h"
+#include "kube/access/webhook/hooks.h"
 
 struct api_policies;
 

@@ -10,8 +10,8 @@
 #include "kube/api/api_audit.h"
 #include "kube/api/api_authority.h"
 #include "kube/api/policy_annotations.h"
-#include "kube/meta/object_meta.h"
-#include "kube/webhook/review.h"
+#include "kube/object/meta/object_meta.h"
+#include "kube/access/webhook/review.h"
 
 /* One judgement: a binding, its policy, and a parameter or none. */
 struct judgement {

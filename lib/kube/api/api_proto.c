@@ -7,8 +7,8 @@
 #include "base/pb_wire.h"
 #include "base/view.h"
 #include "kube/api/api_int.h"
-#include "kube/codec/proto.h"
-#include "kube/json/json.h"
+#include "kube/object/codec/proto.h"
+#include "kube/object/json/json.h"
 
 enum { FIELD_META = 1, FIELD_ITEMS = 2, EVENT_TYPE = 1, EVENT_OBJECT = 2, RAW = 1, HEAD_MAX = 20 };
 

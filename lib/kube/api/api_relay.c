@@ -11,9 +11,9 @@
 #include "base/view.h"
 #include "kube/api/api_auth.h"
 #include "kube/api/api_relay_int.h"
-#include "kube/auth/front_proxy.h"
-#include "kube/relay/params.h"
-#include "kube/relay/proxy.h"
+#include "kube/access/auth/front_proxy.h"
+#include "kube/api/relay/params.h"
+#include "kube/api/relay/proxy.h"
 
 /* --- refusals --------------------------------------------------------------------------------- */
 

@@ -3,7 +3,7 @@
 #define KUBE_API_RELAY_INT_H
 
 #include "kube/api/api_int.h"
-#include "kube/relay/relay.h"
+#include "kube/api/relay/relay.h"
 
 /* In the call's arena, which lives until the call has its end. */
 struct api_relay {

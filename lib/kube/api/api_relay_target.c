@@ -5,10 +5,10 @@
 #include "base/rand.h"
 #include "base/view.h"
 #include "kube/api/api_relay_int.h"
-#include "kube/json/json.h"
-#include "kube/relay/kubelet.h"
-#include "kube/relay/proxy.h"
-#include "kube/text/ip.h"
+#include "kube/object/json/json.h"
+#include "kube/api/relay/kubelet.h"
+#include "kube/api/relay/proxy.h"
+#include "kube/object/text/ip.h"
 
 /* --- objects ---------------------------------------------------------------------------------- */
 

@@ -13,7 +13,7 @@
 #include "kube/api/api_usage_ask.h"
 #include "kube/api/gzip.h"
 #include "kube/api/warning.h"
-#include "kube/custom/custom.h"
+#include "kube/object/custom/custom.h"
 
 /* As kube-apiserver: below, it is not worth the client's time. */
 enum { GZIP_LEAST_BYTES = 128 * 1024 };

@@ -8,8 +8,8 @@
 #include "kube/api/api_audit.h"
 #include "kube/api/api_auth.h"
 #include "kube/api/api_decide.h"
-#include "kube/kinds/review.h"
-#include "kube/meta/object_meta.h"
+#include "kube/object/kinds/review.h"
+#include "kube/object/meta/object_meta.h"
 
 struct review {
     struct api_call *call;

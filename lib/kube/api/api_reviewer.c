@@ -9,8 +9,8 @@
 #include "base/view.h"
 #include "kube/api/api_exchange.h"
 #include "kube/api/api_wait.h"
-#include "kube/auth/name_table.h"
-#include "kube/client/kubeconfig.h"
+#include "kube/access/auth/name_table.h"
+#include "kube/storage/client/kubeconfig.h"
 
 enum {
     ASKING_MAX = 500,          /* questions at once: each has a connection */

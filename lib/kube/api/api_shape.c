@@ -4,8 +4,8 @@
 
 #include "base/view.h"
 #include "kube/api/api_int.h"
-#include "kube/json/json.h"
-#include "kube/kinds/convert.h"
+#include "kube/object/json/json.h"
+#include "kube/object/kinds/convert.h"
 
 static const struct kube_resource partial = {
     .group = "meta.k8s.io", .version = "v1", .kind = "PartialObjectMetadata", .storage = ""};

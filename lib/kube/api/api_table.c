@@ -4,10 +4,10 @@
 #include "base/attr.h"
 #include "base/view.h"
 #include "kube/api/api_int.h"
-#include "kube/json/json.h"
-#include "kube/kinds/autoscaler_annotations.h"
-#include "kube/meta/object_meta.h"
-#include "kube/printer/printer.h"
+#include "kube/object/json/json.h"
+#include "kube/object/kinds/autoscaler_annotations.h"
+#include "kube/object/meta/object_meta.h"
+#include "kube/object/printer/printer.h"
 
 /* One for the whole answer, though a definition may change meanwhile. */
 static const struct kube_printer *table_printer(struct api_call *c)

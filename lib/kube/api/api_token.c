@@ -15,8 +15,8 @@
 #include "kube/api/api_audit.h"
 #include "kube/api/api_auth.h"
 #include "kube/api/api_hook.h"
-#include "kube/json/edit.h"
-#include "kube/meta/object_meta.h"
+#include "kube/object/json/edit.h"
+#include "kube/object/meta/object_meta.h"
 
 enum {
     EXPIRES_DEFAULT_S = 3600,

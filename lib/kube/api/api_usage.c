@@ -12,7 +12,7 @@
 #include "base/attr.h"
 #include "base/view.h"
 #include "kube/api/api_usage_ask.h"
-#include "kube/registry/filter.h"
+#include "kube/storage/registry/filter.h"
 
 struct usage_call {
     struct api_usage_wait wait;

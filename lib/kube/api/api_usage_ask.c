@@ -5,8 +5,8 @@
 
 #include "base/alloc.h"
 #include "base/view.h"
-#include "kube/json/json.h"
-#include "kube/relay/kubelet.h"
+#include "kube/object/json/json.h"
+#include "kube/api/relay/kubelet.h"
 #include "rpc/rpc_exchange.h"
 
 enum {

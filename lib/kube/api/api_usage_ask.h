@@ -10,7 +10,7 @@
 #define KUBE_API_USAGE_ASK_H
 
 #include "kube/api/api_int.h"
-#include "kube/usage/usage.h"
+#include "kube/api/usage/usage.h"
 
 struct api_usage;
 

@@ -20,7 +20,7 @@
 #include "kube/api/api_int.h"
 #include "kube/api/api_share.h"
 #include "kube/api/api_watch_list.h"
-#include "kube/kinds/convert.h"
+#include "kube/object/kinds/convert.h"
 
 enum {
     BOOKMARK_MS = 60 * 1000,

@@ -2,7 +2,7 @@
 
 #include "base/base64.h"
 #include "base/view.h"
-#include "kube/rest/query.h"
+#include "kube/object/rest/query.h"
 
 int api_list_options_check(struct api_call *c, struct kube_status *status)
 {

@@ -4,7 +4,7 @@
 #ifndef KUBE_API_WORKERS_H
 #define KUBE_API_WORKERS_H
 
-#include "kube/registry/pacer.h"
+#include "kube/storage/registry/pacer.h"
 
 struct api_worker {
     struct loop_work work;

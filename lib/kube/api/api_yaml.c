@@ -4,8 +4,8 @@
 
 #include "base/view.h"
 #include "kube/api/api_int.h"
-#include "kube/json/json.h"
-#include "kube/json/yaml.h"
+#include "kube/object/json/json.h"
+#include "kube/object/json/yaml.h"
 
 /* NULL, and the buffer marked, if there is no memory: it was JSON when it was written. */
 static yyjson_mut_doc *yaml_read(struct kvs_view json, struct buf *to)

@@ -8,8 +8,8 @@
 
 #include "kube/api/api.h"
 #include "kube/api/audit_webhook.h"
-#include "kube/auth/front_proxy.h"
-#include "kube/schema/gates.h"
+#include "kube/access/auth/front_proxy.h"
+#include "kube/object/schema/gates.h"
 #include "kvstore/client.h"
 #include "kvstore/node.h"
 
@@ -22,7 +22,7 @@ struct kube_apiserver_options {
     const char *store_prefix; /* of all keys, with a slash at both ends */
     uint32_t compaction_ms;   /* between compactions of the store; 0: none */
     /* URLs at which an embedded store serves others, too (scheduler, controllers, etcdctl); https
-     * only lets in who has a certificate of the store's own CA (kube/pki/pki_store.h). NULL:
+     * only lets in who has a certificate of the store's own CA (kube/access/pki/pki_store.h). NULL:
      * nobody. */
     const char *store_listen;
     const char *bind_address;

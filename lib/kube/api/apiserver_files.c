@@ -4,7 +4,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "kube/pki/pki.h"
+#include "kube/access/pki/pki.h"
 
 enum { CERT_DAYS = 365 };
 

@@ -29,7 +29,8 @@ void apiserver_paths(const char *dir, struct paths *p);
 /* Creates every folder on the way, private. KVS_E_INVALID: the name is empty or too long. */
 KVS_MUST_USE int apiserver_make_dir(const char *dir);
 
-/* Creates or renews the CAs and certificates. Errors of kube/pki/pki.h, in words in `error`. */
+/* Creates or renews the CAs and certificates. Errors of kube/access/pki/pki.h, in words in `error`.
+ */
 KVS_MUST_USE int apiserver_certificates(const struct kube_apiserver_options *o,
                                         const struct paths *p,
                                         struct kvs_error *error);

@@ -5,7 +5,7 @@
 #include "base/alloc.h"
 #include "base/view.h"
 #include "kube/api/api_exchange.h"
-#include "kube/client/kubeconfig.h"
+#include "kube/storage/client/kubeconfig.h"
 
 enum {
     BUFFER_BYTES_MAX = 32 << 20,

@@ -8,7 +8,7 @@
 #include "base/clock.h"
 #include "base/view.h"
 #include "kube/api/bootstrap_policy.h"
-#include "kube/auth/secret_token.h"
+#include "kube/access/auth/secret_token.h"
 
 #define NAMESPACE(name) "", "namespaces", name, "{\"metadata\":{\"name\":\"" name "\"}}"
 #define PRIORITY(name, value, description)                                                         \

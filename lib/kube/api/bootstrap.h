@@ -7,7 +7,7 @@
 
 #include <stdbool.h>
 
-#include "kube/registry/registry.h"
+#include "kube/storage/registry/registry.h"
 
 struct kube_bootstrap;
 

@@ -6,7 +6,7 @@
 #include "base/attr.h"
 #include "base/view.h"
 #include "kube/api/api_int.h"
-#include "kube/auth/policy.h"
+#include "kube/access/auth/policy.h"
 
 enum { CONFLICT = 409, NOT_FOUND = 404, KEY_MAX = 192 };
 

@@ -1,11 +1,11 @@
-/* The default roles and bindings (kube/auth/policy.h), brought up to date at each start, by
+/* The default roles and bindings (kube/access/auth/policy.h), brought up to date at each start, by
  * whichever API server comes. Those that are missing or lack something are written side by side.
  * Loop thread.
  */
 #ifndef KUBE_BOOTSTRAP_POLICY_H
 #define KUBE_BOOTSTRAP_POLICY_H
 
-#include "kube/registry/registry.h"
+#include "kube/storage/registry/registry.h"
 
 /* The namespaces have been created. `cb` runs once, later, when the caches show the result: 0, or
  * why something could not be written. KVS_E_NOMEM. */

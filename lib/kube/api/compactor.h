@@ -4,7 +4,7 @@
 #define KUBE_API_COMPACTOR_H
 
 #include "base/log.h"
-#include "kube/registry/store.h"
+#include "kube/storage/registry/store.h"
 
 /* Caller's storage, zeroed. It and the log must outlive the store. */
 struct kube_compactor {

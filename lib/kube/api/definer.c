@@ -18,11 +18,11 @@
 #include "base/view.h"
 #include "kube/api/definition_status.h"
 #include "kube/api/writer.h"
-#include "kube/custom/custom.h"
-#include "kube/json/edit.h"
-#include "kube/meta/condition.h"
-#include "kube/meta/object_meta.h"
-#include "kube/text/timestamp.h"
+#include "kube/object/custom/custom.h"
+#include "kube/object/json/edit.h"
+#include "kube/object/meta/condition.h"
+#include "kube/object/meta/object_meta.h"
+#include "kube/object/text/timestamp.h"
 
 enum { RETRY_MS = 200 };
 

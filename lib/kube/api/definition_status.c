@@ -4,10 +4,10 @@
 #include "base/assert.h"
 #include "base/attr.h"
 #include "base/view.h"
-#include "kube/codec/decode.h"
-#include "kube/json/edit.h"
-#include "kube/managed/managed_fields.h"
-#include "kube/meta/object_meta.h"
+#include "kube/object/codec/decode.h"
+#include "kube/object/json/edit.h"
+#include "kube/object/managed/managed_fields.h"
+#include "kube/object/meta/object_meta.h"
 
 /* --- the object ------------------------------------------------------------------------------- */
 

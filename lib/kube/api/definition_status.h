@@ -4,7 +4,7 @@
 #ifndef KUBE_DEFINITION_STATUS_H
 #define KUBE_DEFINITION_STATUS_H
 
-#include "kube/registry/registry.h"
+#include "kube/storage/registry/registry.h"
 
 struct kube_definition_writer {
     struct kube_registry *registry; /* in; likewise below */

@@ -1,7 +1,7 @@
 #include "kube/api/event_rate.h"
 
 #include "base/alloc.h"
-#include "kube/auth/name_table.h"
+#include "kube/access/auth/name_table.h"
 
 enum { KEY_BYTES_MAX = 1024 }; /* clients choose the source: longer keys share a bucket */
 

@@ -3,8 +3,8 @@
 #ifndef KUBE_API_EVENT_RATE_H
 #define KUBE_API_EVENT_RATE_H
 
-#include "kube/admission/config.h"
-#include "kube/registry/registry.h"
+#include "kube/access/admission/config.h"
+#include "kube/storage/registry/registry.h"
 
 struct event_rate;
 

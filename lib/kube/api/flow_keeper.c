@@ -7,9 +7,9 @@
 #include "base/view.h"
 #include "kube/api/api_follow.h"
 #include "kube/api/writer.h"
-#include "kube/flow/upkeep.h"
-#include "kube/kinds/flow_standard.h"
-#include "kube/text/timestamp.h"
+#include "kube/access/flow/upkeep.h"
+#include "kube/object/kinds/flow_standard.h"
+#include "kube/object/text/timestamp.h"
 
 enum {
     SETTLE_MS = 50,    /* changes come in groups */

@@ -4,7 +4,7 @@
 #ifndef KUBE_FLOW_KEEPER_H
 #define KUBE_FLOW_KEEPER_H
 
-#include "kube/registry/registry.h"
+#include "kube/storage/registry/registry.h"
 
 struct kube_flow_keeper;
 

@@ -9,7 +9,7 @@
 #include "base/alloc.h"
 #include "base/attr.h"
 #include "base/text_file.h"
-#include "kube/json/yaml.h"
+#include "kube/object/json/yaml.h"
 
 enum { NOT_FOUND = 404, CONFLICT = 409, PATH_LEN_MAX = 1024, FILES_MAX = 256 };
 

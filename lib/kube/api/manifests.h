@@ -4,7 +4,7 @@
 #define KUBE_MANIFESTS_H
 
 #include "kube/api/trust.h"
-#include "kube/registry/registry.h"
+#include "kube/storage/registry/registry.h"
 
 struct kube_manifests_options {
     struct kube_registry *registry; /* it is ready, and has the namespaces */

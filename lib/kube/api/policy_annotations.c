@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "base/view.h"
-#include "kube/json/json.h"
+#include "kube/object/json/json.h"
 #include "kvstore/err.h"
 
 enum { VALUE_BYTES_MAX = 10 << 10, ALL_BYTES_MAX = 1 << 20 };

@@ -18,7 +18,7 @@
 #include "base/assert.h"
 #include "base/attr.h"
 #include "base/view.h"
-#include "kube/registry/direct.h"
+#include "kube/storage/registry/direct.h"
 
 enum { PERIOD_MS = 10000, LEASE_S = 15, SERVERS_MAX = 64 };
 

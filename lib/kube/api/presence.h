@@ -7,8 +7,8 @@
 #ifndef KUBE_PRESENCE_H
 #define KUBE_PRESENCE_H
 
-#include "kube/admission/address.h"
-#include "kube/registry/registry.h"
+#include "kube/access/admission/address.h"
+#include "kube/storage/registry/registry.h"
 
 struct kube_presence;
 

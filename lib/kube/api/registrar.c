@@ -10,7 +10,7 @@
 #include "base/view.h"
 #include "kube/api/api_follow.h"
 #include "kube/api/writer.h"
-#include "kube/json/edit.h"
+#include "kube/object/json/edit.h"
 
 /* Definitions reach the catalog a little after their cache. */
 enum { SETTLE_MS = 50, RETRY_MS = 1000 };

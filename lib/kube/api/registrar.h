@@ -5,7 +5,7 @@
 #define KUBE_REGISTRAR_H
 
 #include "base/log.h"
-#include "kube/registry/registry.h"
+#include "kube/storage/registry/registry.h"
 
 struct kube_registrar;
 

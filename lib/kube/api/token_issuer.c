@@ -9,9 +9,9 @@
 #include "kube/api/api_auth.h"
 #include "kube/api/api_exchange.h"
 #include "kube/api/api_follow.h"
-#include "kube/auth/secret_token.h"
-#include "kube/json/edit.h"
-#include "kube/meta/object_meta.h"
+#include "kube/access/auth/secret_token.h"
+#include "kube/object/json/edit.h"
+#include "kube/object/meta/object_meta.h"
 
 #define ACCOUNT "kubernetes.io/service-account."
 

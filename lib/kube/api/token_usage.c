@@ -7,9 +7,9 @@
 #include "base/list.h"
 #include "base/rcbuf.h"
 #include "kube/api/writer.h"
-#include "kube/auth/secret_token.h"
-#include "kube/json/edit.h"
-#include "kube/meta/object_meta.h"
+#include "kube/access/auth/secret_token.h"
+#include "kube/object/json/edit.h"
+#include "kube/object/meta/object_meta.h"
 
 struct used_secret {
     struct list node;

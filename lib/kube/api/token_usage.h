@@ -1,10 +1,10 @@
-/* Labels secrets with the day on which their tokens were last used (kube/auth/secret_token.h), one
- * at a time. No request waits for that. Loop thread. */
+/* Labels secrets with the day on which their tokens were last used
+ * (kube/access/auth/secret_token.h), one at a time. No request waits for that. Loop thread. */
 #ifndef KUBE_TOKEN_USAGE_H
 #define KUBE_TOKEN_USAGE_H
 
 #include "base/log.h"
-#include "kube/registry/registry.h"
+#include "kube/storage/registry/registry.h"
 
 struct kube_token_usage;
 

@@ -3,8 +3,8 @@
 #include "base/attr.h"
 #include "base/rcbuf.h"
 #include "base/text_file.h"
-#include "kube/json/edit.h"
-#include "kube/pki/pki.h"
+#include "kube/object/json/edit.h"
+#include "kube/access/pki/pki.h"
 
 enum { CA_BYTES_MAX = 1 << 20 };
 

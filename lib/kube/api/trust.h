@@ -4,8 +4,8 @@
 #ifndef KUBE_TRUST_H
 #define KUBE_TRUST_H
 
-#include "kube/auth/front_proxy.h"
-#include "kube/registry/registry.h"
+#include "kube/access/auth/front_proxy.h"
+#include "kube/storage/registry/registry.h"
 
 struct kube_trust {
     struct kube_registry *registry; /* it is ready */

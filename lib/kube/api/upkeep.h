@@ -5,7 +5,7 @@
 #define KUBE_UPKEEP_H
 
 #include "kube/api/trust.h"
-#include "kube/registry/registry.h"
+#include "kube/storage/registry/registry.h"
 
 struct kube_upkeep;
 

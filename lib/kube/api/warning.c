@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "base/buf.h"
-#include "kube/cache/keymap.h"
+#include "kube/object/cache/keymap.h"
 
 enum { TOTAL_MAX = 4096, CUT_MAX = 256 };
 

@@ -1,0 +1,52 @@
+/* What a check of the Pod Security Standards has found in a pod, and how that is worded. */
+#ifndef KUBE_POD_SECURITY_FINDING_H
+#define KUBE_POD_SECURITY_FINDING_H
+
+#include "base/arena.h"
+#include "base/buf.h"
+#include "kube/object/json/json.h"
+
+/* A list of borrowed texts. All zeros: empty. */
+struct texts {
+    struct kvs_view *at;
+    size_t n;
+};
+
+struct finding {
+    yyjson_mut_val *spec;        /* in: of the pod */
+    yyjson_mut_val *annotations; /* in */
+    int64_t minor;               /* in: the version of the standard */
+    struct arena *arena;         /* in */
+    const char *reason;          /* the name of the check in messages */
+    struct buf detail;           /* empty: the pod passes. `failed`: out of memory */
+    bool in_pod;                 /* the pod's own security context is at fault */
+    struct texts names;          /* of containers or volumes that are */
+    struct texts values;         /* what they have set */
+};
+
+/* True if a container, or the pod's spec, is at fault. May add to f->values. */
+typedef bool finding_test_fn(struct finding *f, yyjson_mut_val *holder);
+
+/* Starts over, and tests every container. True if any is at fault. */
+bool finding_in_containers(struct finding *f, finding_test_fn *test);
+/* The same, and the pod's spec. */
+bool finding_in_pod(struct finding *f, finding_test_fn *test);
+
+void finding_add(struct finding *f, struct texts *to, struct kvs_view text);
+/* Adds a copy of `text`, and finishes the buffer. */
+void finding_add_buf(struct finding *f, struct texts *to, struct buf *text);
+
+/* Sorts, and removes duplicates. */
+void texts_sort(struct texts *t);
+/* Of sorted texts. */
+bool texts_have(const struct texts *t, struct kvs_view text);
+
+/* These append to f->detail: a text; `"a", "b"` with that quote; `volumes "a", "b"`;
+ * `pod and container "c"`; the sorted values, quoted. */
+void finding_say(struct finding *f, const char *text);
+void finding_say_list(struct finding *f, const struct texts *t, const char *quote);
+void finding_say_names(struct finding *f, const char *noun);
+void finding_say_who(struct finding *f);
+void finding_say_values(struct finding *f);
+
+#endif

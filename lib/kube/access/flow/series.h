@@ -1,0 +1,116 @@
+/* What is counted, for /metrics and for dividing the seats. */
+#ifndef KUBE_FLOW_SERIES_H
+#define KUBE_FLOW_SERIES_H
+
+#include <stdint.h>
+
+#include "base/list.h"
+#include "kube/access/flow/flow.h"
+
+enum { FLOW_SLOTS_MAX = 16 };
+
+/* Upper bounds of a histogram's slots; what is above all of them has one more. */
+struct flow_bounds {
+    size_t n;
+    double at[FLOW_SLOTS_MAX - 1];
+};
+
+extern const struct flow_bounds flow_bounds_seconds, flow_bounds_length, flow_bounds_seats,
+    flow_bounds_watchers, flow_bounds_seat_use, flow_bounds_request_use, flow_bounds_kind_use,
+    flow_bounds_demand;
+
+/* `slots` are not cumulative. Of values, `weight` is 1; of a state, the nanoseconds it lasted. */
+struct flow_histogram {
+    uint64_t slots[FLOW_SLOTS_MAX];
+    double sum;
+};
+
+void flow_observe(struct flow_histogram *h,
+                  const struct flow_bounds *bounds,
+                  double value,
+                  uint64_t weight);
+
+/* --- of a schema's requests in a level -------------------------------------------------------- */
+
+enum flow_refusal {
+    FLOW_NO_SEAT,
+    FLOW_QUEUE_FULL,
+    FLOW_LATE,
+    FLOW_CLIENT_GONE,
+    FLOW_REFUSAL_COUNT,
+};
+
+struct flow_series {
+    struct list node; /* in flow->series */
+    char *level;
+    char *schema;
+    uint64_t dispatched;
+    uint64_t refused[FLOW_REFUSAL_COUNT];
+    uint64_t not_accommodated;
+    unsigned waiting;
+    unsigned waiting_seats;
+    unsigned running;
+    unsigned running_seats;
+    struct flow_histogram queue_length;
+    struct flow_histogram waited[2]; /* in vain; and then run */
+    struct flow_histogram ran[2];    /* requests; beginnings of watches */
+    struct flow_histogram watchers;
+    struct flow_histogram seats;
+};
+
+/* --- of a level ------------------------------------------------------------------------------- */
+
+/* Seats that its requests take and wait for, since the last adjustment. */
+struct flow_demand {
+    double seconds;
+    double sum; /* of seats times seconds */
+    double squares;
+    unsigned high;
+    /* As of that adjustment: */
+    unsigned last_high;
+    double average;
+    double deviation;
+    double smoothed;
+    double target;
+};
+
+struct flow_level_figures {
+    uint64_t dispatched;
+    uint64_t refused;
+    uint64_t timed_out;
+    uint64_t canceled;
+    double dispatch_r;
+    double latest_s;
+    double next_s[2]; /* least and greatest of the queues */
+    double next_discounted_s[2];
+    struct flow_histogram seat_use;
+    struct flow_histogram request_use[2]; /* waiting, running */
+    struct flow_histogram demand;
+};
+
+/* --- of the server ---------------------------------------------------------------------------- */
+
+struct flow_figures {
+    unsigned now[2][2]; /* waiting or running; reads or writes */
+    uint64_t since_ns[2][2];
+    struct flow_histogram kind_use[2][2];
+    double most[2]; /* that may wait, run */
+    double fair_part;
+};
+
+/* --- when to try again: retry.c --------------------------------------------------------------- */
+
+enum { FLOW_RETRY_MAX_S = 32 };
+
+/* Refusals of the last seconds. */
+struct flow_retry {
+    uint64_t at_s;
+    unsigned counts[FLOW_RETRY_MAX_S + 1]; /* by second, modulo; that of `at_s` is not complete */
+    unsigned after_s;
+    uint64_t raised_s;
+};
+
+/* One more refusal at `now_s`. Returns after how many seconds to try again. */
+unsigned flow_retry_refused(struct flow_retry *r, uint64_t now_s);
+
+#endif

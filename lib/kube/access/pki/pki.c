@@ -1,0 +1,588 @@
+#include "kube/access/pki/pki.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <openssl/evp.h>
+#include <openssl/pem.h>
+#include <openssl/rand.h>
+#include <openssl/x509v3.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "base/alloc.h"
+#include "base/attr.h"
+#include "base/text_file.h"
+#include "kube/access/pki/pki_int.h"
+
+enum {
+    CA_DAYS = 3650,
+    SERIAL_BYTES = 16,
+    PATH_LEN_MAX = 1024,
+    RSA_BITS = 2048,
+    FILE_BYTES_MAX = 1 << 20,
+    BACKDATED_S = 3600, /* clocks of a cluster differ a little */
+    DAY_S = 24 * 3600,
+};
+
+int pki_error(struct kvs_error *error, int code, const char *format, ...)
+{
+    va_list args;
+
+    if (error != NULL) {
+        error->code = code;
+        va_start(args, format);
+        (void)vsnprintf(error->msg, sizeof error->msg, format, args);
+        va_end(args);
+    }
+    return code;
+}
+
+static bool pki_exists(const char *file)
+{
+    return access(file, R_OK) == 0;
+}
+
+/* --- files ------------------------------------------------------------------------------------ */
+
+static int pki_write_all(int fd, const void *data, size_t len)
+{
+    const char *from = data;
+
+    while (len > 0) {
+        ssize_t n = write(fd, from, len);
+
+        if (n < 0 && errno != EINTR) {
+            return -1;
+        }
+        if (n > 0) {
+            from += n;
+            len -= (size_t)n;
+        }
+    }
+    return fsync(fd);
+}
+
+/* Under another name first. */
+int pki_write_file(
+    const char *file, mode_t mode, const struct buf *text, bool once, struct kvs_error *error)
+{
+    char temporary[PATH_LEN_MAX];
+    int fd;
+
+    if (text->failed) {
+        return pki_error(error, KVS_E_NOMEM, "out of memory");
+    }
+    if ((size_t)snprintf(temporary, sizeof temporary, "%s.%ld.new", file, (long)getpid()) >=
+        sizeof temporary) {
+        return pki_error(error, KVS_E_INVALID, "%s: file name too long", file);
+    }
+    fd = open(temporary, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, mode);
+    if (fd < 0 || fchmod(fd, mode) != 0 || pki_write_all(fd, text->data, text->len) != 0) {
+        int reason = errno;
+
+        if (fd >= 0) {
+            (void)close(fd);
+            (void)unlink(temporary);
+        }
+        return pki_error(error, KVS_E_IO, "%s: %s", file, strerror(reason));
+    }
+    (void)close(fd); /* synced */
+    if (once) {
+        fd = link(temporary, file) == 0 || errno == EEXIST ? 0 : errno;
+        (void)unlink(temporary);
+    } else {
+        fd = rename(temporary, file) == 0 ? 0 : errno;
+    }
+    return fd == 0 ? 0 : pki_error(error, KVS_E_IO, "%s: %s", file, strerror(fd));
+}
+
+static int
+pki_write_bio(const char *file, mode_t mode, BIO *bio, bool once, struct kvs_error *error)
+{
+    char *data;
+    long len = BIO_get_mem_data(bio, &data);
+    struct buf text;
+    int err;
+
+    buf_init(&text);
+    buf_append(&text, data, (size_t)len);
+    err = pki_write_file(file, mode, &text, once, error);
+    buf_fini(&text);
+    return err;
+}
+
+static int pki_write_key(const char *file, EVP_PKEY *key, struct kvs_error *error)
+{
+    BIO *bio = BIO_new(BIO_s_mem());
+    int err;
+
+    if (bio == NULL || PEM_write_bio_PrivateKey(bio, key, NULL, NULL, 0, NULL, NULL) != 1) {
+        err = pki_error(error, KVS_E_TLS, "%s: cannot encode the key", file);
+    } else {
+        err = pki_write_bio(file, 0600, bio, true, error);
+    }
+    BIO_free(bio);
+    return err;
+}
+
+static int pki_write_cert(const char *file, X509 *cert, struct kvs_error *error)
+{
+    BIO *bio = BIO_new(BIO_s_mem());
+    int err;
+
+    if (bio == NULL || PEM_write_bio_X509(bio, cert) != 1) {
+        err = pki_error(error, KVS_E_TLS, "%s: cannot encode the certificate", file);
+    } else {
+        err = pki_write_bio(file, 0644, bio, false, error);
+    }
+    BIO_free(bio);
+    return err;
+}
+
+BIO *pki_open_text(struct kvs_view text)
+{
+    BIO *bio = text.len == 0 || text.len > FILE_BYTES_MAX ? NULL : BIO_new(BIO_s_mem());
+
+    if (bio != NULL && BIO_write(bio, text.data, (int)text.len) != (int)text.len) {
+        BIO_free(bio);
+        bio = NULL;
+    }
+    return bio;
+}
+
+/* The text of a file for OpenSSL; NULL if it cannot be read. */
+static BIO *pki_open(const char *file)
+{
+    BIO *bio = NULL;
+    struct buf text;
+
+    buf_init(&text);
+    if (text_file_read(file, FILE_BYTES_MAX, &text, NULL) == 0) {
+        bio = pki_open_text(buf_view(&text));
+    }
+    buf_fini(&text);
+    return bio;
+}
+
+X509 *pki_read_cert(const char *file)
+{
+    BIO *bio = pki_open(file);
+    X509 *cert = bio == NULL ? NULL : PEM_read_bio_X509(bio, NULL, NULL, NULL);
+
+    BIO_free(bio);
+    return cert;
+}
+
+/* Frees `bio`, which may be NULL. */
+static EVP_PKEY *pki_take_key(BIO *bio)
+{
+    EVP_PKEY *key = bio == NULL ? NULL : PEM_read_bio_PrivateKey(bio, NULL, NULL, NULL);
+
+    BIO_free(bio);
+    return key;
+}
+
+EVP_PKEY *pki_read_key(const char *file)
+{
+    return pki_take_key(pki_open(file));
+}
+
+EVP_PKEY *pki_parse_key(struct kvs_view text)
+{
+    return pki_take_key(pki_open_text(text));
+}
+
+static EVP_PKEY *pki_make_ec(void)
+{
+    return EVP_EC_gen("P-256");
+}
+
+static EVP_PKEY *pki_make_rsa(void)
+{
+    return EVP_RSA_gen(RSA_BITS);
+}
+
+/* The key of a file, made if it is not there. Of several processes that start at the same time one
+ * makes it, and all have that one. NULL with `error` set. */
+static EVP_PKEY *
+pki_ensure_private(const char *file, EVP_PKEY *(*make)(void), struct kvs_error *error)
+{
+    EVP_PKEY *key;
+
+    if (!pki_exists(file)) {
+        int err;
+
+        key = make();
+        err = key == NULL ? pki_error(error, KVS_E_TLS, "%s: cannot create the key", file)
+                          : pki_write_key(file, key, error);
+        EVP_PKEY_free(key);
+        if (err != 0) {
+            return NULL;
+        }
+    }
+    key = pki_read_key(file);
+    if (key == NULL) {
+        (void)pki_error(error, KVS_E_TLS, "cannot read %s", file);
+    }
+    return key;
+}
+
+/* --- certificates ----------------------------------------------------------------------------- */
+
+bool pki_extend(X509 *cert, X509 *issuer, int nid, const char *value)
+{
+    X509V3_CTX ctx;
+    X509_EXTENSION *extension;
+    bool ok;
+
+    X509V3_set_ctx_nodb(&ctx);
+    X509V3_set_ctx(&ctx, issuer, cert, NULL, NULL, 0);
+    extension = X509V3_EXT_conf_nid(NULL, &ctx, nid, value);
+    ok = extension != NULL && X509_add_ext(cert, extension, -1) == 1;
+    X509_EXTENSION_free(extension);
+    return ok;
+}
+
+static bool pki_set_serial(X509 *cert)
+{
+    unsigned char bytes[SERIAL_BYTES];
+    BIGNUM *number;
+    bool ok;
+
+    if (RAND_bytes(bytes, sizeof bytes) != 1) {
+        return false;
+    }
+    bytes[0] &= 0x7f; /* positive */
+    number = BN_bin2bn(bytes, sizeof bytes, NULL);
+    ok = number != NULL && BN_to_ASN1_INTEGER(number, X509_get_serialNumber(cert)) != NULL;
+    BN_free(number);
+    return ok;
+}
+
+/* Not as MBSTRING_UTF8, which ends at 64 characters: names of nodes have up to 253. */
+bool pki_name_add(X509_NAME *name, const char *field, const char *text)
+{
+    return X509_NAME_add_entry_by_txt(name, field, V_ASN1_UTF8STRING, (const unsigned char *)text,
+                                      -1, -1, 0) == 1;
+}
+
+X509 *pki_new_for(EVP_PKEY *key, int64_t backdated_s, int64_t seconds)
+{
+    X509 *cert = X509_new();
+
+    if (cert == NULL || X509_set_version(cert, X509_VERSION_3) != 1 || !pki_set_serial(cert) ||
+        X509_gmtime_adj(X509_getm_notBefore(cert), (long)-backdated_s) == NULL ||
+        X509_time_adj_ex(X509_getm_notAfter(cert), (int)(seconds / DAY_S), (long)(seconds % DAY_S),
+                         NULL) == NULL ||
+        X509_set_pubkey(cert, key) != 1) {
+        X509_free(cert);
+        return NULL;
+    }
+    return cert;
+}
+
+/* Without extensions and signature. NULL on failure. */
+static X509 *
+pki_new(EVP_PKEY *key, const char *common_name, const char *organization, unsigned days)
+{
+    X509 *cert = pki_new_for(key, BACKDATED_S, (int64_t)days * DAY_S);
+
+    if (cert == NULL ||
+        (organization != NULL && !pki_name_add(X509_get_subject_name(cert), "O", organization)) ||
+        !pki_name_add(X509_get_subject_name(cert), "CN", common_name)) {
+        X509_free(cert);
+        return NULL;
+    }
+    return cert;
+}
+
+bool pki_sign(X509 *cert, X509 *issuer, EVP_PKEY *issuer_key)
+{
+    return X509_set_issuer_name(cert, X509_get_subject_name(issuer)) == 1 &&
+           X509_sign(cert, issuer_key, EVP_sha256()) > 0;
+}
+
+static X509 *pki_new_ca(EVP_PKEY *key, const char *common_name)
+{
+    X509 *cert = pki_new(key, common_name, NULL, CA_DAYS);
+
+    if (cert == NULL || !pki_extend(cert, cert, NID_basic_constraints, "critical,CA:TRUE") ||
+        !pki_extend(cert, cert, NID_key_usage,
+                    "critical,digitalSignature,keyEncipherment,keyCertSign") ||
+        !pki_extend(cert, cert, NID_subject_key_identifier, "hash") || !pki_sign(cert, cert, key)) {
+        X509_free(cert);
+        return NULL;
+    }
+    return cert;
+}
+
+int kube_pki_ensure_ca(const char *cert_file,
+                       const char *key_file,
+                       const char *common_name,
+                       struct kvs_error *error)
+{
+    EVP_PKEY *key = NULL;
+    X509 *cert = NULL;
+    int err = 0;
+
+    if (pki_exists(cert_file) && pki_exists(key_file)) {
+        return 0;
+    }
+    key = pki_ensure_private(key_file, pki_make_ec, error);
+    if (key == NULL) {
+        return KVS_E_TLS;
+    }
+    cert = pki_new_ca(key, common_name);
+    if (cert == NULL) {
+        err = pki_error(error, KVS_E_TLS, "%s: cannot create the CA", cert_file);
+    } else {
+        err = pki_write_cert(cert_file, cert, error);
+    }
+    X509_free(cert);
+    EVP_PKEY_free(key);
+    return err;
+}
+
+/* By what a name looks like. */
+void pki_write_names(const struct kube_pki_subject *subject, struct buf *to)
+{
+    for (size_t i = 0; i < subject->n_names; i++) {
+        ASN1_OCTET_STRING *address = a2i_IPADDRESS(subject->names[i]);
+
+        buf_printf(to, "%s%s:%s", i == 0 ? "" : ",", address == NULL ? "DNS" : "IP",
+                   subject->names[i]);
+        ASN1_OCTET_STRING_free(address);
+    }
+    buf_append_u8(to, 0);
+}
+
+static bool pki_extend_subject(X509 *cert, X509 *ca, const struct kube_pki_subject *subject)
+{
+    const char *usage = subject->server && subject->client ? "serverAuth,clientAuth"
+                        : subject->server                  ? "serverAuth"
+                                                           : "clientAuth";
+    struct buf names;
+    bool ok;
+
+    buf_init(&names);
+    pki_write_names(subject, &names);
+    ok = !names.failed && pki_extend(cert, ca, NID_basic_constraints, "critical,CA:FALSE") &&
+         pki_extend(cert, ca, NID_key_usage, "critical,digitalSignature,keyEncipherment") &&
+         pki_extend(cert, ca, NID_ext_key_usage, usage) &&
+         pki_extend(cert, ca, NID_authority_key_identifier, "keyid") &&
+         (subject->n_names == 0 ||
+          pki_extend(cert, ca, NID_subject_alt_name, (const char *)names.data));
+    buf_fini(&names);
+    return ok;
+}
+
+/* --- renewal ---------------------------------------------------------------------------------- */
+
+bool pki_has_names(X509 *cert, const struct kube_pki_subject *subject)
+{
+    for (size_t i = 0; i < subject->n_names; i++) {
+        if (X509_check_ip_asc(cert, subject->names[i], 0) != 1 &&
+            X509_check_host(cert, subject->names[i], 0, 0, NULL) != 1) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Less than a quarter of its time is left: servers start more often than that. */
+static bool pki_ends_soon(const X509 *cert, unsigned days)
+{
+    time_t soon = time(NULL) + (time_t)days * (DAY_S / 4);
+
+    return X509_cmp_time(X509_get0_notAfter(cert), &soon) < 0;
+}
+
+/* Is the certificate of a file still what it is for? One that another CA has made is somebody's
+ * own, and stays as it is. */
+static bool pki_serves(const char *cert_file,
+                       const char *key_file,
+                       const char *ca_cert_file,
+                       const struct kube_pki_subject *subject)
+{
+    X509 *cert = pki_read_cert(cert_file);
+    X509 *ca = pki_read_cert(ca_cert_file);
+    EVP_PKEY *key = pki_read_key(key_file);
+    bool foreign = cert != NULL && ca != NULL &&
+                   X509_NAME_cmp(X509_get_issuer_name(cert), X509_get_subject_name(ca)) != 0;
+    bool serves = cert != NULL && key != NULL && ca != NULL &&
+                  X509_check_private_key(cert, key) == 1 &&
+                  X509_verify(cert, X509_get0_pubkey(ca)) == 1 && pki_has_names(cert, subject) &&
+                  !pki_ends_soon(cert, subject->days);
+
+    EVP_PKEY_free(key);
+    X509_free(ca);
+    X509_free(cert);
+    return foreign || serves;
+}
+
+int kube_pki_ensure(const char *ca_cert_file,
+                    const char *ca_key_file,
+                    const char *cert_file,
+                    const char *key_file,
+                    const struct kube_pki_subject *subject,
+                    struct kvs_error *error)
+{
+    X509 *ca;
+    EVP_PKEY *ca_key;
+    EVP_PKEY *key;
+    X509 *cert;
+    int err = 0;
+
+    if (pki_exists(cert_file) && pki_exists(key_file) &&
+        (!pki_exists(ca_key_file) || pki_serves(cert_file, key_file, ca_cert_file, subject))) {
+        return 0;
+    }
+    key = pki_ensure_private(key_file, pki_make_ec, error);
+    if (key == NULL) {
+        return KVS_E_TLS;
+    }
+    ca = pki_read_cert(ca_cert_file);
+    ca_key = pki_read_key(ca_key_file);
+    cert = pki_new(key, subject->common_name, subject->organization, subject->days);
+    if (ca == NULL || ca_key == NULL) {
+        err = pki_error(error, KVS_E_TLS, "%s: cannot read the CA", ca_cert_file);
+    } else if (cert == NULL || !pki_extend_subject(cert, ca, subject) ||
+               !pki_sign(cert, ca, ca_key)) {
+        err = pki_error(error, KVS_E_TLS, "%s: cannot create the certificate", cert_file);
+    }
+    if (err == 0) {
+        err = pki_write_cert(cert_file, cert, error);
+    }
+    X509_free(cert);
+    EVP_PKEY_free(key);
+    EVP_PKEY_free(ca_key);
+    X509_free(ca);
+    return err;
+}
+
+bool pki_append_bio(BIO *bio, struct buf *to)
+{
+    char *data;
+    long len = BIO_get_mem_data(bio, &data);
+
+    buf_append(to, data, (size_t)len);
+    return !to->failed;
+}
+
+static bool pki_append_string(BIO *bio, struct buf *to)
+{
+    bool ok = pki_append_bio(bio, to);
+
+    buf_append_u8(to, 0);
+    return ok && !to->failed;
+}
+
+int kube_pki_temporary(const struct kube_pki_subject *subject,
+                       struct buf *to_cert,
+                       struct buf *to_key,
+                       struct kvs_error *error)
+{
+    EVP_PKEY *ca_key = pki_make_ec();
+    EVP_PKEY *key = pki_make_ec();
+    X509 *ca = ca_key == NULL ? NULL : pki_new_ca(ca_key, "temporary");
+    X509 *cert = key == NULL
+                     ? NULL
+                     : pki_new(key, subject->common_name, subject->organization, subject->days);
+    BIO *cert_text = BIO_new(BIO_s_mem());
+    BIO *key_text = BIO_new(BIO_s_mem());
+    bool ok = ca != NULL && cert != NULL && cert_text != NULL && key_text != NULL &&
+              pki_extend_subject(cert, ca, subject) && pki_sign(cert, ca, ca_key) &&
+              PEM_write_bio_X509(cert_text, cert) == 1 &&
+              PEM_write_bio_PrivateKey(key_text, key, NULL, NULL, 0, NULL, NULL) == 1 &&
+              pki_append_string(cert_text, to_cert) && pki_append_string(key_text, to_key);
+
+    BIO_free(key_text);
+    BIO_free(cert_text);
+    X509_free(cert);
+    X509_free(ca);
+    EVP_PKEY_free(key);
+    EVP_PKEY_free(ca_key);
+    return ok ? 0 : pki_error(error, KVS_E_TLS, "cannot create a certificate");
+}
+
+int kube_pki_ensure_key(const char *private_file, const char *public_file, struct kvs_error *error)
+{
+    EVP_PKEY *key;
+    BIO *bio;
+    int err;
+
+    if (pki_exists(private_file) && pki_exists(public_file)) {
+        return 0;
+    }
+    key = pki_ensure_private(private_file, pki_make_rsa, error);
+    if (key == NULL) {
+        return KVS_E_TLS;
+    }
+    bio = BIO_new(BIO_s_mem());
+    if (bio == NULL || PEM_write_bio_PUBKEY(bio, key) != 1) {
+        err = pki_error(error, KVS_E_TLS, "%s: cannot encode the key", public_file);
+    } else {
+        err = pki_write_bio(public_file, 0644, bio, false, error);
+    }
+    BIO_free(bio);
+    EVP_PKEY_free(key);
+    return err;
+}
+
+/* --- kubeconfig ------------------------------------------------------------------------------- */
+
+/* Appends a file in base64. */
+static int pki_append_file(struct buf *to, const char *file, struct kvs_error *error)
+{
+    struct buf text;
+    uint8_t *room;
+    int err;
+
+    buf_init(&text);
+    err = text_file_read(file, FILE_BYTES_MAX, &text, error);
+    room = err == 0 ? buf_reserve(to, (text.len + 2) / 3 * 4 + 1) : NULL;
+    if (room != NULL) {
+        to->len += (size_t)EVP_EncodeBlock(room, text.data, (int)text.len);
+    }
+    buf_fini(&text);
+    return err == 0 && room == NULL ? pki_error(error, KVS_E_NOMEM, "out of memory") : err;
+}
+
+int kube_pki_write_kubeconfig(const char *file,
+                              const char *server_url,
+                              const char *ca_cert_file,
+                              const char *cert_file,
+                              const char *key_file,
+                              const char *user,
+                              struct kvs_error *error)
+{
+    struct buf text;
+    int err;
+
+    buf_init(&text);
+    buf_printf(&text,
+               "apiVersion: v1\nkind: Config\ncurrent-context: keelson\n"
+               "contexts:\n- name: keelson\n  context:\n    cluster: keelson\n    user: %s\n"
+               "clusters:\n- name: keelson\n  cluster:\n    server: %s\n"
+               "    certificate-authority-data: ",
+               user, server_url);
+    err = pki_append_file(&text, ca_cert_file, error);
+    if (err == 0) {
+        buf_printf(&text, "\nusers:\n- name: %s\n  user:\n    client-certificate-data: ", user);
+        err = pki_append_file(&text, cert_file, error);
+    }
+    if (err == 0) {
+        buf_append_str(&text, "\n    client-key-data: ");
+        err = pki_append_file(&text, key_file, error);
+    }
+    if (err == 0) {
+        buf_append_str(&text, "\n");
+        err = pki_write_file(file, 0600, &text, false, error);
+    }
+    buf_fini(&text);
+    return err;
+}

@@ -1,0 +1,40 @@
+/* What the files of this module share. Objects are the caller's to free; NULL or false on failure.
+ */
+#ifndef KUBE_PKI_INT_H
+#define KUBE_PKI_INT_H
+
+#include <openssl/x509.h>
+#include <stdbool.h>
+#include <sys/types.h>
+
+#include "base/attr.h"
+#include "kube/access/pki/pki.h"
+
+/* Returns `code`; `error` may be NULL. */
+int pki_error(struct kvs_error *error, int code, const char *format, ...) KVS_PRINTF(3, 4);
+
+X509 *pki_read_cert(const char *file);
+EVP_PKEY *pki_read_key(const char *file);
+EVP_PKEY *pki_parse_key(struct kvs_view text);
+/* A text for OpenSSL to read. */
+BIO *pki_open_text(struct kvs_view text);
+/* What was written to `bio`, which stays. */
+bool pki_append_bio(BIO *bio, struct buf *to);
+/* A crash leaves the file whole or absent. `once`: what another process has made meanwhile stays.
+ */
+int pki_write_file(
+    const char *file, mode_t mode, const struct buf *text, bool once, struct kvs_error *error);
+
+bool pki_name_add(X509_NAME *name, const char *field, const char *text);
+/* "DNS:localhost,IP:127.0.0.1", ended by a 0 byte. */
+void pki_write_names(const struct kube_pki_subject *subject, struct buf *to);
+bool pki_has_names(X509 *cert, const struct kube_pki_subject *subject);
+
+/* Adds an extension, given in OpenSSL's words. */
+bool pki_extend(X509 *cert, X509 *issuer, int nid, const char *value);
+/* Version, a serial number, times and the key: everything but names, extensions and signature. It
+ * holds since `backdated_s` ago, and for `seconds` from now. */
+X509 *pki_new_for(EVP_PKEY *key, int64_t backdated_s, int64_t seconds);
+bool pki_sign(X509 *cert, X509 *issuer, EVP_PKEY *issuer_key);
+
+#endif

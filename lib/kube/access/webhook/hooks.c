@@ -1,0 +1,303 @@
+#include "kube/access/webhook/hooks.h"
+
+#include <string.h>
+
+#include "base/alloc.h"
+#include "base/view.h"
+
+enum { TIMEOUT_S = 10 };
+
+const char *kube_hook_operation_name(enum kube_hook_operation operation)
+{
+    static const char *const names[] = {"CREATE", "UPDATE", "DELETE", "CONNECT"};
+
+    return names[operation];
+}
+
+/* ---- reading --------------------------------------------------------------------------------- */
+
+/* A selector that cannot be read selects everything: a hook that guards something is not left out.
+ */
+static int hook_read_selector(yyjson_mut_val *config,
+                              const char *name,
+                              struct kube_label_selector *ret_selector)
+{
+    yyjson_mut_val *value = kube_json_get(config, name);
+    int err = KVS_E_INVALID;
+
+    if (yyjson_mut_is_obj(value)) {
+        err = kube_label_selector_read(value, ret_selector, NULL);
+    }
+    return err == KVS_E_INVALID ? kube_label_selector_parse(view_make("", 0), ret_selector, NULL)
+                                : err;
+}
+
+/* The first that this server knows of the versions in which the hook takes questions. */
+static bool hook_wants_beta(yyjson_mut_val *config)
+{
+    yyjson_mut_arr_iter it =
+        yyjson_mut_arr_iter_with(kube_json_get(config, "admissionReviewVersions"));
+    yyjson_mut_val *version;
+
+    while ((version = yyjson_mut_arr_iter_next(&it)) != NULL) {
+        if (yyjson_mut_equals_str(version, "v1")) {
+            return false;
+        }
+        if (yyjson_mut_equals_str(version, "v1beta1")) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static int hook_read(struct kube_hook *hook, yyjson_mut_val *config, bool mutates)
+{
+    int64_t timeout_s = kube_json_get_int(config, "timeoutSeconds", TIMEOUT_S);
+    int err;
+
+    *hook = (struct kube_hook){
+        .name = kube_json_get_str(config, "name"),
+        .config = config,
+        .timeout_s = timeout_s < 1 || timeout_s > 30 ? TIMEOUT_S : (unsigned)timeout_s,
+        .ignores_failure = kube_json_is(config, "failurePolicy", "Ignore"),
+        .has_side_effects = !kube_json_is(config, "sideEffects", "None") &&
+                            !kube_json_is(config, "sideEffects", "NoneOnDryRun"),
+        .is_exact = kube_json_is(config, "matchPolicy", "Exact"),
+        .runs_again = kube_json_is(config, "reinvocationPolicy", "IfNeeded"),
+        .mutates = mutates,
+        .wants_beta = hook_wants_beta(config)};
+    err = hook_read_selector(config, "namespaceSelector", &hook->namespaces);
+    if (err != 0) {
+        return err;
+    }
+    err = hook_read_selector(config, "objectSelector", &hook->objects);
+    if (err != 0) {
+        kube_label_selector_fini(&hook->namespaces);
+    }
+    return err;
+}
+
+int kube_hooks_add(struct kube_hooks *hooks, struct kvs_view json)
+{
+    const struct kube_json_limits limits = {SIZE_MAX, KUBE_JSON_DEPTH_MAX};
+    yyjson_mut_doc **docs =
+        kvs_realloc(hooks->docs, (hooks->n_docs + 1) * sizeof(yyjson_mut_doc *));
+    struct kube_hook *items;
+    yyjson_mut_val *list;
+    yyjson_mut_val *config;
+    yyjson_mut_val *root;
+    yyjson_mut_arr_iter it;
+    int err = 0;
+
+    if (docs == NULL) {
+        return KVS_E_NOMEM;
+    }
+    hooks->docs = docs;
+    if (kube_json_read(json, &limits, kube_json_heap(), &docs[hooks->n_docs], NULL) != 0) {
+        return KVS_E_NOMEM; /* it was JSON when it was stored */
+    }
+    root = yyjson_mut_doc_get_root(docs[hooks->n_docs++]);
+    list = kube_json_get(root, "webhooks");
+    if (yyjson_mut_arr_size(list) == 0) {
+        return 0;
+    }
+    items = kvs_realloc(hooks->items, (hooks->n + yyjson_mut_arr_size(list)) * sizeof *items);
+    if (items == NULL) {
+        return KVS_E_NOMEM;
+    }
+    hooks->items = items;
+    it = yyjson_mut_arr_iter_with(list);
+    while (err == 0 && (config = yyjson_mut_arr_iter_next(&it)) != NULL) {
+        err = hook_read(&items[hooks->n], config,
+                        kube_json_is(root, "kind", "MutatingWebhookConfiguration"));
+        hooks->n += err == 0;
+    }
+    return err;
+}
+
+void kube_hooks_clear(struct kube_hooks *hooks)
+{
+    for (size_t i = 0; i < hooks->n; i++) {
+        kube_label_selector_fini(&hooks->items[i].namespaces);
+        kube_label_selector_fini(&hooks->items[i].objects);
+    }
+    for (size_t i = 0; i < hooks->n_docs; i++) {
+        yyjson_mut_doc_free(hooks->docs[i]);
+    }
+    kvs_free(hooks->items);
+    kvs_free(hooks->docs);
+    *hooks = (struct kube_hooks){0};
+}
+
+/* ---- rules ----------------------------------------------------------------------------------- */
+
+static bool rule_lists(yyjson_mut_val *rule, const char *member, const char *text)
+{
+    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(kube_json_get(rule, member));
+    yyjson_mut_val *value;
+
+    while ((value = yyjson_mut_arr_iter_next(&it)) != NULL) {
+        if (yyjson_mut_equals_str(value, "*") || yyjson_mut_equals_str(value, text)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* "pods", "pods/status", "pods" with a star behind the slash, or a star before it. */
+static bool resource_fits(struct kvs_view wanted, const char *plural, const char *sub)
+{
+    const char *at = wanted.data;
+    const char *slash = wanted.len == 0 ? NULL : memchr(at, '/', wanted.len);
+    struct kvs_view first = wanted;
+    struct kvs_view second = view_make("", 0);
+
+    if (slash != NULL) {
+        first.len = (size_t)(slash - at);
+        second = view_make(slash + 1, wanted.len - first.len - 1);
+    }
+    return (view_equal_str(first, "*") || view_equal_str(first, plural)) &&
+           (view_equal_str(second, "*") || view_equal_str(second, sub));
+}
+
+static bool rule_has_resource(yyjson_mut_val *rule, const char *plural, const char *sub)
+{
+    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(kube_json_get(rule, "resources"));
+    yyjson_mut_val *value;
+
+    while ((value = yyjson_mut_arr_iter_next(&it)) != NULL) {
+        if (resource_fits(kube_json_str(value), plural, sub)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool rule_has_name(yyjson_mut_val *rule, struct kvs_view name)
+{
+    yyjson_mut_val *names = kube_json_get(rule, "resourceNames");
+    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(names);
+    yyjson_mut_val *value;
+
+    while ((value = yyjson_mut_arr_iter_next(&it)) != NULL) {
+        if (view_equal(kube_json_str(value), name)) {
+            return true;
+        }
+    }
+    return yyjson_mut_arr_size(names) == 0;
+}
+
+static bool rule_has_scope(yyjson_mut_val *rule, bool namespaced)
+{
+    struct kvs_view scope = kube_json_get_str(rule, "scope");
+
+    return scope.len == 0 || view_equal_str(scope, "*") ||
+           view_equal_str(scope, namespaced ? "Namespaced" : "Cluster");
+}
+
+static bool hook_has_rule(const struct kube_hook *hook,
+                          const struct kube_hook_request *request,
+                          const struct kube_resource *r)
+{
+    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(kube_json_get(hook->config, "rules"));
+    yyjson_mut_val *rule;
+
+    while ((rule = yyjson_mut_arr_iter_next(&it)) != NULL) {
+        if (rule_lists(rule, "operations", kube_hook_operation_name(request->operation)) &&
+            rule_lists(rule, "apiGroups", r->group) &&
+            rule_lists(rule, "apiVersions", r->version) && rule_has_scope(rule, r->namespaced) &&
+            rule_has_resource(rule, r->plural, request->subresource) &&
+            rule_has_name(rule, request->name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The version that a rule is about: the request's, or another one of the same resource. */
+static const struct kube_resource *hook_version(const struct kube_hook *hook,
+                                                const struct kube_hook_request *request)
+{
+    const struct kube_resource *r = request->resource;
+
+    if (hook_has_rule(hook, request, r)) {
+        return r;
+    }
+    if (hook->is_exact || !kube_resource_has_versions(r)) {
+        return NULL;
+    }
+    for (size_t i = 0; i < kube_catalog_count(request->catalog); i++) {
+        const struct kube_resource *other = kube_catalog_at(request->catalog, i);
+
+        if (other != r && other->storage != NULL && strcmp(other->storage, r->storage) == 0 &&
+            hook_has_rule(hook, request, other)) {
+            return other;
+        }
+    }
+    return NULL;
+}
+
+bool kube_hook_shape_of(const struct kube_hook_request *request,
+                        const struct kube_resource *r,
+                        struct kube_hook_shape *ret_shape)
+{
+    const struct kube_hook_shape own = {
+        .resource = r, .object = request->object, .old = request->old};
+    const struct kube_hook_shape *shape = request->shapes;
+
+    if (r == request->resource || request->type != NULL || request->options != NULL) {
+        *ret_shape = own;
+        return true;
+    }
+    while (shape != NULL && shape->resource != r) {
+        shape = shape->next;
+    }
+    if (shape != NULL) {
+        *ret_shape = *shape;
+    }
+    return shape != NULL;
+}
+
+/* ---- selectors ------------------------------------------------------------------------------- */
+
+static yyjson_mut_val *labels_of(yyjson_mut_val *object)
+{
+    return kube_json_get(kube_json_get(object, "metadata"), "labels");
+}
+
+/* A namespace is selected by its own labels, other objects without one always are. */
+static bool hook_selects_namespace(const struct kube_hook *hook,
+                                   const struct kube_hook_request *request)
+{
+    if (kube_label_selector_is_everything(&hook->namespaces)) {
+        return true;
+    }
+    if (request->resource->namespaced) {
+        return request->has_namespace &&
+               kube_label_selector_matches_labels(&hook->namespaces, request->namespace_labels,
+                                                  request->n_namespace_labels);
+    }
+    return request->resource->custom != NULL || strcmp(request->resource->kind, "Namespace") != 0 ||
+           kube_label_selector_matches(
+               &hook->namespaces,
+               labels_of(request->object != NULL ? request->object : request->old));
+}
+
+static bool hook_selects_object(const struct kube_hook *hook,
+                                const struct kube_hook_request *request)
+{
+    return kube_label_selector_is_everything(&hook->objects) ||
+           (request->object != NULL &&
+            kube_label_selector_matches(&hook->objects, labels_of(request->object))) ||
+           (request->old != NULL &&
+            kube_label_selector_matches(&hook->objects, labels_of(request->old)));
+}
+
+bool kube_hook_matches(const struct kube_hook *hook,
+                       const struct kube_hook_request *request,
+                       const struct kube_resource **ret_resource)
+{
+    *ret_resource = hook_version(hook, request);
+    return *ret_resource != NULL && hook_selects_namespace(hook, request) &&
+           hook_selects_object(hook, request);
+}

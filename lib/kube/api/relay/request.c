@@ -1,0 +1,154 @@
+/* What is said to the other server. */
+#include <string.h>
+
+#include "base/attr.h"
+#include "base/view.h"
+#include "kube/api/relay/relay.h"
+
+/* HTTP/2 carries bytes that would end the line in HTTP/1.1, and begin a request of their own. */
+static bool request_is_path(struct kvs_view path)
+{
+    const unsigned char *at = path.data;
+
+    for (size_t i = 0; i < path.len; i++) {
+        if (at[i] <= ' ' || at[i] == 0x7f) {
+            return false;
+        }
+    }
+    return path.len > 0;
+}
+
+bool relay_request_begin(struct buf *to,
+                         struct kvs_view method,
+                         struct kvs_view path,
+                         const struct net_addr *target)
+{
+    char host[NET_TEXT_MAX];
+
+    if (!request_is_path(path)) {
+        return false;
+    }
+    buf_append_view(to, method);
+    buf_append_str(to, " ");
+    buf_append_view(to, path);
+    buf_printf(to, " HTTP/1.1\r\nHost: %s\r\n", net_addr_text(target, host));
+    return true;
+}
+
+/* Of the connection, or of who asks. */
+static bool request_field_stays(struct kvs_view name)
+{
+    static const char *const names[] = {
+        "authorization", "connection",        "content-length",     "expect",
+        "host",          "keep-alive",        "proxy-connection",   "te",
+        "trailer",       "transfer-encoding", "proxy-authenticate", "proxy-authorization",
+        "upgrade",       "http2-settings",
+    };
+    static const char *const prefixes[] = {"impersonate-", "x-remote-", "x-forwarded-"};
+    const char *at = name.data;
+
+    for (size_t i = 0; i < ARRAY_LEN(names); i++) {
+        if (view_equal_str(name, names[i])) {
+            return true;
+        }
+    }
+    for (size_t i = 0; i < ARRAY_LEN(prefixes); i++) {
+        size_t len = strlen(prefixes[i]);
+
+        if (name.len >= len && memcmp(at, prefixes[i], len) == 0) {
+            return true;
+        }
+    }
+    return name.len == 0 || at[0] == ':';
+}
+
+static void request_put(struct buf *to, struct kvs_view name, struct kvs_view value)
+{
+    buf_append_view(to, name);
+    buf_append_str(to, ": ");
+    buf_append_view(to, value);
+    buf_append_str(to, "\r\n");
+}
+
+/* The address without its port. */
+static struct kvs_view request_client(struct rpc_call *call)
+{
+    const struct stream_peer *peer = rpc_call_peer(call);
+    const char *colon = peer == NULL ? NULL : strrchr(peer->address, ':');
+    struct kvs_view host = {"", 0};
+
+    if (colon != NULL) {
+        host = view_make(peer->address, (size_t)(colon - peer->address));
+        if (host.len > 2 && peer->address[0] == '[') {
+            host = view_make(peer->address + 1, host.len - 2);
+        }
+    }
+    return host;
+}
+
+/* Links can be rewritten in a page that is not packed. */
+static bool request_is_for_page(struct rpc_call *call)
+{
+    static const char html[] = "text/html";
+    struct kvs_view accepted;
+
+    return rpc_call_header(call, "accept", &accepted) &&
+           memmem(accepted.data, accepted.len, html, sizeof html - 1) != NULL;
+}
+
+void relay_request_fields(struct buf *to, struct rpc_call *call, bool upgrade)
+{
+    relay_request_fields_except(to, call, upgrade, NULL, NULL);
+}
+
+void relay_request_fields_except(struct buf *to,
+                                 struct rpc_call *call,
+                                 bool upgrade,
+                                 bool (*drops)(const void *ctx, struct kvs_view name),
+                                 const void *ctx)
+{
+    struct kvs_view client = request_client(call);
+    struct kvs_view protocol;
+    struct kvs_view value;
+    struct kvs_view name;
+    size_t at = 0;
+    bool page = request_is_for_page(call);
+
+    while (rpc_call_header_next(call, &at, &name, &value)) {
+        if (!request_field_stays(name) && (drops == NULL || !drops(ctx, name)) &&
+            !(page && view_equal_str(name, "accept-encoding")) &&
+            memchr(value.data, '\n', value.len) == NULL &&
+            memchr(value.data, '\r', value.len) == NULL) {
+            request_put(to, name, value);
+        }
+    }
+    if (client.len > 0) {
+        request_put(to, view_str("X-Forwarded-For"), client);
+    }
+    if (upgrade && rpc_call_header(call, "upgrade", &protocol)) {
+        request_put(to, view_str("Connection"), view_str("Upgrade"));
+        request_put(to, view_str("Upgrade"), protocol);
+    } else {
+        request_put(to, view_str("Connection"), view_str("close"));
+    }
+}
+
+void relay_request_spdy(struct buf *to, const char *version)
+{
+    buf_printf(to,
+               "Connection: Upgrade\r\nUpgrade: SPDY/3.1\r\nX-Stream-Protocol-Version: %s\r\n"
+               "Content-Length: 0\r\n\r\n",
+               version);
+}
+
+void relay_request_end(struct buf *to, struct rpc_call *call)
+{
+    struct kvs_view body = rpc_call_request(call);
+    struct kvs_view method = rpc_http_method(call);
+
+    if (body.len > 0 || (!view_equal_str(method, "GET") && !view_equal_str(method, "HEAD"))) {
+        buf_printf(to, "Content-Length: %zu\r\n", body.len);
+    }
+    buf_append_str(to, "\r\n");
+    buf_append_view(to, body);
+}

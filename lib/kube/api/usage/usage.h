@@ -1,0 +1,48 @@
+/* What nodes and their pods use: pages of kubelets in (/metrics/resource), objects of
+ * metrics.k8s.io/v1beta1 out. CPU use is the difference of two pages, so each remembers what it
+ * needs of the one before. Pure; any thread. */
+#ifndef KUBE_USAGE_USAGE_H
+#define KUBE_USAGE_USAGE_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base/attr.h"
+#include "base/buf.h"
+#include "kube/object/cache/item.h"
+#include "kvstore/types.h"
+
+/* What one kubelet has told. */
+struct usage_page;
+
+/* Reads a page in Prometheus' text format. `now_ms`, since 1970, is for figures without a time.
+ * `last` is the node's page before this one, or NULL; it may be freed afterwards. Series that are
+ * of no use here, and lines that cannot be read, are skipped. KVS_E_NOMEM. */
+KVS_MUST_USE int usage_page_read(struct kvs_view text,
+                                 int64_t now_ms,
+                                 const struct usage_page *last,
+                                 struct usage_page **ret_page);
+void usage_page_free(struct usage_page *p); /* NULL is allowed */
+
+/* The memory it takes. */
+size_t usage_page_bytes(const struct usage_page *p);
+
+/* Appends the NodeMetrics of the node `item`, whose page this is. False if its CPU use is not
+ * known: there was no other page before, or none with newer figures. `now_s` since 1970. */
+bool usage_write_node(const struct usage_page *p,
+                      const struct kube_item *item,
+                      int64_t now_s,
+                      struct buf *to);
+
+/* Appends the PodMetrics of the pod `item` on that node. False if they are not known for each of
+ * its containers. */
+bool usage_write_pod(const struct usage_page *p,
+                     const struct kube_item *item,
+                     int64_t now_s,
+                     struct buf *to);
+
+/* The node's CPU use is known. */
+bool usage_page_is_complete(const struct usage_page *p);
+
+#endif

@@ -1,0 +1,132 @@
+#include "kube/control/cloud/addresses.h"
+
+#include "kube/object/text/ip.h"
+
+#define PROVIDED_IP "alpha.kubernetes.io/provided-node-ip"
+
+/* Only what a node's status can have: else it would never be as it was written. */
+static void add(struct control_sync *s, yyjson_mut_val *list, yyjson_mut_val *address)
+{
+    yyjson_mut_val *copy = edit_new(&s->edit);
+
+    edit_text(&s->edit, copy, "type", kube_json_get_str(address, "type"));
+    edit_text(&s->edit, copy, "address", kube_json_get_str(address, "address"));
+    edit_push(&s->edit, list, copy);
+}
+
+static bool has_address(yyjson_mut_val *list, yyjson_mut_val *address)
+{
+    yyjson_mut_val *one;
+    size_t i;
+    size_t n;
+
+    yyjson_mut_arr_foreach(list, i, n, one)
+    {
+        if (kube_json_equal(one, address)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool cloud_is_same_addresses(yyjson_mut_val *a, yyjson_mut_val *b)
+{
+    yyjson_mut_val *address;
+    size_t i;
+    size_t n;
+
+    yyjson_mut_arr_foreach(a, i, n, address)
+    {
+        if (!has_address(b, address)) {
+            return false;
+        }
+    }
+    return yyjson_mut_arr_size(a) == yyjson_mut_arr_size(b);
+}
+
+static bool has_type(yyjson_mut_val *list, struct kvs_view type)
+{
+    yyjson_mut_val *address;
+    size_t i;
+    size_t n;
+
+    yyjson_mut_arr_foreach(list, i, n, address)
+    {
+        if (view_equal(kube_json_get_str(address, "type"), type)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool is_ip(yyjson_mut_val *address, const struct kube_ip *ip)
+{
+    struct kube_ip other;
+
+    return kube_ip_parse(kube_json_get_str(address, "address"), &other) &&
+           memcmp(other.bytes, ip->bytes, sizeof ip->bytes) == 0;
+}
+
+/* The kubelet's address first, then those of other types. */
+static bool prefer(struct control_sync *s,
+                   yyjson_mut_val *given,
+                   const struct kube_ip *ip,
+                   yyjson_mut_val *list)
+{
+    yyjson_mut_val *preferred;
+    yyjson_mut_val *address;
+    size_t i;
+    size_t n;
+
+    yyjson_mut_arr_foreach(given, i, n, address)
+    {
+        if (is_ip(address, ip)) {
+            add(s, list, address);
+        }
+    }
+    preferred = kube_json_copy(s->edit.doc, list);
+    yyjson_mut_arr_foreach(given, i, n, address)
+    {
+        if (!has_type(preferred, kube_json_get_str(address, "type"))) {
+            add(s, list, address);
+        }
+    }
+    return yyjson_mut_arr_size(preferred) > 0 || s->edit.failed;
+}
+
+bool cloud_arrange_addresses(struct control_sync *s,
+                             yyjson_mut_val *node,
+                             yyjson_mut_val *given,
+                             yyjson_mut_val **ret_addresses)
+{
+    yyjson_mut_val *annotations = kube_json_get(kube_json_get(node, "metadata"), "annotations");
+    yyjson_mut_val *present = kube_json_get(kube_json_get(node, "status"), "addresses");
+    yyjson_mut_val *list = yyjson_mut_arr(s->edit.doc);
+    yyjson_mut_val *address;
+    struct kube_ip ip;
+    bool is_known = true;
+    size_t i;
+    size_t n;
+
+    *ret_addresses = NULL;
+    if (yyjson_mut_arr_size(given) == 0) {
+        return true;
+    }
+    if (kube_ip_parse(kube_json_get_str(annotations, PROVIDED_IP), &ip)) {
+        is_known = prefer(s, given, &ip, list);
+    } else {
+        yyjson_mut_arr_foreach(given, i, n, address)
+        {
+            add(s, list, address);
+        }
+    }
+    yyjson_mut_arr_foreach(present, i, n, address)
+    {
+        if (kube_json_is(address, "type", "Hostname") &&
+            !has_type(given, VIEW_LITERAL("Hostname"))) {
+            add(s, list, address);
+        }
+    }
+    *ret_addresses = list;
+    return is_known;
+}

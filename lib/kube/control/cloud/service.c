@@ -1,0 +1,432 @@
+/* Load balancers of services:
+ *
+ *   type LoadBalancer --> finalizer --> ensure --> status.loadBalancer --other nodes--> update
+ *   deleted, or of another type --> get --> delete --> no finalizer
+ *
+ * A service is ensured again when what the provider gets to see of it has changed. Readiness and
+ * externalTrafficPolicy are for the load balancer's health checks: it finds healthCheckNodePort in
+ * the service. Who has a loadBalancerClass is somebody else's.
+ *
+ * Keys are services ("namespace/name") and nodes. */
+#include <string.h>
+
+#include "base/alloc.h"
+#include "kube/control/cloud/ask.h"
+#include "kube/control/cloud/objects.h"
+#include "kube/control/cloud/targets.h"
+#include "kube/control/controllers/sync.h"
+#include "kube/control/controllers/text_id.h"
+#include "kube/object/meta/object_meta.h"
+
+#define GET    "loadBalancers.get"
+#define ENSURE "loadBalancers.ensure"
+#define UPDATE "loadBalancers.update"
+#define DELETE "loadBalancers.delete"
+
+#define FINALIZER "service.kubernetes.io/load-balancer-cleanup"
+
+/* What the provider has been told of a service. A new leader begins without it, and tells again. */
+struct told {
+    uint64_t service; /* the sum of what it was last asked to ensure */
+    uint64_t nodes;   /* and of the nodes */
+    char *ingress;    /* its answer, as JSON; NULL: it has not said yet that all is well */
+    unsigned failures;
+};
+
+struct services {
+    struct map told; /* by the sum of their keys */
+    struct cloud_targets targets;
+};
+
+/* A service under the controller's eyes. */
+struct balanced {
+    struct control_sync *s;
+    struct services *all;
+    struct kvs_view key;
+    yyjson_mut_val *object;
+    struct told *told;
+};
+
+static void told_free(struct told *told)
+{
+    if (told != NULL) {
+        kvs_free(told->ingress);
+        kvs_free(told);
+    }
+}
+
+static void services_fini(void *state)
+{
+    struct services *all = state;
+    struct told *told;
+    size_t at = 0;
+
+    while ((told = map_next(&all->told, &at)) != NULL) {
+        told_free(told);
+    }
+    map_fini(&all->told);
+    cloud_targets_fini(&all->targets);
+}
+
+/* Of the service, made if there is none. False without memory. */
+static bool remember(struct balanced *v)
+{
+    v->told = map_get(&v->all->told, text_id(v->key));
+    if (v->told == NULL) {
+        v->told = kvs_calloc(1, sizeof *v->told);
+        if (v->told == NULL || map_put(&v->all->told, text_id(v->key), v->told) != 0) {
+            kvs_free(v->told);
+            v->s->edit.failed = true;
+            return false;
+        }
+    }
+    return true;
+}
+
+/* --- asking ----------------------------------------------------------------------------------- */
+
+static yyjson_mut_val *arguments(struct balanced *v)
+{
+    struct kube_edit *e = &v->s->edit;
+    yyjson_mut_val *all = edit_new(e);
+
+    edit_text(e, all, "clusterName", view_str(cloud_config(v->s)->cluster_name));
+    edit_put(e, all, "service", cloud_show_service(v->s, v->object));
+    return all;
+}
+
+static void ask_with_nodes(struct balanced *v, const char *method)
+{
+    yyjson_mut_val *all = arguments(v);
+    yyjson_mut_val *nodes = cloud_targets_show(v->s);
+
+    edit_put(&v->s->edit, all, "nodes", nodes);
+    if (yyjson_mut_arr_size(nodes) == 0) {
+        control_event(v->s, v->object, "Warning", "UnAvailableLoadBalancer",
+                      "There are no available nodes for LoadBalancer");
+    }
+    control_consult(v->s, method, all);
+    v->told->nodes = v->all->targets.sum;
+}
+
+/* Later each time. `what` was refused. */
+static void
+fail(struct balanced *v, const char *reason, const char *what, const struct cloud_answer *refusal)
+{
+    uint64_t after_ms = CLOUD_RETRY_MS;
+
+    for (unsigned i = 0; i < v->told->failures && after_ms < CLOUD_RETRY_MAX_MS; i++) {
+        after_ms *= 2;
+    }
+    v->told->failures++;
+    control_event(v->s, v->object, "Warning", reason, "%s: %.*s", what, PRINT_VIEW(refusal->why));
+    control_again(v->s, after_ms < CLOUD_RETRY_MAX_MS ? after_ms : CLOUD_RETRY_MAX_MS);
+}
+
+/* --- writing ---------------------------------------------------------------------------------- */
+
+/* Its version is a condition, because the list of finalizers is written as a whole. */
+static yyjson_mut_val *patch_finalizers(struct balanced *v, bool has_ours)
+{
+    struct kube_edit *e = &v->s->edit;
+    yyjson_mut_val *patch = edit_new(e);
+    yyjson_mut_val *metadata = edit_object(e, patch, "metadata");
+    yyjson_mut_val *list = edit_list(e, metadata, "finalizers");
+    yyjson_mut_val *finalizer;
+    size_t i;
+    size_t n;
+
+    edit_text(e, metadata, "resourceVersion", kube_meta_resource_version(v->object));
+    yyjson_mut_arr_foreach(kube_json_get(kube_meta_get(v->object), "finalizers"), i, n, finalizer)
+    {
+        if (!view_equal_str(kube_json_str(finalizer), FINALIZER)) {
+            edit_push(e, list, kube_json_copy(e->doc, finalizer));
+        }
+    }
+    if (has_ours) {
+        edit_push(e, list, yyjson_mut_str(e->doc, FINALIZER));
+    }
+    return patch;
+}
+
+static struct control_effect *write_patch(struct balanced *v, yyjson_mut_val *patch)
+{
+    return control_patch(v->s, "services", "status", kube_meta_namespace(v->object),
+                         kube_meta_name(v->object), patch);
+}
+
+static yyjson_mut_val *ingress_of(yyjson_mut_val *object)
+{
+    return kube_json_get(kube_json_get(kube_json_get(object, "status"), "loadBalancer"), "ingress");
+}
+
+/* By what leads there: the API server adds more. */
+static bool is_same_ingress(yyjson_mut_val *a, yyjson_mut_val *b)
+{
+    yyjson_mut_val *one;
+    size_t i;
+    size_t n;
+
+    if (yyjson_mut_arr_size(a) != yyjson_mut_arr_size(b)) {
+        return false;
+    }
+    yyjson_mut_arr_foreach(a, i, n, one)
+    {
+        yyjson_mut_val *other = yyjson_mut_arr_get(b, i);
+
+        if (!view_equal(kube_json_get_str(one, "ip"), kube_json_get_str(other, "ip")) ||
+            !view_equal(kube_json_get_str(one, "hostname"), kube_json_get_str(other, "hostname"))) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* The status says what the provider has said. */
+static void settle_status(struct balanced *v)
+{
+    struct kube_edit *e = &v->s->edit;
+    yyjson_mut_val *ingress = edit_json(e, view_str(v->told->ingress));
+    yyjson_mut_val *patch;
+
+    if (!is_same_ingress(ingress, ingress_of(v->object))) {
+        patch = edit_new(e);
+        edit_put(e, edit_object(e, edit_object(e, patch, "status"), "loadBalancer"), "ingress",
+                 ingress);
+        (void)write_patch(v, patch);
+    }
+}
+
+/* --- a service that wants a load balancer ----------------------------------------------------- */
+
+static void hear_ensured(struct balanced *v, const struct cloud_answer *answer)
+{
+    yyjson_mut_val *ingress = kube_json_get(answer->result, "ingress");
+    struct buf text;
+
+    if (!answer->is_ok) {
+        v->told->service = 0;
+        fail(v, "SyncLoadBalancerFailed",
+             "Error syncing load balancer: failed to ensure load balancer", answer);
+        return;
+    }
+    buf_init(&text);
+    if (yyjson_mut_arr_size(ingress) == 0) {
+        buf_append_str(&text, "null");
+    } else if (kube_json_write(&text, ingress) != 0) {
+        text.failed = true;
+    }
+    kvs_free(v->told->ingress);
+    v->told->ingress = text.failed ? NULL : kvs_strndup((const char *)text.data, text.len);
+    buf_fini(&text);
+    if (v->told->ingress == NULL) {
+        v->s->edit.failed = true;
+        return;
+    }
+    v->told->failures = 0;
+    control_event(v->s, v->object, "Normal", "EnsuredLoadBalancer", "Ensured load balancer");
+    settle_status(v);
+    control_again(v->s, 0); /* the service may have changed since it was asked */
+}
+
+/* Whatever is wrong with a load balancer that cannot be updated: ensuring it puts that right. */
+static void hear_updated(struct balanced *v, const struct cloud_answer *answer)
+{
+    if (answer->is_ok) {
+        v->told->failures = 0;
+        control_event(v->s, v->object, "Normal", "UpdatedLoadBalancer",
+                      "Updated load balancer with new hosts");
+        control_again(v->s, 0); /* likewise */
+        return;
+    }
+    v->told->service = 0;
+    if (answer->is_unsupported) {
+        control_again(v->s, 0);
+    } else {
+        fail(v, "UpdateLoadBalancerFailed", "Error updating load balancer with new hosts", answer);
+    }
+}
+
+static uint64_t sum_of(struct balanced *v)
+{
+    struct buf text;
+    uint64_t sum;
+
+    buf_init(&text);
+    if (kube_json_write(&text, cloud_show_service(v->s, v->object)) != 0 || text.failed) {
+        v->s->edit.failed = true;
+    }
+    sum = text_id(buf_view(&text));
+    buf_fini(&text);
+    return sum;
+}
+
+static void serve(struct balanced *v, bool has_finalizer)
+{
+    struct cloud_answer answer;
+    uint64_t sum;
+
+    if (!has_finalizer) {
+        (void)write_patch(v, patch_finalizers(v, true)); /* this changes it, and it comes again */
+        return;
+    }
+    if (!remember(v)) {
+        return;
+    }
+    if (cloud_answered(v->s, ENSURE, &answer)) {
+        hear_ensured(v, &answer);
+        return;
+    }
+    if (cloud_answered(v->s, UPDATE, &answer)) {
+        hear_updated(v, &answer);
+        return;
+    }
+    sum = sum_of(v);
+    if (v->s->edit.failed) {
+        return;
+    }
+    if (v->told->service != sum || v->told->ingress == NULL) {
+        control_event(v->s, v->object, "Normal", "EnsuringLoadBalancer", "Ensuring load balancer");
+        ask_with_nodes(v, ENSURE);
+        v->told->service = sum;
+    } else if (v->told->nodes != v->all->targets.sum) {
+        ask_with_nodes(v, UPDATE);
+    } else {
+        settle_status(v);
+    }
+}
+
+/* --- one that does not, or not any more ------------------------------------------------------- */
+
+static void forget(struct balanced *v)
+{
+    told_free(map_remove(&v->all->told, text_id(v->key)));
+}
+
+static void clean_up(struct balanced *v)
+{
+    struct cloud_answer there;
+    struct cloud_answer gone;
+    struct control_effect *patched;
+    yyjson_mut_val *patch;
+
+    if (!remember(v)) {
+        return;
+    }
+    if (!cloud_answered(v->s, GET, &there)) {
+        control_consult(v->s, GET, arguments(v));
+        return;
+    }
+    if (!there.is_ok && !there.is_unsupported) {
+        fail(v, "SyncLoadBalancerFailed",
+             "Error syncing load balancer: failed to check if load balancer exists before cleanup",
+             &there);
+        return;
+    }
+    if (there.is_unsupported || kube_json_get_bool(there.result, "exists")) {
+        if (!cloud_answered(v->s, DELETE, &gone)) {
+            control_event(v->s, v->object, "Normal", "DeletingLoadBalancer",
+                          "Deleting load balancer");
+            control_consult(v->s, DELETE, arguments(v));
+            return;
+        }
+        if (!gone.is_ok && !gone.is_unsupported) {
+            fail(v, "SyncLoadBalancerFailed",
+                 "Error syncing load balancer: failed to delete load balancer", &gone);
+            return;
+        }
+    }
+    patch = patch_finalizers(v, false);
+    if (ingress_of(v->object) != NULL) {
+        edit_put(&v->s->edit, edit_object(&v->s->edit, patch, "status"), "loadBalancer",
+                 yyjson_mut_null(v->s->edit.doc));
+    }
+    patched = write_patch(v, patch);
+    control_event_done(v->s, patched, v->object, "DeletedLoadBalancer", "Deleted load balancer");
+    forget(v);
+}
+
+/* --- syncs ------------------------------------------------------------------------------------ */
+
+static bool has_finalizer(yyjson_mut_val *object)
+{
+    yyjson_mut_val *finalizer;
+    size_t i;
+    size_t n;
+
+    yyjson_mut_arr_foreach(kube_json_get(kube_meta_get(object), "finalizers"), i, n, finalizer)
+    {
+        if (view_equal_str(kube_json_str(finalizer), FINALIZER)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void sync_service(struct balanced *v)
+{
+    struct kvs_view namespace;
+    struct kvs_view name;
+    yyjson_mut_val *spec;
+    bool is_ours;
+    bool is_finalized;
+
+    control_split_key(v->key, &namespace, &name);
+    v->object = control_get(v->s, "services", namespace, name);
+    spec = kube_json_get(v->object, "spec");
+    is_ours = kube_json_get_str(spec, "loadBalancerClass").len == 0;
+    is_finalized = is_ours && has_finalizer(v->object);
+    if (is_ours && kube_json_is(spec, "type", "LoadBalancer") &&
+        !kube_meta_is_deleting(v->object)) {
+        serve(v, is_finalized);
+    } else if (is_finalized) {
+        clean_up(v);
+    } else {
+        forget(v);
+    }
+}
+
+static void queue_all(struct control_sync *s)
+{
+    const struct control_filter balanced = {.field = "spec.type",
+                                            .value = VIEW_LITERAL("LoadBalancer")};
+    struct kube_item **items;
+    size_t n = control_find(s, "services", &balanced, &items);
+
+    for (size_t i = 0; i < n; i++) {
+        control_queue(s, sync_print(s, "%.*s/%.*s", PRINT_VIEW(items[i]->namespace),
+                                    PRINT_VIEW(items[i]->name)));
+    }
+}
+
+static void service_sync(struct control_sync *s, struct kvs_view key)
+{
+    struct services *all = s->state;
+    struct balanced v = {.s = s, .all = all, .key = key};
+
+    if (!all->targets.is_ready) {
+        cloud_targets_begin(s, &all->targets);
+    }
+    if (s->edit.failed) {
+        return;
+    }
+    if (memchr(key.data, '/', key.len) != NULL) {
+        sync_service(&v);
+    } else if (cloud_targets_note(s, &all->targets, key)) {
+        queue_all(s);
+    }
+}
+
+static const struct control_watch service_watches[] = {
+    {"services", control_map_self},
+    {"nodes", control_map_self},
+    {NULL, NULL},
+};
+
+const struct controller cloud_controller_service = {
+    .name = "service-controller",
+    .watches = service_watches,
+    .sync = service_sync,
+    .state_size = sizeof(struct services),
+    .state_fini = services_fini,
+};

@@ -1,0 +1,214 @@
+#include "kube/control/component/serving.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/alloc.h"
+#include "base/attr.h"
+#include "base/metrics_filter.h"
+#include "base/view.h"
+#include "kube/control/component/access.h"
+#include "kube/control/component/client_ca.h"
+#include "kube/access/pki/pki.h"
+#include "kube/object/rest/status.h"
+#include "loop/tls.h"
+#include "rpc/rpc_server.h"
+
+enum { CERT_DAYS = 365 };
+
+struct component_serving {
+    struct component_serving_options options;
+    struct rpc_server *server;
+    struct tls_context *tls;
+    struct component_access *access;
+    struct component_client_ca *client_ca;
+};
+
+/* --- requests --------------------------------------------------------------------------------- */
+
+static void serving_reply(struct rpc_call *call, unsigned code, const char *type, struct buf *body)
+{
+    static const struct rpc_http_field fields[] = {{"x-content-type-options", "nosniff"},
+                                                   {"cache-control", "no-cache, private"}};
+
+    if (body->failed) {
+        buf_fini(body);
+        rpc_fail(call, RPC_RESOURCE_EXHAUSTED, "out of memory");
+        return;
+    }
+    rpc_http_reply(call, code, type, fields, ARRAY_LEN(fields), buf_take(body));
+}
+
+static void serving_refuse(struct rpc_call *call, const struct kube_status *status)
+{
+    struct buf body;
+
+    buf_init(&body);
+    kube_status_write(status, &body);
+    serving_reply(call, status->code, "application/json", &body);
+}
+
+static void serving_answer(void *ctx, struct rpc_call *call, const struct kube_status *refusal)
+{
+    struct component_serving *s = ctx;
+    const struct component_serving_options *o = &s->options;
+    struct kvs_view path = rpc_call_path(call);
+    unsigned code;
+    struct buf body;
+
+    if (refusal != NULL) {
+        serving_refuse(call, refusal);
+        return;
+    }
+    buf_init(&body);
+    if (view_equal_str(path, "/metrics")) {
+        o->metrics(o->ctx, &body);
+        metrics_filter(&body, o->where->disabled_metrics);
+        serving_reply(call, 200, "text/plain; version=0.0.4; charset=utf-8", &body);
+        return;
+    }
+    code = kube_health(o->checks, o->ctx, path, rpc_http_query(call), &body);
+    if (code == 0) {
+        buf_append_str(&body, "404 page not found\n");
+    }
+    serving_reply(call, code == 0 ? 404 : code, "text/plain; charset=utf-8", &body);
+}
+
+static void serving_handle(void *ctx, struct rpc_call *call)
+{
+    const struct component_serving *s = ctx;
+
+    component_access_check(s->access, call);
+}
+
+/* --- life ------------------------------------------------------------------------------------- */
+
+/* NAME.crt and NAME.key in the directory, as upstream names them; otherwise a self-signed pair,
+ * which is kept there. */
+static int serving_find_pair(const struct component_serving_options *o,
+                             struct tls_self_signed *ret_files,
+                             struct kvs_error *error)
+{
+    static const struct net_addr hosts[] = {
+        {.host = "localhost"}, {.host = "127.0.0.1"}, {.host = "::1"}};
+    const char *dir = o->where->cert_dir;
+
+    (void)snprintf(ret_files->cert, sizeof ret_files->cert, "%s/%s.crt", dir, o->name);
+    (void)snprintf(ret_files->key, sizeof ret_files->key, "%s/%s.key", dir, o->name);
+    return access(ret_files->cert, F_OK) == 0
+               ? 0
+               : tls_self_signed(dir, hosts, ARRAY_LEN(hosts), 1, ret_files, error);
+}
+
+static int serving_make_tls(struct component_serving *s, struct kvs_error *error)
+{
+    const struct kube_component_serving *where = s->options.where;
+    const char *const names[] = {"localhost", "127.0.0.1", "::1"};
+    const struct kube_pki_subject subject = {.common_name = s->options.name,
+                                             .names = names,
+                                             .n_names = ARRAY_LEN(names),
+                                             .server = true,
+                                             .days = CERT_DAYS};
+    struct tls_options tls = {.cert_file = where->cert_file,
+                              .key_file = where->key_file,
+                              .ca_file = where->client_ca_file,
+                              .proxy_ca_file = where->access.proxies.ca_file,
+                              .admit_unverified = true,
+                              .policy = where->tls_policy};
+    struct tls_self_signed files;
+    struct buf cert;
+    struct buf key;
+    int err = 0;
+
+    buf_init(&cert);
+    buf_init(&key);
+    if (where->cert_file == NULL && where->cert_dir != NULL) {
+        err = serving_find_pair(&s->options, &files, error);
+        tls.cert_file = files.cert;
+        tls.key_file = files.key;
+    } else if (where->cert_file == NULL) {
+        err = kube_pki_temporary(&subject, &cert, &key, error);
+        tls.key_file = NULL;
+        tls.cert_text = (const char *)cert.data;
+        tls.key_text = (const char *)key.data;
+    }
+    if (err == 0) {
+        err = tls_context_new_server(&tls, &s->tls, error);
+    }
+    buf_fini(&cert);
+    buf_fini(&key);
+    return err;
+}
+
+static int serving_open_access(struct component_serving *s, struct kvs_error *error)
+{
+    const struct component_serving_options *o = &s->options;
+    const struct kube_component_access *how = &o->where->access;
+    const struct component_access_options options = {.loop = o->loop,
+                                                     .log = o->log,
+                                                     .agent = o->name,
+                                                     .how = how,
+                                                     .decided = serving_answer,
+                                                     .ctx = s};
+    const struct component_client_ca_options lookup = {
+        .loop = o->loop,
+        .log = o->log,
+        .agent = o->name,
+        .kubeconfig = how->authentication_kubeconfig,
+        .tls = s->tls,
+        .failed = how->tolerate_lookup_failure ? NULL : o->failed,
+        .ctx = o->ctx};
+    int err = component_access_open(&options, &s->access, error);
+
+    if (err == 0 && o->where->client_ca_file == NULL && lookup.kubeconfig != NULL &&
+        !how->skip_lookup) {
+        err = component_client_ca_open(&lookup, &s->client_ca, error);
+    }
+    return err;
+}
+
+int component_serving_open(const struct component_serving_options *options,
+                           struct component_serving **ret_serving,
+                           struct kvs_error *error)
+{
+    struct component_serving *s = kvs_calloc(1, sizeof *s);
+    struct net_addr addr = {.port = (uint16_t)options->where->port, .tls = true};
+    uint16_t port;
+    int err;
+
+    if (s == NULL) {
+        return KVS_E_NOMEM;
+    }
+    s->options = *options;
+    (void)snprintf(addr.host, sizeof addr.host, "%s", options->where->address);
+    err = serving_make_tls(s, error);
+    if (err == 0) {
+        err = serving_open_access(s, error);
+    }
+    if (err == 0) {
+        err = rpc_server_new(options->loop, &rpc_limits_for_pages, options->log, &s->server);
+    }
+    if (err == 0) {
+        rpc_http(s->server, serving_handle, s);
+        err = rpc_listen(s->server, &addr, s->tls, RPC_LISTEN_HTTP, 0, &port, error);
+    }
+    if (err != 0) {
+        component_serving_free(s);
+        return err;
+    }
+    *ret_serving = s;
+    return 0;
+}
+
+void component_serving_free(struct component_serving *s)
+{
+    if (s == NULL) {
+        return;
+    }
+    rpc_server_free(s->server);
+    component_access_free(s->access);
+    component_client_ca_free(s->client_ca);
+    tls_context_free(s->tls);
+    kvs_free(s);
+}

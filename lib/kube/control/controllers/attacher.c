@@ -1,0 +1,416 @@
+/* Volumes of drivers that attach them get a VolumeAttachment for each node whose pods use them; the
+ * driver's own controller does the work and says so there. Keys are nodes.
+ *
+ *   a pod of the node claims a volume --> VolumeAttachment --(attached)--> the node's status
+ *                                            --> its kubelet mounts the volume
+ *
+ * What no pod wants any more: attacher_detach.c. */
+#include <stdio.h>
+
+#include "base/attr.h"
+#include "base/view.h"
+#include "kube/control/controllers/attacher_int.h"
+#include "kube/control/controllers/controllers.h"
+#include "kube/control/controllers/pod_claims.h"
+#include "kube/control/controllers/sync.h"
+#include "kube/object/meta/object_meta.h"
+
+enum { SOON_MS = 2000, RETRY_MS = 15000 };
+#define ORDERED_NS UINT64_C(10000000000)
+
+/* --- what pods want --------------------------------------------------------------------------- */
+
+struct wanting {
+    struct kvs_view node;
+    yyjson_mut_val *pod;
+    struct attach_wanted *list;
+};
+
+static bool attaches(struct control_sync *s, struct kvs_view driver)
+{
+    yyjson_mut_val *object = control_get(s, "csidrivers", view_make("", 0), driver);
+    yyjson_mut_val *required = kube_json_get(kube_json_get(object, "spec"), "attachRequired");
+
+    return !kube_json_is_set(required) || yyjson_mut_get_bool(required);
+}
+
+static void want_volume(struct control_sync *s, struct wanting *w, yyjson_mut_val *volume)
+{
+    yyjson_mut_val *source = kube_json_get(kube_json_get(volume, "spec"), "csi");
+    struct kvs_view driver = kube_json_get_str(source, "driver");
+    struct kvs_view name = kube_meta_name(volume);
+    struct attach_wanted *one = w->list;
+
+    while (one != NULL && !view_equal(one->name, name)) {
+        one = one->next;
+    }
+    if (one == NULL && source != NULL && attaches(s, driver)) {
+        one = arena_calloc(s->arena, 1, sizeof *one);
+        if (one == NULL) {
+            s->edit.failed = true;
+            return;
+        }
+        one->next = w->list;
+        one->volume = volume;
+        one->name = name;
+        one->unique = attacher_unique(s, name);
+        csi_attachment_id(kube_json_get_str(source, "volumeHandle"), driver, w->node, one->id);
+        w->list = one;
+    }
+    if (one != NULL && one->n_pods < ARRAY_LEN(one->pods)) {
+        one->pods[one->n_pods++] = w->pod;
+    }
+}
+
+/* A claim that is not bound yet is looked at again. */
+static void want_claim(struct control_sync *s, struct kvs_view name, void *ctx)
+{
+    struct wanting *w = ctx;
+    yyjson_mut_val *claim =
+        control_get(s, "persistentvolumeclaims", kube_meta_namespace(w->pod), name);
+    struct kvs_view bound = kube_json_get_str(kube_json_get(claim, "spec"), "volumeName");
+    yyjson_mut_val *volume =
+        bound.len > 0 ? control_get(s, "persistentvolumes", view_make("", 0), bound) : NULL;
+    yyjson_mut_val *owner = kube_json_get(kube_json_get(volume, "spec"), "claimRef");
+
+    if (volume != NULL && claim != NULL &&
+        view_equal(kube_json_get_str(owner, "uid"), kube_meta_uid(claim))) {
+        want_volume(s, w, volume);
+    } else {
+        control_again(s, SOON_MS);
+    }
+}
+
+static bool has_ended(const struct kube_item *pod)
+{
+    struct kvs_view phase = {NULL, 0};
+
+    (void)kube_item_field(pod, VIEW_LITERAL("status.phase"), &phase);
+    return view_equal_str(phase, "Succeeded") || view_equal_str(phase, "Failed");
+}
+
+static struct attach_wanted *wanted_on(struct control_sync *s, struct kvs_view node)
+{
+    const struct control_filter here = {.field = "spec.nodeName", .value = node};
+    struct wanting w = {.node = node};
+    struct kube_item **pods;
+    size_t n = control_find(s, "pods", &here, &pods);
+
+    for (size_t i = 0; i < n && !s->edit.failed; i++) {
+        if (pod_may_have_claims(pods[i]) && !has_ended(pods[i])) {
+            w.pod = control_read(s, pods[i]);
+            pod_each_claim(s, w.pod, want_claim, &w);
+        }
+    }
+    return w.list;
+}
+
+static void tell_pods(struct control_sync *s,
+                      const struct attach_wanted *w,
+                      bool warning,
+                      const char *reason,
+                      const char *text)
+{
+    for (size_t i = 0; i < w->n_pods; i++) {
+        control_event(s, w->pods[i], warning ? "Warning" : "Normal", reason, "%s", text);
+    }
+}
+
+/* --- attaching -------------------------------------------------------------------------------- */
+
+/* Pods of another node that use the volume, separated by commas. */
+static struct kvs_view
+users_on(struct control_sync *s, struct kvs_view node, yyjson_mut_val *volume)
+{
+    yyjson_mut_val *owner = kube_json_get(kube_json_get(volume, "spec"), "claimRef");
+    const struct control_filter there = {.namespace = kube_json_get_str(owner, "namespace"),
+                                         .field = "spec.nodeName",
+                                         .value = node};
+    struct kvs_view names = VIEW_LITERAL("");
+    struct kube_item **pods;
+    size_t n = control_find(s, "pods", &there, &pods);
+
+    for (size_t i = 0; i < n && !s->edit.failed; i++) {
+        if (pod_names_claim(s, pods[i], kube_json_get_str(owner, "name"))) {
+            names = sync_print(s, "%.*s%s%.*s", PRINT_VIEW(names), names.len > 0 ? ", " : "",
+                               PRINT_VIEW(pods[i]->name));
+        }
+    }
+    return names;
+}
+
+static bool is_shareable(yyjson_mut_val *volume)
+{
+    yyjson_mut_val *modes = kube_json_get(kube_json_get(volume, "spec"), "accessModes");
+    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(modes);
+    yyjson_mut_val *mode;
+
+    while ((mode = yyjson_mut_arr_iter_next(&it)) != NULL) {
+        if (view_equal_str(kube_json_str(mode), "ReadWriteMany") ||
+            view_equal_str(kube_json_str(mode), "ReadOnlyMany")) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* It is there, or was ordered so lately that the cache may not show it. */
+static bool exists(struct control_sync *s, const struct attachment *a)
+{
+    return a->revision == 0
+               ? s->now_ns - a->ordered_ns < ORDERED_NS
+               : control_item(s->control, "volumeattachments", view_make("", 0), a->name) != NULL;
+}
+
+/* Another node has it, and it can have one only. */
+static const struct attachment *elsewhere(struct control_sync *s, const struct attach_wanted *w)
+{
+    const struct attacher *state = s->state;
+    struct kube_keymap_at at = {0, 0};
+    const struct attachment *a;
+
+    while (!is_shareable(w->volume) &&
+           (a = kube_keymap_next(&state->attachments, &at, NULL)) != NULL) {
+        if (view_equal(a->volume, w->name) && !view_equal_str(a->name, w->id) && exists(s, a)) {
+            return a;
+        }
+    }
+    return NULL;
+}
+
+static void refuse(struct control_sync *s,
+                   const struct attach_wanted *w,
+                   const struct attachment *other,
+                   struct kvs_view node)
+{
+    struct kvs_view users = users_on(s, other->node, w->volume);
+    struct kvs_view text =
+        users.len > 0
+            ? sync_print(s,
+                         "Multi-Attach error for volume \"%.*s\" Volume is already used by pod(s) "
+                         "%.*s",
+                         PRINT_VIEW(w->name), PRINT_VIEW(users))
+            : sync_print(s,
+                         "Multi-Attach error for volume \"%.*s\" Volume is already exclusively "
+                         "attached to one node and can't be attached to another",
+                         PRINT_VIEW(w->name));
+
+    if (attacher_wait(s->state, node) && !s->edit.failed) {
+        tell_pods(s, w, true, "FailedAttachVolume", text.data);
+    }
+    control_again(s, RETRY_MS);
+}
+
+static void attach(struct control_sync *s, const struct attach_wanted *w, struct kvs_view node)
+{
+    yyjson_mut_val *source = kube_json_get(kube_json_get(w->volume, "spec"), "csi");
+    const struct attachment *other = elsewhere(s, w);
+    yyjson_mut_val *object = edit_new(&s->edit);
+    yyjson_mut_val *spec = edit_object(&s->edit, object, "spec");
+
+    if (other != NULL) {
+        refuse(s, w, other, node);
+        return;
+    }
+    edit_text(&s->edit, edit_object(&s->edit, object, "metadata"), "name", view_str(w->id));
+    edit_text(&s->edit, spec, "attacher", kube_json_get_str(source, "driver"));
+    edit_text(&s->edit, edit_object(&s->edit, spec, "source"), "persistentVolumeName", w->name);
+    edit_text(&s->edit, spec, "nodeName", node);
+    (void)control_create(s, "volumeattachments", view_make("", 0), object);
+    attacher_order(s->state, w->id, node, w->name, s->now_ns);
+}
+
+/* --- the node's status ------------------------------------------------------------------------ */
+
+static bool has_listed(yyjson_mut_val *list, struct kvs_view unique)
+{
+    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(list);
+    yyjson_mut_val *item;
+
+    while ((item = yyjson_mut_arr_iter_next(&it)) != NULL) {
+        if (view_equal(kube_json_get_str(item, "name"), unique)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* True if the volume may be mounted; what is said of it is new only once. */
+static bool
+is_attached(struct control_sync *s, const struct attach_wanted *w, yyjson_mut_val *before)
+{
+    const struct kube_item *item =
+        control_item(s->control, "volumeattachments", view_make("", 0), view_str(w->id));
+    const struct attachment *a = item != NULL ? attacher_read(s->state, item) : NULL;
+
+    if (a == NULL || a->is_deleting) {
+        return false;
+    }
+    if (a->is_attached && !has_listed(before, w->unique)) {
+        tell_pods(
+            s, w, false, "SuccessfulAttachVolume",
+            sync_print(s, "AttachVolume.Attach succeeded for volume \"%.*s\" ", PRINT_VIEW(w->name))
+                .data);
+    } else if (!a->is_attached && a->error.len > 0) {
+        tell_pods(s, w, true, "FailedAttachVolume",
+                  sync_print(s, "AttachVolume.Attach failed for volume \"%.*s\" : %.*s",
+                             PRINT_VIEW(w->name), PRINT_VIEW(a->error))
+                      .data);
+    }
+    return a->is_attached;
+}
+
+/* Only what pods want: the kubelet may not begin to mount what is about to be detached. */
+static void list_attached(struct control_sync *s,
+                          const struct attach_wanted *wanted,
+                          struct kvs_view node,
+                          yyjson_mut_val *object)
+{
+    yyjson_mut_val *before = kube_json_get(kube_json_get(object, "status"), "volumesAttached");
+    yyjson_mut_val *after = yyjson_mut_arr(s->edit.doc);
+    yyjson_mut_val *patch = edit_new(&s->edit);
+
+    for (const struct attach_wanted *w = wanted; w != NULL; w = w->next) {
+        if (is_attached(s, w, before)) {
+            yyjson_mut_val *entry = edit_new(&s->edit);
+
+            edit_text(&s->edit, entry, "name", w->unique);
+            edit_text(&s->edit, entry, "devicePath", VIEW_LITERAL(""));
+            edit_push(&s->edit, after, entry);
+        }
+    }
+    if (kube_json_equal(before, after) ||
+        (kube_json_is_empty(before) && kube_json_is_empty(after))) {
+        return;
+    }
+    edit_put(&s->edit, edit_object(&s->edit, patch, "status"), "volumesAttached", after);
+    (void)control_patch(s, "nodes", "status", view_make("", 0), node, patch);
+    control_then(s);
+}
+
+/* --- one node --------------------------------------------------------------------------------- */
+
+static bool is_wanted(const struct attach_wanted *wanted, const struct attachment *a)
+{
+    while (wanted != NULL && !view_equal_str(a->name, wanted->id)) {
+        wanted = wanted->next;
+    }
+    return wanted != NULL;
+}
+
+/* Others may have made some by hand, of other names: those are theirs. */
+static bool is_ours(struct control_sync *s, const struct attachment *a)
+{
+    yyjson_mut_val *volume = control_get(s, "persistentvolumes", view_make("", 0), a->volume);
+    yyjson_mut_val *source = kube_json_get(kube_json_get(volume, "spec"), "csi");
+    char id[CSI_ID_BYTES];
+
+    if (source == NULL) {
+        return a->name.len == CSI_ID_BYTES - 1 && memcmp(a->name.data, "csi-", 4) == 0;
+    }
+    csi_attachment_id(kube_json_get_str(source, "volumeHandle"),
+                      kube_json_get_str(source, "driver"), a->node, id);
+    return view_equal_str(a->name, id);
+}
+
+static void attacher_sync(struct control_sync *s, struct kvs_view key)
+{
+    const struct kube_cache *cache = control_cache(s->control, "volumeattachments");
+    const struct kube_item *node = control_item(s->control, "nodes", view_make("", 0), key);
+    const struct attach_wanted *wanted = node != NULL ? wanted_on(s, key) : NULL;
+    yyjson_mut_val *object;
+    struct kube_keymap_at at = {0, 0};
+    const struct kube_item *item;
+
+    if (s->edit.failed || (wanted == NULL && cache->objects.count == 0)) {
+        return;
+    }
+    object = control_read(s, node);
+    if (node != NULL) {
+        list_attached(s, wanted, key, object);
+    }
+    while ((item = kube_keymap_next(&cache->objects, &at, NULL)) != NULL && !s->edit.failed) {
+        struct attachment *a = attacher_read(s->state, item);
+
+        if (a == NULL) {
+            s->edit.failed = true;
+        } else if (view_equal(a->node, key) && is_wanted(wanted, a)) {
+            a->unwanted_ns = 0;
+        } else if (view_equal(a->node, key) && is_ours(s, a)) {
+            attacher_detach(s, node, object, a);
+        }
+    }
+    for (const struct attach_wanted *w = wanted; w != NULL && !s->edit.failed; w = w->next) {
+        if (control_item(s->control, "volumeattachments", view_make("", 0), view_str(w->id)) ==
+            NULL) {
+            attach(s, w, key);
+        }
+    }
+}
+
+/* --- changes ---------------------------------------------------------------------------------- */
+
+static void map_node_of(struct control_map *m, const struct kube_item *pod)
+{
+    struct kvs_view node = {NULL, 0};
+
+    if (pod != NULL && kube_item_field(pod, VIEW_LITERAL("spec.nodeName"), &node) && node.len > 0) {
+        control_map_key(m, node);
+    }
+}
+
+/* Most changes of a pod are none of where it is and whether it has ended. */
+static void
+attacher_map_pod(struct control_map *m, const struct kube_item *old, const struct kube_item *now)
+{
+    static const struct kvs_view name = VIEW_LITERAL("spec.nodeName");
+    struct kvs_view before = {NULL, 0};
+    struct kvs_view after = {NULL, 0};
+
+    if (!pod_may_have_claims(now != NULL ? now : old)) {
+        return;
+    }
+    if (old != NULL && now != NULL) {
+        (void)kube_item_field(old, name, &before);
+        (void)kube_item_field(now, name, &after);
+        if (view_equal(before, after) && has_ended(old) == has_ended(now)) {
+            return;
+        }
+    }
+    map_node_of(m, old);
+    map_node_of(m, now);
+}
+
+static void attacher_map_attachment(struct control_map *m,
+                                    const struct kube_item *old,
+                                    const struct kube_item *now)
+{
+    struct attacher *state = control_map_state(m);
+    const struct attachment *a = attacher_read(state, now != NULL ? now : old);
+
+    if (a != NULL) {
+        control_map_key(m, a->node);
+    }
+    if (now == NULL) {
+        attacher_wake(m);
+        attacher_forget(state, old->name);
+    }
+}
+
+static const struct control_watch attacher_watches[] = {
+    {"nodes", control_map_self},
+    {"pods", attacher_map_pod},
+    {"volumeattachments", attacher_map_attachment},
+    {"persistentvolumeclaims", control_map_none},
+    {"persistentvolumes", control_map_none},
+    {"csidrivers", control_map_none},
+    {NULL, NULL},
+};
+
+const struct controller controller_attacher = {
+    .name = "attachdetach-controller",
+    .watches = attacher_watches,
+    .sync = attacher_sync,
+    .state_size = sizeof(struct attacher),
+    .state_fini = attacher_fini,
+};

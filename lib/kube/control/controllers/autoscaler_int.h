@@ -1,0 +1,105 @@
+/* Between the files of the autoscaler: one look at one HorizontalPodAutoscaler. */
+#ifndef KUBE_CONTROLLERS_AUTOSCALER_INT_H
+#define KUBE_CONTROLLERS_AUTOSCALER_INT_H
+
+#include "kube/control/controllers/autoscale_count.h"
+#include "kube/control/controllers/autoscale_limit.h"
+#include "kube/control/controllers/config.h"
+#include "kube/control/controllers/scale.h"
+#include "kube/control/controllers/sync.h"
+
+/* What is scaled. */
+struct autoscaler_target {
+    struct scale scale;
+    struct kube_label_selector selector; /* borrowed */
+};
+
+/* What a metrics API said of one metric. */
+struct autoscaler_figures {
+    yyjson_mut_val *items;
+    struct kvs_view refusal; /* why there are none; empty: there are */
+};
+
+/* The target's pods, in order of their names, and what they use, if a metric wants to know. */
+struct autoscaler_pods {
+    struct kube_item **items;
+    yyjson_mut_val **objects;
+    size_t n;
+    yyjson_mut_val **used; /* PodMetrics of each; NULL: none */
+    struct kvs_view refusal;
+};
+
+/* A metric: how many pods it asks for, or why that is not known. */
+struct autoscaler_metric {
+    int64_t replicas;
+    struct kvs_view name;       /* "cpu resource utilization (percentage of request)" */
+    yyjson_mut_val *status;     /* for currentMetrics */
+    const char *failure_reason; /* "FailedGetResourceMetric"; NULL: it is known */
+    struct kvs_view failure;
+    struct kvs_view long_failure; /* as the sum of all failures quotes it */
+};
+
+/* --- autoscaler_target.c ---------------------------------------------------------------------- */
+
+/* The pods with the answer, if it was asked what they use. */
+void autoscaler_read_pods(struct control_sync *s,
+                          yyjson_mut_val *object,
+                          const struct autoscaler_target *t,
+                          struct autoscaler_pods *ret_pods);
+
+/* The figures of each pod, or NULL, in their order: by the name in `member` ("metadata"). */
+yyjson_mut_val **autoscaler_by_pod(struct control_sync *s,
+                                   const struct autoscaler_pods *pods,
+                                   yyjson_mut_val *figures,
+                                   const char *member);
+
+/* --- autoscaler_ask.c ------------------------------------------------------------------------- */
+
+/* True if all metrics have been told of. Else the rest is asked for, and the key comes again. */
+bool autoscaler_ask(struct control_sync *s,
+                    yyjson_mut_val *object,
+                    const struct autoscaler_target *t);
+
+/* What was told of one of spec.metrics. */
+struct autoscaler_figures autoscaler_told(struct control_sync *s,
+                                          yyjson_mut_val *object,
+                                          yyjson_mut_val *metric,
+                                          const struct autoscaler_target *t);
+
+/* --- autoscaler_metric.c ---------------------------------------------------------------------- */
+
+/* One of spec.metrics. */
+struct autoscaler_metric autoscaler_measure(struct control_sync *s,
+                                            yyjson_mut_val *object,
+                                            yyjson_mut_val *metric,
+                                            const struct autoscaler_target *t,
+                                            const struct autoscaler_pods *pods);
+
+/* An amount by its name, in thousandths; false: there is none. */
+bool autoscaler_amount(yyjson_mut_val *amounts, struct kvs_view name, int64_t *ret_milli);
+void autoscaler_put_amount(struct control_sync *s,
+                           yyjson_mut_val *to,
+                           const char *name,
+                           int64_t milli);
+
+/* "failed to get `what`: `why`", and why. */
+struct autoscaler_metric autoscaler_fail(struct control_sync *s,
+                                         const char *reason,
+                                         struct kvs_view what,
+                                         struct kvs_view why);
+
+/* --- autoscaler_value.c ----------------------------------------------------------------------- */
+
+/* A metric that is one value for all pods: of an object, or from outside of the cluster. */
+struct autoscaler_metric autoscaler_measure_object(struct control_sync *s,
+                                                   yyjson_mut_val *object,
+                                                   yyjson_mut_val *metric,
+                                                   const struct autoscaler_target *t,
+                                                   const struct autoscaler_pods *pods);
+struct autoscaler_metric autoscaler_measure_external(struct control_sync *s,
+                                                     yyjson_mut_val *object,
+                                                     yyjson_mut_val *metric,
+                                                     const struct autoscaler_target *t,
+                                                     const struct autoscaler_pods *pods);
+
+#endif

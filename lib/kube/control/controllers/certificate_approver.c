@@ -1,0 +1,153 @@
+/* Kubelets' requests for client certificates are approved if whoever asks may create them of that
+ * kind: a node for itself (the renewal), or somebody with a bootstrap token for a node that joins.
+ * The roles are system:certificates.k8s.io:certificatesigningrequests:selfnodeclient and
+ * :nodeclient; kubeadm binds them. */
+#include "kube/access/auth/rbac.h"
+#include "kube/control/controllers/certificate.h"
+#include "kube/control/controllers/condition.h"
+#include "kube/control/controllers/controllers.h"
+#include "kube/control/controllers/sync.h"
+
+struct approver {
+    struct kube_rbac *rbac; /* made when it is first needed */
+};
+
+static bool is_decided(yyjson_mut_val *status)
+{
+    return condition_is(status, "Approved", "True") || condition_is(status, "Denied", "True") ||
+           kube_json_get_str(status, "certificate").len > 0;
+}
+
+/* --- who asks --------------------------------------------------------------------------------- */
+
+/* The extra facts about a user are for webhooks; roles do not know them. */
+static bool read_user(struct control_sync *s, yyjson_mut_val *spec, struct kube_user *ret_user)
+{
+    yyjson_mut_val *list = kube_json_get(spec, "groups");
+    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(list);
+    struct kvs_view *groups = arena_calloc(s->arena, yyjson_mut_arr_size(list) + 1, sizeof *groups);
+    yyjson_mut_val *group;
+    size_t n = 0;
+
+    if (groups == NULL) {
+        s->edit.failed = true;
+        return false;
+    }
+    while ((group = yyjson_mut_arr_iter_next(&it)) != NULL) {
+        groups[n++] = kube_json_str(group);
+    }
+    *ret_user = (struct kube_user){
+        .name = kube_json_get_str(spec, "username"), .groups = groups, .n_groups = n};
+    return true;
+}
+
+static struct kube_rbac *approver_rbac(struct control_sync *s)
+{
+    struct approver *a = s->state;
+    const struct kube_rbac_caches caches = {
+        .roles = control_cache(s->control, "roles"),
+        .cluster_roles = control_cache(s->control, "clusterroles"),
+        .role_bindings = control_cache(s->control, "rolebindings"),
+        .cluster_role_bindings = control_cache(s->control, "clusterrolebindings"),
+    };
+
+    if (a->rbac == NULL && kube_rbac_new(&caches, &a->rbac) != 0) {
+        s->edit.failed = true;
+    }
+    return a->rbac;
+}
+
+/* `kind`: "nodeclient", "selfnodeclient". */
+static bool may_create(struct control_sync *s, const struct kube_user *user, const char *kind)
+{
+    const struct kube_access access = {.verb = view_str("create"),
+                                       .is_resource = true,
+                                       .group = view_str("certificates.k8s.io"),
+                                       .version = view_str("*"),
+                                       .resource = view_str("certificatesigningrequests"),
+                                       .sub = view_str(kind)};
+    struct kube_rbac *rbac = approver_rbac(s);
+
+    return rbac != NULL &&
+           (kube_user_in(user, KUBE_GROUP_MASTERS) || kube_rbac_allows(rbac, user, &access, NULL));
+}
+
+/* --- approving -------------------------------------------------------------------------------- */
+
+static void approve(struct control_sync *s, yyjson_mut_val *object, const char *message)
+{
+    const struct condition approved = {.type = "Approved",
+                                       .status = "True",
+                                       .reason = "AutoApproved",
+                                       .message = view_str(message),
+                                       .second_time = "lastUpdateTime"};
+
+    condition_put(s, edit_object(&s->edit, object, "status"), &approved);
+    (void)control_update(s, "certificatesigningrequests", "approval", object);
+}
+
+/* `node`: the user that the certificate would be. */
+static void decide(struct control_sync *s, yyjson_mut_val *object, struct kvs_view node)
+{
+    struct kube_user user;
+
+    if (!read_user(s, kube_json_get(object, "spec"), &user)) {
+        return;
+    }
+    if (view_equal(user.name, node) && may_create(s, &user, "selfnodeclient")) {
+        approve(s, object,
+                "Auto approving self kubelet client certificate after SubjectAccessReview.");
+    } else if (may_create(s, &user, "nodeclient")) {
+        approve(s, object, "Auto approving kubelet client certificate after SubjectAccessReview.");
+    }
+}
+
+static void approver_sync(struct control_sync *s, struct kvs_view name)
+{
+    const struct controllers_config *config = controllers_config(s);
+    yyjson_mut_val *object = control_get(s, "certificatesigningrequests", view_make("", 0), name);
+    struct controllers_signing request;
+    struct buf node;
+
+    if (object == NULL || config->node_request == NULL ||
+        is_decided(kube_json_get(object, "status")) ||
+        !certificate_read(s, kube_json_get(object, "spec"), &request)) {
+        return;
+    }
+    buf_init(&node);
+    if (config->node_request(&request, &node) == 0) {
+        decide(s, object, buf_view(&node));
+    }
+    buf_fini(&node);
+}
+
+static void approver_fini(void *state)
+{
+    kube_rbac_free(((struct approver *)state)->rbac);
+}
+
+/* Roles are only read: who asks before he may asks again. */
+static void
+nothing_to_do(struct control_map *m, const struct kube_item *old, const struct kube_item *now)
+{
+    (void)m;
+    (void)old;
+    (void)now;
+}
+
+static const struct control_watch approver_watches[] = {
+    {"certificatesigningrequests", control_map_self},
+    {"roles", nothing_to_do},
+    {"clusterroles", nothing_to_do},
+    {"rolebindings", nothing_to_do},
+    {"clusterrolebindings", nothing_to_do},
+    {NULL, NULL},
+};
+
+const struct controller controller_certificate_approver = {
+    .name = "certificatesigningrequest-approving-controller",
+    .watches = approver_watches,
+    .sync = approver_sync,
+    .state_size = sizeof(struct approver),
+    .state_fini = approver_fini,
+};

@@ -1,0 +1,59 @@
+/* Requests for certificates go when they have served: an hour after a decision, or after a day
+ * without one. */
+#include "kube/control/controllers/controllers.h"
+#include "kube/control/controllers/sync.h"
+#include "kube/object/meta/object_meta.h"
+
+enum { DECIDED_S = 3600, PENDING_S = 24 * 3600 };
+
+/* When the last word was said; without any, when it was asked. */
+static int64_t request_due(yyjson_mut_val *object)
+{
+    static const char *const decisions[] = {"Approved", "Denied", "Failed"};
+    yyjson_mut_arr_iter it =
+        yyjson_mut_arr_iter_with(kube_json_get(kube_json_get(object, "status"), "conditions"));
+    int64_t decided_s = 0;
+    yyjson_mut_val *condition;
+
+    while ((condition = yyjson_mut_arr_iter_next(&it)) != NULL) {
+        int64_t at_s = kube_json_get_time(condition, "lastUpdateTime");
+
+        for (size_t i = 0; i < ARRAY_LEN(decisions); i++) {
+            if (kube_json_is(condition, "type", decisions[i]) && at_s > decided_s) {
+                decided_s = at_s;
+            }
+        }
+    }
+    return decided_s > 0
+               ? decided_s + DECIDED_S
+               : kube_json_get_time(kube_json_get(object, "metadata"), "creationTimestamp") +
+                     PENDING_S;
+}
+
+static void cleaner_sync(struct control_sync *s, struct kvs_view name)
+{
+    yyjson_mut_val *object = control_get(s, "certificatesigningrequests", view_make("", 0), name);
+    int64_t due_s;
+
+    if (object == NULL || kube_meta_is_deleting(object)) {
+        return;
+    }
+    due_s = request_due(object);
+    if (due_s > sync_now_s(s)) {
+        sync_again_at(s, due_s);
+    } else {
+        (void)control_delete(s, "certificatesigningrequests", view_make("", 0), name,
+                             kube_meta_uid(object), -1, NULL);
+    }
+}
+
+static const struct control_watch cleaner_watches[] = {
+    {"certificatesigningrequests", control_map_self},
+    {NULL, NULL},
+};
+
+const struct controller controller_certificate_cleaner = {
+    .name = "certificatesigningrequest-cleaner-controller",
+    .watches = cleaner_watches,
+    .sync = cleaner_sync,
+};

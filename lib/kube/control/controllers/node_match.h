@@ -1,0 +1,21 @@
+/* Whether a pod may be on a node, by what both say of each other: labels, names, taints. */
+#ifndef KUBE_CONTROLLERS_NODE_MATCH_H
+#define KUBE_CONTROLLERS_NODE_MATCH_H
+
+#include <stdbool.h>
+
+#include "kube/control/runner/control.h"
+
+/* nodeName, nodeSelector and required node affinity of a pod's specification. */
+bool node_match_spec(const struct kube_item *node, yyjson_mut_val *spec);
+
+/* The taints of a node, NULL if it has none. */
+yyjson_mut_val *node_match_taints(struct control_sync *s, const struct kube_item *node);
+
+/* True if a list of tolerations has one for the taint. */
+bool node_match_taint(yyjson_mut_val *taint, yyjson_mut_val *tolerations);
+
+/* True if two states of a node say the same about which pods it takes. */
+bool node_match_is_same(const struct kube_item *a, const struct kube_item *b);
+
+#endif

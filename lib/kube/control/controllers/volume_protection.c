@@ -1,0 +1,128 @@
+/* Volumes and claims that are in use are not deleted under who uses them: a finalizer holds them
+ * until no pod uses the claim, and no claim the volume. */
+#include "base/view.h"
+#include "kube/control/controllers/controllers.h"
+#include "kube/control/controllers/pod_claims.h"
+#include "kube/control/controllers/settle.h"
+#include "kube/control/controllers/sync.h"
+#include "kube/object/meta/object_meta.h"
+
+/* Puts the finalizer where it belongs, or takes it away. `object` NULL: it could not be read. */
+static void protect(struct control_sync *s,
+                    const char *resource,
+                    const struct kube_item *item,
+                    yyjson_mut_val *object,
+                    struct kvs_view finalizer,
+                    bool in_use)
+{
+    bool has = kube_meta_has_finalizer(object, finalizer);
+
+    if (object == NULL) {
+        return;
+    }
+    if (item->is_deleting && has && !in_use) {
+        (void)kube_meta_remove_finalizer(object, finalizer);
+    } else if (!item->is_deleting && !has) {
+        if (kube_meta_add_finalizer(s->edit.doc, object, finalizer) != 0) {
+            s->edit.failed = true;
+        }
+    } else {
+        return;
+    }
+    (void)control_update(s, resource, NULL, object);
+}
+
+/* --- claims ----------------------------------------------------------------------------------- */
+
+static bool
+pod_uses_claim(struct control_sync *s, const struct kube_item *pod, struct kvs_view claim)
+{
+    struct kvs_view node = {NULL, 0};
+
+    /* Before that no kubelet will start it: the claim is being deleted. */
+    return kube_item_field(pod, VIEW_LITERAL("spec.nodeName"), &node) && node.len > 0 &&
+           pod_names_claim(s, pod, claim);
+}
+
+static void claim_sync(struct control_sync *s, struct kvs_view key)
+{
+    struct control_filter filter = {.field = NULL};
+    struct kube_item **pods;
+    struct kvs_view name;
+    const struct kube_item *item;
+    size_t n = 0;
+    size_t i = 0;
+
+    control_split_key(key, &filter.namespace, &name);
+    item = control_item(s->control, "persistentvolumeclaims", filter.namespace, name);
+    if (item == NULL) {
+        return;
+    }
+    if (item->is_deleting) {
+        n = control_find(s, "pods", &filter, &pods);
+        while (i < n && !pod_uses_claim(s, pods[i], name)) {
+            i++;
+        }
+    }
+    if (!s->edit.failed) {
+        protect(s, "persistentvolumeclaims", item, control_read(s, item),
+                VIEW_LITERAL("kubernetes.io/pvc-protection"), i < n);
+    }
+}
+
+/* A pod that has gone may have been the last: the claims of its namespace that wait look again. */
+static void
+claim_map_pod(struct control_map *m, const struct kube_item *old, const struct kube_item *now)
+{
+    struct kube_cache *claims = control_cache(control_map_control(m), "persistentvolumeclaims");
+    struct kube_keymap_at at;
+    const struct kube_item *claim;
+
+    if (now != NULL || claims->objects.count == 0 || !pod_may_have_claims(old)) {
+        return;
+    }
+    at = kube_keymap_seek(&claims->objects, view_make(old->key.data, old->namespace.len + 1));
+    while ((claim = kube_keymap_next(&claims->objects, &at, NULL)) != NULL &&
+           view_equal(claim->namespace, old->namespace)) {
+        if (claim->is_deleting) {
+            control_map_key(m, claim->key);
+        }
+    }
+}
+
+static const struct control_watch claim_watches[] = {
+    {"persistentvolumeclaims", control_map_self},
+    {"pods", claim_map_pod},
+    {NULL, NULL},
+};
+
+const struct controller controller_claim_protection = {
+    .name = "persistentvolumeclaim-protection-controller",
+    .watches = claim_watches,
+    .sync = claim_sync,
+};
+
+/* --- volumes ---------------------------------------------------------------------------------- */
+
+static void volume_sync(struct control_sync *s, struct kvs_view name)
+{
+    const struct kube_item *item =
+        control_item(s->control, "persistentvolumes", view_make("", 0), name);
+    yyjson_mut_val *volume = control_read(s, item);
+
+    if (volume != NULL) {
+        protect(s, "persistentvolumes", item, volume, VIEW_LITERAL("kubernetes.io/pv-protection"),
+                kube_json_is(kube_json_get(volume, "status"), "phase", "Bound"));
+    }
+}
+
+static const struct control_watch volume_watches[] = {
+    {"persistentvolumes", control_map_self},
+    {NULL, NULL},
+};
+
+const struct controller controller_volume_protection = {
+    .name = "persistentvolume-protection-controller",
+    .watches = volume_watches,
+    .sync = volume_sync,
+};

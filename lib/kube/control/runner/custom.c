@@ -1,0 +1,108 @@
+/* Custom resources that controllers follow: all of them, for those that watch "*". */
+#include "base/alloc.h"
+#include "base/view.h"
+#include "kube/control/runner/control_int.h"
+
+static const struct control_watch *custom_watch(const struct controller *controller)
+{
+    const struct control_watch *w = controller->watches;
+
+    while (w->resource != NULL && strcmp(w->resource, "*") != 0) {
+        w++;
+    }
+    return w->resource == NULL ? NULL : w;
+}
+
+static void custom_loaded(struct kube_cache_wait *wait)
+{
+    struct control_custom *x = container_of(wait, struct control_custom, wait);
+
+    if (!control_follow_list(&x->follow)) {
+        x->follow.worker->stale = true;
+    }
+    loop_hook_mark(&x->follow.worker->control->hook);
+}
+
+static void custom_list(struct control_custom *x)
+{
+    struct control_worker *w = x->follow.worker;
+
+    kube_cache_wait_cancel(&x->wait);
+    x->wait.cb = custom_loaded;
+    kube_client_wait(w->control->options.client, x->follow.cache, &x->wait, 1);
+}
+
+static bool worker_has_cache(const struct control_worker *w, const struct kube_cache *cache)
+{
+    LIST_FOREACH(it, &w->customs)
+    {
+        if (list_entry(it, struct control_custom, node)->follow.cache == cache) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool
+worker_follow_custom(struct control_worker *w, control_map_fn *map, const struct kube_resource *r)
+{
+    struct kube_cache *cache = kube_client_cache(w->control->options.client, r);
+    struct control_custom *x;
+
+    if (cache == NULL || worker_has_cache(w, cache)) {
+        return cache != NULL;
+    }
+    x = kvs_calloc(1, sizeof *x);
+    if (x == NULL) {
+        return false;
+    }
+    x->follow = (struct control_follow){.worker = w, .cache = cache, .map = map};
+    list_init(&x->wait.node);
+    list_push_back(&w->customs, &x->node);
+    custom_list(x);
+    return true;
+}
+
+bool control_follow_customs(struct control *c)
+{
+    uint64_t generation = kube_catalog_generation(kube_client_catalog(c->options.client));
+    const struct kube_resource *r;
+
+    if (generation == c->catalog) {
+        return true;
+    }
+    for (size_t i = 0; i < c->n_workers; i++) {
+        const struct control_watch *watch = custom_watch(c->workers[i].controller);
+        size_t at = kube_resource_count();
+
+        while (watch != NULL && (r = control_next_resource(c, &at)) != NULL) {
+            if (!worker_follow_custom(&c->workers[i], watch->map, r)) {
+                return false;
+            }
+        }
+    }
+    c->catalog = generation;
+    return true;
+}
+
+void control_list_customs(struct control_worker *w)
+{
+    LIST_FOREACH(it, &w->customs)
+    {
+        custom_list(list_entry(it, struct control_custom, node));
+    }
+}
+
+void control_close_customs(struct control_worker *w)
+{
+    while (!list_empty(&w->customs)) {
+        struct control_custom *x = list_entry(w->customs.next, struct control_custom, node);
+
+        list_remove(&x->node);
+        kube_cache_wait_cancel(&x->wait);
+        if (x->follow.watch.readable != NULL) {
+            kube_cache_watch_close(&x->follow.watch);
+        }
+        kvs_free(x);
+    }
+}

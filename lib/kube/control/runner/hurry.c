@@ -1,0 +1,130 @@
+/* Caches that a sync has found to be behind. One whose resource is quiet hears nothing of the
+ * store's later revisions, so its source has to be asked. */
+#include "base/alloc.h"
+#include "base/view.h"
+#include "kube/control/runner/control_int.h"
+
+enum { BEHIND_RETRY_MS = 100, UNLISTED_RETRY_MS = 2000, OK = 200 };
+
+/* At most one for each cache. */
+struct control_hurry {
+    struct list node;
+    const struct kube_cache *cache;
+    struct kube_cache_wait wait;
+};
+
+static void hurry_end(struct kube_cache_wait *wait)
+{
+    struct control_hurry *h = container_of(wait, struct control_hurry, wait);
+
+    list_remove(&h->node);
+    kvs_free(h);
+}
+
+static void hurry_begin(struct control *c, struct kube_cache *cache, uint64_t revision)
+{
+    struct control_hurry *h;
+
+    LIST_FOREACH(it, &c->hurries)
+    {
+        if (list_entry(it, struct control_hurry, node)->cache == cache) {
+            return;
+        }
+    }
+    h = kvs_calloc(1, sizeof *h);
+    if (h == NULL) {
+        return; /* the next sync tries again */
+    }
+    h->cache = cache;
+    h->wait.cb = hurry_end;
+    list_push_back(&c->hurries, &h->node);
+    kube_client_wait(c->options.client, cache, &h->wait, revision);
+}
+
+bool control_has_seen(struct control_sync *s, struct kube_cache *cache, uint64_t revision)
+{
+    const struct control_run *r = s->inner;
+
+    if (cache->loaded && cache->revision >= revision) {
+        return true;
+    }
+    if (r->explain == NULL) {
+        hurry_begin(s->control, cache, revision);
+    }
+    control_again(s, cache->loaded ? BEHIND_RETRY_MS : UNLISTED_RETRY_MS);
+    return false;
+}
+
+static bool answer_is_empty_list(struct control_sync *s, const struct control_answer *answer)
+{
+    const struct kube_json_limits limits = {SIZE_MAX, KUBE_JSON_DEPTH_MAX};
+    yyjson_mut_val *list;
+
+    return kube_json_read_into(s->edit.doc, answer->json, &limits, &list, NULL) == 0 &&
+           yyjson_mut_arr_size(kube_json_get(list, "items")) == 0 &&
+           kube_json_get_str(kube_json_get(list, "metadata"), "continue").len == 0;
+}
+
+/* The first object of a list; NULL: it has been asked for. */
+static const struct control_answer *
+ask_for_one(struct control_sync *s, const struct kube_resource *r, struct kvs_view namespace)
+{
+    const struct control_answer *answer = NULL;
+    struct buf path;
+
+    buf_init(&path);
+    buf_append_view(&path, control_path(s, r, NULL, namespace, view_make("", 0)));
+    buf_append_str(&path, "?limit=1");
+    buf_append_u8(&path, 0);
+    if (path.failed) {
+        s->edit.failed = true;
+    } else {
+        answer = control_answer(s, (const char *)path.data);
+    }
+    buf_fini(&path);
+    return answer;
+}
+
+enum control_knowledge control_knows_all(struct control_sync *s,
+                                         const struct kube_resource *r,
+                                         struct kvs_view namespace,
+                                         uint64_t revision)
+{
+    struct kube_cache *cache = control_cache(s->control, control_name(r));
+    const struct control_answer *answer;
+
+    if (cache == NULL) {
+        s->edit.failed = true; /* no memory to follow it */
+        return CONTROL_PENDING;
+    }
+    if (cache->loaded && cache->revision >= revision) {
+        return CONTROL_KNOWN;
+    }
+    /* A list of a namespace that has none of them works without a conversion webhook. A list also
+     * makes Kubernetes' API server find out how far the store is, which a watch does not. */
+    answer = ask_for_one(s, r, namespace);
+    if (answer == NULL) {
+        hurry_begin(s->control, cache, revision);
+        return CONTROL_PENDING;
+    }
+    if (answer->status == 0 && answer->code == OK && answer_is_empty_list(s, answer)) {
+        return CONTROL_KNOWN;
+    }
+    if (cache->loaded && (answer->status != 0 || answer->code == OK)) {
+        control_again(s, BEHIND_RETRY_MS);
+        return CONTROL_PENDING;
+    }
+    control_again(s, UNLISTED_RETRY_MS);
+    return CONTROL_UNKNOWN;
+}
+
+void control_close_hurries(struct control *c)
+{
+    while (!list_empty(&c->hurries)) {
+        struct control_hurry *h =
+            list_entry(list_pop_front(&c->hurries), struct control_hurry, node);
+
+        kube_cache_wait_cancel(&h->wait);
+        kvs_free(h);
+    }
+}

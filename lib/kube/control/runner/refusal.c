@@ -1,0 +1,49 @@
+#include "kube/control/runner/refusal.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "kube/object/json/json.h"
+
+enum { NOT_FOUND = 404, CONFLICT = 409, TEXT_MAX = 1024 };
+
+/* A server that does not answer is told of by the connection. What exists already or is no longer
+ * there, and a namespace that is on its way out, are changes that this program sees a little later.
+ */
+static bool refusal_is_usual(const struct kube_call *answer, yyjson_val *status)
+{
+    const char *cause = yyjson_get_str(yyjson_ptr_get(status, "/details/causes/0/reason"));
+
+    return answer->code == 0 || answer->code == CONFLICT || answer->code == NOT_FOUND ||
+           (cause != NULL && strcmp(cause, "NamespaceTerminating") == 0);
+}
+
+void control_refused(struct log *log,
+                     const char *who,
+                     const char *verb,
+                     struct kvs_view what,
+                     const struct kube_call *answer)
+{
+    char resource[TEXT_MAX];
+    const char *message;
+    yyjson_doc *doc;
+
+    if (log == NULL || kube_call_is_ok(answer)) {
+        return;
+    }
+    doc = yyjson_read_opts((char *)(uintptr_t)answer->json.data, answer->json.len,
+                           YYJSON_READ_NOFLAG, kube_json_heap(), NULL);
+    message = yyjson_get_str(yyjson_ptr_get(yyjson_doc_get_root(doc), "/message"));
+    message = message == NULL ? "" : message;
+    (void)snprintf(resource, sizeof resource, "%.*s", (int)what.len, (const char *)what.data);
+    if (refusal_is_usual(answer, yyjson_doc_get_root(doc))) {
+        log_debug(log, "the API server refused a request", LOG_STR("component", who),
+                  LOG_STR("verb", verb), LOG_STR("resource", resource),
+                  LOG_U64("code", answer->code), LOG_STR("reason", message));
+    } else {
+        log_warn(log, "the API server refused a request", LOG_STR("component", who),
+                 LOG_STR("verb", verb), LOG_STR("resource", resource),
+                 LOG_U64("code", answer->code), LOG_STR("reason", message));
+    }
+    yyjson_doc_free(doc);
+}

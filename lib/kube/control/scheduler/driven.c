@@ -1,0 +1,248 @@
+/* What drivers say of nodes: how many volumes they can attach to one (CSINode), and how much room
+ * is left where (CSIStorageCapacity); and what they have attached (VolumeAttachment). */
+#include "base/view.h"
+#include "kube/object/json/edit.h"
+#include "kube/control/scheduler/class.h"
+#include "kube/control/scheduler/counter.h"
+#include "kube/control/scheduler/node.h"
+#include "kube/control/scheduler/pod.h"
+#include "kube/control/scheduler/prepare.h"
+#include "kube/control/scheduler/related.h"
+#include "kube/control/scheduler/scheduler_int.h"
+
+/* Each is one piece of memory with its texts, but for the needs. */
+struct driven {
+    struct kvs_view key;
+    struct arena arena;
+    /* CSINode: */
+    struct sched_limit *limits;
+    size_t n_limits;
+    /* CSIStorageCapacity: */
+    struct kvs_view storage_class;
+    struct sched_needs *places; /* NULL: everywhere */
+    struct kube_quantity room;
+    bool has_room;
+    /* VolumeAttachment: */
+    struct kvs_view place; /* the node's name, a 0 byte, and the key */
+    struct kvs_view volume;
+};
+
+static void driven_free(struct driven *d)
+{
+    if (d != NULL) {
+        sched_needs_unref(d->places);
+        arena_fini(&d->arena);
+        kvs_free(d);
+    }
+}
+
+/* --- reading ---------------------------------------------------------------------------------- */
+
+static int limits_read(struct driven *d, yyjson_mut_val *object)
+{
+    yyjson_mut_val *drivers = kube_json_get(kube_json_get(object, "spec"), "drivers");
+    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(drivers);
+    yyjson_mut_val *driver;
+
+    d->limits = arena_calloc(&d->arena, yyjson_mut_arr_size(drivers) + 1, sizeof *d->limits);
+    while (d->limits != NULL && (driver = yyjson_mut_arr_iter_next(&it)) != NULL) {
+        struct sched_limit *l = &d->limits[d->n_limits];
+
+        l->max = kube_json_get_int(kube_json_get(driver, "allocatable"), "count", -1);
+        if (l->max < 0) {
+            continue; /* as many as you like */
+        }
+        if (arena_copy(&d->arena, kube_json_get_str(driver, "name"), &l->driver) != 0) {
+            return KVS_E_NOMEM;
+        }
+        d->n_limits++;
+    }
+    return d->limits == NULL ? KVS_E_NOMEM : 0;
+}
+
+/* A label selector as the term of a node selector. */
+static int places_read(yyjson_mut_val *topology, struct sched_needs **ret_needs)
+{
+    struct kube_edit e = {.doc = kube_json_new(kube_json_heap())};
+    yyjson_mut_val *selector = e.doc == NULL ? NULL : edit_new(&e);
+    yyjson_mut_val *term = e.doc == NULL ? NULL : edit_new(&e);
+    yyjson_mut_obj_iter labels = yyjson_mut_obj_iter_with(kube_json_get(topology, "matchLabels"));
+    yyjson_mut_val *key;
+    int err = KVS_E_NOMEM;
+
+    if (selector != NULL && term != NULL) {
+        edit_copy(&e, term, "matchExpressions", kube_json_get(topology, "matchExpressions"));
+        while ((key = yyjson_mut_obj_iter_next(&labels)) != NULL) {
+            yyjson_mut_val *in = edit_new(&e);
+
+            edit_text(&e, in, "key", kube_json_str(key));
+            edit_text(&e, in, "operator", VIEW_LITERAL("In"));
+            edit_append(&e, in, "values", kube_json_copy(e.doc, yyjson_mut_obj_iter_get_val(key)));
+            edit_append(&e, term, "matchExpressions", in);
+        }
+        edit_append(&e, selector, "nodeSelectorTerms", term);
+        err = e.failed ? KVS_E_NOMEM : sched_needs_make(NULL, selector, NULL, NULL, ret_needs);
+    }
+    yyjson_mut_doc_free(e.doc);
+    return err;
+}
+
+/* Without a topology it is nowhere; an empty one is everywhere. */
+static int capacity_read(struct driven *d, yyjson_mut_val *object)
+{
+    yyjson_mut_val *topology = kube_json_get(object, "nodeTopology");
+    struct kvs_view largest = kube_json_get_str(object, "maximumVolumeSize");
+    struct kvs_view room = largest.len > 0 ? largest : kube_json_get_str(object, "capacity");
+
+    d->has_room = kube_json_is_set(topology) && room.len > 0 &&
+                  kube_quantity_parse(room, &d->room, NULL) == 0;
+    if (arena_copy(&d->arena, kube_json_get_str(object, "storageClassName"), &d->storage_class) !=
+        0) {
+        return KVS_E_NOMEM;
+    }
+    return kube_json_is_empty(topology) ? 0 : places_read(topology, &d->places);
+}
+
+static int attachment_read(struct sched *s, struct driven *d, yyjson_mut_val *object)
+{
+    yyjson_mut_val *spec = kube_json_get(object, "spec");
+    struct kvs_view volume =
+        kube_json_get_str(kube_json_get(spec, "source"), "persistentVolumeName");
+
+    buf_clear(&s->scratch);
+    buf_append_view(&s->scratch, kube_json_get_str(spec, "nodeName"));
+    buf_append_u8(&s->scratch, 0);
+    buf_append_view(&s->scratch, d->key);
+    if (s->scratch.failed || arena_copy(&d->arena, buf_view(&s->scratch), &d->place) != 0 ||
+        arena_copy(&d->arena, volume, &d->volume) != 0) {
+        return KVS_E_NOMEM;
+    }
+    return sched_keep(&s->attached, d->place, d);
+}
+
+static struct kube_keymap *map_of(struct sched *s, enum sched_kind kind)
+{
+    if (kind == SCHED_CSI_DRIVER) {
+        return &s->csi_drivers;
+    }
+    if (kind == SCHED_CSI_NODE) {
+        return &s->csi_nodes;
+    }
+    return kind == SCHED_ATTACHMENT ? &s->attachments : &s->capacities;
+}
+
+int sched_driven_apply(struct sched *s,
+                       enum sched_kind kind,
+                       struct kvs_view key,
+                       yyjson_mut_val *object)
+{
+    struct driven *d = kube_keymap_remove(map_of(s, kind), key);
+    int err;
+
+    if (d != NULL && kind == SCHED_ATTACHMENT) {
+        (void)kube_keymap_remove(&s->attached, d->place);
+    }
+    driven_free(d);
+    if (object == NULL || (kind == SCHED_CSI_DRIVER &&
+                           !kube_json_get_bool(kube_json_get(object, "spec"), "storageCapacity"))) {
+        return 0;
+    }
+    d = kvs_calloc(1, sizeof *d);
+    if (d == NULL) {
+        return KVS_E_NOMEM;
+    }
+    arena_init(&d->arena, 0);
+    err = arena_copy(&d->arena, key, &d->key);
+    if (err == 0 && kind == SCHED_ATTACHMENT) {
+        err = attachment_read(s, d, object);
+    } else if (err == 0 && kind != SCHED_CSI_DRIVER) {
+        err = kind == SCHED_CSI_NODE ? limits_read(d, object) : capacity_read(d, object);
+    }
+    err = err == 0 ? sched_keep(map_of(s, kind), d->key, d) : err;
+    if (err != 0) {
+        driven_free(d);
+    }
+    return err;
+}
+
+void sched_driven_fini(struct sched *s)
+{
+    struct kube_keymap *const maps[] = {&s->csi_drivers, &s->csi_nodes, &s->capacities,
+                                        &s->attachments};
+
+    kube_keymap_fini(&s->attached);
+    for (size_t i = 0; i < sizeof maps / sizeof maps[0]; i++) {
+        struct kube_keymap_at at = {0};
+        struct driven *d;
+
+        while ((d = kube_keymap_next(maps[i], &at, NULL)) != NULL) {
+            driven_free(d);
+        }
+        kube_keymap_fini(maps[i]);
+    }
+}
+
+/* --- room ------------------------------------------------------------------------------------- */
+
+bool sched_has_room(const struct sched *s,
+                    const struct sched_storage_class *storage,
+                    const struct kube_quantity *size,
+                    const struct sched_node *n)
+{
+    struct kube_keymap_at at = {0};
+    const struct driven *d;
+
+    if (kube_keymap_get(&s->csi_drivers, storage->provisioner) == NULL) {
+        return true; /* nobody says */
+    }
+    while ((d = kube_keymap_next(&s->capacities, &at, NULL)) != NULL) {
+        if (d->has_room && view_equal(d->storage_class, storage->key) &&
+            kube_quantity_compare(&d->room, size) >= 0 &&
+            (d->places == NULL || sched_needs_match(d->places, &n->face))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* --- limits ----------------------------------------------------------------------------------- */
+
+struct sched_claim *
+sched_claim_of(struct sched *s, const struct sched_class *class, struct kvs_view name)
+{
+    struct buf *key = &s->scratch;
+
+    buf_clear(key);
+    buf_append_view(key, class->namespace->name);
+    buf_append_u8(key, '/');
+    buf_append_view(key, name);
+    return key->failed ? NULL : kube_keymap_get(&s->claims, buf_view(key));
+}
+
+const struct sched_limit *
+sched_limits_of(const struct sched *s, const struct sched_node *n, size_t *ret_count)
+{
+    const struct driven *d = kube_keymap_get(&s->csi_nodes, n->name);
+
+    *ret_count = d == NULL ? 0 : d->n_limits;
+    return d == NULL ? NULL : d->limits;
+}
+
+struct kube_keymap_at sched_attached_seek(const struct sched *s, const struct sched_node *n)
+{
+    return kube_keymap_seek(&s->attached, n->name);
+}
+
+bool sched_attached_next(const struct sched *s,
+                         const struct sched_node *n,
+                         struct kube_keymap_at *at,
+                         struct kvs_view *ret_volume)
+{
+    const struct driven *d = kube_keymap_next(&s->attached, at, NULL);
+
+    if (d == NULL || !view_equal_str(n->name, d->place.data)) {
+        return false;
+    }
+    *ret_volume = d->volume;
+    return true;
+}

@@ -1,0 +1,123 @@
+/* NodeVolumeLimits: a CSI driver attaches only so many volumes to a node. */
+#include "base/view.h"
+#include "kube/control/scheduler/cycle.h"
+#include "kube/control/scheduler/plugin.h"
+#include "kube/control/scheduler/related.h"
+#include "kube/control/scheduler/scheduler_int.h"
+
+/* Each volume counts once, however many pods use it. NULL is none. */
+static int count_once(struct sched *s, void *volume)
+{
+    for (uint32_t i = 0; i < s->counted.count; i++) {
+        if (s->counted.at[i] == volume) {
+            return 0;
+        }
+    }
+    return volume == NULL ? 0 : pointers_add(&s->counted, volume);
+}
+
+/* The claim's volume, if it is the driver's; the claim itself stands for one that is to be made. */
+static void *volume_of(const struct sched *s, struct sched_claim *claim, struct kvs_view driver)
+{
+    struct sched_volume *v = kube_keymap_get(&s->volumes, claim->face->volume);
+    const struct sched_storage_class *storage;
+
+    if (v != NULL) {
+        return view_equal(v->driver, driver) ? v : NULL;
+    }
+    storage = kube_keymap_get(&s->storage_classes, claim->face->storage_class);
+    return storage != NULL && view_equal(storage->provisioner, driver) ? claim : NULL;
+}
+
+static int count_class(struct sched *s, const struct sched_class *class, struct kvs_view driver)
+{
+    int err = 0;
+
+    for (size_t i = 0; i < class->n_claims && err == 0; i++) {
+        struct sched_claim *claim = sched_claim_of(s, class, class->claims[i]);
+
+        err = claim == NULL ? 0 : count_once(s, volume_of(s, claim, driver));
+    }
+    return err;
+}
+
+/* Volumes that are still attached count, too, though their pods have gone. */
+static int count_attached(struct sched *s, const struct sched_node *n, struct kvs_view driver)
+{
+    struct kube_keymap_at at = sched_attached_seek(s, n);
+    struct kvs_view name;
+    int err = 0;
+
+    while (err == 0 && sched_attached_next(s, n, &at, &name)) {
+        struct sched_volume *v = kube_keymap_get(&s->volumes, name);
+
+        err = count_once(s, v != NULL && view_equal(v->driver, driver) ? v : NULL);
+    }
+    return err;
+}
+
+static int limit_check(struct sched_cycle *c,
+                       const struct sched_node *n,
+                       const struct sched_limit *limit,
+                       sched_verdict *ret_verdict)
+{
+    struct sched *s = c->sched;
+    uint32_t in_use;
+    int err = 0;
+
+    s->counted.count = 0;
+    LIST_FOREACH(it, &n->pods)
+    {
+        const struct sched_class *class = list_entry(it, struct sched_pod, on_node)->class;
+
+        err = err != 0 ? err : count_class(s, class, limit->driver);
+    }
+    in_use = s->counted.count;
+    err = err != 0 ? err : count_class(s, c->class, limit->driver);
+    if (err != 0 || s->counted.count == in_use) {
+        return err; /* the pod adds none: it may go there even if there are too many */
+    }
+    err = count_attached(s, n, limit->driver);
+    if (s->counted.count > limit->max) {
+        *ret_verdict = SCHED_SAID_VOLUME_LIMIT;
+    }
+    return err;
+}
+
+static int limits_begin(struct sched_cycle *c, sched_verdict *ret_verdict, bool *ret_idle)
+{
+    (void)ret_verdict;
+    *ret_idle = c->class->n_claims == 0 || c->sched->csi_nodes.count == 0;
+    return 0;
+}
+
+static int
+limits_filter(struct sched_cycle *c, const struct sched_node *n, sched_verdict *ret_verdict)
+{
+    size_t count;
+    const struct sched_limit *limits = sched_limits_of(c->sched, n, &count);
+    int64_t most = (int64_t)c->class->n_claims; /* a bound that needs no look-ups */
+    struct kube_keymap_at at;
+    struct kvs_view name;
+    int err = 0;
+
+    if (count == 0) {
+        return 0;
+    }
+    for (at = sched_attached_seek(c->sched, n); sched_attached_next(c->sched, n, &at, &name);) {
+        most++;
+    }
+    LIST_FOREACH(it, &n->pods)
+    {
+        most += (int64_t)list_entry(it, struct sched_pod, on_node)->class->n_claims;
+    }
+    for (size_t i = 0; i < count && err == 0 && *ret_verdict == SCHED_FITS; i++) {
+        err = most > limits[i].max ? limit_check(c, n, &limits[i], ret_verdict) : 0;
+    }
+    return err;
+}
+
+const struct sched_plugin sched_plugin_limits = {
+    .begin = limits_begin,
+    .filter = limits_filter,
+};

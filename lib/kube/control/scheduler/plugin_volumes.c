@@ -1,0 +1,111 @@
+/* VolumeBinding: pods wait for their claims, and go where their volumes can be reached or made. */
+#include "base/view.h"
+#include "kube/control/scheduler/config.h"
+#include "kube/control/scheduler/counter.h"
+#include "kube/control/scheduler/cycle.h"
+#include "kube/control/scheduler/node.h"
+#include "kube/control/scheduler/plugin.h"
+#include "kube/control/scheduler/prepare.h"
+#include "kube/control/scheduler/related.h"
+#include "kube/control/scheduler/scheduler_int.h"
+#include "kube/control/scheduler/verdict.h"
+
+/* A claim because of which no node will do. */
+static int claim_check(struct sched_cycle *c, size_t i, sched_verdict *ret_verdict)
+{
+    struct sched *s = c->sched;
+    struct kvs_view name = c->class->claims[i];
+    const struct sched_claim *claim = sched_claim_of(s, c->class, name);
+
+    if (claim == NULL && c->class->ephemeral[i]) {
+        return sched_verdict_say(
+            s, SCHED_PLUGIN_VOLUMES, ret_verdict,
+            "waiting for ephemeral volume controller to create the persistentvolumeclaim \"%.*s\"",
+            VIEW_ARGS(name));
+    }
+    if (claim == NULL) {
+        return sched_verdict_say(s, SCHED_PLUGIN_VOLUMES, ret_verdict,
+                                 "persistentvolumeclaim \"%.*s\" not found", VIEW_ARGS(name));
+    }
+    if (claim->lost) {
+        return sched_verdict_say(
+            s, SCHED_PLUGIN_VOLUMES, ret_verdict,
+            "persistentvolumeclaim \"%.*s\" bound to non-existent persistentvolume \"%.*s\"",
+            VIEW_ARGS(name), VIEW_ARGS(claim->face->volume));
+    }
+    if (claim->face->is_deleting) {
+        return sched_verdict_say(s, SCHED_PLUGIN_VOLUMES, ret_verdict,
+                                 "persistentvolumeclaim \"%.*s\" is being deleted",
+                                 VIEW_ARGS(name));
+    }
+    if (c->class->ephemeral[i] && !view_equal(claim->owner, c->pod->uid)) {
+        return sched_verdict_say(s, SCHED_PLUGIN_VOLUMES, ret_verdict,
+                                 "PVC %.*s was not created for pod %.*s (pod is not owner)",
+                                 VIEW_ARGS(claim->key), VIEW_ARGS(c->pod->key));
+    }
+    return 0;
+}
+
+/* Where the claim's volume is, or whom it waits for. */
+static int claim_follow(struct sched_cycle *c, struct kvs_view name, sched_verdict *ret_verdict)
+{
+    const struct sched_claim *claim = sched_claim_of(c->sched, c->class, name);
+    const struct sched_storage_class *storage;
+    struct sched_volume *volume;
+
+    if (claim->volume.len > 0) {
+        volume = kube_keymap_get(&c->sched->volumes, claim->volume);
+        c->lost_volume = c->lost_volume || volume == NULL;
+        return volume == NULL ? 0 : pointers_add(&c->sched->wanted, volume);
+    }
+    storage = kube_keymap_get(&c->sched->storage_classes, claim->face->storage_class);
+    if (storage != NULL && storage->waits && claim->face->volume.len == 0) {
+        return sched_wants_add(c->sched, claim, storage);
+    }
+    *ret_verdict = SCHED_SAID_UNBOUND;
+    return 0;
+}
+
+static int volumes_begin(struct sched_cycle *c, sched_verdict *ret_verdict, bool *ret_idle)
+{
+    const struct sched_class *class = c->class;
+    int err = 0;
+
+    *ret_idle = class->n_claims == 0;
+    c->lost_volume = false;
+    c->sched->wanted.count = 0;
+    for (size_t i = 0; i < class->n_claims && err == 0 && *ret_verdict == SCHED_FITS; i++) {
+        err = claim_check(c, i, ret_verdict);
+    }
+    for (size_t i = 0; i < class->n_claims && err == 0 && *ret_verdict == SCHED_FITS; i++) {
+        err = claim_follow(c, class->claims[i], ret_verdict);
+    }
+    if ((class->profile->filters.bits & 1U << SCHED_PLUGIN_VOLUMES) == 0) {
+        sched_wants_clear(c->sched); /* nothing is chosen for them */
+    }
+    return err;
+}
+
+static int
+volumes_filter(struct sched_cycle *c, const struct sched_node *n, sched_verdict *ret_verdict)
+{
+    if (c->lost_volume) {
+        *ret_verdict = SCHED_SAID_LOST_VOLUME;
+        return 0;
+    }
+    for (uint32_t i = 0; i < c->sched->wanted.count; i++) {
+        const struct sched_volume *volume = c->sched->wanted.at[i];
+
+        if (!sched_needs_match(volume->needs, &n->face)) {
+            *ret_verdict = SCHED_SAID_VOLUME_AFFINITY;
+            return 0;
+        }
+    }
+    *ret_verdict = sched_wants_fit(c->sched, n);
+    return 0;
+}
+
+const struct sched_plugin sched_plugin_volumes = {
+    .begin = volumes_begin,
+    .filter = volumes_filter,
+};

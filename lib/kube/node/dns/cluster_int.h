@@ -1,0 +1,17 @@
+/* Between cluster.c and cluster_read.c: objects of the API as the cluster keeps them, each in one
+ * piece of memory for kvs_free, not yet in any map. NULL without memory. */
+#ifndef KUBE_DNS_CLUSTER_INT_H
+#define KUBE_DNS_CLUSTER_INT_H
+
+#include "kube/node/dns/cluster.h"
+
+enum { DNS_KEY_MAX = 512 };
+
+struct dns_service_spec *dns_read_service(yyjson_val *object, enum dns_service_type *ret_type);
+struct dns_slice *dns_read_slice(struct kvs_view key, yyjson_val *object, bool with_pod_names);
+struct dns_pod *dns_read_pod(struct kvs_view key, yyjson_val *object);
+
+/* The name of the service that a slice belongs to; empty if it names none. */
+struct kvs_view dns_read_slice_service(yyjson_val *object);
+
+#endif

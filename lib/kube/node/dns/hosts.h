@@ -1,0 +1,29 @@
+/* Names and addresses as /etc/hosts has them: the plugin `hosts`. */
+#ifndef KUBE_DNS_HOSTS_H
+#define KUBE_DNS_HOSTS_H
+
+#include "base/arena.h"
+#include "base/map.h"
+#include "kube/node/dns/config.h"
+
+struct dns_hosts {
+    struct arena arena;
+    struct map names;
+    struct map ips;
+    size_t n; /* lines' names */
+};
+
+void dns_hosts_init(struct dns_hosts *h);
+void dns_hosts_fini(struct dns_hosts *h);
+
+/* Adds the lines "ADDRESS NAME..." of a text; what is no such line is passed over, as everybody
+ * does. KVS_E_NOMEM. */
+KVS_MUST_USE int dns_hosts_add(struct dns_hosts *h, struct kvs_view text);
+
+/* As dns_zone_answer; DNS_RESULT_CHASE does not occur. */
+enum dns_result dns_hosts_answer(const struct dns_hosts *h,
+                                 const struct dns_hosts_options *o,
+                                 const struct dns_query *q,
+                                 struct dns_writer *w);
+
+#endif

@@ -1,0 +1,46 @@
+/* Questions that are asked as other ones: the plugin `rewrite`. The client gets its own question
+ * back, and answers to the new name under the old one. */
+#ifndef KUBE_DNS_REWRITE_H
+#define KUBE_DNS_REWRITE_H
+
+#include "kube/node/dns/message.h"
+#include "kube/node/dns/pattern.h"
+
+enum dns_rewrite_field { DNS_REWRITE_NAME, DNS_REWRITE_TYPE, DNS_REWRITE_TTL };
+
+enum dns_rewrite_how {
+    DNS_REWRITE_EXACT,
+    DNS_REWRITE_PREFIX,
+    DNS_REWRITE_SUFFIX,
+    DNS_REWRITE_SUBSTRING,
+    DNS_REWRITE_REGEX,
+};
+
+struct dns_rewrite {
+    enum dns_rewrite_field field;
+    enum dns_rewrite_how how;
+    bool goes_on; /* with the next rule, though this one matched */
+    const char *from;
+    const char *to;
+    const struct dns_pattern *pattern; /* of `from` */
+    unsigned type_from;
+    unsigned type_to;
+    uint32_t ttl_min; /* of answers to names that match */
+    uint32_t ttl_max;
+};
+
+/* What became of a question. */
+struct dns_rewritten {
+    bool name; /* it asks for another name */
+    bool ttl;
+    uint32_t ttl_min;
+    uint32_t ttl_max;
+};
+
+/* Changes name and type of `q`, and adds to `done`. */
+void dns_rewrite_apply(const struct dns_rewrite *rules,
+                       size_t n,
+                       struct dns_query *q,
+                       struct dns_rewritten *done);
+
+#endif

@@ -1,0 +1,273 @@
+#include "kube/node/kubelet/cri/config.h"
+
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/attr.h"
+#include "base/view.h"
+#include "kube/node/kubelet/container_hash.h"
+#include "kube/node/kubelet/print.h"
+#include "kube/node/kubelet/sysctl.h"
+#include "kube/object/meta/object_meta.h"
+
+enum { POD_LABELS = 3, CONTAINER_ANNOTATIONS = 4 };
+
+/* --- pieces ----------------------------------------------------------------------------------- */
+
+static const char KVS_PRINTF(2, 3) * print(struct arena *arena, const char *format, ...)
+{
+    char text[1024];
+    va_list args;
+    int n;
+
+    va_start(args, format);
+    n = vsnprintf(text, sizeof text, format, args);
+    va_end(args);
+    return arena_strndup(arena, text, n < (int)sizeof text ? (size_t)n : sizeof text - 1);
+}
+
+/* NUL-terminated in the tree; "" if absent. */
+static const char *text_of(yyjson_mut_val *object, const char *name)
+{
+    return cri_text(kube_json_get_str(object, name).data);
+}
+
+/* Adds an entry to a map field that has room for it. */
+static void put(Cri__KeyValue **map, size_t *n, const char *key, const char *value)
+{
+    *map[(*n)++] = (Cri__KeyValue){.key = key, .value = value};
+}
+
+static void put_pod_labels(Cri__KeyValue **map, size_t *n, yyjson_mut_val *pod)
+{
+    put(map, n, CRI_POD_NAME, kube_meta_name(pod).data);
+    put(map, n, CRI_POD_NAMESPACE, kube_meta_namespace(pod).data);
+    put(map, n, CRI_POD_UID, kube_meta_uid(pod).data);
+}
+
+/* --- sandboxes -------------------------------------------------------------------------------- */
+
+const char *cri_log_folder(const struct cri_pod *pod, struct arena *arena)
+{
+    return print(
+        arena, "%s/%s_%s_%s", pod->log_root, (const char *)kube_meta_namespace(pod->pod).data,
+        (const char *)kube_meta_name(pod->pod).data, (const char *)kube_meta_uid(pod->pod).data);
+}
+
+static Cri__PortMapping port_of(yyjson_mut_val *port)
+{
+    Cri__PortMapping mapping = {.container_port =
+                                    (int32_t)kube_json_get_int(port, "containerPort", 0),
+                                .host_port = (int32_t)kube_json_get_int(port, "hostPort", 0),
+                                .host_ip = text_of(port, "hostIP")};
+
+    if (kube_json_is(port, "protocol", "UDP")) {
+        mapping.protocol = CRI__PROTOCOL__UDP;
+    } else if (kube_json_is(port, "protocol", "SCTP")) {
+        mapping.protocol = CRI__PROTOCOL__SCTP;
+    }
+    return mapping;
+}
+
+static int take_ports(struct arena *arena, yyjson_mut_val *spec, Cri__PodSandboxConfig *to)
+{
+    yyjson_mut_arr_iter containers;
+    yyjson_mut_val *container;
+    size_t most = 0;
+
+    yyjson_mut_arr_iter_init(kube_json_get(spec, "containers"), &containers);
+    while ((container = yyjson_mut_arr_iter_next(&containers)) != NULL) {
+        most += yyjson_mut_arr_size(kube_json_get(container, "ports"));
+    }
+    to->port_mappings = pbc_list(arena, most, sizeof **to->port_mappings);
+    if (to->port_mappings == NULL) {
+        return KVS_E_NOMEM;
+    }
+    yyjson_mut_arr_iter_init(kube_json_get(spec, "containers"), &containers);
+    while ((container = yyjson_mut_arr_iter_next(&containers)) != NULL) {
+        yyjson_mut_arr_iter ports;
+        yyjson_mut_val *port;
+
+        yyjson_mut_arr_iter_init(kube_json_get(container, "ports"), &ports);
+        while ((port = yyjson_mut_arr_iter_next(&ports)) != NULL) {
+            *to->port_mappings[to->n_port_mappings++] = port_of(port);
+        }
+    }
+    return 0;
+}
+
+static int take_sysctls(struct arena *arena, yyjson_mut_val *spec, Cri__LinuxPodSandboxConfig *to)
+{
+    yyjson_mut_val *list = kube_json_get(kube_json_get(spec, "securityContext"), "sysctls");
+    yyjson_mut_arr_iter iter = yyjson_mut_arr_iter_with(list);
+    yyjson_mut_val *item;
+
+    to->sysctls = pbc_list(arena, yyjson_mut_arr_size(list), sizeof **to->sysctls);
+    if (to->sysctls == NULL) {
+        return KVS_E_NOMEM;
+    }
+    while ((item = yyjson_mut_arr_iter_next(&iter)) != NULL) {
+        char room[256];
+        struct kvs_view dotted = kubelet_sysctl_with_dots(kube_json_get_str(item, "name"), room);
+        const char *name = kubelet_print(arena, "%.*s", KUBELET_TEXT(dotted)).data;
+
+        if (name == NULL) {
+            return KVS_E_NOMEM;
+        }
+        put(to->sysctls, &to->n_sysctls, name, text_of(item, "value"));
+    }
+    return 0;
+}
+
+/* Of equal keys the last counts, so a pod's labels cannot replace those by which it is found. */
+static int take_metadata(struct arena *arena, yyjson_mut_val *pod, Cri__PodSandboxConfig *to)
+{
+    yyjson_mut_val *labels = kube_meta_labels(pod);
+    yyjson_mut_val *annotations = kube_meta_annotations(pod);
+    yyjson_mut_obj_iter iter = yyjson_mut_obj_iter_with(labels);
+    yyjson_mut_val *key;
+
+    to->labels = pbc_list(arena, yyjson_mut_obj_size(labels) + POD_LABELS, sizeof **to->labels);
+    to->annotations = pbc_list(arena, yyjson_mut_obj_size(annotations), sizeof **to->annotations);
+    if (to->labels == NULL || to->annotations == NULL) {
+        return KVS_E_NOMEM;
+    }
+    while ((key = yyjson_mut_obj_iter_next(&iter)) != NULL) {
+        put(to->labels, &to->n_labels, yyjson_mut_get_str(key),
+            yyjson_mut_get_str(yyjson_mut_obj_iter_get_val(key)));
+    }
+    put_pod_labels(to->labels, &to->n_labels, pod);
+    iter = yyjson_mut_obj_iter_with(annotations);
+    while ((key = yyjson_mut_obj_iter_next(&iter)) != NULL) {
+        *to->annotations[to->n_annotations++] =
+            (Cri__Annotation){.key = yyjson_mut_get_str(key),
+                              .value = pbc_bytes(kube_json_str(yyjson_mut_obj_iter_get_val(key)))};
+    }
+    return 0;
+}
+
+int cri_sandbox_config(const struct cri_pod *pod,
+                       struct arena *arena,
+                       Cri__PodSandboxConfig **ret,
+                       struct kvs_error *error)
+{
+    yyjson_mut_val *spec = kube_json_get(pod->pod, "spec");
+    const char *log_folder = cri_log_folder(pod, arena);
+    struct {
+        Cri__PodSandboxConfig config;
+        Cri__PodSandboxMetadata metadata;
+        Cri__LinuxPodSandboxConfig linux;
+    } *s = arena_calloc(arena, 1, sizeof *s);
+    int err;
+
+    if (s == NULL || log_folder == NULL) {
+        return KVS_E_NOMEM;
+    }
+    s->metadata = (Cri__PodSandboxMetadata){.name = kube_meta_name(pod->pod).data,
+                                            .uid = kube_meta_uid(pod->pod).data,
+                                            .namespace_ = kube_meta_namespace(pod->pod).data,
+                                            .attempt = pod->attempt};
+    s->linux.cgroup_parent = pod->cgroup_parent;
+    s->config = (Cri__PodSandboxConfig){.metadata = &s->metadata,
+                                        .hostname = pod->hostname,
+                                        .log_directory = log_folder,
+                                        .dns_config = pod->dns,
+                                        .linux = &s->linux};
+    err = take_metadata(arena, pod->pod, &s->config);
+    if (err == 0) {
+        err = take_ports(arena, spec, &s->config);
+    }
+    if (err == 0) {
+        err = take_sysctls(arena, spec, &s->linux);
+    }
+    if (err == 0) {
+        err = cri_sandbox_security(&pod->node, pod->pod, arena, &s->linux.security_context, error);
+    }
+    if (err == 0) {
+        *ret = &s->config;
+    }
+    return err;
+}
+
+/* --- containers ------------------------------------------------------------------------------- */
+
+bool cri_is_outdated(const struct cri_pairs *annotations, yyjson_mut_val *container)
+{
+    return !kubelet_container_has_hash(container, cri_pairs_get(annotations, CRI_CONTAINER_HASH));
+}
+
+static int take_names(const struct cri_pod *pod,
+                      yyjson_mut_val *container,
+                      struct arena *arena,
+                      Cri__ContainerConfig *c)
+{
+    char text[KUBELET_HASH_BYTES];
+    const char *hash = kubelet_container_hash(container, text) ? print(arena, "%s", text) : NULL;
+    const char *restarts = print(arena, "%u", c->metadata->attempt);
+
+    c->log_path = print(arena, "%s/%u.log", c->metadata->name, c->metadata->attempt);
+    c->labels = pbc_list(arena, POD_LABELS + 1, sizeof **c->labels);
+    c->annotations = pbc_list(arena, CONTAINER_ANNOTATIONS, sizeof **c->annotations);
+    if (hash == NULL || restarts == NULL || c->log_path == NULL || c->labels == NULL ||
+        c->annotations == NULL) {
+        return KVS_E_NOMEM;
+    }
+    put_pod_labels(c->labels, &c->n_labels, pod->pod);
+    put(c->labels, &c->n_labels, CRI_CONTAINER_NAME, c->metadata->name);
+    put(c->annotations, &c->n_annotations, CRI_CONTAINER_HASH, hash);
+    put(c->annotations, &c->n_annotations, CRI_RESTART_COUNT, restarts);
+    put(c->annotations, &c->n_annotations, CRI_MESSAGE_PATH,
+        text_of(container, "terminationMessagePath"));
+    put(c->annotations, &c->n_annotations, CRI_MESSAGE_POLICY,
+        text_of(container, "terminationMessagePolicy"));
+    return 0;
+}
+
+int cri_container_config(const struct cri_pod *pod,
+                         yyjson_mut_val *container,
+                         unsigned attempt,
+                         const Cri__Image *image,
+                         struct arena *arena,
+                         Cri__ContainerConfig **ret,
+                         struct kvs_error *error)
+{
+    struct {
+        Cri__ContainerConfig config;
+        Cri__ContainerMetadata metadata;
+        Cri__ImageSpec image;
+        Cri__LinuxContainerConfig linux;
+        Cri__LinuxContainerResources resources;
+    } *c = arena_calloc(arena, 1, sizeof *c);
+    int err;
+
+    if (c == NULL) {
+        return KVS_E_NOMEM;
+    }
+    c->metadata = (Cri__ContainerMetadata){.name = text_of(container, "name"), .attempt = attempt};
+    c->image.image = image != NULL ? image->id : text_of(container, "image");
+    c->image.user_specified_image = text_of(container, "image"); /* CRI-O requires it */
+    c->linux.resources = &c->resources;
+    c->config = (Cri__ContainerConfig){.metadata = &c->metadata,
+                                       .image = &c->image,
+                                       .working_dir = text_of(container, "workingDir"),
+                                       .stdin = kube_json_get_bool(container, "stdin"),
+                                       .stdin_once = kube_json_get_bool(container, "stdinOnce"),
+                                       .tty = kube_json_get_bool(container, "tty"),
+                                       .linux = &c->linux};
+    err = take_names(pod, container, arena, &c->config);
+    if (err == 0) {
+        err = cri_container_security(&pod->node, pod->pod, container, image, arena,
+                                     &c->linux.security_context, error);
+    }
+    if (err != 0) {
+        return err;
+    }
+    if (pod->target_id != NULL) {
+        c->linux.security_context->namespace_options->pid = CRI__NAMESPACE_MODE__TARGET;
+        c->linux.security_context->namespace_options->target_id = pod->target_id;
+    }
+    *ret = &c->config;
+    return 0;
+}

@@ -1,0 +1,69 @@
+#include "kube/node/kubelet/cri/message.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "kube/node/kubelet/cri/method.h"
+
+const char *cri_pairs_get(const struct cri_pairs *pairs, const char *key)
+{
+    for (size_t i = 0; i < pairs->n; i++) {
+        if (strcmp(pairs->items[i]->key, key) == 0) {
+            return pairs->items[i]->value;
+        }
+    }
+    return "";
+}
+
+void cri_why_not_ready(const Cri__StatusResponse *status, char *why, size_t size)
+{
+    static const struct {
+        const char *type;
+        const char *what;
+    } required[] = {{"RuntimeReady", "container runtime"},
+                    {"NetworkReady", "container runtime network"}};
+
+    for (size_t i = 0; i < ARRAY_LEN(required) && why[0] == '\0'; i++) {
+        const Cri__RuntimeCondition *found = NULL;
+
+        for (size_t j = 0; j < status->status->n_conditions; j++) {
+            if (strcmp(status->status->conditions[j]->type, required[i].type) == 0) {
+                found = status->status->conditions[j];
+            }
+        }
+        if (found == NULL) {
+            (void)snprintf(why, size, "%s not ready: %s is not reported", required[i].what,
+                           required[i].type);
+        } else if (!found->status) {
+            (void)snprintf(why, size, "%s not ready: %s=false reason:%s message:%s",
+                           required[i].what, found->type, found->reason, found->message);
+        }
+    }
+}
+
+const struct pbc_method cri_methods[CRI_METHOD_COUNT] = {
+    [CRI_VERSION] = {&cri__runtime_service__descriptor, "Version"},
+    [CRI_STATUS] = {&cri__runtime_service__descriptor, "Status"},
+    [CRI_RUN_SANDBOX] = {&cri__runtime_service__descriptor, "RunPodSandbox"},
+    [CRI_STOP_SANDBOX] = {&cri__runtime_service__descriptor, "StopPodSandbox"},
+    [CRI_REMOVE_SANDBOX] = {&cri__runtime_service__descriptor, "RemovePodSandbox"},
+    [CRI_SANDBOX_STATUS] = {&cri__runtime_service__descriptor, "PodSandboxStatus"},
+    [CRI_LIST_SANDBOXES] = {&cri__runtime_service__descriptor, "ListPodSandbox"},
+    [CRI_CREATE] = {&cri__runtime_service__descriptor, "CreateContainer"},
+    [CRI_START] = {&cri__runtime_service__descriptor, "StartContainer"},
+    [CRI_STOP] = {&cri__runtime_service__descriptor, "StopContainer"},
+    [CRI_REMOVE] = {&cri__runtime_service__descriptor, "RemoveContainer"},
+    [CRI_CONTAINER_STATUS] = {&cri__runtime_service__descriptor, "ContainerStatus"},
+    [CRI_LIST_CONTAINERS] = {&cri__runtime_service__descriptor, "ListContainers"},
+    [CRI_LIST_STATS] = {&cri__runtime_service__descriptor, "ListContainerStats"},
+    [CRI_REOPEN_LOG] = {&cri__runtime_service__descriptor, "ReopenContainerLog"},
+    [CRI_EXEC_SYNC] = {&cri__runtime_service__descriptor, "ExecSync"},
+    [CRI_EXEC] = {&cri__runtime_service__descriptor, "Exec"},
+    [CRI_ATTACH] = {&cri__runtime_service__descriptor, "Attach"},
+    [CRI_PORT_FORWARD] = {&cri__runtime_service__descriptor, "PortForward"},
+    [CRI_IMAGE_STATUS] = {&cri__image_service__descriptor, "ImageStatus"},
+    [CRI_LIST_IMAGES] = {&cri__image_service__descriptor, "ListImages"},
+    [CRI_PULL] = {&cri__image_service__descriptor, "PullImage"},
+    [CRI_REMOVE_IMAGE] = {&cri__image_service__descriptor, "RemoveImage"},
+    [CRI_IMAGE_FS] = {&cri__image_service__descriptor, "ImageFsInfo"},
+};

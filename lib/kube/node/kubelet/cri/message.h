@@ -1,0 +1,59 @@
+/* Messages of the Container Runtime Interface: the types generated from proto/plugins/cri.proto,
+ * and helpers to read them. kube/object/pbc/pbc.h says what may be NULL. */
+#ifndef KUBE_CRI_MESSAGE_H
+#define KUBE_CRI_MESSAGE_H
+
+#include <cri.pb-c.h>
+
+#include "kube/object/pbc/pbc.h"
+
+#define CRI_SANDBOX_READY CRI__POD_SANDBOX_STATE__SANDBOX_READY
+#define CRI_CREATED       CRI__CONTAINER_STATE__CONTAINER_CREATED
+#define CRI_RUNNING       CRI__CONTAINER_STATE__CONTAINER_RUNNING
+#define CRI_EXITED        CRI__CONTAINER_STATE__CONTAINER_EXITED
+#define CRI_UNKNOWN       CRI__CONTAINER_STATE__CONTAINER_UNKNOWN
+
+/* Requests that name one sandbox, container or image. */
+#define CRI_SANDBOX(id)   (&(Cri__SandboxRequest){.pod_sandbox_id = (id)})
+#define CRI_CONTAINER(id) (&(Cri__ContainerRequest){.container_id = (id)})
+#define CRI_IMAGE(name)   (&(Cri__ImageRequest){.image = &(Cri__ImageSpec){.image = (name)}})
+/* For CRI_SANDBOX_STATUS. With `with_info`, containerd and CRI-O add the entry "info", in JSON. */
+#define CRI_SANDBOX_QUERY(id, with_info)                                                           \
+    (&(Cri__PodSandboxStatusRequest){.pod_sandbox_id = (id), .verbose = (with_info)})
+#define CRI_STOP_IN(id, seconds)                                                                   \
+    (&(Cri__StopContainerRequest){.container_id = (id), .timeout = (seconds)})
+
+static inline const char *cri_text(const char *text)
+{
+    return text != NULL ? text : "";
+}
+
+/* A map field of a message: CRI_PAIRS(container, labels). */
+struct cri_pairs {
+    Cri__KeyValue *const *items;
+    size_t n;
+};
+
+#define CRI_PAIRS(message, field) (&(struct cri_pairs){(message)->field, (message)->n_##field})
+
+/* The value of a map's key; "" if there is none. */
+const char *cri_pairs_get(const struct cri_pairs *pairs, const char *key);
+
+/* Writes why the node is not ready into `why`, if it is not and `why` is empty. Only RuntimeReady
+ * and NetworkReady count; other conditions are warnings, such as containerd's of deprecated
+ * settings. */
+void cri_why_not_ready(const Cri__StatusResponse *status, char *why, size_t size);
+
+/* Of the other family; NULL: there is none. */
+static inline const char *cri_sandbox_second_ip(const Cri__PodSandboxStatus *s)
+{
+    return s->network->n_additional_ips > 0 ? s->network->additional_ips[0]->ip : NULL;
+}
+
+/* NULL: it has none, as in the node's network. */
+static inline const char *cri_sandbox_ip(const Cri__PodSandboxStatus *s)
+{
+    return s->network->ip[0] != '\0' ? s->network->ip : NULL;
+}
+
+#endif

@@ -1,0 +1,276 @@
+#include "kube/node/kubelet/csi/volume.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "base/attr.h"
+#include "base/base64.h"
+#include "base/view.h"
+#include "kube/object/meta/object_meta.h"
+#include "kube/object/volume/csi.h"
+
+enum { POD_FACTS = 6 };
+
+static bool list_has(yyjson_mut_val *list, const char *text)
+{
+    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(list);
+    yyjson_mut_val *item;
+
+    while ((item = yyjson_mut_arr_iter_next(&it)) != NULL) {
+        if (view_equal_str(kube_json_str(item), text)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* --- drivers ---------------------------------------------------------------------------------- */
+
+void csi_driver_read(yyjson_mut_val *object, struct csi_driver *ret)
+{
+    yyjson_mut_val *spec = kube_json_get(object, "spec");
+    yyjson_mut_val *modes = kube_json_get(spec, "volumeLifecycleModes");
+    yyjson_mut_val *tokens = kube_json_get(spec, "tokenRequests");
+
+    *ret = (struct csi_driver){
+        .exists = object != NULL,
+        .attaches = !kube_json_is_set(kube_json_get(spec, "attachRequired")) ||
+                    kube_json_get_bool(spec, "attachRequired"),
+        .wants_pod = kube_json_get_bool(spec, "podInfoOnMount"),
+        .republishes = kube_json_get_bool(spec, "requiresRepublish"),
+        .takes_persistent = kube_json_is_empty(modes) || list_has(modes, "Persistent"),
+        .takes_inline = list_has(modes, "Ephemeral"),
+        .group_policy = kube_json_is(spec, "fsGroupPolicy", "File")   ? CSI_GROUP_ALWAYS
+                        : kube_json_is(spec, "fsGroupPolicy", "None") ? CSI_GROUP_NEVER
+                                                                      : CSI_GROUP_IF_SINGLE,
+        .tokens = kube_json_is_empty(tokens) ? NULL : tokens};
+}
+
+bool csi_driver_takes(const struct csi_driver *driver,
+                      const struct csi_source *source,
+                      struct buf *why)
+{
+    bool is_inline = source->spec == NULL;
+
+    if (is_inline ? driver->takes_inline : driver->takes_persistent) {
+        return true;
+    }
+    buf_printf(why, "volume mode \"%s\" not supported by driver ",
+               is_inline ? "Ephemeral" : "Persistent");
+    buf_append_view(why, source->driver);
+    if (!driver->exists) {
+        buf_append_str(why, " (no CSIDriver object)");
+    } else {
+        buf_printf(why, " (only supports [\"%s\"])", is_inline ? "Persistent" : "Ephemeral");
+    }
+    return false;
+}
+
+/* --- volumes ---------------------------------------------------------------------------------- */
+
+bool csi_source_read(yyjson_mut_val *pod,
+                     yyjson_mut_val *volume,
+                     yyjson_mut_val *bound,
+                     struct arena *arena,
+                     struct csi_source *ret)
+{
+    yyjson_mut_val *spec = kube_json_get(bound, "spec");
+    yyjson_mut_val *source = kube_json_get(bound != NULL ? spec : volume, "csi");
+    char id[CSI_ID_BYTES];
+
+    if (!kube_json_is_set(source)) {
+        return false;
+    }
+    *ret = (struct csi_source){
+        .driver = kube_json_get_str(source, "driver"), .source = source, .spec = spec};
+    if (bound != NULL) {
+        ret->name = kube_meta_name(bound);
+        ret->handle = kube_json_get_str(source, "volumeHandle");
+        ret->readonly =
+            kube_json_get_bool(kube_json_get(volume, "persistentVolumeClaim"), "readOnly");
+    } else {
+        ret->name = kube_json_get_str(volume, "name");
+        ret->readonly = kube_json_get_bool(source, "readOnly");
+        csi_inline_handle(kube_meta_uid(pod), ret->name, id);
+        ret->handle = view_str(arena_strndup(arena, id, sizeof id - 1));
+    }
+    return true;
+}
+
+static bool is_block(const struct csi_source *source)
+{
+    return kube_json_is(source->spec, "volumeMode", "Block");
+}
+
+bool csi_gives_group(const struct csi_driver *driver, const struct csi_source *source)
+{
+    if (driver->group_policy == CSI_GROUP_NEVER || source->readonly || is_block(source)) {
+        return false;
+    }
+    return driver->group_policy == CSI_GROUP_ALWAYS ||
+           (kube_json_get_str(source->source, "fsType").len > 0 &&
+            list_has(kube_json_get(source->spec, "accessModes"), "ReadWriteOnce"));
+}
+
+/* The first mode counts, as Kubernetes has it. */
+static Csi__AccessMode__Mode access_of(const struct csi_source *source, unsigned can)
+{
+    yyjson_mut_val *first = yyjson_mut_arr_get_first(kube_json_get(source->spec, "accessModes"));
+    struct kvs_view mode = kube_json_str(first);
+    bool knows_more = (can & 1U << CSI_CAN_WRITE_TWICE) != 0;
+
+    if (view_equal_str(mode, "ReadOnlyMany")) {
+        return CSI__ACCESS_MODE__MODE__MULTI_NODE_READER_ONLY;
+    }
+    if (view_equal_str(mode, "ReadWriteMany")) {
+        return CSI__ACCESS_MODE__MODE__MULTI_NODE_MULTI_WRITER;
+    }
+    if (!knows_more) {
+        return CSI__ACCESS_MODE__MODE__SINGLE_NODE_WRITER;
+    }
+    return view_equal_str(mode, "ReadWriteOncePod")
+               ? CSI__ACCESS_MODE__MODE__SINGLE_NODE_SINGLE_WRITER
+               : CSI__ACCESS_MODE__MODE__SINGLE_NODE_MULTI_WRITER;
+}
+
+static int read_mount(const struct csi_source *source,
+                      unsigned can,
+                      int64_t group,
+                      struct arena *arena,
+                      Csi__MountVolume *mount)
+{
+    yyjson_mut_val *options = kube_json_get(source->spec, "mountOptions");
+    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(options);
+    const char **flags = arena_calloc(arena, yyjson_mut_arr_size(options) + 1, sizeof *flags);
+    yyjson_mut_val *option;
+    char text[24];
+
+    if (flags == NULL) {
+        return KVS_E_NOMEM;
+    }
+    mount->fs_type = kube_json_get_str(source->source, "fsType").data;
+    mount->mount_flags = flags;
+    while ((option = yyjson_mut_arr_iter_next(&it)) != NULL) {
+        flags[mount->n_mount_flags++] = kube_json_str(option).data;
+    }
+    if (group >= 0 && (can & 1U << CSI_CAN_SET_GROUP) != 0) {
+        int len = snprintf(text, sizeof text, "%lld", (long long)group);
+
+        mount->volume_mount_group = arena_strndup(arena, text, (size_t)len);
+        if (mount->volume_mount_group == NULL) {
+            return KVS_E_NOMEM;
+        }
+    }
+    return 0;
+}
+
+int csi_read_capability(const struct csi_source *source,
+                        unsigned can,
+                        int64_t group,
+                        struct arena *arena,
+                        Csi__VolumeCapability **ret)
+{
+    struct {
+        Csi__VolumeCapability capability;
+        Csi__AccessMode access;
+        Csi__Empty block;
+        Csi__MountVolume mount;
+    } *c = arena_calloc(arena, 1, sizeof *c);
+
+    if (c == NULL) {
+        return KVS_E_NOMEM;
+    }
+    c->access.mode = access_of(source, can);
+    c->capability.access_mode = &c->access;
+    *ret = &c->capability;
+    if (is_block(source)) {
+        c->capability.block = &c->block;
+        return 0;
+    }
+    c->capability.mount = &c->mount;
+    return read_mount(source, can, group, arena, &c->mount);
+}
+
+/* --- maps ------------------------------------------------------------------------------------- */
+
+/* With room for `more`. */
+static int read_map(yyjson_mut_val *map, size_t more, struct arena *arena, struct csi_pairs *ret)
+{
+    yyjson_mut_obj_iter it = yyjson_mut_obj_iter_with(map);
+    Csi__Entry **items = pbc_list(arena, yyjson_mut_obj_size(map) + more, sizeof **items);
+    yyjson_mut_val *key;
+    size_t n = 0;
+
+    if (items == NULL) {
+        return KVS_E_NOMEM;
+    }
+    while ((key = yyjson_mut_obj_iter_next(&it)) != NULL) {
+        *items[n++] =
+            (Csi__Entry){.key = pbc_bytes(kube_json_str(key)),
+                         .value = pbc_bytes(kube_json_str(yyjson_mut_obj_iter_get_val(key)))};
+    }
+    *ret = (struct csi_pairs){items, n};
+    return 0;
+}
+
+int csi_read_pairs(yyjson_mut_val *map, struct arena *arena, struct csi_pairs *ret)
+{
+    return read_map(map, 0, arena, ret);
+}
+
+int csi_read_secret(yyjson_mut_val *secret, struct arena *arena, struct csi_pairs *ret)
+{
+    int err = read_map(kube_json_get(secret, "data"), 0, arena, ret);
+
+    for (size_t i = 0; err == 0 && i < ret->n; i++) {
+        ProtobufCBinaryData *value = &ret->items[i]->value;
+        uint8_t *plain = arena_alloc(arena, value->len / 4 * 3 + 3);
+        size_t len = 0;
+        size_t bad_at;
+
+        err = plain == NULL                                           ? KVS_E_NOMEM
+              : base64_decode(plain, pbc_view(*value), &len, &bad_at) ? 0
+                                                                      : KVS_E_MALFORMED;
+        *value = pbc_bytes(view_make(plain, len));
+    }
+    return err;
+}
+
+/* What is there already is replaced: a volume may not lie about its pod. */
+static void put(struct csi_pairs *pairs, const char *key, struct kvs_view value)
+{
+    size_t i = 0;
+
+    while (i < pairs->n && !view_equal_str(pbc_view(pairs->items[i]->key), key)) {
+        i++;
+    }
+    *pairs->items[i] = (Csi__Entry){.key = pbc_bytes(view_str(key)), .value = pbc_bytes(value)};
+    pairs->n += i == pairs->n;
+}
+
+int csi_read_context(const struct csi_source *source,
+                     const struct csi_driver *driver,
+                     yyjson_mut_val *pod,
+                     struct kvs_view tokens,
+                     struct arena *arena,
+                     struct csi_pairs *ret)
+{
+    yyjson_mut_val *attributes = kube_json_get(source->source, "volumeAttributes");
+    int err = read_map(attributes, POD_FACTS, arena, ret);
+
+    if (err != 0) {
+        return err;
+    }
+    if (driver->wants_pod) {
+        put(ret, "csi.storage.k8s.io/pod.name", kube_meta_name(pod));
+        put(ret, "csi.storage.k8s.io/pod.namespace", kube_meta_namespace(pod));
+        put(ret, "csi.storage.k8s.io/pod.uid", kube_meta_uid(pod));
+        put(ret, "csi.storage.k8s.io/serviceAccount.name",
+            kube_json_get_str(kube_json_get(pod, "spec"), "serviceAccountName"));
+        put(ret, "csi.storage.k8s.io/ephemeral", view_str(source->spec == NULL ? "true" : "false"));
+    }
+    if (tokens.len > 0) {
+        put(ret, "csi.storage.k8s.io/serviceAccount.tokens", tokens);
+    }
+    return 0;
+}

@@ -1,0 +1,49 @@
+/* The environment of a container, its command and its arguments.
+ *
+ *   services of the namespace  <  envFrom, in order  <  env, in order
+ *
+ * What stands further right wins. A variable keeps the place in which its name came first;
+ * services stand behind the container's own. Pure: what is needed is handed in, what happened comes
+ * out. */
+#ifndef KUBE_KUBELET_ENVIRONMENT_H
+#define KUBE_KUBELET_ENVIRONMENT_H
+
+#include "kube/node/kubelet/downward.h"
+#include "kube/node/kubelet/lookup.h"
+#include "kube/node/kubelet/variables.h"
+#include "kube/node/kubelet/warning.h"
+
+struct kubelet_environment_needs {
+    const struct kubelet_pod *pod;
+    yyjson_mut_val *container;       /* of the pod */
+    yyjson_mut_val *const *services; /* of all namespaces, or only of those that count */
+    size_t n_services;
+    struct kubelet_lookup objects;
+};
+
+struct kubelet_environment {
+    struct kubelet_variables variables; /* items[0] to items[n - 1] */
+    struct kubelet_warnings warnings;   /* names of envFrom that no variable can have */
+};
+
+/* Puts the environment together; it borrows from the objects and `arena`. An error is a reason
+ * CreateContainerConfigError, `why` its message in Kubernetes' words; KVS_E_NOMEM has none. */
+KVS_MUST_USE int kubelet_environment(const struct kubelet_environment_needs *needs,
+                                     struct arena *arena,
+                                     struct kubelet_environment *ret_environment,
+                                     struct buf *why);
+
+struct kubelet_words {
+    struct kvs_view *items;
+    size_t n;
+};
+
+/* The container's "command" or "args", references replaced. Errors as above. */
+KVS_MUST_USE int kubelet_words(yyjson_mut_val *container,
+                               const char *which,
+                               const struct kubelet_variables *variables,
+                               struct arena *arena,
+                               struct kubelet_words *ret_words,
+                               struct buf *why);
+
+#endif

@@ -1,0 +1,52 @@
+#include "kube/node/kubelet/image_name.h"
+
+#include <string.h>
+
+#define LOWER  "abcdefghijklmnopqrstuvwxyz0123456789"
+#define UPPER  "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
+#define FORMAT "invalid reference format"
+
+enum { TAG_MAX = 128 };
+
+/* The first part is a registry's if no path could have it: a dot, a port or a capital. */
+static const char *skip_registry(const char *image)
+{
+    size_t len = strcspn(image, "/");
+
+    return image[len] == '/' && strcspn(image, ".:" UPPER) < len ? image + len + 1 : image;
+}
+
+/* Behind what may stand between two words of a path; `at` itself if there is none. */
+static const char *skip_separator(const char *at)
+{
+    if (strncmp(at, "__", 2) == 0) {
+        return at + 2;
+    }
+    return at + (*at == '/' || *at == '.' || *at == '_' ? 1 : strspn(at, "-"));
+}
+
+const char *kubelet_image_name_fault(const char *image)
+{
+    const char *next = skip_registry(image);
+    const char *at;
+
+    if (strcspn(next, UPPER) < strcspn(next, ":@")) {
+        return FORMAT ": repository name must be lowercase";
+    }
+    do {
+        at = next + strspn(next, LOWER);
+        if (at == next) {
+            return FORMAT;
+        }
+        next = skip_separator(at);
+    } while (next != at);
+    if (*at == ':') {
+        size_t len = strspn(++at, LOWER UPPER "_.-");
+
+        if (len == 0 || len > TAG_MAX || *at == '.' || *at == '-') {
+            return FORMAT;
+        }
+        at += len;
+    }
+    return *at == '\0' || *at == '@' ? NULL : FORMAT;
+}

@@ -1,0 +1,152 @@
+/* What a node, its pods and their containers use, as those who measure a cluster read it. Any
+ * thread. */
+#ifndef KUBE_KUBELET_USAGE_H
+#define KUBE_KUBELET_USAGE_H
+
+#include <stdint.h>
+
+#include "base/arena.h"
+#include "base/buf.h"
+#include "kube/access/auth/answer_cache.h"
+
+/* In the order of /proc/net/dev. */
+enum kubelet_link_count {
+    KUBELET_LINK_BYTES,
+    KUBELET_LINK_PACKETS,
+    KUBELET_LINK_ERRORS,
+    KUBELET_LINK_DROPPED,
+    KUBELET_LINK_COUNTS,
+};
+
+struct kubelet_usage {
+    int64_t at_ms;          /* when it was measured, since 1970 */
+    uint64_t cpu_ns;        /* since the start */
+    uint64_t used_bytes;    /* of memory, with the files that are cached in it */
+    uint64_t working_bytes; /* without those that nobody has used lately */
+    uint64_t rss_bytes;     /* without any */
+    uint64_t nano_cores;    /* in use lately: kubelet_usage_rate */
+    bool has_rate;
+};
+
+/* A file system, or what lies below a folder on one. */
+struct kubelet_disk {
+    uint64_t capacity_bytes;
+    uint64_t available_bytes;
+    uint64_t used_bytes;
+    uint64_t inodes;
+    uint64_t inodes_free;
+    uint64_t inodes_used;
+    bool is_known;
+};
+
+/* A network interface; counts since it was made. */
+struct kubelet_link {
+    char name[32];
+    uint64_t received[KUBELET_LINK_COUNTS];
+    uint64_t sent[KUBELET_LINK_COUNTS];
+};
+
+struct kubelet_links {
+    struct kubelet_link *items;
+    size_t n;
+};
+
+struct kubelet_volume_usage {
+    const char *name;
+    const char *path;  /* on the node */
+    bool is_elsewhere; /* than in the node's ephemeral storage: in memory, claimed or a driver's */
+    struct kubelet_disk disk;
+};
+
+/* What only a container's cgroup tells, not the runtime. */
+enum kubelet_cgroup_value {
+    KUBELET_CFS_PERIODS, /* these three only with a CPU limit */
+    KUBELET_CFS_THROTTLED,
+    KUBELET_CFS_THROTTLED_NS,
+    KUBELET_CACHE_BYTES,
+    KUBELET_SWAP_BYTES,
+    KUBELET_OOM_KILLS,
+    KUBELET_CGROUP_VALUES,
+};
+
+struct kubelet_cgroup_usage {
+    uint64_t values[KUBELET_CGROUP_VALUES];
+    bool is_known[KUBELET_CGROUP_VALUES];
+};
+
+struct kubelet_container_usage {
+    const char *name;
+    const char *id;
+    const char *image;
+    int64_t began_ms;
+    struct kubelet_usage usage;
+    struct kubelet_disk written; /* over its image */
+    const char *log_path;        /* the folder; NULL: disks are not asked for */
+    struct kubelet_disk logs;
+    struct kubelet_cgroup_usage cgroup;
+};
+
+struct kubelet_pod_usage {
+    const char *namespace;
+    const char *name;
+    const char *uid;
+    int64_t began_ms;
+    struct kubelet_container_usage *containers; /* those that run */
+    size_t n_containers;
+    struct kubelet_usage usage; /* of all of them: kubelet_usage_add */
+    const char *sandbox_id;
+    struct kubelet_links links; /* of its own network */
+    struct kubelet_volume_usage *volumes;
+    size_t n_volumes;
+    const char *hosts_path; /* its /etc/hosts, which containers can write; NULL like log_path */
+    struct kubelet_disk hosts;
+    const char *cgroup_path; /* NULL: cgroups are not asked for */
+};
+
+struct kubelet_node_usage {
+    const char *name;
+    unsigned cpus;
+    int64_t memory_bytes;
+    int64_t began_ms;
+    struct kubelet_usage usage;
+    struct kubelet_disk disk;   /* with the kubelet's folder */
+    struct kubelet_disk images; /* the runtime's; used by them */
+    struct kubelet_links links;
+    struct kubelet_pod_usage *pods;
+    size_t n_pods;
+};
+
+/* Adds one container's to that of its pod. */
+void kubelet_usage_add(struct kubelet_usage *sum, const struct kubelet_usage *more);
+
+/* Sets how many cores have been in use since the last time that `id` was measured, if that is
+ * known. `before` remembers; within a second it tells again what it told last. */
+void kubelet_usage_rate(struct kubelet_answers *before,
+                        const char *id,
+                        struct kubelet_usage *usage);
+
+/* Reads /proc/net/dev, without the loopback interface and those of other namespaces' ends. The
+ * items are `arena`'s. KVS_E_NOMEM. */
+KVS_MUST_USE int
+kubelet_usage_links(const char *text, struct arena *arena, struct kubelet_links *ret_links);
+
+/* Appends the content of a cgroup's file; nothing if it cannot be read. */
+typedef void
+kubelet_cgroup_read_fn(void *ctx, const char *controller, const char *name, struct buf *to);
+
+/* Reads a cgroup of `version` 1 or 2. What its files do not have is not known. */
+void kubelet_usage_cgroup(int version,
+                          kubelet_cgroup_read_fn *read_file,
+                          void *ctx,
+                          struct kubelet_cgroup_usage *ret_usage);
+
+/* True if `name`, a directory in a pod's cgroup, is the cgroup of the container `id`. */
+bool kubelet_usage_is_cgroup_of(const char *name, const char *id);
+
+/* Each appends a whole answer: /stats/summary (KVS_E_NOMEM), /metrics/resource, /metrics/cadvisor.
+ */
+KVS_MUST_USE int kubelet_usage_summary(struct buf *to, const struct kubelet_node_usage *node);
+void kubelet_usage_resource(struct buf *to, const struct kubelet_node_usage *node);
+void kubelet_usage_cadvisor(struct buf *to, const struct kubelet_node_usage *node);
+
+#endif

@@ -1,0 +1,142 @@
+/* The parts of a worker among themselves. */
+#ifndef KUBE_KUBELET_WORKER_INT_H
+#define KUBE_KUBELET_WORKER_INT_H
+
+#include "kube/node/kubelet/worker.h"
+
+enum {
+    WORKER_RETRY_MS = 10 * 1000, /* until a kubelet looks again after a failure */
+    WORKER_SYNC_MS = 1000,       /* likewise, when it only has to notice */
+    WORKER_EXIT_UNKNOWN = 137,
+    WORKER_BRIEF_AFTER = 2, /* refusals of a status, until it leaves out messages */
+};
+
+static inline int64_t earlier(int64_t a, int64_t b)
+{
+    return a < b ? a : b;
+}
+
+static inline bool worker_is_ending(const struct kubelet_worker *w)
+{
+    return w->over || w->deleting;
+}
+
+/* Counts a failure. Returns how long to wait before the next try: 1 s, doubling up to 16 s. */
+int64_t worker_back_off(uint8_t *failures);
+
+/* Replaces an owned text by a copy; NULL and "" are none. Without memory there is none. */
+void worker_set_text(char **text, const char *to);
+
+void KVS_PRINTF(6, 7) worker_tell(struct kubelet_worker *w,
+                                  int container,
+                                  struct kubelet_effects *effects,
+                                  bool warning,
+                                  const char *reason,
+                                  const char *format,
+                                  ...);
+
+void kubelet_run_fini(struct kubelet_run *run);
+
+/* The condition of a pod's `status` with this type; NULL: none. */
+yyjson_mut_val *worker_find_condition(yyjson_mut_val *status, struct kvs_view type);
+
+/* --- worker_container.c ----------------------------------------------------------------------- */
+
+static inline bool container_is_idle(const struct kubelet_container *c)
+{
+    return c->doing == KUBELET_DO_COUNT;
+}
+
+/* As its status has it. */
+static inline enum kubelet_state container_shown_state(const struct kubelet_container *c)
+{
+    return c->starting ? KUBELET_WAITING : c->state;
+}
+
+/* Others wait for it. */
+static inline bool container_comes_first(const struct kubelet_container *c)
+{
+    return c->role == KUBELET_INIT || c->role == KUBELET_SIDECAR;
+}
+
+/* The pod is ready when it is. */
+static inline bool container_is_service(const struct kubelet_container *c)
+{
+    return c->role == KUBELET_SIDECAR || c->role == KUBELET_MAIN;
+}
+
+/* Its policy has it started again after an end such as its last one. */
+bool container_restarts(const struct kubelet_worker *w, const struct kubelet_container *c);
+
+/* It will not run again. */
+bool container_is_over(const struct kubelet_worker *w, const struct kubelet_container *c);
+
+/* The next ones may start. */
+bool container_lets_pass(const struct kubelet_container *c);
+
+/* Does what is due for it. */
+void container_step(struct kubelet_worker *w,
+                    size_t at,
+                    int64_t now_ms,
+                    struct kubelet_effects *effects);
+
+/* An effect of its own has been answered. */
+void container_done(struct kubelet_worker *w,
+                    const struct kubelet_answer *answer,
+                    int64_t now_ms,
+                    struct kubelet_effects *effects);
+
+/* The sandbox is another one: what has to run in it begins again. */
+void container_begin_again(struct kubelet_worker *w, struct kubelet_container *c, int64_t now_ms);
+
+/* Its end becomes the last one. */
+void container_retire(struct kubelet_container *c);
+
+/* `run` becomes what the runtime says. */
+void container_take_run(struct kubelet_run *run, const struct kubelet_seen *seen);
+
+/* `run` has ended; its exit code and times are set. */
+void container_exited(struct kubelet_worker *w, struct kubelet_container *c, int64_t now_ms);
+
+/* The runtime has no such container; `run` says so. */
+void container_lose(struct kubelet_worker *w, struct kubelet_container *c, int64_t now_ms);
+
+/* --- worker_stop.c ---------------------------------------------------------------------------- */
+
+/* Begins the grace period of a running container with its hook, or shortens it. */
+void container_begin_stop(struct kubelet_container *c,
+                          size_t at,
+                          int64_t grace_s,
+                          int64_t now_ms,
+                          struct kubelet_effects *effects);
+
+/* Orders the stop of one that is `stopping`, once its hook is over. */
+void container_go_on_stopping(struct kubelet_container *c,
+                              size_t at,
+                              int64_t now_ms,
+                              struct kubelet_effects *effects);
+
+/* Stops all containers within one grace period, sidecars last. True once none runs and none is
+ * being made. */
+bool worker_stop_containers(struct kubelet_worker *w,
+                            int64_t now_ms,
+                            struct kubelet_effects *effects);
+
+/* All containers have stopped for good: those that waited get their final state. */
+void worker_end_waiting(struct kubelet_worker *w, int64_t now_ms);
+
+/* --- worker_status.c -------------------------------------------------------------------------- */
+
+/* As kubelet_worker_write_status, but changes nothing. */
+void worker_write_status(const struct kubelet_worker *w,
+                         const char *uid,
+                         const char *runtime,
+                         const char *host_ip,
+                         struct buf *to);
+
+/* --- worker.c --------------------------------------------------------------------------------- */
+
+/* Conditions follow from the containers. */
+void worker_conclude(struct kubelet_worker *w, int64_t now_ms);
+
+#endif

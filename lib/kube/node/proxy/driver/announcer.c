@@ -1,0 +1,232 @@
+#include "kube/node/proxy/driver/announcer.h"
+
+#include <arpa/inet.h>
+#include <errno.h>
+#include <ifaddrs.h>
+#include <net/if.h>
+#include <net/if_arp.h>
+#include <netinet/if_ether.h>
+#include <netpacket/packet.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "base/alloc.h"
+#include "base/attr.h"
+#include "base/view.h"
+#include "loop/ready.h"
+
+enum {
+    FOUR_AT = 12, /* of the bytes of an address */
+    FOUR_BYTES = 4,
+    TIMES = 3, /* a single broadcast may be lost */
+    PAUSE_MS = 1000,
+    PACKETS_MAX = 64, /* read in one go */
+};
+
+struct announced {
+    struct kube_ip ip;
+    unsigned n_left; /* times to say so unasked */
+};
+
+struct proxy_announcer {
+    struct loop *loop;
+    struct log *log;
+    struct loop_ready *ready; /* the packet socket; NULL: nothing was to be announced yet */
+    struct loop_timer again;
+    struct announced *items;
+    size_t n;
+};
+
+static const struct announced *announced_find(const struct proxy_announcer *a,
+                                              const unsigned char *four)
+{
+    size_t i = 0;
+
+    while (i < a->n && memcmp(a->items[i].ip.bytes + FOUR_AT, four, FOUR_BYTES) != 0) {
+        i++;
+    }
+    return i < a->n ? &a->items[i] : NULL;
+}
+
+/* "`four` is at this interface", to `to`, who is at `target`. */
+static void say(const struct proxy_announcer *a,
+                const struct sockaddr_ll *link,
+                const unsigned char *four,
+                const unsigned char *to,
+                const unsigned char *target)
+{
+    struct sockaddr_ll address = {.sll_family = AF_PACKET,
+                                  .sll_protocol = htons(ETH_P_ARP),
+                                  .sll_ifindex = link->sll_ifindex,
+                                  .sll_halen = ETH_ALEN};
+    struct ether_arp arp = {.ea_hdr = {.ar_hrd = htons(ARPHRD_ETHER),
+                                       .ar_pro = htons(ETH_P_IP),
+                                       .ar_hln = ETH_ALEN,
+                                       .ar_pln = FOUR_BYTES,
+                                       .ar_op = htons(ARPOP_REPLY)}};
+
+    memcpy(address.sll_addr, to, ETH_ALEN);
+    memcpy(arp.arp_sha, link->sll_addr, ETH_ALEN);
+    memcpy(arp.arp_spa, four, FOUR_BYTES);
+    memcpy(arp.arp_tha, to, ETH_ALEN);
+    memcpy(arp.arp_tpa, target, FOUR_BYTES);
+    /* Who does not hear it asks. */
+    (void)sendto(loop_ready_fd(a->ready), &arp, sizeof arp, MSG_DONTWAIT,
+                 (const struct sockaddr *)&address, sizeof address);
+}
+
+/* --- interfaces ------------------------------------------------------------------------------- */
+
+static const struct sockaddr_ll *ethernet_of(const struct ifaddrs *i)
+{
+    const struct sockaddr_ll *link = (const void *)i->ifa_addr;
+
+    return link != NULL && link->sll_family == AF_PACKET && link->sll_hatype == ARPHRD_ETHER &&
+                   (i->ifa_flags & IFF_UP) != 0 && (i->ifa_flags & IFF_NOARP) == 0
+               ? link
+               : NULL;
+}
+
+/* Broadcasts it on all networks that this node is in. */
+static void say_everywhere(const struct proxy_announcer *a, const struct kube_ip *ip)
+{
+    static const unsigned char everybody[ETH_ALEN] = {0xff, 0xff, 0xff, 0xff, 0xff, 0xff};
+    const unsigned char *four = ip->bytes + FOUR_AT;
+    struct ifaddrs *all = NULL;
+
+    if (getifaddrs(&all) != 0) {
+        return;
+    }
+    for (const struct ifaddrs *i = all; i != NULL; i = i->ifa_next) {
+        const struct sockaddr_ll *link = ethernet_of(i);
+
+        if (link != NULL) {
+            say(a, link, four, everybody, four);
+        }
+    }
+    freeifaddrs(all);
+}
+
+static void answer(const struct proxy_announcer *a, int index, const struct ether_arp *question)
+{
+    struct ifaddrs *all = NULL;
+
+    if (getifaddrs(&all) != 0) {
+        return;
+    }
+    for (const struct ifaddrs *i = all; i != NULL; i = i->ifa_next) {
+        const struct sockaddr_ll *link = ethernet_of(i);
+
+        if (link != NULL && link->sll_ifindex == index) {
+            say(a, link, question->arp_tpa, question->arp_sha, question->arp_spa);
+        }
+    }
+    freeifaddrs(all);
+}
+
+/* --- the socket ------------------------------------------------------------------------------- */
+
+static void announcer_read(void *ctx)
+{
+    struct proxy_announcer *a = ctx;
+
+    for (int i = 0; i < PACKETS_MAX; i++) {
+        struct ether_arp arp;
+        struct sockaddr_ll from = {0};
+        socklen_t from_len = sizeof from;
+        ssize_t len = recvfrom(loop_ready_fd(a->ready), &arp, sizeof arp, MSG_DONTWAIT,
+                               (struct sockaddr *)&from, &from_len);
+
+        if (len < 0) {
+            return;
+        }
+        if ((size_t)len == sizeof arp && from.sll_pkttype != PACKET_OUTGOING &&
+            arp.ea_hdr.ar_op == htons(ARPOP_REQUEST) && arp.ea_hdr.ar_pro == htons(ETH_P_IP) &&
+            announced_find(a, arp.arp_tpa) != NULL) {
+            answer(a, from.sll_ifindex, &arp);
+        }
+    }
+}
+
+static void announcer_listen(struct proxy_announcer *a)
+{
+    int fd = socket(AF_PACKET, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, htons(ETH_P_ARP));
+
+    if (fd < 0 || loop_ready_new(a->loop, fd, announcer_read, a, &a->ready) != 0) {
+        log_error(a->log, "addresses of load balancers cannot be announced by this node",
+                  LOG_STR("error", strerror(errno)));
+    }
+}
+
+static void announcer_repeat(struct loop_timer *timer)
+{
+    struct proxy_announcer *a = container_of(timer, struct proxy_announcer, again);
+    bool goes_on = false;
+
+    for (size_t i = 0; i < a->n; i++) {
+        if (a->items[i].n_left > 0) {
+            say_everywhere(a, &a->items[i].ip);
+            goes_on = --a->items[i].n_left > 0 || goes_on;
+        }
+    }
+    if (goes_on) {
+        loop_timer_start(&a->again, PAUSE_MS);
+    }
+}
+
+/* --- all of it -------------------------------------------------------------------------------- */
+
+int proxy_announcer_open(struct loop *l, struct log *log, struct proxy_announcer **ret_announcer)
+{
+    struct proxy_announcer *a = kvs_calloc(1, sizeof *a);
+
+    if (a == NULL) {
+        return KVS_E_NOMEM;
+    }
+    a->loop = l;
+    a->log = log;
+    loop_timer_init(l, &a->again, announcer_repeat);
+    *ret_announcer = a;
+    return 0;
+}
+
+void proxy_announcer_close(struct proxy_announcer *a)
+{
+    if (a != NULL) {
+        loop_timer_stop(&a->again);
+        loop_ready_close(a->ready);
+        kvs_free(a->items);
+        kvs_free(a);
+    }
+}
+
+int proxy_announcer_set(struct proxy_announcer *a, const struct kube_ip *ips, size_t n)
+{
+    struct announced *items = kvs_calloc(n + 1, sizeof *items);
+    bool has_new = false;
+    size_t count = 0;
+
+    if (items == NULL) {
+        return KVS_E_NOMEM;
+    }
+    for (size_t i = 0; i < n; i++) {
+        const struct announced *old =
+            ips[i].is_four ? announced_find(a, ips[i].bytes + FOUR_AT) : NULL;
+
+        if (ips[i].is_four) {
+            items[count++] = (struct announced){ips[i], old != NULL ? old->n_left : TIMES};
+            has_new = has_new || old == NULL;
+        }
+    }
+    kvs_free(a->items);
+    a->items = items;
+    a->n = count;
+    if (has_new && a->ready == NULL) {
+        announcer_listen(a);
+    }
+    if (has_new && a->ready != NULL) {
+        announcer_repeat(&a->again);
+    }
+    return 0;
+}

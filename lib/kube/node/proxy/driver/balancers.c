@@ -1,0 +1,143 @@
+#include "kube/node/proxy/driver/balancers.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "base/alloc.h"
+#include "base/view.h"
+#include "rpc/rpc_server.h"
+
+struct balancer {
+    struct list node;
+    struct rpc_server *server;
+    uint16_t port;
+    size_t n_here;
+    bool is_wanted;
+    size_t name_len;
+    char name[]; /* "namespace/name" */
+};
+
+/* --- answers ---------------------------------------------------------------------------------- */
+
+static void balancer_answer(void *ctx, struct rpc_call *call)
+{
+    const struct balancer *b = ctx;
+    size_t namespace = (size_t)((const char *)memchr(b->name, '/', b->name_len) - b->name);
+    char weight[24];
+    const struct rpc_http_field fields[] = {{"x-content-type-options", "nosniff"},
+                                            {"x-load-balancing-endpoint-weight", weight}};
+    struct buf body;
+
+    (void)snprintf(weight, sizeof weight, "%zu", b->n_here);
+    buf_init(&body);
+    buf_printf(&body,
+               "{\n\t\"service\": {\n\t\t\"namespace\": \"%.*s\",\n\t\t\"name\": \"%.*s\"\n\t},\n"
+               "\t\"localEndpoints\": %zu,\n\t\"serviceProxyHealthy\": true\n}",
+               (int)namespace, b->name, (int)(b->name_len - namespace - 1), b->name + namespace + 1,
+               b->n_here);
+    if (body.failed) {
+        buf_fini(&body);
+        rpc_fail(call, RPC_RESOURCE_EXHAUSTED, "out of memory");
+        return;
+    }
+    rpc_http_reply(call, b->n_here > 0 ? 200 : 503, "application/json", fields, ARRAY_LEN(fields),
+                   buf_take(&body));
+}
+
+/* --- ports ------------------------------------------------------------------------------------ */
+
+static void balancer_free(struct balancer *b)
+{
+    list_remove(&b->node);
+    rpc_server_free(b->server);
+    kvs_free(b);
+}
+
+static int balancer_listen(struct proxy_balancers *all, struct balancer *b, struct kvs_error *error)
+{
+    const struct net_addr addr = {.port = b->port};
+    uint16_t port;
+    int err = rpc_server_new(all->loop, &rpc_limits_for_pages, all->log, &b->server);
+
+    if (err == 0) {
+        rpc_http(b->server, balancer_answer, b);
+        err = rpc_listen(b->server, &addr, NULL, RPC_LISTEN_HTTP, 0, &port, error);
+    }
+    return err;
+}
+
+static void balancers_add(struct proxy_balancers *all, const struct proxy_health *h)
+{
+    struct balancer *b = kvs_calloc(1, sizeof *b + h->service.len + 1);
+    struct kvs_error error = {.msg = "out of memory"};
+
+    if (b == NULL) {
+        return;
+    }
+    *b = (struct balancer){.port = h->port, .n_here = h->n_here, .name_len = h->service.len};
+    memcpy(b->name, h->service.data, h->service.len);
+    list_push_back(&all->all, &b->node);
+    if (balancer_listen(all, b, &error) != 0) {
+        log_error(all->log, "failed to open a health-check port", LOG_STR("service", b->name),
+                  LOG_U64("port", b->port), LOG_STR("error", error.msg));
+        balancer_free(b);
+    }
+}
+
+static struct balancer *balancers_find(struct proxy_balancers *all, const struct proxy_health *h)
+{
+    LIST_FOREACH(it, &all->all)
+    {
+        struct balancer *b = list_entry(it, struct balancer, node);
+
+        if (b->port == h->port && view_equal(view_make(b->name, b->name_len), h->service)) {
+            return b;
+        }
+    }
+    return NULL;
+}
+
+void proxy_balancers_update(struct proxy_balancers *all, const struct proxy_world *w)
+{
+    struct kvs_view at = view_make("", 0);
+    struct proxy_health h;
+
+    while (proxy_world_health(w, &at, &h)) {
+        struct balancer *b = balancers_find(all, &h);
+
+        if (b != NULL) {
+            b->is_wanted = true;
+            b->n_here = h.n_here;
+        }
+    }
+    LIST_FOREACH_SAFE(it, after, &all->all)
+    {
+        struct balancer *b = list_entry(it, struct balancer, node);
+
+        if (!b->is_wanted) {
+            balancer_free(b);
+        } else {
+            b->is_wanted = false;
+        }
+    }
+    for (at = view_make("", 0); proxy_world_health(w, &at, &h);) {
+        if (balancers_find(all, &h) == NULL) {
+            balancers_add(all, &h);
+        }
+    }
+}
+
+void proxy_balancers_init(struct proxy_balancers *b, struct loop *l, struct log *log)
+{
+    b->loop = l;
+    b->log = log;
+    list_init(&b->all);
+}
+
+void proxy_balancers_fini(struct proxy_balancers *b)
+{
+    LIST_FOREACH_SAFE(it, after, &b->all)
+    {
+        balancer_free(list_entry(it, struct balancer, node));
+    }
+}

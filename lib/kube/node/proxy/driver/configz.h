@@ -1,0 +1,12 @@
+/* The configuration in use, as /configz shows it. */
+#ifndef KUBE_PROXY_CONFIGZ_H
+#define KUBE_PROXY_CONFIGZ_H
+
+#include "base/buf.h"
+#include "kube/node/proxy/driver/process.h"
+
+/* Appends a KubeProxyConfiguration, which --config takes. `mode`: the one that works. Out of memory
+ * marks the buffer. Any thread. */
+void configz_print(const struct proxy_process_options *options, const char *mode, struct buf *to);
+
+#endif

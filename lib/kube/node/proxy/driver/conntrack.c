@@ -1,0 +1,221 @@
+#include "kube/node/proxy/driver/conntrack.h"
+
+#include <ifaddrs.h>
+#include <libmnl/libmnl.h>
+#include <linux/netfilter/nfnetlink.h>
+#include <linux/netfilter/nfnetlink_conntrack.h>
+#include <netinet/in.h>
+#include <string.h>
+
+#include "base/alloc.h"
+
+enum { MESSAGE_BYTES = 1024, ANSWER_BYTES = 32 * 1024 };
+
+/* One direction of a flow: who sends, and to whom. */
+struct tuple {
+    struct kube_ip from;
+    struct kube_ip to;
+    uint16_t from_port;
+    uint16_t to_port;
+    uint8_t protocol;
+};
+
+/* A walk through the kernel's table. What is stale is collected first: the table does not like to
+ * be changed under a walk. */
+struct walk {
+    const struct proxy_flows *flows;
+    struct ifaddrs *here;
+    struct buf stale; /* attributes CTA_TUPLE_ORIG, as they came, one behind the other */
+};
+
+/* With what stands between it and the next one. */
+static size_t attribute_size(const struct nlattr *a)
+{
+    return ((size_t)a->nla_len + MNL_ALIGNTO - 1) & ~(size_t)(MNL_ALIGNTO - 1);
+}
+
+static struct kube_ip ip_make(int family, const void *bytes)
+{
+    struct kube_ip ip = {.is_four = family == AF_INET};
+
+    if (ip.is_four) {
+        ip.bytes[10] = ip.bytes[11] = 0xff;
+        memcpy(ip.bytes + 12, bytes, 4);
+    } else {
+        memcpy(ip.bytes, bytes, KUBE_IP_BYTES);
+    }
+    return ip;
+}
+
+static int tuple_read_ip(const struct nlattr *a, void *ctx)
+{
+    const void *bytes = mnl_attr_get_payload(a);
+    int family = mnl_attr_get_payload_len(a) == 4 ? AF_INET : AF_INET6;
+    uint16_t type = mnl_attr_get_type(a);
+    struct tuple *t = ctx;
+
+    if (type == CTA_IP_V4_SRC || type == CTA_IP_V6_SRC) {
+        t->from = ip_make(family, bytes);
+    } else if (type == CTA_IP_V4_DST || type == CTA_IP_V6_DST) {
+        t->to = ip_make(family, bytes);
+    }
+    return MNL_CB_OK;
+}
+
+static int tuple_read_protocol(const struct nlattr *a, void *ctx)
+{
+    struct tuple *t = ctx;
+
+    if (mnl_attr_get_type(a) == CTA_PROTO_NUM) {
+        t->protocol = mnl_attr_get_u8(a);
+    } else if (mnl_attr_get_type(a) == CTA_PROTO_SRC_PORT) {
+        t->from_port = ntohs(mnl_attr_get_u16(a));
+    } else if (mnl_attr_get_type(a) == CTA_PROTO_DST_PORT) {
+        t->to_port = ntohs(mnl_attr_get_u16(a));
+    }
+    return MNL_CB_OK;
+}
+
+static int tuple_read(const struct nlattr *a, void *ctx)
+{
+    if (mnl_attr_get_type(a) == CTA_TUPLE_IP) {
+        return mnl_attr_parse_nested(a, tuple_read_ip, ctx);
+    }
+    return mnl_attr_get_type(a) == CTA_TUPLE_PROTO
+               ? mnl_attr_parse_nested(a, tuple_read_protocol, ctx)
+               : MNL_CB_OK;
+}
+
+static bool walk_is_here(const struct walk *w, const struct kube_ip *ip)
+{
+    for (const struct ifaddrs *i = w->here; i != NULL; i = i->ifa_next) {
+        const struct sockaddr *a = i->ifa_addr;
+        struct kube_ip own;
+
+        if (a == NULL || (a->sa_family != AF_INET && a->sa_family != AF_INET6)) {
+            continue;
+        }
+        own = ip_make(a->sa_family, a->sa_family == AF_INET
+                                        ? (const void *)&((const struct sockaddr_in *)a)->sin_addr
+                                        : &((const struct sockaddr_in6 *)a)->sin6_addr);
+        if (memcmp(own.bytes, ip->bytes, KUBE_IP_BYTES) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A flow: how its first packet was sent, and from where it is answered. */
+struct entry {
+    const struct nlattr *original;
+    struct tuple sent;
+    struct tuple answered;
+};
+
+static int entry_read(const struct nlattr *a, void *ctx)
+{
+    struct entry *e = ctx;
+
+    if (mnl_attr_get_type(a) == CTA_TUPLE_ORIG) {
+        e->original = a;
+        return mnl_attr_parse_nested(a, tuple_read, &e->sent);
+    }
+    return mnl_attr_get_type(a) == CTA_TUPLE_REPLY
+               ? mnl_attr_parse_nested(a, tuple_read, &e->answered)
+               : MNL_CB_OK;
+}
+
+static int walk_entry(const struct nlmsghdr *message, void *ctx)
+{
+    struct walk *w = ctx;
+    struct entry e = {0};
+
+    if (mnl_attr_parse(message, sizeof(struct nfgenmsg), entry_read, &e) == MNL_CB_OK &&
+        e.original != NULL && e.sent.protocol == IPPROTO_UDP &&
+        proxy_flows_is_stale(
+            w->flows, &e.sent.to, e.sent.to_port, walk_is_here(w, &e.sent.to),
+            &(struct proxy_target){.ip = e.answered.from, .port = e.answered.from_port})) {
+        buf_append(&w->stale, e.original, attribute_size(e.original));
+    }
+    return MNL_CB_OK;
+}
+
+static struct nlmsghdr *message_make(char *room, uint16_t what, uint16_t flags, uint8_t family)
+{
+    struct nlmsghdr *message = mnl_nlmsg_put_header(room);
+    struct nfgenmsg *head;
+
+    message->nlmsg_type = (uint16_t)(NFNL_SUBSYS_CTNETLINK << 8 | what);
+    message->nlmsg_flags = (uint16_t)(NLM_F_REQUEST | flags);
+    head = mnl_nlmsg_put_extra_header(message, sizeof *head);
+    *head = (struct nfgenmsg){.nfgen_family = family, .version = NFNETLINK_V0};
+    return message;
+}
+
+static int socket_walk(struct mnl_socket *s, struct walk *w, char *answer)
+{
+    char room[MESSAGE_BYTES];
+    struct nlmsghdr *message = message_make(room, IPCTNL_MSG_CT_GET, NLM_F_DUMP, AF_UNSPEC);
+    int state = MNL_CB_OK;
+
+    if (mnl_socket_sendto(s, message, message->nlmsg_len) < 0) {
+        return KVS_E_UNAVAILABLE;
+    }
+    while (state == MNL_CB_OK) {
+        ssize_t n = mnl_socket_recvfrom(s, answer, ANSWER_BYTES);
+
+        state = n < 0 ? MNL_CB_ERROR : mnl_cb_run(answer, (size_t)n, 0, 0, walk_entry, w);
+    }
+    return state == MNL_CB_ERROR ? KVS_E_UNAVAILABLE : w->stale.failed ? KVS_E_NOMEM : 0;
+}
+
+/* An entry that has ended meanwhile is as good as forgotten. */
+static size_t socket_forget(struct mnl_socket *s, const struct buf *stale, char *answer)
+{
+    char room[MESSAGE_BYTES];
+    size_t n = 0;
+
+    for (size_t at = 0; at < stale->len;) {
+        const struct nlattr *tuple = (const void *)(stale->data + at);
+        struct tuple t = {0};
+        struct nlmsghdr *message;
+
+        (void)mnl_attr_parse_nested(tuple, tuple_read, &t);
+        message =
+            message_make(room, IPCTNL_MSG_CT_DELETE, NLM_F_ACK, t.to.is_four ? AF_INET : AF_INET6);
+        memcpy(mnl_nlmsg_get_payload_tail(message), tuple, tuple->nla_len);
+        message->nlmsg_len += (uint32_t)attribute_size(tuple);
+        n += mnl_socket_sendto(s, message, message->nlmsg_len) > 0 &&
+             mnl_socket_recvfrom(s, answer, ANSWER_BYTES) > 0;
+        at += attribute_size(tuple);
+    }
+    return n;
+}
+
+int conntrack_clean(const struct proxy_flows *flows, size_t *ret_n)
+{
+    struct walk w = {.flows = flows};
+    struct mnl_socket *s = mnl_socket_open(NETLINK_NETFILTER);
+    char *answer = kvs_malloc(ANSWER_BYTES);
+    int err = s == NULL || mnl_socket_bind(s, 0, MNL_SOCKET_AUTOPID) < 0 ? KVS_E_UNAVAILABLE
+              : answer == NULL                                           ? KVS_E_NOMEM
+                                                                         : 0;
+
+    buf_init(&w.stale);
+    if (err == 0 && getifaddrs(&w.here) != 0) {
+        w.here = NULL;
+    }
+    if (err == 0) {
+        err = socket_walk(s, &w, answer);
+    }
+    *ret_n = err == 0 ? socket_forget(s, &w.stale, answer) : 0;
+    if (w.here != NULL) {
+        freeifaddrs(w.here);
+    }
+    buf_fini(&w.stale);
+    kvs_free(answer);
+    if (s != NULL) {
+        (void)mnl_socket_close(s);
+    }
+    return err;
+}

@@ -1,0 +1,215 @@
+#include "kube/node/proxy/driver/iptables.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "base/view.h"
+#include "base/program.h"
+#include "kube/node/proxy/words.h"
+
+/* Another program may be changing rules: wait for it. */
+#define LOCK_WAIT "-w", "5"
+
+int iptables_restore(bool is_six, bool try, const char *script, struct kvs_error *error)
+{
+    const char *argv[] = {is_six ? "ip6tables-restore" : "iptables-restore", LOCK_WAIT, "--noflush",
+                          try ? "--test" : NULL, NULL};
+
+    return program_run(argv, view_str(script), NULL, error);
+}
+
+/* A table as iptables-save prints it. */
+static int iptables_save(bool is_six, const char *table, struct buf *to, struct kvs_error *error)
+{
+    const char *const argv[] = {is_six ? "ip6tables-save" : "iptables-save", "-t", table, NULL};
+
+    return program_run(argv, view_make("", 0), to, error);
+}
+
+int iptables_try(const struct proxy_mode *mode,
+                 bool is_six,
+                 const struct proxy_settings *settings,
+                 struct kvs_error *error)
+{
+    static const struct proxy_found nothing = {0};
+    struct buf text;
+    int err;
+
+    buf_init(&text);
+    ipt_script(mode->chains, NULL, 0, is_six, settings, &nothing, &text);
+    buf_append_u8(&text, '\0');
+    err =
+        text.failed ? KVS_E_NOMEM : iptables_restore(is_six, true, (const char *)text.data, error);
+    if (err == 0) {
+        err = iptables_save(is_six, "nat", &text, error);
+    }
+    buf_fini(&text);
+    return err;
+}
+
+/* --- what is there ---------------------------------------------------------------------------- */
+
+static bool view_begins(struct kvs_view text, const char *beginning)
+{
+    size_t len = strlen(beginning);
+
+    return text.len >= len && memcmp(text.data, beginning, len) == 0;
+}
+
+/* Of ":CHAIN - [0:0]" the chain, of "-A CHAIN ... -j TARGET" both, as "TABLE CHAIN TARGET" (a jump
+ * from one of the kernel's chains to one of ours). Empty for any other line. */
+static int
+save_name(struct kvs_view line, const char *table, struct arena *arena, struct kvs_view *ret_name)
+{
+    const char *text = line.data;
+    const char *target = memmem(text, line.len, "-j KUBE-", 8);
+    char name[128];
+    size_t len;
+
+    *ret_name = view_make("", 0);
+    if (text[0] == ':') {
+        struct kvs_view chain = view_make(text + 1, strcspn(text + 1, " "));
+
+        return ipt_is_of_service(chain) ? arena_copy(arena, chain, ret_name) : 0;
+    }
+    if (!view_begins(line, "-A ") || view_begins(line, "-A KUBE-") || target == NULL) {
+        return 0;
+    }
+    len = line.len - (size_t)(target + 3 - text);
+    (void)snprintf(name, sizeof name, "%s %.*s %.*s", table, (int)strcspn(text + 3, " "), text + 3,
+                   (int)len, target + 3);
+    return arena_copy(arena, view_str(name), ret_name);
+}
+
+static int found_add(struct proxy_found *found,
+                     struct kvs_view text,
+                     const char *table,
+                     struct kvs_view *names,
+                     struct arena *arena)
+{
+    struct kvs_view line;
+
+    while (words_line(&text, &line)) {
+        if (save_name(line, table, arena, &names[found->n]) != 0) {
+            return KVS_E_NOMEM;
+        }
+        found->n += names[found->n].len > 0;
+    }
+    return 0;
+}
+
+static size_t count_lines(const struct buf *text)
+{
+    size_t n = 0;
+
+    for (size_t i = 0; i < text->len; i++) {
+        n += text->data[i] == '\n';
+    }
+    return n;
+}
+
+int iptables_find(bool is_six, struct arena *arena, struct proxy_found *ret_found)
+{
+    static const char *const tables[] = {"filter", "nat"};
+    struct buf texts[ARRAY_LEN(tables)];
+    struct kvs_view *names;
+    struct kvs_error error;
+    size_t n = 1;
+    int err = 0;
+
+    for (size_t i = 0; i < ARRAY_LEN(tables); i++) {
+        buf_init(&texts[i]);
+        err = err == 0 ? iptables_save(is_six, tables[i], &texts[i], &error) : err;
+        n += count_lines(&texts[i]);
+    }
+    names = arena_calloc(arena, n, sizeof *names);
+    err = names == NULL ? KVS_E_NOMEM : err;
+    *ret_found = (struct proxy_found){.names = names};
+    for (size_t i = 0; i < ARRAY_LEN(tables); i++) {
+        err = err == 0 ? found_add(ret_found, buf_view(&texts[i]), tables[i], names, arena) : err;
+        buf_fini(&texts[i]);
+    }
+    return err;
+}
+
+bool iptables_has(bool is_six, const char *chain, const char *what)
+{
+    const char *const argv[] = {
+        is_six ? "ip6tables" : "iptables", LOCK_WAIT, "-t", "nat", "-S", chain, NULL};
+    struct kvs_error error;
+    struct buf text;
+    bool has;
+
+    buf_init(&text);
+    has = program_run(argv, view_make("", 0), &text, &error) == 0 &&
+          memmem(text.data, text.len, what, strlen(what)) != NULL;
+    buf_fini(&text);
+    return has;
+}
+
+/* --- taking all back -------------------------------------------------------------------------- */
+
+/* The kubelet's stay, and what others call so. */
+static bool chain_goes(const char *table, struct kvs_view chain, unsigned now)
+{
+    return ipt_has_chain(IPT_IPTABLES | IPT_USERSPACE | IPT_IPVS, table, chain) &&
+           !ipt_has_chain(now, table, chain) && !view_equal_str(chain, "KUBE-FIREWALL");
+}
+
+/* Appends what removes chains from a table, and the jumps to them. False: there are none. */
+static bool clean_script(struct kvs_view saved, const char *table, unsigned now, struct buf *to)
+{
+    struct kvs_view line;
+    struct buf last;
+    bool has_any;
+
+    buf_init(&last);
+    while (words_line(&saved, &line)) {
+        const char *text = line.data;
+        const char *target = memmem(text, line.len, "-j KUBE-", 8);
+        int len = (int)strcspn(text + 1, " \n");
+
+        if (text[0] == ':' && chain_goes(table, view_make(text + 1, (size_t)len), now)) {
+            buf_printf(to, ":%.*s - [0:0]\n", len, text + 1);
+            buf_printf(&last, "-X %.*s\n", len, text + 1);
+        } else if (view_begins(line, "-A ") && !view_begins(line, "-A KUBE-") && target != NULL &&
+                   chain_goes(table, view_make(target + 3, line.len - (size_t)(target + 3 - text)),
+                              now)) {
+            buf_printf(to, "-D %.*s\n", (int)line.len - 3, text + 3);
+        }
+    }
+    has_any = last.len > 0;
+    buf_append_view(to, buf_view(&last));
+    to->failed = to->failed || last.failed;
+    buf_fini(&last);
+    return has_any;
+}
+
+static void clean_table(bool is_six, const char *table, unsigned now)
+{
+    struct kvs_error error;
+    struct buf saved;
+    struct buf script;
+
+    buf_init(&saved);
+    buf_init(&script);
+    buf_printf(&script, "*%s\n", table);
+    if (iptables_save(is_six, table, &saved, &error) == 0 &&
+        clean_script(buf_view(&saved), table, now, &script)) {
+        buf_append_str(&script, "COMMIT\n");
+        buf_append_u8(&script, '\0');
+        if (!script.failed) {
+            (void)iptables_restore(is_six, false, (const char *)script.data, &error);
+        }
+    }
+    buf_fini(&script);
+    buf_fini(&saved);
+}
+
+void iptables_clean(unsigned now)
+{
+    for (int six = 0; six < 2; six++) {
+        clean_table(six != 0, "nat", now);
+        clean_table(six != 0, "filter", now);
+    }
+}

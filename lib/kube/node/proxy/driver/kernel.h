@@ -1,0 +1,58 @@
+/* What runs a mode's scripts: nftables through its library, iptables through its programs, ipvs by
+ * netlink; and for the mode userspace, what carries connections.
+ *
+ * Blocking; one thread at a time, on a worker while the proxy runs, but where it says "loop". */
+#ifndef KUBE_PROXY_KERNEL_H
+#define KUBE_PROXY_KERNEL_H
+
+#include "base/log.h"
+#include "kube/node/proxy/mode.h"
+#include "kvstore/err.h"
+#include "loop/loop.h"
+
+struct proxy_kernel;
+
+struct proxy_kernel_options {
+    struct loop *loop;
+    struct log *log; /* may be NULL */
+    const struct proxy_settings *settings;
+};
+
+struct proxy_kernel_ops {
+    const struct proxy_mode *mode;
+    /* Finds out whether this machine can do all that the mode's rules need, without changing
+     * anything. Borrows what the options point to. KVS_E_UNAVAILABLE, with what is missing in
+     * `error`; KVS_E_NOMEM. Loop. */
+    int (*open)(const struct proxy_kernel_options *options,
+                struct proxy_kernel **ret_kernel,
+                struct kvs_error *error);
+    /* IPv4 always works; IPv6 may be missing. */
+    bool (*has_six)(const struct proxy_kernel *k);
+    /* Names of chains that an earlier process made, in `arena`. KVS_E_NOMEM. */
+    int (*find)(struct proxy_kernel *k,
+                bool is_six,
+                struct arena *arena,
+                struct proxy_found *ret_found);
+    /* Takes its part out of a script, before the rest runs. Optional. Errors as `run`. Loop. */
+    int (*prepare)(struct proxy_kernel *k,
+                   bool is_six,
+                   struct buf *script,
+                   struct kvs_error *error);
+    /* All of the script, or nothing. KVS_E_INTERNAL with the kernel's words in `error`. */
+    int (*run)(struct proxy_kernel *k, bool is_six, const char *script, struct kvs_error *error);
+    /* What was prepared is in place. Optional. Loop. */
+    void (*written)(struct proxy_kernel *k);
+    /* False if somebody has removed the rules, or they do not fit any more: `why` says so. */
+    bool (*stands)(struct proxy_kernel *k, struct kvs_error *why);
+    /* Takes back the rules of this mode, of any process, but for what `now` has, too (NULL: all);
+     * harmless where there are none. */
+    void (*clean)(const struct proxy_mode *now);
+    void (*close)(struct proxy_kernel *k); /* rules stay. Loop */
+};
+
+extern const struct proxy_kernel_ops proxy_kernel_nftables;
+extern const struct proxy_kernel_ops proxy_kernel_iptables;
+extern const struct proxy_kernel_ops proxy_kernel_userspace;
+extern const struct proxy_kernel_ops proxy_kernel_ipvs;
+
+#endif

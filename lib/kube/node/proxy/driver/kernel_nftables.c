@@ -1,0 +1,223 @@
+/* The proxy's mode nftables, run by driver/nft.h. */
+#include <string.h>
+
+#include "base/alloc.h"
+#include "base/view.h"
+#include "kube/node/proxy/driver/kernel.h"
+#include "kube/node/proxy/driver/nft.h"
+
+struct proxy_kernel {
+    bool has_six;
+};
+
+static int
+kernel_run(struct proxy_kernel *k, bool is_six, const char *script, struct kvs_error *error)
+{
+    (void)k;
+    return nft_run(is_six, false, script, NULL, error);
+}
+
+/* Has the kernel check the common parts and one service, and drop them again. */
+static int kernel_try(bool is_six, const struct proxy_settings *settings, struct kvs_error *error)
+{
+    static const struct proxy_found nothing = {.remove_all = true};
+    const char *family = is_six ? "ip6" : "ip";
+    const char *ip = is_six ? "fd00::1" : "10.0.0.1";
+    struct buf script;
+    int err;
+
+    buf_init(&script);
+    proxy_nftables.script(NULL, 0, is_six, settings, &nothing, &script);
+    buf_printf(&script,
+               "add rule %s kube-proxy services meta l4proto tcp dnat %s to numgen random mod 2 "
+               "map { 0 : %s . 80, 1 : %s . 81 }\n",
+               family, family, ip, ip);
+    buf_append_u8(&script, '\0');
+    err =
+        script.failed ? KVS_E_NOMEM : nft_run(is_six, true, (const char *)script.data, NULL, error);
+    buf_fini(&script);
+    return err;
+}
+
+static void kernel_close(struct proxy_kernel *k)
+{
+    kvs_free(k);
+}
+
+static int kernel_open(const struct proxy_kernel_options *options,
+                       struct proxy_kernel **ret_kernel,
+                       struct kvs_error *error)
+{
+    struct proxy_kernel *k = kvs_calloc(1, sizeof *k);
+    struct kvs_error of_six;
+    int err;
+
+    if (k == NULL) {
+        return KVS_E_NOMEM;
+    }
+    err = kernel_try(false, options->settings, error);
+    if (err != 0) {
+        kernel_close(k);
+        return err;
+    }
+    k->has_six = kernel_try(true, options->settings, &of_six) == 0;
+    *ret_kernel = k;
+    return 0;
+}
+
+static bool kernel_has_six(const struct proxy_kernel *k)
+{
+    return k->has_six;
+}
+
+/* --- what is there ---------------------------------------------------------------------------- */
+
+/* Of a line "\tchain NAME {", the name. */
+static bool line_name(struct kvs_view line, const char *what, struct kvs_view *ret_name)
+{
+    size_t len = strlen(what);
+
+    if (line.len <= len + 2 || memcmp(line.data, what, len) != 0) {
+        return false;
+    }
+    *ret_name = view_make((const char *)line.data + len, line.len - len - 2);
+    return true;
+}
+
+/* Chains of services, by the beginnings of their names; the common ones stay. */
+static bool name_is_of_service(struct kvs_view name)
+{
+    static const char *const beginnings[] = {"service-",  "local-",    "external-",
+                                             "firewall-", "endpoint-", "affinity-"};
+
+    for (size_t i = 0; i < ARRAY_LEN(beginnings); i++) {
+        size_t len = strlen(beginnings[i]);
+
+        if (name.len > len && memcmp(name.data, beginnings[i], len) == 0 &&
+            memchr(name.data, '/', name.len) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Walks through a listing of all tables. Counts, if `names` is NULL. */
+static size_t listing_names(const char *text, const char *what, struct kvs_view *names)
+{
+    bool is_ours = false;
+    size_t n = 0;
+
+    while (*text != '\0') {
+        struct kvs_view line = view_make(text, strcspn(text, "\n"));
+        struct kvs_view name;
+
+        text += line.len + (text[line.len] != '\0');
+        if (line_name(line, "table ip", &name)) {
+            is_ours = name.len > 10 &&
+                      memcmp((const char *)name.data + name.len - 11, " kube-proxy", 11) == 0;
+        } else if (is_ours && line_name(line, what, &name) && name_is_of_service(name)) {
+            if (names != NULL) {
+                names[n] = name;
+            }
+            n++;
+        }
+    }
+    return n;
+}
+
+static int kernel_list(bool is_six,
+                       const char *command,
+                       const char *what,
+                       struct arena *arena,
+                       struct kvs_view **ret_names,
+                       size_t *ret_n)
+{
+    struct kvs_error error;
+    struct buf listing;
+    char *text;
+
+    buf_init(&listing);
+    if (nft_run(is_six, false, command, &listing, &error) != 0) {
+        buf_clear(&listing); /* nothing to list */
+    }
+    buf_append_u8(&listing, '\0');
+    text = listing.failed ? NULL : arena_strndup(arena, (const char *)listing.data, listing.len);
+    buf_fini(&listing);
+    *ret_names = text == NULL
+                     ? NULL
+                     : arena_calloc(arena, listing_names(text, what, NULL), sizeof **ret_names);
+    if (*ret_names == NULL) {
+        return KVS_E_NOMEM;
+    }
+    *ret_n = listing_names(text, what, *ret_names);
+    return 0;
+}
+
+static int
+kernel_find(struct proxy_kernel *k, bool is_six, struct arena *arena, struct proxy_found *ret_found)
+{
+    struct kvs_view *chains = NULL;
+    struct kvs_view *sets = NULL;
+    struct kvs_view *all;
+    size_t n_chains = 0;
+    size_t n_sets = 0;
+    int err = kernel_list(is_six, is_six ? "list chains ip6" : "list chains ip", "\tchain ", arena,
+                          &chains, &n_chains);
+
+    if (err == 0) {
+        err = kernel_list(is_six, is_six ? "list sets ip6" : "list sets ip", "\tset ", arena, &sets,
+                          &n_sets);
+    }
+    (void)k;
+    all = err != 0 ? NULL : arena_calloc(arena, n_chains + n_sets, sizeof *all);
+    if (all == NULL) {
+        return KVS_E_NOMEM;
+    }
+    for (size_t i = 0; i < n_chains + n_sets; i++) {
+        all[i] = i < n_chains ? chains[i] : sets[i - n_chains];
+    }
+    *ret_found = (struct proxy_found){.names = all, .n = n_chains + n_sets};
+    return 0;
+}
+
+static bool kernel_stands(struct proxy_kernel *k, struct kvs_error *why)
+{
+    struct kvs_error error;
+    struct buf listing;
+    bool stands = true;
+
+    buf_init(&listing);
+    (void)why;
+    for (int six = 0; six <= k->has_six && stands; six++) {
+        buf_clear(&listing);
+        stands = nft_run(six != 0, false,
+                         six != 0 ? "list chain ip6 kube-proxy nat-prerouting"
+                                  : "list chain ip kube-proxy nat-prerouting",
+                         &listing, &error) == 0 &&
+                 memmem(listing.data, listing.len, "jump services", 13) != NULL;
+    }
+    buf_fini(&listing);
+    return stands;
+}
+
+static void kernel_clean(const struct proxy_mode *now)
+{
+    static const char *const scripts[] = {"add table ip kube-proxy\ndelete table ip kube-proxy",
+                                          "add table ip6 kube-proxy\ndelete table ip6 kube-proxy"};
+    struct kvs_error error;
+
+    for (int six = 0; six < 2 && now != &proxy_nftables; six++) {
+        if (nft_run(six != 0, false, scripts[six], NULL, &error) != 0) {
+            return; /* without nftables there is nothing of ours */
+        }
+    }
+}
+
+const struct proxy_kernel_ops proxy_kernel_nftables = {.mode = &proxy_nftables,
+                                                       .open = kernel_open,
+                                                       .has_six = kernel_has_six,
+                                                       .find = kernel_find,
+                                                       .run = kernel_run,
+                                                       .stands = kernel_stands,
+                                                       .clean = kernel_clean,
+                                                       .close = kernel_close};

@@ -1,0 +1,157 @@
+#include "kube/node/proxy/driver/process.h"
+
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "kube/node/proxy/driver/driver.h"
+#include "kube/node/proxy/driver/limits.h"
+#include "kube/node/proxy/driver/serving.h"
+#include "loop/addr.h"
+#include "loop/heap.h"
+
+enum { NODE_NAME_MAX = 254, PORT_HEALTH = 10256, PORT_METRICS = 10249 };
+
+struct process {
+    const struct proxy_process_options *options;
+    struct loop *loop;
+    struct log *log;
+    struct proxy_driver *driver;
+    struct proxy_serving *serving;
+    char node[NODE_NAME_MAX];
+};
+
+static void process_closed(void *ctx)
+{
+    loop_stop(((struct process *)ctx)->loop);
+}
+
+static void process_on_signal(void *ctx, int signum)
+{
+    struct process *p = ctx;
+    struct proxy_driver *driver = p->driver;
+
+    if (driver != NULL) {
+        log_info(p->log, "stopping; rules stay in place", LOG_I64("signal", signum));
+        proxy_serving_close(p->serving);
+        p->driver = NULL;
+        proxy_driver_close(driver, process_closed, p);
+    }
+}
+
+static void process_ready(void *ctx)
+{
+    const struct process *p = ctx;
+
+    conntrack_limit(&p->options->conntrack, p->log);
+    if (p->options->ready != NULL) {
+        p->options->ready();
+    }
+}
+
+/* Nodes have names in small letters. */
+static void process_name(struct process *p)
+{
+    if (p->options->node != NULL && *p->options->node != '\0') {
+        (void)snprintf(p->node, sizeof p->node, "%s", p->options->node);
+    } else if (gethostname(p->node, sizeof p->node - 1) != 0) {
+        (void)snprintf(p->node, sizeof p->node, "localhost");
+    }
+    for (char *at = p->node; *at != '\0'; at++) {
+        *at = (char)(*at >= 'A' && *at <= 'Z' ? *at - 'A' + 'a' : *at);
+    }
+}
+
+/* Configuration files have addresses without a port, too. */
+static int
+process_address(const char *text, unsigned port, struct net_addr *ret_addr, struct kvs_error *error)
+{
+    char with_port[NET_TEXT_MAX];
+
+    *ret_addr = (struct net_addr){0};
+    (void)snprintf(with_port, sizeof with_port, strchr(text, ':') != NULL ? "[%s]:%u" : "%s:%u",
+                   text, port);
+    if (*text == '\0' || net_addr_parse(text, ret_addr) == 0 ||
+        net_addr_parse(with_port, ret_addr) == 0) {
+        return 0;
+    }
+    error->code = KVS_E_ADDRESS;
+    (void)snprintf(error->msg, sizeof error->msg,
+                   "invalid address \"%.100s\": must be like 0.0.0.0:10256", text);
+    return KVS_E_ADDRESS;
+}
+
+static int process_open(struct process *p, struct kvs_error *error)
+{
+    const struct proxy_process_options *o = p->options;
+    const struct proxy_driver_options driver = {.loop = p->loop,
+                                                .log = p->log,
+                                                .kubeconfig = o->kubeconfig,
+                                                .server = o->server,
+                                                .node = p->node,
+                                                .mode = o->mode,
+                                                .sync_ms = o->sync_ms,
+                                                .min_sync_ms = o->min_sync_ms,
+                                                .settings = o->settings,
+                                                .has_pods_of_node = o->has_pods_of_node,
+                                                .cni_folder = o->cni_folder,
+                                                .ready = process_ready,
+                                                .ctx = p};
+    struct net_addr health;
+    struct net_addr metrics;
+    struct proxy_serving_options serving = {.loop = p->loop,
+                                            .log = p->log,
+                                            .process = o,
+                                            .health = &health,
+                                            .metrics = &metrics,
+                                            .late_ms = 2 * o->sync_ms,
+                                            .must = o->must_bind};
+    int err = process_address(o->health_address, PORT_HEALTH, &health, error);
+
+    if (err == 0) {
+        err = process_address(o->metrics_address, PORT_METRICS, &metrics, error);
+    }
+    if (err == 0) {
+        err = loop_signal(p->loop, SIGTERM, process_on_signal, p);
+    }
+    if (err == 0) {
+        err = loop_signal(p->loop, SIGINT, process_on_signal, p);
+    }
+    if (err == 0) {
+        err = proxy_driver_open(&driver, &p->driver, error);
+    }
+    if (err == 0) {
+        serving.driver = p->driver;
+        err = proxy_serving_open(&serving, &p->serving, error);
+    }
+    return err;
+}
+
+int proxy_process_run(const struct proxy_process_options *options, struct kvs_error *error)
+{
+    struct process p = {.options = options};
+    struct heap_care heap;
+    int err = loop_new(&p.loop);
+
+    if (err != 0) {
+        return err;
+    }
+    p.log = log_new(options->log_level, options->log_format, NULL, NULL);
+    process_name(&p);
+    err = process_open(&p, error);
+    if (err == 0) {
+        heap_care_start(&heap, p.loop);
+        loop_run(p.loop);
+        heap_care_stop(&heap);
+    } else if (p.driver != NULL) {
+        proxy_driver_close(p.driver, process_closed, &p);
+        loop_run(p.loop);
+    }
+    loop_free(p.loop);
+    log_free(p.log);
+    if (err != 0 && error->msg[0] == '\0') {
+        (void)snprintf(error->msg, sizeof error->msg, "%s", kvs_strerror(err));
+    }
+    return err;
+}

@@ -1,0 +1,62 @@
+#include "kube/node/proxy/driver/sysctl.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+enum { VALUE_MAX = 32, PATH_MAX_LEN = 128 };
+
+static int sysctl_fail(const char *name, struct kvs_error *error)
+{
+    int why = errno;
+
+    error->code = why == ENOENT ? KVS_E_NOT_FOUND : KVS_E_UNAVAILABLE;
+    (void)snprintf(error->msg, sizeof error->msg, "/proc/sys/%s: %s", name, strerror(why));
+    return error->code;
+}
+
+int sysctl_get(const char *name, uint64_t *ret_value, struct kvs_error *error)
+{
+    char path[PATH_MAX_LEN];
+    char text[VALUE_MAX] = "";
+    int fd;
+
+    (void)snprintf(path, sizeof path, "/proc/sys/%s", name);
+    fd = open(path, O_RDONLY | O_CLOEXEC);
+    if (fd < 0 || read(fd, text, sizeof text - 1) < 0) {
+        (void)sysctl_fail(name, error);
+    } else {
+        *ret_value = strtoull(text, NULL, 10);
+    }
+    if (fd >= 0) {
+        (void)close(fd);
+    }
+    return text[0] == '\0' ? KVS_E_NOT_FOUND : 0;
+}
+
+int sysctl_set(const char *name, uint64_t value, struct kvs_error *error)
+{
+    char path[PATH_MAX_LEN];
+    char text[VALUE_MAX];
+    uint64_t now;
+    int err = sysctl_get(name, &now, error);
+    ssize_t n;
+    int fd;
+
+    if (err != 0 || now == value) {
+        return err;
+    }
+    (void)snprintf(path, sizeof path, "/proc/sys/%s", name);
+    fd = open(path, O_WRONLY | O_CLOEXEC);
+    if (fd < 0) {
+        return sysctl_fail(name, error);
+    }
+    n = snprintf(text, sizeof text, "%" PRIu64 "\n", value);
+    err = write(fd, text, (size_t)n) == n ? 0 : sysctl_fail(name, error);
+    (void)close(fd);
+    return err;
+}

@@ -1,0 +1,43 @@
+/* A way to write the plan: iptables, nftables, ipvs or userspace.
+ *
+ *     port of the plan --describe--> pieces --ruleset.h--> changes --script--> text for the kernel
+ *
+ * Pure; any thread. */
+#ifndef KUBE_PROXY_MODE_H
+#define KUBE_PROXY_MODE_H
+
+#include "kube/node/proxy/plan.h"
+#include "kube/node/proxy/ruleset.h"
+#include "kube/node/proxy/settings.h"
+
+/* The chains that the kernel had when this process began to write. */
+struct proxy_found {
+    const struct kvs_view *names; /* those that services had, in one family */
+    size_t n;
+    bool remove_all; /* of what form they are is not known: nothing of them is kept */
+};
+
+struct proxy_mode {
+    const char *name; /* "nftables" */
+    unsigned chains;  /* those of iptables that it has, as ipt.h counts them; 0: none */
+    /* Adds the pieces of a port; out of memory marks the draft. */
+    void (*describe)(const struct proxy_port *port,
+                     const struct proxy_settings *settings,
+                     struct proxy_draft *to);
+    /* Appends the changes of one family as one transaction; nothing if there are none. `found`
+     * (NULL: the kernel has what was written before) makes it a beginning: the common parts come
+     * first, and what services had and have no more goes, all at once. */
+    void (*script)(const struct proxy_change *changes,
+                   size_t n,
+                   bool is_six,
+                   const struct proxy_settings *settings,
+                   const struct proxy_found *found,
+                   struct buf *to);
+};
+
+extern const struct proxy_mode proxy_nftables;
+extern const struct proxy_mode proxy_iptables;
+extern const struct proxy_mode proxy_userspace;
+extern const struct proxy_mode proxy_ipvs;
+
+#endif

@@ -1,0 +1,394 @@
+#include "kube/node/proxy/object.h"
+
+#include <string.h>
+
+#include "base/alloc.h"
+#include "base/view.h"
+
+/* Most objects fit into one piece of this size. */
+enum { OBJECT_CHUNK_BYTES = 384, AFFINITY_DEFAULT_S = 10800 };
+
+const char *proxy_protocol_name(enum proxy_protocol protocol)
+{
+    static const char *const names[] = {"tcp", "udp", "sctp"};
+
+    return names[protocol];
+}
+
+static struct kvs_view read_text(yyjson_val *value)
+{
+    return yyjson_is_str(value) ? view_make(yyjson_get_str(value), yyjson_get_len(value))
+                                : view_make("", 0);
+}
+
+static struct kvs_view read_member(yyjson_val *object, const char *name)
+{
+    return read_text(yyjson_obj_get(object, name));
+}
+
+static bool read_is(yyjson_val *object, const char *name, const char *text)
+{
+    return view_equal_str(read_member(object, name), text);
+}
+
+/* A port that is no number, or none at all, is 0. */
+static uint16_t read_port(yyjson_val *object, const char *name)
+{
+    int64_t port = yyjson_get_sint(yyjson_obj_get(object, name));
+
+    return port > 0 && port <= UINT16_MAX ? (uint16_t)port : 0;
+}
+
+static enum proxy_protocol read_protocol(yyjson_val *port)
+{
+    return read_is(port, "protocol", "UDP")    ? PROXY_UDP
+           : read_is(port, "protocol", "SCTP") ? PROXY_SCTP
+                                               : PROXY_TCP;
+}
+
+static int read_ports(struct arena *arena,
+                      yyjson_val *list,
+                      const struct proxy_service_port **ret_ports,
+                      size_t *ret_n)
+{
+    struct proxy_service_port *ports = arena_calloc(arena, yyjson_arr_size(list), sizeof *ports);
+    yyjson_arr_iter iter = yyjson_arr_iter_with(list);
+    yyjson_val *port;
+    size_t n = 0;
+
+    if (ports == NULL) {
+        return KVS_E_NOMEM;
+    }
+    while ((port = yyjson_arr_iter_next(&iter)) != NULL) {
+        ports[n].protocol = read_protocol(port);
+        ports[n].port = read_port(port, "port");
+        ports[n].node_port = read_port(port, "nodePort");
+        if (arena_copy(arena, read_member(port, "name"), &ports[n].name) != 0) {
+            return KVS_E_NOMEM;
+        }
+        n += ports[n].port != 0;
+    }
+    *ret_ports = ports;
+    *ret_n = n;
+    return 0;
+}
+
+/* --- services --------------------------------------------------------------------------------- */
+
+static struct kvs_view address_plain(yyjson_val *value)
+{
+    return read_text(value);
+}
+
+/* Where a balancer has translated the address, nothing arrives for it here. */
+static struct kvs_view address_of_balancer(yyjson_val *value)
+{
+    return read_is(value, "ipMode", "Proxy") ? view_make("", 0) : read_member(value, "ip");
+}
+
+static int read_addresses(struct arena *arena,
+                          yyjson_val *list,
+                          struct kvs_view (*address)(yyjson_val *value),
+                          const struct kube_ip **ret_ips,
+                          size_t *ret_n)
+{
+    struct kube_ip *ips = arena_calloc(arena, yyjson_arr_size(list), sizeof *ips);
+    yyjson_arr_iter iter = yyjson_arr_iter_with(list);
+    yyjson_val *value;
+    size_t n = 0;
+
+    if (ips == NULL) {
+        return KVS_E_NOMEM;
+    }
+    while ((value = yyjson_arr_iter_next(&iter)) != NULL) {
+        n += kube_ip_parse(address(value), &ips[n]);
+    }
+    *ret_ips = ips;
+    *ret_n = n;
+    return 0;
+}
+
+static int read_ranges(struct proxy_service *s, yyjson_val *list)
+{
+    struct kube_ip_range *ranges = arena_calloc(&s->arena, yyjson_arr_size(list), sizeof *ranges);
+    yyjson_arr_iter iter = yyjson_arr_iter_with(list);
+    yyjson_val *value;
+
+    if (ranges == NULL) {
+        return KVS_E_NOMEM;
+    }
+    s->has_source_ranges = yyjson_arr_size(list) > 0;
+    while ((value = yyjson_arr_iter_next(&iter)) != NULL) {
+        const char *text = yyjson_is_str(value) ? yyjson_get_str(value) : "";
+        struct kvs_view trimmed;
+
+        if (view_next_item(&text, &trimmed) &&
+            kube_ip_range_parse(trimmed, &ranges[s->n_source_ranges])) {
+            ranges[s->n_source_ranges] = kube_ip_range_masked(&ranges[s->n_source_ranges]);
+            s->n_source_ranges++;
+        }
+    }
+    s->source_ranges = ranges;
+    return 0;
+}
+
+static uint32_t read_affinity(yyjson_val *spec)
+{
+    yyjson_val *seconds = yyjson_ptr_get(spec, "/sessionAffinityConfig/clientIP/timeoutSeconds");
+
+    if (!read_is(spec, "sessionAffinity", "ClientIP")) {
+        return 0;
+    }
+    return yyjson_get_sint(seconds) > 0 ? (uint32_t)yyjson_get_sint(seconds) : AFFINITY_DEFAULT_S;
+}
+
+/* Services of before there were two families have one address only. */
+static int read_cluster_ips(struct proxy_service *s, yyjson_val *spec)
+{
+    yyjson_val *all = yyjson_obj_get(spec, "clusterIPs");
+    struct kube_ip *one;
+
+    if (yyjson_arr_size(all) > 0) {
+        return read_addresses(&s->arena, all, address_plain, &s->cluster_ips, &s->n_cluster_ips);
+    }
+    one = arena_alloc(&s->arena, sizeof *one);
+    if (one == NULL) {
+        return KVS_E_NOMEM;
+    }
+    s->n_cluster_ips = kube_ip_parse(read_member(spec, "clusterIP"), one);
+    s->cluster_ips = one;
+    return 0;
+}
+
+static bool service_is_ours(yyjson_val *object)
+{
+    yyjson_val *labels = yyjson_ptr_get(object, "/metadata/labels");
+
+    return !read_is(yyjson_obj_get(object, "spec"), "type", "ExternalName") &&
+           yyjson_obj_get(labels, "service.kubernetes.io/service-proxy-name") == NULL;
+}
+
+static struct kvs_view read_announcer(yyjson_val *object)
+{
+    return read_member(yyjson_ptr_get(object, "/metadata/annotations"), "keelson.io/announced-by");
+}
+
+static int service_fill(struct proxy_service *s, yyjson_val *object)
+{
+    yyjson_val *spec = yyjson_obj_get(object, "spec");
+    yyjson_val *ingress = yyjson_ptr_get(object, "/status/loadBalancer/ingress");
+    int err = read_cluster_ips(s, spec);
+
+    if (err != 0 || s->n_cluster_ips == 0) {
+        return err;
+    }
+    s->affinity_s = read_affinity(spec);
+    s->internal_local = read_is(spec, "internalTrafficPolicy", "Local");
+    s->external_local = read_is(spec, "externalTrafficPolicy", "Local");
+    s->health_port = s->external_local && read_is(spec, "type", "LoadBalancer")
+                         ? read_port(spec, "healthCheckNodePort")
+                         : 0;
+    err = read_ports(&s->arena, yyjson_obj_get(spec, "ports"), &s->ports, &s->n_ports);
+    if (err == 0) {
+        err = arena_copy(&s->arena, read_announcer(object), &s->announcer);
+    }
+    if (err == 0) {
+        err = read_addresses(&s->arena, yyjson_obj_get(spec, "externalIPs"), address_plain,
+                             &s->external_ips, &s->n_external_ips);
+    }
+    if (err == 0) {
+        err = read_addresses(&s->arena, ingress, address_of_balancer, &s->balancer_ips,
+                             &s->n_balancer_ips);
+    }
+    return err != 0 ? err : read_ranges(s, yyjson_obj_get(spec, "loadBalancerSourceRanges"));
+}
+
+int proxy_service_read(yyjson_val *object, struct proxy_service **ret_service)
+{
+    struct proxy_service *s = kvs_calloc(1, sizeof *s);
+
+    if (s == NULL) {
+        return KVS_E_NOMEM;
+    }
+    arena_init(&s->arena, 0);
+    arena_set_chunk(&s->arena, OBJECT_CHUNK_BYTES);
+    if (service_is_ours(object) && service_fill(s, object) != 0) {
+        proxy_service_free(s);
+        return KVS_E_NOMEM;
+    }
+    *ret_service = s;
+    return 0;
+}
+
+void proxy_service_free(struct proxy_service *service)
+{
+    if (service != NULL) {
+        arena_fini(&service->arena);
+        kvs_free(service);
+    }
+}
+
+/* --- slices ----------------------------------------------------------------------------------- */
+
+/* True if the condition says so, or nothing and that is `absent`. */
+static bool read_condition(yyjson_val *conditions, const char *name, bool absent)
+{
+    yyjson_val *value = yyjson_obj_get(conditions, name);
+
+    return yyjson_is_bool(value) ? yyjson_get_bool(value) : absent;
+}
+
+static int read_zones(struct arena *arena, yyjson_val *list, struct proxy_endpoint *e)
+{
+    struct kvs_view *zones;
+    yyjson_arr_iter iter = yyjson_arr_iter_with(list);
+    yyjson_val *zone;
+
+    if (yyjson_arr_size(list) == 0) {
+        return 0;
+    }
+    zones = arena_calloc(arena, yyjson_arr_size(list), sizeof *zones);
+    if (zones == NULL) {
+        return KVS_E_NOMEM;
+    }
+    while ((zone = yyjson_arr_iter_next(&iter)) != NULL) {
+        if (arena_copy(arena, read_member(zone, "name"), &zones[e->n_zones++]) != 0) {
+            return KVS_E_NOMEM;
+        }
+    }
+    e->zones = zones;
+    return 0;
+}
+
+/* All addresses of an endpoint are the same pod's: the first one counts, as for kube-proxy. */
+static int read_endpoint(struct arena *arena,
+                         yyjson_val *object,
+                         const struct proxy_node *node,
+                         struct proxy_endpoint *e)
+{
+    yyjson_val *conditions = yyjson_obj_get(object, "conditions");
+    struct kvs_view where = read_member(object, "nodeName");
+
+    e->is_ready = read_condition(conditions, "ready", true);
+    e->is_serving = read_condition(conditions, "serving", e->is_ready) &&
+                    read_condition(conditions, "terminating", false);
+    e->has_node = where.len > 0;
+    e->is_here = e->has_node && view_equal_str(where, node->name);
+    return read_zones(arena, yyjson_ptr_get(object, "/hints/forZones"), e);
+}
+
+static int read_endpoints(struct proxy_slice *s, yyjson_val *list, const struct proxy_node *node)
+{
+    struct proxy_endpoint *all = arena_calloc(&s->arena, yyjson_arr_size(list), sizeof *all);
+    yyjson_arr_iter iter = yyjson_arr_iter_with(list);
+    yyjson_val *object;
+
+    if (all == NULL) {
+        return KVS_E_NOMEM;
+    }
+    s->endpoints = all;
+    while ((object = yyjson_arr_iter_next(&iter)) != NULL) {
+        yyjson_val *first = yyjson_arr_get_first(yyjson_obj_get(object, "addresses"));
+        struct proxy_endpoint *e = &all[s->n_endpoints];
+
+        if (!kube_ip_parse(read_text(first), &e->ip) || e->ip.is_four == s->is_six) {
+            continue;
+        }
+        if (read_endpoint(&s->arena, object, node, e) != 0) {
+            return KVS_E_NOMEM;
+        }
+        s->n_endpoints++;
+    }
+    return 0;
+}
+
+static int slice_name_service(struct proxy_slice *s, yyjson_val *object)
+{
+    yyjson_val *meta = yyjson_obj_get(object, "metadata");
+    struct kvs_view namespace = read_member(meta, "namespace");
+    struct kvs_view name =
+        read_member(yyjson_obj_get(meta, "labels"), "kubernetes.io/service-name");
+    char *text = arena_alloc(&s->arena, namespace.len + name.len + 1);
+
+    if (text == NULL) {
+        return KVS_E_NOMEM;
+    }
+    memcpy(text, namespace.data, namespace.len);
+    text[namespace.len] = '/';
+    memcpy(text + namespace.len + 1, name.data, name.len);
+    s->service = view_make(text, name.len == 0 ? 0 : namespace.len + name.len + 1);
+    return 0;
+}
+
+int proxy_slice_read(yyjson_val *object,
+                     const struct proxy_node *node,
+                     struct proxy_slice **ret_slice)
+{
+    struct proxy_slice *s = kvs_calloc(1, sizeof *s);
+    int err;
+
+    if (s == NULL) {
+        return KVS_E_NOMEM;
+    }
+    arena_init(&s->arena, 0);
+    arena_set_chunk(&s->arena, OBJECT_CHUNK_BYTES);
+    s->is_six = read_is(object, "addressType", "IPv6");
+    err = slice_name_service(s, object);
+    if (err == 0) {
+        err = read_ports(&s->arena, yyjson_obj_get(object, "ports"), &s->ports, &s->n_ports);
+    }
+    if (err == 0) {
+        err = read_endpoints(s, yyjson_obj_get(object, "endpoints"), node);
+    }
+    if (err != 0) {
+        proxy_slice_free(s);
+        return err;
+    }
+    *ret_slice = s;
+    return 0;
+}
+
+void proxy_slice_free(struct proxy_slice *slice)
+{
+    if (slice != NULL) {
+        arena_fini(&slice->arena);
+        kvs_free(slice);
+    }
+}
+
+/* --- nodes ------------------------------------------------------------------------------------ */
+
+static void ranges_add(struct proxy_ranges *r, yyjson_val *text)
+{
+    struct kube_ip_range range;
+
+    if (kube_ip_range_parse(read_text(text), &range) && !r->has[!range.ip.is_four]) {
+        r->of[!range.ip.is_four] = kube_ip_range_masked(&range);
+        r->has[!range.ip.is_four] = true;
+    }
+}
+
+void proxy_ranges_read(yyjson_val *node, struct proxy_ranges *ret_ranges)
+{
+    yyjson_arr_iter iter = yyjson_arr_iter_with(yyjson_ptr_get(node, "/spec/podCIDRs"));
+    yyjson_val *item;
+
+    *ret_ranges = (struct proxy_ranges){0};
+    while ((item = yyjson_arr_iter_next(&iter)) != NULL) {
+        ranges_add(ret_ranges, item);
+    }
+    if (!ret_ranges->has[0] && !ret_ranges->has[1]) {
+        ranges_add(ret_ranges, yyjson_ptr_get(node, "/spec/podCIDR"));
+    }
+}
+
+bool proxy_ranges_equal(const struct proxy_ranges *a, const struct proxy_ranges *b)
+{
+    for (int six = 0; six < 2; six++) {
+        if (a->has[six] != b->has[six] || a->of[six].bits != b->of[six].bits ||
+            memcmp(&a->of[six].ip, &b->of[six].ip, sizeof a->of[six].ip) != 0) {
+            return false;
+        }
+    }
+    return true;
+}

@@ -1,0 +1,255 @@
+#include "kube/node/proxy/plan.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/view.h"
+
+/* An endpoint with the number that a port of the service has there. */
+struct candidate {
+    const struct proxy_endpoint *endpoint;
+    uint16_t port;
+};
+
+struct candidates {
+    struct candidate *all;
+    size_t n;
+};
+
+/* What an endpoint has to be to be chosen. */
+struct wish {
+    const char *zone; /* its hints name it; NULL: any */
+    bool here;
+    bool ending; /* it still answers but is about to go; else it is ready */
+};
+
+/* --- who answers a port ----------------------------------------------------------------------- */
+
+static int candidate_compare(const void *a, const void *b)
+{
+    const struct candidate *x = a;
+    const struct candidate *y = b;
+    int order = memcmp(x->endpoint->ip.bytes, y->endpoint->ip.bytes, KUBE_IP_BYTES);
+
+    return order != 0 ? order : (int)x->port - (int)y->port;
+}
+
+/* A pod may be in two slices while it moves from one to the other: the one that is ready counts. */
+static void candidates_sort(struct candidates *c)
+{
+    size_t n = 0;
+
+    if (c->n > 1) {
+        qsort(c->all, c->n, sizeof *c->all, candidate_compare);
+    }
+    for (size_t i = 0; i < c->n; i++) {
+        if (n == 0 || candidate_compare(&c->all[n - 1], &c->all[i]) != 0) {
+            c->all[n++] = c->all[i];
+        } else if (!c->all[n - 1].endpoint->is_ready) {
+            c->all[n - 1] = c->all[i];
+        }
+    }
+    c->n = n;
+}
+
+static uint16_t slice_port(const struct proxy_slice *slice, const struct proxy_service_port *port)
+{
+    for (size_t i = 0; i < slice->n_ports; i++) {
+        if (slice->ports[i].protocol == port->protocol &&
+            view_equal(slice->ports[i].name, port->name)) {
+            return slice->ports[i].port;
+        }
+    }
+    return 0;
+}
+
+static int candidates_find(const struct proxy_slice *const *slices,
+                           size_t n_slices,
+                           const struct proxy_service_port *port,
+                           bool is_six,
+                           struct arena *arena,
+                           struct candidates *ret)
+{
+    size_t n_max = 0;
+
+    for (size_t i = 0; i < n_slices; i++) {
+        n_max += slices[i]->n_endpoints;
+    }
+    *ret = (struct candidates){.all = arena_calloc(arena, n_max, sizeof *ret->all)};
+    if (ret->all == NULL) {
+        return KVS_E_NOMEM;
+    }
+    for (size_t i = 0; i < n_slices; i++) {
+        uint16_t number = slices[i]->is_six == is_six ? slice_port(slices[i], port) : 0;
+
+        for (size_t j = 0; number != 0 && j < slices[i]->n_endpoints; j++) {
+            ret->all[ret->n++] = (struct candidate){&slices[i]->endpoints[j], number};
+        }
+    }
+    candidates_sort(ret);
+    return 0;
+}
+
+/* --- which of them are chosen ----------------------------------------------------------------- */
+
+static bool endpoint_is_for(const struct proxy_endpoint *e, const char *zone)
+{
+    for (size_t i = 0; i < e->n_zones; i++) {
+        if (view_equal_str(e->zones[i], zone)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool wish_fits(const struct wish *w, const struct proxy_endpoint *e)
+{
+    return (w->ending ? !e->is_ready && e->is_serving : e->is_ready) && (!w->here || e->is_here) &&
+           (w->zone == NULL || endpoint_is_for(e, w->zone));
+}
+
+static int targets_choose(const struct candidates *c,
+                          const struct wish *wish,
+                          struct arena *arena,
+                          struct proxy_targets *ret)
+{
+    struct proxy_target *all = arena_calloc(arena, c->n, sizeof *all);
+
+    if (all == NULL) {
+        return KVS_E_NOMEM;
+    }
+    *ret = (struct proxy_targets){.all = all};
+    for (size_t i = 0; i < c->n; i++) {
+        const struct proxy_endpoint *e = c->all[i].endpoint;
+
+        if (wish_fits(wish, e)) {
+            all[ret->n++] = (struct proxy_target){
+                .ip = e->ip, .port = c->all[i].port, .may_be_here = e->is_here || !e->has_node};
+        }
+    }
+    return 0;
+}
+
+/* Those that are ready; if there is none, those that are ending but still answer. */
+static int targets_find(const struct candidates *c,
+                        struct wish wish,
+                        struct arena *arena,
+                        struct proxy_targets *ret)
+{
+    int err = targets_choose(c, &wish, arena, ret);
+
+    if (err == 0 && ret->n == 0) {
+        wish.ending = true;
+        wish.zone = NULL;
+        err = targets_choose(c, &wish, arena, ret);
+    }
+    return err;
+}
+
+/* Hints count when all ready endpoints have some, and one of them is for this node's zone. */
+static const char *candidates_zone(const struct candidates *c, const struct proxy_node *node)
+{
+    bool found = false;
+
+    for (size_t i = 0; i < c->n; i++) {
+        const struct proxy_endpoint *e = c->all[i].endpoint;
+
+        if (e->is_ready && e->n_zones == 0) {
+            return NULL;
+        }
+        found = found || (e->is_ready && endpoint_is_for(e, node->zone));
+    }
+    return found && node->zone[0] != '\0' ? node->zone : NULL;
+}
+
+static bool candidates_any(const struct candidates *c)
+{
+    for (size_t i = 0; i < c->n; i++) {
+        if (c->all[i].endpoint->is_ready || c->all[i].endpoint->is_serving) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Terminating endpoints still get traffic, but the health check fails so that the node is drained.
+ */
+static size_t candidates_ready_here(const struct candidates *c)
+{
+    size_t n = 0;
+
+    for (size_t i = 0; i < c->n; i++) {
+        if (c->all[i].endpoint->is_ready && c->all[i].endpoint->is_here) {
+            n++;
+        }
+    }
+    return n;
+}
+
+/* --- ports ------------------------------------------------------------------------------------ */
+
+static int port_choose(struct proxy_port *p,
+                       const struct candidates *c,
+                       const struct proxy_node *node,
+                       struct arena *arena)
+{
+    const struct proxy_service *s = p->service;
+    int err = targets_find(c, (struct wish){.zone = candidates_zone(c, node)}, arena, &p->cluster);
+
+    p->has_any = candidates_any(c);
+    if (err == 0 && (s->internal_local || s->external_local)) {
+        err = targets_find(c, (struct wish){.here = true}, arena, &p->local);
+    }
+    return err;
+}
+
+int proxy_plan(struct kvs_view service_name,
+               const struct proxy_service *service,
+               const struct proxy_slice *const *slices,
+               size_t n_slices,
+               const struct proxy_node *node,
+               struct arena *arena,
+               struct proxy_plan *ret_plan)
+{
+    struct proxy_port *ports;
+    struct candidates c;
+    size_t n = 0;
+
+    *ret_plan = (struct proxy_plan){0};
+    if (service == NULL) {
+        return 0;
+    }
+    ports = arena_calloc(arena, service->n_cluster_ips * service->n_ports, sizeof *ports);
+    if (ports == NULL) {
+        return KVS_E_NOMEM;
+    }
+    for (size_t i = 0; i < service->n_cluster_ips * service->n_ports; i++) {
+        const struct kube_ip *ip = &service->cluster_ips[i / service->n_ports];
+        const struct proxy_service_port *from = &service->ports[i % service->n_ports];
+        struct proxy_port *p = &ports[n++];
+        size_t n_here;
+
+        *p = (struct proxy_port){.service = service,
+                                 .service_name = service_name,
+                                 .name = from->name,
+                                 .protocol = from->protocol,
+                                 .is_six = !ip->is_four,
+                                 .cluster_ip = *ip,
+                                 .port = from->port,
+                                 .node_port = from->node_port};
+        if (candidates_find(slices, n_slices, from, p->is_six, arena, &c) != 0 ||
+            port_choose(p, &c, node, arena) != 0) {
+            return KVS_E_NOMEM;
+        }
+        n_here = candidates_ready_here(&c);
+        ret_plan->n_here = n_here > ret_plan->n_here ? n_here : ret_plan->n_here;
+    }
+    ret_plan->ports = ports;
+    ret_plan->n_ports = n;
+    return 0;
+}
+
+const struct proxy_targets *proxy_port_inside(const struct proxy_port *port)
+{
+    return port->service->internal_local ? &port->local : &port->cluster;
+}

@@ -1,0 +1,57 @@
+/* The desired state: what each port of a service answers on this node, and who answers. All modes
+ * write the same plan.
+ *
+ *     service, its slices, the node  --proxy_plan-->  ports, each with its targets
+ *
+ * Pure; any thread. */
+#ifndef KUBE_PROXY_PLAN_H
+#define KUBE_PROXY_PLAN_H
+
+#include "kube/node/proxy/object.h"
+
+struct proxy_target {
+    struct kube_ip ip;
+    uint16_t port;
+    bool may_be_here; /* its pod may run on this node, and call itself through the service */
+};
+
+struct proxy_targets {
+    const struct proxy_target *all; /* by address and port; none twice */
+    size_t n;
+};
+
+/* A port of a service in one address family. */
+struct proxy_port {
+    const struct proxy_service *service;
+    struct kvs_view service_name; /* "namespace/name" */
+    struct kvs_view name;         /* of the port; may be empty */
+    enum proxy_protocol protocol;
+    bool is_six;
+    struct kube_ip cluster_ip;
+    uint16_t port;
+    uint16_t node_port;
+    struct proxy_targets cluster; /* of the whole cluster, or of this zone where there are hints */
+    struct proxy_targets local;   /* of this node; only looked for if a policy asks for them */
+    bool has_any;                 /* somewhere. Without: refused; not here: dropped */
+};
+
+struct proxy_plan {
+    const struct proxy_port *ports;
+    size_t n_ports;
+    size_t n_here; /* ready endpoints on this node, for balancers that ask */
+};
+
+/* The plan lives in `arena` and borrows from the objects. `service` NULL: it is gone, and so are
+ * its ports. KVS_E_NOMEM. */
+KVS_MUST_USE int proxy_plan(struct kvs_view service_name,
+                            const struct proxy_service *service,
+                            const struct proxy_slice *const *slices,
+                            size_t n_slices,
+                            const struct proxy_node *node,
+                            struct arena *arena,
+                            struct proxy_plan *ret_plan);
+
+/* Who answers at the cluster's address: as the internal policy says. */
+const struct proxy_targets *proxy_port_inside(const struct proxy_port *port);
+
+#endif

@@ -1,0 +1,384 @@
+#include "kube/node/proxy/pod_network.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/alloc.h"
+#include "base/buf.h"
+#include "base/view.h"
+
+/* A node, by family (0: IPv4). */
+struct network_node {
+    struct proxy_ranges pods;
+    struct kube_ip address[2];
+    bool has_address[2];
+    bool is_listed;
+    size_t name_len;
+    char name[];
+};
+
+/* Destinations that are no machine elsewhere: groups and neighbours. */
+static const char *const network_near[2] = {"224.0.0.0/4, 255.255.255.255", "fe80::/10, ff00::/8"};
+
+void pod_network_init(struct pod_network *n,
+                      const struct proxy_settings *settings,
+                      const char *here)
+{
+    *n = (struct pod_network){.settings = settings, .here = here};
+    kube_keymap_init(&n->nodes);
+}
+
+void pod_network_fini(struct pod_network *n)
+{
+    struct kube_keymap_at at = kube_keymap_seek(&n->nodes, view_make("", 0));
+    struct network_node *node;
+
+    while ((node = kube_keymap_next(&n->nodes, &at, NULL)) != NULL) {
+        kvs_free(node);
+    }
+    kube_keymap_fini(&n->nodes);
+}
+
+/* --- nodes ------------------------------------------------------------------------------------ */
+
+static struct kvs_view node_text(yyjson_val *value)
+{
+    return yyjson_is_str(value) ? view_make(yyjson_get_str(value), yyjson_get_len(value))
+                                : view_make("", 0);
+}
+
+static void node_read(struct network_node *node, yyjson_val *object)
+{
+    yyjson_arr_iter iter = yyjson_arr_iter_with(yyjson_ptr_get(object, "/status/addresses"));
+    yyjson_val *item;
+    struct kube_ip ip;
+
+    proxy_ranges_read(object, &node->pods);
+    while ((item = yyjson_arr_iter_next(&iter)) != NULL) {
+        if (yyjson_equals_str(yyjson_obj_get(item, "type"), "InternalIP") &&
+            kube_ip_parse(node_text(yyjson_obj_get(item, "address")), &ip) &&
+            !node->has_address[!ip.is_four]) {
+            node->address[!ip.is_four] = ip;
+            node->has_address[!ip.is_four] = true;
+        }
+    }
+}
+
+/* Nodes report themselves all the time, mostly without news for others. */
+static bool node_is_same(const struct network_node *a, const struct network_node *b)
+{
+    bool is_same = proxy_ranges_equal(&a->pods, &b->pods);
+
+    for (int six = 0; six < 2; six++) {
+        is_same = is_same && a->has_address[six] == b->has_address[six] &&
+                  memcmp(&a->address[six], &b->address[six], sizeof a->address[six]) == 0;
+    }
+    return is_same;
+}
+
+int pod_network_put(struct pod_network *n, struct kvs_view name, yyjson_val *object)
+{
+    struct network_node *node = kvs_calloc(1, sizeof *node + name.len);
+    void *old;
+
+    if (node == NULL) {
+        return KVS_E_NOMEM;
+    }
+    memcpy(node->name, name.data, name.len);
+    node->name_len = name.len;
+    node->is_listed = true;
+    node_read(node, object);
+    if (kube_keymap_put(&n->nodes, view_make(node->name, name.len), node, &old) != 0) {
+        kvs_free(node);
+        return KVS_E_NOMEM;
+    }
+    n->is_dirty = n->is_dirty || old == NULL || !node_is_same(old, node);
+    kvs_free(old);
+    return 0;
+}
+
+void pod_network_remove(struct pod_network *n, struct kvs_view name)
+{
+    struct network_node *node = kube_keymap_remove(&n->nodes, name);
+
+    n->is_dirty = n->is_dirty || node != NULL;
+    kvs_free(node);
+}
+
+void pod_network_list(struct pod_network *n)
+{
+    struct kube_keymap_at at = kube_keymap_seek(&n->nodes, view_make("", 0));
+    struct network_node *node;
+
+    while ((node = kube_keymap_next(&n->nodes, &at, NULL)) != NULL) {
+        node->is_listed = false;
+    }
+}
+
+void pod_network_listed(struct pod_network *n)
+{
+    struct kube_keymap_at at = kube_keymap_seek(&n->nodes, view_make("", 0));
+    struct network_node *node;
+
+    while ((node = kube_keymap_next(&n->nodes, &at, NULL)) != NULL) {
+        if (!node->is_listed) {
+            struct kvs_view name = view_make(node->name, node->name_len);
+
+            (void)kube_keymap_remove(&n->nodes, name);
+            at = kube_keymap_seek(&n->nodes, name);
+            n->is_dirty = true;
+            kvs_free(node);
+        }
+    }
+}
+
+const struct kube_ip *pod_network_address(const struct pod_network *n, bool is_six)
+{
+    const struct network_node *here = kube_keymap_get(&n->nodes, view_str(n->here));
+
+    return here != NULL && here->has_address[is_six] ? &here->address[is_six] : NULL;
+}
+
+/* --- routes ----------------------------------------------------------------------------------- */
+
+int pod_route_compare(const void *a, const void *b)
+{
+    const struct kube_ip_range *left = &((const struct pod_route *)a)->to;
+    const struct kube_ip_range *right = &((const struct pod_route *)b)->to;
+    int order = (int)right->ip.is_four - (int)left->ip.is_four;
+
+    if (order == 0) {
+        order = memcmp(left->ip.bytes, right->ip.bytes, KUBE_IP_BYTES);
+    }
+    return order != 0 ? order : (int)left->bits - (int)right->bits;
+}
+
+/* Of two nodes with one range, one is about to go; this node's own range leads nowhere else. */
+static size_t routes_settle(struct pod_route *routes, size_t n, const struct network_node *here)
+{
+    size_t kept = 0;
+
+    qsort(routes, n, sizeof *routes, pod_route_compare);
+    for (size_t i = 0; i < n; i++) {
+        bool is_six = !routes[i].to.ip.is_four;
+        const struct pod_route own = {.to = here->pods.of[is_six]};
+
+        if ((kept == 0 || pod_route_compare(&routes[kept - 1], &routes[i]) != 0) &&
+            !(here->pods.has[is_six] && pod_route_compare(&own, &routes[i]) == 0)) {
+            routes[kept++] = routes[i];
+        }
+    }
+    return kept;
+}
+
+static int plan_routes(const struct pod_network *n,
+                       const struct network_node *here,
+                       struct arena *arena,
+                       struct pod_network_plan *plan)
+{
+    struct kube_keymap_at at = kube_keymap_seek(&n->nodes, view_make("", 0));
+    struct pod_route *routes = arena_calloc(arena, 2 * n->nodes.count, sizeof *routes);
+    const struct network_node *node;
+    size_t count = 0;
+
+    if (routes == NULL) {
+        return KVS_E_NOMEM;
+    }
+    while ((node = kube_keymap_next(&n->nodes, &at, NULL)) != NULL) {
+        for (int six = 0; six < 2 && node != here; six++) {
+            if (node->pods.has[six] && node->has_address[six]) {
+                routes[count++] = (struct pod_route){node->pods.of[six], node->address[six]};
+            }
+        }
+    }
+    plan->routes = routes;
+    plan->n_routes = routes_settle(routes, count, here);
+    return 0;
+}
+
+/* --- rules ------------------------------------------------------------------------------------ */
+
+static void rules_add_range(struct buf *to, const struct kube_ip_range *range)
+{
+    char text[KUBE_IP_TEXT_MAX];
+
+    (void)kube_ip_range_print(range, text);
+    buf_printf(to, ", %s", text);
+}
+
+/* All that belongs to the cluster: pods, and the nodes themselves, which know the way back. */
+static void rules_add_cluster(const struct pod_network *n, bool is_six, struct buf *to)
+{
+    struct kube_keymap_at at = kube_keymap_seek(&n->nodes, view_make("", 0));
+    const struct network_node *node;
+    char text[KUBE_IP_TEXT_MAX];
+
+    buf_append_str(to, network_near[is_six]);
+    if (n->settings->pods.has[is_six]) {
+        rules_add_range(to, &n->settings->pods.of[is_six]);
+    }
+    while ((node = kube_keymap_next(&n->nodes, &at, NULL)) != NULL) {
+        if (node->pods.has[is_six]) {
+            rules_add_range(to, &node->pods.of[is_six]);
+        }
+        if (node->has_address[is_six]) {
+            (void)kube_ip_print(&node->address[is_six], text);
+            buf_printf(to, ", %s", text);
+        }
+    }
+}
+
+static void plan_rules(const struct pod_network *n,
+                       const struct network_node *here,
+                       bool is_six,
+                       struct buf *to)
+{
+    const char *ip = is_six ? "ip6" : "ip";
+    char pods[KUBE_IP_TEXT_MAX];
+
+    (void)kube_ip_range_print(&here->pods.of[is_six], pods);
+    buf_printf(to,
+               "add table %s pod-network\n"
+               "delete table %s pod-network\n"
+               "table %s pod-network {\n"
+               "set cluster {\ntype %s\nflags interval\nauto-merge\nelements = { ",
+               ip, ip, ip, is_six ? "ipv6_addr" : "ipv4_addr");
+    rules_add_cluster(n, is_six, to);
+    buf_printf(to,
+               " }\n}\n"
+               "chain postrouting {\ntype nat hook postrouting priority 100\n"
+               "%s saddr %s %s daddr != @cluster masquerade fully-random\n}\n}\n",
+               ip, pods, ip);
+}
+
+/* --- configuration ---------------------------------------------------------------------------- */
+
+/* For server/cni: addresses, routes and host ports in one process. */
+static void plan_own_config(const struct network_node *here, unsigned mtu, struct buf *to)
+{
+    char pods[KUBE_IP_TEXT_MAX];
+    const char *between = "";
+
+    buf_append_str(to, "{\n"
+                       "  \"cniVersion\": \"0.4.0\",\n"
+                       "  \"name\": \"pods\",\n"
+                       "  \"plugins\": [\n"
+                       "    {\n"
+                       "      \"type\": \"keelson-cni\",\n"
+                       "      \"bridge\": \"cni0\",\n");
+    if (mtu > 0) {
+        buf_printf(to, "      \"mtu\": %u,\n", mtu);
+    }
+    buf_append_str(to, "      \"subnets\": [");
+    for (int six = 0; six < 2; six++) {
+        if (here->pods.has[six]) {
+            (void)kube_ip_range_print(&here->pods.of[six], pods);
+            buf_printf(to, "%s\"%s\"", between, pods);
+            between = ", ";
+        }
+    }
+    buf_append_str(to, "],\n"
+                       "      \"capabilities\": {\"portMappings\": true}\n"
+                       "    }\n"
+                       "  ]\n"
+                       "}\n");
+}
+
+/* The bridge does not masquerade (ipMasq): it would hide pods from those of other nodes. */
+static void plan_config(const struct network_node *here, unsigned mtu, struct buf *to)
+{
+    static const char *const everywhere[2] = {"0.0.0.0/0", "::/0"};
+    char pods[KUBE_IP_TEXT_MAX];
+    const char *between = "";
+
+    buf_append_str(to, "{\n"
+                       "  \"cniVersion\": \"0.4.0\",\n"
+                       "  \"name\": \"pods\",\n"
+                       "  \"plugins\": [\n"
+                       "    {\n"
+                       "      \"type\": \"bridge\",\n"
+                       "      \"bridge\": \"cni0\",\n"
+                       "      \"isGateway\": true,\n"
+                       "      \"forceAddress\": true,\n"
+                       "      \"hairpinMode\": true,\n"
+                       "      \"ipMasq\": false,\n");
+    if (mtu > 0) {
+        buf_printf(to, "      \"mtu\": %u,\n", mtu);
+    }
+    buf_append_str(to, "      \"ipam\": {\n"
+                       "        \"type\": \"host-local\",\n"
+                       "        \"ranges\": [");
+    for (int six = 0; six < 2; six++) {
+        if (here->pods.has[six]) {
+            (void)kube_ip_range_print(&here->pods.of[six], pods);
+            buf_printf(to, "%s[{\"subnet\": \"%s\"}]", between, pods);
+            between = ", ";
+        }
+    }
+    buf_append_str(to, "],\n        \"routes\": [");
+    between = "";
+    for (int six = 0; six < 2; six++) {
+        if (here->pods.has[six]) {
+            buf_printf(to, "%s{\"dst\": \"%s\"}", between, everywhere[six]);
+            between = ", ";
+        }
+    }
+    buf_append_str(to, "]\n"
+                       "      }\n"
+                       "    },\n"
+                       "    {\n"
+                       "      \"type\": \"portmap\",\n"
+                       "      \"capabilities\": {\"portMappings\": true}\n"
+                       "    }\n"
+                       "  ]\n"
+                       "}\n");
+}
+
+/* Moves what is in the buffer into the arena, and ends the buffer. */
+static int plan_keep(struct buf *from, struct arena *arena, struct kvs_view *ret_text)
+{
+    char *copy = from->failed ? NULL : arena_strndup(arena, (const char *)from->data, from->len);
+
+    *ret_text = view_make(copy, from->len);
+    buf_fini(from);
+    return copy == NULL ? KVS_E_NOMEM : 0;
+}
+
+int pod_network_plan(struct pod_network *n,
+                     unsigned mtu,
+                     struct arena *arena,
+                     struct pod_network_plan *ret_plan)
+{
+    const struct network_node *here = kube_keymap_get(&n->nodes, view_str(n->here));
+    struct pod_network_plan plan = {0};
+    struct buf config;
+    struct buf rules;
+    int err;
+
+    if (here == NULL || (!here->pods.has[0] && !here->pods.has[1])) {
+        *ret_plan = plan;
+        n->is_dirty = false;
+        return 0;
+    }
+    plan.pods = here->pods;
+    buf_init(&config);
+    buf_init(&rules);
+    if (n->has_plugin) {
+        plan_own_config(here, mtu, &config);
+    } else {
+        plan_config(here, mtu, &config);
+    }
+    for (int six = 0; six < 2; six++) {
+        if (here->pods.has[six]) {
+            plan_rules(n, here, six != 0, &rules);
+        }
+    }
+    err = plan_routes(n, here, arena, &plan);
+    err = plan_keep(&config, arena, &plan.config) != 0 ? KVS_E_NOMEM : err;
+    err = plan_keep(&rules, arena, &plan.rules) != 0 ? KVS_E_NOMEM : err;
+    if (err == 0) {
+        *ret_plan = plan;
+        n->is_dirty = false;
+    }
+    return err;
+}

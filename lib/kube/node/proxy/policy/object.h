@@ -1,0 +1,83 @@
+/* What is remembered of NetworkPolicies, and of the pods and namespaces that they choose from.
+ * Pure; any thread. */
+#ifndef KUBE_PROXY_POLICY_OBJECT_H
+#define KUBE_PROXY_POLICY_OBJECT_H
+
+#include "kube/node/proxy/object.h"
+#include "kube/object/select/label_selector.h"
+
+enum policy_direction { POLICY_INGRESS, POLICY_EGRESS, POLICY_DIRECTION_COUNT };
+
+/* "ingress", "egress" */
+const char *policy_direction_name(enum policy_direction direction);
+
+struct policy_port {
+    enum proxy_protocol protocol;
+    uint16_t first; /* 0: all ports of the protocol */
+    uint16_t last;
+    struct kvs_view name; /* not empty: the port to which a container gives this name */
+};
+
+/* Either addresses, or pods: those of one namespace, or of the namespaces that a selector chooses.
+ */
+struct policy_peer {
+    bool is_block;
+    struct kube_ip_range block;
+    const struct kube_ip_range *except;
+    size_t n_except;
+    struct kvs_view namespace; /* empty: `namespaces` chooses */
+    struct kvs_view namespaces;
+    struct kvs_view pods;
+    const char *set; /* "pods-HASH", the same for peers that choose the same pods */
+};
+
+/* One of the peers at one of the ports. */
+struct policy_rule {
+    const struct policy_peer *peers;
+    size_t n_peers;
+    bool has_any_peer;
+    const struct policy_port *ports;
+    size_t n_ports;
+    bool has_any_port;
+};
+
+struct policy {
+    struct arena arena; /* of all but `pods` */
+    struct kube_label_selector pods;
+    bool applies[POLICY_DIRECTION_COUNT]; /* what is not allowed in this direction is denied */
+    const struct policy_rule *rules[POLICY_DIRECTION_COUNT];
+    size_t n_rules[POLICY_DIRECTION_COUNT];
+};
+
+struct policy_pod {
+    struct arena arena;
+    const struct kube_label *labels;
+    size_t n_labels;
+    const struct kube_ip *ips; /* none before its network is made, and after its end */
+    size_t n_ips;
+    const struct policy_port *ports; /* those with names */
+    size_t n_ports;
+    bool is_here; /* on this node, and not at its end */
+    bool is_host; /* has the network of its node: no policy is about it */
+};
+
+struct policy_namespace {
+    struct arena arena;
+    const struct kube_label *labels;
+    size_t n_labels;
+};
+
+/* Read an object. What is of a wrong type reads as absent, and a selector that cannot be read
+ * selects nothing. The result is to be freed. KVS_E_NOMEM. */
+KVS_MUST_USE int
+policy_read(yyjson_val *object, struct kvs_view namespace, struct policy **ret_policy);
+void policy_free(struct policy *policy); /* NULL is allowed, as below */
+
+/* `node`: the name of this one. */
+KVS_MUST_USE int policy_pod_read(yyjson_val *object, const char *node, struct policy_pod **ret_pod);
+void policy_pod_free(struct policy_pod *pod);
+
+KVS_MUST_USE int policy_namespace_read(yyjson_val *object, struct policy_namespace **ret_namespace);
+void policy_namespace_free(struct policy_namespace *ns);
+
+#endif

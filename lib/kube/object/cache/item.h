@@ -1,0 +1,98 @@
+/* One object as the cache keeps it: encoded once, as clients get it (with its resourceVersion), and
+ * with what selectors look at beside it, so that lists and watches copy bytes and parse nothing.
+ *
+ * Items are immutable and counted; one thread. */
+#ifndef KUBE_ITEM_H
+#define KUBE_ITEM_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base/rcbuf.h"
+#include "kube/object/schema/resource.h"
+#include "kube/object/select/label_selector.h"
+#include "kvstore/err.h"
+#include "kvstore/types.h"
+
+struct kube_item_owner {
+    struct kvs_view kind;
+    struct kvs_view name;
+    struct kvs_view uid;
+    bool is_controller;
+};
+
+/* How an object of a custom resource is shown in one of its versions. */
+struct kube_item_shape {
+    struct kube_item_shape *next;
+    const struct kube_resource *as;
+    uint64_t definition;    /* the checksum of the one that it was made by */
+    struct kube_item *item; /* NULL: as it is */
+};
+
+struct kube_item {
+    unsigned refs;
+    bool is_ready;             /* its condition Ready is True: pods, nodes */
+    bool is_deleting;          /* has a deletionTimestamp */
+    uint64_t revision;         /* resourceVersion; 0: it is not stored, and has none */
+    struct kvs_view key;       /* below the resource's prefix: "namespace/name", or "name" */
+    struct kvs_view namespace; /* empty if the resource has none */
+    struct kvs_view name;
+    struct rcbuf *json;
+    struct rcbuf *proto;             /* kube_item_proto; NULL until somebody asks */
+    struct kube_item_shape *shapes;  /* of a custom resource: those that somebody has asked for */
+    const struct kube_label *labels; /* in order of their names */
+    size_t n_labels;
+    const struct kube_label *fields; /* what field selectors may name: selectable.h */
+    size_t n_fields;
+    struct kvs_view uid;
+    const struct kube_item_owner *owners; /* in the object's order */
+    size_t n_owners;
+    struct kube_item_owner owner; /* the controller among them; all empty if there is none */
+};
+
+/* From a stored value (JSON, or protobuf as kube-apiserver writes it) of `key` at `revision`.
+ * Copies. KVS_E_MALFORMED if it is no object with metadata; KVS_E_NOMEM. */
+KVS_MUST_USE int kube_item_new(const struct kube_resource *r,
+                               struct kvs_view key,
+                               struct kvs_view value,
+                               uint64_t revision,
+                               struct kube_item **ret_item);
+
+/* The same object with another resourceVersion: what a deletion shows. KVS_E_NOMEM. */
+KVS_MUST_USE int kube_item_at_revision(const struct kube_resource *r,
+                                       const struct kube_item *item,
+                                       uint64_t revision,
+                                       struct kube_item **ret_item);
+
+/* The object as a protobuf message, encoded when somebody asks for it first. Borrowed.
+ * KVS_E_MALFORMED if it does not fit its type; KVS_E_NOMEM. */
+KVS_MUST_USE int kube_item_proto(struct kube_item *item, struct rcbuf **ret_proto);
+
+/* How the item is shown as one of `r`, by the definition with that checksum; NULL: not known yet.
+ */
+const struct kube_item_shape *
+kube_item_shape(const struct kube_item *item, const struct kube_resource *r, uint64_t definition);
+/* Keeps that. Moves `shape`, also on error; NULL: as it is. KVS_E_NOMEM. */
+KVS_MUST_USE int kube_item_set_shape(struct kube_item *item,
+                                     const struct kube_resource *r,
+                                     uint64_t definition,
+                                     struct kube_item *shape);
+
+struct kube_item *kube_item_ref(struct kube_item *item);
+/* NULL is allowed. */
+void kube_item_unref(struct kube_item *item);
+
+/* False if the object has no such label. */
+bool kube_item_label(const struct kube_item *item,
+                     struct kvs_view name,
+                     struct kvs_view *ret_value);
+/* False if the resource knows no such field; a field that the object lacks is empty. */
+bool kube_item_field(const struct kube_item *item,
+                     struct kvs_view name,
+                     struct kvs_view *ret_value);
+
+/* True if an owner reference names `uid`; the controller's, if `controller_only`. */
+bool kube_item_is_owned_by(const struct kube_item *item, struct kvs_view uid, bool controller_only);
+
+#endif

@@ -1,0 +1,57 @@
+/* A compiled policy, shared by who compiles it and who asks it. */
+#ifndef KUBE_CEL_POLICY_INT_H
+#define KUBE_CEL_POLICY_INT_H
+
+#include "base/arena.h"
+#include "cel/program.h"
+#include "kube/object/cel/policy.h"
+
+/* In the order of the run's variables. */
+enum policy_variable {
+    VAR_OBJECT,
+    VAR_OLD_OBJECT,
+    VAR_REQUEST,
+    VAR_AUTHORIZER,
+    VAR_NAMESPACE,
+    VAR_WEBHOOK_COUNT, /* webhooks have no more */
+    VAR_PARAMS = VAR_WEBHOOK_COUNT,
+    VAR_VARIABLES,
+    VAR_COUNT,
+};
+
+struct policy_expression {
+    const char *name; /* of a variable, or the key of an annotation */
+    const char *text;
+    const char *said;            /* message; "" */
+    const char *reason;          /* "" */
+    struct cel_program *program; /* NULL: it cannot be compiled */
+    struct cel_program *message; /* messageExpression; NULL */
+};
+
+struct policy_list {
+    struct policy_expression *items;
+    size_t n;
+};
+
+struct kube_cel_policy {
+    struct arena arena;
+    struct cel_type variables_type; /* its members are those of `variables` that are compiled */
+    size_t n_compiled;
+    struct cel_env *common;
+    struct cel_env *env;
+    struct cel_env *message_env; /* of messageExpressions, if `is_strict`: without authorizer */
+    bool is_strict;              /* it is being submitted, and will not run */
+    struct policy_list conditions;
+    struct policy_list variables;
+    struct policy_list validations;
+    struct policy_list annotations;
+};
+
+/* A policy with only its variables compiled, in whose `env` others can be. `types` are those of the
+ * run's variables, and are borrowed; a NULL one is dyn, but without a type there are no `params`.
+ * KVS_E_NOMEM. */
+KVS_MUST_USE int policy_new_typed(yyjson_mut_val *spec,
+                                  const struct cel_type *const *types,
+                                  struct kube_cel_policy **ret_policy);
+
+#endif

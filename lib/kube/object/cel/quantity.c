@@ -1,0 +1,158 @@
+/* Amounts: quantity('1.5Gi').isGreaterThan(quantity('1G')). */
+#include "kube/object/text/quantity.h"
+
+#include "kube/object/cel/library_int.h"
+
+static const struct kube_quantity *amount(const struct cel_value *v)
+{
+    return v->u.ref.data;
+}
+
+static bool equal(struct cel_run *run, const struct cel_value *a, const struct cel_value *b)
+{
+    (void)run;
+    return kube_quantity_compare(amount(a), amount(b)) == 0;
+}
+
+static const struct cel_class quantity_class = {.name = "kubernetes.Quantity", .equal = equal};
+
+static struct cel_value make(struct cel_run *run, const struct kube_quantity *q)
+{
+    return kube_cel_object(run, &quantity_class, q, sizeof *q);
+}
+
+static struct cel_value quantity(struct cel_run *run, const struct cel_value *args, size_t n)
+{
+    struct kube_quantity q;
+    const char *why;
+
+    (void)n;
+    return kube_quantity_parse(args[0].u.text, &q, &why) == 0 ? make(run, &q)
+                                                              : cel_fail(run, "%s", why);
+}
+
+static struct cel_value is_quantity(struct cel_run *run, const struct cel_value *args, size_t n)
+{
+    struct kube_quantity q;
+
+    (void)run;
+    (void)n;
+    return cel_bool(kube_quantity_parse(args[0].u.text, &q, NULL) == 0);
+}
+
+static struct cel_value sign(struct cel_run *run, const struct cel_value *args, size_t n)
+{
+    __int128 nano = amount(&args[0])->nano;
+
+    (void)run;
+    (void)n;
+    return cel_int((nano > 0) - (nano < 0));
+}
+
+static struct cel_value compare_to(struct cel_run *run, const struct cel_value *args, size_t n)
+{
+    int order = kube_quantity_compare(amount(&args[0]), amount(&args[1]));
+
+    (void)run;
+    (void)n;
+    return cel_int((order > 0) - (order < 0));
+}
+
+static struct cel_value is_greater_than(struct cel_run *run, const struct cel_value *args, size_t n)
+{
+    (void)run;
+    (void)n;
+    return cel_bool(kube_quantity_compare(amount(&args[0]), amount(&args[1])) > 0);
+}
+
+static struct cel_value is_less_than(struct cel_run *run, const struct cel_value *args, size_t n)
+{
+    (void)run;
+    (void)n;
+    return cel_bool(kube_quantity_compare(amount(&args[0]), amount(&args[1])) < 0);
+}
+
+/* False if it has a fraction, or is out of range. */
+static bool whole(const struct cel_value *v, int64_t *ret_value)
+{
+    __int128 nano = amount(v)->nano;
+
+    if (nano % 1000000000 != 0 || nano / 1000000000 > INT64_MAX || nano / 1000000000 < INT64_MIN) {
+        return false;
+    }
+    *ret_value = (int64_t)(nano / 1000000000);
+    return true;
+}
+
+static struct cel_value is_integer(struct cel_run *run, const struct cel_value *args, size_t n)
+{
+    int64_t value;
+
+    (void)run;
+    (void)n;
+    return cel_bool(whole(&args[0], &value));
+}
+
+static struct cel_value as_integer(struct cel_run *run, const struct cel_value *args, size_t n)
+{
+    int64_t value;
+
+    (void)n;
+    return whole(&args[0], &value) ? cel_int(value)
+                                   : cel_fail(run, "cannot convert value to integer");
+}
+
+static struct cel_value as_float(struct cel_run *run, const struct cel_value *args, size_t n)
+{
+    (void)run;
+    (void)n;
+    return cel_double(kube_quantity_float(amount(&args[0])));
+}
+
+/* The other amount of a sum, which may be a whole number. */
+static struct kube_quantity other(const struct cel_value *v)
+{
+    return v->kind == CEL_INT ? kube_quantity_make(v->u.integer, 0, KUBE_QUANTITY_DECIMAL_EXPONENT)
+                              : *amount(v);
+}
+
+static struct cel_value add(struct cel_run *run, const struct cel_value *args, size_t n)
+{
+    struct kube_quantity sum = *amount(&args[0]);
+    struct kube_quantity more = other(&args[1]);
+
+    (void)n;
+    kube_quantity_add(&sum, &more);
+    return make(run, &sum);
+}
+
+static struct cel_value sub(struct cel_run *run, const struct cel_value *args, size_t n)
+{
+    struct kube_quantity rest = *amount(&args[0]);
+    struct kube_quantity less = other(&args[1]);
+
+    (void)n;
+    kube_quantity_sub(&rest, &less);
+    return make(run, &rest);
+}
+
+#define QUANTITY "kubernetes.Quantity"
+
+static const struct cel_function functions[] = {
+    {"quantity(string) -> " QUANTITY, quantity, NULL, 0},
+    {"isQuantity(string) -> bool", is_quantity, NULL, 0},
+    {"sign(" QUANTITY ") -> int", sign, NULL, 0},
+    {"(" QUANTITY ").sign() -> int", sign, NULL, 0},
+    {"(" QUANTITY ").isGreaterThan(" QUANTITY ") -> bool", is_greater_than, NULL, 0},
+    {"(" QUANTITY ").isLessThan(" QUANTITY ") -> bool", is_less_than, NULL, 0},
+    {"(" QUANTITY ").compareTo(" QUANTITY ") -> int", compare_to, NULL, 0},
+    {"(" QUANTITY ").isInteger() -> bool", is_integer, NULL, 0},
+    {"(" QUANTITY ").asInteger() -> int", as_integer, NULL, 0},
+    {"(" QUANTITY ").asApproximateFloat() -> double", as_float, NULL, 0},
+    {"(" QUANTITY ").add(" QUANTITY ") -> " QUANTITY, add, NULL, 0},
+    {"(" QUANTITY ").add(int) -> " QUANTITY, add, NULL, 0},
+    {"(" QUANTITY ").sub(" QUANTITY ") -> " QUANTITY, sub, NULL, 0},
+    {"(" QUANTITY ").sub(int) -> " QUANTITY, sub, NULL, 0},
+};
+
+const struct cel_library kube_cel_quantity = {functions, ARRAY_LEN(functions)};

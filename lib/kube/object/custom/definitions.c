@@ -1,0 +1,650 @@
+/* From definitions to resources: what each version is called and serves, kept up to date. */
+#include "kube/object/custom/custom.h"
+#include "kube/object/custom/served.h"
+
+#include <string.h>
+
+#include "base/alloc.h"
+#include "base/arena.h"
+#include "base/attr.h"
+#include "base/checksum.h"
+#include "base/map.h"
+#include "base/view.h"
+
+/* A text that lives as long as the definitions; equal ones are one. */
+struct definition_text {
+    struct definition_text *next; /* of the same checksum */
+    char text[];
+};
+
+/* One version of a definition. */
+struct definition_version {
+    struct kube_defined defined;
+    struct rcbuf *json; /* the definition; NULL: it has gone */
+    bool is_served;
+    struct kube_custom_column *columns;
+    struct kube_structural *schema; /* NULL: nobody has asked */
+};
+
+struct kube_definitions {
+    struct kube_catalog *catalog;
+    struct definition_version **versions;
+    size_t n_versions;
+    struct map texts;
+    struct arena text_arena;
+};
+
+/* ---- texts ---- */
+
+/* NULL if there is no memory. */
+static const char *definitions_text(struct kube_definitions *d, struct kvs_view text)
+{
+    uint64_t id = checksum64(text.data, text.len, 0);
+    struct definition_text *first = map_get(&d->texts, id);
+    struct definition_text *made;
+
+    for (struct definition_text *t = first; t != NULL; t = t->next) {
+        if (view_equal_str(text, t->text)) {
+            return t->text;
+        }
+    }
+    made = arena_alloc(&d->text_arena, sizeof *made + text.len + 1);
+    if (made == NULL) {
+        return NULL;
+    }
+    made->next = first;
+    if (text.len > 0) {
+        memcpy(made->text, text.data, text.len);
+    }
+    made->text[text.len] = '\0';
+    return map_put(&d->texts, id, made) == 0 ? made->text : NULL;
+}
+
+/* Reads a definition; without memory everything in it is missing, and `failed` says so. */
+struct definition_reader {
+    struct kube_definitions *d;
+    bool failed;
+};
+
+static const char *reader_keep(struct definition_reader *r, struct kvs_view text)
+{
+    const char *kept = definitions_text(r->d, text);
+
+    r->failed = r->failed || kept == NULL;
+    return kept == NULL ? "" : kept;
+}
+
+static struct kvs_view reader_view(yyjson_val *object, const char *name)
+{
+    yyjson_val *value = yyjson_obj_get(object, name);
+
+    return yyjson_is_str(value) ? view_make(yyjson_get_str(value), yyjson_get_len(value))
+                                : view_make("", 0);
+}
+
+/* "" if the member is no text. */
+static const char *reader_text(struct definition_reader *r, yyjson_val *object, const char *name)
+{
+    return reader_keep(r, reader_view(object, name));
+}
+
+/* The texts of a list with commas between them. */
+static const char *reader_words(struct definition_reader *r, yyjson_val *object, const char *name)
+{
+    yyjson_arr_iter it = yyjson_arr_iter_with(yyjson_obj_get(object, name));
+    yyjson_val *value;
+    const char *kept;
+    struct buf text;
+
+    buf_init(&text);
+    while ((value = yyjson_arr_iter_next(&it)) != NULL) {
+        if (yyjson_is_str(value)) {
+            buf_append_str(&text, text.len == 0 ? "" : ",");
+            buf_append(&text, yyjson_get_str(value), yyjson_get_len(value));
+        }
+    }
+    r->failed = r->failed || text.failed;
+    kept = reader_keep(r, buf_view(&text));
+    buf_fini(&text);
+    return kept;
+}
+
+/* ---- versions ---- */
+
+static struct definition_version *version_of(const struct kube_defined *c)
+{
+    return container_of((struct kube_defined *)(uintptr_t)c, struct definition_version, defined);
+}
+
+struct kube_defined *kube_definitions_at(const struct kube_definitions *d, size_t i)
+{
+    return i < d->n_versions ? &d->versions[i]->defined : NULL;
+}
+
+struct kube_defined *kube_definitions_find(const struct kube_definitions *d,
+                                           struct kvs_view group,
+                                           struct kvs_view version,
+                                           struct kvs_view plural)
+{
+    for (size_t i = 0; i < d->n_versions; i++) {
+        const struct kube_resource *r = &d->versions[i]->defined.resource;
+
+        if (view_equal_str(plural, r->plural) && view_equal_str(group, r->group) &&
+            view_equal_str(version, r->version)) {
+            return &d->versions[i]->defined;
+        }
+    }
+    return NULL;
+}
+
+/* Finds the version, or makes one that is not served. NULL if there is no memory. */
+static struct definition_version *definitions_version(struct kube_definitions *d,
+                                                      const char *group,
+                                                      const char *version,
+                                                      const char *plural)
+{
+    struct kube_defined *found =
+        kube_definitions_find(d, view_str(group), view_str(version), view_str(plural));
+    struct definition_version **versions;
+    struct definition_version *v;
+
+    if (found != NULL) {
+        return version_of(found);
+    }
+    versions = kvs_realloc(d->versions, (d->n_versions + 1) * sizeof(struct definition_version *));
+    if (versions == NULL) {
+        return NULL;
+    }
+    d->versions = versions;
+    v = kvs_calloc(1, sizeof *v);
+    if (v == NULL) {
+        return NULL;
+    }
+    v->defined.resource = (struct kube_resource){.group = group,
+                                                 .version = version,
+                                                 .plural = plural,
+                                                 .kind = "",
+                                                 .singular = "",
+                                                 .short_names = "",
+                                                 .categories = "",
+                                                 .storage = "",
+                                                 .custom = &v->defined.custom};
+    v->defined.of = d;
+    v->defined.custom = (struct kube_custom){.storage = &v->defined.resource,
+                                             .name = "",
+                                             .list_kind = "",
+                                             .number = (unsigned)d->n_versions};
+    d->versions[d->n_versions++] = v;
+    return v;
+}
+
+/* What goes with the definition's text. */
+static void version_forget(struct definition_version *v)
+{
+    if (v->defined.free_rules != NULL) {
+        v->defined.free_rules(v->defined.rules);
+    }
+    v->defined.rules = NULL;
+    v->defined.free_rules = NULL;
+    rcbuf_unref(v->json);
+    v->json = NULL;
+    kube_structural_free(v->schema);
+    v->schema = NULL;
+    kvs_free(v->columns);
+    v->columns = NULL;
+    v->defined.columns = NULL;
+    v->defined.n_columns = 0;
+    v->is_served = false;
+}
+
+/* ---- a definition ---- */
+
+static void
+version_read_columns(struct definition_reader *r, struct definition_version *v, yyjson_val *from)
+{
+    yyjson_val *list = yyjson_obj_get(from, "additionalPrinterColumns");
+    yyjson_arr_iter it = yyjson_arr_iter_with(list);
+    yyjson_val *value;
+    size_t n = 0;
+
+    if (yyjson_arr_size(list) == 0) {
+        return;
+    }
+    v->columns = kvs_calloc(yyjson_arr_size(list), sizeof *v->columns);
+    if (v->columns == NULL) {
+        r->failed = true;
+        return;
+    }
+    while ((value = yyjson_arr_iter_next(&it)) != NULL) {
+        v->columns[n++] = (struct kube_custom_column){
+            .name = reader_text(r, value, "name"),
+            .type = reader_text(r, value, "type"),
+            .format = reader_text(r, value, "format"),
+            .description = reader_text(r, value, "description"),
+            .path = reader_text(r, value, "jsonPath"),
+            .priority = (unsigned)yyjson_get_int(yyjson_obj_get(value, "priority"))};
+    }
+    v->defined.columns = v->columns;
+    v->defined.n_columns = n;
+}
+
+static void
+version_read_subresources(struct definition_reader *r, struct kube_defined *c, yyjson_val *from)
+{
+    yyjson_val *subs = yyjson_obj_get(from, "subresources");
+    yyjson_val *scale = yyjson_obj_get(subs, "scale");
+
+    c->resource.subresources = yyjson_is_obj(yyjson_obj_get(subs, "status")) ? KUBE_SUB_STATUS : 0;
+    c->scale = (struct kube_custom_scale){0};
+    if (yyjson_is_obj(scale)) {
+        c->resource.subresources |= KUBE_SUB_SCALE;
+        c->scale =
+            (struct kube_custom_scale){.spec_path = reader_text(r, scale, "specReplicasPath"),
+                                       .status_path = reader_text(r, scale, "statusReplicasPath"),
+                                       .selector_path = reader_text(r, scale, "labelSelectorPath")};
+    }
+}
+
+static const char *version_read_selectable(struct definition_reader *r, yyjson_val *from)
+{
+    yyjson_arr_iter it = yyjson_arr_iter_with(yyjson_obj_get(from, "selectableFields"));
+    const char *kept;
+    yyjson_val *value;
+    struct buf text;
+
+    buf_init(&text);
+    while ((value = yyjson_arr_iter_next(&it)) != NULL) {
+        const char *path = reader_text(r, value, "jsonPath");
+
+        buf_append_str(&text, text.len == 0 ? "" : ",");
+        buf_append_str(&text, path[0] == '.' ? path + 1 : path);
+    }
+    r->failed = r->failed || text.failed;
+    kept = reader_keep(r, buf_view(&text));
+    buf_fini(&text);
+    return kept;
+}
+
+static const char *
+version_read_warning(struct definition_reader *r, const struct kube_resource *c, yyjson_val *from)
+{
+    const char *given = reader_text(r, from, "deprecationWarning");
+    const char *kept;
+    struct buf text;
+
+    if (!yyjson_is_true(yyjson_obj_get(from, "deprecated")) || given[0] != '\0') {
+        return given[0] == '\0' ? NULL : given;
+    }
+    buf_init(&text);
+    buf_printf(&text, "%s/%s %s is deprecated", c->group, c->version, c->kind);
+    r->failed = r->failed || text.failed;
+    kept = reader_keep(r, buf_view(&text));
+    buf_fini(&text);
+    return kept;
+}
+
+/* What all versions have in common. */
+struct definition_facts {
+    struct rcbuf *json;
+    yyjson_val *names;
+    const char *group;
+    const char *plural;
+    const char *storage;
+    const char *name;
+    bool is_namespaced;
+    bool is_ending;
+    bool is_named;
+    bool has_versions;
+    bool has_webhook;
+};
+
+static void version_read(struct definition_reader *r,
+                         struct definition_version *v,
+                         const struct definition_facts *facts,
+                         yyjson_val *from)
+{
+    struct kube_defined *c = &v->defined;
+
+    version_forget(v);
+    v->json = rcbuf_ref(facts->json);
+    c->checksum = checksum64(facts->json->data, facts->json->len, 0);
+    c->is_named = facts->is_named;
+    v->is_served = yyjson_is_true(yyjson_obj_get(from, "served"));
+    c->resource.kind = reader_text(r, facts->names, "kind");
+    c->resource.singular = reader_text(r, facts->names, "singular");
+    c->resource.short_names = reader_words(r, facts->names, "shortNames");
+    c->resource.categories = reader_words(r, facts->names, "categories");
+    c->resource.storage = facts->storage;
+    c->resource.namespaced = facts->is_namespaced;
+    c->resource.verbs = facts->is_ending ? KUBE_VERB_ALL & ~KUBE_VERB_CREATE : KUBE_VERB_ALL;
+    c->custom.name = facts->name;
+    c->custom.is_preferred = false;
+    c->custom.list_kind = reader_text(r, facts->names, "listKind");
+    c->warning = version_read_warning(r, &c->resource, from);
+    c->custom.has_versions = facts->has_versions;
+    c->has_webhook = facts->has_webhook;
+    version_read_columns(r, v, from);
+    c->selectable = version_read_selectable(r, from);
+    version_read_subresources(r, c, from);
+}
+
+/* All versions of a resource that are known point to the one that is stored. */
+static void definitions_set_storage(struct kube_definitions *d,
+                                    const struct definition_facts *facts,
+                                    const struct kube_defined *storage)
+{
+    for (size_t i = 0; storage != NULL && i < d->n_versions; i++) {
+        struct kube_defined *c = &d->versions[i]->defined;
+
+        if (c->resource.group == facts->group && c->resource.plural == facts->plural) {
+            c->custom.storage = &storage->resource;
+        }
+    }
+}
+
+/* Of the versions that are served, the first in Kubernetes' order. */
+static void definitions_set_preferred(struct kube_definitions *d,
+                                      const struct definition_facts *facts)
+{
+    struct definition_version *first = NULL;
+
+    for (size_t i = 0; i < d->n_versions; i++) {
+        struct definition_version *v = d->versions[i];
+        const struct kube_resource *r = &v->defined.resource;
+
+        if (v->is_served && r->group == facts->group && r->plural == facts->plural &&
+            (first == NULL ||
+             kube_version_order(r->version, first->defined.resource.version) < 0)) {
+            first = v;
+        }
+    }
+    if (first != NULL) {
+        first->defined.custom.is_preferred = true;
+    }
+}
+
+static void definitions_forget(struct kube_definitions *d, const char *group, const char *plural)
+{
+    for (size_t i = 0; i < d->n_versions; i++) {
+        const struct kube_resource *r = &d->versions[i]->defined.resource;
+
+        if (r->group == group && r->plural == plural) {
+            version_forget(d->versions[i]);
+        }
+    }
+}
+
+static void definition_read(struct definition_reader *r,
+                            const struct definition_facts *facts,
+                            yyjson_val *versions)
+{
+    yyjson_arr_iter it = yyjson_arr_iter_with(versions);
+    const struct kube_defined *storage = NULL;
+    yyjson_val *from;
+
+    definitions_forget(r->d, facts->group, facts->plural);
+    while (!r->failed && (from = yyjson_arr_iter_next(&it)) != NULL) {
+        struct definition_version *v =
+            definitions_version(r->d, facts->group, reader_text(r, from, "name"), facts->plural);
+
+        if (v == NULL || r->failed) {
+            r->failed = true;
+            return;
+        }
+        version_read(r, v, facts, from);
+        if (yyjson_is_true(yyjson_obj_get(from, "storage"))) {
+            storage = &v->defined;
+        }
+    }
+    definitions_set_storage(r->d, facts, storage);
+    definitions_set_preferred(r->d, facts);
+}
+
+static bool definition_is(yyjson_val *status, const char *type)
+{
+    yyjson_arr_iter it = yyjson_arr_iter_with(yyjson_obj_get(status, "conditions"));
+    yyjson_val *condition;
+
+    while ((condition = yyjson_arr_iter_next(&it)) != NULL) {
+        if (yyjson_equals_str(yyjson_obj_get(condition, "type"), type)) {
+            return yyjson_equals_str(yyjson_obj_get(condition, "status"), "True");
+        }
+    }
+    return false;
+}
+
+/* "a/b", or with a dot. */
+static const char *
+reader_join(struct definition_reader *r, const char *a, const char *between, const char *b)
+{
+    struct buf text;
+    const char *kept;
+
+    buf_init(&text);
+    buf_printf(&text, "%s%s%s", a, between, b);
+    r->failed = r->failed || text.failed;
+    kept = reader_keep(r, buf_view(&text));
+    buf_fini(&text);
+    return kept;
+}
+
+int kube_definitions_put(struct kube_definitions *d, struct rcbuf *json)
+{
+    struct definition_reader r = {.d = d};
+    yyjson_doc *doc = yyjson_read_opts((char *)json->data, json->len, 0, kube_json_heap(), NULL);
+    yyjson_val *object = yyjson_doc_get_root(doc);
+    yyjson_val *spec = yyjson_obj_get(object, "spec");
+    yyjson_val *status = yyjson_obj_get(object, "status");
+    yyjson_val *versions = yyjson_obj_get(spec, "versions");
+    struct definition_facts facts = {.json = json,
+                                     .names = yyjson_obj_get(status, "acceptedNames"),
+                                     .has_versions = yyjson_arr_size(versions) > 1};
+
+    if (doc == NULL) {
+        return KVS_E_MALFORMED;
+    }
+    facts.group = reader_text(&r, spec, "group");
+    facts.plural = reader_text(&r, yyjson_obj_get(spec, "names"), "plural");
+    facts.storage = reader_join(&r, facts.group, "/", facts.plural);
+    facts.name = reader_join(&r, facts.plural, ".", facts.group);
+    facts.is_namespaced = yyjson_equals_str(yyjson_obj_get(spec, "scope"), "Namespaced");
+    facts.is_ending = definition_is(status, "Terminating");
+    facts.is_named = definition_is(status, "NamesAccepted") &&
+                     yyjson_equals(facts.names, yyjson_obj_get(spec, "names"));
+    facts.has_webhook = yyjson_equals_str(
+        yyjson_obj_get(yyjson_obj_get(spec, "conversion"), "strategy"), "Webhook");
+    if (!r.failed && definition_is(status, "Established")) {
+        definition_read(&r, &facts, versions);
+    } else if (!r.failed) {
+        definitions_forget(d, facts.group, facts.plural);
+    }
+    yyjson_doc_free(doc);
+    return r.failed ? KVS_E_NOMEM : 0;
+}
+
+void kube_definitions_remove(struct kube_definitions *d, struct kvs_view name)
+{
+    const char *dot = memchr(name.data, '.', name.len);
+    struct kvs_view plural;
+    struct kvs_view group;
+
+    if (dot == NULL) {
+        return;
+    }
+    plural = view_make(name.data, (size_t)(dot - (const char *)name.data));
+    group = view_make(dot + 1, name.len - plural.len - 1);
+    for (size_t i = 0; i < d->n_versions; i++) {
+        const struct kube_resource *r = &d->versions[i]->defined.resource;
+
+        if (view_equal_str(group, r->group) && view_equal_str(plural, r->plural)) {
+            version_forget(d->versions[i]);
+        }
+    }
+}
+
+/* ---- the catalog ---- */
+
+int kube_definitions_commit(struct kube_definitions *d)
+{
+    const struct kube_resource **served =
+        kvs_calloc(d->n_versions + 1, sizeof(struct kube_resource *));
+    size_t n = 0;
+    int err;
+
+    if (served == NULL) {
+        return KVS_E_NOMEM;
+    }
+    for (size_t i = 0; i < d->n_versions; i++) {
+        if (d->versions[i]->is_served) {
+            served[n++] = &d->versions[i]->defined.resource;
+        }
+    }
+    err = kube_catalog_set(d->catalog, served, n);
+    kvs_free(served);
+    return err;
+}
+
+int kube_definitions_hide(struct kube_definitions *d, const bool *hidden)
+{
+    return kube_catalog_hide(d->catalog, hidden);
+}
+
+const struct kube_catalog *kube_definitions_catalog(const struct kube_definitions *d)
+{
+    return d->catalog;
+}
+
+/* ---- parts of a definition ---- */
+
+/* NULL if there is no memory: it was read before. */
+static yyjson_doc *version_open(const struct definition_version *v)
+{
+    struct kvs_view json = v->json == NULL ? VIEW_LITERAL("{}") : rcbuf_view(v->json);
+
+    return yyjson_read_opts((char *)(uintptr_t)json.data, json.len, 0, kube_json_heap(), NULL);
+}
+
+struct kube_defined *kube_custom_version(const struct kube_defined *c, struct kvs_view api_version)
+{
+    struct kvs_view group = view_str(c->resource.group);
+
+    if (api_version.len <= group.len || ((const char *)api_version.data)[group.len] != '/' ||
+        memcmp(api_version.data, group.data, group.len) != 0) {
+        return NULL;
+    }
+    return kube_definitions_find(
+        c->of, group,
+        view_make((const char *)api_version.data + group.len + 1, api_version.len - group.len - 1),
+        view_str(c->resource.plural));
+}
+
+int kube_custom_webhook(const struct kube_defined *c, yyjson_mut_doc **ret_doc)
+{
+    yyjson_doc *doc = version_open(version_of(c));
+    yyjson_val *spec = yyjson_obj_get(yyjson_doc_get_root(doc), "spec");
+    yyjson_val *webhook = yyjson_obj_get(yyjson_obj_get(spec, "conversion"), "webhook");
+
+    *ret_doc = doc == NULL ? NULL : kube_json_new(kube_json_heap());
+    if (*ret_doc != NULL) {
+        yyjson_mut_doc_set_root(*ret_doc, yyjson_val_mut_copy(*ret_doc, webhook));
+    }
+    yyjson_doc_free(doc);
+    return *ret_doc == NULL ? KVS_E_NOMEM : 0;
+}
+
+int kube_custom_source(const struct kube_defined *c, yyjson_doc **ret_doc, yyjson_val **ret_schema)
+{
+    yyjson_arr_iter it;
+    yyjson_val *from;
+
+    *ret_schema = NULL;
+    *ret_doc = version_open(version_of(c));
+    if (*ret_doc == NULL) {
+        return KVS_E_NOMEM;
+    }
+    it = yyjson_arr_iter_with(
+        yyjson_obj_get(yyjson_obj_get(yyjson_doc_get_root(*ret_doc), "spec"), "versions"));
+    while ((from = yyjson_arr_iter_next(&it)) != NULL) {
+        if (yyjson_equals_str(yyjson_obj_get(from, "name"), c->resource.version)) {
+            *ret_schema = yyjson_obj_get(yyjson_obj_get(from, "schema"), "openAPIV3Schema");
+        }
+    }
+    return 0;
+}
+
+int kube_custom_schema(const struct kube_defined *c, const struct kube_structural **ret_schema)
+{
+    struct definition_version *v = version_of(c);
+    yyjson_val *source;
+    yyjson_doc *doc;
+    int err = 0;
+
+    if (v->schema == NULL) {
+        err = kube_custom_source(c, &doc, &source);
+        if (err == 0) {
+            err = kube_structural_new(source, &v->schema, NULL);
+            yyjson_doc_free(doc);
+        }
+    }
+    *ret_schema = v->schema;
+    return err;
+}
+
+struct kube_defined *kube_custom_copy(const struct kube_defined *c)
+{
+    struct rcbuf *json = version_of(c)->json;
+    struct definition_version *v = kvs_calloc(1, sizeof *v);
+
+    if (v == NULL) {
+        return NULL;
+    }
+    v->json = json == NULL ? NULL : rcbuf_ref(json);
+    v->defined = (struct kube_defined){
+        .resource = c->resource, .custom = c->custom, .checksum = c->checksum, .scale = c->scale};
+    v->defined.resource.custom = &v->defined.custom;
+    v->defined.custom.storage = &v->defined.resource;
+    return &v->defined;
+}
+
+void kube_custom_copy_free(struct kube_defined *c)
+{
+    if (c != NULL) {
+        version_forget(version_of(c));
+        kvs_free(version_of(c));
+    }
+}
+
+/* ---- life ---- */
+
+struct kube_definitions *kube_definitions_new(void)
+{
+    struct kube_definitions *d = kvs_calloc(1, sizeof *d);
+
+    if (d == NULL) {
+        return NULL;
+    }
+    map_init(&d->texts);
+    arena_init(&d->text_arena, 0);
+    d->catalog = kube_catalog_new();
+    if (d->catalog == NULL) {
+        kube_definitions_free(d);
+        return NULL;
+    }
+    return d;
+}
+
+void kube_definitions_free(struct kube_definitions *d)
+{
+    if (d == NULL) {
+        return;
+    }
+    for (size_t i = 0; i < d->n_versions; i++) {
+        version_forget(d->versions[i]);
+        kvs_free(d->versions[i]);
+    }
+    kvs_free(d->versions);
+    kube_catalog_free(d->catalog);
+    map_fini(&d->texts);
+    arena_fini(&d->text_arena);
+    kvs_free(d);
+}

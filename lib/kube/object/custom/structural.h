@@ -1,0 +1,95 @@
+/* What a CustomResourceDefinition says about the objects of one version: its structural schema,
+ * compiled. Pruning, defaults, validation and server-side apply walk it beside the object.
+ *
+ * A schema is constant once it is compiled and borrows nothing. Any thread. */
+#ifndef KUBE_STRUCTURAL_H
+#define KUBE_STRUCTURAL_H
+
+#include "kube/object/codec/decode.h"
+#include "kube/object/json/json.h"
+#include "kube/object/meta/field_error.h"
+#include "kube/object/schema/schema_table.h"
+
+enum kube_node_type {
+    KUBE_NODE_ANY, /* no type is given: int-or-string, or fields of any kind are preserved */
+    KUBE_NODE_OBJECT,
+    KUBE_NODE_ARRAY,
+    KUBE_NODE_STRING,
+    KUBE_NODE_INTEGER,
+    KUBE_NODE_NUMBER,
+    KUBE_NODE_BOOLEAN,
+};
+
+enum kube_node_flag {
+    KUBE_NODE_NULLABLE = 1 << 0,
+    KUBE_NODE_PRESERVES = 1 << 1, /* x-kubernetes-preserve-unknown-fields */
+    KUBE_NODE_EMBEDDED = 1 << 2,  /* x-kubernetes-embedded-resource */
+    KUBE_NODE_INT_OR_STRING = 1 << 3,
+    KUBE_NODE_DEFAULTS = 1 << 4, /* some value below it has a default */
+};
+
+struct kube_node_member;
+struct kube_node_rules; /* what only validation asks */
+
+struct kube_node {
+    enum kube_node_type type;
+    unsigned flags;                /* enum kube_node_flag */
+    enum kube_list_type list_type; /* as said; KUBE_LIST_ATOMIC also of maps and objects */
+    const char *list_keys;         /* of KUBE_LIST_MAP, with commas between them; "" */
+    const struct kube_node *items;
+    const struct kube_node *values;         /* additionalProperties; NULL: there are none */
+    const struct kube_node_member *members; /* properties, by name */
+    size_t n_members;
+    yyjson_val *default_value; /* NULL: none */
+    yyjson_val *source;        /* the keywords themselves, without the descriptions */
+    const struct kube_node_rules *rules;
+};
+
+struct kube_node_member {
+    struct kvs_view name;
+    struct kube_node node;
+};
+
+struct kube_structural;
+
+/* Compiles `openAPIV3Schema`. NULL stands for a version without a schema, which keeps every field.
+ * KVS_E_INVALID with the reason in `error` for what is no structural schema (definitions with one
+ * are refused before they are stored); KVS_E_NOMEM. */
+KVS_MUST_USE int kube_structural_new(yyjson_val *schema,
+                                     struct kube_structural **ret_structural,
+                                     struct kvs_error *error);
+void kube_structural_free(struct kube_structural *s); /* NULL is allowed */
+
+const struct kube_node *kube_structural_root(const struct kube_structural *s);
+
+/* The member's schema; NULL if the object has no such member. */
+const struct kube_node *kube_node_member(const struct kube_node *node, struct kvs_view name);
+
+/* Brings an object into normal form: fields that the schema does not know are removed and reported
+ * (`unknown field "spec.foo"`), members are sorted by name, metadata (also of embedded resources)
+ * is decoded as such. KVS_E_INVALID with `report->error`, KVS_E_TOO_LONG, KVS_E_NOMEM. */
+KVS_MUST_USE int kube_structural_prune(const struct kube_structural *s,
+                                       yyjson_mut_doc *doc,
+                                       yyjson_mut_val *object,
+                                       struct kube_report *report);
+
+/* Fills what is absent and has a default; nulls that are not allowed go first. KVS_E_NOMEM. */
+KVS_MUST_USE int kube_structural_default(const struct kube_structural *s,
+                                         yyjson_mut_doc *doc,
+                                         yyjson_mut_val *object);
+
+/* Adds what is wrong with an object, metadata apart. What was there in `old` (NULL: a new object)
+ * and has not changed may stay as it is. */
+void kube_structural_validate(const struct kube_structural *s,
+                              yyjson_mut_val *object,
+                              yyjson_mut_val *old,
+                              struct kube_errors *errors);
+
+/* Likewise for a write to the status subresource. All of the status has to be valid, changed or
+ * not, as in Kubernetes 1.32.3. */
+void kube_structural_validate_status(const struct kube_structural *s,
+                                     yyjson_mut_val *object,
+                                     yyjson_mut_val *old,
+                                     struct kube_errors *errors);
+
+#endif

@@ -1,0 +1,12 @@
+/* Values that ask for nothing. Programs in Go write these for the fields that nobody has set. Any
+ * thread. */
+#ifndef KUBE_JSON_ZERO_H
+#define KUBE_JSON_ZERO_H
+
+#include "kube/object/json/json.h"
+
+/* Whether `value` is absent, null, false, 0, "", "0", "0s", [], or an object of only such values.
+ */
+bool kube_json_is_zero(yyjson_mut_val *value);
+
+#endif

@@ -1,0 +1,90 @@
+/* What of a job may change: how many pods run, and where, as long as none has. */
+#include "kube/object/kinds/batch_int.h"
+
+/* A job that has not started may still be told where to run. */
+static yyjson_mut_val *
+with_directives(struct kube_edit *e, yyjson_mut_val *template, yyjson_mut_val *from)
+{
+    static const char *const of_pod[] = {"nodeSelector", "tolerations", "schedulingGates"};
+    static const char *const of_metadata[] = {"annotations", "labels"};
+    yyjson_mut_val *copy = kube_json_copy(e->doc, template);
+    yyjson_mut_val *pod = kube_json_get(copy, "spec");
+    yyjson_mut_val *from_pod = kube_json_get(from, "spec");
+    yyjson_mut_val *affinity = kube_json_get(from_pod, "affinity");
+    yyjson_mut_val *metadata = copy == NULL ? NULL : edit_object(e, copy, "metadata");
+
+    for (size_t i = 0; i < ARRAY_LEN(of_pod); i++) {
+        edit_copy(e, pod, of_pod[i], kube_json_get(from_pod, of_pod[i]));
+    }
+    for (size_t i = 0; i < ARRAY_LEN(of_metadata); i++) {
+        edit_copy(e, metadata, of_metadata[i],
+                  kube_json_get(kube_json_get(from, "metadata"), of_metadata[i]));
+    }
+    if (affinity != NULL || kube_json_get(pod, "affinity") != NULL) {
+        edit_copy(e, edit_object(e, pod, "affinity"), "nodeAffinity",
+                  kube_json_get(affinity, "nodeAffinity"));
+    }
+    if (affinity == NULL && kube_json_is_empty(kube_json_get(pod, "affinity"))) {
+        (void)yyjson_mut_obj_remove_key(pod, "affinity");
+    }
+    return e->failed ? NULL : copy;
+}
+
+static bool has_started(yyjson_mut_val *job)
+{
+    return !kube_json_get_bool(kube_json_get(job, "spec"), "suspend") ||
+           kube_json_is_set(kube_json_get(kube_json_get(job, "status"), "startTime"));
+}
+
+/* The template is shown in JSON, not as Go's structs. */
+static void check_job_template(const struct check *job, yyjson_mut_val *old_job)
+{
+    struct kube_edit e = {.doc = job->change->doc, .change = job->change};
+    yyjson_mut_val *template = kube_json_get(job->object, "template");
+    yyjson_mut_val *old = kube_json_get(kube_json_get(old_job, "spec"), "template");
+
+    if (!has_started(old_job)) {
+        old = with_directives(&e, old, template);
+        if (old == NULL) {
+            job->errors->failed = true;
+            return;
+        }
+    }
+    if (!check_equal(job, template, old)) {
+        pod_say_json(job, "template", template, CHECK_IMMUTABLE);
+    }
+}
+
+/* How many pods an indexed job has may change together with how many run at a time. */
+static void check_completions(const struct check *job, yyjson_mut_val *old)
+{
+    yyjson_mut_val *completions = kube_json_get(job->object, "completions");
+
+    if (!kube_json_is(job->object, "completionMode", "Indexed")) {
+        check_immutable(job, old, "completions");
+    } else if (kube_json_is_set(completions) &&
+               !check_equal(job, completions, kube_json_get(old, "completions")) &&
+               !check_equal(job, completions, kube_json_get(job->object, "parallelism"))) {
+        check_say(job, "completions", kube_bad_int(yyjson_mut_get_sint(completions)),
+                  "can only be modified in tandem with spec.parallelism");
+    }
+}
+
+void job_validate_update(const struct kube_change *change,
+                         yyjson_mut_val *object,
+                         yyjson_mut_val *old_object,
+                         struct kube_errors *errors)
+{
+    static const char *const fixed[] = {"completionMode", "podFailurePolicy",
+                                        "backoffLimitPerIndex", "managedBy", "successPolicy"};
+    struct kube_path path;
+    struct check job = job_enter(change, object, errors, &path);
+    yyjson_mut_val *old = kube_json_get(old_object, "spec");
+
+    check_completions(&job, old);
+    check_immutable(&job, old, "selector");
+    check_job_template(&job, old_object);
+    for (size_t i = 0; i < ARRAY_LEN(fixed); i++) {
+        check_immutable(&job, old, fixed[i]);
+    }
+}

@@ -1,0 +1,277 @@
+/* Which status of a pod is valid: addresses, conditions, and containers that stay terminated. */
+#include "kube/object/json/tree.h"
+#include "kube/object/kinds/pod_int.h"
+#include "kube/object/kinds/status.h"
+#include "kube/object/kinds/texts.h"
+#include "kube/object/text/ip.h"
+
+/* --- addresses -------------------------------------------------------------------------------- */
+
+static void check_ip(const struct check *item, void *ctx)
+{
+    struct kvs_view text = pod_text(item->object, "ip");
+    struct kube_name_messages messages;
+
+    (void)ctx;
+    if (!kube_name_ip(text, &messages)) {
+        kube_errors_names(item->errors, item->path, text, &messages);
+    }
+    if (check_seen(item, "ip")) {
+        kube_errors_duplicate(item->errors, item->path, kube_bad_string(text));
+    }
+}
+
+static void check_ips(const struct check *status, const char *name)
+{
+    yyjson_mut_val *list = kube_json_get(status->object, name);
+    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(list);
+    struct kube_path path = kube_path_child(status->path, name);
+    size_t n = yyjson_mut_arr_size(list);
+    size_t n_four = 0;
+    bool are_valid = true;
+    yyjson_mut_val *item;
+
+    check_each(status, name, check_ip, NULL);
+    if (n < 2) {
+        return;
+    }
+    while (are_valid && (item = yyjson_mut_arr_iter_next(&it)) != NULL) {
+        struct kube_ip ip;
+
+        are_valid = kube_ip_parse(pod_text(item, "ip"), &ip);
+        n_four += are_valid && ip.is_four;
+    }
+    if (!are_valid) {
+        kube_errors_add(status->errors, KUBE_ERROR_INTERNAL, &path, kube_bad_omitted(),
+                        "failed to check for dual stack: an address is invalid");
+    }
+    if (!are_valid || n > 2 || n_four != 1) {
+        pod_say_json(status, name, list, "may specify no more than one IP for each IP family");
+    }
+}
+
+static void check_host_ips(const struct check *status)
+{
+    yyjson_mut_val *first = yyjson_mut_arr_get_first(kube_json_get(status->object, "hostIPs"));
+
+    if (first != NULL && !view_equal(pod_text(first, "ip"), pod_text(status->object, "hostIP"))) {
+        check_say(status, "hostIPs[0].ip", kube_bad_string(pod_text(first, "ip")),
+                  "must be equal to `hostIP`");
+    }
+    check_ips(status, "hostIPs");
+}
+
+/* --- containers ------------------------------------------------------------------------------- */
+
+struct containers {
+    struct kube_keymap specs; /* by name */
+    struct kube_keymap live;  /* new statuses that are not terminated, by name */
+    bool is_ephemeral;
+    bool restarts_failed;
+    bool is_windows;
+};
+
+static yyjson_mut_val *terminated_of(yyjson_mut_val *container)
+{
+    return kube_json_get(kube_json_get(container, "state"), "terminated");
+}
+
+static void note_live(const struct check *container, void *ctx)
+{
+    struct containers *all = ctx;
+    void *before = NULL;
+
+    if (terminated_of(container->object) == NULL &&
+        kube_keymap_put(&all->live, pod_text(container->object, "name"), container->object,
+                        &before) != 0) {
+        container->errors->failed = true;
+    }
+}
+
+static void check_stays_terminated(const struct check *old, void *ctx)
+{
+    const struct containers *all = ctx;
+    struct kvs_view name = pod_text(old->object, "name");
+    yyjson_mut_val *end = terminated_of(old->object);
+
+    if (end != NULL && !(all->restarts_failed && kube_json_get_int(end, "exitCode", 0) != 0) &&
+        !kube_json_is(kube_keymap_get(&all->specs, name), "restartPolicy", "Always") &&
+        kube_keymap_get(&all->live, name) != NULL) {
+        check_forbid(old, "state", "may not be transitioned to non-terminated state");
+    }
+}
+
+static void check_group(const struct check *group, void *ctx)
+{
+    int64_t number = yyjson_mut_get_sint(group->object);
+    struct kube_name_messages messages;
+
+    (void)ctx;
+    if (!kube_name_user_id(number, &messages)) {
+        pod_say_here(group, kube_bad_int(number), messages.text[0]);
+    }
+}
+
+static void check_user(const struct check *container, const struct containers *all)
+{
+    struct kube_path path = kube_path_child(container->path, "linux");
+    struct check user = *container;
+
+    user.path = &path;
+    user.object = kube_json_get(kube_json_get(container->object, "user"), "linux");
+    if (user.object != NULL && all->is_windows) {
+        check_forbid(container, "linux", "cannot be set for a windows pod");
+        return;
+    }
+    check_range(&user, "uid", 0, INT32_MAX);
+    check_range(&user, "gid", 0, INT32_MAX);
+    check_each(&user, "supplementalGroups", check_group, NULL);
+}
+
+static void check_health(const struct check *device, void *ctx)
+{
+    static const char *const states[] = {"Healthy", "Unhealthy", "Unknown"};
+    struct kube_path path = kube_path_child(device->path, "resourceID");
+
+    (void)ctx;
+    check_plain_choice(device, "health", states, ARRAY_LEN(states));
+    if (check_seen(device, "resourceID")) {
+        kube_errors_duplicate(device->errors, &path,
+                              kube_bad_string(pod_text(device->object, "resourceID")));
+    }
+}
+
+/* `requests` is NULL if the pod has no such container. */
+static void check_allocated(const struct check *resource, void *requests)
+{
+    struct kvs_view name = pod_text(resource->object, "name");
+
+    if (requests != NULL && kube_tree_index_find(requests, name) == NULL) {
+        check_say(resource, "name", kube_bad_string(name),
+                  "must match one of the container's resource requests");
+    }
+    check_each(resource, "resources", check_health, NULL);
+}
+
+static void check_container(const struct check *container, void *ctx)
+{
+    static const char name[] = "allocatedResourcesStatus";
+    const struct containers *all = ctx;
+    yyjson_mut_val *spec = kube_keymap_get(&all->specs, pod_text(container->object, "name"));
+    struct kube_tree_index requests;
+
+    check_user(container, all);
+    if (kube_json_is_empty(kube_json_get(container->object, name))) {
+        return;
+    }
+    if (all->is_ephemeral) {
+        check_forbid(container, name, "must not be specified in container status");
+        return;
+    }
+    /* Indexed once per container, however often its name is repeated. */
+    spec = check_seen(container, "name") ? NULL : spec;
+    if (kube_tree_index_init(&requests,
+                             kube_json_get(kube_json_get(spec, "resources"), "requests")) != 0) {
+        container->errors->failed = true;
+        return;
+    }
+    check_each(container, name, check_allocated, spec == NULL ? NULL : &requests);
+    kube_tree_index_fini(&requests);
+}
+
+/* `specs` is the list in the spec that `statuses` is about; NULL: the ephemeral containers. */
+static void check_containers(const struct check *status,
+                             const struct check *spec,
+                             const char *statuses,
+                             const char *specs)
+{
+    struct containers all = {
+        .is_ephemeral = specs == NULL,
+        .restarts_failed =
+            specs != NULL && kube_json_is(spec->object, "restartPolicy", "OnFailure"),
+        .is_windows = kube_json_is(kube_json_get(spec->object, "os"), "name", "windows")};
+    struct check old = *status;
+
+    if (kube_json_is_empty(kube_json_get(status->object, statuses))) {
+        return;
+    }
+    old.object = status->old;
+    check_index(spec, specs == NULL ? "ephemeralContainers" : specs, "name", &all.specs);
+    kube_keymap_init(&all.live);
+    if (all.is_ephemeral || !kube_json_is(spec->object, "restartPolicy", "Always")) {
+        check_each(status, statuses, note_live, &all);
+        check_each(&old, statuses, check_stays_terminated, &all);
+    }
+    check_each(status, statuses, check_container, &all);
+    kube_keymap_fini(&all.live);
+    kube_keymap_fini(&all.specs);
+}
+
+/* --- the whole -------------------------------------------------------------------------------- */
+
+static void check_condition(const struct check *condition, void *ctx)
+{
+    (void)ctx;
+    check_text(condition, "Type", pod_text(condition->object, "type"), kube_name_qualified);
+}
+
+static void check_claim(const struct check *claim, void *claims)
+{
+    struct kvs_view name = pod_text(claim->object, "name");
+    struct kube_path path = kube_path_child(claim->path, "name");
+    yyjson_mut_val *made = kube_json_get(claim->object, "resourceClaimName");
+
+    if (kube_keymap_get(claims, name) == NULL) {
+        check_say(claim, "name", kube_bad_string(name),
+                  "must match the name of an entry in `spec.resourceClaims`");
+    }
+    if (check_seen(claim, "name")) {
+        kube_errors_duplicate(claim->errors, &path, kube_bad_string(name));
+    }
+    if (made != NULL) {
+        check_text(claim, "name", check_text_of(made), kube_name_dns1123_subdomain);
+    }
+}
+
+/* Annotations can be changed together with the status. Kubernetes reports errors of conditions
+ * under "metadata", too. */
+static void
+check_metadata(const struct check *status, const struct check *spec, yyjson_mut_val *pod)
+{
+    struct kube_path path = kube_path_root("metadata");
+    struct kube_path annotations = kube_path_child(&path, "annotations");
+    struct check at = {.change = status->change,
+                       .errors = status->errors,
+                       .path = &path,
+                       .object = kube_json_get(pod, "metadata")};
+
+    pod_check_annotation_changes(&at, kube_json_get(status->change->old, "metadata"));
+    pod_check_annotations(spec, at.object, &annotations);
+    at.object = status->object;
+    check_each(&at, "conditions", check_condition, NULL);
+}
+
+void pod_check_status(const struct check *status, yyjson_mut_val *pod)
+{
+    struct kube_path path = kube_path_root("spec");
+    struct check spec = {.change = status->change,
+                         .errors = status->errors,
+                         .path = &path,
+                         .object = kube_json_get(pod, "spec")};
+    struct kube_keymap claims;
+
+    check_metadata(status, &spec, pod);
+    check_name(status, "nominatedNodeName", kube_name_dns1123_subdomain);
+    /* A pod that was stored without a class gets one from its kubelet. */
+    if (pod_text(status->old, "qosClass").len > 0) {
+        check_immutable(status, status->old, "qosClass");
+    }
+    check_containers(status, &spec, "containerStatuses", "containers");
+    check_containers(status, &spec, "initContainerStatuses", "initContainers");
+    check_containers(status, &spec, "ephemeralContainerStatuses", NULL);
+    check_index(&spec, "resourceClaims", "name", &claims);
+    check_each(status, "resourceClaimStatuses", check_claim, &claims);
+    kube_keymap_fini(&claims);
+    check_ips(status, "podIPs");
+    check_host_ips(status);
+}

@@ -1,0 +1,53 @@
+/* Quality of service from requests and limits. */
+#include "kube/object/kinds/qos.h"
+
+#include "kube/object/text/quantity.h"
+
+struct qos_sum {
+    bool any;        /* some request or limit of cpu or memory */
+    bool guaranteed; /* every container limits both, and requests what it limits */
+};
+
+static bool quantity_of(yyjson_mut_val *list, const char *name, struct kube_quantity *ret)
+{
+    return kube_quantity_parse(kube_json_get_str(list, name), ret, NULL) == 0 && ret->nano > 0;
+}
+
+static void qos_add(struct qos_sum *sum, yyjson_mut_val *container)
+{
+    static const char *const counted[] = {"cpu", "memory"};
+    yyjson_mut_val *resources = kube_json_get(container, "resources");
+    yyjson_mut_val *requests = kube_json_get(resources, "requests");
+    yyjson_mut_val *limits = kube_json_get(resources, "limits");
+
+    for (size_t i = 0; i < sizeof counted / sizeof counted[0]; i++) {
+        struct kube_quantity request;
+        struct kube_quantity limit;
+        bool has_request = quantity_of(requests, counted[i], &request);
+        bool has_limit = quantity_of(limits, counted[i], &limit);
+
+        sum->any = sum->any || has_request || has_limit;
+        if (!has_limit || (has_request && kube_quantity_compare(&request, &limit) != 0)) {
+            sum->guaranteed = false;
+        }
+    }
+}
+
+const char *kube_pod_qos(yyjson_mut_val *spec)
+{
+    static const char *const lists[] = {"containers", "initContainers"};
+    struct qos_sum sum = {.guaranteed = true};
+
+    for (size_t i = 0; i < sizeof lists / sizeof lists[0]; i++) {
+        yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(kube_json_get(spec, lists[i]));
+        yyjson_mut_val *container;
+
+        while ((container = yyjson_mut_arr_iter_next(&it)) != NULL) {
+            qos_add(&sum, container);
+        }
+    }
+    if (!sum.any) {
+        return "BestEffort";
+    }
+    return sum.guaranteed ? "Guaranteed" : "Burstable";
+}

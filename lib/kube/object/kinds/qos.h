@@ -1,0 +1,10 @@
+/* A pod's quality of service: how its node treats it when there is not enough for all. */
+#ifndef KUBE_QOS_H
+#define KUBE_QOS_H
+
+#include "kube/object/json/json.h"
+
+/* "Guaranteed", "Burstable" or "BestEffort", static. Any thread. */
+const char *kube_pod_qos(yyjson_mut_val *spec);
+
+#endif

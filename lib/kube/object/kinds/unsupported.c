@@ -1,0 +1,156 @@
+#include "kube/object/kinds/unsupported.h"
+
+#include <string.h>
+
+#include "base/attr.h"
+#include "base/view.h"
+#include "kube/object/json/zero.h"
+#include "kube/object/kinds/warn.h"
+#include "kube/object/schema/schema.h"
+#include "kube/schema_sizes.h"
+
+#define CONTROLLERS "not supported by Keelson's controller manager"
+#define KUBELET     "not supported on nodes that run Keelson's kubelet"
+
+struct unsupported {
+    enum kube_message_id message;
+    const char *field;
+    const char *warning;
+    const char *usual; /* JSON of the value that describes what is done anyway; may be NULL */
+};
+
+/* test/ledger reads this table, and prints docs/unsupported.md from it. */
+static const struct unsupported table[] = {
+    {KUBE_MESSAGE_APPS_V1_ROLLINGUPDATESTATEFULSETSTRATEGY, "maxUnavailable", CONTROLLERS, "1"},
+    {KUBE_MESSAGE_CORE_V1_CONTAINER, "resizePolicy", KUBELET, NULL},
+    {KUBE_MESSAGE_CORE_V1_LOCALVOLUMESOURCE, "fsType", KUBELET, NULL},
+    {KUBE_MESSAGE_CORE_V1_NODESPEC, "configSource", KUBELET, NULL},
+    {KUBE_MESSAGE_CORE_V1_NODESPEC, "externalID", CONTROLLERS, NULL},
+    {KUBE_MESSAGE_CORE_V1_PERSISTENTVOLUMECLAIMSPEC, "volumeAttributesClassName", CONTROLLERS,
+     NULL},
+    {KUBE_MESSAGE_CORE_V1_PERSISTENTVOLUMESPEC, "volumeAttributesClassName", CONTROLLERS, NULL},
+    {KUBE_MESSAGE_CORE_V1_PERSISTENTVOLUMESPEC, "awsElasticBlockStore", KUBELET, NULL},
+    {KUBE_MESSAGE_CORE_V1_PERSISTENTVOLUMESPEC, "azureDisk", KUBELET, NULL},
+    {KUBE_MESSAGE_CORE_V1_PERSISTENTVOLUMESPEC, "azureFile", KUBELET, NULL},
+    {KUBE_MESSAGE_CORE_V1_PERSISTENTVOLUMESPEC, "cephfs", KUBELET, NULL},
+    {KUBE_MESSAGE_CORE_V1_PERSISTENTVOLUMESPEC, "cinder", KUBELET, NULL},
+    {KUBE_MESSAGE_CORE_V1_PERSISTENTVOLUMESPEC, "fc", KUBELET, NULL},
+    {KUBE_MESSAGE_CORE_V1_PERSISTENTVOLUMESPEC, "flexVolume", KUBELET, NULL},
+    {KUBE_MESSAGE_CORE_V1_PERSISTENTVOLUMESPEC, "flocker", KUBELET, NULL},
+    {KUBE_MESSAGE_CORE_V1_PERSISTENTVOLUMESPEC, "gcePersistentDisk", KUBELET, NULL},
+    {KUBE_MESSAGE_CORE_V1_PERSISTENTVOLUMESPEC, "glusterfs", KUBELET, NULL},
+    {KUBE_MESSAGE_CORE_V1_PERSISTENTVOLUMESPEC, "iscsi", KUBELET, NULL},
+    {KUBE_MESSAGE_CORE_V1_PERSISTENTVOLUMESPEC, "nfs", KUBELET, NULL},
+    {KUBE_MESSAGE_CORE_V1_PERSISTENTVOLUMESPEC, "photonPersistentDisk", KUBELET, NULL},
+    {KUBE_MESSAGE_CORE_V1_PERSISTENTVOLUMESPEC, "portworxVolume", KUBELET, NULL},
+    {KUBE_MESSAGE_CORE_V1_PERSISTENTVOLUMESPEC, "quobyte", KUBELET, NULL},
+    {KUBE_MESSAGE_CORE_V1_PERSISTENTVOLUMESPEC, "rbd", KUBELET, NULL},
+    {KUBE_MESSAGE_CORE_V1_PERSISTENTVOLUMESPEC, "scaleIO", KUBELET, NULL},
+    {KUBE_MESSAGE_CORE_V1_PERSISTENTVOLUMESPEC, "storageos", KUBELET, NULL},
+    {KUBE_MESSAGE_CORE_V1_PERSISTENTVOLUMESPEC, "vsphereVolume", KUBELET, NULL},
+    {KUBE_MESSAGE_CORE_V1_PODSECURITYCONTEXT, "seLinuxChangePolicy", KUBELET, "\"Recursive\""},
+    {KUBE_MESSAGE_CORE_V1_PODSECURITYCONTEXT, "windowsOptions", KUBELET, NULL},
+    {KUBE_MESSAGE_CORE_V1_PODSPEC, "hostUsers", KUBELET, "true"},
+    {KUBE_MESSAGE_CORE_V1_PODSPEC, "resourceClaims", KUBELET, NULL},
+    {KUBE_MESSAGE_CORE_V1_PODSPEC, "resources", KUBELET, NULL},
+    {KUBE_MESSAGE_CORE_V1_RESOURCEREQUIREMENTS, "claims", KUBELET, NULL},
+    {KUBE_MESSAGE_CORE_V1_SECURITYCONTEXT, "procMount", KUBELET, "\"Default\""},
+    {KUBE_MESSAGE_CORE_V1_SECURITYCONTEXT, "windowsOptions", KUBELET, NULL},
+    {KUBE_MESSAGE_CORE_V1_TYPEDOBJECTREFERENCE, "namespace", CONTROLLERS, NULL},
+    {KUBE_MESSAGE_CORE_V1_VOLUME, "awsElasticBlockStore", KUBELET, NULL},
+    {KUBE_MESSAGE_CORE_V1_VOLUME, "azureDisk", KUBELET, NULL},
+    {KUBE_MESSAGE_CORE_V1_VOLUME, "azureFile", KUBELET, NULL},
+    {KUBE_MESSAGE_CORE_V1_VOLUME, "cephfs", KUBELET, NULL},
+    {KUBE_MESSAGE_CORE_V1_VOLUME, "cinder", KUBELET, NULL},
+    {KUBE_MESSAGE_CORE_V1_VOLUME, "fc", KUBELET, NULL},
+    {KUBE_MESSAGE_CORE_V1_VOLUME, "flexVolume", KUBELET, NULL},
+    {KUBE_MESSAGE_CORE_V1_VOLUME, "flocker", KUBELET, NULL},
+    {KUBE_MESSAGE_CORE_V1_VOLUME, "gcePersistentDisk", KUBELET, NULL},
+    {KUBE_MESSAGE_CORE_V1_VOLUME, "gitRepo", KUBELET, NULL},
+    {KUBE_MESSAGE_CORE_V1_VOLUME, "glusterfs", KUBELET, NULL},
+    {KUBE_MESSAGE_CORE_V1_VOLUME, "image", KUBELET, NULL},
+    {KUBE_MESSAGE_CORE_V1_VOLUME, "iscsi", KUBELET, NULL},
+    {KUBE_MESSAGE_CORE_V1_VOLUME, "nfs", KUBELET, NULL},
+    {KUBE_MESSAGE_CORE_V1_VOLUME, "photonPersistentDisk", KUBELET, NULL},
+    {KUBE_MESSAGE_CORE_V1_VOLUME, "portworxVolume", KUBELET, NULL},
+    {KUBE_MESSAGE_CORE_V1_VOLUME, "quobyte", KUBELET, NULL},
+    {KUBE_MESSAGE_CORE_V1_VOLUME, "rbd", KUBELET, NULL},
+    {KUBE_MESSAGE_CORE_V1_VOLUME, "scaleIO", KUBELET, NULL},
+    {KUBE_MESSAGE_CORE_V1_VOLUME, "storageos", KUBELET, NULL},
+    {KUBE_MESSAGE_CORE_V1_VOLUME, "vsphereVolume", KUBELET, NULL},
+    {KUBE_MESSAGE_CORE_V1_VOLUMEPROJECTION, "clusterTrustBundle", KUBELET, NULL},
+    {KUBE_MESSAGE_STORAGE_V1_CSIDRIVERSPEC, "seLinuxMount", KUBELET, NULL},
+};
+
+static bool is_usual(const struct unsupported *u, yyjson_mut_val *value)
+{
+    struct buf json;
+    bool is;
+
+    if (kube_json_is_zero(value) && (u->usual == NULL || !yyjson_mut_is_bool(value))) {
+        return true;
+    }
+    buf_init(&json);
+    is = u->usual != NULL && kube_json_write(&json, value) == 0 &&
+         view_equal_str(buf_view(&json), u->usual);
+    buf_fini(&json);
+    return is;
+}
+
+/* The reader of the object has limited its depth. */
+static void walk(const struct kube_message *m, /* NOLINT(misc-no-recursion) */
+                 yyjson_mut_val *value,
+                 const struct kube_path *path,
+                 bool has_nodes,
+                 struct buf *out)
+{
+    size_t id = kube_message_id_of(m);
+    yyjson_mut_arr_iter items = yyjson_mut_arr_iter_with(value);
+    yyjson_mut_obj_iter members = yyjson_mut_obj_iter_with(value);
+    yyjson_mut_val *next;
+
+    for (size_t i = 0; (next = yyjson_mut_arr_iter_next(&items)) != NULL; i++) {
+        struct kube_path at = kube_path_index(path, i);
+
+        walk(m, next, &at, has_nodes, out);
+    }
+    for (size_t i = 0; i < ARRAY_LEN(table); i++) {
+        if (table[i].message == id && (has_nodes || strcmp(table[i].warning, KUBELET) != 0) &&
+            !is_usual(&table[i], kube_json_get(value, table[i].field))) {
+            warn_at(out, path, table[i].field, table[i].warning);
+        }
+    }
+    while ((next = yyjson_mut_obj_iter_next(&members)) != NULL) {
+        yyjson_mut_val *inner = yyjson_mut_obj_iter_get_val(next);
+        const struct kube_field *f =
+            yyjson_mut_is_ctn(inner) ? kube_field_named(m, kube_json_str(next)) : NULL;
+
+        if (f != NULL && f->type == KUBE_TYPE_MESSAGE && f->shape != KUBE_SHAPE_MAP) {
+            struct kube_path at = kube_path_child(path, kube_field_name(f));
+
+            walk(kube_field_message(f), inner, &at, has_nodes, out);
+        }
+    }
+}
+
+void kube_warn_unsupported(const struct kube_resource *resource,
+                           yyjson_mut_val *object,
+                           yyjson_mut_val *old,
+                           bool has_nodes,
+                           struct buf *out)
+{
+    const struct kube_kind *kind = kube_kind_find(
+        view_str(resource->group), view_str(resource->version), view_str(resource->kind));
+    const char *name = kube_json_get(object, "spec") != NULL ? "spec" : "template";
+    struct kube_path path = kube_path_root(name);
+    yyjson_mut_val *spec = kube_json_get(object, name);
+    const struct kube_field *f;
+
+    if (kind == NULL || spec == NULL || yyjson_mut_equals(spec, kube_json_get(old, name))) {
+        return;
+    }
+    f = kube_field_named(kube_kind_message(kind), view_str(name));
+    if (f != NULL && f->type == KUBE_TYPE_MESSAGE) {
+        walk(kube_field_message(f), spec, &path, has_nodes, out);
+    }
+}

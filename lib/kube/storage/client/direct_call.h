@@ -1,0 +1,22 @@
+/* Calls that the registry in this process carries out, for a program that has the store and no API
+ * server. A write is refused with 503 unless kube/storage/registry/direct.h allows it. Loop thread.
+ */
+#ifndef KUBE_CLIENT_DIRECT_CALL_H
+#define KUBE_CLIENT_DIRECT_CALL_H
+
+#include "kube/storage/client/client.h"
+#include "kube/storage/registry/registry.h"
+
+/* Caller-allocated; lives while calls are under way. */
+struct kube_direct_calls {
+    struct kube_registry *registry;            /* in */
+    const char *agent;                         /* in: the manager of written fields */
+    void (*idle)(struct kube_direct_calls *d); /* in: the last call has ended; may free `d` */
+    size_t n;                                  /* under way */
+};
+
+/* As kube_client_call. KVS_E_INVALID: only an API server can do that (lists, proxies, resources
+ * that are not stored). KVS_E_NOMEM. */
+KVS_MUST_USE int kube_direct_call(struct kube_direct_calls *d, struct kube_call *c);
+
+#endif

@@ -1,0 +1,229 @@
+#include "kube/storage/client/https.h"
+
+#include <string.h>
+
+#include "base/alloc.h"
+#include "base/buf.h"
+#include "base/view.h"
+#include "kube/storage/client/kubeconfig.h"
+
+enum {
+    TOKEN_MS = 60 * 1000,
+    KEEPALIVE_MS = 30 * 1000,
+    BACKOFF_MIN_MS = 50,
+    ANSWER_BYTES_MAX = 1 << 30, /* of answers that are collected */
+};
+
+struct kube_https {
+    struct log *log;
+    struct kubeconfig config;
+    struct tls_context *tls;
+    struct rpc_client *rpc;
+    char *agent;
+    struct loop_timer token_timer;
+};
+
+static void https_on_state(void *ctx, enum rpc_client_state state, const char *text)
+{
+    struct kube_https *https = ctx;
+
+    if (state == RPC_CLIENT_BACKOFF) {
+        log_info(https->log, "cannot connect to the API server",
+                 LOG_STR("server", https->config.server.host), LOG_STR("reason", text));
+    }
+}
+
+/* What goes with every request. */
+static int https_set_fields(struct kube_https *https, const char *token)
+{
+    struct rpc_metadata fields[3] = {{"user-agent", view_str(https->agent)},
+                                     {"accept", VIEW_LITERAL("application/json")}};
+    size_t n = 2;
+    struct buf bearer;
+    int err;
+
+    buf_init(&bearer);
+    if (token != NULL) {
+        buf_printf(&bearer, "Bearer %s", token);
+        fields[n++] = (struct rpc_metadata){"authorization", buf_view(&bearer)};
+    }
+    err = bearer.failed ? KVS_E_NOMEM : rpc_client_set_metadata(https->rpc, fields, n);
+    buf_fini(&bearer);
+    return err;
+}
+
+/* A token that cannot be read leaves the last one in use. */
+static void https_renew_token(struct loop_timer *t)
+{
+    struct kube_https *https = container_of(t, struct kube_https, token_timer);
+    struct kvs_error error;
+    struct arena arena;
+    const char *token;
+
+    arena_init(&arena, 0);
+    if (kubeconfig_read_token(https->config.token_file, &arena, &token, &error) != 0) {
+        log_warn(https->log, "cannot read the token file", LOG_STR("reason", error.msg));
+    } else if (https_set_fields(https, token) != 0) {
+        log_warn(https->log, "out of memory for a new token");
+    }
+    arena_fini(&arena);
+}
+
+static int https_connect(struct kube_https *https, struct loop *l)
+{
+    struct rpc_client_options options = {.target = https->config.server,
+                                         .tls = https->tls,
+                                         .recv_message_max = ANSWER_BYTES_MAX,
+                                         .backoff_min_ms = BACKOFF_MIN_MS,
+                                         .keepalive_interval_ms = KEEPALIVE_MS,
+                                         .on_state = https_on_state,
+                                         .ctx = https};
+    int err = rpc_client_new(l, &options, &https->rpc);
+
+    return err == 0 ? https_set_fields(https, https->config.token) : err;
+}
+
+static void https_forget_user(struct kubeconfig *config)
+{
+    struct tls_options *tls = &config->tls;
+
+    config->token = config->token_file = NULL;
+    tls->cert_file = tls->cert_text = tls->key_file = tls->key_text = NULL;
+}
+
+static int https_init(struct kube_https *https,
+                      struct loop *l,
+                      const char *kubeconfig,
+                      const char *server,
+                      const char *agent,
+                      bool anonymous,
+                      struct kvs_error *error)
+{
+    int err = kubeconfig_read_for(kubeconfig, server, &https->config, error);
+
+    if (err != 0) {
+        return err;
+    }
+    if (anonymous) {
+        https_forget_user(&https->config);
+    }
+    if (https->config.server.tls) {
+        err = tls_context_new_client(&https->config.tls, &https->tls, error);
+        if (err != 0) {
+            return err;
+        }
+    }
+    https->agent = kvs_strdup(agent);
+    err = https->agent == NULL ? KVS_E_NOMEM : https_connect(https, l);
+    if (err != 0) {
+        *error = (struct kvs_error){.code = err};
+        (void)strncpy(error->msg, kvs_strerror(err), sizeof error->msg - 1);
+        return err;
+    }
+    loop_timer_init(l, &https->token_timer, https_renew_token);
+    if (https->config.token_file != NULL) {
+        loop_timer_start_repeat(&https->token_timer, TOKEN_MS, TOKEN_MS);
+    }
+    return 0;
+}
+
+static int https_open(struct loop *l,
+                      struct log *log,
+                      const char *kubeconfig,
+                      const char *server,
+                      const char *agent,
+                      bool anonymous,
+                      struct kube_https **ret_https,
+                      struct kvs_error *error)
+{
+    struct kube_https *https = kvs_calloc(1, sizeof *https);
+    int err;
+
+    if (https == NULL) {
+        *error = (struct kvs_error){KVS_E_NOMEM, "out of memory"};
+        return KVS_E_NOMEM;
+    }
+    https->log = log;
+    err = https_init(https, l, kubeconfig, server, agent, anonymous, error);
+    if (err != 0) {
+        kube_https_close(https);
+        return err;
+    }
+    *ret_https = https;
+    return 0;
+}
+
+int kube_https_open(struct loop *l,
+                    struct log *log,
+                    const char *kubeconfig,
+                    const char *agent,
+                    struct kube_https **ret_https,
+                    struct kvs_error *error)
+{
+    return https_open(l, log, kubeconfig, NULL, agent, false, ret_https, error);
+}
+
+int kube_https_open_at(struct loop *l,
+                       struct log *log,
+                       const char *kubeconfig,
+                       const char *server,
+                       const char *agent,
+                       struct kube_https **ret_https,
+                       struct kvs_error *error)
+{
+    return https_open(l, log, kubeconfig, server, agent, false, ret_https, error);
+}
+
+int kube_https_open_anonymous(struct loop *l,
+                              struct log *log,
+                              const char *kubeconfig,
+                              const char *server,
+                              const char *agent,
+                              struct kube_https **ret_https,
+                              struct kvs_error *error)
+{
+    return https_open(l, log, kubeconfig, server, agent, true, ret_https, error);
+}
+
+int kube_https_use_pair(struct kube_https *https, const char *file, struct kvs_error *error)
+{
+    int err = https->tls == NULL ? 0 : tls_context_use_pair(https->tls, file, error);
+
+    if (err == 0) {
+        rpc_client_renew(https->rpc);
+    }
+    return err;
+}
+
+void kube_https_close(struct kube_https *https)
+{
+    if (https == NULL) {
+        return;
+    }
+    loop_timer_stop(&https->token_timer);
+    rpc_client_free(https->rpc);
+    tls_context_free(https->tls);
+    kubeconfig_fini(&https->config);
+    kvs_free(https->agent);
+    kvs_free(https);
+}
+
+int kube_https_start(struct kube_https *https,
+                     struct rpc_client_http *h,
+                     const struct rpc_http_question *question)
+{
+    struct rpc_http_question prefixed = *question;
+    struct buf path;
+    int err;
+
+    if (https->config.prefix[0] == '\0') {
+        return rpc_client_http_start(https->rpc, h, question);
+    }
+    buf_init(&path);
+    buf_append_str(&path, https->config.prefix);
+    buf_append_view(&path, question->path);
+    prefixed.path = buf_view(&path);
+    err = path.failed ? KVS_E_NOMEM : rpc_client_http_start(https->rpc, h, &prefixed);
+    buf_fini(&path);
+    return err;
+}

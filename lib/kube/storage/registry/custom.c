@@ -1,0 +1,146 @@
+/* Custom resources in the store: each gets a cache and a feed of its own when somebody asks for it
+ * first. */
+#include <string.h>
+
+#include "base/alloc.h"
+#include "base/attr.h"
+#include "base/view.h"
+#include "kube/storage/registry/registry_int.h"
+
+enum { CUSTOM_WINDOW = 1024 };
+
+/* The objects of one custom resource, whatever their version. */
+struct custom_keeper {
+    struct list node;
+    struct kube_registry *registry;
+    const char *storage; /* of its resources */
+    struct kube_cache cache;
+    struct kube_feed *feed;
+    struct kube_feed_target target;
+    struct buf prefix;
+};
+
+/* ---- objects --------------------------------------------------------------------------------- */
+
+static void keeper_free(struct custom_keeper *k)
+{
+    kube_cache_fini(&k->cache);
+    buf_fini(&k->prefix);
+    list_remove(&k->node);
+    kvs_free(k);
+}
+
+static struct custom_keeper *keeper_find(const struct kube_registry *r, const char *storage)
+{
+    LIST_FOREACH(it, &r->custom.keepers)
+    {
+        struct custom_keeper *k = list_entry(it, struct custom_keeper, node);
+
+        if (k->storage == storage) {
+            return k;
+        }
+    }
+    return NULL;
+}
+
+static struct custom_keeper *keeper_new(struct kube_registry *r, const struct kube_defined *c)
+{
+    struct custom_keeper *k = kvs_calloc(1, sizeof *k);
+
+    if (k == NULL) {
+        return NULL;
+    }
+    list_init(&k->node);
+    buf_init(&k->prefix);
+    buf_printf(&k->prefix, "%s%s/", r->prefix, c->resource.storage);
+    k->registry = r;
+    k->storage = c->resource.storage;
+    if (k->prefix.failed || kube_cache_init(&k->cache, c->custom.storage, CUSTOM_WINDOW) != 0) {
+        buf_fini(&k->prefix);
+        kvs_free(k);
+        return NULL;
+    }
+    k->cache.window_grows = r->serves;
+    k->target = (struct kube_feed_target){buf_view(&k->prefix), &k->cache};
+    if (kube_feed_open(r->loop, r->store, k->target.prefix, &k->target, 1, r->log, &k->feed) != 0) {
+        keeper_free(k);
+        return NULL;
+    }
+    kube_feed_set_delegate(k->feed, &r->delegate);
+    list_push_back(&r->custom.keepers, &k->node);
+    return k;
+}
+
+struct kube_cache *registry_custom_cache(struct kube_registry *r,
+                                         const struct kube_resource *resource)
+{
+    struct kube_defined *c = kube_defined_of(resource);
+    struct custom_keeper *k = c->keeper;
+
+    if (k == NULL) {
+        k = keeper_find(r, c->resource.storage);
+    }
+    if (k == NULL) {
+        k = keeper_new(r, c);
+    }
+    c->keeper = k;
+    return k == NULL ? NULL : &k->cache;
+}
+
+struct kube_feed *registry_custom_feed(struct kube_cache *cache)
+{
+    return container_of(cache, struct custom_keeper, cache)->feed;
+}
+
+/* ---- life ------------------------------------------------------------------------------------ */
+
+int registry_custom_open(struct kube_registry *r)
+{
+    struct kube_cache *cache =
+        kube_registry_cache(r, kube_resource_find(view_str("apiextensions.k8s.io"), view_str("v1"),
+                                                  view_str("customresourcedefinitions")));
+
+    return cache == NULL ? 0 : kube_definitions_follow_open(&r->custom.follow, cache, r->log);
+}
+
+const struct kube_catalog *kube_registry_catalog(struct kube_registry *r)
+{
+    return r->custom.follow.definitions == NULL
+               ? NULL
+               : kube_definitions_follow_catalog(&r->custom.follow);
+}
+
+uint64_t kube_registry_revision(const struct kube_registry *r)
+{
+    const struct kube_cache *definitions = r->custom.follow.cache;
+
+    return definitions == NULL ? 0 : definitions->revision; /* NULL: closing */
+}
+
+static void custom_feed_closed(void *ctx)
+{
+    struct custom_keeper *k = ctx;
+    struct kube_registry *r = k->registry;
+
+    keeper_free(k);
+    registry_custom_close(r);
+}
+
+/* One feed after the other. */
+void registry_custom_close(struct kube_registry *r)
+{
+    struct custom_keeper *k;
+
+    kube_definitions_follow_stop(&r->custom.follow);
+    if (list_empty(&r->custom.keepers)) {
+        registry_closed(r);
+        return;
+    }
+    k = list_entry(r->custom.keepers.next, struct custom_keeper, node);
+    kube_feed_close(k->feed, custom_feed_closed, k);
+}
+
+void registry_custom_free(struct kube_registry *r)
+{
+    kube_definitions_follow_free(&r->custom.follow);
+}

@@ -1,0 +1,92 @@
+/* Inner parts of a feed: feed.c has its states and the watch, feed_list.c objects and the list. */
+#ifndef KUBE_FEED_INT_H
+#define KUBE_FEED_INT_H
+
+#include "kube/storage/registry/feed.h"
+#include "kube/storage/registry/progress.h"
+
+enum feed_state {
+    FEED_LISTING,
+    FEED_WATCHING,
+    FEED_PAUSED,
+    FEED_CLOSED,
+};
+
+struct kube_feed {
+    struct loop *loop;
+    struct kube_store *store;
+    struct log *log;
+    struct kvs_view prefix;
+    struct kvs_view end;
+    const struct kube_feed_target *targets;
+    size_t n_targets;
+    enum feed_state state;
+    struct loop_timer retry;
+    struct loop_timer hurry;
+    /* the page that is being read */
+    struct kube_store_message page;
+    bool page_under_way;
+    int page_status;
+    const struct kvs_range_resp *page_resp;
+    struct kvs_blob from;  /* where the next page begins */
+    kvs_revision revision; /* of the list */
+    /* the watch */
+    struct kvs_watch *watch;
+    struct kube_store_message ended;
+    int ended_code;
+    struct list held; /* struct feed_message.message.node: the first waits for a key */
+    bool is_held;
+    bool asked; /* how far the store is; no answer yet, or none to be believed */
+    bool again; /* the watch is being closed: what it still says is not heard, a list follows */
+    struct kube_progress trust;
+    struct loop_timer doubt;
+    kvs_revision told; /* how far it says to be, while that is in doubt; else 0 */
+    /* encrypted objects */
+    struct buf plain;
+    struct kvs_blob *sealed; /* of each target: the key of an object that cannot be decrypted */
+    size_t n_sealed;
+    struct kube_feed_delegate delegate;
+    bool *delegated; /* of each target: the delegate fills its cache */
+    bool needs_all;
+    bool has_new_keys; /* since the list began */
+    struct kube_seal_wait keys;
+    bool ready;
+    void (*ready_cb)(void *ctx);
+    void *ready_ctx;
+    void (*close_cb)(void *ctx);
+    void *close_ctx;
+};
+
+/* --- feed.c --- */
+
+void feed_pause(struct kube_feed *f);
+void feed_maybe_closed(struct kube_feed *f);
+/* The list is complete. */
+void feed_watch(struct kube_feed *f);
+/* Reads everything once more: at once, or when the watch has ended. */
+void feed_list_again(struct kube_feed *f);
+
+/* --- feed_list.c --- */
+
+/* Whose key it is; NULL: nobody's, or its target has been delegated. */
+const struct kube_feed_target *feed_target(const struct kube_feed *f, struct kvs_view key);
+struct kvs_view feed_key(const struct kube_feed_target *t, struct kvs_view key);
+
+/* NULL for what is not ours or cannot be read. An object that cannot be decrypted takes its whole
+ * resource with it: see feed_is_sealed. KVS_E_NOMEM. */
+KVS_MUST_USE int feed_item(struct kube_feed *f,
+                           const struct kvs_kv *kv,
+                           const struct kube_feed_target **ret_target,
+                           struct kube_item **ret_item);
+
+/* The resource's cache stays empty, and is not loaded: half a list would be taken for all of it. */
+bool feed_is_sealed(const struct kube_feed *f, const struct kube_feed_target *t);
+/* `key` is why it is. */
+bool feed_is_sealed_by(const struct kube_feed *f,
+                       const struct kube_feed_target *t,
+                       struct kvs_view key);
+
+void feed_list(struct kube_feed *f);
+void feed_forget_sealed(struct kube_feed *f);
+
+#endif

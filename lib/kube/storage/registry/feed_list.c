@@ -1,0 +1,300 @@
+/* What a feed reads of each object, and the list that it begins with. One that cannot be decrypted
+ * is not left out: whoever lists the others would take it for deleted. */
+#include <stdio.h>
+#include <string.h>
+
+#include "base/alloc.h"
+#include "base/attr.h"
+#include "base/view.h"
+#include "kube/storage/registry/feed_int.h"
+#include "kube/storage/registry/store_metrics.h"
+
+enum { PAGE_KEYS = 250 };
+
+/* --- objects ---------------------------------------------------------------------------------- */
+
+const struct kube_feed_target *feed_target(const struct kube_feed *f, struct kvs_view key)
+{
+    size_t low = 0;
+    size_t high = f->n_targets;
+
+    while (low < high) { /* the last target whose prefix is <= key */
+        size_t middle = low + (high - low) / 2;
+
+        if (view_compare(f->targets[middle].prefix, key) <= 0) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    if (low == 0) {
+        return NULL;
+    }
+    low--;
+    if (f->delegated[low] || key.len <= f->targets[low].prefix.len ||
+        memcmp(key.data, f->targets[low].prefix.data, f->targets[low].prefix.len) != 0) {
+        return NULL;
+    }
+    return &f->targets[low];
+}
+
+struct kvs_view feed_key(const struct kube_feed_target *t, struct kvs_view key)
+{
+    return view_make((const char *)key.data + t->prefix.len, key.len - t->prefix.len);
+}
+
+/* --- encrypted ones --------------------------------------------------------------------------- */
+
+static struct kvs_blob *feed_sealed(const struct kube_feed *f, const struct kube_feed_target *t)
+{
+    return &f->sealed[t - f->targets];
+}
+
+bool feed_is_sealed(const struct kube_feed *f, const struct kube_feed_target *t)
+{
+    return feed_sealed(f, t)->data != NULL;
+}
+
+bool feed_is_sealed_by(const struct kube_feed *f,
+                       const struct kube_feed_target *t,
+                       struct kvs_view key)
+{
+    const struct kvs_blob *by = feed_sealed(f, t);
+
+    return by->data != NULL && view_equal(view_make(by->data, by->len), key);
+}
+
+static int feed_delegate(struct kube_feed *f, const struct kube_feed_target *t)
+{
+    int err;
+
+    kube_cache_reset(t->cache);
+    err = f->delegate.fill(f->delegate.ctx, t->cache);
+    if (err == 0) {
+        f->delegated[t - f->targets] = true;
+        log_info(f->log, "objects are encrypted in the store; watching them through the API server",
+                 LOG_STR("resource", t->cache->resource->plural));
+    }
+    return err;
+}
+
+/* KVS_E_NOMEM. */
+static int feed_seal(struct kube_feed *f, const struct kube_feed_target *t, const struct kvs_kv *kv)
+{
+    char *key = kvs_strndup(kv->key.data, kv->key.len);
+
+    if (key == NULL) {
+        return KVS_E_NOMEM;
+    }
+    *feed_sealed(f, t) = (struct kvs_blob){key, kv->key.len};
+    f->n_sealed++;
+    kube_cache_reset(t->cache);
+    t->cache->sealed = true;
+    log_error(
+        f->log,
+        kube_store_sealer(f->store) != NULL || !f->needs_all
+            ? "cannot decrypt a stored object; its resource cannot be listed until the key is "
+              "in --encryption-provider-config"
+            : "cannot decrypt a stored object; only kube-apiserver has keys: add --kubeconfig",
+        LOG_STR("resource", t->cache->resource->plural), LOG_STR("key", key));
+    return 0;
+}
+
+void feed_forget_sealed(struct kube_feed *f)
+{
+    for (size_t i = 0; i < f->n_targets; i++) {
+        kvs_free(f->sealed[i].data);
+        f->sealed[i] = (struct kvs_blob){NULL, 0};
+        f->targets[i].cache->sealed = false;
+    }
+    f->n_sealed = 0;
+}
+
+static void feed_has_keys(struct kube_seal_wait *w)
+{
+    struct kube_feed *f = container_of(w, struct kube_feed, keys);
+
+    kube_sealer_await_keys(kube_store_sealer(f->store), w);
+    f->has_new_keys = true;
+    if (f->state == FEED_WATCHING && f->n_sealed > 0) {
+        feed_list_again(f);
+    }
+}
+
+static void feed_await_keys(struct kube_feed *f)
+{
+    struct kube_sealer *sealer = kube_store_sealer(f->store);
+
+    f->has_new_keys = false;
+    if (sealer != NULL && f->keys.cb == NULL) {
+        f->keys.cb = feed_has_keys;
+        kube_sealer_await_keys(sealer, &f->keys);
+    }
+}
+
+/* --- reading them ----------------------------------------------------------------------------- */
+
+int feed_item(struct kube_feed *f,
+              const struct kvs_kv *kv,
+              const struct kube_feed_target **ret_target,
+              struct kube_item **ret_item)
+{
+    const struct kube_feed_target *t = feed_target(f, kv->key);
+    struct kvs_view value;
+    int err;
+
+    *ret_item = NULL;
+    *ret_target = t;
+    if (t == NULL || feed_is_sealed(f, t)) {
+        return 0;
+    }
+    err = kube_store_open(f->store, kv, &f->plain, &value);
+    if (err == KVS_E_PERMISSION) {
+        return f->delegate.fill != NULL ? feed_delegate(f, t) : feed_seal(f, t, kv);
+    }
+    if (err == 0) {
+        err = kube_item_new(t->cache->resource, feed_key(t, kv->key), value,
+                            (uint64_t)kv->mod_revision, ret_item);
+    }
+    if (err == KVS_E_MALFORMED) {
+        char key[512];
+
+        (void)snprintf(key, sizeof key, "%.*s", (int)kv->key.len, (const char *)kv->key.data);
+        log_error(f->log, "cannot decode a stored object",
+                  LOG_STR("resource", t->cache->resource->plural), LOG_STR("key", key),
+                  LOG_I64("revision", kv->mod_revision));
+        return 0;
+    }
+    return err;
+}
+
+/* --- the list --------------------------------------------------------------------------------- */
+
+/* On the client's thread. */
+static void
+feed_page_cb(void *ctx, const struct kvs_error *error, const struct kvs_range_resp *resp)
+{
+    struct kube_feed *f = ctx;
+
+    f->page_status = error->code;
+    f->page_resp = resp;
+    if (resp != NULL) {
+        kvs_resp_keep(resp);
+    }
+    kube_store_post(f->store, &f->page);
+}
+
+static void feed_read_page(struct kube_feed *f)
+{
+    struct kvs_range_req req = {.key = f->from.len == 0 ? f->prefix
+                                                        : view_make(f->from.data, f->from.len),
+                                .range_end = f->end,
+                                .limit = PAGE_KEYS,
+                                .revision = f->revision};
+
+    if (kube_store_range(f->store, &req, feed_page_cb, f) != 0) {
+        feed_pause(f);
+        return;
+    }
+    f->page_under_way = true;
+}
+
+/* The next page begins behind `key`: at the key with a 0 byte added. */
+static int feed_advance(struct kube_feed *f, struct kvs_view key)
+{
+    char *from = kvs_realloc(f->from.data, key.len + 1);
+
+    if (from == NULL) {
+        return KVS_E_NOMEM;
+    }
+    memcpy(from, key.data, key.len);
+    from[key.len] = '\0';
+    f->from = (struct kvs_blob){from, key.len + 1};
+    return 0;
+}
+
+static int feed_take_page(struct kube_feed *f, const struct kvs_range_resp *resp)
+{
+    for (size_t i = 0; i < resp->n_kvs; i++) {
+        const struct kube_feed_target *t;
+        struct kube_item *item;
+        int err = feed_item(f, &resp->kvs[i], &t, &item);
+
+        if (err == 0 && item != NULL) {
+            err = kube_cache_put(t->cache, item);
+            if (err != 0) {
+                kube_item_unref(item);
+            }
+        }
+        if (err != 0) {
+            return err;
+        }
+    }
+    if (f->revision == 0) {
+        f->revision = resp->header.revision;
+    }
+    return resp->n_kvs == 0 ? 0 : feed_advance(f, resp->kvs[resp->n_kvs - 1].key);
+}
+
+static void feed_listed(struct kube_feed *f)
+{
+    if (f->n_sealed > 0 && f->has_new_keys) {
+        feed_list(f);
+        return;
+    }
+    for (size_t i = 0; i < f->n_targets; i++) {
+        if (!feed_is_sealed(f, &f->targets[i]) && !f->delegated[i]) {
+            kube_cache_loaded(f->targets[i].cache, (uint64_t)f->revision);
+        }
+    }
+    feed_watch(f);
+}
+
+static void feed_page(struct kube_store_message *m)
+{
+    struct kube_feed *f = container_of(m, struct kube_feed, page);
+    const struct kvs_range_resp *resp = f->page_resp;
+    int err = f->page_status;
+    bool more = false;
+
+    if (resp != NULL && !kube_store_can_open(f->store, m, resp->kvs, resp->n_kvs)) {
+        return;
+    }
+    f->page_under_way = false;
+    f->page_resp = NULL;
+    if (f->state == FEED_LISTING && err == 0) {
+        err = feed_take_page(f, resp);
+        more = resp->more;
+    }
+    kvs_resp_free(resp);
+    if (f->state == FEED_CLOSED) {
+        feed_maybe_closed(f);
+    } else if (err != 0) {
+        log_warn(f->log, "cannot list the store", LOG_STR("reason", kvs_strerror(err)));
+        feed_pause(f);
+    } else if (more) {
+        feed_read_page(f);
+    } else {
+        feed_listed(f);
+    }
+}
+
+void feed_list(struct kube_feed *f)
+{
+    for (size_t i = 0; i < f->n_targets; i++) {
+        if (!f->delegated[i]) {
+            kube_cache_reset(f->targets[i].cache);
+        }
+    }
+    feed_forget_sealed(f);
+    feed_await_keys(f);
+    f->state = FEED_LISTING;
+    f->again = false;
+    f->page.deliver = feed_page;
+    f->revision = 0;
+    f->from.len = 0;
+    feed_read_page(f);
+    for (size_t i = 0; i < f->n_targets; i++) {
+        kube_cache_wake(f->targets[i].cache);
+    }
+}

@@ -1,0 +1,566 @@
+/* The steps in which a request builds an object. At their end the object is on its way to the
+ * store, or the request has its answer. */
+#include <stdio.h>
+#include <string.h>
+
+#include "base/assert.h"
+#include "base/attr.h"
+#include "base/view.h"
+#include "kube/object/custom/custom.h"
+#include "kube/object/json/edit.h"
+#include "kube/object/json/stored.h"
+#include "kube/object/json/tree.h"
+#include "kube/object/kinds/convert.h"
+#include "kube/object/kinds/strategy.h"
+#include "kube/object/managed/managed_fields.h"
+#include "kube/object/meta/object_meta.h"
+#include "kube/storage/registry/registry_int.h"
+
+/* --- keys ------------------------------------------------------------------------------------- */
+
+int request_key_of(struct kube_request *q,
+                   const struct kube_resource *resource,
+                   struct kvs_view namespace,
+                   struct kvs_view name,
+                   struct kvs_view *ret_key)
+{
+    const char *prefix = q->registry->prefix;
+    size_t size = strlen(prefix) + strlen(resource->storage) + namespace.len + name.len + 3;
+    char *text = arena_alloc(q->arena, size);
+    int len;
+
+    if (text == NULL) {
+        return KVS_E_NOMEM;
+    }
+    len = snprintf(text, size, "%s%s/%.*s%s%.*s", prefix, resource->storage, (int)namespace.len,
+                   namespace.len == 0 ? "" : (const char *)namespace.data,
+                   namespace.len == 0 ? "" : "/", (int)name.len,
+                   name.len == 0 ? "" : (const char *)name.data);
+    kvs_assert(len > 0 && (size_t)len < size);
+    *ret_key = view_make(text, (size_t)len);
+    return 0;
+}
+
+int request_set_key(struct kube_request *q, struct kvs_view name)
+{
+    return request_key_of(q, q->route->resource, q->route->namespace, name, &q->key);
+}
+
+/* --- building --------------------------------------------------------------------------------- */
+
+static bool has_no_nodes(struct kube_registry *r)
+{
+    const struct kube_cache *nodes =
+        kube_registry_cache(r, kube_resource_find(view_str(""), view_str("v1"), view_str("nodes")));
+
+    return nodes != NULL && nodes->objects.count == 0;
+}
+
+struct kube_rules request_rules(struct kube_request *q)
+{
+    struct kube_registry *r = q->registry;
+    bool is_on_worker = q->pace.step != NULL;
+
+    return (struct kube_rules){.route = q->route,
+                               .query = q->query,
+                               .doc = q->doc,
+                               .now_ns = r->clock->wall_ns(r->clock->ctx),
+                               .rng = is_on_worker ? &q->pace.rng : &r->rng,
+                               .status = &q->status,
+                               .stored = q->kept,
+                               .warnings = &q->warnings,
+                               .gates = &r->gates,
+                               .add_errors = request_add_rule_errors,
+                               .ctx = q,
+                               .has_no_nodes =
+                                   is_on_worker ? q->pace.has_no_nodes : has_no_nodes(r)};
+}
+
+/* Tells of what the client has sent, unless it is a patch. */
+static int build_tell(struct kube_request *q)
+{
+    if (q->heard != NULL && q->route->action != KUBE_ACTION_PATCH &&
+        q->route->sub != KUBE_SUB_SCALE) {
+        q->heard(q, q->object);
+    }
+    return 0;
+}
+
+/* A try begins with a document of its own. */
+int request_fresh(struct kube_request *q)
+{
+    yyjson_mut_doc_free(q->doc);
+    kube_custom_copy_free(q->pace.defined);
+    q->pace.defined = NULL;
+    q->object = NULL;
+    q->old = NULL;
+    q->kept = NULL;
+    kube_item_unref(q->source);
+    q->source = NULL;
+    q->options = NULL;
+    q->gone = false;
+    q->n_parts = 0;
+    buf_clear(&q->warnings);
+    return request_new_doc(q);
+}
+
+int request_default(struct kube_request *q, yyjson_mut_val *object)
+{
+    const struct kube_change change = {.resource = q->route->resource,
+                                       .sub = q->route->sub,
+                                       .doc = q->doc,
+                                       .gates = &q->registry->gates};
+
+    return kube_strategy_default(&change, object);
+}
+
+/* The last word of whoever made the request. What it refuses may rest on caches that are behind. */
+static int build_ask(struct kube_request *q)
+{
+    int err = q->check == NULL ? 0 : q->check(q, q->old);
+
+    if (err != KVS_E_INVALID || q->is_fresh) {
+        return err;
+    }
+    kube_status_fini(&q->status);
+    kube_status_init(&q->status);
+    return REQUEST_REFRESH;
+}
+
+/* --- steps ------------------------------------------------------------------------------------
+ *
+ * A try goes through a list of them. Each returns 0, and the next one follows; anything else is an
+ * outcome. Between the hooks others may be asked, and the try waits for them. What goes through
+ * request_compute may run on a worker thread: see request_pace.c for what it may touch. */
+
+typedef int build_step(struct kube_request *q);
+
+static int build_hook(struct kube_request *q, enum kube_hook_stage stage)
+{
+    int err = q->hook == NULL ? 0 : q->hook(q, stage);
+
+    return err == KUBE_HOOK_WAITS ? REQUEST_WAITING : err;
+}
+
+static int build_mutate(struct kube_request *q)
+{
+    return build_hook(q, KUBE_HOOK_MUTATE);
+}
+
+static int compute_mutated(struct kube_request *q)
+{
+    int err = request_check_remade(q);
+
+    return err == 0 ? request_default(q, q->object) : err;
+}
+
+static int build_mutated(struct kube_request *q)
+{
+    return q->hook == NULL ? 0 : request_compute(q, compute_mutated);
+}
+
+static int compute_managed(struct kube_request *q)
+{
+    return request_manage(q, q->old);
+}
+
+static int build_managed(struct kube_request *q)
+{
+    return request_compute(q, compute_managed);
+}
+
+static int build_owners(struct kube_request *q)
+{
+    return yyjson_mut_arr_size(kube_meta_owner_references(q->object)) < 2
+               ? 0
+               : request_compute(q, request_unique_owners);
+}
+
+static int build_admit(struct kube_request *q)
+{
+    return request_admit(q, q->old);
+}
+
+static int build_validate(struct kube_request *q)
+{
+    return build_hook(q, KUBE_HOOK_VALIDATE);
+}
+
+/* ... of a creation */
+
+/* Hooks see where the object will be. */
+static int request_place(struct kube_request *q)
+{
+    return q->hook == NULL || !q->route->resource->namespaced ||
+                   kube_meta_namespace(q->object).len > 0
+               ? 0
+               : kube_meta_set_text(q->doc, q->object, "namespace", q->route->namespace);
+}
+
+static int request_refuse_deleted(struct kube_request *q, struct kvs_view uid)
+{
+    kube_status_conflict(&q->status, q->route->resource, q->route->name,
+                         "StorageError: invalid object, Code: 4, Key: %.*s, ResourceVersion: 0, "
+                         "AdditionalErrorMsg: Precondition failed: UID in precondition: %.*s, UID "
+                         "in object meta: ",
+                         (int)q->key.len, (const char *)q->key.data, (int)uid.len,
+                         (const char *)uid.data);
+    return KVS_E_INVALID;
+}
+
+int request_missing(struct kube_request *q)
+{
+    struct kvs_view uid;
+    int err;
+
+    /* A large body is not decoded on the loop just to choose between two refusals. */
+    if (q->route->action != KUBE_ACTION_UPDATE || q->route->sub == KUBE_SUB_SCALE ||
+        q->body.len >= KUBE_LARGE_BYTES) {
+        return request_not_found(q);
+    }
+    err = request_fresh(q);
+    if (err == 0) {
+        err = request_decode(q, &q->object);
+    }
+    if (err == 0) {
+        err = request_check_applied_name(q);
+    }
+    if (err != 0) {
+        return err;
+    }
+    uid = kube_meta_uid(q->object);
+    return uid.len > 0 ? request_refuse_deleted(q, uid) : request_not_found(q);
+}
+
+/* An update or apply is about to create the object. With a uid, it was meant for one that has been
+ * deleted, and does not bring that back. */
+static int request_check_missing(struct kube_request *q)
+{
+    struct kvs_view uid = kube_meta_uid(q->object);
+    int err = request_check_applied_name(q);
+
+    if (err == 0 && uid.len > 0 && q->route->action == KUBE_ACTION_UPDATE) {
+        return request_refuse_deleted(q, uid);
+    }
+    if (err == 0 && uid.len > 0) {
+        kube_status_conflict(&q->status, q->route->resource, q->route->name,
+                             "uid mismatch: the provided object specified UID %.*s, and no "
+                             "existing object was found",
+                             (int)uid.len, (const char *)uid.data);
+        return KVS_E_INVALID;
+    }
+    kube_meta_remove(q->object, "resourceVersion");
+    return err;
+}
+
+static int compute_new(struct kube_request *q)
+{
+    int outcome = q->route->action == KUBE_ACTION_PATCH ? request_patch(q, NULL, &q->object)
+                                                        : request_decode(q, &q->object);
+
+    if (outcome == 0 && q->route->action != KUBE_ACTION_CREATE) {
+        outcome = request_check_missing(q);
+    }
+    return outcome == 0 ? request_default(q, q->object) : outcome;
+}
+
+static int build_new(struct kube_request *q)
+{
+    int err = request_fresh(q);
+
+    return err == 0 ? request_compute(q, compute_new) : err;
+}
+
+/* Before the field manager sees them: the client cannot own what the server removes. */
+static int build_new_metadata(struct kube_request *q)
+{
+    if (q->route->action != KUBE_ACTION_PATCH) {
+        kube_meta_remove(q->object, "deletionTimestamp");
+        kube_meta_remove(q->object, "deletionGracePeriodSeconds");
+    }
+    return request_place(q);
+}
+
+static int compute_new_rules(struct kube_request *q)
+{
+    struct kube_rules rules = request_rules(q);
+
+    rules.owner = q->owner;
+    return kube_rules_create(&rules, q->object);
+}
+
+static int build_new_rules(struct kube_request *q)
+{
+    int outcome;
+
+    q->owner = NULL;
+    outcome = request_find_owner(q, &q->owner);
+    return outcome == 0 ? request_compute(q, compute_new_rules) : outcome;
+}
+
+static int build_new_version(struct kube_request *q)
+{
+    struct kube_rules rules = request_rules(q);
+
+    return q->dry_run ? 0 : kube_rules_check_unstored(&rules, q->object);
+}
+
+static int build_new_key(struct kube_request *q)
+{
+    return request_set_key(q, kube_json_get_str(kube_json_get(q->object, "metadata"), "name"));
+}
+
+/* ... of a change: a client has said what the object shall be, or its status, or its scale */
+
+static int compute_changed(struct kube_request *q)
+{
+    int outcome = q->route->action == KUBE_ACTION_PATCH ? request_patch(q, q->old, &q->object)
+                                                        : request_decode(q, &q->object);
+
+    return outcome == 0 ? request_default(q, q->object) : outcome;
+}
+
+/* Decoding a Scale calls q->heard, so it stays on the loop. */
+static int build_changed(struct kube_request *q)
+{
+    int outcome;
+
+    if (q->route->sub != KUBE_SUB_SCALE) {
+        return request_compute(q, compute_changed);
+    }
+    outcome = request_scale(q, q->old, &q->object);
+    return outcome == 0 ? request_default(q, q->object) : outcome;
+}
+
+static int compute_changed_rules(struct kube_request *q)
+{
+    struct kube_rules rules = request_rules(q);
+
+    return kube_rules_update(&rules, q->object, q->old, &q->same, &q->gone);
+}
+
+static int build_changed_rules(struct kube_request *q)
+{
+    return request_compute(q, compute_changed_rules);
+}
+
+static int build_changed_charge(struct kube_request *q)
+{
+    if (q->gone) {
+        return request_release(q, q->old);
+    }
+    q->same = q->same || kube_managed_only_times(q->doc, q->object, q->old);
+    return q->same && !q->stale && !q->is_outdated ? request_answer_same(q) : request_charge(q);
+}
+
+/* ... of a deletion */
+
+static int build_ending(struct kube_request *q)
+{
+    struct kube_delete_options options;
+    int err = request_delete_options(q, &options); /* Bad ones are nobody else's business. */
+
+    q->object = q->old;
+    return err != 0 ? err : request_admit_delete(q, q->object);
+}
+
+static int build_ended(struct kube_request *q)
+{
+    struct kube_rules rules = request_rules(q);
+    struct kube_delete_options options;
+    int outcome = request_delete_options(q, &options);
+
+    if (outcome == 0) {
+        outcome = kube_rules_delete(&rules, &options, q->object, &q->same, &q->gone);
+    }
+    if (outcome == 0 && q->gone) {
+        return request_release(q, q->object);
+    }
+    return outcome == 0 && q->same ? request_answer_same(q) : outcome;
+}
+
+/* ... of the deletion of an object that cannot be read: nobody could ever remove its finalizers */
+
+static int build_discarded(struct kube_request *q)
+{
+    struct kube_delete_options options;
+    int err = request_delete_options(q, &options);
+    struct kvs_view version =
+        kube_json_get_str(kube_json_get(q->old, "metadata"), "resourceVersion");
+    struct kvs_view uid = kube_json_get_str(kube_json_get(q->old, "metadata"), "uid");
+
+    if (err == 0 &&
+        ((options.uid.len > 0 && !view_equal(options.uid, uid)) ||
+         (options.resource_version.len > 0 && !view_equal(options.resource_version, version)))) {
+        kube_status_modified(&q->status, q->route->resource, q->route->name);
+        return KVS_E_INVALID;
+    }
+    q->gone = true;
+    return err;
+}
+
+static int build_connected(struct kube_request *q)
+{
+    q->code = 200;
+    return REQUEST_ANSWERED;
+}
+
+static build_step *const steps_of_connect[] = {build_mutate, build_validate, build_connected};
+static build_step *const steps_of_create[] = {
+    build_new,           build_tell,          build_new_metadata,  build_managed,
+    build_admit,         build_mutate,        build_mutated,       build_owners,
+    build_new_rules,     build_ask,           request_check_rules, request_revision_check,
+    build_validate,      build_new_key,       request_charge,      build_new_version,
+    request_convert_new, request_make_normal, request_make_value,  request_write};
+static build_step *const steps_of_change[] = {build_changed,
+                                              build_tell,
+                                              build_managed,
+                                              build_admit,
+                                              build_mutate,
+                                              build_mutated,
+                                              build_owners,
+                                              build_changed_rules,
+                                              build_ask,
+                                              request_check_rules,
+                                              request_revision_check,
+                                              build_validate,
+                                              build_changed_charge,
+                                              request_convert_new,
+                                              request_make_normal,
+                                              request_make_value,
+                                              request_write};
+static build_step *const steps_of_delete[] = {
+    build_ending,        build_mutate,        build_validate,     build_ended,
+    request_convert_new, request_make_normal, request_make_value, request_write};
+static build_step *const steps_of_discard[] = {build_ending,    build_mutate,        build_validate,
+                                               build_discarded, request_make_normal, request_write};
+static build_step *const steps_of_action[] = {
+    request_read_action,  request_manage_action, build_mutate,
+    request_check_action, build_validate,        request_act,
+    request_make_normal,  request_make_value,    request_write};
+static build_step *const steps_of_mutate[] = {request_manage_action, build_mutate,
+                                              request_check_action, build_connected};
+static build_step *const steps_of_validate[] = {build_validate, build_connected};
+
+/* The last step always has an outcome. */
+int request_go_on(struct kube_request *q)
+{
+    int outcome = 0;
+
+    while (outcome == 0) {
+        outcome = q->steps[q->step++](q);
+    }
+    return outcome;
+}
+
+static int request_begin_steps(struct kube_request *q, build_step *const *steps)
+{
+    q->steps = steps;
+    q->step = 0;
+    q->same = false;
+    return request_go_on_paced(q);
+}
+
+/* The stored value as an object of the request's version, with what it lacks. */
+static int request_open(struct kube_request *q, struct kvs_view stored, yyjson_mut_val **ret_old)
+{
+    const struct kube_resource *storage = kube_resource_storage(q->route->resource);
+    int err = request_fresh(q);
+
+    if (err == 0) {
+        err = request_decode_stored(q, q->route->resource, stored, q->base_revision, ret_old);
+    }
+    if (err == 0 && storage != q->route->resource && storage->custom == NULL) {
+        err = request_decode_stored(q, storage, stored, q->base_revision, &q->kept);
+    }
+    /* It was stored before the field was known, or by others. */
+    return err == 0 ? request_default(q, *ret_old) : err;
+}
+
+/* From the stored value, in the request's version: what it becomes. */
+static int request_build_change(struct kube_request *q, struct kvs_view stored, uint64_t revision)
+{
+    int err = request_open(q, stored, &q->old);
+
+    (void)revision;
+    if (err != 0) {
+        return err;
+    }
+    request_revision_open(q, stored);
+    return request_begin_steps(q, request_is_action(q)                     ? steps_of_action
+                                  : q->route->action == KUBE_ACTION_DELETE ? steps_of_delete
+                                                                           : steps_of_change);
+}
+
+/* A value that is encrypted may only lack its key here. */
+static bool request_is_unreadable(struct kube_request *q, struct kvs_view stored)
+{
+    static const char sealed[] = "k8s:enc:";
+    yyjson_mut_val *object;
+
+    return (stored.len < sizeof sealed || memcmp(stored.data, sealed, sizeof sealed - 1) != 0) &&
+           request_fresh(q) == 0 &&
+           request_decode_stored(q, kube_resource_storage(q->route->resource), stored,
+                                 q->base_revision, &object) == KVS_E_MALFORMED;
+}
+
+/* Admission and the client see what is known of the object without reading it. */
+static int request_discard(struct kube_request *q)
+{
+    const struct kube_resource *r = q->route->resource;
+    const struct kube_cache *cache = kube_registry_cache(q->registry, r);
+    const struct kube_item *item = cache == NULL ? NULL : request_cached(q, cache);
+    struct kube_edit e = {.doc = q->doc};
+    char text[KUBE_API_VERSION_MAX];
+    yyjson_mut_val *metadata;
+
+    q->old = edit_new(&e);
+    (void)snprintf(text, sizeof text, "%s%s%s", r->group, r->group[0] == '\0' ? "" : "/",
+                   r->version);
+    edit_text(&e, q->old, "kind", view_str(r->kind));
+    edit_text(&e, q->old, "apiVersion", view_str(text));
+    metadata = edit_object(&e, q->old, "metadata");
+    edit_text(&e, metadata, "name", q->route->name);
+    if (r->namespaced) {
+        edit_text(&e, metadata, "namespace", q->route->namespace);
+    }
+    if (item != NULL && item->revision == q->base_revision) {
+        edit_text(&e, metadata, "uid", item->uid);
+    }
+    (void)snprintf(text, sizeof text, "%llu", (unsigned long long)q->base_revision);
+    edit_text(&e, metadata, "resourceVersion", view_str(text));
+    return e.failed ? KVS_E_NOMEM : request_begin_steps(q, steps_of_discard);
+}
+
+int request_change(struct kube_request *q, struct kvs_view stored)
+{
+    int outcome;
+
+    if (request_waits_for_lease(q)) {
+        return REQUEST_WAITING;
+    }
+    q->pace.is_large = q->pacer != NULL && q->body.len + stored.len >= KUBE_LARGE_BYTES;
+    q->is_outdated = kube_convert_is_outdated(q->route->resource, stored);
+    outcome = request_in_version(q, stored, q->base_revision, request_build_change);
+    if (outcome == KVS_E_MALFORMED && q->route->action == KUBE_ACTION_DELETE &&
+        request_is_unreadable(q, stored)) {
+        return request_discard(q);
+    }
+    return outcome;
+}
+
+int request_connect(struct kube_request *q)
+{
+    return request_begin_steps(q, steps_of_connect);
+}
+
+int request_ask_at(struct kube_request *q, enum kube_hook_stage stage)
+{
+    return request_begin_steps(q, stage == KUBE_HOOK_MUTATE ? steps_of_mutate : steps_of_validate);
+}
+
+int request_create(struct kube_request *q)
+{
+    q->pace.is_large = q->pacer != NULL && q->body.len >= KUBE_LARGE_BYTES;
+    return request_waits_for_lease(q) ? REQUEST_WAITING : request_begin_steps(q, steps_of_create);
+}

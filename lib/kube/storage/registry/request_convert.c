@@ -1,0 +1,162 @@
+/* Objects of custom resources are stored in one version and asked for in any. Where only a webhook
+ * can make one of the other, a request waits for it before it looks at what is stored, and twice
+ * before it writes: the answer is what comes back of what is stored. So nothing is written that
+ * cannot be shown.
+ *
+ *   stored -> request_in_version -(webhook)-> the request's version -> steps ...
+ *                           ... -> request_convert_new -(webhook)-> to be written
+ *                                                      -(webhook)-> to be answered */
+#include "base/attr.h"
+#include "base/view.h"
+#include "kube/object/kinds/convert.h"
+#include "kube/storage/registry/registry_int.h"
+
+static void convert_done(struct kube_conversion *c)
+{
+    struct kube_request *q = container_of(c, struct kube_request, conversion);
+
+    request_proceed(q, q->status.code != 0 ? KVS_E_INVALID : q->converted(q));
+}
+
+/* q->source as one of `to`: a reference of the caller's. REQUEST_WAITING: `next` follows, which
+ * asks for it again. */
+static int convert_source(struct kube_request *q,
+                          const struct kube_resource *to,
+                          int (*next)(struct kube_request *q),
+                          struct kube_item **ret_item)
+{
+    int err = kube_convert_item(to, q->source, ret_item);
+
+    if (err != KUBE_CONVERT_ASKS) {
+        return err;
+    }
+    q->converted = next;
+    q->conversion = (struct kube_conversion){
+        .cb = convert_done, .to = to, .items = &q->source, .n = 1, .status = &q->status};
+    err = kube_registry_convert(q->registry, &q->conversion);
+    return err == 0 ? REQUEST_WAITING : err;
+}
+
+/* --- what is stored --------------------------------------------------------------------------- */
+
+/* The cache's own item has been converted for others, perhaps. */
+static int convert_take(struct kube_request *q, struct kvs_view stored, uint64_t revision)
+{
+    const struct kube_cache *cache = kube_registry_cache(q->registry, q->route->resource);
+    struct kube_item *known = cache == NULL ? NULL : request_cached(q, cache);
+
+    kube_item_unref(q->source);
+    q->source = NULL;
+    if (known != NULL && known->revision == revision) {
+        q->source = kube_item_ref(known);
+        return 0;
+    }
+    return kube_item_new(kube_resource_storage(q->route->resource), request_key_below(q), stored,
+                         revision, &q->source);
+}
+
+static int convert_open(struct kube_request *q)
+{
+    struct kube_item *item;
+    int outcome = convert_source(q, q->route->resource, convert_open, &item);
+
+    if (outcome == 0) {
+        outcome = q->opened(q, rcbuf_view(item->json), item->revision);
+        kube_item_unref(item);
+    }
+    return outcome;
+}
+
+int request_in_version(struct kube_request *q,
+                       struct kvs_view stored,
+                       uint64_t revision,
+                       int (*next)(struct kube_request *q,
+                                   struct kvs_view value,
+                                   uint64_t revision))
+{
+    int err;
+
+    if (!kube_convert_by_webhook(q->route->resource)) {
+        return next(q, stored, revision);
+    }
+    q->opened = next;
+    err = convert_take(q, stored, revision);
+    return err != 0 ? err : convert_open(q);
+}
+
+bool request_is_converted(const struct kube_request *q, struct kube_item *item)
+{
+    struct kube_item *shape;
+
+    if (!kube_convert_by_webhook(q->route->resource)) {
+        return true;
+    }
+    if (kube_convert_item(q->route->resource, item, &shape) != 0) {
+        return false;
+    }
+    kube_item_unref(shape);
+    return true;
+}
+
+/* --- what is about to be stored --------------------------------------------------------------- */
+
+static int convert_take_new(struct kube_request *q)
+{
+    struct buf json;
+    int err = request_normalise(q, q->route->resource, q->object);
+
+    kube_item_unref(q->source);
+    q->source = NULL;
+    (void)yyjson_mut_obj_remove_key(kube_json_get(q->object, "metadata"), "resourceVersion");
+    buf_init(&json);
+    if (err == 0) {
+        err = kube_json_write(&json, q->object);
+    }
+    if (err == 0) {
+        err =
+            kube_item_new(q->route->resource, request_key_below(q), buf_view(&json), 0, &q->source);
+    }
+    buf_fini(&json);
+    return err;
+}
+
+/* q->source is what will be stored. */
+static int convert_answer(struct kube_request *q)
+{
+    const struct kube_json_limits limits = {SIZE_MAX, KUBE_JSON_DEPTH_MAX};
+    struct kube_item *shown;
+    int outcome = convert_source(q, q->route->resource, convert_answer, &shown);
+
+    if (outcome != 0) {
+        return outcome;
+    }
+    outcome = kube_json_read_into(q->doc, rcbuf_view(shown->json), &limits, &q->object, NULL);
+    kube_item_unref(shown);
+    return outcome == 0 ? request_go_on(q) : outcome;
+}
+
+static int convert_new_ready(struct kube_request *q)
+{
+    struct kube_item *stored;
+    int outcome =
+        convert_source(q, kube_resource_storage(q->route->resource), convert_new_ready, &stored);
+
+    if (outcome != 0) {
+        return outcome;
+    }
+    kube_item_unref(q->source);
+    q->source = stored;
+    return convert_answer(q);
+}
+
+int request_convert_new(struct kube_request *q)
+{
+    const struct kube_resource *r = q->route->resource;
+    int err;
+
+    if (q->gone || !kube_convert_by_webhook(r) || kube_resource_storage(r) == r) {
+        return 0;
+    }
+    err = convert_take_new(q);
+    return err != 0 ? err : convert_new_ready(q);
+}

@@ -1,0 +1,134 @@
+/* The last steps of a write: the value for the store, and sending it. */
+#include <string.h>
+
+#include "base/view.h"
+#include "kube/object/custom/custom.h"
+#include "kube/object/json/edit.h"
+#include "kube/object/json/stored.h"
+#include "kube/object/json/tree.h"
+#include "kube/object/kinds/convert.h"
+#include "kube/object/meta/object_meta.h"
+#include "kube/storage/registry/registry_int.h"
+
+/* The object in the version in which its resource is stored. */
+static int request_store_as(struct kube_request *q, yyjson_mut_val **ret_object)
+{
+    const struct kube_resource *r = q->route->resource;
+    const struct kube_resource *storage = kube_resource_storage(r);
+    int err;
+
+    *ret_object = q->object;
+    if (storage == r) {
+        return 0;
+    }
+    *ret_object = kube_json_copy(q->doc, q->object);
+    if (*ret_object == NULL) {
+        return KVS_E_NOMEM;
+    }
+    err = kube_convert(q->doc, *ret_object, r, storage, q->kept);
+    /* What only another version's schema knows stays in a custom resource. */
+    return err == 0 && r->custom == NULL ? request_normalise(q, storage, *ret_object) : err;
+}
+
+/* Nothing is stored that cannot be read back. An object that an earlier release has stored above
+ * the limit may stay there. */
+static int request_check_depth(struct kube_request *q)
+{
+    char text[100];
+
+    if (kube_tree_depth_within(q->object, KUBE_STORED_DEPTH_MAX, NULL)) {
+        return 0;
+    }
+    if (!kube_tree_depth_within(q->old, KUBE_STORED_DEPTH_MAX, NULL)) {
+        if (!kube_tree_depth_within(q->object, KUBE_TREE_DEPTH_MAX, NULL)) {
+            kube_json_remove(kube_json_get(q->object, "metadata"), "managedFields");
+        }
+        if (kube_tree_depth_within(q->object, KUBE_TREE_DEPTH_MAX, NULL)) {
+            return 0;
+        }
+    }
+    (void)snprintf(text, sizeof text,
+                   REQUEST_TOO_DEEP ": more than %d levels, with its managedFields",
+                   KUBE_STORED_DEPTH_MAX);
+    kube_status_too_much(&q->status, view_str(text));
+    return KVS_E_INVALID;
+}
+
+/* What is stored has no resourceVersion: it is the revision of the write. */
+static int request_encode(struct kube_request *q)
+{
+    const struct kube_resource *r = q->route->resource;
+    yyjson_mut_val *metadata = kube_json_get(q->object, "metadata");
+    yyjson_mut_val *stored;
+    int err;
+
+    (void)yyjson_mut_obj_remove_key(metadata, "resourceVersion");
+    buf_clear(&q->value);
+    if (q->source != NULL) {
+        buf_append_view(&q->value, rcbuf_view(q->source->json));
+        return q->value.failed ? KVS_E_NOMEM : 0;
+    }
+    err = request_store_as(q, &stored);
+    err = err == 0 ? kube_json_write(&q->value, stored) : err;
+    err = err == 0 ? request_revision_mark(q) : err;
+    /* The annotations of an autoscaler in v1 follow from what is stored. */
+    if (err == 0 && stored != q->object && strcmp(r->storage, "horizontalpodautoscalers") == 0) {
+        q->object = stored;
+        err = kube_convert(q->doc, stored, kube_resource_storage(r), r, NULL);
+        err = err == 0 ? request_normalise(q, r, stored) : err;
+    }
+    return err;
+}
+
+static int compute_normal(struct kube_request *q)
+{
+    int err = request_normalise(q, q->route->resource, q->object);
+
+    return err == 0 && !q->gone ? request_check_depth(q) : err;
+}
+
+int request_make_normal(struct kube_request *q)
+{
+    return request_compute(q, compute_normal);
+}
+
+/* Converting a custom object needs the definition's other versions, so it stays on the loop. */
+int request_make_value(struct kube_request *q)
+{
+    if (q->gone) {
+        return 0;
+    }
+    return q->route->resource->custom != NULL ? request_encode(q)
+                                              : request_compute(q, request_encode);
+}
+
+/* The object is built. A dry run asks the store whether it could be written. */
+int request_write(struct kube_request *q)
+{
+    int err = 0;
+
+    /* A new custom object is stored without its status; the answer has the defaults of a read. */
+    if (q->base_revision == 0 && q->route->resource->custom != NULL) {
+        err = request_default(q, q->object);
+    }
+    if (err != 0) {
+        return err;
+    }
+    q->write = (struct kube_store_write){.cb = request_write_cb,
+                                         .op = q->dry_run ? KUBE_STORE_CHECK
+                                               : q->gone  ? KUBE_STORE_DELETE
+                                                          : KUBE_STORE_PUT,
+                                         .key = q->key,
+                                         .value = buf_view(&q->value),
+                                         .expected = q->base_revision,
+                                         .lease = request_lease(q),
+                                         .parts = q->parts,
+                                         .n_parts = q->n_parts};
+    err = kube_store_write(q->registry->store, &q->write);
+    if (err == KVS_E_UNAVAILABLE) {
+        kube_status_internal(&q->status,
+                             "the object cannot be encrypted: its KMS provider does not "
+                             "answer");
+    }
+    return err == 0 ? REQUEST_WRITING : err;
+}

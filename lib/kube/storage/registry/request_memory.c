@@ -1,0 +1,63 @@
+/* All trees of a try are in one document, whose memory has a limit. That bounds whatever multiplies
+ * a body: protobuf's empty messages, defaults, patches that copy, managed fields. */
+#include "base/alloc.h"
+#include "base/view.h"
+#include "kube/storage/registry/registry_int.h"
+
+enum { TRY_BYTES_MAX = 80 << 20 };
+
+/* A document frees nothing before its end, so nothing is given back. */
+struct try_memory {
+    size_t left_bytes;
+    bool is_exceeded;
+};
+
+static bool memory_take(struct try_memory *m, size_t bytes)
+{
+    if (bytes > m->left_bytes) {
+        m->is_exceeded = true;
+        return false;
+    }
+    m->left_bytes -= bytes;
+    return true;
+}
+
+static void *memory_malloc(void *ctx, size_t size)
+{
+    return memory_take(ctx, size) ? kvs_malloc(size) : NULL;
+}
+
+static void *memory_realloc(void *ctx, void *old, size_t old_size, size_t size)
+{
+    return size <= old_size || memory_take(ctx, size - old_size) ? kvs_realloc(old, size) : NULL;
+}
+
+/* The request's arena, and so `ctx`, may be gone by now. */
+static void memory_free(void *ctx, void *memory)
+{
+    (void)ctx;
+    kvs_free(memory);
+}
+
+int request_new_doc(struct kube_request *q)
+{
+    struct try_memory *m = arena_alloc(q->arena, sizeof *m);
+    const yyjson_alc alc = {memory_malloc, memory_realloc, memory_free, m};
+
+    q->doc = NULL;
+    if (m != NULL) {
+        *m = (struct try_memory){.left_bytes = TRY_BYTES_MAX};
+        q->doc = kube_json_new(&alc);
+    }
+    return q->doc == NULL ? KVS_E_NOMEM : 0;
+}
+
+int request_explain_memory(struct kube_request *q, int err)
+{
+    if (err != KVS_E_NOMEM || q->doc == NULL || q->doc->alc.malloc != memory_malloc ||
+        !((const struct try_memory *)q->doc->alc.ctx)->is_exceeded) {
+        return err;
+    }
+    kube_status_too_much(&q->status, view_str("processing the object takes more than 80 MiB"));
+    return KVS_E_INVALID;
+}

@@ -1,0 +1,105 @@
+#include "kube/storage/registry/scan.h"
+
+#include "base/buf.h"
+#include "base/view.h"
+
+enum {
+    AHEAD = 4,
+    TERMS_PER_OBJECT = 64, /* of selectors: so many cost as much as one more object */
+};
+
+int kube_scan_open(struct kube_scan *s,
+                   struct kube_cache *cache,
+                   const struct kube_filter *filter,
+                   struct kvs_view start)
+{
+    struct buf key;
+    int err;
+
+    *s = (struct kube_scan){.cache = cache,
+                            .filter = filter,
+                            .objects = &cache->objects,
+                            .at = kube_objects_seek(&cache->objects, filter->namespace),
+                            .revision = cache->revision};
+    if (start.len == 0) {
+        return 0;
+    }
+    buf_init(&key);
+    if (filter->namespace.len > 0) {
+        buf_append_view(&key, filter->namespace);
+        buf_append_str(&key, "/");
+    }
+    buf_append_view(&key, start);
+    s->at = kube_keymap_seek(s->objects, buf_view(&key));
+    err = key.failed ? KVS_E_NOMEM : 0;
+    buf_fini(&key);
+    return err;
+}
+
+void kube_scan_close(struct kube_scan *s)
+{
+    kube_snapshot_unref(s->snapshot);
+    s->snapshot = NULL;
+    s->ended = true;
+}
+
+/* Objects lie anywhere in memory: those that come soon are fetched while others are used. */
+static void scan_prefetch(const struct kube_scan *s)
+{
+    const struct kube_item *soon = kube_keymap_ahead(s->objects, &s->at, AHEAD);
+    const struct kube_item *later = kube_keymap_ahead(s->objects, &s->at, 2 * AHEAD);
+
+    if (later != NULL) {
+        __builtin_prefetch(&later->json);
+    }
+    if (soon != NULL) {
+        __builtin_prefetch(soon->json);
+    }
+}
+
+static size_t scan_cost(const struct kube_filter *f)
+{
+    size_t terms = (f->has_labels ? f->labels.count : 0) + (f->has_fields ? f->fields.count : 0);
+
+    return 1 + terms / TERMS_PER_OBJECT;
+}
+
+struct kube_item *kube_scan_next(struct kube_scan *s, size_t *budget)
+{
+    size_t cost = scan_cost(s->filter);
+
+    while (!s->ended && *budget > 0) {
+        struct kube_item *item;
+
+        scan_prefetch(s);
+        item = kube_objects_next(s->objects, &s->at, s->filter->namespace);
+        if (item == NULL) {
+            s->ended = true;
+            break;
+        }
+        *budget -= cost < *budget ? cost : *budget;
+        s->cache->n_read++;
+        if (kube_filter_matches(s->filter, item)) {
+            return item;
+        }
+    }
+    return NULL;
+}
+
+size_t kube_scan_left(const struct kube_scan *s)
+{
+    return s->ended ? 0 : kube_objects_left(s->objects, s->at, s->filter->namespace);
+}
+
+int kube_scan_hold(struct kube_scan *s)
+{
+    if (s->ended || s->snapshot != NULL) {
+        return 0;
+    }
+    s->snapshot = kube_cache_snapshot(s->cache);
+    if (s->snapshot == NULL) {
+        return KVS_E_NOMEM;
+    }
+    s->objects = &s->snapshot->objects;
+    return 0;
+}
