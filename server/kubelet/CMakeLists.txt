@@ -1,5 +1,5 @@
 if(TARGET kvs_kube_cri AND TARGET kvs_server_shared)
-  kvs_program(kubelet DEPS flags kube_client kube_control kube_kubelet kube_cri kube_csi kube_pki kube_relay SRCS
+  kvs_program(kubelet DEPS flags kube_client kube_runner kube_kubelet kube_cri kube_csi kube_pki kube_relay SRCS
     main.c field_flags.c util_chains.c unsupported.c settings.c kubelet.c api.c machine.c node.c pods.c pod.c static.c supervised.c carry.c runtime.c volumes.c cgroups.c
     mounts.c subpath.c folder.c supplies.c services.c describe.c probes.c handlers.c serve.c access.c figures.c logs.c streams.c
     handler_http.c retries.c node_logs.c measures.c volume_metrics.c

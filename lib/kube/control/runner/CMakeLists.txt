@@ -1,2 +1,2 @@
 file(GLOB sources CONFIGURE_DEPENDS *.c)
-kvs_module(kube_control SRCS ${sources} DEPS kube kube_client loop)
+kvs_module(kube_runner SRCS ${sources} DEPS kube kube_client loop)

@@ -1,2 +1,2 @@
 file(GLOB sources CONFIGURE_DEPENDS *.c)
-kvs_module(kube_scheduler_driver SRCS ${sources} DEPS kube_scheduler kube_control kube_client kube_volume loop rpc)
+kvs_module(kube_scheduler_driver SRCS ${sources} DEPS kube_scheduler kube_runner kube_client kube_volume loop rpc)
