@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "base/view.h"
-#include "kube/api/api_exchange.h"
+#include "kube/api/users/exchange.h"
 #include "runtime_config.h"
 
 enum { HOUR_MS = 3600000, AUDIT_MEGABYTES = 100 };

@@ -8,8 +8,8 @@
 #include "base/text_file.h"
 #include "base/view.h"
 #include "kube/api/api_audit.h"
-#include "kube/api/api_decide.h"
-#include "kube/api/api_login.h"
+#include "kube/api/users/decide.h"
+#include "kube/api/users/login.h"
 #include "kube/api/token_usage.h"
 #include "kube/access/auth/user_extra.h"
 

@@ -3,7 +3,8 @@
  *   proxy's headers, certificate or token -> user -> impersonated user -> may do what the URL says?
  *                         | 401                         | 403                  | 403          -> on
  *
- * Others may have to be asked at each step (api_login.h, api_decide.h); only this call waits then.
+ * Others may have to be asked at each step (users/login.h, users/decide.h); only this call waits
+ * then.
  *
  * Loop thread. */
 #ifndef KUBE_API_AUTH_H

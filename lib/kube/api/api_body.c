@@ -1,6 +1,6 @@
 #include "kube/api/api_body.h"
 
-#include "kube/api/api_decide.h"
+#include "kube/api/users/decide.h"
 
 struct body_wait {
     struct api_call *call;

@@ -6,7 +6,7 @@
 #include "base/base64.h"
 #include "base/view.h"
 #include "kube/api/api_auth.h"
-#include "kube/api/api_decide.h"
+#include "kube/api/users/decide.h"
 #include "kube/object/kinds/operation.h"
 #include "kube/object/meta/object_meta.h"
 #include "kube/access/pki/signing.h"

@@ -7,7 +7,7 @@
 #include "base/assert.h"
 #include "base/attr.h"
 #include "base/view.h"
-#include "kube/api/api_extension.h"
+#include "kube/api/forward/extension.h"
 #include "kube/api/api_int.h"
 #include "kube/object/openapi/discovery.h"
 #include "kube/object/schema/version.h"

@@ -5,7 +5,7 @@
 #include "base/alloc.h"
 #include "base/attr.h"
 #include "base/view.h"
-#include "kube/api/api_follow.h"
+#include "kube/api/upkeep/follow.h"
 #include "kube/api/relay/params.h"
 
 enum { WAIT_MAX_MS = 60000, NS_PER_MS = 1000000 };

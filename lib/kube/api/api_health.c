@@ -68,7 +68,7 @@ static const struct kube_health_check checks[] = {
     STEP("start-apiextensions-informers"),
     STEP("crd-informer-synced"),
     STEP("start-kube-aggregator-informers"),
-    /* bootstrap.h, repair.h, trust.h, token_usage.h, definer.h */
+    /* bootstrap.h, repair.h, upkeep/trust.h, token_usage.h, upkeep/definer.h */
     STEP("start-system-namespaces-controller"),
     STEP("rbac/bootstrap-roles"),
     STEP("scheduling/bootstrap-system-priority-classes"),
@@ -76,13 +76,13 @@ static const struct kube_health_check checks[] = {
     STEP("start-cluster-authentication-info-controller"),
     STEP("start-legacy-token-tracking-controller"),
     STEP("start-apiextensions-controllers"),
-    /* api_extension.h: routes to APIServices, checks them, and fetches their documents */
+    /* forward/extension.h: routes to APIServices, checks them, and fetches their documents */
     STEP("apiservice-registration-controller"),
     STEP("apiservice-status-remote-available-controller"),
     STEP("apiservice-discovery-controller"),
     STEP("apiservice-openapi-controller"),
     STEP("apiservice-openapiv3-controller"),
-    /* api_flow.h, flow_keeper.h, registrar.h, presence.h */
+    /* api_flow.h, upkeep/flow_keeper.h, upkeep/registrar.h, presence.h */
     STEP("priority-and-fairness-config-consumer"),
     STEP("priority-and-fairness-config-producer"),
     STEP("kube-apiserver-autoregistration"),

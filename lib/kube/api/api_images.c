@@ -1,6 +1,6 @@
 /* The admission plugin ImagePolicyWebhook: a backend gets an ImageReview of each pod. */
 #include "kube/api/api_plugins.h"
-#include "kube/api/api_reviewer.h"
+#include "kube/api/users/reviewer.h"
 #include "kube/object/meta/object_meta.h"
 
 static void images_write_list(yyjson_mut_val *list, bool *is_first, struct buf *to)

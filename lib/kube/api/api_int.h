@@ -17,7 +17,7 @@
 
 enum { API_BODY_MAX = 3 << 20 }; /* bytes of a request, as kube-apiserver takes them */
 
-/* What a function says that has to be run again: c->go_on follows (api_reviewer.h). */
+/* What a function says that has to be run again: c->go_on follows (users/reviewer.h). */
 enum { API_WAITS = 1 };
 
 /* How this server speaks to others. */
@@ -51,11 +51,11 @@ struct kube_api {
     struct api_kubelets kubelets;
     struct rpc_proxy *cluster_proxy; /* NULL: connections are direct */
     struct relay_set relays;
-    struct api_usage *usage;           /* api_usage_ask.h */
-    struct api_hooks *hooks;           /* api_hook.h */
-    struct api_converter *converter;   /* api_convert.h */
-    struct api_policies *policies;     /* api_policy.h */
-    struct api_extensions *extensions; /* api_extension.h */
+    struct api_usage *usage;           /* forward/usage_ask.h */
+    struct api_hooks *hooks;           /* hooks/hook.h */
+    struct api_converter *converter;   /* hooks/convert.h */
+    struct api_policies *policies;     /* hooks/policy.h */
+    struct api_extensions *extensions; /* forward/extension.h */
     struct api_plugins *plugins;       /* api_plugins.h; NULL: none */
     const char *disabled_metrics;      /* with commas; NULL: none */
     unsigned watch_timeout_s;          /* 0: the default */
@@ -114,7 +114,7 @@ struct api_fresh {
     void (*cb)(struct api_fresh *f);
 };
 
-/* What a call has been told about its user, and where it waits for more (api_wait.h). */
+/* What a call has been told about its user, and where it waits for more (users/wait.h). */
 struct api_wait {
     struct list node;
     struct api_heard *heard; /* the last answer; NULL: none */

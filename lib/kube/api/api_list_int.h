@@ -2,7 +2,7 @@
 #ifndef KUBE_API_LIST_INT_H
 #define KUBE_API_LIST_INT_H
 
-#include "kube/api/api_batch.h"
+#include "kube/api/hooks/batch.h"
 #include "kube/api/api_int.h"
 #include "kube/storage/registry/page.h"
 

@@ -11,7 +11,7 @@
 #include "base/checksum.h"
 #include "base/rcbuf.h"
 #include "base/view.h"
-#include "kube/api/api_extension.h"
+#include "kube/api/forward/extension.h"
 #include "kube/api/api_int.h"
 #include "kube/object/openapi/v2.h"
 #include "kube/object/openapi/v3.h"

@@ -1,6 +1,6 @@
 /* The admission plugin OwnerReferencesPermissionEnforcement. Changing an object's owners can get it
  * deleted, and blockOwnerDeletion holds up the owner's deletion: both need that permission. */
-#include "kube/api/api_decide.h"
+#include "kube/api/users/decide.h"
 #include "kube/api/api_plugins.h"
 #include "kube/object/meta/object_meta.h"
 

@@ -1,8 +1,8 @@
 #include "kube/api/api_plugins.h"
 
 #include "base/alloc.h"
-#include "kube/api/api_hook.h"
-#include "kube/api/api_reviewer.h"
+#include "kube/api/hooks/hook.h"
+#include "kube/api/users/reviewer.h"
 
 enum { IMAGES_TIMEOUT_MS = 30000 };
 

@@ -29,7 +29,7 @@ void api_plugins_ask(struct api_call *c, struct kube_request *q);
  * completed with the reason why it could not be. */
 bool api_plugins_provision(struct api_call *c, void (*again)(struct api_call *c));
 
-/* Single plugins. Each may be run again (api_reviewer.h): 0, API_WAITS, KVS_E_NOMEM, or
+/* Single plugins. Each may be run again (users/reviewer.h): 0, API_WAITS, KVS_E_NOMEM, or
  * KVS_E_INVALID with q->status set. */
 KVS_MUST_USE int api_owners_check(struct api_call *c, struct kube_request *q);
 KVS_MUST_USE int api_images_check(struct api_call *c, struct kube_request *q);

@@ -14,7 +14,7 @@
 #include "base/view.h"
 #include "kube/api/api_audit.h"
 #include "kube/api/api_auth.h"
-#include "kube/api/api_hook.h"
+#include "kube/api/hooks/hook.h"
 #include "kube/object/json/edit.h"
 #include "kube/object/meta/object_meta.h"
 

@@ -15,7 +15,7 @@
 #include "base/attr.h"
 #include "base/rand.h"
 #include "base/view.h"
-#include "kube/api/api_batch.h"
+#include "kube/api/hooks/batch.h"
 #include "kube/api/api_flow.h"
 #include "kube/api/api_int.h"
 #include "kube/api/api_share.h"

@@ -4,7 +4,7 @@
 
 #include "base/alloc.h"
 #include "base/view.h"
-#include "kube/api/api_exchange.h"
+#include "kube/api/users/exchange.h"
 #include "kube/storage/client/kubeconfig.h"
 
 enum {

@@ -3,7 +3,7 @@
 #ifndef KUBE_MANIFESTS_H
 #define KUBE_MANIFESTS_H
 
-#include "kube/api/trust.h"
+#include "kube/api/upkeep/trust.h"
 #include "kube/storage/registry/registry.h"
 
 struct kube_manifests_options {

@@ -6,7 +6,7 @@
 #include "base/clock.h"
 #include "base/list.h"
 #include "base/rcbuf.h"
-#include "kube/api/writer.h"
+#include "kube/api/upkeep/writer.h"
 #include "kube/access/auth/secret_token.h"
 #include "kube/object/json/edit.h"
 #include "kube/object/meta/object_meta.h"

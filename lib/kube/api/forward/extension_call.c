@@ -1,0 +1,304 @@
+/* One request for an extension server. It gets the path as the client has written it. */
+#include <string.h>
+
+#include "base/view.h"
+#include "kube/api/api_auth.h"
+#include "kube/api/forward/extension_int.h"
+#include "kube/api/api_flow.h"
+#include "kube/access/auth/front_proxy.h"
+#include "kube/object/openapi/discovery.h"
+#include "kube/object/openapi/extend.h"
+#include "kube/api/relay/params.h"
+
+struct extension_call {
+    struct api_call *call;
+    struct api_extensions *set;
+};
+
+/* --- which server ----------------------------------------------------------------------------- */
+
+/* The server of "/apis/GROUP/VERSION", or of what is below it. */
+static struct api_extension *extensions_of(struct api_extensions *x, struct kvs_view path)
+{
+    static const char root[] = "/apis/";
+    const size_t skip = sizeof root - 1;
+
+    if (path.len <= skip || memcmp(path.data, root, skip) != 0) {
+        return NULL;
+    }
+    path = view_make((const char *)path.data + skip, path.len - skip);
+    LIST_FOREACH(it, &x->all)
+    {
+        struct api_extension *e = list_entry(it, struct api_extension, node);
+        size_t len = e->group.len + 1 + e->version.len;
+        const char *at = path.data;
+
+        if (!e->gone && path.len >= len && memcmp(at, e->group.data, e->group.len) == 0 &&
+            at[e->group.len] == '/' &&
+            memcmp(at + e->group.len + 1, e->version.data, e->version.len) == 0 &&
+            (path.len == len || at[len] == '/')) {
+            return e;
+        }
+    }
+    return NULL;
+}
+
+/* --- who asks --------------------------------------------------------------------------------- */
+
+/* False: the value would end its line. */
+static bool header_put(struct buf *to, const char *name, struct kvs_view value)
+{
+    if (value.len > 0 && (memchr(value.data, '\n', value.len) != NULL ||
+                          memchr(value.data, '\r', value.len) != NULL)) {
+        return false;
+    }
+    buf_append_str(to, name);
+    buf_append_str(to, ": ");
+    buf_append_view(to, value);
+    buf_append_str(to, "\r\n");
+    return true;
+}
+
+/* Keys may have characters that no header's name may have. */
+static void extra_name(struct buf *to, struct kvs_view key)
+{
+    static const char kept[] = "abcdefghijklmnopqrstuvwxyz0123456789-_.";
+    const unsigned char *at = key.data;
+
+    buf_append_str(to, "X-Remote-Extra-");
+    for (size_t i = 0; i < key.len; i++) {
+        if (at[i] != '\0' && strchr(kept, at[i]) != NULL) {
+            buf_append_u8(to, at[i]);
+        } else {
+            buf_printf(to, "%%%02X", at[i]);
+        }
+    }
+    buf_append_u8(to, 0);
+}
+
+static bool user_put(struct buf *to, const struct kube_user *user)
+{
+    bool ok = header_put(to, "X-Remote-User", user->name) &&
+              (user->uid.len == 0 || header_put(to, "X-Remote-Uid", user->uid));
+    struct buf name;
+
+    for (size_t i = 0; ok && i < user->n_groups; i++) {
+        ok = header_put(to, "X-Remote-Group", user->groups[i]);
+    }
+    for (size_t i = 0; ok && i < user->n_extra; i++) {
+        const struct kube_user_extra *extra = &user->extra[i];
+
+        buf_init(&name);
+        extra_name(&name, extra->key);
+        for (size_t k = 0; ok && !name.failed && k < extra->n_values; k++) {
+            ok = header_put(to, (const char *)name.data, extra->values[k]);
+        }
+        to->failed = to->failed || name.failed;
+        buf_fini(&name);
+    }
+    return ok;
+}
+
+/* --- the way there and back ------------------------------------------------------------------- */
+
+static void call_refuse(struct api_call *c, struct kvs_view why)
+{
+    struct kube_status status;
+
+    kube_status_init(&status);
+    kube_status_unavailable(&status, why);
+    api_reply_status(c, &status);
+    kube_status_fini(&status);
+}
+
+/* The client would follow it with its credentials (CVE-2022-3172). */
+static void call_refuse_redirect(struct api_call *c, struct kvs_view why)
+{
+    struct kube_status status;
+
+    kube_status_init(&status);
+    kube_status_plain(&status, RELAY_REDIRECT, why);
+    api_reply_status(c, &status);
+    kube_status_fini(&status);
+}
+
+static void call_on_refuse(void *ctx, unsigned code, struct kvs_view text)
+{
+    struct extension_call *f = ctx;
+    struct api_extension *e;
+    struct buf why;
+
+    if (code == RELAY_GONE) {
+        api_drop(f->call);
+        return;
+    }
+    if (code == RELAY_REDIRECT) {
+        call_refuse_redirect(f->call, text);
+        return;
+    }
+    e = extensions_of(f->set, rpc_call_path(f->call->call));
+    if (e != NULL) {
+        extension_check(e);
+    }
+    buf_init(&why);
+    buf_append_str(&why, "error trying to reach service: ");
+    buf_append_view(&why, text);
+    call_refuse(f->call, buf_view(&why));
+    buf_fini(&why);
+}
+
+static void call_on_ended(void *ctx, unsigned code)
+{
+    struct extension_call *f = ctx;
+
+    api_count(f->call, code);
+}
+
+/* KVS_E_INVALID: what the client says cannot be passed on. */
+static int
+call_write(struct api_call *c, const struct net_addr *target, bool upgrade, struct buf *to)
+{
+    struct kvs_view query = rpc_http_query(c->call);
+    struct buf path;
+    bool ok;
+
+    buf_init(&path);
+    buf_append_view(&path, rpc_call_path(c->call));
+    if (query.len > 0) {
+        buf_append_str(&path, "?");
+        buf_append_view(&path, query);
+    }
+    ok = !path.failed && relay_request_begin(to, rpc_http_method(c->call), buf_view(&path), target);
+    to->failed = to->failed || path.failed;
+    buf_fini(&path);
+    ok = ok && user_put(to, &c->user);
+    if (ok) {
+        relay_request_fields_except(to, c->call, upgrade, kube_front_proxy_names_user,
+                                    c->api->auth->proxies);
+        relay_request_end(to, c->call);
+    }
+    return to->failed ? KVS_E_NOMEM : ok ? 0 : KVS_E_INVALID;
+}
+
+static int call_go(struct api_extension *e, struct api_call *c)
+{
+    struct extension_call *f = arena_calloc(c->arena, 1, sizeof *f);
+    const struct relay_owner owner = {.refuse = call_on_refuse, .ended = call_on_ended, .ctx = f};
+    bool upgrade = rpc_http_may_upgrade(c->call);
+    struct net_addr target;
+    const char *reason;
+    struct buf request;
+    int err;
+
+    if (f == NULL) {
+        return KVS_E_NOMEM;
+    }
+    *f = (struct extension_call){.call = c, .set = e->set};
+    err = api_backend_find(e->set->api, &e->backend, rng_next(&e->set->chance), &target, &reason,
+                           NULL);
+    if (err != 0) {
+        return err;
+    }
+    buf_init(&request);
+    err = call_write(c, &target, upgrade, &request);
+    if (err == 0) {
+        const struct relay_options o = {
+            .loop = c->api->loop,
+            .set = &c->api->relays,
+            .via = c->api->cluster_proxy,
+            .target = &target,
+            .tls = e->tls,
+            .request = buf_view(&request),
+            .upgrade = upgrade,
+            .refuses_redirects = true,
+            .endless = upgrade || relay_params_bool(rpc_http_query(c->call), "watch")};
+
+        err = relay_start(c->call, &o, &owner);
+        if (err == 0 && o.endless) {
+            api_flow_leave(c);
+        }
+    }
+    buf_fini(&request);
+    return err;
+}
+
+/* "/apis/GROUP", which our own discovery may not know. */
+static struct api_extension *extensions_of_group(struct api_extensions *x, struct kvs_view path)
+{
+    static const char root[] = "/apis/";
+    const size_t skip = sizeof root - 1;
+
+    LIST_FOREACH(it, &x->all)
+    {
+        struct api_extension *e = list_entry(it, struct api_extension, node);
+
+        if (!e->gone && path.len == skip + e->group.len && memcmp(path.data, root, skip) == 0 &&
+            memcmp((const char *)path.data + skip, e->group.data, e->group.len) == 0) {
+            return e;
+        }
+    }
+    return NULL;
+}
+
+static void call_tell_group(struct api_extension *e, struct api_call *c)
+{
+    struct buf json;
+    int err;
+
+    buf_init(&json);
+    kube_discovery_groups(kube_registry_catalog(c->api->registry), &json);
+    err = api_extensions_tell(e->set, &json);
+    if (err == 0) {
+        err = kube_extend_pick(&json, e->group);
+    }
+    if (err != 0) {
+        api_fail(c);
+    } else if (api_accept(c, 0)) {
+        api_reply_json(c, 200, &json);
+    } else {
+        api_reply_plain(c, 200, &json);
+    }
+    buf_fini(&json);
+}
+
+bool extension_replaces_ours(const struct api_extension *e)
+{
+    const struct kube_catalog *catalog = kube_registry_catalog(e->set->api->registry);
+
+    for (size_t i = 0; i < kube_catalog_count(catalog); i++) {
+        const struct kube_resource *r = kube_catalog_at(catalog, i);
+
+        if (view_equal_str(e->group, r->group) && view_equal_str(e->version, r->version)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool api_extension(struct api_call *c)
+{
+    struct api_extensions *x = c->api->extensions;
+    struct api_extension *e = list_empty(&x->all) ? NULL : extensions_of(x, rpc_call_path(c->call));
+    int err;
+
+    if (e != NULL && !e->is_available && extension_replaces_ours(e)) {
+        return false; /* `kubectl top` works while metrics-server does not */
+    }
+    if (e == NULL) {
+        e = extensions_of_group(x, rpc_call_path(c->call));
+        if (e != NULL) {
+            call_tell_group(e, c);
+        }
+        return e != NULL;
+    }
+    api_routed(c);
+    c->timing.is_aggregated = true;
+    err = e->is_available ? call_go(e, c) : KVS_E_INVALID;
+    if (err == KVS_E_NOMEM) {
+        api_fail(c);
+    } else if (err != 0) {
+        api_metrics_terminated(c, 503);
+        call_refuse(c, view_str("service unavailable"));
+    }
+    return true;
+}

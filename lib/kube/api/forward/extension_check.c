@@ -1,0 +1,316 @@
+/* Is an extension server there? It has to have a service with endpoints and to answer what it
+ * serves. What is found becomes the condition Available.
+ *
+ *   due -> where is it -> GET /apis/GROUP/VERSION -> condition -> due again
+ */
+#include <stdio.h>
+#include <string.h>
+
+#include "base/alloc.h"
+#include "base/attr.h"
+#include "base/view.h"
+#include "kube/api/forward/extension_int.h"
+#include "kube/object/text/timestamp.h"
+#include "rpc/rpc_exchange.h"
+
+enum {
+    PERIOD_MS = 30000,
+    RETRY_MIN_MS = 200,
+    RETRY_MAX_MS = 5000,
+    ANSWER_MS = 5000,
+    ANSWER_MAX = 1 << 20,
+};
+
+static void extension_free(struct api_extension *e)
+{
+    list_remove(&e->node);
+    loop_timer_stop(&e->timer);
+    loop_timer_stop(&e->deadline);
+    tls_context_free(e->tls);
+    buf_fini(&e->resources);
+    buf_fini(&e->body);
+    buf_fini(&e->document);
+    yyjson_mut_doc_free(e->doc);
+    kvs_free(e);
+}
+
+void extension_free_if_gone(struct api_extension *e)
+{
+    if (e->gone && e->exchange == NULL && !e->is_asked) {
+        extension_free(e);
+    }
+}
+
+void extension_drop(struct api_extension *e)
+{
+    static const char why[] = "the APIService is gone";
+
+    e->gone = true;
+    loop_timer_stop(&e->timer);
+    e->set->documents += e->document.len > 0;
+    if (e->exchange != NULL) {
+        rpc_exchange_cut(e->exchange, why);
+    }
+    if (e->is_asked) {
+        api_exchange_cut(&e->asking, why);
+    }
+    extension_free_if_gone(e);
+}
+
+/* --- what is found ---------------------------------------------------------------------------- */
+
+static void extension_found(struct api_extension *e, const char *reason, const char *why)
+{
+    bool available = strcmp(reason, "Passed") == 0;
+
+    e->delay_ms = available                                                    ? PERIOD_MS
+                  : e->delay_ms * 2 > RETRY_MAX_MS || e->delay_ms == PERIOD_MS ? RETRY_MAX_MS
+                                                                               : e->delay_ms * 2;
+    if (!available && e->is_available) {
+        e->delay_ms = RETRY_MIN_MS;
+    }
+    e->is_checked = true;
+    e->is_available = available;
+    e->reason = reason;
+    (void)snprintf(e->why, sizeof e->why, "%s", why);
+    loop_timer_start(&e->timer, e->delay_ms);
+    extensions_write(e->set);
+}
+
+/* The condition that was found; false if it is what the object has. */
+static bool extension_condition(const struct api_extension *e,
+                                yyjson_mut_val *object,
+                                struct kube_condition *ret_condition)
+{
+    yyjson_mut_val *old = kube_condition_find(object, "Available");
+
+    *ret_condition = (struct kube_condition){.type = "Available",
+                                             .status = e->is_available ? "True" : "False",
+                                             .reason = e->reason,
+                                             .message = view_str(e->why)};
+    return !kube_json_is(old, "status", ret_condition->status) ||
+           !kube_json_is(old, "reason", e->reason) || !kube_json_is(old, "message", e->why);
+}
+
+/* True if the object's condition is being written. */
+static bool extension_write(struct api_extension *e)
+{
+    const struct kube_json_limits limits = {SIZE_MAX, KUBE_JSON_DEPTH_MAX};
+    struct api_extensions *x = e->set;
+    const struct kube_item *item = kube_cache_get(x->cache, e->name);
+    const struct clock *clock = loop_clock(x->api->loop);
+    struct kube_condition condition;
+    struct kvs_view now;
+    char text[KUBE_TIME_TEXT_MAX];
+    yyjson_mut_doc *doc;
+    bool was_available;
+    bool writes;
+
+    if (item == NULL ||
+        kube_json_read(rcbuf_view(item->json), &limits, kube_json_heap(), &doc, NULL) != 0) {
+        return false;
+    }
+    now = view_make(
+        text, kube_time_print(
+                  (struct kube_time){.seconds = (int64_t)(clock->wall_ns(clock->ctx) / 1000000000)},
+                  text));
+    was_available = kube_json_is(kube_condition_find(yyjson_mut_doc_get_root(doc), "Available"),
+                                 "status", "True");
+    writes = extension_condition(e, yyjson_mut_doc_get_root(doc), &condition) &&
+             kube_condition_set(doc, yyjson_mut_doc_get_root(doc), &condition, now) == 0;
+    if (writes && was_available && !e->is_available) {
+        extension_outage_begin(e);
+    }
+    if (writes) {
+        kube_writer_start(&x->writer, x->resource, KUBE_ACTION_UPDATE, KUBE_SUB_STATUS, e->name,
+                          yyjson_mut_doc_get_root(doc));
+    }
+    yyjson_mut_doc_free(doc);
+    return writes;
+}
+
+void extensions_write(struct api_extensions *x)
+{
+    LIST_FOREACH(it, &x->all)
+    {
+        struct api_extension *e = list_entry(it, struct api_extension, node);
+
+        if (x->writer.busy || x->stopped || (!e->gone && e->is_checked && extension_write(e))) {
+            return;
+        }
+    }
+}
+
+/* What could not be written is written after the next check. */
+static void extensions_written(struct kube_writer *w, bool ok)
+{
+    struct api_extensions *x = container_of(w, struct api_extensions, writer);
+
+    extensions_outage_end(x, ok);
+    if (x->stopped) {
+        api_close_if_unused(x->api);
+    } else if (ok) {
+        extensions_write(x);
+    }
+}
+
+void extensions_writer_init(struct api_extensions *x)
+{
+    x->writer = (struct kube_writer){.registry = x->api->registry,
+                                     .log = x->api->log,
+                                     .what = "the status of an APIService",
+                                     .cb = extensions_written};
+}
+
+/* --- the question ----------------------------------------------------------------------------- */
+
+static void
+check_on_head(void *ctx, unsigned status, const struct rpc_http_field *fields, size_t n_fields)
+{
+    struct api_extension *e = ctx;
+
+    (void)fields;
+    (void)n_fields;
+    e->code = status;
+}
+
+static void check_on_data(void *ctx, struct kvs_view data)
+{
+    struct api_extension *e = ctx;
+
+    if (e->body.len + data.len > ANSWER_MAX) {
+        rpc_exchange_cut(e->exchange, "the answer is too long");
+        return;
+    }
+    buf_append_view(&e->body, data);
+}
+
+static void check_judge(struct api_extension *e, int err, const char *text)
+{
+    char url[200];
+    char why[EXTENSION_WHY_MAX];
+
+    (void)snprintf(url, sizeof url, "https://%.*s.%.*s.svc:%lld/apis/%.*s/%.*s",
+                   (int)e->backend.name.len, (const char *)e->backend.name.data,
+                   (int)e->backend.namespace.len, (const char *)e->backend.namespace.data,
+                   (long long)e->backend.port, (int)e->group.len, (const char *)e->group.data,
+                   (int)e->version.len, (const char *)e->version.data);
+    if (err == 0 && e->code / 100 == 2 && !e->body.failed) {
+        struct buf old = e->resources;
+
+        e->resources = e->body;
+        e->body = old;
+        extension_found(e, "Passed", "all checks passed");
+        extension_ask_document(e);
+        return;
+    }
+    if (err == 0) {
+        (void)snprintf(why, sizeof why,
+                       "failing or missing response from %s: bad status from %s: %u", url, url,
+                       e->code);
+    } else {
+        (void)snprintf(why, sizeof why, "failing or missing response from %s: Get \"%s\": %s", url,
+                       url, text);
+    }
+    extension_found(e, "FailedDiscoveryCheck", why);
+}
+
+static void check_on_end(void *ctx, int err, const char *text)
+{
+    struct api_extension *e = ctx;
+    struct api_extensions *x = e->set;
+
+    e->exchange = NULL;
+    x->n_checks--;
+    loop_timer_stop(&e->deadline);
+    if (e->gone) {
+        extension_free_if_gone(e);
+    } else {
+        check_judge(e, err, text);
+    }
+    if (x->stopped) {
+        api_close_if_unused(x->api);
+    }
+}
+
+static void check_late(struct loop_timer *t)
+{
+    struct api_extension *e = container_of(t, struct api_extension, deadline);
+
+    rpc_exchange_cut(e->exchange, "context deadline exceeded");
+}
+
+static const struct rpc_exchange_ops check_ops = {
+    .on_head = check_on_head, .on_data = check_on_data, .on_end = check_on_end};
+
+static int check_ask(struct api_extension *e, const struct net_addr *target)
+{
+    struct api_extensions *x = e->set;
+    struct buf request;
+    struct buf path;
+    int err = KVS_E_INVALID;
+
+    buf_init(&request);
+    buf_init(&path);
+    buf_printf(&path, "/apis/%.*s/%.*s", (int)e->group.len, (const char *)e->group.data,
+               (int)e->version.len, (const char *)e->version.data);
+    if (!path.failed && relay_request_begin(&request, view_str("GET"), buf_view(&path), target)) {
+        buf_append_str(&request,
+                       "Accept: application/json\r\nConnection: close\r\n" EXTENSION_OUR_NAME
+                       "\r\n");
+        err = request.failed
+                  ? KVS_E_NOMEM
+                  : rpc_exchange_start_via(x->api->loop, x->api->cluster_proxy, target, e->tls,
+                                           buf_view(&request), false, &check_ops, e, &e->exchange);
+    }
+    buf_fini(&request);
+    buf_fini(&path);
+    return err;
+}
+
+static void check_due(struct loop_timer *t)
+{
+    struct api_extension *e = container_of(t, struct api_extension, timer);
+    struct api_extensions *x = e->set;
+    struct net_addr target;
+    const char *reason = "";
+    struct buf why;
+    int err;
+
+    if (e->exchange != NULL) {
+        return;
+    }
+    buf_init(&why);
+    err = api_backend_find(x->api, &e->backend, rng_next(&x->chance), &target, &reason, &why);
+    if (err == 0 && e->tls == NULL) {
+        err = KVS_E_INVALID;
+        reason = "FailedDiscoveryCheck";
+        buf_append_str(&why, "the certificates in caBundle cannot be read");
+    }
+    buf_clear(&e->body);
+    if (err == 0) {
+        err = check_ask(e, &target);
+    }
+    buf_append_u8(&why, 0);
+    if (err == 0) {
+        x->n_checks++;
+        loop_timer_start(&e->deadline, ANSWER_MS);
+    } else if (err == KVS_E_INVALID && !why.failed) {
+        extension_found(e, reason, (const char *)why.data);
+    } else {
+        loop_timer_start(&e->timer, RETRY_MAX_MS);
+    }
+    buf_fini(&why);
+}
+
+void extension_check(struct api_extension *e)
+{
+    if (e->delay_ms == 0) { /* the first time */
+        loop_timer_init(e->set->api->loop, &e->timer, check_due);
+        loop_timer_init(e->set->api->loop, &e->deadline, check_late);
+        e->delay_ms = RETRY_MIN_MS;
+    }
+    if (!e->gone && e->exchange == NULL) {
+        loop_timer_start(&e->timer, 0);
+    }
+}

@@ -1,0 +1,116 @@
+/* What an extension server says of its kinds, for our OpenAPI documents. It is asked after a check
+ * that it has passed, and again after some minutes; until then, and while it is away, what it has
+ * said counts. */
+#include "base/alloc.h"
+#include "base/attr.h"
+#include "base/checksum.h"
+#include "base/view.h"
+#include "kube/api/forward/extension_int.h"
+
+enum {
+    AGAIN_MS = 5 * 60 * 1000,
+    DOCUMENT_MS = 30000,
+};
+
+static int document_take(struct api_extension *e)
+{
+    struct buf taken;
+    int err;
+
+    buf_init(&taken);
+    err = kube_foreign_take(buf_view(&e->asking.body), e->group, e->version, &taken);
+    if (err == 0 && !view_equal(buf_view(&taken), buf_view(&e->document))) {
+        struct buf old = e->document;
+
+        e->document = taken;
+        taken = old;
+        e->set->documents++;
+    }
+    buf_fini(&taken);
+    return err;
+}
+
+static void document_answered(struct api_exchange *a, const char *failure)
+{
+    struct api_extension *e = container_of(a, struct api_extension, asking);
+    struct api_extensions *x = e->set;
+
+    e->is_asked = false;
+    x->n_checks--;
+    if (failure == NULL && a->code == 200 && !e->gone) {
+        failure = document_take(e) != 0 ? "it is no OpenAPI v2" : NULL;
+        e->document_ms = loop_now_ms(x->api->loop);
+    }
+    if (failure != NULL && !e->gone) {
+        log_warn(x->api->log, "cannot read the OpenAPI document of an extension API server",
+                 LOG_STR("apiservice", (const char *)e->name.data), LOG_STR("reason", failure));
+    }
+    buf_fini(&a->body);
+    buf_init(&a->body);
+    extension_free_if_gone(e);
+    if (x->stopped) {
+        api_close_if_unused(x->api);
+    }
+}
+
+/* The next check tries again what could not be asked for. */
+void extension_ask_document(struct api_extension *e)
+{
+    struct api_extensions *x = e->set;
+    struct net_addr target;
+    const char *reason;
+    const struct api_exchange_options options = {.loop = x->api->loop,
+                                                 .via = x->api->cluster_proxy,
+                                                 .target = &target,
+                                                 .tls = e->tls,
+                                                 .method = VIEW_LITERAL("GET"),
+                                                 .path = VIEW_LITERAL("/openapi/v2"),
+                                                 .field = VIEW_LITERAL(EXTENSION_OUR_NAME),
+                                                 .timeout_ms = DOCUMENT_MS};
+
+    if (e->is_asked || e->gone || extension_replaces_ours(e) ||
+        (e->document.len > 0 && loop_now_ms(x->api->loop) - e->document_ms < AGAIN_MS) ||
+        api_backend_find(x->api, &e->backend, rng_next(&x->chance), &target, &reason, NULL) != 0) {
+        return;
+    }
+    api_exchange_init(&e->asking, document_answered);
+    e->is_asked = api_exchange_start(&e->asking, &options) == 0;
+    x->n_checks += e->is_asked;
+}
+
+int api_extensions_describe(struct api_extensions *x, struct kube_foreigns *ret_foreigns)
+{
+    size_t n = 0;
+
+    *ret_foreigns = (struct kube_foreigns){0};
+    LIST_FOREACH(it, &x->all)
+    {
+        n++;
+    }
+    if (n == 0) {
+        return 0;
+    }
+    ret_foreigns->items = kvs_calloc(n, sizeof *ret_foreigns->items);
+    if (ret_foreigns->items == NULL) {
+        return KVS_E_NOMEM;
+    }
+    LIST_FOREACH(it, &x->all)
+    {
+        struct api_extension *e = list_entry(it, struct api_extension, node);
+        struct kvs_view taken = buf_view(&e->document);
+
+        if (!e->gone && taken.len > 0 && !extension_replaces_ours(e)) {
+            ret_foreigns->items[ret_foreigns->n++] =
+                (struct kube_foreign){.group = e->group,
+                                      .version = e->version,
+                                      .taken = taken,
+                                      .hash = checksum64(taken.data, taken.len, 0)};
+        }
+    }
+    return 0;
+}
+
+uint64_t api_extensions_documents(const struct api_extensions *x)
+{
+    return x->documents;
+}

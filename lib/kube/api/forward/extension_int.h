@@ -1,0 +1,90 @@
+/* What the files about extension API servers share. */
+#ifndef KUBE_API_EXTENSION_INT_H
+#define KUBE_API_EXTENSION_INT_H
+
+#include "base/list.h"
+#include "base/rand.h"
+#include "kube/api/forward/backend.h"
+#include "kube/api/users/exchange.h"
+#include "kube/api/forward/extension.h"
+#include "kube/api/upkeep/follow.h"
+#include "kube/api/upkeep/writer.h"
+#include "kube/object/meta/condition.h"
+#include "kube/object/meta/object_meta.h"
+
+enum { EXTENSION_WHY_MAX = 600 };
+
+/* Who we are, in the head of a request of our own. */
+#define EXTENSION_OUR_NAME                                                                         \
+    "X-Remote-User: system:kube-aggregator\r\nX-Remote-Group: " KUBE_GROUP_MASTERS "\r\n"
+
+/* An APIService that names a service. */
+struct api_extension {
+    struct list node; /* in api_extensions.all */
+    struct api_extensions *set;
+    yyjson_mut_doc *doc; /* the APIService; views borrow from it */
+    struct kvs_view name;
+    struct kvs_view group;
+    struct kvs_view version;
+    struct api_backend backend;
+    struct tls_context *tls; /* NULL: its certificates cannot be read */
+    bool is_seen;            /* by the reading that is under way */
+    bool gone;               /* its APIService is: freed when the check ends */
+    /* As it was checked last: */
+    bool is_checked;
+    bool is_available;
+    const char *reason; /* a word, static */
+    char why[EXTENSION_WHY_MAX];
+    struct buf resources; /* its APIResourceList */
+    /* The check: */
+    struct loop_timer timer;
+    struct rpc_exchange *exchange; /* NULL: none is under way */
+    struct loop_timer deadline;
+    unsigned code;
+    struct buf body;
+    unsigned delay_ms; /* until it is tried again after a failure */
+    /* What it says of its kinds (kube_foreign_take), and since when: */
+    struct buf document; /* empty: nothing yet */
+    uint64_t document_ms;
+    struct api_exchange asking;
+    bool is_asked;
+};
+
+struct api_extensions {
+    struct kube_api *api;
+    const char *cert_file; /* shown to them; NULL: none */
+    const char *key_file;
+    const struct kube_resource *resource; /* apiservices */
+    struct kube_cache *cache;
+    struct api_follow follow;
+    struct kube_writer writer; /* of conditions */
+    struct list all;           /* struct api_extension.node, by name */
+    struct rng chance;
+    unsigned n_checks;  /* under way, and documents that are asked for */
+    uint64_t documents; /* counts their changes */
+    struct metrics_family outages;
+    char outage[METRICS_VALUE_BYTES + 64]; /* labels of the one that is being written; "": none */
+    bool stopped;
+};
+
+/* Checks it: now, and by the clock until it is freed. */
+void extension_check(struct api_extension *e);
+/* Its APIService is gone: frees it, once nothing is under way. */
+void extension_drop(struct api_extension *e);
+void extension_free_if_gone(struct api_extension *e);
+
+/* We serve that version of its group, too. */
+bool extension_replaces_ours(const struct api_extension *e);
+
+/* Asks it for its OpenAPI document, if that is due. */
+void extension_ask_document(struct api_extension *e);
+
+/* The write that begins turns its condition from True to False; any write has ended. */
+void extension_outage_begin(const struct api_extension *e);
+void extensions_outage_end(struct api_extensions *x, bool written);
+
+void extensions_writer_init(struct api_extensions *x);
+/* Writes the first condition that differs from what was found. */
+void extensions_write(struct api_extensions *x);
+
+#endif

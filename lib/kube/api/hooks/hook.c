@@ -1,0 +1,406 @@
+/* A request at its webhooks. The mutating ones are asked one after the other, in the order of their
+ * configurations' names; if one changes the object, those before it that want to know are asked
+ * once more. The validating ones are asked all at a time; the first refusal, in the same order, is
+ * the answer.
+ *
+ * What a question needs of the configurations it holds by reference: they may change meanwhile. */
+#include "kube/api/hooks/hook.h"
+
+#include <string.h>
+
+#include "base/alloc.h"
+#include "base/view.h"
+#include "kube/api/hooks/hook_int.h"
+#include "kube/api/hooks/policy.h"
+
+/* --- life ------------------------------------------------------------------------------------- */
+
+int api_hooks_new(struct kube_api *api, struct api_hooks **ret_hooks)
+{
+    static const char *const plurals[] = {"mutatingwebhookconfigurations",
+                                          "validatingwebhookconfigurations"};
+    struct api_hooks *h = kvs_calloc(1, sizeof *h);
+
+    if (h == NULL) {
+        return KVS_E_NOMEM;
+    }
+    h->api = api;
+    rng_init(&h->rng, clock_ns(loop_clock(api->loop)));
+    for (size_t i = 0; i < 2; i++) {
+        h->sources[i].cache = kube_registry_cache(
+            api->registry, kube_resource_find(view_str("admissionregistration.k8s.io"),
+                                              view_str("v1"), view_str(plurals[i])));
+    }
+    *ret_hooks = h;
+    return 0;
+}
+
+void api_hooks_free(struct api_hooks *hooks)
+{
+    if (hooks != NULL) {
+        hook_table_unref(hooks->sources[0].table);
+        hook_table_unref(hooks->sources[1].table);
+        kvs_free(hooks);
+    }
+}
+
+/* --- the end of a run ------------------------------------------------------------------------- */
+
+static int run_take_status(struct hook_run *run)
+{
+    struct kube_status none = run->q->status;
+
+    run->q->status = run->status;
+    run->status = none;
+    return KVS_E_INVALID;
+}
+
+/* What the request is told. Frees the run. */
+static int run_result(struct hook_run *run)
+{
+    int err = run->err;
+
+    if (err == 0 && run->refused_by != SIZE_MAX) {
+        err = run_take_status(run);
+    }
+    kube_status_fini(&run->status);
+    hook_table_unref(run->table);
+    kvs_free(run);
+    return err;
+}
+
+bool hook_run_is_well(const struct hook_run *run)
+{
+    return run->err == 0 && run->refused_by == SIZE_MAX;
+}
+
+void hook_run_refuse(struct hook_run *run, size_t at, struct kube_status *status)
+{
+    if (at < run->refused_by) {
+        struct kube_status before = run->status;
+
+        run->status = *status;
+        *status = before;
+        run->refused_by = at;
+    }
+}
+
+/* --- a run ------------------------------------------------------------------------------------ */
+
+/* What cannot be asked without side effects cannot be asked by a dry run. */
+static bool run_may_ask(struct hook_run *run, size_t at)
+{
+    const struct kube_hook *hook = &run->table->hooks.items[at];
+    struct kube_status status;
+
+    if (!run->q->dry_run || !hook->has_side_effects) {
+        return true;
+    }
+    kube_status_init(&status);
+    kube_status_bad_request(&status, "admission webhook \"%.*s\" does not support dry run",
+                            (int)hook->name.len, (const char *)hook->name.data);
+    hook_run_refuse(run, at, &status);
+    kube_status_fini(&status);
+    return false;
+}
+
+/* Whether the conditions that the hook itself has let it be asked. */
+static bool
+run_meets_conditions(struct hook_run *run, size_t at, const struct kube_resource *resource)
+{
+    const struct kube_hook *hook = &run->table->hooks.items[at];
+    struct kube_cel_policy_input input;
+    struct kube_status status;
+    struct buf why;
+    bool matches = false;
+    int err;
+
+    if (run->table->conditions[at] == NULL) {
+        return true;
+    }
+    buf_init(&why);
+    err = api_policy_input(run->hooks->api, run->q, &run->request, resource, &input);
+    if (err == 0) {
+        err = kube_cel_policy_matches(run->table->conditions[at], &input, &matches, &why);
+    }
+    if (err == KVS_E_INVALID && !hook->ignores_failure) {
+        kube_status_init(&status);
+        kube_status_forbidden(&status, run->request.resource, run->request.name, "%.*s",
+                              (int)why.len, (const char *)why.data);
+        hook_run_refuse(run, at, &status);
+        kube_status_fini(&status);
+    } else if (err != 0 && err != KVS_E_INVALID) {
+        run->err = err;
+    }
+    buf_fini(&why);
+    return matches;
+}
+
+/* Webhooks are not asked about admission's own configuration, nor policies about policies: a broken
+ * one could not be repaired. */
+static bool is_admission_configuration(const struct kube_resource *r)
+{
+    return r->custom == NULL && strcmp(r->group, "admissionregistration.k8s.io") == 0;
+}
+
+static bool is_policy_configuration(const struct kube_resource *r)
+{
+    return is_admission_configuration(r) &&
+           (strcmp(r->plural, "validatingadmissionpolicies") == 0 ||
+            strcmp(r->plural, "validatingadmissionpolicybindings") == 0);
+}
+
+static bool run_asks(struct hook_run *run, size_t at, const struct kube_resource **ret_resource)
+{
+    return !is_admission_configuration(run->request.resource) &&
+           kube_hook_matches(&run->table->hooks.items[at], &run->request, ret_resource) &&
+           run_meets_conditions(run, at, *ret_resource) && run_may_ask(run, at);
+}
+
+/* Asks the next of the mutating ones that has to be. False: there is none. */
+static bool run_ask_next(struct hook_run *run)
+{
+    const struct kube_hooks *hooks = &run->table->hooks;
+    const struct kube_resource *resource;
+
+    while (run->next < hooks->n || (!run->is_second && run->wants_second)) {
+        size_t at = run->next++;
+
+        if (at >= hooks->n) {
+            run->is_second = true;
+            run->next = 0;
+            continue;
+        }
+        if (run->is_second && run->turns[at] != HOOK_AGAIN) {
+            continue;
+        }
+        if (run_asks(run, at, &resource)) {
+            hook_run_ask(run, at, resource);
+        }
+        if (run->waiting > 0 || !hook_run_is_well(run)) {
+            return run->waiting > 0;
+        }
+    }
+    return false;
+}
+
+/* Labels of the namespace that the object is in. They are the cache's: again after each wait. */
+static void run_find_namespace(struct hook_run *run)
+{
+    const struct kube_cache *namespaces = kube_registry_cache(
+        run->hooks->api->registry,
+        kube_resource_find(view_str(""), view_str("v1"), view_str("namespaces")));
+    const struct kube_item *item = kube_cache_get(namespaces, run->q->route->namespace);
+
+    run->request.has_namespace = item != NULL;
+    run->request.namespace_labels = item == NULL ? NULL : item->labels;
+    run->request.n_namespace_labels = item == NULL ? 0 : item->n_labels;
+}
+
+static void run_go_on(struct hook_run *run)
+{
+    struct kube_request *q = run->q;
+
+    run_find_namespace(run);
+    if (run->stage == KUBE_HOOK_MUTATE && hook_run_convert(run, run_go_on) == KUBE_HOOK_WAITS) {
+        return;
+    }
+    if (run->stage == KUBE_HOOK_MUTATE && hook_run_is_well(run) && run_ask_next(run)) {
+        return;
+    }
+    kube_request_go_on(q, run_result(run));
+}
+
+void hook_run_answered(struct hook_run *run)
+{
+    if (--run->waiting == 0 && run->has_begun) {
+        run_go_on(run);
+    }
+}
+
+static void run_ask_all(struct hook_run *run)
+{
+    const struct kube_hooks *hooks = &run->table->hooks;
+    const struct kube_resource *resource;
+
+    for (size_t i = 0; i < hooks->n && run->err == 0; i++) {
+        if (run_asks(run, i, &resource)) {
+            hook_run_ask(run, i, resource);
+        }
+    }
+}
+
+/* What is behind the subresource scale is a view of the object. */
+static int run_show_scales(struct hook_run *run)
+{
+    struct kube_request *q = run->q;
+    int err = 0;
+
+    if (q->route->sub != KUBE_SUB_SCALE) {
+        return 0;
+    }
+    if (run->request.object != NULL) {
+        err = kube_request_scale(q, q->object, &run->request.object);
+    }
+    return err == 0 && q->old != NULL ? kube_request_scale(q, q->old, &run->request.old) : err;
+}
+
+static bool is_connect(const struct kube_route *route)
+{
+    static const unsigned streams =
+        KUBE_SUB_EXEC | KUBE_SUB_ATTACH | KUBE_SUB_PORTFORWARD | KUBE_SUB_PROXY;
+
+    return (route->sub & streams) != 0;
+}
+
+/* What the request's object is, if that is not the resource. */
+static const struct kube_resource *run_type(const struct kube_request *q, bool has_object)
+{
+    const struct kube_resource *type = has_object ? kube_request_type(q) : NULL;
+
+    return type == q->route->resource ? NULL : type;
+}
+
+static struct hook_run *
+run_new(struct api_hooks *hooks, struct kube_request *q, enum kube_hook_stage stage)
+{
+    struct hook_table *table = hook_source_table(&hooks->sources[stage]);
+    struct hook_run *run = table == NULL ? NULL : kvs_calloc(1, sizeof *run);
+    bool connects = is_connect(q->route);
+    bool is_deletion = !connects && q->route->action == KUBE_ACTION_DELETE;
+
+    if (run == NULL) {
+        return NULL;
+    }
+    table->refs++;
+    *run = (struct hook_run){.hooks = hooks,
+                             .q = q,
+                             .table = table,
+                             .stage = stage,
+                             .turns = arena_calloc(q->arena, table->hooks.n + 1, 1),
+                             .refused_by = SIZE_MAX};
+    run->request = (struct kube_hook_request){
+        .operation = connects         ? KUBE_HOOK_CONNECT
+                     : is_deletion    ? KUBE_HOOK_DELETE
+                     : q->old == NULL ? KUBE_HOOK_CREATE
+                                      : KUBE_HOOK_UPDATE,
+        .resource = q->route->resource,
+        .subresource = q->route->sub == KUBE_SUB_NONE ? "" : kube_subresource_name(q->route->sub),
+        .type = run_type(q, !connects && !is_deletion),
+        .options = connects ? kube_json_get_str(q->object, "kind").data : NULL,
+        .name = q->route->name.len > 0 ? q->route->name : kube_meta_name(q->object),
+        .catalog = kube_registry_catalog(hooks->api->registry),
+        .object = is_deletion ? NULL : q->object,
+        .old = q->old};
+    kube_status_init(&run->status);
+    run->err = run->turns == NULL ? KVS_E_NOMEM : 0;
+    run_find_namespace(run);
+    return run;
+}
+
+static void run_waited(struct kube_cache_wait *w);
+static void run_rehearsed(struct api_call *c);
+static void run_begin_late(struct hook_run *run);
+
+/* What has to be known before the first question. */
+static int run_prepare(struct hook_run *run)
+{
+    int outcome = hook_run_convert(run, run_begin_late);
+
+    return outcome == 0 && hook_run_is_well(run) ? hook_run_rehearse(run, run_rehearsed) : outcome;
+}
+
+/* Policies come first, since they cost no round trip. */
+static int run_validate(struct hook_run *run)
+{
+    struct kube_api *api = run->hooks->api;
+    struct kube_cache *unread = NULL;
+
+    if (run->err == 0 && api_policies_exist(api->policies)) {
+        run->err = api_policies_unread(api->policies, &run->request, &unread);
+        if (unread != NULL) {
+            run->wait.cb = run_waited;
+            kube_registry_wait(api->registry, unread, &run->wait, 1);
+            return KUBE_HOOK_WAITS;
+        }
+    }
+    if (run_prepare(run) == KUBE_HOOK_WAITS) {
+        return KUBE_HOOK_WAITS;
+    }
+    if (hook_run_is_well(run) && api_policies_exist(api->policies)) {
+        run->err = api_policies_judge(api->policies, run->q, &run->request);
+    }
+    if (hook_run_is_well(run)) {
+        run_ask_all(run);
+    }
+    run->has_begun = true;
+    return run->waiting > 0 ? KUBE_HOOK_WAITS : run_result(run);
+}
+
+static int run_mutate(struct hook_run *run)
+{
+    if (run_prepare(run) == KUBE_HOOK_WAITS) {
+        return KUBE_HOOK_WAITS;
+    }
+    if (hook_run_is_well(run)) {
+        (void)run_ask_next(run);
+    }
+    run->has_begun = true;
+    return run->waiting > 0 ? KUBE_HOOK_WAITS : run_result(run);
+}
+
+static int run_begin(struct hook_run *run)
+{
+    run_find_namespace(run);
+    return run->stage == KUBE_HOOK_VALIDATE ? run_validate(run) : run_mutate(run);
+}
+
+/* After a wait before the first question. */
+static void run_begin_late(struct hook_run *run)
+{
+    struct kube_request *q = run->q;
+    int outcome = run_begin(run);
+
+    if (outcome != KUBE_HOOK_WAITS) {
+        kube_request_go_on(q, outcome);
+    }
+}
+
+static void run_waited(struct kube_cache_wait *w)
+{
+    run_begin_late(container_of(w, struct hook_run, wait));
+}
+
+static void run_rehearsed(struct api_call *c)
+{
+    run_begin_late(c->go_on_ctx);
+}
+
+static int hook_ask(struct kube_request *q, enum kube_hook_stage stage)
+{
+    struct api_call *c = q->hook_ctx;
+    struct hook_run *run;
+
+    run = run_new(c->api->hooks, q, stage);
+    if (run == NULL) {
+        return KVS_E_NOMEM;
+    }
+    if (run->err == 0) {
+        run->err = run_show_scales(run);
+    }
+    return run_begin(run);
+}
+
+void api_hooks_ask(struct api_call *c, struct kube_request *q)
+{
+    struct api_hooks *hooks = c->api->hooks;
+
+    if ((c->route.action == KUBE_ACTION_GET && !is_connect(&c->route)) ||
+        is_policy_configuration(c->route.resource) ||
+        (hooks->sources[0].cache->objects.count == 0 &&
+         hooks->sources[1].cache->objects.count == 0 && !api_policies_exist(c->api->policies))) {
+        return;
+    }
+    q->hook = hook_ask;
+    q->hook_ctx = c;
+}

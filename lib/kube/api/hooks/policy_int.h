@@ -1,0 +1,54 @@
+/* Policies and bindings as they are now, shared by who reads them and who judges by them. */
+#ifndef KUBE_API_POLICY_INT_H
+#define KUBE_API_POLICY_INT_H
+
+#include "kube/api/hooks/policy.h"
+
+enum { SOURCE_POLICIES, SOURCE_BINDINGS, SOURCE_COUNT };
+
+/* The part of the API that a policy or binding is about. */
+struct policy_scope {
+    struct kube_hooks taken;
+    struct kube_hooks left_out;
+};
+
+struct api_policy {
+    yyjson_mut_doc *doc;
+    yyjson_mut_val *object;
+    struct policy_scope scope;
+    struct kube_cel_policy *compiled;
+};
+
+struct api_binding {
+    yyjson_mut_doc *doc;
+    yyjson_mut_val *object;
+    struct policy_scope scope;
+    const struct api_policy *policy;
+};
+
+struct api_policies {
+    struct kube_api *api;
+    struct kube_cache *caches[SOURCE_COUNT];
+    uint64_t ends[SOURCE_COUNT]; /* of the caches' events, when they were read */
+    uint64_t generations[SOURCE_COUNT];
+    bool is_read;
+    struct api_policy *policies;
+    size_t n_policies;
+    struct api_binding *bindings;
+    size_t n_bindings;
+};
+
+/* Reads them again if something has changed. KVS_E_NOMEM. */
+KVS_MUST_USE int policies_refresh(struct api_policies *p);
+
+/* The version in which the binding's policy sees the request's objects; NULL: it does not. */
+const struct kube_resource *policy_version(const struct api_binding *binding,
+                                           const struct kube_hook_request *request);
+
+/* Of the binding's policy; NULL or null: it has no parameters. */
+yyjson_mut_val *policy_param_kind(const struct api_binding *binding);
+/* The resource of a kind; NULL if there is none. */
+const struct kube_resource *policy_params_resource(const struct api_policies *p,
+                                                   yyjson_mut_val *kind);
+
+#endif

@@ -1,0 +1,385 @@
+/* What policies say of a request. All that concern it are asked: each may warn, and the first that
+ * denies is the answer. */
+#include "kube/api/hooks/policy_int.h"
+
+#include <string.h>
+
+#include "base/arena.h"
+#include "base/assert.h"
+#include "base/view.h"
+#include "kube/api/api_audit.h"
+#include "kube/api/hooks/authority.h"
+#include "kube/api/hooks/policy_annotations.h"
+#include "kube/object/meta/object_meta.h"
+#include "kube/access/webhook/review.h"
+
+/* One judgement: a binding, its policy, and a parameter or none. */
+struct judgement {
+    struct api_policies *policies;
+    struct kube_request *q;
+    const struct api_binding *binding;
+    struct kube_cel_policy_input input;
+    struct kvs_view param_namespace; /* where parameters are; empty: in none */
+    bool is_denied;                  /* and the request's status says why */
+    struct buf audited;              /* JSON, for the audit log */
+    size_t n_audited;
+    struct policy_annotations annotations;
+};
+
+/* --- verdicts --------------------------------------------------------------------------------- */
+
+static bool binding_does(const struct api_binding *binding, const char *action)
+{
+    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(
+        kube_json_get(kube_json_get(binding->object, "spec"), "validationActions"));
+    yyjson_mut_val *value;
+
+    while ((value = yyjson_mut_arr_iter_next(&it)) != NULL) {
+        if (yyjson_mut_equals_str(value, action)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool policy_ignores_failure(const struct api_binding *binding)
+{
+    return kube_json_is(kube_json_get(binding->policy->object, "spec"), "failurePolicy", "Ignore");
+}
+
+static void judge_warn(struct judgement *j, struct kvs_view why)
+{
+    struct kvs_view policy = kube_meta_name(j->binding->policy->object);
+    struct kvs_view binding = kube_meta_name(j->binding->object);
+
+    buf_printf(&j->q->warnings,
+               "Validation failed for ValidatingAdmissionPolicy '%.*s' with binding '%.*s': %.*s",
+               (int)policy.len, (const char *)policy.data, (int)binding.len,
+               (const char *)binding.data, (int)why.len, (const char *)why.data);
+    buf_append_u8(&j->q->warnings, 0);
+}
+
+/* The log has room for so many. */
+enum { AUDITED_MAX = 50 };
+
+static void judge_audit(struct judgement *j, const struct kube_cel_finding *finding)
+{
+    struct buf *to = &j->audited;
+
+    if (j->n_audited == AUDITED_MAX) {
+        return;
+    }
+    buf_append_str(to, j->n_audited++ == 0 ? "[{\"message\":" : ",{\"message\":");
+    kube_json_quote(to, finding->message);
+    buf_append_str(to, ",\"policy\":");
+    kube_json_quote(to, kube_meta_name(j->binding->policy->object));
+    buf_append_str(to, ",\"binding\":");
+    kube_json_quote(to, kube_meta_name(j->binding->object));
+    buf_printf(to, ",\"expressionIndex\":%zu,\"validationActions\":", finding->index);
+    if (kube_json_write(to, kube_json_get(kube_json_get(j->binding->object, "spec"),
+                                          "validationActions")) != 0) {
+        to->failed = true;
+    }
+    buf_append_str(to, "}");
+}
+
+/* Unknown reasons are "Invalid". */
+static void status_set_reason(struct kube_status *status, const char *reason)
+{
+    static const struct {
+        const char *reason;
+        unsigned code;
+    } reasons[] = {{"Forbidden", 403}, {"Unauthorized", 401}, {"RequestEntityTooLarge", 413}};
+
+    status->reason = "Invalid";
+    status->code = 422;
+    for (size_t i = 0; i < sizeof reasons / sizeof reasons[0]; i++) {
+        if (strcmp(reason, reasons[i].reason) == 0) {
+            status->reason = reasons[i].reason;
+            status->code = reasons[i].code;
+        }
+    }
+}
+
+static int judge_deny(struct judgement *j, const char *reason, struct kvs_view why)
+{
+    struct kvs_view policy = kube_meta_name(j->binding->policy->object);
+    struct kvs_view binding = kube_meta_name(j->binding->object);
+    struct kube_status *status = &j->q->status;
+    struct buf text;
+    int err;
+
+    if (j->is_denied) {
+        return 0;
+    }
+    j->is_denied = true;
+    buf_init(&text);
+    buf_printf(&text, "ValidatingAdmissionPolicy '%.*s' with binding '%.*s' denied request: ",
+               (int)policy.len, (const char *)policy.data, (int)binding.len,
+               (const char *)binding.data);
+    buf_append_view(&text, why);
+    kube_status_forbidden(status, j->q->route->resource,
+                          kube_meta_name(j->input.object != NULL ? j->input.object : j->input.old),
+                          "%.*s", (int)text.len, (const char *)text.data);
+    status_set_reason(status, reason);
+    status->causes = arena_calloc(&status->arena, 1, sizeof *status->causes);
+    err = text.failed || status->causes == NULL
+              ? KVS_E_NOMEM
+              : arena_copy(&status->arena, buf_view(&text), &status->causes[0].message);
+    if (err == 0) {
+        status->causes[0].reason = "";
+        status->n_causes = 1;
+    }
+    buf_fini(&text);
+    return err;
+}
+
+/* What the binding makes of a validation that does not hold. */
+static int judge_found(void *ctx, const struct kube_cel_finding *finding)
+{
+    struct judgement *j = ctx;
+
+    if (finding->is_failure && policy_ignores_failure(j->binding)) {
+        return 0;
+    }
+    if (finding->annotation != NULL) { /* whatever the binding's actions are */
+        return finding->is_failure
+                   ? judge_deny(j, finding->reason, finding->message)
+                   : policy_annotations_add(&j->annotations,
+                                            kube_meta_name(j->binding->policy->object),
+                                            finding->annotation, finding->message);
+    }
+    if (binding_does(j->binding, "Warn")) {
+        judge_warn(j, finding->message);
+    }
+    if (binding_does(j->binding, "Audit")) {
+        judge_audit(j, finding);
+    }
+    return binding_does(j->binding, "Deny") ? judge_deny(j, finding->reason, finding->message) : 0;
+}
+
+static int judge_once(struct judgement *j)
+{
+    return kube_cel_policy_judge(j->binding->policy->compiled, &j->input, judge_found, j);
+}
+
+/* Without its parameters the policy cannot be asked, whatever the binding's actions are. */
+static int judge_unbound(struct judgement *j, const char *why)
+{
+    struct buf text;
+    int err;
+
+    if (policy_ignores_failure(j->binding)) {
+        return 0;
+    }
+    buf_init(&text);
+    buf_printf(&text, "failed to configure binding: %s", why);
+    err = text.failed ? KVS_E_NOMEM : judge_deny(j, "Invalid", buf_view(&text));
+    buf_fini(&text);
+    return err;
+}
+
+/* --- parameters ------------------------------------------------------------------------------- */
+
+static int judge_with(struct judgement *j, const struct kube_item *item)
+{
+    const struct kube_json_limits limits = {SIZE_MAX, KUBE_JSON_DEPTH_MAX};
+
+    return kube_json_read_into(j->q->doc, rcbuf_view(item->json), &limits, &j->input.params,
+                               NULL) != 0
+               ? KVS_E_NOMEM
+               : judge_once(j);
+}
+
+static int
+judge_with_named(struct judgement *j, struct kube_cache *cache, struct kvs_view name, size_t *ret_n)
+{
+    const struct kube_item *item;
+    struct buf key;
+
+    buf_init(&key);
+    if (cache->resource->namespaced) {
+        buf_append_view(&key, j->param_namespace);
+        buf_append_str(&key, "/");
+    }
+    buf_append_view(&key, name);
+    if (key.failed) {
+        return KVS_E_NOMEM;
+    }
+    item = kube_cache_get(cache, buf_view(&key));
+    buf_fini(&key);
+    *ret_n = item != NULL;
+    return item == NULL ? 0 : judge_with(j, item);
+}
+
+static int judge_with_selected(struct judgement *j,
+                               struct kube_cache *cache,
+                               yyjson_mut_val *selector_of,
+                               size_t *ret_n)
+{
+    struct kube_keymap_at at = kube_cache_seek(cache, j->param_namespace);
+    struct kube_label_selector selector;
+    const struct kube_item *item;
+    int err = 0;
+
+    if (kube_label_selector_read(selector_of, &selector, NULL) != 0) {
+        return KVS_E_NOMEM;
+    }
+    while (err == 0 && (item = kube_cache_next(cache, &at, j->param_namespace)) != NULL) {
+        if (kube_label_selector_matches_labels(&selector, item->labels, item->n_labels)) {
+            (*ret_n)++;
+            err = judge_with(j, item);
+        }
+    }
+    kube_label_selector_fini(&selector);
+    return err;
+}
+
+/* With each object that the binding's reference names; without a reference there are none to have.
+ */
+static int judge_with_params(struct judgement *j)
+{
+    yyjson_mut_val *kind = policy_param_kind(j->binding);
+    yyjson_mut_val *reference =
+        kube_json_get(kube_json_get(j->binding->object, "spec"), "paramRef");
+    const struct kube_resource *r = policy_params_resource(j->policies, kind);
+    struct kube_cache *cache =
+        r == NULL ? NULL : kube_registry_cache(j->policies->api->registry, r);
+    struct kvs_view name = kube_json_get_str(reference, "name");
+    size_t n = 0;
+    int err;
+
+    if (!kube_json_is_set(kind) || !kube_json_is_set(reference)) {
+        return judge_once(j);
+    }
+    if (cache == NULL || !cache->loaded) {
+        return judge_unbound(j, "failed to find resource referenced by paramKind");
+    }
+    j->param_namespace = kube_json_get_str(reference, "namespace");
+    if (j->param_namespace.len == 0 && r->namespaced) {
+        j->param_namespace = j->q->route->namespace;
+    }
+    if (j->param_namespace.len == 0 && r->namespaced) {
+        return judge_unbound(j, "cannot use namespaced paramRef in policy binding that matches "
+                                "cluster-scoped resources");
+    }
+    err = name.len > 0 ? judge_with_named(j, cache, name, &n)
+                       : judge_with_selected(j, cache, kube_json_get(reference, "selector"), &n);
+    if (err == 0 && n == 0 && !kube_json_is(reference, "parameterNotFoundAction", "Allow")) {
+        err = judge_unbound(
+            j, "no params found for policy binding with `Deny` parameterNotFoundAction");
+    }
+    return err;
+}
+
+/* --- what expressions see --------------------------------------------------------------------- */
+
+/* The variable `request`: what webhooks get, without the objects. */
+static int judge_request(struct kube_request *q,
+                         const struct kube_hook_request *request,
+                         const struct kube_resource *resource,
+                         yyjson_mut_val **ret_request)
+{
+    const struct kube_json_limits limits = kube_json_limits_default();
+    const struct kube_review review = {.request = request,
+                                       .resource = resource,
+                                       .uid = "",
+                                       .namespace = q->route->namespace,
+                                       .name = request->name,
+                                       .user = q->user,
+                                       .query = q->query,
+                                       .options = q->options,
+                                       .dry_run = q->dry_run};
+    struct buf text;
+    int err;
+
+    buf_init(&text);
+    err = kube_review_write(&review, &text);
+    if (err == 0) {
+        err = kube_json_read_into(q->doc, buf_view(&text), &limits, ret_request, NULL);
+        *ret_request = kube_json_get(*ret_request, "request");
+    }
+    buf_fini(&text);
+    return err == 0 ? 0 : KVS_E_NOMEM;
+}
+
+/* The variable `namespaceObject`; NULL if the object is in none. */
+static int
+judge_namespace(struct kube_api *api, struct kube_request *q, yyjson_mut_val **ret_namespace)
+{
+    const struct kube_json_limits limits = {SIZE_MAX, KUBE_JSON_DEPTH_MAX};
+    const struct kube_cache *cache = kube_registry_cache(
+        api->registry, kube_resource_find(view_str(""), view_str("v1"), view_str("namespaces")));
+    const struct kube_item *item =
+        q->route->namespace.len == 0 ? NULL : kube_cache_get(cache, q->route->namespace);
+
+    *ret_namespace = NULL;
+    return item == NULL || kube_json_read_into(q->doc, rcbuf_view(item->json), &limits,
+                                               ret_namespace, NULL) == 0
+               ? 0
+               : KVS_E_NOMEM;
+}
+
+int api_policy_input(struct kube_api *api,
+                     struct kube_request *q,
+                     const struct kube_hook_request *request,
+                     const struct kube_resource *resource,
+                     struct kube_cel_policy_input *ret_input)
+{
+    struct kube_hook_shape shape;
+    bool is_there = kube_hook_shape_of(request, resource, &shape);
+    int err;
+
+    kvs_assert(is_there);
+    *ret_input =
+        (struct kube_cel_policy_input){.object = shape.object,
+                                       .old = shape.old,
+                                       .authorizer = api_authority_new(q->hook_ctx, q, request)};
+    if (ret_input->authorizer == NULL) {
+        return KVS_E_NOMEM;
+    }
+    err = judge_request(q, request, resource, &ret_input->request);
+    return err != 0 ? err : judge_namespace(api, q, &ret_input->namespace);
+}
+
+/* --- all of them ------------------------------------------------------------------------------ */
+
+int api_policies_judge(struct api_policies *p,
+                       struct kube_request *q,
+                       const struct kube_hook_request *request)
+{
+    struct judgement j = {.policies = p, .q = q};
+    const struct kube_resource *seen = NULL; /* what j.input has */
+    int err = policies_refresh(p);
+
+    buf_init(&j.audited);
+    policy_annotations_init(&j.annotations);
+    for (size_t i = 0; err == 0 && i < p->n_bindings; i++) {
+        const struct api_binding *binding = &p->bindings[i];
+        const struct kube_resource *r = policy_version(binding, request);
+
+        if (r == NULL) {
+            continue;
+        }
+        if (r != seen) {
+            err = api_policy_input(p->api, q, request, r, &j.input);
+            seen = r;
+        }
+        if (err == 0) {
+            j.binding = binding;
+            j.input.params = NULL;
+            err = judge_with_params(&j);
+        }
+    }
+    buf_append_str(&j.audited, j.n_audited > 0 ? "]" : "");
+    err = err == 0 && j.audited.failed ? KVS_E_NOMEM : err;
+    api_audit_violations(q->hook_ctx, buf_view(&j.audited));
+    buf_clear(&j.audited);
+    policy_annotations_write(&j.annotations, &j.audited);
+    err = err == 0 && j.audited.failed ? KVS_E_NOMEM : err;
+    api_audit_policy_annotations(q->hook_ctx,
+                                 j.audited.failed ? view_make("", 0) : buf_view(&j.audited));
+    policy_annotations_fini(&j.annotations);
+    buf_fini(&j.audited);
+    return err == 0 && j.is_denied ? KVS_E_INVALID : err;
+}

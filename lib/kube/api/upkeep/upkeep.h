@@ -1,0 +1,20 @@
+/* What a cluster has from its first moment (bootstrap.h) comes back when somebody deletes it: nodes
+ * without their namespace of leases would all be taken for dead. So does what the server tells of
+ * itself (upkeep/trust.h), also when its CAs have changed. Loop thread. */
+#ifndef KUBE_UPKEEP_H
+#define KUBE_UPKEEP_H
+
+#include "kube/api/upkeep/trust.h"
+#include "kube/storage/registry/registry.h"
+
+struct kube_upkeep;
+
+/* The first objects have been created. Borrows `log` and what `trust` points to until it is closed.
+ * KVS_E_NOMEM. */
+KVS_MUST_USE int
+kube_upkeep_open(const struct kube_trust *trust, struct log *log, struct kube_upkeep **ret_upkeep);
+
+/* `cb` runs once, later, when all is freed. */
+void kube_upkeep_close(struct kube_upkeep *u, void (*cb)(void *ctx), void *ctx);
+
+#endif
