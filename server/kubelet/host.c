@@ -10,7 +10,7 @@
 
 #include "base/attr.h"
 #include "shared/limits.h"
-#include "util_chains.h"
+#include "kube/node/kubelet/driver/node/util_chains.h"
 
 enum { LINE_MAX_BYTES = 64 };
 

@@ -7,7 +7,7 @@
 #include "field_flags.h"
 #include "flags/flags.h"
 #include "host.h"
-#include "kubelet.h"
+#include "kube/node/kubelet/driver/kubelet.h"
 #include "settings.h"
 #include "unsupported.h"
 

@@ -3,7 +3,7 @@
 #define KUBELET_SETTINGS_H
 
 #include "kvstore/err.h"
-#include "options.h"
+#include "kube/node/kubelet/driver/options.h"
 
 struct field_flags;
 

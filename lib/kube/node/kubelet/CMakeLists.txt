@@ -4,3 +4,4 @@ target_link_libraries(kvs_kube_kubelet PUBLIC kvs_kube_admission kvs_kube_auth k
 add_library(kvs_kubelet ALIAS kvs_kube_kubelet) # the name that test_kubelet_* go by
 add_subdirectory(cri)
 add_subdirectory(csi)
+add_subdirectory(driver)

@@ -1,0 +1,233 @@
+#include "kube/node/kubelet/driver/cgroups/cgroup_tree.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "kube/node/kubelet/driver/volumes/folder.h"
+#include "kube/node/kubelet/cgroup.h"
+#include "kube/node/kubelet/driver/cgroups/slices.h"
+
+#define CGROUPS "/sys/fs/cgroup"
+
+enum { FILE_PATH_BYTES = PATH_BYTES + 384, STAT_BYTES = 8192 };
+
+static int version(void)
+{
+    return access(CGROUPS "/cgroup.controllers", F_OK) == 0 ? 2 : 1;
+}
+
+/* `name` "": the directory. */
+static void
+locate(const char *controller, const char *path, const char *name, char to[FILE_PATH_BYTES])
+{
+    (void)snprintf(to, FILE_PATH_BYTES, CGROUPS "%s%s%s/%s", version() == 1 ? "/" : "",
+                   version() == 1 ? controller : "", path, name);
+}
+
+bool cgroup_tree_is_writable(void)
+{
+    char file[FILE_PATH_BYTES];
+
+    locate("memory", "", "cgroup.procs", file);
+    return access(file, W_OK) == 0;
+}
+
+/* --- limits ----------------------------------------------------------------------------------- */
+
+/* Returns errno. */
+static int write_value(const char *file, const char *value)
+{
+    int fd = open(file, O_WRONLY | O_CLOEXEC);
+    int err = fd < 0 || write(fd, value, strlen(value)) < 0 ? errno : 0;
+
+    if (fd >= 0) {
+        (void)close(fd);
+    }
+    return err;
+}
+
+/* In version 2 each parent has to hand the controller down. If one cannot, the controller's files
+ * are missing, which the caller notices; likewise for a hierarchy that version 1 lacks. */
+static int make_all(const char *controller, const char *path, struct kvs_error *error)
+{
+    char file[FILE_PATH_BYTES];
+    char part[PATH_BYTES] = "";
+    char enable[32];
+
+    locate(controller, "", "cgroup.procs", file);
+    if (access(file, F_OK) != 0) {
+        return 0;
+    }
+    (void)snprintf(enable, sizeof enable, "+%s", controller);
+    for (size_t len = 0; path[len] != '\0';) {
+        if (version() == 2) {
+            locate(controller, part, "cgroup.subtree_control", file);
+            (void)write_value(file, enable);
+        }
+        len += 1 + strcspn(path + len + 1, "/");
+        (void)snprintf(part, sizeof part, "%.*s", (int)len, path);
+        locate(controller, part, "", file);
+        if (mkdir(file, 0755) != 0 && errno != EEXIST) {
+            return folder_fail(error, file);
+        }
+    }
+    return 0;
+}
+
+static int
+set_limit(const char *path, const struct kubelet_cgroup_file *limit, struct kvs_error *error)
+{
+    char file[FILE_PATH_BYTES];
+    int err;
+
+    locate(limit->controller, path, limit->name, file);
+    err = write_value(file, limit->value);
+    if (err == ENOENT) {
+        (void)snprintf(error->msg, sizeof error->msg,
+                       "%s is not enforced: the cgroup controller %s is not available", limit->name,
+                       limit->controller);
+        return KVS_E_UNSUPPORTED;
+    }
+    if (err != 0) {
+        (void)snprintf(error->msg, sizeof error->msg, "cannot write %s to %.140s: %s", limit->value,
+                       file, strerror(err));
+        return KVS_E_IO;
+    }
+    return 0;
+}
+
+/* The files are written under systemd, too: it rounds, and it does not report what has failed. */
+int cgroup_tree_apply(const char *path,
+                      bool systemd,
+                      const struct kubelet_resources *limits,
+                      struct kvs_error *error)
+{
+    struct kubelet_cgroup_file files[KUBELET_CGROUP_FILES_MAX];
+    size_t n = kubelet_cgroup_files(&(struct kubelet_machine){0}, limits, version(), files);
+    int err = systemd ? slices_apply(strrchr(path, '/') + 1, limits, version(), error) : 0;
+    bool lacking = false;
+
+    for (size_t i = 0; i < n && err == 0; i++) {
+        err = make_all(files[i].controller, path, error);
+        if (err == 0) {
+            err = set_limit(path, &files[i], error);
+        }
+        if (err == KVS_E_UNSUPPORTED) {
+            lacking = true;
+            err = 0;
+        }
+    }
+    return err == 0 && lacking ? KVS_E_UNSUPPORTED : err;
+}
+
+/* --- removal ---------------------------------------------------------------------------------- */
+
+/* The runtime has made it in every hierarchy, and has removed what was below. */
+static void remove_everywhere(const char *path)
+{
+    DIR *top = version() == 1 ? opendir(CGROUPS) : NULL;
+    const struct dirent *entry;
+    char folder[FILE_PATH_BYTES];
+
+    if (top == NULL) {
+        locate("", path, "", folder);
+        (void)rmdir(folder);
+        return;
+    }
+    while ((entry = readdir(top)) != NULL) {
+        if (entry->d_name[0] != '.') {
+            locate(entry->d_name, path, "", folder);
+            (void)rmdir(folder);
+        }
+    }
+    (void)closedir(top);
+}
+
+int cgroup_tree_remove(const char *path, bool systemd, struct kvs_error *error)
+{
+    char folder[FILE_PATH_BYTES];
+    int err = 0;
+
+    locate("systemd", path, "", folder);
+    if (systemd && access(folder, F_OK) == 0) {
+        err = slices_stop(strrchr(path, '/') + 1, error);
+    }
+    remove_everywhere(path);
+    return err;
+}
+
+/* --- usage ------------------------------------------------------------------------------------ */
+
+/* The number after the first `key` of the file. */
+static uint64_t
+read_number(const char *controller, const char *path, const char *name, const char *key)
+{
+    char file[FILE_PATH_BYTES];
+    const char *at = NULL;
+    struct buf text;
+    uint64_t n;
+
+    locate(controller, path, name, file);
+    buf_init(&text);
+    if (folder_read(file, STAT_BYTES, &text)) {
+        buf_append_u8(&text, 0);
+        at = text.failed ? NULL : strstr((const char *)text.data, key);
+    }
+    n = at != NULL ? strtoull(at + strlen(key), NULL, 10) : 0;
+    buf_fini(&text);
+    return n;
+}
+
+uint64_t cgroup_tree_processes(const char *path)
+{
+    return read_number("pids", path, "pids.current", "");
+}
+
+uint64_t cgroup_tree_working_bytes(const char *path)
+{
+    bool v1 = version() == 1;
+    uint64_t used =
+        read_number("memory", path, v1 ? "memory.usage_in_bytes" : "memory.current", "");
+    uint64_t cache = read_number("memory", path, "memory.stat",
+                                 v1 ? "\ntotal_inactive_file " : "\ninactive_file ");
+
+    return used > cache ? used - cache : 0;
+}
+
+static void read_file(void *path, const char *controller, const char *name, struct buf *to)
+{
+    char file[FILE_PATH_BYTES];
+
+    locate(controller, path, name, file);
+    (void)folder_read(file, STAT_BYTES, to);
+}
+
+/* Each runtime names a container's cgroup in its own way, so the pod's is searched. */
+void cgroup_tree_measure(struct kubelet_pod_usage *pod)
+{
+    char folder[FILE_PATH_BYTES];
+    char path[PATH_BYTES];
+    const struct dirent *entry;
+    DIR *dir;
+
+    locate("memory", pod->cgroup_path, "", folder);
+    dir = opendir(folder);
+    if (dir == NULL) {
+        return;
+    }
+    while ((entry = readdir(dir)) != NULL) {
+        for (size_t i = 0; i < pod->n_containers; i++) {
+            if (kubelet_usage_is_cgroup_of(entry->d_name, pod->containers[i].id)) {
+                (void)snprintf(path, sizeof path, "%s/%s", pod->cgroup_path, entry->d_name);
+                kubelet_usage_cgroup(version(), read_file, path, &pod->containers[i].cgroup);
+            }
+        }
+    }
+    (void)closedir(dir);
+}

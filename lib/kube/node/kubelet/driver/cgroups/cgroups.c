@@ -1,0 +1,315 @@
+/* The cgroups around all pods, around each QoS class and around each pod. The runtime makes those
+ * of the containers below them. Changes wait in a queue for a worker thread, one at a time and in
+ * order: systemd may be slow, and a static pod's cgroup is removed and made under the same name. */
+#include <stdio.h>
+#include <string.h>
+
+#include "base/alloc.h"
+#include "base/assert.h"
+#include "base/view.h"
+#include "kube/node/kubelet/driver/cgroups/cgroup_tree.h"
+#include "kube/node/kubelet/driver/runtime/cri_config.h"
+#include "kube/node/kubelet/cgroup.h"
+#include "kube/node/kubelet/containers.h"
+
+enum { AGAIN_MS = 60 * 1000 };
+
+struct change {
+    struct list node;
+    struct loop_work work;
+    struct kubelet *kubelet;
+    char path[PATH_BYTES];
+    bool systemd;
+    bool removes;
+    struct kubelet_resources limits;
+    int err;
+    struct kvs_error error;
+    void (*ended)(struct change *c);
+    struct pod *pod;
+    cgroups_done_fn *done;
+    void *ctx;
+};
+
+static bool is_systemd(const struct kubelet *k)
+{
+    return strcmp(k->settings.cgroup_driver, "systemd") == 0;
+}
+
+/* `uid` "": of the class; KUBELET_GUARANTEED is then that of all pods. "" if it has no valid name.
+ */
+static void
+path_of(const struct kubelet *k, enum kubelet_qos class, const char *uid, char ret[PATH_BYTES])
+{
+    struct kvs_view path;
+    struct arena arena;
+
+    ret[0] = '\0';
+    arena_init(&arena, 0);
+    if (kubelet_cgroup_path(is_systemd(k) ? KUBELET_SYSTEMD : KUBELET_CGROUPFS,
+                            view_str(k->settings.cgroup_root), class, view_str(uid), &arena,
+                            &path) == 0 &&
+        path.len < PATH_BYTES) {
+        memcpy(ret, path.data, path.len + 1);
+    }
+    arena_fini(&arena);
+}
+
+/* --- the queue -------------------------------------------------------------------------------- */
+
+static void change_run(struct loop_work *work)
+{
+    struct change *c = container_of(work, struct change, work);
+
+    if (c->path[0] == '\0') {
+        (void)snprintf(c->error.msg, sizeof c->error.msg, "the cgroup has no valid name");
+        c->err = KVS_E_INVALID;
+    } else if (c->removes) {
+        c->err = cgroup_tree_remove(c->path, c->systemd, &c->error);
+    } else if (c->err == 0) {
+        c->err = cgroup_tree_apply(c->path, c->systemd, &c->limits, &c->error);
+    }
+}
+
+static void run_first(struct kubelet *k)
+{
+    if (loop_work_submit(k->loop,
+                         &list_entry(k->cgroups.changes.next, struct change, node)->work) != 0) {
+        kvs_assert(!"a worker thread can be had");
+    }
+    k->n_working++;
+}
+
+static void change_done(struct loop_work *work)
+{
+    struct change *c = container_of(work, struct change, work);
+    struct kubelet *k = c->kubelet;
+
+    list_remove(&c->node);
+    if (!list_empty(&k->cgroups.changes)) {
+        run_first(k);
+    }
+    c->ended(c);
+    kvs_free(c);
+    k->n_working--;
+    kubelet_end_if_idle(k);
+}
+
+static void queue(struct kubelet *k, enum kubelet_qos class, const char *uid, struct change change)
+{
+    struct change *c = kvs_malloc(sizeof *c);
+    bool is_idle = list_empty(&k->cgroups.changes);
+
+    kvs_assert(c != NULL); /* a pod would wait for ever */
+    *c = change;
+    c->kubelet = k;
+    c->systemd = is_systemd(k);
+    c->work = (struct loop_work){.run = change_run, .done = change_done};
+    path_of(k, class, uid, c->path);
+    list_init(&c->node);
+    list_push_back(&k->cgroups.changes, &c->node);
+    if (is_idle) {
+        run_first(k);
+    }
+}
+
+/* --- all pods, and their classes -------------------------------------------------------------- */
+
+static void shared_ended(struct change *c)
+{
+    char text[400];
+
+    if (c->err != 0 && !c->kubelet->stopping) {
+        (void)snprintf(text, sizeof text, "Failed to update the limits of %.100s: %s", c->path,
+                       c->error.msg);
+        log_warn(c->kubelet->log, "limits of pods are not enforced", LOG_STR("why", text));
+        node_tell(c->kubelet, true, "FailedNodeAllocatableEnforcement", text);
+    }
+}
+
+/* Burstable pods together get the CPU weight that they request; BestEffort pods the least. */
+static int class_limits(struct kubelet *k, enum kubelet_qos class, struct kubelet_resources *ret)
+{
+    const struct kubelet_machine machine = describe_machine(k);
+    struct arena arena;
+    struct buf pods;
+    int err;
+
+    buf_init(&pods);
+    LIST_FOREACH(it, &k->pods)
+    {
+        const struct pod *p = list_entry(it, struct pod, node);
+        yyjson_mut_val *object = pod_object(p);
+
+        if (p->admitted && !p->released && p->process == NULL) {
+            buf_append(&pods, (const void *)&object, sizeof(yyjson_mut_val *));
+        }
+    }
+    arena_init(&arena, 0);
+    err = pods.failed ? KVS_E_NOMEM
+                      : kubelet_class_resources(&machine, class, (yyjson_mut_val **)pods.data,
+                                                pods.len / sizeof(yyjson_mut_val *), &arena, ret);
+    arena_fini(&arena);
+    buf_fini(&pods);
+    return err;
+}
+
+static void update_burstable(struct kubelet *k)
+{
+    struct change c = {.ended = shared_ended};
+
+    if (class_limits(k, KUBELET_BURSTABLE, &c.limits) == 0 &&
+        c.limits.cpu_shares != k->cgroups.burstable_shares) {
+        k->cgroups.burstable_shares = c.limits.cpu_shares;
+        queue(k, KUBELET_BURSTABLE, "", c);
+    }
+}
+
+/* Repeated, for what has failed or has been changed by others. */
+static void update_all(struct loop_timer *t)
+{
+    struct kubelet *k = container_of(t, struct kubelet, cgroups.timer);
+    struct change c = {.ended = shared_ended, .limits = k->cgroups.all};
+
+    queue(k, KUBELET_GUARANTEED, "", c);
+    if (class_limits(k, KUBELET_BEST_EFFORT, &c.limits) == 0) {
+        queue(k, KUBELET_BEST_EFFORT, "", c);
+    }
+    if (k->pods_loaded) {
+        k->cgroups.burstable_shares = 0;
+        update_burstable(k);
+    }
+    loop_timer_start(t, AGAIN_MS);
+}
+
+void cgroups_open(struct kubelet *k)
+{
+    list_init(&k->cgroups.changes);
+    loop_timer_init(k->loop, &k->cgroups.timer, update_all);
+    if (k->settings.cgroups_per_qos) {
+        update_all(&k->cgroups.timer);
+    }
+}
+
+void cgroups_close(struct kubelet *k)
+{
+    loop_timer_stop(&k->cgroups.timer);
+}
+
+/* --- pods ------------------------------------------------------------------------------------- */
+
+static bool has_limits(const struct pod *p)
+{
+    struct kubelet_containers all = kubelet_containers(pod_object(p));
+    yyjson_mut_val *container;
+
+    while ((container = kubelet_containers_next(&all)) != NULL) {
+        yyjson_mut_val *limits = kube_json_get(kube_json_get(container, "resources"), "limits");
+
+        if (kube_json_get(limits, "cpu") != NULL || kube_json_get(limits, "memory") != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void report_unenforced(struct pod *p)
+{
+    if (has_limits(p) && !cgroup_tree_is_writable()) {
+        pod_tell(p, KUBELET_WHOLE_POD, true, "LimitsNotEnforced",
+                 "CPU and memory limits are not enforced: the node may not create cgroups");
+    }
+    if (p->kubelet->settings.pids_max > 0) {
+        pod_tell(p, KUBELET_WHOLE_POD, true, "LimitsNotEnforced",
+                 "podPidsLimit is not enforced: cgroupsPerQOS is false");
+    }
+}
+
+/* A pod starts without a controller that the machine lacks, but not if a limit is refused. */
+static void pod_ended(struct change *c)
+{
+    struct pod *p = c->pod;
+    bool may_start = c->err == 0 || c->err == KVS_E_UNSUPPORTED;
+    char text[400];
+
+    p->has_cgroup = may_start;
+    if (c->err != 0 && (may_start || c->done == NULL) && !c->kubelet->stopping) {
+        pod_tell(p, KUBELET_WHOLE_POD, true, "LimitsNotEnforced", c->error.msg);
+    }
+    pod_release(p);
+    if (c->done == NULL) {
+        pod_step(p);
+        return;
+    }
+    (void)snprintf(text, sizeof text, "unable to ensure pod container exists: %s",
+                   c->error.msg[0] != '\0' ? c->error.msg : kvs_strerror(c->err));
+    c->done(c->ctx, may_start ? NULL : text);
+}
+
+void cgroups_prepare(struct pod *p, cgroups_done_fn *done, void *ctx)
+{
+    struct kubelet *k = p->kubelet;
+    const struct kubelet_machine machine = describe_machine(k);
+    struct change c = {.ended = pod_ended, .pod = p, .done = done, .ctx = ctx};
+    struct arena arena;
+
+    if (!k->settings.cgroups_per_qos) {
+        report_unenforced(p);
+        done(ctx, NULL);
+        return;
+    }
+    arena_init(&arena, 0);
+    c.err = kubelet_pod_resources(&machine, pod_object(p), &arena, &c.limits);
+    arena_fini(&arena);
+    update_burstable(k);
+    p->under_way++;
+    queue(k, kubelet_qos(pod_object(p)), p->worker->uid, c);
+}
+
+void cgroups_adopt(struct pod *p)
+{
+    if (p->kubelet->settings.cgroups_per_qos && !p->has_cgroup && !p->released &&
+        p->process == NULL) {
+        cgroups_prepare(p, NULL, NULL);
+    }
+}
+
+static void removal_ended(struct change *c)
+{
+    if (c->err != 0) {
+        log_warn(c->kubelet->log, "a pod's cgroup is not removed", LOG_STR("path", c->path),
+                 LOG_STR("why", c->error.msg));
+    }
+}
+
+void cgroups_clean(struct kubelet *k, const char *uid)
+{
+    if (!k->settings.cgroups_per_qos) {
+        return;
+    }
+    for (int class = 0; class < KUBELET_QOS_COUNT; class ++) {
+        queue(k, (enum kubelet_qos) class, uid,
+              (struct change){.removes = true, .ended = removal_ended});
+    }
+    update_burstable(k);
+}
+
+/* --- usage ------------------------------------------------------------------------------------ */
+
+uint64_t cgroups_processes(const struct pod *p)
+{
+    char path[PATH_BYTES];
+
+    path_of(p->kubelet, kubelet_qos(pod_object(p)), p->worker->uid, path);
+    return path[0] != '\0' ? cgroup_tree_processes(path) : 0;
+}
+
+int64_t cgroups_available_bytes(const struct kubelet *k)
+{
+    char path[PATH_BYTES];
+
+    path_of(k, KUBELET_GUARANTEED, "", path);
+    if (!k->settings.cgroups_per_qos || path[0] == '\0') {
+        return INT64_MAX;
+    }
+    return k->cgroups.all.memory_bytes - (int64_t)cgroup_tree_working_bytes(path);
+}

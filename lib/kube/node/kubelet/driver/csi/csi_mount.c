@@ -1,0 +1,732 @@
+/* Mounts the volumes that a pod has of CSI drivers, one after the other. For each:
+ *
+ *   CSIDriver --> vol_data.json --> in use, attached --> secrets, tokens --> its turn -->
+ *   NodeStageVolume --> NodePublishVolume --> the pod's group --> vol_data.json: done
+ *
+ * A step does its part at once (true), or begins it and goes on when that is done. What fails ends
+ * all; the worker tries again, and skips what is done by then. A mount alone proves nothing:
+ * drivers mount first and fill or resize the volume afterwards. */
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "base/alloc.h"
+#include "base/assert.h"
+#include "base/attr.h"
+#include "base/view.h"
+#include "kube/node/kubelet/driver/volumes/claims.h"
+#include "kube/node/kubelet/driver/csi/csi.h"
+#include "kube/object/meta/object_meta.h"
+#include "kube/object/volume/csi.h"
+
+enum { N_STEPS = 12, ATTACH_MS = 2 * 60 * 1000, WHY_BYTES = 1024, NOT_FOUND = 404, TOKEN_S = 3600 };
+
+struct csi_mounts {
+    struct list node; /* of k->csi.mounts */
+    struct kubelet *kubelet;
+    struct pod *pod;
+    csi_mounted_fn *done;
+    void *ctx;
+    struct loop_task begin;
+    struct loop_timer late; /* what is to be attached has to be in time */
+    struct arena arena;
+    yyjson_alc alc;
+    struct kube_edit edit;  /* of a document in the arena: the objects outlive their answers */
+    yyjson_mut_val *object; /* the pod */
+    bool again;             /* what is mounted is published anew, if its driver wants that */
+    int64_t group;          /* -1: none */
+    size_t next;            /* of the pod's volumes */
+    unsigned step;
+    /* The volume that is being mounted. */
+    struct csi_turn turn;
+    struct csi_source source;
+    struct csi_driver driver;
+    struct csi_pairs publish_context;
+    struct csi_pairs stage_secrets;
+    struct csi_pairs publish_secrets;
+    yyjson_mut_val *tokens; /* by audience */
+    size_t n_tokens;
+    bool awaits; /* to be attached */
+    char stage[PATH_BYTES];
+    char target[PATH_BYTES];
+};
+
+static void go(struct csi_mounts *m);
+
+/* --- the end ---------------------------------------------------------------------------------- */
+
+static void mounts_end(struct csi_mounts *m, const char *why)
+{
+    struct kubelet *k = m->kubelet;
+    csi_mounted_fn *done = m->done;
+    void *ctx = m->ctx;
+
+    loop_timer_stop(&m->late);
+    list_remove(&m->node);
+    csi_turn_end(k, &m->turn);
+    done(ctx, why);
+    arena_fini(&m->arena);
+    kvs_free(m);
+}
+
+/* `what` as Kubernetes calls the part: "MountVolume.SetUp". */
+static void KVS_PRINTF(3, 4)
+    mounts_fail(struct csi_mounts *m, const char *what, const char *format, ...)
+{
+    char text[WHY_BYTES];
+    int len = snprintf(text, sizeof text, "%s failed for volume \"%.*s\" : ", what,
+                       (int)m->source.name.len, (const char *)m->source.name.data);
+    va_list args;
+
+    va_start(args, format);
+    if (len > 0 && len < WHY_BYTES) {
+        (void)vsnprintf(text + len, (size_t)(WHY_BYTES - len), format, args);
+    }
+    va_end(args);
+    mounts_end(m, text);
+}
+
+static void fail_memory(struct csi_mounts *m)
+{
+    mounts_fail(m, "MountVolume.SetUp", "out of memory");
+}
+
+static void fail_call(struct csi_mounts *m, const char *what, const struct csi_result *result)
+{
+    mounts_fail(m, what, "rpc error: code = %s desc = %.600s", rpc_status_name(result->status),
+                result->text);
+}
+
+/* --- objects ---------------------------------------------------------------------------------- */
+
+static void KVS_PRINTF(3, 4)
+    get(struct csi_mounts *m, api_answer_fn *answer, const char *format, ...)
+{
+    char text[PATH_BYTES];
+    struct buf path;
+    struct buf body;
+    va_list args;
+
+    va_start(args, format);
+    (void)vsnprintf(text, sizeof text, format, args);
+    va_end(args);
+    buf_init(&path);
+    buf_init(&body);
+    buf_append_str(&path, text);
+    api_send(m->kubelet, "GET", NULL, &path, &body, answer, m);
+}
+
+/* NULL: it could not be had; all has ended then. */
+static yyjson_mut_val *take(struct csi_mounts *m, const struct kube_call *call, const char *what)
+{
+    const struct kube_json_limits limits = {SIZE_MAX, KUBE_JSON_DEPTH_MAX};
+    yyjson_mut_val *object = NULL;
+
+    if (call->status != 0) {
+        mounts_fail(m, "MountVolume.SetUp", "fetching %s failed: %s", what,
+                    kvs_strerror(call->status));
+    } else if (!kube_call_is_ok(call)) {
+        mounts_fail(m, "MountVolume.SetUp", "fetching %s failed: the API server answers with %u",
+                    what, call->code);
+    } else if (kube_json_read_into(m->edit.doc, call->json, &limits, &object, NULL) != 0) {
+        fail_memory(m);
+    }
+    return object;
+}
+
+/* --- the driver ------------------------------------------------------------------------------- */
+
+static void driver_known(void *ctx, const struct kube_call *call)
+{
+    struct csi_mounts *m = ctx;
+    bool missing = call->status == 0 && call->code == NOT_FOUND;
+    yyjson_mut_val *object = missing ? NULL : take(m, call, "the CSIDriver");
+    struct buf why;
+
+    if (object == NULL && !missing) {
+        return;
+    }
+    csi_driver_read(object, &m->driver);
+    if (m->again && !m->driver.republishes) {
+        m->step = N_STEPS;
+        go(m);
+        return;
+    }
+    buf_init(&why);
+    if (csi_driver_takes(&m->driver, &m->source, &why)) {
+        m->step++;
+        go(m);
+    } else {
+        mounts_fail(m, "MountVolume.NewMounter", "%.*s", (int)why.len, (const char *)why.data);
+    }
+    buf_fini(&why);
+}
+
+static bool step_driver(struct csi_mounts *m)
+{
+    get(m, driver_known, "/apis/storage.k8s.io/v1/csidrivers/%.*s", (int)m->source.driver.len,
+        (const char *)m->source.driver.data);
+    return false;
+}
+
+/* NULL: it is not there, and all has ended. */
+static struct plugin *driver_of(struct csi_mounts *m, const char *what)
+{
+    struct plugin *p = plugins_find(m->kubelet, m->source.driver);
+
+    if (p == NULL) {
+        mounts_fail(m, what,
+                    "kubernetes.io/csi: driver name %.*s not found in the list of registered CSI "
+                    "drivers",
+                    (int)m->source.driver.len, (const char *)m->source.driver.data);
+    }
+    return p;
+}
+
+/* False: all has ended. */
+static bool note_published(struct csi_mounts *m, bool pending)
+{
+    struct kvs_error error = {0};
+    char folder[PATH_BYTES];
+
+    csi_pod_folder(m->kubelet, m->pod->worker->uid, m->source.name, folder);
+    if (csi_note_write(m->kubelet, folder, &m->source, m->driver.attaches, pending,
+                       m->pod->worker->uid, &error) != 0) {
+        mounts_fail(m, "MountVolume.SetUp", "%s", error.msg);
+        return false;
+    }
+    return true;
+}
+
+static bool step_note(struct csi_mounts *m)
+{
+    return driver_of(m, "MountVolume.SetUp") != NULL && (m->again || note_published(m, true));
+}
+
+static bool step_done(struct csi_mounts *m)
+{
+    return m->again || note_published(m, false);
+}
+
+/* --- attached --------------------------------------------------------------------------------- */
+
+/* The status' list has this volume; `member` names those of objects, NULL: texts. */
+static bool lists(const struct csi_mounts *m, const char *list, const char *member)
+{
+    yyjson_mut_val *node = yyjson_mut_doc_get_root(m->kubelet->node.object);
+    yyjson_mut_arr_iter it =
+        yyjson_mut_arr_iter_with(kube_json_get(kube_json_get(node, "status"), list));
+    yyjson_mut_val *item;
+    struct buf name;
+    bool found = false;
+
+    buf_init(&name);
+    csi_write_unique(m->source.driver, m->source.handle, &name);
+    while (!found && (item = yyjson_mut_arr_iter_next(&it)) != NULL) {
+        found = view_equal(member != NULL ? kube_json_get_str(item, member) : kube_json_str(item),
+                           buf_view(&name));
+    }
+    buf_fini(&name);
+    return found;
+}
+
+static void attached_late(struct loop_timer *t)
+{
+    struct csi_mounts *m = container_of(t, struct csi_mounts, late);
+    const char *name = m->source.name.data;
+    char text[WHY_BYTES];
+
+    (void)snprintf(text, sizeof text,
+                   "Unable to attach or mount volumes: unmounted volumes=[%.250s], unattached "
+                   "volumes=[%.250s], failed to process volumes=[]: timed out waiting for the "
+                   "condition",
+                   name, name);
+    mounts_end(m, text);
+}
+
+/* First the controller has to know that the volume is in use: it does not detach it then. */
+static bool step_attached(struct csi_mounts *m)
+{
+    if (!m->driver.attaches || m->source.spec == NULL) {
+        return true;
+    }
+    if (lists(m, "volumesInUse", NULL) && lists(m, "volumesAttached", "name")) {
+        loop_timer_stop(&m->late);
+        m->awaits = false;
+        return true;
+    }
+    if (!m->awaits) {
+        m->awaits = true;
+        loop_timer_start(&m->late, ATTACH_MS);
+        node_report_soon(m->kubelet);
+    }
+    return false;
+}
+
+static void look_again(struct loop_task *t)
+{
+    struct kubelet *k = container_of(t, struct kubelet, csi.look);
+
+    LIST_FOREACH_SAFE(it, after, &k->csi.mounts)
+    {
+        struct csi_mounts *m = list_entry(it, struct csi_mounts, node);
+
+        if (m->awaits && (m->pod->gone || m->pod->worker->deleting)) {
+            mounts_end(m, "the pod is being deleted");
+        } else if (m->awaits) {
+            go(m);
+        }
+    }
+}
+
+void csi_mount_open(struct kubelet *k)
+{
+    list_init(&k->csi.mounts);
+    list_init(&k->csi.turns);
+    loop_task_init(&k->csi.look, look_again);
+}
+
+void csi_mount_close(struct kubelet *k)
+{
+    loop_task_cancel(&k->csi.look);
+    LIST_FOREACH_SAFE(it, after, &k->csi.mounts)
+    {
+        struct csi_mounts *m = list_entry(it, struct csi_mounts, node);
+
+        if (m->awaits) {
+            mounts_end(m, "the kubelet is stopping");
+        }
+    }
+}
+
+void csi_mount_go_on(struct kubelet *k)
+{
+    if (!list_empty(&k->csi.mounts) && !k->stopping) {
+        loop_task_post(k->loop, &k->csi.look);
+    }
+}
+
+static void attachment_known(void *ctx, const struct kube_call *call)
+{
+    struct csi_mounts *m = ctx;
+    yyjson_mut_val *object = take(m, call, "the VolumeAttachment");
+    yyjson_mut_val *status = kube_json_get(object, "status");
+
+    if (object == NULL) {
+        return;
+    }
+    if (!kube_json_get_bool(status, "attached") || kube_meta_is_deleting(object)) {
+        mounts_fail(m, "MountVolume.WaitForAttach", "the volume is not attached any more");
+    } else if (csi_read_pairs(kube_json_get(status, "attachmentMetadata"), &m->arena,
+                              &m->publish_context) != 0) {
+        fail_memory(m);
+    } else {
+        m->step++;
+        go(m);
+    }
+}
+
+static bool step_attachment(struct csi_mounts *m)
+{
+    char id[CSI_ID_BYTES];
+
+    if (!m->driver.attaches || m->source.spec == NULL) {
+        return true;
+    }
+    csi_attachment_id(m->source.handle, m->source.driver, view_str(m->kubelet->options.hostname),
+                      id);
+    get(m, attachment_known, "/apis/storage.k8s.io/v1/volumeattachments/%s", id);
+    return false;
+}
+
+/* --- secrets ---------------------------------------------------------------------------------- */
+
+static void secret_known(struct csi_mounts *m, const struct kube_call *call, struct csi_pairs *to)
+{
+    yyjson_mut_val *object = take(m, call, "a secret of the volume");
+
+    if (object == NULL) {
+        return;
+    }
+    if (csi_read_secret(object, &m->arena, to) != 0) {
+        mounts_fail(m, "MountVolume.SetUp", "the data of a secret cannot be read");
+    } else {
+        m->step++;
+        go(m);
+    }
+}
+
+static void stage_secret_known(void *ctx, const struct kube_call *call)
+{
+    secret_known(ctx, call, &((struct csi_mounts *)ctx)->stage_secrets);
+}
+
+static void publish_secret_known(void *ctx, const struct kube_call *call)
+{
+    secret_known(ctx, call, &((struct csi_mounts *)ctx)->publish_secrets);
+}
+
+/* That of a volume which lives with its pod is in the pod's namespace, whatever it says. */
+static bool ask_secret(struct csi_mounts *m, const char *member, api_answer_fn *answer)
+{
+    yyjson_mut_val *ref = kube_json_get(m->source.source, member);
+    struct kvs_view name = kube_json_get_str(ref, "name");
+    struct kvs_view namespace = m->source.spec == NULL ? view_str(m->pod->worker->namespace)
+                                                       : kube_json_get_str(ref, "namespace");
+
+    if (name.len == 0) {
+        return true;
+    }
+    get(m, answer, "/api/v1/namespaces/%.*s/secrets/%.*s", (int)namespace.len,
+        (const char *)namespace.data, (int)name.len, (const char *)name.data);
+    return false;
+}
+
+static bool can(const struct plugin *p, enum csi_can what)
+{
+    return p != NULL && (p->can & 1U << what) != 0;
+}
+
+static bool step_stage_secret(struct csi_mounts *m)
+{
+    bool stages = can(plugins_find(m->kubelet, m->source.driver), CSI_CAN_STAGE);
+
+    return !stages || m->source.spec == NULL ||
+           ask_secret(m, "nodeStageSecretRef", stage_secret_known);
+}
+
+static bool step_publish_secret(struct csi_mounts *m)
+{
+    return ask_secret(m, "nodePublishSecretRef", publish_secret_known);
+}
+
+/* --- tokens ----------------------------------------------------------------------------------- */
+
+static void token_known(void *ctx, const struct kube_call *call)
+{
+    struct csi_mounts *m = ctx;
+    yyjson_mut_val *object = take(m, call, "a token of the pod's service account");
+    yyjson_mut_val *request = yyjson_mut_arr_get(m->driver.tokens, m->n_tokens);
+    struct kvs_view audience = kube_json_get_str(request, "audience");
+    yyjson_mut_val *status;
+
+    if (object == NULL) {
+        return;
+    }
+    status = kube_json_copy(m->edit.doc, kube_json_get(object, "status"));
+    if (!yyjson_mut_obj_put(
+            m->tokens,
+            yyjson_mut_strn(m->edit.doc, audience.len > 0 ? audience.data : "", audience.len),
+            status)) {
+        fail_memory(m);
+        return;
+    }
+    m->n_tokens++;
+    go(m);
+}
+
+static bool step_tokens(struct csi_mounts *m)
+{
+    yyjson_mut_val *request = yyjson_mut_arr_get(m->driver.tokens, m->n_tokens);
+
+    if (request == NULL) {
+        return true;
+    }
+    if (m->tokens == NULL) {
+        m->tokens = edit_new(&m->edit);
+    }
+    supplies_ask_token(m->pod, kube_json_get_str(request, "audience"),
+                       kube_json_get_int(request, "expirationSeconds", TOKEN_S), token_known, m);
+    return false;
+}
+
+/* --- calls ------------------------------------------------------------------------------------ */
+
+static void turn_come(struct csi_turn *t)
+{
+    struct csi_mounts *m = container_of(t, struct csi_mounts, turn);
+
+    m->step++;
+    go(m);
+}
+
+static bool step_turn(struct csi_mounts *m)
+{
+    m->turn.driver = m->source.driver;
+    m->turn.handle = m->source.handle;
+    m->turn.go = turn_come;
+    return csi_turn_take(m->kubelet, &m->turn);
+}
+
+static void staged(void *ctx, const struct csi_result *result)
+{
+    struct csi_mounts *m = ctx;
+    struct kvs_error error = {0};
+    char folder[PATH_BYTES];
+
+    csi_stage_folder(m->kubelet, m->source.driver, m->source.handle, folder);
+    if (result->status != RPC_OK) {
+        fail_call(m, "MountVolume.MountDevice", result);
+    } else if (csi_note_write(m->kubelet, folder, &m->source, false, false, NULL, &error) != 0) {
+        mounts_fail(m, "MountVolume.MountDevice", "%s", error.msg);
+    } else {
+        m->step++;
+        go(m);
+    }
+}
+
+static bool step_stage(struct csi_mounts *m)
+{
+    struct plugin *p = driver_of(m, "MountVolume.MountDevice");
+    Csi__NodeStageVolumeRequest request = {.volume_id = m->source.handle.data,
+                                           CSI_MAP(publish_context, m->publish_context),
+                                           .staging_target_path = m->stage,
+                                           CSI_MAP(secrets, m->stage_secrets)};
+    struct csi_pairs context;
+    struct kvs_error error = {0};
+    char folder[PATH_BYTES];
+
+    if (p == NULL) {
+        return false;
+    }
+    if (!can(p, CSI_CAN_STAGE) || m->source.spec == NULL) {
+        m->stage[0] = '\0';
+        return true;
+    }
+    csi_stage_folder(m->kubelet, m->source.driver, m->source.handle, folder);
+    (void)snprintf(m->stage, sizeof m->stage, "%.1000s/globalmount", folder);
+    if (csi_is_ready(folder, "globalmount")) {
+        return true;
+    }
+    if (csi_note_write(m->kubelet, folder, &m->source, false, true, NULL, &error) != 0 ||
+        folder_make(m->stage, 0750, &error) != 0) {
+        mounts_fail(m, "MountVolume.MountDevice", "%s", error.msg);
+    } else if (csi_read_pairs(kube_json_get(m->source.source, "volumeAttributes"), &m->arena,
+                              &context) != 0 ||
+               csi_read_capability(&m->source, p->can, m->group, &m->arena,
+                                   &request.volume_capability) != 0) {
+        fail_memory(m);
+    } else {
+        request.volume_context = context.items;
+        request.n_volume_context = context.n;
+        csi_call(p->driver, CSI_STAGE, &request, CSI_CALL_MS, staged, m);
+    }
+    return false;
+}
+
+static void published(void *ctx, const struct csi_result *result)
+{
+    struct csi_mounts *m = ctx;
+
+    if (result->status != RPC_OK) {
+        fail_call(m, "MountVolume.SetUp", result);
+        return;
+    }
+    log_info(m->kubelet->log, "a volume is mounted", LOG_STR("pod", m->pod->worker->name),
+             LOG_STR("path", m->target));
+    m->step++;
+    go(m);
+}
+
+static bool step_publish(struct csi_mounts *m)
+{
+    struct plugin *p = driver_of(m, "MountVolume.SetUp");
+    Csi__NodePublishVolumeRequest request = {.volume_id = m->source.handle.data,
+                                             CSI_MAP(publish_context, m->publish_context),
+                                             .staging_target_path = m->stage,
+                                             .target_path = m->target,
+                                             .readonly = m->source.readonly,
+                                             CSI_MAP(secrets, m->publish_secrets)};
+    struct csi_pairs context;
+    struct buf tokens;
+    struct kvs_view text = {NULL, 0};
+    int err = 0;
+
+    if (p == NULL) {
+        return false;
+    }
+    buf_init(&tokens);
+    if (m->tokens != NULL) {
+        err = kube_json_write_go(&tokens, m->tokens);
+        err = err != 0 ? err : arena_copy(&m->arena, buf_view(&tokens), &text);
+    }
+    buf_fini(&tokens);
+    if (err != 0 ||
+        csi_read_context(&m->source, &m->driver, m->object, text, &m->arena, &context) != 0 ||
+        csi_read_capability(&m->source, p->can, m->group, &m->arena, &request.volume_capability) !=
+            0) {
+        fail_memory(m);
+    } else {
+        request.volume_context = context.items;
+        request.n_volume_context = context.n;
+        csi_call(p->driver, CSI_PUBLISH, &request, CSI_CALL_MS, published, m);
+    }
+    return false;
+}
+
+/* --- the pod's group -------------------------------------------------------------------------- */
+
+static void owned(void *ctx)
+{
+    struct csi_mounts *m = ctx;
+
+    m->step++;
+    go(m);
+}
+
+static bool step_own(struct csi_mounts *m)
+{
+    if (m->again || m->group < 0 || !csi_gives_group(&m->driver, &m->source) ||
+        can(plugins_find(m->kubelet, m->source.driver), CSI_CAN_SET_GROUP)) {
+        return true;
+    }
+    claims_own_path(m->pod, m->target, owned, m);
+    return false;
+}
+
+/* --- one volume after the other --------------------------------------------------------------- */
+
+static bool (*const steps[N_STEPS])(struct csi_mounts *m) = {
+    step_driver, step_note, step_attached, step_attachment, step_stage_secret, step_publish_secret,
+    step_tokens, step_turn, step_stage,    step_publish,    step_own,          step_done,
+};
+
+/* The volume that the pod claims, as it was found when its link was made; NULL: none. */
+static yyjson_mut_val *bound_of(struct csi_mounts *m, yyjson_mut_val *volume)
+{
+    yyjson_mut_val *bound = claims_is(volume) ? claims_bound(m->pod, volume) : NULL;
+
+    return bound != NULL ? kube_json_copy(m->edit.doc, bound) : NULL;
+}
+
+/* False: there are no more. */
+static bool next_volume(struct csi_mounts *m)
+{
+    yyjson_mut_val *volumes = kube_json_get(kube_json_get(m->object, "spec"), "volumes");
+    yyjson_mut_val *volume;
+
+    while ((volume = yyjson_mut_arr_get(volumes, m->next)) != NULL) {
+        yyjson_mut_val *bound = bound_of(m, volume);
+        char folder[PATH_BYTES];
+
+        m->next++;
+        if ((claims_is(volume) && bound == NULL) ||
+            !csi_source_read(m->object, volume, bound, &m->arena, &m->source)) {
+            continue;
+        }
+        csi_pod_folder(m->kubelet, m->pod->worker->uid, m->source.name, folder);
+        (void)snprintf(m->target, sizeof m->target, "%.1000s/mount", folder);
+        if (csi_is_ready(folder, "mount") == m->again) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void next_begin(struct csi_mounts *m)
+{
+    m->step = 0;
+    m->publish_context = m->stage_secrets = m->publish_secrets = (struct csi_pairs){0};
+    m->tokens = NULL;
+    m->n_tokens = 0;
+    m->awaits = false;
+}
+
+/* Its volumes are being unmounted, or soon will be. */
+static bool is_ending(const struct pod *p)
+{
+    return p->gone || p->worker->deleting || p->worker->over;
+}
+
+static void go(struct csi_mounts *m)
+{
+    if (m->kubelet->stopping) {
+        mounts_end(m, "the kubelet is stopping");
+        return;
+    }
+    if (m->again && is_ending(m->pod)) {
+        mounts_end(m, NULL);
+        return;
+    }
+    for (;;) {
+        while (m->step < N_STEPS) {
+            if (!steps[m->step](m)) {
+                return;
+            }
+            m->step++;
+        }
+        csi_turn_end(m->kubelet, &m->turn);
+        if (!next_volume(m)) {
+            mounts_end(m, NULL);
+            return;
+        }
+        next_begin(m);
+    }
+}
+
+static void begin(struct loop_task *t)
+{
+    struct csi_mounts *m = container_of(t, struct csi_mounts, begin);
+
+    if (m->edit.doc == NULL || m->object == NULL) {
+        mounts_end(m, "out of memory");
+    } else {
+        m->step = N_STEPS;
+        go(m);
+    }
+}
+
+static void mounts_begin(struct pod *p, bool again, csi_mounted_fn *done, void *ctx)
+{
+    yyjson_mut_val *context =
+        kube_json_get(kube_json_get(pod_object(p), "spec"), "securityContext");
+    struct csi_mounts *m = kvs_calloc(1, sizeof *m);
+
+    kvs_assert(m != NULL); /* the pod would wait for ever */
+    m->kubelet = p->kubelet;
+    m->pod = p;
+    m->again = again;
+    m->done = done;
+    m->ctx = ctx;
+    m->group = kube_json_get_int(context, "fsGroup", -1);
+    arena_init(&m->arena, 0);
+    m->alc = kube_json_arena(&m->arena);
+    m->edit.doc = kube_json_new(&m->alc);
+    m->object = m->edit.doc != NULL ? kube_json_copy(m->edit.doc, pod_object(p)) : NULL;
+    list_init(&m->turn.node);
+    list_push_back(&p->kubelet->csi.mounts, &m->node);
+    loop_timer_init(p->kubelet->loop, &m->late, attached_late);
+    loop_task_init(&m->begin, begin);
+    loop_task_post(p->kubelet->loop, &m->begin);
+}
+
+void csi_mount(struct pod *p, csi_mounted_fn *done, void *ctx)
+{
+    mounts_begin(p, false, done, ctx);
+}
+
+static void published_again(void *ctx, const char *why)
+{
+    struct pod *p = ctx;
+
+    if (why != NULL && !p->kubelet->stopping) {
+        pod_tell(p, KUBELET_WHOLE_POD, true, "FailedMount", why);
+    }
+    p->publishing = false;
+    pod_release(p);
+    pod_step(p); /* it may have waited for this to go */
+}
+
+void csi_publish_again(struct pod *p)
+{
+    char folder[PATH_BYTES];
+    struct stat st;
+
+    folder_path(p, folder, "/volumes/kubernetes.io~csi");
+    if (!p->publishing && stat(folder, &st) == 0) {
+        p->publishing = true;
+        p->under_way++;
+        mounts_begin(p, true, published_again, p);
+    }
+}

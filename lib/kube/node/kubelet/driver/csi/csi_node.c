@@ -1,0 +1,294 @@
+/* Tells the API server which storage drivers the node has. One change at a time:
+ *
+ *   begin --> PATCH Node --> GET CSINode --> POST or PUT --> end
+ *     ^        (only what has changed)                        |
+ *     `------------- again: a driver has come or gone --------' */
+#include <stdio.h>
+#include <string.h>
+
+#include "base/attr.h"
+#include "base/view.h"
+#include "kube/node/kubelet/driver/csi/csi.h"
+#include "kube/object/meta/object_meta.h"
+
+enum { RETRY_MS = 1000, NOT_FOUND = 404, CONFLICT = 409 };
+
+#define CSI_NODES "/apis/storage.k8s.io/v1/csinodes"
+
+static void tell_begin(struct kubelet *k);
+
+/* --- what there is ---------------------------------------------------------------------------- */
+
+/* A driver that has gone may be there again, on another socket. */
+static bool is_replaced(const struct kubelet *k, const struct plugin *gone)
+{
+    LIST_FOREACH(it, &k->csi.plugins)
+    {
+        const struct plugin *p = list_entry(it, struct plugin, node);
+
+        if ((p->state == PLUGIN_KNOWN || p->state == PLUGIN_TOLD) &&
+            strcmp(p->member.name, gone->member.name) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static struct csi_member *collect(const struct kubelet *k, struct arena *arena, size_t *ret_n)
+{
+    struct csi_member *members;
+    size_t most = 1;
+    size_t n = 0;
+
+    LIST_FOREACH(it, &k->csi.plugins)
+    {
+        most++;
+    }
+    members = arena_calloc(arena, most, sizeof *members);
+    LIST_FOREACH(it, &k->csi.plugins)
+    {
+        const struct plugin *p = list_entry(it, struct plugin, node);
+        bool is_gone = p->state == PLUGIN_GONE;
+
+        if (members != NULL && p->state != PLUGIN_NEW && !(is_gone && is_replaced(k, p))) {
+            members[n] =
+                is_gone ? (struct csi_member){.name = p->member.name, .gone = true} : p->member;
+            n++;
+        }
+    }
+    *ret_n = n;
+    return members;
+}
+
+/* --- the end ---------------------------------------------------------------------------------- */
+
+static void tell_again(struct kubelet *k, uint64_t after_ms)
+{
+    k->csi.telling = false;
+    if (!k->stopping) {
+        loop_timer_start(&k->csi.retry, after_ms);
+    }
+}
+
+static void tell_end(struct kubelet *k)
+{
+    k->csi.telling = false;
+    if (k->stopping) {
+        return;
+    }
+    if (k->csi.again) {
+        tell_begin(k); /* what was told may be old */
+        return;
+    }
+    LIST_FOREACH_SAFE(it, after, &k->csi.plugins)
+    {
+        struct plugin *p = list_entry(it, struct plugin, node);
+
+        if (p->state == PLUGIN_GONE) {
+            plugin_free(p);
+        } else if (p->state == PLUGIN_KNOWN) {
+            plugin_accepted(p);
+        }
+    }
+}
+
+/* --- CSINode ---------------------------------------------------------------------------------- */
+
+static void listed(void *ctx, const struct kube_call *call)
+{
+    struct kubelet *k = ctx;
+
+    if (kube_call_is_ok(call)) {
+        tell_end(k);
+    } else {
+        bool lost = call->status == 0 && call->code == CONFLICT;
+
+        if (!lost && !k->stopping) {
+            log_warn(k->log, "the node's storage drivers cannot be told",
+                     LOG_I64("status", call->status), LOG_U64("code", call->code));
+        }
+        tell_again(k, lost ? 1 : RETRY_MS);
+    }
+}
+
+static yyjson_mut_val *new_csi_node(const struct kubelet *k, struct kube_edit *e)
+{
+    struct kvs_view name = view_str(k->options.hostname);
+    yyjson_mut_val *object = edit_new(e);
+    yyjson_mut_val *metadata = edit_object(e, object, "metadata");
+    yyjson_mut_val *owner = edit_new(e);
+
+    edit_text(e, object, "apiVersion", VIEW_LITERAL("storage.k8s.io/v1"));
+    edit_text(e, object, "kind", VIEW_LITERAL("CSINode"));
+    edit_text(e, metadata, "name", name);
+    edit_text(e, owner, "apiVersion", VIEW_LITERAL("v1"));
+    edit_text(e, owner, "kind", VIEW_LITERAL("Node"));
+    edit_text(e, owner, "name", name);
+    edit_text(e, owner, "uid", view_str(k->node.uid));
+    edit_append(e, metadata, "ownerReferences", owner);
+    return object;
+}
+
+/* `object` NULL: there is none yet. */
+static void list_members(struct kubelet *k, struct kube_edit *e, yyjson_mut_val *object)
+{
+    bool is_new = object == NULL;
+    struct csi_member *members;
+    struct arena arena;
+    struct buf path;
+    struct buf body;
+    size_t n;
+    bool changed;
+
+    arena_init(&arena, 0);
+    members = collect(k, &arena, &n);
+    object = is_new ? new_csi_node(k, e) : object;
+    changed = csi_members_list(e, object, members, n);
+    if (e->failed || members == NULL) {
+        tell_again(k, RETRY_MS);
+    } else if (!changed) {
+        tell_end(k);
+    } else {
+        buf_init(&path);
+        buf_init(&body);
+        buf_printf(&path, CSI_NODES "%s%s", is_new ? "" : "/", is_new ? "" : k->options.hostname);
+        body.failed = kube_json_write(&body, object) != 0 || body.failed;
+        api_send(k, is_new ? "POST" : "PUT", NULL, &path, &body, listed, k);
+    }
+    arena_fini(&arena);
+}
+
+/* It may be that of an earlier node of the same name, which the garbage collector is about to
+ * remove. */
+static bool is_ours(const struct kubelet *k, yyjson_mut_val *object)
+{
+    yyjson_mut_val *owner = yyjson_mut_arr_get_first(kube_meta_owner_references(object));
+
+    return owner == NULL || kube_json_is(owner, "uid", k->node.uid);
+}
+
+static void csi_node_known(void *ctx, const struct kube_call *call)
+{
+    const struct kube_json_limits limits = {SIZE_MAX, KUBE_JSON_DEPTH_MAX};
+    struct kubelet *k = ctx;
+    struct kube_edit e = {.doc = kube_json_new(kube_json_heap())};
+    yyjson_mut_val *object = NULL;
+    bool missing = call->status == 0 && call->code == NOT_FOUND;
+
+    if (k->stopping || e.doc == NULL ||
+        (!missing && (!kube_call_is_ok(call) ||
+                      kube_json_read_into(e.doc, call->json, &limits, &object, NULL) != 0))) {
+        tell_again(k, RETRY_MS);
+    } else if (!missing && !is_ours(k, object)) {
+        struct buf path;
+        struct buf body;
+
+        buf_init(&path);
+        buf_init(&body);
+        buf_printf(&path, CSI_NODES "/%s", k->options.hostname);
+        k->csi.again = true;
+        api_send(k, "DELETE", NULL, &path, &body, listed, k);
+    } else {
+        list_members(k, &e, object);
+    }
+    yyjson_mut_doc_free(e.doc);
+}
+
+static void ask_csi_node(struct kubelet *k)
+{
+    struct buf path;
+    struct buf body;
+
+    buf_init(&path);
+    buf_init(&body);
+    buf_printf(&path, CSI_NODES "/%s", k->options.hostname);
+    api_send(k, "GET", NULL, &path, &body, csi_node_known, k);
+}
+
+/* --- Node ------------------------------------------------------------------------------------- */
+
+static void node_patched(void *ctx, const struct kube_call *call)
+{
+    struct kubelet *k = ctx;
+
+    if (kube_call_is_ok(call)) {
+        ask_csi_node(k);
+        return;
+    }
+    if (!k->stopping) {
+        log_warn(k->log, "the node's annotation for storage drivers was refused",
+                 LOG_I64("status", call->status), LOG_U64("code", call->code));
+    }
+    tell_again(k, RETRY_MS);
+}
+
+/* Its labels say where the node is, and drivers agree with them or are refused. */
+static void refuse_strangers(struct kubelet *k, yyjson_mut_val *node)
+{
+    LIST_FOREACH(it, &k->csi.plugins)
+    {
+        struct plugin *p = list_entry(it, struct plugin, node);
+        struct buf why;
+
+        buf_init(&why);
+        if (p->state == PLUGIN_KNOWN && !csi_member_fits(node, &p->member.info, &why)) {
+            buf_append_u8(&why, 0);
+            plugin_refuse(p, why.failed ? "out of memory" : (const char *)why.data);
+        }
+        buf_fini(&why);
+    }
+}
+
+static void tell_begin(struct kubelet *k)
+{
+    yyjson_mut_val *node = yyjson_mut_doc_get_root(k->node.object);
+    struct kube_edit e = {.doc = kube_json_new(kube_json_heap())};
+    struct csi_member *members;
+    struct arena arena;
+    struct buf path;
+    struct buf patch;
+    size_t n;
+
+    k->csi.telling = true;
+    k->csi.again = false;
+    refuse_strangers(k, node);
+    arena_init(&arena, 0);
+    buf_init(&path);
+    buf_init(&patch);
+    members = collect(k, &arena, &n);
+    e.failed = e.doc == NULL || members == NULL;
+    if (!e.failed) {
+        csi_members_patch(&e, node, members, n, &patch);
+    }
+    if (e.failed || patch.failed) {
+        tell_again(k, RETRY_MS);
+    } else if (patch.len > 0) {
+        buf_printf(&path, "/api/v1/nodes/%s", k->options.hostname);
+        api_send(k, "PATCH", "application/merge-patch+json", &path, &patch, node_patched, k);
+    } else {
+        ask_csi_node(k);
+    }
+    buf_fini(&path);
+    buf_fini(&patch);
+    yyjson_mut_doc_free(e.doc);
+    arena_fini(&arena);
+}
+
+void csi_node_tell(struct kubelet *k)
+{
+    if (k->csi.telling) {
+        k->csi.again = true;
+    } else if (k->node.uid[0] != '\0' && !k->stopping) {
+        tell_begin(k);
+    }
+}
+
+static void tell_retry(struct loop_timer *t)
+{
+    csi_node_tell(container_of(t, struct kubelet, csi.retry));
+}
+
+void csi_node_open(struct kubelet *k)
+{
+    loop_timer_init(k->loop, &k->csi.retry, tell_retry);
+}

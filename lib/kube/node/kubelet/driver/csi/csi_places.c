@@ -1,0 +1,329 @@
+/* What is known of volumes on disk. The files are Kubernetes' own, so that either kubelet goes on
+ * where the other has stopped; but those of devices, which Kubernetes keeps elsewhere. */
+#include <dirent.h>
+#include <errno.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/attr.h"
+#include "base/view.h"
+#include "kube/node/kubelet/driver/csi/csi.h"
+#include "kube/object/volume/csi.h"
+
+enum { NOTE_MAX = 64 * 1024, MOUNT_POINT_FIELD = 4 };
+
+#define VOLUMES   "volumes/kubernetes.io~csi"
+#define NOTE_FILE "vol_data.json"
+#define PENDING   "keelsonPending" /* Kubernetes ignores it */
+
+/* --- paths ------------------------------------------------------------------------------------ */
+
+void csi_pod_folder(const struct kubelet *k,
+                    const char *uid,
+                    struct kvs_view name,
+                    char path[PATH_BYTES])
+{
+    (void)snprintf(path, PATH_BYTES, "%s/pods/%s/" VOLUMES "/%.*s", k->options.root_dir, uid,
+                   (int)name.len, (const char *)name.data);
+}
+
+void csi_stage_folder(const struct kubelet *k,
+                      struct kvs_view driver,
+                      struct kvs_view handle,
+                      char path[PATH_BYTES])
+{
+    char hash[CSI_HASH_BYTES];
+
+    csi_hash(handle, hash);
+    (void)snprintf(path, PATH_BYTES, "%s/plugins/kubernetes.io/csi/%.*s/%s", k->options.root_dir,
+                   (int)driver.len, (const char *)driver.data, hash);
+}
+
+/* --- mounts ----------------------------------------------------------------------------------- */
+
+/* A field of mountinfo, where \040 is a space. */
+static bool is_point(const char *field, const char *path, bool below)
+{
+    while (*path != '\0') {
+        unsigned char c = (unsigned char)*field++;
+
+        if (c == '\\') {
+            c = (unsigned char)((field[0] - '0') << 6 | (field[1] - '0') << 3 | (field[2] - '0'));
+            field += 3;
+        }
+        if (c != (unsigned char)*path++) {
+            return false;
+        }
+    }
+    return *field == (below ? '/' : ' ');
+}
+
+/* As the kernel names it. Only folders around the mount are looked at: what is mounted may hang. */
+static bool resolve(const char *path, char real[PATH_MAX + 256])
+{
+    const char *name = strrchr(path, '/');
+    char around[PATH_BYTES];
+
+    (void)snprintf(around, sizeof around, "%.*s", (int)(name - path), path);
+    if (realpath(around, real) == NULL) {
+        return false;
+    }
+    (void)snprintf(real + strlen(real), 256, "%.250s", name);
+    return true;
+}
+
+bool csi_is_mounted(const char *path, bool below)
+{
+    char real[PATH_MAX + 256];
+    char line[PATH_MAX + 256];
+    bool begins = true;
+    bool found = false;
+    FILE *mounts;
+
+    if (!resolve(path, real)) {
+        return errno != ENOENT;
+    }
+    mounts = fopen("/proc/self/mountinfo", "re");
+    if (mounts == NULL) {
+        return true;
+    }
+    while (!found && fgets(line, sizeof line, mounts) != NULL) {
+        const char *field = line;
+
+        for (int i = 0; i < MOUNT_POINT_FIELD && field != NULL; i++) {
+            field = strchr(field, ' ');
+            field = field != NULL ? field + 1 : NULL;
+        }
+        found = begins && field != NULL && is_point(field, real, below);
+        begins = strchr(line, '\n') != NULL; /* the rest of a long line is none */
+    }
+    (void)fclose(mounts);
+    return found;
+}
+
+/* --- notes ------------------------------------------------------------------------------------ */
+
+static void add(struct buf *to, const char *name, struct kvs_view value)
+{
+    buf_append_str(to, to->len == 0 ? "{" : ",");
+    buf_append_json(to, view_str(name));
+    buf_append_str(to, ":");
+    buf_append_json(to, value);
+}
+
+/* At once: half a note would be a volume that nobody unmounts. */
+static int replace_note(const char *folder, struct kvs_view text, struct kvs_error *error)
+{
+    char path[PATH_BYTES + 32];
+    char made[PATH_BYTES + 32];
+    int err;
+
+    (void)snprintf(path, sizeof path, "%s/" NOTE_FILE, folder);
+    (void)snprintf(made, sizeof made, "%s/." NOTE_FILE, folder);
+    err = folder_write(made, 0600, text, error);
+    return err == 0 && rename(made, path) != 0 ? folder_fail(error, path) : err;
+}
+
+int csi_note_write(const struct kubelet *k,
+                   const char *folder,
+                   const struct csi_source *source,
+                   bool attached,
+                   bool pending,
+                   const char *uid,
+                   struct kvs_error *error)
+{
+    struct kvs_view node = view_str(k->options.hostname);
+    char id[CSI_ID_BYTES];
+    struct buf text;
+    int err = folder_make_all(folder, error);
+
+    if (err != 0) {
+        return err;
+    }
+    buf_init(&text);
+    if (attached && uid != NULL) {
+        csi_attachment_id(source->handle, source->driver, node, id);
+        add(&text, "attachmentID", view_str(id));
+    }
+    add(&text, "driverName", source->driver);
+    if (pending) {
+        add(&text, PENDING, view_str("true"));
+    }
+    if (uid != NULL) {
+        add(&text, "nodeName", node);
+        add(&text, "specVolID", source->name);
+    }
+    add(&text, "volumeHandle", source->handle);
+    if (uid != NULL) {
+        add(&text, "volumeLifecycleMode",
+            view_str(source->spec == NULL ? "Ephemeral" : "Persistent"));
+    }
+    buf_append_str(&text, "}\n");
+    err = text.failed ? KVS_E_NOMEM : replace_note(folder, buf_view(&text), error);
+    buf_fini(&text);
+    return err;
+}
+
+/* NULL: there is none that could be read. */
+static struct csi_note *read_note(const char *folder, struct arena *arena)
+{
+    const struct kube_json_limits limits = kube_json_limits_default();
+    const yyjson_alc alc = kube_json_arena(arena);
+    struct csi_note *note = arena_calloc(arena, 1, sizeof *note);
+    yyjson_mut_doc *doc = NULL;
+    yyjson_mut_val *root;
+    char path[PATH_BYTES + 32];
+    struct buf text;
+
+    (void)snprintf(path, sizeof path, "%s/" NOTE_FILE, folder);
+    buf_init(&text);
+    if (note != NULL && folder_read(path, NOTE_MAX, &text) &&
+        kube_json_read(buf_view(&text), &limits, &alc, &doc, NULL) == 0) {
+        root = yyjson_mut_doc_get_root(doc);
+        note->folder = arena_strndup(arena, folder, strlen(folder));
+        note->driver = kube_json_get_str(root, "driverName");
+        note->handle = kube_json_get_str(root, "volumeHandle");
+        note->is_pending = kube_json_get(root, PENDING) != NULL;
+        note->is_inline = kube_json_is(root, "volumeLifecycleMode", "Ephemeral");
+        note->is_attached = !note->is_inline && kube_json_get(root, "attachmentID") != NULL;
+    }
+    buf_fini(&text);
+    return note != NULL && note->folder != NULL && note->handle.len > 0 ? note : NULL;
+}
+
+bool csi_is_ready(const char *folder, const char *mount)
+{
+    const struct csi_note *note;
+    char path[PATH_BYTES + 32];
+    struct arena arena;
+    bool ready;
+
+    (void)snprintf(path, sizeof path, "%s/%s", folder, mount);
+    arena_init(&arena, 0);
+    note = read_note(folder, &arena);
+    ready = note != NULL && !note->is_pending && csi_is_mounted(path, false);
+    arena_fini(&arena);
+    return ready;
+}
+
+static const struct csi_note *notes_of_pod(const struct kubelet *k,
+                                           const char *uid,
+                                           const struct csi_note *list,
+                                           struct arena *arena)
+{
+    char around[PATH_BYTES];
+    const struct dirent *entry;
+    DIR *folders;
+
+    (void)snprintf(around, sizeof around, "%s/pods/%s/" VOLUMES, k->options.root_dir, uid);
+    folders = opendir(around);
+    while (folders != NULL && (entry = readdir(folders)) != NULL) {
+        char folder[PATH_BYTES];
+        struct csi_note *note;
+
+        if (entry->d_name[0] == '.') {
+            continue;
+        }
+        csi_pod_folder(k, uid, view_str(entry->d_name), folder);
+        note = read_note(folder, arena);
+        if (note != NULL) {
+            note->next = list;
+            list = note;
+        }
+    }
+    if (folders != NULL) {
+        (void)closedir(folders);
+    }
+    return list;
+}
+
+const struct csi_note *csi_notes(const struct kubelet *k, const char *uid, struct arena *arena)
+{
+    const struct csi_note *list = NULL;
+    const struct dirent *entry;
+    char path[PATH_BYTES];
+    DIR *pods;
+
+    if (uid != NULL) {
+        return notes_of_pod(k, uid, NULL, arena);
+    }
+    (void)snprintf(path, sizeof path, "%s/pods", k->options.root_dir);
+    pods = opendir(path);
+    while (pods != NULL && (entry = readdir(pods)) != NULL) {
+        if (entry->d_name[0] != '.') {
+            list = notes_of_pod(k, entry->d_name, list, arena);
+        }
+    }
+    if (pods != NULL) {
+        (void)closedir(pods);
+    }
+    return list;
+}
+
+bool csi_folder_remove(const char *folder, const char *mount)
+{
+    char path[PATH_BYTES + 32];
+
+    (void)snprintf(path, sizeof path, "%s/%s", folder, mount);
+    if (csi_is_mounted(path, false) || (remove(path) != 0 && errno != ENOENT)) {
+        return false;
+    }
+    (void)snprintf(path, sizeof path, "%s/" NOTE_FILE, folder);
+    return (unlink(path) == 0 || errno == ENOENT) && (rmdir(folder) == 0 || errno == ENOENT);
+}
+
+/* --- in use ----------------------------------------------------------------------------------- */
+
+static int by_name(const void *a, const void *b)
+{
+    return view_compare(*(const struct kvs_view *)a, *(const struct kvs_view *)b);
+}
+
+static struct kvs_view *
+unique_names(const struct csi_note *notes, struct arena *arena, size_t *ret_n)
+{
+    struct kvs_view *names;
+    size_t n = 0;
+
+    for (const struct csi_note *note = notes; note != NULL; note = note->next) {
+        n++;
+    }
+    names = arena_calloc(arena, n + 1, sizeof *names);
+    n = 0;
+    for (; notes != NULL && names != NULL; notes = notes->next) {
+        struct buf name;
+
+        buf_init(&name);
+        csi_write_unique(notes->driver, notes->handle, &name);
+        n += notes->is_attached && arena_copy(arena, buf_view(&name), &names[n]) == 0;
+        buf_fini(&name);
+    }
+    if (n > 0) {
+        qsort(names, n, sizeof *names, by_name);
+    }
+    *ret_n = n;
+    return names;
+}
+
+void csi_write_in_use(const struct kubelet *k, struct buf *to)
+{
+    struct kvs_view *names;
+    struct arena arena;
+    size_t n;
+
+    arena_init(&arena, 0);
+    names = unique_names(csi_notes(k, NULL, &arena), &arena, &n);
+    buf_append_str(to, n > 0 ? "[" : "null");
+    for (size_t i = 0; i < n; i++) {
+        if (i == 0 || !view_equal(names[i - 1], names[i])) {
+            buf_append_str(to, i > 0 ? "," : "");
+            buf_append_json(to, names[i]);
+        }
+    }
+    buf_append_str(to, n > 0 ? "]" : "");
+    arena_fini(&arena);
+}

@@ -1,0 +1,366 @@
+/* Plugins announce themselves by a socket in ROOT/plugins_registry.
+ *
+ *   socket --GetInfo--> name, its own socket --NodeGetInfo, NodeGetCapabilities--> KNOWN
+ *          <--NotifyRegistrationStatus-- the API server has been told --> TOLD
+ *   no socket --> GONE --> the API server has been told --> freed */
+#include <dirent.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "base/alloc.h"
+#include "base/attr.h"
+#include "base/checksum.h"
+#include "base/view.h"
+#include "kube/node/kubelet/driver/csi/csi.h"
+
+enum { SCAN_MS = 1000, ANSWER_MS = 10 * 1000, RETRY_MS = 500, RETRY_DOUBLINGS = 8 };
+
+static void plugin_ask(struct plugin *p);
+
+struct plugin *plugins_find(struct kubelet *k, struct kvs_view driver)
+{
+    LIST_FOREACH(it, &k->csi.plugins)
+    {
+        struct plugin *p = list_entry(it, struct plugin, node);
+
+        if ((p->state == PLUGIN_KNOWN || p->state == PLUGIN_TOLD) &&
+            view_equal_str(driver, p->member.name)) {
+            return p;
+        }
+    }
+    return NULL;
+}
+
+/* --- the end of a registration ---------------------------------------------------------------- */
+
+static void plugin_retry_later(struct plugin *p)
+{
+    unsigned doublings = p->failures < RETRY_DOUBLINGS ? p->failures : RETRY_DOUBLINGS;
+
+    p->failures++;
+    loop_timer_start(&p->retry, (uint64_t)RETRY_MS << doublings);
+}
+
+static void plugin_refused(void *ctx, const struct csi_result *result)
+{
+    (void)ctx;
+    (void)result; /* it is asked again anyway */
+}
+
+void plugin_refuse(struct plugin *p, const char *why)
+{
+    if (p->state == PLUGIN_GONE) {
+        return;
+    }
+    log_warn(p->kubelet->log, "a plugin is not registered", LOG_STR("socket", p->path),
+             LOG_STR("why", why));
+    p->state = PLUGIN_NEW;
+    csi_call(p->registration, CSI_NOTIFY, &(Plugin__RegistrationStatus){.error = why}, ANSWER_MS,
+             plugin_refused, NULL);
+    plugin_retry_later(p);
+}
+
+static void plugin_notified(void *ctx, const struct csi_result *result)
+{
+    struct plugin *p = ctx;
+
+    if (result->status != RPC_OK && p->state == PLUGIN_TOLD) {
+        plugin_retry_later(p);
+    }
+}
+
+static void plugin_notify(struct plugin *p)
+{
+    csi_call(p->registration, CSI_NOTIFY, &(Plugin__RegistrationStatus){.plugin_registered = true},
+             ANSWER_MS, plugin_notified, p);
+}
+
+void plugin_accepted(struct plugin *p)
+{
+    p->state = PLUGIN_TOLD;
+    p->failures = 0;
+    log_info(p->kubelet->log, "a storage driver is registered", LOG_STR("driver", p->member.name));
+    plugin_notify(p);
+}
+
+/* True if a call has failed, or nobody wants to know any more. */
+static bool plugin_has_failed(struct plugin *p, const struct csi_result *result)
+{
+    char why[300];
+
+    if (p->state == PLUGIN_GONE) {
+        return true;
+    }
+    if (result->status != RPC_OK) {
+        (void)snprintf(why, sizeof why, "rpc error: code = %s desc = %.200s",
+                       rpc_status_name(result->status), result->text);
+        plugin_refuse(p, why);
+    }
+    return result->status != RPC_OK;
+}
+
+/* --- asking ----------------------------------------------------------------------------------- */
+
+static void plugin_can(void *ctx, const struct csi_result *result)
+{
+    struct plugin *p = ctx;
+    const Csi__NodeGetCapabilitiesResponse *all = result->answer;
+
+    if (plugin_has_failed(p, result)) {
+        return;
+    }
+    p->can = 0;
+    for (size_t i = 0; i < all->n_capabilities; i++) {
+        unsigned type = (unsigned)all->capabilities[i]->rpc->type;
+
+        p->can |= type < 32 ? 1U << type : 0;
+    }
+    p->state = PLUGIN_KNOWN;
+    csi_node_tell(p->kubelet);
+    pods_go_on(p->kubelet); /* some may wait for it */
+}
+
+/* The answer goes with the callback. */
+static bool plugin_keep(struct plugin *p, const Csi__NodeGetInfoResponse *info)
+{
+    const Csi__Topology *from = info->accessible_topology;
+    struct csi_segment *to = arena_calloc(&p->arena, from->n_segments + 1, sizeof *to);
+
+    for (size_t i = 0; i < from->n_segments && to != NULL; i++) {
+        if (arena_copy(&p->arena, pbc_view(from->segments[i]->key), &to[i].key) != 0 ||
+            arena_copy(&p->arena, pbc_view(from->segments[i]->value), &to[i].value) != 0) {
+            return false;
+        }
+    }
+    p->member.info =
+        (struct csi_node_info){.id = arena_strndup(&p->arena, info->node_id, strlen(info->node_id)),
+                               .volumes_max = info->max_volumes_per_node,
+                               .topology = to,
+                               .n_topology = from->n_segments};
+    return to != NULL && p->member.info.id != NULL;
+}
+
+static void plugin_node_known(void *ctx, const struct csi_result *result)
+{
+    struct plugin *p = ctx;
+    const Csi__NodeGetInfoResponse *info = result->answer;
+
+    if (plugin_has_failed(p, result)) {
+        return;
+    }
+    if (info->node_id[0] == '\0') {
+        plugin_refuse(p, "error adding CSI driver node info: driverNodeID must not be empty");
+    } else if (!plugin_keep(p, info)) {
+        plugin_refuse(p, "out of memory");
+    } else {
+        csi_call(p->driver, CSI_GET_CAPABILITIES, NULL, CSI_CALL_MS, plugin_can, p);
+    }
+}
+
+/* Errors in words. */
+static bool plugin_take(struct plugin *p, const Plugin__Info *info, struct buf *why)
+{
+    const char *name = info->name;
+    const char *endpoint = info->endpoint;
+
+    if (strcmp(info->type, "CSIPlugin") != 0) {
+        buf_printf(why, "no handler registered for plugin type: %.60s at socket %.150s", info->type,
+                   p->path);
+        return false;
+    }
+    if (name[0] == '\0' || strchr(name, '/') != NULL || name[0] == '.') {
+        buf_printf(why, "\"%.100s\" is no name of a CSI driver", name);
+        return false;
+    }
+    if (!csi_versions_fit(info->supported_versions, info->n_supported_versions, why)) {
+        return false;
+    }
+    csi_free(p->driver);
+    p->driver = NULL;
+    p->member.name = arena_strndup(&p->arena, name, strlen(name));
+    if (p->member.name == NULL || csi_open(p->kubelet->loop, endpoint, &p->driver) != 0) {
+        buf_printf(why, "the endpoint \"%.150s\" is no path of a socket", endpoint);
+        return false;
+    }
+    return true;
+}
+
+static void plugin_told(void *ctx, const struct csi_result *result)
+{
+    struct plugin *p = ctx;
+    struct buf why;
+
+    if (plugin_has_failed(p, result)) {
+        return;
+    }
+    buf_init(&why);
+    arena_reset(&p->arena);
+    p->member = (struct csi_member){0};
+    if (plugin_take(p, result->answer, &why)) {
+        csi_call(p->driver, CSI_GET_NODE, NULL, CSI_CALL_MS, plugin_node_known, p);
+    } else {
+        buf_append_u8(&why, 0);
+        plugin_refuse(p, why.failed ? "out of memory" : (const char *)why.data);
+    }
+    buf_fini(&why);
+}
+
+static void plugin_ask(struct plugin *p)
+{
+    csi_call(p->registration, CSI_GET_INFO, NULL, ANSWER_MS, plugin_told, p);
+}
+
+static void plugin_retry(struct loop_timer *t)
+{
+    struct plugin *p = container_of(t, struct plugin, retry);
+
+    if (p->state == PLUGIN_TOLD) {
+        plugin_notify(p);
+    } else {
+        plugin_ask(p);
+    }
+}
+
+/* --- sockets ---------------------------------------------------------------------------------- */
+
+static void plugin_new(struct kubelet *k, const char *path, uint64_t id)
+{
+    struct plugin *p = kvs_calloc(1, sizeof *p);
+
+    if (p == NULL) {
+        return; /* it is still there for the next look */
+    }
+    p->kubelet = k;
+    p->id = id;
+    p->seen = true;
+    (void)snprintf(p->path, sizeof p->path, "%s", path);
+    arena_init(&p->arena, 0);
+    loop_timer_init(k->loop, &p->retry, plugin_retry);
+    if (csi_open(k->loop, path, &p->registration) != 0) {
+        log_warn(k->log, "the path of a plugin's socket is too long", LOG_STR("socket", path));
+        kvs_free(p);
+        return;
+    }
+    list_push_back(&k->csi.plugins, &p->node);
+    plugin_ask(p);
+}
+
+/* Calls that are under way end, from within. */
+static void plugin_disconnect(struct plugin *p)
+{
+    struct csi *driver = p->driver;
+    struct csi *registration = p->registration;
+
+    p->state = PLUGIN_GONE;
+    p->driver = NULL;
+    p->registration = NULL;
+    loop_timer_stop(&p->retry);
+    csi_free(driver);
+    csi_free(registration);
+}
+
+void plugin_free(struct plugin *p)
+{
+    plugin_disconnect(p);
+    list_remove(&p->node);
+    arena_fini(&p->arena);
+    kvs_free(p);
+}
+
+static void plugin_lose(struct plugin *p)
+{
+    bool was_used = p->state != PLUGIN_NEW;
+
+    if (!was_used) {
+        plugin_free(p);
+        return;
+    }
+    log_info(p->kubelet->log, "a storage driver has gone", LOG_STR("driver", p->member.name));
+    plugin_disconnect(p);
+    csi_node_tell(p->kubelet);
+}
+
+static void see_socket(struct kubelet *k, const char *path, uint64_t id)
+{
+    LIST_FOREACH(it, &k->csi.plugins)
+    {
+        struct plugin *p = list_entry(it, struct plugin, node);
+
+        if (p->state != PLUGIN_GONE && p->id == id && strcmp(p->path, path) == 0) {
+            p->seen = true;
+            return;
+        }
+    }
+    plugin_new(k, path, id);
+}
+
+static void scan(struct loop_timer *t)
+{
+    struct kubelet *k = container_of(t, struct kubelet, csi.scan);
+    char folder[PATH_BYTES];
+    const struct dirent *entry;
+    DIR *sockets;
+
+    LIST_FOREACH(it, &k->csi.plugins)
+    {
+        list_entry(it, struct plugin, node)->seen = false;
+    }
+    (void)snprintf(folder, sizeof folder, "%s/plugins_registry", k->options.root_dir);
+    sockets = opendir(folder);
+    while (sockets != NULL && (entry = readdir(sockets)) != NULL) {
+        char path[PATH_BYTES];
+        struct stat st;
+        int len = snprintf(path, sizeof path, "%.700s/%s", folder, entry->d_name);
+
+        if (entry->d_name[0] != '.' && len < PATH_BYTES && lstat(path, &st) == 0 &&
+            S_ISSOCK(st.st_mode)) {
+            const uint64_t id[] = {st.st_ino, (uint64_t)st.st_ctim.tv_sec,
+                                   (uint64_t)st.st_ctim.tv_nsec};
+
+            see_socket(k, path, checksum64(id, sizeof id, 0));
+        }
+    }
+    if (sockets != NULL) {
+        (void)closedir(sockets);
+    }
+    LIST_FOREACH_SAFE(it, after, &k->csi.plugins)
+    {
+        struct plugin *p = list_entry(it, struct plugin, node);
+
+        if (!p->seen && p->state != PLUGIN_GONE) {
+            plugin_lose(p);
+        }
+    }
+    loop_timer_start(t, SCAN_MS);
+}
+
+/* --- life ------------------------------------------------------------------------------------- */
+
+void plugins_open(struct kubelet *k)
+{
+    static const char *const folders[] = {"plugins_registry", "plugins"};
+    struct kvs_error why = {0};
+
+    for (size_t i = 0; i < ARRAY_LEN(folders); i++) {
+        char path[PATH_BYTES];
+
+        (void)snprintf(path, sizeof path, "%.900s/%s", k->options.root_dir, folders[i]);
+        if (folder_make(path, 0750, &why) != 0) {
+            log_warn(k->log, "storage drivers cannot register", LOG_STR("why", why.msg));
+        }
+    }
+    csi_node_open(k);
+    loop_timer_init(k->loop, &k->csi.scan, scan);
+    loop_timer_start(&k->csi.scan, 1);
+}
+
+void plugins_close(struct kubelet *k)
+{
+    loop_timer_stop(&k->csi.scan);
+    loop_timer_stop(&k->csi.retry);
+    LIST_FOREACH_SAFE(it, after, &k->csi.plugins)
+    {
+        plugin_free(list_entry(it, struct plugin, node));
+    }
+}

@@ -1,0 +1,280 @@
+/* The process from its start to its end. Containers do not notice either. */
+#include "kube/node/kubelet/driver/kubelet.h"
+
+#include <ctype.h>
+#include <errno.h>
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "kube/node/kubelet/driver/csi/csi.h"
+#include "kube/node/kubelet/driver/volumes/folder.h"
+#include "kube/node/kubelet/driver/pods/handlers.h"
+#include "kube/node/kubelet/driver/node/identity.h"
+#include "kube/storage/client/client_https.h"
+#include "kube/object/schema/version.h"
+#include "kube/node/kubelet/driver/server/measures.h"
+#include "base/notify.h"
+
+enum { END_MAX_MS = 2000 };
+
+int64_t kubelet_now_ms(const struct kubelet *k)
+{
+    const struct clock *clock = loop_clock(k->loop);
+
+    return (int64_t)(clock->wall_ns(clock->ctx) / 1000000);
+}
+
+static bool is_busy(struct kubelet *k)
+{
+    if (k->n_working > 0) {
+        return true;
+    }
+    LIST_FOREACH(at, &k->pods)
+    {
+        if (list_entry(at, struct pod, node)->under_way > 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void kubelet_end(struct loop_timer *t)
+{
+    struct kubelet *k = container_of(t, struct kubelet, end_timer);
+
+    if (k->n_working > 0) {
+        loop_timer_start(t, END_MAX_MS);
+    } else {
+        loop_stop(k->loop);
+    }
+}
+
+/* What is under way ends soon after the runtime was closed. */
+static void kubelet_closed(void *ctx)
+{
+    struct kubelet *k = ctx;
+
+    k->closed = true;
+    loop_timer_init(k->loop, &k->end_timer, kubelet_end);
+    loop_timer_start(&k->end_timer, is_busy(k) ? END_MAX_MS : 1);
+}
+
+void kubelet_end_if_idle(struct kubelet *k)
+{
+    if (k->closed && !is_busy(k)) {
+        loop_stop(k->loop);
+    }
+}
+
+void pod_release(struct pod *p)
+{
+    p->under_way--;
+    kubelet_end_if_idle(p->kubelet);
+}
+
+static void kubelet_events_closed(void *ctx)
+{
+    struct kubelet *k = ctx;
+
+    kube_client_close(k->client, kubelet_closed, k);
+}
+
+static void kubelet_on_signal(void *ctx, int signum)
+{
+    struct kubelet *k = ctx;
+
+    if (k->stopping) {
+        return; /* the second one */
+    }
+    if (k->client == NULL) { /* it has not joined yet */
+        k->stopping = true;
+        loop_stop(k->loop);
+        return;
+    }
+    log_info(k->log, "stopping; pods go on", LOG_I64("signal", signum));
+    k->stopping = true;
+    identity_close(k);
+    serve_close(k);
+    handlers_close(k);
+    rotation_close(k);
+    images_close(k);
+    eviction_close(k);
+    cgroups_close(k);
+    shutdown_close(k);
+    runtime_close(k);
+    node_close(k);
+    plugins_close(k);
+    csi_mount_close(k);
+    control_events_close(k->events, kubelet_events_closed, k);
+}
+
+static int kubelet_connect(struct kubelet *k, struct kvs_error *error)
+{
+    const struct kube_client_https_options options = {.loop = k->loop,
+                                                      .log = k->log,
+                                                      .kubeconfig = k->options.kubeconfig,
+                                                      .agent = KUBELET_AGENT};
+    int err = kube_client_open_https(&options, &k->client, error);
+
+    return err != 0 ? err
+                    : kube_https_open(k->loop, k->log, options.kubeconfig, options.agent, &k->https,
+                                      error);
+}
+
+static int kubelet_start(struct kubelet *k, struct kvs_error *error)
+{
+    const struct control_events_options events = {.loop = k->loop,
+                                                  .clock = loop_clock(k->loop),
+                                                  .log = k->log,
+                                                  .component = "kubelet",
+                                                  .host = k->options.hostname,
+                                                  .qps = k->settings.event_qps,
+                                                  .burst = k->settings.event_burst};
+    struct control_events_options with_client = events;
+    int err = folder_make_all(k->options.log_dir, error);
+
+    if (err == 0) {
+        err = kubelet_connect(k, error);
+    }
+    with_client.client = k->client;
+    if (err == 0) {
+        err = control_events_open(&with_client, &k->events);
+    }
+    if (err == 0) {
+        err = runtime_open(k, error);
+    }
+    if (err == 0) {
+        err = serve_open(k, error);
+    }
+    if (err == 0) {
+        err = capacity_open(k, error);
+    }
+    if (err == 0) {
+        cgroups_open(k);
+        err = identity_open(k, error);
+    }
+    if (err == 0) {
+        err = node_open(k);
+    }
+    if (err == 0) {
+        err = services_open(k);
+    }
+    if (err == 0) {
+        err = pods_open(k);
+    }
+    static_open(k);
+    plugins_open(k);
+    rotation_open(k);
+    images_open(k);
+    eviction_open(k);
+    shutdown_open(k);
+    return err;
+}
+
+static int kubelet_await_signals(struct kubelet *k)
+{
+    int err = loop_signal(k->loop, SIGTERM, kubelet_on_signal, k);
+
+    return err == 0 ? loop_signal(k->loop, SIGINT, kubelet_on_signal, k) : err;
+}
+
+static void kubelet_free(struct kubelet *k)
+{
+    kube_reflect_close(k->pod_watch);
+    kube_reflect_close(k->service_watch);
+    kube_reflect_close(k->node.watch);
+    kube_https_close(k->https);
+    static_close(k);
+    csi_release_close(k);
+    pods_close(k);
+    services_close(k);
+    capacity_close(k);
+    kubelet_effects_fini(&k->effects);
+    kubelet_answers_fini(&k->access.users);
+    kubelet_answers_fini(&k->access.rights);
+    kubelet_answers_fini(&k->measured);
+    kubelet_images_fini(&k->images.known);
+    cri_free(k->cri);
+    measures_close(k);
+    log_free(k->log);
+    loop_free(k->loop);
+}
+
+/* Names of objects are in lower case; kubeadm expects a node's to be, too. */
+static void write_lower(const char *from, char *to, size_t size)
+{
+    size_t i = 0;
+
+    for (; from[i] != '\0' && i < size - 1; i++) {
+        to[i] = (char)tolower((unsigned char)from[i]);
+    }
+    to[i] = '\0';
+}
+
+/* What was not given is the machine's: the node's name and address, and the usual places. */
+static void kubelet_name(struct kubelet *k)
+{
+    struct machine *m = &k->node.machine;
+
+    machine_read(m, k->options.root_dir);
+    write_lower(k->options.hostname != NULL ? k->options.hostname : m->hostname, k->identity.node,
+                sizeof k->identity.node);
+    k->options.hostname = k->identity.node;
+    if (k->options.node_ip != NULL) {
+        (void)snprintf(m->address, sizeof m->address, "%s", k->options.node_ip);
+    }
+    (void)snprintf(k->identity.user, sizeof k->identity.user, "system:node:%s",
+                   k->options.hostname);
+    if (k->options.cert_dir == NULL) {
+        (void)snprintf(k->identity.dir, sizeof k->identity.dir, "%s/pki", k->options.root_dir);
+        k->options.cert_dir = k->identity.dir;
+    }
+}
+
+int kubelet_run(const struct kubelet_options *options, struct kvs_error *error)
+{
+    static struct kubelet k; /* too large for a stack */
+    int err;
+
+    k.options = *options;
+    k.settings = options->settings;
+    err = loop_new(&k.loop);
+    if (err != 0) {
+        return err;
+    }
+    k.log = log_new(k.settings.process.level, k.settings.process.format, NULL, NULL);
+    list_init(&k.pods);
+    list_init(&k.tryings);
+    list_init(&k.static_pods);
+    list_init(&k.csi.plugins);
+    list_init(&k.csi.releases);
+    csi_mount_open(&k);
+    kube_keymap_init(&k.by_key);
+    kubelet_effects_init(&k.effects);
+    kubelet_answers_init(&k.access.users);
+    kubelet_answers_init(&k.access.rights);
+    kubelet_answers_init(&k.measured);
+    measures_open(&k);
+    err = folder_make_all(k.options.root_dir, error); /* its disk is the node's capacity */
+    kubelet_name(&k);
+    err = err == 0 ? kubelet_await_signals(&k) : err;
+    if (err == 0) {
+        err = join_cluster(&k, error);
+    }
+    if (err == 0 && k.stopping) {
+        return 0;
+    }
+    err = err == 0 ? kubelet_start(&k, error) : err;
+    if (err != 0) {
+        if (error->msg[0] == '\0') {
+            (void)snprintf(error->msg, sizeof error->msg, "%s", kvs_strerror(err));
+        }
+        return err; /* the process ends */
+    }
+    notify_service_manager("READY=1\nSTATUS=running as a node of the cluster");
+    loop_run(k.loop);
+    kubelet_free(&k);
+    return 0;
+}

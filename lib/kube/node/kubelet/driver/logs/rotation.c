@@ -1,0 +1,149 @@
+/* Output of containers on the node's disk. A log that has grown too long is renamed, and the
+ * runtime begins another one:
+ *
+ *   NAMESPACE_NAME_UID/CONTAINER/ATTEMPT.log                    what `kubectl logs` reads
+ *                                ATTEMPT.log.20261221-160000    the part before
+ *                                ATTEMPT.log.20261221-155000.gz older ones, the oldest go */
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "base/alloc.h"
+#include "base/assert.h"
+#include "base/attr.h"
+#include "kube/node/kubelet/driver/logs/log_files.h"
+
+enum { CALL_MS = 10 * 1000 };
+
+void rotation_path(const struct pod *p,
+                   const char *container,
+                   unsigned attempt,
+                   char path[PATH_BYTES])
+{
+    if (p->process_log != NULL) {
+        (void)snprintf(path, PATH_BYTES, "%s", p->process_log);
+        return;
+    }
+    (void)snprintf(path, PATH_BYTES, "%s/%s_%s_%s/%s/%u.log", p->kubelet->options.log_dir,
+                   p->worker->namespace, p->worker->name, p->worker->uid, container, attempt);
+}
+
+void rotation_link(const struct pod *p, int container, unsigned attempt, const char *id)
+{
+    const char *name = p->worker->containers[container].name;
+    char path[PATH_BYTES];
+
+    rotation_path(p, name, attempt, path);
+    links_add(p, name, id, path);
+}
+
+void rotation_remove(const struct pod *p, const char *container, unsigned attempt)
+{
+    char path[PATH_BYTES];
+
+    rotation_path(p, container, attempt, path);
+    parts_remove(path, 0);
+    (void)unlink(path);
+}
+
+/* --- rotating --------------------------------------------------------------------------------- */
+
+struct turning {
+    struct kubelet *kubelet;
+    char path[PATH_BYTES];
+    char part[PATH_BYTES + 32];
+};
+
+/* Who could not begin another file goes on in the old one, so that gets its name back. */
+static void log_reopened(void *ctx, const struct cri_result *result)
+{
+    struct turning *t = ctx;
+
+    if (result->status != RPC_OK && !t->kubelet->stopping) {
+        log_warn(t->kubelet->log, "a container's log is not rotated", LOG_STR("log", t->path),
+                 LOG_STR("why", result->text));
+        if (access(t->path, F_OK) != 0) {
+            (void)rename(t->part, t->path);
+        }
+    } else if (!t->kubelet->stopping) {
+        parts_compress(t->kubelet, t->path);
+    }
+    kvs_free(t);
+}
+
+static void rotate(struct kubelet *k, const char *path, const char *id)
+{
+    struct turning *t = kvs_calloc(1, sizeof *t);
+    time_t now = (time_t)(kubelet_now_ms(k) / 1000);
+    char stamp[32];
+    struct tm tm;
+
+    if (t == NULL) {
+        return; /* at the next look */
+    }
+    t->kubelet = k;
+    (void)strftime(stamp, sizeof stamp, "%Y%m%d-%H%M%S", gmtime_r(&now, &tm));
+    (void)snprintf(t->path, sizeof t->path, "%s", path);
+    (void)snprintf(t->part, sizeof t->part, "%s.%s", path, stamp);
+    parts_remove(path, k->settings.log_files - 2);
+    if (rename(t->path, t->part) != 0) {
+        log_warn(k->log, "a container's log is not rotated", LOG_STR("log", path),
+                 LOG_STR("why", strerror(errno)));
+        kvs_free(t);
+        return;
+    }
+    cri_call(k->cri, CRI_REOPEN_LOG, CRI_CONTAINER(id), CALL_MS, log_reopened, t);
+}
+
+static void log_begun(void *ctx, const struct cri_result *result)
+{
+    (void)ctx;
+    (void)result; /* the next look asks again */
+}
+
+static void look_at(struct pod *p, const struct kubelet_container *c)
+{
+    struct kubelet *k = p->kubelet;
+    char path[PATH_BYTES];
+    struct stat st;
+
+    if (c->state != KUBELET_RUNNING || c->run.id == NULL) {
+        return;
+    }
+    rotation_path(p, c->name, c->restarts, path);
+    if (stat(path, &st) != 0) {
+        /* A kubelet that ended between the two steps of a rotation leaves no log. */
+        cri_call(k->cri, CRI_REOPEN_LOG, CRI_CONTAINER(c->run.id), CALL_MS, log_begun, k);
+    } else if (st.st_size >= k->settings.log_bytes) {
+        rotate(k, path, c->run.id);
+    }
+}
+
+static void look(struct loop_timer *t)
+{
+    struct kubelet *k = container_of(t, struct kubelet, rotation_timer);
+
+    LIST_FOREACH(it, &k->pods)
+    {
+        struct pod *p = list_entry(it, struct pod, node);
+
+        for (size_t i = 0; p->process == NULL && i < p->worker->n_containers; i++) {
+            look_at(p, &p->worker->containers[i]);
+        }
+    }
+    loop_timer_start(t, k->settings.log_check_ms);
+}
+
+void rotation_open(struct kubelet *k)
+{
+    loop_timer_init(k->loop, &k->rotation_timer, look);
+    loop_timer_start(&k->rotation_timer, k->settings.log_check_ms);
+}
+
+void rotation_close(struct kubelet *k)
+{
+    loop_timer_stop(&k->rotation_timer);
+}

@@ -1,0 +1,323 @@
+/* Looks every ten seconds at what the node has left, and gives pods up when that is too little:
+ *
+ *   memory, disks, processes --> enough: nothing more is measured, unless pods have limits
+ *            ^                   `--> too little of a disk: unused images go, and it is looked
+ * again |                                   |
+ *            `---------- one pod goes <-- what each pod uses
+ *
+ * What is decided is in lib/kube/node/kubelet/eviction.h. */
+#include "kube/node/kubelet/eviction.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "kube/node/kubelet/driver/server/disks.h"
+#include "kube/node/kubelet/driver/volumes/folder.h"
+#include "kube/node/kubelet/driver/server/measures.h"
+
+enum { LOOK_EVERY_MS = 10 * 1000, GONE_MS = 1000, CALL_MS = 10 * 1000, AT_ONCE_S = 1 };
+
+static void look_again(struct kubelet *k, uint64_t after_ms)
+{
+    k->eviction.reclaimed = false;
+    if (!k->stopping) {
+        loop_timer_start(&k->eviction.timer, after_ms);
+    }
+}
+
+/* --- what is left ----------------------------------------------------------------------------- */
+
+static void observe_disk(const char *path,
+                         struct kubelet_observation *bytes,
+                         struct kubelet_observation *inodes)
+{
+    struct kubelet_disk disk;
+
+    disks_system(path, &disk);
+    *bytes =
+        (struct kubelet_observation){(int64_t)disk.available_bytes, (int64_t)disk.capacity_bytes};
+    *inodes = (struct kubelet_observation){(int64_t)disk.inodes_free, (int64_t)disk.inodes};
+}
+
+static void observe(struct kubelet *k, struct kubelet_observation *to)
+{
+    struct kubelet_usage usage;
+    int64_t capacity = k->node.machine.memory_bytes;
+    int64_t of_pods = cgroups_available_bytes(k);
+
+    machine_usage(&usage);
+    to[KUBELET_MEMORY_AVAILABLE] =
+        (struct kubelet_observation){capacity - (int64_t)usage.working_bytes, capacity};
+    if (of_pods < to[KUBELET_MEMORY_AVAILABLE].available) { /* they reach their own limit first */
+        to[KUBELET_MEMORY_AVAILABLE].available = of_pods;
+    }
+    observe_disk(k->options.root_dir, &to[KUBELET_NODEFS_AVAILABLE], &to[KUBELET_NODEFS_INODES]);
+    observe_disk(k->eviction.image_path, &to[KUBELET_IMAGEFS_AVAILABLE],
+                 &to[KUBELET_IMAGEFS_INODES]);
+    machine_processes(&to[KUBELET_PID_AVAILABLE].available, &to[KUBELET_PID_AVAILABLE].capacity);
+}
+
+/* Images, and what containers write over them, do not share the disk of volumes and logs. */
+static bool has_own_image_disk(const struct kubelet *k)
+{
+    struct stat images;
+    struct stat own;
+
+    return stat(k->eviction.image_path, &images) == 0 && stat(k->options.root_dir, &own) == 0 &&
+           images.st_dev != own.st_dev;
+}
+
+/* --- pods ------------------------------------------------------------------------------------- */
+
+static bool is_active(const struct pod *p)
+{
+    return p->admitted && !p->gone && !p->worker->over && !p->worker->deleting &&
+           !kubelet_is_critical(pod_object(p));
+}
+
+static const struct kubelet_pod_usage *usage_of(const struct kubelet_node_usage *node,
+                                                const char *uid)
+{
+    for (size_t i = 0; i < node->n_pods; i++) {
+        if (strcmp(node->pods[i].uid, uid) == 0) {
+            return &node->pods[i];
+        }
+    }
+    return NULL;
+}
+
+/* Those that may go. `ret_pods` has the pod of each by its `at`. NULL: out of memory. */
+static struct kubelet_candidate *candidates_of(struct kubelet *k,
+                                               const struct kubelet_node_usage *node,
+                                               struct arena *arena,
+                                               struct pod ***ret_pods,
+                                               size_t *ret_n)
+{
+    struct kubelet_candidate *all;
+    size_t n = 0;
+
+    LIST_FOREACH(it, &k->pods)
+    {
+        n++;
+    }
+    all = arena_calloc(arena, n, sizeof *all);
+    *ret_pods = arena_calloc(arena, n, sizeof(struct pod *));
+    n = 0;
+    LIST_FOREACH(it, &k->pods)
+    {
+        struct pod *p = list_entry(it, struct pod, node);
+
+        if (all != NULL && *ret_pods != NULL && is_active(p)) {
+            (*ret_pods)[n] = p;
+            all[n] = (struct kubelet_candidate){.pod = pod_object(p),
+                                                .usage = usage_of(node, p->worker->uid),
+                                                .processes = cgroups_processes(p),
+                                                .at = n};
+            n++;
+        }
+    }
+    *ret_n = n;
+    return *ret_pods != NULL ? all : NULL;
+}
+
+static void
+evict(struct pod *p, const char *signal, struct buf *why, bool disrupted, int64_t grace_s)
+{
+    buf_append_u8(why, 0);
+    if (!why->failed) {
+        measures_evicted(p->kubelet, signal);
+        log_warn(p->kubelet->log, "a pod is evicted", LOG_STR("pod", p->worker->name),
+                 LOG_STR("why", (const char *)why->data));
+        pod_fail(p, &(struct kubelet_failure){.reason = "Evicted",
+                                              .message = (const char *)why->data,
+                                              .disrupted = disrupted,
+                                              .grace_s = grace_s});
+    }
+}
+
+/* True if one was over its own limits. */
+static bool evict_limited(struct kubelet *k,
+                          const struct kubelet_candidate *candidates,
+                          size_t n,
+                          struct pod *const *pods)
+{
+    bool own_disk = has_own_image_disk(k);
+    bool any = false;
+
+    for (size_t i = 0; i < n; i++) {
+        const char *signal;
+        struct buf why;
+
+        buf_init(&why);
+        signal = kubelet_exceeds_disk(&candidates[i], own_disk, &why);
+        if (signal != NULL) {
+            evict(pods[candidates[i].at], signal, &why, false, AT_ONCE_S);
+            any = true;
+        }
+        buf_fini(&why);
+    }
+    return any;
+}
+
+/* False: there is none. */
+static bool evict_first(struct kubelet *k,
+                        struct kubelet_candidate *candidates,
+                        size_t n,
+                        struct pod *const *pods)
+{
+    const struct kubelet_threshold *t = k->eviction.threshold;
+    struct buf why;
+
+    if (n == 0 || kubelet_eviction_rank(candidates, n, t->signal, has_own_image_disk(k)) != 0) {
+        if (!k->eviction.stuck) {
+            log_warn(k->log, "the node runs short, and no pod can be evicted",
+                     LOG_STR("signal", kubelet_signal_name(t->signal)));
+        }
+        k->eviction.stuck = true;
+        return false;
+    }
+    buf_init(&why);
+    kubelet_eviction_message(&candidates[0], t, k->eviction.observed, &why);
+    evict(pods[candidates[0].at], kubelet_signal_name(t->signal), &why, true,
+          t->soft ? k->settings.eviction_grace_s : AT_ONCE_S);
+    buf_fini(&why);
+    return true;
+}
+
+static void pods_measured(struct kubelet *k, const struct kubelet_node_usage *node)
+{
+    struct kubelet_candidate *candidates;
+    struct arena arena;
+    struct pod **pods;
+    bool any = false;
+    size_t n;
+
+    if (node == NULL || k->stopping) {
+        look_again(k, LOOK_EVERY_MS);
+        return;
+    }
+    arena_init(&arena, 0);
+    candidates = candidates_of(k, node, &arena, &pods, &n);
+    if (candidates != NULL) {
+        any = evict_limited(k, candidates, n, pods) ||
+              (k->eviction.threshold != NULL && evict_first(k, candidates, n, pods));
+    }
+    arena_fini(&arena);
+    look_again(k, any ? GONE_MS : LOOK_EVERY_MS);
+}
+
+/* --- when ------------------------------------------------------------------------------------- */
+
+static bool any_limits(const struct kubelet *k)
+{
+    LIST_FOREACH(it, &k->pods)
+    {
+        const struct pod *p = list_entry(it, struct pod, node);
+
+        if (is_active(p) && kubelet_limits_disk(pod_object(p))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool is_of_disk(const struct kubelet_threshold *t)
+{
+    return t->signal != KUBELET_MEMORY_AVAILABLE && t->signal != KUBELET_PID_AVAILABLE;
+}
+
+/* An evicted pod frees something only once it has ended and its files are deleted: until then
+ * nobody else goes. */
+static bool is_evicting(const struct kubelet *k)
+{
+    LIST_FOREACH(it, &k->pods)
+    {
+        const struct pod *p = list_entry(it, struct pod, node);
+
+        if (p->worker->failure != NULL && p->worker->failure->grace_s >= 0 &&
+            !kubelet_worker_is_stopped(p->worker)) {
+            return true;
+        }
+    }
+    return k->n_removing > 0 && k->eviction.threshold != NULL && is_of_disk(k->eviction.threshold);
+}
+
+static void look(struct kubelet *k);
+
+static void images_reclaimed(struct kubelet *k)
+{
+    k->eviction.reclaimed = true;
+    look(k);
+}
+
+static void tell_threshold(struct kubelet *k, const struct kubelet_threshold *t)
+{
+    char text[100];
+
+    (void)snprintf(text, sizeof text, "Attempting to reclaim %s",
+                   kubelet_signal_resource(t->signal));
+    node_tell(k, true, "EvictionThresholdMet", text);
+}
+
+static void look(struct kubelet *k)
+{
+    struct eviction_state *e = &k->eviction;
+    const struct kubelet_threshold *t;
+    int64_t now_ms = kubelet_now_ms(k);
+
+    observe(k, e->observed);
+    t = kubelet_eviction_look(&e->known, &k->settings.thresholds, e->observed, now_ms);
+    node_set_pressures(k, kubelet_eviction_pressures(&e->known, k->settings.pressure_ms, now_ms));
+    e->threshold = t;
+    e->stuck = e->stuck && t != NULL;
+    if (is_evicting(k)) {
+        look_again(k, GONE_MS);
+    } else if (t != NULL && !e->reclaimed && is_of_disk(t)) {
+        tell_threshold(k, t);
+        images_reclaim(k, images_reclaimed);
+    } else if (t != NULL || any_limits(k)) {
+        if (t != NULL && !e->reclaimed) {
+            tell_threshold(k, t);
+        }
+        figures_measure(k, pods_measured);
+    } else {
+        look_again(k, LOOK_EVERY_MS);
+    }
+}
+
+static void image_disk_known(void *ctx, const struct cri_result *result)
+{
+    struct kubelet *k = ctx;
+    const Cri__ImageFsInfoResponse *fs = result->answer;
+
+    if (fs != NULL && fs->n_image_filesystems > 0) {
+        (void)snprintf(k->eviction.image_path, sizeof k->eviction.image_path, "%s",
+                       fs->image_filesystems[0]->fs_id->mountpoint);
+    }
+    if (!k->stopping) {
+        look(k);
+    }
+}
+
+static void eviction_due(struct loop_timer *t)
+{
+    struct kubelet *k = container_of(t, struct kubelet, eviction.timer);
+
+    if (k->eviction.image_path[0] == '\0') {
+        cri_call(k->cri, CRI_IMAGE_FS, NULL, CALL_MS, image_disk_known, k);
+    } else {
+        look(k);
+    }
+}
+
+void eviction_open(struct kubelet *k)
+{
+    loop_timer_init(k->loop, &k->eviction.timer, eviction_due);
+    loop_timer_start(&k->eviction.timer, GONE_MS);
+}
+
+void eviction_close(struct kubelet *k)
+{
+    loop_timer_stop(&k->eviction.timer);
+}

@@ -1,0 +1,212 @@
+#include "kube/node/kubelet/driver/node/machine.h"
+
+#include <arpa/inet.h>
+#include <ifaddrs.h>
+#include <net/if.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/statvfs.h>
+#include <sys/utsname.h>
+#include <unistd.h>
+
+/* The first line; "" if there is none. */
+static void read_line(const char *path, char text[MACHINE_TEXT_MAX])
+{
+    FILE *file = fopen(path, "re");
+
+    text[0] = '\0';
+    if (file != NULL) {
+        if (fgets(text, MACHINE_TEXT_MAX, file) == NULL) {
+            text[0] = '\0';
+        }
+        text[strcspn(text, "\n")] = '\0';
+        (void)fclose(file);
+    }
+}
+
+/* What follows `key` in a file of lines such as "MemTotal:  4026 kB"; false if there is none. */
+static bool find_line(const char *path, const char *key, char value[MACHINE_TEXT_MAX])
+{
+    FILE *file = fopen(path, "re");
+    bool found = false;
+
+    while (file != NULL && !found && fgets(value, MACHINE_TEXT_MAX, file) != NULL) {
+        if (strncmp(value, key, strlen(key)) == 0) {
+            memmove(value, value + strlen(key), strlen(value + strlen(key)) + 1);
+            value[strcspn(value, "\n")] = '\0';
+            found = true;
+        }
+    }
+    if (file != NULL) {
+        (void)fclose(file);
+    }
+    return found;
+}
+
+static int64_t memory_line(const char *key)
+{
+    char value[MACHINE_TEXT_MAX];
+
+    return find_line("/proc/meminfo", key, value) ? strtoll(value, NULL, 10) * 1024 : 0;
+}
+
+int64_t machine_available_bytes(void)
+{
+    return memory_line("MemAvailable:");
+}
+
+/* The first line of /proc/stat: user, nice, system, idle, iowait, irq, softirq, steal. */
+static uint64_t cpu_ns(void)
+{
+    enum { IDLE = 3, IOWAIT = 4, COLUMNS = 8 };
+    const uint64_t tick_ns = 1000000000 / (uint64_t)sysconf(_SC_CLK_TCK);
+    char line[MACHINE_TEXT_MAX] = "";
+    char *at = line;
+    uint64_t ticks = 0;
+
+    if (!find_line("/proc/stat", "cpu ", line)) {
+        return 0;
+    }
+    for (int i = 0; i < COLUMNS; i++) {
+        uint64_t column = strtoull(at, &at, 10);
+
+        ticks += i == IDLE || i == IOWAIT ? 0 : column;
+    }
+    return ticks * tick_ns;
+}
+
+void machine_processes(int64_t *ret_available, int64_t *ret_most)
+{
+    char line[MACHINE_TEXT_MAX];
+    int64_t pids;
+    int64_t threads;
+    const char *slash;
+
+    read_line("/proc/sys/kernel/pid_max", line);
+    pids = strtoll(line, NULL, 10);
+    read_line("/proc/sys/kernel/threads-max", line);
+    threads = strtoll(line, NULL, 10);
+    read_line("/proc/loadavg", line); /* "0.20 0.18 0.12 1/80 11206": 80 */
+    slash = strchr(line, '/');
+    *ret_most = pids < threads ? pids : threads;
+    *ret_available = slash != NULL ? *ret_most - strtoll(slash + 1, NULL, 10) : *ret_most;
+}
+
+int64_t machine_began_ms(void)
+{
+    char value[MACHINE_TEXT_MAX];
+
+    return find_line("/proc/stat", "btime ", value) ? strtoll(value, NULL, 10) * 1000 : 0;
+}
+
+void machine_usage(struct kubelet_usage *ret_usage)
+{
+    int64_t used = memory_line("MemTotal:") - memory_line("MemFree:");
+    int64_t dropped = memory_line("Inactive(file):"); /* when it is needed */
+
+    *ret_usage =
+        (struct kubelet_usage){.cpu_ns = cpu_ns(),
+                               .used_bytes = (uint64_t)used,
+                               .working_bytes = (uint64_t)(used > dropped ? used - dropped : 0),
+                               .rss_bytes = (uint64_t)memory_line("AnonPages:")};
+}
+
+static void read_os(char text[MACHINE_TEXT_MAX])
+{
+    char value[MACHINE_TEXT_MAX] = "";
+
+    if (!find_line("/etc/os-release", "PRETTY_NAME=", value)) {
+        (void)snprintf(text, MACHINE_TEXT_MAX, "Linux");
+        return;
+    }
+    value[strcspn(value + 1, "\"'") + 1] = '\0';
+    (void)snprintf(text, MACHINE_TEXT_MAX, "%s", value + (value[0] == '"' || value[0] == '\''));
+}
+
+static const char *go_architecture(const char *machine)
+{
+    static const struct {
+        const char *system;
+        const char *go;
+    } names[] = {{"x86_64", "amd64"}, {"aarch64", "arm64"}, {"ppc64le", "ppc64le"},
+                 {"s390x", "s390x"},  {"armv7l", "arm"},    {"riscv64", "riscv64"}};
+
+    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
+        if (strcmp(machine, names[i].system) == 0) {
+            return names[i].go;
+        }
+    }
+    return "amd64";
+}
+
+/* The interface of the default route; "" if there is none. */
+static void default_interface(char name[IF_NAMESIZE])
+{
+    FILE *file = fopen("/proc/net/route", "re");
+    char line[MACHINE_TEXT_MAX];
+    char found[IF_NAMESIZE];
+    unsigned long destination;
+
+    name[0] = '\0';
+    while (file != NULL && name[0] == '\0' && fgets(line, sizeof line, file) != NULL) {
+        if (sscanf(line, "%15s %lx", found, &destination) == 2 && destination == 0) {
+            memcpy(name, found, sizeof found);
+        }
+    }
+    if (file != NULL) {
+        (void)fclose(file);
+    }
+}
+
+static void read_address(char text[64])
+{
+    char wanted[IF_NAMESIZE];
+    struct ifaddrs *all = NULL;
+
+    text[0] = '\0';
+    default_interface(wanted);
+    if (getifaddrs(&all) != 0) {
+        return;
+    }
+    for (const struct ifaddrs *a = all; a != NULL; a = a->ifa_next) {
+        bool fits = a->ifa_addr != NULL && a->ifa_addr->sa_family == AF_INET &&
+                    (a->ifa_flags & IFF_LOOPBACK) == 0 && (a->ifa_flags & IFF_UP) != 0;
+
+        if (fits && (text[0] == '\0' || strcmp(a->ifa_name, wanted) == 0)) {
+            const struct sockaddr_in *in = (const struct sockaddr_in *)a->ifa_addr;
+
+            (void)inet_ntop(AF_INET, &in->sin_addr, text, 64);
+            if (strcmp(a->ifa_name, wanted) == 0) {
+                break;
+            }
+        }
+    }
+    freeifaddrs(all);
+}
+
+void machine_read(struct machine *m, const char *root_dir)
+{
+    struct statvfs disk;
+    struct utsname system;
+
+    *m = (struct machine){.architecture = "amd64"};
+    if (uname(&system) == 0) {
+        m->architecture = go_architecture(system.machine);
+        (void)snprintf(m->kernel, sizeof m->kernel, "%s", system.release);
+        (void)snprintf(m->hostname, sizeof m->hostname, "%s", system.nodename);
+    }
+    read_line("/etc/machine-id", m->machine_id);
+    read_line("/sys/class/dmi/id/product_uuid", m->system_uuid);
+    read_line("/proc/sys/kernel/random/boot_id", m->boot_id);
+    if (m->system_uuid[0] == '\0') {
+        memcpy(m->system_uuid, m->machine_id, sizeof m->system_uuid);
+    }
+    read_os(m->os_image);
+    read_address(m->address);
+    m->cpus = (unsigned)sysconf(_SC_NPROCESSORS_ONLN);
+    m->memory_bytes = memory_line("MemTotal:");
+    if (statvfs(root_dir, &disk) == 0) {
+        m->disk_bytes = (int64_t)disk.f_blocks * (int64_t)disk.f_frsize;
+    }
+}

@@ -1,0 +1,739 @@
+/* The node's object: registered once, looked after every ten seconds, reported when something has
+ * changed and every five minutes; and its lease, without which the cluster gives the node up. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/attr.h"
+#include "base/checksum.h"
+#include "base/view.h"
+#include "kube/node/kubelet/driver/csi/csi.h"
+#include "kube/node/kubelet/reserve.h"
+#include "kube/object/schema/version.h"
+#include "kube/object/text/timestamp.h"
+#include "kube/node/kubelet/driver/kubelet.h"
+
+enum { RETRY_MS = 1000, FIRST_LOOKS_MS = 100, CALL_MS = 10 * 1000, RENEWALS = 4 };
+
+/* --- events ----------------------------------------------------------------------------------- */
+
+void node_tell(struct kubelet *k, bool warning, const char *reason, const char *message)
+{
+    /* The uid of a node in its events is its name: kubectl looks for that. */
+    struct kvs_view name = view_str(k->options.hostname);
+    char text[512];
+
+    if (message == NULL) {
+        (void)snprintf(text, sizeof text, "Node %s status is now: %s", k->options.hostname, reason);
+        message = text;
+    }
+    control_events_post(
+        k->events,
+        &(struct control_event){.about = {.kind = view_str("Node"), .name = name, .uid = name},
+                                .type = view_str(warning ? "Warning" : "Normal"),
+                                .reason = view_str(reason),
+                                .message = view_str(message)});
+}
+
+/* --- the object ------------------------------------------------------------------------------- */
+
+static void write_text(struct buf *to, const char *text)
+{
+    buf_append_json(to, view_str(text));
+}
+
+static void write_time(struct buf *to, int64_t ms)
+{
+    char text[KUBE_TIME_TEXT_MAX];
+
+    (void)kube_time_print((struct kube_time){.seconds = ms / 1000}, text);
+    buf_printf(to, "\"%s\"", text);
+}
+
+/* With those of --node-labels, or only what every node has. */
+static void write_labels(const struct kubelet *k, bool own, struct buf *to)
+{
+    const char *arch = k->node.machine.architecture;
+    const char *list = own ? k->options.labels : "";
+    struct kvs_view item;
+
+    buf_printf(to,
+               "{\"beta.kubernetes.io/arch\":\"%s\",\"beta.kubernetes.io/os\":\"linux\","
+               "\"kubernetes.io/arch\":\"%s\",\"kubernetes.io/hostname\":\"%s\","
+               "\"kubernetes.io/os\":\"linux\"",
+               arch, arch, k->options.hostname);
+    while (view_next_item(&list, &item)) {
+        const char *equals = item.len > 0 ? memchr(item.data, '=', item.len) : NULL;
+        size_t key = equals != NULL ? (size_t)(equals - (const char *)item.data) : item.len;
+
+        buf_append_str(to, ",");
+        buf_append_json(to, view_make(item.data, key));
+        buf_append_str(to, ":");
+        buf_append_json(to, equals != NULL ? view_make(equals + 1, item.len - key - 1)
+                                           : view_make("", 0));
+    }
+    buf_append_str(to, "}");
+}
+
+/* "key=value:Effect" or "key:Effect" */
+static void write_taints(const struct kubelet *k, struct buf *to)
+{
+    const char *list = k->options.taints;
+    const char *gap = "";
+    struct kvs_view item;
+
+    buf_append_str(to, "[");
+    while (view_next_item(&list, &item)) {
+        const char *text = item.data;
+        const char *colon = item.len > 0 ? memrchr(text, ':', item.len) : NULL;
+        size_t front = colon != NULL ? (size_t)(colon - text) : item.len;
+        const char *equals = front > 0 ? memchr(text, '=', front) : NULL;
+        size_t key = equals != NULL ? (size_t)(equals - text) : front;
+
+        buf_printf(to, "%s{\"key\":", gap);
+        buf_append_json(to, view_make(text, key));
+        if (equals != NULL) {
+            buf_append_str(to, ",\"value\":");
+            buf_append_json(to, view_make(equals + 1, front - key - 1));
+        }
+        buf_append_str(to, ",\"effect\":");
+        buf_append_json(to, colon != NULL ? view_make(colon + 1, item.len - front - 1)
+                                          : view_make("", 0));
+        buf_append_str(to, "}");
+        gap = ",";
+    }
+    buf_append_str(to, "]");
+}
+
+struct condition {
+    const char *type;
+    bool is;
+    int64_t since_ms;
+    const char *reason;
+    const char *message;
+};
+
+static void write_condition(const struct condition *c, int64_t now_ms, struct buf *to)
+{
+    buf_printf(to, "{\"type\":\"%s\",\"status\":\"%s\",", c->type, c->is ? "True" : "False");
+    if (now_ms != 0) {
+        buf_append_str(to, "\"lastHeartbeatTime\":");
+        write_time(to, now_ms);
+        buf_append_str(to, ",");
+    }
+    buf_append_str(to, "\"lastTransitionTime\":");
+    write_time(to, c->since_ms);
+    buf_printf(to, ",\"reason\":\"%s\",\"message\":", c->reason);
+    write_text(to, c->message);
+    buf_append_str(to, "}");
+}
+
+/* What is said of each of enum kubelet_pressure, without it and with it. */
+static const struct {
+    const char *type;
+    const char *reasons[2];
+    const char *messages[2];
+    const char *events[2];
+} pressures[KUBELET_PRESSURES] = {
+    {"MemoryPressure",
+     {"KubeletHasSufficientMemory", "KubeletHasInsufficientMemory"},
+     {"kubelet has sufficient memory available", "kubelet has insufficient memory available"},
+     {"NodeHasSufficientMemory", "NodeHasInsufficientMemory"}},
+    {"DiskPressure",
+     {"KubeletHasNoDiskPressure", "KubeletHasDiskPressure"},
+     {"kubelet has no disk pressure", "kubelet has disk pressure"},
+     {"NodeHasNoDiskPressure", "NodeHasDiskPressure"}},
+    {"PIDPressure",
+     {"KubeletHasSufficientPID", "KubeletHasInsufficientPID"},
+     {"kubelet has sufficient PID available", "kubelet has insufficient PID available"},
+     {"NodeHasSufficientPID", "NodeHasInsufficientPID"}},
+};
+
+static struct condition pressure_condition(const struct node_state *n, size_t which)
+{
+    bool is = (n->pressures & 1U << which) != 0;
+
+    return (struct condition){pressures[which].type, is,
+                              n->pressure_since_ms[which] != 0 ? n->pressure_since_ms[which]
+                                                               : n->began_ms,
+                              pressures[which].reasons[is], pressures[which].messages[is]};
+}
+
+/* `now_ms` 0: without heartbeats, to see whether anything else has changed. */
+static void write_conditions(const struct kubelet *k, int64_t now_ms, struct buf *to)
+{
+    const struct node_state *n = &k->node;
+    bool ready = n->not_ready[0] == '\0';
+    const struct condition all[] = {
+        pressure_condition(n, 0),
+        pressure_condition(n, 1),
+        pressure_condition(n, 2),
+        {"Ready", ready, n->ready_since_ms, ready ? "KubeletReady" : "KubeletNotReady",
+         ready ? "kubelet is posting ready status" : n->not_ready},
+    };
+
+    buf_append_str(to, "\"conditions\":[");
+    for (size_t i = 0; i < ARRAY_LEN(all); i++) {
+        buf_append_str(to, i > 0 ? "," : "");
+        write_condition(&all[i], now_ms, to);
+    }
+    buf_append_str(to, "]");
+}
+
+static void write_info(const struct kubelet *k, struct buf *to)
+{
+    const struct machine *m = &k->node.machine;
+
+    support_write_handlers(&k->runtime.support, to);
+    buf_append_str(to, "\"nodeInfo\":{\"machineID\":");
+    write_text(to, m->machine_id);
+    buf_append_str(to, ",\"systemUUID\":");
+    write_text(to, m->system_uuid);
+    buf_append_str(to, ",\"bootID\":");
+    write_text(to, m->boot_id);
+    buf_append_str(to, ",\"kernelVersion\":");
+    write_text(to, m->kernel);
+    buf_append_str(to, ",\"osImage\":");
+    write_text(to, m->os_image);
+    buf_printf(to,
+               ",\"containerRuntimeVersion\":\"%s://%s\",\"kubeletVersion\":\"" KUBE_VERSION
+               "\",\"kubeProxyVersion\":\"" KUBE_VERSION
+               "\",\"operatingSystem\":\"linux\",\"architecture\":\"%s\"},",
+               k->node.runtime_name, k->node.runtime_version, m->architecture);
+}
+
+static bool is_in_cloud(const struct kubelet *k)
+{
+    return k->options.cloud_provider[0] != '\0';
+}
+
+/* Once the node is registered, its addresses are for the cloud to say. */
+static void write_addresses(const struct kubelet *k, int64_t now_ms, struct buf *to)
+{
+    if (is_in_cloud(k) && (k->node.registered || now_ms == 0)) {
+        return;
+    }
+    buf_printf(to,
+               ",\"addresses\":[{\"type\":\"InternalIP\",\"address\":\"%s\"},"
+               "{\"type\":\"Hostname\",\"address\":\"%s\"}]",
+               k->node.machine.address, k->options.hostname);
+}
+
+static void write_status(const struct kubelet *k, int64_t now_ms, struct buf *to)
+{
+    buf_append_str(to, "{\"capacity\":");
+    kubelet_amounts_write(&k->node.capacity, to);
+    buf_append_str(to, ",\"allocatable\":");
+    kubelet_allocatable_write(&k->node.allocatable_amounts, yyjson_mut_doc_get_root(k->node.object),
+                              to);
+    write_addresses(k, now_ms, to);
+    buf_printf(to, ",\"daemonEndpoints\":{\"kubeletEndpoint\":{\"Port\":%u}},", k->settings.port);
+    write_info(k, to);
+    buf_append_str(to, "\"volumesInUse\":");
+    csi_write_in_use(k, to);
+    buf_append_str(to, ",");
+    if (k->node.images.len > 0) {
+        buf_append_str(to, "\"images\":");
+        buf_append_view(to, buf_view(&k->node.images));
+        buf_append_str(to, ",");
+    }
+    write_conditions(k, now_ms, to);
+    buf_append_str(to, "}");
+}
+
+/* Kubernetes' controller manager attaches volumes only to nodes that ask for it. */
+static void write_annotations(const struct kubelet *k, struct buf *to)
+{
+    buf_append_str(
+        to,
+        ",\"annotations\":{\"volumes.kubernetes.io/controller-managed-attach-detach\":\"true\"");
+    if (is_in_cloud(k) && k->options.node_ip != NULL) {
+        buf_append_str(to, ",\"alpha.kubernetes.io/provided-node-ip\":");
+        write_text(to, k->options.node_ip);
+    }
+    buf_append_str(to, "}");
+}
+
+static void write_object(const struct kubelet *k, struct buf *to)
+{
+    buf_printf(to,
+               "{\"kind\":\"Node\",\"apiVersion\":\"v1\",\"metadata\":{\"name\":\"%s\",\"labels\":",
+               k->options.hostname);
+    write_labels(k, true, to);
+    write_annotations(k, to);
+    buf_append_str(to, "},\"spec\":{\"taints\":");
+    write_taints(k, to);
+    if (k->settings.provider_id[0] != '\0') {
+        buf_append_str(to, ",\"providerID\":");
+        write_text(to, k->settings.provider_id);
+    }
+    buf_append_str(to, "},\"status\":");
+    write_status(k, kubelet_now_ms(k), to);
+    buf_append_str(to, "}");
+}
+
+/* --- events of its state ---------------------------------------------------------------------- */
+
+static void node_tell_start(struct kubelet *k)
+{
+    node_tell(k, false, "Starting", "Starting kubelet.");
+    for (size_t i = 0; i < KUBELET_PRESSURES; i++) {
+        node_tell(k, false, pressures[i].events[(k->node.pressures & 1U << i) != 0], NULL);
+    }
+}
+
+void node_report_soon(struct kubelet *k)
+{
+    k->node.report_again = k->node.reporting;
+    if (!k->node.reporting && !k->stopping) {
+        loop_timer_start(&k->node.report_timer, 1);
+    }
+}
+
+void node_set_pressures(struct kubelet *k, unsigned now)
+{
+    struct node_state *n = &k->node;
+    unsigned changed = n->pressures ^ now;
+
+    n->pressures = now;
+    for (size_t i = 0; i < KUBELET_PRESSURES; i++) {
+        if ((changed & 1U << i) != 0) {
+            n->pressure_since_ms[i] = kubelet_now_ms(k);
+            node_tell(k, false, pressures[i].events[(now & 1U << i) != 0], NULL);
+        }
+    }
+    if (changed != 0) {
+        node_report_soon(k); /* so that no more pods come */
+    }
+}
+
+/* --- reports ---------------------------------------------------------------------------------- */
+
+static uint64_t status_hash(const struct kubelet *k)
+{
+    struct buf text;
+    uint64_t hash;
+
+    buf_init(&text);
+    write_status(k, 0, &text);
+    hash = checksum64(text.data, text.len, 0);
+    buf_fini(&text);
+    return hash;
+}
+
+static void node_labelled(void *ctx, const struct kube_call *call)
+{
+    struct kubelet *k = ctx;
+
+    if (!kube_call_is_ok(call) && !k->stopping) {
+        log_warn(k->log, "the node's labels were refused", LOG_U64("code", call->code));
+    }
+}
+
+/* Somebody else has made the object, or another kubelet: pods are spread by these labels. */
+static void node_label(struct kubelet *k)
+{
+    struct buf path;
+    struct buf body;
+
+    buf_init(&path);
+    buf_init(&body);
+    buf_printf(&path, "/api/v1/nodes/%s", k->options.hostname);
+    buf_append_str(&body, "{\"metadata\":{\"labels\":");
+    write_labels(k, false, &body);
+    write_annotations(k, &body);
+    buf_append_str(&body, "}}");
+    api_send(k, "PATCH", API_MERGE, &path, &body, node_labelled, k);
+}
+
+/* A node that starts is looked at often, until its runtime and its network are ready. */
+static uint64_t next_look_ms(const struct kubelet *k)
+{
+    return k->node.was_ever_ready ? k->settings.status_ms : FIRST_LOOKS_MS;
+}
+
+static void node_reported(void *ctx, const struct kube_call *call)
+{
+    struct kubelet *k = ctx;
+    struct node_state *n = &k->node;
+    bool exists = call->code == 409 && !n->registered;
+    uint64_t next_ms = RETRY_MS;
+
+    n->reporting = false;
+    if (k->stopping) {
+        return;
+    }
+    if (kube_call_is_ok(call) || exists) {
+        if (!n->registered) {
+            log_info(k->log, "the node is registered", LOG_STR("node", k->options.hostname));
+            node_tell_start(k);
+        }
+        if (exists) {
+            node_label(k);
+        }
+        n->registered = true;
+        n->reported = exists ? 0 : n->reporting_hash;
+        n->reported_ms = loop_now_ms(k->loop);
+        next_ms = exists || n->report_again ? 1 : next_look_ms(k);
+    } else if (call->code == 404) {
+        n->registered = false; /* somebody has deleted it */
+        next_ms = k->settings.register_node ? 1 : RETRY_MS;
+    } else if (call->status != 0 && !n->registered) {
+        next_ms = FIRST_LOOKS_MS; /* the API server may be starting, too */
+    } else {
+        log_warn(k->log, "the node's report was refused", LOG_I64("status", call->status),
+                 LOG_U64("code", call->code));
+    }
+    loop_timer_start(&n->report_timer, next_ms);
+}
+
+static void node_report(struct kubelet *k)
+{
+    struct node_state *n = &k->node;
+    uint64_t hash = status_hash(k);
+    uint64_t age_ms = loop_now_ms(k->loop) - n->reported_ms;
+    struct buf path;
+    struct buf body;
+
+    if (n->reporting || (n->registered && hash == n->reported && age_ms < k->settings.report_ms)) {
+        loop_timer_start(&n->report_timer, next_look_ms(k));
+        return;
+    }
+    n->reporting = true;
+    n->reporting_hash = hash;
+    buf_init(&path);
+    buf_init(&body);
+    if (n->registered || !k->settings.register_node) {
+        buf_printf(&path, "/api/v1/nodes/%s/status", k->options.hostname);
+        buf_append_str(&body, "{\"status\":");
+        write_status(k, kubelet_now_ms(k), &body);
+        buf_append_str(&body, "}");
+        api_send(k, "PATCH", API_MERGE, &path, &body, node_reported, k);
+    } else {
+        buf_append_str(&path, "/api/v1/nodes");
+        write_object(k, &body);
+        api_send(k, "POST", NULL, &path, &body, node_reported, k);
+    }
+}
+
+/* --- how the runtime is ----------------------------------------------------------------------- */
+
+static void node_set_ready(struct kubelet *k, const char *why_not)
+{
+    struct node_state *n = &k->node;
+    bool ready = why_not[0] == '\0';
+
+    (void)snprintf(n->not_ready, sizeof n->not_ready, "%s", why_not);
+    if (ready != n->was_ready || !n->asked) {
+        n->ready_since_ms = kubelet_now_ms(k);
+        node_tell(k, false, ready ? "NodeReady" : "NodeNotReady", NULL);
+    }
+    n->was_ready = ready;
+    n->was_ever_ready = n->was_ever_ready || ready;
+    n->asked = true;
+}
+
+static void node_status_known(void *ctx, const struct cri_result *result)
+{
+    struct kubelet *k = ctx;
+    const Cri__StatusResponse *status = result->answer;
+    char why[512] = "";
+
+    if (k->stopping) {
+        return;
+    }
+    if (k->shutdown.now.stage != KUBELET_UP) {
+        (void)snprintf(why, sizeof why, "node is shutting down");
+    } else if (status == NULL) {
+        (void)snprintf(why, sizeof why, "container runtime is down");
+    }
+    if (status != NULL) {
+        support_read(&k->runtime.support, status);
+        cri_why_not_ready(status, why, sizeof why);
+    }
+    node_set_ready(k, why);
+    node_report(k);
+}
+
+static int larger_first(const void *a, const void *b)
+{
+    const Cri__Image *x = *(Cri__Image *const *)a;
+    const Cri__Image *y = *(Cri__Image *const *)b;
+
+    return x->size < y->size   ? 1
+           : x->size > y->size ? -1
+                               : strcmp(cri_text(x->id), cri_text(y->id));
+}
+
+static void write_image(const Cri__Image *image, struct buf *to)
+{
+    const char *gap = "";
+
+    buf_append_str(to, "{\"names\":[");
+    for (size_t i = 0; i < image->n_repo_digests + image->n_repo_tags; i++) {
+        const char *name = i < image->n_repo_digests ? image->repo_digests[i]
+                                                     : image->repo_tags[i - image->n_repo_digests];
+
+        buf_append_str(to, gap);
+        write_text(to, name);
+        gap = ",";
+    }
+    buf_printf(to, "],\"sizeBytes\":%" PRIu64 "}", image->size);
+}
+
+static void node_images_known(void *ctx, const struct cri_result *result)
+{
+    struct kubelet *k = ctx;
+    const Cri__ListImagesResponse *list = result->answer;
+    struct buf *to = &k->node.images;
+
+    if (k->stopping) {
+        return;
+    }
+    if (list != NULL) {
+        if (list->n_images > 0) {
+            qsort(list->images, list->n_images, sizeof(Cri__Image *), larger_first);
+        }
+        buf_clear(to);
+        buf_append_str(to, "[");
+        for (size_t i = 0; i < list->n_images && i < k->settings.status_images; i++) {
+            buf_append_str(to, i > 0 ? "," : "");
+            write_image(list->images[i], to);
+        }
+        buf_append_str(to, "]");
+    }
+    cri_call(k->cri, CRI_STATUS, NULL, CALL_MS, node_status_known, k);
+}
+
+static void node_version_known(void *ctx, const struct cri_result *result)
+{
+    struct kubelet *k = ctx;
+    const Cri__VersionResponse *version = result->answer;
+
+    if (k->stopping) {
+        return;
+    }
+    if (version != NULL) {
+        (void)snprintf(k->node.runtime_name, sizeof k->node.runtime_name, "%s",
+                       cri_text(version->runtime_name));
+        (void)snprintf(k->node.runtime_version, sizeof k->node.runtime_version, "%s",
+                       cri_text(version->runtime_version));
+    }
+    cri_call(k->cri, CRI_LIST_IMAGES, NULL, CALL_MS, node_images_known, k);
+}
+
+static void node_look(struct loop_timer *t)
+{
+    struct kubelet *k = container_of(t, struct kubelet, node.report_timer);
+
+    cri_call(k->cri, CRI_VERSION, &(Cri__VersionRequest){.version = "0.1.0"}, CALL_MS,
+             node_version_known, k);
+}
+
+/* --- the lease -------------------------------------------------------------------------------- */
+
+static void write_lease(const struct kubelet *k, struct buf *to)
+{
+    const struct node_state *n = &k->node;
+    const char *name = k->options.hostname;
+    int64_t now_ms = kubelet_now_ms(k);
+    char text[KUBE_TIME_TEXT_MAX];
+
+    (void)kube_time_print_micro(
+        (struct kube_time){now_ms / 1000, (int32_t)(now_ms % 1000) * 1000000}, text);
+    buf_printf(
+        to,
+        "{\"kind\":\"Lease\",\"apiVersion\":\"coordination.k8s.io/v1\",\"metadata\":{\"name\":"
+        "\"%s\",\"namespace\":\"kube-node-lease\",",
+        name);
+    if (n->lease_revision != 0) {
+        buf_printf(to, "\"resourceVersion\":\"%" PRIu64 "\",", n->lease_revision);
+    }
+    buf_printf(to,
+               "\"ownerReferences\":[{\"apiVersion\":\"v1\",\"kind\":\"Node\",\"name\":\"%s\","
+               "\"uid\":\"%s\"}]},\"spec\":{\"holderIdentity\":\"%s\",\"leaseDurationSeconds\":%u,"
+               "\"renewTime\":\"%s\"}}",
+               name, n->uid, name, k->settings.lease_s, text);
+}
+
+static uint64_t revision_in(struct kvs_view json)
+{
+    yyjson_doc *doc = yyjson_read(json.data, json.len, 0);
+    const char *text =
+        yyjson_get_str(yyjson_ptr_get(yyjson_doc_get_root(doc), "/metadata/resourceVersion"));
+    uint64_t revision = text != NULL ? strtoull(text, NULL, 10) : 0;
+
+    yyjson_doc_free(doc);
+    return revision;
+}
+
+/* Made, renewed, or read after somebody else has written it. */
+static void node_leased(void *ctx, const struct kube_call *call)
+{
+    struct kubelet *k = ctx;
+    struct node_state *n = &k->node;
+    uint64_t next_ms = RETRY_MS;
+
+    n->leasing = false;
+    if (kube_call_is_ok(call)) {
+        bool was_read = call->revision == 0;
+
+        n->lease_revision = was_read ? revision_in(call->json) : call->revision;
+        n->lease_exists = true;
+        next_ms = was_read ? 1 : (uint64_t)k->settings.lease_s * 1000 / RENEWALS;
+    } else if (call->status != 0) {
+        n->lease_revision = 0; /* it may have happened */
+    } else if (call->code == 409 || call->code == 404) {
+        n->lease_revision = 0;
+        n->lease_exists = call->code == 409;
+        next_ms = call->code == 409 ? 1 : RETRY_MS;
+    }
+    if (!k->stopping) {
+        loop_timer_start(&n->lease_timer, next_ms);
+    }
+}
+
+static void node_renew(struct loop_timer *t)
+{
+    static const char leases[] = "/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases";
+    struct kubelet *k = container_of(t, struct kubelet, node.lease_timer);
+    struct node_state *n = &k->node;
+    const char *method = !n->lease_exists ? "POST" : n->lease_revision == 0 ? "GET" : "PUT";
+    struct buf path;
+    struct buf body;
+
+    if (n->leasing || n->uid[0] == '\0') {
+        return;
+    }
+    n->leasing = true;
+    buf_init(&path);
+    buf_init(&body);
+    buf_printf(&path, "%s%s%s", leases, n->lease_exists ? "/" : "",
+               n->lease_exists ? k->options.hostname : "");
+    if (method[0] == 'P') {
+        write_lease(k, &body);
+    }
+    api_send(k, method, NULL, &path, &body, node_leased, k);
+}
+
+/* --- what others decide ----------------------------------------------------------------------- */
+
+void node_see(struct kubelet *k, struct kvs_view json)
+{
+    const struct kube_json_limits limits = {.bytes_max = SIZE_MAX,
+                                            .depth_max = KUBE_JSON_DEPTH_MAX};
+    yyjson_mut_doc *doc;
+
+    if (kube_json_read(json, &limits, kube_json_heap(), &doc, NULL) == 0) {
+        yyjson_mut_doc_free(k->node.object);
+        k->node.object = doc;
+    }
+}
+
+/* Kubelets never say "Unknown": the controllers have not heard of this one for a while. */
+static bool was_given_up(yyjson_val *object)
+{
+    yyjson_val *conditions = yyjson_ptr_get(object, "/status/conditions");
+    yyjson_val *condition;
+    size_t i;
+    size_t n;
+
+    yyjson_arr_foreach(conditions, i, n, condition)
+    {
+        if (yyjson_equals_str(yyjson_obj_get(condition, "type"), "Ready") &&
+            yyjson_equals_str(yyjson_obj_get(condition, "status"), "Unknown")) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static int node_on_object(void *ctx, const struct kube_reflect_object *o)
+{
+    struct kubelet *k = ctx;
+    const char *uid = yyjson_get_str(yyjson_ptr_get(o->root, "/metadata/uid"));
+
+    node_see(k, o->json);
+    if (uid != NULL && strcmp(uid, k->node.uid) != 0) {
+        (void)snprintf(k->node.uid, sizeof k->node.uid, "%s", uid);
+        loop_timer_start(&k->node.lease_timer, 1); /* it belongs to the object */
+        csi_node_tell(k);                          /* likewise */
+    }
+    csi_mount_go_on(k);
+    if (k->node.registered && was_given_up(o->root)) {
+        k->node.reported = 0; /* is not what the object says any more */
+        loop_timer_start(&k->node.report_timer, 1);
+    }
+    return 0;
+}
+
+static int node_on_deleted(void *ctx, const struct kube_reflect_object *o)
+{
+    struct kubelet *k = ctx;
+
+    (void)o;
+    k->node.uid[0] = '\0';
+    return 0;
+}
+
+static void node_nothing(void *ctx)
+{
+    (void)ctx;
+}
+
+static void node_no_revision(void *ctx, uint64_t revision)
+{
+    (void)ctx;
+    (void)revision;
+}
+
+static const struct kube_reflect_ops node_ops = {
+    .reset = node_nothing,
+    .put = node_on_object,
+    .loaded = node_no_revision,
+    .changed = node_on_object,
+    .deleted = node_on_deleted,
+    .progress = node_no_revision,
+    .wake = node_nothing,
+};
+
+/* Until the API server tells of it, pods from files find the node as it will be registered. */
+static void node_foresee(struct kubelet *k)
+{
+    struct buf text;
+
+    buf_init(&text);
+    write_object(k, &text);
+    node_see(k, buf_view(&text));
+    buf_fini(&text);
+}
+
+/* --- life ------------------------------------------------------------------------------------- */
+
+int node_open(struct kubelet *k)
+{
+    struct node_state *n = &k->node;
+    char query[400];
+
+    buf_init(&n->images);
+    n->began_ms = kubelet_now_ms(k);
+    n->ready_since_ms = n->began_ms;
+    node_foresee(k);
+    loop_timer_init(k->loop, &n->report_timer, node_look);
+    loop_timer_init(k->loop, &n->lease_timer, node_renew);
+    loop_timer_start(&n->report_timer, 1);
+    (void)snprintf(query, sizeof query, "fieldSelector=metadata.name%%3D%s", k->options.hostname);
+    return kube_reflect_open(k->loop, k->log, k->https,
+                             kube_resource_find(view_str(""), view_str("v1"), view_str("nodes")),
+                             query, &node_ops, k, &n->watch);
+}
+
+void node_close(struct kubelet *k)
+{
+    loop_timer_stop(&k->node.report_timer);
+    loop_timer_stop(&k->node.lease_timer);
+    buf_fini(&k->node.images);
+    yyjson_mut_doc_free(k->node.object);
+    k->node.object = NULL;
+}

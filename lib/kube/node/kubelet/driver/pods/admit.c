@@ -1,0 +1,182 @@
+/* Whether the node takes a pod: asked once, before anything is made for it. What a kubelet before
+ * this one has begun goes on whatever has changed since. */
+#include "kube/node/kubelet/admit.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "base/view.h"
+#include "kube/node/kubelet/driver/kubelet.h"
+
+enum { ROOM_MS = 100 }; /* until pods that make room are looked at again */
+
+static bool has_begun(const struct pod *p)
+{
+    yyjson_mut_val *status = kube_json_get(pod_object(p), "status");
+
+    return p->admitted || p->worker->sandbox_id != NULL ||
+           kube_json_get(status, "startTime") != NULL;
+}
+
+/* Whom the scheduler does not count any more is not counted here, either: those whose phase is
+ * final, though their sandbox may still be there. */
+static bool is_counted(const struct pod *p, const struct pod *apart)
+{
+    const char *phase = kubelet_worker_phase(p->worker);
+
+    return p != apart && !p->gone && !p->worker->over && strcmp(phase, "Succeeded") != 0 &&
+           strcmp(phase, "Failed") != 0 && has_begun(p);
+}
+
+/* Those that the node has taken, with their objects. NULL: out of memory. */
+static struct pod **admitted_pods(const struct pod *apart,
+                                  struct arena *arena,
+                                  yyjson_mut_val ***ret_objects,
+                                  size_t *ret_n)
+{
+    struct kubelet *k = apart->kubelet;
+    struct pod **pods;
+    size_t n = 0;
+
+    LIST_FOREACH(it, &k->pods)
+    {
+        n++;
+    }
+    pods = arena_calloc(arena, n, sizeof(struct pod *));
+    *ret_objects = arena_calloc(arena, n, sizeof(void *));
+    if (pods == NULL || *ret_objects == NULL) {
+        return NULL;
+    }
+    n = 0;
+    LIST_FOREACH(it, &k->pods)
+    {
+        struct pod *p = list_entry(it, struct pod, node);
+
+        if (is_counted(p, apart)) {
+            (*ret_objects)[n] = pod_object(p);
+            pods[n++] = p;
+        }
+    }
+    *ret_n = n;
+    return pods;
+}
+
+/* --- the node as it is now -------------------------------------------------------------------- */
+
+static void node_asked(void *ctx, const struct kube_call *call)
+{
+    struct pod *p = ctx;
+
+    p->asking_node = false;
+    if (kube_call_is_ok(call)) {
+        node_see(p->kubelet, call->json);
+    }
+    pod_release(p);
+    pod_step(p);
+}
+
+/* A pod may have come because of a label that the watch of the node has not told yet. */
+static void ask_node(struct pod *p)
+{
+    struct buf path;
+    struct buf body;
+
+    buf_init(&path);
+    buf_init(&body);
+    buf_printf(&path, "/api/v1/nodes/%s", p->kubelet->options.hostname);
+    p->node_was_asked = true;
+    p->asking_node = true;
+    p->under_way++;
+    api_send(p->kubelet, "GET", NULL, &path, &body, node_asked, p);
+}
+
+/* --- verdicts --------------------------------------------------------------------------------- */
+
+static bool is_making_room(const struct kubelet *k)
+{
+    LIST_FOREACH(it, &k->pods)
+    {
+        const struct pod *p = list_entry(it, struct pod, node);
+
+        if (p->makes_room && !kubelet_worker_is_stopped(p->worker)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void make_room(struct pod *const *pods, const struct kubelet_verdict *v)
+{
+    static const struct kubelet_failure preempted = {
+        .reason = "Preempting",
+        .message = "Preempted in order to admit critical pod",
+        .disrupted = true,
+        .grace_s = -1,
+    };
+
+    for (size_t i = 0; i < v->n_victims; i++) {
+        pods[v->victims[i]]->makes_room = true;
+        pod_fail(pods[v->victims[i]], &preempted);
+    }
+}
+
+/* False: not yet. */
+static bool admit_act(struct pod *p, struct pod *const *pods, const struct kubelet_verdict *v)
+{
+    struct kubelet *k = p->kubelet;
+
+    if (v->reason == NULL) {
+        make_room(pods, v);
+        if (kubelet_is_critical(pod_object(p)) && is_making_room(k)) {
+            loop_timer_start(&p->timer, ROOM_MS);
+            return false;
+        }
+        return true;
+    }
+    if (strcmp(v->reason, "NodeAffinity") == 0 && !p->node_was_asked && k->pods_loaded) {
+        ask_node(p);
+        return false;
+    }
+    log_info(k->log, "a pod is rejected", LOG_STR("pod", p->worker->name),
+             LOG_STR("reason", v->reason), LOG_STR("why", v->message));
+    pod_fail(p, &(struct kubelet_failure){
+                    .reason = v->reason, .message = v->message, .rejected = true, .grace_s = -1});
+    return true;
+}
+
+bool admit_pod(struct pod *p)
+{
+    struct kubelet *k = p->kubelet;
+    struct kubelet_place place = {.name = k->options.hostname,
+                                  .node = yyjson_mut_doc_get_root(k->node.object),
+                                  .allocatable = &k->node.allocatable_amounts,
+                                  .sysctls = k->settings.unsafe_sysctls,
+                                  .pressures = k->node.pressures};
+    struct kubelet_verdict verdict = {0};
+    yyjson_mut_val **objects;
+    struct pod **pods;
+    struct arena arena;
+
+    if (p->admitted || p->worker->over || p->worker->deleting || has_begun(p)) {
+        p->admitted = true;
+        return true;
+    }
+    if (p->asking_node) {
+        return false;
+    }
+    arena_init(&arena, 0);
+    pods = admitted_pods(p, &arena, &objects, &place.n_pods);
+    place.pods = objects;
+    if (k->shutdown.now.stage != KUBELET_UP) {
+        verdict = (struct kubelet_verdict){
+            .reason = "NodeShutdown", .message = "Pod was rejected as the node is shutting down."};
+    } else if (cri_needs_apparmor(pod_object(p)) && !support_has_apparmor()) {
+        verdict = (struct kubelet_verdict){.reason = "AppArmor", .message = CRI_NO_APPARMOR};
+    } else if (pods == NULL || kubelet_admit(&place, pod_object(p), &arena, &verdict) != 0) {
+        verdict = (struct kubelet_verdict){.reason = "UnexpectedAdmissionError",
+                                           .message = "the kubelet is out of memory"};
+    }
+    p->admitted = admit_act(p, pods, &verdict);
+    arena_fini(&arena);
+    return p->admitted;
+}

@@ -1,0 +1,163 @@
+/* httpGet of probes and hooks: one connection for each request, until no redirect is left. */
+#include <stdio.h>
+#include <string.h>
+
+#include "base/view.h"
+#include "kube/node/kubelet/driver/pods/handlers_int.h"
+#include "kube/node/kubelet/print.h"
+
+static void http_send(struct trying *t);
+
+static void http_fail(struct trying *t, struct kvs_view why)
+{
+    struct buf text;
+
+    buf_init(&text);
+    kubelet_http_get_name(&t->get, &text);
+    buf_append_view(&text, why);
+    trying_know(t, KUBELET_PROBE_FAILED, "%.*s", KUBELET_TEXT(buf_view(&text)));
+    buf_fini(&text);
+}
+
+static struct kvs_view location_of(const struct rpc_http_field *fields, size_t n_fields)
+{
+    for (size_t i = 0; i < n_fields; i++) {
+        if (strcmp(fields[i].name, "location") == 0) {
+            return view_str(fields[i].value);
+        }
+    }
+    return view_make(NULL, 0);
+}
+
+/* Any answer will do for a hook. */
+static void http_judge(struct trying *t, unsigned status)
+{
+    if (t->is_hook || (status >= 200 && status < 300)) {
+        trying_know(t, KUBELET_PROBE_OK, "%s", "");
+    } else if (status >= 300 && status < 400) {
+        trying_know(t, KUBELET_PROBE_WARNING, "Probe terminated redirects, Response body: ");
+        t->warns = true;
+    } else {
+        trying_know(t, KUBELET_PROBE_FAILED, "HTTP probe failed with statuscode: %u", status);
+    }
+}
+
+static void
+http_on_head(void *ctx, unsigned status, const struct rpc_http_field *fields, size_t n_fields)
+{
+    struct trying *t = ctx;
+    struct buf why;
+
+    buf_init(&why);
+    switch (kubelet_http_get_redirect(&t->get, status, location_of(fields, n_fields), &why)) {
+    case KUBELET_REDIRECT_FOLLOWED:
+        t->redirected = true;
+        break;
+    case KUBELET_REDIRECT_FAILED:
+        http_fail(t, buf_view(&why));
+        break;
+    case KUBELET_REDIRECT_NONE:
+        http_judge(t, status);
+        break;
+    }
+    buf_fini(&why);
+    if (!t->warns) {
+        rpc_exchange_close(t->exchange);
+    }
+}
+
+static void http_on_data(void *ctx, struct kvs_view data)
+{
+    struct trying *t = ctx;
+    size_t len = strlen(t->output);
+
+    (void)snprintf(t->output + len, sizeof t->output - len, "%.*s", KUBELET_TEXT(data));
+    if (len + data.len >= sizeof t->output) {
+        rpc_exchange_close(t->exchange);
+    }
+}
+
+/* How OpenSSL's versions say that the answer to a handshake was in the clear. */
+static bool is_plain_http(int err, const char *text)
+{
+    return err == KVS_E_TLS && (strstr(text, "wrong version number") != NULL ||
+                                strstr(text, "packet length too long") != NULL);
+}
+
+static void http_tell_fallback(struct trying *t)
+{
+    char address[NET_TEXT_MAX];
+    char text[NET_TEXT_MAX + 100];
+
+    (void)snprintf(
+        text, sizeof text,
+        "request to HTTPS lifecycle hook %s got HTTP response, retry with HTTP succeeded",
+        net_addr_text(&t->address, address));
+    pod_tell(t->pod, KUBELET_WHOLE_POD, true, "LifecycleHTTPFallback", text);
+}
+
+static void http_on_end(void *ctx, int err, const char *text)
+{
+    struct trying *t = ctx;
+    const char *why = text != NULL ? text : "";
+    bool stopping = t->pod->kubelet->stopping;
+
+    t->exchange = NULL;
+    if (is_plain_http(err, why)) {
+        why = "http: server gave HTTP response to HTTPS client";
+        if (t->is_hook && !t->get.fell_back) { /* hooks once ignored their scheme */
+            t->get.tls = false;
+            t->get.fell_back = true;
+            t->redirected = true;
+        }
+    }
+    if (t->redirected && !t->over && !stopping) {
+        t->redirected = false;
+        http_send(t);
+        return;
+    }
+    http_fail(t, view_str(why));
+    if (t->get.fell_back && t->answer == KUBELET_PROBE_OK && !stopping) {
+        http_tell_fallback(t);
+    }
+    trying_finish(t);
+}
+
+static const struct rpc_exchange_ops http_ops = {
+    .on_head = http_on_head, .on_data = http_on_data, .on_end = http_on_end};
+
+static void http_send(struct trying *t)
+{
+    struct kubelet *k = t->pod->kubelet;
+    struct buf request;
+    struct buf why;
+
+    buf_init(&request);
+    buf_init(&why);
+    t->address.port = t->get.port;
+    if (!kubelet_http_get_write(&t->get, trying_action(t, "httpGet"), &request, &why)) {
+        http_fail(t, buf_view(&why));
+        trying_finish(t);
+    } else if (request.failed ||
+               rpc_exchange_start(k->loop, &t->address, t->get.tls ? k->probe_tls : NULL,
+                                  buf_view(&request), false, &http_ops, t, &t->exchange) != 0) {
+        trying_know(t, KUBELET_PROBE_BROKEN, "the request could not be made");
+        trying_finish(t);
+    }
+    buf_fini(&request);
+    buf_fini(&why);
+}
+
+void try_http(struct trying *t)
+{
+    kubelet_http_get_init(&t->get, trying_action(t, "httpGet"), t->address.host, t->address.port,
+                          t->is_hook);
+    http_send(t);
+}
+
+void try_http_time_out(struct trying *t)
+{
+    http_fail(t, VIEW_LITERAL(
+                     "context deadline exceeded (Client.Timeout exceeded while awaiting headers)"));
+    rpc_exchange_cut(t->exchange, "timeout");
+}

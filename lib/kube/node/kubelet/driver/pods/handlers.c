@@ -1,0 +1,425 @@
+/* What a pod wants to have asked of its containers, for probes and around their start and end: a
+ * command inside, or a request over the network. */
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/alloc.h"
+#include "base/assert.h"
+#include "base/attr.h"
+#include "base/pb_wire.h"
+#include "base/view.h"
+#include "kube/node/kubelet/driver/pods/handlers_int.h"
+#include "kube/node/kubelet/print.h"
+#include "loop/stream.h"
+
+enum { SERVING = 1, EXEC_SLACK_MS = 2000 };
+
+yyjson_mut_val *trying_action(const struct trying *t, const char *kind)
+{
+    yyjson_mut_val *container = pod_container(t->pod, t->container);
+    yyjson_mut_val *parent = t->is_hook ? kube_json_get(container, "lifecycle") : container;
+
+    return kube_json_get(kube_json_get(parent, t->name), kind);
+}
+
+/* --- the end ---------------------------------------------------------------------------------- */
+
+static void trying_end(struct loop_task *task)
+{
+    struct trying *t = container_of(task, struct trying, end);
+    struct pod *p = t->pod;
+
+    rpc_client_free(t->client);
+    kubelet_http_get_fini(&t->get);
+    t->done(t->ctx, t->answer, t->output);
+    pod_release(p);
+    kvs_free(t);
+    pod_step(p);
+}
+
+void trying_know(struct trying *t, enum kubelet_probe_answer answer, const char *format, ...)
+{
+    va_list args;
+
+    if (!t->over) {
+        t->over = true;
+        t->answer = answer;
+        va_start(args, format);
+        (void)vsnprintf(t->output, sizeof t->output, format, args);
+        va_end(args);
+    }
+}
+
+void trying_finish(struct trying *t)
+{
+    list_remove(&t->node);
+    loop_timer_stop(&t->timeout);
+    loop_task_init(&t->end, trying_end);
+    loop_task_post(t->pod->kubelet->loop, &t->end);
+}
+
+static void trying_timeout(struct loop_timer *timer)
+{
+    struct trying *t = container_of(timer, struct trying, timeout);
+    char address[NET_TEXT_MAX];
+
+    if (t->exchange != NULL) {
+        try_http_time_out(t);
+    } else if (t->stream != NULL) {
+        trying_know(t, KUBELET_PROBE_FAILED, "dial tcp %s: i/o timeout",
+                    net_addr_text(&t->address, address));
+        stream_close(t->stream);
+    } else {
+        trying_know(t, KUBELET_PROBE_OK, "%s", ""); /* it has slept */
+        trying_finish(t);
+    }
+}
+
+/* --- commands --------------------------------------------------------------------------------- */
+
+/* The words of the command, with blanks between them. */
+static void write_command(const struct trying *t, struct buf *to)
+{
+    yyjson_mut_arr_iter iter =
+        yyjson_mut_arr_iter_with(kube_json_get(trying_action(t, "exec"), "command"));
+    yyjson_mut_val *word;
+
+    while ((word = yyjson_mut_arr_iter_next(&iter)) != NULL) {
+        buf_append_str(to, to->len > 0 ? " " : "");
+        buf_append_view(to, kube_json_str(word));
+    }
+}
+
+static void exec_ended(struct trying *t, int exit_code, struct kvs_view out, struct kvs_view err)
+{
+    const struct kubelet_worker *w = t->pod->worker;
+    struct buf command;
+
+    if (exit_code == 0 || !t->is_hook) {
+        trying_know(t, exit_code == 0 ? KUBELET_PROBE_OK : KUBELET_PROBE_FAILED, "%.*s%.*s",
+                    KUBELET_TEXT(out), KUBELET_TEXT(err));
+        return;
+    }
+    buf_init(&command);
+    write_command(t, &command);
+    trying_know(t, KUBELET_PROBE_FAILED,
+                "Exec lifecycle hook ([%.*s]) for Container \"%s\" in Pod \"%s_%s(%s)\" failed - "
+                "error: command exited with %d: %.*s%.*s",
+                KUBELET_TEXT(buf_view(&command)), w->containers[t->container].name, w->name,
+                w->namespace, w->uid, exit_code, KUBELET_TEXT(out), KUBELET_TEXT(err));
+    buf_fini(&command);
+}
+
+static void exec_timed_out(struct trying *t)
+{
+    struct buf command;
+
+    buf_init(&command);
+    write_command(t, &command);
+    trying_know(t, KUBELET_PROBE_FAILED, "command timed out: \"%.*s\" timed out after %" PRId64 "s",
+                KUBELET_TEXT(buf_view(&command)), t->timeout_ms / 1000);
+    buf_fini(&command);
+}
+
+static void exec_done(void *ctx, const struct cri_result *result)
+{
+    struct trying *t = ctx;
+    const Cri__ExecSyncResponse *out = result->answer;
+
+    if (out != NULL) {
+        exec_ended(t, out->exit_code, view_make(out->stdout.data, out->stdout.len),
+                   view_make(out->stderr.data, out->stderr.len));
+    } else if (result->status == RPC_DEADLINE_EXCEEDED) {
+        exec_timed_out(t);
+    } else {
+        trying_know(t, KUBELET_PROBE_BROKEN, "rpc error: code = %s desc = %s",
+                    rpc_status_name(result->status), result->text);
+    }
+    trying_finish(t);
+}
+
+/* The variables that a probe's command can refer to: those of `env`, as they are written. */
+static struct kubelet_variables static_variables(const struct trying *t, struct arena *arena)
+{
+    struct kubelet_variables variables = kubelet_variables_make(arena);
+    yyjson_mut_arr_iter iter =
+        yyjson_mut_arr_iter_with(kube_json_get(pod_container(t->pod, t->container), "env"));
+    yyjson_mut_val *item;
+
+    while ((item = yyjson_mut_arr_iter_next(&iter)) != NULL) {
+        kubelet_variables_set(&variables, kube_json_get_str(item, "name"),
+                              kube_json_get_str(item, "value"));
+    }
+    return variables;
+}
+
+/* Hooks get their words unexpanded. KVS_E_INVALID: one has a NUL; else as kubelet_expand. */
+static int
+read_command(const struct trying *t, yyjson_mut_val *command, struct arena *arena, const char **to)
+{
+    struct kubelet_variables variables = static_variables(t, arena);
+    yyjson_mut_arr_iter iter = yyjson_mut_arr_iter_with(command);
+    yyjson_mut_val *word;
+
+    while ((word = yyjson_mut_arr_iter_next(&iter)) != NULL) {
+        struct kvs_view text = kube_json_str(word);
+        int err = t->is_hook ? 0 : kubelet_expand(arena, text, &variables, NULL, &text);
+
+        if (err != 0) {
+            return err;
+        }
+        *to = text.len > 0 ? arena_strndup(arena, text.data, text.len) : "";
+        if (*to == NULL || variables.failed) {
+            return KVS_E_NOMEM;
+        }
+        if (strlen(*to++) != text.len) {
+            return KVS_E_INVALID;
+        }
+    }
+    return 0;
+}
+
+static int try_exec(struct trying *t)
+{
+    yyjson_mut_val *command = kube_json_get(trying_action(t, "exec"), "command");
+    Cri__ExecSyncRequest request = {.container_id = t->pod->worker->containers[t->container].run.id,
+                                    .timeout = (t->timeout_ms + 999) / 1000};
+    size_t n = yyjson_mut_arr_size(command);
+    struct arena arena;
+    const char **words;
+    int err;
+
+    arena_init(&arena, 0);
+    words = arena_calloc(&arena, n + 1, sizeof *words);
+    err = words != NULL ? read_command(t, command, &arena, words) : KVS_E_NOMEM;
+    if (err == 0) {
+        request.cmd = words;
+        request.n_cmd = n;
+        cri_call(t->pod->kubelet->cri, CRI_EXEC_SYNC, &request,
+                 (unsigned)t->timeout_ms + EXEC_SLACK_MS, exec_done, t);
+    }
+    arena_fini(&arena);
+    return err;
+}
+
+/* --- where ------------------------------------------------------------------------------------ */
+
+/* A number, or the name of one of the container's ports; 0: there is none. */
+static uint16_t port_of(const struct trying *t, yyjson_mut_val *port)
+{
+    yyjson_mut_val *ports = kube_json_get(pod_container(t->pod, t->container), "ports");
+    yyjson_mut_arr_iter iter;
+    yyjson_mut_val *item;
+
+    if (!yyjson_mut_is_str(port)) {
+        return (uint16_t)yyjson_mut_get_uint(port);
+    }
+    yyjson_mut_arr_iter_init(ports, &iter);
+    while ((item = yyjson_mut_arr_iter_next(&iter)) != NULL) {
+        if (kube_json_is(item, "name", yyjson_mut_get_str(port))) {
+            return (uint16_t)kube_json_get_int(item, "containerPort", 0);
+        }
+    }
+    return 0;
+}
+
+/* The pod, unless the action names another host. False: there is none, and that is the answer. */
+static bool find_address(struct trying *t, yyjson_mut_val *action)
+{
+    const struct kubelet_worker *w = t->pod->worker;
+    struct kvs_view host = kube_json_get_str(action, "host");
+    yyjson_mut_val *port = kube_json_get(action, "port");
+
+    if (host.len == 0 && w->host_network) {
+        host = view_str(t->pod->kubelet->node.machine.address);
+    } else if (host.len == 0 && w->ip != NULL) {
+        host = view_str(w->ip);
+    }
+    t->address.port = port_of(t, port);
+    if (!kubelet_host_is_valid(host)) {
+        trying_know(t, KUBELET_PROBE_BROKEN, "invalid host \"%.*s\"", KUBELET_TEXT(host));
+    } else if (t->address.port == 0) {
+        trying_know(t, KUBELET_PROBE_BROKEN, "the container has no port \"%.*s\"",
+                    KUBELET_TEXT(kube_json_str(port)));
+    } else {
+        memcpy(t->address.host, host.data, host.len);
+    }
+    return !t->over;
+}
+
+/* --- TCP -------------------------------------------------------------------------------------- */
+
+static void tcp_on_open(void *ctx)
+{
+    struct trying *t = ctx;
+
+    trying_know(t, KUBELET_PROBE_OK, "%s", "");
+    stream_close(t->stream);
+}
+
+static void tcp_on_data(void *ctx, struct kvs_view data)
+{
+    (void)ctx;
+    (void)data;
+}
+
+static void tcp_on_close(void *ctx, int err, const char *text)
+{
+    struct trying *t = ctx;
+
+    (void)err;
+    t->stream = NULL;
+    trying_know(t, KUBELET_PROBE_FAILED, "%s", text != NULL ? text : "");
+    trying_finish(t);
+}
+
+static const struct stream_ops tcp_ops = {
+    .on_open = tcp_on_open, .on_data = tcp_on_data, .on_close = tcp_on_close};
+
+static int try_tcp(struct trying *t)
+{
+    return stream_connect(t->pod->kubelet->loop, &t->address, NULL, NULL, &tcp_ops, t, &t->stream);
+}
+
+/* --- gRPC: grpc.health.v1.Health -------------------------------------------------------------- */
+
+static void grpc_done(struct rpc_client_call *call,
+                      enum rpc_status status,
+                      const char *text,
+                      struct kvs_view response)
+{
+    struct trying *t = container_of(call, struct trying, call);
+    static const char *const states[] = {"UNKNOWN", "SERVING", "NOT_SERVING", "SERVICE_UNKNOWN"};
+    const uint8_t *at = response.data;
+    bool has_state = response.len >= 2 && at[0] == 1 << 3 && at[1] < ARRAY_LEN(states);
+    uint8_t state = has_state ? at[1] : 0;
+
+    if (status != RPC_OK) {
+        trying_know(t, KUBELET_PROBE_FAILED,
+                    "error: health rpc probe failed: rpc error: code = %s desc = %s",
+                    rpc_status_name(status), text);
+    } else {
+        trying_know(t, state == SERVING ? KUBELET_PROBE_OK : KUBELET_PROBE_FAILED,
+                    "service unhealthy (responded with \"%s\")", states[state]);
+    }
+    trying_finish(t);
+}
+
+static int try_grpc(struct trying *t)
+{
+    enum { TAG_AND_LENGTH_MAX = 11 };
+    struct rpc_client_options options = {.target = t->address, .wait_for_ready = false};
+    struct kvs_view service = kube_json_get_str(trying_action(t, "grpc"), "service");
+    uint8_t *request = kvs_malloc(service.len + TAG_AND_LENGTH_MAX);
+    int err =
+        request != NULL ? rpc_client_new(t->pod->kubelet->loop, &options, &t->client) : KVS_E_NOMEM;
+
+    if (err == 0) {
+        size_t len = service.len > 0 ? (size_t)(pb_put_bytes(request, 1, service) - request) : 0;
+
+        t->call = (struct rpc_client_call){.on_done = grpc_done};
+        err = rpc_client_unary(t->client, &t->call, "/grpc.health.v1.Health/Check",
+                               view_make(request, len), (unsigned)t->timeout_ms);
+    }
+    kvs_free(request);
+    return err;
+}
+
+/* --- all of them ------------------------------------------------------------------------------ */
+
+/* An error: nothing is under way. */
+static int trying_begin(struct trying *t)
+{
+    yyjson_mut_val *get = trying_action(t, "httpGet");
+    yyjson_mut_val *socket = trying_action(t, "tcpSocket");
+    yyjson_mut_val *grpc = trying_action(t, "grpc");
+    yyjson_mut_val *sleep = trying_action(t, "sleep");
+
+    if (trying_action(t, "exec") != NULL) {
+        return try_exec(t);
+    }
+    if (sleep != NULL) {
+        loop_timer_start(&t->timeout, (uint64_t)kube_json_get_int(sleep, "seconds", 0) * 1000 + 1);
+        return 0;
+    }
+    if (get != NULL && find_address(t, get)) {
+        loop_timer_start(&t->timeout, (uint64_t)t->timeout_ms);
+        try_http(t);
+        return 0;
+    }
+    if (socket != NULL && !t->is_hook && find_address(t, socket)) {
+        loop_timer_start(&t->timeout, (uint64_t)t->timeout_ms);
+        return try_tcp(t);
+    }
+    if (grpc != NULL && find_address(t, grpc)) {
+        return try_grpc(t);
+    }
+    trying_know(t, KUBELET_PROBE_BROKEN, "Cannot run handler: invalid handler");
+    return KVS_E_INVALID;
+}
+
+static void trying_start(const struct trying *wanted)
+{
+    struct trying *t = kvs_malloc(sizeof *t);
+    int err;
+
+    kvs_assert(t != NULL); /* whoever waits for it would wait for ever */
+    *t = *wanted;
+    t->pod->under_way++;
+    list_push_back(&t->pod->kubelet->tryings, &t->node);
+    loop_timer_init(t->pod->kubelet->loop, &t->timeout, trying_timeout);
+    err = trying_begin(t);
+    if (err != 0) {
+        trying_know(t, KUBELET_PROBE_BROKEN, "%s", kvs_strerror(err));
+        trying_finish(t);
+    }
+}
+
+void handler_probe(struct pod *p,
+                   int container,
+                   const char *name,
+                   int64_t timeout_ms,
+                   handler_done_fn *done,
+                   void *ctx)
+{
+    trying_start(&(struct trying){.pod = p,
+                                  .container = container,
+                                  .name = name,
+                                  .timeout_ms = timeout_ms,
+                                  .done = done,
+                                  .ctx = ctx});
+}
+
+void handler_hook(struct pod *p,
+                  int container,
+                  const char *name,
+                  int64_t timeout_ms,
+                  handler_done_fn *done,
+                  void *ctx)
+{
+    trying_start(&(struct trying){.pod = p,
+                                  .container = container,
+                                  .name = name,
+                                  .is_hook = true,
+                                  .timeout_ms = timeout_ms,
+                                  .done = done,
+                                  .ctx = ctx});
+}
+
+/* Commands end when the runtime's connection is closed. */
+void handlers_close(struct kubelet *k)
+{
+    LIST_FOREACH_SAFE(it, after, &k->tryings)
+    {
+        struct trying *t = list_entry(it, struct trying, node);
+
+        if (t->client != NULL) {
+            rpc_client_cancel(&t->call);
+        } else if (t->timeout.active) {
+            loop_timer_stop(&t->timeout);
+            trying_timeout(&t->timeout);
+        }
+    }
+}

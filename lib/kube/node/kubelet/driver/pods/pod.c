@@ -1,0 +1,409 @@
+/* A pod between its object, its worker and what is under way for it.
+ *
+ *   step: the worker's effects are carried out; the status is told when it has changed
+ *   end:  all is stopped --> last status --> DELETE, grace 0, this uid --> the object is gone -->
+ *         sandbox and folders go --> free */
+#include <stdio.h>
+#include <string.h>
+
+#include "base/alloc.h"
+#include "base/attr.h"
+#include "base/text_file.h"
+#include "base/view.h"
+#include "kube/node/kubelet/driver/csi/csi.h"
+#include "kube/object/json/edit.h"
+#include "kube/object/meta/object_meta.h"
+#include "kube/node/kubelet/driver/server/measures.h"
+#include "kube/node/kubelet/driver/pods/probes.h"
+
+enum { ADOPT_MS = 1000 };
+
+yyjson_mut_val *pod_container(const struct pod *p, int at)
+{
+    static const char *const lists[] = {"initContainers", "containers", "ephemeralContainers"};
+    yyjson_mut_val *spec = kube_json_get(pod_object(p), "spec");
+    size_t left = (size_t)at;
+
+    for (size_t i = 0; i < ARRAY_LEN(lists); i++) {
+        yyjson_mut_val *list = kube_json_get(spec, lists[i]);
+        size_t n = yyjson_mut_arr_size(list);
+
+        if (left < n) {
+            return yyjson_mut_arr_get(list, left);
+        }
+        left -= n;
+    }
+    return NULL;
+}
+
+/* --- events ----------------------------------------------------------------------------------- */
+
+void pod_tell(struct pod *p, int container, bool warning, const char *reason, const char *message)
+{
+    const struct kubelet_container *c =
+        container != KUBELET_WHOLE_POD ? &p->worker->containers[container] : NULL;
+    struct control_event event = {.about = control_ref_of(pod_object(p)),
+                                  .type = view_str(warning ? "Warning" : "Normal"),
+                                  .reason = view_str(reason)};
+    char path[300];
+    struct buf text;
+
+    buf_init(&text);
+    text_append_utf8(&text, view_str(message)); /* it may quote a container's output */
+    event.message = buf_view(&text);
+    if (c != NULL) {
+        (void)snprintf(path, sizeof path, "spec.%s{%s}", kubelet_role_list(c->role), c->name);
+        event.about.field_path = view_str(path);
+    }
+    event.about.api_version = view_str("v1");
+    event.about.kind = view_str("Pod");
+    control_events_post(p->kubelet->events, &event);
+    buf_fini(&text);
+}
+
+/* The list is of this pod alone until it is cleared for the next. */
+static void pod_carry_out(struct pod *p)
+{
+    const struct kubelet_effects *effects = &p->kubelet->effects;
+
+    for (size_t i = 0; i < effects->n; i++) {
+        const struct kubelet_effect *e = &effects->items[i];
+
+        if (e->what == KUBELET_TELL) {
+            pod_tell(p, e->container, e->warning, e->reason, e->message);
+        } else {
+            carry_out(p, e);
+        }
+    }
+}
+
+/* --- reports ---------------------------------------------------------------------------------- */
+
+static void pod_path(const struct pod *p, const char *suffix, struct buf *to)
+{
+    buf_init(to);
+    buf_printf(to, "/api/v1/namespaces/%s/pods/%s%s", p->worker->namespace, p->worker->name,
+               suffix);
+}
+
+static void pod_reported(void *ctx, const struct kube_call *call)
+{
+    struct pod *p = ctx;
+
+    p->reporting = false;
+    pod_release(p);
+    if (!kube_call_is_ok(call) && call->code != 404) {
+        p->deleting_object = false;
+    }
+    if (call->status == 0 && call->code >= 400 && call->code != 404 && call->code != 409) {
+        log_warn(p->kubelet->log, "the API server refuses a pod's status",
+                 LOG_STR("pod", p->worker->name), LOG_U64("code", call->code));
+    }
+    kubelet_worker_reported(p->worker, call->status == 0 ? call->code : 0,
+                            kubelet_now_ms(p->kubelet));
+    pod_step(p);
+}
+
+static void pod_report(struct pod *p)
+{
+    struct kubelet *k = p->kubelet;
+    const char *uid = p->file != NULL ? static_mirror(p->file) : p->worker->uid;
+    struct buf path;
+    struct buf body;
+
+    if (uid[0] == '\0') {
+        return; /* told once there is an object */
+    }
+    pod_path(p, "/status", &path);
+    buf_init(&body);
+    kubelet_worker_write_status(p->worker, uid, k->node.runtime_name, k->node.machine.address,
+                                &body);
+    p->reporting = true;
+    p->under_way++;
+    api_send(k, "PATCH", API_MERGE, &path, &body, pod_reported, p);
+}
+
+static void pod_delete_object(struct pod *p)
+{
+    struct buf path;
+    struct buf body;
+
+    pod_path(p, "", &path);
+    buf_init(&body);
+    buf_printf(&body,
+               "{\"kind\":\"DeleteOptions\",\"apiVersion\":\"v1\",\"gracePeriodSeconds\":0,"
+               "\"preconditions\":{\"uid\":\"%s\"}}",
+               p->worker->uid);
+    p->deleting_object = true;
+    p->reporting = true;
+    p->under_way++;
+    api_send(p->kubelet, "DELETE", NULL, &path, &body, pod_reported, p);
+}
+
+/* --- the end ---------------------------------------------------------------------------------- */
+
+void pod_free(struct pod *p)
+{
+    loop_timer_stop(&p->timer);
+    loop_timer_stop(&p->refresh);
+    list_remove(&p->node);
+    if (p->worker != NULL) {
+        probes_fini(p);
+    }
+    supplies_fini(p);
+    kubelet_worker_free(p->worker);
+    yyjson_mut_doc_free(p->doc);
+    kvs_free(p->process);
+    kvs_free(p->process_log);
+    kvs_free(p);
+}
+
+static void pod_removed(void *ctx, const struct cri_result *result)
+{
+    struct pod *p = ctx;
+
+    if (result->status != RPC_OK && !p->kubelet->stopping) {
+        /* Whoever looks at the runtime next removes what belongs to nobody. */
+        log_warn(p->kubelet->log, "a sandbox is not removed yet", LOG_STR("pod", p->worker->name),
+                 LOG_STR("why", result->text));
+    }
+    if (!p->kubelet->stopping) {
+        volumes_clean(p->kubelet, p->worker->uid);
+    }
+    pod_free(p);
+}
+
+static void pod_remove(struct pod *p)
+{
+    p->removing = true;
+    if (p->worker->sandbox_id == NULL) {
+        volumes_clean(p->kubelet, p->worker->uid);
+        pod_free(p);
+        return;
+    }
+    cri_call(p->kubelet->cri, CRI_REMOVE_SANDBOX, CRI_SANDBOX(p->worker->sandbox_id), 0,
+             pod_removed, p);
+}
+
+/* --- time ------------------------------------------------------------------------------------- */
+
+static void pod_conclude(struct pod *p)
+{
+    struct kubelet_worker *w = p->worker;
+    bool ended = (w->deleting || w->over) && kubelet_worker_is_stopped(w);
+    /* Others may wait for its volumes, also for those of one that stays as Succeeded. */
+    bool stopped = ended && volumes_release(p) && w->deleting;
+
+    if (p->gone) {
+        if (stopped && p->under_way == 0 && !p->removing) {
+            pod_remove(p);
+        }
+    } else if (w->changed && !p->reporting) {
+        pod_report(p);
+    } else if (stopped && kubelet_worker_is_reported(w) && !p->reporting && !p->deleting_object) {
+        pod_delete_object(p);
+    }
+}
+
+/* Containers have the cluster's services in their environment. Pods from files do not wait for an
+ * API server: it may be one of them. */
+static bool is_informed(const struct pod *p)
+{
+    return p->file != NULL || p->gone || (p->kubelet->pods_loaded && p->kubelet->services_loaded);
+}
+
+void pod_step(struct pod *p)
+{
+    struct kubelet *k = p->kubelet;
+    int64_t now_ms = kubelet_now_ms(k);
+    int64_t due_ms;
+
+    if (!p->known || !is_informed(p) || k->stopping || p->removing || !admit_pod(p)) {
+        return;
+    }
+    probes_follow(p);
+    kubelet_effects_clear(&k->effects);
+    due_ms = kubelet_worker_step(p->worker, now_ms, &k->effects);
+    pod_carry_out(p);
+    measures_follow(p);
+    if (due_ms != KUBELET_NEVER) {
+        loop_timer_start(&p->timer, due_ms > now_ms ? (uint64_t)(due_ms - now_ms) : 1);
+    }
+    pod_conclude(p);
+}
+
+static void pod_due(struct loop_timer *t)
+{
+    pod_step(container_of(t, struct pod, timer));
+}
+
+void pod_answer(struct pod *p, const struct kubelet_answer *answer)
+{
+    struct kubelet *k = p->kubelet;
+
+    p->acted_ms = loop_now_ms(k->loop);
+    kubelet_effects_clear(&k->effects);
+    kubelet_worker_done(p->worker, answer, kubelet_now_ms(k), &k->effects);
+    pod_carry_out(p);
+    pod_step(p);
+}
+
+void pod_kill(struct pod *p, int container, const char *message, int64_t grace_s)
+{
+    struct kubelet *k = p->kubelet;
+
+    kubelet_effects_clear(&k->effects);
+    kubelet_worker_kill(p->worker, (size_t)container, message, grace_s, kubelet_now_ms(k),
+                        &k->effects);
+    pod_carry_out(p);
+}
+
+void pod_fail(struct pod *p, const struct kubelet_failure *failure)
+{
+    struct kubelet *k = p->kubelet;
+
+    kubelet_effects_clear(&k->effects);
+    kubelet_worker_fail(p->worker, failure, kubelet_now_ms(k), &k->effects);
+    pod_carry_out(p);
+    loop_timer_start(&p->timer, 1); /* its end begins with its next step */
+}
+
+/* --- what may change while it runs ------------------------------------------------------------ */
+
+static void pod_refreshed(struct supplies_wait *wait)
+{
+    struct pod *p = container_of(wait, struct pod, refresh_wait);
+
+    if (!p->kubelet->stopping && !p->gone) {
+        volumes_refresh(p);
+        cgroups_adopt(p);
+        csi_grow(p);
+        csi_publish_again(p);
+        loop_timer_start(&p->refresh, p->kubelet->settings.sync_ms);
+    }
+    pod_release(p);
+    pod_step(p);
+}
+
+static void pod_refresh(struct loop_timer *t)
+{
+    struct pod *p = container_of(t, struct pod, refresh);
+
+    if (p->worker->sandbox == KUBELET_SANDBOX_READY) {
+        p->under_way++;
+        p->refresh_wait.done = pod_refreshed;
+        supplies_fetch(p, &p->refresh_wait);
+    } else {
+        loop_timer_start(&p->refresh, p->known ? p->kubelet->settings.sync_ms : ADOPT_MS);
+    }
+}
+
+/* --- objects ---------------------------------------------------------------------------------- */
+
+static yyjson_mut_doc *pod_read(struct kubelet *k, struct kvs_view json)
+{
+    const struct kube_json_limits limits = {.bytes_max = SIZE_MAX,
+                                            .depth_max = KUBE_JSON_DEPTH_MAX};
+    struct kvs_error why = {0};
+    yyjson_mut_doc *doc = NULL;
+
+    if (kube_json_read(json, &limits, kube_json_heap(), &doc, &why) != 0) {
+        log_error(k->log, "a pod cannot be read", LOG_STR("why", why.msg));
+        return NULL;
+    }
+    return doc;
+}
+
+/* Pods from files are critical and skip checks. The annotation says which they are, so a user must
+ * not choose it. */
+static yyjson_mut_doc *pod_read_bound(struct kubelet *k, struct kvs_view json)
+{
+    struct kube_edit e = {.doc = pod_read(k, json)};
+    yyjson_mut_val *metadata = kube_meta_get(yyjson_mut_doc_get_root(e.doc));
+
+    if (e.doc != NULL) {
+        edit_text(&e, edit_object(&e, metadata, "annotations"), "kubernetes.io/config.source",
+                  view_str("api"));
+    }
+    if (e.failed) {
+        yyjson_mut_doc_free(e.doc);
+        return NULL;
+    }
+    return e.doc;
+}
+
+static void pod_reconcile(struct pod *p, yyjson_mut_val *stored)
+{
+    struct kubelet *k = p->kubelet;
+
+    kubelet_worker_reconcile(p->worker, kube_json_get(stored, "status"), k->node.runtime_name,
+                             k->node.machine.address, kubelet_now_ms(k));
+}
+
+struct pod *
+pod_new(struct kubelet *k, struct kvs_view key, struct kvs_view json, struct static_pod *file)
+{
+    yyjson_mut_doc *doc = file != NULL ? pod_read(k, json) : pod_read_bound(k, json);
+    struct pod *p = doc != NULL ? kvs_calloc(1, sizeof *p + key.len) : NULL;
+    bool has_begun;
+
+    if (p == NULL) {
+        yyjson_mut_doc_free(doc);
+        return NULL;
+    }
+    p->kubelet = k;
+    p->doc = doc;
+    p->file = file;
+    memcpy(p + 1, key.data, key.len);
+    p->key = view_make(p + 1, key.len);
+    p->born_ms = loop_now_ms(k->loop);
+    list_init(&p->node);
+    supplies_init(p);
+    loop_timer_init(k->loop, &p->timer, pod_due);
+    if (kubelet_worker_new(pod_object(p), kubelet_now_ms(k), &p->worker) != 0) {
+        pod_free(p);
+        return NULL;
+    }
+    pod_reconcile(p, pod_object(p));
+    probes_init(p);
+    loop_timer_init(k->loop, &p->refresh, pod_refresh);
+    /* The objects of a pod that has already begun may have changed while no kubelet ran. */
+    has_begun = kube_json_get(kube_json_get(pod_object(p), "status"), "startTime") != NULL;
+    loop_timer_start(&p->refresh, has_begun ? ADOPT_MS : k->settings.sync_ms);
+    list_push_back(&k->pods, &p->node);
+    return p;
+}
+
+void pod_update(struct pod *p, struct kvs_view json)
+{
+    yyjson_mut_doc *doc = pod_read_bound(p->kubelet, json);
+
+    if (doc != NULL) {
+        volumes_see(p, yyjson_mut_doc_get_root(doc));
+        yyjson_mut_doc_free(p->doc);
+        p->doc = doc;
+        kubelet_worker_update(p->worker, pod_object(p));
+        pod_reconcile(p, pod_object(p));
+        csi_mount_go_on(p->kubelet);
+        pod_step(p);
+    }
+}
+
+void pod_see_mirror(struct pod *p, struct kvs_view json)
+{
+    yyjson_mut_doc *doc = pod_read(p->kubelet, json);
+
+    if (doc != NULL) {
+        pod_reconcile(p, yyjson_mut_doc_get_root(doc));
+        yyjson_mut_doc_free(doc);
+    }
+    pod_step(p);
+}
+
+void pod_forget(struct pod *p)
+{
+    p->gone = true;
+    kubelet_worker_delete(p->worker, p->worker->grace_s);
+    csi_mount_go_on(p->kubelet);
+    pod_step(p);
+}

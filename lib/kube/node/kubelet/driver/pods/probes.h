@@ -1,0 +1,15 @@
+/* Probes of a pod's containers: their times, and the tries themselves. */
+#ifndef KUBELET_PROBES_H
+#define KUBELET_PROBES_H
+
+#include "kube/node/kubelet/probe.h"
+#include "kube/node/kubelet/driver/kubelet.h"
+
+void probes_init(struct pod *p);
+void probes_fini(struct pod *p);
+/* Containers may have begun or ended: probes do, too. */
+void probes_follow(struct pod *p);
+/* Appends /metrics/probes. */
+void probes_metrics(const struct kubelet *k, struct buf *to);
+
+#endif

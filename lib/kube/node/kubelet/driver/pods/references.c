@@ -1,0 +1,459 @@
+/* What pods need of the API server: configMaps, secrets, tokens of their service accounts, claims
+ * and the volumes that those are bound to.
+ * Asked for when something is about to use them, and kept: a container is restarted with what is
+ * known while there is no API server. */
+#include <stdio.h>
+#include <string.h>
+
+#include "base/alloc.h"
+#include "base/attr.h"
+#include "base/view.h"
+#include "kube/node/kubelet/claim.h"
+#include "kube/node/kubelet/payload.h"
+#include "kube/object/meta/object_meta.h"
+#include "kube/node/kubelet/driver/kubelet.h"
+
+enum {
+    FRESH_MS = 1000,    /* what was read so lately is not asked for again */
+    PATIENCE_MS = 5000, /* then what is known has to do */
+    NAME_BYTES = 256,
+    TOKEN_S = 3600,
+    TOKEN_KEPT_MAX_MS = 24 * 3600 * 1000,
+};
+
+static const struct {
+    const char *what;     /* in messages */
+    const char *resource; /* in paths */
+} kinds[SUPPLY_KINDS] = {
+    [SUPPLY_CONFIG_MAP] = {"configmap", "configmaps"},
+    [SUPPLY_SECRET] = {"secret", "secrets"},
+    [SUPPLY_CLAIM] = {"persistentvolumeclaim", "persistentvolumeclaims"},
+    [SUPPLY_VOLUME] = {"persistentvolume", "persistentvolumes"},
+    [SUPPLY_TOKEN] = {"token", ""},
+    [SUPPLY_RUNTIME_CLASS] = {"runtimeclass", "runtimeclasses"},
+};
+
+struct supply {
+    struct list node; /* of its pod */
+    struct pod *pod;
+    enum supply_kind kind;
+    char name[NAME_BYTES]; /* of a token: its audience */
+    int64_t expiration_s;
+    bool wanted;
+    bool asking;
+    bool known; /* that there is none, too */
+    uint64_t read_ms;
+    int64_t renew_ms; /* of a token */
+    yyjson_mut_doc *doc;
+    char why[160]; /* the last request's failure */
+};
+
+/* --- what a pod refers to --------------------------------------------------------------------- */
+
+/* NULL: it cannot be had. */
+static struct supply *
+want(struct pod *p, enum supply_kind kind, struct kvs_view name, int64_t expiration_s)
+{
+    struct supply *s;
+
+    LIST_FOREACH(it, &p->supplies)
+    {
+        s = list_entry(it, struct supply, node);
+        if (s->kind == kind && view_equal_str(name, s->name) && s->expiration_s == expiration_s) {
+            s->wanted = true;
+            return s;
+        }
+    }
+    s = name.len < NAME_BYTES ? kvs_calloc(1, sizeof *s) : NULL;
+    if (s == NULL) {
+        return NULL; /* whoever looks for it says that it is missing */
+    }
+    s->pod = p;
+    s->kind = kind;
+    s->expiration_s = expiration_s;
+    s->wanted = true;
+    (void)snprintf(s->name, sizeof s->name, "%.*s", (int)name.len, (const char *)name.data);
+    list_push_back(&p->supplies, &s->node);
+    return s;
+}
+
+static void
+want_reference(struct pod *p, enum supply_kind kind, yyjson_mut_val *reference, const char *name)
+{
+    if (kube_json_is_set(reference)) {
+        (void)want(p, kind, kube_json_get_str(reference, name), 0);
+    }
+}
+
+static void want_variables(struct pod *p, yyjson_mut_val *container)
+{
+    yyjson_mut_arr_iter iter;
+    yyjson_mut_val *item;
+
+    yyjson_mut_arr_iter_init(kube_json_get(container, "env"), &iter);
+    while ((item = yyjson_mut_arr_iter_next(&iter)) != NULL) {
+        yyjson_mut_val *from = kube_json_get(item, "valueFrom");
+
+        want_reference(p, SUPPLY_CONFIG_MAP, kube_json_get(from, "configMapKeyRef"), "name");
+        want_reference(p, SUPPLY_SECRET, kube_json_get(from, "secretKeyRef"), "name");
+    }
+    yyjson_mut_arr_iter_init(kube_json_get(container, "envFrom"), &iter);
+    while ((item = yyjson_mut_arr_iter_next(&iter)) != NULL) {
+        want_reference(p, SUPPLY_CONFIG_MAP, kube_json_get(item, "configMapRef"), "name");
+        want_reference(p, SUPPLY_SECRET, kube_json_get(item, "secretRef"), "name");
+    }
+}
+
+static void want_claim(struct pod *p, yyjson_mut_val *volume)
+{
+    struct kvs_view name;
+    struct arena arena;
+
+    arena_init(&arena, 0);
+    if (kubelet_claim_name(pod_object(p), volume, &arena, &name) == 0 && name.len > 0) {
+        (void)want(p, SUPPLY_CLAIM, name, 0);
+    }
+    arena_fini(&arena);
+}
+
+static void want_volume(struct pod *p, yyjson_mut_val *volume)
+{
+    yyjson_mut_arr_iter iter;
+    yyjson_mut_val *source;
+
+    want_claim(p, volume);
+    want_reference(p, SUPPLY_CONFIG_MAP, kube_json_get(volume, "configMap"), "name");
+    want_reference(p, SUPPLY_SECRET, kube_json_get(volume, "secret"), "secretName");
+    yyjson_mut_arr_iter_init(kube_json_get(kube_json_get(volume, "projected"), "sources"), &iter);
+    while ((source = yyjson_mut_arr_iter_next(&iter)) != NULL) {
+        yyjson_mut_val *token = kube_json_get(source, "serviceAccountToken");
+
+        want_reference(p, SUPPLY_CONFIG_MAP, kube_json_get(source, "configMap"), "name");
+        want_reference(p, SUPPLY_SECRET, kube_json_get(source, "secret"), "name");
+        if (token != NULL) {
+            (void)want(p, SUPPLY_TOKEN, kube_json_get_str(token, "audience"),
+                       kube_json_get_int(token, "expirationSeconds", TOKEN_S));
+        }
+    }
+}
+
+static void want_all(struct pod *p)
+{
+    yyjson_mut_val *spec = kube_json_get(pod_object(p), "spec");
+    yyjson_mut_arr_iter iter;
+    yyjson_mut_val *volume;
+
+    LIST_FOREACH(it, &p->supplies)
+    {
+        list_entry(it, struct supply, node)->wanted = false;
+    }
+    for (size_t i = 0; i < p->worker->n_containers; i++) {
+        want_variables(p, pod_container(p, (int)i));
+    }
+    yyjson_mut_arr_iter_init(kube_json_get(spec, "volumes"), &iter);
+    while ((volume = yyjson_mut_arr_iter_next(&iter)) != NULL) {
+        want_volume(p, volume);
+    }
+    yyjson_mut_arr_iter_init(kube_json_get(spec, "imagePullSecrets"), &iter);
+    while ((volume = yyjson_mut_arr_iter_next(&iter)) != NULL) {
+        want_reference(p, SUPPLY_SECRET, volume, "name");
+    }
+    if (p->worker->sandbox != KUBELET_SANDBOX_READY &&
+        kube_json_get_str(spec, "runtimeClassName").len > 0) {
+        want_reference(p, SUPPLY_RUNTIME_CLASS, spec, "runtimeClassName");
+    }
+}
+
+/* --- asking ----------------------------------------------------------------------------------- */
+
+/* A claim that is bound stays so for as long as pods use it. */
+static bool is_settled(const struct supply *s)
+{
+    yyjson_mut_val *object = yyjson_mut_doc_get_root(s->doc);
+
+    return s->kind == SUPPLY_VOLUME ||
+           (s->kind == SUPPLY_CLAIM &&
+            kube_json_is(kube_json_get(object, "status"), "phase", "Bound"));
+}
+
+static bool is_fresh(const struct supply *s)
+{
+    const struct kubelet *k = s->pod->kubelet;
+
+    if (s->doc != NULL && is_settled(s)) {
+        return true;
+    }
+    return s->kind == SUPPLY_TOKEN ? s->doc != NULL && kubelet_now_ms(k) < s->renew_ms
+                                   : s->known && loop_now_ms(k->loop) - s->read_ms < FRESH_MS;
+}
+
+/* Whoever waits may end the pod, or wait again. */
+static void supplies_tell(struct pod *p)
+{
+    struct list waiting;
+    struct list *it;
+
+    list_init(&waiting);
+    while ((it = list_pop_front(&p->supplies_waiters)) != NULL) {
+        list_push_back(&waiting, it);
+    }
+    while ((it = list_pop_front(&waiting)) != NULL) {
+        struct supplies_wait *w = list_entry(it, struct supplies_wait, node);
+
+        w->done(w);
+    }
+}
+
+/* A token is renewed when four fifths of its time are over, or after a day. */
+static void supply_take(struct supply *s, struct kvs_view json)
+{
+    const struct kube_json_limits limits = {.bytes_max = SIZE_MAX,
+                                            .depth_max = KUBE_JSON_DEPTH_MAX};
+    yyjson_mut_doc *doc = NULL;
+    struct kvs_error why = {0};
+
+    if (kube_json_read(json, &limits, kube_json_heap(), &doc, &why) != 0) {
+        (void)snprintf(s->why, sizeof s->why, "%.150s", why.msg);
+        return;
+    }
+    yyjson_mut_doc_free(s->doc);
+    s->doc = doc;
+    s->known = true;
+    if (s->kind == SUPPLY_TOKEN) {
+        int64_t now_ms = kubelet_now_ms(s->pod->kubelet);
+        int64_t end_s = kube_json_get_time(kube_json_get(yyjson_mut_doc_get_root(doc), "status"),
+                                           "expirationTimestamp");
+        int64_t kept_ms = (end_s * 1000 - now_ms) / 5 * 4;
+
+        s->renew_ms = now_ms + (kept_ms < TOKEN_KEPT_MAX_MS ? kept_ms : TOKEN_KEPT_MAX_MS);
+    }
+}
+
+static void supply_ask(struct supply *s);
+
+/* With the claim the name of its volume is known. */
+static void ask_bound(struct supply *claim)
+{
+    yyjson_mut_val *spec = kube_json_get(yyjson_mut_doc_get_root(claim->doc), "spec");
+    struct kvs_view name = kube_json_get_str(spec, "volumeName");
+    struct supply *s = name.len > 0 ? want(claim->pod, SUPPLY_VOLUME, name, 0) : NULL;
+
+    if (s != NULL && !s->asking && !is_fresh(s)) {
+        supply_ask(s);
+    }
+}
+
+static void supply_answered(void *ctx, const struct kube_call *call)
+{
+    struct supply *s = ctx;
+    struct pod *p = s->pod;
+
+    s->asking = false;
+    s->why[0] = '\0';
+    s->read_ms = loop_now_ms(p->kubelet->loop);
+    if (kube_call_is_ok(call)) {
+        supply_take(s, call->json);
+    } else if (call->status == 0 && call->code == 404) {
+        yyjson_mut_doc_free(s->doc);
+        s->doc = NULL;
+        s->known = true;
+    } else if (call->status != 0) {
+        (void)snprintf(s->why, sizeof s->why, "%.150s", kvs_strerror(call->status));
+    } else {
+        (void)snprintf(s->why, sizeof s->why, "the API server answers with %u", call->code);
+    }
+    if (s->kind == SUPPLY_CLAIM && s->doc != NULL) {
+        ask_bound(s);
+    }
+    p->supplies_asked--;
+    if (p->supplies_asked > 0) {
+        return;
+    }
+    pod_release(p);
+    loop_timer_stop(&p->supplies_timer);
+    if (list_empty(&p->supplies_waiters)) {
+        pod_step(p); /* it may only have waited for this */
+    } else {
+        supplies_tell(p);
+    }
+}
+
+/* The API server does not answer; containers start without it. */
+static void supplies_late(struct loop_timer *t)
+{
+    supplies_tell(container_of(t, struct pod, supplies_timer));
+}
+
+void supplies_ask_token(const struct pod *p,
+                        struct kvs_view audience,
+                        int64_t expiration_s,
+                        api_answer_fn *answer,
+                        void *ctx)
+{
+    yyjson_mut_val *pod = pod_object(p);
+    const char *account = kube_json_get_str(kube_json_get(pod, "spec"), "serviceAccountName").data;
+    struct buf path;
+    struct buf body;
+
+    buf_init(&path);
+    buf_init(&body);
+    buf_printf(&path, "/api/v1/namespaces/%s/serviceaccounts/%s/token", p->worker->namespace,
+               account != NULL ? account : "default");
+    buf_append_str(&body, "{\"kind\":\"TokenRequest\",\"apiVersion\":\"authentication.k8s.io/v1\","
+                          "\"spec\":{\"audiences\":[");
+    if (audience.len > 0) {
+        buf_append_json(&body, audience);
+    }
+    buf_printf(&body,
+               "],\"expirationSeconds\":%lld,\"boundObjectRef\":{\"kind\":\"Pod\",\"apiVersion\":"
+               "\"v1\",\"name\":\"%s\",\"uid\":\"%s\"}}}",
+               (long long)expiration_s, p->worker->name, p->worker->uid);
+    api_send(p->kubelet, "POST", NULL, &path, &body, answer, ctx);
+}
+
+static void supply_ask(struct supply *s)
+{
+    struct buf path;
+    struct buf body;
+
+    s->asking = true;
+    s->pod->supplies_asked++;
+    if (s->kind == SUPPLY_TOKEN) {
+        supplies_ask_token(s->pod, view_str(s->name), s->expiration_s, supply_answered, s);
+        return;
+    }
+    buf_init(&path);
+    buf_init(&body);
+    buf_append_str(&path, s->kind == SUPPLY_RUNTIME_CLASS ? "/apis/node.k8s.io/v1/" : "/api/v1/");
+    if (s->kind != SUPPLY_VOLUME && s->kind != SUPPLY_RUNTIME_CLASS) {
+        buf_printf(&path, "namespaces/%s/", s->pod->worker->namespace);
+    }
+    buf_printf(&path, "%s/%s", kinds[s->kind].resource, s->name);
+    api_send(s->pod->kubelet, "GET", NULL, &path, &body, supply_answered, s);
+}
+
+static void supplies_nothing_asked(struct loop_task *t)
+{
+    struct pod *p = container_of(t, struct pod, supplies_task);
+
+    pod_release(p);
+    supplies_tell(p);
+}
+
+void supplies_fetch(struct pod *p, struct supplies_wait *w)
+{
+    list_init(&w->node);
+    list_push_back(&p->supplies_waiters, &w->node);
+    if (p->supplies_asked > 0) {
+        if (!p->supplies_timer.active) {
+            loop_timer_start(&p->supplies_timer, PATIENCE_MS);
+        }
+        return;
+    }
+    want_all(p);
+    LIST_FOREACH(it, &p->supplies)
+    {
+        struct supply *s = list_entry(it, struct supply, node);
+
+        if (s->wanted && !is_fresh(s)) {
+            supply_ask(s);
+        }
+    }
+    if (p->supplies_asked > 0) {
+        p->under_way++;
+        loop_timer_start(&p->supplies_timer, PATIENCE_MS);
+    } else if (list_empty(&p->supplies_task.node)) {
+        p->under_way++;
+        loop_task_post(p->kubelet->loop, &p->supplies_task);
+    }
+}
+
+void supplies_expire(struct pod *p)
+{
+    LIST_FOREACH(it, &p->supplies)
+    {
+        list_entry(it, struct supply, node)->read_ms = 0;
+    }
+}
+
+/* --- using ------------------------------------------------------------------------------------ */
+
+int supplies_object(const struct pod *p,
+                    enum supply_kind kind,
+                    struct kvs_view name,
+                    yyjson_mut_val **ret_object,
+                    struct buf *why)
+{
+    LIST_FOREACH(it, &p->supplies)
+    {
+        const struct supply *s = list_entry(it, struct supply, node);
+
+        if (s->kind == kind && view_equal_str(name, s->name) && s->known) {
+            *ret_object = s->doc != NULL ? yyjson_mut_doc_get_root(s->doc) : NULL;
+            return 0;
+        }
+    }
+    buf_printf(why, "failed to sync %s cache: timed out waiting for the condition",
+               kinds[kind].what);
+    return KVS_E_UNAVAILABLE;
+}
+
+static int supplies_find(void *ctx,
+                         enum kubelet_object kind,
+                         struct kvs_view name,
+                         yyjson_mut_val **ret_object,
+                         struct buf *why)
+{
+    return supplies_object(ctx, kind == KUBELET_SECRET ? SUPPLY_SECRET : SUPPLY_CONFIG_MAP, name,
+                           ret_object, why);
+}
+
+struct kubelet_lookup supplies_lookup(struct pod *p)
+{
+    return (struct kubelet_lookup){.find = supplies_find, .ctx = p};
+}
+
+struct kvs_view supplies_token(const struct pod *p,
+                               struct kvs_view audience,
+                               int64_t expiration_s,
+                               const char **ret_why)
+{
+    *ret_why = "the API server has not given one yet";
+    LIST_FOREACH(it, &p->supplies)
+    {
+        const struct supply *s = list_entry(it, struct supply, node);
+
+        if (s->kind == SUPPLY_TOKEN && view_equal_str(audience, s->name) &&
+            s->expiration_s == expiration_s) {
+            if (s->doc != NULL) {
+                return kube_json_get_str(kube_json_get(yyjson_mut_doc_get_root(s->doc), "status"),
+                                         "token");
+            }
+            *ret_why = s->why[0] != '\0' ? s->why : *ret_why;
+        }
+    }
+    return view_make(NULL, 0);
+}
+
+/* --- life ------------------------------------------------------------------------------------- */
+
+void supplies_init(struct pod *p)
+{
+    list_init(&p->supplies);
+    list_init(&p->supplies_waiters);
+    loop_task_init(&p->supplies_task, supplies_nothing_asked);
+    loop_timer_init(p->kubelet->loop, &p->supplies_timer, supplies_late);
+}
+
+void supplies_fini(struct pod *p)
+{
+    loop_task_cancel(&p->supplies_task);
+    loop_timer_stop(&p->supplies_timer);
+    LIST_FOREACH_SAFE(it, after, &p->supplies)
+    {
+        struct supply *s = list_entry(it, struct supply, node);
+
+        yyjson_mut_doc_free(s->doc);
+        kvs_free(s);
+    }
+}

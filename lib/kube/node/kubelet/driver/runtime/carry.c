@@ -1,0 +1,716 @@
+/* Effects on the runtime: each is a call, or a few that follow each other, and one answer. */
+#include <stdio.h>
+#include <string.h>
+
+#include "base/alloc.h"
+#include "base/assert.h"
+#include "base/attr.h"
+#include "kube/node/kubelet/driver/volumes/claims.h"
+#include "kube/node/kubelet/driver/csi/csi.h"
+#include "kube/node/kubelet/driver/runtime/cri_config.h"
+#include "kube/node/kubelet/driver/pods/handlers.h"
+#include "kube/node/kubelet/credentials.h"
+#include "kube/node/kubelet/nul.h"
+#include "kube/node/kubelet/driver/kubelet.h"
+
+enum {
+    CALL_MS = 2 * 60 * 1000,
+    SANDBOX_MS = 4 * 60 * 1000,
+    LOOK_MS = 10 * 1000,
+    HOOK_MS = 10 * 60 * 1000,
+    COMMAND_MS = 7 * 24 * 3600 * 1000,
+    CALL_TEXT_MAX = 1024,
+};
+
+/* An effect under way. */
+struct work {
+    struct pod *pod;
+    enum kubelet_do what;
+    int container;
+    unsigned attempt;
+    int64_t grace_s;
+    size_t tried; /* credentials that the registry has refused */
+    bool unsure;  /* see struct kubelet_answer */
+    char *id;     /* what it is about, or what it has made */
+    uint64_t began_ms;
+    struct kubelet_answer answer; /* of those that need nobody else */
+    struct kvs_error error;
+    char *why; /* a start has failed, while the runtime is asked what it has become */
+    struct loop_task later;
+    struct supplies_wait wait;
+};
+
+static struct kubelet *kubelet_of(const struct work *w)
+{
+    return w->pod->kubelet;
+}
+
+/* --- the end of a work ------------------------------------------------------------------------ */
+
+static void work_end(struct work *w, struct kubelet_answer *answer)
+{
+    struct pod *p = w->pod;
+
+    answer->what = w->what;
+    answer->container = w->container;
+    pod_release(p);
+    if (!p->kubelet->stopping) {
+        pod_answer(p, answer);
+    }
+    kvs_free(w->id);
+    kvs_free(w->why);
+    kvs_free(w);
+}
+
+static void work_fail(struct work *w, const char *reason, const char *text)
+{
+    log_info(kubelet_of(w)->log, "something could not be done for a pod",
+             LOG_STR("what", kubelet_do_name(w->what)), LOG_STR("pod", w->pod->worker->name),
+             LOG_STR("why", text));
+    work_end(w, &(struct kubelet_answer){.id = w->what == KUBELET_START ? w->answer.id : NULL,
+                                         .reason = reason,
+                                         .text = text,
+                                         .unsure = w->unsure});
+}
+
+/* The runtime has gone meanwhile, or is too slow: it may have done it. */
+static bool is_unsure(const struct cri_result *result)
+{
+    return result->status == RPC_UNAVAILABLE || result->status == RPC_DEADLINE_EXCEEDED;
+}
+
+/* Why a call has failed, as upstream words it. */
+static void
+work_read_error(struct work *w, const struct cri_result *result, char text[CALL_TEXT_MAX])
+{
+    w->unsure = is_unsure(result);
+    if (w->what == KUBELET_CREATE || w->what == KUBELET_START) {
+        (void)snprintf(text, CALL_TEXT_MAX, "%s", result->text);
+        return;
+    }
+    (void)snprintf(text, CALL_TEXT_MAX, "rpc error: code = %s desc = %s",
+                   rpc_status_name(result->status), result->text);
+}
+
+/* True if it has failed, and ended. */
+static bool work_has_failed(struct work *w, const struct cri_result *result)
+{
+    char text[CALL_TEXT_MAX];
+
+    if (result->status == RPC_OK) {
+        return false;
+    }
+    work_read_error(w, result, text);
+    work_fail(w, NULL, text);
+    return true;
+}
+
+static void work_done(void *ctx, const struct cri_result *result)
+{
+    struct work *w = ctx;
+
+    if (!work_has_failed(w, result)) {
+        work_end(w, &(struct kubelet_answer){.ok = true});
+    }
+}
+
+static void work_later(struct loop_task *t)
+{
+    struct work *w = container_of(t, struct work, later);
+
+    if (w->answer.ok) {
+        work_end(w, &w->answer);
+    } else {
+        work_fail(w, w->answer.reason, w->error.msg);
+    }
+}
+
+/* For what was done at once: answers come later all the same. */
+static void work_settle(struct work *w, int err, const char *reason)
+{
+    w->answer = (struct kubelet_answer){.ok = err == 0, .reason = reason};
+    if (err != 0 && w->error.msg[0] == '\0') {
+        (void)snprintf(w->error.msg, sizeof w->error.msg, "%s", kvs_strerror(err));
+    }
+    loop_task_init(&w->later, work_later);
+    loop_task_post(kubelet_of(w)->loop, &w->later);
+}
+
+/* --- sandboxes -------------------------------------------------------------------------------- */
+
+static void sandbox_known(void *ctx, const struct cri_result *result)
+{
+    struct work *w = ctx;
+
+    if (!work_has_failed(w, result)) {
+        const Cri__PodSandboxStatusResponse *status = result->answer;
+
+        work_end(w, &(struct kubelet_answer){.ok = true,
+                                             .id = w->id,
+                                             .ip = cri_sandbox_ip(status->status),
+                                             .second_ip = cri_sandbox_second_ip(status->status)});
+    }
+}
+
+static void sandbox_runs(void *ctx, const struct cri_result *result)
+{
+    struct work *w = ctx;
+
+    if (!work_has_failed(w, result)) {
+        const Cri__RunPodSandboxResponse *made = result->answer;
+
+        kvs_free(w->id); /* the one before */
+        w->id = kvs_strdup(made->pod_sandbox_id);
+        cri_call(kubelet_of(w)->cri, CRI_SANDBOX_STATUS,
+                 CRI_SANDBOX_QUERY(made->pod_sandbox_id, false), LOOK_MS, sandbox_known, w);
+    }
+}
+
+static void work_run_sandbox(struct work *w)
+{
+    Cri__RunPodSandboxRequest request = {0};
+    struct arena arena;
+    int err;
+
+    arena_init(&arena, 0);
+    err = describe_handler(w->pod, &request.runtime_handler, &w->error);
+    if (err == 0) {
+        err = describe_sandbox(w->pod, w->attempt, &arena, &request.config, &w->error);
+    }
+    if (err == 0) {
+        cri_call(kubelet_of(w)->cri, CRI_RUN_SANDBOX, &request, SANDBOX_MS, sandbox_runs, w);
+    } else {
+        work_settle(w, err, NULL);
+    }
+    arena_fini(&arena);
+}
+
+/* Nobody asks for the containers of a deleted pod again. Removing its sandbox takes down the
+ * network once; stopping it first would do that twice. */
+static void work_stop_sandbox(struct work *w)
+{
+    enum cri_method how = w->pod->worker->deleting ? CRI_REMOVE_SANDBOX : CRI_STOP_SANDBOX;
+
+    if (w->id == NULL) {
+        work_settle(w, 0, NULL); /* the runtime has lost it */
+    } else {
+        cri_call(kubelet_of(w)->cri, how, CRI_SANDBOX(w->id), CALL_MS, work_done, w);
+    }
+}
+
+/* --- images ----------------------------------------------------------------------------------- */
+
+static void work_ask_image(struct work *w, cri_done_fn *done)
+{
+    const char *image = w->pod->worker->containers[w->container].image;
+
+    cri_call(kubelet_of(w)->cri, CRI_IMAGE_STATUS, CRI_IMAGE(image), LOOK_MS, done, w);
+}
+
+static void image_known(void *ctx, const struct cri_result *result)
+{
+    struct work *w = ctx;
+
+    if (!work_has_failed(w, result)) {
+        const Cri__ImageStatusResponse *status = result->answer;
+        uint64_t took_ms = loop_now_ms(kubelet_of(w)->loop) - w->began_ms;
+
+        work_end(w, &(struct kubelet_answer){.ok = true,
+                                             .present = status->image != NULL,
+                                             .size_bytes =
+                                                 status->image != NULL ? status->image->size : 0,
+                                             .took_ms = (int64_t)took_ms});
+    }
+}
+
+static void image_pulled(void *ctx, const struct cri_result *result);
+
+/* What the pod's secrets and the node have for the image, as far as it has not been tried. */
+static int find_credentials(struct work *w,
+                            const char *image,
+                            struct arena *arena,
+                            struct kubelet_credentials *ret)
+{
+    const struct kubelet_lookup objects = supplies_lookup(w->pod);
+    struct buf missing;
+    int err;
+
+    buf_init(&missing);
+    err = kubelet_credentials(pod_object(w->pod), &objects, registries_read(kubelet_of(w), arena),
+                              image, arena, ret, &missing);
+    if (err == 0 && missing.len > 0 && w->tried == 0) {
+        char text[512];
+
+        (void)snprintf(text, sizeof text,
+                       "Unable to retrieve some image pull secrets (%.*s); attempting to pull the "
+                       "image may not succeed.",
+                       (int)(missing.len < 400 ? missing.len : 400), (const char *)missing.data);
+        pod_tell(w->pod, KUBELET_WHOLE_POD, true, "FailedToRetrieveImagePullSecret", text);
+    }
+    buf_fini(&missing);
+    return err;
+}
+
+/* False: all credentials have been tried. */
+static bool work_pull_image(struct work *w)
+{
+    Cri__ImageSpec image = {.image = w->pod->worker->containers[w->container].image};
+    Cri__PullImageRequest request = {.image = &image};
+    struct kubelet_credentials credentials;
+    Cri__AuthConfig auth;
+    struct arena arena;
+    int err;
+
+    arena_init(&arena, 0);
+    err = describe_sandbox(w->pod, w->pod->worker->attempts - 1, &arena, &request.sandbox_config,
+                           &w->error);
+    if (err == 0) {
+        err = find_credentials(w, image.image, &arena, &credentials);
+    }
+    if (err == 0 && w->tried > 0 && w->tried >= credentials.n) {
+        arena_fini(&arena);
+        return false;
+    }
+    if (err == 0 && credentials.n > 0) {
+        const struct kubelet_credential *c = &credentials.items[w->tried];
+
+        auth = (Cri__AuthConfig){
+            .username = c->username, .password = c->password, .identity_token = c->identity_token};
+        request.auth = &auth;
+    }
+    if (err == 0) {
+        cri_call(kubelet_of(w)->cri, CRI_PULL, &request, 0, image_pulled, w);
+    } else {
+        work_settle(w, err, NULL);
+    }
+    arena_fini(&arena);
+    return true;
+}
+
+static void image_pulled(void *ctx, const struct cri_result *result)
+{
+    struct work *w = ctx;
+
+    if (result->status != RPC_OK && !kubelet_of(w)->stopping) {
+        w->tried++;
+        if (work_pull_image(w)) {
+            return;
+        }
+    }
+    if (!work_has_failed(w, result)) {
+        work_ask_image(w, image_known);
+    }
+}
+
+/* --- containers ------------------------------------------------------------------------------- */
+
+static void container_made(void *ctx, const struct cri_result *result)
+{
+    struct work *w = ctx;
+
+    if (!work_has_failed(w, result)) {
+        const Cri__CreateContainerResponse *made = result->answer;
+
+        work_end(w, &(struct kubelet_answer){.ok = true, .id = made->container_id});
+    }
+}
+
+static void container_image_known(void *ctx, const struct cri_result *result)
+{
+    struct work *w = ctx;
+    Cri__CreateContainerRequest request = {0};
+    struct arena arena;
+    int err;
+
+    if (work_has_failed(w, result)) {
+        return;
+    }
+    arena_init(&arena, 0);
+    err = describe_container(w->pod, w->container, w->attempt,
+                             ((const Cri__ImageStatusResponse *)result->answer)->image, &arena,
+                             &request, &w->error);
+    if (err == 0) {
+        cri_call(kubelet_of(w)->cri, CRI_CREATE, &request, CALL_MS, container_made, w);
+    } else {
+        work_settle(w, err, "CreateContainerConfigError");
+    }
+    arena_fini(&arena);
+}
+
+/* --- what the runtime says of a container ----------------------------------------------------- */
+
+static enum kubelet_state state_of(Cri__ContainerState state)
+{
+    return state == CRI_RUNNING   ? KUBELET_RUNNING
+           : state == CRI_CREATED ? KUBELET_WAITING
+                                  : KUBELET_EXITED;
+}
+
+/* Borrows from `c` and `message`, which takes its last word. */
+static struct kubelet_seen
+seen_of(const struct pod *p, int container, const Cri__ContainerStatus *c, struct buf *message)
+{
+    struct kubelet_seen seen = {
+        .id = c->id,
+        .image = c->image->image,
+        .image_id = c->image_ref,
+        .state = state_of(c->state),
+        .attempt = c->metadata->attempt,
+        .started_ms = c->started_at / 1000000,
+        .finished_ms = c->finished_at / 1000000,
+        .exit_code = c->exit_code,
+        .reason = c->reason,
+        .message = c->message,
+        .outdated = cri_is_outdated(CRI_PAIRS(c, annotations), pod_container(p, container))};
+
+    if (seen.state == KUBELET_EXITED) {
+        message_read(p, container, c, message);
+        buf_append_u8(message, 0);
+        seen.message = message->failed ? NULL : (const char *)message->data;
+    }
+    return seen;
+}
+
+static const char *state_name(Cri__ContainerState state)
+{
+    return state == CRI_CREATED   ? "created"
+           : state == CRI_RUNNING ? "running"
+           : state == CRI_EXITED  ? "exited"
+                                  : "unknown";
+}
+
+static void see(struct pod *p, int container, const Cri__ContainerStatus *c)
+{
+    struct kubelet_seen seen;
+    struct buf message;
+
+    buf_init(&message);
+    seen = seen_of(p, container, c, &message);
+    log_info(p->kubelet->log, "state of a container", LOG_STR("pod", p->worker->name),
+             LOG_STR("container", p->worker->containers[container].name), LOG_STR("id", c->id),
+             LOG_U64("attempt", c->metadata->attempt), LOG_STR("state", state_name(c->state)),
+             LOG_I64("exit-code", c->exit_code), LOG_STR("reason", cri_text(c->reason)));
+    kubelet_worker_see(p->worker, (size_t)container, &seen, kubelet_now_ms(p->kubelet));
+    buf_fini(&message);
+}
+
+/* Started, or stopped: what it is now comes with the answer. */
+static void container_known(void *ctx, const struct cri_result *result)
+{
+    struct work *w = ctx;
+    struct pod *p = w->pod;
+    int container = w->container;
+    bool starts = w->what == KUBELET_START;
+    const Cri__ContainerStatusResponse *status = result->answer;
+
+    if (!starts && status != NULL) {
+        see(p, container, status->status);
+    }
+    p->under_way++; /* it has to outlive the answer */
+    work_end(w, &(struct kubelet_answer){.ok = true});
+    pod_release(p);
+    if (starts && status != NULL && !p->kubelet->stopping) {
+        see(p, container, status->status);
+    }
+    pod_step(p);
+}
+
+static void work_inspect(struct work *w)
+{
+    cri_call(kubelet_of(w)->cri, CRI_CONTAINER_STATUS, CRI_CONTAINER(w->id), LOOK_MS,
+             container_known, w);
+}
+
+static void container_changed(void *ctx, const struct cri_result *result)
+{
+    struct work *w = ctx;
+
+    if (!work_has_failed(w, result)) {
+        work_inspect(w);
+    }
+}
+
+/* --- around its start and its end ------------------------------------------------------------- */
+
+static yyjson_mut_val *hook_of(const struct work *w, const char *name)
+{
+    return kube_json_get(kube_json_get(pod_container(w->pod, w->container), "lifecycle"), name);
+}
+
+static void container_greeted(void *ctx, enum kubelet_probe_answer answer, const char *output)
+{
+    struct work *w = ctx;
+
+    work_end(
+        w, &(struct kubelet_answer){.ok = answer == KUBELET_PROBE_OK, .id = w->id, .text = output});
+}
+
+/* A command ends with its container. A request to another host need not. */
+static void work_post_start(struct work *w)
+{
+    bool is_command = kube_json_get(hook_of(w, "postStart"), "exec") != NULL;
+
+    handler_hook(w->pod, w->container, "postStart", is_command ? COMMAND_MS : HOOK_MS,
+                 container_greeted, w);
+}
+
+static void container_runs(struct work *w)
+{
+    rotation_link(w->pod, w->container, w->pod->worker->containers[w->container].restarts, w->id);
+    work_inspect(w);
+}
+
+/* A call that fails may have started it all the same, if it was interrupted. */
+static void container_checked(void *ctx, const struct cri_result *result)
+{
+    struct work *w = ctx;
+    const Cri__ContainerStatusResponse *status = result->answer;
+
+    if (status != NULL && status->status->started_at != 0) {
+        container_runs(w);
+        return;
+    }
+    w->unsure = w->unsure || is_unsure(result);
+    w->answer.id = status != NULL ? status->status->image_ref : NULL;
+    work_fail(w, NULL, cri_text(w->why));
+}
+
+static void container_begun(void *ctx, const struct cri_result *result)
+{
+    struct work *w = ctx;
+    char text[CALL_TEXT_MAX];
+
+    if (result->status == RPC_OK) {
+        container_runs(w);
+        return;
+    }
+    work_read_error(w, result, text);
+    w->why = kvs_strdup(text);
+    cri_call(kubelet_of(w)->cri, CRI_CONTAINER_STATUS, CRI_CONTAINER(w->id), LOOK_MS,
+             container_checked, w);
+}
+
+static void container_removed(void *ctx, const struct cri_result *result)
+{
+    struct work *w = ctx;
+
+    if (result->status == RPC_NOT_FOUND || !work_has_failed(w, result)) {
+        work_end(w, &(struct kubelet_answer){.ok = true});
+    }
+}
+
+static void work_stop_container(struct work *w)
+{
+    cri_call(kubelet_of(w)->cri, CRI_STOP, CRI_STOP_IN(w->id, w->grace_s),
+             CALL_MS + (unsigned)w->grace_s * 1000, container_changed, w);
+}
+
+static void container_warned(void *ctx, enum kubelet_probe_answer answer, const char *output)
+{
+    struct work *w = ctx;
+
+    (void)output;
+    if ((answer == KUBELET_PROBE_FAILED || answer == KUBELET_PROBE_BROKEN) &&
+        !kubelet_of(w)->stopping) {
+        pod_tell(w->pod, w->container, true, "FailedPreStopHook", "PreStopHook failed");
+    }
+    work_end(w, &(struct kubelet_answer){.ok = true});
+}
+
+static void container_inspected(void *ctx, const struct cri_result *result);
+
+static void container_halted(void *ctx, const struct cri_result *result)
+{
+    struct work *w = ctx;
+
+    (void)result;
+    cri_call(kubelet_of(w)->cri, CRI_CONTAINER_STATUS, CRI_CONTAINER(w->id), LOOK_MS,
+             container_inspected, w);
+}
+
+static void container_inspected(void *ctx, const struct cri_result *result)
+{
+    struct work *w = ctx;
+    struct pod *p = w->pod;
+    const Cri__ContainerStatusResponse *status = result->answer;
+
+    if (status != NULL && status->status->state == CRI_UNKNOWN && w->what != KUBELET_STOP) {
+        /* It may run, and no other must begin beside it. */
+        w->what = KUBELET_STOP;
+        cri_call(kubelet_of(w)->cri, CRI_STOP, CRI_STOP_IN(w->id, p->worker->grace_s),
+                 CALL_MS + (unsigned)p->worker->grace_s * 1000, container_halted, w);
+        return;
+    }
+    pod_release(p);
+    if (status != NULL && !p->kubelet->stopping) {
+        see(p, w->container, status->status);
+    }
+    kvs_free(w->id);
+    kvs_free(w);
+    pod_step(p);
+}
+
+void carry_inspect(struct pod *p, int container, const char *id)
+{
+    struct work *w = kvs_calloc(1, sizeof *w);
+
+    kvs_assert(w != NULL);
+    w->pod = p;
+    w->what = KUBELET_DO_COUNT;
+    w->container = container;
+    w->id = kvs_strdup(id);
+    kvs_assert(w->id != NULL);
+    p->under_way++;
+    cri_call(p->kubelet->cri, CRI_CONTAINER_STATUS, CRI_CONTAINER(id), LOOK_MS, container_inspected,
+             w);
+}
+
+/* --- volumes ---------------------------------------------------------------------------------- */
+
+static void volumes_owned(void *ctx)
+{
+    work_end(ctx, &(struct kubelet_answer){.ok = true});
+}
+
+static void volumes_mounted(void *ctx, const char *why)
+{
+    struct work *w = ctx;
+
+    if (why != NULL) {
+        work_fail(w, NULL, why);
+    } else {
+        claims_own(w->pod, volumes_owned, w);
+    }
+}
+
+static void cgroup_made(void *ctx, const char *why)
+{
+    struct work *w = ctx;
+    int err;
+
+    if (why != NULL) {
+        work_fail(w, "FailedCreatePodContainer", why);
+        return;
+    }
+    err = volumes_prepare(w->pod, &w->error);
+    if (err == 0) {
+        csi_mount(w->pod, volumes_mounted, w);
+    } else {
+        work_settle(w, err, NULL);
+    }
+}
+
+/* --- all of them ------------------------------------------------------------------------------ */
+
+/* What it refers to is there, or it is known that it is not. */
+static void work_supplied(struct supplies_wait *wait)
+{
+    struct work *w = container_of(wait, struct work, wait);
+
+    if (w->what == KUBELET_PREPARE) {
+        cgroups_prepare(w->pod, cgroup_made, w);
+    } else if (w->what == KUBELET_RUN_SANDBOX) {
+        work_run_sandbox(w);
+    } else if (w->what == KUBELET_PULL_IMAGE) {
+        (void)work_pull_image(w); /* there is a first try */
+    } else {
+        work_ask_image(w, container_image_known);
+    }
+}
+
+/* Others run its process: there is nothing to do but to agree, and to wait for it. */
+static void work_leave(struct work *w)
+{
+    bool waits = w->what == KUBELET_CREATE || w->what == KUBELET_START;
+
+    if (w->what == KUBELET_STOP) {
+        kubelet_worker_miss(w->pod->worker, (size_t)w->container, kubelet_now_ms(kubelet_of(w)));
+    }
+    (void)snprintf(w->error.msg, sizeof w->error.msg, "the process is not running");
+    work_settle(w, waits ? KVS_E_UNAVAILABLE : 0, NULL);
+    w->answer.id = w->pod->worker->uid;
+    w->answer.present = true;
+}
+
+/* Nothing is made of texts with a NUL byte. True: the work has failed for one. */
+static bool work_refuses_nul(struct work *w)
+{
+    int err = 0;
+
+    if (w->what == KUBELET_PREPARE || w->what == KUBELET_RUN_SANDBOX) {
+        err = kubelet_refuse_nul_in_pod(pod_object(w->pod), &w->error);
+    } else if (w->what == KUBELET_LOOK_IMAGE || w->what == KUBELET_PULL_IMAGE ||
+               w->what == KUBELET_CREATE) {
+        err = kubelet_refuse_nul(pod_container(w->pod, w->container), "container", &w->error);
+    }
+    if (err != 0) {
+        work_settle(w, err, w->what == KUBELET_PREPARE ? "Failed" : NULL);
+    }
+    return err != 0;
+}
+
+static void work_begin(struct work *w)
+{
+    if (work_refuses_nul(w)) {
+        return;
+    }
+    if (w->pod->process != NULL) {
+        work_leave(w);
+    } else if (w->what == KUBELET_PREPARE || w->what == KUBELET_CREATE ||
+               w->what == KUBELET_PULL_IMAGE || w->what == KUBELET_RUN_SANDBOX) {
+        w->wait.done = work_supplied;
+        supplies_fetch(w->pod, &w->wait);
+    } else if (w->what == KUBELET_STOP_SANDBOX) {
+        work_stop_sandbox(w);
+    } else if (w->what == KUBELET_LOOK_IMAGE) {
+        work_ask_image(w, image_known);
+    } else if (w->what == KUBELET_START) {
+        cri_call(kubelet_of(w)->cri, CRI_START, CRI_CONTAINER(w->id), CALL_MS, container_begun, w);
+    } else if (w->what == KUBELET_REMOVE) {
+        cri_call(kubelet_of(w)->cri, CRI_REMOVE, CRI_CONTAINER(w->id), CALL_MS, container_removed,
+                 w);
+    } else if (w->what == KUBELET_POST_START) {
+        work_post_start(w);
+    } else if (w->what == KUBELET_PRE_STOP) {
+        handler_hook(w->pod, w->container, "preStop", w->grace_s * 1000, container_warned, w);
+    } else {
+        kvs_assert(w->what == KUBELET_STOP || w->what == KUBELET_HURRY);
+        work_stop_container(w);
+    }
+}
+
+/* The attempts of a container can be followed in the log. */
+static void work_log(const struct work *w)
+{
+    const struct kubelet_worker *worker = w->pod->worker;
+
+    if (w->what == KUBELET_LOOK_IMAGE || w->what == KUBELET_PREPARE) {
+        return;
+    }
+    log_info(kubelet_of(w)->log, "next step of a pod", LOG_STR("what", kubelet_do_name(w->what)),
+             LOG_STR("pod", worker->name),
+             LOG_STR("container", w->container != KUBELET_WHOLE_POD
+                                      ? worker->containers[w->container].name
+                                      : ""),
+             LOG_STR("id", cri_text(w->id)), LOG_U64("attempt", w->attempt));
+}
+
+void carry_out(struct pod *p, const struct kubelet_effect *effect)
+{
+    struct work *w = kvs_calloc(1, sizeof *w);
+
+    kvs_assert(w != NULL); /* the worker would wait for ever */
+    w->pod = p;
+    w->what = effect->what;
+    w->container = effect->container;
+    w->attempt = effect->attempt;
+    w->grace_s = effect->grace_s;
+    w->began_ms = loop_now_ms(p->kubelet->loop);
+    if (effect->id != NULL) {
+        w->id = kvs_strdup(effect->id);
+        kvs_assert(w->id != NULL);
+    }
+    p->under_way++;
+    work_log(w);
+    work_begin(w);
+}

@@ -1,0 +1,401 @@
+/* What a container gets: its place in the pod, words, environment, resources, mounts. */
+#include "kube/node/kubelet/driver/runtime/cri_config.h"
+
+#include <stdio.h>
+
+#include "base/attr.h"
+#include "base/view.h"
+#include "kube/node/kubelet/driver/volumes/folder.h"
+#include "kube/node/kubelet/cgroup.h"
+#include "kube/node/kubelet/environment.h"
+#include "kube/node/kubelet/host_files.h"
+#include "kube/node/kubelet/nul.h"
+#include "kube/node/kubelet/resolver.h"
+
+enum { RESOLV_CONF_MAX = 64 * 1024 };
+
+static int told(int err, struct buf *why, struct kvs_error *error)
+{
+    if (err != 0 && why->len > 0 && !why->failed) {
+        (void)snprintf(error->msg, sizeof error->msg, "%.*s", (int)why->len,
+                       (const char *)why->data);
+    }
+    return err;
+}
+
+static const char *copy(struct arena *arena, struct kvs_view text)
+{
+    return arena_strndup(arena, text.len > 0 ? text.data : "", text.len);
+}
+
+struct kubelet_pod describe_pod(const struct pod *p, struct kvs_view addresses[3])
+{
+    const struct kubelet *k = p->kubelet;
+
+    addresses[0] = view_str(k->node.machine.address);
+    addresses[1] = p->worker->host_network ? addresses[0] : view_str(cri_text(p->worker->ip));
+    addresses[2] = view_str(p->worker->host_network ? "" : cri_text(p->worker->second_ip));
+    return (struct kubelet_pod){.pod = pod_object(p),
+                                .allocatable = yyjson_mut_doc_get_root(k->node.allocatable),
+                                .pod_ips = &addresses[1],
+                                .n_pod_ips = addresses[2].len > 0 ? 2 : addresses[1].len > 0,
+                                .host_ips = &addresses[0],
+                                .n_host_ips = 1};
+}
+
+/* --- sandboxes -------------------------------------------------------------------------------- */
+
+int describe_cgroup(const struct pod *p, struct arena *arena, const char **ret_path)
+{
+    const struct kubelet_settings *s = &p->kubelet->settings;
+    enum kubelet_cgroup_driver driver =
+        view_equal_str(view_str(s->cgroup_driver), "systemd") ? KUBELET_SYSTEMD : KUBELET_CGROUPFS;
+    struct kvs_view path;
+    int err =
+        kubelet_cgroup_path(driver, view_str(s->cgroup_root[0] != '\0' ? s->cgroup_root : "/"),
+                            kubelet_qos(pod_object(p)), view_str(p->worker->uid), arena, &path);
+
+    if (err == 0) {
+        *ret_path = path.data;
+    }
+    return err;
+}
+
+static int take_texts(struct arena *arena,
+                      const struct kvs_view *from,
+                      size_t n,
+                      const char ***ret_items,
+                      size_t *ret_n)
+{
+    const char **items = arena_calloc(arena, n, sizeof *items);
+
+    if (items == NULL) {
+        return KVS_E_NOMEM;
+    }
+    for (size_t i = 0; i < n; i++) {
+        items[i] = copy(arena, from[i]);
+        if (items[i] == NULL) {
+            return KVS_E_NOMEM;
+        }
+    }
+    *ret_items = items;
+    *ret_n = n;
+    return 0;
+}
+
+static int take_dns(struct arena *arena, const struct kubelet_resolver *r, Cri__DNSConfig *to)
+{
+    int err = take_texts(arena, r->servers.items, r->servers.n, &to->servers, &to->n_servers);
+
+    if (err == 0) {
+        err = take_texts(arena, r->searches.items, r->searches.n, &to->searches, &to->n_searches);
+    }
+    return err != 0
+               ? err
+               : take_texts(arena, r->options.items, r->options.n, &to->options, &to->n_options);
+}
+
+/* The node's resolv.conf may have changed since the last pod. */
+static int
+describe_dns(struct pod *p, struct arena *arena, Cri__DNSConfig *to, struct kvs_error *error)
+{
+    const struct kubelet_settings *s = &p->kubelet->settings;
+    struct kvs_view address = view_str(p->kubelet->node.machine.address);
+    struct kvs_view servers[KUBELET_SERVERS_MAX + 1]; /* one too many is told */
+    struct kubelet_resolver_settings settings = {.cluster_dns = servers,
+                                                 .cluster_domain = view_str(s->cluster_domain),
+                                                 .node_ips = &address,
+                                                 .n_node_ips = 1};
+    const char *list = s->cluster_dns;
+    struct kubelet_resolver resolver;
+    struct buf host;
+    struct buf why;
+    int err;
+
+    while (settings.n_cluster_dns < ARRAY_LEN(servers) &&
+           view_next_item(&list, &servers[settings.n_cluster_dns])) {
+        settings.n_cluster_dns++;
+    }
+    buf_init(&host);
+    buf_init(&why);
+    (void)folder_read(s->resolv_conf, RESOLV_CONF_MAX, &host);
+    settings.resolv_conf = host.len > 0 ? buf_view(&host) : view_str("");
+    err = told(kubelet_resolver(pod_object(p), &settings, arena, &resolver, &why), &why, error);
+    if (err == 0) {
+        for (const struct kubelet_warning *w = resolver.warnings.first; w != NULL; w = w->next) {
+            const char *message = arena_strndup(arena, w->message.data, w->message.len);
+
+            pod_tell(p, KUBELET_WHOLE_POD, true, w->reason, cri_text(message));
+        }
+        err = take_dns(arena, &resolver, to);
+    }
+    buf_fini(&host);
+    buf_fini(&why);
+    return err;
+}
+
+/* "" in the node's network: it has the node's. */
+static int describe_hostname(const struct pod *p,
+                             struct arena *arena,
+                             const char **ret_hostname,
+                             struct kvs_error *error)
+{
+    struct kvs_view domain = view_str(p->kubelet->settings.cluster_domain);
+    struct kubelet_hostname hostname = {.kernel = view_str("")};
+    struct buf why;
+    int err = 0;
+
+    buf_init(&why);
+    if (!p->worker->host_network) {
+        err = told(kubelet_hostname(pod_object(p), domain, arena, &hostname, &why), &why, error);
+    }
+    buf_fini(&why);
+    if (err == 0) {
+        *ret_hostname = arena_strndup(arena, hostname.kernel.data, hostname.kernel.len);
+        err = *ret_hostname == NULL ? KVS_E_NOMEM : 0;
+    }
+    return err;
+}
+
+int describe_handler(struct pod *p, const char **ret_handler, struct kvs_error *error)
+{
+    struct kvs_view name =
+        kube_json_get_str(kube_json_get(pod_object(p), "spec"), "runtimeClassName");
+    yyjson_mut_val *class = NULL;
+    struct buf why;
+    int err = 0;
+
+    buf_init(&why);
+    if (name.len > 0) {
+        err = supplies_object(p, SUPPLY_RUNTIME_CLASS, name, &class, &why);
+    }
+    if (name.len > 0 && err == 0 && class == NULL) {
+        buf_printf(&why, "runtimeclass.node.k8s.io \"%s\" not found", (const char *)name.data);
+        err = KVS_E_UNAVAILABLE;
+    }
+    if (told(err, &why, error) == 0) {
+        *ret_handler = cri_text(kube_json_get_str(class, "handler").data);
+        p->worker->recursive_mounts =
+            support_has_recursive_mounts(&p->kubelet->runtime.support, *ret_handler);
+    }
+    buf_fini(&why);
+    return err;
+}
+
+static int
+describe_confinement(const struct pod *p, struct arena *arena, struct cri_confinement *ret)
+{
+    const struct kubelet *k = p->kubelet;
+
+    *ret = (struct cri_confinement){.root_dir = k->options.root_dir,
+                                    .seccomp_default = k->settings.seccomp_default,
+                                    .apparmor = support_has_apparmor(),
+                                    .strict_groups = k->runtime.support.strict_groups,
+                                    .recursive_mounts = p->worker->recursive_mounts};
+    ret->volume_groups = volumes_groups(p, arena, &ret->n_volume_groups);
+    return ret->volume_groups != NULL ? 0 : KVS_E_NOMEM;
+}
+
+int describe_sandbox(struct pod *p,
+                     unsigned attempt,
+                     struct arena *arena,
+                     Cri__PodSandboxConfig **ret,
+                     struct kvs_error *error)
+{
+    struct cri_pod pod = {
+        .pod = pod_object(p), .log_root = p->kubelet->options.log_dir, .attempt = attempt};
+    Cri__DNSConfig *dns = arena_calloc(arena, 1, sizeof *dns);
+    int err = dns == NULL ? KVS_E_NOMEM : describe_dns(p, arena, dns, error);
+
+    pod.dns = dns;
+    if (err == 0) {
+        err = describe_confinement(p, arena, &pod.node);
+    }
+    if (err == 0) {
+        err = describe_hostname(p, arena, &pod.hostname, error);
+    }
+    if (err == 0) {
+        err = describe_cgroup(p, arena, &pod.cgroup_parent);
+    }
+    if (err == 0) {
+        err = cri_sandbox_config(&pod, arena, ret, error);
+    }
+    return err != 0 ? err : folder_make_all((*ret)->log_directory, error);
+}
+
+/* --- containers ------------------------------------------------------------------------------- */
+
+static int take_environment(struct arena *arena,
+                            const struct kubelet_variables *variables,
+                            Cri__ContainerConfig *to,
+                            struct buf *why)
+{
+    to->envs = pbc_list(arena, variables->n, sizeof **to->envs);
+    if (to->envs == NULL) {
+        return KVS_E_NOMEM;
+    }
+    for (size_t i = 0; i < variables->n; i++) {
+        Cri__KeyValue *pair = to->envs[to->n_envs++];
+
+        pair->key = copy(arena, variables->items[i].name);
+        pair->value = copy(arena, variables->items[i].value);
+        if (pair->key == NULL || pair->value == NULL) {
+            return KVS_E_NOMEM;
+        }
+        if (kubelet_has_nul(variables->items[i].value)) {
+            buf_printf(why, "the environment variable %s contains a NUL byte", pair->key);
+            return KVS_E_INVALID;
+        }
+    }
+    return 0;
+}
+
+static int take_words(yyjson_mut_val *container,
+                      const char *which,
+                      const struct kubelet_variables *variables,
+                      struct arena *arena,
+                      const char ***ret_items,
+                      size_t *ret_n,
+                      struct buf *why)
+{
+    struct kubelet_words words = {0};
+    int err = kubelet_words(container, which, variables, arena, &words, why);
+
+    return err != 0 ? err : take_texts(arena, words.items, words.n, ret_items, ret_n);
+}
+
+static int describe_process(struct pod *p,
+                            yyjson_mut_val *container,
+                            struct arena *arena,
+                            Cri__ContainerConfig *to,
+                            struct kubelet_environment *ret_environment,
+                            struct buf *why)
+{
+    struct kvs_view addresses[3];
+    struct kubelet_pod pod = describe_pod(p, addresses);
+    struct kubelet_environment_needs needs = {
+        .pod = &pod, .container = container, .objects = supplies_lookup(p)};
+    const struct kubelet_variables *variables = &ret_environment->variables;
+    yyjson_mut_val **services;
+    int err = services_of(p->kubelet, arena, &services, &needs.n_services);
+
+    if (err == 0) {
+        needs.services = services;
+        err = kubelet_environment(&needs, arena, ret_environment, why);
+    }
+    if (err == 0) {
+        err = take_environment(arena, variables, to, why);
+    }
+    if (err == 0) {
+        err = take_words(container, "command", variables, arena, &to->command, &to->n_command, why);
+    }
+    return err != 0 ? err
+                    : take_words(container, "args", variables, arena, &to->args, &to->n_args, why);
+}
+
+struct kubelet_machine describe_machine(const struct kubelet *k)
+{
+    const struct kubelet_settings *s = &k->settings;
+
+    return (struct kubelet_machine){.memory_bytes = k->node.machine.memory_bytes,
+                                    .no_cpu_quota = !s->cpu_quota,
+                                    .cpu_period_us = (int64_t)s->cpu_period_ms * 1000,
+                                    .pids_max = s->pids_max};
+}
+
+static Cri__LinuxContainerResources describe_resources(const struct pod *p,
+                                                       yyjson_mut_val *container)
+{
+    const struct kubelet_machine machine = describe_machine(p->kubelet);
+    struct kubelet_resources r = kubelet_container_resources(&machine, pod_object(p), container);
+
+    return (Cri__LinuxContainerResources){.cpu_period = r.cpu_period_us,
+                                          .cpu_quota = r.cpu_quota_us,
+                                          .cpu_shares = r.cpu_shares,
+                                          .memory_limit_in_bytes = r.memory_bytes,
+                                          .oom_score_adj = r.oom_score_adj};
+}
+
+/* A container for debugging sees the processes of the one that it names. */
+static int find_target(const struct pod *p,
+                       yyjson_mut_val *container,
+                       const char **ret_id,
+                       struct kvs_error *error)
+{
+    struct kvs_view name = kube_json_get_str(container, "targetContainerName");
+
+    for (size_t i = 0; name.len > 0 && i < p->worker->n_containers; i++) {
+        const struct kubelet_container *c = &p->worker->containers[i];
+
+        if (view_equal_str(name, c->name) && c->state == KUBELET_RUNNING && c->run.id != NULL) {
+            *ret_id = c->run.id;
+            return 0;
+        }
+    }
+    if (name.len > 0) {
+        (void)snprintf(error->msg, sizeof error->msg, "unable to find target container %.63s",
+                       (const char *)name.data);
+        return KVS_E_INVALID;
+    }
+    return 0;
+}
+
+/* Kubernetes runs such a container, and many charts set these options for all nodes. */
+static void warn_of_selinux(struct pod *p, int at, const Cri__SELinuxOption *o)
+{
+    if (o != NULL &&
+        (o->user[0] != '\0' || o->role[0] != '\0' || o->type[0] != '\0' || o->level[0] != '\0') &&
+        !support_has_selinux()) {
+        pod_tell(p, at, true, "SELinuxNotEnabled",
+                 "seLinuxOptions have no effect: SELinux is not enabled on the node");
+    }
+}
+
+/* Only containerd makes it itself. */
+static int make_log_folder(const Cri__CreateContainerRequest *request, struct kvs_error *error)
+{
+    char path[PATH_BYTES];
+
+    (void)snprintf(path, sizeof path, "%s/%s", request->sandbox_config->log_directory,
+                   request->config->metadata->name);
+    return folder_make(path, 0755, error);
+}
+
+int describe_container(struct pod *p,
+                       int at,
+                       unsigned attempt,
+                       const Cri__Image *image,
+                       struct arena *arena,
+                       Cri__CreateContainerRequest *ret,
+                       struct kvs_error *error)
+{
+    yyjson_mut_val *container = pod_container(p, at);
+    struct cri_pod pod = {.pod = pod_object(p), .log_root = p->kubelet->options.log_dir};
+    struct kubelet_environment environment = {0};
+    struct buf why;
+    int err = describe_sandbox(p, p->worker->attempts - 1, arena, &ret->sandbox_config, error);
+
+    ret->pod_sandbox_id = p->worker->sandbox_id;
+    if (err == 0) {
+        err = describe_confinement(p, arena, &pod.node);
+    }
+    if (err == 0) {
+        err = find_target(p, container, &pod.target_id, error);
+    }
+    if (err == 0) {
+        err = cri_container_config(&pod, container, attempt, image, arena, &ret->config, error);
+    }
+    if (err == 0) {
+        buf_init(&why);
+        err = told(describe_process(p, container, arena, ret->config, &environment, &why), &why,
+                   error);
+        buf_fini(&why);
+    }
+    if (err == 0) {
+        warn_of_selinux(p, at, ret->config->linux->security_context->selinux_options);
+        *ret->config->linux->resources = describe_resources(p, container);
+        err = mounts_describe(p, container, attempt, &environment.variables, arena, ret->config,
+                              error);
+    }
+    return err != 0 ? err : make_log_folder(ret, error);
+}

@@ -1,0 +1,233 @@
+/* Removes images that no container uses when their file system is nearly full:
+ *
+ *   containers, images, file system are asked for --> the longest unused goes, again and again */
+#include <stdio.h>
+#include <string.h>
+#include <sys/statvfs.h>
+
+#include "base/attr.h"
+#include "kube/node/kubelet/driver/kubelet.h"
+
+enum { LOOK_EVERY_MS = 5 * 60 * 1000, SOON_MS = 10 * 1000, CALL_MS = 2 * 60 * 1000 };
+
+/* The end of each look. Somebody who came meanwhile has the next one begin at once. */
+static void look_again(struct kubelet *k, uint64_t after_ms)
+{
+    struct images_state *s = &k->images;
+    void (*done)(struct kubelet * k) = s->all ? s->reclaimed : NULL;
+
+    s->busy = false;
+    if (done != NULL) {
+        s->all = false;
+        s->reclaimed = NULL;
+    }
+    if (k->stopping) {
+        return;
+    }
+    loop_timer_start(&s->timer, s->reclaimed != NULL ? 1 : after_ms);
+    if (done != NULL) {
+        done(k);
+    }
+}
+
+/* --- removing --------------------------------------------------------------------------------- */
+
+static void remove_next(struct kubelet *k);
+
+static void image_removed(void *ctx, const struct cri_result *result)
+{
+    struct kubelet *k = ctx;
+    struct kubelet_image *image = k->images.removing;
+
+    if (k->stopping) {
+        return;
+    }
+    image->used_ms = k->images.now_ms; /* gone, or kept until the next look */
+    if (result->status == RPC_OK) {
+        log_info(k->log, "an unused image is removed", LOG_STR("image", image->id),
+                 LOG_U64("bytes", image->size_bytes));
+        k->images.freed_bytes += image->size_bytes;
+    } else {
+        log_warn(k->log, "an unused image is not removed", LOG_STR("image", image->id),
+                 LOG_STR("why", result->text));
+    }
+    remove_next(k);
+}
+
+static void remove_next(struct kubelet *k)
+{
+    struct images_state *s = &k->images;
+    char text[200];
+
+    s->removing = s->freed_bytes < s->excess_bytes
+                      ? kubelet_images_next(&s->known, k->settings.image_min_age_ms, s->now_ms)
+                      : NULL;
+    if (s->removing != NULL) {
+        cri_call(k->cri, CRI_REMOVE_IMAGE, CRI_IMAGE(s->removing->id), CALL_MS, image_removed, k);
+        return;
+    }
+    if (s->freed_bytes < s->excess_bytes && !s->all) {
+        (void)snprintf(
+            text, sizeof text,
+            "Failed to garbage collect required amount of images. Attempted to free %llu "
+            "bytes, but only found %llu bytes eligible to free.",
+            (unsigned long long)s->excess_bytes, (unsigned long long)s->freed_bytes);
+        node_tell(k, true, "FreeDiskSpaceFailed", text);
+    }
+    look_again(k, LOOK_EVERY_MS);
+}
+
+/* --- looking ---------------------------------------------------------------------------------- */
+
+static void file_system_known(void *ctx, const struct cri_result *result)
+{
+    struct kubelet *k = ctx;
+    const Cri__ImageFsInfoResponse *fs = result->answer;
+    struct statvfs st;
+
+    if (fs == NULL || fs->n_image_filesystems == 0 || k->stopping ||
+        statvfs(fs->image_filesystems[0]->fs_id->mountpoint, &st) != 0) {
+        look_again(k, SOON_MS);
+        return;
+    }
+    k->images.freed_bytes = 0;
+    k->images.excess_bytes =
+        k->images.all
+            ? UINT64_MAX
+            : kubelet_images_excess((uint64_t)st.f_blocks * st.f_frsize,
+                                    (uint64_t)st.f_bavail * st.f_frsize,
+                                    k->settings.image_high_percent, k->settings.image_low_percent);
+    remove_next(k);
+}
+
+static bool has_text(const char *const *texts, size_t n, const char *text)
+{
+    for (size_t i = 0; i < n; i++) {
+        if (strcmp(texts[i], text) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool is_named(const Cri__Image *image, const char *name)
+{
+    return strcmp(image->id, name) == 0 || has_text(image->repo_tags, image->n_repo_tags, name) ||
+           has_text(image->repo_digests, image->n_repo_digests, name);
+}
+
+/* By a container, be it dead; or by sandboxes, of which the runtime's lists do not tell. */
+static bool is_used(const struct kubelet *k, const Cri__Image *image)
+{
+    for (size_t i = 0; i < k->images.n_used; i++) {
+        if (is_named(image, k->images.used[i])) {
+            return true;
+        }
+    }
+    return image->pinned || is_named(image, k->options.sandbox_image);
+}
+
+static void images_listed(void *ctx, const struct cri_result *result)
+{
+    struct kubelet *k = ctx;
+    const Cri__ListImagesResponse *list = result->answer;
+
+    for (size_t i = 0; list != NULL && i < list->n_images; i++) {
+        kubelet_images_see(&k->images.known, list->images[i]->id, list->images[i]->size,
+                           is_used(k, list->images[i]), k->images.now_ms);
+    }
+    arena_fini(&k->images.arena);
+    if (list == NULL || k->stopping) {
+        look_again(k, SOON_MS);
+        return;
+    }
+    kubelet_images_end(&k->images.known);
+    cri_call(k->cri, CRI_IMAGE_FS, NULL, CALL_MS, file_system_known, k);
+}
+
+static void container_removed(void *ctx, const struct cri_result *result)
+{
+    (void)ctx; /* what is still there is seen by the next look */
+    (void)result;
+}
+
+/* The pod is over: nobody but readers of its log needs it, and they have to do without. */
+static bool remove_container(struct kubelet *k, const Cri__Container *c)
+{
+    const struct pod *p = pods_find(k, cri_pairs_get(CRI_PAIRS(c, labels), CRI_POD_NAMESPACE),
+                                    cri_pairs_get(CRI_PAIRS(c, labels), CRI_POD_NAME),
+                                    cri_pairs_get(CRI_PAIRS(c, labels), CRI_POD_UID));
+
+    if (!k->images.all || c->state != CRI_EXITED || p == NULL || !p->worker->over ||
+        !kubelet_worker_is_stopped(p->worker)) {
+        return false;
+    }
+    rotation_remove(p, cri_pairs_get(CRI_PAIRS(c, labels), CRI_CONTAINER_NAME),
+                    c->metadata->attempt);
+    cri_call(k->cri, CRI_REMOVE, CRI_CONTAINER(c->id), CALL_MS, container_removed, k);
+    return true;
+}
+
+/* Their images are kept in mind until those are listed. */
+static void containers_listed(void *ctx, const struct cri_result *result)
+{
+    struct kubelet *k = ctx;
+    const Cri__ListContainersResponse *list = result->answer;
+    struct images_state *s = &k->images;
+
+    if (list == NULL || k->stopping) {
+        look_again(k, SOON_MS);
+        return;
+    }
+    arena_init(&s->arena, 0);
+    s->now_ms = kubelet_now_ms(k);
+    s->used = arena_calloc(&s->arena, 2 * list->n_containers + 1, sizeof *s->used);
+    s->n_used = 0;
+    for (size_t i = 0; s->used != NULL && i < list->n_containers; i++) {
+        bool removed = remove_container(k, list->containers[i]);
+        const char *const names[] = {list->containers[i]->image->image,
+                                     list->containers[i]->image_ref};
+
+        for (size_t j = 0; j < ARRAY_LEN(names) && !removed; j++) {
+            s->used[s->n_used] = arena_strndup(&s->arena, names[j], strlen(names[j]));
+            if (s->used[s->n_used++] == NULL) {
+                s->used = NULL;
+                break;
+            }
+        }
+    }
+    if (s->used == NULL) { /* better none than a wrong one */
+        arena_fini(&s->arena);
+        look_again(k, SOON_MS);
+        return;
+    }
+    cri_call(k->cri, CRI_LIST_IMAGES, NULL, CALL_MS, images_listed, k);
+}
+
+static void look(struct loop_timer *t)
+{
+    struct kubelet *k = container_of(t, struct kubelet, images.timer);
+
+    k->images.busy = true;
+    k->images.all = k->images.reclaimed != NULL;
+    cri_call(k->cri, CRI_LIST_CONTAINERS, NULL, CALL_MS, containers_listed, k);
+}
+
+void images_reclaim(struct kubelet *k, void (*done)(struct kubelet *k))
+{
+    k->images.reclaimed = done;
+    if (!k->images.busy) {
+        loop_timer_start(&k->images.timer, 1);
+    }
+}
+
+void images_open(struct kubelet *k)
+{
+    loop_timer_init(k->loop, &k->images.timer, look);
+    loop_timer_start(&k->images.timer, SOON_MS);
+}
+
+void images_close(struct kubelet *k)
+{
+    loop_timer_stop(&k->images.timer);
+}

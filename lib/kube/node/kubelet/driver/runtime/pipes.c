@@ -1,0 +1,336 @@
+#include "kube/node/kubelet/driver/runtime/pipes.h"
+
+#include <dirent.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/inotify.h>
+#include <sys/ioctl.h>
+#include <sys/pidfd.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/alloc.h"
+#include "base/view.h"
+#include "kube/node/kubelet/driver/volumes/folder.h"
+#include "kube/object/json/json.h"
+#include "loop/ready.h"
+
+enum { OUTPUT, ERRORS, OUTPUT_COUNT };
+enum { SETTLE_MS = 5 };
+
+/* A folder of pipes, and the process at their other end. */
+struct command {
+    struct list node;
+    struct pipes *pipes;
+    char folder[PATH_BYTES];
+    char id[128];               /* "": the pipes have not been made yet */
+    int held[OUTPUT_COUNT];     /* -1: not yet, or not any more */
+    struct loop_ready *process; /* until it ends */
+    struct loop_ready *input;   /* after that */
+    struct loop_timer settle;
+    uint64_t received_bytes; /* when it was looked at last */
+};
+
+/*   STATE/containers/CONTAINER/io/NUMBER/COMMAND-stdin, -stdout, -stderr
+ *   STATE/../io.containerd.runtime.v2.task/k8s.io/CONTAINER/COMMAND.pid  once it has started
+ *                                                          /init.pid     the first process */
+struct pipes {
+    struct kubelet *kubelet;
+    struct rpc_call *call;
+    struct loop_ready *notify;
+    int io_watch;
+    char io[PATH_BYTES];
+    char task[PATH_BYTES];
+    struct list commands;
+};
+
+static void command_let_go(struct command *c)
+{
+    loop_timer_stop(&c->settle);
+    for (unsigned i = 0; i < OUTPUT_COUNT; i++) {
+        if (c->held[i] >= 0) {
+            (void)close(c->held[i]);
+            c->held[i] = -1;
+        }
+    }
+}
+
+static void command_free(struct command *c)
+{
+    command_let_go(c);
+    list_remove(&c->node);
+    loop_ready_close(c->process);
+    loop_ready_close(c->input);
+    kvs_free(c);
+}
+
+/* --- after its end ---------------------------------------------------------------------------- */
+
+static void input_readable(void *ctx)
+{
+    static uint8_t unread[64 * 1024];
+    struct command *c = ctx;
+
+    if (read(loop_ready_fd(c->input), unread, sizeof unread) == 0) {
+        command_free(c); /* containerd has let go of it, too */
+    }
+}
+
+static bool command_has_output(const struct command *c)
+{
+    int n = 0;
+
+    for (unsigned i = 0; i < OUTPUT_COUNT && n == 0; i++) {
+        if (c->held[i] >= 0 && ioctl(c->held[i], FIONREAD, &n) != 0) {
+            n = 0;
+        }
+    }
+    return n > 0;
+}
+
+/* containerd closes the connection soon after the outputs have ended. If it has not read all that
+ * the client sends, which is likely now, that cuts off what it has not sent yet. So that has to be
+ * here before. */
+static void command_settle(struct loop_timer *t)
+{
+    struct command *c = container_of(t, struct command, settle);
+    bool waits;
+    uint64_t received_bytes = relay_received(c->pipes->call, &waits);
+
+    if (waits || received_bytes != c->received_bytes || command_has_output(c)) {
+        c->received_bytes = received_bytes;
+        loop_timer_start(&c->settle, SETTLE_MS);
+    } else {
+        command_let_go(c);
+    }
+}
+
+static void command_ended(void *ctx)
+{
+    struct command *c = ctx;
+    char path[PATH_BYTES + 160];
+    int fd;
+
+    loop_ready_close(c->process);
+    c->process = NULL;
+    loop_timer_start(&c->settle, SETTLE_MS);
+    (void)snprintf(path, sizeof path, "%s/%s-stdin", c->folder, c->id);
+    fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+    if (fd < 0 || loop_ready_new(c->pipes->kubelet->loop, fd, input_readable, c, &c->input) != 0) {
+        command_free(c);
+    }
+}
+
+/* --- from its beginning ----------------------------------------------------------------------- */
+
+/* The process whose number the runtime has noted in the file; 0: none yet. */
+static int noted_process(const struct pipes *p, const char *name)
+{
+    char path[PATH_BYTES + 160];
+    struct buf text;
+    int pid = 0;
+
+    buf_init(&text);
+    (void)snprintf(path, sizeof path, "%s/%s.pid", p->task, name);
+    if (folder_read(path, 16, &text) && text.len > 0) {
+        buf_append_u8(&text, 0);
+        pid = text.failed ? 0 : (int)strtol((const char *)text.data, NULL, 10);
+    }
+    buf_fini(&text);
+    return pid;
+}
+
+/* Whether the number means to us what it means to containerd, and the process is still there: it
+ * sees the files that the container's first process sees. */
+static bool is_of_container(int pid, int first)
+{
+    char path[64];
+    struct stat its;
+    struct stat firsts;
+
+    (void)snprintf(path, sizeof path, "/proc/%d/ns/mnt", pid);
+    if (stat(path, &its) != 0) {
+        return false;
+    }
+    (void)snprintf(path, sizeof path, "/proc/%d/ns/mnt", first);
+    return stat(path, &firsts) == 0 && its.st_ino == firsts.st_ino;
+}
+
+/* Finds the process, if it has started. May free `c`. */
+static void command_find_process(struct command *c)
+{
+    int pid = noted_process(c->pipes, c->id);
+    int fd;
+
+    if (pid == 0) {
+        return;
+    }
+    fd = pidfd_open(pid, 0);
+    if (fd >= 0 && !is_of_container(pid, noted_process(c->pipes, "init"))) {
+        (void)close(fd);
+        fd = -1;
+    }
+    if (fd < 0 || loop_ready_new(c->pipes->kubelet->loop, fd, command_ended, c, &c->process) != 0) {
+        command_ended(c);
+    }
+}
+
+/* A pipe opened both ways never waits for the other side. */
+static void command_hold(struct command *c, unsigned which, const char *name)
+{
+    char path[PATH_BYTES + 300];
+
+    if (c->held[which] < 0) {
+        (void)snprintf(path, sizeof path, "%s/%s", c->folder, name);
+        c->held[which] = open(path, O_RDWR | O_NONBLOCK | O_CLOEXEC);
+    }
+}
+
+/* The one for the input is made first. */
+static void command_find_pipes(struct command *c)
+{
+    DIR *folder = opendir(c->folder);
+
+    for (struct dirent *e; folder != NULL && (e = readdir(folder)) != NULL;) {
+        const char *kind = strrchr(e->d_name, '-');
+
+        if (kind != NULL && strcmp(kind, "-stdout") == 0) {
+            (void)snprintf(c->id, sizeof c->id, "%.*s", (int)(kind - e->d_name), e->d_name);
+            command_hold(c, OUTPUT, e->d_name);
+        } else if (kind != NULL && strcmp(kind, "-stderr") == 0) {
+            command_hold(c, ERRORS, e->d_name);
+        }
+    }
+    if (folder != NULL) {
+        (void)closedir(folder);
+    }
+}
+
+static bool command_has_input(const struct command *c)
+{
+    char path[PATH_BYTES + 160];
+
+    (void)snprintf(path, sizeof path, "%s/%s-stdin", c->folder, c->id);
+    return access(path, F_OK) == 0;
+}
+
+static void command_new(struct pipes *p, const char *name)
+{
+    struct command *c = kvs_calloc(1, sizeof *c);
+
+    if (c == NULL) {
+        return;
+    }
+    c->pipes = p;
+    c->held[OUTPUT] = c->held[ERRORS] = -1;
+    c->received_bytes = UINT64_MAX;
+    loop_timer_init(p->kubelet->loop, &c->settle, command_settle);
+    if (snprintf(c->folder, sizeof c->folder, "%s/%s", p->io, name) >= (int)sizeof c->folder ||
+        inotify_add_watch(loop_ready_fd(p->notify), c->folder, IN_CREATE) < 0) {
+        kvs_free(c);
+        return;
+    }
+    list_push_back(&p->commands, &c->node);
+}
+
+/* --- all of a container ----------------------------------------------------------------------- */
+
+/* Something has been made: a folder of pipes, a pipe, or the note of a process. */
+static void pipes_changed(void *ctx)
+{
+    struct pipes *p = ctx;
+    union {
+        struct inotify_event event;
+        char bytes[4096];
+    } read_;
+    ssize_t n = read(loop_ready_fd(p->notify), &read_, sizeof read_);
+
+    for (const char *at = read_.bytes; n > 0 && at < read_.bytes + n;) {
+        const struct inotify_event *e = (const void *)at;
+
+        if (e->wd == p->io_watch && (e->mask & IN_ISDIR) != 0) {
+            command_new(p, e->name);
+        }
+        at += sizeof *e + e->len;
+    }
+    LIST_FOREACH_SAFE(it, after, &p->commands)
+    {
+        struct command *c = list_entry(it, struct command, node);
+
+        if (c->process != NULL || c->input != NULL) {
+            continue;
+        }
+        command_find_pipes(c);
+        if (c->id[0] != '\0' && !command_has_input(c)) {
+            command_free(c);
+        } else if (c->id[0] != '\0') {
+            command_find_process(c);
+        }
+    }
+}
+
+/* False: it does not say. */
+static bool
+read_state(const Cri__StatusResponse *config, struct arena *arena, char path[PATH_BYTES])
+{
+    const struct kube_json_limits limits = kube_json_limits_default();
+    const yyjson_alc alc = kube_json_arena(arena);
+    yyjson_mut_doc *doc;
+    struct kvs_view state;
+
+    if (kube_json_read(view_str(cri_pairs_get(CRI_PAIRS(config, info), "config")), &limits, &alc,
+                       &doc, NULL) != 0) {
+        return false;
+    }
+    state = kube_json_get_str(yyjson_mut_doc_get_root(doc), "stateDir");
+    return state.len > 0 && snprintf(path, PATH_BYTES, "%.*s", (int)state.len,
+                                     (const char *)state.data) < PATH_BYTES - 300;
+}
+
+struct pipes *pipes_guard(struct kubelet *k,
+                          struct rpc_call *call,
+                          const Cri__StatusResponse *config,
+                          const char *container)
+{
+    struct pipes *p = kvs_calloc(1, sizeof *p);
+    char state[PATH_BYTES];
+    struct arena arena;
+    bool known;
+    int fd;
+
+    arena_init(&arena, 0);
+    known = p != NULL && read_state(config, &arena, state);
+    arena_fini(&arena);
+    fd = known ? inotify_init1(IN_NONBLOCK | IN_CLOEXEC) : -1;
+    if (fd < 0 || loop_ready_new(k->loop, fd, pipes_changed, p, &p->notify) != 0) {
+        kvs_free(p);
+        return NULL;
+    }
+    p->kubelet = k;
+    p->call = call;
+    list_init(&p->commands);
+    (void)snprintf(p->io, sizeof p->io, "%.700s/containers/%s/io", state, container);
+    (void)snprintf(p->task, sizeof p->task, "%.700s/../io.containerd.runtime.v2.task/k8s.io/%s",
+                   state, container);
+    p->io_watch = inotify_add_watch(fd, p->io, IN_CREATE);
+    if (p->io_watch < 0 || inotify_add_watch(fd, p->task, IN_CLOSE_WRITE | IN_MOVED_TO) < 0) {
+        pipes_release(p);
+        return NULL;
+    }
+    return p;
+}
+
+void pipes_release(struct pipes *p)
+{
+    if (p == NULL) {
+        return;
+    }
+    LIST_FOREACH_SAFE(it, after, &p->commands)
+    {
+        command_free(list_entry(it, struct command, node));
+    }
+    loop_ready_close(p->notify);
+    kvs_free(p);
+}

@@ -1,0 +1,435 @@
+/* What the runtime has, looked at once a second: containers that have ended by themselves, and what
+ * an earlier kubelet has left, be it ours to go on with or nobody's. */
+#include <stdio.h>
+#include <string.h>
+
+#include "base/attr.h"
+#include "kube/node/kubelet/driver/logs/log_files.h"
+#include "kube/node/kubelet/driver/server/measures.h"
+
+enum { LOOK_EVERY_MS = 1000, CALL_MS = 10 * 1000, REMOVE_MS = 120 * 1000, SWEEP_MS = 60 * 1000 };
+
+static void look_end(struct kubelet *k, bool ok)
+{
+    struct runtime_state *r = &k->runtime;
+    bool again = r->again;
+
+    measures_relist_end(k);
+    r->looking = false;
+    r->again = false;
+    if (ok == r->failing) {
+        r->failing = !ok;
+        if (ok) {
+            log_info(k->log, "the container runtime answers again");
+        }
+    }
+    if (!k->stopping) {
+        loop_timer_start(&r->timer, again && ok ? 1 : LOOK_EVERY_MS);
+    }
+}
+
+/* What was listed may be older than what has been done since. */
+static bool is_settled(const struct pod *p)
+{
+    return p->acted_ms < p->kubelet->runtime.began_ms;
+}
+
+static bool may_try(struct kubelet *k, const char *id)
+{
+    return retries_take(&k->runtime.retries, id, loop_now_ms(k->loop));
+}
+
+static struct pod *owner_of(struct kubelet *k, const struct cri_pairs *labels)
+{
+    return pods_find(k, cri_pairs_get(labels, CRI_POD_NAMESPACE),
+                     cri_pairs_get(labels, CRI_POD_NAME), cri_pairs_get(labels, CRI_POD_UID));
+}
+
+/* --- sandboxes -------------------------------------------------------------------------------- */
+
+/* What is still there is found by the next look. */
+static void leftover_removed(void *ctx, const struct cri_result *result)
+{
+    struct kubelet *k = ctx;
+
+    (void)result;
+    k->runtime.removing = false;
+}
+
+/* Nobody's, or one that its pod has replaced: stopped first, removed by a later look. One at a
+ * time, since that may take longer than a look. */
+static void remove_sandbox(struct kubelet *k, const Cri__PodSandbox *s)
+{
+    bool runs = s->state == CRI_SANDBOX_READY;
+
+    if (k->runtime.removing || !may_try(k, s->id)) {
+        return;
+    }
+    k->runtime.removing = true;
+    if (runs) {
+        log_info(k->log, "stopping a sandbox that belongs to no pod",
+                 LOG_STR("name", s->metadata->name), LOG_STR("id", s->id));
+    }
+    cri_call(k->cri, runs ? CRI_STOP_SANDBOX : CRI_REMOVE_SANDBOX, CRI_SANDBOX(s->id), REMOVE_MS,
+             leftover_removed, k);
+}
+
+/* Its address, for a pod whose status does not have it. */
+static void sandbox_known(void *ctx, const struct cri_result *result)
+{
+    struct kubelet *k = ctx;
+    const Cri__PodSandboxStatusResponse *status = result->answer;
+    struct pod *p =
+        status != NULL && !k->stopping ? owner_of(k, CRI_PAIRS(status->status, labels)) : NULL;
+
+    if (p != NULL && p->worker->ip == NULL) {
+        const char *const ips[2] = {cri_sandbox_ip(status->status),
+                                    cri_sandbox_second_ip(status->status)};
+
+        kubelet_worker_see_sandbox(p->worker, status->status->id, ips,
+                                   status->status->metadata->attempt,
+                                   status->status->state == CRI_SANDBOX_READY, kubelet_now_ms(k));
+        pod_step(p);
+    }
+}
+
+static const Cri__PodSandbox *newest_of(const struct pod *p,
+                                        const Cri__ListPodSandboxResponse *list)
+{
+    const Cri__PodSandbox *newest = NULL;
+
+    for (size_t i = 0; i < list->n_items; i++) {
+        const Cri__PodSandbox *s = list->items[i];
+
+        if (strcmp(s->metadata->uid, p->worker->uid) == 0 &&
+            (newest == NULL || s->metadata->attempt > newest->metadata->attempt)) {
+            newest = s;
+        }
+    }
+    return newest;
+}
+
+/* As containerd tells it. */
+static bool says_running(const Cri__PodSandboxStatusResponse *info)
+{
+    const char *json = info != NULL ? cri_pairs_get(CRI_PAIRS(info, info), "info") : "";
+    yyjson_doc *doc = yyjson_read(json, strlen(json), 0);
+    bool is =
+        yyjson_equals_str(yyjson_obj_get(yyjson_doc_get_root(doc), "processStatus"), "running");
+
+    yyjson_doc_free(doc);
+    return is;
+}
+
+static void sandbox_checked(void *ctx, const struct cri_result *result)
+{
+    struct pod *p = ctx;
+    struct kubelet_worker *w = p->worker;
+
+    p->checking_sandbox = false;
+    pod_release(p);
+    if (p->kubelet->stopping || result->answer == NULL) {
+        return; /* the next look asks again */
+    }
+    if (!says_running(result->answer)) {
+        kubelet_worker_see_sandbox(w, w->sandbox_id, NULL, 0, false, kubelet_now_ms(p->kubelet));
+    } else if (!p->keeps_sandbox) {
+        p->keeps_sandbox = true;
+        log_warn(
+            p->kubelet->log,
+            "the container runtime has lost track of a sandbox that still runs; it is replaced "
+            "once a container has to be started in it",
+            LOG_STR("pod", w->name), LOG_STR("id", cri_text(w->sandbox_id)));
+    }
+    pod_step(p);
+}
+
+/* A containerd that was killed calls a sandbox not ready, too, if its process did not answer within
+ * ten seconds. True: that is being found out. */
+static bool check_sandbox(struct pod *p, const Cri__PodSandbox *s)
+{
+    if (!kubelet_worker_runs_whole(p->worker)) {
+        return false;
+    }
+    kubelet_worker_see_sandbox(p->worker, s->id, NULL, s->metadata->attempt, true,
+                               kubelet_now_ms(p->kubelet));
+    if (!p->checking_sandbox) {
+        p->checking_sandbox = true;
+        p->under_way++;
+        cri_call(p->kubelet->cri, CRI_SANDBOX_STATUS, CRI_SANDBOX_QUERY(s->id, true), CALL_MS,
+                 sandbox_checked, p);
+    }
+    return true;
+}
+
+static void see_sandboxes(struct pod *p, const Cri__ListPodSandboxResponse *list)
+{
+    struct kubelet *k = p->kubelet;
+    const Cri__PodSandbox *newest = newest_of(p, list);
+    bool ready = newest != NULL && newest->state == CRI_SANDBOX_READY;
+
+    if (newest != NULL) {
+        p->worker->recursive_mounts =
+            support_has_recursive_mounts(&k->runtime.support, newest->runtime_handler);
+    }
+
+    for (size_t i = 0; newest != NULL && i < list->n_items; i++) {
+        if (list->items[i] != newest &&
+            strcmp(list->items[i]->metadata->uid, p->worker->uid) == 0) {
+            remove_sandbox(k, list->items[i]);
+        }
+    }
+    if (newest != NULL && !ready && check_sandbox(p, newest)) {
+        return;
+    }
+    kubelet_worker_see_sandbox(p->worker, newest != NULL ? newest->id : NULL, NULL,
+                               newest != NULL ? newest->metadata->attempt : 0, ready,
+                               kubelet_now_ms(k));
+    if (ready && p->worker->ip == NULL && !p->worker->host_network) {
+        cri_call(k->cri, CRI_SANDBOX_STATUS, CRI_SANDBOX_QUERY(newest->id, false), CALL_MS,
+                 sandbox_known, k);
+    }
+}
+
+/* --- containers ------------------------------------------------------------------------------- */
+
+/* What is still there is found by the next look. */
+static void container_removed(void *ctx, const struct cri_result *result)
+{
+    (void)ctx;
+    (void)result;
+}
+
+static int index_of(const struct pod *p, const char *name)
+{
+    for (size_t i = 0; i < p->worker->n_containers; i++) {
+        if (strcmp(p->worker->containers[i].name, name) == 0) {
+            return (int)i;
+        }
+    }
+    return -1;
+}
+
+/* Its object has, while there was no kubelet to notice. */
+static bool was_changed_meanwhile(const struct pod *p, int at, const Cri__Container *c)
+{
+    const struct kubelet_container *known = &p->worker->containers[at];
+
+    return c->state == CRI_RUNNING && !known->outdated && known->doing == KUBELET_DO_COUNT &&
+           (known->role == KUBELET_MAIN || known->role == KUBELET_SIDECAR) &&
+           cri_is_outdated(CRI_PAIRS(c, annotations), pod_container(p, at));
+}
+
+/* Never may two run. */
+static void stop_replaced(struct pod *p, const Cri__Container *c)
+{
+    struct kubelet *k = p->kubelet;
+    int64_t grace_s = p->worker->grace_s;
+
+    if (!k->runtime.removing && may_try(k, c->id)) {
+        k->runtime.removing = true;
+        log_warn(k->log, "stopping a container that another one has replaced",
+                 LOG_STR("pod", p->worker->name), LOG_STR("id", c->id));
+        cri_call(k->cri, CRI_STOP, CRI_STOP_IN(c->id, grace_s),
+                 REMOVE_MS + (unsigned)grace_s * 1000, leftover_removed, k);
+    }
+}
+
+/* An attempt before the current one. The last one stays, for its logs. */
+static void see_earlier(struct pod *p, int at, const Cri__Container *c)
+{
+    struct kubelet *k = p->kubelet;
+    const struct kubelet_container *known = &p->worker->containers[at];
+    bool is_last = c->metadata->attempt + 1 == known->restarts;
+
+    if (c->state == CRI_RUNNING || c->state == CRI_UNKNOWN) {
+        stop_replaced(p, c);
+    } else if (!is_last && may_try(k, c->id)) {
+        rotation_remove(p, known->name, c->metadata->attempt);
+        cri_call(k->cri, CRI_REMOVE, CRI_CONTAINER(c->id), CALL_MS, container_removed, k);
+    } else if (is_last && c->state == CRI_EXITED && !known->has_last) {
+        carry_inspect(p, at, c->id);
+    }
+}
+
+static void see_container(struct pod *p, const Cri__Container *c)
+{
+    int at = index_of(p, cri_pairs_get(CRI_PAIRS(c, labels), CRI_CONTAINER_NAME));
+    struct kubelet_container *known = at >= 0 ? &p->worker->containers[at] : NULL;
+    enum kubelet_state state = c->state == CRI_RUNNING   ? KUBELET_RUNNING
+                               : c->state == CRI_CREATED ? KUBELET_WAITING
+                                                         : KUBELET_EXITED;
+
+    if (known == NULL) {
+        return;
+    }
+    if (c->metadata->attempt < known->restarts) {
+        see_earlier(p, at, c);
+        return;
+    }
+    known->listed = true;
+    if (kubelet_worker_is_news(p->worker, (size_t)at, c->id, state) ||
+        was_changed_meanwhile(p, at, c)) {
+        carry_inspect(p, at, c->id);
+    }
+}
+
+static void see_missing(struct pod *p)
+{
+    for (size_t i = 0; i < p->worker->n_containers; i++) {
+        if (!p->worker->containers[i].listed) {
+            kubelet_worker_miss(p->worker, i, kubelet_now_ms(p->kubelet));
+        }
+        p->worker->containers[i].listed = false;
+    }
+}
+
+static void containers_listed(void *ctx, const struct cri_result *result)
+{
+    struct kubelet *k = ctx;
+    const Cri__ListContainersResponse *list = result->answer;
+
+    if (list == NULL || k->stopping) {
+        look_end(k, false);
+        return;
+    }
+    for (size_t i = 0; i < list->n_containers; i++) {
+        struct pod *p = owner_of(k, CRI_PAIRS(list->containers[i], labels));
+
+        if (p != NULL && is_settled(p)) {
+            see_container(p, list->containers[i]);
+        }
+    }
+    LIST_FOREACH_SAFE(it, after, &k->pods)
+    {
+        struct pod *p = list_entry(it, struct pod, node);
+        bool was_known = p->known;
+
+        if (p->process != NULL) {
+            supervised_look(p);
+        }
+        if (is_settled(p)) {
+            see_missing(p);
+            /* What was found first is asked about first. */
+            p->known = p->known || (p->born_ms <= k->runtime.began_ms && p->under_way == 0);
+        }
+        if (p->known && (!was_known || p->worker->changed)) {
+            pod_step(p);
+        }
+    }
+    look_end(k, true);
+}
+
+/* Sandboxes of pods that are gone; once there are none, what else they have left. */
+static void clean_up(struct kubelet *k, const Cri__ListPodSandboxResponse *list)
+{
+    uint64_t now_ms = loop_now_ms(k->loop);
+    bool clean = true;
+
+    for (size_t i = 0; i < list->n_items; i++) {
+        const Cri__PodSandbox *s = list->items[i];
+
+        if (cri_pairs_get(CRI_PAIRS(s, labels), CRI_POD_UID)[0] != '\0' &&
+            owner_of(k, CRI_PAIRS(s, labels)) == NULL) {
+            remove_sandbox(k, s);
+            clean = false;
+        }
+    }
+    if (clean && (k->runtime.swept_ms == 0 || now_ms - k->runtime.swept_ms >= SWEEP_MS)) {
+        k->runtime.swept_ms = now_ms;
+        volumes_sweep(k);
+        links_sweep(k);
+    }
+}
+
+static void sandboxes_listed(void *ctx, const struct cri_result *result)
+{
+    struct kubelet *k = ctx;
+    const Cri__ListPodSandboxResponse *list = result->answer;
+
+    if (list == NULL || k->stopping) {
+        if (!k->stopping && !k->runtime.failing) {
+            log_warn(k->log, "the container runtime does not answer", LOG_STR("why", result->text));
+        }
+        look_end(k, false);
+        return;
+    }
+    if (k->pods_loaded && k->static_loaded) {
+        clean_up(k, list);
+    }
+    LIST_FOREACH(it, &k->pods)
+    {
+        struct pod *p = list_entry(it, struct pod, node);
+
+        if (p->process == NULL && is_settled(p) && p->born_ms <= k->runtime.began_ms) {
+            see_sandboxes(p, list);
+        }
+    }
+    cri_call(k->cri, CRI_LIST_CONTAINERS, NULL, CALL_MS, containers_listed, k);
+}
+
+/* --- when ------------------------------------------------------------------------------------- */
+
+static void support_known(void *ctx, const struct cri_result *result)
+{
+    struct kubelet *k = ctx;
+
+    if (result->answer == NULL || k->stopping) {
+        sandboxes_listed(k, &(struct cri_result){.status = result->status, .text = result->text});
+        return;
+    }
+    support_read(&k->runtime.support, result->answer);
+    cri_call(k->cri, CRI_LIST_SANDBOXES, NULL, CALL_MS, sandboxes_listed, k);
+}
+
+static void look(struct loop_timer *t)
+{
+    struct kubelet *k = container_of(t, struct kubelet, runtime.timer);
+
+    measures_relist_begin(k);
+    k->runtime.looking = true;
+    k->runtime.began_ms = loop_now_ms(k->loop);
+    /* No pod starts before a look has ended, so none starts before it is known what is supported.
+     */
+    if (!k->runtime.support.known || k->runtime.failing) {
+        cri_call(k->cri, CRI_STATUS, NULL, CALL_MS, support_known, k);
+    } else {
+        cri_call(k->cri, CRI_LIST_SANDBOXES, NULL, CALL_MS, sandboxes_listed, k);
+    }
+}
+
+void runtime_look(struct kubelet *k)
+{
+    if (k->runtime.looking) {
+        k->runtime.again = true;
+    } else {
+        loop_timer_start(&k->runtime.timer, 1);
+    }
+}
+
+int runtime_open(struct kubelet *k, struct kvs_error *error)
+{
+    const char *endpoint = k->settings.runtime_endpoint;
+    char url[PATH_BYTES];
+    int err;
+
+    /* kubeadm writes a path alone for some runtimes. */
+    (void)snprintf(url, sizeof url, "%s%.1000s", endpoint[0] == '/' ? "unix://" : "", endpoint);
+    err = cri_open(k->loop, url, &k->cri);
+
+    if (err != 0) {
+        (void)snprintf(error->msg, sizeof error->msg,
+                       "container runtime endpoint \"%.150s\": it has to be unix:///PATH",
+                       endpoint);
+        return err;
+    }
+    loop_timer_init(k->loop, &k->runtime.timer, look);
+    loop_timer_start(&k->runtime.timer, 1);
+    return 0;
+}
+
+void runtime_close(struct kubelet *k)
+{
+    loop_timer_stop(&k->runtime.timer);
+    cri_close(k->cri); /* works that are under way may still call */
+}

@@ -1,0 +1,255 @@
+/* A request on port 10250 until it is allowed:
+ *
+ *   certificate ------------------------.
+ *   token ---> TokenReview -------------+--> who it is ---> SubjectAccessReview ---> allowed
+ *   neither, and anonymous is allowed --'
+ *
+ * Both reviews are the API server's, and hold for a while. */
+#include "kube/node/kubelet/driver/server/access.h"
+
+#include <string.h>
+#include <strings.h>
+
+#include "base/alloc.h"
+#include "base/view.h"
+#include "kube/object/json/json.h"
+#include "kube/access/auth/delegated.h"
+#include "kube/node/kubelet/driver/server/serve.h"
+
+struct asking {
+    struct kubelet *kubelet;
+    struct rpc_call *call;
+    access_allowed_fn *allowed;
+    struct kubelet_access access;
+    struct buf user;     /* as kube/access/auth/delegated.h keeps them */
+    struct buf question; /* the token or the review that the API server is asked about */
+};
+
+static void asking_free(struct asking *a)
+{
+    buf_fini(&a->user);
+    buf_fini(&a->question);
+    kvs_free(a);
+}
+
+/* --- ends ------------------------------------------------------------------------------------- */
+
+static void asking_allow(struct asking *a)
+{
+    struct kubelet *k = a->kubelet;
+    struct rpc_call *call = a->call;
+    access_allowed_fn *allowed = a->allowed;
+
+    asking_free(a);
+    allowed(k, call);
+}
+
+static void asking_unknown(struct asking *a)
+{
+    serve_text(a->call, 401, "Unauthorized");
+    asking_free(a);
+}
+
+/* `what` is "Forbidden" or "Authorization error". */
+static void asking_refuse(struct asking *a, unsigned code, const char *what)
+{
+    yyjson_mut_doc *doc = NULL;
+    const struct kube_json_limits limits = kube_json_limits_default();
+    struct kvs_view name = view_str("");
+
+    if (kube_json_read(buf_view(&a->user), &limits, kube_json_heap(), &doc, NULL) == 0) {
+        name = kube_json_get_str(yyjson_mut_doc_get_root(doc), "user");
+    }
+    serve_text(a->call, code, "%s (user=%.*s, verb=%s, resource=nodes, subresource=%s)", what,
+               (int)name.len, name.len > 0 ? (const char *)name.data : "", a->access.verb,
+               a->access.subresource);
+    yyjson_mut_doc_free(doc);
+    asking_free(a);
+}
+
+/* The client or the kubelet has gone while the API server was asked. */
+static bool asking_is_over(struct asking *a)
+{
+    if (!a->kubelet->stopping && !rpc_call_is_canceled(a->call)) {
+        return false;
+    }
+    rpc_fail(a->call, RPC_UNAVAILABLE, "the kubelet is stopping");
+    asking_free(a);
+    return true;
+}
+
+/* --- the API server's reviews ----------------------------------------------------------------- */
+
+static void asking_send(struct asking *a, const char *path, struct buf *body, api_answer_fn *answer)
+{
+    struct buf url;
+
+    buf_init(&url);
+    buf_append_str(&url, path);
+    api_send(a->kubelet, "POST", NULL, &url, body, answer, a);
+}
+
+static void log_unanswered(const struct asking *a, const char *what, const struct kube_call *call)
+{
+    log_warn(a->kubelet->log, "the API server did not review a request to port 10250",
+             LOG_STR("review", what), LOG_I64("code", call->code),
+             LOG_STR("why", call->status != 0 ? kvs_strerror(call->status) : ""));
+}
+
+static void right_reviewed(void *ctx, const struct kube_call *call)
+{
+    struct asking *a = ctx;
+    const struct kubelet_settings *s = &a->kubelet->settings;
+    bool allowed = false;
+
+    if (asking_is_over(a)) {
+        return;
+    }
+    if (!kube_call_is_ok(call) || kubelet_access_allowed(call->json, &allowed) != 0) {
+        log_unanswered(a, "SubjectAccessReview", call);
+        asking_refuse(a, 500, "Authorization error");
+        return;
+    }
+    kubelet_answers_put(&a->kubelet->access.rights, buf_view(&a->question),
+                        view_str(allowed ? "yes" : ""),
+                        loop_now_ms(a->kubelet->loop) + (allowed ? s->allowed_ms : s->denied_ms));
+    if (allowed) {
+        asking_allow(a);
+    } else {
+        asking_refuse(a, 403, "Forbidden");
+    }
+}
+
+/* It is known who asks. */
+static void asking_authorize(struct asking *a)
+{
+    struct kubelet *k = a->kubelet;
+    struct kvs_view known;
+    struct buf body;
+
+    if (k->settings.always_allow) {
+        asking_allow(a);
+        return;
+    }
+    buf_clear(&a->question);
+    if (kubelet_access_review(&a->question, buf_view(&a->user), &a->access, k->options.hostname) !=
+        0) {
+        asking_refuse(a, 500, "Authorization error");
+        return;
+    }
+    if (!kubelet_answers_get(&k->access.rights, buf_view(&a->question), loop_now_ms(k->loop),
+                             &known)) {
+        buf_init(&body);
+        buf_append_view(&body, buf_view(&a->question));
+        asking_send(a, "/apis/authorization.k8s.io/v1/subjectaccessreviews", &body, right_reviewed);
+    } else if (known.len > 0) {
+        asking_allow(a);
+    } else {
+        asking_refuse(a, 403, "Forbidden");
+    }
+}
+
+static void asking_identified(struct asking *a)
+{
+    if (a->user.len == 0 || a->user.failed) {
+        asking_unknown(a);
+    } else {
+        asking_authorize(a);
+    }
+}
+
+static void token_reviewed(void *ctx, const struct kube_call *call)
+{
+    struct asking *a = ctx;
+    struct kubelet *k = a->kubelet;
+
+    if (asking_is_over(a)) {
+        return;
+    }
+    if (!kube_call_is_ok(call) || kubelet_user_of_review(&a->user, call->json) != 0) {
+        log_unanswered(a, "TokenReview", call);
+        asking_unknown(a);
+        return;
+    }
+    kubelet_answers_put(&k->access.users, buf_view(&a->question), buf_view(&a->user),
+                        loop_now_ms(k->loop) + k->settings.token_ms);
+    asking_identified(a);
+}
+
+static void asking_review_token(struct asking *a, struct kvs_view token)
+{
+    struct kubelet *k = a->kubelet;
+    struct kvs_view known;
+    struct buf body;
+
+    if (kubelet_answers_get(&k->access.users, token, loop_now_ms(k->loop), &known)) {
+        buf_append_view(&a->user, known);
+        asking_identified(a);
+        return;
+    }
+    buf_append_view(&a->question, token);
+    buf_init(&body);
+    kubelet_token_review(&body, token);
+    asking_send(a, "/apis/authentication.k8s.io/v1/tokenreviews", &body, token_reviewed);
+}
+
+/* --- who asks --------------------------------------------------------------------------------- */
+
+/* The API server allows this group everything, and is in it itself: no need to ask. */
+static bool is_master(const struct stream_peer *peer)
+{
+    for (size_t i = 0; i < peer->n_organizations; i++) {
+        if (strcmp(peer->organizations[i], "system:masters") == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool bearer_token(struct rpc_call *call, struct kvs_view *ret_token)
+{
+    static const char scheme[] = "Bearer ";
+    const size_t len = sizeof scheme - 1;
+    struct kvs_view field;
+
+    if (!rpc_call_header(call, "authorization", &field) || field.len <= len ||
+        strncasecmp(field.data, scheme, len) != 0) {
+        return false;
+    }
+    *ret_token = view_make((const char *)field.data + len, field.len - len);
+    return true;
+}
+
+void access_check(struct kubelet *k, struct rpc_call *call, access_allowed_fn *allowed)
+{
+    const struct stream_peer *peer = rpc_call_peer(call);
+    struct asking *a = kvs_calloc(1, sizeof *a);
+    struct kvs_view token;
+
+    if (a == NULL) {
+        rpc_fail(call, RPC_RESOURCE_EXHAUSTED, "out of memory");
+        return;
+    }
+    *a = (struct asking){.kubelet = k,
+                         .call = call,
+                         .allowed = allowed,
+                         .access = kubelet_access_of(rpc_http_method(call), rpc_call_path(call))};
+    log_debug(k->log, "request", LOG_STR("verb", a->access.verb),
+              LOG_STR("subresource", a->access.subresource));
+    buf_init(&a->user);
+    buf_init(&a->question);
+    if (peer != NULL && peer->verified && is_master(peer)) {
+        asking_allow(a);
+    } else if (peer != NULL && peer->verified && peer->common_name != NULL) {
+        kubelet_user_of_certificate(&a->user, peer->common_name, peer->organizations,
+                                    peer->n_organizations);
+        asking_identified(a);
+    } else if (peer != NULL && peer->fingerprint != NULL) {
+        asking_unknown(a); /* of another CA, or too old */
+    } else if (k->settings.token_webhook && bearer_token(call, &token)) {
+        asking_review_token(a, token);
+    } else {
+        buf_append_str(&a->user, k->settings.anonymous ? KUBELET_ANONYMOUS : "");
+        asking_identified(a);
+    }
+}

@@ -1,0 +1,13 @@
+/* Who may ask on port 10250. */
+#ifndef KUBELET_ACCESS_H
+#define KUBELET_ACCESS_H
+
+#include "kube/node/kubelet/driver/kubelet.h"
+#include "rpc/rpc_server.h"
+
+typedef void access_allowed_fn(struct kubelet *k, struct rpc_call *call);
+
+/* Runs `allowed` with the call, now or when the API server has said so; or refuses the call. */
+void access_check(struct kubelet *k, struct rpc_call *call, access_allowed_fn *allowed);
+
+#endif

@@ -1,0 +1,302 @@
+/* 127.0.0.1:10248/healthz for whoever is on the machine; 10250 over TLS for the API server and
+ * those whom it lets ask (access.c): logs, figures, and what the kubelet runs. */
+#include "kube/node/kubelet/driver/server/serve.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "kube/node/kubelet/driver/server/access.h"
+#include "base/attr.h"
+#include "base/view.h"
+#include "kube/node/kubelet/driver/volumes/directories.h"
+#include "kube/object/json/edit.h"
+#include "kube/access/pki/pki.h"
+#include "kube/api/relay/params.h"
+#include "loop/tls.h"
+
+enum { CERT_DAYS = 365, TAG_HEALTHZ = 1 };
+
+/* --- answers ---------------------------------------------------------------------------------- */
+
+void serve_body(struct rpc_call *call, unsigned code, const char *type, struct buf *body)
+{
+    if (body->failed) {
+        buf_fini(body);
+        rpc_fail(call, RPC_RESOURCE_EXHAUSTED, "out of memory");
+        return;
+    }
+    rpc_http_reply(call, code, type, NULL, 0, buf_take(body));
+}
+
+void serve_text(struct rpc_call *call, unsigned code, const char *format, ...)
+{
+    char text[1024];
+    struct buf body;
+    va_list args;
+
+    va_start(args, format);
+    (void)vsnprintf(text, sizeof text, format, args);
+    va_end(args);
+    buf_init(&body);
+    buf_append_str(&body, text);
+    serve_body(call, code, "text/plain; charset=utf-8", &body);
+}
+
+/* --- requests --------------------------------------------------------------------------------- */
+
+const char *serve_option(const struct serve_request *r, const char *name)
+{
+    struct arena *arena = rpc_call_arena(r->call);
+    struct kvs_view text;
+
+    if (relay_params_text(r->query, name, arena, &text) != 0 || text.len == 0) {
+        return NULL;
+    }
+    return arena_strndup(arena, text.data, text.len);
+}
+
+/* False: out of memory, or it has more parts than any place. */
+static bool request_split(struct serve_request *r, struct kvs_view path)
+{
+    char *at = arena_strndup(rpc_call_arena(r->call), path.data, path.len);
+
+    while (at != NULL && *at == '/') {
+        if (r->n_parts == ARRAY_LEN(r->parts)) {
+            return false;
+        }
+        *at++ = '\0';
+        r->parts[r->n_parts++] = at;
+        at += strcspn(at, "/");
+    }
+    return at != NULL;
+}
+
+static void serve_configz(const struct serve_request *r)
+{
+    struct buf body;
+
+    buf_init(&body);
+    if (r->kubelet->options.write_settings(&r->kubelet->settings, &body) != 0) {
+        body.failed = true;
+    }
+    serve_body(r->call, 200, "application/json", &body);
+}
+
+static void serve_healthz(const struct serve_request *r)
+{
+    serve_text(r->call, 200, "ok");
+}
+
+/* Pods as they were seen last, for whoever looks into the node. */
+static void serve_pods(const struct serve_request *r)
+{
+    const char *gap = "";
+    struct buf body;
+
+    buf_init(&body);
+    buf_append_str(&body,
+                   "{\"kind\":\"PodList\",\"apiVersion\":\"v1\",\"metadata\":{},\"items\":[");
+    LIST_FOREACH(it, &r->kubelet->pods)
+    {
+        buf_append_str(&body, gap);
+        if (kube_json_write(&body, pod_object(list_entry(it, struct pod, node))) != 0) {
+            body.failed = true;
+        }
+        gap = ",";
+    }
+    buf_append_str(&body, "]}");
+    serve_body(r->call, 200, "application/json", &body);
+}
+
+static yyjson_mut_val *running_pod(struct kube_edit *e, const struct kubelet_worker *w)
+{
+    yyjson_mut_val *pod = edit_new(e);
+    yyjson_mut_val *metadata = edit_object(e, pod, "metadata");
+    yyjson_mut_val *spec = edit_object(e, pod, "spec");
+
+    edit_text(e, metadata, "name", view_str(w->name));
+    edit_text(e, metadata, "namespace", view_str(w->namespace));
+    edit_text(e, metadata, "uid", view_str(w->uid));
+    (void)edit_list(e, spec, "containers");
+    for (size_t i = 0; i < w->n_containers; i++) {
+        if (w->containers[i].state == KUBELET_RUNNING) {
+            yyjson_mut_val *container = edit_new(e);
+
+            edit_text(e, container, "name", view_str(w->containers[i].name));
+            edit_text(e, container, "image", view_str(w->containers[i].image));
+            edit_append(e, spec, "containers", container);
+        }
+    }
+    (void)edit_object(e, pod, "status");
+    return pod;
+}
+
+/* Pods with what runs of them, as far as the runtime knows them. */
+static void serve_running(const struct serve_request *r)
+{
+    struct kube_edit e = {.doc = kube_json_new(kube_json_heap())};
+    yyjson_mut_val *list = e.doc != NULL ? edit_new(&e) : NULL;
+    struct buf body;
+
+    buf_init(&body);
+    edit_text(&e, list, "kind", view_str("PodList"));
+    edit_text(&e, list, "apiVersion", view_str("v1"));
+    (void)edit_object(&e, list, "metadata");
+    (void)edit_list(&e, list, "items");
+    LIST_FOREACH(it, &r->kubelet->pods)
+    {
+        const struct kubelet_worker *w = list_entry(it, struct pod, node)->worker;
+
+        if (w->sandbox == KUBELET_SANDBOX_READY) {
+            edit_append(&e, list, "items", running_pod(&e, w));
+        }
+    }
+    if (e.failed || kube_json_write(&body, list) != 0) {
+        body.failed = true;
+    }
+    yyjson_mut_doc_free(e.doc);
+    serve_body(r->call, 200, "application/json", &body);
+}
+
+static const struct {
+    const char *name;
+    size_t n_least;
+    size_t n_most;
+    void (*serve)(const struct serve_request *r);
+} places[] = {
+    {"configz", 1, 1, serve_configz},
+    {"healthz", 1, 1, serve_healthz},
+    {"pods", 1, 1, serve_pods},
+    {"runningpods", 1, 2, serve_running},
+    {"stats", 2, 2, serve_stats},
+    {"metrics", 1, 2, serve_metrics},
+    {"containerLogs", 4, 4, serve_logs},
+    {"exec", 4, 5, serve_exec},
+    {"volumes", 2, 2, serve_volumes},
+    {"attach", 4, 5, serve_attach},
+    {"portForward", 3, 4, serve_port_forward},
+};
+
+static void serve_allowed(struct kubelet *k, struct rpc_call *call)
+{
+    struct serve_request r = {.kubelet = k, .call = call, .query = rpc_http_query(call)};
+    bool is_split = request_split(&r, rpc_call_path(call));
+
+    if (r.n_parts > 0 && strcmp(r.parts[0], "logs") == 0) {
+        serve_node_logs(&r);
+        return;
+    }
+    for (size_t i = 0; i < ARRAY_LEN(places) && is_split; i++) {
+        if (r.n_parts >= places[i].n_least && r.n_parts <= places[i].n_most &&
+            strcmp(r.parts[0], places[i].name) == 0) {
+            places[i].serve(&r);
+            return;
+        }
+    }
+    serve_text(call, 404, "404 page not found\n");
+}
+
+static void serve_handle(void *ctx, struct rpc_call *call)
+{
+    if (rpc_call_listener_tag(call) != TAG_HEALTHZ) {
+        access_check(ctx, call, serve_allowed);
+    } else if (view_equal_str(rpc_call_path(call), "/healthz")) {
+        serve_text(call, 200, "ok");
+    } else {
+        serve_text(call, 404, "404 page not found\n");
+    }
+}
+
+/* --- life ------------------------------------------------------------------------------------- */
+
+static int serve_open_tls(struct kubelet *k, struct kvs_error *error)
+{
+    const char *names[] = {k->options.hostname, k->node.machine.address, "localhost", "127.0.0.1"};
+    const struct kube_pki_subject subject = {.common_name = k->options.hostname,
+                                             .names = names,
+                                             .n_names = ARRAY_LEN(names),
+                                             .server = true,
+                                             .days = CERT_DAYS};
+    struct tls_options tls = {.cert_file = k->settings.cert_file,
+                              .key_file = k->settings.key_file,
+                              .ca_file = k->settings.client_ca_file,
+                              .policy = &k->settings.process.tls,
+                              .admit_unverified = true};
+    struct buf cert;
+    struct buf key;
+    int err = 0;
+
+    buf_init(&cert);
+    buf_init(&key);
+    if (tls.cert_file == NULL) {
+        err = kube_pki_temporary(&subject, &cert, &key, error);
+        tls.key_file = NULL;
+        tls.cert_text = (const char *)cert.data;
+        tls.key_text = (const char *)key.data;
+    }
+    if (err == 0) {
+        err = tls_context_new_server(&tls, &k->tls, error);
+    }
+    buf_fini(&cert);
+    buf_fini(&key);
+    return err;
+}
+
+static int serve_open_probe_tls(struct kubelet *k, struct kvs_error *error)
+{
+    return tls_context_new_client(&(struct tls_options){.insecure_skip_verify = true},
+                                  &k->probe_tls, error);
+}
+
+static int serve_listen(struct kubelet *k,
+                        const char *host,
+                        unsigned port,
+                        struct tls_context *tls,
+                        unsigned tag,
+                        struct kvs_error *error)
+{
+    struct net_addr addr = {.port = (uint16_t)port, .tls = tls != NULL};
+    uint16_t used;
+
+    (void)snprintf(addr.host, sizeof addr.host, "%s", host);
+    return rpc_listen(k->server, &addr, tls, RPC_LISTEN_HTTP, tag, &used, error);
+}
+
+static void serve_no_relays(struct relay_set *set)
+{
+    (void)set; /* nobody waits for them to end */
+}
+
+int serve_open(struct kubelet *k, struct kvs_error *error)
+{
+    const struct kubelet_settings *s = &k->settings;
+    int err = rpc_server_new(k->loop, &rpc_limits_for_pages, k->log, &k->server);
+
+    relay_set_init(&k->relays, serve_no_relays);
+    if (err != 0) {
+        return err;
+    }
+    rpc_http(k->server, serve_handle, k);
+    if (s->healthz_port != 0) {
+        err = serve_listen(k, s->healthz_address, s->healthz_port, NULL, TAG_HEALTHZ, error);
+    }
+    if (err == 0) {
+        err = serve_open_tls(k, error);
+    }
+    if (err == 0) {
+        err = serve_open_probe_tls(k, error);
+    }
+    return err != 0 ? err : serve_listen(k, s->address, s->port, k->tls, 0, error);
+}
+
+void serve_close(struct kubelet *k)
+{
+    relay_set_stop(&k->relays);
+    rpc_server_free(k->server);
+    k->server = NULL;
+    tls_context_free(k->tls);
+    k->tls = NULL;
+    tls_context_free(k->probe_tls);
+    k->probe_tls = NULL;
+}

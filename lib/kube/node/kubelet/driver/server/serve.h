@@ -1,0 +1,54 @@
+/* The kubelet's own answers: who may ask, and what. */
+#ifndef KUBELET_SERVE_H
+#define KUBELET_SERVE_H
+
+#include "kube/node/kubelet/driver/kubelet.h"
+#include "rpc/rpc_server.h"
+
+/* A request that is allowed, taken apart. Lives until its call is answered. */
+struct serve_request {
+    struct kubelet *kubelet;
+    struct rpc_call *call;
+    struct kvs_view query;
+    const char *parts[6]; /* of the path: "containerLogs", "default", "web-0", "web" */
+    size_t n_parts;
+};
+
+/* The first value of a query's option, decoded into the call's arena; NULL if there is none. */
+const char *serve_option(const struct serve_request *r, const char *name);
+
+#define METRICS_TYPE "text/plain; version=0.0.4; charset=utf-8"
+
+/* Moves `body`. */
+void serve_body(struct rpc_call *call, unsigned code, const char *type, struct buf *body);
+
+void KVS_PRINTF(3, 4) serve_text(struct rpc_call *call, unsigned code, const char *format, ...);
+
+/* --- logs.c ----------------------------------------------------------------------------------- */
+
+/* /containerLogs/NAMESPACE/POD/CONTAINER */
+void serve_logs(const struct serve_request *r);
+
+/* --- node_logs.c ------------------------------------------------------------------------------ */
+
+/* /logs/PATH, of any depth: `parts` is not used. */
+void serve_node_logs(const struct serve_request *r);
+
+/* --- stats.c: /stats/summary, /metrics and the pages below it ------------------------------- */
+
+void serve_stats(const struct serve_request *r);
+void serve_metrics(const struct serve_request *r);
+
+/* --- volume_metrics.c ------------------------------------------------------------------------- */
+
+/* Answers with `page`, which it moves, and kubelet_volume_stats_* behind it. */
+void serve_with_volume_metrics(const struct serve_request *r, struct buf *page);
+
+/* --- streams.c: /exec and /attach/NAMESPACE/POD[/UID]/CONTAINER, /portForward/NAMESPACE/POD[/UID]
+ */
+
+void serve_exec(const struct serve_request *r);
+void serve_attach(const struct serve_request *r);
+void serve_port_forward(const struct serve_request *r);
+
+#endif

@@ -1,0 +1,551 @@
+/* What the node, its pods and their containers use: asked of the runtime and the system whenever
+ * somebody wants to know, and only then. */
+#include <stdio.h>
+#include <string.h>
+
+#include "base/alloc.h"
+#include "base/assert.h"
+#include "base/metrics.h"
+#include "kube/node/kubelet/driver/cgroups/cgroup_tree.h"
+#include "kube/node/kubelet/driver/volumes/claims.h"
+#include "kube/node/kubelet/driver/csi/csi.h"
+#include "kube/node/kubelet/driver/runtime/cri_config.h"
+#include "kube/node/kubelet/driver/server/disks.h"
+#include "kube/node/kubelet/usage.h"
+#include "kube/node/kubelet/driver/server/measures.h"
+#include "kube/node/kubelet/driver/volumes/own_volume.h"
+#include "kube/node/kubelet/driver/pods/probes.h"
+#include "kube/node/kubelet/driver/server/serve.h"
+
+enum {
+    CALL_MS = 10 * 1000,
+    NS_PER_MS = 1000000,
+    TREE_KEPT_MS = 60 * 1000,
+    PID_KEPT_MS = 3600 * 1000,
+};
+
+typedef int figures_write_fn(struct buf *to, const struct kubelet_node_usage *node);
+
+/* One request. Only those that tell of disks and networks take more than the first step:
+ *
+ *   containers' CPU and memory -> sandboxes' processes -> the images' disk -> a worker reads disks
+ */
+struct measuring {
+    struct kubelet *kubelet;
+    struct rpc_call *call;
+    const char *type;
+    figures_write_fn *write;
+    figures_done_fn *done; /* in place of a call */
+    bool with_disks;
+    bool with_cgroups; /* only with disks */
+    struct arena arena;
+    struct kubelet_node_usage node;
+    const char *image_path;
+    int *pids; /* of the pods' sandboxes; 0: not known, or without a network of their own */
+    unsigned n_asked;
+    struct loop_work work;
+};
+
+struct asked_sandbox {
+    struct measuring *measuring;
+    size_t pod;
+};
+
+static const char *keep(struct measuring *m, const char *text)
+{
+    const char *copy = arena_strndup(&m->arena, cri_text(text), strlen(cri_text(text)));
+
+    return copy == NULL ? "" : copy;
+}
+
+/* --- gathering -------------------------------------------------------------------------------- */
+
+static const Cri__ContainerStats *find_stats(const Cri__ListContainerStatsResponse *all,
+                                             const char *id)
+{
+    for (size_t i = 0; i < all->n_stats; i++) {
+        if (strcmp(all->stats[i]->attributes->id, id) == 0) {
+            return all->stats[i];
+        }
+    }
+    return NULL;
+}
+
+static struct kubelet_usage usage_of(const Cri__ContainerStats *stats)
+{
+    return (struct kubelet_usage){.at_ms = stats->cpu->timestamp / NS_PER_MS,
+                                  .cpu_ns = stats->cpu->usage_core_nano_seconds->value,
+                                  .used_bytes = stats->memory->usage_bytes->value,
+                                  .working_bytes = stats->memory->working_set_bytes->value,
+                                  .rss_bytes = stats->memory->rss_bytes->value};
+}
+
+/* The pod may be gone when the figures are written, so texts are copied. */
+static void gather_container(struct measuring *m,
+                             const struct pod *p,
+                             const struct kubelet_container *c,
+                             const Cri__ContainerStats *stats,
+                             struct kubelet_container_usage *to)
+{
+    char logs[PATH_BYTES];
+
+    *to = (struct kubelet_container_usage){
+        .name = keep(m, c->name),
+        .id = keep(m, c->run.id),
+        .image = keep(m, c->image),
+        .began_ms = c->run.started_ms,
+        .usage = usage_of(stats),
+        .written = {.used_bytes = stats->writable_layer->used_bytes->value,
+                    .inodes_used = stats->writable_layer->inodes_used->value,
+                    .is_known = true}};
+    kubelet_usage_rate(&p->kubelet->measured, to->id, &to->usage);
+    if (m->with_disks) {
+        (void)snprintf(logs, sizeof logs, "%s/%s_%s_%s/%s", p->kubelet->options.log_dir,
+                       p->worker->namespace, p->worker->name, p->worker->uid, c->name);
+        to->log_path = keep(m, logs);
+    }
+}
+
+/* Those that are the pod's own, not the node's. */
+static void gather_volumes(struct measuring *m, const struct pod *p, struct kubelet_pod_usage *to)
+{
+    yyjson_mut_val *all = kube_json_get(kube_json_get(pod_object(p), "spec"), "volumes");
+    yyjson_mut_val *volume;
+    size_t i;
+    size_t n;
+
+    to->volumes = arena_calloc(&m->arena, yyjson_mut_arr_size(all), sizeof *to->volumes);
+    yyjson_mut_arr_foreach(all, i, n, volume)
+    {
+        struct kvs_view name = kube_json_get_str(volume, "name");
+        char path[PATH_BYTES];
+
+        if (to->volumes != NULL && kube_json_get(volume, "hostPath") == NULL) {
+            volumes_source(p, name, path);
+            to->volumes[to->n_volumes++] = (struct kubelet_volume_usage){
+                .name = keep(m, name.data),
+                .path = keep(m, path),
+                .is_elsewhere = own_volume_is_tmpfs(volume) || claims_is(volume)};
+        }
+    }
+}
+
+/* False: out of memory. */
+static bool gather_pod(struct measuring *m,
+                       const struct pod *p,
+                       const Cri__ListContainerStatsResponse *all,
+                       struct kubelet_pod_usage *to)
+{
+    const struct kubelet_worker *w = p->worker;
+
+    *to = (struct kubelet_pod_usage){.namespace = keep(m, w->namespace),
+                                     .name = keep(m, w->name),
+                                     .uid = keep(m, w->uid),
+                                     .sandbox_id = w->host_network ? "" : keep(m, w->sandbox_id),
+                                     .began_ms = w->started_ms};
+    to->containers = arena_calloc(&m->arena, w->n_containers, sizeof *to->containers);
+    for (size_t i = 0; i < w->n_containers && to->containers != NULL; i++) {
+        const struct kubelet_container *c = &w->containers[i];
+        const Cri__ContainerStats *stats =
+            c->state == KUBELET_RUNNING && c->run.id != NULL ? find_stats(all, c->run.id) : NULL;
+
+        if (stats != NULL && stats->cpu->timestamp > 0) {
+            struct kubelet_container_usage *found = &to->containers[to->n_containers++];
+
+            gather_container(m, p, c, stats, found);
+            kubelet_usage_add(&to->usage, &found->usage);
+        }
+    }
+    if (m->with_disks && to->n_containers > 0) {
+        char hosts[PATH_BYTES];
+
+        gather_volumes(m, p, to);
+        folder_path(p, hosts, "/etc-hosts");
+        to->hosts_path = keep(m, hosts);
+    }
+    if (m->with_cgroups && describe_cgroup(p, &m->arena, &to->cgroup_path) != 0) {
+        to->cgroup_path = NULL;
+    }
+    return to->containers != NULL;
+}
+
+/* Pods of which nothing runs are left out. False: out of memory. */
+static bool gather(struct measuring *m, const Cri__ListContainerStatsResponse *all)
+{
+    struct kubelet *k = m->kubelet;
+    struct kubelet_node_usage *to = &m->node;
+    size_t n = 0;
+
+    *to = (struct kubelet_node_usage){.name = k->options.hostname,
+                                      .cpus = k->node.machine.cpus,
+                                      .memory_bytes = k->node.machine.memory_bytes,
+                                      .began_ms = machine_began_ms()};
+    machine_usage(&to->usage);
+    to->usage.at_ms = kubelet_now_ms(k);
+    kubelet_usage_rate(&k->measured, "", &to->usage);
+    LIST_FOREACH(it, &k->pods)
+    {
+        n++;
+    }
+    to->pods = arena_calloc(&m->arena, n, sizeof *to->pods);
+    m->pids = arena_calloc(&m->arena, n, sizeof *m->pids);
+    if (to->pods == NULL || m->pids == NULL) {
+        return false;
+    }
+    LIST_FOREACH(it, &k->pods)
+    {
+        struct kubelet_pod_usage *pod = &to->pods[to->n_pods];
+
+        if (!gather_pod(m, list_entry(it, struct pod, node), all, pod)) {
+            return false;
+        }
+        to->n_pods += pod->n_containers > 0;
+    }
+    return true;
+}
+
+/* --- answers ---------------------------------------------------------------------------------- */
+
+static void measuring_free(struct measuring *m)
+{
+    arena_fini(&m->arena);
+    kvs_free(m);
+}
+
+static void measuring_fail(struct measuring *m, enum rpc_status status, const char *text)
+{
+    if (m->done != NULL) {
+        m->done(m->kubelet, NULL);
+    } else {
+        rpc_fail(m->call, status, text);
+    }
+    measuring_free(m);
+}
+
+static void reply(struct measuring *m)
+{
+    struct buf body;
+
+    if (m->done != NULL) {
+        m->done(m->kubelet, &m->node);
+        measuring_free(m);
+        return;
+    }
+    buf_init(&body);
+    if (m->kubelet->stopping || rpc_call_is_canceled(m->call)) {
+        rpc_fail(m->call, RPC_UNAVAILABLE, "the kubelet is stopping");
+    } else if (m->write(&body, &m->node) != 0) {
+        rpc_fail(m->call, RPC_RESOURCE_EXHAUSTED, "out of memory");
+    } else {
+        serve_body(m->call, 200, m->type, &body);
+    }
+    buf_fini(&body);
+    measuring_free(m);
+}
+
+/* --- disks and networks ----------------------------------------------------------------------- */
+
+/* What a folder had some seconds ago is good enough: walking through it costs. */
+static void recall_tree(struct measuring *m, const char *path, struct kubelet_disk *disk)
+{
+    struct kvs_view known;
+
+    if (kubelet_answers_get(&m->kubelet->measured, view_str(path), (uint64_t)m->node.usage.at_ms,
+                            &known)) {
+        memcpy(disk, known.data, sizeof *disk);
+    }
+}
+
+static void remember_tree(struct measuring *m, const char *path, struct kubelet_disk *disk)
+{
+    struct kvs_view known;
+    uint64_t now_ms = (uint64_t)m->node.usage.at_ms;
+
+    if (!kubelet_answers_get(&m->kubelet->measured, view_str(path), now_ms, &known)) {
+        kubelet_answers_put(&m->kubelet->measured, view_str(path), view_make(disk, sizeof *disk),
+                            now_ms + TREE_KEPT_MS);
+    }
+}
+
+static void read_tree(struct measuring *m, const char *path, struct kubelet_disk *disk)
+{
+    (void)m;
+    if (!disk->is_known) {
+        disks_tree(path, disk);
+    }
+}
+
+static void each_tree(struct measuring *m,
+                      void (*fn)(struct measuring *m, const char *path, struct kubelet_disk *disk))
+{
+    for (size_t i = 0; i < m->node.n_pods; i++) {
+        const struct kubelet_pod_usage *pod = &m->node.pods[i];
+
+        for (size_t j = 0; j < pod->n_containers; j++) {
+            fn(m, pod->containers[j].log_path, &pod->containers[j].logs);
+        }
+        for (size_t j = 0; j < pod->n_volumes; j++) {
+            if (pod->volumes[j].path[0] != '\0') { /* else its driver has told, or does not */
+                fn(m, pod->volumes[j].path, &pod->volumes[j].disk);
+            }
+        }
+    }
+}
+
+/* On a worker, which has all of `m` to itself. */
+static void read_disks(struct loop_work *work)
+{
+    struct measuring *m = container_of(work, struct measuring, work);
+    uint64_t used_bytes = m->node.images.used_bytes;
+
+    disks_system(m->kubelet->options.root_dir, &m->node.disk);
+    disks_links(0, &m->arena, &m->node.links);
+    if (m->node.images.is_known) {
+        disks_system(m->image_path, &m->node.images);
+        m->node.images.used_bytes = used_bytes;
+    }
+    for (size_t i = 0; i < m->node.n_pods; i++) {
+        disks_tree(m->node.pods[i].hosts_path, &m->node.pods[i].hosts);
+        if (m->node.pods[i].cgroup_path != NULL) {
+            cgroup_tree_measure(&m->node.pods[i]);
+        }
+        if (m->pids[i] > 0) {
+            disks_links(m->pids[i], &m->arena, &m->node.pods[i].links);
+        }
+    }
+    each_tree(m, read_tree);
+}
+
+static void disks_read(struct loop_work *work)
+{
+    struct measuring *m = container_of(work, struct measuring, work);
+    struct kubelet *k = m->kubelet;
+
+    each_tree(m, remember_tree);
+    reply(m);
+    k->n_working--;
+    kubelet_end_if_idle(k);
+}
+
+static void images_known(void *ctx, const struct cri_result *result)
+{
+    struct measuring *m = ctx;
+    const Cri__ImageFsInfoResponse *fs = result->answer;
+
+    if (fs != NULL && fs->n_image_filesystems > 0) {
+        m->image_path = keep(m, fs->image_filesystems[0]->fs_id->mountpoint);
+        m->node.images.used_bytes = fs->image_filesystems[0]->used_bytes->value;
+        m->node.images.is_known = true;
+    }
+    each_tree(m, recall_tree);
+    m->work = (struct loop_work){.run = read_disks, .done = disks_read};
+    if (m->kubelet->stopping || loop_work_submit(m->kubelet->loop, &m->work) != 0) {
+        reply(m);
+    } else {
+        m->kubelet->n_working++;
+    }
+}
+
+static void sandbox_done(struct measuring *m)
+{
+    if (--m->n_asked == 0) {
+        cri_call(m->kubelet->cri, CRI_IMAGE_FS, NULL, CALL_MS, images_known, m);
+    }
+}
+
+static int pid_in(const Cri__PodSandboxStatusResponse *info)
+{
+    struct kvs_view text =
+        view_str(info == NULL ? "" : cri_pairs_get(CRI_PAIRS(info, info), "info"));
+    const struct kube_json_limits limits = kube_json_limits_default();
+    yyjson_mut_doc *doc;
+    int pid;
+
+    if (text.len == 0 || kube_json_read(text, &limits, kube_json_heap(), &doc, NULL) != 0) {
+        return 0;
+    }
+    pid = (int)kube_json_get_int(yyjson_mut_doc_get_root(doc), "pid", 0);
+    yyjson_mut_doc_free(doc);
+    return pid;
+}
+
+static void sandbox_told(void *ctx, const struct cri_result *result)
+{
+    const struct asked_sandbox *asked = ctx;
+    struct measuring *m = asked->measuring;
+    int pid = pid_in(result->answer);
+
+    m->pids[asked->pod] = pid;
+    if (pid > 0) {
+        kubelet_answers_put(&m->kubelet->measured, view_str(m->node.pods[asked->pod].sandbox_id),
+                            view_make(&pid, sizeof pid),
+                            (uint64_t)m->node.usage.at_ms + PID_KEPT_MS);
+    }
+    sandbox_done(m);
+}
+
+/* A sandbox keeps its process, so each is asked for once in a while. */
+static void find_sandbox(struct measuring *m, size_t pod)
+{
+    const char *id = m->node.pods[pod].sandbox_id;
+    struct asked_sandbox *asked;
+    struct kvs_view known;
+
+    if (id[0] == '\0') {
+        return;
+    }
+    if (kubelet_answers_get(&m->kubelet->measured, view_str(id), (uint64_t)m->node.usage.at_ms,
+                            &known)) {
+        memcpy(&m->pids[pod], known.data, sizeof m->pids[pod]);
+        return;
+    }
+    asked = arena_calloc(&m->arena, 1, sizeof *asked);
+    if (asked != NULL) {
+        *asked = (struct asked_sandbox){m, pod};
+        m->n_asked++;
+        cri_call(m->kubelet->cri, CRI_SANDBOX_STATUS, CRI_SANDBOX_QUERY(id, true), CALL_MS,
+                 sandbox_told, asked);
+    }
+}
+
+static void volume_told(void *ctx)
+{
+    sandbox_done(ctx);
+}
+
+/* Nobody walks through what may be a large volume far away: its driver knows how full it is. */
+static void find_volumes(struct measuring *m, struct kubelet_pod_usage *pod)
+{
+    for (size_t i = 0; i < pod->n_volumes; i++) {
+        struct kubelet_volume_usage *v = &pod->volumes[i];
+
+        if (csi_has(v->path)) {
+            m->n_asked += csi_measure(m->kubelet, pod->uid, v->path, &v->disk, volume_told, m);
+            v->path = "";
+            v->is_elsewhere = true;
+        }
+    }
+}
+
+/* --- requests --------------------------------------------------------------------------------- */
+
+static void measured(void *ctx, const struct cri_result *result)
+{
+    struct measuring *m = ctx;
+
+    if (m->kubelet->stopping) {
+        measuring_fail(m, RPC_UNAVAILABLE, "the kubelet is stopping");
+    } else if (result->answer == NULL && m->done != NULL) {
+        measuring_fail(m, RPC_UNAVAILABLE, "");
+    } else if (result->answer == NULL) {
+        serve_text(m->call, 500, "the container runtime does not tell what containers use: %s",
+                   result->text);
+        measuring_free(m);
+    } else if (!gather(m, result->answer)) {
+        measuring_fail(m, RPC_RESOURCE_EXHAUSTED, "out of memory");
+    } else if (!m->with_disks) {
+        reply(m);
+    } else {
+        m->n_asked = 1; /* this function */
+        for (size_t i = 0; i < m->node.n_pods; i++) {
+            find_sandbox(m, i);
+            find_volumes(m, &m->node.pods[i]);
+        }
+        sandbox_done(m);
+    }
+}
+
+enum depth { CPU_AND_MEMORY, WITH_DISKS, WITH_CGROUPS };
+
+static void
+measure(const struct serve_request *r, const char *type, enum depth depth, figures_write_fn *write)
+{
+    struct measuring *m = kvs_calloc(1, sizeof *m);
+
+    if (m == NULL) {
+        rpc_fail(r->call, RPC_RESOURCE_EXHAUSTED, "out of memory");
+        return;
+    }
+    m->kubelet = r->kubelet;
+    m->call = r->call;
+    m->type = type;
+    m->with_disks = depth >= WITH_DISKS;
+    m->with_cgroups = depth == WITH_CGROUPS;
+    m->write = write;
+    arena_init(&m->arena, 0);
+    cri_call(r->kubelet->cri, CRI_LIST_STATS, NULL, CALL_MS, measured, m);
+}
+
+void figures_measure(struct kubelet *k, figures_done_fn *done)
+{
+    struct measuring *m = kvs_calloc(1, sizeof *m);
+
+    kvs_assert(m != NULL); /* whoever waits would wait for ever */
+    m->kubelet = k;
+    m->with_disks = true;
+    m->done = done;
+    arena_init(&m->arena, 0);
+    cri_call(k->cri, CRI_LIST_STATS, NULL, CALL_MS, measured, m);
+}
+
+static int write_resource(struct buf *to, const struct kubelet_node_usage *node)
+{
+    kubelet_usage_resource(to, node);
+    metrics_gauge(to, "scrape_error",
+                  "1 if there was an error while getting container metrics, 0 otherwise", 0);
+    return 0;
+}
+
+static int write_cadvisor(struct buf *to, const struct kubelet_node_usage *node)
+{
+    kubelet_usage_cadvisor(to, node);
+    return 0;
+}
+
+static void serve_page(const struct serve_request *r,
+                       void (*write)(const struct kubelet *k, struct buf *to))
+{
+    struct buf body;
+
+    buf_init(&body);
+    write(r->kubelet, &body);
+    serve_body(r->call, 200, METRICS_TYPE, &body);
+}
+
+/* The only check behind /healthz is that the kubelet answers. */
+static void write_health(const struct kubelet *k, struct buf *to)
+{
+    static const char name[] = "kubernetes_healthcheck";
+
+    (void)k;
+    metrics_head(to, name, "gauge", "1 if the health check passes, else 0.");
+    metrics_u64(to, name, "name=\"ping\",type=\"healthz\"", 1);
+}
+
+void serve_stats(const struct serve_request *r)
+{
+    if (strcmp(r->parts[1], "summary") == 0) {
+        measure(r, "application/json", WITH_DISKS, kubelet_usage_summary);
+    } else {
+        serve_text(r->call, 404, "404 page not found\n");
+    }
+}
+
+void serve_metrics(const struct serve_request *r)
+{
+    const char *which = r->n_parts > 1 ? r->parts[1] : "";
+
+    if (which[0] == '\0') {
+        measures_serve(r);
+    } else if (strcmp(which, "resource") == 0) {
+        measure(r, METRICS_TYPE, CPU_AND_MEMORY, write_resource);
+    } else if (strcmp(which, "cadvisor") == 0) {
+        measure(r, METRICS_TYPE, WITH_CGROUPS, write_cadvisor);
+    } else if (strcmp(which, "probes") == 0) {
+        serve_page(r, probes_metrics);
+    } else if (strcmp(which, "slis") == 0) {
+        serve_page(r, write_health);
+    } else {
+        serve_text(r->call, 404, "404 page not found\n");
+    }
+}

@@ -1,0 +1,291 @@
+/* exec, attach and port-forward: the runtime says at which address it serves the streams, and the
+ * connection is passed on to there as it is. */
+#include <stdio.h>
+#include <string.h>
+
+#include "base/alloc.h"
+#include "base/view.h"
+#include "kube/api/relay/params.h"
+#include "kube/api/relay/relay.h"
+#include "kube/object/rest/query.h"
+#include "kube/node/kubelet/driver/runtime/pipes.h"
+#include "kube/node/kubelet/driver/server/serve.h"
+
+enum { CALL_MS = 10 * 1000 };
+
+struct passing {
+    struct kubelet *kubelet;
+    struct rpc_call *call;
+    const char *url;       /* where the runtime serves it; the call's */
+    const char *container; /* of a command that somebody writes to; the call's. NULL: any other */
+    struct pipes *pipes;
+};
+
+static void passing_free(struct passing *p)
+{
+    pipes_release(p->pipes);
+    kvs_free(p);
+}
+
+static const char *copy_text(struct rpc_call *call, const char *text)
+{
+    return arena_strndup(rpc_call_arena(call), text, strlen(text));
+}
+
+/* --- the way on ------------------------------------------------------------------------------- */
+
+static void passing_refuse(void *ctx, unsigned code, struct kvs_view text)
+{
+    struct passing *p = ctx;
+
+    serve_text(p->call, code == RELAY_DIAL || code == RELAY_GONE ? 500 : code, "%.*s",
+               (int)text.len, text.len > 0 ? (const char *)text.data : "");
+    passing_free(p);
+}
+
+static void passing_ended(void *ctx, unsigned code)
+{
+    (void)code;
+    passing_free(ctx);
+}
+
+/* "http://127.0.0.1:41231/exec/TOKEN" into address and path. cri-dockerd leaves out "http:". */
+static int split_url(const char *url, struct net_addr *ret_addr, struct kvs_view *ret_path)
+{
+    const char *host = strstr(url, "//");
+    const char *path = host != NULL ? strchr(host + 2, '/') : NULL;
+    char front[NET_TEXT_MAX];
+
+    if (path == NULL || snprintf(front, sizeof front, "%s%.*s", host == url ? "http:" : "",
+                                 (int)(path - url), url) >= (int)sizeof front) {
+        return KVS_E_ADDRESS;
+    }
+    *ret_path = view_str(path);
+    return net_addr_parse(front, ret_addr);
+}
+
+static int pass_on(struct passing *p)
+{
+    const struct relay_owner owner = {.refuse = passing_refuse, .ended = passing_ended, .ctx = p};
+    struct relay_options options = {.loop = p->kubelet->loop,
+                                    .set = &p->kubelet->relays,
+                                    .endless = true,
+                                    .upgrade = rpc_http_may_upgrade(p->call)};
+    struct net_addr target;
+    struct kvs_view path;
+    struct buf request;
+    int err = split_url(p->url, &target, &path);
+
+    if (err != 0) {
+        return err;
+    }
+    buf_init(&request);
+    if (relay_request_begin(&request, rpc_http_method(p->call), path, &target)) {
+        relay_request_fields(&request, p->call, options.upgrade);
+        relay_request_end(&request, p->call);
+        options.target = &target;
+        options.request = buf_view(&request);
+        err = request.failed ? KVS_E_NOMEM : relay_start(p->call, &options, &owner);
+    } else {
+        err = KVS_E_ADDRESS;
+    }
+    buf_fini(&request);
+    return err;
+}
+
+static void passing_begin(struct passing *p)
+{
+    int err = pass_on(p);
+
+    if (err != 0) {
+        serve_text(p->call, 500, "the runtime's address \"%s\" is of no use: %s", p->url,
+                   kvs_strerror(err));
+        passing_free(p);
+    }
+}
+
+static void passing_configured(void *ctx, const struct cri_result *result)
+{
+    struct passing *p = ctx;
+
+    if (p->kubelet->stopping) {
+        passing_free(p); /* its server has ended the call */
+        return;
+    }
+    if (result->answer != NULL) {
+        p->pipes = pipes_guard(p->kubelet, p->call, result->answer, p->container);
+    }
+    passing_begin(p);
+}
+
+static void passing_answered(void *ctx, const struct cri_result *result)
+{
+    struct passing *p = ctx;
+    const Cri__StreamResponse *url = result->answer;
+
+    if (p->kubelet->stopping) {
+        passing_free(p); /* likewise */
+        return;
+    }
+    if (url == NULL) {
+        serve_text(p->call, 500, "%s", result->text);
+        passing_free(p);
+        return;
+    }
+    p->url = copy_text(p->call, url->url);
+    if (p->url == NULL) {
+        rpc_fail(p->call, RPC_RESOURCE_EXHAUSTED, "out of memory");
+        passing_free(p);
+    } else if (p->container != NULL && strcmp(p->kubelet->node.runtime_name, "containerd") == 0) {
+        cri_call(p->kubelet->cri, CRI_STATUS, &(Cri__StatusRequest){.verbose = true}, CALL_MS,
+                 passing_configured, p);
+    } else {
+        passing_begin(p);
+    }
+}
+
+/* `container`: as in struct passing. */
+static void
+pass(const struct serve_request *r, enum cri_method method, void *request, const char *container)
+{
+    struct passing *p = kvs_calloc(1, sizeof *p);
+
+    if (p == NULL) {
+        rpc_fail(r->call, RPC_RESOURCE_EXHAUSTED, "out of memory");
+        return;
+    }
+    p->kubelet = r->kubelet;
+    p->call = r->call;
+    p->container = container != NULL ? copy_text(r->call, container) : NULL;
+    cri_call(r->kubelet->cri, method, request, CALL_MS, passing_answered, p);
+}
+
+/* --- what is asked for ------------------------------------------------------------------------ */
+
+/* The pod of /exec/NAMESPACE/POD/..., with its uid in between or not. NULL: it is refused. */
+static struct pod *asked_pod(const struct serve_request *r, bool has_uid)
+{
+    struct pod *p = pods_find(r->kubelet, r->parts[1], r->parts[2], has_uid ? r->parts[3] : NULL);
+
+    if (p == NULL) {
+        serve_text(r->call, 404, "pod does not exist");
+    }
+    return p;
+}
+
+/* The container that runs; NULL: it is refused. */
+static const char *asked_container(const struct serve_request *r)
+{
+    const char *name = r->parts[r->n_parts - 1];
+    const struct pod *p = asked_pod(r, r->n_parts == 5);
+
+    if (p == NULL) {
+        return NULL;
+    }
+    for (size_t i = 0; i < p->worker->n_containers; i++) {
+        const struct kubelet_container *c = &p->worker->containers[i];
+
+        if (strcmp(c->name, name) == 0 && c->state == KUBELET_RUNNING && c->run.id != NULL) {
+            return c->run.id;
+        }
+    }
+    serve_text(r->call, 404, "container not found (\"%s\")", name);
+    return NULL;
+}
+
+static bool is_on(const struct serve_request *r, const char *name)
+{
+    return relay_params_bool(r->query, name);
+}
+
+/* All values of an option, in order. False: out of memory, a broken escape, or a NUL. */
+static bool
+all_options(const struct serve_request *r, const char *name, const char ***ret_items, size_t *ret_n)
+{
+    struct arena *arena = rpc_call_arena(r->call);
+    struct kvs_view query = r->query;
+    struct kvs_view found;
+    struct kvs_view raw;
+    const char **items;
+    size_t n = 1;
+
+    for (size_t i = 0; i < query.len; i++) {
+        n += ((const char *)query.data)[i] == '&';
+    }
+    items = arena_calloc(arena, n, sizeof *items);
+    *ret_items = items;
+    *ret_n = 0;
+    while (items != NULL && relay_params_next(&query, &found, &raw)) {
+        struct kvs_view text;
+
+        if (!view_equal_str(found, name)) {
+            continue;
+        }
+        if (kube_percent_decode(arena, raw, true, &text) != 0 ||
+            (text.len > 0 && memchr(text.data, 0, text.len) != NULL)) {
+            return false;
+        }
+        items[*ret_n] = arena_strndup(arena, text.len > 0 ? text.data : "", text.len);
+        if (items[(*ret_n)++] == NULL) {
+            return false;
+        }
+    }
+    return items != NULL;
+}
+
+void serve_exec(const struct serve_request *r)
+{
+    Cri__ExecRequest request = {.container_id = asked_container(r),
+                                .tty = is_on(r, "tty"),
+                                .stdin = is_on(r, "input"),
+                                .stdout = is_on(r, "output"),
+                                .stderr = is_on(r, "error")};
+
+    if (request.container_id == NULL) {
+        return;
+    }
+    if (!all_options(r, "command", &request.cmd, &request.n_cmd)) {
+        serve_text(r->call, 400, "the command cannot be read");
+        return;
+    }
+    pass(r, CRI_EXEC, &request, request.stdin && !request.tty ? request.container_id : NULL);
+}
+
+void serve_attach(const struct serve_request *r)
+{
+    Cri__AttachRequest request = {.container_id = asked_container(r),
+                                  .tty = is_on(r, "tty"),
+                                  .stdin = is_on(r, "input"),
+                                  .stdout = is_on(r, "output"),
+                                  .stderr = is_on(r, "error")};
+
+    if (request.container_id != NULL) {
+        pass(r, CRI_ATTACH, &request, NULL);
+    }
+}
+
+void serve_port_forward(const struct serve_request *r)
+{
+    const struct pod *p = asked_pod(r, r->n_parts == 4);
+    int32_t numbers[64];
+    Cri__PortForwardRequest request = {.port = numbers};
+    const char **ports;
+    size_t n_ports;
+
+    if (p == NULL) {
+        return;
+    }
+    if (p->worker->sandbox != KUBELET_SANDBOX_READY || !all_options(r, "port", &ports, &n_ports)) {
+        serve_text(r->call, 404, "not able to find pod sandbox for \"%s\"", p->worker->name);
+        return;
+    }
+    for (size_t i = 0; i < n_ports && i < ARRAY_LEN(numbers); i++) {
+        int64_t port;
+
+        if (relay_params_number(view_str(ports[i]), &port)) {
+            numbers[request.n_port++] = (int32_t)port;
+        }
+    }
+    request.pod_sandbox_id = p->worker->sandbox_id;
+    pass(r, CRI_PORT_FORWARD, &request, NULL);
+}

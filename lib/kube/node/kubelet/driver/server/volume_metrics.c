@@ -1,0 +1,174 @@
+/* kubelet_volume_stats_*: how full the volumes of claims are. A CSI driver is asked for its own; of
+ * a local volume the file system is read, on a worker. hostPath volumes and devices have none, as
+ * in Kubernetes. Nothing here needs the runtime, or walks through a volume. */
+#include <stdio.h>
+#include <string.h>
+
+#include "base/alloc.h"
+#include "base/attr.h"
+#include "base/metrics.h"
+#include "base/view.h"
+#include "kube/node/kubelet/driver/volumes/claims.h"
+#include "kube/node/kubelet/driver/csi/csi.h"
+#include "kube/node/kubelet/driver/server/disks.h"
+#include "kube/node/kubelet/driver/server/serve.h"
+
+struct claim {
+    char labels[400];
+    char path[PATH_BYTES]; /* "": its driver is asked */
+    struct kubelet_disk disk;
+};
+
+struct scrape {
+    struct kubelet *kubelet;
+    struct rpc_call *call;
+    struct buf page;
+    struct arena arena;
+    struct kube_keymap claims; /* struct claim, by its labels: pods may share one */
+    unsigned n_asked;
+    struct loop_work work;
+};
+
+static const struct {
+    const char *name;
+    const char *help;
+    size_t offset;
+    bool of_inodes;
+} gauges[] = {
+    {"kubelet_volume_stats_capacity_bytes", "Size of the volume.",
+     offsetof(struct kubelet_disk, capacity_bytes), false},
+    {"kubelet_volume_stats_available_bytes", "Bytes that can still be written.",
+     offsetof(struct kubelet_disk, available_bytes), false},
+    {"kubelet_volume_stats_used_bytes", "Bytes in use.", offsetof(struct kubelet_disk, used_bytes),
+     false},
+    {"kubelet_volume_stats_inodes", "Inodes of the volume.", offsetof(struct kubelet_disk, inodes),
+     true},
+    {"kubelet_volume_stats_inodes_free", "Inodes that are free.",
+     offsetof(struct kubelet_disk, inodes_free), true},
+    {"kubelet_volume_stats_inodes_used", "Inodes in use.",
+     offsetof(struct kubelet_disk, inodes_used), true},
+};
+
+static void write_gauges(struct scrape *s)
+{
+    for (size_t i = 0; i < ARRAY_LEN(gauges); i++) {
+        struct kube_keymap_at at = {0};
+        const struct claim *c;
+
+        metrics_head(&s->page, gauges[i].name, "gauge", gauges[i].help);
+        while ((c = kube_keymap_next(&s->claims, &at, NULL)) != NULL) {
+            uint64_t value;
+
+            memcpy(&value, (const char *)&c->disk + gauges[i].offset, sizeof value);
+            if (gauges[i].of_inodes ? c->disk.inodes > 0 : c->disk.is_known) {
+                metrics_u64(&s->page, gauges[i].name, c->labels, value);
+            }
+        }
+    }
+}
+
+static void scrape_end(struct scrape *s)
+{
+    if (s->kubelet->stopping || rpc_call_is_canceled(s->call)) {
+        rpc_fail(s->call, RPC_UNAVAILABLE, "the kubelet is stopping");
+    } else {
+        write_gauges(s);
+        serve_body(s->call, 200, METRICS_TYPE, &s->page);
+    }
+    buf_fini(&s->page);
+    kube_keymap_fini(&s->claims);
+    arena_fini(&s->arena);
+    kvs_free(s);
+}
+
+/* On a worker, which has all of the scrape to itself. */
+static void read_local(struct loop_work *work)
+{
+    struct scrape *s = container_of(work, struct scrape, work);
+    struct kube_keymap_at at = {0};
+    struct claim *c;
+
+    while ((c = kube_keymap_next(&s->claims, &at, NULL)) != NULL) {
+        if (c->path[0] != '\0') {
+            disks_system(c->path, &c->disk);
+        }
+    }
+}
+
+static void local_read(struct loop_work *work)
+{
+    struct scrape *s = container_of(work, struct scrape, work);
+    struct kubelet *k = s->kubelet;
+
+    scrape_end(s);
+    k->n_working--;
+    kubelet_end_if_idle(k);
+}
+
+static void driver_told(void *ctx)
+{
+    struct scrape *s = ctx;
+
+    if (--s->n_asked > 0) {
+        return;
+    }
+    s->work = (struct loop_work){.run = read_local, .done = local_read};
+    if (s->claims.count == 0 || s->kubelet->stopping ||
+        loop_work_submit(s->kubelet->loop, &s->work) != 0) {
+        scrape_end(s);
+    } else {
+        s->kubelet->n_working++;
+    }
+}
+
+static void add_volume(struct scrape *s, struct pod *p, yyjson_mut_val *volume)
+{
+    struct kubelet_claimed found;
+    struct kvs_view name;
+    struct claim *c;
+    void *old;
+
+    if (!claims_known(p, volume, &found) || found.host_path != NULL || found.is_block ||
+        kubelet_claim_name(pod_object(p), volume, &s->arena, &name) != 0 ||
+        (c = arena_calloc(&s->arena, 1, sizeof *c)) == NULL) {
+        return;
+    }
+    (void)snprintf(c->labels, sizeof c->labels, "namespace=\"%s\",persistentvolumeclaim=\"%.*s\"",
+                   p->worker->namespace, (int)name.len, (const char *)name.data);
+    claims_source(p, kube_json_get_str(volume, "name"), c->path);
+    if (c->path[0] == '\0' || kube_keymap_get(&s->claims, view_str(c->labels)) != NULL ||
+        kube_keymap_put(&s->claims, view_str(c->labels), c, &old) != 0) {
+        return;
+    }
+    if (found.csi != NULL) {
+        s->n_asked += csi_measure(s->kubelet, p->worker->uid, c->path, &c->disk, driver_told, s);
+        c->path[0] = '\0';
+    }
+}
+
+void serve_with_volume_metrics(const struct serve_request *r, struct buf *page)
+{
+    struct scrape *s = kvs_calloc(1, sizeof *s);
+
+    if (s == NULL) {
+        serve_body(r->call, 200, METRICS_TYPE, page);
+        return;
+    }
+    *s = (struct scrape){.kubelet = r->kubelet, .call = r->call, .page = *page, .n_asked = 1};
+    buf_init(page);
+    arena_init(&s->arena, 0);
+    kube_keymap_init(&s->claims);
+    LIST_FOREACH(it, &r->kubelet->pods)
+    {
+        struct pod *p = list_entry(it, struct pod, node);
+        yyjson_mut_arr_iter all = yyjson_mut_arr_iter_with(
+            kube_json_get(kube_json_get(pod_object(p), "spec"), "volumes"));
+        yyjson_mut_val *volume;
+
+        while (p->worker->sandbox == KUBELET_SANDBOX_READY &&
+               (volume = yyjson_mut_arr_iter_next(&all)) != NULL) {
+            add_volume(s, p, volume);
+        }
+    }
+    driver_told(s); /* for this function */
+}

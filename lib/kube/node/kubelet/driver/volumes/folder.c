@@ -1,0 +1,132 @@
+#include "kube/node/kubelet/driver/volumes/folder.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/mount.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/tree.h"
+
+int folder_fail(struct kvs_error *error, const char *path)
+{
+    (void)snprintf(error->msg, sizeof error->msg, "%.180s: %s", path, strerror(errno));
+    return KVS_E_IO;
+}
+
+void folder_path(const struct pod *p, char path[PATH_BYTES], const char *format, ...)
+{
+    int n = snprintf(path, PATH_BYTES, "%s/pods/%s", p->kubelet->options.root_dir, p->worker->uid);
+    va_list args;
+
+    va_start(args, format);
+    if (n < PATH_BYTES) {
+        (void)vsnprintf(path + n, (size_t)(PATH_BYTES - n), format, args);
+    }
+    va_end(args);
+}
+
+int folder_check_path(struct kvs_view path, struct kvs_error *error)
+{
+    if (path.len >= PATH_BYTES || (path.len > 0 && memchr(path.data, '\0', path.len) != NULL)) {
+        (void)snprintf(error->msg, sizeof error->msg,
+                       "path \"%.100s\" has a NUL character or more than %d bytes",
+                       (const char *)path.data, PATH_BYTES - 1);
+        return KVS_E_INVALID;
+    }
+    return 0;
+}
+
+int folder_make(const char *path, mode_t mode, struct kvs_error *error)
+{
+    if (mkdir(path, mode) != 0) {
+        return errno == EEXIST ? 0 : folder_fail(error, path);
+    }
+    return chmod(path, mode) != 0 ? folder_fail(error, path) : 0; /* whatever the umask is */
+}
+
+int folder_make_all(const char *path, struct kvs_error *error)
+{
+    char part[1024];
+
+    for (const char *at = path + 1;; at++) {
+        if (*at != '/' && *at != '\0') {
+            continue;
+        }
+        (void)snprintf(part, sizeof part, "%.*s", (int)(at - path), path);
+        if (mkdir(part, 0755) != 0 && errno != EEXIST) {
+            return folder_fail(error, part);
+        }
+        if (*at == '\0') {
+            return 0;
+        }
+    }
+}
+
+int folder_write(const char *path, mode_t mode, struct kvs_view text, struct kvs_error *error)
+{
+    int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, mode);
+    int err = 0;
+
+    if (fd < 0) {
+        return folder_fail(error, path);
+    }
+    if (fchmod(fd, mode) != 0 || write(fd, text.data, text.len) != (ssize_t)text.len) {
+        err = folder_fail(error, path);
+    }
+    (void)close(fd);
+    return err;
+}
+
+static bool read_part(const char *path, bool end, size_t most, struct buf *to)
+{
+    int fd = open(path, O_RDONLY | O_CLOEXEC | (end ? O_NOFOLLOW : 0));
+    uint8_t *at = fd >= 0 ? buf_reserve(to, most) : NULL;
+    ssize_t n;
+
+    if (end && at != NULL) {
+        (void)lseek(fd, -(off_t)most, SEEK_END); /* refused where the file is shorter */
+    }
+    n = at != NULL ? read(fd, at, most) : -1;
+
+    if (fd >= 0) {
+        (void)close(fd);
+    }
+    to->len += n > 0 ? (size_t)n : 0;
+    return n >= 0;
+}
+
+bool folder_read(const char *path, size_t most, struct buf *to)
+{
+    return read_part(path, false, most, to);
+}
+
+bool folder_read_end(const char *path, size_t most, struct buf *to)
+{
+    return read_part(path, true, most, to);
+}
+
+bool folder_unmount(const char *path)
+{
+    struct buf points;
+    bool ok;
+
+    buf_init(&points);
+    ok = tree_mounts(path, &points);
+    for (size_t at = 0; ok && at < points.len; at += strlen((char *)points.data + at) + 1) {
+        const char *point = (const char *)points.data + at;
+
+        /* Else the mounts below a shared one would also be unmounted where they came from. */
+        (void)mount(NULL, point, NULL, MS_REC | MS_SLAVE, NULL);
+        (void)umount2(point, MNT_DETACH | UMOUNT_NOFOLLOW);
+    }
+    if (ok && points.len > 0) {
+        buf_clear(&points);
+        ok = tree_mounts(path, &points) && points.len == 0;
+    }
+    buf_fini(&points);
+    return ok;
+}

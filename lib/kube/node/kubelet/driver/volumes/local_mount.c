@@ -1,0 +1,103 @@
+/* Local volumes with mountOptions or a read-only claim: the pod gets a bind mount. */
+#include <stdio.h>
+#include <string.h>
+#include <sys/mount.h>
+#include <sys/statvfs.h>
+
+#include "base/attr.h"
+#include "base/view.h"
+#include "kube/node/kubelet/driver/volumes/claims.h"
+#include "kube/node/kubelet/driver/csi/csi.h"
+
+#define LOCAL_VOLUMES "/volumes/kubernetes.io~local-volume/"
+#define ACCESS_TIMES  (MS_NOATIME | MS_RELATIME | MS_STRICTATIME)
+
+static const struct {
+    const char *name;
+    unsigned long set;
+    unsigned long clear;
+} options[] = {
+    {"defaults", 0, 0},
+    {"ro", MS_RDONLY, 0},
+    {"rw", 0, MS_RDONLY},
+    {"noexec", MS_NOEXEC, 0},
+    {"exec", 0, MS_NOEXEC},
+    {"nosuid", MS_NOSUID, 0},
+    {"suid", 0, MS_NOSUID},
+    {"nodev", MS_NODEV, 0},
+    {"dev", 0, MS_NODEV},
+    {"noatime", MS_NOATIME, ACCESS_TIMES},
+    {"relatime", MS_RELATIME, ACCESS_TIMES},
+    {"strictatime", MS_STRICTATIME, ACCESS_TIMES},
+    {"nodiratime", MS_NODIRATIME, 0},
+};
+
+static void report(struct pod *p, struct kvs_view option, const char *what)
+{
+    char text[256];
+
+    (void)snprintf(text, sizeof text, "mount option \"%.*s\" %s",
+                   (int)(option.len < 100 ? option.len : 100), (const char *)option.data, what);
+    pod_tell(p, KUBELET_WHOLE_POD, true, "MountOptionNotEnforced", text);
+}
+
+static void take_options(struct pod *p, const char *list, unsigned long *flags)
+{
+    struct kvs_view name;
+
+    while (view_next_item(&list, &name)) {
+        size_t i = 0;
+
+        while (i < ARRAY_LEN(options) && !view_equal_str(name, options[i].name)) {
+            i++;
+        }
+        if (i == ARRAY_LEN(options)) {
+            report(p, name, "has no effect on a local directory");
+            continue;
+        }
+        *flags = (*flags & ~options[i].clear) | options[i].set;
+        if ((options[i].set & (MS_NOEXEC | MS_NOSUID | MS_NODEV)) != 0) {
+            report(p, name,
+                   "is set on the node, but a runtime such as crun clears it in containers");
+        }
+    }
+}
+
+bool claims_is_mounted_readonly(const char *path)
+{
+    struct statvfs st;
+
+    return strstr(path, LOCAL_VOLUMES) != NULL && statvfs(path, &st) == 0 &&
+           (st.f_flag & ST_RDONLY) != 0;
+}
+
+int claims_mount_local(struct pod *p,
+                       const struct kubelet_claimed *found,
+                       bool readonly,
+                       char ret_path[PATH_BYTES],
+                       struct kvs_error *error)
+{
+    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(found->mount_options);
+    yyjson_mut_val *option;
+    unsigned long flags;
+    struct statvfs st;
+
+    folder_path(p, ret_path, LOCAL_VOLUMES "%s", (const char *)found->volume.data);
+    if (folder_make_all(ret_path, error) != 0) {
+        return KVS_E_IO;
+    }
+    if ((!csi_is_mounted(ret_path, false) &&
+         mount(found->path.data, ret_path, NULL, MS_BIND, NULL) != 0) ||
+        statvfs(ret_path, &st) != 0) {
+        return folder_fail(error, ret_path);
+    }
+    /* A remount drops the restrictions that it does not repeat. These ST_ and MS_ bits agree. */
+    flags = st.f_flag & (ST_RDONLY | ST_NOSUID | ST_NODEV | ST_NOEXEC);
+    while ((option = yyjson_mut_arr_iter_next(&it)) != NULL) {
+        take_options(p, cri_text(kube_json_str(option).data), &flags);
+    }
+    flags |= readonly ? MS_RDONLY : 0;
+    return mount(NULL, ret_path, NULL, MS_REMOUNT | MS_BIND | flags, NULL) != 0
+               ? folder_fail(error, ret_path)
+               : 0;
+}

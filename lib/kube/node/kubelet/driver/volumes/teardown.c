@@ -1,0 +1,218 @@
+/* The end of a pod's files. When its containers have stopped for good, its volumes go; the rest of
+ * its directory, and its logs, go with its object.
+ *
+ * A directory is unmounted first, then renamed to ROOT/pods/.removed-NUMBER, and deleted by a
+ * worker thread: it may be large, and a static pod may start again under the same uid. */
+#include <dirent.h>
+#include <errno.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/alloc.h"
+#include "base/attr.h"
+#include "base/tree.h"
+#include "kube/node/kubelet/driver/csi/csi.h"
+
+#define REMOVED ".removed-"
+#define DRIVEN  "kubernetes.io~csi"
+
+enum { RETRY_MS = 10 * 1000 };
+
+/* --- removal ---------------------------------------------------------------------------------- */
+
+struct removal {
+    struct loop_work work;
+    struct kubelet *kubelet;
+    char path[PATH_BYTES];
+    int error; /* errno */
+};
+
+static void removal_run(struct loop_work *work)
+{
+    struct removal *r = container_of(work, struct removal, work);
+
+    r->error = tree_remove(r->path);
+}
+
+static void removal_done(struct loop_work *work)
+{
+    struct removal *r = container_of(work, struct removal, work);
+    struct kubelet *k = r->kubelet;
+
+    if (r->error != 0) {
+        log_warn(k->log, "files of a pod cannot be removed", LOG_STR("path", r->path),
+                 LOG_STR("why", strerror(r->error)));
+    }
+    kvs_free(r);
+    k->n_removing--;
+    k->n_working--;
+    kubelet_end_if_idle(k);
+}
+
+/* What stays is found by the next sweep. */
+static void removal_begin(struct kubelet *k, const char *name)
+{
+    struct removal *r = kvs_calloc(1, sizeof *r);
+
+    if (r == NULL) {
+        return;
+    }
+    r->kubelet = k;
+    r->work = (struct loop_work){.run = removal_run, .done = removal_done};
+    (void)snprintf(r->path, sizeof r->path, "%s/pods/%s", k->options.root_dir, name);
+    if (loop_work_submit(k->loop, &r->work) != 0) {
+        kvs_free(r);
+        return;
+    }
+    k->n_removing++;
+    k->n_working++;
+}
+
+static bool unmount(struct kubelet *k, const char *path)
+{
+    if (!folder_unmount(path)) {
+        log_warn(k->log, "files of a pod are kept: something cannot be unmounted",
+                 LOG_STR("path", path));
+        return false;
+    }
+    return true;
+}
+
+/* `path` has no mounts. */
+static void discard(struct kubelet *k, const char *path)
+{
+    char name[64];
+    char moved[PATH_BYTES];
+
+    (void)snprintf(name, sizeof name, REMOVED "%" PRId64 "-%u", kubelet_now_ms(k), k->n_removed++);
+    (void)snprintf(moved, sizeof moved, "%s/pods/%s", k->options.root_dir, name);
+    if (rename(path, moved) == 0) {
+        removal_begin(k, name);
+    } else if (errno != ENOENT) {
+        (void)tree_remove(path); /* a full disk may refuse a new name */
+    }
+}
+
+/* --- volumes ---------------------------------------------------------------------------------- */
+
+/* All but those of CSI drivers. Mounts in them may also have come from containers. */
+static void discard_volumes(struct kubelet *k, const char *uid)
+{
+    char folder[PATH_BYTES];
+    char path[2 * PATH_BYTES];
+    const struct dirent *entry;
+    DIR *volumes;
+
+    (void)snprintf(folder, sizeof folder, "%s/pods/%s/volumes", k->options.root_dir, uid);
+    volumes = opendir(folder);
+    while (volumes != NULL && (entry = readdir(volumes)) != NULL) {
+        (void)snprintf(path, sizeof path, "%s/%s", folder, entry->d_name);
+        if (entry->d_name[0] != '.' && strcmp(entry->d_name, DRIVEN) != 0 && unmount(k, path)) {
+            discard(k, path);
+        }
+    }
+    if (volumes != NULL) {
+        (void)closedir(volumes);
+    }
+}
+
+/* False: a subPath is still mounted. No driver may then be told that its volume is unused. */
+static bool release_own(struct kubelet *k, const char *uid)
+{
+    static const char *const subpaths[] = {"volume-subpaths", "subpaths" /* earlier releases */};
+    char path[PATH_BYTES];
+
+    for (size_t i = 0; i < ARRAY_LEN(subpaths); i++) {
+        (void)snprintf(path, sizeof path, "%s/pods/%s/%s", k->options.root_dir, uid, subpaths[i]);
+        if (access(path, F_OK) == 0 && (!unmount(k, path) || tree_remove(path) != 0)) {
+            return false;
+        }
+    }
+    discard_volumes(k, uid);
+    return true;
+}
+
+bool volumes_release(struct pod *p)
+{
+    if (!p->released && release_own(p->kubelet, p->worker->uid)) {
+        p->released = true;
+        cgroups_clean(p->kubelet, p->worker->uid);
+    } else if (!p->released) {
+        loop_timer_start(&p->timer, RETRY_MS);
+    }
+    return p->released && csi_release(p->kubelet, p->worker->uid);
+}
+
+/* --- the rest --------------------------------------------------------------------------------- */
+
+/* Folders of logs are named NAMESPACE_NAME_UID. */
+static void remove_logs(const struct kubelet *k, const char *uid)
+{
+    DIR *logs = opendir(k->options.log_dir);
+    const struct dirent *entry;
+
+    while (logs != NULL && (entry = readdir(logs)) != NULL) {
+        const char *end = strrchr(entry->d_name, '_');
+
+        if (end != NULL && strcmp(end + 1, uid) == 0) {
+            char path[2 * PATH_BYTES];
+
+            (void)snprintf(path, sizeof path, "%s/%s", k->options.log_dir, entry->d_name);
+            (void)tree_remove(path);
+        }
+    }
+    if (logs != NULL) {
+        (void)closedir(logs);
+    }
+}
+
+void volumes_clean(struct kubelet *k, const char *uid)
+{
+    char folder[PATH_BYTES];
+
+    if (!release_own(k, uid) || !csi_release(k, uid)) {
+        return; /* the sweep comes back */
+    }
+    cgroups_clean(k, uid);
+    (void)snprintf(folder, sizeof folder, "%s/pods/%s", k->options.root_dir, uid);
+    if (csi_is_mounted(folder, true)) {
+        log_warn(k->log, "a pod's folder is kept: something is still mounted in it",
+                 LOG_STR("folder", folder));
+    } else {
+        discard(k, folder);
+    }
+    remove_logs(k, uid);
+}
+
+static bool is_known(const struct kubelet *k, const char *uid)
+{
+    LIST_FOREACH(it, &k->pods)
+    {
+        if (strcmp(list_entry(it, struct pod, node)->worker->uid, uid) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void volumes_sweep(struct kubelet *k)
+{
+    char path[PATH_BYTES];
+    const struct dirent *entry;
+    DIR *pods;
+
+    (void)snprintf(path, sizeof path, "%s/pods", k->options.root_dir);
+    pods = opendir(path);
+    while (pods != NULL && (entry = readdir(pods)) != NULL) {
+        if (entry->d_name[0] != '.' && !is_known(k, entry->d_name)) {
+            volumes_clean(k, entry->d_name);
+        } else if (k->n_removing == 0 && strncmp(entry->d_name, REMOVED, strlen(REMOVED)) == 0) {
+            removal_begin(k, entry->d_name);
+        }
+    }
+    if (pods != NULL) {
+        (void)closedir(pods);
+    }
+}

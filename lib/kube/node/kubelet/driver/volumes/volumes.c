@@ -1,0 +1,385 @@
+/* A pod's volumes. Its files on the node are below ROOT/pods/UID:
+ *
+ *   volumes/kubernetes.io~TYPE/NAME   volumes of its own (own_volume.h) and of drivers (csi.h)
+ *   claims/NAME                       links to volumes that it claims (claims.h)
+ *   volume-subpaths/                  parts of volumes (subpath.c)
+ *   containers/NAME/ATTEMPT           the last word of a container (terminationMessagePath)
+ *   etc-hosts                         /etc/hosts of its containers */
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/attr.h"
+#include "base/view.h"
+#include "kube/node/kubelet/driver/volumes/claims.h"
+#include "kube/node/kubelet/driver/runtime/cri_config.h"
+#include "kube/node/kubelet/atomic_dir.h"
+#include "kube/node/kubelet/driver/volumes/own_volume.h"
+
+/* --- volumes ---------------------------------------------------------------------------------- */
+
+/* Tokens are asked for before; who has none waits. */
+static int fill_tokens(const struct pod *p, struct kubelet_payload *payload, struct buf *why)
+{
+    for (size_t i = 0; i < payload->n; i++) {
+        struct kubelet_file *file = &payload->files[i];
+        const char *reason = "";
+
+        if (!file->is_token) {
+            continue;
+        }
+        file->content = supplies_token(p, file->audience, file->expiration_s, &reason);
+        if (file->content.len == 0) {
+            buf_printf(why, "failed to fetch token: %s", reason);
+            return KVS_E_UNAVAILABLE;
+        }
+    }
+    return 0;
+}
+
+/* Files that are made of objects. */
+static int
+write_payload(struct pod *p, yyjson_mut_val *volume, const char *path, struct kvs_error *error)
+{
+    const struct kubelet_lookup objects = supplies_lookup(p);
+    int64_t now_ms = kubelet_now_ms(p->kubelet);
+    struct kvs_view addresses[3];
+    struct kubelet_pod pod = describe_pod(p, addresses);
+    struct kubelet_payload payload;
+    struct arena arena;
+    struct buf why;
+    bool changed;
+    int err;
+
+    arena_init(&arena, 0);
+    buf_init(&why);
+    err = kubelet_payload(&pod, &objects, volume, &arena, &payload, &why);
+    if (err == 0) {
+        err = fill_tokens(p, &payload, &why);
+    }
+    if (err == 0) {
+        err = atomic_dir_write(
+            path, &payload, (struct kube_time){now_ms / 1000, (int32_t)(now_ms % 1000) * 1000000},
+            &changed, &why);
+    }
+    if (err != 0) {
+        (void)snprintf(error->msg, sizeof error->msg, "%.*s", (int)why.len,
+                       why.len > 0 ? (const char *)why.data : "");
+    }
+    buf_fini(&why);
+    arena_fini(&arena);
+    return err;
+}
+
+/* --- folders ---------------------------------------------------------------------------------- */
+
+static yyjson_mut_val *find_volume(const struct pod *p, struct kvs_view name)
+{
+    yyjson_mut_arr_iter iter;
+    yyjson_mut_val *volume;
+
+    yyjson_mut_arr_iter_init(kube_json_get(kube_json_get(pod_object(p), "spec"), "volumes"), &iter);
+    while ((volume = yyjson_mut_arr_iter_next(&iter)) != NULL) {
+        if (view_equal(kube_json_get_str(volume, "name"), name)) {
+            return volume;
+        }
+    }
+    return NULL;
+}
+
+void volumes_source(const struct pod *p, struct kvs_view name, char path[PATH_BYTES])
+{
+    yyjson_mut_val *volume = find_volume(p, name);
+    yyjson_mut_val *host = kube_json_get(volume, "hostPath");
+
+    if (claims_is(volume)) {
+        claims_source(p, name, path);
+    } else if (host != NULL) {
+        (void)snprintf(path, PATH_BYTES, "%s", cri_text(kube_json_get_str(host, "path").data));
+    } else if (kube_json_is_set(kube_json_get(volume, "csi"))) {
+        folder_path(p, path, "/volumes/kubernetes.io~csi/%.*s/mount", (int)name.len,
+                    (const char *)name.data);
+    } else if (!own_volume_path(p, volume, path)) {
+        path[0] = '\0';
+    }
+}
+
+const char *volumes_disk_name(struct pod *p, struct kvs_view name)
+{
+    yyjson_mut_val *volume = find_volume(p, name);
+    struct kubelet_claimed found;
+
+    return claims_known(p, volume, &found) ? found.volume.data : name.data;
+}
+
+bool volumes_is_readonly(const struct pod *p, struct kvs_view name)
+{
+    yyjson_mut_val *volume = find_volume(p, name);
+    char path[PATH_BYTES];
+
+    volumes_source(p, name, path);
+    return kubelet_has_payload(volume) || claims_is_mounted_readonly(path) ||
+           kube_json_get_bool(kube_json_get(volume, "csi"), "readOnly") ||
+           kube_json_get_bool(kube_json_get(volume, "persistentVolumeClaim"), "readOnly");
+}
+
+/* Never opens what exists: it may be a file that a pod or the node is using. */
+static int create_host(yyjson_mut_val *host, const char *path, struct kvs_error *error)
+{
+    if (access(path, F_OK) == 0) {
+        return 0;
+    }
+    if (kube_json_is(host, "type", "DirectoryOrCreate")) {
+        return folder_make_all(path, error);
+    }
+    if (kube_json_is(host, "type", "FileOrCreate") && mknod(path, S_IFREG | 0644, 0) != 0 &&
+        errno != EEXIST) {
+        return folder_fail(error, path);
+    }
+    return 0;
+}
+
+/* As upstream words it. */
+int volumes_check_host(yyjson_mut_val *host, struct kvs_error *error)
+{
+    static const struct {
+        const char *type;
+        mode_t mode;
+        const char *what;
+    } types[] = {{"Directory", S_IFDIR, "a directory"},
+                 {"DirectoryOrCreate", S_IFDIR, "a directory"},
+                 {"File", S_IFREG, "a file"},
+                 {"FileOrCreate", S_IFREG, "a file"},
+                 {"Socket", S_IFSOCK, "a socket file"},
+                 {"CharDevice", S_IFCHR, "a character device"},
+                 {"BlockDevice", S_IFBLK, "a block device"}};
+    const char *path = cri_text(kube_json_get_str(host, "path").data);
+    struct stat st;
+    int err = folder_check_path(kube_json_get_str(host, "path"), error);
+
+    if (err == 0) {
+        err = create_host(host, path, error);
+    }
+    for (size_t i = 0; i < ARRAY_LEN(types) && err == 0; i++) {
+        if (kube_json_is(host, "type", types[i].type) &&
+            (stat(path, &st) != 0 || (st.st_mode & S_IFMT) != types[i].mode)) {
+            (void)snprintf(error->msg, sizeof error->msg,
+                           "hostPath type check failed: %.150s is not %s", path, types[i].what);
+            err = KVS_E_INVALID;
+        }
+    }
+    return err;
+}
+
+/* --- setting up ------------------------------------------------------------------------------- */
+
+/* The member that says what a volume is; NULL if this kubelet implements that type. */
+static const char *unsupported_type(yyjson_mut_val *volume)
+{
+    static const char *const known[] = {
+        "name",        "emptyDir",  "configMap", "secret",    "hostPath",
+        "downwardAPI", "projected", "csi",       "ephemeral", "persistentVolumeClaim"};
+    yyjson_mut_obj_iter it = yyjson_mut_obj_iter_with(volume);
+    yyjson_mut_val *key;
+
+    while ((key = yyjson_mut_obj_iter_next(&it)) != NULL) {
+        size_t i = 0;
+
+        while (i < ARRAY_LEN(known) && !yyjson_mut_equals_str(key, known[i])) {
+            i++;
+        }
+        if (i == ARRAY_LEN(known) && kube_json_is_set(yyjson_mut_obj_iter_get_val(key))) {
+            return yyjson_mut_get_str(key);
+        }
+    }
+    return NULL;
+}
+
+static int set_up(struct pod *p, yyjson_mut_val *volume, struct kvs_error *error)
+{
+    yyjson_mut_val *host = kube_json_get(volume, "hostPath");
+    const char *type = unsupported_type(volume);
+    char path[PATH_BYTES];
+    int err;
+
+    if (type != NULL) {
+        (void)snprintf(error->msg, sizeof error->msg,
+                       "volumes of type %.40s are not supported by this kubelet; use a CSI driver",
+                       type);
+        return KVS_E_UNSUPPORTED;
+    }
+    if (host != NULL) {
+        return volumes_check_host(host, error);
+    }
+    if (!own_volume_path(p, volume, path)) {
+        return 0; /* a driver mounts it: csi_mount.c */
+    }
+    err = own_volume_make(p, volume, error);
+    return err == 0 && kubelet_has_payload(volume) ? write_payload(p, volume, path, error) : err;
+}
+
+/* Harmless for a volume that is in use. */
+static int prepare_volume(struct pod *p, yyjson_mut_val *volume, struct kvs_error *error)
+{
+    struct kvs_error why = {0};
+    int err;
+
+    if (claims_is(volume)) {
+        return claims_prepare(p, volume, error); /* it says itself which volume it means */
+    }
+    err = set_up(p, volume, &why);
+    if (err != 0) {
+        (void)snprintf(error->msg, sizeof error->msg,
+                       "MountVolume.SetUp failed for volume \"%.63s\" : %.150s",
+                       cri_text(kube_json_get_str(volume, "name").data),
+                       why.msg[0] != '\0' ? why.msg : kvs_strerror(err));
+    }
+    return err;
+}
+
+static bool is_listed(yyjson_mut_val *list, struct kvs_view name)
+{
+    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(list);
+    yyjson_mut_val *item;
+
+    while ((item = yyjson_mut_arr_iter_next(&it)) != NULL) {
+        if (view_equal(kube_json_get_str(item, "name"), name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool is_used(const struct pod *p, yyjson_mut_val *volume)
+{
+    struct kvs_view name = kube_json_get_str(volume, "name");
+    yyjson_mut_val *container;
+
+    for (int i = 0; (container = pod_container(p, i)) != NULL; i++) {
+        if (is_listed(kube_json_get(container, "volumeMounts"), name) ||
+            is_listed(kube_json_get(container, "volumeDevices"), name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+const int64_t *volumes_groups(const struct pod *p, struct arena *arena, size_t *ret_n)
+{
+    yyjson_mut_val *volumes = kube_json_get(kube_json_get(pod_object(p), "spec"), "volumes");
+    yyjson_mut_arr_iter iter = yyjson_mut_arr_iter_with(volumes);
+    int64_t *groups = arena_calloc(arena, yyjson_mut_arr_size(volumes) + 1, sizeof *groups);
+    yyjson_mut_val *volume;
+
+    *ret_n = 0;
+    while (groups != NULL && (volume = yyjson_mut_arr_iter_next(&iter)) != NULL) {
+        if (claims_is(volume) && is_used(p, volume) &&
+            claims_group(p, kube_json_get_str(volume, "name"), &groups[*ret_n])) {
+            (*ret_n)++;
+        }
+    }
+    return groups;
+}
+
+static int prepare_volumes(struct pod *p, struct kvs_error *error)
+{
+    yyjson_mut_arr_iter iter;
+    yyjson_mut_val *volume;
+    int err = 0;
+
+    yyjson_mut_arr_iter_init(kube_json_get(kube_json_get(pod_object(p), "spec"), "volumes"), &iter);
+    while (err == 0 && (volume = yyjson_mut_arr_iter_next(&iter)) != NULL) {
+        own_volume_upgrade(p, volume);
+        if (is_used(p, volume) || claims_is(volume) || unsupported_type(volume) != NULL) {
+            err = prepare_volume(p, volume, error);
+        }
+    }
+    return err;
+}
+
+int volumes_prepare(struct pod *p, struct kvs_error *error)
+{
+    static const char *const folders[] = {"", "/volumes", "/containers"};
+    char path[PATH_BYTES];
+    int err;
+
+    (void)snprintf(path, sizeof path, "%s/pods", p->kubelet->options.root_dir);
+    err = folder_make(path, 0750, error);
+    for (size_t i = 0; i < ARRAY_LEN(folders) && err == 0; i++) {
+        folder_path(p, path, "%s", folders[i]);
+        err = folder_make(path, 0750, error);
+    }
+    return err == 0 ? prepare_volumes(p, error) : err;
+}
+
+/* --- while the pod runs ----------------------------------------------------------------------- */
+
+static bool is_set_up(const struct pod *p, yyjson_mut_val *volume)
+{
+    char path[PATH_BYTES];
+    char data[PATH_BYTES + 8];
+
+    volumes_source(p, kube_json_get_str(volume, "name"), path);
+    if (claims_is(volume) || kube_json_is_set(kube_json_get(volume, "csi"))) {
+        return path[0] != '\0'; /* a network file system may hang */
+    }
+    (void)snprintf(data, sizeof data, "%s/..data", path);
+    return access(kubelet_has_payload(volume) ? data : path, F_OK) == 0;
+}
+
+int volumes_ensure(struct pod *p, struct kvs_view name, struct kvs_error *error)
+{
+    yyjson_mut_val *volume = find_volume(p, name);
+    struct kvs_error ignored = {0};
+
+    if (volume == NULL) {
+        (void)snprintf(error->msg, sizeof error->msg, "cannot find volume \"%.63s\" to mount",
+                       cri_text(name.data));
+        return KVS_E_INVALID;
+    }
+    if (!is_set_up(p, volume)) {
+        return prepare_volume(p, volume, error);
+    }
+    if (kubelet_has_payload(volume)) {
+        (void)prepare_volume(p, volume, &ignored); /* else it starts with the files that it has */
+    }
+    return 0;
+}
+
+void volumes_refresh(struct pod *p)
+{
+    yyjson_mut_arr_iter iter;
+    yyjson_mut_val *volume;
+
+    yyjson_mut_arr_iter_init(kube_json_get(kube_json_get(pod_object(p), "spec"), "volumes"), &iter);
+    while (!p->released && (volume = yyjson_mut_arr_iter_next(&iter)) != NULL) {
+        struct kvs_error why = {0};
+        bool is_due = kubelet_has_payload(volume) ? is_used(p, volume)
+                                                  : claims_is(volume) && !is_set_up(p, volume);
+
+        if (is_due && prepare_volume(p, volume, &why) != 0) {
+            pod_tell(p, KUBELET_WHOLE_POD, true, "FailedMount", why.msg);
+        }
+    }
+}
+
+void volumes_see(struct pod *p, yyjson_mut_val *next)
+{
+    static const char *const maps[] = {"labels", "annotations"};
+    yyjson_mut_val *before = kube_json_get(pod_object(p), "metadata");
+    yyjson_mut_val *after = kube_json_get(next, "metadata");
+
+    for (size_t i = 0; i < ARRAY_LEN(maps); i++) {
+        yyjson_mut_val *old = kube_json_get(before, maps[i]);
+        yyjson_mut_val *new = kube_json_get(after, maps[i]);
+
+        /* Without the timer a refresh is under way, and will see the new object. */
+        if (old != new && (old == NULL || new == NULL || !kube_json_equal(old, new)) &&
+            p->refresh.active) {
+            supplies_expire(p);
+            loop_timer_start(&p->refresh, 1);
+        }
+    }
+}
