@@ -1,4 +1,4 @@
-# The rooms of an object, lowest first; kvs_kube is all of them.
+# The wings in the order of their includes. kvs_kube links the modules that every user of objects needs.
 add_subdirectory(object/text)
 add_subdirectory(object/schema)
 add_subdirectory(object/json)
@@ -20,28 +20,33 @@ target_link_libraries(kvs_kube INTERFACE
   kvs_kube_schema kvs_kube_text)
 
 add_subdirectory(object/cel)
-add_subdirectory(access/admission)
 add_subdirectory(object/pbc)
-add_subdirectory(storage/encryption)
-add_subdirectory(storage/registry)
+add_subdirectory(object/volume)
+
+add_subdirectory(access/admission)
 add_subdirectory(access/auth)
 add_subdirectory(access/flow)
 add_subdirectory(access/audit)
-add_subdirectory(api/relay)
-add_subdirectory(api/usage)
-add_subdirectory(object/volume)
 add_subdirectory(access/webhook)
 add_subdirectory(access/external)
-add_subdirectory(api)
 add_subdirectory(access/pki)
+
+add_subdirectory(storage/encryption)
+add_subdirectory(storage/registry)
 add_subdirectory(storage/client)
+
+add_subdirectory(api/relay)
+add_subdirectory(api/usage)
+add_subdirectory(api)
+
 add_subdirectory(control/runner)
 add_subdirectory(control/controllers)
 add_subdirectory(control/cloud)
 add_subdirectory(control/component)
-add_subdirectory(node/kubelet)
 add_subdirectory(control/scheduler)
 add_subdirectory(control/scheduler/driver)
+
+add_subdirectory(node/kubelet)
 add_subdirectory(node/dns)
 add_subdirectory(node/dns/driver)
 add_subdirectory(node/proxy)
