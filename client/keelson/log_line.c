@@ -29,19 +29,14 @@ static struct kvs_view quoted_after(struct kvs_view line, const char *key)
     return quote == NULL ? (struct kvs_view){0} : (struct kvs_view){from, (size_t)(quote - from)};
 }
 
-static bool begins_with(struct kvs_view line, const char *text)
-{
-    return line.len >= strlen(text) && memcmp(line.data, text, strlen(text)) == 0;
-}
-
 int64_t log_line_time(struct kvs_view line)
 {
     struct kvs_view text = {0};
     struct kube_time t;
 
-    if (begins_with(line, "{")) {
+    if (view_starts_with(line, "{")) {
         text = quoted_after(line, "\"ts\":\"");
-    } else if (begins_with(line, "time=\"")) {
+    } else if (view_starts_with(line, "time=\"")) {
         text = quoted_after(line, "time=\"");
     }
     return text.len > 0 && kube_time_parse(text, &t, NULL) == 0 ? t.seconds * NS_PER_S + t.nanos
@@ -105,7 +100,7 @@ static bool add_json(struct buf *to, struct kvs_view line)
     yyjson_mut_obj_iter each;
     bool ours;
 
-    if (!begins_with(line, "{") ||
+    if (!view_starts_with(line, "{") ||
         kube_json_read(line, &limits, kube_json_heap(), &doc, NULL) != 0) {
         return false;
     }
@@ -134,7 +129,7 @@ static size_t value_len(struct kvs_view text)
     const char *at = text.data;
     size_t len = 0;
 
-    if (!begins_with(text, "\"")) {
+    if (!view_starts_with(text, "\"")) {
         const char *space = memchr(at, ' ', text.len);
 
         return space == NULL ? text.len : (size_t)(space - at);
@@ -153,13 +148,13 @@ static void skip(struct kvs_view *text, size_t len)
 /* Takes `key=VALUE ` off the beginning of `text`. */
 static bool take(struct kvs_view *text, const char *key, struct kvs_view *ret_value)
 {
-    if (!begins_with(*text, key)) {
+    if (!view_starts_with(*text, key)) {
         return false;
     }
     skip(text, strlen(key));
     *ret_value = (struct kvs_view){text->data, value_len(*text)};
     skip(text, ret_value->len);
-    if (begins_with(*text, " ")) {
+    if (view_starts_with(*text, " ")) {
         skip(text, 1);
     }
     return true;
@@ -170,7 +165,7 @@ static void add_unquoted(struct buf *to, struct kvs_view text)
 {
     const char *at = text.data;
 
-    if (!begins_with(text, "\"") || text.len < 2) {
+    if (!view_starts_with(text, "\"") || text.len < 2) {
         buf_append_view(to, text);
         return;
     }

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/view.h"
 #include "json.h"
 #include "output.h"
 #include "quote.h"
@@ -19,11 +20,6 @@ static void put(const char *before, struct kvs_view text, const char *behind)
 static bool is_open_end(struct kvs_view end)
 {
     return end.len == 1 && *(const char *)end.data == '\0';
-}
-
-static bool view_same(struct kvs_view a, struct kvs_view b)
-{
-    return a.len == b.len && memcmp(a.data, b.data, a.len) == 0;
 }
 
 /* ---- simple ---- */
@@ -43,7 +39,7 @@ static void put_perm(const struct kvs_perm *p)
         put("", p->range_end, ")");
     }
     end = ctl_alloc(p->key.len);
-    if (view_same(p->range_end, (struct kvs_view){end, kvs_prefix_end(p->key, end)})) {
+    if (view_equal(p->range_end, (struct kvs_view){end, kvs_prefix_end(p->key, end)})) {
         put(" (prefix ", p->key, ")");
     }
     ctl_free(end);

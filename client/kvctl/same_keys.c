@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/checksum.h"
+#include "base/view.h"
 #include "quote.h"
 
 /* Pages of about this size: etcd counts all keys of a range for each page, so few are better, and
@@ -86,14 +87,9 @@ static int pages_next(struct pages *p, const struct kvs_kv **ret_kv, struct kvs_
     return 0;
 }
 
-static bool view_same(struct kvs_view a, struct kvs_view b)
-{
-    return a.len == b.len && (a.len == 0 || memcmp(a.data, b.data, a.len) == 0);
-}
-
 static bool kv_same(const struct kvs_kv *a, const struct kvs_kv *b)
 {
-    return a != NULL && b != NULL && view_same(a->key, b->key) && view_same(a->value, b->value) &&
+    return a != NULL && b != NULL && view_equal(a->key, b->key) && view_equal(a->value, b->value) &&
            a->create_revision == b->create_revision && a->mod_revision == b->mod_revision &&
            a->version == b->version && a->lease == b->lease;
 }

@@ -1,6 +1,7 @@
 #include "base/arena.h"
 
 #include <stdint.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "base/alloc.h"
@@ -157,4 +158,32 @@ char *arena_strndup(struct arena *a, const char *text, size_t len)
         copy[len] = '\0';
     }
     return copy;
+}
+
+struct kvs_view arena_vprintf(struct arena *a, const char *format, va_list args)
+{
+    va_list again;
+    char *text;
+    int len;
+
+    va_copy(again, args);
+    len = vsnprintf(NULL, 0, format, again);
+    va_end(again);
+    text = len < 0 ? NULL : arena_alloc(a, (size_t)len + 1);
+    if (text == NULL) {
+        return (struct kvs_view){NULL, 0};
+    }
+    (void)vsnprintf(text, (size_t)len + 1, format, args);
+    return (struct kvs_view){text, (size_t)len};
+}
+
+struct kvs_view arena_printf(struct arena *a, const char *format, ...)
+{
+    struct kvs_view text;
+    va_list args;
+
+    va_start(args, format);
+    text = arena_vprintf(a, format, args);
+    va_end(args);
+    return text;
 }

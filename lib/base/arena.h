@@ -2,6 +2,7 @@
 #ifndef BASE_ARENA_H
 #define BASE_ARENA_H
 
+#include <stdarg.h>
 #include <stdbool.h>
 #include <stddef.h>
 
@@ -45,5 +46,11 @@ KVS_MUST_USE int arena_copy(struct arena *a, struct kvs_view from, struct kvs_vi
 
 /* NUL-terminated copy; NULL if out of memory. */
 KVS_MUST_USE char *arena_strndup(struct arena *a, const char *text, size_t len);
+
+/* Formatted text, followed by a NUL. `data` is NULL if out of memory or over the limit. */
+KVS_MUST_USE struct kvs_view arena_printf(struct arena *a, const char *format, ...)
+    KVS_PRINTF(2, 3);
+KVS_MUST_USE struct kvs_view arena_vprintf(struct arena *a, const char *format, va_list args)
+    KVS_PRINTF(2, 0);
 
 #endif

@@ -9,9 +9,18 @@
 
 #define VIEW_LITERAL(text) ((struct kvs_view){(text), sizeof(text) - 1})
 
+/* The two arguments that "%.*s" takes. */
+#define PRINT_VIEW(view) (int)(view).len, (view).len == 0 ? "" : (const char *)(view).data
+
 static inline struct kvs_view view_make(const void *data, size_t len)
 {
     return (struct kvs_view){data, len};
+}
+
+/* The bytes from `begin` up to, but not including, `end`. */
+static inline struct kvs_view view_between(const char *begin, const char *end)
+{
+    return (struct kvs_view){begin, (size_t)(end - begin)};
 }
 
 static inline struct kvs_view view_str(const char *text)
@@ -41,11 +50,66 @@ static inline bool view_equal_str(struct kvs_view a, const char *text)
     return view_equal(a, view_str(text));
 }
 
+static inline bool view_has_prefix(struct kvs_view text, struct kvs_view prefix)
+{
+    return text.len >= prefix.len && view_equal(view_make(text.data, prefix.len), prefix);
+}
+
+static inline bool view_starts_with(struct kvs_view text, const char *prefix)
+{
+    return view_has_prefix(text, view_str(prefix));
+}
+
+/* `text` without its first `n` bytes. It has at least that many. */
+static inline struct kvs_view view_skip(struct kvs_view text, size_t n)
+{
+    return n == 0 ? text : view_make((const char *)text.data + n, text.len - n);
+}
+
+static inline bool view_ends_with(struct kvs_view text, const char *suffix)
+{
+    size_t len = strlen(suffix);
+
+    return text.len >= len && view_equal_str(view_skip(text, text.len - len), suffix);
+}
+
+/* If `text` starts with `prefix`, sets `ret_rest` to what follows it. */
+static inline bool
+view_cut_prefix(struct kvs_view text, const char *prefix, struct kvs_view *ret_rest)
+{
+    if (!view_starts_with(text, prefix)) {
+        return false;
+    }
+    *ret_rest = view_skip(text, strlen(prefix));
+    return true;
+}
+
+/* `text` without the bytes of `set` at both ends. */
+static inline struct kvs_view view_trim(struct kvs_view text, const char *set)
+{
+    const char *bytes = text.data;
+    size_t set_len = strlen(set);
+    size_t start = 0;
+
+    while (text.len > 0 && memchr(set, bytes[text.len - 1], set_len) != NULL) {
+        text.len--;
+    }
+    while (start < text.len && memchr(set, bytes[start], set_len) != NULL) {
+        start++;
+    }
+    return view_skip(text, start);
+}
+
+/* `text` without ASCII white space at both ends. */
+static inline struct kvs_view view_trim_space(struct kvs_view text)
+{
+    return view_trim(text, " \t\n\v\f\r");
+}
+
 /* The next item of a list with commas, without the blanks around it; moves `list` on. False at the
  * end. */
 static inline bool view_next_item(const char **list, struct kvs_view *ret_item)
 {
-    static const char blanks[] = " \t\r\n";
     const char *at = *list;
     size_t len = strcspn(at, ",");
 
@@ -53,14 +117,7 @@ static inline bool view_next_item(const char **list, struct kvs_view *ret_item)
         return false;
     }
     *list = at + len + (at[len] == ',' ? 1 : 0);
-    while (len > 0 && strchr(blanks, *at) != NULL) {
-        at++;
-        len--;
-    }
-    while (len > 0 && strchr(blanks, at[len - 1]) != NULL) {
-        len--;
-    }
-    *ret_item = view_make(at, len);
+    *ret_item = view_trim(view_make(at, len), " \t\r\n");
     return true;
 }
 

@@ -2,11 +2,6 @@
 #include "base/view.h"
 #include "mvcc/mvcc_int.h"
 
-static bool has_prefix(struct kvs_view key, struct kvs_view prefix)
-{
-    return key.len >= prefix.len && view_equal(view_make(key.data, prefix.len), prefix);
-}
-
 int mvcc_measure(struct mvcc *m, struct kvs_view prefix, int64_t *ret_keys, int64_t *ret_bytes)
 {
     struct mvcc_read read = read_internal(m, m->state.revision);
@@ -22,7 +17,7 @@ int mvcc_measure(struct mvcc *m, struct kvs_view prefix, int64_t *ret_keys, int6
     }
     it.scan.with_values = false;
     it.releases_map = true;
-    while ((err = iter_next(&it, &record)) == 0 && has_prefix(record.key, prefix)) {
+    while ((err = iter_next(&it, &record)) == 0 && view_has_prefix(record.key, prefix)) {
         (*ret_keys)++;
         *ret_bytes += (int64_t)(record.key.len + record.value.len);
     }

@@ -6,7 +6,6 @@
 #include "base/assert.h"
 #include "base/attr.h"
 #include "base/view.h"
-#include "kube/node/kubelet/print.h"
 #include "kube/object/meta/object_meta.h"
 #include "pod.h"
 
@@ -86,7 +85,7 @@ static void read_port(yyjson_mut_val *port, struct pod_port *to)
     to->port = (uint16_t)kube_json_get_int(port, "hostPort", 0);
     to->protocol = protocol.len > 0 ? *(const char *)protocol.data : 'T';
     if (!view_equal_str(address, "0.0.0.0") && !view_equal_str(address, "::")) {
-        (void)snprintf(to->address, sizeof to->address, "%.*s", KUBELET_TEXT(address));
+        (void)snprintf(to->address, sizeof to->address, "%.*s", PRINT_VIEW(address));
     }
 }
 

@@ -335,17 +335,6 @@ struct impersonation {
     bool asked;
 };
 
-static bool header_begins(struct kvs_view name, const char *prefix, struct kvs_view *ret_rest)
-{
-    size_t len = strlen(prefix);
-
-    if (name.len < len || memcmp(name.data, prefix, len) != 0) {
-        return false;
-    }
-    *ret_rest = view_make((const char *)name.data + len, name.len - len);
-    return true;
-}
-
 static int impersonation_read(struct api_call *c, struct impersonation *i)
 {
     struct kvs_view name;
@@ -355,7 +344,7 @@ static int impersonation_read(struct api_call *c, struct impersonation *i)
     size_t n = 0;
 
     while (n < IMPERSONATED_MAX && rpc_call_header_next(c->call, &at, &name, &value)) {
-        if (!header_begins(name, "impersonate-", &key)) {
+        if (!view_cut_prefix(name, "impersonate-", &key)) {
             continue;
         }
         if (!i->asked) {
@@ -372,7 +361,7 @@ static int impersonation_read(struct api_call *c, struct impersonation *i)
             i->user.uid = value;
         } else if (view_equal_str(key, "group")) {
             i->groups[i->user.n_groups++] = value;
-        } else if (header_begins(key, "extra-", &key) &&
+        } else if (view_cut_prefix(key, "extra-", &key) &&
                    user_extra_add(c->arena, i->extra, &i->user.n_extra, key, value) != 0) {
             return KVS_E_NOMEM;
         }

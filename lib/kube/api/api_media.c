@@ -23,18 +23,6 @@ struct media_clause {
     bool indented;
 };
 
-static struct kvs_view media_trim(const char *from, size_t len)
-{
-    while (len > 0 && *from == ' ') {
-        from++;
-        len--;
-    }
-    while (len > 0 && from[len - 1] == ' ') {
-        len--;
-    }
-    return view_make(from, len);
-}
-
 /* The next piece up to `separator`; false at the end. */
 static bool media_next(struct kvs_view *rest, char separator, struct kvs_view *ret_piece)
 {
@@ -47,7 +35,7 @@ static bool media_next(struct kvs_view *rest, char separator, struct kvs_view *r
     }
     end = memchr(from, separator, rest->len);
     len = end == NULL ? rest->len : (size_t)(end - from);
-    *ret_piece = media_trim(from, len);
+    *ret_piece = view_trim(view_make(from, len), " ");
     *rest = end == NULL ? view_make(NULL, 0) : view_make(end + 1, rest->len - len - 1);
     return true;
 }
@@ -78,7 +66,7 @@ static void media_parameter(struct media_clause *m, struct kvs_view parameter)
     if (!media_next(&value, '=', &name) || value.len == 0) {
         return;
     }
-    value = media_trim(value.data, value.len);
+    value = view_trim(value, " ");
     for (size_t i = 0; i < ARRAY_LEN(texts); i++) {
         if (view_equal_str(name, texts[i].name)) {
             *texts[i].to = value;

@@ -1,5 +1,6 @@
 /* PodNodeSelector: a namespace's pods are bound to the nodes that its annotation, or else the
  * configuration, selects. */
+#include "base/view.h"
 #include "kube/access/admission/admission_int.h"
 #include "kube/access/admission/config.h"
 #include "kube/object/meta/object_meta.h"
@@ -8,17 +9,6 @@
 #define ANNOTATION "scheduler.alpha.kubernetes.io/node-selector"
 
 enum { LABELS_MAX = 100 }; /* each is looked up in the pod's selector */
-
-static struct kvs_view trimmed(const char *begin, const char *end)
-{
-    while (begin < end && *begin == ' ') {
-        begin++;
-    }
-    while (begin < end && end[-1] == ' ') {
-        end--;
-    }
-    return view_make(begin, (size_t)(end - begin));
-}
 
 yyjson_mut_val *admit_labels_parse(struct kube_edit *e, struct kvs_view text)
 {
@@ -32,11 +22,12 @@ yyjson_mut_val *admit_labels_parse(struct kube_edit *e, struct kvs_view text)
         struct kube_name_messages messages;
 
         if (equals == NULL || n == LABELS_MAX ||
-            !kube_name_qualified(trimmed(begin, equals), &messages) ||
-            !kube_name_label_value(trimmed(equals + 1, end), &messages)) {
+            !kube_name_qualified(view_trim(view_between(begin, equals), " "), &messages) ||
+            !kube_name_label_value(view_trim(view_between(equals + 1, end), " "), &messages)) {
             return NULL;
         }
-        edit_map(e, labels, trimmed(begin, equals), trimmed(equals + 1, end));
+        edit_map(e, labels, view_trim(view_between(begin, equals), " "),
+                 view_trim(view_between(equals + 1, end), " "));
         at += (size_t)(end - begin) + 1;
     }
     return labels;

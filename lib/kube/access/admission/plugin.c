@@ -27,21 +27,13 @@ struct kvs_view admit_name(const struct kube_admission *a)
 /* The name outlives the object, which may be built again. */
 static void admit_refuse(struct kube_admission *a, const char *format, va_list args)
 {
+    const char *text = arena_vprintf(a->arena, format, args).data;
     struct kvs_view name;
-    va_list again;
-    char *text;
-    int len;
 
-    va_copy(again, args);
-    len = vsnprintf(NULL, 0, format, again);
-    va_end(again);
-    kvs_assert(len >= 0);
-    text = arena_alloc(a->arena, (size_t)len + 1);
     if (text == NULL || arena_copy(a->arena, admit_name(a), &name) != 0) {
         a->err = KVS_E_NOMEM;
         return;
     }
-    (void)vsnprintf(text, (size_t)len + 1, format, args);
     kube_status_forbidden(a->status, a->route->resource, name, "%s", text);
     a->err = KVS_E_INVALID;
 }

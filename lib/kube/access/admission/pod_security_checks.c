@@ -25,11 +25,6 @@ static bool is_allowed(const struct finding *f, const struct allowed *list, stru
     return false;
 }
 
-static bool has_prefix(struct kvs_view text, const char *prefix)
-{
-    return text.len >= strlen(prefix) && memcmp(text.data, prefix, strlen(prefix)) == 0;
-}
-
 /* A field of the security context of a container or of a pod's spec. */
 static yyjson_mut_val *setting(yyjson_mut_val *holder, const char *name)
 {
@@ -57,7 +52,7 @@ static bool profile_is_loose(struct finding *f, yyjson_mut_val *profile)
 
 static bool annotation_is_loose(struct kvs_view value, const char *also_allowed)
 {
-    return !view_equal_str(value, "runtime/default") && !has_prefix(value, "localhost/") &&
+    return !view_equal_str(value, "runtime/default") && !view_starts_with(value, "localhost/") &&
            !view_equal_str(value, also_allowed);
 }
 
@@ -85,7 +80,8 @@ static void check_app_armor(struct finding *f)
     yyjson_mut_val *key;
 
     while ((key = yyjson_mut_obj_iter_next(&at)) != NULL) {
-        if (has_prefix(kube_json_str(key), "container.apparmor.security.beta.kubernetes.io/") &&
+        if (view_starts_with(kube_json_str(key),
+                             "container.apparmor.security.beta.kubernetes.io/") &&
             annotation_is_loose(kube_json_str(yyjson_mut_obj_iter_get_val(key)), "")) {
             add_annotation(f, &annotations, key);
         }
@@ -127,7 +123,7 @@ static void check_seccomp_annotations(struct finding *f)
         struct kvs_view name = kube_json_str(key);
         bool counts =
             view_equal_str(name, "seccomp.security.alpha.kubernetes.io/pod") ||
-            (has_prefix(name, prefix) &&
+            (view_starts_with(name, prefix) &&
              texts_have(&f->names, view_make((const char *)name.data + skip, name.len - skip)));
 
         if (counts && annotation_is_loose(kube_json_str(yyjson_mut_obj_iter_get_val(key)),

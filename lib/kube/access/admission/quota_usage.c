@@ -12,13 +12,6 @@
 
 static const char class_suffix[] = ".storageclass.storage.k8s.io/";
 
-static bool starts_with(struct kvs_view text, const char *prefix)
-{
-    size_t len = strlen(prefix);
-
-    return text.len >= len && memcmp(text.data, prefix, len) == 0;
-}
-
 static bool contains(struct kvs_view text, const char *part)
 {
     return text.len > 0 && memmem(text.data, text.len, part, strlen(part)) != NULL;
@@ -62,9 +55,9 @@ static bool pods_count(struct kvs_view name)
         "limits.ephemeral-storage",
     };
 
-    return one_of(name, names, ARRAY_LEN(names)) || starts_with(name, "hugepages-") ||
-           starts_with(name, "requests.hugepages-") ||
-           (starts_with(name, "requests.") && is_extended(name));
+    return one_of(name, names, ARRAY_LEN(names)) || view_starts_with(name, "hugepages-") ||
+           view_starts_with(name, "requests.hugepages-") ||
+           (view_starts_with(name, "requests.") && is_extended(name));
 }
 
 static bool claims_count(struct kvs_view name)
@@ -150,7 +143,7 @@ static void usage_of_requests(struct kube_amounts *to, const struct kube_amounts
     to->failed = to->failed || requests->failed;
     for (size_t i = 0; i < requests->n; i++) {
         const struct kube_amount *request = &requests->items[i];
-        bool plain = is_compute(request->name) || starts_with(request->name, "hugepages-");
+        bool plain = is_compute(request->name) || view_starts_with(request->name, "hugepages-");
 
         if (plain) {
             usage_add(to, "", request->name, request->value);

@@ -39,17 +39,6 @@ static bool is_blank(char c)
     return c == ' ' || c == '\t';
 }
 
-static struct kvs_view trim(const char *from, const char *end)
-{
-    while (from < end && is_blank(*from)) {
-        from++;
-    }
-    while (from < end && is_blank(end[-1])) {
-        end--;
-    }
-    return view_make(from, (size_t)(end - from));
-}
-
 /* What is between quotes, a doubled one being one; `at` goes behind it. */
 static int
 csv_quoted(struct arena *arena, const char **at, const char *end, struct kvs_view *ret_field)
@@ -87,13 +76,13 @@ csv_field(struct token_file *f, const char **at, const char *end, struct kvs_vie
         err = csv_quoted(&f->arena, at, end, ret_field);
         next = memchr(*at, f->separator, (size_t)(end - *at));
         next = next == NULL ? end : next;
-        err = err == 0 && trim(*at, next).len > 0 ? KVS_E_INVALID : err;
+        err = err == 0 && view_trim(view_between(*at, next), " \t").len > 0 ? KVS_E_INVALID : err;
     } else {
         next = memchr(*at, f->separator, (size_t)(end - *at));
         next = next == NULL ? end : next;
         err = memchr(*at, '"', (size_t)(next - *at)) != NULL
                   ? KVS_E_INVALID
-                  : arena_copy(&f->arena, trim(*at, next), ret_field);
+                  : arena_copy(&f->arena, view_trim(view_between(*at, next), " \t"), ret_field);
     }
     *at = next < end ? next + 1 : end;
     return err;
@@ -124,7 +113,7 @@ static int csv_groups(struct arena *arena, struct kvs_view text, struct kube_use
     while (from < end) {
         const char *comma = memchr(from, ',', (size_t)(end - from));
         const char *to = comma == NULL ? end : comma;
-        struct kvs_view group = trim(from, to);
+        struct kvs_view group = view_trim(view_between(from, to), " \t");
 
         if (group.len > 0) {
             groups[user->n_groups++] = group;

@@ -20,24 +20,17 @@ struct control_effect *status_update(struct control_sync *s,
 
 struct kvs_view sync_print(struct control_sync *s, const char *format, ...)
 {
-    char *text = NULL;
+    struct kvs_view text;
     va_list args;
-    int len;
 
     va_start(args, format);
-    len = vsnprintf(NULL, 0, format, args);
+    text = arena_vprintf(s->arena, format, args);
     va_end(args);
-    if (len >= 0) {
-        text = arena_alloc(s->arena, (size_t)len + 1);
-    }
-    if (text == NULL) {
+    if (text.data == NULL) {
         s->edit.failed = true;
         return view_make("", 0);
     }
-    va_start(args, format);
-    (void)vsnprintf(text, (size_t)len + 1, format, args);
-    va_end(args);
-    return view_make(text, (size_t)len);
+    return text;
 }
 
 void sync_again_at(struct control_sync *s, int64_t seconds)

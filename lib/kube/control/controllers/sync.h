@@ -19,9 +19,6 @@ struct control_effect *status_update(struct control_sync *s,
 /* Printed into the arena; empty after a failure. Views are printed with PRINT_VIEW. */
 struct kvs_view sync_print(struct control_sync *s, const char *format, ...) KVS_PRINTF(2, 3);
 
-/* "%.*s" of a view. */
-#define PRINT_VIEW(view) (int)(view).len, (view).len == 0 ? "" : (const char *)(view).data
-
 static inline int64_t sync_now_s(const struct control_sync *s)
 {
     return (int64_t)(s->now_ns / 1000000000u);

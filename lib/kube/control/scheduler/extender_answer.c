@@ -90,7 +90,7 @@ kept_read(struct sched *s, yyjson_mut_val *answer, const uint32_t *places, uint8
             buf_printf(&q->failure,
                        "extender \"%s\" claims a filtered node \"%.*s\" which is not found in the "
                        "input node list",
-                       q->extender->url, VIEW_ARGS(name));
+                       q->extender->url, PRINT_VIEW(name));
             return KVS_E_INVALID;
         }
         fates[place - 1] = KEPT;
@@ -192,7 +192,7 @@ victims_read(struct sched *s, struct sched_node *n, yyjson_mut_val *list, struct
             buf_printf(&s->question.failure,
                        "extender: %s claims to preempt pod (UID: &{%.*s}) on node: %.*s, but the "
                        "pod is not found on that node",
-                       s->question.extender->url, VIEW_ARGS(uid), VIEW_ARGS(n->name));
+                       s->question.extender->url, PRINT_VIEW(uid), PRINT_VIEW(n->name));
             return KVS_E_INVALID;
         }
         pointers_remove(victims, pod); /* named twice */
@@ -219,7 +219,7 @@ static int candidate_read(struct sched *s, yyjson_mut_val *key, struct pointers 
                                   yyjson_mut_get_sint(member(from, "NumPDBViolations")));
     } else if (err == 0 && !q->extender->ignorable) {
         buf_printf(&q->failure, "expected at least one victim pod on node \"%.*s\"",
-                   VIEW_ARGS(n->name));
+                   PRINT_VIEW(n->name));
         err = KVS_E_INVALID;
     }
     pointers_fini(&victims);

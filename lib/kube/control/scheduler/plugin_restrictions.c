@@ -32,7 +32,7 @@ static int restrictions_begin(struct sched_cycle *c, sched_verdict *ret_verdict,
         if (claim == NULL && !class->ephemeral[i]) {
             return sched_verdict_say(c->sched, SCHED_PLUGIN_RESTRICTIONS, ret_verdict,
                                      "persistentvolumeclaim \"%.*s\" not found",
-                                     VIEW_ARGS(class->claims[i]));
+                                     PRINT_VIEW(class->claims[i]));
         }
         if (claim != NULL && claim->for_one_pod &&
             claim_is_used(class->namespace, class->claims[i])) {

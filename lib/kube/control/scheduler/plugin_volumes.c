@@ -21,27 +21,27 @@ static int claim_check(struct sched_cycle *c, size_t i, sched_verdict *ret_verdi
         return sched_verdict_say(
             s, SCHED_PLUGIN_VOLUMES, ret_verdict,
             "waiting for ephemeral volume controller to create the persistentvolumeclaim \"%.*s\"",
-            VIEW_ARGS(name));
+            PRINT_VIEW(name));
     }
     if (claim == NULL) {
         return sched_verdict_say(s, SCHED_PLUGIN_VOLUMES, ret_verdict,
-                                 "persistentvolumeclaim \"%.*s\" not found", VIEW_ARGS(name));
+                                 "persistentvolumeclaim \"%.*s\" not found", PRINT_VIEW(name));
     }
     if (claim->lost) {
         return sched_verdict_say(
             s, SCHED_PLUGIN_VOLUMES, ret_verdict,
             "persistentvolumeclaim \"%.*s\" bound to non-existent persistentvolume \"%.*s\"",
-            VIEW_ARGS(name), VIEW_ARGS(claim->face->volume));
+            PRINT_VIEW(name), PRINT_VIEW(claim->face->volume));
     }
     if (claim->face->is_deleting) {
         return sched_verdict_say(s, SCHED_PLUGIN_VOLUMES, ret_verdict,
                                  "persistentvolumeclaim \"%.*s\" is being deleted",
-                                 VIEW_ARGS(name));
+                                 PRINT_VIEW(name));
     }
     if (c->class->ephemeral[i] && !view_equal(claim->owner, c->pod->uid)) {
         return sched_verdict_say(s, SCHED_PLUGIN_VOLUMES, ret_verdict,
                                  "PVC %.*s was not created for pod %.*s (pod is not owner)",
-                                 VIEW_ARGS(claim->key), VIEW_ARGS(c->pod->key));
+                                 PRINT_VIEW(claim->key), PRINT_VIEW(c->pod->key));
     }
     return 0;
 }

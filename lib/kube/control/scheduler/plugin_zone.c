@@ -44,7 +44,8 @@ static int unbound_check(struct sched *s, const struct sched_claim *claim, sched
     }
     if (storage == NULL) {
         return sched_verdict_say(s, SCHED_PLUGIN_ZONE, ret,
-                                 "storageclass.storage.k8s.io \"%.*s\" not found", VIEW_ARGS(name));
+                                 "storageclass.storage.k8s.io \"%.*s\" not found",
+                                 PRINT_VIEW(name));
     }
     if (!storage->waits) {
         return sched_verdict_say(s, SCHED_PLUGIN_ZONE, ret, "PersistentVolume had no name");
@@ -60,7 +61,7 @@ static int claim_follow(struct sched_cycle *c, struct kvs_view name, sched_verdi
 
     if (claim == NULL) {
         return sched_verdict_say(s, SCHED_PLUGIN_ZONE, ret_verdict,
-                                 "persistentvolumeclaim \"%.*s\" not found", VIEW_ARGS(name));
+                                 "persistentvolumeclaim \"%.*s\" not found", PRINT_VIEW(name));
     }
     if (claim->face->volume.len == 0) {
         return unbound_check(s, claim, ret_verdict);
@@ -69,7 +70,7 @@ static int claim_follow(struct sched_cycle *c, struct kvs_view name, sched_verdi
     if (v == NULL) {
         return sched_verdict_say(s, SCHED_PLUGIN_ZONE, ret_verdict,
                                  "persistentvolume \"%.*s\" not found",
-                                 VIEW_ARGS(claim->face->volume));
+                                 PRINT_VIEW(claim->face->volume));
     }
     return has_keys(v->face->labels, v->face->n_labels) ? pointers_add(&s->zoned, v) : 0;
 }

@@ -81,8 +81,6 @@ KVS_MUST_USE int KVS_PRINTF(4, 5) sched_verdict_say(struct sched *s,
                                                     sched_verdict *ret_verdict,
                                                     const char *format,
                                                     ...);
-/* For "%.*s". */
-#define VIEW_ARGS(view) (int)(view).len, (view).len > 0 ? (const char *)(view).data : ""
 
 /* Forgets those that are not fixed, if there are very many: before a pod is looked at. */
 void sched_verdicts_prune(struct sched *s);

@@ -13,7 +13,6 @@
 
 #include "base/tree.h"
 #include "base/view.h"
-#include "kube/node/kubelet/print.h"
 
 #define DATA     "..data"
 #define DATA_NEW "..data_tmp"
@@ -106,7 +105,7 @@ static bool is_there(const struct writer *w, const struct kubelet_file *file)
     bool same;
     int fd;
 
-    (void)snprintf(path, sizeof path, "%s/%.*s", w->version, KUBELET_TEXT(file->path));
+    (void)snprintf(path, sizeof path, "%s/%.*s", w->version, PRINT_VIEW(file->path));
     fd = openat(w->fd, path, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
     if (fd < 0) {
         return false;
@@ -227,7 +226,7 @@ static int write_file(const struct writer *w, const char *version, const struct 
     int err;
     int fd;
 
-    (void)snprintf(path, sizeof path, "%s/%.*s", version, KUBELET_TEXT(file->path));
+    (void)snprintf(path, sizeof path, "%s/%.*s", version, PRINT_VIEW(file->path));
     err = make_parents(w, path);
     if (err != 0) {
         return err;
@@ -272,7 +271,7 @@ static int make_links(const struct writer *w)
         char name[NAME_MAX + 1];
         char target[NAME_MAX + sizeof DATA + 1];
 
-        (void)snprintf(name, sizeof name, "%.*s", KUBELET_TEXT(top));
+        (void)snprintf(name, sizeof name, "%.*s", PRINT_VIEW(top));
         (void)snprintf(target, sizeof target, DATA "/%s", name);
         if (symlinkat(target, w->fd, name) != 0 && errno != EEXIST) {
             return fail(w, "make", name);
@@ -414,7 +413,7 @@ int atomic_dir_write(const char *dir,
     for (size_t i = 0; i < payload->n; i++) {
         if (!is_below(payload->files[i].path)) {
             buf_printf(why, "not a path below the volume: %.*s",
-                       KUBELET_TEXT(payload->files[i].path));
+                       PRINT_VIEW(payload->files[i].path));
             return KVS_E_INVALID;
         }
     }

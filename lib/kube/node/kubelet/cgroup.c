@@ -6,9 +6,9 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/arena.h"
 #include "base/assert.h"
 #include "base/view.h"
-#include "kube/node/kubelet/print.h"
 
 /* --- paths ------------------------------------------------------------------------------------ */
 
@@ -55,11 +55,11 @@ static void step_down(struct path *p, struct kvs_view name)
     }
     if (p->driver == KUBELET_SYSTEMD) {
         name = escape(p, name);
-        p->slice = kubelet_print(p->arena, "%.*s%s%.*s", KUBELET_TEXT(p->slice),
-                                 p->slice.len > 0 ? "-" : "", KUBELET_TEXT(name));
-        folder = kubelet_print(p->arena, "%.*s.slice", KUBELET_TEXT(p->slice));
+        p->slice = arena_printf(p->arena, "%.*s%s%.*s", PRINT_VIEW(p->slice),
+                                p->slice.len > 0 ? "-" : "", PRINT_VIEW(name));
+        folder = arena_printf(p->arena, "%.*s.slice", PRINT_VIEW(p->slice));
     }
-    p->text = kubelet_print(p->arena, "%.*s/%.*s", KUBELET_TEXT(p->text), KUBELET_TEXT(folder));
+    p->text = arena_printf(p->arena, "%.*s/%.*s", PRINT_VIEW(p->text), PRINT_VIEW(folder));
     if (name.data == NULL || folder.data == NULL || p->text.data == NULL ||
         (p->driver == KUBELET_SYSTEMD && p->slice.data == NULL)) {
         p->err = KVS_E_NOMEM;
@@ -106,7 +106,7 @@ int kubelet_cgroup_path(enum kubelet_cgroup_driver driver,
         step_down(&p, view_str(classes[class]));
     }
     if (uid.len > 0) {
-        step_down(&p, kubelet_print(arena, "pod%.*s", KUBELET_TEXT(uid)));
+        step_down(&p, arena_printf(arena, "pod%.*s", PRINT_VIEW(uid)));
     }
     if (p.err == 0) {
         *ret_path = p.text;

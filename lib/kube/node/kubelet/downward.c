@@ -5,10 +5,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/arena.h"
 #include "base/view.h"
 #include "kube/object/kinds/subscript.h"
 #include "kube/node/kubelet/containers.h"
-#include "kube/node/kubelet/print.h"
 #include "kube/object/text/quantity.h"
 #include "kube/object/text/quote.h"
 
@@ -74,7 +74,7 @@ static int entry_of(yyjson_mut_val *metadata,
         *ret_value = kube_json_str(kube_json_get_view(kube_json_get(metadata, "annotations"), key));
         return 0;
     }
-    buf_printf(why, "field label does not support subscript: %.*s", KUBELET_TEXT(path));
+    buf_printf(why, "field label does not support subscript: %.*s", PRINT_VIEW(path));
     return KVS_E_INVALID;
 }
 
@@ -109,7 +109,7 @@ int kubelet_downward_metadata(yyjson_mut_val *pod,
             }
         }
     }
-    buf_printf(why, "unsupported fieldPath: %.*s", KUBELET_TEXT(path));
+    buf_printf(why, "unsupported fieldPath: %.*s", PRINT_VIEW(path));
     return KVS_E_INVALID;
 }
 
@@ -120,8 +120,8 @@ print_ips(const struct kvs_view *ips, size_t n, struct arena *arena, struct kvs_
     struct kvs_view all = view_make("", 0);
 
     for (size_t i = 0; i < n; i++) {
-        all = kubelet_print(arena, "%.*s%s%.*s", KUBELET_TEXT(all), i == 0 ? "" : ",",
-                            KUBELET_TEXT(ips[i]));
+        all = arena_printf(arena, "%.*s%s%.*s", PRINT_VIEW(all), i == 0 ? "" : ",",
+                           PRINT_VIEW(ips[i]));
         if (all.data == NULL) {
             return KVS_E_NOMEM;
         }
@@ -169,7 +169,7 @@ int kubelet_downward_field(const struct kubelet_pod *of,
     int err;
 
     if (version.len > 0 && !view_equal_str(version, "v1")) {
-        buf_printf(why, "unsupported pod version: %.*s", KUBELET_TEXT(version));
+        buf_printf(why, "unsupported pod version: %.*s", PRINT_VIEW(version));
         return KVS_E_INVALID;
     }
     if (view_equal_str(path, "spec.nodeName") || view_equal_str(path, "spec.host")) {
@@ -261,11 +261,11 @@ int kubelet_downward_resource(const struct kubelet_pod *of,
 
     container = name.len > 0 || container == NULL ? find_container(of->pod, name) : container;
     if (container == NULL) {
-        buf_printf(why, "container %.*s not found", KUBELET_TEXT(name));
+        buf_printf(why, "container %.*s not found", PRINT_VIEW(name));
         return KVS_E_INVALID;
     }
     if (!read_resource(what, &r)) {
-        buf_printf(why, "unsupported container resource : %.*s", KUBELET_TEXT(what));
+        buf_printf(why, "unsupported container resource : %.*s", PRINT_VIEW(what));
         return KVS_E_INVALID;
     }
     resources = kube_json_get(container, "resources");
@@ -277,6 +277,6 @@ int kubelet_downward_resource(const struct kubelet_pod *of,
         divisor = kube_quantity_make(1, 0, KUBE_QUANTITY_DECIMAL_SI);
     }
     *ret_value =
-        kubelet_print(arena, "%" PRId64, divide_up(amount, divisor, view_equal_str(r.name, "cpu")));
+        arena_printf(arena, "%" PRId64, divide_up(amount, divisor, view_equal_str(r.name, "cpu")));
     return ret_value->data == NULL ? KVS_E_NOMEM : 0;
 }

@@ -3,8 +3,8 @@
 
 #include <stdlib.h>
 
+#include "base/arena.h"
 #include "base/view.h"
-#include "kube/node/kubelet/print.h"
 #include "kube/node/kubelet/service_variables.h"
 #include "kube/object/text/names.h"
 
@@ -74,7 +74,7 @@ static int report_bad(struct assembly *a, struct source *s)
     buf_printf(&text,
                "] from the EnvFrom %s %.*s/%.*s were skipped since they are considered invalid "
                "environment variable names.",
-               s->kind_name, KUBELET_TEXT(space), KUBELET_TEXT(s->name));
+               s->kind_name, PRINT_VIEW(space), PRINT_VIEW(s->name));
     err = text.failed ? KVS_E_NOMEM
                       : kubelet_warn(&a->warnings, a->arena, "InvalidEnvironmentVariableNames",
                                      buf_view(&text));
@@ -90,7 +90,7 @@ static int add_entry(struct assembly *a, struct source *s, yyjson_mut_val *key)
     int err = 0;
 
     if (s->prefix.len > 0) {
-        name = kubelet_print(a->arena, "%.*s%.*s", KUBELET_TEXT(s->prefix), KUBELET_TEXT(name));
+        name = arena_printf(a->arena, "%.*s%.*s", PRINT_VIEW(s->prefix), PRINT_VIEW(name));
         if (name.data == NULL) {
             return KVS_E_NOMEM;
         }
@@ -166,9 +166,9 @@ static int key_value(struct assembly *a,
     }
     value = kube_json_get_view(kube_json_get(object, "data"), key);
     if (value == NULL && !kube_json_get_bool(reference, "optional")) {
-        buf_printf(a->why, "couldn't find key %.*s in %s %.*s/%.*s", KUBELET_TEXT(key),
-                   kind == KUBELET_SECRET ? "Secret" : "ConfigMap", KUBELET_TEXT(space),
-                   KUBELET_TEXT(name));
+        buf_printf(a->why, "couldn't find key %.*s in %s %.*s/%.*s", PRINT_VIEW(key),
+                   kind == KUBELET_SECRET ? "Secret" : "ConfigMap", PRINT_VIEW(space),
+                   PRINT_VIEW(name));
         return KVS_E_NOT_FOUND;
     }
     if (value != NULL) {

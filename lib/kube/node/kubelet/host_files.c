@@ -1,8 +1,8 @@
 /* Host names and /etc/hosts. */
 #include "kube/node/kubelet/host_files.h"
 
+#include "base/arena.h"
 #include "base/view.h"
-#include "kube/node/kubelet/print.h"
 #include "kube/object/text/names.h"
 #include "kube/object/text/quote.h"
 
@@ -53,7 +53,7 @@ static int set_kernel_name(yyjson_mut_val *spec,
     if (h->domain.len == 0 || !kube_json_get_bool(spec, "setHostnameAsFQDN")) {
         return 0;
     }
-    h->kernel = kubelet_print(arena, "%.*s.%.*s", KUBELET_TEXT(h->name), KUBELET_TEXT(h->domain));
+    h->kernel = arena_printf(arena, "%.*s.%.*s", PRINT_VIEW(h->name), PRINT_VIEW(h->domain));
     if (h->kernel.data == NULL) {
         return KVS_E_NOMEM;
     }
@@ -62,7 +62,7 @@ static int set_kernel_name(yyjson_mut_val *spec,
             why,
             "failed to construct FQDN from pod hostname and cluster domain, FQDN %.*s is too "
             "long (%d characters is the max, %zu characters requested)",
-            KUBELET_TEXT(h->kernel), KERNEL_MAX_BYTES, h->kernel.len);
+            PRINT_VIEW(h->kernel), KERNEL_MAX_BYTES, h->kernel.len);
         return KVS_E_INVALID;
     }
     return 0;
@@ -87,8 +87,8 @@ int kubelet_hostname(yyjson_mut_val *pod,
 
     err = err != 0 ? err : check_label(subdomain, "Subdomain", why);
     if (err == 0 && subdomain.len > 0) {
-        h.domain = kubelet_print(arena, "%.*s.%.*s.svc.%.*s", KUBELET_TEXT(subdomain),
-                                 KUBELET_TEXT(space), KUBELET_TEXT(cluster_domain));
+        h.domain = arena_printf(arena, "%.*s.%.*s.svc.%.*s", PRINT_VIEW(subdomain),
+                                PRINT_VIEW(space), PRINT_VIEW(cluster_domain));
         err = h.domain.data == NULL ? KVS_E_NOMEM : 0;
     }
     err = err != 0 ? err : set_kernel_name(spec, arena, &h, why);
@@ -137,10 +137,10 @@ void kubelet_hosts_file(yyjson_mut_val *pod,
                         "fe00::1\tip6-allnodes\n"
                         "fe00::2\tip6-allrouters\n");
     for (size_t i = 0; i < n_ips; i++) {
-        buf_printf(out, "%.*s\t%.*s", KUBELET_TEXT(ips[i]), KUBELET_TEXT(hostname->name));
+        buf_printf(out, "%.*s\t%.*s", PRINT_VIEW(ips[i]), PRINT_VIEW(hostname->name));
         if (hostname->domain.len > 0) {
-            buf_printf(out, ".%.*s\t%.*s", KUBELET_TEXT(hostname->domain),
-                       KUBELET_TEXT(hostname->name));
+            buf_printf(out, ".%.*s\t%.*s", PRINT_VIEW(hostname->domain),
+                       PRINT_VIEW(hostname->name));
         }
         buf_append_str(out, "\n");
     }

@@ -7,7 +7,6 @@
 
 #include "base/attr.h"
 #include "base/view.h"
-#include "kube/node/kubelet/print.h"
 #include "kube/object/schema/version.h"
 #include "kube/object/text/quote.h"
 #include "kube/object/text/url.h"
@@ -226,7 +225,7 @@ bool kubelet_http_get_write(const struct kubelet_http_get *g,
     if (!check_headers(headers, why)) {
         return false;
     }
-    buf_printf(to, "GET %.*s HTTP/1.1\r\nHost: ", KUBELET_TEXT(buf_view(&g->target)));
+    buf_printf(to, "GET %.*s HTTP/1.1\r\nHost: ", PRINT_VIEW(buf_view(&g->target)));
     if (host.len > 0 && !g->left_host) {
         buf_append_view(to, host);
     } else {

@@ -6,7 +6,6 @@
 
 #include "base/view.h"
 #include "kube/node/kubelet/containers.h"
-#include "kube/node/kubelet/print.h"
 
 enum {
     MODE_DEFAULT = 0644,
@@ -84,7 +83,7 @@ static int check_path(struct kvs_view path, struct buf *why)
     if (path.len == 0) {
         buf_append_str(why, "invalid path: must not be empty: \"\"");
     } else if (*text == '/') {
-        buf_printf(why, "invalid path: must be relative path: %.*s", KUBELET_TEXT(path));
+        buf_printf(why, "invalid path: must be relative path: %.*s", PRINT_VIEW(path));
     } else if (path.len > PATH_MAX_BYTES) {
         buf_printf(why, "invalid path: must be less than or equal to %d characters",
                    PATH_MAX_BYTES);
@@ -104,11 +103,11 @@ add_name(char *clean, size_t *len, struct kvs_view name, struct kvs_view path, s
         return 0;
     }
     if (view_equal_str(name, "..")) {
-        buf_printf(why, "invalid path: must not contain '..': %.*s", KUBELET_TEXT(path));
+        buf_printf(why, "invalid path: must not contain '..': %.*s", PRINT_VIEW(path));
         return KVS_E_INVALID;
     }
     if (*len == 0 && name.len > 2 && memcmp(text, "..", 2) == 0) {
-        buf_printf(why, "invalid path: must not start with '..': %.*s", KUBELET_TEXT(path));
+        buf_printf(why, "invalid path: must not start with '..': %.*s", PRINT_VIEW(path));
         return KVS_E_INVALID;
     }
     if (name.len > NAME_MAX_BYTES) {
@@ -149,7 +148,7 @@ clean_path(struct kvs_view path, struct arena *arena, struct kvs_view *ret_path,
         at = slash == NULL ? end : slash + 1;
     }
     if (err == 0 && len == 0) {
-        buf_printf(why, "invalid path: must not be empty: \"%.*s\"", KUBELET_TEXT(path));
+        buf_printf(why, "invalid path: must not be empty: \"%.*s\"", PRINT_VIEW(path));
         return KVS_E_INVALID;
     }
     *ret_path = view_make(clean, len);
@@ -263,7 +262,7 @@ static int add_item(struct gathering *g, const struct object_source *s, yyjson_m
     buf_printf(&g->text, "%s: %.*s",
                s->kind == KUBELET_SECRET ? "references non-existent secret key"
                                          : "configmap references non-existent config key",
-               KUBELET_TEXT(key));
+               PRINT_VIEW(key));
     return KVS_E_NOT_FOUND;
 }
 

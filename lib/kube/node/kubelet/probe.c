@@ -1,7 +1,7 @@
 /* Probes in time. */
 #include "kube/node/kubelet/probe.h"
 
-#include "kube/node/kubelet/print.h"
+#include "base/view.h"
 
 enum {
     BROKEN_MAX = 3, /* tries in a row before the next period */
@@ -312,6 +312,6 @@ void kubelet_probe_kill_message(enum kubelet_probe_kind kind,
                                 struct buf *message)
 {
     buf_printf(message, "%s %.*s failed %s probe%s", is_sidecar ? "Init container" : "Container",
-               KUBELET_TEXT(container), kind == KUBELET_STARTUP ? "startup" : "liveness",
+               PRINT_VIEW(container), kind == KUBELET_STARTUP ? "startup" : "liveness",
                will_restart && !is_sidecar ? ", will be restarted" : "");
 }

@@ -3,8 +3,8 @@
 
 #include <string.h>
 
+#include "base/arena.h"
 #include "base/view.h"
-#include "kube/node/kubelet/print.h"
 
 enum { SEARCH_MAX_BYTES = 253 /* of one domain */ };
 
@@ -154,9 +154,9 @@ static void use_cluster(struct making *m)
         return;
     }
     m->r.searches = (struct kubelet_name_list){0};
-    of_space = kubelet_print(m->arena, "%.*s.svc.%.*s", KUBELET_TEXT(space),
-                             KUBELET_TEXT(s->cluster_domain));
-    of_services = kubelet_print(m->arena, "svc.%.*s", KUBELET_TEXT(s->cluster_domain));
+    of_space =
+        arena_printf(m->arena, "%.*s.svc.%.*s", PRINT_VIEW(space), PRINT_VIEW(s->cluster_domain));
+    of_services = arena_printf(m->arena, "svc.%.*s", PRINT_VIEW(s->cluster_domain));
     m->failed = m->failed || of_space.data == NULL || of_services.data == NULL;
     add(m, &m->r.searches, of_space);
     add(m, &m->r.searches, of_services);
@@ -179,7 +179,7 @@ static void miss_cluster(struct making *m)
         &message,
         "pod: \"%.*s_%.*s(%.*s)\". kubelet does not have ClusterDNS IP configured and cannot "
         "create Pod using \"ClusterFirst\" policy. Falling back to \"Default\" policy.",
-        KUBELET_TEXT(name), KUBELET_TEXT(space), KUBELET_TEXT(uid));
+        PRINT_VIEW(name), PRINT_VIEW(space), PRINT_VIEW(uid));
     warn(m, "MissingClusterDNS", &message);
 }
 
@@ -259,7 +259,7 @@ static void set_option(struct making *m, yyjson_mut_val *option)
     struct kvs_view text = name;
 
     if (value.len > 0) {
-        text = kubelet_print(m->arena, "%.*s:%.*s", KUBELET_TEXT(name), KUBELET_TEXT(value));
+        text = arena_printf(m->arena, "%.*s:%.*s", PRINT_VIEW(name), PRINT_VIEW(value));
         m->failed = m->failed || text.data == NULL;
     }
     for (size_t i = 0; i < options->n; i++) {
@@ -371,7 +371,7 @@ int kubelet_resolver(yyjson_mut_val *pod,
 void kubelet_resolver_print(const struct kubelet_resolver *resolver, struct buf *out)
 {
     for (size_t i = 0; i < resolver->servers.n; i++) {
-        buf_printf(out, "nameserver %.*s\n", KUBELET_TEXT(resolver->servers.items[i]));
+        buf_printf(out, "nameserver %.*s\n", PRINT_VIEW(resolver->servers.items[i]));
     }
     if (resolver->searches.n > 0) {
         buf_append_str(out, "search ");

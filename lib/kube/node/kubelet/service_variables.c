@@ -5,8 +5,8 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "base/arena.h"
 #include "base/view.h"
-#include "kube/node/kubelet/print.h"
 
 struct service {
     struct kubelet_variables *v;
@@ -29,7 +29,7 @@ change_case(struct kubelet_variables *v, struct kvs_view text, int (*letter)(int
 static void add(const struct service *s, struct kvs_view name, struct kvs_view value)
 {
     struct kvs_view whole =
-        kubelet_print(s->v->arena, "%.*s_%.*s", KUBELET_TEXT(s->prefix), KUBELET_TEXT(name));
+        arena_printf(s->v->arena, "%.*s_%.*s", PRINT_VIEW(s->prefix), PRINT_VIEW(name));
 
     s->v->failed = s->v->failed || whole.data == NULL || name.data == NULL || value.data == NULL;
     if (!s->v->failed) {
@@ -43,7 +43,7 @@ static void add_link(const struct service *s, yyjson_mut_val *port, bool is_firs
     struct arena *arena = s->v->arena;
     struct kvs_view protocol = kube_json_get_str(port, "protocol");
     struct kvs_view lower;
-    struct kvs_view number = kubelet_print(arena, "%" PRId64, kube_json_get_int(port, "port", 0));
+    struct kvs_view number = arena_printf(arena, "%" PRId64, kube_json_get_int(port, "port", 0));
     bool is_six = s->address.len > 0 && memchr(s->address.data, ':', s->address.len) != NULL;
     struct kvs_view url;
     struct kvs_view name;
@@ -51,16 +51,16 @@ static void add_link(const struct service *s, yyjson_mut_val *port, bool is_firs
     protocol = protocol.len > 0 ? protocol : VIEW_LITERAL("TCP");
     lower = change_case(s->v, protocol, tolower, '-');
     protocol = change_case(s->v, protocol, toupper, '-');
-    url = kubelet_print(arena, is_six ? "%.*s://[%.*s]:%.*s" : "%.*s://%.*s:%.*s",
-                        KUBELET_TEXT(lower), KUBELET_TEXT(s->address), KUBELET_TEXT(number));
+    url = arena_printf(arena, is_six ? "%.*s://[%.*s]:%.*s" : "%.*s://%.*s:%.*s", PRINT_VIEW(lower),
+                       PRINT_VIEW(s->address), PRINT_VIEW(number));
     if (is_first) {
         add(s, VIEW_LITERAL("PORT"), url);
     }
-    name = kubelet_print(arena, "PORT_%.*s_%.*s", KUBELET_TEXT(number), KUBELET_TEXT(protocol));
+    name = arena_printf(arena, "PORT_%.*s_%.*s", PRINT_VIEW(number), PRINT_VIEW(protocol));
     add(s, name, url);
-    add(s, kubelet_print(arena, "%.*s_PROTO", KUBELET_TEXT(name)), lower);
-    add(s, kubelet_print(arena, "%.*s_PORT", KUBELET_TEXT(name)), number);
-    add(s, kubelet_print(arena, "%.*s_ADDR", KUBELET_TEXT(name)), s->address);
+    add(s, arena_printf(arena, "%.*s_PROTO", PRINT_VIEW(name)), lower);
+    add(s, arena_printf(arena, "%.*s_PORT", PRINT_VIEW(name)), number);
+    add(s, arena_printf(arena, "%.*s_ADDR", PRINT_VIEW(name)), s->address);
 }
 
 /* SERVICE_PORT_HTTP of a port named http; SERVICE_PORT of the first one, whatever its name. */
@@ -68,14 +68,14 @@ static void add_port(const struct service *s, yyjson_mut_val *port, bool is_firs
 {
     struct arena *arena = s->v->arena;
     struct kvs_view name = kube_json_get_str(port, "name");
-    struct kvs_view number = kubelet_print(arena, "%" PRId64, kube_json_get_int(port, "port", 0));
+    struct kvs_view number = arena_printf(arena, "%" PRId64, kube_json_get_int(port, "port", 0));
 
     if (is_first) {
         add(s, VIEW_LITERAL("SERVICE_PORT"), number);
     }
     if (name.len > 0) {
         name = change_case(s->v, name, toupper, '_');
-        add(s, kubelet_print(arena, "SERVICE_PORT_%.*s", KUBELET_TEXT(name)), number);
+        add(s, arena_printf(arena, "SERVICE_PORT_%.*s", PRINT_VIEW(name)), number);
     }
 }
 

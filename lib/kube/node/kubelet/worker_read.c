@@ -5,7 +5,6 @@
 #include "base/alloc.h"
 #include "base/attr.h"
 #include "base/view.h"
-#include "kube/node/kubelet/print.h"
 #include "kube/node/kubelet/worker_int.h"
 #include "kube/object/meta/object_meta.h"
 
@@ -392,10 +391,10 @@ static void write_closed_gates(yyjson_mut_val *gates, yyjson_mut_val *status, st
         if (condition == NULL) {
             buf_printf(to,
                        "%scorresponding condition of pod readiness gate \"%.*s\" does not exist.",
-                       gap, KUBELET_TEXT(type));
+                       gap, PRINT_VIEW(type));
         } else if (!view_equal_str(value, "True")) {
             buf_printf(to, "%sthe status of pod readiness gate \"%.*s\" is not \"True\", but %.*s",
-                       gap, KUBELET_TEXT(type), KUBELET_TEXT(value));
+                       gap, PRINT_VIEW(type), PRINT_VIEW(value));
         }
     }
 }

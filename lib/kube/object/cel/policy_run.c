@@ -165,14 +165,14 @@ expression_explain(struct policy_run *r, const struct policy_expression *e, stru
         said = cel_eval(e->message, &r->run);
     }
     if (said.kind == CEL_STRING) {
-        text = kube_cel_trim(said.u.text);
+        text = view_trim_space(said.u.text);
     }
     if (!is_message(text)) {
-        text = kube_cel_trim(view_str(e->said));
+        text = view_trim_space(view_str(e->said));
     }
     if (text.len == 0) {
         buf_append_str(to, "failed expression: ");
-        text = kube_cel_trim(view_str(e->text));
+        text = view_trim_space(view_str(e->text));
     }
     buf_append_view(to, text);
 }
@@ -255,7 +255,7 @@ policy_annotate(struct policy_run *r, const struct policy_listener *l, struct bu
         if (finding.is_failure) {
             finding.message = buf_view(message);
         } else if (value.kind == CEL_STRING) {
-            finding.message = kube_cel_trim(value.u.text);
+            finding.message = view_trim_space(value.u.text);
         }
         if (message->failed) {
             err = KVS_E_NOMEM;

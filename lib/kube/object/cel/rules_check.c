@@ -32,23 +32,9 @@ struct pair {
 
 /* ---- messages ---- */
 
-struct kvs_view kube_cel_trim(struct kvs_view text)
-{
-    const char *at = text.data;
-
-    while (text.len > 0 && strchr(" \t\r\n\v\f", at[text.len - 1]) != NULL) {
-        text.len--;
-    }
-    while (text.len > 0 && strchr(" \t\r\n\v\f", *at) != NULL) {
-        at++;
-        text.len--;
-    }
-    return view_make(at, text.len);
-}
-
 static struct kvs_view rule_name(const struct rule *rule)
 {
-    return kube_cel_trim(rule->message.len > 0 ? rule->message : rule->text);
+    return view_trim_space(rule->message.len > 0 ? rule->message : rule->text);
 }
 
 /* Errors show the type of the value, not the value. */
@@ -144,17 +130,17 @@ message(struct check *c, const struct rule *rule, struct cel_run *run, struct bu
         value = evaluate(c, rule->message_program, run);
     }
     if (value.kind == CEL_STRING) {
-        struct kvs_view text = kube_cel_trim(value.u.text);
+        struct kvs_view text = view_trim_space(value.u.text);
 
         if (text.len > 0 && text.len <= MESSAGE_MAX && memchr(text.data, '\n', text.len) == NULL) {
             return text;
         }
     }
     if (rule->message.len > 0) {
-        return kube_cel_trim(rule->message);
+        return view_trim_space(rule->message);
     }
     buf_append_str(out, "failed rule: ");
-    buf_append_view(out, kube_cel_trim(rule->text));
+    buf_append_view(out, view_trim_space(rule->text));
     return buf_view(out);
 }
 

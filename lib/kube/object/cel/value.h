@@ -14,7 +14,4 @@ struct cel_value kube_cel_value(yyjson_mut_val *value);
 yyjson_mut_val *
 kube_cel_to_json(struct cel_run *run, const struct cel_value *value, yyjson_mut_doc *doc);
 
-/* Borrowed, without white space at both ends: messages are shown like this. */
-struct kvs_view kube_cel_trim(struct kvs_view text);
-
 #endif

@@ -104,22 +104,6 @@ static int decode_bytes(struct kube_decoder *d,
     return err;
 }
 
-/* Go's decoder trims the text before it parses. */
-static struct kvs_view trim(struct kvs_view text)
-{
-    static const char blank[] = " \t\n\v\f\r";
-    const char *begin = text.data;
-    const char *end = begin + text.len;
-
-    while (begin < end && memchr(blank, *begin, sizeof blank - 1) != NULL) {
-        begin++;
-    }
-    while (begin < end && memchr(blank, end[-1], sizeof blank - 1) != NULL) {
-        end--;
-    }
-    return view_make(begin, (size_t)(end - begin));
-}
-
 static int decode_amount(struct kube_decoder *d, yyjson_mut_val *value, struct kvs_view text)
 {
     char canonical[KUBE_QUANTITY_TEXT_MAX];
@@ -142,7 +126,7 @@ static int decode_quantity(struct kube_decoder *d, yyjson_mut_val *value)
     int err;
 
     if (yyjson_mut_is_str(value)) {
-        return decode_amount(d, value, trim(kube_json_str(value)));
+        return decode_amount(d, value, view_trim_space(kube_json_str(value)));
     }
     if (!yyjson_mut_is_num(value)) {
         return own_error(d, KUBE_QUANTITY_BAD_FORMAT);

@@ -362,17 +362,10 @@ static void check_stored_versions(const struct definition *d)
 
 /* ---- groups of the Kubernetes community ---- */
 
-static bool ends_with(struct kvs_view text, const char *end)
-{
-    size_t len = strlen(end);
-
-    return text.len >= len && memcmp((const char *)text.data + text.len - len, end, len) == 0;
-}
-
 static bool is_protected(struct kvs_view group)
 {
-    return view_equal_str(group, "k8s.io") || ends_with(group, ".k8s.io") ||
-           view_equal_str(group, "kubernetes.io") || ends_with(group, ".kubernetes.io");
+    return view_equal_str(group, "k8s.io") || view_ends_with(group, ".k8s.io") ||
+           view_equal_str(group, "kubernetes.io") || view_ends_with(group, ".kubernetes.io");
 }
 
 enum approval {

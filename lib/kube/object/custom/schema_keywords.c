@@ -312,18 +312,6 @@ static void check_items_have_keys(const struct keywords *k,
 
 /* ---- rules of x-kubernetes-validations, but for their expressions ---- */
 
-static bool is_blank(struct kvs_view text)
-{
-    const char *at = text.data;
-
-    for (size_t i = 0; i < text.len; i++) {
-        if (strchr(" \t\r\n\v\f", at[i]) == NULL) {
-            return false;
-        }
-    }
-    return true;
-}
-
 static bool has_line_break(struct kvs_view text)
 {
     return text.len > 0 &&
@@ -340,16 +328,16 @@ static void check_rule(const struct keywords *k, yyjson_mut_val *rule, const str
     struct kube_path at = kube_path_child(path, "reason");
     bool is_known = !kube_json_is_set(kube_json_get(rule, "reason"));
 
-    if (is_blank(kube_json_get_str(rule, "rule"))) {
+    if (view_trim_space(kube_json_get_str(rule, "rule")).len == 0) {
         require(k, path, "rule", "rule is not specified");
-    } else if (message.len > 0 && is_blank(message)) {
+    } else if (message.len > 0 && view_trim_space(message).len == 0) {
         refuse(k, path, "message", message, "must be non-empty if specified");
     } else if (has_line_break(message)) {
         refuse(k, path, "message", message, "must not contain line breaks");
     } else if (has_line_break(kube_json_get_str(rule, "rule")) && message.len == 0) {
         require(k, path, "message", "message must be specified if rule contains line breaks");
     }
-    if (expression.len > 0 && is_blank(expression)) {
+    if (expression.len > 0 && view_trim_space(expression).len == 0) {
         require(k, path, "messageExpression", "messageExpression must be non-empty if specified");
     }
     for (size_t i = 0; i < ARRAY_LEN(reasons); i++) {

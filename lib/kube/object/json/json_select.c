@@ -46,17 +46,6 @@ static struct kvs_view text_from(struct kvs_view text, size_t at)
     return view_make((const char *)text.data + at, text.len - at);
 }
 
-static struct kvs_view text_trim(struct kvs_view text)
-{
-    while (text.len > 0 && char_at(text, 0) == ' ') {
-        text = text_from(text, 1);
-    }
-    while (text.len > 0 && char_at(text, text.len - 1) == ' ') {
-        text.len--;
-    }
-    return text;
-}
-
 /* Where `end` stands outside of quotes; text.len if nowhere. */
 static size_t text_find(struct kvs_view text, const char *end)
 {
@@ -88,14 +77,14 @@ static bool step_read_filter(struct kvs_view text, struct step *s)
 
     s->kind = STEP_FILTER;
     s->how = OP_EXISTS;
-    s->left = text_trim(text);
+    s->left = view_trim(text, " ");
     for (size_t i = 0; i < ARRAY_LEN(operators); i++) {
         size_t at = text_find(text, operators[i].text);
 
         if (at < text.len) {
             s->how = operators[i].how;
-            s->left = text_trim(view_make(text.data, at));
-            s->right = text_trim(text_from(text, at + strlen(operators[i].text)));
+            s->left = view_trim(view_make(text.data, at), " ");
+            s->right = view_trim(text_from(text, at + strlen(operators[i].text)), " ");
             break;
         }
     }
@@ -157,7 +146,7 @@ static bool step_read(struct kvs_view *path, struct step *s)
 
         len = text_find(*path, is_filter ? ")]" : "]") + is_filter;
         if (len >= path->len ||
-            !step_read_inner(text_trim(view_make((const char *)path->data + 1, len - 1)), s)) {
+            !step_read_inner(view_trim(view_make((const char *)path->data + 1, len - 1), " "), s)) {
             return false;
         }
         *path = text_from(*path, len + 1);

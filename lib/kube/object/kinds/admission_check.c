@@ -1,4 +1,5 @@
 /* What makes the rules of admission webhooks and policies valid: which requests they are for. */
+#include "base/view.h"
 #include "kube/object/kinds/admission.h"
 
 #include <string.h>
@@ -160,23 +161,13 @@ void check_admission_rule(const struct check *rule, void *ctx)
 
 /* --- conditions and selectors ----------------------------------------------------------------- */
 
-static bool is_blank(struct kvs_view text)
-{
-    for (size_t i = 0; i < text.len; i++) {
-        if (strchr(" \t\n\v\f\r", ((const char *)text.data)[i]) == NULL) {
-            return false;
-        }
-    }
-    return true;
-}
-
 static void check_match_condition(const struct check *condition, void *ctx)
 {
     struct kube_path path = kube_path_child(condition->path, "name");
     struct kvs_view name = kube_json_get_str(condition->object, "name");
 
     (void)ctx;
-    if (is_blank(kube_json_get_str(condition->object, "expression"))) {
+    if (view_trim_space(kube_json_get_str(condition->object, "expression")).len == 0) {
         check_need(condition, "expression", "");
     }
     check_filled(condition, "name", "", kube_name_qualified);

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/view.h"
 #include "kube/object/kinds/admission.h"
 #include "kube/object/kinds/texts.h"
 #include "kube/object/meta/object_meta.h"
@@ -49,24 +50,9 @@ static void check_match_resources(const struct check *match)
 
 /* --- policies --------------------------------------------------------------------------------- */
 
-/* Without white space at both ends. */
-static struct kvs_view trimmed(struct kvs_view text)
-{
-    const char *p = text.data;
-
-    while (text.len > 0 && isspace((unsigned char)p[text.len - 1])) {
-        text.len--;
-    }
-    while (text.len > 0 && isspace((unsigned char)*p)) {
-        p++;
-        text.len--;
-    }
-    return view_make(p, text.len);
-}
-
 static bool is_blank(yyjson_mut_val *value)
 {
-    return trimmed(kube_json_str(value)).len == 0;
+    return view_trim_space(kube_json_str(value)).len == 0;
 }
 
 static bool has_lines(struct kvs_view text)
@@ -191,7 +177,7 @@ static void check_validation(const struct check *validation, void *ctx)
     if (text.len > 0 && is_blank(message)) {
         check_say(validation, "message", kube_bad_string(text),
                   "message must be non-empty if specified");
-    } else if (has_lines(trimmed(text))) {
+    } else if (has_lines(view_trim_space(text))) {
         check_say(validation, "message", kube_bad_string(text),
                   "message must not contain line breaks");
     }
@@ -219,7 +205,7 @@ static void check_audit_annotation(const struct check *annotation, void *ctx)
     buf_fini(&name);
     if (is_blank(kube_json_get(annotation->object, "valueExpression"))) {
         check_need(annotation, "valueExpression", "valueExpression is not specified");
-    } else if (trimmed(value).len > VALUE_MAX_BYTES) {
+    } else if (view_trim_space(value).len > VALUE_MAX_BYTES) {
         check_need(annotation, "valueExpression", "must not exceed 5120 bytes in length");
     }
     if (check_seen(annotation, "key")) {

@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/view.h"
 #include "kube/object/json/tree.h"
 #include "kube/object/kinds/pod_int.h"
 
@@ -39,7 +40,7 @@ static bool is_among(struct kvs_view name, const char *const *names, size_t n)
 
 static bool is_huge_pages(struct kvs_view name)
 {
-    return pod_begins(name, "hugepages-");
+    return view_starts_with(name, "hugepages-");
 }
 
 /* Without a domain, or with one of Kubernetes' own. */
@@ -57,7 +58,7 @@ static bool is_extended(struct kvs_view name)
     int len = snprintf(quota, sizeof quota, "requests.%.*s", (int)(name.len < 400 ? name.len : 400),
                        (const char *)name.data);
 
-    return !is_native(name) && !pod_begins(name, "requests.") &&
+    return !is_native(name) && !view_starts_with(name, "requests.") &&
            kube_name_qualified(view_make(quota, (size_t)len), &messages);
 }
 

@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/view.h"
 #include "kube/object/kinds/admission.h"
 #include "kube/object/kinds/texts.h"
 #include "kube/object/text/ip.h"
@@ -68,13 +69,6 @@ static void check_backend(const struct check *owner, const char *name)
 
 /* --- paths ------------------------------------------------------------------------------------ */
 
-static bool ends_with(struct kvs_view text, const char *end)
-{
-    size_t len = strlen(end);
-
-    return text.len >= len && memcmp((const char *)text.data + text.len - len, end, len) == 0;
-}
-
 /* What a proxy would make another path of. */
 static void check_clean_path(const struct check *at, struct kvs_view path)
 {
@@ -89,7 +83,7 @@ static void check_clean_path(const struct check *at, struct kvs_view path)
         }
     }
     for (size_t i = 0; i < ARRAY_LEN(ends); i++) {
-        if (ends_with(path, ends[i])) {
+        if (view_ends_with(path, ends[i])) {
             (void)snprintf(why, sizeof why, "cannot end with '%s'", ends[i]);
             check_say(at, "path", kube_bad_string(path), why);
         }

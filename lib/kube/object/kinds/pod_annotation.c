@@ -2,6 +2,7 @@
  * the same as these, and marks of its own. */
 #include <string.h>
 
+#include "base/view.h"
 #include "kube/object/cache/keymap.h"
 #include "kube/object/kinds/lookup.h"
 #include "kube/object/kinds/pod_int.h"
@@ -51,7 +52,7 @@ static bool is_seccomp(struct kvs_view profile)
 
 static void check_seccomp(const struct check *annotations, const char *key, struct kvs_view profile)
 {
-    if (pod_begins(profile, "localhost/")) {
+    if (view_starts_with(profile, "localhost/")) {
         pod_check_local_path(annotations, key, behind(profile, "localhost/"));
     } else if (!is_seccomp(profile)) {
         check_say(annotations, key, kube_bad_string(profile), "must be a valid seccomp profile");
@@ -88,7 +89,7 @@ static void check_app_armor(const struct check *spec,
         kube_errors_invalid(spec->errors, path, kube_bad_string(name), "container not found");
     }
     if (profile.len == 0 || view_equal_str(profile, "runtime/default") ||
-        view_equal_str(profile, "unconfined") || pod_begins(profile, "localhost/")) {
+        view_equal_str(profile, "unconfined") || view_starts_with(profile, "localhost/")) {
         return;
     }
     buf_init(&why);
@@ -127,12 +128,12 @@ void pod_check_annotations(const struct check *spec,
         } else if (view_equal_str(name, DELETION_COST) && !is_deletion_cost(value)) {
             kube_errors_invalid(spec->errors, &path, kube_bad_string(value),
                                 "must be a 32bit integer");
-        } else if (view_equal_str(name, SECCOMP_POD) || pod_begins(name, SECCOMP_CONTAINER)) {
+        } else if (view_equal_str(name, SECCOMP_POD) || view_starts_with(name, SECCOMP_CONTAINER)) {
             check_seccomp(&map, yyjson_mut_get_str(key), value);
         } else if (view_equal_str(name, TOLERATIONS)) {
             check_annotated_list(&map, TOLERATIONS, KUBE_MESSAGE_CORE_V1_TOLERATION,
                                  check_toleration);
-        } else if (pod_begins(name, APP_ARMOR)) {
+        } else if (view_starts_with(name, APP_ARMOR)) {
             check_app_armor(spec, &names, &path, behind(name, APP_ARMOR), value);
         }
     }
@@ -164,7 +165,7 @@ static void check_match(const struct check *profile, struct kvs_view value, bool
     if (expected == NULL) {
         return;
     }
-    if (has_file ? !pod_begins(value, expected) : !view_equal_str(value, expected)) {
+    if (has_file ? !view_starts_with(value, expected) : !view_equal_str(value, expected)) {
         check_forbid(profile, "type",
                      seccomp ? "seccomp type in annotation and field must match"
                              : "apparmor type in annotation and field must match");
@@ -247,7 +248,7 @@ static bool is_fixed(yyjson_mut_val *key)
 {
     struct kvs_view name = kube_json_str(key);
 
-    return pod_begins(name, APP_ARMOR) || view_equal_str(name, MIRROR);
+    return view_starts_with(name, APP_ARMOR) || view_equal_str(name, MIRROR);
 }
 
 static void say_fixed(const struct check *metadata, yyjson_mut_val *key, bool is_new)
@@ -256,7 +257,7 @@ static void say_fixed(const struct check *metadata, yyjson_mut_val *key, bool is
     struct kube_path annotations = kube_path_child(metadata->path, "annotations");
     struct kube_path path = kube_path_key(&annotations, name);
 
-    if (pod_begins(name, APP_ARMOR)) {
+    if (view_starts_with(name, APP_ARMOR)) {
         kube_errors_forbidden(metadata->errors, &path,
                               is_new ? "may not add AppArmor annotations"
                                      : "may not remove or update AppArmor annotations");

@@ -1,6 +1,7 @@
 /* What the downward API can tell a container about its pod: fields, and amounts of containers. */
 #include <ctype.h>
 
+#include "base/view.h"
 #include "kube/object/kinds/pod_int.h"
 #include "kube/object/kinds/subscript.h"
 
@@ -129,8 +130,8 @@ static void check_divisor(const struct check *ref, struct kvs_view resource)
     } else if (view_equal_str(resource, "limits.ephemeral-storage") ||
                view_equal_str(resource, "requests.ephemeral-storage")) {
         what = "local ephemeral storage";
-    } else if (pod_begins(resource, "limits.hugepages-") ||
-               pod_begins(resource, "requests.hugepages-")) {
+    } else if (view_starts_with(resource, "limits.hugepages-") ||
+               view_starts_with(resource, "requests.hugepages-")) {
         what = "hugepages";
     }
     if (what != NULL && !is_among(divisor, of_bytes, ARRAY_LEN(of_bytes))) {
@@ -145,8 +146,9 @@ void pod_check_resource_ref(const struct check *ref, bool in_volume)
 
     if (in_volume && pod_text(ref->object, "containerName").len == 0) {
         check_need(ref, "containerName", "");
-    } else if (check_required(ref, "resource") && !pod_begins(resource, "limits.hugepages-") &&
-               !pod_begins(resource, "requests.hugepages-")) {
+    } else if (check_required(ref, "resource") &&
+               !view_starts_with(resource, "limits.hugepages-") &&
+               !view_starts_with(resource, "requests.hugepages-")) {
         check_one_of(ref, "resource", amounts, ARRAY_LEN(amounts));
     }
     check_divisor(ref, resource);

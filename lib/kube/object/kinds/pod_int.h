@@ -38,7 +38,6 @@ void pod_say_here(const struct check *c, struct kube_bad_value value, const char
 /* The same, showing the object in JSON, where Kubernetes prints a Go struct. */
 void pod_say_json(const struct check *c, const char *name, yyjson_mut_val *value, const char *why);
 
-bool pod_begins(struct kvs_view text, const char *prefix);
 /* The name in a reference to a secret, if there is one. */
 void pod_check_secret_ref(const struct check *source, const char *name);
 /* A member that is required, and valid by `grammar` if it is there. */

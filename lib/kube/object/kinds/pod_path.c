@@ -75,13 +75,6 @@ void pod_one_of(const struct check *c, const char *name, const char *const *supp
     check_one_of(c, name, supported, n);
 }
 
-bool pod_begins(struct kvs_view text, const char *prefix)
-{
-    size_t len = strlen(prefix);
-
-    return text.len >= len && memcmp(text.data, prefix, len) == 0;
-}
-
 void pod_check_secret_ref(const struct check *source, const char *name)
 {
     struct kube_path path;

@@ -2,6 +2,7 @@
  * profiles in both of their forms. */
 #include <ctype.h>
 
+#include "base/view.h"
 #include "kube/object/json/tree.h"
 #include "kube/object/kinds/pod_int.h"
 #include "kube/object/kinds/warn.h"
@@ -119,7 +120,7 @@ static yyjson_mut_val *armor_profile(struct kube_edit *e, struct kvs_view annota
         edit_text(e, profile, "type", view_str("Unconfined"));
     } else if (view_equal_str(annotation, "runtime/default")) {
         edit_text(e, profile, "type", view_str("RuntimeDefault"));
-    } else if (pod_begins(annotation, LOCALHOST) && annotation.len > PREFIX &&
+    } else if (view_starts_with(annotation, LOCALHOST) && annotation.len > PREFIX &&
                annotation.len <= PREFIX + LONGEST && isspace((unsigned char)text[PREFIX]) == 0 &&
                isspace((unsigned char)text[annotation.len - 1]) == 0) {
         edit_text(e, profile, "type", view_str("Localhost"));

@@ -2,6 +2,7 @@
 #include <ctype.h>
 #include <string.h>
 
+#include "base/view.h"
 #include "kube/object/kinds/pod_int.h"
 
 /* --- profiles --------------------------------------------------------------------------------- */
@@ -121,10 +122,10 @@ static bool is_sysctl(struct kvs_view name)
 
 static bool is_of_ipc(struct kvs_view name)
 {
-    return pod_begins(name, "kernel/shm") || pod_begins(name, "kernel/msg") ||
-           pod_begins(name, "fs/mqueue/") || view_equal_str(name, "kernel/sem") ||
-           pod_begins(name, "kernel.shm") || pod_begins(name, "kernel.msg") ||
-           pod_begins(name, "fs.mqueue.") || view_equal_str(name, "kernel.sem");
+    return view_starts_with(name, "kernel/shm") || view_starts_with(name, "kernel/msg") ||
+           view_starts_with(name, "fs/mqueue/") || view_equal_str(name, "kernel/sem") ||
+           view_starts_with(name, "kernel.shm") || view_starts_with(name, "kernel.msg") ||
+           view_starts_with(name, "fs.mqueue.") || view_equal_str(name, "kernel.sem");
 }
 
 /* A pod in the node's own namespace would change the node. */
@@ -145,7 +146,7 @@ static void check_sysctl(const struct check *sysctl, void *ctx)
         kube_errors_duplicate(sysctl->errors, &path, kube_bad_string(name));
     }
     if (kube_json_get_bool(spec->object, "hostNetwork") &&
-        (pod_begins(name, "net.") || pod_begins(name, "net/"))) {
+        (view_starts_with(name, "net.") || view_starts_with(name, "net/"))) {
         check_say(sysctl, "name", kube_bad_string(name),
                   "may not be specified when 'hostNetwork' is true");
     } else if (kube_json_get_bool(spec->object, "hostIPC") && is_of_ipc(name)) {

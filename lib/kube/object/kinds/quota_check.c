@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/view.h"
 #include "kube/object/json/list_index.h"
 #include "kube/object/kinds/lookup.h"
 #include "kube/object/kinds/status.h"
@@ -31,17 +32,10 @@ static const char *const of_quotas[] = {
     "services.loadbalancers",
 };
 
-static bool starts(struct kvs_view text, const char *start)
-{
-    size_t len = strlen(start);
-
-    return text.len >= len && memcmp(text.data, start, len) == 0;
-}
-
 static bool is_of_quotas(struct kvs_view name)
 {
-    return check_is_among(name, of_quotas, ARRAY_LEN(of_quotas)) || starts(name, "hugepages-") ||
-           starts(name, "requests.hugepages-");
+    return check_is_among(name, of_quotas, ARRAY_LEN(of_quotas)) ||
+           view_starts_with(name, "hugepages-") || view_starts_with(name, "requests.hugepages-");
 }
 
 static bool has_domain(struct kvs_view name)
@@ -89,7 +83,7 @@ static bool is_for_containers(struct kvs_view name)
     struct kube_name_messages messages;
 
     return memmem(name.data, name.len, own, sizeof own - 1) != NULL ||
-           (!starts(name, "requests.") && (size_t)len < sizeof asked &&
+           (!view_starts_with(name, "requests.") && (size_t)len < sizeof asked &&
             kube_name_qualified(view_make(asked, (size_t)len), &messages));
 }
 
@@ -104,7 +98,8 @@ void check_container_resource(const struct check *map, struct kvs_view name)
             kube_errors_invalid(map->errors, &path, kube_bad_string(name),
                                 "doesn't follow extended resource name standard");
         }
-    } else if (!check_is_among(name, known, ARRAY_LEN(known)) && !starts(name, "hugepages-")) {
+    } else if (!check_is_among(name, known, ARRAY_LEN(known)) &&
+               !view_starts_with(name, "hugepages-")) {
         kube_errors_invalid(map->errors, &path, kube_bad_string(name),
                             "must be a standard resource for containers");
     }

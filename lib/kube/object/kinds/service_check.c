@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/view.h"
 #include "kube/object/kinds/address.h"
 #include "kube/object/kinds/texts.h"
 #include "kube/object/meta/meta_validate.h"
@@ -170,27 +171,13 @@ static void check_external_ip(const struct check *item, void *ctx)
     }
 }
 
-static struct kvs_view trim(struct kvs_view text)
-{
-    const char *p = text.data;
-
-    while (text.len > 0 && strchr(" \t\r\n\v\f", p[text.len - 1]) != NULL) {
-        text.len--;
-    }
-    while (text.len > 0 && strchr(" \t\r\n\v\f", p[0]) != NULL) {
-        p++;
-        text.len--;
-    }
-    return view_make(p, text.len);
-}
-
 static void
 check_range_text(struct kube_errors *errors, const struct kube_path *path, struct kvs_view text)
 {
     struct kube_name_messages messages;
 
-    if (!kube_name_cidr(trim(text), &messages)) {
-        kube_errors_names(errors, path, trim(text), &messages);
+    if (!kube_name_cidr(view_trim_space(text), &messages)) {
+        kube_errors_names(errors, path, view_trim_space(text), &messages);
     }
 }
 
@@ -213,7 +200,7 @@ static void check_source_annotation(const struct check *spec, struct kvs_view te
         kube_errors_forbidden(spec->errors, &path,
                               "may only be used when `type` is 'LoadBalancer'");
     }
-    text = trim(text);
+    text = view_trim_space(text);
     while (text.len > 0) {
         p = memchr(text.data, ',', text.len);
         if (p == NULL) {

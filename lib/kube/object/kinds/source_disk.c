@@ -2,6 +2,7 @@
 #include <ctype.h>
 #include <string.h>
 
+#include "base/view.h"
 #include "kube/object/kinds/pod_int.h"
 #include "kube/object/kinds/source.h"
 #include "kube/object/kinds/texts.h"
@@ -26,7 +27,7 @@ void source_nfs(const struct check *source, const struct source_owner *owner)
     struct kvs_view path = pod_text(source->object, "path");
 
     (void)owner;
-    if (!pod_begins(path, "/")) {
+    if (!view_starts_with(path, "/")) {
         check_say(source, "path", kube_bad_string(path), "must be an absolute path");
     }
 }
@@ -80,13 +81,14 @@ static void check_iscsi_name(const struct check *source,
     enum { PREFIX = 4, EUI = 16, NAA = 32 };
     struct kvs_view text = pod_text(source->object, name);
 
-    if (!pod_begins(text, "iqn") && !pod_begins(text, "eui") && !pod_begins(text, "naa")) {
+    if (!view_starts_with(text, "iqn") && !view_starts_with(text, "eui") &&
+        !view_starts_with(text, "naa")) {
         check_say(source, shown, kube_bad_string(text),
                   owner->pod == NULL ? "must be valid format"
                                      : "must be valid format starting with iqn, eui, or naa");
-    } else if (pod_begins(text, "iqn")
+    } else if (view_starts_with(text, "iqn")
                    ? !is_iqn(text)
-                   : text.len != PREFIX + (pod_begins(text, "eui") ? EUI : NAA) ||
+                   : text.len != PREFIX + (view_starts_with(text, "eui") ? EUI : NAA) ||
                          !is_all(text, PREFIX, isalnum)) {
         check_say(source, shown, kube_bad_string(text), "must be valid format");
     }
@@ -268,7 +270,7 @@ void source_azure_disk(const struct check *source, const struct source_owner *ow
     pod_one_of(source, "cachingMode", caches, ARRAY_LEN(caches));
     pod_one_of(source, "kind", kinds, ARRAY_LEN(kinds));
     if (yyjson_mut_is_str(kube_json_get(source->object, "kind")) &&
-        !pod_begins(uri, is_managed ? "/subscriptions/" : "https://")) {
+        !view_starts_with(uri, is_managed ? "/subscriptions/" : "https://")) {
         kube_errors_not_supported(source->errors, &path, kube_bad_string(uri),
                                   is_managed ? managed : blob, 1);
     }

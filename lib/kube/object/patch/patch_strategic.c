@@ -18,13 +18,6 @@
 /* Lists that are being merged: pointers only, several to an item and level. */
 #define SCRATCH_MAX ((size_t)256 << 20)
 
-static bool smp_has_prefix(struct kvs_view name, const char *prefix)
-{
-    size_t len = strlen(prefix);
-
-    return name.len >= len && memcmp(name.data, prefix, len) == 0;
-}
-
 /* What follows "prefix/"; false if it is not of that form. */
 static bool smp_strip(struct kvs_view name, const char *prefix, struct kvs_view *ret_name)
 {
@@ -216,7 +209,7 @@ static int smp_retain_keys(struct smp *s, struct smp_maps *maps)
 
         if (&maps->patch.slots[i] != slot &&
             !yyjson_mut_is_null(kube_tree_slot_value(&maps->patch.slots[i])) &&
-            !smp_has_prefix(name, DELETE_FROM) && !smp_has_prefix(name, SET_ORDER) &&
+            !view_starts_with(name, DELETE_FROM) && !view_starts_with(name, SET_ORDER) &&
             !smp_is_in(name, names, n)) {
             err = smp_malformed(s, "retainKeys");
         }
@@ -305,7 +298,7 @@ static int smp_set_orders(struct smp *s, struct smp_maps *maps, const struct smp
     int err = 0;
 
     for (size_t i = 0; err == 0 && i < maps->patch.count; i++) {
-        if (smp_has_prefix(maps->patch.slots[i].name, SET_ORDER)) {
+        if (view_starts_with(maps->patch.slots[i].name, SET_ORDER)) {
             err = smp_set_order(s, maps, &maps->patch.slots[i], type);
         }
     }
@@ -385,7 +378,7 @@ smp_merge_members(struct smp *s, struct smp_maps *maps, const struct smp_type *t
         struct kube_tree_slot *slot = &maps->patch.slots[i];
         struct kvs_view name = slot->name;
 
-        if (slot->is_used || smp_has_prefix(name, DELETE_FROM) != is_delete) {
+        if (slot->is_used || view_starts_with(name, DELETE_FROM) != is_delete) {
             continue;
         }
         if (is_delete && !smp_strip(name, DELETE_FROM, &name)) {

@@ -23,18 +23,6 @@ bool kube_user_in(const struct kube_user *user, const char *group)
     return false;
 }
 
-/* What stands behind `prefix`; false if `text` does not begin with it. */
-static bool user_behind(struct kvs_view text, const char *prefix, struct kvs_view *ret_rest)
-{
-    size_t len = strlen(prefix);
-
-    if (text.len < len || memcmp(text.data, prefix, len) != 0) {
-        return false;
-    }
-    *ret_rest = view_make((const char *)text.data + len, text.len - len);
-    return true;
-}
-
 bool kube_user_service_account(struct kvs_view name,
                                struct kvs_view *ret_namespace,
                                struct kvs_view *ret_name)
@@ -42,7 +30,7 @@ bool kube_user_service_account(struct kvs_view name,
     struct kvs_view rest;
     const char *colon;
 
-    if (!user_behind(name, KUBE_SERVICE_ACCOUNT_USER, &rest)) {
+    if (!view_cut_prefix(name, KUBE_SERVICE_ACCOUNT_USER, &rest)) {
         return false;
     }
     colon = rest.len == 0 ? NULL : memchr(rest.data, ':', rest.len);
@@ -76,7 +64,7 @@ struct kvs_view *kube_user_account_groups(struct arena *arena, struct kvs_view n
 
 bool kube_user_node(const struct kube_user *user, struct kvs_view *ret_node)
 {
-    return user_behind(user->name, "system:node:", ret_node) && ret_node->len > 0 &&
+    return view_cut_prefix(user->name, "system:node:", ret_node) && ret_node->len > 0 &&
            kube_user_in(user, KUBE_GROUP_NODES);
 }
 

@@ -84,17 +84,6 @@ bool kube_gates_is_on(const struct kube_gates *gates, const char *name)
 
 /* --- the flag --------------------------------------------------------------------------------- */
 
-static struct kvs_view trimmed(const char *from, const char *to)
-{
-    while (from < to && *from == ' ') {
-        from++;
-    }
-    while (from < to && to[-1] == ' ') {
-        to--;
-    }
-    return view_make(from, (size_t)(to - from));
-}
-
 /* The spellings that Kubernetes takes. */
 static bool read_bool(struct kvs_view text, bool *ret_on)
 {
@@ -149,10 +138,12 @@ int kube_gates_parse(const char *list, struct kube_gates *gates, struct kvs_erro
         if (strncmp(from, component, sizeof component - 1) == 0) {
             from += sizeof component - 1;
         }
-        name = trimmed(from, equals == NULL ? end : equals);
-        problem = item.len == 0
-                      ? NULL
-                      : gate_set(&result, name, trimmed(equals == NULL ? end : equals + 1, end));
+        name = view_trim(view_between(from, equals == NULL ? end : equals), " ");
+        problem =
+            item.len == 0
+                ? NULL
+                : gate_set(&result, name,
+                           view_trim(view_between(equals == NULL ? end : equals + 1, end), " "));
         if (problem != NULL) {
             error->code = KVS_E_INVALID;
             (void)snprintf(error->msg, sizeof error->msg,

@@ -35,20 +35,6 @@ static bool cron_is_blank(char c)
     return c == ' ' || (c >= '\t' && c <= '\r');
 }
 
-static struct kvs_view cron_trim(struct kvs_view text)
-{
-    const char *p = text.data;
-    size_t start = 0;
-
-    while (start < text.len && cron_is_blank(p[start])) {
-        start++;
-    }
-    while (text.len > start && cron_is_blank(p[text.len - 1])) {
-        text.len--;
-    }
-    return view_make(p + start, text.len - start);
-}
-
 /* Cuts at each `c`; returns the number of pieces, of which the first `max` are given. */
 static size_t cron_split(struct kvs_view text, char c, struct kvs_view *pieces, size_t max)
 {
@@ -385,7 +371,7 @@ static int cron_parse_zone(struct kvs_view *spec, struct kube_cron *cron, struct
     if (why != NULL) {
         why->len = before;
     }
-    *spec = cron_trim(view_make(p + end, spec->len - end));
+    *spec = view_trim_space(view_make(p + end, spec->len - end));
     return 0;
 }
 

@@ -35,13 +35,6 @@ static bool url_is_hex(char c)
     return url_is_digit(c) || (c >= 'a' && c <= 'f') || (c >= 'A' && c <= 'F');
 }
 
-static bool url_starts(struct kvs_view text, const char *start)
-{
-    size_t len = strlen(start);
-
-    return text.len >= len && memcmp(text.data, start, len) == 0;
-}
-
 /* Takes "https:" off; text that cannot begin with a scheme has none. */
 static bool url_take_scheme(struct kvs_view *rest, struct kube_url *url, struct buf *why)
 {
@@ -91,7 +84,7 @@ static bool url_check_host(struct kvs_view host, struct buf *why)
 {
     const char *p = host.data;
 
-    if (url_starts(host, "[") && memchr(p, ']', host.len) == NULL) {
+    if (view_starts_with(host, "[") && memchr(p, ']', host.len) == NULL) {
         buf_append_str(why, "missing ']' in host");
         return false;
     }
@@ -162,7 +155,7 @@ static bool url_parse(struct kvs_view text, struct kube_url *url, struct buf *wh
         return false;
     }
     (void)url_cut(&text, '?', &url->query);
-    if (!url_starts(text, "/")) {
+    if (!view_starts_with(text, "/")) {
         segment = text;
         (void)url_cut(&segment, '/', &ignored);
         if (url->scheme.len == 0 && segment.len > 0 && memchr(segment.data, ':', segment.len)) {
@@ -173,7 +166,7 @@ static bool url_parse(struct kvs_view text, struct kube_url *url, struct buf *wh
             return true; /* "mailto:a": no path, and no host. */
         }
     }
-    if (url_starts(text, "//") && (url->scheme.len > 0 || !url_starts(text, "///")) &&
+    if (view_starts_with(text, "//") && (url->scheme.len > 0 || !view_starts_with(text, "///")) &&
         !url_take_authority(&text, url, why)) {
         return false;
     }

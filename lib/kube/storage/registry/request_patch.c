@@ -90,13 +90,6 @@ static void patch_print(struct arena *arena, struct buf *to, yyjson_mut_val *val
 
 /* --- refusals --------------------------------------------------------------------------------- */
 
-static bool starts_with(struct kvs_view text, const char *start)
-{
-    size_t len = strlen(start);
-
-    return text.len >= len && memcmp(text.data, start, len) == 0;
-}
-
 /* What a strategic patch, which never becomes JSON again, says of a value of the wrong type, made
  * from what decoding says: "json: cannot unmarshal string into ... of type int32". */
 static void patch_explain(struct buf *to, struct kvs_view why)
@@ -108,7 +101,7 @@ static void patch_explain(struct buf *to, struct kvs_view why)
     struct kvs_view go_type;
     const char *given;
 
-    if (type == NULL || !starts_with(why, start)) {
+    if (type == NULL || !view_starts_with(why, start)) {
         buf_append_view(to, why);
         return;
     }
@@ -119,9 +112,9 @@ static void patch_explain(struct buf *to, struct kvs_view why)
             : text[strlen(start)] == 'n' ? "int64"
             : text[strlen(start)] == 'b' ? "bool"
                                          : "string";
-    if (starts_with(go_type, "[]")) {
+    if (view_starts_with(go_type, "[]")) {
         buf_printf(to, "cannot restore slice from %s", given);
-    } else if (starts_with(go_type, "map[")) {
+    } else if (view_starts_with(go_type, "map[")) {
         buf_printf(to, "cannot restore map from %s", given);
     } else if (memchr(go_type.data, '.', go_type.len) != NULL) {
         buf_printf(to, "cannot restore struct from: %s", given);

@@ -5,28 +5,16 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/arena.h"
 #include "base/attr.h"
 #include "base/view.h"
 #include "kube/node/kubelet/container_hash.h"
-#include "kube/node/kubelet/print.h"
 #include "kube/node/kubelet/sysctl.h"
 #include "kube/object/meta/object_meta.h"
 
 enum { POD_LABELS = 3, CONTAINER_ANNOTATIONS = 4 };
 
 /* --- pieces ----------------------------------------------------------------------------------- */
-
-static const char KVS_PRINTF(2, 3) * print(struct arena *arena, const char *format, ...)
-{
-    char text[1024];
-    va_list args;
-    int n;
-
-    va_start(args, format);
-    n = vsnprintf(text, sizeof text, format, args);
-    va_end(args);
-    return arena_strndup(arena, text, n < (int)sizeof text ? (size_t)n : sizeof text - 1);
-}
 
 /* NUL-terminated in the tree; "" if absent. */
 static const char *text_of(yyjson_mut_val *object, const char *name)
@@ -51,9 +39,11 @@ static void put_pod_labels(Cri__KeyValue **map, size_t *n, yyjson_mut_val *pod)
 
 const char *cri_log_folder(const struct cri_pod *pod, struct arena *arena)
 {
-    return print(
-        arena, "%s/%s_%s_%s", pod->log_root, (const char *)kube_meta_namespace(pod->pod).data,
-        (const char *)kube_meta_name(pod->pod).data, (const char *)kube_meta_uid(pod->pod).data);
+    return arena_printf(arena, "%s/%s_%s_%s", pod->log_root,
+                        (const char *)kube_meta_namespace(pod->pod).data,
+                        (const char *)kube_meta_name(pod->pod).data,
+                        (const char *)kube_meta_uid(pod->pod).data)
+        .data;
 }
 
 static Cri__PortMapping port_of(yyjson_mut_val *port)
@@ -111,7 +101,7 @@ static int take_sysctls(struct arena *arena, yyjson_mut_val *spec, Cri__LinuxPod
     while ((item = yyjson_mut_arr_iter_next(&iter)) != NULL) {
         char room[256];
         struct kvs_view dotted = kubelet_sysctl_with_dots(kube_json_get_str(item, "name"), room);
-        const char *name = kubelet_print(arena, "%.*s", KUBELET_TEXT(dotted)).data;
+        const char *name = arena_printf(arena, "%.*s", PRINT_VIEW(dotted)).data;
 
         if (name == NULL) {
             return KVS_E_NOMEM;
@@ -204,10 +194,11 @@ static int take_names(const struct cri_pod *pod,
                       Cri__ContainerConfig *c)
 {
     char text[KUBELET_HASH_BYTES];
-    const char *hash = kubelet_container_hash(container, text) ? print(arena, "%s", text) : NULL;
-    const char *restarts = print(arena, "%u", c->metadata->attempt);
+    const char *hash =
+        kubelet_container_hash(container, text) ? arena_printf(arena, "%s", text).data : NULL;
+    const char *restarts = arena_printf(arena, "%u", c->metadata->attempt).data;
 
-    c->log_path = print(arena, "%s/%u.log", c->metadata->name, c->metadata->attempt);
+    c->log_path = arena_printf(arena, "%s/%u.log", c->metadata->name, c->metadata->attempt).data;
     c->labels = pbc_list(arena, POD_LABELS + 1, sizeof **c->labels);
     c->annotations = pbc_list(arena, CONTAINER_ANNOTATIONS, sizeof **c->annotations);
     if (hash == NULL || restarts == NULL || c->log_path == NULL || c->labels == NULL ||

@@ -4,10 +4,10 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/arena.h"
 #include "base/attr.h"
 #include "base/view.h"
 #include "kube/node/kubelet/nul.h"
-#include "kube/node/kubelet/print.h"
 #include "kube/object/meta/object_meta.h"
 
 #define APPARMOR_ANNOTATION "container.apparmor.security.beta.kubernetes.io/"
@@ -257,8 +257,8 @@ static Cri__SecurityProfile *seccomp_of(struct making *m)
         to->profile_type = CRI__PROFILE_TYPE__Unconfined;
     }
     if (to->profile_type == CRI__PROFILE_TYPE__Localhost) {
-        to->localhost_ref = kubelet_print(m->arena, "%s/seccomp/%s", m->node->root_dir,
-                                          text_of(profile, "localhostProfile"))
+        to->localhost_ref = arena_printf(m->arena, "%s/seccomp/%s", m->node->root_dir,
+                                         text_of(profile, "localhostProfile"))
                                 .data;
         if (to->localhost_ref == NULL) {
             m->err = KVS_E_NOMEM;
@@ -333,8 +333,7 @@ static void take_apparmor(struct making *m, Cri__LinuxContainerSecurityContext *
         refuse(m, "Cannot enforce AppArmor: the profile's name is empty or contains a NUL byte");
     } else {
         m->apparmor.localhost_ref = name.data;
-        to->apparmor_profile =
-            kubelet_print(m->arena, LOCALHOST "%s", (const char *)name.data).data;
+        to->apparmor_profile = arena_printf(m->arena, LOCALHOST "%s", (const char *)name.data).data;
         if (to->apparmor_profile == NULL) {
             m->err = KVS_E_NOMEM;
         }

@@ -49,13 +49,6 @@ int iptables_try(const struct proxy_mode *mode,
 
 /* --- what is there ---------------------------------------------------------------------------- */
 
-static bool view_begins(struct kvs_view text, const char *beginning)
-{
-    size_t len = strlen(beginning);
-
-    return text.len >= len && memcmp(text.data, beginning, len) == 0;
-}
-
 /* Of ":CHAIN - [0:0]" the chain, of "-A CHAIN ... -j TARGET" both, as "TABLE CHAIN TARGET" (a jump
  * from one of the kernel's chains to one of ours). Empty for any other line. */
 static int
@@ -72,7 +65,7 @@ save_name(struct kvs_view line, const char *table, struct arena *arena, struct k
 
         return ipt_is_of_service(chain) ? arena_copy(arena, chain, ret_name) : 0;
     }
-    if (!view_begins(line, "-A ") || view_begins(line, "-A KUBE-") || target == NULL) {
+    if (!view_starts_with(line, "-A ") || view_starts_with(line, "-A KUBE-") || target == NULL) {
         return 0;
     }
     len = line.len - (size_t)(target + 3 - text);
@@ -172,7 +165,8 @@ static bool clean_script(struct kvs_view saved, const char *table, unsigned now,
         if (text[0] == ':' && chain_goes(table, view_make(text + 1, (size_t)len), now)) {
             buf_printf(to, ":%.*s - [0:0]\n", len, text + 1);
             buf_printf(&last, "-X %.*s\n", len, text + 1);
-        } else if (view_begins(line, "-A ") && !view_begins(line, "-A KUBE-") && target != NULL &&
+        } else if (view_starts_with(line, "-A ") && !view_starts_with(line, "-A KUBE-") &&
+                   target != NULL &&
                    chain_goes(table, view_make(target + 3, line.len - (size_t)(target + 3 - text)),
                               now)) {
             buf_printf(to, "-D %.*s\n", (int)line.len - 3, text + 3);

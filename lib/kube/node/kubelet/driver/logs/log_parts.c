@@ -8,6 +8,7 @@
 #include <zlib.h>
 
 #include "base/alloc.h"
+#include "base/view.h"
 #include "kube/node/kubelet/driver/logs/log_files.h"
 
 enum { NAME_BYTES = 300, CHUNK_BYTES = 64 * 1024 };
@@ -18,13 +19,6 @@ static char prefix[NAME_BYTES];
 static int is_part(const struct dirent *entry)
 {
     return strncmp(entry->d_name, prefix, strlen(prefix)) == 0;
-}
-
-static bool ends_with(const char *name, const char *end)
-{
-    size_t len = strlen(name);
-
-    return len > strlen(end) && strcmp(name + len - strlen(end), end) == 0;
 }
 
 /* The oldest first: their names sort by time. Ended with parts_free. */
@@ -57,7 +51,7 @@ void parts_remove(const char *log, unsigned keep)
         char path[PATH_BYTES + NAME_BYTES];
 
         (void)snprintf(path, sizeof path, "%s/%s", folder, parts[i]->d_name);
-        if ((unsigned)(n - i) > keep || ends_with(path, ".tmp")) {
+        if ((unsigned)(n - i) > keep || view_ends_with(view_str(path), ".tmp")) {
             (void)unlink(path); /* tried again at the next rotation */
         }
     }
@@ -134,7 +128,8 @@ void parts_compress(struct kubelet *k, const char *log)
     int n = parts_list(log, folder, &parts);
 
     for (int i = 0; i + 1 < n; i++) {
-        if (!ends_with(parts[i]->d_name, ".gz") && !ends_with(parts[i]->d_name, ".tmp")) {
+        if (!view_ends_with(view_str(parts[i]->d_name), ".gz") &&
+            !view_ends_with(view_str(parts[i]->d_name), ".tmp")) {
             compress_begin(k, folder, parts[i]->d_name);
         }
     }

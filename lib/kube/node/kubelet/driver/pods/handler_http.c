@@ -4,7 +4,6 @@
 
 #include "base/view.h"
 #include "kube/node/kubelet/driver/pods/handlers_int.h"
-#include "kube/node/kubelet/print.h"
 
 static void http_send(struct trying *t);
 
@@ -15,7 +14,7 @@ static void http_fail(struct trying *t, struct kvs_view why)
     buf_init(&text);
     kubelet_http_get_name(&t->get, &text);
     buf_append_view(&text, why);
-    trying_know(t, KUBELET_PROBE_FAILED, "%.*s", KUBELET_TEXT(buf_view(&text)));
+    trying_know(t, KUBELET_PROBE_FAILED, "%.*s", PRINT_VIEW(buf_view(&text)));
     buf_fini(&text);
 }
 
@@ -71,7 +70,7 @@ static void http_on_data(void *ctx, struct kvs_view data)
     struct trying *t = ctx;
     size_t len = strlen(t->output);
 
-    (void)snprintf(t->output + len, sizeof t->output - len, "%.*s", KUBELET_TEXT(data));
+    (void)snprintf(t->output + len, sizeof t->output - len, "%.*s", PRINT_VIEW(data));
     if (len + data.len >= sizeof t->output) {
         rpc_exchange_close(t->exchange);
     }

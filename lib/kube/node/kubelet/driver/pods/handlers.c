@@ -11,7 +11,6 @@
 #include "base/pb_wire.h"
 #include "base/view.h"
 #include "kube/node/kubelet/driver/pods/handlers_int.h"
-#include "kube/node/kubelet/print.h"
 #include "loop/stream.h"
 
 enum { SERVING = 1, EXEC_SLACK_MS = 2000 };
@@ -99,7 +98,7 @@ static void exec_ended(struct trying *t, int exit_code, struct kvs_view out, str
 
     if (exit_code == 0 || !t->is_hook) {
         trying_know(t, exit_code == 0 ? KUBELET_PROBE_OK : KUBELET_PROBE_FAILED, "%.*s%.*s",
-                    KUBELET_TEXT(out), KUBELET_TEXT(err));
+                    PRINT_VIEW(out), PRINT_VIEW(err));
         return;
     }
     buf_init(&command);
@@ -107,8 +106,8 @@ static void exec_ended(struct trying *t, int exit_code, struct kvs_view out, str
     trying_know(t, KUBELET_PROBE_FAILED,
                 "Exec lifecycle hook ([%.*s]) for Container \"%s\" in Pod \"%s_%s(%s)\" failed - "
                 "error: command exited with %d: %.*s%.*s",
-                KUBELET_TEXT(buf_view(&command)), w->containers[t->container].name, w->name,
-                w->namespace, w->uid, exit_code, KUBELET_TEXT(out), KUBELET_TEXT(err));
+                PRINT_VIEW(buf_view(&command)), w->containers[t->container].name, w->name,
+                w->namespace, w->uid, exit_code, PRINT_VIEW(out), PRINT_VIEW(err));
     buf_fini(&command);
 }
 
@@ -119,7 +118,7 @@ static void exec_timed_out(struct trying *t)
     buf_init(&command);
     write_command(t, &command);
     trying_know(t, KUBELET_PROBE_FAILED, "command timed out: \"%.*s\" timed out after %" PRId64 "s",
-                KUBELET_TEXT(buf_view(&command)), t->timeout_ms / 1000);
+                PRINT_VIEW(buf_view(&command)), t->timeout_ms / 1000);
     buf_fini(&command);
 }
 
@@ -239,10 +238,10 @@ static bool find_address(struct trying *t, yyjson_mut_val *action)
     }
     t->address.port = port_of(t, port);
     if (!kubelet_host_is_valid(host)) {
-        trying_know(t, KUBELET_PROBE_BROKEN, "invalid host \"%.*s\"", KUBELET_TEXT(host));
+        trying_know(t, KUBELET_PROBE_BROKEN, "invalid host \"%.*s\"", PRINT_VIEW(host));
     } else if (t->address.port == 0) {
         trying_know(t, KUBELET_PROBE_BROKEN, "the container has no port \"%.*s\"",
-                    KUBELET_TEXT(kube_json_str(port)));
+                    PRINT_VIEW(kube_json_str(port)));
     } else {
         memcpy(t->address.host, host.data, host.len);
     }

@@ -3,10 +3,10 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/arena.h"
 #include "base/view.h"
 #include "kube/node/kubelet/driver/volumes/folder.h"
 #include "kube/node/kubelet/host_files.h"
-#include "kube/node/kubelet/print.h"
 #include "kube/node/kubelet/driver/volumes/subpath.h"
 
 enum { HOSTS_MAX = 64 * 1024 };
@@ -100,7 +100,7 @@ static const char *target_of(const struct mounting *m, yyjson_mut_val *mount)
 {
     const char *path = cri_text(kube_json_get_str(mount, "mountPath").data);
 
-    return path[0] == '/' ? path : kubelet_print(m->arena, "/%s", path).data;
+    return path[0] == '/' ? path : arena_printf(m->arena, "/%s", path).data;
 }
 
 static int mount_volume(struct mounting *m, yyjson_mut_val *mount, size_t number)
