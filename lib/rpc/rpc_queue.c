@@ -222,28 +222,6 @@ int rpc_out_copy(struct rpc_out *out, struct rpc_pool *pool, struct kvs_view dat
     return 0;
 }
 
-int rpc_out_shared(struct rpc_out *out,
-                   struct rpc_pool *pool,
-                   struct kvs_view head,
-                   struct rcbuf *shared)
-{
-    struct rpc_piece *piece;
-
-    if (head.len + shared->len == 0) {
-        return 0;
-    }
-    piece = rpc_out_push(out, pool, head.len, shared->len);
-    if (piece == NULL) {
-        return KVS_E_NOMEM;
-    }
-    if (head.len > 0) {
-        memcpy(piece->head, head.data, head.len);
-    }
-    piece->shared = rcbuf_ref(shared);
-    piece->payload = shared->data;
-    return 0;
-}
-
 int rpc_out_blob(struct rpc_out *out, struct rpc_pool *pool, struct kvs_blob blob, bool prefix)
 {
     struct rpc_piece *piece = NULL;

@@ -70,11 +70,6 @@ void rpc_out_prefix(uint8_t *to, uint32_t len);
 
 /* Queues raw bytes without a prefix. */
 KVS_MUST_USE int rpc_out_copy(struct rpc_out *out, struct rpc_pool *pool, struct kvs_view data);
-/* `head` is copied; of `shared` a reference is taken. */
-KVS_MUST_USE int rpc_out_shared(struct rpc_out *out,
-                                struct rpc_pool *pool,
-                                struct kvs_view head,
-                                struct rcbuf *shared);
 
 /* Moves `blob`, on failure, too. With `prefix`: as one gRPC message. */
 KVS_MUST_USE int

@@ -41,10 +41,3 @@ bool volume_holds(const struct volume_face *v, const struct claim_face *c)
     return volume_is_of(v, c) && !v->is_deleting && v->is_block == c->is_block &&
            kube_quantity_compare(&v->size, &c->size) >= 0;
 }
-
-bool volume_is_nearer(const struct volume_face *a, const struct volume_face *b)
-{
-    int order = kube_quantity_compare(&a->size, &b->size);
-
-    return order != 0 ? order < 0 : __builtin_popcount(a->modes) < __builtin_popcount(b->modes);
-}

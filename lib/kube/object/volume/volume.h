@@ -79,7 +79,4 @@ bool volume_suits(const struct volume_face *v, const struct claim_face *c);
 /* The volume that refers to the claim already may be used for it. */
 bool volume_holds(const struct volume_face *v, const struct claim_face *c);
 
-/* Of two that suit, `a` is the one to take: the smaller one; then the one that can do less. */
-bool volume_is_nearer(const struct volume_face *a, const struct volume_face *b);
-
 #endif

@@ -250,8 +250,3 @@ void cri_free(struct cri *c)
     metrics_family_fini(&c->durations);
     kvs_free(c);
 }
-
-const char *cri_last_error(const struct cri *c)
-{
-    return c->client != NULL ? rpc_client_last_error(c->client) : "";
-}

@@ -41,9 +41,6 @@ void cri_call(struct cri *c,
               cri_done_fn *done,
               void *ctx);
 
-/* "unix:///run/containerd/containerd.sock" is not there: the text of the last failure; "". */
-const char *cri_last_error(const struct cri *c);
-
 /* Appends kubelet_runtime_operations_*: the calls that have ended. */
 void cri_metrics(const struct cri *c, struct buf *to);
 

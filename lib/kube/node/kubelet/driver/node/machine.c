@@ -51,11 +51,6 @@ static int64_t memory_line(const char *key)
     return find_line("/proc/meminfo", key, value) ? strtoll(value, NULL, 10) * 1024 : 0;
 }
 
-int64_t machine_available_bytes(void)
-{
-    return memory_line("MemAvailable:");
-}
-
 /* The first line of /proc/stat: user, nice, system, idle, iowait, irq, softirq, steal. */
 static uint64_t cpu_ns(void)
 {

@@ -26,9 +26,6 @@ struct machine {
 /* Reads all of it; what cannot be read is "" or 0. Blocking, for some hundred microseconds. */
 void machine_read(struct machine *m, const char *root_dir);
 
-/* Bytes that could be given to new processes without swapping. */
-int64_t machine_available_bytes(void);
-
 /* How many more processes and threads there can be, and how many altogether. */
 void machine_processes(int64_t *ret_available, int64_t *ret_most);
 
