@@ -28,7 +28,7 @@ pkg_check_modules(PCRE2 REQUIRED IMPORTED_TARGET libpcre2-8)
 # Time zones of cron schedules.
 pkg_check_modules(GLIB REQUIRED IMPORTED_TARGET glib-2.0)
 
-# The engine of the Raft core: our own, or libraft, which has to be asked for (docs/decisions/011).
+# The engine of the Raft core: our own, or libraft, which has to be asked for (docs/internals/decisions/011).
 # With our own, libraft is only built into a second simulator, if it is there.
 set(KVS_RAFT_CORE own CACHE STRING "engine of the Raft core: own or libraft")
 set_property(CACHE KVS_RAFT_CORE PROPERTY STRINGS own libraft)

@@ -68,7 +68,7 @@ static const struct made made[] = {
     {"", {"env", "kubeconfig", "merged", "settings", "program-variables"}},
 };
 
-/* The data of store nodes, and what each has (docs/format.md). */
+/* The data of store nodes, and what each has (docs/internals/format.md). */
 static const char *const stores[] = {"store", "etcd-1", "etcd-2", "etcd-3", "etcd-4", "etcd-5"};
 static const struct made made_in_store[] = {
     {"/store",

@@ -1,5 +1,5 @@
 /* What a log entry says: our own binary format, so that what the log holds for years does not
- * depend on a wire protocol's library. Format and limits: docs/format.md, entry.c.
+ * depend on a wire protocol's library. Format and limits: docs/internals/format.md, entry.c.
  *
  * The encoding is canonical: bytes that decode are exactly the bytes that encoding the result
  * gives. Pure functions, any thread. */

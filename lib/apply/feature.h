@@ -1,6 +1,6 @@
 /* What members of earlier releases cannot read, and the level from which they can. A release that
  * writes something new into the log or into snapshots raises FEATURE_LEVEL_OWN and adds a row to
- * the table in feature.c. See docs/format.md, "Levels". */
+ * the table in feature.c. See docs/internals/format.md, "Levels". */
 #ifndef APPLY_FEATURE_H
 #define APPLY_FEATURE_H
 

@@ -1,4 +1,4 @@
-/* Records of leases, members and alarms in the store's file (docs/format.md):
+/* Records of leases, members and alarms in the store's file (docs/internals/format.md):
  *
  *   leases   id be64                -> version u8 | granted TTL le64 | remaining TTL le64
  *   members  'c'                    -> version u8 | cluster id le64 | Raft's configuration
@@ -28,7 +28,7 @@
 struct tagged_key {
     uint8_t bytes[9];
 };
-_Static_assert(sizeof(struct tagged_key) == 9, "tagged keys are 9 bytes, docs/format.md");
+_Static_assert(sizeof(struct tagged_key) == 9, "tagged keys are 9 bytes, docs/internals/format.md");
 
 static struct kvs_view tagged_key_make(struct tagged_key *key, uint8_t tag, uint64_t id)
 {

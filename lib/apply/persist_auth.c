@@ -1,4 +1,5 @@
-/* Records of users, roles and logins in the store's file (docs/format.md), all in table `auth`:
+/* Records of users, roles and logins in the store's file (docs/internals/format.md), all in table
+ * `auth`:
  *
  *   's'             -> version u8 | flags u8 | revision le64 | pruned at le64
  *   'u' name        -> version u8 | flags u8 | since le64 | hash | list of roles

@@ -1,6 +1,6 @@
-/* Records of the store's file that are not keys (docs/format.md), for who reads a file without the
- * state machine. Views borrow from the record, arrays are in `arena`. All: KVS_E_DAMAGED,
- * KVS_E_VERSION, KVS_E_NOMEM. Any thread. */
+/* Records of the store's file that are not keys (docs/internals/format.md), for who reads a file
+ * without the state machine. Views borrow from the record, arrays are in `arena`. All:
+ * KVS_E_DAMAGED, KVS_E_VERSION, KVS_E_NOMEM. Any thread. */
 #ifndef APPLY_STORED_H
 #define APPLY_STORED_H
 

@@ -1,5 +1,5 @@
 /* The store's file: an LMDB environment with a fixed set of tables, in words that know nothing of
- * LMDB. What the bytes mean is the business of lib/mvcc (docs/format.md).
+ * LMDB. What the bytes mean is the business of lib/mvcc (docs/internals/format.md).
  *
  * One writer at a time, any number of readers, each on its own consistent snapshot. Every commit
  * is synced before it returns. An input/output error is sticky: whatever wrote before it may be on

@@ -1,4 +1,4 @@
-/* Checksums of records and digests of tables (docs/format.md). LMDB has neither. */
+/* Checksums of records and digests of tables (docs/internals/format.md). LMDB has neither. */
 #include "backend/backend_int.h"
 #include "base/bytes.h"
 #include "base/checksum.h"

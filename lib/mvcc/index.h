@@ -1,5 +1,5 @@
-/* Format 2 (docs/format.md): values are in the history only. Table cur is the index, with one small
- * record for each key that has any version there: the newest, without its value.
+/* Format 2 (docs/internals/format.md): values are in the history only. Table cur is the index, with
+ * one small record for each key that has any version there: the newest, without its value.
  *
  * Older versions are found through the history, where each names its parent. To keep that short for
  * a key that changes often, versions form a skip list: each has a level that is drawn from its

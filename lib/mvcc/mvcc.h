@@ -38,7 +38,7 @@
 
 struct mvcc;
 
-/* Of the file (docs/format.md). Both are read and written. */
+/* Of the file (docs/internals/format.md). Both are read and written. */
 enum { MVCC_FORMAT_FIRST = 1, MVCC_FORMAT_OWN = 2 };
 
 /* While this file is in the store's directory, the next mvcc_open verifies everything. */
@@ -418,7 +418,7 @@ KVS_MUST_USE int mvcc_dump_next(struct mvcc_dump *d, bool verify, struct mvcc_ch
 /* ---- Hash ------------------------------------------------------------------------------------ */
 
 /* Sum of the state as of `revision` that is kept after compaction to `compact_revision`; equal on
- * all members for equal pairs, whatever their files look like (docs/format.md). */
+ * all members for equal pairs, whatever their files look like (docs/internals/format.md). */
 struct mvcc_hash_result {
     uint64_t hash;
     kvs_revision revision;         /* hashed */

@@ -1,5 +1,5 @@
 /* The decoded form of a version, which those in memory share; the records of table meta; and
- * versions as format 1 has them on disk (docs/format.md). For format 2 see index.h. */
+ * versions as format 1 has them on disk (docs/internals/format.md). For format 2 see index.h. */
 #ifndef MVCC_RECORD_H
 #define MVCC_RECORD_H
 

@@ -1,6 +1,6 @@
 /* Asks a member for its level whenever the connection to it comes up, since it may have been
  * upgraded or rolled back. The question is one for the hash at a revision that no store reaches,
- * because each release reacts to that in its own way (docs/format.md, "Levels"). */
+ * because each release reacts to that in its own way (docs/internals/format.md, "Levels"). */
 #include "base/alloc.h"
 #include "base/assert.h"
 #include "node/kvs_node.h"

@@ -1,6 +1,6 @@
 /* A member repairs itself while the node is down, on the node's thread
- * (docs/decisions/020-repair.md). Nothing else uses the loop then, so each step turns it until it
- * is done.
+ * (docs/internals/decisions/020-repair.md). Nothing else uses the loop then, so each step turns it
+ * until it is done.
  *
  *   kvs_node_repair.c  what is damaged, whom to ask, attempts and pauses
  *   kvs_node_fetch.c   one question to one member

@@ -1,5 +1,5 @@
 /* What this member knows of the other members' levels (apply/feature.h): what they answered, and
- * what others have reported. Format: docs/format.md, "Levels". Pure functions. */
+ * what others have reported. Format: docs/internals/format.md, "Levels". Pure functions. */
 #ifndef NODE_LEVELS_H
 #define NODE_LEVELS_H
 

@@ -1,6 +1,6 @@
-/* Keeps what a member cannot read out of the log (docs/decisions/018-levels.md). The process asks
- * the other members for their levels (kvs_node_probe.c) and tells the node. A node on which
- * node_levels_open was not called takes all members for this program, as in the simulator. */
+/* Keeps what a member cannot read out of the log (docs/internals/decisions/018-levels.md). The
+ * process asks the other members for their levels (kvs_node_probe.c) and tells the node. A node on
+ * which node_levels_open was not called takes all members for this program, as in the simulator. */
 #ifndef NODE_NODE_LEVEL_H
 #define NODE_NODE_LEVEL_H
 

@@ -1,5 +1,5 @@
 /* When a store of format 1 is rewritten in format 2: once all members can read it, because
- * snapshots are copies of the file (docs/decisions/018-levels.md). */
+ * snapshots are copies of the file (docs/internals/decisions/018-levels.md). */
 #include "node/node_int.h"
 #include "node/node_level.h"
 

@@ -11,7 +11,7 @@
  * applied the first entry of the leader's term it lets in whom it has never heard of (transport.h);
  * by then it knows all members that there were when that leader was elected, and later ones come
  * with the log. Removed members find no way in once their removal is applied here. Why this is
- * safe: docs/decisions/009-guests.md. */
+ * safe: docs/internals/decisions/009-guests.md. */
 #include "base/alloc.h"
 #include "base/assert.h"
 #include "base/sabotage.h"

@@ -1,5 +1,5 @@
-/* The bytes of the write-ahead log (docs/format.md, "Write-ahead log"): encoding and decoding of
- * segment headers and records. No I/O and no state, so that all of it can be fuzzed.
+/* The bytes of the write-ahead log (docs/internals/format.md, "Write-ahead log"): encoding and
+ * decoding of segment headers and records. No I/O and no state, so that all of it can be fuzzed.
  *
  * A record's checksums are seeded with its segment and its offset: bytes that an earlier life of
  * the file left behind are never taken for a record. */

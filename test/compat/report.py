@@ -1,4 +1,4 @@
-"""Which differences are meant, as docs/compatibility.md lists them, and what is said of the others."""
+"""Which differences are meant, as docs/store/compatibility.md lists them, and what is said of the others."""
 import fnmatch
 import os
 import re
@@ -6,7 +6,7 @@ import subprocess
 from typing import NamedTuple
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-# A line of docs/compatibility.md: "- `case/name` at `path` with a password against 3.4: reason". All
+# A line of docs/store/compatibility.md: "- `case/name` at `path` with a password against 3.4: reason". All
 # differences of the case have to be at such a path (".header", several with commas); without one, the
 # whole case is free. Without a version the line holds for any etcd, without "with a password" for
 # any run.
@@ -23,7 +23,7 @@ def read_intended(etcd, with_password=False):
     """(pattern of names, places, reason) of each difference to this etcd."""
     version = etcd_version(etcd)
     try:
-        with open(os.path.join(ROOT, "docs", "compatibility.md")) as f:
+        with open(os.path.join(ROOT, "docs", "store", "compatibility.md")) as f:
             return [(name, at.split(", ") if at else [""], reason)
                     for names, at, password, against, reason in INTENDED.findall(f.read())
                     if against in ("", version) and (with_password or not password)
@@ -77,7 +77,7 @@ def report(results, intended):
 
 def print_failure(name, found):
     if not found:
-        print(f"FAILED {name}: docs/compatibility.md lists a difference that is not there")
+        print(f"FAILED {name}: docs/store/compatibility.md lists a difference that is not there")
         return
     print(f"FAILED {name}")
     for path, a, b in found[:12]:

@@ -1,9 +1,9 @@
-"""docs/unsupported.md"""
+"""docs/cluster/unsupported.md"""
 import itertools
 
 from entry import STORED, UNSUPPORTED, WARNING
 
-PATH = "docs/unsupported.md"
+PATH = "docs/cluster/unsupported.md"
 HEAD = """# Unsupported fields and settings
 
 <!-- Written by test/ledger/check --write. Do not edit. -->

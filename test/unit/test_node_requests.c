@@ -236,7 +236,7 @@ static void watcher_send(struct node_watch *watch, const struct watch_effect *ef
     }
 }
 
-/* docs/ordering.md, 12. */
+/* docs/internals/ordering.md, 12. */
 static void test_events_come_before_the_answer_of_the_write(void **state)
 {
     struct drive *d = *state;

@@ -112,7 +112,7 @@ static void test_reads_everywhere(void **state)
 }
 
 /* A leader that is cut off confirms nothing; its reads fail when it hears of the next one, and
- * before its owner does (docs/ordering.md, 16). */
+ * before its owner does (docs/internals/ordering.md, 16). */
 static void test_read_of_a_deposed_leader(void **state)
 {
     struct cluster *c = cluster_new(3, NULL);

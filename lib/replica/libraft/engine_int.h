@@ -16,8 +16,8 @@
  * index and progress are copied into `struct core`, so that the files around an engine see no
  * difference. core_engine_check() states what must agree.
  *
- * Marks like [7] refer to the defects of libraft listed in docs/decisions/011-libraft-oracle.md;
- * each is covered where the mark stands. */
+ * Marks like [7] refer to the defects of libraft listed in
+ * docs/internals/decisions/011-libraft-oracle.md; each is covered where the mark stands. */
 #ifndef REPLICA_LIBRAFT_ENGINE_INT_H
 #define REPLICA_LIBRAFT_ENGINE_INT_H
 

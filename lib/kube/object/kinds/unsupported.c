@@ -19,7 +19,7 @@ struct unsupported {
     const char *usual; /* JSON of the value that describes what is done anyway; may be NULL */
 };
 
-/* test/ledger reads this table, and prints docs/unsupported.md from it. */
+/* test/ledger reads this table, and prints docs/cluster/unsupported.md from it. */
 static const struct unsupported table[] = {
     {KUBE_MESSAGE_APPS_V1_ROLLINGUPDATESTATEFULSETSTRATEGY, "maxUnavailable", CONTROLLERS, "1"},
     {KUBE_MESSAGE_CORE_V1_CONTAINER, "resizePolicy", KUBELET, NULL},
