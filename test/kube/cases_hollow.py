@@ -196,6 +196,21 @@ def case_hollow_static_pods(server):
             wait_until(lambda: server.call("GET", system)[0] == 404, STEP_S, "none")
 
 
+def case_hollow_static_pods_end_with_their_directory(server):
+    """A manifest counts however many files come before it."""
+    with tempfile.TemporaryDirectory() as top:
+        os.mkdir(directory := f"{top}/manifests")
+        for number in range(100):
+            with open(f"{directory}/.{number}", "wb"):
+                pass
+        with open(f"{directory}/db.yaml", "w", encoding="utf-8") as f:
+            f.write("{apiVersion: v1, kind: Pod, metadata: {name: db}, spec: {containers: [{name: db, image: db}]}}")
+        with HollowNodes(server, 1, ["--static-pods", directory, "--file-check-frequency", "100ms"]):
+            wait_phase(server, "db-node01", "Running")
+            os.rename(directory, f"{top}/elsewhere")
+            wait_until(lambda: status(server, "db-node01") is None, STEP_S, "the mirror pod's deletion")
+
+
 def case_hollow_nodes_read_their_config(server):
     """kubeadm's ConfigMap; the command line counts more."""
     config = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "kubelet-config"},

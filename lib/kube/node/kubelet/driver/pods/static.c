@@ -6,37 +6,26 @@
  *
  * Deleting a mirror pod stops nothing, it comes again; removing or changing its file does. */
 #include <dirent.h>
-#include <errno.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 
 #include "base/alloc.h"
 #include "base/attr.h"
 #include "base/checksum.h"
-#include "base/text_file.h"
 #include "base/view.h"
-#include "kube/object/json/edit.h"
-#include "kube/object/json/yaml.h"
 #include "kube/object/kinds/strategy.h"
-#include "kube/object/meta/object_meta.h"
-#include "kube/object/text/timestamp.h"
 #include "kube/node/kubelet/driver/kubelet.h"
+#include "kube/node/kubelet/static_pod.h"
 
-#define MIRROR "kubernetes.io/config.mirror"
-
-enum { LOOK_MS = 1000, SHOW_AGAIN_MS = 1000, HASH_BYTES = 33, KEY_BYTES = 340, UID_BYTES = 40 };
+enum { LOOK_MS = 1000, SHOW_AGAIN_MS = 1000, UID_BYTES = 40 };
 
 struct static_pod {
     struct list node; /* of kubelet->static_pods */
     struct kubelet *kubelet;
-    char key[KEY_BYTES];
-    char hash[HASH_BYTES];      /* of its file: who it is, as long as it stays the same */
-    char uid[STATIC_UID_BYTES]; /* the same, unless it was taken over: static_uid.c */
-    char mirror[UID_BYTES];     /* uid of its mirror pod; "": there is none */
-    yyjson_mut_doc *doc;        /* the pod */
-    struct pod *pod;            /* NULL: what its file said before is still ending */
+    struct kubelet_manifest manifest;
+    char mirror[UID_BYTES]; /* uid of its mirror pod; "": there is none */
+    struct pod *pod;        /* NULL: the previous version of the pod is still terminating */
     struct loop_timer show;
     bool listed;
     bool showing;
@@ -51,7 +40,7 @@ static void static_free(struct static_pod *s)
     loop_timer_stop(&s->show);
     s->gone = true;
     if (!s->showing) {
-        yyjson_mut_doc_free(s->doc);
+        yyjson_mut_doc_free(s->manifest.doc);
         kvs_free(s);
     }
 }
@@ -66,28 +55,6 @@ static void static_shown(void *ctx, const struct kube_call *call)
     } else if (!kube_call_is_ok(call) && !s->kubelet->stopping) {
         loop_timer_start(&s->show, SHOW_AGAIN_MS); /* also if the last one is still there */
     }
-}
-
-static int static_write(struct static_pod *s, struct buf *to)
-{
-    yyjson_mut_doc *doc = yyjson_mut_doc_mut_copy(s->doc, kube_json_heap());
-    yyjson_mut_val *metadata = kube_json_get(yyjson_mut_doc_get_root(doc), "metadata");
-    struct kube_edit edit = {.doc = doc, .failed = doc == NULL};
-    struct buf owner;
-    int err;
-
-    buf_init(&owner);
-    buf_printf(&owner,
-               "[{\"apiVersion\":\"v1\",\"kind\":\"Node\",\"name\":\"%s\",\"uid\":\"%s\","
-               "\"controller\":true}]",
-               s->kubelet->options.hostname, s->kubelet->node.uid);
-    kube_json_remove(metadata, "uid");
-    edit_put(&edit, metadata, "ownerReferences", edit_json(&edit, buf_view(&owner)));
-    edit_text(&edit, edit_object(&edit, metadata, "annotations"), MIRROR, view_str(s->uid));
-    err = edit.failed ? KVS_E_NOMEM : kube_json_write(to, yyjson_mut_doc_get_root(doc));
-    buf_fini(&owner);
-    yyjson_mut_doc_free(doc);
-    return err;
 }
 
 static void static_show(struct loop_timer *t)
@@ -106,10 +73,7 @@ static void static_show(struct loop_timer *t)
     }
     buf_init(&path);
     buf_init(&body);
-    buf_printf(&path, "/api/v1/namespaces/%.*s/pods", (int)strcspn(s->key, "/"), s->key);
-    if (static_write(s, &body) != 0) {
-        body.failed = true; /* answered as what could not be sent */
-    }
+    kubelet_mirror_write(&s->manifest, k->node.uid, &path, &body);
     s->showing = true;
     api_send(k, "POST", NULL, &path, &body, static_shown, s);
 }
@@ -144,7 +108,7 @@ static struct static_pod *static_find(const struct kubelet *k, struct kvs_view k
     {
         struct static_pod *s = list_entry(it, struct static_pod, node);
 
-        if (view_equal_str(key, s->key)) {
+        if (view_equal_str(key, s->manifest.key)) {
             return s;
         }
     }
@@ -154,15 +118,14 @@ static struct static_pod *static_find(const struct kubelet *k, struct kvs_view k
 bool static_on_object(struct kubelet *k, const struct kube_reflect_object *o)
 {
     yyjson_val *metadata = yyjson_obj_get(o->root, "metadata");
-    const char *hash =
-        yyjson_get_str(yyjson_obj_get(yyjson_obj_get(metadata, "annotations"), MIRROR));
+    const char *mirrored = kubelet_mirrored_uid(o->root);
     const char *uid = yyjson_get_str(yyjson_obj_get(metadata, "uid"));
     struct static_pod *s = static_find(k, o->key);
 
-    if (hash == NULL || uid == NULL) {
+    if (mirrored == NULL || uid == NULL) {
         return false;
     }
-    if (s == NULL || strcmp(s->uid, hash) != 0 ||
+    if (s == NULL || strcmp(s->manifest.uid, mirrored) != 0 ||
         yyjson_obj_get(metadata, "deletionTimestamp") != NULL) {
         mirror_delete(k, o->key, uid);
         return true;
@@ -179,10 +142,9 @@ bool static_on_object(struct kubelet *k, const struct kube_reflect_object *o)
 
 bool static_on_deleted(struct kubelet *k, const struct kube_reflect_object *o)
 {
-    yyjson_val *annotations = yyjson_ptr_get(o->root, "/metadata/annotations");
     struct static_pod *s = static_find(k, o->key);
 
-    if (yyjson_obj_get(annotations, MIRROR) == NULL) {
+    if (kubelet_mirrored_uid(o->root) == NULL) {
         return false;
     }
     if (s != NULL) {
@@ -199,71 +161,6 @@ const char *static_mirror(const struct static_pod *s)
 }
 
 /* --- files ------------------------------------------------------------------------------------ */
-
-/* What a kubelet adds to a file's pod. */
-static void
-static_complete(struct static_pod *s, const char *file, struct kube_edit *e, yyjson_mut_val *root)
-{
-    static const char tolerations[] = "[{\"operator\":\"Exists\",\"effect\":\"NoExecute\"}]";
-    yyjson_mut_val *metadata = edit_object(e, root, "metadata");
-    yyjson_mut_val *spec = edit_object(e, root, "spec");
-    yyjson_mut_val *annotations = edit_object(e, metadata, "annotations");
-    const char *node = s->kubelet->options.hostname;
-    int64_t now_ms = kubelet_now_ms(s->kubelet);
-    struct kvs_view name = kube_json_get_str(metadata, "name");
-    char seen[KUBE_TIME_TEXT_MAX];
-    char full[256];
-    char prefix[KEY_BYTES];
-
-    (void)kube_time_print_micro(
-        (struct kube_time){now_ms / 1000, (int32_t)(now_ms % 1000) * 1000000}, seen);
-    (void)snprintf(full, sizeof full, "%.*s-%s", (int)name.len, (const char *)name.data, node);
-    edit_text(e, metadata, "name", view_str(full));
-    edit_default_text(e, metadata, "namespace", "default");
-    (void)snprintf(prefix, sizeof prefix, "%.63s_%s_",
-                   cri_text(kube_json_get_str(metadata, "namespace").data), full);
-    (void)snprintf(s->uid, sizeof s->uid, "%s", s->hash);
-    if (!s->kubelet->static_loaded) {
-        static_find_uid(s->kubelet, file, prefix, s->uid);
-    }
-    edit_text(e, metadata, "uid", view_str(s->uid));
-    edit_text(e, annotations, "kubernetes.io/config.hash", view_str(s->uid));
-    edit_text(e, annotations, "kubernetes.io/config.seen", view_str(seen));
-    edit_text(e, annotations, "kubernetes.io/config.source", view_str("file"));
-    edit_text(e, spec, "nodeName", view_str(node));
-    edit_put(e, spec, "tolerations", edit_json(e, view_str(tolerations)));
-    if (!e->failed) {
-        (void)snprintf(s->key, sizeof s->key, "%.63s/%s",
-                       (const char *)kube_json_get_str(metadata, "namespace").data, full);
-    }
-}
-
-static int
-static_parse(struct static_pod *s, const char *file, struct kvs_view text, struct kvs_error *error)
-{
-    const struct kube_json_limits limits = kube_json_limits_default();
-    const struct kube_change change = {
-        .resource = kube_resource_find(view_str(""), view_str("v1"), view_str("pods")),
-        .doc = s->doc};
-    struct kube_edit edit = {.doc = s->doc};
-    yyjson_mut_val *root = NULL;
-    int err = kube_yaml_read_into(s->doc, text, &limits, &root, NULL, error);
-
-    if (err == 0 && (!kube_json_is(root, "kind", "Pod") ||
-                     !kube_json_is(root, "apiVersion", "v1") || kube_meta_name(root).len == 0)) {
-        (void)snprintf(error->msg, sizeof error->msg, "it is no v1 Pod with a name");
-        err = KVS_E_INVALID;
-    }
-    if (err != 0) {
-        return err;
-    }
-    (void)snprintf(s->hash, sizeof s->hash, "%016llx%016llx",
-                   (unsigned long long)checksum64(text.data, text.len, 0),
-                   (unsigned long long)checksum64(text.data, text.len, 1));
-    yyjson_mut_doc_set_root(s->doc, root);
-    static_complete(s, file, &edit, root);
-    return edit.failed ? KVS_E_NOMEM : kube_strategy_default(&change, root);
-}
 
 /* Also one that is still ending. */
 static bool is_taken(const struct kubelet *k, const char *key)
@@ -284,12 +181,12 @@ static void static_run(struct static_pod *s)
     struct buf json;
     void *old;
 
-    if (is_taken(k, s->key)) {
+    if (is_taken(k, s->manifest.key)) {
         return;
     }
     buf_init(&json);
-    if (kube_json_write(&json, yyjson_mut_doc_get_root(s->doc)) == 0) {
-        s->pod = pod_new(k, view_str(s->key), buf_view(&json), s);
+    if (kube_json_write(&json, yyjson_mut_doc_get_root(s->manifest.doc)) == 0) {
+        s->pod = pod_new(k, view_str(s->manifest.key), buf_view(&json), s);
     }
     buf_fini(&json);
     if (s->pod == NULL) {
@@ -305,53 +202,50 @@ static void static_run(struct static_pod *s)
     runtime_look(k);
 }
 
-/* A file that is as it was changes nothing. */
-static int
-static_add(struct kubelet *k, const char *file, struct kvs_view text, struct kvs_error *error)
+/* A pod that Kubernetes' kubelet started keeps its uid. */
+static int static_take_over(const struct kubelet *k, const char *path, struct kubelet_manifest *m)
 {
-    struct static_pod *s = kvs_calloc(1, sizeof *s);
-    struct static_pod *known;
+    int namespace_len = (int)strcspn(m->key, "/");
+    char prefix[KUBELET_MANIFEST_KEY_BYTES + 2];
+    char uid[STATIC_UID_BYTES] = "";
+
+    (void)snprintf(prefix, sizeof prefix, "%.*s_%s_", namespace_len, m->key,
+                   m->key + namespace_len + 1);
+    static_find_uid(k, path, prefix, uid);
+    return uid[0] != '\0' ? kubelet_manifest_set_uid(m, uid) : 0;
+}
+
+static int static_add(void *ctx, const char *path, struct kubelet_manifest *m)
+{
+    struct kubelet *k = ctx;
+    const struct kube_change change = {
+        .resource = kube_resource_find(view_str(""), view_str("v1"), view_str("pods")),
+        .doc = m->doc};
+    struct static_pod *s = static_find(k, view_str(m->key));
     int err;
 
+    if (s != NULL) {
+        s->listed = s->listed || strcmp(s->manifest.hash, m->hash) == 0;
+        return 0; /* a changed manifest is added after the old pod is removed */
+    }
+    err = k->static_loaded ? 0 : static_take_over(k, path, m);
+    if (err == 0) {
+        err = kube_strategy_default(&change, yyjson_mut_doc_get_root(m->doc));
+    }
+    if (err != 0) {
+        return err;
+    }
+    s = kvs_calloc(1, sizeof *s);
     if (s == NULL) {
         return KVS_E_NOMEM;
     }
     s->kubelet = k;
+    s->manifest = *m;
+    m->doc = NULL;
     s->listed = true;
-    list_init(&s->node);
     loop_timer_init(k->loop, &s->show, static_show);
-    s->doc = kube_json_new(kube_json_heap());
-    err = s->doc == NULL ? KVS_E_NOMEM : static_parse(s, file, text, error);
-    known = err == 0 ? static_find(k, view_str(s->key)) : NULL;
-    if (known != NULL) {
-        known->listed = known->listed || strcmp(known->hash, s->hash) == 0;
-    }
-    if (err != 0 || known != NULL) {
-        static_free(s);
-        return err; /* a changed one comes when the old one has gone */
-    }
     list_push_back(&k->static_pods, &s->node);
     return 0;
-}
-
-static void static_read_file(struct kubelet *k, const char *name)
-{
-    struct kvs_error error = {0};
-    char path[PATH_BYTES];
-    struct buf text;
-    int err;
-
-    (void)snprintf(path, sizeof path, "%s/%s", k->settings.static_pods, name);
-    buf_init(&text);
-    err = text_file_read(path, KUBE_JSON_BYTES_MAX, &text, &error);
-    if (err == 0) {
-        err = static_add(k, path, buf_view(&text), &error);
-    }
-    if (err != 0) {
-        log_warn(k->log, "a static pod's file is of no use", LOG_STR("file", path),
-                 LOG_STR("why", error.msg[0] != '\0' ? error.msg : kvs_strerror(err)));
-    }
-    buf_fini(&text);
 }
 
 /* Its file is gone, or says something else. */
@@ -360,7 +254,7 @@ static void static_remove(struct static_pod *s)
     struct kubelet *k = s->kubelet;
 
     if (s->mirror[0] != '\0') {
-        mirror_delete(k, view_str(s->key), s->mirror);
+        mirror_delete(k, view_str(s->manifest.key), s->mirror);
     }
     if (s->pod != NULL) {
         struct pod *p = kube_keymap_remove(&k->by_key, s->pod->key);
@@ -373,27 +267,25 @@ static void static_remove(struct static_pod *s)
 
 static void static_scan(struct kubelet *k)
 {
-    struct dirent **files = NULL;
-    int n = scandir(k->settings.static_pods, &files, NULL, alphasort);
-    bool is_known = n >= 0 || errno == ENOENT; /* who cannot look knows nothing */
+    const struct kubelet_manifest_scan scan = {.directory = k->settings.static_pods,
+                                               .node = k->options.hostname,
+                                               .now_ms = kubelet_now_ms(k),
+                                               .log = k->log,
+                                               .found = static_add,
+                                               .ctx = k};
+    bool is_known;
 
     k->static_waiting = false;
     LIST_FOREACH(it, &k->static_pods)
     {
-        list_entry(it, struct static_pod, node)->listed = !is_known;
+        list_entry(it, struct static_pod, node)->listed = false;
     }
-    for (int i = 0; i < n; i++) {
-        if (files[i]->d_name[0] != '.') {
-            static_read_file(k, files[i]->d_name);
-        }
-        free(files[i]);
-    }
-    free(files);
+    is_known = kubelet_manifests_scan(&scan);
     LIST_FOREACH_SAFE(it, after, &k->static_pods)
     {
         struct static_pod *s = list_entry(it, struct static_pod, node);
 
-        if (!s->listed) {
+        if (is_known && !s->listed) {
             static_remove(s);
             k->static_waiting = true; /* a changed one comes next */
         } else if (s->pod == NULL) {
