@@ -1,11 +1,10 @@
-/* Pods from files, as a kubelet runs them without being asked by anybody. The API server gets to
- * see each as a mirror pod:
+/* Simulates static pods. Each appears in the API server as a mirror pod:
  *
- *   folder --now and again--> struct static_pod --POST--> mirror pod --watch--> struct hollow_pod
- *                               ^                                               |
- *                               `-------- deleted: shown again, still running --'
+ *   directory --scan--> struct static_pod --POST--> mirror pod --watch--> struct hollow_pod
+ *                         ^                                               |
+ *                         `-------- deleted: recreated, still running ----'
  *
- * Deleting a mirror pod stops nothing; removing or changing its file does. */
+ * Only removing or changing the manifest stops the pod. */
 #include <string.h>
 
 #include "base/alloc.h"
@@ -64,7 +63,7 @@ static void static_answered(void *ctx, const struct kube_call *call)
     }
 }
 
-/* Whoever finds it missing queues this; here it is known whether it has to be made. */
+/* Creates the mirror pod if it is still missing. */
 static void static_send(struct job *job)
 {
     struct static_pod *sp = container_of(job, struct static_pod, job);
@@ -182,7 +181,7 @@ static int static_add(void *ctx, const char *path, struct kubelet_manifest *m)
     return 0;
 }
 
-/* Its file is gone, or says something else. */
+/* Its manifest was removed or changed. */
 static void static_remove(struct static_pod *sp)
 {
     struct hollow_pod *hp = kube_keymap_get(&sp->hollow->pods, view_str(sp->manifest.key));

@@ -1,10 +1,9 @@
-/* Pods from files, run without being asked by anybody. The API server gets to see each as a mirror
- * pod, which the node owns:
+/* Runs static pods. Each appears in the API server as a mirror pod, which the node owns:
  *
- *   folder --now and again--> struct static_pod --> struct pod, which runs
- *                                 `--POST--> mirror pod <--status-- |
+ *   directory --scan--> struct static_pod --> struct pod, which runs
+ *                         `--POST--> mirror pod <--status--'
  *
- * Deleting a mirror pod stops nothing, it comes again; removing or changing its file does. */
+ * A deleted mirror pod is recreated. Only removing or changing the manifest stops the pod. */
 #include <dirent.h>
 #include <stdio.h>
 #include <string.h>
@@ -80,7 +79,7 @@ static void static_show(struct loop_timer *t)
 
 static void mirror_deleted(void *ctx, const struct kube_call *call)
 {
-    (void)ctx; /* the watch tells */
+    (void)ctx; /* the watch reports the deletion */
     (void)call;
 }
 
@@ -131,7 +130,7 @@ bool static_on_object(struct kubelet *k, const struct kube_reflect_object *o)
         return true;
     }
     if (s->pod != NULL && strcmp(s->mirror, uid) != 0) {
-        s->pod->worker->changed = true; /* nobody has told it yet */
+        s->pod->worker->changed = true; /* the new mirror pod has no status yet */
     }
     (void)snprintf(s->mirror, sizeof s->mirror, "%s", uid);
     if (s->pod != NULL) {
@@ -248,7 +247,7 @@ static int static_add(void *ctx, const char *path, struct kubelet_manifest *m)
     return 0;
 }
 
-/* Its file is gone, or says something else. */
+/* Its manifest was removed or changed. */
 static void static_remove(struct static_pod *s)
 {
     struct kubelet *k = s->kubelet;
@@ -296,7 +295,7 @@ static void static_scan(struct kubelet *k)
     k->static_loaded = k->static_loaded || is_known;
 }
 
-/* What the folder looks like from outside. */
+/* A hash of the files' metadata, to detect changes without reading them. */
 static uint64_t static_stamp(const struct kubelet *k)
 {
     DIR *folder = opendir(k->settings.static_pods);
@@ -318,7 +317,7 @@ static uint64_t static_stamp(const struct kubelet *k)
     return stamp;
 }
 
-/* Changed files are read within a second, all of them now and again. */
+/* Changed files are read within a second, all files every fileCheckFrequency. */
 static void static_look(struct loop_timer *t)
 {
     struct kubelet *k = container_of(t, struct kubelet, static_timer);
