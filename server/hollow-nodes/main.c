@@ -17,7 +17,7 @@ main_parse(struct hollow_options *o, bool *help, int argc, char **argv, struct k
          "prefix of the nodes' names: node01, node02 ..."},
         {NULL, "name", FLAG_STRING, &o->name, "", "exact name of the node, with --nodes 1"},
         {NULL, "node-ip", FLAG_STRING, &o->address, "172.18.0.2",
-         "address of the first node; the others follow"},
+         "address of the first node; the others get consecutive addresses"},
         {NULL, "first", FLAG_UINT, &o->first, "1", "number of the first node"},
         {NULL, "labels", FLAG_STRING, &o->labels, "",
          "labels of the nodes: a=b,c=d; sets separated by ; are assigned to the nodes in turn"},
