@@ -60,11 +60,12 @@ static int main_parse(struct arguments *a, int argc, char **argv, struct kvs_err
         {NULL, "cluster-cidr", FLAG_STRING, &a->pods, "",
          "pod IP range, one per IP family: traffic from elsewhere to cluster IPs is masqueraded"},
         {NULL, "detect-local-mode", FLAG_STRING, &a->detect, "ClusterCIDR",
-         "how pods are recognized: ClusterCIDR, NodeCIDR, BridgeInterface or InterfaceNamePrefix"},
+         "how to detect pod traffic: ClusterCIDR, NodeCIDR, BridgeInterface or "
+         "InterfaceNamePrefix"},
         {NULL, "pod-bridge-interface", FLAG_STRING, &a->bridge, "",
-         "bridge of the pods, for BridgeInterface"},
+         "bridge that pods are attached to, for BridgeInterface"},
         {NULL, "pod-interface-name-prefix", FLAG_STRING, &a->prefix, "",
-         "beginning of the names of pod interfaces, for InterfaceNamePrefix"},
+         "name prefix of pod interfaces, for InterfaceNamePrefix"},
         {NULL, "cni-conf-dir", FLAG_STRING, &a->cni_folder, "",
          "configure the pod network of this node, with CNI files in this directory, for example "
          "/etc/cni/net.d"},
@@ -87,7 +88,7 @@ static int main_parse(struct arguments *a, int argc, char **argv, struct kvs_err
         {NULL, "udp-timeout", FLAG_DURATION_MS, &c->udp_idle_ms, "250ms",
          "userspace mode: how long an endpoint is kept for an idle UDP client"},
         {NULL, "ipvs-scheduler", FLAG_STRING, &a->scheduler, "rr",
-         "ipvs mode: how endpoints are chosen, such as rr, lc or sh"},
+         "ipvs mode: scheduler that selects endpoints, such as rr, lc or sh"},
         {NULL, "ipvs-strict-arp", FLAG_BOOL, &c->ipvs.strict_arp, "false",
          "ipvs mode: answer ARP only on the interface that has the address"},
         {NULL, "ipvs-exclude-cidrs", FLAG_STRING, &a->excluded, "",
@@ -97,26 +98,26 @@ static int main_parse(struct arguments *a, int argc, char **argv, struct kvs_err
         {NULL, "ipvs-min-sync-period", FLAG_DURATION_MS, &c->ipvs_min_sync_ms, "0s",
          "ipvs mode: the same as --iptables-min-sync-period"},
         {NULL, "ipvs-tcp-timeout", FLAG_DURATION_MS, &c->ipvs.tcp_ms, "0s",
-         "ipvs mode: how long idle TCP connections are kept; default: the kernel's"},
+         "ipvs mode: timeout of idle TCP connections; default: the kernel's"},
         {NULL, "ipvs-tcpfin-timeout", FLAG_DURATION_MS, &c->ipvs.tcp_fin_ms, "0s",
-         "ipvs mode: the same for connections that one side has ended"},
+         "ipvs mode: timeout of TCP connections after a FIN"},
         {NULL, "ipvs-udp-timeout", FLAG_DURATION_MS, &c->ipvs.udp_ms, "0s",
-         "ipvs mode: the same for UDP"},
+         "ipvs mode: timeout of UDP flows"},
         {NULL, "cleanup", FLAG_BOOL, &a->cleanup, "", "remove all rules and routes and exit"},
         {"Connection tracking", "conntrack-max-per-core", FLAG_U32, &t->max_per_core, "32768",
-         "maximum number of connections for each core"},
+         "maximum number of tracked connections per core"},
         {NULL, "conntrack-min", FLAG_U32, &t->min, "131072",
-         "least maximum, regardless of --conntrack-max-per-core"},
+         "minimum size of the conntrack table, unless --conntrack-max-per-core is 0"},
         {NULL, "conntrack-tcp-timeout-established", FLAG_DURATION_MS, &t->tcp_established_ms, "24h",
-         "how long idle TCP connections are kept"},
+         "timeout of idle TCP connections"},
         {NULL, "conntrack-tcp-timeout-close-wait", FLAG_DURATION_MS, &t->tcp_close_wait_ms, "1h",
-         "the same for half-closed ones"},
+         "timeout of TCP connections in CLOSE_WAIT"},
         {NULL, "conntrack-tcp-be-liberal", FLAG_BOOL, &t->tcp_be_liberal, "false",
          "accept TCP packets outside of the window"},
         {NULL, "conntrack-udp-timeout", FLAG_DURATION_MS, &t->udp_ms, "0s",
-         "how long UDP flows without a reply are kept"},
+         "timeout of UDP flows without a reply"},
         {NULL, "conntrack-udp-timeout-stream", FLAG_DURATION_MS, &t->udp_stream_ms, "0s",
-         "the same for those with replies"},
+         "timeout of UDP flows with replies"},
         {"Serving", "healthz-bind-address", FLAG_STRING, &a->health_address, "0.0.0.0:10256",
          "address of /healthz and /livez"},
         {NULL, "metrics-bind-address", FLAG_STRING, &a->metrics_address, "127.0.0.1:10249",
@@ -207,7 +208,7 @@ static int main_ports(struct arguments *a, struct kvs_error *error)
     }
     if (*end != '\0' || strspn(text, "0123456789+-") != strlen(text) || last > UINT16_MAX ||
         first > last || (first == 0 && last != 0)) {
-        return main_refuse(error, "proxy-port-range", "must be like 20000-29999");
+        return main_refuse(error, "proxy-port-range", "must be a range such as 20000-29999");
     }
     a->settings.first_port = (uint16_t)first;
     a->settings.last_port = (uint16_t)last;

@@ -260,7 +260,7 @@ cache_stale(struct config_reader *r, const struct corefile_line *line, struct dn
     }
     if (err == 0 && line->n_words > 2 && strcmp(line->words[2].text, "verify") != 0) {
         err = corefile_fail(r->error, &line->words[2],
-                            "expired answers are served when no server answers (verify), not '%s'",
+                            "serve_stale supports the refresh mode verify, not '%s'",
                             line->words[2].text);
     }
     c->stale_s = ms / 1000;

@@ -73,9 +73,10 @@ static int read_kubeconfig(struct config_reader *r, const struct corefile_line *
     int err = config_count(r, line, 1, 2);
 
     if (err == 0 && line->n_words == 3) {
-        return corefile_fail(r->error, &line->words[2],
-                             "the context is the file's current one; '%s' cannot be chosen",
-                             line->words[2].text);
+        return corefile_fail(
+            r->error, &line->words[2],
+            "cannot select context '%s': only the kubeconfig's current context is supported",
+            line->words[2].text);
     }
     return err != 0 ? err : cluster_text(r, line, 1, &r->config->cluster.kubeconfig);
 }

@@ -109,8 +109,7 @@ static int rewrite_answer(struct config_reader *r, const struct corefile_word *w
     return strcmp(w->text, "answer") == 0 && (is_auto || is_name)
                ? 0
                : corefile_fail(r->error, w,
-                               "after the names of a rewrite comes 'answer auto' or 'answer name' "
-                               "with two names, not '%s'",
+                               "rewrite: expected 'answer auto' or 'answer name FROM TO' at '%s'",
                                w->text);
 }
 
@@ -242,7 +241,7 @@ int config_rewrite(struct config_reader *r, struct dns_block *b, const struct co
             continue;
         }
         if (n_head + line->n_words > ARRAY_LEN(words)) {
-            return corefile_fail(r->error, &line->words[0], "too many words");
+            return corefile_fail(r->error, &line->words[0], "rewrite: too many arguments");
         }
         if (n_head > 0) {
             memcpy(words, p->head.words + 1, n_head * sizeof *words);
@@ -395,7 +394,7 @@ static int acl_line(struct config_reader *r,
         } else if (strcmp(w->text, "net") == 0) {
             part = NETS;
         } else if (part == NOTHING) {
-            err = corefile_fail(r->error, w, "unexpected '%s': type or net comes first", w->text);
+            err = corefile_fail(r->error, w, "expected 'type' or 'net' before '%s'", w->text);
         } else {
             err = part == TYPES ? acl_add_type(r, rule, w) : acl_add_net(r, rule, w);
         }

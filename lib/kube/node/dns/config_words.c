@@ -200,7 +200,7 @@ static int range_zones(struct config_reader *r,
     unsigned n = 1U << (parts * part_bits - range->bits);
 
     if (n > ZONES_OF_RANGE_MAX) {
-        return corefile_fail(r->error, w, "'%s' would be too many zones", w->text);
+        return corefile_fail(r->error, w, "'%s' expands to too many reverse zones", w->text);
     }
     for (unsigned i = 0; i < n; i++) {
         struct kube_ip ip = masked.ip;

@@ -143,10 +143,9 @@ static void
 question_check_loop(struct dns_server *s, struct dns_site_state *site, const struct dns_name *name)
 {
     if (site->loop_name.len > 0 && dns_name_equal(&site->loop_name, name) && ++site->n_looped > 2) {
-        server_fail(
-            s, KVS_E_INVALID,
-            "plugin/loop: Loop detected: queries are forwarded back to this server. Change the "
-            "server of forward in the Corefile or in /etc/resolv.conf");
+        server_fail(s, KVS_E_INVALID,
+                    "plugin/loop: Loop detected: queries are forwarded back to this server. Change "
+                    "the upstream server in the Corefile or in /etc/resolv.conf");
     }
 }
 

@@ -154,7 +154,7 @@ static void announcer_listen(struct proxy_announcer *a)
     int fd = socket(AF_PACKET, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, htons(ETH_P_ARP));
 
     if (fd < 0 || loop_ready_new(a->loop, fd, announcer_read, a, &a->ready) != 0) {
-        log_error(a->log, "addresses of load balancers cannot be announced by this node",
+        log_error(a->log, "this node cannot announce load balancer addresses",
                   LOG_STR("error", strerror(errno)));
     }
 }

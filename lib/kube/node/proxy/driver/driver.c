@@ -72,7 +72,7 @@ static void driver_announce(struct proxy_driver *d)
     if (ips.failed || proxy_announcer_set(d->announcer, (const void *)ips.data,
                                           ips.len / sizeof(struct kube_ip)) != 0) {
         log_warn(d->options.log,
-                 "out of memory: addresses of load balancers are announced as before");
+                 "out of memory; still announcing the previous load balancer addresses");
     }
     buf_fini(&ips);
 }

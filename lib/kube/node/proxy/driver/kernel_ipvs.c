@@ -293,7 +293,7 @@ static void kernel_tune(const struct proxy_kernel_options *options)
 
     for (size_t i = 0; i < ARRAY_LEN(settings); i++) {
         if (settings[i].is_due && sysctl_set(settings[i].name, settings[i].value, &error) != 0) {
-            log_warn(options->log, "a kernel setting was refused; services may not work",
+            log_warn(options->log, "failed to set a kernel parameter; services may not work",
                      LOG_STR("error", error.msg), LOG_U64("wanted", settings[i].value));
         }
     }
@@ -376,7 +376,7 @@ static int kernel_open(const struct proxy_kernel_options *options,
     kernel_tune(options);
     if (virtual_set_timeouts(&k->servers.link, s->tcp_ms / 1000, s->tcp_fin_ms / 1000,
                              s->udp_ms / 1000) != 0) {
-        log_warn(options->log, "the kernel refused the timeouts of connections");
+        log_warn(options->log, "failed to set the IPVS connection timeouts");
     }
     *ret_kernel = k;
     return 0;

@@ -271,8 +271,8 @@ static int kernel_open(const struct proxy_kernel_options *options,
     kube_keymap_init(&k->portals[0]);
     kube_keymap_init(&k->portals[1]);
     log_warn(options->log,
-             "in this mode endpoints see the node as their client: NetworkPolicies "
-             "cannot tell clients of services apart",
+             "userspace mode hides client addresses from endpoints: NetworkPolicies cannot tell "
+             "clients of services apart",
              LOG_STR("mode", proxy_userspace.name));
     *ret_kernel = k;
     return 0;

@@ -13,7 +13,7 @@ static void limit_set(const char *name, uint64_t value, struct log *log)
     struct kvs_error error = {0};
 
     if (sysctl_set(name, value, &error) != 0) {
-        log_warn(log, "a conntrack setting was refused and stays as it is",
+        log_warn(log, "failed to set a conntrack parameter; keeping its current value",
                  LOG_STR("error", error.msg), LOG_U64("wanted", value));
     }
 }

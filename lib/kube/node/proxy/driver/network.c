@@ -35,7 +35,8 @@ enum part {
 static const char *const part_troubles[PART_COUNT] = {
     [PART_FORWARDING] = "pods cannot reach other nodes: set net.ipv4.ip_forward=1",
     [PART_BRIDGE] = "services may not work between pods of this node: load br_netfilter",
-    [PART_FIREWALL] = "failed to let pods pass iptables, which forward nothing by themselves",
+    [PART_FIREWALL] =
+        "failed to allow pod traffic in the iptables FORWARD chain, which drops it by default",
     [PART_ROUTES] = "no route to the pods of another node; do the nodes share a subnet?",
     [PART_RULES] = "failed to write masquerading rules; pods cannot leave the cluster",
     [PART_FILE] = "failed to write the CNI configuration; new pods will not start",
@@ -142,7 +143,7 @@ static void network_done(struct proxy_errand *errand)
         buf_append_view(&n->rules, n->job.plan.rules);
     }
     if (n->job.changed_file) {
-        log_info(n->options.log, "CNI configuration of the pod network is written",
+        log_info(n->options.log, "wrote the CNI configuration of the pod network",
                  LOG_STR("folder", n->options.folder), LOG_STR("file", FILE_NAME),
                  LOG_U64("routes", n->job.plan.n_routes));
     }
@@ -219,7 +220,8 @@ static void network_work(struct loop_hook *hook)
     if (pod_network_plan(&n->nodes, network_mtu(address), &job->arena, &job->plan) != 0) {
         loop_timer_start(&n->look, AGAIN_LEAST_MS);
     } else if (job->plan.config.len == 0) {
-        log_info(n->options.log, "waiting for the controller manager to give this node a pod range",
+        log_info(n->options.log,
+                 "waiting for the controller manager to assign a pod CIDR to this node",
                  LOG_STR("node", n->options.node));
     } else {
         memset(job->errors, 0, sizeof job->errors);

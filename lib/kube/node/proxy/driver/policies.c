@@ -92,7 +92,7 @@ static void job_run(struct proxy_errand *errand)
 
 static void policies_failed(struct proxy_policies *p, const char *why)
 {
-    log_error(p->options.log, "failed to write the rules of network policies; retrying",
+    log_error(p->options.log, "failed to write network policy rules; retrying",
               LOG_STR("error", why), LOG_DURATION("pause", (uint64_t)p->pause_ms * 1000000));
     policy_world_forget(&p->world);
     loop_timer_start(&p->pause, p->pause_ms);
@@ -156,7 +156,7 @@ static void policies_done(struct proxy_errand *errand)
     if (p->job.kind == JOB_LOOK) {
         if (p->job.status != 0) {
             log_warn(p->options.log,
-                     "rules of network policies were removed by another program; restoring them");
+                     "network policy rules were removed by another program; restoring them");
             policy_world_forget(&p->world);
         }
     } else if (p->job.kind == JOB_WRITE && p->job.status != 0) {

@@ -104,7 +104,7 @@ static void refused(const struct pod_route *route, int why, struct kvs_error *er
         (void)kube_ip_print(&route->via, via);
         error->code = KVS_E_UNAVAILABLE;
         (void)snprintf(error->msg, sizeof error->msg, "%s via %s: %s", to, via,
-                       why == EEXIST ? "there is another route to it" : strerror(why));
+                       why == EEXIST ? "a conflicting route exists" : strerror(why));
     }
 }
 
