@@ -13,6 +13,11 @@
 #define STEPS_PER_BYTE 8
 #define STEPS_LAST     (8u << 20)
 
+/* PCRE2 counts steps per start position, and not the bytes that a repetition scans. A callout
+ * before each item of the pattern counts all the work of one try, in scanned bytes. */
+#define WORK_PER_STEP 16
+#define WORK_PER_ITEM 4
+
 struct regex {
     pcre2_general_context *memory;
     pcre2_code *code;
@@ -76,7 +81,13 @@ static int compile_code(struct regex *r, const struct regex_reader *reader)
 
     if (context != NULL) {
         (void)pcre2_set_newline(context, PCRE2_NEWLINE_LF);
-        r->code = pcre2_compile(reader->out->data, reader->out->len, options, &code, &at, context);
+        r->code = pcre2_compile(reader->out->data, reader->out->len, options | PCRE2_AUTO_CALLOUT,
+                                &code, &at, context);
+        if (r->code == NULL && code == PCRE2_ERROR_PATTERN_TOO_LARGE) {
+            /* It may fit without callouts, and stored schemas have to stay valid. */
+            r->code =
+                pcre2_compile(reader->out->data, reader->out->len, options, &code, &at, context);
+        }
         pcre2_compile_context_free(context);
     }
     return r->code != NULL ? 0 : compile_failed(reader, code, at);
@@ -131,16 +142,40 @@ struct attempt {
     size_t from;
 };
 
+struct meter {
+    uint64_t work_left;
+    size_t position;
+};
+
+static int meter_cb(pcre2_callout_block *callout, void *ctx)
+{
+    struct meter *m = ctx;
+    uint64_t work = WORK_PER_ITEM;
+
+    if (callout->current_position > m->position) {
+        work += callout->current_position - m->position;
+    }
+    m->position = callout->current_position;
+    if (work > m->work_left) {
+        return PCRE2_ERROR_MATCHLIMIT;
+    }
+    m->work_left -= work;
+    return 0;
+}
+
 /* The number of steps is not known afterwards, so it is found by trying with more each time. What
  * takes few steps, as nearly all do, costs nothing extra. */
 static int match_within(const struct attempt *a, uint64_t *steps)
 {
     uint64_t limit = STEPS_FIRST + STEPS_PER_BYTE * (uint64_t)(a->text.len - a->from);
+    struct meter meter;
     int result;
 
+    (void)pcre2_set_callout(a->context, meter_cb, &meter);
     for (;;) {
         limit = limit < *steps ? limit : *steps;
         limit = limit < UINT32_MAX ? limit : UINT32_MAX;
+        meter = (struct meter){WORK_PER_STEP * limit, a->from};
         (void)pcre2_set_match_limit(a->context, (uint32_t)limit);
         result = pcre2_match(a->regex->code, a->text.data, a->text.len, a->from, PCRE2_NO_UTF_CHECK,
                              a->data, a->context);

@@ -131,12 +131,56 @@ static void test_costs_are_limited(void **state)
     }
 }
 
+/* No single start position is expensive, and PCRE2 does not count the bytes that `a*` scans. */
+static void test_costs_of_all_start_positions_add_up(void **state)
+{
+    static const char *const patterns[] = {"(?:a|b)*[cd]", "a*[cd]", "^(?:a*c|a)*[cd]"};
+    static char text[20000];
+
+    (void)state;
+    memset(text, 'a', sizeof text);
+    for (size_t i = 0; i < ARRAY_LEN(patterns); i++) {
+        uint64_t steps = 1000 * 1000;
+        struct regex *r = NULL;
+        bool is_found = false;
+
+        assert_int_equal(regex_new(view_str(patterns[i]), &r, NULL), 0);
+        assert_int_equal(regex_find(r, view_make(text, sizeof text), 0, &steps, &is_found, NULL),
+                         KVS_E_TOO_LONG);
+        regex_free(r);
+    }
+}
+
+static void test_linear_matches_are_free(void **state)
+{
+    static const char *const patterns[] = {
+        "^(?:a|b)*$", "a$", "^(?:(?:[ab]a){1000}a{1000}|(?:[cd]a){300})+$", "^([a-z0-9]{4})*$"};
+    static char text[30000];
+
+    (void)state;
+    memset(text, 'a', sizeof text);
+    for (size_t i = 0; i < ARRAY_LEN(patterns); i++) {
+        uint64_t steps = 1000 * 1000;
+        struct regex *r = NULL;
+        bool is_found = false;
+
+        assert_int_equal(regex_new(view_str(patterns[i]), &r, NULL), 0);
+        assert_int_equal(regex_find(r, view_make(text, sizeof text), 0, &steps, &is_found, NULL),
+                         0);
+        assert_true(is_found);
+        assert_int_equal(steps, 1000 * 1000);
+        regex_free(r);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_matches),
         cmocka_unit_test(test_errors),
         cmocka_unit_test(test_costs_are_limited),
+        cmocka_unit_test(test_costs_of_all_start_positions_add_up),
+        cmocka_unit_test(test_linear_matches_are_free),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
