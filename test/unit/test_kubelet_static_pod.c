@@ -10,6 +10,8 @@
 #include "kube/node/kubelet/static_pod.h"
 
 #define POD(metadata) "apiVersion: v1\nkind: Pod\nmetadata: " metadata "\nspec: {containers: []}\n"
+#define TOLERATING(list)                                                                           \
+    "{apiVersion: v1, kind: Pod, metadata: {name: a}, spec: {tolerations: " list "}}"
 
 enum { FILES_MAX = 8 };
 
@@ -139,6 +141,31 @@ static void test_mirror_pod(void **state)
     buf_fini(&body);
 }
 
+static void test_own_tolerations_are_kept(void **state)
+{
+    static const char *const expected[] = {
+        "[{\"key\":\"a\"},{\"operator\":\"Exists\",\"effect\":\"NoExecute\"}]",
+        "[{\"operator\":\"Exists\",\"effect\":\"NoExecute\"},{\"key\":\"a\"}]",
+        "[{\"operator\":\"Exists\",\"effect\":\"NoExecute\"}]"};
+    struct fixture *f = *state;
+
+    put(f, "a.yaml", TOLERATING("[{key: a}]"));
+    put(f, "b.yaml",
+        TOLERATING("[{operator: Exists, effect: NoExecute, tolerationSeconds: 5}, {key: a}]"));
+    put(f, "c.yaml", TOLERATING("null"));
+    assert_true(scan(f, f->directory));
+    assert_int_equal(f->n_found, 3);
+    for (size_t i = 0; i < f->n_found; i++) {
+        yyjson_doc *wanted = yyjson_read(expected[i], strlen(expected[i]), 0);
+        yyjson_doc *pod = yyjson_mut_doc_imut_copy(f->found[i].doc, NULL);
+
+        assert_true(yyjson_equals(yyjson_doc_ptr_get(pod, "/spec/tolerations"),
+                                  yyjson_doc_get_root(wanted)));
+        yyjson_doc_free(pod);
+        yyjson_doc_free(wanted);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -146,6 +173,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_missing_and_unreadable_directories_differ, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(test_mirror_pod, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_own_tolerations_are_kept, setup, teardown),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -33,9 +33,29 @@ int kubelet_manifest_set_uid(struct kubelet_manifest *m, const char *uid)
     return e.failed ? KVS_E_NOMEM : 0;
 }
 
+/* A static pod tolerates all NoExecute taints, without a time limit, besides its own tolerations.
+ */
+static void tolerate_no_execute(struct kube_edit *e, yyjson_mut_val *spec)
+{
+    yyjson_mut_arr_iter at = yyjson_mut_arr_iter_with(kube_json_get(spec, "tolerations"));
+    yyjson_mut_val *item;
+    bool found = false;
+
+    while ((item = yyjson_mut_arr_iter_next(&at)) != NULL) {
+        if (kube_json_is(item, "operator", "Exists") && kube_json_is(item, "effect", "NoExecute") &&
+            kube_json_get_str(item, "key").len == 0 && kube_json_get_str(item, "value").len == 0) {
+            kube_json_remove(item, "tolerationSeconds");
+            found = true;
+        }
+    }
+    if (!found) {
+        edit_append(e, spec, "tolerations",
+                    edit_json(e, view_str("{\"operator\":\"Exists\",\"effect\":\"NoExecute\"}")));
+    }
+}
+
 static int manifest_bind(struct kubelet_manifest *m, const char *node, int64_t now_ms)
 {
-    static const char tolerations[] = "[{\"operator\":\"Exists\",\"effect\":\"NoExecute\"}]";
     struct kube_edit e = {.doc = m->doc};
     yyjson_mut_val *pod = yyjson_mut_doc_get_root(m->doc);
     yyjson_mut_val *metadata = edit_object(&e, pod, "metadata");
@@ -53,7 +73,7 @@ static int manifest_bind(struct kubelet_manifest *m, const char *node, int64_t n
     edit_text(&e, annotations, "kubernetes.io/config.seen", view_str(seen));
     edit_text(&e, annotations, "kubernetes.io/config.source", view_str("file"));
     edit_text(&e, spec, "nodeName", view_str(node));
-    edit_put(&e, spec, "tolerations", edit_json(&e, view_str(tolerations)));
+    tolerate_no_execute(&e, spec);
     (void)snprintf(namespace, sizeof namespace, "%.*s", PRINT_VIEW(kube_meta_namespace(pod)));
     (void)snprintf(m->key, sizeof m->key, "%s/%s", namespace, name);
     return e.failed ? KVS_E_NOMEM : kubelet_manifest_set_uid(m, m->hash);
