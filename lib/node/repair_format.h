@@ -1,5 +1,5 @@
 /* The bytes that a repair reads: a member's answer to the question for a copy of its store, and
- * the file `members` (docs/internals/format.md, "Repair"). Pure functions, any thread. */
+ * the file `members` (docs/internals/log-format.md, "Repair"). Pure functions, any thread. */
 #ifndef NODE_REPAIR_FORMAT_H
 #define NODE_REPAIR_FORMAT_H
 

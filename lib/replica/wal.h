@@ -4,7 +4,7 @@
  *   <dir>/0000000000000007.wal    segments, numbered without gaps; the last one is written to
  *   <dir>/spare                   the next segment, being prepared
  *
- * The bytes are in docs/internals/format.md, "Write-ahead log". Invariants:
+ * The bytes are in docs/internals/log-format.md, "Write-ahead log". Invariants:
  *   1. Nothing is durable before wal_sync() has returned 0; everything appended before it is.
  *   2. A failed write or sync is final: each later call returns the same error, nothing is tried
  *      again.

@@ -43,7 +43,7 @@ enum {
     E_RESERVED = 13, /* zero */
 };
 
-_Static_assert(H_HARD + WAL_HARD_BYTES == H_PREV_END, "docs/internals/format.md");
+_Static_assert(H_HARD + WAL_HARD_BYTES == H_PREV_END, "docs/internals/log-format.md");
 _Static_assert(WAL_RECORD_HEAD_BYTES % WAL_ALIGN == 0, "heads keep the alignment");
 _Static_assert(WAL_HEADER_BYTES % WAL_ALIGN == 0, "the first record is aligned");
 

@@ -1,4 +1,4 @@
-/* The bytes of the write-ahead log (docs/internals/format.md, "Write-ahead log"): encoding and
+/* The bytes of the write-ahead log (docs/internals/log-format.md, "Write-ahead log"): encoding and
  * decoding of segment headers and records. No I/O and no state, so that all of it can be fuzzed.
  *
  * A record's checksums are seeded with its segment and its offset: bytes that an earlier life of

@@ -73,7 +73,7 @@ class StoreParts:
 
 
 def segment_parts(data: bytes) -> Parts:
-    """See docs/internals/format.md, "Write-ahead log"."""
+    """See docs/internals/log-format.md, "Write-ahead log"."""
     parts: Parts = {"segment header": [(0, 96), (PAGE - 8, 8)], "log record header": [], "log record": []}
     at = PAGE
     while at + 40 <= len(data) and data[at + 32] != 0:

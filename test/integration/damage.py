@@ -45,7 +45,7 @@ def zero(path: str, start: int = 0) -> None:
 
 
 def term_and_vote(node: Node) -> tuple[int, int]:
-    """From the last segment of a stopped member's log (docs/internals/format.md)."""
+    """From the last segment of a stopped member's log (docs/internals/log-format.md)."""
     data = read(segments(node)[-1])
     seed = struct.unpack_from("<Q", data, 4088)[0]
     term, vote = struct.unpack_from("<QQ", data, 64)

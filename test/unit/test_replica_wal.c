@@ -273,7 +273,7 @@ static void test_rotate_and_trim(void **state)
     assert_int_equal(f->recovered.last_index, 140);
 }
 
-/* docs/internals/format.md: the spare may be deleted. Whenever that happens, the log goes on. */
+/* docs/internals/log-format.md: the spare may be deleted at any time, and the log continues. */
 static void test_spare_deleted(void **state)
 {
     struct fixture *f = *state;
@@ -434,7 +434,7 @@ static void test_entry_refused(void **state)
     assert_int_equal(try_open(f), KVS_E_MALFORMED);
 }
 
-/* The bytes are a contract: docs/internals/format.md. */
+/* The bytes are a contract: docs/internals/log-format.md. */
 static void test_format(void **state)
 {
     struct fixture *f = *state;
