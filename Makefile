@@ -8,25 +8,25 @@ SOURCES = $(shell git ls-files --cached --others --exclude-standard '*.c' '*.h' 
 
 .PHONY: help run run-store build dev test tsan memcheck growth oracle conformance envtest etcd-tests clients nemesis damage manifests node node-kills postgres vm ipvs mixed peers compare kubeadm sidebyside deps need-deps suite released bench fuzz fuzzers format check-format lint tidy clean install packages million imports
 
-help: ## this list
+help: ## list these targets
 	@sed -n 's/^\([a-z-]*\):.*## /\1\t/p' $(MAKEFILE_LIST) | expand -t 14
 
 run: build ## build and start a cluster with three store nodes on loopback; Ctrl-C stops it
 	@$(BUILD)/bin/keelson start --foreground --nodes 3 --dir $(BUILD)/cluster
 
-run-store: build ## three nodes of the store alone, without TLS; Ctrl-C stops them
+run-store: build ## start a three-node store without Kubernetes or TLS; Ctrl-C stops it
 	@tools/run-cluster $(BUILD)/bin
 
-build: need-deps ## optimised programs and libraries; programs in build/bin
+build: need-deps ## build optimised programs and libraries; the programs are in build/bin
 	@cmake --preset release >$(BUILD)/cmake-release.log 2>&1 || { cat $(BUILD)/cmake-release.log; exit 1; }
 	@cmake --build --preset release --target programs -j $(JOBS)
 	@mkdir -p $(BUILD) && ln -sfn release/bin $(BUILD)/bin
 
-dev: need-deps ## debug build with sanitizers, warnings are errors
+dev: need-deps ## build with sanitizers and debug information; the programs are in build/dev/bin
 	@cmake --preset dev >$(BUILD)/cmake-dev.log 2>&1 || { cat $(BUILD)/cmake-dev.log; exit 1; }
 	@cmake --build --preset dev -j $(JOBS)
 
-test: dev ## every test: unit, sim, compat, integration, tidy (sanitizers on)
+test: dev ## run the test suite, with sanitizers
 	@$(MAKE) --no-print-directory --keep-going -j2 suite released
 
 suite:
@@ -40,22 +40,22 @@ released:
 	@nice -n 19 cmake --build --preset release -j $(JOBS) --target sim-2000
 
 # Without what looks for faults of logic in one thread, once more, in programs that have them.
-tsan: need-deps ## every test under ThreadSanitizer, but for the deliberate faults and tidy
+tsan: need-deps ## run most of the test suite under ThreadSanitizer
 	@cmake --preset tsan >$(BUILD)/cmake-tsan.log 2>&1 || { cat $(BUILD)/cmake-tsan.log; exit 1; }
 	@cmake --build --preset tsan -j $(JOBS)
 	@ctest --test-dir $(BUILD)/tsan --output-on-failure -j $(JOBS) --no-tests=error -LE 'sabotage|tidy'
 
-memcheck: need-deps ## the unit tests under valgrind
+memcheck: need-deps ## run the unit tests under valgrind
 	@cmake --preset memcheck >$(BUILD)/cmake-memcheck.log 2>&1 || { cat $(BUILD)/cmake-memcheck.log; exit 1; }
 	@cmake --build --preset memcheck --target memcheck-programs -j $(JOBS)
 	@ctest --test-dir $(BUILD)/memcheck -C memcheck -L memcheck --output-on-failure -j $(JOBS) --no-tests=error
 
-growth: need-deps ## the API server's work grows no faster than the lists, maps and texts of a request
+growth: need-deps ## check that the API server's work grows linearly with the size of a request
 	@cmake --preset steps >$(BUILD)/cmake-steps.log 2>&1 || { cat $(BUILD)/cmake-steps.log; exit 1; }
 	@cmake --build --preset steps --target kube-apiserver -j $(JOBS)
 	@test/growth/run --apiserver $(BUILD)/steps/bin/kube-apiserver
 
-oracle: dev ## 2,000 simulated lives of the Raft core on our own engine and on libraft
+oracle: dev ## simulate the Raft core 2,000 times each on our engine and on libraft
 	@cmake --build --preset dev --target oracle
 
 # Where Kubernetes' own programs are built, once.
@@ -65,23 +65,23 @@ UPSTREAM ?= $(BUILD)/kubernetes
 SUITE ?= $(BUILD)/e2e
 SET ?= conformance
 
-conformance: build ## Kubernetes' end-to-end tests on a cluster of keelson start: make conformance SUITE=FOLDER (root; slow)
+conformance: build ## run Kubernetes' end-to-end tests on keelson start: make conformance SUITE=FOLDER (root; slow)
 	@test/conformance/run --bin $(BUILD)/bin --suite $(SUITE) --set $(SET) --report $(BUILD)/conformance-$(SET)
 
-envtest: build ## controller-runtime's own tests on our programs: make envtest SUITE=FOLDER (root)
+envtest: build ## run controller-runtime's tests on our programs: make envtest SUITE=FOLDER (root)
 	@test/envtest/run --bin $(BUILD)/bin --suite $(SUITE) --report $(BUILD)/envtest
 
-manifests: build ## install FILES, as projects publish them, with what has to be there BEFORE, and remove them again: make manifests FILES="a.yaml b.yaml.gz"
+manifests: build ## install and remove published manifests: make manifests FILES="a.yaml b.yaml.gz" [BEFORE=prerequisites.yaml]
 	@test/kube/manifests --bin $(BUILD)/bin $(addprefix --before=,$(BEFORE)) $(FILES)
 
 # Which etcd's: 3.4 or 3.5.
 ETCD_TESTS ?= 3.4
 
-etcd-tests: build ## etcd's own end-to-end tests on kvstored; with ETCD_TESTS=3.5 those of that version (slow)
+etcd-tests: build ## run etcd 3.4's end-to-end tests on kvstored; ETCD_TESTS=3.5 selects those of 3.5 (slow)
 	@tools/etcd-tests-build $(ETCD_TESTS) $(BUILD)/etcd-tests-$(ETCD_TESTS)
 	@test/etcd/run --tests $(BUILD)/etcd-tests-$(ETCD_TESTS) --server $(BUILD)/bin/kvstored
 
-clients: dev ## unmodified clients of etcd get the same answers from etcd and kvstored (slow)
+clients: dev ## compare etcd and kvstored through unmodified etcd clients (slow)
 	@tools/etcd-clients $(BUILD)/clients
 	@test/clients/run --server $(BUILD)/dev/bin/kvstored --clients $(BUILD)/clients
 
@@ -90,7 +90,7 @@ SECONDS ?= 3600
 RELEASE ?= 4947dd1
 OLD ?= $(BUILD)/releases/keelson-$(RELEASE)
 
-nemesis: need-deps ## the store under partitions, kills, full disks and more, with a checked history; SECONDS (3600), SEED (random)
+nemesis: need-deps ## run the store under partitions, kills and full disks, and check its history; SECONDS (3600), SEED (random)
 	@cmake --preset release >$(BUILD)/cmake-release.log 2>&1 || { cat $(BUILD)/cmake-release.log; exit 1; }
 	@cmake --build --preset release --target kvstored skew -j $(JOBS)
 	@$(if $(filter file,$(origin OLD)),tools/earlier-release $(RELEASE) $(OLD))
@@ -99,27 +99,27 @@ nemesis: need-deps ## the store under partitions, kills, full disks and more, wi
 
 CASES ?= 3000
 
-damage: need-deps ## bit flips, zeroed and swapped pages in the store's files and backups; CASES (3000) from SEED (0) on
+damage: need-deps ## corrupt the store's files and backups, and check the result; CASES (3000), first SEED (0)
 	@cmake --preset release >$(BUILD)/cmake-release.log 2>&1 || { cat $(BUILD)/cmake-release.log; exit 1; }
 	@cmake --build --preset release --target kvstored kvctl -j $(JOBS)
 	@test/damage/run --server $(BUILD)/release/bin/kvstored --cases $(CASES) $(addprefix --first=,$(SEED))
 
-node: dev ## every test of the kubelet with real containers (root; slow)
+node: dev ## run all kubelet tests with real containers (root; slow)
 	@test/node/run --all --bin $(BUILD)/dev/bin
 
-postgres: dev ## PostgreSQL in a StatefulSet keeps its rows through crashes and restarts (root)
+postgres: dev ## check that PostgreSQL in a StatefulSet keeps its rows through crashes and restarts (root)
 	@test/pods/postgres --bin $(BUILD)/dev/bin
 
-node-kills: dev ## a node under rollouts, kills and outages for ten minutes (root)
+node-kills: dev ## run a node under rollouts, kills and outages (root; slow)
 	@test/node/faults --bin $(BUILD)/dev/bin
 
-vm: build ## the node tests in a virtual machine with systemd, cgroup v2 and AppArmor (root; slow without KVM)
+vm: build ## run the node tests in a virtual machine with systemd, cgroup v2 and AppArmor (root; slow without KVM)
 	@test/node/vm --bin $(BUILD)/release/bin
 
-ipvs: build ## kube-proxy in mode ipvs, in a virtual machine with Debian's kernel (slow without KVM)
+ipvs: build ## test kube-proxy's ipvs mode in a virtual machine with Debian's kernel (slow without KVM)
 	@test/proxy/ipvs --apiserver $(CURDIR)/$(BUILD)/bin/kube-apiserver --proxy $(CURDIR)/$(BUILD)/bin/kube-proxy
 
-mixed: build ## control planes of Kubernetes' programs and ours (slow)
+mixed: build ## test clusters that mix Kubernetes' programs with ours (slow)
 	@tools/kubernetes-build $(UPSTREAM) kube-scheduler kube-controller-manager kubelet kubeadm
 	@test/mixed/join --bin $(BUILD)/bin --upstream $(UPSTREAM)/bin
 	@test/mixed/run --bin $(BUILD)/bin --upstream $(UPSTREAM)/bin
@@ -127,19 +127,19 @@ mixed: build ## control planes of Kubernetes' programs and ours (slow)
 PEERS ?= $(BUILD)/peers
 KUBERNETES ?= $(PEERS)/k132/bin
 
-peers: ## get the programs of Kubernetes 1.32.3 and 1.34.3 into PEERS (build/peers); needs micromamba, mamba or conda
+peers: ## install Kubernetes 1.32.3 and 1.34.3 in PEERS (build/peers); needs micromamba, mamba or conda
 	@tools/peers "$(PEERS)"
 
-compare: build ## every test that compares with Kubernetes' programs: those of make peers, or in KUBERNETES (root; slow)
+compare: build ## compare our programs with Kubernetes', from make peers or in KUBERNETES (root; slow)
 	@test/peers/run $(BUILD)/bin "$(KUBERNETES)"
 
-kubeadm: build ## kubeadm init and join of 1.32 with our programs; likewise (root)
+kubeadm: build ## test kubeadm init and join of 1.32 with our programs; needs make peers or KUBERNETES (root)
 	@test/mixed/init --bin $(BUILD)/bin --upstream "$(KUBERNETES)"
 
-sidebyside: build ## controllers and scheduler beside Kubernetes' own; a part of make compare (root; slow)
+sidebyside: build ## compare our controllers and scheduler with Kubernetes'; part of make compare (root; slow)
 	@test/sidebyside/run --bin $(BUILD)/bin --real "$(KUBERNETES)"
 
-deps: ## install what is needed (Debian 12 or 13; root or sudo)
+deps: ## install the packages for building and testing (Debian 12 or 13; root or sudo)
 	@tools/deps
 
 need-deps:
@@ -148,7 +148,7 @@ need-deps:
 
 ROUNDS ?= 3
 
-bench: build ## ours and etcd 3.5 side by side, ROUNDS (3) times, also with TLS; then the control plane; prints tables
+bench: build ## benchmark the store against etcd 3.5, with and without TLS, then the control plane; ROUNDS (3)
 	@tools/etcd-3.5 $(BUILD)/etcd-3.5
 	@bench/run --etcd $(BUILD)/etcd-3.5/etcd --rounds $(ROUNDS) $(BUILD)/bin
 	@bench/run --etcd $(BUILD)/etcd-3.5/etcd --rounds $(ROUNDS) secure $(BUILD)/bin
@@ -160,35 +160,35 @@ fuzzers: need-deps
 	@cmake --preset fuzz >$(BUILD)/cmake-fuzz.log 2>&1 || { cat $(BUILD)/cmake-fuzz.log; exit 1; }
 	@cmake --build --preset fuzz -j $(JOBS) --target fuzzers
 
-fuzz: fuzzers ## every fuzz target, or those in TARGETS="import auth", for FUZZ_SECONDS (30) each
+fuzz: fuzzers ## run all fuzz targets, or those in TARGETS="import auth", for FUZZ_SECONDS (30) each
 	@tools/run-fuzz $(BUILD)/fuzz $${FUZZ_SECONDS:-30} $(JOBS) $(TARGETS)
 
-format: ## clang-format on every source
+format: ## run clang-format on all C files
 	@clang-format -i $(SOURCES)
 
 check-format:
 	@clang-format --dry-run -Werror $(SOURCES)
 
-lint: need-deps ## clang-tidy, flake8, shellcheck and mypy on the newer files
+lint: need-deps ## run clang-tidy, flake8, shellcheck and mypy on the files that tools/lint --list prints
 	@cmake --preset dev >$(BUILD)/cmake-dev.log 2>&1 || { cat $(BUILD)/cmake-dev.log; exit 1; }
 	@tools/lint --build $(BUILD)/dev --jobs $(JOBS)
 
-tidy: need-deps ## clang-tidy on every source (slow)
+tidy: need-deps ## run clang-tidy on all C files of lib, server and client (slow)
 	@cmake --preset dev >$(BUILD)/cmake-dev.log
 	@run-clang-tidy -quiet -p $(BUILD)/dev -j $(JOBS) "$(CURDIR)/(lib|server|client)/.*\.c$$"
 
-install: build ## programs, library, headers, man pages to PREFIX (/usr/local)
+install: build ## install programs, library, headers and man pages in PREFIX (/usr/local)
 	@cmake --install $(BUILD)/release --prefix $${PREFIX:-/usr/local}
 
-packages: build ## Debian packages in build/packages, each with a list of its contents
+packages: build ## build Debian packages in build/packages, each with a list of its contents
 	@cd $(BUILD)/release && cpack -G DEB -B $(abspath $(BUILD))/packages >$(abspath $(BUILD))/packages.log || { cat $(abspath $(BUILD))/packages.log; exit 1; }
 	@tools/package-contents $(BUILD)/packages/*.deb
 	@ls $(BUILD)/packages/*.deb
 
-million: build ## an etcd with a million keys moves over, under load and cold (ten minutes)
+million: build ## migrate a million keys from etcd, online and offline (ten minutes)
 	@KEELSON_KEYS=1000000 KEELSON_SLOW=40 test/migrate/run --server $(BUILD)/release/bin/kvstored an_etcd_moves_over_under_load many_keys_move_over_cold
 
-imports: build ## random histories on etcd 3.4 and 3.5; each import has to equal the restarted etcd (five minutes)
+imports: build ## import random histories from etcd 3.4 and 3.5, and compare each with etcd's own state (five minutes)
 	@tools/etcd-3.5 $(BUILD)/etcd-3.5
 	@for etcd in /usr/bin/etcd $(abspath $(BUILD))/etcd-3.5/etcd; do \
 		KEELSON_ETCD=$$etcd KEELSON_SEED=$${KEELSON_SEED:-$$(date +%s)} KEELSON_ROUNDS=40 \
