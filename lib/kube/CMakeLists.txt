@@ -8,6 +8,7 @@ add_subdirectory(object/meta)
 add_subdirectory(object/custom)
 add_subdirectory(object/openapi)
 add_subdirectory(object/select)
+add_subdirectory(object/pod)
 add_subdirectory(object/rest)
 add_subdirectory(object/managed)
 add_subdirectory(object/cache)
@@ -15,7 +16,7 @@ add_subdirectory(object/printer)
 add_subdirectory(object/kinds)
 add_library(kvs_kube INTERFACE)
 target_link_libraries(kvs_kube INTERFACE
-  kvs_kube_kinds kvs_kube_printer kvs_kube_cache kvs_kube_managed kvs_kube_rest kvs_kube_select
+  kvs_kube_kinds kvs_kube_printer kvs_kube_cache kvs_kube_managed kvs_kube_rest kvs_kube_pod kvs_kube_select
   kvs_kube_openapi kvs_kube_custom kvs_kube_meta kvs_kube_patch kvs_kube_codec kvs_kube_json
   kvs_kube_schema kvs_kube_text)
 

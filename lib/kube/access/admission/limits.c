@@ -4,9 +4,9 @@
 
 #include "base/attr.h"
 #include "kube/access/admission/admission_int.h"
-#include "kube/access/admission/amounts.h"
 #include "kube/object/cache/keymap.h"
 #include "kube/object/meta/object_meta.h"
+#include "kube/object/pod/amounts.h"
 
 static bool limits_concern(const struct kube_admission *a)
 {

@@ -6,7 +6,7 @@
 #define KUBE_QUOTA_H
 
 #include "kube/access/admission/admission.h"
-#include "kube/access/admission/amounts.h"
+#include "kube/object/pod/amounts.h"
 
 /* A quota with the request's usage in it. */
 struct kube_charge {

@@ -3,8 +3,8 @@
 #include "kube/access/admission/admission_int.h"
 #include "kube/access/admission/config.h"
 #include "kube/object/kinds/check.h"
-#include "kube/object/kinds/qos.h"
 #include "kube/object/meta/object_meta.h"
+#include "kube/object/pod/qos.h"
 
 #define DEFAULTS "scheduler.alpha.kubernetes.io/defaultTolerations"
 #define ALLOWED  "scheduler.alpha.kubernetes.io/tolerationsWhitelist"

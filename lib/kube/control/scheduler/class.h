@@ -5,10 +5,10 @@
 
 #include "base/list.h"
 #include "kube/control/scheduler/amount.h"
-#include "kube/control/scheduler/needs.h"
 #include "kube/control/scheduler/queue.h"
 #include "kube/control/scheduler/rules.h"
 #include "kube/control/scheduler/selector.h"
+#include "kube/object/pod/needs.h"
 
 struct sched;
 struct sched_namespace;

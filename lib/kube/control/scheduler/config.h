@@ -5,8 +5,8 @@
 
 #include "base/arena.h"
 #include "base/buf.h"
-#include "kube/control/scheduler/needs.h"
 #include "kube/control/scheduler/verdict.h"
+#include "kube/object/pod/needs.h"
 #include "kvstore/err.h"
 
 enum {

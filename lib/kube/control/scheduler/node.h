@@ -5,7 +5,7 @@
 
 #include "base/list.h"
 #include "kube/control/scheduler/amount.h"
-#include "kube/control/scheduler/needs.h"
+#include "kube/object/pod/needs.h"
 
 struct sched;
 struct sched_pod;

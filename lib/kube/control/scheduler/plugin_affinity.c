@@ -2,11 +2,11 @@
 #include "kube/control/scheduler/config.h"
 #include "kube/control/scheduler/class.h"
 #include "kube/control/scheduler/cycle.h"
-#include "kube/control/scheduler/needs.h"
 #include "kube/control/scheduler/node.h"
 #include "kube/control/scheduler/plugin.h"
 #include "kube/control/scheduler/scheduler_int.h"
 #include "kube/control/scheduler/verdict.h"
+#include "kube/object/pod/needs.h"
 
 static int affinity_begin(struct sched_cycle *c, sched_verdict *ret_verdict, bool *ret_idle)
 {

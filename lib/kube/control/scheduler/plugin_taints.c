@@ -3,10 +3,10 @@
  */
 #include "kube/control/scheduler/class.h"
 #include "kube/control/scheduler/cycle.h"
-#include "kube/control/scheduler/needs.h"
 #include "kube/control/scheduler/node.h"
 #include "kube/control/scheduler/plugin.h"
 #include "kube/control/scheduler/verdict.h"
+#include "kube/object/pod/needs.h"
 
 static int
 taints_filter(struct sched_cycle *c, const struct sched_node *n, sched_verdict *ret_verdict)

@@ -5,7 +5,7 @@
 #include "base/alloc.h"
 #include "base/view.h"
 #include "kube/object/json/json.h"
-#include "kube/control/scheduler/needs.h"
+#include "kube/object/pod/needs.h"
 
 static int selector_new(struct sched_selector **ret_selector)
 {

@@ -1,6 +1,6 @@
 file(GLOB sources CONFIGURE_DEPENDS *.c)
 kvs_module(kube_kubelet SRCS ${sources} DEPS kube)
-target_link_libraries(kvs_kube_kubelet PUBLIC kvs_kube_admission kvs_kube_auth kvs_kube_scheduler kvs_kube_volume)
+target_link_libraries(kvs_kube_kubelet PUBLIC kvs_kube_auth kvs_kube_volume)
 add_library(kvs_kubelet ALIAS kvs_kube_kubelet) # the name that test_kubelet_* go by
 add_subdirectory(cri)
 add_subdirectory(csi)

@@ -9,7 +9,7 @@
 #include "kube/node/kubelet/resources.h"
 #include "kube/node/kubelet/sysctl.h"
 #include "kube/object/meta/object_meta.h"
-#include "kube/control/scheduler/needs.h"
+#include "kube/object/pod/needs.h"
 
 enum { SYSTEM_CRITICAL = 2000000000 };
 

@@ -4,8 +4,8 @@
 #ifndef KUBE_KUBELET_ADMIT_H
 #define KUBE_KUBELET_ADMIT_H
 
-#include "kube/access/admission/amounts.h"
 #include "kube/object/json/json.h"
+#include "kube/object/pod/amounts.h"
 
 /* Of what a node runs short: bits. */
 enum kubelet_pressure {

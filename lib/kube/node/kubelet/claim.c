@@ -6,7 +6,7 @@
 #include "base/attr.h"
 #include "base/view.h"
 #include "kube/object/meta/object_meta.h"
-#include "kube/control/scheduler/needs.h"
+#include "kube/object/pod/needs.h"
 #include "kube/object/volume/volume.h"
 
 /* What people read names a thing with its name. */

@@ -3,9 +3,9 @@
 #include <string.h>
 
 #include "base/view.h"
-#include "kube/access/admission/amounts.h"
 #include "kube/node/kubelet/containers.h"
 #include "kube/node/kubelet/eviction.h"
+#include "kube/object/pod/amounts.h"
 
 /* --- what a pod uses of a disk ---------------------------------------------------------------- */
 

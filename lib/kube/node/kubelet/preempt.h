@@ -2,8 +2,8 @@
 #ifndef KUBE_KUBELET_PREEMPT_H
 #define KUBE_KUBELET_PREEMPT_H
 
-#include "kube/access/admission/amounts.h"
 #include "kube/object/json/json.h"
+#include "kube/object/pod/amounts.h"
 
 /* What is missing of a resource: thousandths of processors, else whole units. */
 struct kubelet_shortage {

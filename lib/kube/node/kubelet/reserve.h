@@ -2,8 +2,8 @@
 #ifndef KUBE_KUBELET_RESERVE_H
 #define KUBE_KUBELET_RESERVE_H
 
-#include "kube/access/admission/amounts.h"
 #include "kube/node/kubelet/thresholds.h"
+#include "kube/object/pod/amounts.h"
 
 /* What the machine has, and how many pods it may. */
 struct kubelet_capacity {

@@ -4,9 +4,9 @@
 #include <string.h>
 
 #include "base/view.h"
-#include "kube/access/admission/amounts.h"
-#include "kube/object/kinds/qos.h"
 #include "kube/node/kubelet/containers.h"
+#include "kube/object/pod/amounts.h"
+#include "kube/object/pod/qos.h"
 
 enum {
     SHARES_MIN = 2,

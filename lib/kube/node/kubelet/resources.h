@@ -12,8 +12,8 @@
 #include <stdint.h>
 
 #include "base/arena.h"
-#include "kube/access/admission/amounts.h"
 #include "kube/object/json/json.h"
+#include "kube/object/pod/amounts.h"
 
 enum kubelet_qos {
     KUBELET_GUARANTEED,

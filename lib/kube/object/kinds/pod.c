@@ -3,8 +3,8 @@
 
 #include "kube/object/kinds/image.h"
 #include "kube/object/kinds/pod_int.h"
-#include "kube/object/kinds/qos.h"
 #include "kube/object/kinds/strategy_int.h"
+#include "kube/object/pod/qos.h"
 
 /* --- containers ------------------------------------------------------------------------------- */
 

@@ -16,7 +16,6 @@
 #include "kube/object/cache/keymap.h"
 #include "kube/storage/client/client.h"
 #include "kube/storage/client/reflect.h"
-#include "kube/access/admission/amounts.h"
 #include "kube/control/runner/events.h"
 #include "kube/access/auth/answer_cache.h"
 #include "kube/node/kubelet/cri/config.h"
@@ -35,6 +34,7 @@
 #include "kube/node/kubelet/driver/runtime/retries.h"
 #include "kube/node/kubelet/driver/options.h"
 #include "kube/node/kubelet/driver/runtime/support.h"
+#include "kube/object/pod/amounts.h"
 
 struct kubelet;
 struct logind;

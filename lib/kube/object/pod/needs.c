@@ -1,4 +1,4 @@
-#include "kube/control/scheduler/needs.h"
+#include "kube/object/pod/needs.h"
 
 #include <errno.h>
 #include <stdlib.h>

@@ -1,4 +1,4 @@
-#include "kube/access/admission/amounts.h"
+#include "kube/object/pod/amounts.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,5 +1,5 @@
 /* Quality of service from requests and limits. */
-#include "kube/object/kinds/qos.h"
+#include "kube/object/pod/qos.h"
 
 #include "kube/object/text/quantity.h"
 
