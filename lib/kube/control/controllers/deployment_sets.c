@@ -8,9 +8,9 @@
 #include "base/view.h"
 #include "kube/control/controllers/claim.h"
 #include "kube/control/controllers/sync.h"
-#include "kube/control/controllers/number.h"
 #include "kube/control/controllers/template.h"
 #include "kube/object/meta/object_meta.h"
+#include "kube/object/text/number.h"
 
 #define REVISION         "deployment.kubernetes.io/revision"
 #define REVISION_HISTORY "deployment.kubernetes.io/revision-history"

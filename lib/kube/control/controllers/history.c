@@ -4,8 +4,8 @@
 
 #include "base/view.h"
 #include "kube/control/controllers/sync.h"
-#include "kube/control/controllers/number.h"
 #include "kube/object/meta/object_meta.h"
+#include "kube/object/text/number.h"
 
 enum { COLLISIONS_MAX = 1000 };
 

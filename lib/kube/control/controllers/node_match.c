@@ -6,7 +6,7 @@
 #include "base/rcbuf.h"
 #include "base/view.h"
 #include "kube/control/controllers/claim.h"
-#include "kube/control/controllers/number.h"
+#include "kube/object/text/number.h"
 
 static bool values_have(yyjson_mut_val *values, struct kvs_view text)
 {

@@ -1,6 +1,6 @@
 /* Whole numbers that stand as text in labels, annotations and selectors. */
-#ifndef KUBE_CONTROLLERS_NUMBER_H
-#define KUBE_CONTROLLERS_NUMBER_H
+#ifndef KUBE_NUMBER_H
+#define KUBE_NUMBER_H
 
 #include <stdbool.h>
 #include <stdint.h>

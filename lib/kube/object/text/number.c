@@ -1,4 +1,4 @@
-#include "kube/control/controllers/number.h"
+#include "kube/object/text/number.h"
 
 #include <stddef.h>
 
