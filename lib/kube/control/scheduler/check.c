@@ -103,7 +103,7 @@ static void check_places(const struct sched *s, const struct sched_node *n)
     LIST_FOREACH(it, &s->topologies)
     {
         const struct sched_topology *t = list_entry(it, struct sched_topology, node);
-        const struct kube_label *label = sched_label_find(n->face.labels, n->face.n_labels, t->key);
+        const struct kube_label *label = kube_label_find(n->face.labels, n->face.n_labels, t->key);
         const struct sched_domain *d =
             label != NULL ? kube_keymap_get(&t->domains, label->value) : NULL;
 

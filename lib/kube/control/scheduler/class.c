@@ -111,8 +111,8 @@ class_fill(struct sched *s, yyjson_mut_val *pod, struct kvs_view key, struct sch
         err = sched_namespace_get(s, kube_meta_namespace(pod), &class->namespace);
     }
     if (err == 0) {
-        err = sched_labels_read(kube_meta_labels(pod), &class->arena, &class->labels,
-                                &class->n_labels);
+        err = kube_labels_read(kube_meta_labels(pod), &class->arena, &class->labels,
+                               &class->n_labels);
     }
     if (err == 0) {
         err = sched_class_read(s, pod, class);
@@ -209,7 +209,7 @@ void sched_class_unref(struct sched *s, struct sched_class *class)
         sched_selector_unref(class->spreads[i].selector);
     }
     pointers_fini(&class->counters);
-    sched_needs_unref(class->needs);
+    kube_needs_unref(class->needs);
     buf_fini(&class->failure);
     kvs_free(class->blocked.at);
     arena_fini(&class->arena);

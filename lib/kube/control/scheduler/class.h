@@ -60,7 +60,7 @@ struct sched_class {
     uint32_t extenders;                  /* bits of those that its pods concern */
     struct kube_label *labels;
     size_t n_labels;
-    struct sched_needs *needs;
+    struct kube_needs *needs;
     int64_t request[SCHED_AMOUNT_COUNT];
     int64_t scored[SCHED_AMOUNT_COUNT]; /* with what containers count for that say nothing */
     struct sched_extra *extras;

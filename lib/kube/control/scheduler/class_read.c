@@ -173,7 +173,7 @@ static int wishes_read(yyjson_mut_val *list, enum sched_wish_kind kind, struct s
         yyjson_mut_val *term = weighted ? kube_json_get(from, "podAffinityTerm") : from;
 
         w->kind = kind;
-        w->weight = weighted ? sched_weight_read(kube_json_get(from, "weight")) : 1;
+        w->weight = weighted ? kube_weight_read(kube_json_get(from, "weight")) : 1;
         if (arena_copy(&class->arena, kube_json_str(kube_json_get(term, "topologyKey")),
                        &w->topology) != 0 ||
             sched_selector_read_term(term, &who, &w->selector) != 0) {
@@ -275,7 +275,7 @@ int sched_class_read(struct sched *s, yyjson_mut_val *pod, struct sched_class *c
                    &class->owner_kind) != 0 ||
         arena_copy(&class->arena, kube_json_str(kube_json_get(controller, "name")),
                    &class->owner) != 0 ||
-        sched_needs_read(spec, &class->needs) != 0 ||
+        kube_needs_read(spec, &class->needs) != 0 ||
         sched_class_read_requests(s, spec, class) != 0 || all_containers_read(spec, class) != 0 ||
         claims_read(spec, kube_meta_name(pod), class) != 0 ||
         sched_class_read_disks(spec, class) != 0 ||

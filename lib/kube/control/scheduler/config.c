@@ -105,7 +105,7 @@ void sched_config_free(struct sched_config *config)
         return;
     }
     for (size_t i = 0; i < config->n_profiles; i++) {
-        sched_needs_unref(config->profiles[i].added_affinity);
+        kube_needs_unref(config->profiles[i].added_affinity);
     }
     arena_fini(&config->arena);
     kvs_free(config);

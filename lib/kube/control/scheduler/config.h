@@ -58,7 +58,7 @@ struct sched_profile {
     int64_t candidates_least;
     int64_t hard_affinity_weight;
     bool ignores_preferences_of_others;
-    struct sched_needs *added_affinity; /* NULL: none */
+    struct kube_needs *added_affinity; /* NULL: none */
     struct sched_scored balanced;
     struct sched_scored fitted;
     enum sched_strategy strategy;

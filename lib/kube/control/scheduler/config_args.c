@@ -151,7 +151,7 @@ static void affinity_read(const struct setting *args, struct sched_profile *p)
     if (added.value == NULL) {
         return;
     }
-    if (sched_needs_make(NULL, required.value, preferred.value, NULL, &p->added_affinity) != 0) {
+    if (kube_needs_make(NULL, required.value, preferred.value, NULL, &p->added_affinity) != 0) {
         setting_no_memory(args);
         return;
     }

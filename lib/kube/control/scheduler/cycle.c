@@ -225,7 +225,7 @@ static int search_node(struct sched_cycle *c, struct sched_node *n)
 /* Pods of a daemon set, for instance, say which node it is. */
 static int search_named(struct sched_cycle *c)
 {
-    const struct sched_needs *needs = c->class->needs;
+    const struct kube_needs *needs = c->class->needs;
     size_t looked_at = 0;
 
     for (size_t i = 0; i < needs->n_names; i++) {

@@ -19,7 +19,7 @@ struct driven {
     size_t n_limits;
     /* CSIStorageCapacity: */
     struct kvs_view storage_class;
-    struct sched_needs *places; /* NULL: everywhere */
+    struct kube_needs *places; /* NULL: everywhere */
     struct kube_quantity room;
     bool has_room;
     /* VolumeAttachment: */
@@ -30,7 +30,7 @@ struct driven {
 static void driven_free(struct driven *d)
 {
     if (d != NULL) {
-        sched_needs_unref(d->places);
+        kube_needs_unref(d->places);
         arena_fini(&d->arena);
         kvs_free(d);
     }
@@ -61,7 +61,7 @@ static int limits_read(struct driven *d, yyjson_mut_val *object)
 }
 
 /* A label selector as the term of a node selector. */
-static int places_read(yyjson_mut_val *topology, struct sched_needs **ret_needs)
+static int places_read(yyjson_mut_val *topology, struct kube_needs **ret_needs)
 {
     struct kube_edit e = {.doc = kube_json_new(kube_json_heap())};
     yyjson_mut_val *selector = e.doc == NULL ? NULL : edit_new(&e);
@@ -81,7 +81,7 @@ static int places_read(yyjson_mut_val *topology, struct sched_needs **ret_needs)
             edit_append(&e, term, "matchExpressions", in);
         }
         edit_append(&e, selector, "nodeSelectorTerms", term);
-        err = e.failed ? KVS_E_NOMEM : sched_needs_make(NULL, selector, NULL, NULL, ret_needs);
+        err = e.failed ? KVS_E_NOMEM : kube_needs_make(NULL, selector, NULL, NULL, ret_needs);
     }
     yyjson_mut_doc_free(e.doc);
     return err;
@@ -198,7 +198,7 @@ bool sched_has_room(const struct sched *s,
     while ((d = kube_keymap_next(&s->capacities, &at, NULL)) != NULL) {
         if (d->has_room && view_equal(d->storage_class, storage->key) &&
             kube_quantity_compare(&d->room, size) >= 0 &&
-            (d->places == NULL || sched_needs_match(d->places, &n->face))) {
+            (d->places == NULL || kube_needs_match(d->places, &n->face))) {
             return true;
         }
     }

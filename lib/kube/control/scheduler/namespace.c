@@ -101,7 +101,7 @@ int sched_namespace_apply(struct sched *s, struct kvs_view name, yyjson_mut_val 
     arena_fini(&ns->arena);
     ns->labels = NULL;
     ns->n_labels = 0;
-    err = sched_labels_read(kube_meta_labels(object), &ns->arena, &ns->labels, &ns->n_labels);
+    err = kube_labels_read(kube_meta_labels(object), &ns->arena, &ns->labels, &ns->n_labels);
     LIST_FOREACH(it, &ns->classes)
     {
         if (err == 0) {

@@ -121,13 +121,13 @@ static int sum_of(struct sched *s, yyjson_mut_val *const *members, size_t n, uin
 static int taints_read(struct sched_node *n, yyjson_mut_val *list)
 {
     size_t count = yyjson_mut_arr_size(list);
-    struct sched_taint *taints = arena_calloc(&n->arena, count, sizeof *taints);
+    struct kube_taint *taints = arena_calloc(&n->arena, count, sizeof *taints);
     yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(list);
 
     for (size_t i = 0; taints != NULL && i < count; i++) {
         yyjson_mut_val *from = yyjson_mut_arr_iter_next(&it);
 
-        taints[i].effect = sched_effect_parse(kube_json_get_str(from, "effect"));
+        taints[i].effect = kube_effect_parse(kube_json_get_str(from, "effect"));
         if (arena_copy(&n->arena, kube_json_str(kube_json_get(from, "key")), &taints[i].key) != 0 ||
             arena_copy(&n->arena, kube_json_str(kube_json_get(from, "value")), &taints[i].value) !=
                 0) {
@@ -150,7 +150,7 @@ static int zone_read(struct sched_node *n)
     buf_init(&zone);
     for (size_t i = 0; i < sizeof keys / sizeof keys[0]; i++) {
         const struct kube_label *label =
-            sched_label_find(n->face.labels, n->face.n_labels, view_str(keys[i]));
+            kube_label_find(n->face.labels, n->face.n_labels, view_str(keys[i]));
 
         buf_append_view(&zone, label != NULL ? label->value : view_make(NULL, 0));
         buf_append_u8(&zone, '\n');
@@ -166,9 +166,9 @@ static int face_read(struct sched_node *n, yyjson_mut_val *object)
     struct kube_label *labels;
 
     arena_fini(&n->arena);
-    n->face = (struct sched_face){.name = n->name};
+    n->face = (struct kube_node_view){.name = n->name};
     n->unschedulable = yyjson_mut_is_true(kube_json_get(spec, "unschedulable"));
-    if (sched_labels_read(kube_meta_labels(object), &n->arena, &labels, &n->face.n_labels) != 0) {
+    if (kube_labels_read(kube_meta_labels(object), &n->arena, &labels, &n->face.n_labels) != 0) {
         return KVS_E_NOMEM;
     }
     n->face.labels = labels;

@@ -32,7 +32,7 @@ struct sched_node {
     struct sched_port *ports;
     size_t n_ports;
     struct list nominated; /* pods that have been promised a place: sched_pod.in_nominated */
-    struct sched_face face;
+    struct kube_node_view face;
     struct kvs_view name;
     struct kvs_view zone;
     uint32_t turn;      /* among the nodes of its zone */

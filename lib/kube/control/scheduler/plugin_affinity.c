@@ -10,7 +10,7 @@
 
 static int affinity_begin(struct sched_cycle *c, sched_verdict *ret_verdict, bool *ret_idle)
 {
-    const struct sched_needs *needs = c->class->needs;
+    const struct kube_needs *needs = c->class->needs;
 
     *ret_idle = false;
     c->by_name =
@@ -24,11 +24,11 @@ static int affinity_begin(struct sched_cycle *c, sched_verdict *ret_verdict, boo
 static int
 affinity_filter(struct sched_cycle *c, const struct sched_node *n, sched_verdict *ret_verdict)
 {
-    const struct sched_needs *added = c->class->profile->added_affinity;
+    const struct kube_needs *added = c->class->profile->added_affinity;
 
-    if (added != NULL && !sched_needs_match(added, &n->face)) {
+    if (added != NULL && !kube_needs_match(added, &n->face)) {
         *ret_verdict = SCHED_SAID_ENFORCED;
-    } else if (!sched_needs_match(c->class->needs, &n->face)) {
+    } else if (!kube_needs_match(c->class->needs, &n->face)) {
         *ret_verdict = SCHED_SAID_NODE_AFFINITY;
     }
     return 0;
@@ -36,10 +36,10 @@ affinity_filter(struct sched_cycle *c, const struct sched_node *n, sched_verdict
 
 static int64_t affinity_score(const struct sched_cycle *c, const struct sched_node *n)
 {
-    const struct sched_needs *added = c->class->profile->added_affinity;
+    const struct kube_needs *added = c->class->profile->added_affinity;
 
-    return sched_needs_weight(c->class->needs, &n->face) +
-           (added != NULL ? sched_needs_weight(added, &n->face) : 0);
+    return kube_needs_weight(c->class->needs, &n->face) +
+           (added != NULL ? kube_needs_weight(added, &n->face) : 0);
 }
 
 const struct sched_plugin sched_plugin_affinity = {

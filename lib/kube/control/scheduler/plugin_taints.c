@@ -11,7 +11,7 @@
 static int
 taints_filter(struct sched_cycle *c, const struct sched_node *n, sched_verdict *ret_verdict)
 {
-    const struct sched_taint *taint = sched_needs_refused_by(c->class->needs, &n->face);
+    const struct kube_taint *taint = kube_needs_refused_by(c->class->needs, &n->face);
     struct buf text;
     int err;
 
@@ -37,10 +37,10 @@ static int64_t taints_score(const struct sched_cycle *c, const struct sched_node
     int64_t count = 0;
 
     for (size_t i = 0; i < n->face.n_taints; i++) {
-        const struct sched_taint *taint = &n->face.taints[i];
+        const struct kube_taint *taint = &n->face.taints[i];
 
-        count += taint->effect == SCHED_EFFECT_PREFER_NO_SCHEDULE &&
-                 !sched_needs_tolerate(c->class->needs, taint);
+        count += taint->effect == KUBE_EFFECT_PREFER_NO_SCHEDULE &&
+                 !kube_needs_tolerate(c->class->needs, taint);
     }
     return count;
 }

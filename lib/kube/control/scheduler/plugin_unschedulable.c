@@ -11,13 +11,13 @@
 static int
 unschedulable_filter(struct sched_cycle *c, const struct sched_node *n, sched_verdict *ret_verdict)
 {
-    static const struct sched_taint cordoned = {
+    static const struct kube_taint cordoned = {
         .key = VIEW_LITERAL("node.kubernetes.io/unschedulable"),
         .value = VIEW_LITERAL(""),
-        .effect = SCHED_EFFECT_NO_SCHEDULE,
+        .effect = KUBE_EFFECT_NO_SCHEDULE,
     };
 
-    if (n->unschedulable && !sched_needs_tolerate(c->class->needs, &cordoned)) {
+    if (n->unschedulable && !kube_needs_tolerate(c->class->needs, &cordoned)) {
         *ret_verdict = SCHED_SAID_UNSCHEDULABLE;
     }
     return 0;

@@ -96,7 +96,7 @@ volumes_filter(struct sched_cycle *c, const struct sched_node *n, sched_verdict 
     for (uint32_t i = 0; i < c->sched->wanted.count; i++) {
         const struct sched_volume *volume = c->sched->wanted.at[i];
 
-        if (!sched_needs_match(volume->needs, &n->face)) {
+        if (!kube_needs_match(volume->needs, &n->face)) {
             *ret_verdict = SCHED_SAID_VOLUME_AFFINITY;
             return 0;
         }

@@ -111,7 +111,7 @@ static bool list_allows(struct kvs_view list, const struct kube_label *label)
     }
 }
 
-static bool volume_allows(const struct volume_face *v, const struct sched_face *face)
+static bool volume_allows(const struct volume_face *v, const struct kube_node_view *face)
 {
     for (size_t i = 0; i < v->n_labels; i++) {
         size_t key = key_find(v->labels[i].key);
@@ -120,9 +120,9 @@ static bool volume_allows(const struct volume_face *v, const struct sched_face *
         if (key == ARRAY_LEN(keys)) {
             continue;
         }
-        label = sched_label_find(face->labels, face->n_labels, v->labels[i].key);
+        label = kube_label_find(face->labels, face->n_labels, v->labels[i].key);
         if (label == NULL && key < 2) {
-            label = sched_label_find(face->labels, face->n_labels, view_str(keys[key + 2]));
+            label = kube_label_find(face->labels, face->n_labels, view_str(keys[key + 2]));
         }
         if (!list_allows(v->labels[i].value, label)) {
             return false;

@@ -124,7 +124,7 @@ static bool offer_is_taken(const struct sched *s, size_t n, const struct sched_v
 static bool class_provisions(const struct sched_storage_class *storage, const struct sched_node *n)
 {
     return storage->provisions &&
-           (storage->places == NULL || sched_needs_match(storage->places, &n->face));
+           (storage->places == NULL || kube_needs_match(storage->places, &n->face));
 }
 
 enum sched_said sched_wants_fit(struct sched *s, const struct sched_node *n)
@@ -136,7 +136,7 @@ enum sched_said sched_wants_fit(struct sched *s, const struct sched_node *n)
         for (uint32_t j = 0; j < w->n_offers && w->chosen == NULL; j++) {
             struct sched_volume *v = s->offers.at[w->first + j];
 
-            if (sched_needs_match(v->needs, &n->face) && !offer_is_taken(s, i, v)) {
+            if (kube_needs_match(v->needs, &n->face) && !offer_is_taken(s, i, v)) {
                 w->chosen = v;
             }
         }
@@ -297,7 +297,7 @@ promise_look(struct sched *s, struct sched_promise *p, const struct sched_node *
     }
     if (claim->volume.len > 0) {
         volume = kube_keymap_get(&s->volumes, claim->volume);
-        if (volume != NULL && !sched_needs_match(volume->needs, &n->face)) {
+        if (volume != NULL && !kube_needs_match(volume->needs, &n->face)) {
             buf_printf(&s->message,
                        "pv \"%.*s\" node affinity doesn't match node \"%.*s\": no matching "
                        "NodeSelectorTerms",

@@ -60,15 +60,15 @@ struct sched_claim {
 struct sched_volume {
     struct kvs_view key;
     struct volume_face *face;
-    struct sched_needs *needs; /* which nodes reach it */
-    struct kvs_view driver;    /* that mounts it; empty: none */
+    struct kube_needs *needs; /* which nodes reach it */
+    struct kvs_view driver;   /* that mounts it; empty: none */
 };
 
 struct sched_storage_class {
     struct kvs_view key;
-    bool waits;                 /* for the first pod that wants a volume */
-    bool provisions;            /* volumes are made */
-    struct sched_needs *places; /* nodes for which; NULL: all */
+    bool waits;                /* for the first pod that wants a volume */
+    bool provisions;           /* volumes are made */
+    struct kube_needs *places; /* nodes for which; NULL: all */
     struct kvs_view provisioner;
 };
 

@@ -94,7 +94,7 @@ keys_print(yyjson_mut_val *keys, const char *op, const struct sched_who *pod, st
     yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(keys);
 
     for (size_t i = 0; i < n; i++) {
-        const struct kube_label *label = sched_label_find(
+        const struct kube_label *label = kube_label_find(
             pod->labels, pod->n_labels, kube_json_str(yyjson_mut_arr_iter_next(&it)));
 
         if (label != NULL) {

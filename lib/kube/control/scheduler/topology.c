@@ -80,7 +80,7 @@ static int topology_enter(struct sched *s, struct sched_topology *t, const struc
         t->of[n->slot] = n->slot + 1;
         return 0;
     }
-    label = sched_label_find(n->face.labels, n->face.n_labels, t->key);
+    label = kube_label_find(n->face.labels, n->face.n_labels, t->key);
     if (label == NULL) {
         return 0;
     }
@@ -101,7 +101,7 @@ static void topology_leave(struct sched_topology *t, const struct sched_node *n)
         return;
     }
     if (t->key.len > 0) {
-        label = sched_label_find(n->face.labels, n->face.n_labels, t->key);
+        label = kube_label_find(n->face.labels, n->face.n_labels, t->key);
         kvs_assert(label != NULL);
         d = kube_keymap_get(&t->domains, label->value);
         kvs_assert(d != NULL && d->id == t->of[n->slot] && d->n_nodes > 0);
@@ -190,8 +190,8 @@ static bool nodeset_wants(const struct sched_nodeset *set, const struct sched_no
             return false;
         }
     }
-    return (!set->by_affinity || sched_needs_match(set->needs, &n->face)) &&
-           (!set->by_taints || sched_needs_refused_by(set->needs, &n->face) == NULL);
+    return (!set->by_affinity || kube_needs_match(set->needs, &n->face)) &&
+           (!set->by_taints || kube_needs_refused_by(set->needs, &n->face) == NULL);
 }
 
 static int nodeset_count(struct sched_nodeset *set, const struct sched_node *n, int64_t amount)
@@ -210,7 +210,7 @@ static int nodeset_enter(struct sched_nodeset *set, const struct sched_node *n)
     return set->has[n->slot] ? nodeset_count(set, n, 1) : 0;
 }
 
-static int nodeset_key(struct sched_needs *needs,
+static int nodeset_key(struct kube_needs *needs,
                        bool by_affinity,
                        bool by_taints,
                        struct sched_topology *const *topologies,
@@ -240,7 +240,7 @@ static int nodeset_fill(struct sched *s, struct sched_nodeset *set)
 }
 
 int sched_nodeset_get(struct sched *s,
-                      struct sched_needs *needs,
+                      struct kube_needs *needs,
                       bool by_affinity,
                       bool by_taints,
                       struct sched_topology *const *topologies,
@@ -268,7 +268,7 @@ int sched_nodeset_get(struct sched *s,
     }
     set->refs = 1;
     list_push_front(&s->nodesets, &set->node);
-    set->needs = sched_needs_ref(needs);
+    set->needs = kube_needs_ref(needs);
     set->by_affinity = by_affinity;
     set->by_taints = by_taints;
     set->key = view_make(kvs_strndup((char *)s->scratch.data, s->scratch.len), s->scratch.len);
@@ -302,7 +302,7 @@ void sched_nodeset_unref(struct sched *s, struct sched_nodeset *set)
         sched_topology_unref(s, set->topologies[i]);
     }
     list_remove(&set->node);
-    sched_needs_unref(set->needs);
+    kube_needs_unref(set->needs);
     kvs_free((void *)set->key.data);
     kvs_free(set->has);
     kvs_free(set->domains);

@@ -7,7 +7,7 @@
 #include "kube/control/scheduler/node.h"
 #include "kube/control/scheduler/tally.h"
 
-struct sched_needs;
+struct kube_needs;
 
 /* Nodes with the same value under a label are one domain. The topology without a key has a domain
  * for each node. */
@@ -35,7 +35,7 @@ struct sched_nodeset {
     struct list node; /* in sched.nodesets */
     unsigned refs;
     struct kvs_view key;
-    struct sched_needs *needs;
+    struct kube_needs *needs;
     bool by_affinity;
     bool by_taints;
     struct sched_topology **topologies; /* all have to be there */
@@ -58,7 +58,7 @@ static inline uint32_t sched_domain_of(const struct sched_topology *t, const str
 /* Nodes that `needs` can use, as far as it is asked to look, and that have all the labels. A new
  * reference. KVS_E_NOMEM. */
 KVS_MUST_USE int sched_nodeset_get(struct sched *s,
-                                   struct sched_needs *needs,
+                                   struct kube_needs *needs,
                                    bool by_affinity,
                                    bool by_taints,
                                    struct sched_topology *const *topologies,

@@ -69,7 +69,7 @@ int sched_claim_apply(struct sched *s, struct kvs_view key, yyjson_mut_val *obje
 static void volume_free(struct sched_volume *v)
 {
     if (v != NULL) {
-        sched_needs_unref(v->needs);
+        kube_needs_unref(v->needs);
         volume_face_free(v->face);
         kvs_free(v);
     }
@@ -96,7 +96,7 @@ int sched_volume_apply(struct sched *s, struct kvs_view key, yyjson_mut_val *obj
     v->key = text_keep(&texts, key);
     v->driver = text_keep(&texts, driver);
     if (volume_face_new(object, &v->face) != 0 ||
-        sched_needs_make(NULL, kube_json_get(affinity, "required"), NULL, NULL, &v->needs) != 0 ||
+        kube_needs_make(NULL, kube_json_get(affinity, "required"), NULL, NULL, &v->needs) != 0 ||
         sched_keep(&s->volumes, v->key, v) != 0) {
         volume_free(v);
         return KVS_E_NOMEM;
@@ -109,13 +109,13 @@ int sched_volume_apply(struct sched *s, struct kvs_view key, yyjson_mut_val *obj
 static void storage_class_free(struct sched_storage_class *c)
 {
     if (c != NULL) {
-        sched_needs_unref(c->places);
+        kube_needs_unref(c->places);
         kvs_free(c);
     }
 }
 
 /* A topology's terms say of labels what a node selector says with In. */
-static int places_read(yyjson_mut_val *topologies, struct sched_needs **ret_needs)
+static int places_read(yyjson_mut_val *topologies, struct kube_needs **ret_needs)
 {
     struct kube_edit e = {.doc = kube_json_new(kube_json_heap())};
     yyjson_mut_val *selector = e.doc == NULL ? NULL : edit_new(&e);
@@ -140,7 +140,7 @@ static int places_read(yyjson_mut_val *topologies, struct sched_needs **ret_need
         edit_append(&e, selector, "nodeSelectorTerms", term);
     }
     if (selector != NULL && !e.failed) {
-        err = sched_needs_make(NULL, selector, NULL, NULL, ret_needs);
+        err = kube_needs_make(NULL, selector, NULL, NULL, ret_needs);
     }
     yyjson_mut_doc_free(e.doc);
     return err;

@@ -30,7 +30,7 @@ struct admission {
     struct kubelet_verdict verdict;
     struct kubelet_shortage *shortages;
     size_t n_shortages;
-    struct sched_needs *needs;
+    struct kube_needs *needs;
     bool failed; /* out of memory */
 };
 
@@ -77,17 +77,17 @@ static void refuse_pressure(struct admission *a)
 /* Without memory a node still takes pods that have asked for some, and those that do not mind. */
 static void check_pressure(struct admission *a)
 {
-    static const struct sched_taint taint = {
+    static const struct kube_taint taint = {
         .key = {"node.kubernetes.io/memory-pressure",
                 sizeof "node.kubernetes.io/memory-pressure" - 1},
         .value = {"", 0},
-        .effect = SCHED_EFFECT_NO_SCHEDULE};
+        .effect = KUBE_EFFECT_NO_SCHEDULE};
 
     if (a->place->pressures == 0 || kubelet_is_critical(a->pod)) {
         return;
     }
     if (a->place->pressures != KUBELET_MEMORY_PRESSURE ||
-        (kubelet_qos(a->pod) == KUBELET_BEST_EFFORT && !sched_needs_tolerate(a->needs, &taint))) {
+        (kubelet_qos(a->pod) == KUBELET_BEST_EFFORT && !kube_needs_tolerate(a->needs, &taint))) {
         refuse_pressure(a);
     }
 }
@@ -287,12 +287,12 @@ static bool is_untolerated(const struct admission *a)
     yyjson_mut_val *item;
 
     while ((item = yyjson_mut_arr_iter_next(&it)) != NULL) {
-        const struct sched_taint taint = {
-            .key = kube_json_get_str(item, "key"),
-            .value = kube_json_get_str(item, "value"),
-            .effect = sched_effect_parse(kube_json_get_str(item, "effect"))};
+        const struct kube_taint taint = {.key = kube_json_get_str(item, "key"),
+                                         .value = kube_json_get_str(item, "value"),
+                                         .effect =
+                                             kube_effect_parse(kube_json_get_str(item, "effect"))};
 
-        if (taint.effect == SCHED_EFFECT_NO_EXECUTE && !sched_needs_tolerate(a->needs, &taint)) {
+        if (taint.effect == KUBE_EFFECT_NO_EXECUTE && !kube_needs_tolerate(a->needs, &taint)) {
             return true;
         }
     }
@@ -310,16 +310,16 @@ static bool is_from_file(yyjson_mut_val *pod)
 static void check_match(struct admission *a)
 {
     struct kvs_view wanted = kube_json_get_str(kube_json_get(a->pod, "spec"), "nodeName");
-    struct sched_face face = {.name = view_str(a->place->name)};
+    struct kube_node_view face = {.name = view_str(a->place->name)};
     struct kube_label *labels;
 
-    if (sched_labels_read(kube_json_get(kube_meta_get(a->place->node), "labels"), a->arena, &labels,
-                          &face.n_labels) != 0) {
+    if (kube_labels_read(kube_json_get(kube_meta_get(a->place->node), "labels"), a->arena, &labels,
+                         &face.n_labels) != 0) {
         a->failed = true;
         return;
     }
     face.labels = labels;
-    if (!sched_needs_match(a->needs, &face)) {
+    if (!kube_needs_match(a->needs, &face)) {
         refuse(a, "NodeAffinity",
                "Predicate NodeAffinity failed: node(s) didn't match Pod's node affinity/selector");
     }
@@ -387,7 +387,7 @@ int kubelet_admit(const struct kubelet_place *place,
                   struct kubelet_verdict *ret_verdict)
 {
     struct admission a = {.place = place, .pod = pod, .arena = arena};
-    int err = sched_needs_read(kube_json_get(pod, "spec"), &a.needs);
+    int err = kube_needs_read(kube_json_get(pod, "spec"), &a.needs);
 
     if (err != 0) {
         return err;
@@ -398,7 +398,7 @@ int kubelet_admit(const struct kubelet_place *place,
     if (a.verdict.reason == NULL && !a.failed) {
         check_room(&a);
     }
-    sched_needs_unref(a.needs);
+    kube_needs_unref(a.needs);
     if (a.failed) {
         return KVS_E_NOMEM;
     }

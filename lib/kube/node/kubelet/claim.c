@@ -108,8 +108,8 @@ is_on_node(yyjson_mut_val *bound, yyjson_mut_val *node, struct arena *arena, boo
 {
     yyjson_mut_val *affinity = kube_json_get(kube_json_get(bound, "spec"), "nodeAffinity");
     yyjson_mut_val *required = kube_json_get(affinity, "required");
-    struct sched_face face = {.name = kube_meta_name(node)};
-    struct sched_needs *needs;
+    struct kube_node_view face = {.name = kube_meta_name(node)};
+    struct kube_needs *needs;
     struct kube_label *labels;
     int err;
 
@@ -117,15 +117,15 @@ is_on_node(yyjson_mut_val *bound, yyjson_mut_val *node, struct arena *arena, boo
     if (!kube_json_is_set(required)) {
         return 0;
     }
-    err = sched_labels_read(kube_json_get(kube_meta_get(node), "labels"), arena, &labels,
-                            &face.n_labels);
+    err = kube_labels_read(kube_json_get(kube_meta_get(node), "labels"), arena, &labels,
+                           &face.n_labels);
     if (err == 0) {
-        err = sched_needs_make(NULL, required, NULL, NULL, &needs);
+        err = kube_needs_make(NULL, required, NULL, NULL, &needs);
     }
     if (err == 0) {
         face.labels = labels;
-        *ret_is = sched_needs_match(needs, &face);
-        sched_needs_unref(needs);
+        *ret_is = kube_needs_match(needs, &face);
+        kube_needs_unref(needs);
     }
     return err;
 }

@@ -19,10 +19,10 @@ static int label_compare(const void *a, const void *b)
     return view_compare(left->key, right->key);
 }
 
-int sched_labels_read(yyjson_mut_val *map,
-                      struct arena *arena,
-                      struct kube_label **ret_labels,
-                      size_t *ret_n)
+int kube_labels_read(yyjson_mut_val *map,
+                     struct arena *arena,
+                     struct kube_label **ret_labels,
+                     size_t *ret_n)
 {
     size_t n = yyjson_mut_obj_size(map);
     struct kube_label *labels = arena_calloc(arena, n, sizeof *labels);
@@ -51,7 +51,7 @@ int sched_labels_read(yyjson_mut_val *map,
 }
 
 const struct kube_label *
-sched_label_find(const struct kube_label *labels, size_t n, struct kvs_view key)
+kube_label_find(const struct kube_label *labels, size_t n, struct kvs_view key)
 {
     size_t low = 0;
 
@@ -74,10 +74,10 @@ sched_label_find(const struct kube_label *labels, size_t n, struct kvs_view key)
 
 /* ---- requirements on labels and names ---- */
 
-static const char *const op_names[SCHED_OP_COUNT] = {
-    [SCHED_OP_IN] = "In",         [SCHED_OP_NOT_IN] = "NotIn",
-    [SCHED_OP_EXISTS] = "Exists", [SCHED_OP_DOES_NOT_EXIST] = "DoesNotExist",
-    [SCHED_OP_GREATER] = "Gt",    [SCHED_OP_LESS] = "Lt",
+static const char *const op_names[KUBE_NODE_OP_COUNT] = {
+    [KUBE_NODE_OP_IN] = "In",         [KUBE_NODE_OP_NOT_IN] = "NotIn",
+    [KUBE_NODE_OP_EXISTS] = "Exists", [KUBE_NODE_OP_DOES_NOT_EXIST] = "DoesNotExist",
+    [KUBE_NODE_OP_GREATER] = "Gt",    [KUBE_NODE_OP_LESS] = "Lt",
 };
 
 /* A whole number as Go's ParseInt takes it in base 10. */
@@ -100,19 +100,19 @@ static bool needs_number(struct kvs_view text, int64_t *ret_number)
     return errno == 0;
 }
 
-static bool requirement_is_sound(struct sched_requirement *r, bool of_name)
+static bool requirement_is_sound(struct kube_node_requirement *r, bool of_name)
 {
     switch (r->op) {
-    case SCHED_OP_IN:
-    case SCHED_OP_NOT_IN:
+    case KUBE_NODE_OP_IN:
+    case KUBE_NODE_OP_NOT_IN:
         return r->n_values > 0 && (!of_name || r->n_values == 1);
-    case SCHED_OP_EXISTS:
-    case SCHED_OP_DOES_NOT_EXIST:
+    case KUBE_NODE_OP_EXISTS:
+    case KUBE_NODE_OP_DOES_NOT_EXIST:
         return r->n_values == 0 && !of_name;
-    case SCHED_OP_GREATER:
-    case SCHED_OP_LESS:
+    case KUBE_NODE_OP_GREATER:
+    case KUBE_NODE_OP_LESS:
         return r->n_values == 1 && !of_name && needs_number(r->values[0], &r->number);
-    case SCHED_OP_COUNT:
+    case KUBE_NODE_OP_COUNT:
         break;
     }
     return false;
@@ -139,20 +139,20 @@ texts_read(yyjson_mut_val *list, struct arena *arena, struct kvs_view **ret_text
 static int requirements_read(yyjson_mut_val *list,
                              bool of_name,
                              struct arena *arena,
-                             struct sched_requirement **ret_requirements,
+                             struct kube_node_requirement **ret_requirements,
                              size_t *ret_n,
                              bool *sound)
 {
     size_t n = yyjson_mut_arr_size(list);
-    struct sched_requirement *all = arena_calloc(arena, n, sizeof *all);
+    struct kube_node_requirement *all = arena_calloc(arena, n, sizeof *all);
     yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(list);
 
     for (size_t i = 0; all != NULL && i < n; i++) {
         yyjson_mut_val *from = yyjson_mut_arr_iter_next(&it);
-        struct sched_requirement *r = &all[i];
+        struct kube_node_requirement *r = &all[i];
 
-        r->op = SCHED_OP_IN;
-        while (r->op < SCHED_OP_COUNT && !kube_json_is(from, "operator", op_names[r->op])) {
+        r->op = KUBE_NODE_OP_IN;
+        while (r->op < KUBE_NODE_OP_COUNT && !kube_json_is(from, "operator", op_names[r->op])) {
             r->op++;
         }
         if (arena_copy(arena, kube_json_str(kube_json_get(from, "key")), &r->key) != 0 ||
@@ -167,7 +167,7 @@ static int requirements_read(yyjson_mut_val *list,
     return all != NULL ? 0 : KVS_E_NOMEM;
 }
 
-static int term_read(yyjson_mut_val *from, struct arena *arena, struct sched_node_term *t)
+static int term_read(yyjson_mut_val *from, struct arena *arena, struct kube_node_term *t)
 {
     bool sound = true;
 
@@ -181,41 +181,41 @@ static int term_read(yyjson_mut_val *from, struct arena *arena, struct sched_nod
     return 0;
 }
 
-static bool requirement_holds(const struct sched_requirement *r, const struct kvs_view *value)
+static bool requirement_holds(const struct kube_node_requirement *r, const struct kvs_view *value)
 {
     int64_t number;
 
     switch (r->op) {
-    case SCHED_OP_IN:
-    case SCHED_OP_NOT_IN:
+    case KUBE_NODE_OP_IN:
+    case KUBE_NODE_OP_NOT_IN:
         for (size_t i = 0; value != NULL && i < r->n_values; i++) {
             if (view_equal(*value, r->values[i])) {
-                return r->op == SCHED_OP_IN;
+                return r->op == KUBE_NODE_OP_IN;
             }
         }
-        return r->op == SCHED_OP_NOT_IN;
-    case SCHED_OP_EXISTS:
+        return r->op == KUBE_NODE_OP_NOT_IN;
+    case KUBE_NODE_OP_EXISTS:
         return value != NULL;
-    case SCHED_OP_DOES_NOT_EXIST:
+    case KUBE_NODE_OP_DOES_NOT_EXIST:
         return value == NULL;
-    case SCHED_OP_GREATER:
+    case KUBE_NODE_OP_GREATER:
         return value != NULL && needs_number(*value, &number) && number > r->number;
-    case SCHED_OP_LESS:
+    case KUBE_NODE_OP_LESS:
         return value != NULL && needs_number(*value, &number) && number < r->number;
-    case SCHED_OP_COUNT:
+    case KUBE_NODE_OP_COUNT:
         break;
     }
     return false;
 }
 
-static bool term_holds(const struct sched_node_term *t, const struct sched_face *face)
+static bool term_holds(const struct kube_node_term *t, const struct kube_node_view *face)
 {
     if (t->matches_nothing) {
         return false;
     }
     for (size_t i = 0; i < t->n_labels; i++) {
         const struct kube_label *label =
-            sched_label_find(face->labels, face->n_labels, t->labels[i].key);
+            kube_label_find(face->labels, face->n_labels, t->labels[i].key);
 
         if (!requirement_holds(&t->labels[i], label != NULL ? &label->value : NULL)) {
             return false;
@@ -231,7 +231,7 @@ static bool term_holds(const struct sched_node_term *t, const struct sched_face 
 
 /* ---- the whole ---- */
 
-static int preferred_read(yyjson_mut_val *list, struct sched_needs *needs)
+static int preferred_read(yyjson_mut_val *list, struct kube_needs *needs)
 {
     size_t n = yyjson_mut_arr_size(list);
     yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(list);
@@ -242,23 +242,23 @@ static int preferred_read(yyjson_mut_val *list, struct sched_needs *needs)
     }
     for (size_t i = 0; i < n; i++) {
         yyjson_mut_val *from = yyjson_mut_arr_iter_next(&it);
-        struct sched_node_term *t = &needs->preferred[needs->n_preferred];
+        struct kube_node_term *t = &needs->preferred[needs->n_preferred];
 
         if (term_read(kube_json_get(from, "preference"), &needs->arena, t) != 0) {
             return KVS_E_NOMEM;
         }
-        t->weight = sched_weight_read(kube_json_get(from, "weight"));
+        t->weight = kube_weight_read(kube_json_get(from, "weight"));
         needs->n_preferred += t->weight != 0 && !t->matches_nothing;
     }
     return 0;
 }
 
-static bool names_nodes(const struct sched_requirement *r)
+static bool names_nodes(const struct kube_node_requirement *r)
 {
-    return r->op == SCHED_OP_IN && view_equal_str(r->key, "metadata.name");
+    return r->op == KUBE_NODE_OP_IN && view_equal_str(r->key, "metadata.name");
 }
 
-static bool term_names(const struct sched_node_term *t, struct kvs_view name)
+static bool term_names(const struct kube_node_term *t, struct kvs_view name)
 {
     for (size_t i = 0; i < t->n_names; i++) {
         if (names_nodes(&t->names[i]) && !requirement_holds(&t->names[i], &name)) {
@@ -269,7 +269,7 @@ static bool term_names(const struct sched_node_term *t, struct kvs_view name)
 }
 
 /* Which nodes come into question, if every term names some. */
-static int names_collect(struct sched_needs *needs)
+static int names_collect(struct kube_needs *needs)
 {
     needs->names = arena_calloc(&needs->arena, needs->n_terms, sizeof *needs->names);
     if (needs->names == NULL) {
@@ -277,7 +277,7 @@ static int names_collect(struct sched_needs *needs)
     }
     needs->by_name = needs->n_terms > 0;
     for (size_t i = 0; i < needs->n_terms && needs->by_name; i++) {
-        const struct sched_node_term *t = &needs->terms[i];
+        const struct kube_node_term *t = &needs->terms[i];
         size_t first = 0;
 
         while (first < t->n_names && !names_nodes(&t->names[first])) {
@@ -292,7 +292,7 @@ static int names_collect(struct sched_needs *needs)
     return 0;
 }
 
-static int required_read(yyjson_mut_val *required, struct sched_needs *needs)
+static int required_read(yyjson_mut_val *required, struct kube_needs *needs)
 {
     yyjson_mut_val *list = kube_json_get(required, "nodeSelectorTerms");
     yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(list);
@@ -311,21 +311,21 @@ static int required_read(yyjson_mut_val *required, struct sched_needs *needs)
     return names_collect(needs);
 }
 
-enum sched_effect sched_effect_parse(struct kvs_view text)
+enum kube_effect kube_effect_parse(struct kvs_view text)
 {
     if (text.len == 0) {
-        return SCHED_EFFECT_ANY;
+        return KUBE_EFFECT_ANY;
     }
     if (view_equal_str(text, "NoSchedule")) {
-        return SCHED_EFFECT_NO_SCHEDULE;
+        return KUBE_EFFECT_NO_SCHEDULE;
     }
     if (view_equal_str(text, "PreferNoSchedule")) {
-        return SCHED_EFFECT_PREFER_NO_SCHEDULE;
+        return KUBE_EFFECT_PREFER_NO_SCHEDULE;
     }
-    return view_equal_str(text, "NoExecute") ? SCHED_EFFECT_NO_EXECUTE : SCHED_EFFECT_UNKNOWN;
+    return view_equal_str(text, "NoExecute") ? KUBE_EFFECT_NO_EXECUTE : KUBE_EFFECT_UNKNOWN;
 }
 
-static int tolerations_read(yyjson_mut_val *list, struct sched_needs *needs)
+static int tolerations_read(yyjson_mut_val *list, struct kube_needs *needs)
 {
     size_t n = yyjson_mut_arr_size(list);
     yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(list);
@@ -336,10 +336,10 @@ static int tolerations_read(yyjson_mut_val *list, struct sched_needs *needs)
     }
     for (size_t i = 0; i < n; i++) {
         yyjson_mut_val *from = yyjson_mut_arr_iter_next(&it);
-        struct sched_toleration *t = &needs->tolerations[needs->n_tolerations];
+        struct kube_toleration *t = &needs->tolerations[needs->n_tolerations];
         struct kvs_view op = kube_json_get_str(from, "operator");
 
-        t->taint.effect = sched_effect_parse(kube_json_get_str(from, "effect"));
+        t->taint.effect = kube_effect_parse(kube_json_get_str(from, "effect"));
         t->any_value = view_equal_str(op, "Exists");
         if (arena_copy(&needs->arena, kube_json_str(kube_json_get(from, "key")), &t->taint.key) !=
                 0 ||
@@ -374,49 +374,49 @@ static int text_of(struct arena *arena,
     return err;
 }
 
-int sched_needs_make(yyjson_mut_val *selector,
-                     yyjson_mut_val *required,
-                     yyjson_mut_val *preferred,
-                     yyjson_mut_val *tolerations,
-                     struct sched_needs **ret_needs)
+int kube_needs_make(yyjson_mut_val *selector,
+                    yyjson_mut_val *required,
+                    yyjson_mut_val *preferred,
+                    yyjson_mut_val *tolerations,
+                    struct kube_needs **ret_needs)
 {
-    struct sched_needs *needs = kvs_calloc(1, sizeof *needs);
+    struct kube_needs *needs = kvs_calloc(1, sizeof *needs);
 
     if (needs == NULL) {
         return KVS_E_NOMEM;
     }
     needs->refs = 1;
     arena_init(&needs->arena, 0);
-    if (sched_labels_read(selector, &needs->arena, &needs->selector, &needs->n_selector) != 0 ||
+    if (kube_labels_read(selector, &needs->arena, &needs->selector, &needs->n_selector) != 0 ||
         required_read(required, needs) != 0 || preferred_read(preferred, needs) != 0 ||
         tolerations_read(tolerations, needs) != 0 ||
         text_of(&needs->arena, selector, required, &needs->text) != 0 ||
         text_of(&needs->arena, tolerations, NULL, &needs->taints_text) != 0) {
-        sched_needs_unref(needs);
+        kube_needs_unref(needs);
         return KVS_E_NOMEM;
     }
     *ret_needs = needs;
     return 0;
 }
 
-int sched_needs_read(yyjson_mut_val *spec, struct sched_needs **ret_needs)
+int kube_needs_read(yyjson_mut_val *spec, struct kube_needs **ret_needs)
 {
     yyjson_mut_val *affinity = kube_json_get(kube_json_get(spec, "affinity"), "nodeAffinity");
 
-    return sched_needs_make(
+    return kube_needs_make(
         kube_json_get(spec, "nodeSelector"),
         kube_json_get(affinity, "requiredDuringSchedulingIgnoredDuringExecution"),
         kube_json_get(affinity, "preferredDuringSchedulingIgnoredDuringExecution"),
         kube_json_get(spec, "tolerations"), ret_needs);
 }
 
-struct sched_needs *sched_needs_ref(struct sched_needs *needs)
+struct kube_needs *kube_needs_ref(struct kube_needs *needs)
 {
     needs->refs++;
     return needs;
 }
 
-void sched_needs_unref(struct sched_needs *needs)
+void kube_needs_unref(struct kube_needs *needs)
 {
     if (needs == NULL || --needs->refs > 0) {
         return;
@@ -425,11 +425,11 @@ void sched_needs_unref(struct sched_needs *needs)
     kvs_free(needs);
 }
 
-bool sched_needs_match(const struct sched_needs *needs, const struct sched_face *face)
+bool kube_needs_match(const struct kube_needs *needs, const struct kube_node_view *face)
 {
     for (size_t i = 0; i < needs->n_selector; i++) {
         const struct kube_label *label =
-            sched_label_find(face->labels, face->n_labels, needs->selector[i].key);
+            kube_label_find(face->labels, face->n_labels, needs->selector[i].key);
 
         if (label == NULL || !view_equal(label->value, needs->selector[i].value)) {
             return false;
@@ -443,7 +443,7 @@ bool sched_needs_match(const struct sched_needs *needs, const struct sched_face 
     return !needs->has_terms;
 }
 
-int64_t sched_needs_weight(const struct sched_needs *needs, const struct sched_face *face)
+int64_t kube_needs_weight(const struct kube_needs *needs, const struct kube_node_view *face)
 {
     int64_t sum = 0;
 
@@ -453,12 +453,12 @@ int64_t sched_needs_weight(const struct sched_needs *needs, const struct sched_f
     return sum;
 }
 
-bool sched_needs_tolerate(const struct sched_needs *needs, const struct sched_taint *taint)
+bool kube_needs_tolerate(const struct kube_needs *needs, const struct kube_taint *taint)
 {
     for (size_t i = 0; i < needs->n_tolerations; i++) {
-        const struct sched_toleration *t = &needs->tolerations[i];
+        const struct kube_toleration *t = &needs->tolerations[i];
 
-        if ((t->taint.effect == SCHED_EFFECT_ANY || t->taint.effect == taint->effect) &&
+        if ((t->taint.effect == KUBE_EFFECT_ANY || t->taint.effect == taint->effect) &&
             (t->taint.key.len == 0 || view_equal(t->taint.key, taint->key)) &&
             (t->any_value || view_equal(t->taint.value, taint->value))) {
             return true;
@@ -467,15 +467,14 @@ bool sched_needs_tolerate(const struct sched_needs *needs, const struct sched_ta
     return false;
 }
 
-const struct sched_taint *sched_needs_refused_by(const struct sched_needs *needs,
-                                                 const struct sched_face *face)
+const struct kube_taint *kube_needs_refused_by(const struct kube_needs *needs,
+                                               const struct kube_node_view *face)
 {
     for (size_t i = 0; i < face->n_taints; i++) {
-        const struct sched_taint *taint = &face->taints[i];
+        const struct kube_taint *taint = &face->taints[i];
 
-        if ((taint->effect == SCHED_EFFECT_NO_SCHEDULE ||
-             taint->effect == SCHED_EFFECT_NO_EXECUTE) &&
-            !sched_needs_tolerate(needs, taint)) {
+        if ((taint->effect == KUBE_EFFECT_NO_SCHEDULE || taint->effect == KUBE_EFFECT_NO_EXECUTE) &&
+            !kube_needs_tolerate(needs, taint)) {
             return taint;
         }
     }

@@ -3,8 +3,8 @@
  *
  * nodeSelector and the required terms of the node affinity have to hold both; terms are
  * alternatives, what is in a term has to hold together, an empty term matches nothing. */
-#ifndef KUBE_SCHED_NEEDS_H
-#define KUBE_SCHED_NEEDS_H
+#ifndef KUBE_NEEDS_H
+#define KUBE_NEEDS_H
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -15,53 +15,53 @@
 #include "base/arena.h"
 #include "kube/object/select/label_selector.h"
 
-enum sched_op {
-    SCHED_OP_IN,
-    SCHED_OP_NOT_IN,
-    SCHED_OP_EXISTS,
-    SCHED_OP_DOES_NOT_EXIST,
-    SCHED_OP_GREATER,
-    SCHED_OP_LESS,
-    SCHED_OP_COUNT,
+enum kube_node_op {
+    KUBE_NODE_OP_IN,
+    KUBE_NODE_OP_NOT_IN,
+    KUBE_NODE_OP_EXISTS,
+    KUBE_NODE_OP_DOES_NOT_EXIST,
+    KUBE_NODE_OP_GREATER,
+    KUBE_NODE_OP_LESS,
+    KUBE_NODE_OP_COUNT,
 };
 
-struct sched_requirement {
+struct kube_node_requirement {
     struct kvs_view key; /* of a label; of the name: empty */
-    enum sched_op op;
+    enum kube_node_op op;
     struct kvs_view *values;
     size_t n_values;
     int64_t number; /* of greater and less */
 };
 
-struct sched_node_term {
-    struct sched_requirement *labels;
+struct kube_node_term {
+    struct kube_node_requirement *labels;
     size_t n_labels;
-    struct sched_requirement *names;
+    struct kube_node_requirement *names;
     size_t n_names;
     bool matches_nothing; /* empty, or with something in it that cannot be understood */
     int64_t weight;       /* of a preference */
 };
 
-enum sched_effect {
-    SCHED_EFFECT_ANY, /* of a toleration */
-    SCHED_EFFECT_NO_SCHEDULE,
-    SCHED_EFFECT_PREFER_NO_SCHEDULE,
-    SCHED_EFFECT_NO_EXECUTE,
-    SCHED_EFFECT_UNKNOWN,
+enum kube_effect {
+    KUBE_EFFECT_ANY, /* of a toleration */
+    KUBE_EFFECT_NO_SCHEDULE,
+    KUBE_EFFECT_PREFER_NO_SCHEDULE,
+    KUBE_EFFECT_NO_EXECUTE,
+    KUBE_EFFECT_UNKNOWN,
 };
 
-struct sched_taint {
+struct kube_taint {
     struct kvs_view key;
     struct kvs_view value;
-    enum sched_effect effect;
+    enum kube_effect effect;
 };
 
-struct sched_toleration {
-    struct sched_taint taint; /* an empty key is any key */
+struct kube_toleration {
+    struct kube_taint taint; /* an empty key is any key */
     bool any_value;
 };
 
-struct sched_needs {
+struct kube_needs {
     unsigned refs;
     struct arena arena;          /* of all below */
     struct kvs_view text;        /* of selector and required terms, to compare */
@@ -69,50 +69,50 @@ struct sched_needs {
     struct kube_label *selector; /* labels that have to be there */
     size_t n_selector;
     bool has_terms; /* with none of them, nothing matches */
-    struct sched_node_term *terms;
+    struct kube_node_term *terms;
     size_t n_terms;
-    struct sched_node_term *preferred;
+    struct kube_node_term *preferred;
     size_t n_preferred;
     /* If each term names its nodes, only these come into question; there may be none. */
     bool by_name;
     struct kvs_view *names;
     size_t n_names;
-    struct sched_toleration *tolerations;
+    struct kube_toleration *tolerations;
     size_t n_tolerations;
 };
 
 /* A node as far as needs look at it. Labels are in order of their keys. */
-struct sched_face {
+struct kube_node_view {
     struct kvs_view name;
     const struct kube_label *labels;
     size_t n_labels;
-    const struct sched_taint *taints;
+    const struct kube_taint *taints;
     size_t n_taints;
 };
 
 /* Reads a pod's specification (may be NULL). Copies; ended with unref. KVS_E_NOMEM. */
-KVS_MUST_USE int sched_needs_read(yyjson_mut_val *spec, struct sched_needs **ret_needs);
+KVS_MUST_USE int kube_needs_read(yyjson_mut_val *spec, struct kube_needs **ret_needs);
 /* The same of its parts: a map of labels, a NodeSelector, lists of PreferredSchedulingTerms and of
  * Tolerations; each may be NULL. */
-KVS_MUST_USE int sched_needs_make(yyjson_mut_val *selector,
-                                  yyjson_mut_val *required,
-                                  yyjson_mut_val *preferred,
-                                  yyjson_mut_val *tolerations,
-                                  struct sched_needs **ret_needs);
-struct sched_needs *sched_needs_ref(struct sched_needs *needs);
-void sched_needs_unref(struct sched_needs *needs); /* NULL is allowed */
+KVS_MUST_USE int kube_needs_make(yyjson_mut_val *selector,
+                                 yyjson_mut_val *required,
+                                 yyjson_mut_val *preferred,
+                                 yyjson_mut_val *tolerations,
+                                 struct kube_needs **ret_needs);
+struct kube_needs *kube_needs_ref(struct kube_needs *needs);
+void kube_needs_unref(struct kube_needs *needs); /* NULL is allowed */
 
 /* nodeSelector and required node affinity hold. */
-bool sched_needs_match(const struct sched_needs *needs, const struct sched_face *face);
+bool kube_needs_match(const struct kube_needs *needs, const struct kube_node_view *face);
 /* Sum of the weights of the preferences that hold. */
-int64_t sched_needs_weight(const struct sched_needs *needs, const struct sched_face *face);
-bool sched_needs_tolerate(const struct sched_needs *needs, const struct sched_taint *taint);
+int64_t kube_needs_weight(const struct kube_needs *needs, const struct kube_node_view *face);
+bool kube_needs_tolerate(const struct kube_needs *needs, const struct kube_taint *taint);
 /* The first taint that keeps new pods away and is not tolerated; NULL if there is none. */
-const struct sched_taint *sched_needs_refused_by(const struct sched_needs *needs,
-                                                 const struct sched_face *face);
+const struct kube_taint *kube_needs_refused_by(const struct kube_needs *needs,
+                                               const struct kube_node_view *face);
 
 /* Of a preference: 0 to 100; anything else counts as the nearest. */
-static inline int64_t sched_weight_read(yyjson_mut_val *value)
+static inline int64_t kube_weight_read(yyjson_mut_val *value)
 {
     int64_t weight = yyjson_mut_get_sint(value);
 
@@ -120,15 +120,15 @@ static inline int64_t sched_weight_read(yyjson_mut_val *value)
 }
 
 /* "NoSchedule"; empty is any. */
-enum sched_effect sched_effect_parse(struct kvs_view text);
+enum kube_effect kube_effect_parse(struct kvs_view text);
 
 /* Copies a map of texts into the arena, in order of keys. KVS_E_NOMEM. */
-KVS_MUST_USE int sched_labels_read(yyjson_mut_val *map,
-                                   struct arena *arena,
-                                   struct kube_label **ret_labels,
-                                   size_t *ret_n);
+KVS_MUST_USE int kube_labels_read(yyjson_mut_val *map,
+                                  struct arena *arena,
+                                  struct kube_label **ret_labels,
+                                  size_t *ret_n);
 /* NULL if there is no such label. `labels` are in order of keys. */
 const struct kube_label *
-sched_label_find(const struct kube_label *labels, size_t n, struct kvs_view key);
+kube_label_find(const struct kube_label *labels, size_t n, struct kvs_view key);
 
 #endif
