@@ -11,6 +11,7 @@ cases:
   - {case: exactly what is there, pod: {asks: {cpu: 4, memory: 8Gi}}, best: [a]}
   - {case: a thousandth more, pod: {asks: {cpu: 4001m}}, why: 3 Insufficient cpu}
   - {case: a byte more, nodes: [{name: a, has: {memory: 1000}}], pod: {asks: {memory: 1001}}, why: 1 Insufficient memory}
+  - {case: the sum of containers is rounded and not each request, nodes: [{name: a, has: {memory: 1001}}], pod: {spec: {containers: [{name: x, resources: {requests: {memory: 500500m}}}, {name: z, resources: {requests: {memory: 500500m}}}]}}, best: [a]}
   - {case: what others use is gone, pods: [{name: x, at: a, asks: {cpu: 3}}], pod: {asks: {cpu: 2}}, best: [b]}
   - {case: what others use in two places, pods: [{name: x, at: a, asks: {cpu: 3}}, {name: t, at: b, asks: {cpu: 1}}], pod: {asks: {cpu: 2}}, why: 3 Insufficient cpu}
   - {case: pods that are over use nothing, pods: [{name: x, at: a, asks: {cpu: 4}, status: {phase: Succeeded}}, {name: t, at: b, asks: {cpu: 2}}], pod: {asks: {cpu: 2}}, best: [a]}

@@ -47,18 +47,19 @@ struct kvs_view sched_resource_name(const struct sched *s, uint32_t resource)
     return view_str(s->resources.at[resource - SCHED_AMOUNT_COUNT]);
 }
 
-int64_t sched_amount_limit(int64_t amount)
+int64_t sched_amount_of(uint32_t resource, const struct kube_quantity *q)
 {
-    return amount < 0 ? 0 : amount > SCHED_AMOUNT_MAX ? SCHED_AMOUNT_MAX : amount;
+    int64_t amount = resource == SCHED_CPU ? kube_quantity_milli(q) : kube_quantity_value(q);
+
+    if (amount < 0) {
+        return 0;
+    }
+    return amount > SCHED_AMOUNT_MAX ? SCHED_AMOUNT_MAX : amount;
 }
 
 int64_t sched_amount(uint32_t resource, struct kvs_view text)
 {
     struct kube_quantity q;
 
-    if (kube_quantity_parse(text, &q, NULL) != 0) {
-        return 0;
-    }
-    return sched_amount_limit(resource == SCHED_CPU ? kube_quantity_milli(&q)
-                                                    : kube_quantity_value(&q));
+    return kube_quantity_parse(text, &q, NULL) == 0 ? sched_amount_of(resource, &q) : 0;
 }

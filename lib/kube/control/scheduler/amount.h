@@ -8,6 +8,7 @@
 #include "base/attr.h"
 #include "kvstore/types.h"
 
+struct kube_quantity;
 struct sched;
 
 enum { SCHED_CPU, SCHED_MEMORY, SCHED_STORAGE, SCHED_AMOUNT_COUNT };
@@ -37,10 +38,10 @@ bool sched_resource_is_extended(struct kvs_view name);
 /* More than any machine has, and little enough for sums and percentages of it to be numbers. */
 #define SCHED_AMOUNT_MAX ((int64_t)1 << 50)
 
-/* Between nothing and that. */
-int64_t sched_amount_limit(int64_t amount);
+/* Millicores for CPU, otherwise whole units; rounded up and limited to 0..SCHED_AMOUNT_MAX. */
+int64_t sched_amount_of(uint32_t resource, const struct kube_quantity *q);
 
-/* An amount as it is counted: thousandths of processors, else whole units. 0 if it is none. */
+/* The same for a text; 0 if it is not a quantity. */
 int64_t sched_amount(uint32_t resource, struct kvs_view text);
 
 #endif

@@ -110,16 +110,19 @@ struct pod_amounts {
     struct pod_amount *items;
     size_t n;
     size_t capacity;
+    const char *which;                  /* "requests" or "limits" */
+    const struct kube_amount *defaults; /* for containers that do not name the resource */
+    size_t n_defaults;
 };
 
-static size_t pod_count(yyjson_mut_val *containers, const char *which)
+static size_t pod_count(const struct pod_amounts *p, yyjson_mut_val *containers)
 {
     yyjson_mut_arr_iter at = yyjson_mut_arr_iter_with(containers);
     yyjson_mut_val *item;
-    size_t n = 0;
+    size_t n = yyjson_mut_arr_size(containers) * p->n_defaults;
 
     while ((item = yyjson_mut_arr_iter_next(&at)) != NULL) {
-        n += yyjson_mut_obj_size(kube_json_get(kube_json_get(item, "resources"), which));
+        n += yyjson_mut_obj_size(kube_json_get(kube_json_get(item, "resources"), p->which));
     }
     return n;
 }
@@ -141,21 +144,33 @@ static void pod_add_map(struct pod_amounts *p, yyjson_mut_val *map, unsigned par
     }
 }
 
-static void pod_add_containers(struct pod_amounts *p,
-                               yyjson_mut_val *containers,
-                               const char *which,
-                               bool is_init)
+static void pod_add_defaults(struct pod_amounts *p, yyjson_mut_val *map, unsigned part)
+{
+    for (size_t i = 0; i < p->n_defaults; i++) {
+        const struct kube_amount *d = &p->defaults[i];
+
+        if (kube_json_get_view(map, d->name) == NULL) {
+            p->items[p->n] = (struct pod_amount){
+                .name = d->name, .value = d->value, .part = part, .order = p->n};
+            p->n++;
+        }
+    }
+}
+
+static void pod_add_containers(struct pod_amounts *p, yyjson_mut_val *containers, bool is_init)
 {
     yyjson_mut_arr_iter at = yyjson_mut_arr_iter_with(containers);
     yyjson_mut_val *item;
 
     while ((item = yyjson_mut_arr_iter_next(&at)) != NULL) {
-        bool stays = kube_json_is(item, "restartPolicy", "Always");
+        yyjson_mut_val *map = kube_json_get(kube_json_get(item, "resources"), p->which);
+        unsigned part = POD_CONTAINER;
 
-        pod_add_map(p, kube_json_get(kube_json_get(item, "resources"), which),
-                    !is_init ? POD_CONTAINER
-                    : stays  ? POD_SIDECAR
-                             : POD_INIT);
+        if (is_init) {
+            part = kube_json_is(item, "restartPolicy", "Always") ? POD_SIDECAR : POD_INIT;
+        }
+        pod_add_map(p, map, part);
+        pod_add_defaults(p, map, part);
     }
 }
 
@@ -196,38 +211,54 @@ static struct kube_quantity pod_total(const struct pod_amount *items, size_t n, 
     return most;
 }
 
-struct kube_amounts
-kube_amounts_of_pod(struct arena *arena, yyjson_mut_val *pod, const char *which, bool overhead)
+static struct kube_amounts
+pod_sum(struct pod_amounts *p, struct arena *arena, yyjson_mut_val *spec, bool overhead)
 {
-    yyjson_mut_val *spec = kube_json_get(pod, "spec");
     yyjson_mut_val *init = kube_json_get(spec, "initContainers");
     yyjson_mut_val *containers = kube_json_get(spec, "containers");
     yyjson_mut_val *fixed = overhead ? kube_json_get(spec, "overhead") : NULL;
     struct kube_amounts total = kube_amounts_make(arena);
-    struct pod_amounts p = {.capacity = pod_count(init, which) + pod_count(containers, which) +
-                                        yyjson_mut_obj_size(fixed)};
 
-    p.items = amounts_alloc(arena, p.capacity + 1, sizeof *p.items);
-    if (p.items == NULL) {
+    p->capacity = pod_count(p, init) + pod_count(p, containers) + yyjson_mut_obj_size(fixed);
+    p->items = amounts_alloc(arena, p->capacity + 1, sizeof *p->items);
+    if (p->items == NULL) {
         total.failed = true;
         return total;
     }
-    pod_add_containers(&p, init, which, true);
-    pod_add_containers(&p, containers, which, false);
-    pod_add_map(&p, fixed, POD_OVERHEAD);
-    qsort(p.items, p.n, sizeof *p.items, pod_amount_order);
-    for (size_t i = 0, next; i < p.n; i = next) {
+    pod_add_containers(p, init, true);
+    pod_add_containers(p, containers, false);
+    pod_add_map(p, fixed, POD_OVERHEAD);
+    qsort(p->items, p->n, sizeof *p->items, pod_amount_order);
+    for (size_t i = 0, next; i < p->n; i = next) {
         struct kube_quantity value;
         bool has;
 
-        for (next = i + 1; next < p.n && view_equal(p.items[next].name, p.items[i].name);) {
+        for (next = i + 1; next < p->n && view_equal(p->items[next].name, p->items[i].name);) {
             next++;
         }
-        value = pod_total(&p.items[i], next - i, &has);
+        value = pod_total(&p->items[i], next - i, &has);
         /* A runtime's overhead raises a limit, and makes none. */
-        if (has || strcmp(which, "requests") == 0) {
-            kube_amounts_add(&total, p.items[i].name, value);
+        if (has || strcmp(p->which, "requests") == 0) {
+            kube_amounts_add(&total, p->items[i].name, value);
         }
     }
     return total;
+}
+
+struct kube_amounts
+kube_amounts_of_pod(struct arena *arena, yyjson_mut_val *pod, const char *which, bool overhead)
+{
+    struct pod_amounts p = {.which = which};
+
+    return pod_sum(&p, arena, kube_json_get(pod, "spec"), overhead);
+}
+
+struct kube_amounts kube_amounts_requested(struct arena *arena,
+                                           yyjson_mut_val *spec,
+                                           const struct kube_amount *defaults,
+                                           size_t n_defaults)
+{
+    struct pod_amounts p = {.which = "requests", .defaults = defaults, .n_defaults = n_defaults};
+
+    return pod_sum(&p, arena, spec, true);
 }

@@ -38,6 +38,13 @@ const struct kube_amount *kube_amounts_find(const struct kube_amounts *a, struct
 struct kube_amounts
 kube_amounts_of_pod(struct arena *arena, yyjson_mut_val *pod, const char *which, bool overhead);
 
+/* The requests of a pod's spec, with overhead. A container that does not name a resource of
+ * `defaults` counts as requesting that amount. */
+struct kube_amounts kube_amounts_requested(struct arena *arena,
+                                           yyjson_mut_val *spec,
+                                           const struct kube_amount *defaults,
+                                           size_t n_defaults);
+
 /* Appends the canonical text of an amount. */
 void kube_amount_print(const struct kube_quantity *value, struct buf *out);
 
