@@ -29,6 +29,7 @@ cases:
   - {case: Gt, pod: {needs: [{matchExpressions: [{key: cores, operator: Gt, values: ["4"]}]}]}, best: [a]}
   - {case: Gt is not equal, pod: {needs: [{matchExpressions: [{key: cores, operator: Gt, values: ["8"]}]}]}, why: 3 node(s) didn't match Pod's node affinity/selector}
   - {case: Gt of a negative number, pod: {needs: [{matchExpressions: [{key: cores, operator: Gt, values: ["-1"]}]}]}, best: [a, b]}
+  - {case: Gt of a number with many leading zeros, pod: {needs: [{matchExpressions: [{key: cores, operator: Gt, values: ["000000000000000000000000000004"]}]}]}, best: [a]}
   - {case: Lt, pod: {needs: [{matchExpressions: [{key: cores, operator: Lt, values: ["8"]}]}]}, best: [b]}
   - {case: Lt counts, it does not compare texts, pod: {needs: [{matchExpressions: [{key: cores, operator: Lt, values: ["10"]}]}]}, best: [a, b]}
   - {case: Gt of a text, pod: {needs: [{matchExpressions: [{key: cores, operator: Gt, values: [many]}]}]}, why: 3 node(s) didn't match Pod's node affinity/selector}

@@ -17,6 +17,12 @@ struct daemon_verdict {
     bool should_stay;
 };
 
+/* The spec of the set's pods. Most syncs find all verdicts cached and never read `needs`. */
+struct daemon_template {
+    yyjson_mut_val *spec;
+    struct kube_needs *needs; /* owned; NULL until the first use */
+};
+
 /* The toleration of the spec that is for this taint; NULL if there is none. */
 static yyjson_mut_val *toleration_find(yyjson_mut_val *spec, const char *key, const char *effect)
 {
@@ -69,23 +75,28 @@ void daemonset_tolerate(struct control_sync *s, yyjson_mut_val *spec)
 
 /* Taints that nothing tolerates keep pods away; those that execute drive them out. */
 static struct daemon_verdict
-daemon_judge(struct control_sync *s, const struct kube_item *node, yyjson_mut_val *spec)
+daemon_judge(struct control_sync *s, const struct kube_item *node, struct daemon_template *t)
 {
     struct daemon_verdict verdict = {.should_run = false, .should_stay = false};
     yyjson_mut_arr_iter iter;
-    yyjson_mut_val *taint;
+    yyjson_mut_val *object;
 
-    if (!node_match_spec(node, spec)) {
+    if (t->needs == NULL && kube_needs_read(t->spec, &t->needs) != 0) {
+        s->edit.failed = true;
+        return verdict;
+    }
+    if (!node_match_spec(node, t->spec, t->needs)) {
         return verdict;
     }
     verdict.should_run = true;
     verdict.should_stay = true;
     iter = yyjson_mut_arr_iter_with(node_match_taints(s, node));
-    while ((taint = yyjson_mut_arr_iter_next(&iter)) != NULL) {
-        bool executes = kube_json_is(taint, "effect", "NoExecute");
+    while ((object = yyjson_mut_arr_iter_next(&iter)) != NULL) {
+        const struct kube_taint taint = kube_taint_read(object);
+        bool executes = taint.effect == KUBE_EFFECT_NO_EXECUTE;
 
-        if ((executes || kube_json_is(taint, "effect", "NoSchedule")) &&
-            !node_match_taint(taint, kube_json_get(spec, "tolerations"))) {
+        if ((executes || taint.effect == KUBE_EFFECT_NO_SCHEDULE) &&
+            !kube_needs_tolerate(t->needs, &taint)) {
             verdict.should_run = false;
             verdict.should_stay = verdict.should_stay && !executes;
         }
@@ -122,7 +133,7 @@ static uint64_t daemon_state_id(const struct daemonset *d, const struct kube_ite
     return id == 0 ? 1 : id;
 }
 
-static void daemon_decide(struct daemonset *d, struct daemon_node *n, yyjson_mut_val *spec)
+static void daemon_decide(struct daemonset *d, struct daemon_node *n, struct daemon_template *t)
 {
     struct daemon_memory *m = d->memory;
     uint64_t id = daemon_state_id(d, n->node);
@@ -133,7 +144,7 @@ static void daemon_decide(struct daemonset *d, struct daemon_node *n, yyjson_mut
     if (known != NULL && known->id == id) {
         verdict = *known;
     } else {
-        verdict = daemon_judge(d->s, n->node, spec);
+        verdict = daemon_judge(d->s, n->node, t);
         verdict.id = d->s->edit.failed ? 0 : id;
         if (known != NULL) {
             *known = verdict;
@@ -195,6 +206,7 @@ bool daemonset_read_nodes(struct daemonset *d)
     size_t n = control_find(d->s, "nodes", &all, &items);
     yyjson_mut_val *template = kube_json_get(d->spec, "template");
     yyjson_mut_val *spec = kube_json_copy(d->s->edit.doc, kube_json_get(template, "spec"));
+    struct daemon_template t = {.spec = spec};
 
     d->nodes = arena_calloc(d->s->arena, n + 1, sizeof *d->nodes);
     if (spec == NULL || d->nodes == NULL) {
@@ -208,9 +220,10 @@ bool daemonset_read_nodes(struct daemonset *d)
     }
     for (size_t i = 0; i < n && !d->s->edit.failed; i++) {
         d->nodes[i].node = items[i];
-        daemon_decide(d, &d->nodes[i], spec);
+        daemon_decide(d, &d->nodes[i], &t);
         daemon_find_pods(d, &d->nodes[i]);
     }
+    kube_needs_unref(t.needs);
     d->n_nodes = n;
     return !d->s->edit.failed;
 }

@@ -5,15 +5,15 @@
 #include <stdbool.h>
 
 #include "kube/control/runner/control.h"
+#include "kube/object/pod/needs.h"
 
-/* nodeName, nodeSelector and required node affinity of a pod's specification. */
-bool node_match_spec(const struct kube_item *node, yyjson_mut_val *spec);
+/* Checks nodeName, nodeSelector and required node affinity. `needs` was read from `spec`. */
+bool node_match_spec(const struct kube_item *node,
+                     yyjson_mut_val *spec,
+                     const struct kube_needs *needs);
 
 /* The taints of a node, NULL if it has none. */
 yyjson_mut_val *node_match_taints(struct control_sync *s, const struct kube_item *node);
-
-/* True if a list of tolerations has one for the taint. */
-bool node_match_taint(yyjson_mut_val *taint, yyjson_mut_val *tolerations);
 
 /* True if two states of a node say the same about which pods it takes. */
 bool node_match_is_same(const struct kube_item *a, const struct kube_item *b);

@@ -13,8 +13,6 @@ yyjson_mut_val *taint_find(yyjson_mut_val *taints, const char *key, const char *
 /* A taint that has been there since now. */
 yyjson_mut_val *taint_make(struct control_sync *s, const char *key, const char *effect);
 
-bool toleration_tolerates(yyjson_mut_val *toleration, yyjson_mut_val *taint);
-
 /* For how long a pod may stay on a node with a taint: seconds; 0: not at all; -1: for ever. The
  * first toleration that fits counts. */
 int64_t tolerations_seconds(yyjson_mut_val *tolerations, yyjson_mut_val *taint);

@@ -125,12 +125,9 @@ static int taints_read(struct sched_node *n, yyjson_mut_val *list)
     yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(list);
 
     for (size_t i = 0; taints != NULL && i < count; i++) {
-        yyjson_mut_val *from = yyjson_mut_arr_iter_next(&it);
-
-        taints[i].effect = kube_effect_parse(kube_json_get_str(from, "effect"));
-        if (arena_copy(&n->arena, kube_json_str(kube_json_get(from, "key")), &taints[i].key) != 0 ||
-            arena_copy(&n->arena, kube_json_str(kube_json_get(from, "value")), &taints[i].value) !=
-                0) {
+        taints[i] = kube_taint_read(yyjson_mut_arr_iter_next(&it));
+        if (arena_copy(&n->arena, taints[i].key, &taints[i].key) != 0 ||
+            arena_copy(&n->arena, taints[i].value, &taints[i].value) != 0) {
             return KVS_E_NOMEM;
         }
     }

@@ -1,13 +1,12 @@
 #include "kube/object/pod/needs.h"
 
-#include <errno.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/alloc.h"
 #include "base/assert.h"
 #include "base/view.h"
 #include "kube/object/json/json.h"
+#include "kube/object/text/number.h"
 
 /* ---- labels ---- */
 
@@ -80,26 +79,6 @@ static const char *const op_names[KUBE_NODE_OP_COUNT] = {
     [KUBE_NODE_OP_GREATER] = "Gt",    [KUBE_NODE_OP_LESS] = "Lt",
 };
 
-/* A whole number as Go's ParseInt takes it in base 10. */
-static bool needs_number(struct kvs_view text, int64_t *ret_number)
-{
-    char digits[24];
-    size_t sign;
-
-    if (text.len == 0 || text.len >= sizeof digits) {
-        return false;
-    }
-    memcpy(digits, text.data, text.len);
-    digits[text.len] = '\0';
-    sign = digits[0] == '-' || digits[0] == '+';
-    if (text.len == sign || strspn(digits + sign, "0123456789") != text.len - sign) {
-        return false;
-    }
-    errno = 0;
-    *ret_number = strtoll(digits, NULL, 10);
-    return errno == 0;
-}
-
 static bool requirement_is_sound(struct kube_node_requirement *r, bool of_name)
 {
     switch (r->op) {
@@ -111,7 +90,7 @@ static bool requirement_is_sound(struct kube_node_requirement *r, bool of_name)
         return r->n_values == 0 && !of_name;
     case KUBE_NODE_OP_GREATER:
     case KUBE_NODE_OP_LESS:
-        return r->n_values == 1 && !of_name && needs_number(r->values[0], &r->number);
+        return r->n_values == 1 && !of_name && number_parse(r->values[0], &r->number);
     case KUBE_NODE_OP_COUNT:
         break;
     }
@@ -199,9 +178,9 @@ static bool requirement_holds(const struct kube_node_requirement *r, const struc
     case KUBE_NODE_OP_DOES_NOT_EXIST:
         return value == NULL;
     case KUBE_NODE_OP_GREATER:
-        return value != NULL && needs_number(*value, &number) && number > r->number;
+        return value != NULL && number_parse(*value, &number) && number > r->number;
     case KUBE_NODE_OP_LESS:
-        return value != NULL && needs_number(*value, &number) && number < r->number;
+        return value != NULL && number_parse(*value, &number) && number < r->number;
     case KUBE_NODE_OP_COUNT:
         break;
     }
@@ -311,20 +290,6 @@ static int required_read(yyjson_mut_val *required, struct kube_needs *needs)
     return names_collect(needs);
 }
 
-enum kube_effect kube_effect_parse(struct kvs_view text)
-{
-    if (text.len == 0) {
-        return KUBE_EFFECT_ANY;
-    }
-    if (view_equal_str(text, "NoSchedule")) {
-        return KUBE_EFFECT_NO_SCHEDULE;
-    }
-    if (view_equal_str(text, "PreferNoSchedule")) {
-        return KUBE_EFFECT_PREFER_NO_SCHEDULE;
-    }
-    return view_equal_str(text, "NoExecute") ? KUBE_EFFECT_NO_EXECUTE : KUBE_EFFECT_UNKNOWN;
-}
-
 static int tolerations_read(yyjson_mut_val *list, struct kube_needs *needs)
 {
     size_t n = yyjson_mut_arr_size(list);
@@ -337,17 +302,15 @@ static int tolerations_read(yyjson_mut_val *list, struct kube_needs *needs)
     for (size_t i = 0; i < n; i++) {
         yyjson_mut_val *from = yyjson_mut_arr_iter_next(&it);
         struct kube_toleration *t = &needs->tolerations[needs->n_tolerations];
-        struct kvs_view op = kube_json_get_str(from, "operator");
 
-        t->taint.effect = kube_effect_parse(kube_json_get_str(from, "effect"));
-        t->any_value = view_equal_str(op, "Exists");
-        if (arena_copy(&needs->arena, kube_json_str(kube_json_get(from, "key")), &t->taint.key) !=
-                0 ||
-            arena_copy(&needs->arena, kube_json_str(kube_json_get(from, "value")),
-                       &t->taint.value) != 0) {
+        if (!kube_toleration_read(from, t)) {
+            continue;
+        }
+        if (arena_copy(&needs->arena, t->taint.key, &t->taint.key) != 0 ||
+            arena_copy(&needs->arena, t->taint.value, &t->taint.value) != 0) {
             return KVS_E_NOMEM;
         }
-        needs->n_tolerations += t->any_value || op.len == 0 || view_equal_str(op, "Equal");
+        needs->n_tolerations++;
     }
     return 0;
 }
@@ -456,11 +419,7 @@ int64_t kube_needs_weight(const struct kube_needs *needs, const struct kube_node
 bool kube_needs_tolerate(const struct kube_needs *needs, const struct kube_taint *taint)
 {
     for (size_t i = 0; i < needs->n_tolerations; i++) {
-        const struct kube_toleration *t = &needs->tolerations[i];
-
-        if ((t->taint.effect == KUBE_EFFECT_ANY || t->taint.effect == taint->effect) &&
-            (t->taint.key.len == 0 || view_equal(t->taint.key, taint->key)) &&
-            (t->any_value || view_equal(t->taint.value, taint->value))) {
+        if (kube_toleration_matches(&needs->tolerations[i], taint)) {
             return true;
         }
     }

@@ -13,6 +13,7 @@
 #include <yyjson.h>
 
 #include "base/arena.h"
+#include "kube/object/pod/tolerations.h"
 #include "kube/object/select/label_selector.h"
 
 enum kube_node_op {
@@ -40,25 +41,6 @@ struct kube_node_term {
     size_t n_names;
     bool matches_nothing; /* empty, or with something in it that cannot be understood */
     int64_t weight;       /* of a preference */
-};
-
-enum kube_effect {
-    KUBE_EFFECT_ANY, /* of a toleration */
-    KUBE_EFFECT_NO_SCHEDULE,
-    KUBE_EFFECT_PREFER_NO_SCHEDULE,
-    KUBE_EFFECT_NO_EXECUTE,
-    KUBE_EFFECT_UNKNOWN,
-};
-
-struct kube_taint {
-    struct kvs_view key;
-    struct kvs_view value;
-    enum kube_effect effect;
-};
-
-struct kube_toleration {
-    struct kube_taint taint; /* an empty key is any key */
-    bool any_value;
 };
 
 struct kube_needs {
@@ -118,9 +100,6 @@ static inline int64_t kube_weight_read(yyjson_mut_val *value)
 
     return weight < 0 ? 0 : weight > 100 ? 100 : weight;
 }
-
-/* "NoSchedule"; empty is any. */
-enum kube_effect kube_effect_parse(struct kvs_view text);
 
 /* Copies a map of texts into the arena, in order of keys. KVS_E_NOMEM. */
 KVS_MUST_USE int kube_labels_read(yyjson_mut_val *map,
