@@ -1,6 +1,6 @@
 if(TARGET kvs_kube_cloud)
   kvs_program(cloud-controller-manager SRCS main.c config.c selection.c DEPS flags kube_component kube_cloud)
-  target_link_libraries(cloud-controller-manager PRIVATE kvs_server_config)
+  target_link_libraries(cloud-controller-manager PRIVATE kvs_server_config kvs_server_component)
   install(TARGETS cloud-controller-manager)
   install(FILES ${PROJECT_SOURCE_DIR}/man/cloud-controller-manager.8 DESTINATION ${CMAKE_INSTALL_MANDIR}/man8)
 endif()

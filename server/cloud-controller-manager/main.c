@@ -1,7 +1,6 @@
 /* cloud-controller-manager: what a cloud does for a cluster, as a program, with Kubernetes' flags
  * where they mean something. The controllers are in lib/kube/control/cloud; how they run is in
  * lib/kube/control/runner. */
-#include <signal.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -11,17 +10,16 @@
 #include "kube/control/cloud/cloud.h"
 #include "kube/control/cloud/socket.h"
 #include "kube/control/component/component.h"
-#include "kube/object/schema/version.h"
 #include "kube/object/text/ip.h"
 #include "selection.h"
-#include "shared/limits.h"
-#include "base/notify.h"
+#include "shared/component_flags.h"
 
 /* Questions under way: those of a pass over all routes, and one for each sync. */
 enum { CALLS_MAX = 1024, SYNCS_MAX = 256 };
 
 struct arguments {
     struct kube_component_options component;
+    struct component_flags shared;
     struct cloud_config config;
     struct selection_options selection;
     const char *provider;
@@ -30,14 +28,9 @@ struct arguments {
     uint32_t monitor_ms;
     uint32_t refresh_ms;
     uint32_t routes_ms;
-    uint32_t lease_ms;
-    uint32_t renew_ms;
-    uint32_t retry_ms;
     bool own_accounts;
     bool allocate_node_cidrs;
     bool configure_routes;
-    bool version;
-    bool help;
 };
 
 /* The controllers at work, and whom they ask. */
@@ -84,12 +77,6 @@ static void manager_metrics(void *ctx, struct buf *to)
     control_metrics(((const struct manager *)ctx)->control, to);
 }
 
-static void manager_ready(void *ctx)
-{
-    (void)ctx;
-    notify_service_manager("READY=1");
-}
-
 static void manager_is_idle(void *ctx)
 {
     struct manager *m = ctx;
@@ -113,7 +100,7 @@ static void manager_stop(void *ctx, void (*done)(void *done_ctx), void *done_ctx
 static int main_parse(struct arguments *a, int argc, char **argv, struct kvs_error *error)
 {
     struct kube_component_options *o = &a->component;
-    const struct flag table[] = {
+    const struct flag own[] = {
         {"Cloud", "cloud-provider", FLAG_STRING, &a->provider, "",
          "socket: a program that listens on a unix socket"},
         {NULL, "cloud-config", FLAG_STRING, &a->provider_file, "",
@@ -124,14 +111,6 @@ static int main_parse(struct arguments *a, int argc, char **argv, struct kvs_err
         {NULL, "use-service-account-credentials", FLAG_BOOL, &a->own_accounts, "true",
          "run each controller as its own service account, with tokens requested by the "
          "kubeconfig's user"},
-        {"Leading", "leader-elect", FLAG_BOOL, &o->leader_elect, "true",
-         "work only while holding the Lease kube-system/cloud-controller-manager"},
-        {NULL, "leader-elect-lease-duration", FLAG_DURATION_MS, &a->lease_ms, "15s",
-         "how long others wait after the last renewal before taking over"},
-        {NULL, "leader-elect-renew-deadline", FLAG_DURATION_MS, &a->renew_ms, "10s",
-         "how long the leader retries a renewal before it gives up"},
-        {NULL, "leader-elect-retry-period", FLAG_DURATION_MS, &a->retry_ms, "2s",
-         "time between attempts to acquire or renew the Lease"},
         {"Controllers", "controllers", FLAG_STRING, &a->selection.names, "*",
          "controllers to run: * for all, NAME to add one, -NAME to remove one; cloud-node, "
          "cloud-node-lifecycle, service, route"},
@@ -151,30 +130,24 @@ static int main_parse(struct arguments *a, int argc, char **argv, struct kvs_err
          "address ranges for pods; routes elsewhere are left alone"},
         {NULL, "route-reconciliation-period", FLAG_DURATION_MS, &a->routes_ms, "10s",
          "how often routes are compared with the nodes"},
-        {"Serving", "secure-port", FLAG_UINT, &o->serving.port, "10258",
-         "HTTPS port for /healthz, /livez, /readyz and /metrics; 0: disabled"},
-        {NULL, "bind-address", FLAG_STRING, &o->serving.address, "127.0.0.1",
-         "address to listen on"},
-        {NULL, "tls-cert-file", FLAG_STRING, &o->serving.cert_file, "",
-         "server certificate; empty: self-signed"},
-        {NULL, "tls-private-key-file", FLAG_STRING, &o->serving.key_file, "",
-         "key of --tls-cert-file"},
+    };
+    const struct flag client_ca[] = {
         {NULL, "client-ca-file", FLAG_STRING, &o->serving.client_ca_file, "",
          "CA of client certificates for /metrics; groups system:masters and system:monitoring have "
          "access"},
-        {"Other", "log-level", FLAG_STRING, &a->log_level, "info", "debug, info, warn or error"},
-        {NULL, "version", FLAG_BOOL, &a->version, "", "print the version and exit"},
-        {NULL, "help", FLAG_BOOL, &a->help, "", "print this text and exit"},
     };
-    const struct flags flags = {.table = table,
-                                .n = sizeof table / sizeof table[0],
-                                .env_prefix = "KEELSON_CLOUD_CONTROLLER_MANAGER_"};
-    int err = flags_parse(&flags, argc, argv, error);
+    const struct flag log_level[] = {
+        {NULL, "log-level", FLAG_STRING, &a->log_level, "info", "debug, info, warn or error"},
+    };
+    struct component_flags *c = &a->shared;
 
-    if (err == 0 && a->help) {
-        flags_print(&flags);
-    }
-    return err;
+    flag_table_add(&c->table, own, ARRAY_LEN(own));
+    component_flags_add_election(c);
+    component_flags_add_serving(c);
+    flag_table_add(&c->table, client_ca, ARRAY_LEN(client_ca));
+    component_flags_add_help(c);
+    flag_table_add(&c->table, log_level, ARRAY_LEN(log_level));
+    return component_flags_parse(c, "KEELSON_CLOUD_CONTROLLER_MANAGER_", argc, argv, error);
 }
 
 static int main_fail(struct kvs_error *error, const char *what, const char *value)
@@ -266,9 +239,6 @@ static int main_settle(struct arguments *a, struct manager *m, struct kvs_error 
     a->selection.routes_ms = a->routes_ms;
     a->selection.config = &a->config;
     a->component.log_level = (enum log_level)level;
-    a->component.lease_ms = a->lease_ms;
-    a->component.renew_ms = a->renew_ms;
-    a->component.retry_ms = a->retry_ms;
     return err != 0 ? err : selection_make(&m->selection, &a->selection, error);
 }
 
@@ -278,53 +248,39 @@ static int main_run(struct arguments *a, struct manager *m, struct kvs_error *er
 
     a->component.resources = resources;
     a->component.account = a->own_accounts ? selection_account : NULL;
-    a->component.ready = manager_ready;
     a->component.start = manager_start;
     a->component.stop = manager_stop;
     a->component.metrics = manager_metrics;
     a->component.ctx = m;
-    (void)signal(SIGPIPE, SIG_IGN);
-    limits_raise_files();
-    return kube_component_run(&a->component, error);
+    return component_main_run(&a->shared, error);
 }
 
 int main(int argc, char **argv)
 {
-    struct arguments a = {.component = {.name = "cloud-controller-manager",
-                                        .leader_elect = true,
-                                        .serving = {.address = "127.0.0.1", .port = 10258}},
-                          .config = {.cluster_name = "kubernetes"},
-                          .selection = {.names = "*", .service_syncs = 1, .node_syncs = 1},
-                          .log_level = "info",
-                          .own_accounts = true,
-                          .configure_routes = true,
-                          .monitor_ms = 5000,
-                          .refresh_ms = 300000,
-                          .routes_ms = 10000,
-                          .lease_ms = 15000,
-                          .renew_ms = 10000,
-                          .retry_ms = 2000};
+    struct arguments a = {
+        .component = {.name = "cloud-controller-manager", .serving = {.port = 10258}},
+        .config = {.cluster_name = "kubernetes"},
+        .selection = {.names = "*", .service_syncs = 1, .node_syncs = 1},
+        .log_level = "info",
+        .own_accounts = true,
+        .configure_routes = true,
+        .monitor_ms = 5000,
+        .refresh_ms = 300000,
+        .routes_ms = 10000};
     struct manager m = {.control = NULL};
     struct kvs_error error = {0};
-    int err = main_parse(&a, argc, argv, &error);
+    int status = 2; /* invalid flags or configuration: a restart would not help */
+    int err;
 
-    if (err == 0 && a.help) {
-        return 0;
-    }
-    if (err == 0 && a.version) {
-        (void)printf("Kubernetes %s\n", KUBE_VERSION);
-        return 0;
-    }
-    if (err == 0) {
+    component_flags_init(&a.shared, &a.component);
+    err = main_parse(&a, argc, argv, &error);
+    if (err == 0 && !a.shared.done) {
         err = main_settle(&a, &m, &error);
+        if (err == 0) {
+            status = 1;
+            err = main_run(&a, &m, &error);
+        }
     }
-    if (err != 0) {
-        (void)fprintf(stderr, "cloud-controller-manager: %s\n", error.msg);
-        return 2; /* starting it again would not help */
-    }
-    if (main_run(&a, &m, &error) != 0) {
-        (void)fprintf(stderr, "cloud-controller-manager: %s\n", error.msg);
-        return 1;
-    }
-    return 0;
+    component_main_end(&a.shared, err, &error);
+    return err == 0 ? 0 : status;
 }

@@ -1,7 +1,6 @@
 /* kube-controller-manager: the controllers as a program, with Kubernetes' flags where they mean
  * something. What they do is in lib/kube/control/controllers; how they run in
  * lib/kube/control/runner. */
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,13 +13,10 @@
 #include "kube/control/controllers/config.h"
 #include "kube/control/controllers/controllers.h"
 #include "kube/control/controllers/node_ranges.h"
-#include "kube/object/schema/version.h"
 #include "kube/object/text/duration.h"
 #include "kube/object/text/ip.h"
 #include "selection.h"
 #include "shared/component_flags.h"
-#include "shared/limits.h"
-#include "base/notify.h"
 #include "signers.h"
 #include "unsupported.h"
 
@@ -48,8 +44,6 @@ struct arguments {
     bool own_accounts;
     bool allocate_node_cidrs;
     bool no_effect;
-    bool version;
-    bool help;
 };
 
 /* The controllers at work. */
@@ -77,12 +71,6 @@ static void manager_metrics(void *ctx, struct buf *to)
     control_metrics(((const struct manager *)ctx)->control, to);
 }
 
-static void manager_ready(void *ctx)
-{
-    (void)ctx;
-    notify_service_manager("READY=1");
-}
-
 static void manager_stop(void *ctx, void (*done)(void *done_ctx), void *done_ctx)
 {
     struct manager *m = ctx;
@@ -97,8 +85,6 @@ static int main_parse(struct arguments *a, int argc, char **argv, struct kvs_err
     struct kube_component_options *o = &a->component;
     struct controllers_config *c = &a->config;
     const struct flag own[] = {
-        {NULL, "secure-port", FLAG_UINT, &o->serving.port, "10257",
-         "HTTPS port for /healthz, /livez, /readyz and /metrics; 0: disabled"},
         {"Controllers", "metrics-kubeconfig", FLAG_STRING, &o->metrics_kubeconfig, "",
          "with --store, the same as --kubeconfig"},
         {NULL, "use-service-account-credentials", FLAG_BOOL, &a->own_accounts, "true",
@@ -163,27 +149,17 @@ static int main_parse(struct arguments *a, int argc, char **argv, struct kvs_err
         {NULL, "horizontal-pod-autoscaler-initial-readiness-delay", FLAG_DURATION_MS,
          &a->autoscaler_readiness_delay_ms, "30s",
          "a pod that was ready last before this time after its start has never been ready"},
-        {"Other", "version", FLAG_BOOL, &a->version, "", "print the version and exit"},
-        {NULL, "help", FLAG_BOOL, &a->help, "", "print this text and exit"},
     };
-    struct flag_table table = {.n = 0};
-    struct flags flags = {.table = table.items,
-                          .env_prefix = "KEELSON_CONTROLLER_MANAGER_",
-                          .arena = &a->shared.arena};
-    int err;
+    struct component_flags *shared = &a->shared;
 
-    component_flags_add(&table, &a->shared);
-    flag_table_add(&table, own, ARRAY_LEN(own));
-    process_flags_add_tls(&table, &a->shared.process);
-    process_flags_add(&table, &a->shared.process);
-    signers_add_flags(&table, &a->signers);
-    unsupported_add(&table);
-    flags.n = table.n;
-    err = flags_parse(&flags, argc, argv, error);
-    if (err == 0 && a->help) {
-        flags_print(&flags);
-    }
-    return err;
+    component_flags_add(shared);
+    flag_table_add(&shared->table, own, ARRAY_LEN(own));
+    component_flags_add_help(shared);
+    process_flags_add_tls(&shared->table, &shared->process);
+    process_flags_add(&shared->table, &shared->process);
+    signers_add_flags(&shared->table, &a->signers);
+    unsupported_add(&shared->table);
+    return component_flags_parse(shared, "KEELSON_CONTROLLER_MANAGER_", argc, argv, error);
 }
 
 static int main_fail(struct kvs_error *error, const char *what, const char *value)
@@ -346,14 +322,11 @@ static int main_run(struct arguments *a, struct kvs_error *error)
         return err;
     }
     a->component.account = a->own_accounts ? selection_account : NULL;
-    a->component.ready = manager_ready;
     a->component.start = manager_start;
     a->component.stop = manager_stop;
     a->component.metrics = manager_metrics;
     a->component.ctx = &m;
-    (void)signal(SIGPIPE, SIG_IGN);
-    limits_raise_files();
-    return kube_component_run(&a->component, error);
+    return component_main_run(&a->shared, error);
 }
 
 int main(int argc, char **argv)
@@ -379,15 +352,10 @@ int main(int argc, char **argv)
 
     component_flags_init(&a.shared, &a.component);
     err = main_parse(&a, argc, argv, &error);
-    if (err == 0 && !a.help && a.version) {
-        (void)printf("Kubernetes %s\n", KUBE_VERSION);
-    } else if (err == 0 && !a.help) {
+    if (err == 0 && !a.shared.done) {
         err = main_settle(&a, &error);
         err = err != 0 ? err : main_run(&a, &error);
     }
-    if (err != 0) {
-        (void)fprintf(stderr, "kube-controller-manager: %s\n", error.msg);
-    }
-    component_flags_fini(&a.shared);
+    component_main_end(&a.shared, err, &error);
     return err == 0 ? 0 : 1;
 }

@@ -13,7 +13,7 @@ if(TARGET kvs_kube)
   target_link_libraries(kvs_server_config PRIVATE kvs_options PUBLIC kvs_flags kvs_kube kvs_server_shared)
 endif()
 
-# The flags of scheduler and controller manager.
+# The flags and the frame of main() for the scheduler and both controller managers.
 if(TARGET kvs_kube_component)
   add_library(kvs_server_component STATIC component_flags.c)
   target_link_libraries(kvs_server_component PRIVATE kvs_options PUBLIC kvs_process_flags kvs_server_shared kvs_kube_component)

@@ -1,11 +1,15 @@
 #include "shared/component_flags.h"
 
+#include <signal.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "base/notify.h"
 #include "base/view.h"
 #include "kube/object/schema/gates.h"
+#include "kube/object/schema/version.h"
 #include "kube/object/text/names.h"
+#include "shared/limits.h"
 
 enum { LEASE_MS = 15000, RENEW_MS = 10000, RETRY_MS = 2000, CACHE_MS = 10000 };
 
@@ -13,6 +17,7 @@ void component_flags_init(struct component_flags *c, struct kube_component_optio
 {
     *c = (struct component_flags){.options = options, .prefix = "/registry"};
     arena_init(&c->arena, 0);
+    (void)snprintf(c->default_port, sizeof c->default_port, "%u", options->serving.port);
     options->leader_elect = true;
     options->lease_name = options->name;
     options->lease_namespace = "kube-system";
@@ -25,17 +30,12 @@ void component_flags_init(struct component_flags *c, struct kube_component_optio
     options->serving.access.denied_ms = CACHE_MS;
 }
 
-void component_flags_fini(struct component_flags *c)
-{
-    arena_fini(&c->arena);
-}
-
-static void add_cluster(struct flag_table *table, struct component_flags *c)
+static void add_cluster(struct component_flags *c)
 {
     struct kube_component_options *o = c->options;
     const struct flag flags[] = {
         {"Cluster", "kubeconfig", FLAG_STRING, &o->kubeconfig, "",
-         "the API server to use; with --store it gets the writes"},
+         "kubeconfig for the API server; with --store, only writes are sent there"},
         {NULL, "master", FLAG_STRING, &o->server, "",
          "URL of the API server; overrides the one in --kubeconfig"},
         {NULL, "store", FLAG_STRING, &o->store, "",
@@ -55,14 +55,17 @@ static void add_cluster(struct flag_table *table, struct component_flags *c)
         {NULL, "kube-api-content-type", FLAG_NO_EFFECT, NULL, "application/json",
          "no effect: requests are in JSON"},
         {NULL, "emulated-version", FLAG_REFUSED, NULL, "1.32", "the behavior is that of 1.32"},
+    };
 
+    flag_table_add(&c->table, flags, ARRAY_LEN(flags));
+}
+
+void component_flags_add_election(struct component_flags *c)
+{
+    struct kube_component_options *o = c->options;
+    const struct flag flags[] = {
         {"Leader election", "leader-elect", FLAG_BOOL, &o->leader_elect, "true",
          "work only while holding the Lease"},
-        {NULL, "leader-elect-resource-name", FLAG_STRING, &o->lease_name, o->name,
-         "name of the Lease"},
-        {NULL, "leader-elect-resource-namespace", FLAG_STRING, &o->lease_namespace, "kube-system",
-         "namespace of the Lease"},
-        {NULL, "leader-elect-resource-lock", FLAG_REFUSED, NULL, "leases", "use leases"},
         {NULL, "leader-elect-lease-duration", FLAG_DURATION_MS, &o->lease_ms, "15s",
          "how long others wait after the last renewal before taking over"},
         {NULL, "leader-elect-renew-deadline", FLAG_DURATION_MS, &o->renew_ms, "10s",
@@ -71,7 +74,21 @@ static void add_cluster(struct flag_table *table, struct component_flags *c)
          "time between attempts to acquire or renew the Lease"},
     };
 
-    flag_table_add(table, flags, ARRAY_LEN(flags));
+    flag_table_add(&c->table, flags, ARRAY_LEN(flags));
+}
+
+static void add_lease(struct component_flags *c)
+{
+    struct kube_component_options *o = c->options;
+    const struct flag flags[] = {
+        {NULL, "leader-elect-resource-name", FLAG_STRING, &o->lease_name, o->name,
+         "name of the Lease"},
+        {NULL, "leader-elect-resource-namespace", FLAG_STRING, &o->lease_namespace, "kube-system",
+         "namespace of the Lease"},
+        {NULL, "leader-elect-resource-lock", FLAG_REFUSED, NULL, "leases", "use leases"},
+    };
+
+    flag_table_add(&c->table, flags, ARRAY_LEN(flags));
 }
 
 static void add_access(struct flag_table *table, struct kube_component_serving *s)
@@ -115,23 +132,83 @@ static void add_access(struct flag_table *table, struct kube_component_serving *
     flag_table_add(table, flags, ARRAY_LEN(flags));
 }
 
-void component_flags_add(struct flag_table *table, struct component_flags *c)
+void component_flags_add_serving(struct component_flags *c)
 {
     struct kube_component_serving *s = &c->options->serving;
     const struct flag flags[] = {
-        {"Serving", "bind-address", FLAG_STRING, &s->address, "127.0.0.1", "address to listen on"},
+        {"Serving", "secure-port", FLAG_UINT, &s->port, c->default_port,
+         "HTTPS port for /healthz, /livez, /readyz and /metrics; 0: disabled"},
+        {NULL, "bind-address", FLAG_STRING, &s->address, "127.0.0.1", "address to listen on"},
         {NULL, "tls-cert-file", FLAG_STRING, &s->cert_file, "",
-         "server certificate; empty: that in --cert-dir, or self-signed"},
+         "server certificate; empty: self-signed"},
         {NULL, "tls-private-key-file", FLAG_STRING, &s->key_file, "", "key of --tls-cert-file"},
+    };
+
+    flag_table_add(&c->table, flags, ARRAY_LEN(flags));
+}
+
+void component_flags_add(struct component_flags *c)
+{
+    struct kube_component_serving *s = &c->options->serving;
+    const struct flag more_serving[] = {
         {NULL, "cert-dir", FLAG_STRING, &s->cert_dir, "",
-         "directory with PROGRAM.crt and PROGRAM.key, or to keep a self-signed certificate in"},
+         "without --tls-cert-file, use PROGRAM.crt and PROGRAM.key in this directory, or store a "
+         "self-signed certificate there"},
         {NULL, "http2-max-streams-per-connection", FLAG_NO_EFFECT, NULL, "250",
          "no effect: the limit is 250"},
     };
 
-    add_cluster(table, c);
-    add_access(table, s);
-    flag_table_add(table, flags, ARRAY_LEN(flags));
+    add_cluster(c);
+    component_flags_add_election(c);
+    add_lease(c);
+    add_access(&c->table, s);
+    component_flags_add_serving(c);
+    flag_table_add(&c->table, more_serving, ARRAY_LEN(more_serving));
+}
+
+void component_flags_add_help(struct component_flags *c)
+{
+    const struct flag flags[] = {
+        {"Other", "version", FLAG_BOOL, &c->version, "", "print the version and exit"},
+        {NULL, "help", FLAG_BOOL, &c->help, "", "print this text and exit"},
+    };
+
+    flag_table_add(&c->table, flags, ARRAY_LEN(flags));
+}
+
+int component_flags_parse(struct component_flags *c,
+                          const char *env_prefix,
+                          int argc,
+                          char **argv,
+                          struct kvs_error *error)
+{
+    const struct flags flags = {.table = c->table.items,
+                                .n = c->table.n,
+                                .env_prefix = env_prefix,
+                                .arena = &c->arena,
+                                .given = c->given};
+    int err = flags_parse(&flags, argc, argv, error);
+
+    if (err != 0) {
+        return err;
+    }
+    if (c->help) {
+        flags_print(&flags);
+    } else if (c->version) {
+        (void)printf("Kubernetes %s\n", KUBE_VERSION);
+    }
+    c->done = c->help || c->version;
+    return 0;
+}
+
+bool component_flags_is_given(const struct component_flags *c, const char *name)
+{
+    for (size_t i = 0; i < c->table.n; i++) {
+        if (strcmp(c->table.items[i].name, name) == 0) {
+            return c->given[i];
+        }
+    }
+    return false;
 }
 
 /* Installers pass empty values for what they leave unset. */
@@ -243,4 +320,26 @@ int component_flags_settle(struct component_flags *c, struct kvs_error *error)
         err = steps[i](c, error);
     }
     return err;
+}
+
+static void notify_ready(void *ctx)
+{
+    (void)ctx;
+    notify_service_manager("READY=1");
+}
+
+int component_main_run(struct component_flags *c, struct kvs_error *error)
+{
+    c->options->ready = notify_ready;
+    (void)signal(SIGPIPE, SIG_IGN);
+    limits_raise_files();
+    return kube_component_run(c->options, error);
+}
+
+void component_main_end(struct component_flags *c, int err, const struct kvs_error *error)
+{
+    if (err != 0) {
+        (void)fprintf(stderr, "%s: %s\n", c->options->name, error->msg);
+    }
+    arena_fini(&c->arena);
 }

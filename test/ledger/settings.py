@@ -36,6 +36,10 @@ def shared_flags(root, program, text):
     """Those of each function of lib/flags/process_flags.c that the program's source calls, and of component_flags.c."""
     if "component_flags_add(" in text:
         yield from (flag_entry(program, *flag) for flag in FLAG.findall(read(root, "server/shared/component_flags.c")))
+    elif "component_flags_add_" in text:
+        for function, body in re.findall(r"^void (\w+\()(.*?)^}", read(root, "server/shared/component_flags.c"), re.M | re.S):
+            if function in text:
+                yield from (flag_entry(program, *flag) for flag in FLAG.findall(body))
     if "process_flags_add" not in text:
         return
     for function, body in re.findall(r"^void (\w+\()(.*?)^}", read(root, "lib/flags/process_flags.c"), re.M | re.S):
