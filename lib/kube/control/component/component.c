@@ -88,6 +88,7 @@ static void component_election_closed(void *ctx)
 
 static void component_close(struct component *c)
 {
+    kvs_assert(c->stopping && c->work == WORK_NONE);
     if (c->election != NULL) {
         control_election_close(c->election, component_election_closed, c);
     } else {
@@ -101,6 +102,7 @@ static void component_work_stopped(void *ctx)
 {
     struct component *c = ctx;
 
+    kvs_assert(c->work == WORK_STOPPING);
     c->work = WORK_NONE;
     if (c->stopping) {
         component_close(c);
@@ -111,6 +113,7 @@ static void component_work_stopped(void *ctx)
 
 static void component_stop_work(struct component *c)
 {
+    kvs_assert(c->work == WORK_RUNNING);
     c->work = WORK_STOPPING;
     c->options->stop(c->options->ctx, component_work_stopped, c);
 }
@@ -141,8 +144,10 @@ static void component_on_signal(void *ctx, int signum)
 
 static void component_start_work(struct component *c)
 {
-    int err = c->options->start(c->options->ctx, &c->shared);
+    int err;
 
+    kvs_assert(c->work == WORK_NONE && c->leading && !c->stopping);
+    err = c->options->start(c->options->ctx, &c->shared);
     if (err != 0) {
         component_stop(c, component_fail(c, err, c->options->name, kvs_strerror(err)));
         return;
@@ -154,6 +159,7 @@ static void component_lead(void *ctx)
 {
     struct component *c = ctx;
 
+    kvs_assert(!c->leading);
     c->leading = true;
     if (c->work == WORK_NONE && !c->stopping) {
         component_start_work(c);
@@ -164,6 +170,7 @@ static void component_lost(void *ctx)
 {
     struct component *c = ctx;
 
+    kvs_assert(c->leading);
     c->leading = false;
     if (c->work == WORK_RUNNING && !c->stopping) {
         component_stop_work(c);

@@ -131,6 +131,7 @@ static bool control_has_room(const struct control *c)
 {
     size_t resting = c->n_resting < RESTING_MAX ? c->n_resting : RESTING_MAX;
 
+    kvs_assert(c->n_resting <= c->n_busy);
     return c->n_busy - resting < c->options.syncs_max;
 }
 
@@ -414,6 +415,7 @@ static void control_events_closed(void *ctx)
     void (*cb)(void *ctx) = c->close_cb;
     void *close_ctx = c->close_ctx;
 
+    kvs_assert(c->n_closing > 0);
     if (--c->n_closing > 0) {
         return;
     }
@@ -430,6 +432,7 @@ void control_maybe_closed(struct control *c)
     if (!c->closing || !c->started || c->n_busy > 0 || c->n_closing > 0) {
         return;
     }
+    kvs_assert(c->n_calls == 0 && c->n_resting == 0 && list_empty(&c->starved));
     loop_task_cancel(&c->closing_task); /* The start may have come first. */
     loop_hook_fini(&c->hook);
     loop_timer_stop(&c->timer);

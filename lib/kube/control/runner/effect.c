@@ -369,6 +369,7 @@ static void effect_notice(struct control_sync *s,
     if (e == NULL) {
         return; /* s->edit.failed */
     }
+    kvs_assert(e->run == effect_run(s));
     kvs_assert(e->n_notices < CONTROL_EVENTS_MAX);
     e->notices[e->n_notices++] = (struct control_notice){.if_failed = if_failed, .event = *event};
     effect_explain_event(effect_run(s), if_failed ? " if failed" : " if done", event);

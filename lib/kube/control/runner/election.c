@@ -116,6 +116,7 @@ static void election_lose(struct control_election *e)
 {
     bool was_ready = e->is_ready;
 
+    kvs_assert(e->leading && !e->closing);
     e->leading = false;
     e->is_ready = false;
     election_forget_waits(e);
@@ -127,6 +128,7 @@ static void election_lose(struct control_election *e)
 
 static void election_lead(struct control_election *e)
 {
+    kvs_assert(e->leading && !e->is_ready && !e->closing);
     e->is_ready = true;
     log_info(e->options.log, "leading", LOG_STR("lease", e->options.name),
              LOG_STR("identity", e->identity));
@@ -137,6 +139,7 @@ static void election_caught_up(struct kube_cache_wait *wait)
 {
     struct control_election *e = container_of(wait, struct election_wait, wait)->election;
 
+    kvs_assert(e->n_behind > 0);
     if (--e->n_behind == 0) {
         election_lead(e);
     }
@@ -188,6 +191,7 @@ static void election_end(struct control_election *e)
     void (*cb)(void *ctx) = e->close_cb;
     void *ctx = e->close_ctx;
 
+    kvs_assert(e->closing && !e->busy);
     loop_timer_stop(&e->timer);
     election_forget_waits(e);
     kvs_free(e);
@@ -204,6 +208,7 @@ static void election_send(struct control_election *e,
     char path[TEXT_MAX];
     bool is_new = strcmp(method, "POST") == 0;
 
+    kvs_assert(!e->busy);
     (void)snprintf(path, sizeof path, "/apis/coordination.k8s.io/v1/namespaces/%s/leases%s%s",
                    e->options.namespace, is_new ? "" : "/", is_new ? "" : e->options.name);
     e->asked_ns = election_now(e);
@@ -231,6 +236,7 @@ static void election_written(struct kube_call *call)
 {
     struct control_election *e = container_of(call, struct control_election, call);
 
+    kvs_assert(e->busy);
     e->busy = false;
     if (e->closing) {
         election_closed(e, call);
@@ -291,6 +297,7 @@ static void election_asked(struct kube_call *call)
 {
     struct control_election *e = container_of(call, struct control_election, call);
 
+    kvs_assert(e->busy);
     e->busy = false;
     if (e->closing) {
         election_closed(e, call);

@@ -192,6 +192,7 @@ static void entry_sent(struct kube_call *call)
     struct events_entry *e = container_of(call, struct events_entry, call);
     struct control_events *ev = e->owner;
 
+    kvs_assert(e->busy && ev->n_calls > 0);
     control_refused(ev->options.log, ev->options.component, "write", VIEW_LITERAL("events"), call);
     e->busy = false;
     ev->n_calls--;
@@ -302,6 +303,7 @@ static void events_take_turns(struct loop_timer *timer)
             loop_timer_start(&ev->turn, (owed_ns - (burst - 1) * each_ns) / NS_PER_MS + 1);
             return;
         }
+        kvs_assert(e->busy && ev->n_waiting > 0);
         ev->full_ns += each_ns;
         list_remove(&e->waiting);
         ev->n_waiting--;
@@ -314,6 +316,7 @@ static void entry_submit(struct events_entry *e)
 {
     struct control_events *ev = e->owner;
 
+    kvs_assert(!e->busy && !ev->closing);
     if (ev->n_calls >= CALLS_MAX || ev->n_waiting == WAITING_MAX) {
         events_drop(ev);
     } else if (ev->options.qps == 0) {

@@ -66,8 +66,11 @@ static int heap_reserve(struct control_heap *h)
 
 static void heap_remove(struct control_heap *h, struct control_key *k)
 {
-    struct control_key *last = h->keys[--h->count];
+    struct control_key *last;
 
+    kvs_assert(k->state == CONTROL_KEY_LATER);
+    kvs_assert(k->at < h->count && h->keys[k->at] == k);
+    last = h->keys[--h->count];
     if (last == k) {
         return;
     }
@@ -100,6 +103,7 @@ static void queue_put_off(struct control_key *k, uint64_t after_ns)
 {
     struct control *c = k->worker->control;
 
+    kvs_assert(k->state != CONTROL_KEY_READY);
     if (heap_reserve(&c->later) != 0) {
         queue_make_ready(k); /* too early is allowed, never is not */
         return;
@@ -175,6 +179,8 @@ struct control_key *control_queue_take(struct control_worker *w)
         return NULL;
     }
     k = container_of(node, struct control_key, node);
+    kvs_assert(k->state == CONTROL_KEY_READY && k->worker == w);
+    kvs_assert(w->control->n_ready > 0);
     k->state = CONTROL_KEY_BUSY;
     k->changed = false;
     w->control->n_ready--;
@@ -213,7 +219,10 @@ void control_answers_free(struct control_answer *first)
 
 static void queue_forget(struct control_key *k)
 {
-    (void)kube_keymap_remove(&k->worker->keys, k->text); /* it is `k` */
+    const struct control_key *removed = kube_keymap_remove(&k->worker->keys, k->text);
+
+    kvs_assert(removed == k);
+    kvs_assert(k->state != CONTROL_KEY_READY);
     kvs_free(k->refusal);
     control_answers_free(k->answers);
     kvs_free(k);
@@ -224,6 +233,7 @@ void control_queue_done(struct control_key *k, bool failed, uint64_t again_ns)
     uint64_t rest_ns = queue_rest_ns(k);
 
     kvs_assert(k->state == CONTROL_KEY_BUSY);
+    kvs_assert(k->worker->n_busy > 0 && k->worker->n_busy <= k->worker->control->n_busy);
     k->worker->control->n_busy--;
     k->worker->n_busy--;
     k->failures = failed ? k->failures + 1 : 0;

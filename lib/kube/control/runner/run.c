@@ -86,6 +86,7 @@ static void run_end(struct control_run *r)
     bool failed = r->failed || r->lost;
     uint64_t again_ms = r->again_ms;
 
+    kvs_assert(r->n_calls == 0 && r->n_waits == 0 && list_empty(&r->node));
     if (r->key->text.len == 0 && w->controller->period_ms > 0 &&
         w->controller->period_ms < again_ms) {
         again_ms = w->controller->period_ms;
@@ -93,7 +94,10 @@ static void run_end(struct control_run *r)
     if (again_ms == 0) {
         again_ms = 1;
     }
-    c->n_resting -= r->resting;
+    if (r->resting) {
+        kvs_assert(c->n_resting > 0);
+        c->n_resting--;
+    }
     control_queue_done(r->key, failed, again_ms == UINT64_MAX ? 0 : again_ms * MS_IN_NS);
     loop_hook_mark(&c->hook); /* its place is free */
     control_run_fini(r);
@@ -106,6 +110,7 @@ static void run_waited(struct kube_cache_wait *wait)
     struct control_effect *e = container_of(wait, struct control_effect, wait);
     struct control_run *r = e->run;
 
+    kvs_assert(r->n_waits > 0);
     if (--r->n_waits == 0) {
         run_end(r);
     }
@@ -117,6 +122,7 @@ static void run_rest(struct control_run *r)
     struct control *c = r->worker->control;
     struct kube_client *client = c->options.client;
 
+    kvs_assert(r->n_waits == 0 && !r->resting);
     r->n_waits = 1; /* this function's */
     for (struct control_effect *e = r->effects; e != NULL; e = e->next) {
         struct kube_cache *cache =
@@ -255,6 +261,9 @@ static void run_called(struct kube_call *call)
     struct control *c = r->worker->control;
     struct list *node;
 
+    kvs_assert(r->n_calls > 0 && r->n_calls <= c->n_calls);
+    kvs_assert(r->key->state == CONTROL_KEY_BUSY);
+    kvs_assert(e->stage == r->stage);
     run_judge(r, e);
     r->worker->written[call->revision % CONTROL_WRITTEN] = call->revision;
     call->json = (struct kvs_view){NULL, 0}; /* it ends with this function */
@@ -282,6 +291,8 @@ static int run_call(struct control_run *r, struct control_effect *e)
 {
     int err;
 
+    kvs_assert(e->run == r);
+    kvs_assert(e->call.cb == NULL); /* an effect is sent at most once */
     e->call = (struct kube_call){
         .cb = run_called,
         .method = e->verb,
@@ -335,6 +346,7 @@ static void run_step(struct control_run *r)
             return;
         }
         if (r->next->stage != r->stage) {
+            kvs_assert(r->next->stage > r->stage);
             r->stage = r->next->stage;
             r->batch = 1;
         }
@@ -343,11 +355,13 @@ static void run_step(struct control_run *r)
 
 void control_run_resume(struct control_run *r)
 {
+    kvs_assert(r->n_calls == 0 && r->next != NULL && list_empty(&r->node));
     run_step(r);
 }
 
 void control_run_start(struct control_run *r)
 {
+    kvs_assert(r->key->state == CONTROL_KEY_BUSY && r->key->worker == r->worker);
     if (r->sync.edit.failed) {
         r->failed = true;
     } else {

@@ -240,6 +240,7 @@ static void call_ended(struct kube_call *call)
     struct sched_driver *d = c->driver;
     bool goes_on = false;
 
+    kvs_assert(d->n_calls > 0);
     d->written = call->revision > d->written ? call->revision : d->written;
     switch (c->kind) {
     case CALL_BIND:
@@ -384,6 +385,7 @@ void driver_bind(struct driver_call *c)
     struct kvs_view name;
     struct buf body;
 
+    kvs_assert(c->kind == CALL_BIND);
     control_split_key(c->pod, &namespace, &name);
     buf_init(&body);
     buf_append_str(&body, "{\"apiVersion\":\"v1\",\"kind\":\"Binding\",\"metadata\":{\"name\":");
@@ -458,6 +460,7 @@ void driver_bound_by_extender(struct driver_call *c, struct kvs_view failure)
                                           .is_error = true,
                                           .message = failure};
 
+    kvs_assert(c->kind == CALL_BIND);
     if (failure.len == 0) {
         bound(c);
     } else {
@@ -509,6 +512,7 @@ carry_displaced(struct sched_driver *d, struct kvs_view pod, const struct sched_
 
 void driver_carry_out(struct sched_driver *d, const struct sched_decision *decision)
 {
+    kvs_assert(d->sched != NULL && !d->closing);
     if (decision->outcome == SCHED_ASK) {
         driver_ask(d, decision);
         return;

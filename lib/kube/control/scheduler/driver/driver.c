@@ -61,6 +61,7 @@ static int feed_apply(struct driver_feed *f, const struct kube_item *item, bool 
     yyjson_mut_val *object = NULL;
     int err = gone ? 0 : driver_read(d, item, &object);
 
+    kvs_assert(!d->consulting);
     if (err != 0) {
         return err;
     }
@@ -147,8 +148,12 @@ void driver_restart(struct sched_driver *d)
 
 static int driver_load(struct sched_driver *d)
 {
-    int err = sched_new(&d->options.sched, &d->sched);
+    int err;
 
+    /* A binding in flight would be unknown to the new scheduler, which would bind the pod again. */
+    kvs_assert(d->n_calls == 0 && list_empty(&d->exchanges));
+    kvs_assert(d->sched == NULL && !d->watching && !d->consulting);
+    err = sched_new(&d->options.sched, &d->sched);
     for (size_t i = 0; err == 0 && i < SCHED_KIND_COUNT; i++) {
         list_init(&d->feeds[i].watch.node); /* closing is harmless from here on */
         d->feeds[i].seen = 0;
@@ -164,6 +169,7 @@ static void driver_seen(struct kube_cache_wait *w)
 {
     struct sched_driver *d = container_of(w, struct sched_driver, seen);
 
+    kvs_assert(d->waits);
     d->waits = false;
     loop_hook_mark(&d->hook);
 }
@@ -192,6 +198,7 @@ static int tell_now(struct sched_driver *d, bool again, struct kvs_view pod, str
 {
     uint64_t now_ms = clock_ms(d->options.clock);
 
+    kvs_assert(!d->consulting);
     return again ? sched_again(d->sched, pod, uid, now_ms)
                  : sched_unbind(d->sched, pod, uid, now_ms);
 }
@@ -348,6 +355,7 @@ static void driver_free(void *ctx)
     void (*cb)(void *ctx) = d->close_cb;
     void *close_ctx = d->close_ctx;
 
+    kvs_assert(d->n_calls == 0 && d->sched == NULL && list_empty(&d->exchanges));
     if (d->n_events > 0) {
         control_events_close(d->events[--d->n_events], driver_free, d);
         return;

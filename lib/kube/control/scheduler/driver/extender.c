@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "base/assert.h"
 #include "base/view.h"
 #include "kube/control/runner/control.h"
 #include "kube/control/scheduler/driver/driver_int.h"
@@ -43,6 +44,7 @@ static void question_ended(struct exchange *x, const struct buf *failure)
 {
     struct sched_driver *d = x->driver;
 
+    kvs_assert(d->sched == NULL || d->consulting);
     if (d->sched != NULL &&
         (failure->failed || sched_answer(d->sched, buf_view(&x->body), buf_view(failure)) != 0)) {
         driver_restart(d);
@@ -56,6 +58,7 @@ static void exchange_on_end(void *ctx, int err, const char *text)
     const char *verb = x->extender->verbs[x->verb];
     struct buf failure;
 
+    kvs_assert((x->binding != NULL) == (x->verb == SCHED_VERB_BIND));
     loop_timer_stop(&x->timer);
     list_remove(&x->node);
     buf_init(&failure);
