@@ -8,9 +8,11 @@
 #include "kube/control/scheduler/scheduler_int.h"
 #include "kube/object/pod/amounts.h"
 
-/* What a container counts for when nodes are compared, if it says nothing itself. */
-#define SCHED_DEFAULT_CPU    100
-#define SCHED_DEFAULT_MEMORY ((int64_t)200 << 20)
+/* For scoring, a container without these requests counts as requesting 100m and 200Mi. */
+static const struct kube_amount scoring_defaults[] = {
+    {{"cpu", sizeof "cpu" - 1}, {.nano = 100000000}},
+    {{"memory", sizeof "memory" - 1}, {.nano = (INT64_C(200) << 20) * 1000000000}},
+};
 
 static bool is_ignored(const struct sched *s, const struct sched_profile *p, uint32_t resource)
 {
@@ -38,21 +40,23 @@ static void extra_add(const struct sched *s, struct sched_class *class, struct s
     class->extras[at] = extra;
 }
 
-static int requests_read(struct sched *s, const struct kube_amounts *sum, struct sched_class *class)
+static int requests_copy(struct sched *s, const struct kube_requests *r, struct sched_class *class)
 {
-    class->extras = arena_calloc(&class->arena, sum->n, sizeof *class->extras);
-    if (sum->failed || class->extras == NULL) {
+    class->extras = arena_calloc(&class->arena, r->stated.n, sizeof *class->extras);
+    if (r->stated.failed || r->with_defaults.failed || class->extras == NULL) {
         return KVS_E_NOMEM;
     }
-    for (size_t i = 0; i < sum->n; i++) {
+    for (size_t i = 0; i < r->stated.n; i++) {
         struct sched_extra one = {0};
 
-        if (sched_resource_get(s, sum->items[i].name, &one.resource) != 0) {
+        if (sched_resource_get(s, r->stated.items[i].name, &one.resource) != 0) {
             return KVS_E_NOMEM;
         }
-        one.amount = sched_amount_of(one.resource, &sum->items[i].value);
+        one.amount = sched_amount_of(one.resource, &r->stated.items[i].value);
         if (one.resource < SCHED_AMOUNT_COUNT) {
             class->request[one.resource] = one.amount;
+            class->scored[one.resource] =
+                sched_amount_of(one.resource, &r->with_defaults.items[i].value);
         } else if (one.amount > 0) {
             extra_add(s, class, one);
         }
@@ -60,36 +64,15 @@ static int requests_read(struct sched *s, const struct kube_amounts *sum, struct
     return 0;
 }
 
-static int scored_read(yyjson_mut_val *spec, struct arena *arena, struct sched_class *class)
-{
-    const struct kube_amount defaults[] = {
-        {VIEW_LITERAL("cpu"), kube_quantity_make(SCHED_DEFAULT_CPU, -3, KUBE_QUANTITY_DECIMAL_SI)},
-        {VIEW_LITERAL("memory"),
-         kube_quantity_make(SCHED_DEFAULT_MEMORY, 0, KUBE_QUANTITY_BINARY_SI)},
-    };
-    struct kube_amounts sum = kube_amounts_requested(arena, spec, defaults, ARRAY_LEN(defaults));
-
-    for (uint32_t i = 0; i < SCHED_AMOUNT_COUNT; i++) {
-        const struct kube_amount *one = kube_amounts_find(&sum, view_str(sched_amount_names[i]));
-
-        class->scored[i] = one == NULL ? 0 : sched_amount_of(i, &one->value);
-    }
-    return sum.failed ? KVS_E_NOMEM : 0;
-}
-
 int sched_class_read_requests(struct sched *s, yyjson_mut_val *spec, struct sched_class *class)
 {
-    struct kube_amounts sum;
+    struct kube_requests requests;
     struct arena arena;
     int err;
 
     arena_init(&arena, 0);
-    sum = kube_amounts_requested(&arena, spec, NULL, 0);
-    err = requests_read(s, &sum, class);
-    arena_reset(&arena);
-    if (err == 0) {
-        err = scored_read(spec, &arena, class);
-    }
+    requests = kube_requests_read(&arena, spec, scoring_defaults, ARRAY_LEN(scoring_defaults));
+    err = requests_copy(s, &requests, class);
     arena_fini(&arena);
     return err;
 }

@@ -103,6 +103,7 @@ struct pod_amount {
         POD_CONTAINER,
         POD_OVERHEAD,
     } part;
+    bool is_default;
     size_t order;
 };
 
@@ -113,6 +114,7 @@ struct pod_amounts {
     const char *which;                  /* "requests" or "limits" */
     const struct kube_amount *defaults; /* for containers that do not name the resource */
     size_t n_defaults;
+    bool has_defaults; /* among the items */
 };
 
 static size_t pod_count(const struct pod_amounts *p, yyjson_mut_val *containers)
@@ -150,9 +152,13 @@ static void pod_add_defaults(struct pod_amounts *p, yyjson_mut_val *map, unsigne
         const struct kube_amount *d = &p->defaults[i];
 
         if (kube_json_get_view(map, d->name) == NULL) {
-            p->items[p->n] = (struct pod_amount){
-                .name = d->name, .value = d->value, .part = part, .order = p->n};
+            p->items[p->n] = (struct pod_amount){.name = d->name,
+                                                 .value = d->value,
+                                                 .part = part,
+                                                 .is_default = true,
+                                                 .order = p->n};
             p->n++;
+            p->has_defaults = true;
         }
     }
 }
@@ -184,7 +190,8 @@ static int pod_amount_order(const void *a, const void *b)
 }
 
 /* All amounts of one resource, in the order in which containers start. */
-static struct kube_quantity pod_total(const struct pod_amount *items, size_t n, bool *ret_has)
+static struct kube_quantity
+pod_total(const struct pod_amount *items, size_t n, bool defaults, bool *ret_has)
 {
     struct kube_quantity running = {0};
     struct kube_quantity most = {0};
@@ -194,6 +201,9 @@ static struct kube_quantity pod_total(const struct pod_amount *items, size_t n, 
     for (size_t i = 0; i < n; i++) {
         struct kube_quantity at_once = running;
 
+        if (items[i].is_default && !defaults) {
+            continue;
+        }
         if (items[i].part == POD_OVERHEAD) {
             kube_quantity_add(&overhead, &items[i].value);
             continue;
@@ -211,24 +221,33 @@ static struct kube_quantity pod_total(const struct pod_amount *items, size_t n, 
     return most;
 }
 
-static struct kube_amounts
-pod_sum(struct pod_amounts *p, struct arena *arena, yyjson_mut_val *spec, bool overhead)
+/* Sets `items` to NULL if out of memory. */
+static void
+pod_read(struct pod_amounts *p, struct arena *arena, yyjson_mut_val *spec, bool overhead)
 {
     yyjson_mut_val *init = kube_json_get(spec, "initContainers");
     yyjson_mut_val *containers = kube_json_get(spec, "containers");
     yyjson_mut_val *fixed = overhead ? kube_json_get(spec, "overhead") : NULL;
-    struct kube_amounts total = kube_amounts_make(arena);
 
     p->capacity = pod_count(p, init) + pod_count(p, containers) + yyjson_mut_obj_size(fixed);
     p->items = amounts_alloc(arena, p->capacity + 1, sizeof *p->items);
     if (p->items == NULL) {
-        total.failed = true;
-        return total;
+        return;
     }
     pod_add_containers(p, init, true);
     pod_add_containers(p, containers, false);
     pod_add_map(p, fixed, POD_OVERHEAD);
     qsort(p->items, p->n, sizeof *p->items, pod_amount_order);
+}
+
+static struct kube_amounts pod_sum(const struct pod_amounts *p, struct arena *arena, bool defaults)
+{
+    struct kube_amounts total = kube_amounts_make(arena);
+
+    if (p->items == NULL) {
+        total.failed = true;
+        return total;
+    }
     for (size_t i = 0, next; i < p->n; i = next) {
         struct kube_quantity value;
         bool has;
@@ -236,7 +255,7 @@ pod_sum(struct pod_amounts *p, struct arena *arena, yyjson_mut_val *spec, bool o
         for (next = i + 1; next < p->n && view_equal(p->items[next].name, p->items[i].name);) {
             next++;
         }
-        value = pod_total(&p->items[i], next - i, &has);
+        value = pod_total(&p->items[i], next - i, defaults, &has);
         /* A runtime's overhead raises a limit, and makes none. */
         if (has || strcmp(p->which, "requests") == 0) {
             kube_amounts_add(&total, p->items[i].name, value);
@@ -250,15 +269,20 @@ kube_amounts_of_pod(struct arena *arena, yyjson_mut_val *pod, const char *which,
 {
     struct pod_amounts p = {.which = which};
 
-    return pod_sum(&p, arena, kube_json_get(pod, "spec"), overhead);
+    pod_read(&p, arena, kube_json_get(pod, "spec"), overhead);
+    return pod_sum(&p, arena, false);
 }
 
-struct kube_amounts kube_amounts_requested(struct arena *arena,
-                                           yyjson_mut_val *spec,
-                                           const struct kube_amount *defaults,
-                                           size_t n_defaults)
+struct kube_requests kube_requests_read(struct arena *arena,
+                                        yyjson_mut_val *spec,
+                                        const struct kube_amount *defaults,
+                                        size_t n_defaults)
 {
     struct pod_amounts p = {.which = "requests", .defaults = defaults, .n_defaults = n_defaults};
+    struct kube_requests requests;
 
-    return pod_sum(&p, arena, spec, true);
+    pod_read(&p, arena, spec, true);
+    requests.stated = pod_sum(&p, arena, false);
+    requests.with_defaults = p.has_defaults ? pod_sum(&p, arena, true) : requests.stated;
+    return requests;
 }

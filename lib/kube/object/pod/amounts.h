@@ -38,12 +38,17 @@ const struct kube_amount *kube_amounts_find(const struct kube_amounts *a, struct
 struct kube_amounts
 kube_amounts_of_pod(struct arena *arena, yyjson_mut_val *pod, const char *which, bool overhead);
 
-/* The requests of a pod's spec, with overhead. A container that does not name a resource of
- * `defaults` counts as requesting that amount. */
-struct kube_amounts kube_amounts_requested(struct arena *arena,
-                                           yyjson_mut_val *spec,
-                                           const struct kube_amount *defaults,
-                                           size_t n_defaults);
+/* A pod's total requests, with overhead. Both lists name the same resources. */
+struct kube_requests {
+    struct kube_amounts stated;
+    struct kube_amounts with_defaults;
+};
+
+/* In `with_defaults`, a container that omits a resource of `defaults` requests that amount. */
+struct kube_requests kube_requests_read(struct arena *arena,
+                                        yyjson_mut_val *spec,
+                                        const struct kube_amount *defaults,
+                                        size_t n_defaults);
 
 /* Appends the canonical text of an amount. */
 void kube_amount_print(const struct kube_quantity *value, struct buf *out);
