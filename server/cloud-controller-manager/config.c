@@ -36,5 +36,5 @@ int provider_config_read(const char *path, struct provider_config *config, struc
     if (config->socket[0] != '/' || strlen(config->socket) > SOCKET_PATH_MAX) {
         return fail(error, path, "socket must be an absolute path of at most 107 bytes");
     }
-    return config->timeout_ms > 0 ? 0 : fail(error, path, "timeout must be above 0");
+    return config->timeout_ms > 0 ? 0 : fail(error, path, "timeout must be greater than 0");
 }

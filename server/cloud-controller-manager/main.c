@@ -102,12 +102,12 @@ static int main_parse(struct arguments *a, int argc, char **argv, struct kvs_err
     struct kube_component_options *o = &a->component;
     const struct flag own[] = {
         {"Cloud", "cloud-provider", FLAG_STRING, &a->provider, "",
-         "socket: a program that listens on a unix socket"},
+         "type of provider; only socket: a program that listens on a Unix socket"},
         {NULL, "cloud-config", FLAG_STRING, &a->provider_file, "",
          "file with the socket's path, kind SocketCloudProvider"},
         {NULL, "cluster-name", FLAG_STRING, &a->config.cluster_name, "kubernetes",
-         "tells the provider whose load balancers and routes these are"},
-        {"Cluster", "kubeconfig", FLAG_STRING, &o->kubeconfig, "", "how to reach the API server"},
+         "cluster name that the provider gets with load balancers and routes"},
+        {"Cluster", "kubeconfig", FLAG_STRING, &o->kubeconfig, "", "kubeconfig for the API server"},
         {NULL, "use-service-account-credentials", FLAG_BOOL, &a->own_accounts, "true",
          "run each controller as its own service account, with tokens requested by the "
          "kubeconfig's user"},
@@ -115,21 +115,21 @@ static int main_parse(struct arguments *a, int argc, char **argv, struct kvs_err
          "controllers to run: * for all, NAME to add one, -NAME to remove one; cloud-node, "
          "cloud-node-lifecycle, service, route"},
         {NULL, "node-monitor-period", FLAG_DURATION_MS, &a->monitor_ms, "5s",
-         "how often the cloud is asked about a node that is not ready"},
+         "how often to query the cloud about a node that is not ready"},
         {NULL, "node-status-update-frequency", FLAG_DURATION_MS, &a->refresh_ms, "5m",
          "how often addresses and labels of all nodes are compared with the cloud's"},
         {NULL, "concurrent-node-syncs", FLAG_UINT, &a->selection.node_syncs, "1",
-         "how many nodes are completed or compared at a time"},
+         "number of nodes to initialize or update concurrently"},
         {NULL, "concurrent-service-syncs", FLAG_UINT, &a->selection.service_syncs, "1",
-         "how many load balancers are changed at a time"},
+         "number of load balancers to update concurrently"},
         {NULL, "allocate-node-cidrs", FLAG_BOOL, &a->allocate_node_cidrs, "false",
-         "nodes have address ranges for their pods, which need routes"},
+         "nodes have pod address ranges; required for routes"},
         {NULL, "configure-cloud-routes", FLAG_BOOL, &a->configure_routes, "true",
-         "with --allocate-node-cidrs, have the cloud route them"},
+         "with --allocate-node-cidrs, create cloud routes to the nodes' pod address ranges"},
         {NULL, "cluster-cidr", FLAG_STRING, &a->config.cluster_cidr, "",
-         "address ranges for pods; routes elsewhere are left alone"},
+         "address ranges for pods; routes to other addresses are not changed"},
         {NULL, "route-reconciliation-period", FLAG_DURATION_MS, &a->routes_ms, "10s",
-         "how often routes are compared with the nodes"},
+         "how often to reconcile routes with nodes"},
     };
     const struct flag client_ca[] = {
         {NULL, "client-ca-file", FLAG_STRING, &o->serving.client_ca_file, "",
@@ -210,7 +210,7 @@ static int main_numbers(const struct arguments *a, struct kvs_error *error)
     if (a->monitor_ms == 0 || a->refresh_ms == 0 || a->routes_ms == 0) {
         return main_fail(error,
                          "--node-monitor-period, --node-status-update-frequency and "
-                         "--route-reconciliation-period must be above 0",
+                         "--route-reconciliation-period must be greater than 0",
                          "");
     }
     return 0;

@@ -27,19 +27,19 @@ void signers_add_flags(struct flag_table *table, struct signers *s)
         {NULL, "cluster-signing-kube-apiserver-client-cert-file", FLAG_STRING,
          &s->each[0].cert_file, "", "CA of the signer kubernetes.io/kube-apiserver-client"},
         {NULL, "cluster-signing-kube-apiserver-client-key-file", FLAG_STRING, &s->each[0].key_file,
-         "", "its key"},
+         "", "private key of that CA"},
         {NULL, "cluster-signing-kubelet-client-cert-file", FLAG_STRING, &s->each[1].cert_file, "",
          "CA of the signer kubernetes.io/kube-apiserver-client-kubelet"},
         {NULL, "cluster-signing-kubelet-client-key-file", FLAG_STRING, &s->each[1].key_file, "",
-         "its key"},
+         "private key of that CA"},
         {NULL, "cluster-signing-kubelet-serving-cert-file", FLAG_STRING, &s->each[2].cert_file, "",
          "CA of the signer kubernetes.io/kubelet-serving"},
         {NULL, "cluster-signing-kubelet-serving-key-file", FLAG_STRING, &s->each[2].key_file, "",
-         "its key"},
+         "private key of that CA"},
         {NULL, "cluster-signing-legacy-unknown-cert-file", FLAG_STRING, &s->each[3].cert_file, "",
          "CA of the signer kubernetes.io/legacy-unknown"},
         {NULL, "cluster-signing-legacy-unknown-key-file", FLAG_STRING, &s->each[3].key_file, "",
-         "its key"},
+         "private key of that CA"},
     };
 
     flag_table_add(table, flags, ARRAY_LEN(flags));

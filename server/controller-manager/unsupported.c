@@ -3,8 +3,8 @@
 #include "unsupported.h"
 
 #define IN_CLOUD    "it is a setting of cloud-controller-manager"
-#define NO_WORKERS  "controllers have no pools of workers"
-#define NO_RESYNC   "controllers react to changes, and have no such period"
+#define NO_WORKERS  "controllers do not use worker pools"
+#define NO_RESYNC   "controllers react to changes and do not resync periodically"
 #define NO_RECYCLER "volumes are not recycled"
 
 static const struct flag ignored[] = {

@@ -73,13 +73,14 @@ static void answers(void **state)
          "{\"message\":\"?\"}"},
         {"{\"id\":1,\"error\":7}", 0, 1, true, false, "{\"message\":\"no reason was given\"}"},
         {"{\"id\":\"1\",\"result\":{}}", KVS_E_MALFORMED, 0, false, false,
-         "it has no \"id\" of a request"},
+         "the response has no valid \"id\""},
         {"{\"id\":-1,\"result\":{}}", KVS_E_MALFORMED, 0, false, false,
-         "it has no \"id\" of a request"},
-        {"[]", KVS_E_MALFORMED, 0, false, false, "it has no \"id\" of a request"},
-        {"{\"id\":1}", KVS_E_MALFORMED, 1, false, false, "it has neither \"result\" nor \"error\""},
+         "the response has no valid \"id\""},
+        {"[]", KVS_E_MALFORMED, 0, false, false, "the response has no valid \"id\""},
+        {"{\"id\":1}", KVS_E_MALFORMED, 1, false, false,
+         "the response has neither \"result\" nor \"error\""},
         {"{\"id\":1,\"result\":true}", KVS_E_MALFORMED, 1, false, false,
-         "its \"result\" is neither an object nor null"},
+         "\"result\" is neither an object nor null"},
     };
 
     (void)state;

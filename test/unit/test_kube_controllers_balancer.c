@@ -46,7 +46,7 @@ static void ranges(void **state)
 
         assert_int_equal(err, cases[i].has == NULL ? KVS_E_INVALID : 0);
         if (err != 0) {
-            assert_non_null(strstr(error.msg, "is no range of addresses"));
+            assert_non_null(strstr(error.msg, "is not an address range"));
             continue;
         }
         found = ip(cases[i].has);

@@ -111,7 +111,7 @@ static void files(void **state)
         {HEAD, "socket must be an absolute path of at most 107 bytes", 0},
         {HEAD "socket: a.sock\n", "socket must be an absolute path", 0},
         {HEAD "socket: /" LONG LONG LONG "\n", "socket must be an absolute path", 0},
-        {HEAD "socket: /run/a.sock\ntimeout: 0s\n", "timeout must be above 0", 0},
+        {HEAD "socket: /run/a.sock\ntimeout: 0s\n", "timeout must be greater than 0", 0},
         {HEAD "socket: /run/a.sock\ntimeout: soon\n", "timeout", 0},
         {HEAD "sockets: /run/a.sock\n", "sockets", 0},
         {"socket: /run/a.sock\n", "SocketCloudProvider", 0},

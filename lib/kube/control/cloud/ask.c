@@ -7,16 +7,16 @@ static struct kvs_view say_why(struct control_sync *s, int status)
 {
     switch (status) {
     case KVS_E_UNSUPPORTED:
-        return VIEW_LITERAL("the cloud provider does not support this");
+        return VIEW_LITERAL("the cloud provider does not support this method");
     case KVS_E_BUSY:
-        return VIEW_LITERAL("the cloud provider does not read what it is asked");
+        return VIEW_LITERAL("the cloud provider is not reading its requests");
     case KVS_E_TIMEOUT:
-        return VIEW_LITERAL("the cloud provider did not answer in time");
+        return VIEW_LITERAL("the request to the cloud provider timed out");
     case KVS_E_CONNECT:
     case KVS_E_CLOSED:
         return VIEW_LITERAL("the cloud provider cannot be reached");
     default:
-        return sync_print(s, "the cloud provider could not be asked: %s", kvs_strerror(status));
+        return sync_print(s, "the request to the cloud provider failed: %s", kvs_strerror(status));
     }
 }
 

@@ -53,17 +53,17 @@ static int take(yyjson_mut_val *root, struct cloud_message *m, struct kvs_error 
     yyjson_mut_val *why = kube_json_get(root, "error");
 
     if (!yyjson_mut_is_uint(id)) {
-        return malformed(error, "it has no \"id\" of a request");
+        return malformed(error, "the response has no valid \"id\"");
     }
     m->id = yyjson_mut_get_uint(id);
     if (kube_json_is_set(why)) {
         return take_error(why, m);
     }
     if (result == NULL) {
-        return malformed(error, "it has neither \"result\" nor \"error\"");
+        return malformed(error, "the response has neither \"result\" nor \"error\"");
     }
     if (!yyjson_mut_is_obj(result) && !yyjson_mut_is_null(result)) {
-        return malformed(error, "its \"result\" is neither an object nor null");
+        return malformed(error, "\"result\" is neither an object nor null");
     }
     return kube_json_write(&m->json, result) != 0 || m->json.failed ? KVS_E_NOMEM : 0;
 }

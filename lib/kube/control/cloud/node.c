@@ -107,11 +107,11 @@ static void initialize(struct control_sync *s, yyjson_mut_val *node, yyjson_mut_
     struct control_effect *update;
 
     if (id.len == 0 && kube_json_get_str(spec, "providerID").len == 0) {
-        fail(s, node, VIEW_LITERAL("it gave no provider ID"));
+        fail(s, node, VIEW_LITERAL("it returned no provider ID"));
         return;
     }
     if (!cloud_arrange_addresses(s, node, kube_json_get(metadata, "nodeAddresses"), &addresses)) {
-        fail(s, node, VIEW_LITERAL("it does not know the address that was given to the kubelet"));
+        fail(s, node, VIEW_LITERAL("it does not list the address from the kubelet's --node-ip"));
         return;
     }
     if (write_addresses(s, node, addresses)) {

@@ -54,7 +54,7 @@ static void request_timed_out(struct loop_timer *t)
 {
     struct request *r = container_of(t, struct request, timer);
 
-    log_warn(r->socket->log, "the cloud provider did not answer in time",
+    log_warn(r->socket->log, "the request to the cloud provider timed out",
              LOG_STR("socket", r->socket->address.host));
     request_end(r, KVS_E_TIMEOUT);
 }
@@ -79,9 +79,10 @@ static void tell_refusal(struct socket *s, const struct request *r, const struct
 
     (void)snprintf(what, sizeof what, "%.*s", (int)method.len, (const char *)method.data);
     if (m->is_unknown_method) {
-        log_debug(s->log, "the cloud provider does not support this", LOG_STR("method", what));
+        log_debug(s->log, "the cloud provider does not support this method",
+                  LOG_STR("method", what));
     } else {
-        log_warn(s->log, "the cloud provider refused", LOG_STR("method", what),
+        log_warn(s->log, "the cloud provider returned an error", LOG_STR("method", what),
                  LOG_STR("why", m->why));
     }
 }
@@ -110,7 +111,7 @@ static bool hear(struct socket *s, struct kvs_view line)
     int err = cloud_message_read(line, &m, &error);
 
     if (err != 0) {
-        log_error(s->log, "the cloud provider's answer cannot be read",
+        log_error(s->log, "invalid response from the cloud provider",
                   LOG_STR("why", err == KVS_E_NOMEM ? "out of memory" : error.msg));
         buf_fini(&m.json);
         return false;
@@ -149,7 +150,7 @@ static void socket_heard(void *ctx, struct kvs_view data)
         }
     }
     if (err != KVS_E_AGAIN) {
-        log_error(s->log, "the cloud provider's answer is too long",
+        log_error(s->log, "the cloud provider's response is too large",
                   LOG_U64("limit", CLOUD_MESSAGE_MAX));
         stream_close(s->stream);
     }
@@ -165,7 +166,7 @@ static void socket_closed(void *ctx, int err, const char *text)
     if (!s->canceled && !s->is_silent) {
         log_warn(s->log,
                  err == KVS_E_CONNECT ? "the cloud provider cannot be reached"
-                                      : "the connection to the cloud provider has ended",
+                                      : "the connection to the cloud provider was closed",
                  LOG_STR("socket", s->address.host), LOG_STR("why", text));
     }
     s->is_silent = err == KVS_E_CONNECT;

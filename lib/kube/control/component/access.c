@@ -112,8 +112,8 @@ static struct request *review_end(struct kube_call *review, const char *kind)
         return NULL;
     }
     if (!kube_call_is_ok(review)) {
-        log_warn(r->access->options.log, "the API server did not review a request",
-                 LOG_STR("review", kind), LOG_I64("code", review->code),
+        log_warn(r->access->options.log, "a token or access review failed", LOG_STR("review", kind),
+                 LOG_I64("code", review->code),
                  LOG_STR("why", review->status != 0 ? kvs_strerror(review->status) : ""));
     }
     return r;

@@ -386,8 +386,8 @@ static int component_connect(struct component *c)
                                     o->kubeconfig != NULL ? o->kubeconfig : o->metrics_kubeconfig);
     }
     if (o->kubeconfig == NULL && o->server == NULL) {
-        return component_fail(c, KVS_E_INVALID, "no cluster",
-                              "--kubeconfig names the API server, or --store the store");
+        return component_fail(c, KVS_E_INVALID, "no cluster specified",
+                              "use --kubeconfig for an API server or --store for a store");
     }
     return component_open_https(c, o->kubeconfig, true, &c->shared.client);
 }

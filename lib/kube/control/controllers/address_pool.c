@@ -91,7 +91,7 @@ int address_pool_init(struct address_pool *p, const char *ranges, struct kvs_err
         if (!read_span(item, &p->spans[p->n_spans])) {
             error->code = KVS_E_INVALID;
             (void)snprintf(error->msg, sizeof error->msg,
-                           "%.*s is no range of addresses, such as 192.0.2.10-192.0.2.20 or "
+                           "%.*s is not an address range, such as 192.0.2.10-192.0.2.20 or "
                            "192.0.2.16/28",
                            item.len < 64 ? (int)item.len : 64, (const char *)item.data);
             address_pool_fini(p);

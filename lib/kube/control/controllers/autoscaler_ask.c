@@ -52,8 +52,8 @@ read_answer(struct control_sync *s, const struct control_answer *answer, struct 
 
     if (answer->status != 0) {
         *ret_why = answer->status == KVS_E_INVALID
-                       ? VIEW_LITERAL("the controller manager has no API server to ask: "
-                                      "--kubeconfig")
+                       ? VIEW_LITERAL("the controller manager needs --kubeconfig to query "
+                                      "metrics APIs")
                        : view_str(kvs_strerror(answer->status));
         return NULL;
     }

@@ -29,7 +29,7 @@ refusal(struct control_sync *s, const struct binder_claim *c, yyjson_mut_val *st
         return VOLUME_DIRECTORY_PROVISIONER " does not support block volume provisioning";
     }
     if (kube_json_is_set(kube_json_get(spec, "dataSourceRef"))) {
-        return "directories begin empty: dataSource is not supported";
+        return "dataSource is not supported: new directories are empty";
     }
     if (c->face->has_selector) {
         return "claim.Spec.Selector is not supported";
@@ -38,14 +38,15 @@ refusal(struct control_sync *s, const struct binder_claim *c, yyjson_mut_val *st
         return "mount options are not supported";
     }
     if (c->face->node.len == 0) {
-        return "the class needs volumeBindingMode WaitForFirstConsumer: a directory is on one node";
+        return "the class needs volumeBindingMode WaitForFirstConsumer: a directory is local to "
+               "one node";
     }
     if (node == NULL) {
-        return "its node has gone";
+        return "the selected node no longer exists";
     }
     return kube_item_label(node, view_str(hostname), &host)
                ? NULL
-               : "its node has no label kubernetes.io/hostname";
+               : "the selected node has no label kubernetes.io/hostname";
 }
 
 bool binder_refuse_directory(struct control_sync *s,

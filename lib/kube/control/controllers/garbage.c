@@ -211,7 +211,7 @@ static bool dependents_are_known(struct control_sync *s,
         knowledge = control_knows_all(s, r, d->item->namespace, d->item->revision);
         if (knowledge == CONTROL_UNKNOWN) {
             control_event(s, object, "Warning", "DependentsUnknown",
-                          "Deletion waits: %s cannot be listed", control_name(r));
+                          "Deletion is blocked: %s cannot be listed", control_name(r));
         }
         known = known && knowledge == CONTROL_KNOWN;
     }

@@ -283,7 +283,7 @@ static void entry_send(struct events_entry *e)
 static void events_drop(struct control_events *ev)
 {
     ev->n_dropped++;
-    log_debug(ev->options.log, "too many events at once; dropping some",
+    log_debug(ev->options.log, "too many pending events; dropping some",
               LOG_U64("dropped", ev->n_dropped));
 }
 

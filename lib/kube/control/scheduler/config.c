@@ -26,7 +26,7 @@ static void profile_read(const struct setting *from, bool is_alone, struct sched
     if (*p->name == '\0') {
         setting_fail(&name, "is required");
     } else if (sched_config_profile(config, view_str(p->name)) != p) {
-        setting_fail(&name, "is that of another profile");
+        setting_fail(&name, "is already used by another profile");
     }
     sched_config_plugins(&plugins, p);
     sched_config_args(&args, p);

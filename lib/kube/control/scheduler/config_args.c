@@ -54,7 +54,7 @@ static void scored_read(const struct setting *object, int64_t weight_max, struct
         to->n = i + 1;
         for (size_t j = 0; j < i; j++) {
             if (to->at[j].resource == to->at[i].resource) {
-                setting_fail(&entry, "names %.60s a second time", name);
+                setting_fail(&entry, "lists %.60s twice", name);
             }
         }
     }
@@ -108,7 +108,7 @@ static void fit_read(const struct setting *args, struct sched_profile *p)
     for (size_t i = 0; i < p->ignored_groups.n; i++) {
         name_check(args, "ignoredResourceGroups", p->ignored_groups.at[i]);
         if (strchr(p->ignored_groups.at[i], '/') != NULL) {
-            setting_fail(args, "must have no slash in ignoredResourceGroups");
+            setting_fail(args, "must not have a slash in ignoredResourceGroups");
         }
     }
 }
@@ -173,7 +173,7 @@ static void affinity_read(const struct setting *args, struct sched_profile *p)
         term_check(&term);
     }
     if (!sound) {
-        setting_fail(&added, "has an empty term, an unknown operator or unsuitable values");
+        setting_fail(&added, "has an empty term, an unknown operator or invalid values");
     }
 }
 
@@ -198,7 +198,8 @@ static void constraint_read(const struct setting *from, struct sched_spread *to)
     setting_end(from);
     name_check(from, "topologyKey", key);
     if (selector.value != NULL) {
-        setting_fail(&selector, "is not allowed: it is that of the pod's services and controller");
+        setting_fail(&selector,
+                     "is not allowed: it is derived from the pod's services and controller");
     }
 }
 
@@ -293,9 +294,9 @@ void sched_config_args(const struct setting *list, struct sched_profile *profile
             reader++;
         }
         if (reader == ARRAY_LEN(readers)) {
-            setting_fail(&entry, "names \"%.60s\", which is no plugin with arguments", name);
+            setting_fail(&entry, "names \"%.60s\", which is not a plugin with arguments", name);
         } else if (seen[reader]) {
-            setting_fail(&entry, "names %s a second time", name);
+            setting_fail(&entry, "lists %s twice", name);
         } else {
             seen[reader] = true;
             args_read(&args, reader, profile);

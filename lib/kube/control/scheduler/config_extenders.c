@@ -29,7 +29,7 @@ static const char *pem_read(const struct setting *object, const char *name)
     if (text.len > 0 && pem == NULL) {
         setting_no_memory(&s);
     } else if (pem != NULL && !base64_decode(pem, text, &len, &bad_at)) {
-        setting_fail(&s, "must be in base64");
+        setting_fail(&s, "must be base64-encoded");
     }
     return (const char *)pem;
 }
@@ -82,7 +82,7 @@ static void managed_read(const struct setting *list, struct sched_extender *e)
         }
         for (const struct sched_extender *other = config->extenders; other <= e; other++) {
             if (sched_texts_have(&other->managed, view_str(name))) {
-                setting_fail(&entry, "names %.60s a second time", name);
+                setting_fail(&entry, "lists %.60s twice", name);
             }
         }
         setting_add_text(&entry, &e->managed, name);
@@ -109,7 +109,8 @@ static const char *url_part_read(const struct setting *from, const char *name)
 
     for (const char *at = text; *at != '\0'; at++) {
         if (*at <= ' ' || *at > '~') {
-            setting_fail(&s, "must not contain blanks or other characters that a URL cannot have");
+            setting_fail(&s,
+                         "must not contain spaces or other characters that are invalid in a URL");
         }
     }
     return text;

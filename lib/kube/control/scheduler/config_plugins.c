@@ -108,13 +108,13 @@ static void enabled_read(const struct setting *list, unsigned points, struct set
         if (plugin == KNOWN) {
             setting_fail(&entry, "names the plugin \"%.60s\", which does not exist", name);
         } else if ((known[plugin].points & points) == 0) {
-            setting_fail(&entry, "names %s, which has no part in this extension point", name);
+            setting_fail(&entry, "names %s, which does not implement this extension point", name);
         } else if (set_has(to, plugin)) {
-            setting_fail(&entry, "names %s a second time", name);
+            setting_fail(&entry, "lists %s twice", name);
         } else {
             set_add(to, plugin, weight);
             if (weight > 0 && (known[plugin].weight == 0 || (points & AT(SCORE)) == 0)) {
-                setting_warn(&entry, "has a weight, but gives no scores");
+                setting_warn(&entry, "has a weight, but does not score nodes");
             }
         }
     }
@@ -136,7 +136,7 @@ static unsigned disabled_read(const struct setting *list)
         } else if (known_find(name) < KNOWN) {
             bits |= 1U << known_find(name);
         } else {
-            setting_warn(&entry, "names no plugin");
+            setting_warn(&entry, "names an unknown plugin");
         }
     }
     return bits;
@@ -209,8 +209,8 @@ static void needs_check(const struct setting *plugins, const struct set *sets)
 
             if ((known[i].needed & AT(point)) != 0 && set_has(&sets[user], i) &&
                 !set_has(&sets[point], i)) {
-                setting_fail(plugins, "has %s at %s, so it must have it at %s", known[i].name,
-                             point_names[user], point_names[point]);
+                setting_fail(plugins, "enables %s at %s, so it must also enable it at %s",
+                             known[i].name, point_names[user], point_names[point]);
             }
         }
     }

@@ -98,7 +98,7 @@ static void exchange_on_data(void *ctx, struct kvs_view data)
     struct exchange *x = ctx;
 
     if (x->body.len + data.len > ANSWER_MAX) {
-        rpc_exchange_cut(x->connection, "the answer is too long");
+        rpc_exchange_cut(x->connection, "the response is too large");
     } else {
         buf_append_view(&x->body, data);
     }
@@ -117,7 +117,7 @@ void driver_cut_questions(struct sched_driver *d)
         struct exchange *x = list_entry(it, struct exchange, node);
 
         if (x->binding == NULL) {
-            rpc_exchange_cut(x->connection, "the scheduler stops");
+            rpc_exchange_cut(x->connection, "the scheduler is stopping");
         }
     }
 }

@@ -15,15 +15,15 @@ static const double long_seconds[] = {0.01,   0.02,   0.04,   0.08,    0.16,    
 
 static const struct metrics_spec algorithm = {
     "scheduler_scheduling_algorithm_duration_seconds",
-    "[ALPHA] Seconds that it takes to choose a node, or to find none.", short_seconds,
+    "[ALPHA] Time to select a node or to find that none fits, in seconds.", short_seconds,
     ARRAY_LEN(short_seconds)};
 static const struct metrics_spec attempts = {
     "scheduler_scheduling_attempt_duration_seconds",
-    "[STABLE] Seconds of one attempt to schedule a pod, with its binding.", short_seconds,
-    ARRAY_LEN(short_seconds)};
+    "[STABLE] Duration of one scheduling attempt, including the binding, in seconds.",
+    short_seconds, ARRAY_LEN(short_seconds)};
 static const struct metrics_spec pods = {
     "scheduler_pod_scheduling_sli_duration_seconds",
-    "[BETA] Seconds from a pod's entering the queue until it is bound, over all attempts.",
+    "[BETA] Time from queueing a pod until it is bound, over all attempts, in seconds.",
     long_seconds, ARRAY_LEN(long_seconds)};
 
 static double seconds_since(const struct sched_driver *d, uint64_t then_ns)
