@@ -1,7 +1,6 @@
 /* kube-controller-manager: the controllers as a program, with Kubernetes' flags where they mean
  * something. What they do is in lib/kube/control/controllers; how they run in
  * lib/kube/control/runner. */
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,13 +13,10 @@
 #include "kube/control/controllers/config.h"
 #include "kube/control/controllers/controllers.h"
 #include "kube/control/controllers/node_ranges.h"
-#include "kube/object/schema/version.h"
 #include "kube/object/text/duration.h"
 #include "kube/object/text/ip.h"
 #include "selection.h"
 #include "shared/component_flags.h"
-#include "shared/limits.h"
-#include "base/notify.h"
 #include "signers.h"
 #include "unsupported.h"
 
@@ -48,8 +44,6 @@ struct arguments {
     bool own_accounts;
     bool allocate_node_cidrs;
     bool no_effect;
-    bool version;
-    bool help;
 };
 
 /* The controllers at work. */
@@ -77,12 +71,6 @@ static void manager_metrics(void *ctx, struct buf *to)
     control_metrics(((const struct manager *)ctx)->control, to);
 }
 
-static void manager_ready(void *ctx)
-{
-    (void)ctx;
-    notify_service_manager("READY=1");
-}
-
 static void manager_stop(void *ctx, void (*done)(void *done_ctx), void *done_ctx)
 {
     struct manager *m = ctx;
@@ -97,8 +85,6 @@ static int main_parse(struct arguments *a, int argc, char **argv, struct kvs_err
     struct kube_component_options *o = &a->component;
     struct controllers_config *c = &a->config;
     const struct flag own[] = {
-        {NULL, "secure-port", FLAG_UINT, &o->serving.port, "10257",
-         "HTTPS port for /healthz, /livez, /readyz and /metrics; 0: disabled"},
         {"Controllers", "metrics-kubeconfig", FLAG_STRING, &o->metrics_kubeconfig, "",
          "with --store, the same as --kubeconfig"},
         {NULL, "use-service-account-credentials", FLAG_BOOL, &a->own_accounts, "true",
@@ -118,13 +104,13 @@ static int main_parse(struct arguments *a, int argc, char **argv, struct kvs_err
         {NULL, "node-monitor-period", FLAG_NO_EFFECT, NULL, "5s",
          "accepted for compatibility; nodes are checked every 5 s"},
         {NULL, "node-monitor-grace-period", FLAG_DURATION_MS, &a->monitor_grace_ms, "40s",
-         "how long a node may be silent before it is marked unreachable"},
+         "time without a heartbeat after which a node is marked unreachable"},
         {NULL, "node-startup-grace-period", FLAG_DURATION_MS, &a->startup_grace_ms, "1m",
-         "the same for a node that has never been ready"},
+         "grace period for a node that has never been ready"},
         {NULL, "node-eviction-rate", FLAG_STRING, &a->eviction_rate, "0.1",
          "how many failed nodes per second have their pods evicted"},
         {NULL, "secondary-node-eviction-rate", FLAG_STRING, &a->secondary_eviction_rate, "0.01",
-         "the same in a large zone that is unhealthy"},
+         "eviction rate in a large zone that is unhealthy"},
         {NULL, "large-cluster-size-threshold", FLAG_UINT, &c->large_cluster_size_threshold, "50",
          "a zone with more nodes than this is large"},
         {NULL, "unhealthy-zone-threshold", FLAG_STRING, &a->unhealthy_zone_threshold, "0.55",
@@ -138,52 +124,44 @@ static int main_parse(struct arguments *a, int argc, char **argv, struct kvs_err
         {NULL, "cluster-cidr", FLAG_STRING, &c->cluster_cidr, "",
          "address range for pods; with a comma, one of IPv4 and one of IPv6"},
         {NULL, "service-cluster-ip-range", FLAG_STRING, &c->service_cidr, "",
-         "address ranges of services, which nodes get no part of"},
+         "service address ranges; they are excluded from the nodes' ranges"},
         {NULL, "node-cidr-mask-size", FLAG_UINT, &c->node_cidr_mask_size, "24",
          "mask size of a node's IPv4 range"},
-        {NULL, "node-cidr-mask-size-ipv4", FLAG_UINT, &c->node_cidr_mask_size, "24", "the same"},
+        {NULL, "node-cidr-mask-size-ipv4", FLAG_UINT, &c->node_cidr_mask_size, "24",
+         "alias of --node-cidr-mask-size"},
         {NULL, "node-cidr-mask-size-ipv6", FLAG_UINT, &c->node_cidr_mask_size_ipv6, "64",
          "mask size of a node's IPv6 range"},
         {NULL, "load-balancer-ip-ranges", FLAG_STRING, &c->load_balancer_ranges, "",
          "addresses for services of type LoadBalancer, which nodes announce: "
-         "192.0.2.10-192.0.2.20,198.51.100.0/28; empty: they get none here"},
+         "192.0.2.10-192.0.2.20,198.51.100.0/28; empty: no addresses are assigned"},
         {NULL, "terminated-pod-gc-threshold", FLAG_UINT, &c->terminated_pod_gc_threshold, "12500",
          "number of terminated pods to keep"},
         {NULL, "horizontal-pod-autoscaler-sync-period", FLAG_DURATION_MS, &a->autoscaler_period_ms,
-         "15s", "how often each HorizontalPodAutoscaler looks at its pods"},
+         "15s", "how often each HorizontalPodAutoscaler is evaluated"},
         {NULL, "horizontal-pod-autoscaler-downscale-stabilization", FLAG_DURATION_MS,
          &a->autoscaler_downscale_ms, "5m",
-         "how long fewer pods have to be enough before there are fewer, unless the autoscaler says "
-         "otherwise"},
+         "how long a lower replica count must be recommended before scaling down, unless the "
+         "autoscaler sets its own window"},
         {NULL, "horizontal-pod-autoscaler-tolerance", FLAG_STRING, &a->autoscaler_tolerance, "0.1",
-         "part of its target by which a metric may be off without a change"},
+         "fraction by which a metric may differ from its target without scaling"},
         {NULL, "horizontal-pod-autoscaler-cpu-initialization-period", FLAG_DURATION_MS,
          &a->autoscaler_cpu_initialization_ms, "5m",
-         "how long after its start a pod's CPU use counts only once it has been ready for a while"},
+         "period after a pod's start in which only CPU samples taken while it was ready count"},
         {NULL, "horizontal-pod-autoscaler-initial-readiness-delay", FLAG_DURATION_MS,
          &a->autoscaler_readiness_delay_ms, "30s",
-         "a pod that was ready last before this time after its start has never been ready"},
-        {"Other", "version", FLAG_BOOL, &a->version, "", "print the version and exit"},
-        {NULL, "help", FLAG_BOOL, &a->help, "", "print this text and exit"},
+         "an unready pod whose readiness last changed within this time of its start counts as "
+         "never ready"},
     };
-    struct flag_table table = {.n = 0};
-    struct flags flags = {.table = table.items,
-                          .env_prefix = "KEELSON_CONTROLLER_MANAGER_",
-                          .arena = &a->shared.arena};
-    int err;
+    struct component_flags *shared = &a->shared;
 
-    component_flags_add(&table, &a->shared);
-    flag_table_add(&table, own, ARRAY_LEN(own));
-    process_flags_add_tls(&table, &a->shared.process);
-    process_flags_add(&table, &a->shared.process);
-    signers_add_flags(&table, &a->signers);
-    unsupported_add(&table);
-    flags.n = table.n;
-    err = flags_parse(&flags, argc, argv, error);
-    if (err == 0 && a->help) {
-        flags_print(&flags);
-    }
-    return err;
+    component_flags_add(shared);
+    flag_table_add(&shared->table, own, ARRAY_LEN(own));
+    component_flags_add_help(shared);
+    process_flags_add_tls(&shared->table, &shared->process);
+    process_flags_add(&shared->table, &shared->process);
+    signers_add_flags(&shared->table, &a->signers);
+    unsupported_add(&shared->table);
+    return component_flags_parse(shared, "KEELSON_CONTROLLER_MANAGER_", argc, argv, error);
 }
 
 static int main_fail(struct kvs_error *error, const char *what, const char *value)
@@ -346,14 +324,11 @@ static int main_run(struct arguments *a, struct kvs_error *error)
         return err;
     }
     a->component.account = a->own_accounts ? selection_account : NULL;
-    a->component.ready = manager_ready;
     a->component.start = manager_start;
     a->component.stop = manager_stop;
     a->component.metrics = manager_metrics;
     a->component.ctx = &m;
-    (void)signal(SIGPIPE, SIG_IGN);
-    limits_raise_files();
-    return kube_component_run(&a->component, error);
+    return component_main_run(&a->shared, error);
 }
 
 int main(int argc, char **argv)
@@ -379,15 +354,10 @@ int main(int argc, char **argv)
 
     component_flags_init(&a.shared, &a.component);
     err = main_parse(&a, argc, argv, &error);
-    if (err == 0 && !a.help && a.version) {
-        (void)printf("Kubernetes %s\n", KUBE_VERSION);
-    } else if (err == 0 && !a.help) {
+    if (err == 0 && !a.shared.done) {
         err = main_settle(&a, &error);
         err = err != 0 ? err : main_run(&a, &error);
     }
-    if (err != 0) {
-        (void)fprintf(stderr, "kube-controller-manager: %s\n", error.msg);
-    }
-    component_flags_fini(&a.shared);
+    component_main_end(&a.shared, err, &error);
     return err == 0 ? 0 : 1;
 }

@@ -5,10 +5,10 @@
 
 #include "base/list.h"
 #include "kube/control/scheduler/amount.h"
-#include "kube/control/scheduler/needs.h"
 #include "kube/control/scheduler/queue.h"
 #include "kube/control/scheduler/rules.h"
 #include "kube/control/scheduler/selector.h"
+#include "kube/object/pod/needs.h"
 
 struct sched;
 struct sched_namespace;
@@ -60,7 +60,7 @@ struct sched_class {
     uint32_t extenders;                  /* bits of those that its pods concern */
     struct kube_label *labels;
     size_t n_labels;
-    struct sched_needs *needs;
+    struct kube_needs *needs;
     int64_t request[SCHED_AMOUNT_COUNT];
     int64_t scored[SCHED_AMOUNT_COUNT]; /* with what containers count for that say nothing */
     struct sched_extra *extras;

@@ -26,7 +26,7 @@ static void profile_read(const struct setting *from, bool is_alone, struct sched
     if (*p->name == '\0') {
         setting_fail(&name, "is required");
     } else if (sched_config_profile(config, view_str(p->name)) != p) {
-        setting_fail(&name, "is that of another profile");
+        setting_fail(&name, "is already used by another profile");
     }
     sched_config_plugins(&plugins, p);
     sched_config_args(&args, p);
@@ -105,7 +105,7 @@ void sched_config_free(struct sched_config *config)
         return;
     }
     for (size_t i = 0; i < config->n_profiles; i++) {
-        sched_needs_unref(config->profiles[i].added_affinity);
+        kube_needs_unref(config->profiles[i].added_affinity);
     }
     arena_fini(&config->arena);
     kvs_free(config);

@@ -5,8 +5,8 @@
 
 #include "base/arena.h"
 #include "base/buf.h"
-#include "kube/control/scheduler/needs.h"
 #include "kube/control/scheduler/verdict.h"
+#include "kube/object/pod/needs.h"
 #include "kvstore/err.h"
 
 enum {
@@ -58,7 +58,7 @@ struct sched_profile {
     int64_t candidates_least;
     int64_t hard_affinity_weight;
     bool ignores_preferences_of_others;
-    struct sched_needs *added_affinity; /* NULL: none */
+    struct kube_needs *added_affinity; /* NULL: none */
     struct sched_scored balanced;
     struct sched_scored fitted;
     enum sched_strategy strategy;
