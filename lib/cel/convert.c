@@ -1,9 +1,9 @@
 /* Conversions between types: int(), string(), timestamp() and the rest. */
+#include "base/utf8.h"
 #include "base/view.h"
 #include "cel/library.h"
 #include "cel/number_int.h"
 #include "cel/time_int.h"
-#include "cel/utf8.h"
 #include "kvstore/err.h"
 
 static struct cel_value mistyped(struct cel_run *run, const struct cel_value *v, const char *to)

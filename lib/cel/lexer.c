@@ -3,8 +3,8 @@
 
 #include <string.h>
 
+#include "base/utf8.h"
 #include "base/view.h"
-#include "cel/utf8.h"
 #include "kvstore/err.h"
 
 static const struct {

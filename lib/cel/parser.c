@@ -8,9 +8,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/utf8.h"
 #include "base/view.h"
 #include "cel/env.h"
-#include "cel/utf8.h"
 #include "kvstore/err.h"
 
 /* What may begin an expression, as messages list it. */

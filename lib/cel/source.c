@@ -3,9 +3,9 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/utf8.h"
 #include "base/view.h"
 #include "cel/source_int.h"
-#include "cel/utf8.h"
 
 enum {
     ERRORS_MAX = 100,

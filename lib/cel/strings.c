@@ -1,11 +1,11 @@
 /* Searching in texts, and the extension `strings`. Indexes count code points. */
 #include <string.h>
 
+#include "base/utf8.h"
 #include "base/view.h"
 #include "cel/collection.h"
 #include "cel/library.h"
 #include "cel/text_int.h"
-#include "cel/utf8.h"
 
 /* ---- costs ---- */
 

@@ -3,8 +3,8 @@
 
 #include <string.h>
 
+#include "base/utf8.h"
 #include "base/view.h"
-#include "cel/utf8.h"
 
 bool text_add(struct text_builder *b, struct kvs_view more)
 {

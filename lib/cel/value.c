@@ -5,10 +5,10 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/utf8.h"
 #include "base/view.h"
 #include "cel/collection.h"
 #include "cel/function.h"
-#include "cel/utf8.h"
 
 struct cel_value cel_type_value(const char *name)
 {

@@ -1,8 +1,8 @@
 /* The texts that a pattern matches: 'abc 123'.find('[0-9]+'). */
+#include "base/utf8.h"
 #include "base/view.h"
 #include "cel/collection.h"
 #include "cel/pattern.h"
-#include "cel/utf8.h"
 #include "kube/object/cel/library_int.h"
 
 /* Up to `max` matches, one behind the other. An empty one directly behind another does not count.

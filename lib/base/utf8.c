@@ -1,4 +1,4 @@
-#include "cel/utf8.h"
+#include "base/utf8.h"
 
 /* Length and least value of a sequence, by its first byte; 0 for what begins none. */
 static size_t sequence(unsigned char first, uint32_t *ret_bits, uint32_t *ret_least)

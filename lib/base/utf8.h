@@ -1,7 +1,7 @@
 /* Text as code points, which is how expressions count. Bytes that are no UTF-8 count one by one, as
  * U+FFFD. Pure; any thread. */
-#ifndef CEL_UTF8_H
-#define CEL_UTF8_H
+#ifndef BASE_UTF8_H
+#define BASE_UTF8_H
 
 #include <stdbool.h>
 #include <stddef.h>
