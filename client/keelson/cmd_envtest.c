@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/checksum.h"
+#include "base/file.h"
 #include "commands.h"
 
 static int envtest_fail(const char *path)
@@ -29,17 +30,6 @@ static bool envtest_default_folder(const char *bin, char ret_folder[PATH_MAX])
     (void)snprintf(ret_folder, PATH_MAX, "%.3000s%s/keelson/envtest-%08x", base,
                    has_cache ? "" : "/.cache", (unsigned)checksum64(bin, strlen(bin), 0));
     return true;
-}
-
-/* A failure shows when the folder is used. */
-static void envtest_make_folder(char *path)
-{
-    for (char *slash = strchr(path + 1, '/'); slash != NULL; slash = strchr(slash + 1, '/')) {
-        *slash = '\0';
-        (void)mkdir(path, 0777);
-        *slash = '/';
-    }
-    (void)mkdir(path, 0777);
 }
 
 /* Replaces a link at once, since tests may be running; never anything else. */
@@ -102,8 +92,8 @@ int cmd_envtest(const char *bin, const char *dir)
         (void)fputs("keelson: HOME is not set; name a folder with --dir\n", stderr);
         return 1;
     }
-    envtest_make_folder(wanted);
-    if (realpath(wanted, folder) == NULL) {
+    errno = file_make_dirs(wanted, 0777);
+    if (errno != 0 || realpath(wanted, folder) == NULL) {
         return envtest_fail(wanted);
     }
     if (envtest_link_program(folder, "etcd", bin, "kvstored") != 0 ||

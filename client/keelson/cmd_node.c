@@ -10,6 +10,8 @@
 #include <unistd.h>
 
 #include "base/attr.h"
+#include "base/file.h"
+#include "base/view.h"
 #include "command.h"
 #include "commands.h"
 #include "node.h"
@@ -191,7 +193,7 @@ static int image_open(const char *path)
     }
     to = open("/tmp", O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
     while (to >= 0 && (len = read(from, bytes, sizeof bytes)) > 0) {
-        if (write(to, bytes, (size_t)len) != len) {
+        if (file_write_all(to, view_make(bytes, (size_t)len)) != 0) {
             (void)close(to);
             to = -1;
         }

@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/file.h"
 #include "base/text_file.h"
 #include "kube/object/json/edit.h"
 #include "kube/object/json/yaml.h"
@@ -165,46 +166,22 @@ static int config_read(yyjson_mut_doc *doc,
                : config_fail(error, KVS_E_MALFORMED, file, "is not a kubeconfig");
 }
 
-static bool write_all(int fd, const struct buf *text)
-{
-    size_t done = 0;
-
-    while (done < text->len) {
-        ssize_t n = write(fd, text->data + done, text->len - done);
-
-        if (n < 0) {
-            return false;
-        }
-        done += (size_t)n;
-    }
-    return fsync(fd) == 0;
-}
-
-/* The file is the old one or the new one, whatever happens, and stays as readable as it was. */
+/* Keeps the file's mode. When root changes a user's file, it keeps the owner too. */
 static int config_replace(const char *file, const struct buf *text, struct kvs_error *error)
 {
-    char fresh[CLUSTER_PATH_MAX + 8];
-    struct stat old = {.st_mode = 0600, .st_uid = geteuid()};
-    bool ok;
-    int fd;
+    struct file_options options = {
+        .mode = 0600, .exact_mode = true, .sync = true, .concurrent = true};
+    struct stat old;
+    int reason;
 
-    (void)stat(file, &old);
-    (void)snprintf(fresh, sizeof fresh, "%s.XXXXXX", file);
-    fd = mkostemp(fresh, O_CLOEXEC);
-    if (fd < 0) {
-        return config_fail(error, KVS_E_IO, file, strerror(errno));
+    if (stat(file, &old) == 0) {
+        options.mode = old.st_mode & 07777;
+        options.set_owner = geteuid() == 0 && old.st_uid != 0;
+        options.uid = old.st_uid;
+        options.gid = old.st_gid;
     }
-    /* Root changes a user's file, which stays the user's. */
-    ok = old.st_uid == 0 || geteuid() != 0 || fchown(fd, old.st_uid, old.st_gid) == 0;
-    ok = ok && fchmod(fd, old.st_mode & 07777) == 0 && write_all(fd, text);
-    ok = close(fd) == 0 && ok && rename(fresh, file) == 0;
-    if (!ok) {
-        int reason = errno;
-
-        (void)unlink(fresh);
-        return config_fail(error, KVS_E_IO, file, strerror(reason));
-    }
-    return 0;
+    reason = file_replace(file, buf_view(text), &options);
+    return reason == 0 ? 0 : config_fail(error, KVS_E_IO, file, strerror(reason));
 }
 
 enum config_change {

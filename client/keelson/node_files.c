@@ -1,5 +1,6 @@
 /* Configuration of a node's programs. */
 #include <errno.h>
+#include <libgen.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
@@ -9,6 +10,7 @@
 #include <linux/capability.h>
 
 #include "base/attr.h"
+#include "base/file.h"
 #include "capable.h"
 #include "command.h"
 #include "node.h"
@@ -17,15 +19,13 @@
 static int KVS_PRINTF(3, 4)
     write_file(const char *path, struct kvs_error *error, const char *format, ...)
 {
-    char folder[NODE_PATH_MAX];
+    char dir[NODE_PATH_MAX];
     va_list args;
     FILE *file;
     bool ok;
 
-    for (const char *at = strchr(path + 1, '/'); at != NULL; at = strchr(at + 1, '/')) {
-        (void)snprintf(folder, sizeof folder, "%.*s", (int)(at - path), path);
-        (void)mkdir(folder, 0755); /* there already, or the file cannot be made */
-    }
+    (void)snprintf(dir, sizeof dir, "%s", path);
+    (void)file_make_dirs(dirname(dir), 0755); /* fopen reports a failure */
     file = fopen(path, "we");
     va_start(args, format);
     ok = file != NULL && vfprintf(file, format, args) > 0;

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/attr.h"
+#include "base/file.h"
 #include "capable.h"
 #include "node.h"
 
@@ -19,22 +20,10 @@ static int places_fail(struct kvs_error *error, const char *path)
     return KVS_E_IO;
 }
 
-/* With the folders above it; there already is fine. */
 static int make_folder(const char *path, struct kvs_error *error)
 {
-    char part[3 * NODE_PATH_MAX];
-
-    for (const char *at = path + 1;; at++) {
-        if (*at == '/' || *at == '\0') {
-            (void)snprintf(part, sizeof part, "%.*s", (int)(at - path), path);
-            if (mkdir(part, 0755) != 0 && errno != EEXIST) {
-                return places_fail(error, part);
-            }
-        }
-        if (*at == '\0') {
-            return 0;
-        }
-    }
+    errno = file_make_dirs(path, 0755);
+    return errno == 0 ? 0 : places_fail(error, path);
 }
 
 /* --- name servers ----------------------------------------------------------------------------- */

@@ -13,6 +13,8 @@
 #include <unistd.h>
 
 #include "base/attr.h"
+#include "base/buf.h"
+#include "base/file.h"
 #include "capable.h"
 #include "cluster.h"
 #include "kube/object/text/names.h"
@@ -103,27 +105,27 @@ void cluster_load(struct cluster *c)
     }
 }
 
-/* Whole or not at all: without it, the folder is no cluster's. */
+/* Written atomically: this file is what marks the directory as a cluster's. */
 int cluster_save(const struct cluster *c, struct kvs_error *error)
 {
+    const struct file_options options = {.mode = 0666};
     char path[CLUSTER_PATH_MAX];
-    char fresh[CLUSTER_PATH_MAX];
-    FILE *file;
-    bool ok;
+    struct buf text;
+    int reason;
 
     settings_path(c, path);
-    (void)snprintf(fresh, sizeof fresh, "%.1000s.new", path);
-    file = fopen(fresh, "we");
-    ok = file != NULL &&
-         fprintf(file, "nodes %u port %u store-port %u\nname %s\nmachines %u%s\n" FOUND "%s",
-                 c->options.store_nodes, c->options.port, c->options.store_port, c->options.name,
-                 c->options.machines, c->saved.wants_no_machines ? CHOSEN : "", c->saved.found) > 0;
-    ok = file != NULL && fclose(file) == 0 && ok && rename(fresh, path) == 0;
-    if (!ok) {
+    buf_init(&text);
+    buf_printf(&text, "nodes %u port %u store-port %u\nname %s\nmachines %u%s\n" FOUND "%s",
+               c->options.store_nodes, c->options.port, c->options.store_port, c->options.name,
+               c->options.machines, c->saved.wants_no_machines ? CHOSEN : "", c->saved.found);
+    reason = text.failed ? ENOMEM : file_replace(path, buf_view(&text), &options);
+    buf_fini(&text);
+    if (reason != 0) {
         error->code = KVS_E_IO;
-        (void)snprintf(error->msg, sizeof error->msg, "%.200s: %s", path, strerror(errno));
+        (void)snprintf(error->msg, sizeof error->msg, "%.200s: %s", path, strerror(reason));
+        return KVS_E_IO;
     }
-    return ok ? 0 : KVS_E_IO;
+    return 0;
 }
 
 /* --- both ------------------------------------------------------------------------------------- */

@@ -1,7 +1,6 @@
 #include "variables.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -9,7 +8,7 @@
 
 #include "base/attr.h"
 #include "base/buf.h"
-#include "base/file_fill.h"
+#include "base/file.h"
 
 enum { LINE_BYTES_MAX = 8192 };
 
@@ -88,28 +87,9 @@ int variables_restore(const struct cluster *c, struct kvs_error *error)
     return err;
 }
 
-/* 0, or errno. The old file stays until the new one is complete. */
-static int file_replace(const char *path, struct kvs_view text)
-{
-    char fresh[CLUSTER_PATH_MAX];
-    int reason;
-    int fd;
-
-    (void)snprintf(fresh, sizeof fresh, "%.1000s.new", path);
-    fd = open(fresh, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-    if (fd < 0) {
-        return errno;
-    }
-    reason = file_fill(fd, text);
-    if (reason == 0 && (fsync(fd) != 0 || rename(fresh, path) != 0)) {
-        reason = errno;
-    }
-    (void)close(fd);
-    return reason;
-}
-
 int variables_keep(const struct cluster *c, struct kvs_error *error)
 {
+    const struct file_options options = {.mode = 0600, .sync = true};
     char path[CLUSTER_PATH_MAX];
     struct buf text;
     int reason;
@@ -124,7 +104,7 @@ int variables_keep(const struct cluster *c, struct kvs_error *error)
     if (text.failed) {
         reason = ENOMEM;
     } else if (text.len > 0) {
-        reason = file_replace(path, buf_view(&text));
+        reason = file_replace(path, buf_view(&text), &options);
     } else {
         reason = unlink(path) == 0 || errno == ENOENT ? 0 : errno;
     }

@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 #include "base/attr.h"
-#include "base/file_fill.h"
+#include "base/file.h"
 
 extern char **environ;
 
@@ -99,7 +99,7 @@ int program_run(const char *const *argv,
         ends[i] = memfd_create("program", MFD_CLOEXEC);
         err = ends[i] < 0 ? KVS_E_NOMEM : err;
     }
-    if (err == 0 && (file_fill(ends[0], input) != 0 || lseek(ends[0], 0, SEEK_SET) != 0)) {
+    if (err == 0 && (file_write_all(ends[0], input) != 0 || lseek(ends[0], 0, SEEK_SET) != 0)) {
         err = KVS_E_NOMEM;
     }
     if (err == 0) {

@@ -1,16 +1,16 @@
 /* A server's certificate for those who have no CA: it signs itself. */
 #include <arpa/inet.h>
 #include <errno.h>
-#include <fcntl.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
 #include <openssl/x509v3.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/buf.h"
+#include "base/file.h"
+#include "base/view.h"
 #include "loop/tls_int.h"
 
 enum { SELF_SIGNED_SERIAL_BITS = 127, SELF_SIGNED_DAYS_OF_YEAR = 365 };
@@ -83,27 +83,27 @@ self_fill(X509 *cert, EVP_PKEY *key, const struct net_addr *hosts, size_t n, uns
     return ok;
 }
 
-/* For its owner alone; whole or not at all. */
+/* Writes `cert`, or `key` if that is NULL. Sets errno if the file cannot be written. */
 static bool self_write(const char *path, X509 *cert, EVP_PKEY *key)
 {
-    char part[SELF_SIGNED_PATH_MAX + 8];
-    int fd;
-    FILE *file;
+    const struct file_options options = {.mode = 0600};
+    BIO *pem = BIO_new(BIO_s_mem());
     bool ok;
 
-    (void)snprintf(part, sizeof part, "%s.part", path);
-    fd = open(part, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-    file = fd < 0 ? NULL : fdopen(fd, "w");
-    if (file == NULL) {
-        if (fd >= 0) {
-            (void)close(fd);
-        }
+    if (pem == NULL) {
         return false;
     }
-    ok = cert != NULL ? PEM_write_X509(file, cert) == 1
-                      : PEM_write_PrivateKey(file, key, NULL, NULL, 0, NULL, NULL) == 1;
-    ok = fclose(file) == 0 && ok;
-    return ok && rename(part, path) == 0;
+    ok = cert != NULL ? PEM_write_bio_X509(pem, cert) == 1
+                      : PEM_write_bio_PrivateKey(pem, key, NULL, NULL, 0, NULL, NULL) == 1;
+    if (ok) {
+        char *data = NULL;
+        long len = BIO_get_mem_data(pem, &data);
+
+        errno = file_replace(path, view_make(data, (size_t)len), &options);
+        ok = errno == 0;
+    }
+    BIO_free(pem);
+    return ok;
 }
 
 static bool self_is_good(const char *path)
@@ -120,16 +120,6 @@ static bool self_is_good(const char *path)
     return good;
 }
 
-static void self_make_dirs(char *dir)
-{
-    for (char *slash = strchr(dir + 1, '/'); slash != NULL; slash = strchr(slash + 1, '/')) {
-        *slash = '\0';
-        (void)mkdir(dir, 0700); /* the last one tells */
-        *slash = '/';
-    }
-    (void)mkdir(dir, 0700);
-}
-
 int tls_self_signed(const char *dir,
                     const struct net_addr *hosts,
                     size_t n_hosts,
@@ -137,17 +127,15 @@ int tls_self_signed(const char *dir,
                     struct tls_self_signed *ret_files,
                     struct kvs_error *error)
 {
-    char folder[SELF_SIGNED_PATH_MAX];
     struct tls_self_signed files;
     EVP_PKEY *key = NULL;
     X509 *cert = NULL;
     bool ok;
 
-    (void)snprintf(folder, sizeof folder, "%s", dir);
     (void)snprintf(files.cert, sizeof files.cert, "%.4000s/cert.pem", dir);
     (void)snprintf(files.key, sizeof files.key, "%.4000s/key.pem", dir);
     if (!self_is_good(files.cert) || access(files.key, R_OK) != 0) {
-        self_make_dirs(folder);
+        (void)file_make_dirs(dir, 0700); /* writing the files reports a failure */
         key = EVP_EC_gen("P-256");
         cert = X509_new();
         errno = 0;

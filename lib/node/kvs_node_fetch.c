@@ -7,7 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base/file_fill.h"
+#include "base/file.h"
 #include "node/kvs_node_repair.h"
 #include "node/repair_files.h"
 
@@ -83,7 +83,7 @@ static int fetch_write(void *ctx, uint64_t size_bytes, struct kvs_view data)
     struct fetch *f = ctx;
     int err = f->fd < 0 ? fetch_begin(f, size_bytes) : 0;
 
-    f->disk_status = err != 0 ? err : fetch_code(file_fill(f->fd, data));
+    f->disk_status = err != 0 ? err : fetch_code(file_write_all(f->fd, data));
     return f->disk_status;
 }
 

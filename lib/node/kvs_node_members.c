@@ -6,7 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base/file_fill.h"
+#include "base/file.h"
 #include "base/view.h"
 #include "node/ident_info.h"
 #include "node/kvs_node.h"
@@ -53,7 +53,7 @@ static int members_write(const struct kvs_node *k)
     char path[REPAIR_PATH_MAX];
     int fd = open(repair_path(part, k->paths.wal, REPAIR_MEMBERS ".part"),
                   O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-    int error = fd < 0 ? errno : file_fill(fd, buf_view(&k->members.bytes));
+    int error = fd < 0 ? errno : file_write_all(fd, buf_view(&k->members.bytes));
 
     (void)repair_path(path, k->paths.wal, REPAIR_MEMBERS);
     if (error == 0 && (fsync(fd) != 0 || rename(part, path) != 0)) {

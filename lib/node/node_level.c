@@ -9,7 +9,7 @@
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "base/checksum.h"
-#include "base/file_fill.h"
+#include "base/file.h"
 #include "base/view.h"
 #include "node/levels.h"
 #include "node/node_int.h"
@@ -68,7 +68,7 @@ static void levels_save_run(struct node_work *w)
     levels_path(l->node, "levels.part", part);
     levels_path(l->node, "levels", path);
     fd = open(part, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-    l->saved = fd >= 0 && file_fill(fd, buf_view(&l->file)) == 0 && fsync(fd) == 0 &&
+    l->saved = fd >= 0 && file_write_all(fd, buf_view(&l->file)) == 0 && fsync(fd) == 0 &&
                rename(part, path) == 0;
     if (fd >= 0) {
         (void)close(fd);

@@ -8,9 +8,9 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/file.h"
 #include "base/view.h"
 
 enum { RECORD_BYTES_MAX = 16 * 1024 };
@@ -20,21 +20,6 @@ enum { RECORD_BYTES_MAX = 16 * 1024 };
 static int records_fail(const char *path, struct cni_fault *fault)
 {
     return cni_fail(fault, CNI_IO, "%.200s: %s", path, strerror(errno));
-}
-
-static void make_folders(const char *path)
-{
-    char part[RECORDS_PATH_MAX];
-
-    for (const char *at = path + 1;; at++) {
-        if (*at == '/' || *at == '\0') {
-            (void)snprintf(part, sizeof part, "%.*s", (int)(at - path), path);
-            (void)mkdir(part, 0755); /* there already, or the lock's file says why not */
-        }
-        if (*at == '\0') {
-            return;
-        }
-    }
 }
 
 static void path_of(const struct cni_records *r, const char *name, char ret_path[RECORDS_PATH_MAX])
@@ -59,24 +44,19 @@ static char *read_text(const struct cni_records *r, const char *name)
     return arena_strndup(r->arena, text, len < 0 ? 0 : (size_t)len);
 }
 
-/* Whole or not at all, also for a process that is killed. */
+/* Atomic, but not synced: every pod start waits for this, and pods do not survive a reboot. All
+ * records share one temporary name, which the lock protects and which is not an address. */
 static int
 write_text(const struct cni_records *r, const char *name, struct kvs_view text, struct cni_fault *f)
 {
     char path[RECORDS_PATH_MAX];
-    char own[RECORDS_PATH_MAX];
-    int fd;
-    bool ok;
+    char temporary[RECORDS_PATH_MAX];
+    const struct file_options options = {.mode = 0644, .temporary = temporary};
 
-    path_of(r, ".new", own);
+    path_of(r, ".new", temporary);
     path_of(r, name, path);
-    fd = open(own, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
-    if (fd < 0) {
-        return records_fail(own, f);
-    }
-    ok = write(fd, text.data, text.len) == (ssize_t)text.len;
-    ok = close(fd) == 0 && ok;
-    return ok && rename(own, path) == 0 ? 0 : records_fail(path, f);
+    errno = file_replace(path, text, &options);
+    return errno == 0 ? 0 : records_fail(path, f);
 }
 
 /* --- reading ---------------------------------------------------------------------------------- */
@@ -161,7 +141,7 @@ int records_open(struct cni_records *r,
     path_of(r, "lock", path);
     r->lock = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0644);
     if (r->lock < 0) {
-        make_folders(r->folder);
+        (void)file_make_dirs(r->folder, 0755); /* open reports a failure */
         r->lock = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0644);
     }
     while (r->lock >= 0 && flock(r->lock, LOCK_EX) != 0) {

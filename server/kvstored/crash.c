@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "base/attr.h"
-#include "base/file_fill.h"
+#include "base/file.h"
 #include "base/view.h"
 #include "kvstore/node.h"
 
@@ -43,7 +43,7 @@ static void crash_restart(void)
 {
     sigset_t none;
 
-    (void)file_fill(STDERR_FILENO, view_str(crash.message));
+    (void)file_write_all(STDERR_FILENO, view_str(crash.message));
     if (open(crash.marker, O_WRONLY | O_CREAT | O_CLOEXEC, 0600) >= 0 &&
         crash_now_s() >= crash.restart_from_s) {
         (void)sigemptyset(&none);

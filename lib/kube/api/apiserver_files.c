@@ -2,8 +2,8 @@
 
 #include <stdio.h>
 #include <string.h>
-#include <sys/stat.h>
 
+#include "base/file.h"
 #include "kube/access/pki/pki.h"
 
 enum { CERT_DAYS = 365 };
@@ -28,22 +28,12 @@ void apiserver_paths(const char *dir, struct paths *p)
 
 int apiserver_make_dir(const char *dir)
 {
-    char path[PATH_LEN_MAX];
     size_t len = strlen(dir);
 
-    if (len == 0 || len >= sizeof path) {
+    if (len == 0 || len >= PATH_LEN_MAX) {
         return KVS_E_INVALID;
     }
-    memcpy(path, dir, len + 1);
-    for (size_t i = 1; i <= len; i++) {
-        if (path[i] == '/' || path[i] == '\0') {
-            char kept = path[i];
-
-            path[i] = '\0';
-            (void)mkdir(path, 0700); /* there already, or the next step fails and says why */
-            path[i] = kept;
-        }
-    }
+    (void)file_make_dirs(dir, 0700); /* the next step reports a failure */
     return 0;
 }
 

@@ -1,7 +1,5 @@
 #include "kube/access/pki/pki.h"
 
-#include <errno.h>
-#include <fcntl.h>
 #include <openssl/evp.h>
 #include <openssl/pem.h>
 #include <openssl/rand.h>
@@ -15,13 +13,13 @@
 
 #include "base/alloc.h"
 #include "base/attr.h"
+#include "base/file.h"
 #include "base/text_file.h"
 #include "kube/access/pki/pki_int.h"
 
 enum {
     CA_DAYS = 3650,
     SERIAL_BYTES = 16,
-    PATH_LEN_MAX = 1024,
     RSA_BITS = 2048,
     FILE_BYTES_MAX = 1 << 20,
     BACKDATED_S = 3600, /* clocks of a cluster differ a little */
@@ -48,56 +46,19 @@ static bool pki_exists(const char *file)
 
 /* --- files ------------------------------------------------------------------------------------ */
 
-static int pki_write_all(int fd, const void *data, size_t len)
-{
-    const char *from = data;
-
-    while (len > 0) {
-        ssize_t n = write(fd, from, len);
-
-        if (n < 0 && errno != EINTR) {
-            return -1;
-        }
-        if (n > 0) {
-            from += n;
-            len -= (size_t)n;
-        }
-    }
-    return fsync(fd);
-}
-
-/* Under another name first. */
 int pki_write_file(
     const char *file, mode_t mode, const struct buf *text, bool once, struct kvs_error *error)
 {
-    char temporary[PATH_LEN_MAX];
-    int fd;
+    /* Several programs may start at once and share a directory. */
+    const struct file_options options = {
+        .mode = mode, .exact_mode = true, .sync = true, .create_only = once, .concurrent = true};
+    int reason;
 
     if (text->failed) {
         return pki_error(error, KVS_E_NOMEM, "out of memory");
     }
-    if ((size_t)snprintf(temporary, sizeof temporary, "%s.%ld.new", file, (long)getpid()) >=
-        sizeof temporary) {
-        return pki_error(error, KVS_E_INVALID, "%s: file name too long", file);
-    }
-    fd = open(temporary, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, mode);
-    if (fd < 0 || fchmod(fd, mode) != 0 || pki_write_all(fd, text->data, text->len) != 0) {
-        int reason = errno;
-
-        if (fd >= 0) {
-            (void)close(fd);
-            (void)unlink(temporary);
-        }
-        return pki_error(error, KVS_E_IO, "%s: %s", file, strerror(reason));
-    }
-    (void)close(fd); /* synced */
-    if (once) {
-        fd = link(temporary, file) == 0 || errno == EEXIST ? 0 : errno;
-        (void)unlink(temporary);
-    } else {
-        fd = rename(temporary, file) == 0 ? 0 : errno;
-    }
-    return fd == 0 ? 0 : pki_error(error, KVS_E_IO, "%s: %s", file, strerror(fd));
+    reason = file_replace(file, buf_view(text), &options);
+    return reason == 0 ? 0 : pki_error(error, KVS_E_IO, "%s: %s", file, strerror(reason));
 }
 
 static int

@@ -11,6 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/file.h"
 #include "base/tree.h"
 #include "base/view.h"
 
@@ -203,23 +204,6 @@ static int make_parents(const struct writer *w, char *path)
     return err;
 }
 
-static int write_all(int fd, struct kvs_view content)
-{
-    const char *at = content.data;
-    size_t left = content.len;
-
-    while (left > 0) {
-        ssize_t n = write(fd, at, left);
-
-        if (n < 0 && errno != EINTR) {
-            return -1;
-        }
-        at += n > 0 ? n : 0;
-        left -= n > 0 ? (size_t)n : 0;
-    }
-    return 0;
-}
-
 static int write_file(const struct writer *w, const char *version, const struct kubelet_file *file)
 {
     char path[PATH_MAX];
@@ -235,7 +219,7 @@ static int write_file(const struct writer *w, const char *version, const struct 
     if (fd < 0) {
         return fail(w, "make", path);
     }
-    err = write_all(fd, file->content) == 0 ? 0 : fail(w, "write", path);
+    err = file_write_all(fd, file->content) == 0 ? 0 : fail(w, "write", path);
     err = err != 0 ? err : give(w, fd, file->owner, file->mode, path);
     if (close(fd) != 0 && err == 0) {
         err = fail(w, "write", path);

@@ -1,16 +1,13 @@
 #include "kube/node/proxy/driver/conf_file.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
+#include "base/file.h"
 #include "base/text_file.h"
 #include "base/view.h"
-#include "base/file_fill.h"
 
 enum { FILE_BYTES_MAX = 1 << 20 };
 
@@ -33,43 +30,6 @@ static bool file_says(const char *path, struct kvs_view text)
     return is_so;
 }
 
-/* The folder and those above it. Should one fail, opening the file says why. */
-static void folder_make(const char *folder)
-{
-    char path[PATH_MAX];
-
-    (void)snprintf(path, sizeof path, "%s", folder);
-    for (char *at = strchr(path + 1, '/'); at != NULL; at = strchr(at + 1, '/')) {
-        *at = '\0';
-        (void)mkdir(path, 0755);
-        *at = '/';
-    }
-    (void)mkdir(path, 0755);
-}
-
-/* 0 or an errno. `part` is where it is written until it is complete. */
-static int file_replace(const char *path, const char *part, struct kvs_view text)
-{
-    int fd = open(part, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
-    int why;
-
-    if (fd < 0) {
-        return errno;
-    }
-    why = file_fill(fd, text);
-    if (why == 0 && (fchmod(fd, 0644) != 0 || fsync(fd) != 0)) {
-        why = errno;
-    }
-    (void)close(fd);
-    if (why == 0 && rename(part, path) != 0) {
-        why = errno;
-    }
-    if (why != 0) {
-        (void)unlink(part);
-    }
-    return why;
-}
-
 int conf_file_write(const char *folder,
                     const char *name,
                     struct kvs_view text,
@@ -80,6 +40,8 @@ int conf_file_write(const char *folder,
     /* In the same folder, under a name that readers do not look for: containerd does not notice a
      * file that comes from elsewhere. */
     char part[PATH_MAX];
+    const struct file_options options = {
+        .mode = 0644, .exact_mode = true, .sync = true, .temporary = part};
     int why;
 
     if (snprintf(path, sizeof path, "%s/%s", folder, name) >= PATH_MAX ||
@@ -90,8 +52,8 @@ int conf_file_write(const char *folder,
         *ret_changed = false;
         return 0;
     }
-    folder_make(folder);
-    why = file_replace(path, part, text);
+    (void)file_make_dirs(folder, 0755); /* file_replace reports a failure */
+    why = file_replace(path, text, &options);
     if (why != 0) {
         return file_fail(path, why, error);
     }

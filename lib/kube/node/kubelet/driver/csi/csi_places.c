@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/attr.h"
+#include "base/file.h"
 #include "base/view.h"
 #include "kube/node/kubelet/driver/csi/csi.h"
 #include "kube/object/volume/csi.h"
@@ -120,12 +121,12 @@ static int replace_note(const char *folder, struct kvs_view text, struct kvs_err
 {
     char path[PATH_BYTES + 32];
     char made[PATH_BYTES + 32];
-    int err;
+    const struct file_options options = {.mode = 0600, .exact_mode = true, .temporary = made};
 
     (void)snprintf(path, sizeof path, "%s/" NOTE_FILE, folder);
     (void)snprintf(made, sizeof made, "%s/." NOTE_FILE, folder);
-    err = folder_write(made, 0600, text, error);
-    return err == 0 && rename(made, path) != 0 ? folder_fail(error, path) : err;
+    errno = file_replace(path, text, &options);
+    return errno == 0 ? 0 : folder_fail(error, path);
 }
 
 int csi_note_write(const struct kubelet *k,

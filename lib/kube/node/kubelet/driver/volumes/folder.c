@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/file.h"
 #include "base/tree.h"
 
 int folder_fail(struct kvs_error *error, const char *path)
@@ -50,20 +51,8 @@ int folder_make(const char *path, mode_t mode, struct kvs_error *error)
 
 int folder_make_all(const char *path, struct kvs_error *error)
 {
-    char part[1024];
-
-    for (const char *at = path + 1;; at++) {
-        if (*at != '/' && *at != '\0') {
-            continue;
-        }
-        (void)snprintf(part, sizeof part, "%.*s", (int)(at - path), path);
-        if (mkdir(part, 0755) != 0 && errno != EEXIST) {
-            return folder_fail(error, part);
-        }
-        if (*at == '\0') {
-            return 0;
-        }
-    }
+    errno = file_make_dirs(path, 0755);
+    return errno == 0 ? 0 : folder_fail(error, path);
 }
 
 int folder_write(const char *path, mode_t mode, struct kvs_view text, struct kvs_error *error)
@@ -74,7 +63,7 @@ int folder_write(const char *path, mode_t mode, struct kvs_view text, struct kvs
     if (fd < 0) {
         return folder_fail(error, path);
     }
-    if (fchmod(fd, mode) != 0 || write(fd, text.data, text.len) != (ssize_t)text.len) {
+    if (fchmod(fd, mode) != 0 || file_write_all(fd, text) != 0) {
         err = folder_fail(error, path);
     }
     (void)close(fd);
