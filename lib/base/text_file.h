@@ -16,10 +16,4 @@ text_file_read(const char *path, size_t bytes_max, struct buf *to, struct kvs_er
 /* The same for a text that is there already. False: KVS_E_MALFORMED, or `text->failed`. */
 KVS_MUST_USE bool text_decode(struct buf *text);
 
-/* For texts whose names are shown and compared: those in an old code page are not. */
-bool text_is_utf8(struct kvs_view text);
-
-/* Appends `text` with U+FFFD for each byte that is no part of a UTF-8 character. */
-void text_append_utf8(struct buf *to, struct kvs_view text);
-
 #endif

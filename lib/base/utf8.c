@@ -1,6 +1,11 @@
 #include "base/utf8.h"
 
-/* Length and least value of a sequence, by its first byte; 0 for what begins none. */
+bool utf8_can_encode(uint32_t point)
+{
+    return point < 0xD800 || (point >= 0xE000 && point <= 0x10FFFF);
+}
+
+/* Length and smallest value of the sequence that starts with `first`; 0 if none starts with it. */
 static size_t sequence(unsigned char first, uint32_t *ret_bits, uint32_t *ret_least)
 {
     if (first < 0x80) {
@@ -41,7 +46,7 @@ static bool decode(const unsigned char *at, size_t left, uint32_t *ret_point, si
         }
         point = point << 6 | (at[i] & 0x3FU);
     }
-    if (point < least || point > 0x10FFFF || (point >= 0xD800 && point < 0xE000)) {
+    if (point < least || !utf8_can_encode(point)) {
         return false;
     }
     *ret_point = point;
@@ -88,7 +93,7 @@ size_t utf8_offset(struct kvs_view text, size_t from, size_t index)
 
 size_t utf8_put(char *to, uint32_t point)
 {
-    if (point > 0x10FFFF || (point >= 0xD800 && point < 0xE000)) {
+    if (!utf8_can_encode(point)) {
         point = UTF8_BAD;
     }
     if (point < 0x80) {
@@ -120,9 +125,20 @@ bool utf8_is_valid(struct kvs_view text)
     size_t len;
 
     for (size_t at = 0; at < text.len; at += len) {
-        if (!decode(bytes + at, text.len - at, &point, &len)) {
+        len = 1;
+        if (bytes[at] >= 0x80 && !decode(bytes + at, text.len - at, &point, &len)) {
             return false;
         }
     }
     return true;
+}
+
+void utf8_append_valid(struct buf *to, struct kvs_view text)
+{
+    char bytes[UTF8_MAX];
+    size_t len;
+
+    for (size_t at = 0; at < text.len; at += len) {
+        buf_append(to, bytes, utf8_put(bytes, utf8_at(text, at, &len)));
+    }
 }

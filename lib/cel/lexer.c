@@ -327,7 +327,7 @@ static bool put_escape(struct reader r, size_t len, bool is_bytes, char *to, siz
         *to = (char)point;
         return r.at[0] != 'u' && r.at[0] != 'U';
     }
-    if (point > 0x10FFFF || (point >= 0xD800 && point < 0xE000)) {
+    if (!utf8_can_encode(point)) {
         return false;
     }
     *ret_len = utf8_put(to, point);

@@ -7,7 +7,6 @@
 
 #include "base/attr.h"
 #include "base/text_file.h"
-#include "base/view.h"
 
 static char path[] = "/tmp/keelson-text-XXXXXX";
 
@@ -81,31 +80,6 @@ static void encodings(void **state)
     buf_fini(&text);
 }
 
-static void utf8(void **state)
-{
-    static const char *const good[] = {"",
-                                       "az~",
-                                       "\xc2\x80",
-                                       "\xdf\xbf",
-                                       "\xe0\xa0\x80",
-                                       "\xed\x9f\xbf",
-                                       "\xef\xbf\xbf",
-                                       "\xf0\x90\x80\x80",
-                                       "\xf4\x8f\xbf\xbfz"};
-    static const char *const bad[] = {
-        "M\xfcller",        "\x80",         "\xc3",         "\xc3z",
-        "\xc1\x81",         "\xe0\x9f\xbf", "\xed\xa0\x80", "\xf0\x8f\xbf\xbf",
-        "\xf4\x90\x80\x80", "\xff",         "\xe2\x82"};
-
-    (void)state;
-    for (size_t i = 0; i < ARRAY_LEN(good); i++) {
-        assert_true(text_is_utf8(view_str(good[i])));
-    }
-    for (size_t i = 0; i < ARRAY_LEN(bad); i++) {
-        assert_false(text_is_utf8(view_str(bad[i])));
-    }
-}
-
 static void limits(void **state)
 {
     struct kvs_error error = {0};
@@ -125,8 +99,7 @@ static void limits(void **state)
 
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(encodings), cmocka_unit_test(utf8),
-                                       cmocka_unit_test(limits)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(encodings), cmocka_unit_test(limits)};
 
     return cmocka_run_group_tests(tests, setup, teardown);
 }

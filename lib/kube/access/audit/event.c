@@ -1,41 +1,25 @@
 #include "kube/access/audit/event.h"
 
-#include "base/text_file.h"
+#include "base/utf8.h"
 #include "base/view.h"
 #include "kube/object/json/json.h"
 #include "kube/object/text/ip.h"
 
-enum { AGENT_MAX = 1024, UTF8_MAX = 4 };
+enum { AGENT_MAX = 1024 };
 
 /* --- texts ------------------------------------------------------------------------------------ */
-
-/* Bytes of the UTF-8 character at `at`; 0: it is none. */
-static size_t character_len(const char *at, size_t left)
-{
-    for (size_t len = 1; len <= UTF8_MAX && len <= left; len++) {
-        if (text_is_utf8(view_make(at, len))) {
-            return len;
-        }
-    }
-    return 0;
-}
 
 /* Clients send any bytes in URLs and headers; a line of the log is JSON all the same. */
 static void write_text(struct buf *to, struct kvs_view text)
 {
-    const char *at = text.data;
     struct buf clean;
-    size_t len;
 
-    if (text.len == 0 || text_is_utf8(text)) {
+    if (text.len == 0 || utf8_is_valid(text)) {
         kube_json_quote(to, text.len == 0 ? view_make("", 0) : text);
         return;
     }
     buf_init(&clean);
-    for (size_t i = 0; i<text.len; i += len> 0 ? len : 1) {
-        len = character_len(at + i, text.len - i);
-        buf_append(&clean, len > 0 ? at + i : "\xef\xbf\xbd", len > 0 ? len : 3);
-    }
+    utf8_append_valid(&clean, text);
     kube_json_quote(to, buf_view(&clean));
     to->failed = to->failed || clean.failed;
     buf_fini(&clean);

@@ -7,6 +7,7 @@
 #include "base/alloc.h"
 #include "base/arena.h"
 #include "base/text_file.h"
+#include "base/utf8.h"
 #include "base/view.h"
 #include "kube/access/auth/name_table.h"
 
@@ -213,7 +214,7 @@ int token_file_open(const char *path, struct token_file **ret_file, struct kvs_e
 
     buf_init(&text);
     err = text_file_read(path, FILE_BYTES_MAX, &text, error);
-    if (err == 0 && !text_is_utf8(buf_view(&text))) {
+    if (err == 0 && !utf8_is_valid(buf_view(&text))) {
         err = token_file_error(error, KVS_E_INVALID, path, "not UTF-8; save the file as UTF-8");
     }
     if (err == 0) {

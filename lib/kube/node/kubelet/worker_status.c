@@ -2,7 +2,7 @@
  * in such a patch stays as it is, so a condition says null for what it does not have. */
 #include <string.h>
 
-#include "base/text_file.h"
+#include "base/utf8.h"
 #include "base/view.h"
 #include "kube/node/kubelet/worker_int.h"
 #include "kube/object/text/timestamp.h"
@@ -15,12 +15,12 @@ static void write_cut(struct buf *to, const char *text, size_t bytes_max)
     struct kvs_view cut = text != NULL ? view_make(text, strnlen(text, bytes_max)) : view_str("");
     struct buf repaired;
 
-    if (text_is_utf8(cut)) {
+    if (utf8_is_valid(cut)) {
         buf_append_json(to, cut);
         return;
     }
     buf_init(&repaired);
-    text_append_utf8(&repaired, cut);
+    utf8_append_valid(&repaired, cut);
     buf_append_json(to, buf_view(&repaired));
     to->failed = to->failed || repaired.failed;
     buf_fini(&repaired);

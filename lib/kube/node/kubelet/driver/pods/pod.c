@@ -8,7 +8,7 @@
 
 #include "base/alloc.h"
 #include "base/attr.h"
-#include "base/text_file.h"
+#include "base/utf8.h"
 #include "base/view.h"
 #include "kube/node/kubelet/driver/csi/csi.h"
 #include "kube/object/json/edit.h"
@@ -49,7 +49,7 @@ void pod_tell(struct pod *p, int container, bool warning, const char *reason, co
     struct buf text;
 
     buf_init(&text);
-    text_append_utf8(&text, view_str(message)); /* it may quote a container's output */
+    utf8_append_valid(&text, view_str(message)); /* it may quote a container's output */
     event.message = buf_view(&text);
     if (c != NULL) {
         (void)snprintf(path, sizeof path, "spec.%s{%s}", kubelet_role_list(c->role), c->name);
