@@ -5,45 +5,44 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/utf8.h"
 #include "ctl.h"
+#include "printable.h"
 
 static const char escaped[] = "\a\b\f\n\r\t\v\\\"";
 static const char escapes[] = "abfnrtv\\\"";
 
-/* Length of the UTF-8 character at `at`, 0 if it is none. */
-static size_t utf8_len(const uint8_t *at, size_t left)
+/* An ASCII character, or a byte that is not valid UTF-8. */
+static void put_byte(FILE *out, uint8_t byte)
 {
-    size_t len = *at >= 0xf0 && *at < 0xf5 ? 4 : *at >= 0xe0 ? 3 : *at >= 0xc2 ? 2 : 0;
+    const char *special = byte != 0 ? strchr(escaped, byte) : NULL;
 
-    if (*at >= 0xf5 || len == 0 || len > left) {
-        return 0;
+    if (special != NULL) {
+        (void)fprintf(out, "\\%c", escapes[special - escaped]);
+    } else if (byte >= 0x20 && byte < 0x7f) {
+        (void)fputc(byte, out);
+    } else {
+        (void)fprintf(out, "\\x%02x", byte);
     }
-    for (size_t i = 1; i < len; i++) {
-        if ((at[i] & 0xc0) != 0x80) {
-            return 0;
-        }
-    }
-    return len;
 }
 
 void quote_put(FILE *out, struct kvs_view bytes)
 {
     const uint8_t *at = bytes.data;
+    size_t len;
 
     (void)fputc('"', out);
-    for (size_t i = 0; i < bytes.len; i++) {
-        const char *special = at[i] != 0 ? strchr(escaped, at[i]) : NULL;
-        size_t len = at[i] >= 0x80 ? utf8_len(at + i, bytes.len - i) : 0;
+    for (size_t i = 0; i < bytes.len; i += len) {
+        uint32_t point = utf8_at(bytes, i, &len);
 
-        if (special != NULL) {
-            (void)fprintf(out, "\\%c", escapes[special - escaped]);
-        } else if (len > 0) {
+        if (len == 1) {
+            put_byte(out, at[i]);
+        } else if (is_printable(point)) {
             (void)fwrite(at + i, 1, len, out);
-            i += len - 1;
-        } else if (at[i] >= 0x20 && at[i] < 0x7f) {
-            (void)fputc(at[i], out);
+        } else if (point < 0x10000) {
+            (void)fprintf(out, "\\u%04x", point);
         } else {
-            (void)fprintf(out, "\\x%02x", at[i]);
+            (void)fprintf(out, "\\U%08x", point);
         }
     }
     (void)fputc('"', out);
@@ -94,25 +93,6 @@ static bool read_digits(const char **at, int n_digits, int base, uint32_t *ret_v
     return true;
 }
 
-/* As UTF-8; 0 if `code` is no character. */
-static size_t put_character(char *to, uint32_t code)
-{
-    size_t len = code < 0x80 ? 1 : code < 0x800 ? 2 : code < 0x10000 ? 3 : 4;
-
-    if (code > 0x10ffff || (code >= 0xd800 && code < 0xe000)) {
-        return 0;
-    }
-    if (len == 1) {
-        *to = (char)code;
-        return 1;
-    }
-    for (size_t i = len - 1; i > 0; i--, code >>= 6) {
-        to[i] = (char)(0x80 | (code & 0x3f));
-    }
-    *to = (char)(0xf00 >> len | code);
-    return len;
-}
-
 /* The escape behind a backslash: Go's for strings in double quotes. Returns how many bytes it
  * stands for, 0 if it is none. */
 static size_t read_escape(const char **at, char *to)
@@ -135,7 +115,7 @@ static size_t read_escape(const char **at, char *to)
     }
     if ((kind == 'u' && read_digits(at, 4, 16, &value)) ||
         (kind == 'U' && read_digits(at, 8, 16, &value))) {
-        return put_character(to, value);
+        return utf8_can_encode(value) ? utf8_put(to, value) : 0;
     }
     if (found == NULL) {
         return 0;

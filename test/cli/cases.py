@@ -26,6 +26,10 @@ def S(line, **more):
 
 TXN = 'mod("txn1") = "0"\n\nput txn1 created\nget txn1\n\nget txn1\ndel txn2\n\n'
 
+# Overlong forms, a surrogate, a value above U+10FFFF and a truncated sequence; then characters, some of them unprintable.
+NOT_TEXT = (r"\xc0\x80\xe0\x9f\xbf\xf0\x8f\xbf\xbf\xed\xa0\x80\xf4\x90\x80\x80\xff\xe2\x82 "
+            r"\u0080\u00a0\u00a1\u00ac\u00ad\u0378\u200b\u2028\ue000\ufeff\ufffd\uffff\U0001f600\U000e0001\U0010ffff")
+
 CASES = [
     # put
     S("put foo bar"),
@@ -52,6 +56,8 @@ CASES = [
     S("-w fields get foo"),
     S("-w fields get utf8"),
     S("-w json get utf8"),
+    S("txn", stdin=f'\nput escapes "{NOT_TEXT}"\n\n\n'), S("-w fields get escapes"), S("del escapes"),
+    S("txn", stdin='\nput escapes "\\ud800"\n\n\n', errors="any"),
     S("-w table get foo"),
     S("--hex get foo"),
     S("--hex get utf8"),
