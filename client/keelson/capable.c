@@ -135,7 +135,7 @@ bool capable_of_containers(char *ret_missing, size_t size)
         add_missing(ret_missing, size, "containernetworking-plugins");
     }
     if (!may_make_namespaces()) {
-        add_missing(ret_missing, size, "the right to create namespaces");
+        add_missing(ret_missing, size, "permission to create namespaces");
     }
     if (!is_user && !capable_is_guest() && !capable_of_cgroups()) {
         add_missing(ret_missing, size, "a writable /sys/fs/cgroup");

@@ -40,8 +40,8 @@ static bool cluster_find_dir(struct cluster *c)
     }
     /* A socket's path has some hundred bytes, and the run folder is in it. */
     if (len < 0 || len > 80) {
-        (void)fprintf(stderr, "keelson: the directory's path is longer than 80 bytes, too long for "
-                              "its sockets; choose another one with --dir\n");
+        (void)fprintf(stderr, "keelson: the directory's path is too long for its sockets (maximum "
+                              "80 bytes); choose another one with --dir\n");
         return false;
     }
     cluster_trim_dir(c->dir);

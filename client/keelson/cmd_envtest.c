@@ -89,7 +89,7 @@ int cmd_envtest(const char *bin, const char *dir)
     if (dir != NULL) {
         (void)snprintf(wanted, sizeof wanted, "%s", dir);
     } else if (!envtest_default_folder(bin, wanted)) {
-        (void)fputs("keelson: HOME is not set; name a folder with --dir\n", stderr);
+        (void)fputs("keelson: HOME is not set; specify a directory with --dir\n", stderr);
         return 1;
     }
     errno = file_make_dirs(wanted, 0777);

@@ -119,8 +119,8 @@ static bool machines_are_there(const struct cluster *c)
     if (cluster_pid(c) == 0) {
         (void)fprintf(stderr, "keelson: the cluster is not running; start it with keelson start\n");
     } else if (c->saved.machines == 0) {
-        (void)fprintf(stderr, "keelson: this cluster only simulates nodes; keelson start says what "
-                              "containers need\n");
+        (void)fprintf(stderr, "keelson: this cluster only simulates nodes; keelson start lists the "
+                              "requirements for running containers\n");
     } else {
         return true;
     }
@@ -266,8 +266,8 @@ int cmd_image_build(struct cluster *c, const char *name, const char *folder)
         return 1;
     }
     if (builder == NULL) {
-        (void)fprintf(stderr, "keelson: building images needs docker or podman; images from "
-                              "elsewhere: keelson image load FILE\n");
+        (void)fprintf(stderr, "keelson: building images needs docker or podman; to load an "
+                              "existing image, run keelson image load FILE\n");
         return 1;
     }
     fd = mkstemp(archive);

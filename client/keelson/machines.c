@@ -67,8 +67,8 @@ static int machines_claim(const struct cluster *c, struct kvs_error *error)
     if (mkdir(folder, 0700) != 0 && (errno != EEXIST || access(mark, F_OK) != 0)) {
         return machines_fail(error, KVS_E_INVALID, folder,
                              errno == ENOENT || errno == EEXIST
-                                 ? "already exists and is not the cluster's; choose another "
-                                   "directory with --dir"
+                                 ? "already exists and does not belong to the cluster; choose "
+                                   "another directory with --dir"
                                  : strerror(errno));
     }
     fd = open(mark, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
@@ -87,7 +87,7 @@ static int machines_check_mounts(const char *folder, struct kvs_error *error)
 
     buf_init(&points);
     if (!tree_mounts(folder, &points)) {
-        err = machines_fail(error, KVS_E_IO, folder, "cannot tell what is mounted in it");
+        err = machines_fail(error, KVS_E_IO, folder, "cannot list the mounts in this directory");
     } else if (points.len > 0) {
         err = machines_fail(error, KVS_E_IO, (const char *)points.data,
                             "is a mount point; unmount it and delete the cluster again");

@@ -244,8 +244,8 @@ int cluster_claim(struct cluster *c, struct kvs_error *error)
         if (lstat(path, &info) == 0 && !is_empty_folder(path)) {
             error->code = KVS_E_INVALID;
             (void)snprintf(error->msg, sizeof error->msg,
-                           "%.150s already exists and would be taken for the cluster's own; choose "
-                           "another directory with --dir",
+                           "%.150s already exists, and the cluster needs this name; choose another "
+                           "directory with --dir",
                            path);
             return KVS_E_INVALID;
         }

@@ -23,13 +23,13 @@ static const char usage[] =
     "  keelson env          print settings for kubectl, etcdctl and kvctl: eval \"$(keelson "
     "env)\"\n"
     "  keelson logs [PART] [NODE]\n"
-    "                       show the logs of all components, or of one, in the order of time; -f "
-    "follows them\n"
+    "                       show the logs of all components, or of one, sorted by time; -f follows "
+    "them\n"
     "  keelson ssh [NODE] [-- COMMAND]\n"
     "                       open a shell in a node that runs containers, or run a command there\n"
-    "  keelson image load FILE | build -t NAME FOLDER | list\n"
-    "                       container images on the nodes\n"
-    "  keelson envtest      print a folder for KUBEBUILDER_ASSETS, to run envtest suites\n"
+    "  keelson image load FILE | build -t NAME DIR | list\n"
+    "                       manage container images on the nodes\n"
+    "  keelson envtest      print a directory for KUBEBUILDER_ASSETS, to run envtest suites\n"
     "  keelson version      print the version\n"
     "\n";
 
@@ -173,22 +173,22 @@ static bool parse(struct arguments *a, int argc, char **argv)
 {
     const struct flag table[] = {
         {NULL, "dir", FLAG_STRING, &a->options.dir, "DIR",
-         "directory of the cluster's data ($KEELSON_HOME, ~/.keelson)"},
+         "cluster data directory ($KEELSON_HOME, ~/.keelson)"},
         {NULL, "nodes", FLAG_STRING, &a->store_nodes, "N",
          "number of store nodes: 1 runs the store inside the API server, 3 or 5 run a store "
          "cluster (1)"},
         {NULL, "machines", FLAG_STRING, &a->machines, "N",
-         "number of nodes that run containers, the control plane's included (1 where "
-         "containers can run; else 0: pods are simulated)"},
+         "number of nodes that run containers, including the control plane node (1, or 0 if this "
+         "machine cannot run containers)"},
         {NULL, "hollow", FLAG_STRING, &a->hollow, "N",
-         "number of further nodes, which simulate pods (3 without --machines)"},
+         "number of additional nodes that simulate pods (3 without --machines)"},
         {NULL, "name", FLAG_STRING, &a->options.name, "NAME",
-         "name of the control plane's node (minikube)"},
+         "name of the control plane node (minikube)"},
         {NULL, "port", FLAG_STRING, &a->port, "PORT",
          "port of the API server (6443, or another one if it is in use)"},
         {NULL, "store-port", FLAG_STRING, &a->store_port, "PORT",
-         "first port of the store; more nodes use the next ones (2379, or another one if it is in "
-         "use)"},
+         "first port of the store; additional store nodes use the following ports (2379, or "
+         "another one if it is in use)"},
         {NULL, "foreground", FLAG_BOOL, &a->foreground, "",
          "start: stay in the foreground; Ctrl-C stops the cluster"},
         {NULL, "merge", FLAG_BOOL, &a->merge, "",
@@ -197,8 +197,7 @@ static bool parse(struct arguments *a, int argc, char **argv)
          "logs: print new lines as they are written; same as -f"},
         {NULL, "lines", FLAG_STRING, &a->lines, "N",
          "logs: print the last N lines; same as -n (all; 20 with -f)"},
-        {NULL, "raw", FLAG_BOOL, &a->raw, "",
-         "logs: print lines as they were written, for programs"},
+        {NULL, "raw", FLAG_BOOL, &a->raw, "", "logs: print the original, unformatted lines"},
         {NULL, "tag", FLAG_STRING, &a->tag, "NAME", "image build: the image's name; same as -t"},
         {NULL, "help", FLAG_BOOL, &a->help, "", "print this text; same as -h"},
     };
@@ -297,7 +296,7 @@ static int run_image(struct cluster *c, const struct arguments *a)
         return cmd_image_build(c, a->tag, a->words[2]);
     }
     (void)fprintf(stderr, "keelson: usage: keelson image load FILE, keelson image build -t NAME "
-                          "FOLDER, or keelson image list\n");
+                          "DIR, or keelson image list\n");
     return 2;
 }
 

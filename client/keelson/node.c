@@ -130,7 +130,7 @@ int node_main(int argc, char **argv)
     int err;
 
     if (!node_read(&n, argc, argv)) {
-        (void)fprintf(stderr, "keelson: run-node is started by keelson start\n");
+        (void)fprintf(stderr, "keelson: run-node is an internal command; use keelson start\n");
         return 2;
     }
     err = sethostname(n.name, strlen(n.name)) == 0 ? 0 : node_fail(&error, "sethostname");

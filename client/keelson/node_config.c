@@ -86,9 +86,8 @@ static void fetch_again(struct fetch *f)
         return;
     }
     (void)snprintf(f->error->msg, sizeof f->error->msg, "%s",
-                   f->call.status != 0 ? "the API server does not answer"
-                                       : "no such ConfigMap, or "
-                                         "no right to read it");
+                   f->call.status != 0 ? "the API server is unavailable"
+                                       : "the ConfigMap does not exist, or access is denied");
     kube_client_close(f->client, fetch_closed, f);
 }
 
@@ -175,7 +174,7 @@ complete(const struct source *s, struct kvs_view text, struct buf *to, struct kv
         err = kube_yaml_read_into(e.doc, text, &limits, &fields, NULL, error);
     }
     if (err == 0 && text.len > 0 && !yyjson_mut_is_obj(fields)) {
-        (void)snprintf(error->msg, sizeof error->msg, "it has no fields");
+        (void)snprintf(error->msg, sizeof error->msg, "the configuration is not a YAML mapping");
         err = KVS_E_INVALID;
     }
     if (err == 0) {
@@ -240,7 +239,7 @@ static int configure(const struct source *s,
     if (err != 0) {
         (void)fprintf(stderr,
                       "keelson: the ConfigMap %s in kube-system is not used: %s. %s starts with "
-                      "what it had before\n",
+                      "its previous configuration\n",
                       s->map, why.msg, s->program);
         if (text_file_read(s->file, BYTES_MAX, &text, NULL) != 0) {
             buf_clear(&text); /* the first start */
@@ -271,6 +270,6 @@ int node_config_main(int argc, char **argv)
             return 127;
         }
     }
-    (void)fprintf(stderr, "keelson: run-configured is started by keelson start\n");
+    (void)fprintf(stderr, "keelson: run-configured is an internal command; use keelson start\n");
     return 2;
 }

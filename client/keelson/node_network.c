@@ -54,12 +54,12 @@ static int network_plug(const struct node *n, int machine, int own, struct kvs_e
                    "link add eth0 type veth peer name %s netns /proc/self/fd/%d\n", end, machine);
     err = network_batch(input, error);
     if (err != 0 || setns(machine, CLONE_NEWNET) != 0) {
-        return err != 0 ? err : network_fail(error, "the machine's network");
+        return err != 0 ? err : network_fail(error, "cannot enter the host's network namespace");
     }
     (void)snprintf(input, sizeof input, "link set %s master %s up\n", end, n->fabric.bridge);
     err = network_batch(input, error);
     if (setns(own, CLONE_NEWNET) != 0 && err == 0) {
-        err = network_fail(error, "the node's network");
+        err = network_fail(error, "cannot enter the node's network namespace");
     }
     return err;
 }
@@ -83,7 +83,7 @@ int node_connect(const struct node *n, struct kvs_error *error)
 
     if (machine < 0 || unshare(CLONE_NEWNET) != 0 ||
         (own = open("/proc/self/ns/net", O_RDONLY | O_CLOEXEC)) < 0) {
-        return network_fail(error, "a network of the node's own");
+        return network_fail(error, "cannot create the node's network namespace");
     }
     err = network_plug(n, machine, own, error);
     (void)close(machine);

@@ -99,8 +99,8 @@ void resolvers_warn(void)
     resolvers_find(&r);
     if (!r.are_reachable && (!r.has_loopback || geteuid() != 0)) {
         (void)fprintf(stderr,
-                      "keelson: warning: %s; pods resolve names of the cluster only, and images "
-                      "cannot be pulled by name\n",
+                      "keelson: warning: %s; pods resolve only cluster names, and images cannot be "
+                      "pulled by name\n",
                       r.has_loopback ? "without root, nodes cannot use a name server on loopback"
                                      : "/etc/resolv.conf has no name server");
     }

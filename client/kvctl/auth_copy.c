@@ -90,7 +90,7 @@ static int source_version(const struct auth_copy *c,
     }
     page = page_get_as(c->from_options, endpoint, "/metrics");
     if (page == NULL && c->copied.revision != 0) {
-        *ret_error = (struct kvs_error){KVS_E_UNAVAILABLE, "no answer from /metrics"};
+        *ret_error = (struct kvs_error){KVS_E_UNAVAILABLE, "no response from /metrics"};
         return ret_error->code;
     }
     *ret = (struct auth_version){
@@ -125,7 +125,7 @@ static int download_failed(const char *folder, int number, struct kvs_error *ret
 {
     ret_error->code = KVS_E_IO;
     (void)snprintf(ret_error->msg, sizeof ret_error->msg,
-                   "cannot keep a snapshot in %s (TMPDIR): %s", folder, strerror(number));
+                   "cannot store a snapshot in %s (TMPDIR): %s", folder, strerror(number));
     return ret_error->code;
 }
 

@@ -124,7 +124,7 @@ static void run(struct kvs_client *client,
             if (put_start(client, r, req, random) != 0) {
                 (void)pthread_mutex_lock(&r->lock);
                 r->in_flight--;
-                note_error(&r->result, "cannot send");
+                note_error(&r->result, "cannot send the request");
                 continue;
             }
             (void)pthread_mutex_lock(&r->lock);

@@ -147,7 +147,7 @@ static const struct flag user_add_flags[] = {
      "ask for the password at the terminal; false: read it from standard input"},
     {NULL, "new-user-password", FLAG_STRING, NULL, "", "the password"},
     {NULL, "no-password", FLAG_BOOL, NULL, "false",
-     "without a password: known by the common name of its certificate only"},
+     "create a user without a password, who authenticates by certificate common name"},
     FLAG_END,
 };
 
@@ -218,7 +218,7 @@ static int user_passwd_run(struct ctl *ctl)
 }
 
 static const struct flag user_get_flags[] = {
-    {NULL, "detail", FLAG_BOOL, NULL, "false", "show what the user's roles permit"},
+    {NULL, "detail", FLAG_BOOL, NULL, "false", "show the permissions of the user's roles"},
     FLAG_END,
 };
 
@@ -331,7 +331,7 @@ static int role_list_run(struct ctl *ctl)
 
 static const struct flag perm_flags[] = {
     {NULL, "prefix", FLAG_BOOL, NULL, "false", "all keys with this prefix"},
-    {NULL, "from-key", FLAG_BOOL, NULL, "false", "all keys from this one on"},
+    {NULL, "from-key", FLAG_BOOL, NULL, "false", "all keys that are equal or greater bytewise"},
     FLAG_END,
 };
 

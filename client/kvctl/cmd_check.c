@@ -169,7 +169,7 @@ static int perf_run(struct ctl *ctl)
     }
     burden.per_second = load->per_second;
     burden.in_flight_max = load->clients;
-    progress_begin(&progress, "Writing, in seconds", false);
+    progress_begin(&progress, "Writing (seconds)", false);
     burden_run(ctl->client, &burden, &progress, &r);
     code = check_clean(ctl);
     if (code != 0) {

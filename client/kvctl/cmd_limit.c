@@ -3,18 +3,17 @@
 #include "output.h"
 
 static const struct flag prefix_flags[] = {
-    {NULL, "keys", FLAG_I64, NULL, "-1",
-     "most keys that may exist under the prefix; 0: any number"},
+    {NULL, "keys", FLAG_I64, NULL, "-1", "maximum number of keys under the prefix; 0: unlimited"},
     {NULL, "bytes", FLAG_I64, NULL, "-1",
-     "most bytes of these keys and their values; 0: any number"},
+     "maximum size of these keys and their values in bytes; 0: unlimited"},
     {NULL, "writes", FLAG_I64, NULL, "-1",
-     "most write requests a second, at each member; 0: any number"},
+     "maximum write requests per second on each member; 0: unlimited"},
     FLAG_END,
 };
 
 static const struct flag user_flags[] = {
     {NULL, "writes", FLAG_I64, NULL, "-1",
-     "most write requests a second, at each member; 0: any number"},
+     "maximum write requests per second on each member; 0: unlimited"},
     FLAG_END,
 };
 
@@ -66,7 +65,7 @@ static int prefix_run(struct ctl *ctl)
         return ctl_fail(EXIT_BAD_ARGS, "limit prefix command needs a prefix; \"\" is all keys");
     }
     if (given == 0) {
-        return ctl_fail(EXIT_BAD_ARGS, "give --keys, --bytes or --writes; 0 ends the limit");
+        return ctl_fail(EXIT_BAD_ARGS, "specify --keys, --bytes or --writes; 0 removes the limit");
     }
     req.limit.prefix = ctl_view(ctl->args[0]);
     return limit_call(ctl, &req);
@@ -80,16 +79,16 @@ static int user_run(struct ctl *ctl)
         return ctl_fail(EXIT_BAD_ARGS, "limit user command needs the user's name");
     }
     if (take_maximum(ctl, "writes", &req.limit.max_writes) == 0) {
-        return ctl_fail(EXIT_BAD_ARGS, "give --writes; 0 ends the limit");
+        return ctl_fail(EXIT_BAD_ARGS, "specify --writes; 0 removes the limit");
     }
     req.limit.user = ctl_view(ctl->args[0]);
     return limit_call(ctl, &req);
 }
 
-const struct command command_limit_list = {"limit list", "",
-                                           "Lists limits and what is used of them", NULL, list_run};
+const struct command command_limit_list = {"limit list", "", "Lists limits and their usage", NULL,
+                                           list_run};
 const struct command command_limit_prefix = {"limit prefix", "[options] <prefix>",
-                                             "Limits what may be written under a prefix",
+                                             "Limits keys, bytes and write rate under a prefix",
                                              prefix_flags, prefix_run};
-const struct command command_limit_user = {
-    "limit user", "[options] <user>", "Limits how fast a user may write", user_flags, user_run};
+const struct command command_limit_user = {"limit user", "[options] <user>",
+                                           "Limits a user's write rate", user_flags, user_run};

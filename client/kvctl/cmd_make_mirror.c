@@ -13,15 +13,16 @@ enum { TXN_BYTES = 1 << 20, WAIT_MS = 200, TELL_S = 30 };
 static const struct flag mirror_flags[] = {
     {NULL, "prefix", FLAG_STRING, NULL, "", "Key-value prefix to mirror"},
     {NULL, "rev", FLAG_I64, NULL, "0", "Copy no keys, only the changes from this revision on"},
-    {NULL, "max-txn-ops", FLAG_U64, NULL, "128", "Largest transaction that the destination takes"},
-    {NULL, "dest-prefix", FLAG_STRING, NULL, "", "Prefix of the copies, in place of --prefix"},
-    {NULL, "no-dest-prefix", FLAG_BOOL, NULL, "false", "Copies have no prefix"},
+    {NULL, "max-txn-ops", FLAG_U64, NULL, "128",
+     "Maximum number of operations in a transaction at the destination"},
+    {NULL, "dest-prefix", FLAG_STRING, NULL, "", "Destination prefix that replaces --prefix"},
+    {NULL, "no-dest-prefix", FLAG_BOOL, NULL, "false", "Remove --prefix from the copied keys"},
     {NULL, "dest-cacert", FLAG_STRING, NULL, "",
      "CA file to verify the destination's servers with"},
     {NULL, "dest-cert", FLAG_STRING, NULL, "", "Client certificate file for the destination"},
-    {NULL, "dest-key", FLAG_STRING, NULL, "", "Its key"},
-    {NULL, "dest-user", FLAG_STRING, NULL, "", "The destination's username[:password]"},
-    {NULL, "dest-password", FLAG_STRING, NULL, "", "The password"},
+    {NULL, "dest-key", FLAG_STRING, NULL, "", "Client key file for the destination"},
+    {NULL, "dest-user", FLAG_STRING, NULL, "", "username[:password] for the destination"},
+    {NULL, "dest-password", FLAG_STRING, NULL, "", "Password for the destination"},
     {NULL, "dest-insecure-transport", FLAG_BOOL, NULL, "true",
      "Do not use TLS for a destination without a scheme"},
     FLAG_END,
@@ -270,7 +271,7 @@ static int mirror_run(struct ctl *ctl)
     }
     m.ops_max = (uint64_t)ctl_int(ctl, "max-txn-ops");
     if (m.ops_max == 0) {
-        return ctl_fail(EXIT_BAD_ARGS, "--max-txn-ops is at least 1");
+        return ctl_fail(EXIT_BAD_ARGS, "--max-txn-ops must be at least 1");
     }
     m.prefix = ctl_view(ctl_string(ctl, "prefix"));
     m.dest_prefix = *dest_prefix != '\0'              ? ctl_view(dest_prefix)
@@ -288,5 +289,5 @@ static int mirror_run(struct ctl *ctl)
 
 const struct command command_make_mirror = {
     "make-mirror", "[options] <destination>",
-    "Copies keys and their changes to another cluster, with revisions of its own", mirror_flags,
+    "Copies keys and their changes to another cluster, without preserving revisions", mirror_flags,
     mirror_run};

@@ -16,7 +16,7 @@ static const struct flag list_flags[] = {
 
 static const struct flag add_flags[] = {
     {NULL, "peer-urls", FLAG_STRING, NULL, "", "comma separated peer URLs for the new member"},
-    {NULL, "learner", FLAG_BOOL, NULL, "false", "the new member is a learner, without a vote"},
+    {NULL, "learner", FLAG_BOOL, NULL, "false", "add the member as a non-voting learner"},
     FLAG_END,
 };
 

@@ -3,13 +3,15 @@
 #include "migrate.h"
 
 static const struct flag migrate_flags[] = {
-    {NULL, "from", FLAG_STRING, NULL, "", "endpoints of the etcd that moves, comma-separated"},
-    {NULL, "from-cacert", FLAG_STRING, NULL, "", "CA file to verify it with (that of --cacert)"},
-    {NULL, "from-cert", FLAG_STRING, NULL, "", "client certificate for it (that of --cert)"},
-    {NULL, "from-key", FLAG_STRING, NULL, "", "its key (that of --key)"},
-    {NULL, "from-user", FLAG_STRING, NULL, "", "its username[:password]"},
+    {NULL, "from", FLAG_STRING, NULL, "", "endpoints of the source etcd, comma-separated"},
+    {NULL, "from-cacert", FLAG_STRING, NULL, "",
+     "CA file to verify the source with (default: --cacert)"},
+    {NULL, "from-cert", FLAG_STRING, NULL, "",
+     "client certificate file for the source (default: --cert)"},
+    {NULL, "from-key", FLAG_STRING, NULL, "", "client key file for the source (default: --key)"},
+    {NULL, "from-user", FLAG_STRING, NULL, "", "username[:password] for the source"},
     {NULL, "cut-over", FLAG_BOOL, NULL, "false",
-     "once everything is copied, let etcd refuse writes, compare, and end when it has stopped"},
+     "after catching up, block writes to etcd, compare the stores, and exit when etcd has stopped"},
     FLAG_END,
 };
 
@@ -69,8 +71,8 @@ static int migrate_run(struct ctl *ctl)
     int code;
 
     if (ctl->n_args != 0 || *ctl_string(ctl, "from") == '\0') {
-        return ctl_fail(EXIT_BAD_ARGS, "migrate takes no arguments, and --from with the endpoints "
-                                       "of etcd; --endpoints are those of kvstored");
+        return ctl_fail(EXIT_BAD_ARGS, "migrate takes no arguments; set --from to the etcd "
+                                       "endpoints and --endpoints to the kvstored endpoints");
     }
     code = interrupt_open(&interrupt);
     if (code == 0) {
@@ -92,5 +94,5 @@ static int migrate_run(struct ctl *ctl)
 
 const struct command command_migrate = {
     "migrate", "--from=ETCD [options]",
-    "Follows a running etcd into a cluster that was restored from its snapshot", migrate_flags,
+    "Replicates a running etcd to a cluster that was restored from its snapshot", migrate_flags,
     migrate_run};

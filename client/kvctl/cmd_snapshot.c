@@ -57,7 +57,8 @@ static bool sum_is_right(struct sum *s, uint8_t ret_sum[SHA256_BYTES])
 
 static const struct flag save_flags[] = {
     {NULL, "format", FLAG_STRING, NULL, "kvstored",
-     "kvstored, or etcd: a file for etcd's tools as well (an etcd's is always that)"},
+     "kvstored, or etcd for a file that etcd's tools can read too (an etcd server always writes "
+     "etcd)"},
     FLAG_END,
 };
 
@@ -118,7 +119,7 @@ static int save_stream(struct ctl *ctl, struct saving *s, const char *part)
         sha256_fini(&s->sum.sha);
         if (err == KVS_E_VERSION) {
             return ctl_fail(EXIT_ERROR,
-                            "the server's release cannot write etcd's format: update it");
+                            "this server version cannot write etcd's format; upgrade the server");
         }
         return s->saved_errno != 0
                    ? ctl_fail(EXIT_IO, "cannot write %s: %s", part, strerror(s->saved_errno))
@@ -160,7 +161,7 @@ static int save_run(struct ctl *ctl)
         return ctl_fail(EXIT_BAD_ARGS, "snapshot save expects one argument");
     }
     if (!s.etcd_format && strcmp(format, "kvstored") != 0) {
-        return ctl_fail(EXIT_BAD_ARGS, "unknown format \"%s\": kvstored or etcd", format);
+        return ctl_fail(EXIT_BAD_ARGS, "unknown format \"%s\": use kvstored or etcd", format);
     }
     if ((size_t)snprintf(part, sizeof part, "%s.part", path) >= sizeof part) {
         return ctl_fail(EXIT_BAD_ARGS, "the file name is too long");
@@ -262,7 +263,7 @@ static int status_run(struct ctl *ctl)
     code = kvs_snapshot_status(ctl->args[0], &inside, &error);
     if (code == KVS_E_DAMAGED) { /* the sum was right */
         return ctl_fail(EXIT_ERROR,
-                        "%s is complete, but damaged or no snapshot of kvstored or etcd (%s)",
+                        "%s is complete, but it is damaged or not a kvstored or etcd snapshot (%s)",
                         ctl->args[0], error.msg);
     }
     if (code != 0) {
@@ -291,12 +292,13 @@ static const struct flag restore_flags[] = {
      "Peer URLs of this member"},
     {NULL, "skip-hash-check", FLAG_BOOL, NULL, "false",
      "Skip the checksum (a file copied from a data directory has none)"},
-    {NULL, "wal-dir", FLAG_STRING, NULL, "", "Directory of the log, if it is to have its own"},
+    {NULL, "wal-dir", FLAG_STRING, NULL, "", "Separate directory for the write-ahead log"},
     {NULL, "bump-revision", FLAG_U64, NULL, "0",
-     "Continue so many revisions later; requires --mark-compacted"},
+     "Increase the revision by this amount; requires --mark-compacted"},
     {NULL, "mark-compacted", FLAG_BOOL, NULL, "false",
-     "Compact all history, so that clients with newer revisions begin anew"},
-    {NULL, "initial-memory-map-size", FLAG_NO_EFFECT, NULL, "", "Not needed here"},
+     "Compact all history, so that clients that saw newer revisions list again"},
+    {NULL, "initial-memory-map-size", FLAG_NO_EFFECT, NULL, "",
+     "Accepted for compatibility; no effect"},
     FLAG_END,
 };
 
@@ -308,11 +310,12 @@ static void choice_report(const struct ctl *ctl, const struct kvs_snapshot_choic
                      ctl->args[choice->newest], choice->term, choice->index);
     }
     if (choice->n_voters > 0 && choice->n_voters_given <= choice->n_voters / 2) {
-        (void)fprintf(stderr,
-                      "Warning: only %zu of this etcd cluster's %zu voting members given: writes "
-                      "that only the others have are missing. To be sure, restore again with the "
-                      "data directories of at least %zu members as arguments.\n",
-                      choice->n_voters_given, choice->n_voters, choice->n_voters / 2 + 1);
+        (void)fprintf(
+            stderr,
+            "Warning: only %zu of this etcd cluster's %zu voting members given: writes that "
+            "reached only the other members are missing. To include all writes, restore again with "
+            "the data directories of at least %zu members as arguments.\n",
+            choice->n_voters_given, choice->n_voters, choice->n_voters / 2 + 1);
     }
 }
 
@@ -332,7 +335,8 @@ static int restore_run(struct ctl *ctl)
         return ctl_fail(EXIT_BAD_ARGS, "snapshot restore requires exactly one argument");
     }
     if (how.mark_compacted != (how.bump_revision != 0)) {
-        return ctl_fail(EXIT_BAD_ARGS, "--bump-revision and --mark-compacted go together");
+        return ctl_fail(EXIT_BAD_ARGS,
+                        "--bump-revision and --mark-compacted must be used together");
     }
     kvs_node_options_init(&options);
     options.name = ctl_string(ctl, "name");

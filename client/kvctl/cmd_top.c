@@ -18,7 +18,7 @@
 enum { MEMBERS_MAX = 64, ASK_MS = 1000 };
 
 static const struct flag top_flags[] = {
-    {NULL, "interval", FLAG_LONG_DURATION_MS, NULL, "2s", "time between two looks"},
+    {NULL, "interval", FLAG_LONG_DURATION_MS, NULL, "2s", "refresh interval"},
     FLAG_END,
 };
 
@@ -304,7 +304,7 @@ static int top_run(struct ctl *ctl)
                                 : ctl_fail(EXIT_BAD_ARGS, "top command accepts no arguments");
 
     if (code == 0 && interval_ms == 0) {
-        code = ctl_fail(EXIT_BAD_ARGS, "--interval is above 0");
+        code = ctl_fail(EXIT_BAD_ARGS, "--interval must be greater than 0");
     }
     if (code != 0 || ctl_client(ctl) == NULL) {
         return code != 0 ? code : EXIT_BAD_CONNECTION;
@@ -334,5 +334,6 @@ static int top_run(struct ctl *ctl)
 }
 
 const struct command command_top = {
-    "top", "[options]", "Shows members, sizes, rates, latencies and watchers, live at a terminal",
-    top_flags, top_run};
+    "top", "[options]",
+    "Shows members, sizes, rates, latencies and watchers; refreshes on a terminal", top_flags,
+    top_run};

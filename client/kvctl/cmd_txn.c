@@ -53,7 +53,8 @@ static bool read_line(struct input *in)
     if (in->line[len] != '\n') {
         in->code = feof(stdin)
                        ? ctl_fail(EXIT_INVALID_INPUT, "EOF\nthe input ends in the middle of a line")
-                       : ctl_fail(EXIT_INVALID_INPUT, "a line has 2 MiB or more, or a zero byte");
+                       : ctl_fail(EXIT_INVALID_INPUT,
+                                  "a line is 2 MiB or longer, or contains a zero byte");
         return false;
     }
     in->line[len] = '\0';

@@ -147,7 +147,7 @@ wait_revision(struct migrate *m, struct kvs_client *client, const char *who, kvs
 static int users_failed(struct migrate *m, const struct kvs_error *error)
 {
     const char *advice =
-        !is_login_refused(error->code) ? "Try again, or begin again with a new copy"
+        !is_login_refused(error->code) ? "Try again, or start over from a new snapshot"
         : m->auth.to_failed ? "Run this again with a --user that etcd now accepts as root"
                             : "Run this again with a --from-user that has the role root";
 
@@ -232,8 +232,7 @@ static int comparison_end(struct migrate *m)
         progress_clear(&m->progress);
         return ctl_fail(EXIT_ERROR,
                         "the stores differ at revision %" PRId64
-                        ", first in the key %s. Begin again "
-                        "with a new copy",
+                        ", first in the key %s. Start over from a new snapshot",
                         keys->revision, keys->different);
     }
     (void)snprintf(text, sizeof text,
@@ -266,7 +265,7 @@ static int freeze(struct migrate *m)
         return ctl_fail_kvs(&error);
     }
     kvs_resp_free(resp);
-    say(m, "etcd refuses writes from now on (alarm NOSPACE; etcdctl alarm disarm takes it back)");
+    say(m, "etcd refuses writes from now on (alarm NOSPACE; to undo, run etcdctl alarm disarm)");
     m->phase = FROZEN;
     m->looked_ms = 0;
     return MIGRATE_GO_ON;
@@ -438,8 +437,8 @@ static int step(struct migrate *m, struct kvs_watch_reader *reader)
         progress_clear(&m->progress);
         return ctl_fail(EXIT_ERROR,
                         "etcd no longer has the changes after revision %" PRId64
-                        ", where the target "
-                        "is. Make its members from a new copy: kvctl snapshot save, then restore",
+                        ", the target's revision. Recreate its members from a new snapshot: kvctl "
+                        "snapshot save, then restore",
                         m->replay.sent);
     } else if (err != KVS_E_TIMEOUT) {
         return MIGRATE_AGAIN;
@@ -508,8 +507,8 @@ static int change_failed(struct migrate *m, const struct kvs_error *error)
     return ctl_fail(EXIT_ERROR, "cannot copy revision %" PRId64 ": %s. %s",
                     replay_done(&m->replay) + 1, error->msg,
                     too_large ? "Raise the target's --max-txn-ops and --max-request-bytes and run "
-                                "this again, or begin again with a new copy"
-                              : "Begin again with a new copy");
+                                "this again, or start over from a new snapshot"
+                              : "Start over from a new snapshot");
 }
 
 static int run(struct migrate *m)
@@ -531,7 +530,7 @@ static int run(struct migrate *m)
         if (target > m->source) {
             return ctl_fail(EXIT_ERROR,
                             "the target is at revision %" PRId64 ", etcd only at %" PRId64
-                            ": it is no copy of it",
+                            ": the target is not a copy of this etcd",
                             target, m->source);
         }
         code = follow(m, target);
@@ -570,8 +569,7 @@ static int migrate(struct migrate *m)
     }
     if (code == EXIT_INTERRUPTED) {
         progress_clear(&m->progress);
-        (void)fprintf(stderr,
-                      "stopped at revision %" PRId64 "; the same command goes on from there\n",
+        (void)fprintf(stderr, "stopped at revision %" PRId64 "; run the same command to resume\n",
                       replay_done(&m->replay));
     }
     return code;

@@ -57,10 +57,11 @@ static bool replay_diverged(struct replay *r, kvs_revision revision)
 {
     struct kvs_error error = {.code = KVS_E_CORRUPT};
 
-    (void)snprintf(error.msg, sizeof error.msg,
-                   "the target is no copy of the source: revision %" PRId64 " differs. Nobody else "
-                   "may write to it; begin again with a new copy",
-                   revision);
+    (void)snprintf(
+        error.msg, sizeof error.msg,
+        "the target is not a copy of the source: revision %" PRId64
+        " differs. No other client may write to the target; start over from a new snapshot",
+        revision);
     return replay_fail(r, &error);
 }
 
@@ -104,7 +105,7 @@ static void answered_cb(void *ctx, const struct kvs_error *error, const struct k
     struct kvs_error found = *error;
 
     if (error->code == 0 && !resp->succeeded) {
-        found = (struct kvs_error){KVS_E_AGAIN, "the target is not at the revision before"};
+        found = (struct kvs_error){KVS_E_AGAIN, "the target is not at the previous revision"};
     } else if (error->code == 0 && resp->header.revision != f->revision) {
         (void)replay_diverged(r, f->revision);
     }

@@ -99,14 +99,14 @@ key_read(const char *file, enum jws_key_form form, struct auth_jwt *jwt, struct 
     buf_init(&text);
     err = text_file_read(file, KEY_BYTES_MAX, &text, error);
     if (err == 0 && text.len == 0) {
-        err = fail(error, "an empty key: ", file);
+        err = fail(error, "empty key: ", file);
     }
     if (err == 0) {
         err = jws_key_read(buf_view(&text), form, &key);
         if (err == KVS_E_INVALID || (err == 0 && !jws_key_fits(key, jwt->method))) {
             err = fail(error, "not a key for this sign-method: ", file);
         } else if (err == 0 && jwt->key != NULL && !jws_key_equal(key, jwt->key)) {
-            err = fail(error, "public and private key do not belong together", "");
+            err = fail(error, "the public key does not match the private key", "");
         }
     }
     if (err == 0 && jwt->key == NULL) {

@@ -166,7 +166,8 @@ void metrics_process(struct buf *b)
     metrics_f64(b, "process_cpu_seconds_total", NULL,
                 (double)usage.ru_utime.tv_sec + (double)usage.ru_stime.tv_sec +
                     (double)(usage.ru_utime.tv_usec + usage.ru_stime.tv_usec) / 1e6);
-    metrics_head(b, "process_start_time_seconds", "gauge", "Start of the process, since 1970.");
+    metrics_head(b, "process_start_time_seconds", "gauge",
+                 "Process start time in seconds since the Unix epoch.");
     metrics_f64(b, "process_start_time_seconds", NULL, metrics_start_time_s());
     metrics_gauge(b, "process_open_fds", "Open file descriptors.", fds);
     metrics_gauge(b, "process_max_fds", "Limit of open file descriptors.", files.rlim_cur);

@@ -83,7 +83,7 @@ static int program_wait(const char *name, pid_t pid, int complaints, struct kvs_
     n = pread(complaints, text, sizeof text - 1, 0);
     text[n > 0 ? n : 0] = '\0';
     text[strcspn(text, "\n")] = '\0';
-    return program_fail(name, text[0] != '\0' ? text : "it failed", error);
+    return program_fail(name, text[0] != '\0' ? text : "failed without an error message", error);
 }
 
 int program_run(const char *const *argv,

@@ -107,8 +107,8 @@ path_position(const char *path, bool alone, struct position *p, struct kvs_error
     } else if (err == 0 || err == KVS_E_NOT_FOUND) {
         err = alone ? 0
                     : import_error(ret_error, KVS_E_INVALID,
-                                   "%s is not an etcd's data directory; only those can be given "
-                                   "several at a time",
+                                   "%s is not an etcd data directory; multiple arguments must all "
+                                   "be etcd data directories",
                                    path);
     }
     import_close(s);

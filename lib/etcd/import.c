@@ -161,8 +161,8 @@ static int import_leases(struct import *i)
 static int import_needs_etcd(const struct import *i, const char *what)
 {
     return import_error(i->error, KVS_E_INVALID,
-                        "cannot tell what etcd does with %s at the end of its log: start etcd "
-                        "again, run `kvctl snapshot save FILE`, and restore from that file",
+                        "cannot determine how etcd would apply %s at the end of its log: start "
+                        "etcd again, run `kvctl snapshot save FILE`, and restore from that file",
                         what);
 }
 
@@ -241,7 +241,7 @@ int import_run(const struct import_source *s,
     buf_fini(&i.entry);
     arena_fini(&i.arena);
     if (err != 0 && error.code == 0) {
-        err = import_fail(&i, err, "its data is not what an etcd writes");
+        err = import_fail(&i, err, "its data is not in etcd's format");
     }
     if (err != 0 && ret_error != NULL) {
         *ret_error = error;

@@ -66,7 +66,7 @@ static int segments_find(const struct import_source *source,
     if (s->n_segments == 0) {
         return import_error(ret_error, KVS_E_NOT_FOUND,
                             "%s has no log; if etcd kept it elsewhere (--wal-dir), make %s a link "
-                            "to there",
+                            "to that directory",
                             source->path, source->wal);
     }
     qsort(s->segments, s->n_segments, sizeof *s->segments, segment_compare);

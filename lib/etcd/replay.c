@@ -36,7 +36,7 @@ static int alarm_apply(struct etcd_replay *r, const struct apply_alarm *change)
     bool was_set = alarms_has_type(&r->alarms, alarm.type);
 
     if (change->activate && alarms_add(&r->alarms, &alarm) != 0) {
-        return etcd_replay_undecided(r, "so many alarms");
+        return etcd_replay_undecided(r, "this many alarms");
     }
     if (change->activate && !was_set) {
         r->before_36 = (struct etcd_checks){.no_space = alarm.type == KVS_ALARM_NOSPACE,
@@ -219,7 +219,7 @@ static int request_verdict(struct etcd_replay *r, const struct etcd_request *req
     int verdict;
 
     if (r->version > VERSION_NEWEST) {
-        return etcd_replay_undecided(r, "a request of a release after 3.6");
+        return etcd_replay_undecided(r, "a request from a release after 3.6");
     }
     verdict =
         verdict_under(r, r->version == 306 ? checks_of_alarms(&r->alarms) : r->before_36, request);

@@ -107,7 +107,7 @@ static int source_open(struct import_source *s, struct kvs_error *ret_error)
     }
     if (s->wal != NULL && flock(s->db.fd, LOCK_SH | LOCK_NB) != 0) {
         return import_error(ret_error, KVS_E_LOCKED,
-                            "an etcd is running on %s: stop it, or use a snapshot of it", s->path);
+                            "etcd is running on %s: stop it, or use a snapshot of it", s->path);
     }
     if (s->wal == NULL && bolt_recognise(s->db.bytes) != 0) {
         return KVS_E_NOT_FOUND;

@@ -25,7 +25,7 @@ void process_flags_add(struct flag_table *table, struct process_flags *p)
         {NULL, "profiling", FLAG_NO_EFFECT_BOOL, NULL, "false",
          "always off: /debug/pprof is Go's profiler"},
         {NULL, "contention-profiling", FLAG_NO_EFFECT_BOOL, NULL, "false",
-         "always off, as --profiling"},
+         "always off, like --profiling"},
         {NULL, "log-json-split-stream", FLAG_REFUSED_BOOL, NULL, "false",
          "all logs go to standard error"},
         {NULL, "log-text-split-stream", FLAG_REFUSED_BOOL, NULL, "false",
@@ -47,14 +47,14 @@ void process_flags_add_tls(struct flag_table *table, struct process_flags *p)
         {NULL, "tls-cipher-suites", FLAG_CSV, &p->tls.cipher_suites, "",
          "cipher suites to accept with TLS 1.2, by their IANA names"},
         {NULL, "tls-sni-cert-key", FLAG_LIST, &p->named_certificates, "",
-         "certificate for clients that ask for one of its names: CERT,KEY or CERT,KEY:NAME,*.NAME; "
-         "may be repeated"},
+         "certificate selected by server name (SNI): CERT,KEY or CERT,KEY:NAME,*.NAME; may be "
+         "repeated"},
         {NULL, "permit-address-sharing", FLAG_NO_EFFECT_BOOL, NULL, "true",
          "always on: ports are bound with SO_REUSEADDR"},
         {NULL, "permit-port-sharing", FLAG_REFUSED_BOOL, NULL, "false",
          "give each process its own address or port"},
         {NULL, "disable-http2-serving", FLAG_REFUSED_BOOL, NULL, "false",
-         "HTTP/2 is always offered beside HTTP/1.1"},
+         "HTTP/2 is always offered along with HTTP/1.1"},
     };
 
     flag_table_add(table, flags, ARRAY_LEN(flags));

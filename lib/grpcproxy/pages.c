@@ -129,7 +129,7 @@ static void metrics_on_data(void *ctx, struct kvs_view data)
 
     buf_append_view(&m->page, data);
     if (m->page.failed || m->page.len > PAGE_MAX_BYTES) {
-        rpc_exchange_cut(m->exchange, "too long a page");
+        rpc_exchange_cut(m->exchange, "response too large");
     }
 }
 
@@ -187,10 +187,11 @@ static void proxy_metrics_handle(struct pages *p, struct rpc_call *call)
 
     buf_init(&b);
     metrics_gauge(&b, "etcd_grpc_proxy_watchers_coalescing_total",
-                  "Watches of clients that share one at a member with others.",
+                  "Client watches that share a watch on a member.",
                   f->followers > f->feeds ? f->followers - f->feeds : 0);
     metrics_counter(&b, "etcd_grpc_proxy_events_coalescing_total",
-                    "Events that members were spared to send.", f->events_shared);
+                    "Events that members did not have to send because watches were shared.",
+                    f->events_shared);
     rpc_metrics_write(&b, p->server);
     metrics_process(&b);
     page_reply(call, 200, exposition, &b);

@@ -147,7 +147,7 @@ int tls_self_signed(const char *dir,
             if (error != NULL) {
                 error->code = KVS_E_TLS;
                 (void)snprintf(error->msg, sizeof error->msg,
-                               "cannot make a self-signed certificate in %.150s: %s", dir,
+                               "cannot create a self-signed certificate in %.150s: %s", dir,
                                errno != 0 ? strerror(errno) : "TLS library failed");
             }
             ERR_clear_error();

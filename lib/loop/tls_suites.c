@@ -111,8 +111,9 @@ static bool suites_apply(SSL_CTX *ctx, const char *names, bool as_go, struct kvs
     if (!ok && error != NULL) {
         error->code = KVS_E_TLS;
         (void)snprintf(error->msg, sizeof error->msg,
-                       unknown[0] != '\0' ? "unexpected TLS cipher suite \"%s\""
-                                          : "no cipher suite given is of an allowed TLS version",
+                       unknown[0] != '\0'
+                           ? "unexpected TLS cipher suite \"%s\""
+                           : "none of the given cipher suites belongs to an allowed TLS version",
                        unknown);
     }
     buf_fini(&old);

@@ -68,7 +68,7 @@ static int data_dir_etcd_segment(void *ctx, const char *name)
 static int data_dir_of_etcd(const char *dir, const char *etcds, struct kvs_error *ret_error)
 {
     return kvs_node_error(ret_error, KVS_E_INVALID,
-                          "%s is an etcd's. To bring its data along, stop that etcd, run kvctl "
+                          "%s belongs to etcd. To import its data, stop that etcd, run kvctl "
                           "snapshot restore %s --data-dir NEW, and start kvstored with NEW",
                           etcds, dir);
 }

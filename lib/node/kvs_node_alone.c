@@ -148,10 +148,13 @@ int kvs_node_go_alone(struct kvs_node *k,
         err = alone_begin_log(k, log);
     }
     if (err != 0) {
-        return kvs_node_error(ret_error, err, "cannot make this member a cluster of its own: %s",
+        return kvs_node_error(ret_error, err,
+                              "cannot create a one-member cluster from this member: %s",
                               kvs_strerror(err));
     }
-    log_warn(k->log, "this member goes on alone; start it without --force-new-cluster from now on",
-             LOG_HEX("local-member-id", k->member_id));
+    log_warn(
+        k->log,
+        "this member is now a one-member cluster; start it without --force-new-cluster from now on",
+        LOG_HEX("local-member-id", k->member_id));
     return kvs_node_open_log(k, wal_dir, log, ret_error);
 }

@@ -127,9 +127,9 @@ static const char *fetch_refusal_text(int status)
     case KVS_E_AGAIN:
         return "it has not applied enough of the log yet";
     case KVS_E_BUSY:
-        return "it is busy with another copy, or its disk does not answer";
+        return "it is busy with another copy, or its disk is stalled";
     case KVS_E_CORRUPT:
-        return "it has the alarm CORRUPT";
+        return "it has the CORRUPT alarm";
     default:
         return kvs_strerror(status);
     }

@@ -100,7 +100,8 @@ void kvs_node_set_log_levels(struct log *log, const char *list)
         if (item.len > 0 && !set_level(log, item)) {
             (void)snprintf(text, sizeof text, "%.*s", (int)(item.len < 79 ? item.len : 79),
                            (const char *)item.data);
-            log_warn(log, "left out of --log-package-levels: not a package and its level",
+            log_warn(log,
+                     "ignored an invalid entry in --log-package-levels; expected package=LEVEL",
                      LOG_STR("item", text));
         }
     }

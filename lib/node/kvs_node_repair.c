@@ -121,13 +121,14 @@ static int plan_read_log(struct repair *r, struct wal_recovered *ret_found, stru
 static const char *plan_obstacle(const struct repair *r, const struct wal_recovered *found)
 {
     if (r->k->options.force_new_cluster) {
-        return "--force-new-cluster allows no repair";
+        return "--force-new-cluster disables repair";
     }
     if (r->n_sources == 0) {
         return "no other member is known";
     }
     /* It may have lost an earlier disk, and only finds that out in its first term. */
-    return found->hard.vote == CORE_VOTE_NEW ? "this member has never met the others" : NULL;
+    return found->hard.vote == CORE_VOTE_NEW ? "this member has never connected to the others"
+                                             : NULL;
 }
 
 static int plan_store(struct repair *r, const struct wal_recovered *found, struct kvs_error *error)
@@ -242,7 +243,7 @@ static int attempt_install(struct repair *r,
     }
     if (ret_copy->index < index_min || (term != 0 && ret_copy->term != term)) {
         return repair_note(r, NULL, KVS_E_UNAVAILABLE,
-                           "the copy from %" PRIx64 " is not the one asked for", reply->member_id);
+                           "the copy from %" PRIx64 " is not the requested one", reply->member_id);
     }
     err = repair_files_replace_store(&k->paths, reply->file_bytes, !r->log_damaged);
     if (err != 0) {

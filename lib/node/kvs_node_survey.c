@@ -49,7 +49,7 @@ static int survey_member(struct repair *r,
         return err;
     }
     if (!reply.answer.settled || !survey_same_members(&reply.answer.cluster, &first->cluster)) {
-        return repair_note(r, &addr, KVS_E_UNAVAILABLE, "a change of members is under way");
+        return repair_note(r, &addr, KVS_E_UNAVAILABLE, "a membership change is in progress");
     }
     if (reply.answer.term != first->term) {
         return repair_note(r, &addr, KVS_E_UNAVAILABLE, "the members are in different terms");

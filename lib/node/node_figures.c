@@ -31,7 +31,8 @@ void node_figures_batch_end(struct node *n, uint64_t now_ms)
     n->batch_began_ms = 0;
     if (took_ms > FIGURES_SLOW_APPLY_MS) {
         n->stats.slow_applies++;
-        log_warn(n->env.log, "applying entries took long", LOG_DURATION("took", took_ms * 1000000));
+        log_warn(n->env.log, "applying entries took too long",
+                 LOG_DURATION("took", took_ms * 1000000));
     }
 }
 

@@ -53,7 +53,7 @@ static void levels_load(struct node_levels *l)
     len = got > LEVELS_SUM_BYTES ? (size_t)got - LEVELS_SUM_BYTES : 0;
     if (len == 0 || load_le64(bytes + len) != checksum64(bytes, len, 0) ||
         levels_merge(&l->table, view_make(bytes, len), &level) != 0) {
-        log_warn(l->node->env.log, "ignored a damaged file; the members are asked for their levels",
+        log_warn(l->node->env.log, "ignored a damaged file; querying the members for their levels",
                  LOG_STR("path", path));
     }
 }

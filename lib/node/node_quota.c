@@ -143,7 +143,7 @@ void node_quota_tick(struct node *n, uint64_t now_ms)
         n->clear_due_ms = now_ms + QUOTA_CLEAR_AFTER_MS;
     } else if (now_ms >= n->clear_due_ms && node_submit_quiet(n, &clear) == 0) {
         n->clear_due_ms = now_ms + QUOTA_CLEAR_AFTER_MS; /* again, if it is lost */
-        log_info(n->env.log, "there is space again, clearing the NOSPACE alarm");
+        log_info(n->env.log, "database space is available again, clearing the NOSPACE alarm");
     }
 }
 

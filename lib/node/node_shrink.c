@@ -35,7 +35,7 @@ static void first_shrink_done(struct node_shrink *s)
     struct mvcc_data_size size;
 
     if (s->status != 0) {
-        log_warn(n->env.log, "failed to defragment at the start",
+        log_warn(n->env.log, "failed to defragment at startup",
                  LOG_STR("error", kvs_strerror(s->status)));
         return;
     }

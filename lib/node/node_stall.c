@@ -17,9 +17,9 @@ const char *node_stalled(const struct node *n)
 {
     switch (replica_stalled(n->replica)) {
     case REPLICA_STALL_LOG:
-        return "the disk of the write-ahead log does not answer";
+        return "the disk of the write-ahead log is stalled";
     case REPLICA_STALL_STORE:
-        return "writes wait for the disk of the store";
+        return "writes are waiting for the disk of the store";
     case REPLICA_STALL_NONE:
         break;
     }

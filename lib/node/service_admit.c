@@ -45,9 +45,10 @@ static bool admit_host(const struct service *s, struct rpc_call *rpc)
     if ((peer != NULL && peer->tls) || admit_is_listed(s->hosts, admit_host_name(host))) {
         return true;
     }
-    (void)snprintf(text, sizeof text,
-                   "the host name \"%.*s\" is not in --host-whitelist; https needs no such list",
-                   host.len < 64 ? (int)host.len : 64, (const char *)host.data);
+    (void)snprintf(
+        text, sizeof text,
+        "the host name \"%.*s\" is not in --host-whitelist; the list does not apply to https",
+        host.len < 64 ? (int)host.len : 64, (const char *)host.data);
     rpc_fail(rpc, RPC_PERMISSION_DENIED, text);
     return false;
 }
@@ -79,7 +80,7 @@ bool service_http_admit(struct service *s, struct rpc_call *rpc)
         return false;
     }
     if (from_page && !admit_is_listed(s->origins, origin)) {
-        rpc_fail(rpc, RPC_PERMISSION_DENIED, "requests from this web page are not allowed");
+        rpc_fail(rpc, RPC_PERMISSION_DENIED, "requests from this origin are not allowed");
         return false;
     }
     if ((all || from_page) && admit_tell_page(rpc, all ? view_str("*") : origin) != 0) {

@@ -181,7 +181,7 @@ static const char *probe_serializable(struct service *s, int err)
 static const char *probe_linearizable(struct service *s, int err)
 {
     if (node_stalled(s->node) != NULL) {
-        return "not tried, since a disk does not answer";
+        return "skipped because a disk is stalled";
     }
     return err != 0 ? kvs_strerror(err) : NULL;
 }

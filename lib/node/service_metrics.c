@@ -37,14 +37,13 @@ static void metrics_server(struct buf *b, struct node *n, const struct replica_s
     metrics_counter(b, "etcd_server_heartbeat_send_failures_total",
                     "Heartbeats that this leader sent late.", stats->late_heartbeats);
     metrics_counter(b, "etcd_server_slow_apply_total",
-                    "Batches of entries that took long to apply.", stats->slow_applies);
-    metrics_counter(b, "etcd_server_slow_read_indexes_total", "Linearizable reads that took long.",
+                    "Batches of entries that were slow to apply.", stats->slow_applies);
+    metrics_counter(b, "etcd_server_slow_read_indexes_total", "Slow linearizable reads.",
                     stats->read_indexes_failed);
-    metrics_gauge(b, "kvstore_disk_stalled", "1 while a disk of this member does not answer.",
+    metrics_gauge(b, "kvstore_disk_stalled", "1 while a disk of this member is stalled.",
                   node_stalled(n) != NULL);
     metrics_counter(b, "kvstore_disk_stalls_total",
-                    "Times that a disk of this member did not answer for as long as an election "
-                    "takes.",
+                    "Times that a disk of this member stalled for as long as an election takes.",
                     r->stalls);
     metrics_gauge(b, "etcd_server_quota_backend_bytes",
                   "Database size in bytes that raises the NOSPACE alarm.",
@@ -233,9 +232,10 @@ void service_metrics_write(struct service *s, struct buf *b)
     replica_status(node_replica(s->node), status);
     metrics_server(b, s->node, status);
     metrics_store(b, s->node);
-    metrics_counter(b, "kvstore_repairs_total",
-                    "Times that this process replaced damaged data by another member's.",
-                    s->n_repairs);
+    metrics_counter(
+        b, "kvstore_repairs_total",
+        "Times that this process replaced damaged data with a copy from another member.",
+        s->n_repairs);
     metrics_disk(b, node_log_stats(s->node), mvcc_figures(node_mvcc(s->node)));
     metrics_peers(b, status);
     metrics_connections(b, node_config(s->node)->member_id, status);

@@ -402,7 +402,7 @@ static int restore_begin(struct restore *r)
         remove_folder(path);
         err = r->disk->make_dir(r->disk->ctx, path);
     }
-    return err != 0 ? restore_fail(r, err, "cannot make", path) : 0;
+    return err != 0 ? restore_fail(r, err, "cannot create", path) : 0;
 }
 
 /* Our database is the file itself. */
@@ -418,7 +418,7 @@ static int restore_own(struct restore *r, const char *path)
     }
     err = mvcc_snapshot_verify(data, NULL);
     if (err == KVS_E_DAMAGED) {
-        return kvs_node_error(r->error, err, "%s is damaged, or no snapshot of kvstored or etcd",
+        return kvs_node_error(r->error, err, "%s is damaged, or not a kvstored or etcd snapshot",
                               path);
     }
     return err != 0 ? restore_fail(r, err, "cannot read", path) : 0;
@@ -460,7 +460,7 @@ static int restore_name_one(struct restore *r, const char *part_name, const char
     if (err == 0) {
         err = disk->sync_dir(disk->ctx, r->options->data_dir);
     }
-    return err != 0 ? restore_fail(r, err, "cannot make", path) : 0;
+    return err != 0 ? restore_fail(r, err, "cannot create", path) : 0;
 }
 
 /* The order is what makes it safe: see the top. */
@@ -528,7 +528,7 @@ int kvs_snapshot_restore_as(const char *path,
     memcpy(&r.how, how, how->size < sizeof r.how ? how->size : sizeof r.how);
     if (r.how.bump_revision < 0 || (r.how.bump_revision > 0 && !r.how.mark_compacted)) {
         return kvs_node_error(ret_error, KVS_E_INVALID,
-                              "revisions can only be skipped forward, and with mark_compacted");
+                              "a revision bump must be positive and requires mark_compacted");
     }
     arena_init(&r.arena, 0);
     err = restore_check(&r);
@@ -576,7 +576,7 @@ int kvs_node_take_over(const struct kvs_node_options *options,
     r.member_id = restored.member_id;
     err = restore_run(&r, options->data_dir);
     if (err == 0) {
-        log_info(log, "took over what etcd's tools have restored",
+        log_info(log, "imported a data directory restored by etcd's tools",
                  LOG_STR("path", options->data_dir), LOG_HEX("cluster-id", r.cluster.cluster_id),
                  LOG_HEX("local-member-id", r.member_id));
     }

@@ -43,11 +43,11 @@ static void stall_find(struct replica *r)
     if (r->log_stalled && !was) {
         r->stalls++;
         log_warn(r->log,
-                 "the disk of the write-ahead log does not answer; check or replace it, or give "
-                 "the log a disk of its own with --wal-dir",
+                 "the disk of the write-ahead log is stalled; check or replace it, or move the log "
+                 "to a separate disk with --wal-dir",
                  LOG_DURATION("waited", waited * r->config.tick_ms * 1000000));
     } else if (was && !r->log_stalled) {
-        log_info(r->log, "the disk of the write-ahead log answers again");
+        log_info(r->log, "the disk of the write-ahead log has recovered");
     }
 }
 
@@ -55,9 +55,10 @@ void replica_store_stalled(struct replica *r, bool stalled)
 {
     if (stalled && !r->store_stalled) {
         r->stalls++;
-        log_warn(r->log, "writes wait for the disk of the store; check it, or use a faster one");
+        log_warn(r->log,
+                 "writes are waiting for the disk of the store; check it, or use a faster one");
     } else if (!stalled && r->store_stalled) {
-        log_info(r->log, "the disk of the store answers again");
+        log_info(r->log, "the disk of the store has recovered");
     }
     r->store_stalled = stalled;
 }
@@ -85,7 +86,7 @@ static void stall_hand_over(struct replica *r)
         return;
     }
     r->hand_over_tick = r->ticks + STALL_AGAIN_ELECTIONS * (uint64_t)r->config.election_ticks;
-    log_warn(r->log, "handing leadership to a member whose disk answers",
+    log_warn(r->log, "transferring leadership to a member with a working disk",
              LOG_HEX("peer-id", target));
     (void)replica_core_ok(r, core_transfer(r->core, target));
 }

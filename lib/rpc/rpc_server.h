@@ -376,7 +376,7 @@ void rpc_http_upgrade_websocket(struct rpc_call *c,
 /* ---- gRPC methods for clients that send and get JSON ---- */
 
 enum { RPC_JSON_MESSAGE_MAX = 16 * 1024 * 1024 }; /* of an answer, encoded as protobuf */
-#define RPC_JSON_TOO_LARGE "too large an answer for JSON: set a limit"
+#define RPC_JSON_TOO_LARGE "the response is too large for JSON: set a limit"
 
 struct rpc_json_method {
     const char *path; /* "/service/method", served by rpc_method */

@@ -140,7 +140,7 @@ static int read_version(struct cni_call *call, yyjson_mut_val *config, struct cn
         }
     }
     return cni_fail(fault, CNI_BAD_VERSION,
-                    "cniVersion \"%.50s\" is not supported; 0.3.0, 0.3.1, 0.4.0 and 1.0.0 are",
+                    "cniVersion \"%.50s\" is not supported; use 0.3.0, 0.3.1, 0.4.0 or 1.0.0",
                     wanted == NULL ? "" : wanted);
 }
 
@@ -157,11 +157,11 @@ static int read_subnets(struct cni_call *call, yyjson_mut_val *config, struct cn
 
         if (text.data == NULL || !kube_ip_range_parse(text, &range) ||
             range.bits > (range.ip.is_four ? 30 : 126)) {
-            return cni_fail(fault, CNI_BAD_CONFIG,
-                            "subnets: \"%.*s\" is no range with room for pods, such as "
-                            "10.244.1.0/24",
-                            (int)(text.len > 60 ? 60 : text.len),
-                            text.data == NULL ? "" : (const char *)text.data);
+            return cni_fail(
+                fault, CNI_BAD_CONFIG,
+                "subnets: \"%.*s\" is invalid or too small; expected a range such as 10.244.1.0/24",
+                (int)(text.len > 60 ? 60 : text.len),
+                text.data == NULL ? "" : (const char *)text.data);
         }
         is_six = !range.ip.is_four;
         if (call->has_subnet[is_six]) {
@@ -174,7 +174,7 @@ static int read_subnets(struct cni_call *call, yyjson_mut_val *config, struct cn
     return call->has_subnet[0] || call->has_subnet[1]
                ? 0
                : cni_fail(fault, CNI_BAD_CONFIG,
-                          "subnets: a list with the node's range of pod addresses is missing");
+                          "subnets: must list the node's pod address ranges");
 }
 
 static bool read_port(yyjson_mut_val *object, struct cni_port *port)
@@ -235,16 +235,16 @@ static int read_names(struct cni_call *call, yyjson_mut_val *config, struct cni_
     call->folder = text_of(config, "dataDir", "/var/lib/cni/networks");
     call->mtu = (uint32_t)bytes;
     if (call->network == NULL || !is_name(call->network)) {
-        return cni_fail(fault, CNI_BAD_CONFIG, "name: a network's name is missing or invalid");
+        return cni_fail(fault, CNI_BAD_CONFIG, "name: the network name is missing or invalid");
     }
     if (call->bridge == NULL || !is_interface(call->bridge)) {
-        return cni_fail(fault, CNI_BAD_CONFIG, "bridge: no name of an interface");
+        return cni_fail(fault, CNI_BAD_CONFIG, "bridge: invalid interface name");
     }
     if (call->folder == NULL || call->folder[0] != '/' || strlen(call->folder) > FOLDER_MAX_LEN) {
-        return cni_fail(fault, CNI_BAD_CONFIG, "dataDir: no absolute path");
+        return cni_fail(fault, CNI_BAD_CONFIG, "dataDir: must be an absolute path");
     }
     if ((bytes < 0 || bytes > MTU_MAX) && call->command != CNI_DEL) {
-        return cni_fail(fault, CNI_BAD_CONFIG, "mtu: no number from 0 to %d", MTU_MAX);
+        return cni_fail(fault, CNI_BAD_CONFIG, "mtu: must be a number from 0 to %d", MTU_MAX);
     }
     return 0;
 }
@@ -288,7 +288,7 @@ static int read_config(struct cni_call *call,
     call->dns = member_of(config, "dns");
     call->previous = member_of(config, "prevResult");
     if (code == 0 && call->command == CNI_CHECK && !yyjson_mut_is_obj(call->previous)) {
-        code = cni_fail(fault, CNI_BAD_CONFIG, "prevResult is missing, which CHECK compares with");
+        code = cni_fail(fault, CNI_BAD_CONFIG, "prevResult is missing; CHECK requires it");
     }
     return code;
 }
@@ -315,10 +315,10 @@ int cni_call_read(const struct cni_environment *environment,
         return code;
     }
     if (kube_json_read(config, &limits, &alc, &doc, &error) != 0) {
-        return cni_fail(fault, CNI_BAD_JSON, "the configuration is no valid JSON: %.180s",
+        return cni_fail(fault, CNI_BAD_JSON, "the configuration is not valid JSON: %.180s",
                         error.msg);
     }
     return yyjson_mut_is_obj(yyjson_mut_doc_get_root(doc))
                ? read_config(ret_call, yyjson_mut_doc_get_root(doc), arena, fault)
-               : cni_fail(fault, CNI_BAD_JSON, "the configuration is no JSON object");
+               : cni_fail(fault, CNI_BAD_JSON, "the configuration is not a JSON object");
 }

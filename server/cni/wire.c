@@ -85,8 +85,8 @@ int wire_open(struct wire *w, const struct cni_call *call, struct cni_fault *fau
     if (w->netns < 0) {
         return call->command == CNI_DEL
                    ? 0
-                   : cni_fail(fault, CNI_NO_CONTAINER, "CNI_NETNS: %.180s is no network namespace",
-                              path);
+                   : cni_fail(fault, CNI_NO_CONTAINER,
+                              "CNI_NETNS: %.180s is not a network namespace", path);
     }
     return is_same_file(w->netns, w->home)
                ? cni_fail(fault, CNI_BAD_ENVIRONMENT, "CNI_NETNS is the node's own namespace")
@@ -179,7 +179,7 @@ int wire_loopback(struct wire *w, bool on, struct wire_end *ret_end, struct cni_
     if (err == 0 && ((ret_end->flags & IFF_UP) != 0) != on) {
         err = switch_end(&w->pod, ret_end->index, on, NULL);
     }
-    return err == 0 ? 0 : wire_fail(f, "failed to switch", "lo", err);
+    return err == 0 ? 0 : wire_fail(f, "failed to set the state of", "lo", err);
 }
 
 /* --- addresses -------------------------------------------------------------------------------- */
@@ -432,9 +432,9 @@ int wire_join(struct wire *w,
     }
     return err == 0 ? 0
            : err == EEXIST
-               ? cni_fail(fault, CNI_FAILED, "container %.80s has an interface %s already",
+               ? cni_fail(fault, CNI_FAILED, "container %.80s already has an interface %s",
                           call->environment.container, call->environment.interface)
-               : wire_fail(fault, "failed to connect the pod with", call->bridge, err);
+               : wire_fail(fault, "failed to connect the pod to", call->bridge, err);
 }
 
 static int add_route(struct netlink *socket, int index, const struct kube_ip *via)
@@ -534,7 +534,7 @@ int wire_check(struct wire *w,
     err = err != 0 ? err : wire_find(&w->pod, interface, &pod);
     if (err == 0 && (end.index == 0 || end.master == 0 || pod.index == 0 ||
                      (end.flags & pod.flags & IFF_UP) == 0)) {
-        return cni_fail(fault, CNI_FAILED, "the pod's %s has no way to %s", interface,
+        return cni_fail(fault, CNI_FAILED, "the pod's %s is not connected to %s", interface,
                         call->bridge);
     }
     struct addresses a = {.index = pod.index, .wanted = &wanted};
@@ -547,7 +547,7 @@ int wire_check(struct wire *w,
                                                  sizeof head),
                                  route_listed, &route);
     if (err != 0) {
-        return wire_fail(fault, "failed to look at", interface, err);
+        return wire_fail(fault, "failed to inspect", interface, err);
     }
     (void)kube_ip_range_print(&wanted, text);
     return !a.has_wanted

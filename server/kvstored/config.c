@@ -61,7 +61,7 @@ static int config_apply_auth(const struct config *c, struct kvs_error *ret_error
 
     if (strcmp(c->node.auth_token, "simple") != 0 &&
         (len != strlen("jwt") || strncmp(c->node.auth_token, "jwt", len) != 0)) {
-        return config_fail(ret_error, "unknown --auth-token \"%s\": it is 'simple' or 'jwt,...'",
+        return config_fail(ret_error, "unknown --auth-token \"%s\": use 'simple' or 'jwt,...'",
                            c->node.auth_token);
     }
     if (c->node.bcrypt_cost < BCRYPT_COST_LEAST || c->node.bcrypt_cost > BCRYPT_COST_MOST) {

@@ -129,7 +129,7 @@ static int reader_items(struct reader *r, const struct flag *flag, struct buf *a
             buf_append_str(all, all->len > 0 ? "," : "");
             buf_append(all, item.data.scalar.value, item.data.scalar.length);
         } else if (!ended) {
-            err = reader_fail(r, &item, "%s must be a list of texts", flag->name);
+            err = reader_fail(r, &item, "%s must be a list of strings", flag->name);
         }
         yaml_event_delete(&item);
         if (err != 0) {
@@ -202,7 +202,7 @@ static int reader_section(struct reader *r, const struct section *section);
 static int reader_value(struct reader *r, const struct flag *flag, const yaml_event_t *value)
 {
     if (r->given[flag - r->flags->table]) {
-        return reader_fail(r, value, "%s is there twice", flag->name);
+        return reader_fail(r, value, "%s is set twice", flag->name);
     }
     r->given[flag - r->flags->table] = true;
     if (value->type == YAML_SCALAR_EVENT) {
@@ -222,7 +222,7 @@ static int reader_member(struct reader *r, const struct section *section, const 
     int err;
 
     if (key->type != YAML_SCALAR_EVENT) {
-        return reader_fail(r, key, "the name of a setting must be a text");
+        return reader_fail(r, key, "the name of a setting must be a string");
     }
     (void)snprintf(name, sizeof name, "%s", (const char *)key->data.scalar.value);
     for (size_t i = 0; i < ARRAY_LEN(sections) && section == NULL; i++) {
@@ -241,7 +241,7 @@ static int reader_member(struct reader *r, const struct section *section, const 
     } else if (value.type == YAML_MAPPING_START_EVENT) {
         err = reader_section(r, inner);
     } else if (value.type != YAML_SCALAR_EVENT || !yaml_is_null(scalar_text(&value))) {
-        err = reader_fail(r, &value, "%s must have settings below it", name);
+        err = reader_fail(r, &value, "%s must be a mapping of settings", name);
     }
     yaml_event_delete(&value);
     return err;
@@ -286,7 +286,7 @@ static int reader_document(struct reader *r)
             err = reader_section(r, NULL);
         } else if (event.type == YAML_SEQUENCE_START_EVENT ||
                    (event.type == YAML_SCALAR_EVENT && event.data.scalar.length > 0)) {
-            err = reader_fail(r, &event, "expected settings, one \"name: value\" a line");
+            err = reader_fail(r, &event, "expected settings, one \"name: value\" per line");
         }
         yaml_event_delete(&event);
     }

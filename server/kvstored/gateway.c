@@ -25,10 +25,10 @@ static int gateway_parse(struct gateway *g, int argc, char **argv, struct kvs_er
         {"Gateway", "listen-addr", FLAG_STRING, &g->listen_addr, "127.0.0.1:23790",
          "address to listen on"},
         {NULL, "endpoints", FLAG_STRING, &g->endpoints, "127.0.0.1:2379",
-         "members to pass connections on to, separated by commas"},
+         "members to forward connections to, separated by commas"},
         {NULL, "retry-delay", FLAG_DURATION_MS, &g->retry_delay_ms, "1m0s",
-         "how long a member that did not answer is only tried after the others"},
-        {NULL, "discovery-srv", FLAG_REFUSED, NULL, "", "name the members with --endpoints"},
+         "how long to try other members first after a member failed to respond"},
+        {NULL, "discovery-srv", FLAG_REFUSED, NULL, "", "list the members in --endpoints"},
         {NULL, "discovery-srv-name", FLAG_NO_EFFECT, NULL, "", "for --discovery-srv"},
         {NULL, "insecure-discovery", FLAG_NO_EFFECT_BOOL, NULL, "false", "likewise"},
         {NULL, "trusted-ca-file", FLAG_NO_EFFECT, NULL, "", "likewise"},
@@ -44,7 +44,7 @@ static int gateway_read_addresses(struct gateway *g, struct kvs_error *ret_error
     int err;
 
     if (net_addr_parse(g->listen_addr, &g->listen) != 0) {
-        return subcommand_fail(ret_error, "no host:port in --listen-addr", g->listen_addr);
+        return subcommand_fail(ret_error, "--listen-addr must be host:port", g->listen_addr);
     }
     err = subcommand_endpoints(g->endpoints, &g->listen, g->targets, TCP_PROXY_TARGETS_MAX,
                                &g->n_targets, ret_error);

@@ -37,7 +37,7 @@ struct grpc_proxy {
 
 static int proxy_parse(struct grpc_proxy *g, int argc, char **argv, struct kvs_error *ret_error)
 {
-    static const char stay[] = "a client stays with one member as long as that can be reached";
+    static const char stay[] = "a client stays with one member as long as that member is reachable";
     const struct flag table[] = {
         {"Clients", "listen-addr", FLAG_STRING, &g->listen_addr, "127.0.0.1:23790",
          "address to listen on"},
@@ -45,13 +45,13 @@ static int proxy_parse(struct grpc_proxy *g, int argc, char **argv, struct kvs_e
          "certificate to serve clients with TLS"},
         {NULL, "key-file", FLAG_STRING, &g->client_tls.key_file, "", "key of --cert-file"},
         {NULL, "trusted-ca-file", FLAG_STRING, &g->client_tls.ca_file, "",
-         "clients need a certificate signed by one of these"},
+         "CA that signs client certificates; clients must present one"},
         {NULL, "client-crl-file", FLAG_STRING, &g->client_tls.crl_file, "",
-         "certificates of clients that are revoked"},
+         "revocation list (CRL) for client certificates"},
         {NULL, "auto-tls", FLAG_BOOL, &g->auto_tls, "false",
          "serve clients with a self-signed certificate if --cert-file is not given"},
         {NULL, "self-signed-cert-validity", FLAG_UINT, &g->auto_tls_years, "1",
-         "years for which self-signed certificates are good"},
+         "validity of self-signed certificates in years"},
         {NULL, "data-dir", FLAG_STRING, &g->data_dir, "default.proxy",
          "directory for self-signed certificates"},
         {NULL, "listen-cipher-suites", FLAG_STRING, &g->client_tls.cipher_suites, "",
@@ -66,40 +66,39 @@ static int proxy_parse(struct grpc_proxy *g, int argc, char **argv, struct kvs_e
         {NULL, "grpc-keepalive-interval", FLAG_DURATION_MS, &g->options.ping_interval_ms, "2h",
          "interval between pings to a client"},
         {NULL, "grpc-keepalive-timeout", FLAG_DURATION_MS, &g->options.ping_timeout_ms, "20s",
-         "how long to wait for the answer to a ping before closing the connection"},
+         "how long to wait for the response to a ping before closing the connection"},
         {NULL, "metrics-addr", FLAG_STRING, &g->metrics_addr, "",
-         "URL to serve health and metrics on, too"},
+         "additional URL to listen on for /metrics and /health"},
         {NULL, "advertise-client-url", FLAG_STRING, &g->options.advertise, "127.0.0.1:23790",
-         "where clients reach this proxy: what they get as the list of members"},
+         "address of this proxy to advertise to clients in the member list"},
         {NULL, "resolver-prefix", FLAG_STRING, &g->options.resolver_prefix, "",
-         "key under which proxies register, so that clients get all of them"},
+         "key prefix under which proxies register; the member list then names all of them"},
         {NULL, "resolver-ttl", FLAG_UINT, &g->options.resolver_ttl_s, "0",
-         "seconds after which a proxy that is gone is forgotten"},
+         "TTL of a proxy's registration in seconds"},
         {"Cluster", "endpoints", FLAG_STRING, &g->endpoints, "127.0.0.1:2379",
-         "members to pass calls on to, separated by commas"},
-        {NULL, "cacert", FLAG_STRING, &g->member_tls.ca_file, "",
-         "who signs the certificates of members"},
-        {NULL, "cert", FLAG_STRING, &g->member_tls.cert_file, "", "certificate to show to members"},
+         "members to forward requests to, separated by commas"},
+        {NULL, "cacert", FLAG_STRING, &g->member_tls.ca_file, "", "CA file to verify members with"},
+        {NULL, "cert", FLAG_STRING, &g->member_tls.cert_file, "",
+         "client certificate for connections to members"},
         {NULL, "key", FLAG_STRING, &g->member_tls.key_file, "", "key of --cert"},
         {NULL, "insecure-skip-tls-verify", FLAG_BOOL, &g->member_tls.insecure_skip_verify, "false",
-         "accept any certificate of members"},
+         "do not verify the certificates of members"},
         {NULL, "dial-keepalive-time", FLAG_DURATION_MS, &g->options.member_ping_interval_ms, "10s",
-         "after so much silence a member with open calls is pinged; at least 5s"},
+         "idle time after which a member with open requests is pinged; at least 5s"},
         {NULL, "dial-keepalive-timeout", FLAG_DURATION_MS, &g->options.member_ping_timeout_ms, "6s",
-         "how long to wait for the answer before going to another member"},
+         "how long to wait for the response to a ping before switching to another member"},
         {NULL, "max-send-bytes", FLAG_U32, &g->send_max_bytes, "1572864",
          "maximum size of a message to members"},
         {NULL, "max-recv-bytes", FLAG_U32, &g->recv_max_bytes, "2147483647",
          "maximum size of a message from members"},
-        {NULL, "namespace", FLAG_STRING, &g->options.space, "",
-         "prefix that all keys of clients get"},
+        {NULL, "namespace", FLAG_STRING, &g->options.space, "", "prefix to add to all keys"},
         {"Other", "debug", FLAG_BOOL, &g->debug, "false", "log each call, except watches"},
         {NULL, "help", FLAG_BOOL, &g->help, "false", "print this text and exit"},
-        {NULL, "discovery-srv", FLAG_REFUSED, NULL, "", "name the members with --endpoints"},
+        {NULL, "discovery-srv", FLAG_REFUSED, NULL, "", "list the members in --endpoints"},
         {NULL, "discovery-srv-name", FLAG_NO_EFFECT, NULL, "", "for --discovery-srv"},
         {NULL, "insecure-discovery", FLAG_NO_EFFECT_BOOL, NULL, "false", "likewise"},
         {NULL, "endpoints-auto-sync-interval", FLAG_REFUSED, NULL, "0s",
-         "name the members with --endpoints"},
+         "list the members in --endpoints"},
         {NULL, "permit-without-stream", FLAG_NO_EFFECT_BOOL, NULL, "false", ""},
         {NULL, "experimental-leasing-prefix", FLAG_REFUSED, NULL, "",
          "reads are always answered by the cluster"},
@@ -140,7 +139,8 @@ static int proxy_check_resolver(const struct grpcproxy_options *o, struct kvs_er
     bool registers = o->resolver_prefix[0] != '\0';
 
     if (registers != (o->resolver_ttl_s > 0)) {
-        return subcommand_fail(ret_error, "--resolver-prefix and --resolver-ttl need each other",
+        return subcommand_fail(ret_error,
+                               "--resolver-prefix and --resolver-ttl must be used together",
                                registers ? o->resolver_prefix : "no prefix");
     }
     if (registers && o->advertise[0] == '\0') {
@@ -156,10 +156,10 @@ static int proxy_read_addresses(struct grpc_proxy *g, struct kvs_error *ret_erro
     int err;
 
     if (net_addr_parse(g->listen_addr, &o->listen) != 0) {
-        return subcommand_fail(ret_error, "no host:port in --listen-addr", g->listen_addr);
+        return subcommand_fail(ret_error, "--listen-addr must be host:port", g->listen_addr);
     }
     if (g->metrics_addr[0] != '\0' && net_addr_parse(g->metrics_addr, &o->metrics) != 0) {
-        return subcommand_fail(ret_error, "no URL in --metrics-addr", g->metrics_addr);
+        return subcommand_fail(ret_error, "--metrics-addr must be a URL", g->metrics_addr);
     }
     o->members = g->members;
     err = subcommand_endpoints(g->endpoints, &o->listen, g->members, GRPCPROXY_MEMBERS_MAX,
@@ -232,7 +232,7 @@ static int proxy_sign_itself(struct grpc_proxy *g, struct kvs_error *ret_error)
     char dir[SELF_SIGNED_PATH_MAX];
 
     if (g->auto_tls_years == 0) {
-        return subcommand_fail(ret_error, "--auto-tls needs more years",
+        return subcommand_fail(ret_error, "--auto-tls needs a validity of at least one year",
                                "--self-signed-cert-validity=0");
     }
     (void)snprintf(dir, sizeof dir, "%.4000s/fixtures/proxy", g->data_dir);

@@ -118,7 +118,7 @@ static int output_add(struct log_output *o, struct kvs_view name, struct kvs_err
     struct log_file *f = &o->files[o->n_files];
 
     if (o->n_files == OUTPUTS_MAX || name.len >= sizeof f->path) {
-        return output_fail(ret_error, KVS_E_INVALID, "", "too many or too long");
+        return output_fail(ret_error, KVS_E_INVALID, "", "too many outputs, or a path is too long");
     }
     o->n_files++;
     memcpy(f->path, name.data, name.len);

@@ -86,10 +86,12 @@ static int endpoint_parse(const char *text,
                           struct kvs_error *ret_error)
 {
     if (net_addr_parse(text, ret_endpoint) != 0) {
-        return subcommand_fail(ret_error, "no host:port or URL in --endpoints", text);
+        return subcommand_fail(ret_error, "an address in --endpoints is not host:port or a URL",
+                               text);
     }
     if (ret_endpoint->port == listen->port && endpoint_is_same(ret_endpoint, listen)) {
-        return subcommand_fail(ret_error, "--endpoints has the address of --listen-addr", text);
+        return subcommand_fail(ret_error, "--endpoints contains the address of --listen-addr",
+                               text);
     }
     return 0;
 }
@@ -110,10 +112,10 @@ int subcommand_endpoints(const char *list,
 
         (void)snprintf(text, sizeof text, "%.*s", (int)item.len, (const char *)item.data);
         if (item.len >= sizeof text) {
-            err = subcommand_fail(ret_error, "too long an address in --endpoints", text);
+            err = subcommand_fail(ret_error, "an address in --endpoints is too long", text);
         } else if (n == n_max) {
-            err = subcommand_fail(ret_error, "too many addresses in --endpoints, from this one on",
-                                  text);
+            err =
+                subcommand_fail(ret_error, "too many addresses in --endpoints, starting at", text);
         } else {
             err = endpoint_parse(text, listen, &ret_endpoints[n++], ret_error);
         }

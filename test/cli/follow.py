@@ -357,7 +357,7 @@ def test_limits(kvctl, server):
         assert text == 'prefix:"a/" keys:1/1 writes:1000/s\n', text
         for args, status, error in (
                 ("put a/2 v", 1, 'etcdserver: mvcc: database space exceeded: at most 1 keys under "a/"'),
-                ("limit prefix a/", 128, "give --keys, --bytes or --writes; 0 ends the limit"),
+                ("limit prefix a/", 128, "specify --keys, --bytes or --writes; 0 removes the limit"),
                 ("limit user", 128, "limit user command needs the user's name")):
             done = subprocess.run([kvctl, "--endpoints", cluster.endpoints[0], *args.split()],
                                   capture_output=True, text=True, timeout=60)

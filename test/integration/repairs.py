@@ -394,7 +394,7 @@ def no_repair_without_a_log_or_when_forced(server: str) -> None:
         zero(store_file(node))
         node.flags.append("--force-new-cluster")
         node.start()
-        ends(node, "--force-new-cluster allows no repair")
+        ends(node, "--force-new-cluster disables repair")
         node.flags.pop()
         for path in segments(node):
             os.unlink(path)
@@ -412,7 +412,7 @@ def no_repair_without_a_log_or_when_forced(server: str) -> None:
         ends(node, "has already been bootstrapped")
         zero(store_file(node))  # a copy would make it a founder of the others' term
         node.start()
-        ends(node, "this member has never met the others")
+        ends(node, "this member has never connected to the others")
         assert not any(said(other, "copying the store") for other in c.nodes)
 
 

@@ -85,7 +85,7 @@ def stalled_disk_of_the_leader(server):
             check_cluster(c, load)
         with open(old.log_path, encoding="utf-8") as log:
             said = log.read()
-        assert "handing leadership to a member whose disk answers" in said and "--wal-dir" in said, said[-2000:]
+        assert "transferring leadership to a member with a working disk" in said and "--wal-dir" in said, said[-2000:]
     return f"{len(load.acks)} writes"
 
 

@@ -28,7 +28,7 @@ def a_stopped_etcd_moves_over(server):
         with an_etcd(number, flags=flags) as (etcd, seen), Cluster(server, 3, start=False) as ours:
             node = etcd.nodes[0]
             said = kvctl(server, "snapshot", "restore", node.data_dir, "--data-dir", ours.nodes[0].data_dir, fails=True)
-            assert "an etcd is running on" in said, said
+            assert "etcd is running on" in said, said
             getattr(node, stop)()
             database = json.loads(kvctl(server, "-w", "json", "snapshot", "status", node.data_dir))
             assert (database["revision"] < seen.revision) == (stop == "kill"), database

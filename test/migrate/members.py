@@ -75,6 +75,6 @@ def the_newest_member_is_imported(server: str) -> None:
 
         stranger.nodes[0].stop()
         assert restored(server, stranger.nodes[0])[1:] == ("", "")
-        for other, reason in (stranger.nodes[0].data_dir, "different clusters"), (old.log_path, "not an etcd's data directory"):
+        for other, reason in (stranger.nodes[0].data_dir, "different clusters"), (old.log_path, "not an etcd data directory"):
             said = kvctl(server, "snapshot", "restore", old.data_dir, other, "--data-dir", etcd.folder + "/new", fails=True)
             assert reason in said, said

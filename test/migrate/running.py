@@ -188,5 +188,5 @@ def what_is_no_copy_is_not_written_to(server):
             there.call("Put", key=b"one more")
             before = contents(here)
             status, said = Migration(server, etcd, ours).wait_end()
-            assert status == 1 and "is no copy" in said, said
+            assert status == 1 and "is not a copy" in said, said
             assert contents(here) == before

@@ -229,7 +229,7 @@ static void test_damaged_files_are_refused(void **state)
     assert_refused(s, s->file, false, KVS_E_DAMAGED, "does not end with a checksum");
     for (off_t left = st.st_size - SUM_BYTES - 4096; left > 0; left -= 4096) {
         assert_int_equal(ftruncate(fd, left), 0);
-        assert_refused(s, s->file, true, KVS_E_DAMAGED, "no snapshot of kvstored or etcd");
+        assert_refused(s, s->file, true, KVS_E_DAMAGED, "not a kvstored or etcd snapshot");
     }
     assert_int_equal(ftruncate(fd, 0), 0);
     assert_refused(s, s->file, true, KVS_E_DAMAGED, "is empty");

@@ -534,7 +534,7 @@ static void test_pair(void **state)
     assert_false(kube_pki_request_is_of(buf_view(&pem), buf_view(&key)));
     assert_int_equal(kube_pki_check_pair(buf_view(&both), buf_view(&key), NULL, &life, &error),
                      KVS_E_TLS);
-    assert_string_equal(error.msg, "the private key is not the certificate's");
+    assert_string_equal(error.msg, "the private key does not match the certificate");
     buf_fini(&key);
     buf_fini(&pem);
     buf_fini(&cert);

@@ -64,7 +64,7 @@ int kube_pki_check_pair(struct kvs_view cert_text,
     } else if (key == NULL) {
         err = pki_error(error, KVS_E_TLS, "there is no private key");
     } else if (X509_check_private_key(cert, key) != 1) {
-        err = pki_error(error, KVS_E_TLS, "the private key is not the certificate's");
+        err = pki_error(error, KVS_E_TLS, "the private key does not match the certificate");
     } else if (subject != NULL && !is_subject(cert, subject)) {
         err =
             pki_error(error, KVS_E_INVALID, "the certificate is not for %s", subject->common_name);

@@ -30,7 +30,8 @@ int kube_pki_ensure_store(const char *dir,
 
     if (snprintf(folder, sizeof folder, "%s/store", dir) >= (int)sizeof folder) {
         error->code = KVS_E_INVALID;
-        (void)snprintf(error->msg, sizeof error->msg, "the path of the certificates is too long");
+        (void)snprintf(error->msg, sizeof error->msg,
+                       "the certificate directory's path is too long");
         return KVS_E_INVALID;
     }
     if (mkdir(folder, 0700) != 0 && errno != EEXIST) {

@@ -315,7 +315,8 @@ static X509_REQ *request_parse(struct kvs_view pem, struct kvs_error *error)
 
         request = d2i_X509_REQ(NULL, &at, len);
         if (request == NULL || at != der + len) {
-            (void)pki_error(error, KVS_E_INVALID, "the PEM block holds no certificate request");
+            (void)pki_error(error, KVS_E_INVALID,
+                            "the PEM block does not contain a certificate request");
             X509_REQ_free(request);
             request = NULL;
         }
