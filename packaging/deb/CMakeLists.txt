@@ -95,13 +95,13 @@ macro(describe component section text)
   set(CPACK_COMPONENT_${upper}_DESCRIPTION ${text})
 endmacro()
 describe(libkvstore0 libs "replicated key-value store with etcd's v3 API: library
- A store, and a client for stores, inside of a program.")
-describe(libkvstore-dev libdevel "replicated key-value store with etcd's v3 API: for programs in C
- Headers and what linkers need.")
+ An embeddable store and a client for kvstored and etcd.")
+describe(libkvstore-dev libdevel "replicated key-value store with etcd's v3 API: development files
+ Headers, static library, and pkg-config and CMake files for libkvstore.")
 describe(kvstored database "replicated key-value store with etcd's v3 API: server
- Takes etcd's flags, clients and data; kvctl brings the data along.")
-describe(kvctl database "replicated key-value store with etcd's v3 API: command line
- etcdctl's commands and more, for kvstored as well as for etcd.")
+ Accepts etcd's flags and clients. kvctl imports existing etcd data.")
+describe(kvctl database "replicated key-value store with etcd's v3 API: command-line client
+ Provides etcdctl's commands and some additional ones, for kvstored and etcd.")
 describe(keelson admin "Kubernetes in C
  API server, scheduler, controllers, kubelet, proxy and DNS server, and a program that starts them as a cluster on one
  machine.")
