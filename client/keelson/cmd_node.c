@@ -10,6 +10,8 @@
 #include <unistd.h>
 
 #include "base/attr.h"
+#include "base/file.h"
+#include "base/view.h"
 #include "command.h"
 #include "commands.h"
 #include "node.h"
@@ -117,8 +119,8 @@ static bool machines_are_there(const struct cluster *c)
     if (cluster_pid(c) == 0) {
         (void)fprintf(stderr, "keelson: the cluster is not running; start it with keelson start\n");
     } else if (c->saved.machines == 0) {
-        (void)fprintf(stderr, "keelson: this cluster only simulates nodes; keelson start says what "
-                              "containers need\n");
+        (void)fprintf(stderr, "keelson: this cluster only simulates nodes; keelson start lists the "
+                              "requirements for running containers\n");
     } else {
         return true;
     }
@@ -191,7 +193,7 @@ static int image_open(const char *path)
     }
     to = open("/tmp", O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
     while (to >= 0 && (len = read(from, bytes, sizeof bytes)) > 0) {
-        if (write(to, bytes, (size_t)len) != len) {
+        if (file_write_all(to, view_make(bytes, (size_t)len)) != 0) {
             (void)close(to);
             to = -1;
         }
@@ -264,8 +266,8 @@ int cmd_image_build(struct cluster *c, const char *name, const char *folder)
         return 1;
     }
     if (builder == NULL) {
-        (void)fprintf(stderr, "keelson: building images needs docker or podman; images from "
-                              "elsewhere: keelson image load FILE\n");
+        (void)fprintf(stderr, "keelson: building images needs docker or podman; to load an "
+                              "existing image, run keelson image load FILE\n");
         return 1;
     }
     fd = mkstemp(archive);

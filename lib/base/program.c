@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 #include "base/attr.h"
-#include "base/file_fill.h"
+#include "base/file.h"
 
 extern char **environ;
 
@@ -83,7 +83,7 @@ static int program_wait(const char *name, pid_t pid, int complaints, struct kvs_
     n = pread(complaints, text, sizeof text - 1, 0);
     text[n > 0 ? n : 0] = '\0';
     text[strcspn(text, "\n")] = '\0';
-    return program_fail(name, text[0] != '\0' ? text : "it failed", error);
+    return program_fail(name, text[0] != '\0' ? text : "failed without an error message", error);
 }
 
 int program_run(const char *const *argv,
@@ -99,7 +99,7 @@ int program_run(const char *const *argv,
         ends[i] = memfd_create("program", MFD_CLOEXEC);
         err = ends[i] < 0 ? KVS_E_NOMEM : err;
     }
-    if (err == 0 && (file_fill(ends[0], input) != 0 || lseek(ends[0], 0, SEEK_SET) != 0)) {
+    if (err == 0 && (file_write_all(ends[0], input) != 0 || lseek(ends[0], 0, SEEK_SET) != 0)) {
         err = KVS_E_NOMEM;
     }
     if (err == 0) {
