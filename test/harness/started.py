@@ -15,6 +15,7 @@ TESTS = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 sys.path.append(f"{TESTS}/mixed")
 
 import real_node  # noqa: E402
+from harness.kubectl import Kubectl  # noqa: E402
 from harness.processes import complaint, wait_until  # noqa: E402
 
 SKIPPED = 77
@@ -111,14 +112,12 @@ class Started:
         self.images = images
         self.dir = f"{tempfile.mkdtemp()}/c"
         self.kubeconfig = f"{self.dir}/kubeconfig"
+        self.kubectl = Kubectl(self.kubeconfig, f"--cache-dir={self.dir}.cache", timeout_s=3 * STEP_S)
         self.manifests = f"{self.dir}/manifests"
         self.nodes = ["minikube", *(f"minikube-m{number:02}" for number in range(2, machines + 1))]
 
     def keelson(self, command: str, *arguments: str, check: bool = True) -> str:
         return run([f"{self.bindir}/keelson", command, "--dir", self.dir, *arguments], check=check)
-
-    def kubectl(self, *arguments: str, stdin: str | None = None, check: bool = True) -> str:
-        return run(["kubectl", f"--kubeconfig={self.kubeconfig}", f"--cache-dir={self.dir}.cache", *arguments], stdin, check)
 
     def on_node(self, script: str, node: int = 0, check: bool = True) -> str:
         """Runs a shell script in a node."""

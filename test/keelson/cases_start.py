@@ -9,6 +9,7 @@ import subprocess
 from cases_delete import expect
 from harness.bench import listens
 from harness.keelson import STEP_S, free_row
+from harness.kubectl import Kubectl
 from harness.processes import wait_until
 
 
@@ -76,10 +77,7 @@ def case_encrypted_secrets(keelson):
         json.dump({"apiVersion": "apiserver.config.k8s.io/v1", "kind": "EncryptionConfiguration", "resources": [
             {"resources": ["secrets"], "providers": [{"secretbox": {"keys": [{"name": "a", "secret": "A" * 43 + "="}]}}]}]}, f)
 
-    def kubectl(*args):
-        return subprocess.run(["kubectl", f"--kubeconfig={folder}/kubeconfig", f"--cache-dir={keelson.folder}/cache", *args],
-                              capture_output=True, text=True, check=True).stdout
-
+    kubectl = Kubectl(f"{folder}/kubeconfig", f"--cache-dir={keelson.folder}/cache")
     for name, variables in ("first", {"KEELSON_APISERVER_ENCRYPTION_PROVIDER_CONFIG": config}), ("second", {}):
         keelson.start(folder, **variables)
         expect(kubectl("get", "secrets", "-o=name") == ("" if variables else "secret/first\n"), "the kept variable")

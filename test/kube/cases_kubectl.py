@@ -3,15 +3,15 @@ import json
 import os
 import re
 import shutil
-import subprocess
+
+from harness.kubectl import Kubectl
 
 KUBECTL = shutil.which("kubectl")
 
 
 def kubectl(server, line, status=0, stdin=None, editor=""):
-    done = subprocess.run([KUBECTL, *line.split()], input=stdin, capture_output=True, text=True, timeout=60,
-                          env={**os.environ, "KUBECONFIG": server.kubeconfig, "HOME": server.folder,
-                               "EDITOR": editor})
+    done = Kubectl(server.kubeconfig).run(*line.split(), input=stdin, text=True,
+                                          env={**os.environ, "HOME": server.folder, "EDITOR": editor})
     text = done.stdout + done.stderr
     if done.returncode != status:
         raise AssertionError(f"kubectl {line}: {done.returncode}\n{text}")

@@ -1,12 +1,12 @@
 """metrics.k8s.io: what nodes and pods use, from a kubelet of this test, as kubectl top and others read it."""
 import json
-import subprocess
 import time
 
 from cases_hollow import expect
 from cases_way import node
 from harness.hollow import STEP_S, HollowNodes
 from harness.kube import kubectls, make_client
+from harness.kubectl import Kubectl
 from harness.processes import wait_until
 
 GROUP = "/apis/metrics.k8s.io/v1beta1"
@@ -27,12 +27,6 @@ def page(used=None, pod="p", began=1600000000):
         if name:
             lines.append(f"container_start_time_seconds{labels} {began:e} {stamp}")
     return "\n".join(lines) + "\nscrape_error 0\n"
-
-
-def kubectl(server, program, *words):
-    done = subprocess.run([program, "--kubeconfig", server.kubeconfig, *words], capture_output=True, text=True, timeout=60,
-                          check=False)
-    return done.returncode, done.stdout, done.stderr
 
 
 def table(text):
@@ -109,19 +103,19 @@ def case_top_kubectl(server):
         allocatable = {"status": {"allocatable": {"cpu": "2", "memory": "1800Mi"}, "capacity": {"cpu": "2", "memory": "1800Mi"}}}
         server.call("PATCH", "/api/v1/nodes/n/status", allocatable, "application/merge-patch+json")
         for program in kubectls():
+            kubectl = Kubectl(server.kubeconfig, program=program)
             for words, want in (
                     (["nodes"], [["n", "500m", "25%", "900Mi", "50%"]]),
                     (["node", "n", "--no-headers"], None),
                     (["pods"], [["p", "350m", "120Mi"]]),
                     (["pod", "p", "--containers"], [["p", "main", "250m", "100Mi"], ["p", "side", "100m", "20Mi"]]),
                     (["pods", "-A", "--sort-by=cpu"], [["default", "p", "350m", "120Mi"]])):
-                code, out, err = kubectl(server, program, "top", *words)
-                rows = table(out)[1:]
-                expect(code == 0 and (want is None or close(rows, want)), (program, words, out, err))
-            code, out, err = kubectl(server, program, "get", "nodes.metrics.k8s.io")
-            expect(code == 0 and table(out)[0] == ["NAME", "CPU", "MEMORY", "WINDOW"] and table(out)[1][2] == "900Mi", (out, err))
-            code, out, err = kubectl(server, program, "get", "--raw", f"{GROUP}/nodes/n")
-            expect(code == 0 and json.loads(out)["kind"] == "NodeMetrics", (out, err))
+                out = kubectl("top", *words)
+                expect(want is None or close(table(out)[1:], want), (program, words, out))
+            out = kubectl("get", "nodes.metrics.k8s.io")
+            expect(table(out)[0] == ["NAME", "CPU", "MEMORY", "WINDOW"] and table(out)[1][2] == "900Mi", out)
+            out = kubectl("get", "--raw", f"{GROUP}/nodes/n")
+            expect(json.loads(out)["kind"] == "NodeMetrics", out)
 
 
 def close(rows, want):
@@ -135,8 +129,10 @@ def close(rows, want):
 def case_top_simulated(server):
     with HollowNodes(server, 2):
         for program in kubectls()[:1]:
-            code, _, err = kubectl(server, program, "top", "nodes")
-            expect(code == 1 and "metrics not available yet" in err and "simulated nodes and their pods have no" in err, err)
+            done = Kubectl(server.kubeconfig, program=program).run("top", "nodes", text=True)
+            expect(done.returncode == 1, done)
+            err = done.stderr
+            expect("metrics not available yet" in err and "simulated nodes and their pods have no" in err, err)
 
 
 def case_top_roles(server):

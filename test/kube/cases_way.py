@@ -19,6 +19,7 @@ from cases_hollow import expect
 from harness.duplex import Duplex
 from harness.https_server import ThreadingServer
 from harness.kube import STEP_S, kubectls
+from harness.kubectl import Kubectl
 from harness.kubelet import Kubelet
 
 KUBECTLS = kubectls()
@@ -244,25 +245,21 @@ def case_upgrade_copies(server, host):
         connection.close()
 
 
-def kubectl(server, program, *command, **options):
-    return subprocess.run([program, f"--kubeconfig={server.kubeconfig}", *command], capture_output=True, check=False,
-                          timeout=60, **options)
-
-
 def case_exec_kubectl(server):
     """Every kubectl at hand: exit codes, the end of stdin, much data each way."""
     expect(KUBECTLS, "no kubectl")
     data = os.urandom(1 << 20) * 10
     with node(server), tempfile.NamedTemporaryFile() as file:
         for program in KUBECTLS:
-            done = kubectl(server, program, "exec", "p", "--", "sh", "-c", "echo out; echo err >&2; exit 7")
+            kubectl = Kubectl(server.kubeconfig, program=program)
+            done = kubectl.run("exec", "p", "--", "sh", "-c", "echo out; echo err >&2; exit 7")
             expect((done.returncode, done.stdout) == (7, b"out\n") and b"err\n" in done.stderr, (program, done))
-            done = kubectl(server, program, "exec", "-i", "p", "--", "cat", input=b"x")
+            done = kubectl.run("exec", "-i", "p", "--", "cat", input=b"x")
             expect((done.returncode, done.stdout) == (0, b"x"), (program, done))
-            done = kubectl(server, program, "exec", "-i", "p", "--", "dd", "bs=64k", f"of={file.name}", input=data)
+            done = kubectl.run("exec", "-i", "p", "--", "dd", "bs=64k", f"of={file.name}", input=data)
             file.seek(0)
             expect(done.returncode == 0 and file.read() == data, (program, done))
-            done = kubectl(server, program, "exec", "p", "--", "cat", file.name)
+            done = kubectl.run("exec", "p", "--", "cat", file.name)
             expect((done.returncode, done.stdout == data) == (0, True), (program, done.stderr))
 
 

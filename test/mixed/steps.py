@@ -1,6 +1,5 @@
 """What every control plane has to do: roll out, heal and delete."""
-import subprocess
-
+import harness.kubectl
 from harness.processes import wait_until
 
 STEP_S = 180.0  # a kubelet of 1.20 lets go of deleted pods in rounds, once a minute
@@ -26,19 +25,11 @@ WORKLOADS = """---
 """
 
 
-class Kubectl:
+class Kubectl(harness.kubectl.Kubectl):
+    """In the namespace of WORKLOADS."""
+
     def __init__(self, kubeconfig: str) -> None:
-        self.command = ["kubectl", f"--kubeconfig={kubeconfig}", "--namespace=mixed"]
-
-    def __call__(self, *arguments: str, stdin: str | None = None) -> str:
-        done = subprocess.run([*self.command, *arguments], input=stdin, capture_output=True, text=True, check=False,
-                              timeout=STEP_S * 2)
-        if done.returncode != 0:
-            raise AssertionError(f"kubectl {' '.join(arguments)}: {done.stdout}{done.stderr}")
-        return done.stdout
-
-    def names(self, kind: str, *arguments: str) -> set[str]:
-        return set(self("get", kind, "-o", "name", *arguments).split())
+        super().__init__(kubeconfig, "--namespace=mixed", timeout_s=STEP_S * 2)
 
     def addresses(self) -> list[str]:
         """Where the service `web` is answered."""

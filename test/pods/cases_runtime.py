@@ -22,8 +22,7 @@ def case_exec_and_attach(s):
 def case_port_forward(s):
     s.pod("p", container(WEB, readinessProbe={"tcpSocket": {"port": 80}, "periodSeconds": 1}))
     s.wait_ready("p")
-    command = ["kubectl", f"--kubeconfig={s.cluster.kubeconfig}", f"--cache-dir={s.cluster.dir}.cache", f"--namespace={s.name}",
-               "port-forward", "--address=127.0.0.1", "p", ":80"]
+    command = [*s.cluster.kubectl.command, f"--namespace={s.name}", "port-forward", "--address=127.0.0.1", "p", ":80"]
     with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as forward:
         try:
             address = re.search(r"127\.0\.0\.1:\d+", forward.stdout.readline())[0]
