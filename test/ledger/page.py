@@ -8,30 +8,32 @@ HEAD = """# Unsupported fields and settings
 
 <!-- Written by test/ledger/check --write. Do not edit. -->
 
-This page lists every field of a `spec`, field of a configuration file and flag that Keelson knows but does not act on.
-None is accepted in silence. It is printed from the [ledger](../test/ledger/README.md), whose check sends each of them to the
-program. All others have a test of their effect.
+This page lists every `spec` field, configuration field and flag that Keelson knows but does not act on. None is accepted
+silently. The page is generated from the [ledger](../../test/ledger/README.md), whose check sends each of them to the program.
+All other fields and flags have a test of their effect. [Compatibility](compatibility.md) summarizes the missing features.
 
-A value in parentheses describes what Keelson does anyway, and is accepted without a message. So is an empty value.
+A value in parentheses is what Keelson does anyway. It is accepted without a message, and so is an empty value.
 """
 API = """
 ## API objects
 
-The API server stores a field with a warning all the same, since Kubernetes' own kubelets and controllers may be part of the
-cluster. kubectl prints the warning; warnings about the kubelet are given once the cluster has a node. On Keelson's kubelet, a pod
-with an unsupported kind of volume, or with `hostUsers: false`, does not start. Fields that are refused or dropped do not work in
-Kubernetes 1.32 either; most belong to a [feature gate](operations.md#feature-gates) that is off.
+A field marked "warning" is still stored, because the cluster may include Kubernetes' own kubelets and controllers. kubectl
+prints the warning. Warnings about the kubelet appear only if the cluster has a node. On Keelson's kubelet, a pod with an
+unsupported volume type or with `hostUsers: false` does not start.
+
+Refused and dropped fields do not work in Kubernetes 1.32 either. Most belong to a disabled
+[feature gate](control-plane.md#feature-gates).
 """
 SETTINGS = """
 ## Configuration files and flags
 
-A warning goes to standard error or to the log when the program starts. What is refused stops the start, and so does a flag that the
-program does not know. A feature gate of the kubelet that cannot be changed brings a warning, too.
+Warnings are written to standard error or to the log at startup. The program does not start with a refused setting or an
+unknown flag. The kubelet also warns about a feature gate that cannot be changed.
 """
 STORED_HEAD = """
 ## Stored for other programs
 
-As in Kubernetes, the API server checks and stores these fields for others to read.
+The API server validates and stores these fields for other programs to read.
 """
 
 
