@@ -2,11 +2,14 @@
 
 A block marked `console` has lines "$ command", each followed by its output. Ages, times and what is made at random may
 differ, and so may spaces; <node> is any node but node01, <any> any word.
+
+A block marked `sh` is a script that has to succeed. Its output is not compared, and the variables that it exports apply to
+all later commands. Other blocks are not run.
 """
 import difflib
 import re
 
-BLOCK = re.compile(r"^```console\n(.*?)^```$", re.M | re.S)
+PART = re.compile(r"^```(?P<kind>\w*)\n(?P<block>.*?)^```$|^#+ (?P<heading>[^\n]*)$", re.M | re.S)
 PLACEHOLDERS = {"<node>": r"(?!node01\b)(minikube|node\d+)", "<any>": r"\S+"}
 VARYING = (
     (r"[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}", "UID"),
@@ -49,15 +52,19 @@ def same(command, expected, output):
     return re.fullmatch(pattern, plain(output)) is not None
 
 
-def run_page(path, run, write=False):
-    """Runs its commands with run(command) -> output. Returns how many differ; `write` puts their output into the page."""
-    failed = 0
+def run_page(path, cluster, write=False, before=None):
+    """Runs its commands on a harness.walkthrough.Cluster. Returns how many differ; `write` puts their output into the page.
 
-    def run_block(match):
+    `before` maps headings to functions, which are called before the commands of that section.
+    """
+    failed = 0
+    pending = dict(before or {})
+
+    def run_console(block):
         nonlocal failed
         text = []
-        for command, expected in steps(match[1]):
-            output = run(command[2:])
+        for command, expected in steps(block):
+            output = cluster.run(command[2:])
             good = same(command, expected, output)
             failed += not good
             print("ok:" if good else "DIFFERS:", command.splitlines()[0][2:], flush=True)
@@ -67,8 +74,20 @@ def run_page(path, run, write=False):
             text += [command, expected if good else output]
         return "```console\n" + "\n".join(part for part in text if part) + "\n```"
 
+    def run_part(match):
+        if match["kind"] == "console":
+            return run_console(match["block"])
+        if match["kind"] == "sh":
+            cluster.script(match["block"])
+            print("ok:", "; ".join(match["block"].splitlines()), flush=True)
+        elif match["heading"] in pending:
+            pending.pop(match["heading"])()
+        return match[0]
+
     with open(path, encoding="utf-8") as f:
-        written = BLOCK.sub(run_block, f.read())
+        written = PART.sub(run_part, f.read())
+    if pending:
+        raise AssertionError(f"{path} lacks the headings {list(pending)}")
     if write:
         with open(path, "w", encoding="utf-8") as f:
             f.write(written)
