@@ -1,16 +1,11 @@
-"""Which differences are meant, as docs/store/compatibility.md lists them, and what is said of the others."""
+"""Reads the permitted differences from differences.txt and reports all others."""
 import fnmatch
 import os
 import re
 import subprocess
 from typing import NamedTuple
 
-ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
-# A line of docs/store/compatibility.md: "- `case/name` at `path` with a password against 3.4: reason". All
-# differences of the case have to be at such a path (".header", several with commas); without one, the
-# whole case is free. Without a version the line holds for any etcd, without "with a password" for
-# any run.
-INTENDED = re.compile(r"^- `([a-z0-9/*, -]+)`(?: at `([^`]+)`)?( with a password)?(?: against ([0-9.]+))?: (.+)", re.M)
+DIFFERENCES = os.path.join(os.path.dirname(os.path.abspath(__file__)), "differences.txt")
 
 
 def etcd_version(binary):
@@ -21,15 +16,19 @@ def etcd_version(binary):
 
 def read_intended(etcd, with_password=False):
     """(pattern of names, places, reason) of each difference to this etcd."""
-    version = etcd_version(etcd)
-    try:
-        with open(os.path.join(ROOT, "docs", "store", "compatibility.md")) as f:
-            return [(name, at.split(", ") if at else [""], reason)
-                    for names, at, password, against, reason in INTENDED.findall(f.read())
-                    if against in ("", version) and (with_password or not password)
-                    for name in re.split(r", (?=[a-z]+/)", names)]
-    except OSError:
-        return []
+    conditions = {"", etcd_version(etcd), "password" if with_password else ""}
+    intended = []
+    with open(DIFFERENCES, encoding="utf-8") as f:
+        for number, line in enumerate(f, 1):
+            if line.startswith("#") or not line.strip():
+                continue
+            fields = [field.strip() for field in line.split("|", 3)]
+            if len(fields) != 4 or not re.fullmatch(r"(password|\d+\.\d+)?", fields[2]):
+                raise SystemExit(f"{DIFFERENCES}:{number}: expected CASES | PLACES | WHEN | reason")
+            names, places, when, reason = fields
+            if when in conditions:
+                intended += [(name, places.split(", "), reason) for name in re.split(r", (?=[a-z]+/)", names)]
+    return intended
 
 
 def behind_proxy(etcd):
@@ -77,7 +76,7 @@ def report(results, intended):
 
 def print_failure(name, found):
     if not found:
-        print(f"FAILED {name}: docs/store/compatibility.md lists a difference that is not there")
+        print(f"FAILED {name}: test/compat/differences.txt lists a difference that no longer occurs")
         return
     print(f"FAILED {name}")
     for path, a, b in found[:12]:
