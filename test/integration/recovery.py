@@ -1,4 +1,4 @@
-"""The procedures of "When something is wrong" in docs/store/operations.md, each from the broken state."""
+"""The procedures of "When something is wrong" in docs/store/recovery.md, each from the broken state."""
 import errno
 import os
 import shutil
