@@ -153,7 +153,7 @@ bench: build ## ours and etcd 3.5 side by side, ROUNDS (3) times, also with TLS;
 	@bench/run --etcd $(BUILD)/etcd-3.5/etcd --rounds $(ROUNDS) $(BUILD)/bin
 	@bench/run --etcd $(BUILD)/etcd-3.5/etcd --rounds $(ROUNDS) secure $(BUILD)/bin
 	@bench/run --etcd $(BUILD)/etcd-3.5/etcd --rounds $(ROUNDS) store $(BUILD)/bin
-	@bench/kube $(BUILD)/bin
+	@bench/kube --rounds $(ROUNDS) --etcd $(BUILD)/etcd-3.5/etcd $(addprefix --real ,$(wildcard $(PEERS)/k134/bin)) $(BUILD)/bin
 	@bench/schedule $(BUILD)/bin
 
 fuzzers: need-deps

@@ -1,0 +1,145 @@
+"""The two API servers that bench/kube measures. Both listen on loopback only and use the same certificates."""
+import functools
+import json
+import os
+import re
+import shutil
+import ssl
+import subprocess
+import time
+import urllib.request
+from collections.abc import Callable
+from typing import Any
+
+from harness.processes import free_ports
+from harness.upstream import ADDRESS, with_our_defaults
+
+TIMEOUT_S = 120
+
+
+class Server:
+    """The processes of an API server and its store. Can be started repeatedly."""
+
+    def __init__(self, name: str, folder: str) -> None:
+        self.name = name
+        self.pki = f"{folder}/pki"
+        self.data = f"{folder}/{name}"
+        self.log = f"{folder}/{name}.log"
+        self.port: int = free_ports(1)[0]
+        self.processes: list[subprocess.Popen[bytes]] = []
+
+    def launch(self) -> None:
+        raise NotImplementedError
+
+    def spawn(self, *command: str) -> None:
+        with open(self.log, "ab") as log:
+            self.processes.append(subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log))
+
+    def start(self) -> float:
+        """Returns the milliseconds from the start of the first process until /readyz succeeds."""
+        begun = time.monotonic()
+        self.launch()
+        self.wait_for("/readyz")
+        ready_ms = (time.monotonic() - begun) * 1000
+        self.wait_for("/api/v1/namespaces/default")
+        return ready_ms
+
+    def stop(self) -> None:
+        """Shuts down cleanly and keeps the data."""
+        while self.processes:
+            self.processes[-1].terminate()
+            self.processes[-1].wait(TIMEOUT_S)
+            self.processes.pop()
+
+    def remove(self) -> None:
+        """Kills the processes and deletes the data."""
+        while self.processes:
+            process = self.processes.pop()
+            process.kill()
+            process.wait()
+        shutil.rmtree(self.data, ignore_errors=True)
+
+    @functools.cached_property
+    def context(self) -> ssl.SSLContext:
+        context = ssl.create_default_context(cafile=f"{self.pki}/ca.crt")
+        context.load_cert_chain(f"{self.pki}/admin.crt", f"{self.pki}/admin.key")
+        return context
+
+    def fetch(self, url: str) -> bytes:
+        with urllib.request.urlopen(url, context=self.context, timeout=TIMEOUT_S) as response:
+            return response.read()
+
+    def get(self, path: str) -> Any:
+        return json.loads(self.fetch(f"https://127.0.0.1:{self.port}{path}"))
+
+    def retry(self, what: str, attempt: Callable[[], object]) -> float:
+        """Calls `attempt` until it raises no OSError. Returns the milliseconds that this took."""
+        begun = time.monotonic()
+        while True:
+            try:
+                attempt()
+                return (time.monotonic() - begun) * 1000
+            except OSError as error:
+                waited = time.monotonic() - begun
+                if waited > TIMEOUT_S or any(process.poll() is not None for process in self.processes):
+                    with open(self.log, encoding="utf-8", errors="replace") as log:
+                        raise SystemExit(f"bench: {self.name}: {what}: {error}\n{''.join(log.readlines()[-10:])}") from None
+                # Precise to 2 %, without taking much CPU time from a slow start.
+                time.sleep(max(0.001, waited / 50))
+
+    def wait_for(self, path: str) -> float:
+        return self.retry(path, lambda: self.fetch(f"https://127.0.0.1:{self.port}{path}"))
+
+    def pids(self) -> list[int]:
+        return [process.pid for process in self.processes]
+
+    def rss_mb(self) -> float:
+        total_kb = 0
+        for pid in self.pids():
+            with open(f"/proc/{pid}/status", encoding="ascii") as file:
+                total_kb += int(re.findall(r"VmRSS:\s+(\d+)", file.read())[0])
+        return total_kb / 1024
+
+
+class Keelson(Server):
+    def __init__(self, folder: str, bindir: str) -> None:
+        super().__init__("Keelson", folder)
+        self.bindir = bindir
+        self.kubeconfig = f"{folder}/kubeconfig"
+
+    def launch(self) -> None:
+        self.spawn(f"{self.bindir}/kube-apiserver", "--store", f"embedded:{self.data}", "--cert-dir", self.pki,
+                   "--bind-address", "127.0.0.1", "--secure-port", str(self.port), "--write-kubeconfig", self.kubeconfig)
+
+    def create_certificates(self) -> None:
+        """The first start creates them, and writes the kubeconfig last."""
+        self.launch()
+        self.retry("first start", lambda: os.stat(self.kubeconfig))
+        self.remove()
+
+
+class Kubernetes(Server):
+    """Kubernetes' kube-apiserver with one etcd, and with Keelson's defaults for authorization and admission."""
+
+    def __init__(self, folder: str, real: str, etcd: str) -> None:
+        super().__init__("Kubernetes", folder)
+        self.apiserver = f"{real}/kube-apiserver"
+        self.etcd = etcd
+        self.client_url, self.peer_url = (f"http://127.0.0.1:{port}" for port in free_ports(2))
+
+    def versions(self) -> str:
+        return ", ".join(subprocess.check_output([program, "--version"], text=True).splitlines()[0]
+                         for program in (self.apiserver, self.etcd))
+
+    def launch(self) -> None:
+        self.spawn(self.etcd, "--data-dir", self.data, "--log-level", "error", "--listen-client-urls", self.client_url,
+                   "--advertise-client-urls", self.client_url, "--listen-peer-urls", self.peer_url,
+                   "--initial-advertise-peer-urls", self.peer_url, "--initial-cluster", f"default={self.peer_url}")
+        # An API server that starts before etcd would add its reconnection delay to the start time.
+        self.retry("etcd", lambda: self.fetch(f"{self.client_url}/health"))
+        self.spawn(self.apiserver, f"--etcd-servers={self.client_url}", "--bind-address=127.0.0.1", f"--secure-port={self.port}",
+                   f"--advertise-address={ADDRESS}", "--service-cluster-ip-range=10.96.0.0/16",
+                   f"--tls-cert-file={self.pki}/apiserver.crt", f"--tls-private-key-file={self.pki}/apiserver.key",
+                   f"--client-ca-file={self.pki}/ca.crt", f"--service-account-key-file={self.pki}/sa.pub",
+                   f"--service-account-signing-key-file={self.pki}/sa.key",
+                   "--service-account-issuer=https://kubernetes.default.svc", *with_our_defaults([]))
