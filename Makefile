@@ -153,7 +153,7 @@ bench: build ## benchmark the store against etcd 3.5, with and without TLS, then
 	@bench/run --etcd $(BUILD)/etcd-3.5/etcd --rounds $(ROUNDS) $(BUILD)/bin
 	@bench/run --etcd $(BUILD)/etcd-3.5/etcd --rounds $(ROUNDS) secure $(BUILD)/bin
 	@bench/run --etcd $(BUILD)/etcd-3.5/etcd --rounds $(ROUNDS) store $(BUILD)/bin
-	@bench/kube $(BUILD)/bin
+	@bench/kube --rounds $(ROUNDS) --etcd $(BUILD)/etcd-3.5/etcd $(addprefix --real ,$(wildcard $(PEERS)/k134/bin)) $(BUILD)/bin
 	@bench/schedule $(BUILD)/bin
 
 fuzzers: need-deps
