@@ -402,14 +402,14 @@ static void names_by_kind(void **state)
         {"certificates.k8s.io", "CertificateSigningRequest", "node-csr-7Q_Dg", "a/b"},
         {"", "Event", "Pod_a.17", "a%b"},
         {"events.k8s.io", "Event", "a.17", "Pod_a.17"},
-        {"example.com", "Service", "1svc", "A"},
     };
     struct kube_name_messages messages;
 
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
-        enum kube_name_rule rule =
-            kube_name_rule_of(view_str(cases[i].group), view_str(cases[i].kind));
+        const struct kube_resource *r = kube_resource_by_kind(
+            view_str(cases[i].group), view_str("v1"), view_str(cases[i].kind));
+        enum kube_name_rule rule = r->name_rule;
 
         assert_true(kube_name_check(rule, view_str(cases[i].good), false, &messages));
         assert_false(kube_name_check(rule, view_str(cases[i].bad), false, &messages));

@@ -9,6 +9,7 @@
 
 #include "base/view.h"
 #include "kube/object/json/json.h"
+#include "kube/object/kinds/strategy_int.h"
 #include "kube/object/openapi/discovery.h"
 #include "kube/object/rest/query.h"
 #include "kube/object/schema/schema.h"
@@ -336,6 +337,47 @@ static void test_table(void **state)
     }
 }
 
+/* Code compares ids, so two rows have the same id exactly if they name the same objects. */
+static void test_ids(void **state)
+{
+    (void)state;
+    for (enum kube_resource_id id = KUBE_RES_OTHER + 1; id < KUBE_RES_COUNT; id++) {
+        assert_int_equal(kube_resource_of(id)->id, id);
+    }
+    for (size_t i = 0; i < kube_resource_count(); i++) {
+        const struct kube_resource *r = kube_resource_at(i);
+        size_t versions = 0;
+
+        assert_int_not_equal(r->id, KUBE_RES_OTHER);
+        for (size_t k = 0; k < kube_resource_count(); k++) {
+            const struct kube_resource *other = kube_resource_at(k);
+            bool is_same = other == r || (r->storage != NULL && other->storage != NULL &&
+                                          strcmp(r->storage, other->storage) == 0);
+
+            assert_int_equal(other->id == r->id, is_same);
+            if (is_same) {
+                assert_int_equal(other->traits, r->traits);
+                versions++;
+            }
+        }
+        assert_int_equal(kube_resource_has_versions(r), versions > 1);
+    }
+}
+
+/* A new row without a strategy would be stored without validation. */
+static void test_stored_resources_have_a_strategy(void **state)
+{
+    (void)state;
+    for (size_t i = 0; i < kube_resource_count(); i++) {
+        const struct kube_resource *r = kube_resource_at(i);
+        const struct kube_strategy *s = kube_strategy_of(r);
+
+        if ((s->validate != NULL || s->prepare_create != NULL) != (r->storage != NULL)) {
+            fail_msg("%s", r->plural);
+        }
+    }
+}
+
 static size_t count_json(const struct buf *json, const char *list)
 {
     const struct kube_json_limits limits = {SIZE_MAX, KUBE_JSON_DEPTH_MAX};
@@ -399,6 +441,8 @@ int main(void)
         cmocka_unit_test(test_options),
         cmocka_unit_test(test_watch_of_one),
         cmocka_unit_test(test_table),
+        cmocka_unit_test(test_ids),
+        cmocka_unit_test(test_stored_resources_have_a_strategy),
         cmocka_unit_test(test_discovery_documents),
     };
 

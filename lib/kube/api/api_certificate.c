@@ -435,8 +435,7 @@ int api_certificate_check(struct api_call *c, struct kube_request *q, yyjson_mut
     struct kvs_view name = kube_meta_name(q->object);
     int err;
 
-    if (c->route.resource->custom != NULL ||
-        strcmp(c->route.resource->plural, "certificatesigningrequests") != 0) {
+    if (c->route.resource->id != KUBE_RES_CERTIFICATE_SIGNING_REQUEST) {
         return 0;
     }
     if (old != NULL) {

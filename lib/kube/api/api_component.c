@@ -1,6 +1,5 @@
 /* componentstatuses: deprecated, and still the first thing that many type. Nothing is stored: who
  * leads renews a lease, and the store is asked all the time. */
-#include <string.h>
 
 #include "base/attr.h"
 #include "base/view.h"
@@ -136,7 +135,7 @@ static void component_get(struct api_call *c)
 
 bool api_component(struct api_call *c)
 {
-    if (strcmp(c->route.resource->plural, "componentstatuses") != 0) {
+    if (c->route.resource->id != KUBE_RES_COMPONENT_STATUS) {
         return false;
     }
     if (c->route.action == KUBE_ACTION_LIST) {

@@ -1,6 +1,5 @@
 /* Questions about users, which store nothing: may I, may they, what may I, who am I, whose token is
  * this? The object that was sent comes back with its status filled in. */
-#include <string.h>
 
 #include "base/alloc.h"
 #include "base/clock.h"
@@ -322,16 +321,13 @@ static int review_token(struct review *r)
 
 /* --- the way of all --------------------------------------------------------------------------- */
 
-static const struct {
-    const char *resource;
-    int (*fill)(struct review *r);
-} reviews[] = {
-    {"selfsubjectaccessreviews", review_self_access},
-    {"subjectaccessreviews", review_access_of},
-    {"localsubjectaccessreviews", review_access_of},
-    {"selfsubjectrulesreviews", review_self_rules},
-    {"selfsubjectreviews", review_self},
-    {"tokenreviews", review_token},
+static int (*const reviews[KUBE_RES_COUNT])(struct review *r) = {
+    [KUBE_RES_SELF_SUBJECT_ACCESS_REVIEW] = review_self_access,
+    [KUBE_RES_SUBJECT_ACCESS_REVIEW] = review_access_of,
+    [KUBE_RES_LOCAL_SUBJECT_ACCESS_REVIEW] = review_access_of,
+    [KUBE_RES_SELF_SUBJECT_RULES_REVIEW] = review_self_rules,
+    [KUBE_RES_SELF_SUBJECT_REVIEW] = review_self,
+    [KUBE_RES_TOKEN_REVIEW] = review_token,
 };
 
 /* The metadata as that of any new object. */
@@ -390,15 +386,11 @@ static int review_run(struct review *r, int (*fill)(struct review *r))
 static void review_answer(struct api_call *c)
 {
     struct review r = {.call = c};
-    size_t i = 0;
     int err;
 
-    while (strcmp(c->route.resource->plural, reviews[i].resource) != 0) {
-        i++;
-    }
     api_request_init(c, &r.request);
     c->go_on = review_answer;
-    err = review_run(&r, reviews[i].fill);
+    err = review_run(&r, reviews[c->route.resource->id]);
     if (err == KVS_E_NOMEM) {
         kube_status_internal(&r.request.status, "out of memory");
     }
@@ -411,11 +403,9 @@ static void review_answer(struct api_call *c)
 
 bool api_review(struct api_call *c)
 {
-    for (size_t i = 0; i < sizeof reviews / sizeof reviews[0]; i++) {
-        if (strcmp(c->route.resource->plural, reviews[i].resource) == 0) {
-            review_answer(c);
-            return true;
-        }
+    if (reviews[c->route.resource->id] == NULL) {
+        return false;
     }
-    return false;
+    review_answer(c);
+    return true;
 }

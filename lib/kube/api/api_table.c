@@ -1,5 +1,4 @@
 /* Tables: what kubectl shows, made of the kind's printer. */
-#include <string.h>
 
 #include "base/attr.h"
 #include "base/view.h"
@@ -76,11 +75,11 @@ static void table_drop_annotations(const struct kube_resource *r, yyjson_mut_val
     if (r->custom != NULL) {
         return;
     }
-    if (strcmp(r->kind, "DaemonSet") == 0) {
+    if (r->id == KUBE_RES_DAEMON_SET) {
         kube_json_remove(annotations, "deprecated.daemonset.template.generation");
-    } else if (strcmp(r->kind, "Deployment") == 0) {
+    } else if (r->id == KUBE_RES_DEPLOYMENT) {
         kube_json_remove(annotations, "deprecated.deployment.rollback.to");
-    } else if (strcmp(r->kind, "HorizontalPodAutoscaler") == 0) {
+    } else if (r->id == KUBE_RES_HORIZONTAL_POD_AUTOSCALER) {
         autoscaler_annotations_remove(object);
     }
     if (yyjson_mut_obj_size(annotations) == 0) {

@@ -385,7 +385,7 @@ int kube_addresses_plan(struct kube_admission *a,
     struct kube_address_plan plan = {0};
 
     *ret_plan = plan;
-    if (!admit_is(a, "services/specs") || spec == NULL) {
+    if (!admit_is(a, KUBE_RES_SERVICE) || spec == NULL) {
         return 0;
     }
     a->edit = (struct kube_edit){.doc = a->doc};

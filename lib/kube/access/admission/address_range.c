@@ -283,7 +283,7 @@ static bool use_collect(struct kube_admission *a,
         a->edit.failed = true;
         return false;
     }
-    admit_walk_begin(a, "services/specs", view_str(""), &walk);
+    admit_walk_begin(a, KUBE_RES_SERVICE, view_str(""), &walk);
     while ((item = admit_walk_next(&walk)) != NULL) {
         use_add_service(a, ret_use, kind, item);
     }

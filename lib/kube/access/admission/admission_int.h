@@ -56,8 +56,8 @@ bool admit_set_has(const struct admit_set *set, struct kvs_view text);
 /* No plugins: the user in a new request for a certificate; a word on webhooks. */
 admit_fn admit_requester;
 
-/* True if the request is about the object itself, of the resource stored under `storage`. */
-bool admit_is(const struct kube_admission *a, const char *storage);
+/* True if the request is for an object of this resource, not for a subresource. */
+bool admit_is(const struct kube_admission *a, enum kube_resource_id id);
 
 /* `pods "web" is forbidden: ...`; the chain ends. */
 void admit_forbid(struct kube_admission *a, const char *format, ...) KVS_PRINTF(2, 3);
@@ -70,12 +70,12 @@ struct kvs_view admit_name(const struct kube_admission *a);
 /* An object of the caches; NULL if it is not there, or after a failure. `namespace` empty: the
  * resource has none. */
 const struct kube_item *admit_get(struct kube_admission *a,
-                                  const char *storage,
+                                  enum kube_resource_id id,
                                   struct kvs_view namespace,
                                   struct kvs_view name);
 /* The same, parsed into the request's document. */
 yyjson_mut_val *admit_find(struct kube_admission *a,
-                           const char *storage,
+                           enum kube_resource_id id,
                            struct kvs_view namespace,
                            struct kvs_view name);
 yyjson_mut_val *admit_parse(struct kube_admission *a, const struct kube_item *item);
@@ -88,7 +88,7 @@ struct admit_walk {
 };
 
 void admit_walk_begin(const struct kube_admission *a,
-                      const char *storage,
+                      enum kube_resource_id id,
                       struct kvs_view namespace,
                       struct admit_walk *ret_walk);
 /* NULL at the end. */

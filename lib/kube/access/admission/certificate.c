@@ -8,7 +8,8 @@ void admit_requester(struct kube_admission *a)
     yyjson_mut_val *info = NULL;
     yyjson_mut_val *spec;
 
-    if (a->operation != KUBE_OPERATION_CREATE || !admit_is(a, "certificatesigningrequests")) {
+    if (a->operation != KUBE_OPERATION_CREATE ||
+        !admit_is(a, KUBE_RES_CERTIFICATE_SIGNING_REQUEST)) {
         return;
     }
     if (a->user != NULL) {

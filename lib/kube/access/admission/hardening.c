@@ -41,7 +41,7 @@ static bool pull_concerns(struct kube_admission *a)
     struct admit_set before;
     struct admit_set now;
 
-    if (!admit_is(a, "pods") || a->operation == KUBE_OPERATION_DELETE) {
+    if (!admit_is(a, KUBE_RES_POD) || a->operation == KUBE_OPERATION_DELETE) {
         return false;
     }
     before = images_of(a, a->old);
@@ -100,7 +100,7 @@ void admit_external_ips(struct kube_admission *a)
     struct admit_set before;
     yyjson_mut_val *ip;
 
-    if (!admit_is(a, "services/specs")) {
+    if (!admit_is(a, KUBE_RES_SERVICE)) {
         return;
     }
     before = admit_set_new(a, at.max);
@@ -124,7 +124,8 @@ void admit_anti_affinity(struct kube_admission *a)
                                       "requiredDuringSchedulingIgnoredDuringExecution");
     yyjson_mut_val *term;
 
-    while (a->err == 0 && admit_is(a, "pods") && (term = yyjson_mut_arr_iter_next(&at)) != NULL) {
+    while (a->err == 0 && admit_is(a, KUBE_RES_POD) &&
+           (term = yyjson_mut_arr_iter_next(&at)) != NULL) {
         if (!kube_json_is(term, "topologyKey", hostname)) {
             admit_forbid(a,
                          "affinity.PodAntiAffinity.RequiredDuringScheduling has TopologyKey %s but "
@@ -146,20 +147,11 @@ void admit_deny(struct kube_admission *a)
 
 enum { SPEC_DEPTH_MAX = 5 };
 
-/* Where each kind has its pod spec. */
-static const struct {
-    const char *kind;
-    const char *steps[SPEC_DEPTH_MAX + 1];
-} pod_specs[] = {
-    {"Pod", {"spec"}},
-    {"PodTemplate", {"template", "spec"}},
-    {"ReplicationController", {"spec", "template", "spec"}},
-    {"ReplicaSet", {"spec", "template", "spec"}},
-    {"Deployment", {"spec", "template", "spec"}},
-    {"StatefulSet", {"spec", "template", "spec"}},
-    {"DaemonSet", {"spec", "template", "spec"}},
-    {"Job", {"spec", "template", "spec"}},
-    {"CronJob", {"spec", "jobTemplate", "spec", "template", "spec"}},
+static const char *const pod_spec_paths[][SPEC_DEPTH_MAX + 1] = {
+    [KUBE_POD_SPEC_OWN] = {"spec"},
+    [KUBE_POD_SPEC_IN_TEMPLATE] = {"template", "spec"},
+    [KUBE_POD_SPEC_IN_SPEC_TEMPLATE] = {"spec", "template", "spec"},
+    [KUBE_POD_SPEC_IN_JOB_TEMPLATE] = {"spec", "jobTemplate", "spec", "template", "spec"},
 };
 
 static bool is_host_process(yyjson_mut_val *owner)
@@ -227,13 +219,9 @@ void admit_privileged(struct kube_admission *a)
 {
     const struct kube_resource *r = a->route->resource;
 
-    if (a->config == NULL || a->config->allows_privileged || r->custom != NULL ||
+    if (a->config == NULL || a->config->allows_privileged || r->pod_spec == KUBE_POD_SPEC_NONE ||
         (a->route->sub != KUBE_SUB_NONE && a->route->sub != KUBE_SUB_EPHEMERALCONTAINERS)) {
         return;
     }
-    for (size_t i = 0; i < ARRAY_LEN(pod_specs); i++) {
-        if (strcmp(r->kind, pod_specs[i].kind) == 0) {
-            privileged_check(a, pod_specs[i].steps);
-        }
-    }
+    privileged_check(a, pod_spec_paths[r->pod_spec]);
 }

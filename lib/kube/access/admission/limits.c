@@ -10,8 +10,8 @@
 
 static bool limits_concern(const struct kube_admission *a)
 {
-    return (admit_is(a, "pods") && a->operation == KUBE_OPERATION_CREATE) ||
-           (admit_is(a, "persistentvolumeclaims") && a->operation != KUBE_OPERATION_DELETE);
+    return (admit_is(a, KUBE_RES_POD) && a->operation == KUBE_OPERATION_CREATE) ||
+           (admit_is(a, KUBE_RES_PERSISTENT_VOLUME_CLAIM) && a->operation != KUBE_OPERATION_DELETE);
 }
 
 /* --- defaults --------------------------------------------------------------------------------- */
@@ -123,10 +123,10 @@ void admit_limits_mutate(struct kube_admission *a)
     struct admit_walk walk;
     const struct kube_item *item;
 
-    if (!limits_concern(a) || !admit_is(a, "pods")) {
+    if (!limits_concern(a) || !admit_is(a, KUBE_RES_POD)) {
         return;
     }
-    admit_walk_begin(a, "limitranges", a->route->namespace, &walk);
+    admit_walk_begin(a, KUBE_RES_LIMIT_RANGE, a->route->namespace, &walk);
     while ((item = admit_walk_next(&walk)) != NULL) {
         struct buf note;
         struct buf text;
@@ -351,7 +351,7 @@ static void limits_check_range(struct findings *f, yyjson_mut_val *range)
 {
     yyjson_mut_val *limits = kube_json_get(kube_json_get(range, "spec"), "limits");
     yyjson_mut_arr_iter at = yyjson_mut_arr_iter_with(limits);
-    bool is_pod = admit_is(f->a, "pods");
+    bool is_pod = admit_is(f->a, KUBE_RES_POD);
     yyjson_mut_val *limit;
 
     while ((limit = yyjson_mut_arr_iter_next(&at)) != NULL) {
@@ -375,7 +375,7 @@ void admit_limits_validate(struct kube_admission *a)
     if (!limits_concern(a)) {
         return;
     }
-    admit_walk_begin(a, "limitranges", a->route->namespace, &walk);
+    admit_walk_begin(a, KUBE_RES_LIMIT_RANGE, a->route->namespace, &walk);
     while (a->err == 0 && (item = admit_walk_next(&walk)) != NULL) {
         struct findings f = {.a = a};
 

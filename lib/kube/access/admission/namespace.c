@@ -54,13 +54,13 @@ void admit_namespace(struct kube_admission *a)
     const struct kube_item *found;
     struct kvs_view phase;
 
-    if (a->operation == KUBE_OPERATION_DELETE && admit_is(a, "namespaces")) {
+    if (a->operation == KUBE_OPERATION_DELETE && admit_is(a, KUBE_RES_NAMESPACE)) {
         namespace_keep(a);
     }
     if (a->operation != KUBE_OPERATION_CREATE || namespace.len == 0) {
         return;
     }
-    found = admit_get(a, "namespaces", view_str(""), namespace);
+    found = admit_get(a, KUBE_RES_NAMESPACE, view_str(""), namespace);
     if (found == NULL) {
         namespace_is_missing(a, namespace);
     } else if (kube_item_field(found, view_str("status.phase"), &phase) &&
@@ -71,7 +71,7 @@ void admit_namespace(struct kube_admission *a)
 
 yyjson_mut_val *admit_own_namespace(struct kube_admission *a)
 {
-    yyjson_mut_val *found = admit_find(a, "namespaces", view_str(""), a->route->namespace);
+    yyjson_mut_val *found = admit_find(a, KUBE_RES_NAMESPACE, view_str(""), a->route->namespace);
 
     if (found == NULL && !a->edit.failed) {
         namespace_is_missing(a, a->route->namespace);

@@ -17,7 +17,7 @@ void admit_taints(struct kube_admission *a)
     yyjson_mut_arr_iter at;
     yyjson_mut_val *item;
 
-    if (a->operation != KUBE_OPERATION_CREATE || !admit_is(a, "minions")) {
+    if (a->operation != KUBE_OPERATION_CREATE || !admit_is(a, KUBE_RES_NODE)) {
         return;
     }
     taints = edit_list(&a->edit, edit_object(&a->edit, a->object, "spec"), "taints");
@@ -72,7 +72,7 @@ static void node_check_owner(struct kube_admission *a, const char *node, yyjson_
     } else if (kube_json_get_bool(owner, "blockOwnerDeletion")) {
         admit_forbid(a, "node \"%s\" must not set blockOwnerDeletion on an owner reference", node);
     } else {
-        found = admit_find(a, "minions", view_str(""), view_str(node));
+        found = admit_find(a, KUBE_RES_NODE, view_str(""), view_str(node));
         if (found == NULL) {
             admit_forbid_stale(a, "error looking up node %s to verify uid: node \"%s\" not found",
                                node, node);
@@ -368,21 +368,21 @@ static void node_claim(struct kube_admission *a, const char *node)
 
 static void node_admit(struct kube_admission *a, const char *node)
 {
-    const char *storage = a->route->resource->storage;
+    enum kube_resource_id id = a->route->resource->id;
 
-    if (strcmp(storage, "pods") == 0) {
+    if (id == KUBE_RES_POD) {
         node_pod(a, node);
-    } else if (strcmp(storage, "minions") == 0) {
+    } else if (id == KUBE_RES_NODE) {
         node_itself(a, node);
-    } else if (strcmp(storage, "persistentvolumeclaims") == 0) {
+    } else if (id == KUBE_RES_PERSISTENT_VOLUME_CLAIM) {
         node_claim(a, node);
-    } else if (strcmp(storage, "leases") == 0) {
+    } else if (id == KUBE_RES_LEASE) {
         if (!view_equal_str(a->route->namespace, "kube-node-lease")) {
             admit_forbid(a, "can only access leases in the \"kube-node-lease\" system namespace");
         } else if (!view_equal_str(exact_name(a), node)) {
             admit_forbid(a, "can only access node lease with the same name as the requesting node");
         }
-    } else if (strcmp(storage, "csinodes") == 0 && !view_equal_str(exact_name(a), node)) {
+    } else if (id == KUBE_RES_CSI_NODE && !view_equal_str(exact_name(a), node)) {
         admit_forbid(a, "can only access CSINode with the same name as the requesting node");
     }
 }

@@ -83,7 +83,7 @@ static void selector_admit(struct kube_admission *a, bool adds)
     yyjson_mut_obj_iter at;
     yyjson_mut_val *key;
 
-    if (a->operation != KUBE_OPERATION_CREATE || !admit_is(a, "pods") || spec == NULL) {
+    if (a->operation != KUBE_OPERATION_CREATE || !admit_is(a, KUBE_RES_POD) || spec == NULL) {
         return;
     }
     at = yyjson_mut_obj_iter_with(selector_of_namespace(a));

@@ -2,7 +2,6 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/assert.h"
 #include "kube/access/admission/admission_int.h"
@@ -72,22 +71,15 @@ const char *admit_member(struct kube_admission *a, yyjson_mut_val *object, const
 
 /* --- what is there ---------------------------------------------------------------------------- */
 
-bool admit_is(const struct kube_admission *a, const char *storage)
+bool admit_is(const struct kube_admission *a, enum kube_resource_id id)
 {
-    return a->route->sub == KUBE_SUB_NONE && strcmp(a->route->resource->storage, storage) == 0;
+    return a->route->sub == KUBE_SUB_NONE && a->route->resource->id == id;
 }
 
-static const struct kube_cache *admit_cache(const struct kube_admission *a, const char *storage)
+static const struct kube_cache *admit_cache(const struct kube_admission *a,
+                                            enum kube_resource_id id)
 {
-    for (size_t i = 0; i < kube_resource_count(); i++) {
-        const struct kube_resource *r = kube_resource_at(i);
-
-        if (r->storage != NULL && strcmp(r->storage, storage) == 0) {
-            return a->caches[i];
-        }
-    }
-    kvs_assert(!"a resource that is stored");
-    return NULL;
+    return a->caches[kube_resource_index(kube_resource_of(id))];
 }
 
 yyjson_mut_val *admit_parse(struct kube_admission *a, const struct kube_item *item)
@@ -96,7 +88,7 @@ yyjson_mut_val *admit_parse(struct kube_admission *a, const struct kube_item *it
 }
 
 const struct kube_item *admit_get(struct kube_admission *a,
-                                  const char *storage,
+                                  enum kube_resource_id id,
                                   struct kvs_view namespace,
                                   struct kvs_view name)
 {
@@ -112,27 +104,27 @@ const struct kube_item *admit_get(struct kube_admission *a,
         buf_fini(&key);
         return NULL;
     }
-    item = kube_cache_get(admit_cache(a, storage), buf_view(&key));
+    item = kube_cache_get(admit_cache(a, id), buf_view(&key));
     buf_fini(&key);
     return item;
 }
 
 yyjson_mut_val *admit_find(struct kube_admission *a,
-                           const char *storage,
+                           enum kube_resource_id id,
                            struct kvs_view namespace,
                            struct kvs_view name)
 {
-    const struct kube_item *item = admit_get(a, storage, namespace, name);
+    const struct kube_item *item = admit_get(a, id, namespace, name);
 
     return item == NULL ? NULL : admit_parse(a, item);
 }
 
 void admit_walk_begin(const struct kube_admission *a,
-                      const char *storage,
+                      enum kube_resource_id id,
                       struct kvs_view namespace,
                       struct admit_walk *ret_walk)
 {
-    ret_walk->cache = admit_cache(a, storage);
+    ret_walk->cache = admit_cache(a, id);
     ret_walk->at = kube_cache_seek(ret_walk->cache, namespace);
     ret_walk->namespace = namespace;
 }

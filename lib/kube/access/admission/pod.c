@@ -40,7 +40,7 @@ void admit_tolerations(struct kube_admission *a)
     };
     yyjson_mut_val *spec = kube_json_get(a->object, "spec");
 
-    if (!admit_is(a, "pods") || a->operation == KUBE_OPERATION_DELETE || spec == NULL) {
+    if (!admit_is(a, KUBE_RES_POD) || a->operation == KUBE_OPERATION_DELETE || spec == NULL) {
         return;
     }
     for (size_t i = 0; i < ARRAY_LEN(added); i++) {
@@ -67,7 +67,7 @@ static yyjson_mut_val *runtime_class(struct kube_admission *a)
     if (name.len == 0) {
         return NULL;
     }
-    class = admit_find(a, "runtimeclasses", view_str(""), name);
+    class = admit_find(a, KUBE_RES_RUNTIME_CLASS, view_str(""), name);
     if (class == NULL && !a->edit.failed) {
         admit_forbid_stale(a, "pod rejected: RuntimeClass \"%s\" not found", admit_text(a, name));
     }
@@ -160,7 +160,7 @@ runtime_add_tolerations(struct kube_admission *a, yyjson_mut_val *spec, yyjson_m
 
 static bool runtime_concerns(const struct kube_admission *a)
 {
-    return a->operation == KUBE_OPERATION_CREATE && admit_is(a, "pods");
+    return a->operation == KUBE_OPERATION_CREATE && admit_is(a, KUBE_RES_POD);
 }
 
 void admit_runtime_mutate(struct kube_admission *a)

@@ -221,20 +221,21 @@ static bool update_adds_code(const struct kube_admission *a)
 /* NULL: the request is not about a workload, or that has no template. */
 static yyjson_mut_val *template_of(const struct kube_admission *a)
 {
-    static const char *const workloads[] = {"deployments", "replicasets",  "controllers",
-                                            "daemonsets",  "statefulsets", "jobs"};
     yyjson_mut_val *spec = kube_json_get(a->object, "spec");
 
-    if (admit_is(a, "podtemplates")) {
+    if (a->route->sub != KUBE_SUB_NONE) {
+        return NULL;
+    }
+    switch (a->route->resource->pod_spec) {
+    case KUBE_POD_SPEC_IN_TEMPLATE:
         return kube_json_get(a->object, "template");
-    }
-    if (admit_is(a, "cronjobs")) {
+    case KUBE_POD_SPEC_IN_SPEC_TEMPLATE:
+        return kube_json_get(spec, "template");
+    case KUBE_POD_SPEC_IN_JOB_TEMPLATE:
         return kube_json_get(kube_json_get(kube_json_get(spec, "jobTemplate"), "spec"), "template");
-    }
-    for (size_t i = 0; i < ARRAY_LEN(workloads); i++) {
-        if (admit_is(a, workloads[i])) {
-            return kube_json_get(spec, "template");
-        }
+    case KUBE_POD_SPEC_NONE:
+    case KUBE_POD_SPEC_OWN:
+        break;
     }
     return NULL;
 }
@@ -252,7 +253,7 @@ static void admit_pod(struct kube_admission *a, yyjson_mut_val *pod, bool enforc
     } else if (runtime_is_exempt(a, pod)) {
         security_annotate(a, "exempt", VIEW_LITERAL("runtimeClass"));
     } else if (!enforces || a->old == NULL || update_adds_code(a)) {
-        namespace.item = admit_get(a, "namespaces", view_str(""), a->route->namespace);
+        namespace.item = admit_get(a, KUBE_RES_NAMESPACE, view_str(""), a->route->namespace);
         policy_read(a, namespace, &p);
         judge(a, &p, pod, enforces);
         kube_errors_fini(&p.errors);
@@ -359,7 +360,7 @@ static void survey_namespace(struct kube_admission *a, struct security_standard 
         a->edit.failed = true;
         return;
     }
-    admit_walk_begin(a, "pods", a->route->name, &walk);
+    admit_walk_begin(a, KUBE_RES_POD, a->route->name, &walk);
     while ((pod = admit_walk_next(&walk)) != NULL) {
         if (s.n_pods++ < EXISTING_PODS_MAX && bytes < EXISTING_BYTES_MAX) {
             bytes += rcbuf_view(pod->json).len;
@@ -453,9 +454,9 @@ void admit_security(struct kube_admission *a)
     template = template_of(a);
     if (template != NULL) {
         admit_pod(a, template, false);
-    } else if (admit_is(a, "pods") || a->route->sub == KUBE_SUB_EPHEMERALCONTAINERS) {
+    } else if (admit_is(a, KUBE_RES_POD) || a->route->sub == KUBE_SUB_EPHEMERALCONTAINERS) {
         admit_pod(a, a->object, true);
-    } else if (admit_is(a, "namespaces")) {
+    } else if (admit_is(a, KUBE_RES_NAMESPACE)) {
         admit_labels(a);
     }
 }

@@ -11,7 +11,7 @@ static yyjson_mut_val *priority_default_class(struct kube_admission *a)
     struct admit_walk walk;
     const struct kube_item *item;
 
-    admit_walk_begin(a, "priorityclasses", view_str(""), &walk);
+    admit_walk_begin(a, KUBE_RES_PRIORITY_CLASS, view_str(""), &walk);
     while ((item = admit_walk_next(&walk)) != NULL) {
         yyjson_mut_val *class = admit_parse(a, item);
 
@@ -38,7 +38,7 @@ static yyjson_mut_val *priority_class_of(struct kube_admission *a, yyjson_mut_va
         }
         return class;
     }
-    class = admit_find(a, "priorityclasses", view_str(""), name);
+    class = admit_find(a, KUBE_RES_PRIORITY_CLASS, view_str(""), name);
     if (class == NULL && !a->edit.failed) {
         admit_forbid_stale(a, "no PriorityClass with name %s was found", admit_text(a, name));
     }
@@ -116,10 +116,10 @@ void admit_priority_mutate(struct kube_admission *a)
 {
     yyjson_mut_val *spec = kube_json_get(a->object, "spec");
 
-    if (a->operation == KUBE_OPERATION_DELETE && admit_is(a, "priorityclasses")) {
+    if (a->operation == KUBE_OPERATION_DELETE && admit_is(a, KUBE_RES_PRIORITY_CLASS)) {
         class_keep(a);
     }
-    if (!admit_is(a, "pods")) {
+    if (!admit_is(a, KUBE_RES_POD)) {
         return;
     }
     if (a->operation == KUBE_OPERATION_CREATE) {
@@ -136,7 +136,7 @@ void admit_priority_validate(struct kube_admission *a)
 {
     yyjson_mut_val *other;
 
-    if (!admit_is(a, "priorityclasses") || !kube_json_get_bool(a->object, "globalDefault")) {
+    if (!admit_is(a, KUBE_RES_PRIORITY_CLASS) || !kube_json_get_bool(a->object, "globalDefault")) {
         return;
     }
     other = priority_default_class(a);

@@ -109,7 +109,7 @@ static bool quota_concerns(const struct quota_case *q)
             unknown = unknown || kube_json_get_view(q->used, kube_json_str(key)) == NULL;
         }
     }
-    if (concerned && admit_is(q->a, "pods")) {
+    if (concerned && admit_is(q->a, KUBE_RES_POD)) {
         quota_check_pod(q->a, q->name, q->hard);
     }
     if (unknown && q->a->err == 0) {
@@ -214,8 +214,9 @@ static bool quota_handles(const struct kube_admission *a)
         kube_resource_is_event(a->route->resource)) {
         return false;
     }
-    return a->operation == KUBE_OPERATION_CREATE || admit_is(a, "services/specs") ||
-           admit_is(a, "persistentvolumeclaims") || (admit_is(a, "pods") && pod_scope_changed(a));
+    return a->operation == KUBE_OPERATION_CREATE || admit_is(a, KUBE_RES_SERVICE) ||
+           admit_is(a, KUBE_RES_PERSISTENT_VOLUME_CLAIM) ||
+           (admit_is(a, KUBE_RES_POD) && pod_scope_changed(a));
 }
 
 /* What the request adds: amounts above zero only. */
@@ -268,7 +269,7 @@ static size_t quota_count(struct kube_admission *a)
     struct admit_walk walk;
     size_t n = 0;
 
-    admit_walk_begin(a, "resourcequotas", a->route->namespace, &walk);
+    admit_walk_begin(a, KUBE_RES_RESOURCE_QUOTA, a->route->namespace, &walk);
     while (admit_walk_next(&walk) != NULL) {
         n++;
     }
@@ -298,7 +299,7 @@ int kube_quota_charge(struct kube_admission *a, struct kube_charges *ret_charges
         return KVS_E_NOMEM;
     }
     delta = quota_delta(a);
-    admit_walk_begin(a, "resourcequotas", a->route->namespace, &walk);
+    admit_walk_begin(a, KUBE_RES_RESOURCE_QUOTA, a->route->namespace, &walk);
     while (a->err == 0 && !a->edit.failed && (item = admit_walk_next(&walk)) != NULL) {
         quota_charge_one(a, item, &delta, &charges);
     }

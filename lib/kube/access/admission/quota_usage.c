@@ -17,11 +17,6 @@ static bool contains(struct kvs_view text, const char *part)
     return text.len > 0 && memmem(text.data, text.len, part, strlen(part)) != NULL;
 }
 
-static bool is_stored_as(const struct kube_resource *r, const char *storage)
-{
-    return r->storage != NULL && strcmp(r->storage, storage) == 0;
-}
-
 /* --- names ------------------------------------------------------------------------------------ */
 
 /* "nvidia.com/gpu": what is no resource of Kubernetes itself. */
@@ -74,13 +69,6 @@ static bool services_count(struct kvs_view name)
     return one_of(name, names, ARRAY_LEN(names));
 }
 
-/* Objects that quotas counted by their plain name before "count/" came. */
-static bool has_plain_count(const struct kube_resource *r)
-{
-    return is_stored_as(r, "configmaps") || is_stored_as(r, "secrets") ||
-           is_stored_as(r, "resourcequotas") || is_stored_as(r, "controllers");
-}
-
 /* "count/deployments.apps" */
 static void count_name(const struct kube_resource *r, char *to, size_t size)
 {
@@ -95,16 +83,16 @@ bool kube_quota_counts(const struct kube_resource *r, struct kvs_view name)
     if (view_equal_str(name, count)) {
         return true;
     }
-    if (is_stored_as(r, "pods")) {
+    if (r->id == KUBE_RES_POD) {
         return pods_count(name);
     }
-    if (is_stored_as(r, "persistentvolumeclaims")) {
+    if (r->id == KUBE_RES_PERSISTENT_VOLUME_CLAIM) {
         return claims_count(name);
     }
-    if (is_stored_as(r, "services/specs")) {
+    if (r->id == KUBE_RES_SERVICE) {
         return services_count(name);
     }
-    return has_plain_count(r) && view_equal_str(name, r->plural);
+    return kube_resource_has(r, KUBE_TRAIT_QUOTA_BY_PLURAL) && view_equal_str(name, r->plural);
 }
 
 /* --- usage ------------------------------------------------------------------------------------ */
@@ -279,13 +267,13 @@ struct kube_amounts kube_quota_usage(struct arena *arena,
 
     count_name(r, count, sizeof count);
     usage_count(&usage, count, 1);
-    if (is_stored_as(r, "pods")) {
+    if (r->id == KUBE_RES_POD) {
         usage_of_pod(&usage, object, now_s);
-    } else if (is_stored_as(r, "services/specs")) {
+    } else if (r->id == KUBE_RES_SERVICE) {
         usage_of_service(&usage, object);
-    } else if (is_stored_as(r, "persistentvolumeclaims")) {
+    } else if (r->id == KUBE_RES_PERSISTENT_VOLUME_CLAIM) {
         usage_of_claim(&usage, object);
-    } else if (has_plain_count(r)) {
+    } else if (kube_resource_has(r, KUBE_TRAIT_QUOTA_BY_PLURAL)) {
         usage_count(&usage, r->plural, 1);
     }
     kube_amounts_sort(&usage);
@@ -390,7 +378,7 @@ bool kube_quota_selects(yyjson_mut_val *quota,
     yyjson_mut_val *rules = kube_json_get(kube_json_get(spec, "scopeSelector"), "matchExpressions");
     yyjson_mut_arr_iter scopes = yyjson_mut_arr_iter_with(kube_json_get(spec, "scopes"));
     yyjson_mut_arr_iter selectors = yyjson_mut_arr_iter_with(rules);
-    bool is_pod = is_stored_as(r, "pods"); /* Nothing else has scopes. */
+    bool is_pod = r->id == KUBE_RES_POD; /* Nothing else has scopes. */
     yyjson_mut_val *item;
 
     while ((item = yyjson_mut_arr_iter_next(&scopes)) != NULL) {

@@ -44,7 +44,7 @@ static void account_await(struct kube_admission *a)
 /* NULL if it is missing: the request is refused then. */
 static yyjson_mut_val *account_find(struct kube_admission *a, struct kvs_view name)
 {
-    yyjson_mut_val *account = admit_find(a, "serviceaccounts", a->route->namespace, name);
+    yyjson_mut_val *account = admit_find(a, KUBE_RES_SERVICE_ACCOUNT, a->route->namespace, name);
 
     if (account == NULL && view_equal_str(name, "default")) {
         account_await(a);
@@ -340,7 +340,7 @@ void admit_account(struct kube_admission *a)
     yyjson_mut_val *spec = kube_json_get(a->object, "spec");
     yyjson_mut_val *account;
 
-    if (strcmp(a->route->resource->storage, "pods") != 0) {
+    if (a->route->resource->id != KUBE_RES_POD) {
         return;
     }
     if (a->operation == KUBE_OPERATION_UPDATE && a->route->sub == KUBE_SUB_EPHEMERALCONTAINERS) {

@@ -28,13 +28,13 @@ static bool class_is_default(yyjson_mut_val *class, const char *annotation)
 
 /* The youngest of those that are marked; of two of one age the first by name. NULL: none. */
 static yyjson_mut_val *
-class_default(struct kube_admission *a, const char *storage, const char *annotation)
+class_default(struct kube_admission *a, enum kube_resource_id id, const char *annotation)
 {
     yyjson_mut_val *found = NULL;
     struct admit_walk walk;
     const struct kube_item *item;
 
-    admit_walk_begin(a, storage, view_str(""), &walk);
+    admit_walk_begin(a, id, view_str(""), &walk);
     while ((item = admit_walk_next(&walk)) != NULL) {
         yyjson_mut_val *class = admit_parse(a, item);
 
@@ -56,12 +56,12 @@ void admit_storage_class(struct kube_admission *a)
     yyjson_mut_val *class;
     struct kvs_view beta;
 
-    if (a->operation != KUBE_OPERATION_CREATE || !admit_is(a, "persistentvolumeclaims") ||
+    if (a->operation != KUBE_OPERATION_CREATE || !admit_is(a, KUBE_RES_PERSISTENT_VOLUME_CLAIM) ||
         kube_json_is_set(kube_json_get(spec, "storageClassName")) ||
         kube_meta_annotation(a->object, view_str(class_annotation), &beta)) {
         return; /* An empty name is a choice, too. */
     }
-    class = class_default(a, "storageclasses", "storageclass.kubernetes.io/is-default-class");
+    class = class_default(a, KUBE_RES_STORAGE_CLASS, "storageclass.kubernetes.io/is-default-class");
     if (class != NULL) {
         edit_text(&a->edit, spec, "storageClassName", kube_meta_name(class));
     }
@@ -73,12 +73,12 @@ void admit_ingress_class(struct kube_admission *a)
     yyjson_mut_val *class;
     struct kvs_view older;
 
-    if (a->operation != KUBE_OPERATION_CREATE || !admit_is(a, "ingress") || spec == NULL ||
+    if (a->operation != KUBE_OPERATION_CREATE || !admit_is(a, KUBE_RES_INGRESS) || spec == NULL ||
         kube_json_is_set(kube_json_get(spec, "ingressClassName")) ||
         kube_meta_annotation(a->object, view_str("kubernetes.io/ingress.class"), &older)) {
         return;
     }
-    class = class_default(a, "ingressclasses", "ingressclass.kubernetes.io/is-default-class");
+    class = class_default(a, KUBE_RES_INGRESS_CLASS, "ingressclass.kubernetes.io/is-default-class");
     if (class != NULL) {
         edit_text(&a->edit, spec, "ingressClassName", kube_meta_name(class));
     }
@@ -90,9 +90,9 @@ void admit_storage_protection(struct kube_admission *a)
 {
     const char *finalizer = NULL;
 
-    if (admit_is(a, "persistentvolumeclaims")) {
+    if (admit_is(a, KUBE_RES_PERSISTENT_VOLUME_CLAIM)) {
         finalizer = "kubernetes.io/pvc-protection";
-    } else if (admit_is(a, "persistentvolumes")) {
+    } else if (admit_is(a, KUBE_RES_PERSISTENT_VOLUME)) {
         finalizer = "kubernetes.io/pv-protection";
     }
     if (a->operation == KUBE_OPERATION_CREATE && finalizer != NULL &&
@@ -115,7 +115,7 @@ static bool claim_may_grow(struct kube_admission *a)
 {
     struct kvs_view name = admit_claim_class(a->old);
     yyjson_mut_val *class =
-        name.len == 0 ? NULL : admit_find(a, "storageclasses", view_str(""), name);
+        name.len == 0 ? NULL : admit_find(a, KUBE_RES_STORAGE_CLASS, view_str(""), name);
 
     return kube_json_get_bool(class, "allowVolumeExpansion");
 }
@@ -125,7 +125,7 @@ void admit_claim_resize(struct kube_admission *a)
     struct kube_quantity size;
     struct kube_quantity before;
 
-    if (a->operation != KUBE_OPERATION_UPDATE || !admit_is(a, "persistentvolumeclaims") ||
+    if (a->operation != KUBE_OPERATION_UPDATE || !admit_is(a, KUBE_RES_PERSISTENT_VOLUME_CLAIM) ||
         !claim_size(a->object, &size) || !claim_size(a->old, &before) ||
         kube_quantity_compare(&size, &before) <= 0) {
         return;

@@ -184,7 +184,7 @@ void admit_restriction_mutate(struct kube_admission *a)
     yyjson_mut_val *item;
     bool has_requests;
 
-    if (!admit_is(a, "pods") || spec == NULL) {
+    if (!admit_is(a, KUBE_RES_POD) || spec == NULL) {
         return;
     }
     if (a->operation == KUBE_OPERATION_CREATE) {
@@ -217,7 +217,7 @@ void admit_restriction_validate(struct kube_admission *a)
     yyjson_mut_val *item;
     bool is_own;
 
-    if (!admit_is(a, "pods") || at.max == 0) {
+    if (!admit_is(a, KUBE_RES_POD) || at.max == 0) {
         return;
     }
     is_own = restriction_of_namespace(a, ALLOWED, &allowed);
@@ -267,7 +267,7 @@ void admit_extended(struct kube_admission *a)
     struct admit_set names;
     yyjson_mut_val *item;
 
-    if (!admit_is(a, "pods")) {
+    if (!admit_is(a, KUBE_RES_POD)) {
         return;
     }
     tolerated = admit_set_new(a, at.max);

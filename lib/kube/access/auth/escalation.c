@@ -285,7 +285,7 @@ int kube_escalation_check(struct kube_authorizer *a,
                            .namespace = namespace,
                            .name = kube_meta_name(object),
                            .status = status};
-    bool role = strstr(resource->plural, "roles") != NULL;
+    bool role = resource->id == KUBE_RES_ROLE || resource->id == KUBE_RES_CLUSTER_ROLE;
     int err;
 
     if (resource->custom != NULL || strcmp(resource->group, "rbac.authorization.k8s.io") != 0 ||

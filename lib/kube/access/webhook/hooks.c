@@ -277,7 +277,7 @@ static bool hook_selects_namespace(const struct kube_hook *hook,
                kube_label_selector_matches_labels(&hook->namespaces, request->namespace_labels,
                                                   request->n_namespace_labels);
     }
-    return request->resource->custom != NULL || strcmp(request->resource->kind, "Namespace") != 0 ||
+    return request->resource->id != KUBE_RES_NAMESPACE ||
            kube_label_selector_matches(
                &hook->namespaces,
                labels_of(request->object != NULL ? request->object : request->old));

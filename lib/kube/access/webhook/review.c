@@ -1,7 +1,5 @@
 #include "kube/access/webhook/review.h"
 
-#include <string.h>
-
 #include "base/view.h"
 
 static void put_text(struct buf *to, const char *name, struct kvs_view text)
@@ -129,8 +127,7 @@ static struct kvs_view review_namespace(const struct kube_review *review)
 {
     const struct kube_resource *r = review->request->resource;
 
-    return r->group[0] == '\0' && strcmp(r->plural, "namespaces") == 0 ? review->name
-                                                                       : review->namespace;
+    return r->id == KUBE_RES_NAMESPACE ? review->name : review->namespace;
 }
 
 int kube_review_write(const struct kube_review *review, struct buf *to)

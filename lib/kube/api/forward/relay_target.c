@@ -205,9 +205,9 @@ static int target_proxy(struct api_relay *r)
                                 (const char *)route->name.data);
         return KVS_E_INVALID;
     }
-    if (strcmp(route->resource->plural, "nodes") == 0) {
+    if (route->resource->id == KUBE_RES_NODE) {
         err = target_node(r, &name);
-    } else if (strcmp(route->resource->plural, "pods") == 0) {
+    } else if (route->resource->id == KUBE_RES_POD) {
         err = target_pod(r, &name);
     } else {
         err = target_service(r, &name);

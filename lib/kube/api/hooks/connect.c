@@ -1,6 +1,5 @@
 /* Streams and proxies at admission: what a client asks for in the query is an object there, as
  * PodExecOptions. What a webhook changes in it has no effect: the query goes on as it came. */
-#include <string.h>
 
 #include "base/assert.h"
 #include "base/view.h"
@@ -20,19 +19,19 @@ static const char *options_kind(const struct kube_route *route)
 {
     static const struct {
         enum kube_subresource sub;
-        const char *resource;
+        enum kube_resource_id id;
         const char *options;
     } kinds[] = {
-        {KUBE_SUB_EXEC, "Pod", "PodExecOptions"},
-        {KUBE_SUB_ATTACH, "Pod", "PodAttachOptions"},
-        {KUBE_SUB_PORTFORWARD, "Pod", "PodPortForwardOptions"},
-        {KUBE_SUB_PROXY, "Pod", "PodProxyOptions"},
-        {KUBE_SUB_PROXY, "Node", "NodeProxyOptions"},
-        {KUBE_SUB_PROXY, "Service", "ServiceProxyOptions"},
+        {KUBE_SUB_EXEC, KUBE_RES_POD, "PodExecOptions"},
+        {KUBE_SUB_ATTACH, KUBE_RES_POD, "PodAttachOptions"},
+        {KUBE_SUB_PORTFORWARD, KUBE_RES_POD, "PodPortForwardOptions"},
+        {KUBE_SUB_PROXY, KUBE_RES_POD, "PodProxyOptions"},
+        {KUBE_SUB_PROXY, KUBE_RES_NODE, "NodeProxyOptions"},
+        {KUBE_SUB_PROXY, KUBE_RES_SERVICE, "ServiceProxyOptions"},
     };
     size_t i = 0;
 
-    while (kinds[i].sub != route->sub || strcmp(kinds[i].resource, route->resource->kind) != 0) {
+    while (kinds[i].sub != route->sub || kinds[i].id != route->resource->id) {
         i++;
         kvs_assert(i < ARRAY_LEN(kinds));
     }

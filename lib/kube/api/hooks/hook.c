@@ -145,9 +145,8 @@ static bool is_admission_configuration(const struct kube_resource *r)
 
 static bool is_policy_configuration(const struct kube_resource *r)
 {
-    return is_admission_configuration(r) &&
-           (strcmp(r->plural, "validatingadmissionpolicies") == 0 ||
-            strcmp(r->plural, "validatingadmissionpolicybindings") == 0);
+    return r->id == KUBE_RES_VALIDATING_ADMISSION_POLICY ||
+           r->id == KUBE_RES_VALIDATING_ADMISSION_POLICY_BINDING;
 }
 
 static bool run_asks(struct hook_run *run, size_t at, const struct kube_resource **ret_resource)

@@ -15,8 +15,7 @@
 #include "kube/object/custom/structural.h"
 #include "kube/object/schema/catalog.h"
 
-/* Where definitions are stored, and what keeps one until its objects have gone. */
-#define KUBE_DEFINITIONS_STORAGE   "apiextensions.k8s.io/customresourcedefinitions"
+/* Keeps a definition until its objects are deleted. */
 #define KUBE_DEFINITIONS_FINALIZER "customresourcecleanup.apiextensions.k8s.io"
 
 struct kube_definitions;

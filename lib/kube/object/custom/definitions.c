@@ -168,6 +168,7 @@ static struct definition_version *definitions_version(struct kube_definitions *d
                                                  .short_names = "",
                                                  .categories = "",
                                                  .storage = "",
+                                                 .traits = KUBE_TRAITS_CUSTOM,
                                                  .custom = &v->defined.custom};
     v->defined.of = d;
     v->defined.custom = (struct kube_custom){.storage = &v->defined.resource,
@@ -283,6 +284,20 @@ version_read_warning(struct definition_reader *r, const struct kube_resource *c,
     return kept;
 }
 
+/* A definition can add a version to APIService or CustomResourceDefinition. Its objects then share
+ * the built-in resource's keys, so they must pass that resource's validation. */
+static enum kube_resource_id storage_id(const char *storage)
+{
+    for (size_t i = 0; i < kube_resource_count(); i++) {
+        const struct kube_resource *r = kube_resource_at(i);
+
+        if (r->storage != NULL && strcmp(r->storage, storage) == 0) {
+            return r->id;
+        }
+    }
+    return KUBE_RES_OTHER;
+}
+
 /* What all versions have in common. */
 struct definition_facts {
     struct rcbuf *json;
@@ -315,6 +330,7 @@ static void version_read(struct definition_reader *r,
     c->resource.short_names = reader_words(r, facts->names, "shortNames");
     c->resource.categories = reader_words(r, facts->names, "categories");
     c->resource.storage = facts->storage;
+    c->resource.id = storage_id(facts->storage);
     c->resource.namespaced = facts->is_namespaced;
     c->resource.verbs = facts->is_ending ? KUBE_VERB_ALL & ~KUBE_VERB_CREATE : KUBE_VERB_ALL;
     c->custom.name = facts->name;

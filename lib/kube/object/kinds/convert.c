@@ -185,7 +185,7 @@ int kube_convert(yyjson_mut_doc *doc,
     if (to->custom != NULL) {
         return e.failed ? KVS_E_NOMEM : 0; /* versions differ in nothing else */
     }
-    if (strcmp(to->kind, "Event") == 0) {
+    if (to->id == KUBE_RES_EVENT) {
         convert_event(&e, object, to->group[0] == '\0');
     } else if (strcmp(to->version, "v1") == 0) {
         convert_to_v1(&e, object);

@@ -235,7 +235,7 @@ int kube_drop_gated(const struct kube_change *change, yyjson_mut_val *object, yy
 
     /* Only claims lose fields in a write to their status. */
     if (kind == NULL || (change->sub == KUBE_SUB_STATUS &&
-                         strcmp(change->resource->kind, "PersistentVolumeClaim") != 0)) {
+                         change->resource->id != KUBE_RES_PERSISTENT_VOLUME_CLAIM)) {
         return 0;
     }
     now.found = fields_of(kind, object);

@@ -14,6 +14,11 @@
 #define DELETE KUBE_VERB_DELETE
 #define WRITE  (UPDATE | PATCH)
 
+/* The resources that a row applies to. */
+#define ALL         KUBE_RES_OTHER, 0
+#define ONLY(id)    id, 0
+#define WITH(trait) KUBE_RES_OTHER, trait
+
 /* What identifies the object, and the server's own record of the change. Later steps check these,
  * so they come from the request whatever else does. */
 #define IDENTITY                                                                                   \
@@ -22,54 +27,51 @@
 /* Stands for the path that a custom resource's definition gives. */
 #define REPLICAS "spec.replicas"
 
-#define CREATED_BY_UPDATE                                                                          \
-    "clusterrolebindings clusterroles endpoints events leases limitranges rolebindings roles "     \
-    "runtimeclasses services"
-#define STATUS_WITHOUT_METADATA                                                                    \
-    "apiservices custom flowschemas prioritylevelconfigurations validatingadmissionpolicies "      \
-    "volumeattachments"
-
 /* The first row that matches counts. "status" is only an exception for resources that have the
  * subresource. */
 static const struct kube_operation_rule rules[] = {
     /* resources, subresource, verbs, changes, except, creates, signer_verb */
-    {NULL, KUBE_SUB_NONE, GET | KUBE_VERB_LIST | KUBE_VERB_WATCH, NULL, NULL, false, NULL},
-    {NULL, KUBE_SUB_NONE, DELETE | KUBE_VERB_DELETECOLLECTION, NULL, NULL, false, NULL},
-    {"nodes", KUBE_SUB_NONE, CREATE, "*", NULL, false, NULL},
-    {NULL, KUBE_SUB_NONE, CREATE, "*", "status", false, NULL},
-    {"namespaces", KUBE_SUB_NONE, UPDATE, "*", "status spec.finalizers", false, NULL},
-    {"namespaces", KUBE_SUB_NONE, PATCH, "*", "status spec.finalizers", true, NULL},
-    {CREATED_BY_UPDATE, KUBE_SUB_NONE, UPDATE, "*", "status", true, NULL},
-    {NULL, KUBE_SUB_NONE, UPDATE, "*", "status", false, NULL},
-    {NULL, KUBE_SUB_NONE, PATCH, "*", "status", true, NULL},
+    {ALL, KUBE_SUB_NONE, GET | KUBE_VERB_LIST | KUBE_VERB_WATCH, NULL, NULL, false, NULL},
+    {ALL, KUBE_SUB_NONE, DELETE | KUBE_VERB_DELETECOLLECTION, NULL, NULL, false, NULL},
+    {ONLY(KUBE_RES_NODE), KUBE_SUB_NONE, CREATE, "*", NULL, false, NULL},
+    {ALL, KUBE_SUB_NONE, CREATE, "*", "status", false, NULL},
+    {ONLY(KUBE_RES_NAMESPACE), KUBE_SUB_NONE, UPDATE, "*", "status spec.finalizers", false, NULL},
+    {ONLY(KUBE_RES_NAMESPACE), KUBE_SUB_NONE, PATCH, "*", "status spec.finalizers", true, NULL},
+    {WITH(KUBE_TRAIT_CREATED_BY_UPDATE), KUBE_SUB_NONE, UPDATE, "*", "status", true, NULL},
+    {ALL, KUBE_SUB_NONE, UPDATE, "*", "status", false, NULL},
+    {ALL, KUBE_SUB_NONE, PATCH, "*", "status", true, NULL},
 
-    {NULL, KUBE_SUB_STATUS, GET, NULL, NULL, false, NULL},
-    {"certificatesigningrequests", KUBE_SUB_STATUS, WRITE, "metadata status", NULL, false, "sign"},
-    {"deployments", KUBE_SUB_STATUS, WRITE, "metadata status", "metadata.labels", false, NULL},
-    {"pods", KUBE_SUB_STATUS, WRITE, "metadata status", "metadata.ownerReferences", false, NULL},
-    {STATUS_WITHOUT_METADATA, KUBE_SUB_STATUS, WRITE, IDENTITY " status", NULL, false, NULL},
-    {NULL, KUBE_SUB_STATUS, WRITE, "metadata status", NULL, false, NULL},
+    {ALL, KUBE_SUB_STATUS, GET, NULL, NULL, false, NULL},
+    {ONLY(KUBE_RES_CERTIFICATE_SIGNING_REQUEST), KUBE_SUB_STATUS, WRITE, "metadata status", NULL,
+     false, "sign"},
+    {ONLY(KUBE_RES_DEPLOYMENT), KUBE_SUB_STATUS, WRITE, "metadata status", "metadata.labels", false,
+     NULL},
+    {ONLY(KUBE_RES_POD), KUBE_SUB_STATUS, WRITE, "metadata status", "metadata.ownerReferences",
+     false, NULL},
+    {WITH(KUBE_TRAIT_STATUS_KEEPS_METADATA), KUBE_SUB_STATUS, WRITE, IDENTITY " status", NULL,
+     false, NULL},
+    {ALL, KUBE_SUB_STATUS, WRITE, "metadata status", NULL, false, NULL},
 
-    {NULL, KUBE_SUB_SCALE, GET, NULL, NULL, false, NULL},
-    {NULL, KUBE_SUB_SCALE, WRITE, IDENTITY " " REPLICAS, NULL, false, NULL},
-    {NULL, KUBE_SUB_APPROVAL, GET, NULL, NULL, false, NULL},
-    {NULL, KUBE_SUB_APPROVAL, WRITE, "metadata status.conditions", NULL, false, "approve"},
-    {NULL, KUBE_SUB_FINALIZE, UPDATE, "metadata spec", NULL, false, NULL},
-    {NULL, KUBE_SUB_EPHEMERALCONTAINERS, GET, NULL, NULL, false, NULL},
-    {NULL, KUBE_SUB_EPHEMERALCONTAINERS, WRITE, IDENTITY " spec.ephemeralContainers", NULL, false,
+    {ALL, KUBE_SUB_SCALE, GET, NULL, NULL, false, NULL},
+    {ALL, KUBE_SUB_SCALE, WRITE, IDENTITY " " REPLICAS, NULL, false, NULL},
+    {ALL, KUBE_SUB_APPROVAL, GET, NULL, NULL, false, NULL},
+    {ALL, KUBE_SUB_APPROVAL, WRITE, "metadata status.conditions", NULL, false, "approve"},
+    {ALL, KUBE_SUB_FINALIZE, UPDATE, "metadata spec", NULL, false, NULL},
+    {ALL, KUBE_SUB_EPHEMERALCONTAINERS, GET, NULL, NULL, false, NULL},
+    {ALL, KUBE_SUB_EPHEMERALCONTAINERS, WRITE, IDENTITY " spec.ephemeralContainers", NULL, false,
      NULL},
 
     /* The server assigns the pod and adds the binding's annotations; deletes it; stores nothing. */
-    {NULL, KUBE_SUB_BINDING, CREATE, NULL, NULL, false, NULL},
-    {NULL, KUBE_SUB_EVICTION, CREATE, NULL, NULL, false, NULL},
-    {NULL, KUBE_SUB_TOKEN, CREATE, NULL, NULL, false, NULL},
+    {ALL, KUBE_SUB_BINDING, CREATE, NULL, NULL, false, NULL},
+    {ALL, KUBE_SUB_EVICTION, CREATE, NULL, NULL, false, NULL},
+    {ALL, KUBE_SUB_TOKEN, CREATE, NULL, NULL, false, NULL},
 
     /* Passed on to a kubelet, pod or service. */
-    {NULL, KUBE_SUB_LOG, GET, NULL, NULL, false, NULL},
-    {NULL, KUBE_SUB_EXEC, GET | CREATE, NULL, NULL, false, NULL},
-    {NULL, KUBE_SUB_ATTACH, GET | CREATE, NULL, NULL, false, NULL},
-    {NULL, KUBE_SUB_PORTFORWARD, GET | CREATE, NULL, NULL, false, NULL},
-    {NULL, KUBE_SUB_PROXY, GET | CREATE | WRITE | DELETE, NULL, NULL, false, NULL},
+    {ALL, KUBE_SUB_LOG, GET, NULL, NULL, false, NULL},
+    {ALL, KUBE_SUB_EXEC, GET | CREATE, NULL, NULL, false, NULL},
+    {ALL, KUBE_SUB_ATTACH, GET | CREATE, NULL, NULL, false, NULL},
+    {ALL, KUBE_SUB_PORTFORWARD, GET | CREATE, NULL, NULL, false, NULL},
+    {ALL, KUBE_SUB_PROXY, GET | CREATE | WRITE | DELETE, NULL, NULL, false, NULL},
 };
 
 enum { CHANGES_MAX = 8 };
@@ -102,11 +104,11 @@ static bool words_have(const char *list, struct kvs_view wanted)
 static const struct kube_operation_rule *rule_find(const struct kube_route *route, unsigned verb)
 {
     const struct kube_resource *r = route->resource;
-    struct kvs_view name = view_str(r->custom != NULL ? "custom" : r->plural);
 
     for (size_t i = 0; i < ARRAY_LEN(rules); i++) {
         if (rules[i].sub == route->sub && (rules[i].verbs & verb) != 0 &&
-            (rules[i].resources == NULL || words_have(rules[i].resources, name))) {
+            (rules[i].id == KUBE_RES_OTHER || rules[i].id == r->id) &&
+            (r->traits & rules[i].traits) == rules[i].traits) {
             return &rules[i];
         }
     }

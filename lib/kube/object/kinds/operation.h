@@ -12,7 +12,8 @@
 
 /* Lists are separated by blanks; fields are paths such as "spec.replicas". */
 struct kube_operation_rule {
-    const char *resources; /* built-in ones by plural, or "custom"; NULL: all others */
+    enum kube_resource_id id; /* the only resource that it applies to; KUBE_RES_OTHER: any */
+    unsigned traits;          /* enum kube_trait: those that the resource must have */
     enum kube_subresource sub;
     unsigned verbs;      /* enum kube_verb */
     const char *changes; /* fields taken from the request; "*": all; NULL: the body is no object of

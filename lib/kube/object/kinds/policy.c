@@ -148,7 +148,7 @@ static void webhook_default(struct kube_edit *e, yyjson_mut_val *webhook)
     (void)edit_object(e, webhook, "objectSelector");
     edit_default_int(e, webhook, "timeoutSeconds", TIMEOUT_S);
     edit_each(e, webhook, "rules", webhook_rule_default);
-    if (strcmp(e->change->resource->plural, "mutatingwebhookconfigurations") == 0) {
+    if (e->change->resource->id == KUBE_RES_MUTATING_WEBHOOK_CONFIGURATION) {
         edit_default_pointer(e, webhook, "reinvocationPolicy", "Never");
     }
     if (yyjson_mut_is_obj(service)) {

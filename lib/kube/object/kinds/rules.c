@@ -85,40 +85,6 @@ static int rules_check_namespace(struct kube_rules *rules, yyjson_mut_val *metad
     return 0;
 }
 
-/* Kinds whose metadata counts changes of the specification. */
-static bool rules_counts_generations(const struct kube_resource *r)
-{
-    static const char *const counted[] = {
-        "daemonsets",
-        "deployments",
-        "replicasets",
-        "statefulsets",
-        "controllers",
-        "jobs",
-        "cronjobs",
-        "ingress",
-        "ingressclasses",
-        "networkpolicies",
-        "poddisruptionbudgets",
-        "podtemplates",
-        "endpointslices",
-        "apiextensions.k8s.io/customresourcedefinitions",
-        "flowschemas",
-        "prioritylevelconfigurations",
-        "mutatingwebhookconfigurations",
-        "validatingwebhookconfigurations",
-        "validatingadmissionpolicies",
-        "validatingadmissionpolicybindings",
-    };
-
-    for (size_t i = 0; i < sizeof counted / sizeof counted[0]; i++) {
-        if (strcmp(r->storage, counted[i]) == 0) {
-            return true;
-        }
-    }
-    return r->custom != NULL;
-}
-
 static void rules_random(struct kube_rules *rules, uint8_t to[16])
 {
     uint64_t words[2] = {rng_next(rules->rng), rng_next(rules->rng)};
@@ -126,22 +92,11 @@ static void rules_random(struct kube_rules *rules, uint8_t to[16])
     memcpy(to, words, sizeof words);
 }
 
-/* In other groups, a finalizer without a "/" has to be one of Kubernetes' own. */
-static bool rules_takes_any_finalizer(const struct kube_resource *r)
-{
-    static const char *const groups[] = {
-        "admissionregistration.k8s.io", "apiextensions.k8s.io", "apiregistration.k8s.io",
-        "coordination.k8s.io",          "node.k8s.io",          "policy"};
-
-    return r->custom != NULL || check_is_among(view_str(r->group), groups, ARRAY_LEN(groups));
-}
-
 static struct kube_meta_rules rules_of_metadata(const struct kube_resource *r)
 {
-    return (struct kube_meta_rules){.name =
-                                        kube_name_rule_of(view_str(r->group), view_str(r->kind)),
+    return (struct kube_meta_rules){.name = r->name_rule,
                                     .is_namespaced = r->namespaced,
-                                    .is_custom = rules_takes_any_finalizer(r)};
+                                    .is_custom = kube_resource_has(r, KUBE_TRAIT_ANY_FINALIZER)};
 }
 
 /* 0, or the status says what is invalid. Ends `errors`. */
@@ -227,7 +182,7 @@ static int rules_drop(struct kube_rules *rules, yyjson_mut_val *object, yyjson_m
         kube_kind_find(view_str(r->group), view_str(r->version), view_str(r->kind));
     struct kube_change change = rules_change(rules);
 
-    if (kind != NULL && r->custom == NULL && strcmp(r->storage, KUBE_DEFINITIONS_STORAGE) != 0) {
+    if (kind != NULL && r->custom == NULL && r->id != KUBE_RES_CUSTOM_RESOURCE_DEFINITION) {
         kube_null_empty_lists(kube_kind_message(kind), object);
         kube_null_empty_lists(kube_kind_message(kind), old); /* as earlier releases stored it */
     }
@@ -278,11 +233,12 @@ int kube_rules_create(struct kube_rules *rules, yyjson_mut_val *object)
         kube_meta_prepare_create(rules->doc, object, rules_time(rules->now_ns), random, rules->rng);
     /* The applier owns it, and could not apply the same again without it. A pod must not get one:
      * quotas would not count it. */
-    if (err == 0 && deleted != NULL && rules->route->action == KUBE_ACTION_PATCH && !r->graceful &&
+    if (err == 0 && deleted != NULL && rules->route->action == KUBE_ACTION_PATCH &&
+        !kube_resource_has(r, KUBE_TRAIT_GRACEFUL) &&
         !rules_put(rules, kube_meta_get(object), "deletionTimestamp", deleted)) {
         err = KVS_E_NOMEM;
     }
-    if (err == 0 && (rules_counts_generations(r) || strcmp(r->storage, "priorityclasses") == 0)) {
+    if (err == 0 && kube_resource_has(r, KUBE_TRAIT_SETS_GENERATION)) {
         err = kube_meta_set_number(rules->doc, object, "generation", 1);
     }
     if (err == 0) {
@@ -305,33 +261,6 @@ int kube_rules_check_unstored(struct kube_rules *rules, yyjson_mut_val *object)
 }
 
 /* --- changes ---------------------------------------------------------------------------------- */
-
-/* Kinds that nobody may overwrite without saying which version was read. */
-static bool rules_needs_version(const struct kube_resource *r)
-{
-    static const char *const strict[] = {
-        "apiextensions.k8s.io/customresourcedefinitions",
-        "apiregistration.k8s.io/apiservices",
-        "csidrivers",
-        "csinodes",
-        "csistoragecapacities",
-        "leases",
-        "mutatingwebhookconfigurations",
-        "poddisruptionbudgets",
-        "runtimeclasses",
-        "validatingadmissionpolicies",
-        "validatingadmissionpolicybindings",
-        "validatingwebhookconfigurations",
-        "volumeattachments",
-    };
-
-    for (size_t i = 0; i < ARRAY_LEN(strict); i++) {
-        if (strcmp(r->storage, strict[i]) == 0) {
-            return true;
-        }
-    }
-    return r->custom != NULL;
-}
 
 /* The Status names the resource where others name the kind. */
 static int rules_refuse_unconditional(struct kube_rules *rules)
@@ -367,7 +296,7 @@ static int rules_check_version(struct kube_rules *rules, struct kvs_view given, 
     }
     is_any = wanted == 0;
     if (is_any && rules->route->action != KUBE_ACTION_PATCH &&
-        rules_needs_version(rules->route->resource)) {
+        kube_resource_has(rules->route->resource, KUBE_TRAIT_NEEDS_VERSION)) {
         return rules_refuse_unconditional(rules);
     }
     if (!is_any && wanted != found) {
@@ -426,7 +355,8 @@ rules_carry_metadata(struct kube_rules *rules, yyjson_mut_val *metadata, yyjson_
     static const char since[] = "deletionTimestamp";
     static const char grace[] = "deletionGracePeriodSeconds";
     /* Otherwise these two are the client's, and validation refuses a change. */
-    bool is_ignored = rules->route->sub == KUBE_SUB_STATUS && rules->route->resource->graceful;
+    bool is_ignored = rules->route->sub == KUBE_SUB_STATUS &&
+                      kube_resource_has(rules->route->resource, KUBE_TRAIT_GRACEFUL);
 
     if (((is_ignored || kube_json_get(old, since) != NULL) &&
          !rules_carry(rules, metadata, old, since)) ||
@@ -484,12 +414,11 @@ static bool
 rules_metadata_counts(struct kube_rules *rules, yyjson_mut_val *object, yyjson_mut_val *old)
 {
     const struct kube_resource *r = rules->route->resource;
-    bool is_slice = strcmp(r->storage, "endpointslices") == 0;
+    bool is_slice = r->id == KUBE_RES_ENDPOINT_SLICE;
     yyjson_mut_val *now = is_slice ? kube_meta_labels(object) : kube_meta_annotations(object);
     yyjson_mut_val *before = is_slice ? kube_meta_labels(old) : kube_meta_annotations(old);
 
-    return r->custom == NULL && (is_slice || strcmp(r->storage, "deployments") == 0) &&
-           rules->route->sub == KUBE_SUB_NONE &&
+    return (is_slice || r->id == KUBE_RES_DEPLOYMENT) && rules->route->sub == KUBE_SUB_NONE &&
            yyjson_mut_obj_size(now) + yyjson_mut_obj_size(before) > 0 &&
            !kube_json_equal(now, before);
 }
@@ -512,7 +441,7 @@ static bool rules_is_finished(yyjson_mut_val *metadata)
 /* A namespace's own finalizers stand in its spec. */
 static bool rules_has_spec_finalizers(const struct kube_resource *r, yyjson_mut_val *object)
 {
-    return strcmp(r->storage, "namespaces") == 0 &&
+    return r->id == KUBE_RES_NAMESPACE &&
            yyjson_mut_arr_size(kube_json_get(kube_json_get(object, "spec"), "finalizers")) > 0;
 }
 
@@ -527,7 +456,7 @@ int kube_rules_update(struct kube_rules *rules,
     yyjson_mut_val *old_metadata = kube_json_get(old, "metadata");
     /* Counts even if what differs is dropped afterwards. */
     bool has_other_endpoints =
-        strcmp(r->storage, "endpointslices") == 0 &&
+        r->id == KUBE_RES_ENDPOINT_SLICE &&
         yyjson_mut_arr_size(kube_json_get(object, "endpoints")) > 0 &&
         !kube_json_equal(kube_json_get(object, "endpoints"), kube_json_get(old, "endpoints"));
     bool changed = false;
@@ -546,8 +475,7 @@ int kube_rules_update(struct kube_rules *rules,
         err = rules_spec_changed(r, object, old, &changed);
     }
     changed = changed || has_other_endpoints || rules_metadata_counts(rules, object, old);
-    if (err == 0 && changed &&
-        (rules_counts_generations(r) || strcmp(r->storage, "csidrivers") == 0) &&
+    if (err == 0 && changed && kube_resource_has(r, KUBE_TRAIT_COUNTS_GENERATION) &&
         !rules_count(rules, object)) {
         err = KVS_E_NOMEM;
     }
@@ -646,9 +574,8 @@ static enum kube_propagation rules_propagation(const struct kube_resource *r,
     if (kube_meta_has_finalizer(object, view_str(FINALIZER_FOREGROUND))) {
         return KUBE_PROPAGATION_FOREGROUND;
     }
-    return strcmp(r->storage, "controllers") == 0 || strcmp(r->storage, "jobs") == 0
-               ? KUBE_PROPAGATION_ORPHAN
-               : KUBE_PROPAGATION_BACKGROUND;
+    return kube_resource_has(r, KUBE_TRAIT_ORPHANS) ? KUBE_PROPAGATION_ORPHAN
+                                                    : KUBE_PROPAGATION_BACKGROUND;
 }
 
 /* Nothing belongs to an event, so nobody would take its finalizers away. */
@@ -702,7 +629,7 @@ static bool rules_terminate_namespace(struct kube_rules *rules, yyjson_mut_val *
 {
     yyjson_mut_val *status = kube_json_get(namespace, "status");
 
-    if (strcmp(rules->route->resource->storage, "namespaces") != 0) {
+    if (rules->route->resource->id != KUBE_RES_NAMESPACE) {
         return true;
     }
     kube_meta_remove(namespace, "deletionGracePeriodSeconds");
@@ -726,7 +653,7 @@ static bool rules_end_definition(struct kube_rules *rules, yyjson_mut_val *objec
                                 "deletion will begin soon")};
     char now[KUBE_TIME_TEXT_MAX];
 
-    if (strcmp(rules->route->resource->storage, KUBE_DEFINITIONS_STORAGE) != 0) {
+    if (rules->route->resource->id != KUBE_RES_CUSTOM_RESOURCE_DEFINITION) {
         return true;
     }
     return kube_meta_add_finalizer(rules->doc, object, view_str(KUBE_DEFINITIONS_FINALIZER)) == 0 &&
@@ -744,7 +671,8 @@ int kube_rules_delete(struct kube_rules *rules,
     yyjson_mut_val *metadata = kube_json_get(object, "metadata");
     bool pending = kube_json_get_str(metadata, "deletionTimestamp").len > 0;
     int64_t before = kube_json_get_int(metadata, "deletionGracePeriodSeconds", 0);
-    int64_t grace = r->graceful ? rules_pod_grace(options, object) : 0;
+    bool is_graceful = kube_resource_has(r, KUBE_TRAIT_GRACEFUL);
+    int64_t grace = is_graceful ? rules_pod_grace(options, object) : 0;
     int err = rules_check_delete(rules, options, object);
     bool changed;
     bool waits;
@@ -753,7 +681,7 @@ int kube_rules_delete(struct kube_rules *rules,
         return err;
     }
     if (rules->warnings != NULL && options->propagation == KUBE_PROPAGATION_DEFAULT &&
-        strcmp(r->storage, "jobs") == 0) {
+        r->id == KUBE_RES_JOB) {
         warn_say(rules->warnings,
                  "child pods are preserved by default when jobs are deleted; set "
                  "propagationPolicy=Background to remove them or set propagationPolicy=Orphan to "
@@ -768,11 +696,10 @@ int kube_rules_delete(struct kube_rules *rules,
     *ret_gone = !waits && grace == 0;
     *ret_same = pending && !*ret_gone && grace >= before && !changed;
     /* A pod is marked even if it goes at once: the answer shows it. */
-    if ((*ret_gone && !r->graceful) || (pending && grace >= before)) {
+    if ((*ret_gone && !is_graceful) || (pending && grace >= before)) {
         return 0;
     }
-    if (strcmp(r->storage, KUBE_DEFINITIONS_STORAGE) ==
-        0) { /* no grace period, no new generation */
+    if (r->id == KUBE_RES_CUSTOM_RESOURCE_DEFINITION) { /* no grace period, no new generation */
         return kube_meta_set_time(rules->doc, object, "deletionTimestamp",
                                   rules_time(rules->now_ns));
     }

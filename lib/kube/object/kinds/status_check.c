@@ -308,56 +308,55 @@ static void check_certificate(const struct check *status, yyjson_mut_val *object
 /* --- the table -------------------------------------------------------------------------------- */
 
 static const struct status_rules {
-    const char *storage;
     status_check_fn *check;
     const char *counts[COUNTS_MAX]; /* not negative */
     const char *parts[PARTS_MAX];   /* at most status.replicas */
-} table[] = {
-    {.storage = "pods", .check = pod_check_status},
-    {.storage = "minions", .check = node_check_status},
-    {"replicasets",
-     check_replicas,
-     {"replicas", "fullyLabeledReplicas", "readyReplicas", "availableReplicas",
-      "observedGeneration"},
-     {"fullyLabeledReplicas", "readyReplicas", "availableReplicas"}},
-    {"controllers",
-     check_replicas,
-     {"replicas", "fullyLabeledReplicas", "readyReplicas", "availableReplicas",
-      "observedGeneration"},
-     {"fullyLabeledReplicas", "readyReplicas", "availableReplicas"}},
-    {"deployments",
-     check_replicas,
-     {"observedGeneration", "replicas", "updatedReplicas", "readyReplicas", "availableReplicas",
-      "unavailableReplicas", "collisionCount"},
-     {"updatedReplicas", "readyReplicas", "availableReplicas"}},
-    {"statefulsets",
-     check_replicas,
-     {"replicas", "readyReplicas", "currentReplicas", "updatedReplicas", "availableReplicas",
-      "observedGeneration", "collisionCount"},
-     {"readyReplicas", "currentReplicas", "updatedReplicas", "availableReplicas"}},
-    {"daemonsets",
-     check_collisions,
-     {"currentNumberScheduled", "numberMisscheduled", "desiredNumberScheduled", "numberReady",
-      "observedGeneration", "updatedNumberScheduled", "numberAvailable", "numberUnavailable",
-      "collisionCount"},
-     {NULL}},
-    {"jobs", job_check_status, {"active", "succeeded", "failed", "ready", "terminating"}, {NULL}},
-    {"horizontalpodautoscalers", NULL, {"currentReplicas", "desiredReplicas"}, {NULL}},
-    {"poddisruptionbudgets",
-     check_budget,
-     {"disruptionsAllowed", "currentHealthy", "desiredHealthy", "expectedPods"},
-     {NULL}},
-    {.storage = "services/specs", .check = check_service},
-    {.storage = "ingress", .check = check_ingress},
-    {.storage = "namespaces", .check = check_namespace},
-    {.storage = "resourcequotas", .check = quota_check_status},
-    {.storage = "persistentvolumeclaims", .check = check_claim},
-    {.storage = "volumeattachments", .check = check_attachment},
-    {.storage = "certificatesigningrequests", .check = check_certificate},
-    {.storage = "validatingadmissionpolicies", .check = check_policy},
-    {.storage = "flowschemas", .check = check_flow},
-    {.storage = "prioritylevelconfigurations", .check = check_flow},
-    {.storage = "apiregistration.k8s.io/apiservices", .check = check_api_service},
+} table[KUBE_RES_COUNT] = {
+    [KUBE_RES_POD] = {.check = pod_check_status},
+    [KUBE_RES_NODE] = {.check = node_check_status},
+    [KUBE_RES_REPLICA_SET] = {check_replicas,
+                              {"replicas", "fullyLabeledReplicas", "readyReplicas",
+                               "availableReplicas", "observedGeneration"},
+                              {"fullyLabeledReplicas", "readyReplicas", "availableReplicas"}},
+    [KUBE_RES_REPLICATION_CONTROLLER] = {check_replicas,
+                                         {"replicas", "fullyLabeledReplicas", "readyReplicas",
+                                          "availableReplicas", "observedGeneration"},
+                                         {"fullyLabeledReplicas", "readyReplicas",
+                                          "availableReplicas"}},
+    [KUBE_RES_DEPLOYMENT] = {check_replicas,
+                             {"observedGeneration", "replicas", "updatedReplicas", "readyReplicas",
+                              "availableReplicas", "unavailableReplicas", "collisionCount"},
+                             {"updatedReplicas", "readyReplicas", "availableReplicas"}},
+    [KUBE_RES_STATEFUL_SET] = {check_replicas,
+                               {"replicas", "readyReplicas", "currentReplicas", "updatedReplicas",
+                                "availableReplicas", "observedGeneration", "collisionCount"},
+                               {"readyReplicas", "currentReplicas", "updatedReplicas",
+                                "availableReplicas"}},
+    [KUBE_RES_DAEMON_SET] = {check_collisions,
+                             {"currentNumberScheduled", "numberMisscheduled",
+                              "desiredNumberScheduled", "numberReady", "observedGeneration",
+                              "updatedNumberScheduled", "numberAvailable", "numberUnavailable",
+                              "collisionCount"},
+                             {NULL}},
+    [KUBE_RES_JOB] = {job_check_status,
+                      {"active", "succeeded", "failed", "ready", "terminating"},
+                      {NULL}},
+    [KUBE_RES_HORIZONTAL_POD_AUTOSCALER] = {NULL, {"currentReplicas", "desiredReplicas"}, {NULL}},
+    [KUBE_RES_POD_DISRUPTION_BUDGET] = {check_budget,
+                                        {"disruptionsAllowed", "currentHealthy", "desiredHealthy",
+                                         "expectedPods"},
+                                        {NULL}},
+    [KUBE_RES_SERVICE] = {.check = check_service},
+    [KUBE_RES_INGRESS] = {.check = check_ingress},
+    [KUBE_RES_NAMESPACE] = {.check = check_namespace},
+    [KUBE_RES_RESOURCE_QUOTA] = {.check = quota_check_status},
+    [KUBE_RES_PERSISTENT_VOLUME_CLAIM] = {.check = check_claim},
+    [KUBE_RES_VOLUME_ATTACHMENT] = {.check = check_attachment},
+    [KUBE_RES_CERTIFICATE_SIGNING_REQUEST] = {.check = check_certificate},
+    [KUBE_RES_VALIDATING_ADMISSION_POLICY] = {.check = check_policy},
+    [KUBE_RES_FLOW_SCHEMA] = {.check = check_flow},
+    [KUBE_RES_PRIORITY_LEVEL_CONFIGURATION] = {.check = check_flow},
+    [KUBE_RES_API_SERVICE] = {.check = check_api_service},
 };
 
 static void
@@ -385,10 +384,5 @@ void status_validate(const struct kube_change *change,
     struct check status;
 
     check_enter(&root, "status", &path, &status);
-    for (size_t i = 0; i < ARRAY_LEN(table); i++) {
-        if (strcmp(table[i].storage, change->resource->storage) == 0) {
-            check_by(&table[i], &status, object);
-            return;
-        }
-    }
+    check_by(&table[change->resource->id], &status, object);
 }

@@ -1,7 +1,5 @@
 #include "kube/object/kinds/strategy.h"
 
-#include <string.h>
-
 #include "base/assert.h"
 #include "base/attr.h"
 #include "kube/object/codec/decode.h"
@@ -11,97 +9,103 @@
 #include "kube/object/kinds/status.h"
 #include "kube/object/kinds/strategy_int.h"
 
-static const struct kube_strategy strategies[] = {
-    {"pods", pod_default, pod_prepare_create, pod_prepare_update, pod_validate, pod_validate_update,
-     pod_warn},
-    {"podtemplates", pod_template_default, NULL, NULL, pod_template_validate, NULL,
-     pod_template_warn},
-    {"deployments", deployment_default, NULL, NULL, deployment_validate, deployment_validate_update,
-     replicas_warn},
-    {"replicasets", replicaset_default, NULL, NULL, replicaset_validate, replicaset_validate_update,
-     replicas_warn},
-    {"controllers", controller_default, NULL, NULL, controller_validate, NULL, replicas_warn},
-    {"daemonsets", daemonset_default, daemonset_prepare_create, daemonset_prepare_update,
-     daemonset_validate, daemonset_validate_update, daemonset_warn},
-    {"statefulsets", statefulset_default, NULL, NULL, statefulset_validate,
-     statefulset_validate_update, statefulset_warn},
-    {"controllerrevisions", NULL, NULL, NULL, revision_validate, revision_validate_update, NULL},
-    {"jobs", job_default, job_prepare_create, NULL, job_validate, job_validate_update, job_warn},
-    {"cronjobs", cronjob_default, NULL, NULL, cronjob_validate, NULL, cronjob_warn},
-    {"services/specs", service_default, service_prepare_create, service_prepare_update,
-     service_validate, service_validate_update, service_warn},
-    {"services/endpoints", endpoints_default, NULL, NULL, endpoints_validate, NULL, NULL},
-    {"endpointslices", endpointslice_default, endpointslice_prepare_create,
-     endpointslice_prepare_update, endpointslice_validate, endpointslice_validate_update,
-     endpointslice_warn},
-    {"ingress", NULL, NULL, NULL, ingress_validate, NULL, ingress_warn},
-    {"ingressclasses", ingress_class_default, NULL, NULL, ingress_class_validate,
-     ingress_class_validate_update, NULL},
-    {"networkpolicies", network_policy_default, NULL, NULL, network_policy_validate, NULL, NULL},
-    {"configmaps", NULL, NULL, NULL, config_map_validate, config_map_validate_update, NULL},
-    {"secrets", secret_default, NULL, NULL, secret_validate, secret_validate_update, secret_warn},
-    {"namespaces", namespace_default, namespace_prepare_create, namespace_prepare_update,
-     namespace_validate, NULL, NULL},
-    {"minions", node_default, node_prepare_create, node_prepare_update, node_validate,
-     node_validate_update, node_warn},
-    {"limitranges", limit_range_default, limit_range_prepare_create, NULL, limit_range_validate,
-     NULL, NULL},
-    {"resourcequotas", NULL, NULL, NULL, quota_validate, quota_validate_update, NULL},
-    {"persistentvolumes", volume_default, volume_prepare_create, volume_prepare_update,
-     volume_validate, volume_validate_update, volume_warn},
-    {"persistentvolumeclaims", claim_default, claim_prepare_create, claim_prepare_update,
-     claim_validate, claim_validate_update, claim_warn},
-    {"storageclasses", storage_class_default, NULL, NULL, storage_class_validate,
-     storage_class_validate_update, storage_class_warn},
-    {"csidrivers", csi_driver_default, NULL, NULL, csi_driver_validate, csi_driver_validate_update,
-     NULL},
-    {"csinodes", NULL, NULL, NULL, csi_node_validate, csi_node_validate_update, NULL},
-    {"csistoragecapacities", NULL, NULL, NULL, storage_capacity_validate,
-     storage_capacity_validate_update, storage_capacity_warn},
-    {"volumeattachments", NULL, NULL, NULL, attachment_validate, attachment_validate_update, NULL},
-    {"horizontalpodautoscalers", autoscaler_default, autoscaler_prepare_create,
-     autoscaler_prepare_update, autoscaler_validate, NULL, NULL},
-    {"roles", NULL, NULL, NULL, role_validate, NULL, NULL},
-    {"clusterroles", NULL, NULL, NULL, cluster_role_validate, NULL, NULL},
-    {"rolebindings", role_binding_default, NULL, NULL, role_binding_validate,
-     role_binding_validate_update, NULL},
-    {"clusterrolebindings", role_binding_default, NULL, NULL, role_binding_validate,
-     role_binding_validate_update, NULL},
-    {"priorityclasses", priority_class_default, NULL, NULL, priority_class_validate,
-     priority_class_validate_update, NULL},
-    {"poddisruptionbudgets", NULL, NULL, NULL, disruption_budget_validate, NULL, NULL},
-    {"certificatesigningrequests", NULL, NULL, certificate_prepare_update, certificate_validate,
-     certificate_validate_update, NULL},
-    {"leases", NULL, NULL, NULL, lease_validate, NULL, NULL},
-    {"events", NULL, NULL, NULL, event_validate, event_validate_update, NULL},
-    {"runtimeclasses", NULL, NULL, NULL, runtime_class_validate, runtime_class_validate_update,
-     runtime_class_warn},
-    {"validatingadmissionpolicies", admission_policy_default, NULL, NULL, admission_policy_validate,
-     NULL, NULL},
-    {"validatingadmissionpolicybindings", admission_binding_default, NULL, NULL,
-     admission_binding_validate, NULL, NULL},
-    {"mutatingwebhookconfigurations", webhooks_default, NULL, NULL, webhooks_validate, NULL, NULL},
-    {"validatingwebhookconfigurations", webhooks_default, NULL, NULL, webhooks_validate, NULL,
-     NULL},
-    {"flowschemas", flow_schema_default, NULL, NULL, flow_schema_validate, NULL, NULL},
-    {"prioritylevelconfigurations", priority_level_default, NULL, NULL, priority_level_validate,
-     NULL, NULL},
-    {"serviceaccounts", NULL, service_account_prepare_create, service_account_prepare_update, NULL,
-     NULL, service_account_warn},
-    {"apiregistration.k8s.io/apiservices", api_service_default, api_service_prepare_create, NULL,
-     api_service_validate, NULL, NULL},
-    {KUBE_DEFINITIONS_STORAGE, kube_definition_default, kube_definition_prepare,
-     definition_prepare_update, definition_validate, NULL, NULL},
+static const struct kube_strategy strategies[KUBE_RES_COUNT] = {
+    [KUBE_RES_POD] = {pod_default, pod_prepare_create, pod_prepare_update, pod_validate,
+                      pod_validate_update, pod_warn},
+    [KUBE_RES_POD_TEMPLATE] = {pod_template_default, NULL, NULL, pod_template_validate, NULL,
+                               pod_template_warn},
+    [KUBE_RES_DEPLOYMENT] = {deployment_default, NULL, NULL, deployment_validate,
+                             deployment_validate_update, replicas_warn},
+    [KUBE_RES_REPLICA_SET] = {replicaset_default, NULL, NULL, replicaset_validate,
+                              replicaset_validate_update, replicas_warn},
+    [KUBE_RES_REPLICATION_CONTROLLER] = {controller_default, NULL, NULL, controller_validate, NULL,
+                                         replicas_warn},
+    [KUBE_RES_DAEMON_SET] = {daemonset_default, daemonset_prepare_create, daemonset_prepare_update,
+                             daemonset_validate, daemonset_validate_update, daemonset_warn},
+    [KUBE_RES_STATEFUL_SET] = {statefulset_default, NULL, NULL, statefulset_validate,
+                               statefulset_validate_update, statefulset_warn},
+    [KUBE_RES_CONTROLLER_REVISION] = {NULL, NULL, NULL, revision_validate, revision_validate_update,
+                                      NULL},
+    [KUBE_RES_JOB] = {job_default, job_prepare_create, NULL, job_validate, job_validate_update,
+                      job_warn},
+    [KUBE_RES_CRON_JOB] = {cronjob_default, NULL, NULL, cronjob_validate, NULL, cronjob_warn},
+    [KUBE_RES_SERVICE] = {service_default, service_prepare_create, service_prepare_update,
+                          service_validate, service_validate_update, service_warn},
+    [KUBE_RES_ENDPOINTS] = {endpoints_default, NULL, NULL, endpoints_validate, NULL, NULL},
+    [KUBE_RES_ENDPOINT_SLICE] = {endpointslice_default, endpointslice_prepare_create,
+                                 endpointslice_prepare_update, endpointslice_validate,
+                                 endpointslice_validate_update, endpointslice_warn},
+    [KUBE_RES_INGRESS] = {NULL, NULL, NULL, ingress_validate, NULL, ingress_warn},
+    [KUBE_RES_INGRESS_CLASS] = {ingress_class_default, NULL, NULL, ingress_class_validate,
+                                ingress_class_validate_update, NULL},
+    [KUBE_RES_NETWORK_POLICY] = {network_policy_default, NULL, NULL, network_policy_validate, NULL,
+                                 NULL},
+    [KUBE_RES_CONFIG_MAP] = {NULL, NULL, NULL, config_map_validate, config_map_validate_update,
+                             NULL},
+    [KUBE_RES_SECRET] = {secret_default, NULL, NULL, secret_validate, secret_validate_update,
+                         secret_warn},
+    [KUBE_RES_NAMESPACE] = {namespace_default, namespace_prepare_create, namespace_prepare_update,
+                            namespace_validate, NULL, NULL},
+    [KUBE_RES_NODE] = {node_default, node_prepare_create, node_prepare_update, node_validate,
+                       node_validate_update, node_warn},
+    [KUBE_RES_LIMIT_RANGE] = {limit_range_default, limit_range_prepare_create, NULL,
+                              limit_range_validate, NULL, NULL},
+    [KUBE_RES_RESOURCE_QUOTA] = {NULL, NULL, NULL, quota_validate, quota_validate_update, NULL},
+    [KUBE_RES_PERSISTENT_VOLUME] = {volume_default, volume_prepare_create, volume_prepare_update,
+                                    volume_validate, volume_validate_update, volume_warn},
+    [KUBE_RES_PERSISTENT_VOLUME_CLAIM] = {claim_default, claim_prepare_create, claim_prepare_update,
+                                          claim_validate, claim_validate_update, claim_warn},
+    [KUBE_RES_STORAGE_CLASS] = {storage_class_default, NULL, NULL, storage_class_validate,
+                                storage_class_validate_update, storage_class_warn},
+    [KUBE_RES_CSI_DRIVER] = {csi_driver_default, NULL, NULL, csi_driver_validate,
+                             csi_driver_validate_update, NULL},
+    [KUBE_RES_CSI_NODE] = {NULL, NULL, NULL, csi_node_validate, csi_node_validate_update, NULL},
+    [KUBE_RES_CSI_STORAGE_CAPACITY] = {NULL, NULL, NULL, storage_capacity_validate,
+                                       storage_capacity_validate_update, storage_capacity_warn},
+    [KUBE_RES_VOLUME_ATTACHMENT] = {NULL, NULL, NULL, attachment_validate,
+                                    attachment_validate_update, NULL},
+    [KUBE_RES_HORIZONTAL_POD_AUTOSCALER] = {autoscaler_default, autoscaler_prepare_create,
+                                            autoscaler_prepare_update, autoscaler_validate, NULL,
+                                            NULL},
+    [KUBE_RES_ROLE] = {NULL, NULL, NULL, role_validate, NULL, NULL},
+    [KUBE_RES_CLUSTER_ROLE] = {NULL, NULL, NULL, cluster_role_validate, NULL, NULL},
+    [KUBE_RES_ROLE_BINDING] = {role_binding_default, NULL, NULL, role_binding_validate,
+                               role_binding_validate_update, NULL},
+    [KUBE_RES_CLUSTER_ROLE_BINDING] = {role_binding_default, NULL, NULL, role_binding_validate,
+                                       role_binding_validate_update, NULL},
+    [KUBE_RES_PRIORITY_CLASS] = {priority_class_default, NULL, NULL, priority_class_validate,
+                                 priority_class_validate_update, NULL},
+    [KUBE_RES_POD_DISRUPTION_BUDGET] = {NULL, NULL, NULL, disruption_budget_validate, NULL, NULL},
+    [KUBE_RES_CERTIFICATE_SIGNING_REQUEST] = {NULL, NULL, certificate_prepare_update,
+                                              certificate_validate, certificate_validate_update,
+                                              NULL},
+    [KUBE_RES_LEASE] = {NULL, NULL, NULL, lease_validate, NULL, NULL},
+    [KUBE_RES_EVENT] = {NULL, NULL, NULL, event_validate, event_validate_update, NULL},
+    [KUBE_RES_RUNTIME_CLASS] = {NULL, NULL, NULL, runtime_class_validate,
+                                runtime_class_validate_update, runtime_class_warn},
+    [KUBE_RES_VALIDATING_ADMISSION_POLICY] = {admission_policy_default, NULL, NULL,
+                                              admission_policy_validate, NULL, NULL},
+    [KUBE_RES_VALIDATING_ADMISSION_POLICY_BINDING] = {admission_binding_default, NULL, NULL,
+                                                      admission_binding_validate, NULL, NULL},
+    [KUBE_RES_MUTATING_WEBHOOK_CONFIGURATION] = {webhooks_default, NULL, NULL, webhooks_validate,
+                                                 NULL, NULL},
+    [KUBE_RES_VALIDATING_WEBHOOK_CONFIGURATION] = {webhooks_default, NULL, NULL, webhooks_validate,
+                                                   NULL, NULL},
+    [KUBE_RES_FLOW_SCHEMA] = {flow_schema_default, NULL, NULL, flow_schema_validate, NULL, NULL},
+    [KUBE_RES_PRIORITY_LEVEL_CONFIGURATION] = {priority_level_default, NULL, NULL,
+                                               priority_level_validate, NULL, NULL},
+    [KUBE_RES_SERVICE_ACCOUNT] = {NULL, service_account_prepare_create,
+                                  service_account_prepare_update, NULL, NULL, service_account_warn},
+    [KUBE_RES_API_SERVICE] = {api_service_default, api_service_prepare_create, NULL,
+                              api_service_validate, NULL, NULL},
+    [KUBE_RES_CUSTOM_RESOURCE_DEFINITION] = {kube_definition_default, kube_definition_prepare,
+                                             definition_prepare_update, definition_validate, NULL,
+                                             NULL},
 };
 
-const struct kube_strategy *kube_strategy_find(const char *storage)
+const struct kube_strategy *kube_strategy_of(const struct kube_resource *r)
 {
-    for (size_t i = 0; i < ARRAY_LEN(strategies); i++) {
-        if (strcmp(strategies[i].storage, storage) == 0) {
-            return &strategies[i];
-        }
-    }
-    return NULL;
+    return &strategies[r->id];
 }
 
 static struct kube_edit edit_begin(const struct kube_change *change)
@@ -139,7 +143,7 @@ static void strategy_validate_custom(const struct kube_change *change,
 int kube_strategy_default(const struct kube_change *change, yyjson_mut_val *object)
 {
     const struct kube_resource *r = change->resource;
-    const struct kube_strategy *strategy = kube_strategy_find(r->storage);
+    const struct kube_strategy *strategy = kube_strategy_of(r);
     const struct kube_kind *kind =
         kube_kind_find(view_str(r->group), view_str(r->version), view_str(r->kind));
     struct kube_edit e = edit_begin(change);
@@ -148,7 +152,7 @@ int kube_strategy_default(const struct kube_change *change, yyjson_mut_val *obje
     if (r->custom != NULL) {
         return strategy_default_custom(change, object);
     }
-    if (strategy != NULL && strategy->defaults != NULL) {
+    if (strategy->defaults != NULL) {
         strategy->defaults(&e, object);
     }
     if (e.failed) {
@@ -163,10 +167,10 @@ int kube_strategy_default(const struct kube_change *change, yyjson_mut_val *obje
 
 int kube_strategy_prepare_create(const struct kube_change *change, yyjson_mut_val *object)
 {
-    const struct kube_strategy *strategy = kube_strategy_find(change->resource->storage);
+    const struct kube_strategy *strategy = kube_strategy_of(change->resource);
     struct kube_edit e = edit_begin(change);
 
-    if (strategy != NULL && strategy->prepare_create != NULL) {
+    if (strategy->prepare_create != NULL) {
         strategy->prepare_create(&e, object);
     }
     return e.failed ? KVS_E_NOMEM : 0;
@@ -176,10 +180,10 @@ int kube_strategy_prepare_update(const struct kube_change *change,
                                  yyjson_mut_val *object,
                                  yyjson_mut_val *old)
 {
-    const struct kube_strategy *strategy = kube_strategy_find(change->resource->storage);
+    const struct kube_strategy *strategy = kube_strategy_of(change->resource);
     struct kube_edit e = edit_begin(change);
 
-    if (strategy != NULL && strategy->prepare_update != NULL) {
+    if (strategy->prepare_update != NULL) {
         strategy->prepare_update(&e, object, old);
     }
     return e.failed ? KVS_E_NOMEM : 0;
@@ -189,12 +193,12 @@ void kube_strategy_validate(const struct kube_change *change,
                             yyjson_mut_val *object,
                             struct kube_errors *errors)
 {
-    const struct kube_strategy *strategy = kube_strategy_find(change->resource->storage);
+    const struct kube_strategy *strategy = kube_strategy_of(change->resource);
 
     if (change->resource->custom != NULL) {
         strategy_validate_custom(change, object, NULL, errors);
     }
-    if (strategy != NULL && strategy->validate != NULL) {
+    if (strategy->validate != NULL) {
         strategy->validate(change, object, errors);
     }
 }
@@ -205,13 +209,13 @@ void kube_strategy_validate_update(const struct kube_change *change,
                                    yyjson_mut_val *old,
                                    struct kube_errors *errors)
 {
-    const struct kube_strategy *strategy = kube_strategy_find(change->resource->storage);
+    const struct kube_strategy *strategy = kube_strategy_of(change->resource);
     struct kube_change with_old = *change;
 
     if (change->resource->custom != NULL) {
         strategy_validate_custom(change, object, old, errors); /* its status, too */
     }
-    if (strategy == NULL) {
+    if (change->resource->id == KUBE_RES_OTHER) {
         return;
     }
     with_old.old = old;
@@ -229,12 +233,12 @@ void kube_strategy_validate_update(const struct kube_change *change,
 
 void kube_strategy_warn(const struct kube_change *change, yyjson_mut_val *object, struct buf *out)
 {
-    const struct kube_strategy *strategy = kube_strategy_find(change->resource->storage);
+    const struct kube_strategy *strategy = kube_strategy_of(change->resource);
 
     if (change->resource->custom != NULL && change->sub == KUBE_SUB_NONE) {
         custom_object_warn(change, object, out);
     }
-    if (strategy != NULL && strategy->warn != NULL && change->sub == KUBE_SUB_NONE) {
+    if (strategy->warn != NULL && change->sub == KUBE_SUB_NONE) {
         strategy->warn(change, object, out);
     }
 }

@@ -1,5 +1,5 @@
 /* What a kind adds to the rules of all kinds (rules.h): its defaults, what its server sets in a new
- * or changed object, and what makes it valid. One table by storage name; the texts and the order
+ * or changed object, and what makes it valid. One table by resource id; the texts and the order
  * of errors are those of Kubernetes 1.32.
  *
  * In a request:  decode -> default -> rules of all kinds -> prepare -> validate

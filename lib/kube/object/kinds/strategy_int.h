@@ -25,7 +25,6 @@ strategy_warn_fn(const struct kube_change *change, yyjson_mut_val *object, struc
 
 /* A row of the table; what a kind has nothing for is NULL. */
 struct kube_strategy {
-    const char *storage;
     strategy_edit_fn *defaults;
     strategy_edit_fn *prepare_create;
     strategy_carry_fn *prepare_update;
@@ -34,8 +33,8 @@ struct kube_strategy {
     strategy_warn_fn *warn;
 };
 
-/* NULL if the kind adds nothing. */
-const struct kube_strategy *kube_strategy_find(const char *storage);
+/* Never NULL. */
+const struct kube_strategy *kube_strategy_of(const struct kube_resource *r);
 
 strategy_edit_fn pod_default, pod_prepare_create;
 strategy_carry_fn pod_prepare_update;

@@ -51,7 +51,7 @@ void replicas_warn(const struct kube_change *change, yyjson_mut_val *object, str
         warn_of_name(out, object, in_pods);
     }
     /* Kubernetes does not look at the new template of a ReplicationController. */
-    if (change->old == NULL || strcmp(change->resource->storage, "controllers") != 0) {
+    if (change->old == NULL || change->resource->id != KUBE_RES_REPLICATION_CONTROLLER) {
         daemonset_warn(change, object, out);
     }
 }

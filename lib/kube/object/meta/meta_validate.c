@@ -19,35 +19,6 @@
 
 /* ---- names ---- */
 
-static const struct {
-    const char *group;
-    const char *kind;
-    enum kube_name_rule rule;
-} meta_name_rules[] = {
-    {"apiregistration.k8s.io", "APIService", KUBE_NAME_PATH_SEGMENT},
-    {"", "Namespace", KUBE_NAME_LABEL},
-    {"", "Service", KUBE_NAME_DNS1035},
-    {"", "Event", KUBE_NAME_PATH_SEGMENT},
-    {"apps", "StatefulSet", KUBE_NAME_LABEL},
-    {"certificates.k8s.io", "CertificateSigningRequest", KUBE_NAME_PATH_SEGMENT},
-    {"policy", "PodDisruptionBudget", KUBE_NAME_PATH_SEGMENT},
-    {"rbac.authorization.k8s.io", "ClusterRole", KUBE_NAME_PATH_SEGMENT},
-    {"rbac.authorization.k8s.io", "ClusterRoleBinding", KUBE_NAME_PATH_SEGMENT},
-    {"rbac.authorization.k8s.io", "Role", KUBE_NAME_PATH_SEGMENT},
-    {"rbac.authorization.k8s.io", "RoleBinding", KUBE_NAME_PATH_SEGMENT},
-};
-
-enum kube_name_rule kube_name_rule_of(struct kvs_view group, struct kvs_view kind)
-{
-    for (size_t i = 0; i < ARRAY_LEN(meta_name_rules); i++) {
-        if (view_equal_str(kind, meta_name_rules[i].kind) &&
-            view_equal_str(group, meta_name_rules[i].group)) {
-            return meta_name_rules[i].rule;
-        }
-    }
-    return KUBE_NAME_SUBDOMAIN;
-}
-
 bool kube_name_check(enum kube_name_rule rule,
                      struct kvs_view name,
                      bool is_prefix,

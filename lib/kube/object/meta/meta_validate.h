@@ -7,16 +7,8 @@
 #include <yyjson.h>
 
 #include "kube/object/meta/field_error.h"
+#include "kube/object/schema/resource.h"
 #include "kube/object/text/names.h"
-
-/* How objects of a kind may be called. */
-enum kube_name_rule {
-    KUBE_NAME_SUBDOMAIN,
-    KUBE_NAME_LABEL,
-    KUBE_NAME_DNS1035,
-    KUBE_NAME_PATH_SEGMENT,
-    KUBE_NAME_RULE_COUNT,
-};
 
 struct kube_meta_rules {
     enum kube_name_rule name;
@@ -24,11 +16,8 @@ struct kube_meta_rules {
     bool is_custom; /* of a CustomResourceDefinition: finalizers need no "/" */
 };
 
-/* The rule of a kind; unknown kinds take subdomains. Any thread, as all of this file. */
-enum kube_name_rule kube_name_rule_of(struct kvs_view group, struct kvs_view kind);
-
 /* Checks a name, or with `is_prefix` the start of a generated one, which may end in a dash. True if
- * it is valid. */
+ * it is valid. Any thread, as all of this file. */
 bool kube_name_check(enum kube_name_rule rule,
                      struct kvs_view name,
                      bool is_prefix,

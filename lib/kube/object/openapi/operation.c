@@ -163,7 +163,7 @@ static unsigned openapi_meta_id(const char *name)
 static unsigned openapi_answer_id(const struct openapi_operation *op)
 {
     if (op->action == OPENAPI_DELETECOLLECTION ||
-        (op->action == OPENAPI_DELETE && !op->resource->graceful)) {
+        (op->action == OPENAPI_DELETE && !kube_resource_has(op->resource, KUBE_TRAIT_GRACEFUL))) {
         return openapi_meta_id("io.k8s.apimachinery.pkg.apis.meta.v1.Status");
     }
     return openapi_kind_id(op, op->action == OPENAPI_LIST);

@@ -125,8 +125,8 @@ static void csr_cells(struct kube_row *row)
 }
 
 const struct kube_printer printers_access[] = {
-    PRINTER_OF("rolebindings", role_binding_columns, binding_cells),
-    PRINTER_OF("clusterrolebindings", cluster_role_binding_columns, binding_cells),
-    PRINTER_OF("certificatesigningrequests", csr_columns, csr_cells),
+    PRINTER_OF(KUBE_RES_ROLE_BINDING, role_binding_columns, binding_cells),
+    PRINTER_OF(KUBE_RES_CLUSTER_ROLE_BINDING, cluster_role_binding_columns, binding_cells),
+    PRINTER_OF(KUBE_RES_CERTIFICATE_SIGNING_REQUEST, csr_columns, csr_cells),
     {0},
 };

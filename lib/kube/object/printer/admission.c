@@ -139,9 +139,9 @@ static void binding_cells(struct kube_row *row)
 }
 
 const struct kube_printer printers_admission[] = {
-    PRINTER_OF("mutatingwebhookconfigurations", webhook_columns, webhook_cells),
-    PRINTER_OF("validatingwebhookconfigurations", webhook_columns, webhook_cells),
-    PRINTER_OF("validatingadmissionpolicies", policy_columns, policy_cells),
-    PRINTER_OF("validatingadmissionpolicybindings", binding_columns, binding_cells),
+    PRINTER_OF(KUBE_RES_MUTATING_WEBHOOK_CONFIGURATION, webhook_columns, webhook_cells),
+    PRINTER_OF(KUBE_RES_VALIDATING_WEBHOOK_CONFIGURATION, webhook_columns, webhook_cells),
+    PRINTER_OF(KUBE_RES_VALIDATING_ADMISSION_POLICY, policy_columns, policy_cells),
+    PRINTER_OF(KUBE_RES_VALIDATING_ADMISSION_POLICY_BINDING, binding_columns, binding_cells),
     {0},
 };

@@ -183,6 +183,6 @@ static void autoscaler_cells(struct kube_row *row)
 }
 
 const struct kube_printer printers_autoscaling[] = {
-    PRINTER_OF("horizontalpodautoscalers", autoscaler_columns, autoscaler_cells),
+    PRINTER_OF(KUBE_RES_HORIZONTAL_POD_AUTOSCALER, autoscaler_columns, autoscaler_cells),
     {0},
 };

@@ -131,7 +131,7 @@ static void cron_job_cells(struct kube_row *row)
 }
 
 const struct kube_printer printers_batch[] = {
-    PRINTER_OF("jobs", job_columns, job_cells),
-    PRINTER_OF("cronjobs", cron_job_columns, cron_job_cells),
+    PRINTER_OF(KUBE_RES_JOB, job_columns, job_cells),
+    PRINTER_OF(KUBE_RES_CRON_JOB, cron_job_columns, cron_job_cells),
     {0},
 };

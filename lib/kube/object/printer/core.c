@@ -156,11 +156,11 @@ static void resource_quota_cells(struct kube_row *row)
 }
 
 const struct kube_printer printers_core[] = {
-    PRINTER_OF("namespaces", namespace_columns, namespace_cells),
-    PRINTER_OF("configmaps", config_map_columns, config_map_cells),
-    PRINTER_OF("secrets", secret_columns, secret_cells),
-    PRINTER_OF("serviceaccounts", service_account_columns, service_account_cells),
-    PRINTER_OF("ComponentStatus", component_status_columns, component_status_cells),
-    PRINTER_OF("resourcequotas", resource_quota_columns, resource_quota_cells),
+    PRINTER_OF(KUBE_RES_NAMESPACE, namespace_columns, namespace_cells),
+    PRINTER_OF(KUBE_RES_CONFIG_MAP, config_map_columns, config_map_cells),
+    PRINTER_OF(KUBE_RES_SECRET, secret_columns, secret_cells),
+    PRINTER_OF(KUBE_RES_SERVICE_ACCOUNT, service_account_columns, service_account_cells),
+    PRINTER_OF(KUBE_RES_COMPONENT_STATUS, component_status_columns, component_status_cells),
+    PRINTER_OF(KUBE_RES_RESOURCE_QUOTA, resource_quota_columns, resource_quota_cells),
     {0},
 };

@@ -102,9 +102,9 @@ static void attachment_cells(struct kube_row *row)
 }
 
 const struct kube_printer printers_csi[] = {
-    PRINTER_OF("csidrivers", driver_columns, driver_cells),
-    PRINTER_OF("csinodes", node_columns, node_cells),
-    PRINTER_OF("csistoragecapacities", capacity_columns, capacity_cells),
-    PRINTER_OF("volumeattachments", attachment_columns, attachment_cells),
+    PRINTER_OF(KUBE_RES_CSI_DRIVER, driver_columns, driver_cells),
+    PRINTER_OF(KUBE_RES_CSI_NODE, node_columns, node_cells),
+    PRINTER_OF(KUBE_RES_CSI_STORAGE_CAPACITY, capacity_columns, capacity_cells),
+    PRINTER_OF(KUBE_RES_VOLUME_ATTACHMENT, attachment_columns, attachment_cells),
     {0},
 };

@@ -114,7 +114,7 @@ const struct kube_printer *kube_printer_custom(struct arena *arena, const struct
                                              .description = custom_description(arena, from)};
         p->paths[i] = from->path;
     }
-    p->printer = (struct kube_printer){
-        .storage = "", .columns = p->columns, .n_columns = n, .cells = custom_cells};
+    p->printer =
+        (struct kube_printer){.columns = p->columns, .n_columns = n, .cells = custom_cells};
     return &p->printer;
 }

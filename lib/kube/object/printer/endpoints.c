@@ -173,7 +173,7 @@ static void slice_cells(struct kube_row *row)
 }
 
 const struct kube_printer printers_endpoints[] = {
-    PRINTER_OF("services/endpoints", endpoints_columns, endpoints_cells),
-    PRINTER_OF("endpointslices", slice_columns, slice_cells),
+    PRINTER_OF(KUBE_RES_ENDPOINTS, endpoints_columns, endpoints_cells),
+    PRINTER_OF(KUBE_RES_ENDPOINT_SLICE, slice_columns, slice_cells),
     {0},
 };

@@ -135,6 +135,6 @@ static void event_cells(struct kube_row *row)
 }
 
 const struct kube_printer printers_event[] = {
-    PRINTER_OF("events", event_columns, event_cells),
+    PRINTER_OF(KUBE_RES_EVENT, event_columns, event_cells),
     {0},
 };

@@ -79,7 +79,7 @@ static void level_cells(struct kube_row *row)
 }
 
 const struct kube_printer printers_flow[] = {
-    PRINTER_OF("flowschemas", schema_columns, schema_cells),
-    PRINTER_OF("prioritylevelconfigurations", level_columns, level_cells),
+    PRINTER_OF(KUBE_RES_FLOW_SCHEMA, schema_columns, schema_cells),
+    PRINTER_OF(KUBE_RES_PRIORITY_LEVEL_CONFIGURATION, level_columns, level_cells),
     {0},
 };

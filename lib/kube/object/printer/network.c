@@ -213,9 +213,9 @@ static void network_policy_cells(struct kube_row *row)
 }
 
 const struct kube_printer printers_network[] = {
-    PRINTER_OF("services/specs", service_columns, service_cells),
-    PRINTER_OF("ingress", ingress_columns, ingress_cells),
-    PRINTER_OF("ingressclasses", ingress_class_columns, ingress_class_cells),
-    PRINTER_OF("networkpolicies", network_policy_columns, network_policy_cells),
+    PRINTER_OF(KUBE_RES_SERVICE, service_columns, service_cells),
+    PRINTER_OF(KUBE_RES_INGRESS, ingress_columns, ingress_cells),
+    PRINTER_OF(KUBE_RES_INGRESS_CLASS, ingress_class_columns, ingress_class_cells),
+    PRINTER_OF(KUBE_RES_NETWORK_POLICY, network_policy_columns, network_policy_cells),
     {0},
 };

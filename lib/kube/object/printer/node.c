@@ -143,8 +143,8 @@ static void runtime_class_cells(struct kube_row *row)
 }
 
 const struct kube_printer printers_node[] = {
-    PRINTER_OF("minions", node_columns, node_cells),
-    PRINTER_OF("leases", lease_columns, lease_cells),
-    PRINTER_OF("runtimeclasses", runtime_class_columns, runtime_class_cells),
+    PRINTER_OF(KUBE_RES_NODE, node_columns, node_cells),
+    PRINTER_OF(KUBE_RES_LEASE, lease_columns, lease_cells),
+    PRINTER_OF(KUBE_RES_RUNTIME_CLASS, runtime_class_columns, runtime_class_cells),
     {0},
 };

@@ -367,6 +367,7 @@ static const char *pod_conditions(yyjson_mut_val *pod)
 }
 
 const struct kube_printer printers_pod[] = {
-    {"pods", pod_columns, sizeof pod_columns / sizeof pod_columns[0], pod_cells, pod_conditions},
+    {KUBE_RES_POD, pod_columns, sizeof pod_columns / sizeof pod_columns[0], pod_cells,
+     pod_conditions},
     {0},
 };

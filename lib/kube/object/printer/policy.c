@@ -62,7 +62,7 @@ static void priority_cells(struct kube_row *row)
 }
 
 const struct kube_printer printers_policy[] = {
-    PRINTER_OF("poddisruptionbudgets", budget_columns, budget_cells),
-    PRINTER_OF("priorityclasses", priority_columns, priority_cells),
+    PRINTER_OF(KUBE_RES_POD_DISRUPTION_BUDGET, budget_columns, budget_cells),
+    PRINTER_OF(KUBE_RES_PRIORITY_CLASS, priority_columns, priority_cells),
     {0},
 };

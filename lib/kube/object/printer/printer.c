@@ -1,8 +1,6 @@
 /* Which printer a resource has, and the default one. */
 #include "kube/object/printer/printer.h"
 
-#include <string.h>
-
 #include "kube/object/printer/printer_int.h"
 #include "kube/object/schema/schema.h"
 #include "kube/object/text/timestamp.h"
@@ -30,7 +28,7 @@ static void any_cells(struct kube_row *row)
     kube_cell_text(row, view_make(created, len));
 }
 
-static const struct kube_printer any_printer = PRINTER_OF(NULL, any_columns, any_cells);
+static const struct kube_printer any_printer = PRINTER_OF(KUBE_RES_OTHER, any_columns, any_cells);
 
 /* ---- scale ---- */
 
@@ -49,7 +47,8 @@ static void scale_cells(struct kube_row *row)
     kube_cell_age(row);
 }
 
-static const struct kube_printer scale_printer = PRINTER_OF(NULL, scale_columns, scale_cells);
+static const struct kube_printer scale_printer =
+    PRINTER_OF(KUBE_RES_OTHER, scale_columns, scale_cells);
 
 const struct kube_printer *kube_printer_scale(void)
 {
@@ -68,11 +67,9 @@ static const struct kube_printer *const printers[] = {
 
 const struct kube_printer *kube_printer_find(const struct kube_resource *r)
 {
-    const char *name = r->storage != NULL ? r->storage : r->kind;
-
     for (size_t i = 0; i < sizeof printers / sizeof printers[0]; i++) {
-        for (const struct kube_printer *p = printers[i]; p->storage != NULL; p++) {
-            if (strcmp(p->storage, name) == 0) {
+        for (const struct kube_printer *p = printers[i]; p->id != KUBE_RES_OTHER; p++) {
+            if (p->id == r->id) {
                 return p;
             }
         }

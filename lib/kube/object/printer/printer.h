@@ -33,7 +33,7 @@ struct kube_row {
 };
 
 struct kube_printer {
-    const char *storage; /* of the resource; its kind if it is not stored */
+    enum kube_resource_id id;
     const struct kube_column *columns;
     size_t n_columns;
     void (*cells)(struct kube_row *row); /* one for each column */

@@ -31,12 +31,12 @@
         "Images", "string", "", priority,                                                          \
             PRINTER_SAYS("Images referenced by each container in the template.")                   \
     }
-#define PRINTER_OF(storage, columns, cells)                                                        \
+#define PRINTER_OF(id, columns, cells)                                                             \
     {                                                                                              \
-        storage, columns, sizeof(columns) / sizeof((columns)[0]), cells, NULL                      \
+        id, columns, sizeof(columns) / sizeof((columns)[0]), cells, NULL                           \
     }
 
-/* The printers of each file, ended by one without a storage name. */
+/* The printers of each file, ended by one with the id KUBE_RES_OTHER. */
 extern const struct kube_printer printers_pod[];
 extern const struct kube_printer printers_workload[];
 extern const struct kube_printer printers_batch[];

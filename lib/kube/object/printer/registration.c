@@ -38,6 +38,6 @@ static void service_cells(struct kube_row *row)
 }
 
 const struct kube_printer printers_registration[] = {
-    PRINTER_OF("apiregistration.k8s.io/apiservices", service_columns, service_cells),
+    PRINTER_OF(KUBE_RES_API_SERVICE, service_columns, service_cells),
     {0},
 };

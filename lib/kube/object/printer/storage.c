@@ -198,8 +198,8 @@ static void class_cells(struct kube_row *row)
 }
 
 const struct kube_printer printers_storage[] = {
-    PRINTER_OF("persistentvolumes", volume_columns, volume_cells),
-    PRINTER_OF("persistentvolumeclaims", claim_columns, claim_cells),
-    PRINTER_OF("storageclasses", class_columns, class_cells),
+    PRINTER_OF(KUBE_RES_PERSISTENT_VOLUME, volume_columns, volume_cells),
+    PRINTER_OF(KUBE_RES_PERSISTENT_VOLUME_CLAIM, claim_columns, claim_cells),
+    PRINTER_OF(KUBE_RES_STORAGE_CLASS, class_columns, class_cells),
     {0},
 };

@@ -48,7 +48,7 @@ static void pod_usage_cells(struct kube_row *row)
 }
 
 const struct kube_printer printers_usage[] = {
-    PRINTER_OF("NodeMetrics", usage_columns, node_usage_cells),
-    PRINTER_OF("PodMetrics", usage_columns, pod_usage_cells),
+    PRINTER_OF(KUBE_RES_NODE_METRICS, usage_columns, node_usage_cells),
+    PRINTER_OF(KUBE_RES_POD_METRICS, usage_columns, pod_usage_cells),
     {0},
 };

@@ -201,12 +201,15 @@ static void controller_revision_cells(struct kube_row *row)
 }
 
 const struct kube_printer printers_workload[] = {
-    PRINTER_OF("podtemplates", pod_template_columns, pod_template_cells),
-    PRINTER_OF("controllers", replication_controller_columns, replication_controller_cells),
-    PRINTER_OF("replicasets", replica_set_columns, replica_set_cells),
-    PRINTER_OF("deployments", deployment_columns, deployment_cells),
-    PRINTER_OF("daemonsets", daemon_set_columns, daemon_set_cells),
-    PRINTER_OF("statefulsets", stateful_set_columns, stateful_set_cells),
-    PRINTER_OF("controllerrevisions", controller_revision_columns, controller_revision_cells),
+    PRINTER_OF(KUBE_RES_POD_TEMPLATE, pod_template_columns, pod_template_cells),
+    PRINTER_OF(KUBE_RES_REPLICATION_CONTROLLER,
+               replication_controller_columns,
+               replication_controller_cells),
+    PRINTER_OF(KUBE_RES_REPLICA_SET, replica_set_columns, replica_set_cells),
+    PRINTER_OF(KUBE_RES_DEPLOYMENT, deployment_columns, deployment_cells),
+    PRINTER_OF(KUBE_RES_DAEMON_SET, daemon_set_columns, daemon_set_cells),
+    PRINTER_OF(KUBE_RES_STATEFUL_SET, stateful_set_columns, stateful_set_cells),
+    PRINTER_OF(
+        KUBE_RES_CONTROLLER_REVISION, controller_revision_columns, controller_revision_cells),
     {0},
 };

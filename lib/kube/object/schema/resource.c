@@ -1,8 +1,6 @@
 /* The table, in the order in which `kubectl api-resources` of 1.32 lists it. */
 #include "kube/object/schema/resource.h"
 
-#include <string.h>
-
 #include "base/assert.h"
 #include "base/view.h"
 
@@ -32,136 +30,200 @@
 #define SCHEDULING     "scheduling.k8s.io", "v1"
 #define STORAGE        "storage.k8s.io", "v1"
 
-/* group and version, kind, plural, singular, short names, categories, storage, verbs,
- * subresources, namespaced, graceful, shows deleted, no custom resource */
+#define GENERATIONS (KUBE_TRAIT_SETS_GENERATION | KUBE_TRAIT_COUNTS_GENERATION)
+
+/* id, group and version, kind, plural, singular, short names, categories, storage */
 static const struct kube_resource resources[] = {
-    {CORE, "Binding", "bindings", "binding", "", "", NULL, REVIEW, 0, true, false, false, NULL},
-    {CORE, "ComponentStatus", "componentstatuses", "componentstatus", "cs", "", NULL, READ_ONLY, 0,
-     false, false, false, NULL},
-    {CORE, "ConfigMap", "configmaps", "configmap", "cm", "", "configmaps", ALL, 0, true, false,
-     false, NULL},
-    {CORE, "Endpoints", "endpoints", "endpoints", "ep", "", "services/endpoints", ALL, 0, true,
-     false, false, NULL},
-    {CORE, "Event", "events", "event", "ev", "", "events", ALL, 0, true, false, false, NULL},
-    {CORE, "LimitRange", "limitranges", "limitrange", "limits", "", "limitranges", ALL, 0, true,
-     false, false, NULL},
-    {CORE, "Namespace", "namespaces", "namespace", "ns", "", "namespaces",
-     ALL & ~KUBE_VERB_DELETECOLLECTION, KUBE_SUB_STATUS | KUBE_SUB_FINALIZE, false, false, false,
-     NULL},
-    {CORE, "Node", "nodes", "node", "no,nod", "", "minions", ALL, KUBE_SUB_STATUS | KUBE_SUB_PROXY,
-     false, false, false, NULL},
-    {CORE, "PersistentVolumeClaim", "persistentvolumeclaims", "persistentvolumeclaim", "pvc", "",
-     "persistentvolumeclaims", ALL, KUBE_SUB_STATUS, true, false, true, NULL},
-    {CORE, "PersistentVolume", "persistentvolumes", "persistentvolume", "pv", "",
-     "persistentvolumes", ALL, KUBE_SUB_STATUS, false, false, true, NULL},
-    {CORE, "Pod", "pods", "pod", "po", "all", "pods", ALL,
-     KUBE_SUB_STATUS | KUBE_SUB_BINDING | KUBE_SUB_EVICTION | KUBE_SUB_EPHEMERALCONTAINERS |
-         KUBE_SUB_LOG | KUBE_SUB_EXEC | KUBE_SUB_ATTACH | KUBE_SUB_PORTFORWARD | KUBE_SUB_PROXY,
-     true, true, true, NULL},
-    {CORE, "PodTemplate", "podtemplates", "podtemplate", "", "", "podtemplates", ALL, 0, true,
-     false, true, NULL},
-    {CORE, "ReplicationController", "replicationcontrollers", "replicationcontroller", "rc", "all",
-     "controllers", ALL, KUBE_SUB_STATUS | KUBE_SUB_SCALE, true, false, false, NULL},
-    {CORE, "ResourceQuota", "resourcequotas", "resourcequota", "quota", "", "resourcequotas", ALL,
-     KUBE_SUB_STATUS, true, false, true, NULL},
-    {CORE, "Secret", "secrets", "secret", "", "", "secrets", ALL, 0, true, false, false, NULL},
-    {CORE, "ServiceAccount", "serviceaccounts", "serviceaccount", "sa", "", "serviceaccounts", ALL,
-     KUBE_SUB_TOKEN, true, false, true, NULL},
-    {CORE, "Service", "services", "service", "svc", "all", "services/specs", ALL,
-     KUBE_SUB_STATUS | KUBE_SUB_PROXY, true, false, true, NULL},
-    {ADMISSION, "MutatingWebhookConfiguration", "mutatingwebhookconfigurations",
-     "mutatingwebhookconfiguration", "", "api-extensions", "mutatingwebhookconfigurations", ALL, 0,
-     false, false, false, NULL},
-    {ADMISSION, "ValidatingAdmissionPolicy", "validatingadmissionpolicies",
-     "validatingadmissionpolicy", "", "api-extensions", "validatingadmissionpolicies", ALL,
-     KUBE_SUB_STATUS, false, false, false, NULL},
-    {ADMISSION, "ValidatingAdmissionPolicyBinding", "validatingadmissionpolicybindings",
-     "validatingadmissionpolicybinding", "", "api-extensions", "validatingadmissionpolicybindings",
-     ALL, 0, false, false, false, NULL},
-    {ADMISSION, "ValidatingWebhookConfiguration", "validatingwebhookconfigurations",
-     "validatingwebhookconfiguration", "", "api-extensions", "validatingwebhookconfigurations", ALL,
-     0, false, false, false, NULL},
-    {EXTENSIONS, "CustomResourceDefinition", "customresourcedefinitions",
-     "customresourcedefinition", "crd,crds", "api-extensions",
-     "apiextensions.k8s.io/customresourcedefinitions", ALL, KUBE_SUB_STATUS, false, false, false,
-     NULL},
-    {REGISTRATION, "APIService", "apiservices", "apiservice", "", "api-extensions",
-     "apiregistration.k8s.io/apiservices", ALL, KUBE_SUB_STATUS, false, false, false, NULL},
-    {APPS, "ControllerRevision", "controllerrevisions", "controllerrevision", "", "",
-     "controllerrevisions", ALL, 0, true, false, false, NULL},
-    {APPS, "DaemonSet", "daemonsets", "daemonset", "ds", "all", "daemonsets", ALL, KUBE_SUB_STATUS,
-     true, false, false, NULL},
-    {APPS, "Deployment", "deployments", "deployment", "deploy", "all", "deployments", ALL,
-     KUBE_SUB_STATUS | KUBE_SUB_SCALE, true, false, false, NULL},
-    {APPS, "ReplicaSet", "replicasets", "replicaset", "rs", "all", "replicasets", ALL,
-     KUBE_SUB_STATUS | KUBE_SUB_SCALE, true, false, false, NULL},
-    {APPS, "StatefulSet", "statefulsets", "statefulset", "sts", "all", "statefulsets", ALL,
-     KUBE_SUB_STATUS | KUBE_SUB_SCALE, true, false, false, NULL},
-    {AUTHENTICATION, "SelfSubjectReview", "selfsubjectreviews", "selfsubjectreview", "", "", NULL,
-     REVIEW, 0, false, false, false, NULL},
-    {AUTHENTICATION, "TokenReview", "tokenreviews", "tokenreview", "", "", NULL, REVIEW, 0, false,
-     false, false, NULL},
-    {AUTHORIZATION, "LocalSubjectAccessReview", "localsubjectaccessreviews",
-     "localsubjectaccessreview", "", "", NULL, REVIEW, 0, true, false, false, NULL},
-    {AUTHORIZATION, "SelfSubjectAccessReview", "selfsubjectaccessreviews",
-     "selfsubjectaccessreview", "", "", NULL, REVIEW, 0, false, false, false, NULL},
-    {AUTHORIZATION, "SelfSubjectRulesReview", "selfsubjectrulesreviews", "selfsubjectrulesreview",
-     "", "", NULL, REVIEW, 0, false, false, false, NULL},
-    {AUTHORIZATION, "SubjectAccessReview", "subjectaccessreviews", "subjectaccessreview", "", "",
-     NULL, REVIEW, 0, false, false, false, NULL},
-    {AUTOSCALING, "v2", "HorizontalPodAutoscaler", "horizontalpodautoscalers",
-     "horizontalpodautoscaler", "hpa", "all", "horizontalpodautoscalers", ALL, KUBE_SUB_STATUS,
-     true, false, false, NULL},
-    {AUTOSCALING, "v1", "HorizontalPodAutoscaler", "horizontalpodautoscalers",
-     "horizontalpodautoscaler", "hpa", "all", "horizontalpodautoscalers", ALL, KUBE_SUB_STATUS,
-     true, false, false, NULL},
-    {BATCH, "CronJob", "cronjobs", "cronjob", "cj", "all", "cronjobs", ALL, KUBE_SUB_STATUS, true,
-     false, false, NULL},
-    {BATCH, "Job", "jobs", "job", "", "all", "jobs", ALL, KUBE_SUB_STATUS, true, false, false,
-     NULL},
-    {CERTIFICATES, "CertificateSigningRequest", "certificatesigningrequests",
-     "certificatesigningrequest", "csr", "", "certificatesigningrequests", ALL,
-     KUBE_SUB_STATUS | KUBE_SUB_APPROVAL, false, false, false, NULL},
-    {COORDINATION, "Lease", "leases", "lease", "", "", "leases", ALL, 0, true, false, false, NULL},
-    {DISCOVERY, "EndpointSlice", "endpointslices", "endpointslice", "", "", "endpointslices", ALL,
-     0, true, false, false, NULL},
-    {EVENTS, "Event", "events", "event", "ev", "", "events", ALL, 0, true, false, false, NULL},
-    {FLOWCONTROL, "FlowSchema", "flowschemas", "flowschema", "", "", "flowschemas", ALL,
-     KUBE_SUB_STATUS, false, false, false, NULL},
-    {FLOWCONTROL, "PriorityLevelConfiguration", "prioritylevelconfigurations",
-     "prioritylevelconfiguration", "", "", "prioritylevelconfigurations", ALL, KUBE_SUB_STATUS,
-     false, false, false, NULL},
-    {METRICS, "NodeMetrics", "nodes", "", "", "", NULL, READ_ONLY, 0, false, false, false, NULL},
-    {METRICS, "PodMetrics", "pods", "", "", "", NULL, READ_ONLY, 0, true, false, false, NULL},
-    {NETWORKING, "IngressClass", "ingressclasses", "ingressclass", "", "", "ingressclasses", ALL, 0,
-     false, false, false, NULL},
-    {NETWORKING, "Ingress", "ingresses", "ingress", "ing", "", "ingress", ALL, KUBE_SUB_STATUS,
-     true, false, false, NULL},
-    {NETWORKING, "NetworkPolicy", "networkpolicies", "networkpolicy", "netpol", "",
-     "networkpolicies", ALL, 0, true, false, false, NULL},
-    {NODE, "RuntimeClass", "runtimeclasses", "runtimeclass", "", "", "runtimeclasses", ALL, 0,
-     false, false, false, NULL},
-    {POLICY, "PodDisruptionBudget", "poddisruptionbudgets", "poddisruptionbudget", "pdb", "",
-     "poddisruptionbudgets", ALL, KUBE_SUB_STATUS, true, false, false, NULL},
-    {RBAC, "ClusterRoleBinding", "clusterrolebindings", "clusterrolebinding", "", "",
-     "clusterrolebindings", ALL, 0, false, false, false, NULL},
-    {RBAC, "ClusterRole", "clusterroles", "clusterrole", "", "", "clusterroles", ALL, 0, false,
-     false, false, NULL},
-    {RBAC, "RoleBinding", "rolebindings", "rolebinding", "", "", "rolebindings", ALL, 0, true,
-     false, false, NULL},
-    {RBAC, "Role", "roles", "role", "", "", "roles", ALL, 0, true, false, false, NULL},
-    {SCHEDULING, "PriorityClass", "priorityclasses", "priorityclass", "pc", "", "priorityclasses",
-     ALL, 0, false, false, false, NULL},
-    {STORAGE, "CSIDriver", "csidrivers", "csidriver", "", "", "csidrivers", ALL, 0, false, false,
-     true, NULL},
-    {STORAGE, "CSINode", "csinodes", "csinode", "", "", "csinodes", ALL, 0, false, false, true,
-     NULL},
-    {STORAGE, "CSIStorageCapacity", "csistoragecapacities", "csistoragecapacity", "", "",
-     "csistoragecapacities", ALL, 0, true, false, false, NULL},
-    {STORAGE, "StorageClass", "storageclasses", "storageclass", "sc", "", "storageclasses", ALL, 0,
-     false, false, true, NULL},
-    {STORAGE, "VolumeAttachment", "volumeattachments", "volumeattachment", "", "",
-     "volumeattachments", ALL, KUBE_SUB_STATUS, false, false, true, NULL},
+    {KUBE_RES_BINDING, CORE, "Binding", "bindings", "binding", "", "", NULL, .verbs = REVIEW,
+     .namespaced = true},
+    {KUBE_RES_COMPONENT_STATUS, CORE, "ComponentStatus", "componentstatuses", "componentstatus",
+     "cs", "", NULL, .verbs = READ_ONLY},
+    {KUBE_RES_CONFIG_MAP, CORE, "ConfigMap", "configmaps", "configmap", "cm", "", "configmaps",
+     .verbs = ALL, .namespaced = true, .traits = KUBE_TRAIT_QUOTA_BY_PLURAL},
+    {KUBE_RES_ENDPOINTS, CORE, "Endpoints", "endpoints", "endpoints", "ep", "",
+     "services/endpoints", .verbs = ALL, .namespaced = true,
+     .traits = KUBE_TRAIT_CREATED_BY_UPDATE},
+    {KUBE_RES_EVENT, CORE, "Event", "events", "event", "ev", "", "events", .verbs = ALL,
+     .namespaced = true, .name_rule = KUBE_NAME_PATH_SEGMENT,
+     .traits = KUBE_TRAIT_VERSIONS | KUBE_TRAIT_CREATED_BY_UPDATE},
+    {KUBE_RES_LIMIT_RANGE, CORE, "LimitRange", "limitranges", "limitrange", "limits", "",
+     "limitranges", .verbs = ALL, .namespaced = true,
+     .traits = KUBE_TRAIT_CREATED_BY_UPDATE | KUBE_TRAIT_ALWAYS_CACHED},
+    {KUBE_RES_NAMESPACE, CORE, "Namespace", "namespaces", "namespace", "ns", "", "namespaces",
+     .verbs = ALL & ~KUBE_VERB_DELETECOLLECTION,
+     .subresources = KUBE_SUB_STATUS | KUBE_SUB_FINALIZE, .name_rule = KUBE_NAME_LABEL,
+     .traits = KUBE_TRAIT_ALWAYS_CACHED},
+    {KUBE_RES_NODE, CORE, "Node", "nodes", "node", "no,nod", "", "minions", .verbs = ALL,
+     .subresources = KUBE_SUB_STATUS | KUBE_SUB_PROXY, .traits = KUBE_TRAIT_ALWAYS_CACHED},
+    {KUBE_RES_PERSISTENT_VOLUME_CLAIM, CORE, "PersistentVolumeClaim", "persistentvolumeclaims",
+     "persistentvolumeclaim", "pvc", "", "persistentvolumeclaims", .verbs = ALL,
+     .subresources = KUBE_SUB_STATUS, .namespaced = true, .traits = KUBE_TRAIT_SHOWS_DELETED},
+    {KUBE_RES_PERSISTENT_VOLUME, CORE, "PersistentVolume", "persistentvolumes", "persistentvolume",
+     "pv", "", "persistentvolumes", .verbs = ALL, .subresources = KUBE_SUB_STATUS,
+     .traits = KUBE_TRAIT_SHOWS_DELETED},
+    {KUBE_RES_POD, CORE, "Pod", "pods", "pod", "po", "all", "pods", .verbs = ALL,
+     .subresources = KUBE_SUB_STATUS | KUBE_SUB_BINDING | KUBE_SUB_EVICTION |
+                     KUBE_SUB_EPHEMERALCONTAINERS | KUBE_SUB_LOG | KUBE_SUB_EXEC | KUBE_SUB_ATTACH |
+                     KUBE_SUB_PORTFORWARD | KUBE_SUB_PROXY,
+     .namespaced = true, .pod_spec = KUBE_POD_SPEC_OWN,
+     .traits = KUBE_TRAIT_GRACEFUL | KUBE_TRAIT_SHOWS_DELETED},
+    {KUBE_RES_POD_TEMPLATE, CORE, "PodTemplate", "podtemplates", "podtemplate", "", "",
+     "podtemplates", .verbs = ALL, .namespaced = true, .pod_spec = KUBE_POD_SPEC_IN_TEMPLATE,
+     .traits = GENERATIONS | KUBE_TRAIT_SHOWS_DELETED},
+    {KUBE_RES_REPLICATION_CONTROLLER, CORE, "ReplicationController", "replicationcontrollers",
+     "replicationcontroller", "rc", "all", "controllers", .verbs = ALL,
+     .subresources = KUBE_SUB_STATUS | KUBE_SUB_SCALE, .namespaced = true,
+     .pod_spec = KUBE_POD_SPEC_IN_SPEC_TEMPLATE,
+     .traits = GENERATIONS | KUBE_TRAIT_ORPHANS | KUBE_TRAIT_QUOTA_BY_PLURAL},
+    {KUBE_RES_RESOURCE_QUOTA, CORE, "ResourceQuota", "resourcequotas", "resourcequota", "quota", "",
+     "resourcequotas", .verbs = ALL, .subresources = KUBE_SUB_STATUS, .namespaced = true,
+     .traits = KUBE_TRAIT_SHOWS_DELETED | KUBE_TRAIT_QUOTA_BY_PLURAL | KUBE_TRAIT_ALWAYS_CACHED},
+    {KUBE_RES_SECRET, CORE, "Secret", "secrets", "secret", "", "", "secrets", .verbs = ALL,
+     .namespaced = true, .traits = KUBE_TRAIT_QUOTA_BY_PLURAL},
+    {KUBE_RES_SERVICE_ACCOUNT, CORE, "ServiceAccount", "serviceaccounts", "serviceaccount", "sa",
+     "", "serviceaccounts", .verbs = ALL, .subresources = KUBE_SUB_TOKEN, .namespaced = true,
+     .traits = KUBE_TRAIT_SHOWS_DELETED | KUBE_TRAIT_ALWAYS_CACHED},
+    {KUBE_RES_SERVICE, CORE, "Service", "services", "service", "svc", "all", "services/specs",
+     .verbs = ALL, .subresources = KUBE_SUB_STATUS | KUBE_SUB_PROXY, .namespaced = true,
+     .name_rule = KUBE_NAME_DNS1035,
+     .traits = KUBE_TRAIT_CREATED_BY_UPDATE | KUBE_TRAIT_SHOWS_DELETED | KUBE_TRAIT_ALWAYS_CACHED},
+    {KUBE_RES_MUTATING_WEBHOOK_CONFIGURATION, ADMISSION, "MutatingWebhookConfiguration",
+     "mutatingwebhookconfigurations", "mutatingwebhookconfiguration", "", "api-extensions",
+     "mutatingwebhookconfigurations", .verbs = ALL,
+     .traits = GENERATIONS | KUBE_TRAIT_NEEDS_VERSION | KUBE_TRAIT_ANY_FINALIZER |
+               KUBE_TRAIT_ALWAYS_CACHED},
+    {KUBE_RES_VALIDATING_ADMISSION_POLICY, ADMISSION, "ValidatingAdmissionPolicy",
+     "validatingadmissionpolicies", "validatingadmissionpolicy", "", "api-extensions",
+     "validatingadmissionpolicies", .verbs = ALL, .subresources = KUBE_SUB_STATUS,
+     .traits = GENERATIONS | KUBE_TRAIT_NEEDS_VERSION | KUBE_TRAIT_STATUS_KEEPS_METADATA |
+               KUBE_TRAIT_ANY_FINALIZER | KUBE_TRAIT_ALWAYS_CACHED},
+    {KUBE_RES_VALIDATING_ADMISSION_POLICY_BINDING, ADMISSION, "ValidatingAdmissionPolicyBinding",
+     "validatingadmissionpolicybindings", "validatingadmissionpolicybinding", "", "api-extensions",
+     "validatingadmissionpolicybindings", .verbs = ALL,
+     .traits = GENERATIONS | KUBE_TRAIT_NEEDS_VERSION | KUBE_TRAIT_ANY_FINALIZER},
+    {KUBE_RES_VALIDATING_WEBHOOK_CONFIGURATION, ADMISSION, "ValidatingWebhookConfiguration",
+     "validatingwebhookconfigurations", "validatingwebhookconfiguration", "", "api-extensions",
+     "validatingwebhookconfigurations", .verbs = ALL,
+     .traits = GENERATIONS | KUBE_TRAIT_NEEDS_VERSION | KUBE_TRAIT_ANY_FINALIZER |
+               KUBE_TRAIT_ALWAYS_CACHED},
+    {KUBE_RES_CUSTOM_RESOURCE_DEFINITION, EXTENSIONS, "CustomResourceDefinition",
+     "customresourcedefinitions", "customresourcedefinition", "crd,crds", "api-extensions",
+     "apiextensions.k8s.io/customresourcedefinitions", .verbs = ALL,
+     .subresources = KUBE_SUB_STATUS,
+     .traits = GENERATIONS | KUBE_TRAIT_NEEDS_VERSION | KUBE_TRAIT_ANY_FINALIZER |
+               KUBE_TRAIT_ALWAYS_CACHED},
+    {KUBE_RES_API_SERVICE, REGISTRATION, "APIService", "apiservices", "apiservice", "",
+     "api-extensions", "apiregistration.k8s.io/apiservices", .verbs = ALL,
+     .subresources = KUBE_SUB_STATUS, .name_rule = KUBE_NAME_PATH_SEGMENT,
+     .traits =
+         KUBE_TRAIT_NEEDS_VERSION | KUBE_TRAIT_STATUS_KEEPS_METADATA | KUBE_TRAIT_ANY_FINALIZER},
+    {KUBE_RES_CONTROLLER_REVISION, APPS, "ControllerRevision", "controllerrevisions",
+     "controllerrevision", "", "", "controllerrevisions", .verbs = ALL, .namespaced = true},
+    {KUBE_RES_DAEMON_SET, APPS, "DaemonSet", "daemonsets", "daemonset", "ds", "all", "daemonsets",
+     .verbs = ALL, .subresources = KUBE_SUB_STATUS, .namespaced = true,
+     .pod_spec = KUBE_POD_SPEC_IN_SPEC_TEMPLATE, .traits = GENERATIONS},
+    {KUBE_RES_DEPLOYMENT, APPS, "Deployment", "deployments", "deployment", "deploy", "all",
+     "deployments", .verbs = ALL, .subresources = KUBE_SUB_STATUS | KUBE_SUB_SCALE,
+     .namespaced = true, .pod_spec = KUBE_POD_SPEC_IN_SPEC_TEMPLATE, .traits = GENERATIONS},
+    {KUBE_RES_REPLICA_SET, APPS, "ReplicaSet", "replicasets", "replicaset", "rs", "all",
+     "replicasets", .verbs = ALL, .subresources = KUBE_SUB_STATUS | KUBE_SUB_SCALE,
+     .namespaced = true, .pod_spec = KUBE_POD_SPEC_IN_SPEC_TEMPLATE, .traits = GENERATIONS},
+    {KUBE_RES_STATEFUL_SET, APPS, "StatefulSet", "statefulsets", "statefulset", "sts", "all",
+     "statefulsets", .verbs = ALL, .subresources = KUBE_SUB_STATUS | KUBE_SUB_SCALE,
+     .namespaced = true, .name_rule = KUBE_NAME_LABEL, .pod_spec = KUBE_POD_SPEC_IN_SPEC_TEMPLATE,
+     .traits = GENERATIONS},
+    {KUBE_RES_SELF_SUBJECT_REVIEW, AUTHENTICATION, "SelfSubjectReview", "selfsubjectreviews",
+     "selfsubjectreview", "", "", NULL, .verbs = REVIEW},
+    {KUBE_RES_TOKEN_REVIEW, AUTHENTICATION, "TokenReview", "tokenreviews", "tokenreview", "", "",
+     NULL, .verbs = REVIEW},
+    {KUBE_RES_LOCAL_SUBJECT_ACCESS_REVIEW, AUTHORIZATION, "LocalSubjectAccessReview",
+     "localsubjectaccessreviews", "localsubjectaccessreview", "", "", NULL, .verbs = REVIEW,
+     .namespaced = true},
+    {KUBE_RES_SELF_SUBJECT_ACCESS_REVIEW, AUTHORIZATION, "SelfSubjectAccessReview",
+     "selfsubjectaccessreviews", "selfsubjectaccessreview", "", "", NULL, .verbs = REVIEW},
+    {KUBE_RES_SELF_SUBJECT_RULES_REVIEW, AUTHORIZATION, "SelfSubjectRulesReview",
+     "selfsubjectrulesreviews", "selfsubjectrulesreview", "", "", NULL, .verbs = REVIEW},
+    {KUBE_RES_SUBJECT_ACCESS_REVIEW, AUTHORIZATION, "SubjectAccessReview", "subjectaccessreviews",
+     "subjectaccessreview", "", "", NULL, .verbs = REVIEW},
+    {KUBE_RES_HORIZONTAL_POD_AUTOSCALER, AUTOSCALING, "v2", "HorizontalPodAutoscaler",
+     "horizontalpodautoscalers", "horizontalpodautoscaler", "hpa", "all",
+     "horizontalpodautoscalers", .verbs = ALL, .subresources = KUBE_SUB_STATUS, .namespaced = true,
+     .traits = KUBE_TRAIT_VERSIONS},
+    {KUBE_RES_HORIZONTAL_POD_AUTOSCALER, AUTOSCALING, "v1", "HorizontalPodAutoscaler",
+     "horizontalpodautoscalers", "horizontalpodautoscaler", "hpa", "all",
+     "horizontalpodautoscalers", .verbs = ALL, .subresources = KUBE_SUB_STATUS, .namespaced = true,
+     .traits = KUBE_TRAIT_VERSIONS},
+    {KUBE_RES_CRON_JOB, BATCH, "CronJob", "cronjobs", "cronjob", "cj", "all", "cronjobs",
+     .verbs = ALL, .subresources = KUBE_SUB_STATUS, .namespaced = true,
+     .pod_spec = KUBE_POD_SPEC_IN_JOB_TEMPLATE, .traits = GENERATIONS},
+    {KUBE_RES_JOB, BATCH, "Job", "jobs", "job", "", "all", "jobs", .verbs = ALL,
+     .subresources = KUBE_SUB_STATUS, .namespaced = true,
+     .pod_spec = KUBE_POD_SPEC_IN_SPEC_TEMPLATE, .traits = GENERATIONS | KUBE_TRAIT_ORPHANS},
+    {KUBE_RES_CERTIFICATE_SIGNING_REQUEST, CERTIFICATES, "CertificateSigningRequest",
+     "certificatesigningrequests", "certificatesigningrequest", "csr", "",
+     "certificatesigningrequests", .verbs = ALL,
+     .subresources = KUBE_SUB_STATUS | KUBE_SUB_APPROVAL, .name_rule = KUBE_NAME_PATH_SEGMENT},
+    {KUBE_RES_LEASE, COORDINATION, "Lease", "leases", "lease", "", "", "leases", .verbs = ALL,
+     .namespaced = true,
+     .traits = KUBE_TRAIT_NEEDS_VERSION | KUBE_TRAIT_CREATED_BY_UPDATE | KUBE_TRAIT_ANY_FINALIZER},
+    {KUBE_RES_ENDPOINT_SLICE, DISCOVERY, "EndpointSlice", "endpointslices", "endpointslice", "", "",
+     "endpointslices", .verbs = ALL, .namespaced = true, .traits = GENERATIONS},
+    {KUBE_RES_EVENT, EVENTS, "Event", "events", "event", "ev", "", "events", .verbs = ALL,
+     .namespaced = true, .traits = KUBE_TRAIT_VERSIONS | KUBE_TRAIT_CREATED_BY_UPDATE},
+    {KUBE_RES_FLOW_SCHEMA, FLOWCONTROL, "FlowSchema", "flowschemas", "flowschema", "", "",
+     "flowschemas", .verbs = ALL, .subresources = KUBE_SUB_STATUS,
+     .traits = GENERATIONS | KUBE_TRAIT_STATUS_KEEPS_METADATA},
+    {KUBE_RES_PRIORITY_LEVEL_CONFIGURATION, FLOWCONTROL, "PriorityLevelConfiguration",
+     "prioritylevelconfigurations", "prioritylevelconfiguration", "", "",
+     "prioritylevelconfigurations", .verbs = ALL, .subresources = KUBE_SUB_STATUS,
+     .traits = GENERATIONS | KUBE_TRAIT_STATUS_KEEPS_METADATA},
+    {KUBE_RES_NODE_METRICS, METRICS, "NodeMetrics", "nodes", "", "", "", NULL, .verbs = READ_ONLY},
+    {KUBE_RES_POD_METRICS, METRICS, "PodMetrics", "pods", "", "", "", NULL, .verbs = READ_ONLY,
+     .namespaced = true},
+    {KUBE_RES_INGRESS_CLASS, NETWORKING, "IngressClass", "ingressclasses", "ingressclass", "", "",
+     "ingressclasses", .verbs = ALL, .traits = GENERATIONS | KUBE_TRAIT_ALWAYS_CACHED},
+    {KUBE_RES_INGRESS, NETWORKING, "Ingress", "ingresses", "ingress", "ing", "", "ingress",
+     .verbs = ALL, .subresources = KUBE_SUB_STATUS, .namespaced = true, .traits = GENERATIONS},
+    {KUBE_RES_NETWORK_POLICY, NETWORKING, "NetworkPolicy", "networkpolicies", "networkpolicy",
+     "netpol", "", "networkpolicies", .verbs = ALL, .namespaced = true, .traits = GENERATIONS},
+    {KUBE_RES_RUNTIME_CLASS, NODE, "RuntimeClass", "runtimeclasses", "runtimeclass", "", "",
+     "runtimeclasses", .verbs = ALL,
+     .traits = KUBE_TRAIT_NEEDS_VERSION | KUBE_TRAIT_CREATED_BY_UPDATE | KUBE_TRAIT_ANY_FINALIZER |
+               KUBE_TRAIT_ALWAYS_CACHED},
+    {KUBE_RES_POD_DISRUPTION_BUDGET, POLICY, "PodDisruptionBudget", "poddisruptionbudgets",
+     "poddisruptionbudget", "pdb", "", "poddisruptionbudgets", .verbs = ALL,
+     .subresources = KUBE_SUB_STATUS, .namespaced = true, .name_rule = KUBE_NAME_PATH_SEGMENT,
+     .traits = GENERATIONS | KUBE_TRAIT_NEEDS_VERSION | KUBE_TRAIT_ANY_FINALIZER |
+               KUBE_TRAIT_ALWAYS_CACHED},
+    {KUBE_RES_CLUSTER_ROLE_BINDING, RBAC, "ClusterRoleBinding", "clusterrolebindings",
+     "clusterrolebinding", "", "", "clusterrolebindings", .verbs = ALL,
+     .name_rule = KUBE_NAME_PATH_SEGMENT, .traits = KUBE_TRAIT_CREATED_BY_UPDATE},
+    {KUBE_RES_CLUSTER_ROLE, RBAC, "ClusterRole", "clusterroles", "clusterrole", "", "",
+     "clusterroles", .verbs = ALL, .name_rule = KUBE_NAME_PATH_SEGMENT,
+     .traits = KUBE_TRAIT_CREATED_BY_UPDATE},
+    {KUBE_RES_ROLE_BINDING, RBAC, "RoleBinding", "rolebindings", "rolebinding", "", "",
+     "rolebindings", .verbs = ALL, .namespaced = true, .name_rule = KUBE_NAME_PATH_SEGMENT,
+     .traits = KUBE_TRAIT_CREATED_BY_UPDATE},
+    {KUBE_RES_ROLE, RBAC, "Role", "roles", "role", "", "", "roles", .verbs = ALL,
+     .namespaced = true, .name_rule = KUBE_NAME_PATH_SEGMENT,
+     .traits = KUBE_TRAIT_CREATED_BY_UPDATE},
+    {KUBE_RES_PRIORITY_CLASS, SCHEDULING, "PriorityClass", "priorityclasses", "priorityclass", "pc",
+     "", "priorityclasses", .verbs = ALL,
+     .traits = KUBE_TRAIT_SETS_GENERATION | KUBE_TRAIT_ALWAYS_CACHED},
+    {KUBE_RES_CSI_DRIVER, STORAGE, "CSIDriver", "csidrivers", "csidriver", "", "", "csidrivers",
+     .verbs = ALL,
+     .traits = KUBE_TRAIT_COUNTS_GENERATION | KUBE_TRAIT_NEEDS_VERSION | KUBE_TRAIT_SHOWS_DELETED},
+    {KUBE_RES_CSI_NODE, STORAGE, "CSINode", "csinodes", "csinode", "", "", "csinodes", .verbs = ALL,
+     .traits = KUBE_TRAIT_NEEDS_VERSION | KUBE_TRAIT_SHOWS_DELETED},
+    {KUBE_RES_CSI_STORAGE_CAPACITY, STORAGE, "CSIStorageCapacity", "csistoragecapacities",
+     "csistoragecapacity", "", "", "csistoragecapacities", .verbs = ALL, .namespaced = true,
+     .traits = KUBE_TRAIT_NEEDS_VERSION},
+    {KUBE_RES_STORAGE_CLASS, STORAGE, "StorageClass", "storageclasses", "storageclass", "sc", "",
+     "storageclasses", .verbs = ALL, .traits = KUBE_TRAIT_SHOWS_DELETED | KUBE_TRAIT_ALWAYS_CACHED},
+    {KUBE_RES_VOLUME_ATTACHMENT, STORAGE, "VolumeAttachment", "volumeattachments",
+     "volumeattachment", "", "", "volumeattachments", .verbs = ALL, .subresources = KUBE_SUB_STATUS,
+     .traits =
+         KUBE_TRAIT_NEEDS_VERSION | KUBE_TRAIT_STATUS_KEEPS_METADATA | KUBE_TRAIT_SHOWS_DELETED},
 };
 
 enum { N_RESOURCES = sizeof resources / sizeof resources[0] };
@@ -210,6 +272,17 @@ const struct kube_resource *kube_resource_at(size_t i)
     return &resources[i];
 }
 
+const struct kube_resource *kube_resource_of(enum kube_resource_id id)
+{
+    size_t i = 0;
+
+    while (resources[i].id != id) {
+        i++;
+        kvs_assert(i < N_RESOURCES);
+    }
+    return &resources[i];
+}
+
 static bool
 resource_in(const struct kube_resource *r, struct kvs_view group, struct kvs_view version)
 {
@@ -241,7 +314,7 @@ kube_resource_by_kind(struct kvs_view group, struct kvs_view version, struct kvs
 
 bool kube_resource_is_event(const struct kube_resource *r)
 {
-    return r->storage != NULL && strcmp(r->storage, "events") == 0;
+    return r->id == KUBE_RES_EVENT;
 }
 
 bool kube_resource_has_versions(const struct kube_resource *r)
@@ -249,7 +322,7 @@ bool kube_resource_has_versions(const struct kube_resource *r)
     if (r->custom != NULL) {
         return r->custom->has_versions;
     }
-    return strcmp(r->kind, "Event") == 0 || strcmp(r->kind, "HorizontalPodAutoscaler") == 0;
+    return kube_resource_has(r, KUBE_TRAIT_VERSIONS);
 }
 
 const struct kube_resource *kube_resource_storage(const struct kube_resource *r)
@@ -257,15 +330,7 @@ const struct kube_resource *kube_resource_storage(const struct kube_resource *r)
     if (r->custom != NULL) {
         return r->custom->storage;
     }
-    if (!kube_resource_has_versions(r)) {
-        return r;
-    }
-    for (size_t i = 0; i < N_RESOURCES; i++) {
-        if (resources[i].storage != NULL && strcmp(resources[i].storage, r->storage) == 0) {
-            return &resources[i];
-        }
-    }
-    return r;
+    return kube_resource_has_versions(r) ? kube_resource_of(r->id) : r;
 }
 
 size_t kube_resource_index(const struct kube_resource *r)

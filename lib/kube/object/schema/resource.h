@@ -1,7 +1,7 @@
-/* The built-in resources of the API: what exists under which group, version and name, how it is
- * called on a command line, and where it is stored. Discovery, routing, authorization and storage
- * all read this one table, most by way of catalog.h, which adds the custom resources; what an
- * object of a kind looks like is the schema's business.
+/* The built-in resources of the API: their groups, versions and names, where they are stored, and
+ * the traits in which they differ. Discovery, routing, authorization and storage all read this one
+ * table, most through catalog.h, which adds the custom resources. The fields of an object are in
+ * the schema.
  *
  * Facts: Kubernetes 1.32 (`kubectl api-resources -o wide`, `kubectl get --raw /apis`); storage
  * prefixes as kube-apiserver writes them. Everything is constant; any thread. */
@@ -45,6 +45,122 @@ enum kube_subresource {
 
 enum { KUBE_SUB_COUNT = 13 };
 
+/* Identifies a built-in resource in code. All versions of a resource have the same id, and so do
+ * the events of both groups. Modules above this one attach their functions by id. */
+enum kube_resource_id {
+    KUBE_RES_OTHER, /* a custom resource, or a type that is not in the table */
+    KUBE_RES_BINDING,
+    KUBE_RES_COMPONENT_STATUS,
+    KUBE_RES_CONFIG_MAP,
+    KUBE_RES_ENDPOINTS,
+    KUBE_RES_EVENT,
+    KUBE_RES_LIMIT_RANGE,
+    KUBE_RES_NAMESPACE,
+    KUBE_RES_NODE,
+    KUBE_RES_PERSISTENT_VOLUME_CLAIM,
+    KUBE_RES_PERSISTENT_VOLUME,
+    KUBE_RES_POD,
+    KUBE_RES_POD_TEMPLATE,
+    KUBE_RES_REPLICATION_CONTROLLER,
+    KUBE_RES_RESOURCE_QUOTA,
+    KUBE_RES_SECRET,
+    KUBE_RES_SERVICE_ACCOUNT,
+    KUBE_RES_SERVICE,
+    KUBE_RES_MUTATING_WEBHOOK_CONFIGURATION,
+    KUBE_RES_VALIDATING_ADMISSION_POLICY,
+    KUBE_RES_VALIDATING_ADMISSION_POLICY_BINDING,
+    KUBE_RES_VALIDATING_WEBHOOK_CONFIGURATION,
+    KUBE_RES_CUSTOM_RESOURCE_DEFINITION,
+    KUBE_RES_API_SERVICE,
+    KUBE_RES_CONTROLLER_REVISION,
+    KUBE_RES_DAEMON_SET,
+    KUBE_RES_DEPLOYMENT,
+    KUBE_RES_REPLICA_SET,
+    KUBE_RES_STATEFUL_SET,
+    KUBE_RES_SELF_SUBJECT_REVIEW,
+    KUBE_RES_TOKEN_REVIEW,
+    KUBE_RES_LOCAL_SUBJECT_ACCESS_REVIEW,
+    KUBE_RES_SELF_SUBJECT_ACCESS_REVIEW,
+    KUBE_RES_SELF_SUBJECT_RULES_REVIEW,
+    KUBE_RES_SUBJECT_ACCESS_REVIEW,
+    KUBE_RES_HORIZONTAL_POD_AUTOSCALER,
+    KUBE_RES_CRON_JOB,
+    KUBE_RES_JOB,
+    KUBE_RES_CERTIFICATE_SIGNING_REQUEST,
+    KUBE_RES_LEASE,
+    KUBE_RES_ENDPOINT_SLICE,
+    KUBE_RES_FLOW_SCHEMA,
+    KUBE_RES_PRIORITY_LEVEL_CONFIGURATION,
+    KUBE_RES_NODE_METRICS,
+    KUBE_RES_POD_METRICS,
+    KUBE_RES_INGRESS_CLASS,
+    KUBE_RES_INGRESS,
+    KUBE_RES_NETWORK_POLICY,
+    KUBE_RES_RUNTIME_CLASS,
+    KUBE_RES_POD_DISRUPTION_BUDGET,
+    KUBE_RES_CLUSTER_ROLE_BINDING,
+    KUBE_RES_CLUSTER_ROLE,
+    KUBE_RES_ROLE_BINDING,
+    KUBE_RES_ROLE,
+    KUBE_RES_PRIORITY_CLASS,
+    KUBE_RES_CSI_DRIVER,
+    KUBE_RES_CSI_NODE,
+    KUBE_RES_CSI_STORAGE_CAPACITY,
+    KUBE_RES_STORAGE_CLASS,
+    KUBE_RES_VOLUME_ATTACHMENT,
+    KUBE_RES_COUNT,
+};
+
+enum kube_trait {
+    /* Served in several versions or groups. The first row with its id is the stored one. */
+    KUBE_TRAIT_VERSIONS = 1u << 0,
+    /* A new object gets metadata.generation 1. */
+    KUBE_TRAIT_SETS_GENERATION = 1u << 1,
+    /* A change of the specification increments metadata.generation. */
+    KUBE_TRAIT_COUNTS_GENERATION = 1u << 2,
+    /* An update must name the resourceVersion that it replaces. */
+    KUBE_TRAIT_NEEDS_VERSION = 1u << 3,
+    /* An update of a missing object creates it. */
+    KUBE_TRAIT_CREATED_BY_UPDATE = 1u << 4,
+    /* A write to the status subresource leaves the metadata unchanged. */
+    KUBE_TRAIT_STATUS_KEEPS_METADATA = 1u << 5,
+    /* Any finalizer may be unqualified (have no "/"), not only the standard ones. */
+    KUBE_TRAIT_ANY_FINALIZER = 1u << 6,
+    /* Deletion has a grace period. */
+    KUBE_TRAIT_GRACEFUL = 1u << 7,
+    /* Deletion orphans the dependents unless the request names a propagation policy. */
+    KUBE_TRAIT_ORPHANS = 1u << 8,
+    /* The response to a deletion is the object, not a Status. */
+    KUBE_TRAIT_SHOWS_DELETED = 1u << 9,
+    /* A quota limits the number of objects by the plain plural as well as by "count/PLURAL". */
+    KUBE_TRAIT_QUOTA_BY_PLURAL = 1u << 10,
+    /* Admission reads it, so every registry that executes requests caches it. */
+    KUBE_TRAIT_ALWAYS_CACHED = 1u << 11,
+
+    /* The traits of every custom resource. */
+    KUBE_TRAITS_CUSTOM = KUBE_TRAIT_SETS_GENERATION | KUBE_TRAIT_COUNTS_GENERATION |
+                         KUBE_TRAIT_NEEDS_VERSION | KUBE_TRAIT_STATUS_KEEPS_METADATA |
+                         KUBE_TRAIT_ANY_FINALIZER,
+};
+
+/* The syntax of object names. */
+enum kube_name_rule {
+    KUBE_NAME_SUBDOMAIN,
+    KUBE_NAME_LABEL,
+    KUBE_NAME_DNS1035,
+    KUBE_NAME_PATH_SEGMENT,
+    KUBE_NAME_RULE_COUNT,
+};
+
+/* Where an object has a pod specification. */
+enum kube_pod_spec_at {
+    KUBE_POD_SPEC_NONE,
+    KUBE_POD_SPEC_OWN,              /* spec */
+    KUBE_POD_SPEC_IN_TEMPLATE,      /* template.spec */
+    KUBE_POD_SPEC_IN_SPEC_TEMPLATE, /* spec.template.spec */
+    KUBE_POD_SPEC_IN_JOB_TEMPLATE,  /* spec.jobTemplate.spec.template.spec */
+};
+
 /* What there is to know of a resource that is not built in. */
 struct kube_custom {
     const struct kube_resource *storage; /* the version in which objects are stored */
@@ -60,6 +176,7 @@ enum { KUBE_API_VERSION_MAX = 320 };
 
 /* One resource in one version of its group. */
 struct kube_resource {
+    enum kube_resource_id id;
     const char *group; /* "" for the core */
     const char *version;
     const char *kind;
@@ -70,14 +187,23 @@ struct kube_resource {
     const char *storage;     /* below /registry/, "pods"; NULL: nothing is stored */
     unsigned verbs;          /* enum kube_verb */
     unsigned subresources;   /* enum kube_subresource */
+    unsigned traits;         /* enum kube_trait */
+    enum kube_name_rule name_rule;
+    enum kube_pod_spec_at pod_spec;
     bool namespaced;
-    bool graceful;                    /* deletion waits for somebody: pods */
-    bool shows_deleted;               /* a deletion answers with the object, else with a Status */
     const struct kube_custom *custom; /* NULL: it is built in */
 };
 
+static inline bool kube_resource_has(const struct kube_resource *r, enum kube_trait trait)
+{
+    return (r->traits & (unsigned)trait) != 0;
+}
+
 size_t kube_resource_count(void);
 const struct kube_resource *kube_resource_at(size_t i);
+
+/* The resource in the version in which it is stored. `id` is not KUBE_RES_OTHER. */
+const struct kube_resource *kube_resource_of(enum kube_resource_id id);
 
 /* NULL if there is none. `group` "" is the core. */
 const struct kube_resource *

@@ -89,34 +89,22 @@ static const struct kube_selectable service_fields[] = {
 static const struct kube_selectable signing_fields[] = {
     NAME, {"spec.signerName", NULL, "", NULL}, END};
 
-static const struct {
-    const char *storage;
-    const struct kube_selectable *fields;
-} tables[] = {
-    {"pods", pod_fields},
-    {"events", event_fields},
-    {"minions", node_fields},
-    {"namespaces", namespace_fields},
-    {"secrets", secret_fields},
-    {"controllers", replicas_fields},
-    {"jobs", job_fields},
-    {"services/specs", service_fields},
-    {"certificatesigningrequests", signing_fields},
+/* NULL: only the fields of the metadata. */
+static const struct kube_selectable *const tables[KUBE_RES_COUNT] = {
+    [KUBE_RES_POD] = pod_fields,
+    [KUBE_RES_EVENT] = event_fields,
+    [KUBE_RES_NODE] = node_fields,
+    [KUBE_RES_NAMESPACE] = namespace_fields,
+    [KUBE_RES_SECRET] = secret_fields,
+    [KUBE_RES_REPLICATION_CONTROLLER] = replicas_fields,
+    [KUBE_RES_JOB] = job_fields,
+    [KUBE_RES_SERVICE] = service_fields,
+    [KUBE_RES_CERTIFICATE_SIGNING_REQUEST] = signing_fields,
 };
-
-static const struct kube_selectable *find_table(const struct kube_resource *r)
-{
-    for (size_t i = 0; r->storage != NULL && i < ARRAY_LEN(tables); i++) {
-        if (strcmp(r->storage, tables[i].storage) == 0) {
-            return tables[i].fields;
-        }
-    }
-    return NULL;
-}
 
 const struct kube_selectable *kube_selectables(const struct kube_resource *r)
 {
-    const struct kube_selectable *table = find_table(r);
+    const struct kube_selectable *table = tables[r->id];
 
     if (table != NULL) {
         return table;
@@ -175,7 +163,7 @@ static const char *metadata_name(struct kvs_view field)
 
 const char *kube_selectable_name(const struct kube_resource *r, struct kvs_view field)
 {
-    const struct kube_selectable *table = find_table(r);
+    const struct kube_selectable *table = tables[r->id];
 
     if (table == NULL) {
         return metadata_name(field);

@@ -21,19 +21,12 @@ static int registry_target_order(const void *a, const void *b)
                         ((const struct kube_feed_target *)b)->prefix);
 }
 
-/* The target of a resource whose storage another version of it has already. */
+/* The cache that the stored version of a resource already has; NULL if it has none yet. */
 static struct kube_cache *registry_shared(const struct kube_registry *r, size_t index)
 {
-    const struct kube_resource *wanted = kube_resource_at(index);
+    const struct kube_resource *stored = kube_resource_storage(kube_resource_at(index));
 
-    for (size_t i = 0; i < index; i++) {
-        const struct kube_resource *other = kube_resource_at(i);
-
-        if (other->storage != NULL && strcmp(other->storage, wanted->storage) == 0) {
-            return r->by_resource[i];
-        }
-    }
-    return NULL;
+    return r->by_resource[kube_resource_index(stored)];
 }
 
 static int registry_add_target(struct kube_registry *r, size_t index, size_t window, bool serves)
@@ -60,40 +53,17 @@ static int registry_add_target(struct kube_registry *r, size_t index, size_t win
     return 0;
 }
 
-/* What requests look at, whoever makes them. */
-static const char *const followed_always[] = {
-    "namespaces",
-    "poddisruptionbudgets",
-    "serviceaccounts",
-    "limitranges",
-    "resourcequotas",
-    "priorityclasses",
-    "runtimeclasses",
-    "storageclasses",
-    "ingressclasses",
-    "services/specs",
-    "minions",
-    KUBE_DEFINITIONS_STORAGE,
-    "mutatingwebhookconfigurations",
-    "validatingwebhookconfigurations",
-    "validatingadmissionpolicies",
-};
-
 static bool registry_follows(const struct kube_registry_options *options,
                              const struct kube_resource *resource)
 {
     if (resource->storage == NULL || options->follow == NULL) {
         return resource->storage != NULL;
     }
-    for (size_t i = 0; options->fill_encrypted == NULL && i < ARRAY_LEN(followed_always); i++) {
-        if (strcmp(resource->storage, followed_always[i]) == 0) {
-            return true;
-        }
+    if (options->fill_encrypted == NULL && kube_resource_has(resource, KUBE_TRAIT_ALWAYS_CACHED)) {
+        return true;
     }
     for (size_t i = 0; i < options->n_follow; i++) {
-        const char *storage = options->follow[i]->storage;
-
-        if (storage != NULL && strcmp(resource->storage, storage) == 0) {
+        if (options->follow[i]->id == resource->id) {
             return true;
         }
     }

@@ -256,7 +256,7 @@ int request_release(struct kube_request *q, yyjson_mut_val *old)
     const struct kube_charges none = {0};
 
     q->plan = (struct kube_address_plan){0};
-    if (strcmp(q->route->resource->storage, "services/specs") == 0 &&
+    if (q->route->resource->id == KUBE_RES_SERVICE &&
         kube_addresses_held(q->arena, old, &q->plan.released) != 0) {
         return KVS_E_NOMEM;
     }

@@ -49,7 +49,8 @@ int request_answer_write(struct kube_request *q, uint64_t revision)
 {
     yyjson_mut_val *metadata = kube_json_get(q->object, "metadata");
 
-    if (q->gone && q->route->action == KUBE_ACTION_DELETE && !q->route->resource->shows_deleted) {
+    if (q->gone && q->route->action == KUBE_ACTION_DELETE &&
+        !kube_resource_has(q->route->resource, KUBE_TRAIT_SHOWS_DELETED)) {
         q->code = 200;
         kube_status_write_deleted(q->route->resource, q->route->name,
                                   kube_json_get_str(metadata, "uid"), &q->json);

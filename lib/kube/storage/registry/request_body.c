@@ -403,7 +403,7 @@ static int request_check_rollback(struct kube_request *q, yyjson_mut_val *object
     struct kvs_view text;
     char *end;
 
-    if (type->custom != NULL || strcmp(type->kind, "Deployment") != 0) {
+    if (type->id != KUBE_RES_DEPLOYMENT) {
         return 0;
     }
     text = kube_json_get_str(kube_meta_annotations(object), key);

@@ -1,5 +1,4 @@
 /* The last steps of a write: the value for the store, and sending it. */
-#include <string.h>
 
 #include "base/view.h"
 #include "kube/object/custom/custom.h"
@@ -72,7 +71,7 @@ static int request_encode(struct kube_request *q)
     err = err == 0 ? kube_json_write(&q->value, stored) : err;
     err = err == 0 ? request_revision_mark(q) : err;
     /* The annotations of an autoscaler in v1 follow from what is stored. */
-    if (err == 0 && stored != q->object && strcmp(r->storage, "horizontalpodautoscalers") == 0) {
+    if (err == 0 && stored != q->object && r->id == KUBE_RES_HORIZONTAL_POD_AUTOSCALER) {
         q->object = stored;
         err = kube_convert(q->doc, stored, kube_resource_storage(r), r, NULL);
         err = err == 0 ? request_normalise(q, r, stored) : err;

@@ -9,7 +9,7 @@
 
 static bool is_revision(const struct kube_request *q)
 {
-    return strcmp(q->route->resource->storage, "controllerrevisions") == 0;
+    return q->route->resource->id == KUBE_RES_CONTROLLER_REVISION;
 }
 
 static bool is_space(char c)

@@ -1,6 +1,5 @@
 /* Expressions: an object has to fulfil those of its schema; definitions and admission policies may
  * only have such that can be compiled. */
-#include <string.h>
 
 #include "base/view.h"
 #include "kube/object/cel/environment.h"
@@ -152,24 +151,16 @@ static int webhooks_compile(yyjson_mut_val *configuration, struct findings *foun
 }
 
 /* Which objects have expressions, besides custom resources. */
-static const struct {
-    const char *storage;
-    compile_fn *compile;
-} compilers[] = {
-    {KUBE_DEFINITIONS_STORAGE, definition_compile},
-    {"validatingadmissionpolicies", policy_compile},
-    {"mutatingwebhookconfigurations", webhooks_compile},
-    {"validatingwebhookconfigurations", webhooks_compile},
+static compile_fn *const compilers[KUBE_RES_COUNT] = {
+    [KUBE_RES_CUSTOM_RESOURCE_DEFINITION] = definition_compile,
+    [KUBE_RES_VALIDATING_ADMISSION_POLICY] = policy_compile,
+    [KUBE_RES_MUTATING_WEBHOOK_CONFIGURATION] = webhooks_compile,
+    [KUBE_RES_VALIDATING_WEBHOOK_CONFIGURATION] = webhooks_compile,
 };
 
 static compile_fn *compiler_of(const struct kube_request *q)
 {
-    for (size_t i = 0; i < ARRAY_LEN(compilers) && q->route->sub == KUBE_SUB_NONE; i++) {
-        if (strcmp(q->route->resource->storage, compilers[i].storage) == 0) {
-            return compilers[i].compile;
-        }
-    }
-    return NULL;
+    return q->route->sub == KUBE_SUB_NONE ? compilers[q->route->resource->id] : NULL;
 }
 
 static void findings_init(struct findings *found)

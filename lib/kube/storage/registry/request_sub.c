@@ -92,7 +92,7 @@ static int scale_selector(struct kube_request *q, yyjson_mut_val *of, struct buf
             text, kube_json_str(kube_json_select(of, view_str(scale_paths(q).selector_path))));
         return text->failed ? KVS_E_NOMEM : 0;
     }
-    if (strcmp(q->route->resource->storage, "controllers") == 0) {
+    if (q->route->resource->id == KUBE_RES_REPLICATION_CONTROLLER) {
         yyjson_mut_val *labels = object;
 
         object = yyjson_mut_obj(q->doc);
@@ -325,8 +325,7 @@ int request_redirect(struct kube_request *q)
     yyjson_mut_val *binding;
     int err;
 
-    if (q->route->resource->custom != NULL || strcmp(q->route->resource->plural, "bindings") != 0 ||
-        q->route->action != KUBE_ACTION_CREATE) {
+    if (q->route->resource->id != KUBE_RES_BINDING || q->route->action != KUBE_ACTION_CREATE) {
         return 0;
     }
     route = arena_calloc(q->arena, 1, sizeof *route);
