@@ -13,7 +13,6 @@
 #include "base/view.h"
 #include "kube/storage/encryption/config.h"
 #include "kube/storage/encryption/seal.h"
-#include "kube/storage/encryption/secretbox.h"
 
 #define PLAIN   "{\"kind\":\"Secret\"}"
 #define CONTEXT "/registry/secrets/default/a"
@@ -90,25 +89,25 @@ static void test_known_values(void **state)
 /* The value of golang.org/x/crypto's test, which NaCl's own C code made. */
 static void test_secretbox(void **state)
 {
-    static const char expected[] =
-        "8442bc313f4626f1359e3b50122b6ce6fe66ddfe7d39d14e637eb4fd5b45beadab55198df6ab5368439792a23c"
-        "87"
-        "db70acb6156dc5ef957ac04f6276cf6093b84be77ff0849cc33e34b7254d5a8f65ad";
-    uint8_t key[SECRETBOX_KEY_BYTES];
-    uint8_t nonce[SECRETBOX_NONCE_BYTES];
+    static const char nonce_and_box[] =
+        "020202020202020202020202020202020202020202020202"
+        "8442bc313f4626f1359e3b50122b6ce6fe66ddfe7d39d14e637eb4fd5b45beadab55198df6ab5368"
+        "439792a23c87db70acb6156dc5ef957ac04f6276cf6093b84be77ff0849cc33e34b7254d5a8f65ad";
+    struct seal_key key = {.len = 32};
     uint8_t text[64];
-    uint8_t box[64 + SECRETBOX_TAG_BYTES];
-    struct buf want;
+    struct buf sealed;
+    struct buf plain;
 
     (void)state;
-    memset(key, 1, sizeof key);
-    memset(nonce, 2, sizeof nonce);
+    memset(key.bytes, 1, key.len);
     memset(text, 3, sizeof text);
-    buf_init(&want);
-    hex_read(expected, &want);
-    assert_int_equal(secretbox_seal(key, nonce, view_make(text, sizeof text), box), 0);
-    assert_true(view_equal(view_make(box, sizeof box), buf_view(&want)));
-    buf_fini(&want);
+    buf_init(&sealed);
+    buf_init(&plain);
+    hex_read(nonce_and_box, &sealed);
+    assert_int_equal(seal_secretbox.open(&key, view_str(CONTEXT), buf_view(&sealed), &plain), 0);
+    assert_true(view_equal(buf_view(&plain), view_make(text, sizeof text)));
+    buf_fini(&sealed);
+    buf_fini(&plain);
 }
 
 /* What was sealed opens, of any length; with a byte changed it does not, nor cut off. */

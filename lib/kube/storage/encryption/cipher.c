@@ -4,12 +4,12 @@
 #include <openssl/crypto.h>
 #include <openssl/evp.h>
 #include <openssl/hmac.h>
+#include <sodium.h>
 #include <string.h>
 #include <sys/random.h>
 
 #include "base/assert.h"
 #include "base/view.h"
-#include "kube/storage/encryption/secretbox.h"
 
 enum { BLOCK_BYTES = 16, GCM_NONCE_BYTES = 12, GCM_TAG_BYTES = 16, INFO_BYTES = 32 };
 
@@ -173,43 +173,58 @@ const struct seal_cipher seal_aesgcm = {gcm_seal, gcm_open};
 
 /* --- secretbox -------------------------------------------------------------------------------- */
 
+enum { BOX_NONCE_BYTES = crypto_secretbox_NONCEBYTES, BOX_TAG_BYTES = crypto_secretbox_MACBYTES };
+
+/* libsodium must be initialized before any other call. Repeating that is cheap and thread-safe. */
+static int box_init(const struct seal_key *key)
+{
+    kvs_assert(key->len == crypto_secretbox_KEYBYTES);
+    return sodium_init() < 0 ? KVS_E_INTERNAL : 0;
+}
+
 static int
 box_seal(const struct seal_key *key, struct kvs_view context, struct kvs_view in, struct buf *to)
 {
-    uint8_t *out = cipher_room(to, in.len, SECRETBOX_NONCE_BYTES + SECRETBOX_TAG_BYTES);
-    int err = out == NULL ? KVS_E_NOMEM : seal_random(out, SECRETBOX_NONCE_BYTES);
+    uint8_t *out = cipher_room(to, in.len, BOX_NONCE_BYTES + BOX_TAG_BYTES);
+    int err = out == NULL ? KVS_E_NOMEM : box_init(key);
 
     (void)context;
-    kvs_assert(key->len == SECRETBOX_KEY_BYTES);
     if (err == 0) {
-        err = secretbox_seal(key->bytes, out, in, out + SECRETBOX_NONCE_BYTES);
+        err = seal_random(out, BOX_NONCE_BYTES);
     }
-    if (err == 0) {
-        to->len += SECRETBOX_NONCE_BYTES + SECRETBOX_TAG_BYTES + in.len;
+    if (err != 0) {
+        return err;
     }
-    return err;
+    if (crypto_secretbox_easy(out + BOX_NONCE_BYTES, in.data, in.len, out, key->bytes) != 0) {
+        return KVS_E_INTERNAL;
+    }
+    to->len += BOX_NONCE_BYTES + BOX_TAG_BYTES + in.len;
+    return 0;
 }
 
 static int
 box_open(const struct seal_key *key, struct kvs_view context, struct kvs_view in, struct buf *to)
 {
-    const uint8_t *at = in.data;
-    struct kvs_view box;
+    const uint8_t *nonce = in.data;
+    size_t box_len;
     uint8_t *out;
     int err;
 
     (void)context;
-    kvs_assert(key->len == SECRETBOX_KEY_BYTES);
-    if (in.len < SECRETBOX_NONCE_BYTES + SECRETBOX_TAG_BYTES) {
+    if (in.len < BOX_NONCE_BYTES + BOX_TAG_BYTES) {
         return KVS_E_PERMISSION;
     }
-    box = view_make(at + SECRETBOX_NONCE_BYTES, in.len - SECRETBOX_NONCE_BYTES);
-    out = buf_reserve(to, box.len);
-    err = out == NULL ? KVS_E_NOMEM : secretbox_open(key->bytes, at, box, out);
-    if (err == 0) {
-        to->len += box.len - SECRETBOX_TAG_BYTES;
+    box_len = in.len - BOX_NONCE_BYTES;
+    out = buf_reserve(to, box_len);
+    err = out == NULL ? KVS_E_NOMEM : box_init(key);
+    if (err != 0) {
+        return err;
     }
-    return err;
+    if (crypto_secretbox_open_easy(out, nonce + BOX_NONCE_BYTES, box_len, nonce, key->bytes) != 0) {
+        return KVS_E_PERMISSION;
+    }
+    to->len += box_len - BOX_TAG_BYTES;
+    return 0;
 }
 
 const struct seal_cipher seal_secretbox = {box_seal, box_open};

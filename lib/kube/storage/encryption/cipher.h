@@ -2,7 +2,7 @@
  *
  *   aescbc     iv[16]  ciphertext, padded to blocks of 16 (PKCS #7)
  *   aesgcm     nonce[12]  ciphertext  tag[16]
- *   secretbox  nonce[24]  tag[16]  ciphertext             (secretbox.h)
+ *   secretbox  nonce[24]  tag[16]  ciphertext             (XSalsa20 and Poly1305)
  *   seed       info[32]  then as aesgcm, with a key of its own: HKDF-Expand(seed, info)
  *
  * `context` is authenticated, not stored: the value's key in the store, so that nobody can put one
