@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include <glib.h>
+#include <openssl/sha.h>
 
 #include "base/base64.h"
 #include "base/view.h"
@@ -133,23 +133,22 @@ void kube_discovery_group(const struct kube_group *g, struct buf *to)
 static void write_storage(const struct kube_resource *r, struct buf *to)
 {
     const struct kube_resource *stored = kube_resource_storage(r);
-    GChecksum *sum = r->storage == NULL ? NULL : g_checksum_new(G_CHECKSUM_SHA256);
-    guint8 digest[32];
-    gsize len = sizeof digest;
+    uint8_t digest[SHA256_DIGEST_LENGTH];
     char text[13] = "";
+    struct buf name;
 
-    if (sum == NULL) {
+    if (r->storage == NULL) {
         return;
     }
-    g_checksum_update(sum, (const guchar *)stored->group, -1);
-    g_checksum_update(sum, (const guchar *)"/", 1);
-    g_checksum_update(sum, (const guchar *)stored->version, -1);
-    g_checksum_update(sum, (const guchar *)"/", 1);
-    g_checksum_update(sum, (const guchar *)stored->kind, -1);
-    g_checksum_get_digest(sum, digest, &len);
-    g_checksum_free(sum);
-    base64_encode(text, view_make(digest, 8));
-    buf_printf(to, ",\"storageVersionHash\":\"%s\"", text);
+    buf_init(&name);
+    buf_printf(&name, "%s/%s/%s", stored->group, stored->version, stored->kind);
+    if (name.failed || SHA256(name.data, name.len, digest) == NULL) {
+        to->failed = true;
+    } else {
+        base64_encode(text, view_make(digest, 8));
+        buf_printf(to, ",\"storageVersionHash\":\"%s\"", text);
+    }
+    buf_fini(&name);
 }
 
 static void write_resource(const struct kube_resource *r, struct buf *to)
