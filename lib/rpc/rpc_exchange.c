@@ -128,7 +128,7 @@ static int on_headers_complete(llhttp_t *parser)
     }
     e->n_fields = 0;
     arena_fini(&e->arena);
-    if (e->is_connect && e->upgraded) {
+    if (e->upgraded) { /* llhttp would go on parsing after a 101 without an Upgrade field */
         parser->upgrade = 1;
         return 2;
     }

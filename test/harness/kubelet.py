@@ -98,6 +98,9 @@ class _Handler(http.server.BaseHTTPRequestHandler):
             self._stream(what, options)
         elif what == "echo" and "Upgrade" in self.headers:
             self._echo()
+        elif what == "raw":
+            self.connection.sendall(options["response"][0].encode())
+            self.close_connection = True
         elif what == "moved":
             self._answer(302, "", [("Location", options["to"][0])])
         elif what == "page":

@@ -62,7 +62,9 @@ def upgraded(server, method, path, protocol, *fields, identity="admin"):
     connection.sendall("\r\n".join(lines).encode())
     head = b""
     while not head.endswith(b"\r\n\r\n"):
-        head += connection.recv(1)
+        byte = connection.recv(1)
+        expect(byte, f"the connection ended after {head!r}")
+        head += byte
     return connection, head.decode()
 
 
@@ -242,6 +244,18 @@ def case_upgrade_copies(server, host):
         writer.join()
         expect(got == block * (len(got) // len(block)), "other bytes came back")
         connection.close()
+
+
+@with_own_address
+def case_upgrade_without_fields(server, host):
+    """What follows a 101 is data, even if the 101 names no protocol and the data looks like a second response."""
+    data = "HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n"
+    query = urllib.parse.urlencode({"response": f"HTTP/1.1 101 Switching Protocols\r\n\r\n{data}"})
+    with node(server, host=host):
+        connection, head = upgraded(server, "GET", f"/api/v1/nodes/n/proxy/raw?{query}", "echo")
+        with connection, connection.makefile("rb") as stream:
+            got = stream.read(len(data))
+        expect(head.startswith("HTTP/1.1 101 ") and got == data.encode(), (head, got))
 
 
 def kubectl(server, program, *command, **options):
