@@ -22,11 +22,12 @@ struct api {
     struct rpc_call *watch; /* at most one is open */
     unsigned lists;         /* first pages */
     unsigned watches;
-    bool bookmarks;     /* at the beginning of watches */
-    uint64_t cached;    /* what they tell, if not 0, as upstream's watch cache */
-    bool lists_refresh; /* that cache */
-    bool pages_expire;  /* once */
-    char token[80];     /* the Authorization of the last request */
+    bool bookmarks;          /* at the beginning of watches */
+    uint64_t cached;         /* what they tell, if not 0, as upstream's watch cache */
+    bool lists_refresh;      /* that cache */
+    bool pages_expire;       /* once */
+    const char *behind_list; /* sent once, after the last page */
+    char token[80];          /* the Authorization of the last request */
     char body[80];
 };
 
@@ -148,6 +149,10 @@ static void list(struct rpc_call *c, size_t from)
         buf_printf(&text, ",\"continue\":\"%zu\"", i);
     }
     buf_append_str(&text, "}}");
+    if (i == OBJECTS_MAX && api.behind_list != NULL) {
+        buf_append_str(&text, api.behind_list);
+        api.behind_list = NULL;
+    }
     reply(c, 200, &text);
 }
 
@@ -385,6 +390,16 @@ static void nonsense_is_answered_with_a_list(void **state)
     assert_true(cache_has("ns/a", 101));
 }
 
+static void text_behind_a_list_is_invalid(void **state)
+{
+    (void)state;
+    put("a");
+    api.behind_list = "{\"items\":[],\"metadata\":{\"resourceVersion\":\"101\"}}";
+    open_client();
+    fixture_wait(&fx, api.lists == 2 && api.watch != NULL);
+    assert_true(cache_has("ns/a", 101));
+}
+
 static void a_server_may_go_and_come_back(void **state)
 {
     (void)state;
@@ -515,6 +530,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(lists_again_when_history_is_gone, setup, teardown),
         cmocka_unit_test_setup_teardown(an_error_in_a_watch_is_the_same, setup, teardown),
         cmocka_unit_test_setup_teardown(nonsense_is_answered_with_a_list, setup, teardown),
+        cmocka_unit_test_setup_teardown(text_behind_a_list_is_invalid, setup, teardown),
         cmocka_unit_test_setup_teardown(a_server_may_go_and_come_back, setup, teardown),
         cmocka_unit_test_setup_teardown(a_wait_asks_how_far_the_server_is, setup, teardown),
         cmocka_unit_test_setup_teardown(a_wait_makes_a_watch_cache_catch_up, setup, teardown),

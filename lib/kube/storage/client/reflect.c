@@ -264,6 +264,11 @@ static int reflect_on_refusal(struct kube_reflect *r)
 
 static int reflect_on_cut(struct kube_reflect *r, enum cut_result result)
 {
+    bool has_list = r->outcome == OUTCOME_PAGE || r->outcome == OUTCOME_LISTED;
+
+    if (has_list && (result == CUT_ITEM || result == CUT_END)) {
+        return KVS_E_MALFORMED; /* a second document in the same response */
+    }
     switch (result) {
     case CUT_MORE:
         return 0;
