@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "base/assert.h"
 #include "base/attr.h"
 #include "base/view.h"
 #include "kube/api/forward/extension_int.h"
@@ -220,6 +221,7 @@ static void check_on_end(void *ctx, int err, const char *text)
     struct api_extension *e = ctx;
     struct api_extensions *x = e->set;
 
+    kvs_assert(x->n_checks > 0);
     e->exchange = NULL;
     x->n_checks--;
     loop_timer_stop(&e->deadline);

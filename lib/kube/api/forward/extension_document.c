@@ -2,6 +2,7 @@
  * that it has passed, and again after some minutes; until then, and while it is away, what it has
  * said counts. */
 #include "base/alloc.h"
+#include "base/assert.h"
 #include "base/attr.h"
 #include "base/checksum.h"
 #include "base/view.h"
@@ -35,6 +36,7 @@ static void document_answered(struct api_exchange *a, const char *failure)
     struct api_extension *e = container_of(a, struct api_extension, asking);
     struct api_extensions *x = e->set;
 
+    kvs_assert(e->is_asked && x->n_checks > 0);
     e->is_asked = false;
     x->n_checks--;
     if (failure == NULL && a->code == 200 && !e->gone) {

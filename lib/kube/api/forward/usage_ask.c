@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "base/assert.h"
 #include "base/view.h"
 #include "kube/object/json/json.h"
 #include "kube/api/relay/kubelet.h"
@@ -67,7 +68,10 @@ struct api_usage {
 
 static void node_forget_page(struct usage_node *n)
 {
-    n->usage->bytes -= n->page == NULL ? 0 : usage_page_bytes(n->page);
+    size_t bytes = n->page == NULL ? 0 : usage_page_bytes(n->page);
+
+    kvs_assert(n->usage->bytes >= bytes);
+    n->usage->bytes -= bytes;
     usage_page_free(n->page);
     n->page = NULL;
 }
@@ -90,6 +94,7 @@ static void usage_on_sweep(struct loop_timer *t)
 
     while ((n = kube_keymap_next(&u->nodes, &at, &name)) != NULL) {
         if (n->state == IDLE && now_ms >= n->wanted_ms + KEPT_MS) {
+            kvs_assert(list_empty(&n->waiters));
             (void)kube_keymap_remove(&u->nodes, name);
             node_free(n);
             at = kube_keymap_seek(&u->nodes, view_make("", 0));
@@ -151,6 +156,7 @@ static void node_settle(struct usage_node *n)
     while ((node = list_pop_front(&waiters)) != NULL) {
         struct api_usage_wait *w = list_entry(node, struct usage_waiter, node)->wait;
 
+        kvs_assert(w->n > 0);
         if (--w->n == 0) {
             w->cb(w);
         }
@@ -175,6 +181,7 @@ static void node_fail(struct usage_node *n, const char *why)
 
 static void node_enqueue(struct usage_node *n)
 {
+    kvs_assert(n->state == RESTING && list_empty(&n->queued));
     n->state = QUEUED;
     list_push_back(&n->usage->queue, &n->queued);
 }
@@ -240,6 +247,7 @@ static void node_on_end(void *ctx, int err, const char *text)
     struct api_usage *u = n->usage;
     char status[64];
 
+    kvs_assert(n->state == ASKED && u->n_asked > 0);
     n->exchange = NULL;
     u->n_asked--;
     loop_timer_stop(&n->timer);
@@ -310,6 +318,7 @@ static void node_ask(struct usage_node *n)
     struct net_addr target;
     int err;
 
+    kvs_assert(n->state == QUEUED);
     if (n->usage->stopping) {
         node_settle(n);
         return;

@@ -65,6 +65,7 @@ void relay_set_stop(struct relay_set *set)
 /* The call was never answered: it is the owner's again. */
 static void relay_refuse(struct relay *r, unsigned code, struct kvs_view text)
 {
+    kvs_assert(r->call != NULL && !r->begun);
     r->call = NULL;
     r->owner.refuse(r->owner.ctx, code, text);
 }
@@ -242,6 +243,7 @@ static void relay_on_closed(struct rpc_call *call, bool canceled)
     struct relay *r = rpc_call_user(call);
 
     (void)canceled;
+    kvs_assert(r->call == call && r->begun);
     r->call = NULL;
     r->owner.ended(r->owner.ctx, r->code);
     if (r->exchange != NULL) {
@@ -308,6 +310,7 @@ relay_on_head(void *ctx, unsigned status, const struct rpc_http_field *fields, s
     struct relay *r = ctx;
     size_t n;
 
+    kvs_assert(r->code == 0);
     r->code = status;
     r->redirected = r->options.refuses_redirects && relay_is_redirect(status, fields, n_fields);
     if (r->call == NULL || r->redirected ||

@@ -60,6 +60,7 @@ static void cache_drop_oldest(struct kube_cache *c)
 {
     struct kube_event *e = cache_slot(c, c->first);
 
+    kvs_assert(c->first < c->end && c->old_bytes >= cache_old_bytes(e));
     c->since = e->revision;
     c->old_bytes -= cache_old_bytes(e);
     kube_item_unref(e->item);
@@ -80,6 +81,7 @@ static void cache_forget(struct kube_cache *c)
     while (c->first != c->end) {
         cache_drop_oldest(c);
     }
+    kvs_assert(c->old_bytes == 0);
     cache_drop_snapshot(c);
     kube_keymap_fini(&c->objects);
 }
@@ -207,6 +209,7 @@ static void cache_record(struct kube_cache *c,
                          struct kube_item *prev)
 {
     cache_make_room(c);
+    kvs_assert(c->end - c->first < c->window_size);
     c->old_bytes += prev == NULL ? 0 : prev->json->len;
     *cache_slot(c, c->end++) =
         (struct kube_event){.type = type, .revision = item->revision, .item = item, .prev = prev};
@@ -343,7 +346,11 @@ struct kube_snapshot *kube_cache_snapshot(struct kube_cache *c)
 
 void kube_snapshot_unref(struct kube_snapshot *s)
 {
-    if (s != NULL && --s->refs == 0) {
+    if (s == NULL) {
+        return;
+    }
+    kvs_assert(s->refs > 0);
+    if (--s->refs == 0) {
         kube_keymap_fini(&s->objects);
         kvs_free(s);
     }
@@ -478,6 +485,7 @@ struct kube_event *kube_cache_watch_next(struct kube_cache *c, struct kube_cache
     if (kube_cache_watch_expired(c, w)) {
         return NULL;
     }
+    kvs_assert(w->next <= c->end);
     if (w->next == c->end) {
         w->waiting = true;
         return NULL;

@@ -589,6 +589,7 @@ static void item_drop_shapes(struct kube_item *item)
 
 struct kube_item *kube_item_ref(struct kube_item *item)
 {
+    kvs_assert(item->refs > 0);
     item->refs++;
     return item;
 }

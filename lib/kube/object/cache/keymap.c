@@ -32,6 +32,7 @@ void kube_keymap_init_counting(struct kube_keymap *m, const struct kube_keymap_c
 
 static void keymap_unref_chunk(const struct kube_keymap *m, struct kube_keymap_chunk *c)
 {
+    kvs_assert(c->refs > 0);
     if (--c->refs > 0) {
         return;
     }

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "base/assert.h"
 #include "base/attr.h"
 #include "base/list.h"
 #include "base/view.h"
@@ -176,6 +177,7 @@ static void account_release(struct account *a, const struct kube_call *refusal)
 
 static void account_end_ask(struct account *a, const struct kube_call *refusal)
 {
+    kvs_assert(a->asking);
     a->asking = false;
     account_release(a, refusal);
 }

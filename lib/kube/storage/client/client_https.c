@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "base/assert.h"
 #include "base/view.h"
 #include "kube/object/cache/definitions.h"
 #include "kube/storage/client/accounts.h"
@@ -127,6 +128,7 @@ static void follow_loaded(void *ctx, uint64_t revision)
     if (f->cache->resource->custom != NULL) {
         return; /* nobody waits for them to begin */
     }
+    kvs_assert(f->client->n_unloaded > 0);
     if (--f->client->n_unloaded == 0 && f->client->ready_cb != NULL) {
         loop_task_post(f->client->loop, &f->client->ready);
     }

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "base/assert.h"
 #include "base/view.h"
 #include "kube/object/kinds/convert.h"
 #include "kube/storage/registry/direct.h"
@@ -43,6 +44,7 @@ static void call_end(struct direct_call *dc)
     c->cb(c);
     buf_fini(&refusal);
     call_free(dc);
+    kvs_assert(all->n > 0);
     if (--all->n == 0) {
         all->idle(all);
     }

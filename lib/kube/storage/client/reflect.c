@@ -363,7 +363,10 @@ static void reflect_pause(struct kube_reflect *r)
 
 static void reflect_resume(struct loop_timer *t)
 {
-    reflect_start(container_of(t, struct kube_reflect, pause));
+    struct kube_reflect *r = container_of(t, struct kube_reflect, pause);
+
+    kvs_assert(r->state == REFLECT_PAUSED);
+    reflect_start(r);
 }
 
 /* A revision that the server does not take (too old, or of another life of the store) is mended by
@@ -383,6 +386,7 @@ static void reflect_on_done(struct rpc_client_call *call,
     struct kube_reflect *r = container_of(call, struct kube_reflect, request.call);
 
     (void)response;
+    kvs_assert(r->state != REFLECT_PAUSED);
     if (r->state == REFLECT_CLOSED) {
         reflect_free(r);
         return;
@@ -558,6 +562,7 @@ void kube_reflect_close(struct kube_reflect *r)
     if (r == NULL) {
         return;
     }
+    kvs_assert(r->state != REFLECT_CLOSED);
     under_way = r->state != REFLECT_PAUSED;
     r->state = REFLECT_CLOSED;
     loop_timer_stop(&r->pause);

@@ -41,13 +41,17 @@ static void feed_forget_told(struct kube_feed *f)
 
 void feed_pause(struct kube_feed *f)
 {
+    kvs_assert(f->state != FEED_CLOSED && f->watch == NULL && !f->page_under_way);
     f->state = FEED_PAUSED;
     loop_timer_start(&f->retry, RETRY_MS);
 }
 
 static void feed_retry(struct loop_timer *t)
 {
-    feed_list(container_of(t, struct kube_feed, retry));
+    struct kube_feed *f = container_of(t, struct kube_feed, retry);
+
+    kvs_assert(f->state == FEED_PAUSED);
+    feed_list(f);
 }
 
 void feed_maybe_closed(struct kube_feed *f)
@@ -58,6 +62,7 @@ void feed_maybe_closed(struct kube_feed *f)
     if (f->state != FEED_CLOSED || f->page_under_way || f->watch != NULL || f->trust.is_asking) {
         return;
     }
+    kvs_assert(list_empty(&f->held));
     feed_forget_sealed(f);
     kvs_free(f->sealed);
     kvs_free(f->delegated);
@@ -71,6 +76,7 @@ void feed_maybe_closed(struct kube_feed *f)
 
 void feed_list_again(struct kube_feed *f)
 {
+    kvs_assert(f->state == FEED_WATCHING);
     f->again = true;
     kvs_watch_close(f->watch);
 }
@@ -300,6 +306,7 @@ static void feed_ended(struct kube_store_message *m)
 {
     struct kube_feed *f = container_of(m, struct kube_feed, ended);
 
+    kvs_assert(f->state == FEED_WATCHING || f->state == FEED_CLOSED);
     feed_drop_held(f);
     kvs_watch_release(f->watch);
     f->watch = NULL;
@@ -354,8 +361,10 @@ void feed_watch(struct kube_feed *f)
                                        .range_end = f->end,
                                        .start_revision = f->revision + 1,
                                        .progress_notify = true};
-    int err = kvs_watch_open(kube_store_client(f->store), &req, feed_watch_cb, f, &f->watch);
+    int err;
 
+    kvs_assert(f->state == FEED_LISTING && !f->page_under_way);
+    err = kvs_watch_open(kube_store_client(f->store), &req, feed_watch_cb, f, &f->watch);
     if (err != 0) {
         f->watch = NULL;
         feed_pause(f);

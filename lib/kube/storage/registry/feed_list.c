@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "base/assert.h"
 #include "base/attr.h"
 #include "base/view.h"
 #include "kube/storage/registry/feed_int.h"
@@ -257,6 +258,7 @@ static void feed_page(struct kube_store_message *m)
     int err = f->page_status;
     bool more = false;
 
+    kvs_assert(f->page_under_way && (f->state == FEED_LISTING || f->state == FEED_CLOSED));
     if (resp != NULL && !kube_store_can_open(f->store, m, resp->kvs, resp->n_kvs)) {
         return;
     }
@@ -281,6 +283,7 @@ static void feed_page(struct kube_store_message *m)
 
 void feed_list(struct kube_feed *f)
 {
+    kvs_assert(f->state != FEED_CLOSED && f->watch == NULL && !f->page_under_way);
     for (size_t i = 0; i < f->n_targets; i++) {
         if (!f->delegated[i]) {
             kube_cache_reset(f->targets[i].cache);

@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 
+#include "base/assert.h"
 #include "base/attr.h"
 
 bool kube_progress_version(const char *version)
@@ -23,6 +24,7 @@ static void progress_told(struct kube_store_message *m)
 {
     struct kube_progress *t = container_of(m, struct kube_progress, message);
 
+    kvs_assert(t->is_asking);
     t->is_asking = false;
     t->is_given = t->is_new_enough;
     t->cb(t);

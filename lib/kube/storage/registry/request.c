@@ -37,6 +37,12 @@ static const unsigned request_table[REQUEST_OUTCOME_COUNT] = {
     [REQUEST_ANSWERED] = 0,
 };
 
+/* Nothing is in progress that would call back into the request. */
+static bool request_is_idle(const struct kube_request *q)
+{
+    return (q->state == REQUEST_NEW || q->state == REQUEST_ANSWERED) && !q->has_turn;
+}
+
 void kube_request_init(struct kube_request *q)
 {
     *q = (struct kube_request){0};
@@ -48,6 +54,7 @@ void kube_request_init(struct kube_request *q)
 
 void kube_request_fini(struct kube_request *q)
 {
+    kvs_assert(request_is_idle(q));
     yyjson_mut_doc_free(q->doc);
     kube_custom_copy_free(q->pace.defined);
     kube_item_unref(q->source);
@@ -69,6 +76,7 @@ static void request_task(struct loop_task *t)
 {
     struct kube_request *q = container_of(t, struct kube_request, task);
 
+    kvs_assert(q->state == REQUEST_ANSWERED);
     q->cb(q);
 }
 
@@ -101,6 +109,7 @@ static void request_waited(struct kube_cache_wait *w)
 {
     struct kube_request *q = container_of(w, struct kube_request, wait);
 
+    kvs_assert(q->state == REQUEST_REFRESH);
     q->is_fresh = true;
     request_start(q);
 }
@@ -115,6 +124,7 @@ static void request_told(struct kube_store_barrier *b)
 {
     struct kube_request *q = container_of(b, struct kube_request, barrier);
 
+    kvs_assert(q->state == REQUEST_REFRESH);
     if (b->status != 0) {
         request_end(q, b->status);
         return;
@@ -164,6 +174,7 @@ void kube_request_go_on(struct kube_request *q, int err)
 {
     struct kube_pacer *p = request_clock_start(q);
 
+    kvs_assert(q->state == REQUEST_WAITING);
     request_proceed(q, err != 0 ? err : request_go_on(q));
     request_clock_stop(p);
 }
@@ -177,6 +188,7 @@ static int request_give_up(struct kube_request *q)
 
 void request_restart(struct kube_request *q, int err)
 {
+    kvs_assert(q->state == REQUEST_WAITING || q->state == REQUEST_WRITING);
     if (err == 0 && ++q->tries >= TRIES_MAX) {
         err = request_give_up(q);
     }
@@ -296,6 +308,7 @@ void request_write_cb(struct kube_store_write *w)
     struct kube_request *q = container_of(w, struct kube_request, write);
     struct kube_pacer *p = request_clock_start(q);
 
+    kvs_assert(q->state == REQUEST_WRITING);
     q->is_cached = false;
     if (w->status == KVS_E_LEASE_NOT_FOUND) {
         q->registry->expiry.until_ns = 0; /* the store is another one now: with a new lease */
@@ -332,6 +345,7 @@ static void request_read_cb(struct kube_store_read *r)
     struct kube_request *q = container_of(r, struct kube_request, read);
     struct kube_pacer *p = request_clock_start(q);
 
+    kvs_assert(q->state == REQUEST_READING);
     request_proceed(q, request_found(q, r));
     request_clock_stop(p);
 }
@@ -354,6 +368,7 @@ static void request_get_told(struct kube_store_barrier *b)
     struct kube_pacer *p = request_clock_start(q);
     int outcome = b->status;
 
+    kvs_assert(q->state == REQUEST_WAITING);
     if (outcome == 0) {
         outcome = cache->loaded && cache->revision >= b->revision ? request_show_cached(q, cache)
                                                                   : request_read(q);
@@ -453,6 +468,7 @@ static int request_check_verb(struct kube_request *q)
 
 void kube_registry_connect(struct kube_registry *r, struct kube_request *q)
 {
+    kvs_assert(request_is_idle(q));
     q->registry = r;
     q->state = REQUEST_NEW;
     request_proceed(q, request_connect(q));
@@ -460,6 +476,7 @@ void kube_registry_connect(struct kube_registry *r, struct kube_request *q)
 
 void kube_registry_ask(struct kube_registry *r, struct kube_request *q, enum kube_hook_stage stage)
 {
+    kvs_assert(request_is_idle(q));
     q->registry = r;
     q->state = REQUEST_NEW;
     q->dry_run = q->query->dry_run;
@@ -471,6 +488,7 @@ int kube_registry_submit(struct kube_registry *r, struct kube_request *q)
     int err;
 
     kvs_assert(q->route->kind == KUBE_ROUTE_RESOURCE);
+    kvs_assert(request_is_idle(q));
     q->registry = r;
     q->state = REQUEST_NEW;
     q->dry_run = q->query->dry_run;

@@ -82,6 +82,7 @@ static void collection_cut(struct collection *c)
 
 static void collection_free(struct collection *c)
 {
+    kvs_assert(c->n_under_way == 0 && c->bytes_under_way == 0);
     for (size_t i = 0; i < c->n; i++) {
         kube_item_unref(c->items[i]);
     }
@@ -124,6 +125,7 @@ static void collection_part_done(struct kube_request *part_request)
     struct collection *c = part->of;
     struct kube_request *q = c->request;
 
+    kvs_assert(c->n_under_way > 0 && c->bytes_under_way >= part->bytes);
     if (part->request.status.code != 0 && part->request.status.code != NOT_FOUND &&
         q->status.code == 0) {
         collection_take_status(q, &part->request.status);

@@ -4,6 +4,7 @@
  * A step on a worker may use the request's document, status, warnings and body. It may not use
  * caches, the request's arena or callbacks. A custom resource's definition can change meanwhile, so
  * the step sees a private copy of it. */
+#include "base/assert.h"
 #include "base/attr.h"
 #include "kube/object/custom/custom.h"
 #include "kube/storage/registry/registry_int.h"
@@ -32,6 +33,7 @@ static void pace_resume(struct kube_request *q, int outcome)
 {
     struct kube_pacer *p = request_clock_start(q);
 
+    kvs_assert(q->state == REQUEST_WAITING);
     request_proceed(q, request_confirm(q, outcome == 0 ? request_go_on_paced(q) : outcome));
     request_clock_stop(p);
 }
@@ -64,6 +66,7 @@ static void pace_done(struct kube_job *j)
 {
     struct kube_request *q = container_of(j, struct kube_request, pace.job);
 
+    kvs_assert(q->route == &q->pace.route);
     q->route = q->pace.shared_route;
     q->pace.step = NULL;
     pace_resume(q, q->pace.outcome);
@@ -73,6 +76,7 @@ int request_offload(struct kube_request *q, int (*step)(struct kube_request *q))
 {
     struct kube_request_pace *p = &q->pace;
 
+    kvs_assert(q->route != &p->route);
     p->route = *q->route;
     if (p->route.resource->custom != NULL) {
         if (p->defined == NULL) {

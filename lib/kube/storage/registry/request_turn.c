@@ -41,7 +41,10 @@ bool request_take_turn(struct kube_request *q)
 
 static void turn_comes(struct loop_task *t)
 {
-    request_refresh(container_of(t, struct kube_request, task));
+    struct kube_request *q = container_of(t, struct kube_request, task);
+
+    kvs_assert(q->has_turn);
+    request_refresh(q);
 }
 
 /* The next goes on in a turn of the loop of its own: it may end at once, and so may the one behind
@@ -60,6 +63,7 @@ void request_leave_turn(struct kube_request *q)
     if (next == NULL) {
         return;
     }
+    kvs_assert(next->state == REQUEST_WAITING && !next->has_turn);
     list_remove(&next->turn);
     list_push_back(&r->charging, &next->turn);
     next->has_turn = true;
