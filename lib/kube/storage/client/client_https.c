@@ -4,8 +4,6 @@
  * on its way; if it does not come, the server is asked how far it is. */
 #include "kube/storage/client/client_https.h"
 
-#include <string.h>
-
 #include "base/alloc.h"
 #include "base/assert.h"
 #include "base/view.h"
@@ -267,8 +265,7 @@ static struct kube_cache *https_cache(struct kube_client *client,
     for (size_t i = 0; i < c->n_follows; i++) {
         const struct kube_resource *followed = c->follows[i].cache->resource;
 
-        if (followed == resource || (followed->storage != NULL && resource->storage != NULL &&
-                                     strcmp(followed->storage, resource->storage) == 0)) {
+        if (followed->id == resource->id) {
             return c->follows[i].cache;
         }
     }
