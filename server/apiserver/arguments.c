@@ -92,7 +92,8 @@ static int settle_users(struct arguments *a, struct kvs_error *error)
         }
     }
     if (a->anonymous && list_has(o->decisions.flags.modes, VIEW_LITERAL("AlwaysAllow"))) {
-        warnx("warning: --anonymous-auth is turned off, since AlwaysAllow would let in everybody");
+        warnx("warning: --anonymous-auth is turned off, since AlwaysAllow would give anonymous "
+              "users full access");
         a->anonymous = false;
     }
     o->login.no_anonymous = !a->anonymous;
@@ -134,7 +135,7 @@ static int settle_tokens(struct arguments *a, struct kvs_error *error)
     }
     for (size_t i = 0; i < a->issuers.n; i++) {
         if (!is_given(a->issuers.items[i])) {
-            return flag_invalid(error, "service-account-issuer", "", "it must not be empty");
+            return flag_invalid(error, "service-account-issuer", "", "must not be empty");
         }
     }
     if (a->expiration_max_ms != 0 &&

@@ -122,8 +122,7 @@ void audit_log_write(void *ctx, struct kvs_blob text)
     }
     if (line == NULL) {
         if (!atomic_exchange(&log->loses, true)) {
-            (void)fprintf(stderr,
-                          "kube-apiserver: lines of the audit log are lost: %s is too slow\n",
+            (void)fprintf(stderr, "kube-apiserver: audit events were dropped: %s is too slow\n",
                           log->path);
         }
         kvs_free(text.data);

@@ -4,9 +4,10 @@
 
 static const struct flag ignored[] = {
     {"Accepted without effect", "watch-cache", FLAG_NO_EFFECT_BOOL, NULL, "true", "always on"},
-    {NULL, "watch-cache-sizes", FLAG_NO_EFFECT, NULL, "", "caches size themselves"},
-    {NULL, "default-watch-cache-size", FLAG_NO_EFFECT, NULL, "", "caches size themselves"},
-    {NULL, "delete-collection-workers", FLAG_NO_EFFECT, NULL, "", "there is no pool of workers"},
+    {NULL, "watch-cache-sizes", FLAG_NO_EFFECT, NULL, "", "caches are sized automatically"},
+    {NULL, "default-watch-cache-size", FLAG_NO_EFFECT, NULL, "", "caches are sized automatically"},
+    {NULL, "delete-collection-workers", FLAG_NO_EFFECT, NULL, "",
+     "there is no worker pool for deletions"},
     {NULL, "enable-aggregator-routing", FLAG_NO_EFFECT_BOOL, NULL, "true",
      "always on: extension servers are reached at their endpoints"},
     {NULL, "apiserver-count", FLAG_NO_EFFECT, NULL, "", "servers are counted by their leases"},

@@ -231,7 +231,7 @@ def case_convert_not_too_many(server):
         with concurrent.futures.ThreadPoolExecutor(101) as pool:
             answers = [pool.submit(read, name) for name in names]
             first = next(concurrent.futures.as_completed(answers))
-            refused(first.result(), 429, "TooManyRequests", "too many requests wait for the conversion webhook")
+            refused(first.result(), 429, "TooManyRequests", "too many requests are waiting for the conversion webhook")
             expect(server.call("GET", V2)[0] == 200, "others go on")
             gate.set()
         wait_until(lambda: all(read(name)[0] == 200 for name in names), STEP_S, "answers when the webhook has some")

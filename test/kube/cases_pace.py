@@ -159,7 +159,7 @@ def case_limits_on_work(server):
         return server.call("POST", f"{RBAC}/roles?dryRun=All", {"metadata": {"name": "s"}, "rules": [rule]}, identity="alice")
 
     expect(grant(250)[0] == 201, "a role counts once, whatever the number of its bindings")
-    refused(grant(3000), 403, "Forbidden", "more than can be looked at")
+    refused(grant(3000), 403, "Forbidden", "more that are not listed")
     expect(server.call("POST", f"{RBAC}/rolebindings?dryRun=All", {**binding, "metadata": {"name": "c"}},
                        identity="alice")[0] == 201, "a role that she has")
     review = {"spec": {"namespace": "default"}}

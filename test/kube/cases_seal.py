@@ -262,7 +262,7 @@ def case_seal_kms_away(server):
     expect(server.call("GET", MAPS)[0] == 200, "what is not encrypted")
     expect(server.call("GET", f"{SECRETS}/a")[0] == 500, "the key is not there")
     status, answer = server.call("POST", SECRETS, {"metadata": {"name": "b"}})
-    expect(status == 500 and "KMS provider does not answer" in answer["message"], answer)
+    expect(status == 500 and "KMS provider is unavailable" in answer["message"], answer)
     expect(server.call("GET", "/livez/kms-providers")[0] == 500, "health")
     plugin.start()
     wait_until(lambda: server.call("GET", SECRETS)[0] == 200, 60, "the secrets")
@@ -286,4 +286,4 @@ def case_seal_bad_file(server):
         expect(done.returncode == 1 and says in done.stderr and path in done.stderr and key not in done.stderr, done)
     done = subprocess.run([server.binary, "--encryption-provider-config-automatic-reload", "--cert-dir", server.pki],
                           capture_output=True, text=True, timeout=60, check=False)
-    expect(done.returncode == 1 and "there is no --encryption-provider-config" in done.stderr, done)
+    expect(done.returncode == 1 and "requires --encryption-provider-config" in done.stderr, done)

@@ -150,10 +150,10 @@ static void test_wrong(void **state)
         const char *policy;
         const char *says;
     } cases[] = {
-        {"", "it is not an object of kind Policy"},
+        {"", "the file is not an object of kind Policy"},
         {"{\"kind\":\"Pod\"}", "kind must be Policy, not Pod"},
         {"kind: Policy", "apiVersion must be audit.k8s.io/v1, not "},
-        {HEAD "\"rules\":[]}", "it has no rules"},
+        {HEAD "\"rules\":[]}", "the policy has no rules"},
         {HEAD "\"rules\":{}}", "rules: Invalid value: must be a list"},
         {HEAD "\"rules\":[{}]}", "rules[0].level: Required value"},
         {HEAD "\"rules\":[{\"level\":\"All\"}]}",

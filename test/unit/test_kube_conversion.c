@@ -120,7 +120,7 @@ static void test_answers(void **state)
     } cases[] = {
         {OBJECTS("[" AFTER "]"), NULL},
         {OBJECTS("[" WITH("{\"name\":\"a\",\"uid\":\"u1\",\"labels\":null}") "]"), NULL},
-        {"<html>", " failed: the answer is no ConversionReview"},
+        {"<html>", " failed: the response is not a ConversionReview"},
         {"{}", " failed: expected webhook response of apiextensions.k8s.io/v1, "
                "Kind=ConversionReview, got , Kind="},
         {REVIEW("null"), " failed: no response provided"},
@@ -141,7 +141,7 @@ static void test_answers(void **state)
         {OBJECTS("[" WITH("{\"name\":\"a\",\"uid\":\"u1\",\"labels\":{\"x\":1}}") "]"),
          " returned invalid metadata: metadata.labels[x] must be a string in converted object"},
         {OBJECTS("[" WITH("{\"name\":\"a\",\"uid\":\"u1\",\"annotations\":[]}") "]"),
-         " returned invalid metadata: invalid metadata.annotations in converted object: it is no "
+         " returned invalid metadata: invalid metadata.annotations in converted object: not an "
          "object"},
     };
 

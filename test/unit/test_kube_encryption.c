@@ -177,7 +177,7 @@ static void test_bad_configurations(void **state)
         const char *text;
         const char *error;
     } cases[] = {
-        {"", "it is not an object of kind EncryptionConfiguration"},
+        {"", "the file is not an object of kind EncryptionConfiguration"},
         {"a: [", "yaml: "},
         {"{\"kind\":\"Policy\"}", "kind must be EncryptionConfiguration, not Policy"},
         {"{\"kind\":\"EncryptionConfiguration\",\"apiVersion\":\"v1\"}",

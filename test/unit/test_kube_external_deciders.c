@@ -150,7 +150,7 @@ static void test_answers(void **state)
         {"{'status':{'allowed':'true'}}", 0, REVIEW_NO_OPINION, ""},
         {"{'status':{'allowed':true,'denied':true}}", KVS_E_INVALID, 0,
          "webhook subject access review returned both allow and deny response"},
-        {"{}", KVS_E_INVALID, 0, "the answer has no status"},
+        {"{}", KVS_E_INVALID, 0, "the response has no status"},
     };
 
     (void)state;

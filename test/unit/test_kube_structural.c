@@ -535,8 +535,8 @@ static void test_costs_are_limited(void **state)
     errors_of(SPEC("{'type':'array','items':{'type':'string','pattern':'^(a+)+$'}}"),
               (const char *)json.data, NULL, &got);
     buf_append_u8(&got, 0);
-    assert_non_null(strstr((const char *)got.data, "spec[1] in body should match '^(a+)+$', which "
-                                                   "takes too long to find out"));
+    assert_non_null(strstr((const char *)got.data,
+                           "spec[1] in body should match '^(a+)+$', but matching takes too long"));
     assert_non_null(strstr((const char *)got.data, "<nil>: Invalid value: \"\": takes too long"));
     buf_fini(&got);
     buf_fini(&json);
@@ -547,9 +547,9 @@ static void test_what_is_no_schema(void **state)
     static const struct {
         const char *schema, *error;
     } cases[] = {
-        {"[]", "a schema has to be an object"},
+        {"[]", "a schema must be an object"},
         {"{'properties':{'a':{'items':{'type':'x'}}}}",
-         "properties.a.items: type has to be object, array, string, integer, number or boolean"},
+         "properties.a.items: type must be object, array, string, integer, number or boolean"},
         {"{'anyOf':[{},{'$ref':'#/a'}]}", "anyOf[1]: $ref is not supported"},
         {"{'items':{'pattern':'a**'}}",
          "items: error parsing regexp: invalid nested repetition operator: `**`"},

@@ -308,14 +308,14 @@ static void test_answers(void **state)
         {REVIEW("{\"uid\":\"u\",\"allowed\":true,\"patchType\":\"X\",\"patch\":\"W10=\"}"),
          KVS_E_MALFORMED, "unsupported patch type \"X\""},
         {REVIEW("{\"uid\":\"u\",\"allowed\":true,\"patchType\":\"JSONPatch\",\"patch\":\"?\"}"),
-         KVS_E_MALFORMED, NO_ANSWER "the patch is no JSON patch"},
+         KVS_E_MALFORMED, NO_ANSWER "the patch is not a JSON patch"},
         {"{\"kind\":\"A\",\"apiVersion\":\"b\",\"response\":{\"uid\":\"u\"}}", KVS_E_MALFORMED,
          NO_ANSWER "expected webhook response of admission.k8s.io/v1, Kind=AdmissionReview, got b, "
                    "Kind=A"},
         {"{}", KVS_E_MALFORMED, NO_ANSWER "webhook response was absent"},
-        {"[]", KVS_E_MALFORMED, NO_ANSWER "the answer is no JSON object"},
-        {"<html>", KVS_E_MALFORMED, NO_ANSWER "the answer is no JSON object"},
-        {"", KVS_E_MALFORMED, NO_ANSWER "the answer is no JSON object"},
+        {"[]", KVS_E_MALFORMED, NO_ANSWER "the response is not a JSON object"},
+        {"<html>", KVS_E_MALFORMED, NO_ANSWER "the response is not a JSON object"},
+        {"", KVS_E_MALFORMED, NO_ANSWER "the response is not a JSON object"},
     };
     const struct kube_hook hook = {.name = VIEW_LITERAL("h"), .mutates = true};
 

@@ -499,7 +499,7 @@ static void api_drained(void *ctx)
     /* They end later. */
     LIST_FOREACH(it, &api->asks)
     {
-        api_exchange_cut(container_of(it, struct api_exchange, node), "the server stops");
+        api_exchange_cut(container_of(it, struct api_exchange, node), "the server is stopping");
     }
     api_close_if_unused(api);
 }

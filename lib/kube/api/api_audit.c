@@ -360,7 +360,7 @@ static void audit_answered(struct api_call *c, enum audit_stage stage, unsigned 
     a->event.request_object = audit_whole(&a->request);
     a->event.response_object = a->is_partial ? view_make(NULL, 0) : audit_whole(&a->response);
     if (!audit_write(c, stage, audit_now(c))) {
-        log_error(c->api->log, "no memory for a line of the audit log",
+        log_error(c->api->log, "out of memory; an audit event was dropped",
                   LOG_STR("audit-id", a->event.id));
     }
     buf_fini(&status);

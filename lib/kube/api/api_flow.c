@@ -63,7 +63,7 @@ static void flow_reconfigure(struct api_flow *f)
 {
     f->is_stale = flow_configure(f) != 0;
     if (f->is_stale) {
-        log_error(f->api->log, "no memory to read flow schemas and priority levels");
+        log_error(f->api->log, "cannot read flow schemas and priority levels: out of memory");
     }
     loop_hook_mark(&f->turn);
 }

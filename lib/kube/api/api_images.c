@@ -122,7 +122,7 @@ int api_images_check(struct api_call *c, struct kube_request *q)
     }
     status = images_read(q->doc, answer);
     if (status == NULL) {
-        return images_failed(c, q, VIEW_LITERAL("the backend's answer is no ImageReview"));
+        return images_failed(c, q, VIEW_LITERAL("the backend's response is not an ImageReview"));
     }
     if (kube_json_get_bool(status, "allowed")) {
         return 0;

@@ -17,11 +17,11 @@ static const double lifetimes[] = {0,      1800,   3600,   7200,    21600,   432
                                    172800, 345600, 604800, 2592000, 7776000, 15552000, 31104000};
 
 static const struct metrics_spec durations = {"apiserver_request_duration_seconds",
-                                              "[STABLE] Seconds from a request to its answer.",
-                                              seconds, ARRAY_LEN(seconds)};
+                                              "[STABLE] Request latency in seconds.", seconds,
+                                              ARRAY_LEN(seconds)};
 static const struct metrics_spec sli = {
     "apiserver_request_sli_duration_seconds",
-    "[ALPHA] Seconds from a request to its answer, less those in queues and admission webhooks.",
+    "[ALPHA] Request latency in seconds, without the time in queues and admission webhooks.",
     seconds + 2, ARRAY_LEN(seconds) - 2};
 static const struct metrics_spec certificates = {
     "apiserver_client_certificate_expiration_seconds",
@@ -302,7 +302,7 @@ static void write_totals(const struct api_metrics *m, struct buf *to)
     const struct api_series *s;
     size_t at = 0;
 
-    metrics_head(to, name, "counter", "[STABLE] Requests that have been answered.");
+    metrics_head(to, name, "counter", "[STABLE] Number of completed requests.");
     while ((s = map_next(&m->series, &at)) != NULL) {
         for (const struct code_count *n = s->codes; n != NULL; n = n->next) {
             (void)snprintf(labels, sizeof labels,

@@ -98,7 +98,7 @@ static void metrics_reply(struct api_call *c, int64_t size_bytes)
     metrics_objects(api->registry, &page);
     metrics_reads(api->registry, &page);
     if (size_bytes >= 0) {
-        metrics_head(&page, size, "gauge", "[STABLE] Bytes that the store's database takes up.");
+        metrics_head(&page, size, "gauge", "[STABLE] Size of the store's database in bytes.");
         metrics_u64(&page, size, "storage_cluster_id=\"etcd-0\"", (uint64_t)size_bytes);
     }
     kube_store_meter_write(kube_store_meter(store), &page);

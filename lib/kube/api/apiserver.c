@@ -224,7 +224,7 @@ static int apiserver_open_sealer(struct apiserver *s)
     if (o.path == NULL) {
         return o.reloads ? apiserver_error(s->error, KVS_E_INVALID,
                                            "--encryption-provider-config-automatic-reload",
-                                           "there is no --encryption-provider-config")
+                                           "requires --encryption-provider-config")
                          : 0;
     }
     return kube_sealer_open(&o, &s->sealer, s->error);
@@ -650,7 +650,7 @@ static int apiserver_read_audit(struct apiserver *s)
     }
     if (err == 0 && unknown.len > 0) {
         buf_append_u8(&unknown, 0);
-        log_warn(s->log, "the audit policy has members that no policy has; they are ignored",
+        log_warn(s->log, "the audit policy has unknown fields; they are ignored",
                  LOG_STR("members", unknown.failed ? "" : (const char *)unknown.data));
     }
     buf_fini(&unknown);

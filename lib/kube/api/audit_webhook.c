@@ -214,7 +214,7 @@ static void webhook_late(struct loop_timer *t)
     struct audit_webhook *w = container_of(t, struct audit_webhook, deadline);
 
     w->is_late = true;
-    api_exchange_cut(&w->exchange, "the server stops");
+    api_exchange_cut(&w->exchange, "the server is stopping");
 }
 
 int audit_webhook_open(const struct audit_webhook_options *options,

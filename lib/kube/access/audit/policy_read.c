@@ -296,7 +296,7 @@ static int policy_fail(struct kvs_error *error, const char *what, struct kvs_vie
 static int policy_check_kind(yyjson_mut_val *root, struct kvs_error *error)
 {
     if (!yyjson_mut_is_obj(root)) {
-        return policy_fail(error, "it is not an object of kind Policy", view_make(NULL, 0));
+        return policy_fail(error, "the file is not an object of kind Policy", view_make(NULL, 0));
     }
     if (!kube_json_is(root, "kind", "Policy")) {
         return policy_fail(error, "kind must be Policy, not ", kube_json_get_str(root, "kind"));
@@ -364,7 +364,7 @@ static int policy_build(yyjson_mut_val *root,
     err = policy_judge_errors(&r, error);
     kube_errors_fini(&r.errors);
     if (err == 0 && policy->n_rules == 0) {
-        err = policy_fail(error, "it has no rules", view_make(NULL, 0));
+        err = policy_fail(error, "the policy has no rules", view_make(NULL, 0));
     }
     return err;
 }

@@ -115,7 +115,7 @@ static int escalation_refuse(struct escalation *e)
     buf_append_str(&text, "]) is attempting to grant RBAC permissions not currently held:\n");
     rbac_missing_write(&e->missing, &text);
     if (e->missing.too_many) {
-        buf_append_str(&text, "\nand more than can be looked at");
+        buf_append_str(&text, "\nand more that are not listed");
     }
     if (!text.failed) {
         kube_status_forbidden(e->status, e->resource, e->name, "%.*s", (int)text.len,

@@ -170,7 +170,7 @@ static int check_texts(struct reading *r, const char *name, yyjson_mut_val *map)
 
     if (!yyjson_mut_is_obj(map)) {
         reading_complain(r, ABOUT_METADATA);
-        buf_printf(r->why, "invalid metadata.%s in converted object: it is no object", name);
+        buf_printf(r->why, "invalid metadata.%s in converted object: not an object", name);
         return reading_refused(r);
     }
     while ((key = yyjson_mut_obj_iter_next(&it)) != NULL) {
@@ -346,7 +346,8 @@ int kube_conversion_read(const struct kube_conversion_review *review,
     int err = kube_json_read_into(doc, body, &limits, &answer, NULL);
 
     if (err != 0) {
-        return err == KVS_E_NOMEM ? err : reading_failed(&r, "the answer is no ConversionReview");
+        return err == KVS_E_NOMEM ? err
+                                  : reading_failed(&r, "the response is not a ConversionReview");
     }
     response = kube_json_get(answer, "response");
     err = check_review(&r, answer, response, review->version);

@@ -162,7 +162,7 @@ static int answer_patch(const struct kube_hook *hook,
     }
     kvs_free(patch);
     return err == 0 || err == KVS_E_NOMEM ? err
-                                          : answer_malformed(why, "the patch is no JSON patch");
+                                          : answer_malformed(why, "the patch is not a JSON patch");
 }
 
 static void answer_warn(yyjson_mut_val *response, struct buf *warnings)
@@ -195,7 +195,7 @@ int kube_review_read(const struct kube_hook *hook,
         return err;
     }
     if (err != 0 || !yyjson_mut_is_obj(review)) {
-        return answer_malformed(why, "the answer is no JSON object");
+        return answer_malformed(why, "the response is not a JSON object");
     }
     response = kube_json_get(review, "response");
     if (!yyjson_mut_is_obj(response)) {

@@ -44,7 +44,7 @@ void extension_free_if_gone(struct api_extension *e)
 
 void extension_drop(struct api_extension *e)
 {
-    static const char why[] = "the APIService is gone";
+    static const char why[] = "the APIService was deleted";
 
     e->gone = true;
     loop_timer_stop(&e->timer);
@@ -180,7 +180,7 @@ static void check_on_data(void *ctx, struct kvs_view data)
     struct api_extension *e = ctx;
 
     if (e->body.len + data.len > ANSWER_MAX) {
-        rpc_exchange_cut(e->exchange, "the answer is too long");
+        rpc_exchange_cut(e->exchange, "the response is too large");
         return;
     }
     buf_append_view(&e->body, data);

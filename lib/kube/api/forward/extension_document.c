@@ -40,7 +40,7 @@ static void document_answered(struct api_exchange *a, const char *failure)
     e->is_asked = false;
     x->n_checks--;
     if (failure == NULL && a->code == 200 && !e->gone) {
-        failure = document_take(e) != 0 ? "it is no OpenAPI v2" : NULL;
+        failure = document_take(e) != 0 ? "not an OpenAPI v2 document" : NULL;
         e->document_ms = loop_now_ms(x->api->loop);
     }
     if (failure != NULL && !e->gone) {

@@ -93,7 +93,7 @@ static void usage_reply(struct usage_call *u, size_t n, struct buf *body)
 {
     static const struct rpc_http_field fields[] = {
         {"cache-control", "no-cache, private"},
-        {"warning", "299 - \"simulated nodes and their pods have no CPU and memory figures\""}};
+        {"warning", "299 - \"simulated nodes and their pods have no CPU and memory metrics\""}};
 
     api_reply_object(u->call, 200, fields, n == 0 && u->has_simulated ? 2 : 1, body);
     usage_end(u);

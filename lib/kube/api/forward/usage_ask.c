@@ -170,8 +170,8 @@ static void node_fail(struct usage_node *n, const char *why)
     char name[300];
 
     (void)snprintf(name, sizeof name, "%.*s", (int)n->name.len, (const char *)n->name.data);
-    log_warn(n->usage->api->log, "no CPU and memory figures from a kubelet", LOG_STR("node", name),
-             LOG_STR("error", why));
+    log_warn(n->usage->api->log, "cannot get CPU and memory metrics from a kubelet",
+             LOG_STR("node", name), LOG_STR("error", why));
     n->failed_ms = now_ms;
     if (now_ms >= n->told_ms + OLD_MS) {
         node_forget_page(n);
@@ -201,7 +201,7 @@ static void node_read(struct usage_node *n)
     node_forget_page(n);
     if (u->bytes + usage_page_bytes(page) > bytes_max) {
         usage_page_free(page);
-        node_fail(n, "the figures of other nodes take all the memory that there is for them");
+        node_fail(n, "the memory limit for node metrics is reached");
         return;
     }
     n->page = page;
@@ -230,7 +230,7 @@ static void node_on_data(void *ctx, struct kvs_view data)
     struct usage_node *n = ctx;
 
     if (n->body.len + data.len > BODY_MAX) {
-        rpc_exchange_cut(n->exchange, "the answer is too long");
+        rpc_exchange_cut(n->exchange, "the response is too large");
     } else {
         buf_append_view(&n->body, data);
     }
@@ -356,7 +356,7 @@ static void node_on_timer(struct loop_timer *t)
     struct usage_node *n = container_of(t, struct usage_node, timer);
 
     if (n->state == ASKED) {
-        rpc_exchange_cut(n->exchange, "no answer in time");
+        rpc_exchange_cut(n->exchange, "the request timed out");
     } else {
         node_enqueue(n);
         usage_ask_next(n->usage);

@@ -146,7 +146,7 @@ int api_ask_start(struct api_ask *a,
     int err = ask_find(a, api, client, timeout_s, chance, &target);
 
     if (err != 0) {
-        return ask_failed(a, err, "no endpoints available for the service, or no such address");
+        return ask_failed(a, err, "no endpoints available for the service, or invalid address");
     }
     err = ask_tls(client, tls, &a->error);
     if (err != 0) {
@@ -158,5 +158,5 @@ int api_ask_start(struct api_ask *a,
     o.via = yyjson_mut_is_obj(kube_json_get(client, "service")) ? api->cluster_proxy : NULL;
     a->api = api;
     err = api_exchange_start(&a->exchange, &o);
-    return err == KVS_E_INVALID ? ask_failed(a, err, "the URL is none") : err;
+    return err == KVS_E_INVALID ? ask_failed(a, err, "invalid URL") : err;
 }

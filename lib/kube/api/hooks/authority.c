@@ -63,7 +63,7 @@ static void authority_decide(void *ctx,
     }
     ret_decision->error = decision.error == NULL ? view_make("", 0) : view_str(decision.error);
     if (err != 0 || arena_copy(arena, buf_view(&reason), &ret_decision->reason) != 0) {
-        ret_decision->error = VIEW_LITERAL("there is no decision");
+        ret_decision->error = VIEW_LITERAL("no authorization decision is available");
     } else {
         ret_decision->allowed = decision.allowed;
     }

@@ -152,7 +152,7 @@ static int question_read(struct convert_question *q, struct buf *why)
         err = question_keep(q, doc, objects);
         if (err == KVS_E_MALFORMED) {
             kube_conversion_name(&review, why);
-            buf_append_str(why, " returned an object that its schema cannot hold");
+            buf_append_str(why, " returned an object that does not match its schema");
         }
     }
     yyjson_mut_doc_free(doc);
@@ -298,7 +298,7 @@ static int question_send(struct convert_question *q, struct buf *why)
 
 static int convert_refuse(const struct convert_question *q, struct kube_status *status)
 {
-    kube_status_too_many(status, "too many requests wait for the conversion webhook",
+    kube_status_too_many(status, "too many requests are waiting for the conversion webhook",
                          "ConversionWebhook", view_str(q->hook->name));
     status->retry_after_s = 1;
     return KVS_E_INVALID;

@@ -137,7 +137,7 @@ static int question_patch(struct hook_question *question, yyjson_mut_val *ops)
     err = kube_patch_json(c->q->doc, question->shape.object, ops, &c->object, &why);
     question->has_changed = err == 0 && !kube_json_equal(before, c->object);
     if (err == 0 && !yyjson_mut_is_obj(c->object)) {
-        buf_append_str(&why, "the patched object is no object");
+        buf_append_str(&why, "the result of the patch is not an object");
         err = KVS_E_INVALID;
     }
     if (err != 0 && err != KVS_E_NOMEM) {

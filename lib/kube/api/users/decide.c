@@ -153,7 +153,8 @@ static void decisions_changed(struct api_file *f, struct kvs_error *unread)
     struct kvs_error error = {0};
 
     if (unread != NULL || decisions_read(d, &error) != 0) {
-        log_error(d->api->log, "cannot reload the authorization configuration; the last one stays",
+        log_error(d->api->log,
+                  "cannot reload the authorization configuration; keeping the previous one",
                   LOG_STR("error", unread != NULL ? unread->msg : error.msg));
     } else {
         log_info(d->api->log, "reloaded the authorization configuration", LOG_STR("file", f->path));
@@ -317,7 +318,7 @@ static int question_ask(struct question *q, const struct decider *decider, struc
             err = api_reviewer_ask(r, q->call, buf_view(&text), &answer);
         }
         if (err == KVS_E_MALFORMED) {
-            answer = VIEW_LITERAL("the webhook cannot be asked about a name that is not UTF-8");
+            answer = VIEW_LITERAL("cannot send a name that is not UTF-8 to the webhook");
             err = KVS_E_UNAVAILABLE;
         }
         if (err == KVS_E_UNAVAILABLE) {

@@ -79,7 +79,7 @@ static void exchange_on_data(void *ctx, struct kvs_view data)
     struct api_exchange *x = ctx;
 
     if (x->body.len + data.len > ANSWER_MAX) {
-        rpc_exchange_cut(x->connection, "the answer is too long");
+        rpc_exchange_cut(x->connection, "the response is too large");
         return;
     }
     buf_append_view(&x->body, data);

@@ -90,14 +90,14 @@ static const char *keys_read_place(struct api_keys *k)
     yyjson_mut_val *root;
 
     if (kube_json_read(buf_view(&k->exchange.body), &limits, kube_json_heap(), &doc, NULL) != 0) {
-        return "its configuration is no JSON";
+        return "the discovery document is not valid JSON";
     }
     root = yyjson_mut_doc_get_root(doc);
     place = kube_json_get_str(root, "jwks_uri");
     if (!kube_json_is(root, "issuer", k->issuer->url)) {
-        failure = "its configuration is of another issuer";
+        failure = "the discovery document names a different issuer";
     } else if (place.len == 0) {
-        failure = "its configuration has no jwks_uri";
+        failure = "the discovery document has no jwks_uri";
     }
     buf_clear(&k->place);
     buf_append_view(&k->place, place);
@@ -110,7 +110,7 @@ static const char *keys_read_set(struct api_keys *k)
     struct jws_key_set *set;
 
     if (jws_key_set_read(buf_view(&k->exchange.body), &set) != 0) {
-        return "its keys are no JSON web key set";
+        return "the response is not a JSON Web Key Set";
     }
     jws_key_set_free(k->set);
     k->set = set;
@@ -136,7 +136,7 @@ static void keys_answered(struct api_exchange *x, const char *failure)
         if (keys_ask(k, buf_view(&k->place)) == 0) {
             return;
         }
-        failure = "the jwks_uri of its configuration is no https URL";
+        failure = "jwks_uri in the discovery document is not an https URL";
     }
     keys_settled(k, failure);
 }
@@ -197,7 +197,7 @@ void api_keys_free(struct api_keys *k)
     }
     k->is_released = true;
     loop_timer_stop(&k->timer);
-    api_exchange_cut(&k->exchange, "its configuration has changed");
+    api_exchange_cut(&k->exchange, "the issuer's configuration has changed");
 }
 
 static bool keys_may_fetch(const struct api_keys *k)

@@ -156,7 +156,8 @@ static void login_changed(struct api_file *f, struct kvs_error *unread)
     struct kvs_error error = {0};
 
     if (unread != NULL || login_read(l, &error) != 0) {
-        log_error(l->api->log, "cannot reload the authentication configuration; the last one stays",
+        log_error(l->api->log,
+                  "cannot reload the authentication configuration; keeping the previous one",
                   LOG_STR("error", unread != NULL ? unread->msg : error.msg));
     } else {
         log_info(l->api->log, "reloaded the authentication configuration",
@@ -313,7 +314,8 @@ static int login_by_webhook(struct api_call *c,
     }
     buf_fini(&question);
     if (err == KVS_E_UNAVAILABLE || err == KVS_E_MALFORMED) {
-        buf_append_view(why, err == KVS_E_MALFORMED ? VIEW_LITERAL("the token is no text") : text);
+        buf_append_view(why, err == KVS_E_MALFORMED ? VIEW_LITERAL("the token is not valid text")
+                                                    : text);
         return KVS_E_INVALID;
     }
     if (err == 0) {

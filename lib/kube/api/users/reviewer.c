@@ -195,8 +195,8 @@ static void review_failed(struct review *v, const char *why)
 {
     struct api_reviewer *r = v->reviewer;
 
-    log_warn(r->api->log, "failed to ask a webhook about users", LOG_STR("url", r->url),
-             LOG_STR("reason", why));
+    log_warn(r->api->log, "failed calling an authentication or authorization webhook",
+             LOG_STR("url", r->url), LOG_STR("reason", why));
     buf_clear(&v->answer);
     buf_printf(&v->answer, "Post \"%s\": %s", r->url, why);
     review_answered(v, v->answer.failed ? KVS_E_NOMEM : KVS_E_UNAVAILABLE);
@@ -328,11 +328,11 @@ int api_reviewer_ask(struct api_reviewer *r,
         return api_wait_heard(c, r->id, question, &err, ret_answer) ? err : KVS_E_NOMEM;
     }
     if (c->go_on == NULL) {
-        *ret_answer = VIEW_LITERAL("the webhook cannot be asked at this point; try again");
+        *ret_answer = VIEW_LITERAL("the webhook cannot be called at this point; try again");
         return KVS_E_UNAVAILABLE;
     }
     if (v == NULL && r->n_asking >= ASKING_MAX) {
-        *ret_answer = VIEW_LITERAL("the webhook has too many questions to answer; try again");
+        *ret_answer = VIEW_LITERAL("too many requests are waiting for the webhook; try again");
         return KVS_E_UNAVAILABLE;
     }
     v = v == NULL ? review_new(r, question) : v;

@@ -333,7 +333,7 @@ compile_own(struct compiler *c, struct rule_node *r, yyjson_val *sources, const 
     c->no_memory = c->no_memory || no_memory;
     if (self == NULL) {
         kube_errors_invalid(c->errors, &in, kube_bad_omitted(),
-                            "rules cannot be used where the schema does not say the type");
+                            "rules cannot be used where the schema has no type");
         return;
     }
     old = cel_type_make(&c->rules->arena, CEL_TYPE_OPTIONAL, self);

@@ -380,7 +380,7 @@ kube_cel_typed(struct cel_run *run, const struct kube_node *node, yyjson_mut_val
                    : cel_fail(run, "invalid data, got null for schema with nullable=false");
     }
     if (!fits(node, value)) {
-        return cel_fail(run, "invalid data, it is not of the type that the schema says");
+        return cel_fail(run, "invalid data, the type does not match the schema");
     }
     if (node->type == KUBE_NODE_OBJECT) {
         return node->values != NULL ? container(CEL_MAP, &map_class, node, value)

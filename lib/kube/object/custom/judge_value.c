@@ -254,7 +254,7 @@ static bool pattern_fits(const struct kube_judge *j,
         return true;
     }
     refuse_text(j, s, KUBE_ERROR_INVALID, "should match '", rules->pattern_text,
-                is_spent ? "', which takes too long to find out" : "'");
+                is_spent ? "', but matching takes too long" : "'");
     return false;
 }
 

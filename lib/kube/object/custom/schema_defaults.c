@@ -71,7 +71,7 @@ static void check_factor(const struct default_check *c)
 
     if (yyjson_is_int(c->node->default_value) && number > 0 && number < 0x1p53 &&
         (number < 1 || yyjson_get_sint(c->node->default_value) % (int64_t)number != 0)) {
-        refuse_default(c, "an integer has to be a multiple of the whole part of multipleOf");
+        refuse_default(c, "an integer must be a multiple of the integer part of multipleOf");
     }
 }
 

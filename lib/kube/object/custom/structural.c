@@ -58,8 +58,7 @@ compile_type(struct kube_compiler *c, const struct kube_json_path *path, struct 
         }
     }
     return kube_compile_refuse(c, path,
-                               "type has to be object, array, string, integer, number or "
-                               "boolean");
+                               "type must be object, array, string, integer, number or boolean");
 }
 
 static unsigned flags_of(yyjson_val *schema)
@@ -228,7 +227,7 @@ int kube_compile_node(struct kube_compiler *c,
     int err;
 
     if (!yyjson_is_obj(schema)) {
-        return kube_compile_refuse(c, path, "a schema has to be an object");
+        return kube_compile_refuse(c, path, "a schema must be an object");
     }
     if (yyjson_get_len(yyjson_obj_get(schema, "$ref")) > 0) {
         return kube_compile_refuse(c, path, "$ref is not supported");

@@ -34,33 +34,36 @@ struct parameter {
 
 /* In the order of the bits. */
 static const struct parameter parameters_table[] = {
-    {"dryRun", "string", "All: the request is carried out up to the point of storing anything."},
+    {"dryRun", "string", "All: the request is processed, but nothing is stored."},
     {"fieldManager", "string",
-     "Name of who makes the change, at most 128 printable characters. Required with "
+     "Name of the actor that makes the change, at most 128 printable characters. Required with "
      "application/apply-patch+yaml."},
     {"fieldValidation", "string",
-     "What happens with unknown and duplicate fields: Ignore, Warn (a Warning header for each, the "
-     "default) or Strict (the request is refused)."},
+     "How to handle unknown and duplicate fields: Ignore, Warn (a Warning header for each, the "
+     "default) or Strict (the request is rejected)."},
     {"force", "boolean",
      "With application/apply-patch+yaml only: take over fields that others manage."},
     {"gracePeriodSeconds", "integer",
-     "Seconds until the object is gone; 0 deletes it at once. Without it, the object's own."},
+     "Seconds until the object is deleted; 0 deletes it at once. The default is the object's grace "
+     "period."},
     {"propagationPolicy", "string",
-     "What becomes of dependents: Orphan, Background or Foreground (before their owner)."},
+     "How dependents are deleted: Orphan (not at all), Background or Foreground (before their "
+     "owner)."},
     {"allowWatchBookmarks", "boolean",
-     "In a watch, send events of type BOOKMARK that tell the resource version."},
+     "In a watch, send BOOKMARK events with the current resource version."},
     {"continue", "string",
-     "Where a list with a limit goes on, from metadata.continue of the last."},
-    {"fieldSelector", "string", "Restricts the list to objects with such fields."},
-    {"labelSelector", "string", "Restricts the list to objects with such labels."},
-    {"limit", "integer", "Most objects of one response; metadata.continue leads to the rest."},
-    {"resourceVersion", "string", "Which version of the data may be answered, or watched from."},
+     "Token for the next page of a list, from metadata.continue of the previous page."},
+    {"fieldSelector", "string", "Restricts the list to objects whose fields match."},
+    {"labelSelector", "string", "Restricts the list to objects whose labels match."},
+    {"limit", "integer",
+     "Maximum number of objects in one response; metadata.continue is set if there are more."},
+    {"resourceVersion", "string", "The resource version to read at, or to watch from."},
     {"resourceVersionMatch", "string",
-     "How resourceVersion is meant in a list: Exact or NotOlderThan."},
+     "How a list interprets resourceVersion: Exact or NotOlderThan."},
     {"sendInitialEvents", "boolean",
-     "In a watch, begin with events for the objects there are, ended by a bookmark."},
-    {"timeoutSeconds", "integer", "Ends the list or watch after so long."},
-    {"watch", "boolean", "Answer with a stream of changes instead of a list."},
+     "In a watch, first send an event for each existing object, then a bookmark."},
+    {"timeoutSeconds", "integer", "Timeout of the list or watch in seconds."},
+    {"watch", "boolean", "Return a stream of changes instead of a list."},
     {"orphanDependents", "boolean", "Deprecated: use propagationPolicy. True means Orphan."},
 };
 

@@ -78,7 +78,7 @@ static unsigned health_one(const struct kube_health_check *checks,
         if ((check->pages & pages[page].page) != 0 && view_equal_str(name, check->name)) {
             bool is_well = check->is_well(ctx);
 
-            buf_append_str(to, is_well ? "ok" : "internal server error: not well\n");
+            buf_append_str(to, is_well ? "ok" : "internal server error: health check failed\n");
             return is_well ? 200 : 500;
         }
     }

@@ -375,9 +375,8 @@ void kube_status_store(struct kube_status *s, int err)
         buf_printf(&s->message, "Request entity too large: %s", kvs_strerror(err));
         return;
     case KVS_E_PERMISSION:
-        kube_status_internal(
-            s, "the store does not let this server read it, or an object is encrypted "
-               "with a key that this server does not have");
+        kube_status_internal(s, "the store denied access to this server, or an object is encrypted "
+                                "with a key that this server does not have");
         return;
     default:
         kube_status_internal(s, "%s", kvs_strerror(err));

@@ -300,7 +300,8 @@ static void reflect_on_unserved(struct kube_reflect *r)
 {
     if (!r->unserved) {
         r->unserved = true;
-        log_warn(r->log, "the API server does not serve a resource; what needs it does not run",
+        log_warn(r->log,
+                 "the API server does not serve a resource; features that need it are disabled",
                  LOG_STR("resource", r->resource->plural), LOG_STR("group", r->resource->group));
         r->ops->unserved(r->ctx);
         r->ops->wake(r->ctx);

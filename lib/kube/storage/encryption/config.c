@@ -251,7 +251,7 @@ static int config_fail(struct kvs_error *error, const char *what, struct kvs_vie
 static int config_check_kind(yyjson_mut_val *root, struct kvs_error *error)
 {
     if (!yyjson_mut_is_obj(root)) {
-        return config_fail(error, "it is not an object of kind EncryptionConfiguration",
+        return config_fail(error, "the file is not an object of kind EncryptionConfiguration",
                            view_make(NULL, 0));
     }
     if (!kube_json_is(root, "kind", "EncryptionConfiguration")) {

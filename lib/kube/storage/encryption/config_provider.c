@@ -40,7 +40,7 @@ static void key_secret(struct config_reader *r,
     size_t len;
 
     if (text.len > sizeof bytes) {
-        key_wrong(r, at, "secret is longer than any key");
+        key_wrong(r, at, "secret is too long");
     } else if (!base64_decode(bytes, text, &len, &bad_at)) {
         key_wrong(r, at, "secrets must be base64 encoded");
     } else if (len != 32 && (method == SEAL_SECRETBOX || (len != 16 && len != 24))) {
@@ -159,7 +159,7 @@ static void kms_timeout(struct config_reader *r,
         (!duration_parse_ms((const char *)config_copy(r, text).data, TIMEOUT_MAX_MS, &ms) ||
          ms == 0)) {
         kube_errors_invalid(&r->errors, &at, kube_bad_string(text),
-                            "must be a positive span of time of at most 1h, such as 3s");
+                            "must be a positive duration of at most 1h, such as 3s");
     }
     p->timeout_ms = (unsigned)ms;
 }

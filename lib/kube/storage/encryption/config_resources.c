@@ -41,7 +41,7 @@ static const char *resources_judge(struct kvs_view name)
 
     config_split(name, &rule);
     if (rule.resource.len == 0) {
-        return "it names no resource";
+        return "the resource name is missing";
     }
     if (resources_has_capital(name)) {
         return "resource name should not contain capital letters";

@@ -64,7 +64,7 @@ int kms_call(struct seal_kms *k,
 void kms_unwell(struct seal_kms *k, const char *why)
 {
     if (!k->told_unwell) {
-        log_warn(k->options.log, "the KMS provider is not well", LOG_STR("provider", k->name),
+        log_warn(k->options.log, "KMS provider health check failed", LOG_STR("provider", k->name),
                  LOG_STR("endpoint", k->endpoint), LOG_STR("reason", why));
         k->told_unwell = true;
     }
@@ -81,7 +81,7 @@ static void kms_well(struct seal_kms *k)
     bool recovered = !k->well;
 
     if (k->told_unwell) {
-        log_info(k->options.log, "the KMS provider is well again", LOG_STR("provider", k->name));
+        log_info(k->options.log, "KMS provider is healthy again", LOG_STR("provider", k->name));
     }
     k->told_unwell = false;
     k->tried = true;
@@ -111,7 +111,7 @@ static const char *kms_install(struct seal_kms *k, const Kms__EncryptResponse *a
         return wrong;
     }
     if (!view_equal(pbc_view(answer->key_id), buf_view(&k->next_id))) {
-        return "it encrypts with another key than its status names";
+        return "Encrypt returned a different key ID than Status";
     }
     to->is_set = false;
     buf_clear(&to->key_id);
@@ -138,7 +138,7 @@ kms_encrypted(struct kms_call *c, enum rpc_status status, const char *text, stru
         const Kms__EncryptResponse *a =
             pbc_unpack(&arena, &kms__encrypt_response__descriptor, answer);
 
-        wrong = a != NULL ? kms_install(k, a) : "its answer cannot be read";
+        wrong = a != NULL ? kms_install(k, a) : "cannot decode the response";
     }
     arena_fini(&arena);
     if (wrong != NULL) {
@@ -179,14 +179,14 @@ static void kms_renew(struct seal_kms *k)
 static const char *kms_judge(const Kms__StatusResponse *s)
 {
     if (!view_equal_str(view_str(s->healthz), "ok")) {
-        return "its status is not \"ok\"";
+        return "the status is not \"ok\"";
     }
     if (!view_equal_str(view_str(s->version), "v2") &&
         !view_equal_str(view_str(s->version), "v2beta1")) {
-        return "it speaks another version of the interface than v2";
+        return "the KMS API version is not v2";
     }
     if (s->key_id.len == 0 || s->key_id.len > 1024) {
-        return "its key ID is empty or longer than 1 kB";
+        return "the key ID is empty or longer than 1 kB";
     }
     return NULL;
 }
@@ -218,7 +218,7 @@ kms_told(struct kms_call *c, enum rpc_status status, const char *text, struct kv
     arena_init(&arena, 0);
     if (status == RPC_OK) {
         s = pbc_unpack(&arena, &kms__status_response__descriptor, answer);
-        wrong = s != NULL ? kms_judge(s) : "its status cannot be read";
+        wrong = s != NULL ? kms_judge(s) : "cannot decode the Status response";
     }
     if (wrong != NULL) {
         kms_unwell(k, wrong);

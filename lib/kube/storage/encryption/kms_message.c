@@ -36,13 +36,13 @@ const char *kms_envelope_check(Kms__EncryptedObject *e)
 {
     if (e->encrypted_dek_source_type != KMS_SOURCE_KEY &&
         e->encrypted_dek_source_type != KMS_SOURCE_SEED) {
-        return "the kind of its key is unknown";
+        return "the key source type is unknown";
     }
     if (e->encrypted_dek_source.len == 0 || e->encrypted_dek_source.len > SOURCE_MAX) {
-        return "its encrypted key is empty or longer than 1 kB";
+        return "the encrypted key is empty or longer than 1 kB";
     }
     if (e->key_id.len == 0 || e->key_id.len > KEY_ID_MAX) {
-        return "its key ID is empty or longer than 1 kB";
+        return "the key ID is empty or longer than 1 kB";
     }
     if (e->n_annotations > 1) {
         qsort(e->annotations, e->n_annotations, sizeof(Kms__Annotation *), envelope_note_order);

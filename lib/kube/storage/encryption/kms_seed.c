@@ -144,13 +144,13 @@ static const char *seed_take(struct kms_seed *s, struct kvs_view answer)
 {
     const Kms__DecryptResponse *a;
     struct arena arena;
-    const char *wrong = "it decrypted a key of a length that keys do not have";
+    const char *wrong = "the decrypted key has an invalid length";
     size_t len;
 
     arena_init(&arena, 0);
     a = pbc_unpack(&arena, &kms__decrypt_response__descriptor, answer);
     if (a == NULL) {
-        wrong = "its answer cannot be read";
+        wrong = "cannot decode the response";
     } else {
         len = a->plaintext.len;
         if (s->type == KMS_SOURCE_SEED ? len >= SEAL_SEED_BYTES && len <= SEAL_KEY_BYTES_MAX
@@ -183,7 +183,7 @@ seed_done(struct kms_call *c, enum rpc_status status, const char *text, struct k
     s->state = wrong == NULL ? KMS_SEED_KNOWN : KMS_SEED_REFUSED;
     s->refused_ms = loop_now_ms(k->options.loop);
     if (wrong != NULL) {
-        log_error(k->options.log, "the KMS provider did not decrypt the key of stored objects",
+        log_error(k->options.log, "KMS provider failed to decrypt the key of stored objects",
                   LOG_STR("provider", k->name), LOG_STR("reason", wrong));
         if (seed_is_lost(status)) {
             kms_unwell(k, text);

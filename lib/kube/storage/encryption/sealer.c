@@ -136,7 +136,7 @@ static void sealer_install(struct kube_sealer *s)
     }
     sealer_drop(old, s->config);
     sealer_count_reload(s, true);
-    log_info(s->options.log, "the changed encryption configuration is in use",
+    log_info(s->options.log, "reloaded the encryption configuration",
              LOG_STR("file", s->options.path));
     sealer_wake(&s->waits);
     sealer_wake(&s->keys);
@@ -212,7 +212,8 @@ static void sealer_reload(struct loop_timer *t)
 
     if (sealer_read(s, &same, &error) != 0) {
         sealer_count_reload(s, false);
-        log_error(s->options.log, "the encryption configuration cannot be used; the last one stays",
+        log_error(s->options.log,
+                  "cannot reload the encryption configuration; keeping the previous one",
                   LOG_STR("reason", error.msg));
     }
 }

@@ -11,8 +11,9 @@ void kube_registry_set_converter(struct kube_registry *r, struct kube_converter 
 int kube_registry_convert(struct kube_registry *r, struct kube_conversion *c)
 {
     if (r->converter == NULL) {
-        kube_status_plain(c->status, 500,
-                          view_str("only an API server asks conversion webhooks: use its address"));
+        kube_status_plain(
+            c->status, 500,
+            view_str("only an API server can call conversion webhooks: send the request to one"));
         return KVS_E_INVALID;
     }
     return r->converter->convert(r->converter, c);

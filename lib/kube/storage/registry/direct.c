@@ -52,7 +52,8 @@ static void server_read(struct kvs_view value, unsigned *ret_plugins, struct buf
         buf_printf(to_reason, "an API server runs with %s", text);
     } else if (!text_after(value, ALLOWED, text) ||
                kube_plugins_disable(text, ret_plugins, &ignored) != 0) {
-        buf_append_str(to_reason, "an API server is of another release, so its rules are unknown");
+        buf_append_str(to_reason,
+                       "an API server runs a different release, so its rules are unknown");
     }
 }
 

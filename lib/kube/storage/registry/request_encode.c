@@ -126,8 +126,7 @@ int request_write(struct kube_request *q)
     err = kube_store_write(q->registry->store, &q->write);
     if (err == KVS_E_UNAVAILABLE) {
         kube_status_internal(&q->status,
-                             "the object cannot be encrypted: its KMS provider does not "
-                             "answer");
+                             "the object cannot be encrypted: the KMS provider is unavailable");
     }
     return err == 0 ? REQUEST_WRITING : err;
 }

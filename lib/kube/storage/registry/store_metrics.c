@@ -12,9 +12,9 @@
 static const double seconds[] = {0.005, 0.025, 0.05, 0.1,  0.2,  0.4,  0.6, 0.8,
                                  1.0,   1.25,  1.5,  2.0,  3.0,  4.0,  5.0, 6.0,
                                  8.0,   10.0,  15.0, 20.0, 30.0, 45.0, 60.0};
-static const struct metrics_spec durations = {"etcd_request_duration_seconds",
-                                              "[ALPHA] Seconds that requests to the store take.",
-                                              seconds, ARRAY_LEN(seconds)};
+static const struct metrics_spec durations = {
+    "etcd_request_duration_seconds", "[ALPHA] Latency of requests to the store in seconds.",
+    seconds, ARRAY_LEN(seconds)};
 
 struct kube_store_meter {
     size_t prefix_len;
