@@ -37,7 +37,7 @@ static int backend_object(struct kube_api *api,
                : KVS_E_NOMEM; /* it was JSON when it came */
 }
 
-/* Who may configure such a server may name any address: its certificate has to fit. */
+/* Whoever may configure such a server may name any address; the certificate still has to match. */
 static bool backend_takes_any(void *ctx, struct kvs_view pod, struct kvs_view ip)
 {
     (void)ctx;
@@ -46,7 +46,7 @@ static bool backend_takes_any(void *ctx, struct kvs_view pod, struct kvs_view ip
     return true;
 }
 
-/* How far the search has come: what is missing if it ends here. */
+/* The step of the lookup, which names what is missing if it fails there. */
 enum backend_step { STEP_SERVICE, STEP_PORT, STEP_ENDPOINTS, STEP_ADDRESSES };
 
 struct backend_search {
@@ -55,13 +55,13 @@ struct backend_search {
     yyjson_mut_doc *service;
     yyjson_mut_doc *endpoints;
     struct relay_name name;
-    struct kvs_view port; /* the name that endpoints have for it */
+    struct kvs_view port; /* its name in the endpoints */
 };
 
 static int
 search_run(struct kube_api *api, struct backend_search *s, uint64_t chance, struct net_addr *target)
 {
-    struct kube_status status; /* says less than the step */
+    struct kube_status status; /* less specific than the step */
     int err = backend_object(api, s->backend, "services", &s->service);
 
     kube_status_init(&status);

@@ -1,6 +1,5 @@
-/* Where a service's server is, for those that the cluster's configuration names: webhooks and
- * extension API servers. Through the service's endpoints, since its own address is only known to
- * nodes. Loop thread. */
+/* Finds the server behind a service, for webhooks and extension API servers. Uses the service's
+ * endpoints, since its cluster IP is only routed on nodes. Loop thread. */
 #ifndef KUBE_API_BACKEND_H
 #define KUBE_API_BACKEND_H
 
@@ -12,9 +11,8 @@ struct api_backend {
     int64_t port;
 };
 
-/* One of the ready endpoints, by `chance`. KVS_E_INVALID: there is none; `ret_reason` is a word for
- * a condition, and `why` (may be NULL) gets a sentence, both as Kubernetes has them. KVS_E_NOMEM.
- */
+/* Selects a ready endpoint by `chance`. KVS_E_INVALID: there is none; `ret_reason` and `why` (may
+ * be NULL) get the reason and message of Kubernetes' condition. KVS_E_NOMEM. */
 KVS_MUST_USE int api_backend_find(struct kube_api *api,
                                   const struct api_backend *backend,
                                   uint64_t chance,
@@ -22,9 +20,9 @@ KVS_MUST_USE int api_backend_find(struct kube_api *api,
                                   const char **ret_reason,
                                   struct buf *why);
 
-/* What its certificate has to be: signed by `bundle` (a caBundle as it is stored; empty: by one of
- * the system's authorities), for the service's name. `backend` NULL: for its host. `options` has
- * the rest. KVS_E_NOMEM, KVS_E_TLS with `error` set. */
+/* Creates a TLS context that requires a certificate for the service's name (`backend` NULL: for the
+ * host), signed by `bundle` (a stored caBundle; empty: the system's CAs). `options` has the other
+ * settings. KVS_E_NOMEM, KVS_E_TLS with `error` set. */
 KVS_MUST_USE int api_backend_tls(const struct tls_options *options,
                                  struct kvs_view bundle,
                                  const struct api_backend *backend,

@@ -1,5 +1,5 @@
-/* The table of extension servers follows the APIServices; a change of their status is ours and
- * changes nothing here. */
+/* Keeps the table of extension servers in step with the APIServices. Status changes are our own
+ * writes and are ignored. */
 #include "kube/api/forward/extension_int.h"
 
 #include "base/alloc.h"
@@ -9,7 +9,7 @@
 
 /* --- one server ------------------------------------------------------------------------------- */
 
-/* Without a context it is never asked, and the condition says so. */
+/* A server without a TLS context is never contacted, and its condition says so. */
 static int extension_tls(struct api_extension *e)
 {
     yyjson_mut_val *spec = kube_json_get(yyjson_mut_doc_get_root(e->doc), "spec");
@@ -52,7 +52,7 @@ static int extension_new(struct api_extensions *x, yyjson_mut_doc *doc)
     return extension_tls(e);
 }
 
-/* --- all -------------------------------------------------------------------------------------- */
+/* --- all servers ------------------------------------------------------------------------------ */
 
 static struct api_extension *extensions_named(struct api_extensions *x, struct kvs_view name)
 {
@@ -161,7 +161,7 @@ int api_extensions_tell(struct api_extensions *x, struct buf *json)
     return err;
 }
 
-/* --- life ------------------------------------------------------------------------------------- */
+/* --- lifecycle -------------------------------------------------------------------------------- */
 
 int api_extensions_new(struct kube_api *api,
                        const struct kube_api_options *options,

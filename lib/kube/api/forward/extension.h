@@ -1,6 +1,6 @@
-/* Extension API servers: whoever an APIService names serves a version of a group in our place.
- * Requests for it are forwarded with the user's name in their headers, which the front proxy's
- * certificate vouches for; discovery tells of what it serves. Loop thread. */
+/* Extension API servers. An APIService names a server that serves one group version. Requests for
+ * it are forwarded with the user in their headers, authenticated by the front proxy certificate.
+ * Discovery includes its resources. Loop thread. */
 #ifndef KUBE_API_EXTENSION_H
 #define KUBE_API_EXTENSION_H
 
@@ -9,28 +9,27 @@
 
 struct api_extensions;
 
-/* `options` has the certificate to show. KVS_E_NOMEM. */
+/* `options` has the client certificate. KVS_E_NOMEM. */
 KVS_MUST_USE int api_extensions_new(struct kube_api *api,
                                     const struct kube_api_options *options,
                                     struct api_extensions **ret_extensions);
-/* Nobody is asked any more, and nothing written. */
+/* Stops all checks and writes. */
 void api_extensions_stop(struct api_extensions *x);
-/* No check and no write is under way: it may be freed. */
+/* True if no check or write is in progress, so that it may be freed. */
 bool api_extensions_are_idle(const struct api_extensions *x);
 void api_extensions_free(struct api_extensions *x); /* NULL is allowed */
 
-/* True if another server serves the call's path, and the call is taken; its user may do that. */
+/* Takes an authorized call if an extension server serves its path, and returns true then. */
 bool api_extension(struct api_call *c);
 
-/* Adds what extension servers serve to a document of discovery: an APIGroupList, or an
- * APIGroupDiscoveryList. KVS_E_NOMEM. */
+/* Adds the extension servers' APIs to an APIGroupList or an APIGroupDiscoveryList. KVS_E_NOMEM. */
 KVS_MUST_USE int api_extensions_tell(struct api_extensions *x, struct buf *json);
 
-/* What they say of their kinds, for our OpenAPI documents. The list is the caller's to free; what
- * it names lives until the loop's turn ends. KVS_E_NOMEM. */
+/* Returns the extension servers' OpenAPI definitions. The caller frees the list; its contents live
+ * until the end of the loop's turn. KVS_E_NOMEM. */
 KVS_MUST_USE int api_extensions_describe(struct api_extensions *x,
                                          struct kube_foreigns *ret_foreigns);
-/* Another number when that has changed. */
+/* A counter that changes when those definitions do. */
 uint64_t api_extensions_documents(const struct api_extensions *x);
 
 /* Appends the availability of APIServices to /metrics. */

@@ -1,4 +1,4 @@
-/* One request for an extension server. It gets the path as the client has written it. */
+/* Forwards one request to an extension server, with the path as the client sent it. */
 #include <string.h>
 
 #include "base/view.h"
@@ -15,7 +15,7 @@ struct extension_call {
     struct api_extensions *set;
 };
 
-/* --- which server ----------------------------------------------------------------------------- */
+/* --- routing ---------------------------------------------------------------------------------- */
 
 /* The server of "/apis/GROUP/VERSION", or of what is below it. */
 static struct api_extension *extensions_of(struct api_extensions *x, struct kvs_view path)
@@ -43,9 +43,9 @@ static struct api_extension *extensions_of(struct api_extensions *x, struct kvs_
     return NULL;
 }
 
-/* --- who asks --------------------------------------------------------------------------------- */
+/* --- user headers ----------------------------------------------------------------------------- */
 
-/* False: the value would end its line. */
+/* False: the value contains a line break. */
 static bool header_put(struct buf *to, const char *name, struct kvs_view value)
 {
     if (value.len > 0 && (memchr(value.data, '\n', value.len) != NULL ||
@@ -59,7 +59,7 @@ static bool header_put(struct buf *to, const char *name, struct kvs_view value)
     return true;
 }
 
-/* Keys may have characters that no header's name may have. */
+/* Escapes the characters of a key that are not allowed in a header name. */
 static void extra_name(struct buf *to, struct kvs_view key)
 {
     static const char kept[] = "abcdefghijklmnopqrstuvwxyz0123456789-_.";
@@ -99,7 +99,7 @@ static bool user_put(struct buf *to, const struct kube_user *user)
     return ok;
 }
 
-/* --- the way there and back ------------------------------------------------------------------- */
+/* --- forwarding ------------------------------------------------------------------------------- */
 
 static void call_refuse(struct api_call *c, struct kvs_view why)
 {
@@ -154,7 +154,7 @@ static void call_on_ended(void *ctx, unsigned code)
     api_count(f->call, code);
 }
 
-/* KVS_E_INVALID: what the client says cannot be passed on. */
+/* KVS_E_INVALID: the request cannot be forwarded. */
 static int
 call_write(struct api_call *c, const struct net_addr *target, bool upgrade, struct buf *to)
 {

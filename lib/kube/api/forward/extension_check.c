@@ -1,8 +1,7 @@
-/* Is an extension server there? It has to have a service with endpoints and to answer what it
- * serves. What is found becomes the condition Available.
+/* Checks whether an extension server is available: its service must have endpoints, and it must
+ * answer a discovery request. The result is written to the condition Available.
  *
- *   due -> where is it -> GET /apis/GROUP/VERSION -> condition -> due again
- */
+ *   due -> find an endpoint -> GET /apis/GROUP/VERSION -> condition -> due again */
 #include <stdio.h>
 #include <string.h>
 
@@ -58,7 +57,7 @@ void extension_drop(struct api_extension *e)
     extension_free_if_gone(e);
 }
 
-/* --- what is found ---------------------------------------------------------------------------- */
+/* --- the result ------------------------------------------------------------------------------- */
 
 static void extension_found(struct api_extension *e, const char *reason, const char *why)
 {
@@ -78,7 +77,7 @@ static void extension_found(struct api_extension *e, const char *reason, const c
     extensions_write(e->set);
 }
 
-/* The condition that was found; false if it is what the object has. */
+/* Builds the condition from the last check; false if the object already has it. */
 static bool extension_condition(const struct api_extension *e,
                                 yyjson_mut_val *object,
                                 struct kube_condition *ret_condition)
@@ -142,7 +141,7 @@ void extensions_write(struct api_extensions *x)
     }
 }
 
-/* What could not be written is written after the next check. */
+/* A failed write is retried after the next check. */
 static void extensions_written(struct kube_writer *w, bool ok)
 {
     struct api_extensions *x = container_of(w, struct api_extensions, writer);
@@ -163,7 +162,7 @@ void extensions_writer_init(struct api_extensions *x)
                                      .cb = extensions_written};
 }
 
-/* --- the question ----------------------------------------------------------------------------- */
+/* --- the request ------------------------------------------------------------------------------ */
 
 static void
 check_on_head(void *ctx, unsigned status, const struct rpc_http_field *fields, size_t n_fields)

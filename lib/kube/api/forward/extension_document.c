@@ -1,6 +1,5 @@
-/* What an extension server says of its kinds, for our OpenAPI documents. It is asked after a check
- * that it has passed, and again after some minutes; until then, and while it is away, what it has
- * said counts. */
+/* Fetches an extension server's OpenAPI document after a successful check, and again every few
+ * minutes. The last document stays in use meanwhile, also while the server is unavailable. */
 #include "base/alloc.h"
 #include "base/assert.h"
 #include "base/attr.h"
@@ -55,7 +54,7 @@ static void document_answered(struct api_exchange *a, const char *failure)
     }
 }
 
-/* The next check tries again what could not be asked for. */
+/* If the request cannot be started, the next check retries it. */
 void extension_ask_document(struct api_extension *e)
 {
     struct api_extensions *x = e->set;

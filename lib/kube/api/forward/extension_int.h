@@ -1,4 +1,4 @@
-/* What the files about extension API servers share. */
+/* Shared by the files for extension API servers. */
 #ifndef KUBE_API_EXTENSION_INT_H
 #define KUBE_API_EXTENSION_INT_H
 
@@ -14,7 +14,7 @@
 
 enum { EXTENSION_WHY_MAX = 600 };
 
-/* Who we are, in the head of a request of our own. */
+/* The user headers of this server's own requests. */
 #define EXTENSION_OUR_NAME                                                                         \
     "X-Remote-User: system:kube-aggregator\r\nX-Remote-Group: " KUBE_GROUP_MASTERS "\r\n"
 
@@ -28,22 +28,22 @@ struct api_extension {
     struct kvs_view version;
     struct api_backend backend;
     struct tls_context *tls; /* NULL: its certificates cannot be read */
-    bool is_seen;            /* by the reading that is under way */
-    bool gone;               /* its APIService is: freed when the check ends */
-    /* As it was checked last: */
+    bool is_seen;            /* by the reload in progress */
+    bool gone;               /* the APIService was deleted; freed when the check ends */
+    /* Result of the last check: */
     bool is_checked;
     bool is_available;
-    const char *reason; /* a word, static */
+    const char *reason; /* of the condition; static */
     char why[EXTENSION_WHY_MAX];
     struct buf resources; /* its APIResourceList */
     /* The check: */
     struct loop_timer timer;
-    struct rpc_exchange *exchange; /* NULL: none is under way */
+    struct rpc_exchange *exchange; /* NULL: no check in progress */
     struct loop_timer deadline;
     unsigned code;
     struct buf body;
-    unsigned delay_ms; /* until it is tried again after a failure */
-    /* What it says of its kinds (kube_foreign_take), and since when: */
+    unsigned delay_ms; /* until the next check */
+    /* Its OpenAPI document (kube_foreign_take), and when it was fetched: */
     struct buf document; /* empty: nothing yet */
     uint64_t document_ms;
     struct api_exchange asking;
@@ -52,7 +52,7 @@ struct api_extension {
 
 struct api_extensions {
     struct kube_api *api;
-    const char *cert_file; /* shown to them; NULL: none */
+    const char *cert_file; /* the client certificate; NULL: none */
     const char *key_file;
     const struct kube_resource *resource; /* apiservices */
     struct kube_cache *cache;
@@ -60,31 +60,31 @@ struct api_extensions {
     struct kube_writer writer; /* of conditions */
     struct list all;           /* struct api_extension.node, by name */
     struct rng chance;
-    unsigned n_checks;  /* under way, and documents that are asked for */
+    unsigned n_checks;  /* checks and document requests in progress */
     uint64_t documents; /* counts their changes */
     struct metrics_family outages;
     char outage[METRICS_VALUE_BYTES + 64]; /* labels of the one that is being written; "": none */
     bool stopped;
 };
 
-/* Checks it: now, and by the clock until it is freed. */
+/* Checks the server now, and then periodically until it is freed. */
 void extension_check(struct api_extension *e);
-/* Its APIService is gone: frees it, once nothing is under way. */
+/* Its APIService was deleted: frees it when no request is in progress. */
 void extension_drop(struct api_extension *e);
 void extension_free_if_gone(struct api_extension *e);
 
-/* We serve that version of its group, too. */
+/* True if this server serves the same group version. */
 bool extension_replaces_ours(const struct api_extension *e);
 
-/* Asks it for its OpenAPI document, if that is due. */
+/* Fetches its OpenAPI document, if that is due. */
 void extension_ask_document(struct api_extension *e);
 
-/* The write that begins turns its condition from True to False; any write has ended. */
+/* Called before a write that turns Available from True to False, and after every write. */
 void extension_outage_begin(const struct api_extension *e);
 void extensions_outage_end(struct api_extensions *x, bool written);
 
 void extensions_writer_init(struct api_extensions *x);
-/* Writes the first condition that differs from what was found. */
+/* Writes the first condition that differs from the result of its check. */
 void extensions_write(struct api_extensions *x);
 
 #endif

@@ -1,8 +1,6 @@
-/* Requests that somebody else answers: kubelets (logs, exec, attach, portforward, proxies of
- * nodes), pods, and what is behind services.
+/* Forwards requests to kubelets (logs, exec, attach, portforward, node proxies), pods and services.
  *
- *   are the caches up to date? -> admission -> which server, what is it asked -> relay -> refusal,
- *   or the end
+ *   wait for fresh caches -> admission -> find the target -> relay -> error, or end of the response
  */
 #include <stdio.h>
 #include <string.h>
@@ -15,7 +13,7 @@
 #include "kube/api/relay/params.h"
 #include "kube/api/relay/proxy.h"
 
-/* --- refusals --------------------------------------------------------------------------------- */
+/* --- errors ----------------------------------------------------------------------------------- */
 
 static void relay_done(struct api_relay *r)
 {
@@ -23,7 +21,7 @@ static void relay_done(struct api_relay *r)
     kube_status_fini(&r->status);
 }
 
-/* Answers that are none of the API's objects: nothing there yet, or a way on. */
+/* Sends the responses that have no Status: 204 (no content yet) and 301. */
 static bool relay_reply_bare(struct api_relay *r)
 {
     struct api_call *c = r->call;
@@ -47,7 +45,7 @@ static bool relay_reply_bare(struct api_relay *r)
     return true;
 }
 
-/* What kube-apiserver makes of a kubelet's refusal. */
+/* Translates a kubelet's error as kube-apiserver does. */
 static void relay_explain(struct api_relay *r, unsigned code, struct kvs_view text)
 {
     static const struct {
@@ -78,7 +76,7 @@ static void relay_explain(struct api_relay *r, unsigned code, struct kvs_view te
     }
 }
 
-/* Nobody answered. */
+/* The target did not respond. */
 static void relay_explain_dial(struct api_relay *r, struct kvs_view why)
 {
     char target[NET_TEXT_MAX];
@@ -102,7 +100,7 @@ static void relay_explain_dial(struct api_relay *r, struct kvs_view why)
     buf_fini(&text);
 }
 
-/* --- what comes of it ------------------------------------------------------------------------- */
+/* --- relay callbacks -------------------------------------------------------------------------- */
 
 static void relay_on_refuse(void *ctx, unsigned code, struct kvs_view text)
 {
@@ -129,7 +127,7 @@ static void relay_on_ended(void *ctx, unsigned code)
     api_count(r->call, code);
 }
 
-/* Links of the server behind the proxy lead through the proxy. */
+/* Rewrites a Location header so that it leads through the proxy. */
 static const char *relay_on_locate(void *ctx, const char *location)
 {
     struct api_relay *r = ctx;
@@ -160,7 +158,7 @@ void api_relays_idle(struct relay_set *set)
     api_close_if_unused(container_of(set, struct kube_api, relays));
 }
 
-/* --- clients that speak WebSocket ------------------------------------------------------------- */
+/* --- WebSocket clients ------------------------------------------------------------------------ */
 
 static bool relay_speaks_websocket(const struct api_relay *r)
 {
@@ -192,7 +190,8 @@ static const char *relay_offered(const struct api_relay *r, const char *const *k
     return NULL;
 }
 
-/* Kubelets do not speak the versions that new clients want. Others are passed on as they are. */
+/* Kubelets do not support the protocols of new clients, so those are translated. Others are
+ * forwarded unchanged. */
 static const char *relay_client_protocol(const struct api_relay *r)
 {
     static const char *const tunnel[] = {BRIDGE_TUNNEL, NULL};
@@ -204,7 +203,7 @@ static const char *relay_client_protocol(const struct api_relay *r)
     return relay_offered(r, r->call->route.sub == KUBE_SUB_PORTFORWARD ? tunnel : channels);
 }
 
-/* A log for who asks with a WebSocket. Without a protocol that we know it comes as bytes. */
+/* The subprotocol for a log read over WebSocket. Without a known one, the log is sent as bytes. */
 static const char *relay_log_protocol(const struct api_relay *r)
 {
     static const char *const known[] = {BRIDGE_BYTES, BRIDGE_BASE64, NULL};
@@ -235,7 +234,7 @@ static unsigned relay_channels(const struct api_relay *r)
 
 /* --- the request ------------------------------------------------------------------------------ */
 
-/* False: the client's path is none that may be passed on. */
+/* False: the client's path cannot be forwarded. */
 static bool relay_write_request(const struct api_relay *r, struct buf *to)
 {
     struct rpc_call *call = r->call->call;
@@ -392,7 +391,7 @@ void api_relay_admitted(struct api_relay *r)
     }
 }
 
-/* Logs are read; streams begin with a change of protocol. */
+/* Logs need GET; streams need a protocol upgrade. */
 static bool relay_check(struct api_relay *r)
 {
     const struct kube_route *route = &r->call->route;

@@ -1,4 +1,4 @@
-/* Which server a request leads to, and what it is asked: from the caches. */
+/* Finds the target server and path of a forwarded request in the caches. */
 #include <stdio.h>
 #include <string.h>
 
@@ -12,7 +12,7 @@
 
 /* --- objects ---------------------------------------------------------------------------------- */
 
-/* In the call's arena. NULL: there is none, or no memory. */
+/* In the call's arena. NULL: not found, or out of memory. */
 static yyjson_mut_val *
 target_look_up(struct api_relay *r, const struct kube_resource *resource, struct kvs_view name)
 {
@@ -52,8 +52,7 @@ static yyjson_mut_val *target_object(struct api_relay *r, const char *plural, st
 
 /* --- nodes ------------------------------------------------------------------------------------ */
 
-/* Simulated nodes have addresses that are nobody's, or somebody else's. True: the status says so.
- */
+/* The addresses of simulated nodes are unused or belong to other hosts. Sets the status if true. */
 static bool target_is_simulated(struct api_relay *r, yyjson_mut_val *node)
 {
     static const char fake[] = "fakeRuntime:";
@@ -84,8 +83,8 @@ static int target_kubelet(struct api_relay *r, struct kvs_view name)
                                  &r->status);
 }
 
-/* A node says itself what its address is, so that must not lead to this machine (CVE-2022-3294).
- * Another port than the kubelet's is asked like any other server. */
+/* A node reports its own address, so the address must not lead to this machine (CVE-2022-3294). A
+ * port other than the kubelet's is treated like any other server. */
 static int target_node(struct api_relay *r, const struct relay_name *name)
 {
     struct net_addr other;
@@ -161,7 +160,7 @@ static int target_service(struct api_relay *r, const struct relay_name *name)
 
 /* --- proxies ---------------------------------------------------------------------------------- */
 
-/* Behind the proxy, with the query; as the client has escaped it. */
+/* The path after "proxy", with the query, as the client escaped it. */
 static int target_proxy_path(struct api_relay *r)
 {
     struct rpc_call *call = r->call->call;

@@ -1,12 +1,10 @@
-/* metrics.k8s.io/v1beta1: what `kubectl top` and autoscalers read, as metrics-server answers it.
- * Nothing but api_dispatch knows of this file, so whoever else serves the group can take its place
- * there.
+/* Serves metrics.k8s.io/v1beta1 for `kubectl top` and autoscalers, as metrics-server does. Only
+ * api_dispatch calls this file, so an extension server for the group can replace it there.
  *
- *   which nodes or pods -> ask their kubelets (forward/usage_ask.h) -> objects of those with
- * figures
+ *   select nodes or pods -> query their kubelets (forward/usage_ask.h) -> objects with metrics
  *
- * Simulated nodes use nothing that could be measured. They have no figures, like a node whose
- * kubelet is silent: invented ones would look real, and autoscalers would act on them. */
+ * Simulated nodes have no metrics, like a node whose kubelet does not respond. Invented values
+ * would look real, and autoscalers would act on them. */
 #include <stdio.h>
 #include <string.h>
 
@@ -21,12 +19,12 @@ struct usage_call {
     bool is_node;
     struct kube_item **items; /* nodes or pods, with a reference each */
     size_t n;
-    struct kube_keymap kinds; /* of nodes that have been looked at: `simulated`, or `real` */
+    struct kube_keymap kinds; /* of the nodes seen so far: `simulated`, or `real` */
     bool has_simulated;
     bool failed; /* out of memory */
 };
 
-/* What errors call the objects. */
+/* The resource names used in errors. */
 static const struct kube_resource errors_of_nodes = {.group = "metrics.k8s.io",
                                                      .plural = "nodemetrics"};
 static const struct kube_resource errors_of_pods = {.group = "metrics.k8s.io",
@@ -56,7 +54,7 @@ static struct kvs_view usage_node_of(const struct usage_call *u, const struct ku
     return u->is_node ? item->name : usage_field(item, "spec.nodeName");
 }
 
-/* --- answers ---------------------------------------------------------------------------------- */
+/* --- responses -------------------------------------------------------------------------------- */
 
 static void usage_end(struct usage_call *u)
 {
@@ -75,7 +73,7 @@ static void usage_refuse(struct usage_call *u, int err, struct kube_status *stat
     usage_end(u);
 }
 
-/* False: there are no figures. */
+/* False: there are no metrics. */
 static bool usage_write(const struct usage_call *u, const struct kube_item *item, struct buf *to)
 {
     const struct clock *clock = loop_clock(u->call->api->loop);
@@ -181,13 +179,13 @@ static void usage_has_told(struct api_usage_wait *w)
     }
 }
 
-/* --- what is asked for ------------------------------------------------------------------------ */
+/* --- selection -------------------------------------------------------------------------------- */
 
 static const char simulated[] = "simulated";
 static const char real[] = "real";
 
-/* By the object's text, without reading all of it: there may be thousands, and they are as our own
- * encoder writes them. */
+/* Searches the object's text instead of parsing it: there may be thousands, and all were written by
+ * our own encoder. */
 static const char *usage_look_at(const struct kube_item *node)
 {
     static const char fake[] = "\"containerRuntimeVersion\":\"fakeRuntime:";
@@ -196,7 +194,7 @@ static const char *usage_look_at(const struct kube_item *node)
     return memmem(json.data, json.len, fake, sizeof fake - 1) != NULL ? simulated : real;
 }
 
-/* A node has many pods, and is looked at once. */
+/* Checks each node once, not once per pod. */
 static bool usage_is_simulated(struct usage_call *u, struct kvs_view name)
 {
     const struct kube_resource *nodes =

@@ -13,10 +13,10 @@
 enum {
     ASKED_MAX = 64, /* kubelets at a time */
     FRESH_MS = 5 * 1000,
-    OLD_MS = 60 * 1000, /* the CPU use of so long ago says little of now */
+    OLD_MS = 60 * 1000, /* an older sample is useless for the current CPU rate */
     REST_MS = 1000,
     ANSWER_MS = 5 * 1000,
-    FAILED_MS = 15 * 1000, /* a kubelet that does not answer is left alone for so long */
+    FAILED_MS = 15 * 1000, /* a kubelet that did not respond is not queried for this long */
     KEPT_MS = 120 * 1000,
     SWEEP_MS = 60 * 1000,
     BODY_MAX = 8 << 20,
@@ -28,7 +28,7 @@ static const size_t bytes_max = (size_t)128 << 20;
 enum usage_state {
     IDLE,
     QUEUED,  /* in usage->queue */
-    ASKED,   /* `exchange` is under way; `timer` ends it */
+    ASKED,   /* `exchange` is in progress; `timer` ends it */
     RESTING, /* until `timer` */
 };
 
@@ -48,10 +48,10 @@ struct usage_node {
     struct buf body;
     unsigned code;
     bool is_second;       /* of two pages */
-    uint64_t told_ms;     /* the page; loop's time, as the others */
-    uint64_t failed_ms;   /* it did not answer, and has not since; 0: it did */
-    uint64_t wanted_ms;   /* by anybody, last */
-    struct kvs_view name; /* behind the struct */
+    uint64_t told_ms;     /* of the page; loop time, like the others */
+    uint64_t failed_ms;   /* of the last failure; 0: it has responded since */
+    uint64_t wanted_ms;   /* of the last request for it */
+    struct kvs_view name; /* stored after the struct */
 };
 
 struct api_usage {
@@ -139,11 +139,11 @@ static struct usage_node *usage_node_of(struct api_usage *u, struct kvs_view nam
     return n;
 }
 
-/* --- asking ----------------------------------------------------------------------------------- */
+/* --- querying --------------------------------------------------------------------------------- */
 
 static void usage_ask_next(struct api_usage *u);
 
-/* There will be no more for now. A waiter's callback may end the API server. */
+/* Ends the query and wakes the waiters. A waiter's callback may stop the API server. */
 static void node_settle(struct usage_node *n)
 {
     struct list waiters;
@@ -163,7 +163,7 @@ static void node_settle(struct usage_node *n)
     }
 }
 
-/* What it has told lately stays good. */
+/* A recent page stays valid. */
 static void node_fail(struct usage_node *n, const char *why)
 {
     uint64_t now_ms = loop_now_ms(n->usage->api->loop);
@@ -186,7 +186,7 @@ static void node_enqueue(struct usage_node *n)
     list_push_back(&n->usage->queue, &n->queued);
 }
 
-/* A whole answer has come. */
+/* The whole response has arrived. */
 static void node_read(struct usage_node *n)
 {
     struct api_usage *u = n->usage;
@@ -264,7 +264,7 @@ static void node_on_end(void *ctx, int err, const char *text)
     api_close_if_unused(u->api);
 }
 
-/* The address is that of now. KVS_E_INVALID with the status set, KVS_E_NOMEM. */
+/* Looks up the node's current address. KVS_E_INVALID with the status set, KVS_E_NOMEM. */
 static int node_find(struct usage_node *n, struct net_addr *ret, struct kube_status *status)
 {
     const struct kube_json_limits limits = {SIZE_MAX, KUBE_JSON_DEPTH_MAX};
@@ -363,9 +363,9 @@ static void node_on_timer(struct loop_timer *t)
     }
 }
 
-/* --- wanting ---------------------------------------------------------------------------------- */
+/* --- requests for metrics --------------------------------------------------------------------- */
 
-/* What is there will do. */
+/* True if no new query is needed. */
 static bool node_has_told(const struct usage_node *n, uint64_t now_ms)
 {
     if (n->state != IDLE) {
@@ -399,7 +399,7 @@ int api_usage_ask(struct api_usage *u, struct kvs_view node, struct api_usage_wa
         if (now_ms >= n->told_ms + OLD_MS) {
             node_forget_page(n);
         }
-        n->state = RESTING; /* for no time: nobody's callback runs inside this call */
+        n->state = RESTING; /* briefly, so that no callback runs inside this call */
         loop_timer_start(&n->timer, 1);
     }
     return 0;
@@ -412,7 +412,7 @@ const struct usage_page *api_usage_page(const struct api_usage *u, struct kvs_vi
     return n == NULL ? NULL : n->page;
 }
 
-/* --- life ------------------------------------------------------------------------------------- */
+/* --- lifecycle -------------------------------------------------------------------------------- */
 
 int api_usage_new(struct kube_api *api, struct api_usage **ret_usage)
 {

@@ -1,9 +1,9 @@
-/* Asks kubelets what their nodes and pods use, when somebody wants to know. What one has told is
- * good for some seconds; without a recent page there are two, a second apart, as CPU use is a
- * difference. While nobody asks nothing happens, and after two minutes nothing is kept.
+/* Queries kubelets on demand for the CPU and memory use of their nodes and pods. A page is cached
+ * for a few seconds. Without a recent page two are fetched, a second apart, since CPU use is a
+ * difference. An unused page is dropped after two minutes.
  *
  *   IDLE -> QUEUED -> ASKED --a first page--> RESTING -> QUEUED
- *     ^------------------`-- figures, or none to be had
+ *     ^------------------`-- metrics, or a failure
  *
  * Loop thread. */
 #ifndef KUBE_API_USAGE_ASK_H
@@ -18,22 +18,22 @@ struct api_usage;
 KVS_MUST_USE int api_usage_new(struct kube_api *api, struct api_usage **ret_usage);
 void api_usage_free(struct api_usage *u); /* idle; NULL is allowed */
 
-/* Whoever waits gets what there is. */
+/* Cancels the queries; waiters get the cached pages. */
 void api_usage_stop(struct api_usage *u);
-/* No kubelet is being asked. */
+/* True if no query is in progress. */
 bool api_usage_is_idle(const struct api_usage *u);
 
-/* Somebody who wants the figures of some nodes. */
+/* A request that waits for the metrics of some nodes. */
 struct api_usage_wait {
-    size_t n; /* nodes that have not answered yet, and who still asks */
+    size_t n; /* pending nodes, plus one while the caller is still adding nodes */
     struct arena *arena;
     void (*cb)(struct api_usage_wait *w); /* when `n` has fallen to 0; later than api_usage_ask */
 };
 
-/* Wants the figures of a node; `w` counts it if it has to be asked. KVS_E_NOMEM. */
+/* Requests the metrics of a node; `w` counts it if it must be queried. KVS_E_NOMEM. */
 KVS_MUST_USE int api_usage_ask(struct api_usage *u, struct kvs_view node, struct api_usage_wait *w);
 
-/* What the node has told; NULL: nothing. Until the next turn of the loop. */
+/* The node's last page; NULL: none. Valid until the next turn of the loop. */
 const struct usage_page *api_usage_page(const struct api_usage *u, struct kvs_view node);
 
 #endif

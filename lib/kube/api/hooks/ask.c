@@ -6,9 +6,9 @@
 #include "base/view.h"
 #include "kube/api/forward/backend.h"
 
-enum { TIMEOUT_CHARS = 32 }; /* "?timeout=10s" behind the URL */
+enum { TIMEOUT_CHARS = 32 }; /* for "?timeout=10s" after the URL */
 
-/* --- where ------------------------------------------------------------------------------------ */
+/* --- target ----------------------------------------------------------------------------------- */
 
 static int target_of_service(struct api_ask *a,
                              struct kube_api *api,
@@ -28,7 +28,7 @@ static int target_of_service(struct api_ask *a,
                        path.len == 0 ? "" : (const char *)path.data);
 
     if (len + TIMEOUT_CHARS > (int)sizeof a->url) {
-        return KVS_E_INVALID; /* cut off it would be another path */
+        return KVS_E_INVALID; /* a truncated URL would name another path */
     }
     return api_backend_find(api, &backend, chance, ret_target, &reason, NULL);
 }
@@ -76,7 +76,7 @@ static int ask_tls(yyjson_mut_val *client, struct tls_context **tls, struct kvs_
                                           yyjson_mut_is_obj(service) ? &backend : NULL, tls, error);
 }
 
-/* --- the answer ------------------------------------------------------------------------------- */
+/* --- the response ----------------------------------------------------------------------------- */
 
 static int ask_failed(struct api_ask *a, int err, const char *why)
 {
@@ -101,7 +101,7 @@ static void ask_ended(struct api_exchange *x, const char *failure)
     a->answer = buf_view(&x->body);
     if (failure != NULL) {
         (void)ask_failed(a, x->err, failure);
-    } else if (x->code / 100 != 2) { /* 201 is many a framework's answer to any POST */
+    } else if (x->code / 100 != 2) { /* many frameworks return 201 for any POST */
         (void)snprintf(why, sizeof why, "the server answered %u", x->code);
         (void)ask_failed(a, KVS_E_MALFORMED, why);
     }
@@ -113,7 +113,7 @@ void api_ask_cut(struct api_ask *a)
     api_exchange_cut(&a->exchange, "context deadline exceeded");
 }
 
-/* --- the question ----------------------------------------------------------------------------- */
+/* --- the request ------------------------------------------------------------------------------ */
 
 void api_ask_init(struct api_ask *a, void (*cb)(struct api_ask *a))
 {

@@ -1,7 +1,7 @@
-/* One question to a webhook: JSON there, JSON back, on a connection of its own. Where the server
- * is, and how its certificate is known, a clientConfig says: a URL, or a service of the cluster.
+/* One JSON request to a webhook, on its own connection. A clientConfig gives the address (a URL or
+ * a service of the cluster) and the CA of the server's certificate.
  *
- *     init -> start -> ... the answer, a failure, or the time is over -> cb
+ *     init -> start -> ... a response, a failure or a timeout -> cb
  *
  * Loop thread. */
 #ifndef KUBE_API_ASK_H
@@ -11,10 +11,10 @@
 #include "kube/api/api_int.h"
 
 struct api_ask {
-    void (*cb)(struct api_ask *a); /* in: once, later; the ask may go with it */
+    void (*cb)(struct api_ask *a); /* in: runs once, later; may free the struct */
     char url[600];                 /* out */
-    struct kvs_view answer;        /* out: the body, if `error` has no code; the ask's */
-    struct kvs_error error;        /* out: why there is no answer, as Kubernetes says it */
+    struct kvs_view answer;        /* out: the body, if `error` has no code; owned here */
+    struct kvs_error error;        /* out: the failure, in Kubernetes' words */
 
     struct kube_api *api;
     struct api_exchange exchange;
@@ -23,9 +23,9 @@ struct api_ask {
 void api_ask_init(struct api_ask *a, void (*cb)(struct api_ask *a));
 void api_ask_fini(struct api_ask *a);
 
-/* `tls` is the configuration's, made when it is needed first; it stays until the answer. `chance`
- * chooses among the endpoints of a service. KVS_E_NOMEM, or any other with `error` set: `cb` never
- * runs. */
+/* `tls` belongs to the configuration. It is created on first use and must live until the response.
+ * `chance` selects one of a service's endpoints. On KVS_E_NOMEM, or any other error with `error`
+ * set, `cb` never runs. */
 KVS_MUST_USE int api_ask_start(struct api_ask *a,
                                struct kube_api *api,
                                yyjson_mut_val *client,
@@ -34,7 +34,7 @@ KVS_MUST_USE int api_ask_start(struct api_ask *a,
                                uint64_t chance,
                                struct kvs_view body);
 
-/* Nobody waits for the answer any more: `cb` follows soon. */
+/* Cancels the request; `cb` follows soon. */
 void api_ask_cut(struct api_ask *a);
 
 #endif

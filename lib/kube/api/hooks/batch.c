@@ -55,7 +55,7 @@ void api_batch_add(struct api_batch *b, const char *type, struct kube_item *item
     b->bytes += item->json->len;
 }
 
-/* Replaces each item by its form for the client, where that is there. */
+/* Replaces each item with its converted form, if that exists. */
 static int batch_convert(struct api_batch *b, size_t *ret_asked)
 {
     int err = 0;

@@ -1,5 +1,5 @@
-/* Objects on their way to a client whose version only a webhook can make: some at a time, in order.
- * Lists and watches read one full, and send it when all of it is there.
+/* Converts objects with a webhook for a client, in order, a batch at a time. Lists and watches fill
+ * a batch and send it when all of it is converted.
  *
  *     add ... -> start -(webhook)-> cb -> next ... -> (empty) add ...
  *
@@ -11,7 +11,7 @@
 
 enum {
     API_BATCH_MAX = 100,       /* objects: read and written in one turn of the loop */
-    API_BATCH_BYTES = 1 << 20, /* no more are added then */
+    API_BATCH_BYTES = 1 << 20, /* the batch is full at this size */
 };
 
 enum api_batch_state { API_BATCH_FILLING, API_BATCH_WAITING, API_BATCH_READY };
@@ -22,7 +22,7 @@ struct api_batch {
     struct kube_registry *registry;
     const struct kube_resource *to;
     void (*cb)(struct api_batch *b);
-    void *ctx; /* the callback's */
+    void *ctx; /* for the callback */
     struct {
         struct kube_item *item; /* a reference */
         const char *type;       /* of an event */
@@ -34,7 +34,7 @@ struct api_batch {
     struct kube_conversion conversion;
 };
 
-/* `cb` runs once after each start that says so, later. NULL if there is no memory. */
+/* `cb` runs once, later, after each start that has to wait. NULL if out of memory. */
 struct api_batch *api_batch_new(struct kube_registry *registry,
                                 const struct kube_resource *to,
                                 void (*cb)(struct api_batch *b),
@@ -47,15 +47,15 @@ static inline bool api_batch_is_full(const struct api_batch *b)
     return b->n == API_BATCH_MAX || b->bytes >= API_BATCH_BYTES;
 }
 
-/* While it is filling, and not full. `type` lives as long as the batch. */
+/* The batch must be filling and not full. `type` must live as long as the batch. */
 void api_batch_add(struct api_batch *b, const char *type, struct kube_item *item);
 
-/* It is ready now, or when the callback comes (b->state). If b->status has a code then, it has
- * failed, and can only be freed. */
+/* The batch is ready on return or when the callback runs (see b->state). If b->status then has a
+ * code, the batch has failed and can only be freed. */
 void api_batch_start(struct api_batch *b);
 
-/* Of one that is ready: the next object as the client gets it, a reference of the caller's. NULL:
- * that was all, and it is filling again. */
+/* Returns the next converted object of a ready batch; the caller owns the reference. NULL: the
+ * batch is empty and can be filled again. */
 struct kube_item *api_batch_next(struct api_batch *b, const char **ret_type);
 
 #endif

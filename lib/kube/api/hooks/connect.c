@@ -1,5 +1,5 @@
-/* Streams and proxies at admission: what a client asks for in the query is an object there, as
- * PodExecOptions. What a webhook changes in it has no effect: the query goes on as it came. */
+/* Admission of streams and proxies. Webhooks see the query as an object such as PodExecOptions.
+ * Their changes to it have no effect: the query is forwarded as it came. */
 
 #include "base/assert.h"
 #include "base/view.h"
@@ -65,7 +65,7 @@ static void put_option(struct kube_edit *e,
     }
 }
 
-/* What is behind the proxy, with its slash. */
+/* The path after "proxy", with its slash. */
 static void put_path(struct kube_edit *e, yyjson_mut_val *options, struct api_call *c)
 {
     struct kvs_view path = rpc_call_path(c->call);
@@ -142,7 +142,7 @@ void api_connect(struct api_relay *r)
     k->relay = r;
     api_request_init(r->call, &k->request);
     api_hooks_ask(r->call, &k->request);
-    if (k->request.hook == NULL) { /* nobody wants to know */
+    if (k->request.hook == NULL) { /* no webhooks or policies */
         kube_request_fini(&k->request);
         api_relay_admitted(r);
         return;

@@ -13,15 +13,15 @@
 
 enum {
     TIMEOUT_S = 30, /* as kube-apiserver */
-    /* Of one webhook: those who wait for a slow one count as requests under way, and would keep out
-     * everybody else. */
+    /* Per webhook. Requests that wait for a slow webhook count as in flight and would block all
+     * others. */
     QUESTIONS_MAX = 100,
 };
 
-/* A definition's webhook, as it was when it was asked first. */
+/* A definition's webhook, as configured at its first call. */
 struct convert_hook {
     struct list node;
-    unsigned refs;    /* the converter's, and one of each question */
+    unsigned refs;    /* one for the converter and one for each call */
     const char *name; /* of the definition */
     uint64_t definition;
     yyjson_mut_doc *doc;
@@ -78,7 +78,7 @@ static struct convert_hook *hook_new(struct api_converter *c, const struct kube_
     return h;
 }
 
-/* A reference of the caller's, beside the table's own; NULL if there is no memory. */
+/* The caller owns the returned reference; NULL if out of memory. */
 static struct convert_hook *hook_of(struct api_converter *c, const struct kube_defined *defined)
 {
     struct convert_hook *found = NULL;
@@ -101,7 +101,7 @@ static struct convert_hook *hook_of(struct api_converter *c, const struct kube_d
     return found;
 }
 
-/* --- the answer ------------------------------------------------------------------------------- */
+/* --- the response ----------------------------------------------------------------------------- */
 
 static struct kube_conversion_review question_review(const struct convert_question *q)
 {
@@ -159,7 +159,7 @@ static int question_read(struct convert_question *q, struct buf *why)
     return err;
 }
 
-/* There is no answer. */
+/* Sets the error of a call that got no response. */
 static void question_explain(const struct convert_question *q, struct buf *why)
 {
     const struct kube_conversion_review review = question_review(q);
@@ -197,7 +197,7 @@ static void question_end(struct api_ask *a)
     } else if (err != KVS_E_NOMEM) {
         question_explain(q, &why);
     }
-    list_remove(&q->node); /* whoever asks from now on asks anew */
+    list_remove(&q->node); /* later requests start a new call */
     while ((node = list_pop_front(&q->waiting)) != NULL) {
         struct kube_conversion *c = list_entry(node, struct kube_conversion, node);
 
@@ -211,9 +211,9 @@ static void question_end(struct api_ask *a)
     api_close_if_unused(api);
 }
 
-/* --- the question ----------------------------------------------------------------------------- */
+/* --- the call --------------------------------------------------------------------------------- */
 
-/* One that is under way for the same objects. */
+/* Finds a call in progress for the same objects. */
 static struct convert_question *convert_find(struct api_converter *all,
                                              const struct kube_conversion *c)
 {
@@ -349,7 +349,7 @@ static int convert_start(struct kube_converter *self, struct kube_conversion *c)
     return err;
 }
 
-/* --- life ------------------------------------------------------------------------------------- */
+/* --- lifecycle -------------------------------------------------------------------------------- */
 
 int api_converter_new(struct kube_api *api, struct api_converter **ret_converter)
 {

@@ -1,9 +1,9 @@
-/* A request at its webhooks. The mutating ones are asked one after the other, in the order of their
- * configurations' names; if one changes the object, those before it that want to know are asked
- * once more. The validating ones are asked all at a time; the first refusal, in the same order, is
- * the answer.
+/* Runs the admission webhooks of a request. Mutating webhooks are called one at a time, ordered by
+ * the names of their configurations. If one changes the object, earlier ones with
+ * reinvocationPolicy IfNeeded are called once more. Validating webhooks are called in parallel; the
+ * first rejection in the same order is returned.
  *
- * What a question needs of the configurations it holds by reference: they may change meanwhile. */
+ * A call holds a reference to the configurations, since they may change meanwhile. */
 #include "kube/api/hooks/hook.h"
 
 #include <string.h>
@@ -13,7 +13,7 @@
 #include "kube/api/hooks/hook_int.h"
 #include "kube/api/hooks/policy.h"
 
-/* --- life ------------------------------------------------------------------------------------- */
+/* --- lifecycle -------------------------------------------------------------------------------- */
 
 int api_hooks_new(struct kube_api *api, struct api_hooks **ret_hooks)
 {
@@ -55,7 +55,7 @@ static int run_take_status(struct hook_run *run)
     return KVS_E_INVALID;
 }
 
-/* What the request is told. Frees the run. */
+/* Returns the result for the request and frees the run. */
 static int run_result(struct hook_run *run)
 {
     int err = run->err;
@@ -87,7 +87,7 @@ void hook_run_refuse(struct hook_run *run, size_t at, struct kube_status *status
 
 /* --- a run ------------------------------------------------------------------------------------ */
 
-/* What cannot be asked without side effects cannot be asked by a dry run. */
+/* A dry run cannot call a webhook that has side effects. */
 static bool run_may_ask(struct hook_run *run, size_t at)
 {
     const struct kube_hook *hook = &run->table->hooks.items[at];
@@ -104,7 +104,7 @@ static bool run_may_ask(struct hook_run *run, size_t at)
     return false;
 }
 
-/* Whether the conditions that the hook itself has let it be asked. */
+/* Evaluates the webhook's matchConditions. */
 static bool
 run_meets_conditions(struct hook_run *run, size_t at, const struct kube_resource *resource)
 {
@@ -136,8 +136,8 @@ run_meets_conditions(struct hook_run *run, size_t at, const struct kube_resource
     return matches;
 }
 
-/* Webhooks are not asked about admission's own configuration, nor policies about policies: a broken
- * one could not be repaired. */
+/* Webhooks are not called for admission configuration, and policies do not apply to policies:
+ * otherwise a broken one could not be repaired. */
 static bool is_admission_configuration(const struct kube_resource *r)
 {
     return r->custom == NULL && strcmp(r->group, "admissionregistration.k8s.io") == 0;
@@ -156,7 +156,7 @@ static bool run_asks(struct hook_run *run, size_t at, const struct kube_resource
            run_meets_conditions(run, at, *ret_resource) && run_may_ask(run, at);
 }
 
-/* Asks the next of the mutating ones that has to be. False: there is none. */
+/* Calls the next matching mutating webhook. False: none is left. */
 static bool run_ask_next(struct hook_run *run)
 {
     const struct kube_hooks *hooks = &run->table->hooks;
@@ -183,7 +183,7 @@ static bool run_ask_next(struct hook_run *run)
     return false;
 }
 
-/* Labels of the namespace that the object is in. They are the cache's: again after each wait. */
+/* Looks up the labels of the object's namespace. The cache owns them, so repeat after each wait. */
 static void run_find_namespace(struct hook_run *run)
 {
     const struct kube_cache *namespaces = kube_registry_cache(
@@ -229,7 +229,7 @@ static void run_ask_all(struct hook_run *run)
     }
 }
 
-/* What is behind the subresource scale is a view of the object. */
+/* For the scale subresource, webhooks see a Scale object. */
 static int run_show_scales(struct hook_run *run)
 {
     struct kube_request *q = run->q;
@@ -252,7 +252,7 @@ static bool is_connect(const struct kube_route *route)
     return (route->sub & streams) != 0;
 }
 
-/* What the request's object is, if that is not the resource. */
+/* The type of the request's object, if it differs from the resource. */
 static const struct kube_resource *run_type(const struct kube_request *q, bool has_object)
 {
     const struct kube_resource *type = has_object ? kube_request_type(q) : NULL;
@@ -301,7 +301,7 @@ static void run_waited(struct kube_cache_wait *w);
 static void run_rehearsed(struct api_call *c);
 static void run_begin_late(struct hook_run *run);
 
-/* What has to be known before the first question. */
+/* Does the conversions and authorizations that must precede the first call. */
 static int run_prepare(struct hook_run *run)
 {
     int outcome = hook_run_convert(run, run_begin_late);
@@ -354,7 +354,7 @@ static int run_begin(struct hook_run *run)
     return run->stage == KUBE_HOOK_VALIDATE ? run_validate(run) : run_mutate(run);
 }
 
-/* After a wait before the first question. */
+/* Resumes after a wait that preceded the first call. */
 static void run_begin_late(struct hook_run *run)
 {
     struct kube_request *q = run->q;

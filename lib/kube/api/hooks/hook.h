@@ -1,5 +1,5 @@
-/* Admission webhooks: asks the servers that the cluster's configurations name what they think of an
- * object, and changes it as they say. Loop thread. */
+/* Admission webhooks: calls the servers named in the cluster's configurations and applies their
+ * patches and rejections. Loop thread. */
 #ifndef KUBE_API_HOOK_H
 #define KUBE_API_HOOK_H
 
@@ -11,7 +11,7 @@ struct api_hooks;
 KVS_MUST_USE int api_hooks_new(struct kube_api *api, struct api_hooks **ret_hooks);
 void api_hooks_free(struct api_hooks *hooks); /* NULL is allowed */
 
-/* Has `q`, which belongs to the call, ask the webhooks, if there are any. */
+/* Makes the call's request `q` run the webhooks, if there are any. */
 void api_hooks_ask(struct api_call *c, struct kube_request *q);
 
 #endif

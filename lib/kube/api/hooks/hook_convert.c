@@ -1,4 +1,4 @@
-/* Objects on their way from one version to another: at once, or by another webhook. */
+/* Converts objects between versions for admission, locally or with a conversion webhook. */
 #include "base/view.h"
 #include "kube/api/hooks/hook_int.h"
 #include "kube/object/kinds/convert.h"
@@ -11,7 +11,7 @@ static void convert_clear(struct hook_convert *c)
     c->n_items = 0;
 }
 
-/* --- by a webhook ----------------------------------------------------------------------------- */
+/* --- with a webhook --------------------------------------------------------------------------- */
 
 static int
 convert_add(struct hook_convert *c, const struct kube_resource *from, yyjson_mut_val *object)
@@ -33,7 +33,7 @@ convert_add(struct hook_convert *c, const struct kube_resource *from, yyjson_mut
     return err;
 }
 
-/* The next of the items, in its new version, in place of `*object`. */
+/* Replaces `*object` with the next converted item. */
 static int convert_take(struct hook_convert *c, size_t *at, yyjson_mut_val **object)
 {
     const struct kube_json_limits limits = {SIZE_MAX, KUBE_JSON_DEPTH_MAX};
@@ -91,9 +91,9 @@ static int convert_ask(struct hook_convert *c,
     return err == 0 ? KUBE_CONVERT_ASKS : err;
 }
 
-/* --- here ------------------------------------------------------------------------------------- */
+/* --- locally ---------------------------------------------------------------------------------- */
 
-/* The request's own object is left alone. */
+/* Does not change the request's own object. */
 static int convert_here(struct hook_convert *c,
                         const struct kube_resource *from,
                         const struct kube_resource *to,

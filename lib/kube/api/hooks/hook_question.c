@@ -1,4 +1,4 @@
-/* One question to one webhook, and what its answer does to the request. */
+/* One call of an admission webhook, and the effect of its response on the request. */
 #include "kube/api/hooks/hook_int.h"
 
 #include <stdio.h>
@@ -12,7 +12,7 @@
 #include "kube/object/patch/patch_json.h"
 #include "kube/access/webhook/review.h"
 
-/* --- an answer -------------------------------------------------------------------------------- */
+/* --- the response ----------------------------------------------------------------------------- */
 
 static void question_free(struct hook_question *question)
 {
@@ -21,7 +21,7 @@ static void question_free(struct hook_question *question)
     kvs_free(question);
 }
 
-/* Nobody has answered, or with something else than an answer. `why` says all of it. */
+/* There was no response, or an invalid one. `why` is the whole message. */
 static void question_failed(struct hook_question *question, const char *why)
 {
     struct hook_run *run = question->run;
@@ -49,7 +49,7 @@ static void question_unanswered(struct hook_question *question)
     question_failed(question, why);
 }
 
-/* Whom to ask again: who has seen the object before this hook has changed it. */
+/* Marks for reinvocation the hooks that saw the object before this one changed it. */
 static void question_changed(struct hook_run *run)
 {
     for (size_t i = 0; i < run->table->hooks.n; i++) {
@@ -60,7 +60,7 @@ static void question_changed(struct hook_run *run)
     }
 }
 
-/* No more is to come of it, and its run goes on. */
+/* Ends the call and resumes its run. */
 static void question_over(struct hook_question *question)
 {
     struct hook_run *run = question->run;
@@ -76,7 +76,7 @@ static void question_over(struct hook_question *question)
     hook_run_answered(run);
 }
 
-/* What cannot be converted is refused whatever the hook's failurePolicy is. */
+/* A failed conversion rejects the request, regardless of failurePolicy. */
 static void question_refuse(struct hook_question *question, int err)
 {
     if (err == KVS_E_NOMEM) {
@@ -86,7 +86,7 @@ static void question_refuse(struct hook_question *question, int err)
     }
 }
 
-/* What the hook has made of the request's object, in the request's version. */
+/* Takes the patched object, in the request's version. */
 static void question_patched(struct hook_question *question)
 {
     struct hook_run *run = question->run;
@@ -112,8 +112,8 @@ static void question_patched_late(struct hook_convert *c)
     question_over(question);
 }
 
-/* The patch is for the version that the hook has seen. After a failure the object may be changed in
- * part, so the request ends whatever the hook's failurePolicy is. */
+/* The patch applies to the version that the hook saw. A failure may leave the object partly
+ * changed, so it ends the request regardless of failurePolicy. */
 static int question_patch(struct hook_question *question, yyjson_mut_val *ops)
 {
     const struct kube_hook *hook = &question->run->table->hooks.items[question->at];
@@ -151,7 +151,7 @@ static int question_patch(struct hook_question *question, yyjson_mut_val *ops)
     return hook_convert(c, question->shape.resource, question->run->request.resource);
 }
 
-/* KUBE_CONVERT_ASKS: the question is not over yet. */
+/* KUBE_CONVERT_ASKS: the call is not finished yet. */
 static int question_answered(struct hook_question *question)
 {
     struct hook_run *run = question->run;
@@ -195,7 +195,7 @@ static void question_end(struct api_ask *a)
     question_over(question);
 }
 
-/* --- a question ------------------------------------------------------------------------------- */
+/* --- the call --------------------------------------------------------------------------------- */
 
 static int question_write(struct hook_question *question, struct buf *to)
 {

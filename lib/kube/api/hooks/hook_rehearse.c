@@ -1,5 +1,6 @@
-/* Conditions and policies may ask what users may do, and a webhook may have to say it. They are
- * judged once for nothing before it counts: what the call has been told then, it knows later. */
+/* Conditions and policies can use `authorizer`, which may have to wait for a webhook. They are
+ * first evaluated with the results discarded. The call keeps the decisions, so the real evaluation
+ * does not wait. */
 #include "kube/api/hooks/hook_int.h"
 
 #include "kube/api/users/decide.h"
@@ -31,7 +32,7 @@ static int rehearse_conditions(struct hook_run *run)
     return err;
 }
 
-/* Leaves nothing of what they say. */
+/* Discards the results. */
 static int rehearse_policies(struct hook_run *run)
 {
     struct api_policies *policies = run->hooks->api->policies;

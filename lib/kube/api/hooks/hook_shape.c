@@ -1,20 +1,20 @@
-/* Who is registered for another version of a resource sees its objects in that. They are converted
- * before anybody is asked, once for all who want the same version; when somebody has changed the
- * object, again. */
+/* A hook or policy that is registered for another version of a resource sees objects in that
+ * version. They are converted once per version before the first call, and again after each
+ * change. */
 #include "base/arena.h"
 #include "base/view.h"
 #include "kube/api/hooks/hook_int.h"
 #include "kube/api/hooks/policy.h"
 #include "kube/object/kinds/convert.h"
 
-/* It has been asked already, and that was all. */
+/* True if the hook was already called for the last time. */
 static bool run_is_past(const struct hook_run *run, size_t at)
 {
     return run->stage == KUBE_HOOK_MUTATE && !run->table->hooks.items[at].runs_again &&
            (run->is_second || at < run->next);
 }
 
-/* A version that is not there yet; NULL: all are. */
+/* A version that still has to be converted to; NULL: none. */
 static const struct kube_resource *run_wants(struct hook_run *run)
 {
     const struct kube_hooks *hooks = &run->table->hooks;

@@ -1,4 +1,4 @@
-/* The configurations of webhooks, read again when one of them has changed. */
+/* The webhook configurations, reloaded when one of them changes. */
 #include "kube/api/hooks/hook_int.h"
 
 #include "base/alloc.h"
@@ -59,7 +59,7 @@ static struct hook_table *table_new(const struct kube_cache *cache)
     return t;
 }
 
-/* As the configurations are now; NULL if there is no memory. */
+/* The current configurations; NULL if out of memory. */
 struct hook_table *hook_source_table(struct hook_source *s)
 {
     if (s->table == NULL || s->end != s->cache->end || s->generation != s->cache->generation) {

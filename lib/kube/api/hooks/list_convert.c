@@ -1,5 +1,5 @@
-/* A list whose objects a definition's webhook has to convert: read through once, a batch at a time,
- * before it is measured and sent. It holds a reference to each result. */
+/* A list whose objects need a conversion webhook. All objects are converted, a batch at a time,
+ * before the list is measured and sent. The list holds a reference to each result. */
 #include <string.h>
 
 #include "base/alloc.h"
@@ -57,7 +57,7 @@ static int convert_finish(struct api_list_call *l)
     return 0;
 }
 
-/* A batch is there. */
+/* A batch is ready. */
 static void api_list_converted(struct rpc_call *call)
 {
     struct api_list_call *l = rpc_call_user(call);

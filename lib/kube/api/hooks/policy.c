@@ -1,5 +1,5 @@
-/* Policies and bindings are read again when one of them has changed. A binding without its policy
- * says nothing yet. */
+/* Policies and bindings are reloaded when one of them changes. A binding whose policy does not
+ * exist has no effect. */
 #include "kube/api/hooks/policy_int.h"
 
 #include <stdio.h>
@@ -11,9 +11,8 @@
 
 /* --- reading ---------------------------------------------------------------------------------- */
 
-/* Makes a webhook's entry of the selectors of `match` (may be NULL) and of its rules `name`.
- * Without rules it is about nothing, or with `else_all` about everything that the selectors let
- * through. */
+/* Builds a webhook entry from the selectors of `match` (may be NULL) and its rules `name`. Without
+ * rules it matches nothing, or with `else_all` everything that the selectors match. */
 static int
 scope_read(yyjson_mut_val *match, const char *name, bool else_all, struct kube_hooks *ret_hooks)
 {
@@ -64,7 +63,7 @@ static void scope_fini(struct policy_scope *s)
     kube_hooks_clear(&s->left_out);
 }
 
-/* The version that its rules are about; NULL: the request is none of its business. */
+/* The version that the rules match; NULL: they do not match the request. */
 static const struct kube_resource *scope_version(const struct policy_scope *s,
                                                  const struct kube_hook_request *request)
 {
@@ -189,7 +188,7 @@ int policies_refresh(struct api_policies *p)
     return err;
 }
 
-/* --- what concerns a request ------------------------------------------------------------------ */
+/* --- matching --------------------------------------------------------------------------------- */
 
 const struct kube_resource *policy_params_resource(const struct api_policies *p,
                                                    yyjson_mut_val *kind)
@@ -275,7 +274,7 @@ bool api_policies_ask(struct api_policies *p, const struct kube_hook_request *re
     return asks;
 }
 
-/* --- life ------------------------------------------------------------------------------------- */
+/* --- lifecycle -------------------------------------------------------------------------------- */
 
 bool api_policies_exist(const struct api_policies *p)
 {

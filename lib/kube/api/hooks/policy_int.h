@@ -1,4 +1,5 @@
-/* Policies and bindings as they are now, shared by who reads them and who judges by them. */
+/* The current policies and bindings, shared by the code that loads and the code that evaluates
+ * them. */
 #ifndef KUBE_API_POLICY_INT_H
 #define KUBE_API_POLICY_INT_H
 
@@ -6,7 +7,7 @@
 
 enum { SOURCE_POLICIES, SOURCE_BINDINGS, SOURCE_COUNT };
 
-/* The part of the API that a policy or binding is about. */
+/* The part of the API that a policy or binding matches. */
 struct policy_scope {
     struct kube_hooks taken;
     struct kube_hooks left_out;
@@ -29,7 +30,7 @@ struct api_binding {
 struct api_policies {
     struct kube_api *api;
     struct kube_cache *caches[SOURCE_COUNT];
-    uint64_t ends[SOURCE_COUNT]; /* of the caches' events, when they were read */
+    uint64_t ends[SOURCE_COUNT]; /* the caches' event positions at the last load */
     uint64_t generations[SOURCE_COUNT];
     bool is_read;
     struct api_policy *policies;
@@ -38,14 +39,14 @@ struct api_policies {
     size_t n_bindings;
 };
 
-/* Reads them again if something has changed. KVS_E_NOMEM. */
+/* Reloads them if something has changed. KVS_E_NOMEM. */
 KVS_MUST_USE int policies_refresh(struct api_policies *p);
 
-/* The version in which the binding's policy sees the request's objects; NULL: it does not. */
+/* The version in which the binding's policy sees the request's objects; NULL: no match. */
 const struct kube_resource *policy_version(const struct api_binding *binding,
                                            const struct kube_hook_request *request);
 
-/* Of the binding's policy; NULL or null: it has no parameters. */
+/* The paramKind of the binding's policy; NULL or null: it has no parameters. */
 yyjson_mut_val *policy_param_kind(const struct api_binding *binding);
 /* The resource of a kind; NULL if there is none. */
 const struct kube_resource *policy_params_resource(const struct api_policies *p,

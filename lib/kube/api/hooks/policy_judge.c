@@ -1,5 +1,5 @@
-/* What policies say of a request. All that concern it are asked: each may warn, and the first that
- * denies is the answer. */
+/* Evaluates policies for a request. All matching ones run: each may warn, and the first denial is
+ * returned. */
 #include "kube/api/hooks/policy_int.h"
 
 #include <string.h>
@@ -13,13 +13,13 @@
 #include "kube/object/meta/object_meta.h"
 #include "kube/access/webhook/review.h"
 
-/* One judgement: a binding, its policy, and a parameter or none. */
+/* One evaluation: a binding, its policy, and at most one parameter object. */
 struct judgement {
     struct api_policies *policies;
     struct kube_request *q;
     const struct api_binding *binding;
     struct kube_cel_policy_input input;
-    struct kvs_view param_namespace; /* where parameters are; empty: in none */
+    struct kvs_view param_namespace; /* of the parameters; empty: cluster-scoped */
     bool is_denied;                  /* and the request's status says why */
     struct buf audited;              /* JSON, for the audit log */
     size_t n_audited;
@@ -59,7 +59,7 @@ static void judge_warn(struct judgement *j, struct kvs_view why)
     buf_append_u8(&j->q->warnings, 0);
 }
 
-/* The log has room for so many. */
+/* Limit on the entries in the audit log. */
 enum { AUDITED_MAX = 50 };
 
 static void judge_audit(struct judgement *j, const struct kube_cel_finding *finding)
@@ -134,7 +134,7 @@ static int judge_deny(struct judgement *j, const char *reason, struct kvs_view w
     return err;
 }
 
-/* What the binding makes of a validation that does not hold. */
+/* Applies the binding's actions to a failed validation. */
 static int judge_found(void *ctx, const struct kube_cel_finding *finding)
 {
     struct judgement *j = ctx;
@@ -142,7 +142,7 @@ static int judge_found(void *ctx, const struct kube_cel_finding *finding)
     if (finding->is_failure && policy_ignores_failure(j->binding)) {
         return 0;
     }
-    if (finding->annotation != NULL) { /* whatever the binding's actions are */
+    if (finding->annotation != NULL) { /* regardless of the binding's actions */
         return finding->is_failure
                    ? judge_deny(j, finding->reason, finding->message)
                    : policy_annotations_add(&j->annotations,
@@ -163,7 +163,7 @@ static int judge_once(struct judgement *j)
     return kube_cel_policy_judge(j->binding->policy->compiled, &j->input, judge_found, j);
 }
 
-/* Without its parameters the policy cannot be asked, whatever the binding's actions are. */
+/* The policy cannot be evaluated without its parameters, regardless of the binding's actions. */
 static int judge_unbound(struct judgement *j, const char *why)
 {
     struct buf text;
@@ -235,8 +235,8 @@ static int judge_with_selected(struct judgement *j,
     return err;
 }
 
-/* With each object that the binding's reference names; without a reference there are none to have.
- */
+/* Evaluates once for each object that the binding's paramRef selects; without a paramRef, with no
+ * parameters. */
 static int judge_with_params(struct judgement *j)
 {
     yyjson_mut_val *kind = policy_param_kind(j->binding);
@@ -272,7 +272,7 @@ static int judge_with_params(struct judgement *j)
     return err;
 }
 
-/* --- what expressions see --------------------------------------------------------------------- */
+/* --- variables -------------------------------------------------------------------------------- */
 
 /* The variable `request`: what webhooks get, without the objects. */
 static int judge_request(struct kube_request *q,
@@ -303,7 +303,7 @@ static int judge_request(struct kube_request *q,
     return err == 0 ? 0 : KVS_E_NOMEM;
 }
 
-/* The variable `namespaceObject`; NULL if the object is in none. */
+/* The variable `namespaceObject`; NULL for a cluster-scoped object. */
 static int
 judge_namespace(struct kube_api *api, struct kube_request *q, yyjson_mut_val **ret_namespace)
 {
@@ -342,14 +342,14 @@ int api_policy_input(struct kube_api *api,
     return err != 0 ? err : judge_namespace(api, q, &ret_input->namespace);
 }
 
-/* --- all of them ------------------------------------------------------------------------------ */
+/* --- all bindings ----------------------------------------------------------------------------- */
 
 int api_policies_judge(struct api_policies *p,
                        struct kube_request *q,
                        const struct kube_hook_request *request)
 {
     struct judgement j = {.policies = p, .q = q};
-    const struct kube_resource *seen = NULL; /* what j.input has */
+    const struct kube_resource *seen = NULL; /* the version in j.input */
     int err = policies_refresh(p);
 
     buf_init(&j.audited);

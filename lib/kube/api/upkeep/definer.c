@@ -1,12 +1,12 @@
-/* One request at a time, for the first definition that needs one:
+/* Reconciles definitions, one request at a time:
  *
  *     look --names are missing----> its status is written ---------.
  *      ^  `--it is being deleted--> its objects are deleted, or,    |
- *      |                            if there are none, it goes      |
+ *      |                            if none is left, the definition |
  *      `---------the cache has seen that, or the timer--------------'
  *
- * They take turns: the objects of a deleted one may have finalizers that nobody ever removes.
- */
+ * Definitions take turns, because the objects of a deleted one may have finalizers that are never
+ * removed. */
 #include "kube/api/upkeep/definer.h"
 
 #include <string.h>
@@ -33,8 +33,8 @@ struct kube_definer {
     struct kube_cache *cache;
     struct kube_cache_watch watch;
     bool is_watching;
-    uint64_t seen; /* definitions up to this revision need nothing */
-    size_t next;   /* whose turn it is, counted from the first */
+    uint64_t seen; /* definitions up to this revision are reconciled */
+    size_t next;   /* index of the next definition to reconcile */
     struct loop_timer timer;
     struct loop_task closing_task;
     bool closing;
@@ -78,7 +78,7 @@ static void definer_has_status(struct kube_definition_writer *w, bool ok)
 
 /* --- names ------------------------------------------------------------------------------------ */
 
-/* What another resource of the group is called already; NULL: nothing. */
+/* The name that another resource of the group already uses; NULL: no conflict. */
 static const char *definer_taken(const struct kube_resource *other, yyjson_mut_val *names)
 {
     yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(kube_json_get(names, "shortNames"));
@@ -127,7 +127,7 @@ static const char *definer_conflict(const struct kube_definer *d, yyjson_mut_val
     return NULL;
 }
 
-/* Sets what the definition's names have become; false if it is so already. */
+/* Sets the accepted names and conditions; false if nothing changes. */
 static bool definer_name(struct kube_definer *d, struct kube_edit *e, yyjson_mut_val *object)
 {
     yyjson_mut_val *spec = kube_json_get(object, "spec");
@@ -171,7 +171,7 @@ static bool definer_name(struct kube_definer *d, struct kube_edit *e, yyjson_mut
     if (kube_condition_set(e->doc, object, &accepted, at) != 0) {
         e->failed = true;
     }
-    /* What has been served once goes on under its old names. */
+    /* A resource that was served once stays available under its old names. */
     if ((conflict == NULL || !kube_condition_is_true(object, "Established")) &&
         kube_condition_set(e->doc, object, &established, at) != 0) {
         e->failed = true;
@@ -179,7 +179,7 @@ static bool definer_name(struct kube_definer *d, struct kube_edit *e, yyjson_mut
     return true;
 }
 
-/* True if the names had to be looked at. */
+/* True if the names needed reconciling. */
 static bool definer_mind_names(struct kube_definer *d, const struct kube_item *item)
 {
     yyjson_doc *from =
@@ -204,7 +204,7 @@ static bool definer_mind_names(struct kube_definer *d, const struct kube_item *i
     return minded;
 }
 
-/* --- the end of a definition ------------------------------------------------------------------ */
+/* --- deletion --------------------------------------------------------------------------------- */
 
 /* The resource in a version that is served; NULL: there are no objects. */
 static const struct kube_resource *definer_resource(struct kube_definer *d, yyjson_mut_val *spec)
@@ -222,7 +222,7 @@ static const struct kube_resource *definer_resource(struct kube_definer *d, yyjs
     return NULL;
 }
 
-/* False if all that are there wait for their finalizers. */
+/* False if all remaining objects wait for their finalizers. */
 static bool definer_has_to_delete(const struct kube_cache *cache)
 {
     struct kube_keymap_at at = kube_cache_seek(cache, view_make(NULL, 0));
@@ -254,7 +254,7 @@ static void definer_end(struct kube_definer *d, yyjson_mut_val *object)
     }
 }
 
-/* --- looking ---------------------------------------------------------------------------------- */
+/* --- reconciling ------------------------------------------------------------------------------ */
 
 /* True if the definition is being deleted, and has to wait for its objects. */
 static bool definer_mind_end(struct kube_definer *d, const struct kube_item *item)
@@ -265,7 +265,7 @@ static bool definer_mind_end(struct kube_definer *d, const struct kube_item *ite
     bool minded;
 
     if (kube_json_read(rcbuf_view(item->json), &limits, kube_json_heap(), &doc, NULL) != 0) {
-        loop_timer_start(&d->timer, RETRY_MS); /* it was JSON when it came: there is no memory */
+        loop_timer_start(&d->timer, RETRY_MS); /* stored JSON is valid, so this is out of memory */
         return true;
     }
     object = yyjson_mut_doc_get_root(doc);
@@ -277,13 +277,13 @@ static bool definer_mind_end(struct kube_definer *d, const struct kube_item *ite
     return minded;
 }
 
-/* True if the definition needed something: the others wait until that is written. */
+/* True if the definition needed a change. The others wait until it is written. */
 static bool definer_mind(struct kube_definer *d, const struct kube_item *item)
 {
     return item->is_deleting ? definer_mind_end(d, item) : definer_mind_names(d, item);
 }
 
-/* As it was read for the catalog, so that thousands need not be read again. */
+/* Uses the catalog's copy, so that thousands of definitions need not be parsed again. */
 static bool definer_is_settled(const struct kube_definer *d, const struct kube_item *item)
 {
     const struct kube_catalog *catalog = kube_registry_catalog(d->registry);
@@ -299,7 +299,7 @@ static bool definer_is_settled(const struct kube_definer *d, const struct kube_i
     return false;
 }
 
-/* Looks for one that needs something, from the definition `begin` to before `end`. */
+/* Finds a definition in [begin, end) that needs a change. */
 static bool definer_find(struct kube_definer *d, size_t begin, size_t end)
 {
     struct kube_keymap_at at = kube_cache_seek(d->cache, view_make(NULL, 0));
@@ -331,7 +331,7 @@ static void definer_readable(struct kube_cache_watch *w)
 
     while ((e = kube_cache_watch_next(d->cache, w)) != NULL) {
         if (e->type == KUBE_EVENT_DELETED) {
-            d->seen = 0; /* another one may have its names now */
+            d->seen = 0; /* another definition may get its names now */
         }
     }
     if (kube_cache_watch_expired(d->cache, w)) {
@@ -366,7 +366,7 @@ static void definer_tick(struct loop_timer *t)
     definer_look(d);
 }
 
-/* --- life ------------------------------------------------------------------------------------- */
+/* --- lifecycle -------------------------------------------------------------------------------- */
 
 int kube_definer_open(struct kube_registry *registry,
                       struct log *log,
@@ -410,7 +410,7 @@ void kube_definer_close(struct kube_definer *d, void (*cb)(void *ctx), void *ctx
     if (d->is_watching) {
         kube_cache_watch_close(&d->watch);
     }
-    if (kube_definition_writer_stop(&d->status) && !d->writer.busy) { /* else that frees it */
+    if (kube_definition_writer_stop(&d->status) && !d->writer.busy) { /* else they free it */
         loop_task_init(&d->closing_task, definer_closed);
         loop_task_post(kube_registry_loop(d->registry), &d->closing_task);
     }

@@ -1,6 +1,6 @@
-/* What becomes of CustomResourceDefinitions: a new one gets its names if nobody has them, and is
- * established with that; before a deleted one goes, its objects are deleted. Any number of servers
- * may do so at a time. Loop thread. */
+/* Reconciles CustomResourceDefinitions. A new one is established if its names are free. The objects
+ * of a deleted one are deleted before it is removed. Any number of servers may run this at the same
+ * time. Loop thread. */
 #ifndef KUBE_DEFINER_H
 #define KUBE_DEFINER_H
 

@@ -102,7 +102,7 @@ static int status_build(struct kube_definition_writer *w,
     kube_report_init(&report, false);
     err = err != 0 ? err : kube_decode(doc, type, outline, &report);
     kube_report_fini(&report);
-    kube_meta_remove(outline, "resourceVersion"); /* it is the revision of the write */
+    kube_meta_remove(outline, "resourceVersion"); /* the revision of the write replaces it */
     return err != 0 ? err : status_join(outline, from, &w->value);
 }
 
@@ -121,7 +121,7 @@ static void status_seen(struct kube_cache_wait *wait)
     status_end(container_of(wait, struct kube_definition_writer, wait), true);
 }
 
-/* Who was slower than somebody else looks again, too. */
+/* A writer that lost a conflict also reconciles again. */
 static void status_written(struct kube_store_write *write)
 {
     struct kube_definition_writer *w = container_of(write, struct kube_definition_writer, write);

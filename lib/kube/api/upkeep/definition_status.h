@@ -1,6 +1,6 @@
-/* The status of a custom resource definition, written by the server itself. A definition may have
- * megabytes of schemas, and hundreds may come at a time: only what is beside them is read and
- * checked, and they are stored as they are. Loop thread. */
+/* Writes the status of a custom resource definition. A definition may have megabytes of schemas,
+ * and hundreds may arrive at once. So only the other fields are parsed and validated, and the
+ * schemas are stored unchanged. Loop thread. */
 #ifndef KUBE_DEFINITION_STATUS_H
 #define KUBE_DEFINITION_STATUS_H
 
@@ -20,12 +20,13 @@ struct kube_definition_writer {
     struct buf value;
 };
 
-/* What a definition has beside its schemas, as an object of `doc`; its spec has group and names
- * only. `from` is the whole of it. NULL if there is no memory. */
+/* Returns the definition `from` without its schemas, as an object of `doc`. The spec has only group
+ * and names. NULL if out of memory. */
 yyjson_mut_val *kube_definition_outline(yyjson_mut_doc *doc, yyjson_doc *from);
 
-/* `outline` is one with another status than `old`, both of `from`, which is what `item` has. The
- * callback follows, not from within, unless it fails: KVS_E_NOMEM, KVS_E_UNAVAILABLE. Not busy. */
+/* `outline` and `old` are outlines of `from`, the object of `item`, and differ in their status. The
+ * writer must not be busy. The callback runs later, except after KVS_E_NOMEM or
+ * KVS_E_UNAVAILABLE. */
 KVS_MUST_USE int kube_definition_write(struct kube_definition_writer *w,
                                        const struct kube_item *item,
                                        yyjson_doc *from,

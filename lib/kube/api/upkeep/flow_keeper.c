@@ -1,4 +1,4 @@
-/* All that there is to write is written at once; then the caches are looked at again. */
+/* Starts all needed writes at once, then checks the caches again. */
 #include "kube/api/upkeep/flow_keeper.h"
 
 #include "base/alloc.h"
@@ -14,10 +14,10 @@
 enum {
     SETTLE_MS = 50,    /* changes come in groups */
     RETRY_MS = 1000,   /* after a failure */
-    PERIOD_MS = 60000, /* between looks at what others have changed, as kube-apiserver */
+    PERIOD_MS = 60000, /* between checks of existing objects, as kube-apiserver */
 };
 
-/* As their managed fields name them. */
+/* Names of the field managers. */
 #define PRODUCER "api-priority-and-fairness-config-producer-v1"
 #define CONSUMER "api-priority-and-fairness-config-consumer-v1"
 
@@ -37,8 +37,8 @@ struct kube_flow_keeper {
     struct loop_timer period;
     struct loop_task closing_task;
     size_t n_writing;
-    bool revises; /* existing objects are looked at, too */
-    bool failed;  /* one of those writes */
+    bool revises; /* existing objects are checked, too */
+    bool failed;  /* one of those writes failed */
     bool closing;
     void (*complete)(void *ctx); /* NULL: it has run */
     void *complete_ctx;
@@ -62,7 +62,7 @@ static void keeper_free(struct kube_flow_keeper *k)
 
 /* --- writing ---------------------------------------------------------------------------------- */
 
-/* The last of those that were written together. */
+/* Runs after the last write of a group. */
 static void keeper_rest(struct kube_flow_keeper *k)
 {
     void (*complete)(void *ctx) = k->complete;
@@ -95,7 +95,7 @@ static void keeper_written(struct kube_writer *writer, bool ok)
     keeper_rest(k);
 }
 
-/* `object` NULL: it is deleted. */
+/* `object` NULL: deletes it. */
 static void keeper_write(struct kube_flow_keeper *k,
                          const struct keeper_kind *kind,
                          enum kube_action action,
@@ -180,7 +180,7 @@ static void keeper_mind_standard(struct kube_flow_keeper *k)
     }
 }
 
-/* --- all others ------------------------------------------------------------------------------- */
+/* --- other objects ---------------------------------------------------------------------------- */
 
 static void keeper_sweep(struct kube_flow_keeper *k, const struct keeper_kind *kind)
 {
@@ -237,7 +237,7 @@ static void keeper_judge_all(struct kube_flow_keeper *k)
     }
 }
 
-/* --- when ------------------------------------------------------------------------------------- */
+/* --- scheduling ------------------------------------------------------------------------------- */
 
 static void keeper_look(struct loop_timer *t)
 {
@@ -248,7 +248,7 @@ static void keeper_look(struct loop_timer *t)
         return;
     }
     k->failed = false;
-    k->n_writing = 1; /* this function */
+    k->n_writing = 1; /* one for this function */
     keeper_mind_standard(k);
     if (k->revises) {
         keeper_sweep(k, &k->levels);
@@ -275,7 +275,7 @@ static void keeper_is_due(struct loop_timer *t)
     keeper_changed(&k->levels.follow);
 }
 
-/* --- life ------------------------------------------------------------------------------------- */
+/* --- lifecycle -------------------------------------------------------------------------------- */
 
 static void keeper_follow(struct kube_flow_keeper *k, struct keeper_kind *kind, const char *plural)
 {

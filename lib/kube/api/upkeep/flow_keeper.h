@@ -1,6 +1,6 @@
-/* Keeps the flow schemas and priority levels that every cluster has: creates those that are
- * missing, brings those to this release that no administrator has changed, and deletes what an
- * earlier one has left. Says in each flow schema whether its level exists. Loop thread. */
+/* Maintains the standard flow schemas and priority levels. Creates missing ones, updates those that
+ * no administrator has changed, and deletes those left by an earlier release. Sets the condition of
+ * each flow schema that says whether its level exists. Loop thread. */
 #ifndef KUBE_FLOW_KEEPER_H
 #define KUBE_FLOW_KEEPER_H
 
@@ -8,7 +8,7 @@
 
 struct kube_flow_keeper;
 
-/* `complete` runs once, later, when all of them are there. Borrows `log`. KVS_E_NOMEM. */
+/* `complete` runs once, later, when all of them exist. Borrows `log`. KVS_E_NOMEM. */
 KVS_MUST_USE int kube_flow_keeper_open(struct kube_registry *registry,
                                        struct log *log,
                                        void (*complete)(void *ctx),

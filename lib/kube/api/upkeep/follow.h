@@ -1,4 +1,4 @@
-/* Follows a cache only to be woken: what has changed, the cache says. Loop thread. */
+/* Watches a cache and notifies its owner of changes. Loop thread. */
 #ifndef KUBE_API_FOLLOW_H
 #define KUBE_API_FOLLOW_H
 
@@ -13,13 +13,12 @@ struct api_follow {
     bool is_open;
 };
 
-/* `cb` runs after each change, and not from within. */
+/* `cb` runs after each change, never inside this call. */
 void api_follow_open(struct api_follow *f,
                      struct kube_registry *registry,
                      struct kube_cache *cache,
                      void (*cb)(struct api_follow *f));
-/* For those who need to know what has changed: `event` gets each one, or NULL when some were lost.
- */
+/* Like api_follow_open, but `event` gets each event, or NULL when some were lost. */
 void api_follow_events(struct api_follow *f,
                        struct kube_registry *registry,
                        struct kube_cache *cache,

@@ -1,4 +1,4 @@
-/* One write at a time; after each the caches are looked at again. */
+/* One write at a time; the caches are checked again after each. */
 #include "kube/api/upkeep/registrar.h"
 
 #include <stdio.h>
@@ -17,7 +17,7 @@ enum { SETTLE_MS = 50, RETRY_MS = 1000 };
 
 static const char managed[] = "kube-aggregator.kubernetes.io/automanaged";
 
-/* As kube-apiserver ranks them; custom groups are behind them all. */
+/* Priorities as in kube-apiserver; custom groups come last. */
 static const struct {
     const char *group;
     int priority;
@@ -68,10 +68,10 @@ static void registrar_free(struct kube_registrar *r)
     cb(ctx);
 }
 
-/* --- what there should be --------------------------------------------------------------------- */
+/* --- missing APIServices ---------------------------------------------------------------------- */
 
-/* Groups that others may take over are nobody's until then: metrics-server creates its APIService
- * itself. Nor has the group of APIServices one. */
+/* No APIService is created for a group that an extension server may take over: metrics-server
+ * creates its own. The group of APIServices has none either. */
 static bool registrar_serves(const char *group)
 {
     return strcmp(group, "metrics.k8s.io") != 0 && strcmp(group, "apiregistration.k8s.io") != 0;
@@ -115,7 +115,7 @@ static void registrar_create(struct kube_registrar *r,
     yyjson_mut_doc_free(doc);
 }
 
-/* True if the version had none, which is being created. */
+/* True if the version had no APIService and one is being created. */
 static bool
 registrar_mind(struct kube_registrar *r, const char *group, const char *version, bool is_newer)
 {
@@ -148,7 +148,7 @@ static bool registrar_add(struct kube_registrar *r)
     return false;
 }
 
-/* --- what there should not be ----------------------------------------------------------------- */
+/* --- obsolete APIServices --------------------------------------------------------------------- */
 
 /* "VERSION.GROUP" */
 static bool registrar_knows(struct kube_registrar *r, struct kvs_view name)
@@ -197,7 +197,7 @@ static bool registrar_remove(struct kube_registrar *r)
     return false;
 }
 
-/* --- looking ---------------------------------------------------------------------------------- */
+/* --- reconciling ------------------------------------------------------------------------------ */
 
 static void registrar_look(struct loop_timer *t)
 {
@@ -226,7 +226,7 @@ static void registrar_written(struct kube_writer *w, bool ok)
     }
 }
 
-/* Something has changed; what the registrar has written itself is looked at soon enough. */
+/* A cache has changed. The registrar's own writes already lead to another check. */
 static void registrar_wake(struct kube_registrar *r)
 {
     if (!r->writer.busy && !r->timer.active) {
@@ -244,7 +244,7 @@ static void registrar_definitions(struct api_follow *f)
     registrar_wake(container_of(f, struct kube_registrar, definitions));
 }
 
-/* --- life ------------------------------------------------------------------------------------- */
+/* --- lifecycle -------------------------------------------------------------------------------- */
 
 int kube_registrar_open(struct kube_registry *registry,
                         struct log *log,
@@ -293,7 +293,7 @@ void kube_registrar_close(struct kube_registrar *r, void (*cb)(void *ctx), void 
     loop_timer_stop(&r->timer);
     api_follow_close(&r->services);
     api_follow_close(&r->definitions);
-    if (!r->writer.busy) { /* else it frees the registrar */
+    if (!r->writer.busy) { /* otherwise its callback frees it */
         loop_task_init(&r->closing_task, registrar_closed);
         loop_task_post(kube_registry_loop(r->registry), &r->closing_task);
     }

@@ -1,6 +1,6 @@
-/* The APIServices of what this server serves itself: one for each version of each group, custom
- * ones included, so that `kubectl get apiservices` tells the whole API. Those of groups that are
- * gone go, too. Loop thread. */
+/* Maintains an APIService for each group version that this server serves, custom ones included, so
+ * that `kubectl get apiservices` shows the whole API. Deletes those of groups that no longer exist.
+ * Loop thread. */
 #ifndef KUBE_REGISTRAR_H
 #define KUBE_REGISTRAR_H
 

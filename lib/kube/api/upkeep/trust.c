@@ -14,7 +14,7 @@ static const char trust_map[] =
     "{\"apiVersion\":\"v1\",\"kind\":\"ConfigMap\",\"metadata\":{\"name\":"
     "\"extension-apiserver-authentication\",\"namespace\":\"kube-system\"}}";
 
-/* The ConfigMap that is there; NULL if there is none. */
+/* The current ConfigMap; NULL if there is none. */
 static yyjson_mut_val *trust_present(const struct kube_trust *t, struct kube_edit *e)
 {
     const struct kube_resource *maps =
@@ -25,7 +25,7 @@ static yyjson_mut_val *trust_present(const struct kube_trust *t, struct kube_edi
     return item == NULL ? NULL : edit_json(e, rcbuf_view(item->json));
 }
 
-/* The certificates of the file, behind those that `present` has. */
+/* Appends the file's certificates to those in `present`. */
 static bool trust_add_ca(struct kube_edit *e,
                          yyjson_mut_val *data,
                          yyjson_mut_val *present,
@@ -62,7 +62,7 @@ static bool list_has(yyjson_mut_val *list, struct kvs_view text)
     return false;
 }
 
-/* A list is a text in JSON: '["X-Remote-User"]'. */
+/* A list is stored as JSON text: '["X-Remote-User"]'. */
 static void trust_add_list(struct kube_edit *e,
                            yyjson_mut_val *data,
                            yyjson_mut_val *present,
@@ -76,7 +76,7 @@ static void trust_add_list(struct kube_edit *e,
 
     if (kube_json_read_into(e->doc, kube_json_get_str(present, name), &limits, &list, NULL) != 0 ||
         !yyjson_mut_is_arr(list)) {
-        list = yyjson_mut_arr(e->doc); /* there is none, or somebody wrote something else */
+        list = yyjson_mut_arr(e->doc); /* missing, or not a list */
     }
     while (view_next_item(&items, &item)) {
         if (!list_has(list, item)) {
@@ -92,7 +92,7 @@ static void trust_add_list(struct kube_edit *e,
     buf_fini(&text);
 }
 
-/* What the ConfigMap has to say, if it says `present` now. NULL after a failure. */
+/* Merges this server's settings into the data `present`. NULL after a failure. */
 static yyjson_mut_val *trust_data(const struct kube_trust *t,
                                   struct kube_edit *e,
                                   yyjson_mut_val *present,
@@ -116,7 +116,7 @@ static yyjson_mut_val *trust_data(const struct kube_trust *t,
         return NULL;
     }
     if (kube_json_get(data, "requestheader-client-ca-file") == NULL) {
-        return data; /* nobody can be a proxy */
+        return data; /* no front proxy is trusted */
     }
     for (size_t i = 0; i < ARRAY_LEN(lists); i++) {
         /* Servers before 1.32 do not know uids. */

@@ -1,4 +1,4 @@
-/* Watches only wake it: what is missing, the caches say. The timer is for creations that failed. */
+/* Watches trigger a check of the caches for missing objects. The timer retries failed creations. */
 #include "kube/api/upkeep/upkeep.h"
 
 #include "base/alloc.h"
@@ -25,7 +25,7 @@ struct upkeep_follow {
 struct kube_upkeep {
     struct kube_registry *registry;
     struct kube_trust trust;
-    struct kvs_error error; /* of what is being told */
+    struct kvs_error error; /* of publishing the ConfigMap */
     struct log *log;
     struct loop_timer timer;
     struct loop_task closing_task;
@@ -69,7 +69,7 @@ static void upkeep_look(struct kube_upkeep *u)
     u->busy = kube_bootstrap_restore(u->registry, upkeep_restored, u) == 0;
 }
 
-/* Changes of all ConfigMaps would wake it too often: it looks now and then. */
+/* Polls, because a watch of all ConfigMaps would trigger too often. */
 static void upkeep_tell(struct kube_upkeep *u)
 {
     const struct kube_manifests_options o = {.registry = u->registry,
@@ -98,7 +98,7 @@ static void upkeep_tick(struct loop_timer *t)
     upkeep_tell(u);
 }
 
-/* --- life ------------------------------------------------------------------------------------- */
+/* --- lifecycle -------------------------------------------------------------------------------- */
 
 int kube_upkeep_open(const struct kube_trust *trust,
                      struct log *log,

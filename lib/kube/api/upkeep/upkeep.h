@@ -1,6 +1,6 @@
-/* What a cluster has from its first moment (bootstrap.h) comes back when somebody deletes it: nodes
- * without their namespace of leases would all be taken for dead. So does what the server tells of
- * itself (upkeep/trust.h), also when its CAs have changed. Loop thread. */
+/* Recreates the initial objects of a cluster (bootstrap.h) when they are deleted. Without the
+ * namespace of node leases, for example, all nodes would be considered dead. Also restores the
+ * ConfigMap of upkeep/trust.h, and updates it when the CAs change. Loop thread. */
 #ifndef KUBE_UPKEEP_H
 #define KUBE_UPKEEP_H
 

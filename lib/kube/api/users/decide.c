@@ -24,13 +24,13 @@ struct api_decisions {
     struct kube_decision_options options;
     struct api_file file;
     struct deciders *deciders;
-    struct api_reviewer **webhooks; /* one for each decider; NULL: it is none */
+    struct api_reviewer **webhooks; /* one per decider; NULL: not a webhook */
     struct decider_counts *counts;  /* one for each decider */
 };
 
 /* --- the configuration ------------------------------------------------------------------------ */
 
-/* `ctx` is the decider. An answer that cannot be read is not kept. */
+/* `ctx` is the decider. An invalid response is not cached. */
 static uint32_t decider_keep_ms(void *ctx, struct kvs_view answer)
 {
     const struct decider *decider = ctx;
@@ -54,7 +54,7 @@ static void webhooks_free(struct api_reviewer **webhooks, const struct deciders 
     kvs_free(webhooks);
 }
 
-/* Takes `deciders`, in place of those before. On failure all stays as it was. */
+/* Takes `deciders` and replaces the previous ones. On failure nothing changes. */
 static int
 decisions_use(struct api_decisions *d, struct deciders *deciders, struct kvs_error *error)
 {
@@ -88,7 +88,7 @@ decisions_use(struct api_decisions *d, struct deciders *deciders, struct kvs_err
     return 0;
 }
 
-/* `text` is the file's, if there is one. */
+/* `text` is the file's content, if there is a file. */
 static int decisions_parse(const struct kube_decision_options *o,
                            struct kvs_view text,
                            struct deciders **ret_deciders,
@@ -237,18 +237,18 @@ bool api_decisions_ask(const struct kube_api *api)
     return false;
 }
 
-/* --- a webhook's word ------------------------------------------------------------------------- */
+/* --- webhooks --------------------------------------------------------------------------------- */
 
-/* What is asked of whom, and what has been said so far. */
+/* The state of one authorization. */
 struct question {
     struct api_call *call;
     const struct kube_user *user;
     const struct kube_access *access;
-    struct buf *reason; /* NULL: nobody wants to know */
+    struct buf *reason; /* NULL: not needed */
     struct api_decision *decision;
 };
 
-/* Without an answer the webhook's failurePolicy decides. */
+/* Without a response the webhook's failurePolicy decides. */
 static int question_failed(struct question *q, const struct decider *decider, struct kvs_view why)
 {
     q->decision->denied = decider->denies_on_failure;

@@ -8,7 +8,7 @@
 
 enum { ANSWER_MAX = 8 << 20 };
 
-/* Colons inside of brackets are an address's. */
+/* Colons inside brackets belong to an IPv6 address. */
 static bool host_has_port(struct kvs_view host)
 {
     const char *at = host.data;

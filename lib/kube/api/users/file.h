@@ -1,5 +1,5 @@
-/* A configuration file that may change while the server runs: looked at every few seconds, since it
- * may be a link that moves, as in a volume. Loop thread. */
+/* A configuration file that may change while the server runs. It is polled every few seconds, since
+ * it may be a symbolic link that is replaced, as in a volume. Loop thread. */
 #ifndef KUBE_API_FILE_H
 #define KUBE_API_FILE_H
 
@@ -7,7 +7,7 @@
 #include "kvstore/err.h"
 #include "loop/loop.h"
 
-/* Caller's storage, zeroed. */
+/* Allocated and zeroed by the caller. */
 struct api_file {
     const char *path; /* borrowed */
     struct buf text;  /* as it was last read */
@@ -21,6 +21,6 @@ KVS_MUST_USE int api_file_open(struct api_file *f,
                                const char *path,
                                void (*changed)(struct api_file *f, struct kvs_error *unread),
                                struct kvs_error *error);
-void api_file_close(struct api_file *f); /* never opened is allowed */
+void api_file_close(struct api_file *f); /* also if it was never opened */
 
 #endif

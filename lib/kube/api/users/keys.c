@@ -13,7 +13,7 @@
 enum {
     FETCH_TIMEOUT_MS = 30000,
     PAUSE_MS = 10000,     /* between two fetches */
-    REFRESH_MS = 3600000, /* keys that the issuer has withdrawn end then */
+    REFRESH_MS = 3600000, /* keys that the issuer has withdrawn expire then */
 };
 
 struct api_keys {
@@ -24,7 +24,7 @@ struct api_keys {
     struct loop_timer timer; /* until the next fetch */
     struct buf place;        /* URL of the keys; empty: not known */
     bool is_asking;
-    bool asks_for_keys; /* not for their place */
+    bool asks_for_keys; /* false: fetching the discovery document */
     bool is_released;
     uint64_t ended_ms; /* of the last fetch; 0: there was none */
     struct jws_key_set *set;
@@ -80,7 +80,7 @@ static int keys_ask(struct api_keys *k, struct kvs_view url)
     return err == 0 ? api_exchange_start(&k->exchange, &o) : err;
 }
 
-/* Where the keys are, by the issuer's configuration. NULL: known. */
+/* Reads jwks_uri from the discovery document. Returns an error text, or NULL. */
 static const char *keys_read_place(struct api_keys *k)
 {
     const struct kube_json_limits limits = kube_json_limits_default();
@@ -181,7 +181,7 @@ int api_keys_new(struct kube_api *api,
         keys_end(k);
         return err;
     }
-    loop_timer_start(&k->timer, 0); /* the server may not come to be */
+    loop_timer_start(&k->timer, 0); /* the server's start may still fail */
     *ret_keys = k;
     return 0;
 }

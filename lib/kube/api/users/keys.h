@@ -1,9 +1,9 @@
-/* The keys with which an issuer signs its tokens: found by its configuration, fetched when the
- * server starts, every hour, and when a token needs one that is not known; not more often than
- * every ten seconds, so that nobody makes this server trouble others.
+/* The signing keys of an OpenID issuer, found through its discovery document. They are fetched at
+ * startup, every hour, and when a token names an unknown key. Fetches are at least ten seconds
+ * apart, so that clients cannot make this server flood the issuer.
  *
  *   api_keys_verify -> 0, the payload
- *                 |--> API_WAITS ... c->go_on(c), once the keys are there or cannot be had
+ *                 |--> API_WAITS ... c->go_on(c), when the fetch has ended
  *                 `--> KVS_E_INVALID
  *
  * Loop thread. */
@@ -15,15 +15,15 @@
 
 struct api_keys;
 
-/* Borrows the issuer. KVS_E_TLS, KVS_E_NOMEM, in words in `error`. */
+/* Borrows the issuer. KVS_E_TLS, KVS_E_NOMEM, described in `error`. */
 KVS_MUST_USE int api_keys_new(struct kube_api *api,
                               const struct login_issuer *issuer,
                               struct api_keys **ret_keys,
                               struct kvs_error *error);
-/* Calls that wait go on later. NULL is allowed. */
+/* Waiting calls resume later. NULL is allowed. */
 void api_keys_free(struct api_keys *k);
 
-/* Appends the payload of a token. `why` says what is wrong with it. */
+/* Verifies a token and appends its payload. `why` gets the reason for a failure. */
 KVS_MUST_USE int api_keys_verify(struct api_keys *k,
                                  struct api_call *c,
                                  struct kvs_view token,

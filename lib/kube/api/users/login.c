@@ -39,7 +39,7 @@ static void keys_free_all(struct api_keys **keys, const struct login_config *con
     kvs_free(keys);
 }
 
-/* Takes `config`, in place of the one before. On failure all stays as it was. */
+/* Takes `config` and replaces the previous one. On failure nothing changes. */
 static int login_use(struct api_login *l, struct login_config *config, struct kvs_error *error)
 {
     struct api_keys **keys = kvs_calloc(config->n_issuers + 1, sizeof(struct api_keys *));
@@ -96,7 +96,7 @@ static int login_parse_flags(const struct kube_login_options *o,
     return err;
 }
 
-/* `text` is the file's, if there is one. `ret_config` NULL: there are no issuers. */
+/* `text` is the file's content, if there is a file. `ret_config` NULL: there are no issuers. */
 static int login_parse(const struct kube_login_options *o,
                        const char *issuer,
                        struct kvs_view text,
@@ -165,7 +165,7 @@ static void login_changed(struct api_file *f, struct kvs_error *unread)
     }
 }
 
-/* --- life ------------------------------------------------------------------------------------- */
+/* --- lifecycle -------------------------------------------------------------------------------- */
 
 static uint32_t login_keep_ms(void *ctx, struct kvs_view answer)
 {
@@ -231,7 +231,7 @@ void api_login_free(struct api_login *l)
 
 /* --- tokens ----------------------------------------------------------------------------------- */
 
-/* Whoever is known to somebody is in this group. */
+/* Every authenticated user is in this group. */
 static int login_add_group(struct arena *arena, struct kube_user *user)
 {
     struct kvs_view *groups;
@@ -290,8 +290,8 @@ static int login_by_issuer(struct api_call *c,
     return err;
 }
 
-/* A webhook that says nothing of audiences has not looked at them: its answer is for this server.
- */
+/* A webhook that returns no audiences has not checked them; its response counts for this
+ * server's. */
 static int login_by_webhook(struct api_call *c,
                             struct kvs_view token,
                             struct kube_token_audiences *audiences,

@@ -13,30 +13,30 @@
 #include "kube/storage/client/kubeconfig.h"
 
 enum {
-    ASKING_MAX = 500,          /* questions at once: each has a connection */
-    REVIEWS_MAX = 8192,        /* answers remembered */
-    QUESTION_KEPT_MAX = 10000, /* bytes; clients choose what is in longer ones */
+    ASKING_MAX = 500,          /* concurrent requests; each has a connection */
+    REVIEWS_MAX = 8192,        /* cached responses */
+    QUESTION_KEPT_MAX = 10000, /* bytes; clients control the content of longer ones */
     TRIES_MAX = 5,
-    RETRY_MS = 500, /* and half as much again each time */
+    RETRY_MS = 500, /* grows by half with each retry */
 };
 
 struct api_reviewer {
     struct kube_api *api;
     struct api_reviewer_options options;
     struct kubeconfig config;
-    struct tls_context *tls; /* NULL: in the clear */
-    struct buf fields;       /* of each request's head */
+    struct tls_context *tls; /* NULL: no TLS */
+    struct buf fields;       /* headers of each request */
     char path[600];
     char url[900];    /* for messages */
-    uint64_t id;      /* calls know its answers by it */
-    bool is_released; /* goes with its last question */
+    uint64_t id;      /* identifies its responses in calls */
+    bool is_released; /* freed when its last request ends */
     unsigned n_asking;
     struct name_table reviews;
     struct list known; /* struct review.node, in the order in which they were answered */
 };
 
 struct review {
-    struct name_entry entry; /* name: the question */
+    struct name_entry entry; /* name: the request body */
     struct list node;        /* of reviewer.known */
     struct api_reviewer *reviewer;
     struct api_exchange exchange;
@@ -48,7 +48,7 @@ struct review {
     char question[];
 };
 
-/* --- life ------------------------------------------------------------------------------------- */
+/* --- lifecycle -------------------------------------------------------------------------------- */
 
 static void review_free(struct review *v)
 {
@@ -140,9 +140,9 @@ void api_reviewer_free(struct api_reviewer *r)
     }
 }
 
-/* --- an answer -------------------------------------------------------------------------------- */
+/* --- the response ----------------------------------------------------------------------------- */
 
-/* How long to remember it. */
+/* How long to cache the response. */
 static uint32_t review_keep_ms(struct review *v, int err)
 {
     struct api_reviewer *r = v->reviewer;
@@ -167,7 +167,7 @@ static void review_keep(struct review *v, uint32_t ms)
     }
 }
 
-/* The calls go on last: they may ask again, or end the server. */
+/* Resumes the calls last: they may send another review or stop the server. */
 static void review_answered(struct review *v, int err)
 {
     struct api_reviewer *r = v->reviewer;
@@ -190,7 +190,7 @@ static void review_answered(struct review *v, int err)
     api_wait_end(api, &waiting);
 }
 
-/* In the words of clients of Kubernetes. */
+/* Uses the wording of Kubernetes' clients. */
 static void review_failed(struct review *v, const char *why)
 {
     struct api_reviewer *r = v->reviewer;
@@ -202,7 +202,7 @@ static void review_failed(struct review *v, const char *why)
     review_answered(v, v->answer.failed ? KVS_E_NOMEM : KVS_E_UNAVAILABLE);
 }
 
-/* --- a question ------------------------------------------------------------------------------- */
+/* --- the request ------------------------------------------------------------------------------ */
 
 static int review_send(struct review *v)
 {
@@ -229,7 +229,7 @@ static void review_again(struct loop_timer *t)
     }
 }
 
-/* A server that has too much to do, or is about to start, may answer a moment later. */
+/* A server that is overloaded or starting may respond a moment later. */
 static bool review_retries(struct review *v)
 {
     uint64_t pause_ms = RETRY_MS;
@@ -296,7 +296,7 @@ static struct review *review_new(struct api_reviewer *r, struct kvs_view questio
     return v;
 }
 
-/* NULL: nobody has asked, or the answer is too old. */
+/* NULL: not cached, or expired. */
 static struct review *review_find(struct api_reviewer *r, struct kvs_view question)
 {
     struct name_entry *e = name_table_find(&r->reviews, 0, view_make("", 0), question);
@@ -323,7 +323,7 @@ int api_reviewer_ask(struct api_reviewer *r,
     }
     v = review_find(r, question);
     if (v != NULL && v->until_ms > 0) {
-        /* The call keeps it: it may have become too old when the call comes here again. */
+        /* The call keeps a copy: the cached response may expire before the call runs again. */
         api_wait_hear(&c->wait, r->id, question, 0, buf_view(&v->answer));
         return api_wait_heard(c, r->id, question, &err, ret_answer) ? err : KVS_E_NOMEM;
     }

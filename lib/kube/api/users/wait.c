@@ -4,7 +4,7 @@
 #include "base/attr.h"
 #include "base/view.h"
 
-/* An answer, in the call's arena. */
+/* A response, in the call's arena. */
 struct api_heard {
     struct api_heard *next;
     uint64_t who;

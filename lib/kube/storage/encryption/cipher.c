@@ -28,7 +28,7 @@ int seal_random(uint8_t *to, size_t len)
     return 0;
 }
 
-/* Makes room behind `to`'s end. OpenSSL counts in int. */
+/* Reserves space at the end of `to`. OpenSSL's lengths are ints. */
 static uint8_t *cipher_room(struct buf *to, size_t in, size_t more)
 {
     return in > INT_MAX - more ? NULL : buf_reserve(to, in + more);

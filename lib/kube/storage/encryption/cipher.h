@@ -1,15 +1,15 @@
-/* The ciphers of stored values, each in the layout that kube-apiserver gives them:
+/* The ciphers of stored values, in kube-apiserver's layouts:
  *
  *   aescbc     iv[16]  ciphertext, padded to blocks of 16 (PKCS #7)
  *   aesgcm     nonce[12]  ciphertext  tag[16]
- *   secretbox  nonce[24]  tag[16]  ciphertext             (XSalsa20 and Poly1305)
- *   seed       info[32]  then as aesgcm, with a key of its own: HKDF-Expand(seed, info)
+ *   secretbox  nonce[24]  tag[16]  ciphertext (XSalsa20 and Poly1305)
+ *   seed       info[32]  then as aesgcm, with the key HKDF-Expand(seed, info)
  *
- * `context` is authenticated, not stored: the value's key in the store, so that nobody can put one
- * object's value in another's place. The first and the third have no use for it.
+ * `context` is the value's key in the store. It is authenticated but not stored, so that a value
+ * cannot be moved to another object. aescbc and secretbox ignore it.
  *
- * All append to `to`. KVS_E_NOMEM; opening: KVS_E_PERMISSION if the value was not made with this
- * key and context, and `to` is what it was. Any thread. */
+ * All functions append to `to`. KVS_E_NOMEM. Decrypting returns KVS_E_PERMISSION and leaves `to`
+ * unchanged if the value was not encrypted with this key and context. Any thread. */
 #ifndef KUBE_SEAL_CIPHER_H
 #define KUBE_SEAL_CIPHER_H
 
@@ -39,7 +39,7 @@ extern const struct seal_cipher seal_aesgcm;    /* likewise */
 extern const struct seal_cipher seal_secretbox; /* 32 bytes */
 extern const struct seal_cipher seal_seed;      /* SEAL_SEED_BYTES or more */
 
-/* From the system. KVS_E_INTERNAL: it has none. */
+/* Random bytes from the kernel. KVS_E_INTERNAL: none are available. */
 KVS_MUST_USE int seal_random(uint8_t *to, size_t len);
 
 #endif

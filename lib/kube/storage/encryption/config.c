@@ -9,7 +9,7 @@
 #include "kube/object/json/yaml.h"
 #include "kube/storage/encryption/config_int.h"
 
-/* --- members ---------------------------------------------------------------------------------- */
+/* --- fields ----------------------------------------------------------------------------------- */
 
 static void config_wrong(struct config_reader *r, const struct kube_path *at, const char *expected)
 {
@@ -75,7 +75,7 @@ struct kvs_view config_copy(struct config_reader *r, struct kvs_view text)
 
 /* --- rules ------------------------------------------------------------------------------------ */
 
-/* All texts of a list. NULL: none. */
+/* All strings of a list. NULL: none. */
 static struct kvs_view *config_names(struct config_reader *r,
                                      yyjson_mut_val *entry,
                                      const struct kube_path *at,
@@ -122,7 +122,7 @@ static struct seal_provider **config_providers(struct config_reader *r,
     return providers;
 }
 
-/* An earlier rule that leaves nothing for this one; NULL: none. */
+/* An earlier rule that masks this one; NULL: none. */
 static const struct seal_rule *config_mask(const struct seal_config *config,
                                            const struct seal_rule *rule)
 {
@@ -137,7 +137,7 @@ static const struct seal_rule *config_mask(const struct seal_config *config,
     return NULL;
 }
 
-/* Two entries for one resource add up. */
+/* Two entries for one resource are merged. */
 static void config_join(struct config_reader *r, struct seal_rule *to, const struct seal_rule *more)
 {
     size_t n = to->n_providers + more->n_providers;
@@ -199,7 +199,7 @@ static void config_entry(struct config_reader *r, yyjson_mut_val *entry, const s
     names = config_names(r, entry, &resources, &n);
     rule.providers = config_providers(r, entry, &providers, &rule.n_providers);
     if (kube_errors_result(&r->errors) != 0 || r->failed) {
-        return; /* what comes of errors is none */
+        return; /* the rule is invalid */
     }
     rules = arena_calloc(&r->config->arena, r->config->n_rules + n, sizeof *rules);
     if (rules == NULL) {
@@ -238,7 +238,7 @@ seal_config_rule(const struct seal_config *config, struct kvs_view group, struct
     return best;
 }
 
-/* --- the whole -------------------------------------------------------------------------------- */
+/* --- the file --------------------------------------------------------------------------------- */
 
 static int config_fail(struct kvs_error *error, const char *what, struct kvs_view why)
 {

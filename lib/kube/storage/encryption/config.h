@@ -1,5 +1,5 @@
 /* An EncryptionConfiguration (apiserver.config.k8s.io/v1): which resources are encrypted in the
- * store, and how. Constant once it is read, but for the providers' `kms`. Any thread. */
+ * store, and how. Constant once it is read, except for the providers' `kms`. Any thread. */
 #ifndef KUBE_SEAL_CONFIG_H
 #define KUBE_SEAL_CONFIG_H
 
@@ -28,15 +28,15 @@ struct seal_named_key {
 struct seal_provider {
     struct seal_provider *next; /* in the file */
     enum seal_method method;
-    struct seal_named_key *keys; /* of a cipher: the first one seals */
+    struct seal_named_key *keys; /* of a cipher: the first one encrypts */
     size_t n_keys;
-    const char *name; /* of a KMS provider, as the following */
+    const char *name; /* of a KMS provider, like the next fields */
     const char *endpoint;
     unsigned timeout_ms;
-    struct seal_kms *kms; /* the sealer's */
+    struct seal_kms *kms; /* owned by the sealer */
 };
 
-/* The providers of a resource: the first one seals, all open. */
+/* The providers of a resource: the first one encrypts, all decrypt. */
 struct seal_rule {
     struct kvs_view resource; /* "*": all of the group */
     struct kvs_view group;    /* "*": all, with any resource */
@@ -45,14 +45,13 @@ struct seal_rule {
 };
 
 struct seal_config {
-    struct arena arena; /* of all below */
+    struct arena arena; /* holds everything below */
     struct seal_rule *rules;
     size_t n_rules;
     struct seal_provider *providers;
 };
 
-/* From YAML or JSON. KVS_E_INVALID with all that is wrong in `error`, as far as it has room;
- * KVS_E_NOMEM. */
+/* From YAML or JSON. KVS_E_INVALID with as many errors as fit in `error`; KVS_E_NOMEM. */
 KVS_MUST_USE int
 seal_config_read(struct kvs_view text, struct seal_config **ret_config, struct kvs_error *error);
 /* Overwrites the keys. NULL is allowed. */

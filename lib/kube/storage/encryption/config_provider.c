@@ -1,4 +1,4 @@
-/* One provider of a configuration: its keys, or where its KMS plugin is. */
+/* Parses one provider: its keys, or the endpoint of its KMS plugin. */
 #include <stdio.h>
 #include <string.h>
 
@@ -22,7 +22,7 @@ const char *seal_method_name(enum seal_method method)
 
 /* --- keys ------------------------------------------------------------------------------------- */
 
-/* Keys are never repeated in a message. */
+/* Messages never contain a key. */
 static void key_wrong(struct config_reader *r, const struct kube_path *at, const char *why)
 {
     kube_errors_invalid(&r->errors, at, kube_bad_string(view_str("REDACTED")), why);
@@ -194,9 +194,9 @@ static void provider_kms(struct config_reader *r,
     }
 }
 
-/* --- one of them ------------------------------------------------------------------------------ */
+/* --- a provider ------------------------------------------------------------------------------- */
 
-/* The only member that is set: its name says which provider it is. */
+/* The only field that is set; its name is the provider's type. */
 static yyjson_mut_val *provider_method(struct config_reader *r,
                                        yyjson_mut_val *value,
                                        const struct kube_path *at,

@@ -26,7 +26,7 @@ static bool resources_has_capital(struct kvs_view name)
     return false;
 }
 
-/* Stored, but no objects. */
+/* Stored values that are not API objects. */
 static bool resources_is_inner(struct kvs_view name)
 {
     return view_equal_str(name, "apiserveripinfo") ||
@@ -34,7 +34,7 @@ static bool resources_is_inner(struct kvs_view name)
            view_equal_str(name, "servicenodeportallocations");
 }
 
-/* NULL, or what is wrong with it. */
+/* Returns an error text, or NULL. */
 static const char *resources_judge(struct kvs_view name)
 {
     struct seal_rule rule;
@@ -78,7 +78,7 @@ static bool resources_overlap(struct kvs_view a, struct kvs_view b)
             (view_equal_str(one.resource, "*") || view_equal_str(other.resource, "*")));
 }
 
-/* With those before it in the list. */
+/* Checks for overlap with earlier names in the list. */
 static const char *resources_compare(const struct kvs_view *names, size_t i)
 {
     for (size_t other = 0; other < i; other++) {

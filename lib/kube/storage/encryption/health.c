@@ -1,4 +1,4 @@
-/* What a sealer tells of itself. Names and labels of metrics are kube-apiserver's. */
+/* Health and metrics of a sealer. Metric names and labels are kube-apiserver's. */
 #include <stdio.h>
 
 #include "base/alloc.h"

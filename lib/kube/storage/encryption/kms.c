@@ -11,7 +11,7 @@
 enum {
     POLL_MS = 20000,
     POLL_UNWELL_MS = 3000,
-    SEED_TTL_MS = 180000, /* as kube-apiserver: whoever migrates to a new key may count on it */
+    SEED_TTL_MS = 180000, /* as in kube-apiserver; key rotation may rely on it */
     UID_TEXT = 37,
 };
 
@@ -22,7 +22,7 @@ void kms_uid(char *to, size_t size)
     uint8_t b[16] = {0};
 
     if (seal_random(b, sizeof b) != 0) {
-        b[0] = 0; /* it only tells the plugin's log lines apart */
+        b[0] = 0; /* only used in the plugin's log */
     }
     (void)snprintf(to, size, "%02x%02x%02x%02x-%02x%02x-4%x%02x-8%x%02x-%02x%02x%02x%02x%02x%02x",
                    b[0], b[1], b[2], b[3], b[4], b[5], b[6] & 15u, b[7], b[8] & 15u, b[9], b[10],
@@ -59,7 +59,7 @@ int kms_call(struct seal_kms *k,
     return rpc_client_unary(k->client, &c->call, paths[method], request, k->options.timeout_ms);
 }
 
-/* --- how it is -------------------------------------------------------------------------------- */
+/* --- health ----------------------------------------------------------------------------------- */
 
 void kms_unwell(struct seal_kms *k, const char *why)
 {
@@ -96,7 +96,7 @@ static void kms_well(struct seal_kms *k)
 
 /* --- a new seed ------------------------------------------------------------------------------- */
 
-/* Takes over what the plugin has encrypted. */
+/* Installs the seed that the plugin has encrypted. */
 static const char *kms_install(struct seal_kms *k, const Kms__EncryptResponse *answer)
 {
     Kms__EncryptedObject e = {.key_id = answer->key_id,
@@ -240,7 +240,7 @@ static void kms_poll(struct loop_timer *t)
     }
 }
 
-/* --- the face --------------------------------------------------------------------------------- */
+/* --- interface -------------------------------------------------------------------------------- */
 
 int seal_kms_new(const struct seal_kms_options *options, struct seal_kms **ret_kms)
 {
@@ -273,7 +273,7 @@ int seal_kms_new(const struct seal_kms_options *options, struct seal_kms **ret_k
     return 0;
 }
 
-/* The calls' ends find nobody who waits. */
+/* Replaces the owner's callback while the calls in progress are canceled. */
 static void kms_ignore(void *ctx, bool recovered)
 {
     (void)ctx;

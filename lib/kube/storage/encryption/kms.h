@@ -1,13 +1,14 @@
-/* One KMS provider: a plugin behind a unix socket that keeps a key of its own, and encrypts with it
- * the keys that values are encrypted with.
+/* One KMS provider: a plugin on a unix socket that holds a key and uses it to encrypt the seeds
+ * from which data keys are derived.
  *
- *   Status --another key--> Encrypt(new seed) --> ready: seals with it
- *     ^ `--the same key: goes on with the seed--'    |
+ *   Status --another key--> Encrypt(new seed) --> ready: encrypts with it
+ *     ^ `--the same key: keeps the seed----------'   |
  *     `-------- every 20 s; 3 s while it fails ------'
  *
- * A seed may be used for three minutes after the plugin last confirmed its key: then sealing fails
- * until it answers again. What was sealed with other seeds, by other servers, is opened as soon as
- * the plugin has decrypted those: one call for each seed, not for each value. Loop thread. */
+ * A seed may be used for three minutes after the plugin last confirmed its key. After that,
+ * encryption fails until the plugin responds again. Values with other seeds, from other servers,
+ * can be decrypted once the plugin has decrypted the seed: one call per seed, not per value. Loop
+ * thread. */
 #ifndef KUBE_SEAL_KMS_H
 #define KUBE_SEAL_KMS_H
 
@@ -23,8 +24,8 @@ struct seal_kms_options {
     const char *name;     /* copied */
     const char *endpoint; /* "unix:///run/kms.sock"; copied */
     unsigned timeout_ms;  /* of one call */
-    /* Something has come that somebody may wait for. `recovered`: the plugin answers again, so that
-     * what could not be opened perhaps can be. Not from within a call below. */
+    /* Called when a result has arrived. `recovered`: the plugin responds again, so failed
+     * decryptions may now succeed. Never runs inside a function below. */
     void (*changed)(void *ctx, bool recovered);
     void *ctx;
 };
@@ -34,27 +35,27 @@ KVS_MUST_USE int seal_kms_new(const struct seal_kms_options *options, struct sea
 /* NULL is allowed. */
 void seal_kms_free(struct seal_kms *k);
 
-/* It is the one that such options would make. */
+/* True if the provider has these options. */
 bool seal_kms_is(const struct seal_kms *k, const struct seal_kms_options *options);
 
-/* Values can be sealed. */
+/* True if values can be encrypted. */
 bool seal_kms_is_ready(const struct seal_kms *k);
-/* The plugin's last answer was in order. */
+/* True if the plugin's last response was valid. */
 bool seal_kms_is_well(const struct seal_kms *k);
-/* The plugin has been asked, and has answered or not. */
+/* True once the first call to the plugin has ended, with any result. */
 bool seal_kms_is_tried(const struct seal_kms *k);
 
 /* Appends the envelope. KVS_E_UNAVAILABLE: it is not ready; KVS_E_NOMEM. */
 KVS_MUST_USE int
 seal_kms_seal(struct seal_kms *k, struct kvs_view context, struct kvs_view plain, struct buf *to);
 
-/* The key of an envelope is known, or will not be. False: the plugin has been asked for it, and
+/* True if the envelope's key is known or was refused. False: it was requested from the plugin, and
  * `changed` follows. */
 bool seal_kms_has_key(struct seal_kms *k, struct kvs_view envelope);
 
-/* Appends what is in an envelope. `ret_stale`: the plugin has another key now. KVS_E_AGAIN: the
- * plugin has been asked for its key, `changed` follows. KVS_E_PERMISSION: it refused, or the
- * envelope is none; KVS_E_NOMEM. */
+/* Appends the plain text of an envelope. `ret_stale`: the plugin now has another key. KVS_E_AGAIN:
+ * the key was requested from the plugin, and `changed` follows. KVS_E_PERMISSION: the plugin
+ * refused, or the envelope is invalid; KVS_E_NOMEM. */
 KVS_MUST_USE int seal_kms_open(struct seal_kms *k,
                                struct kvs_view context,
                                struct kvs_view envelope,

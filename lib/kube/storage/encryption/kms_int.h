@@ -1,5 +1,5 @@
-/* Inner parts of a KMS provider: kms.c has the key that seals, kms_seed.c those that open,
- * kms_metrics.c what is counted. */
+/* Internals of a KMS provider: kms.c has the seed for encryption, kms_seed.c the seeds for
+ * decryption, kms_metrics.c the metrics. */
 #ifndef KUBE_SEAL_KMS_INT_H
 #define KUBE_SEAL_KMS_INT_H
 
@@ -22,7 +22,7 @@ struct kms_times {
 
 enum kms_way { KMS_FROM_STORE, KMS_TO_STORE, KMS_WAY_COUNT };
 
-/* What happened with one of the plugin's keys. */
+/* Usage of one of the plugin's keys. */
 struct kms_key_use {
     uint8_t digest[KMS_DIGEST_BYTES]; /* of its ID */
     uint64_t count[KMS_WAY_COUNT];
@@ -32,7 +32,7 @@ struct kms_key_use {
 
 struct kms_counts {
     struct kms_times calls[KMS_METHOD_COUNT][RPC_STATUS_COUNT];
-    struct kms_key_use keys[KMS_KEY_IDS]; /* the last used first */
+    struct kms_key_use keys[KMS_KEY_IDS]; /* most recently used first */
     size_t n_keys;
     uint64_t misses; /* seeds that the plugin was asked for */
 };
@@ -73,21 +73,21 @@ struct kms_seed {
     struct seal_key key;
 };
 
-/* The seed of an envelope is known from now on. KVS_E_NOMEM. */
+/* Caches the seed of an envelope. KVS_E_NOMEM. */
 KVS_MUST_USE int
 kms_seed_add(struct seal_kms *k, const Kms__EncryptedObject *e, const struct seal_key *key);
-/* Those that were refused are asked for again. */
+/* Lets refused seeds be requested again. */
 void kms_seeds_retry(struct seal_kms *k);
 void kms_seeds_free(struct seal_kms *k);
 
 /* --- the provider --- */
 
-/* What seals. */
+/* The current seed for encryption. */
 struct kms_current {
     bool is_set;
     struct seal_key key;
     struct buf key_id;
-    struct buf envelope; /* all of it but the data, as it is stored */
+    struct buf envelope; /* as stored, without the data */
     uint64_t until_ms;
 };
 
@@ -100,16 +100,16 @@ struct seal_kms {
     struct kms_call call;
     struct kms_current current;
     struct seal_key next; /* being encrypted */
-    struct buf next_id;   /* of the plugin's key, as Status told it */
-    struct list seeds;    /* struct kms_seed.node, the last used first */
+    struct buf next_id;   /* of the plugin's key, from Status */
+    struct list seeds;    /* struct kms_seed.node, most recently used first */
     size_t n_seeds;
-    bool tried; /* the plugin has answered, or has not */
+    bool tried; /* the first call has ended */
     bool well;
-    bool told_unwell; /* in the log */
+    bool told_unwell; /* the failure was logged */
     struct kms_counts counts;
 };
 
-/* A call has failed, or its answer is not in order. */
+/* Records a failed call or an invalid response. */
 void kms_unwell(struct seal_kms *k, const char *why);
 
 #endif

@@ -14,7 +14,7 @@ static int envelope_note_order(const void *a, const void *b)
                         pbc_view((*(Kms__Annotation *const *)b)->key));
 }
 
-/* Their names are domains of several labels. */
+/* Annotation names must be fully qualified domain names. */
 static const char *envelope_check_notes(const Kms__EncryptedObject *e)
 {
     struct kube_name_messages messages;

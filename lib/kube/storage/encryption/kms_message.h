@@ -1,5 +1,5 @@
-/* What is said to a KMS plugin (k8s.io/kms, v2.KeyManagementService), and the envelope in which its
- * values are stored: the types generated from proto/plugins/kms.proto. */
+/* The messages of a KMS plugin (k8s.io/kms, v2.KeyManagementService) and the envelope of stored
+ * values, generated from proto/plugins/kms.proto. */
 #ifndef KUBE_SEAL_KMS_MESSAGE_H
 #define KUBE_SEAL_KMS_MESSAGE_H
 
@@ -7,12 +7,12 @@
 
 #include "kube/object/pbc/pbc.h"
 
-/* What the plugin has decrypted is a value's key (servers before 1.29), or a seed for seal_seed. */
+/* The plugin decrypts either a value's key (servers before 1.29) or a seed for seal_seed. */
 #define KMS_SOURCE_KEY  KMS__SOURCE_TYPE__AES_GCM_KEY
 #define KMS_SOURCE_SEED KMS__SOURCE_TYPE__HKDF_SHA256_XNONCE_AES_GCM_SEED
 
-/* Within the limits of the interface, which are those of stored envelopes, too: NULL, or what is
- * wrong. Puts the annotations in order. */
+/* Checks the API's limits, which also apply to stored envelopes, and sorts the annotations. Returns
+ * an error text, or NULL. */
 const char *kms_envelope_check(Kms__EncryptedObject *e);
 
 #endif

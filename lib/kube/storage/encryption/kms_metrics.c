@@ -32,7 +32,7 @@ void kms_count_call(struct kms_counts *c, enum kms_method method, unsigned statu
     t->sum_s += (double)ns / 1e9;
 }
 
-/* Moves the key to the front; the one that was not used for longest makes room. */
+/* Moves the key to the front, evicting the least recently used one if needed. */
 static struct kms_key_use *count_key(struct kms_counts *c, struct kvs_view key_id)
 {
     struct kms_key_use use = {0};
@@ -135,7 +135,7 @@ static void page_key_labels(
                    way);
 }
 
-/* One value of each key: `is_time` for the last use, else how many there were. */
+/* Writes one value per key: the time of the last use if `is_time`, else the number of uses. */
 static void page_keys(struct seal_kms *const *kms, size_t n, bool is_time, struct buf *to)
 {
     static const char *const ways[KMS_WAY_COUNT] = {

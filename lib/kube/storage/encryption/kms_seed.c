@@ -1,4 +1,4 @@
-/* The seeds of values that are stored: each is decrypted by the plugin once. */
+/* The cache of the seeds of stored values. The plugin decrypts each seed once. */
 #include <openssl/crypto.h>
 #include <openssl/evp.h>
 #include <string.h>
@@ -15,7 +15,7 @@ enum {
     UID_TEXT = 37,
 };
 
-/* --- which one -------------------------------------------------------------------------------- */
+/* --- lookup ----------------------------------------------------------------------------------- */
 
 static void seed_hash(EVP_MD_CTX *c, bool *ok, struct kvs_view part)
 {
@@ -26,7 +26,7 @@ static void seed_hash(EVP_MD_CTX *c, bool *ok, struct kvs_view part)
           EVP_DigestUpdate(c, part.len == 0 ? "" : part.data, part.len) == 1;
 }
 
-/* Of all that the plugin needs to decrypt it. */
+/* Hashes everything that the plugin needs to decrypt the seed. */
 static int seed_digest(const Kms__EncryptedObject *e, uint8_t *to)
 {
     EVP_MD_CTX *c = EVP_MD_CTX_new();
@@ -53,7 +53,7 @@ static void seed_free(struct seal_kms *k, struct kms_seed *s)
     kvs_free(s);
 }
 
-/* The one that was not used for longest goes, unless the plugin is working on it. */
+/* Evicts the least recently used seed, unless the plugin is decrypting it. */
 static void seed_make_room(struct seal_kms *k)
 {
     struct kms_seed *last = container_of(k->seeds.prev, struct kms_seed, node);
@@ -137,9 +137,9 @@ void kms_seeds_free(struct seal_kms *k)
     }
 }
 
-/* --- asking ----------------------------------------------------------------------------------- */
+/* --- requests to the plugin ------------------------------------------------------------------- */
 
-/* NULL, or what is wrong with the key that the plugin gave. */
+/* Returns an error text if the plugin's key is invalid, else NULL. */
 static const char *seed_take(struct kms_seed *s, struct kvs_view answer)
 {
     const Kms__DecryptResponse *a;
@@ -167,7 +167,7 @@ static const char *seed_take(struct kms_seed *s, struct kvs_view answer)
     return wrong;
 }
 
-/* What says that nobody answered, and not that the plugin would not. */
+/* True for statuses that mean no response, as opposed to a refusal. */
 static bool seed_is_lost(enum rpc_status status)
 {
     return status == RPC_UNAVAILABLE || status == RPC_DEADLINE_EXCEEDED || status == RPC_CANCELED;
@@ -245,7 +245,7 @@ seed_get(struct seal_kms *k, const Kms__EncryptedObject *e, const struct kms_see
                                         : KVS_E_PERMISSION;
 }
 
-/* --- opening ---------------------------------------------------------------------------------- */
+/* --- decrypting ------------------------------------------------------------------------------- */
 
 static int
 seed_envelope(struct arena *arena, struct kvs_view envelope, Kms__EncryptedObject **ret_e)

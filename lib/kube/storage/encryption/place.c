@@ -1,4 +1,4 @@
-/* Whose a key is. A rule names groups and resources; the store's keys have names of their own. */
+/* Maps a key of the store to its rule. Rules name groups and resources; keys have storage names. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -38,7 +38,7 @@ void seal_places_settle(struct kube_sealer *s)
     }
 }
 
-/* Negative: `key`, which is below the prefix, comes before the objects of the place. */
+/* Negative: `key`, without the prefix, sorts before the objects of the place. */
 static int place_compare(struct kvs_view key, const struct seal_place *p)
 {
     size_t len = strlen(p->storage);
@@ -59,7 +59,7 @@ static struct seal_rule *place_custom(const struct kube_sealer *s, struct kvs_vi
     const char *behind;
 
     if (resource == NULL || memchr(at, '.', (size_t)(resource - at)) == NULL) {
-        return NULL; /* no object: an allocated address, for example */
+        return NULL; /* not an object: an allocated address, for example */
     }
     resource++;
     behind = memchr(resource, '/', (size_t)(end - resource));

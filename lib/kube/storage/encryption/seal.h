@@ -1,11 +1,11 @@
-/* Objects encrypted in the store: what kube-apiserver's --encryption-provider-config says, and its
- * formats, so that either can read what the other has written.
+/* Encryption at rest (--encryption-provider-config), in kube-apiserver's formats, so that each
+ * server can read what the other has written. To seal is to encrypt; to open is to decrypt.
  *
  *   k8s:enc:aescbc:v1:KEY:...   aesgcm and secretbox likewise
  *   k8s:enc:kms:v2:PROVIDER:... a message with the data and the encrypted key (kms_message.h)
  *
- * Every value goes to the store through kube_seal, and comes from it through kube_unseal:
- * registry/store.c calls them. Loop thread. */
+ * registry/store.c passes every written value through kube_seal and every read value through
+ * kube_unseal. Loop thread. */
 #ifndef KUBE_SEAL_H
 #define KUBE_SEAL_H
 
@@ -22,35 +22,34 @@ struct kube_sealer_options {
     struct log *log;
     const char *path;   /* of the configuration; lives as long as the sealer */
     const char *prefix; /* of all keys, "/registry/"; likewise */
-    bool reloads;       /* a changed file is followed */
+    bool reloads;       /* reload the file when it changes */
 };
 
-/* Reads the configuration. KVS_E_INVALID and errors of the file, in words in `error`; KVS_E_NOMEM.
- */
+/* Reads the configuration. KVS_E_INVALID and file errors, described in `error`; KVS_E_NOMEM. */
 KVS_MUST_USE int kube_sealer_open(const struct kube_sealer_options *options,
                                   struct kube_sealer **ret_sealer,
                                   struct kvs_error *error);
-/* Nobody waits any more. NULL is allowed. */
+/* No wait may be pending. NULL is allowed. */
 void kube_sealer_free(struct kube_sealer *s);
 
 /* Values can be sealed and opened: every KMS provider has been asked for a key. */
 bool kube_sealer_is_ready(const struct kube_sealer *s);
-/* `cb` runs once, when that comes to be. */
+/* `cb` runs once, when the sealer becomes ready. */
 void kube_sealer_on_ready(struct kube_sealer *s, void (*cb)(void *ctx), void *ctx);
 
-/* --- values; a sealer of NULL stands for no configuration --- */
+/* --- values; a NULL sealer means no configuration --------------------------------------------- */
 
-/* What is to be stored under `key` for `plain`: itself, or appended to `to`. KVS_E_UNAVAILABLE: the
- * KMS provider does not answer; KVS_E_NOMEM. */
+/* Returns the value to store under `key`: `plain` itself, or its encryption appended to `to`.
+ * KVS_E_UNAVAILABLE: the KMS provider is unavailable; KVS_E_NOMEM. */
 KVS_MUST_USE int kube_seal(struct kube_sealer *s,
                            struct kvs_view key,
                            struct kvs_view plain,
                            struct buf *to,
                            struct kvs_view *ret_stored);
 
-/* What `stored` stands for: itself, or appended to `to`. `ret_stale`: it would be stored otherwise
- * now, so that it is written again even if nothing else changes. KVS_E_PERMISSION: no key opens it;
- * KVS_E_NOMEM. */
+/* Returns the plain text of `stored`: itself, or appended to `to`. `ret_stale`: it would now be
+ * encrypted differently, so write it again even if nothing else changes. KVS_E_PERMISSION: no key
+ * decrypts it; KVS_E_NOMEM. */
 KVS_MUST_USE int kube_unseal(struct kube_sealer *s,
                              struct kvs_view key,
                              struct kvs_view stored,
@@ -58,26 +57,26 @@ KVS_MUST_USE int kube_unseal(struct kube_sealer *s,
                              struct kvs_view *ret_plain,
                              bool *ret_stale);
 
-/* True if kube_unseal may be called now. Else a KMS provider has been asked for the key: see
- * below. */
+/* True if kube_unseal may be called now. Otherwise the key was requested from a KMS provider; see
+ * kube_sealer_wait. */
 bool kube_sealer_has_key(struct kube_sealer *s, struct kvs_view key, struct kvs_view stored);
 
-/* Caller's storage; `cb` runs once, and may wait again. */
+/* Allocated by the caller; `cb` runs once, and may wait again. */
 struct kube_seal_wait {
     struct list node;
     void (*cb)(struct kube_seal_wait *w);
 };
 
-/* Until a KMS provider has answered. */
+/* Waits until a KMS provider has responded. */
 void kube_sealer_wait(struct kube_sealer *s, struct kube_seal_wait *w);
-/* Until values may be opened that could not be: there are other keys, or a KMS provider is back. */
+/* Waits until failed decryptions may succeed: the keys have changed, or a KMS provider is back. */
 void kube_sealer_await_keys(struct kube_sealer *s, struct kube_seal_wait *w);
-/* Harmless if it has run, or was never begun (all zero). */
+/* Harmless if the wait has ended or was never started (all zero). */
 void kube_seal_wait_cancel(struct kube_seal_wait *w);
 
-/* --- how it is --- */
+/* --- health ----------------------------------------------------------------------------------- */
 
-/* There is something to be told by the next one: KMS providers, now or after a reload. */
+/* True if the next function applies: there are KMS providers, now or after a reload. */
 bool kube_sealer_has_health(const struct kube_sealer *s);
 bool kube_sealer_is_well(const struct kube_sealer *s);
 void kube_sealer_metrics(const struct kube_sealer *s, struct buf *to);

@@ -1,6 +1,6 @@
-/* A configuration is taken into use when its KMS providers have a key to seal with, so that a
- * reload does not stop writes. The first one does not wait for that: a plugin may be a pod that
- * this very server has to start. */
+/* A reloaded configuration takes effect when its KMS providers have a key, so that a reload does
+ * not stop writes. The first one takes effect at once: a plugin may be a pod that needs this server
+ * in order to start. */
 #include <openssl/evp.h>
 #include <stdio.h>
 #include <string.h>
@@ -13,7 +13,7 @@
 
 enum { RELOAD_MS = 10000, FILE_BYTES_MAX = 1 << 20 };
 
-/* --- who waits -------------------------------------------------------------------------------- */
+/* --- waiters ---------------------------------------------------------------------------------- */
 
 static void sealer_wake(struct list *waits)
 {
@@ -84,7 +84,7 @@ static void sealer_drop(struct seal_config *config, const struct seal_config *ot
     seal_config_free(config);
 }
 
-/* One that is the same before and after a reload goes on, with all keys that it has. */
+/* A provider that a reload does not change is kept, with its cached keys. */
 static int sealer_open_kms(struct kube_sealer *s, struct seal_provider *p)
 {
     const struct seal_kms_options o = sealer_kms_options(s, p);
@@ -174,7 +174,7 @@ static int sealer_prepare(struct kube_sealer *s, struct seal_config *config)
     return 0;
 }
 
-/* `ret_same`: the file is as it was. */
+/* `ret_same`: the file is unchanged. */
 static int sealer_read(struct kube_sealer *s, bool *ret_same, struct kvs_error *error)
 {
     uint8_t digest[SEAL_DIGEST_BYTES];
@@ -218,7 +218,7 @@ static void sealer_reload(struct loop_timer *t)
     }
 }
 
-/* --- the face --------------------------------------------------------------------------------- */
+/* --- interface -------------------------------------------------------------------------------- */
 
 int kube_sealer_open(const struct kube_sealer_options *options,
                      struct kube_sealer **ret_sealer,

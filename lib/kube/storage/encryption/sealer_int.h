@@ -1,5 +1,5 @@
-/* Inner parts of a sealer: sealer.c has its life, value.c what is done with values, place.c whose
- * they are. */
+/* Internals of a sealer: sealer.c has its lifecycle, value.c encrypts and decrypts, place.c finds
+ * the rule for a key. */
 #ifndef KUBE_SEALER_INT_H
 #define KUBE_SEALER_INT_H
 
@@ -15,7 +15,7 @@ struct seal_place {
     struct seal_rule *rule; /* of the configuration that is in use; NULL: none */
 };
 
-/* Values, by what became of them. */
+/* Counts of values, by result. */
 struct seal_count {
     uint64_t ok;
     uint64_t failed;
@@ -26,10 +26,10 @@ enum { SEAL_DIGEST_BYTES = 32 };
 struct kube_sealer {
     struct kube_sealer_options options;
     struct seal_config *config; /* in use; NULL: not yet */
-    struct seal_config *next;   /* its KMS providers are being asked; NULL: there is none */
+    struct seal_config *next;   /* waits for its KMS providers; NULL: none */
     void (*ready_cb)(void *ctx);
     void *ready_ctx;
-    struct seal_place *places; /* by storage */
+    struct seal_place *places; /* sorted by storage name */
     size_t n_places;
     struct loop_timer reload;
     uint8_t digest[SEAL_DIGEST_BYTES]; /* of the file that was read last */

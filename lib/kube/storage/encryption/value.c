@@ -1,5 +1,5 @@
-/* Values to the store and from it: the first provider seals, and all are tried in turn. A prefix
- * names the one that can open a value, but several may have the same. */
+/* Encrypts with the first provider, and tries all in turn to decrypt. A value's prefix names its
+ * provider, but several providers may have the same prefix. */
 #include <string.h>
 
 #include "base/attr.h"
@@ -46,7 +46,7 @@ static bool value_is_sealed(struct kvs_view value)
     return value_skip(&value, VIEW_LITERAL(sealed_prefix));
 }
 
-/* --- to the store ----------------------------------------------------------------------------- */
+/* --- encrypting ------------------------------------------------------------------------------- */
 
 static int value_seal(const struct seal_provider *p,
                       struct kvs_view key,
@@ -86,9 +86,9 @@ int kube_seal(struct kube_sealer *s,
     return err;
 }
 
-/* --- from the store --------------------------------------------------------------------------- */
+/* --- decrypting ------------------------------------------------------------------------------- */
 
-/* Behind the provider's prefix. KVS_E_PERMISSION: none of its keys. */
+/* The value is without the provider's prefix. KVS_E_PERMISSION: none of its keys decrypts it. */
 static int value_open_keys(const struct seal_provider *p,
                            struct kvs_view key,
                            struct kvs_view stored,
@@ -108,7 +108,7 @@ static int value_open_keys(const struct seal_provider *p,
     return err;
 }
 
-/* KVS_E_PERMISSION: it is not this provider's. */
+/* KVS_E_PERMISSION: this provider cannot decrypt it. */
 static int value_open(const struct seal_provider *p,
                       struct kvs_view key,
                       struct kvs_view stored,
