@@ -10,8 +10,8 @@
  *
  * All functions append to `to`. KVS_E_NOMEM. Decrypting returns KVS_E_PERMISSION and leaves `to`
  * unchanged if the value was not encrypted with this key and context. Any thread. */
-#ifndef KUBE_SEAL_CIPHER_H
-#define KUBE_SEAL_CIPHER_H
+#ifndef KUBE_ENCRYPTION_CIPHER_H
+#define KUBE_ENCRYPTION_CIPHER_H
 
 #include "base/attr.h"
 #include "base/buf.h"

@@ -1,7 +1,7 @@
 /* An EncryptionConfiguration (apiserver.config.k8s.io/v1): which resources are encrypted in the
  * store, and how. Constant once it is read, except for the providers' `kms`. Any thread. */
-#ifndef KUBE_SEAL_CONFIG_H
-#define KUBE_SEAL_CONFIG_H
+#ifndef KUBE_ENCRYPTION_CONFIG_H
+#define KUBE_ENCRYPTION_CONFIG_H
 
 #include "base/arena.h"
 #include "base/attr.h"

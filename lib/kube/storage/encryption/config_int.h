@@ -1,7 +1,7 @@
 /* Shared by the parsers of a configuration: config.c for the file and its rules, config_provider.c
  * for providers. */
-#ifndef KUBE_SEAL_CONFIG_INT_H
-#define KUBE_SEAL_CONFIG_INT_H
+#ifndef KUBE_ENCRYPTION_CONFIG_INT_H
+#define KUBE_ENCRYPTION_CONFIG_INT_H
 
 #include "kube/object/json/json.h"
 #include "kube/object/meta/field_error.h"

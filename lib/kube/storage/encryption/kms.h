@@ -9,8 +9,8 @@
  * encryption fails until the plugin responds again. Values with other seeds, from other servers,
  * can be decrypted once the plugin has decrypted the seed: one call per seed, not per value. Loop
  * thread. */
-#ifndef KUBE_SEAL_KMS_H
-#define KUBE_SEAL_KMS_H
+#ifndef KUBE_ENCRYPTION_KMS_H
+#define KUBE_ENCRYPTION_KMS_H
 
 #include "base/buf.h"
 #include "base/log.h"

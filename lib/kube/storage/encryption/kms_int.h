@@ -1,7 +1,7 @@
 /* Internals of a KMS provider: kms.c has the seed for encryption, kms_seed.c the seeds for
  * decryption, kms_metrics.c the metrics. */
-#ifndef KUBE_SEAL_KMS_INT_H
-#define KUBE_SEAL_KMS_INT_H
+#ifndef KUBE_ENCRYPTION_KMS_INT_H
+#define KUBE_ENCRYPTION_KMS_INT_H
 
 #include "kube/storage/encryption/cipher.h"
 #include "kube/storage/encryption/kms.h"

@@ -1,7 +1,7 @@
 /* The messages of a KMS plugin (k8s.io/kms, v2.KeyManagementService) and the envelope of stored
  * values, generated from proto/plugins/kms.proto. */
-#ifndef KUBE_SEAL_KMS_MESSAGE_H
-#define KUBE_SEAL_KMS_MESSAGE_H
+#ifndef KUBE_ENCRYPTION_KMS_MESSAGE_H
+#define KUBE_ENCRYPTION_KMS_MESSAGE_H
 
 #include <kms.pb-c.h>
 

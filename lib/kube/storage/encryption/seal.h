@@ -6,8 +6,8 @@
  *
  * registry/store.c passes every written value through kube_seal and every read value through
  * kube_unseal. Loop thread. */
-#ifndef KUBE_SEAL_H
-#define KUBE_SEAL_H
+#ifndef KUBE_ENCRYPTION_SEAL_H
+#define KUBE_ENCRYPTION_SEAL_H
 
 #include <stdbool.h>
 

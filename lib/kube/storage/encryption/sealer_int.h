@@ -1,7 +1,7 @@
 /* Internals of a sealer: sealer.c has its lifecycle, value.c encrypts and decrypts, place.c finds
  * the rule for a key. */
-#ifndef KUBE_SEALER_INT_H
-#define KUBE_SEALER_INT_H
+#ifndef KUBE_ENCRYPTION_SEALER_INT_H
+#define KUBE_ENCRYPTION_SEALER_INT_H
 
 #include "kube/object/schema/resource.h"
 #include "kube/storage/encryption/config.h"
