@@ -115,7 +115,7 @@ static int escalation_refuse(struct escalation *e)
     buf_append_str(&text, "]) is attempting to grant RBAC permissions not currently held:\n");
     rbac_missing_write(&e->missing, &text);
     if (e->missing.too_many) {
-        buf_append_str(&text, "\nand more than can be looked at");
+        buf_append_str(&text, "\nand more that are not listed");
     }
     if (!text.failed) {
         kube_status_forbidden(e->status, e->resource, e->name, "%.*s", (int)text.len,
@@ -285,7 +285,7 @@ int kube_escalation_check(struct kube_authorizer *a,
                            .namespace = namespace,
                            .name = kube_meta_name(object),
                            .status = status};
-    bool role = strstr(resource->plural, "roles") != NULL;
+    bool role = resource->id == KUBE_RES_ROLE || resource->id == KUBE_RES_CLUSTER_ROLE;
     int err;
 
     if (resource->custom != NULL || strcmp(resource->group, "rbac.authorization.k8s.io") != 0 ||

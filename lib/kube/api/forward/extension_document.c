@@ -1,7 +1,7 @@
-/* What an extension server says of its kinds, for our OpenAPI documents. It is asked after a check
- * that it has passed, and again after some minutes; until then, and while it is away, what it has
- * said counts. */
+/* Fetches an extension server's OpenAPI document after a successful check, and again every few
+ * minutes. The last document stays in use meanwhile, also while the server is unavailable. */
 #include "base/alloc.h"
+#include "base/assert.h"
 #include "base/attr.h"
 #include "base/checksum.h"
 #include "base/view.h"
@@ -35,10 +35,11 @@ static void document_answered(struct api_exchange *a, const char *failure)
     struct api_extension *e = container_of(a, struct api_extension, asking);
     struct api_extensions *x = e->set;
 
+    kvs_assert(e->is_asked && x->n_checks > 0);
     e->is_asked = false;
     x->n_checks--;
     if (failure == NULL && a->code == 200 && !e->gone) {
-        failure = document_take(e) != 0 ? "it is no OpenAPI v2" : NULL;
+        failure = document_take(e) != 0 ? "not an OpenAPI v2 document" : NULL;
         e->document_ms = loop_now_ms(x->api->loop);
     }
     if (failure != NULL && !e->gone) {
@@ -53,7 +54,7 @@ static void document_answered(struct api_exchange *a, const char *failure)
     }
 }
 
-/* The next check tries again what could not be asked for. */
+/* If the request cannot be started, the next check retries it. */
 void extension_ask_document(struct api_extension *e)
 {
     struct api_extensions *x = e->set;

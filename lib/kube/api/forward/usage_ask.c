@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "base/assert.h"
 #include "base/view.h"
 #include "kube/object/json/json.h"
 #include "kube/api/relay/kubelet.h"
@@ -12,10 +13,10 @@
 enum {
     ASKED_MAX = 64, /* kubelets at a time */
     FRESH_MS = 5 * 1000,
-    OLD_MS = 60 * 1000, /* the CPU use of so long ago says little of now */
+    OLD_MS = 60 * 1000, /* an older sample is useless for the current CPU rate */
     REST_MS = 1000,
     ANSWER_MS = 5 * 1000,
-    FAILED_MS = 15 * 1000, /* a kubelet that does not answer is left alone for so long */
+    FAILED_MS = 15 * 1000, /* a kubelet that did not respond is not queried for this long */
     KEPT_MS = 120 * 1000,
     SWEEP_MS = 60 * 1000,
     BODY_MAX = 8 << 20,
@@ -27,7 +28,7 @@ static const size_t bytes_max = (size_t)128 << 20;
 enum usage_state {
     IDLE,
     QUEUED,  /* in usage->queue */
-    ASKED,   /* `exchange` is under way; `timer` ends it */
+    ASKED,   /* `exchange` is in progress; `timer` ends it */
     RESTING, /* until `timer` */
 };
 
@@ -47,10 +48,10 @@ struct usage_node {
     struct buf body;
     unsigned code;
     bool is_second;       /* of two pages */
-    uint64_t told_ms;     /* the page; loop's time, as the others */
-    uint64_t failed_ms;   /* it did not answer, and has not since; 0: it did */
-    uint64_t wanted_ms;   /* by anybody, last */
-    struct kvs_view name; /* behind the struct */
+    uint64_t told_ms;     /* of the page; loop time, like the others */
+    uint64_t failed_ms;   /* of the last failure; 0: it has responded since */
+    uint64_t wanted_ms;   /* of the last request for it */
+    struct kvs_view name; /* stored after the struct */
 };
 
 struct api_usage {
@@ -67,7 +68,10 @@ struct api_usage {
 
 static void node_forget_page(struct usage_node *n)
 {
-    n->usage->bytes -= n->page == NULL ? 0 : usage_page_bytes(n->page);
+    size_t bytes = n->page == NULL ? 0 : usage_page_bytes(n->page);
+
+    kvs_assert(n->usage->bytes >= bytes);
+    n->usage->bytes -= bytes;
     usage_page_free(n->page);
     n->page = NULL;
 }
@@ -90,6 +94,7 @@ static void usage_on_sweep(struct loop_timer *t)
 
     while ((n = kube_keymap_next(&u->nodes, &at, &name)) != NULL) {
         if (n->state == IDLE && now_ms >= n->wanted_ms + KEPT_MS) {
+            kvs_assert(list_empty(&n->waiters));
             (void)kube_keymap_remove(&u->nodes, name);
             node_free(n);
             at = kube_keymap_seek(&u->nodes, view_make("", 0));
@@ -134,11 +139,11 @@ static struct usage_node *usage_node_of(struct api_usage *u, struct kvs_view nam
     return n;
 }
 
-/* --- asking ----------------------------------------------------------------------------------- */
+/* --- querying --------------------------------------------------------------------------------- */
 
 static void usage_ask_next(struct api_usage *u);
 
-/* There will be no more for now. A waiter's callback may end the API server. */
+/* Ends the query and wakes the waiters. A waiter's callback may stop the API server. */
 static void node_settle(struct usage_node *n)
 {
     struct list waiters;
@@ -151,21 +156,22 @@ static void node_settle(struct usage_node *n)
     while ((node = list_pop_front(&waiters)) != NULL) {
         struct api_usage_wait *w = list_entry(node, struct usage_waiter, node)->wait;
 
+        kvs_assert(w->n > 0);
         if (--w->n == 0) {
             w->cb(w);
         }
     }
 }
 
-/* What it has told lately stays good. */
+/* A recent page stays valid. */
 static void node_fail(struct usage_node *n, const char *why)
 {
     uint64_t now_ms = loop_now_ms(n->usage->api->loop);
     char name[300];
 
     (void)snprintf(name, sizeof name, "%.*s", (int)n->name.len, (const char *)n->name.data);
-    log_warn(n->usage->api->log, "no CPU and memory figures from a kubelet", LOG_STR("node", name),
-             LOG_STR("error", why));
+    log_warn(n->usage->api->log, "cannot get CPU and memory metrics from a kubelet",
+             LOG_STR("node", name), LOG_STR("error", why));
     n->failed_ms = now_ms;
     if (now_ms >= n->told_ms + OLD_MS) {
         node_forget_page(n);
@@ -175,11 +181,12 @@ static void node_fail(struct usage_node *n, const char *why)
 
 static void node_enqueue(struct usage_node *n)
 {
+    kvs_assert(n->state == RESTING && list_empty(&n->queued));
     n->state = QUEUED;
     list_push_back(&n->usage->queue, &n->queued);
 }
 
-/* A whole answer has come. */
+/* The whole response has arrived. */
 static void node_read(struct usage_node *n)
 {
     struct api_usage *u = n->usage;
@@ -194,7 +201,7 @@ static void node_read(struct usage_node *n)
     node_forget_page(n);
     if (u->bytes + usage_page_bytes(page) > bytes_max) {
         usage_page_free(page);
-        node_fail(n, "the figures of other nodes take all the memory that there is for them");
+        node_fail(n, "the memory limit for node metrics is reached");
         return;
     }
     n->page = page;
@@ -223,7 +230,7 @@ static void node_on_data(void *ctx, struct kvs_view data)
     struct usage_node *n = ctx;
 
     if (n->body.len + data.len > BODY_MAX) {
-        rpc_exchange_cut(n->exchange, "the answer is too long");
+        rpc_exchange_cut(n->exchange, "the response is too large");
     } else {
         buf_append_view(&n->body, data);
     }
@@ -240,6 +247,7 @@ static void node_on_end(void *ctx, int err, const char *text)
     struct api_usage *u = n->usage;
     char status[64];
 
+    kvs_assert(n->state == ASKED && u->n_asked > 0);
     n->exchange = NULL;
     u->n_asked--;
     loop_timer_stop(&n->timer);
@@ -256,7 +264,7 @@ static void node_on_end(void *ctx, int err, const char *text)
     api_close_if_unused(u->api);
 }
 
-/* The address is that of now. KVS_E_INVALID with the status set, KVS_E_NOMEM. */
+/* Looks up the node's current address. KVS_E_INVALID with the status set, KVS_E_NOMEM. */
 static int node_find(struct usage_node *n, struct net_addr *ret, struct kube_status *status)
 {
     const struct kube_json_limits limits = {SIZE_MAX, KUBE_JSON_DEPTH_MAX};
@@ -310,6 +318,7 @@ static void node_ask(struct usage_node *n)
     struct net_addr target;
     int err;
 
+    kvs_assert(n->state == QUEUED);
     if (n->usage->stopping) {
         node_settle(n);
         return;
@@ -347,16 +356,16 @@ static void node_on_timer(struct loop_timer *t)
     struct usage_node *n = container_of(t, struct usage_node, timer);
 
     if (n->state == ASKED) {
-        rpc_exchange_cut(n->exchange, "no answer in time");
+        rpc_exchange_cut(n->exchange, "the request timed out");
     } else {
         node_enqueue(n);
         usage_ask_next(n->usage);
     }
 }
 
-/* --- wanting ---------------------------------------------------------------------------------- */
+/* --- requests for metrics --------------------------------------------------------------------- */
 
-/* What is there will do. */
+/* True if no new query is needed. */
 static bool node_has_told(const struct usage_node *n, uint64_t now_ms)
 {
     if (n->state != IDLE) {
@@ -390,7 +399,7 @@ int api_usage_ask(struct api_usage *u, struct kvs_view node, struct api_usage_wa
         if (now_ms >= n->told_ms + OLD_MS) {
             node_forget_page(n);
         }
-        n->state = RESTING; /* for no time: nobody's callback runs inside this call */
+        n->state = RESTING; /* briefly, so that no callback runs inside this call */
         loop_timer_start(&n->timer, 1);
     }
     return 0;
@@ -403,7 +412,7 @@ const struct usage_page *api_usage_page(const struct api_usage *u, struct kvs_vi
     return n == NULL ? NULL : n->page;
 }
 
-/* --- life ------------------------------------------------------------------------------------- */
+/* --- lifecycle -------------------------------------------------------------------------------- */
 
 int api_usage_new(struct kube_api *api, struct api_usage **ret_usage)
 {

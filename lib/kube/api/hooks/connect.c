@@ -1,6 +1,5 @@
-/* Streams and proxies at admission: what a client asks for in the query is an object there, as
- * PodExecOptions. What a webhook changes in it has no effect: the query goes on as it came. */
-#include <string.h>
+/* Admission of streams and proxies. Webhooks see the query as an object such as PodExecOptions.
+ * Their changes to it have no effect: the query is forwarded as it came. */
 
 #include "base/assert.h"
 #include "base/view.h"
@@ -20,19 +19,19 @@ static const char *options_kind(const struct kube_route *route)
 {
     static const struct {
         enum kube_subresource sub;
-        const char *resource;
+        enum kube_resource_id id;
         const char *options;
     } kinds[] = {
-        {KUBE_SUB_EXEC, "Pod", "PodExecOptions"},
-        {KUBE_SUB_ATTACH, "Pod", "PodAttachOptions"},
-        {KUBE_SUB_PORTFORWARD, "Pod", "PodPortForwardOptions"},
-        {KUBE_SUB_PROXY, "Pod", "PodProxyOptions"},
-        {KUBE_SUB_PROXY, "Node", "NodeProxyOptions"},
-        {KUBE_SUB_PROXY, "Service", "ServiceProxyOptions"},
+        {KUBE_SUB_EXEC, KUBE_RES_POD, "PodExecOptions"},
+        {KUBE_SUB_ATTACH, KUBE_RES_POD, "PodAttachOptions"},
+        {KUBE_SUB_PORTFORWARD, KUBE_RES_POD, "PodPortForwardOptions"},
+        {KUBE_SUB_PROXY, KUBE_RES_POD, "PodProxyOptions"},
+        {KUBE_SUB_PROXY, KUBE_RES_NODE, "NodeProxyOptions"},
+        {KUBE_SUB_PROXY, KUBE_RES_SERVICE, "ServiceProxyOptions"},
     };
     size_t i = 0;
 
-    while (kinds[i].sub != route->sub || strcmp(kinds[i].resource, route->resource->kind) != 0) {
+    while (kinds[i].sub != route->sub || kinds[i].id != route->resource->id) {
         i++;
         kvs_assert(i < ARRAY_LEN(kinds));
     }
@@ -66,7 +65,7 @@ static void put_option(struct kube_edit *e,
     }
 }
 
-/* What is behind the proxy, with its slash. */
+/* The path after "proxy", with its slash. */
 static void put_path(struct kube_edit *e, yyjson_mut_val *options, struct api_call *c)
 {
     struct kvs_view path = rpc_call_path(c->call);
@@ -143,7 +142,7 @@ void api_connect(struct api_relay *r)
     k->relay = r;
     api_request_init(r->call, &k->request);
     api_hooks_ask(r->call, &k->request);
-    if (k->request.hook == NULL) { /* nobody wants to know */
+    if (k->request.hook == NULL) { /* no webhooks or policies */
         kube_request_fini(&k->request);
         api_relay_admitted(r);
         return;

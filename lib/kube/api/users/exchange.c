@@ -8,7 +8,7 @@
 
 enum { ANSWER_MAX = 8 << 20 };
 
-/* Colons inside of brackets are an address's. */
+/* Colons inside brackets belong to an IPv6 address. */
 static bool host_has_port(struct kvs_view host)
 {
     const char *at = host.data;
@@ -79,7 +79,7 @@ static void exchange_on_data(void *ctx, struct kvs_view data)
     struct api_exchange *x = ctx;
 
     if (x->body.len + data.len > ANSWER_MAX) {
-        rpc_exchange_cut(x->connection, "the answer is too long");
+        rpc_exchange_cut(x->connection, "the response is too large");
         return;
     }
     buf_append_view(&x->body, data);

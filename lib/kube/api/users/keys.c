@@ -13,7 +13,7 @@
 enum {
     FETCH_TIMEOUT_MS = 30000,
     PAUSE_MS = 10000,     /* between two fetches */
-    REFRESH_MS = 3600000, /* keys that the issuer has withdrawn end then */
+    REFRESH_MS = 3600000, /* keys that the issuer has withdrawn expire then */
 };
 
 struct api_keys {
@@ -24,7 +24,7 @@ struct api_keys {
     struct loop_timer timer; /* until the next fetch */
     struct buf place;        /* URL of the keys; empty: not known */
     bool is_asking;
-    bool asks_for_keys; /* not for their place */
+    bool asks_for_keys; /* false: fetching the discovery document */
     bool is_released;
     uint64_t ended_ms; /* of the last fetch; 0: there was none */
     struct jws_key_set *set;
@@ -80,7 +80,7 @@ static int keys_ask(struct api_keys *k, struct kvs_view url)
     return err == 0 ? api_exchange_start(&k->exchange, &o) : err;
 }
 
-/* Where the keys are, by the issuer's configuration. NULL: known. */
+/* Reads jwks_uri from the discovery document. Returns an error text, or NULL. */
 static const char *keys_read_place(struct api_keys *k)
 {
     const struct kube_json_limits limits = kube_json_limits_default();
@@ -90,14 +90,14 @@ static const char *keys_read_place(struct api_keys *k)
     yyjson_mut_val *root;
 
     if (kube_json_read(buf_view(&k->exchange.body), &limits, kube_json_heap(), &doc, NULL) != 0) {
-        return "its configuration is no JSON";
+        return "the discovery document is not valid JSON";
     }
     root = yyjson_mut_doc_get_root(doc);
     place = kube_json_get_str(root, "jwks_uri");
     if (!kube_json_is(root, "issuer", k->issuer->url)) {
-        failure = "its configuration is of another issuer";
+        failure = "the discovery document names a different issuer";
     } else if (place.len == 0) {
-        failure = "its configuration has no jwks_uri";
+        failure = "the discovery document has no jwks_uri";
     }
     buf_clear(&k->place);
     buf_append_view(&k->place, place);
@@ -110,7 +110,7 @@ static const char *keys_read_set(struct api_keys *k)
     struct jws_key_set *set;
 
     if (jws_key_set_read(buf_view(&k->exchange.body), &set) != 0) {
-        return "its keys are no JSON web key set";
+        return "the response is not a JSON Web Key Set";
     }
     jws_key_set_free(k->set);
     k->set = set;
@@ -136,7 +136,7 @@ static void keys_answered(struct api_exchange *x, const char *failure)
         if (keys_ask(k, buf_view(&k->place)) == 0) {
             return;
         }
-        failure = "the jwks_uri of its configuration is no https URL";
+        failure = "jwks_uri in the discovery document is not an https URL";
     }
     keys_settled(k, failure);
 }
@@ -181,7 +181,7 @@ int api_keys_new(struct kube_api *api,
         keys_end(k);
         return err;
     }
-    loop_timer_start(&k->timer, 0); /* the server may not come to be */
+    loop_timer_start(&k->timer, 0); /* the server's start may still fail */
     *ret_keys = k;
     return 0;
 }
@@ -197,7 +197,7 @@ void api_keys_free(struct api_keys *k)
     }
     k->is_released = true;
     loop_timer_stop(&k->timer);
-    api_exchange_cut(&k->exchange, "its configuration has changed");
+    api_exchange_cut(&k->exchange, "the issuer's configuration has changed");
 }
 
 static bool keys_may_fetch(const struct api_keys *k)

@@ -4,9 +4,8 @@
  * on its way; if it does not come, the server is asked how far it is. */
 #include "kube/storage/client/client_https.h"
 
-#include <string.h>
-
 #include "base/alloc.h"
+#include "base/assert.h"
 #include "base/view.h"
 #include "kube/object/cache/definitions.h"
 #include "kube/storage/client/accounts.h"
@@ -127,6 +126,7 @@ static void follow_loaded(void *ctx, uint64_t revision)
     if (f->cache->resource->custom != NULL) {
         return; /* nobody waits for them to begin */
     }
+    kvs_assert(f->client->n_unloaded > 0);
     if (--f->client->n_unloaded == 0 && f->client->ready_cb != NULL) {
         loop_task_post(f->client->loop, &f->client->ready);
     }
@@ -265,8 +265,7 @@ static struct kube_cache *https_cache(struct kube_client *client,
     for (size_t i = 0; i < c->n_follows; i++) {
         const struct kube_resource *followed = c->follows[i].cache->resource;
 
-        if (followed == resource || (followed->storage != NULL && resource->storage != NULL &&
-                                     strcmp(followed->storage, resource->storage) == 0)) {
+        if (followed->id == resource->id) {
             return c->follows[i].cache;
         }
     }

@@ -264,6 +264,11 @@ static int reflect_on_refusal(struct kube_reflect *r)
 
 static int reflect_on_cut(struct kube_reflect *r, enum cut_result result)
 {
+    bool has_list = r->outcome == OUTCOME_PAGE || r->outcome == OUTCOME_LISTED;
+
+    if (has_list && (result == CUT_ITEM || result == CUT_END)) {
+        return KVS_E_MALFORMED; /* a second document in the same response */
+    }
     switch (result) {
     case CUT_MORE:
         return 0;
@@ -295,7 +300,8 @@ static void reflect_on_unserved(struct kube_reflect *r)
 {
     if (!r->unserved) {
         r->unserved = true;
-        log_warn(r->log, "the API server does not serve a resource; what needs it does not run",
+        log_warn(r->log,
+                 "the API server does not serve a resource; features that need it are disabled",
                  LOG_STR("resource", r->resource->plural), LOG_STR("group", r->resource->group));
         r->ops->unserved(r->ctx);
         r->ops->wake(r->ctx);
@@ -358,7 +364,10 @@ static void reflect_pause(struct kube_reflect *r)
 
 static void reflect_resume(struct loop_timer *t)
 {
-    reflect_start(container_of(t, struct kube_reflect, pause));
+    struct kube_reflect *r = container_of(t, struct kube_reflect, pause);
+
+    kvs_assert(r->state == REFLECT_PAUSED);
+    reflect_start(r);
 }
 
 /* A revision that the server does not take (too old, or of another life of the store) is mended by
@@ -378,6 +387,7 @@ static void reflect_on_done(struct rpc_client_call *call,
     struct kube_reflect *r = container_of(call, struct kube_reflect, request.call);
 
     (void)response;
+    kvs_assert(r->state != REFLECT_PAUSED);
     if (r->state == REFLECT_CLOSED) {
         reflect_free(r);
         return;
@@ -553,6 +563,7 @@ void kube_reflect_close(struct kube_reflect *r)
     if (r == NULL) {
         return;
     }
+    kvs_assert(r->state != REFLECT_CLOSED);
     under_way = r->state != REFLECT_PAUSED;
     r->state = REFLECT_CLOSED;
     loop_timer_stop(&r->pause);

@@ -14,7 +14,7 @@ static int envelope_note_order(const void *a, const void *b)
                         pbc_view((*(Kms__Annotation *const *)b)->key));
 }
 
-/* Their names are domains of several labels. */
+/* Annotation names must be fully qualified domain names. */
 static const char *envelope_check_notes(const Kms__EncryptedObject *e)
 {
     struct kube_name_messages messages;
@@ -36,13 +36,13 @@ const char *kms_envelope_check(Kms__EncryptedObject *e)
 {
     if (e->encrypted_dek_source_type != KMS_SOURCE_KEY &&
         e->encrypted_dek_source_type != KMS_SOURCE_SEED) {
-        return "the kind of its key is unknown";
+        return "the key source type is unknown";
     }
     if (e->encrypted_dek_source.len == 0 || e->encrypted_dek_source.len > SOURCE_MAX) {
-        return "its encrypted key is empty or longer than 1 kB";
+        return "the encrypted key is empty or longer than 1 kB";
     }
     if (e->key_id.len == 0 || e->key_id.len > KEY_ID_MAX) {
-        return "its key ID is empty or longer than 1 kB";
+        return "the key ID is empty or longer than 1 kB";
     }
     if (e->n_annotations > 1) {
         qsort(e->annotations, e->n_annotations, sizeof(Kms__Annotation *), envelope_note_order);

@@ -1,4 +1,4 @@
-/* The seeds of values that are stored: each is decrypted by the plugin once. */
+/* The cache of the seeds of stored values. The plugin decrypts each seed once. */
 #include <openssl/crypto.h>
 #include <openssl/evp.h>
 #include <string.h>
@@ -15,7 +15,7 @@ enum {
     UID_TEXT = 37,
 };
 
-/* --- which one -------------------------------------------------------------------------------- */
+/* --- lookup ----------------------------------------------------------------------------------- */
 
 static void seed_hash(EVP_MD_CTX *c, bool *ok, struct kvs_view part)
 {
@@ -26,7 +26,7 @@ static void seed_hash(EVP_MD_CTX *c, bool *ok, struct kvs_view part)
           EVP_DigestUpdate(c, part.len == 0 ? "" : part.data, part.len) == 1;
 }
 
-/* Of all that the plugin needs to decrypt it. */
+/* Hashes everything that the plugin needs to decrypt the seed. */
 static int seed_digest(const Kms__EncryptedObject *e, uint8_t *to)
 {
     EVP_MD_CTX *c = EVP_MD_CTX_new();
@@ -53,7 +53,7 @@ static void seed_free(struct seal_kms *k, struct kms_seed *s)
     kvs_free(s);
 }
 
-/* The one that was not used for longest goes, unless the plugin is working on it. */
+/* Evicts the least recently used seed, unless the plugin is decrypting it. */
 static void seed_make_room(struct seal_kms *k)
 {
     struct kms_seed *last = container_of(k->seeds.prev, struct kms_seed, node);
@@ -137,20 +137,20 @@ void kms_seeds_free(struct seal_kms *k)
     }
 }
 
-/* --- asking ----------------------------------------------------------------------------------- */
+/* --- requests to the plugin ------------------------------------------------------------------- */
 
-/* NULL, or what is wrong with the key that the plugin gave. */
+/* Returns an error text if the plugin's key is invalid, else NULL. */
 static const char *seed_take(struct kms_seed *s, struct kvs_view answer)
 {
     const Kms__DecryptResponse *a;
     struct arena arena;
-    const char *wrong = "it decrypted a key of a length that keys do not have";
+    const char *wrong = "the decrypted key has an invalid length";
     size_t len;
 
     arena_init(&arena, 0);
     a = pbc_unpack(&arena, &kms__decrypt_response__descriptor, answer);
     if (a == NULL) {
-        wrong = "its answer cannot be read";
+        wrong = "cannot decode the response";
     } else {
         len = a->plaintext.len;
         if (s->type == KMS_SOURCE_SEED ? len >= SEAL_SEED_BYTES && len <= SEAL_KEY_BYTES_MAX
@@ -167,7 +167,7 @@ static const char *seed_take(struct kms_seed *s, struct kvs_view answer)
     return wrong;
 }
 
-/* What says that nobody answered, and not that the plugin would not. */
+/* True for statuses that mean no response, as opposed to a refusal. */
 static bool seed_is_lost(enum rpc_status status)
 {
     return status == RPC_UNAVAILABLE || status == RPC_DEADLINE_EXCEEDED || status == RPC_CANCELED;
@@ -183,7 +183,7 @@ seed_done(struct kms_call *c, enum rpc_status status, const char *text, struct k
     s->state = wrong == NULL ? KMS_SEED_KNOWN : KMS_SEED_REFUSED;
     s->refused_ms = loop_now_ms(k->options.loop);
     if (wrong != NULL) {
-        log_error(k->options.log, "the KMS provider did not decrypt the key of stored objects",
+        log_error(k->options.log, "KMS provider failed to decrypt the key of stored objects",
                   LOG_STR("provider", k->name), LOG_STR("reason", wrong));
         if (seed_is_lost(status)) {
             kms_unwell(k, text);
@@ -245,7 +245,7 @@ seed_get(struct seal_kms *k, const Kms__EncryptedObject *e, const struct kms_see
                                         : KVS_E_PERMISSION;
 }
 
-/* --- opening ---------------------------------------------------------------------------------- */
+/* --- decrypting ------------------------------------------------------------------------------- */
 
 static int
 seed_envelope(struct arena *arena, struct kvs_view envelope, Kms__EncryptedObject **ret_e)

@@ -357,8 +357,8 @@ int request_check_remade(struct kube_request *q)
     }
     buf_init(&why);
     buf_append_view(&why, buf_view(&q->status.message));
-    kube_status_internal(&q->status, "an admission webhook has made of it what is no %s: %.*s",
-                         r->kind, (int)why.len, why.len == 0 ? "" : (const char *)why.data);
+    kube_status_internal(&q->status, "an admission webhook returned an invalid %s: %.*s", r->kind,
+                         (int)why.len, why.len == 0 ? "" : (const char *)why.data);
     buf_fini(&why);
     return err;
 }
@@ -403,7 +403,7 @@ static int request_check_rollback(struct kube_request *q, yyjson_mut_val *object
     struct kvs_view text;
     char *end;
 
-    if (type->custom != NULL || strcmp(type->kind, "Deployment") != 0) {
+    if (type->id != KUBE_RES_DEPLOYMENT) {
         return 0;
     }
     text = kube_json_get_str(kube_meta_annotations(object), key);
