@@ -3,7 +3,7 @@
 
 #include "base/attr.h"
 #include "kube/object/json/yaml.h"
-#include "kube/node/kubelet/config.h"
+#include "kubelet/config.h"
 #include "kube_expect.h"
 
 #define HEAD "apiVersion: kubelet.config.k8s.io/v1beta1\nkind: KubeletConfiguration\n"

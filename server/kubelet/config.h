@@ -1,7 +1,7 @@
 /* The fields of a KubeletConfiguration, up to Kubernetes 1.32: what this kubelet does with each.
  * Any thread. */
-#ifndef KUBE_KUBELET_CONFIG_H
-#define KUBE_KUBELET_CONFIG_H
+#ifndef KUBELET_CONFIG_H
+#define KUBELET_CONFIG_H
 
 #include "base/buf.h"
 #include "kube/object/json/json.h"

@@ -1,4 +1,4 @@
-#include "kube/node/kubelet/config.h"
+#include "config.h"
 
 #include <stdio.h>
 #include <string.h>
