@@ -3,174 +3,164 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/attr.h"
 #include "base/nearest.h"
 #include "base/view.h"
+#include "kube/node/kubelet/driver/options.h"
 #include "kube/object/json/zero.h"
 #include "kube/object/text/quote.h"
 
 enum { PLACE_MAX = 128 };
 
-enum use {
-    USED,
-    GUARD,   /* used, and a mistake in it must not leave the node less protected than was meant */
-    IGNORED, /* brings a warning */
-    REFUSED, /* stops the start */
-};
-
-enum type { BOOL, INT, TEXT, LIST, MAP, OBJECT };
-
 static const char *const type_names[] = {"true or false", "an integer", "a string",
                                          "a list",        "a map",      "an object"};
 
-struct field {
-    const char *place;
-    enum use use;
-    enum type type; /* the members of an OBJECT have rows of their own */
-    /* IGNORED and REFUSED: the values that describe what this kubelet does anyway, as JSON with
-     * blanks between them. Zero values other than false need not be listed. */
-    const char *values;
-};
+#define AT(as, member)    .form = FORM_##as, .offset = offsetof(struct kubelet_settings, member)
+#define SHOWN(as, member) AT(as, member), .shown = true
 
 /* test/ledger reads this table. */
-static const struct field fields[] = {
-    {"address", GUARD, TEXT, ""},
-    {"allowedUnsafeSysctls", USED, LIST, ""},
-    {"apiVersion", IGNORED, TEXT, "\"kubelet.config.k8s.io/v1beta1\""},
-    {"authentication", GUARD, OBJECT, ""},
-    {"authentication.anonymous", GUARD, OBJECT, ""},
-    {"authentication.anonymous.enabled", GUARD, BOOL, ""},
-    {"authentication.webhook", GUARD, OBJECT, ""},
-    {"authentication.webhook.cacheTTL", GUARD, TEXT, ""},
-    {"authentication.webhook.enabled", GUARD, BOOL, ""},
-    {"authentication.x509", GUARD, OBJECT, ""},
-    {"authentication.x509.clientCAFile", GUARD, TEXT, ""},
-    {"authorization", GUARD, OBJECT, ""},
-    {"authorization.mode", GUARD, TEXT, ""},
-    {"authorization.webhook", GUARD, OBJECT, ""},
-    {"authorization.webhook.cacheAuthorizedTTL", GUARD, TEXT, ""},
-    {"authorization.webhook.cacheUnauthorizedTTL", GUARD, TEXT, ""},
-    {"cgroupDriver", USED, TEXT, ""},
-    {"cgroupRoot", USED, TEXT, ""},
-    {"cgroupsPerQOS", USED, BOOL, ""},
-    {"clusterDNS", USED, LIST, ""},
-    {"clusterDomain", USED, TEXT, ""},
-    {"configMapAndSecretChangeDetectionStrategy", IGNORED, TEXT, "\"Get\""},
-    {"containerLogMaxFiles", USED, INT, ""},
-    {"containerLogMaxSize", USED, TEXT, ""},
-    {"containerLogMaxWorkers", IGNORED, INT, "1"},
-    {"containerLogMonitorInterval", USED, TEXT, ""},
-    {"containerRuntimeEndpoint", USED, TEXT, ""},
-    {"contentType", IGNORED, TEXT, "\"application/json\""},
-    {"cpuCFSQuota", USED, BOOL, ""},
-    {"cpuCFSQuotaPeriod", USED, TEXT, ""},
-    {"cpuManagerPolicy", REFUSED, TEXT, "\"none\""},
-    {"cpuManagerPolicyOptions", REFUSED, MAP, ""},
-    {"cpuManagerReconcilePeriod", IGNORED, TEXT, ""},
-    {"crashLoopBackOff", REFUSED, MAP, ""},
-    {"enableContentionProfiling", IGNORED, BOOL, "false"},
-    {"enableControllerAttachDetach", IGNORED, BOOL, "true"},
-    {"enableDebugFlagsHandler", IGNORED, BOOL, "false"},
-    {"enableDebuggingHandlers", REFUSED, BOOL, "true"},
-    {"enableProfilingHandler", IGNORED, BOOL, "false"},
-    {"enableServer", REFUSED, BOOL, "true"},
-    {"enableSystemLogHandler", GUARD, BOOL, ""},
-    {"enableSystemLogQuery", REFUSED, BOOL, "false"},
-    {"enforceNodeAllocatable", REFUSED, LIST, "[\"pods\"] [\"none\"]"},
-    {"eventBurst", USED, INT, ""},
-    {"eventRecordQPS", USED, INT, ""},
-    {"evictionHard", USED, MAP, ""},
-    {"evictionMaxPodGracePeriod", USED, INT, ""},
-    {"evictionMinimumReclaim", USED, MAP, ""},
-    {"evictionPressureTransitionPeriod", USED, TEXT, ""},
-    {"evictionSoft", USED, MAP, ""},
-    {"evictionSoftGracePeriod", USED, MAP, ""},
-    {"failCgroupV1", GUARD, BOOL, ""},
-    {"failSwapOn", GUARD, BOOL, ""},
-    {"featureGates", USED, MAP, ""},
-    {"fileCheckFrequency", USED, TEXT, ""},
-    {"hairpinMode", IGNORED, TEXT, ""},
-    {"healthzBindAddress", USED, TEXT, ""},
-    {"healthzPort", USED, INT, ""},
-    {"httpCheckFrequency", IGNORED, TEXT, ""},
-    {"imageGCHighThresholdPercent", USED, INT, ""},
-    {"imageGCLowThresholdPercent", USED, INT, ""},
-    {"imageMaximumGCAge", REFUSED, TEXT, ""},
-    {"imageMinimumGCAge", USED, TEXT, ""},
-    {"imageServiceEndpoint", REFUSED, TEXT, ""},
-    {"iptablesDropBit", IGNORED, INT, ""},
-    {"iptablesMasqueradeBit", IGNORED, INT, ""},
-    {"kernelMemcgNotification", IGNORED, BOOL, "false"},
-    {"kind", USED, TEXT, ""},
-    {"kubeAPIBurst", IGNORED, INT, ""},
-    {"kubeAPIQPS", IGNORED, INT, ""},
-    {"kubeReserved", USED, MAP, ""},
-    {"kubeReservedCgroup", REFUSED, TEXT, ""},
-    {"kubeletCgroups", IGNORED, TEXT, ""},
-    {"localStorageCapacityIsolation", REFUSED, BOOL, "true"},
-    {"logging", USED, OBJECT, ""},
-    {"logging.flushFrequency", IGNORED, TEXT, ""},
-    {"logging.format", USED, TEXT, ""},
-    {"logging.options", IGNORED, MAP, ""},
-    {"logging.verbosity", USED, INT, ""},
-    {"logging.vmodule", IGNORED, LIST, ""},
-    {"makeIPTablesUtilChains", USED, BOOL, ""},
-    {"maxOpenFiles", USED, INT, ""},
-    {"maxParallelImagePulls", IGNORED, INT, ""},
-    {"maxPods", USED, INT, ""},
-    {"memoryManagerPolicy", REFUSED, TEXT, "\"None\""},
-    {"memorySwap", REFUSED, MAP, "{\"swapBehavior\":\"\"} {\"swapBehavior\":\"NoSwap\"}"},
-    {"memoryThrottlingFactor", IGNORED, INT, ""},
-    {"nodeLeaseDurationSeconds", USED, INT, ""},
-    {"nodeStatusMaxImages", USED, INT, ""},
-    {"nodeStatusReportFrequency", USED, TEXT, ""},
-    {"nodeStatusUpdateFrequency", USED, TEXT, ""},
-    {"oomScoreAdj", USED, INT, ""},
-    {"podCIDR", IGNORED, TEXT, ""},
-    {"podLogsDir", REFUSED, TEXT, "\"/var/log/pods\" \"/var/log/pods/\""},
-    {"podPidsLimit", GUARD, INT, ""},
-    {"podsPerCore", USED, INT, ""},
-    {"port", USED, INT, ""},
-    {"protectKernelDefaults", GUARD, BOOL, ""},
-    {"providerID", USED, TEXT, ""},
-    {"qosReserved", REFUSED, MAP, ""},
-    {"readOnlyPort", REFUSED, INT, ""},
-    {"registerNode", USED, BOOL, ""},
-    {"registerWithTaints", REFUSED, LIST, ""},
-    {"registryBurst", IGNORED, INT, ""},
-    {"registryPullQPS", IGNORED, INT, ""},
-    {"reservedMemory", REFUSED, LIST, ""},
-    {"reservedSystemCPUs", REFUSED, TEXT, ""},
-    {"resolvConf", USED, TEXT, ""},
-    {"rotateCertificates", USED, BOOL, ""},
-    {"runOnce", REFUSED, BOOL, "false"},
-    {"runtimeRequestTimeout", IGNORED, TEXT, "\"2m\" \"2m0s\""},
-    {"seccompDefault", GUARD, BOOL, ""},
-    {"serializeImagePulls", IGNORED, BOOL, "false"},
-    {"serverTLSBootstrap", USED, BOOL, ""},
-    {"showHiddenMetricsForVersion", IGNORED, TEXT, ""},
-    {"shutdownGracePeriod", USED, TEXT, ""},
-    {"shutdownGracePeriodByPodPriority", REFUSED, LIST, ""},
-    {"shutdownGracePeriodCriticalPods", USED, TEXT, ""},
-    {"singleProcessOOMKill", REFUSED, BOOL, ""},
-    {"staticPodPath", USED, TEXT, ""},
-    {"staticPodURL", REFUSED, TEXT, ""},
-    {"staticPodURLHeader", REFUSED, MAP, ""},
-    {"streamingConnectionIdleTimeout", IGNORED, TEXT, ""},
-    {"syncFrequency", USED, TEXT, ""},
-    {"systemCgroups", IGNORED, TEXT, ""},
-    {"systemReserved", USED, MAP, ""},
-    {"systemReservedCgroup", REFUSED, TEXT, ""},
-    {"tlsCertFile", GUARD, TEXT, ""},
-    {"tlsCipherSuites", GUARD, LIST, ""},
-    {"tlsMinVersion", GUARD, TEXT, ""},
-    {"tlsPrivateKeyFile", GUARD, TEXT, ""},
-    {"topologyManagerPolicy", REFUSED, TEXT, "\"none\""},
-    {"topologyManagerPolicyOptions", REFUSED, MAP, ""},
-    {"topologyManagerScope", IGNORED, TEXT, "\"container\""},
-    {"tracing", IGNORED, MAP, ""},
-    {"volumePluginDir", IGNORED, TEXT, ""},
-    {"volumeStatsAggPeriod", IGNORED, TEXT, ""},
+const struct field kubelet_fields[] = {
+    /* Supported, in the order of /configz. */
+    {"address", GUARD, TEXT, SHOWN(STRING, address)},
+    {"healthzBindAddress", USED, TEXT, SHOWN(STRING, healthz_address)},
+    {"tlsCertFile", GUARD, TEXT, SHOWN(STRING, cert_file)},
+    {"tlsPrivateKeyFile", GUARD, TEXT, SHOWN(STRING, key_file)},
+    {"clusterDomain", USED, TEXT, SHOWN(STRING, cluster_domain)},
+    {"resolvConf", USED, TEXT, SHOWN(STRING, resolv_conf)},
+    {"cgroupRoot", USED, TEXT, SHOWN(STRING, cgroup_root)},
+    {"cgroupDriver", USED, TEXT, SHOWN(STRING, cgroup_driver)},
+    {"staticPodPath", USED, TEXT, SHOWN(STRING, static_pods)},
+    {"containerRuntimeEndpoint", USED, TEXT, SHOWN(STRING, runtime_endpoint)},
+    {"cgroupsPerQOS", USED, BOOL, SHOWN(BOOL, cgroups_per_qos)},
+    {"enforceNodeAllocatable", REFUSED, LIST, .values = "[\"pods\"] [\"none\"]",
+     SHOWN(ENFORCEMENT, enforce_allocatable)},
+    {"clusterDNS", USED, LIST, SHOWN(LIST, cluster_dns)},
+    {"authentication", GUARD, OBJECT, .shown = true},
+    {"authentication.webhook", GUARD, OBJECT, .shown = true},
+    {"authentication.webhook.enabled", GUARD, BOOL, SHOWN(BOOL, token_webhook)},
+    {"authentication.webhook.cacheTTL", GUARD, TEXT, SHOWN(DURATION, token_ms)},
+    {"authentication.x509", GUARD, OBJECT, .shown = true},
+    {"authentication.x509.clientCAFile", GUARD, TEXT, SHOWN(STRING, client_ca_file)},
+    {"authentication.anonymous", GUARD, OBJECT, .shown = true},
+    {"authentication.anonymous.enabled", GUARD, BOOL, SHOWN(BOOL, anonymous)},
+    {"authorization", GUARD, OBJECT, .shown = true},
+    {"authorization.webhook", GUARD, OBJECT, .shown = true},
+    {"authorization.webhook.cacheAuthorizedTTL", GUARD, TEXT, SHOWN(DURATION, allowed_ms)},
+    {"authorization.webhook.cacheUnauthorizedTTL", GUARD, TEXT, SHOWN(DURATION, denied_ms)},
+    {"authorization.mode", GUARD, TEXT, SHOWN(MODE, always_allow)},
+    {"containerLogMaxSize", USED, TEXT, SHOWN(SIZE, log_bytes)},
+    {"containerLogMaxFiles", USED, INT, SHOWN(COUNT, log_files)},
+    {"cpuCFSQuota", USED, BOOL, SHOWN(BOOL, cpu_quota)},
+    {"cpuCFSQuotaPeriod", USED, TEXT, SHOWN(DURATION, cpu_period_ms)},
+    {"eventRecordQPS", USED, INT, SHOWN(COUNT, event_qps)},
+    {"makeIPTablesUtilChains", USED, BOOL, SHOWN(BOOL, util_chains)},
+    {"imageGCHighThresholdPercent", USED, INT, SHOWN(PERCENT, image_high_percent)},
+    {"imageGCLowThresholdPercent", USED, INT, SHOWN(PERCENT, image_low_percent)},
+    {"imageMinimumGCAge", USED, TEXT, SHOWN(DURATION, image_min_age_ms)},
+    {"nodeStatusMaxImages", USED, INT, SHOWN(COUNT, status_images)},
+    {"podPidsLimit", GUARD, INT, SHOWN(LIMIT, pids_max)},
+    {"syncFrequency", USED, TEXT, SHOWN(DURATION, sync_ms)},
+    {"tlsMinVersion", GUARD, TEXT, SHOWN(STRING, process.tls_version)},
+    {"tlsCipherSuites", GUARD, LIST, SHOWN(LIST, process.tls.cipher_suites)},
+    {"port", USED, INT, SHOWN(PORT, port)},
+    {"healthzPort", USED, INT, SHOWN(PORT, healthz_port)},
+    {"maxPods", USED, INT, SHOWN(COUNT, max_pods)},
+    {"nodeLeaseDurationSeconds", USED, INT, SHOWN(COUNT, lease_s)},
+    {"nodeStatusUpdateFrequency", USED, TEXT, SHOWN(DURATION, status_ms)},
+    {"nodeStatusReportFrequency", USED, TEXT, SHOWN(DURATION, report_ms)},
+    {"fileCheckFrequency", USED, TEXT, SHOWN(DURATION, file_check_ms)},
+    {"kubeReserved", USED, MAP, SHOWN(PAIRS, kube_reserved)},
+    {"systemReserved", USED, MAP, SHOWN(PAIRS, system_reserved)},
+    {"evictionHard", USED, MAP, SHOWN(THRESHOLDS, eviction.hard)},
+    {"evictionSoft", USED, MAP, SHOWN(THRESHOLDS, eviction.soft)},
+    {"evictionSoftGracePeriod", USED, MAP, SHOWN(PAIRS, eviction.grace)},
+    {"evictionMinimumReclaim", USED, MAP, SHOWN(PAIRS, eviction.reclaim)},
+    {"evictionPressureTransitionPeriod", USED, TEXT, SHOWN(DURATION, pressure_ms)},
+    {"evictionMaxPodGracePeriod", USED, INT, SHOWN(COUNT, eviction_grace_s)},
+    {"allowedUnsafeSysctls", USED, LIST, SHOWN(LIST, unsafe_sysctls)},
+    {"shutdownGracePeriod", USED, TEXT, SHOWN(DURATION, shutdown.all_ms)},
+    {"shutdownGracePeriodCriticalPods", USED, TEXT, SHOWN(DURATION, shutdown.critical_ms)},
+    {"protectKernelDefaults", GUARD, BOOL, SHOWN(BOOL, protect_kernel)},
+    {"failSwapOn", GUARD, BOOL, SHOWN(BOOL, fail_swap_on)},
+    {"failCgroupV1", GUARD, BOOL, SHOWN(BOOL, fail_cgroup_v1)},
+    {"seccompDefault", GUARD, BOOL, SHOWN(BOOL, seccomp_default)},
+    {"enableSystemLogHandler", GUARD, BOOL, SHOWN(BOOL, node_logs)},
+    {"registerNode", USED, BOOL, SHOWN(BOOL, register_node)},
+    {"rotateCertificates", USED, BOOL, SHOWN(BOOL, rotate_certificates)},
+    {"serverTLSBootstrap", USED, BOOL, SHOWN(BOOL, server_bootstrap)},
+    /* Supported, but not in /configz. */
+    {"containerLogMonitorInterval", USED, TEXT, AT(DURATION, log_check_ms)},
+    {"eventBurst", USED, INT, AT(COUNT, event_burst)},
+    {"featureGates", USED, MAP, AT(GATES, file_gates)},
+    {"kind", USED, TEXT, .form = FORM_NONE},
+    {"logging", USED, OBJECT, .form = FORM_NONE},
+    {"logging.format", USED, TEXT, AT(STRING, process.format_name)},
+    {"logging.verbosity", USED, INT, AT(COUNT, process.verbosity)},
+    {"maxOpenFiles", USED, INT, AT(COUNT, max_open_files)},
+    {"oomScoreAdj", USED, INT, AT(INTEGER, oom_score)},
+    {"podsPerCore", USED, INT, AT(COUNT, pods_per_core)},
+    {"providerID", USED, TEXT, AT(STRING, provider_id)},
+    /* Not supported. */
+    {"apiVersion", IGNORED, TEXT, .values = "\"kubelet.config.k8s.io/v1beta1\""},
+    {"configMapAndSecretChangeDetectionStrategy", IGNORED, TEXT, .values = "\"Get\""},
+    {"containerLogMaxWorkers", IGNORED, INT, .values = "1"},
+    {"contentType", IGNORED, TEXT, .values = "\"application/json\""},
+    {"cpuManagerPolicy", REFUSED, TEXT, .values = "\"none\""},
+    {"cpuManagerPolicyOptions", REFUSED, MAP, .values = ""},
+    {"cpuManagerReconcilePeriod", IGNORED, TEXT, .values = ""},
+    {"crashLoopBackOff", REFUSED, MAP, .values = ""},
+    {"enableContentionProfiling", IGNORED, BOOL, .values = "false"},
+    {"enableControllerAttachDetach", IGNORED, BOOL, .values = "true"},
+    {"enableDebugFlagsHandler", IGNORED, BOOL, .values = "false"},
+    {"enableDebuggingHandlers", REFUSED, BOOL, .values = "true"},
+    {"enableProfilingHandler", IGNORED, BOOL, .values = "false"},
+    {"enableServer", REFUSED, BOOL, .values = "true"},
+    {"enableSystemLogQuery", REFUSED, BOOL, .values = "false"},
+    {"hairpinMode", IGNORED, TEXT, .values = ""},
+    {"httpCheckFrequency", IGNORED, TEXT, .values = ""},
+    {"imageMaximumGCAge", REFUSED, TEXT, .values = ""},
+    {"imageServiceEndpoint", REFUSED, TEXT, .values = ""},
+    {"iptablesDropBit", IGNORED, INT, .values = ""},
+    {"iptablesMasqueradeBit", IGNORED, INT, .values = ""},
+    {"kernelMemcgNotification", IGNORED, BOOL, .values = "false"},
+    {"kubeAPIBurst", IGNORED, INT, .values = ""},
+    {"kubeAPIQPS", IGNORED, INT, .values = ""},
+    {"kubeReservedCgroup", REFUSED, TEXT, .values = ""},
+    {"kubeletCgroups", IGNORED, TEXT, .values = ""},
+    {"localStorageCapacityIsolation", REFUSED, BOOL, .values = "true"},
+    {"logging.flushFrequency", IGNORED, TEXT, .values = ""},
+    {"logging.options", IGNORED, MAP, .values = ""},
+    {"logging.vmodule", IGNORED, LIST, .values = ""},
+    {"maxParallelImagePulls", IGNORED, INT, .values = ""},
+    {"memoryManagerPolicy", REFUSED, TEXT, .values = "\"None\""},
+    {"memorySwap", REFUSED, MAP, .values = "{\"swapBehavior\":\"\"} {\"swapBehavior\":\"NoSwap\"}"},
+    {"memoryThrottlingFactor", IGNORED, INT, .values = ""},
+    {"podCIDR", IGNORED, TEXT, .values = ""},
+    {"podLogsDir", REFUSED, TEXT, .values = "\"/var/log/pods\" \"/var/log/pods/\""},
+    {"qosReserved", REFUSED, MAP, .values = ""},
+    {"readOnlyPort", REFUSED, INT, .values = ""},
+    {"registerWithTaints", REFUSED, LIST, .values = ""},
+    {"registryBurst", IGNORED, INT, .values = ""},
+    {"registryPullQPS", IGNORED, INT, .values = ""},
+    {"reservedMemory", REFUSED, LIST, .values = ""},
+    {"reservedSystemCPUs", REFUSED, TEXT, .values = ""},
+    {"runOnce", REFUSED, BOOL, .values = "false"},
+    {"runtimeRequestTimeout", IGNORED, TEXT, .values = "\"2m\" \"2m0s\""},
+    {"serializeImagePulls", IGNORED, BOOL, .values = "false"},
+    {"showHiddenMetricsForVersion", IGNORED, TEXT, .values = ""},
+    {"shutdownGracePeriodByPodPriority", REFUSED, LIST, .values = ""},
+    {"singleProcessOOMKill", REFUSED, BOOL, .values = ""},
+    {"staticPodURL", REFUSED, TEXT, .values = ""},
+    {"staticPodURLHeader", REFUSED, MAP, .values = ""},
+    {"streamingConnectionIdleTimeout", IGNORED, TEXT, .values = ""},
+    {"systemCgroups", IGNORED, TEXT, .values = ""},
+    {"systemReservedCgroup", REFUSED, TEXT, .values = ""},
+    {"topologyManagerPolicy", REFUSED, TEXT, .values = "\"none\""},
+    {"topologyManagerPolicyOptions", REFUSED, MAP, .values = ""},
+    {"topologyManagerScope", IGNORED, TEXT, .values = "\"container\""},
+    {"tracing", IGNORED, MAP, .values = ""},
+    {"volumePluginDir", IGNORED, TEXT, .values = ""},
+    {"volumeStatsAggPeriod", IGNORED, TEXT, .values = ""},
+    {0},
 };
 
 struct checker {
@@ -206,7 +196,7 @@ static bool is_done_anyway(const struct field *f, yyjson_mut_val *value)
     return listed;
 }
 
-static bool has_type(yyjson_mut_val *value, enum type type)
+static bool has_type(yyjson_mut_val *value, enum field_type type)
 {
     switch (type) {
     case BOOL:
@@ -228,8 +218,8 @@ static void write_unknown(const char *place, struct buf *to)
 {
     struct nearest n = {.word = place};
 
-    for (size_t i = 0; i < ARRAY_LEN(fields); i++) {
-        nearest_try(&n, fields[i].place);
+    for (const struct field *f = kubelet_fields; f->place != NULL; f++) {
+        nearest_try(&n, f->place);
     }
     buf_append_str(to, "unknown field ");
     kube_quote(to, view_str(place));
@@ -270,9 +260,9 @@ static int check_value(const struct checker *c, const struct field *f, yyjson_mu
 
 static const struct field *field_find(const char *place)
 {
-    for (size_t i = 0; i < ARRAY_LEN(fields); i++) {
-        if (strcmp(fields[i].place, place) == 0) {
-            return &fields[i];
+    for (const struct field *f = kubelet_fields; f->place != NULL; f++) {
+        if (strcmp(f->place, place) == 0) {
+            return f;
         }
     }
     return NULL;

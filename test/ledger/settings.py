@@ -59,7 +59,7 @@ def flags(root):
 
 def kubelet_fields(root):
     samples = {"INT": 7, "TEXT": "7s", "LIST": ["a"], "MAP": {"a": "b"}}
-    rows = re.findall(rf'\{{"([\w.]+)",\s*([A-Z]+),\s*([A-Z]+),\s*{STRING}\}}', read(root, "server/kubelet/config.c"))
+    rows = re.findall(rf'\{{"([\w.]+)",\s*([A-Z]+),\s*([A-Z]+),\s*(?:\.values = {STRING})?', read(root, "server/kubelet/config.c"))
     for place, use, kind, values in rows:
         values = values.replace('\\"', '"')
         if kind != "OBJECT" and place not in ENVELOPE:

@@ -1,9 +1,13 @@
 /* The files that kubeadm and kind write, and fields that ask for what is not there. */
 #include "kube_json_text.h"
 
+#include <unistd.h>
+
 #include "base/attr.h"
 #include "kube/object/json/yaml.h"
 #include "kubelet/config.h"
+#include "kubelet/field_flags.h"
+#include "kubelet/settings.h"
 #include "kube_expect.h"
 
 #define HEAD "apiVersion: kubelet.config.k8s.io/v1beta1\nkind: KubeletConfiguration\n"
@@ -108,9 +112,95 @@ static void files(void **state)
     }
 }
 
+/* Reads `json` (with ' for ") as a configuration file. */
+static void read_settings(const char *json, struct kubelet_settings *s)
+{
+    char path[] = "/tmp/kubelet-config-XXXXXX";
+    struct buf text = text_of(json);
+    struct kvs_error error = {0};
+    int fd = mkstemp(path);
+    int err;
+
+    assert_int_equal(write(fd, text.data, text.len), text.len);
+    assert_int_equal(close(fd), 0);
+    settings_init(s);
+    err = settings_read(s, path, &(struct field_flags){{NULL}}, &error);
+    assert_int_equal(unlink(path), 0);
+    assert_string_equal(error.msg, "");
+    assert_int_equal(err, 0);
+    buf_fini(&text);
+}
+
+/* No value is the default, and no two numbers or strings are equal. */
+#define SHOWN_FIELDS                                                                               \
+    "'address':'10.0.0.1','healthzBindAddress':'10.0.0.2','tlsCertFile':'/c',"                     \
+    "'tlsPrivateKeyFile':'/k','clusterDomain':'d','resolvConf':'/r','cgroupRoot':'/g',"            \
+    "'cgroupDriver':'systemd','staticPodPath':'/s','containerRuntimeEndpoint':'/e',"               \
+    "'cgroupsPerQOS':false,'enforceNodeAllocatable':['none'],'clusterDNS':['1.1.1.1','::1'],"      \
+    "'authentication':{'webhook':{'enabled':false,'cacheTTL':'1s'},"                               \
+    "'x509':{'clientCAFile':'/a'},'anonymous':{'enabled':true}},"                                  \
+    "'authorization':{'webhook':{'cacheAuthorizedTTL':'2s','cacheUnauthorizedTTL':'3s'},"          \
+    "'mode':'AlwaysAllow'},'containerLogMaxSize':'1024','containerLogMaxFiles':2,"                 \
+    "'cpuCFSQuota':false,'cpuCFSQuotaPeriod':'4ms','eventRecordQPS':3,"                            \
+    "'makeIPTablesUtilChains':true,'imageGCHighThresholdPercent':100,"                             \
+    "'imageGCLowThresholdPercent':0,'imageMinimumGCAge':'5s','nodeStatusMaxImages':4,"             \
+    "'podPidsLimit':5,'syncFrequency':'6s','tlsMinVersion':'VersionTLS13',"                        \
+    "'tlsCipherSuites':['A','B'],'port':65535,'healthzPort':6,'maxPods':7,"                        \
+    "'nodeLeaseDurationSeconds':8,'nodeStatusUpdateFrequency':'7s',"                               \
+    "'nodeStatusReportFrequency':'8s','fileCheckFrequency':'9s','kubeReserved':{'cpu':'1'},"       \
+    "'systemReserved':{'cpu':'2','memory':'1Gi'},'evictionHard':{'pid.available':'3'},"            \
+    "'evictionSoft':{'pid.available':'4'},'evictionSoftGracePeriod':{'pid.available':'5s'},"       \
+    "'evictionMinimumReclaim':{'pid.available':'6'},'evictionPressureTransitionPeriod':'11s',"     \
+    "'evictionMaxPodGracePeriod':9,'allowedUnsafeSysctls':['kernel.msg*'],"                        \
+    "'shutdownGracePeriod':'13s','shutdownGracePeriodCriticalPods':'12s',"                         \
+    "'protectKernelDefaults':true,'failSwapOn':true,'failCgroupV1':true,'seccompDefault':true,"    \
+    "'enableSystemLogHandler':false,'registerNode':false,'rotateCertificates':true,"               \
+    "'serverTLSBootstrap':true"
+
+static void configz_shows_the_file(void **state)
+{
+    struct buf expected = text_of("{'kubeletconfig':{" SHOWN_FIELDS "}}");
+    struct kubelet_settings s;
+    struct buf page;
+
+    (void)state;
+    read_settings("{'kind':'KubeletConfiguration'," SHOWN_FIELDS "}", &s);
+    buf_init(&page);
+    assert_int_equal(settings_write(&s, &page), 0);
+    assert_text(&page, (const char *)expected.data);
+    buf_fini(&page);
+    buf_fini(&expected);
+    settings_fini(&s);
+}
+
+static void defaults_and_hidden_fields(void **state)
+{
+    struct kubelet_settings s;
+
+    (void)state;
+    read_settings("{'kind':'KubeletConfiguration','syncFrequency':'0s','clusterDomain':'',"
+                  "'maxPods':'3','tlsCipherSuites':[],'podPidsLimit':-1,'resolvConf':'',"
+                  "'nodeStatusUpdateFrequency':'7s','oomScoreAdj':-999,'logging':{'verbosity':4},"
+                  "'featureGates':{'A':true,'B':'true'}}",
+                  &s);
+    assert_int_equal(s.sync_ms, 60 * 1000);
+    assert_string_equal(s.cluster_domain, "cluster.local");
+    assert_int_equal(s.max_pods, 110);
+    assert_null(s.process.tls.cipher_suites);
+    assert_int_equal(s.pids_max, 0);
+    assert_string_equal(s.resolv_conf, "/dev/null");
+    assert_int_equal(s.report_ms, 7 * 1000);
+    assert_int_equal(s.oom_score, -999);
+    assert_int_equal(s.process.verbosity, 4);
+    assert_string_equal(s.file_gates, "A=true,B=");
+    settings_fini(&s);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(files)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(files),
+                                       cmocka_unit_test(configz_shows_the_file),
+                                       cmocka_unit_test(defaults_and_hidden_fields)};
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
