@@ -21,7 +21,7 @@ if(PROJECT_IS_TOP_LEVEL)
 endif()
 
 # In dependency order: imports only go down this list.
-foreach(module base flags regex cel yaml loop backend mvcc lease jws auth watch apply replica rpc grpcproxy etcd node client kube)
+foreach(module base flags regex cel yaml gzip loop backend mvcc lease jws auth watch apply replica rpc grpcproxy etcd node client kube)
   if(module STREQUAL "kube" AND NOT PROTOC_C)
     message(STATUS "Kubernetes' programs are left out: protoc-c is not installed")
   elseif(EXISTS ${PROJECT_SOURCE_DIR}/lib/${module}/CMakeLists.txt)

@@ -5,7 +5,7 @@ target_include_directories(kvs_server_shared PUBLIC ${PROJECT_SOURCE_DIR}/server
 
 # Log files that are full.
 add_library(kvs_server_rotation STATIC log_rotation.c)
-target_link_libraries(kvs_server_rotation PRIVATE kvs_options PUBLIC kvs_flags kvs_yaml kvs_server_shared PkgConfig::ZLIB)
+target_link_libraries(kvs_server_rotation PRIVATE kvs_options PUBLIC kvs_flags kvs_gzip kvs_yaml kvs_server_shared)
 
 # Files of --config, for programs that know the objects anyway.
 if(TARGET kvs_kube)

@@ -6,17 +6,16 @@
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
-#include <zlib.h>
 
 #include "base/attr.h"
 #include "base/view.h"
 #include "flags/flags.h"
+#include "gzip/file.h"
 #include "yaml/events.h"
 
 enum {
     MEGABYTE = 1024 * 1024,
     DAY_SECONDS = 86400,
-    COPY_BYTES = 64 * 1024,
     STAMP_LEN = 23,
     BACKUP_PATH_MAX = LOG_PATH_MAX + 258
 };
@@ -149,40 +148,6 @@ static bool backup_is(const char *name, const char *base)
            (end[len] == '\0' || strcmp(end + len, ".gz") == 0);
 }
 
-static bool backup_compress_into(FILE *from, const char *part)
-{
-    gzFile to = gzopen(part, "wbe");
-    static const size_t piece = COPY_BYTES;
-    char bytes[COPY_BYTES];
-    bool ok = to != NULL;
-    size_t n;
-
-    while (ok && (n = fread(bytes, 1, piece, from)) > 0) {
-        ok = gzwrite(to, bytes, (unsigned)n) == (int)n;
-    }
-    ok = ok && ferror(from) == 0;
-    return to != NULL && gzclose(to) == Z_OK && ok;
-}
-
-static void backup_compress(const char *path)
-{
-    char whole[BACKUP_PATH_MAX + 8];
-    char part[BACKUP_PATH_MAX + 8];
-    FILE *from = fopen(path, "re");
-
-    if (from == NULL) {
-        return;
-    }
-    (void)snprintf(whole, sizeof whole, "%s.gz", path);
-    (void)snprintf(part, sizeof part, "%s.part", path);
-    if (backup_compress_into(from, part) && rename(part, whole) == 0) {
-        (void)unlink(path);
-    } else {
-        (void)unlink(part);
-    }
-    (void)fclose(from);
-}
-
 /* Times of the names, not of the files: who copies files keeps the names. */
 static bool backup_is_old(const struct log_rotation *r, const char *name, size_t stem)
 {
@@ -220,7 +185,7 @@ void log_rotation_tidy(const struct log_rotation *r, const char *path)
             } else {
                 kept++;
                 if (r->compress && strcmp(name + strlen(name) - 3, ".gz") != 0) {
-                    backup_compress(whole);
+                    (void)gzip_file(whole, true); /* retried at the next rotation */
                 }
             }
         }

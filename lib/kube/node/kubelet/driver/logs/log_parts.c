@@ -1,17 +1,16 @@
 /* Older parts of logs take up little room, and in the end none. */
 #include <dirent.h>
-#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-#include <zlib.h>
 
 #include "base/alloc.h"
 #include "base/view.h"
+#include "gzip/file.h"
 #include "kube/node/kubelet/driver/logs/log_files.h"
 
-enum { NAME_BYTES = 300, CHUNK_BYTES = 64 * 1024 };
+enum { NAME_BYTES = 300 };
 
 /* Files beside a log whose names are its name, a dot and more: scandir has no context. */
 static char prefix[NAME_BYTES];
@@ -66,40 +65,11 @@ struct compressing {
     char path[PATH_BYTES + NAME_BYTES];
 };
 
-static bool compress_file(const char *from, const char *to)
-{
-    int in = open(from, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
-    gzFile out = in >= 0 ? gzopen(to, "wbe") : NULL;
-    char chunk[CHUNK_BYTES];
-    ssize_t n = -1;
-    bool ok = out != NULL;
-
-    while (ok && (n = read(in, chunk, sizeof chunk)) > 0) {
-        ok = gzwrite(out, chunk, (unsigned)n) == (int)n;
-    }
-    if (out != NULL) {
-        ok = gzclose(out) == Z_OK && ok && n == 0;
-    }
-    if (in >= 0) {
-        (void)close(in);
-    }
-    return ok;
-}
-
-/* Nobody sees half a file. What fails stays as it was, until the next rotation. */
 static void compress_run(struct loop_work *work)
 {
     const struct compressing *c = container_of(work, struct compressing, work);
-    char unfinished[sizeof c->path + 8];
-    char finished[sizeof c->path + 8];
 
-    (void)snprintf(unfinished, sizeof unfinished, "%s.tmp", c->path);
-    (void)snprintf(finished, sizeof finished, "%s.gz", c->path);
-    if (compress_file(c->path, unfinished) && rename(unfinished, finished) == 0) {
-        (void)unlink(c->path);
-    } else {
-        (void)unlink(unfinished);
-    }
+    (void)gzip_file(c->path, false); /* retried at the next rotation */
 }
 
 static void compress_done(struct loop_work *work)

@@ -1,0 +1,1 @@
+kvs_module(gzip SRCS file.c DEPS base LIBS PkgConfig::ZLIB)
