@@ -149,14 +149,15 @@ static void call(struct logind *l, enum step step)
 /* As upstream's kubelet does it. False: `why` says what has failed. */
 static bool write_delay(const struct logind *l, char why[256])
 {
+    char text[96];
     FILE *file;
     bool ok;
 
+    (void)snprintf(text, sizeof text, "# Kubelet logind override\n[Login]\nInhibitDelayMaxSec=%u\n",
+                   (l->options.delay_ms + 999) / 1000);
     (void)mkdir(CONF_DIR, 0755); /* opening the file says what is wrong */
     file = fopen(DELAY_FILE, "we");
-    ok =
-        file != NULL && fprintf(file, "# Kubelet logind override\n[Login]\nInhibitDelayMaxSec=%u\n",
-                                (l->options.delay_ms + 999) / 1000) > 0;
+    ok = file != NULL && fputs(text, file) >= 0;
     if (file != NULL) {
         ok = fclose(file) == 0 && ok;
     }

@@ -1,6 +1,5 @@
 /* /logs/: files and directories of the node's /var/log. Symbolic links are followed only if they
  * end inside it, since pods with a hostPath volume can create them. */
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -11,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/view.h"
+#include "kube/node/kubelet/driver/listing.h"
 #include "kube/object/rest/query.h"
 #include "kube/node/kubelet/driver/server/serve.h"
 #include "kube/node/kubelet/driver/volumes/subpath.h"
@@ -130,35 +130,30 @@ static void append_html(struct buf *to, const char *name)
     }
 }
 
-static int is_entry(const struct dirent *entry)
-{
-    return strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0;
-}
-
 static void send_listing(struct rpc_call *call, const char *path)
 {
-    struct dirent **entries;
-    int n = scandir(path, &entries, is_entry, alphasort);
+    struct listing list;
+    int error = listing_read(&list, path, "");
     struct buf page;
 
-    if (n < 0) {
-        reply_errno(call, errno);
+    if (error != 0) {
+        listing_fini(&list);
+        reply_errno(call, error);
         return;
     }
     buf_init(&page);
     buf_append_str(&page, "<!doctype html>\n"
                           "<meta name=\"viewport\" content=\"width=device-width\">\n<pre>\n");
-    for (int i = 0; i < n; i++) {
-        const char *slash = entries[i]->d_type == DT_DIR ? "/" : "";
+    for (size_t i = 0; i < list.n; i++) {
+        const char *slash = list.entries[i].is_directory ? "/" : "";
 
         buf_append_str(&page, "<a href=\"");
-        append_link(&page, entries[i]->d_name);
+        append_link(&page, list.entries[i].name);
         buf_printf(&page, "%s\">", slash);
-        append_html(&page, entries[i]->d_name);
+        append_html(&page, list.entries[i].name);
         buf_printf(&page, "%s</a>\n", slash);
-        free(entries[i]);
     }
-    free(entries);
+    listing_fini(&list);
     buf_append_str(&page, "</pre>\n");
     serve_body(call, 200, "text/html; charset=utf-8", &page);
 }
