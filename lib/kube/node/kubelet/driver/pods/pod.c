@@ -176,6 +176,7 @@ static void pod_removed(void *ctx, const struct cri_result *result)
 static void pod_remove(struct pod *p)
 {
     p->removing = true;
+    loop_timer_stop(&p->refresh);
     if (p->worker->sandbox_id == NULL) {
         volumes_clean(p->kubelet, p->worker->uid);
         pod_free(p);

@@ -28,10 +28,10 @@ static void look_end(struct kubelet *k, bool ok)
     }
 }
 
-/* What was listed may be older than what has been done since. */
+/* False if the list may be older than the pod's last effect, or if the pod is about to be freed. */
 static bool is_settled(const struct pod *p)
 {
-    return p->acted_ms < p->kubelet->runtime.began_ms;
+    return p->acted_ms < p->kubelet->runtime.began_ms && !p->removing;
 }
 
 static bool may_try(struct kubelet *k, const char *id)
