@@ -148,6 +148,8 @@ void worker_conclude(struct kubelet_worker *w, int64_t now_ms)
 static void
 worker_order(struct kubelet_worker *w, enum kubelet_do what, struct kubelet_effects *effects)
 {
+    kvs_assert(worker_is_idle(w));
+    kvs_assert(what == KUBELET_STOP_SANDBOX || !worker_is_ending(w));
     w->doing = (uint8_t)what;
     kubelet_effects_add(effects, &(struct kubelet_effect){.what = what,
                                                           .container = KUBELET_WHOLE_POD,
@@ -391,6 +393,7 @@ static void worker_failed(struct kubelet_worker *w,
 static void
 worker_has_sandbox(struct kubelet_worker *w, const struct kubelet_answer *answer, int64_t now_ms)
 {
+    kvs_assert(w->sandbox == KUBELET_SANDBOX_PREPARED);
     w->sandbox = KUBELET_SANDBOX_READY;
     w->failures = 0;
     w->attempts++;
@@ -421,6 +424,7 @@ void kubelet_worker_done(struct kubelet_worker *w,
         worker_conclude(w, now_ms);
         return;
     }
+    kvs_assert(!worker_is_idle(w) && answer->what == w->doing); /* answered exactly once */
     w->doing = KUBELET_DO_COUNT;
     if (!answer->ok) {
         worker_failed(w, answer, now_ms, effects);
@@ -442,7 +446,7 @@ void kubelet_worker_done(struct kubelet_worker *w,
 void kubelet_worker_set_ready(
     struct kubelet_worker *w, size_t container, bool started, bool ready, int64_t now_ms)
 {
-    struct kubelet_container *c = &w->containers[container];
+    struct kubelet_container *c = worker_container(w, container);
 
     if (c->state == KUBELET_RUNNING && (c->started != started || c->ready != ready)) {
         c->started = started;

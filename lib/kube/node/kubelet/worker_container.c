@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "base/assert.h"
 #include "kube/node/kubelet/image_name.h"
 #include "kube/node/kubelet/worker_int.h"
 #include "kube/object/text/duration.h"
@@ -91,6 +92,7 @@ static void container_wait(struct kubelet_worker *w,
                            const char *why,
                            int64_t due_ms)
 {
+    kvs_assert(c->state != KUBELET_RUNNING);
     if (c->state == KUBELET_EXITED) {
         container_retire(c); /* it is on its way to the next */
     }
@@ -149,6 +151,7 @@ static void container_order(struct kubelet_container *c,
                             enum kubelet_do what,
                             struct kubelet_effects *effects)
 {
+    kvs_assert(container_is_idle(c) && c->state != KUBELET_RUNNING);
     c->doing = (uint8_t)what;
     kubelet_effects_add(effects,
                         &(struct kubelet_effect){.what = what,
@@ -220,6 +223,7 @@ void container_step(struct kubelet_worker *w,
 {
     struct kubelet_container *c = &w->containers[at];
 
+    kvs_assert(w->sandbox == KUBELET_SANDBOX_READY && !worker_is_ending(w));
     if (container_is_idle(c) && c->state == KUBELET_RUNNING) {
         container_replace(w, at, now_ms, effects);
         if (c->stopping) {
@@ -491,7 +495,7 @@ void container_done(struct kubelet_worker *w,
                     int64_t now_ms,
                     struct kubelet_effects *effects)
 {
-    struct kubelet_container *c = &w->containers[answer->container];
+    struct kubelet_container *c = worker_container(w, (size_t)answer->container);
 
     if (answer->what == KUBELET_PRE_STOP && c->stopping && c->failures == 0) {
         c->due_ms = now_ms;
@@ -503,6 +507,8 @@ void container_done(struct kubelet_worker *w,
     if (answer->what == KUBELET_PRE_STOP || answer->what == KUBELET_HURRY) {
         return;
     }
+    kvs_assert(!container_is_idle(c) && answer->what == c->doing); /* answered exactly once */
+    kvs_assert(c->state != KUBELET_RUNNING || c->doing == KUBELET_STOP);
     c->doing = KUBELET_DO_COUNT;
     if (c->outdated && c->state != KUBELET_RUNNING &&
         (answer->what == KUBELET_LOOK_IMAGE || answer->what == KUBELET_PULL_IMAGE ||

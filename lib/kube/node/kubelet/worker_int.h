@@ -2,6 +2,7 @@
 #ifndef KUBE_KUBELET_WORKER_INT_H
 #define KUBE_KUBELET_WORKER_INT_H
 
+#include "base/assert.h"
 #include "kube/node/kubelet/worker.h"
 
 enum {
@@ -19,6 +20,12 @@ static inline int64_t earlier(int64_t a, int64_t b)
 static inline bool worker_is_ending(const struct kubelet_worker *w)
 {
     return w->over || w->deleting;
+}
+
+static inline struct kubelet_container *worker_container(const struct kubelet_worker *w, size_t at)
+{
+    kvs_assert(at < w->n_containers);
+    return &w->containers[at];
 }
 
 /* Counts a failure. Returns how long to wait before the next try: 1 s, doubling up to 16 s. */

@@ -25,7 +25,7 @@ bool kubelet_worker_is_news(const struct kubelet_worker *w,
                             const char *id,
                             enum kubelet_state state)
 {
-    const struct kubelet_container *c = &w->containers[container];
+    const struct kubelet_container *c = worker_container(w, container);
 
     if (!container_listens(c) || is_last(c, id)) {
         return false;
@@ -98,7 +98,7 @@ void kubelet_worker_see(struct kubelet_worker *w,
                         const struct kubelet_seen *seen,
                         int64_t now_ms)
 {
-    struct kubelet_container *c = &w->containers[container];
+    struct kubelet_container *c = worker_container(w, container);
 
     if (!container_listens(c) || is_last(c, seen->id)) {
         return;
@@ -123,7 +123,7 @@ void kubelet_worker_see(struct kubelet_worker *w,
 
 void kubelet_worker_miss(struct kubelet_worker *w, size_t container, int64_t now_ms)
 {
-    struct kubelet_container *c = &w->containers[container];
+    struct kubelet_container *c = worker_container(w, container);
 
     if (c->state != KUBELET_RUNNING || !container_listens(c)) {
         return;

@@ -1,6 +1,7 @@
 /* How containers are stopped. Hook, waiting for others and signal share one grace period:
  *
  *   preStop hook --> a sidecar waits for those behind it --> SIGTERM, at least 2 s --> SIGKILL */
+#include "base/assert.h"
 #include "kube/node/kubelet/worker_int.h"
 
 enum {
@@ -57,6 +58,7 @@ void container_go_on_stopping(struct kubelet_container *c,
                               int64_t now_ms,
                               struct kubelet_effects *effects)
 {
+    kvs_assert(c->state == KUBELET_RUNNING && c->stopping);
     if (container_is_idle(c) && now_ms >= c->due_ms) {
         c->doing = KUBELET_STOP;
         order(c, at, KUBELET_STOP, grace_left_s(c, now_ms), effects);
@@ -93,10 +95,12 @@ bool worker_stop_containers(struct kubelet_worker *w,
 
 void worker_end_waiting(struct kubelet_worker *w, int64_t now_ms)
 {
+    kvs_assert(worker_is_ending(w));
     for (size_t i = 0; i < w->n_containers && !w->rejected; i++) {
         struct kubelet_container *c = &w->containers[i];
         bool was_due = i == 0 || (c->role == KUBELET_MAIN && w->initialized);
 
+        kvs_assert(c->state != KUBELET_RUNNING && container_is_idle(c));
         if (c->state != KUBELET_WAITING) {
             continue;
         }
@@ -120,7 +124,7 @@ void kubelet_worker_kill(struct kubelet_worker *w,
                          int64_t now_ms,
                          struct kubelet_effects *effects)
 {
-    struct kubelet_container *c = &w->containers[container];
+    struct kubelet_container *c = worker_container(w, container);
 
     if (c->state == KUBELET_RUNNING && !c->stopping) {
         worker_tell(w, (int)container, effects, false, "Killing", "%s", message);
