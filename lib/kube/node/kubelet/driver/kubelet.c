@@ -8,6 +8,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "base/assert.h"
 #include "kube/node/kubelet/driver/csi/csi.h"
 #include "kube/node/kubelet/driver/volumes/folder.h"
 #include "kube/node/kubelet/driver/pods/handlers.h"
@@ -61,15 +62,29 @@ static void kubelet_closed(void *ctx)
     loop_timer_start(&k->end_timer, is_busy(k) ? END_MAX_MS : 1);
 }
 
-void kubelet_end_if_idle(struct kubelet *k)
+static void kubelet_end_if_idle(struct kubelet *k)
 {
     if (k->closed && !is_busy(k)) {
         loop_stop(k->loop);
     }
 }
 
+void kubelet_end_work(struct kubelet *k)
+{
+    kvs_assert(k->n_working > 0);
+    k->n_working--;
+    kubelet_end_if_idle(k);
+}
+
+void pod_hold(struct pod *p)
+{
+    kvs_assert(!p->removing);
+    p->under_way++;
+}
+
 void pod_release(struct pod *p)
 {
+    kvs_assert(p->under_way > 0);
     p->under_way--;
     kubelet_end_if_idle(p->kubelet);
 }

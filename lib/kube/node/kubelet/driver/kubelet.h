@@ -126,9 +126,11 @@ void pod_update(struct pod *p, struct kvs_view json);
 void pod_see_mirror(struct pod *p, struct kvs_view json);
 /* The object is gone: what runs is stopped, and the pod frees itself. */
 void pod_forget(struct pod *p);
-/* Does what is due. */
-/* One call fewer that will answer to it (`under_way`). */
+/* Keep the pod allocated while a callback for it is pending. Step it after the release. */
+void pod_hold(struct pod *p);
 void pod_release(struct pod *p);
+
+/* Does what is due. May free a pod that is gone and not held. */
 void pod_step(struct pod *p);
 void pod_free(struct pod *p);
 
@@ -566,8 +568,10 @@ struct kubelet {
 #define KUBELET_AGENT "kubelet/" KUBE_VERSION
 
 int64_t kubelet_now_ms(const struct kubelet *k);
-/* Something that was under way has ended: the process too, if that was the last. */
-void kubelet_end_if_idle(struct kubelet *k);
+/* Call when a job that is counted in `n_working` is done. Stops the loop if the kubelet is exiting
+ * and this was the last pending operation. */
+void kubelet_end_work(struct kubelet *k);
+
 KVS_MUST_USE int kubelet_run(const struct kubelet_options *options, struct kvs_error *error);
 
 #endif

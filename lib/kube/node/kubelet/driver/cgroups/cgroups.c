@@ -84,14 +84,14 @@ static void change_done(struct loop_work *work)
     struct change *c = container_of(work, struct change, work);
     struct kubelet *k = c->kubelet;
 
+    kvs_assert(k->cgroups.changes.next == &c->node);
     list_remove(&c->node);
     if (!list_empty(&k->cgroups.changes)) {
         run_first(k);
     }
     c->ended(c);
     kvs_free(c);
-    k->n_working--;
-    kubelet_end_if_idle(k);
+    kubelet_end_work(k);
 }
 
 static void queue(struct kubelet *k, enum kubelet_qos class, const char *uid, struct change change)
@@ -261,7 +261,7 @@ void cgroups_prepare(struct pod *p, cgroups_done_fn *done, void *ctx)
     c.err = kubelet_pod_resources(&machine, pod_object(p), &arena, &c.limits);
     arena_fini(&arena);
     update_burstable(k);
-    p->under_way++;
+    pod_hold(p);
     queue(k, kubelet_qos(pod_object(p)), p->worker->uid, c);
 }
 

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "base/assert.h"
 #include "base/view.h"
 #include "kube/node/kubelet/driver/volumes/claims.h"
 #include "kube/node/kubelet/driver/csi/csi.h"
@@ -32,6 +33,7 @@ static void growth_end(struct growth *g)
 {
     struct pod *p = g->pod;
 
+    kvs_assert(p->growing);
     p->growing = false;
     arena_fini(&g->arena);
     kvs_free(g);
@@ -268,6 +270,6 @@ void csi_grow(struct pod *p)
         return;
     }
     p->growing = true;
-    p->under_way++;
+    pod_hold(p);
     next_claim(g);
 }

@@ -710,6 +710,7 @@ static void published_again(void *ctx, const char *why)
 {
     struct pod *p = ctx;
 
+    kvs_assert(p->publishing);
     if (why != NULL && !p->kubelet->stopping) {
         pod_tell(p, KUBELET_WHOLE_POD, true, "FailedMount", why);
     }
@@ -726,7 +727,7 @@ void csi_publish_again(struct pod *p)
     folder_path(p, folder, "/volumes/kubernetes.io~csi");
     if (!p->publishing && stat(folder, &st) == 0) {
         p->publishing = true;
-        p->under_way++;
+        pod_hold(p);
         mounts_begin(p, true, published_again, p);
     }
 }

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/assert.h"
 #include "base/attr.h"
 #include "base/view.h"
 #include "kube/node/kubelet/driver/csi/csi.h"
@@ -249,6 +250,7 @@ static void tell_begin(struct kubelet *k)
     struct buf patch;
     size_t n;
 
+    kvs_assert(!k->csi.telling);
     k->csi.telling = true;
     k->csi.again = false;
     refuse_strangers(k, node);

@@ -1,5 +1,6 @@
 /* Drivers refuse a call for a volume while another one is under way, so calls wait here for each
  * other. */
+#include "base/assert.h"
 #include "base/view.h"
 #include "kube/node/kubelet/driver/csi/csi.h"
 
@@ -10,6 +11,7 @@ static bool is_same(const struct csi_turn *a, const struct csi_turn *b)
 
 bool csi_turn_take(struct kubelet *k, struct csi_turn *t)
 {
+    kvs_assert(list_empty(&t->node));
     t->waits = false;
     LIST_FOREACH(it, &k->csi.turns)
     {

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/assert.h"
 #include "base/attr.h"
 #include "base/checksum.h"
 #include "base/view.h"
@@ -360,6 +361,7 @@ static void node_reported(void *ctx, const struct kube_call *call)
     bool exists = call->code == 409 && !n->registered;
     uint64_t next_ms = RETRY_MS;
 
+    kvs_assert(n->reporting);
     n->reporting = false;
     if (k->stopping) {
         return;
@@ -575,6 +577,7 @@ static void node_leased(void *ctx, const struct kube_call *call)
     struct node_state *n = &k->node;
     uint64_t next_ms = RETRY_MS;
 
+    kvs_assert(n->leasing);
     n->leasing = false;
     if (kube_call_is_ok(call)) {
         bool was_read = call->revision == 0;

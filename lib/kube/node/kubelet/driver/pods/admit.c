@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/assert.h"
 #include "base/view.h"
 #include "kube/node/kubelet/driver/kubelet.h"
 
@@ -67,6 +68,7 @@ static void node_asked(void *ctx, const struct kube_call *call)
 {
     struct pod *p = ctx;
 
+    kvs_assert(p->asking_node);
     p->asking_node = false;
     if (kube_call_is_ok(call)) {
         node_see(p->kubelet, call->json);
@@ -86,7 +88,7 @@ static void ask_node(struct pod *p)
     buf_printf(&path, "/api/v1/nodes/%s", p->kubelet->options.hostname);
     p->node_was_asked = true;
     p->asking_node = true;
-    p->under_way++;
+    pod_hold(p);
     api_send(p->kubelet, "GET", NULL, &path, &body, node_asked, p);
 }
 

@@ -53,6 +53,7 @@ void trying_know(struct trying *t, enum kubelet_probe_answer answer, const char 
 
 void trying_finish(struct trying *t)
 {
+    kvs_assert(!list_empty(&t->node));
     list_remove(&t->node);
     loop_timer_stop(&t->timeout);
     loop_task_init(&t->end, trying_end);
@@ -366,7 +367,7 @@ static void trying_start(const struct trying *wanted)
 
     kvs_assert(t != NULL); /* whoever waits for it would wait for ever */
     *t = *wanted;
-    t->pod->under_way++;
+    pod_hold(t->pod);
     list_push_back(&t->pod->kubelet->tryings, &t->node);
     loop_timer_init(t->pod->kubelet->loop, &t->timeout, trying_timeout);
     err = trying_begin(t);

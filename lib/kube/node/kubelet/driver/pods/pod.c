@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "base/assert.h"
 #include "base/attr.h"
 #include "base/text_file.h"
 #include "base/view.h"
@@ -90,6 +91,7 @@ static void pod_reported(void *ctx, const struct kube_call *call)
 {
     struct pod *p = ctx;
 
+    kvs_assert(p->reporting);
     p->reporting = false;
     pod_release(p);
     if (!kube_call_is_ok(call) && call->code != 404) {
@@ -119,7 +121,7 @@ static void pod_report(struct pod *p)
     kubelet_worker_write_status(p->worker, uid, k->node.runtime_name, k->node.machine.address,
                                 &body);
     p->reporting = true;
-    p->under_way++;
+    pod_hold(p);
     api_send(k, "PATCH", API_MERGE, &path, &body, pod_reported, p);
 }
 
@@ -136,7 +138,7 @@ static void pod_delete_object(struct pod *p)
                p->worker->uid);
     p->deleting_object = true;
     p->reporting = true;
-    p->under_way++;
+    pod_hold(p);
     api_send(p->kubelet, "DELETE", NULL, &path, &body, pod_reported, p);
 }
 
@@ -144,6 +146,7 @@ static void pod_delete_object(struct pod *p)
 
 void pod_free(struct pod *p)
 {
+    kvs_assert(p->under_way == 0 || p->kubelet->stopping);
     loop_timer_stop(&p->timer);
     loop_timer_stop(&p->refresh);
     list_remove(&p->node);
@@ -175,6 +178,7 @@ static void pod_removed(void *ctx, const struct cri_result *result)
 
 static void pod_remove(struct pod *p)
 {
+    kvs_assert(kube_keymap_get(&p->kubelet->by_key, p->key) != p);
     p->removing = true;
     loop_timer_stop(&p->refresh);
     if (p->worker->sandbox_id == NULL) {
@@ -291,7 +295,7 @@ static void pod_refresh(struct loop_timer *t)
     struct pod *p = container_of(t, struct pod, refresh);
 
     if (p->worker->sandbox == KUBELET_SANDBOX_READY) {
-        p->under_way++;
+        pod_hold(p);
         p->refresh_wait.done = pod_refreshed;
         supplies_fetch(p, &p->refresh_wait);
     } else {
@@ -379,6 +383,7 @@ void pod_update(struct pod *p, struct kvs_view json)
 {
     yyjson_mut_doc *doc = pod_read_bound(p->kubelet, json);
 
+    kvs_assert(!p->gone && p->file == NULL);
     if (doc != NULL) {
         volumes_see(p, yyjson_mut_doc_get_root(doc));
         yyjson_mut_doc_free(p->doc);
@@ -403,6 +408,7 @@ void pod_see_mirror(struct pod *p, struct kvs_view json)
 
 void pod_forget(struct pod *p)
 {
+    kvs_assert(!p->gone);
     p->gone = true;
     kubelet_worker_delete(p->worker, p->worker->grace_s);
     csi_mount_go_on(p->kubelet);

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "base/assert.h"
 #include "base/attr.h"
 #include "base/view.h"
 #include "kube/node/kubelet/claim.h"
@@ -248,6 +249,7 @@ static void supply_answered(void *ctx, const struct kube_call *call)
     struct supply *s = ctx;
     struct pod *p = s->pod;
 
+    kvs_assert(s->asking && p->supplies_asked > 0);
     s->asking = false;
     s->why[0] = '\0';
     s->read_ms = loop_now_ms(p->kubelet->loop);
@@ -316,6 +318,7 @@ static void supply_ask(struct supply *s)
     struct buf path;
     struct buf body;
 
+    kvs_assert(!s->asking);
     s->asking = true;
     s->pod->supplies_asked++;
     if (s->kind == SUPPLY_TOKEN) {
@@ -360,10 +363,10 @@ void supplies_fetch(struct pod *p, struct supplies_wait *w)
         }
     }
     if (p->supplies_asked > 0) {
-        p->under_way++;
+        pod_hold(p);
         loop_timer_start(&p->supplies_timer, PATIENCE_MS);
     } else if (list_empty(&p->supplies_task.node)) {
-        p->under_way++;
+        pod_hold(p);
         loop_task_post(p->kubelet->loop, &p->supplies_task);
     }
 }

@@ -406,7 +406,7 @@ static void container_known(void *ctx, const struct cri_result *result)
     if (!starts && status != NULL) {
         see(p, container, status->status);
     }
-    p->under_way++; /* it has to outlive the answer */
+    pod_hold(p); /* it has to outlive the answer */
     work_end(w, &(struct kubelet_answer){.ok = true});
     pod_release(p);
     if (starts && status != NULL && !p->kubelet->stopping) {
@@ -560,7 +560,7 @@ void carry_inspect(struct pod *p, int container, const char *id)
     w->container = container;
     w->id = kvs_strdup(id);
     kvs_assert(w->id != NULL);
-    p->under_way++;
+    pod_hold(p);
     cri_call(p->kubelet->cri, CRI_CONTAINER_STATUS, CRI_CONTAINER(id), LOOK_MS, container_inspected,
              w);
 }
@@ -710,7 +710,7 @@ void carry_out(struct pod *p, const struct kubelet_effect *effect)
         w->id = kvs_strdup(effect->id);
         kvs_assert(w->id != NULL);
     }
-    p->under_way++;
+    pod_hold(p);
     work_log(w);
     work_begin(w);
 }

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <sys/statvfs.h>
 
+#include "base/assert.h"
 #include "base/attr.h"
 #include "kube/node/kubelet/driver/kubelet.h"
 
@@ -16,6 +17,7 @@ static void look_again(struct kubelet *k, uint64_t after_ms)
     struct images_state *s = &k->images;
     void (*done)(struct kubelet * k) = s->all ? s->reclaimed : NULL;
 
+    kvs_assert(s->busy);
     s->busy = false;
     if (done != NULL) {
         s->all = false;
@@ -208,6 +210,7 @@ static void look(struct loop_timer *t)
 {
     struct kubelet *k = container_of(t, struct kubelet, images.timer);
 
+    kvs_assert(!k->images.busy);
     k->images.busy = true;
     k->images.all = k->images.reclaimed != NULL;
     cri_call(k->cri, CRI_LIST_CONTAINERS, NULL, CALL_MS, containers_listed, k);

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/assert.h"
 #include "base/attr.h"
 #include "kube/node/kubelet/driver/logs/log_files.h"
 #include "kube/node/kubelet/driver/server/measures.h"
@@ -14,6 +15,7 @@ static void look_end(struct kubelet *k, bool ok)
     struct runtime_state *r = &k->runtime;
     bool again = r->again;
 
+    kvs_assert(r->looking);
     measures_relist_end(k);
     r->looking = false;
     r->again = false;
@@ -52,6 +54,7 @@ static void leftover_removed(void *ctx, const struct cri_result *result)
 {
     struct kubelet *k = ctx;
 
+    kvs_assert(k->runtime.removing);
     (void)result;
     k->runtime.removing = false;
 }
@@ -126,6 +129,7 @@ static void sandbox_checked(void *ctx, const struct cri_result *result)
     struct pod *p = ctx;
     struct kubelet_worker *w = p->worker;
 
+    kvs_assert(p->checking_sandbox);
     p->checking_sandbox = false;
     pod_release(p);
     if (p->kubelet->stopping || result->answer == NULL) {
@@ -155,7 +159,7 @@ static bool check_sandbox(struct pod *p, const Cri__PodSandbox *s)
                                kubelet_now_ms(p->kubelet));
     if (!p->checking_sandbox) {
         p->checking_sandbox = true;
-        p->under_way++;
+        pod_hold(p);
         cri_call(p->kubelet->cri, CRI_SANDBOX_STATUS, CRI_SANDBOX_QUERY(s->id, true), CALL_MS,
                  sandbox_checked, p);
     }
@@ -386,6 +390,7 @@ static void look(struct loop_timer *t)
 {
     struct kubelet *k = container_of(t, struct kubelet, runtime.timer);
 
+    kvs_assert(!k->runtime.looking);
     measures_relist_begin(k);
     k->runtime.looking = true;
     k->runtime.began_ms = loop_now_ms(k->loop);

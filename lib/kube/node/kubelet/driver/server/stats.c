@@ -323,8 +323,7 @@ static void disks_read(struct loop_work *work)
 
     each_tree(m, remember_tree);
     reply(m);
-    k->n_working--;
-    kubelet_end_if_idle(k);
+    kubelet_end_work(k);
 }
 
 static void images_known(void *ctx, const struct cri_result *result)
@@ -348,6 +347,7 @@ static void images_known(void *ctx, const struct cri_result *result)
 
 static void sandbox_done(struct measuring *m)
 {
+    kvs_assert(m->n_asked > 0);
     if (--m->n_asked == 0) {
         cri_call(m->kubelet->cri, CRI_IMAGE_FS, NULL, CALL_MS, images_known, m);
     }

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "base/assert.h"
 #include "base/attr.h"
 #include "base/metrics.h"
 #include "base/view.h"
@@ -101,14 +102,14 @@ static void local_read(struct loop_work *work)
     struct kubelet *k = s->kubelet;
 
     scrape_end(s);
-    k->n_working--;
-    kubelet_end_if_idle(k);
+    kubelet_end_work(k);
 }
 
 static void driver_told(void *ctx)
 {
     struct scrape *s = ctx;
 
+    kvs_assert(s->n_asked > 0);
     if (--s->n_asked > 0) {
         return;
     }

@@ -59,13 +59,12 @@ static void remove_done(struct loop_work *work)
 {
     struct removing *r = container_of(work, struct removing, work);
 
-    r->kubelet->n_working--;
     if (r->error != 0) {
         reply_failure(r);
     } else {
         serve_text(r->call, 200, "ok");
     }
-    kubelet_end_if_idle(r->kubelet);
+    kubelet_end_work(r->kubelet);
     kvs_free(r);
 }
 

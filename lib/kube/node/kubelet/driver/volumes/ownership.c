@@ -111,7 +111,7 @@ static void own_done(struct loop_work *work)
                        strerror(o->error));
         pod_tell(o->pod, KUBELET_WHOLE_POD, true, "FailedVolumeOwnership", text);
     }
-    o->pod->kubelet->n_working--;
+    kubelet_end_work(o->pod->kubelet);
     arena_fini(&o->arena);
     kvs_free(o);
     done(ctx);

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "base/alloc.h"
+#include "base/assert.h"
 #include "base/attr.h"
 #include "base/tree.h"
 #include "kube/node/kubelet/driver/csi/csi.h"
@@ -46,9 +47,9 @@ static void removal_done(struct loop_work *work)
                  LOG_STR("why", strerror(r->error)));
     }
     kvs_free(r);
+    kvs_assert(k->n_removing > 0);
     k->n_removing--;
-    k->n_working--;
-    kubelet_end_if_idle(k);
+    kubelet_end_work(k);
 }
 
 /* What stays is found by the next sweep. */
