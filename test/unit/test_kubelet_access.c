@@ -29,8 +29,8 @@ static void requests(void **state)
 
     (void)state;
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
-        struct kubelet_access a =
-            kubelet_access_of(view_str(cases[i].method), view_str(cases[i].path));
+        struct kube_delegated_access a =
+            kube_delegated_access_of(view_str(cases[i].method), view_str(cases[i].path));
         struct buf got;
 
         buf_init(&got);
@@ -69,13 +69,13 @@ static void users(void **state)
 
     (void)state;
     buf_init(&got);
-    kubelet_user_of_certificate(&got, "bob", groups, ARRAY_LEN(groups));
+    kube_delegated_user_of_certificate(&got, "bob", groups, ARRAY_LEN(groups));
     assert_text(&got,
                 "{\"user\":\"bob\",\"groups\":[\"ops\",\"a \\\"b\\\"\",\"system:authenticated\"]}");
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct buf review = text_of(cases[i].review);
 
-        assert_int_equal(kubelet_user_of_review(&got, buf_view(&review)), cases[i].err);
+        assert_int_equal(kube_delegated_user_of_review(&got, buf_view(&review)), cases[i].err);
         assert_quoted(&got, cases[i].expected);
         buf_fini(&review);
     }
@@ -94,15 +94,16 @@ static void reviews(void **state)
         {"{'status':{}}", false},
         {"{}", false},
     };
-    const struct kubelet_access access = {.verb = "get", .subresource = "metrics"};
+    const struct kube_delegated_access access = {.verb = "get", .subresource = "metrics"};
     struct buf got;
 
     (void)state;
     buf_init(&got);
-    kubelet_token_review(&got, view_str("a\"b"));
+    kube_delegated_token_review(&got, view_str("a\"b"));
     assert_text(&got, "{\"apiVersion\":\"authentication.k8s.io/v1\",\"kind\":\"TokenReview\","
                       "\"spec\":{\"token\":\"a\\\"b\"}}");
-    assert_int_equal(kubelet_access_review(&got, view_str(KUBELET_ANONYMOUS), &access, "n1"), 0);
+    assert_int_equal(
+        kube_delegated_node_review(&got, view_str(KUBE_DELEGATED_ANONYMOUS), &access, "n1"), 0);
     assert_quoted(&got,
                   "{'apiVersion':'authorization.k8s.io/v1','kind':'SubjectAccessReview','spec':{"
                   "'user':'system:anonymous','groups':['system:unauthenticated'],"
@@ -112,7 +113,7 @@ static void reviews(void **state)
         struct buf review = text_of(cases[i].review);
         bool allowed = !cases[i].allowed;
 
-        assert_int_equal(kubelet_access_allowed(buf_view(&review), &allowed), 0);
+        assert_int_equal(kube_delegated_allowed(buf_view(&review), &allowed), 0);
         assert_int_equal(allowed, cases[i].allowed);
         buf_fini(&review);
     }
@@ -121,31 +122,31 @@ static void reviews(void **state)
 
 static void answers(void **state)
 {
-    struct kubelet_answers a;
+    struct kube_answer_cache a;
     struct kvs_view answer;
     char name[16];
 
     (void)state;
-    kubelet_answers_init(&a);
-    kubelet_answers_put(&a, view_str("t"), view_str("ada"), 100);
-    kubelet_answers_put(&a, view_str("u"), view_str(""), 100);
-    assert_true(kubelet_answers_get(&a, view_str("t"), 99, &answer));
+    kube_answer_cache_init(&a);
+    kube_answer_cache_put(&a, view_str("t"), view_str("ada"), 100);
+    kube_answer_cache_put(&a, view_str("u"), view_str(""), 100);
+    assert_true(kube_answer_cache_get(&a, view_str("t"), 99, &answer));
     assert_true(view_equal_str(answer, "ada"));
-    assert_true(kubelet_answers_get(&a, view_str("u"), 99, &answer));
+    assert_true(kube_answer_cache_get(&a, view_str("u"), 99, &answer));
     assert_int_equal(answer.len, 0);
-    assert_false(kubelet_answers_get(&a, view_str("tt"), 99, &answer));
-    assert_false(kubelet_answers_get(&a, view_str("t"), 100, &answer));
-    kubelet_answers_put(&a, view_str("u"), view_str("bob"), 200);
-    assert_true(kubelet_answers_get(&a, view_str("u"), 150, &answer));
+    assert_false(kube_answer_cache_get(&a, view_str("tt"), 99, &answer));
+    assert_false(kube_answer_cache_get(&a, view_str("t"), 100, &answer));
+    kube_answer_cache_put(&a, view_str("u"), view_str("bob"), 200);
+    assert_true(kube_answer_cache_get(&a, view_str("u"), 150, &answer));
     assert_true(view_equal_str(answer, "bob"));
-    for (int i = 0; i < KUBELET_ANSWERS_MAX; i++) {
+    for (int i = 0; i < KUBE_ANSWER_CACHE_MAX; i++) {
         (void)snprintf(name, sizeof name, "%d", i);
-        kubelet_answers_put(&a, view_str(name), view_str("x"), 200);
+        kube_answer_cache_put(&a, view_str(name), view_str("x"), 200);
     }
-    assert_int_equal(a.n, KUBELET_ANSWERS_MAX);
-    assert_false(kubelet_answers_get(&a, view_str("u"), 150, &answer));
-    assert_true(kubelet_answers_get(&a, view_str("0"), 150, &answer));
-    kubelet_answers_fini(&a);
+    assert_int_equal(a.n, KUBE_ANSWER_CACHE_MAX);
+    assert_false(kube_answer_cache_get(&a, view_str("u"), 150, &answer));
+    assert_true(kube_answer_cache_get(&a, view_str("0"), 150, &answer));
+    kube_answer_cache_fini(&a);
 }
 
 int main(void)

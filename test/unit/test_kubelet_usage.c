@@ -188,10 +188,10 @@ static void rates(void **state)
         {1015000, 1001000, true, 1000000},
         {1615000, 5000000000, false, 0}, /* long forgotten */
     };
-    struct kubelet_answers before;
+    struct kube_answer_cache before;
 
     (void)state;
-    kubelet_answers_init(&before);
+    kube_answer_cache_init(&before);
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         struct kubelet_usage usage = {.at_ms = cases[i].at_ms, .cpu_ns = cases[i].cpu_ns};
 
@@ -199,7 +199,7 @@ static void rates(void **state)
         assert_int_equal(usage.has_rate, cases[i].has_rate);
         assert_int_equal(usage.nano_cores, cases[i].nano_cores);
     }
-    kubelet_answers_fini(&before);
+    kube_answer_cache_fini(&before);
 }
 
 /* Samples without their heads. */

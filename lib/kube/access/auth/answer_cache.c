@@ -14,27 +14,27 @@ struct answer {
     char text[]; /* the question, then the answer */
 };
 
-void kubelet_answers_init(struct kubelet_answers *a)
+void kube_answer_cache_init(struct kube_answer_cache *a)
 {
     list_init(&a->items);
     a->n = 0;
 }
 
-static void answer_drop(struct kubelet_answers *a, struct answer *old)
+static void answer_drop(struct kube_answer_cache *a, struct answer *old)
 {
     list_remove(&old->node);
     a->n--;
     kvs_free(old);
 }
 
-void kubelet_answers_fini(struct kubelet_answers *a)
+void kube_answer_cache_fini(struct kube_answer_cache *a)
 {
     while (!list_empty(&a->items)) {
         answer_drop(a, list_entry(a->items.next, struct answer, node));
     }
 }
 
-static struct answer *answer_find(const struct kubelet_answers *a, struct kvs_view question)
+static struct answer *answer_find(const struct kube_answer_cache *a, struct kvs_view question)
 {
     LIST_FOREACH(it, &a->items)
     {
@@ -47,15 +47,15 @@ static struct answer *answer_find(const struct kubelet_answers *a, struct kvs_vi
     return NULL;
 }
 
-void kubelet_answers_put(struct kubelet_answers *a,
-                         struct kvs_view question,
-                         struct kvs_view answer,
-                         uint64_t until_ms)
+void kube_answer_cache_put(struct kube_answer_cache *a,
+                           struct kvs_view question,
+                           struct kvs_view answer,
+                           uint64_t until_ms)
 {
     struct answer *old = answer_find(a, question);
     struct answer *new = kvs_malloc(sizeof *new + question.len + answer.len);
 
-    if (old == NULL && a->n == KUBELET_ANSWERS_MAX) {
+    if (old == NULL && a->n == KUBE_ANSWER_CACHE_MAX) {
         old = list_entry(a->items.next, struct answer, node);
     }
     if (old != NULL) {
@@ -75,10 +75,10 @@ void kubelet_answers_put(struct kubelet_answers *a,
     a->n++;
 }
 
-bool kubelet_answers_get(struct kubelet_answers *a,
-                         struct kvs_view question,
-                         uint64_t now_ms,
-                         struct kvs_view *ret_answer)
+bool kube_answer_cache_get(struct kube_answer_cache *a,
+                           struct kvs_view question,
+                           uint64_t now_ms,
+                           struct kvs_view *ret_answer)
 {
     struct answer *known = answer_find(a, question);
 

@@ -1,6 +1,6 @@
 /* Answers that hold for a while: bytes by the bytes of a question. One thread at a time. */
-#ifndef KUBE_KUBELET_ANSWERS_H
-#define KUBE_KUBELET_ANSWERS_H
+#ifndef KUBE_AUTH_ANSWER_CACHE_H
+#define KUBE_AUTH_ANSWER_CACHE_H
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -8,26 +8,26 @@
 #include "base/list.h"
 #include "kvstore/types.h"
 
-enum { KUBELET_ANSWERS_MAX = 4096 };
+enum { KUBE_ANSWER_CACHE_MAX = 4096 };
 
-struct kubelet_answers {
+struct kube_answer_cache {
     struct list items; /* the oldest first */
     size_t n;
 };
 
-void kubelet_answers_init(struct kubelet_answers *a);
-void kubelet_answers_fini(struct kubelet_answers *a);
+void kube_answer_cache_init(struct kube_answer_cache *a);
+void kube_answer_cache_fini(struct kube_answer_cache *a);
 
 /* Copies both; the oldest answer goes if there are too many. Without memory nothing is kept. */
-void kubelet_answers_put(struct kubelet_answers *a,
-                         struct kvs_view question,
-                         struct kvs_view answer,
-                         uint64_t until_ms);
+void kube_answer_cache_put(struct kube_answer_cache *a,
+                           struct kvs_view question,
+                           struct kvs_view answer,
+                           uint64_t until_ms);
 
 /* False: there is none, or none that still holds. `ret_answer` lives until the next change. */
-bool kubelet_answers_get(struct kubelet_answers *a,
-                         struct kvs_view question,
-                         uint64_t now_ms,
-                         struct kvs_view *ret_answer);
+bool kube_answer_cache_get(struct kube_answer_cache *a,
+                           struct kvs_view question,
+                           uint64_t now_ms,
+                           struct kvs_view *ret_answer);
 
 #endif

@@ -18,7 +18,7 @@ static bool is_below(struct kvs_view path, const char *top)
     return path.len >= len && memcmp(text, top, len) == 0 && (path.len == len || text[len] == '/');
 }
 
-struct kubelet_access kubelet_access_of(struct kvs_view method, struct kvs_view path)
+struct kube_delegated_access kube_delegated_access_of(struct kvs_view method, struct kvs_view path)
 {
     static const char *const verbs[][2] = {{"GET", "get"},
                                            {"POST", "create"},
@@ -27,7 +27,7 @@ struct kubelet_access kubelet_access_of(struct kvs_view method, struct kvs_view 
                                            {"DELETE", "delete"}};
     static const char *const places[][2] = {
         {"/stats", "stats"}, {"/metrics", "metrics"}, {"/logs", "log"}, {"/spec", "spec"}};
-    struct kubelet_access access = {.verb = "", .subresource = "proxy"};
+    struct kube_delegated_access access = {.verb = "", .subresource = "proxy"};
 
     for (size_t i = 0; i < ARRAY_LEN(verbs); i++) {
         if (view_equal_str(method, verbs[i][0])) {
@@ -44,10 +44,10 @@ struct kubelet_access kubelet_access_of(struct kvs_view method, struct kvs_view 
 
 /* --- users ------------------------------------------------------------------------------------ */
 
-void kubelet_user_of_certificate(struct buf *to,
-                                 const char *name,
-                                 const char *const *groups,
-                                 size_t n_groups)
+void kube_delegated_user_of_certificate(struct buf *to,
+                                        const char *name,
+                                        const char *const *groups,
+                                        size_t n_groups)
 {
     buf_append_str(to, "{\"user\":");
     buf_append_json(to, view_str(name));
@@ -59,7 +59,7 @@ void kubelet_user_of_certificate(struct buf *to,
     buf_append_str(to, "\"system:authenticated\"]}");
 }
 
-void kubelet_token_review(struct buf *to, struct kvs_view token)
+void kube_delegated_token_review(struct buf *to, struct kvs_view token)
 {
     buf_append_str(to, "{\"apiVersion\":\"authentication.k8s.io/v1\",\"kind\":\"TokenReview\","
                        "\"spec\":{\"token\":");
@@ -91,7 +91,7 @@ static int user_write(struct buf *to, yyjson_mut_doc *doc, yyjson_mut_val *info)
     return e.failed ? KVS_E_NOMEM : kube_json_write(to, user);
 }
 
-int kubelet_user_of_review(struct buf *to, struct kvs_view review)
+int kube_delegated_user_of_review(struct buf *to, struct kvs_view review)
 {
     yyjson_mut_doc *doc = NULL;
     yyjson_mut_val *status = NULL;
@@ -107,7 +107,7 @@ int kubelet_user_of_review(struct buf *to, struct kvs_view review)
     return err;
 }
 
-int kubelet_user_write(struct buf *to, const struct kube_user *user)
+int kube_delegated_user_write(struct buf *to, const struct kube_user *user)
 {
     yyjson_mut_doc *doc = kube_json_new(kube_json_heap());
     yyjson_mut_val *info = doc != NULL ? kube_user_json(doc, user) : NULL;
@@ -137,10 +137,10 @@ static int review_finish(struct buf *to,
     return err;
 }
 
-int kubelet_access_review(struct buf *to,
-                          struct kvs_view user,
-                          const struct kubelet_access *access,
-                          const char *node)
+int kube_delegated_node_review(struct buf *to,
+                               struct kvs_view user,
+                               const struct kube_delegated_access *access,
+                               const char *node)
 {
     struct kube_edit e = {.doc = kube_json_new(kube_json_heap())};
     yyjson_mut_val *what;
@@ -157,10 +157,10 @@ int kubelet_access_review(struct buf *to,
     return review_finish(to, &e, user, "resourceAttributes", what);
 }
 
-int kubelet_path_review(struct buf *to,
-                        struct kvs_view user,
-                        const char *verb,
-                        struct kvs_view path)
+int kube_delegated_path_review(struct buf *to,
+                               struct kvs_view user,
+                               const char *verb,
+                               struct kvs_view path)
 {
     struct kube_edit e = {.doc = kube_json_new(kube_json_heap())};
     yyjson_mut_val *what;
@@ -174,7 +174,7 @@ int kubelet_path_review(struct buf *to,
     return review_finish(to, &e, user, "nonResourceAttributes", what);
 }
 
-int kubelet_access_allowed(struct kvs_view review, bool *ret_allowed)
+int kube_delegated_allowed(struct kvs_view review, bool *ret_allowed)
 {
     yyjson_mut_doc *doc = NULL;
     yyjson_mut_val *status = NULL;

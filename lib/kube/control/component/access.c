@@ -22,9 +22,9 @@ struct component_access {
     struct component_access_options options;
     struct kube_https *authentication; /* NULL: not delegated; likewise the next */
     struct kube_https *authorization;
-    struct kubelet_answers users;  /* by token */
-    struct kubelet_answers rights; /* by SubjectAccessReview */
-    unsigned n_reviews;            /* under way */
+    struct kube_answer_cache users;  /* by token */
+    struct kube_answer_cache rights; /* by SubjectAccessReview */
+    unsigned n_reviews;              /* under way */
     bool closing;
 };
 
@@ -120,13 +120,13 @@ static struct request *review_end(struct kube_call *review, const char *kind)
 }
 
 static void review_cache(struct request *r,
-                         struct kubelet_answers *cache,
+                         struct kube_answer_cache *cache,
                          struct kvs_view answer,
                          uint32_t ttl_ms)
 {
     if (ttl_ms > 0 && !r->question.failed && r->question.len <= CACHED_BYTES_MAX) {
-        kubelet_answers_put(cache, buf_view(&r->question), answer,
-                            loop_now_ms(r->access->options.loop) + ttl_ms);
+        kube_answer_cache_put(cache, buf_view(&r->question), answer,
+                              loop_now_ms(r->access->options.loop) + ttl_ms);
     }
 }
 
@@ -141,7 +141,7 @@ static void right_reviewed(struct kube_call *review)
     if (r == NULL) {
         return;
     }
-    if (!kube_call_is_ok(review) || kubelet_access_allowed(review->json, &allowed) != 0) {
+    if (!kube_call_is_ok(review) || kube_delegated_allowed(review->json, &allowed) != 0) {
         request_end(r, FAILED);
         return;
     }
@@ -205,11 +205,11 @@ static void request_review_right(struct request *r)
     struct kvs_view known;
 
     buf_clear(&r->question);
-    if (kubelet_path_review(&r->question, buf_view(&r->user), r->verb, rpc_call_path(r->call)) !=
-        0) {
+    if (kube_delegated_path_review(&r->question, buf_view(&r->user), r->verb,
+                                   rpc_call_path(r->call)) != 0) {
         request_end(r, FAILED);
-    } else if (kubelet_answers_get(&a->rights, buf_view(&r->question), loop_now_ms(a->options.loop),
-                                   &known)) {
+    } else if (kube_answer_cache_get(&a->rights, buf_view(&r->question),
+                                     loop_now_ms(a->options.loop), &known)) {
         request_end(r, known.len > 0 ? ALLOWED : FORBIDDEN);
     } else {
         review_send(r, a->authorization, "/apis/authorization.k8s.io/v1/subjectaccessreviews",
@@ -242,7 +242,7 @@ static void token_reviewed(struct kube_call *review)
     if (r == NULL) {
         return;
     }
-    if (!kube_call_is_ok(review) || kubelet_user_of_review(&r->user, review->json) != 0) {
+    if (!kube_call_is_ok(review) || kube_delegated_user_of_review(&r->user, review->json) != 0) {
         request_end(r, UNAUTHORIZED);
         return;
     }
@@ -256,14 +256,14 @@ static void request_review_token(struct request *r, struct kvs_view token)
     struct kvs_view known;
     struct buf body;
 
-    if (kubelet_answers_get(&a->users, token, loop_now_ms(a->options.loop), &known)) {
+    if (kube_answer_cache_get(&a->users, token, loop_now_ms(a->options.loop), &known)) {
         buf_append_view(&r->user, known);
         request_authorize(r);
         return;
     }
     buf_append_view(&r->question, token);
     buf_init(&body);
-    kubelet_token_review(&body, token);
+    kube_delegated_token_review(&body, token);
     review_send(r, a->authentication, "/apis/authentication.k8s.io/v1/tokenreviews", &body,
                 token_reviewed);
     buf_fini(&body);
@@ -306,7 +306,7 @@ static int request_read_proxy(struct request *r)
         (void)rpc_call_header_next(r->call, &at, &headers[i].name, &headers[i].value);
     }
     err = kube_front_proxy_user(&r->access->options.how->proxies, arena, headers, n, &user);
-    return err != 0 ? err : kubelet_user_write(&r->user, &user);
+    return err != 0 ? err : kube_delegated_user_write(&r->user, &user);
 }
 
 static void request_authenticate(struct request *r)
@@ -322,13 +322,13 @@ static void request_authenticate(struct request *r)
     if (err != KVS_E_INVALID) {
         r->user.failed = r->user.failed || err != 0;
     } else if (peer != NULL && peer->verified && peer->common_name != NULL) {
-        kubelet_user_of_certificate(&r->user, peer->common_name, peer->organizations,
-                                    peer->n_organizations);
+        kube_delegated_user_of_certificate(&r->user, peer->common_name, peer->organizations,
+                                           peer->n_organizations);
     } else if (r->access->authentication != NULL && bearer_token(r->call, &token)) {
         request_review_token(r, token);
         return;
     } else if (peer == NULL || peer->fingerprint == NULL) {
-        buf_append_str(&r->user, KUBELET_ANONYMOUS);
+        buf_append_str(&r->user, KUBE_DELEGATED_ANONYMOUS);
     }
     request_authorize(r);
 }
@@ -375,8 +375,8 @@ int component_access_open(const struct component_access_options *options,
         return KVS_E_NOMEM;
     }
     a->options = *options;
-    kubelet_answers_init(&a->users);
-    kubelet_answers_init(&a->rights);
+    kube_answer_cache_init(&a->users);
+    kube_answer_cache_init(&a->rights);
     err =
         access_connect(options, options->how->authentication_kubeconfig, &a->authentication, error);
     if (err == 0) {
@@ -399,7 +399,7 @@ void component_access_free(struct component_access *access)
     access->closing = true;
     kube_https_close(access->authentication);
     kube_https_close(access->authorization);
-    kubelet_answers_fini(&access->users);
-    kubelet_answers_fini(&access->rights);
+    kube_answer_cache_fini(&access->users);
+    kube_answer_cache_fini(&access->rights);
     kvs_free(access);
 }

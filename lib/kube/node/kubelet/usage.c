@@ -17,13 +17,15 @@ void kubelet_usage_add(struct kubelet_usage *sum, const struct kubelet_usage *mo
     sum->has_rate = sum->has_rate || more->has_rate;
 }
 
-void kubelet_usage_rate(struct kubelet_answers *before, const char *id, struct kubelet_usage *usage)
+void kubelet_usage_rate(struct kube_answer_cache *before,
+                        const char *id,
+                        struct kubelet_usage *usage)
 {
     enum { LEAST_MS = 1000, KEPT_MS = 600 * 1000 };
     struct kvs_view known;
     struct kubelet_usage last;
 
-    if (kubelet_answers_get(before, view_str(id), (uint64_t)usage->at_ms, &known)) {
+    if (kube_answer_cache_get(before, view_str(id), (uint64_t)usage->at_ms, &known)) {
         memcpy(&last, known.data, sizeof last);
         if (usage->at_ms < last.at_ms + LEAST_MS) {
             usage->nano_cores = last.nano_cores;
@@ -35,8 +37,8 @@ void kubelet_usage_rate(struct kubelet_answers *before, const char *id, struct k
                                                   (uint64_t)(usage->at_ms - last.at_ms)
                                             : 0;
     }
-    kubelet_answers_put(before, view_str(id), view_make(usage, sizeof *usage),
-                        (uint64_t)usage->at_ms + KEPT_MS);
+    kube_answer_cache_put(before, view_str(id), view_make(usage, sizeof *usage),
+                          (uint64_t)usage->at_ms + KEPT_MS);
 }
 
 /* --- interfaces ------------------------------------------------------------------------------- */

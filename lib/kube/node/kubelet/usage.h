@@ -121,7 +121,7 @@ void kubelet_usage_add(struct kubelet_usage *sum, const struct kubelet_usage *mo
 
 /* Sets how many cores have been in use since the last time that `id` was measured, if that is
  * known. `before` remembers; within a second it tells again what it told last. */
-void kubelet_usage_rate(struct kubelet_answers *before,
+void kubelet_usage_rate(struct kube_answer_cache *before,
                         const char *id,
                         struct kubelet_usage *usage);
 

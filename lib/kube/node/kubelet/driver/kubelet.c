@@ -207,9 +207,9 @@ static void kubelet_free(struct kubelet *k)
     services_close(k);
     capacity_close(k);
     kubelet_effects_fini(&k->effects);
-    kubelet_answers_fini(&k->access.users);
-    kubelet_answers_fini(&k->access.rights);
-    kubelet_answers_fini(&k->measured);
+    kube_answer_cache_fini(&k->access.users);
+    kube_answer_cache_fini(&k->access.rights);
+    kube_answer_cache_fini(&k->measured);
     kubelet_images_fini(&k->images.known);
     cri_free(k->cri);
     measures_close(k);
@@ -268,9 +268,9 @@ int kubelet_run(const struct kubelet_options *options, struct kvs_error *error)
     csi_mount_open(&k);
     kube_keymap_init(&k.by_key);
     kubelet_effects_init(&k.effects);
-    kubelet_answers_init(&k.access.users);
-    kubelet_answers_init(&k.access.rights);
-    kubelet_answers_init(&k.measured);
+    kube_answer_cache_init(&k.access.users);
+    kube_answer_cache_init(&k.access.rights);
+    kube_answer_cache_init(&k.measured);
     measures_open(&k);
     err = folder_make_all(k.options.root_dir, error); /* its disk is the node's capacity */
     kubelet_name(&k);

@@ -465,8 +465,8 @@ struct runtime_state {
 
 /* What the API server has said of those who ask on port 10250. */
 struct access_state {
-    struct kubelet_answers users;  /* of tokens */
-    struct kubelet_answers rights; /* of reviews */
+    struct kube_answer_cache users;  /* of tokens */
+    struct kube_answer_cache rights; /* of reviews */
 };
 
 struct images_state {
@@ -528,11 +528,11 @@ struct kubelet {
     struct cri *cri;
     struct rpc_server *server;
     struct access_state access;
-    struct kubelet_answers measured; /* what was found when somebody asked for figures last */
-    unsigned n_working;              /* worker threads, whose answers need what is here */
-    unsigned n_removing;             /* those of them that delete files of pods */
-    unsigned n_removed;              /* how many have begun to, for unique names */
-    struct relay_set relays;         /* terminals and forwarded ports */
+    struct kube_answer_cache measured; /* what was found when somebody asked for figures last */
+    unsigned n_working;                /* worker threads, whose answers need what is here */
+    unsigned n_removing;               /* those of them that delete files of pods */
+    unsigned n_removed;                /* how many have begun to, for unique names */
+    struct relay_set relays;           /* terminals and forwarded ports */
     struct tls_context *tls;
     struct tls_context *probe_tls; /* any certificate will do */
     struct node_state node;

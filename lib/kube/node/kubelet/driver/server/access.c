@@ -20,7 +20,7 @@ struct asking {
     struct kubelet *kubelet;
     struct rpc_call *call;
     access_allowed_fn *allowed;
-    struct kubelet_access access;
+    struct kube_delegated_access access;
     struct buf user;     /* as kube/access/auth/delegated.h keeps them */
     struct buf question; /* the token or the review that the API server is asked about */
 };
@@ -105,14 +105,14 @@ static void right_reviewed(void *ctx, const struct kube_call *call)
     if (asking_is_over(a)) {
         return;
     }
-    if (!kube_call_is_ok(call) || kubelet_access_allowed(call->json, &allowed) != 0) {
+    if (!kube_call_is_ok(call) || kube_delegated_allowed(call->json, &allowed) != 0) {
         log_unanswered(a, "SubjectAccessReview", call);
         asking_refuse(a, 500, "Authorization error");
         return;
     }
-    kubelet_answers_put(&a->kubelet->access.rights, buf_view(&a->question),
-                        view_str(allowed ? "yes" : ""),
-                        loop_now_ms(a->kubelet->loop) + (allowed ? s->allowed_ms : s->denied_ms));
+    kube_answer_cache_put(&a->kubelet->access.rights, buf_view(&a->question),
+                          view_str(allowed ? "yes" : ""),
+                          loop_now_ms(a->kubelet->loop) + (allowed ? s->allowed_ms : s->denied_ms));
     if (allowed) {
         asking_allow(a);
     } else {
@@ -132,13 +132,13 @@ static void asking_authorize(struct asking *a)
         return;
     }
     buf_clear(&a->question);
-    if (kubelet_access_review(&a->question, buf_view(&a->user), &a->access, k->options.hostname) !=
-        0) {
+    if (kube_delegated_node_review(&a->question, buf_view(&a->user), &a->access,
+                                   k->options.hostname) != 0) {
         asking_refuse(a, 500, "Authorization error");
         return;
     }
-    if (!kubelet_answers_get(&k->access.rights, buf_view(&a->question), loop_now_ms(k->loop),
-                             &known)) {
+    if (!kube_answer_cache_get(&k->access.rights, buf_view(&a->question), loop_now_ms(k->loop),
+                               &known)) {
         buf_init(&body);
         buf_append_view(&body, buf_view(&a->question));
         asking_send(a, "/apis/authorization.k8s.io/v1/subjectaccessreviews", &body, right_reviewed);
@@ -166,13 +166,13 @@ static void token_reviewed(void *ctx, const struct kube_call *call)
     if (asking_is_over(a)) {
         return;
     }
-    if (!kube_call_is_ok(call) || kubelet_user_of_review(&a->user, call->json) != 0) {
+    if (!kube_call_is_ok(call) || kube_delegated_user_of_review(&a->user, call->json) != 0) {
         log_unanswered(a, "TokenReview", call);
         asking_unknown(a);
         return;
     }
-    kubelet_answers_put(&k->access.users, buf_view(&a->question), buf_view(&a->user),
-                        loop_now_ms(k->loop) + k->settings.token_ms);
+    kube_answer_cache_put(&k->access.users, buf_view(&a->question), buf_view(&a->user),
+                          loop_now_ms(k->loop) + k->settings.token_ms);
     asking_identified(a);
 }
 
@@ -182,14 +182,14 @@ static void asking_review_token(struct asking *a, struct kvs_view token)
     struct kvs_view known;
     struct buf body;
 
-    if (kubelet_answers_get(&k->access.users, token, loop_now_ms(k->loop), &known)) {
+    if (kube_answer_cache_get(&k->access.users, token, loop_now_ms(k->loop), &known)) {
         buf_append_view(&a->user, known);
         asking_identified(a);
         return;
     }
     buf_append_view(&a->question, token);
     buf_init(&body);
-    kubelet_token_review(&body, token);
+    kube_delegated_token_review(&body, token);
     asking_send(a, "/apis/authentication.k8s.io/v1/tokenreviews", &body, token_reviewed);
 }
 
@@ -233,7 +233,8 @@ void access_check(struct kubelet *k, struct rpc_call *call, access_allowed_fn *a
     *a = (struct asking){.kubelet = k,
                          .call = call,
                          .allowed = allowed,
-                         .access = kubelet_access_of(rpc_http_method(call), rpc_call_path(call))};
+                         .access =
+                             kube_delegated_access_of(rpc_http_method(call), rpc_call_path(call))};
     log_debug(k->log, "request", LOG_STR("verb", a->access.verb),
               LOG_STR("subresource", a->access.subresource));
     buf_init(&a->user);
@@ -241,15 +242,15 @@ void access_check(struct kubelet *k, struct rpc_call *call, access_allowed_fn *a
     if (peer != NULL && peer->verified && is_master(peer)) {
         asking_allow(a);
     } else if (peer != NULL && peer->verified && peer->common_name != NULL) {
-        kubelet_user_of_certificate(&a->user, peer->common_name, peer->organizations,
-                                    peer->n_organizations);
+        kube_delegated_user_of_certificate(&a->user, peer->common_name, peer->organizations,
+                                           peer->n_organizations);
         asking_identified(a);
     } else if (peer != NULL && peer->fingerprint != NULL) {
         asking_unknown(a); /* of another CA, or too old */
     } else if (k->settings.token_webhook && bearer_token(call, &token)) {
         asking_review_token(a, token);
     } else {
-        buf_append_str(&a->user, k->settings.anonymous ? KUBELET_ANONYMOUS : "");
+        buf_append_str(&a->user, k->settings.anonymous ? KUBE_DELEGATED_ANONYMOUS : "");
         asking_identified(a);
     }
 }

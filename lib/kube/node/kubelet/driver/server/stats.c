@@ -250,8 +250,8 @@ static void recall_tree(struct measuring *m, const char *path, struct kubelet_di
 {
     struct kvs_view known;
 
-    if (kubelet_answers_get(&m->kubelet->measured, view_str(path), (uint64_t)m->node.usage.at_ms,
-                            &known)) {
+    if (kube_answer_cache_get(&m->kubelet->measured, view_str(path), (uint64_t)m->node.usage.at_ms,
+                              &known)) {
         memcpy(disk, known.data, sizeof *disk);
     }
 }
@@ -261,9 +261,9 @@ static void remember_tree(struct measuring *m, const char *path, struct kubelet_
     struct kvs_view known;
     uint64_t now_ms = (uint64_t)m->node.usage.at_ms;
 
-    if (!kubelet_answers_get(&m->kubelet->measured, view_str(path), now_ms, &known)) {
-        kubelet_answers_put(&m->kubelet->measured, view_str(path), view_make(disk, sizeof *disk),
-                            now_ms + TREE_KEPT_MS);
+    if (!kube_answer_cache_get(&m->kubelet->measured, view_str(path), now_ms, &known)) {
+        kube_answer_cache_put(&m->kubelet->measured, view_str(path), view_make(disk, sizeof *disk),
+                              now_ms + TREE_KEPT_MS);
     }
 }
 
@@ -377,9 +377,9 @@ static void sandbox_told(void *ctx, const struct cri_result *result)
 
     m->pids[asked->pod] = pid;
     if (pid > 0) {
-        kubelet_answers_put(&m->kubelet->measured, view_str(m->node.pods[asked->pod].sandbox_id),
-                            view_make(&pid, sizeof pid),
-                            (uint64_t)m->node.usage.at_ms + PID_KEPT_MS);
+        kube_answer_cache_put(&m->kubelet->measured, view_str(m->node.pods[asked->pod].sandbox_id),
+                              view_make(&pid, sizeof pid),
+                              (uint64_t)m->node.usage.at_ms + PID_KEPT_MS);
     }
     sandbox_done(m);
 }
@@ -394,8 +394,8 @@ static void find_sandbox(struct measuring *m, size_t pod)
     if (id[0] == '\0') {
         return;
     }
-    if (kubelet_answers_get(&m->kubelet->measured, view_str(id), (uint64_t)m->node.usage.at_ms,
-                            &known)) {
+    if (kube_answer_cache_get(&m->kubelet->measured, view_str(id), (uint64_t)m->node.usage.at_ms,
+                              &known)) {
         memcpy(&m->pids[pod], known.data, sizeof m->pids[pod]);
         return;
     }
