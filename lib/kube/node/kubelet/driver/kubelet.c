@@ -34,7 +34,7 @@ static bool is_busy(struct kubelet *k)
     }
     LIST_FOREACH(at, &k->pods)
     {
-        if (list_entry(at, struct pod, node)->under_way > 0) {
+        if (list_entry(at, struct pod, node)->n_holds > 0) {
             return true;
         }
     }
@@ -79,13 +79,13 @@ void kubelet_end_work(struct kubelet *k)
 void pod_hold(struct pod *p)
 {
     kvs_assert(!p->removing);
-    p->under_way++;
+    p->n_holds++;
 }
 
 void pod_release(struct pod *p)
 {
-    kvs_assert(p->under_way > 0);
-    p->under_way--;
+    kvs_assert(p->n_holds > 0);
+    p->n_holds--;
     kubelet_end_if_idle(p->kubelet);
 }
 
@@ -261,7 +261,7 @@ int kubelet_run(const struct kubelet_options *options, struct kvs_error *error)
     }
     k.log = log_new(k.settings.process.level, k.settings.process.format, NULL, NULL);
     list_init(&k.pods);
-    list_init(&k.tryings);
+    list_init(&k.handlers);
     list_init(&k.static_pods);
     list_init(&k.csi.plugins);
     list_init(&k.csi.releases);

@@ -62,9 +62,9 @@ void api_send(struct kubelet *k,
 /* --- pod.c: one pod --------------------------------------------------------------------------- */
 
 /* Somebody who waits for what a pod needs of the API server. */
-struct supplies_wait {
+struct references_wait {
     struct list node;
-    void (*done)(struct supplies_wait *w);
+    void (*done)(struct references_wait *w);
 };
 
 /* measures.h */
@@ -82,9 +82,9 @@ struct pod {
     yyjson_mut_doc *doc; /* the object, as it was seen last */
     struct kubelet_worker *worker;
     struct loop_timer timer;
-    unsigned under_way; /* calls that will answer to it */
-    uint64_t acted_ms;  /* when the last of them did, on the loop's clock */
-    uint64_t born_ms;   /* when it came, likewise */
+    unsigned n_holds;  /* calls that will answer to it */
+    uint64_t acted_ms; /* when the last of them did, on the loop's clock */
+    uint64_t born_ms;  /* when it came, likewise */
     struct pod_timing timing;
     bool listed; /* seen in the list that is being read */
     bool known;  /* the runtime has said what it has of it */
@@ -94,13 +94,13 @@ struct pod {
     struct static_pod *file; /* that it comes from; NULL: the API server has bound it */
     char *process;           /* the state of who runs it in our place; NULL: it is ours */
     char *process_log;       /* where that writes its output; NULL likewise */
-    struct list supplies;    /* what it needs of the API server; references.c */
-    struct list supplies_waiters;
-    unsigned supplies_asked; /* requests under way */
-    struct loop_task supplies_task;
-    struct loop_timer supplies_timer;
+    struct list references;  /* what it needs of the API server; references.c */
+    struct list references_waiters;
+    unsigned references_pending; /* requests under way */
+    struct loop_task references_task;
+    struct loop_timer references_timer;
     struct loop_timer refresh; /* of volumes that are made of objects */
-    struct supplies_wait refresh_wait;
+    struct references_wait refresh_wait;
     struct prober *probers; /* NULL: it has no probes */
     size_t n_probers;       /* of each container that it began with */
     bool removing;          /* the last of it is being removed from the node */
@@ -143,7 +143,7 @@ static inline yyjson_mut_val *pod_object(const struct pod *p)
 yyjson_mut_val *pod_container(const struct pod *p, int at);
 
 /* An event about it, or about one of its containers. */
-void pod_tell(struct pod *p, int container, bool warning, const char *reason, const char *message);
+void pod_event(struct pod *p, int container, bool warning, const char *reason, const char *message);
 
 /* Stops a container that is not well; `message` says so to people. `grace_s` -1: the pod's. */
 void pod_kill(struct pod *p, int container, const char *message, int64_t grace_s);
@@ -170,40 +170,40 @@ void carry_inspect(struct pod *p, int container, const char *id);
 /* --- references.c: configMaps, secrets, tokens, claims ------------------------------------------
  */
 
-enum supply_kind {
-    SUPPLY_CONFIG_MAP,
-    SUPPLY_SECRET,
-    SUPPLY_CLAIM,
-    SUPPLY_VOLUME, /* that a claim is bound to */
-    SUPPLY_TOKEN,
-    SUPPLY_RUNTIME_CLASS,
-    SUPPLY_KINDS,
+enum reference_kind {
+    REFERENCE_CONFIG_MAP,
+    REFERENCE_SECRET,
+    REFERENCE_CLAIM,
+    REFERENCE_VOLUME, /* that a claim is bound to */
+    REFERENCE_TOKEN,
+    REFERENCE_RUNTIME_CLASS,
+    REFERENCE_KINDS,
 };
 
-void supplies_init(struct pod *p);
-void supplies_fini(struct pod *p);
+void references_init(struct pod *p);
+void references_fini(struct pod *p);
 /* Has all that the pod refers to read; `done` comes once, later, whatever has become of that. */
-void supplies_fetch(struct pod *p, struct supplies_wait *w);
+void references_fetch(struct pod *p, struct references_wait *w);
 /* The next fetch reads configMaps and secrets again, however fresh they are. */
-void supplies_expire(struct pod *p);
-struct kubelet_lookup supplies_lookup(struct pod *p);
+void references_expire(struct pod *p);
+struct kubelet_lookup references_lookup(struct pod *p);
 /* One of them as it is known; NULL: there is none. KVS_E_UNAVAILABLE: nobody has told. */
-KVS_MUST_USE int supplies_object(const struct pod *p,
-                                 enum supply_kind kind,
-                                 struct kvs_view name,
-                                 yyjson_mut_val **ret_object,
-                                 struct buf *why);
+KVS_MUST_USE int references_object(const struct pod *p,
+                                   enum reference_kind kind,
+                                   struct kvs_view name,
+                                   yyjson_mut_val **ret_object,
+                                   struct buf *why);
 /* Asks for a token of the pod's service account, for whoever keeps it himself. */
-void supplies_ask_token(const struct pod *p,
-                        struct kvs_view audience,
-                        int64_t expiration_s,
-                        api_answer_fn *answer,
-                        void *ctx);
+void references_request_token(const struct pod *p,
+                              struct kvs_view audience,
+                              int64_t expiration_s,
+                              api_answer_fn *answer,
+                              void *ctx);
 /* Without data: there is none, and `ret_why` says why. */
-struct kvs_view supplies_token(const struct pod *p,
-                               struct kvs_view audience,
-                               int64_t expiration_s,
-                               const char **ret_why);
+struct kvs_view references_token(const struct pod *p,
+                                 struct kvs_view audience,
+                                 int64_t expiration_s,
+                                 const char **ret_why);
 
 /* --- plugins.c, csi_*.c: storage drivers; csi.h ------------------------------------------------
  */
@@ -213,7 +213,7 @@ struct csi_state {
     struct loop_timer scan;  /* for their sockets */
     struct loop_timer retry; /* of telling the API server */
     struct loop_task look;   /* whether volumes are attached */
-    bool telling;
+    bool syncing;
     bool again;           /* something has changed meanwhile */
     struct list turns;    /* struct csi_turn: volumes that are being mounted or unmounted */
     struct list mounts;   /* struct csi_mounts: of pods that begin */
@@ -260,13 +260,13 @@ const char *volumes_disk_name(struct pod *p, struct kvs_view name);
 KVS_MUST_USE int volumes_check_host(yyjson_mut_val *host, struct kvs_error *error);
 
 /* What a container has mounted. `variables` are its environment. Errors likewise. */
-KVS_MUST_USE int mounts_describe(struct pod *p,
-                                 yyjson_mut_val *container,
-                                 unsigned attempt,
-                                 const struct kubelet_variables *variables,
-                                 struct arena *arena,
-                                 Cri__ContainerConfig *to,
-                                 struct kvs_error *error);
+KVS_MUST_USE int mounts_configure(struct pod *p,
+                                  yyjson_mut_val *container,
+                                  unsigned attempt,
+                                  const struct kubelet_variables *variables,
+                                  struct arena *arena,
+                                  Cri__ContainerConfig *to,
+                                  struct kvs_error *error);
 
 /* --- message.c -------------------------------------------------------------------------------- */
 
@@ -301,7 +301,7 @@ uint64_t cgroups_processes(const struct pod *p);
 KVS_MUST_USE int pods_open(struct kubelet *k);
 void pods_close(struct kubelet *k);
 /* Each does what is due: something has come that they may have waited for. */
-void pods_go_on(struct kubelet *k);
+void pods_step(struct kubelet *k);
 struct pod *pods_find(struct kubelet *k, const char *namespace, const char *name, const char *uid);
 
 /* --- static.c: pods from files ---------------------------------------------------------------- */
@@ -377,11 +377,11 @@ void shutdown_close(struct kubelet *k);
 
 /* --- stats.c -------------------------------------------------------------------------------- */
 
-typedef void figures_done_fn(struct kubelet *k, const struct kubelet_node_usage *node);
+typedef void stats_done_fn(struct kubelet *k, const struct kubelet_node_usage *node);
 
 /* Measures the node and its pods, disks and all. `done` comes once, later; with NULL if that was
  * not possible. */
-void figures_measure(struct kubelet *k, figures_done_fn *done);
+void stats_collect(struct kubelet *k, stats_done_fn *done);
 
 /* --- node.c: the node as the API server sees it ----------------------------------------------- */
 
@@ -393,7 +393,7 @@ void node_report_soon(struct kubelet *k);
 void node_set_pressures(struct kubelet *k, unsigned pressures);
 /* The API server's object of it. */
 void node_see(struct kubelet *k, struct kvs_view json);
-void node_tell(struct kubelet *k, bool warning, const char *reason, const char *message);
+void node_event(struct kubelet *k, bool warning, const char *reason, const char *message);
 
 /* --- capacity.c: what it has for pods --------------------------------------------------------- */
 
@@ -548,7 +548,7 @@ struct kubelet {
     struct list pods; /* all, also those that are leaving */
     struct kube_reflect *pod_watch;
     bool pods_loaded;
-    struct list tryings; /* probes and hooks that are running; handlers.c */
+    struct list handlers; /* probes and hooks that are running; handlers.c */
     struct list static_pods;
     struct loop_timer static_timer;
     struct loop_timer rotation_timer;

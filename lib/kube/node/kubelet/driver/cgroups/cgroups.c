@@ -122,14 +122,14 @@ static void shared_ended(struct change *c)
         (void)snprintf(text, sizeof text, "Failed to update the limits of %.100s: %s", c->path,
                        c->error.msg);
         log_warn(c->kubelet->log, "limits of pods are not enforced", LOG_STR("why", text));
-        node_tell(c->kubelet, true, "FailedNodeAllocatableEnforcement", text);
+        node_event(c->kubelet, true, "FailedNodeAllocatableEnforcement", text);
     }
 }
 
 /* Burstable pods together get the CPU weight that they request; BestEffort pods the least. */
 static int class_limits(struct kubelet *k, enum kubelet_qos class, struct kubelet_resources *ret)
 {
-    const struct kubelet_machine machine = describe_machine(k);
+    const struct kubelet_machine machine = config_machine(k);
     struct arena arena;
     struct buf pods;
     int err;
@@ -215,12 +215,12 @@ static bool has_limits(const struct pod *p)
 static void report_unenforced(struct pod *p)
 {
     if (has_limits(p) && !cgroup_tree_is_writable()) {
-        pod_tell(p, KUBELET_WHOLE_POD, true, "LimitsNotEnforced",
-                 "CPU and memory limits are not enforced: the node may not create cgroups");
+        pod_event(p, KUBELET_WHOLE_POD, true, "LimitsNotEnforced",
+                  "CPU and memory limits are not enforced: the node may not create cgroups");
     }
     if (p->kubelet->settings.pids_max > 0) {
-        pod_tell(p, KUBELET_WHOLE_POD, true, "LimitsNotEnforced",
-                 "podPidsLimit is not enforced: cgroupsPerQOS is false");
+        pod_event(p, KUBELET_WHOLE_POD, true, "LimitsNotEnforced",
+                  "podPidsLimit is not enforced: cgroupsPerQOS is false");
     }
 }
 
@@ -233,7 +233,7 @@ static void pod_ended(struct change *c)
 
     p->has_cgroup = may_start;
     if (c->err != 0 && (may_start || c->done == NULL) && !c->kubelet->stopping) {
-        pod_tell(p, KUBELET_WHOLE_POD, true, "LimitsNotEnforced", c->error.msg);
+        pod_event(p, KUBELET_WHOLE_POD, true, "LimitsNotEnforced", c->error.msg);
     }
     pod_release(p);
     if (c->done == NULL) {
@@ -248,7 +248,7 @@ static void pod_ended(struct change *c)
 void cgroups_prepare(struct pod *p, cgroups_done_fn *done, void *ctx)
 {
     struct kubelet *k = p->kubelet;
-    const struct kubelet_machine machine = describe_machine(k);
+    const struct kubelet_machine machine = config_machine(k);
     struct change c = {.ended = pod_ended, .pod = p, .done = done, .ctx = ctx};
     struct arena arena;
 

@@ -24,7 +24,7 @@ enum { CSI_CALL_MS = 2 * 60 * 1000 };
 enum plugin_state {
     PLUGIN_NEW,
     PLUGIN_KNOWN, /* can be used; the API server has to be told */
-    PLUGIN_TOLD,
+    PLUGIN_REGISTERED,
     PLUGIN_GONE, /* likewise, then it is freed */
 };
 
@@ -56,7 +56,7 @@ void plugin_free(struct plugin *p);
 /* --- csi_node.c: the drivers in the API server's objects -------------------------------------- */
 
 void csi_node_open(struct kubelet *k);
-void csi_node_tell(struct kubelet *k);
+void csi_node_sync(struct kubelet *k);
 
 /* --- csi_places.c: what is on disk ------------------------------------------------------------ */
 
@@ -136,7 +136,7 @@ void csi_mount(struct pod *p, csi_mounted_fn *done, void *ctx);
 void csi_publish_again(struct pod *p);
 /* The node's object has changed, or a pod: volumes may be attached, or not wanted any more. They
  * are looked at later. */
-void csi_mount_go_on(struct kubelet *k);
+void csi_mount_resume(struct kubelet *k);
 
 /* --- csi_usage.c ------------------------------------------------------------------------------ */
 

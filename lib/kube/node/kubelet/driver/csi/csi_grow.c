@@ -104,7 +104,7 @@ static void expanded(void *ctx, const struct csi_result *result)
             "%.250s",
             (const char *)g->source.name.data, rpc_status_name(result->status), result->text);
         if (!g->pod->kubelet->stopping) {
-            pod_tell(g->pod, KUBELET_WHOLE_POD, true, "VolumeResizeFailed", text);
+            pod_event(g->pod, KUBELET_WHOLE_POD, true, "VolumeResizeFailed", text);
         }
         next_claim(g);
         return;
@@ -112,7 +112,7 @@ static void expanded(void *ctx, const struct csi_result *result)
     (void)snprintf(text, sizeof text,
                    "MountVolume.NodeExpandVolume succeeded for volume \"%.250s\" ",
                    (const char *)g->source.name.data);
-    pod_tell(g->pod, KUBELET_WHOLE_POD, false, "FileSystemResizeSuccessful", text);
+    pod_event(g->pod, KUBELET_WHOLE_POD, false, "FileSystemResizeSuccessful", text);
     buf_init(&path);
     buf_init(&body);
     buf_printf(&path, "/api/v1/namespaces/%s/persistentvolumeclaims/%s/status",

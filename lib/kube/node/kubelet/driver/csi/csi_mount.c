@@ -300,7 +300,7 @@ void csi_mount_close(struct kubelet *k)
     }
 }
 
-void csi_mount_go_on(struct kubelet *k)
+void csi_mount_resume(struct kubelet *k)
 {
     if (!list_empty(&k->csi.mounts) && !k->stopping) {
         loop_task_post(k->loop, &k->csi.look);
@@ -436,8 +436,9 @@ static bool step_tokens(struct csi_mounts *m)
     if (m->tokens == NULL) {
         m->tokens = edit_new(&m->edit);
     }
-    supplies_ask_token(m->pod, kube_json_get_str(request, "audience"),
-                       kube_json_get_int(request, "expirationSeconds", TOKEN_S), token_known, m);
+    references_request_token(m->pod, kube_json_get_str(request, "audience"),
+                             kube_json_get_int(request, "expirationSeconds", TOKEN_S), token_known,
+                             m);
     return false;
 }
 
@@ -712,7 +713,7 @@ static void published_again(void *ctx, const char *why)
 
     kvs_assert(p->publishing);
     if (why != NULL && !p->kubelet->stopping) {
-        pod_tell(p, KUBELET_WHOLE_POD, true, "FailedMount", why);
+        pod_event(p, KUBELET_WHOLE_POD, true, "FailedMount", why);
     }
     p->publishing = false;
     pod_release(p);

@@ -16,7 +16,7 @@ enum { RETRY_MS = 1000, NOT_FOUND = 404, CONFLICT = 409 };
 
 #define CSI_NODES "/apis/storage.k8s.io/v1/csinodes"
 
-static void tell_begin(struct kubelet *k);
+static void sync_begin(struct kubelet *k);
 
 /* --- what there is ---------------------------------------------------------------------------- */
 
@@ -27,7 +27,7 @@ static bool is_replaced(const struct kubelet *k, const struct plugin *gone)
     {
         const struct plugin *p = list_entry(it, struct plugin, node);
 
-        if ((p->state == PLUGIN_KNOWN || p->state == PLUGIN_TOLD) &&
+        if ((p->state == PLUGIN_KNOWN || p->state == PLUGIN_REGISTERED) &&
             strcmp(p->member.name, gone->member.name) == 0) {
             return true;
         }
@@ -63,22 +63,22 @@ static struct csi_member *collect(const struct kubelet *k, struct arena *arena, 
 
 /* --- the end ---------------------------------------------------------------------------------- */
 
-static void tell_again(struct kubelet *k, uint64_t after_ms)
+static void sync_again(struct kubelet *k, uint64_t after_ms)
 {
-    k->csi.telling = false;
+    k->csi.syncing = false;
     if (!k->stopping) {
         loop_timer_start(&k->csi.retry, after_ms);
     }
 }
 
-static void tell_end(struct kubelet *k)
+static void sync_end(struct kubelet *k)
 {
-    k->csi.telling = false;
+    k->csi.syncing = false;
     if (k->stopping) {
         return;
     }
     if (k->csi.again) {
-        tell_begin(k); /* what was told may be old */
+        sync_begin(k); /* what was told may be old */
         return;
     }
     LIST_FOREACH_SAFE(it, after, &k->csi.plugins)
@@ -100,7 +100,7 @@ static void listed(void *ctx, const struct kube_call *call)
     struct kubelet *k = ctx;
 
     if (kube_call_is_ok(call)) {
-        tell_end(k);
+        sync_end(k);
     } else {
         bool lost = call->status == 0 && call->code == CONFLICT;
 
@@ -108,7 +108,7 @@ static void listed(void *ctx, const struct kube_call *call)
             log_warn(k->log, "the node's storage drivers cannot be told",
                      LOG_I64("status", call->status), LOG_U64("code", call->code));
         }
-        tell_again(k, lost ? 1 : RETRY_MS);
+        sync_again(k, lost ? 1 : RETRY_MS);
     }
 }
 
@@ -146,9 +146,9 @@ static void list_members(struct kubelet *k, struct kube_edit *e, yyjson_mut_val 
     object = is_new ? new_csi_node(k, e) : object;
     changed = csi_members_list(e, object, members, n);
     if (e->failed || members == NULL) {
-        tell_again(k, RETRY_MS);
+        sync_again(k, RETRY_MS);
     } else if (!changed) {
-        tell_end(k);
+        sync_end(k);
     } else {
         buf_init(&path);
         buf_init(&body);
@@ -179,7 +179,7 @@ static void csi_node_known(void *ctx, const struct kube_call *call)
     if (k->stopping || e.doc == NULL ||
         (!missing && (!kube_call_is_ok(call) ||
                       kube_json_read_into(e.doc, call->json, &limits, &object, NULL) != 0))) {
-        tell_again(k, RETRY_MS);
+        sync_again(k, RETRY_MS);
     } else if (!missing && !is_ours(k, object)) {
         struct buf path;
         struct buf body;
@@ -220,11 +220,11 @@ static void node_patched(void *ctx, const struct kube_call *call)
         log_warn(k->log, "the node's annotation for storage drivers was refused",
                  LOG_I64("status", call->status), LOG_U64("code", call->code));
     }
-    tell_again(k, RETRY_MS);
+    sync_again(k, RETRY_MS);
 }
 
 /* Its labels say where the node is, and drivers agree with them or are refused. */
-static void refuse_strangers(struct kubelet *k, yyjson_mut_val *node)
+static void refuse_conflicting(struct kubelet *k, yyjson_mut_val *node)
 {
     LIST_FOREACH(it, &k->csi.plugins)
     {
@@ -240,7 +240,7 @@ static void refuse_strangers(struct kubelet *k, yyjson_mut_val *node)
     }
 }
 
-static void tell_begin(struct kubelet *k)
+static void sync_begin(struct kubelet *k)
 {
     yyjson_mut_val *node = yyjson_mut_doc_get_root(k->node.object);
     struct kube_edit e = {.doc = kube_json_new(kube_json_heap())};
@@ -250,10 +250,10 @@ static void tell_begin(struct kubelet *k)
     struct buf patch;
     size_t n;
 
-    kvs_assert(!k->csi.telling);
-    k->csi.telling = true;
+    kvs_assert(!k->csi.syncing);
+    k->csi.syncing = true;
     k->csi.again = false;
-    refuse_strangers(k, node);
+    refuse_conflicting(k, node);
     arena_init(&arena, 0);
     buf_init(&path);
     buf_init(&patch);
@@ -263,7 +263,7 @@ static void tell_begin(struct kubelet *k)
         csi_members_patch(&e, node, members, n, &patch);
     }
     if (e.failed || patch.failed) {
-        tell_again(k, RETRY_MS);
+        sync_again(k, RETRY_MS);
     } else if (patch.len > 0) {
         buf_printf(&path, "/api/v1/nodes/%s", k->options.hostname);
         api_send(k, "PATCH", "application/merge-patch+json", &path, &patch, node_patched, k);
@@ -276,21 +276,21 @@ static void tell_begin(struct kubelet *k)
     arena_fini(&arena);
 }
 
-void csi_node_tell(struct kubelet *k)
+void csi_node_sync(struct kubelet *k)
 {
-    if (k->csi.telling) {
+    if (k->csi.syncing) {
         k->csi.again = true;
     } else if (k->node.uid[0] != '\0' && !k->stopping) {
-        tell_begin(k);
+        sync_begin(k);
     }
 }
 
-static void tell_retry(struct loop_timer *t)
+static void sync_retry(struct loop_timer *t)
 {
-    csi_node_tell(container_of(t, struct kubelet, csi.retry));
+    csi_node_sync(container_of(t, struct kubelet, csi.retry));
 }
 
 void csi_node_open(struct kubelet *k)
 {
-    loop_timer_init(k->loop, &k->csi.retry, tell_retry);
+    loop_timer_init(k->loop, &k->csi.retry, sync_retry);
 }

@@ -24,7 +24,7 @@ struct plugin *plugins_find(struct kubelet *k, struct kvs_view driver)
     {
         struct plugin *p = list_entry(it, struct plugin, node);
 
-        if ((p->state == PLUGIN_KNOWN || p->state == PLUGIN_TOLD) &&
+        if ((p->state == PLUGIN_KNOWN || p->state == PLUGIN_REGISTERED) &&
             view_equal_str(driver, p->member.name)) {
             return p;
         }
@@ -65,7 +65,7 @@ static void plugin_notified(void *ctx, const struct csi_result *result)
 {
     struct plugin *p = ctx;
 
-    if (result->status != RPC_OK && p->state == PLUGIN_TOLD) {
+    if (result->status != RPC_OK && p->state == PLUGIN_REGISTERED) {
         plugin_retry_later(p);
     }
 }
@@ -78,7 +78,7 @@ static void plugin_notify(struct plugin *p)
 
 void plugin_accepted(struct plugin *p)
 {
-    p->state = PLUGIN_TOLD;
+    p->state = PLUGIN_REGISTERED;
     p->failures = 0;
     log_info(p->kubelet->log, "a storage driver is registered", LOG_STR("driver", p->member.name));
     plugin_notify(p);
@@ -117,8 +117,8 @@ static void plugin_can(void *ctx, const struct csi_result *result)
         p->can |= type < 32 ? 1U << type : 0;
     }
     p->state = PLUGIN_KNOWN;
-    csi_node_tell(p->kubelet);
-    pods_go_on(p->kubelet); /* some may wait for it */
+    csi_node_sync(p->kubelet);
+    pods_step(p->kubelet); /* some may wait for it */
 }
 
 /* The answer goes with the callback. */
@@ -215,7 +215,7 @@ static void plugin_retry(struct loop_timer *t)
 {
     struct plugin *p = container_of(t, struct plugin, retry);
 
-    if (p->state == PLUGIN_TOLD) {
+    if (p->state == PLUGIN_REGISTERED) {
         plugin_notify(p);
     } else {
         plugin_ask(p);
@@ -278,7 +278,7 @@ static void plugin_lose(struct plugin *p)
     }
     log_info(p->kubelet->log, "a storage driver has gone", LOG_STR("driver", p->member.name));
     plugin_disconnect(p);
-    csi_node_tell(p->kubelet);
+    csi_node_sync(p->kubelet);
 }
 
 static void see_socket(struct kubelet *k, const char *path, uint64_t id)

@@ -51,7 +51,7 @@ void rotation_remove(const struct pod *p, const char *container, unsigned attemp
 
 /* --- rotating --------------------------------------------------------------------------------- */
 
-struct turning {
+struct rotation {
     struct kubelet *kubelet;
     char path[PATH_BYTES];
     char part[PATH_BYTES + 32];
@@ -60,7 +60,7 @@ struct turning {
 /* Who could not begin another file goes on in the old one, so that gets its name back. */
 static void log_reopened(void *ctx, const struct cri_result *result)
 {
-    struct turning *t = ctx;
+    struct rotation *t = ctx;
 
     if (result->status != RPC_OK && !t->kubelet->stopping) {
         log_warn(t->kubelet->log, "a container's log is not rotated", LOG_STR("log", t->path),
@@ -76,7 +76,7 @@ static void log_reopened(void *ctx, const struct cri_result *result)
 
 static void rotate(struct kubelet *k, const char *path, const char *id)
 {
-    struct turning *t = kvs_calloc(1, sizeof *t);
+    struct rotation *t = kvs_calloc(1, sizeof *t);
     time_t now = (time_t)(kubelet_now_ms(k) / 1000);
     char stamp[32];
     struct tm tm;

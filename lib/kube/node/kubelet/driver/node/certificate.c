@@ -356,7 +356,7 @@ static void certificate_answered(struct kube_call *call)
 }
 
 /* `name` is empty unless the node joins. */
-static int certificate_describe(struct certificate *c, struct buf *to, struct kvs_error *error)
+static int certificate_write_request(struct certificate *c, struct buf *to, struct kvs_error *error)
 {
     struct buf name;
     struct buf pem;
@@ -388,7 +388,7 @@ static void certificate_ask(struct certificate *c)
     struct buf body;
 
     buf_init(&body);
-    if (certificate_describe(c, &body, &error) != 0 ||
+    if (certificate_write_request(c, &body, &error) != 0 ||
         certificate_send(c, "POST", buf_view(&body)) != 0) {
         certificate_pause(c, "cannot ask for a certificate",
                           error.msg[0] != '\0' ? error.msg : "out of memory");

@@ -257,7 +257,7 @@ static void tell_threshold(struct kubelet *k, const struct kubelet_threshold *t)
 
     (void)snprintf(text, sizeof text, "Attempting to reclaim %s",
                    kubelet_signal_resource(t->signal));
-    node_tell(k, true, "EvictionThresholdMet", text);
+    node_event(k, true, "EvictionThresholdMet", text);
 }
 
 static void look(struct kubelet *k)
@@ -280,7 +280,7 @@ static void look(struct kubelet *k)
         if (t != NULL && !e->reclaimed) {
             tell_threshold(k, t);
         }
-        figures_measure(k, pods_measured);
+        stats_collect(k, pods_measured);
     } else {
         look_again(k, LOOK_EVERY_MS);
     }

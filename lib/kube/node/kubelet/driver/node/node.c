@@ -19,7 +19,7 @@ enum { RETRY_MS = 1000, FIRST_LOOKS_MS = 100, CALL_MS = 10 * 1000, RENEWALS = 4 
 
 /* --- events ----------------------------------------------------------------------------------- */
 
-void node_tell(struct kubelet *k, bool warning, const char *reason, const char *message)
+void node_event(struct kubelet *k, bool warning, const char *reason, const char *message)
 {
     /* The uid of a node in its events is its name: kubectl looks for that. */
     struct kvs_view name = view_str(k->options.hostname);
@@ -276,11 +276,11 @@ static void write_object(const struct kubelet *k, struct buf *to)
 
 /* --- events of its state ---------------------------------------------------------------------- */
 
-static void node_tell_start(struct kubelet *k)
+static void node_start_events(struct kubelet *k)
 {
-    node_tell(k, false, "Starting", "Starting kubelet.");
+    node_event(k, false, "Starting", "Starting kubelet.");
     for (size_t i = 0; i < KUBELET_PRESSURES; i++) {
-        node_tell(k, false, pressures[i].events[(k->node.pressures & 1U << i) != 0], NULL);
+        node_event(k, false, pressures[i].events[(k->node.pressures & 1U << i) != 0], NULL);
     }
 }
 
@@ -301,7 +301,7 @@ void node_set_pressures(struct kubelet *k, unsigned now)
     for (size_t i = 0; i < KUBELET_PRESSURES; i++) {
         if ((changed & 1U << i) != 0) {
             n->pressure_since_ms[i] = kubelet_now_ms(k);
-            node_tell(k, false, pressures[i].events[(now & 1U << i) != 0], NULL);
+            node_event(k, false, pressures[i].events[(now & 1U << i) != 0], NULL);
         }
     }
     if (changed != 0) {
@@ -369,7 +369,7 @@ static void node_reported(void *ctx, const struct kube_call *call)
     if (kube_call_is_ok(call) || exists) {
         if (!n->registered) {
             log_info(k->log, "the node is registered", LOG_STR("node", k->options.hostname));
-            node_tell_start(k);
+            node_start_events(k);
         }
         if (exists) {
             node_label(k);
@@ -429,7 +429,7 @@ static void node_set_ready(struct kubelet *k, const char *why_not)
     (void)snprintf(n->not_ready, sizeof n->not_ready, "%s", why_not);
     if (ready != n->was_ready || !n->asked) {
         n->ready_since_ms = kubelet_now_ms(k);
-        node_tell(k, false, ready ? "NodeReady" : "NodeNotReady", NULL);
+        node_event(k, false, ready ? "NodeReady" : "NodeNotReady", NULL);
     }
     n->was_ready = ready;
     n->was_ever_ready = n->was_ever_ready || ready;
@@ -661,9 +661,9 @@ static int node_on_object(void *ctx, const struct kube_reflect_object *o)
     if (uid != NULL && strcmp(uid, k->node.uid) != 0) {
         (void)snprintf(k->node.uid, sizeof k->node.uid, "%s", uid);
         loop_timer_start(&k->node.lease_timer, 1); /* it belongs to the object */
-        csi_node_tell(k);                          /* likewise */
+        csi_node_sync(k);                          /* likewise */
     }
-    csi_mount_go_on(k);
+    csi_mount_resume(k);
     if (k->node.registered && was_given_up(o->root)) {
         k->node.reported = 0; /* is not what the object says any more */
         loop_timer_start(&k->node.report_timer, 1);

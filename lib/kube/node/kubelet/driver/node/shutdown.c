@@ -76,7 +76,7 @@ static void told(void *ctx, bool goes_down)
     loop_timer_stop(&k->shutdown.timer);
     k->shutdown.now.stage = KUBELET_UP;
     if (goes_down) {
-        node_tell(k, false, "Shutdown", "Shutdown manager detected shutdown event");
+        node_event(k, false, "Shutdown", "Shutdown manager detected shutdown event");
         kubelet_shutdown_begin(&k->shutdown.now, &k->settings.shutdown, kubelet_now_ms(k));
         begin_stage(k);
         loop_timer_start(&k->shutdown.timer, LOOK_EVERY_MS);

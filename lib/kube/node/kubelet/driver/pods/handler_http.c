@@ -5,16 +5,16 @@
 #include "base/view.h"
 #include "kube/node/kubelet/driver/pods/handlers_int.h"
 
-static void http_send(struct trying *t);
+static void http_send(struct handler *t);
 
-static void http_fail(struct trying *t, struct kvs_view why)
+static void http_fail(struct handler *t, struct kvs_view why)
 {
     struct buf text;
 
     buf_init(&text);
     kubelet_http_get_name(&t->get, &text);
     buf_append_view(&text, why);
-    trying_know(t, KUBELET_PROBE_FAILED, "%.*s", PRINT_VIEW(buf_view(&text)));
+    handler_set_result(t, KUBELET_PROBE_FAILED, "%.*s", PRINT_VIEW(buf_view(&text)));
     buf_fini(&text);
 }
 
@@ -29,22 +29,23 @@ static struct kvs_view location_of(const struct rpc_http_field *fields, size_t n
 }
 
 /* Any answer will do for a hook. */
-static void http_judge(struct trying *t, unsigned status)
+static void http_judge(struct handler *t, unsigned status)
 {
     if (t->is_hook || (status >= 200 && status < 300)) {
-        trying_know(t, KUBELET_PROBE_OK, "%s", "");
+        handler_set_result(t, KUBELET_PROBE_OK, "%s", "");
     } else if (status >= 300 && status < 400) {
-        trying_know(t, KUBELET_PROBE_WARNING, "Probe terminated redirects, Response body: ");
+        handler_set_result(t, KUBELET_PROBE_WARNING, "Probe terminated redirects, Response body: ");
         t->warns = true;
     } else {
-        trying_know(t, KUBELET_PROBE_FAILED, "HTTP probe failed with statuscode: %u", status);
+        handler_set_result(t, KUBELET_PROBE_FAILED, "HTTP probe failed with statuscode: %u",
+                           status);
     }
 }
 
 static void
 http_on_head(void *ctx, unsigned status, const struct rpc_http_field *fields, size_t n_fields)
 {
-    struct trying *t = ctx;
+    struct handler *t = ctx;
     struct buf why;
 
     buf_init(&why);
@@ -67,7 +68,7 @@ http_on_head(void *ctx, unsigned status, const struct rpc_http_field *fields, si
 
 static void http_on_data(void *ctx, struct kvs_view data)
 {
-    struct trying *t = ctx;
+    struct handler *t = ctx;
     size_t len = strlen(t->output);
 
     (void)snprintf(t->output + len, sizeof t->output - len, "%.*s", PRINT_VIEW(data));
@@ -83,7 +84,7 @@ static bool is_plain_http(int err, const char *text)
                                 strstr(text, "packet length too long") != NULL);
 }
 
-static void http_tell_fallback(struct trying *t)
+static void http_tell_fallback(struct handler *t)
 {
     char address[NET_TEXT_MAX];
     char text[NET_TEXT_MAX + 100];
@@ -92,12 +93,12 @@ static void http_tell_fallback(struct trying *t)
         text, sizeof text,
         "request to HTTPS lifecycle hook %s got HTTP response, retry with HTTP succeeded",
         net_addr_text(&t->address, address));
-    pod_tell(t->pod, KUBELET_WHOLE_POD, true, "LifecycleHTTPFallback", text);
+    pod_event(t->pod, KUBELET_WHOLE_POD, true, "LifecycleHTTPFallback", text);
 }
 
 static void http_on_end(void *ctx, int err, const char *text)
 {
-    struct trying *t = ctx;
+    struct handler *t = ctx;
     const char *why = text != NULL ? text : "";
     bool stopping = t->pod->kubelet->stopping;
 
@@ -119,13 +120,13 @@ static void http_on_end(void *ctx, int err, const char *text)
     if (t->get.fell_back && t->answer == KUBELET_PROBE_OK && !stopping) {
         http_tell_fallback(t);
     }
-    trying_finish(t);
+    handler_finish(t);
 }
 
 static const struct rpc_exchange_ops http_ops = {
     .on_head = http_on_head, .on_data = http_on_data, .on_end = http_on_end};
 
-static void http_send(struct trying *t)
+static void http_send(struct handler *t)
 {
     struct kubelet *k = t->pod->kubelet;
     struct buf request;
@@ -134,27 +135,27 @@ static void http_send(struct trying *t)
     buf_init(&request);
     buf_init(&why);
     t->address.port = t->get.port;
-    if (!kubelet_http_get_write(&t->get, trying_action(t, "httpGet"), &request, &why)) {
+    if (!kubelet_http_get_write(&t->get, handler_action(t, "httpGet"), &request, &why)) {
         http_fail(t, buf_view(&why));
-        trying_finish(t);
+        handler_finish(t);
     } else if (request.failed ||
                rpc_exchange_start(k->loop, &t->address, t->get.tls ? k->probe_tls : NULL,
                                   buf_view(&request), false, &http_ops, t, &t->exchange) != 0) {
-        trying_know(t, KUBELET_PROBE_BROKEN, "the request could not be made");
-        trying_finish(t);
+        handler_set_result(t, KUBELET_PROBE_BROKEN, "the request could not be made");
+        handler_finish(t);
     }
     buf_fini(&request);
     buf_fini(&why);
 }
 
-void try_http(struct trying *t)
+void try_http(struct handler *t)
 {
-    kubelet_http_get_init(&t->get, trying_action(t, "httpGet"), t->address.host, t->address.port,
+    kubelet_http_get_init(&t->get, handler_action(t, "httpGet"), t->address.host, t->address.port,
                           t->is_hook);
     http_send(t);
 }
 
-void try_http_time_out(struct trying *t)
+void try_http_time_out(struct handler *t)
 {
     http_fail(t, VIEW_LITERAL(
                      "context deadline exceeded (Client.Timeout exceeded while awaiting headers)"));

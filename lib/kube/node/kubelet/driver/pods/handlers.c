@@ -15,7 +15,7 @@
 
 enum { SERVING = 1, EXEC_SLACK_MS = 2000 };
 
-yyjson_mut_val *trying_action(const struct trying *t, const char *kind)
+yyjson_mut_val *handler_action(const struct handler *t, const char *kind)
 {
     yyjson_mut_val *container = pod_container(t->pod, t->container);
     yyjson_mut_val *parent = t->is_hook ? kube_json_get(container, "lifecycle") : container;
@@ -25,9 +25,9 @@ yyjson_mut_val *trying_action(const struct trying *t, const char *kind)
 
 /* --- the end ---------------------------------------------------------------------------------- */
 
-static void trying_end(struct loop_task *task)
+static void handler_end(struct loop_task *task)
 {
-    struct trying *t = container_of(task, struct trying, end);
+    struct handler *t = container_of(task, struct handler, end);
     struct pod *p = t->pod;
 
     rpc_client_free(t->client);
@@ -38,7 +38,10 @@ static void trying_end(struct loop_task *task)
     pod_step(p);
 }
 
-void trying_know(struct trying *t, enum kubelet_probe_answer answer, const char *format, ...)
+void handler_set_result(struct handler *t,
+                        enum kubelet_probe_answer answer,
+                        const char *format,
+                        ...)
 {
     va_list args;
 
@@ -51,39 +54,39 @@ void trying_know(struct trying *t, enum kubelet_probe_answer answer, const char 
     }
 }
 
-void trying_finish(struct trying *t)
+void handler_finish(struct handler *t)
 {
     kvs_assert(!list_empty(&t->node));
     list_remove(&t->node);
     loop_timer_stop(&t->timeout);
-    loop_task_init(&t->end, trying_end);
+    loop_task_init(&t->end, handler_end);
     loop_task_post(t->pod->kubelet->loop, &t->end);
 }
 
-static void trying_timeout(struct loop_timer *timer)
+static void handler_timeout(struct loop_timer *timer)
 {
-    struct trying *t = container_of(timer, struct trying, timeout);
+    struct handler *t = container_of(timer, struct handler, timeout);
     char address[NET_TEXT_MAX];
 
     if (t->exchange != NULL) {
         try_http_time_out(t);
     } else if (t->stream != NULL) {
-        trying_know(t, KUBELET_PROBE_FAILED, "dial tcp %s: i/o timeout",
-                    net_addr_text(&t->address, address));
+        handler_set_result(t, KUBELET_PROBE_FAILED, "dial tcp %s: i/o timeout",
+                           net_addr_text(&t->address, address));
         stream_close(t->stream);
     } else {
-        trying_know(t, KUBELET_PROBE_OK, "%s", ""); /* it has slept */
-        trying_finish(t);
+        handler_set_result(t, KUBELET_PROBE_OK, "%s", ""); /* it has slept */
+        handler_finish(t);
     }
 }
 
 /* --- commands --------------------------------------------------------------------------------- */
 
 /* The words of the command, with blanks between them. */
-static void write_command(const struct trying *t, struct buf *to)
+static void write_command(const struct handler *t, struct buf *to)
 {
     yyjson_mut_arr_iter iter =
-        yyjson_mut_arr_iter_with(kube_json_get(trying_action(t, "exec"), "command"));
+        yyjson_mut_arr_iter_with(kube_json_get(handler_action(t, "exec"), "command"));
     yyjson_mut_val *word;
 
     while ((word = yyjson_mut_arr_iter_next(&iter)) != NULL) {
@@ -92,40 +95,42 @@ static void write_command(const struct trying *t, struct buf *to)
     }
 }
 
-static void exec_ended(struct trying *t, int exit_code, struct kvs_view out, struct kvs_view err)
+static void exec_ended(struct handler *t, int exit_code, struct kvs_view out, struct kvs_view err)
 {
     const struct kubelet_worker *w = t->pod->worker;
     struct buf command;
 
     if (exit_code == 0 || !t->is_hook) {
-        trying_know(t, exit_code == 0 ? KUBELET_PROBE_OK : KUBELET_PROBE_FAILED, "%.*s%.*s",
-                    PRINT_VIEW(out), PRINT_VIEW(err));
+        handler_set_result(t, exit_code == 0 ? KUBELET_PROBE_OK : KUBELET_PROBE_FAILED, "%.*s%.*s",
+                           PRINT_VIEW(out), PRINT_VIEW(err));
         return;
     }
     buf_init(&command);
     write_command(t, &command);
-    trying_know(t, KUBELET_PROBE_FAILED,
-                "Exec lifecycle hook ([%.*s]) for Container \"%s\" in Pod \"%s_%s(%s)\" failed - "
-                "error: command exited with %d: %.*s%.*s",
-                PRINT_VIEW(buf_view(&command)), w->containers[t->container].name, w->name,
-                w->namespace, w->uid, exit_code, PRINT_VIEW(out), PRINT_VIEW(err));
+    handler_set_result(
+        t, KUBELET_PROBE_FAILED,
+        "Exec lifecycle hook ([%.*s]) for Container \"%s\" in Pod \"%s_%s(%s)\" failed - "
+        "error: command exited with %d: %.*s%.*s",
+        PRINT_VIEW(buf_view(&command)), w->containers[t->container].name, w->name, w->namespace,
+        w->uid, exit_code, PRINT_VIEW(out), PRINT_VIEW(err));
     buf_fini(&command);
 }
 
-static void exec_timed_out(struct trying *t)
+static void exec_timed_out(struct handler *t)
 {
     struct buf command;
 
     buf_init(&command);
     write_command(t, &command);
-    trying_know(t, KUBELET_PROBE_FAILED, "command timed out: \"%.*s\" timed out after %" PRId64 "s",
-                PRINT_VIEW(buf_view(&command)), t->timeout_ms / 1000);
+    handler_set_result(t, KUBELET_PROBE_FAILED,
+                       "command timed out: \"%.*s\" timed out after %" PRId64 "s",
+                       PRINT_VIEW(buf_view(&command)), t->timeout_ms / 1000);
     buf_fini(&command);
 }
 
 static void exec_done(void *ctx, const struct cri_result *result)
 {
-    struct trying *t = ctx;
+    struct handler *t = ctx;
     const Cri__ExecSyncResponse *out = result->answer;
 
     if (out != NULL) {
@@ -134,14 +139,14 @@ static void exec_done(void *ctx, const struct cri_result *result)
     } else if (result->status == RPC_DEADLINE_EXCEEDED) {
         exec_timed_out(t);
     } else {
-        trying_know(t, KUBELET_PROBE_BROKEN, "rpc error: code = %s desc = %s",
-                    rpc_status_name(result->status), result->text);
+        handler_set_result(t, KUBELET_PROBE_BROKEN, "rpc error: code = %s desc = %s",
+                           rpc_status_name(result->status), result->text);
     }
-    trying_finish(t);
+    handler_finish(t);
 }
 
 /* The variables that a probe's command can refer to: those of `env`, as they are written. */
-static struct kubelet_variables static_variables(const struct trying *t, struct arena *arena)
+static struct kubelet_variables static_variables(const struct handler *t, struct arena *arena)
 {
     struct kubelet_variables variables = kubelet_variables_make(arena);
     yyjson_mut_arr_iter iter =
@@ -157,7 +162,7 @@ static struct kubelet_variables static_variables(const struct trying *t, struct 
 
 /* Hooks get their words unexpanded. KVS_E_INVALID: one has a NUL; else as kubelet_expand. */
 static int
-read_command(const struct trying *t, yyjson_mut_val *command, struct arena *arena, const char **to)
+read_command(const struct handler *t, yyjson_mut_val *command, struct arena *arena, const char **to)
 {
     struct kubelet_variables variables = static_variables(t, arena);
     yyjson_mut_arr_iter iter = yyjson_mut_arr_iter_with(command);
@@ -181,9 +186,9 @@ read_command(const struct trying *t, yyjson_mut_val *command, struct arena *aren
     return 0;
 }
 
-static int try_exec(struct trying *t)
+static int try_exec(struct handler *t)
 {
-    yyjson_mut_val *command = kube_json_get(trying_action(t, "exec"), "command");
+    yyjson_mut_val *command = kube_json_get(handler_action(t, "exec"), "command");
     Cri__ExecSyncRequest request = {.container_id = t->pod->worker->containers[t->container].run.id,
                                     .timeout = (t->timeout_ms + 999) / 1000};
     size_t n = yyjson_mut_arr_size(command);
@@ -207,7 +212,7 @@ static int try_exec(struct trying *t)
 /* --- where ------------------------------------------------------------------------------------ */
 
 /* A number, or the name of one of the container's ports; 0: there is none. */
-static uint16_t port_of(const struct trying *t, yyjson_mut_val *port)
+static uint16_t port_of(const struct handler *t, yyjson_mut_val *port)
 {
     yyjson_mut_val *ports = kube_json_get(pod_container(t->pod, t->container), "ports");
     yyjson_mut_arr_iter iter;
@@ -226,7 +231,7 @@ static uint16_t port_of(const struct trying *t, yyjson_mut_val *port)
 }
 
 /* The pod, unless the action names another host. False: there is none, and that is the answer. */
-static bool find_address(struct trying *t, yyjson_mut_val *action)
+static bool find_address(struct handler *t, yyjson_mut_val *action)
 {
     const struct kubelet_worker *w = t->pod->worker;
     struct kvs_view host = kube_json_get_str(action, "host");
@@ -239,10 +244,10 @@ static bool find_address(struct trying *t, yyjson_mut_val *action)
     }
     t->address.port = port_of(t, port);
     if (!kubelet_host_is_valid(host)) {
-        trying_know(t, KUBELET_PROBE_BROKEN, "invalid host \"%.*s\"", PRINT_VIEW(host));
+        handler_set_result(t, KUBELET_PROBE_BROKEN, "invalid host \"%.*s\"", PRINT_VIEW(host));
     } else if (t->address.port == 0) {
-        trying_know(t, KUBELET_PROBE_BROKEN, "the container has no port \"%.*s\"",
-                    PRINT_VIEW(kube_json_str(port)));
+        handler_set_result(t, KUBELET_PROBE_BROKEN, "the container has no port \"%.*s\"",
+                           PRINT_VIEW(kube_json_str(port)));
     } else {
         memcpy(t->address.host, host.data, host.len);
     }
@@ -253,9 +258,9 @@ static bool find_address(struct trying *t, yyjson_mut_val *action)
 
 static void tcp_on_open(void *ctx)
 {
-    struct trying *t = ctx;
+    struct handler *t = ctx;
 
-    trying_know(t, KUBELET_PROBE_OK, "%s", "");
+    handler_set_result(t, KUBELET_PROBE_OK, "%s", "");
     stream_close(t->stream);
 }
 
@@ -267,18 +272,18 @@ static void tcp_on_data(void *ctx, struct kvs_view data)
 
 static void tcp_on_close(void *ctx, int err, const char *text)
 {
-    struct trying *t = ctx;
+    struct handler *t = ctx;
 
     (void)err;
     t->stream = NULL;
-    trying_know(t, KUBELET_PROBE_FAILED, "%s", text != NULL ? text : "");
-    trying_finish(t);
+    handler_set_result(t, KUBELET_PROBE_FAILED, "%s", text != NULL ? text : "");
+    handler_finish(t);
 }
 
 static const struct stream_ops tcp_ops = {
     .on_open = tcp_on_open, .on_data = tcp_on_data, .on_close = tcp_on_close};
 
-static int try_tcp(struct trying *t)
+static int try_tcp(struct handler *t)
 {
     return stream_connect(t->pod->kubelet->loop, &t->address, NULL, NULL, &tcp_ops, t, &t->stream);
 }
@@ -290,28 +295,28 @@ static void grpc_done(struct rpc_client_call *call,
                       const char *text,
                       struct kvs_view response)
 {
-    struct trying *t = container_of(call, struct trying, call);
+    struct handler *t = container_of(call, struct handler, call);
     static const char *const states[] = {"UNKNOWN", "SERVING", "NOT_SERVING", "SERVICE_UNKNOWN"};
     const uint8_t *at = response.data;
     bool has_state = response.len >= 2 && at[0] == 1 << 3 && at[1] < ARRAY_LEN(states);
     uint8_t state = has_state ? at[1] : 0;
 
     if (status != RPC_OK) {
-        trying_know(t, KUBELET_PROBE_FAILED,
-                    "error: health rpc probe failed: rpc error: code = %s desc = %s",
-                    rpc_status_name(status), text);
+        handler_set_result(t, KUBELET_PROBE_FAILED,
+                           "error: health rpc probe failed: rpc error: code = %s desc = %s",
+                           rpc_status_name(status), text);
     } else {
-        trying_know(t, state == SERVING ? KUBELET_PROBE_OK : KUBELET_PROBE_FAILED,
-                    "service unhealthy (responded with \"%s\")", states[state]);
+        handler_set_result(t, state == SERVING ? KUBELET_PROBE_OK : KUBELET_PROBE_FAILED,
+                           "service unhealthy (responded with \"%s\")", states[state]);
     }
-    trying_finish(t);
+    handler_finish(t);
 }
 
-static int try_grpc(struct trying *t)
+static int try_grpc(struct handler *t)
 {
     enum { TAG_AND_LENGTH_MAX = 11 };
     struct rpc_client_options options = {.target = t->address, .wait_for_ready = false};
-    struct kvs_view service = kube_json_get_str(trying_action(t, "grpc"), "service");
+    struct kvs_view service = kube_json_get_str(handler_action(t, "grpc"), "service");
     uint8_t *request = kvs_malloc(service.len + TAG_AND_LENGTH_MAX);
     int err =
         request != NULL ? rpc_client_new(t->pod->kubelet->loop, &options, &t->client) : KVS_E_NOMEM;
@@ -330,14 +335,14 @@ static int try_grpc(struct trying *t)
 /* --- all of them ------------------------------------------------------------------------------ */
 
 /* An error: nothing is under way. */
-static int trying_begin(struct trying *t)
+static int handler_begin(struct handler *t)
 {
-    yyjson_mut_val *get = trying_action(t, "httpGet");
-    yyjson_mut_val *socket = trying_action(t, "tcpSocket");
-    yyjson_mut_val *grpc = trying_action(t, "grpc");
-    yyjson_mut_val *sleep = trying_action(t, "sleep");
+    yyjson_mut_val *get = handler_action(t, "httpGet");
+    yyjson_mut_val *socket = handler_action(t, "tcpSocket");
+    yyjson_mut_val *grpc = handler_action(t, "grpc");
+    yyjson_mut_val *sleep = handler_action(t, "sleep");
 
-    if (trying_action(t, "exec") != NULL) {
+    if (handler_action(t, "exec") != NULL) {
         return try_exec(t);
     }
     if (sleep != NULL) {
@@ -356,24 +361,24 @@ static int trying_begin(struct trying *t)
     if (grpc != NULL && find_address(t, grpc)) {
         return try_grpc(t);
     }
-    trying_know(t, KUBELET_PROBE_BROKEN, "Cannot run handler: invalid handler");
+    handler_set_result(t, KUBELET_PROBE_BROKEN, "Cannot run handler: invalid handler");
     return KVS_E_INVALID;
 }
 
-static void trying_start(const struct trying *wanted)
+static void handler_start(const struct handler *wanted)
 {
-    struct trying *t = kvs_malloc(sizeof *t);
+    struct handler *t = kvs_malloc(sizeof *t);
     int err;
 
     kvs_assert(t != NULL); /* whoever waits for it would wait for ever */
     *t = *wanted;
     pod_hold(t->pod);
-    list_push_back(&t->pod->kubelet->tryings, &t->node);
-    loop_timer_init(t->pod->kubelet->loop, &t->timeout, trying_timeout);
-    err = trying_begin(t);
+    list_push_back(&t->pod->kubelet->handlers, &t->node);
+    loop_timer_init(t->pod->kubelet->loop, &t->timeout, handler_timeout);
+    err = handler_begin(t);
     if (err != 0) {
-        trying_know(t, KUBELET_PROBE_BROKEN, "%s", kvs_strerror(err));
-        trying_finish(t);
+        handler_set_result(t, KUBELET_PROBE_BROKEN, "%s", kvs_strerror(err));
+        handler_finish(t);
     }
 }
 
@@ -384,12 +389,12 @@ void handler_probe(struct pod *p,
                    handler_done_fn *done,
                    void *ctx)
 {
-    trying_start(&(struct trying){.pod = p,
-                                  .container = container,
-                                  .name = name,
-                                  .timeout_ms = timeout_ms,
-                                  .done = done,
-                                  .ctx = ctx});
+    handler_start(&(struct handler){.pod = p,
+                                    .container = container,
+                                    .name = name,
+                                    .timeout_ms = timeout_ms,
+                                    .done = done,
+                                    .ctx = ctx});
 }
 
 void handler_hook(struct pod *p,
@@ -399,27 +404,27 @@ void handler_hook(struct pod *p,
                   handler_done_fn *done,
                   void *ctx)
 {
-    trying_start(&(struct trying){.pod = p,
-                                  .container = container,
-                                  .name = name,
-                                  .is_hook = true,
-                                  .timeout_ms = timeout_ms,
-                                  .done = done,
-                                  .ctx = ctx});
+    handler_start(&(struct handler){.pod = p,
+                                    .container = container,
+                                    .name = name,
+                                    .is_hook = true,
+                                    .timeout_ms = timeout_ms,
+                                    .done = done,
+                                    .ctx = ctx});
 }
 
 /* Commands end when the runtime's connection is closed. */
 void handlers_close(struct kubelet *k)
 {
-    LIST_FOREACH_SAFE(it, after, &k->tryings)
+    LIST_FOREACH_SAFE(it, after, &k->handlers)
     {
-        struct trying *t = list_entry(it, struct trying, node);
+        struct handler *t = list_entry(it, struct handler, node);
 
         if (t->client != NULL) {
             rpc_client_cancel(&t->call);
         } else if (t->timeout.active) {
             loop_timer_stop(&t->timeout);
-            trying_timeout(&t->timeout);
+            handler_timeout(&t->timeout);
         }
     }
 }

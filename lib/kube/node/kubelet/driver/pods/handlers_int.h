@@ -9,8 +9,8 @@
 
 enum { HANDLER_OUTPUT_MAX = 1024 };
 
-struct trying {
-    struct list node; /* of kubelet->tryings, until trying_finish */
+struct handler {
+    struct list node; /* of kubelet->tryings, until handler_finish */
     struct pod *pod;
     int container;
     const char *name; /* of the probe or hook */
@@ -34,17 +34,19 @@ struct trying {
 };
 
 /* "exec", "httpGet" ... of its probe or hook, in the pod's current object; NULL: it is another. */
-yyjson_mut_val *trying_action(const struct trying *t, const char *kind);
+yyjson_mut_val *handler_action(const struct handler *t, const char *kind);
 
 /* The first answer counts. */
-void KVS_PRINTF(3, 4)
-    trying_know(struct trying *t, enum kubelet_probe_answer answer, const char *format, ...);
+void KVS_PRINTF(3, 4) handler_set_result(struct handler *t,
+                                         enum kubelet_probe_answer answer,
+                                         const char *format,
+                                         ...);
 
 /* Nothing is open any more: `done` follows. */
-void trying_finish(struct trying *t);
+void handler_finish(struct handler *t);
 
-/* handler_http.c: sends the request to `address`, and ends with trying_finish. */
-void try_http(struct trying *t);
-void try_http_time_out(struct trying *t);
+/* handler_http.c: sends the request to `address`, and ends with handler_finish. */
+void try_http(struct handler *t);
+void try_http_time_out(struct handler *t);
 
 #endif

@@ -39,7 +39,7 @@ yyjson_mut_val *pod_container(const struct pod *p, int at)
 
 /* --- events ----------------------------------------------------------------------------------- */
 
-void pod_tell(struct pod *p, int container, bool warning, const char *reason, const char *message)
+void pod_event(struct pod *p, int container, bool warning, const char *reason, const char *message)
 {
     const struct kubelet_container *c =
         container != KUBELET_WHOLE_POD ? &p->worker->containers[container] : NULL;
@@ -71,7 +71,7 @@ static void pod_carry_out(struct pod *p)
         const struct kubelet_effect *e = &effects->items[i];
 
         if (e->what == KUBELET_TELL) {
-            pod_tell(p, e->container, e->warning, e->reason, e->message);
+            pod_event(p, e->container, e->warning, e->reason, e->message);
         } else {
             carry_out(p, e);
         }
@@ -146,14 +146,14 @@ static void pod_delete_object(struct pod *p)
 
 void pod_free(struct pod *p)
 {
-    kvs_assert(p->under_way == 0 || p->kubelet->stopping);
+    kvs_assert(p->n_holds == 0 || p->kubelet->stopping);
     loop_timer_stop(&p->timer);
     loop_timer_stop(&p->refresh);
     list_remove(&p->node);
     if (p->worker != NULL) {
         probes_fini(p);
     }
-    supplies_fini(p);
+    references_fini(p);
     kubelet_worker_free(p->worker);
     yyjson_mut_doc_free(p->doc);
     kvs_free(p->process);
@@ -200,7 +200,7 @@ static void pod_conclude(struct pod *p)
     bool stopped = ended && volumes_release(p) && w->deleting;
 
     if (p->gone) {
-        if (stopped && p->under_way == 0 && !p->removing) {
+        if (stopped && p->n_holds == 0 && !p->removing) {
             pod_remove(p);
         }
     } else if (w->changed && !p->reporting) {
@@ -275,7 +275,7 @@ void pod_fail(struct pod *p, const struct kubelet_failure *failure)
 
 /* --- what may change while it runs ------------------------------------------------------------ */
 
-static void pod_refreshed(struct supplies_wait *wait)
+static void pod_refreshed(struct references_wait *wait)
 {
     struct pod *p = container_of(wait, struct pod, refresh_wait);
 
@@ -297,7 +297,7 @@ static void pod_refresh(struct loop_timer *t)
     if (p->worker->sandbox == KUBELET_SANDBOX_READY) {
         pod_hold(p);
         p->refresh_wait.done = pod_refreshed;
-        supplies_fetch(p, &p->refresh_wait);
+        references_fetch(p, &p->refresh_wait);
     } else {
         loop_timer_start(&p->refresh, p->known ? p->kubelet->settings.sync_ms : ADOPT_MS);
     }
@@ -363,7 +363,7 @@ pod_new(struct kubelet *k, struct kvs_view key, struct kvs_view json, struct sta
     p->key = view_make(p + 1, key.len);
     p->born_ms = loop_now_ms(k->loop);
     list_init(&p->node);
-    supplies_init(p);
+    references_init(p);
     loop_timer_init(k->loop, &p->timer, pod_due);
     if (kubelet_worker_new(pod_object(p), kubelet_now_ms(k), &p->worker) != 0) {
         pod_free(p);
@@ -390,7 +390,7 @@ void pod_update(struct pod *p, struct kvs_view json)
         p->doc = doc;
         kubelet_worker_update(p->worker, pod_object(p));
         pod_reconcile(p, pod_object(p));
-        csi_mount_go_on(p->kubelet);
+        csi_mount_resume(p->kubelet);
         pod_step(p);
     }
 }
@@ -411,6 +411,6 @@ void pod_forget(struct pod *p)
     kvs_assert(!p->gone);
     p->gone = true;
     kubelet_worker_delete(p->worker, p->worker->grace_s);
-    csi_mount_go_on(p->kubelet);
+    csi_mount_resume(p->kubelet);
     pod_step(p);
 }

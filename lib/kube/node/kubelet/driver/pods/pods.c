@@ -26,7 +26,7 @@ struct pod *pods_find(struct kubelet *k, const char *namespace, const char *name
     return NULL;
 }
 
-void pods_go_on(struct kubelet *k)
+void pods_step(struct kubelet *k)
 {
     LIST_FOREACH_SAFE(it, after, &k->pods)
     {

@@ -78,7 +78,7 @@ static void prober_tell(struct prober *p,
     reason = kubelet_probe_event(kind, answer, view_str(output), &message);
     buf_append_u8(&message, 0);
     if (!message.failed) {
-        pod_tell(p->pod, p->container, true, reason, (const char *)message.data);
+        pod_event(p->pod, p->container, true, reason, (const char *)message.data);
     }
     buf_fini(&message);
 }

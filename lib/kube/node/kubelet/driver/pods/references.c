@@ -25,19 +25,19 @@ enum {
 static const struct {
     const char *what;     /* in messages */
     const char *resource; /* in paths */
-} kinds[SUPPLY_KINDS] = {
-    [SUPPLY_CONFIG_MAP] = {"configmap", "configmaps"},
-    [SUPPLY_SECRET] = {"secret", "secrets"},
-    [SUPPLY_CLAIM] = {"persistentvolumeclaim", "persistentvolumeclaims"},
-    [SUPPLY_VOLUME] = {"persistentvolume", "persistentvolumes"},
-    [SUPPLY_TOKEN] = {"token", ""},
-    [SUPPLY_RUNTIME_CLASS] = {"runtimeclass", "runtimeclasses"},
+} kinds[REFERENCE_KINDS] = {
+    [REFERENCE_CONFIG_MAP] = {"configmap", "configmaps"},
+    [REFERENCE_SECRET] = {"secret", "secrets"},
+    [REFERENCE_CLAIM] = {"persistentvolumeclaim", "persistentvolumeclaims"},
+    [REFERENCE_VOLUME] = {"persistentvolume", "persistentvolumes"},
+    [REFERENCE_TOKEN] = {"token", ""},
+    [REFERENCE_RUNTIME_CLASS] = {"runtimeclass", "runtimeclasses"},
 };
 
-struct supply {
+struct reference {
     struct list node; /* of its pod */
     struct pod *pod;
-    enum supply_kind kind;
+    enum reference_kind kind;
     char name[NAME_BYTES]; /* of a token: its audience */
     int64_t expiration_s;
     bool wanted;
@@ -52,14 +52,14 @@ struct supply {
 /* --- what a pod refers to --------------------------------------------------------------------- */
 
 /* NULL: it cannot be had. */
-static struct supply *
-want(struct pod *p, enum supply_kind kind, struct kvs_view name, int64_t expiration_s)
+static struct reference *
+want(struct pod *p, enum reference_kind kind, struct kvs_view name, int64_t expiration_s)
 {
-    struct supply *s;
+    struct reference *s;
 
-    LIST_FOREACH(it, &p->supplies)
+    LIST_FOREACH(it, &p->references)
     {
-        s = list_entry(it, struct supply, node);
+        s = list_entry(it, struct reference, node);
         if (s->kind == kind && view_equal_str(name, s->name) && s->expiration_s == expiration_s) {
             s->wanted = true;
             return s;
@@ -74,12 +74,12 @@ want(struct pod *p, enum supply_kind kind, struct kvs_view name, int64_t expirat
     s->expiration_s = expiration_s;
     s->wanted = true;
     (void)snprintf(s->name, sizeof s->name, "%.*s", (int)name.len, (const char *)name.data);
-    list_push_back(&p->supplies, &s->node);
+    list_push_back(&p->references, &s->node);
     return s;
 }
 
 static void
-want_reference(struct pod *p, enum supply_kind kind, yyjson_mut_val *reference, const char *name)
+want_reference(struct pod *p, enum reference_kind kind, yyjson_mut_val *reference, const char *name)
 {
     if (kube_json_is_set(reference)) {
         (void)want(p, kind, kube_json_get_str(reference, name), 0);
@@ -95,13 +95,13 @@ static void want_variables(struct pod *p, yyjson_mut_val *container)
     while ((item = yyjson_mut_arr_iter_next(&iter)) != NULL) {
         yyjson_mut_val *from = kube_json_get(item, "valueFrom");
 
-        want_reference(p, SUPPLY_CONFIG_MAP, kube_json_get(from, "configMapKeyRef"), "name");
-        want_reference(p, SUPPLY_SECRET, kube_json_get(from, "secretKeyRef"), "name");
+        want_reference(p, REFERENCE_CONFIG_MAP, kube_json_get(from, "configMapKeyRef"), "name");
+        want_reference(p, REFERENCE_SECRET, kube_json_get(from, "secretKeyRef"), "name");
     }
     yyjson_mut_arr_iter_init(kube_json_get(container, "envFrom"), &iter);
     while ((item = yyjson_mut_arr_iter_next(&iter)) != NULL) {
-        want_reference(p, SUPPLY_CONFIG_MAP, kube_json_get(item, "configMapRef"), "name");
-        want_reference(p, SUPPLY_SECRET, kube_json_get(item, "secretRef"), "name");
+        want_reference(p, REFERENCE_CONFIG_MAP, kube_json_get(item, "configMapRef"), "name");
+        want_reference(p, REFERENCE_SECRET, kube_json_get(item, "secretRef"), "name");
     }
 }
 
@@ -112,7 +112,7 @@ static void want_claim(struct pod *p, yyjson_mut_val *volume)
 
     arena_init(&arena, 0);
     if (kubelet_claim_name(pod_object(p), volume, &arena, &name) == 0 && name.len > 0) {
-        (void)want(p, SUPPLY_CLAIM, name, 0);
+        (void)want(p, REFERENCE_CLAIM, name, 0);
     }
     arena_fini(&arena);
 }
@@ -123,16 +123,16 @@ static void want_volume(struct pod *p, yyjson_mut_val *volume)
     yyjson_mut_val *source;
 
     want_claim(p, volume);
-    want_reference(p, SUPPLY_CONFIG_MAP, kube_json_get(volume, "configMap"), "name");
-    want_reference(p, SUPPLY_SECRET, kube_json_get(volume, "secret"), "secretName");
+    want_reference(p, REFERENCE_CONFIG_MAP, kube_json_get(volume, "configMap"), "name");
+    want_reference(p, REFERENCE_SECRET, kube_json_get(volume, "secret"), "secretName");
     yyjson_mut_arr_iter_init(kube_json_get(kube_json_get(volume, "projected"), "sources"), &iter);
     while ((source = yyjson_mut_arr_iter_next(&iter)) != NULL) {
         yyjson_mut_val *token = kube_json_get(source, "serviceAccountToken");
 
-        want_reference(p, SUPPLY_CONFIG_MAP, kube_json_get(source, "configMap"), "name");
-        want_reference(p, SUPPLY_SECRET, kube_json_get(source, "secret"), "name");
+        want_reference(p, REFERENCE_CONFIG_MAP, kube_json_get(source, "configMap"), "name");
+        want_reference(p, REFERENCE_SECRET, kube_json_get(source, "secret"), "name");
         if (token != NULL) {
-            (void)want(p, SUPPLY_TOKEN, kube_json_get_str(token, "audience"),
+            (void)want(p, REFERENCE_TOKEN, kube_json_get_str(token, "audience"),
                        kube_json_get_int(token, "expirationSeconds", TOKEN_S));
         }
     }
@@ -144,9 +144,9 @@ static void want_all(struct pod *p)
     yyjson_mut_arr_iter iter;
     yyjson_mut_val *volume;
 
-    LIST_FOREACH(it, &p->supplies)
+    LIST_FOREACH(it, &p->references)
     {
-        list_entry(it, struct supply, node)->wanted = false;
+        list_entry(it, struct reference, node)->wanted = false;
     }
     for (size_t i = 0; i < p->worker->n_containers; i++) {
         want_variables(p, pod_container(p, (int)i));
@@ -157,56 +157,56 @@ static void want_all(struct pod *p)
     }
     yyjson_mut_arr_iter_init(kube_json_get(spec, "imagePullSecrets"), &iter);
     while ((volume = yyjson_mut_arr_iter_next(&iter)) != NULL) {
-        want_reference(p, SUPPLY_SECRET, volume, "name");
+        want_reference(p, REFERENCE_SECRET, volume, "name");
     }
     if (p->worker->sandbox != KUBELET_SANDBOX_READY &&
         kube_json_get_str(spec, "runtimeClassName").len > 0) {
-        want_reference(p, SUPPLY_RUNTIME_CLASS, spec, "runtimeClassName");
+        want_reference(p, REFERENCE_RUNTIME_CLASS, spec, "runtimeClassName");
     }
 }
 
 /* --- asking ----------------------------------------------------------------------------------- */
 
 /* A claim that is bound stays so for as long as pods use it. */
-static bool is_settled(const struct supply *s)
+static bool is_settled(const struct reference *s)
 {
     yyjson_mut_val *object = yyjson_mut_doc_get_root(s->doc);
 
-    return s->kind == SUPPLY_VOLUME ||
-           (s->kind == SUPPLY_CLAIM &&
+    return s->kind == REFERENCE_VOLUME ||
+           (s->kind == REFERENCE_CLAIM &&
             kube_json_is(kube_json_get(object, "status"), "phase", "Bound"));
 }
 
-static bool is_fresh(const struct supply *s)
+static bool is_fresh(const struct reference *s)
 {
     const struct kubelet *k = s->pod->kubelet;
 
     if (s->doc != NULL && is_settled(s)) {
         return true;
     }
-    return s->kind == SUPPLY_TOKEN ? s->doc != NULL && kubelet_now_ms(k) < s->renew_ms
-                                   : s->known && loop_now_ms(k->loop) - s->read_ms < FRESH_MS;
+    return s->kind == REFERENCE_TOKEN ? s->doc != NULL && kubelet_now_ms(k) < s->renew_ms
+                                      : s->known && loop_now_ms(k->loop) - s->read_ms < FRESH_MS;
 }
 
 /* Whoever waits may end the pod, or wait again. */
-static void supplies_tell(struct pod *p)
+static void references_notify(struct pod *p)
 {
     struct list waiting;
     struct list *it;
 
     list_init(&waiting);
-    while ((it = list_pop_front(&p->supplies_waiters)) != NULL) {
+    while ((it = list_pop_front(&p->references_waiters)) != NULL) {
         list_push_back(&waiting, it);
     }
     while ((it = list_pop_front(&waiting)) != NULL) {
-        struct supplies_wait *w = list_entry(it, struct supplies_wait, node);
+        struct references_wait *w = list_entry(it, struct references_wait, node);
 
         w->done(w);
     }
 }
 
 /* A token is renewed when four fifths of its time are over, or after a day. */
-static void supply_take(struct supply *s, struct kvs_view json)
+static void reference_take(struct reference *s, struct kvs_view json)
 {
     const struct kube_json_limits limits = {.bytes_max = SIZE_MAX,
                                             .depth_max = KUBE_JSON_DEPTH_MAX};
@@ -220,7 +220,7 @@ static void supply_take(struct supply *s, struct kvs_view json)
     yyjson_mut_doc_free(s->doc);
     s->doc = doc;
     s->known = true;
-    if (s->kind == SUPPLY_TOKEN) {
+    if (s->kind == REFERENCE_TOKEN) {
         int64_t now_ms = kubelet_now_ms(s->pod->kubelet);
         int64_t end_s = kube_json_get_time(kube_json_get(yyjson_mut_doc_get_root(doc), "status"),
                                            "expirationTimestamp");
@@ -230,31 +230,31 @@ static void supply_take(struct supply *s, struct kvs_view json)
     }
 }
 
-static void supply_ask(struct supply *s);
+static void reference_fetch(struct reference *s);
 
 /* With the claim the name of its volume is known. */
-static void ask_bound(struct supply *claim)
+static void ask_bound(struct reference *claim)
 {
     yyjson_mut_val *spec = kube_json_get(yyjson_mut_doc_get_root(claim->doc), "spec");
     struct kvs_view name = kube_json_get_str(spec, "volumeName");
-    struct supply *s = name.len > 0 ? want(claim->pod, SUPPLY_VOLUME, name, 0) : NULL;
+    struct reference *s = name.len > 0 ? want(claim->pod, REFERENCE_VOLUME, name, 0) : NULL;
 
     if (s != NULL && !s->asking && !is_fresh(s)) {
-        supply_ask(s);
+        reference_fetch(s);
     }
 }
 
-static void supply_answered(void *ctx, const struct kube_call *call)
+static void reference_fetched(void *ctx, const struct kube_call *call)
 {
-    struct supply *s = ctx;
+    struct reference *s = ctx;
     struct pod *p = s->pod;
 
-    kvs_assert(s->asking && p->supplies_asked > 0);
+    kvs_assert(s->asking && p->references_pending > 0);
     s->asking = false;
     s->why[0] = '\0';
     s->read_ms = loop_now_ms(p->kubelet->loop);
     if (kube_call_is_ok(call)) {
-        supply_take(s, call->json);
+        reference_take(s, call->json);
     } else if (call->status == 0 && call->code == 404) {
         yyjson_mut_doc_free(s->doc);
         s->doc = NULL;
@@ -264,33 +264,33 @@ static void supply_answered(void *ctx, const struct kube_call *call)
     } else {
         (void)snprintf(s->why, sizeof s->why, "the API server answers with %u", call->code);
     }
-    if (s->kind == SUPPLY_CLAIM && s->doc != NULL) {
+    if (s->kind == REFERENCE_CLAIM && s->doc != NULL) {
         ask_bound(s);
     }
-    p->supplies_asked--;
-    if (p->supplies_asked > 0) {
+    p->references_pending--;
+    if (p->references_pending > 0) {
         return;
     }
     pod_release(p);
-    loop_timer_stop(&p->supplies_timer);
-    if (list_empty(&p->supplies_waiters)) {
+    loop_timer_stop(&p->references_timer);
+    if (list_empty(&p->references_waiters)) {
         pod_step(p); /* it may only have waited for this */
     } else {
-        supplies_tell(p);
+        references_notify(p);
     }
 }
 
 /* The API server does not answer; containers start without it. */
-static void supplies_late(struct loop_timer *t)
+static void references_timed_out(struct loop_timer *t)
 {
-    supplies_tell(container_of(t, struct pod, supplies_timer));
+    references_notify(container_of(t, struct pod, references_timer));
 }
 
-void supplies_ask_token(const struct pod *p,
-                        struct kvs_view audience,
-                        int64_t expiration_s,
-                        api_answer_fn *answer,
-                        void *ctx)
+void references_request_token(const struct pod *p,
+                              struct kvs_view audience,
+                              int64_t expiration_s,
+                              api_answer_fn *answer,
+                              void *ctx)
 {
     yyjson_mut_val *pod = pod_object(p);
     const char *account = kube_json_get_str(kube_json_get(pod, "spec"), "serviceAccountName").data;
@@ -313,83 +313,84 @@ void supplies_ask_token(const struct pod *p,
     api_send(p->kubelet, "POST", NULL, &path, &body, answer, ctx);
 }
 
-static void supply_ask(struct supply *s)
+static void reference_fetch(struct reference *s)
 {
     struct buf path;
     struct buf body;
 
     kvs_assert(!s->asking);
     s->asking = true;
-    s->pod->supplies_asked++;
-    if (s->kind == SUPPLY_TOKEN) {
-        supplies_ask_token(s->pod, view_str(s->name), s->expiration_s, supply_answered, s);
+    s->pod->references_pending++;
+    if (s->kind == REFERENCE_TOKEN) {
+        references_request_token(s->pod, view_str(s->name), s->expiration_s, reference_fetched, s);
         return;
     }
     buf_init(&path);
     buf_init(&body);
-    buf_append_str(&path, s->kind == SUPPLY_RUNTIME_CLASS ? "/apis/node.k8s.io/v1/" : "/api/v1/");
-    if (s->kind != SUPPLY_VOLUME && s->kind != SUPPLY_RUNTIME_CLASS) {
+    buf_append_str(&path,
+                   s->kind == REFERENCE_RUNTIME_CLASS ? "/apis/node.k8s.io/v1/" : "/api/v1/");
+    if (s->kind != REFERENCE_VOLUME && s->kind != REFERENCE_RUNTIME_CLASS) {
         buf_printf(&path, "namespaces/%s/", s->pod->worker->namespace);
     }
     buf_printf(&path, "%s/%s", kinds[s->kind].resource, s->name);
-    api_send(s->pod->kubelet, "GET", NULL, &path, &body, supply_answered, s);
+    api_send(s->pod->kubelet, "GET", NULL, &path, &body, reference_fetched, s);
 }
 
-static void supplies_nothing_asked(struct loop_task *t)
+static void references_all_cached(struct loop_task *t)
 {
-    struct pod *p = container_of(t, struct pod, supplies_task);
+    struct pod *p = container_of(t, struct pod, references_task);
 
     pod_release(p);
-    supplies_tell(p);
+    references_notify(p);
 }
 
-void supplies_fetch(struct pod *p, struct supplies_wait *w)
+void references_fetch(struct pod *p, struct references_wait *w)
 {
     list_init(&w->node);
-    list_push_back(&p->supplies_waiters, &w->node);
-    if (p->supplies_asked > 0) {
-        if (!p->supplies_timer.active) {
-            loop_timer_start(&p->supplies_timer, PATIENCE_MS);
+    list_push_back(&p->references_waiters, &w->node);
+    if (p->references_pending > 0) {
+        if (!p->references_timer.active) {
+            loop_timer_start(&p->references_timer, PATIENCE_MS);
         }
         return;
     }
     want_all(p);
-    LIST_FOREACH(it, &p->supplies)
+    LIST_FOREACH(it, &p->references)
     {
-        struct supply *s = list_entry(it, struct supply, node);
+        struct reference *s = list_entry(it, struct reference, node);
 
         if (s->wanted && !is_fresh(s)) {
-            supply_ask(s);
+            reference_fetch(s);
         }
     }
-    if (p->supplies_asked > 0) {
+    if (p->references_pending > 0) {
         pod_hold(p);
-        loop_timer_start(&p->supplies_timer, PATIENCE_MS);
-    } else if (list_empty(&p->supplies_task.node)) {
+        loop_timer_start(&p->references_timer, PATIENCE_MS);
+    } else if (list_empty(&p->references_task.node)) {
         pod_hold(p);
-        loop_task_post(p->kubelet->loop, &p->supplies_task);
+        loop_task_post(p->kubelet->loop, &p->references_task);
     }
 }
 
-void supplies_expire(struct pod *p)
+void references_expire(struct pod *p)
 {
-    LIST_FOREACH(it, &p->supplies)
+    LIST_FOREACH(it, &p->references)
     {
-        list_entry(it, struct supply, node)->read_ms = 0;
+        list_entry(it, struct reference, node)->read_ms = 0;
     }
 }
 
 /* --- using ------------------------------------------------------------------------------------ */
 
-int supplies_object(const struct pod *p,
-                    enum supply_kind kind,
-                    struct kvs_view name,
-                    yyjson_mut_val **ret_object,
-                    struct buf *why)
+int references_object(const struct pod *p,
+                      enum reference_kind kind,
+                      struct kvs_view name,
+                      yyjson_mut_val **ret_object,
+                      struct buf *why)
 {
-    LIST_FOREACH(it, &p->supplies)
+    LIST_FOREACH(it, &p->references)
     {
-        const struct supply *s = list_entry(it, struct supply, node);
+        const struct reference *s = list_entry(it, struct reference, node);
 
         if (s->kind == kind && view_equal_str(name, s->name) && s->known) {
             *ret_object = s->doc != NULL ? yyjson_mut_doc_get_root(s->doc) : NULL;
@@ -401,32 +402,32 @@ int supplies_object(const struct pod *p,
     return KVS_E_UNAVAILABLE;
 }
 
-static int supplies_find(void *ctx,
-                         enum kubelet_object kind,
-                         struct kvs_view name,
-                         yyjson_mut_val **ret_object,
-                         struct buf *why)
+static int references_find(void *ctx,
+                           enum kubelet_object kind,
+                           struct kvs_view name,
+                           yyjson_mut_val **ret_object,
+                           struct buf *why)
 {
-    return supplies_object(ctx, kind == KUBELET_SECRET ? SUPPLY_SECRET : SUPPLY_CONFIG_MAP, name,
-                           ret_object, why);
+    return references_object(ctx, kind == KUBELET_SECRET ? REFERENCE_SECRET : REFERENCE_CONFIG_MAP,
+                             name, ret_object, why);
 }
 
-struct kubelet_lookup supplies_lookup(struct pod *p)
+struct kubelet_lookup references_lookup(struct pod *p)
 {
-    return (struct kubelet_lookup){.find = supplies_find, .ctx = p};
+    return (struct kubelet_lookup){.find = references_find, .ctx = p};
 }
 
-struct kvs_view supplies_token(const struct pod *p,
-                               struct kvs_view audience,
-                               int64_t expiration_s,
-                               const char **ret_why)
+struct kvs_view references_token(const struct pod *p,
+                                 struct kvs_view audience,
+                                 int64_t expiration_s,
+                                 const char **ret_why)
 {
     *ret_why = "the API server has not given one yet";
-    LIST_FOREACH(it, &p->supplies)
+    LIST_FOREACH(it, &p->references)
     {
-        const struct supply *s = list_entry(it, struct supply, node);
+        const struct reference *s = list_entry(it, struct reference, node);
 
-        if (s->kind == SUPPLY_TOKEN && view_equal_str(audience, s->name) &&
+        if (s->kind == REFERENCE_TOKEN && view_equal_str(audience, s->name) &&
             s->expiration_s == expiration_s) {
             if (s->doc != NULL) {
                 return kube_json_get_str(kube_json_get(yyjson_mut_doc_get_root(s->doc), "status"),
@@ -440,21 +441,21 @@ struct kvs_view supplies_token(const struct pod *p,
 
 /* --- life ------------------------------------------------------------------------------------- */
 
-void supplies_init(struct pod *p)
+void references_init(struct pod *p)
 {
-    list_init(&p->supplies);
-    list_init(&p->supplies_waiters);
-    loop_task_init(&p->supplies_task, supplies_nothing_asked);
-    loop_timer_init(p->kubelet->loop, &p->supplies_timer, supplies_late);
+    list_init(&p->references);
+    list_init(&p->references_waiters);
+    loop_task_init(&p->references_task, references_all_cached);
+    loop_timer_init(p->kubelet->loop, &p->references_timer, references_timed_out);
 }
 
-void supplies_fini(struct pod *p)
+void references_fini(struct pod *p)
 {
-    loop_task_cancel(&p->supplies_task);
-    loop_timer_stop(&p->supplies_timer);
-    LIST_FOREACH_SAFE(it, after, &p->supplies)
+    loop_task_cancel(&p->references_task);
+    loop_timer_stop(&p->references_timer);
+    LIST_FOREACH_SAFE(it, after, &p->references)
     {
-        struct supply *s = list_entry(it, struct supply, node);
+        struct reference *s = list_entry(it, struct reference, node);
 
         yyjson_mut_doc_free(s->doc);
         kvs_free(s);

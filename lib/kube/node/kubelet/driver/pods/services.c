@@ -76,7 +76,7 @@ static void services_on_loaded(void *ctx, uint64_t revision)
             at = (struct kube_keymap_at){0, 0}; /* a change has made the place invalid */
         }
     }
-    pods_go_on(k);
+    pods_step(k);
 }
 
 static void services_progress(void *ctx, uint64_t revision)

@@ -37,7 +37,7 @@ struct work {
     struct kvs_error error;
     char *why; /* a start has failed, while the runtime is asked what it has become */
     struct loop_task later;
-    struct supplies_wait wait;
+    struct references_wait wait;
 };
 
 static struct kubelet *kubelet_of(const struct work *w)
@@ -173,9 +173,9 @@ static void work_run_sandbox(struct work *w)
     int err;
 
     arena_init(&arena, 0);
-    err = describe_handler(w->pod, &request.runtime_handler, &w->error);
+    err = config_runtime_handler(w->pod, &request.runtime_handler, &w->error);
     if (err == 0) {
-        err = describe_sandbox(w->pod, w->attempt, &arena, &request.config, &w->error);
+        err = config_sandbox(w->pod, w->attempt, &arena, &request.config, &w->error);
     }
     if (err == 0) {
         cri_call(kubelet_of(w)->cri, CRI_RUN_SANDBOX, &request, SANDBOX_MS, sandbox_runs, w);
@@ -231,7 +231,7 @@ static int find_credentials(struct work *w,
                             struct arena *arena,
                             struct kubelet_credentials *ret)
 {
-    const struct kubelet_lookup objects = supplies_lookup(w->pod);
+    const struct kubelet_lookup objects = references_lookup(w->pod);
     struct buf missing;
     int err;
 
@@ -245,7 +245,7 @@ static int find_credentials(struct work *w,
                        "Unable to retrieve some image pull secrets (%.*s); attempting to pull the "
                        "image may not succeed.",
                        (int)(missing.len < 400 ? missing.len : 400), (const char *)missing.data);
-        pod_tell(w->pod, KUBELET_WHOLE_POD, true, "FailedToRetrieveImagePullSecret", text);
+        pod_event(w->pod, KUBELET_WHOLE_POD, true, "FailedToRetrieveImagePullSecret", text);
     }
     buf_fini(&missing);
     return err;
@@ -262,8 +262,8 @@ static bool work_pull_image(struct work *w)
     int err;
 
     arena_init(&arena, 0);
-    err = describe_sandbox(w->pod, w->pod->worker->attempts - 1, &arena, &request.sandbox_config,
-                           &w->error);
+    err = config_sandbox(w->pod, w->pod->worker->attempts - 1, &arena, &request.sandbox_config,
+                         &w->error);
     if (err == 0) {
         err = find_credentials(w, image.image, &arena, &credentials);
     }
@@ -326,9 +326,9 @@ static void container_image_known(void *ctx, const struct cri_result *result)
         return;
     }
     arena_init(&arena, 0);
-    err = describe_container(w->pod, w->container, w->attempt,
-                             ((const Cri__ImageStatusResponse *)result->answer)->image, &arena,
-                             &request, &w->error);
+    err = config_container(w->pod, w->container, w->attempt,
+                           ((const Cri__ImageStatusResponse *)result->answer)->image, &arena,
+                           &request, &w->error);
     if (err == 0) {
         cri_call(kubelet_of(w)->cri, CRI_CREATE, &request, CALL_MS, container_made, w);
     } else {
@@ -437,7 +437,7 @@ static yyjson_mut_val *hook_of(const struct work *w, const char *name)
     return kube_json_get(kube_json_get(pod_container(w->pod, w->container), "lifecycle"), name);
 }
 
-static void container_greeted(void *ctx, enum kubelet_probe_answer answer, const char *output)
+static void post_start_done(void *ctx, enum kubelet_probe_answer answer, const char *output)
 {
     struct work *w = ctx;
 
@@ -451,7 +451,7 @@ static void work_post_start(struct work *w)
     bool is_command = kube_json_get(hook_of(w, "postStart"), "exec") != NULL;
 
     handler_hook(w->pod, w->container, "postStart", is_command ? COMMAND_MS : HOOK_MS,
-                 container_greeted, w);
+                 post_start_done, w);
 }
 
 static void container_runs(struct work *w)
@@ -505,14 +505,14 @@ static void work_stop_container(struct work *w)
              CALL_MS + (unsigned)w->grace_s * 1000, container_changed, w);
 }
 
-static void container_warned(void *ctx, enum kubelet_probe_answer answer, const char *output)
+static void pre_stop_done(void *ctx, enum kubelet_probe_answer answer, const char *output)
 {
     struct work *w = ctx;
 
     (void)output;
     if ((answer == KUBELET_PROBE_FAILED || answer == KUBELET_PROBE_BROKEN) &&
         !kubelet_of(w)->stopping) {
-        pod_tell(w->pod, w->container, true, "FailedPreStopHook", "PreStopHook failed");
+        pod_event(w->pod, w->container, true, "FailedPreStopHook", "PreStopHook failed");
     }
     work_end(w, &(struct kubelet_answer){.ok = true});
 }
@@ -603,7 +603,7 @@ static void cgroup_made(void *ctx, const char *why)
 /* --- all of them ------------------------------------------------------------------------------ */
 
 /* What it refers to is there, or it is known that it is not. */
-static void work_supplied(struct supplies_wait *wait)
+static void work_references_fetched(struct references_wait *wait)
 {
     struct work *w = container_of(wait, struct work, wait);
 
@@ -658,8 +658,8 @@ static void work_begin(struct work *w)
         work_leave(w);
     } else if (w->what == KUBELET_PREPARE || w->what == KUBELET_CREATE ||
                w->what == KUBELET_PULL_IMAGE || w->what == KUBELET_RUN_SANDBOX) {
-        w->wait.done = work_supplied;
-        supplies_fetch(w->pod, &w->wait);
+        w->wait.done = work_references_fetched;
+        references_fetch(w->pod, &w->wait);
     } else if (w->what == KUBELET_STOP_SANDBOX) {
         work_stop_sandbox(w);
     } else if (w->what == KUBELET_LOOK_IMAGE) {
@@ -672,7 +672,7 @@ static void work_begin(struct work *w)
     } else if (w->what == KUBELET_POST_START) {
         work_post_start(w);
     } else if (w->what == KUBELET_PRE_STOP) {
-        handler_hook(w->pod, w->container, "preStop", w->grace_s * 1000, container_warned, w);
+        handler_hook(w->pod, w->container, "preStop", w->grace_s * 1000, pre_stop_done, w);
     } else {
         kvs_assert(w->what == KUBELET_STOP || w->what == KUBELET_HURRY);
         work_stop_container(w);

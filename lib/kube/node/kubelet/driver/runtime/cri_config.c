@@ -14,7 +14,7 @@
 
 enum { RESOLV_CONF_MAX = 64 * 1024 };
 
-static int told(int err, struct buf *why, struct kvs_error *error)
+static int copy_error(int err, struct buf *why, struct kvs_error *error)
 {
     if (err != 0 && why->len > 0 && !why->failed) {
         (void)snprintf(error->msg, sizeof error->msg, "%.*s", (int)why->len,
@@ -28,7 +28,7 @@ static const char *copy(struct arena *arena, struct kvs_view text)
     return arena_strndup(arena, text.len > 0 ? text.data : "", text.len);
 }
 
-struct kubelet_pod describe_pod(const struct pod *p, struct kvs_view addresses[3])
+struct kubelet_pod config_downward_pod(const struct pod *p, struct kvs_view addresses[3])
 {
     const struct kubelet *k = p->kubelet;
 
@@ -45,7 +45,7 @@ struct kubelet_pod describe_pod(const struct pod *p, struct kvs_view addresses[3
 
 /* --- sandboxes -------------------------------------------------------------------------------- */
 
-int describe_cgroup(const struct pod *p, struct arena *arena, const char **ret_path)
+int config_cgroup_path(const struct pod *p, struct arena *arena, const char **ret_path)
 {
     const struct kubelet_settings *s = &p->kubelet->settings;
     enum kubelet_cgroup_driver driver =
@@ -97,7 +97,7 @@ static int take_dns(struct arena *arena, const struct kubelet_resolver *r, Cri__
 
 /* The node's resolv.conf may have changed since the last pod. */
 static int
-describe_dns(struct pod *p, struct arena *arena, Cri__DNSConfig *to, struct kvs_error *error)
+config_dns(struct pod *p, struct arena *arena, Cri__DNSConfig *to, struct kvs_error *error)
 {
     const struct kubelet_settings *s = &p->kubelet->settings;
     struct kvs_view address = view_str(p->kubelet->node.machine.address);
@@ -120,12 +120,13 @@ describe_dns(struct pod *p, struct arena *arena, Cri__DNSConfig *to, struct kvs_
     buf_init(&why);
     (void)folder_read(s->resolv_conf, RESOLV_CONF_MAX, &host);
     settings.resolv_conf = host.len > 0 ? buf_view(&host) : view_str("");
-    err = told(kubelet_resolver(pod_object(p), &settings, arena, &resolver, &why), &why, error);
+    err =
+        copy_error(kubelet_resolver(pod_object(p), &settings, arena, &resolver, &why), &why, error);
     if (err == 0) {
         for (const struct kubelet_warning *w = resolver.warnings.first; w != NULL; w = w->next) {
             const char *message = arena_strndup(arena, w->message.data, w->message.len);
 
-            pod_tell(p, KUBELET_WHOLE_POD, true, w->reason, cri_text(message));
+            pod_event(p, KUBELET_WHOLE_POD, true, w->reason, cri_text(message));
         }
         err = take_dns(arena, &resolver, to);
     }
@@ -135,10 +136,10 @@ describe_dns(struct pod *p, struct arena *arena, Cri__DNSConfig *to, struct kvs_
 }
 
 /* "" in the node's network: it has the node's. */
-static int describe_hostname(const struct pod *p,
-                             struct arena *arena,
-                             const char **ret_hostname,
-                             struct kvs_error *error)
+static int config_hostname(const struct pod *p,
+                           struct arena *arena,
+                           const char **ret_hostname,
+                           struct kvs_error *error)
 {
     struct kvs_view domain = view_str(p->kubelet->settings.cluster_domain);
     struct kubelet_hostname hostname = {.kernel = view_str("")};
@@ -147,7 +148,8 @@ static int describe_hostname(const struct pod *p,
 
     buf_init(&why);
     if (!p->worker->host_network) {
-        err = told(kubelet_hostname(pod_object(p), domain, arena, &hostname, &why), &why, error);
+        err = copy_error(kubelet_hostname(pod_object(p), domain, arena, &hostname, &why), &why,
+                         error);
     }
     buf_fini(&why);
     if (err == 0) {
@@ -157,7 +159,7 @@ static int describe_hostname(const struct pod *p,
     return err;
 }
 
-int describe_handler(struct pod *p, const char **ret_handler, struct kvs_error *error)
+int config_runtime_handler(struct pod *p, const char **ret_handler, struct kvs_error *error)
 {
     struct kvs_view name =
         kube_json_get_str(kube_json_get(pod_object(p), "spec"), "runtimeClassName");
@@ -167,13 +169,13 @@ int describe_handler(struct pod *p, const char **ret_handler, struct kvs_error *
 
     buf_init(&why);
     if (name.len > 0) {
-        err = supplies_object(p, SUPPLY_RUNTIME_CLASS, name, &class, &why);
+        err = references_object(p, REFERENCE_RUNTIME_CLASS, name, &class, &why);
     }
     if (name.len > 0 && err == 0 && class == NULL) {
         buf_printf(&why, "runtimeclass.node.k8s.io \"%s\" not found", (const char *)name.data);
         err = KVS_E_UNAVAILABLE;
     }
-    if (told(err, &why, error) == 0) {
+    if (copy_error(err, &why, error) == 0) {
         *ret_handler = cri_text(kube_json_get_str(class, "handler").data);
         p->worker->recursive_mounts =
             support_has_recursive_mounts(&p->kubelet->runtime.support, *ret_handler);
@@ -182,8 +184,7 @@ int describe_handler(struct pod *p, const char **ret_handler, struct kvs_error *
     return err;
 }
 
-static int
-describe_confinement(const struct pod *p, struct arena *arena, struct cri_confinement *ret)
+static int config_confinement(const struct pod *p, struct arena *arena, struct cri_confinement *ret)
 {
     const struct kubelet *k = p->kubelet;
 
@@ -196,26 +197,26 @@ describe_confinement(const struct pod *p, struct arena *arena, struct cri_confin
     return ret->volume_groups != NULL ? 0 : KVS_E_NOMEM;
 }
 
-int describe_sandbox(struct pod *p,
-                     unsigned attempt,
-                     struct arena *arena,
-                     Cri__PodSandboxConfig **ret,
-                     struct kvs_error *error)
+int config_sandbox(struct pod *p,
+                   unsigned attempt,
+                   struct arena *arena,
+                   Cri__PodSandboxConfig **ret,
+                   struct kvs_error *error)
 {
     struct cri_pod pod = {
         .pod = pod_object(p), .log_root = p->kubelet->options.log_dir, .attempt = attempt};
     Cri__DNSConfig *dns = arena_calloc(arena, 1, sizeof *dns);
-    int err = dns == NULL ? KVS_E_NOMEM : describe_dns(p, arena, dns, error);
+    int err = dns == NULL ? KVS_E_NOMEM : config_dns(p, arena, dns, error);
 
     pod.dns = dns;
     if (err == 0) {
-        err = describe_confinement(p, arena, &pod.node);
+        err = config_confinement(p, arena, &pod.node);
     }
     if (err == 0) {
-        err = describe_hostname(p, arena, &pod.hostname, error);
+        err = config_hostname(p, arena, &pod.hostname, error);
     }
     if (err == 0) {
-        err = describe_cgroup(p, arena, &pod.cgroup_parent);
+        err = config_cgroup_path(p, arena, &pod.cgroup_parent);
     }
     if (err == 0) {
         err = cri_sandbox_config(&pod, arena, ret, error);
@@ -264,17 +265,17 @@ static int take_words(yyjson_mut_val *container,
     return err != 0 ? err : take_texts(arena, words.items, words.n, ret_items, ret_n);
 }
 
-static int describe_process(struct pod *p,
-                            yyjson_mut_val *container,
-                            struct arena *arena,
-                            Cri__ContainerConfig *to,
-                            struct kubelet_environment *ret_environment,
-                            struct buf *why)
+static int config_process(struct pod *p,
+                          yyjson_mut_val *container,
+                          struct arena *arena,
+                          Cri__ContainerConfig *to,
+                          struct kubelet_environment *ret_environment,
+                          struct buf *why)
 {
     struct kvs_view addresses[3];
-    struct kubelet_pod pod = describe_pod(p, addresses);
+    struct kubelet_pod pod = config_downward_pod(p, addresses);
     struct kubelet_environment_needs needs = {
-        .pod = &pod, .container = container, .objects = supplies_lookup(p)};
+        .pod = &pod, .container = container, .objects = references_lookup(p)};
     const struct kubelet_variables *variables = &ret_environment->variables;
     yyjson_mut_val **services;
     int err = services_of(p->kubelet, arena, &services, &needs.n_services);
@@ -293,7 +294,7 @@ static int describe_process(struct pod *p,
                     : take_words(container, "args", variables, arena, &to->args, &to->n_args, why);
 }
 
-struct kubelet_machine describe_machine(const struct kubelet *k)
+struct kubelet_machine config_machine(const struct kubelet *k)
 {
     const struct kubelet_settings *s = &k->settings;
 
@@ -303,10 +304,9 @@ struct kubelet_machine describe_machine(const struct kubelet *k)
                                     .pids_max = s->pids_max};
 }
 
-static Cri__LinuxContainerResources describe_resources(const struct pod *p,
-                                                       yyjson_mut_val *container)
+static Cri__LinuxContainerResources config_resources(const struct pod *p, yyjson_mut_val *container)
 {
-    const struct kubelet_machine machine = describe_machine(p->kubelet);
+    const struct kubelet_machine machine = config_machine(p->kubelet);
     struct kubelet_resources r = kubelet_container_resources(&machine, pod_object(p), container);
 
     return (Cri__LinuxContainerResources){.cpu_period = r.cpu_period_us,
@@ -346,8 +346,8 @@ static void warn_of_selinux(struct pod *p, int at, const Cri__SELinuxOption *o)
     if (o != NULL &&
         (o->user[0] != '\0' || o->role[0] != '\0' || o->type[0] != '\0' || o->level[0] != '\0') &&
         !support_has_selinux()) {
-        pod_tell(p, at, true, "SELinuxNotEnabled",
-                 "seLinuxOptions have no effect: SELinux is not enabled on the node");
+        pod_event(p, at, true, "SELinuxNotEnabled",
+                  "seLinuxOptions have no effect: SELinux is not enabled on the node");
     }
 }
 
@@ -361,23 +361,23 @@ static int make_log_folder(const Cri__CreateContainerRequest *request, struct kv
     return folder_make(path, 0755, error);
 }
 
-int describe_container(struct pod *p,
-                       int at,
-                       unsigned attempt,
-                       const Cri__Image *image,
-                       struct arena *arena,
-                       Cri__CreateContainerRequest *ret,
-                       struct kvs_error *error)
+int config_container(struct pod *p,
+                     int at,
+                     unsigned attempt,
+                     const Cri__Image *image,
+                     struct arena *arena,
+                     Cri__CreateContainerRequest *ret,
+                     struct kvs_error *error)
 {
     yyjson_mut_val *container = pod_container(p, at);
     struct cri_pod pod = {.pod = pod_object(p), .log_root = p->kubelet->options.log_dir};
     struct kubelet_environment environment = {0};
     struct buf why;
-    int err = describe_sandbox(p, p->worker->attempts - 1, arena, &ret->sandbox_config, error);
+    int err = config_sandbox(p, p->worker->attempts - 1, arena, &ret->sandbox_config, error);
 
     ret->pod_sandbox_id = p->worker->sandbox_id;
     if (err == 0) {
-        err = describe_confinement(p, arena, &pod.node);
+        err = config_confinement(p, arena, &pod.node);
     }
     if (err == 0) {
         err = find_target(p, container, &pod.target_id, error);
@@ -387,15 +387,15 @@ int describe_container(struct pod *p,
     }
     if (err == 0) {
         buf_init(&why);
-        err = told(describe_process(p, container, arena, ret->config, &environment, &why), &why,
-                   error);
+        err = copy_error(config_process(p, container, arena, ret->config, &environment, &why), &why,
+                         error);
         buf_fini(&why);
     }
     if (err == 0) {
         warn_of_selinux(p, at, ret->config->linux->security_context->selinux_options);
-        *ret->config->linux->resources = describe_resources(p, container);
-        err = mounts_describe(p, container, attempt, &environment.variables, arena, ret->config,
-                              error);
+        *ret->config->linux->resources = config_resources(p, container);
+        err = mounts_configure(p, container, attempt, &environment.variables, arena, ret->config,
+                               error);
     }
     return err != 0 ? err : make_log_folder(ret, error);
 }

@@ -74,7 +74,7 @@ static void remove_next(struct kubelet *k)
             "Failed to garbage collect required amount of images. Attempted to free %llu "
             "bytes, but only found %llu bytes eligible to free.",
             (unsigned long long)s->excess_bytes, (unsigned long long)s->freed_bytes);
-        node_tell(k, true, "FreeDiskSpaceFailed", text);
+        node_event(k, true, "FreeDiskSpaceFailed", text);
     }
     look_again(k, LOOK_EVERY_MS);
 }

@@ -315,7 +315,7 @@ static void containers_listed(void *ctx, const struct cri_result *result)
         if (is_settled(p)) {
             see_missing(p);
             /* What was found first is asked about first. */
-            p->known = p->known || (p->born_ms <= k->runtime.began_ms && p->under_way == 0);
+            p->known = p->known || (p->born_ms <= k->runtime.began_ms && p->n_holds == 0);
         }
         if (p->known && (!was_known || p->worker->changed)) {
             pod_step(p);

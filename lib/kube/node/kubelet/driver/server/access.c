@@ -16,7 +16,7 @@
 #include "kube/access/auth/delegated.h"
 #include "kube/node/kubelet/driver/server/serve.h"
 
-struct asking {
+struct check {
     struct kubelet *kubelet;
     struct rpc_call *call;
     access_allowed_fn *allowed;
@@ -25,7 +25,7 @@ struct asking {
     struct buf question; /* the token or the review that the API server is asked about */
 };
 
-static void asking_free(struct asking *a)
+static void check_free(struct check *a)
 {
     buf_fini(&a->user);
     buf_fini(&a->question);
@@ -34,24 +34,24 @@ static void asking_free(struct asking *a)
 
 /* --- ends ------------------------------------------------------------------------------------- */
 
-static void asking_allow(struct asking *a)
+static void check_allow(struct check *a)
 {
     struct kubelet *k = a->kubelet;
     struct rpc_call *call = a->call;
     access_allowed_fn *allowed = a->allowed;
 
-    asking_free(a);
+    check_free(a);
     allowed(k, call);
 }
 
-static void asking_unknown(struct asking *a)
+static void check_unknown(struct check *a)
 {
     serve_text(a->call, 401, "Unauthorized");
-    asking_free(a);
+    check_free(a);
 }
 
 /* `what` is "Forbidden" or "Authorization error". */
-static void asking_refuse(struct asking *a, unsigned code, const char *what)
+static void check_refuse(struct check *a, unsigned code, const char *what)
 {
     yyjson_mut_doc *doc = NULL;
     const struct kube_json_limits limits = kube_json_limits_default();
@@ -64,23 +64,23 @@ static void asking_refuse(struct asking *a, unsigned code, const char *what)
                (int)name.len, name.len > 0 ? (const char *)name.data : "", a->access.verb,
                a->access.subresource);
     yyjson_mut_doc_free(doc);
-    asking_free(a);
+    check_free(a);
 }
 
 /* The client or the kubelet has gone while the API server was asked. */
-static bool asking_is_over(struct asking *a)
+static bool check_is_over(struct check *a)
 {
     if (!a->kubelet->stopping && !rpc_call_is_canceled(a->call)) {
         return false;
     }
     rpc_fail(a->call, RPC_UNAVAILABLE, "the kubelet is stopping");
-    asking_free(a);
+    check_free(a);
     return true;
 }
 
 /* --- the API server's reviews ----------------------------------------------------------------- */
 
-static void asking_send(struct asking *a, const char *path, struct buf *body, api_answer_fn *answer)
+static void check_send(struct check *a, const char *path, struct buf *body, api_answer_fn *answer)
 {
     struct buf url;
 
@@ -89,7 +89,7 @@ static void asking_send(struct asking *a, const char *path, struct buf *body, ap
     api_send(a->kubelet, "POST", NULL, &url, body, answer, a);
 }
 
-static void log_unanswered(const struct asking *a, const char *what, const struct kube_call *call)
+static void log_unanswered(const struct check *a, const char *what, const struct kube_call *call)
 {
     log_warn(a->kubelet->log, "the API server did not review a request to port 10250",
              LOG_STR("review", what), LOG_I64("code", call->code),
@@ -98,85 +98,85 @@ static void log_unanswered(const struct asking *a, const char *what, const struc
 
 static void right_reviewed(void *ctx, const struct kube_call *call)
 {
-    struct asking *a = ctx;
+    struct check *a = ctx;
     const struct kubelet_settings *s = &a->kubelet->settings;
     bool allowed = false;
 
-    if (asking_is_over(a)) {
+    if (check_is_over(a)) {
         return;
     }
     if (!kube_call_is_ok(call) || kube_delegated_allowed(call->json, &allowed) != 0) {
         log_unanswered(a, "SubjectAccessReview", call);
-        asking_refuse(a, 500, "Authorization error");
+        check_refuse(a, 500, "Authorization error");
         return;
     }
     kube_answer_cache_put(&a->kubelet->access.rights, buf_view(&a->question),
                           view_str(allowed ? "yes" : ""),
                           loop_now_ms(a->kubelet->loop) + (allowed ? s->allowed_ms : s->denied_ms));
     if (allowed) {
-        asking_allow(a);
+        check_allow(a);
     } else {
-        asking_refuse(a, 403, "Forbidden");
+        check_refuse(a, 403, "Forbidden");
     }
 }
 
 /* It is known who asks. */
-static void asking_authorize(struct asking *a)
+static void check_authorize(struct check *a)
 {
     struct kubelet *k = a->kubelet;
     struct kvs_view known;
     struct buf body;
 
     if (k->settings.always_allow) {
-        asking_allow(a);
+        check_allow(a);
         return;
     }
     buf_clear(&a->question);
     if (kube_delegated_node_review(&a->question, buf_view(&a->user), &a->access,
                                    k->options.hostname) != 0) {
-        asking_refuse(a, 500, "Authorization error");
+        check_refuse(a, 500, "Authorization error");
         return;
     }
     if (!kube_answer_cache_get(&k->access.rights, buf_view(&a->question), loop_now_ms(k->loop),
                                &known)) {
         buf_init(&body);
         buf_append_view(&body, buf_view(&a->question));
-        asking_send(a, "/apis/authorization.k8s.io/v1/subjectaccessreviews", &body, right_reviewed);
+        check_send(a, "/apis/authorization.k8s.io/v1/subjectaccessreviews", &body, right_reviewed);
     } else if (known.len > 0) {
-        asking_allow(a);
+        check_allow(a);
     } else {
-        asking_refuse(a, 403, "Forbidden");
+        check_refuse(a, 403, "Forbidden");
     }
 }
 
-static void asking_identified(struct asking *a)
+static void check_identified(struct check *a)
 {
     if (a->user.len == 0 || a->user.failed) {
-        asking_unknown(a);
+        check_unknown(a);
     } else {
-        asking_authorize(a);
+        check_authorize(a);
     }
 }
 
 static void token_reviewed(void *ctx, const struct kube_call *call)
 {
-    struct asking *a = ctx;
+    struct check *a = ctx;
     struct kubelet *k = a->kubelet;
 
-    if (asking_is_over(a)) {
+    if (check_is_over(a)) {
         return;
     }
     if (!kube_call_is_ok(call) || kube_delegated_user_of_review(&a->user, call->json) != 0) {
         log_unanswered(a, "TokenReview", call);
-        asking_unknown(a);
+        check_unknown(a);
         return;
     }
     kube_answer_cache_put(&k->access.users, buf_view(&a->question), buf_view(&a->user),
                           loop_now_ms(k->loop) + k->settings.token_ms);
-    asking_identified(a);
+    check_identified(a);
 }
 
-static void asking_review_token(struct asking *a, struct kvs_view token)
+static void check_review_token(struct check *a, struct kvs_view token)
 {
     struct kubelet *k = a->kubelet;
     struct kvs_view known;
@@ -184,13 +184,13 @@ static void asking_review_token(struct asking *a, struct kvs_view token)
 
     if (kube_answer_cache_get(&k->access.users, token, loop_now_ms(k->loop), &known)) {
         buf_append_view(&a->user, known);
-        asking_identified(a);
+        check_identified(a);
         return;
     }
     buf_append_view(&a->question, token);
     buf_init(&body);
     kube_delegated_token_review(&body, token);
-    asking_send(a, "/apis/authentication.k8s.io/v1/tokenreviews", &body, token_reviewed);
+    check_send(a, "/apis/authentication.k8s.io/v1/tokenreviews", &body, token_reviewed);
 }
 
 /* --- who asks --------------------------------------------------------------------------------- */
@@ -223,34 +223,34 @@ static bool bearer_token(struct rpc_call *call, struct kvs_view *ret_token)
 void access_check(struct kubelet *k, struct rpc_call *call, access_allowed_fn *allowed)
 {
     const struct stream_peer *peer = rpc_call_peer(call);
-    struct asking *a = kvs_calloc(1, sizeof *a);
+    struct check *a = kvs_calloc(1, sizeof *a);
     struct kvs_view token;
 
     if (a == NULL) {
         rpc_fail(call, RPC_RESOURCE_EXHAUSTED, "out of memory");
         return;
     }
-    *a = (struct asking){.kubelet = k,
-                         .call = call,
-                         .allowed = allowed,
-                         .access =
-                             kube_delegated_access_of(rpc_http_method(call), rpc_call_path(call))};
+    *a = (struct check){.kubelet = k,
+                        .call = call,
+                        .allowed = allowed,
+                        .access =
+                            kube_delegated_access_of(rpc_http_method(call), rpc_call_path(call))};
     log_debug(k->log, "request", LOG_STR("verb", a->access.verb),
               LOG_STR("subresource", a->access.subresource));
     buf_init(&a->user);
     buf_init(&a->question);
     if (peer != NULL && peer->verified && is_master(peer)) {
-        asking_allow(a);
+        check_allow(a);
     } else if (peer != NULL && peer->verified && peer->common_name != NULL) {
         kube_delegated_user_of_certificate(&a->user, peer->common_name, peer->organizations,
                                            peer->n_organizations);
-        asking_identified(a);
+        check_identified(a);
     } else if (peer != NULL && peer->fingerprint != NULL) {
-        asking_unknown(a); /* of another CA, or too old */
+        check_unknown(a); /* of another CA, or too old */
     } else if (k->settings.token_webhook && bearer_token(call, &token)) {
-        asking_review_token(a, token);
+        check_review_token(a, token);
     } else {
         buf_append_str(&a->user, k->settings.anonymous ? KUBE_DELEGATED_ANONYMOUS : "");
-        asking_identified(a);
+        check_identified(a);
     }
 }

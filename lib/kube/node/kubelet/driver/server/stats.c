@@ -24,7 +24,7 @@ enum {
     PID_KEPT_MS = 3600 * 1000,
 };
 
-typedef int figures_write_fn(struct buf *to, const struct kubelet_node_usage *node);
+typedef int stats_write_fn(struct buf *to, const struct kubelet_node_usage *node);
 
 /* One request. Only those that tell of disks and networks take more than the first step:
  *
@@ -34,8 +34,8 @@ struct measuring {
     struct kubelet *kubelet;
     struct rpc_call *call;
     const char *type;
-    figures_write_fn *write;
-    figures_done_fn *done; /* in place of a call */
+    stats_write_fn *write;
+    stats_done_fn *done; /* in place of a call */
     bool with_disks;
     bool with_cgroups; /* only with disks */
     struct arena arena;
@@ -163,7 +163,7 @@ static bool gather_pod(struct measuring *m,
         folder_path(p, hosts, "/etc-hosts");
         to->hosts_path = keep(m, hosts);
     }
-    if (m->with_cgroups && describe_cgroup(p, &m->arena, &to->cgroup_path) != 0) {
+    if (m->with_cgroups && config_cgroup_path(p, &m->arena, &to->cgroup_path) != 0) {
         to->cgroup_path = NULL;
     }
     return to->containers != NULL;
@@ -458,7 +458,7 @@ static void measured(void *ctx, const struct cri_result *result)
 enum depth { CPU_AND_MEMORY, WITH_DISKS, WITH_CGROUPS };
 
 static void
-measure(const struct serve_request *r, const char *type, enum depth depth, figures_write_fn *write)
+measure(const struct serve_request *r, const char *type, enum depth depth, stats_write_fn *write)
 {
     struct measuring *m = kvs_calloc(1, sizeof *m);
 
@@ -476,7 +476,7 @@ measure(const struct serve_request *r, const char *type, enum depth depth, figur
     cri_call(r->kubelet->cri, CRI_LIST_STATS, NULL, CALL_MS, measured, m);
 }
 
-void figures_measure(struct kubelet *k, figures_done_fn *done)
+void stats_collect(struct kubelet *k, stats_done_fn *done)
 {
     struct measuring *m = kvs_calloc(1, sizeof *m);
 

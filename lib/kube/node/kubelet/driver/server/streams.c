@@ -13,7 +13,7 @@
 
 enum { CALL_MS = 10 * 1000 };
 
-struct passing {
+struct forward {
     struct kubelet *kubelet;
     struct rpc_call *call;
     const char *url;       /* where the runtime serves it; the call's */
@@ -21,7 +21,7 @@ struct passing {
     struct pipes *pipes;
 };
 
-static void passing_free(struct passing *p)
+static void forward_free(struct forward *p)
 {
     pipes_release(p->pipes);
     kvs_free(p);
@@ -34,19 +34,19 @@ static const char *copy_text(struct rpc_call *call, const char *text)
 
 /* --- the way on ------------------------------------------------------------------------------- */
 
-static void passing_refuse(void *ctx, unsigned code, struct kvs_view text)
+static void forward_refuse(void *ctx, unsigned code, struct kvs_view text)
 {
-    struct passing *p = ctx;
+    struct forward *p = ctx;
 
     serve_text(p->call, code == RELAY_DIAL || code == RELAY_GONE ? 500 : code, "%.*s",
                (int)text.len, text.len > 0 ? (const char *)text.data : "");
-    passing_free(p);
+    forward_free(p);
 }
 
-static void passing_ended(void *ctx, unsigned code)
+static void forward_ended(void *ctx, unsigned code)
 {
     (void)code;
-    passing_free(ctx);
+    forward_free(ctx);
 }
 
 /* "http://127.0.0.1:41231/exec/TOKEN" into address and path. cri-dockerd leaves out "http:". */
@@ -64,9 +64,9 @@ static int split_url(const char *url, struct net_addr *ret_addr, struct kvs_view
     return net_addr_parse(front, ret_addr);
 }
 
-static int pass_on(struct passing *p)
+static int pass_on(struct forward *p)
 {
-    const struct relay_owner owner = {.refuse = passing_refuse, .ended = passing_ended, .ctx = p};
+    const struct relay_owner owner = {.refuse = forward_refuse, .ended = forward_ended, .ctx = p};
     struct relay_options options = {.loop = p->kubelet->loop,
                                     .set = &p->kubelet->relays,
                                     .endless = true,
@@ -93,54 +93,54 @@ static int pass_on(struct passing *p)
     return err;
 }
 
-static void passing_begin(struct passing *p)
+static void forward_begin(struct forward *p)
 {
     int err = pass_on(p);
 
     if (err != 0) {
         serve_text(p->call, 500, "the runtime's address \"%s\" is of no use: %s", p->url,
                    kvs_strerror(err));
-        passing_free(p);
+        forward_free(p);
     }
 }
 
-static void passing_configured(void *ctx, const struct cri_result *result)
+static void forward_configured(void *ctx, const struct cri_result *result)
 {
-    struct passing *p = ctx;
+    struct forward *p = ctx;
 
     if (p->kubelet->stopping) {
-        passing_free(p); /* its server has ended the call */
+        forward_free(p); /* its server has ended the call */
         return;
     }
     if (result->answer != NULL) {
         p->pipes = pipes_guard(p->kubelet, p->call, result->answer, p->container);
     }
-    passing_begin(p);
+    forward_begin(p);
 }
 
-static void passing_answered(void *ctx, const struct cri_result *result)
+static void forward_answered(void *ctx, const struct cri_result *result)
 {
-    struct passing *p = ctx;
+    struct forward *p = ctx;
     const Cri__StreamResponse *url = result->answer;
 
     if (p->kubelet->stopping) {
-        passing_free(p); /* likewise */
+        forward_free(p); /* likewise */
         return;
     }
     if (url == NULL) {
         serve_text(p->call, 500, "%s", result->text);
-        passing_free(p);
+        forward_free(p);
         return;
     }
     p->url = copy_text(p->call, url->url);
     if (p->url == NULL) {
         rpc_fail(p->call, RPC_RESOURCE_EXHAUSTED, "out of memory");
-        passing_free(p);
+        forward_free(p);
     } else if (p->container != NULL && strcmp(p->kubelet->node.runtime_name, "containerd") == 0) {
         cri_call(p->kubelet->cri, CRI_STATUS, &(Cri__StatusRequest){.verbose = true}, CALL_MS,
-                 passing_configured, p);
+                 forward_configured, p);
     } else {
-        passing_begin(p);
+        forward_begin(p);
     }
 }
 
@@ -148,7 +148,7 @@ static void passing_answered(void *ctx, const struct cri_result *result)
 static void
 pass(const struct serve_request *r, enum cri_method method, void *request, const char *container)
 {
-    struct passing *p = kvs_calloc(1, sizeof *p);
+    struct forward *p = kvs_calloc(1, sizeof *p);
 
     if (p == NULL) {
         rpc_fail(r->call, RPC_RESOURCE_EXHAUSTED, "out of memory");
@@ -157,7 +157,7 @@ pass(const struct serve_request *r, enum cri_method method, void *request, const
     p->kubelet = r->kubelet;
     p->call = r->call;
     p->container = container != NULL ? copy_text(r->call, container) : NULL;
-    cri_call(r->kubelet->cri, method, request, CALL_MS, passing_answered, p);
+    cri_call(r->kubelet->cri, method, request, CALL_MS, forward_answered, p);
 }
 
 /* --- what is asked for ------------------------------------------------------------------------ */

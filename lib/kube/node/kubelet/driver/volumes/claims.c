@@ -70,7 +70,7 @@ static int keep_group(struct pod *p,
                        KUBELET_VOLUME_GROUP
                        " of volume \"%.253s\" is ignored: it is not a group ID",
                        (const char *)found->volume.data);
-        pod_tell(p, KUBELET_WHOLE_POD, true, "InvalidVolumeGroup", text);
+        pod_event(p, KUBELET_WHOLE_POD, true, "InvalidVolumeGroup", text);
     }
     (void)unlink(path);
     return 0;
@@ -175,13 +175,13 @@ int claims_find(struct pod *p,
     int err = kubelet_claim_name(pod_object(p), volume, arena, &name);
 
     if (err == 0) {
-        err = supplies_object(p, SUPPLY_CLAIM, name, &claim, why);
+        err = references_object(p, REFERENCE_CLAIM, name, &claim, why);
     }
     if (err == 0) {
         err = kubelet_claim_volume(pod_object(p), volume, claim, &name, why);
     }
     if (err == 0) {
-        err = supplies_object(p, SUPPLY_VOLUME, name, &bound, why);
+        err = references_object(p, REFERENCE_VOLUME, name, &bound, why);
     }
     if (err == 0 &&
         kubelet_refuse_nul(kube_json_get(bound, "spec"), "its volume's spec", &nul) != 0) {

@@ -38,7 +38,7 @@ static void report(struct pod *p, struct kvs_view option, const char *what)
 
     (void)snprintf(text, sizeof text, "mount option \"%.*s\" %s",
                    (int)(option.len < 100 ? option.len : 100), (const char *)option.data, what);
-    pod_tell(p, KUBELET_WHOLE_POD, true, "MountOptionNotEnforced", text);
+    pod_event(p, KUBELET_WHOLE_POD, true, "MountOptionNotEnforced", text);
 }
 
 static void take_options(struct pod *p, const char *list, unsigned long *flags)

@@ -229,13 +229,13 @@ static int mount_message(struct mounting *m, yyjson_mut_val *container, unsigned
 
 /* --- all of them ------------------------------------------------------------------------------ */
 
-int mounts_describe(struct pod *p,
-                    yyjson_mut_val *container,
-                    unsigned attempt,
-                    const struct kubelet_variables *variables,
-                    struct arena *arena,
-                    Cri__ContainerConfig *to,
-                    struct kvs_error *error)
+int mounts_configure(struct pod *p,
+                     yyjson_mut_val *container,
+                     unsigned attempt,
+                     const struct kubelet_variables *variables,
+                     struct arena *arena,
+                     Cri__ContainerConfig *to,
+                     struct kvs_error *error)
 {
     yyjson_mut_val *mounts = kube_json_get(container, "volumeMounts");
     struct mounting m = {.pod = p,

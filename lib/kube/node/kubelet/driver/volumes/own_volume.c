@@ -93,7 +93,7 @@ static int64_t bytes_in(yyjson_mut_val *object, const char *name)
 /* The least of the node's allocatable memory, the pod's memory limit and the sizeLimit. */
 static int tmpfs_size(const struct pod *p, yyjson_mut_val *volume, int64_t *ret_bytes)
 {
-    const struct kubelet_machine machine = describe_machine(p->kubelet);
+    const struct kubelet_machine machine = config_machine(p->kubelet);
     yyjson_mut_val *allocatable = yyjson_mut_doc_get_root(p->kubelet->node.allocatable);
     struct kubelet_resources pod = {0};
     struct arena arena;

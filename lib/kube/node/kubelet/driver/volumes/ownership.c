@@ -109,7 +109,7 @@ static void own_done(struct loop_work *work)
     if (o->error != 0 && !o->pod->kubelet->stopping) {
         (void)snprintf(text, sizeof text, "fsGroup was not applied to all files of a volume: %s",
                        strerror(o->error));
-        pod_tell(o->pod, KUBELET_WHOLE_POD, true, "FailedVolumeOwnership", text);
+        pod_event(o->pod, KUBELET_WHOLE_POD, true, "FailedVolumeOwnership", text);
     }
     kubelet_end_work(o->pod->kubelet);
     arena_fini(&o->arena);
@@ -155,7 +155,7 @@ static bool may_own(struct pod *p, struct kvs_view volume, const char *path, int
             "The requested fsGroup is %lld, but the volume %.*s has GID %lld. The volume "
             "may not be shareable.",
             (long long)group, (int)volume.len, (const char *)volume.data, (long long)st.st_gid);
-        pod_tell(p, KUBELET_WHOLE_POD, true, "AlreadyMountedVolume", text);
+        pod_event(p, KUBELET_WHOLE_POD, true, "AlreadyMountedVolume", text);
     }
     return false;
 }

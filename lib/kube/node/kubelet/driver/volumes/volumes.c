@@ -30,7 +30,7 @@ static int fill_tokens(const struct pod *p, struct kubelet_payload *payload, str
         if (!file->is_token) {
             continue;
         }
-        file->content = supplies_token(p, file->audience, file->expiration_s, &reason);
+        file->content = references_token(p, file->audience, file->expiration_s, &reason);
         if (file->content.len == 0) {
             buf_printf(why, "failed to fetch token: %s", reason);
             return KVS_E_UNAVAILABLE;
@@ -43,10 +43,10 @@ static int fill_tokens(const struct pod *p, struct kubelet_payload *payload, str
 static int
 write_payload(struct pod *p, yyjson_mut_val *volume, const char *path, struct kvs_error *error)
 {
-    const struct kubelet_lookup objects = supplies_lookup(p);
+    const struct kubelet_lookup objects = references_lookup(p);
     int64_t now_ms = kubelet_now_ms(p->kubelet);
     struct kvs_view addresses[3];
-    struct kubelet_pod pod = describe_pod(p, addresses);
+    struct kubelet_pod pod = config_downward_pod(p, addresses);
     struct kubelet_payload payload;
     struct arena arena;
     struct buf why;
@@ -360,7 +360,7 @@ void volumes_refresh(struct pod *p)
                                                   : claims_is(volume) && !is_set_up(p, volume);
 
         if (is_due && prepare_volume(p, volume, &why) != 0) {
-            pod_tell(p, KUBELET_WHOLE_POD, true, "FailedMount", why.msg);
+            pod_event(p, KUBELET_WHOLE_POD, true, "FailedMount", why.msg);
         }
     }
 }
@@ -378,7 +378,7 @@ void volumes_see(struct pod *p, yyjson_mut_val *next)
         /* Without the timer a refresh is under way, and will see the new object. */
         if (old != new && (old == NULL || new == NULL || !kube_json_equal(old, new)) &&
             p->refresh.active) {
-            supplies_expire(p);
+            references_expire(p);
             loop_timer_start(&p->refresh, 1);
         }
     }
