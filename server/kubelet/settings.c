@@ -188,7 +188,7 @@ static void read_duration(struct reader *r, uint32_t *to_ms)
         return;
     }
     if (kube_duration_parse(text, &ns, NULL) != 0 || ns < 0 || ns / 1000000 > UINT32_MAX) {
-        read_bad(r, r->place, "is no duration such as 10s");
+        read_bad(r, r->place, "must be a duration, such as 10s");
     } else if (ns >= 1000000) {
         *to_ms = (uint32_t)(ns / 1000000);
     }
@@ -203,7 +203,7 @@ static void read_size(struct reader *r, int64_t *to_bytes)
         return;
     }
     if (kube_quantity_parse(text, &size, NULL) != 0 || kube_quantity_value(&size) <= 0) {
-        read_bad(r, r->place, "is no size such as 10Mi");
+        read_bad(r, r->place, "must be a size, such as 10Mi");
     } else {
         *to_bytes = kube_quantity_value(&size);
     }
@@ -246,7 +246,7 @@ static void read_map(struct reader *r, enum field_form form, const char **to)
         if (form != FORM_GATES && yyjson_mut_is_str(value)) {
             buf_append_view(&list, kube_json_str(value));
         } else if (form != FORM_GATES) {
-            read_bad(r, r->place, "its values have to be texts, with quotes around numbers");
+            read_bad(r, r->place, "values must be strings: put numbers in quotes");
         } else if (yyjson_mut_is_bool(value)) {
             buf_append_str(&list, yyjson_mut_get_bool(value) ? "true" : "false");
         }
@@ -342,17 +342,17 @@ static void check_limits(struct reader *r)
     const struct kubelet_shutdown_periods *p = &s->shutdown;
 
     if (s->image_low_percent >= s->image_high_percent) {
-        read_bad(r, "imageGCLowThresholdPercent", "has to be below imageGCHighThresholdPercent");
+        read_bad(r, "imageGCLowThresholdPercent", "must be below imageGCHighThresholdPercent");
     }
     if (s->log_files < 2) {
-        read_bad(r, "containerLogMaxFiles", "has to be more than 1");
+        read_bad(r, "containerLogMaxFiles", "must be at least 2");
     }
     if ((p->all_ms > 0 && p->all_ms < 1000) || (p->critical_ms > 0 && p->critical_ms < 1000)) {
         read_bad(r, "shutdownGracePeriod",
-                 "has to be 0s, or 1s and more; so has the part of critical pods");
+                 "must be 0s or at least 1s, and so must shutdownGracePeriodCriticalPods");
     } else if (p->critical_ms > p->all_ms) {
         read_bad(r, "shutdownGracePeriodCriticalPods",
-                 "is a part of shutdownGracePeriod, so it cannot be longer");
+                 "must not be longer than shutdownGracePeriod");
     }
 }
 
@@ -428,7 +428,7 @@ int settings_read(struct kubelet_settings *s,
         err = kube_yaml_read_into(doc, buf_view(&text), &limits, &r.config, NULL, &why);
     }
     if (err == 0 && !kube_json_is(r.config, "kind", "KubeletConfiguration")) {
-        (void)snprintf(why.msg, sizeof why.msg, "it is no KubeletConfiguration");
+        (void)snprintf(why.msg, sizeof why.msg, "not a KubeletConfiguration");
         err = KVS_E_INVALID;
     }
     if (err == 0) {

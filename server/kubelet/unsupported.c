@@ -63,7 +63,7 @@ static const struct flag ignored[] = {
 
 static const struct flag refused[] = {
     {NULL, "cloud-config", FLAG_REFUSED, NULL, "", "run a cloud controller manager"},
-    {NULL, "config-dir", FLAG_REFUSED, NULL, "", "merge the files into that of --config"},
+    {NULL, "config-dir", FLAG_REFUSED, NULL, "", "merge the files into the --config file"},
     {NULL, "cpu-manager-policy", FLAG_REFUSED, NULL, "none", "there is no CPU manager"},
     {NULL, "cpu-manager-policy-options", FLAG_REFUSED, NULL, "", "there is no CPU manager"},
     {NULL, "reserved-cpus", FLAG_REFUSED, NULL, "", "there is no CPU manager"},

@@ -56,7 +56,7 @@ def case_flags_override_fields(b):
     assert pathlib.Path(f"/proc/{kubelet.pid}/oom_score_adj").read_text(encoding="ascii") == "432\n"
     assert " 777 " in pathlib.Path(f"/proc/{kubelet.pid}/limits").read_text(encoding="ascii")
     assert "has no effect" not in b.logs()
-    for flag, says in (("--image-gc-low-threshold=90", "has to be below"), ("--pod-max-pids=many", "invalid --pod-max-pids"),
+    for flag, says in (("--image-gc-low-threshold=90", "must be below"), ("--pod-max-pids=many", "invalid --pod-max-pids"),
                        ("--enforce-node-allocatable=kube-reserved", "is not supported"), ("--tls-min-version=1.3", "invalid")):
         done = run(b, "kubelet", "--check-config", flag)
         assert done.returncode == 2 and says in done.stderr, done

@@ -194,7 +194,8 @@ static void refused(void **state)
          "a source of a projected volume is not supported here: only secret, configMap, "
          "downwardAPI "
          "and serviceAccountToken are"},
-        {"{'emptyDir':{}}", KVS_E_UNSUPPORTED, "the volume is not made of objects"},
+        {"{'emptyDir':{}}", KVS_E_UNSUPPORTED,
+         "the volume is not a configMap, secret, downwardAPI or projected volume"},
     };
     struct arena arena;
     struct buf text;

@@ -459,7 +459,8 @@ int kubelet_payload(const struct kubelet_pod *pod,
     int err;
 
     if (kind == ARRAY_LEN(kinds)) {
-        buf_append_str(why, "the volume is not made of objects");
+        buf_append_str(why,
+                       "the volume is not a configMap, secret, downwardAPI or projected volume");
         return KVS_E_UNSUPPORTED;
     }
     source = kube_json_get(volume, kinds[kind].member);

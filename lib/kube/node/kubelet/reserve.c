@@ -59,7 +59,7 @@ take_reserve(const char *list, const char *what, struct kube_amounts *from, stru
             return KVS_E_INVALID;
         }
         if (kube_quantity_parse(value, &reserved, &reason) != 0 || reserved.nano < 0) {
-            buf_printf(why, "%s: \"%.*s\" is no amount of \"%.*s\" that can be reserved", what,
+            buf_printf(why, "%s: \"%.*s\" is not a valid amount of \"%.*s\" to reserve", what,
                        (int)value.len, (const char *)value.data, (int)name.len,
                        (const char *)name.data);
             return KVS_E_INVALID;

@@ -140,7 +140,7 @@ static void call_answer(struct cri_call *c, struct kvs_view response)
     result.answer = pbc_unpack(&arena, pbc_method_types(&cri_methods[c->method])->output, response);
     if (result.answer == NULL) {
         result.status = RPC_INTERNAL;
-        result.text = "the runtime's answer cannot be read";
+        result.text = "cannot decode the runtime's response";
     }
     call_end(c, &result);
     arena_fini(&arena);

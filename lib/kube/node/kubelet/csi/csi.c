@@ -54,7 +54,7 @@ static void call_done(struct rpc_client_call *call,
     result.answer = status == RPC_OK ? pbc_unpack(&arena, type, response) : NULL;
     if (status == RPC_OK && result.answer == NULL) {
         result = (struct csi_result){.status = RPC_INTERNAL,
-                                     .text = "the plugin's answer cannot be read"};
+                                     .text = "cannot decode the plugin's response"};
     }
     call_end(c, &result);
     arena_fini(&arena);

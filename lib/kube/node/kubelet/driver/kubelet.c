@@ -108,7 +108,7 @@ static void kubelet_on_signal(void *ctx, int signum)
         loop_stop(k->loop);
         return;
     }
-    log_info(k->log, "stopping; pods go on", LOG_I64("signal", signum));
+    log_info(k->log, "stopping; pods keep running", LOG_I64("signal", signum));
     k->stopping = true;
     identity_close(k);
     serve_close(k);

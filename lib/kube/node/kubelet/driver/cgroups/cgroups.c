@@ -121,7 +121,7 @@ static void shared_ended(struct change *c)
     if (c->err != 0 && !c->kubelet->stopping) {
         (void)snprintf(text, sizeof text, "Failed to update the limits of %.100s: %s", c->path,
                        c->error.msg);
-        log_warn(c->kubelet->log, "limits of pods are not enforced", LOG_STR("why", text));
+        log_warn(c->kubelet->log, "pod limits are not enforced", LOG_STR("why", text));
         node_event(c->kubelet, true, "FailedNodeAllocatableEnforcement", text);
     }
 }
@@ -276,7 +276,7 @@ void cgroups_adopt(struct pod *p)
 static void removal_ended(struct change *c)
 {
     if (c->err != 0) {
-        log_warn(c->kubelet->log, "a pod's cgroup is not removed", LOG_STR("path", c->path),
+        log_warn(c->kubelet->log, "cannot remove pod cgroup", LOG_STR("path", c->path),
                  LOG_STR("why", c->error.msg));
     }
 }

@@ -48,7 +48,7 @@ static bool receive(struct connection *c)
     while (to != NULL && (n = recv(c->fd, to, PART_BYTES, 0)) < 0 && errno == EINTR) {
     }
     if (n <= 0) {
-        return fail(c, view_str(n == 0 || errno == EAGAIN ? "no answer" : strerror(errno)));
+        return fail(c, view_str(n == 0 || errno == EAGAIN ? "no response" : strerror(errno)));
     }
     c->in.len += (size_t)n;
     return true;

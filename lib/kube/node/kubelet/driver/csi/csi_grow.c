@@ -79,7 +79,7 @@ static void claim_told(void *ctx, const struct kube_call *call)
     struct growth *g = ctx;
 
     if (!kube_call_is_ok(call) && !g->pod->kubelet->stopping) {
-        log_warn(g->pod->kubelet->log, "the new size of a claim was refused",
+        log_warn(g->pod->kubelet->log, "cannot update the claim's size",
                  LOG_STR("claim", kube_meta_name(g->claim).data), LOG_U64("code", call->code));
     }
     next_claim(g);

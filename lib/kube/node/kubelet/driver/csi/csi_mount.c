@@ -127,8 +127,8 @@ static yyjson_mut_val *take(struct csi_mounts *m, const struct kube_call *call, 
         mounts_fail(m, "MountVolume.SetUp", "fetching %s failed: %s", what,
                     kvs_strerror(call->status));
     } else if (!kube_call_is_ok(call)) {
-        mounts_fail(m, "MountVolume.SetUp", "fetching %s failed: the API server answers with %u",
-                    what, call->code);
+        mounts_fail(m, "MountVolume.SetUp", "fetching %s failed: the API server returned %u", what,
+                    call->code);
     } else if (kube_json_read_into(m->edit.doc, call->json, &limits, &object, NULL) != 0) {
         fail_memory(m);
     }
@@ -350,7 +350,7 @@ static void secret_known(struct csi_mounts *m, const struct kube_call *call, str
         return;
     }
     if (csi_read_secret(object, &m->arena, to) != 0) {
-        mounts_fail(m, "MountVolume.SetUp", "the data of a secret cannot be read");
+        mounts_fail(m, "MountVolume.SetUp", "cannot decode the secret's data");
     } else {
         m->step++;
         go(m);
@@ -524,7 +524,7 @@ static void published(void *ctx, const struct csi_result *result)
         fail_call(m, "MountVolume.SetUp", result);
         return;
     }
-    log_info(m->kubelet->log, "a volume is mounted", LOG_STR("pod", m->pod->worker->name),
+    log_info(m->kubelet->log, "volume mounted", LOG_STR("pod", m->pod->worker->name),
              LOG_STR("path", m->target));
     m->step++;
     go(m);

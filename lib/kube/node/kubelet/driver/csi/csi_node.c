@@ -105,8 +105,8 @@ static void listed(void *ctx, const struct kube_call *call)
         bool lost = call->status == 0 && call->code == CONFLICT;
 
         if (!lost && !k->stopping) {
-            log_warn(k->log, "the node's storage drivers cannot be told",
-                     LOG_I64("status", call->status), LOG_U64("code", call->code));
+            log_warn(k->log, "cannot update the CSINode", LOG_I64("status", call->status),
+                     LOG_U64("code", call->code));
         }
         sync_again(k, lost ? 1 : RETRY_MS);
     }
@@ -217,8 +217,8 @@ static void node_patched(void *ctx, const struct kube_call *call)
         return;
     }
     if (!k->stopping) {
-        log_warn(k->log, "the node's annotation for storage drivers was refused",
-                 LOG_I64("status", call->status), LOG_U64("code", call->code));
+        log_warn(k->log, "cannot update the node's CSI annotation", LOG_I64("status", call->status),
+                 LOG_U64("code", call->code));
     }
     sync_again(k, RETRY_MS);
 }

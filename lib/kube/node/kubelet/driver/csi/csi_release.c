@@ -68,7 +68,7 @@ static void release_fail(struct csi_release *r, const char *why)
     if (r->kubelet->stopping) {
         return; /* freed soon */
     }
-    log_warn(r->kubelet->log, "a volume is not unmounted yet", LOG_STR("path", r->mount),
+    log_warn(r->kubelet->log, "cannot unmount volume; will retry", LOG_STR("path", r->mount),
              LOG_STR("why", why));
     r->failures++;
     loop_timer_start(&r->retry, (uint64_t)RETRY_MS << doublings);
@@ -80,10 +80,10 @@ static void release_fail(struct csi_release *r, const char *why)
 static void release_folders(struct csi_release *r)
 {
     if (!csi_folder_remove(r->note->folder, "mount")) {
-        release_fail(r, "the driver has left something there");
+        release_fail(r, "the driver left a mount or files at the target path");
         return;
     }
-    log_info(r->kubelet->log, "a volume is unmounted", LOG_STR("path", r->mount));
+    log_info(r->kubelet->log, "volume unmounted", LOG_STR("path", r->mount));
     r->failures = 0;
     csi_turn_end(r->kubelet, &r->turn);
     release_next(r);
@@ -96,7 +96,7 @@ static void release_unstaged(void *ctx, const struct csi_result *result)
     if (result->status != RPC_OK) {
         release_fail(r, result->text);
     } else if (!csi_folder_remove(r->stage, "globalmount")) {
-        release_fail(r, "the driver has left something where the volume was staged");
+        release_fail(r, "the driver left a mount or files at the staging path");
     } else {
         release_folders(r);
     }

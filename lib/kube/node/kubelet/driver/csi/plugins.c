@@ -53,7 +53,7 @@ void plugin_refuse(struct plugin *p, const char *why)
     if (p->state == PLUGIN_GONE) {
         return;
     }
-    log_warn(p->kubelet->log, "a plugin is not registered", LOG_STR("socket", p->path),
+    log_warn(p->kubelet->log, "plugin registration failed", LOG_STR("socket", p->path),
              LOG_STR("why", why));
     p->state = PLUGIN_NEW;
     csi_call(p->registration, CSI_NOTIFY, &(Plugin__RegistrationStatus){.error = why}, ANSWER_MS,
@@ -80,7 +80,7 @@ void plugin_accepted(struct plugin *p)
 {
     p->state = PLUGIN_REGISTERED;
     p->failures = 0;
-    log_info(p->kubelet->log, "a storage driver is registered", LOG_STR("driver", p->member.name));
+    log_info(p->kubelet->log, "CSI driver registered", LOG_STR("driver", p->member.name));
     plugin_notify(p);
 }
 
@@ -170,7 +170,7 @@ static bool plugin_take(struct plugin *p, const Plugin__Info *info, struct buf *
         return false;
     }
     if (name[0] == '\0' || strchr(name, '/') != NULL || name[0] == '.') {
-        buf_printf(why, "\"%.100s\" is no name of a CSI driver", name);
+        buf_printf(why, "\"%.100s\" is not a valid CSI driver name", name);
         return false;
     }
     if (!csi_versions_fit(info->supported_versions, info->n_supported_versions, why)) {
@@ -180,7 +180,7 @@ static bool plugin_take(struct plugin *p, const Plugin__Info *info, struct buf *
     p->driver = NULL;
     p->member.name = arena_strndup(&p->arena, name, strlen(name));
     if (p->member.name == NULL || csi_open(p->kubelet->loop, endpoint, &p->driver) != 0) {
-        buf_printf(why, "the endpoint \"%.150s\" is no path of a socket", endpoint);
+        buf_printf(why, "the endpoint \"%.150s\" is not a valid socket path", endpoint);
         return false;
     }
     return true;
@@ -276,7 +276,7 @@ static void plugin_lose(struct plugin *p)
         plugin_free(p);
         return;
     }
-    log_info(p->kubelet->log, "a storage driver has gone", LOG_STR("driver", p->member.name));
+    log_info(p->kubelet->log, "CSI driver unregistered", LOG_STR("driver", p->member.name));
     plugin_disconnect(p);
     csi_node_sync(p->kubelet);
 }
@@ -347,7 +347,7 @@ void plugins_open(struct kubelet *k)
 
         (void)snprintf(path, sizeof path, "%.900s/%s", k->options.root_dir, folders[i]);
         if (folder_make(path, 0750, &why) != 0) {
-            log_warn(k->log, "storage drivers cannot register", LOG_STR("why", why.msg));
+            log_warn(k->log, "cannot create plugin directory", LOG_STR("why", why.msg));
         }
     }
     csi_node_open(k);

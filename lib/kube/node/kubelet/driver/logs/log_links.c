@@ -41,7 +41,7 @@ void links_add(const struct pod *p, const char *container, const char *id, const
     len = len < FILE_NAME_MAX - 4 ? len : FILE_NAME_MAX - 4;
     (void)snprintf(path, sizeof path, "%s/%.*s.log", folder, len, name);
     if (folder_make(folder, 0755, &error) != 0 || (symlink(log, path) != 0 && errno != EEXIST)) {
-        log_warn(p->kubelet->log, "a container's log has no link", LOG_STR("link", path),
+        log_warn(p->kubelet->log, "cannot create link to container log", LOG_STR("link", path),
                  LOG_STR("why", error.msg[0] != '\0' ? error.msg : strerror(errno)));
     }
 }

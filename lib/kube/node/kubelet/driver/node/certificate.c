@@ -158,7 +158,7 @@ static void tell_refused(struct certificate *c)
     char text[400];
 
     (void)snprintf(text, sizeof text,
-                   "the certificate was refused; to ask again, run: kubectl delete csr %s",
+                   "the certificate was refused; to retry, run: kubectl delete csr %s",
                    c->answer.name);
     buf_append_u8(&c->answer.pem, 0);
     log_error(c->log, text, LOG_STR("certificate", c->kind->file),
@@ -286,7 +286,7 @@ static void certificate_settle(struct loop_task *t)
     kube_reflect_close(c->watch);
     c->watch = NULL;
     if (c->gone) {
-        certificate_pause(c, "the request for a certificate is gone", "it was deleted");
+        certificate_pause(c, "the certificate request no longer exists", "it was deleted");
     } else if (certificate_keep(c, &error) != 0) {
         certificate_pause(c, "cannot use the certificate", error.msg);
     } else {
@@ -331,7 +331,7 @@ static void pause_refused(struct certificate *c)
                        message.len > 0 ? (const char *)message.data : "");
     }
     yyjson_mut_doc_free(doc);
-    certificate_pause(c, "cannot ask for a certificate", why);
+    certificate_pause(c, "cannot request a certificate", why);
 }
 
 static void certificate_answered(struct kube_call *call)
@@ -343,13 +343,14 @@ static void certificate_answered(struct kube_call *call)
         return;
     }
     if (was_there && certificate_send(c, "GET", view_make(NULL, 0)) == 0) {
-        log_info(c->log, "going on with an earlier request for the node's certificate",
+        log_info(c->log, "resuming an earlier request for the node's certificate",
                  LOG_STR("name", c->answer.name));
     } else if (!kube_call_is_ok(call) || kubelet_certificate_read(&c->answer, call->json) != 0) {
         pause_refused(c);
     } else if (!kube_pki_request_is_of(buf_view(&c->answer.request), buf_view(&c->key))) {
         certificate_forget_key(c);
-        certificate_pause(c, "cannot ask for a certificate", "the request has another key");
+        certificate_pause(c, "cannot request a certificate",
+                          "the existing request has a different key");
     } else {
         certificate_wait(c);
     }
@@ -390,7 +391,7 @@ static void certificate_ask(struct certificate *c)
     buf_init(&body);
     if (certificate_write_request(c, &body, &error) != 0 ||
         certificate_send(c, "POST", buf_view(&body)) != 0) {
-        certificate_pause(c, "cannot ask for a certificate",
+        certificate_pause(c, "cannot request a certificate",
                           error.msg[0] != '\0' ? error.msg : "out of memory");
     }
     buf_fini(&body);

@@ -127,7 +127,7 @@ evict(struct pod *p, const char *signal, struct buf *why, bool disrupted, int64_
     buf_append_u8(why, 0);
     if (!why->failed) {
         measures_evicted(p->kubelet, signal);
-        log_warn(p->kubelet->log, "a pod is evicted", LOG_STR("pod", p->worker->name),
+        log_warn(p->kubelet->log, "evicting pod", LOG_STR("pod", p->worker->name),
                  LOG_STR("why", (const char *)why->data));
         pod_fail(p, &(struct kubelet_failure){.reason = "Evicted",
                                               .message = (const char *)why->data,
@@ -171,7 +171,7 @@ static bool evict_first(struct kubelet *k,
 
     if (n == 0 || kubelet_eviction_rank(candidates, n, t->signal, has_own_image_disk(k)) != 0) {
         if (!k->eviction.stuck) {
-            log_warn(k->log, "the node runs short, and no pod can be evicted",
+            log_warn(k->log, "eviction threshold met, but no pod can be evicted",
                      LOG_STR("signal", kubelet_signal_name(t->signal)));
         }
         k->eviction.stuck = true;

@@ -35,7 +35,7 @@ static void client_expired(struct certificate *c)
     const char *joins = k->options.bootstrap_kubeconfig;
 
     if (joins != NULL && access(joins, R_OK) == 0 && !k->stopping) {
-        log_error(k->log, "the node's certificate has expired; ending, to join again at the start",
+        log_error(k->log, "the node's certificate has expired; exiting to rejoin on restart",
                   LOG_STR("file", c->file));
         (void)raise(SIGTERM);
     }

@@ -72,7 +72,7 @@ static bool has_joined(struct kubelet *k)
         kubeconfig_fini(&config);
     }
     if (err != 0) {
-        log_warn(k->log, "the kubeconfig is of no use; joining the cluster again",
+        log_warn(k->log, "the kubeconfig is unusable; joining the cluster again",
                  LOG_STR("file", file), LOG_STR("reason", why.msg));
     }
     return err == 0;

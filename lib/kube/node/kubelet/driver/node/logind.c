@@ -113,8 +113,7 @@ static void disconnect(struct logind *l)
 static void fail(struct logind *l, const char *why)
 {
     if (!l->complained) {
-        log_warn(l->options.log, "pods will not end in order when the machine shuts down",
-                 LOG_STR("why", why));
+        log_warn(l->options.log, "graceful node shutdown is unavailable", LOG_STR("why", why));
     }
     l->complained = true;
     disconnect(l);
@@ -125,7 +124,7 @@ static void fail(struct logind *l, const char *why)
 static void send_text(struct logind *l, const void *data, size_t len)
 {
     if (send(loop_ready_fd(l->ready), data, len, MSG_NOSIGNAL) != (ssize_t)len) {
-        fail(l, "the message bus does not read");
+        fail(l, "cannot write to D-Bus");
     }
 }
 
@@ -173,7 +172,7 @@ static void take_delay(struct logind *l, const struct bus_message *m)
     char why[256];
 
     if (!bus_get_u64(m, &delay_us)) {
-        fail(l, "logind does not say how long it waits");
+        fail(l, "cannot read InhibitDelayMaxUSec from logind");
     } else if (delay_us / 1000 >= l->options.delay_ms) {
         call(l, STEP_LOCK);
     } else if (l->step == STEP_NEW_DELAY) {
@@ -206,14 +205,14 @@ static void take_answer(struct logind *l, const struct bus_message *m)
     if (l->step == STEP_DELAY || l->step == STEP_NEW_DELAY) {
         take_delay(l, m);
     } else if (l->step == STEP_LOCK && l->received < 0) {
-        fail(l, "logind gives no lock");
+        fail(l, "logind returned no inhibitor lock");
     } else if (l->step == STEP_LOCK) {
         drop(&l->lock);
         l->lock = l->received;
         l->received = -1;
         l->step = STEP_WATCH;
         l->complained = false;
-        log_info(l->options.log, "pods will end in order when the machine shuts down");
+        log_info(l->options.log, "graceful node shutdown is enabled");
     } else {
         call(l, l->step + 1);
     }
@@ -250,7 +249,7 @@ static void take_line(struct logind *l, const char *line, size_t len)
             call(l, STEP_HELLO);
         }
     } else {
-        fail(l, "the message bus does not let us in");
+        fail(l, "D-Bus authentication failed");
     }
 }
 
@@ -274,7 +273,7 @@ static bool take_piece(struct logind *l)
             return false;
         }
         if (len < 0) {
-            fail(l, "the message bus is not understood");
+            fail(l, "malformed D-Bus message");
         } else {
             take_message(l, &m);
         }
@@ -318,7 +317,7 @@ static void readable(void *ctx)
         return;
     }
     if (n <= 0) {
-        fail(l, "the message bus has ended the connection");
+        fail(l, "D-Bus closed the connection");
         return;
     }
     buf_append(&l->in, part, (size_t)n);
@@ -346,7 +345,7 @@ static int reach(struct logind *l, char why[256])
     (void)snprintf(address.sun_path, sizeof address.sun_path, "%.*s",
                    (int)strcspn(bus_path(), ",;"), bus_path());
     if (fd < 0 || connect(fd, (struct sockaddr *)&address, sizeof address) != 0) {
-        (void)snprintf(why, 256, "%s: %s; is this machine run by systemd?", address.sun_path,
+        (void)snprintf(why, 256, "%s: %s; does this machine run systemd?", address.sun_path,
                        strerror(errno));
         drop(&fd);
         return KVS_E_IO;

@@ -328,7 +328,7 @@ static void node_labelled(void *ctx, const struct kube_call *call)
     struct kubelet *k = ctx;
 
     if (!kube_call_is_ok(call) && !k->stopping) {
-        log_warn(k->log, "the node's labels were refused", LOG_U64("code", call->code));
+        log_warn(k->log, "cannot update the node's labels", LOG_U64("code", call->code));
     }
 }
 
@@ -384,7 +384,7 @@ static void node_reported(void *ctx, const struct kube_call *call)
     } else if (call->status != 0 && !n->registered) {
         next_ms = FIRST_LOOKS_MS; /* the API server may be starting, too */
     } else {
-        log_warn(k->log, "the node's report was refused", LOG_I64("status", call->status),
+        log_warn(k->log, "cannot update the node's status", LOG_I64("status", call->status),
                  LOG_U64("code", call->code));
     }
     loop_timer_start(&n->report_timer, next_ms);

@@ -44,7 +44,7 @@ static void end_pods(struct kubelet *k, bool critical)
 static void begin_stage(struct kubelet *k)
 {
     if (k->shutdown.now.stage == KUBELET_ENDED) {
-        log_info(k->log, "pods have ended; the machine may shut down");
+        log_info(k->log, "pods terminated; allowing the shutdown");
         logind_release(k->shutdown.logind);
     } else {
         end_pods(k, k->shutdown.now.stage == KUBELET_ENDING_CRITICAL);
@@ -72,7 +72,8 @@ static void told(void *ctx, bool goes_down)
     if (goes_down == (k->shutdown.now.stage != KUBELET_UP)) {
         return;
     }
-    log_info(k->log, goes_down ? "the machine shuts down: pods end" : "the machine stays up");
+    log_info(k->log, goes_down ? "the machine is shutting down; terminating pods"
+                               : "the shutdown was canceled");
     loop_timer_stop(&k->shutdown.timer);
     k->shutdown.now.stage = KUBELET_UP;
     if (goes_down) {
@@ -94,7 +95,7 @@ void shutdown_open(struct kubelet *k)
 
     loop_timer_init(k->loop, &k->shutdown.timer, look);
     if (options.delay_ms > 0 && logind_open(&options, &k->shutdown.logind) != 0) {
-        log_warn(k->log, "out of memory: pods will not end in order when the machine shuts down");
+        log_warn(k->log, "out of memory: graceful node shutdown is unavailable");
     }
 }
 

@@ -139,8 +139,8 @@ static bool admit_act(struct pod *p, struct pod *const *pods, const struct kubel
         ask_node(p);
         return false;
     }
-    log_info(k->log, "a pod is rejected", LOG_STR("pod", p->worker->name),
-             LOG_STR("reason", v->reason), LOG_STR("why", v->message));
+    log_info(k->log, "pod rejected", LOG_STR("pod", p->worker->name), LOG_STR("reason", v->reason),
+             LOG_STR("why", v->message));
     pod_fail(p, &(struct kubelet_failure){
                     .reason = v->reason, .message = v->message, .rejected = true, .grace_s = -1});
     return true;

@@ -98,7 +98,7 @@ static void pod_reported(void *ctx, const struct kube_call *call)
         p->deleting_object = false;
     }
     if (call->status == 0 && call->code >= 400 && call->code != 404 && call->code != 409) {
-        log_warn(p->kubelet->log, "the API server refuses a pod's status",
+        log_warn(p->kubelet->log, "the API server rejected a pod status",
                  LOG_STR("pod", p->worker->name), LOG_U64("code", call->code));
     }
     kubelet_worker_reported(p->worker, call->status == 0 ? call->code : 0,
@@ -167,8 +167,8 @@ static void pod_removed(void *ctx, const struct cri_result *result)
 
     if (result->status != RPC_OK && !p->kubelet->stopping) {
         /* Whoever looks at the runtime next removes what belongs to nobody. */
-        log_warn(p->kubelet->log, "a sandbox is not removed yet", LOG_STR("pod", p->worker->name),
-                 LOG_STR("why", result->text));
+        log_warn(p->kubelet->log, "cannot remove sandbox; will retry",
+                 LOG_STR("pod", p->worker->name), LOG_STR("why", result->text));
     }
     if (!p->kubelet->stopping) {
         volumes_clean(p->kubelet, p->worker->uid);
@@ -313,7 +313,7 @@ static yyjson_mut_doc *pod_read(struct kubelet *k, struct kvs_view json)
     yyjson_mut_doc *doc = NULL;
 
     if (kube_json_read(json, &limits, kube_json_heap(), &doc, &why) != 0) {
-        log_error(k->log, "a pod cannot be read", LOG_STR("why", why.msg));
+        log_error(k->log, "cannot parse pod", LOG_STR("why", why.msg));
         return NULL;
     }
     return doc;

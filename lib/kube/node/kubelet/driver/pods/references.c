@@ -262,7 +262,7 @@ static void reference_fetched(void *ctx, const struct kube_call *call)
     } else if (call->status != 0) {
         (void)snprintf(s->why, sizeof s->why, "%.150s", kvs_strerror(call->status));
     } else {
-        (void)snprintf(s->why, sizeof s->why, "the API server answers with %u", call->code);
+        (void)snprintf(s->why, sizeof s->why, "the API server returned %u", call->code);
     }
     if (s->kind == REFERENCE_CLAIM && s->doc != NULL) {
         ask_bound(s);
@@ -422,7 +422,7 @@ struct kvs_view references_token(const struct pod *p,
                                  int64_t expiration_s,
                                  const char **ret_why)
 {
-    *ret_why = "the API server has not given one yet";
+    *ret_why = "the API server has not issued one yet";
     LIST_FOREACH(it, &p->references)
     {
         const struct reference *s = list_entry(it, struct reference, node);

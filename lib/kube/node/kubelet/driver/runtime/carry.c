@@ -64,9 +64,8 @@ static void work_end(struct work *w, struct kubelet_answer *answer)
 
 static void work_fail(struct work *w, const char *reason, const char *text)
 {
-    log_info(kubelet_of(w)->log, "something could not be done for a pod",
-             LOG_STR("what", kubelet_do_name(w->what)), LOG_STR("pod", w->pod->worker->name),
-             LOG_STR("why", text));
+    log_info(kubelet_of(w)->log, "pod operation failed", LOG_STR("what", kubelet_do_name(w->what)),
+             LOG_STR("pod", w->pod->worker->name), LOG_STR("why", text));
     work_end(w, &(struct kubelet_answer){.id = w->what == KUBELET_START ? w->answer.id : NULL,
                                          .reason = reason,
                                          .text = text,

@@ -46,11 +46,11 @@ static void image_removed(void *ctx, const struct cri_result *result)
     }
     image->used_ms = k->images.now_ms; /* gone, or kept until the next look */
     if (result->status == RPC_OK) {
-        log_info(k->log, "an unused image is removed", LOG_STR("image", image->id),
+        log_info(k->log, "removed unused image", LOG_STR("image", image->id),
                  LOG_U64("bytes", image->size_bytes));
         k->images.freed_bytes += image->size_bytes;
     } else {
-        log_warn(k->log, "an unused image is not removed", LOG_STR("image", image->id),
+        log_warn(k->log, "cannot remove unused image", LOG_STR("image", image->id),
                  LOG_STR("why", result->text));
     }
     remove_next(k);

@@ -22,7 +22,7 @@ static void look_end(struct kubelet *k, bool ok)
     if (ok == r->failing) {
         r->failing = !ok;
         if (ok) {
-            log_info(k->log, "the container runtime answers again");
+            log_info(k->log, "the container runtime is available again");
         }
     }
     if (!k->stopping) {
@@ -232,7 +232,7 @@ static void stop_replaced(struct pod *p, const Cri__Container *c)
 
     if (!k->runtime.removing && may_try(k, c->id)) {
         k->runtime.removing = true;
-        log_warn(k->log, "stopping a container that another one has replaced",
+        log_warn(k->log, "stopping a container that has been replaced",
                  LOG_STR("pod", p->worker->name), LOG_STR("id", c->id));
         cri_call(k->cri, CRI_STOP, CRI_STOP_IN(c->id, grace_s),
                  REMOVE_MS + (unsigned)grace_s * 1000, leftover_removed, k);
@@ -353,7 +353,7 @@ static void sandboxes_listed(void *ctx, const struct cri_result *result)
 
     if (list == NULL || k->stopping) {
         if (!k->stopping && !k->runtime.failing) {
-            log_warn(k->log, "the container runtime does not answer", LOG_STR("why", result->text));
+            log_warn(k->log, "the container runtime is unavailable", LOG_STR("why", result->text));
         }
         look_end(k, false);
         return;
@@ -424,8 +424,7 @@ int runtime_open(struct kubelet *k, struct kvs_error *error)
 
     if (err != 0) {
         (void)snprintf(error->msg, sizeof error->msg,
-                       "container runtime endpoint \"%.150s\": it has to be unix:///PATH",
-                       endpoint);
+                       "container runtime endpoint \"%.150s\": must be unix:///PATH", endpoint);
         return err;
     }
     loop_timer_init(k->loop, &k->runtime.timer, look);

@@ -438,8 +438,7 @@ static void measured(void *ctx, const struct cri_result *result)
     } else if (result->answer == NULL && m->done != NULL) {
         measuring_fail(m, RPC_UNAVAILABLE, "");
     } else if (result->answer == NULL) {
-        serve_text(m->call, 500, "the container runtime does not tell what containers use: %s",
-                   result->text);
+        serve_text(m->call, 500, "cannot get container stats from the runtime: %s", result->text);
         measuring_free(m);
     } else if (!gather(m, result->answer)) {
         measuring_fail(m, RPC_RESOURCE_EXHAUSTED, "out of memory");

@@ -98,7 +98,7 @@ static void forward_begin(struct forward *p)
     int err = pass_on(p);
 
     if (err != 0) {
-        serve_text(p->call, 500, "the runtime's address \"%s\" is of no use: %s", p->url,
+        serve_text(p->call, 500, "cannot use the runtime's streaming URL \"%s\": %s", p->url,
                    kvs_strerror(err));
         forward_free(p);
     }
@@ -245,7 +245,7 @@ void serve_exec(const struct serve_request *r)
         return;
     }
     if (!all_options(r, "command", &request.cmd, &request.n_cmd)) {
-        serve_text(r->call, 400, "the command cannot be read");
+        serve_text(r->call, 400, "invalid command");
         return;
     }
     pass(r, CRI_EXEC, &request, request.stdin && !request.tty ? request.container_id : NULL);

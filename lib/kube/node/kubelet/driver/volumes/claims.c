@@ -125,10 +125,11 @@ static int check_local(const struct kubelet_claimed *found, struct kvs_error *er
         return KVS_E_UNAVAILABLE;
     }
     if (!found->is_block && !S_ISDIR(st.st_mode)) {
-        (void)snprintf(error->msg, sizeof error->msg,
-                       "MountVolume.SetUp failed for volume \"%.60s\" : \"%.80s\" is no directory; "
-                       "this kubelet does not mount devices",
-                       (const char *)found->volume.data, path);
+        (void)snprintf(
+            error->msg, sizeof error->msg,
+            "MountVolume.SetUp failed for volume \"%.60s\" : \"%.80s\" is not a directory; "
+            "this kubelet does not mount devices",
+            (const char *)found->volume.data, path);
         return KVS_E_UNAVAILABLE;
     }
     return 0;

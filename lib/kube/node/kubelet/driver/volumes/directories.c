@@ -75,7 +75,7 @@ void serve_volumes(const struct serve_request *request)
     struct removing *r;
 
     if (!view_equal_str(rpc_http_method(request->call), "DELETE")) {
-        serve_text(request->call, 405, "volumes can be deleted, nothing else\n");
+        serve_text(request->call, 405, "only DELETE is allowed on volumes\n");
         return;
     }
     if (!kube_name_dns1123_subdomain(view_str(name), &messages)) {

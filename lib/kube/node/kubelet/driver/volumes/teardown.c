@@ -43,7 +43,7 @@ static void removal_done(struct loop_work *work)
     struct kubelet *k = r->kubelet;
 
     if (r->error != 0) {
-        log_warn(k->log, "files of a pod cannot be removed", LOG_STR("path", r->path),
+        log_warn(k->log, "cannot remove pod files", LOG_STR("path", r->path),
                  LOG_STR("why", strerror(r->error)));
     }
     kvs_free(r);
@@ -74,8 +74,7 @@ static void removal_begin(struct kubelet *k, const char *name)
 static bool unmount(struct kubelet *k, const char *path)
 {
     if (!folder_unmount(path)) {
-        log_warn(k->log, "files of a pod are kept: something cannot be unmounted",
-                 LOG_STR("path", path));
+        log_warn(k->log, "cannot unmount; keeping pod files", LOG_STR("path", path));
         return false;
     }
     return true;
@@ -179,7 +178,7 @@ void volumes_clean(struct kubelet *k, const char *uid)
     cgroups_clean(k, uid);
     (void)snprintf(folder, sizeof folder, "%s/pods/%s", k->options.root_dir, uid);
     if (csi_is_mounted(folder, true)) {
-        log_warn(k->log, "a pod's folder is kept: something is still mounted in it",
+        log_warn(k->log, "keeping pod directory: it still contains a mount",
                  LOG_STR("folder", folder));
     } else {
         discard(k, folder);
