@@ -7,9 +7,9 @@
 #include "kube/object/json/edit.h"
 #include "kube/object/rest/user.h"
 
-/* --- what is asked for ------------------------------------------------------------------------ */
+/* --- request attributes ----------------------------------------------------------------------- */
 
-/* "/stats" and all below it. */
+/* True if `path` is `top` or is below it. */
 static bool is_below(struct kvs_view path, const char *top)
 {
     size_t len = strlen(top);
