@@ -168,7 +168,7 @@ struct checker {
     struct buf *why;
 };
 
-/* Is `word` one of those with blanks between them? */
+/* True if `word` is in the space-separated `list`. */
 static bool is_listed(const char *list, struct kvs_view word)
 {
     while (*list != '\0') {

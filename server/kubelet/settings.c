@@ -370,7 +370,7 @@ static void read_all(struct reader *r)
     check_limits(r);
 }
 
-/* Prints each line, and ends the buffer. */
+/* Prints each line, and frees the buffer. */
 static void print_warnings(struct buf *lines)
 {
     const char *at = (const char *)lines->data;
@@ -385,7 +385,7 @@ static void print_warnings(struct buf *lines)
     buf_fini(lines);
 }
 
-/* Nothing that somebody has written is passed over in silence. */
+/* Reports every field that is unknown or has no effect. */
 static int read_known(struct reader *r)
 {
     struct buf warnings;
@@ -508,7 +508,7 @@ write_duration(struct kube_edit *e, yyjson_mut_val *to, const char *name, uint32
     edit_text(e, to, name, view_make(text, len));
 }
 
-/* As the file has it: `list` is "a=1,b=2" or "a<1,b<2". */
+/* Writes `list`, which is "a=1,b=2" or "a<1,b<2", as a map. */
 static void write_map(
     struct kube_edit *e, yyjson_mut_val *to, const char *name, char separator, const char *list)
 {

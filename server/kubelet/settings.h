@@ -1,4 +1,5 @@
-/* How a kubelet behaves: defaults, then its configuration file, then the command line. */
+/* The kubelet's settings: defaults, overridden by the configuration file, then by the command
+ * line. */
 #ifndef KUBELET_SETTINGS_H
 #define KUBELET_SETTINGS_H
 
@@ -13,20 +14,19 @@ void settings_fini(struct kubelet_settings *s);
 /* "Webhook" or "AlwaysAllow"; false for anything else. */
 bool settings_set_mode(struct kubelet_settings *s, struct kvs_view mode);
 
-/* Takes over what a KubeletConfiguration file (NULL: none) and `flags` say. KVS_E_IO,
- * KVS_E_MALFORMED, KVS_E_INVALID, KVS_E_NOMEM, in words in `error`. Warns on standard error of what
- * has no effect. */
+/* Applies a KubeletConfiguration file (NULL: none) and `flags`. Warns on standard error about
+ * fields without effect. KVS_E_IO, KVS_E_MALFORMED, KVS_E_INVALID, KVS_E_NOMEM; sets `error`. */
 KVS_MUST_USE int settings_read(struct kubelet_settings *s,
                                const char *file,
                                const struct field_flags *flags,
                                struct kvs_error *error);
 
-/* What file and flags say together has to make sense. KVS_E_INVALID, in words in `error`. Applies
- * the feature gates, and warns on standard error of those without effect. */
+/* Validates the combined settings and applies the feature gates. Warns on standard error about
+ * gates without effect. KVS_E_INVALID; sets `error`. */
 KVS_MUST_USE int settings_check(struct kubelet_settings *s, struct kvs_error *error);
 
-/* Appends `{"kubeletconfig":{...}}`: what is in force, by the names that the file has. KVS_E_NOMEM.
- */
+/* Appends the body of /configz, `{"kubeletconfig":{...}}`, with the field names of the file.
+ * KVS_E_NOMEM. */
 KVS_MUST_USE int settings_write(const struct kubelet_settings *s, struct buf *to);
 
 #endif

@@ -1,4 +1,4 @@
-/* Requests to the API server, each an object of its own until its answer has been used. */
+/* Requests to the API server. Each is allocated until its callback has returned. */
 #include "base/alloc.h"
 #include "base/assert.h"
 #include "base/attr.h"
@@ -8,7 +8,7 @@ struct request {
     struct kube_call call;
     api_answer_fn *answer;
     void *ctx;
-    struct loop_task failed; /* it could not even be sent */
+    struct loop_task failed; /* reports a request that could not be sent */
 };
 
 static void request_end(struct request *r)
@@ -37,7 +37,7 @@ void api_send(struct kubelet *k,
 {
     struct request *r = kvs_calloc(1, sizeof *r);
 
-    kvs_assert(r != NULL); /* whoever waits for an answer would wait for ever */
+    kvs_assert(r != NULL); /* the caller would wait forever */
     r->call = (struct kube_call){.cb = request_answered,
                                  .method = method,
                                  .content_type = type,

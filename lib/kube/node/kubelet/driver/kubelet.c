@@ -1,4 +1,4 @@
-/* The process from its start to its end. Containers do not notice either. */
+/* Startup and shutdown. Containers keep running through both. */
 #include "kube/node/kubelet/driver/kubelet.h"
 
 #include <ctype.h>
@@ -52,7 +52,7 @@ static void kubelet_end(struct loop_timer *t)
     }
 }
 
-/* What is under way ends soon after the runtime was closed. */
+/* Pending operations end soon after the runtime connection is closed. */
 static void kubelet_closed(void *ctx)
 {
     struct kubelet *k = ctx;
@@ -101,9 +101,9 @@ static void kubelet_on_signal(void *ctx, int signum)
     struct kubelet *k = ctx;
 
     if (k->stopping) {
-        return; /* the second one */
+        return; /* a second signal */
     }
-    if (k->client == NULL) { /* it has not joined yet */
+    if (k->client == NULL) { /* still joining the cluster */
         k->stopping = true;
         loop_stop(k->loop);
         return;
@@ -217,7 +217,7 @@ static void kubelet_free(struct kubelet *k)
     loop_free(k->loop);
 }
 
-/* Names of objects are in lower case; kubeadm expects a node's to be, too. */
+/* Object names are lowercase, and kubeadm expects the node's name to be. */
 static void write_lower(const char *from, char *to, size_t size)
 {
     size_t i = 0;
@@ -228,7 +228,8 @@ static void write_lower(const char *from, char *to, size_t size)
     to[i] = '\0';
 }
 
-/* What was not given is the machine's: the node's name and address, and the usual places. */
+/* Fills in the defaults that depend on the machine: the node's name and address, and the
+ * certificate directory. */
 static void kubelet_name(struct kubelet *k)
 {
     struct machine *m = &k->node.machine;
@@ -272,7 +273,7 @@ int kubelet_run(const struct kubelet_options *options, struct kvs_error *error)
     kube_answer_cache_init(&k.access.rights);
     kube_answer_cache_init(&k.measured);
     measures_open(&k);
-    err = folder_make_all(k.options.root_dir, error); /* its disk is the node's capacity */
+    err = folder_make_all(k.options.root_dir, error); /* needed to measure the disk capacity */
     kubelet_name(&k);
     err = err == 0 ? kubelet_await_signals(&k) : err;
     if (err == 0) {
@@ -286,7 +287,7 @@ int kubelet_run(const struct kubelet_options *options, struct kvs_error *error)
         if (error->msg[0] == '\0') {
             (void)snprintf(error->msg, sizeof error->msg, "%s", kvs_strerror(err));
         }
-        return err; /* the process ends */
+        return err; /* the process exits */
     }
     notify_service_manager("READY=1\nSTATUS=running as a node of the cluster");
     loop_run(k.loop);

@@ -1,11 +1,9 @@
-/* The process: one node's agent.
+/* The kubelet's driver. lib/kube/node/kubelet decides what to do; this code does it. One thread.
  *
  *   API server --watch--> pods.c --> pod.c: kubelet_worker_step --> effects --> carry.c --> runtime
  *        ^                               ^   `--> events, status                  |
  *        `------- status, lease ---------|--- answers <---------------------------+
- *                 node.c                 `--- runtime.c: what has changed by itself, once a second
- *
- * What is to be done is decided in lib/kube/node/kubelet; here it is carried out. One thread. */
+ *                 node.c                 `--- runtime.c: polls for changes once a second */
 #ifndef KUBELET_KUBELET_H
 #define KUBELET_KUBELET_H
 
@@ -47,8 +45,8 @@ struct tls_context;
 
 typedef void api_answer_fn(void *ctx, const struct kube_call *call);
 
-/* `path` and `body` are copied and cleared. `answer` comes exactly once, later; also if there is no
- * memory. `type` NULL: JSON. */
+/* Sends a request and frees `path` and `body`. `answer` is called exactly once, later, also after a
+ * failure. `type` NULL means JSON. */
 void api_send(struct kubelet *k,
               const char *method,
               const char *type,
@@ -61,7 +59,7 @@ void api_send(struct kubelet *k,
 
 /* --- pod.c: one pod --------------------------------------------------------------------------- */
 
-/* Somebody who waits for what a pod needs of the API server. */
+/* A caller of references_fetch. */
 struct references_wait {
     struct list node;
     void (*done)(struct references_wait *w);
@@ -69,62 +67,62 @@ struct references_wait {
 
 /* measures.h */
 struct pod_timing {
-    const char *operation; /* what its worker is busy with; NULL: nothing */
-    uint64_t since_ns;     /* of that */
+    const char *operation; /* the worker's current operation; NULL: idle */
+    uint64_t since_ns;     /* when that began */
     bool has_worked;
-    bool has_started; /* it has been seen in a phase after Pending */
+    bool has_started; /* it has left the phase Pending */
 };
 
 struct pod {
     struct kubelet *kubelet;
-    struct list node;    /* of kubelet->pods */
+    struct list node;    /* in kubelet->pods */
     struct kvs_view key; /* "namespace/name" */
-    yyjson_mut_doc *doc; /* the object, as it was seen last */
+    yyjson_mut_doc *doc; /* the latest object */
     struct kubelet_worker *worker;
     struct loop_timer timer;
-    unsigned n_holds;  /* calls that will answer to it */
-    uint64_t acted_ms; /* when the last of them did, on the loop's clock */
-    uint64_t born_ms;  /* when it came, likewise */
+    unsigned n_holds;  /* pending callbacks; see pod_hold */
+    uint64_t acted_ms; /* when an effect was last answered; loop clock */
+    uint64_t born_ms;  /* when it was created; loop clock */
     struct pod_timing timing;
-    bool listed; /* seen in the list that is being read */
-    bool known;  /* the runtime has said what it has of it */
+    bool listed; /* seen in the current list of pods */
+    bool known;  /* its state in the runtime has been read */
     bool reporting;
     bool deleting_object;
-    bool gone;               /* the API server has it no more */
-    struct static_pod *file; /* that it comes from; NULL: the API server has bound it */
-    char *process;           /* the state of who runs it in our place; NULL: it is ours */
-    char *process_log;       /* where that writes its output; NULL likewise */
-    struct list references;  /* what it needs of the API server; references.c */
+    bool gone;               /* its object or manifest was deleted */
+    struct static_pod *file; /* its manifest; NULL: it is from the API server */
+    char *process;           /* state file of a supervised pod; else NULL */
+    char *process_log;       /* log file of a supervised pod; else NULL */
+    struct list references;  /* objects that it refers to; references.c */
     struct list references_waiters;
-    unsigned references_pending; /* requests under way */
+    unsigned references_pending; /* requests in flight */
     struct loop_task references_task;
     struct loop_timer references_timer;
-    struct loop_timer refresh; /* of volumes that are made of objects */
+    struct loop_timer refresh; /* refreshes configMap, secret and similar volumes */
     struct references_wait refresh_wait;
     struct prober *probers; /* NULL: it has no probes */
-    size_t n_probers;       /* of each container that it began with */
-    bool removing;          /* the last of it is being removed from the node */
-    bool released;          /* its own volumes have been freed */
-    bool has_cgroup;        /* this process has set its limits */
-    bool growing;           /* its volumes may be: csi_grow.c */
-    bool publishing;        /* its volumes, again: csi_mount.c */
-    bool admitted;          /* the node has taken it; admit.c */
+    size_t n_probers;       /* one for each container that it had at creation */
+    bool removing;          /* its sandbox is being removed; then it is freed */
+    bool released;          /* its volumes, other than CSI's, have been removed */
+    bool has_cgroup;        /* this process has set its cgroup limits */
+    bool growing;           /* volumes are being expanded; csi_grow.c */
+    bool publishing;        /* volumes are being republished; csi_mount.c */
+    bool admitted;          /* admission is over; admit.c */
     bool asking_node;
-    bool node_was_asked; /* for its labels, on behalf of this pod */
-    bool makes_room;     /* ends for a critical pod */
+    bool node_was_asked; /* the Node was fetched to recheck its labels */
+    bool makes_room;     /* preempted for a critical pod */
     bool checking_sandbox;
-    bool keeps_sandbox; /* though the runtime can start nothing in it any more */
+    bool keeps_sandbox; /* the sandbox runs, but the runtime cannot use it */
 };
 
-/* Borrows nothing of `json`. `file` as in struct pod. NULL: out of memory, or it is no pod that can
- * run. */
+/* Copies `key` and `json`. `file` as in struct pod. NULL if out of memory or if the pod is
+ * invalid. */
 struct pod *
 pod_new(struct kubelet *k, struct kvs_view key, struct kvs_view json, struct static_pod *file);
 /* The API server's object has changed. */
 void pod_update(struct pod *p, struct kvs_view json);
-/* The mirror pod of one from a file has. */
+/* The mirror pod of a static pod has changed. */
 void pod_see_mirror(struct pod *p, struct kvs_view json);
-/* The object is gone: what runs is stopped, and the pod frees itself. */
+/* The object is gone. Stops the containers; the pod then frees itself. */
 void pod_forget(struct pod *p);
 /* Keep the pod allocated while a callback for it is pending. Step it after the release. */
 void pod_hold(struct pod *p);
@@ -139,32 +137,33 @@ static inline yyjson_mut_val *pod_object(const struct pod *p)
     return yyjson_mut_doc_get_root(p->doc);
 }
 
-/* The object of a container, by its place in the worker. */
+/* The spec of a container, by its index in the worker. */
 yyjson_mut_val *pod_container(const struct pod *p, int at);
 
-/* An event about it, or about one of its containers. */
+/* Records an event about the pod or one of its containers. */
 void pod_event(struct pod *p, int container, bool warning, const char *reason, const char *message);
 
-/* Stops a container that is not well; `message` says so to people. `grace_s` -1: the pod's. */
+/* Stops an unhealthy container. `message` is for the event. `grace_s` -1: the pod's grace
+ * period. */
 void pod_kill(struct pod *p, int container, const char *message, int64_t grace_s);
 
-/* Ends it for a reason that is none of its own. */
+/* Fails the pod for an external reason, such as eviction. */
 void pod_fail(struct pod *p, const struct kubelet_failure *failure);
 
-/* Answers an effect, and goes on. */
+/* Passes the answer to an effect to the worker, and steps the pod. */
 void pod_answer(struct pod *p, const struct kubelet_answer *answer);
 
-/* --- admit.c: may it run here? ---------------------------------------------------------------- */
+/* --- admit.c: admission ----------------------------------------------------------------------- */
 
-/* False: that is not known yet, and the pod steps again when it is. A pod that may not has failed
- * then. */
+/* False while admission is undecided; the pod is stepped again later. True also for a rejected pod,
+ * which has then failed. */
 bool admit_pod(struct pod *p);
 
 /* --- carry.c: effects ------------------------------------------------------------------------- */
 
-/* Begins what is to be done; pod_answer follows, later. */
+/* Starts the effect. pod_answer is called later. */
 void carry_out(struct pod *p, const struct kubelet_effect *effect);
-/* Has the runtime tell all of a container; the worker sees it. */
+/* Fetches a container's status from the runtime and passes it to the worker. */
 void carry_inspect(struct pod *p, int container, const char *id);
 
 /* --- references.c: configMaps, secrets, tokens, claims ------------------------------------------
@@ -174,7 +173,7 @@ enum reference_kind {
     REFERENCE_CONFIG_MAP,
     REFERENCE_SECRET,
     REFERENCE_CLAIM,
-    REFERENCE_VOLUME, /* that a claim is bound to */
+    REFERENCE_VOLUME, /* a claim's PersistentVolume */
     REFERENCE_TOKEN,
     REFERENCE_RUNTIME_CLASS,
     REFERENCE_KINDS,
@@ -182,49 +181,48 @@ enum reference_kind {
 
 void references_init(struct pod *p);
 void references_fini(struct pod *p);
-/* Has all that the pod refers to read; `done` comes once, later, whatever has become of that. */
+/* Fetches all objects that the pod refers to. `done` is called once, later, also after failures. */
 void references_fetch(struct pod *p, struct references_wait *w);
-/* The next fetch reads configMaps and secrets again, however fresh they are. */
+/* Makes the next fetch read configMaps and secrets again, even if they are fresh. */
 void references_expire(struct pod *p);
 struct kubelet_lookup references_lookup(struct pod *p);
-/* One of them as it is known; NULL: there is none. KVS_E_UNAVAILABLE: nobody has told. */
+/* A cached object; NULL if it does not exist. KVS_E_UNAVAILABLE if it has not been fetched. */
 KVS_MUST_USE int references_object(const struct pod *p,
                                    enum reference_kind kind,
                                    struct kvs_view name,
                                    yyjson_mut_val **ret_object,
                                    struct buf *why);
-/* Asks for a token of the pod's service account, for whoever keeps it himself. */
+/* Requests a token for the pod's service account, without caching it. */
 void references_request_token(const struct pod *p,
                               struct kvs_view audience,
                               int64_t expiration_s,
                               api_answer_fn *answer,
                               void *ctx);
-/* Without data: there is none, and `ret_why` says why. */
+/* A cached token. If there is none, `data` is NULL and `ret_why` gives the reason. */
 struct kvs_view references_token(const struct pod *p,
                                  struct kvs_view audience,
                                  int64_t expiration_s,
                                  const char **ret_why);
 
-/* --- plugins.c, csi_*.c: storage drivers; csi.h ------------------------------------------------
- */
+/* --- plugins.c, csi_*.c: CSI drivers; see csi.h ----------------------------------------------- */
 
 struct csi_state {
-    struct list plugins;     /* struct plugin, of csi.h */
-    struct loop_timer scan;  /* for their sockets */
-    struct loop_timer retry; /* of telling the API server */
-    struct loop_task look;   /* whether volumes are attached */
+    struct list plugins;     /* struct plugin */
+    struct loop_timer scan;  /* scans for registration sockets */
+    struct loop_timer retry; /* retries the sync of the CSINode */
+    struct loop_task look;   /* checks whether volumes are attached */
     bool syncing;
-    bool again;           /* something has changed meanwhile */
+    bool again;           /* the drivers changed during a sync */
     struct list turns;    /* struct csi_turn: volumes that are being mounted or unmounted */
-    struct list mounts;   /* struct csi_mounts: of pods that begin */
-    struct list releases; /* struct csi_release: of pods that have ended */
+    struct list mounts;   /* struct csi_mounts: of starting pods */
+    struct list releases; /* struct csi_release: of terminated pods */
 };
 
 /* --- services.c ------------------------------------------------------------------------------- */
 
 KVS_MUST_USE int services_open(struct kubelet *k);
 void services_close(struct kubelet *k);
-/* All of them; the list is `arena`'s. KVS_E_NOMEM. */
+/* Lists all services; the array is in `arena`. KVS_E_NOMEM. */
 KVS_MUST_USE int
 services_of(struct kubelet *k, struct arena *arena, yyjson_mut_val ***ret_items, size_t *ret_n);
 
@@ -232,34 +230,39 @@ services_of(struct kubelet *k, struct arena *arena, yyjson_mut_val ***ret_items,
 
 enum { PATH_BYTES = 1024 };
 
-/* Folders of the pod, and its volumes. KVS_E_*: not now, `error` says why. */
+/* Creates the pod's directories and sets up its volumes. On failure returns KVS_E_* and sets
+ * `error`; the caller retries. */
 KVS_MUST_USE int volumes_prepare(struct pod *p, struct kvs_error *error);
-/* Before a container mounts the volume: sets it up if that has not been done here, as for a pod
- * that another kubelet has started, and brings its files up to date. Errors likewise. */
+/* Call before a container mounts the volume. Sets it up if necessary, as for a pod that another
+ * kubelet started, and updates its files. Errors as volumes_prepare. */
 KVS_MUST_USE int volumes_ensure(struct pod *p, struct kvs_view name, struct kvs_error *error);
-/* Objects that volumes are made of may have changed. */
+/* Updates volumes whose source objects may have changed. */
 void volumes_refresh(struct pod *p);
-/* `next` is about to become the pod's object: new labels or annotations cause a refresh. */
+/* Call before `next` replaces the pod's object. Changed labels or annotations trigger a refresh. */
 void volumes_see(struct pod *p, yyjson_mut_val *next);
-/* Its containers have stopped for good: frees its volumes. False: not all are unmounted yet. */
+/* Removes the volumes after the containers have stopped for good. False while some are still
+ * mounted. */
 bool volumes_release(struct pod *p);
-/* Removes all that a pod has on the node's disk; by its uid, since its object may be gone. */
+/* Removes all of a pod's files from the node. Takes a uid because the pod may be gone. */
 void volumes_clean(struct kubelet *k, const char *uid);
-/* The same for pods that nobody knows any more: they ended while there was no kubelet. */
+/* Does the same for all unknown pods, such as those deleted while no kubelet ran. */
 void volumes_sweep(struct kubelet *k);
-/* Where a volume is on the node, and whether containers may only read it, whatever they ask for. */
+/* A volume's path on the node, and whether it is read-only regardless of the mount's setting. */
 void volumes_source(const struct pod *p, struct kvs_view name, char path[PATH_BYTES]);
 bool volumes_is_readonly(const struct pod *p, struct kvs_view name);
 /* The supplemental groups of the claimed volumes that containers use, in `arena`. NULL: out of
  * memory. */
 const int64_t *volumes_groups(const struct pod *p, struct arena *arena, size_t *ret_n);
-/* The name by which Kubernetes' kubelet files a volume: for a claim that of its PersistentVolume.
- * `name` ends with a NUL; the result is borrowed from it or from the pod's supplies. */
+/* The directory name that Kubernetes' kubelet uses for a volume: for a claim, the name of its
+ * PersistentVolume. `name` must end with a NUL. The result borrows from it or from the pod's
+ * references. */
 const char *volumes_disk_name(struct pod *p, struct kvs_view name);
-/* What a hostPath says of its path holds, or is made to. Errors likewise. */
+/* Checks a hostPath against its type, and creates it if the type says so. Errors as
+ * volumes_prepare. */
 KVS_MUST_USE int volumes_check_host(yyjson_mut_val *host, struct kvs_error *error);
 
-/* What a container has mounted. `variables` are its environment. Errors likewise. */
+/* Adds a container's mounts and devices to `to`. `variables` is its environment. Errors as
+ * volumes_prepare. */
 KVS_MUST_USE int mounts_configure(struct pod *p,
                                   yyjson_mut_val *container,
                                   unsigned attempt,
@@ -270,37 +273,38 @@ KVS_MUST_USE int mounts_configure(struct pod *p,
 
 /* --- message.c -------------------------------------------------------------------------------- */
 
-/* Appends why the runtime says that a container has ended, and its last word. */
+/* Appends the runtime's message about a container's exit, and the container's termination
+ * message. */
 void message_read(const struct pod *p,
                   int container,
                   const Cri__ContainerStatus *c,
                   struct buf *to);
 
-/* --- cgroups.c: what a pod may use -------------------------------------------------------------
- */
+/* --- cgroups.c: resource limits --------------------------------------------------------------- */
 
-/* Limits all pods together, and their QoS classes. After capacity_open. */
+/* Limits all pods together, and the QoS classes. Call after capacity_open. */
 void cgroups_open(struct kubelet *k);
 void cgroups_close(struct kubelet *k);
 
-/* `why` NULL: the pod may start. */
+/* `why` is NULL if the pod may start. */
 typedef void cgroups_done_fn(void *ctx, const char *why);
 
-/* Makes the pod's cgroup, with its limits. `done` comes once, maybe at once. */
+/* Creates the pod's cgroup and sets its limits. `done` is called once, possibly before this
+ * returns. */
 void cgroups_prepare(struct pod *p, cgroups_done_fn *done, void *ctx);
-/* The same for a running pod that an earlier kubelet has started. */
+/* Does the same for a running pod that an earlier kubelet started. */
 void cgroups_adopt(struct pod *p);
 void cgroups_clean(struct kubelet *k, const char *uid);
-/* What is left of the memory limit of all pods together; INT64_MAX if there is none. */
+/* The memory left under the limit of all pods together; INT64_MAX if there is no limit. */
 int64_t cgroups_available_bytes(const struct kubelet *k);
-/* How many processes and threads a pod has; 0 if that cannot be told. */
+/* The number of a pod's processes and threads; 0 if unknown. */
 uint64_t cgroups_processes(const struct pod *p);
 
-/* --- pods.c: which pods there are ------------------------------------------------------------- */
+/* --- pods.c: the set of pods ------------------------------------------------------------------ */
 
 KVS_MUST_USE int pods_open(struct kubelet *k);
 void pods_close(struct kubelet *k);
-/* Each does what is due: something has come that they may have waited for. */
+/* Steps all pods. Call after a change that they may be waiting for. */
 void pods_step(struct kubelet *k);
 struct pod *pods_find(struct kubelet *k, const char *namespace, const char *name, const char *uid);
 
@@ -323,18 +327,18 @@ void static_find_uid(const struct kubelet *k,
                      const char *prefix,
                      char uid[STATIC_UID_BYTES]);
 
-/* --- supervised.c: static pods whose processes others run ------------------------------------- */
+/* --- supervised.c: static pods whose processes a supervisor runs ------------------------------ */
 
-/* Reads from the pod whether it is one. */
+/* Detects a supervised pod by its annotations. */
 void supervised_init(struct pod *p);
-/* Looks at the process, in place of the runtime. */
+/* Polls the supervised process instead of the runtime. */
 void supervised_look(struct pod *p);
 
-/* --- runtime.c: what there is in the runtime -------------------------------------------------- */
+/* --- runtime.c: polling the runtime ----------------------------------------------------------- */
 
 KVS_MUST_USE int runtime_open(struct kubelet *k, struct kvs_error *error);
 void runtime_close(struct kubelet *k);
-/* Looks now, not only when the second is over. */
+/* Polls as soon as possible, without waiting for the interval. */
 void runtime_look(struct kubelet *k);
 
 /* --- registries.c ----------------------------------------------------------------------------- */
@@ -343,34 +347,34 @@ void runtime_look(struct kubelet *k);
  * `arena`. NULL: there are none. */
 yyjson_mut_val *registries_read(const struct kubelet *k, struct arena *arena);
 
-/* --- rotation.c: the containers' output on disk ----------------------------------------------- */
+/* --- rotation.c: container logs on disk ------------------------------------------------------- */
 
 void rotation_open(struct kubelet *k);
 void rotation_close(struct kubelet *k);
-/* The log of one run of a container. */
+/* The log file of one attempt of a container. */
 void rotation_path(const struct pod *p,
                    const char *container,
                    unsigned attempt,
                    char path[PATH_BYTES]);
-/* The container begins to run: collectors of logs find its log by a link. */
+/* Creates the link that log collectors use. Call when the container starts. */
 void rotation_link(const struct pod *p, int container, unsigned attempt, const char *id);
-/* The log of a container that is removed. */
+/* Removes the log of one attempt, with its rotated parts. */
 void rotation_remove(const struct pod *p, const char *container, unsigned attempt);
 
-/* --- images.c: those that nobody uses --------------------------------------------------------- */
+/* --- images.c: image garbage collection ------------------------------------------------------- */
 
 void images_open(struct kubelet *k);
 void images_close(struct kubelet *k);
-/* Removes all of them, and what is left of containers whose pods are over. `done` comes once,
- * later, unless the kubelet stops. */
+/* Removes all unused images, and the containers of terminated pods. `done` is called once, later,
+ * unless the kubelet stops. */
 void images_reclaim(struct kubelet *k, void (*done)(struct kubelet *k));
 
-/* --- eviction.c: when memory, disk or processes run short ------------------------------------- */
+/* --- eviction.c: node-pressure eviction ------------------------------------------------------- */
 
 void eviction_open(struct kubelet *k);
 void eviction_close(struct kubelet *k);
 
-/* --- shutdown.c: pods end before their machine does ------------------------------------------- */
+/* --- shutdown.c: graceful node shutdown ------------------------------------------------------- */
 
 void shutdown_open(struct kubelet *k);
 void shutdown_close(struct kubelet *k);
@@ -379,63 +383,63 @@ void shutdown_close(struct kubelet *k);
 
 typedef void stats_done_fn(struct kubelet *k, const struct kubelet_node_usage *node);
 
-/* Measures the node and its pods, disks and all. `done` comes once, later; with NULL if that was
- * not possible. */
+/* Collects the usage of the node and its pods, including disks. `done` is called once, later; with
+ * NULL after a failure. */
 void stats_collect(struct kubelet *k, stats_done_fn *done);
 
-/* --- node.c: the node as the API server sees it ----------------------------------------------- */
+/* --- node.c: the Node object and its lease ---------------------------------------------------- */
 
 KVS_MUST_USE int node_open(struct kubelet *k);
 void node_close(struct kubelet *k);
-/* Its status is told now, not when it is due. */
+/* Reports the status now instead of at the next interval. */
 void node_report_soon(struct kubelet *k);
-/* Of what it runs short now: bits of enum kubelet_pressure. */
+/* Sets the pressure conditions: bits of enum kubelet_pressure. */
 void node_set_pressures(struct kubelet *k, unsigned pressures);
-/* The API server's object of it. */
+/* Stores the latest Node object. */
 void node_see(struct kubelet *k, struct kvs_view json);
 void node_event(struct kubelet *k, bool warning, const char *reason, const char *message);
 
-/* --- capacity.c: what it has for pods --------------------------------------------------------- */
+/* --- capacity.c: capacity and allocatable resources ------------------------------------------- */
 
-/* KVS_E_INVALID, in words in `error`: more is reserved than there is; KVS_E_NOMEM. */
+/* KVS_E_INVALID if the reservations exceed the capacity; sets `error`. KVS_E_NOMEM. */
 KVS_MUST_USE int capacity_open(struct kubelet *k, struct kvs_error *error);
 void capacity_close(struct kubelet *k);
 
-/* --- serve.c: 10248 and 10250 ----------------------------------------------------------------- */
+/* --- serve.c: ports 10248 and 10250 ----------------------------------------------------------- */
 
 KVS_MUST_USE int serve_open(struct kubelet *k, struct kvs_error *error);
 void serve_close(struct kubelet *k);
 
-/* --- the whole -------------------------------------------------------------------------------- */
+/* --- state ------------------------------------------------------------------------------------ */
 
 struct node_state {
     struct machine machine;
     char uid[40];
     char runtime_name[32]; /* "containerd" */
     char runtime_version[64];
-    char not_ready[512]; /* why; "": it is ready */
+    char not_ready[512]; /* the reason; "": ready */
     int64_t began_ms;
     int64_t ready_since_ms;
     unsigned pressures;                           /* bits of enum kubelet_pressure */
-    int64_t pressure_since_ms[KUBELET_PRESSURES]; /* when each became what it is */
+    int64_t pressure_since_ms[KUBELET_PRESSURES]; /* last transition of each */
     bool was_ready;
     bool was_ever_ready;
-    bool asked; /* the runtime has said how it is */
+    bool asked; /* the runtime has been polled at least once */
     bool registered;
     bool reporting;
-    bool report_again;    /* something has changed meanwhile that others wait for */
+    bool report_again;    /* the status changed during a report */
     uint64_t reported_ms; /* on the loop's clock */
-    uint64_t reported;    /* a hash of what was told last */
+    uint64_t reported;    /* hash of the last reported status */
     uint64_t reporting_hash;
-    struct buf images;      /* JSON of the status' images */
-    yyjson_mut_doc *object; /* as the API server has it, or as it will be registered */
-    struct arena arena;     /* of the amounts */
+    struct buf images;      /* status.images, as JSON */
+    yyjson_mut_doc *object; /* the latest Node, or the one to be registered */
+    struct arena arena;     /* for the amounts */
     struct kube_amounts capacity;
     struct kube_amounts allocatable_amounts;
     yyjson_mut_doc *allocatable; /* the same, for the downward API */
     bool leasing;
     bool lease_exists;
-    uint64_t lease_revision; /* 0: to be read or made */
+    uint64_t lease_revision; /* 0: the lease must be read or created */
     struct loop_timer report_timer;
     struct loop_timer lease_timer;
     struct kube_reflect *watch;
@@ -445,7 +449,7 @@ struct node_state {
 struct identity_state {
     char node[254];       /* NAME */
     char user[272];       /* "system:node:NAME" */
-    const char *names[2]; /* that port 10250 is reached by */
+    const char *names[2]; /* for the serving certificate */
     char dir[PATH_BYTES];
     struct certificate client;
     struct certificate server;
@@ -456,31 +460,31 @@ struct runtime_state {
     struct loop_timer timer;
     bool looking;
     bool again;
-    uint64_t swept_ms; /* when volumes_sweep has been; 0: not yet */
-    bool removing;     /* a sandbox that is nobody's */
+    uint64_t swept_ms; /* time of the last volumes_sweep; 0: none yet */
+    bool removing;     /* a leftover is being stopped or removed */
     struct retries retries;
-    bool failing; /* the last look got no answer */
+    bool failing; /* the last poll failed */
     uint64_t began_ms;
 };
 
-/* What the API server has said of those who ask on port 10250. */
+/* Cached reviews of requests to port 10250. */
 struct access_state {
-    struct kube_answer_cache users;  /* of tokens */
-    struct kube_answer_cache rights; /* of reviews */
+    struct kube_answer_cache users;  /* by token */
+    struct kube_answer_cache rights; /* by SubjectAccessReview */
 };
 
 struct images_state {
     struct kubelet_images known;
     struct loop_timer timer;
     struct kubelet_image *removing;
-    int64_t now_ms; /* of the last look */
+    int64_t now_ms; /* time of the last pass */
     uint64_t excess_bytes;
     uint64_t freed_bytes;
     bool busy;
-    bool all; /* who waits wants all unused ones to go */
+    bool all; /* this pass removes all unused images */
     void (*reclaimed)(struct kubelet *k);
-    struct arena arena; /* for what follows, between two answers */
-    const char **used;  /* by containers */
+    struct arena arena; /* for `used`, between two responses */
+    const char **used;  /* names of images that containers use */
     size_t n_used;
 };
 
@@ -488,21 +492,21 @@ struct eviction_state {
     struct loop_timer timer;
     struct kubelet_eviction known;
     struct kubelet_observation observed[KUBELET_SIGNAL_COUNT];
-    const struct kubelet_threshold *threshold; /* that something is being done about; NULL: none */
-    bool reclaimed;                            /* unused images have gone for it */
-    bool stuck;                                /* nothing is left to be done, and that was told */
-    char image_path[PATH_BYTES];               /* of the runtime's; "": not known yet */
+    const struct kubelet_threshold *threshold; /* being acted on; NULL: none */
+    bool reclaimed;                            /* unused images were removed for it */
+    bool stuck;                                /* no pod can be evicted; logged already */
+    char image_path[PATH_BYTES];               /* the runtime's image store; "": unknown */
 };
 
 struct cgroups_state {
     struct kubelet_resources all; /* the limits of all pods together; capacity.c */
-    int64_t burstable_shares;     /* as they were queued last */
-    struct list changes;          /* the first is under way */
+    int64_t burstable_shares;     /* the last queued value */
+    struct list changes;          /* the first is running */
     struct loop_timer timer;
 };
 
 struct shutdown_state {
-    struct logind *logind; /* NULL: nobody asked for it */
+    struct logind *logind; /* NULL: graceful shutdown is off */
     struct loop_timer timer;
     struct kubelet_shutdown now;
 };
@@ -514,7 +518,7 @@ struct measures_state {
     struct metrics_family relists;
     struct metrics_family intervals;
     struct metrics_family evictions;
-    uint64_t relist_ns; /* when the last one began; 0: none has */
+    uint64_t relist_ns; /* start of the last poll; 0: none yet */
 };
 
 struct kubelet {
@@ -523,18 +527,18 @@ struct kubelet {
     struct loop *loop;
     struct log *log;
     struct kube_client *client;
-    struct kube_https *https; /* the watches' own connection */
+    struct kube_https *https; /* a separate connection for watches */
     struct control_events *events;
     struct cri *cri;
     struct rpc_server *server;
     struct access_state access;
-    struct kube_answer_cache measured; /* what was found when somebody asked for figures last */
-    unsigned n_working;                /* worker threads, whose answers need what is here */
-    unsigned n_removing;               /* those of them that delete files of pods */
-    unsigned n_removed;                /* how many have begun to, for unique names */
-    struct relay_set relays;           /* terminals and forwarded ports */
+    struct kube_answer_cache measured; /* recent measurements; stats.c */
+    unsigned n_working;                /* worker-thread jobs; see kubelet_end_work */
+    unsigned n_removing;               /* those that delete pod files */
+    unsigned n_removed;                /* counter for unique names */
+    struct relay_set relays;           /* exec, attach and port-forward streams */
     struct tls_context *tls;
-    struct tls_context *probe_tls; /* any certificate will do */
+    struct tls_context *probe_tls; /* accepts any certificate */
     struct node_state node;
     struct identity_state identity;
     struct runtime_state runtime;
@@ -545,10 +549,10 @@ struct kubelet {
     struct csi_state csi;
     struct measures_state measures;
     struct kube_keymap by_key;
-    struct list pods; /* all, also those that are leaving */
+    struct list pods; /* including those that are gone */
     struct kube_reflect *pod_watch;
     bool pods_loaded;
-    struct list handlers; /* probes and hooks that are running; handlers.c */
+    struct list handlers; /* running probes and hooks; handlers.c */
     struct list static_pods;
     struct loop_timer static_timer;
     struct loop_timer rotation_timer;
@@ -561,7 +565,7 @@ struct kubelet {
     bool services_loaded;
     struct kubelet_effects effects;
     bool stopping;
-    bool closed; /* ends with what is still under way */
+    bool closed; /* connections are closed; exit when idle */
     struct loop_timer end_timer;
 };
 

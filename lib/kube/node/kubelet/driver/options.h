@@ -11,8 +11,8 @@
 #include "kube/node/kubelet/thresholds.h"
 #include "flags/process_flags.h"
 
-/* What a KubeletConfiguration can say, and flags, too. Texts are borrowed from the arena or from
- * argv; lists have commas. */
+/* Settings from the KubeletConfiguration and from flags. Strings are borrowed from the arena or
+ * from argv. Lists are separated by commas. */
 struct kubelet_settings {
     struct arena arena;
     const char *cluster_dns;
@@ -25,79 +25,79 @@ struct kubelet_settings {
     const char *client_ca_file;
     const char *cert_file;
     const char *key_file;
-    bool rotate_certificates; /* the node's certificate is renewed in time */
-    bool server_bootstrap;    /* the cluster signs that of the port */
-    bool anonymous;           /* those who do not say who they are may ask, too */
+    bool rotate_certificates; /* renew the client certificate */
+    bool server_bootstrap;    /* the cluster signs the serving certificate */
+    bool anonymous;           /* accept requests without credentials */
     bool token_webhook;       /* tokens are reviewed by the API server */
-    bool always_allow;        /* whoever is known may do everything */
+    bool always_allow;        /* authorize every request */
     bool node_logs;           /* /logs/ serves /var/log */
-    uint32_t token_ms;        /* how long its answers hold: about tokens, */
-    uint32_t allowed_ms;      /* about what is allowed, */
-    uint32_t denied_ms;       /* and what is not */
+    uint32_t token_ms;        /* cache lifetimes: of token reviews, */
+    uint32_t allowed_ms;      /* of allowed requests, */
+    uint32_t denied_ms;       /* and of denied requests */
     const char *cgroup_root;
     const char *cgroup_driver;
-    bool cgroups_per_qos;     /* false: pods have no cgroup of the kubelet's */
-    bool enforce_allocatable; /* that of all pods leaves the reserves to others */
-    const char *static_pods;  /* folder; NULL: none */
+    bool cgroups_per_qos;     /* false: the kubelet creates no cgroups */
+    bool enforce_allocatable; /* the cgroup of all pods excludes the reservations */
+    const char *static_pods;  /* directory; NULL: none */
     const char *runtime_endpoint;
     unsigned max_pods;
     uint32_t lease_s;
-    uint32_t status_ms; /* between two looks at the node */
-    uint32_t report_ms; /* between two reports if nothing has changed */
+    uint32_t status_ms; /* interval of node status checks */
+    uint32_t report_ms; /* interval of reports while the status is unchanged */
     uint32_t file_check_ms;
-    uint32_t sync_ms;  /* until volumes have what has changed in their objects */
-    int64_t log_bytes; /* a container's log is rotated when it is longer */
+    uint32_t sync_ms;  /* interval of volume refreshes */
+    int64_t log_bytes; /* size at which a container's log is rotated */
     unsigned log_files;
-    unsigned image_high_percent; /* images are removed when their disk is fuller */
-    unsigned image_low_percent;  /* until it is no fuller than this */
+    unsigned image_high_percent; /* disk usage that starts image garbage collection */
+    unsigned image_low_percent;  /* disk usage that ends it */
     uint32_t image_min_age_ms;
     const char *kube_reserved; /* "cpu=100m,memory=1Gi" */
     const char *system_reserved;
     struct kubelet_eviction_texts eviction;
-    struct kubelet_thresholds thresholds; /* what they say; settings_check */
-    uint32_t pressure_ms;                 /* for which a pressure is told after it has gone */
-    unsigned eviction_grace_s;            /* the most that a pod gets at a soft threshold */
+    struct kubelet_thresholds thresholds; /* parsed by settings_check */
+    uint32_t pressure_ms;                 /* a pressure is reported this long after it ends */
+    unsigned eviction_grace_s;            /* maximum grace period of a soft eviction */
     const char *unsafe_sysctls;           /* "kernel.msg*,net.core.somaxconn" */
-    const char *provider_id;              /* how a cloud names this machine */
-    unsigned pods_per_core;               /* 0: max_pods alone counts */
-    unsigned status_images;               /* that the node's status lists */
-    int64_t pids_max;                     /* of a pod; 0: no limit */
-    bool cpu_quota;                       /* limits of CPUs are enforced, */
-    uint32_t cpu_period_ms;               /* over this time */
-    bool seccomp_default;                 /* the runtime's profile for who asks for none */
+    const char *provider_id;              /* the cloud's ID of this machine */
+    unsigned pods_per_core;               /* 0: only max_pods applies */
+    unsigned status_images;               /* maximum number in the node's status */
+    int64_t pids_max;                     /* per pod; 0: no limit */
+    bool cpu_quota;                       /* enforce CPU limits */
+    uint32_t cpu_period_ms;               /* the CFS period */
+    bool seccomp_default;                 /* RuntimeDefault if a pod sets no profile */
     bool register_node;
-    bool protect_kernel; /* these three: host.h */
+    bool protect_kernel; /* these three: server/kubelet/host.h */
     bool fail_swap_on;
     bool fail_cgroup_v1;
     bool util_chains;
     unsigned event_qps;                       /* 0: no limit */
     unsigned event_burst;                     /* 0: the default */
     int64_t oom_score;                        /* of the kubelet itself; LIMITS_OOM_KEEP */
-    unsigned max_open_files;                  /* likewise; 0: as many as it may have */
-    uint32_t log_check_ms;                    /* between two looks at the size of logs */
+    unsigned max_open_files;                  /* of the kubelet itself; 0: the hard limit */
+    uint32_t log_check_ms;                    /* interval of log size checks */
     const char *file_gates;                   /* "A=true,B=false" */
-    const char *flag_gates;                   /* likewise, and they win */
+    const char *flag_gates;                   /* these override file_gates */
     struct process_flags process;             /* logging and TLS; settings_check */
-    struct kubelet_shutdown_periods shutdown; /* 0: pods end with the machine */
+    struct kubelet_shutdown_periods shutdown; /* 0: no graceful shutdown */
 };
 
-/* What only the command line can say. */
+/* Options that only the command line can set. */
 struct kubelet_options {
     const char *kubeconfig;
-    const char *bootstrap_kubeconfig; /* NULL: the node has an identity */
+    const char *bootstrap_kubeconfig; /* NULL: no TLS bootstrapping */
     const char *cert_dir;             /* NULL: ROOT_DIR/pki */
     const char *config;
     const char *hostname;
     const char *node_ip;
     const char *root_dir;
-    const char *log_dir;       /* of the containers' output */
+    const char *log_dir;       /* for container logs */
     const char *sandbox_image; /* never removed */
     const char *labels;        /* "a=b,c=d" */
     const char *taints;        /* "key=value:NoSchedule,..." */
     const char *authorization_mode;
-    const char *fail_swap_on;   /* "true"; may be a word of its own */
-    const char *cloud_provider; /* "external": another program completes the node */
-    bool check;                 /* the configuration, and no more */
+    const char *fail_swap_on;   /* a string, so "--fail-swap-on true" works */
+    const char *cloud_provider; /* "external": a cloud controller initializes the node */
+    bool check;                 /* check the configuration and exit */
     bool version;
     struct kubelet_settings settings;
     /* Appends the body of /configz. KVS_E_NOMEM. */

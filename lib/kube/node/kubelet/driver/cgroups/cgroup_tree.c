@@ -22,7 +22,7 @@ static int version(void)
     return access(CGROUPS "/cgroup.controllers", F_OK) == 0 ? 2 : 1;
 }
 
-/* `name` "": the directory. */
+/* If `name` is "", the result is the directory. */
 static void
 locate(const char *controller, const char *path, const char *name, char to[FILE_PATH_BYTES])
 {
@@ -52,8 +52,9 @@ static int write_value(const char *file, const char *value)
     return err;
 }
 
-/* In version 2 each parent has to hand the controller down. If one cannot, the controller's files
- * are missing, which the caller notices; likewise for a hierarchy that version 1 lacks. */
+/* In cgroup v2 each parent must enable the controller for its children. If one cannot, the
+ * controller's files are missing, and the caller notices. The same holds for a hierarchy that v1
+ * lacks. */
 static int make_all(const char *controller, const char *path, struct kvs_error *error)
 {
     char file[FILE_PATH_BYTES];
@@ -102,7 +103,8 @@ set_limit(const char *path, const struct kubelet_cgroup_file *limit, struct kvs_
     return 0;
 }
 
-/* The files are written under systemd, too: it rounds, and it does not report what has failed. */
+/* The files are written with the systemd driver too: systemd rounds values and does not report
+ * failures. */
 int cgroup_tree_apply(const char *path,
                       bool systemd,
                       const struct kubelet_resources *limits,
@@ -128,7 +130,7 @@ int cgroup_tree_apply(const char *path,
 
 /* --- removal ---------------------------------------------------------------------------------- */
 
-/* The runtime has made it in every hierarchy, and has removed what was below. */
+/* The runtime created the cgroup in every hierarchy, and has already removed its children. */
 static void remove_everywhere(const char *path)
 {
     DIR *top = version() == 1 ? opendir(CGROUPS) : NULL;
@@ -208,7 +210,7 @@ static void read_file(void *path, const char *controller, const char *name, stru
     (void)folder_read(file, STAT_BYTES, to);
 }
 
-/* Each runtime names a container's cgroup in its own way, so the pod's is searched. */
+/* Runtimes name container cgroups differently, so this searches the pod's cgroup for them. */
 void cgroup_tree_measure(struct kubelet_pod_usage *pod)
 {
     char folder[FILE_PATH_BYTES];

@@ -1,6 +1,7 @@
-/* The cgroups around all pods, around each QoS class and around each pod. The runtime makes those
- * of the containers below them. Changes wait in a queue for a worker thread, one at a time and in
- * order: systemd may be slow, and a static pod's cgroup is removed and made under the same name. */
+/* The cgroups of all pods together, of each QoS class and of each pod. The runtime creates
+ * container cgroups below them. Changes are queued and run on a worker thread, one at a time and in
+ * order: systemd may be slow, and a static pod's cgroup is removed and recreated under the same
+ * name. */
 #include <stdio.h>
 #include <string.h>
 
@@ -35,8 +36,8 @@ static bool is_systemd(const struct kubelet *k)
     return strcmp(k->settings.cgroup_driver, "systemd") == 0;
 }
 
-/* `uid` "": of the class; KUBELET_GUARANTEED is then that of all pods. "" if it has no valid name.
- */
+/* With `uid` "", the path of the class; KUBELET_GUARANTEED then means all pods. The result is "" if
+ * there is no valid name. */
 static void
 path_of(const struct kubelet *k, enum kubelet_qos class, const char *uid, char ret[PATH_BYTES])
 {
@@ -99,7 +100,7 @@ static void queue(struct kubelet *k, enum kubelet_qos class, const char *uid, st
     struct change *c = kvs_malloc(sizeof *c);
     bool is_idle = list_empty(&k->cgroups.changes);
 
-    kvs_assert(c != NULL); /* a pod would wait for ever */
+    kvs_assert(c != NULL); /* the pod would wait forever */
     *c = change;
     c->kubelet = k;
     c->systemd = is_systemd(k);
@@ -112,7 +113,7 @@ static void queue(struct kubelet *k, enum kubelet_qos class, const char *uid, st
     }
 }
 
-/* --- all pods, and their classes -------------------------------------------------------------- */
+/* --- all pods, and QoS classes ---------------------------------------------------------------- */
 
 static void shared_ended(struct change *c)
 {
@@ -126,7 +127,7 @@ static void shared_ended(struct change *c)
     }
 }
 
-/* Burstable pods together get the CPU weight that they request; BestEffort pods the least. */
+/* Burstable pods together get the CPU weight that they request. BestEffort pods get the minimum. */
 static int class_limits(struct kubelet *k, enum kubelet_qos class, struct kubelet_resources *ret)
 {
     const struct kubelet_machine machine = config_machine(k);
@@ -164,7 +165,7 @@ static void update_burstable(struct kubelet *k)
     }
 }
 
-/* Repeated, for what has failed or has been changed by others. */
+/* Runs periodically, to retry failures and to undo changes by other programs. */
 static void update_all(struct loop_timer *t)
 {
     struct kubelet *k = container_of(t, struct kubelet, cgroups.timer);
@@ -224,7 +225,7 @@ static void report_unenforced(struct pod *p)
     }
 }
 
-/* A pod starts without a controller that the machine lacks, but not if a limit is refused. */
+/* A pod starts if the machine lacks a controller, but not if the kernel rejects a limit. */
 static void pod_ended(struct change *c)
 {
     struct pod *p = c->pod;

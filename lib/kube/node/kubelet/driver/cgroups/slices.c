@@ -20,8 +20,8 @@ struct connection {
     int fd;
     uint32_t serial;
     struct buf in;
-    size_t taken;      /* bytes of `in` that the last message had */
-    char refusal[128]; /* the name of the error that answered the last call; "": none */
+    size_t taken;      /* length of the last message in `in` */
+    char refusal[128]; /* error name of the last reply; "": none */
     struct kvs_error *error;
 };
 
@@ -54,7 +54,7 @@ static bool receive(struct connection *c)
     return true;
 }
 
-/* `ret` is valid until the next one is read. */
+/* `ret` is valid until the next message is read. */
 static bool read_message(struct connection *c, struct bus_message *ret)
 {
     int len;
@@ -106,7 +106,7 @@ static void disconnect(struct connection *c)
     buf_fini(&c->in);
 }
 
-/* Sends the call and waits for its answer. */
+/* Sends the call and waits for its reply. */
 static bool call(struct connection *c, struct bus_call request)
 {
     struct bus_message m = {0};
@@ -131,7 +131,7 @@ static bool call(struct connection *c, struct bus_call request)
     return ok;
 }
 
-/* systemd sends its signals to all who are connected to this socket. */
+/* systemd sends its signals to every client of this socket. */
 static bool await_job(struct connection *c, const char *unit)
 {
     struct kvs_view name;
@@ -148,8 +148,9 @@ static bool await_job(struct connection *c, const char *unit)
 
 /* --- units ------------------------------------------------------------------------------------ */
 
-/* systemd writes them to the cgroup again at each reload. DefaultDependencies comes last, since it
- * can be set only at creation; with it systemd would stop pods before the kubelet can. */
+/* systemd writes these to the cgroup again at each reload. DefaultDependencies comes last because
+ * it can be set only at creation. If it were true, systemd would stop pods before the kubelet
+ * can. */
 static size_t properties_of(const struct kubelet_resources *r, int version, struct bus_property *to)
 {
     size_t n = 0;
@@ -161,7 +162,7 @@ static size_t properties_of(const struct kubelet_resources *r, int version, stru
                   ? (struct bus_property){"CPUShares", 't', r->cpu_shares}
                   : (struct bus_property){"CPUWeight", 't', kubelet_cpu_weight(r->cpu_shares)};
     if (r->cpu_quota_us > 0) {
-        /* It keeps whole percents of a CPU. */
+        /* systemd stores whole percents of a CPU. */
         int64_t percent = (r->cpu_quota_us * 100 + r->cpu_period_us - 1) / r->cpu_period_us;
 
         to[n++] = (struct bus_property){"CPUQuotaPerSecUSec", 't', percent * 10000};

@@ -1,5 +1,4 @@
-/* Volumes that have become larger under a pod that runs. Whoever has resized one says in the claim
- * that its file system has to follow:
+/* Online expansion of volumes. The resizer marks the claim when the file system must be expanded:
  *
  *   claim: FileSystemResizePending --> size of the PersistentVolume --> secret
  *     --> NodeExpandVolume --> claim: its new size */
@@ -18,8 +17,8 @@ struct growth {
     struct pod *pod;
     struct arena arena;
     yyjson_alc alc;
-    yyjson_mut_doc *doc; /* in the arena; of all objects below */
-    size_t next;         /* of the pod's volumes */
+    yyjson_mut_doc *doc; /* in the arena; owns the objects below */
+    size_t next;         /* index into the pod's volumes */
     yyjson_mut_val *volume;
     yyjson_mut_val *claim;
     yyjson_mut_val *bound;
@@ -38,7 +37,7 @@ static void growth_end(struct growth *g)
     arena_fini(&g->arena);
     kvs_free(g);
     pod_release(p);
-    pod_step(p); /* it may have waited for this to go */
+    pod_step(p); /* its removal may be waiting for this */
 }
 
 static void get(struct growth *g,
@@ -60,7 +59,7 @@ static void get(struct growth *g,
     api_send(g->pod->kubelet, "GET", NULL, &path, &body, answer, g);
 }
 
-/* NULL: it could not be had; the next look tries again. */
+/* NULL if the request failed. The next refresh retries. */
 static yyjson_mut_val *take(struct growth *g, const struct kube_call *call)
 {
     const struct kube_json_limits limits = {SIZE_MAX, KUBE_JSON_DEPTH_MAX};
@@ -167,7 +166,7 @@ static void secret_known(void *ctx, const struct kube_call *call)
     }
 }
 
-/* As it is now: what the pod began with was smaller. */
+/* The volume is fetched again because the cached one has the old size. */
 static void bound_known(void *ctx, const struct kube_call *call)
 {
     struct growth *g = ctx;
@@ -258,7 +257,7 @@ void csi_grow(struct pod *p)
     struct growth *g = !p->growing && has_driven(p) ? kvs_calloc(1, sizeof *g) : NULL;
 
     if (g == NULL) {
-        return; /* it is looked at again */
+        return; /* retried at the next refresh */
     }
     arena_init(&g->arena, 0);
     g->alc = kube_json_arena(&g->arena);

@@ -1,11 +1,11 @@
-/* Mounts the volumes that a pod has of CSI drivers, one after the other. For each:
+/* Mounts a pod's CSI volumes, one at a time. The steps for each volume:
  *
- *   CSIDriver --> vol_data.json --> in use, attached --> secrets, tokens --> its turn -->
- *   NodeStageVolume --> NodePublishVolume --> the pod's group --> vol_data.json: done
+ *   CSIDriver --> vol_data.json --> in use, attached --> secrets, tokens --> wait for turn -->
+ *   NodeStageVolume --> NodePublishVolume --> fsGroup --> vol_data.json: done
  *
- * A step does its part at once (true), or begins it and goes on when that is done. What fails ends
- * all; the worker tries again, and skips what is done by then. A mount alone proves nothing:
- * drivers mount first and fill or resize the volume afterwards. */
+ * A step returns true if it completed synchronously. Otherwise its callback continues. A failure
+ * ends the whole operation; the worker retries, and completed volumes are skipped. A mount alone
+ * does not prove completion: drivers mount first, then fill or resize the volume. */
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
@@ -23,20 +23,20 @@
 enum { N_STEPS = 12, ATTACH_MS = 2 * 60 * 1000, WHY_BYTES = 1024, NOT_FOUND = 404, TOKEN_S = 3600 };
 
 struct csi_mounts {
-    struct list node; /* of k->csi.mounts */
+    struct list node; /* in k->csi.mounts */
     struct kubelet *kubelet;
     struct pod *pod;
     csi_mounted_fn *done;
     void *ctx;
     struct loop_task begin;
-    struct loop_timer late; /* what is to be attached has to be in time */
+    struct loop_timer late; /* timeout of the wait for an attachment */
     struct arena arena;
     yyjson_alc alc;
-    struct kube_edit edit;  /* of a document in the arena: the objects outlive their answers */
+    struct kube_edit edit;  /* in the arena, so that objects outlive their responses */
     yyjson_mut_val *object; /* the pod */
-    bool again;             /* what is mounted is published anew, if its driver wants that */
-    int64_t group;          /* -1: none */
-    size_t next;            /* of the pod's volumes */
+    bool again;             /* republish mounted volumes if their driver requires it */
+    int64_t group;          /* fsGroup; -1: none */
+    size_t next;            /* index into the pod's volumes */
     unsigned step;
     /* The volume that is being mounted. */
     struct csi_turn turn;
@@ -47,14 +47,14 @@ struct csi_mounts {
     struct csi_pairs publish_secrets;
     yyjson_mut_val *tokens; /* by audience */
     size_t n_tokens;
-    bool awaits; /* to be attached */
+    bool awaits; /* waiting for the attachment */
     char stage[PATH_BYTES];
     char target[PATH_BYTES];
 };
 
 static void go(struct csi_mounts *m);
 
-/* --- the end ---------------------------------------------------------------------------------- */
+/* --- completion ------------------------------------------------------------------------------- */
 
 static void mounts_end(struct csi_mounts *m, const char *why)
 {
@@ -70,7 +70,7 @@ static void mounts_end(struct csi_mounts *m, const char *why)
     kvs_free(m);
 }
 
-/* `what` as Kubernetes calls the part: "MountVolume.SetUp". */
+/* `what` is Kubernetes' name of the operation, such as "MountVolume.SetUp". */
 static void KVS_PRINTF(3, 4)
     mounts_fail(struct csi_mounts *m, const char *what, const char *format, ...)
 {
@@ -117,7 +117,7 @@ static void KVS_PRINTF(3, 4)
     api_send(m->kubelet, "GET", NULL, &path, &body, answer, m);
 }
 
-/* NULL: it could not be had; all has ended then. */
+/* NULL after a failure; `m` has then been freed. */
 static yyjson_mut_val *take(struct csi_mounts *m, const struct kube_call *call, const char *what)
 {
     const struct kube_json_limits limits = {SIZE_MAX, KUBE_JSON_DEPTH_MAX};
@@ -170,7 +170,7 @@ static bool step_driver(struct csi_mounts *m)
     return false;
 }
 
-/* NULL: it is not there, and all has ended. */
+/* NULL if the driver is not registered; `m` has then been freed. */
 static struct plugin *driver_of(struct csi_mounts *m, const char *what)
 {
     struct plugin *p = plugins_find(m->kubelet, m->source.driver);
@@ -184,7 +184,7 @@ static struct plugin *driver_of(struct csi_mounts *m, const char *what)
     return p;
 }
 
-/* False: all has ended. */
+/* False after a failure; `m` has then been freed. */
 static bool note_published(struct csi_mounts *m, bool pending)
 {
     struct kvs_error error = {0};
@@ -209,9 +209,10 @@ static bool step_done(struct csi_mounts *m)
     return m->again || note_published(m, false);
 }
 
-/* --- attached --------------------------------------------------------------------------------- */
+/* --- attachment ------------------------------------------------------------------------------- */
 
-/* The status' list has this volume; `member` names those of objects, NULL: texts. */
+/* True if `list` in the node's status has this volume. `member` is the key that holds an item's
+ * name, or NULL for a list of strings. */
 static bool lists(const struct csi_mounts *m, const char *list, const char *member)
 {
     yyjson_mut_val *node = yyjson_mut_doc_get_root(m->kubelet->node.object);
@@ -245,7 +246,7 @@ static void attached_late(struct loop_timer *t)
     mounts_end(m, text);
 }
 
-/* First the controller has to know that the volume is in use: it does not detach it then. */
+/* The volume must be in volumesInUse first, so that the controller does not detach it. */
 static bool step_attached(struct csi_mounts *m)
 {
     if (!m->driver.attaches || m->source.spec == NULL) {
@@ -367,7 +368,7 @@ static void publish_secret_known(void *ctx, const struct kube_call *call)
     secret_known(ctx, call, &((struct csi_mounts *)ctx)->publish_secrets);
 }
 
-/* That of a volume which lives with its pod is in the pod's namespace, whatever it says. */
+/* The secret of an inline volume is always in the pod's namespace. */
 static bool ask_secret(struct csi_mounts *m, const char *member, api_answer_fn *answer)
 {
     yyjson_mut_val *ref = kube_json_get(m->source.source, member);
@@ -566,7 +567,7 @@ static bool step_publish(struct csi_mounts *m)
     return false;
 }
 
-/* --- the pod's group -------------------------------------------------------------------------- */
+/* --- fsGroup ---------------------------------------------------------------------------------- */
 
 static void owned(void *ctx)
 {
@@ -586,14 +587,14 @@ static bool step_own(struct csi_mounts *m)
     return false;
 }
 
-/* --- one volume after the other --------------------------------------------------------------- */
+/* --- the sequence of steps -------------------------------------------------------------------- */
 
 static bool (*const steps[N_STEPS])(struct csi_mounts *m) = {
     step_driver, step_note, step_attached, step_attachment, step_stage_secret, step_publish_secret,
     step_tokens, step_turn, step_stage,    step_publish,    step_own,          step_done,
 };
 
-/* The volume that the pod claims, as it was found when its link was made; NULL: none. */
+/* The PersistentVolume of a claim, as cached when the claim was linked; NULL if there is none. */
 static yyjson_mut_val *bound_of(struct csi_mounts *m, yyjson_mut_val *volume)
 {
     yyjson_mut_val *bound = claims_is(volume) ? claims_bound(m->pod, volume) : NULL;
@@ -634,7 +635,7 @@ static void next_begin(struct csi_mounts *m)
     m->awaits = false;
 }
 
-/* Its volumes are being unmounted, or soon will be. */
+/* True if the pod's volumes are being unmounted, or soon will be. */
 static bool is_ending(const struct pod *p)
 {
     return p->gone || p->worker->deleting || p->worker->over;
@@ -684,7 +685,7 @@ static void mounts_begin(struct pod *p, bool again, csi_mounted_fn *done, void *
         kube_json_get(kube_json_get(pod_object(p), "spec"), "securityContext");
     struct csi_mounts *m = kvs_calloc(1, sizeof *m);
 
-    kvs_assert(m != NULL); /* the pod would wait for ever */
+    kvs_assert(m != NULL); /* the pod would wait forever */
     m->kubelet = p->kubelet;
     m->pod = p;
     m->again = again;
@@ -717,7 +718,7 @@ static void published_again(void *ctx, const char *why)
     }
     p->publishing = false;
     pod_release(p);
-    pod_step(p); /* it may have waited for this to go */
+    pod_step(p); /* its removal may be waiting for this */
 }
 
 void csi_publish_again(struct pod *p)

@@ -1,4 +1,4 @@
-/* Tells the API server which storage drivers the node has. One change at a time:
+/* Syncs the node's CSI drivers to the API server. One sync runs at a time:
  *
  *   begin --> PATCH Node --> GET CSINode --> POST or PUT --> end
  *     ^        (only what has changed)                        |
@@ -18,9 +18,9 @@ enum { RETRY_MS = 1000, NOT_FOUND = 404, CONFLICT = 409 };
 
 static void sync_begin(struct kubelet *k);
 
-/* --- what there is ---------------------------------------------------------------------------- */
+/* --- drivers ---------------------------------------------------------------------------------- */
 
-/* A driver that has gone may be there again, on another socket. */
+/* A driver that unregistered may have registered again on another socket. */
 static bool is_replaced(const struct kubelet *k, const struct plugin *gone)
 {
     LIST_FOREACH(it, &k->csi.plugins)
@@ -61,7 +61,7 @@ static struct csi_member *collect(const struct kubelet *k, struct arena *arena, 
     return members;
 }
 
-/* --- the end ---------------------------------------------------------------------------------- */
+/* --- completion ------------------------------------------------------------------------------- */
 
 static void sync_again(struct kubelet *k, uint64_t after_ms)
 {
@@ -78,7 +78,7 @@ static void sync_end(struct kubelet *k)
         return;
     }
     if (k->csi.again) {
-        sync_begin(k); /* what was told may be old */
+        sync_begin(k); /* the drivers changed meanwhile */
         return;
     }
     LIST_FOREACH_SAFE(it, after, &k->csi.plugins)
@@ -130,7 +130,7 @@ static yyjson_mut_val *new_csi_node(const struct kubelet *k, struct kube_edit *e
     return object;
 }
 
-/* `object` NULL: there is none yet. */
+/* `object` is NULL if the CSINode does not exist yet. */
 static void list_members(struct kubelet *k, struct kube_edit *e, yyjson_mut_val *object)
 {
     bool is_new = object == NULL;
@@ -159,8 +159,8 @@ static void list_members(struct kubelet *k, struct kube_edit *e, yyjson_mut_val 
     arena_fini(&arena);
 }
 
-/* It may be that of an earlier node of the same name, which the garbage collector is about to
- * remove. */
+/* The CSINode may belong to an earlier node of the same name, and be about to be garbage
+ * collected. */
 static bool is_ours(const struct kubelet *k, yyjson_mut_val *object)
 {
     yyjson_mut_val *owner = yyjson_mut_arr_get_first(kube_meta_owner_references(object));
@@ -223,7 +223,7 @@ static void node_patched(void *ctx, const struct kube_call *call)
     sync_again(k, RETRY_MS);
 }
 
-/* Its labels say where the node is, and drivers agree with them or are refused. */
+/* Refuses drivers whose topology conflicts with the node's labels. */
 static void refuse_conflicting(struct kubelet *k, yyjson_mut_val *node)
 {
     LIST_FOREACH(it, &k->csi.plugins)

@@ -1,5 +1,6 @@
-/* What is known of volumes on disk. The files are Kubernetes' own, so that either kubelet goes on
- * where the other has stopped; but those of devices, which Kubernetes keeps elsewhere. */
+/* The state of CSI volumes on disk. The files are the same as Kubernetes', so either kubelet can
+ * take over from the other. Block devices are the exception: Kubernetes keeps their files
+ * elsewhere. */
 #include <dirent.h>
 #include <errno.h>
 #include <limits.h>
@@ -45,7 +46,7 @@ void csi_stage_folder(const struct kubelet *k,
 
 /* --- mounts ----------------------------------------------------------------------------------- */
 
-/* A field of mountinfo, where \040 is a space. */
+/* Compares a field of mountinfo, in which \040 is a space, with `path`. */
 static bool is_point(const char *field, const char *path, bool below)
 {
     while (*path != '\0') {
@@ -62,7 +63,8 @@ static bool is_point(const char *field, const char *path, bool below)
     return *field == (below ? '/' : ' ');
 }
 
-/* As the kernel names it. Only folders around the mount are looked at: what is mounted may hang. */
+/* Returns the path as the kernel lists it. Only the parent is resolved, because accessing the mount
+ * may hang. */
 static bool resolve(const char *path, char real[PATH_MAX + 256])
 {
     const char *name = strrchr(path, '/');
@@ -99,7 +101,7 @@ bool csi_is_mounted(const char *path, bool below)
             field = field != NULL ? field + 1 : NULL;
         }
         found = begins && field != NULL && is_point(field, real, below);
-        begins = strchr(line, '\n') != NULL; /* the rest of a long line is none */
+        begins = strchr(line, '\n') != NULL; /* skip the rest of a long line */
     }
     (void)fclose(mounts);
     return found;
@@ -168,7 +170,7 @@ int csi_note_write(const struct kubelet *k,
     return err;
 }
 
-/* NULL: there is none that could be read. */
+/* NULL if the note is missing or unreadable. */
 static struct csi_note *read_note(const char *folder, struct arena *arena)
 {
     const struct kube_json_limits limits = kube_json_limits_default();

@@ -1,9 +1,9 @@
-/* Unmounts what drivers have mounted for a pod that has ended:
+/* Unmounts the CSI volumes of a terminated pod, one at a time:
  *
- *   vol_data.json --> its turn --> NodeUnpublishVolume --> no other pod has it: NodeUnstageVolume
- *     --> the folders go --> the next one
+ *   vol_data.json --> wait for turn --> NodeUnpublishVolume --> if no other pod uses it:
+ *     NodeUnstageVolume --> remove the directories
  *
- * The file goes last, so that whatever is interrupted is done again: drivers do not mind. */
+ * The note is removed last, so interrupted work is repeated. The calls are idempotent. */
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -16,21 +16,21 @@
 enum { RETRY_MS = 1000, RETRY_DOUBLINGS = 6 };
 
 struct csi_release {
-    struct list node; /* of k->csi.releases */
+    struct list node; /* in k->csi.releases */
     struct kubelet *kubelet;
     char uid[40];
-    struct arena arena; /* of the note */
+    struct arena arena; /* for the note */
     const struct csi_note *note;
     struct csi_turn turn;
     struct loop_timer retry;
     unsigned failures;
     char mount[PATH_BYTES];
-    char stage[PATH_BYTES]; /* the folder around it */
+    char stage[PATH_BYTES]; /* the staging directory */
 };
 
 static void release_next(struct csi_release *r);
 
-/* --- the end ---------------------------------------------------------------------------------- */
+/* --- completion ------------------------------------------------------------------------------- */
 
 static void release_free(struct csi_release *r)
 {
@@ -41,7 +41,8 @@ static void release_free(struct csi_release *r)
     kvs_free(r);
 }
 
-/* Its pod may go now. If it has none, whoever looks for leftovers next removes the rest. */
+/* Steps the pod, which can now be removed. Without a pod, the next sweep removes the remaining
+ * files. */
 static void release_end(struct csi_release *r)
 {
     struct kubelet *k = r->kubelet;
@@ -102,7 +103,7 @@ static void release_unstaged(void *ctx, const struct csi_result *result)
     }
 }
 
-/* Another pod has it, or is about to. */
+/* True if another pod uses the volume, or is about to. */
 static bool is_shared(const struct csi_release *r)
 {
     const struct csi_note *other;
@@ -139,7 +140,7 @@ static void release_unpublished(void *ctx, const struct csi_result *result)
     } else if (p == NULL) {
         release_fail(r, "its driver is not registered");
     } else if (csi_note_write(r->kubelet, r->stage, &source, false, true, NULL, &error) != 0) {
-        release_fail(r, error.msg); /* after a failed call, the next pod has to stage it again */
+        release_fail(r, error.msg); /* after a failed call, the next pod must stage it again */
     } else {
         csi_call(p->driver, CSI_UNSTAGE,
                  &(Csi__NodeUnstageVolumeRequest){.volume_id = r->note->handle.data,
@@ -216,7 +217,7 @@ bool csi_release(struct kubelet *k, const char *uid)
     return false;
 }
 
-/* After the drivers' connections: nothing is under way any more. */
+/* Call after plugins_close, when no call is pending. */
 void csi_release_close(struct kubelet *k)
 {
     LIST_FOREACH_SAFE(it, after, &k->csi.releases)

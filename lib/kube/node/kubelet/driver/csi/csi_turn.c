@@ -1,5 +1,4 @@
-/* Drivers refuse a call for a volume while another one is under way, so calls wait here for each
- * other. */
+/* Serializes the calls for each volume: drivers reject a call while another is in progress. */
 #include "base/assert.h"
 #include "base/view.h"
 #include "kube/node/kubelet/driver/csi/csi.h"

@@ -1,4 +1,4 @@
-/* How full volumes of drivers are: asked of the driver, which knows without a walk through them. */
+/* Usage of CSI volumes. The driver reports it, which avoids walking the volume. */
 #include <string.h>
 
 #include "base/alloc.h"

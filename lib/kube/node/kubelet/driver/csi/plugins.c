@@ -1,8 +1,8 @@
-/* Plugins announce themselves by a socket in ROOT/plugins_registry.
+/* Plugins register by creating a socket in ROOT/plugins_registry.
  *
- *   socket --GetInfo--> name, its own socket --NodeGetInfo, NodeGetCapabilities--> KNOWN
- *          <--NotifyRegistrationStatus-- the API server has been told --> TOLD
- *   no socket --> GONE --> the API server has been told --> freed */
+ *   socket --GetInfo--> name, endpoint --NodeGetInfo, NodeGetCapabilities--> KNOWN
+ *          <--NotifyRegistrationStatus-- added to the CSINode --> REGISTERED
+ *   no socket --> GONE --> removed from the CSINode --> freed */
 #include <dirent.h>
 #include <stdio.h>
 #include <string.h>
@@ -32,7 +32,7 @@ struct plugin *plugins_find(struct kubelet *k, struct kvs_view driver)
     return NULL;
 }
 
-/* --- the end of a registration ---------------------------------------------------------------- */
+/* --- outcome of a registration ---------------------------------------------------------------- */
 
 static void plugin_retry_later(struct plugin *p)
 {
@@ -45,7 +45,7 @@ static void plugin_retry_later(struct plugin *p)
 static void plugin_refused(void *ctx, const struct csi_result *result)
 {
     (void)ctx;
-    (void)result; /* it is asked again anyway */
+    (void)result; /* the registration is retried anyway */
 }
 
 void plugin_refuse(struct plugin *p, const char *why)
@@ -84,7 +84,7 @@ void plugin_accepted(struct plugin *p)
     plugin_notify(p);
 }
 
-/* True if a call has failed, or nobody wants to know any more. */
+/* True if the call failed or the plugin is gone. */
 static bool plugin_has_failed(struct plugin *p, const struct csi_result *result)
 {
     char why[300];
@@ -100,7 +100,7 @@ static bool plugin_has_failed(struct plugin *p, const struct csi_result *result)
     return result->status != RPC_OK;
 }
 
-/* --- asking ----------------------------------------------------------------------------------- */
+/* --- queries ---------------------------------------------------------------------------------- */
 
 static void plugin_can(void *ctx, const struct csi_result *result)
 {
@@ -118,10 +118,10 @@ static void plugin_can(void *ctx, const struct csi_result *result)
     }
     p->state = PLUGIN_KNOWN;
     csi_node_sync(p->kubelet);
-    pods_step(p->kubelet); /* some may wait for it */
+    pods_step(p->kubelet); /* some may be waiting for this driver */
 }
 
-/* The answer goes with the callback. */
+/* Copies `info`, which is valid only during the callback. */
 static bool plugin_keep(struct plugin *p, const Csi__NodeGetInfoResponse *info)
 {
     const Csi__Topology *from = info->accessible_topology;
@@ -158,7 +158,7 @@ static void plugin_node_known(void *ctx, const struct csi_result *result)
     }
 }
 
-/* Errors in words. */
+/* False after an error, which `why` describes. */
 static bool plugin_take(struct plugin *p, const Plugin__Info *info, struct buf *why)
 {
     const char *name = info->name;
@@ -229,7 +229,7 @@ static void plugin_new(struct kubelet *k, const char *path, uint64_t id)
     struct plugin *p = kvs_calloc(1, sizeof *p);
 
     if (p == NULL) {
-        return; /* it is still there for the next look */
+        return; /* retried at the next scan */
     }
     p->kubelet = k;
     p->id = id;
@@ -246,7 +246,7 @@ static void plugin_new(struct kubelet *k, const char *path, uint64_t id)
     plugin_ask(p);
 }
 
-/* Calls that are under way end, from within. */
+/* Pending calls fail before this returns. */
 static void plugin_disconnect(struct plugin *p)
 {
     struct csi *driver = p->driver;
@@ -335,7 +335,7 @@ static void scan(struct loop_timer *t)
     loop_timer_start(t, SCAN_MS);
 }
 
-/* --- life ------------------------------------------------------------------------------------- */
+/* --- open and close --------------------------------------------------------------------------- */
 
 void plugins_open(struct kubelet *k)
 {

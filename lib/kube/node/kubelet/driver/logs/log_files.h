@@ -1,5 +1,4 @@
-/* What lies around the logs of containers: their older parts, and the links by which collectors of
- * logs find them. */
+/* The rotated parts of container logs, and the links that log collectors use. */
 #ifndef KUBELET_LOG_FILES_H
 #define KUBELET_LOG_FILES_H
 
@@ -10,15 +9,15 @@
 /* Removes all but the `keep` newest. */
 void parts_remove(const char *log, unsigned keep);
 
-/* Compresses all but the newest: whoever follows the log may still read that. */
+/* Compresses all but the newest, which a follower may still be reading. */
 void parts_compress(struct kubelet *k, const char *log);
 
 /* --- log_links.c: /var/log/containers/POD_NAMESPACE_CONTAINER-ID.log -------------------------- */
 
-/* For the container that begins to run; `log` is its file. */
+/* Creates the link for a starting container. `log` is its log file. */
 void links_add(const struct pod *p, const char *container, const char *id, const char *log);
 
-/* Removes those whose log is gone. */
+/* Removes links whose log no longer exists. */
 void links_sweep(struct kubelet *k);
 
 #endif

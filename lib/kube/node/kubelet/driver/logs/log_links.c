@@ -1,5 +1,5 @@
-/* Collectors of logs look into one folder, and find pod, namespace and container in the names of
- * its links. */
+/* Log collectors watch one directory, and parse pod, namespace and container from the names of its
+ * links. */
 #include <dirent.h>
 #include <errno.h>
 #include <stdio.h>
@@ -12,7 +12,7 @@
 
 enum { FILE_NAME_MAX = 255 };
 
-/* Beside the folder of the logs themselves. */
+/* The directory "containers" next to the log directory. */
 static void links_folder(const struct kubelet *k, char path[PATH_BYTES])
 {
     const char *logs = k->options.log_dir;
@@ -37,7 +37,7 @@ void links_add(const struct pod *p, const char *container, const char *id, const
                        container, id);
 
     links_folder(p->kubelet, folder);
-    /* A name that is too long loses its end. */
+    /* A name that is too long is truncated. */
     len = len < FILE_NAME_MAX - 4 ? len : FILE_NAME_MAX - 4;
     (void)snprintf(path, sizeof path, "%s/%.*s.log", folder, len, name);
     if (folder_make(folder, 0755, &error) != 0 || (symlink(log, path) != 0 && errno != EEXIST)) {
@@ -46,7 +46,7 @@ void links_add(const struct pod *p, const char *container, const char *id, const
     }
 }
 
-/* While a log is rotated there is none for a moment. */
+/* A running container's log is missing for a moment during rotation. */
 static bool is_running(const struct kubelet *k, const char *name)
 {
     LIST_FOREACH(it, &k->pods)

@@ -1,4 +1,4 @@
-/* Older parts of logs take up little room, and in the end none. */
+/* Compression and removal of rotated container logs. */
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -41,7 +41,7 @@ void parts_remove(const char *log, unsigned keep)
 
 /* --- compressing ------------------------------------------------------------------------------ */
 
-/* On a worker thread: a part may have many megabytes. */
+/* Runs on a worker thread: a part may be many megabytes. */
 struct compressing {
     struct loop_work work;
     char path[PATH_BYTES + NAME_BYTES];
@@ -64,7 +64,7 @@ static void compress_begin(struct kubelet *k, const char *folder, const char *na
     struct compressing *c = kvs_calloc(1, sizeof *c);
 
     if (c == NULL) {
-        return; /* at the next rotation */
+        return; /* retried at the next rotation */
     }
     c->work = (struct loop_work){.run = compress_run, .done = compress_done};
     (void)snprintf(c->path, sizeof c->path, "%s/%s", folder, name);

@@ -1,9 +1,8 @@
-/* Output of containers on the node's disk. A log that has grown too long is renamed, and the
- * runtime begins another one:
+/* Rotation of container logs. A log that is too large is renamed, and the runtime opens a new one:
  *
  *   NAMESPACE_NAME_UID/CONTAINER/ATTEMPT.log                    what `kubectl logs` reads
- *                                ATTEMPT.log.20261221-160000    the part before
- *                                ATTEMPT.log.20261221-155000.gz older ones, the oldest go */
+ *                                ATTEMPT.log.20261221-160000    the previous part
+ *                                ATTEMPT.log.20261221-155000.gz older parts, up to the limit */
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
@@ -57,7 +56,8 @@ struct rotation {
     char part[PATH_BYTES + 32];
 };
 
-/* Who could not begin another file goes on in the old one, so that gets its name back. */
+/* If the runtime could not open a new file, it keeps writing to the old one, so the rename is
+ * undone. */
 static void log_reopened(void *ctx, const struct cri_result *result)
 {
     struct rotation *t = ctx;
@@ -82,7 +82,7 @@ static void rotate(struct kubelet *k, const char *path, const char *id)
     struct tm tm;
 
     if (t == NULL) {
-        return; /* at the next look */
+        return; /* retried at the next check */
     }
     t->kubelet = k;
     (void)strftime(stamp, sizeof stamp, "%Y%m%d-%H%M%S", gmtime_r(&now, &tm));
@@ -101,7 +101,7 @@ static void rotate(struct kubelet *k, const char *path, const char *id)
 static void log_begun(void *ctx, const struct cri_result *result)
 {
     (void)ctx;
-    (void)result; /* the next look asks again */
+    (void)result; /* the next check retries */
 }
 
 static void look_at(struct pod *p, const struct kubelet_container *c)
@@ -115,7 +115,7 @@ static void look_at(struct pod *p, const struct kubelet_container *c)
     }
     rotation_path(p, c->name, c->restarts, path);
     if (stat(path, &st) != 0) {
-        /* A kubelet that ended between the two steps of a rotation leaves no log. */
+        /* The log is missing if a kubelet exited between the two steps of a rotation. */
         cri_call(k->cri, CRI_REOPEN_LOG, CRI_CONTAINER(c->run.id), CALL_MS, log_begun, k);
     } else if (st.st_size >= k->settings.log_bytes) {
         rotate(k, path, c->run.id);

@@ -1,10 +1,10 @@
-/* What the node has, and what of that its pods may use. */
+/* The node's capacity and allocatable resources. */
 #include <stdio.h>
 
 #include "kube/node/kubelet/reserve.h"
 #include "kube/node/kubelet/driver/kubelet.h"
 
-/* Containers read it, too: the downward API. */
+/* Keeps the allocatable resources as JSON, for the downward API. */
 static int capacity_share(struct kubelet *k)
 {
     const struct kube_json_limits limits = kube_json_limits_default();
@@ -20,8 +20,8 @@ static int capacity_share(struct kubelet *k)
     return err;
 }
 
-/* Unlike what is allocatable, this includes the eviction thresholds: a pod is to be evicted before
- * the kernel kills one. */
+/* Unlike the allocatable amount, this limit includes the eviction thresholds, so that a pod is
+ * evicted before the kernel kills one. */
 static int capacity_limit(struct kubelet *k, struct buf *why)
 {
     const struct kubelet_settings *s = &k->settings;

@@ -17,9 +17,9 @@ enum {
     FILE_BYTES_MAX = 1 << 20,
     PAUSE_MIN_MS = 1000,
     PAUSE_MAX_MS = 32 * 1000,
-    PATIENCE_MS = 2000,   /* until people are told that somebody has to approve a request */
-    CHECK_MS = 10 * 1000, /* whether the old one has expired meanwhile */
-    LOOK_S = 3600,        /* the machine's clock may be set, or it may have slept */
+    PATIENCE_MS = 2000,   /* delay before logging that approval is needed */
+    CHECK_MS = 10 * 1000, /* interval of checks for an expired certificate */
+    LOOK_S = 3600,        /* longest timer: the clock may jump */
 };
 
 #define REQUESTS "/apis/certificates.k8s.io/v1/certificatesigningrequests"
@@ -33,7 +33,7 @@ static int64_t now_s(const struct certificate *c)
 
 /* --- files ------------------------------------------------------------------------------------ */
 
-/* What a restart finds of a request for the first certificate. */
+/* The key of the first certificate request, kept for a restart. */
 static void key_path(const struct certificate *c, char path[CERTIFICATE_PATH_BYTES])
 {
     (void)snprintf(path, CERTIFICATE_PATH_BYTES, "%s/%s.key.tmp", c->dir, c->kind->file);
@@ -47,7 +47,7 @@ void certificate_forget_key(const struct certificate *c)
     (void)unlink(path);
 }
 
-/* A new key; when joining, the one that was kept. */
+/* Creates a key. When joining, reuses the stored key if there is one. */
 static int prepare_key(struct certificate *c, struct kvs_error *error)
 {
     char path[CERTIFICATE_PATH_BYTES];
@@ -62,7 +62,7 @@ static int prepare_key(struct certificate *c, struct kvs_error *error)
     return err == 0 && c->joins ? kube_pki_write_secret(path, buf_view(&c->key), error) : err;
 }
 
-/* What is there may have ended, or be another node's: then it is no certificate of ours. */
+/* Ignores a stored certificate that has expired or belongs to another node. */
 static void read_current(struct certificate *c)
 {
     struct kvs_error why = {0};
@@ -81,7 +81,7 @@ static void read_current(struct certificate *c)
     buf_fini(&text);
 }
 
-/* --- pauses ----------------------------------------------------------------------------------- */
+/* --- timers ----------------------------------------------------------------------------------- */
 
 static void certificate_ask(struct certificate *c);
 
@@ -97,7 +97,8 @@ static void certificate_look(struct certificate *c)
     }
 }
 
-/* Not at once for the next one, even if most of its life is over when a certificate comes. */
+/* Waits for at least half of the remaining lifetime, even if a new certificate is already near its
+ * expiry. */
 static void certificate_rest(struct certificate *c)
 {
     int64_t half_s = now_s(c) + (c->life.until_s - now_s(c) + 1) / 2;
@@ -133,7 +134,7 @@ static void certificate_pause(struct certificate *c, const char *what, const cha
     certificate_check(c);
 }
 
-/* --- waiting for a decision ------------------------------------------------------------------- */
+/* --- waiting for approval --------------------------------------------------------------------- */
 
 static void tell_waiting(struct certificate *c)
 {
@@ -165,11 +166,11 @@ static void tell_refused(struct certificate *c)
               LOG_STR("reason", c->answer.pem.failed ? "" : (const char *)c->answer.pem.data));
 }
 
-/* The object of the request, as it is now. */
+/* Handles the current CertificateSigningRequest. */
 static void consider(struct certificate *c, struct kvs_view json)
 {
     if (kubelet_certificate_read(&c->answer, json) != 0 || strcmp(c->answer.uid, c->uid) != 0) {
-        c->gone = true; /* another one of its name */
+        c->gone = true; /* replaced by another of the same name */
     } else if (c->answer.state == KUBELET_CERTIFICATE_REFUSED && !c->refused) {
         c->refused = true;
         tell_refused(c);
@@ -263,7 +264,7 @@ static int certificate_keep(struct certificate *c, struct kvs_error *error)
     int err = kube_pki_check_pair(cert, key, &c->subject, &life, error);
 
     if (err == 0 && life.until_s <= now_s(c)) {
-        /* Of an earlier life of this node: with another key it is another request. */
+        /* It was issued for an earlier attempt to join. A new key gives a new request. */
         certificate_forget_key(c);
         (void)snprintf(error->msg, sizeof error->msg, "the certificate has expired");
         err = KVS_E_INVALID;
@@ -277,7 +278,7 @@ static int certificate_keep(struct certificate *c, struct kvs_error *error)
     return err;
 }
 
-/* Apart from the watch's callbacks, which may not end it. */
+/* Runs as a task, because a watch cannot be closed from its own callback. */
 static void certificate_settle(struct loop_task *t)
 {
     struct certificate *c = container_of(t, struct certificate, settle);
@@ -297,7 +298,7 @@ static void certificate_settle(struct loop_task *t)
     }
 }
 
-/* --- asking ----------------------------------------------------------------------------------- */
+/* --- requesting ------------------------------------------------------------------------------- */
 
 static int certificate_send(struct certificate *c, const char *method, struct kvs_view body)
 {
@@ -313,7 +314,7 @@ static int certificate_send(struct certificate *c, const char *method, struct kv
     return kube_https_call(c->https, &c->closed, NULL, &c->call);
 }
 
-/* In the API server's words. */
+/* Logs the API server's message and backs off. */
 static void pause_refused(struct certificate *c)
 {
     const struct kube_json_limits limits = kube_json_limits_default();
@@ -356,7 +357,7 @@ static void certificate_answered(struct kube_call *call)
     }
 }
 
-/* `name` is empty unless the node joins. */
+/* The request has a fixed name only when the node is joining. */
 static int certificate_write_request(struct certificate *c, struct buf *to, struct kvs_error *error)
 {
     struct buf name;
@@ -397,7 +398,7 @@ static void certificate_ask(struct certificate *c)
     buf_fini(&body);
 }
 
-/* --- life ------------------------------------------------------------------------------------- */
+/* --- open and close --------------------------------------------------------------------------- */
 
 static void certificate_on_timer(struct loop_timer *t)
 {
@@ -426,7 +427,7 @@ static void certificate_on_timer(struct loop_timer *t)
 int certificate_open(struct certificate *c, struct kvs_error *error)
 {
     const struct clock *clock = loop_clock(c->loop);
-    char whole[PATH_MAX]; /* a kubeconfig names the file */
+    char whole[PATH_MAX]; /* absolute, because a kubeconfig refers to it */
     int err = folder_make_all(c->dir, error);
 
     if (err != 0) {
@@ -444,7 +445,7 @@ int certificate_open(struct certificate *c, struct kvs_error *error)
     rng_init(&c->rng, clock->wall_ns(clock->ctx));
     read_current(c);
     c->due_s = kubelet_certificate_due(c->life.from_s, c->life.until_s, rng_next(&c->rng));
-    c->due_s = c->joins ? 0 : c->due_s; /* what is there was no use */
+    c->due_s = c->joins ? 0 : c->due_s; /* joining always needs a new one */
     certificate_look(c);
     return 0;
 }

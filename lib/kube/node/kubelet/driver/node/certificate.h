@@ -1,12 +1,13 @@
-/* A certificate of the node: asked for, awaited, kept with its key in DIR/NAME-current.pem, and
- * renewed in time.
+/* Requests a node certificate, stores it with its key in DIR/NAME-current.pem, and renews it before
+ * it expires.
  *
  *   RESTING --due--> ASKING --created--> WAITING --issued--> RESTING
  *                     ^  |                  |
- *                     |  `---> PAUSED <-----'  no answer, or the request is gone
+ *                     |  `---> PAUSED <-----'  an error, or the request was deleted
  *                     `----------'
  *
- * A request that was refused stays until somebody deletes it: then the kubelet asks anew. */
+ * After a denied request, the kubelet waits until the request is deleted and then creates a new
+ * one. */
 #ifndef KUBELET_CERTIFICATE_H
 #define KUBELET_CERTIFICATE_H
 
@@ -29,21 +30,21 @@ enum certificate_state {
 };
 
 struct certificate {
-    /* The owner's, before it is opened; borrowed. */
+    /* Set by the owner before certificate_open; borrowed. */
     const struct kubelet_certificate_kind *kind;
     struct kube_pki_subject subject;
     const char *dir;
     struct loop *loop;
     struct log *log;
-    struct kube_https *https; /* whom to ask */
-    bool joins;               /* the node's first one: a restart goes on with the same request */
+    struct kube_https *https; /* connection to the API server */
+    bool joins;               /* the first certificate; a restart resumes the request */
     void (*renewed)(struct certificate *c);
-    void (*expired)(struct certificate *c); /* and there is no other one yet; may be NULL */
+    void (*expired)(struct certificate *c); /* and is not yet renewed; may be NULL */
     void *ctx;
 
     char file[CERTIFICATE_PATH_BYTES]; /* DIR/NAME-current.pem */
-    struct kube_pki_life life;         /* of what is there; 0: nothing */
-    uint64_t n_failures;               /* attempts to get another one that came to nothing */
+    struct kube_pki_life life;         /* of the stored certificate; 0: none */
+    uint64_t n_failures;               /* failed attempts to get a new one */
 
     enum certificate_state state; /* private from here */
     struct loop_timer timer;
@@ -52,23 +53,23 @@ struct certificate {
     struct kube_call call;
     struct buf key;
     struct kubelet_certificate_answer answer;
-    int64_t due_s; /* when to ask for the next one */
-    char uid[40];  /* of the request that is awaited */
-    bool seen;     /* in the list that begins the watch */
+    int64_t due_s; /* when to request the next one */
+    char uid[40];  /* of the pending request */
+    bool seen;     /* in the watch's initial list */
     bool gone;
     bool refused;
-    bool told; /* that somebody has to approve it */
+    bool told; /* the need for approval has been logged */
     bool closed;
     unsigned pause_ms;
     struct rng rng;
 };
 
-/* Looks for a certificate that still holds (c->life), and sees to the next one. */
+/* Loads a valid stored certificate, if any (see c->life), and schedules the next request. */
 KVS_MUST_USE int certificate_open(struct certificate *c, struct kvs_error *error);
-/* Before its connection. May be called for one that is all zeroes. */
+/* Call before closing its connection. `c` may be all zeroes. */
 void certificate_close(struct certificate *c);
 
-/* Forgets the key that a restart would go on with. */
+/* Deletes the key that a restart would reuse. */
 void certificate_forget_key(const struct certificate *c);
 
 #endif

@@ -1,11 +1,10 @@
-/* Looks every ten seconds at what the node has left, and gives pods up when that is too little:
+/* Checks the node's free memory, disk space and process IDs every ten seconds.
  *
- *   memory, disks, processes --> enough: nothing more is measured, unless pods have limits
- *            ^                   `--> too little of a disk: unused images go, and it is looked
- * again |                                   |
- *            `---------- one pod goes <-- what each pod uses
+ *   no threshold met --> done, unless pods have limits on ephemeral storage
+ *   disk threshold   --> remove unused images, check again
+ *   any threshold    --> measure the pods --> evict one --> check again
  *
- * What is decided is in lib/kube/node/kubelet/eviction.h. */
+ * lib/kube/node/kubelet/eviction.h makes the decisions. */
 #include "kube/node/kubelet/eviction.h"
 
 #include <stdio.h>
@@ -26,7 +25,7 @@ static void look_again(struct kubelet *k, uint64_t after_ms)
     }
 }
 
-/* --- what is left ----------------------------------------------------------------------------- */
+/* --- free resources --------------------------------------------------------------------------- */
 
 static void observe_disk(const char *path,
                          struct kubelet_observation *bytes,
@@ -49,7 +48,7 @@ static void observe(struct kubelet *k, struct kubelet_observation *to)
     machine_usage(&usage);
     to[KUBELET_MEMORY_AVAILABLE] =
         (struct kubelet_observation){capacity - (int64_t)usage.working_bytes, capacity};
-    if (of_pods < to[KUBELET_MEMORY_AVAILABLE].available) { /* they reach their own limit first */
+    if (of_pods < to[KUBELET_MEMORY_AVAILABLE].available) { /* the limit of all pods is closer */
         to[KUBELET_MEMORY_AVAILABLE].available = of_pods;
     }
     observe_disk(k->options.root_dir, &to[KUBELET_NODEFS_AVAILABLE], &to[KUBELET_NODEFS_INODES]);
@@ -58,7 +57,7 @@ static void observe(struct kubelet *k, struct kubelet_observation *to)
     machine_processes(&to[KUBELET_PID_AVAILABLE].available, &to[KUBELET_PID_AVAILABLE].capacity);
 }
 
-/* Images, and what containers write over them, do not share the disk of volumes and logs. */
+/* True if images and writable layers are on a different disk than volumes and logs. */
 static bool has_own_image_disk(const struct kubelet *k)
 {
     struct stat images;
@@ -87,7 +86,8 @@ static const struct kubelet_pod_usage *usage_of(const struct kubelet_node_usage 
     return NULL;
 }
 
-/* Those that may go. `ret_pods` has the pod of each by its `at`. NULL: out of memory. */
+/* The pods that can be evicted. A candidate's `at` is its index in `ret_pods`. NULL: out of
+ * memory. */
 static struct kubelet_candidate *candidates_of(struct kubelet *k,
                                                const struct kubelet_node_usage *node,
                                                struct arena *arena,
@@ -136,7 +136,7 @@ evict(struct pod *p, const char *signal, struct buf *why, bool disrupted, int64_
     }
 }
 
-/* True if one was over its own limits. */
+/* Evicts pods that exceed their own storage limits. True if there was one. */
 static bool evict_limited(struct kubelet *k,
                           const struct kubelet_candidate *candidates,
                           size_t n,
@@ -160,7 +160,7 @@ static bool evict_limited(struct kubelet *k,
     return any;
 }
 
-/* False: there is none. */
+/* Evicts the first pod of the ranking. False if there is none. */
 static bool evict_first(struct kubelet *k,
                         struct kubelet_candidate *candidates,
                         size_t n,
@@ -207,7 +207,7 @@ static void pods_measured(struct kubelet *k, const struct kubelet_node_usage *no
     look_again(k, any ? GONE_MS : LOOK_EVERY_MS);
 }
 
-/* --- when ------------------------------------------------------------------------------------- */
+/* --- the periodic check ----------------------------------------------------------------------- */
 
 static bool any_limits(const struct kubelet *k)
 {
@@ -227,8 +227,8 @@ static bool is_of_disk(const struct kubelet_threshold *t)
     return t->signal != KUBELET_MEMORY_AVAILABLE && t->signal != KUBELET_PID_AVAILABLE;
 }
 
-/* An evicted pod frees something only once it has ended and its files are deleted: until then
- * nobody else goes. */
+/* An evicted pod frees resources only after it has stopped and its files are deleted. No other pod
+ * is evicted until then. */
 static bool is_evicting(const struct kubelet *k)
 {
     LIST_FOREACH(it, &k->pods)

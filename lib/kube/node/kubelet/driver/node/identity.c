@@ -9,9 +9,9 @@
 #include "kube/storage/client/client_https.h"
 #include "loop/tls.h"
 
-/* --- to the API server ------------------------------------------------------------------------ */
+/* --- client certificate ----------------------------------------------------------------------- */
 
-/* Both connections move to a new one, with the new certificate. */
+/* Both clients reconnect with the new certificate. */
 static void client_renewed(struct certificate *c)
 {
     struct kubelet *k = c->ctx;
@@ -27,8 +27,8 @@ static void client_renewed(struct certificate *c)
     }
 }
 
-/* Nobody answers it any more. With a bootstrap kubeconfig it can join again, which is the beginning
- * of another process. */
+/* The API server no longer accepts this node. If there is a bootstrap kubeconfig, the kubelet exits
+ * so that it joins again when it is restarted. */
 static void client_expired(struct certificate *c)
 {
     struct kubelet *k = c->ctx;
@@ -41,7 +41,7 @@ static void client_expired(struct certificate *c)
     }
 }
 
-/* --- to those who ask ------------------------------------------------------------------------- */
+/* --- serving certificate ---------------------------------------------------------------------- */
 
 static void server_renewed(struct certificate *c)
 {
@@ -54,7 +54,7 @@ static void server_renewed(struct certificate *c)
     }
 }
 
-/* --- both ------------------------------------------------------------------------------------- */
+/* --- open and close --------------------------------------------------------------------------- */
 
 static int identity_begin(struct kubelet *k,
                           struct certificate *c,

@@ -1,4 +1,4 @@
-/* Who this node is: to the API server, and to those who ask on port 10250. */
+/* The node's client certificate, and the serving certificate of port 10250. */
 #ifndef KUBELET_IDENTITY_H
 #define KUBELET_IDENTITY_H
 
@@ -6,18 +6,18 @@
 
 /* --- join.c ----------------------------------------------------------------------------------- */
 
-/* With a bootstrap kubeconfig, and no kubeconfig that holds: gets a certificate by it, and writes
- * the kubeconfig. Runs the loop until then; k->stopping: until a signal came. KVS_E_*, in words in
+/* If there is a bootstrap kubeconfig and no valid kubeconfig, obtains a certificate and writes the
+ * kubeconfig. Runs the loop until that is done or a signal sets k->stopping. KVS_E_*; sets
  * `error`. */
 KVS_MUST_USE int join_cluster(struct kubelet *k, struct kvs_error *error);
 
 /* --- identity.c ------------------------------------------------------------------------------- */
 
-/* Renews the certificates that the settings want renewed; once the connections and the port are
- * there. Errors likewise. */
+/* Starts the certificate rotation that the settings enable. Call after the clients and the server
+ * are open. Errors as join_cluster. */
 KVS_MUST_USE int identity_open(struct kubelet *k, struct kvs_error *error);
 void identity_close(struct kubelet *k);
-/* Appends how long the certificates hold that are renewed, for /metrics. */
+/* Appends the remaining lifetimes and renewal errors of rotated certificates, for /metrics. */
 void identity_metrics(const struct kubelet *k, struct buf *to);
 
 #endif

@@ -1,6 +1,5 @@
-/* The way into a cluster, as kubeadm prepares it: a bootstrap kubeconfig with a token that may ask
- * for a node's certificate and nothing else. What comes of it is the node's own kubeconfig, which
- * names the certificate's file. */
+/* TLS bootstrapping, as kubeadm prepares it. The token in the bootstrap kubeconfig can only request
+ * a node certificate. The result is the node's kubeconfig, which refers to the certificate file. */
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
@@ -15,9 +14,9 @@
 
 enum { FILE_BYTES_MAX = 1 << 20 };
 
-/* --- is there one already? -------------------------------------------------------------------- */
+/* --- an existing kubeconfig ------------------------------------------------------------------- */
 
-/* A certificate or key of a kubeconfig: in it, or in a file. */
+/* Reads a kubeconfig's certificate or key, either inline or from a file. */
 static int read_part(const char *text, const char *file, struct buf *to, struct kvs_error *error)
 {
     if (text != NULL) {
@@ -80,8 +79,7 @@ static bool has_joined(struct kubelet *k)
 
 /* --- the kubeconfig --------------------------------------------------------------------------- */
 
-/* Names of files are plain text to those who read the file, unless YAML would take them for more.
- */
+/* Quotes the value only if YAML could misread it. */
 static void write_text(struct buf *to, const char *name, const char *text)
 {
     static const char plain[] =
@@ -120,7 +118,7 @@ static void write_ca(struct buf *to, const struct tls_options *tls)
     }
 }
 
-/* The same server, with the certificate in `pair`. */
+/* Writes a kubeconfig for the same server, with the certificate and key in the file `pair`. */
 static int write_kubeconfig(const char *file,
                             const struct kubeconfig *joins,
                             const char *pair,

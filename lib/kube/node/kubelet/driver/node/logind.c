@@ -25,7 +25,7 @@
 
 enum { AGAIN_MS = 60 * 1000, PART_BYTES = 4096, UNITS_MAX = 20 };
 
-/* What is being waited for. */
+/* The reply that is expected next. */
 enum step {
     STEP_AUTH,
     STEP_DESCRIPTORS,
@@ -45,12 +45,12 @@ struct logind {
     struct buf in;
     uint8_t step; /* enum step */
     uint32_t serial;
-    int received; /* the last descriptor that came; -1 */
+    int received; /* the last received descriptor, or -1 */
     int lock;     /* -1: not held */
     bool complained;
 };
 
-/* In the order of the steps that wait for their answers. */
+/* The call that starts each step. */
 static const struct bus_call calls[] = {
     [STEP_HELLO] = {BUS, "/org/freedesktop/DBus", BUS, "Hello", {NULL}, 0, false},
     [STEP_MATCH] = {BUS,
@@ -101,7 +101,7 @@ static void drop(int *fd)
     *fd = -1;
 }
 
-/* The lock still holds: the bus may go first when the machine does. */
+/* Keeps the lock: during a shutdown the bus may stop first. */
 static void disconnect(struct logind *l)
 {
     loop_ready_close(l->ready);
@@ -120,7 +120,7 @@ static void fail(struct logind *l, const char *why)
     loop_timer_start(&l->again, AGAIN_MS);
 }
 
-/* What is sent is short: it fits, or the bus does not read. */
+/* Messages are short, so a partial write means that the bus is not reading. */
 static void send_text(struct logind *l, const void *data, size_t len)
 {
     if (send(loop_ready_fd(l->ready), data, len, MSG_NOSIGNAL) != (ssize_t)len) {
@@ -143,9 +143,9 @@ static void call(struct logind *l, enum step step)
     buf_fini(&message);
 }
 
-/* --- the most time that logind gives ---------------------------------------------------------- */
+/* --- the maximum delay ------------------------------------------------------------------------ */
 
-/* As upstream's kubelet does it. False: `why` says what has failed. */
+/* Writes the same file as upstream's kubelet. False after an error, which `why` describes. */
 static bool write_delay(const struct logind *l, char why[256])
 {
     char text[96];
@@ -154,7 +154,7 @@ static bool write_delay(const struct logind *l, char why[256])
 
     (void)snprintf(text, sizeof text, "# Kubelet logind override\n[Login]\nInhibitDelayMaxSec=%u\n",
                    (l->options.delay_ms + 999) / 1000);
-    (void)mkdir(CONF_DIR, 0755); /* opening the file says what is wrong */
+    (void)mkdir(CONF_DIR, 0755); /* fopen reports any error */
     file = fopen(DELAY_FILE, "we");
     ok = file != NULL && fputs(text, file) >= 0;
     if (file != NULL) {
@@ -188,7 +188,7 @@ static void take_delay(struct logind *l, const struct bus_message *m)
     }
 }
 
-/* --- what comes ------------------------------------------------------------------------------- */
+/* --- input ------------------------------------------------------------------------------------ */
 
 static void take_answer(struct logind *l, const struct bus_message *m)
 {
@@ -225,7 +225,7 @@ static void take_message(struct logind *l, const struct bus_message *m)
     if (m->type == BUS_SIGNAL && view_equal_str(m->member, "PrepareForShutdown") &&
         bus_get_bool(m, &goes_down)) {
         if (!goes_down && l->step == STEP_WATCH && l->lock < 0) {
-            call(l, STEP_LOCK); /* not after all: for the next time */
+            call(l, STEP_LOCK); /* canceled: take the lock for the next shutdown */
         }
         l->options.told(l->options.ctx, goes_down);
     } else if ((m->type == BUS_RETURN || m->type == BUS_ERROR) && m->answers == l->serial &&
@@ -234,7 +234,7 @@ static void take_message(struct logind *l, const struct bus_message *m)
     }
 }
 
-/* Lines until it is known who we are. */
+/* Handles a line of the authentication handshake. */
 static void take_line(struct logind *l, const char *line, size_t len)
 {
     static const char begin[] = "BEGIN\r\n";
@@ -253,7 +253,7 @@ static void take_line(struct logind *l, const char *line, size_t len)
     }
 }
 
-/* False: there is no whole piece. */
+/* Handles one line or message. False if none is complete, or the connection has failed. */
 static bool take_piece(struct logind *l)
 {
     struct bus_message m;
@@ -284,7 +284,7 @@ static bool take_piece(struct logind *l)
     return l->ready != NULL;
 }
 
-/* A descriptor comes beside the bytes. Only the lock is expected. */
+/* Also receives a descriptor. The only one expected is the lock. */
 static ssize_t receive(struct logind *l, char *part)
 {
     union {
@@ -325,7 +325,7 @@ static void readable(void *ctx)
     }
 }
 
-/* --- the beginning ---------------------------------------------------------------------------- */
+/* --- connecting ------------------------------------------------------------------------------- */
 
 static const char *bus_path(void)
 {

@@ -1,14 +1,12 @@
-/* systemd-logind, over the system's message bus. While we hold its lock the machine does not go
- * down, for some time at most; when it is about to, we are told.
+/* A client of systemd-logind on the system D-Bus. It holds an inhibitor lock that delays a shutdown
+ * for a limited time, and reports when a shutdown begins.
  *
- *   socket --> AUTH --> Hello --> AddMatch --> what is the most time? --too little--> write it,
- * reload |                                   |
- *                                                      `---------> Inhibit: the lock <-----'
- *                                                                     |
- *                                              PrepareForShutdown --> told (true, or false: not
- * after all)
+ *   connect --> AUTH --> Hello --> AddMatch --> read the maximum delay --> Inhibit: the lock
+ *                                                `--> too short: raise it, reload logind --'
  *
- * Anything that fails is told once in the log and tried again later. */
+ *   PrepareForShutdown --> told(true), or told(false) if the shutdown is canceled
+ *
+ * A failure is logged once and retried later. */
 #ifndef KUBELET_LOGIND_H
 #define KUBELET_LOGIND_H
 
@@ -20,7 +18,7 @@ struct logind;
 struct logind_options {
     struct loop *loop;
     struct log *log;
-    uint32_t delay_ms; /* for which the lock has to hold */
+    uint32_t delay_ms; /* how long the lock must delay a shutdown */
     void (*told)(void *ctx, bool goes_down);
     void *ctx;
 };
@@ -28,7 +26,7 @@ struct logind_options {
 /* KVS_E_NOMEM. */
 KVS_MUST_USE int logind_open(const struct logind_options *options, struct logind **ret_logind);
 
-/* Lets the machine go down. */
+/* Releases the lock, so that the shutdown proceeds. */
 void logind_release(struct logind *l);
 
 /* NULL is allowed. */

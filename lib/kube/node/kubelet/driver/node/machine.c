@@ -98,7 +98,7 @@ int64_t machine_began_ms(void)
 void machine_usage(struct kubelet_usage *ret_usage)
 {
     int64_t used = memory_line("MemTotal:") - memory_line("MemFree:");
-    int64_t dropped = memory_line("Inactive(file):"); /* when it is needed */
+    int64_t dropped = memory_line("Inactive(file):"); /* reclaimable */
 
     *ret_usage =
         (struct kubelet_usage){.cpu_ns = cpu_ns(),

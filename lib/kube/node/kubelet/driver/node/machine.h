@@ -1,4 +1,4 @@
-/* What the machine is: capacity, system, address. */
+/* Facts about the machine: capacity, operating system, address. */
 #ifndef KUBELET_MACHINE_H
 #define KUBELET_MACHINE_H
 
@@ -11,7 +11,7 @@ enum { MACHINE_TEXT_MAX = 256 };
 
 struct machine {
     char hostname[MACHINE_TEXT_MAX];
-    char address[64]; /* of the interface with the default route, or of the first that has one */
+    char address[64]; /* of the default route's interface, else the first found */
     char machine_id[MACHINE_TEXT_MAX];
     char system_uuid[MACHINE_TEXT_MAX];
     char boot_id[MACHINE_TEXT_MAX];
@@ -20,19 +20,19 @@ struct machine {
     const char *architecture; /* as Go names it */
     unsigned cpus;
     int64_t memory_bytes;
-    int64_t disk_bytes; /* of the file system below the kubelet's folder */
+    int64_t disk_bytes; /* of the file system that holds the root directory */
 };
 
-/* Reads all of it; what cannot be read is "" or 0. Blocking, for some hundred microseconds. */
+/* Fills in `m`; unreadable values are "" or 0. Blocks for less than a millisecond. */
 void machine_read(struct machine *m, const char *root_dir);
 
-/* How many more processes and threads there can be, and how many altogether. */
+/* The number of free process IDs, and their total. */
 void machine_processes(int64_t *ret_available, int64_t *ret_most);
 
-/* When the system started, since 1970. */
+/* The boot time, in milliseconds since 1970. */
 int64_t machine_began_ms(void);
 
-/* What all processes use together. */
+/* The CPU and memory usage of the whole machine. */
 void machine_usage(struct kubelet_usage *ret_usage);
 
 #endif

@@ -1,5 +1,5 @@
-/* The node's object: registered once, looked after every ten seconds, reported when something has
- * changed and every five minutes; and its lease, without which the cluster gives the node up. */
+/* The Node object and its lease. The status is checked every ten seconds, and reported when it
+ * changes and every five minutes. Without the lease, the cluster considers the node unreachable. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -21,7 +21,7 @@ enum { RETRY_MS = 1000, FIRST_LOOKS_MS = 100, CALL_MS = 10 * 1000, RENEWALS = 4 
 
 void node_event(struct kubelet *k, bool warning, const char *reason, const char *message)
 {
-    /* The uid of a node in its events is its name: kubectl looks for that. */
+    /* In events, a node's uid is its name: kubectl searches for that. */
     struct kvs_view name = view_str(k->options.hostname);
     char text[512];
 
@@ -52,7 +52,7 @@ static void write_time(struct buf *to, int64_t ms)
     buf_printf(to, "\"%s\"", text);
 }
 
-/* With those of --node-labels, or only what every node has. */
+/* The standard labels and, with `own`, those of --node-labels. */
 static void write_labels(const struct kubelet *k, bool own, struct buf *to)
 {
     const char *arch = k->node.machine.architecture;
@@ -130,7 +130,7 @@ static void write_condition(const struct condition *c, int64_t now_ms, struct bu
     buf_append_str(to, "}");
 }
 
-/* What is said of each of enum kubelet_pressure, without it and with it. */
+/* The texts for each enum kubelet_pressure: [0] without the pressure, [1] with it. */
 static const struct {
     const char *type;
     const char *reasons[2];
@@ -161,7 +161,7 @@ static struct condition pressure_condition(const struct node_state *n, size_t wh
                               pressures[which].reasons[is], pressures[which].messages[is]};
 }
 
-/* `now_ms` 0: without heartbeats, to see whether anything else has changed. */
+/* `now_ms` 0 omits the heartbeat times, so that changes can be detected. */
 static void write_conditions(const struct kubelet *k, int64_t now_ms, struct buf *to)
 {
     const struct node_state *n = &k->node;
@@ -209,7 +209,7 @@ static bool is_in_cloud(const struct kubelet *k)
     return k->options.cloud_provider[0] != '\0';
 }
 
-/* Once the node is registered, its addresses are for the cloud to say. */
+/* With a cloud provider, the cloud sets the addresses once the node is registered. */
 static void write_addresses(const struct kubelet *k, int64_t now_ms, struct buf *to)
 {
     if (is_in_cloud(k) && (k->node.registered || now_ms == 0)) {
@@ -243,7 +243,7 @@ static void write_status(const struct kubelet *k, int64_t now_ms, struct buf *to
     buf_append_str(to, "}");
 }
 
-/* Kubernetes' controller manager attaches volumes only to nodes that ask for it. */
+/* Kubernetes' controller manager attaches volumes only to nodes with this annotation. */
 static void write_annotations(const struct kubelet *k, struct buf *to)
 {
     buf_append_str(
@@ -274,7 +274,7 @@ static void write_object(const struct kubelet *k, struct buf *to)
     buf_append_str(to, "}");
 }
 
-/* --- events of its state ---------------------------------------------------------------------- */
+/* --- status events ---------------------------------------------------------------------------- */
 
 static void node_start_events(struct kubelet *k)
 {
@@ -305,7 +305,7 @@ void node_set_pressures(struct kubelet *k, unsigned now)
         }
     }
     if (changed != 0) {
-        node_report_soon(k); /* so that no more pods come */
+        node_report_soon(k); /* so that no more pods are scheduled here */
     }
 }
 
@@ -332,7 +332,7 @@ static void node_labelled(void *ctx, const struct kube_call *call)
     }
 }
 
-/* Somebody else has made the object, or another kubelet: pods are spread by these labels. */
+/* The Node already existed. It still needs the standard labels, which scheduling uses. */
 static void node_label(struct kubelet *k)
 {
     struct buf path;
@@ -348,7 +348,7 @@ static void node_label(struct kubelet *k)
     api_send(k, "PATCH", API_MERGE, &path, &body, node_labelled, k);
 }
 
-/* A node that starts is looked at often, until its runtime and its network are ready. */
+/* A starting node is checked often, until its runtime and network are ready. */
 static uint64_t next_look_ms(const struct kubelet *k)
 {
     return k->node.was_ever_ready ? k->settings.status_ms : FIRST_LOOKS_MS;
@@ -379,7 +379,7 @@ static void node_reported(void *ctx, const struct kube_call *call)
         n->reported_ms = loop_now_ms(k->loop);
         next_ms = exists || n->report_again ? 1 : next_look_ms(k);
     } else if (call->code == 404) {
-        n->registered = false; /* somebody has deleted it */
+        n->registered = false; /* the Node was deleted */
         next_ms = k->settings.register_node ? 1 : RETRY_MS;
     } else if (call->status != 0 && !n->registered) {
         next_ms = FIRST_LOOKS_MS; /* the API server may be starting, too */
@@ -419,7 +419,7 @@ static void node_report(struct kubelet *k)
     }
 }
 
-/* --- how the runtime is ----------------------------------------------------------------------- */
+/* --- runtime status --------------------------------------------------------------------------- */
 
 static void node_set_ready(struct kubelet *k, const char *why_not)
 {
@@ -570,7 +570,7 @@ static uint64_t revision_in(struct kvs_view json)
     return revision;
 }
 
-/* Made, renewed, or read after somebody else has written it. */
+/* The lease was created, renewed, or read after a conflict. */
 static void node_leased(void *ctx, const struct kube_call *call)
 {
     struct kubelet *k = ctx;
@@ -586,7 +586,7 @@ static void node_leased(void *ctx, const struct kube_call *call)
         n->lease_exists = true;
         next_ms = was_read ? 1 : (uint64_t)k->settings.lease_s * 1000 / RENEWALS;
     } else if (call->status != 0) {
-        n->lease_revision = 0; /* it may have happened */
+        n->lease_revision = 0; /* the write may have succeeded */
     } else if (call->code == 409 || call->code == 404) {
         n->lease_revision = 0;
         n->lease_exists = call->code == 409;
@@ -620,7 +620,7 @@ static void node_renew(struct loop_timer *t)
     api_send(k, method, NULL, &path, &body, node_leased, k);
 }
 
-/* --- what others decide ----------------------------------------------------------------------- */
+/* --- watching the Node ------------------------------------------------------------------------ */
 
 void node_see(struct kubelet *k, struct kvs_view json)
 {
@@ -634,7 +634,7 @@ void node_see(struct kubelet *k, struct kvs_view json)
     }
 }
 
-/* Kubelets never say "Unknown": the controllers have not heard of this one for a while. */
+/* Only the node controller sets Ready to "Unknown", after it has missed heartbeats. */
 static bool was_given_up(yyjson_val *object)
 {
     yyjson_val *conditions = yyjson_ptr_get(object, "/status/conditions");
@@ -660,12 +660,12 @@ static int node_on_object(void *ctx, const struct kube_reflect_object *o)
     node_see(k, o->json);
     if (uid != NULL && strcmp(uid, k->node.uid) != 0) {
         (void)snprintf(k->node.uid, sizeof k->node.uid, "%s", uid);
-        loop_timer_start(&k->node.lease_timer, 1); /* it belongs to the object */
-        csi_node_sync(k);                          /* likewise */
+        loop_timer_start(&k->node.lease_timer, 1); /* the Node owns the lease */
+        csi_node_sync(k);                          /* and the CSINode */
     }
     csi_mount_resume(k);
     if (k->node.registered && was_given_up(o->root)) {
-        k->node.reported = 0; /* is not what the object says any more */
+        k->node.reported = 0; /* forces a report */
         loop_timer_start(&k->node.report_timer, 1);
     }
     return 0;
@@ -701,7 +701,7 @@ static const struct kube_reflect_ops node_ops = {
     .wake = node_nothing,
 };
 
-/* Until the API server tells of it, pods from files find the node as it will be registered. */
+/* Until the watch delivers the Node, static pods use the object that will be registered. */
 static void node_foresee(struct kubelet *k)
 {
     struct buf text;
@@ -712,7 +712,7 @@ static void node_foresee(struct kubelet *k)
     buf_fini(&text);
 }
 
-/* --- life ------------------------------------------------------------------------------------- */
+/* --- open and close --------------------------------------------------------------------------- */
 
 int node_open(struct kubelet *k)
 {

@@ -1,5 +1,5 @@
-/* Pods end before their machine does: logind tells when, and waits for as long as we hold its lock.
- * What ends, and when, is decided in lib/kube/node/kubelet/shutdown.c. */
+/* Graceful node shutdown. logind announces the shutdown and waits while the kubelet holds its lock.
+ * lib/kube/node/kubelet/shutdown.c decides which pods stop when. */
 #include "base/attr.h"
 #include "kube/node/kubelet/driver/kubelet.h"
 #include "kube/node/kubelet/driver/node/logind.h"
@@ -82,7 +82,7 @@ static void told(void *ctx, bool goes_down)
         begin_stage(k);
         loop_timer_start(&k->shutdown.timer, LOOK_EVERY_MS);
     }
-    node_report_soon(k); /* so that no more pods come */
+    node_report_soon(k); /* so that no more pods are scheduled here */
 }
 
 void shutdown_open(struct kubelet *k)

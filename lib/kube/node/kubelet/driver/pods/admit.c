@@ -1,5 +1,5 @@
-/* Whether the node takes a pod: asked once, before anything is made for it. What a kubelet before
- * this one has begun goes on whatever has changed since. */
+/* Pod admission. It runs once, before anything is created for the pod. A pod that an earlier
+ * kubelet started keeps running, whatever has changed since. */
 #include "kube/node/kubelet/admit.h"
 
 #include <stdio.h>
@@ -9,7 +9,7 @@
 #include "base/view.h"
 #include "kube/node/kubelet/driver/kubelet.h"
 
-enum { ROOM_MS = 100 }; /* until pods that make room are looked at again */
+enum { ROOM_MS = 100 }; /* interval of checks while preempted pods stop */
 
 static bool has_begun(const struct pod *p)
 {
@@ -19,8 +19,7 @@ static bool has_begun(const struct pod *p)
            kube_json_get(status, "startTime") != NULL;
 }
 
-/* Whom the scheduler does not count any more is not counted here, either: those whose phase is
- * final, though their sandbox may still be there. */
+/* As in the scheduler, pods in a final phase do not count, even if their sandbox still exists. */
 static bool is_counted(const struct pod *p, const struct pod *apart)
 {
     const char *phase = kubelet_worker_phase(p->worker);
@@ -29,7 +28,7 @@ static bool is_counted(const struct pod *p, const struct pod *apart)
            strcmp(phase, "Failed") != 0 && has_begun(p);
 }
 
-/* Those that the node has taken, with their objects. NULL: out of memory. */
+/* The admitted pods other than `apart`, and their objects. NULL: out of memory. */
 static struct pod **admitted_pods(const struct pod *apart,
                                   struct arena *arena,
                                   yyjson_mut_val ***ret_objects,
@@ -62,7 +61,7 @@ static struct pod **admitted_pods(const struct pod *apart,
     return pods;
 }
 
-/* --- the node as it is now -------------------------------------------------------------------- */
+/* --- fetching the Node ------------------------------------------------------------------------ */
 
 static void node_asked(void *ctx, const struct kube_call *call)
 {
@@ -77,7 +76,7 @@ static void node_asked(void *ctx, const struct kube_call *call)
     pod_step(p);
 }
 
-/* A pod may have come because of a label that the watch of the node has not told yet. */
+/* The pod may have been scheduled for a label that the watch has not delivered yet. */
 static void ask_node(struct pod *p)
 {
     struct buf path;
@@ -122,7 +121,7 @@ static void make_room(struct pod *const *pods, const struct kubelet_verdict *v)
     }
 }
 
-/* False: not yet. */
+/* False if admission has to wait. */
 static bool admit_act(struct pod *p, struct pod *const *pods, const struct kubelet_verdict *v)
 {
     struct kubelet *k = p->kubelet;

@@ -1,4 +1,4 @@
-/* httpGet of probes and hooks: one connection for each request, until no redirect is left. */
+/* httpGet of probes and hooks. Each request and each redirect uses a new connection. */
 #include <stdio.h>
 #include <string.h>
 
@@ -28,7 +28,7 @@ static struct kvs_view location_of(const struct rpc_http_field *fields, size_t n
     return view_make(NULL, 0);
 }
 
-/* Any answer will do for a hook. */
+/* A hook succeeds with any status code. */
 static void http_judge(struct handler *t, unsigned status)
 {
     if (t->is_hook || (status >= 200 && status < 300)) {
@@ -77,7 +77,7 @@ static void http_on_data(void *ctx, struct kvs_view data)
     }
 }
 
-/* How OpenSSL's versions say that the answer to a handshake was in the clear. */
+/* How different OpenSSL versions report a plain-text response to a handshake. */
 static bool is_plain_http(int err, const char *text)
 {
     return err == KVS_E_TLS && (strstr(text, "wrong version number") != NULL ||

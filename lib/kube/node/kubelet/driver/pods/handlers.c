@@ -1,5 +1,5 @@
-/* What a pod wants to have asked of its containers, for probes and around their start and end: a
- * command inside, or a request over the network. */
+/* Runs the actions of probes and lifecycle hooks: a command in the container, or a network
+ * request. */
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -23,7 +23,7 @@ yyjson_mut_val *handler_action(const struct handler *t, const char *kind)
     return kube_json_get(kube_json_get(parent, t->name), kind);
 }
 
-/* --- the end ---------------------------------------------------------------------------------- */
+/* --- completion ------------------------------------------------------------------------------- */
 
 static void handler_end(struct loop_task *task)
 {
@@ -75,14 +75,14 @@ static void handler_timeout(struct loop_timer *timer)
                            net_addr_text(&t->address, address));
         stream_close(t->stream);
     } else {
-        handler_set_result(t, KUBELET_PROBE_OK, "%s", ""); /* it has slept */
+        handler_set_result(t, KUBELET_PROBE_OK, "%s", ""); /* a sleep action has ended */
         handler_finish(t);
     }
 }
 
 /* --- commands --------------------------------------------------------------------------------- */
 
-/* The words of the command, with blanks between them. */
+/* Appends the command's words, separated by spaces. */
 static void write_command(const struct handler *t, struct buf *to)
 {
     yyjson_mut_arr_iter iter =
@@ -145,7 +145,7 @@ static void exec_done(void *ctx, const struct cri_result *result)
     handler_finish(t);
 }
 
-/* The variables that a probe's command can refer to: those of `env`, as they are written. */
+/* The variables that a probe's command can refer to: the literal values of `env`. */
 static struct kubelet_variables static_variables(const struct handler *t, struct arena *arena)
 {
     struct kubelet_variables variables = kubelet_variables_make(arena);
@@ -160,7 +160,8 @@ static struct kubelet_variables static_variables(const struct handler *t, struct
     return variables;
 }
 
-/* Hooks get their words unexpanded. KVS_E_INVALID: one has a NUL; else as kubelet_expand. */
+/* The commands of hooks are not expanded. KVS_E_INVALID if a word contains a NUL; other errors as
+ * kubelet_expand. */
 static int
 read_command(const struct handler *t, yyjson_mut_val *command, struct arena *arena, const char **to)
 {
@@ -209,9 +210,9 @@ static int try_exec(struct handler *t)
     return err;
 }
 
-/* --- where ------------------------------------------------------------------------------------ */
+/* --- addresses -------------------------------------------------------------------------------- */
 
-/* A number, or the name of one of the container's ports; 0: there is none. */
+/* Resolves a port number or name; 0 if the container has no such port. */
 static uint16_t port_of(const struct handler *t, yyjson_mut_val *port)
 {
     yyjson_mut_val *ports = kube_json_get(pod_container(t->pod, t->container), "ports");
@@ -230,7 +231,8 @@ static uint16_t port_of(const struct handler *t, yyjson_mut_val *port)
     return 0;
 }
 
-/* The pod, unless the action names another host. False: there is none, and that is the answer. */
+/* Uses the pod's address unless the action names a host. False if the host or port is invalid; the
+ * result has then been set. */
 static bool find_address(struct handler *t, yyjson_mut_val *action)
 {
     const struct kubelet_worker *w = t->pod->worker;
@@ -332,9 +334,9 @@ static int try_grpc(struct handler *t)
     return err;
 }
 
-/* --- all of them ------------------------------------------------------------------------------ */
+/* --- starting --------------------------------------------------------------------------------- */
 
-/* An error: nothing is under way. */
+/* After an error, no operation is pending. */
 static int handler_begin(struct handler *t)
 {
     yyjson_mut_val *get = handler_action(t, "httpGet");
@@ -370,7 +372,7 @@ static void handler_start(const struct handler *wanted)
     struct handler *t = kvs_malloc(sizeof *t);
     int err;
 
-    kvs_assert(t != NULL); /* whoever waits for it would wait for ever */
+    kvs_assert(t != NULL); /* the caller would wait forever */
     *t = *wanted;
     pod_hold(t->pod);
     list_push_back(&t->pod->kubelet->handlers, &t->node);

@@ -1,15 +1,15 @@
-/* Commands in containers and requests to them, as probes and hooks define them. */
+/* The actions of probes and lifecycle hooks. */
 #ifndef KUBELET_HANDLERS_H
 #define KUBELET_HANDLERS_H
 
 #include "kube/node/kubelet/probe.h"
 #include "kube/node/kubelet/driver/kubelet.h"
 
-/* `output` is what it said, for people; it dies with the callback. */
+/* `output` is for events and messages. It is valid only during the callback. */
 typedef void handler_done_fn(void *ctx, enum kubelet_probe_answer answer, const char *output);
 
-/* Runs the container's probe of this `name`, a constant: "livenessProbe". `done` is called exactly
- * once, later; also when the kubelet ends. The pod lives until then. */
+/* Runs the container's probe `name`, a constant such as "livenessProbe". `done` is called exactly
+ * once, later, also when the kubelet stops. The pod is held until then. */
 void handler_probe(struct pod *p,
                    int container,
                    const char *name,
@@ -17,7 +17,7 @@ void handler_probe(struct pod *p,
                    handler_done_fn *done,
                    void *ctx);
 
-/* Likewise its hook "postStart" or "preStop". */
+/* Does the same for the hook "postStart" or "preStop". */
 void handler_hook(struct pod *p,
                   int container,
                   const char *name,
@@ -25,7 +25,7 @@ void handler_hook(struct pod *p,
                   handler_done_fn *done,
                   void *ctx);
 
-/* The kubelet is stopping: cuts the connections and sleeps of all probes and hooks. */
+/* Aborts the connections and sleeps of all probes and hooks. Call when the kubelet stops. */
 void handlers_close(struct kubelet *k);
 
 #endif

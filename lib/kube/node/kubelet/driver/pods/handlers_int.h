@@ -1,4 +1,4 @@
-/* What handlers.c and handler_http.c share: one run of a probe or hook. */
+/* One run of a probe or hook, shared by handlers.c and handler_http.c. */
 #ifndef KUBELET_HANDLERS_INT_H
 #define KUBELET_HANDLERS_INT_H
 
@@ -10,7 +10,7 @@
 enum { HANDLER_OUTPUT_MAX = 1024 };
 
 struct handler {
-    struct list node; /* of kubelet->tryings, until handler_finish */
+    struct list node; /* in kubelet->handlers, until handler_finish */
     struct pod *pod;
     int container;
     const char *name; /* of the probe or hook */
@@ -20,7 +20,7 @@ struct handler {
     void *ctx;
     enum kubelet_probe_answer answer;
     char output[HANDLER_OUTPUT_MAX];
-    bool over; /* the answer is known; what is still open is being closed */
+    bool over; /* the result is set; connections may still be closing */
     struct net_addr address;
     struct loop_timer timeout;
     struct loop_task end;
@@ -29,20 +29,21 @@ struct handler {
     struct rpc_client_call call;
     struct rpc_exchange *exchange;
     struct kubelet_http_get get;
-    bool redirected; /* `get` follows when the exchange has ended */
-    bool warns;      /* the answer is a warning, whose body is being read */
+    bool redirected; /* send `get` again when the exchange ends */
+    bool warns;      /* the result is a warning, and the body is being read */
 };
 
-/* "exec", "httpGet" ... of its probe or hook, in the pod's current object; NULL: it is another. */
+/* The action `kind` ("exec", "httpGet", ...) in the pod's current object; NULL if the handler has
+ * another kind. */
 yyjson_mut_val *handler_action(const struct handler *t, const char *kind);
 
-/* The first answer counts. */
+/* Only the first result counts. */
 void KVS_PRINTF(3, 4) handler_set_result(struct handler *t,
                                          enum kubelet_probe_answer answer,
                                          const char *format,
                                          ...);
 
-/* Nothing is open any more: `done` follows. */
+/* Call once, when no connection is open any more. `done` is called later. */
 void handler_finish(struct handler *t);
 
 /* handler_http.c: sends the request to `address`, and ends with handler_finish. */

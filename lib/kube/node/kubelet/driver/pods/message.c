@@ -1,5 +1,5 @@
-/* The last word of a container that has ended, for its status: what it left in the file that it has
- * for that, or the end of its output if it failed and its pod wants that. */
+/* Termination messages. They come from the file at terminationMessagePath or, with
+ * FallbackToLogsOnError, from the end of a failed container's log. */
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -22,7 +22,7 @@ static bool wants_output(const struct pod *p, int container, const Cri__Containe
 static void read_output(const struct pod *p, const char *name, unsigned attempt, struct buf *to)
 {
     char path[PATH_BYTES];
-    char real[PATH_MAX]; /* with Docker the log is a link to its own file */
+    char real[PATH_MAX]; /* with Docker, the log is a symbolic link */
     struct buf log;
 
     buf_init(&log);
@@ -33,7 +33,8 @@ static void read_output(const struct pod *p, const char *name, unsigned attempt,
     buf_fini(&log);
 }
 
-/* Kubernetes' kubelet gives the file a random name, which only the runtime remembers. */
+/* Kubernetes' kubelet gives the file a random name, which only the runtime's list of mounts
+ * records. */
 static void find_file(const struct pod *p,
                       const char *name,
                       const Cri__ContainerStatus *c,

@@ -1,8 +1,8 @@
-/* A pod between its object, its worker and what is under way for it.
+/* Connects a pod's object, its worker and its pending operations.
  *
- *   step: the worker's effects are carried out; the status is told when it has changed
- *   end:  all is stopped --> last status --> DELETE, grace 0, this uid --> the object is gone -->
- *         sandbox and folders go --> free */
+ *   step:     carry out the worker's effects; report the status if it changed
+ *   deletion: containers stop --> final status --> DELETE (grace 0, this uid) --> the object
+ *             is gone --> remove sandbox and directories --> free */
 #include <stdio.h>
 #include <string.h>
 
@@ -62,7 +62,7 @@ void pod_event(struct pod *p, int container, bool warning, const char *reason, c
     buf_fini(&text);
 }
 
-/* The list is of this pod alone until it is cleared for the next. */
+/* All pods share the list of effects. Each caller clears it first. */
 static void pod_carry_out(struct pod *p)
 {
     const struct kubelet_effects *effects = &p->kubelet->effects;
@@ -114,7 +114,7 @@ static void pod_report(struct pod *p)
     struct buf body;
 
     if (uid[0] == '\0') {
-        return; /* told once there is an object */
+        return; /* reported once the mirror pod exists */
     }
     pod_path(p, "/status", &path);
     buf_init(&body);
@@ -142,7 +142,7 @@ static void pod_delete_object(struct pod *p)
     api_send(p->kubelet, "DELETE", NULL, &path, &body, pod_reported, p);
 }
 
-/* --- the end ---------------------------------------------------------------------------------- */
+/* --- removal ---------------------------------------------------------------------------------- */
 
 void pod_free(struct pod *p)
 {
@@ -166,7 +166,7 @@ static void pod_removed(void *ctx, const struct cri_result *result)
     struct pod *p = ctx;
 
     if (result->status != RPC_OK && !p->kubelet->stopping) {
-        /* Whoever looks at the runtime next removes what belongs to nobody. */
+        /* A later poll of the runtime removes sandboxes without a pod. */
         log_warn(p->kubelet->log, "cannot remove sandbox; will retry",
                  LOG_STR("pod", p->worker->name), LOG_STR("why", result->text));
     }
@@ -190,13 +190,14 @@ static void pod_remove(struct pod *p)
              pod_removed, p);
 }
 
-/* --- time ------------------------------------------------------------------------------------- */
+/* --- steps ------------------------------------------------------------------------------------ */
 
 static void pod_conclude(struct pod *p)
 {
     struct kubelet_worker *w = p->worker;
     bool ended = (w->deleting || w->over) && kubelet_worker_is_stopped(w);
-    /* Others may wait for its volumes, also for those of one that stays as Succeeded. */
+    /* Volumes are also released if the pod stays as Succeeded: other pods may be waiting for
+     * them. */
     bool stopped = ended && volumes_release(p) && w->deleting;
 
     if (p->gone) {
@@ -210,8 +211,8 @@ static void pod_conclude(struct pod *p)
     }
 }
 
-/* Containers have the cluster's services in their environment. Pods from files do not wait for an
- * API server: it may be one of them. */
+/* Containers get the cluster's services in their environment. Static pods do not wait for the API
+ * server, which may be one of them. */
 static bool is_informed(const struct pod *p)
 {
     return p->file != NULL || p->gone || (p->kubelet->pods_loaded && p->kubelet->services_loaded);
@@ -270,10 +271,10 @@ void pod_fail(struct pod *p, const struct kubelet_failure *failure)
     kubelet_effects_clear(&k->effects);
     kubelet_worker_fail(p->worker, failure, kubelet_now_ms(k), &k->effects);
     pod_carry_out(p);
-    loop_timer_start(&p->timer, 1); /* its end begins with its next step */
+    loop_timer_start(&p->timer, 1); /* the next step stops it */
 }
 
-/* --- what may change while it runs ------------------------------------------------------------ */
+/* --- periodic refresh ------------------------------------------------------------------------- */
 
 static void pod_refreshed(struct references_wait *wait)
 {
@@ -319,8 +320,8 @@ static yyjson_mut_doc *pod_read(struct kubelet *k, struct kvs_view json)
     return doc;
 }
 
-/* Pods from files are critical and skip checks. The annotation says which they are, so a user must
- * not choose it. */
+/* Static pods are critical and skip checks. This annotation identifies them, so a user must not be
+ * able to set it. */
 static yyjson_mut_doc *pod_read_bound(struct kubelet *k, struct kvs_view json)
 {
     struct kube_edit e = {.doc = pod_read(k, json)};
@@ -372,7 +373,7 @@ pod_new(struct kubelet *k, struct kvs_view key, struct kvs_view json, struct sta
     pod_reconcile(p, pod_object(p));
     probes_init(p);
     loop_timer_init(k->loop, &p->refresh, pod_refresh);
-    /* The objects of a pod that has already begun may have changed while no kubelet ran. */
+    /* If the pod has already started, its objects may have changed while no kubelet ran. */
     has_begun = kube_json_get(kube_json_get(pod_object(p), "status"), "startTime") != NULL;
     loop_timer_start(&p->refresh, has_begun ? ADOPT_MS : k->settings.sync_ms);
     list_push_back(&k->pods, &p->node);

@@ -1,4 +1,4 @@
-/* The API server's pods of this node. */
+/* Watches the pods that are bound to this node. */
 #include <stdio.h>
 #include <string.h>
 
@@ -50,7 +50,7 @@ static int pods_add(struct kubelet *k, const struct kube_reflect_object *o)
     int err;
 
     if (p == NULL) {
-        return 0; /* no pod that could run */
+        return 0; /* skip an invalid pod */
     }
     err = kube_keymap_put(&k->by_key, p->key, p, &old);
     if (err != 0) {
@@ -58,7 +58,7 @@ static int pods_add(struct kubelet *k, const struct kube_reflect_object *o)
         return err;
     }
     p->listed = true;
-    runtime_look(k); /* it may be one that an earlier kubelet has begun */
+    runtime_look(k); /* an earlier kubelet may have started it */
     return 0;
 }
 
@@ -72,7 +72,7 @@ static int pods_on_object(void *ctx, const struct kube_reflect_object *o)
         return 0;
     }
     if (p != NULL && (uid == NULL || strcmp(uid, p->worker->uid) != 0)) {
-        pods_remove(k, o->key); /* another one of the same name */
+        pods_remove(k, o->key); /* replaced by a pod of the same name */
         p = NULL;
     }
     if (p == NULL) {
@@ -88,7 +88,7 @@ static int pods_on_deleted(void *ctx, const struct kube_reflect_object *o)
     struct kubelet *k = ctx;
     struct pod *p = kube_keymap_get(&k->by_key, o->key);
 
-    /* A user's pod may have had the name of one from a file. */
+    /* A user's pod may have had the same name as a static pod. */
     if (!static_on_deleted(k, o) && p != NULL && p->file == NULL) {
         yyjson_val *grace = yyjson_ptr_get(o->root, "/metadata/deletionGracePeriodSeconds");
 
@@ -111,7 +111,7 @@ static void pods_reset(void *ctx)
     }
 }
 
-/* What the list did not have was deleted while nobody watched. */
+/* Pods that are missing from the list were deleted while the watch was down. */
 static void pods_on_loaded(void *ctx, uint64_t revision)
 {
     struct kubelet *k = ctx;
@@ -162,7 +162,7 @@ int pods_open(struct kubelet *k)
                              query, &pod_ops, k, &k->pod_watch);
 }
 
-/* What runs goes on without us. */
+/* The containers keep running. */
 void pods_close(struct kubelet *k)
 {
     LIST_FOREACH_SAFE(it, after, &k->pods)

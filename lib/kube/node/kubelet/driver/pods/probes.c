@@ -1,5 +1,5 @@
-/* Probes of a pod's containers. When they run and what follows is decided in
- * kube/node/kubelet/probe.h; handlers.c asks the container. */
+/* Container probes. kube/node/kubelet/probe.h decides when they run and what a result means;
+ * handlers.c runs them. */
 #include "kube/node/kubelet/driver/pods/probes.h"
 
 #include <inttypes.h>
@@ -32,7 +32,7 @@ static const struct kubelet_container *container_of_prober(const struct prober *
     return &p->pod->worker->containers[p->container];
 }
 
-/* --- answers ---------------------------------------------------------------------------------- */
+/* --- results ---------------------------------------------------------------------------------- */
 
 static void prober_kill(struct prober *p, enum kubelet_probe_kind kind)
 {
@@ -59,7 +59,7 @@ static void prober_schedule(struct prober *p)
     }
 }
 
-/* A probe that is being tried. */
+/* A probe in progress. */
 struct probing {
     struct pod *pod;
     int container;
@@ -120,13 +120,13 @@ static void prober_try(struct prober *p, struct kubelet_probe_try tried)
     };
     struct probing *probing = kvs_calloc(1, sizeof *probing);
 
-    kvs_assert(probing != NULL); /* the probe would never be tried again */
+    kvs_assert(probing != NULL); /* the probe would never run again */
     *probing = (struct probing){p->pod, p->container, tried};
     handler_probe(p->pod, p->container, names[tried.kind], p->probes.each[tried.kind].timeout_ms,
                   prober_answered, probing);
 }
 
-/* --- time ------------------------------------------------------------------------------------- */
+/* --- timers ----------------------------------------------------------------------------------- */
 
 static void prober_due(struct loop_timer *t)
 {
@@ -142,7 +142,7 @@ static void prober_due(struct loop_timer *t)
     prober_schedule(p);
 }
 
-/* The container's status in the object that a kubelet before this one has reported. */
+/* The container's status as an earlier kubelet reported it. */
 static yyjson_mut_val *reported_status(const struct prober *p)
 {
     static const char *const lists[] = {"containerStatuses", "initContainerStatuses"};
@@ -236,7 +236,7 @@ void probes_metrics(const struct kubelet *k, struct buf *to)
     }
 }
 
-/* --- life ------------------------------------------------------------------------------------- */
+/* --- init and fini ---------------------------------------------------------------------------- */
 
 void probes_init(struct pod *pod)
 {
@@ -255,7 +255,7 @@ void probes_init(struct pod *pod)
     }
     pod->n_probers = any ? n : 0;
     if (!any) {
-        kvs_free(pod->probers); /* as most */
+        kvs_free(pod->probers); /* saves memory in pods without probes */
         pod->probers = NULL;
     }
 }

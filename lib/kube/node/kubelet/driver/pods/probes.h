@@ -1,4 +1,4 @@
-/* Probes of a pod's containers: their times, and the tries themselves. */
+/* Schedules and runs the probes of a pod's containers. */
 #ifndef KUBELET_PROBES_H
 #define KUBELET_PROBES_H
 
@@ -7,7 +7,7 @@
 
 void probes_init(struct pod *p);
 void probes_fini(struct pod *p);
-/* Containers may have begun or ended: probes do, too. */
+/* Starts or stops probes to match the states of the containers. */
 void probes_follow(struct pod *p);
 /* Appends /metrics/probes. */
 void probes_metrics(const struct kubelet *k, struct buf *to);

@@ -1,7 +1,6 @@
-/* What pods need of the API server: configMaps, secrets, tokens of their service accounts, claims
- * and the volumes that those are bound to.
- * Asked for when something is about to use them, and kept: a container is restarted with what is
- * known while there is no API server. */
+/* The objects that a pod refers to: configMaps, secrets, service account tokens, claims and their
+ * volumes, and its runtime class. They are fetched before use and cached, so containers can restart
+ * while the API server is unavailable. */
 #include <stdio.h>
 #include <string.h>
 
@@ -15,8 +14,8 @@
 #include "kube/node/kubelet/driver/kubelet.h"
 
 enum {
-    FRESH_MS = 1000,    /* what was read so lately is not asked for again */
-    PATIENCE_MS = 5000, /* then what is known has to do */
+    FRESH_MS = 1000,    /* an object this fresh is not fetched again */
+    PATIENCE_MS = 5000, /* after this, the cached objects are used */
     NAME_BYTES = 256,
     TOKEN_S = 3600,
     TOKEN_KEPT_MAX_MS = 24 * 3600 * 1000,
@@ -35,23 +34,23 @@ static const struct {
 };
 
 struct reference {
-    struct list node; /* of its pod */
+    struct list node; /* in pod->references */
     struct pod *pod;
     enum reference_kind kind;
-    char name[NAME_BYTES]; /* of a token: its audience */
+    char name[NAME_BYTES]; /* for a token, its audience */
     int64_t expiration_s;
     bool wanted;
     bool asking;
-    bool known; /* that there is none, too */
+    bool known; /* fetched, or known not to exist */
     uint64_t read_ms;
-    int64_t renew_ms; /* of a token */
+    int64_t renew_ms; /* for a token */
     yyjson_mut_doc *doc;
     char why[160]; /* the last request's failure */
 };
 
 /* --- what a pod refers to --------------------------------------------------------------------- */
 
-/* NULL: it cannot be had. */
+/* NULL if out of memory or if the name is too long. */
 static struct reference *
 want(struct pod *p, enum reference_kind kind, struct kvs_view name, int64_t expiration_s)
 {
@@ -67,7 +66,7 @@ want(struct pod *p, enum reference_kind kind, struct kvs_view name, int64_t expi
     }
     s = name.len < NAME_BYTES ? kvs_calloc(1, sizeof *s) : NULL;
     if (s == NULL) {
-        return NULL; /* whoever looks for it says that it is missing */
+        return NULL; /* a lookup will report it as unavailable */
     }
     s->pod = p;
     s->kind = kind;
@@ -165,9 +164,9 @@ static void want_all(struct pod *p)
     }
 }
 
-/* --- asking ----------------------------------------------------------------------------------- */
+/* --- fetching --------------------------------------------------------------------------------- */
 
-/* A claim that is bound stays so for as long as pods use it. */
+/* A bound claim stays bound while pods use it. */
 static bool is_settled(const struct reference *s)
 {
     yyjson_mut_val *object = yyjson_mut_doc_get_root(s->doc);
@@ -188,7 +187,7 @@ static bool is_fresh(const struct reference *s)
                                       : s->known && loop_now_ms(k->loop) - s->read_ms < FRESH_MS;
 }
 
-/* Whoever waits may end the pod, or wait again. */
+/* A callback may free the pod, or wait again. */
 static void references_notify(struct pod *p)
 {
     struct list waiting;
@@ -205,7 +204,7 @@ static void references_notify(struct pod *p)
     }
 }
 
-/* A token is renewed when four fifths of its time are over, or after a day. */
+/* A token is renewed after 80 % of its lifetime, or after a day. */
 static void reference_take(struct reference *s, struct kvs_view json)
 {
     const struct kube_json_limits limits = {.bytes_max = SIZE_MAX,
@@ -232,7 +231,7 @@ static void reference_take(struct reference *s, struct kvs_view json)
 
 static void reference_fetch(struct reference *s);
 
-/* With the claim the name of its volume is known. */
+/* Fetches the volume that the claim names. */
 static void ask_bound(struct reference *claim)
 {
     yyjson_mut_val *spec = kube_json_get(yyjson_mut_doc_get_root(claim->doc), "spec");
@@ -274,13 +273,13 @@ static void reference_fetched(void *ctx, const struct kube_call *call)
     pod_release(p);
     loop_timer_stop(&p->references_timer);
     if (list_empty(&p->references_waiters)) {
-        pod_step(p); /* it may only have waited for this */
+        pod_step(p); /* its removal may be waiting for this */
     } else {
         references_notify(p);
     }
 }
 
-/* The API server does not answer; containers start without it. */
+/* The API server is not responding; containers start with the cached objects. */
 static void references_timed_out(struct loop_timer *t)
 {
     references_notify(container_of(t, struct pod, references_timer));
@@ -380,7 +379,7 @@ void references_expire(struct pod *p)
     }
 }
 
-/* --- using ------------------------------------------------------------------------------------ */
+/* --- lookup ----------------------------------------------------------------------------------- */
 
 int references_object(const struct pod *p,
                       enum reference_kind kind,
@@ -439,7 +438,7 @@ struct kvs_view references_token(const struct pod *p,
     return view_make(NULL, 0);
 }
 
-/* --- life ------------------------------------------------------------------------------------- */
+/* --- init and fini ---------------------------------------------------------------------------- */
 
 void references_init(struct pod *p)
 {

@@ -1,4 +1,4 @@
-/* The cluster's services, which containers find in their environment. */
+/* Watches the cluster's services, for the environment variables of containers. */
 #include <string.h>
 
 #include "base/alloc.h"
@@ -61,7 +61,7 @@ static void services_reset(void *ctx)
     }
 }
 
-/* What the list did not have was deleted while nobody watched. */
+/* Services that are missing from the list were deleted while the watch was down. */
 static void services_on_loaded(void *ctx, uint64_t revision)
 {
     struct kubelet *k = ctx;
@@ -73,7 +73,7 @@ static void services_on_loaded(void *ctx, uint64_t revision)
     while ((s = kube_keymap_next(&k->services, &at, NULL)) != NULL) {
         if (!s->listed) {
             service_free(kube_keymap_remove(&k->services, s->key));
-            at = (struct kube_keymap_at){0, 0}; /* a change has made the place invalid */
+            at = (struct kube_keymap_at){0, 0}; /* the removal invalidated the iterator */
         }
     }
     pods_step(k);

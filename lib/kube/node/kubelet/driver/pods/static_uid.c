@@ -1,5 +1,5 @@
-/* The uid of a static pod is a hash of its definition, and ours is not that of Kubernetes' kubelet.
- * To take such a pod over without a restart, its uid is read from the directories that it has. */
+/* A static pod's uid is a hash of its manifest, and Kubernetes' kubelet computes a different hash.
+ * To take over such a pod without a restart, its uid is read from its directories. */
 #include <dirent.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -17,7 +17,8 @@ static bool has_changed_since(const char *file, int flags, struct statx_timestam
            (st.stx_ctime.tv_sec == since.tv_sec && st.stx_ctime.tv_nsec >= since.tv_nsec);
 }
 
-/* Only Kubernetes' kubelet makes the directory "plugins", and does so before the pod starts. */
+/* Only Kubernetes' kubelet creates the directory "plugins", and it does so before the pod
+ * starts. */
 static bool was_made_of(const struct kubelet *k, const char *uid, const char *file)
 {
     char path[PATH_BYTES];

@@ -1,7 +1,6 @@
-/* Static pods whose processes somebody else runs: the control plane's, on a node of `keelson
- * start`. The pod's file names the one that its supervisor writes, "PID ready", as long as the
- * process runs, and the process' log. Such a pod is shown as any other; nothing is started, probed
- * or stopped for it. */
+/* Static pods whose processes a supervisor runs: the control plane on a node of `keelson start`.
+ * The manifest names the process's log, and a state file that holds "PID ready" while the process
+ * runs. Such a pod is reported like any other, but nothing is started, probed or stopped for it. */
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -21,7 +20,7 @@ void supervised_init(struct pod *p)
 
     p->process = path.len > 0 ? kvs_strndup(path.data, path.len) : NULL;
     p->process_log = path.len > 0 ? kvs_strndup(log.data, log.len) : NULL;
-    if (p->process != NULL) { /* its probes are the supervisor's business */
+    if (p->process != NULL) { /* the supervisor probes it */
         probes_fini(p);
         p->probers = NULL;
         p->n_probers = 0;
@@ -30,7 +29,7 @@ void supervised_init(struct pod *p)
     }
 }
 
-/* The process, and since when it is ready; 0: it is not. */
+/* Returns the pid and the time at which the process became ready; 0 if it is not ready. */
 static int read_process(const char *path, int64_t *ret_started_ms)
 {
     FILE *file = fopen(path, "re");

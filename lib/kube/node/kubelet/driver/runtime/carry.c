@@ -1,4 +1,4 @@
-/* Effects on the runtime: each is a call, or a few that follow each other, and one answer. */
+/* Carries out the worker's effects. Each is one or more runtime calls, followed by one answer. */
 #include <stdio.h>
 #include <string.h>
 
@@ -22,20 +22,20 @@ enum {
     CALL_TEXT_MAX = 1024,
 };
 
-/* An effect under way. */
+/* An effect in progress. */
 struct work {
     struct pod *pod;
     enum kubelet_do what;
     int container;
     unsigned attempt;
     int64_t grace_s;
-    size_t tried; /* credentials that the registry has refused */
+    size_t tried; /* number of credentials that the registry rejected */
     bool unsure;  /* see struct kubelet_answer */
-    char *id;     /* what it is about, or what it has made */
+    char *id;     /* the sandbox or container that it acts on or created */
     uint64_t began_ms;
-    struct kubelet_answer answer; /* of those that need nobody else */
+    struct kubelet_answer answer; /* for work_settle */
     struct kvs_error error;
-    char *why; /* a start has failed, while the runtime is asked what it has become */
+    char *why; /* error of a failed start, kept while the status is fetched */
     struct loop_task later;
     struct references_wait wait;
 };
@@ -45,7 +45,7 @@ static struct kubelet *kubelet_of(const struct work *w)
     return w->pod->kubelet;
 }
 
-/* --- the end of a work ------------------------------------------------------------------------ */
+/* --- completion ------------------------------------------------------------------------------- */
 
 static void work_end(struct work *w, struct kubelet_answer *answer)
 {
@@ -72,13 +72,13 @@ static void work_fail(struct work *w, const char *reason, const char *text)
                                          .unsure = w->unsure});
 }
 
-/* The runtime has gone meanwhile, or is too slow: it may have done it. */
+/* The runtime disconnected or timed out, so the call may have taken effect. */
 static bool is_unsure(const struct cri_result *result)
 {
     return result->status == RPC_UNAVAILABLE || result->status == RPC_DEADLINE_EXCEEDED;
 }
 
-/* Why a call has failed, as upstream words it. */
+/* Formats the error of a call as upstream does. */
 static void
 work_read_error(struct work *w, const struct cri_result *result, char text[CALL_TEXT_MAX])
 {
@@ -91,7 +91,7 @@ work_read_error(struct work *w, const struct cri_result *result, char text[CALL_
                    rpc_status_name(result->status), result->text);
 }
 
-/* True if it has failed, and ended. */
+/* True if the call failed; `w` has then been freed. */
 static bool work_has_failed(struct work *w, const struct cri_result *result)
 {
     char text[CALL_TEXT_MAX];
@@ -124,7 +124,7 @@ static void work_later(struct loop_task *t)
     }
 }
 
-/* For what was done at once: answers come later all the same. */
+/* Answers an effect that completed synchronously. The answer is still delivered later. */
 static void work_settle(struct work *w, int err, const char *reason)
 {
     w->answer = (struct kubelet_answer){.ok = err == 0, .reason = reason};
@@ -158,7 +158,7 @@ static void sandbox_runs(void *ctx, const struct cri_result *result)
     if (!work_has_failed(w, result)) {
         const Cri__RunPodSandboxResponse *made = result->answer;
 
-        kvs_free(w->id); /* the one before */
+        kvs_free(w->id); /* the previous sandbox */
         w->id = kvs_strdup(made->pod_sandbox_id);
         cri_call(kubelet_of(w)->cri, CRI_SANDBOX_STATUS,
                  CRI_SANDBOX_QUERY(made->pod_sandbox_id, false), LOOK_MS, sandbox_known, w);
@@ -184,8 +184,8 @@ static void work_run_sandbox(struct work *w)
     arena_fini(&arena);
 }
 
-/* Nobody asks for the containers of a deleted pod again. Removing its sandbox takes down the
- * network once; stopping it first would do that twice. */
+/* The containers of a deleted pod are not needed again. Removing its sandbox tears down the network
+ * once; stopping it first would do that twice. */
 static void work_stop_sandbox(struct work *w)
 {
     enum cri_method how = w->pod->worker->deleting ? CRI_REMOVE_SANDBOX : CRI_STOP_SANDBOX;
@@ -224,7 +224,7 @@ static void image_known(void *ctx, const struct cri_result *result)
 
 static void image_pulled(void *ctx, const struct cri_result *result);
 
-/* What the pod's secrets and the node have for the image, as far as it has not been tried. */
+/* Finds the credentials for the image in the pod's secrets and on the node. */
 static int find_credentials(struct work *w,
                             const char *image,
                             struct arena *arena,
@@ -250,7 +250,7 @@ static int find_credentials(struct work *w,
     return err;
 }
 
-/* False: all credentials have been tried. */
+/* False if all credentials have been tried. */
 static bool work_pull_image(struct work *w)
 {
     Cri__ImageSpec image = {.image = w->pod->worker->containers[w->container].image};
@@ -336,7 +336,7 @@ static void container_image_known(void *ctx, const struct cri_result *result)
     arena_fini(&arena);
 }
 
-/* --- what the runtime says of a container ----------------------------------------------------- */
+/* --- container status ------------------------------------------------------------------------- */
 
 static enum kubelet_state state_of(Cri__ContainerState state)
 {
@@ -345,7 +345,7 @@ static enum kubelet_state state_of(Cri__ContainerState state)
                                   : KUBELET_EXITED;
 }
 
-/* Borrows from `c` and `message`, which takes its last word. */
+/* The result borrows from `c` and from `message`, which receives the termination message. */
 static struct kubelet_seen
 seen_of(const struct pod *p, int container, const Cri__ContainerStatus *c, struct buf *message)
 {
@@ -393,7 +393,7 @@ static void see(struct pod *p, int container, const Cri__ContainerStatus *c)
     buf_fini(&message);
 }
 
-/* Started, or stopped: what it is now comes with the answer. */
+/* The container was started or stopped. The worker gets its new status along with the answer. */
 static void container_known(void *ctx, const struct cri_result *result)
 {
     struct work *w = ctx;
@@ -405,7 +405,7 @@ static void container_known(void *ctx, const struct cri_result *result)
     if (!starts && status != NULL) {
         see(p, container, status->status);
     }
-    pod_hold(p); /* it has to outlive the answer */
+    pod_hold(p); /* the pod must outlive the answer */
     work_end(w, &(struct kubelet_answer){.ok = true});
     pod_release(p);
     if (starts && status != NULL && !p->kubelet->stopping) {
@@ -429,7 +429,7 @@ static void container_changed(void *ctx, const struct cri_result *result)
     }
 }
 
-/* --- around its start and its end ------------------------------------------------------------- */
+/* --- start, stop and hooks -------------------------------------------------------------------- */
 
 static yyjson_mut_val *hook_of(const struct work *w, const char *name)
 {
@@ -444,7 +444,7 @@ static void post_start_done(void *ctx, enum kubelet_probe_answer answer, const c
         w, &(struct kubelet_answer){.ok = answer == KUBELET_PROBE_OK, .id = w->id, .text = output});
 }
 
-/* A command ends with its container. A request to another host need not. */
+/* A command ends with its container. A request to another host may not. */
 static void work_post_start(struct work *w)
 {
     bool is_command = kube_json_get(hook_of(w, "postStart"), "exec") != NULL;
@@ -459,7 +459,7 @@ static void container_runs(struct work *w)
     work_inspect(w);
 }
 
-/* A call that fails may have started it all the same, if it was interrupted. */
+/* An interrupted call may have started the container although it failed. */
 static void container_checked(void *ctx, const struct cri_result *result)
 {
     struct work *w = ctx;
@@ -534,7 +534,7 @@ static void container_inspected(void *ctx, const struct cri_result *result)
     const Cri__ContainerStatusResponse *status = result->answer;
 
     if (status != NULL && status->status->state == CRI_UNKNOWN && w->what != KUBELET_STOP) {
-        /* It may run, and no other must begin beside it. */
+        /* It may still be running, and no second instance may start next to it. */
         w->what = KUBELET_STOP;
         cri_call(kubelet_of(w)->cri, CRI_STOP, CRI_STOP_IN(w->id, p->worker->grace_s),
                  CALL_MS + (unsigned)p->worker->grace_s * 1000, container_halted, w);
@@ -599,9 +599,9 @@ static void cgroup_made(void *ctx, const char *why)
     }
 }
 
-/* --- all of them ------------------------------------------------------------------------------ */
+/* --- dispatch --------------------------------------------------------------------------------- */
 
-/* What it refers to is there, or it is known that it is not. */
+/* The pod's references have been fetched, as far as that was possible. */
 static void work_references_fetched(struct references_wait *wait)
 {
     struct work *w = container_of(wait, struct work, wait);
@@ -611,13 +611,14 @@ static void work_references_fetched(struct references_wait *wait)
     } else if (w->what == KUBELET_RUN_SANDBOX) {
         work_run_sandbox(w);
     } else if (w->what == KUBELET_PULL_IMAGE) {
-        (void)work_pull_image(w); /* there is a first try */
+        (void)work_pull_image(w); /* the first attempt is always made */
     } else {
         work_ask_image(w, container_image_known);
     }
 }
 
-/* Others run its process: there is nothing to do but to agree, and to wait for it. */
+/* A supervisor runs the process. Effects succeed without action, except that create and start fail
+ * until the process runs. */
 static void work_leave(struct work *w)
 {
     bool waits = w->what == KUBELET_CREATE || w->what == KUBELET_START;
@@ -631,7 +632,7 @@ static void work_leave(struct work *w)
     w->answer.present = true;
 }
 
-/* Nothing is made of texts with a NUL byte. True: the work has failed for one. */
+/* Fails the effect if the spec has a string with a NUL byte. Returns true if it did. */
 static bool work_refuses_nul(struct work *w)
 {
     int err = 0;
@@ -678,7 +679,7 @@ static void work_begin(struct work *w)
     }
 }
 
-/* The attempts of a container can be followed in the log. */
+/* Lets the attempts of a container be traced in the log. */
 static void work_log(const struct work *w)
 {
     const struct kubelet_worker *worker = w->pod->worker;
@@ -698,7 +699,7 @@ void carry_out(struct pod *p, const struct kubelet_effect *effect)
 {
     struct work *w = kvs_calloc(1, sizeof *w);
 
-    kvs_assert(w != NULL); /* the worker would wait for ever */
+    kvs_assert(w != NULL); /* the worker would wait forever */
     w->pod = p;
     w->what = effect->what;
     w->container = effect->container;

@@ -1,4 +1,5 @@
-/* What a container gets: its place in the pod, words, environment, resources, mounts. */
+/* Builds the CRI configuration of sandboxes and containers: DNS, command, environment, resources
+ * and mounts. */
 #include "kube/node/kubelet/driver/runtime/cri_config.h"
 
 #include <stdio.h>
@@ -101,7 +102,7 @@ config_dns(struct pod *p, struct arena *arena, Cri__DNSConfig *to, struct kvs_er
 {
     const struct kubelet_settings *s = &p->kubelet->settings;
     struct kvs_view address = view_str(p->kubelet->node.machine.address);
-    struct kvs_view servers[KUBELET_SERVERS_MAX + 1]; /* one too many is told */
+    struct kvs_view servers[KUBELET_SERVERS_MAX + 1]; /* one extra, to detect too many */
     struct kubelet_resolver_settings settings = {.cluster_dns = servers,
                                                  .cluster_domain = view_str(s->cluster_domain),
                                                  .node_ips = &address,
@@ -135,7 +136,7 @@ config_dns(struct pod *p, struct arena *arena, Cri__DNSConfig *to, struct kvs_er
     return err;
 }
 
-/* "" in the node's network: it has the node's. */
+/* "" for a pod on the host network, which uses the node's host name. */
 static int config_hostname(const struct pod *p,
                            struct arena *arena,
                            const char **ret_hostname,
@@ -316,7 +317,7 @@ static Cri__LinuxContainerResources config_resources(const struct pod *p, yyjson
                                           .oom_score_adj = r.oom_score_adj};
 }
 
-/* A container for debugging sees the processes of the one that it names. */
+/* An ephemeral container shares the process namespace of its target. */
 static int find_target(const struct pod *p,
                        yyjson_mut_val *container,
                        const char **ret_id,
@@ -351,7 +352,7 @@ static void warn_of_selinux(struct pod *p, int at, const Cri__SELinuxOption *o)
     }
 }
 
-/* Only containerd makes it itself. */
+/* Of the runtimes, only containerd creates this directory itself. */
 static int make_log_folder(const Cri__CreateContainerRequest *request, struct kvs_error *error)
 {
     char path[PATH_BYTES];

@@ -1,6 +1,5 @@
-/* Removes images that no container uses when their file system is nearly full:
- *
- *   containers, images, file system are asked for --> the longest unused goes, again and again */
+/* Image garbage collection. When the image file system is nearly full, images that no container
+ * uses are removed, least recently used first. */
 #include <stdio.h>
 #include <string.h>
 #include <sys/statvfs.h>
@@ -11,7 +10,7 @@
 
 enum { LOOK_EVERY_MS = 5 * 60 * 1000, SOON_MS = 10 * 1000, CALL_MS = 2 * 60 * 1000 };
 
-/* The end of each look. Somebody who came meanwhile has the next one begin at once. */
+/* Ends a pass. If images_reclaim was called meanwhile, the next pass starts at once. */
 static void look_again(struct kubelet *k, uint64_t after_ms)
 {
     struct images_state *s = &k->images;
@@ -44,7 +43,7 @@ static void image_removed(void *ctx, const struct cri_result *result)
     if (k->stopping) {
         return;
     }
-    image->used_ms = k->images.now_ms; /* gone, or kept until the next look */
+    image->used_ms = k->images.now_ms; /* not picked again in this pass */
     if (result->status == RPC_OK) {
         log_info(k->log, "removed unused image", LOG_STR("image", image->id),
                  LOG_U64("bytes", image->size_bytes));
@@ -79,7 +78,7 @@ static void remove_next(struct kubelet *k)
     look_again(k, LOOK_EVERY_MS);
 }
 
-/* --- looking ---------------------------------------------------------------------------------- */
+/* --- listing ---------------------------------------------------------------------------------- */
 
 static void file_system_known(void *ctx, const struct cri_result *result)
 {
@@ -118,7 +117,8 @@ static bool is_named(const Cri__Image *image, const char *name)
            has_text(image->repo_digests, image->n_repo_digests, name);
 }
 
-/* By a container, be it dead; or by sandboxes, of which the runtime's lists do not tell. */
+/* True if a container uses the image, even one that has exited. The runtime's lists do not show the
+ * sandbox image as used. */
 static bool is_used(const struct kubelet *k, const Cri__Image *image)
 {
     for (size_t i = 0; i < k->images.n_used; i++) {
@@ -149,11 +149,11 @@ static void images_listed(void *ctx, const struct cri_result *result)
 
 static void container_removed(void *ctx, const struct cri_result *result)
 {
-    (void)ctx; /* what is still there is seen by the next look */
+    (void)ctx; /* the next pass retries */
     (void)result;
 }
 
-/* The pod is over: nobody but readers of its log needs it, and they have to do without. */
+/* Under disk pressure, removes a container of a terminated pod. Its log is lost. */
 static bool remove_container(struct kubelet *k, const Cri__Container *c)
 {
     const struct pod *p = pods_find(k, cri_pairs_get(CRI_PAIRS(c, labels), CRI_POD_NAMESPACE),
@@ -170,7 +170,7 @@ static bool remove_container(struct kubelet *k, const Cri__Container *c)
     return true;
 }
 
-/* Their images are kept in mind until those are listed. */
+/* Records the containers' images, for use when the images are listed. */
 static void containers_listed(void *ctx, const struct cri_result *result)
 {
     struct kubelet *k = ctx;
@@ -198,7 +198,7 @@ static void containers_listed(void *ctx, const struct cri_result *result)
             }
         }
     }
-    if (s->used == NULL) { /* better none than a wrong one */
+    if (s->used == NULL) { /* an incomplete list could remove an image in use */
         arena_fini(&s->arena);
         look_again(k, SOON_MS);
         return;

@@ -20,17 +20,17 @@
 enum { OUTPUT, ERRORS, OUTPUT_COUNT };
 enum { SETTLE_MS = 5 };
 
-/* A folder of pipes, and the process at their other end. */
+/* A directory of pipes, and the process that uses them. */
 struct command {
     struct list node;
     struct pipes *pipes;
     char folder[PATH_BYTES];
-    char id[128];               /* "": the pipes have not been made yet */
-    int held[OUTPUT_COUNT];     /* -1: not yet, or not any more */
-    struct loop_ready *process; /* until it ends */
-    struct loop_ready *input;   /* after that */
+    char id[128];               /* "": the pipes do not exist yet */
+    int held[OUTPUT_COUNT];     /* -1: not open */
+    struct loop_ready *process; /* until the process exits */
+    struct loop_ready *input;   /* after it has exited */
     struct loop_timer settle;
-    uint64_t received_bytes; /* when it was looked at last */
+    uint64_t received_bytes; /* at the last check */
 };
 
 /*   STATE/containers/CONTAINER/io/NUMBER/COMMAND-stdin, -stdout, -stderr
@@ -66,7 +66,7 @@ static void command_free(struct command *c)
     kvs_free(c);
 }
 
-/* --- after its end ---------------------------------------------------------------------------- */
+/* --- after the command exits ------------------------------------------------------------------ */
 
 static void input_readable(void *ctx)
 {
@@ -74,7 +74,7 @@ static void input_readable(void *ctx)
     struct command *c = ctx;
 
     if (read(loop_ready_fd(c->input), unread, sizeof unread) == 0) {
-        command_free(c); /* containerd has let go of it, too */
+        command_free(c); /* containerd has closed it too */
     }
 }
 
@@ -90,9 +90,9 @@ static bool command_has_output(const struct command *c)
     return n > 0;
 }
 
-/* containerd closes the connection soon after the outputs have ended. If it has not read all that
- * the client sends, which is likely now, that cuts off what it has not sent yet. So that has to be
- * here before. */
+/* containerd closes the connection soon after the outputs end. If it has not read all of the
+ * client's input, which is likely now, the close discards output that it has not sent. So the
+ * output must have arrived here first. */
 static void command_settle(struct loop_timer *t)
 {
     struct command *c = container_of(t, struct command, settle);
@@ -123,9 +123,9 @@ static void command_ended(void *ctx)
     }
 }
 
-/* --- from its beginning ----------------------------------------------------------------------- */
+/* --- while the command starts ----------------------------------------------------------------- */
 
-/* The process whose number the runtime has noted in the file; 0: none yet. */
+/* Reads the runtime's pid file; 0 if there is none yet. */
 static int noted_process(const struct pipes *p, const char *name)
 {
     char path[PATH_BYTES + 160];
@@ -142,8 +142,8 @@ static int noted_process(const struct pipes *p, const char *name)
     return pid;
 }
 
-/* Whether the number means to us what it means to containerd, and the process is still there: it
- * sees the files that the container's first process sees. */
+/* True if the pid refers to the same process here as in containerd, and that process still exists:
+ * it has the mount namespace of the container's first process. */
 static bool is_of_container(int pid, int first)
 {
     char path[64];
@@ -177,7 +177,7 @@ static void command_find_process(struct command *c)
     }
 }
 
-/* A pipe opened both ways never waits for the other side. */
+/* Opening a pipe for reading and writing never blocks. */
 static void command_hold(struct command *c, unsigned which, const char *name)
 {
     char path[PATH_BYTES + 300];
@@ -188,7 +188,7 @@ static void command_hold(struct command *c, unsigned which, const char *name)
     }
 }
 
-/* The one for the input is made first. */
+/* containerd creates the input pipe first. */
 static void command_find_pipes(struct command *c)
 {
     DIR *folder = opendir(c->folder);
@@ -235,9 +235,9 @@ static void command_new(struct pipes *p, const char *name)
     list_push_back(&p->commands, &c->node);
 }
 
-/* --- all of a container ----------------------------------------------------------------------- */
+/* --- all commands of a container -------------------------------------------------------------- */
 
-/* Something has been made: a folder of pipes, a pipe, or the note of a process. */
+/* A directory of pipes, a pipe or a pid file was created. */
 static void pipes_changed(void *ctx)
 {
     struct pipes *p = ctx;
@@ -271,7 +271,7 @@ static void pipes_changed(void *ctx)
     }
 }
 
-/* False: it does not say. */
+/* Reads containerd's state directory. False if it is not reported. */
 static bool
 read_state(const Cri__StatusResponse *config, struct arena *arena, char path[PATH_BYTES])
 {

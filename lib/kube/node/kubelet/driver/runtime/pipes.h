@@ -1,12 +1,11 @@
-/* The pipes of commands that somebody writes to (kubectl exec -i), looked after from outside.
- * containerd does two things wrong with them:
+/* Works around two faults of containerd with commands that read input (kubectl exec -i):
  *
- *   it ends a command's input when its output or its errors have ended: `sh -c 'cat > file'` gets
- *   the beginning of what is sent, and succeeds;
- *   when a command ends that has not read everything, it waits for somebody to read the rest.
+ *   It closes a command's input when its stdout or stderr ends. `sh -c 'cat > file'` then
+ *   receives only the first part of the input, and succeeds.
+ *   If a command exits without reading all input, it waits until the rest has been read.
  *
- * So the outputs are held open for as long as the process lives and until they have been passed on,
- * and what is left of its input is read after that. */
+ * So the output pipes are held open until the process has exited and the output has been forwarded.
+ * The remaining input is drained afterwards. */
 #ifndef KUBELET_PIPES_H
 #define KUBELET_PIPES_H
 
@@ -14,9 +13,9 @@
 
 struct pipes;
 
-/* Looks after all commands that begin in a container from now on; `call` is the one to be relayed,
- * and outlives this. `config` is what containerd says
- * of itself (CRI_CONFIG). NULL: it says nothing of use, and things take their course. */
+/* Guards all commands that start in the container from now on. `call` is the relayed request and
+ * must outlive the result. `config` is containerd's verbose status. NULL if that lacks the state
+ * directory or the setup fails; commands then run unguarded. */
 struct pipes *pipes_guard(struct kubelet *k,
                           struct rpc_call *call,
                           const Cri__StatusResponse *config,

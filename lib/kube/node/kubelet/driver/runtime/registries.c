@@ -7,7 +7,7 @@
 
 enum { CONFIG_MAX = 10 * 1024 * 1024 };
 
-/* NULL: there is no such file, or it is no JSON object. */
+/* NULL if the file does not exist or is not a JSON object. */
 static yyjson_mut_val *
 read_config(const struct kubelet *k, const char *folder, const char *name, struct arena *arena)
 {

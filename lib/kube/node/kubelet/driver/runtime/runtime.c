@@ -1,5 +1,5 @@
-/* What the runtime has, looked at once a second: containers that have ended by themselves, and what
- * an earlier kubelet has left, be it ours to go on with or nobody's. */
+/* Polls the runtime once a second. This finds containers that have exited, and what an earlier
+ * kubelet left: sandboxes and containers to adopt or to remove. */
 #include <stdio.h>
 #include <string.h>
 
@@ -49,7 +49,7 @@ static struct pod *owner_of(struct kubelet *k, const struct cri_pairs *labels)
 
 /* --- sandboxes -------------------------------------------------------------------------------- */
 
-/* What is still there is found by the next look. */
+/* After a failure, a later poll retries. */
 static void leftover_removed(void *ctx, const struct cri_result *result)
 {
     struct kubelet *k = ctx;
@@ -59,8 +59,8 @@ static void leftover_removed(void *ctx, const struct cri_result *result)
     k->runtime.removing = false;
 }
 
-/* Nobody's, or one that its pod has replaced: stopped first, removed by a later look. One at a
- * time, since that may take longer than a look. */
+/* Stops a sandbox that has no pod or was replaced; a later poll removes it. One at a time, since
+ * this may take longer than the poll interval. */
 static void remove_sandbox(struct kubelet *k, const Cri__PodSandbox *s)
 {
     bool runs = s->state == CRI_SANDBOX_READY;
@@ -77,7 +77,7 @@ static void remove_sandbox(struct kubelet *k, const Cri__PodSandbox *s)
              leftover_removed, k);
 }
 
-/* Its address, for a pod whose status does not have it. */
+/* Sets the address of a pod whose status lacks it. */
 static void sandbox_known(void *ctx, const struct cri_result *result)
 {
     struct kubelet *k = ctx;
@@ -112,7 +112,7 @@ static const Cri__PodSandbox *newest_of(const struct pod *p,
     return newest;
 }
 
-/* As containerd tells it. */
+/* Reads containerd's verbose status. */
 static bool says_running(const Cri__PodSandboxStatusResponse *info)
 {
     const char *json = info != NULL ? cri_pairs_get(CRI_PAIRS(info, info), "info") : "";
@@ -133,7 +133,7 @@ static void sandbox_checked(void *ctx, const struct cri_result *result)
     p->checking_sandbox = false;
     pod_release(p);
     if (p->kubelet->stopping || result->answer == NULL) {
-        return; /* the next look asks again */
+        return; /* the next poll retries */
     }
     if (!says_running(result->answer)) {
         kubelet_worker_see_sandbox(w, w->sandbox_id, NULL, 0, false, kubelet_now_ms(p->kubelet));
@@ -148,8 +148,8 @@ static void sandbox_checked(void *ctx, const struct cri_result *result)
     pod_step(p);
 }
 
-/* A containerd that was killed calls a sandbox not ready, too, if its process did not answer within
- * ten seconds. True: that is being found out. */
+/* After containerd was killed, it also reports a sandbox as not ready if its process did not
+ * respond within ten seconds. Returns true while that is being checked. */
 static bool check_sandbox(struct pod *p, const Cri__PodSandbox *s)
 {
     if (!kubelet_worker_runs_whole(p->worker)) {
@@ -197,7 +197,7 @@ static void see_sandboxes(struct pod *p, const Cri__ListPodSandboxResponse *list
 
 /* --- containers ------------------------------------------------------------------------------- */
 
-/* What is still there is found by the next look. */
+/* After a failure, a later poll retries. */
 static void container_removed(void *ctx, const struct cri_result *result)
 {
     (void)ctx;
@@ -214,7 +214,7 @@ static int index_of(const struct pod *p, const char *name)
     return -1;
 }
 
-/* Its object has, while there was no kubelet to notice. */
+/* True if the container's spec changed while no kubelet ran. */
 static bool was_changed_meanwhile(const struct pod *p, int at, const Cri__Container *c)
 {
     const struct kubelet_container *known = &p->worker->containers[at];
@@ -224,7 +224,7 @@ static bool was_changed_meanwhile(const struct pod *p, int at, const Cri__Contai
            cri_is_outdated(CRI_PAIRS(c, annotations), pod_container(p, at));
 }
 
-/* Never may two run. */
+/* Two instances of a container must never run at once. */
 static void stop_replaced(struct pod *p, const Cri__Container *c)
 {
     struct kubelet *k = p->kubelet;
@@ -239,7 +239,7 @@ static void stop_replaced(struct pod *p, const Cri__Container *c)
     }
 }
 
-/* An attempt before the current one. The last one stays, for its logs. */
+/* Handles an earlier attempt. The most recent one is kept for its log. */
 static void see_earlier(struct pod *p, int at, const Cri__Container *c)
 {
     struct kubelet *k = p->kubelet;
@@ -314,7 +314,7 @@ static void containers_listed(void *ctx, const struct cri_result *result)
         }
         if (is_settled(p)) {
             see_missing(p);
-            /* What was found first is asked about first. */
+            /* The pod is stepped only after the statuses of its containers have been fetched. */
             p->known = p->known || (p->born_ms <= k->runtime.began_ms && p->n_holds == 0);
         }
         if (p->known && (!was_known || p->worker->changed)) {
@@ -324,7 +324,7 @@ static void containers_listed(void *ctx, const struct cri_result *result)
     look_end(k, true);
 }
 
-/* Sandboxes of pods that are gone; once there are none, what else they have left. */
+/* Removes the sandboxes of deleted pods and, once none is left, their files. */
 static void clean_up(struct kubelet *k, const Cri__ListPodSandboxResponse *list)
 {
     uint64_t now_ms = loop_now_ms(k->loop);
@@ -372,7 +372,7 @@ static void sandboxes_listed(void *ctx, const struct cri_result *result)
     cri_call(k->cri, CRI_LIST_CONTAINERS, NULL, CALL_MS, containers_listed, k);
 }
 
-/* --- when ------------------------------------------------------------------------------------- */
+/* --- the periodic poll ------------------------------------------------------------------------ */
 
 static void support_known(void *ctx, const struct cri_result *result)
 {
@@ -394,8 +394,7 @@ static void look(struct loop_timer *t)
     measures_relist_begin(k);
     k->runtime.looking = true;
     k->runtime.began_ms = loop_now_ms(k->loop);
-    /* No pod starts before a look has ended, so none starts before it is known what is supported.
-     */
+    /* No pod starts before a poll has ended, so the runtime's features are known by then. */
     if (!k->runtime.support.known || k->runtime.failing) {
         cri_call(k->cri, CRI_STATUS, NULL, CALL_MS, support_known, k);
     } else {
@@ -418,7 +417,7 @@ int runtime_open(struct kubelet *k, struct kvs_error *error)
     char url[PATH_BYTES];
     int err;
 
-    /* kubeadm writes a path alone for some runtimes. */
+    /* For some runtimes kubeadm writes a path without a scheme. */
     (void)snprintf(url, sizeof url, "%s%.1000s", endpoint[0] == '/' ? "unix://" : "", endpoint);
     err = cri_open(k->loop, url, &k->cri);
 
@@ -435,5 +434,5 @@ int runtime_open(struct kubelet *k, struct kvs_error *error)
 void runtime_close(struct kubelet *k)
 {
     loop_timer_stop(&k->runtime.timer);
-    cri_close(k->cri); /* works that are under way may still call */
+    cri_close(k->cri); /* not freed: pending effects may still call it */
 }

@@ -1,4 +1,4 @@
-/* What the container runtime and the kernel can do for pods. */
+/* Features of the container runtime and the kernel. */
 #ifndef KUBELET_SUPPORT_H
 #define KUBELET_SUPPORT_H
 
@@ -8,14 +8,14 @@ enum { HANDLER_NAME_BYTES = 64, HANDLERS_MAX = 32 };
 
 struct runtime_handler {
     char name[HANDLER_NAME_BYTES]; /* "": the default */
-    bool recursive_mounts;         /* it makes mounts read-only recursively */
+    bool recursive_mounts;         /* supports recursive read-only mounts */
 };
 
 /* Zeroed: nothing is supported. Runtimes before containerd 2 and CRI-O 1.30 list no handlers. */
 struct support {
-    bool known; /* the runtime has answered */
+    bool known; /* the runtime has responded */
     bool strict_groups;
-    struct runtime_handler handlers[HANDLERS_MAX]; /* by name; further ones support nothing */
+    struct runtime_handler handlers[HANDLERS_MAX]; /* sorted by name; any others support nothing */
     size_t n_handlers;
 };
 

@@ -1,10 +1,10 @@
-/* A request on port 10250 until it is allowed:
+/* Authentication and authorization of a request on port 10250:
  *
  *   certificate ------------------------.
- *   token ---> TokenReview -------------+--> who it is ---> SubjectAccessReview ---> allowed
+ *   token ---> TokenReview -------------+--> user ---> SubjectAccessReview ---> allowed
  *   neither, and anonymous is allowed --'
  *
- * Both reviews are the API server's, and hold for a while. */
+ * The API server performs both reviews. Their results are cached. */
 #include "kube/node/kubelet/driver/server/access.h"
 
 #include <string.h>
@@ -21,8 +21,8 @@ struct check {
     struct rpc_call *call;
     access_allowed_fn *allowed;
     struct kube_delegated_access access;
-    struct buf user;     /* as kube/access/auth/delegated.h keeps them */
-    struct buf question; /* the token or the review that the API server is asked about */
+    struct buf user;     /* in the form of kube/access/auth/delegated.h */
+    struct buf question; /* the cache key: a token or a SubjectAccessReview */
 };
 
 static void check_free(struct check *a)
@@ -32,7 +32,7 @@ static void check_free(struct check *a)
     kvs_free(a);
 }
 
-/* --- ends ------------------------------------------------------------------------------------- */
+/* --- outcomes --------------------------------------------------------------------------------- */
 
 static void check_allow(struct check *a)
 {
@@ -67,7 +67,8 @@ static void check_refuse(struct check *a, unsigned code, const char *what)
     check_free(a);
 }
 
-/* The client or the kubelet has gone while the API server was asked. */
+/* True if the client disconnected or the kubelet stopped during a review; `a` has then been
+ * freed. */
 static bool check_is_over(struct check *a)
 {
     if (!a->kubelet->stopping && !rpc_call_is_canceled(a->call)) {
@@ -120,7 +121,7 @@ static void right_reviewed(void *ctx, const struct kube_call *call)
     }
 }
 
-/* It is known who asks. */
+/* Call once the user is known. */
 static void check_authorize(struct check *a)
 {
     struct kubelet *k = a->kubelet;
@@ -193,9 +194,9 @@ static void check_review_token(struct check *a, struct kvs_view token)
     check_send(a, "/apis/authentication.k8s.io/v1/tokenreviews", &body, token_reviewed);
 }
 
-/* --- who asks --------------------------------------------------------------------------------- */
+/* --- authentication --------------------------------------------------------------------------- */
 
-/* The API server allows this group everything, and is in it itself: no need to ask. */
+/* The API server allows this group everything and is a member itself, so no review is needed. */
 static bool is_master(const struct stream_peer *peer)
 {
     for (size_t i = 0; i < peer->n_organizations; i++) {
@@ -246,7 +247,7 @@ void access_check(struct kubelet *k, struct rpc_call *call, access_allowed_fn *a
                                            peer->n_organizations);
         check_identified(a);
     } else if (peer != NULL && peer->fingerprint != NULL) {
-        check_unknown(a); /* of another CA, or too old */
+        check_unknown(a); /* from another CA, or expired */
     } else if (k->settings.token_webhook && bearer_token(call, &token)) {
         check_review_token(a, token);
     } else {

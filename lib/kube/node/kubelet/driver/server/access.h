@@ -1,4 +1,4 @@
-/* Who may ask on port 10250. */
+/* Authentication and authorization on port 10250. */
 #ifndef KUBELET_ACCESS_H
 #define KUBELET_ACCESS_H
 
@@ -7,7 +7,7 @@
 
 typedef void access_allowed_fn(struct kubelet *k, struct rpc_call *call);
 
-/* Runs `allowed` with the call, now or when the API server has said so; or refuses the call. */
+/* Calls `allowed` now or after the API server's reviews, or rejects the request. */
 void access_check(struct kubelet *k, struct rpc_call *call, access_allowed_fn *allowed);
 
 #endif

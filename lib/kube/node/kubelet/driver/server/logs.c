@@ -1,5 +1,5 @@
-/* A container's output, from the files that the runtime writes. A reader that follows is looked
- * after several times a second; it ends with its container. */
+/* Serves a container's log from the runtime's files. With follow, the file is polled several times
+ * a second until the container exits. */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -23,8 +23,8 @@ struct reader {
     struct loop_timer timer;
     int fd;
     bool follows;
-    bool rotated;     /* what is open has lost its name: there is another file to read */
-    uint64_t read_ms; /* when there was something last */
+    bool rotated;     /* the open file was renamed, and a new one exists */
+    uint64_t read_ms; /* time of the last read that returned data */
     bool ended;
     char path[PATH_BYTES];
     char namespace[256];
@@ -33,7 +33,7 @@ struct reader {
     char id[256]; /* of the container */
 };
 
-/* --- which run -------------------------------------------------------------------------------- */
+/* --- choosing the attempt --------------------------------------------------------------------- */
 
 /* The container by its name; NULL if the pod has none. */
 static const struct kubelet_container *find_container(const struct pod *p, const char *name)
@@ -46,8 +46,8 @@ static const struct kubelet_container *find_container(const struct pod *p, const
     return NULL;
 }
 
-/* The run whose log is meant: 0 the current one, 1 the one before. -1: there is none, and `why`
- * says so in Kubernetes' words. */
+/* Returns 0 for the current run and 1 for the previous. -1 if there is none; `why` then has
+ * Kubernetes' message. */
 static int
 choose_run(const struct kubelet_container *c, const char *pod, bool previous, char why[512])
 {
@@ -77,7 +77,7 @@ choose_run(const struct kubelet_container *c, const char *pod, bool previous, ch
     return -1;
 }
 
-/* The count names the last run that was made: also one that has not started yet. */
+/* `restarts` is the number of the last attempt that was created, even if it has not started. */
 static unsigned attempt_of(const struct kubelet_container *c, int run)
 {
     bool made = c->state != KUBELET_WAITING || c->run.id != NULL;
@@ -111,8 +111,8 @@ static bool container_runs(const struct reader *r)
     return false;
 }
 
-/* At the end of a file: true if the next one has been opened. When its name is another file's, the
- * runtime may still have something to write to the old one, so that has to be quiet for a while. */
+/* Call at the end of a file. True if the next file was opened. After a rotation the runtime may
+ * still write to the old file, so that must be idle for a while first. */
 static bool reader_moves_on(struct reader *r)
 {
     struct stat open_file;
@@ -134,12 +134,11 @@ static bool reader_moves_on(struct reader *r)
     return true;
 }
 
-/* Sends lines until the client has to catch up; on_writable goes on. */
+/* Sends lines until the queue is full; on_writable resumes. */
 static void reader_go_on(struct reader *r)
 {
     static uint8_t piece[PIECE_BYTES];
-    bool runs =
-        r->follows && container_runs(r); /* asked first: what it wrote until then is there */
+    bool runs = r->follows && container_runs(r); /* before reading, so no output is lost */
     bool more = true;
     ssize_t n = 1;
 
@@ -190,7 +189,7 @@ static void reader_on_closed(struct rpc_call *call, bool canceled)
 static const struct rpc_stream_ops reader_ops = {.on_writable = reader_on_writable,
                                                  .on_closed = reader_on_closed};
 
-/* To where the last `lines` lines begin. */
+/* Seeks to the start of the last `lines` lines. */
 static void reader_seek(struct reader *r, int64_t lines)
 {
     static uint8_t piece[PIECE_BYTES];
@@ -218,7 +217,7 @@ static bool is_on(const char *value)
     return value != NULL && strcmp(value, "0") != 0 && strcmp(value, "false") != 0;
 }
 
-/* False: what is given is no number that counts something. */
+/* False if the option is present and is not a non-negative integer. */
 static bool option_number(const struct serve_request *r, const char *name, int64_t *ret_number)
 {
     const char *text = serve_option(r, name);
@@ -232,7 +231,7 @@ static bool option_number(const struct serve_request *r, const char *name, int64
     return errno == 0 && end != text && *end == '\0' && *ret_number >= 0;
 }
 
-/* What is asked for beside the container. False: it is refused. */
+/* Parses the query. False if it is invalid. */
 static bool
 reader_configure(struct reader *r, const struct serve_request *request, int64_t *ret_lines)
 {

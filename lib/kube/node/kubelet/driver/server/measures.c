@@ -93,7 +93,7 @@ static const char *operation_of(const struct pod *p)
     return p->timing.has_worked || p->timing.has_started ? "sync" : "create";
 }
 
-/* A pod that was running before this kubelet did anything for it has not been started here. */
+/* Does not count a pod that was already running when this kubelet found it. */
 static void follow_start(struct pod *p)
 {
     struct kubelet *k = p->kubelet;

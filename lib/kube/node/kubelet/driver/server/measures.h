@@ -1,5 +1,5 @@
-/* What the kubelet measures of its own work, and /metrics: names, labels and buckets of Kubernetes'
- * kubelet. Loop thread. */
+/* Metrics of the kubelet's own work, and /metrics. Names, labels and buckets are those of
+ * Kubernetes' kubelet. Loop thread. */
 #ifndef KUBELET_MEASURES_H
 #define KUBELET_MEASURES_H
 
@@ -8,14 +8,14 @@
 void measures_open(struct kubelet *k);
 void measures_close(struct kubelet *k);
 
-/* The pod's worker has made a step. */
+/* Call after each step of the pod's worker. */
 void measures_follow(struct pod *p);
-/* The runtime is asked for all sandboxes and containers; that has ended. */
+/* Call at the start and the end of each poll of the runtime. */
 void measures_relist_begin(struct kubelet *k);
 void measures_relist_end(struct kubelet *k);
 void measures_evicted(struct kubelet *k, const char *signal);
 
-/* Answers /metrics. */
+/* Serves /metrics. */
 void measures_serve(const struct serve_request *r);
 
 #endif

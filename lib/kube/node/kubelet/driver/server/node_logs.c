@@ -37,7 +37,7 @@ static void reply_errno(struct rpc_call *call, int error)
 /* In the call's arena. */
 struct download {
     int fd;     /* -1 after the end */
-    off_t left; /* of the size at the start, so that a file that grows has an end */
+    off_t left; /* of the initial size, so that a growing file ends */
 };
 
 static void download_close(struct rpc_call *call, bool canceled)
@@ -73,7 +73,7 @@ static void download_continue(struct rpc_call *call)
     }
 }
 
-/* `path` is that of a regular file. It is never sent as HTML, whatever it contains. */
+/* `path` must be a regular file. It is never sent as HTML, whatever it contains. */
 static void send_file(struct rpc_call *call, const char *path, off_t size)
 {
     static const struct rpc_stream_ops ops = {.on_writable = download_continue,

@@ -1,5 +1,5 @@
-/* 127.0.0.1:10248/healthz for whoever is on the machine; 10250 over TLS for the API server and
- * those whom it lets ask (access.c): logs, figures, and what the kubelet runs. */
+/* The HTTP servers. 127.0.0.1:10248 serves /healthz without authentication. Port 10250 serves logs,
+ * streams, metrics and pods over TLS, to clients that access.c allows. */
 #include "kube/node/kubelet/driver/server/serve.h"
 
 #include <stdarg.h>
@@ -17,7 +17,7 @@
 
 enum { CERT_DAYS = 365, TAG_HEALTHZ = 1 };
 
-/* --- answers ---------------------------------------------------------------------------------- */
+/* --- responses -------------------------------------------------------------------------------- */
 
 void serve_body(struct rpc_call *call, unsigned code, const char *type, struct buf *body)
 {
@@ -56,7 +56,7 @@ const char *serve_option(const struct serve_request *r, const char *name)
     return arena_strndup(arena, text.data, text.len);
 }
 
-/* False: out of memory, or it has more parts than any place. */
+/* False if out of memory, or if the path has more parts than any route. */
 static bool request_split(struct serve_request *r, struct kvs_view path)
 {
     char *at = arena_strndup(rpc_call_arena(r->call), path.data, path.len);
@@ -88,7 +88,7 @@ static void serve_healthz(const struct serve_request *r)
     serve_text(r->call, 200, "ok");
 }
 
-/* Pods as they were seen last, for whoever looks into the node. */
+/* The latest objects of all pods. */
 static void serve_pods(const struct serve_request *r)
 {
     const char *gap = "";
@@ -132,7 +132,7 @@ static yyjson_mut_val *running_pod(struct kube_edit *e, const struct kubelet_wor
     return pod;
 }
 
-/* Pods with what runs of them, as far as the runtime knows them. */
+/* Pods with a ready sandbox, and their running containers. */
 static void serve_running(const struct serve_request *r)
 {
     struct kube_edit e = {.doc = kube_json_new(kube_json_heap())};
@@ -208,7 +208,7 @@ static void serve_handle(void *ctx, struct rpc_call *call)
     }
 }
 
-/* --- life ------------------------------------------------------------------------------------- */
+/* --- open and close --------------------------------------------------------------------------- */
 
 static int serve_open_tls(struct kubelet *k, struct kvs_error *error)
 {

@@ -1,11 +1,11 @@
-/* The kubelet's own answers: who may ask, and what. */
+/* The request handlers of port 10250. */
 #ifndef KUBELET_SERVE_H
 #define KUBELET_SERVE_H
 
 #include "kube/node/kubelet/driver/kubelet.h"
 #include "rpc/rpc_server.h"
 
-/* A request that is allowed, taken apart. Lives until its call is answered. */
+/* A parsed, authorized request. Valid until its call is answered. */
 struct serve_request {
     struct kubelet *kubelet;
     struct rpc_call *call;
@@ -14,12 +14,12 @@ struct serve_request {
     size_t n_parts;
 };
 
-/* The first value of a query's option, decoded into the call's arena; NULL if there is none. */
+/* The first value of a query parameter, decoded into the call's arena; NULL if there is none. */
 const char *serve_option(const struct serve_request *r, const char *name);
 
 #define METRICS_TYPE "text/plain; version=0.0.4; charset=utf-8"
 
-/* Moves `body`. */
+/* Takes ownership of `body`. */
 void serve_body(struct rpc_call *call, unsigned code, const char *type, struct buf *body);
 
 void KVS_PRINTF(3, 4) serve_text(struct rpc_call *call, unsigned code, const char *format, ...);
@@ -34,14 +34,14 @@ void serve_logs(const struct serve_request *r);
 /* /logs/PATH, of any depth: `parts` is not used. */
 void serve_node_logs(const struct serve_request *r);
 
-/* --- stats.c: /stats/summary, /metrics and the pages below it ------------------------------- */
+/* --- stats.c: /stats/summary, /metrics and the pages below it --------------------------------- */
 
 void serve_stats(const struct serve_request *r);
 void serve_metrics(const struct serve_request *r);
 
 /* --- volume_metrics.c ------------------------------------------------------------------------- */
 
-/* Answers with `page`, which it moves, and kubelet_volume_stats_* behind it. */
+/* Responds with `page`, followed by kubelet_volume_stats_*. Takes ownership of `page`. */
 void serve_with_volume_metrics(const struct serve_request *r, struct buf *page);
 
 /* --- streams.c: /exec and /attach/NAMESPACE/POD[/UID]/CONTAINER, /portForward/NAMESPACE/POD[/UID]

@@ -1,5 +1,5 @@
-/* What the node, its pods and their containers use: asked of the runtime and the system whenever
- * somebody wants to know, and only then. */
+/* Resource usage of the node, its pods and their containers. It is collected on demand from the
+ * runtime and the system. */
 #include <stdio.h>
 #include <string.h>
 
@@ -26,22 +26,21 @@ enum {
 
 typedef int stats_write_fn(struct buf *to, const struct kubelet_node_usage *node);
 
-/* One request. Only those that tell of disks and networks take more than the first step:
+/* One collection. It ends after the first step unless disks and networks are needed:
  *
- *   containers' CPU and memory -> sandboxes' processes -> the images' disk -> a worker reads disks
- */
+ *   container CPU and memory -> sandbox pids -> image file system -> disks, on a worker thread */
 struct measuring {
     struct kubelet *kubelet;
     struct rpc_call *call;
     const char *type;
     stats_write_fn *write;
-    stats_done_fn *done; /* in place of a call */
+    stats_done_fn *done; /* set instead of `call` */
     bool with_disks;
     bool with_cgroups; /* only with disks */
     struct arena arena;
     struct kubelet_node_usage node;
     const char *image_path;
-    int *pids; /* of the pods' sandboxes; 0: not known, or without a network of their own */
+    int *pids; /* of the pods' sandboxes; 0: unknown, or on the host network */
     unsigned n_asked;
     struct loop_work work;
 };
@@ -80,7 +79,7 @@ static struct kubelet_usage usage_of(const Cri__ContainerStats *stats)
                                   .rss_bytes = stats->memory->rss_bytes->value};
 }
 
-/* The pod may be gone when the figures are written, so texts are copied. */
+/* Copies strings, because the pod may be gone when the result is written. */
 static void gather_container(struct measuring *m,
                              const struct pod *p,
                              const struct kubelet_container *c,
@@ -106,7 +105,7 @@ static void gather_container(struct measuring *m,
     }
 }
 
-/* Those that are the pod's own, not the node's. */
+/* Adds all volumes other than hostPath. */
 static void gather_volumes(struct measuring *m, const struct pod *p, struct kubelet_pod_usage *to)
 {
     yyjson_mut_val *all = kube_json_get(kube_json_get(pod_object(p), "spec"), "volumes");
@@ -169,7 +168,7 @@ static bool gather_pod(struct measuring *m,
     return to->containers != NULL;
 }
 
-/* Pods of which nothing runs are left out. False: out of memory. */
+/* Skips pods without a running container. False: out of memory. */
 static bool gather(struct measuring *m, const Cri__ListContainerStatsResponse *all)
 {
     struct kubelet *k = m->kubelet;
@@ -204,7 +203,7 @@ static bool gather(struct measuring *m, const Cri__ListContainerStatsResponse *a
     return true;
 }
 
-/* --- answers ---------------------------------------------------------------------------------- */
+/* --- responses -------------------------------------------------------------------------------- */
 
 static void measuring_free(struct measuring *m)
 {
@@ -245,7 +244,7 @@ static void reply(struct measuring *m)
 
 /* --- disks and networks ----------------------------------------------------------------------- */
 
-/* What a folder had some seconds ago is good enough: walking through it costs. */
+/* Walking a directory is expensive, so recent results are reused. */
 static void recall_tree(struct measuring *m, const char *path, struct kubelet_disk *disk)
 {
     struct kvs_view known;
@@ -285,14 +284,14 @@ static void each_tree(struct measuring *m,
             fn(m, pod->containers[j].log_path, &pod->containers[j].logs);
         }
         for (size_t j = 0; j < pod->n_volumes; j++) {
-            if (pod->volumes[j].path[0] != '\0') { /* else its driver has told, or does not */
+            if (pod->volumes[j].path[0] != '\0') { /* "" for a CSI volume */
                 fn(m, pod->volumes[j].path, &pod->volumes[j].disk);
             }
         }
     }
 }
 
-/* On a worker, which has all of `m` to itself. */
+/* Runs on a worker thread, which has exclusive use of `m`. */
 static void read_disks(struct loop_work *work)
 {
     struct measuring *m = container_of(work, struct measuring, work);
@@ -384,7 +383,7 @@ static void sandbox_told(void *ctx, const struct cri_result *result)
     sandbox_done(m);
 }
 
-/* A sandbox keeps its process, so each is asked for once in a while. */
+/* A sandbox's pid does not change, so it is cached. */
 static void find_sandbox(struct measuring *m, size_t pod)
 {
     const char *id = m->node.pods[pod].sandbox_id;
@@ -413,7 +412,7 @@ static void volume_told(void *ctx)
     sandbox_done(ctx);
 }
 
-/* Nobody walks through what may be a large volume far away: its driver knows how full it is. */
+/* A CSI volume may be large and remote, so its driver reports the usage. */
 static void find_volumes(struct measuring *m, struct kubelet_pod_usage *pod)
 {
     for (size_t i = 0; i < pod->n_volumes; i++) {
@@ -445,7 +444,7 @@ static void measured(void *ctx, const struct cri_result *result)
     } else if (!m->with_disks) {
         reply(m);
     } else {
-        m->n_asked = 1; /* this function */
+        m->n_asked = 1; /* held until the loop has ended */
         for (size_t i = 0; i < m->node.n_pods; i++) {
             find_sandbox(m, i);
             find_volumes(m, &m->node.pods[i]);
@@ -479,7 +478,7 @@ void stats_collect(struct kubelet *k, stats_done_fn *done)
 {
     struct measuring *m = kvs_calloc(1, sizeof *m);
 
-    kvs_assert(m != NULL); /* whoever waits would wait for ever */
+    kvs_assert(m != NULL); /* the caller would wait forever */
     m->kubelet = k;
     m->with_disks = true;
     m->done = done;
@@ -511,7 +510,7 @@ static void serve_page(const struct serve_request *r,
     serve_body(r->call, 200, METRICS_TYPE, &body);
 }
 
-/* The only check behind /healthz is that the kubelet answers. */
+/* The only check behind /healthz is that the kubelet responds. */
 static void write_health(const struct kubelet *k, struct buf *to)
 {
     static const char name[] = "kubernetes_healthcheck";

@@ -1,5 +1,5 @@
-/* exec, attach and port-forward: the runtime says at which address it serves the streams, and the
- * connection is passed on to there as it is. */
+/* exec, attach and port-forward. The runtime returns a streaming URL, and the connection is relayed
+ * to it unchanged. */
 #include <stdio.h>
 #include <string.h>
 
@@ -16,8 +16,8 @@ enum { CALL_MS = 10 * 1000 };
 struct forward {
     struct kubelet *kubelet;
     struct rpc_call *call;
-    const char *url;       /* where the runtime serves it; the call's */
-    const char *container; /* of a command that somebody writes to; the call's. NULL: any other */
+    const char *url;       /* the streaming URL; in the call's arena */
+    const char *container; /* of an exec with input, in the call's arena; else NULL */
     struct pipes *pipes;
 };
 
@@ -32,7 +32,7 @@ static const char *copy_text(struct rpc_call *call, const char *text)
     return arena_strndup(rpc_call_arena(call), text, strlen(text));
 }
 
-/* --- the way on ------------------------------------------------------------------------------- */
+/* --- relaying --------------------------------------------------------------------------------- */
 
 static void forward_refuse(void *ctx, unsigned code, struct kvs_view text)
 {
@@ -49,7 +49,7 @@ static void forward_ended(void *ctx, unsigned code)
     forward_free(ctx);
 }
 
-/* "http://127.0.0.1:41231/exec/TOKEN" into address and path. cri-dockerd leaves out "http:". */
+/* Splits "http://127.0.0.1:41231/exec/TOKEN" into address and path. cri-dockerd omits "http:". */
 static int split_url(const char *url, struct net_addr *ret_addr, struct kvs_view *ret_path)
 {
     const char *host = strstr(url, "//");
@@ -109,7 +109,7 @@ static void forward_configured(void *ctx, const struct cri_result *result)
     struct forward *p = ctx;
 
     if (p->kubelet->stopping) {
-        forward_free(p); /* its server has ended the call */
+        forward_free(p); /* closing the server has ended the call */
         return;
     }
     if (result->answer != NULL) {
@@ -144,7 +144,7 @@ static void forward_answered(void *ctx, const struct cri_result *result)
     }
 }
 
-/* `container`: as in struct passing. */
+/* `container`: as in struct forward. */
 static void
 pass(const struct serve_request *r, enum cri_method method, void *request, const char *container)
 {
@@ -160,9 +160,9 @@ pass(const struct serve_request *r, enum cri_method method, void *request, const
     cri_call(r->kubelet->cri, method, request, CALL_MS, forward_answered, p);
 }
 
-/* --- what is asked for ------------------------------------------------------------------------ */
+/* --- requests --------------------------------------------------------------------------------- */
 
-/* The pod of /exec/NAMESPACE/POD/..., with its uid in between or not. NULL: it is refused. */
+/* The pod of /exec/NAMESPACE/POD[/UID]/... If there is none, responds with 404 and returns NULL. */
 static struct pod *asked_pod(const struct serve_request *r, bool has_uid)
 {
     struct pod *p = pods_find(r->kubelet, r->parts[1], r->parts[2], has_uid ? r->parts[3] : NULL);
@@ -173,7 +173,7 @@ static struct pod *asked_pod(const struct serve_request *r, bool has_uid)
     return p;
 }
 
-/* The container that runs; NULL: it is refused. */
+/* The id of the running container. If there is none, responds with 404 and returns NULL. */
 static const char *asked_container(const struct serve_request *r)
 {
     const char *name = r->parts[r->n_parts - 1];
@@ -198,7 +198,8 @@ static bool is_on(const struct serve_request *r, const char *name)
     return relay_params_bool(r->query, name);
 }
 
-/* All values of an option, in order. False: out of memory, a broken escape, or a NUL. */
+/* All values of a query parameter, in order. False if out of memory, or for an invalid escape or a
+ * NUL. */
 static bool
 all_options(const struct serve_request *r, const char *name, const char ***ret_items, size_t *ret_n)
 {

@@ -1,6 +1,6 @@
-/* kubelet_volume_stats_*: how full the volumes of claims are. A CSI driver is asked for its own; of
- * a local volume the file system is read, on a worker. hostPath volumes and devices have none, as
- * in Kubernetes. Nothing here needs the runtime, or walks through a volume. */
+/* kubelet_volume_stats_*: the usage of claimed volumes. CSI drivers report their own. For a local
+ * volume, a worker thread reads the file system's usage. hostPath volumes and devices have no
+ * metrics, as in Kubernetes. Nothing here calls the runtime or walks a volume. */
 #include <stdio.h>
 #include <string.h>
 
@@ -16,7 +16,7 @@
 
 struct claim {
     char labels[400];
-    char path[PATH_BYTES]; /* "": its driver is asked */
+    char path[PATH_BYTES]; /* "": a CSI volume */
     struct kubelet_disk disk;
 };
 
@@ -82,7 +82,7 @@ static void scrape_end(struct scrape *s)
     kvs_free(s);
 }
 
-/* On a worker, which has all of the scrape to itself. */
+/* Runs on a worker thread, which has exclusive use of the scrape. */
 static void read_local(struct loop_work *work)
 {
     struct scrape *s = container_of(work, struct scrape, work);
@@ -171,5 +171,5 @@ void serve_with_volume_metrics(const struct serve_request *r, struct buf *page)
             add_volume(s, p, volume);
         }
     }
-    driver_told(s); /* for this function */
+    driver_told(s); /* releases the initial count */
 }

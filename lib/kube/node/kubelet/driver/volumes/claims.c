@@ -29,7 +29,7 @@ void claims_source(const struct pod *p, struct kvs_view name, char path[PATH_BYT
     path[len > 0 ? len : 0] = '\0';
 }
 
-/* --- its group -------------------------------------------------------------------------------- */
+/* --- the supplemental group ------------------------------------------------------------------- */
 
 static bool parse_group(struct kvs_view text, int64_t *ret_group)
 {
@@ -76,7 +76,7 @@ static int keep_group(struct pod *p,
     return 0;
 }
 
-/* --- where a volume is ------------------------------------------------------------------------ */
+/* --- locating a volume ------------------------------------------------------------------------ */
 
 static int
 claims_link(struct pod *p, yyjson_mut_val *volume, struct kvs_view to, struct kvs_error *error)
@@ -97,7 +97,7 @@ claims_link(struct pod *p, yyjson_mut_val *volume, struct kvs_view to, struct kv
     return symlink(target, path) != 0 ? folder_fail(error, path) : 0;
 }
 
-/* A local volume has to be there, and be what it says. */
+/* Checks that a local volume exists and has the declared type. */
 static int check_local(const struct kubelet_claimed *found, struct kvs_error *error)
 {
     struct stat st;
@@ -196,7 +196,7 @@ int claims_find(struct pod *p,
     return err != 0 ? err : kubelet_claim_use(pod_object(p), volume, ret, why);
 }
 
-/* Kubernetes tells of volumes that it could not even look at in one way, of others in their own. */
+/* As in Kubernetes, errors in resolving a claim are worded differently from mount errors. */
 static void claims_say(const struct pod *p,
                        yyjson_mut_val *volume,
                        const struct buf *why,
@@ -241,7 +241,7 @@ yyjson_mut_val *claims_bound(struct pod *p, yyjson_mut_val *volume)
     return claims_known(p, volume, &found) ? found.csi : NULL;
 }
 
-/* To where its driver is going to mount it (csi_mount.c). */
+/* Links to the path at which the CSI driver will mount the volume (csi_mount.c). */
 static int link_driven(struct pod *p,
                        yyjson_mut_val *volume,
                        const struct kubelet_claimed *found,
@@ -260,7 +260,7 @@ static int link_local(struct pod *p,
                       const struct kubelet_claimed *found,
                       struct kvs_error *error)
 {
-    /* So that the kubelet cannot write there either, as it would for a missing subPath. */
+    /* A read-only mount also stops the kubelet from creating a missing subPath there. */
     bool readonly = found->host_path == NULL && !found->is_made &&
                     kube_json_get_bool(kube_json_get(volume, "persistentVolumeClaim"), "readOnly");
     char path[PATH_BYTES];
@@ -273,7 +273,8 @@ static int link_local(struct pod *p,
     return err != 0 ? err : claims_link(p, volume, view_str(path), error);
 }
 
-/* From its link until its volumes are released, also if the API server has the pod no more. */
+/* A pod holds a claim from when it is linked until the volumes are released, even if the pod's
+ * object is gone. */
 static bool holds(const struct pod *p, struct kvs_view claim, struct arena *arena)
 {
     yyjson_mut_arr_iter it =
@@ -295,7 +296,8 @@ static bool holds(const struct pod *p, struct kvs_view claim, struct arena *aren
     return false;
 }
 
-/* The scheduler does not see pods that name their node, nor those that were deleted by force. */
+/* The scheduler does not check pods that set nodeName, and does not see pods that were deleted by
+ * force. */
 static bool is_taken(const struct pod *p, yyjson_mut_val *volume, struct arena *arena)
 {
     struct kvs_view claim;

@@ -1,5 +1,5 @@
-/* Directories of this node that are volumes: made when the first pod uses one, and removed when the
- * controller manager asks for it, because the claim has gone (DELETE /volumes/NAME). */
+/* Volumes that are directories on this node. One is created when a pod first uses it. After its
+ * claim is deleted, the controller manager removes it with DELETE /volumes/NAME. */
 #include "kube/node/kubelet/driver/volumes/directories.h"
 
 #include <stdio.h>
@@ -19,17 +19,17 @@ int directories_make(const char *path, struct kvs_error *error)
     struct stat st;
     int err = folder_make_all(VOLUME_DIRECTORIES, error);
 
-    /* What is there already has the rights that its pods gave it. */
+    /* An existing directory keeps the permissions that its pods gave it. */
     return err != 0 || stat(path, &st) == 0 ? err : folder_make(path, 0777, error);
 }
 
-/* By a worker thread: there may be millions of files. */
+/* Runs on a worker thread: there may be millions of files. */
 struct removing {
     struct loop_work work;
     struct kubelet *kubelet;
     struct rpc_call *call;
     char path[PATH_BYTES];
-    int error; /* errno; 0: it has gone */
+    int error; /* errno; 0: removed */
 };
 
 static void remove_run(struct loop_work *work)
@@ -39,7 +39,7 @@ static void remove_run(struct loop_work *work)
     r->error = tree_remove(r->path);
 }
 
-/* As a Status: the controller manager copies its message to the volume. */
+/* Responds with a Status: the controller manager copies its message to the volume. */
 static void reply_failure(const struct removing *r)
 {
     char message[PATH_BYTES + 200];

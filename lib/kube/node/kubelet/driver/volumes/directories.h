@@ -4,11 +4,11 @@
 
 #include "kube/node/kubelet/driver/server/serve.h"
 
-/* For the first pod that uses it; open to all users, since nobody owns it yet. KVS_E_IO, in words
- * in `error`. */
+/* Creates the directory, writable by all users because it has no owner yet. KVS_E_IO; sets
+ * `error`. */
 KVS_MUST_USE int directories_make(const char *path, struct kvs_error *error);
 
-/* DELETE /volumes/NAME: one that is not there has been removed. */
+/* DELETE /volumes/NAME. Succeeds also if the directory does not exist. */
 void serve_volumes(const struct serve_request *request);
 
 #endif

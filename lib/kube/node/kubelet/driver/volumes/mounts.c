@@ -1,5 +1,5 @@
-/* What a container has of the node's: its volumes, mounted or as devices, its /etc/hosts, and a
- * file for its last word. */
+/* A container's mounts: volumes and devices, /etc/hosts, and the file for its termination
+ * message. */
 #include <stdio.h>
 #include <string.h>
 
@@ -171,7 +171,7 @@ static bool has_own_hosts(const Cri__ContainerConfig *c)
     return false;
 }
 
-/* Written anew for each container: the sandbox may be another one by now. */
+/* Rewritten for each container, because the sandbox may have been replaced. */
 static int mount_hosts(struct mounting *m)
 {
     struct pod *p = m->pod;
@@ -209,7 +209,7 @@ static int mount_hosts(struct mounting *m)
     return err != 0 ? err : mounts_add(m, "/etc/hosts", path, NULL);
 }
 
-/* --- the last word ---------------------------------------------------------------------------- */
+/* --- the termination message ------------------------------------------------------------------ */
 
 static int mount_message(struct mounting *m, yyjson_mut_val *container, unsigned attempt)
 {
@@ -227,7 +227,7 @@ static int mount_message(struct mounting *m, yyjson_mut_val *container, unsigned
                     : mounts_add(m, target != NULL ? target : "/dev/termination-log", path, NULL);
 }
 
-/* --- all of them ------------------------------------------------------------------------------ */
+/* --- all mounts ------------------------------------------------------------------------------- */
 
 int mounts_configure(struct pod *p,
                      yyjson_mut_val *container,

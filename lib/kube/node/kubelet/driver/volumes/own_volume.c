@@ -12,7 +12,7 @@
 #include "kube/node/kubelet/driver/runtime/cri_config.h"
 #include "kube/node/kubelet/payload.h"
 
-/* The directories are those of Kubernetes' kubelet, so that either can take over from the other. */
+/* The directories are the same as in Kubernetes, so either kubelet can take over from the other. */
 static const struct own_type {
     const char *member;
     const char *directory;
@@ -40,7 +40,7 @@ static const char *name_of(yyjson_mut_val *volume)
     return cri_text(kube_json_get_str(volume, "name").data);
 }
 
-/* True if an earlier release has made it, at volumes/NAME. */
+/* True if an earlier release created the volume, at volumes/NAME. */
 static bool find_old(const struct pod *p, yyjson_mut_val *volume, char path[PATH_BYTES])
 {
     folder_path(p, path, "/volumes/%s", name_of(volume));
@@ -74,7 +74,7 @@ void own_volume_upgrade(struct pod *p, yyjson_mut_val *volume)
     }
 }
 
-/* --- making ----------------------------------------------------------------------------------- */
+/* --- creation --------------------------------------------------------------------------------- */
 
 static int64_t least_of(int64_t bytes, int64_t limit)
 {
@@ -90,7 +90,7 @@ static int64_t bytes_in(yyjson_mut_val *object, const char *name)
                : 0;
 }
 
-/* The least of the node's allocatable memory, the pod's memory limit and the sizeLimit. */
+/* The smallest of the node's allocatable memory, the pod's memory limit and the sizeLimit. */
 static int tmpfs_size(const struct pod *p, yyjson_mut_val *volume, int64_t *ret_bytes)
 {
     const struct kubelet_machine machine = config_machine(p->kubelet);
@@ -138,7 +138,8 @@ static int mount_tmpfs(const char *path, int64_t bytes, int64_t group, struct kv
     return KVS_E_IO;
 }
 
-/* It gets its name last: what exists is complete, and is never changed again. */
+/* The directory is renamed into place last, so one that exists is complete and is never changed
+ * again. */
 static int make_directory(const struct pod *p,
                           yyjson_mut_val *volume,
                           const char *path,

@@ -1,18 +1,18 @@
-/* The directories of volumes that live and die with their pod: emptyDir, configMap, secret,
+/* The directories of volumes that are removed with their pod: emptyDir, configMap, secret,
  * downwardAPI and projected. */
 #ifndef KUBELET_OWN_VOLUME_H
 #define KUBELET_OWN_VOLUME_H
 
 #include "kube/node/kubelet/driver/volumes/folder.h"
 
-/* Where `volume` is. False, and `path` is untouched, if it is of another type. */
+/* The path of `volume`. For any other type, returns false and leaves `path` unchanged. */
 bool own_volume_path(const struct pod *p, yyjson_mut_val *volume, char path[PATH_BYTES]);
 
 /* True if its medium is memory. */
 bool own_volume_is_tmpfs(yyjson_mut_val *volume);
 
-/* Creates the directory and mounts its tmpfs. One that exists keeps its contents, owner and mode.
- * KVS_E_UNSUPPORTED for its medium, KVS_E_IO, KVS_E_NOMEM; in words in `error`. */
+/* Creates the directory and mounts its tmpfs. An existing one keeps its contents, owner and mode.
+ * KVS_E_UNSUPPORTED for an unknown medium, KVS_E_IO, KVS_E_NOMEM; sets `error`. */
 KVS_MUST_USE int own_volume_make(struct pod *p, yyjson_mut_val *volume, struct kvs_error *error);
 
 /* Call only while no container of the pod runs: discards secrets and tokens that an earlier release

@@ -1,4 +1,4 @@
-/* fsGroup for claimed volumes: the pod's group gets the files of local and CSI volumes. */
+/* Applies fsGroup to the files of local and CSI volumes. */
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -14,7 +14,7 @@
 
 enum { DEPTH_MAX = 256 }; /* each level holds two descriptors */
 
-/* Carried out by a worker thread: a volume may have millions of files. */
+/* Runs on a worker thread: a volume may have millions of files. */
 struct owning {
     struct loop_work work;
     struct pod *pod; /* not for the worker thread */
@@ -117,7 +117,7 @@ static void own_done(struct loop_work *work)
     done(ctx);
 }
 
-/* By another pod that runs. */
+/* True if another running pod uses the path. */
 static bool is_in_use(const struct pod *p, const char *path)
 {
     LIST_FOREACH(it, &p->kubelet->pods)
@@ -140,7 +140,7 @@ static bool is_in_use(const struct pod *p, const char *path)
     return false;
 }
 
-/* Not from under a pod that has it already. */
+/* Ownership does not change while another pod uses the volume. */
 static bool may_own(struct pod *p, struct kvs_view volume, const char *path, int64_t group)
 {
     struct stat st;
@@ -160,7 +160,7 @@ static bool may_own(struct pod *p, struct kvs_view volume, const char *path, int
     return false;
 }
 
-/* hostPath volumes keep their owners and modes, also those of the default class; so do devices. */
+/* hostPath volumes, volumes of the default class and devices keep their owners and modes. */
 static bool is_local(const struct kubelet_claimed *found)
 {
     return found->host_path == NULL && !found->is_made && found->csi == NULL && !found->is_block;
@@ -191,7 +191,7 @@ static struct owning *own_new(struct pod *p, void (*done)(void *ctx), void *ctx,
         kube_json_get(kube_json_get(pod_object(p), "spec"), "securityContext");
     struct owning *o = kvs_calloc(1, sizeof *o);
 
-    kvs_assert(o != NULL); /* the pod would wait for ever */
+    kvs_assert(o != NULL); /* the pod would wait forever */
     arena_init(&o->arena, 0);
     o->pod = p;
     o->done = done;

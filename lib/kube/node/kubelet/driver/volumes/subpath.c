@@ -1,6 +1,6 @@
-/* Parts of volumes. Containers can put symbolic links into a volume, and a path through one of them
- * could lead to anywhere on the node. So the kernel walks the path and stays below the volume, and
- * what it has found is mounted where no container can change it:
+/* subPath mounts. Containers can put symbolic links into a volume, and a path through one could
+ * lead anywhere on the node. So the kernel resolves the path without leaving the volume, and the
+ * result is mounted where no container can change it:
  *
  *   ROOT/pods/UID/volume-subpaths/VOLUME/CONTAINER/NUMBER */
 #include "kube/node/kubelet/driver/volumes/subpath.h"
@@ -60,8 +60,8 @@ static int make_below(int folder, const char *path)
     return at;
 }
 
-/* An empty file or directory to mount on. After a restart of the container the target is still the
- * previous bind mount: opening it would open the user's file. */
+/* Creates an empty file or directory to mount on. After a container restart the target is still the
+ * previous bind mount, and opening it would open the user's file. */
 static bool make_target(const char *target, int source)
 {
     struct stat st;

@@ -1,5 +1,5 @@
-/* The end of a pod's files. When its containers have stopped for good, its volumes go; the rest of
- * its directory, and its logs, go with its object.
+/* Removal of a pod's files. Volumes are removed when the containers have stopped for good. The rest
+ * of the pod's directory and its logs are removed with its object.
  *
  * A directory is unmounted first, then renamed to ROOT/pods/.removed-NUMBER, and deleted by a
  * worker thread: it may be large, and a static pod may start again under the same uid. */
@@ -52,7 +52,7 @@ static void removal_done(struct loop_work *work)
     kubelet_end_work(k);
 }
 
-/* What stays is found by the next sweep. */
+/* After a failure, the next sweep retries. */
 static void removal_begin(struct kubelet *k, const char *name)
 {
     struct removal *r = kvs_calloc(1, sizeof *r);
@@ -80,7 +80,7 @@ static bool unmount(struct kubelet *k, const char *path)
     return true;
 }
 
-/* `path` has no mounts. */
+/* `path` must not contain mounts. */
 static void discard(struct kubelet *k, const char *path)
 {
     char name[64];
@@ -91,13 +91,13 @@ static void discard(struct kubelet *k, const char *path)
     if (rename(path, moved) == 0) {
         removal_begin(k, name);
     } else if (errno != ENOENT) {
-        (void)tree_remove(path); /* a full disk may refuse a new name */
+        (void)tree_remove(path); /* the rename may fail on a full disk */
     }
 }
 
 /* --- volumes ---------------------------------------------------------------------------------- */
 
-/* All but those of CSI drivers. Mounts in them may also have come from containers. */
+/* Removes all volumes other than CSI's. Containers may also have created mounts in them. */
 static void discard_volumes(struct kubelet *k, const char *uid)
 {
     char folder[PATH_BYTES];
@@ -118,7 +118,7 @@ static void discard_volumes(struct kubelet *k, const char *uid)
     }
 }
 
-/* False: a subPath is still mounted. No driver may then be told that its volume is unused. */
+/* False if a subPath is still mounted. CSI volumes must not be unpublished then. */
 static bool release_own(struct kubelet *k, const char *uid)
 {
     static const char *const subpaths[] = {"volume-subpaths", "subpaths" /* earlier releases */};
@@ -145,9 +145,9 @@ bool volumes_release(struct pod *p)
     return p->released && csi_release(p->kubelet, p->worker->uid);
 }
 
-/* --- the rest --------------------------------------------------------------------------------- */
+/* --- other files ------------------------------------------------------------------------------ */
 
-/* Folders of logs are named NAMESPACE_NAME_UID. */
+/* Log directories are named NAMESPACE_NAME_UID. */
 static void remove_logs(const struct kubelet *k, const char *uid)
 {
     DIR *logs = opendir(k->options.log_dir);
@@ -173,7 +173,7 @@ void volumes_clean(struct kubelet *k, const char *uid)
     char folder[PATH_BYTES];
 
     if (!release_own(k, uid) || !csi_release(k, uid)) {
-        return; /* the sweep comes back */
+        return; /* the next sweep retries */
     }
     cgroups_clean(k, uid);
     (void)snprintf(folder, sizeof folder, "%s/pods/%s", k->options.root_dir, uid);

@@ -1,10 +1,10 @@
 /* A pod's volumes. Its files on the node are below ROOT/pods/UID:
  *
- *   volumes/kubernetes.io~TYPE/NAME   volumes of its own (own_volume.h) and of drivers (csi.h)
- *   claims/NAME                       links to volumes that it claims (claims.h)
- *   volume-subpaths/                  parts of volumes (subpath.c)
- *   containers/NAME/ATTEMPT           the last word of a container (terminationMessagePath)
- *   etc-hosts                         /etc/hosts of its containers */
+ *   volumes/kubernetes.io~TYPE/NAME   the pod's own volumes (own_volume.h) and CSI volumes (csi.h)
+ *   claims/NAME                       links to claimed volumes (claims.h)
+ *   volume-subpaths/                  subPath mounts (subpath.c)
+ *   containers/NAME/ATTEMPT           a container's termination message
+ *   etc-hosts                         the containers' /etc/hosts */
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
@@ -20,7 +20,7 @@
 
 /* --- volumes ---------------------------------------------------------------------------------- */
 
-/* Tokens are asked for before; who has none waits. */
+/* Uses the tokens that references_fetch has cached. Fails if one is missing. */
 static int fill_tokens(const struct pod *p, struct kubelet_payload *payload, struct buf *why)
 {
     for (size_t i = 0; i < payload->n; i++) {
@@ -39,7 +39,7 @@ static int fill_tokens(const struct pod *p, struct kubelet_payload *payload, str
     return 0;
 }
 
-/* Files that are made of objects. */
+/* Writes the files of a configMap, secret, downwardAPI or projected volume. */
 static int
 write_payload(struct pod *p, yyjson_mut_val *volume, const char *path, struct kvs_error *error)
 {
@@ -73,7 +73,7 @@ write_payload(struct pod *p, yyjson_mut_val *volume, const char *path, struct kv
     return err;
 }
 
-/* --- folders ---------------------------------------------------------------------------------- */
+/* --- paths ------------------------------------------------------------------------------------ */
 
 static yyjson_mut_val *find_volume(const struct pod *p, struct kvs_view name)
 {
@@ -141,7 +141,7 @@ static int create_host(yyjson_mut_val *host, const char *path, struct kvs_error 
     return 0;
 }
 
-/* As upstream words it. */
+/* The message is the same as upstream's. */
 int volumes_check_host(yyjson_mut_val *host, struct kvs_error *error)
 {
     static const struct {
@@ -175,7 +175,7 @@ int volumes_check_host(yyjson_mut_val *host, struct kvs_error *error)
 
 /* --- setting up ------------------------------------------------------------------------------- */
 
-/* The member that says what a volume is; NULL if this kubelet implements that type. */
+/* The volume's type if this kubelet does not support it, else NULL. */
 static const char *unsupported_type(yyjson_mut_val *volume)
 {
     static const char *const known[] = {
@@ -220,14 +220,14 @@ static int set_up(struct pod *p, yyjson_mut_val *volume, struct kvs_error *error
     return err == 0 && kubelet_has_payload(volume) ? write_payload(p, volume, path, error) : err;
 }
 
-/* Harmless for a volume that is in use. */
+/* Safe to call for a volume that is in use. */
 static int prepare_volume(struct pod *p, yyjson_mut_val *volume, struct kvs_error *error)
 {
     struct kvs_error why = {0};
     int err;
 
     if (claims_is(volume)) {
-        return claims_prepare(p, volume, error); /* it says itself which volume it means */
+        return claims_prepare(p, volume, error); /* its errors name the volume already */
     }
     err = set_up(p, volume, &why);
     if (err != 0) {
@@ -343,7 +343,7 @@ int volumes_ensure(struct pod *p, struct kvs_view name, struct kvs_error *error)
         return prepare_volume(p, volume, error);
     }
     if (kubelet_has_payload(volume)) {
-        (void)prepare_volume(p, volume, &ignored); /* else it starts with the files that it has */
+        (void)prepare_volume(p, volume, &ignored); /* on failure, the old files are used */
     }
     return 0;
 }
@@ -375,7 +375,7 @@ void volumes_see(struct pod *p, yyjson_mut_val *next)
         yyjson_mut_val *old = kube_json_get(before, maps[i]);
         yyjson_mut_val *new = kube_json_get(after, maps[i]);
 
-        /* Without the timer a refresh is under way, and will see the new object. */
+        /* If the timer is not active, a refresh is in progress and will see the new object. */
         if (old != new && (old == NULL || new == NULL || !kube_json_equal(old, new)) &&
             p->refresh.active) {
             references_expire(p);
