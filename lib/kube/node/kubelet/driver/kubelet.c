@@ -1,4 +1,4 @@
-/* The process from its start to its end. Containers do not notice either. */
+/* Startup and shutdown. Containers keep running through both. */
 #include "kube/node/kubelet/driver/kubelet.h"
 
 #include <ctype.h>
@@ -8,6 +8,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "base/assert.h"
 #include "kube/node/kubelet/driver/csi/csi.h"
 #include "kube/node/kubelet/driver/volumes/folder.h"
 #include "kube/node/kubelet/driver/pods/handlers.h"
@@ -33,7 +34,7 @@ static bool is_busy(struct kubelet *k)
     }
     LIST_FOREACH(at, &k->pods)
     {
-        if (list_entry(at, struct pod, node)->under_way > 0) {
+        if (list_entry(at, struct pod, node)->n_holds > 0) {
             return true;
         }
     }
@@ -51,7 +52,7 @@ static void kubelet_end(struct loop_timer *t)
     }
 }
 
-/* What is under way ends soon after the runtime was closed. */
+/* Pending operations end soon after the runtime connection is closed. */
 static void kubelet_closed(void *ctx)
 {
     struct kubelet *k = ctx;
@@ -61,16 +62,30 @@ static void kubelet_closed(void *ctx)
     loop_timer_start(&k->end_timer, is_busy(k) ? END_MAX_MS : 1);
 }
 
-void kubelet_end_if_idle(struct kubelet *k)
+static void kubelet_end_if_idle(struct kubelet *k)
 {
     if (k->closed && !is_busy(k)) {
         loop_stop(k->loop);
     }
 }
 
+void kubelet_end_work(struct kubelet *k)
+{
+    kvs_assert(k->n_working > 0);
+    k->n_working--;
+    kubelet_end_if_idle(k);
+}
+
+void pod_hold(struct pod *p)
+{
+    kvs_assert(!p->removing);
+    p->n_holds++;
+}
+
 void pod_release(struct pod *p)
 {
-    p->under_way--;
+    kvs_assert(p->n_holds > 0);
+    p->n_holds--;
     kubelet_end_if_idle(p->kubelet);
 }
 
@@ -86,14 +101,14 @@ static void kubelet_on_signal(void *ctx, int signum)
     struct kubelet *k = ctx;
 
     if (k->stopping) {
-        return; /* the second one */
+        return; /* a second signal */
     }
-    if (k->client == NULL) { /* it has not joined yet */
+    if (k->client == NULL) { /* still joining the cluster */
         k->stopping = true;
         loop_stop(k->loop);
         return;
     }
-    log_info(k->log, "stopping; pods go on", LOG_I64("signal", signum));
+    log_info(k->log, "stopping; pods keep running", LOG_I64("signal", signum));
     k->stopping = true;
     identity_close(k);
     serve_close(k);
@@ -192,9 +207,9 @@ static void kubelet_free(struct kubelet *k)
     services_close(k);
     capacity_close(k);
     kubelet_effects_fini(&k->effects);
-    kubelet_answers_fini(&k->access.users);
-    kubelet_answers_fini(&k->access.rights);
-    kubelet_answers_fini(&k->measured);
+    kube_answer_cache_fini(&k->access.users);
+    kube_answer_cache_fini(&k->access.rights);
+    kube_answer_cache_fini(&k->measured);
     kubelet_images_fini(&k->images.known);
     cri_free(k->cri);
     measures_close(k);
@@ -202,7 +217,7 @@ static void kubelet_free(struct kubelet *k)
     loop_free(k->loop);
 }
 
-/* Names of objects are in lower case; kubeadm expects a node's to be, too. */
+/* Object names are lowercase, and kubeadm expects the node's name to be. */
 static void write_lower(const char *from, char *to, size_t size)
 {
     size_t i = 0;
@@ -213,7 +228,8 @@ static void write_lower(const char *from, char *to, size_t size)
     to[i] = '\0';
 }
 
-/* What was not given is the machine's: the node's name and address, and the usual places. */
+/* Fills in the defaults that depend on the machine: the node's name and address, and the
+ * certificate directory. */
 static void kubelet_name(struct kubelet *k)
 {
     struct machine *m = &k->node.machine;
@@ -246,18 +262,18 @@ int kubelet_run(const struct kubelet_options *options, struct kvs_error *error)
     }
     k.log = log_new(k.settings.process.level, k.settings.process.format, NULL, NULL);
     list_init(&k.pods);
-    list_init(&k.tryings);
+    list_init(&k.handlers);
     list_init(&k.static_pods);
     list_init(&k.csi.plugins);
     list_init(&k.csi.releases);
     csi_mount_open(&k);
     kube_keymap_init(&k.by_key);
     kubelet_effects_init(&k.effects);
-    kubelet_answers_init(&k.access.users);
-    kubelet_answers_init(&k.access.rights);
-    kubelet_answers_init(&k.measured);
+    kube_answer_cache_init(&k.access.users);
+    kube_answer_cache_init(&k.access.rights);
+    kube_answer_cache_init(&k.measured);
     measures_open(&k);
-    err = folder_make_all(k.options.root_dir, error); /* its disk is the node's capacity */
+    err = folder_make_all(k.options.root_dir, error); /* needed to measure the disk capacity */
     kubelet_name(&k);
     err = err == 0 ? kubelet_await_signals(&k) : err;
     if (err == 0) {
@@ -271,7 +287,7 @@ int kubelet_run(const struct kubelet_options *options, struct kvs_error *error)
         if (error->msg[0] == '\0') {
             (void)snprintf(error->msg, sizeof error->msg, "%s", kvs_strerror(err));
         }
-        return err; /* the process ends */
+        return err; /* the process exits */
     }
     notify_service_manager("READY=1\nSTATUS=running as a node of the cluster");
     loop_run(k.loop);

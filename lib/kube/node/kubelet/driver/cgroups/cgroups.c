@@ -1,6 +1,7 @@
-/* The cgroups around all pods, around each QoS class and around each pod. The runtime makes those
- * of the containers below them. Changes wait in a queue for a worker thread, one at a time and in
- * order: systemd may be slow, and a static pod's cgroup is removed and made under the same name. */
+/* The cgroups of all pods together, of each QoS class and of each pod. The runtime creates
+ * container cgroups below them. Changes are queued and run on a worker thread, one at a time and in
+ * order: systemd may be slow, and a static pod's cgroup is removed and recreated under the same
+ * name. */
 #include <stdio.h>
 #include <string.h>
 
@@ -35,8 +36,8 @@ static bool is_systemd(const struct kubelet *k)
     return strcmp(k->settings.cgroup_driver, "systemd") == 0;
 }
 
-/* `uid` "": of the class; KUBELET_GUARANTEED is then that of all pods. "" if it has no valid name.
- */
+/* With `uid` "", the path of the class; KUBELET_GUARANTEED then means all pods. The result is "" if
+ * there is no valid name. */
 static void
 path_of(const struct kubelet *k, enum kubelet_qos class, const char *uid, char ret[PATH_BYTES])
 {
@@ -84,14 +85,14 @@ static void change_done(struct loop_work *work)
     struct change *c = container_of(work, struct change, work);
     struct kubelet *k = c->kubelet;
 
+    kvs_assert(k->cgroups.changes.next == &c->node);
     list_remove(&c->node);
     if (!list_empty(&k->cgroups.changes)) {
         run_first(k);
     }
     c->ended(c);
     kvs_free(c);
-    k->n_working--;
-    kubelet_end_if_idle(k);
+    kubelet_end_work(k);
 }
 
 static void queue(struct kubelet *k, enum kubelet_qos class, const char *uid, struct change change)
@@ -99,7 +100,7 @@ static void queue(struct kubelet *k, enum kubelet_qos class, const char *uid, st
     struct change *c = kvs_malloc(sizeof *c);
     bool is_idle = list_empty(&k->cgroups.changes);
 
-    kvs_assert(c != NULL); /* a pod would wait for ever */
+    kvs_assert(c != NULL); /* the pod would wait forever */
     *c = change;
     c->kubelet = k;
     c->systemd = is_systemd(k);
@@ -112,7 +113,7 @@ static void queue(struct kubelet *k, enum kubelet_qos class, const char *uid, st
     }
 }
 
-/* --- all pods, and their classes -------------------------------------------------------------- */
+/* --- all pods, and QoS classes ---------------------------------------------------------------- */
 
 static void shared_ended(struct change *c)
 {
@@ -121,15 +122,15 @@ static void shared_ended(struct change *c)
     if (c->err != 0 && !c->kubelet->stopping) {
         (void)snprintf(text, sizeof text, "Failed to update the limits of %.100s: %s", c->path,
                        c->error.msg);
-        log_warn(c->kubelet->log, "limits of pods are not enforced", LOG_STR("why", text));
-        node_tell(c->kubelet, true, "FailedNodeAllocatableEnforcement", text);
+        log_warn(c->kubelet->log, "pod limits are not enforced", LOG_STR("why", text));
+        node_event(c->kubelet, true, "FailedNodeAllocatableEnforcement", text);
     }
 }
 
-/* Burstable pods together get the CPU weight that they request; BestEffort pods the least. */
+/* Burstable pods together get the CPU weight that they request. BestEffort pods get the minimum. */
 static int class_limits(struct kubelet *k, enum kubelet_qos class, struct kubelet_resources *ret)
 {
-    const struct kubelet_machine machine = describe_machine(k);
+    const struct kubelet_machine machine = config_machine(k);
     struct arena arena;
     struct buf pods;
     int err;
@@ -164,7 +165,7 @@ static void update_burstable(struct kubelet *k)
     }
 }
 
-/* Repeated, for what has failed or has been changed by others. */
+/* Runs periodically, to retry failures and to undo changes by other programs. */
 static void update_all(struct loop_timer *t)
 {
     struct kubelet *k = container_of(t, struct kubelet, cgroups.timer);
@@ -215,16 +216,16 @@ static bool has_limits(const struct pod *p)
 static void report_unenforced(struct pod *p)
 {
     if (has_limits(p) && !cgroup_tree_is_writable()) {
-        pod_tell(p, KUBELET_WHOLE_POD, true, "LimitsNotEnforced",
-                 "CPU and memory limits are not enforced: the node may not create cgroups");
+        pod_event(p, KUBELET_WHOLE_POD, true, "LimitsNotEnforced",
+                  "CPU and memory limits are not enforced: the node may not create cgroups");
     }
     if (p->kubelet->settings.pids_max > 0) {
-        pod_tell(p, KUBELET_WHOLE_POD, true, "LimitsNotEnforced",
-                 "podPidsLimit is not enforced: cgroupsPerQOS is false");
+        pod_event(p, KUBELET_WHOLE_POD, true, "LimitsNotEnforced",
+                  "podPidsLimit is not enforced: cgroupsPerQOS is false");
     }
 }
 
-/* A pod starts without a controller that the machine lacks, but not if a limit is refused. */
+/* A pod starts if the machine lacks a controller, but not if the kernel rejects a limit. */
 static void pod_ended(struct change *c)
 {
     struct pod *p = c->pod;
@@ -233,7 +234,7 @@ static void pod_ended(struct change *c)
 
     p->has_cgroup = may_start;
     if (c->err != 0 && (may_start || c->done == NULL) && !c->kubelet->stopping) {
-        pod_tell(p, KUBELET_WHOLE_POD, true, "LimitsNotEnforced", c->error.msg);
+        pod_event(p, KUBELET_WHOLE_POD, true, "LimitsNotEnforced", c->error.msg);
     }
     pod_release(p);
     if (c->done == NULL) {
@@ -248,7 +249,7 @@ static void pod_ended(struct change *c)
 void cgroups_prepare(struct pod *p, cgroups_done_fn *done, void *ctx)
 {
     struct kubelet *k = p->kubelet;
-    const struct kubelet_machine machine = describe_machine(k);
+    const struct kubelet_machine machine = config_machine(k);
     struct change c = {.ended = pod_ended, .pod = p, .done = done, .ctx = ctx};
     struct arena arena;
 
@@ -261,7 +262,7 @@ void cgroups_prepare(struct pod *p, cgroups_done_fn *done, void *ctx)
     c.err = kubelet_pod_resources(&machine, pod_object(p), &arena, &c.limits);
     arena_fini(&arena);
     update_burstable(k);
-    p->under_way++;
+    pod_hold(p);
     queue(k, kubelet_qos(pod_object(p)), p->worker->uid, c);
 }
 
@@ -276,7 +277,7 @@ void cgroups_adopt(struct pod *p)
 static void removal_ended(struct change *c)
 {
     if (c->err != 0) {
-        log_warn(c->kubelet->log, "a pod's cgroup is not removed", LOG_STR("path", c->path),
+        log_warn(c->kubelet->log, "cannot remove pod cgroup", LOG_STR("path", c->path),
                  LOG_STR("why", c->error.msg));
     }
 }

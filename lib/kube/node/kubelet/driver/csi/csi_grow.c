@@ -1,5 +1,4 @@
-/* Volumes that have become larger under a pod that runs. Whoever has resized one says in the claim
- * that its file system has to follow:
+/* Online expansion of volumes. The resizer marks the claim when the file system must be expanded:
  *
  *   claim: FileSystemResizePending --> size of the PersistentVolume --> secret
  *     --> NodeExpandVolume --> claim: its new size */
@@ -7,6 +6,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "base/assert.h"
 #include "base/view.h"
 #include "kube/node/kubelet/driver/volumes/claims.h"
 #include "kube/node/kubelet/driver/csi/csi.h"
@@ -17,8 +17,8 @@ struct growth {
     struct pod *pod;
     struct arena arena;
     yyjson_alc alc;
-    yyjson_mut_doc *doc; /* in the arena; of all objects below */
-    size_t next;         /* of the pod's volumes */
+    yyjson_mut_doc *doc; /* in the arena; owns the objects below */
+    size_t next;         /* index into the pod's volumes */
     yyjson_mut_val *volume;
     yyjson_mut_val *claim;
     yyjson_mut_val *bound;
@@ -32,11 +32,12 @@ static void growth_end(struct growth *g)
 {
     struct pod *p = g->pod;
 
+    kvs_assert(p->growing);
     p->growing = false;
     arena_fini(&g->arena);
     kvs_free(g);
     pod_release(p);
-    pod_step(p); /* it may have waited for this to go */
+    pod_step(p); /* its removal may be waiting for this */
 }
 
 static void get(struct growth *g,
@@ -58,7 +59,7 @@ static void get(struct growth *g,
     api_send(g->pod->kubelet, "GET", NULL, &path, &body, answer, g);
 }
 
-/* NULL: it could not be had; the next look tries again. */
+/* NULL if the request failed. The next refresh retries. */
 static yyjson_mut_val *take(struct growth *g, const struct kube_call *call)
 {
     const struct kube_json_limits limits = {SIZE_MAX, KUBE_JSON_DEPTH_MAX};
@@ -77,7 +78,7 @@ static void claim_told(void *ctx, const struct kube_call *call)
     struct growth *g = ctx;
 
     if (!kube_call_is_ok(call) && !g->pod->kubelet->stopping) {
-        log_warn(g->pod->kubelet->log, "the new size of a claim was refused",
+        log_warn(g->pod->kubelet->log, "cannot update the claim's size",
                  LOG_STR("claim", kube_meta_name(g->claim).data), LOG_U64("code", call->code));
     }
     next_claim(g);
@@ -102,7 +103,7 @@ static void expanded(void *ctx, const struct csi_result *result)
             "%.250s",
             (const char *)g->source.name.data, rpc_status_name(result->status), result->text);
         if (!g->pod->kubelet->stopping) {
-            pod_tell(g->pod, KUBELET_WHOLE_POD, true, "VolumeResizeFailed", text);
+            pod_event(g->pod, KUBELET_WHOLE_POD, true, "VolumeResizeFailed", text);
         }
         next_claim(g);
         return;
@@ -110,7 +111,7 @@ static void expanded(void *ctx, const struct csi_result *result)
     (void)snprintf(text, sizeof text,
                    "MountVolume.NodeExpandVolume succeeded for volume \"%.250s\" ",
                    (const char *)g->source.name.data);
-    pod_tell(g->pod, KUBELET_WHOLE_POD, false, "FileSystemResizeSuccessful", text);
+    pod_event(g->pod, KUBELET_WHOLE_POD, false, "FileSystemResizeSuccessful", text);
     buf_init(&path);
     buf_init(&body);
     buf_printf(&path, "/api/v1/namespaces/%s/persistentvolumeclaims/%s/status",
@@ -165,7 +166,7 @@ static void secret_known(void *ctx, const struct kube_call *call)
     }
 }
 
-/* As it is now: what the pod began with was smaller. */
+/* The volume is fetched again because the cached one has the old size. */
 static void bound_known(void *ctx, const struct kube_call *call)
 {
     struct growth *g = ctx;
@@ -256,7 +257,7 @@ void csi_grow(struct pod *p)
     struct growth *g = !p->growing && has_driven(p) ? kvs_calloc(1, sizeof *g) : NULL;
 
     if (g == NULL) {
-        return; /* it is looked at again */
+        return; /* retried at the next refresh */
     }
     arena_init(&g->arena, 0);
     g->alc = kube_json_arena(&g->arena);
@@ -268,6 +269,6 @@ void csi_grow(struct pod *p)
         return;
     }
     p->growing = true;
-    p->under_way++;
+    pod_hold(p);
     next_claim(g);
 }

@@ -1,8 +1,8 @@
-/* Plugins announce themselves by a socket in ROOT/plugins_registry.
+/* Plugins register by creating a socket in ROOT/plugins_registry.
  *
- *   socket --GetInfo--> name, its own socket --NodeGetInfo, NodeGetCapabilities--> KNOWN
- *          <--NotifyRegistrationStatus-- the API server has been told --> TOLD
- *   no socket --> GONE --> the API server has been told --> freed */
+ *   socket --GetInfo--> name, endpoint --NodeGetInfo, NodeGetCapabilities--> KNOWN
+ *          <--NotifyRegistrationStatus-- added to the CSINode --> REGISTERED
+ *   no socket --> GONE --> removed from the CSINode --> freed */
 #include <dirent.h>
 #include <stdio.h>
 #include <string.h>
@@ -24,7 +24,7 @@ struct plugin *plugins_find(struct kubelet *k, struct kvs_view driver)
     {
         struct plugin *p = list_entry(it, struct plugin, node);
 
-        if ((p->state == PLUGIN_KNOWN || p->state == PLUGIN_TOLD) &&
+        if ((p->state == PLUGIN_KNOWN || p->state == PLUGIN_REGISTERED) &&
             view_equal_str(driver, p->member.name)) {
             return p;
         }
@@ -32,7 +32,7 @@ struct plugin *plugins_find(struct kubelet *k, struct kvs_view driver)
     return NULL;
 }
 
-/* --- the end of a registration ---------------------------------------------------------------- */
+/* --- outcome of a registration ---------------------------------------------------------------- */
 
 static void plugin_retry_later(struct plugin *p)
 {
@@ -45,7 +45,7 @@ static void plugin_retry_later(struct plugin *p)
 static void plugin_refused(void *ctx, const struct csi_result *result)
 {
     (void)ctx;
-    (void)result; /* it is asked again anyway */
+    (void)result; /* the registration is retried anyway */
 }
 
 void plugin_refuse(struct plugin *p, const char *why)
@@ -53,7 +53,7 @@ void plugin_refuse(struct plugin *p, const char *why)
     if (p->state == PLUGIN_GONE) {
         return;
     }
-    log_warn(p->kubelet->log, "a plugin is not registered", LOG_STR("socket", p->path),
+    log_warn(p->kubelet->log, "plugin registration failed", LOG_STR("socket", p->path),
              LOG_STR("why", why));
     p->state = PLUGIN_NEW;
     csi_call(p->registration, CSI_NOTIFY, &(Plugin__RegistrationStatus){.error = why}, ANSWER_MS,
@@ -65,7 +65,7 @@ static void plugin_notified(void *ctx, const struct csi_result *result)
 {
     struct plugin *p = ctx;
 
-    if (result->status != RPC_OK && p->state == PLUGIN_TOLD) {
+    if (result->status != RPC_OK && p->state == PLUGIN_REGISTERED) {
         plugin_retry_later(p);
     }
 }
@@ -78,13 +78,13 @@ static void plugin_notify(struct plugin *p)
 
 void plugin_accepted(struct plugin *p)
 {
-    p->state = PLUGIN_TOLD;
+    p->state = PLUGIN_REGISTERED;
     p->failures = 0;
-    log_info(p->kubelet->log, "a storage driver is registered", LOG_STR("driver", p->member.name));
+    log_info(p->kubelet->log, "CSI driver registered", LOG_STR("driver", p->member.name));
     plugin_notify(p);
 }
 
-/* True if a call has failed, or nobody wants to know any more. */
+/* True if the call failed or the plugin is gone. */
 static bool plugin_has_failed(struct plugin *p, const struct csi_result *result)
 {
     char why[300];
@@ -100,7 +100,7 @@ static bool plugin_has_failed(struct plugin *p, const struct csi_result *result)
     return result->status != RPC_OK;
 }
 
-/* --- asking ----------------------------------------------------------------------------------- */
+/* --- queries ---------------------------------------------------------------------------------- */
 
 static void plugin_can(void *ctx, const struct csi_result *result)
 {
@@ -117,11 +117,11 @@ static void plugin_can(void *ctx, const struct csi_result *result)
         p->can |= type < 32 ? 1U << type : 0;
     }
     p->state = PLUGIN_KNOWN;
-    csi_node_tell(p->kubelet);
-    pods_go_on(p->kubelet); /* some may wait for it */
+    csi_node_sync(p->kubelet);
+    pods_step(p->kubelet); /* some may be waiting for this driver */
 }
 
-/* The answer goes with the callback. */
+/* Copies `info`, which is valid only during the callback. */
 static bool plugin_keep(struct plugin *p, const Csi__NodeGetInfoResponse *info)
 {
     const Csi__Topology *from = info->accessible_topology;
@@ -158,7 +158,7 @@ static void plugin_node_known(void *ctx, const struct csi_result *result)
     }
 }
 
-/* Errors in words. */
+/* False after an error, which `why` describes. */
 static bool plugin_take(struct plugin *p, const Plugin__Info *info, struct buf *why)
 {
     const char *name = info->name;
@@ -170,7 +170,7 @@ static bool plugin_take(struct plugin *p, const Plugin__Info *info, struct buf *
         return false;
     }
     if (name[0] == '\0' || strchr(name, '/') != NULL || name[0] == '.') {
-        buf_printf(why, "\"%.100s\" is no name of a CSI driver", name);
+        buf_printf(why, "\"%.100s\" is not a valid CSI driver name", name);
         return false;
     }
     if (!csi_versions_fit(info->supported_versions, info->n_supported_versions, why)) {
@@ -180,7 +180,7 @@ static bool plugin_take(struct plugin *p, const Plugin__Info *info, struct buf *
     p->driver = NULL;
     p->member.name = arena_strndup(&p->arena, name, strlen(name));
     if (p->member.name == NULL || csi_open(p->kubelet->loop, endpoint, &p->driver) != 0) {
-        buf_printf(why, "the endpoint \"%.150s\" is no path of a socket", endpoint);
+        buf_printf(why, "the endpoint \"%.150s\" is not a valid socket path", endpoint);
         return false;
     }
     return true;
@@ -215,7 +215,7 @@ static void plugin_retry(struct loop_timer *t)
 {
     struct plugin *p = container_of(t, struct plugin, retry);
 
-    if (p->state == PLUGIN_TOLD) {
+    if (p->state == PLUGIN_REGISTERED) {
         plugin_notify(p);
     } else {
         plugin_ask(p);
@@ -229,7 +229,7 @@ static void plugin_new(struct kubelet *k, const char *path, uint64_t id)
     struct plugin *p = kvs_calloc(1, sizeof *p);
 
     if (p == NULL) {
-        return; /* it is still there for the next look */
+        return; /* retried at the next scan */
     }
     p->kubelet = k;
     p->id = id;
@@ -246,7 +246,7 @@ static void plugin_new(struct kubelet *k, const char *path, uint64_t id)
     plugin_ask(p);
 }
 
-/* Calls that are under way end, from within. */
+/* Pending calls fail before this returns. */
 static void plugin_disconnect(struct plugin *p)
 {
     struct csi *driver = p->driver;
@@ -276,9 +276,9 @@ static void plugin_lose(struct plugin *p)
         plugin_free(p);
         return;
     }
-    log_info(p->kubelet->log, "a storage driver has gone", LOG_STR("driver", p->member.name));
+    log_info(p->kubelet->log, "CSI driver unregistered", LOG_STR("driver", p->member.name));
     plugin_disconnect(p);
-    csi_node_tell(p->kubelet);
+    csi_node_sync(p->kubelet);
 }
 
 static void see_socket(struct kubelet *k, const char *path, uint64_t id)
@@ -335,7 +335,7 @@ static void scan(struct loop_timer *t)
     loop_timer_start(t, SCAN_MS);
 }
 
-/* --- life ------------------------------------------------------------------------------------- */
+/* --- open and close --------------------------------------------------------------------------- */
 
 void plugins_open(struct kubelet *k)
 {
@@ -347,7 +347,7 @@ void plugins_open(struct kubelet *k)
 
         (void)snprintf(path, sizeof path, "%.900s/%s", k->options.root_dir, folders[i]);
         if (folder_make(path, 0750, &why) != 0) {
-            log_warn(k->log, "storage drivers cannot register", LOG_STR("why", why.msg));
+            log_warn(k->log, "cannot create plugin directory", LOG_STR("why", why.msg));
         }
     }
     csi_node_open(k);

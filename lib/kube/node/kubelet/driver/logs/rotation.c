@@ -1,9 +1,8 @@
-/* Output of containers on the node's disk. A log that has grown too long is renamed, and the
- * runtime begins another one:
+/* Rotation of container logs. A log that is too large is renamed, and the runtime opens a new one:
  *
  *   NAMESPACE_NAME_UID/CONTAINER/ATTEMPT.log                    what `kubectl logs` reads
- *                                ATTEMPT.log.20261221-160000    the part before
- *                                ATTEMPT.log.20261221-155000.gz older ones, the oldest go */
+ *                                ATTEMPT.log.20261221-160000    the previous part
+ *                                ATTEMPT.log.20261221-155000.gz older parts, up to the limit */
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
@@ -51,19 +50,20 @@ void rotation_remove(const struct pod *p, const char *container, unsigned attemp
 
 /* --- rotating --------------------------------------------------------------------------------- */
 
-struct turning {
+struct rotation {
     struct kubelet *kubelet;
     char path[PATH_BYTES];
     char part[PATH_BYTES + 32];
 };
 
-/* Who could not begin another file goes on in the old one, so that gets its name back. */
+/* If the runtime could not open a new file, it keeps writing to the old one, so the rename is
+ * undone. */
 static void log_reopened(void *ctx, const struct cri_result *result)
 {
-    struct turning *t = ctx;
+    struct rotation *t = ctx;
 
     if (result->status != RPC_OK && !t->kubelet->stopping) {
-        log_warn(t->kubelet->log, "a container's log is not rotated", LOG_STR("log", t->path),
+        log_warn(t->kubelet->log, "cannot rotate container log", LOG_STR("log", t->path),
                  LOG_STR("why", result->text));
         if (access(t->path, F_OK) != 0) {
             (void)rename(t->part, t->path);
@@ -76,13 +76,13 @@ static void log_reopened(void *ctx, const struct cri_result *result)
 
 static void rotate(struct kubelet *k, const char *path, const char *id)
 {
-    struct turning *t = kvs_calloc(1, sizeof *t);
+    struct rotation *t = kvs_calloc(1, sizeof *t);
     time_t now = (time_t)(kubelet_now_ms(k) / 1000);
     char stamp[32];
     struct tm tm;
 
     if (t == NULL) {
-        return; /* at the next look */
+        return; /* retried at the next check */
     }
     t->kubelet = k;
     (void)strftime(stamp, sizeof stamp, "%Y%m%d-%H%M%S", gmtime_r(&now, &tm));
@@ -90,7 +90,7 @@ static void rotate(struct kubelet *k, const char *path, const char *id)
     (void)snprintf(t->part, sizeof t->part, "%s.%s", path, stamp);
     parts_remove(path, k->settings.log_files - 2);
     if (rename(t->path, t->part) != 0) {
-        log_warn(k->log, "a container's log is not rotated", LOG_STR("log", path),
+        log_warn(k->log, "cannot rotate container log", LOG_STR("log", path),
                  LOG_STR("why", strerror(errno)));
         kvs_free(t);
         return;
@@ -101,7 +101,7 @@ static void rotate(struct kubelet *k, const char *path, const char *id)
 static void log_begun(void *ctx, const struct cri_result *result)
 {
     (void)ctx;
-    (void)result; /* the next look asks again */
+    (void)result; /* the next check retries */
 }
 
 static void look_at(struct pod *p, const struct kubelet_container *c)
@@ -115,7 +115,7 @@ static void look_at(struct pod *p, const struct kubelet_container *c)
     }
     rotation_path(p, c->name, c->restarts, path);
     if (stat(path, &st) != 0) {
-        /* A kubelet that ended between the two steps of a rotation leaves no log. */
+        /* The log is missing if a kubelet exited between the two steps of a rotation. */
         cri_call(k->cri, CRI_REOPEN_LOG, CRI_CONTAINER(c->run.id), CALL_MS, log_begun, k);
     } else if (st.st_size >= k->settings.log_bytes) {
         rotate(k, path, c->run.id);

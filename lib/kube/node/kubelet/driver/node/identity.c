@@ -9,9 +9,9 @@
 #include "kube/storage/client/client_https.h"
 #include "loop/tls.h"
 
-/* --- to the API server ------------------------------------------------------------------------ */
+/* --- client certificate ----------------------------------------------------------------------- */
 
-/* Both connections move to a new one, with the new certificate. */
+/* Both clients reconnect with the new certificate. */
 static void client_renewed(struct certificate *c)
 {
     struct kubelet *k = c->ctx;
@@ -27,21 +27,21 @@ static void client_renewed(struct certificate *c)
     }
 }
 
-/* Nobody answers it any more. With a bootstrap kubeconfig it can join again, which is the beginning
- * of another process. */
+/* The API server no longer accepts this node. If there is a bootstrap kubeconfig, the kubelet exits
+ * so that it joins again when it is restarted. */
 static void client_expired(struct certificate *c)
 {
     struct kubelet *k = c->ctx;
     const char *joins = k->options.bootstrap_kubeconfig;
 
     if (joins != NULL && access(joins, R_OK) == 0 && !k->stopping) {
-        log_error(k->log, "the node's certificate has expired; ending, to join again at the start",
+        log_error(k->log, "the node's certificate has expired; exiting to rejoin on restart",
                   LOG_STR("file", c->file));
         (void)raise(SIGTERM);
     }
 }
 
-/* --- to those who ask ------------------------------------------------------------------------- */
+/* --- serving certificate ---------------------------------------------------------------------- */
 
 static void server_renewed(struct certificate *c)
 {
@@ -54,7 +54,7 @@ static void server_renewed(struct certificate *c)
     }
 }
 
-/* --- both ------------------------------------------------------------------------------------- */
+/* --- open and close --------------------------------------------------------------------------- */
 
 static int identity_begin(struct kubelet *k,
                           struct certificate *c,

@@ -25,7 +25,7 @@
 
 enum { AGAIN_MS = 60 * 1000, PART_BYTES = 4096, UNITS_MAX = 20 };
 
-/* What is being waited for. */
+/* The reply that is expected next. */
 enum step {
     STEP_AUTH,
     STEP_DESCRIPTORS,
@@ -45,12 +45,12 @@ struct logind {
     struct buf in;
     uint8_t step; /* enum step */
     uint32_t serial;
-    int received; /* the last descriptor that came; -1 */
+    int received; /* the last received descriptor, or -1 */
     int lock;     /* -1: not held */
     bool complained;
 };
 
-/* In the order of the steps that wait for their answers. */
+/* The call that starts each step. */
 static const struct bus_call calls[] = {
     [STEP_HELLO] = {BUS, "/org/freedesktop/DBus", BUS, "Hello", {NULL}, 0, false},
     [STEP_MATCH] = {BUS,
@@ -101,7 +101,7 @@ static void drop(int *fd)
     *fd = -1;
 }
 
-/* The lock still holds: the bus may go first when the machine does. */
+/* Keeps the lock: during a shutdown the bus may stop first. */
 static void disconnect(struct logind *l)
 {
     loop_ready_close(l->ready);
@@ -113,19 +113,18 @@ static void disconnect(struct logind *l)
 static void fail(struct logind *l, const char *why)
 {
     if (!l->complained) {
-        log_warn(l->options.log, "pods will not end in order when the machine shuts down",
-                 LOG_STR("why", why));
+        log_warn(l->options.log, "graceful node shutdown is unavailable", LOG_STR("why", why));
     }
     l->complained = true;
     disconnect(l);
     loop_timer_start(&l->again, AGAIN_MS);
 }
 
-/* What is sent is short: it fits, or the bus does not read. */
+/* Messages are short, so a partial write means that the bus is not reading. */
 static void send_text(struct logind *l, const void *data, size_t len)
 {
     if (send(loop_ready_fd(l->ready), data, len, MSG_NOSIGNAL) != (ssize_t)len) {
-        fail(l, "the message bus does not read");
+        fail(l, "cannot write to D-Bus");
     }
 }
 
@@ -144,19 +143,20 @@ static void call(struct logind *l, enum step step)
     buf_fini(&message);
 }
 
-/* --- the most time that logind gives ---------------------------------------------------------- */
+/* --- the maximum delay ------------------------------------------------------------------------ */
 
-/* As upstream's kubelet does it. False: `why` says what has failed. */
+/* Writes the same file as upstream's kubelet. False after an error, which `why` describes. */
 static bool write_delay(const struct logind *l, char why[256])
 {
+    char text[96];
     FILE *file;
     bool ok;
 
-    (void)mkdir(CONF_DIR, 0755); /* opening the file says what is wrong */
+    (void)snprintf(text, sizeof text, "# Kubelet logind override\n[Login]\nInhibitDelayMaxSec=%u\n",
+                   (l->options.delay_ms + 999) / 1000);
+    (void)mkdir(CONF_DIR, 0755); /* fopen reports any error */
     file = fopen(DELAY_FILE, "we");
-    ok =
-        file != NULL && fprintf(file, "# Kubelet logind override\n[Login]\nInhibitDelayMaxSec=%u\n",
-                                (l->options.delay_ms + 999) / 1000) > 0;
+    ok = file != NULL && fputs(text, file) >= 0;
     if (file != NULL) {
         ok = fclose(file) == 0 && ok;
     }
@@ -172,7 +172,7 @@ static void take_delay(struct logind *l, const struct bus_message *m)
     char why[256];
 
     if (!bus_get_u64(m, &delay_us)) {
-        fail(l, "logind does not say how long it waits");
+        fail(l, "cannot read InhibitDelayMaxUSec from logind");
     } else if (delay_us / 1000 >= l->options.delay_ms) {
         call(l, STEP_LOCK);
     } else if (l->step == STEP_NEW_DELAY) {
@@ -188,7 +188,7 @@ static void take_delay(struct logind *l, const struct bus_message *m)
     }
 }
 
-/* --- what comes ------------------------------------------------------------------------------- */
+/* --- input ------------------------------------------------------------------------------------ */
 
 static void take_answer(struct logind *l, const struct bus_message *m)
 {
@@ -205,14 +205,14 @@ static void take_answer(struct logind *l, const struct bus_message *m)
     if (l->step == STEP_DELAY || l->step == STEP_NEW_DELAY) {
         take_delay(l, m);
     } else if (l->step == STEP_LOCK && l->received < 0) {
-        fail(l, "logind gives no lock");
+        fail(l, "logind returned no inhibitor lock");
     } else if (l->step == STEP_LOCK) {
         drop(&l->lock);
         l->lock = l->received;
         l->received = -1;
         l->step = STEP_WATCH;
         l->complained = false;
-        log_info(l->options.log, "pods will end in order when the machine shuts down");
+        log_info(l->options.log, "graceful node shutdown is enabled");
     } else {
         call(l, l->step + 1);
     }
@@ -225,7 +225,7 @@ static void take_message(struct logind *l, const struct bus_message *m)
     if (m->type == BUS_SIGNAL && view_equal_str(m->member, "PrepareForShutdown") &&
         bus_get_bool(m, &goes_down)) {
         if (!goes_down && l->step == STEP_WATCH && l->lock < 0) {
-            call(l, STEP_LOCK); /* not after all: for the next time */
+            call(l, STEP_LOCK); /* canceled: take the lock for the next shutdown */
         }
         l->options.told(l->options.ctx, goes_down);
     } else if ((m->type == BUS_RETURN || m->type == BUS_ERROR) && m->answers == l->serial &&
@@ -234,7 +234,7 @@ static void take_message(struct logind *l, const struct bus_message *m)
     }
 }
 
-/* Lines until it is known who we are. */
+/* Handles a line of the authentication handshake. */
 static void take_line(struct logind *l, const char *line, size_t len)
 {
     static const char begin[] = "BEGIN\r\n";
@@ -249,11 +249,11 @@ static void take_line(struct logind *l, const char *line, size_t len)
             call(l, STEP_HELLO);
         }
     } else {
-        fail(l, "the message bus does not let us in");
+        fail(l, "D-Bus authentication failed");
     }
 }
 
-/* False: there is no whole piece. */
+/* Handles one line or message. False if none is complete, or the connection has failed. */
 static bool take_piece(struct logind *l)
 {
     struct bus_message m;
@@ -273,7 +273,7 @@ static bool take_piece(struct logind *l)
             return false;
         }
         if (len < 0) {
-            fail(l, "the message bus is not understood");
+            fail(l, "malformed D-Bus message");
         } else {
             take_message(l, &m);
         }
@@ -284,7 +284,7 @@ static bool take_piece(struct logind *l)
     return l->ready != NULL;
 }
 
-/* A descriptor comes beside the bytes. Only the lock is expected. */
+/* Also receives a descriptor. The only one expected is the lock. */
 static ssize_t receive(struct logind *l, char *part)
 {
     union {
@@ -317,7 +317,7 @@ static void readable(void *ctx)
         return;
     }
     if (n <= 0) {
-        fail(l, "the message bus has ended the connection");
+        fail(l, "D-Bus closed the connection");
         return;
     }
     buf_append(&l->in, part, (size_t)n);
@@ -325,7 +325,7 @@ static void readable(void *ctx)
     }
 }
 
-/* --- the beginning ---------------------------------------------------------------------------- */
+/* --- connecting ------------------------------------------------------------------------------- */
 
 static const char *bus_path(void)
 {
@@ -345,7 +345,7 @@ static int reach(struct logind *l, char why[256])
     (void)snprintf(address.sun_path, sizeof address.sun_path, "%.*s",
                    (int)strcspn(bus_path(), ",;"), bus_path());
     if (fd < 0 || connect(fd, (struct sockaddr *)&address, sizeof address) != 0) {
-        (void)snprintf(why, 256, "%s: %s; is this machine run by systemd?", address.sun_path,
+        (void)snprintf(why, 256, "%s: %s; does this machine run systemd?", address.sun_path,
                        strerror(errno));
         drop(&fd);
         return KVS_E_IO;

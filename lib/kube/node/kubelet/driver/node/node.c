@@ -1,10 +1,11 @@
-/* The node's object: registered once, looked after every ten seconds, reported when something has
- * changed and every five minutes; and its lease, without which the cluster gives the node up. */
+/* The Node object and its lease. The status is checked every ten seconds, and reported when it
+ * changes and every five minutes. Without the lease, the cluster considers the node unreachable. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/assert.h"
 #include "base/attr.h"
 #include "base/checksum.h"
 #include "base/view.h"
@@ -18,9 +19,9 @@ enum { RETRY_MS = 1000, FIRST_LOOKS_MS = 100, CALL_MS = 10 * 1000, RENEWALS = 4 
 
 /* --- events ----------------------------------------------------------------------------------- */
 
-void node_tell(struct kubelet *k, bool warning, const char *reason, const char *message)
+void node_event(struct kubelet *k, bool warning, const char *reason, const char *message)
 {
-    /* The uid of a node in its events is its name: kubectl looks for that. */
+    /* In events, a node's uid is its name: kubectl searches for that. */
     struct kvs_view name = view_str(k->options.hostname);
     char text[512];
 
@@ -51,7 +52,7 @@ static void write_time(struct buf *to, int64_t ms)
     buf_printf(to, "\"%s\"", text);
 }
 
-/* With those of --node-labels, or only what every node has. */
+/* The standard labels and, with `own`, those of --node-labels. */
 static void write_labels(const struct kubelet *k, bool own, struct buf *to)
 {
     const char *arch = k->node.machine.architecture;
@@ -129,7 +130,7 @@ static void write_condition(const struct condition *c, int64_t now_ms, struct bu
     buf_append_str(to, "}");
 }
 
-/* What is said of each of enum kubelet_pressure, without it and with it. */
+/* The texts for each enum kubelet_pressure: [0] without the pressure, [1] with it. */
 static const struct {
     const char *type;
     const char *reasons[2];
@@ -160,7 +161,7 @@ static struct condition pressure_condition(const struct node_state *n, size_t wh
                               pressures[which].reasons[is], pressures[which].messages[is]};
 }
 
-/* `now_ms` 0: without heartbeats, to see whether anything else has changed. */
+/* `now_ms` 0 omits the heartbeat times, so that changes can be detected. */
 static void write_conditions(const struct kubelet *k, int64_t now_ms, struct buf *to)
 {
     const struct node_state *n = &k->node;
@@ -208,7 +209,7 @@ static bool is_in_cloud(const struct kubelet *k)
     return k->options.cloud_provider[0] != '\0';
 }
 
-/* Once the node is registered, its addresses are for the cloud to say. */
+/* With a cloud provider, the cloud sets the addresses once the node is registered. */
 static void write_addresses(const struct kubelet *k, int64_t now_ms, struct buf *to)
 {
     if (is_in_cloud(k) && (k->node.registered || now_ms == 0)) {
@@ -242,7 +243,7 @@ static void write_status(const struct kubelet *k, int64_t now_ms, struct buf *to
     buf_append_str(to, "}");
 }
 
-/* Kubernetes' controller manager attaches volumes only to nodes that ask for it. */
+/* Kubernetes' controller manager attaches volumes only to nodes with this annotation. */
 static void write_annotations(const struct kubelet *k, struct buf *to)
 {
     buf_append_str(
@@ -273,13 +274,13 @@ static void write_object(const struct kubelet *k, struct buf *to)
     buf_append_str(to, "}");
 }
 
-/* --- events of its state ---------------------------------------------------------------------- */
+/* --- status events ---------------------------------------------------------------------------- */
 
-static void node_tell_start(struct kubelet *k)
+static void node_start_events(struct kubelet *k)
 {
-    node_tell(k, false, "Starting", "Starting kubelet.");
+    node_event(k, false, "Starting", "Starting kubelet.");
     for (size_t i = 0; i < KUBELET_PRESSURES; i++) {
-        node_tell(k, false, pressures[i].events[(k->node.pressures & 1U << i) != 0], NULL);
+        node_event(k, false, pressures[i].events[(k->node.pressures & 1U << i) != 0], NULL);
     }
 }
 
@@ -300,11 +301,11 @@ void node_set_pressures(struct kubelet *k, unsigned now)
     for (size_t i = 0; i < KUBELET_PRESSURES; i++) {
         if ((changed & 1U << i) != 0) {
             n->pressure_since_ms[i] = kubelet_now_ms(k);
-            node_tell(k, false, pressures[i].events[(now & 1U << i) != 0], NULL);
+            node_event(k, false, pressures[i].events[(now & 1U << i) != 0], NULL);
         }
     }
     if (changed != 0) {
-        node_report_soon(k); /* so that no more pods come */
+        node_report_soon(k); /* so that no more pods are scheduled here */
     }
 }
 
@@ -327,11 +328,11 @@ static void node_labelled(void *ctx, const struct kube_call *call)
     struct kubelet *k = ctx;
 
     if (!kube_call_is_ok(call) && !k->stopping) {
-        log_warn(k->log, "the node's labels were refused", LOG_U64("code", call->code));
+        log_warn(k->log, "cannot update the node's labels", LOG_U64("code", call->code));
     }
 }
 
-/* Somebody else has made the object, or another kubelet: pods are spread by these labels. */
+/* The Node already existed. It still needs the standard labels, which scheduling uses. */
 static void node_label(struct kubelet *k)
 {
     struct buf path;
@@ -347,7 +348,7 @@ static void node_label(struct kubelet *k)
     api_send(k, "PATCH", API_MERGE, &path, &body, node_labelled, k);
 }
 
-/* A node that starts is looked at often, until its runtime and its network are ready. */
+/* A starting node is checked often, until its runtime and network are ready. */
 static uint64_t next_look_ms(const struct kubelet *k)
 {
     return k->node.was_ever_ready ? k->settings.status_ms : FIRST_LOOKS_MS;
@@ -360,6 +361,7 @@ static void node_reported(void *ctx, const struct kube_call *call)
     bool exists = call->code == 409 && !n->registered;
     uint64_t next_ms = RETRY_MS;
 
+    kvs_assert(n->reporting);
     n->reporting = false;
     if (k->stopping) {
         return;
@@ -367,7 +369,7 @@ static void node_reported(void *ctx, const struct kube_call *call)
     if (kube_call_is_ok(call) || exists) {
         if (!n->registered) {
             log_info(k->log, "the node is registered", LOG_STR("node", k->options.hostname));
-            node_tell_start(k);
+            node_start_events(k);
         }
         if (exists) {
             node_label(k);
@@ -377,12 +379,12 @@ static void node_reported(void *ctx, const struct kube_call *call)
         n->reported_ms = loop_now_ms(k->loop);
         next_ms = exists || n->report_again ? 1 : next_look_ms(k);
     } else if (call->code == 404) {
-        n->registered = false; /* somebody has deleted it */
+        n->registered = false; /* the Node was deleted */
         next_ms = k->settings.register_node ? 1 : RETRY_MS;
     } else if (call->status != 0 && !n->registered) {
         next_ms = FIRST_LOOKS_MS; /* the API server may be starting, too */
     } else {
-        log_warn(k->log, "the node's report was refused", LOG_I64("status", call->status),
+        log_warn(k->log, "cannot update the node's status", LOG_I64("status", call->status),
                  LOG_U64("code", call->code));
     }
     loop_timer_start(&n->report_timer, next_ms);
@@ -417,7 +419,7 @@ static void node_report(struct kubelet *k)
     }
 }
 
-/* --- how the runtime is ----------------------------------------------------------------------- */
+/* --- runtime status --------------------------------------------------------------------------- */
 
 static void node_set_ready(struct kubelet *k, const char *why_not)
 {
@@ -427,7 +429,7 @@ static void node_set_ready(struct kubelet *k, const char *why_not)
     (void)snprintf(n->not_ready, sizeof n->not_ready, "%s", why_not);
     if (ready != n->was_ready || !n->asked) {
         n->ready_since_ms = kubelet_now_ms(k);
-        node_tell(k, false, ready ? "NodeReady" : "NodeNotReady", NULL);
+        node_event(k, false, ready ? "NodeReady" : "NodeNotReady", NULL);
     }
     n->was_ready = ready;
     n->was_ever_ready = n->was_ever_ready || ready;
@@ -568,13 +570,14 @@ static uint64_t revision_in(struct kvs_view json)
     return revision;
 }
 
-/* Made, renewed, or read after somebody else has written it. */
+/* The lease was created, renewed, or read after a conflict. */
 static void node_leased(void *ctx, const struct kube_call *call)
 {
     struct kubelet *k = ctx;
     struct node_state *n = &k->node;
     uint64_t next_ms = RETRY_MS;
 
+    kvs_assert(n->leasing);
     n->leasing = false;
     if (kube_call_is_ok(call)) {
         bool was_read = call->revision == 0;
@@ -583,7 +586,7 @@ static void node_leased(void *ctx, const struct kube_call *call)
         n->lease_exists = true;
         next_ms = was_read ? 1 : (uint64_t)k->settings.lease_s * 1000 / RENEWALS;
     } else if (call->status != 0) {
-        n->lease_revision = 0; /* it may have happened */
+        n->lease_revision = 0; /* the write may have succeeded */
     } else if (call->code == 409 || call->code == 404) {
         n->lease_revision = 0;
         n->lease_exists = call->code == 409;
@@ -617,7 +620,7 @@ static void node_renew(struct loop_timer *t)
     api_send(k, method, NULL, &path, &body, node_leased, k);
 }
 
-/* --- what others decide ----------------------------------------------------------------------- */
+/* --- watching the Node ------------------------------------------------------------------------ */
 
 void node_see(struct kubelet *k, struct kvs_view json)
 {
@@ -631,7 +634,7 @@ void node_see(struct kubelet *k, struct kvs_view json)
     }
 }
 
-/* Kubelets never say "Unknown": the controllers have not heard of this one for a while. */
+/* Only the node controller sets Ready to "Unknown", after it has missed heartbeats. */
 static bool was_given_up(yyjson_val *object)
 {
     yyjson_val *conditions = yyjson_ptr_get(object, "/status/conditions");
@@ -657,12 +660,12 @@ static int node_on_object(void *ctx, const struct kube_reflect_object *o)
     node_see(k, o->json);
     if (uid != NULL && strcmp(uid, k->node.uid) != 0) {
         (void)snprintf(k->node.uid, sizeof k->node.uid, "%s", uid);
-        loop_timer_start(&k->node.lease_timer, 1); /* it belongs to the object */
-        csi_node_tell(k);                          /* likewise */
+        loop_timer_start(&k->node.lease_timer, 1); /* the Node owns the lease */
+        csi_node_sync(k);                          /* and the CSINode */
     }
-    csi_mount_go_on(k);
+    csi_mount_resume(k);
     if (k->node.registered && was_given_up(o->root)) {
-        k->node.reported = 0; /* is not what the object says any more */
+        k->node.reported = 0; /* forces a report */
         loop_timer_start(&k->node.report_timer, 1);
     }
     return 0;
@@ -698,7 +701,7 @@ static const struct kube_reflect_ops node_ops = {
     .wake = node_nothing,
 };
 
-/* Until the API server tells of it, pods from files find the node as it will be registered. */
+/* Until the watch delivers the Node, static pods use the object that will be registered. */
 static void node_foresee(struct kubelet *k)
 {
     struct buf text;
@@ -709,7 +712,7 @@ static void node_foresee(struct kubelet *k)
     buf_fini(&text);
 }
 
-/* --- life ------------------------------------------------------------------------------------- */
+/* --- open and close --------------------------------------------------------------------------- */
 
 int node_open(struct kubelet *k)
 {

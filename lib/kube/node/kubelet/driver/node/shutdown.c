@@ -1,5 +1,5 @@
-/* Pods end before their machine does: logind tells when, and waits for as long as we hold its lock.
- * What ends, and when, is decided in lib/kube/node/kubelet/shutdown.c. */
+/* Graceful node shutdown. logind announces the shutdown and waits while the kubelet holds its lock.
+ * lib/kube/node/kubelet/shutdown.c decides which pods stop when. */
 #include "base/attr.h"
 #include "kube/node/kubelet/driver/kubelet.h"
 #include "kube/node/kubelet/driver/node/logind.h"
@@ -44,7 +44,7 @@ static void end_pods(struct kubelet *k, bool critical)
 static void begin_stage(struct kubelet *k)
 {
     if (k->shutdown.now.stage == KUBELET_ENDED) {
-        log_info(k->log, "pods have ended; the machine may shut down");
+        log_info(k->log, "pods terminated; allowing the shutdown");
         logind_release(k->shutdown.logind);
     } else {
         end_pods(k, k->shutdown.now.stage == KUBELET_ENDING_CRITICAL);
@@ -72,16 +72,17 @@ static void told(void *ctx, bool goes_down)
     if (goes_down == (k->shutdown.now.stage != KUBELET_UP)) {
         return;
     }
-    log_info(k->log, goes_down ? "the machine shuts down: pods end" : "the machine stays up");
+    log_info(k->log, goes_down ? "the machine is shutting down; terminating pods"
+                               : "the shutdown was canceled");
     loop_timer_stop(&k->shutdown.timer);
     k->shutdown.now.stage = KUBELET_UP;
     if (goes_down) {
-        node_tell(k, false, "Shutdown", "Shutdown manager detected shutdown event");
+        node_event(k, false, "Shutdown", "Shutdown manager detected shutdown event");
         kubelet_shutdown_begin(&k->shutdown.now, &k->settings.shutdown, kubelet_now_ms(k));
         begin_stage(k);
         loop_timer_start(&k->shutdown.timer, LOOK_EVERY_MS);
     }
-    node_report_soon(k); /* so that no more pods come */
+    node_report_soon(k); /* so that no more pods are scheduled here */
 }
 
 void shutdown_open(struct kubelet *k)
@@ -94,7 +95,7 @@ void shutdown_open(struct kubelet *k)
 
     loop_timer_init(k->loop, &k->shutdown.timer, look);
     if (options.delay_ms > 0 && logind_open(&options, &k->shutdown.logind) != 0) {
-        log_warn(k->log, "out of memory: pods will not end in order when the machine shuts down");
+        log_warn(k->log, "out of memory: graceful node shutdown is unavailable");
     }
 }
 

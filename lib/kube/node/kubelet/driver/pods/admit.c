@@ -1,14 +1,15 @@
-/* Whether the node takes a pod: asked once, before anything is made for it. What a kubelet before
- * this one has begun goes on whatever has changed since. */
+/* Pod admission. It runs once, before anything is created for the pod. A pod that an earlier
+ * kubelet started keeps running, whatever has changed since. */
 #include "kube/node/kubelet/admit.h"
 
 #include <stdio.h>
 #include <string.h>
 
+#include "base/assert.h"
 #include "base/view.h"
 #include "kube/node/kubelet/driver/kubelet.h"
 
-enum { ROOM_MS = 100 }; /* until pods that make room are looked at again */
+enum { ROOM_MS = 100 }; /* interval of checks while preempted pods stop */
 
 static bool has_begun(const struct pod *p)
 {
@@ -18,8 +19,7 @@ static bool has_begun(const struct pod *p)
            kube_json_get(status, "startTime") != NULL;
 }
 
-/* Whom the scheduler does not count any more is not counted here, either: those whose phase is
- * final, though their sandbox may still be there. */
+/* As in the scheduler, pods in a final phase do not count, even if their sandbox still exists. */
 static bool is_counted(const struct pod *p, const struct pod *apart)
 {
     const char *phase = kubelet_worker_phase(p->worker);
@@ -28,7 +28,7 @@ static bool is_counted(const struct pod *p, const struct pod *apart)
            strcmp(phase, "Failed") != 0 && has_begun(p);
 }
 
-/* Those that the node has taken, with their objects. NULL: out of memory. */
+/* The admitted pods other than `apart`, and their objects. NULL: out of memory. */
 static struct pod **admitted_pods(const struct pod *apart,
                                   struct arena *arena,
                                   yyjson_mut_val ***ret_objects,
@@ -61,12 +61,13 @@ static struct pod **admitted_pods(const struct pod *apart,
     return pods;
 }
 
-/* --- the node as it is now -------------------------------------------------------------------- */
+/* --- fetching the Node ------------------------------------------------------------------------ */
 
 static void node_asked(void *ctx, const struct kube_call *call)
 {
     struct pod *p = ctx;
 
+    kvs_assert(p->asking_node);
     p->asking_node = false;
     if (kube_call_is_ok(call)) {
         node_see(p->kubelet, call->json);
@@ -75,7 +76,7 @@ static void node_asked(void *ctx, const struct kube_call *call)
     pod_step(p);
 }
 
-/* A pod may have come because of a label that the watch of the node has not told yet. */
+/* The pod may have been scheduled for a label that the watch has not delivered yet. */
 static void ask_node(struct pod *p)
 {
     struct buf path;
@@ -86,7 +87,7 @@ static void ask_node(struct pod *p)
     buf_printf(&path, "/api/v1/nodes/%s", p->kubelet->options.hostname);
     p->node_was_asked = true;
     p->asking_node = true;
-    p->under_way++;
+    pod_hold(p);
     api_send(p->kubelet, "GET", NULL, &path, &body, node_asked, p);
 }
 
@@ -120,7 +121,7 @@ static void make_room(struct pod *const *pods, const struct kubelet_verdict *v)
     }
 }
 
-/* False: not yet. */
+/* False if admission has to wait. */
 static bool admit_act(struct pod *p, struct pod *const *pods, const struct kubelet_verdict *v)
 {
     struct kubelet *k = p->kubelet;
@@ -137,8 +138,8 @@ static bool admit_act(struct pod *p, struct pod *const *pods, const struct kubel
         ask_node(p);
         return false;
     }
-    log_info(k->log, "a pod is rejected", LOG_STR("pod", p->worker->name),
-             LOG_STR("reason", v->reason), LOG_STR("why", v->message));
+    log_info(k->log, "pod rejected", LOG_STR("pod", p->worker->name), LOG_STR("reason", v->reason),
+             LOG_STR("why", v->message));
     pod_fail(p, &(struct kubelet_failure){
                     .reason = v->reason, .message = v->message, .rejected = true, .grace_s = -1});
     return true;

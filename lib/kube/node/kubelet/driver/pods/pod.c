@@ -1,12 +1,13 @@
-/* A pod between its object, its worker and what is under way for it.
+/* Connects a pod's object, its worker and its pending operations.
  *
- *   step: the worker's effects are carried out; the status is told when it has changed
- *   end:  all is stopped --> last status --> DELETE, grace 0, this uid --> the object is gone -->
- *         sandbox and folders go --> free */
+ *   step:     carry out the worker's effects; report the status if it changed
+ *   deletion: containers stop --> final status --> DELETE (grace 0, this uid) --> the object
+ *             is gone --> remove sandbox and directories --> free */
 #include <stdio.h>
 #include <string.h>
 
 #include "base/alloc.h"
+#include "base/assert.h"
 #include "base/attr.h"
 #include "base/utf8.h"
 #include "base/view.h"
@@ -38,7 +39,7 @@ yyjson_mut_val *pod_container(const struct pod *p, int at)
 
 /* --- events ----------------------------------------------------------------------------------- */
 
-void pod_tell(struct pod *p, int container, bool warning, const char *reason, const char *message)
+void pod_event(struct pod *p, int container, bool warning, const char *reason, const char *message)
 {
     const struct kubelet_container *c =
         container != KUBELET_WHOLE_POD ? &p->worker->containers[container] : NULL;
@@ -61,7 +62,7 @@ void pod_tell(struct pod *p, int container, bool warning, const char *reason, co
     buf_fini(&text);
 }
 
-/* The list is of this pod alone until it is cleared for the next. */
+/* All pods share the list of effects. Each caller clears it first. */
 static void pod_carry_out(struct pod *p)
 {
     const struct kubelet_effects *effects = &p->kubelet->effects;
@@ -70,7 +71,7 @@ static void pod_carry_out(struct pod *p)
         const struct kubelet_effect *e = &effects->items[i];
 
         if (e->what == KUBELET_TELL) {
-            pod_tell(p, e->container, e->warning, e->reason, e->message);
+            pod_event(p, e->container, e->warning, e->reason, e->message);
         } else {
             carry_out(p, e);
         }
@@ -90,13 +91,14 @@ static void pod_reported(void *ctx, const struct kube_call *call)
 {
     struct pod *p = ctx;
 
+    kvs_assert(p->reporting);
     p->reporting = false;
     pod_release(p);
     if (!kube_call_is_ok(call) && call->code != 404) {
         p->deleting_object = false;
     }
     if (call->status == 0 && call->code >= 400 && call->code != 404 && call->code != 409) {
-        log_warn(p->kubelet->log, "the API server refuses a pod's status",
+        log_warn(p->kubelet->log, "the API server rejected a pod status",
                  LOG_STR("pod", p->worker->name), LOG_U64("code", call->code));
     }
     kubelet_worker_reported(p->worker, call->status == 0 ? call->code : 0,
@@ -112,14 +114,14 @@ static void pod_report(struct pod *p)
     struct buf body;
 
     if (uid[0] == '\0') {
-        return; /* told once there is an object */
+        return; /* reported once the mirror pod exists */
     }
     pod_path(p, "/status", &path);
     buf_init(&body);
     kubelet_worker_write_status(p->worker, uid, k->node.runtime_name, k->node.machine.address,
                                 &body);
     p->reporting = true;
-    p->under_way++;
+    pod_hold(p);
     api_send(k, "PATCH", API_MERGE, &path, &body, pod_reported, p);
 }
 
@@ -136,21 +138,22 @@ static void pod_delete_object(struct pod *p)
                p->worker->uid);
     p->deleting_object = true;
     p->reporting = true;
-    p->under_way++;
+    pod_hold(p);
     api_send(p->kubelet, "DELETE", NULL, &path, &body, pod_reported, p);
 }
 
-/* --- the end ---------------------------------------------------------------------------------- */
+/* --- removal ---------------------------------------------------------------------------------- */
 
 void pod_free(struct pod *p)
 {
+    kvs_assert(p->n_holds == 0 || p->kubelet->stopping);
     loop_timer_stop(&p->timer);
     loop_timer_stop(&p->refresh);
     list_remove(&p->node);
     if (p->worker != NULL) {
         probes_fini(p);
     }
-    supplies_fini(p);
+    references_fini(p);
     kubelet_worker_free(p->worker);
     yyjson_mut_doc_free(p->doc);
     kvs_free(p->process);
@@ -163,9 +166,9 @@ static void pod_removed(void *ctx, const struct cri_result *result)
     struct pod *p = ctx;
 
     if (result->status != RPC_OK && !p->kubelet->stopping) {
-        /* Whoever looks at the runtime next removes what belongs to nobody. */
-        log_warn(p->kubelet->log, "a sandbox is not removed yet", LOG_STR("pod", p->worker->name),
-                 LOG_STR("why", result->text));
+        /* A later poll of the runtime removes sandboxes without a pod. */
+        log_warn(p->kubelet->log, "cannot remove sandbox; will retry",
+                 LOG_STR("pod", p->worker->name), LOG_STR("why", result->text));
     }
     if (!p->kubelet->stopping) {
         volumes_clean(p->kubelet, p->worker->uid);
@@ -175,7 +178,9 @@ static void pod_removed(void *ctx, const struct cri_result *result)
 
 static void pod_remove(struct pod *p)
 {
+    kvs_assert(kube_keymap_get(&p->kubelet->by_key, p->key) != p);
     p->removing = true;
+    loop_timer_stop(&p->refresh);
     if (p->worker->sandbox_id == NULL) {
         volumes_clean(p->kubelet, p->worker->uid);
         pod_free(p);
@@ -185,17 +190,18 @@ static void pod_remove(struct pod *p)
              pod_removed, p);
 }
 
-/* --- time ------------------------------------------------------------------------------------- */
+/* --- steps ------------------------------------------------------------------------------------ */
 
 static void pod_conclude(struct pod *p)
 {
     struct kubelet_worker *w = p->worker;
     bool ended = (w->deleting || w->over) && kubelet_worker_is_stopped(w);
-    /* Others may wait for its volumes, also for those of one that stays as Succeeded. */
+    /* Volumes are also released if the pod stays as Succeeded: other pods may be waiting for
+     * them. */
     bool stopped = ended && volumes_release(p) && w->deleting;
 
     if (p->gone) {
-        if (stopped && p->under_way == 0 && !p->removing) {
+        if (stopped && p->n_holds == 0 && !p->removing) {
             pod_remove(p);
         }
     } else if (w->changed && !p->reporting) {
@@ -205,8 +211,8 @@ static void pod_conclude(struct pod *p)
     }
 }
 
-/* Containers have the cluster's services in their environment. Pods from files do not wait for an
- * API server: it may be one of them. */
+/* Containers get the cluster's services in their environment. Static pods do not wait for the API
+ * server, which may be one of them. */
 static bool is_informed(const struct pod *p)
 {
     return p->file != NULL || p->gone || (p->kubelet->pods_loaded && p->kubelet->services_loaded);
@@ -265,12 +271,12 @@ void pod_fail(struct pod *p, const struct kubelet_failure *failure)
     kubelet_effects_clear(&k->effects);
     kubelet_worker_fail(p->worker, failure, kubelet_now_ms(k), &k->effects);
     pod_carry_out(p);
-    loop_timer_start(&p->timer, 1); /* its end begins with its next step */
+    loop_timer_start(&p->timer, 1); /* the next step stops it */
 }
 
-/* --- what may change while it runs ------------------------------------------------------------ */
+/* --- periodic refresh ------------------------------------------------------------------------- */
 
-static void pod_refreshed(struct supplies_wait *wait)
+static void pod_refreshed(struct references_wait *wait)
 {
     struct pod *p = container_of(wait, struct pod, refresh_wait);
 
@@ -290,9 +296,9 @@ static void pod_refresh(struct loop_timer *t)
     struct pod *p = container_of(t, struct pod, refresh);
 
     if (p->worker->sandbox == KUBELET_SANDBOX_READY) {
-        p->under_way++;
+        pod_hold(p);
         p->refresh_wait.done = pod_refreshed;
-        supplies_fetch(p, &p->refresh_wait);
+        references_fetch(p, &p->refresh_wait);
     } else {
         loop_timer_start(&p->refresh, p->known ? p->kubelet->settings.sync_ms : ADOPT_MS);
     }
@@ -308,14 +314,14 @@ static yyjson_mut_doc *pod_read(struct kubelet *k, struct kvs_view json)
     yyjson_mut_doc *doc = NULL;
 
     if (kube_json_read(json, &limits, kube_json_heap(), &doc, &why) != 0) {
-        log_error(k->log, "a pod cannot be read", LOG_STR("why", why.msg));
+        log_error(k->log, "cannot parse pod", LOG_STR("why", why.msg));
         return NULL;
     }
     return doc;
 }
 
-/* Pods from files are critical and skip checks. The annotation says which they are, so a user must
- * not choose it. */
+/* Static pods are critical and skip checks. This annotation identifies them, so a user must not be
+ * able to set it. */
 static yyjson_mut_doc *pod_read_bound(struct kubelet *k, struct kvs_view json)
 {
     struct kube_edit e = {.doc = pod_read(k, json)};
@@ -358,7 +364,7 @@ pod_new(struct kubelet *k, struct kvs_view key, struct kvs_view json, struct sta
     p->key = view_make(p + 1, key.len);
     p->born_ms = loop_now_ms(k->loop);
     list_init(&p->node);
-    supplies_init(p);
+    references_init(p);
     loop_timer_init(k->loop, &p->timer, pod_due);
     if (kubelet_worker_new(pod_object(p), kubelet_now_ms(k), &p->worker) != 0) {
         pod_free(p);
@@ -367,7 +373,7 @@ pod_new(struct kubelet *k, struct kvs_view key, struct kvs_view json, struct sta
     pod_reconcile(p, pod_object(p));
     probes_init(p);
     loop_timer_init(k->loop, &p->refresh, pod_refresh);
-    /* The objects of a pod that has already begun may have changed while no kubelet ran. */
+    /* If the pod has already started, its objects may have changed while no kubelet ran. */
     has_begun = kube_json_get(kube_json_get(pod_object(p), "status"), "startTime") != NULL;
     loop_timer_start(&p->refresh, has_begun ? ADOPT_MS : k->settings.sync_ms);
     list_push_back(&k->pods, &p->node);
@@ -378,13 +384,14 @@ void pod_update(struct pod *p, struct kvs_view json)
 {
     yyjson_mut_doc *doc = pod_read_bound(p->kubelet, json);
 
+    kvs_assert(!p->gone && p->file == NULL);
     if (doc != NULL) {
         volumes_see(p, yyjson_mut_doc_get_root(doc));
         yyjson_mut_doc_free(p->doc);
         p->doc = doc;
         kubelet_worker_update(p->worker, pod_object(p));
         pod_reconcile(p, pod_object(p));
-        csi_mount_go_on(p->kubelet);
+        csi_mount_resume(p->kubelet);
         pod_step(p);
     }
 }
@@ -402,8 +409,9 @@ void pod_see_mirror(struct pod *p, struct kvs_view json)
 
 void pod_forget(struct pod *p)
 {
+    kvs_assert(!p->gone);
     p->gone = true;
     kubelet_worker_delete(p->worker, p->worker->grace_s);
-    csi_mount_go_on(p->kubelet);
+    csi_mount_resume(p->kubelet);
     pod_step(p);
 }

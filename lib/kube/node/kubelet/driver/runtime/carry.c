@@ -1,4 +1,4 @@
-/* Effects on the runtime: each is a call, or a few that follow each other, and one answer. */
+/* Carries out the worker's effects. Each is one or more runtime calls, followed by one answer. */
 #include <stdio.h>
 #include <string.h>
 
@@ -22,22 +22,22 @@ enum {
     CALL_TEXT_MAX = 1024,
 };
 
-/* An effect under way. */
+/* An effect in progress. */
 struct work {
     struct pod *pod;
     enum kubelet_do what;
     int container;
     unsigned attempt;
     int64_t grace_s;
-    size_t tried; /* credentials that the registry has refused */
+    size_t tried; /* number of credentials that the registry rejected */
     bool unsure;  /* see struct kubelet_answer */
-    char *id;     /* what it is about, or what it has made */
+    char *id;     /* the sandbox or container that it acts on or created */
     uint64_t began_ms;
-    struct kubelet_answer answer; /* of those that need nobody else */
+    struct kubelet_answer answer; /* for work_settle */
     struct kvs_error error;
-    char *why; /* a start has failed, while the runtime is asked what it has become */
+    char *why; /* error of a failed start, kept while the status is fetched */
     struct loop_task later;
-    struct supplies_wait wait;
+    struct references_wait wait;
 };
 
 static struct kubelet *kubelet_of(const struct work *w)
@@ -45,7 +45,7 @@ static struct kubelet *kubelet_of(const struct work *w)
     return w->pod->kubelet;
 }
 
-/* --- the end of a work ------------------------------------------------------------------------ */
+/* --- completion ------------------------------------------------------------------------------- */
 
 static void work_end(struct work *w, struct kubelet_answer *answer)
 {
@@ -64,22 +64,21 @@ static void work_end(struct work *w, struct kubelet_answer *answer)
 
 static void work_fail(struct work *w, const char *reason, const char *text)
 {
-    log_info(kubelet_of(w)->log, "something could not be done for a pod",
-             LOG_STR("what", kubelet_do_name(w->what)), LOG_STR("pod", w->pod->worker->name),
-             LOG_STR("why", text));
+    log_info(kubelet_of(w)->log, "pod operation failed", LOG_STR("what", kubelet_do_name(w->what)),
+             LOG_STR("pod", w->pod->worker->name), LOG_STR("why", text));
     work_end(w, &(struct kubelet_answer){.id = w->what == KUBELET_START ? w->answer.id : NULL,
                                          .reason = reason,
                                          .text = text,
                                          .unsure = w->unsure});
 }
 
-/* The runtime has gone meanwhile, or is too slow: it may have done it. */
+/* The runtime disconnected or timed out, so the call may have taken effect. */
 static bool is_unsure(const struct cri_result *result)
 {
     return result->status == RPC_UNAVAILABLE || result->status == RPC_DEADLINE_EXCEEDED;
 }
 
-/* Why a call has failed, as upstream words it. */
+/* Formats the error of a call as upstream does. */
 static void
 work_read_error(struct work *w, const struct cri_result *result, char text[CALL_TEXT_MAX])
 {
@@ -92,7 +91,7 @@ work_read_error(struct work *w, const struct cri_result *result, char text[CALL_
                    rpc_status_name(result->status), result->text);
 }
 
-/* True if it has failed, and ended. */
+/* True if the call failed; `w` has then been freed. */
 static bool work_has_failed(struct work *w, const struct cri_result *result)
 {
     char text[CALL_TEXT_MAX];
@@ -125,7 +124,7 @@ static void work_later(struct loop_task *t)
     }
 }
 
-/* For what was done at once: answers come later all the same. */
+/* Answers an effect that completed synchronously. The answer is still delivered later. */
 static void work_settle(struct work *w, int err, const char *reason)
 {
     w->answer = (struct kubelet_answer){.ok = err == 0, .reason = reason};
@@ -159,7 +158,7 @@ static void sandbox_runs(void *ctx, const struct cri_result *result)
     if (!work_has_failed(w, result)) {
         const Cri__RunPodSandboxResponse *made = result->answer;
 
-        kvs_free(w->id); /* the one before */
+        kvs_free(w->id); /* the previous sandbox */
         w->id = kvs_strdup(made->pod_sandbox_id);
         cri_call(kubelet_of(w)->cri, CRI_SANDBOX_STATUS,
                  CRI_SANDBOX_QUERY(made->pod_sandbox_id, false), LOOK_MS, sandbox_known, w);
@@ -173,9 +172,9 @@ static void work_run_sandbox(struct work *w)
     int err;
 
     arena_init(&arena, 0);
-    err = describe_handler(w->pod, &request.runtime_handler, &w->error);
+    err = config_runtime_handler(w->pod, &request.runtime_handler, &w->error);
     if (err == 0) {
-        err = describe_sandbox(w->pod, w->attempt, &arena, &request.config, &w->error);
+        err = config_sandbox(w->pod, w->attempt, &arena, &request.config, &w->error);
     }
     if (err == 0) {
         cri_call(kubelet_of(w)->cri, CRI_RUN_SANDBOX, &request, SANDBOX_MS, sandbox_runs, w);
@@ -185,8 +184,8 @@ static void work_run_sandbox(struct work *w)
     arena_fini(&arena);
 }
 
-/* Nobody asks for the containers of a deleted pod again. Removing its sandbox takes down the
- * network once; stopping it first would do that twice. */
+/* The containers of a deleted pod are not needed again. Removing its sandbox tears down the network
+ * once; stopping it first would do that twice. */
 static void work_stop_sandbox(struct work *w)
 {
     enum cri_method how = w->pod->worker->deleting ? CRI_REMOVE_SANDBOX : CRI_STOP_SANDBOX;
@@ -225,13 +224,13 @@ static void image_known(void *ctx, const struct cri_result *result)
 
 static void image_pulled(void *ctx, const struct cri_result *result);
 
-/* What the pod's secrets and the node have for the image, as far as it has not been tried. */
+/* Finds the credentials for the image in the pod's secrets and on the node. */
 static int find_credentials(struct work *w,
                             const char *image,
                             struct arena *arena,
                             struct kubelet_credentials *ret)
 {
-    const struct kubelet_lookup objects = supplies_lookup(w->pod);
+    const struct kubelet_lookup objects = references_lookup(w->pod);
     struct buf missing;
     int err;
 
@@ -245,13 +244,13 @@ static int find_credentials(struct work *w,
                        "Unable to retrieve some image pull secrets (%.*s); attempting to pull the "
                        "image may not succeed.",
                        (int)(missing.len < 400 ? missing.len : 400), (const char *)missing.data);
-        pod_tell(w->pod, KUBELET_WHOLE_POD, true, "FailedToRetrieveImagePullSecret", text);
+        pod_event(w->pod, KUBELET_WHOLE_POD, true, "FailedToRetrieveImagePullSecret", text);
     }
     buf_fini(&missing);
     return err;
 }
 
-/* False: all credentials have been tried. */
+/* False if all credentials have been tried. */
 static bool work_pull_image(struct work *w)
 {
     Cri__ImageSpec image = {.image = w->pod->worker->containers[w->container].image};
@@ -262,8 +261,8 @@ static bool work_pull_image(struct work *w)
     int err;
 
     arena_init(&arena, 0);
-    err = describe_sandbox(w->pod, w->pod->worker->attempts - 1, &arena, &request.sandbox_config,
-                           &w->error);
+    err = config_sandbox(w->pod, w->pod->worker->attempts - 1, &arena, &request.sandbox_config,
+                         &w->error);
     if (err == 0) {
         err = find_credentials(w, image.image, &arena, &credentials);
     }
@@ -326,9 +325,9 @@ static void container_image_known(void *ctx, const struct cri_result *result)
         return;
     }
     arena_init(&arena, 0);
-    err = describe_container(w->pod, w->container, w->attempt,
-                             ((const Cri__ImageStatusResponse *)result->answer)->image, &arena,
-                             &request, &w->error);
+    err = config_container(w->pod, w->container, w->attempt,
+                           ((const Cri__ImageStatusResponse *)result->answer)->image, &arena,
+                           &request, &w->error);
     if (err == 0) {
         cri_call(kubelet_of(w)->cri, CRI_CREATE, &request, CALL_MS, container_made, w);
     } else {
@@ -337,7 +336,7 @@ static void container_image_known(void *ctx, const struct cri_result *result)
     arena_fini(&arena);
 }
 
-/* --- what the runtime says of a container ----------------------------------------------------- */
+/* --- container status ------------------------------------------------------------------------- */
 
 static enum kubelet_state state_of(Cri__ContainerState state)
 {
@@ -346,7 +345,7 @@ static enum kubelet_state state_of(Cri__ContainerState state)
                                   : KUBELET_EXITED;
 }
 
-/* Borrows from `c` and `message`, which takes its last word. */
+/* The result borrows from `c` and from `message`, which receives the termination message. */
 static struct kubelet_seen
 seen_of(const struct pod *p, int container, const Cri__ContainerStatus *c, struct buf *message)
 {
@@ -394,7 +393,7 @@ static void see(struct pod *p, int container, const Cri__ContainerStatus *c)
     buf_fini(&message);
 }
 
-/* Started, or stopped: what it is now comes with the answer. */
+/* The container was started or stopped. The worker gets its new status along with the answer. */
 static void container_known(void *ctx, const struct cri_result *result)
 {
     struct work *w = ctx;
@@ -406,7 +405,7 @@ static void container_known(void *ctx, const struct cri_result *result)
     if (!starts && status != NULL) {
         see(p, container, status->status);
     }
-    p->under_way++; /* it has to outlive the answer */
+    pod_hold(p); /* the pod must outlive the answer */
     work_end(w, &(struct kubelet_answer){.ok = true});
     pod_release(p);
     if (starts && status != NULL && !p->kubelet->stopping) {
@@ -430,14 +429,14 @@ static void container_changed(void *ctx, const struct cri_result *result)
     }
 }
 
-/* --- around its start and its end ------------------------------------------------------------- */
+/* --- start, stop and hooks -------------------------------------------------------------------- */
 
 static yyjson_mut_val *hook_of(const struct work *w, const char *name)
 {
     return kube_json_get(kube_json_get(pod_container(w->pod, w->container), "lifecycle"), name);
 }
 
-static void container_greeted(void *ctx, enum kubelet_probe_answer answer, const char *output)
+static void post_start_done(void *ctx, enum kubelet_probe_answer answer, const char *output)
 {
     struct work *w = ctx;
 
@@ -445,13 +444,13 @@ static void container_greeted(void *ctx, enum kubelet_probe_answer answer, const
         w, &(struct kubelet_answer){.ok = answer == KUBELET_PROBE_OK, .id = w->id, .text = output});
 }
 
-/* A command ends with its container. A request to another host need not. */
+/* A command ends with its container. A request to another host may not. */
 static void work_post_start(struct work *w)
 {
     bool is_command = kube_json_get(hook_of(w, "postStart"), "exec") != NULL;
 
     handler_hook(w->pod, w->container, "postStart", is_command ? COMMAND_MS : HOOK_MS,
-                 container_greeted, w);
+                 post_start_done, w);
 }
 
 static void container_runs(struct work *w)
@@ -460,7 +459,7 @@ static void container_runs(struct work *w)
     work_inspect(w);
 }
 
-/* A call that fails may have started it all the same, if it was interrupted. */
+/* An interrupted call may have started the container although it failed. */
 static void container_checked(void *ctx, const struct cri_result *result)
 {
     struct work *w = ctx;
@@ -505,14 +504,14 @@ static void work_stop_container(struct work *w)
              CALL_MS + (unsigned)w->grace_s * 1000, container_changed, w);
 }
 
-static void container_warned(void *ctx, enum kubelet_probe_answer answer, const char *output)
+static void pre_stop_done(void *ctx, enum kubelet_probe_answer answer, const char *output)
 {
     struct work *w = ctx;
 
     (void)output;
     if ((answer == KUBELET_PROBE_FAILED || answer == KUBELET_PROBE_BROKEN) &&
         !kubelet_of(w)->stopping) {
-        pod_tell(w->pod, w->container, true, "FailedPreStopHook", "PreStopHook failed");
+        pod_event(w->pod, w->container, true, "FailedPreStopHook", "PreStopHook failed");
     }
     work_end(w, &(struct kubelet_answer){.ok = true});
 }
@@ -535,7 +534,7 @@ static void container_inspected(void *ctx, const struct cri_result *result)
     const Cri__ContainerStatusResponse *status = result->answer;
 
     if (status != NULL && status->status->state == CRI_UNKNOWN && w->what != KUBELET_STOP) {
-        /* It may run, and no other must begin beside it. */
+        /* It may still be running, and no second instance may start next to it. */
         w->what = KUBELET_STOP;
         cri_call(kubelet_of(w)->cri, CRI_STOP, CRI_STOP_IN(w->id, p->worker->grace_s),
                  CALL_MS + (unsigned)p->worker->grace_s * 1000, container_halted, w);
@@ -560,7 +559,7 @@ void carry_inspect(struct pod *p, int container, const char *id)
     w->container = container;
     w->id = kvs_strdup(id);
     kvs_assert(w->id != NULL);
-    p->under_way++;
+    pod_hold(p);
     cri_call(p->kubelet->cri, CRI_CONTAINER_STATUS, CRI_CONTAINER(id), LOOK_MS, container_inspected,
              w);
 }
@@ -600,10 +599,10 @@ static void cgroup_made(void *ctx, const char *why)
     }
 }
 
-/* --- all of them ------------------------------------------------------------------------------ */
+/* --- dispatch --------------------------------------------------------------------------------- */
 
-/* What it refers to is there, or it is known that it is not. */
-static void work_supplied(struct supplies_wait *wait)
+/* The pod's references have been fetched, as far as that was possible. */
+static void work_references_fetched(struct references_wait *wait)
 {
     struct work *w = container_of(wait, struct work, wait);
 
@@ -612,13 +611,14 @@ static void work_supplied(struct supplies_wait *wait)
     } else if (w->what == KUBELET_RUN_SANDBOX) {
         work_run_sandbox(w);
     } else if (w->what == KUBELET_PULL_IMAGE) {
-        (void)work_pull_image(w); /* there is a first try */
+        (void)work_pull_image(w); /* the first attempt is always made */
     } else {
         work_ask_image(w, container_image_known);
     }
 }
 
-/* Others run its process: there is nothing to do but to agree, and to wait for it. */
+/* A supervisor runs the process. Effects succeed without action, except that create and start fail
+ * until the process runs. */
 static void work_leave(struct work *w)
 {
     bool waits = w->what == KUBELET_CREATE || w->what == KUBELET_START;
@@ -632,7 +632,7 @@ static void work_leave(struct work *w)
     w->answer.present = true;
 }
 
-/* Nothing is made of texts with a NUL byte. True: the work has failed for one. */
+/* Fails the effect if the spec has a string with a NUL byte. Returns true if it did. */
 static bool work_refuses_nul(struct work *w)
 {
     int err = 0;
@@ -658,8 +658,8 @@ static void work_begin(struct work *w)
         work_leave(w);
     } else if (w->what == KUBELET_PREPARE || w->what == KUBELET_CREATE ||
                w->what == KUBELET_PULL_IMAGE || w->what == KUBELET_RUN_SANDBOX) {
-        w->wait.done = work_supplied;
-        supplies_fetch(w->pod, &w->wait);
+        w->wait.done = work_references_fetched;
+        references_fetch(w->pod, &w->wait);
     } else if (w->what == KUBELET_STOP_SANDBOX) {
         work_stop_sandbox(w);
     } else if (w->what == KUBELET_LOOK_IMAGE) {
@@ -672,14 +672,14 @@ static void work_begin(struct work *w)
     } else if (w->what == KUBELET_POST_START) {
         work_post_start(w);
     } else if (w->what == KUBELET_PRE_STOP) {
-        handler_hook(w->pod, w->container, "preStop", w->grace_s * 1000, container_warned, w);
+        handler_hook(w->pod, w->container, "preStop", w->grace_s * 1000, pre_stop_done, w);
     } else {
         kvs_assert(w->what == KUBELET_STOP || w->what == KUBELET_HURRY);
         work_stop_container(w);
     }
 }
 
-/* The attempts of a container can be followed in the log. */
+/* Lets the attempts of a container be traced in the log. */
 static void work_log(const struct work *w)
 {
     const struct kubelet_worker *worker = w->pod->worker;
@@ -699,7 +699,7 @@ void carry_out(struct pod *p, const struct kubelet_effect *effect)
 {
     struct work *w = kvs_calloc(1, sizeof *w);
 
-    kvs_assert(w != NULL); /* the worker would wait for ever */
+    kvs_assert(w != NULL); /* the worker would wait forever */
     w->pod = p;
     w->what = effect->what;
     w->container = effect->container;
@@ -710,7 +710,7 @@ void carry_out(struct pod *p, const struct kubelet_effect *effect)
         w->id = kvs_strdup(effect->id);
         kvs_assert(w->id != NULL);
     }
-    p->under_way++;
+    pod_hold(p);
     work_log(w);
     work_begin(w);
 }

@@ -1,21 +1,22 @@
-/* Removes images that no container uses when their file system is nearly full:
- *
- *   containers, images, file system are asked for --> the longest unused goes, again and again */
+/* Image garbage collection. When the image file system is nearly full, images that no container
+ * uses are removed, least recently used first. */
 #include <stdio.h>
 #include <string.h>
 #include <sys/statvfs.h>
 
+#include "base/assert.h"
 #include "base/attr.h"
 #include "kube/node/kubelet/driver/kubelet.h"
 
 enum { LOOK_EVERY_MS = 5 * 60 * 1000, SOON_MS = 10 * 1000, CALL_MS = 2 * 60 * 1000 };
 
-/* The end of each look. Somebody who came meanwhile has the next one begin at once. */
+/* Ends a pass. If images_reclaim was called meanwhile, the next pass starts at once. */
 static void look_again(struct kubelet *k, uint64_t after_ms)
 {
     struct images_state *s = &k->images;
     void (*done)(struct kubelet * k) = s->all ? s->reclaimed : NULL;
 
+    kvs_assert(s->busy);
     s->busy = false;
     if (done != NULL) {
         s->all = false;
@@ -42,13 +43,13 @@ static void image_removed(void *ctx, const struct cri_result *result)
     if (k->stopping) {
         return;
     }
-    image->used_ms = k->images.now_ms; /* gone, or kept until the next look */
+    image->used_ms = k->images.now_ms; /* not picked again in this pass */
     if (result->status == RPC_OK) {
-        log_info(k->log, "an unused image is removed", LOG_STR("image", image->id),
+        log_info(k->log, "removed unused image", LOG_STR("image", image->id),
                  LOG_U64("bytes", image->size_bytes));
         k->images.freed_bytes += image->size_bytes;
     } else {
-        log_warn(k->log, "an unused image is not removed", LOG_STR("image", image->id),
+        log_warn(k->log, "cannot remove unused image", LOG_STR("image", image->id),
                  LOG_STR("why", result->text));
     }
     remove_next(k);
@@ -72,12 +73,12 @@ static void remove_next(struct kubelet *k)
             "Failed to garbage collect required amount of images. Attempted to free %llu "
             "bytes, but only found %llu bytes eligible to free.",
             (unsigned long long)s->excess_bytes, (unsigned long long)s->freed_bytes);
-        node_tell(k, true, "FreeDiskSpaceFailed", text);
+        node_event(k, true, "FreeDiskSpaceFailed", text);
     }
     look_again(k, LOOK_EVERY_MS);
 }
 
-/* --- looking ---------------------------------------------------------------------------------- */
+/* --- listing ---------------------------------------------------------------------------------- */
 
 static void file_system_known(void *ctx, const struct cri_result *result)
 {
@@ -116,7 +117,8 @@ static bool is_named(const Cri__Image *image, const char *name)
            has_text(image->repo_digests, image->n_repo_digests, name);
 }
 
-/* By a container, be it dead; or by sandboxes, of which the runtime's lists do not tell. */
+/* True if a container uses the image, even one that has exited. The runtime's lists do not show the
+ * sandbox image as used. */
 static bool is_used(const struct kubelet *k, const Cri__Image *image)
 {
     for (size_t i = 0; i < k->images.n_used; i++) {
@@ -147,11 +149,11 @@ static void images_listed(void *ctx, const struct cri_result *result)
 
 static void container_removed(void *ctx, const struct cri_result *result)
 {
-    (void)ctx; /* what is still there is seen by the next look */
+    (void)ctx; /* the next pass retries */
     (void)result;
 }
 
-/* The pod is over: nobody but readers of its log needs it, and they have to do without. */
+/* Under disk pressure, removes a container of a terminated pod. Its log is lost. */
 static bool remove_container(struct kubelet *k, const Cri__Container *c)
 {
     const struct pod *p = pods_find(k, cri_pairs_get(CRI_PAIRS(c, labels), CRI_POD_NAMESPACE),
@@ -168,7 +170,7 @@ static bool remove_container(struct kubelet *k, const Cri__Container *c)
     return true;
 }
 
-/* Their images are kept in mind until those are listed. */
+/* Records the containers' images, for use when the images are listed. */
 static void containers_listed(void *ctx, const struct cri_result *result)
 {
     struct kubelet *k = ctx;
@@ -196,7 +198,7 @@ static void containers_listed(void *ctx, const struct cri_result *result)
             }
         }
     }
-    if (s->used == NULL) { /* better none than a wrong one */
+    if (s->used == NULL) { /* an incomplete list could remove an image in use */
         arena_fini(&s->arena);
         look_again(k, SOON_MS);
         return;
@@ -208,6 +210,7 @@ static void look(struct loop_timer *t)
 {
     struct kubelet *k = container_of(t, struct kubelet, images.timer);
 
+    kvs_assert(!k->images.busy);
     k->images.busy = true;
     k->images.all = k->images.reclaimed != NULL;
     cri_call(k->cri, CRI_LIST_CONTAINERS, NULL, CALL_MS, containers_listed, k);

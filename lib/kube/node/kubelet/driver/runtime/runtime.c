@@ -1,8 +1,9 @@
-/* What the runtime has, looked at once a second: containers that have ended by themselves, and what
- * an earlier kubelet has left, be it ours to go on with or nobody's. */
+/* Polls the runtime once a second. This finds containers that have exited, and what an earlier
+ * kubelet left: sandboxes and containers to adopt or to remove. */
 #include <stdio.h>
 #include <string.h>
 
+#include "base/assert.h"
 #include "base/attr.h"
 #include "kube/node/kubelet/driver/logs/log_files.h"
 #include "kube/node/kubelet/driver/server/measures.h"
@@ -14,13 +15,14 @@ static void look_end(struct kubelet *k, bool ok)
     struct runtime_state *r = &k->runtime;
     bool again = r->again;
 
+    kvs_assert(r->looking);
     measures_relist_end(k);
     r->looking = false;
     r->again = false;
     if (ok == r->failing) {
         r->failing = !ok;
         if (ok) {
-            log_info(k->log, "the container runtime answers again");
+            log_info(k->log, "the container runtime is available again");
         }
     }
     if (!k->stopping) {
@@ -28,10 +30,10 @@ static void look_end(struct kubelet *k, bool ok)
     }
 }
 
-/* What was listed may be older than what has been done since. */
+/* False if the list may be older than the pod's last effect, or if the pod is about to be freed. */
 static bool is_settled(const struct pod *p)
 {
-    return p->acted_ms < p->kubelet->runtime.began_ms;
+    return p->acted_ms < p->kubelet->runtime.began_ms && !p->removing;
 }
 
 static bool may_try(struct kubelet *k, const char *id)
@@ -47,17 +49,18 @@ static struct pod *owner_of(struct kubelet *k, const struct cri_pairs *labels)
 
 /* --- sandboxes -------------------------------------------------------------------------------- */
 
-/* What is still there is found by the next look. */
+/* After a failure, a later poll retries. */
 static void leftover_removed(void *ctx, const struct cri_result *result)
 {
     struct kubelet *k = ctx;
 
+    kvs_assert(k->runtime.removing);
     (void)result;
     k->runtime.removing = false;
 }
 
-/* Nobody's, or one that its pod has replaced: stopped first, removed by a later look. One at a
- * time, since that may take longer than a look. */
+/* Stops a sandbox that has no pod or was replaced; a later poll removes it. One at a time, since
+ * this may take longer than the poll interval. */
 static void remove_sandbox(struct kubelet *k, const Cri__PodSandbox *s)
 {
     bool runs = s->state == CRI_SANDBOX_READY;
@@ -74,7 +77,7 @@ static void remove_sandbox(struct kubelet *k, const Cri__PodSandbox *s)
              leftover_removed, k);
 }
 
-/* Its address, for a pod whose status does not have it. */
+/* Sets the address of a pod whose status lacks it. */
 static void sandbox_known(void *ctx, const struct cri_result *result)
 {
     struct kubelet *k = ctx;
@@ -109,7 +112,7 @@ static const Cri__PodSandbox *newest_of(const struct pod *p,
     return newest;
 }
 
-/* As containerd tells it. */
+/* Reads containerd's verbose status. */
 static bool says_running(const Cri__PodSandboxStatusResponse *info)
 {
     const char *json = info != NULL ? cri_pairs_get(CRI_PAIRS(info, info), "info") : "";
@@ -126,10 +129,11 @@ static void sandbox_checked(void *ctx, const struct cri_result *result)
     struct pod *p = ctx;
     struct kubelet_worker *w = p->worker;
 
+    kvs_assert(p->checking_sandbox);
     p->checking_sandbox = false;
     pod_release(p);
     if (p->kubelet->stopping || result->answer == NULL) {
-        return; /* the next look asks again */
+        return; /* the next poll retries */
     }
     if (!says_running(result->answer)) {
         kubelet_worker_see_sandbox(w, w->sandbox_id, NULL, 0, false, kubelet_now_ms(p->kubelet));
@@ -144,8 +148,8 @@ static void sandbox_checked(void *ctx, const struct cri_result *result)
     pod_step(p);
 }
 
-/* A containerd that was killed calls a sandbox not ready, too, if its process did not answer within
- * ten seconds. True: that is being found out. */
+/* After containerd was killed, it also reports a sandbox as not ready if its process did not
+ * respond within ten seconds. Returns true while that is being checked. */
 static bool check_sandbox(struct pod *p, const Cri__PodSandbox *s)
 {
     if (!kubelet_worker_runs_whole(p->worker)) {
@@ -155,7 +159,7 @@ static bool check_sandbox(struct pod *p, const Cri__PodSandbox *s)
                                kubelet_now_ms(p->kubelet));
     if (!p->checking_sandbox) {
         p->checking_sandbox = true;
-        p->under_way++;
+        pod_hold(p);
         cri_call(p->kubelet->cri, CRI_SANDBOX_STATUS, CRI_SANDBOX_QUERY(s->id, true), CALL_MS,
                  sandbox_checked, p);
     }
@@ -193,7 +197,7 @@ static void see_sandboxes(struct pod *p, const Cri__ListPodSandboxResponse *list
 
 /* --- containers ------------------------------------------------------------------------------- */
 
-/* What is still there is found by the next look. */
+/* After a failure, a later poll retries. */
 static void container_removed(void *ctx, const struct cri_result *result)
 {
     (void)ctx;
@@ -210,7 +214,7 @@ static int index_of(const struct pod *p, const char *name)
     return -1;
 }
 
-/* Its object has, while there was no kubelet to notice. */
+/* True if the container's spec changed while no kubelet ran. */
 static bool was_changed_meanwhile(const struct pod *p, int at, const Cri__Container *c)
 {
     const struct kubelet_container *known = &p->worker->containers[at];
@@ -220,7 +224,7 @@ static bool was_changed_meanwhile(const struct pod *p, int at, const Cri__Contai
            cri_is_outdated(CRI_PAIRS(c, annotations), pod_container(p, at));
 }
 
-/* Never may two run. */
+/* Two instances of a container must never run at once. */
 static void stop_replaced(struct pod *p, const Cri__Container *c)
 {
     struct kubelet *k = p->kubelet;
@@ -228,14 +232,14 @@ static void stop_replaced(struct pod *p, const Cri__Container *c)
 
     if (!k->runtime.removing && may_try(k, c->id)) {
         k->runtime.removing = true;
-        log_warn(k->log, "stopping a container that another one has replaced",
+        log_warn(k->log, "stopping a container that has been replaced",
                  LOG_STR("pod", p->worker->name), LOG_STR("id", c->id));
         cri_call(k->cri, CRI_STOP, CRI_STOP_IN(c->id, grace_s),
                  REMOVE_MS + (unsigned)grace_s * 1000, leftover_removed, k);
     }
 }
 
-/* An attempt before the current one. The last one stays, for its logs. */
+/* Handles an earlier attempt. The most recent one is kept for its log. */
 static void see_earlier(struct pod *p, int at, const Cri__Container *c)
 {
     struct kubelet *k = p->kubelet;
@@ -310,8 +314,8 @@ static void containers_listed(void *ctx, const struct cri_result *result)
         }
         if (is_settled(p)) {
             see_missing(p);
-            /* What was found first is asked about first. */
-            p->known = p->known || (p->born_ms <= k->runtime.began_ms && p->under_way == 0);
+            /* The pod is stepped only after the statuses of its containers have been fetched. */
+            p->known = p->known || (p->born_ms <= k->runtime.began_ms && p->n_holds == 0);
         }
         if (p->known && (!was_known || p->worker->changed)) {
             pod_step(p);
@@ -320,7 +324,7 @@ static void containers_listed(void *ctx, const struct cri_result *result)
     look_end(k, true);
 }
 
-/* Sandboxes of pods that are gone; once there are none, what else they have left. */
+/* Removes the sandboxes of deleted pods and, once none is left, their files. */
 static void clean_up(struct kubelet *k, const Cri__ListPodSandboxResponse *list)
 {
     uint64_t now_ms = loop_now_ms(k->loop);
@@ -349,7 +353,7 @@ static void sandboxes_listed(void *ctx, const struct cri_result *result)
 
     if (list == NULL || k->stopping) {
         if (!k->stopping && !k->runtime.failing) {
-            log_warn(k->log, "the container runtime does not answer", LOG_STR("why", result->text));
+            log_warn(k->log, "the container runtime is unavailable", LOG_STR("why", result->text));
         }
         look_end(k, false);
         return;
@@ -368,7 +372,7 @@ static void sandboxes_listed(void *ctx, const struct cri_result *result)
     cri_call(k->cri, CRI_LIST_CONTAINERS, NULL, CALL_MS, containers_listed, k);
 }
 
-/* --- when ------------------------------------------------------------------------------------- */
+/* --- the periodic poll ------------------------------------------------------------------------ */
 
 static void support_known(void *ctx, const struct cri_result *result)
 {
@@ -386,11 +390,11 @@ static void look(struct loop_timer *t)
 {
     struct kubelet *k = container_of(t, struct kubelet, runtime.timer);
 
+    kvs_assert(!k->runtime.looking);
     measures_relist_begin(k);
     k->runtime.looking = true;
     k->runtime.began_ms = loop_now_ms(k->loop);
-    /* No pod starts before a look has ended, so none starts before it is known what is supported.
-     */
+    /* No pod starts before a poll has ended, so the runtime's features are known by then. */
     if (!k->runtime.support.known || k->runtime.failing) {
         cri_call(k->cri, CRI_STATUS, NULL, CALL_MS, support_known, k);
     } else {
@@ -413,14 +417,13 @@ int runtime_open(struct kubelet *k, struct kvs_error *error)
     char url[PATH_BYTES];
     int err;
 
-    /* kubeadm writes a path alone for some runtimes. */
+    /* For some runtimes kubeadm writes a path without a scheme. */
     (void)snprintf(url, sizeof url, "%s%.1000s", endpoint[0] == '/' ? "unix://" : "", endpoint);
     err = cri_open(k->loop, url, &k->cri);
 
     if (err != 0) {
         (void)snprintf(error->msg, sizeof error->msg,
-                       "container runtime endpoint \"%.150s\": it has to be unix:///PATH",
-                       endpoint);
+                       "container runtime endpoint \"%.150s\": must be unix:///PATH", endpoint);
         return err;
     }
     loop_timer_init(k->loop, &k->runtime.timer, look);
@@ -431,5 +434,5 @@ int runtime_open(struct kubelet *k, struct kvs_error *error)
 void runtime_close(struct kubelet *k)
 {
     loop_timer_stop(&k->runtime.timer);
-    cri_close(k->cri); /* works that are under way may still call */
+    cri_close(k->cri); /* not freed: pending effects may still call it */
 }

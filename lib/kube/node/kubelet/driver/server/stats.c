@@ -1,5 +1,5 @@
-/* What the node, its pods and their containers use: asked of the runtime and the system whenever
- * somebody wants to know, and only then. */
+/* Resource usage of the node, its pods and their containers. It is collected on demand from the
+ * runtime and the system. */
 #include <stdio.h>
 #include <string.h>
 
@@ -24,24 +24,23 @@ enum {
     PID_KEPT_MS = 3600 * 1000,
 };
 
-typedef int figures_write_fn(struct buf *to, const struct kubelet_node_usage *node);
+typedef int stats_write_fn(struct buf *to, const struct kubelet_node_usage *node);
 
-/* One request. Only those that tell of disks and networks take more than the first step:
+/* One collection. It ends after the first step unless disks and networks are needed:
  *
- *   containers' CPU and memory -> sandboxes' processes -> the images' disk -> a worker reads disks
- */
+ *   container CPU and memory -> sandbox pids -> image file system -> disks, on a worker thread */
 struct measuring {
     struct kubelet *kubelet;
     struct rpc_call *call;
     const char *type;
-    figures_write_fn *write;
-    figures_done_fn *done; /* in place of a call */
+    stats_write_fn *write;
+    stats_done_fn *done; /* set instead of `call` */
     bool with_disks;
     bool with_cgroups; /* only with disks */
     struct arena arena;
     struct kubelet_node_usage node;
     const char *image_path;
-    int *pids; /* of the pods' sandboxes; 0: not known, or without a network of their own */
+    int *pids; /* of the pods' sandboxes; 0: unknown, or on the host network */
     unsigned n_asked;
     struct loop_work work;
 };
@@ -80,7 +79,7 @@ static struct kubelet_usage usage_of(const Cri__ContainerStats *stats)
                                   .rss_bytes = stats->memory->rss_bytes->value};
 }
 
-/* The pod may be gone when the figures are written, so texts are copied. */
+/* Copies strings, because the pod may be gone when the result is written. */
 static void gather_container(struct measuring *m,
                              const struct pod *p,
                              const struct kubelet_container *c,
@@ -106,7 +105,7 @@ static void gather_container(struct measuring *m,
     }
 }
 
-/* Those that are the pod's own, not the node's. */
+/* Adds all volumes other than hostPath. */
 static void gather_volumes(struct measuring *m, const struct pod *p, struct kubelet_pod_usage *to)
 {
     yyjson_mut_val *all = kube_json_get(kube_json_get(pod_object(p), "spec"), "volumes");
@@ -163,13 +162,13 @@ static bool gather_pod(struct measuring *m,
         folder_path(p, hosts, "/etc-hosts");
         to->hosts_path = keep(m, hosts);
     }
-    if (m->with_cgroups && describe_cgroup(p, &m->arena, &to->cgroup_path) != 0) {
+    if (m->with_cgroups && config_cgroup_path(p, &m->arena, &to->cgroup_path) != 0) {
         to->cgroup_path = NULL;
     }
     return to->containers != NULL;
 }
 
-/* Pods of which nothing runs are left out. False: out of memory. */
+/* Skips pods without a running container. False: out of memory. */
 static bool gather(struct measuring *m, const Cri__ListContainerStatsResponse *all)
 {
     struct kubelet *k = m->kubelet;
@@ -204,7 +203,7 @@ static bool gather(struct measuring *m, const Cri__ListContainerStatsResponse *a
     return true;
 }
 
-/* --- answers ---------------------------------------------------------------------------------- */
+/* --- responses -------------------------------------------------------------------------------- */
 
 static void measuring_free(struct measuring *m)
 {
@@ -245,13 +244,13 @@ static void reply(struct measuring *m)
 
 /* --- disks and networks ----------------------------------------------------------------------- */
 
-/* What a folder had some seconds ago is good enough: walking through it costs. */
+/* Walking a directory is expensive, so recent results are reused. */
 static void recall_tree(struct measuring *m, const char *path, struct kubelet_disk *disk)
 {
     struct kvs_view known;
 
-    if (kubelet_answers_get(&m->kubelet->measured, view_str(path), (uint64_t)m->node.usage.at_ms,
-                            &known)) {
+    if (kube_answer_cache_get(&m->kubelet->measured, view_str(path), (uint64_t)m->node.usage.at_ms,
+                              &known)) {
         memcpy(disk, known.data, sizeof *disk);
     }
 }
@@ -261,9 +260,9 @@ static void remember_tree(struct measuring *m, const char *path, struct kubelet_
     struct kvs_view known;
     uint64_t now_ms = (uint64_t)m->node.usage.at_ms;
 
-    if (!kubelet_answers_get(&m->kubelet->measured, view_str(path), now_ms, &known)) {
-        kubelet_answers_put(&m->kubelet->measured, view_str(path), view_make(disk, sizeof *disk),
-                            now_ms + TREE_KEPT_MS);
+    if (!kube_answer_cache_get(&m->kubelet->measured, view_str(path), now_ms, &known)) {
+        kube_answer_cache_put(&m->kubelet->measured, view_str(path), view_make(disk, sizeof *disk),
+                              now_ms + TREE_KEPT_MS);
     }
 }
 
@@ -285,14 +284,14 @@ static void each_tree(struct measuring *m,
             fn(m, pod->containers[j].log_path, &pod->containers[j].logs);
         }
         for (size_t j = 0; j < pod->n_volumes; j++) {
-            if (pod->volumes[j].path[0] != '\0') { /* else its driver has told, or does not */
+            if (pod->volumes[j].path[0] != '\0') { /* "" for a CSI volume */
                 fn(m, pod->volumes[j].path, &pod->volumes[j].disk);
             }
         }
     }
 }
 
-/* On a worker, which has all of `m` to itself. */
+/* Runs on a worker thread, which has exclusive use of `m`. */
 static void read_disks(struct loop_work *work)
 {
     struct measuring *m = container_of(work, struct measuring, work);
@@ -323,8 +322,7 @@ static void disks_read(struct loop_work *work)
 
     each_tree(m, remember_tree);
     reply(m);
-    k->n_working--;
-    kubelet_end_if_idle(k);
+    kubelet_end_work(k);
 }
 
 static void images_known(void *ctx, const struct cri_result *result)
@@ -348,6 +346,7 @@ static void images_known(void *ctx, const struct cri_result *result)
 
 static void sandbox_done(struct measuring *m)
 {
+    kvs_assert(m->n_asked > 0);
     if (--m->n_asked == 0) {
         cri_call(m->kubelet->cri, CRI_IMAGE_FS, NULL, CALL_MS, images_known, m);
     }
@@ -377,14 +376,14 @@ static void sandbox_told(void *ctx, const struct cri_result *result)
 
     m->pids[asked->pod] = pid;
     if (pid > 0) {
-        kubelet_answers_put(&m->kubelet->measured, view_str(m->node.pods[asked->pod].sandbox_id),
-                            view_make(&pid, sizeof pid),
-                            (uint64_t)m->node.usage.at_ms + PID_KEPT_MS);
+        kube_answer_cache_put(&m->kubelet->measured, view_str(m->node.pods[asked->pod].sandbox_id),
+                              view_make(&pid, sizeof pid),
+                              (uint64_t)m->node.usage.at_ms + PID_KEPT_MS);
     }
     sandbox_done(m);
 }
 
-/* A sandbox keeps its process, so each is asked for once in a while. */
+/* A sandbox's pid does not change, so it is cached. */
 static void find_sandbox(struct measuring *m, size_t pod)
 {
     const char *id = m->node.pods[pod].sandbox_id;
@@ -394,8 +393,8 @@ static void find_sandbox(struct measuring *m, size_t pod)
     if (id[0] == '\0') {
         return;
     }
-    if (kubelet_answers_get(&m->kubelet->measured, view_str(id), (uint64_t)m->node.usage.at_ms,
-                            &known)) {
+    if (kube_answer_cache_get(&m->kubelet->measured, view_str(id), (uint64_t)m->node.usage.at_ms,
+                              &known)) {
         memcpy(&m->pids[pod], known.data, sizeof m->pids[pod]);
         return;
     }
@@ -413,7 +412,7 @@ static void volume_told(void *ctx)
     sandbox_done(ctx);
 }
 
-/* Nobody walks through what may be a large volume far away: its driver knows how full it is. */
+/* A CSI volume may be large and remote, so its driver reports the usage. */
 static void find_volumes(struct measuring *m, struct kubelet_pod_usage *pod)
 {
     for (size_t i = 0; i < pod->n_volumes; i++) {
@@ -438,15 +437,14 @@ static void measured(void *ctx, const struct cri_result *result)
     } else if (result->answer == NULL && m->done != NULL) {
         measuring_fail(m, RPC_UNAVAILABLE, "");
     } else if (result->answer == NULL) {
-        serve_text(m->call, 500, "the container runtime does not tell what containers use: %s",
-                   result->text);
+        serve_text(m->call, 500, "cannot get container stats from the runtime: %s", result->text);
         measuring_free(m);
     } else if (!gather(m, result->answer)) {
         measuring_fail(m, RPC_RESOURCE_EXHAUSTED, "out of memory");
     } else if (!m->with_disks) {
         reply(m);
     } else {
-        m->n_asked = 1; /* this function */
+        m->n_asked = 1; /* held until the loop has ended */
         for (size_t i = 0; i < m->node.n_pods; i++) {
             find_sandbox(m, i);
             find_volumes(m, &m->node.pods[i]);
@@ -458,7 +456,7 @@ static void measured(void *ctx, const struct cri_result *result)
 enum depth { CPU_AND_MEMORY, WITH_DISKS, WITH_CGROUPS };
 
 static void
-measure(const struct serve_request *r, const char *type, enum depth depth, figures_write_fn *write)
+measure(const struct serve_request *r, const char *type, enum depth depth, stats_write_fn *write)
 {
     struct measuring *m = kvs_calloc(1, sizeof *m);
 
@@ -476,11 +474,11 @@ measure(const struct serve_request *r, const char *type, enum depth depth, figur
     cri_call(r->kubelet->cri, CRI_LIST_STATS, NULL, CALL_MS, measured, m);
 }
 
-void figures_measure(struct kubelet *k, figures_done_fn *done)
+void stats_collect(struct kubelet *k, stats_done_fn *done)
 {
     struct measuring *m = kvs_calloc(1, sizeof *m);
 
-    kvs_assert(m != NULL); /* whoever waits would wait for ever */
+    kvs_assert(m != NULL); /* the caller would wait forever */
     m->kubelet = k;
     m->with_disks = true;
     m->done = done;
@@ -512,7 +510,7 @@ static void serve_page(const struct serve_request *r,
     serve_body(r->call, 200, METRICS_TYPE, &body);
 }
 
-/* The only check behind /healthz is that the kubelet answers. */
+/* The only check behind /healthz is that the kubelet responds. */
 static void write_health(const struct kubelet *k, struct buf *to)
 {
     static const char name[] = "kubernetes_healthcheck";

@@ -1,10 +1,11 @@
-/* kubelet_volume_stats_*: how full the volumes of claims are. A CSI driver is asked for its own; of
- * a local volume the file system is read, on a worker. hostPath volumes and devices have none, as
- * in Kubernetes. Nothing here needs the runtime, or walks through a volume. */
+/* kubelet_volume_stats_*: the usage of claimed volumes. CSI drivers report their own. For a local
+ * volume, a worker thread reads the file system's usage. hostPath volumes and devices have no
+ * metrics, as in Kubernetes. Nothing here calls the runtime or walks a volume. */
 #include <stdio.h>
 #include <string.h>
 
 #include "base/alloc.h"
+#include "base/assert.h"
 #include "base/attr.h"
 #include "base/metrics.h"
 #include "base/view.h"
@@ -15,7 +16,7 @@
 
 struct claim {
     char labels[400];
-    char path[PATH_BYTES]; /* "": its driver is asked */
+    char path[PATH_BYTES]; /* "": a CSI volume */
     struct kubelet_disk disk;
 };
 
@@ -81,7 +82,7 @@ static void scrape_end(struct scrape *s)
     kvs_free(s);
 }
 
-/* On a worker, which has all of the scrape to itself. */
+/* Runs on a worker thread, which has exclusive use of the scrape. */
 static void read_local(struct loop_work *work)
 {
     struct scrape *s = container_of(work, struct scrape, work);
@@ -101,14 +102,14 @@ static void local_read(struct loop_work *work)
     struct kubelet *k = s->kubelet;
 
     scrape_end(s);
-    k->n_working--;
-    kubelet_end_if_idle(k);
+    kubelet_end_work(k);
 }
 
 static void driver_told(void *ctx)
 {
     struct scrape *s = ctx;
 
+    kvs_assert(s->n_asked > 0);
     if (--s->n_asked > 0) {
         return;
     }
@@ -170,5 +171,5 @@ void serve_with_volume_metrics(const struct serve_request *r, struct buf *page)
             add_volume(s, p, volume);
         }
     }
-    driver_told(s); /* for this function */
+    driver_told(s); /* releases the initial count */
 }
