@@ -216,7 +216,7 @@ static void read_list(struct reader *r, const char **to)
     yyjson_mut_val *item;
     struct buf list;
 
-    if (!kube_json_is_set(r->value) || (*to == NULL && yyjson_mut_arr_size(r->value) == 0)) {
+    if (!yyjson_mut_is_arr(r->value) || (*to == NULL && yyjson_mut_arr_size(r->value) == 0)) {
         return;
     }
     buf_init(&list);
@@ -234,7 +234,7 @@ static void read_map(struct reader *r, enum field_form form, const char **to)
     yyjson_mut_val *key;
     struct buf list;
 
-    if (!kube_json_is_set(r->value)) {
+    if (!yyjson_mut_is_obj(r->value)) {
         return;
     }
     buf_init(&list);

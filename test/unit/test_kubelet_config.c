@@ -179,6 +179,7 @@ static void defaults_and_hidden_fields(void **state)
 
     (void)state;
     read_settings("{'kind':'KubeletConfiguration','syncFrequency':'0s','clusterDomain':'',"
+                  "'evictionHard':'x',"
                   "'maxPods':'3','tlsCipherSuites':[],'podPidsLimit':-1,'resolvConf':'',"
                   "'nodeStatusUpdateFrequency':'7s','oomScoreAdj':-999,'logging':{'verbosity':4},"
                   "'featureGates':{'A':true,'B':'true'}}",
@@ -186,6 +187,7 @@ static void defaults_and_hidden_fields(void **state)
     assert_int_equal(s.sync_ms, 60 * 1000);
     assert_string_equal(s.cluster_domain, "cluster.local");
     assert_int_equal(s.max_pods, 110);
+    assert_string_equal(s.eviction.hard, KUBELET_EVICTION_HARD);
     assert_null(s.process.tls.cipher_suites);
     assert_int_equal(s.pids_max, 0);
     assert_string_equal(s.resolv_conf, "/dev/null");
