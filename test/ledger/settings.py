@@ -116,7 +116,8 @@ def api_server_fields(root, binaries):
     for owner, first in (("AuthenticationConfiguration", b"anonymous"), ("AuthorizationConfiguration", b"authorizers")):
         start = program.index(b'{"type":"object","properties":{"' + first)
         yield from schema_fields(json.loads(program[start:program.index(b"\0", start)]), owner)
-    for owner, pattern in (("EncryptionConfiguration", "lib/kube/storage/encryption/config*.c"), ("audit Policy", "lib/kube/access/audit/*_read.c")):
+    for owner, pattern in (("EncryptionConfiguration", "lib/kube/storage/encryption/config*.c"),
+                           ("audit Policy", "lib/kube/access/audit/*_read.c")):
         text = "".join(read(root, path) for path in sorted(glob.glob(pattern, root_dir=root)))
         names = re.findall(STRING, "".join(re.findall(r"const (?:known|method_names)\[\] = \{(.*?)\}", text, re.S)))
         assert names, f"no lists of names in {pattern}"
