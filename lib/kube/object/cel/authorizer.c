@@ -13,10 +13,10 @@
 #define RESOURCE   KIND("ResourceCheck")
 #define DECISION   KIND("Decision")
 
-/* Upstream allows two checks in an expression by it. */
+/* Upstream's cost, which allows two checks per expression. */
 enum { CHECK_COST = 350000 };
 
-/* A question while it is put together: the `data` of all but decisions. */
+/* A check under construction: the `data` of every class but decisions. */
 struct question {
     const struct kube_cel_authorizer *authorizer;
     struct kube_cel_check check;
@@ -157,7 +157,7 @@ static struct cel_value with_fields(struct cel_run *run, const struct cel_value 
     return question_value(run, &resource_class, &q);
 }
 
-/* Nobody here decides by labels: who may see some of the objects only may not see all. */
+/* No authorizer here decides by labels, so the check is for all objects. */
 static struct cel_value with_labels(struct cel_run *run, const struct cel_value *args, size_t n)
 {
     (void)run;

@@ -1,21 +1,21 @@
-/* The variable `authorizer`: expressions ask whether a user may do something.
+/* The variable `authorizer`: expressions check whether a user may do something.
  *
  *   authorizer.group('apps').resource('deployments').namespace('x').check('create').allowed()
  *   authorizer.requestResource.check('custom-verb').allowed()
  *
- * Any thread, as the one that decides. */
+ * Any thread, if `decide` allows it. */
 #ifndef KUBE_CEL_AUTHORIZER_H
 #define KUBE_CEL_AUTHORIZER_H
 
 #include "cel/env.h"
 
-/* What is asked for; texts that were not given are empty. */
+/* An authorization request; strings that were not given are empty. */
 struct kube_cel_check {
-    struct kvs_view account; /* whose rights: a service account's; empty: the request's user */
+    struct kvs_view account; /* the service account to check; empty: the request's user */
     struct kvs_view account_namespace;
     struct kvs_view verb;
     bool is_resource;
-    struct kvs_view path; /* if it is no resource */
+    struct kvs_view path; /* of a non-resource request */
     struct kvs_view group;
     struct kvs_view resource;
     struct kvs_view sub;
@@ -27,11 +27,11 @@ struct kube_cel_check {
 struct kube_cel_decision {
     bool allowed;
     struct kvs_view reason;
-    struct kvs_view error; /* why nobody could decide; empty */
+    struct kvs_view error; /* why no decision was made; empty: no error */
 };
 
 struct kube_cel_authorizer {
-    /* The decision's texts live in `arena`. */
+    /* The decision's strings live in `arena`. */
     void (*decide)(void *ctx,
                    const struct kube_cel_check *check,
                    struct arena *arena,
@@ -40,10 +40,10 @@ struct kube_cel_authorizer {
     struct kube_cel_check request; /* of `authorizer.requestResource` */
 };
 
-/* Adds the variable and what can be called on it. KVS_E_NOMEM. */
+/* Adds the variable and its methods. KVS_E_NOMEM. */
 KVS_MUST_USE int kube_cel_add_authorizer(struct cel_env *env);
 
-/* Its value, in `arena`; borrows. Null for NULL, and if out of memory. */
+/* The variable's value, in `arena`; borrows `authorizer`. Null for NULL, and if out of memory. */
 struct cel_value kube_cel_authorizer_value(struct arena *arena,
                                            const struct kube_cel_authorizer *authorizer);
 

@@ -1,5 +1,5 @@
-/* Costs of Kubernetes' functions and of some that come with the language. They decide which
- * expressions an API server accepts, so they are upstream's, where they look odd, too. */
+/* Costs of Kubernetes' functions and of some standard CEL functions. They decide which expressions
+ * an API server accepts, so they match upstream's even where those look odd. */
 #include <string.h>
 
 #include "cel/pattern.h"
@@ -10,7 +10,7 @@ static struct cel_range fixed(uint64_t n)
     return (struct cel_range){n, n};
 }
 
-/* ---- a part of the first argument ---- */
+/* ---- a fraction of the first argument's size ---- */
 
 static uint64_t size_part(const struct cel_value *args, double factor)
 {
@@ -60,7 +60,7 @@ two_times_ahead(const struct cel_guess *args, size_t n, struct cel_range *ret_si
     return cel_range_part(args[0].size, 0.2);
 }
 
-/* ---- texts that become other texts ---- */
+/* ---- string transformations ---- */
 
 static uint64_t div_up(uint64_t a, uint64_t b)
 {
@@ -82,7 +82,7 @@ replace_ahead(const struct cel_guess *args, size_t n, struct cel_range *ret_size
     struct cel_range kept = {0, 0};
 
     (void)n;
-    /* The longest result: an empty text is found between any two characters. */
+    /* The longest result: an empty string matches between any two characters. */
     if (what.min == 0) {
         count.max = plus_one(text.max);
         kept.max = text.max;
@@ -143,7 +143,7 @@ join_ahead(const struct cel_guess *args, size_t n, struct cel_range *ret_size)
 
 enum { DEPTH_MAX = 8 };
 
-/* Of all that is in a value, down to some depth. */
+/* The cost of visiting everything in a value, down to `depth`. */
 static uint64_t traversal(struct cel_run *run, const struct cel_value *v, int depth)
 {
     struct cel_cursor cursor = {0};
@@ -191,7 +191,7 @@ each_item_ahead(const struct cel_guess *args, size_t n, struct cel_range *ret_si
     return cel_range_multiply(args[0].size, item);
 }
 
-/* ---- patterns: each part of them at each place of the text ---- */
+/* ---- patterns: pattern size times text size ---- */
 
 static struct cel_range
 matched_ahead(const struct cel_guess *args, size_t n, struct cel_range *ret_size)
@@ -208,7 +208,7 @@ matched(struct cel_run *run, const struct cel_value *args, size_t n, const struc
 
 /* ---- addresses ---- */
 
-/* Parsed from a text, or a member of a range. */
+/* An address parsed from a string, or taken from a CIDR. */
 static uint64_t
 address(struct cel_run *run, const struct cel_value *args, size_t n, const struct cel_value *result)
 {

@@ -97,7 +97,7 @@ struct cel_env *kube_cel_env_new_strict(void)
 struct cel_value
 kube_cel_object(struct cel_run *run, const struct cel_class *class, const void *data, size_t size)
 {
-    /* The arena gives multiples of 8. */
+    /* The arena aligns to 8 bytes. */
     char *memory = arena_alloc(run->arena, size + 8);
 
     if (memory == NULL) {

@@ -4,11 +4,11 @@
 
 #include "cel/env.h"
 
-/* Limits of costs: of one call, and of all calls for one object or binding. */
+/* Cost limits: for one call, and for all calls on one object or binding. */
 #define KUBE_CEL_CALL_COST_MAX   1000000
 #define KUBE_CEL_OBJECT_COST_MAX 10000000
 
-/* The common part, without variables; each user builds its own on it. NULL if out of memory. Any
+/* The base environment, without variables; each caller extends it. NULL if out of memory. Any
  * thread. */
 struct cel_env *kube_cel_env_new(void);
 /* The same for expressions that are being submitted. It lacks two functions that Kubernetes 1.32

@@ -1,4 +1,4 @@
-/* Names of fields as identifiers. */
+/* Escaping of field names as identifiers. */
 #include <string.h>
 
 #include "base/attr.h"
@@ -53,7 +53,7 @@ bool kube_cel_escape(struct kvs_view name, struct buf *out)
     return true;
 }
 
-/* Most names are their own; the others are compared one by one. */
+/* Most names need no escaping; the others are compared one by one. */
 static const struct kube_node *find(const struct kube_node *node, struct kvs_view escaped)
 {
     const struct kube_node *found = NULL;

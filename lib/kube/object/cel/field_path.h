@@ -6,7 +6,7 @@
 #include "kube/object/custom/structural.h"
 
 /* Appends the path as errors show it, relative to `node`: ".spec.size", ".labels[a.b]". False if it
- * is malformed or the schema has no such field. Lack of memory marks `to`. */
+ * is malformed or the schema has no such field. Sets `to->failed` if out of memory. */
 bool kube_cel_field_path(const struct kube_node *node, struct kvs_view path, struct buf *to);
 
 #endif

@@ -1,5 +1,5 @@
-/* Kubernetes' formats of texts by name: format.dns1123Label().validate('a') is none if all is well,
- * else a list of what is wrong. */
+/* Kubernetes' named string formats: format.dns1123Label().validate('a') is none if the string is
+ * valid, else a list of errors. */
 #include <string.h>
 
 #include "base/base64.h"
@@ -13,13 +13,13 @@
 struct format {
     const char *name;
     kube_name_fn check; /* NULL: `is_valid` */
-    bool is_prefix;     /* of a name that will go on: it may end with a dash */
+    bool is_prefix;     /* a name prefix, which may end with a dash */
     bool (*is_valid)(struct kvs_view text);
-    const char *message;   /* if it is not */
+    const char *message;   /* if `is_valid` fails */
     uint64_t pattern_size; /* of upstream's expression, which the cost depends on */
 };
 
-/* ---- formats that are not those of names ---- */
+/* ---- formats other than names ---- */
 
 static bool is_uuid(struct kvs_view text)
 {
@@ -192,7 +192,7 @@ static uint64_t validated(struct cel_run *run,
     return cel_cost_part(1 + cel_size(&args[1]), 0.1) * cel_cost_part(f->pattern_size, 0.25);
 }
 
-/* Which format it will be is not known: the longest expression counts. */
+/* The format is not known yet, so the longest expression is assumed. */
 static struct cel_range
 validated_ahead(const struct cel_guess *args, size_t n, struct cel_range *ret_size)
 {
@@ -221,7 +221,7 @@ static struct cel_value named(struct cel_run *run, const struct cel_value *args,
     return cel_optional(NULL);
 }
 
-/* A function cannot be told by which name it is called, so each format has its own. */
+/* A function does not know the name it was called by, so each format needs its own. */
 #define NAMED(index)                                                                               \
     static struct cel_value format_##index(struct cel_run *run, const struct cel_value *args,      \
                                            size_t n)                                               \

@@ -1,4 +1,4 @@
-/* Lists of one type: sums, extremes, order, and where an item is. */
+/* Functions on lists of one type: sum, min, max, isSorted and indexOf. */
 #include "cel/collection.h"
 #include "kube/object/cel/library_int.h"
 
@@ -19,7 +19,7 @@ static struct cel_value is_sorted(struct cel_run *run, const struct cel_value *a
     return cel_bool(true);
 }
 
-/* The first item that no other is `wanted` (1: more, -1: less) than. */
+/* The first greatest (`wanted` is 1) or least (-1) item. */
 static struct cel_value extreme(struct cel_run *run, const struct cel_value *list, int wanted)
 {
     struct cel_cursor cursor = {0};
@@ -72,7 +72,7 @@ sum_from(struct cel_run *run, const struct cel_value *list, struct cel_value sum
     struct cel_value item;
 
     while (list->u.ref.class->next(run, list, &cursor, &key, &item)) {
-        /* Of a list of dyn, the first item says what it is. */
+        /* In a list of dyn, the first item determines the type. */
         if (key.u.integer == 0 && (cel_is_number(&item) || item.kind == CEL_DURATION)) {
             sum = (struct cel_value){.kind = item.kind};
         }
@@ -112,7 +112,7 @@ static struct cel_value sum_duration(struct cel_run *run, const struct cel_value
     return sum_from(run, &args[0], cel_duration(0));
 }
 
-/* ---- places ---- */
+/* ---- indexes ---- */
 
 static struct cel_value place(struct cel_run *run, const struct cel_value *args, bool is_last)
 {
@@ -144,7 +144,7 @@ static struct cel_value last_index_of(struct cel_run *run, const struct cel_valu
     return place(run, args, true);
 }
 
-/* One overload for each type that has an order. */
+/* One overload for each ordered type. */
 #define ORDERED(type)                                                                              \
     {"(list(" type ")).isSorted() -> bool", is_sorted, NULL, 0},                                   \
         {"(list(" type ")).max() -> " type, max, NULL, 0},                                         \

@@ -6,9 +6,9 @@
 #include "kube/object/text/ip.h"
 #include "kube/object/text/quote.h"
 
-/* ---- texts ---- */
+/* ---- parsing ---- */
 
-/* Old objects have parts like 010; expressions never took them. */
+/* Old objects have octets like 010; expressions have never accepted them. */
 static bool has_leading_zero(struct kvs_view text)
 {
     const char *at = text.data;
@@ -21,7 +21,7 @@ static bool has_leading_zero(struct kvs_view text)
     return false;
 }
 
-/* False with the reason in `why`, which ends with a 0 byte. */
+/* False with the reason in `why`, NUL-terminated. */
 static bool parse_ip(struct kvs_view text, struct kube_ip *ret_ip, struct buf *why)
 {
     const char *zone = text.len > 0 ? memchr(text.data, '%', text.len) : NULL;
@@ -179,7 +179,7 @@ static struct cel_value family(struct cel_run *run, const struct cel_value *args
     return cel_int(address(&args[0])->is_four ? 4 : 6);
 }
 
-/* The first bytes as they are written: four of them, or sixteen. */
+/* The bytes of the address: four for IPv4, sixteen for IPv6. */
 static const unsigned char *written(const struct kube_ip *ip)
 {
     return ip->is_four ? ip->bytes + 12 : ip->bytes;

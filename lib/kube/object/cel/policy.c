@@ -22,7 +22,7 @@ variables_member(const struct cel_type *object, struct kvs_view name, struct are
         if (view_equal_str(name, e->name) && e->text[0] != '\0') {
             const struct cel_type *type = e->program == NULL ? NULL : cel_program_type(e->program);
 
-            /* Kubernetes forgets these types of variables. */
+            /* Kubernetes treats variables of these types as dyn. */
             return type == NULL || (p->is_strict && (type->kind == CEL_TYPE_OBJECT ||
                                                      type->kind == CEL_TYPE_OPTIONAL))
                        ? &cel_type_of[CEL_TYPE_DYN]
@@ -32,7 +32,7 @@ variables_member(const struct cel_type *object, struct kvs_view name, struct are
     return NULL;
 }
 
-/* A policy without paramKind has no parameters to name. NULL if there is no memory. */
+/* A policy without paramKind has no `params` variable. NULL if out of memory. */
 static struct cel_env *policy_make_env(struct kube_cel_policy *p,
                                        size_t n_variables,
                                        const struct cel_type *const *types,
@@ -66,7 +66,7 @@ static struct cel_env *policy_make_env(struct kube_cel_policy *p,
     return env;
 }
 
-/* NULL if there is no memory. */
+/* NULL if out of memory. */
 static const char *policy_text(struct kube_cel_policy *p, yyjson_mut_val *from, const char *name)
 {
     struct kvs_view text = kube_json_get_str(from, name);
@@ -117,7 +117,7 @@ static int policy_compile(struct kube_cel_policy *p,
         *ret_program = NULL;
         err = KVS_E_INVALID;
     }
-    /* Validation has reported an empty one as missing. */
+    /* Validation has already reported an empty expression as missing. */
     if (err == KVS_E_INVALID && errors != NULL && (text[0] != '\0' || errors->count == 0)) {
         buf_append_u8(&why, 0);
         if (!why.failed) {
@@ -187,7 +187,7 @@ static int policy_read_list(struct kube_cel_policy *p,
     return err;
 }
 
-/* NULL if there is no memory. */
+/* NULL if out of memory. */
 static struct kube_cel_policy *
 policy_open(size_t n_variables, const struct cel_type *const *types, bool is_strict)
 {

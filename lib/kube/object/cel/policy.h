@@ -1,6 +1,6 @@
-/* ValidatingAdmissionPolicies, and the conditions of webhooks: compiled once, then asked for each
- * request that their rules name. Texts are those of Kubernetes 1.32. Constant once compiled; any
- * thread. */
+/* ValidatingAdmissionPolicies and the match conditions of webhooks: compiled once, then evaluated
+ * for each request that their rules match. Messages are those of Kubernetes 1.32. Constant once
+ * compiled; any thread. */
 #ifndef KUBE_CEL_POLICY_H
 #define KUBE_CEL_POLICY_H
 
@@ -10,17 +10,17 @@
 
 struct kube_cel_policy;
 
-/* Compiles the expressions of a policy's spec; with `is_webhook` the matchConditions of a webhook.
- * It stands at `path`, and may go afterwards. With `errors`, it is only checked, as strictly as
- * Kubernetes does, and must not be run. With NULL, types may be left to run time, as earlier
- * releases allowed; an expression that is wrong fails whenever it is asked. KVS_E_NOMEM. */
+/* Compiles the expressions of a policy's spec; with `is_webhook`, the matchConditions of a webhook.
+ * `spec` is at `path`, and may be freed afterwards. With `errors`, the policy is only checked, as
+ * strictly as Kubernetes does, and must not be run. With NULL, types may be left to run time, as
+ * earlier releases allowed; an invalid expression fails whenever it is evaluated. KVS_E_NOMEM. */
 KVS_MUST_USE int kube_cel_policy_new(yyjson_mut_val *spec,
                                      const struct kube_path *path,
                                      bool is_webhook,
                                      struct kube_errors *errors,
                                      struct kube_cel_policy **ret_policy);
 void kube_cel_policy_free(struct kube_cel_policy *policy); /* NULL is allowed */
-/* Some expression names `authorizer`. */
+/* True if any expression uses `authorizer`. */
 bool kube_cel_policy_asks(const struct kube_cel_policy *policy);
 
 /* What expressions see; NULL is null. */
@@ -28,7 +28,7 @@ struct kube_cel_policy_input {
     yyjson_mut_val *object;
     yyjson_mut_val *old;
     yyjson_mut_val *request;   /* of an AdmissionReview */
-    yyjson_mut_val *params;    /* what a binding gives to the policy */
+    yyjson_mut_val *params;    /* the binding's parameters */
     yyjson_mut_val *namespace; /* the object's */
     const struct kube_cel_authorizer *authorizer;
 };
@@ -40,18 +40,18 @@ KVS_MUST_USE int kube_cel_policy_matches(const struct kube_cel_policy *policy,
                                          bool *ret_matches,
                                          struct buf *message);
 
-/* What one validation has against a request, or the result of an audit annotation. */
+/* A failed validation, or the result of an audit annotation. */
 struct kube_cel_finding {
-    bool is_failure; /* it could not be judged, so the policy's failurePolicy decides */
+    bool is_failure; /* an evaluation error, so the policy's failurePolicy decides */
     size_t index;    /* of the validation; 0 for a condition that failed */
     struct kvs_view message;
     const char *reason;     /* "Invalid", "Forbidden", ...: the policy's */
     const char *annotation; /* its key, and `message` is its value or failure; NULL: a validation */
 };
 
-/* Calls `found` for each validation that does not hold, then for each audit annotation that has
- * a value or fails; for none if the policy's conditions say that the request is none of its
- * business. KVS_E_NOMEM, and what `found` returns but 0 ends it. */
+/* Calls `found` for each validation that does not hold, then for each audit annotation that has a
+ * value or fails; not at all if the request does not match the policy's conditions. Stops if
+ * `found` returns non-zero, and returns that. KVS_E_NOMEM. */
 KVS_MUST_USE int kube_cel_policy_judge(const struct kube_cel_policy *policy,
                                        const struct kube_cel_policy_input *input,
                                        int (*found)(void *ctx,

@@ -56,7 +56,7 @@ static int resource_compare(const struct kube_resource *a, const struct kube_res
     return order != 0 ? order : strcmp(a->kind, b->kind);
 }
 
-/* Keeps the first ones in order. */
+/* Keeps the first KINDS_MAX kinds, sorted. */
 static void kind_insert(struct check *c, const struct kube_resource *r)
 {
     size_t at = c->n;
@@ -119,7 +119,7 @@ static int check_open(struct check *c,
 
 /* --- expressions ------------------------------------------------------------------------------ */
 
-/* Appends a paragraph for each kind that the expression does not suit. */
+/* Appends a paragraph for each kind for which the expression does not compile. */
 static int expression_check(const struct check *c, struct kvs_view text, struct buf *to)
 {
     for (size_t i = 0; i < c->n && text.len > 0; i++) {

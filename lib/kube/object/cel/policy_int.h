@@ -1,4 +1,4 @@
-/* A compiled policy, shared by who compiles it and who asks it. */
+/* A compiled policy, shared by compilation and evaluation. */
 #ifndef KUBE_CEL_POLICY_INT_H
 #define KUBE_CEL_POLICY_INT_H
 
@@ -22,10 +22,10 @@ enum policy_variable {
 struct policy_expression {
     const char *name; /* of a variable, or the key of an annotation */
     const char *text;
-    const char *said;            /* message; "" */
-    const char *reason;          /* "" */
+    const char *said;            /* message; "": none */
+    const char *reason;          /* "": none */
     struct cel_program *program; /* NULL: it cannot be compiled */
-    struct cel_program *message; /* messageExpression; NULL */
+    struct cel_program *message; /* messageExpression; NULL: none */
 };
 
 struct policy_list {
@@ -47,9 +47,9 @@ struct kube_cel_policy {
     struct policy_list annotations;
 };
 
-/* A policy with only its variables compiled, in whose `env` others can be. `types` are those of the
- * run's variables, and are borrowed; a NULL one is dyn, but without a type there are no `params`.
- * KVS_E_NOMEM. */
+/* A policy with only its variables compiled; other expressions can be compiled in its `env`.
+ * `types` are those of the run's variables, and are borrowed. A NULL type is dyn, except that
+ * `params` is then not declared. KVS_E_NOMEM. */
 KVS_MUST_USE int policy_new_typed(yyjson_mut_val *spec,
                                   const struct cel_type *const *types,
                                   struct kube_cel_policy **ret_policy);

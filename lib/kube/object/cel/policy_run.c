@@ -1,4 +1,4 @@
-/* A policy at work on one request. */
+/* Evaluates a policy for one request. */
 #include "kube/object/cel/policy_int.h"
 
 #include <string.h>
@@ -9,9 +9,9 @@
 
 enum { RUN_MEMORY_MAX = 64 << 20, MESSAGE_MAX = 5 << 10 };
 
-/* ---- variables of the policy's own ----------------------------------------------------------- */
+/* ---- the policy's variables ------------------------------------------------------------------ */
 
-/* Each is evaluated when an expression names it first. */
+/* Each variable is evaluated on first use. */
 struct policy_run {
     const struct kube_cel_policy *policy;
     struct cel_run run;
@@ -26,7 +26,7 @@ static struct policy_run *run_of(struct cel_run *run)
     return container_of(run, struct policy_run, run);
 }
 
-/* An expression inside of another one: what belongs to the outer one is put back. */
+/* Evaluates an expression inside another one, then restores the outer one's state. */
 static struct cel_value run_nested(struct cel_run *run, const struct cel_program *program)
 {
     const struct cel_run outer = *run;
@@ -53,7 +53,7 @@ static bool variables_find(struct cel_run *run,
             continue;
         }
         if (!p->is_known[i]) {
-            p->is_known[i] = true; /* One that names itself finds this. */
+            p->is_known[i] = true; /* A variable that refers to itself gets this error. */
             p->own[i] = cel_fail(run, "variable '%s' depends on itself", list->items[i].name);
             if (list->items[i].program != NULL) {
                 p->own[i] = run_nested(run, list->items[i].program);
@@ -70,7 +70,7 @@ static size_t variables_len(const struct cel_value *v)
     return v->u.ref.more.len;
 }
 
-/* They are there to be named. */
+/* Variables can only be looked up by name. */
 static bool variables_next(struct cel_run *run,
                            const struct cel_value *v,
                            struct cel_cursor *cursor,
@@ -88,7 +88,7 @@ static bool variables_next(struct cel_run *run,
 static const struct cel_class variables_class = {
     .find = variables_find, .len = variables_len, .next = variables_next};
 
-/* ---- asking ---------------------------------------------------------------------------------- */
+/* ---- evaluation ------------------------------------------------------------------------------ */
 
 static struct cel_value input_value(yyjson_mut_val *value)
 {
@@ -149,7 +149,7 @@ static bool value_is_true(const struct cel_value *v)
     return v->kind == CEL_BOOL && v->u.boolean;
 }
 
-/* What an expression says is taken if it is one line that fits into an answer. */
+/* The result of a messageExpression is used if it is one line that fits into a response. */
 static bool is_message(struct kvs_view text)
 {
     return text.len > 0 && text.len <= MESSAGE_MAX && memchr(text.data, '\n', text.len) == NULL;
@@ -177,7 +177,7 @@ expression_explain(struct policy_run *r, const struct policy_expression *e, stru
     buf_append_view(to, text);
 }
 
-/* One that is false counts more than one that fails. */
+/* A false condition takes precedence over one that fails. */
 static int run_match(struct policy_run *r, bool *ret_matches, struct buf *message)
 {
     const struct policy_list *conditions = &r->policy->conditions;
@@ -187,7 +187,7 @@ static int run_match(struct policy_run *r, bool *ret_matches, struct buf *messag
     *ret_matches = false;
     for (size_t i = 0; i < conditions->n; i++) {
         if (!expression_run(r, &conditions->items[i], &value, message)) {
-            err = KVS_E_INVALID; /* and goes on: another one may be false */
+            err = KVS_E_INVALID; /* continue: another one may be false */
         } else if (!value_is_true(&value)) {
             return 0;
         }
@@ -213,7 +213,7 @@ int kube_cel_policy_matches(const struct kube_cel_policy *policy,
     return message->failed ? KVS_E_NOMEM : err;
 }
 
-/* Who is told, and of what. */
+/* The callback that receives findings. */
 struct policy_listener {
     int (*found)(void *ctx, const struct kube_cel_finding *finding);
     void *ctx;

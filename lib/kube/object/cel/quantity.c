@@ -1,4 +1,4 @@
-/* Amounts: quantity('1.5Gi').isGreaterThan(quantity('1G')). */
+/* Quantities: quantity('1.5Gi').isGreaterThan(quantity('1G')). */
 #include "kube/object/text/quantity.h"
 
 #include "kube/object/cel/library_int.h"
@@ -109,7 +109,7 @@ static struct cel_value as_float(struct cel_run *run, const struct cel_value *ar
     return cel_double(kube_quantity_float(amount(&args[0])));
 }
 
-/* The other amount of a sum, which may be a whole number. */
+/* The second operand, which may be an integer. */
 static struct kube_quantity other(const struct cel_value *v)
 {
     return v->kind == CEL_INT ? kube_quantity_make(v->u.integer, 0, KUBE_QUANTITY_DECIMAL_EXPONENT)

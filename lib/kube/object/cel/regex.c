@@ -1,12 +1,12 @@
-/* The texts that a pattern matches: 'abc 123'.find('[0-9]+'). */
+/* The substrings that a pattern matches: 'abc 123'.find('[0-9]+'). */
 #include "base/utf8.h"
 #include "base/view.h"
 #include "cel/collection.h"
 #include "cel/pattern.h"
 #include "kube/object/cel/library_int.h"
 
-/* Up to `max` matches, one behind the other. An empty one directly behind another does not count.
- * False: the run is over, with the reason in `ret_list`. */
+/* Up to `max` successive matches. An empty match directly after another match does not count.
+ * False: the run has ended, with the error in `ret_list`. */
 static bool collect(struct cel_run *run,
                     const struct cel_pattern *pattern,
                     struct kvs_view text,
@@ -54,7 +54,7 @@ find_all_up_to(struct cel_run *run, const struct cel_value *args, int64_t max)
     if (!cel_pattern_open(run, args[1].u.text, &pattern, &list)) {
         return list;
     }
-    (void)collect(run, &pattern, args[0].u.text, max, &list); /* Else it is why not. */
+    (void)collect(run, &pattern, args[0].u.text, max, &list); /* on failure, `list` is the error */
     cel_pattern_close(&pattern);
     return list;
 }

@@ -71,7 +71,7 @@ static const struct kube_field *field_find(const struct kube_message *m, struct 
     return found;
 }
 
-/* Without memory it is dyn: the checker runs out of memory next. */
+/* Returns dyn if out of memory: the checker runs out of memory next. */
 static const struct cel_type *or_dyn(const struct cel_type *type)
 {
     return type != NULL ? type : &cel_type_of[CEL_TYPE_DYN];

@@ -1,4 +1,4 @@
-/* Compiles rules, and refuses those that are wrong or may cost too much. */
+/* Compiles rules, and rejects those that are invalid or may cost too much. */
 #include "kube/object/cel/rules.h"
 
 #include <stdio.h>
@@ -15,13 +15,13 @@
 #include "kube/object/text/quote.h"
 #include "kvstore/err.h"
 
-/* Estimated costs: of one rule, as often as it may run for an object, and of all rules. */
+/* Limits of estimated cost: for all runs of one rule on an object, and for all rules. */
 #define RULE_COST_MAX   UINT64_C(10000000)
 #define SCHEMA_COST_MAX UINT64_C(100000000)
 
 enum { DEAREST_MAX = 4 };
 
-/* An expression that takes a good part of what a schema may cost. */
+/* An expression that uses a large part of a schema's cost limit. */
 struct dear {
     const char *path;
     uint64_t cost;
@@ -31,17 +31,17 @@ struct compiler {
     struct kube_cel_rules *rules;
     struct kube_errors *errors;
     uint64_t total;                       /* estimated cost of all */
-    struct dear dearest[DEAREST_MAX + 1]; /* dearest first; one more for the next */
+    struct dear dearest[DEAREST_MAX + 1]; /* costliest first; one spare slot */
     size_t n_dearest;
     bool no_memory;
 };
 
-/* Where the compiler is: how many values of that kind an object may have, and whether an old value
- * can be found for them. */
+/* The compiler's position: how many values an object may have there, and whether their old values
+ * can be found. */
 struct place {
     const struct kube_path *path;
-    uint64_t most;                 /* UINT64_MAX: no list or map around it says */
-    const struct kube_path *alone; /* the list that it is in, if old items cannot be found there */
+    uint64_t most;                 /* UINT64_MAX: an enclosing list or map has no limit */
+    const struct kube_path *alone; /* the enclosing list, if its old items cannot be found */
     bool is_root;
 };
 
@@ -112,7 +112,7 @@ static void refuse_cost(struct compiler *c,
     kube_errors_forbidden(c->errors, path, why);
 }
 
-/* Counts an estimated cost, which has to be small enough by itself, too. */
+/* Adds an estimated cost to the total, and checks it against the limit for one rule. */
 static void
 charge(struct compiler *c, const struct kube_path *path, const char *what, uint64_t cost)
 {
@@ -162,7 +162,7 @@ static uint64_t multiply(uint64_t a, uint64_t b)
     return __builtin_mul_overflow(a, b, &product) ? UINT64_MAX : product;
 }
 
-/* As often as a value of that kind fits into a request, or as the schema allows. */
+/* The cost times the number of values that the schema allows, or else that fit into a request. */
 static uint64_t
 cost_of(const struct cel_program *p, const struct kube_node *node, const struct place *at)
 {
@@ -172,7 +172,7 @@ cost_of(const struct cel_program *p, const struct kube_node *node, const struct 
     return multiply(cel_program_cost(p).max, times);
 }
 
-/* NULL, with the reason in `ret_error`, if an expression is wrong or of another type. */
+/* NULL, with the reason in `ret_error`, if an expression is invalid or of another type. */
 static struct cel_program *compile(struct compiler *c,
                                    const struct cel_env *env,
                                    struct kvs_view text,
@@ -223,7 +223,7 @@ static void compile_message(struct compiler *c,
     }
 }
 
-/* Rules that compare can only do so where old values are found. */
+/* Transition rules are allowed only where old values can be found. */
 static void check_comparing(struct compiler *c,
                             const struct rule *rule,
                             const struct kube_path *path,
@@ -356,7 +356,7 @@ compile_own(struct compiler *c, struct rule_node *r, yyjson_val *sources, const 
 static struct rule_node *
 compile_node(struct compiler *c, const struct kube_node *node, const struct place *place);
 
-/* Each item or member of a list or map; `said` is its limit. */
+/* Compiles the items of a list or the values of a map; `said` limits their number. */
 static struct rule_node *compile_many(struct compiler *c,
                                       const struct kube_node *of,
                                       const char *name,
@@ -394,7 +394,7 @@ static void compile_members(struct compiler *c, struct rule_node *r, const struc
     }
 }
 
-/* Keeps a node, so that what it will have is freed. */
+/* Records a node, so that its programs and environments are freed later. */
 static void remember(struct compiler *c, struct rule_node *r)
 {
     struct kube_cel_rules *rules = c->rules;

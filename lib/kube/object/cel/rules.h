@@ -1,4 +1,4 @@
-/* Rules that custom resources have to keep: x-kubernetes-validations of their schema. */
+/* Validation rules of custom resources: the x-kubernetes-validations of their schema. */
 #ifndef KUBE_CEL_RULES_H
 #define KUBE_CEL_RULES_H
 
@@ -7,27 +7,28 @@
 
 struct kube_cel_rules;
 
-/* Compiles the rules of a schema and of all below it. What is wrong with one, and what may cost too
- * much, is added to `errors` (may be NULL), with its place below `path`, the schema's own.
- * `ret_rules` is NULL if there are none, and otherwise usable with errors, too: a rule that is
- * wrong then fails for each object. Borrows `schema` for its life. KVS_E_NOMEM. Any thread. */
+/* Compiles the rules of a schema and its subschemas. Rules that are invalid or may cost too much
+ * are reported in `errors` (may be NULL), with their paths below `path`, the schema's path.
+ * `ret_rules` is NULL if there are no rules. Otherwise it is usable even after errors: an invalid
+ * rule then fails for every object. Borrows `schema` for its lifetime. KVS_E_NOMEM. Any thread. */
 KVS_MUST_USE int kube_cel_rules_new(const struct kube_structural *schema,
                                     const struct kube_path *path,
                                     struct kube_errors *errors,
                                     struct kube_cel_rules **ret_rules);
 void kube_cel_rules_free(struct kube_cel_rules *rules); /* NULL is allowed */
 
-/* Adds what an object breaks. `old` is what it was, NULL for a new one: rules that compare with it
- * run only for values that can be found in it again. Rules that an unchanged value breaks are added
- * to `unchanged` instead, which may be NULL or `errors`. Any number of threads at a time. */
+/* Adds the rules that an object breaks to `errors`. `old` is its previous state, NULL for a new
+ * object; transition rules run only for values that can be found in it. Rules that an unchanged
+ * value breaks are added to `unchanged` instead, which may be NULL or `errors`. Any number of
+ * threads at a time. */
 void kube_cel_rules_check(const struct kube_cel_rules *rules,
                           yyjson_mut_val *object,
                           yyjson_mut_val *old,
                           struct kube_errors *errors,
                           struct kube_errors *unchanged);
 
-/* Likewise, but gives up at a cost of `cost_max`, which is below the limit of one rule. False then,
- * and `errors` mean nothing. */
+/* Likewise, but gives up at a cost of `cost_max`, which is below the limit of one rule. It then
+ * returns false, and `errors` must be ignored. */
 bool kube_cel_rules_try(const struct kube_cel_rules *rules,
                         yyjson_mut_val *object,
                         yyjson_mut_val *old,

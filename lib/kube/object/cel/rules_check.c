@@ -23,11 +23,11 @@ struct check {
     struct arena arena;
 };
 
-/* A value with what it was, NULL if that cannot be told. */
+/* A value and its old value, NULL if that is unknown. */
 struct pair {
     yyjson_mut_val *now;
     yyjson_mut_val *old;
-    bool is_same; /* it, or something around it, has not changed */
+    bool is_same; /* it, or a value that contains it, is unchanged */
 };
 
 /* ---- messages ---- */
@@ -120,7 +120,7 @@ static void say_error(struct check *c,
     }
 }
 
-/* The text of a message expression, if it is one line that says something; else the rule's own. */
+/* The result of the message expression if it is one non-empty line; else the rule's message. */
 static struct kvs_view
 message(struct check *c, const struct rule *rule, struct cel_run *run, struct buf *out)
 {
@@ -238,7 +238,7 @@ static void check_value(struct check *c,
                         struct pair pair,
                         const struct kube_path *path);
 
-/* An item of a list was the one with its keys; only lists that are maps have such. */
+/* Old items are found by their keys, which only lists of type map have. */
 static void check_items(struct check *c,
                         const struct rule_node *r,
                         const struct pair *pair,
@@ -308,7 +308,7 @@ static void check_value(struct check *c,
                         const struct kube_path *path)
 {
     if (!kube_json_is_set(pair.now)) {
-        return; /* Whether it may be absent is for the rules around it. */
+        return; /* The parent's rules decide whether it may be absent. */
     }
     if (!kube_json_is_set(pair.old)) {
         pair.old = NULL;
@@ -366,7 +366,7 @@ static void check_default(struct check *c, const struct rule_node *r, const stru
     } else {
         check_value(c, r, (struct pair){value, NULL, false}, &at);
     }
-    if (c->errors->count == before) { /* for the rules that compare */
+    if (c->errors->count == before) { /* for transition rules */
         check_value(c, r, (struct pair){value, value, false}, &at);
     }
     yyjson_mut_doc_free(doc);

@@ -1,4 +1,4 @@
-/* Compiled rules, in a tree that has the schema's form where it has any. */
+/* Compiled rules, in a tree that mirrors the parts of the schema that have rules. */
 #ifndef KUBE_CEL_RULES_INT_H
 #define KUBE_CEL_RULES_INT_H
 
@@ -12,14 +12,14 @@ struct rule {
     struct kvs_view text;
     struct kvs_view message;
     struct kvs_view reason;
-    struct kvs_view field_path;          /* ".spec.size"; "" */
+    struct kvs_view field_path;          /* ".spec.size"; "": none */
     struct kvs_view place;               /* `field_path` as errors show it; "": none or invalid */
     struct kvs_view message_text;        /* of `message_program` */
     struct cel_program *program;         /* NULL: `error` says why */
     struct cel_program *message_program; /* NULL: none */
     const char *error;
     bool is_transition; /* compares with the old value */
-    bool has_option;    /* optionalOldSelf is there, true or false */
+    bool has_option;    /* optionalOldSelf is set, true or false */
     bool takes_no_old;  /* optionalOldSelf: oldSelf is an optional value */
 };
 

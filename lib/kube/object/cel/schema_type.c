@@ -1,5 +1,5 @@
-/* Types from schemas, with the most that a value can hold: by its schema, or by the size of a
- * request. The numbers are upstream's, since estimates of costs depend on them. */
+/* Types from schemas, with each value's maximum size: from its schema, or from the size of a
+ * request. The numbers are upstream's, since cost estimates depend on them. */
 #include <string.h>
 
 #include "base/view.h"
@@ -19,7 +19,7 @@ struct builder {
     bool no_memory;
 };
 
-/* An object's type finds its fields when they are asked for. */
+/* An object's type looks up its fields on demand. */
 struct object_type {
     struct cel_type type; /* first: the checker passes it back */
     const struct kube_node *node;
@@ -44,7 +44,7 @@ enum schema_format schema_format(const struct kube_node *node)
     return SCHEMA_TEXT;
 }
 
-/* ---- the least that a value takes in a request ---- */
+/* ---- the minimum size of a value in a request ---- */
 
 static bool is_required(const struct kube_node *node, struct kvs_view name)
 {
@@ -174,7 +174,7 @@ build_object(struct builder *b, const struct kube_node *node, bool is_resource, 
     return &o->type;
 }
 
-/* A list, or a map from texts. */
+/* A list, or a map with string keys. */
 static const struct cel_type *
 build_many(struct builder *b, const struct kube_node *node, const char *name)
 {

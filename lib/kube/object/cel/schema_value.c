@@ -32,7 +32,7 @@ enum { STEPS_SHARE = 16 }; /* as in value.c */
 
 static struct cel_value list_at(struct cel_run *run, const struct cel_value *v, size_t index)
 {
-    (void)cel_step(run, index / STEPS_SHARE); /* It stops the run. */
+    (void)cel_step(run, index / STEPS_SHARE); /* stops the run itself */
     return kube_cel_typed(run, node_of(v)->items, yyjson_mut_arr_get(tree(v), index));
 }
 
@@ -74,7 +74,7 @@ static bool same_item(struct cel_run *run,
     return true;
 }
 
-/* The item of `in` that stands for `item`, or false. */
+/* Finds the item of `in` that corresponds to `item`; false if there is none. */
 static bool find_item(struct cel_run *run,
                       const struct kube_node *list,
                       const struct cel_value *in,
@@ -92,8 +92,9 @@ static bool find_item(struct cel_run *run,
     return false;
 }
 
-/* Lists that are sets or maps have no order: each item has one that it is equal to. Most are found
- * by their JSON; equal values with different texts, such as durations, have to be searched for. */
+/* Lists of type set or map are unordered: each item must have an equal one in the other list. Most
+ * are found by their JSON; equal values that are spelled differently, such as durations, need a
+ * search. */
 static bool lists_equal(struct cel_run *run, const struct cel_value *a, const struct cel_value *b)
 {
     const struct kube_node *list = node_of(a);
@@ -124,7 +125,7 @@ static bool lists_equal(struct cel_run *run, const struct cel_value *a, const st
     return equal;
 }
 
-/* Sets and maps are merged: items of `b` take the places of those that they stand for. */
+/* Sets and maps are merged: items of `b` replace the corresponding items of `a`. */
 static struct cel_value
 lists_merged(struct cel_run *run, const struct cel_value *a, const struct cel_value *b)
 {
@@ -160,7 +161,7 @@ static const struct cel_class unordered_class = {.name = "list",
 
 /* ---- objects and maps ---- */
 
-/* What a member is described by; NULL: by nothing. */
+/* A member's schema; NULL if it has none. */
 static const struct kube_node *described(const struct kube_node *node, struct kvs_view name)
 {
     const struct kube_node *found = kube_node_member(node, name);
@@ -182,7 +183,7 @@ static bool map_find(struct cel_run *run,
     yyjson_mut_val *member =
         key->kind == CEL_STRING ? kube_json_get_view(tree(v), key->u.text) : NULL;
 
-    (void)cel_step(run, tree_len(v) / STEPS_SHARE); /* It stops the run. */
+    (void)cel_step(run, tree_len(v) / STEPS_SHARE); /* stops the run itself */
     if (member == NULL) {
         return false;
     }
@@ -233,7 +234,8 @@ static bool map_next(struct cel_run *run,
     return true;
 }
 
-/* Of objects and maps: their trees say it, whatever the schema makes of them. */
+/* Compares objects or maps by the members of their JSON trees, whether the schema has them or
+ * not. */
 static bool objects_equal(struct cel_run *run, const struct cel_value *a, const struct cel_value *b)
 {
     yyjson_mut_obj_iter others = yyjson_mut_obj_iter_with(tree(b));
@@ -248,7 +250,7 @@ static bool objects_equal(struct cel_run *run, const struct cel_value *a, const 
     while (cel_step(run, 1) && map_next(run, a, &cursor, &key, &value_a)) {
         struct cel_value value_b;
 
-        /* Both are sorted, and the search goes on behind the last hit. */
+        /* Both are sorted, and the search continues after the last match. */
         other = yyjson_mut_obj_iter_getn(&others, key.u.text.data, key.u.text.len);
         if (other == NULL) {
             return false;
@@ -278,7 +280,7 @@ static struct cel_value container(enum cel_kind kind,
                               .u.ref = {.class = class, .data = value, .more.context = node}};
 }
 
-/* ---- texts ---- */
+/* ---- strings ---- */
 
 static struct cel_value bytes(struct cel_run *run, struct kvs_view text)
 {
@@ -346,7 +348,7 @@ text_value(struct cel_run *run, const struct kube_node *node, struct kvs_view te
     return cel_string(text);
 }
 
-/* ---- all ---- */
+/* ---- any value ---- */
 
 static bool fits(const struct kube_node *node, yyjson_mut_val *value)
 {

@@ -1,4 +1,4 @@
-/* Addresses on the web: url('https://a.example:80/b?c=d').getPort(). */
+/* URLs: url('https://a.example:80/b?c=d').getPort(). */
 #include "kube/object/text/url.h"
 
 #include <string.h>
@@ -148,7 +148,7 @@ static int hex(char c)
     return c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
 }
 
-/* Writes what `text` stands for; false for a percent sign without two digits. */
+/* Decodes `text` into `to`; false for a percent sign without two hex digits. */
 static bool unescape(struct kvs_view text, bool is_query, char *to, size_t *ret_len)
 {
     const char *at = text.data;
@@ -175,7 +175,7 @@ static bool is_plain(char c)
            (c != '\0' && strchr("-_.~$&+,/:;=@", c) != NULL);
 }
 
-/* True if a path may stay as it was written: escapes are as good as what they stand for. */
+/* True if a path needs no further escaping; existing escapes are kept. */
 static bool is_escaped(struct kvs_view path)
 {
     const char *at = path.data;
@@ -220,7 +220,7 @@ get_escaped_path(struct cel_run *run, const struct cel_value *args, size_t n)
 
 /* ---- the query ---- */
 
-/* The next `name=value`; moves `rest` on. False at the end. */
+/* The next `name=value`; advances `rest`. False at the end. */
 static bool next_pair(struct kvs_view *rest, struct kvs_view *ret_pair)
 {
     const char *at = rest->data;
@@ -248,7 +248,7 @@ static bool decode(struct cel_run *run, struct kvs_view text, struct cel_value *
 
 /* Names in their order, each with the list of its values. */
 struct query {
-    struct cel_value places; /* from a name to its place in the rest */
+    struct cel_value places; /* maps a name to its index in the arrays */
     struct cel_value *names;
     struct cel_value *values;
     size_t n;

@@ -3,7 +3,7 @@
 #include "base/view.h"
 #include "cel/function.h"
 
-/* The value's place in the tree. Nothing here changes it, though yyjson's readers take no const. */
+/* The value's node in the tree. Nothing here changes it, but yyjson's readers take no const. */
 static yyjson_mut_val *tree(const struct cel_value *v)
 {
     return (yyjson_mut_val *)v->u.ref.data;
@@ -14,12 +14,12 @@ static size_t tree_len(const struct cel_value *v)
     return unsafe_yyjson_get_len(tree(v));
 }
 
-/* Lists are rings: the steps to an item are work that costs do not count. */
+/* Arrays are linked lists: walking to an item is work that costs do not count. */
 enum { STEPS_SHARE = 16 };
 
 static struct cel_value list_at(struct cel_run *run, const struct cel_value *v, size_t index)
 {
-    (void)cel_step(run, index / STEPS_SHARE); /* It stops the run. */
+    (void)cel_step(run, index / STEPS_SHARE); /* stops the run itself */
     return kube_cel_value(yyjson_mut_arr_get(tree(v), index));
 }
 
@@ -50,7 +50,7 @@ static bool map_find(struct cel_run *run,
     yyjson_mut_val *member =
         key->kind == CEL_STRING ? kube_json_get_view(tree(v), key->u.text) : NULL;
 
-    (void)cel_step(run, tree_len(v) / STEPS_SHARE); /* It stops the run. */
+    (void)cel_step(run, tree_len(v) / STEPS_SHARE); /* stops the run itself */
     if (member == NULL) {
         return false;
     }
