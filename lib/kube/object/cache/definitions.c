@@ -1,4 +1,4 @@
-/* Follows definitions of custom resources: each change of the cache reaches the catalog. */
+/* Follows the custom resource definitions: each change in the cache is applied to the catalog. */
 #include "kube/object/cache/definitions.h"
 
 #include "base/attr.h"
@@ -24,7 +24,7 @@ static void follow_commit(struct kube_definitions_follow *f)
     }
 }
 
-/* The cache was listed: what is not there has gone. */
+/* The cache was listed: definitions that are not in it have been deleted. */
 static void follow_read_all(struct kube_definitions_follow *f)
 {
     struct kube_keymap_at at = kube_cache_seek(f->cache, view_make(NULL, 0));
@@ -103,7 +103,7 @@ int kube_definitions_follow_open(struct kube_definitions_follow *f,
 const struct kube_catalog *kube_definitions_follow_catalog(struct kube_definitions_follow *f)
 {
     if (f->is_watching) {
-        follow_readable(&f->watch); /* it may not have been its turn yet */
+        follow_readable(&f->watch); /* its callback may not have run yet */
     }
     return kube_definitions_catalog(f->definitions);
 }

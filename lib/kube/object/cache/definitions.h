@@ -1,5 +1,5 @@
-/* The catalog of custom resources as a cache of their definitions has it. Whoever keeps such a
- * cache keeps one of these beside it. One thread, the cache's. */
+/* The catalog of custom resources, kept in sync with a cache of their definitions. Each owner of
+ * such a cache keeps one. Only on the cache's thread. */
 #ifndef KUBE_CACHE_DEFINITIONS_H
 #define KUBE_CACHE_DEFINITIONS_H
 
@@ -21,12 +21,12 @@ KVS_MUST_USE int kube_definitions_follow_open(struct kube_definitions_follow *f,
                                               struct kube_cache *cache,
                                               struct log *log);
 
-/* As the definitions are in the cache now. */
+/* Reflects the definitions that are in the cache now. */
 const struct kube_catalog *kube_definitions_follow_catalog(struct kube_definitions_follow *f);
 
-/* Lets go of the cache; the resources stay. Twice is harmless. */
+/* Releases the cache; the resources remain. May be called twice. */
 void kube_definitions_follow_stop(struct kube_definitions_follow *f);
-/* After that: frees the resources. Harmless if it was not opened and is zeroed. */
+/* Frees the resources, after the stop. Harmless on a zeroed struct that was never opened. */
 void kube_definitions_follow_free(struct kube_definitions_follow *f);
 
 #endif

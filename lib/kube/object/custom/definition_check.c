@@ -1,8 +1,6 @@
-/* What makes a definition valid.
- *
- * Upstream converts definitions to a form in which what all versions have in common stands in the
- * specification itself, and errors name that place: `spec.validation.openAPIV3Schema` for the
- * schema of a definition with one version. */
+/* Validation of definitions. Upstream converts them to a form in which what all versions share is
+ * in the spec itself, and errors use those paths: `spec.validation.openAPIV3Schema` for the schema
+ * of a definition with one version. */
 #include <string.h>
 
 #include "base/view.h"
@@ -42,7 +40,7 @@ static void check_labels(struct kube_errors *errors,
     }
 }
 
-/* Names that are there. */
+/* Checks only the names that are set. */
 static void
 check_names(struct kube_errors *errors, yyjson_mut_val *names, const struct kube_path *path)
 {
@@ -90,7 +88,7 @@ static void check_spec_names(const struct definition *d, const struct kube_path 
     check_names(d->errors, names, &path);
 }
 
-/* The object is called as its resource is: "crontabs.example.com". */
+/* A definition is named after its resource: "crontabs.example.com". */
 static void check_own_name(const struct definition *d)
 {
     struct kvs_view plural = kube_json_get_str(kube_json_get(d->spec, "names"), "plural");
@@ -134,7 +132,7 @@ static void check_group(const struct definition *d, const struct kube_path *spec
 
 /* ---- choices ---- */
 
-/* A text among two. */
+/* A string that must be one of two values. */
 static void check_choice(struct kube_errors *errors,
                          yyjson_mut_val *object,
                          const char *name,
@@ -234,7 +232,7 @@ static void check_conversion(const struct definition *d, const struct kube_path 
 
 /* ---- versions as a whole ---- */
 
-/* Upstream quotes the structs; their names say as much. */
+/* Upstream prints the whole structs; their names are enough. */
 static void
 refuse_versions(const struct definition *d, const struct kube_path *path, const char *why)
 {
@@ -301,7 +299,7 @@ static void check_versions_together(const struct definition *d, const struct kub
 
 /* ---- status ---- */
 
-/* The version in which objects are written has to be noted. */
+/* The storage version must be in storedVersions. */
 static void refuse_stored(const struct definition *d,
                           yyjson_mut_val *stored,
                           struct kvs_view missing,

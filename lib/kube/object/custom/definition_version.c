@@ -1,4 +1,4 @@
-/* The versions of a definition: schema, subresources, columns, fields for selectors. */
+/* The versions of a definition: schema, subresources, columns, selectable fields. */
 #include "kube/object/custom/definition_int.h"
 
 #include <stdio.h>
@@ -13,7 +13,7 @@
 #define FIELDS_MAX  8 /* that can be selected */
 #define WARNING_MAX 256
 
-/* A member of a version, and where upstream has it if all versions have the same. */
+/* A member of a version, and its name upstream if all versions share it. */
 static const struct {
     const char *name;
     const char *common_name;
@@ -97,8 +97,8 @@ void kube_definition_split(yyjson_mut_val *versions, struct kube_definition_part
 
 /* ---- schemas ---- */
 
-/* With the subresource, `status` is checked by its own part of the schema, so nothing may be said
- * about the object as a whole. */
+/* With the subresource, `status` is validated against only its part of the schema, so the root must
+ * not constrain the object as a whole. */
 static void
 check_root(struct kube_errors *errors, yyjson_mut_val *schema, const struct kube_path *path)
 {
@@ -135,9 +135,8 @@ check_root(struct kube_errors *errors, yyjson_mut_val *schema, const struct kube
     }
 }
 
-/* Compiles the schema as objects will need it, and looks at the defaults. What is no schema at all
- * is left to the check of keywords, which says it better; `why` is for the case that it does not.
- */
+/* Compiles the schema and checks its defaults. A malformed schema is left to the keyword check,
+ * which has better messages; `why` is used if that check reports nothing. */
 static void check_compiled(struct kube_errors *errors,
                            yyjson_mut_val *schema,
                            const struct kube_path *path,
@@ -157,7 +156,7 @@ static void check_compiled(struct kube_errors *errors,
     yyjson_doc_free(source);
 }
 
-/* `path` is where the schema's object stands: `spec.versions[0].schema`. */
+/* `path` is that of the schema's parent: `spec.versions[0].schema`. */
 static void check_schema(struct kube_errors *errors,
                          yyjson_mut_val *validation,
                          bool with_status,
@@ -311,7 +310,7 @@ check_columns(struct kube_errors *errors, yyjson_mut_val *columns, const struct 
     }
 }
 
-/* ---- fields for selectors ---- */
+/* ---- selectable fields ---- */
 
 /* The schema of the field that a path names; NULL with the reason in `ret_why`. */
 static yyjson_mut_val *follow(yyjson_mut_val *schema, struct kvs_view path, const char **ret_why)
@@ -456,7 +455,7 @@ check_warning(struct kube_errors *errors, yyjson_mut_val *version, const struct 
     }
 }
 
-/* What is common is NULL here, and has been or will be checked once. */
+/* Common parts are NULL here; they are checked once, separately. */
 static void check_version(struct kube_errors *errors,
                           yyjson_mut_val *version,
                           const struct kube_definition_parts *parts,

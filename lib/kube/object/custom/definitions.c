@@ -1,4 +1,4 @@
-/* From definitions to resources: what each version is called and serves, kept up to date. */
+/* Derives resources from definitions, and keeps each version's names and features up to date. */
 #include "kube/object/custom/custom.h"
 #include "kube/object/custom/served.h"
 
@@ -11,7 +11,7 @@
 #include "base/map.h"
 #include "base/view.h"
 
-/* A text that lives as long as the definitions; equal ones are one. */
+/* An interned string; it lives as long as the definitions. */
 struct definition_text {
     struct definition_text *next; /* of the same checksum */
     char text[];
@@ -20,10 +20,10 @@ struct definition_text {
 /* One version of a definition. */
 struct definition_version {
     struct kube_defined defined;
-    struct rcbuf *json; /* the definition; NULL: it has gone */
+    struct rcbuf *json; /* the definition; NULL: deleted */
     bool is_served;
     struct kube_custom_column *columns;
-    struct kube_structural *schema; /* NULL: nobody has asked */
+    struct kube_structural *schema; /* NULL: not compiled yet */
 };
 
 struct kube_definitions {
@@ -34,9 +34,9 @@ struct kube_definitions {
     struct arena text_arena;
 };
 
-/* ---- texts ---- */
+/* ---- strings ---- */
 
-/* NULL if there is no memory. */
+/* NULL if out of memory. */
 static const char *definitions_text(struct kube_definitions *d, struct kvs_view text)
 {
     uint64_t id = checksum64(text.data, text.len, 0);
@@ -60,7 +60,7 @@ static const char *definitions_text(struct kube_definitions *d, struct kvs_view 
     return map_put(&d->texts, id, made) == 0 ? made->text : NULL;
 }
 
-/* Reads a definition; without memory everything in it is missing, and `failed` says so. */
+/* Reads a definition. If out of memory, fields read as empty and `failed` is set. */
 struct definition_reader {
     struct kube_definitions *d;
     bool failed;
@@ -82,13 +82,13 @@ static struct kvs_view reader_view(yyjson_val *object, const char *name)
                                 : view_make("", 0);
 }
 
-/* "" if the member is no text. */
+/* "" if the member is not a string. */
 static const char *reader_text(struct definition_reader *r, yyjson_val *object, const char *name)
 {
     return reader_keep(r, reader_view(object, name));
 }
 
-/* The texts of a list with commas between them. */
+/* The strings of a list, joined with commas. */
 static const char *reader_words(struct definition_reader *r, yyjson_val *object, const char *name)
 {
     yyjson_arr_iter it = yyjson_arr_iter_with(yyjson_obj_get(object, name));
@@ -179,7 +179,7 @@ static struct definition_version *definitions_version(struct kube_definitions *d
     return v;
 }
 
-/* What goes with the definition's text. */
+/* Frees everything that depends on the definition's JSON. */
 static void version_forget(struct definition_version *v)
 {
     if (v->defined.free_rules != NULL) {
@@ -344,7 +344,7 @@ static void version_read(struct definition_reader *r,
     version_read_subresources(r, c, from);
 }
 
-/* All versions of a resource that are known point to the one that is stored. */
+/* Points all known versions of a resource to the storage version. */
 static void definitions_set_storage(struct kube_definitions *d,
                                     const struct definition_facts *facts,
                                     const struct kube_defined *storage)
@@ -358,7 +358,7 @@ static void definitions_set_storage(struct kube_definitions *d,
     }
 }
 
-/* Of the versions that are served, the first in Kubernetes' order. */
+/* The preferred version is the first served one in Kubernetes' order. */
 static void definitions_set_preferred(struct kube_definitions *d,
                                       const struct definition_facts *facts)
 {
@@ -532,7 +532,7 @@ const struct kube_catalog *kube_definitions_catalog(const struct kube_definition
 
 /* ---- parts of a definition ---- */
 
-/* NULL if there is no memory: it was read before. */
+/* NULL only if out of memory: the JSON was parsed before. */
 static yyjson_doc *version_open(const struct definition_version *v)
 {
     struct kvs_view json = v->json == NULL ? VIEW_LITERAL("{}") : rcbuf_view(v->json);
@@ -630,7 +630,7 @@ void kube_custom_copy_free(struct kube_defined *c)
     }
 }
 
-/* ---- life ---- */
+/* ---- lifecycle ---- */
 
 struct kube_definitions *kube_definitions_new(void)
 {

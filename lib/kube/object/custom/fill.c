@@ -1,4 +1,4 @@
-/* Defaults of a schema, put where an object in normal form has nothing. */
+/* Applies a schema's defaults to an object in normal form. */
 #include "base/view.h"
 #include "kube/object/custom/structural_int.h"
 #include "kube/object/json/json_member.h"
@@ -6,8 +6,9 @@
 
 static int fill_value(yyjson_mut_doc *doc, const struct kube_node *node, yyjson_mut_val *value);
 
-/* A copy of the default; NULL if out of memory. Definitions are stored with defaults below
- * additionalProperties that no client could write: the next read of the object would change it. */
+/* A pruned copy of the default; NULL if out of memory. Stored definitions can have defaults below
+ * additionalProperties that no client could write; unpruned, the next read would change the
+ * object. */
 static yyjson_mut_val *new_default(yyjson_mut_doc *doc, const struct kube_node *node)
 {
     yyjson_mut_val *value = yyjson_val_mut_copy(doc, node->default_value);

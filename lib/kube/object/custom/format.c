@@ -20,7 +20,7 @@ static bool has(struct kvs_view text, char c)
     return text.len > 0 && memchr(text.data, c, text.len) != NULL;
 }
 
-/* ---- the net ---- */
+/* ---- network ---- */
 
 static bool is_ipv4(struct kvs_view text)
 {
@@ -43,7 +43,7 @@ static bool is_cidr(struct kvs_view text)
     return kube_ip_range_parse(text, &range);
 }
 
-/* An address or an absolute path, as a request line has it. */
+/* An absolute URL or path, as in a request line. */
 static bool is_uri(struct kvs_view text)
 {
     struct kube_url url;

@@ -5,11 +5,11 @@
 #include "kube/object/json/json.h"
 #include "kube/object/meta/field_error.h"
 
-/* Appends what %#v makes of a value: map[string]interface {}{"a":1}. Members come in their order,
- * which is by name in normal form. Any thread that owns the tree, as all of this file. */
+/* Appends a value as %#v prints it: map[string]interface {}{"a":1}. Members keep their order, which
+ * is by name in normal form. Any thread that owns the tree, like everything in this file. */
 void kube_go_value(struct buf *to, yyjson_mut_val *value);
 
-/* Appends what %v makes of a float64: 1.5, 1e+06. */
+/* Appends a float64 as %v prints it: 1.5, 1e+06. */
 void kube_go_real(struct buf *to, double number);
 
 /* The value for an error. Lists and maps are printed into `scratch`, which has to live until the

@@ -8,7 +8,7 @@
 #include "kube/object/json/list_index.h"
 #include "kube/object/text/quote.h"
 
-/* What looking at one value costs of the budget, in steps of a pattern. */
+/* The cost of visiting one value, in regex steps. */
 #define STEPS_PER_VALUE 10
 
 static void judge(const struct kube_judge *j,
@@ -16,7 +16,7 @@ static void judge(const struct kube_judge *j,
                   const struct kube_subject *s,
                   struct kube_verdict *verdict);
 
-/* A value that has not changed may stay as it is. */
+/* Errors in an unchanged value are ignored (ratcheting). */
 static void judge_below(const struct kube_judge *j,
                         const struct kube_node *node,
                         const struct kube_subject *s,
@@ -38,7 +38,7 @@ static void judge_below(const struct kube_judge *j,
 
 /* ---- allOf, anyOf, oneOf, not ---- */
 
-/* Reports about a value as a whole: upstream names the place in the text only. */
+/* Reports an error for a value as a whole: upstream gives the path only in the message. */
 static void
 refuse_junction(const struct kube_judge *j, const struct kube_subject *s, const char *what)
 {
@@ -221,7 +221,7 @@ static void judge_list(const struct kube_judge *j,
     struct kube_list_index old;
     yyjson_mut_val *value;
 
-    /* Only items with keys can be found again. */
+    /* Only items with keys can be matched to old items. */
     kube_list_index_init(&old, node->list_type == KUBE_LIST_MAP ? s->old : NULL, node->list_keys);
     verdict->matches += 2;
     for (size_t i = 0; node->items != NULL && (value = yyjson_mut_arr_iter_next(&it)) != NULL;
@@ -262,13 +262,13 @@ static bool judge_n_members(const struct kube_judge *j,
     return true;
 }
 
-/* Both objects have been converted to one version: that these are equal says nothing. */
+/* Both objects were converted to the same version, so it means nothing that these are equal. */
 static bool is_type_name(struct kvs_view name)
 {
     return view_equal_str(name, "apiVersion") || view_equal_str(name, "kind");
 }
 
-/* Those that the schema names, or all others. */
+/* Validates the members that the schema names (`named`), or all others. */
 static void judge_members(const struct kube_judge *j,
                           const struct kube_node *node,
                           const struct kube_subject *s,
@@ -401,7 +401,7 @@ void kube_judge_parts(kube_judge_fn *fn,
     }
 }
 
-/* Lists that were wrong before may stay so. */
+/* List types are not enforced if the old object already broke them. */
 static void judge_lists(const struct kube_node *root,
                         yyjson_mut_val *object,
                         yyjson_mut_val *old,

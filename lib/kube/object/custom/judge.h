@@ -1,8 +1,8 @@
 /* How validation walks a schema and an object together.
  *
- * Upstream's validators count what fits, to name the branch of an anyOf or oneOf that a user most
- * likely meant. The same counts are kept here. A branch is first judged silently; only the chosen
- * one is judged again with errors. */
+ * Upstream's validators count the checks that pass, to report the branch of an anyOf or oneOf that
+ * the user most likely meant. The same counts are kept here. Branches are first validated silently;
+ * only the chosen one is validated again to report errors. */
 #ifndef KUBE_CUSTOM_JUDGE_H
 #define KUBE_CUSTOM_JUDGE_H
 
@@ -12,8 +12,8 @@
 
 struct kube_judge {
     struct kube_errors *errors;   /* NULL: nothing is reported */
-    const struct kube_path *base; /* where the root stands; texts name places from there on */
-    uint64_t *steps;              /* what is left of the budget; 0 ends all */
+    const struct kube_path *base; /* the root's path; paths in messages are relative to it */
+    uint64_t *steps;              /* the remaining budget; 0 stops validation */
 };
 
 struct kube_verdict {
@@ -21,25 +21,25 @@ struct kube_verdict {
     bool is_invalid;
 };
 
-/* What is judged: a value, what it was before (NULL: not there, or not known), and its place (of
- * the root: the base). */
+/* The value to validate, its old value (NULL: absent or unknown) and its path (`base` for the
+ * root). */
 struct kube_subject {
     yyjson_mut_val *value;
     yyjson_mut_val *old;
     const struct kube_path *path;
 };
 
-/* Adds to the verdict what the value's type says, ... */
+/* These add to the verdict. They check the value's type, ... */
 void kube_judge_type(const struct kube_judge *j,
                      const struct kube_node *node,
                      const struct kube_subject *s,
                      struct kube_verdict *verdict);
-/* ... length, pattern and format of a text, range of a number, ... */
+/* ... length, pattern and format of a string, range of a number, ... */
 void kube_judge_scalar(const struct kube_judge *j,
                        const struct kube_node *node,
                        const struct kube_subject *s,
                        struct kube_verdict *verdict);
-/* ... and whether it is one of those that are enumerated. */
+/* ... and its enum. */
 void kube_judge_enum(const struct kube_judge *j,
                      const struct kube_node *node,
                      const struct kube_subject *s,
@@ -47,14 +47,14 @@ void kube_judge_enum(const struct kube_judge *j,
 
 int kube_compare_numbers(yyjson_mut_val *value, yyjson_val *limit);
 
-/* Judges a value that stands at `base`, as a whole but for lists and embedded resources. */
+/* Validates the value at `base`, except for list types and embedded resources. */
 void kube_judge(struct kube_errors *errors,
                 const struct kube_node *node,
                 yyjson_mut_val *value,
                 yyjson_mut_val *old,
                 const struct kube_path *base);
 
-/* Appends the place of `path` as seen from the root. */
+/* Appends `path` relative to the root. */
 void kube_judge_print_place(const struct kube_judge *j,
                             const struct kube_path *path,
                             struct buf *to);
@@ -66,13 +66,13 @@ void kube_judge_refuse(const struct kube_judge *j,
                        struct kube_bad_value value,
                        const char *what);
 
-/* An error that is the same as an earlier one goes again. */
+/* Removes the last error if it repeats an earlier one. */
 void kube_judge_unrepeat(struct kube_errors *errors);
 
-/* True if a list has equal items. Lack of memory is told to `errors`, which may be NULL. */
+/* True if a list has equal items. If out of memory, marks `errors` (may be NULL) as failed. */
 bool kube_list_has_repeats(struct kube_errors *errors, yyjson_mut_val *list);
 
-/* Judges a value by one aspect, and what is below it. */
+/* Validates one aspect of a value and its children. */
 typedef void kube_judge_fn(struct kube_errors *errors,
                            const struct kube_node *node,
                            yyjson_mut_val *value,

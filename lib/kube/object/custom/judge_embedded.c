@@ -1,4 +1,4 @@
-/* Resources within resources: apiVersion, kind and metadata as any object has them. */
+/* Validates the apiVersion, kind and metadata of embedded resources. */
 #include "base/view.h"
 #include "kube/object/custom/judge.h"
 #include "kube/object/custom/kind_name.h"
@@ -41,7 +41,7 @@ check_kind(struct kube_errors *errors, struct kvs_view kind, const struct kube_p
     }
 }
 
-/* An embedded object may do without a name, which others may not: it is checked with one. */
+/* Unlike other objects, an embedded one needs no name, so it is checked with a placeholder. */
 static void
 check_metadata(struct kube_errors *errors, yyjson_mut_val *resource, const struct kube_path *path)
 {

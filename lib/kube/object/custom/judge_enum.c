@@ -1,4 +1,4 @@
-/* Values that a schema enumerates. */
+/* The enum keyword of a schema. */
 #include "base/alloc.h"
 #include "base/view.h"
 #include "kube/object/custom/go_value.h"
@@ -64,7 +64,7 @@ static bool equals(yyjson_mut_val *value, yyjson_val *wanted)
     }
 }
 
-/* Texts as they are, all else as JSON. NULL if out of memory. */
+/* Strings unquoted, other values as JSON. NULL if out of memory. */
 static const char *enum_text(struct arena *a, yyjson_val *value)
 {
     char *json;

@@ -6,10 +6,10 @@
 #include "kube/object/custom/go_value.h"
 #include "kube/object/custom/judge.h"
 
-/* What an item is known by: its text, as errors print it. */
+/* Items are compared by their text, as errors print it. */
 struct item {
     struct kvs_view text;
-    size_t begin; /* in the texts, while they grow */
+    size_t begin; /* offset in `texts`, which may still grow */
     size_t index;
     bool is_repeat;
 };
@@ -45,7 +45,7 @@ static int compare_names(const void *a, const void *b)
     return view_compare(*(const struct kvs_view *)a, *(const struct kvs_view *)b);
 }
 
-#define KEYS_MAX 16 /* of a list's items; more are not looked at */
+#define KEYS_MAX 16 /* of a list's items; more are ignored */
 
 static size_t sorted_keys(const char *keys, struct kvs_view names[KEYS_MAX])
 {
@@ -80,7 +80,7 @@ static void print_keys(struct buf *to, const char *keys, yyjson_mut_val *item)
     buf_append_str(to, "}");
 }
 
-/* Reads all items and marks each second one of the same text. `keys` NULL: whole items count. */
+/* Reads all items and prints their keys, or the whole items if `keys` is NULL. */
 static int items_init(struct items *all, yyjson_mut_val *list, const char *keys)
 {
     yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(list);

@@ -1,4 +1,4 @@
-/* Single values against the keywords of a schema, in upstream's words and order. */
+/* Validates scalars against a schema's keywords, with upstream's messages and order. */
 #include <math.h>
 #include <stdio.h>
 #include <string.h>
@@ -162,7 +162,7 @@ void kube_judge_type(const struct kube_judge *j,
     kube_judge_refuse(j, KUBE_ERROR_TYPE_INVALID, s->path, kube_bad_string(view_str(found)), what);
 }
 
-/* ---- texts ---- */
+/* ---- strings ---- */
 
 static size_t count_characters(struct kvs_view text)
 {
@@ -386,7 +386,7 @@ static void judge_number(const struct kube_judge *j,
     }
 }
 
-/* ---- texts and numbers ---- */
+/* ---- strings and numbers ---- */
 
 void kube_judge_scalar(const struct kube_judge *j,
                        const struct kube_node *node,

@@ -1,5 +1,5 @@
-/* Custom objects in normal form: what the schema does not know goes, members are sorted. Upstream
- * keeps such objects as maps, which Go writes by name. */
+/* Brings custom objects into normal form: unknown fields are removed and members are sorted.
+ * Upstream keeps such objects as maps, which Go writes sorted by name. */
 #include <math.h>
 
 #include "base/view.h"
@@ -11,10 +11,10 @@
 struct pruner {
     yyjson_mut_doc *doc;
     struct kube_report *report;
-    bool drops; /* metadata of embedded resources that does not decode, instead of refusing it */
+    bool drops; /* drop embedded metadata that does not decode, instead of rejecting it */
 };
 
-/* What stands for a schema that is not there: all members are unknown, null is a value. */
+/* Stands in for a missing schema: all members are unknown, and null is allowed. */
 static const struct kube_node no_node = {.flags = KUBE_NODE_NULLABLE, .list_keys = ""};
 
 bool kube_custom_is_meta(struct kvs_view name)
@@ -91,7 +91,7 @@ prune_metadata(struct pruner *p, yyjson_mut_val *value, const struct kube_json_p
     return kube_custom_sort(value, NULL, NULL);
 }
 
-/* Puts the place and the value before what is wrong with it. */
+/* Prefixes the error with the path and the value. */
 static int
 refuse(struct pruner *p, yyjson_mut_val *value, const struct kube_json_path *path, const char *why)
 {
@@ -111,7 +111,7 @@ refuse(struct pruner *p, yyjson_mut_val *value, const struct kube_json_path *pat
     return p->report->error.failed ? KVS_E_NOMEM : KVS_E_INVALID;
 }
 
-/* A member that any resource has, in an embedded one. */
+/* The apiVersion, kind or metadata of an embedded resource. */
 static int prune_meta(struct pruner *p, yyjson_mut_val *value, const struct kube_json_path *path)
 {
     int err;
@@ -123,7 +123,7 @@ static int prune_meta(struct pruner *p, yyjson_mut_val *value, const struct kube
     return err == KVS_E_INVALID ? refuse(p, value, path, "") : err;
 }
 
-/* ---- what the schema does not know ---- */
+/* ---- unknown fields ---- */
 
 static int prune_value(struct pruner *p,
                        const struct kube_node *node,

@@ -1,6 +1,6 @@
-/* What makes the schema of a definition valid. The schema is in normal form, as decoded with its
- * own type. `path` is its place: `...openAPIV3Schema`. Errors come in upstream's order and words.
- * Any thread that owns the tree, as all of this file. */
+/* Validation of a definition's schema. The schema is in normal form, as decoded with its own type.
+ * `path` is its path: `...openAPIV3Schema`. Errors have upstream's order and wording. Any thread
+ * that owns the tree. */
 #ifndef KUBE_SCHEMA_CHECK_H
 #define KUBE_SCHEMA_CHECK_H
 
@@ -9,8 +9,8 @@
 
 struct kube_structural;
 
-/* A schema has a type at each level, and allOf, anyOf, oneOf and not only restrict what is said
- * outside of them. True if nothing was added. */
+/* A schema must have a type at each level, and allOf, anyOf, oneOf and not may only restrict what
+ * is declared outside them. True if no error was added. */
 bool kube_schema_check_structure(struct kube_errors *errors,
                                  yyjson_mut_val *schema,
                                  const struct kube_path *path);
@@ -25,7 +25,7 @@ void kube_schema_check_keywords(struct kube_errors *errors,
                                 yyjson_mut_val *schema,
                                 const struct kube_path *path);
 
-/* ---- what these share ---- */
+/* ---- shared helpers ---- */
 
 /* Adds an error about a member. */
 void kube_schema_refuse(struct kube_errors *errors,
@@ -38,7 +38,7 @@ void kube_schema_refuse(struct kube_errors *errors,
 /* The member's text; "" if it is absent. */
 struct kvs_view kube_schema_text(yyjson_mut_val *schema, const char *name);
 
-/* True if a schema, or one below it, has what no schema may have at all. */
+/* True if a schema or a subschema has a keyword that is never supported. */
 bool kube_schema_has_unsupported(yyjson_mut_val *schema);
 
 /* Calls `fn` for each schema in allOf, anyOf, oneOf and not. */

@@ -1,4 +1,4 @@
-/* Defaults in a schema: each has to be what the schema would let a client write. */
+/* Defaults in a schema: each must be a value that the schema accepts from a client. */
 #include "base/view.h"
 #include "kube/object/custom/go_value.h"
 #include "kube/object/custom/judge.h"
@@ -21,7 +21,7 @@ static void refuse_default(const struct default_check *c, const char *why)
     buf_fini(&text);
 }
 
-/* Embedded metadata that does not decode says so itself. */
+/* Reports the decoder's error for embedded metadata. */
 static void refuse_metadata(const struct default_check *c, struct kube_report *report)
 {
     buf_append_u8(&report->error, 0);
@@ -96,7 +96,7 @@ static void check_default(struct kube_errors *errors,
     yyjson_mut_doc_free(doc);
 }
 
-/* Below additionalProperties, upstream does not look. */
+/* Upstream does not look below additionalProperties. */
 static void
 check_node(struct kube_errors *errors, const struct kube_node *node, const struct kube_path *path)
 {

@@ -1,4 +1,4 @@
-/* Keywords of a schema by themselves: what is not supported, and what needs another one. */
+/* Checks of single schema keywords: unsupported ones, and those that require another. */
 #include <string.h>
 
 #include "base/view.h"
@@ -11,7 +11,7 @@
 
 struct keywords {
     struct kube_errors *errors;
-    const char *no_defaults; /* why there may be none; NULL: they may be there */
+    const char *no_defaults; /* why defaults are forbidden; NULL: allowed */
     bool in_metadata;        /* below metadata, apiVersion or kind of a resource */
 };
 
@@ -114,7 +114,7 @@ check_supported(const struct keywords *k, yyjson_mut_val *schema, const struct k
 
 /* ---- types of maps and lists ---- */
 
-/* The keyword needs a type; `why` says so. */
+/* The keyword needs a certain type; `why` is the message. */
 static void need_type(const struct keywords *k,
                       yyjson_mut_val *schema,
                       const struct kube_path *path,
@@ -268,7 +268,7 @@ check_map_list(const struct keywords *k, yyjson_mut_val *schema, const struct ku
     }
 }
 
-/* An item without its keys cannot be found again. */
+/* An item without its keys cannot be identified. */
 static void check_items_have_keys(const struct keywords *k,
                                   yyjson_mut_val *schema,
                                   const struct kube_path *path)
@@ -310,7 +310,7 @@ static void check_items_have_keys(const struct keywords *k,
     }
 }
 
-/* ---- rules of x-kubernetes-validations, but for their expressions ---- */
+/* ---- rules of x-kubernetes-validations, except their expressions ---- */
 
 static bool has_line_break(struct kvs_view text)
 {

@@ -1,4 +1,4 @@
-/* Structural schemas: https://kubernetes.io/docs says what they are; the errors are upstream's. */
+/* Structural schemas, as defined in https://kubernetes.io/docs; the errors are upstream's. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -166,7 +166,8 @@ static void check_restriction(struct kube_errors *errors,
                               const struct kube_path *path,
                               bool may_have_types);
 
-/* Checks the branches of a schema. With `may_be_either`, anyOf may say what int-or-string says. */
+/* Checks the branches of a schema. With `may_be_either`, anyOf may list the types of
+ * int-or-string. */
 static void check_branches(struct kube_errors *errors,
                            yyjson_mut_val *schema,
                            const struct kube_path *path,
@@ -253,7 +254,7 @@ static void check_restriction(struct kube_errors *errors,
     }
 }
 
-/* ---- what restrictions speak of is there ---- */
+/* ---- restricted fields must be declared ---- */
 
 struct completeness {
     struct kube_errors *errors;
@@ -371,7 +372,7 @@ check_extensions(struct kube_errors *errors, yyjson_mut_val *schema, const struc
     }
 }
 
-/* At the root, metadata may say something about names only. */
+/* At the root, metadata may restrict only name and generateName. */
 static bool is_plain_metadata(yyjson_mut_val *metadata)
 {
     yyjson_mut_obj_iter keywords = yyjson_mut_obj_iter_with(metadata);
@@ -467,7 +468,7 @@ static void check_level(struct kube_errors *errors,
     }
 }
 
-/* A schema below what has been checked: its restrictions speak of what it has itself. */
+/* Checks that a schema's branches restrict only fields that the schema declares. */
 static void
 check_all_complete(struct kube_errors *errors, yyjson_mut_val *schema, const struct kube_path *path)
 {

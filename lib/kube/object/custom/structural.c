@@ -1,4 +1,4 @@
-/* Schemas into nodes: what pruning, defaults and apply ask of them is looked up once. */
+/* Compiles schemas into nodes, so that what pruning, defaults and apply need is looked up once. */
 #include "kube/object/custom/structural.h"
 
 #include <stdarg.h>
@@ -35,7 +35,7 @@ int kube_compile_refuse(struct kube_compiler *c,
     return KVS_E_INVALID;
 }
 
-/* ---- what a node is ---- */
+/* ---- a node's type ---- */
 
 static int
 compile_type(struct kube_compiler *c, const struct kube_json_path *path, struct kube_node *node)
@@ -121,7 +121,7 @@ static int compile_list_type(struct kube_compiler *c, struct kube_node *node)
     return compile_list_keys(c, node);
 }
 
-/* ---- what is below it ---- */
+/* ---- a node's children ---- */
 
 static int compile_below(struct kube_compiler *c,
                          yyjson_val *schema,
@@ -252,7 +252,7 @@ int kube_compile_node(struct kube_compiler *c,
 
 static void strip_list(yyjson_mut_val *list);
 
-/* Takes the texts for people out of a schema: they are most of it. */
+/* Removes the documentation from a schema: it makes up most of the size. */
 static void strip_schema(yyjson_mut_val *schema)
 {
     static const char *const texts[] = {"description", "title", "example", "externalDocs"};
@@ -288,7 +288,7 @@ static void strip_list(yyjson_mut_val *list)
     }
 }
 
-/* A copy of a schema without texts for people; NULL if out of memory. */
+/* A copy of a schema without documentation; NULL if out of memory. */
 static yyjson_doc *copy_source(yyjson_val *schema)
 {
     yyjson_mut_doc *changed = kube_json_new(kube_json_heap());

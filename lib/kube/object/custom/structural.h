@@ -1,5 +1,5 @@
-/* What a CustomResourceDefinition says about the objects of one version: its structural schema,
- * compiled. Pruning, defaults, validation and server-side apply walk it beside the object.
+/* The compiled structural schema of one version of a CustomResourceDefinition. Pruning, defaults,
+ * validation and server-side apply walk it together with the object.
  *
  * A schema is constant once it is compiled and borrows nothing. Any thread. */
 #ifndef KUBE_STRUCTURAL_H
@@ -29,13 +29,13 @@ enum kube_node_flag {
 };
 
 struct kube_node_member;
-struct kube_node_rules; /* what only validation asks */
+struct kube_node_rules; /* used only by validation */
 
 struct kube_node {
     enum kube_node_type type;
     unsigned flags;                /* enum kube_node_flag */
-    enum kube_list_type list_type; /* as said; KUBE_LIST_ATOMIC also of maps and objects */
-    const char *list_keys;         /* of KUBE_LIST_MAP, with commas between them; "" */
+    enum kube_list_type list_type; /* as declared; KUBE_LIST_ATOMIC also for maps and objects */
+    const char *list_keys;         /* of KUBE_LIST_MAP, comma-separated; "": none */
     const struct kube_node *items;
     const struct kube_node *values;         /* additionalProperties; NULL: there are none */
     const struct kube_node_member *members; /* properties, by name */
@@ -53,8 +53,8 @@ struct kube_node_member {
 struct kube_structural;
 
 /* Compiles `openAPIV3Schema`. NULL stands for a version without a schema, which keeps every field.
- * KVS_E_INVALID with the reason in `error` for what is no structural schema (definitions with one
- * are refused before they are stored); KVS_E_NOMEM. */
+ * KVS_E_INVALID with the reason in `error` if the schema is not structural (such definitions are
+ * rejected before they are stored); KVS_E_NOMEM. */
 KVS_MUST_USE int kube_structural_new(yyjson_val *schema,
                                      struct kube_structural **ret_structural,
                                      struct kvs_error *error);
@@ -73,13 +73,13 @@ KVS_MUST_USE int kube_structural_prune(const struct kube_structural *s,
                                        yyjson_mut_val *object,
                                        struct kube_report *report);
 
-/* Fills what is absent and has a default; nulls that are not allowed go first. KVS_E_NOMEM. */
+/* Applies defaults to absent fields; nulls that are not allowed count as absent. KVS_E_NOMEM. */
 KVS_MUST_USE int kube_structural_default(const struct kube_structural *s,
                                          yyjson_mut_doc *doc,
                                          yyjson_mut_val *object);
 
-/* Adds what is wrong with an object, metadata apart. What was there in `old` (NULL: a new object)
- * and has not changed may stay as it is. */
+/* Validates an object, except for its metadata. Values that are unchanged from `old` (NULL: a new
+ * object) may stay invalid. */
 void kube_structural_validate(const struct kube_structural *s,
                               yyjson_mut_val *object,
                               yyjson_mut_val *old,

@@ -1,4 +1,4 @@
-/* What the files of this room share: a compiled schema from within. */
+/* The internals of a compiled schema, shared by the files of this directory. */
 #ifndef KUBE_STRUCTURAL_INT_H
 #define KUBE_STRUCTURAL_INT_H
 
@@ -13,21 +13,21 @@ struct kube_structural {
     struct kube_node root;
 };
 
-/* The text of a keyword; empty if it is none. */
+/* The value of a keyword; empty if it is not a string. */
 static inline struct kvs_view kube_source_text(yyjson_val *value)
 {
     return yyjson_is_str(value) ? view_make(yyjson_get_str(value), yyjson_get_len(value))
                                 : view_make("", 0);
 }
 
-/* Where a keyword stands in a schema, for errors. */
+/* The state of a schema's compilation. */
 struct kube_compiler {
     struct arena *arena;
     struct kube_node_rules **rules; /* where the chain begins */
     struct kvs_error *error;        /* may be NULL */
 };
 
-/* Fails with KVS_E_INVALID and a text that names the place. */
+/* Fails with KVS_E_INVALID and a message that includes the path. */
 KVS_MUST_USE int kube_compile_refuse(struct kube_compiler *c,
                                      const struct kube_json_path *path,
                                      const char *format,
@@ -39,22 +39,22 @@ KVS_MUST_USE int kube_compile_node(struct kube_compiler *c,
                                    const struct kube_json_path *path,
                                    struct kube_node *ret_node);
 
-/* Sorts the members of all objects below `value` by name, and makes whole numbers integers, as Go
- * writes them. Duplicates go to `report`, which may be NULL. KVS_E_NOMEM. */
+/* Sorts the members of all objects below `value` by name, and converts whole numbers to integers,
+ * as Go writes them. Duplicates go to `report`, which may be NULL. KVS_E_NOMEM. */
 KVS_MUST_USE int kube_custom_sort(yyjson_mut_val *value,
                                   const struct kube_json_path *path,
                                   struct kube_report *report);
 
-/* Removes from `value` what `node` does not know, as a part of a larger object; findings and errors
- * go to `report`. */
+/* Removes the fields that `node` does not know from `value`, a part of a larger object; findings
+ * and errors go to `report`. */
 KVS_MUST_USE int kube_custom_prune(const struct kube_node *node,
                                    yyjson_mut_doc *doc,
                                    yyjson_mut_val *value,
                                    const struct kube_json_path *path,
                                    struct kube_report *report);
 
-/* The same for a default, which is nobody's mistake to report: embedded metadata that does not
- * decode goes, too. KVS_E_NOMEM. */
+/* The same for a default. Nothing is reported, and embedded metadata that does not decode is
+ * removed too. KVS_E_NOMEM. */
 KVS_MUST_USE int
 kube_custom_prune_default(const struct kube_node *node, yyjson_mut_doc *doc, yyjson_mut_val *value);
 
