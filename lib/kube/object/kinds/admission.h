@@ -1,5 +1,4 @@
-/* What webhook configurations and admission policies have in common: which requests they are for.
- */
+/* Validation shared by webhook configurations and admission policies: which requests they match. */
 #ifndef KUBE_STRATEGY_ADMISSION_H
 #define KUBE_STRATEGY_ADMISSION_H
 
@@ -8,10 +7,10 @@
 /* An item of "rules": operations, groups, versions, resources, scope. */
 void check_admission_rule(const struct check *rule, void *ctx);
 
-/* "matchConditions": expressions with names. What they say is not judged here. */
+/* "matchConditions": named expressions. They are not compiled here. */
 void check_match_conditions(const struct check *c);
 
-/* A selector member of labels; with `any_values` their values are not looked at. */
+/* A label selector; with `any_values`, label values are not checked. */
 void check_selector(const struct check *c, const char *name, bool any_values);
 
 #endif

@@ -1,4 +1,4 @@
-/* What makes the rules of admission webhooks and policies valid: which requests they are for. */
+/* Validation of the rules by which admission webhooks and policies match requests. */
 #include "base/view.h"
 #include "kube/object/kinds/admission.h"
 
@@ -15,7 +15,7 @@ struct resources {
     struct kube_keymap part_of; /* subresources of any resource */
     bool everything;
     bool all_resources;
-    bool plain; /* the last one without a subresource is no wildcard */
+    bool plain; /* the last one without a subresource is not a wildcard */
 };
 
 static void say_covered(const struct check *item, struct kvs_view resource, struct kvs_view sub)

@@ -1,5 +1,5 @@
-/* What makes admission policies and their bindings valid. Their expressions have to be there and be
- * named; what they say is judged when they are compiled. */
+/* Validation of admission policies and their bindings. Expressions must be present and named; their
+ * content is checked when they are compiled. */
 #include <ctype.h>
 #include <stdio.h>
 #include <string.h>
@@ -9,7 +9,7 @@
 #include "kube/object/kinds/texts.h"
 #include "kube/object/meta/object_meta.h"
 
-/* --- which requests --------------------------------------------------------------------------- */
+/* --- matching requests ------------------------------------------------------------------------ */
 
 static void check_resource_name(const struct check *name, void *ctx)
 {
@@ -61,7 +61,7 @@ static bool has_lines(struct kvs_view text)
            (memchr(text.data, '\n', text.len) != NULL || memchr(text.data, '\r', text.len) != NULL);
 }
 
-/* A word that an expression can name something by. */
+/* A valid CEL identifier. */
 static bool is_identifier(struct kvs_view text)
 {
     static const char *const reserved[] = {

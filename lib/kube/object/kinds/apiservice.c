@@ -1,4 +1,4 @@
-/* APIServices: who serves a version of an API group. */
+/* APIServices: which server serves a version of an API group. */
 #include <stdio.h>
 
 #include "kube/object/kinds/check.h"
@@ -14,7 +14,7 @@ void api_service_default(struct kube_edit *e, yyjson_mut_val *object)
     }
 }
 
-/* What this server serves is there at once. */
+/* A local APIService is available at once. */
 void api_service_prepare_create(struct kube_edit *e, yyjson_mut_val *object)
 {
     const struct kube_condition available = {
@@ -71,7 +71,7 @@ static void service_check_priority(const struct check *spec, const char *name, i
     }
 }
 
-/* What this server serves itself it does not connect to. */
+/* A local APIService has no connection settings. */
 static void service_check_local(const struct check *spec)
 {
     struct kvs_view bundle = kube_json_get_str(spec->object, "caBundle");

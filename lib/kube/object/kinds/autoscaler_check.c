@@ -1,12 +1,12 @@
-/* What makes autoscalers valid. Version 1 knows one metric; what is wrong with it is told in the
- * words of the later versions, as Kubernetes does. */
+/* Validation of autoscalers. Version 1 has one metric; its errors use the field names of later
+ * versions, as in Kubernetes. */
 #include <stdio.h>
 #include <string.h>
 
 #include "kube/object/kinds/pod_int.h"
 #include "kube/object/kinds/texts.h"
 
-/* --- what is measured ------------------------------------------------------------------------- */
+/* --- metrics ---------------------------------------------------------------------------------- */
 
 static void check_metric_name(const struct check *source)
 {
@@ -146,7 +146,7 @@ static void check_container_metric(const struct check *source)
     check_resource_target(source);
 }
 
-/* Each type of metric is described by a member of its name; in the order of their judgement. */
+/* Each type of metric has a member of the same name. In the order of validation. */
 static const struct {
     const char *type;
     const char *member;
@@ -198,7 +198,7 @@ static void check_metric(const struct check *metric, void *ctx)
     }
 }
 
-/* --- how fast it may go ----------------------------------------------------------------------- */
+/* --- scaling behavior ------------------------------------------------------------------------- */
 
 static void check_at_most(const struct check *c, const char *name, int64_t max)
 {
@@ -296,7 +296,7 @@ static void check_cpu_target(const struct check *spec)
     }
 }
 
-/* Without pods only metrics of other objects can say when to scale up again. */
+/* Without pods, only Object and External metrics can trigger scaling up again. */
 static void check_scale_to_zero(const struct check *spec)
 {
     yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(kube_json_get(spec->object, "metrics"));

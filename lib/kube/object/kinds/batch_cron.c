@@ -1,4 +1,4 @@
-/* What makes schedules of jobs valid. */
+/* Validation of CronJobs. */
 #include <stdio.h>
 #include <string.h>
 
@@ -44,7 +44,7 @@ static void check_schedule(const struct check *spec)
     if (!contains(schedule, "TZ")) {
         return;
     }
-    /* Schedules with a zone of their own were valid once, and stay so. */
+    /* Schedules that name a time zone were once valid; stored ones stay valid. */
     if (!contains(pod_text(spec->old, "schedule"), "TZ")) {
         check_say(spec, "schedule", kube_bad_string(schedule),
                   "cannot use TZ or CRON_TZ in schedule, use timeZone field instead");
@@ -88,7 +88,7 @@ static void check_time_zone(const struct check *spec)
     kube_zone_close(zone);
 }
 
-/* What a schedule makes of its template, the server selects itself. */
+/* The server generates the selectors of a CronJob's jobs. */
 static void check_job_template(const struct check *spec)
 {
     static const char *const unset[] = {"nil", "false"};
@@ -114,7 +114,7 @@ static void check_job_template(const struct check *spec)
     }
 }
 
-/* Jobs are called after their schedule and their minute. */
+/* A job's name is the CronJob's name plus the scheduled minute. */
 static void check_name_fits(yyjson_mut_val *object, struct kube_errors *errors)
 {
     enum { LONGEST = 52 };

@@ -1,4 +1,4 @@
-/* What the checks of jobs share. */
+/* Shared by the validation of jobs. */
 #ifndef KUBE_STRATEGY_BATCH_INT_H
 #define KUBE_STRATEGY_BATCH_INT_H
 
@@ -9,7 +9,7 @@ struct check job_enter(const struct kube_change *change,
                        struct kube_errors *errors,
                        struct kube_path *path);
 
-/* `job` is the specification of a job, or of the template of one. */
+/* `job` is the spec of a job or of a job template. */
 void job_check_spec(const struct check *job);
 void job_check_failure_policy(const struct check *job);
 void job_check_success_policy(const struct check *job);

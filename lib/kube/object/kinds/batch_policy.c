@@ -1,11 +1,11 @@
-/* When a job counts as failed or done before all its pods are: its policies. */
+/* Validation of a job's failure and success policies. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "kube/object/kinds/batch_int.h"
 
-/* A required text among `supported`, which the message lists as Go prints a list. */
+/* A required string among `supported`; `missing` is the message if it is empty. */
 static void check_known(const struct check *c,
                         const char *name,
                         const char *const *supported,
@@ -152,7 +152,7 @@ void job_check_failure_policy(const struct check *job)
 
 /* --- success ---------------------------------------------------------------------------------- */
 
-/* A number that fills the text. */
+/* The whole text must be a number. */
 static bool read_index(struct kvs_view text, int64_t *ret_index)
 {
     const char *at = text.data;
@@ -172,7 +172,7 @@ struct indexes {
     int64_t completions;
     int64_t last; /* -1: none yet */
     int64_t total;
-    char why[512]; /* empty: all is well */
+    char why[512]; /* empty: no error */
 };
 
 static bool read_bound(struct indexes *x, struct kvs_view text, int64_t *ret_index)
@@ -188,7 +188,7 @@ static bool read_bound(struct indexes *x, struct kvs_view text, int64_t *ret_ind
     return why == NULL;
 }
 
-/* "3" or "5-7", behind what came before. */
+/* "3" or "5-7", which must come after the previous interval. */
 static void read_interval(struct indexes *x, struct kvs_view text)
 {
     const char *at = text.data;
@@ -231,7 +231,7 @@ static void read_indexes(struct indexes *x, struct kvs_view text)
 
         read_interval(x, view_make(at, len));
         if (comma != NULL && len + 1 == text.len && x->why[0] == '\0') {
-            read_interval(x, view_make(comma + 1, 0)); /* nothing behind the last comma */
+            read_interval(x, view_make(comma + 1, 0)); /* trailing comma */
         }
         text = comma == NULL ? view_make(at + len, 0) : view_make(comma + 1, text.len - len - 1);
     }

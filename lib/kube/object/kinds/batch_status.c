@@ -1,5 +1,5 @@
-/* Which status of a job is valid. Other controllers may write it (spec.managedBy), so what clients
- * rely on is checked. Most rules apply only if the update touches a field that they are about. */
+/* Validation of a job's status. Other controllers may write it (spec.managedBy), so what clients
+ * rely on is checked. Most rules apply only if the update changes one of their fields. */
 #include <stdio.h>
 
 #include "kube/object/kinds/batch_int.h"

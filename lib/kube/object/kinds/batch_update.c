@@ -1,7 +1,8 @@
-/* What of a job may change: how many pods run, and where, as long as none has. */
+/* Validation of job updates: how many pods run may change and, until the job starts, where they
+ * run. */
 #include "kube/object/kinds/batch_int.h"
 
-/* A job that has not started may still be told where to run. */
+/* The scheduling directives of a job may change until it starts. */
 static yyjson_mut_val *
 with_directives(struct kube_edit *e, yyjson_mut_val *template, yyjson_mut_val *from)
 {
@@ -55,7 +56,7 @@ static void check_job_template(const struct check *job, yyjson_mut_val *old_job)
     }
 }
 
-/* How many pods an indexed job has may change together with how many run at a time. */
+/* The completions of an indexed job may change together with its parallelism. */
 static void check_completions(const struct check *job, yyjson_mut_val *old)
 {
     yyjson_mut_val *completions = kube_json_get(job->object, "completions");

@@ -1,4 +1,4 @@
-/* What makes claims of volumes valid, and what volumes have in common with them. */
+/* Validation of PersistentVolumeClaims, and the checks that they share with volumes. */
 #include <string.h>
 
 #include "kube/object/kinds/admission.h"
@@ -9,7 +9,7 @@
 static const char *const access_modes[] = {"ReadOnlyMany", "ReadWriteMany", "ReadWriteOnce",
                                            "ReadWriteOncePod"};
 
-/* --- of volumes, too -------------------------------------------------------------------------- */
+/* --- shared with volumes ---------------------------------------------------------------------- */
 
 void check_access_modes(const struct check *spec, const char *missing)
 {
@@ -162,7 +162,7 @@ static bool is_less(struct kvs_view a_text, struct kvs_view b_text, bool or_equa
     return order < 0 || (or_equal && order == 0);
 }
 
-/* What was asked for may be taken back until the volume has it. */
+/* A request may be lowered, but must stay above the volume's capacity. */
 static bool claim_shrinks(yyjson_mut_val *claim, yyjson_mut_val *old)
 {
     yyjson_mut_val *capacity = kube_json_get(kube_json_get(old, "status"), "capacity");
@@ -172,7 +172,7 @@ static bool claim_shrinks(yyjson_mut_val *claim, yyjson_mut_val *old)
            is_less(request, kube_json_get_str(capacity, "storage"), true);
 }
 
-/* A class may be filled in once, also from the annotation, which may go then. */
+/* The class may be set once, also from the annotation, which may then be removed. */
 static bool claim_keeps_class(const struct check *spec, yyjson_mut_val *claim, yyjson_mut_val *old)
 {
     static const char key[] = "volume.beta.kubernetes.io/storage-class";
@@ -193,7 +193,7 @@ static bool claim_keeps_class(const struct check *spec, yyjson_mut_val *claim, y
     return is_filled || check_equal(spec, class, old_class);
 }
 
-/* A bound claim may ask for another size. */
+/* A bound claim may request another size. */
 static bool claim_keeps_resources(const struct check *spec, bool is_bound)
 {
     struct kube_edit e = {.doc = spec->change->doc};
@@ -244,7 +244,7 @@ void claim_validate_update(const struct kube_change *change,
     if (claim_shrinks(object, old_object)) {
         kube_errors_forbidden(errors, &storage, "field can not be less than status.capacity");
     }
-    /* Upstream gives this one without "spec". */
+    /* Upstream reports this error without the "spec" prefix. */
     spec.path = NULL;
     check_immutable(&spec, old, "volumeMode");
 }

@@ -1,4 +1,4 @@
-/* What containers ask for and may use: names of resources, amounts, claims. */
+/* Validation of containers' requests and limits: resource names, quantities, claims. */
 #include <stdio.h>
 #include <string.h>
 
@@ -7,7 +7,7 @@
 #include "kube/object/kinds/pod_int.h"
 
 static const char *const of_containers[] = {"cpu", "ephemeral-storage", "memory"};
-/* Resources that quotas count, and no container has. */
+/* Resource names that are valid for quotas but not for containers. */
 static const char *const of_quotas[] = {
     "configmaps",
     "limits.cpu",
@@ -43,14 +43,14 @@ static bool is_huge_pages(struct kvs_view name)
     return view_starts_with(name, "hugepages-");
 }
 
-/* Without a domain, or with one of Kubernetes' own. */
+/* Without a domain, or in a kubernetes.io domain. */
 static bool is_native(struct kvs_view name)
 {
     return memchr(name.data, '/', name.len) == NULL ||
            memmem(name.data, name.len, "kubernetes.io/", strlen("kubernetes.io/")) != NULL;
 }
 
-/* Any domain, with a name that a quota can put "requests." before. */
+/* In any other domain, and still a valid name with the quota prefix "requests.". */
 static bool is_extended(struct kvs_view name)
 {
     struct kube_name_messages messages;
@@ -136,7 +136,7 @@ static void check_amount(const struct amount *a)
     }
 }
 
-/* What cannot be overcommitted is requested as it is limited. */
+/* A resource that cannot be overcommitted must have a request equal to its limit. */
 static void check_against_limit(const struct amount *request, struct kvs_view limit)
 {
     const struct check *resources = request->resources;
@@ -167,7 +167,7 @@ struct found {
     bool cpu_or_memory;
 };
 
-/* `list` is called `name`; with `limits` it is of requests. */
+/* `name` is the field name of `list`. If `limits` is given, `list` holds the requests. */
 static void check_amounts(const struct check *resources,
                           const char *name,
                           yyjson_mut_val *list,
@@ -248,7 +248,7 @@ static void say_no_claim(const struct check *claim, const struct pod_rules *rule
     buf_fini(&why);
 }
 
-/* A claim as a whole, or some requests of it: never both, and none twice. */
+/* Either a whole claim or some of its requests: never both, and no duplicates. */
 static void check_claim_once(const struct check *claim)
 {
     struct kvs_view name = pod_text(claim->object, "name");

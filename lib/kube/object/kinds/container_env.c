@@ -61,7 +61,7 @@ static void check_variable(const struct check *env, void *ctx)
     check_value_from(env);
 }
 
-/* How many sources there are is said of the whole list. */
+/* A wrong number of sources is reported at the whole list. */
 static void check_env_from(const struct check *env, void *ctx)
 {
     static const char *const types[] = {"configMapRef", "secretRef"};

@@ -1,4 +1,4 @@
-/* Where containers have their volumes: as directories, or as raw devices. */
+/* Validation of containers' volume mounts and raw block devices. */
 #include "kube/object/kinds/pod_int.h"
 
 /* The mounts and devices of one container, by name and by path. */
@@ -6,9 +6,9 @@ struct mounts {
     const struct check *container;
     const struct pod_rules *rules;
     struct kube_path list;          /* some errors name it instead of the item */
-    struct kube_keymap other_names; /* of mounts: the devices; of devices: the mounts */
+    struct kube_keymap other_names; /* devices when checking mounts, and the reverse */
     struct kube_keymap other_paths;
-    struct kube_keymap names; /* of the devices before */
+    struct kube_keymap names; /* of the devices checked so far */
 };
 
 /* --- directories ------------------------------------------------------------------------------ */

@@ -1,4 +1,4 @@
-/* What a container is asked and told while it runs: probes, and hooks at its start and end. */
+/* Validation of containers' probes and lifecycle hooks. */
 #include <string.h>
 
 #include "kube/object/kinds/pod_int.h"
@@ -23,7 +23,7 @@ static void check_http_get(const struct check *action)
     check_each(action, "httpHeaders", check_header, &parent);
 }
 
-/* No longer than the pod has to end: the hook would be cut off. */
+/* At most the pod's grace period, or the hook would be cut off. */
 static void check_sleep(const struct check *handler, const struct pod_rules *rules)
 {
     yyjson_mut_val *grace = kube_json_get(rules->spec->object, "terminationGracePeriodSeconds");
@@ -93,7 +93,7 @@ static void check_probe_grace(const struct check *probe, bool allowed)
     }
 }
 
-/* A probe that ends containers counts one success; readiness may need several. */
+/* Probes that can kill a container need a success threshold of 1; readiness may need more. */
 static void check_probe(const struct check *container,
                         const char *name,
                         bool ends_container,

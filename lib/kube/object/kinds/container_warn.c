@@ -1,5 +1,5 @@
-/* Warnings about containers: variables and ports that hide each other, parts of bytes, profiles in
- * annotations. */
+/* Warnings about containers: variables and ports that hide each other, fractional bytes, profiles
+ * in annotations. */
 #include <string.h>
 
 #include "kube/object/kinds/pod_int.h"
@@ -7,7 +7,7 @@
 
 /* --- environment ------------------------------------------------------------------------------ */
 
-/* A second definition is meant if it builds on the first: X="$(X):more". */
+/* A second definition is intended if it refers to the first: X="$(X):more". */
 static bool builds_on_itself(yyjson_mut_val *variable, struct kvs_view name, struct buf *reference)
 {
     struct kvs_view value = pod_text(variable, "value");
@@ -89,7 +89,7 @@ static void warn_profiles(struct pod_warnings *w, const struct check *container)
     }
     if (!yyjson_mut_is_obj(kube_json_get(context, "appArmorProfile")) &&
         !yyjson_mut_is_obj(kube_json_get(of_pod, "appArmorProfile")) &&
-        !w->is_pod) { /* pod_prepare.c warns of pods */
+        !w->is_pod) { /* for pods, pod_prepare.c warns */
         warn_annotation(w, container, "container.apparmor.security.beta.kubernetes.io/",
                         "deprecated since v1.30; use the \"appArmorProfile\" field instead");
     }
@@ -108,13 +108,13 @@ static void warn_container(const struct check *container, void *ctx)
 
 /* --- ports ------------------------------------------------------------------------------------ */
 
-/* Each port is compared with those before it, in all containers. Pods with hundreds of ports are
- * not compared to the end: only so many warnings are sent. */
+/* Each port is compared with those before it, in all containers. For pods with hundreds of ports
+ * the comparison stops early: the number of warnings sent is limited anyway. */
 enum { COMPARISONS_MAX = 200000, COMPARISONS_OF_A_WARNING = 1000 };
 
 struct port_search {
     struct pod_warnings *w;
-    const struct check *port; /* whose like is sought */
+    const struct check *port; /* compared with the earlier ones */
     size_t left;              /* comparisons */
     bool found_itself;
 };
@@ -124,7 +124,7 @@ static int64_t number(yyjson_mut_val *port, const char *name)
     return kube_json_get_int(port, name, 0);
 }
 
-/* NULL: both can be. */
+/* NULL: no conflict. */
 static const char *port_conflict(yyjson_mut_val *port, yyjson_mut_val *other)
 {
     struct kvs_view address = pod_text(port, "hostIP");

@@ -1,6 +1,6 @@
-/* How objects of custom resources are shown. Their versions differ in apiVersion alone, unless the
- * definition names a webhook that makes one of the other. An item keeps each of its shapes: most
- * are asked for more than once, by lists and by each watch. */
+/* Converts custom objects for responses. Their versions differ only in apiVersion, unless the
+ * definition names a conversion webhook. An item caches each converted form (shape): most are
+ * needed more than once, by lists and by each watch. */
 #include "kube/object/kinds/convert.h"
 
 #include "base/view.h"
@@ -11,8 +11,8 @@ bool kube_convert_by_webhook(const struct kube_resource *r)
     return r->custom != NULL && r->custom->has_versions && kube_defined_of(r)->has_webhook;
 }
 
-/* What is stored may be older than the definition: fields that the schema does not know any more
- * are not shown, defaults are. A webhook has had the defaults of the version that it was given. */
+/* A stored object may be older than the definition, so unknown fields are pruned and defaults are
+ * applied. A webhook's input already had the defaults of its version. */
 static int shape_form(const struct kube_resource *r,
                       yyjson_mut_doc *doc,
                       yyjson_mut_val *object,
@@ -29,7 +29,7 @@ static int shape_form(const struct kube_resource *r,
     return err == 0 && !has_defaults ? kube_structural_default(schema, doc, object) : err;
 }
 
-/* `is_final`: nothing is to be added to the shape when somebody asks for its own. */
+/* `is_final`: the shape is marked as needing no further conversion itself. */
 static int shape_keep(const struct kube_resource *r,
                       struct kube_item *item,
                       yyjson_mut_val *object,
@@ -56,7 +56,7 @@ static int shape_keep(const struct kube_resource *r,
     return kube_item_set_shape(item, r, definition, shape);
 }
 
-/* Without the webhook, if that will do. */
+/* Converts without the webhook, if possible. */
 static int shape_make(const struct kube_resource *r, struct kube_item *item, yyjson_mut_doc *doc)
 {
     const struct kube_defined *c = kube_defined_of(r);

@@ -1,4 +1,4 @@
-/* What makes classes of storage, and what drivers of volumes write down, valid. */
+/* Validation of StorageClasses and of the objects of CSI drivers. */
 #include <stdio.h>
 #include <string.h>
 
@@ -77,8 +77,9 @@ static void check_topology_expression(const struct check *expression, void *ctx)
     }
 }
 
-/* Terms are the same if their expressions are, as they stand. `ctx`: how many terms an empty one
- * repeats: Kubernetes compares it with as many empty ones as there are terms, so it is refused. */
+/* Terms are equal if their expressions are literally the same. `ctx`: how many terms an empty one
+ * duplicates. Kubernetes compares it with one empty term per term in the list, so it is
+ * rejected. */
 static void check_topology(const struct check *term, void *ctx)
 {
     static const char name[] = "matchLabelExpressions";
@@ -213,7 +214,7 @@ void csi_driver_validate_update(const struct kube_change *change,
 
 /* --- drivers on a node ------------------------------------------------------------------------ */
 
-/* Errors about the keys of a topology are the driver's. */
+/* Errors about topology keys are reported at the driver. */
 static void check_topology_key(const struct check *key, void *driver)
 {
     const struct check *at = driver;
@@ -267,7 +268,7 @@ void csi_node_validate(const struct kube_change *change,
     check_each(&spec, "drivers", check_node_driver, NULL);
 }
 
-/* Text of an object for an error; Go would show the inside of its struct. */
+/* Shows the object as JSON, where Go would print its struct. */
 static void say_immutable(const struct check *root, const char *name, yyjson_mut_val *value)
 {
     struct buf text;
@@ -345,7 +346,7 @@ void attachment_validate(const struct kube_change *change,
     (void)check_required(&spec, "attacher");
     check_attached(&spec);
     check_always(&spec, "nodeName", kube_name_dns1123_subdomain);
-    if (change->old == NULL) { /* What is older may have worse names. */
+    if (change->old == NULL) { /* Stored objects may have invalid names. */
         check_driver_name(&spec, "attacher");
         check_enter(&spec, "source", &source_path, &source);
         check_if_set(&source, "persistentVolumeName", kube_name_dns1123_subdomain);
@@ -364,7 +365,7 @@ void attachment_validate_update(const struct kube_change *change,
     }
 }
 
-/* --- room ------------------------------------------------------------------------------------- */
+/* --- capacity --------------------------------------------------------------------------------- */
 
 void storage_capacity_validate(const struct kube_change *change,
                                yyjson_mut_val *object,

@@ -4,15 +4,15 @@
 
 #include "kube/object/kinds/strategy.h"
 
-/* Adds an error for each field of the scale subresource that a Scale cannot hold. A value that
- * `old` (may be NULL) has, too, may stay. */
+/* Adds an error for each field of the scale subresource that a Scale cannot hold. Values that are
+ * unchanged from `old` (may be NULL) are allowed. */
 void custom_object_check_scale(const struct kube_change *change,
                                yyjson_mut_val *object,
                                yyjson_mut_val *old,
                                struct kube_errors *errors);
 
-/* Adds an error for each of these numbers that the request writes and that is whole, but in
- * floating-point notation. `object` is not decoded yet: that makes integers of them. */
+/* Adds an error for each replica count that the request writes as a whole number in floating-point
+ * notation. `object` must not be decoded yet: decoding converts them to integers. */
 void custom_object_check_notation(const struct kube_change *change,
                                   yyjson_mut_val *object,
                                   struct kube_errors *errors);

@@ -1,5 +1,4 @@
-/* Definitions of custom resources; what they may say is lib/kube/object/custom/definition.h's
- * business. */
+/* CustomResourceDefinitions. Most of their validation is in lib/kube/object/custom/definition.h. */
 #include "kube/object/custom/definition.h"
 
 #include <string.h>

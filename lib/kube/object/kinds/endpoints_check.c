@@ -1,4 +1,4 @@
-/* What makes endpoints and their slices valid. */
+/* Validation of Endpoints and EndpointSlices. */
 #include <string.h>
 
 #include "kube/object/kinds/address.h"
@@ -62,7 +62,7 @@ void endpoints_validate(const struct kube_change *change,
 
 enum { SLICE_ADDRESSES_MAX = 100, SLICE_PORTS_MAX = 20000, SLICE_ENDPOINTS_MAX = 1000 };
 
-/* "a.example." has a dot too many, "a" one too few. */
+/* A fully qualified domain name: at least two labels; a final dot is ignored. */
 static void check_full_name(const struct check *item)
 {
     struct kvs_view text = check_text_of(item->object);
@@ -96,7 +96,7 @@ static void check_full_name(const struct check *item)
     }
 }
 
-/* `ctx`: the slice, which says what its addresses are. */
+/* `ctx`: the slice, which gives the address type. */
 static void check_slice_address(const struct check *item, void *ctx)
 {
     yyjson_mut_val *slice = ctx;

@@ -1,5 +1,5 @@
-/* What makes events valid. They come in two versions with other names for the same members; errors
- * have the older names. An event without a time of its own is judged by the older rules. */
+/* Validation of events. Their two versions have different names for the same fields; errors use the
+ * older names. An event without eventTime is checked by the older rules. */
 #include <stdio.h>
 #include <string.h>
 
@@ -55,7 +55,7 @@ static void check_reporter(const struct check *event)
     check_length(event, "message", check_text_of(event_get(event, "message", "note")), NOTE_MAX);
 }
 
-/* An event stands in the namespace of what it is about; what has none is in "default". */
+/* An event is in the namespace of its object; in "default" if that is cluster-scoped. */
 static void check_event_namespace(const struct check *event, bool has_time)
 {
     yyjson_mut_val *about = event_get(event, "involvedObject", "regarding");
@@ -86,7 +86,7 @@ static void check_series(const struct check *event)
     }
 }
 
-/* What only the older version has members of its own for. */
+/* The deprecated fields of the older version must be unset. */
 static void check_no_legacy(const struct check *event)
 {
     static const char *const legacy[][2] = {{"deprecatedFirstTimestamp", "firstTimestamp"},

@@ -1,4 +1,4 @@
-/* What clients may leave out of flow schemas and priority levels. */
+/* Defaults of flow schemas and priority levels. */
 #include "kube/object/kinds/strategy_int.h"
 
 /* Go's types cannot tell 0 from absent here. */

@@ -1,4 +1,4 @@
-/* What makes flow schemas and priority levels valid. */
+/* Validation of flow schemas and priority levels. */
 #include <math.h>
 #include <stdio.h>
 
@@ -7,7 +7,7 @@
 
 /* --- lists with a wildcard -------------------------------------------------------------------- */
 
-/* False: there is nothing more to say of the list. */
+/* False: the items need no further checks. */
 static bool
 check_wildcard(const struct check *c, const char *name, const char *missing, const char *alone)
 {
@@ -152,7 +152,7 @@ static void check_account(const struct check *account)
                  kube_name_dns1123_label);
 }
 
-/* The member that its kind asks for. */
+/* The member that the subject's kind requires. */
 static void check_named(const struct check *subject, size_t kind)
 {
     const char *member = subject_members[kind];
@@ -214,9 +214,9 @@ static void check_rules(const struct check *rules, void *ctx)
     check_each(rules, "nonResourceRules", check_path_rule, NULL);
 }
 
-/* --- what the server itself depends on -------------------------------------------------------- */
+/* --- mandatory objects ------------------------------------------------------------------------ */
 
-/* The mandatory objects are as they are; of the exempt level, how many seats it has may change. */
+/* The mandatory objects cannot change, except for the seats of the exempt level. */
 static void check_mandatory(const struct check *root, const char *plural)
 {
     struct kvs_view name = kube_json_get_str(kube_json_get(root->object, "metadata"), "name");
@@ -401,7 +401,7 @@ static void check_limited(const struct check *limited)
     }
 }
 
-/* One of the two members goes with the type. */
+/* The type decides which of the two members is allowed. */
 static void check_level_type(const struct check *spec)
 {
     static const char *const types[] = {"Exempt", "Limited"};

@@ -1,6 +1,6 @@
-/* The flow schemas and priority levels that every cluster has, as Kubernetes 1.32 has them. Without
- * the mandatory ones no request would belong anywhere: their specification cannot be changed. The
- * others are where an administrator begins. Any thread. */
+/* The default flow schemas and priority levels of Kubernetes 1.32. The mandatory ones ensure that
+ * every request is classified, so their spec cannot be changed. The others are a starting point for
+ * administrators. Any thread. */
 #ifndef KUBE_FLOW_STANDARD_H
 #define KUBE_FLOW_STANDARD_H
 
@@ -15,13 +15,13 @@ struct kube_flow_standard {
     bool is_mandatory;
 };
 
-/* The `i`-th, levels before the schemas that refer to them; false behind the last. */
+/* The `i`-th object; levels come before the schemas that refer to them. False after the last. */
 bool kube_flow_standard_at(size_t i, struct kube_flow_standard *ret_standard);
 
-/* True if there is one of that name; `ret_i` is its place. */
+/* True if there is one of that name; `ret_i` is its index. */
 bool kube_flow_standard_find(const char *plural, struct kvs_view name, size_t *ret_i);
 
-/* Appends its specification in JSON, with all defaults. Out of memory marks the buffer. */
+/* Appends its spec in JSON, with all defaults. Out of memory marks the buffer. */
 void kube_flow_standard_spec(size_t i, struct buf *to);
 
 #endif

@@ -9,7 +9,7 @@
 #include "kube/object/schema/schema.h"
 #include "kube/schema_sizes.h"
 
-/* Sets of fields are bits, by their place in the table. */
+/* Sets of fields are bit masks, by index in the table. */
 struct walk {
     struct kube_edit edit;
     uint64_t found;
@@ -86,7 +86,7 @@ static void drop_volumes(struct walk *w, yyjson_mut_val *spec, const char *sourc
 
 /* --- the walk --------------------------------------------------------------------------------- */
 
-/* False if `object` itself has to go. */
+/* False if `object` itself must be removed. */
 static bool
 visit(struct walk *w, size_t message, yyjson_mut_val *object, const struct kube_path *path)
 {
@@ -127,7 +127,7 @@ static bool is_entered(const struct kube_field *f, const struct kube_path *path)
                            f->target == KUBE_MESSAGE_CORE_V1_PERSISTENTVOLUMESPEC));
 }
 
-/* False if `value` has to go. Decoding has limited the depth. */
+/* False if `value` must be removed. Decoding has limited the depth. */
 static bool walk(struct walk *w, /* NOLINT(misc-no-recursion) */
                  const struct kube_message *m,
                  yyjson_mut_val *value,

@@ -10,7 +10,7 @@ static bool is_lower_or_digit(char c)
     return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9');
 }
 
-/* Words of small letters and digits, joined by "/", ".", "_", "__" or dashes. */
+/* Words of lowercase letters and digits, joined by "/", ".", "_", "__" or dashes. */
 static bool is_path(const char *at, const char *end)
 {
     for (;;) {
@@ -63,7 +63,7 @@ bool image_is_latest(struct kvs_view image)
     const char *end;
     const char *colon;
 
-    /* Such digits are the id of an image, which is no name. */
+    /* 64 hex digits are an image ID, not a name. */
     if (image.len == 0 ||
         (image.len == ID_DIGITS && strspn(text, "0123456789abcdef") == ID_DIGITS)) {
         return false;

@@ -5,8 +5,8 @@
 #include "kube/object/json/tree.h"
 #include "kube/object/kinds/check.h"
 
-/* Returns `index`, which kube_tree_index_fini ends. Without memory it is empty, and the check's
- * errors are marked. */
+/* Returns `index`; free it with kube_tree_index_fini. If out of memory it is empty, and the check's
+ * errors are marked as failed. */
 static inline struct kube_tree_index *
 check_index_map(const struct check *c, struct kube_tree_index *index, yyjson_mut_val *map)
 {

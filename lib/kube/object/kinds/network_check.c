@@ -1,4 +1,4 @@
-/* What makes ingresses, their classes and network policies valid. */
+/* Validation of Ingresses, IngressClasses and NetworkPolicies. */
 #include <stdio.h>
 #include <string.h>
 
@@ -69,7 +69,7 @@ static void check_backend(const struct check *owner, const char *name)
 
 /* --- paths ------------------------------------------------------------------------------------ */
 
-/* What a proxy would make another path of. */
+/* Rejects paths that a proxy would normalize. */
 static void check_clean_path(const struct check *at, struct kvs_view path)
 {
     static const char *const parts[] = {"//", "/./", "/../", "%2f", "%2F"};
@@ -190,7 +190,7 @@ static void find_old_secret(const struct check *tls, void *ctx)
     *found = *found || (name.len > 0 && !kube_name_dns1123_subdomain(name, &messages));
 }
 
-/* What older servers accepted, an update may keep. */
+/* An update may keep what older servers accepted. */
 static void look_back(const struct check *spec, bool *ret_wildcard, bool *ret_secret)
 {
     struct kube_errors ignored;
@@ -410,7 +410,7 @@ static void check_direction(const struct check *item, void *ctx)
     }
 }
 
-/* Values of labels that the stored policy asks for may stay, though no label can have them. */
+/* Invalid label values are allowed if the stored policy already selects by such values. */
 static bool had_odd_values(const struct check *spec)
 {
     struct kube_errors ignored;

@@ -20,7 +20,7 @@
 #define WITH(trait) KUBE_RES_OTHER, trait
 
 /* What identifies the object, and the server's own record of the change. Later steps check these,
- * so they come from the request whatever else does. */
+ * so they come from the request in any case. */
 #define IDENTITY                                                                                   \
     "metadata.name metadata.namespace metadata.uid metadata.resourceVersion "                      \
     "metadata.managedFields"

@@ -10,14 +10,14 @@
 #include "kube/object/json/json.h"
 #include "kube/object/rest/route.h"
 
-/* Lists are separated by blanks; fields are paths such as "spec.replicas". */
+/* Lists are separated by spaces; fields are paths such as "spec.replicas". */
 struct kube_operation_rule {
     enum kube_resource_id id; /* the only resource that it applies to; KUBE_RES_OTHER: any */
     unsigned traits;          /* enum kube_trait: those that the resource must have */
     enum kube_subresource sub;
     unsigned verbs;      /* enum kube_verb */
-    const char *changes; /* fields taken from the request; "*": all; NULL: the body is no object of
-                            the resource, or there is none */
+    const char *changes; /* fields taken from the request; "*": all; NULL: the body is not an object
+                            of the resource, or there is none */
     const char *except;  /* fields among those that stay as they are; NULL: none */
     bool creates;        /* a missing object is created, which also needs the verb create; of
                             patches, only an apply does that */

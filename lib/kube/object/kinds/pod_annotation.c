@@ -1,5 +1,5 @@
-/* Annotations of pods that mean something to Kubernetes: older names of fields, which have to say
- * the same as these, and marks of its own. */
+/* Pod annotations that Kubernetes interprets: older forms of fields, which must match those fields,
+ * and Kubernetes' own markers. */
 #include <string.h>
 
 #include "base/view.h"
@@ -23,7 +23,7 @@ static struct kvs_view behind(struct kvs_view text, const char *prefix)
     return view_make((const char *)text.data + len, text.len - len);
 }
 
-/* --- by themselves ---------------------------------------------------------------------------- */
+/* --- values ----------------------------------------------------------------------------------- */
 
 /* A whole number of 32 bits, written as Go writes it. */
 static bool is_deletion_cost(struct kvs_view text)
@@ -68,7 +68,7 @@ static void note_container(const struct check *container, void *names)
     }
 }
 
-/* `names` is filled when it is needed first. */
+/* `names` is filled on first use. */
 static bool has_container(const struct check *spec, struct kube_keymap *names, struct kvs_view name)
 {
     if (names->count == 0) {
@@ -142,7 +142,7 @@ void pod_check_annotations(const struct check *spec,
 
 /* --- against fields --------------------------------------------------------------------------- */
 
-/* How an annotation names a type of profile; the file follows the last one. */
+/* The annotation value for a type of profile; "localhost/" is followed by the file name. */
 static const char *annotated_type(struct kvs_view type, bool seccomp, struct kvs_view value)
 {
     if (view_equal_str(type, "Unconfined")) {
@@ -179,7 +179,7 @@ static void check_match(const struct check *profile, struct kvs_view value, bool
 
 struct match {
     yyjson_mut_val *annotations;
-    struct kube_tree_index *index; /* of those */
+    struct kube_tree_index *index; /* of `annotations` */
     yyjson_mut_val *of_pod;        /* the pod's AppArmor profile */
     const char *prefix;
     const char *field;

@@ -1,4 +1,4 @@
-/* What the downward API can tell a container about its pod: fields, and amounts of containers. */
+/* Validation of the downward API: references to pod fields and container resources. */
 #include <ctype.h>
 
 #include "base/view.h"
@@ -17,7 +17,7 @@ static const char *const in_environment[] = {"metadata.name",
                                              "status.podIP",
                                              "status.podIPs"};
 static const char *const with_keys[] = {"metadata.annotations", "metadata.labels"};
-/* Fields that there are, though neither may have them. */
+/* Fields that exist, but are allowed neither in volumes nor in the environment. */
 static const char *const other_fields[] = {"spec.restartPolicy", "spec.schedulerName",
                                            "status.phase"};
 static const char *const amounts[] = {
@@ -36,7 +36,7 @@ static bool is_among(struct kvs_view text, const char *const *texts, size_t n)
 
 /* --- fields ----------------------------------------------------------------------------------- */
 
-/* Annotations are compared without case here, labels with it. */
+/* Annotation keys are checked in lowercase, label keys as written. */
 static void check_subscript(const struct check *ref, struct kvs_view path, struct kvs_view key)
 {
     struct kube_name_messages messages;
@@ -102,7 +102,7 @@ void pod_check_field_ref(const struct check *ref, bool in_volume)
     }
 }
 
-/* --- amounts ---------------------------------------------------------------------------------- */
+/* --- resources -------------------------------------------------------------------------------- */
 
 #define UNITS "1, 1k, 1M, 1G, 1T, 1P, 1E, 1Ki, 1Mi, 1Gi, 1Ti, 1Pi, 1Ei"
 

@@ -1,6 +1,6 @@
-/* What the checks of a pod's specification share. Each file is about one part of it; the rules, the
- * paths and the texts are those of Kubernetes 1.32's ValidatePodSpec, its slips included: a few
- * errors name the list where one expects the item.
+/* Shared by the validation of a pod's spec. Each file covers one part of it. Rules, paths and
+ * messages are those of Kubernetes 1.32's ValidatePodSpec, including its quirks: a few errors name
+ * the list instead of the item.
  *
  * Fields of features that are off are checked where they have not been dropped (gated.h). */
 #ifndef KUBE_STRATEGY_POD_INT_H
@@ -8,7 +8,7 @@
 
 #include "kube/object/kinds/check.h"
 
-/* One specification under test. Maps are by name and borrow their keys. */
+/* The spec being validated. Maps are by name and borrow their keys. */
 struct pod_rules {
     const struct check *spec;
     bool is_pod;                /* a pod's own, not a template's */
@@ -19,14 +19,13 @@ struct pod_rules {
     struct kube_keymap init_containers;
 };
 
-/* All of a specification; one that a change leaves as it was is not judged again. `pod` is NULL for
- * that of a template. */
+/* Validates a whole spec, unless an update leaves it unchanged. `pod` is NULL for a template. */
 void pod_check_spec(const struct check *spec, yyjson_mut_val *pod);
 
-/* A text member; never NULL. */
+/* A string member; never NULL. */
 struct kvs_view pod_text(yyjson_mut_val *object, const char *name);
 
-/* An error about a member whose text is made here, cut after 4 kB. */
+/* An error about a member, with a formatted message that is cut at 4 kB. */
 void pod_say(const struct check *c,
              const char *name,
              struct kube_bad_value value,
@@ -42,12 +41,13 @@ void pod_say_json(const struct check *c, const char *name, yyjson_mut_val *value
 void pod_check_secret_ref(const struct check *source, const char *name);
 /* A member that is required, and valid by `grammar` if it is there. */
 void pod_required_name(const struct check *c, const char *name, kube_name_fn grammar);
-/* A text among `supported`; anything else that is set is wrong, "" included. */
+/* A string among `supported`; any other value that is set is invalid, including "". */
 void pod_one_of(const struct check *c, const char *name, const char *const *supported, size_t n);
 
 /* ---- paths: pod_path.c ---- */
 
-/* `..` as an element; at the start of a relative path that a volume is to have; in general. */
+/* Checks for `..` elements. A local path must also be relative, and a volume path must also not
+ * start with `..`. */
 void pod_check_no_backsteps(const struct check *c, const char *name, struct kvs_view path);
 void pod_check_local_path(const struct check *c, const char *name, struct kvs_view path);
 void pod_check_volume_path(const struct check *c, const char *name);
@@ -70,21 +70,21 @@ void pod_check_downward_file(const struct check *file, const struct kube_path *s
 void pod_check_volumes(struct pod_rules *rules);
 void pod_check_projected(const struct check *projected);
 
-/* ---- containers: strategy_container*.c ---- */
+/* ---- containers: container*.c ---- */
 
 void pod_check_containers(struct pod_rules *rules);
 void pod_check_env(const struct check *container);
 void pod_check_mounts(const struct check *container, const struct pod_rules *rules);
 void pod_check_running(const struct check *container, const struct pod_rules *rules);
-/* The name of something that containers may ask for. */
+/* The name of a resource that containers may request. */
 void pod_check_resource_name(struct kube_errors *errors,
                              const struct kube_path *path,
                              struct kvs_view name);
 /* Limits, requests and claims. */
 void pod_check_resources(const struct check *resources, const struct pod_rules *rules);
-/* A list of amounts; errors name it as one of limits. */
+/* A map of quantities; errors name it "limits". */
 void pod_check_overhead(const struct check *overhead);
-/* Pods only: a template may have an image of blanks that something else replaces. */
+/* Pods only: a template may have a blank image that is replaced later. */
 void pod_check_image_blanks(const struct check *container, void *ctx);
 /* Calls `fn` for each container: first init containers, the ephemeral ones last. */
 void pod_each_container(const struct check *spec, check_item_fn *fn, void *ctx);
@@ -104,7 +104,7 @@ strategy_edit_fn pod_prepare_affinity, pod_prepare_app_armor;
 
 /* ---- annotations: pod_annotation.c ---- */
 
-/* Those that mean something; `annotations` is how errors name them. */
+/* Those that Kubernetes interprets; `annotations` is their path in errors. */
 void pod_check_annotations(const struct check *spec,
                            yyjson_mut_val *metadata,
                            const struct kube_path *annotations);

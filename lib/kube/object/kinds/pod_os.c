@@ -1,4 +1,4 @@
-/* Pods for Windows: their own options, and what means nothing there or on Linux. */
+/* Validation of Windows options, and of fields that are forbidden on Windows or on Linux. */
 #include <ctype.h>
 #include <string.h>
 
@@ -153,7 +153,7 @@ void pod_check_windows_options(const struct check *context)
     check_user_name(&options);
 }
 
-/* --- processes of the node -------------------------------------------------------------------- */
+/* --- host processes --------------------------------------------------------------------------- */
 
 struct host_processes {
     yyjson_mut_val *of_pod;
@@ -206,7 +206,7 @@ void pod_check_host_process(const struct check *spec)
     }
 }
 
-/* --- members of the other system -------------------------------------------------------------- */
+/* --- fields of the other operating system ----------------------------------------------------- */
 
 static void forbid(const struct check *at, const char *const *names, size_t n, const char *why)
 {
@@ -219,7 +219,7 @@ static void forbid(const struct check *at, const char *const *names, size_t n, c
     }
 }
 
-/* `why` says for which system. False is a value of its own in containers. */
+/* In a container's security context, false also counts as set. */
 static void forbid_in_container(const struct check *container, void *ctx)
 {
     static const char *const linux_only[] = {"appArmorProfile",

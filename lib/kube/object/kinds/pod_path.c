@@ -1,11 +1,11 @@
-/* Texts, paths and small errors that the checks of pods are made of. */
+/* String, path and error helpers for the validation of pods. */
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "kube/object/kinds/pod_int.h"
 
-/* --- texts and errors ------------------------------------------------------------------------- */
+/* --- strings and errors ----------------------------------------------------------------------- */
 
 struct kvs_view pod_text(yyjson_mut_val *object, const char *name)
 {

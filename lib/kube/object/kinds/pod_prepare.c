@@ -80,7 +80,7 @@ struct armor {
     struct kube_tree_index annotations;
     yyjson_mut_val *added; /* annotations, until the index is no longer used */
     struct buf key;
-    size_t room; /* bytes that may still be added; more than that makes the pod invalid anyway */
+    size_t room; /* bytes that may still be added; more makes the pod invalid anyway */
 };
 
 static void armor_annotate(struct armor *a, yyjson_mut_val *profile)
@@ -109,7 +109,7 @@ static void armor_annotate(struct armor *a, yyjson_mut_val *profile)
     buf_fini(&value);
 }
 
-/* NULL if no valid field says the same. */
+/* NULL if the annotation has no valid equivalent as a field. */
 static yyjson_mut_val *armor_profile(struct kube_edit *e, struct kvs_view annotation)
 {
     enum { PREFIX = sizeof LOCALHOST - 1, LONGEST = 4095 };

@@ -1,4 +1,4 @@
-/* Projected volumes: several sources in one directory, so that no two may have one path. */
+/* Projected volumes: several sources in one directory, so their paths must differ. */
 #include "kube/object/kinds/pod_int.h"
 #include "kube/object/select/label_selector.h"
 
@@ -6,7 +6,7 @@
 struct projection {
     const struct check *projected;
     const struct check *source;
-    const struct check *files; /* knows what it has seen */
+    const struct check *files; /* remembers the paths seen */
     struct kvs_view name;      /* what errors about a path show; empty: the path */
 };
 
@@ -84,7 +84,7 @@ static void check_bundle(const struct check *bundle, const struct projection *p)
     check_path_once(p, pod_text(bundle->object, "path"));
 }
 
-/* Each kind of source that one entry may have; all but one of them are too many. */
+/* An entry may have only one kind of source. */
 static void check_projection(const struct check *entry, void *ctx)
 {
     static const char *const types[] = {"secret", "configMap", "downwardAPI", "serviceAccountToken",

@@ -1,4 +1,4 @@
-/* What a pod and its containers may do on their node: users, profiles, capabilities. */
+/* Validation of security contexts: users, profiles, capabilities. */
 #include <ctype.h>
 #include <string.h>
 
@@ -83,7 +83,7 @@ static void check_app_armor(const struct check *context)
     }
 }
 
-/* --- the pod's -------------------------------------------------------------------------------- */
+/* --- pods ------------------------------------------------------------------------------------- */
 
 static void check_group(const struct check *context, size_t i, yyjson_mut_val *group)
 {
@@ -97,7 +97,7 @@ static void check_group(const struct check *context, size_t i, yyjson_mut_val *g
     }
 }
 
-/* Words of small letters and digits, `-` and `_` inside them, with a point or slash between. */
+/* Words of lowercase letters and digits, with `-` and `_` inside, separated by dots or slashes. */
 static bool is_sysctl(struct kvs_view name)
 {
     enum { LONGEST = 253 };
@@ -128,7 +128,7 @@ static bool is_of_ipc(struct kvs_view name)
            view_starts_with(name, "fs.mqueue.") || view_equal_str(name, "kernel.sem");
 }
 
-/* A pod in the node's own namespace would change the node. */
+/* In a namespace shared with the host, a sysctl would change the node. */
 static void check_sysctl(const struct check *sysctl, void *ctx)
 {
     const struct check *spec = ctx;
@@ -194,9 +194,9 @@ void pod_check_security(const struct check *spec)
     pod_one_of(&context, "seLinuxChangePolicy", labels, ARRAY_LEN(labels));
 }
 
-/* --- a container's ---------------------------------------------------------------------------- */
+/* --- containers ------------------------------------------------------------------------------- */
 
-/* No escalation means no way to gain privileges, so nothing may give them. */
+/* With allowPrivilegeEscalation false, nothing else may grant privileges. */
 static void check_escalation(const struct check *context)
 {
     yyjson_mut_val *allowed = kube_json_get(context->object, "allowPrivilegeEscalation");

@@ -1,4 +1,4 @@
-/* Sources of volumes that only pods have: files from objects, directories and claims of their own,
+/* Volume sources that only pods have: files from objects, empty directories, ephemeral claims,
  * images. */
 #include <string.h>
 
@@ -35,7 +35,7 @@ void source_projected(const struct check *source, const struct source_owner *own
     pod_check_projected(source);
 }
 
-/* ---- the node's own -------------------------------------------------------------------------- */
+/* ---- on the node ----------------------------------------------------------------------------- */
 
 void source_empty_dir(const struct check *source, const struct source_owner *owner)
 {
@@ -63,7 +63,7 @@ void source_image(const struct check *source, const struct source_owner *owner)
     check_required_one_of(source, "pullPolicy", pulls, ARRAY_LEN(pulls));
 }
 
-/* ---- a claim of its own ---------------------------------------------------------------------- */
+/* ---- ephemeral claims ------------------------------------------------------------------------ */
 
 /* Of the metadata of a template only labels and annotations are used. */
 static void check_claim_metadata(const struct check *metadata)

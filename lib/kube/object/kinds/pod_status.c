@@ -1,4 +1,4 @@
-/* Which status of a pod is valid: addresses, conditions, and containers that stay terminated. */
+/* Validation of a pod's status: addresses, conditions, and containers that must stay terminated. */
 #include "kube/object/json/tree.h"
 #include "kube/object/kinds/pod_int.h"
 #include "kube/object/kinds/status.h"

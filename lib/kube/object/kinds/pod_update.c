@@ -1,5 +1,6 @@
-/* What of a pod may change: images, the time it has, new tolerations; more as long as nobody
- * schedules it; and ephemeral containers, which come through a subresource of their own. */
+/* Validation of pod updates. Images and the deadline may change, and tolerations may be added; more
+ * may change while the pod has scheduling gates. Ephemeral containers are added through their
+ * subresource. */
 #include <stdio.h>
 #include <string.h>
 
@@ -23,7 +24,7 @@ static void check_deadline(const struct check *spec, yyjson_mut_val *old)
     }
 }
 
-/* All but how long it is tolerated has to stay. */
+/* Existing tolerations must stay, except for their tolerationSeconds. */
 static void check_tolerations_kept(const struct check *spec, yyjson_mut_val *old)
 {
     yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(kube_json_get(old, "tolerations"));
@@ -55,7 +56,7 @@ static void check_gate_known(const struct check *gate, void *ctx)
     }
 }
 
-/* Gates may go, none may come. */
+/* Scheduling gates may be removed, but not added. */
 static void check_gates_went(const struct check *spec, yyjson_mut_val *old)
 {
     struct check before = *spec;
@@ -77,7 +78,7 @@ static bool check_same_number(const struct check *spec, yyjson_mut_val *old, con
     return false;
 }
 
-/* Images are as they were, so that only what may not change is left to compare. */
+/* Restores the old images, so that only immutable fields are left to compare. */
 static void edit_images(struct kube_edit *e, yyjson_mut_val *list, yyjson_mut_val *old)
 {
     yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(list);
@@ -89,7 +90,7 @@ static void edit_images(struct kube_edit *e, yyjson_mut_val *list, yyjson_mut_va
     }
 }
 
-/* --- pods that wait at a gate ----------------------------------------------------------------- */
+/* --- pods with scheduling gates --------------------------------------------------------------- */
 
 static bool is_gated(yyjson_mut_val *old)
 {
@@ -126,7 +127,7 @@ static void check_selector_grew(const struct check *spec, yyjson_mut_val *old)
     }
 }
 
-/* The rules that were there are the first of those that are. */
+/* True if the old requirements are a prefix of the new ones. */
 static bool list_only_grew(const struct check *c, yyjson_mut_val *list, yyjson_mut_val *old)
 {
     yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(list);
@@ -200,7 +201,7 @@ static void check_affinity_grew(const struct check *spec, yyjson_mut_val *old)
     check_terms_grew(&at[2], kube_json_get(before, required));
 }
 
-/* What may grow as it was. */
+/* Restores the old values of the fields that may grow. */
 static void munge_gated(struct kube_edit *e, yyjson_mut_val *munged, yyjson_mut_val *old)
 {
     yyjson_mut_val *before = kube_json_get(old, "affinity");
@@ -219,7 +220,7 @@ static void munge_gated(struct kube_edit *e, yyjson_mut_val *munged, yyjson_mut_
 
 /* --- everything else -------------------------------------------------------------------------- */
 
-/* The specification with everything that may change as it was. */
+/* A copy of the spec with all mutable fields reset to their old values. */
 static yyjson_mut_val *munge(struct kube_edit *e, yyjson_mut_val *spec, yyjson_mut_val *old)
 {
     static const char grace[] = "terminationGracePeriodSeconds";
@@ -255,7 +256,7 @@ static void print_side(struct buf *out, char sign, yyjson_mut_val *key, yyjson_m
     buf_append_str(out, ",\n");
 }
 
-/* Members of `from` that `to` has otherwise; with `only_absent`, those that it does not have. */
+/* Prints the members of `from` that differ in `to`; with `only_absent`, those missing from it. */
 static void print_differences(const struct check *c,
                               yyjson_mut_val *from,
                               yyjson_mut_val *to,
@@ -278,8 +279,8 @@ static void print_differences(const struct check *c,
     }
 }
 
-/* Kubernetes shows a difference of Go structs here, whose layout its library does not promise; this
- * shows the members in JSON. */
+/* Kubernetes shows a diff of Go structs here, whose layout its library does not promise; this shows
+ * the members in JSON. */
 static void say_not_updatable(const struct check *c, yyjson_mut_val *munged, yyjson_mut_val *old)
 {
     struct buf text;

@@ -4,7 +4,7 @@
 #include "kube/object/kinds/pod_int.h"
 #include "kube/object/kinds/source.h"
 
-/* The claim that is made for an ephemeral volume is called after pod and volume. */
+/* The claim that is created for an ephemeral volume is named POD-VOLUME. */
 static bool claim_name(struct kube_errors *errors,
                        struct kvs_view pod,
                        struct kvs_view volume,
@@ -58,7 +58,7 @@ static void check_initiator(const struct check *volume)
 
 /* ---- the list -------------------------------------------------------------------------------- */
 
-/* A claim that an ephemeral volume of this pod makes is no claim to refer to. */
+/* A volume must not refer to the claim of one of this pod's ephemeral volumes. */
 static void check_own_claim(const struct check *volume, const struct pod_rules *rules)
 {
     yyjson_mut_val *source = kube_json_get(volume->object, "persistentVolumeClaim");

@@ -4,7 +4,7 @@
 
 static const char no_selector[] = "a null labelSelector results in matching no pod";
 
-/* --- where it runs ---------------------------------------------------------------------------- */
+/* --- scheduling ------------------------------------------------------------------------------- */
 
 static void warn_node_selector(struct pod_warnings *w)
 {
@@ -196,7 +196,7 @@ void pod_warn_template(struct buf *out, const struct kube_path *path, yyjson_mut
     struct kube_path metadata = kube_path_child(path, "metadata");
     struct kube_path annotated = kube_path_child(&metadata, "annotations");
     struct kube_path spec_path = kube_path_child(path, "spec");
-    struct kube_errors errors; /* there are none: it notes a lack of memory */
+    struct kube_errors errors; /* only records running out of memory */
     struct check spec = {
         .errors = &errors, .path = &spec_path, .object = kube_json_get(template, "spec")};
     struct pod_warnings w = {.out = out,

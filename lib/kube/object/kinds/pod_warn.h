@@ -10,12 +10,12 @@ struct pod_warnings {
     struct buf *out;
     const struct check *spec;
     yyjson_mut_val *annotations;
-    struct kube_tree_index index;      /* of those */
+    struct kube_tree_index index;      /* of `annotations` */
     const struct kube_path *annotated; /* how warnings name the annotations */
     bool is_pod;
 };
 
-/* `template` has metadata and a specification; `path` is NULL for a pod itself. */
+/* `template` has metadata and a spec; `path` is NULL for a pod itself. */
 void pod_warn_template(struct buf *out, const struct kube_path *path, yyjson_mut_val *template);
 
 /* container_warn.c */

@@ -1,4 +1,4 @@
-/* What makes limits and quotas valid. */
+/* Validation of LimitRanges and ResourceQuotas. */
 #include <stdio.h>
 #include <string.h>
 
@@ -43,7 +43,7 @@ static bool has_domain(struct kvs_view name)
     return name.len > 0 && memchr(name.data, '/', name.len) != NULL;
 }
 
-/* A name that has a domain, or is known to all. */
+/* A name with a domain, or a standard one. */
 static bool
 check_resource_name(const struct check *map, const struct kube_path *path, struct kvs_view name)
 {
@@ -72,8 +72,7 @@ static void check_quota_name(const struct check *map, struct kvs_view name)
     }
 }
 
-/* A resource of Kubernetes itself, or one of others that a quota can name by "requests." before
- * it. */
+/* A native resource, or an extended one that is still valid with the quota prefix "requests.". */
 static bool is_for_containers(struct kvs_view name)
 {
     static const char own[] = "kubernetes.io/";
@@ -107,14 +106,14 @@ void check_container_resource(const struct check *map, struct kvs_view name)
 
 /* --- limits ----------------------------------------------------------------------------------- */
 
-/* Two maps of amounts of a limit, and what is said if one amount of the first is greater. */
+/* Two maps of a limit, and the error if a quantity in the first is greater. */
 struct limit_order {
     const char *low;
     const char *low_name;
     const char *high;
     const char *high_name;
-    const char *at;    /* where it is told ... */
-    const char *shown; /* ... and with whose value */
+    const char *at;    /* the field of the error */
+    const char *shown; /* the map whose value it shows */
 };
 
 /* The value is shown as text: Go shows the inside of its Quantity. */
@@ -150,7 +149,7 @@ static void check_order(const struct check *limit, const struct limit_order *o)
 static const char *const limit_maps[] = {"max", "min", "default", "defaultRequest",
                                          "maxLimitRequestRatio"};
 
-/* A claim is limited in storage; containers and pods in what containers have. */
+/* Limits of containers and pods may name only container resources. */
 static void check_limit_names(const struct check *limit)
 {
     bool of_containers = kube_json_is(limit->object, "type", "Pod") ||
@@ -203,8 +202,7 @@ static double amount(yyjson_mut_val *value)
     return text.len > 0 && kube_quantity_parse(text, &q, NULL) == 0 ? kube_quantity_float(&q) : 0;
 }
 
-/* How much more than it requests a container may use: at least once that, and no more than the
- * limits allow. */
+/* The ratio of limit to request must be at least 1 and at most max/min. */
 static void check_ratios(const struct check *limit)
 {
     struct kube_tree_index mins;
@@ -292,11 +290,11 @@ void limit_range_validate(const struct kube_change *change,
 
 #define SCOPE_TYPE "core.ResourceQuotaScope"
 
-/* What a quota may be for, and which resources it then counts. */
+/* The scopes of a quota, and which resources each counts. */
 static const struct {
     const char *name;
     bool counts_compute; /* cpu and memory, not only pods */
-    bool has_values;     /* in a selector: it is one of several, not there or not */
+    bool has_values;     /* a selector may compare values, not only test for existence */
 } scopes[] = {
     {"Terminating", true, false},  {"NotTerminating", true, false},
     {"BestEffort", false, false},  {"NotBestEffort", true, false},
@@ -322,7 +320,7 @@ static bool scope_counts(size_t scope, struct kvs_view resource)
            (scopes[scope].counts_compute && check_is_among(resource, compute, ARRAY_LEN(compute)));
 }
 
-/* How many resources of the quota the scope does not know. */
+/* How many of the quota's resources the scope does not support. */
 static size_t scope_misses(const struct check *spec, size_t scope)
 {
     yyjson_mut_obj_iter it = yyjson_mut_obj_iter_with(kube_json_get(spec->object, "hard"));
@@ -405,7 +403,7 @@ static void check_scope_operator(const struct check *at, size_t scope)
     }
 }
 
-/* Errors of all expressions stand at the list. */
+/* Errors of all expressions are reported at the list. */
 static void check_scope_selector(const struct check *spec)
 {
     struct kube_path path;

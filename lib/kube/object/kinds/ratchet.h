@@ -7,8 +7,8 @@
 #include "kube/object/kinds/strategy.h"
 #include "kube/object/meta/meta_validate.h"
 
-/* Removes from the errors of an update those that `old` has, too, in the same words. For built-in
- * kinds. Lack of memory marks `errors`. */
+/* Removes from the errors of an update those that `old` also has, with the same message. For
+ * built-in kinds. Sets `errors->failed` if out of memory. */
 void kube_ratchet(const struct kube_change *change,
                   const struct kube_meta_rules *meta,
                   yyjson_mut_val *old,

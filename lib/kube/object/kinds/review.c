@@ -149,7 +149,7 @@ static void append_escaped(struct buf *out, struct kvs_view text)
     }
 }
 
-/* False if field selectors cannot say it. */
+/* False if a field selector cannot express it. */
 static bool append_field(struct buf *out, yyjson_mut_val *requirement)
 {
     yyjson_mut_val *values = kube_json_get(requirement, "values");

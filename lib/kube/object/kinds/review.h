@@ -1,4 +1,4 @@
-/* Reviews of access, which are answered and not stored. Any thread. */
+/* Access reviews, which are answered and not stored. Any thread. */
 #ifndef KUBE_KINDS_REVIEW_H
 #define KUBE_KINDS_REVIEW_H
 
@@ -6,7 +6,8 @@
 
 enum kube_review_kind { KUBE_REVIEW_SELF, KUBE_REVIEW_OTHER, KUBE_REVIEW_LOCAL };
 
-/* Appends to `errors`. The metadata is without what the server removes from every new object. */
+/* Appends to `errors`. The metadata must already lack what the server removes from every new
+ * object. */
 void kube_review_validate(const struct kube_change *change,
                           enum kube_review_kind kind,
                           yyjson_mut_val *review,
@@ -14,7 +15,7 @@ void kube_review_validate(const struct kube_change *change,
 
 /* Reads the selectors of valid resourceAttributes. Appends the field selector as text to `fields`,
  * and what was not understood to `ignored`, after a "; " if that has text. Selectors only narrow a
- * question, so leaving out a part allows no more. Failures are those of the buffers. */
+ * request, so ignoring a part never allows more. Out of memory marks the buffers. */
 void kube_review_selectors(yyjson_mut_val *attributes, struct buf *fields, struct buf *ignored);
 
 #endif

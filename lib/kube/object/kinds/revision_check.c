@@ -1,4 +1,4 @@
-/* What makes controller revisions valid. */
+/* Validation of ControllerRevisions. */
 #include "kube/object/kinds/pod_int.h"
 
 void revision_validate(const struct kube_change *change,

@@ -1,4 +1,4 @@
-/* What makes classes of container runtimes valid. */
+/* Validation of RuntimeClasses. */
 #include <string.h>
 
 #include "kube/object/kinds/pod_int.h"
@@ -6,7 +6,7 @@
 #include "kube/object/meta/meta_validate.h"
 #include "kube/object/text/quote.h"
 
-/* A pod's own use is judged as a container's limits are, and told so. */
+/* The overhead is validated like a container's limits, and errors name it so. */
 static void check_overhead(const struct check *root)
 {
     struct kube_path path = kube_path_root("overhead");
@@ -19,7 +19,7 @@ static void check_overhead(const struct check *root)
     pod_check_overhead(&overhead);
 }
 
-/* All but how long it is tolerated. */
+/* Omits tolerationSeconds unless `whole`. */
 static void print_toleration(struct buf *out, yyjson_mut_val *toleration, bool whole)
 {
     static const char *const members[][2] = {{"core.Toleration{Key:", "key"},

@@ -1,5 +1,5 @@
-/* Where the bytes of a volume are: one of some thirty sources, each a member of a pod's volume or
- * of a persistent volume. Most can be either, and obey the same rules but for a few words. */
+/* Volume sources: about thirty, each a member of a pod's volume or of a persistent volume. Most can
+ * be either, with nearly the same rules. */
 #ifndef KUBE_STRATEGY_SOURCE_H
 #define KUBE_STRATEGY_SOURCE_H
 
@@ -12,10 +12,10 @@ struct source_owner {
     struct kvs_view volume;      /* ... of this name */
 };
 
-/* Judges the one source that `volume` has to have. */
+/* Checks that `volume` has exactly one source, and validates it. */
 void check_sources(const struct check *volume, const struct source_owner *owner);
 
-/* What source_check.c's table refers to: rules beyond the members that have to be there. */
+/* For the table in source_check.c: checks beyond the required members. */
 typedef void source_fn(const struct check *source, const struct source_owner *owner);
 
 /* source_disk.c */

@@ -1,5 +1,5 @@
-/* The sources of volumes, of pods and of persistent volumes: which there are, what has to be there,
- * and who knows the rest. */
+/* The table of volume sources, for pods and persistent volumes: their required members and further
+ * checks. */
 #include "kube/object/kinds/source.h"
 
 #include <string.h>
@@ -9,7 +9,7 @@
 #include "kube/object/kinds/texts.h"
 #include "kube/object/kinds/volume.h"
 
-/* --- the node's own --------------------------------------------------------------------------- */
+/* --- on the node ------------------------------------------------------------------------------ */
 
 static void check_host_path(const struct check *source, const struct source_owner *owner)
 {
@@ -31,9 +31,9 @@ static void check_local(const struct check *source, const struct source_owner *o
     pod_check_no_backsteps(source, "path", pod_text(source->object, "path"));
 }
 
-/* --- of plug-ins ------------------------------------------------------------------------------ */
+/* --- plugins ---------------------------------------------------------------------------------- */
 
-/* Options in Kubernetes' own namespaces are the kubelet's. */
+/* Options in Kubernetes' namespaces are reserved for the kubelet. */
 static bool is_reserved(struct kvs_view key)
 {
     static const char *const own[] = {"kubernetes.io", "k8s.io"};
@@ -91,7 +91,7 @@ static void check_csi_secrets(const struct check *source)
     }
 }
 
-/* A pod's secret is in its own namespace; errors name it as the driver's name. */
+/* The secret is in the pod's namespace; errors are reported at the source's "name". */
 static void check_csi_pod_secret(const struct check *source)
 {
     static const char member[] = "nodePublishSecretRef";
@@ -116,11 +116,11 @@ static void check_csi(const struct check *source, const struct source_owner *own
 
 /* --- the table -------------------------------------------------------------------------------- */
 
-/* In the order in which those of a pod are looked at. Where errors name a source otherwise than its
- * member, `shown` and `shown_twice` say how. */
+/* In the order in which a pod's sources are checked. `shown` and `shown_twice` are the names in
+ * errors, where they differ from the member's. */
 static const struct source {
     const char *type;
-    const char *required[3]; /* texts and lists */
+    const char *required[3]; /* strings and lists */
     source_fn *check;
     const char *shown;
     const char *shown_twice;
@@ -155,10 +155,10 @@ static const struct source {
     {"csi", {NULL}, check_csi, NULL, NULL},
     {"ephemeral", {NULL}, source_ephemeral, NULL, NULL},
     {"image", {NULL}, source_image, NULL, NULL},
-    {"local", {"path"}, check_local, NULL, NULL}, /* never a pod's */
+    {"local", {"path"}, check_local, NULL, NULL}, /* not in pods */
 };
 
-/* Those of persistent volumes, in the order in which they are looked at. */
+/* The sources of persistent volumes, in the order in which they are checked. */
 static const char *const of_volumes[] = {
     "hostPath",
     "gcePersistentDisk",
@@ -206,7 +206,7 @@ static const struct source *source_at(const struct source_owner *owner, size_t i
     return s;
 }
 
-/* A text or a list. */
+/* A required string or list. */
 static void check_there(const struct check *source, const char *name)
 {
     yyjson_mut_val *value = kube_json_get(source->object, name);

@@ -1,4 +1,4 @@
-/* Volumes on other machines: file servers, block devices, disks of clouds. */
+/* Remote volume sources: file servers, block devices, cloud disks. */
 #include <ctype.h>
 #include <string.h>
 
@@ -7,7 +7,7 @@
 #include "kube/object/kinds/source.h"
 #include "kube/object/kinds/texts.h"
 
-/* A secret by name; what is in no namespace itself also says in which the secret is. */
+/* A reference to a secret; that of a persistent volume also needs a namespace. */
 static void check_secret_ref(const struct check *source, const struct source_owner *owner)
 {
     struct kube_path path;
@@ -44,7 +44,8 @@ static bool is_all(struct kvs_view text, size_t from, int (*is)(int))
     return true;
 }
 
-/* iqn.2026-01.com.example:storage: a month, the owner's domain, a name without these signs. */
+/* iqn.2026-01.com.example:storage: a month, the owner's domain, a name without the characters
+ * listed below. */
 static bool is_iqn(struct kvs_view text)
 {
     enum { DATE = 4, DOMAIN = 12 };
@@ -225,7 +226,7 @@ void source_quobyte(const struct check *source, const struct source_owner *owner
     (void)check_required(source, "volume");
 }
 
-/* ---- of clouds ------------------------------------------------------------------------------- */
+/* ---- cloud disks ----------------------------------------------------------------------------- */
 
 /* 0 stands for none. */
 void source_partition(const struct check *source, const struct source_owner *owner)

@@ -1,4 +1,4 @@
-/* Which status is valid, by kind. Pods, jobs, nodes and quotas are in files of their own. */
+/* Validation of the status, by kind. Pods, jobs, nodes and quotas have their own files. */
 #include <string.h>
 
 #include "kube/object/kinds/pod_int.h"
@@ -201,7 +201,7 @@ static void check_service(const struct check *status, yyjson_mut_val *service)
 
 /* --- storage ---------------------------------------------------------------------------------- */
 
-/* False if `name` is no resource of a claim; errors name the map. */
+/* False if `name` is not a resource of a claim; errors name the map. */
 static bool
 check_claim_resource(struct kube_errors *errors, const struct kube_path *map, struct kvs_view name)
 {

@@ -12,7 +12,7 @@ struct kvs_view check_text_of(yyjson_mut_val *value)
     return text.data == NULL ? view_str("") : text;
 }
 
-/* --- one of a few ----------------------------------------------------------------------------- */
+/* --- choices ---------------------------------------------------------------------------------- */
 
 bool check_is_among(struct kvs_view text, const char *const *supported, size_t n)
 {
@@ -181,7 +181,7 @@ void check_say_list(const struct check *c, const char *name, const char *type, c
     check_say_text(c, name, &text, why);
 }
 
-/* --- names of several kinds ------------------------------------------------------------------- */
+/* --- special names ---------------------------------------------------------------------------- */
 
 static struct kvs_view lower_case(const struct check *c, struct kvs_view text)
 {

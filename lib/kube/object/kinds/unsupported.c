@@ -16,7 +16,7 @@ struct unsupported {
     enum kube_message_id message;
     const char *field;
     const char *warning;
-    const char *usual; /* JSON of the value that describes what is done anyway; may be NULL */
+    const char *usual; /* JSON of the value that matches Keelson's behavior; may be NULL */
 };
 
 /* test/ledger reads this table, and prints docs/cluster/unsupported.md from it. */

@@ -1,5 +1,5 @@
-/* Fields that the API has, and Keelson's own programs do not act on. They are stored all the same,
- * since Kubernetes' kubelets and controllers may use this API server, too. Any thread. */
+/* API fields that Keelson's own programs ignore. They are still stored, since Kubernetes' kubelets
+ * and controllers may also use this API server. Any thread. */
 #ifndef KUBE_KINDS_UNSUPPORTED_H
 #define KUBE_KINDS_UNSUPPORTED_H
 

@@ -1,4 +1,4 @@
-/* Warnings about volumes: plugins that are gone, and files that would lie on top of each other. */
+/* Warnings about volumes: deprecated or removed plugins, and overlapping paths. */
 #include <string.h>
 
 #include "kube/object/cache/keymap.h"
@@ -56,7 +56,7 @@ struct files {
     bool is_projected;
 };
 
-/* An earlier path that is this one, a folder above it, or a file below it. Empty: none. */
+/* An earlier path that is this one, a directory above it, or a file below it. Empty: none. */
 static struct kvs_view files_overlap(const struct files *f, struct kvs_view path)
 {
     const char *at = path.data;
@@ -97,7 +97,7 @@ static const struct source_kind {
     {"clusterTrustBundle", "ClusterTrustBundle", true},
 };
 
-/* `source` is a volume, or one of those that a projected one joins. NULL: it has no files. */
+/* `source` is a volume, or a source of a projected volume. NULL: it has no files. */
 static const struct source_kind *kind_of_source(yyjson_mut_val *source)
 {
     for (size_t i = 0; i < ARRAY_LEN(source_kinds); i++) {

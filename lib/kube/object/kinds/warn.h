@@ -1,5 +1,5 @@
-/* Warnings: what a client should know though its object is valid. A kind's function appends texts,
- * each ended by a 0 byte; they leave the server as "Warning: 299" fields. */
+/* Warnings about valid objects. A kind's function appends NUL-terminated messages, which are sent
+ * as "Warning: 299" headers. */
 #ifndef KUBE_STRATEGY_WARN_H
 #define KUBE_STRATEGY_WARN_H
 
@@ -7,7 +7,7 @@
 
 /* "text" */
 void warn_say(struct buf *out, const char *text);
-/* "spec.x[0]: text", about a member of the place that `path` stands for; NULL: about itself. */
+/* "spec.x[0]: text", about the member `name` of `path`; NULL: about `path` itself. */
 void warn_at(struct buf *out, const struct kube_path *path, const char *name, const char *text);
 /* "spec.x[0]: before "text" after" */
 void warn_quoting(struct buf *out,
@@ -15,15 +15,15 @@ void warn_quoting(struct buf *out,
                   const char *before,
                   struct kvs_view text,
                   const char *after);
-/* "metadata.name: ...", if it is no DNS label but will stand in `where`. */
+/* "metadata.name: ...", if the name is not a DNS label but will be used in `where`. */
 void warn_of_name(struct buf *out, yyjson_mut_val *object, const char *where);
 
-/* Why a label of nodes should not be used any more; NULL: it may. Static. */
+/* Why a node label is deprecated; NULL if it is not. Static. */
 const char *warn_of_node_label(struct kvs_view label);
 /* A term of a node selector: "spec...matchExpressions[0].key: LABEL is deprecated since ..." */
 void warn_of_node_term(struct buf *out, const struct kube_path *path, yyjson_mut_val *term);
 
-/* Parts of a byte in `map[resource]`, which `path` stands for. */
+/* Fractional bytes in `map[resource]`; `path` is the map's. */
 void warn_of_fraction(struct buf *out,
                       const struct kube_path *path,
                       yyjson_mut_val *map,

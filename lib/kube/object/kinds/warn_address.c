@@ -1,4 +1,4 @@
-/* Warnings about addresses and ranges, wherever they stand. */
+/* Warnings about IP addresses and CIDR ranges, in any field. */
 #include <string.h>
 
 #include "kube/object/kinds/warn.h"

@@ -25,7 +25,7 @@ warn_of_annotation(struct buf *out, yyjson_mut_val *object, const char *key, con
     }
 }
 
-/* --- services and what stands before them ----------------------------------------------------- */
+/* --- services and ingresses ------------------------------------------------------------------- */
 
 typedef void warn_text_fn(struct buf *out, const struct kube_path *path, struct kvs_view text);
 

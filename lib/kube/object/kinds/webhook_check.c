@@ -1,4 +1,4 @@
-/* What makes configurations of webhooks valid. An update may keep what older servers accepted. */
+/* Validation of webhook configurations. An update may keep what older servers accepted. */
 #include <stdio.h>
 #include <string.h>
 
@@ -9,7 +9,7 @@
 static const char *const harmless[] = {"None", "NoneOnDryRun"};
 static const char *const review_versions[] = {"v1", "v1beta1"};
 
-/* What the stored configuration has already, and may therefore stay. */
+/* Invalid values that the stored configuration already has, and that may therefore stay. */
 struct leniency {
     bool side_effects;
     bool unknown_versions;
@@ -18,7 +18,7 @@ struct leniency {
     yyjson_mut_val *old; /* its webhooks; NULL: a new configuration */
 };
 
-/* --- what it answers -------------------------------------------------------------------------- */
+/* --- side effects and review versions --------------------------------------------------------- */
 
 static void check_side_effects(const struct check *hook, const struct leniency *may)
 {
@@ -92,7 +92,7 @@ static void check_hook_name(const struct check *hook)
     }
 }
 
-/* Conditions that are as they were stay, whatever a server thinks of them now. */
+/* Unchanged conditions are not validated again. */
 static bool conditions_are_kept(const struct check *root, const struct leniency *may)
 {
     yyjson_mut_val *hooks = kube_json_get(root->object, "webhooks");

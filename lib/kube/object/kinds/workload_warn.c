@@ -1,4 +1,4 @@
-/* Warnings about what makes pods: their templates, and names that pods inherit. */
+/* Warnings about workloads: their pod templates, and names that pods inherit. */
 #include <string.h>
 
 #include "kube/object/kinds/pod_warn.h"
@@ -8,7 +8,7 @@ static const char in_pods[] = "Pod names and hostnames";
 
 void pod_warn(const struct kube_change *change, yyjson_mut_val *object, struct buf *out)
 {
-    if (change->old == NULL) { /* hardly anybody but programs changes pods */
+    if (change->old == NULL) { /* pods are mostly updated by programs */
         warn_of_name(out, object, "the Pod's hostname");
         pod_warn_template(out, NULL, object);
     }
