@@ -1,5 +1,6 @@
-/* Stored objects are in normal form, but for those of earlier releases: these kept amounts as they
- * were typed. Looked for in every object that is read, so only where the schema has amounts. */
+/* Stored objects are in normal form, except that earlier releases kept quantities as they were
+ * typed. Every object that is read is checked, so the check visits only fields that can have
+ * quantities. */
 #include "base/view.h"
 #include "kube/object/codec/decode_int.h"
 #include "kube/object/text/quantity.h"

@@ -1,6 +1,4 @@
-/* Times of RFC 3339, as metav1.Time and MicroTime have them in JSON.
- *
- * Any thread. */
+/* RFC 3339 times, the JSON form of metav1.Time and MicroTime. Any thread. */
 #ifndef KUBE_WIRE_TIME_H
 #define KUBE_WIRE_TIME_H
 
@@ -12,8 +10,8 @@
 
 #define KUBE_WIRE_TIME_TEXT_MAX 40
 
-/* With `micro` exactly six digits after the point are asked for, else a fraction may be there and
- * is cut off. False: not such a time. */
+/* With `micro`, exactly six fractional digits are required; otherwise a fraction is optional and is
+ * cut off. False if the text is invalid. */
 bool kube_wire_time_parse(struct kvs_view text,
                           bool micro,
                           int64_t *ret_seconds,

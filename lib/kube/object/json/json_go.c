@@ -1,5 +1,5 @@
-/* JSON as Go's encoding/json writes a map of anything. Kubernetes tells by such texts, byte by
- * byte, whether two revisions of a template are the same. */
+/* JSON as Go's encoding/json writes a generic map. Kubernetes compares such output byte by byte to
+ * decide whether two revisions of a template are the same. */
 #include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -13,7 +13,7 @@ static int write_value(struct buf *to, yyjson_mut_val *value);
 
 /* --- numbers: all are doubles to Go ----------------------------------------------------------- */
 
-enum { DIGITS_MAX = 17, PLAIN_BELOW = 21 /* from 1e21 on with an exponent */ };
+enum { DIGITS_MAX = 17, PLAIN_BELOW = 21 /* 1e21 and above use an exponent */ };
 
 /* The fewest digits that read as `number` again ("12345"), and the place of the point in them. */
 static int shortest_digits(double number, char digits[DIGITS_MAX + 1])
@@ -60,7 +60,7 @@ static void write_real(struct buf *to, double number)
 
 static void write_number(struct buf *to, yyjson_mut_val *value)
 {
-    static const double exact = 9007199254740992; /* whole numbers up to here are doubles */
+    static const double exact = 9007199254740992; /* integers up to this are exact */
     double number = yyjson_mut_get_num(value);
 
     if (yyjson_mut_is_int(value) && fabs(number) <= exact) {
@@ -70,9 +70,9 @@ static void write_number(struct buf *to, yyjson_mut_val *value)
     }
 }
 
-/* --- texts ------------------------------------------------------------------------------------ */
+/* --- strings ---------------------------------------------------------------------------------- */
 
-/* What stands for the character at `at`, of which `*ret_len` bytes are used up; NULL: itself. */
+/* The escape for the character at `at`, which is `*ret_len` bytes long; NULL if it needs none. */
 static const char *escape_of(const char *at, size_t left, char unicode[8], size_t *ret_len)
 {
     static const char *const named[] = {
@@ -97,7 +97,7 @@ static const char *escape_of(const char *at, size_t left, char unicode[8], size_
 
 void kube_json_quote(struct buf *to, struct kvs_view text)
 {
-    const char *at = text.len > 0 ? text.data : ""; /* nothing may be NULL */
+    const char *at = text.len > 0 ? text.data : ""; /* an empty view may be NULL */
     const char *end = at + text.len;
     const char *plain = at;
 

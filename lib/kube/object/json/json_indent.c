@@ -2,7 +2,8 @@
 
 #include <string.h>
 
-/* Deep nesting makes a text hundreds of times as long: beyond this a piece goes on in one line. */
+/* Indenting deep nesting can grow a text hundreds of times: beyond this size, a piece continues on
+ * one line. */
 enum { INDENTED_BYTES_MAX = 16 << 20 };
 
 static void indent_line(const struct kube_json_indent *at, struct buf *to)
@@ -22,7 +23,7 @@ static void indent_line(const struct kube_json_indent *at, struct buf *to)
     }
 }
 
-/* The first thing behind a bracket begins a line. */
+/* The first token after a bracket starts a new line. */
 static void indent_begin(struct kube_json_indent *at, struct buf *to)
 {
     if (at->is_open) {
@@ -31,7 +32,7 @@ static void indent_begin(struct kube_json_indent *at, struct buf *to)
     }
 }
 
-/* Up to the string's end, or the piece's; returns how many bytes that was. */
+/* Scans to the end of the string or of the piece; returns the number of bytes. */
 static size_t indent_string(struct kube_json_indent *at, const char *from, size_t len)
 {
     for (size_t i = 0; i < len; i++) {

@@ -1,5 +1,5 @@
-/* JSON for people: the same text with each member on a line of its own, as Go's MarshalIndent has
- * it with two spaces. Piece by piece, so that a long list can be sent while it is written. Pure. */
+/* Pretty-prints JSON with one member per line, like Go's MarshalIndent with two spaces. Works piece
+ * by piece, so that a long list can be sent while it is written. Pure. */
 #ifndef KUBE_JSON_INDENT_H
 #define KUBE_JSON_INDENT_H
 
@@ -8,10 +8,10 @@
 #include "base/buf.h"
 #include "kvstore/types.h"
 
-/* Where the text has got to; all zero at its beginning. */
+/* The position in the text; all zero at the start. */
 struct kube_json_indent {
     unsigned depth;
-    bool is_open; /* a bracket, and nothing in it yet */
+    bool is_open; /* just after an opening bracket */
     bool in_string;
     bool is_escaped;
 };

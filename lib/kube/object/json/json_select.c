@@ -46,7 +46,7 @@ static struct kvs_view text_from(struct kvs_view text, size_t at)
     return view_make((const char *)text.data + at, text.len - at);
 }
 
-/* Where `end` stands outside of quotes; text.len if nowhere. */
+/* The offset of `end` outside quotes; text.len if it is not found. */
 static size_t text_find(struct kvs_view text, const char *end)
 {
     size_t len = strlen(end);
@@ -107,7 +107,7 @@ static struct kvs_view unquoted(struct kvs_view text)
     return is_quoted(text) ? view_make((const char *)text.data + 1, text.len - 2) : text;
 }
 
-/* What stands between brackets. */
+/* Parses the text between brackets. */
 static bool step_read_inner(struct kvs_view text, struct step *s)
 {
     char number[NUMBER_TEXT_MAX];
@@ -135,7 +135,7 @@ static bool step_read_inner(struct kvs_view text, struct step *s)
     return *end == '\0' || *end == ':';
 }
 
-/* Takes the next step off the path. False: there is none there. */
+/* Takes the next step off the path. False if there is no valid one. */
 static bool step_read(struct kvs_view *path, struct step *s)
 {
     size_t len = 1;

@@ -14,7 +14,7 @@ struct kube_list_slot {
     yyjson_mut_val *item;
 };
 
-/* The same for values that kube_json_equal takes for equal. */
+/* Values that kube_json_equal considers equal have the same hash. */
 static uint64_t value_hash(yyjson_mut_val *value, uint64_t seed)
 {
     yyjson_mut_arr_iter items = yyjson_mut_arr_iter_with(value);
@@ -39,7 +39,7 @@ static uint64_t value_hash(yyjson_mut_val *value, uint64_t seed)
     return checksum64(words, sizeof words, seed);
 }
 
-/* The seed differs from run to run, so that nobody can choose items that collide. */
+/* The seed differs from run to run, so that clients cannot choose items that collide. */
 static uint64_t item_hash(const struct kube_list_index *index, yyjson_mut_val *item)
 {
     uint64_t hash = (uintptr_t)index->slots;

@@ -10,8 +10,8 @@ struct kube_list_index {
     struct kube_list_slot *slots; /* NULL: the list is short, or there was no memory */
 };
 
-/* `keys`: names of members with commas between them; NULL: items are compared as a whole. Borrows
- * both, and the list must not change until fini. What is no list has no items. Any thread. */
+/* `keys`: comma-separated member names; NULL: items are compared as a whole. Borrows both, and the
+ * list must not change until fini. A value that is not a list has no items. Any thread. */
 void kube_list_index_init(struct kube_list_index *index, yyjson_mut_val *list, const char *keys);
 void kube_list_index_fini(struct kube_list_index *index);
 

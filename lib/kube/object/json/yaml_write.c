@@ -1,5 +1,5 @@
-/* JSON trees as YAML, in the form that sigs.k8s.io/yaml gives them: members in the order of their
- * names, strings in quotes only where they would be read as something else. */
+/* JSON trees as YAML, formatted as by sigs.k8s.io/yaml: members sorted by name, strings quoted only
+ * where they would be read as something else. */
 #include <string.h>
 #include <yaml.h>
 
@@ -13,7 +13,7 @@ enum { INDENTED_BYTES_MAX = 16 << 20 };
 
 struct yaml_writer {
     struct buf *to;
-    size_t start; /* of the document in it */
+    size_t start; /* offset of the document in `to` */
     yaml_emitter_t emitter;
     yaml_event_t event;
 };
@@ -31,7 +31,7 @@ static int yaml_append(void *ctx, unsigned char *text, size_t len)
     return !w->to->failed && !yaml_is_too_long(w);
 }
 
-/* `made`: what the event's constructor has returned; 0: out of memory. */
+/* `made`: the result of the event's constructor; 0: out of memory. */
 static bool yaml_emit(struct yaml_writer *w, int made)
 {
     return made != 0 && yaml_emitter_emit(&w->emitter, &w->event) != 0;
@@ -45,7 +45,7 @@ struct yaml_member {
     yyjson_mut_val *key;
 };
 
-/* Signs come first, then digits, then letters. */
+/* Punctuation comes first, then digits, then letters. */
 static int yaml_rank(char c)
 {
     bool is_letter = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c & 0x80) != 0;
@@ -53,7 +53,7 @@ static int yaml_rank(char c)
     return is_letter ? 2 : c >= '0' && c <= '9' ? 1 : 0;
 }
 
-/* Digits as the number that they are: "a9" comes before "a10". */
+/* Compares digits numerically: "a9" comes before "a10". */
 static int yaml_compare_digits(const char *a, const char *b)
 {
     size_t a_zeros = strspn(a, "0");
@@ -69,7 +69,7 @@ static int yaml_compare_members(const void *a, const void *b)
 {
     const char *left = ((const struct yaml_member *)a)->name;
     const char *right = ((const struct yaml_member *)b)->name;
-    const char *digits = left; /* where the number begins in which they differ */
+    const char *digits = left; /* start of the number in which they differ */
 
     for (; *left != '\0' && *left == *right; left++, right++) {
         digits = yaml_rank(*left) == 1 ? digits : left + 1;
@@ -189,8 +189,8 @@ static bool yaml_write_value(struct yaml_writer *w, yyjson_mut_val *value)
     }
 }
 
-/* libyaml ends a document in "..." if its last string has empty lines at its end. Nothing follows
- * here that would be taken for a part of it, and as an item of a list it has to go on. */
+/* libyaml ends a document with "..." if its last string ends in empty lines. The marker is not
+ * needed here, and would end the document early if it is used as a list item. */
 static void yaml_drop_end(struct buf *to)
 {
     static const char end[] = "\n...\n";
@@ -201,7 +201,7 @@ static void yaml_drop_end(struct buf *to)
     }
 }
 
-/* JSON is YAML, too. A list stays one of lines, since callers join such lists. */
+/* JSON is valid YAML. A list keeps one item per line, since callers concatenate such lists. */
 static bool yaml_write_compact(struct buf *to, yyjson_mut_val *value)
 {
     yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(value);

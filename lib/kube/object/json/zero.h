@@ -1,5 +1,4 @@
-/* Values that ask for nothing. Programs in Go write these for the fields that nobody has set. Any
- * thread. */
+/* Zero values, which Go programs write for fields that are not set. Any thread. */
 #ifndef KUBE_JSON_ZERO_H
 #define KUBE_JSON_ZERO_H
 

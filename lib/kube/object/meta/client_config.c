@@ -86,7 +86,7 @@ static void check_step(const struct target *service, struct kvs_view step, size_
         refuse(service, "path", kube_bad_string(path), why);
         return;
     }
-    (void)kube_name_dns1123_subdomain(step, &messages); /* The messages say it. */
+    (void)kube_name_dns1123_subdomain(step, &messages); /* `messages` has the result. */
     for (size_t m = 0; m < messages.count; m++) {
         (void)snprintf(why, sizeof why, "segment[%zu]: %s", i, messages.text[m]);
         refuse(service, "path", kube_bad_string(path), why);

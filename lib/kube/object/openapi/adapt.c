@@ -1,8 +1,8 @@
-/* The schema of a custom resource, as a document has it.
+/* Adapts the schema of a custom resource for an OpenAPI document.
  *
- * v2 has no words for a value that may be null or is one of several types, and kubectl, which
- * validates with v2, refuses whatever a schema does not name. So what v2 cannot say is left open:
- * such a value gets no type and no members, and kubectl lets it pass. */
+ * v2 cannot express a value that may be null or has one of several types, and kubectl, which
+ * validates with v2, rejects whatever a schema does not name. So such a value is left open: it gets
+ * no type and no members, and kubectl accepts it. */
 #include <string.h>
 
 #include "base/view.h"
@@ -23,7 +23,7 @@ static bool is_true(yyjson_mut_val *schema, const char *keyword)
     return kube_json_get_bool(schema, keyword);
 }
 
-/* --- objects within objects ------------------------------------------------------------------- */
+/* --- embedded resources ----------------------------------------------------------------------- */
 
 static bool has_text(yyjson_mut_val *list, const char *text)
 {
@@ -38,7 +38,7 @@ static bool has_text(yyjson_mut_val *list, const char *text)
     return false;
 }
 
-/* The member, made by `make` where there is none. */
+/* The member, created by `make` if it is absent. */
 static yyjson_mut_val *member(struct openapi *o,
                               yyjson_mut_val *schema,
                               const char *name,
@@ -110,7 +110,7 @@ static void drop(yyjson_mut_val *schema, const char *keyword)
     (void)yyjson_mut_obj_remove_key(schema, keyword);
 }
 
-/* Null counts as a missing value there. */
+/* In v2, null counts as a missing value. */
 static void drop_required(yyjson_mut_val *schema)
 {
     yyjson_mut_val *properties = kube_json_get(schema, "properties");

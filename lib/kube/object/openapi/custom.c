@@ -1,4 +1,4 @@
-/* Custom resources in OpenAPI: their own schemas, with what every object has. */
+/* Custom resources in OpenAPI: their schemas, plus the fields that every object has. */
 #include <string.h>
 
 #include "base/assert.h"
@@ -56,7 +56,7 @@ put_kind(struct openapi *o, yyjson_mut_val *schema, const char *kind, const stru
     openapi_put(o, schema, "x-kubernetes-group-version-kind", kinds);
 }
 
-/* What field selectors may name, of an object as of its list. */
+/* The selectable fields, the same for an object and its list. */
 static void put_selectable(struct openapi *o, yyjson_mut_val *schema, const struct kube_resource *r)
 {
     const char *list = kube_defined_of(r)->selectable;
@@ -92,8 +92,8 @@ static yyjson_mut_val *copy_of_source(struct openapi *o, const struct kube_resou
     return schema;
 }
 
-/* One that names no members allows any. In v2 nothing else would: kubectl refuses what is not
- * among those that are named. */
+/* A schema that names no members allows any. That is the only way in v2: otherwise kubectl rejects
+ * members that are not named. */
 static yyjson_mut_val *custom_schema(struct openapi *o, const struct kube_resource *r)
 {
     yyjson_mut_val *schema = copy_of_source(o, r);

@@ -95,7 +95,7 @@ static void put_kind(struct kube_edit *e,
     edit_put(e, to, "responseKind", kind);
 }
 
-/* "pods/status" stands behind "pods" and becomes a part of it. */
+/* "pods/status" comes after "pods" and becomes a part of it. */
 static void put_subresource(struct kube_edit *e,
                             yyjson_mut_val *resources,
                             yyjson_mut_val *from,
@@ -142,7 +142,7 @@ static void put_resource(struct kube_edit *e,
     edit_push(e, resources, resource);
 }
 
-/* What another server has answered may be anything. NULL: it cannot be read. */
+/* Another server's response is untrusted. NULL if it cannot be parsed. */
 static yyjson_mut_val *resources_read(struct kube_edit *e, struct kvs_view json)
 {
     const struct kube_json_limits limits = kube_json_limits_default();

@@ -1,4 +1,4 @@
-/* Discovery of what other API servers serve, added to the documents about our own. Any thread. */
+/* Adds the groups of other API servers to our discovery documents. Any thread. */
 #ifndef KUBE_EXTEND_H
 #define KUBE_EXTEND_H
 
@@ -12,15 +12,15 @@ struct kube_extension {
     int64_t group_priority;    /* greater ones first */
     int64_t version_priority;  /* likewise, in the group */
     struct kvs_view resources; /* its APIResourceList; empty: it has not answered yet */
-    bool is_current;           /* it answers */
+    bool is_current;           /* the server responds */
 };
 
-/* Sorts `list`, and adds it to an APIGroupList or APIGroupDiscoveryList, behind the groups that are
- * there. What both have is the other server's. KVS_E_NOMEM, KVS_E_MALFORMED. */
+/* Sorts `list`, and adds it to an APIGroupList or APIGroupDiscoveryList, after the existing groups.
+ * For a version that both have, the other server's entry counts. KVS_E_NOMEM, KVS_E_MALFORMED. */
 KVS_MUST_USE int kube_extend_discovery(struct buf *json, struct kube_extension *list, size_t n);
 
-/* Makes the APIGroup of that name of an APIGroupList, which has it. KVS_E_NOMEM, KVS_E_MALFORMED.
- */
+/* Replaces an APIGroupList with its APIGroup `group`, which must exist. KVS_E_NOMEM,
+ * KVS_E_MALFORMED. */
 KVS_MUST_USE int kube_extend_pick(struct buf *json, struct kvs_view group);
 
 #endif

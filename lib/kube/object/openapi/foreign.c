@@ -12,9 +12,9 @@ static const char ref_v2[] = "#/definitions/";
 
 static const struct kube_json_limits limits = {SIZE_MAX, KUBE_JSON_DEPTH_MAX};
 
-/* --- taking a part ---------------------------------------------------------------------------- */
+/* --- extracting a group version --------------------------------------------------------------- */
 
-/* Definitions in the order in which they were named; each once. */
+/* Definitions in the order of their first reference; each once. */
 struct taker {
     yyjson_mut_val *definitions;
     yyjson_mut_val **keys; /* of those that are needed */
@@ -141,7 +141,7 @@ int kube_foreign_take(struct kvs_view document,
 
 /* --- as a part of v2 -------------------------------------------------------------------------- */
 
-/* Ours are there already: every server has the definitions of what all objects have. */
+/* Every server has the common definitions, and ours are already in the document. */
 static bool foreign_is_ours(const struct openapi *o, struct kvs_view name)
 {
     for (unsigned i = 0; i < o->n_made; i++) {

@@ -1,4 +1,4 @@
-/* The words of OpenAPI v2 in those of v3, for documents that are not ours. */
+/* Converts other servers' OpenAPI documents from v2 to v3. */
 #include <string.h>
 
 #include "base/view.h"
@@ -8,7 +8,7 @@
 
 static const char ref_v2[] = "#/definitions/";
 
-/* What a parameter says of itself; the rest is its schema's. */
+/* Members that stay in the parameter; the rest move to its schema. */
 static const char *const parameter_members[] = {"name", "in", "description", "required"};
 
 static bool is_parameter_member(struct kvs_view name)
@@ -124,7 +124,7 @@ static void convert_path(struct kube_edit *e, yyjson_mut_val *item)
     }
 }
 
-/* Definitions are called schemas, and stand elsewhere. */
+/* In v3, definitions are under components/schemas. */
 static void convert_refs(struct kube_edit *e, yyjson_mut_val *value)
 {
     const size_t skip = sizeof ref_v2 - 1;

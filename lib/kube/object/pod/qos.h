@@ -1,4 +1,5 @@
-/* A pod's quality of service: how its node treats it when there is not enough for all. */
+/* A pod's quality of service class, which decides how its node treats it when resources are
+ * short. */
 #ifndef KUBE_QOS_H
 #define KUBE_QOS_H
 

@@ -7,7 +7,7 @@
 struct custom_printer {
     struct kube_printer printer;
     struct kube_column *columns;
-    const char **paths; /* of the columns behind the name */
+    const char **paths; /* of the columns after the name */
 };
 
 static void custom_number(struct kube_row *row, yyjson_mut_val *value, bool is_integer)
@@ -38,7 +38,7 @@ static void custom_text(struct kube_row *row, yyjson_mut_val *value)
     kube_cell_buf(row, &text);
 }
 
-/* A value of another type than the column's is none. */
+/* A value whose type differs from the column's is shown as null. */
 static void custom_cell(struct kube_row *row, const struct kube_column *c, const char *path)
 {
     yyjson_mut_val *value = kube_json_select(row->object, view_str(path));

@@ -1,4 +1,4 @@
-/* What nodes and pods use. Facts: metrics-server 0.7. */
+/* Resource usage of nodes and pods, with the columns of metrics-server 0.7. */
 #include "kube/object/printer/printer_int.h"
 #include "kube/object/text/quantity.h"
 

@@ -1,12 +1,12 @@
-/* Options of a request that can be read, and that it may not have. Which they are depends on what
- * it does: who reads may say dryRun=x, and nobody looks. */
+/* Rejects invalid request options. Only options that the action uses are checked: a read may have
+ * dryRun=x. */
 #include "base/attr.h"
 #include "base/view.h"
 #include "kube/object/meta/field_error.h"
 #include "kube/object/rest/query.h"
 #include "kube/object/text/quote.h"
 
-/* The type that holds the options; NULL: of none. */
+/* The kind that holds the action's options; NULL: none. */
 static const char *check_kind(enum kube_action action)
 {
     switch (action) {
@@ -34,7 +34,7 @@ static const char *check_kind(enum kube_action action)
 
 static const struct {
     const char *name;
-    unsigned actions; /* that look at it */
+    unsigned actions; /* that use it */
 } numbers[KUBE_QUERY_NUMBER_COUNT] = {
     [KUBE_QUERY_LIMIT] = {"limit", DOES(LIST) | DOES(WATCH) | DOES(DELETECOLLECTION)},
     [KUBE_QUERY_TIMEOUT_SECONDS] = {"timeoutSeconds",

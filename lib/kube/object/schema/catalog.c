@@ -27,7 +27,7 @@ struct version_rank {
     unsigned long minor; /* of a beta or alpha */
 };
 
-/* A number without a zero before it; false if there is none. */
+/* A number without a leading zero; false if there is none. */
 static bool rank_number(const char **at, unsigned long *ret_number)
 {
     char *end;
@@ -128,7 +128,7 @@ static bool versions_have(const char *const *versions, size_t n, const char *ver
     return false;
 }
 
-/* Of the built-in ones; `version` NULL: in any. */
+/* True if the group has a served built-in resource; `version` NULL: in any version. */
 static bool catalog_has_any(const struct kube_catalog *c, const char *group, const char *version)
 {
     for (size_t i = 0; c->hidden != NULL && i < kube_resource_count(); i++) {
@@ -142,8 +142,8 @@ static bool catalog_has_any(const struct kube_catalog *c, const char *group, con
     return c->hidden == NULL;
 }
 
-/* Those that the group is built in with, then those of its custom resources; NULL behind the last.
- * Returns where the next list may begin. */
+/* Lists the group's built-in versions, then those of its custom resources, then NULL. Returns where
+ * the next list may begin. */
 static const char **
 group_set_versions(const struct kube_catalog *c, struct kube_group *g, const char **to)
 {
@@ -169,7 +169,7 @@ group_set_versions(const struct kube_catalog *c, struct kube_group *g, const cha
 static int catalog_make_groups(struct kube_catalog *c)
 {
     size_t built_in = kube_group_count();
-    size_t room = 2 * c->n_custom; /* a version and an end for each at most */
+    size_t room = 2 * c->n_custom; /* at most a version and a NULL for each */
     const char **at;
 
     for (size_t i = 0; i < built_in; i++) {
@@ -199,7 +199,7 @@ static int catalog_make_groups(struct kube_catalog *c)
     return 0;
 }
 
-/* ---- life ---- */
+/* ---- lifecycle ---- */
 
 static void catalog_clear(struct kube_catalog *c)
 {
@@ -266,7 +266,7 @@ uint64_t kube_catalog_generation(const struct kube_catalog *c)
     return c == NULL ? 0 : c->generation;
 }
 
-/* ---- questions ---- */
+/* ---- lookups ---- */
 
 size_t kube_catalog_count(const struct kube_catalog *c)
 {

@@ -1,8 +1,8 @@
 /* All resources that a server has: the built-in ones first, then the custom ones, which come and go
- * while it runs. Routing and discovery ask here.
+ * while it runs. Routing and discovery use it.
  *
- * NULL stands everywhere for a catalog without custom resources. What is returned lives until the
- * next kube_catalog_set, custom resources themselves as long as their owner says. One thread. */
+ * A NULL catalog has no custom resources. Results are valid until the next kube_catalog_set; custom
+ * resources themselves live as long as their owner keeps them. One thread. */
 #ifndef KUBE_CATALOG_H
 #define KUBE_CATALOG_H
 
@@ -11,7 +11,7 @@
 
 struct kube_catalog;
 
-/* NULL if there is no memory. */
+/* NULL if out of memory. */
 KVS_MUST_USE struct kube_catalog *kube_catalog_new(void);
 void kube_catalog_free(struct kube_catalog *c); /* NULL is allowed */
 
@@ -25,7 +25,7 @@ kube_catalog_set(struct kube_catalog *c, const struct kube_resource *const *cust
 KVS_MUST_USE int kube_catalog_hide(struct kube_catalog *c, const bool *hidden);
 bool kube_catalog_serves(const struct kube_catalog *c, const struct kube_resource *r);
 
-/* Counts the changes: what was made from the catalog is outdated when it is another. */
+/* Increases with each change; data derived from another generation is outdated. */
 uint64_t kube_catalog_generation(const struct kube_catalog *c);
 
 /* Custom ones are in the order of group, version (the preferred one first) and name. */
@@ -38,8 +38,7 @@ const struct kube_resource *kube_catalog_find(const struct kube_catalog *c,
                                               struct kvs_view version,
                                               struct kvs_view plural);
 
-/* Named groups; a group of custom resources stands behind the built-in ones, by name, unless it is
- * one of them. */
+/* Named groups: the built-in ones, then those that have only custom resources, by name. */
 size_t kube_catalog_group_count(const struct kube_catalog *c);
 const struct kube_group *kube_catalog_group_at(const struct kube_catalog *c, size_t i);
 const struct kube_group *kube_catalog_group_find(const struct kube_catalog *c,

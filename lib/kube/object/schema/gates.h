@@ -1,5 +1,5 @@
-/* Kubernetes' feature gates: which there are, which are on, and which API fields they guard.
- * The tables are constant. Any thread. */
+/* Kubernetes' feature gates: which exist, which are on, and which API fields they guard. The tables
+ * are constant. Any thread. */
 #ifndef KUBE_SCHEMA_GATES_H
 #define KUBE_SCHEMA_GATES_H
 
@@ -44,8 +44,8 @@ bool kube_gates_is_on(const struct kube_gates *gates, const char *name);
 /* What happens to a guarded field while its gate is off. */
 enum kube_drop {
     KUBE_DROP_FIELD,
-    KUBE_DROP_TO_DEFAULT, /* the text becomes "Default" */
-    KUBE_DROP_OWNER,      /* the object that has it is removed, unless the text is empty */
+    KUBE_DROP_TO_DEFAULT, /* the string becomes "Default" */
+    KUBE_DROP_OWNER,      /* the object that has it is removed, unless the string is empty */
     KUBE_DROP_VOLUME,     /* the volume is removed, with its mounts */
     KUBE_DROP_STATUS,     /* like FIELD, also in a write to the status subresource */
     KUBE_DROP_POD_STATUS, /* like FIELD, but only a use in the old spec keeps it */
@@ -58,7 +58,7 @@ struct kube_gated_field {
     const char *gate;
 };
 
-/* The fields of gates that can be off, at most 64; NULL behind the last. */
+/* The fields of gates that can be off, at most 64; NULL after the last. */
 const struct kube_gated_field *kube_gated_field_at(size_t i);
 
 #endif

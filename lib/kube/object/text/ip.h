@@ -1,5 +1,5 @@
 /* IP addresses and ranges in text. Decimal parts of IPv4 may have leading zeros: the API has always
- * taken them, and objects that are stored have them. */
+ * accepted them, and stored objects have them. */
 #ifndef KUBE_IP_H
 #define KUBE_IP_H
 
@@ -22,10 +22,11 @@ struct kube_ip_range {
     unsigned bits;     /* of 32 or 128, as the address was written */
 };
 
-/* False if `text` is no address. Borrows `text` for the call. Any thread, as all of this file. */
+/* False if `text` is not an address. Borrows `text` for the call. Any thread, like everything in
+ * this file. */
 KVS_MUST_USE bool kube_ip_parse(struct kvs_view text, struct kube_ip *ret_ip);
 
-/* "10.9.8.0/24"; false if it is none. */
+/* "10.9.8.0/24"; false if it is invalid. */
 KVS_MUST_USE bool kube_ip_range_parse(struct kvs_view text, struct kube_ip_range *ret_range);
 
 /* True if `ip` is of the range's family and in it. */

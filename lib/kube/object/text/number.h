@@ -1,4 +1,4 @@
-/* Whole numbers that stand as text in labels, annotations and selectors. */
+/* Integers written as text in labels, annotations and selectors. */
 #ifndef KUBE_NUMBER_H
 #define KUBE_NUMBER_H
 
@@ -7,10 +7,10 @@
 
 #include "kvstore/types.h"
 
-/* As Go's ParseInt with base 10 and 64 bits; false if it is none. */
+/* As Go's ParseInt with base 10 and 64 bits; false if it is invalid. */
 bool number_parse(struct kvs_view text, int64_t *ret_number);
 
-/* One more, but never beyond the greatest. */
+/* Adds one, saturating at INT64_MAX. */
 static inline int64_t number_next(int64_t number)
 {
     return number == INT64_MAX ? number : number + 1;

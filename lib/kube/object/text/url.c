@@ -5,7 +5,8 @@
 #include "base/view.h"
 #include "kube/object/text/quote.h"
 
-/* Cuts `text` at the first `c`, which goes; `ret_rest` is what follows. False if there is none. */
+/* Cuts `text` at the first `c`, which is dropped; `ret_rest` is what follows. False if there is
+ * none. */
 static bool url_cut(struct kvs_view *text, char c, struct kvs_view *ret_rest)
 {
     const char *start = text->data;

@@ -1,5 +1,5 @@
-/* The parts of a URL, and why a text is none: as Go's net/url says it, since Kubernetes passes
- * those texts on to users. */
+/* Parses URLs. Error messages are those of Go's net/url, since Kubernetes passes them on to
+ * users. */
 #ifndef KUBE_URL_H
 #define KUBE_URL_H
 
@@ -9,10 +9,10 @@
 #include "base/buf.h"
 #include "kvstore/types.h"
 
-/* Views of the text that was parsed; what is not there is empty. */
+/* Views of the parsed text; absent parts are empty. */
 struct kube_url {
     struct kvs_view scheme;
-    struct kvs_view user; /* "name:password", of `has_user` */
+    struct kvs_view user; /* "name:password", if `has_user` */
     struct kvs_view host; /* with its port */
     struct kvs_view path;
     struct kvs_view query;

@@ -7,7 +7,7 @@
 #include "base/assert.h"
 #include "base/view.h"
 
-/* Of the parts, one behind the other. */
+/* Hashes the concatenation of the parts. */
 static void hash_of(const struct kvs_view *parts, size_t n, char ret_hash[CSI_HASH_BYTES])
 {
     unsigned char sum[EVP_MAX_MD_SIZE];

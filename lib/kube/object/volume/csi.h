@@ -1,5 +1,5 @@
-/* Names that volumes of CSI drivers go by: in VolumeAttachments, in the status of nodes, and on
- * their disks. Other programs compute them, too, so they are Kubernetes' to the letter. */
+/* The names of CSI volumes in VolumeAttachments, in the status of nodes, and on nodes' disks. Other
+ * programs compute them too, so they match Kubernetes' exactly. */
 #ifndef KUBE_VOLUME_CSI_H
 #define KUBE_VOLUME_CSI_H
 
@@ -8,7 +8,7 @@
 
 enum { CSI_HASH_BYTES = 65, CSI_ID_BYTES = CSI_HASH_BYTES + 4 };
 
-/* The SHA-256 of a volume's handle in hex: the folder that the volume is staged in. */
+/* The SHA-256 of a volume's handle in hex: the directory that the volume is staged in. */
 void csi_hash(struct kvs_view handle, char ret_hash[CSI_HASH_BYTES]);
 
 /* The VolumeAttachment of a volume on a node: "csi-HASH". */
@@ -17,7 +17,7 @@ void csi_attachment_id(struct kvs_view handle,
                        struct kvs_view node,
                        char ret_id[CSI_ID_BYTES]);
 
-/* The handle of a volume that lives with its pod: "csi-HASH". `name` is the volume's in the pod. */
+/* The handle of an inline volume: "csi-HASH". `name` is the volume's name in the pod. */
 void csi_inline_handle(struct kvs_view pod_uid, struct kvs_view name, char ret_id[CSI_ID_BYTES]);
 
 /* Appends "kubernetes.io/csi/DRIVER^HANDLE", which a node's status lists volumes by. */

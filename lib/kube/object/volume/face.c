@@ -1,4 +1,4 @@
-/* What matching needs of the objects: read once, since each claim is held against each volume. */
+/* The fields that matching needs: read once, since each claim is compared with each volume. */
 #include "kube/object/volume/volume.h"
 
 #include "base/alloc.h"
@@ -35,8 +35,7 @@ static struct kube_quantity size_read(yyjson_mut_val *amounts)
     return size;
 }
 
-/* The name of the storage class; an annotation of old times is still stronger. False: there is
- * none. */
+/* The name of the storage class; the legacy annotation takes precedence. False: there is none. */
 static bool class_read(yyjson_mut_val *object, struct kvs_view *ret_name)
 {
     yyjson_mut_val *name = kube_json_get(kube_json_get(object, "spec"), "storageClassName");

@@ -1,4 +1,4 @@
-/* The rules by which volumes and claims find each other. */
+/* The rules for matching volumes and claims. */
 #include "base/view.h"
 #include "kube/object/volume/volume.h"
 

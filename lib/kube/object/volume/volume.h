@@ -1,6 +1,5 @@
-/* PersistentVolumes and PersistentVolumeClaims as they look at each other, and whether they suit:
- * for the controller that binds them and for the scheduler, which have to agree. The rules are
- * Kubernetes'. Any thread. */
+/* Summaries of PersistentVolumes and PersistentVolumeClaims, and whether they match. Shared by the
+ * binding controller and the scheduler, which must agree. The rules are Kubernetes'. Any thread. */
 #ifndef KUBE_VOLUME_VOLUME_H
 #define KUBE_VOLUME_VOLUME_H
 
@@ -13,15 +12,15 @@
 #include "kube/object/select/label_selector.h"
 #include "kube/object/text/quantity.h"
 
-/* Annotations by which the parts of a cluster talk about claims and volumes. */
+/* Annotations by which components coordinate on claims and volumes. */
 #define VOLUME_BIND_COMPLETED      "pv.kubernetes.io/bind-completed"
 #define VOLUME_BOUND_BY_CONTROLLER "pv.kubernetes.io/bound-by-controller"
 #define VOLUME_PROVISIONED_BY      "pv.kubernetes.io/provisioned-by"
 #define VOLUME_SELECTED_NODE       "volume.kubernetes.io/selected-node"
-/* The provisioner of a storage class whose volumes somebody makes by hand. */
+/* The provisioner of a storage class whose volumes are created by hand. */
 #define VOLUME_NO_PROVISIONER "kubernetes.io/no-provisioner"
 
-/* Volumes that are directories of a node: who makes them, and where they are. */
+/* Volumes that are directories of a node: their provisioner and their location. */
 #define VOLUME_DIRECTORY_PROVISIONER "keelson.io/node-directory"
 #define VOLUME_DIRECTORIES           "/var/lib/kubelet/provisioned"
 
@@ -30,14 +29,14 @@ struct volume_face {
     struct kvs_view name;
     struct kvs_view storage_class; /* empty: none */
     struct kube_quantity size;
-    unsigned modes; /* of access: bits of match.c */
+    unsigned modes; /* access modes, as bits defined in face.c */
     bool is_block;
     bool is_available;
     bool is_deleting;
-    bool has_claim; /* refers to one, whether that knows of it or not */
+    bool has_claim; /* refers to a claim, which may not refer back */
     struct kvs_view claim_namespace;
     struct kvs_view claim_name;
-    struct kvs_view claim_uid; /* empty: whichever has the name */
+    struct kvs_view claim_uid; /* empty: any claim of that name */
     struct kube_label *labels;
     size_t n_labels;
 };
@@ -48,14 +47,14 @@ struct claim_face {
     struct kvs_view name;
     struct kvs_view uid;
     struct kvs_view storage_class; /* empty: none */
-    bool has_class;                /* it says which, if only that it wants none */
+    bool has_class;                /* the class is set, possibly to "" */
     struct kube_quantity size;
     unsigned modes;
     bool is_block;
     bool is_deleting;
-    bool is_bound;          /* by the controller, once and for all */
+    bool is_bound;          /* by the controller, permanently */
     struct kvs_view volume; /* that it wants or has; empty: any */
-    struct kvs_view node;   /* where its volume is to be made, as the scheduler said; empty */
+    struct kvs_view node;   /* the node that the scheduler selected; empty: none */
     bool has_selector;
     struct kube_label_selector selector;
 };
@@ -66,17 +65,17 @@ void volume_face_free(struct volume_face *v); /* NULL is allowed, here and below
 KVS_MUST_USE int claim_face_new(yyjson_mut_val *claim, struct claim_face **ret_face);
 void claim_face_free(struct claim_face *c);
 
-/* The volume refers to this claim: to its uid, or only to its name yet. */
+/* The volume refers to this claim: by uid, or so far only by name. */
 bool volume_is_of(const struct volume_face *v, const struct claim_face *c);
 
-/* Why the volume cannot be the claim's, in Kubernetes' words; NULL: it can. Selectors do not count
- * for one that the claim asks for by name. */
+/* Why the volume cannot be bound to the claim, in Kubernetes' words; NULL if it can. Selectors are
+ * ignored, as for a volume that the claim requests by name. */
 const char *volume_refuses(const struct volume_face *v, const struct claim_face *c);
 
-/* The volume is free, and as the claim wants it. */
+/* The volume is free and matches the claim. */
 bool volume_suits(const struct volume_face *v, const struct claim_face *c);
 
-/* The volume that refers to the claim already may be used for it. */
+/* The volume already refers to the claim, and may be used for it. */
 bool volume_holds(const struct volume_face *v, const struct claim_face *c);
 
 #endif
