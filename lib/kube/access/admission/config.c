@@ -36,7 +36,7 @@ static const char *text_of(yyjson_mut_val *object, const char *name)
     return text == NULL ? "" : text;
 }
 
-/* `known` has names with commas. A misspelt setting of a guard must not pass in silence. */
+/* `known` is a comma-separated list. A misspelt security setting must not be ignored. */
 static int reader_members(const struct reader *r, yyjson_mut_val *object, const char *known)
 {
     yyjson_mut_obj_iter at = yyjson_mut_obj_iter_with(object);
@@ -68,7 +68,7 @@ static int reader_kind(const struct reader *r, yyjson_mut_val *object, const cha
                : reader_fail(r, "expected a Configuration of %s", version);
 }
 
-/* Absent is 0. */
+/* A missing field is 0. */
 static int reader_number(const struct reader *r,
                          yyjson_mut_val *object,
                          const char *name,
@@ -261,7 +261,7 @@ static int reader_load(const struct reader *r, const char *path, yyjson_mut_val 
     return err == 0 ? 0 : reader_fail(r, "%s", why.msg);
 }
 
-/* A relative path begins at the folder of the AdmissionConfiguration. */
+/* A relative path is resolved against the directory of the AdmissionConfiguration. */
 static int reader_load_beside(const struct reader *r, const char *path, yyjson_mut_val **ret_root)
 {
     const char *slash = strrchr(r->path, '/');
@@ -307,7 +307,7 @@ static int reader_root(struct reader *r, yyjson_mut_val *root)
     unsigned seen = 0;
     int err;
 
-    /* Two plugins are older than AdmissionConfiguration: their file may stand in its place. */
+    /* Two plugins predate AdmissionConfiguration: their own file may be given instead. */
     if (kube_json_get(root, "imagePolicy") != NULL) {
         return read_image_policy(r, root);
     }

@@ -1,4 +1,4 @@
-/* How admission is set up: which plugins are on, and their settings from flags and from an
+/* Admission configuration: the enabled plugins, and their settings from flags and from an
  * AdmissionConfiguration. Constant once it has been read; any thread. */
 #ifndef KUBE_ADMISSION_CONFIG_H
 #define KUBE_ADMISSION_CONFIG_H
@@ -25,18 +25,18 @@ struct kube_event_limit {
 
 struct kube_image_policy {
     const char *kubeconfig; /* NULL: not configured */
-    uint32_t allow_ttl_ms;  /* how long answers are remembered; 0: not at all */
+    uint32_t allow_ttl_ms;  /* how long responses are cached; 0: not at all */
     uint32_t deny_ttl_ms;
     bool allows_on_failure;
 };
 
 struct kube_admission_config {
-    unsigned plugins;    /* bits of those that are on */
+    unsigned plugins;    /* bits of the enabled plugins */
     int64_t not_ready_s; /* of the default tolerations */
     int64_t unreachable_s;
     bool allows_privileged;
 
-    /* From the file. Values and texts are in `doc`; NULL: none. */
+    /* From the file. Values and strings are in `doc`; NULL: none. */
     yyjson_mut_doc *doc;
     yyjson_mut_val *node_selectors; /* maps of labels, by namespace */
     yyjson_mut_val *default_tolerations;
@@ -45,7 +45,7 @@ struct kube_admission_config {
     size_t n_event_limits;
     struct kube_image_policy image_policy;
     struct kube_pod_security pod_security;
-    struct arena arena; /* of its names */
+    struct arena arena; /* for the names in `pod_security` */
 };
 
 /* Sets the defaults. */
@@ -54,7 +54,7 @@ void kube_admission_config_fini(struct kube_admission_config *c);
 
 /* Reads an AdmissionConfiguration and the files that it names (`path` NULL: there is none), and
  * checks that the enabled plugins have what they need. A configuration for a plugin that has no
- * reader is an error. Blocks. KVS_E_INVALID, KVS_E_NOMEM, in words in `error`. */
+ * reader is an error. Blocks. KVS_E_INVALID, KVS_E_NOMEM, described in `error`. */
 KVS_MUST_USE int kube_admission_config_read(struct kube_admission_config *c,
                                             const char *path,
                                             struct kvs_error *error);

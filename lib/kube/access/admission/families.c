@@ -1,8 +1,8 @@
-/* Which families of addresses a service gets: afterwards spec.ipFamilyPolicy, ipFamilies and
- * clusterIPs agree, and ask for nothing that the cluster does not have.
+/* Sets the IP families of a service. Afterwards spec.ipFamilyPolicy, ipFamilies and clusterIPs are
+ * consistent, and require only families that the cluster has.
  *
- * A service never gains or loses its second address because the cluster has changed, only because
- * its owner says so. */
+ * A service gains or loses its second address only through an update, never because the cluster has
+ * changed. */
 #include <stdio.h>
 #include <string.h>
 
@@ -13,7 +13,7 @@
 #include "kube/object/text/names.h"
 #include "kube/object/text/quote.h"
 
-/* A service under validation: paths of spec's members are made where they are needed. */
+/* A service under validation. Field paths are built where they are needed. */
 struct families {
     struct kube_admission *a;
     const struct kube_address_ranges *ranges;
@@ -40,13 +40,13 @@ static const char *family_of(struct kvs_view ip)
     return ip.len > 0 && memchr(ip.data, ':', ip.len) != NULL ? "IPv6" : "IPv4";
 }
 
-/* Without a selector there is nobody whose addresses would say which families there are. */
+/* A headless service without a selector has no pods that would limit its families. */
 static bool is_free_of_families(yyjson_mut_val *spec)
 {
     return service_is_headless(spec) && kube_json_is_empty(kube_json_get(spec, "selector"));
 }
 
-/* ---- refusals ---- */
+/* ---- errors ---- */
 
 static void
 say_list(struct families *f, const struct kube_path *path, yyjson_mut_val *list, const char *why)
@@ -98,9 +98,10 @@ static void families_refuse(struct families *f)
     }
 }
 
-/* ---- each field by itself ---- */
+/* ---- individual fields ---- */
 
-/* The address at `i` is of the family at the same place, and of another one than the first. */
+/* The address at `i` must match the family at `i`. The second address must be of another family
+ * than the first. */
 static void
 check_ip(struct families *f, const struct kube_path *element, size_t i, struct kvs_view ip)
 {
@@ -189,7 +190,7 @@ static void check_policy(struct families *f)
                               ARRAY_LEN(policies));
 }
 
-/* ---- what they say together ---- */
+/* ---- consistency between fields ---- */
 
 static void default_policy(struct families *f)
 {
@@ -220,7 +221,7 @@ static bool is_as_before(const struct families *f, const char *name)
                                    : before != NULL && kube_json_equal(now, before);
 }
 
-/* A service that prefers two addresses keeps what it has, also one. */
+/* An unchanged PreferDualStack service keeps its addresses, even if it has only one. */
 static bool is_settled(const struct families *f)
 {
     return f->old != NULL && kube_json_is(f->spec, "ipFamilyPolicy", "PreferDualStack") &&
@@ -235,7 +236,7 @@ static bool is_reduced(const struct families *f, const char *name)
     return n > 0 && n < yyjson_mut_arr_size(kube_json_get(f->old, name));
 }
 
-/* Who changes the policy alone means the second address, too. */
+/* An update that changes only the policy to SingleStack also releases the second address. */
 static void follow_policy(struct families *f)
 {
     static const char *const lists[] = {"clusterIPs", "ipFamilies"};
@@ -260,7 +261,7 @@ static void follow_policy(struct families *f)
     }
 }
 
-/* Addresses that were given tell their family. */
+/* Infers the families from the given addresses. */
 static void infer(struct families *f)
 {
     yyjson_mut_val *ips = kube_json_get(f->spec, "clusterIPs");
@@ -283,7 +284,7 @@ static void infer(struct families *f)
     }
 }
 
-/* Families that the service asks for have to be the cluster's. */
+/* The cluster must have the requested families. */
 static void check_cluster(struct families *f)
 {
     struct kube_path spec = kube_path_root("spec");

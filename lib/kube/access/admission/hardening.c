@@ -93,7 +93,7 @@ void admit_pull_validate(struct kube_admission *a)
 
 /* --- others ----------------------------------------------------------------------------------- */
 
-/* A service keeps the addresses that it has. */
+/* A service may keep the external IPs that it already has. */
 void admit_external_ips(struct kube_admission *a)
 {
     yyjson_mut_arr_iter at = items_of(kube_json_get(a->old, "spec"), "externalIPs");
@@ -135,7 +135,7 @@ void admit_anti_affinity(struct kube_admission *a)
     }
 }
 
-/* The server's own writes pass: it could not start without them. */
+/* The server's own writes are allowed: it could not start without them. */
 void admit_deny(struct kube_admission *a)
 {
     if (a->user != NULL) {

@@ -1,4 +1,4 @@
-/* What plugins stand on: how they refuse a request, and find objects in the caches. */
+/* Helpers for plugins: rejecting a request, and finding objects in the caches. */
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -7,7 +7,7 @@
 #include "kube/access/admission/admission_int.h"
 #include "kube/object/meta/object_meta.h"
 
-/* --- refusals --------------------------------------------------------------------------------- */
+/* --- rejections ------------------------------------------------------------------------------- */
 
 struct kvs_view admit_name(const struct kube_admission *a)
 {
@@ -23,7 +23,7 @@ struct kvs_view admit_name(const struct kube_admission *a)
     return name.len == 0 ? view_str("Unknown") : name;
 }
 
-/* The name outlives the object, which may be built again. */
+/* The name is copied, since the object may be rebuilt. */
 static void admit_refuse(struct kube_admission *a, const char *format, va_list args)
 {
     const char *text = arena_vprintf(a->arena, format, args).data;
@@ -69,7 +69,7 @@ const char *admit_member(struct kube_admission *a, yyjson_mut_val *object, const
     return admit_text(a, kube_json_get_str(object, name));
 }
 
-/* --- what is there ---------------------------------------------------------------------------- */
+/* --- cache lookups ---------------------------------------------------------------------------- */
 
 bool admit_is(const struct kube_admission *a, enum kube_resource_id id)
 {
@@ -134,7 +134,7 @@ const struct kube_item *admit_walk_next(struct admit_walk *w)
     return kube_cache_next(w->cache, &w->at, w->namespace);
 }
 
-/* --- sets of texts ---------------------------------------------------------------------------- */
+/* --- string sets ------------------------------------------------------------------------------ */
 
 static int text_order(const void *a, const void *b)
 {

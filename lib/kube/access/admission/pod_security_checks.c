@@ -360,7 +360,7 @@ static void check_host_paths(struct finding *f)
     }
 }
 
-/* Empty: it has no source of a restricted type. */
+/* Empty if the volume has no source of a restricted type. */
 static struct kvs_view restricted_source(const struct finding *f, yyjson_mut_val *volume)
 {
     static const struct allowed fields[] = {
@@ -540,7 +540,7 @@ static const struct {
     void (*check)(struct finding *f);
     enum security_level level;
     int64_t since;    /* the minor version that added it */
-    int64_t replaced; /* from this one on, restricted has a check of its own instead */
+    int64_t replaced; /* from this version on, a restricted check replaces it */
 } checks[] = {
     {"forbidden AppArmor profile", check_app_armor, SECURITY_BASELINE, 0, NEVER},
     {"non-default capabilities", check_usual_capabilities, SECURITY_BASELINE, 0, 22},

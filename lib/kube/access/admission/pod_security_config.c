@@ -10,7 +10,7 @@
 #define GROUP "pod-security.admission.config.k8s.io/"
 
 static const char *const levels[] = {"privileged", "baseline", "restricted"};
-/* A level's and a version's for each mode. */
+/* A level key and a version key for each mode. */
 static const char *const mode_keys[] = {"enforce", "enforce-version", "audit", "audit-version",
                                         "warn",    "warn-version"};
 
@@ -128,7 +128,7 @@ config_read_defaults(yyjson_mut_val *defaults, struct kube_pod_security *s, stru
     return err;
 }
 
-/* `grammar` NULL: any text that is not empty. */
+/* `grammar` NULL: any non-empty name. */
 static int config_read_names(yyjson_mut_val *exemptions,
                              const char *field,
                              kube_name_fn grammar,

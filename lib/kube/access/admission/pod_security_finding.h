@@ -1,4 +1,4 @@
-/* What a check of the Pod Security Standards has found in a pod, and how that is worded. */
+/* The result of one check of the Pod Security Standards, and helpers that build its message. */
 #ifndef KUBE_POD_SECURITY_FINDING_H
 #define KUBE_POD_SECURITY_FINDING_H
 
@@ -6,7 +6,7 @@
 #include "base/buf.h"
 #include "kube/object/json/json.h"
 
-/* A list of borrowed texts. All zeros: empty. */
+/* A list of borrowed strings. All zeros: empty. */
 struct texts {
     struct kvs_view *at;
     size_t n;
@@ -20,25 +20,25 @@ struct finding {
     const char *reason;          /* the name of the check in messages */
     struct buf detail;           /* empty: the pod passes. `failed`: out of memory */
     bool in_pod;                 /* the pod's own security context is at fault */
-    struct texts names;          /* of containers or volumes that are */
-    struct texts values;         /* what they have set */
+    struct texts names;          /* of the containers or volumes at fault */
+    struct texts values;         /* their offending values */
 };
 
 /* True if a container, or the pod's spec, is at fault. May add to f->values. */
 typedef bool finding_test_fn(struct finding *f, yyjson_mut_val *holder);
 
-/* Starts over, and tests every container. True if any is at fault. */
+/* Resets the finding and tests every container. True if any is at fault. */
 bool finding_in_containers(struct finding *f, finding_test_fn *test);
-/* The same, and the pod's spec. */
+/* The same, and also tests the pod's spec. */
 bool finding_in_pod(struct finding *f, finding_test_fn *test);
 
 void finding_add(struct finding *f, struct texts *to, struct kvs_view text);
-/* Adds a copy of `text`, and finishes the buffer. */
+/* Adds a copy of `text`, and frees the buffer. */
 void finding_add_buf(struct finding *f, struct texts *to, struct buf *text);
 
 /* Sorts, and removes duplicates. */
 void texts_sort(struct texts *t);
-/* Of sorted texts. */
+/* `t` must be sorted. */
 bool texts_have(const struct texts *t, struct kvs_view text);
 
 /* These append to f->detail: a text; `"a", "b"` with that quote; `volumes "a", "b"`;

@@ -1,4 +1,4 @@
-/* Between the PodSecurity plugin, its checks and its configuration. */
+/* Shared by the PodSecurity plugin, its checks and its configuration. */
 #ifndef KUBE_POD_SECURITY_INT_H
 #define KUBE_POD_SECURITY_INT_H
 
@@ -7,7 +7,7 @@
 #define SECURITY_BAD_LEVEL   "must be one of privileged, baseline, restricted"
 #define SECURITY_BAD_VERSION "must be \"latest\" or \"v1.x\""
 
-/* "enforce" and "enforce-version": keys of the configuration, and the ends of labels. */
+/* "enforce" and "enforce-version": configuration keys and label suffixes. */
 const char *security_level_key(enum security_mode mode);
 const char *security_version_key(enum security_mode mode);
 

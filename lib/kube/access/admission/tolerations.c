@@ -83,7 +83,7 @@ bool admit_tolerations_are_valid(yyjson_mut_val *list)
     return ok;
 }
 
-/* With the known members only, in the order of the API. */
+/* Copies only the known members, in the API's order. */
 static yyjson_mut_val *toleration_copy(struct kube_edit *e, yyjson_mut_val *from)
 {
     yyjson_mut_val *to = edit_new(e);
@@ -111,14 +111,14 @@ static yyjson_mut_val *toleration_of_taint(struct kube_edit *e, struct kvs_view 
 
 /* --- PodTolerationRestriction ----------------------------------------------------------------- */
 
-/* The error has no reason, as upstream's. */
+/* The status has no reason, as in Kubernetes. */
 static void restriction_fail(struct kube_admission *a, const char *text)
 {
     kube_status_plain(a->status, 500, view_str(text));
     a->err = KVS_E_INVALID;
 }
 
-/* Replaces `*list` by that of the namespace's annotation and returns true, if there is one. */
+/* If the namespace has the annotation, replaces `*list` with its list and returns true. */
 static bool
 restriction_of_namespace(struct kube_admission *a, const char *key, yyjson_mut_val **list)
 {
