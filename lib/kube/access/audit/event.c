@@ -7,9 +7,9 @@
 
 enum { AGENT_MAX = 1024 };
 
-/* --- texts ------------------------------------------------------------------------------------ */
+/* --- strings ---------------------------------------------------------------------------------- */
 
-/* Clients send any bytes in URLs and headers; a line of the log is JSON all the same. */
+/* URLs and headers may contain any bytes, but a log line must be valid JSON. */
 static void write_text(struct buf *to, struct kvs_view text)
 {
     struct buf clean;
@@ -25,7 +25,7 @@ static void write_text(struct buf *to, struct kvs_view text)
     buf_fini(&clean);
 }
 
-/* `head` is what stands before the value: `,"verb":`. */
+/* `head` precedes the value: `,"verb":`. */
 static void write_member(struct buf *to, const char *head, struct kvs_view text)
 {
     buf_append_str(to, head);
@@ -48,7 +48,7 @@ static void write_time(struct buf *to, const char *head, struct kube_time time)
     write_member(to, head, view_str(text));
 }
 
-/* Where members are left out, whoever comes first has no comma. */
+/* Members are optional, so this tracks whether a comma is needed. */
 struct members {
     struct buf *to;
     bool any;
@@ -128,7 +128,7 @@ static void write_reference(struct buf *to, const struct audit_event *e)
     members_end(&m);
 }
 
-/* --- the line --------------------------------------------------------------------------------- */
+/* --- the log line ----------------------------------------------------------------------------- */
 
 static void write_agent(struct buf *to, struct kvs_view agent)
 {
@@ -202,14 +202,14 @@ void audit_event_write(const struct audit_event *e,
     buf_append_str(to, "}\n");
 }
 
-/* --- where it came from ----------------------------------------------------------------------- */
+/* --- source addresses ------------------------------------------------------------------------- */
 
 struct sources {
     struct buf *to;
     bool any;
     struct kube_ip last;
     bool has_real;
-    struct kube_ip real; /* to be known among the others */
+    struct kube_ip real; /* X-Real-Ip; added unless already listed */
 };
 
 static void sources_add(struct sources *s, const struct kube_ip *ip)

@@ -1,4 +1,4 @@
-/* What of objects and answers gets into the log. */
+/* The parts of objects and responses that are logged. */
 #include "base/view.h"
 #include "kube/access/audit/event.h"
 #include "kube/object/json/json.h"
@@ -37,7 +37,7 @@ static void object_strip(yyjson_mut_val *object)
     kube_json_remove(kube_json_get(object, "metadata"), "managedFields");
 }
 
-/* Each item; of a table each row's object. */
+/* Strips each item of a list, or the object in each row of a table. */
 static void object_strip_list(yyjson_mut_val *list, const char *member)
 {
     yyjson_mut_arr_iter iter;

@@ -53,7 +53,7 @@ static bool rule_takes_user(const struct audit_rule *r, const struct kube_user *
     return in_group && (r->users.n == 0 || names_have(&r->users, user->name));
 }
 
-/* "/healthz*" is every path that begins so. */
+/* "/healthz*" matches every path with that prefix. */
 static bool path_matches(struct kvs_view pattern, struct kvs_view path)
 {
     const char *text = pattern.data;
@@ -78,8 +78,8 @@ static bool rule_takes_path(const struct audit_rule *r, const struct kube_access
     return false;
 }
 
-/* "pods" is only pods, "pods/log" their logs, "pods/" with a star all that is below them, a star
- * with "/scale" every scale, and a star alone everything. */
+/* "pods" matches only pods, "pods/log" their logs, "pods/" plus a star all their subresources, a
+ * star plus "/scale" every scale, and a star alone everything. */
 static bool resource_matches(struct kvs_view pattern, const struct kube_access *access)
 {
     const char *text = pattern.data;

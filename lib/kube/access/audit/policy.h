@@ -1,6 +1,6 @@
 /* Which requests the audit log records, and how much of each: a policy file of audit.k8s.io/v1.
  *
- *     who, verb, resource or path --> the first rule that matches --> level, stages left out
+ *     user, verb, resource or path --> the first rule that matches --> level, omitted stages
  *
  * Pure; a policy is constant once it has been read, so any thread. */
 #ifndef KUBE_AUDIT_POLICY_H
@@ -13,16 +13,16 @@
 enum audit_level {
     AUDIT_NONE,
     AUDIT_METADATA,
-    AUDIT_REQUEST,          /* and the object that was sent */
-    AUDIT_REQUEST_RESPONSE, /* and the one that was answered */
+    AUDIT_REQUEST,          /* adds the request object */
+    AUDIT_REQUEST_RESPONSE, /* adds the response object */
     AUDIT_LEVEL_COUNT,
 };
 
 enum audit_stage {
     AUDIT_RECEIVED,
-    AUDIT_STARTED, /* the answer has begun; only of those that go on for long */
+    AUDIT_STARTED, /* the response has begun; long-running requests only */
     AUDIT_COMPLETE,
-    AUDIT_PANIC, /* this server stops instead; policies may name it */
+    AUDIT_PANIC, /* never logged (the server aborts), but policies may name it */
     AUDIT_STAGE_COUNT,
 };
 
@@ -38,9 +38,8 @@ struct audit_verdict {
 
 struct audit_policy;
 
-/* Reads a policy in YAML or JSON. `unknown` (may be NULL) gets the paths of members that no policy
- * has, with ", " between them: they have no effect. KVS_E_INVALID with a text in `error`;
- * KVS_E_NOMEM. */
+/* Reads a policy in YAML or JSON. `unknown` (may be NULL) gets the paths of unknown fields,
+ * separated by ", "; they have no effect. KVS_E_INVALID, described in `error`; KVS_E_NOMEM. */
 KVS_MUST_USE int audit_policy_read(struct kvs_view text,
                                    struct audit_policy **ret_policy,
                                    struct buf *unknown,
@@ -48,7 +47,7 @@ KVS_MUST_USE int audit_policy_read(struct kvs_view text,
 /* NULL is allowed. */
 void audit_policy_free(struct audit_policy *policy);
 
-/* `user` NULL: nobody could be recognized. */
+/* `user` is NULL if the request is not authenticated. */
 struct audit_verdict audit_policy_judge(const struct audit_policy *policy,
                                         const struct kube_user *user,
                                         const struct kube_access *access);

@@ -1,4 +1,4 @@
-/* A policy as it is kept: what the file says, taken apart once. */
+/* A parsed policy. */
 #ifndef KUBE_AUDIT_POLICY_INT_H
 #define KUBE_AUDIT_POLICY_INT_H
 
@@ -11,11 +11,11 @@ struct audit_names {
 
 struct audit_resources {
     struct kvs_view group;
-    struct audit_names resources; /* none: all of the group */
-    struct audit_names names;     /* of objects; none: all */
+    struct audit_names resources; /* empty: all in the group */
+    struct audit_names names;     /* of objects; empty: all */
 };
 
-/* Where a list is empty, everything matches. */
+/* An empty list matches everything. */
 struct audit_rule {
     struct audit_verdict verdict;
     struct audit_names users;
@@ -28,7 +28,7 @@ struct audit_rule {
 };
 
 struct audit_policy {
-    struct arena arena; /* of everything below */
+    struct arena arena; /* owns everything below */
     struct audit_rule *rules;
     size_t n_rules;
 };

@@ -1,4 +1,4 @@
-/* A policy from its file. What is wrong is told with the member's path, all of it at once. */
+/* Parses a policy file. All errors are reported at once, each with its field path. */
 #include <stdio.h>
 
 #include "base/alloc.h"
@@ -22,7 +22,7 @@ static void reader_wrong(struct policy_reader *r, const struct kube_path *at, co
     kube_errors_add(&r->errors, KUBE_ERROR_TYPE_INVALID, at, kube_bad_omitted(), expected);
 }
 
-/* Tells of members that are not in `known`, which ends with NULL. */
+/* Reports members that are not in `known`, which ends with NULL. */
 static void reader_look_for_unknown(struct policy_reader *r,
                                     yyjson_mut_val *object,
                                     const struct kube_path *at,
@@ -48,7 +48,7 @@ static void reader_look_for_unknown(struct policy_reader *r,
     }
 }
 
-/* A list, or nothing. `ret_n` 0: there is none. */
+/* Reads an optional list. `ret_n` is 0 if there is none. */
 static yyjson_mut_val *reader_list(struct policy_reader *r,
                                    yyjson_mut_val *object,
                                    const struct kube_path *at,
@@ -171,7 +171,7 @@ static bool reader_bool(struct policy_reader *r,
     return yyjson_mut_get_bool(value);
 }
 
-/* --- what a rule is about --------------------------------------------------------------------- */
+/* --- rules ------------------------------------------------------------------------------------ */
 
 static void reader_check_paths(struct policy_reader *r,
                                const struct audit_rule *rule,
@@ -283,7 +283,7 @@ static void reader_rule(struct policy_reader *r,
         reader_bool(r, rule, at, "omitManagedFields", general->omits_managed_fields);
 }
 
-/* --- the whole -------------------------------------------------------------------------------- */
+/* --- the policy ------------------------------------------------------------------------------- */
 
 static int policy_fail(struct kvs_error *error, const char *what, struct kvs_view why)
 {
