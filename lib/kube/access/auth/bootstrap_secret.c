@@ -7,7 +7,7 @@
 #include "kube/object/meta/object_meta.h"
 #include "kube/object/text/timestamp.h"
 
-/* The Secret's data while they are read. */
+/* The Secret's data while it is parsed. */
 struct secret_data {
     struct arena *arena;
     yyjson_mut_val *entries;

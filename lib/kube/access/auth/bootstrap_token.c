@@ -15,7 +15,7 @@
 enum {
     ID_LEN = KUBE_BOOTSTRAP_ID_LEN,
     KEY_LEN = KUBE_BOOTSTRAP_KEY_LEN,
-    GROUP_REST_MAX = 256, /* behind "system:bootstrappers:" */
+    GROUP_REST_MAX = 256, /* after "system:bootstrappers:" */
 };
 
 bool kube_bootstrap_token_is(struct kvs_view token)
@@ -27,7 +27,7 @@ bool kube_bootstrap_token_is(struct kvs_view token)
            kube_bootstrap_text_is(view_make(text + ID_LEN + 1, KEY_LEN), "");
 }
 
-/* Takes as long for any two texts: nobody can guess a secret by the time of the answer. */
+/* Compares in constant time, so that response times do not reveal the secret. */
 static bool secret_equal(struct kvs_view a, struct kvs_view b)
 {
     const uint8_t *x = a.data;
@@ -70,7 +70,7 @@ static int group_compare(const void *a, const void *b)
     return view_compare(*(const struct kvs_view *)a, *(const struct kvs_view *)b);
 }
 
-/* In order, each once, as upstream. One that is not valid spoils the token. */
+/* Sorted and without duplicates, as in Kubernetes. An invalid group makes the token invalid. */
 static int bootstrap_groups(struct arena *arena, struct kvs_view extra, struct kube_user *user)
 {
     const char *at = extra.data;
@@ -105,7 +105,7 @@ static int bootstrap_groups(struct arena *arena, struct kvs_view extra, struct k
     return 0;
 }
 
-/* --- the whole -------------------------------------------------------------------------------- */
+/* --- authentication --------------------------------------------------------------------------- */
 
 static int bootstrap_read(struct arena *arena,
                           yyjson_mut_val *secret,

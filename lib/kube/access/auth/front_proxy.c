@@ -8,14 +8,14 @@
 #include "base/view.h"
 #include "kube/access/auth/user_extra.h"
 
-/* The headers of a request, and where the answer goes. */
+/* The headers of a request, and the arena for the result. */
 struct reading {
     struct arena *arena;
     const struct kube_header *headers;
     size_t n;
 };
 
-/* --- what was said at the start --------------------------------------------------------------- */
+/* --- configuration ---------------------------------------------------------------------------- */
 
 static int proxy_error(struct kvs_error *error, const char *flag, const char *why)
 {
@@ -106,7 +106,7 @@ static bool header_is(const struct kube_header *h, struct kvs_view name)
     return h->name.len == name.len && strncasecmp(h->name.data, name.data, name.len) == 0;
 }
 
-/* Of a header that comes several times the first one counts, even if it is empty, as in Go. */
+/* If a header is repeated, its first value counts, even if it is empty, as in Go. */
 static struct kvs_view reading_first(const struct reading *r, const char *names)
 {
     struct kvs_view name;
@@ -124,7 +124,7 @@ static struct kvs_view reading_first(const struct reading *r, const char *names)
     return view_make("", 0);
 }
 
-/* All values, in the order of `names`. Everybody who is known is in one group more. */
+/* All values, in the order of `names`, plus system:authenticated for an authenticated user. */
 static int reading_groups(const struct reading *r, const char *names, struct kube_user *user)
 {
     struct kvs_view *groups;

@@ -95,7 +95,7 @@ static int token_find(struct arena *arena,
     return 0;
 }
 
-/* The signature holds, so the time that this takes tells nothing new. */
+/* The signature is verified, so the timing of this comparison reveals nothing new. */
 static int token_is_held(struct arena *arena, yyjson_mut_val *secret, struct kvs_view token)
 {
     size_t len = base64_size(token.len);

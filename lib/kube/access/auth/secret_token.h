@@ -22,27 +22,27 @@ enum { KUBE_TOKEN_DAY_S = 24 * 3600 };
 /* "2026-01-31" for seconds since 1970, in UTC; a view of `text`. */
 struct kvs_view kube_token_day(int64_t seconds, char text[KUBE_TIME_TEXT_MAX]);
 
-/* When such a day began, in seconds since 1970. False if it is none. */
+/* The start of such a day, in seconds since 1970. False if `day` is invalid. */
 bool kube_token_day_parse(struct kvs_view day, int64_t *ret_s);
 
-/* The use of the secret's token at `now_s` is on record. */
+/* True if a use of the secret's token at `now_s` is already recorded. */
 bool kube_token_use_is_recorded(yyjson_mut_val *secret, int64_t now_s);
 
-/* The account lists the secret, as it does those that Kubernetes before 1.24 generated. */
+/* True if the account lists the secret, as it does those that Kubernetes generated before 1.24. */
 bool kube_token_is_generated(yyjson_mut_val *account, struct kvs_view secret);
 
-/* The claims are those of a token that was made for a secret. */
+/* True if the claims are those of a token that was issued for a secret. */
 bool kube_token_is_of_secret(const struct kube_account_token *claims);
 
-/* What a use of such a token calls for. */
+/* What the caller has to record or report about a use of such a token. */
 struct kube_token_use {
     const struct kube_item *unrecorded; /* the secret, borrowed; NULL: there is nothing to record */
     bool is_generated;
     bool is_invalidated; /* by its label */
 };
 
-/* Checks `token`, whose signature holds, against its secret and account. Works in `arena`.
- * KVS_E_INVALID: it is refused, and `use` still counts; KVS_E_NOMEM. */
+/* Checks `token`, whose signature is verified, against its secret and account. Allocates in
+ * `arena`. KVS_E_INVALID: it is rejected, and `use` is still valid; KVS_E_NOMEM. */
 KVS_MUST_USE int kube_secret_token_check(struct arena *arena,
                                          const struct kube_cache *secrets,
                                          const struct kube_cache *accounts,

@@ -5,7 +5,7 @@
 #include "base/view.h"
 #include "kube/object/rest/query.h"
 
-/* Room doubles: it is full when the number is a power of two. */
+/* The capacity doubles: the array is full when the count is a power of two. */
 static int extra_append(struct arena *arena, struct kube_user_extra *e, struct kvs_view value)
 {
     struct kvs_view *values = (struct kvs_view *)(uintptr_t)e->values;

@@ -1,4 +1,4 @@
-/* Further facts about a user, as headers tell them: the key stands in the header's name, behind a
+/* A user's extra fields, read from headers: the key is the rest of the header's name after a
  * prefix. Pure; any thread. */
 #ifndef KUBE_AUTH_USER_EXTRA_H
 #define KUBE_AUTH_USER_EXTRA_H
@@ -7,9 +7,9 @@
 #include "kube/object/rest/user.h"
 #include "kvstore/err.h"
 
-/* One more value of a key, which may have come before. Keys are percent-encoded, since they may
- * have a slash in them; one that is not is what it is. `extra` has room for one more than `n`.
- * Borrows the texts. KVS_E_NOMEM. */
+/* Adds a value to a new or existing key. Keys are percent-encoded, since they may contain a slash;
+ * one that cannot be decoded is used as it is. `extra` has room for `n` + 1 entries. Borrows the
+ * strings. KVS_E_NOMEM. */
 KVS_MUST_USE int user_extra_add(struct arena *arena,
                                 struct kube_user_extra *extra,
                                 size_t *n,
