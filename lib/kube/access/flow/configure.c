@@ -1,4 +1,5 @@
-/* Objects become levels and schemas. What is there stays as it is until all is read. */
+/* Builds levels and schemas from API objects. The current configuration stays unchanged until all
+ * objects are read. */
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -22,7 +23,7 @@ static struct flow_level *find_level(const struct kube_flow *f, struct kvs_view 
 
 /* --- reading ---------------------------------------------------------------------------------- */
 
-/* NULL if out of memory, or the text is no object. */
+/* NULL if out of memory, or if the JSON is invalid. */
 static yyjson_mut_doc *read_object(struct kvs_view json, bool *ret_no_memory)
 {
     const struct kube_json_limits limits = {SIZE_MAX, KUBE_JSON_DEPTH_MAX};
@@ -60,7 +61,7 @@ static int want_level(struct kube_flow *f, yyjson_mut_val *object, uint64_t now_
         if (err != 0) {
             return err;
         }
-        l->is_leaving = true; /* unless all is well in the end */
+        l->is_leaving = true; /* until the configuration succeeds */
         level_insert(f, l);
     }
     l->is_wanted = true;
@@ -88,7 +89,7 @@ static int want_schema(struct kube_flow *f, struct schema_list *list, yyjson_mut
     return err;
 }
 
-/* `schemas` NULL: it is a level. */
+/* `schemas` is NULL if the object is a level. */
 static int
 want_object(struct kube_flow *f, struct schema_list *schemas, struct kvs_view json, uint64_t now_ns)
 {
@@ -104,7 +105,7 @@ want_object(struct kube_flow *f, struct schema_list *schemas, struct kvs_view js
     return err;
 }
 
-/* --- what there has to be --------------------------------------------------------------------- */
+/* --- mandatory objects ------------------------------------------------------------------------ */
 
 static bool has_schema(const struct schema_list *schemas, const char *name)
 {
@@ -124,7 +125,7 @@ is_missing(const struct kube_flow *f, const struct schema_list *schemas, const c
     return schemas == NULL ? l == NULL || !l->is_wanted : !has_schema(schemas, name);
 }
 
-/* The mandatory objects, where somebody has deleted them or nobody has made them yet. */
+/* Adds the mandatory objects that have been deleted or not yet created. */
 static int want_mandatory(struct kube_flow *f, struct schema_list *schemas, uint64_t now_ns)
 {
     const char *plural = schemas == NULL ? "prioritylevelconfigurations" : "flowschemas";
@@ -173,7 +174,7 @@ static int find_series(struct kube_flow *f, struct flow_schema *s)
     return new->level == NULL || new->schema == NULL ? KVS_E_NOMEM : 0;
 }
 
-/* --- all at once ------------------------------------------------------------------------------ */
+/* --- applying a configuration ----------------------------------------------------------------- */
 
 static int schema_order(const void *a, const void *b)
 {

@@ -1,5 +1,5 @@
-/* Tables for who debugs a server: what waits and runs, in the columns of kube-apiserver. Cells end
- * with a comma, and columns are as wide as their widest cell. */
+/* Debug tables of waiting and running requests, with the columns of kube-apiserver. Cells end with
+ * a comma, and columns are as wide as their widest cell. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <time.h>
@@ -10,18 +10,18 @@
 
 enum { COLUMNS_MAX = 18, CELL_MIN = 8 };
 
-/* Cells are texts, each ended by a 0 byte. */
+/* Cells are 0-terminated strings. */
 struct table {
     struct buf cells;
     size_t n_columns;
-    size_t at; /* in its line */
+    size_t at; /* the next cell's column */
     size_t widths[COLUMNS_MAX];
 };
 
 static void table_cell(struct table *t, struct kvs_view text)
 {
     bool is_last = t->at + 1 == t->n_columns;
-    size_t width = text.len + 2; /* the comma, and a blank */
+    size_t width = text.len + 2; /* the comma and a space */
 
     buf_append_view(&t->cells, text);
     buf_append_u8(&t->cells, 0);
@@ -126,7 +126,7 @@ static void dump_levels(const struct kube_flow *f, struct buf *to)
 
 /* --- queues ----------------------------------------------------------------------------------- */
 
-/* Those that are not in use have nothing to show. */
+/* Unused queues are not listed. */
 static void dump_queues(const struct kube_flow *f, struct buf *to)
 {
     static const char *const heads[] = {"PriorityLevelName", "Index",       "PendingRequests",
@@ -202,7 +202,7 @@ static void dump_details(struct request_dump *d, const struct kube_flow_request 
     buf_fini(&version);
 }
 
-/* `place` -1: it runs. */
+/* `place` is -1 for a running request. */
 static void dump_request(struct request_dump *d, const struct kube_flow_request *r, int64_t place)
 {
     char latency[32];

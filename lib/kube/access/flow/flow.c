@@ -6,7 +6,7 @@
 #include "base/view.h"
 #include "kube/access/flow/flow_int.h"
 
-/* --- life ------------------------------------------------------------------------------------- */
+/* --- lifecycle -------------------------------------------------------------------------------- */
 
 int kube_flow_new(unsigned seats, uint64_t now_ns, struct kube_flow **ret_flow)
 {
@@ -53,9 +53,9 @@ void kube_flow_free(struct kube_flow *f)
     kvs_free(f);
 }
 
-/* --- which flow ------------------------------------------------------------------------------- */
+/* --- classification --------------------------------------------------------------------------- */
 
-/* Users that are in no group match nothing, and belong to the last resort all the same. */
+/* A user without groups may match no schema, and then gets the catch-all one. */
 static const struct flow_schema *
 flow_find(const struct kube_flow *f, const struct kube_user *user, const struct kube_access *access)
 {
@@ -103,7 +103,7 @@ unsigned kube_flow_retry_after(struct kube_flow_request *r, uint64_t wall_s)
     return flow_retry_refused(&r->level->retry, wall_s);
 }
 
-/* --- seats that stay taken -------------------------------------------------------------------- */
+/* --- seats held after a request --------------------------------------------------------------- */
 
 static void holds_swap(struct flow_hold *a, struct flow_hold *b)
 {
@@ -246,7 +246,7 @@ void kube_flow_give_up(struct kube_flow *f,
     level_sync(r->level, now_ns);
     level_give_up(r->level, r, reason);
     flow_count(f, false, r->writes, -1, now_ns);
-    level_dispatch(r->level, &f->ready); /* it may have been in the way */
+    level_dispatch(r->level, &f->ready); /* it may have blocked others */
 }
 
 /* --- time ------------------------------------------------------------------------------------- */

@@ -1,15 +1,15 @@
-/* API priority and fairness: which request runs now, which waits, which is refused.
+/* API priority and fairness: decides which requests run, which wait and which are rejected.
  *
  *   request --classify--> flow schema --> priority level --enter--> runs ------leave--> release
  *                                                            |       ^                    |
  *                                                            |--> waits in a queue <------'
  *                                                            `--> refused
  *
- * A server has a number of seats. The priority levels share them, lend each other what they do not
- * need, and have queues for the rest, from which their flows take turns.
+ * A server has a number of seats. The priority levels share them, lend each other unused ones, and
+ * queue the remaining requests. The flows of a level take turns.
  *
- * Time is what the caller says, in nanoseconds from any beginning, never backwards. No clock, no
- * I/O, nothing runs by itself. One thread. */
+ * The caller supplies the time, in nanoseconds from any origin, never decreasing. No clock, no I/O,
+ * no background work. One thread. */
 #ifndef KUBE_FLOW_FLOW_H
 #define KUBE_FLOW_FLOW_H
 
@@ -29,7 +29,7 @@ struct flow_series;
 
 enum kube_flow_verdict {
     KUBE_FLOW_RUNS,
-    KUBE_FLOW_WAITS, /* until kube_flow_next hands it out, or it gives up */
+    KUBE_FLOW_WAITS, /* until kube_flow_next returns it, or it gives up */
     KUBE_FLOW_REFUSED,
 };
 
@@ -39,17 +39,17 @@ enum kube_flow_reason {
     KUBE_FLOW_CANCELED,
 };
 
-/* One request, in its owner's memory from kube_flow_enter until it has left. */
+/* One request. Allocated by the caller; must live from kube_flow_enter until it has left. */
 struct kube_flow_request {
-    /* The owner's, set before kube_flow_enter. */
+    /* Set by the caller before kube_flow_enter. */
     struct kube_flow_work work;
-    const struct kube_user *user; /* of these two the debugging pages tell */
+    const struct kube_user *user; /* this and `access` are for the debug pages */
     const struct kube_access *access;
-    bool is_watch; /* it is over when the watch has begun */
+    bool is_watch; /* leaves once the watch has begun */
     bool writes;
     size_t n_watchers; /* of what it writes */
 
-    struct list node; /* in its queue, among those that run, or among those that may */
+    struct list node; /* in its queue, a running list or the ready list */
     struct flow_level *level;
     struct flow_series *series;
     struct flow_queue *queue;      /* NULL: none */
@@ -57,19 +57,19 @@ struct kube_flow_request {
     uint64_t hash;
     uint64_t arrived_ns;
     uint64_t started_ns;
-    double arrived_r; /* the level's progress then */
+    double arrived_r; /* the level's `r` on arrival */
     enum { FLOW_OUT, FLOW_WAITING, FLOW_RUNNING } state;
-    bool is_ready; /* it runs after a wait, and kube_flow_next has not told yet */
+    bool is_ready; /* dispatched, but not yet returned by kube_flow_next */
 };
 
-/* `seats` in all, at least 1. Until it is configured it has what it can never be without: the
- * mandatory levels and schemas. KVS_E_NOMEM. */
+/* `seats` is the total, at least 1. Until it is configured, it has only the mandatory levels and
+ * schemas. KVS_E_NOMEM. */
 KVS_MUST_USE int kube_flow_new(unsigned seats, uint64_t now_ns, struct kube_flow **ret_flow);
-/* No request is in it. NULL is allowed. */
+/* All requests must have left. NULL is allowed. */
 void kube_flow_free(struct kube_flow *f);
 
-/* Objects as JSON texts: PriorityLevelConfigurations and FlowSchemas. What cannot be used is left
- * out. Requests under way stay where they are. KVS_E_NOMEM: everything is as it was. */
+/* Takes PriorityLevelConfigurations and FlowSchemas as JSON. Invalid objects are skipped. Requests
+ * in progress stay where they are. KVS_E_NOMEM: nothing has changed. */
 KVS_MUST_USE int kube_flow_configure(struct kube_flow *f,
                                      const struct kvs_view *levels,
                                      size_t n_levels,
@@ -77,8 +77,8 @@ KVS_MUST_USE int kube_flow_configure(struct kube_flow *f,
                                      size_t n_schemas,
                                      uint64_t now_ns);
 
-/* Where the request belongs; sets its user and access, which it borrows until it has left. The UIDs
- * of both objects live until the next kube_flow_configure. */
+/* Finds the request's schema and level. The request borrows `user` and `access` until it has left.
+ * The UIDs of both objects are valid until the next kube_flow_configure. */
 void kube_flow_classify(const struct kube_flow *f,
                         const struct kube_user *user,
                         const struct kube_access *access,
@@ -86,41 +86,42 @@ void kube_flow_classify(const struct kube_flow *f,
                         const char **ret_schema_uid,
                         const char **ret_level_uid);
 
-/* As many seats as a request of this level may ask for. */
+/* The maximum number of seats for one request of this level. */
 unsigned kube_flow_seats_max(const struct kube_flow_request *r);
 
 enum kube_flow_verdict
 kube_flow_enter(struct kube_flow *f, struct kube_flow_request *r, uint64_t now_ns);
 
-/* One that ran has ended. Its seats are free at the next kube_flow_release, or later if its work
- * says so; the request itself is its owner's again. */
+/* Ends a running request. Its seats are freed at the next kube_flow_release, or later if its work
+ * has a final phase. The caller may free the request at once. */
 void kube_flow_leave(struct kube_flow *f, struct kube_flow_request *r, uint64_t now_ns);
 
-/* One that waits does so no longer. */
+/* Removes a waiting request from its queue. */
 void kube_flow_give_up(struct kube_flow *f,
                        struct kube_flow_request *r,
                        enum kube_flow_reason reason,
                        uint64_t now_ns);
 
-/* Frees seats that are due. Returns when more of them will be; UINT64_MAX: none are known. */
+/* Frees the seats that are due. Returns when the next ones are due; UINT64_MAX: none are
+ * pending. */
 uint64_t kube_flow_release(struct kube_flow *f, uint64_t now_ns);
 
-/* One that has waited and runs now; NULL: no more. To be asked after each call above that has a
- * time. */
+/* The next request that has waited and may now run; NULL: none. Call it after each function above
+ * that takes a time. */
 struct kube_flow_request *kube_flow_next(struct kube_flow *f);
 
-/* Divides the seats anew, by what the levels needed since the last time: every
+/* Redistributes the seats by the levels' demand since the last call. Call it every
  * KUBE_FLOW_ADJUST_MS. */
 #define KUBE_FLOW_ADJUST_MS 10000
 void kube_flow_adjust(struct kube_flow *f, uint64_t now_ns);
 
-/* In how many seconds a client of this level that was refused at `wall_s` (since 1970) should try
- * again. */
+/* The Retry-After, in seconds, for a request of this level that was rejected at `wall_s` (since
+ * 1970). */
 unsigned kube_flow_retry_after(struct kube_flow_request *r, uint64_t wall_s);
 
-/* --- for people: page.c, dump.c --------------------------------------------------------------- */
+/* --- metrics and debug pages: page.c, dump.c -------------------------------------------------- */
 
-/* Appends apiserver_flowcontrol_* as /metrics has them. */
+/* Appends the apiserver_flowcontrol_* metrics. */
 void kube_flow_metrics(struct kube_flow *f, uint64_t now_ns, struct buf *to);
 
 enum kube_flow_dump {
@@ -129,8 +130,8 @@ enum kube_flow_dump {
     KUBE_FLOW_DUMP_REQUESTS,
 };
 
-/* Appends the table. `details`: of requests also what they ask for. `wall_ns` is what clocks on the
- * wall show at `now_ns`. */
+/* Appends the table. `details` adds each request's user, verb and resource. `wall_ns` is the
+ * wall-clock time at `now_ns`. */
 void kube_flow_dump(const struct kube_flow *f,
                     enum kube_flow_dump what,
                     bool details,

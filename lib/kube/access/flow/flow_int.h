@@ -1,11 +1,10 @@
-/* Inside of the room: a priority level with its queues, and what schemas match.
+/* Internal: priority levels with their queues, and flow schemas.
  *
- * Work is measured in seat-seconds: a queue's `next_r` is how far its flows have got by what they
- * were given, a level's `r` how far the queue was that had the last turn. One that begins to be
- * busy begins there. The queue that would be done first with its oldest request has the next turn
- * (start-time fair queuing; kube-apiserver takes what each queue could have been given by now,
- * which is more than they get while a wide request gathers its seats, so that newcomers fall
- * behind). */
+ * Work is measured in seat-seconds. A queue's `next_r` is the work that its flows have been given,
+ * and a level's `r` is that of the queue that was served last. A queue that becomes busy starts at
+ * `r`. The queue whose oldest request would finish first is served next. This is start-time fair
+ * queuing. kube-apiserver uses the work that each queue could have been given by now, which is more
+ * than they get while a wide request waits for its seats, so that new queues fall behind. */
 #ifndef KUBE_FLOW_FLOW_INT_H
 #define KUBE_FLOW_FLOW_INT_H
 
@@ -25,9 +24,9 @@ enum { FLOW_HAND_MAX = 15, FLOW_UID_SIZE = 64 };
 struct flow_level_spec {
     bool is_exempt;
     double shares;
-    double lendable;   /* part of its seats, 0 to 1 */
-    double borrowing;  /* as much again, at most; below 0: any number */
-    uint32_t n_queues; /* 0: what finds no seat is refused */
+    double lendable;   /* fraction of its seats, 0 to 1 */
+    double borrowing;  /* limit, relative to its seats; negative: none */
+    uint32_t n_queues; /* 0: requests without a seat are rejected */
     uint32_t hand;
     uint32_t queue_length;
 };
@@ -43,7 +42,7 @@ struct flow_queue {
     unsigned seats_running;
     double work_waiting;
     double next_r;
-    struct list requests; /* waiting, the oldest first */
+    struct list requests; /* waiting, oldest first */
     struct list running;
 };
 
@@ -52,34 +51,34 @@ struct flow_level {
     char *name;
     char uid[FLOW_UID_SIZE];
     struct flow_level_spec spec;
-    bool is_leaving; /* its object has gone: it ends when it is empty */
-    /* While the levels are configured: */
+    bool is_leaving; /* its object was deleted: freed once it is idle */
+    /* Used during kube_flow_configure. */
     bool is_wanted;
     struct flow_level_spec wanted;
     char wanted_uid[FLOW_UID_SIZE];
 
     /* In seats. */
     unsigned nominal;
-    unsigned least; /* what it does not lend */
-    unsigned most;  /* with what it may borrow */
+    unsigned least; /* never lent */
+    unsigned most;  /* including what it may borrow */
     unsigned current;
-    unsigned request_most; /* one request */
-    double spare_limit;    /* what use is measured against if there is none: a tenth of all */
+    unsigned request_most; /* limit for one request */
+    double spare_limit;    /* base of utilization if `current` is 0: a tenth of all seats */
 
     unsigned n_waiting;
     unsigned seats_waiting;
     unsigned n_running;
     unsigned seats_taken;
-    unsigned seats_ending; /* of those, free at the next release */
-    unsigned n_holds;      /* seats that are taken for a while longer */
+    unsigned seats_ending; /* taken seats that the next release frees */
+    unsigned n_holds;      /* its entries in flow->holds */
 
     struct map queues;
-    struct list waiting; /* queues with requests that wait: who had a turn stands at the end */
+    struct list waiting; /* queues with waiting requests; the last one served is at the end */
     struct list pool;    /* queues that are not in use */
-    struct list running; /* requests of no queue */
+    struct list running; /* requests without a queue */
     uint64_t n_dealt;
     double r;
-    uint64_t at_ns; /* what is true now has been since then */
+    uint64_t at_ns; /* when the statistics were last updated */
 
     struct flow_demand demand;
     struct flow_level_figures figures;
@@ -90,7 +89,7 @@ KVS_MUST_USE int level_new(struct kvs_view name, uint64_t now_ns, struct flow_le
 void level_free(struct flow_level *l);
 bool level_is_idle(const struct flow_level *l);
 
-/* Time passes: to be called before anything changes. */
+/* Updates the statistics to `now_ns`. Call it before any change. */
 void level_sync(struct flow_level *l, uint64_t now_ns);
 
 enum kube_flow_verdict level_enter(struct flow_level *l, struct kube_flow_request *r);
@@ -98,29 +97,29 @@ void level_leave(struct flow_level *l, struct kube_flow_request *r);
 void level_give_up(struct flow_level *l, struct kube_flow_request *r, enum kube_flow_reason reason);
 void level_free_seats(struct flow_level *l, unsigned n);
 
-/* Lets in whom there are seats for, and puts them at the end of `to`. */
+/* Starts the waiting requests that have seats, and appends them to `to`. */
 void level_dispatch(struct flow_level *l, struct list *to);
 
-/* The queue for the next request of a flow: the one with the least to do of those that the flow's
- * hash deals it. NULL: out of memory. */
+/* The queue for the next request of a flow: the one with the least work in the hand that the flow's
+ * hash selects. NULL: out of memory. */
 struct flow_queue *queue_pick(struct flow_level *l, uint64_t hash);
 void queue_add(struct flow_level *l, struct flow_queue *q, struct kube_flow_request *r);
 void queue_remove(struct flow_level *l, struct flow_queue *q, struct kube_flow_request *r);
-/* Whose oldest request is next; NULL: nobody waits. */
+/* The queue to serve next; NULL: no request is waiting. */
 struct flow_queue *queue_next(struct flow_level *l);
 void queue_run(struct flow_level *l, struct flow_queue *q, struct kube_flow_request *r);
 void queue_done(struct flow_level *l, struct flow_queue *q, struct kube_flow_request *r);
-/* It may have no more to do. */
+/* Releases the queue if it has no waiting or running requests. */
 void queue_rest(struct flow_level *l, struct flow_queue *q);
 struct kube_flow_request *queue_oldest(const struct flow_queue *q);
 
-/* The wider of both phases. */
+/* The seats of the wider phase. */
 static inline unsigned work_most(const struct kube_flow_work *w)
 {
     return w->seats > w->final_seats ? w->seats : w->final_seats;
 }
 
-/* --- what levels get: share.c ----------------------------------------------------------------- */
+/* --- seat allocation: share.c ----------------------------------------------------------------- */
 
 struct flow_share {
     double least;
@@ -129,11 +128,11 @@ struct flow_share {
     double given;  /* out */
 };
 
-/* Divides `sum` in the proportion of what is wanted, as far as the limits let it; returns the part
- * of what they want that those get who are not at a limit. Pure. */
+/* Divides `sum` in proportion to `wanted`, within the limits. Returns the fraction of `wanted` that
+ * the shares which are not at a limit get. Pure. */
 double share_divide(struct flow_share *shares, size_t n, double sum);
 
-/* The seats of all levels, by their shares; then by what they need. */
+/* Allocates the seats of all levels by their shares; then by their demand. */
 void share_settle(struct kube_flow *f);
 void share_adjust(struct kube_flow *f);
 
@@ -163,7 +162,7 @@ struct flow_rule {
     bool cluster_scope;
 };
 
-/* Who, and what they ask for: of resources, of paths. */
+/* Subjects, with their resource rules and non-resource rules. */
 struct flow_rules {
     const struct flow_subject *subjects;
     size_t n_subjects;
@@ -186,24 +185,24 @@ struct flow_schema {
     struct flow_series *series;
 };
 
-/* From an object; all of it in `arena`. KVS_E_NOMEM. */
+/* Parses a FlowSchema into `arena`. KVS_E_NOMEM. */
 KVS_MUST_USE int
 schema_read(struct arena *arena, yyjson_mut_val *object, struct flow_schema *ret_schema);
 bool schema_matches(const struct flow_schema *s,
                     const struct kube_user *user,
                     const struct kube_access *access);
 
-/* From an object. False: it cannot be used. */
+/* Parses a PriorityLevelConfiguration. False if it is invalid. */
 bool level_read(yyjson_mut_val *object, struct flow_level_spec *ret_spec);
 
-/* --- what is configured: configure.c ---------------------------------------------------------- */
+/* --- configuration: configure.c --------------------------------------------------------------- */
 
-/* Levels that nobody wants and nobody is in end. True if there were any. */
+/* Frees the deleted levels that are idle. True if there were any. */
 bool configure_reap(struct kube_flow *f);
 
-/* --- all of it: flow.c ------------------------------------------------------------------------ */
+/* --- the server: flow.c ----------------------------------------------------------------------- */
 
-/* Seats that stay taken after their request has gone. */
+/* Seats that stay taken after their request has ended. */
 struct flow_hold {
     uint64_t until_ns;
     struct flow_level *level;
@@ -212,22 +211,22 @@ struct flow_hold {
 
 struct kube_flow {
     unsigned seats;
-    unsigned nominal_sum; /* of all levels: more than `seats`, since theirs are rounded up */
+    unsigned nominal_sum; /* of all levels; may exceed `seats`, since theirs are rounded up */
     struct list levels;
-    struct flow_share *shares; /* room for one of each */
+    struct flow_share *shares; /* one slot for each level */
     struct arena arena;        /* of the schemas */
     struct flow_schema *schemas;
     size_t n_schemas;
     struct list series;
     struct list ready;       /* requests for kube_flow_next */
     bool is_ending;          /* a level has seats_ending */
-    struct flow_hold *holds; /* a heap: the next to end is the first */
+    struct flow_hold *holds; /* a min-heap by until_ns */
     size_t n_holds;
     size_t holds_capacity;
     struct flow_figures figures;
 };
 
-/* Time passes for a number of requests, waiting or running, that read or write; then it changes. */
+/* Records how long the count of waiting or running reads or writes has lasted, then adds `by`. */
 void flow_count(struct kube_flow *f, bool runs, bool writes, int by, uint64_t now_ns);
 
 #endif

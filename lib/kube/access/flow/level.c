@@ -1,10 +1,10 @@
-/* One priority level: seats, and who gets them. */
+/* One priority level: gives its seats to requests. */
 #include "base/alloc.h"
 #include "base/assert.h"
 #include "base/view.h"
 #include "kube/access/flow/flow_int.h"
 
-/* --- life ------------------------------------------------------------------------------------- */
+/* --- lifecycle -------------------------------------------------------------------------------- */
 
 int level_new(struct kvs_view name, uint64_t now_ns, struct flow_level **ret_level)
 {
@@ -48,7 +48,7 @@ bool level_is_idle(const struct flow_level *l)
 
 /* --- time ------------------------------------------------------------------------------------- */
 
-/* How the level was used since the last time. */
+/* Records the level's utilization since the last update. */
 static void level_observe(struct flow_level *l, uint64_t took_ns)
 {
     unsigned demand = l->seats_taken + l->seats_waiting;
@@ -84,7 +84,7 @@ static void level_note_demand(struct flow_level *l)
 
 /* --- requests --------------------------------------------------------------------------------- */
 
-/* One that wants more than there is gets it when nobody else runs. */
+/* A request that needs more seats than the level has runs when no other request is running. */
 static bool level_has_room(const struct flow_level *l, unsigned seats)
 {
     return seats > l->current ? l->n_running == 0 : l->seats_taken + seats <= l->current;
@@ -143,7 +143,7 @@ enum kube_flow_verdict level_enter(struct flow_level *l, struct kube_flow_reques
     r->queue = NULL;
     r->is_ready = false;
     list_init(&r->node);
-    if (q == NULL) { /* for lack of memory, too */
+    if (q == NULL) { /* also if out of memory */
         if (!l->spec.is_exempt && !level_has_room(l, seats)) {
             level_refuse(l, r, FLOW_NO_SEAT);
             return KUBE_FLOW_REFUSED;
@@ -175,7 +175,7 @@ void level_dispatch(struct flow_level *l, struct list *to)
 
         if (!level_has_room(l, work_most(&r->work))) {
             r->series->not_accommodated++;
-            return; /* nobody passes it, or it would wait for ever */
+            return; /* no request may overtake it, or it would starve */
         }
         level_stop_waiting(l, r);
         queue_run(l, q, r);

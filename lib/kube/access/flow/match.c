@@ -1,4 +1,4 @@
-/* Does a flow schema mean this request? Wildcards stand alone in their lists. */
+/* Matches requests against flow schemas. A wildcard is always the only item of its list. */
 #include "base/view.h"
 #include "kube/access/flow/flow_int.h"
 
@@ -35,7 +35,7 @@ static bool texts_have_resource(const struct flow_texts *texts, const struct kub
     return false;
 }
 
-/* "/healthz" has what is below it, too; a "*" at the end changes nothing. */
+/* "/healthz" also matches the paths below it; a trailing "*" changes nothing. */
 static bool texts_have_path(const struct flow_texts *texts, struct kvs_view path)
 {
     if (texts_have(texts, path)) {

@@ -1,4 +1,4 @@
-/* apiserver_flowcontrol_* on the page of metrics: names, labels and bounds of kube-apiserver. */
+/* The apiserver_flowcontrol_* metrics, with the names, labels and buckets of kube-apiserver. */
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -12,7 +12,7 @@ enum { LABELS_SIZE = 800 }; /* two names of 253 bytes, and more */
 
 /* --- histograms ------------------------------------------------------------------------------- */
 
-/* One that has seen nothing is left out, as kube-apiserver does. */
+/* An empty histogram is omitted, as in kube-apiserver. */
 static void page_histogram(struct buf *to,
                            const char *name,
                            const char *labels,
@@ -38,9 +38,9 @@ static void page_histogram(struct buf *to,
                name, labels, count, name, labels, h->sum, name, labels, count);
 }
 
-/* --- of schemas ------------------------------------------------------------------------------- */
+/* --- schema metrics --------------------------------------------------------------------------- */
 
-/* A value of each series, with labels of its own behind the schema's and before the level's. */
+/* Appends one metric of a series. `labels` has the schema and level, and may be overwritten. */
 typedef void page_series_fn(const struct flow_series *s, char labels[LABELS_SIZE], struct buf *to);
 
 static void series_labels(const struct flow_series *s, const char *more, char labels[LABELS_SIZE])
@@ -189,7 +189,7 @@ static void page_schemas(const struct kube_flow *f, struct buf *to)
     }
 }
 
-/* --- of levels -------------------------------------------------------------------------------- */
+/* --- level metrics ---------------------------------------------------------------------------- */
 
 struct level_value {
     const char *name;
@@ -341,7 +341,7 @@ static void page_level_use(const struct kube_flow *f, struct buf *to)
     }
 }
 
-/* --- of the server ---------------------------------------------------------------------------- */
+/* --- server metrics --------------------------------------------------------------------------- */
 
 static void page_kinds(const struct kube_flow *f, struct buf *to)
 {

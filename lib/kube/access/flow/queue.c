@@ -1,9 +1,9 @@
-/* The queues of a level, and whose turn it is. */
+/* The queues of a level, and the order in which they are served. */
 #include "base/alloc.h"
 #include "base/assert.h"
 #include "kube/access/flow/flow_int.h"
 
-/* What is assumed of a request before it has ended. */
+/* The assumed duration of a request that has not ended yet. */
 #define SERVICE_S 0.003
 
 enum { POOL_MAX = 64 };
@@ -19,7 +19,7 @@ struct kube_flow_request *queue_oldest(const struct flow_queue *q)
                                     : list_entry(q->requests.next, struct kube_flow_request, node);
 }
 
-/* --- which queue ------------------------------------------------------------------------------ */
+/* --- queue selection -------------------------------------------------------------------------- */
 
 static struct flow_queue *queue_new(struct flow_level *l, uint32_t number)
 {
@@ -38,8 +38,8 @@ static struct flow_queue *queue_new(struct flow_level *l, uint32_t number)
     return q;
 }
 
-/* Cards are drawn and not put back, so a draw counts among those that are left: it moves up by one
- * for each card at or below it that has gone. */
+/* Cards are drawn without replacement, so a draw is an index into the remaining cards. It moves up
+ * by one for each earlier card at or below it. */
 static uint32_t hand_card(const uint32_t *draws, uint32_t i)
 {
     uint32_t card = draws[i];
@@ -77,7 +77,7 @@ struct flow_queue *queue_pick(struct flow_level *l, uint64_t hash)
             least = work;
         }
         if (q == NULL || q->n_waiting == 0) {
-            break; /* no other has less to do */
+            break; /* no other queue has less work */
         }
     }
     return best == NULL ? queue_new(l, number) : best;
@@ -85,8 +85,7 @@ struct flow_queue *queue_pick(struct flow_level *l, uint64_t hash)
 
 /* --- waiting ---------------------------------------------------------------------------------- */
 
-/* A queue that does not use all it is given would gather a claim on times when it had nothing to
- * run. */
+/* Keeps a queue that does not use its full share from saving up credit for idle time. */
 static void queue_bound(struct flow_queue *q)
 {
     const struct kube_flow_request *oldest = queue_oldest(q);
@@ -133,7 +132,7 @@ static void figures_note(double bounds[2], double value, bool is_first)
     bounds[1] = is_first || value > bounds[1] ? value : bounds[1];
 }
 
-/* The one that would be the first to be done; of equals, who has waited longest for a turn. */
+/* The queue that would finish first. Ties go to the one that has waited longest. */
 struct flow_queue *queue_next(struct flow_level *l)
 {
     struct flow_queue *next = NULL;
@@ -162,11 +161,11 @@ void queue_run(struct flow_level *l, struct flow_queue *q, struct kube_flow_requ
     struct kube_flow_work *w = &r->work;
 
     queue_remove(l, q, r);
-    if (q->n_waiting > 0) { /* the others come first now */
+    if (q->n_waiting > 0) { /* the other queues go first now */
         list_remove(&q->node);
         list_push_back(&l->waiting, &q->node);
     }
-    if (w->final_seats > l->current && l->current > 0) { /* narrower, so longer */
+    if (w->final_seats > l->current && l->current > 0) { /* fewer seats, for longer */
         w->final_ns = w->final_ns * w->final_seats / l->current;
         w->final_seats = l->current;
     }
@@ -185,7 +184,7 @@ void queue_done(struct flow_level *l, struct flow_queue *q, struct kube_flow_req
     kvs_assert(q->n_running > 0);
     q->n_running--;
     q->seats_running -= work_most(&r->work);
-    q->next_r += r->work.seats * (took_s - SERVICE_S); /* now it is known */
+    q->next_r += r->work.seats * (took_s - SERVICE_S); /* corrects the estimate */
     queue_bound(q);
     queue_rest(l, q);
 }

@@ -1,8 +1,8 @@
-/* Who is refused is told when to come back: later the more are refused, as TCP slows down. The
- * times are kube-apiserver's. */
+/* Computes Retry-After for rejected requests. It grows with the rate of rejections, like TCP's
+ * backoff. The times are kube-apiserver's. */
 #include "kube/access/flow/series.h"
 
-/* Refusals of the last `seconds` complete ones. */
+/* The number of rejections in the last `seconds` complete seconds. */
 static uint64_t retry_count(const struct flow_retry *r, unsigned seconds)
 {
     uint64_t n = 0;

@@ -1,5 +1,5 @@
-/* Flow schemas and priority levels as their objects have them. What is not valid has been refused
- * before; what an earlier release let in must do no harm. */
+/* Parses flow schemas and priority levels. Validation rejects invalid objects, but those that an
+ * earlier release stored must do no harm. */
 #include <math.h>
 
 #include "base/checksum.h"
@@ -65,7 +65,7 @@ static int read_rule_list(struct arena *arena,
     return err;
 }
 
-/* False: nobody is meant. */
+/* False if the kind is unknown. */
 static bool subject_kind(struct kvs_view kind, struct flow_subject *ret, const char **ret_member)
 {
     static const struct {
@@ -166,7 +166,7 @@ int schema_read(struct arena *arena, yyjson_mut_val *object, struct flow_schema 
 
 /* --- priority levels -------------------------------------------------------------------------- */
 
-/* Cards are dealt from a hash of 64 bits, of which these may be used up. */
+/* A hand is dealt from a 64-bit hash, and may use this many of its bits. */
 #define HASH_BITS 60
 
 static bool level_read_queues(yyjson_mut_val *response, struct flow_level_spec *s)

@@ -1,4 +1,4 @@
-/* What is counted, for /metrics and for dividing the seats. */
+/* Statistics for /metrics and for seat allocation. */
 #ifndef KUBE_FLOW_SERIES_H
 #define KUBE_FLOW_SERIES_H
 
@@ -9,7 +9,7 @@
 
 enum { FLOW_SLOTS_MAX = 16 };
 
-/* Upper bounds of a histogram's slots; what is above all of them has one more. */
+/* Upper bounds of a histogram's slots. One more slot counts the values above all of them. */
 struct flow_bounds {
     size_t n;
     double at[FLOW_SLOTS_MAX - 1];
@@ -19,7 +19,8 @@ extern const struct flow_bounds flow_bounds_seconds, flow_bounds_length, flow_bo
     flow_bounds_watchers, flow_bounds_seat_use, flow_bounds_request_use, flow_bounds_kind_use,
     flow_bounds_demand;
 
-/* `slots` are not cumulative. Of values, `weight` is 1; of a state, the nanoseconds it lasted. */
+/* `slots` are not cumulative. `weight` is 1 for a sample; for a state, its duration in
+ * nanoseconds. */
 struct flow_histogram {
     uint64_t slots[FLOW_SLOTS_MAX];
     double sum;
@@ -30,7 +31,7 @@ void flow_observe(struct flow_histogram *h,
                   double value,
                   uint64_t weight);
 
-/* --- of a schema's requests in a level -------------------------------------------------------- */
+/* --- per schema and level --------------------------------------------------------------------- */
 
 enum flow_refusal {
     FLOW_NO_SEAT,
@@ -52,15 +53,15 @@ struct flow_series {
     unsigned running;
     unsigned running_seats;
     struct flow_histogram queue_length;
-    struct flow_histogram waited[2]; /* in vain; and then run */
-    struct flow_histogram ran[2];    /* requests; beginnings of watches */
+    struct flow_histogram waited[2]; /* then rejected; then run */
+    struct flow_histogram ran[2];    /* requests; watch initialization */
     struct flow_histogram watchers;
     struct flow_histogram seats;
 };
 
-/* --- of a level ------------------------------------------------------------------------------- */
+/* --- per level -------------------------------------------------------------------------------- */
 
-/* Seats that its requests take and wait for, since the last adjustment. */
+/* Seats that the level's requests hold or wait for, since the last adjustment. */
 struct flow_demand {
     double seconds;
     double sum; /* of seats times seconds */
@@ -81,36 +82,36 @@ struct flow_level_figures {
     uint64_t canceled;
     double dispatch_r;
     double latest_s;
-    double next_s[2]; /* least and greatest of the queues */
+    double next_s[2]; /* minimum and maximum over the queues */
     double next_discounted_s[2];
     struct flow_histogram seat_use;
     struct flow_histogram request_use[2]; /* waiting, running */
     struct flow_histogram demand;
 };
 
-/* --- of the server ---------------------------------------------------------------------------- */
+/* --- per server ------------------------------------------------------------------------------- */
 
 struct flow_figures {
     unsigned now[2][2]; /* waiting or running; reads or writes */
     uint64_t since_ns[2][2];
     struct flow_histogram kind_use[2][2];
-    double most[2]; /* that may wait, run */
+    double most[2]; /* limits of waiting and running requests */
     double fair_part;
 };
 
-/* --- when to try again: retry.c --------------------------------------------------------------- */
+/* --- Retry-After: retry.c --------------------------------------------------------------------- */
 
 enum { FLOW_RETRY_MAX_S = 32 };
 
-/* Refusals of the last seconds. */
+/* Recent rejections. */
 struct flow_retry {
     uint64_t at_s;
-    unsigned counts[FLOW_RETRY_MAX_S + 1]; /* by second, modulo; that of `at_s` is not complete */
+    unsigned counts[FLOW_RETRY_MAX_S + 1]; /* ring by second; that of `at_s` is incomplete */
     unsigned after_s;
     uint64_t raised_s;
 };
 
-/* One more refusal at `now_s`. Returns after how many seconds to try again. */
+/* Counts a rejection at `now_s`. Returns the Retry-After in seconds. */
 unsigned flow_retry_refused(struct flow_retry *r, uint64_t now_s);
 
 #endif

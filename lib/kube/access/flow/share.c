@@ -1,13 +1,13 @@
-/* The seats of a server, divided among its levels: by their shares, and every ten seconds by what
- * they need, within what each lends and may borrow. */
+/* Divides a server's seats among its levels: by their shares, and every ten seconds by their
+ * demand, within the limits of lending and borrowing. */
 #include <math.h>
 
 #include "kube/access/flow/flow_int.h"
 
-/* Of what was needed before, this much counts after ten seconds: half of it after five minutes. */
+/* The weight of earlier demand after ten seconds: a half-life of five minutes. */
 #define SMOOTH 0.977
 
-/* The part of its seats that one request may ask for. */
+/* The fraction of a level's seats that one request may take. */
 #define REQUEST_PART 0.15
 
 #define WANTED_LEAST 0.001
@@ -31,7 +31,7 @@ static double share_sum(const struct flow_share *shares, size_t n, double part)
     return sum;
 }
 
-/* The sum grows with the part: bisection finds the one that fits. */
+/* The sum grows with the fraction, so bisection finds the right one. */
 double share_divide(struct flow_share *shares, size_t n, double sum)
 {
     double low = 0;
@@ -57,7 +57,7 @@ double share_divide(struct flow_share *shares, size_t n, double sum)
 
 /* --- by shares -------------------------------------------------------------------------------- */
 
-/* One list or the like may not take a level for itself. */
+/* A single list or similar request must not take a whole level. */
 static unsigned share_request_most(const struct flow_level *l)
 {
     double most = ceil(l->nominal * REQUEST_PART);
@@ -104,9 +104,9 @@ void share_settle(struct kube_flow *f)
     share_adjust(f);
 }
 
-/* --- by need ---------------------------------------------------------------------------------- */
+/* --- by demand -------------------------------------------------------------------------------- */
 
-/* Seats that were needed on average, and some for when it was more. */
+/* Updates the smoothed demand from the average plus one standard deviation. */
 static void share_look_back(struct flow_level *l)
 {
     struct flow_demand *d = &l->demand;
@@ -127,7 +127,7 @@ static void share_look_back(struct flow_level *l)
     d->high = l->seats_taken + l->seats_waiting;
 }
 
-/* What a level needed, of what is its own, it does not lend. */
+/* A level does not lend the nominal seats that it needed in the last period. */
 static unsigned share_kept(const struct flow_level *l)
 {
     unsigned needed = l->demand.last_high < l->nominal ? l->demand.last_high : l->nominal;

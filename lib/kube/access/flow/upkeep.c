@@ -10,7 +10,7 @@
 
 /* --- the annotation --------------------------------------------------------------------------- */
 
-/* As Go reads truth from text. False: it is neither. */
+/* Parses a boolean as Go does. False if the text is invalid. */
 static bool read_bool(struct kvs_view text, bool *ret_value)
 {
     static const char *const words[2][6] = {{"0", "f", "F", "FALSE", "false", "False"},
@@ -74,7 +74,7 @@ yyjson_mut_val *kube_flow_standard_new(size_t i, yyjson_mut_doc *doc)
     return e.failed ? NULL : object;
 }
 
-/* How many seats the exempt level has is the administrator's to say. */
+/* The administrator may set the seats of the exempt level. */
 static bool is_as_wanted(struct kube_edit *e, yyjson_mut_val *spec, yyjson_mut_val *wanted)
 {
     yyjson_mut_val *exempt = kube_json_get(spec, "exempt");
@@ -103,7 +103,7 @@ int kube_flow_standard_revise(size_t i,
     if (e.failed || !kube_flow_standard_at(i, &s)) {
         return KVS_E_NOMEM;
     }
-    updates = s.is_mandatory || (told ? says : generation == 1); /* nobody has changed it yet */
+    updates = s.is_mandatory || (told ? says : generation == 1); /* 1: never changed */
     if (updates && !is_as_wanted(&e, kube_json_get(object, "spec"), wanted)) {
         edit_put(&e, object, "spec", wanted);
         *ret_changed = true;

@@ -5,12 +5,12 @@
 #include "base/view.h"
 #include "kube/object/select/field_selector.h"
 
-/* As kube-apiserver has them. */
+/* The values of kube-apiserver. */
 enum {
     SEATS_MAX = 10,
     OBJECTS_PER_SEAT = 100,
     WATCHERS_PER_SEAT = 10,
-    EVENT_NS = 5000000, /* that watchers keep a seat busy with one event */
+    EVENT_NS = 5000000, /* seat time for sending one event to its watchers */
 };
 
 struct kube_flow_work kube_flow_list_work(const struct kube_flow_list *list, unsigned seats_max)
@@ -35,14 +35,14 @@ struct kube_flow_work kube_flow_write_work(size_t n_watchers)
 
     if (n_watchers >= WATCHERS_PER_SEAT) {
         work.final_seats = (unsigned)(seats > SEATS_MAX ? SEATS_MAX : seats);
-        work.final_ns = (uint64_t)seats * EVENT_NS / work.final_seats; /* narrower, so longer */
+        work.final_ns = (uint64_t)seats * EVENT_NS / work.final_seats; /* fewer seats, for longer */
     }
     return work;
 }
 
-/* --- who watches what ------------------------------------------------------------------------- */
+/* --- watch counts ----------------------------------------------------------------------------- */
 
-/* Watches of one place: a resource, or its objects in a namespace, or one of them. */
+/* The watches of one scope: a resource, its objects in a namespace, or one object. */
 struct kube_flow_watched {
     uint64_t id;
     size_t n;
@@ -64,7 +64,7 @@ void kube_flow_watchers_fini(struct kube_flow_watchers *w)
     map_fini(&w->places);
 }
 
-/* Two places of the same id would only be counted as one. */
+/* A hash collision only merges the counts of two scopes. */
 static uint64_t
 watchers_id(const struct kube_access *a, struct kvs_view namespace, struct kvs_view name)
 {
@@ -77,7 +77,7 @@ watchers_id(const struct kube_access *a, struct kvs_view namespace, struct kvs_v
     return id;
 }
 
-/* Kubelets each watch the pods of their node, so a pod concerns one of them. */
+/* Each kubelet watches the pods of its node, so a pod concerns only one such watch. */
 static bool watchers_is_of_node(const struct kube_access *a)
 {
     struct kube_field_selector fields;

@@ -1,6 +1,6 @@
-/* How much of the server a request will take, in seats: known before it runs, so it is an estimate.
- * Lists take more the more objects they look at; writes go on for a while after their answer, since
- * every watcher gets an event of them. Pure. */
+/* Estimates the cost of a request in seats, before it runs. A list costs more the more objects it
+ * reads. A write keeps seats for a while after its response, since every watcher gets an event.
+ * Pure. */
 #ifndef KUBE_FLOW_WORK_H
 #define KUBE_FLOW_WORK_H
 
@@ -13,22 +13,22 @@
 
 struct kube_flow_work {
     unsigned seats;       /* while the request runs */
-    unsigned final_seats; /* and then, for `final_ns`, when its client has the answer already */
+    unsigned final_seats; /* for `final_ns` after the response */
     uint64_t final_ns;
 };
 
-/* What a list goes through. */
+/* What a list reads. */
 struct kube_flow_list {
     size_t n_stored;   /* objects of the resource */
     uint64_t limit;    /* of a page; 0: none */
-    bool is_past;      /* of a revision that the cache does not show */
-    bool has_selector; /* so that not all that is looked at is sent */
+    bool is_past;      /* at a revision that the cache does not have */
+    bool has_selector; /* it may read more objects than it sends */
 };
 
-/* `seats_max` as kube_flow_seats_max has it. */
+/* `seats_max` is from kube_flow_seats_max. */
 struct kube_flow_work kube_flow_list_work(const struct kube_flow_list *list, unsigned seats_max);
 
-/* `n_watchers` get an event. */
+/* `n_watchers` is the number of watchers that get an event. */
 struct kube_flow_work kube_flow_write_work(size_t n_watchers);
 
 /* Everything else. */
@@ -37,7 +37,7 @@ static inline struct kube_flow_work kube_flow_small_work(void)
     return (struct kube_flow_work){.seats = 1};
 }
 
-/* --- who watches what ------------------------------------------------------------------------- */
+/* --- watch counts ----------------------------------------------------------------------------- */
 
 /* Counts of watches by resource, namespace and name. */
 struct kube_flow_watchers {
@@ -49,14 +49,14 @@ struct kube_flow_watched;
 void kube_flow_watchers_init(struct kube_flow_watchers *w);
 void kube_flow_watchers_fini(struct kube_flow_watchers *w);
 
-/* A watch begins; what is returned goes to kube_flow_watchers_remove at its end. NULL: it does not
- * count. Those of one node's pods do not, since a pod concerns only one of them, and without memory
- * none does. */
+/* Counts a new watch. Pass the result to kube_flow_watchers_remove when the watch ends. NULL: it is
+ * not counted, because it watches one node's pods (a pod concerns only one such watch), or because
+ * memory ran out. */
 struct kube_flow_watched *kube_flow_watchers_add(struct kube_flow_watchers *w,
                                                  const struct kube_access *watch);
 void kube_flow_watchers_remove(struct kube_flow_watchers *w, struct kube_flow_watched *place);
 
-/* How many would hear of this write. */
+/* The number of watches that would get an event for this write. */
 size_t kube_flow_watchers_of(const struct kube_flow_watchers *w, const struct kube_access *write);
 
 #endif
