@@ -1,4 +1,4 @@
-/* CAs that several programs trust, as one text. */
+/* CA bundles: the CAs that several programs trust, as one PEM text. */
 #include <openssl/bio.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
@@ -8,9 +8,9 @@
 #include "kube/access/pki/pki_int.h"
 #include "kube/access/pki/signing.h"
 
-enum { EXPIRED_S = 300 }; /* so long after its end a certificate is left out: clocks differ */
+enum { EXPIRED_S = 300 }; /* expired certificates are kept this long: clocks differ */
 
-/* Appends it, unless it has expired or is there. False if out of memory. */
+/* Appends the certificate, unless it has expired or is a duplicate. False if out of memory. */
 static bool bundle_add(STACK_OF(X509) * certs, X509 *cert)
 {
     time_t then = time(NULL) - EXPIRED_S;
@@ -26,7 +26,7 @@ static bool bundle_add(STACK_OF(X509) * certs, X509 *cert)
     return X509_up_ref(cert) == 1 && sk_X509_push(certs, cert) > 0;
 }
 
-/* Texts between certificates are skipped, and so is what is damaged. */
+/* Text between certificates is skipped. Reading stops at a damaged certificate. */
 static bool bundle_read(STACK_OF(X509) * certs, struct kvs_view pem)
 {
     BIO *bio = BIO_new_mem_buf(pem.len == 0 ? "" : pem.data, (int)pem.len);

@@ -13,7 +13,7 @@
 #include "base/view.h"
 #include "kube/access/pki/pki_int.h"
 
-/* --- what a certificate says ------------------------------------------------------------------ */
+/* --- certificate fields ----------------------------------------------------------------------- */
 
 static int64_t time_of(const ASN1_TIME *time)
 {
@@ -22,7 +22,7 @@ static int64_t time_of(const ASN1_TIME *time)
     return ASN1_TIME_to_tm(time, &parts) == 1 ? (int64_t)timegm(&parts) : 0;
 }
 
-/* One of the entries of its kind is `text`. */
+/* True if an entry of type `nid` equals `text`. */
 static bool has_entry(X509_NAME *name, int nid, const char *text)
 {
     int at = -1;
@@ -87,7 +87,7 @@ int kube_pki_write_secret(const char *file, struct kvs_view text, struct kvs_err
     return pki_write_file(file, 0600, &all, false, error);
 }
 
-/* Never without a link: the new one takes the place of the old one. */
+/* Replaces the link atomically, so that it is never missing. */
 static int move_link(const char *dir, const char *name, const char *target, struct kvs_error *error)
 {
     char next[PATH_MAX];
@@ -98,7 +98,7 @@ static int move_link(const char *dir, const char *name, const char *target, stru
             sizeof current) {
         return pki_error(error, KVS_E_INVALID, "%s: file name too long", dir);
     }
-    (void)unlink(next); /* of a process that was killed in between */
+    (void)unlink(next); /* left by a process that was killed here */
     if (symlink(target, next) != 0 || rename(next, current) != 0) {
         return pki_error(error, KVS_E_IO, "%s: %s", current, strerror(errno));
     }
@@ -111,7 +111,7 @@ int kube_pki_store_pair(const char *dir,
                         struct kvs_view key,
                         struct kvs_error *error)
 {
-    char whole[PATH_MAX]; /* a link is read from its own folder */
+    char whole[PATH_MAX]; /* absolute: a link is resolved from its own directory */
     char file[PATH_MAX];
     char when[32];
     time_t now = time(NULL);

@@ -100,7 +100,7 @@ bool kube_pki_request_is_of(struct kvs_view text, struct kvs_view key_text)
 
 /* --- its name --------------------------------------------------------------------------------- */
 
-/* The bar is no letter of base64: two lists of parts are never the same text. */
+/* base64 has no "|", so different lists of parts never give the same text. */
 static void name_add(struct buf *to, struct kvs_view part)
 {
     base64url_encode(part, to);

@@ -1,15 +1,15 @@
-/* What somebody who wants a certificate has to make: a key, a request (PKCS #10), and a name for
- * the CertificateSigningRequest. Keys and requests are PEM. Blocking; any thread. */
+/* Creates what is needed to request a certificate: a key, a request (PKCS #10), and a name for the
+ * CertificateSigningRequest. Keys and requests are PEM. Blocking; any thread. */
 #ifndef KUBE_PKI_REQUEST_H
 #define KUBE_PKI_REQUEST_H
 
 #include "kube/access/pki/pki.h"
 
-/* Appends a new private key. KVS_E_TLS, KVS_E_NOMEM, in words in `error`. */
+/* Appends a new private key. KVS_E_TLS, KVS_E_NOMEM, described in `error`. */
 KVS_MUST_USE int kube_pki_new_key(struct buf *to, struct kvs_error *error);
 
-/* Appends a request for `subject`, of which only the names count, signed with `key`. KVS_E_INVALID
- * if `key` is none; errors likewise. */
+/* Appends a request for `subject`, signed with `key`. Only the subject's names are used.
+ * KVS_E_INVALID if `key` is not a key; other errors as above. */
 KVS_MUST_USE int kube_pki_new_request(struct kvs_view key,
                                       const struct kube_pki_subject *subject,
                                       struct buf *to,
@@ -18,8 +18,8 @@ KVS_MUST_USE int kube_pki_new_request(struct kvs_view key,
 /* Whether `request` was signed with `key`. */
 bool kube_pki_request_is_of(struct kvs_view request, struct kvs_view key);
 
-/* Appends "node-csr-HASH", as Kubernetes' kubelets name their first request: whoever asks for the
- * same with the same key finds the object that is there. Errors likewise. */
+/* Appends "node-csr-HASH", as Kubernetes' kubelets name their first request. The same request with
+ * the same key therefore finds the existing object. Errors as above. */
 KVS_MUST_USE int kube_pki_request_name(struct kvs_view key,
                                        const struct kube_pki_subject *subject,
                                        const char *const *usages,
