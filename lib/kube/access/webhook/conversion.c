@@ -11,7 +11,7 @@
 
 #define GROUP "apiextensions.k8s.io"
 
-/* ---- the question ---------------------------------------------------------------------------- */
+/* ---- the request ----------------------------------------------------------------------------- */
 
 const char *kube_conversion_version(yyjson_mut_val *webhook)
 {
@@ -45,13 +45,13 @@ int kube_conversion_write(const struct kube_conversion_review *review, struct bu
     return to->failed ? KVS_E_NOMEM : 0;
 }
 
-/* ---- sentences ------------------------------------------------------------------------------- */
+/* ---- error messages -------------------------------------------------------------------------- */
 
-/* An answer as it is being read. */
+/* A response while it is parsed. */
 struct reading {
     const struct kube_conversion_review *review;
     yyjson_mut_doc *doc;
-    size_t at; /* of the object */
+    size_t at; /* index of the current object */
     struct buf *why;
 };
 
@@ -70,14 +70,14 @@ void kube_conversion_name(const struct kube_conversion_review *review, struct bu
     buf_append_str(to, "conversion webhook for ");
     if (kube_json_read(rcbuf_view(review->items[0]->json), &limits, kube_json_heap(), &doc, NULL) !=
         0) {
-        to->failed = true; /* it was JSON when it came */
+        to->failed = true; /* out of memory: the JSON is known to be valid */
         return;
     }
     put_kind(to, yyjson_mut_doc_get_root(doc));
     yyjson_mut_doc_free(doc);
 }
 
-/* There is no answer that counts. */
+/* The response as a whole is unusable. */
 static int reading_failed(struct reading *r, const char *text)
 {
     kube_conversion_name(r->review, r->why);
@@ -86,7 +86,7 @@ static int reading_failed(struct reading *r, const char *text)
     return r->why->failed ? KVS_E_NOMEM : KVS_E_INVALID;
 }
 
-/* What is said of one object depends on whether it came alone. */
+/* The message about an object depends on whether it is the only one in the review. */
 enum complaint { ABOUT_TYPE, ABOUT_IDENTITY, ABOUT_METADATA };
 
 static void reading_complain(struct reading *r, enum complaint about)
@@ -162,7 +162,7 @@ static int check_identity(struct reading *r, yyjson_mut_val *before, yyjson_mut_
     return 0;
 }
 
-/* Labels or annotations: a map of texts, or nothing. */
+/* Labels or annotations must be a map of strings. */
 static int check_texts(struct reading *r, const char *name, yyjson_mut_val *map)
 {
     yyjson_mut_obj_iter it = yyjson_mut_obj_iter_with(map);
@@ -185,7 +185,7 @@ static int check_texts(struct reading *r, const char *name, yyjson_mut_val *map)
     return 0;
 }
 
-/* What the webhook has changed has to be as valid as what a client sends. */
+/* A map that the webhook has changed is validated like a client's. */
 static int check_map(struct reading *r, const char *name, yyjson_mut_val *map, yyjson_mut_val *old)
 {
     bool is_labels = strcmp(name, "labels") == 0;
@@ -213,7 +213,7 @@ static int check_map(struct reading *r, const char *name, yyjson_mut_val *map, y
     return err;
 }
 
-/* The metadata that the object had, with labels and annotations as the webhook has them. */
+/* Restores the original metadata, except for the webhook's labels and annotations. */
 static int restore_metadata(struct reading *r, yyjson_mut_val *before, yyjson_mut_val *object)
 {
     static const char *const maps[] = {"labels", "annotations"};
@@ -249,7 +249,7 @@ static int read_object(struct reading *r, yyjson_mut_val *object)
                                   &before, NULL);
 
     if (err != 0) {
-        return KVS_E_NOMEM; /* it was JSON when it came */
+        return KVS_E_NOMEM; /* the JSON is known to be valid */
     }
     err = check_type(r, before, object);
     if (err == 0) {
@@ -258,7 +258,7 @@ static int read_object(struct reading *r, yyjson_mut_val *object)
     return err != 0 ? err : restore_metadata(r, before, object);
 }
 
-/* ---- the answer ------------------------------------------------------------------------------ */
+/* ---- the response ---------------------------------------------------------------------------- */
 
 /* v1beta1 was never this strict, and its webhooks rely on that. */
 static int check_review(struct reading *r,

@@ -16,8 +16,7 @@ const char *kube_hook_operation_name(enum kube_hook_operation operation)
 
 /* ---- reading --------------------------------------------------------------------------------- */
 
-/* A selector that cannot be read selects everything: a hook that guards something is not left out.
- */
+/* An invalid selector selects everything, so that a webhook that enforces a rule is not skipped. */
 static int hook_read_selector(yyjson_mut_val *config,
                               const char *name,
                               struct kube_label_selector *ret_selector)
@@ -32,7 +31,7 @@ static int hook_read_selector(yyjson_mut_val *config,
                                 : err;
 }
 
-/* The first that this server knows of the versions in which the hook takes questions. */
+/* The first supported version in admissionReviewVersions decides. */
 static bool hook_wants_beta(yyjson_mut_val *config)
 {
     yyjson_mut_arr_iter it =
@@ -94,7 +93,7 @@ int kube_hooks_add(struct kube_hooks *hooks, struct kvs_view json)
     }
     hooks->docs = docs;
     if (kube_json_read(json, &limits, kube_json_heap(), &docs[hooks->n_docs], NULL) != 0) {
-        return KVS_E_NOMEM; /* it was JSON when it was stored */
+        return KVS_E_NOMEM; /* the JSON is known to be valid */
     }
     root = yyjson_mut_doc_get_root(docs[hooks->n_docs++]);
     list = kube_json_get(root, "webhooks");
@@ -144,7 +143,7 @@ static bool rule_lists(yyjson_mut_val *rule, const char *member, const char *tex
     return false;
 }
 
-/* "pods", "pods/status", "pods" with a star behind the slash, or a star before it. */
+/* "pods" or "pods/status". The part before or after the slash may be a star. */
 static bool resource_fits(struct kvs_view wanted, const char *plural, const char *sub)
 {
     const char *at = wanted.data;
@@ -214,7 +213,7 @@ static bool hook_has_rule(const struct kube_hook *hook,
     return false;
 }
 
-/* The version that a rule is about: the request's, or another one of the same resource. */
+/* The version that a rule matches: the request's, or another one of the same resource. */
 static const struct kube_resource *hook_version(const struct kube_hook *hook,
                                                 const struct kube_hook_request *request)
 {
@@ -265,7 +264,7 @@ static yyjson_mut_val *labels_of(yyjson_mut_val *object)
     return kube_json_get(kube_json_get(object, "metadata"), "labels");
 }
 
-/* A namespace is selected by its own labels, other objects without one always are. */
+/* A namespace is selected by its own labels. Other cluster-scoped objects are always selected. */
 static bool hook_selects_namespace(const struct kube_hook *hook,
                                    const struct kube_hook_request *request)
 {

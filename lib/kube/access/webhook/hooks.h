@@ -1,7 +1,7 @@
-/* The webhooks of a cluster, and which of them a request concerns: rules, selectors, versions. As
+/* The webhooks of a cluster, and which of them match a request by rules, selectors and versions. As
  * k8s.io/apiserver/pkg/admission/plugin/webhook 1.32.
  *
- *     configurations (JSON) --> struct kube_hooks --match--> those to be asked, in order
+ *     configurations (JSON) --> struct kube_hooks --match--> those to call, in order
  *
  * Pure; the thread that owns them. */
 #ifndef KUBE_WEBHOOK_HOOKS_H
@@ -29,8 +29,8 @@ struct kube_hook {
     struct kube_label_selector objects;
     unsigned timeout_s;
     bool ignores_failure;
-    bool has_side_effects; /* a dry run cannot ask it */
-    bool is_exact;         /* matchPolicy: other versions are not its business */
+    bool has_side_effects; /* must not be called in a dry run */
+    bool is_exact;         /* matchPolicy Exact: other versions do not match */
     bool runs_again;       /* reinvocationPolicy IfNeeded */
     bool mutates;
     bool wants_beta; /* AdmissionReview in version v1beta1 */
@@ -43,9 +43,9 @@ struct kube_hooks {
     size_t n;
 };
 
-/* Reads one more configuration; in the order of their names. KVS_E_NOMEM. */
+/* Adds a configuration. Add them in the order of their names. KVS_E_NOMEM. */
 KVS_MUST_USE int kube_hooks_add(struct kube_hooks *hooks, struct kvs_view json);
-/* Leaves it empty. */
+/* Removes all hooks. */
 void kube_hooks_clear(struct kube_hooks *hooks);
 
 /* The objects of a request in one version. */
@@ -56,32 +56,32 @@ struct kube_hook_shape {
     yyjson_mut_val *old;
 };
 
-/* What a request is about. */
+/* The attributes of a request. */
 struct kube_hook_request {
     enum kube_hook_operation operation;
     const struct kube_resource *resource;
     const char *subresource; /* "" for none */
-    /* Of the object, where a subresource has one of its own kind: a Scale, an Eviction; else NULL.
-     * It is the same in every version of the resource. */
+    /* The object's type if the subresource has its own kind (Scale, Eviction); else NULL. It is the
+     * same in every version of the resource. */
     const struct kube_resource *type;
-    const char *options;  /* of a CONNECT: their kind, "PodExecOptions"; else NULL */
-    struct kvs_view name; /* of the object; for policies, whose rules may name some */
+    const char *options;  /* for a CONNECT, their kind ("PodExecOptions"); else NULL */
+    struct kvs_view name; /* of the object; for the resourceNames of policies */
     const struct kube_catalog *catalog;
     const struct kube_label *namespace_labels; /* of the namespace; NULL: there is none */
     size_t n_namespace_labels;
     bool has_namespace;
     yyjson_mut_val *object;               /* NULL: a deletion */
     yyjson_mut_val *old;                  /* NULL: a creation */
-    const struct kube_hook_shape *shapes; /* other versions that somebody wants; borrowed */
+    const struct kube_hook_shape *shapes; /* the objects in other versions; borrowed */
 };
 
-/* The objects as those of `r`, which kube_hook_matches has named. False: somebody has to convert
- * them first. */
+/* Gets the objects in version `r`, as returned by kube_hook_matches. False: they have to be
+ * converted first. */
 bool kube_hook_shape_of(const struct kube_hook_request *request,
                         const struct kube_resource *r,
                         struct kube_hook_shape *ret_shape);
 
-/* True if the hook has to be asked; `ret_resource` is the version in which it wants the object. */
+/* True if the hook has to be called; `ret_resource` is the version in which it wants the object. */
 bool kube_hook_matches(const struct kube_hook *hook,
                        const struct kube_hook_request *request,
                        const struct kube_resource **ret_resource);

@@ -22,7 +22,7 @@ static void put_value(struct buf *to, yyjson_mut_val *value)
     }
 }
 
-/* What is behind a subresource is of another kind than the resource. */
+/* A subresource's object may be of another kind than the resource. */
 static void put_kind(struct buf *to,
                      const char *name,
                      const struct kube_resource *r,
@@ -78,7 +78,7 @@ static void put_user(struct buf *to, const struct kube_user *user)
     buf_append_str(to, "},");
 }
 
-/* Those of a body come before those of the URL. */
+/* Options in the body take precedence over those in the URL. */
 static void put_delete_options(struct buf *to, const struct kube_review *review)
 {
     static const char *const names[] = {"gracePeriodSeconds", "preconditions", "orphanDependents",
@@ -122,7 +122,7 @@ static void put_options(struct buf *to, const struct kube_review *review)
     buf_append_str(to, "}");
 }
 
-/* A namespace is in itself. */
+/* A Namespace object is its own namespace. */
 static struct kvs_view review_namespace(const struct kube_review *review)
 {
     const struct kube_resource *r = review->request->resource;

@@ -1,5 +1,5 @@
-/* AdmissionReview: the question to a webhook, and its answer. Texts as Kubernetes 1.32 has them.
- * Pure. */
+/* AdmissionReview: the request to a webhook, and its response. Messages are those of Kubernetes
+ * 1.32. Pure. */
 #ifndef KUBE_WEBHOOK_REVIEW_H
 #define KUBE_WEBHOOK_REVIEW_H
 
@@ -11,7 +11,7 @@ struct kube_review {
     const struct kube_hook *hook;
     const struct kube_hook_request *request;
     const struct kube_resource *resource; /* the version in which the hook wants the object */
-    const char *uid;                      /* of this question */
+    const char *uid;                      /* of this review */
     struct kvs_view namespace;
     struct kvs_view name;
     const struct kube_user *user;   /* NULL: the server itself */
@@ -22,7 +22,7 @@ struct kube_review {
     yyjson_mut_val *old;
 };
 
-/* Appends the question. KVS_E_NOMEM. */
+/* Appends the request. KVS_E_NOMEM. */
 KVS_MUST_USE int kube_review_write(const struct kube_review *review, struct buf *to);
 
 struct kube_review_answer {
@@ -30,9 +30,9 @@ struct kube_review_answer {
     bool is_allowed;
 };
 
-/* Reads the answer of `hook` into `doc`. Warnings are appended to `warnings`, each ended by a 0
- * byte. Refused: KVS_E_INVALID with `status` set. KVS_E_MALFORMED, with the reason in `why`: it is
- * no answer, so the call has failed. KVS_E_NOMEM. */
+/* Parses the response of `hook` into `doc`. Warnings are appended to `warnings`, each ended by a 0
+ * byte. KVS_E_INVALID with `status` set: the request is denied. KVS_E_MALFORMED, with the reason in
+ * `why`: the response is invalid, so the call has failed. KVS_E_NOMEM. */
 KVS_MUST_USE int kube_review_read(const struct kube_hook *hook,
                                   const char *uid,
                                   struct kvs_view body,

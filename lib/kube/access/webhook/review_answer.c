@@ -1,4 +1,4 @@
-/* What a webhook has answered: whether it is an answer, and what that does to the request. */
+/* Validates a webhook's response, and reads its decision, patch and warnings. */
 #include "kube/access/webhook/review.h"
 
 #include <string.h>
@@ -9,7 +9,7 @@
 
 enum { FAILURE_LEAST = 400, FAILURE_MOST = 999 /* HTTP has three digits */ };
 
-/* ---- a refusal ------------------------------------------------------------------------------- */
+/* ---- denials --------------------------------------------------------------------------------- */
 
 static const char *told_text(struct kube_status *status, yyjson_mut_val *object, const char *name)
 {
@@ -77,7 +77,7 @@ answer_refuse(const struct kube_hook *hook, yyjson_mut_val *result, struct kube_
     return KVS_E_INVALID;
 }
 
-/* ---- whether it is an answer ----------------------------------------------------------------- */
+/* ---- validation ------------------------------------------------------------------------------ */
 
 static int answer_malformed(struct buf *why, const char *text)
 {
@@ -85,7 +85,7 @@ static int answer_malformed(struct buf *why, const char *text)
     return KVS_E_MALFORMED;
 }
 
-/* Version v1beta1 has never asked for this much. */
+/* Most of these checks do not apply to v1beta1. */
 static int
 answer_check(const struct kube_hook *hook, const char *uid, yyjson_mut_val *review, struct buf *why)
 {
