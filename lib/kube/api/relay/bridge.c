@@ -16,11 +16,11 @@ enum {
 struct bridge {
     struct websocket client;
     struct spdy server;
-    unsigned channels; /* that there are; 0: a tunnel */
-    unsigned open;     /* of those the kubelet writes to: not ended yet */
-    unsigned channel;  /* of the client's message that is arriving */
-    bool closed;       /* the client has had its farewell */
-    bool answers;      /* the server speaks no SPDY: it sends an answer's body ... */
+    unsigned channels; /* bits of the channels in use; 0: a tunnel */
+    unsigned open;     /* those that the kubelet still writes to */
+    unsigned channel;  /* of the client's current message */
+    bool closed;       /* the close frame has been sent */
+    bool answers;      /* no SPDY: the server sends a response body ... */
     bool base64;       /* ... which the client gets as text */
     uint8_t part[PART_MAX];
 };
@@ -57,7 +57,7 @@ void bridge_free(struct bridge *b)
     kvs_free(b);
 }
 
-/* As one message. */
+/* Sends `data` as one message. */
 static void bridge_pass(const struct bridge *b, struct kvs_view data, struct buf *to_client)
 {
     size_t len = b->base64 ? base64_size(data.len) : data.len;
@@ -112,7 +112,7 @@ static bool client_writes_to(const struct bridge *b, unsigned channel)
            (b->channels & 1u << channel) != 0;
 }
 
-/* What is said on channels that there are not goes nowhere, as with upstream's server. */
+/* Data on unknown channels is discarded, as in Kubernetes. */
 static void client_message(struct bridge *b, struct websocket_part part, struct buf *to_server)
 {
     const uint8_t *at = part.data.data;
@@ -164,7 +164,7 @@ bool bridge_from_client(struct bridge *b,
 
 /* --- from the kubelet ------------------------------------------------------------------------- */
 
-/* False: it was the last that there was to read. */
+/* False if the last open channel has ended. */
 static bool server_data(struct bridge *b, const struct spdy_event *e, struct buf *to_client)
 {
     unsigned channel = e->stream / 2;
@@ -201,7 +201,7 @@ static bool server_event(struct bridge *b,
     case SPDY_OPEN:
         spdy_put_reset(to_server, e->stream);
         return true;
-    case SPDY_GOAWAY: /* what is open goes on */
+    case SPDY_GOAWAY: /* open streams continue */
     case SPDY_MORE:
         return true;
     case SPDY_BAD:

@@ -1,10 +1,10 @@
-/* Between a client that speaks WebSocket and a kubelet that speaks SPDY, or only answers: bytes in,
- * bytes out. Pure.
+/* Translates between a WebSocket client and a kubelet that speaks SPDY or sends a plain response.
+ * Bytes in, bytes out. Pure.
  *
  *   v5.channel.k8s.io            a message begins with its channel: 0 stdin, 1 stdout, 2 stderr,
  *                                3 error, 4 resize; {255, n} ends channel n. Each is a SPDY stream.
- *   SPDY/3.1+portforward.k8s.io  messages are pieces of what would else be the SPDY connection
- *   binary.k8s.io                messages to the client are pieces of an answer's body ...
+ *   SPDY/3.1+portforward.k8s.io  messages are pieces of the tunneled SPDY connection
+ *   binary.k8s.io                messages to the client are pieces of a response body ...
  *   base64.binary.k8s.io         ... as text
  */
 #ifndef KUBE_RELAY_BRIDGE_H
@@ -35,15 +35,15 @@ struct bridge;
 /* `channels`: a bit (1u << enum bridge_channel) for each that the client has asked for; 0: a
  * tunnel. NULL: no memory. */
 KVS_MUST_USE struct bridge *bridge_new(unsigned channels);
-/* For a client that reads an answer; what it writes goes nowhere. */
+/* For a client that only reads a response; what it writes is discarded. */
 KVS_MUST_USE struct bridge *bridge_new_reader(bool base64);
 void bridge_free(struct bridge *b); /* NULL is allowed */
 
-/* The kubelet is ready: appends what each side is told first. */
+/* Call it when the kubelet is ready. Appends the first bytes for each side. */
 void bridge_begin(struct bridge *b, struct buf *to_client, struct buf *to_server);
 
-/* Each appends what follows from `data` for either side. False: the conversation is over; what was
- * appended still goes out. Out of memory marks the buffers. */
+/* Each translates `data` and appends the output for both sides. False: the session has ended; the
+ * output must still be sent. Out of memory marks the buffers. */
 KVS_MUST_USE bool bridge_from_client(struct bridge *b,
                                      struct kvs_view data,
                                      struct buf *to_client,
@@ -53,7 +53,7 @@ KVS_MUST_USE bool bridge_from_server(struct bridge *b,
                                      struct buf *to_client,
                                      struct buf *to_server);
 
-/* The kubelet's connection has ended: appends the client's farewell, if it has not had it. */
+/* Call it when the kubelet's connection has ended. Appends the close frame, unless it was sent. */
 void bridge_end(struct bridge *b, struct buf *to_client);
 
 #endif

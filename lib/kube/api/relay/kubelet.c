@@ -52,7 +52,8 @@ static void node_refuse(yyjson_mut_val *addresses, struct kube_status *status)
     buf_fini(&text);
 }
 
-/* A node chooses this text, and it goes into request lines; a slash would make it a unix socket. */
+/* The node chooses this text, and it is used in request lines; a slash would make it a unix
+ * socket. */
 static bool is_host(struct kvs_view text)
 {
     const unsigned char *at = text.data;
@@ -197,7 +198,7 @@ static int container_path(const char *what,
 
 /* --- logs ------------------------------------------------------------------------------------- */
 
-/* Numbers of pods/log and the least that they may be. */
+/* The numeric options of pods/log, and their minimums. */
 static const struct {
     const char *name;
     int64_t least;
@@ -231,7 +232,7 @@ static void log_check(struct kvs_view query, struct kube_errors *errors)
     }
 }
 
-/* Values that cannot be read at all. */
+/* Rejects values that cannot be parsed. */
 static int log_check_form(struct kvs_view query, struct arena *arena, struct kube_status *status)
 {
     struct kvs_view raw;
@@ -319,7 +320,7 @@ int relay_log_path(yyjson_mut_val *pod,
 
 /* --- streams ---------------------------------------------------------------------------------- */
 
-/* What the API calls them, and the kubelet. */
+/* The options' names in the API and in the kubelet. */
 static const struct {
     const char *name;
     const char *kubelet;

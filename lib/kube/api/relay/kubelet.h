@@ -1,5 +1,5 @@
-/* What a request about a pod asks of the kubelet, and where that is: refusals in Kubernetes' words.
- * Objects in, texts out. Pure. */
+/* Finds the kubelet's address and path for a request about a pod. Error messages are those of
+ * Kubernetes. Pure. */
 #ifndef KUBE_RELAY_KUBELET_H
 #define KUBE_RELAY_KUBELET_H
 
@@ -14,8 +14,8 @@ KVS_MUST_USE int relay_kubelet_address(yyjson_mut_val *node,
                                        struct net_addr *ret_address,
                                        struct kube_status *status);
 
-/* The container that is meant: `wanted`, or the only one. KVS_E_INVALID with `status` set. The name
- * is the pod's. */
+/* Selects the container: `wanted`, or the only one. KVS_E_INVALID with `status` set. The name is
+ * borrowed from the pod. */
 KVS_MUST_USE int relay_container(yyjson_mut_val *pod,
                                  struct kvs_view wanted,
                                  struct kvs_view *ret_container,

@@ -9,10 +9,10 @@
 
 enum { NAME_MAX_LEN = 15, LINK_MAX = 8 * 1024 };
 
-/* Where the next byte is. */
+/* The parser's state. */
 enum place {
     IN_TEXT,
-    IN_RAW,     /* of a script or a style: only its own end tag ends it */
+    IN_RAW,     /* in a script or style, until its own end tag */
     AFTER_OPEN, /* < */
     IN_COMMENT,
     IN_OTHER, /* an end tag, a declaration: until > */
@@ -24,7 +24,7 @@ enum place {
     IN_VALUE,
 };
 
-/* Too long for any that matters: all of it is 0xff. */
+/* A tag or attribute name in lower case. */
 struct name {
     char text[NAME_MAX_LEN + 1];
     unsigned len;
@@ -36,7 +36,7 @@ struct relay_links {
     struct name attribute;
     char quote;       /* around the value; 0: none */
     bool is_link;     /* the value is collected in `link` */
-    unsigned matched; /* bytes of what ends a comment or raw text */
+    unsigned matched; /* bytes matched of the end of a comment or raw text */
     struct buf link;
     struct kvs_view host;
     struct kvs_view asked;
@@ -119,7 +119,7 @@ static void name_begin(struct name *n, char c)
     *n = (struct name){{lower(c)}, 1};
 }
 
-/* A longer one is none that matters. */
+/* A longer name is irrelevant, and becomes empty. */
 static void name_add(struct name *n, char c)
 {
     if (n->len < NAME_MAX_LEN) {
@@ -168,7 +168,7 @@ static void value_end(struct relay_links *l, struct buf *to)
     }
 }
 
-/* True: the byte belongs to the value, and is dealt with. */
+/* True if the byte was consumed as part of a link. */
 static bool value_take(struct relay_links *l, char c, struct buf *to)
 {
     bool ends = l->quote != 0 ? c == l->quote : is_space(c) || c == '>';
@@ -182,7 +182,7 @@ static bool value_take(struct relay_links *l, char c, struct buf *to)
         return false;
     }
     if (c == '\0' || l->link.len >= LINK_MAX) {
-        buf_append_view(to, buf_view(&l->link)); /* no link that we know of */
+        buf_append_view(to, buf_view(&l->link)); /* not a link: passed on unchanged */
         buf_clear(&l->link);
         l->is_link = false;
         return false;
@@ -191,7 +191,7 @@ static bool value_take(struct relay_links *l, char c, struct buf *to)
     return true;
 }
 
-/* --- places ----------------------------------------------------------------------------------- */
+/* --- parser states ---------------------------------------------------------------------------- */
 
 static void tag_end(struct relay_links *l)
 {
@@ -226,7 +226,7 @@ static void comment_take(struct relay_links *l, char c)
     l->matched = c == '-' ? l->matched + (l->matched < 2) : 0;
 }
 
-/* What begins with <. `matched` counts towards <!--. */
+/* After a <. `matched` counts the progress in <!--. */
 static void open_take(struct relay_links *l, char c)
 {
     if (l->matched == 0 && lower(c) >= 'a' && lower(c) <= 'z') {
@@ -237,7 +237,7 @@ static void open_take(struct relay_links *l, char c)
     } else if (l->matched > 0 && c == '-') {
         l->matched++;
         l->place = l->matched == 3 ? IN_COMMENT : AFTER_OPEN;
-        l->matched = l->matched == 3 ? 2 : l->matched; /* <!--> is a whole one */
+        l->matched = l->matched == 3 ? 2 : l->matched; /* <!--> is a complete comment */
     } else if (l->matched > 0 || c == '/' || c == '?') {
         l->place = c == '>' ? IN_TEXT : IN_OTHER;
     } else {
@@ -270,7 +270,7 @@ static void tag_take(struct relay_links *l, char c)
     }
 }
 
-/* True: the byte waits for the end of its link. */
+/* True if the byte is buffered until the end of its link. */
 static bool links_take(struct relay_links *l, char c, struct buf *to)
 {
     if (l->place == BEFORE_VALUE && !is_space(c) && c != '>' && c != '"' && c != '\'') {
@@ -318,7 +318,7 @@ void relay_links_feed(struct relay_links *l, struct kvs_view data, struct buf *t
     size_t from = 0;
 
     for (size_t i = 0; i < data.len; i++) {
-        /* Only there something may come between this byte and the one before. */
+        /* Only in these states may output be inserted before this byte. */
         if (l->is_link || l->place == BEFORE_VALUE) {
             buf_append(to, at + from, i - from);
             from = i;

@@ -1,6 +1,5 @@
-/* Links of an HTML page that a proxy passes on: those to the same host lead through the proxy, as
- * its Location does. Everything else stays as it is. Pure: bytes in, bytes out, however they are
- * cut. */
+/* Rewrites the links in a proxied HTML page: those to the same host lead through the proxy, like
+ * its Location. Everything else is unchanged. Pure; the input may be split anywhere. */
 #ifndef KUBE_RELAY_LINKS_H
 #define KUBE_RELAY_LINKS_H
 
@@ -9,15 +8,15 @@
 
 struct relay_links;
 
-/* The texts are as relay_locate has them, and copied. NULL: no memory. */
+/* The arguments are those of relay_locate, and are copied. NULL: no memory. */
 KVS_MUST_USE struct relay_links *
 relay_links_new(struct kvs_view host, struct kvs_view asked, struct kvs_view prefix);
 void relay_links_free(struct relay_links *l); /* NULL is allowed */
 
-/* Appends what the client gets of the next bytes. */
+/* Appends the output for the next bytes of the page. */
 void relay_links_feed(struct relay_links *l, struct kvs_view data, struct buf *to);
 
-/* The page has ended, maybe within a link. */
+/* Ends the page, and flushes an incomplete link. */
 void relay_links_end(struct relay_links *l, struct buf *to);
 
 #endif

@@ -1,5 +1,5 @@
-/* Options of the requests that go to nodes, which are none of an object: ?container=c&command=ls&
- * command=-l. Values stay as they were escaped, so that they can be passed on as they are. Pure. */
+/* Query options of requests that are relayed to nodes: ?container=c&command=ls&command=-l. Values
+ * stay escaped, so that they can be forwarded unchanged. Pure. */
 #ifndef KUBE_RELAY_PARAMS_H
 #define KUBE_RELAY_PARAMS_H
 
@@ -9,10 +9,10 @@
 #include "base/arena.h"
 #include "kvstore/types.h"
 
-/* Iterates over "name=value&..."; moves `query` on. False at the end. */
+/* Iterates over "name=value&..."; advances `query`. False at the end. */
 bool relay_params_next(struct kvs_view *query, struct kvs_view *ret_name, struct kvs_view *ret_raw);
 
-/* The first value of `name`, as it was escaped. False if there is none, or it is empty. */
+/* The first value of `name`, still escaped. False if there is none, or it is empty. */
 bool relay_params_find(struct kvs_view query, const char *name, struct kvs_view *ret_raw);
 
 /* The same unescaped; empty if there is none. KVS_E_INVALID (a broken escape), KVS_E_NOMEM. */
@@ -21,12 +21,12 @@ KVS_MUST_USE int relay_params_text(struct kvs_view query,
                                    struct arena *arena,
                                    struct kvs_view *ret_text);
 
-/* Switched on, as Go converts queries: any value but "0" and "false". */
+/* Converts to a boolean as Kubernetes does for queries: any value but "0" and "false" is true. */
 bool relay_params_is_true(struct kvs_view raw);
-/* The same of the first value of `name`. */
+/* The same for the first value of `name`. */
 bool relay_params_bool(struct kvs_view query, const char *name);
 
-/* A whole number. False: `raw` is none. */
+/* Parses an integer. False if `raw` is invalid. */
 bool relay_params_number(struct kvs_view raw, int64_t *ret_number);
 
 #endif

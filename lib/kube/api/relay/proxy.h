@@ -1,5 +1,5 @@
-/* Where the proxies of pods, services and nodes lead, and how to come back from there. Objects in,
- * texts out. Pure. */
+/* Resolves the targets of pod, service and node proxies, and rewrites the locations in their
+ * responses. Pure. */
 #ifndef KUBE_RELAY_PROXY_H
 #define KUBE_RELAY_PROXY_H
 
@@ -10,20 +10,20 @@
 /* "name", "name:port" or "https:name:port". */
 struct relay_name {
     struct kvs_view name;
-    struct kvs_view port; /* a number or a name; empty: not said */
+    struct kvs_view port; /* a number or a name; empty: not given */
     bool tls;
 };
 
-/* False: it is none of these. Borrows `text`. */
+/* False if `text` has none of these forms. Borrows `text`. */
 KVS_MUST_USE bool relay_name_parse(struct kvs_view text, struct relay_name *ret_name);
 
-/* Loopback and the like are the API server's own, whoever says that they are a pod's.
- * KVS_E_INVALID with `status` set; likewise below. */
+/* Rejects loopback, link-local and similar addresses: they are local to the API server, even if a
+ * pod claims them. KVS_E_INVALID with `status` set; likewise below. */
 KVS_MUST_USE int relay_check_host(struct kvs_view host, struct kube_status *status);
 /* The same for all addresses of a name. Blocks. */
 KVS_MUST_USE int relay_check_resolved(const char *host, struct kube_status *status);
 
-/* The port that is meant on a node whose kubelet is at `kubelet`. */
+/* The target for the requested port on a node whose kubelet is at `kubelet`. */
 KVS_MUST_USE int relay_node_target(const struct net_addr *kubelet,
                                    const struct relay_name *name,
                                    struct net_addr *ret_target,
@@ -36,18 +36,17 @@ KVS_MUST_USE int relay_pod_target(yyjson_mut_val *pod,
                                   struct net_addr *ret_target,
                                   struct kube_status *status);
 
-/* The name that endpoints have for the port that is meant: a service's port may be given by its
- * number. */
+/* The name of the requested port in the endpoints. A service's port may be given by its number. */
 KVS_MUST_USE int relay_service_port(yyjson_mut_val *service,
                                     const struct relay_name *name,
                                     struct kvs_view *ret_port,
                                     struct kube_status *status);
 
-/* True if the address belongs to a pod that has it. */
+/* True if the pod exists and has this address. */
 typedef bool (*relay_is_pods_fn)(void *ctx, struct kvs_view pod, struct kvs_view ip);
 
-/* One of the ready endpoints, by `chance`. Who is behind an endpoint is asked with `is_pods`: else
- * whoever may write endpoints could send the API server anywhere. */
+/* Picks a ready endpoint by the random number `chance`. `is_pods` verifies its address; otherwise a
+ * user who may write endpoints could send the API server anywhere. */
 KVS_MUST_USE int relay_service_target(yyjson_mut_val *endpoints,
                                       const struct relay_name *name,
                                       struct kvs_view port,
@@ -57,15 +56,15 @@ KVS_MUST_USE int relay_service_target(yyjson_mut_val *endpoints,
                                       struct net_addr *ret_target,
                                       struct kube_status *status);
 
-/* Splits the path of a request behind its segment "proxy": /api/v1/nodes/n/proxy | /metrics. It is
- * not decoded, so that what was escaped stays so. False: there is no such segment. */
+/* Splits a request's path after its segment "proxy": /api/v1/nodes/n/proxy | /metrics. The path is
+ * not decoded, so escapes are kept. False: there is no such segment. */
 KVS_MUST_USE bool relay_path_split(struct kvs_view path,
                                    bool namespaced,
                                    struct kvs_view *ret_prefix,
                                    struct kvs_view *ret_rest);
 
-/* Appends where the client finds what the server behind the proxy calls `location`: the same host
- * (`host`, or `asked`: what the client calls us) is behind `prefix`. */
+/* Appends the backend's `location`, rewritten for the client. A location on the same host (`host`,
+ * or `asked`, the client's name for this server) gets `prefix`. */
 void relay_locate(struct buf *to,
                   const char *location,
                   struct kvs_view host,

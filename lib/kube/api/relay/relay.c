@@ -8,20 +8,20 @@
 #include "base/attr.h"
 #include "base/view.h"
 
-enum { EXPLANATION_MAX = 50000 }; /* bytes of an error's text, as kube-apiserver reads them */
+enum { EXPLANATION_MAX = 50000 }; /* limit on an error body, as in kube-apiserver */
 
 /* Lives until both sides have ended. */
 struct relay {
     struct list node;              /* in options.set */
-    struct rpc_call *call;         /* NULL: it has been given back */
-    struct rpc_exchange *exchange; /* NULL: over */
+    struct rpc_call *call;         /* NULL: returned to the owner */
+    struct rpc_exchange *exchange; /* NULL: ended */
     struct relay_owner owner;
     struct relay_options options;
-    unsigned code; /* of the answer; 0: none yet */
-    bool begun;    /* it goes to the client */
+    unsigned code; /* of the response; 0: none yet */
+    bool begun;    /* the response is being sent to the client */
     bool upgraded;
-    bool redirected;         /* and that is refused */
-    bool rewrites;           /* it is a page with links */
+    bool redirected;         /* the response is a rejected redirect */
+    bool rewrites;           /* the response is an HTML page */
     bool waits;              /* for the client to read */
     uint64_t received_bytes; /* from the other server */
     struct buf explanation;
@@ -62,7 +62,7 @@ void relay_set_stop(struct relay_set *set)
     }
 }
 
-/* The call was never answered: it is the owner's again. */
+/* Returns the unanswered call to its owner. */
 static void relay_refuse(struct relay *r, unsigned code, struct kvs_view text)
 {
     kvs_assert(r->call != NULL && !r->begun);
@@ -94,15 +94,15 @@ static void relay_pace(struct relay *r)
     }
 }
 
-/* --- between two protocols -------------------------------------------------------------------- */
+/* --- protocol translation --------------------------------------------------------------------- */
 
 static void relay_fail(struct relay *r)
 {
-    rpc_fail(r->call, RPC_RESOURCE_EXHAUSTED, "out of memory"); /* cut short, visibly */
+    rpc_fail(r->call, RPC_RESOURCE_EXHAUSTED, "out of memory"); /* aborts the response */
     rpc_exchange_close(r->exchange);
 }
 
-/* What came of a piece of data, for either side. `goes_on` false: the conversation is over. */
+/* Sends the bridge's output to both sides. `goes_on` false: the session has ended. */
 static void relay_send(struct relay *r, struct buf *to_client, struct buf *to_server, bool goes_on)
 {
     bool failed =
@@ -132,12 +132,12 @@ static void relay_translate(struct relay *r, struct kvs_view data, bool from_cli
     goes_on = from_client ? bridge_from_client(b, data, &to_client, &to_server)
                           : bridge_from_server(b, data, &to_client, &to_server);
     if (!from_client && rpc_exchange_is_full(r->exchange)) {
-        buf_clear(&to_server); /* answers to pings of a server that does not read */
+        buf_clear(&to_server); /* ping replies to a server that does not read */
     }
     relay_send(r, &to_client, &to_server, goes_on);
 }
 
-/* Both have changed their protocol. */
+/* Both sides have switched protocols. */
 static void relay_begin_bridge(struct relay *r)
 {
     struct buf to_client;
@@ -164,7 +164,7 @@ static void relay_end_bridge(struct relay *r)
 
 /* --- pages ------------------------------------------------------------------------------------ */
 
-/* Packed ones stay as they are. */
+/* Compressed pages are not rewritten. */
 static bool relay_is_page(const struct rpc_http_field *fields, size_t n)
 {
     bool html = false;
@@ -178,7 +178,7 @@ static bool relay_is_page(const struct rpc_http_field *fields, size_t n)
     return html && !packed;
 }
 
-/* `ends`: and nothing follows. KVS_E_NOMEM. */
+/* `ends`: this is the last piece. KVS_E_NOMEM. */
 static int relay_write_page(struct relay *r, struct kvs_view data, bool ends)
 {
     struct buf out;
@@ -256,9 +256,9 @@ static const struct rpc_stream_ops relay_call_ops = {.on_message = relay_on_mess
                                                      .on_writable = relay_on_call_writable,
                                                      .on_closed = relay_on_closed};
 
-/* --- the other server's ----------------------------------------------------------------------- */
+/* --- the other server's side ------------------------------------------------------------------ */
 
-/* Fields about the connection, which is not the client's. */
+/* Headers about the connection to the other server are not forwarded to the client. */
 static bool relay_drops_field(const char *name, bool upgraded)
 {
     static const char *const names[] = {"content-length",   "date",    "keep-alive",
@@ -373,7 +373,7 @@ static void relay_on_end(void *ctx, int err, const char *text)
     } else if (r->call != NULL && !r->begun) {
         relay_refuse(r, r->code, r->code == 0 ? view_str(text) : buf_view(&r->explanation));
     } else if (r->call != NULL && err != 0 && !r->upgraded) {
-        rpc_fail(r->call, RPC_UNAVAILABLE, text); /* likewise */
+        rpc_fail(r->call, RPC_UNAVAILABLE, text); /* aborts the response */
     } else if (r->call != NULL) {
         if (r->upgraded && r->options.bridge != NULL) {
             relay_end_bridge(r);

@@ -1,11 +1,10 @@
-/* A request that another server answers: head and body go there, the answer comes back as it
- * arrives, and after a change of protocol bytes go both ways. Who is slow to read holds back his
- * own peer, and nobody else.
+/* Relays a request to another server. The response is streamed back as it arrives, and after a
+ * protocol upgrade bytes flow both ways. A slow reader slows down only its own peer.
  *
- *   relay_start -> refuse(why)     no answer: the owner completes the call
- *             `--> ... ended()     the answer has begun, and the call goes with the return
+ *   relay_start -> refuse(why)     no response: the owner completes the call
+ *             `--> ... ended()     the response has begun; the call ends when this returns
  *
- * Loop's thread. */
+ * Loop thread. */
 #ifndef KUBE_RELAY_RELAY_H
 #define KUBE_RELAY_RELAY_H
 
@@ -16,24 +15,24 @@
 #include "rpc/rpc_server.h"
 
 enum {
-    RELAY_GONE = 499, /* the client has left before there was an answer */
+    RELAY_GONE = 499, /* the client disconnected before the response */
     RELAY_REDIRECT = 502,
-    RELAY_DIAL = 0, /* no answer from the other server; the text says why */
+    RELAY_DIAL = 0, /* no response from the other server; the text says why */
 };
 
-/* All of a server's that have a connection left. */
+/* The relays of a server that still have a connection. */
 struct relay_set {
     struct list relays;                  /* struct relay.node */
-    void (*idle)(struct relay_set *set); /* the last one has ended; later than its owner knows */
+    void (*idle)(struct relay_set *set); /* the last has ended, maybe after its owner's callback */
 };
 
 void relay_set_init(struct relay_set *set, void (*idle)(struct relay_set *set));
-/* Cuts those that would go on for as long as somebody reads. */
+/* Cuts the relays that would never end by themselves. */
 void relay_set_stop(struct relay_set *set);
 
 struct relay_owner {
-    /* `code` as above, or what the other server answered, with its body (relay_options.explains).
-     */
+    /* `code` is one of the above, or the other server's status, with its body
+     * (relay_options.explains). */
     void (*refuse)(void *ctx, unsigned code, struct kvs_view text);
     void (*ended)(void *ctx, unsigned code);
     void *ctx;
@@ -41,44 +40,43 @@ struct relay_owner {
 
 struct relay_options {
     struct loop *loop;
-    struct relay_set *set;       /* outlives it */
+    struct relay_set *set;       /* outlives the relay */
     const struct rpc_proxy *via; /* NULL: directly */
     const struct net_addr *target;
-    struct tls_context *tls; /* borrowed until the end; NULL: in the clear */
+    struct tls_context *tls; /* borrowed until the end; NULL: no TLS */
     struct kvs_view request; /* relay_request_*; copied */
-    bool upgrade;            /* the client has asked for another protocol, and may get it */
+    bool upgrade;            /* the client has asked for an upgrade, and may get it */
     bool endless;            /* relay_set_stop cuts it */
-    bool explains;           /* an answer that is no success becomes a refusal */
+    bool explains;           /* an error response becomes a refusal */
     bool refuses_redirects;  /* a redirect becomes the refusal RELAY_REDIRECT */
-    const char *type;        /* of the answer, whatever the server says; static. NULL: as it says */
-    /* Between two protocols; moved. NULL: bytes go as they are. */
+    const char *type;        /* overrides the response's Content-Type; static. NULL: kept */
+    /* Translates between two protocols; moved. NULL: bytes are forwarded unchanged. */
     struct bridge *bridge;
-    const char
-        *client_protocol; /* with a bridge: what the client gets of those it offered; static */
-    bool reads; /* the bridge is for a reader: it begins with an answer that is a success */
-    /* Rewrites a Location of the answer; the text lives as long as the call. NULL: as it is. */
+    const char *client_protocol; /* with a bridge: the subprotocol chosen for the client; static */
+    bool reads;                  /* the bridge is a reader: it starts on a successful response */
+    /* Rewrites the response's Location; the text lives as long as the call. NULL: unchanged. */
     const char *(*locate)(void *ctx, const char *location);
-    struct relay_links *links; /* rewrites HTML pages; moved. NULL: they stay as they are */
+    struct relay_links *links; /* rewrites HTML pages; moved. NULL: unchanged */
 };
 
-/* Takes `call`, of RPC_HTTP and not answered yet, until one of the owner's functions runs. They may
- * run long after the call's client has gone, but not inside this one. KVS_E_NOMEM: neither will. */
+/* Takes over `call`, an unanswered RPC_HTTP call, until one of the owner's callbacks runs. That may
+ * be long after the client has disconnected, but never inside this function. KVS_E_NOMEM: neither
+ * callback runs. */
 KVS_MUST_USE int relay_start(struct rpc_call *call,
                              const struct relay_options *options,
                              const struct relay_owner *owner);
 
-/* How many bytes the other server has sent, of a call that is being relayed; `ret_waits`: for more
- * its client has to read first. */
+/* The number of bytes that the other server has sent for a relayed call. `ret_waits`: the relay is
+ * waiting for the client to read. */
 uint64_t relay_received(struct rpc_call *call, bool *ret_waits);
 
-/* Appends a request line and the fields that every request has. False if `path` has what no path
- * may have. */
+/* Appends a request line and the fields that every request has. False if `path` is invalid. */
 KVS_MUST_USE bool relay_request_begin(struct buf *to,
                                       struct kvs_view method,
                                       struct kvs_view path,
                                       const struct net_addr *target);
-/* Appends the client's own fields, but for those that are about its connection to us, and who it
- * is: the other server has no business with its token. */
+/* Appends the client's header fields, except those about its connection and its identity: the other
+ * server must not get its token. */
 void relay_request_fields(struct buf *to, struct rpc_call *call, bool upgrade);
 /* The same without those for which `drops` is true. Names are in lower case. */
 void relay_request_fields_except(struct buf *to,
@@ -86,7 +84,7 @@ void relay_request_fields_except(struct buf *to,
                                  bool upgrade,
                                  bool (*drops)(const void *ctx, struct kvs_view name),
                                  const void *ctx);
-/* Appends what asks for a SPDY connection. `version` as X-Stream-Protocol-Version has it. */
+/* Appends the fields that request a SPDY upgrade. `version` is for X-Stream-Protocol-Version. */
 void relay_request_spdy(struct buf *to, const char *version);
 /* Appends the rest, with the call's body. */
 void relay_request_end(struct buf *to, struct rpc_call *call);

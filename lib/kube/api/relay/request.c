@@ -1,11 +1,11 @@
-/* What is said to the other server. */
+/* Builds the request to the other server. */
 #include <string.h>
 
 #include "base/attr.h"
 #include "base/view.h"
 #include "kube/api/relay/relay.h"
 
-/* HTTP/2 carries bytes that would end the line in HTTP/1.1, and begin a request of their own. */
+/* HTTP/2 allows bytes that would end the line in HTTP/1.1 and start another request. */
 static bool request_is_path(struct kvs_view path)
 {
     const unsigned char *at = path.data;
@@ -35,7 +35,7 @@ bool relay_request_begin(struct buf *to,
     return true;
 }
 
-/* Of the connection, or of who asks. */
+/* True for fields about the connection or the user, which are not forwarded. */
 static bool request_field_stays(struct kvs_view name)
 {
     static const char *const names[] = {
@@ -86,7 +86,7 @@ static struct kvs_view request_client(struct rpc_call *call)
     return host;
 }
 
-/* Links can be rewritten in a page that is not packed. */
+/* Links can be rewritten only in an uncompressed page. */
 static bool request_is_for_page(struct rpc_call *call)
 {
     static const char html[] = "text/html";

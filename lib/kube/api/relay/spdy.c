@@ -32,15 +32,15 @@ static void put_word(struct buf *to, uint32_t word)
     }
 }
 
-/* --- what arrives ----------------------------------------------------------------------------- */
+/* --- reading ---------------------------------------------------------------------------------- */
 
 static bool frame_is_control(const struct spdy *s)
 {
     return (s->head[0] & 0x80) != 0;
 }
 
-/* Takes the head of a frame byte by byte, and the first words of a control frame. False: there is
- * more to come of it. */
+/* Reads the header of a frame byte by byte, and the first words of a control frame. False: they are
+ * incomplete. */
 static bool frame_head(struct spdy *s, struct kvs_view *data)
 {
     const uint8_t *at = data->data;
@@ -127,7 +127,7 @@ enum spdy_kind spdy_next(struct spdy *s, struct kvs_view *data, struct spdy_even
     return kind;
 }
 
-/* --- what we send ----------------------------------------------------------------------------- */
+/* --- writing ---------------------------------------------------------------------------------- */
 
 static void put_control(struct buf *to, enum spdy_type type, uint32_t len)
 {
@@ -144,7 +144,7 @@ static void put_text(struct buf *to, const char *text)
 void spdy_put_open(struct spdy *s, struct buf *to, uint32_t stream, const char *type)
 {
     static const char name[] = "streamtype";
-    /* An empty block: decompressors hold back what is before it until they see this. */
+    /* An empty block: decompressors buffer earlier data until they see it. */
     static const char flush[] = "\x00\x00\x00\xff\xff";
     const uint16_t len = (uint16_t)(4 + 4 + sizeof name - 1 + 4 + strlen(type));
     const uint16_t inverse = (uint16_t)~len;
@@ -152,10 +152,10 @@ void spdy_put_open(struct spdy *s, struct buf *to, uint32_t stream, const char *
 
     put_control(to, TYPE_SYN_STREAM, 10 + extra + len);
     put_word(to, stream);
-    put_word(to, 0); /* belongs to no other */
+    put_word(to, 0); /* no associated stream */
     buf_append(to, "\0", 2);
     if (!s->has_sent) {
-        buf_append(to, "\x78\x01", 2); /* zlib's beginning, for all headers of the session */
+        buf_append(to, "\x78\x01", 2); /* zlib header, once per session */
         s->has_sent = true;
     }
     buf_append_u8(to, 0); /* a stored block, not the last */

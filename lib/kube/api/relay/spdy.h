@@ -1,8 +1,8 @@
-/* SPDY/3.1 frames of a client, as kubelets and container runtimes speak it: streams with a few
+/* Client-side SPDY/3.1 frames, as kubelets and container runtimes use them: streams with a few
  * headers, no flow control. Pure.
  *
- * Headers of the other side are not read, since nothing that matters is in them; ours are sent as
- * stored blocks, which any zlib takes without the protocol's dictionary. */
+ * The peer's headers are not read, since nothing in them is needed. Ours are sent as stored blocks,
+ * which any zlib accepts without the protocol's dictionary. */
 #ifndef KUBE_RELAY_SPDY_H
 #define KUBE_RELAY_SPDY_H
 
@@ -18,27 +18,27 @@ struct spdy {
     uint8_t head[SPDY_HEAD_BYTES + SPDY_CONTROL_BYTES]; /* of a frame; a control frame's first
                                                            words, too */
     unsigned n_head;
-    uint32_t left; /* bytes of the frame that have not come */
-    bool has_sent; /* headers: their compression has begun */
+    uint32_t left; /* bytes of the frame still to come */
+    bool has_sent; /* headers were sent: the zlib stream has begun */
 };
 
 enum spdy_kind {
-    SPDY_MORE, /* everything used */
+    SPDY_MORE, /* all input is consumed */
     SPDY_DATA,
     SPDY_RESET,  /* of a stream */
     SPDY_PING,   /* to be sent back */
     SPDY_GOAWAY, /* the session ends */
-    SPDY_OPEN,   /* a stream of the other side's */
+    SPDY_OPEN,   /* the peer opens a stream */
     SPDY_BAD,
 };
 
 struct spdy_event {
     uint32_t stream;      /* or a ping's number */
-    struct kvs_view data; /* of what was fed in */
+    struct kvs_view data; /* borrowed from the input */
     bool ends;            /* the other side sends no more on the stream */
 };
 
-/* Zeroed at first. Takes bytes from the front of `*data`. */
+/* `s` is zeroed at first. Consumes bytes from the front of `*data`. */
 enum spdy_kind spdy_next(struct spdy *s, struct kvs_view *data, struct spdy_event *ret_event);
 
 /* Appends a frame that opens stream `stream` (odd, ascending) with the one header "streamtype". */
