@@ -9,7 +9,7 @@
 #include "kube/object/json/yaml.h"
 #include "kube/object/meta/object_meta.h"
 
-/* An answer that is longer is left out of the log. */
+/* A longer response is omitted from the log. */
 enum { ANSWER_MAX = 64 << 20 };
 
 struct api_audit {
@@ -21,7 +21,7 @@ struct api_audit {
     char id[KUBE_UID_TEXT_MAX];
     bool started;
     bool heard;
-    bool is_partial; /* the answer's end is missing */
+    bool is_partial; /* the response is incomplete */
     struct buf sources;
     struct buf status;
     struct buf request;
@@ -55,9 +55,9 @@ static bool audit_write(const struct api_call *c, enum audit_stage stage, struct
     return true;
 }
 
-/* --- the beginning ---------------------------------------------------------------------------- */
+/* --- start of a request ----------------------------------------------------------------------- */
 
-/* Clients may name a request, to find it in several logs. */
+/* Clients may set the audit ID, to find a request in several logs. */
 static const char *audit_id(struct api_call *c, struct api_audit *a)
 {
     struct kvs_view given;
@@ -158,7 +158,7 @@ int api_audit_begin(struct api_call *c, bool is_known)
     err = kube_access_parse(c->arena, rpc_http_method(c->call), rpc_call_path(c->call),
                             rpc_http_query(c->call), &access);
     if (err != 0) {
-        return err == KVS_E_NOMEM ? err : 0; /* a path that is none is refused, and is no request */
+        return err == KVS_E_NOMEM ? err : 0; /* an invalid path is rejected and not audited */
     }
     verdict = audit_policy_judge(policy, is_known ? &c->user : NULL, &access);
     if (verdict.level == AUDIT_NONE) {
@@ -172,7 +172,7 @@ int api_audit_begin(struct api_call *c, bool is_known)
     return err;
 }
 
-/* --- what becomes known ----------------------------------------------------------------------- */
+/* --- request details -------------------------------------------------------------------------- */
 
 void api_audit_impersonated(struct api_call *c)
 {
@@ -222,7 +222,7 @@ void api_audit_issued(struct api_call *c, const char *id)
     }
 }
 
-/* The object's own name and the like, where the URL does not have them. */
+/* Records the object's name, namespace, UID and version, in case the URL lacks them. */
 static void audit_note_metadata(struct api_call *c, yyjson_mut_val *metadata)
 {
     struct audit_event *e = &c->audit->event;
@@ -341,9 +341,9 @@ void api_audit_pieces_end(struct api_call *c)
     }
 }
 
-/* --- answers ---------------------------------------------------------------------------------- */
+/* --- responses -------------------------------------------------------------------------------- */
 
-/* An object that there was no memory for is left out: better a line without it than none. */
+/* An object is omitted if memory ran out for it; the line is still logged. */
 static struct kvs_view audit_whole(const struct buf *json)
 {
     return json->failed ? view_make(NULL, 0) : buf_view(json);
@@ -379,7 +379,7 @@ void api_audit_end(struct api_call *c, unsigned code)
     if (c->audit == NULL) {
         return;
     }
-    if (c->audit->event.user == NULL) { /* all that there is to say of who is not let in */
+    if (c->audit->event.user == NULL) { /* the only event of an unauthenticated request */
         audit_answered(c, AUDIT_STARTED, code);
     } else {
         api_audit_start(c, code);

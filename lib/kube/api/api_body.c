@@ -48,7 +48,8 @@ static void body_canceled(struct rpc_call *call)
     body_arrived(call, KVS_E_CLOSED);
 }
 
-/* The decision that is audited and answered is made later, when the call has a seat. */
+/* This decision is preliminary. The one that is audited and reported is made once the call has a
+ * seat. */
 static void body_decide(struct api_call *c)
 {
     struct api_decision decision;

@@ -18,7 +18,7 @@ enum {
     USAGES_MAX = 1000,
 };
 
-/* A request's spec while it is looked at. */
+/* A request's spec under validation. */
 struct certificate {
     yyjson_mut_val *spec;
     struct kube_path path;
@@ -88,7 +88,7 @@ static bool usage_is_known(struct kvs_view usage, const char *const *known, size
     return false;
 }
 
-/* Of the first so many: no reader wants more errors. */
+/* Returns only the first USAGES_MAX, which limits the number of errors. */
 static size_t certificate_usages(const struct certificate *c, struct kvs_view *to)
 {
     yyjson_mut_arr_iter iter = yyjson_mut_arr_iter_with(kube_json_get(c->spec, "usages"));
@@ -176,8 +176,8 @@ static void signer_say_label(struct certificate *c,
     buf_fini(&text);
 }
 
-/* Each part between dots by `grammar`, up to the first that is wrong. Returns how many there are.
- */
+/* Checks each dot-separated label with `grammar`, up to the first invalid one. Returns the number
+ * of labels. */
 static size_t signer_check_labels(struct certificate *c,
                                   const struct kube_path *path,
                                   struct kvs_view segment,
@@ -245,7 +245,7 @@ static void certificate_check_signer(struct certificate *c)
     }
 }
 
-/* --- who decides ------------------------------------------------------------------------------ */
+/* --- authorization ---------------------------------------------------------------------------- */
 
 /* 0, API_WAITS, KVS_E_NOMEM. */
 static int signer_ask(struct api_call *c, const char *verb, struct kvs_view name, bool *ret_allowed)
@@ -263,7 +263,7 @@ static int signer_ask(struct api_call *c, const char *verb, struct kvs_view name
     return err;
 }
 
-/* The signer itself, or all of its domain. */
+/* Checks the permission for the signer itself, then for its whole domain. */
 static int
 signer_allows(struct api_call *c, const char *verb, struct kvs_view signer, bool *ret_allowed)
 {
@@ -282,8 +282,8 @@ signer_allows(struct api_call *c, const char *verb, struct kvs_view signer, bool
                                      : err;
 }
 
-/* Who may decide about requests may not do so for every signer: a role names them, or a domain
- * with all of its signers. Upstream's plugins CertificateApproval and CertificateSigning. */
+/* Approving and signing need a permission for the signer: a role names it, or its whole domain.
+ * These are Kubernetes' plugins CertificateApproval and CertificateSigning. */
 static int certificate_check_decision(struct api_call *c,
                                       struct kube_request *q,
                                       yyjson_mut_val *old,
@@ -310,7 +310,7 @@ static bool status_differs(yyjson_mut_val *a, yyjson_mut_val *b, const char *mem
     return x == NULL || y == NULL ? x != y : !kube_json_equal(x, y);
 }
 
-/* NULL: the request decides nothing for a signer. */
+/* NULL if the operation needs no permission for a signer. */
 static const char *signer_verb(const struct api_call *c)
 {
     const struct kube_operation_rule *rule = kube_operation_rule(&c->route);
@@ -352,7 +352,7 @@ static int certificate_check_update(struct api_call *c, struct kube_request *q, 
     return err == 0 && verb != NULL && decides ? certificate_check_decision(c, q, old, verb) : err;
 }
 
-/* The signer of a request never changes, so what is said about it now is there when it counts. */
+/* A request's signer never changes, so this decision can be reused by the later check. */
 int api_certificate_prepare(struct api_call *c)
 {
     const struct kube_json_limits limits = {SIZE_MAX, KUBE_JSON_DEPTH_MAX};
@@ -366,10 +366,10 @@ int api_certificate_prepare(struct api_call *c)
     }
     item = kube_cache_get(kube_registry_cache(c->api->registry, c->route.resource), c->route.name);
     if (item == NULL) {
-        return 0; /* the registry says so */
+        return 0; /* the registry reports it */
     }
     if (kube_json_read(rcbuf_view(item->json), &limits, kube_json_heap(), &doc, NULL) != 0) {
-        return KVS_E_NOMEM; /* it was JSON when it came */
+        return KVS_E_NOMEM; /* the JSON is known to be valid */
     }
     err = signer_allows(
         c, signer_verb(c),
@@ -379,7 +379,7 @@ int api_certificate_prepare(struct api_call *c)
     return err;
 }
 
-/* --- the whole -------------------------------------------------------------------------------- */
+/* --- new requests ----------------------------------------------------------------------------- */
 
 static void certificate_check_seconds(struct certificate *c)
 {
@@ -408,8 +408,8 @@ certificate_check_subject(const struct certificate *c, struct kube_request *q, s
     return err;
 }
 
-/* The part of NodeRestriction that reads certificate requests: a node asks the kubelet signers only
- * in its own name. */
+/* The part of NodeRestriction that reads certificate requests: a node may request certificates from
+ * the kubelet signers only in its own name. */
 static int
 certificate_check_node(const struct certificate *c, struct kube_request *q, struct kvs_view name)
 {

@@ -14,12 +14,12 @@ struct api_flow {
     struct kube_api *api;
     struct kube_flow *flow;
     struct kube_flow_watchers watchers;
-    struct loop_hook turn;    /* of the loop: places that were given back are free */
-    struct loop_timer due;    /* others are free later */
-    struct loop_timer adjust; /* what the levels get of them */
+    struct loop_hook turn;    /* frees returned seats once per loop turn */
+    struct loop_timer due;    /* frees seats that are held longer */
+    struct loop_timer adjust; /* redistributes seats among the levels */
     struct api_follow levels;
     struct api_follow schemas;
-    bool is_stale; /* they could not be read */
+    bool is_stale; /* the last reconfiguration failed */
 };
 
 static uint64_t flow_now(const struct api_flow *f)
@@ -29,7 +29,7 @@ static uint64_t flow_now(const struct api_flow *f)
 
 /* --- configuration ---------------------------------------------------------------------------- */
 
-/* The objects' texts; NULL if out of memory. */
+/* The objects' JSON; NULL if out of memory. */
 static struct kvs_view *flow_texts(const struct kube_cache *cache)
 {
     const struct kvs_view all = {"", 0};
@@ -58,7 +58,7 @@ static int flow_configure(struct api_flow *f)
     return err;
 }
 
-/* Without memory it stays as it was until the next adjustment. */
+/* If out of memory, the old configuration stays until the next adjustment. */
 static void flow_reconfigure(struct api_flow *f)
 {
     f->is_stale = flow_configure(f) != 0;
@@ -78,7 +78,7 @@ static void flow_schemas_changed(struct api_follow *follow)
     flow_reconfigure(container_of(follow, struct api_flow, schemas));
 }
 
-/* --- turns ------------------------------------------------------------------------------------ */
+/* --- dispatching ------------------------------------------------------------------------------ */
 
 struct flow_waiting {
     struct api_call *call;
@@ -122,9 +122,9 @@ static void flow_adjust(struct loop_timer *t)
     loop_hook_mark(&f->turn);
 }
 
-/* --- work ------------------------------------------------------------------------------------- */
+/* --- work estimates --------------------------------------------------------------------------- */
 
-/* Objects of the resource; none if there is no such thing here, as with those of extensions. */
+/* The number of objects of the resource; 0 if it is not stored here, as for extension APIs. */
 static size_t flow_count_stored(const struct api_call *c)
 {
     const struct kube_access *a = &c->access;
@@ -136,7 +136,7 @@ static size_t flow_count_stored(const struct api_call *c)
     return cache == NULL ? 0 : cache->objects.count;
 }
 
-/* The cache shows what there is now; pages and exact revisions are read from the store's past. */
+/* The cache has the current state; pages and exact revisions are read from the store's history. */
 static bool flow_is_past(const struct kube_query *q)
 {
     bool is_set = q->resource_version.len > 0 && !view_equal_str(q->resource_version, "0");
@@ -216,13 +216,13 @@ static void flow_waited_too_long(struct loop_timer *t)
 {
     struct api_call *c = container_of(t, struct api_call, timeout);
 
-    if (c->flow.state == FLOW_WAITING) { /* else it is its turn */
+    if (c->flow.state == FLOW_WAITING) { /* else it is about to run */
         flow_give_up(c, KUBE_FLOW_TIMED_OUT);
         flow_refuse(c);
     }
 }
 
-/* A quarter of the time that the request has, as kube-apiserver. */
+/* Waits for at most a quarter of the request's timeout, as kube-apiserver does. */
 static void flow_wait(struct api_call *c, void (*go)(struct api_call *c))
 {
     struct flow_waiting *w = arena_alloc(c->arena, sizeof *w);
@@ -240,7 +240,7 @@ static void flow_wait(struct api_call *c, void (*go)(struct api_call *c))
     loop_timer_start(&c->timeout, most_ms == 0 || most_ms > WAIT_MAX_MS ? WAIT_MAX_MS : most_ms);
 }
 
-/* Clients see where they belong, but not its name, which may say more than they should know. */
+/* Clients get the UIDs of schema and level, not their names, which may be confidential. */
 static bool flow_classify(struct api_flow *f, struct api_call *c)
 {
     const char *schema;
@@ -351,7 +351,7 @@ void api_flow_unwatch(struct api_call *c, struct kube_flow_watched *watched)
     }
 }
 
-/* --- life ------------------------------------------------------------------------------------- */
+/* --- lifecycle -------------------------------------------------------------------------------- */
 
 static struct kube_cache *flow_cache(struct kube_api *api, const char *plural)
 {

@@ -16,7 +16,7 @@ static void images_write_list(yyjson_mut_val *list, bool *is_first, struct buf *
     }
 }
 
-/* Only those that are meant for the backend. */
+/* Writes only the annotations that are meant for the backend. */
 static void images_write_annotations(yyjson_mut_val *pod, struct buf *to)
 {
     static const char mark[] = ".image-policy.k8s.io/";
@@ -59,7 +59,7 @@ static void images_write(const struct kube_request *q, struct buf *to)
     buf_append_str(to, "},\"status\":{\"allowed\":false}}");
 }
 
-/* The status of an answer, in `doc`; NULL: it is no JSON object. */
+/* The status of a response, in `doc`; NULL if the response is not a JSON object. */
 static yyjson_mut_val *images_read(yyjson_mut_doc *doc, struct kvs_view answer)
 {
     const struct kube_json_limits limits = kube_json_limits_default();

@@ -1,4 +1,4 @@
-/* OpenID discovery, for those who verify service account tokens by themselves. */
+/* OpenID discovery, for clients that verify service account tokens themselves. */
 #include "base/view.h"
 #include "kube/api/api_auth.h"
 

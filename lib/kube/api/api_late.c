@@ -1,5 +1,5 @@
-/* Requests that take too long: their client is told so, and what comes of them later, nobody hears.
- * Watches and the like may go on. */
+/* Request timeouts. The client gets an error, and the request's later result is discarded.
+ * Long-running requests such as watches have no timeout. */
 #include "base/attr.h"
 #include "base/duration.h"
 #include "base/view.h"
@@ -9,7 +9,7 @@
 
 enum { NS_PER_MS = 1000000 };
 
-/* Clients may ask for less than the server allows. What is no time is refused elsewhere. */
+/* Clients may ask for a shorter timeout than the server's. api_late_refuse rejects invalid ones. */
 uint64_t api_late_after_ms(const struct api_call *c)
 {
     uint64_t most_ms = c->api->request_timeout_ms;

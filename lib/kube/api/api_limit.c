@@ -1,5 +1,5 @@
-/* How many requests may be under way at once. Watches, logs and the like go on for long and do not
- * count; administrators get in whatever the number. */
+/* Limits the number of requests in flight. Long-running requests such as watches and logs do not
+ * count. Administrators are never rejected. */
 #include <stdio.h>
 
 #include "base/attr.h"

@@ -1,4 +1,4 @@
-/* Large items of a list in YAML, which would hold the loop for too long. */
+/* Encodes large list items as YAML on a worker, since that would block the loop for too long. */
 #include "base/alloc.h"
 #include "base/attr.h"
 #include "kube/api/api_list_int.h"

@@ -1,4 +1,4 @@
-/* /metrics. The store is asked for its size first; the page is written when that has ended. */
+/* /metrics. Queries the store's size first, then writes the page. */
 #include <stdio.h>
 
 #include "base/attr.h"
@@ -13,7 +13,7 @@
 #include "kube/storage/registry/store_metrics.h"
 #include "kube/object/schema/version.h"
 
-/* The page is needed most when the store does not answer. */
+/* Short, since the page is needed most when the store does not respond. */
 enum { SIZE_TIMEOUT_MS = 1000 };
 
 struct scrape {
@@ -32,7 +32,7 @@ static void metrics_objects(struct kube_registry *registry, struct buf *to)
         const struct kube_cache *cache = kube_registry_cache(registry, r);
 
         if (cache == NULL || cache->resource != r) {
-            continue; /* another version has told */
+            continue; /* reported under another version */
         }
         (void)snprintf(label, sizeof label, "resource=\"%s%s%s\"", r->plural,
                        r->group[0] == '\0' ? "" : ".", r->group);
@@ -84,7 +84,7 @@ static void metrics_load(const struct kube_api *api, struct buf *to)
                     "[ALPHA] Number of events sent in watch clients", m->watch_events);
 }
 
-/* `size_bytes` below 0: not known. */
+/* `size_bytes` is negative if unknown. */
 static void metrics_reply(struct api_call *c, int64_t size_bytes)
 {
     static const char size[] = "apiserver_storage_size_bytes";

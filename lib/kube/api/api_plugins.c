@@ -86,7 +86,7 @@ static int plugins_check(struct api_call *c, struct kube_request *q)
     if (concerns_images(c)) {
         err = api_images_check(c, q);
     }
-    /* A request is counted once, however often it is tried. */
+    /* A request is counted once, however often it is retried. */
     if (err == 0 && concerns_events(c) && !q->dry_run && !c->plugins.is_counted) {
         c->plugins.is_counted = true;
         err = event_rate_take(c->api->plugins->events, q, loop_now_ms(c->api->loop));

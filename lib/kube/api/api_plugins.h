@@ -1,7 +1,7 @@
-/* The optional admission plugins that ask others or need a clock, and so are not in
+/* The optional admission plugins that make requests or need a clock, and so are not in
  * kube/access/admission: NamespaceAutoProvision, ImagePolicyWebhook, EventRateLimit and
- * OwnerReferencesPermissionEnforcement. The last three run before validating webhooks.
- * Loop thread. */
+ * OwnerReferencesPermissionEnforcement. The last three run before validating webhooks. Loop
+ * thread. */
 #ifndef KUBE_API_PLUGINS_H
 #define KUBE_API_PLUGINS_H
 
@@ -22,19 +22,19 @@ KVS_MUST_USE int api_plugins_new(struct kube_api *api,
                                  struct kvs_error *error);
 void api_plugins_free(struct api_plugins *p); /* NULL is allowed */
 
-/* Puts the plugins before the request's hook. After api_hooks_ask. */
+/* Inserts the plugins before the request's hook. Call it after api_hooks_ask. */
 void api_plugins_ask(struct api_call *c, struct kube_request *q);
 
 /* True if the call's namespace has to be created first: `again` runs after that, or the call is
  * completed with the reason why it could not be. */
 bool api_plugins_provision(struct api_call *c, void (*again)(struct api_call *c));
 
-/* Single plugins. Each may be run again (users/reviewer.h): 0, API_WAITS, KVS_E_NOMEM, or
+/* Individual plugins. Each may be run again (users/reviewer.h): 0, API_WAITS, KVS_E_NOMEM, or
  * KVS_E_INVALID with q->status set. */
 KVS_MUST_USE int api_owners_check(struct api_call *c, struct kube_request *q);
 KVS_MUST_USE int api_images_check(struct api_call *c, struct kube_request *q);
 
-/* An api_keep_fn for answers about images; `ctx` is the struct api_plugins. */
+/* An api_keep_fn for ImageReview responses; `ctx` is the struct api_plugins. */
 uint32_t api_images_keep_ms(void *ctx, struct kvs_view answer);
 
 #endif

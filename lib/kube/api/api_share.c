@@ -11,10 +11,11 @@
 
 enum {
     UNDER_WAY_BYTES = 2 << 20, /* of a client's large requests; one may always run */
-    /* Small requests under way of a client that was paused in the last COMPANY_MS. They keep their
-     * seats of priority and fairness during a pause, and must leave some to the others. */
+    /* The limit on small requests in progress for a client that was paused in the last COMPANY_MS.
+     * They keep their priority and fairness seats during a pause, and must leave some for
+     * others. */
     SMALL_MAX = 8,
-    QUERY_FACTOR = 16, /* a selector costs as much as a body of so many times its size */
+    QUERY_FACTOR = 16, /* a selector costs as much as a body this many times its size */
     WAITING_MAX = 1000,
     WAIT_MAX_MS = 15000,
 };
@@ -149,7 +150,7 @@ static void turn_stop_waiting(struct api_turn *t)
     rpc_call_set_user(t->call->call, NULL);
 }
 
-/* Answers that the client has not read may have piled up while the call waited. */
+/* Unread responses may have piled up while the call waited. */
 static void turn_begin(struct api_turn *t)
 {
     t->share->under_way_bytes += t->bytes;
@@ -161,7 +162,7 @@ static void turn_begin(struct api_turn *t)
     }
 }
 
-/* Small requests may pass large ones. */
+/* Small requests may overtake large ones. */
 static struct api_turn *share_next(struct share *s)
 {
     bool is_first = true;
@@ -247,7 +248,7 @@ static size_t stored_bytes(const struct api_call *c)
     return item == NULL ? 0 : item->json->len;
 }
 
-/* 0: it is not counted. Watches and the like would never give their room back. */
+/* 0: it is not counted. Long-running requests would never release their bytes. */
 static size_t call_bytes(const struct api_call *c)
 {
     size_t bytes = kube_access_is_long(&c->access)
@@ -319,7 +320,7 @@ void api_share_enter(struct api_call *c, void (*go)(struct api_call *c))
     }
 }
 
-/* The share of a request that has begun and is not counted may be gone. */
+/* For a request that has begun and is not counted, the share may already be freed. */
 void api_share_leave(struct api_call *c)
 {
     struct api_turn *t = c->turn;
@@ -335,7 +336,7 @@ void api_share_leave(struct api_call *c)
     }
 }
 
-/* --- life ------------------------------------------------------------------------------------- */
+/* --- lifecycle -------------------------------------------------------------------------------- */
 
 int api_shares_new(struct loop *loop, struct api_shares **ret_shares)
 {

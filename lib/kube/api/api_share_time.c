@@ -8,16 +8,16 @@ enum {
     NS_PER_MS = 1000000,
     PIECE_NS = NS_PER_MS,     /* of CPU: shorter pieces of work are not counted */
     SLICE_NS = 5 * NS_PER_MS, /* of counted work, after which a client pauses ... */
-    PAUSE_FACTOR = 3,         /* ... for so many times as long */
+    PAUSE_FACTOR = 3,         /* ... for this many times as long */
     TURN_NS = 3 * NS_PER_MS,  /* as PIECE_NS, for work that runs once a turn */
-    /* What a client takes of one turn of the loop beyond STALL_NS, it pays for with a ban that is
-     * so many times as long: others then wait for it less than 1 % of the time. */
+    /* A client that uses more than STALL_NS of one loop turn is banned for BAN_FACTOR times the
+     * excess. Other clients then wait for it less than 1 % of the time. */
     STALL_NS = 80 * NS_PER_MS,
     BAN_FACTOR = 200,
     BAN_MAX_MS = 60000,
 };
 
-/* Not the time of day: a client is not to blame for a busy machine. */
+/* CPU time, not wall time: a client is not to blame for a busy machine. */
 static uint64_t thread_cpu_ns(void)
 {
     struct timespec now = {0};
@@ -125,7 +125,7 @@ void api_share_stop_turn(struct api_shares *all)
     api_share_stop(all);
 }
 
-/* A millisecond longer than new requests wait, which may be the renewal of a lease. */
+/* One millisecond longer than the wait of new requests, since one of those may renew a lease. */
 uint64_t api_share_pause_ms(const struct api_call *c)
 {
     const struct share *s;

@@ -20,7 +20,7 @@ struct api_workers {
 };
 
 void api_workers_init(struct api_workers *w, struct loop *loop);
-/* No job is left. */
+/* No job may be left. */
 void api_workers_fini(struct api_workers *w);
 
 void api_workers_submit(struct api_workers *w, uint64_t client, struct kube_job *job);

@@ -1,5 +1,5 @@
-/* Answers in YAML. A list is sent in pieces as in JSON, but its members stand in the order of their
- * names: apiVersion, items, kind, metadata. */
+/* YAML responses. A list is sent in pieces as in JSON, but its members are sorted by name:
+ * apiVersion, items, kind, metadata. */
 #include <string.h>
 
 #include "base/view.h"
@@ -7,7 +7,7 @@
 #include "kube/object/json/json.h"
 #include "kube/object/json/yaml.h"
 
-/* NULL, and the buffer marked, if there is no memory: it was JSON when it was written. */
+/* If out of memory, marks the buffer and returns NULL. The JSON is known to be valid. */
 static yyjson_mut_doc *yaml_read(struct kvs_view json, struct buf *to)
 {
     const struct kube_json_limits limits = {SIZE_MAX, KUBE_JSON_DEPTH_MAX};
@@ -37,7 +37,8 @@ void api_yaml(struct kvs_view json, struct buf *to)
     }
 }
 
-/* Takes the last member out, which is the list, and all that come behind it by name. */
+/* Removes the last member, which is the list, and all members that sort after it. Returns the
+ * latter. */
 static yyjson_mut_val *yaml_split(yyjson_mut_doc *doc, yyjson_mut_val *root, const char **ret_list)
 {
     yyjson_mut_val *behind = yyjson_mut_obj(doc);

@@ -26,15 +26,15 @@ struct audit_webhook {
     struct loop *loop;
     struct log *log;
     struct kubeconfig config;
-    struct tls_context *tls; /* NULL: in the clear */
-    struct buf fields;       /* of each request's head */
+    struct tls_context *tls; /* NULL: no TLS */
+    struct buf fields;       /* header lines of each request */
     char path[512];
 
     struct list queue;
     size_t n_queued;
     size_t bytes_queued;
     uint64_t n_dropped; /* since that was last logged */
-    uint64_t due_ms;    /* when the queue is sent even if it is no full batch */
+    uint64_t due_ms;    /* when the queue is sent even if the batch is not full */
     double tokens;
     uint64_t tokens_ms;
 
@@ -79,7 +79,7 @@ static uint64_t webhook_throttle_ms(struct audit_webhook *w, uint64_t now_ms)
     return w->tokens >= 1 ? 0 : 1 + (uint64_t)((1 - w->tokens) * 1000 / w->options.qps);
 }
 
-/* Sets the timer for the next batch, unless one is under way. */
+/* Sets the timer for the next batch, unless one is being sent. */
 static void webhook_schedule(struct audit_webhook *w)
 {
     uint64_t now_ms = loop_now_ms(w->loop);
@@ -98,7 +98,7 @@ static void webhook_schedule(struct audit_webhook *w)
     }
 }
 
-/* `failure` NULL: the batch has arrived. */
+/* `failure` is NULL if the batch was delivered. */
 static void webhook_batch_over(struct audit_webhook *w, const char *failure)
 {
     if (failure != NULL) {

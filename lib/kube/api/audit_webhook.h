@@ -14,13 +14,13 @@ struct audit_webhook_options {
     const char *kubeconfig;
     unsigned buffer_size; /* events that may wait; also at most 32 MiB */
     unsigned batch_size;  /* events; also at most 4 MiB, unless one is larger */
-    uint32_t wait_ms;     /* after which a batch is sent that is not full */
-    uint32_t backoff_ms;  /* before the first retry; half as much again each time */
+    uint32_t wait_ms;     /* after which a partial batch is sent */
+    uint32_t backoff_ms;  /* before the first retry; grows by 50 % each time */
     double qps;           /* batches a second; 0: no limit */
     unsigned burst;
 };
 
-/* Reads the kubeconfig. KVS_E_INVALID, KVS_E_TLS, KVS_E_NOMEM, in words in `error`. */
+/* Reads the kubeconfig. KVS_E_INVALID, KVS_E_TLS, KVS_E_NOMEM, described in `error`. */
 KVS_MUST_USE int audit_webhook_open(const struct audit_webhook_options *options,
                                     struct loop *loop,
                                     struct log *log,

@@ -1,6 +1,6 @@
 #include "kube/api/compactor.h"
 
-/* On the client's thread. Another server may have been faster. */
+/* On the client's thread. Another server may have compacted first. */
 static void
 compactor_done(void *ctx, const struct kvs_error *error, const struct kvs_compact_resp *resp)
 {

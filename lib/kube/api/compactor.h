@@ -6,7 +6,7 @@
 #include "base/log.h"
 #include "kube/storage/registry/store.h"
 
-/* Caller's storage, zeroed. It and the log must outlive the store. */
+/* Allocated and zeroed by the caller. It and the log must outlive the store. */
 struct kube_compactor {
     struct kube_store *store;
     struct log *log;

@@ -61,7 +61,7 @@ static void issuer_retry(struct kube_token_issuer *t, uint64_t delay_ms)
 
 /* --- one secret ------------------------------------------------------------------------------- */
 
-/* NULL: it does not exist, or is a later one of the same name. */
+/* NULL if the account does not exist, or was recreated under the same name. */
 static const struct kube_item *
 secret_account(const struct kube_token_issuer *t, struct kube_edit *e, yyjson_mut_val *secret)
 {
@@ -291,7 +291,7 @@ static void issuer_turn(struct loop_task *task)
     issuer_wake(t);
 }
 
-/* After a conflict or a deletion, the cache has news. */
+/* A conflict or a deletion needs no retry: the cache delivers the change. */
 static void issuer_written(struct api_exchange *x, const char *failure)
 {
     struct kube_token_issuer *t = container_of(x, struct kube_token_issuer, write);
@@ -310,7 +310,7 @@ static void issuer_written(struct api_exchange *x, const char *failure)
     issuer_wake(t);
 }
 
-/* --- life ------------------------------------------------------------------------------------- */
+/* --- lifecycle -------------------------------------------------------------------------------- */
 
 static struct kube_cache *issuer_cache(struct kube_registry *registry, const char *plural)
 {
@@ -322,7 +322,7 @@ int kube_token_issuer_open(struct kube_api *api, struct kube_token_issuer **ret_
 {
     struct kube_token_issuer *t = kvs_calloc(1, sizeof *t);
     struct kube_registry *registry = api->registry;
-    const struct tls_options any = {.insecure_skip_verify = true}; /* this process has the port */
+    const struct tls_options any = {.insecure_skip_verify = true}; /* this process owns the port */
     uint8_t token[TOKEN_BYTES];
 
     if (t == NULL) {

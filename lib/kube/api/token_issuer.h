@@ -1,6 +1,6 @@
 /* Writes a token into each Secret of type kubernetes.io/service-account-token that has none, once
- * its service account exists. This is a separate write, so that whoever may only create secrets
- * does not find the token in the response. It is a request to the server's own port as
+ * its service account exists. This is a separate write, so that a user who may only create secrets
+ * does not get the token in the response. It is a request to the server's own port as
  * system:kube-controller-manager. Loop thread. */
 #ifndef KUBE_TOKEN_ISSUER_H
 #define KUBE_TOKEN_ISSUER_H

@@ -8,13 +8,13 @@
 
 struct kube_token_usage;
 
-/* The registry is ready. Borrows `registry` and `log` until it is closed. KVS_E_NOMEM. */
+/* The registry must be ready. Borrows `registry` and `log` until it is closed. KVS_E_NOMEM. */
 KVS_MUST_USE int kube_token_usage_open(struct kube_registry *registry,
                                        struct log *log,
                                        struct kube_token_usage **ret_usage);
 
-/* The token of the secret "namespace/name" has been used. Copies. If the label cannot be written,
- * the next use tries again. */
+/* Records a use of the token of the secret "namespace/name". Copies. If the label cannot be
+ * written, the next use tries again. */
 void kube_token_usage_record(struct kube_token_usage *u, struct kvs_view key);
 
 /* `cb` runs once, later, when all is freed. */

@@ -46,7 +46,7 @@ static const char *warning_value(struct kvs_view text, struct arena *arena)
     return value;
 }
 
-/* The texts that differ, in order, and their characters. */
+/* Collects the distinct texts, in order, and counts their characters. */
 static size_t
 warning_collect(struct kvs_view texts, struct kvs_view ret[KUBE_WARNINGS_MAX], size_t *ret_total)
 {

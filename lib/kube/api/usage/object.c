@@ -1,5 +1,5 @@
-/* Figures as objects of the API. Names and labels have no character that JSON would escape: the
- * API server has checked them. */
+/* Writes metrics as API objects. Names and labels need no JSON escaping: the API server has
+ * validated them. */
 #include "base/view.h"
 #include "kube/object/text/duration.h"
 #include "kube/object/text/quantity.h"
@@ -97,7 +97,7 @@ bool usage_write_node(const struct usage_page *p,
     return true;
 }
 
-/* The first container of a pod, or where it would stand. */
+/* The index of a pod's first container, or where it would be inserted. */
 static size_t find_pod(const struct usage_page *p, const struct usage_container *first)
 {
     size_t low = 0;

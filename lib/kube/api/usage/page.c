@@ -1,5 +1,5 @@
-/* Reading a kubelet's page. Each container has several series, so lines are collected, sorted by
- * what they are about, and then put together. */
+/* Parses a kubelet's metrics page. Each container has several series, so lines are collected,
+ * sorted by container, and then merged. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -12,14 +12,14 @@ enum { NUMBER_MAX = 64 };
 
 enum figure { CPU, MEMORY, BEGAN };
 
-/* One line that is of use. */
+/* One relevant line. */
 struct mark {
-    struct kvs_view namespace; /* of a container; a node's has no names */
+    struct kvs_view namespace; /* of a container; a node's line has no names */
     struct kvs_view pod;
     struct kvs_view container;
     enum figure figure;
     double value;
-    int64_t at_ms; /* 0: not told */
+    int64_t at_ms; /* 0: not given */
 };
 
 static const struct {
@@ -33,7 +33,7 @@ static const struct {
 
 /* --- lines ------------------------------------------------------------------------------------ */
 
-/* NAME="VALUE" in `at`, which is moved behind it. False: there is no further one. */
+/* Reads NAME="VALUE" and advances `at` past it. False if there are no more labels. */
 static bool
 read_label(const char **at, const char *end, struct kvs_view *name, struct kvs_view *value)
 {
@@ -61,7 +61,7 @@ read_label(const char **at, const char *end, struct kvs_view *name, struct kvs_v
     return true;
 }
 
-/* Moves `at` behind the labels. False: they have no end. */
+/* Advances `at` past the labels. False if they are not terminated. */
 static bool read_labels(const char **at, const char *end, struct mark *m)
 {
     struct kvs_view name;
@@ -173,8 +173,8 @@ static int compare_containers(const void *a, const void *b)
     return usage_compare(a, b);
 }
 
-/* All marks from `m` on that are about the same. Without its CPU time or its memory there is no
- * point. */
+/* Merges the marks from `m` on that belong to the same container or node. Without CPU time or
+ * memory there is no point. */
 static size_t put_together(const struct mark *m, size_t n, int64_t now_ms, struct usage_point *ret)
 {
     struct usage_point p = {0};
@@ -198,8 +198,8 @@ static size_t put_together(const struct mark *m, size_t n, int64_t now_ms, struc
     return i;
 }
 
-/* From where its CPU use is counted: the last page, if the container is still the same; if that had
- * the same figures, what it counted from. Of one that began lately, its beginning. */
+/* Sets the baseline for the CPU rate: the last page's point if the container has not restarted, or
+ * that page's baseline if the sample is not newer. For a recently started container, its start. */
 static void set_before(struct usage_container *c, const struct usage_container *last)
 {
     enum { LEAST_MS = 10 * 1000, MOST_MS = 60 * 1000 };
@@ -220,7 +220,7 @@ static const struct usage_container *find_last(const struct usage_page *last,
                : bsearch(c, last->containers, last->n, sizeof *c, compare_containers);
 }
 
-/* Neighbours share the names of their pod. */
+/* Containers of one pod share the copies of its namespace and name. */
 static int copy_names(struct usage_page *p, const struct mark *m, struct usage_container *c)
 {
     const struct usage_container *other = p->n == 0 ? NULL : c - 1;

@@ -1,6 +1,6 @@
-/* What nodes and their pods use: pages of kubelets in (/metrics/resource), objects of
- * metrics.k8s.io/v1beta1 out. CPU use is the difference of two pages, so each remembers what it
- * needs of the one before. Pure; any thread. */
+/* Resource usage of nodes and pods: converts kubelets' /metrics/resource pages into objects of
+ * metrics.k8s.io/v1beta1. CPU use is the difference between two pages, so each page keeps what it
+ * needs of the previous one. Pure; any thread. */
 #ifndef KUBE_USAGE_USAGE_H
 #define KUBE_USAGE_USAGE_H
 
@@ -13,12 +13,12 @@
 #include "kube/object/cache/item.h"
 #include "kvstore/types.h"
 
-/* What one kubelet has told. */
+/* The metrics of one kubelet. */
 struct usage_page;
 
-/* Reads a page in Prometheus' text format. `now_ms`, since 1970, is for figures without a time.
- * `last` is the node's page before this one, or NULL; it may be freed afterwards. Series that are
- * of no use here, and lines that cannot be read, are skipped. KVS_E_NOMEM. */
+/* Parses a page in Prometheus' text format. `now_ms`, since 1970, is for samples without a
+ * timestamp. `last` is the node's previous page, or NULL; it may be freed afterwards. Irrelevant
+ * series and invalid lines are skipped. KVS_E_NOMEM. */
 KVS_MUST_USE int usage_page_read(struct kvs_view text,
                                  int64_t now_ms,
                                  const struct usage_page *last,
@@ -28,8 +28,8 @@ void usage_page_free(struct usage_page *p); /* NULL is allowed */
 /* The memory it takes. */
 size_t usage_page_bytes(const struct usage_page *p);
 
-/* Appends the NodeMetrics of the node `item`, whose page this is. False if its CPU use is not
- * known: there was no other page before, or none with newer figures. `now_s` since 1970. */
+/* Appends the NodeMetrics of the node `item`, whose page this is. False if its CPU use is unknown,
+ * which takes two pages with different sample times. `now_s` since 1970. */
 bool usage_write_node(const struct usage_page *p,
                       const struct kube_item *item,
                       int64_t now_s,
@@ -42,7 +42,7 @@ bool usage_write_pod(const struct usage_page *p,
                      int64_t now_s,
                      struct buf *to);
 
-/* The node's CPU use is known. */
+/* True if the node's CPU use is known. */
 bool usage_page_is_complete(const struct usage_page *p);
 
 #endif

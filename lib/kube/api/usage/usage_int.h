@@ -1,4 +1,4 @@
-/* What is kept of a page. Internal. */
+/* A parsed page. Internal. */
 #ifndef KUBE_USAGE_INT_H
 #define KUBE_USAGE_INT_H
 
@@ -8,7 +8,7 @@
 /* One measurement. */
 struct usage_point {
     int64_t at_ms;    /* since 1970; 0: none */
-    int64_t began_ms; /* of a container; 0: not told */
+    int64_t began_ms; /* start of a container; 0: unknown */
     uint64_t cpu_ns;  /* since it began */
     uint64_t memory_bytes;
 };
@@ -18,7 +18,7 @@ struct usage_container {
     struct kvs_view pod;
     struct kvs_view name;
     struct usage_point now;
-    struct usage_point before; /* what CPU use is counted from */
+    struct usage_point before; /* the baseline for the CPU rate */
 };
 
 struct usage_page {
