@@ -18,7 +18,7 @@ enum {
     UNAUTHORIZED = 401,
     NOT_FOUND = 404,
     CONFLICT = 409,
-    TOKEN_S = 3600, /* the least that a server may be told to allow */
+    TOKEN_S = 3600, /* the lowest maximum that a server can be configured with */
     RENEW_MS = TOKEN_S * 1000 / 2,
     TEXT_MAX = 512,
 };
@@ -30,13 +30,13 @@ struct account {
     const char *name;
     char *token;          /* NULL: none */
     uint64_t renew_at_ms; /* of the loop */
-    struct list waiting;  /* calls, for the token */
+    struct list waiting;  /* calls that wait for the token */
     struct kube_call ask;
     bool asking;
 };
 
 struct account_call {
-    struct kube_call sent; /* its texts are copies, behind this struct */
+    struct kube_call sent; /* its path and body are copies, stored after this struct */
     struct list node;
     struct account *account;
     struct kube_call *call;
@@ -69,7 +69,7 @@ static void call_answered(struct kube_call *sent)
     struct account_call *c = container_of(sent, struct account_call, sent);
 
     if (sent->code == UNAUTHORIZED) {
-        c->account->renew_at_ms = 0; /* the account was made anew, or the server has other keys */
+        c->account->renew_at_ms = 0; /* the account was recreated, or the server's keys changed */
     }
     call_end(c, sent);
 }
@@ -137,7 +137,7 @@ static int account_make(struct account *a, void (*cb)(struct kube_call *c))
     return account_post(a, cb, ACCOUNTS, body);
 }
 
-/* False if the answer has none, or there is no memory. */
+/* False if the response has no token, or if out of memory. */
 static bool account_take_token(struct account *a, struct kvs_view json)
 {
     yyjson_doc *doc = yyjson_read_opts((char *)(uintptr_t)json.data, json.len, YYJSON_READ_NOFLAG,
@@ -155,7 +155,7 @@ static bool account_take_token(struct account *a, struct kvs_view json)
     return true;
 }
 
-/* Those that wait go on, or end with `refusal`. */
+/* Sends the waiting calls, or ends them with `refusal`. */
 static void account_release(struct account *a, const struct kube_call *refusal)
 {
     struct list waiting;
@@ -260,7 +260,7 @@ static int account_call(struct kube_client *client, struct kube_call *call)
     return err;
 }
 
-/* --- life ------------------------------------------------------------------------------------- */
+/* --- lifecycle -------------------------------------------------------------------------------- */
 
 static const struct kube_client_ops account_ops = {.call = account_call};
 

@@ -1,11 +1,11 @@
-/* Parts of a program that act in their own name: each controller as its service account. */
+/* Separate identities for the parts of a program: each controller acts as its service account. */
 #ifndef KUBE_CLIENT_AS_H
 #define KUBE_CLIENT_AS_H
 
 #include "kube/storage/client/client.h"
 
-/* For calls alone, those of the part `name`: `client` itself where parts have no names of their own
- * (client_https.h says which do). Borrowed until `client` is closed. NULL without memory. */
+/* The client of the part `name`, for calls only. It is `client` itself if parts have no separate
+ * identities (see client_https.h). Borrowed until `client` is closed. NULL if out of memory. */
 struct kube_client *kube_client_as(struct kube_client *client, const char *name);
 
 #endif

@@ -16,7 +16,7 @@ struct direct_call {
     struct kube_query query;
     struct kube_request request;
     struct kube_store_list servers;
-    struct loop_task task; /* a refusal of the route */
+    struct loop_task task; /* reports an invalid route */
 };
 
 static void call_free(struct direct_call *dc)

@@ -1,18 +1,18 @@
-/* Calls that the registry in this process carries out, for a program that has the store and no API
- * server. A write is refused with 503 unless kube/storage/registry/direct.h allows it. Loop thread.
- */
+/* Calls that the registry in this process executes, for a program that uses the store without an
+ * API server. A write is rejected with 503 unless kube/storage/registry/direct.h allows it. Loop
+ * thread. */
 #ifndef KUBE_CLIENT_DIRECT_CALL_H
 #define KUBE_CLIENT_DIRECT_CALL_H
 
 #include "kube/storage/client/client.h"
 #include "kube/storage/registry/registry.h"
 
-/* Caller-allocated; lives while calls are under way. */
+/* Caller-allocated; must live while calls are in progress. */
 struct kube_direct_calls {
     struct kube_registry *registry;            /* in */
     const char *agent;                         /* in: the manager of written fields */
     void (*idle)(struct kube_direct_calls *d); /* in: the last call has ended; may free `d` */
-    size_t n;                                  /* under way */
+    size_t n;                                  /* calls in progress */
 };
 
 /* As kube_client_call. KVS_E_INVALID: only an API server can do that (lists, proxies, resources

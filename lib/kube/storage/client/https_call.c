@@ -10,7 +10,7 @@
 
 enum { CALL_TIMEOUT_MS = 60 * 1000 }; /* as kube-apiserver's */
 
-/* A call on its way. */
+/* A call in progress. */
 struct https_call {
     struct rpc_client_http http;
     const bool *closing;
@@ -33,7 +33,7 @@ static int https_status(bool closing, enum rpc_status status)
     }
 }
 
-/* The revision of what was written; reads write nothing. */
+/* The revision of a write; 0 for a read. */
 static uint64_t https_revision(const struct kube_call *call)
 {
     yyjson_doc *doc;

@@ -5,8 +5,8 @@
 #include "kube/storage/client/client.h"
 #include "kube/storage/client/https.h"
 
-/* As kube_client_call. `closing` is the client's, and outlives the call. `token` (copied) is who
- * asks; NULL: whom the connection stands for. KVS_E_CLOSED, KVS_E_NOMEM. */
+/* As kube_client_call. `closing` is the client's, and outlives the call. `token` (copied) is the
+ * bearer token; NULL: the connection's credentials. KVS_E_CLOSED, KVS_E_NOMEM. */
 KVS_MUST_USE int kube_https_call(struct kube_https *https,
                                  const bool *closing,
                                  const char *token,

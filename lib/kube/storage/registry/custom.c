@@ -1,5 +1,4 @@
-/* Custom resources in the store: each gets a cache and a feed of its own when somebody asks for it
- * first. */
+/* Custom resources in the store: each gets its own cache and feed on first use. */
 #include <string.h>
 
 #include "base/alloc.h"
@@ -92,7 +91,7 @@ struct kube_feed *registry_custom_feed(struct kube_cache *cache)
     return container_of(cache, struct custom_keeper, cache)->feed;
 }
 
-/* ---- life ------------------------------------------------------------------------------------ */
+/* ---- lifecycle ------------------------------------------------------------------------------- */
 
 int registry_custom_open(struct kube_registry *r)
 {
@@ -126,7 +125,7 @@ static void custom_feed_closed(void *ctx)
     registry_custom_close(r);
 }
 
-/* One feed after the other. */
+/* Closes the feeds one at a time. */
 void registry_custom_close(struct kube_registry *r)
 {
     struct custom_keeper *k;

@@ -101,7 +101,7 @@ static bool rules_may_match(yyjson_mut_val *rules, const char *plural)
     return false;
 }
 
-/* Of a webhook configuration or a policy; true also if it cannot be read. */
+/* `item` is a webhook configuration or a policy. Also true if it cannot be parsed. */
 static bool item_may_match(const struct kube_item *item, const char *plural)
 {
     const struct kube_json_limits limits = {SIZE_MAX, KUBE_JSON_DEPTH_MAX};

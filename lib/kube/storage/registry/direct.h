@@ -1,6 +1,6 @@
-/* Direct writes: those of a program that has the store and no API server. They are allowed only
- * while an API server would do nothing more with them (docs/internals/decisions/017). Each API
- * server says so in the value of its key under KUBE_SERVERS_PREFIX. Loop thread. */
+/* Direct writes: those of a program that uses the store without an API server. They are allowed
+ * only while an API server would do nothing more with them (docs/internals/decisions/017). Each API
+ * server announces this in the value of its key under KUBE_SERVERS_PREFIX. Loop thread. */
 #ifndef KUBE_REGISTRY_DIRECT_H
 #define KUBE_REGISTRY_DIRECT_H
 

@@ -1,4 +1,4 @@
-/* Inner parts of a feed: feed.c has its states and the watch, feed_list.c objects and the list. */
+/* Internals of a feed: feed.c has the states and the watch, feed_list.c decoding and the list. */
 #ifndef KUBE_FEED_INT_H
 #define KUBE_FEED_INT_H
 
@@ -36,11 +36,11 @@ struct kube_feed {
     int ended_code;
     struct list held; /* struct feed_message.message.node: the first waits for a key */
     bool is_held;
-    bool asked; /* how far the store is; no answer yet, or none to be believed */
-    bool again; /* the watch is being closed: what it still says is not heard, a list follows */
+    bool asked; /* progress was requested; no reply yet, or no trusted one */
+    bool again; /* the watch is closing: its events are ignored, and a list follows */
     struct kube_progress trust;
     struct loop_timer doubt;
-    kvs_revision told; /* how far it says to be, while that is in doubt; else 0 */
+    kvs_revision told; /* the reported progress while it is in doubt; else 0 */
     /* encrypted objects */
     struct buf plain;
     struct kvs_blob *sealed; /* of each target: the key of an object that cannot be decrypted */
@@ -63,25 +63,26 @@ void feed_pause(struct kube_feed *f);
 void feed_maybe_closed(struct kube_feed *f);
 /* The list is complete. */
 void feed_watch(struct kube_feed *f);
-/* Reads everything once more: at once, or when the watch has ended. */
+/* Lists everything again: at once, or when the watch has ended. */
 void feed_list_again(struct kube_feed *f);
 
 /* --- feed_list.c --- */
 
-/* Whose key it is; NULL: nobody's, or its target has been delegated. */
+/* The target of a key; NULL if there is none, or if it has been delegated. */
 const struct kube_feed_target *feed_target(const struct kube_feed *f, struct kvs_view key);
 struct kvs_view feed_key(const struct kube_feed_target *t, struct kvs_view key);
 
-/* NULL for what is not ours or cannot be read. An object that cannot be decrypted takes its whole
- * resource with it: see feed_is_sealed. KVS_E_NOMEM. */
+/* The item is NULL if the key has no target or the value cannot be decoded. An object that cannot
+ * be decrypted makes its whole resource unavailable: see feed_is_sealed. KVS_E_NOMEM. */
 KVS_MUST_USE int feed_item(struct kube_feed *f,
                            const struct kvs_kv *kv,
                            const struct kube_feed_target **ret_target,
                            struct kube_item **ret_item);
 
-/* The resource's cache stays empty, and is not loaded: half a list would be taken for all of it. */
+/* True if an object cannot be decrypted. The resource's cache then stays empty and not loaded,
+ * since a partial list would look complete. */
 bool feed_is_sealed(const struct kube_feed *f, const struct kube_feed_target *t);
-/* `key` is why it is. */
+/* True if `key` is that object. */
 bool feed_is_sealed_by(const struct kube_feed *f,
                        const struct kube_feed_target *t,
                        struct kvs_view key);

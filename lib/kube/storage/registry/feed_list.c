@@ -1,5 +1,5 @@
-/* What a feed reads of each object, and the list that it begins with. One that cannot be decrypted
- * is not left out: whoever lists the others would take it for deleted. */
+/* Decodes a feed's objects and reads its initial list. An object that cannot be decrypted is not
+ * simply skipped: clients that list the others would think it was deleted. */
 #include <stdio.h>
 #include <string.h>
 
@@ -44,7 +44,7 @@ struct kvs_view feed_key(const struct kube_feed_target *t, struct kvs_view key)
     return view_make((const char *)key.data + t->prefix.len, key.len - t->prefix.len);
 }
 
-/* --- encrypted ones --------------------------------------------------------------------------- */
+/* --- encrypted objects ------------------------------------------------------------------------ */
 
 static struct kvs_blob *feed_sealed(const struct kube_feed *f, const struct kube_feed_target *t)
 {
@@ -133,7 +133,7 @@ static void feed_await_keys(struct kube_feed *f)
     }
 }
 
-/* --- reading them ----------------------------------------------------------------------------- */
+/* --- decoding --------------------------------------------------------------------------------- */
 
 int feed_item(struct kube_feed *f,
               const struct kvs_kv *kv,
@@ -200,7 +200,7 @@ static void feed_read_page(struct kube_feed *f)
     f->page_under_way = true;
 }
 
-/* The next page begins behind `key`: at the key with a 0 byte added. */
+/* The next page begins after `key`: at the key with a 0 byte added. */
 static int feed_advance(struct kube_feed *f, struct kvs_view key)
 {
     char *from = kvs_realloc(f->from.data, key.len + 1);

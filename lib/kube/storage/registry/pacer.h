@@ -5,14 +5,14 @@
 
 #include "loop/loop.h"
 
-/* A request is large from this size of body and stored object together. */
+/* A request is large if its body and the stored object together have at least this size. */
 enum { KUBE_LARGE_BYTES = 64 * 1024 };
 
-/* Work for a worker thread. The caller's storage, until `done` is called. */
+/* Work for a worker thread. Allocated by the caller; must live until `done` is called. */
 struct kube_job {
     void (*run)(struct kube_job *j);  /* on the worker; touches only what the job owns */
-    void (*done)(struct kube_job *j); /* on the loop, never from within the submit */
-    struct list node;                 /* the pacer's, from here on */
+    void (*done)(struct kube_job *j); /* on the loop, never inside submit */
+    struct list node;                 /* this and the rest are the pacer's */
     uint64_t client;
 };
 

@@ -1,7 +1,6 @@
-/* What is sent to a subresource and not stored: the binding of a pod, its eviction, the request for
- * a token. Others are asked about it as about an object that is created, but once: when the pod has
- * changed meanwhile, or its budget has been told, what they have left is done to the pod as it is
- * then.
+/* Actions: objects that are sent to a subresource and not stored (Binding, Eviction, TokenRequest).
+ * Hooks see an action as a created object, but only once. On a retry, after the pod has changed or
+ * its disruption budget has been updated, their result is applied to the current pod.
  *
  *   request_read_action -> request_manage_action -(hooks)-> request_check_action -(hooks)->
  *   request_act */
@@ -27,7 +26,7 @@ static int action_check_name(struct kube_request *q, yyjson_mut_val *action)
     return KVS_E_INVALID;
 }
 
-/* q->object becomes what is to be done to the pod, which is q->target from here on. */
+/* q->object becomes the action, and the pod moves to q->target. */
 int request_read_action(struct kube_request *q)
 {
     const struct kube_json_limits limits = {SIZE_MAX, KUBE_JSON_DEPTH_MAX};
@@ -61,13 +60,13 @@ int request_manage_action(struct kube_request *q)
     return err == 0 ? request_manage(q, NULL) : err;
 }
 
-/* What others have made of it is an object of its kind again. */
+/* Checks that the hooks' result is still an object of its kind. */
 int request_check_action(struct kube_request *q)
 {
     return q->hook == NULL ? 0 : request_typed(q, kube_request_type(q), q->object, false);
 }
 
-/* A later try does not ask again. */
+/* Keeps the hooks' result, so that a retry does not call them again. */
 static int action_keep(struct kube_request *q)
 {
     struct buf text;

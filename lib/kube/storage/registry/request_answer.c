@@ -1,4 +1,4 @@
-/* The object in the answer to a request. */
+/* The object in the response to a request. */
 #include <stdio.h>
 #include <string.h>
 
@@ -6,8 +6,8 @@
 #include "kube/object/kinds/convert.h"
 #include "kube/storage/registry/registry_int.h"
 
-/* The object as the client gets it, with the revision of its last change: itself, its Scale, or,
- * of an action, only that it is done. */
+/* Writes the response: the object or its Scale, with the revision of its last change; for an
+ * action, only a success Status. */
 static int request_answer(struct kube_request *q, unsigned code, uint64_t revision)
 {
     yyjson_mut_val *metadata = kube_json_get(q->object, "metadata");

@@ -1,11 +1,10 @@
-/* Objects of custom resources are stored in one version and asked for in any. Where only a webhook
- * can make one of the other, a request waits for it before it looks at what is stored, and twice
- * before it writes: the answer is what comes back of what is stored. So nothing is written that
- * cannot be shown.
+/* Custom objects are stored in one version and requested in any. If conversion needs a webhook, a
+ * request calls it before it uses the stored object, and twice before it writes: the response is
+ * the value to store, converted back. So nothing is written that cannot be returned.
  *
  *   stored -> request_in_version -(webhook)-> the request's version -> steps ...
  *                           ... -> request_convert_new -(webhook)-> to be written
- *                                                      -(webhook)-> to be answered */
+ *                                                      -(webhook)-> to be returned */
 #include "base/attr.h"
 #include "base/view.h"
 #include "kube/object/kinds/convert.h"
@@ -18,8 +17,8 @@ static void convert_done(struct kube_conversion *c)
     request_proceed(q, q->status.code != 0 ? KVS_E_INVALID : q->converted(q));
 }
 
-/* q->source as one of `to`: a reference of the caller's. REQUEST_WAITING: `next` follows, which
- * asks for it again. */
+/* Converts q->source to `to`; the caller gets a reference. REQUEST_WAITING: `next` runs later and
+ * calls this again. */
 static int convert_source(struct kube_request *q,
                           const struct kube_resource *to,
                           int (*next)(struct kube_request *q),
@@ -37,9 +36,9 @@ static int convert_source(struct kube_request *q,
     return err == 0 ? REQUEST_WAITING : err;
 }
 
-/* --- what is stored --------------------------------------------------------------------------- */
+/* --- stored objects --------------------------------------------------------------------------- */
 
-/* The cache's own item has been converted for others, perhaps. */
+/* Prefers the cache's item, which may have been converted already. */
 static int convert_take(struct kube_request *q, struct kvs_view stored, uint64_t revision)
 {
     const struct kube_cache *cache = kube_registry_cache(q->registry, q->route->resource);
@@ -98,7 +97,7 @@ bool request_is_converted(const struct kube_request *q, struct kube_item *item)
     return true;
 }
 
-/* --- what is about to be stored --------------------------------------------------------------- */
+/* --- objects to store ------------------------------------------------------------------------- */
 
 static int convert_take_new(struct kube_request *q)
 {

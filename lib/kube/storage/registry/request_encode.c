@@ -25,7 +25,7 @@ static int request_store_as(struct kube_request *q, yyjson_mut_val **ret_object)
         return KVS_E_NOMEM;
     }
     err = kube_convert(q->doc, *ret_object, r, storage, q->kept);
-    /* What only another version's schema knows stays in a custom resource. */
+    /* A custom object keeps fields that only another version's schema knows. */
     return err == 0 && r->custom == NULL ? request_normalise(q, storage, *ret_object) : err;
 }
 
@@ -53,7 +53,7 @@ static int request_check_depth(struct kube_request *q)
     return KVS_E_INVALID;
 }
 
-/* What is stored has no resourceVersion: it is the revision of the write. */
+/* The stored value has no resourceVersion: that is the revision of the write. */
 static int request_encode(struct kube_request *q)
 {
     const struct kube_resource *r = q->route->resource;
@@ -70,7 +70,7 @@ static int request_encode(struct kube_request *q)
     err = request_store_as(q, &stored);
     err = err == 0 ? kube_json_write(&q->value, stored) : err;
     err = err == 0 ? request_revision_mark(q) : err;
-    /* The annotations of an autoscaler in v1 follow from what is stored. */
+    /* The annotations of a v1 autoscaler are derived from the stored object. */
     if (err == 0 && stored != q->object && r->id == KUBE_RES_HORIZONTAL_POD_AUTOSCALER) {
         q->object = stored;
         err = kube_convert(q->doc, stored, kube_resource_storage(r), r, NULL);
@@ -101,12 +101,12 @@ int request_make_value(struct kube_request *q)
                                               : request_compute(q, request_encode);
 }
 
-/* The object is built. A dry run asks the store whether it could be written. */
+/* Writes the finished object. A dry run only asks the store whether the write would succeed. */
 int request_write(struct kube_request *q)
 {
     int err = 0;
 
-    /* A new custom object is stored without its status; the answer has the defaults of a read. */
+    /* A new custom object is stored without its status; the response has the defaults of a read. */
     if (q->base_revision == 0 && q->route->resource->custom != NULL) {
         err = request_default(q, q->object);
     }

@@ -1,12 +1,12 @@
-/* All trees of a try are in one document, whose memory has a limit. That bounds whatever multiplies
- * a body: protobuf's empty messages, defaults, patches that copy, managed fields. */
+/* All trees of an attempt are in one document with a memory limit. That bounds everything that can
+ * multiply a body's size: protobuf's empty messages, defaults, copying patches, managed fields. */
 #include "base/alloc.h"
 #include "base/view.h"
 #include "kube/storage/registry/registry_int.h"
 
 enum { TRY_BYTES_MAX = 80 << 20 };
 
-/* A document frees nothing before its end, so nothing is given back. */
+/* A document frees nothing before its end, so the budget only shrinks. */
 struct try_memory {
     size_t left_bytes;
     bool is_exceeded;

@@ -1,6 +1,6 @@
 /* Kubernetes compares the data of a ControllerRevision byte by byte. A patch writes it compactly,
  * so it fails on a revision that was created from JSON with white space in its data. We store
- * compact JSON, and record with one space after the data's first brace that there was some. */
+ * compact JSON, and mark such data with one space after its first brace. */
 #include <string.h>
 
 #include "base/view.h"

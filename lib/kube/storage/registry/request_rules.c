@@ -1,5 +1,5 @@
-/* Expressions: an object has to fulfil those of its schema; definitions and admission policies may
- * only have such that can be compiled. */
+/* CEL expressions: an object must satisfy the rules of its schema, and the expressions in
+ * definitions and admission policies must compile. */
 
 #include "base/view.h"
 #include "kube/object/cel/environment.h"
@@ -17,7 +17,7 @@ static void rules_free(void *rules)
     kube_cel_rules_free(rules);
 }
 
-/* Compiled when an object comes first. */
+/* Compiles the rules on first use. */
 static int rules_of(const struct kube_resource *r, const struct kube_cel_rules **ret_rules)
 {
     struct kube_defined *defined = kube_defined_of(r);
@@ -40,7 +40,7 @@ static int rules_of(const struct kube_resource *r, const struct kube_cel_rules *
     return 0;
 }
 
-/* What is wrong with the expressions of an object. */
+/* The errors in an object's expressions. */
 struct findings {
     struct kube_errors errors;
     struct kube_errors defaults; /* of a definition: defaults that break rules; reported first */
@@ -82,8 +82,8 @@ static int schema_compile(yyjson_mut_val *schema,
     return err;
 }
 
-/* All versions' rules; their schemas have been found to be valid. Kubernetes reports a schema that
- * all versions share once, as spec.validation. */
+/* Compiles the rules of all versions, whose schemas are already validated. Kubernetes reports a
+ * schema that all versions share once, as spec.validation. */
 static int definition_compile(yyjson_mut_val *definition, struct findings *found)
 {
     const struct kube_path spec = kube_path_root("spec");
@@ -175,7 +175,7 @@ static void findings_fini(struct findings *found)
     kube_errors_fini(&found->defaults);
 }
 
-/* Expressions that an earlier release has stored may stay, though they are refused today. */
+/* Expressions that an earlier release has stored may stay, even if they are invalid today. */
 static int compile_changes(struct kube_request *q, compile_fn *compile, struct findings *found)
 {
     struct findings known;

@@ -5,7 +5,7 @@
 
 enum {
     AHEAD = 4,
-    TERMS_PER_OBJECT = 64, /* of selectors: so many cost as much as one more object */
+    TERMS_PER_OBJECT = 64, /* this many selector terms cost as much as one object */
 };
 
 int kube_scan_open(struct kube_scan *s,
@@ -43,7 +43,7 @@ void kube_scan_close(struct kube_scan *s)
     s->ended = true;
 }
 
-/* Objects lie anywhere in memory: those that come soon are fetched while others are used. */
+/* Objects are scattered in memory, so the next ones are prefetched. */
 static void scan_prefetch(const struct kube_scan *s)
 {
     const struct kube_item *soon = kube_keymap_ahead(s->objects, &s->at, AHEAD);

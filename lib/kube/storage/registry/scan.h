@@ -1,5 +1,5 @@
-/* The objects of a cache that a filter means, in order, read in as many turns of the loop as that
- * takes: all are as of the revision at which the scan began, and none is copied or counted for it.
+/* Iterates in order over the objects of a cache that match a filter, across any number of loop
+ * turns. All are at the revision at which the scan began, and none is copied or reference-counted.
  *
  *     open, next ..., hold | next ..., hold | next ..., close        |: the cache may change
  *
@@ -25,18 +25,18 @@ KVS_MUST_USE int kube_scan_open(struct kube_scan *s,
                                 struct kube_cache *cache,
                                 const struct kube_filter *filter,
                                 struct kvs_view start);
-/* Closing twice, or what was never opened (all zero), is allowed. */
+/* May be called twice, or on a zeroed scan that was never opened. */
 void kube_scan_close(struct kube_scan *s);
 
-/* The next object, borrowed until the scan is closed (if it is held before the cache changes).
- * Each one that is looked at takes 1 from `*budget`. NULL: that is used up, or the scan has ended.
- */
+/* The next object, borrowed until the scan is closed (if it is held before the cache changes). Each
+ * object that is examined takes at least 1 from `*budget`. NULL: the budget is used up, or the scan
+ * has ended. */
 struct kube_item *kube_scan_next(struct kube_scan *s, size_t *budget);
 
 /* How many objects are left, whether they match or not. */
 size_t kube_scan_left(const struct kube_scan *s);
 
-/* To go on in another turn: before the cache may change. KVS_E_NOMEM. */
+/* Call it before the cache may change, to continue in a later turn. KVS_E_NOMEM. */
 KVS_MUST_USE int kube_scan_hold(struct kube_scan *s);
 
 #endif

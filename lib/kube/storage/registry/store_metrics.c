@@ -21,7 +21,7 @@ struct kube_store_meter {
     struct metrics_family durations;
 };
 
-/* A request under way. */
+/* A request in progress. */
 struct timed {
     struct kube_store_message message;
     struct kube_store *store;

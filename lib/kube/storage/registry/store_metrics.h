@@ -1,4 +1,4 @@
-/* What /metrics tells of the store: how long its requests take, and its size. */
+/* The store's metrics: the duration of requests, and the database size. */
 #ifndef KUBE_STORE_METRICS_H
 #define KUBE_STORE_METRICS_H
 
@@ -7,12 +7,12 @@
 /* Times requests by operation and resource. Loop thread. */
 struct kube_store_meter;
 
-/* NULL: out of memory. It is freed when all requests have been delivered. */
+/* NULL: out of memory. Free it only after all requests have been delivered. */
 struct kube_store_meter *kube_store_meter_new(void);
 void kube_store_meter_free(struct kube_store_meter *m); /* NULL is allowed */
 struct kube_store_meter *kube_store_meter(struct kube_store *s);
 
-/* How long the prefix of all keys is ("/registry/"): the resource is read from what follows. */
+/* Sets the length of the prefix of all keys ("/registry/"). The resource is read from the rest. */
 void kube_store_meter_set_prefix(struct kube_store_meter *m, size_t len);
 /* Appends etcd_request_duration_seconds. */
 void kube_store_meter_write(struct kube_store_meter *m, struct buf *to);
@@ -27,11 +27,11 @@ KVS_MUST_USE int kube_store_txn(struct kube_store *s,
                                 kvs_txn_cb cb,
                                 void *ctx);
 
-/* The size of the database of whichever member answers. A request as those of store.h. */
+/* Gets the database size of whichever member responds. A request like those in store.h. */
 struct kube_store_size {
     void (*cb)(struct kube_store_size *z); /* in */
     int64_t bytes;                         /* out; -1: no answer */
-    struct kube_store_message message;     /* the store's, from here on */
+    struct kube_store_message message;     /* this and the rest are the store's */
     struct kube_store *store;
 };
 
