@@ -11,7 +11,7 @@ enum { BYTE_BITS = 8, FOUR_AT_BITS = 96 };
 struct address_holder {
     struct kube_ip ips[ADDRESSES_MAX];
     size_t n;
-    struct kvs_view service; /* behind the struct */
+    struct kvs_view service; /* stored after the struct */
 };
 
 static struct kvs_view bytes_of(const struct kube_ip *ip)
@@ -21,7 +21,7 @@ static struct kvs_view bytes_of(const struct kube_ip *ip)
 
 /* --- ranges ----------------------------------------------------------------------------------- */
 
-/* False behind the last address that there is. */
+/* Increments `ip`. False on overflow. */
 static bool step(struct kube_ip *ip)
 {
     size_t i = sizeof ip->bytes;
@@ -137,7 +137,7 @@ bool address_pool_has_family(const struct address_pool *p, bool is_four)
     return i < p->n_spans;
 }
 
-/* --- who has what ----------------------------------------------------------------------------- */
+/* --- assignments ------------------------------------------------------------------------------ */
 
 struct kvs_view address_pool_holder(const struct address_pool *p, const struct kube_ip *ip)
 {
@@ -183,7 +183,7 @@ bool address_pool_find(struct address_pool *p, bool is_four, struct kube_ip *ret
     return false;
 }
 
-/* Its place is looked at again. */
+/* Frees the address, and moves the search position back to it if needed. */
 static void give_back(struct address_pool *p, const struct kube_ip *ip)
 {
     (void)kube_keymap_remove(&p->by_ip, bytes_of(ip));

@@ -1,4 +1,4 @@
-/* Addresses for services of type LoadBalancer, and which service has which. Pure. */
+/* The address pool for LoadBalancer services, and its assignments. Pure. */
 #ifndef KUBE_CONTROLLERS_ADDRESS_POOL_H
 #define KUBE_CONTROLLERS_ADDRESS_POOL_H
 
@@ -9,7 +9,7 @@
 struct address_span {
     struct kube_ip first;
     struct kube_ip last;
-    struct kube_ip next; /* all before it are taken */
+    struct kube_ip next; /* all lower addresses are taken */
 };
 
 /* One for each family. */
@@ -22,8 +22,8 @@ struct address_pool {
     struct kube_keymap by_service; /* the same, by "namespace/name" */
 };
 
-/* `ranges`: "192.0.2.10-192.0.2.20,198.51.100.0/28,192.0.2.99". KVS_E_INVALID, in words in `error`;
- * KVS_E_NOMEM. */
+/* `ranges`: "192.0.2.10-192.0.2.20,198.51.100.0/28,192.0.2.99". KVS_E_INVALID, with a message in
+ * `error`; KVS_E_NOMEM. */
 KVS_MUST_USE int
 address_pool_init(struct address_pool *p, const char *ranges, struct kvs_error *error);
 void address_pool_fini(struct address_pool *p);
@@ -33,19 +33,19 @@ bool address_pool_has(const struct address_pool *p, const struct kube_ip *ip);
 /* True if there are ranges of this family. */
 bool address_pool_has_family(const struct address_pool *p, bool is_four);
 
-/* Who has it; empty: nobody. */
+/* The service that holds `ip`; empty if none does. */
 struct kvs_view address_pool_holder(const struct address_pool *p, const struct kube_ip *ip);
-/* What a service has; 0: nothing. */
+/* Copies a service's addresses and returns their number. */
 size_t address_pool_held(const struct address_pool *p,
                          struct kvs_view service,
                          struct kube_ip ret_ips[ADDRESSES_MAX]);
 
-/* The first free one. IPv4 addresses that end in 0 or 255 are only given to who asks for them: many
- * networks have no hosts there. False: there is none. */
+/* Finds the first free address; false if there is none. Skips IPv4 addresses that end in 0 or 255,
+ * which many networks do not use for hosts: they are assigned only on request. */
 bool address_pool_find(struct address_pool *p, bool is_four, struct kube_ip *ret_ip);
 
-/* From now on the service has these and no others; those that another one has it does not get.
- * KVS_E_NOMEM: it has none. */
+/* Replaces the service's addresses, skipping any that another service holds. After KVS_E_NOMEM the
+ * service has none. */
 KVS_MUST_USE int address_pool_assign(struct address_pool *p,
                                      struct kvs_view service,
                                      const struct kube_ip *ips,

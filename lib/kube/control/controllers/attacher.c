@@ -1,10 +1,11 @@
-/* Volumes of drivers that attach them get a VolumeAttachment for each node whose pods use them; the
- * driver's own controller does the work and says so there. Keys are nodes.
+/* Creates a VolumeAttachment for each node whose pods use a volume, if its driver requires
+ * attachment. The driver's controller attaches the volume and reports the result there. Keys are
+ * nodes.
  *
  *   a pod of the node claims a volume --> VolumeAttachment --(attached)--> the node's status
  *                                            --> its kubelet mounts the volume
  *
- * What no pod wants any more: attacher_detach.c. */
+ * attacher_detach.c handles volumes that are no longer used. */
 #include <stdio.h>
 
 #include "base/attr.h"
@@ -62,7 +63,7 @@ static void want_volume(struct control_sync *s, struct wanting *w, yyjson_mut_va
     }
 }
 
-/* A claim that is not bound yet is looked at again. */
+/* Retries later if the claim is not bound yet. */
 static void want_claim(struct control_sync *s, struct kvs_view name, void *ctx)
 {
     struct wanting *w = ctx;
@@ -154,7 +155,7 @@ static bool is_shareable(yyjson_mut_val *volume)
     return false;
 }
 
-/* It is there, or was ordered so lately that the cache may not show it. */
+/* True if it is in the cache, or was created too recently to be there. */
 static bool exists(struct control_sync *s, const struct attachment *a)
 {
     return a->revision == 0
@@ -162,7 +163,7 @@ static bool exists(struct control_sync *s, const struct attachment *a)
                : control_item(s->control, "volumeattachments", view_make("", 0), a->name) != NULL;
 }
 
-/* Another node has it, and it can have one only. */
+/* The attachment to another node, if the volume allows only one node; else NULL. */
 static const struct attachment *elsewhere(struct control_sync *s, const struct attach_wanted *w)
 {
     const struct attacher *state = s->state;
@@ -235,7 +236,7 @@ static bool has_listed(yyjson_mut_val *list, struct kvs_view unique)
     return false;
 }
 
-/* True if the volume may be mounted; what is said of it is new only once. */
+/* True if the volume may be mounted. The success event is recorded only once. */
 static bool
 is_attached(struct control_sync *s, const struct attach_wanted *w, yyjson_mut_val *before)
 {
@@ -260,7 +261,7 @@ is_attached(struct control_sync *s, const struct attach_wanted *w, yyjson_mut_va
     return a->is_attached;
 }
 
-/* Only what pods want: the kubelet may not begin to mount what is about to be detached. */
+/* Lists only volumes that pods use: the kubelet must not mount one that is about to be detached. */
 static void list_attached(struct control_sync *s,
                           const struct attach_wanted *wanted,
                           struct kvs_view node,
@@ -298,7 +299,7 @@ static bool is_wanted(const struct attach_wanted *wanted, const struct attachmen
     return wanted != NULL;
 }
 
-/* Others may have made some by hand, of other names: those are theirs. */
+/* Attachments with other names were created manually and are left alone. */
 static bool is_ours(struct control_sync *s, const struct attachment *a)
 {
     yyjson_mut_val *volume = control_get(s, "persistentvolumes", view_make("", 0), a->volume);
@@ -359,7 +360,7 @@ static void map_node_of(struct control_map *m, const struct kube_item *pod)
     }
 }
 
-/* Most changes of a pod are none of where it is and whether it has ended. */
+/* Ignores pod updates that change neither its node nor whether it has ended. */
 static void
 attacher_map_pod(struct control_map *m, const struct kube_item *old, const struct kube_item *now)
 {

@@ -1,9 +1,9 @@
-/* A volume that no pod of a node wants any more. As long as the node has it mounted, detaching it
- * would lose data:
+/* Detaches a volume that no pod on the node uses any more. Detaching it while it is mounted would
+ * lose data:
  *
- *   the node does not use it -----------------------> the attachment is deleted
- *   it does, and is silent or gone: six minutes ---^
- *   it is said to be out of service: at once ------^ */
+ *   not in use on the node --------------------------------> the attachment is deleted
+ *   in use, node not ready or deleted: after 6 minutes ---^
+ *   node tainted as out of service: immediately ----------^ */
 #include "base/view.h"
 #include "kube/control/controllers/attacher_int.h"
 #include "kube/control/controllers/sync.h"
@@ -39,7 +39,7 @@ static bool is_in_use(struct control_sync *s, yyjson_mut_val *node, struct attac
     yyjson_mut_val *item;
 
     if (node == NULL) {
-        return !a->was_unused; /* who knows: it may only be cut off */
+        return !a->was_unused; /* the node may only be unreachable */
     }
     a->was_unused = true;
     while ((item = yyjson_mut_arr_iter_next(&it)) != NULL) {
@@ -85,7 +85,7 @@ void attacher_detach(struct control_sync *s,
     if (!is_in_use(s, object, a) || is_out_of_service(object) ||
         (silent && waited_ns >= PATIENCE_NS)) {
         let_go(s, a);
-    } else if (silent) { /* else it says when it has unmounted it */
+    } else if (silent) { /* a ready node reports the unmount */
         control_again(s, (PATIENCE_NS - waited_ns) / 1000000 + 1);
     }
 }

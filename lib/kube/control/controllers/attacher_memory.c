@@ -1,5 +1,4 @@
-/* What is known of VolumeAttachments: each node looks at all of them, so they are not parsed each
- * time. */
+/* A cache of parsed VolumeAttachments, because the sync of each node scans all of them. */
 #include <string.h>
 
 #include "base/alloc.h"
@@ -128,7 +127,7 @@ bool attacher_wait(struct attacher *a, struct kvs_view node)
         w->len = node.len;
         memcpy(w->node, node.data, node.len);
         if (kube_keymap_put(&a->waiting, view_make(w->node, w->len), w, &old) != 0) {
-            kvs_free(w); /* it looks again after a while, too */
+            kvs_free(w); /* the node is also retried on a timer */
         }
     }
     return true;

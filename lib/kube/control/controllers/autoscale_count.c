@@ -2,8 +2,8 @@
 
 enum standing {
     GONE,
-    UNREADY, /* starting: what it uses says little */
-    MISSING, /* it ought to have figures */
+    UNREADY, /* starting: its usage is not representative */
+    MISSING, /* should have metrics, but has none */
     READY,
     STANDINGS
 };
@@ -43,7 +43,7 @@ static enum standing standing_of(const struct autoscale_target *t, const struct 
     return is_unready(t, p) ? UNREADY : READY;
 }
 
-/* Extension API servers and users give any amounts: too much stays too much. */
+/* Saturates, because extension API servers and users can supply any amount. */
 static int64_t plus(int64_t a, int64_t b)
 {
     int64_t sum;
@@ -60,7 +60,7 @@ static int64_t times(int64_t a, int64_t b)
                                                    : INT64_MIN;
 }
 
-/* Use by target. The numbers are whole, as people see them. */
+/* Usage divided by target. Usage is truncated to an integer first, as users see it. */
 static double ratio_of(const struct autoscale_target *t, const struct sum *s)
 {
     int64_t used = t->percent > 0 ? times(s->used, 100) / s->requested : s->used / s->n;
@@ -80,8 +80,8 @@ static void add(struct sum *to, const struct sum *more)
     to->n += more->n;
 }
 
-/* Pods without figures use all that they may if there are to be fewer, and nothing if there are to
- * be more; likewise those that start. So a guess never makes the change larger. */
+/* Assumes that pods without metrics are fully used when scaling down and idle when scaling up.
+ * Unready pods also count as idle when scaling up. An estimate thus never enlarges the change. */
 static struct sum
 assume(const struct autoscale_target *t, const struct sum sums[STANDINGS], double ratio)
 {
@@ -103,7 +103,7 @@ assume(const struct autoscale_target *t, const struct sum sums[STANDINGS], doubl
     return all;
 }
 
-/* With some pods only assumed, the direction has to stay what it was without them. */
+/* Estimated pods must not reverse the direction of scaling. */
 static int64_t
 count_cautiously(const struct autoscale_target *t, const struct sum sums[STANDINGS], double ratio)
 {
@@ -152,7 +152,7 @@ enum autoscale_why autoscale_count(const struct autoscale_target *t,
     return AUTOSCALE_COUNTED;
 }
 
-/* Without pods there is no ratio to keep: one per target begins. */
+/* Scaling from zero has no usage ratio: it starts with value / target pods. */
 int64_t autoscale_count_value(const struct autoscale_value *v)
 {
     int64_t now = v->is_average ? v->reported : v->replicas;

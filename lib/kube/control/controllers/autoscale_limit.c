@@ -7,7 +7,7 @@
 
 enum { KEPT_MS = 3600 * 1000 }; /* no window and no period may be longer */
 
-/* --- memory ----------------------------------------------------------------------------------- */
+/* --- history ---------------------------------------------------------------------------------- */
 
 void autoscale_memory_fini(struct autoscale_memory *m)
 {
@@ -63,9 +63,9 @@ static int64_t marks_since(const struct autoscale_marks *m, int64_t since_ms)
     return sum;
 }
 
-/* --- waiting ---------------------------------------------------------------------------------- */
+/* --- stabilization ---------------------------------------------------------------------------- */
 
-/* The least, or the most, that was wanted since then, `pods` included. */
+/* The lowest or highest recommendation since `since_ms`, including `pods`. */
 static int64_t
 marks_bound(const struct autoscale_marks *m, int64_t since_ms, int64_t pods, bool is_most)
 {
@@ -77,7 +77,7 @@ marks_bound(const struct autoscale_marks *m, int64_t since_ms, int64_t pods, boo
     return pods;
 }
 
-/* The number nearest to the present one that was wanted throughout. */
+/* The count closest to the current one that was recommended throughout the window. */
 static int64_t stabilize(const struct autoscale_memory *m,
                          const struct autoscale_limits *l,
                          int64_t current,
@@ -96,7 +96,7 @@ static int64_t stabilize(const struct autoscale_memory *m,
 
 /* --- policies --------------------------------------------------------------------------------- */
 
-/* What a policy allows from what there was when its period began. */
+/* The limit that a policy sets, given the count at the start of its period. */
 static int64_t policy_limit(const struct autoscale_policy *p, int64_t began_with, bool is_up)
 {
     double part = (double)p->value / 100;
@@ -128,7 +128,7 @@ static int64_t rules_limit(const struct autoscale_memory *m,
     return (is_up ? limit < current : limit > current) ? current : limit;
 }
 
-/* --- all of it -------------------------------------------------------------------------------- */
+/* --- combined limits -------------------------------------------------------------------------- */
 
 static void
 set_limit(struct autoscale_verdict *v, int64_t replicas, const char *reason, const char *message)
@@ -145,7 +145,7 @@ static void limit_growth(const struct autoscale_memory *m,
                          int64_t now_ms,
                          struct autoscale_verdict *v)
 {
-    enum { AT_ONCE = 4 }; /* without rules: doubled, or this */
+    enum { AT_ONCE = 4 }; /* without rules, the limit is double or this, whichever is more */
     int64_t most = l->has_rules            ? rules_limit(m, &l->up, current, now_ms, true)
                    : 2 * current > AT_ONCE ? 2 * current
                                            : AT_ONCE;

@@ -1,6 +1,6 @@
-/* How fast a target may grow and shrink: between its least and most pods, by policies ("no more
- * than 4 pods in 15 seconds"), and only to what was wanted for a while. Facts: Kubernetes 1.32.
- * Pure but for the memory, which is the caller's. */
+/* Limits how fast a target scales: by its minimum and maximum, by policies ("at most 4 pods in 15
+ * seconds") and by stabilization windows. Follows Kubernetes 1.32. Pure; the caller owns the
+ * history. */
 #ifndef KUBE_CONTROLLERS_AUTOSCALE_LIMIT_H
 #define KUBE_CONTROLLERS_AUTOSCALE_LIMIT_H
 
@@ -10,7 +10,7 @@
 
 #include "base/attr.h"
 
-/* A number of pods and when it was one; milliseconds since 1970. */
+/* A pod count with its time, in milliseconds since 1970. */
 struct autoscale_mark {
     int64_t at_ms;
     int64_t pods;
@@ -22,7 +22,7 @@ struct autoscale_marks {
     size_t capacity;
 };
 
-/* Of one autoscaler; zeroed at first. */
+/* The history of one autoscaler; initially zeroed. */
 struct autoscale_memory {
     struct autoscale_marks wanted; /* by metrics, before any limit */
     struct autoscale_marks added;
@@ -31,10 +31,10 @@ struct autoscale_memory {
 
 void autoscale_memory_fini(struct autoscale_memory *m);
 
-/* The first look at a target: what it has counts as wanted until now. KVS_E_NOMEM. */
+/* On the first sync, records the current count as a recommendation. KVS_E_NOMEM. */
 KVS_MUST_USE int autoscale_begin(struct autoscale_memory *m, int64_t current, int64_t now_ms);
 
-/* The target had `from` pods until then. KVS_E_NOMEM. */
+/* Records a scaling event. KVS_E_NOMEM. */
 KVS_MUST_USE int
 autoscale_remember(struct autoscale_memory *m, int64_t from, int64_t to, int64_t at_ms);
 
@@ -51,7 +51,7 @@ struct autoscale_policy {
 };
 
 struct autoscale_rules {
-    int64_t window_ms; /* for so long a change has to be wanted */
+    int64_t window_ms; /* stabilization window */
     enum autoscale_select select;
     const struct autoscale_policy *policies;
     size_t n;
@@ -60,12 +60,12 @@ struct autoscale_rules {
 struct autoscale_limits {
     int64_t min;
     int64_t max;
-    bool has_rules; /* else: at most double, and down as `down.window_ms` says */
+    bool has_rules; /* else: at most double, and scale down by `down.window_ms` */
     struct autoscale_rules up;
     struct autoscale_rules down;
 };
 
-/* What came of it, and the reasons and messages of conditions. Constant texts. */
+/* The resulting count, with reasons and messages for the conditions. The strings are static. */
 struct autoscale_verdict {
     int64_t replicas;
     const char *able_reason; /* AbleToScale, always True */
@@ -75,7 +75,7 @@ struct autoscale_verdict {
     const char *limit_message;
 };
 
-/* `current` pods, and metrics ask for `wanted`. Remembers that. KVS_E_NOMEM. */
+/* Applies the limits to `wanted`, the metrics' recommendation, and records it. KVS_E_NOMEM. */
 KVS_MUST_USE int autoscale_limit(struct autoscale_memory *m,
                                  const struct autoscale_limits *limits,
                                  int64_t current,

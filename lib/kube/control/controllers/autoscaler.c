@@ -1,11 +1,11 @@
-/* Horizontal pod autoscalers: more or fewer pods, by what they use.
+/* The HorizontalPodAutoscaler controller: scales workloads by their metrics.
  *
- *   due -> target -> metrics are asked for -> how many pods each metric wants (autoscale_count.h)
- *                                          -> limits (autoscale_limit.h) -> scale, then status
+ *   due -> target -> fetch metrics -> replica count for each metric (autoscale_count.h)
+ *                                  -> limits (autoscale_limit.h) -> scale, then status
  *
- * A sync that is not due looks again when it is. What was wanted and changed lately is kept in
- * memory, as Kubernetes does: a new leader waits for a whole window before it shrinks anything.
- * Facts: Kubernetes 1.32. */
+ * A sync that is not due yet is rescheduled. Recent recommendations and scaling events are kept in
+ * memory, as in Kubernetes: a new leader waits a whole window before it scales down. Follows
+ * Kubernetes 1.32. */
 #include "kube/control/controllers/controllers.h"
 
 #include <string.h>
@@ -18,22 +18,22 @@
 
 enum { NS_PER_MS = 1000000 };
 
-/* What is known of one autoscaler beside its object. */
+/* The in-memory state of one autoscaler. */
 struct autoscaler_known {
     struct autoscale_memory memory;
     int64_t looked_ms;  /* 0: not yet */
-    int64_t generation; /* of what was looked at */
-    int64_t from;       /* a change that was ordered and not seen yet */
+    int64_t generation; /* at the last evaluation */
+    int64_t from;       /* a requested change that has not been observed yet */
     int64_t to;
     struct kube_label_selector selector; /* of the target's pods */
-    struct kvs_view key;                 /* behind the struct */
+    struct kvs_view key;                 /* stored after the struct */
 };
 
 struct autoscaler_state {
     struct kube_keymap known; /* struct autoscaler_known */
 };
 
-/* Conditions as they will be, in the order in which users see them. */
+/* The conditions, in the order in which users see them. */
 enum { ABLE, ACTIVE, LIMITED, CONDITIONS };
 
 struct autoscaler {
@@ -43,13 +43,13 @@ struct autoscaler {
     struct autoscaler_known *known;
     struct autoscaler_target target;
     struct autoscaler_pods pods;
-    struct condition conditions[CONDITIONS]; /* without a type: as it is */
+    struct condition conditions[CONDITIONS]; /* no type: unchanged */
     int64_t now_ms;
     int64_t min;
     int64_t max;
     int64_t wanted;
     const char *reason;      /* for a new size */
-    yyjson_mut_val *metrics; /* currentMetrics; NULL: as they are */
+    yyjson_mut_val *metrics; /* currentMetrics; NULL: unchanged */
 };
 
 /* --- memory ----------------------------------------------------------------------------------- */
@@ -146,14 +146,14 @@ static void write_status(struct autoscaler *a, int64_t desired, bool is_rescaled
     (void)status_update(a->s, "horizontalpodautoscalers", a->object, status);
 }
 
-/* Without a change of size: what is wanted stays what it was. */
+/* Writes the status and leaves desiredReplicas unchanged. */
 static void write_failure(struct autoscaler *a)
 {
     write_status(a, kube_json_get_int(kube_json_get(a->object, "status"), "desiredReplicas", 0),
                  false);
 }
 
-/* --- rivals ----------------------------------------------------------------------------------- */
+/* --- overlapping autoscalers ------------------------------------------------------------------ */
 
 static bool selects_any(const struct autoscaler_known *k, const struct autoscaler_pods *pods)
 {
@@ -165,7 +165,7 @@ static bool selects_any(const struct autoscaler_known *k, const struct autoscale
     return false;
 }
 
-/* Several that scale the same pods would undo each other's work: none does anything. */
+/* Autoscalers that select the same pods would undo each other's work, so none of them scales. */
 static bool has_rivals(struct autoscaler *a)
 {
     struct kvs_view namespace =
@@ -203,8 +203,8 @@ static bool has_rivals(struct autoscaler *a)
 
 /* --- metrics ---------------------------------------------------------------------------------- */
 
-/* The greatest number that a metric asks for. Of failures the first is told; with one there are
- * not fewer pods, since the metric may need them. False: nothing can be said. */
+/* Takes the highest count of all metrics. The condition reports the first failure. Any failure
+ * prevents scaling down, because that metric may need the pods. False: no recommendation. */
 static bool measure(struct autoscaler *a)
 {
     yyjson_mut_val *specs = kube_json_get(kube_json_get(a->object, "spec"), "metrics");
@@ -329,7 +329,7 @@ static void rescale(struct autoscaler *a)
     write_status(a, a->wanted, true);
 }
 
-/* A change that was ordered has come about, or not. */
+/* Records the last requested change if it took effect. */
 static void settle_change(struct autoscaler *a)
 {
     struct autoscaler_known *k = a->known;
@@ -341,9 +341,9 @@ static void settle_change(struct autoscaler *a)
     k->from = k->to = 0;
 }
 
-/* --- a look ----------------------------------------------------------------------------------- */
+/* --- evaluation ------------------------------------------------------------------------------- */
 
-/* Sizes that need no figures. */
+/* Handles the cases that need no metrics. */
 static bool is_plain(struct autoscaler *a)
 {
     if (a->target.scale.replicas == 0 && a->min != 0) {
@@ -363,7 +363,7 @@ static bool is_plain(struct autoscaler *a)
     return true;
 }
 
-/* False, and users are told, if the target does not say which pods are its own. */
+/* Returns false and reports the problem if the target has no valid selector. */
 static bool read_selector(struct autoscaler *a)
 {
     struct kube_label_selector *selector = &a->known->selector;
@@ -395,7 +395,7 @@ static bool read_selector(struct autoscaler *a)
     return err == 0;
 }
 
-/* False: metrics have been asked for. */
+/* False: waiting for metrics. */
 static bool decide(struct autoscaler *a)
 {
     if (!is_plain(a)) {
@@ -421,14 +421,14 @@ static bool decide(struct autoscaler *a)
     return true;
 }
 
-/* False: it has to be looked at once more, with an answer. */
+/* False: waiting for a response, after which the sync runs again. */
 static bool look(struct autoscaler *a)
 {
     yyjson_mut_val *reference = kube_json_get(kube_json_get(a->object, "spec"), "scaleTargetRef");
     struct kvs_view why = view_make("", 0);
     enum scale_result result;
 
-    /* First: the sync that gets the answer to a question no longer knows of the refusal. */
+    /* Check this first: the sync that receives a response no longer has the refusal. */
     if (a->s->refusal.len > 0) {
         say(a, ABLE, false, "FailedUpdateScale",
             sync_print(a->s, "the HPA controller was unable to update the target scale: %.*s",

@@ -1,6 +1,5 @@
-/* What autoscalers ask metrics APIs, and how they read the answers. Resources come from
- * metrics.k8s.io; the other groups are extension API servers', and are asked for their versions
- * first. */
+/* Requests to the metrics APIs, and their responses. Resource metrics come from metrics.k8s.io. The
+ * other groups belong to extension API servers, whose versions are discovered first. */
 #include <string.h>
 
 #include "kube/control/controllers/autoscaler_int.h"
@@ -10,13 +9,13 @@ enum { OK = 200, NOT_FOUND = 404, UNAVAILABLE = 503 };
 
 enum source { RESOURCE, PODS, OBJECT, EXTERNAL, SOURCES };
 
-/* Where the members are that a question depends on. */
+/* The spec field and the API of each metric type. */
 static const struct {
     const char *type;
     const char *field;
-    const char *api; /* as texts call it */
+    const char *api; /* its name in messages */
     const char *group;
-    const char *versions[3]; /* that are understood, the best first */
+    const char *versions[3]; /* supported, preferred first */
 } sources[SOURCES] = {
     [RESOURCE] = {"", "", "resource", "metrics.k8s.io", {"v1beta1"}},
     [PODS] = {"Pods", "pods", "custom", "custom.metrics.k8s.io", {"v1beta2", "v1beta1"}},
@@ -24,7 +23,7 @@ static const struct {
     [EXTERNAL] = {"External", "external", "external", "external.metrics.k8s.io", {"v1beta1"}},
 };
 
-/* Where to ask for a metric. Neither path nor refusal: its API's versions have been asked for. */
+/* The request path of a metric. No path and no refusal: version discovery is pending. */
 struct place {
     const char *path;
     struct kvs_view refusal;
@@ -40,9 +39,9 @@ static enum source source_of(yyjson_mut_val *metric)
     return source == SOURCES ? RESOURCE : source;
 }
 
-/* --- answers ---------------------------------------------------------------------------------- */
+/* --- responses -------------------------------------------------------------------------------- */
 
-/* The object; NULL: `ret_why` says why there is none. */
+/* The response's object; NULL with the reason in `ret_why`. */
 static yyjson_mut_val *
 read_answer(struct control_sync *s, const struct control_answer *answer, struct kvs_view *ret_why)
 {
@@ -90,7 +89,7 @@ static bool has_version(yyjson_mut_val *group, const char *version)
     return false;
 }
 
-/* The best version that is served; NULL: none, or not known yet (an empty refusal). */
+/* The preferred served version. NULL if there is none, or (empty refusal) if not known yet. */
 static const char *
 find_version(struct control_sync *s, enum source source, struct kvs_view *ret_refusal)
 {
@@ -156,7 +155,7 @@ append_selector(struct buf *path, const char *name, const struct kube_label_sele
     buf_fini(&text);
 }
 
-/* That of the metric itself, which chooses among values of one name. */
+/* The metric's own selector, which chooses among values with the same name. */
 static void append_metric_selector(struct buf *path, const char *name, yyjson_mut_val *m)
 {
     struct kube_label_selector selector;
@@ -165,15 +164,15 @@ static void append_metric_selector(struct buf *path, const char *name, yyjson_mu
         return;
     }
     if (kube_label_selector_read(kube_json_get(m, "selector"), &selector, NULL) != 0) {
-        path->failed = true; /* the API has checked it: out of memory */
+        path->failed = true; /* already validated, so out of memory */
         return;
     }
     append_selector(path, name, &selector);
     kube_label_selector_fini(&selector);
 }
 
-/* "ingresses.networking.k8s.io/main", or a namespace's "metrics". False: nothing is of that kind.
- */
+/* Appends "ingresses.networking.k8s.io/main", or "metrics" for a namespace. False if the kind is
+ * unknown. */
 static bool append_described(struct control_sync *s, struct buf *path, yyjson_mut_val *described)
 {
     struct kvs_view group = scale_group(described);
@@ -261,7 +260,7 @@ static struct place find_place(struct control_sync *s,
     return place;
 }
 
-/* --- all of it -------------------------------------------------------------------------------- */
+/* --- entry points ----------------------------------------------------------------------------- */
 
 bool autoscaler_ask(struct control_sync *s,
                     yyjson_mut_val *object,

@@ -1,4 +1,4 @@
-/* Between the files of the autoscaler: one look at one HorizontalPodAutoscaler. */
+/* Internals of the autoscaler: one evaluation of one HorizontalPodAutoscaler. */
 #ifndef KUBE_CONTROLLERS_AUTOSCALER_INT_H
 #define KUBE_CONTROLLERS_AUTOSCALER_INT_H
 
@@ -14,13 +14,13 @@ struct autoscaler_target {
     struct kube_label_selector selector; /* borrowed */
 };
 
-/* What a metrics API said of one metric. */
+/* A metrics API's response for one metric. */
 struct autoscaler_figures {
     yyjson_mut_val *items;
-    struct kvs_view refusal; /* why there are none; empty: there are */
+    struct kvs_view refusal; /* why there are no items; empty on success */
 };
 
-/* The target's pods, in order of their names, and what they use, if a metric wants to know. */
+/* The target's pods, sorted by name, and their usage if a metric needs it. */
 struct autoscaler_pods {
     struct kube_item **items;
     yyjson_mut_val **objects;
@@ -29,25 +29,26 @@ struct autoscaler_pods {
     struct kvs_view refusal;
 };
 
-/* A metric: how many pods it asks for, or why that is not known. */
+/* The replica count for one metric, or why it could not be computed. */
 struct autoscaler_metric {
     int64_t replicas;
     struct kvs_view name;       /* "cpu resource utilization (percentage of request)" */
     yyjson_mut_val *status;     /* for currentMetrics */
-    const char *failure_reason; /* "FailedGetResourceMetric"; NULL: it is known */
+    const char *failure_reason; /* "FailedGetResourceMetric"; NULL: success */
     struct kvs_view failure;
-    struct kvs_view long_failure; /* as the sum of all failures quotes it */
+    struct kvs_view long_failure; /* as quoted in the summary of all failures */
 };
 
 /* --- autoscaler_target.c ---------------------------------------------------------------------- */
 
-/* The pods with the answer, if it was asked what they use. */
+/* Finds the pods and, if resource metrics were fetched, their usage. */
 void autoscaler_read_pods(struct control_sync *s,
                           yyjson_mut_val *object,
                           const struct autoscaler_target *t,
                           struct autoscaler_pods *ret_pods);
 
-/* The figures of each pod, or NULL, in their order: by the name in `member` ("metadata"). */
+/* The metrics of each pod, or NULL, in the order of `pods`. Matches the name in `member`
+ * ("metadata"). */
 yyjson_mut_val **autoscaler_by_pod(struct control_sync *s,
                                    const struct autoscaler_pods *pods,
                                    yyjson_mut_val *figures,
@@ -55,12 +56,12 @@ yyjson_mut_val **autoscaler_by_pod(struct control_sync *s,
 
 /* --- autoscaler_ask.c ------------------------------------------------------------------------- */
 
-/* True if all metrics have been told of. Else the rest is asked for, and the key comes again. */
+/* True if all metrics are fetched. Otherwise requests the rest, and the key is synced again. */
 bool autoscaler_ask(struct control_sync *s,
                     yyjson_mut_val *object,
                     const struct autoscaler_target *t);
 
-/* What was told of one of spec.metrics. */
+/* The fetched values for one of spec.metrics. */
 struct autoscaler_figures autoscaler_told(struct control_sync *s,
                                           yyjson_mut_val *object,
                                           yyjson_mut_val *metric,
@@ -68,7 +69,7 @@ struct autoscaler_figures autoscaler_told(struct control_sync *s,
 
 /* --- autoscaler_metric.c ---------------------------------------------------------------------- */
 
-/* One of spec.metrics. */
+/* Evaluates one of spec.metrics. */
 struct autoscaler_metric autoscaler_measure(struct control_sync *s,
                                             yyjson_mut_val *object,
                                             yyjson_mut_val *metric,
@@ -82,7 +83,7 @@ void autoscaler_put_amount(struct control_sync *s,
                            const char *name,
                            int64_t milli);
 
-/* "failed to get `what`: `why`", and why. */
+/* A failed metric, whose long message is "failed to get `what`: `why`". */
 struct autoscaler_metric autoscaler_fail(struct control_sync *s,
                                          const char *reason,
                                          struct kvs_view what,
@@ -90,7 +91,7 @@ struct autoscaler_metric autoscaler_fail(struct control_sync *s,
 
 /* --- autoscaler_value.c ----------------------------------------------------------------------- */
 
-/* A metric that is one value for all pods: of an object, or from outside of the cluster. */
+/* Evaluate Object and External metrics, which have one value for all pods. */
 struct autoscaler_metric autoscaler_measure_object(struct control_sync *s,
                                                    yyjson_mut_val *object,
                                                    yyjson_mut_val *metric,

@@ -31,7 +31,7 @@ static bool is_meant(const struct measured *m, yyjson_mut_val *container)
     return m->container.len == 0 || view_equal(m->container, kube_json_get_str(container, "name"));
 }
 
-/* False: one of them requests nothing of it, and `ret_container` is its name. */
+/* False if a container has no request for the resource; `ret_container` is its name. */
 static bool add_requests(const struct measured *m,
                          yyjson_mut_val *containers,
                          bool only_sidecars,
@@ -60,7 +60,7 @@ static bool add_requests(const struct measured *m,
     return true;
 }
 
-/* What a pod uses: of each container, or of the one that is meant. */
+/* Reads a pod's usage: of all containers, or of the selected one. */
 static void read_use(const struct measured *m, yyjson_mut_val *figures, struct autoscale_pod *pod)
 {
     yyjson_mut_val *containers = kube_json_get(figures, "containers");
@@ -105,7 +105,7 @@ static struct autoscale_pod read_pod(const struct kube_item *item, yyjson_mut_va
 
 /* --- counting --------------------------------------------------------------------------------- */
 
-/* Empty: `ret_count` is set. Else why not. */
+/* Sets `ret_count` and returns an empty view, or returns the error message. */
 static struct kvs_view count_pods(const struct autoscale_target *target,
                                   const struct autoscale_pod *pods,
                                   size_t n,
@@ -124,7 +124,7 @@ static struct kvs_view count_pods(const struct autoscale_target *target,
     return view_make("", 0);
 }
 
-/* Likewise. */
+/* Returns as count_pods. */
 static struct kvs_view count_resource(struct control_sync *s,
                                       const struct measured *m,
                                       const struct autoscale_target *target,
@@ -270,7 +270,7 @@ static struct autoscaler_metric measure_resource(struct control_sync *s,
     return result;
 }
 
-/* --- what each pod tells ---------------------------------------------------------------------- */
+/* --- Pods metrics ----------------------------------------------------------------------------- */
 
 static struct kvs_view count_told(struct control_sync *s,
                                   struct kvs_view name,
@@ -328,7 +328,7 @@ static struct autoscaler_metric measure_pods(struct control_sync *s,
     return result;
 }
 
-/* --- any of them ------------------------------------------------------------------------------ */
+/* --- dispatch --------------------------------------------------------------------------------- */
 
 struct autoscaler_metric autoscaler_measure(struct control_sync *s,
                                             yyjson_mut_val *object,

@@ -2,7 +2,7 @@
 #include "kube/control/controllers/autoscaler_int.h"
 #include "kube/object/meta/object_meta.h"
 
-/* The place of a pod by its name; n: it is not there. */
+/* The index of the pod with this name; n if there is none. */
 static size_t find_pod(const struct autoscaler_pods *pods, struct kvs_view name)
 {
     size_t low = 0;
@@ -39,11 +39,11 @@ yyjson_mut_val **autoscaler_by_pod(struct control_sync *s,
     {
         all[find_pod(pods, kube_json_get_str(kube_json_get(one, member), "name"))] = one;
     }
-    all[pods->n] = NULL; /* of pods that are not the target's */
+    all[pods->n] = NULL; /* this slot received pods outside the target */
     return all;
 }
 
-/* What they use is told once for all metrics that are resources. */
+/* One response has the usage for all resource metrics. */
 static void read_use(struct control_sync *s,
                      yyjson_mut_val *object,
                      const struct autoscaler_target *t,

@@ -1,10 +1,10 @@
-/* Metrics that are one value for all pods of a target: what is told of an object ("requests per
- * second" of an Ingress), or from outside of the cluster (the length of a queue). */
+/* Metrics with one value for all pods of a target: Object (the requests per second of an Ingress)
+ * and External (the length of a queue). */
 #include "kube/control/controllers/autoscaler_int.h"
 #include "kube/control/controllers/condition.h"
 #include "kube/object/meta/object_meta.h"
 
-/* A value, the target that it is held against, and what came of it. */
+/* A value, its target, and the resulting replica count. */
 struct judged {
     int64_t value;
     int64_t target;
@@ -12,7 +12,7 @@ struct judged {
     int64_t replicas;
 };
 
-/* As upstream's texts have it: Go's print of the struct. */
+/* Prints the struct as Go does, to match upstream's messages. */
 static void append_expressions(struct buf *to, yyjson_mut_val *expressions)
 {
     yyjson_mut_val *one;
@@ -77,7 +77,7 @@ static int64_t count_ready(const struct autoscaler_pods *pods)
     return ready;
 }
 
-/* The sum of all values; one that cannot be read is none. */
+/* The sum of all values, skipping invalid ones. */
 static int64_t add_values(yyjson_mut_val *items)
 {
     yyjson_mut_val *item;
@@ -96,7 +96,7 @@ static int64_t add_values(yyjson_mut_val *items)
     return sum;
 }
 
-/* Empty: counted. Else why not. */
+/* Returns an empty view on success, else the error message. */
 static struct kvs_view judge(struct control_sync *s,
                              yyjson_mut_val *items,
                              const struct autoscaler_target *t,
@@ -141,7 +141,7 @@ static yyjson_mut_val *put_status(struct control_sync *s,
     return status;
 }
 
-/* False: the target has neither. */
+/* False if the target has no positive value or averageValue. */
 static bool read_target(yyjson_mut_val *source, struct judged *j)
 {
     yyjson_mut_val *target = kube_json_get(source, "target");

@@ -1,11 +1,10 @@
-/* Addresses for services of type LoadBalancer on machines of one's own, and the node that answers
- * for each on the network:
+/* Assigns addresses to LoadBalancer services on bare metal, and chooses the node that announces
+ * each on the network:
  *
  *   service --address_pool.h--> status.loadBalancer.ingress, and an annotation with a node's name,
  *                               from which kube-proxy knows that it has to announce the address
  *
- * What another provider has given an address, or is to give one (loadBalancerClass), is left alone.
- */
+ * Services that have an address from another provider, or a loadBalancerClass, are left alone. */
 #include <string.h>
 
 #include "base/alloc.h"
@@ -26,25 +25,25 @@ static const struct kvs_view balanced = VIEW_LITERAL("LoadBalancer");
 
 /* A node that can announce addresses. */
 struct balancer_node {
-    struct kvs_view name; /* behind the struct */
+    struct kvs_view name; /* stored after the struct */
 };
 
 struct balancer {
-    bool is_ready; /* knows what all services have */
+    bool is_ready; /* existing assignments have been loaded */
     bool is_off;
     bool has_waiting; /* a service found no address */
     struct address_pool pool;
     struct kube_keymap nodes; /* struct balancer_node */
 };
 
-/* A service under the controller's eyes. */
+/* The service being synced. */
 struct served {
     struct control_sync *s;
     struct balancer *b;
     struct kvs_view key;
     yyjson_mut_val *object;
     yyjson_mut_val *spec;
-    struct kube_ip ips[ADDRESSES_MAX]; /* that it shall have */
+    struct kube_ip ips[ADDRESSES_MAX]; /* the chosen addresses */
     size_t n;
 };
 
@@ -72,7 +71,7 @@ static bool node_can_announce(const struct kube_item *item, yyjson_mut_val *node
            condition_is(kube_json_get(node, "status"), "Ready", "True");
 }
 
-/* True if there is one more or less that can announce addresses. */
+/* True if the set of nodes that can announce addresses has changed. */
 static bool node_note(struct control_sync *s, struct balancer *b, struct kvs_view name)
 {
     struct kube_item *item = control_item(s->control, "nodes", view_make("", 0), name);
@@ -99,7 +98,7 @@ static bool node_note(struct control_sync *s, struct balancer *b, struct kvs_vie
     return true;
 }
 
-/* Has the service a ready endpoint there? */
+/* True if the service has a ready endpoint on the node. */
 static bool has_endpoint(struct served *v, struct kvs_view node)
 {
     const struct control_filter filter = {.namespace = kube_meta_namespace(v->object),
@@ -132,8 +131,8 @@ static bool can_announce(struct served *v, struct kvs_view node)
            (!kube_json_is(v->spec, "externalTrafficPolicy", "Local") || has_endpoint(v, node));
 }
 
-/* The present one for as long as it can; else one that depends on the service, so that they are
- * spread. Empty: no node can. */
+/* Keeps the current node while it is eligible. Otherwise chooses by a hash of the service, to
+ * spread the load. Empty if no node is eligible. */
 static struct kvs_view choose_node(struct served *v, struct kvs_view present)
 {
     size_t n = v->b->nodes.count;
@@ -155,7 +154,7 @@ static struct kvs_view choose_node(struct served *v, struct kvs_view present)
 
 /* --- addresses -------------------------------------------------------------------------------- */
 
-/* Those in the status, of each family one. */
+/* Reads the addresses in the status, one for each family. */
 static size_t read_ingress(yyjson_mut_val *object, struct kube_ip ips[ADDRESSES_MAX])
 {
     yyjson_mut_val *ingress =
@@ -184,8 +183,8 @@ static bool has_ingress(yyjson_mut_val *object)
     return yyjson_mut_arr_size(kube_json_get(balancer, "ingress")) > 0;
 }
 
-/* Its addresses are ours to give: it has none, one of ours, or one that was ours when this program
- * began with other ranges. */
+/* True if this controller manages the service: it has no address, one from the pool, or one that
+ * was assigned when the ranges were different. */
 static bool is_ours(const struct balancer *b, yyjson_mut_val *object, struct kvs_view key)
 {
     struct kube_ip ips[ADDRESSES_MAX];
@@ -197,7 +196,7 @@ static bool is_ours(const struct balancer *b, yyjson_mut_val *object, struct kvs
                        view_equal(address_pool_holder(&b->pool, ips), key))));
 }
 
-/* Before the first address is given away: whose the others are, and which nodes there are. */
+/* Loads existing assignments and the nodes, before the first address is assigned. */
 static void balancer_begin(struct control_sync *s, struct balancer *b)
 {
     const struct control_filter services = {.field = "spec.type", .value = balanced};
@@ -233,7 +232,7 @@ static void balancer_begin(struct control_sync *s, struct balancer *b)
     }
 }
 
-/* All services of the type are looked at again. */
+/* Queues all LoadBalancer services. */
 static void queue_all(struct control_sync *s)
 {
     const struct control_filter services = {.field = "spec.type", .value = balanced};
@@ -256,7 +255,7 @@ static void release(struct control_sync *s, struct balancer *b, struct kvs_view 
     }
 }
 
-/* What the service asks for in this family. False: nothing. */
+/* The address that the service requests in this family. False if there is none. */
 static bool find_wish(struct served *v, bool is_four, struct kube_ip *ret_ip)
 {
     struct kvs_view texts[] = {annotation(v->object, WANTED),
@@ -288,7 +287,7 @@ static void refuse(struct served *v, struct kvs_view why)
     control_event(v->s, v->object, "Warning", "AllocationFailed", "%.*s", PRINT_VIEW(why));
 }
 
-/* Why it cannot have the address that it asks for. */
+/* Explains why the requested address is unavailable. */
 static struct kvs_view say_why_not(struct served *v, const struct kube_ip *ip)
 {
     char text[KUBE_IP_TEXT_MAX];
@@ -301,7 +300,7 @@ static struct kvs_view say_why_not(struct served *v, const struct kube_ip *ip)
                             controllers_config(v->s)->load_balancer_ranges);
 }
 
-/* One address of a family: the one that is asked for, the present one, or the first free one. */
+/* Chooses an address of one family: the requested one, the current one, or the first free one. */
 static void choose_address(struct served *v, bool is_four)
 {
     struct kube_ip held[ADDRESSES_MAX];
@@ -330,7 +329,7 @@ static void choose_address(struct served *v, bool is_four)
     }
 }
 
-/* Of a family without a range there is none, unless it is the only one. */
+/* Skips a family that has no range, unless it is the service's only family. */
 static void choose_addresses(struct served *v)
 {
     yyjson_mut_val *families = kube_json_get(v->spec, "ipFamilies");
@@ -351,9 +350,9 @@ static void choose_addresses(struct served *v)
     }
 }
 
-/* --- what is written -------------------------------------------------------------------------- */
+/* --- patches ---------------------------------------------------------------------------------- */
 
-/* The service's version is a condition: another provider may have been faster. */
+/* The resourceVersion is a precondition: another provider may have written first. */
 static yyjson_mut_val *begin_patch(struct served *v, struct kvs_view node)
 {
     struct kube_edit *e = &v->s->edit;
@@ -449,7 +448,8 @@ static void serve(struct served *v)
     }
 }
 
-/* It is no business of ours, or not any more. What another provider has written stays. */
+/* Cleans up a service that this controller does not manage, or no longer. Another provider's status
+ * is kept. */
 static void leave(struct served *v, bool was_ours)
 {
     bool has_address = was_ours && has_ingress(v->object);
@@ -513,7 +513,7 @@ static bool is_balanced(const struct kube_item *item)
     return item != NULL && kube_item_field(item, type_field, &type) && view_equal(type, balanced);
 }
 
-/* A service may have lost its type while nobody looked. */
+/* The type may have changed while the controller was not running. */
 static void
 map_service(struct control_map *m, const struct kube_item *old, const struct kube_item *now)
 {

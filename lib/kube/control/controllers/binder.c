@@ -1,12 +1,13 @@
-/* Claims get volumes. Either may name the other beforehand; else a claim gets the smallest volume
- * that suits it, or one is made for it. Keys are claims ("namespace/name") and volumes ("name").
+/* Binds claims to volumes. Either may name the other in advance. Otherwise a claim gets the
+ * smallest matching volume, or one is provisioned. Keys are claims ("namespace/name") and volumes
+ * ("name").
  *
- *   claim   Pending ------------------------> Bound ---> Lost       its volume has gone
- *              `- nothing suits: provision -^
+ *   claim   Pending ------------------------> Bound ---> Lost       its volume was deleted
+ *              `- no match: provision ------^
  *   volume  Available -> Bound -> Released -> deleted, or kept for the administrator
  *
- * The volume is written first: its claimRef decides who has it. What is half done, the next sync
- * goes on with. */
+ * The volume is written first: its claimRef decides the owner. The next sync completes a partial
+ * binding. */
 #include <stdio.h>
 
 #include "base/view.h"
@@ -28,7 +29,7 @@ static void map_claim_of(struct control_map *m, const struct volume_face *v)
     }
 }
 
-/* The volume, the claim that it had and the one that it has; or those that could have it. */
+/* Queues the volume, and its old and new claim or the waiting claims that match it. */
 static void
 binder_map_volume(struct control_map *m, const struct kube_item *old, const struct kube_item *now)
 {

@@ -1,4 +1,4 @@
-/* One claim: which volume it gets, or whom it waits for. */
+/* Syncs one claim: binds it to a volume, or reports what it is waiting for. */
 #include "base/view.h"
 #include "kube/control/controllers/binder_int.h"
 #include "kube/control/controllers/pod_claims.h"
@@ -9,8 +9,8 @@ static const struct kvs_view yes = VIEW_LITERAL("yes");
 
 /* --- status ----------------------------------------------------------------------------------- */
 
-/* `volume` is the specification of the claim's volume; NULL: it has none. True if there was
- * something to write. */
+/* Writes the status. `volume` is the spec of the claim's volume, or NULL. True if the status
+ * changed. */
 static bool claim_say(struct control_sync *s,
                       const struct binder_claim *c,
                       const char *phase,
@@ -22,7 +22,7 @@ static bool claim_say(struct control_sync *s,
 
     edit_text(&s->edit, status, "phase", view_str(phase));
     edit_copy(&s->edit, status, "accessModes", kube_json_get(volume, "accessModes"));
-    if (volume == NULL || is_new) { /* later it is whoever resizes the volume who says its size */
+    if (volume == NULL || is_new) { /* after binding, the resizer sets the capacity */
         edit_copy(&s->edit, status, "capacity", kube_json_get(volume, "capacity"));
     }
     return status_update(s, "persistentvolumeclaims", c->object, status) != NULL;
@@ -68,7 +68,7 @@ yyjson_mut_val *binder_reference(struct control_sync *s, yyjson_mut_val *claim)
     return ref;
 }
 
-/* The volume refers to the claim. */
+/* Sets the volume's claimRef. */
 static void
 bind_volume(struct control_sync *s, const struct binder_claim *c, yyjson_mut_val *volume)
 {
@@ -89,7 +89,7 @@ bind_volume(struct control_sync *s, const struct binder_claim *c, yyjson_mut_val
     }
 }
 
-/* The claim names the volume, and its status says so once that is written. */
+/* Sets the claim's volumeName. Once that is stored, updates the status. */
 static void bind_claim(struct control_sync *s, struct binder_claim *c, yyjson_mut_val *volume)
 {
     struct kvs_view name = kube_meta_name(volume);
@@ -120,7 +120,7 @@ static void claim_bind(struct control_sync *s, struct binder_claim *c, const str
 
 /* --- no volume yet ---------------------------------------------------------------------------- */
 
-/* A claim that did not say which class it wants gets the default one, also if that comes later. */
+/* A claim without a class gets the default class, even one that is created later. */
 static bool claim_take_class(struct control_sync *s, struct binder_claim *c)
 {
     static const struct kvs_view mark = VIEW_LITERAL("storageclass.kubernetes.io/is-default-class");
@@ -133,7 +133,7 @@ static bool claim_take_class(struct control_sync *s, struct binder_claim *c)
         yyjson_mut_val *storage = control_read(s, classes[i]);
         struct kvs_view value;
 
-        /* The youngest; times in UTC sort as text. */
+        /* Choose the newest; UTC times sort as text. */
         if (kube_meta_annotation(storage, mark, &value) && view_equal_str(value, "true") &&
             (chosen == NULL || view_compare(kube_meta_text(storage, "creationTimestamp"),
                                             kube_meta_text(chosen, "creationTimestamp")) > 0)) {
@@ -197,8 +197,8 @@ static bool class_waits(struct control_sync *s, struct kvs_view name)
     return kube_json_is(storage, "volumeBindingMode", "WaitForFirstConsumer");
 }
 
-/* Whoever schedules its first pod says where the volume should be: the claim waits for that. False:
- * it waits for nothing more. */
+/* With WaitForFirstConsumer, the claim waits for the scheduler to select a node. False if the claim
+ * is no longer waiting. */
 static bool claim_find_volume(struct control_sync *s, struct binder_claim *c)
 {
     bool waits = class_waits(s, c->face->storage_class);
@@ -285,7 +285,7 @@ static void claim_check(struct control_sync *s, struct binder_claim *c)
     }
 }
 
-/* It was not bound yet. */
+/* Syncs an unbound claim. */
 static void claim_seek(struct control_sync *s, struct kvs_view key, struct binder_claim *c)
 {
     bool waits = c->face->volume.len > 0 ? claim_ask_for(s, c) : claim_find_volume(s, c);

@@ -1,11 +1,11 @@
-/* Volumes that are directories of a node. The controller makes and deletes the objects; the
- * directory is made by the node's kubelet for the first pod, and removed by it when it is asked to,
- * before the object goes:
+/* Volumes that are directories on a node. The controller creates and deletes the objects. The
+ * kubelet creates the directory for the first pod, and removes it on request before the object is
+ * deleted:
  *
  *   claim + selected node --> PersistentVolume --kubelet--> directory
  *   Released --DELETE nodes/NODE/proxy/volumes/NAME--> removed --> PersistentVolume deleted
  *
- * A node that has gone has taken its directories with it; simulated ones have none. */
+ * Deleted nodes and simulated nodes have no directories to remove. */
 #include "base/view.h"
 #include "kube/control/controllers/binder_int.h"
 #include "kube/control/controllers/sync.h"
@@ -14,9 +14,9 @@
 static const struct kvs_view finalizer = VIEW_LITERAL(VOLUME_DIRECTORY_PROVISIONER);
 static const char hostname[] = "kubernetes.io/hostname";
 
-/* --- making ----------------------------------------------------------------------------------- */
+/* --- provisioning ----------------------------------------------------------------------------- */
 
-/* NULL: nothing speaks against it. */
+/* Why the claim cannot get a directory; NULL if it can. */
 static const char *
 refusal(struct control_sync *s, const struct binder_claim *c, yyjson_mut_val *storage)
 {
@@ -128,7 +128,7 @@ void binder_make_directory(struct control_sync *s, struct binder_claim *c, yyjso
     struct control_effect *made;
 
     if (control_item(s->control, "persistentvolumes", view_make("", 0), name) != NULL) {
-        return; /* it is bound when the claim is looked at again */
+        return; /* the claim's next sync binds it */
     }
     (void)kube_item_label(node, view_str(hostname), &host);
     made = control_create(s, "persistentvolumes", view_make("", 0),
@@ -165,7 +165,7 @@ bool binder_keep_directory(struct control_sync *s, yyjson_mut_val *volume)
     return true;
 }
 
-/* There is somebody who can remove the directory. */
+/* True if the node exists and has a real kubelet to remove the directory. */
 static bool node_has_files(struct control_sync *s, struct kvs_view name)
 {
     static const char fake[] = "fakeRuntime:";

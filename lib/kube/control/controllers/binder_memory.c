@@ -1,18 +1,18 @@
-/* What the binder knows of volumes and of claims that wait for one. Reading an object costs far
- * more than matching it, and each new claim is matched with all volumes. */
+/* The binder's cache of volumes and waiting claims. Parsing an object costs far more than matching
+ * it, and each new claim is matched against all volumes. */
 #include "base/alloc.h"
 #include "base/attr.h"
 #include "base/view.h"
 #include "kube/control/controllers/binder_int.h"
 #include "kube/control/controllers/text_id.h"
 
-/* A volume that was chosen for a claim is that claim's for so long, if it does not change. */
+/* How long a chosen volume stays reserved for its claim, unless the volume changes. */
 #define CHOSEN_NS UINT64_C(10000000000)
 
 struct binder_volume {
     struct volume_face *face; /* its name is the key */
     uint64_t revision;
-    uint64_t chosen_for; /* the claim's uid, as text_id; 0: nobody */
+    uint64_t chosen_for; /* the claim's uid, as text_id; 0: not reserved */
     uint64_t chosen_ns;
 };
 
@@ -85,7 +85,7 @@ static bool volume_is_promised(const struct binder_volume *v, uint64_t claim, ui
     return v->chosen_for != 0 && v->chosen_for != claim && now_ns - v->chosen_ns < CHOSEN_NS;
 }
 
-/* The one that can do least, then the smallest. */
+/* Prefers fewer access modes, then the smaller size. */
 static bool volume_is_better(const struct volume_face *a, const struct volume_face *b)
 {
     int modes = __builtin_popcount(a->modes) - __builtin_popcount(b->modes);

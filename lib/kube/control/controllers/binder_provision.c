@@ -1,12 +1,12 @@
-/* Volumes that are made for a claim: by programs that look for claims which name them, or here
- * (binder_directory.c). */
+/* Dynamic provisioning: by external provisioners, which watch for claims that name them, or by
+ * binder_directory.c. */
 #include "base/attr.h"
 #include "base/view.h"
 #include "kube/control/controllers/binder_int.h"
 #include "kube/control/controllers/sync.h"
 #include "kube/object/meta/object_meta.h"
 
-/* Which provisioner the claim waits for, under the name of today and the one of old programs. */
+/* Names the provisioner in both the current annotation and the older beta one. */
 static void name_provisioner(struct control_sync *s, struct binder_claim *c, struct kvs_view name)
 {
     static const struct kvs_view marks[] = {
@@ -31,7 +31,7 @@ static void name_provisioner(struct control_sync *s, struct binder_claim *c, str
 
 void binder_provision(struct control_sync *s, struct binder_claim *c)
 {
-    static const char own[] = "kubernetes.io/"; /* was part of Kubernetes once */
+    static const char own[] = "kubernetes.io/"; /* former in-tree provisioners */
     yyjson_mut_val *storage =
         control_get(s, "storageclasses", view_make("", 0), c->face->storage_class);
     struct kvs_view by = kube_json_get_str(storage, "provisioner");

@@ -1,4 +1,4 @@
-/* One volume: its phase, and what becomes of it when its claim has gone. */
+/* Syncs one volume: its phase, and reclaiming it after its claim is deleted. */
 #include "base/view.h"
 #include "kube/control/controllers/binder_int.h"
 #include "kube/control/controllers/sync.h"
@@ -11,7 +11,7 @@ static bool volume_is(yyjson_mut_val *volume, const char *phase)
     return kube_json_is(kube_json_get(volume, "status"), "phase", phase);
 }
 
-/* True if that is new; it is written then. */
+/* Writes the phase if it has changed, and returns true in that case. */
 static bool volume_say(struct control_sync *s,
                        yyjson_mut_val *volume,
                        const char *phase,
@@ -34,7 +34,7 @@ static bool volume_say(struct control_sync *s,
 
 /* --- reclaiming ------------------------------------------------------------------------------- */
 
-/* It is tried again with each look at the volume. */
+/* Each sync of the volume retries the reclaim. */
 static void volume_fail(struct control_sync *s,
                         yyjson_mut_val *volume,
                         const char *reason,
@@ -45,10 +45,10 @@ static void volume_fail(struct control_sync *s,
     }
 }
 
-/* Whoever made the volume removes it. */
+/* True if an external provisioner is responsible for deleting the volume. */
 static bool volume_is_foreign(yyjson_mut_val *volume)
 {
-    static const char own[] = "kubernetes.io/"; /* was part of Kubernetes once */
+    static const char own[] = "kubernetes.io/"; /* former in-tree provisioners */
     struct kvs_view by = {NULL, 0};
 
     if (kube_meta_annotation(volume, VIEW_LITERAL("pv.kubernetes.io/migrated-to"), &by)) {
@@ -58,8 +58,8 @@ static bool volume_is_foreign(yyjson_mut_val *volume)
            (by.len < sizeof own || memcmp(by.data, own, sizeof own - 1) != 0);
 }
 
-/* The kubelet said no the last time, or was not there: a new reason is reported, and it is asked
- * again. */
+/* If the last request to the kubelet failed for a new reason, reports that. Otherwise tries the
+ * removal. */
 static void volume_remove(struct control_sync *s, yyjson_mut_val *volume)
 {
     yyjson_mut_val *status = kube_json_get(volume, "status");
@@ -104,7 +104,7 @@ static void volume_release(struct control_sync *s, yyjson_mut_val *volume)
 
 /* --- its claim -------------------------------------------------------------------------------- */
 
-/* By the API's answer: there is none, or another one of that name. */
+/* True if the API's response shows that the claim was deleted or replaced. */
 static bool volume_claim_is_gone(struct control_sync *s, const struct volume_face *v)
 {
     const struct kube_json_limits limits = {SIZE_MAX, KUBE_JSON_DEPTH_MAX};
@@ -117,8 +117,8 @@ static bool volume_claim_is_gone(struct control_sync *s, const struct volume_fac
            !view_equal(kube_meta_uid(claim), v->claim_uid);
 }
 
-/* The cache of claims has none, or another one of that name. It may be late, and what is released
- * may be lost: the API is asked. */
+/* The claim is missing or replaced in the cache. The cache may be stale, and releasing a volume can
+ * lose data, so confirm with the API server. */
 static void volume_miss(struct control_sync *s, yyjson_mut_val *volume, const struct volume_face *v)
 {
     if (volume_is(volume, "Released") || volume_is(volume, "Failed")) {
@@ -135,7 +135,7 @@ static void volume_miss(struct control_sync *s, yyjson_mut_val *volume, const st
     }
 }
 
-/* It was meant for a claim that has another volume now. */
+/* Unbinds or releases a volume whose claim is bound to another volume. */
 static void volume_part(struct control_sync *s, yyjson_mut_val *volume)
 {
     yyjson_mut_val *spec = kube_json_get(volume, "spec");
@@ -187,7 +187,7 @@ static void volume_follow(struct control_sync *s,
     } else if (claim->is_block != v->is_block) {
         volume_say_mismatch(s, volume, item);
     } else {
-        control_queue(s, item->key); /* it has to see the volume */
+        control_queue(s, item->key); /* the claim's sync completes the binding */
     }
     claim_face_free(claim);
 }

@@ -1,4 +1,4 @@
-/* The Secrets of tokens with which nodes join, as the controllers find them. */
+/* Helpers for controllers that read bootstrap token Secrets. */
 #ifndef KUBE_CONTROLLERS_BOOTSTRAP_H
 #define KUBE_CONTROLLERS_BOOTSTRAP_H
 

@@ -1,4 +1,4 @@
-/* Tokens with which nodes join go when they have expired. */
+/* Deletes expired bootstrap tokens. */
 #include "kube/access/auth/bootstrap_secret.h"
 #include "kube/control/controllers/bootstrap.h"
 #include "kube/control/controllers/controllers.h"

@@ -1,8 +1,8 @@
-/* Who joins a cluster knows an address and a token, "ID.KEY". The ConfigMap cluster-info, which
- * anybody may read, tells the rest: a kubeconfig with the cluster's CA. That it is this cluster's
- * is known by its signatures, one by the key of each token that is for signing.
+/* Signs the public ConfigMap cluster-info, which holds a kubeconfig with the cluster's CA. A
+ * joining node knows only an address and a token, "ID.KEY", and verifies the ConfigMap by its
+ * signatures: one for each signing token.
  *
- * One key: the ConfigMap. */
+ * The ConfigMap is the only key. */
 #include "kube/control/controllers/bootstrap.h"
 
 #include <string.h>
@@ -13,7 +13,7 @@
 #include "kube/control/controllers/sync.h"
 #include "kube/control/controllers/settle.h"
 
-#define SIGNATURE "jws-kubeconfig-" /* and the token's id */
+#define SIGNATURE "jws-kubeconfig-" /* followed by the token's id */
 
 static const struct kvs_view info_namespace = VIEW_LITERAL("kube-public");
 static const struct kvs_view info_name = VIEW_LITERAL("cluster-info");
@@ -49,7 +49,7 @@ static void info_add_signature(struct control_sync *s,
     buf_fini(&text);
 }
 
-/* By every token that is good now; when the first of them expires, they are looked at again. */
+/* Signs with every valid token, and schedules a sync for when the first one expires. */
 static void info_sign(struct control_sync *s, yyjson_mut_val *data)
 {
     const struct control_filter filter = {.namespace = VIEW_LITERAL(BOOTSTRAP_NAMESPACE),

@@ -4,8 +4,8 @@
 
 #include "kube/control/controllers/config.h"
 
-/* Signer, PEM and usages of a request, in the sync's arena. False if its PEM is no base64, or there
- * is no memory (s->edit.failed). */
+/* Reads the signer, PEM and usages of a request into the sync's arena. False if the PEM is not
+ * valid base64, or if out of memory (s->edit.failed). */
 bool certificate_read(struct control_sync *s,
                       yyjson_mut_val *spec,
                       struct controllers_signing *ret_request);

@@ -1,7 +1,7 @@
-/* Kubelets' requests for client certificates are approved if whoever asks may create them of that
- * kind: a node for itself (the renewal), or somebody with a bootstrap token for a node that joins.
- * The roles are system:certificates.k8s.io:certificatesigningrequests:selfnodeclient and
- * :nodeclient; kubeadm binds them. */
+/* Approves kubelets' requests for client certificates if the requester is authorized: a node that
+ * renews its own certificate, or a joining node with a bootstrap token. The roles are
+ * system:certificates.k8s.io:certificatesigningrequests:selfnodeclient and :nodeclient; kubeadm
+ * binds them. */
 #include "kube/access/auth/rbac.h"
 #include "kube/control/controllers/certificate.h"
 #include "kube/control/controllers/condition.h"
@@ -9,7 +9,7 @@
 #include "kube/control/controllers/sync.h"
 
 struct approver {
-    struct kube_rbac *rbac; /* made when it is first needed */
+    struct kube_rbac *rbac; /* created on first use */
 };
 
 static bool is_decided(yyjson_mut_val *status)
@@ -18,9 +18,9 @@ static bool is_decided(yyjson_mut_val *status)
            kube_json_get_str(status, "certificate").len > 0;
 }
 
-/* --- who asks --------------------------------------------------------------------------------- */
+/* --- the requester ---------------------------------------------------------------------------- */
 
-/* The extra facts about a user are for webhooks; roles do not know them. */
+/* Omits the user's extra fields: webhooks use them, RBAC does not. */
 static bool read_user(struct control_sync *s, yyjson_mut_val *spec, struct kube_user *ret_user)
 {
     yyjson_mut_val *list = kube_json_get(spec, "groups");
@@ -86,7 +86,7 @@ static void approve(struct control_sync *s, yyjson_mut_val *object, const char *
     (void)control_update(s, "certificatesigningrequests", "approval", object);
 }
 
-/* `node`: the user that the certificate would be. */
+/* `node`: the user name in the requested certificate. */
 static void decide(struct control_sync *s, yyjson_mut_val *object, struct kvs_view node)
 {
     struct kube_user user;
@@ -126,7 +126,7 @@ static void approver_fini(void *state)
     kube_rbac_free(((struct approver *)state)->rbac);
 }
 
-/* Roles are only read: who asks before he may asks again. */
+/* Role changes trigger no sync: a client that was not authorized yet sends a new request. */
 static void
 nothing_to_do(struct control_map *m, const struct kube_item *old, const struct kube_item *now)
 {

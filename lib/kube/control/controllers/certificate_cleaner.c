@@ -1,12 +1,11 @@
-/* Requests for certificates go when they have served: an hour after a decision, or after a day
- * without one. */
+/* Deletes CertificateSigningRequests an hour after a decision, or after a day without one. */
 #include "kube/control/controllers/controllers.h"
 #include "kube/control/controllers/sync.h"
 #include "kube/object/meta/object_meta.h"
 
 enum { DECIDED_S = 3600, PENDING_S = 24 * 3600 };
 
-/* When the last word was said; without any, when it was asked. */
+/* When to delete the request: counted from its last decision, or else from its creation. */
 static int64_t request_due(yyjson_mut_val *object)
 {
     static const char *const decisions[] = {"Approved", "Denied", "Failed"};

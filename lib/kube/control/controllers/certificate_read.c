@@ -1,4 +1,4 @@
-/* What the controllers of certificate requests read in them. */
+/* Parses CertificateSigningRequests for their controllers. */
 #include "base/base64.h"
 #include "kube/control/controllers/certificate.h"
 

@@ -1,6 +1,6 @@
-/* A pod gets the condition DisruptionTarget just before it is evicted or preempted. If whoever set
- * it does not delete the pod after all, the condition is taken back: a job's failure policy would
- * otherwise excuse a later failure. */
+/* A pod gets the condition DisruptionTarget just before it is evicted or preempted. If the pod is
+ * not deleted after all, the condition is reset: a job's failure policy would otherwise ignore a
+ * later failure. */
 #include "kube/control/controllers/disruption_target.h"
 
 #include <string.h>

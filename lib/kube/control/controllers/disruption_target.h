@@ -4,7 +4,7 @@
 
 #include "kube/control/runner/control.h"
 
-/* Gives the key "~namespace/name" if the pod may have the condition. */
+/* Queues the key "~namespace/name" if the pod may have the condition. */
 void disruption_target_map(struct control_map *m, const struct kube_item *pod);
 
 /* Handles such a key. False, and nothing is done, for any other. */

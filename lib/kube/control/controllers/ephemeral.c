@@ -1,4 +1,4 @@
-/* Volumes that live as long as their pod: each gets a claim, which the pod owns. */
+/* Generic ephemeral volumes: creates a claim for each, owned by the pod. */
 #include "base/view.h"
 #include "kube/control/controllers/claim.h"
 #include "kube/control/controllers/controllers.h"
@@ -8,7 +8,7 @@
 
 static const struct owner_kind pod_kind = {"v1", "Pod", "pods", false};
 
-/* As its template says. */
+/* Creates the claim from the volume's template. */
 static void claim_create(struct control_sync *s,
                          yyjson_mut_val *pod,
                          struct kvs_view volume,

@@ -1,5 +1,5 @@
-/* Claims that ask for more than they have. A directory of a node grows by itself: its volume and
- * the claim say so. Other volumes are for whoever made them. */
+/* Expands claims that request more than their capacity. For a node directory, only the volume and
+ * the claim need updating. Other volumes are left to an external controller. */
 #include "base/view.h"
 #include "kube/control/controllers/condition.h"
 #include "kube/control/controllers/controllers.h"
@@ -72,7 +72,7 @@ static void expander_sync(struct control_sync *s, struct kvs_view key)
     if (!view_equal(
             kube_json_get_str(kube_json_get(kube_json_get(volume, "spec"), "claimRef"), "uid"),
             kube_meta_uid(claim))) {
-        return; /* who binds them sees to that */
+        return; /* the binder handles this */
     }
     if (is_directory(volume)) {
         expand(s, claim, volume, size);

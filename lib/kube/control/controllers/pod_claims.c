@@ -15,7 +15,7 @@ bool pod_may_have_claims(const struct kube_item *pod)
            memmem(json.data, json.len, "\"ephemeral\"", 11) != NULL;
 }
 
-/* The claim of an ephemeral volume is called after pod and volume. */
+/* The claim of an ephemeral volume is named after the pod and the volume. */
 static bool volume_claim(yyjson_mut_val *volume, struct kvs_view pod, char *ret_name, size_t size)
 {
     struct kvs_view claim =

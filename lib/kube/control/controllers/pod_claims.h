@@ -6,10 +6,10 @@
 
 #include "kube/control/runner/control.h"
 
-/* False: it has none, which is seen without parsing it. */
+/* A quick check without parsing. False: the pod has no claims. */
 bool pod_may_have_claims(const struct kube_item *pod);
 
-/* One of the pod's volumes is that claim of its namespace: by name, or made for the pod. */
+/* True if the pod uses this claim of its namespace, by name or as an ephemeral volume. */
 bool pod_names_claim(struct control_sync *s, const struct kube_item *pod, struct kvs_view claim);
 
 /* Calls `fn` for each claim that the pod (parsed) uses. */

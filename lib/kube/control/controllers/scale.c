@@ -17,7 +17,7 @@ struct kvs_view scale_group(yyjson_mut_val *reference)
     return group;
 }
 
-/* The object of an answer; NULL: `ret_why` says why there is none. */
+/* The response's object; NULL with the reason in `ret_why`. */
 static yyjson_mut_val *
 answer_read(struct control_sync *s, const struct control_answer *answer, struct kvs_view *ret_why)
 {

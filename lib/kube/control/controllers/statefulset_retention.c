@@ -98,7 +98,7 @@ static struct control_effect *claim_hand_over(struct statefulset *set,
     return control_update(s, "persistentvolumeclaims", NULL, claim);
 }
 
-/* Returns how many updates were ordered. */
+/* Returns the number of updates requested. */
 static size_t retain_for_pod(struct statefulset *set, const struct pod *pod, int64_t ordinal)
 {
     yyjson_mut_arr_iter iter =

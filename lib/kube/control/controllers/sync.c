@@ -3,7 +3,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-/* Ten years. Users write times that nanoseconds cannot count to; to look earlier does no harm. */
+/* Ten years. Users' times can overflow a nanosecond count, and syncing early is harmless. */
 #define AGAIN_MAX_MS UINT64_C(315360000000)
 
 struct control_effect *status_update(struct control_sync *s,

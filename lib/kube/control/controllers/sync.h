@@ -1,5 +1,5 @@
-/* What syncs of all controllers need besides control.h: the status written if it changed, text in
- * the arena, and time. */
+/* Helpers for all controllers' syncs, besides control.h: status updates, text in the arena, and
+ * time. */
 #ifndef KUBE_CONTROLLERS_SYNC_H
 #define KUBE_CONTROLLERS_SYNC_H
 
@@ -9,8 +9,8 @@
 #include "kube/control/runner/control.h"
 #include "kube/object/json/json.h"
 
-/* Writes the status of an object of this sync, if `status` (in no tree) differs from what it has;
- * else, and after a failure, there is no effect: NULL. */
+/* Writes `status`, which must not be part of a tree, to an object of this sync if it differs from
+ * the current one. Returns NULL if it is unchanged, or after a failure. */
 struct control_effect *status_update(struct control_sync *s,
                                      const char *resource,
                                      yyjson_mut_val *object,
@@ -24,7 +24,7 @@ static inline int64_t sync_now_s(const struct control_sync *s)
     return (int64_t)(s->now_ns / 1000000000u);
 }
 
-/* Looks again when `seconds` (since 1970) is over; now if it is. */
+/* Syncs again at `seconds` (since 1970), or immediately if that has passed. */
 void sync_again_at(struct control_sync *s, int64_t seconds);
 
 #endif

@@ -1,10 +1,10 @@
-/* Token secrets go with their service accounts. Whoever creates a secret of the type
- * kubernetes.io/service-account-token gets a token in it (the API server writes it); it is no
- * longer good for anything when its account has gone, or is another one of that name.
+/* Deletes token secrets with their service accounts. The API server writes a token into each new
+ * secret of the type kubernetes.io/service-account-token. The token is useless once its account is
+ * deleted or replaced.
  *
- * Accounts list such secrets, if somebody has put them there: a deleted one is taken off the list.
+ * A deleted secret is also removed from any account that lists it.
  *
- * Keys are "namespace/secret", or "~namespace/account" for all of an account that has changed. */
+ * Keys are "namespace/secret", or "~namespace/account" for all secrets of a changed account. */
 #include "base/rcbuf.h"
 #include "base/view.h"
 #include "kube/control/controllers/controllers.h"
@@ -25,7 +25,7 @@ static bool secret_is_token(const struct kube_item *secret)
 
 /* --- secrets ---------------------------------------------------------------------------------- */
 
-/* Deletes it, unless its account is there. */
+/* Deletes the secret unless its account exists. */
 static void secret_check(struct control_sync *s, const struct kube_item *item)
 {
     yyjson_mut_val *secret = control_read(s, item);
@@ -47,7 +47,7 @@ static void secret_check(struct control_sync *s, const struct kube_item *item)
     (void)control_delete_unchanged(s, "secrets", item, NULL);
 }
 
-/* Takes a secret that has gone off the list of an account. */
+/* Removes a deleted secret from an account's list. */
 static void
 account_forget(struct control_sync *s, const struct kube_item *item, struct kvs_view name)
 {
@@ -129,7 +129,7 @@ token_map_secret(struct control_map *m, const struct kube_item *old, const struc
     }
 }
 
-/* One that has gone, or has come back as another one. */
+/* Queues an account that was deleted or replaced. */
 static void
 token_map_account(struct control_map *m, const struct kube_item *old, const struct kube_item *now)
 {

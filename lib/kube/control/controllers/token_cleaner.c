@@ -1,8 +1,8 @@
-/* Token secrets that Kubernetes before 1.24 generated (kube/access/auth/secret_token.h): one that
- * nobody has used for the clean-up period is marked as invalid, and deleted after another such
+/* Cleans up token secrets that Kubernetes before 1.24 generated (kube/access/auth/secret_token.h).
+ * One that is unused for the clean-up period is marked as invalid, and deleted after another such
  * period.
  *
- * It looks once a day and not at changes, so whoever removes the mark has time to use the token. */
+ * Runs once a day and not on changes, so a user who removes the mark has time to use the token. */
 #include <string.h>
 
 #include "base/rcbuf.h"

@@ -119,8 +119,8 @@ static void zones_read(struct control_sync *s, struct zone_hints *h)
 
 /* --- shares ----------------------------------------------------------------------------------- */
 
-/* Begins with each zone lacking its whole share. False if the least that each needs is more than
- * there is. */
+/* Starts each zone with a deficit of its whole share. False if the zones' minimums exceed
+ * `n_ready`. */
 static bool shares_begin(struct zone_hints *h, size_t n_ready)
 {
     size_t needed = 0;

@@ -9,14 +9,14 @@
 
 #define ZONE_LABEL "topology.kubernetes.io/zone"
 
-/* The key that zone_hints_map_node gives; its sync calls zone_hints_queue. */
+/* The key that zone_hints_map_node queues; its sync calls zone_hints_queue. */
 #define ZONE_HINTS_KEY "~zones"
 
 /* Part of the controller's memory; all zero at first. */
 struct zone_hints {
     struct zone_share *zones; /* of the ready worker nodes; none if one lacks its zone or CPU */
     size_t n_zones;
-    bool is_current;   /* `zones` is */
+    bool is_current;   /* `zones` is up to date */
     struct map hinted; /* services that have hints, by text_id of uid and address type */
 };
 
@@ -26,8 +26,9 @@ void zone_hints_fini(struct zone_hints *h);
  */
 bool zone_hints_are_wanted(yyjson_mut_val *service);
 
-/* For each endpoint the zone that it is to serve, empty if it is not ready; in the arena. NULL if
- * the service does not ask for hints or cannot have any. Tells users of both by events. */
+/* The zone that each endpoint should serve, empty if it is not ready; in the arena. NULL if the
+ * service does not ask for hints or cannot have any. Records events when hints are enabled or
+ * disabled. */
 struct kvs_view *zone_hints_assign(struct control_sync *s,
                                    struct zone_hints *h,
                                    const struct service *service,
@@ -35,7 +36,7 @@ struct kvs_view *zone_hints_assign(struct control_sync *s,
                                    const struct endpoint *endpoints,
                                    size_t n);
 
-/* The service has gone. */
+/* Call when the service is deleted. */
 void zone_hints_forget(struct zone_hints *h, struct kvs_view uid);
 
 /* For the watch of nodes. */
