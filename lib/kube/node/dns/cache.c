@@ -59,7 +59,7 @@ static void cache_remove(struct dns_cache *c, struct entry *e)
     }
     *at = e->next;
     if (first != NULL && map_put(&c->entries, e->hash, first) != 0) {
-        first = NULL; /* cannot be: one has just left */
+        first = NULL; /* unreachable: a slot was just freed */
     }
     list_remove(&e->order);
     c->n[e->kind]--;
@@ -94,7 +94,7 @@ struct kvs_view dns_cache_get(
     return view_make(e->bytes + e->name_len, e->message_len);
 }
 
-/* --- what is kept ----------------------------------------------------------------------------- */
+/* --- storing responses ------------------------------------------------------------------------ */
 
 static uint32_t clamp(uint32_t n, uint32_t least, uint32_t most)
 {
@@ -102,7 +102,7 @@ static uint32_t clamp(uint32_t n, uint32_t least, uint32_t most)
     return n < most ? n : most;
 }
 
-/* The least of the records' times; a denial says it in its SOA record (RFC 2308). */
+/* The lowest TTL of the records. A negative response has it in its SOA record (RFC 2308). */
 static bool message_ttl(struct kvs_view message, uint32_t *ret_ttl, bool *ret_has_answer)
 {
     uint32_t least = UINT32_MAX;
@@ -137,7 +137,7 @@ static bool zones_cover(const struct dns_zones *zones, const struct dns_name *na
     return zones->n == 0 || dns_zones_match(zones, name) != NULL;
 }
 
-/* False: it is not to be kept. */
+/* False if the response must not be cached. */
 static bool cache_judge(const struct dns_cache *c,
                         const struct dns_name *name,
                         struct kvs_view message,

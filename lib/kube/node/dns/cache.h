@@ -1,6 +1,5 @@
-/* Answers of other servers, kept as long as they say: the plugin `cache`. Those that say yes and
- * those that say no have room of their own; in either, what was not asked for longest goes first.
- */
+/* The `cache` plugin: keeps upstream responses for their TTL. Positive and negative responses have
+ * separate capacities, each with LRU eviction. */
 #ifndef KUBE_DNS_CACHE_H
 #define KUBE_DNS_CACHE_H
 
@@ -14,7 +13,7 @@ struct dns_cache {
     const struct dns_cache_options *options;
     uint64_t seed; /* of hashes: clients choose the names */
     struct map entries;
-    struct list order[DNS_CACHE_KIND_COUNT]; /* the latest last */
+    struct list order[DNS_CACHE_KIND_COUNT]; /* most recently used last */
     size_t n[DNS_CACHE_KIND_COUNT];
     uint64_t n_hits[DNS_CACHE_KIND_COUNT];
     uint64_t n_misses;
@@ -26,13 +25,13 @@ struct dns_cache {
 void dns_cache_init(struct dns_cache *c, const struct dns_cache_options *options, uint64_t seed);
 void dns_cache_fini(struct dns_cache *c);
 
-/* The answer to such a question, and how many seconds it is still good for: 0 if it has expired and
- * `stale` takes such ones, too. Borrowed until the cache changes; empty if there is none. */
+/* The cached response and its remaining TTL in seconds. With `stale`, may return an expired one,
+ * with TTL 0. Borrowed until the cache changes; empty if there is none. */
 struct kvs_view dns_cache_get(
     struct dns_cache *c, const struct dns_query *q, uint64_t now_s, bool stale, uint32_t *ret_ttl);
 
-/* Keeps a copy of another server's answer, if it is one to keep. Returns for how long it is good.
- * Out of memory it is not kept. */
+/* Stores a copy of an upstream response if it is cacheable, and returns its TTL. Stores nothing if
+ * out of memory. */
 uint32_t dns_cache_put(struct dns_cache *c,
                        const struct dns_query *q,
                        struct kvs_view message,

@@ -34,7 +34,7 @@ acl_judge(const struct dns_block *b, const struct dns_query *q, const struct kub
     return DNS_ACL_ALLOW;
 }
 
-/* --- answers of others ------------------------------------------------------------------------ */
+/* --- upstream responses ----------------------------------------------------------------------- */
 
 static struct dns_cache *chain_cache(struct dns_site *site, const struct dns_query *q)
 {
@@ -46,7 +46,7 @@ static struct dns_cache *chain_cache(struct dns_site *site, const struct dns_que
                : NULL;
 }
 
-/* Nobody has the name that was searched for: neither is there the one that was asked for. */
+/* The name that autopath tried does not exist: responds with NXDOMAIN for the original name. */
 static void chain_deny(struct dns_site *site, struct dns_world *world, struct dns_ask *ask)
 {
     const struct dns_zone_options *o = site->block->kubernetes;
@@ -96,7 +96,7 @@ void dns_chain_give_up(struct dns_site *site, struct dns_world *world, struct dn
         kept = dns_cache_get(cache, &ask->query, world->now_s, true, &ttl);
     }
     if (kept.len > 0) {
-        /* To be asked again soon, and no record says otherwise. */
+        /* TTL 0 on all records, so that the client asks again soon. */
         dns_write_answer(&ask->writer, kept, &ask->query.name, 0);
     } else {
         ask->writer.rcode = DNS_SERVER_FAILURE;
@@ -145,7 +145,7 @@ chain_forward(struct dns_site *site, struct dns_world *world, struct dns_ask *as
     return DNS_NEXT_ANSWER;
 }
 
-/* --- answers of our own ----------------------------------------------------------------------- */
+/* --- local responses -------------------------------------------------------------------------- */
 
 static enum dns_result chain_local(struct dns_site *site,
                                    struct dns_world *world,
@@ -169,7 +169,7 @@ static enum dns_result chain_local(struct dns_site *site,
     return result;
 }
 
-/* An alias is written: what follows is about its target. */
+/* Continues with the target of the CNAME that was just written. */
 static void chain_turn(struct dns_ask *ask, const struct dns_name *target)
 {
     ask->query.name = *target;

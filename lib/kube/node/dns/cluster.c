@@ -7,12 +7,12 @@
 #include "base/checksum.h"
 #include "kube/node/dns/cluster_int.h"
 
-/* The first of a hash has gone; `next` may be NULL. */
+/* Replaces the head of a hash chain; `next` may be NULL. */
 static void map_replace(struct map *m, uint64_t hash, void *next)
 {
     (void)map_remove(m, hash);
     if (next != NULL && map_put(m, hash, next) != 0) {
-        kvs_assert(false); /* there is room: one has just left */
+        kvs_assert(false); /* cannot fail: a slot was just freed */
     }
 }
 
@@ -129,7 +129,7 @@ const struct dns_address *dns_cluster_address(const struct dns_cluster *c,
 
 /* --- services --------------------------------------------------------------------------------- */
 
-/* The service of that key, which is made if there is none. NULL without memory. */
+/* Finds or creates the service with this key. NULL if out of memory. */
 static struct dns_service *service_of(struct dns_cluster *c, struct kvs_view key)
 {
     struct dns_service *s = (struct dns_service *)cluster_find(c, DNS_SERVICES, key);
@@ -368,7 +368,7 @@ int dns_cluster_put(struct dns_cluster *c,
                     yyjson_val *object)
 {
     if (key.len > DNS_KEY_MAX) {
-        return 0; /* no name of DNS is as long */
+        return 0; /* too long for a DNS name */
     }
     switch (kind) {
     case DNS_SERVICES:
@@ -398,7 +398,8 @@ void dns_cluster_begin_list(struct dns_cluster *c, enum dns_kind kind)
     c->list[kind]++;
 }
 
-/* One that is no longer there. A removal moves others into its place: look there again. */
+/* The next object that was not in the last list. A removal moves others into its slot, so the
+ * caller must revisit it. */
 static struct dns_object *
 cluster_next_old(const struct dns_cluster *c, enum dns_kind kind, size_t *at)
 {
@@ -435,7 +436,7 @@ void dns_cluster_init(struct dns_cluster *c)
 
 void dns_cluster_fini(struct dns_cluster *c)
 {
-    /* Slices and pods first: a service goes with its last slice. */
+    /* Slices and pods first: a service is freed with its last slice. */
     static const enum dns_kind order[] = {DNS_SLICES, DNS_PODS, DNS_SERVICES, DNS_NAMESPACES};
 
     for (size_t i = 0; i < ARRAY_LEN(order); i++) {

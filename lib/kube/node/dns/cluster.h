@@ -1,12 +1,11 @@
-/* What names of a cluster are made of: its services, the endpoints behind them, namespaces and
- * pods, each as small as an answer allows.
+/* The cluster's services, endpoints, namespaces and pods, reduced to what DNS responses need.
  *
  *     services by "namespace/name" <---- slices of endpoints
  *           ^                               ^
  *           `---- addresses: cluster IPs, endpoints, pods, by IP
  *
- * A new list of a kind begins with dns_cluster_begin_list; until it is whole, what was known before
- * is still answered. One thread. */
+ * A relist begins with dns_cluster_begin_list. The previous objects are served until it is
+ * complete. One thread. */
 #ifndef KUBE_DNS_CLUSTER_H
 #define KUBE_DNS_CLUSTER_H
 
@@ -34,7 +33,7 @@ struct dns_address {
     struct dns_address *next; /* of the same hash */
     void *owner;              /* struct dns_service, dns_slice or dns_pod */
     uint32_t name_at;         /* of an endpoint, in its slice's text; 0: none */
-    bool is_pod_name;         /* not its hostname, but the pod's name */
+    bool is_pod_name;         /* the name is the pod's, not a hostname */
     uint8_t kind;             /* enum dns_address_kind */
     uint8_t ip[KUBE_IP_BYTES];
 };
@@ -42,7 +41,7 @@ struct dns_address {
 /* An object, in the map of its kind. */
 struct dns_object {
     struct dns_object *next; /* of the same hash */
-    uint32_t list;           /* the last one that it was in */
+    uint32_t list;           /* the last list that contained it */
     uint16_t key_len;
     const char *key; /* "namespace/name", or "name" */
 };
@@ -54,7 +53,7 @@ enum dns_service_type {
     DNS_SERVICE_CNAME
 };
 
-/* What a service's object says, in one piece of memory. */
+/* The fields of a Service, in one allocation. */
 struct dns_service_spec {
     const char *external_name;
     const struct dns_port *ports;
@@ -63,7 +62,7 @@ struct dns_service_spec {
     unsigned n_ips;
 };
 
-/* Lives as long as there is its object, or a slice. */
+/* Exists as long as the Service or one of its slices does. */
 struct dns_service {
     struct dns_object object;
     enum dns_service_type type;
@@ -94,7 +93,7 @@ struct dns_cluster {
     struct map addresses;
     uint32_t list[DNS_KIND_COUNT]; /* counts lists */
     bool loaded[DNS_KIND_COUNT];
-    uint32_t serial;     /* of the zone: when it changed last, in seconds since 1970 */
+    uint32_t serial;     /* of the zone: time of the last change, in seconds since 1970 */
     bool keep_pod_names; /* of endpoints; set before the first list */
 };
 
@@ -106,8 +105,8 @@ void dns_cluster_fini(struct dns_cluster *c);
 void dns_cluster_begin_list(struct dns_cluster *c, enum dns_kind kind);
 void dns_cluster_end_list(struct dns_cluster *c, enum dns_kind kind);
 
-/* Takes over the object at `key` ("namespace/name", or "name"), new or changed. What is of a wrong
- * type in it counts as absent. KVS_E_NOMEM: what was there before is still known. */
+/* Adds or updates the object at `key` ("namespace/name", or "name"). Fields of the wrong type count
+ * as absent. After KVS_E_NOMEM the previous version remains. */
 KVS_MUST_USE int
 dns_cluster_put(struct dns_cluster *c, enum dns_kind kind, struct kvs_view key, yyjson_val *object);
 void dns_cluster_remove(struct dns_cluster *c, enum dns_kind kind, struct kvs_view key);
@@ -117,13 +116,13 @@ const struct dns_service *
 dns_cluster_service(const struct dns_cluster *c, struct kvs_view namespace, struct kvs_view name);
 bool dns_cluster_has_namespace(const struct dns_cluster *c, struct kvs_view name);
 
-/* The first of those with an IP, then, from `next` on, the others; NULL at the end. */
+/* The first entry with this IP, and further ones starting at `next`; NULL at the end. */
 const struct dns_address *dns_cluster_address(const struct dns_cluster *c,
                                               const uint8_t ip[KUBE_IP_BYTES]);
 const struct dns_address *dns_cluster_same_address(const struct dns_address *next,
                                                    const uint8_t ip[KUBE_IP_BYTES]);
 
-/* The part in front of the slash, and behind it. */
+/* The parts of the key before and after the slash. */
 struct kvs_view dns_object_namespace(const struct dns_object *o);
 struct kvs_view dns_object_name(const struct dns_object *o);
 

@@ -1,5 +1,5 @@
-/* Between cluster.c and cluster_read.c: objects of the API as the cluster keeps them, each in one
- * piece of memory for kvs_free, not yet in any map. NULL without memory. */
+/* Shared by cluster.c and cluster_read.c. Each parser returns one allocation, for kvs_free, that is
+ * not in any map yet; NULL if out of memory. */
 #ifndef KUBE_DNS_CLUSTER_INT_H
 #define KUBE_DNS_CLUSTER_INT_H
 

@@ -1,4 +1,4 @@
-/* Objects of the API, read twice: for their size, then into one piece of memory. */
+/* Parses API objects in two passes: one to measure, one to fill a single allocation. */
 #include <string.h>
 
 #include "base/alloc.h"
@@ -12,7 +12,7 @@ static struct kvs_view text_of(yyjson_val *object, const char *name)
                                 : view_make("", 0);
 }
 
-/* Texts behind the structs, each with its NUL; the first byte is one, so that 0 means "none". */
+/* NUL-terminated strings after the structs. The first byte is a NUL, so offset 0 means "none". */
 struct texts {
     char *base;
     size_t len;
@@ -129,7 +129,7 @@ struct dns_service_spec *dns_read_service(yyjson_val *object, enum dns_service_t
 
 /* --- slices ----------------------------------------------------------------------------------- */
 
-/* Without a word on it, an endpoint is ready. */
+/* An endpoint without the condition is ready. */
 static bool endpoint_is_ready(yyjson_val *endpoint)
 {
     yyjson_val *ready = yyjson_obj_get(yyjson_obj_get(endpoint, "conditions"), "ready");

@@ -276,7 +276,7 @@ static int config_key(struct config_reader *r, struct dns_block *b, const struct
     return err;
 }
 
-/* No other block has the same zone at the same port and addresses. */
+/* Checks that no other block has the same zone, port and addresses. */
 static int config_check_keys(struct config_reader *r,
                              const struct dns_block *b,
                              const struct corefile_word *where)
@@ -343,7 +343,7 @@ static int config_block(struct config_reader *r, const struct corefile_block *fr
     return 0;
 }
 
-/* --- the whole -------------------------------------------------------------------------------- */
+/* --- configuration ---------------------------------------------------------------------------- */
 
 int dns_config_read(const struct corefile_source *source,
                     uint16_t port,
@@ -380,7 +380,7 @@ static bool place_equal(const struct dns_place *a, const struct dns_place *b)
     return a->port == b->port && strcmp(a->host, b->host) == 0;
 }
 
-/* Number `i` of the places of one block: each port at each of its addresses. */
+/* The i-th listen address of a block, out of each port at each of its addresses. */
 static bool block_place(const struct dns_block *b, size_t i, struct dns_place *ret_place)
 {
     size_t n_hosts = b->n_bind > 0 ? b->n_bind : 1;

@@ -1,5 +1,5 @@
-/* What a Corefile means: server blocks, each with the options of its plugins. The order in which
- * plugins answer is theirs, not the file's (chain.h).
+/* The configuration in a Corefile: server blocks, each with the options of its plugins. Plugins run
+ * in a fixed order, not in the file's (chain.h).
  *
  * Immutable once it is read. Everything lives in its arena. */
 #ifndef KUBE_DNS_CONFIG_H
@@ -13,7 +13,7 @@
 enum { DNS_HOST_MAX = 64 };
 
 struct dns_place {
-    char host[DNS_HOST_MAX]; /* an address in numbers; "": all */
+    char host[DNS_HOST_MAX]; /* a numeric address; "": all */
     uint16_t port;
 };
 
@@ -26,14 +26,14 @@ struct dns_key {
 struct dns_cache_options {
     bool is_on;
     struct dns_zones zones; /* none: all */
-    size_t success_max;     /* answers that are kept */
+    size_t success_max;     /* capacity, in responses */
     size_t denial_max;
-    uint32_t success_ttl; /* seconds, at most and at least */
+    uint32_t success_ttl; /* maximum and minimum, in seconds */
     uint32_t success_ttl_min;
     uint32_t denial_ttl;
     uint32_t denial_ttl_min;
     uint32_t failure_ttl; /* of SERVFAIL */
-    uint32_t stale_s;     /* an expired answer serves as long while there is no other; 0: not */
+    uint32_t stale_s;     /* how long an expired response is a fallback; 0: off */
     bool keep_ttl;
     bool no_success;
     bool no_denial;
@@ -78,7 +78,7 @@ struct dns_hosts_options {
     struct dns_fallthrough fallthrough;
 };
 
-/* Which answers are logged. */
+/* Which responses are logged. */
 enum dns_log_class {
     DNS_LOG_SUCCESS = 1,
     DNS_LOG_DENIAL = 2,
@@ -110,7 +110,7 @@ struct dns_block {
     const struct dns_place *bind;
     size_t n_bind; /* 0: all addresses */
 
-    const struct dns_zone_options *kubernetes; /* NULL: not in the block; likewise what follows */
+    const struct dns_zone_options *kubernetes; /* this and the following: NULL if absent */
     const struct dns_place *health;
     uint32_t lameduck_ms;
     const struct dns_place *ready;
@@ -120,7 +120,7 @@ struct dns_block {
     bool loadbalance;
     bool debug;
     bool autopath;
-    unsigned udp_bytes_max; /* bufsize; 0: as clients say */
+    unsigned udp_bytes_max; /* bufsize; 0: the client's size */
     struct dns_cache_options cache;
     struct dns_hosts_options hosts;
     const struct dns_forward_options *forwards;
@@ -135,13 +135,13 @@ struct dns_block {
     size_t n_acls;
 };
 
-/* How the cluster is reached: the same in all blocks. */
+/* Access to the cluster; shared by all blocks. */
 struct dns_cluster_options {
     bool is_on;
     bool endpoints;
     bool pods;
     bool pod_names;
-    const char *kubeconfig; /* NULL: as the program says */
+    const char *kubeconfig; /* NULL: from the server's options */
     const char *context;
     const char *labels; /* selector of services; NULL: all */
     const char *namespace_labels;
@@ -149,7 +149,7 @@ struct dns_cluster_options {
 
 struct dns_config {
     struct arena arena;
-    struct dns_pattern *patterns; /* all that are compiled */
+    struct dns_pattern *patterns; /* all compiled patterns */
     const struct dns_block *blocks;
     size_t n_blocks;
     struct dns_cluster_options cluster;
@@ -157,21 +157,21 @@ struct dns_config {
     uint32_t reload_jitter_ms;
 };
 
-/* `port` is that of zones without one. `source->import` reads /etc/resolv.conf, too. KVS_E_INVALID
- * with file and line in `error`, KVS_E_IO, KVS_E_NOMEM. */
+/* `port` is the default for zones without one. `source->import` also reads /etc/resolv.conf.
+ * KVS_E_INVALID with file and line in `error`, KVS_E_IO, KVS_E_NOMEM. */
 KVS_MUST_USE int dns_config_read(const struct corefile_source *source,
                                  uint16_t port,
                                  struct dns_config *ret_config,
                                  struct kvs_error *error);
 void dns_config_fini(struct dns_config *c);
 
-/* The block that answers for a name at a place, and its key there; NULL if there is none. */
+/* The block that serves a name at a listen address, and its matching key; NULL if there is none. */
 const struct dns_block *dns_config_match(const struct dns_config *c,
                                          const struct dns_place *place,
                                          const struct dns_name *name,
                                          const struct dns_key **ret_key);
 
-/* Where the blocks listen, each place once: place number `i`; false behind the last. */
+/* The i-th distinct listen address of all blocks; false past the last. */
 bool dns_config_place(const struct dns_config *c, size_t i, struct dns_place *ret_place);
 
 #endif

@@ -1,4 +1,4 @@
-/* The plugins `forward` and `cache`: answers of other servers. */
+/* Parses the `forward` and `cache` plugins. */
 #include <stdio.h>
 #include <string.h>
 
@@ -22,7 +22,7 @@ enum {
     CACHE_TTL_MAX_S = 7 * 86400,
 };
 
-/* --- where to --------------------------------------------------------------------------------- */
+/* --- upstreams -------------------------------------------------------------------------------- */
 
 static int
 forward_add(struct config_reader *r, struct dns_forward_options *o, const struct corefile_word *w)
@@ -70,7 +70,7 @@ static int forward_add_file(struct config_reader *r,
         if (sscanf(at, " %15s %64s", word, address) == 2 && strcmp(word, "nameserver") == 0) {
             struct corefile_word server = {address, w->file, w->line, false};
 
-            address[strcspn(address, "%")] = '\0'; /* a link's name */
+            address[strcspn(address, "%")] = '\0'; /* drop the IPv6 scope */
             err = forward_add(r, o, &server);
         }
         at += len + (at[len] == '\n' ? 1 : 0);
@@ -96,7 +96,7 @@ forward_to(struct config_reader *r, struct dns_forward_options *o, const struct 
     return err;
 }
 
-/* --- how -------------------------------------------------------------------------------------- */
+/* --- options ---------------------------------------------------------------------------------- */
 
 static int
 forward_policy(struct config_reader *r, const struct corefile_word *w, enum dns_policy *ret_policy)
@@ -248,7 +248,7 @@ static int cache_kind(struct config_reader *r,
     return err;
 }
 
-/* "serve_stale [DURATION] [immediate]" */
+/* "serve_stale [DURATION] [verify]" */
 static int
 cache_stale(struct config_reader *r, const struct corefile_line *line, struct dns_cache_options *c)
 {

@@ -1,4 +1,4 @@
-/* Between the files that read a Corefile's plugins. All errors are in words, with file and line. */
+/* Shared by the files that parse a Corefile's plugins. Errors have a message with file and line. */
 #ifndef KUBE_DNS_CONFIG_INT_H
 #define KUBE_DNS_CONFIG_INT_H
 
@@ -31,14 +31,14 @@ int config_template(struct config_reader *r, struct dns_block *b, const struct c
 
 int config_nomem(struct config_reader *r);
 
-/* The line has from `least` to `most` words behind its first one. */
+/* Checks that the line has `least` to `most` arguments. */
 int config_count(struct config_reader *r,
                  const struct corefile_line *line,
                  size_t least,
                  size_t most);
-/* The plugin has no lines. */
+/* Checks that the plugin has no property lines. */
 int config_no_lines(struct config_reader *r, const struct corefile_plugin *p);
-/* The line's first word is none of the plugin's. */
+/* Reports the line's first word as an unknown property. */
 int config_unknown(struct config_reader *r,
                    const struct corefile_plugin *p,
                    const struct corefile_line *line);
@@ -54,16 +54,16 @@ int config_u32(struct config_reader *r,
                uint32_t least,
                uint32_t most,
                uint32_t *ret_number);
-/* "5s"; a bare number counts seconds. */
+/* "5s"; a bare number means seconds. */
 int config_ms(struct config_reader *r, const struct corefile_word *w, uint32_t *ret_ms);
 
-/* "host:port", ":port", with the port that is absent. */
+/* "host:port" or ":port"; `port` is the default. */
 int config_place(struct config_reader *r,
                  const struct corefile_word *w,
                  uint16_t port,
                  struct dns_place *ret_place);
 
-/* Zones as names or as ranges of addresses, which are reverse zones. */
+/* Parses zones: names, or address ranges, which stand for their reverse zones. */
 int config_zones(struct config_reader *r,
                  const struct corefile_word *words,
                  size_t n,
@@ -79,7 +79,7 @@ int config_fallthrough(struct config_reader *r,
                        const struct corefile_line *line,
                        struct dns_fallthrough *ret_fallthrough);
 
-/* One more at the end of a list in the arena, zeroed; the list moves. NULL without memory. */
+/* Copies an array in the arena, with one more zeroed element at the end. NULL if out of memory. */
 void *config_add(struct config_reader *r, const void *list, size_t *n, size_t size);
 
 #endif

@@ -1,5 +1,4 @@
-/* The plugin `kubernetes`: what it answers is the block's, how the cluster is reached is
- * everybody's. */
+/* Parses the `kubernetes` plugin. Zone options are per block; cluster access is shared by all. */
 #include <string.h>
 
 #include "kube/node/dns/config_int.h"
@@ -132,7 +131,7 @@ static int read_line(struct config_reader *r,
         uint32_t ms;
 
         err = config_count(r, line, 1, 1);
-        return err != 0 ? err : config_ms(r, &line->words[1], &ms); /* nothing waits here */
+        return err != 0 ? err : config_ms(r, &line->words[1], &ms); /* validated, but unused */
     }
     return config_unknown(r, p, line);
 }

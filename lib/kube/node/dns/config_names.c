@@ -1,4 +1,4 @@
-/* Plugins that have names in them: hosts, rewrite, log, acl. */
+/* Parses the `hosts`, `rewrite`, `log` and `acl` plugins. */
 #include <string.h>
 
 #include "kube/node/dns/config_int.h"
@@ -13,7 +13,7 @@ static const char log_combined[] = "{remote}:{port} - {>id} \"{type} {class} {na
 
 /* --- hosts ------------------------------------------------------------------------------------ */
 
-/* A line of the file as it would stand there. */
+/* Appends an inline entry as a line of a hosts file. */
 static void hosts_inline(const struct corefile_line *line, struct buf *to)
 {
     for (size_t i = 0; i < line->n_words; i++) {
@@ -99,8 +99,7 @@ static int rewrite_how(struct config_reader *r,
     return rule->how == DNS_REWRITE_REGEX ? config_pattern(r, w + 1, &rule->pattern) : 0;
 }
 
-/* "answer auto", "answer name FROM TO": answers come back under the name that was asked for anyway.
- */
+/* "answer auto", "answer name FROM TO": no effect, as responses always use the original name. */
 static int rewrite_answer(struct config_reader *r, const struct corefile_word *w, size_t n)
 {
     bool is_auto = n == 2 && strcmp(w[1].text, "auto") == 0;

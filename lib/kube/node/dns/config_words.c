@@ -1,4 +1,4 @@
-/* The kinds of words that plugins take. */
+/* Parsers for plugin arguments. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -172,7 +172,7 @@ int config_name(struct config_reader *r, const struct corefile_word *w, struct d
                : corefile_fail(r->error, w, "'%s' is not a domain name", w->text);
 }
 
-/* The reverse zone of the first `parts` bytes (IPv4) or half bytes of an address. */
+/* The reverse zone of the first `parts` bytes (IPv4) or nibbles (IPv6) of an address. */
 static void reverse_zone(const struct kube_ip *ip, unsigned parts, struct dns_name *ret_name)
 {
     const uint8_t *bytes = ip->is_four ? ip->bytes + 12 : ip->bytes;
@@ -188,7 +188,7 @@ static void reverse_zone(const struct kube_ip *ip, unsigned parts, struct dns_na
     kvs_assert(dns_name_parse(view_str(text), ret_name) == 0); /* our own text */
 }
 
-/* A range that ends inside a label is several zones. */
+/* A prefix that ends inside a label expands to several zones. */
 static int range_zones(struct config_reader *r,
                        const struct corefile_word *w,
                        const struct kube_ip_range *range,

@@ -7,7 +7,7 @@
 #include "base/view.h"
 
 enum {
-    DEPTH_MAX = 16, /* of imports inside each other */
+    DEPTH_MAX = 16, /* of nested imports */
     IMPORTS_MAX = 1000,
 };
 
@@ -30,7 +30,7 @@ int corefile_fail(struct kvs_error *error,
     return KVS_E_INVALID;
 }
 
-/* Words that are still to be read: of the file, or of what it imports. */
+/* The unread words of the file, or of an import. */
 struct cursor {
     const struct corefile_word *words;
     size_t n;
@@ -91,8 +91,7 @@ struct lexer {
     unsigned line;
 };
 
-/* "{$NAME}" and "{%NAME%}" stand for a variable's value. Returns how long that text is, 0 if it is
- * something else. */
+/* Expands "{$NAME}" or "{%NAME%}". Returns the length of the reference, 0 if there is none. */
 static size_t lexer_variable(struct lexer *l, struct buf *to)
 {
     const char *close =
@@ -133,7 +132,7 @@ static void lexer_skip(struct lexer *l)
     }
 }
 
-/* One word, its quotes gone. False if missing closing quote. */
+/* Reads one word and removes its quotes. False if the closing quote is missing. */
 static bool lexer_word(struct lexer *l, struct buf *to, bool *ret_quoted)
 {
     bool quoted = *l->at == '"';
@@ -200,7 +199,7 @@ static int parser_lex(struct parser *p, const char *file, struct kvs_view text, 
     return err;
 }
 
-/* --- reading on ------------------------------------------------------------------------------- */
+/* --- reading words ---------------------------------------------------------------------------- */
 
 /* The next word; NULL at the end. */
 static const struct corefile_word *parser_peek(struct parser *p)
@@ -401,7 +400,7 @@ static int parser_body(struct parser *p, struct corefile_block *block, bool has_
     return has_braces || w == NULL ? 0 : corefile_fail(p->error, w, "Unexpected '}'");
 }
 
-/* Keys go on behind a comma, on the next line, too. */
+/* After a comma, keys may continue on the next line. */
 static int parser_keys(struct parser *p, struct corefile_line *ret_keys)
 {
     const struct corefile_word *last = NULL;

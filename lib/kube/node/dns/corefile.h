@@ -1,12 +1,11 @@
-/* The text of a Corefile as a tree: server blocks, their plugins, and the lines inside those. What
- * the words mean is config.h's.
+/* Parses a Corefile into a tree: server blocks, their plugins, and the lines inside those. config.h
+ * interprets the tree.
  *
  *     cluster.local:53 {            a block with its keys
  *         forward . 10.0.0.1 {      a plugin with its words ...
  *             max_concurrent 1000   ... and its lines
  *         }
- *     }
- */
+ *     } */
 #ifndef KUBE_DNS_COREFILE_H
 #define KUBE_DNS_COREFILE_H
 
@@ -20,7 +19,7 @@ struct corefile_word {
     bool quoted;
 };
 
-/* Words of one line; the first is what it is about. */
+/* The words of one line; the first is the directive. */
 struct corefile_line {
     const struct corefile_word *words;
     size_t n_words;
@@ -43,14 +42,14 @@ struct corefile {
     size_t n_blocks;
 };
 
-/* Where the text comes from, and what it may ask for. */
+/* The text, and callbacks for its variables and imports. */
 struct corefile_source {
     const char *file; /* for messages */
     struct kvs_view text;
     /* The value of an environment variable; NULL: none. */
     const char *(*environment)(void *ctx, const char *name);
-    /* Appends the files that `pattern` means to `to`; none is no error. KVS_E_IO, in words in
-     * `error`. NULL: nothing can be imported. */
+    /* Appends the files that match `pattern` to `to`; no match is not an error. KVS_E_IO, with a
+     * message in `error`. NULL: imports are not supported. */
     int (*import)(void *ctx, const char *pattern, struct buf *to, struct kvs_error *error);
     void *ctx;
 };
@@ -61,7 +60,7 @@ KVS_MUST_USE int corefile_parse(const struct corefile_source *source,
                                 struct corefile *ret_corefile,
                                 struct kvs_error *error);
 
-/* "FILE:LINE - Error during parsing: ...", as CoreDNS has it. Returns KVS_E_INVALID. */
+/* Sets "FILE:LINE - Error during parsing: ...", as in CoreDNS. Returns KVS_E_INVALID. */
 int corefile_fail(struct kvs_error *error,
                   const struct corefile_word *where,
                   const char *format,

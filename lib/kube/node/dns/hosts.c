@@ -164,7 +164,7 @@ enum dns_result dns_hosts_answer(const struct dns_hosts *h,
     if (!is_known && dns_falls_through(&o->fallthrough, &q->name)) {
         return DNS_RESULT_NEXT;
     }
-    /* Without a SOA record a denial could not be kept: clients are told that it failed. */
+    /* A negative response is not cacheable without an SOA record, so respond with SERVFAIL. */
     w->rcode = is_known || w->counts[DNS_ANSWER] > 0 ? w->rcode : DNS_SERVER_FAILURE;
     w->flags |= is_known ? DNS_FLAG_AUTHORITY : 0;
     return DNS_RESULT_DONE;

@@ -1,4 +1,4 @@
-/* Names and addresses as /etc/hosts has them: the plugin `hosts`. */
+/* The `hosts` plugin: names and addresses in the format of /etc/hosts. */
 #ifndef KUBE_DNS_HOSTS_H
 #define KUBE_DNS_HOSTS_H
 
@@ -10,14 +10,14 @@ struct dns_hosts {
     struct arena arena;
     struct map names;
     struct map ips;
-    size_t n; /* lines' names */
+    size_t n; /* number of names */
 };
 
 void dns_hosts_init(struct dns_hosts *h);
 void dns_hosts_fini(struct dns_hosts *h);
 
-/* Adds the lines "ADDRESS NAME..." of a text; what is no such line is passed over, as everybody
- * does. KVS_E_NOMEM. */
+/* Adds the lines "ADDRESS NAME..." of a text. Skips invalid lines, as other resolvers do.
+ * KVS_E_NOMEM. */
 KVS_MUST_USE int dns_hosts_add(struct dns_hosts *h, struct kvs_view text);
 
 /* As dns_zone_answer; DNS_RESULT_CHASE does not occur. */

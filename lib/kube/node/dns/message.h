@@ -1,6 +1,6 @@
-/* DNS messages (RFC 1035), as much of them as a server needs: a question is read, an answer is
- * written record by record into the caller's bytes, and the records of another server's answer can
- * be walked. Nothing allocates. */
+/* DNS messages (RFC 1035), as far as a server needs them: parses a query, writes a response record
+ * by record into the caller's buffer, and iterates over the records of an upstream response.
+ * Nothing allocates. */
 #ifndef KUBE_DNS_MESSAGE_H
 #define KUBE_DNS_MESSAGE_H
 
@@ -9,7 +9,7 @@
 
 enum {
     DNS_HEADER_BYTES = 12,
-    DNS_UDP_BYTES = 512,      /* of an answer to who does not say more (EDNS) */
+    DNS_UDP_BYTES = 512,      /* limit for clients without EDNS */
     DNS_UDP_BYTES_MAX = 4096, /* that this server puts into a datagram */
     DNS_MESSAGE_MAX = 65535,  /* over TCP */
     DNS_EDNS_BYTES = 11,      /* of an OPT record without options */
@@ -45,7 +45,7 @@ enum dns_rcode {
     DNS_BAD_VERSION = 16,
 };
 
-/* "NXDOMAIN", "A": as dashboards and logs have them; `text` is for those without a name. */
+/* Names for metrics and logs: "NXDOMAIN", "A". `text` is used for codes without a name. */
 enum { DNS_WORD_MAX = 16 };
 const char *dns_rcode_word(unsigned rcode, char text[DNS_WORD_MAX]);
 const char *dns_type_word(unsigned type, char text[DNS_WORD_MAX]);
@@ -94,22 +94,22 @@ struct dns_query {
     uint16_t type;
     uint16_t class;
     struct dns_name name;     /* in lower case */
-    struct kvs_view question; /* name, type and class as they came; borrowed; empty if unreadable */
+    struct kvs_view question; /* name, type and class as received; borrowed; empty if unreadable */
     bool is_other;            /* name or type are no longer those of `question` */
     bool has_edns;
     bool wants_dnssec;
     uint8_t edns_version;
-    uint16_t udp_bytes; /* that the client takes in a datagram */
+    uint16_t udp_bytes; /* the client's maximum datagram size */
 };
 
-/* Borrows `message`. 0, or the rcode (enum dns_rcode) to refuse it with; -1: it is no question and
- * gets no answer. */
+/* Borrows `message`. Returns 0, or the error rcode (enum dns_rcode); -1: it is not a query and gets
+ * no response. */
 int dns_query_read(struct kvs_view message, struct dns_query *ret_query);
 
-/* Reads the name at `at`, whose end may lie elsewhere. Returns where what follows begins, 0 if it
- * is malformed. */
+/* Reads the name at `at`, which may be compressed. Returns the offset after it, 0 if it is
+ * malformed. */
 size_t dns_name_read(struct kvs_view message, size_t at, struct dns_name *ret_name);
-/* The same in its own letters. */
+/* The same, preserving case. */
 size_t dns_name_read_as_is(struct kvs_view message, size_t at, struct dns_name *ret_name);
 
 enum dns_section { DNS_ANSWER, DNS_AUTHORITY, DNS_ADDITIONAL, DNS_SECTION_COUNT };
@@ -142,17 +142,17 @@ int dns_walk_next(struct dns_walk *w, struct dns_record *ret_record);
 
 enum { DNS_KNOWN_MAX = 48 };
 
-/* A record that has no room is left out, with all after it, and the message is marked truncated. */
+/* If a record does not fit, it and all later ones are dropped and the message is truncated. */
 struct dns_writer {
     uint8_t *data;
     size_t len;
     size_t capacity;
-    uint16_t flags; /* but for the rcode */
+    uint16_t flags; /* without the rcode */
     unsigned rcode;
     uint16_t counts[DNS_SECTION_COUNT];
-    uint16_t known[DNS_KNOWN_MAX]; /* where names begin that later ones can end with */
+    uint16_t known[DNS_KNOWN_MAX]; /* offsets of names, for compression */
     unsigned n_known;
-    struct dns_name owner; /* of records without another one; len 0: the question's name */
+    struct dns_name owner; /* default owner; len 0: the question's name */
     bool is_full;
     bool overflow; /* of the record that is being written */
     bool has_edns;
@@ -160,8 +160,8 @@ struct dns_writer {
     uint16_t udp_bytes;
 };
 
-/* Begins the answer to `q` in the `size` bytes of `data` (at least DNS_UDP_BYTES), with its
- * question as it came. */
+/* Begins the response to `q` in the `size` bytes of `data` (at least DNS_UDP_BYTES), with the
+ * question as received. */
 void dns_write_begin(struct dns_writer *w, uint8_t *data, size_t size, const struct dns_query *q);
 /* Header and OPT. Returns the length of the message. */
 size_t dns_write_end(struct dns_writer *w);
@@ -187,25 +187,25 @@ void dns_write_srv(struct dns_writer *w,
 /* At most 255 bytes. */
 void dns_write_txt(struct dns_writer *w, uint32_t ttl, struct kvs_view text);
 
-/* With the fixed times that CoreDNS gives. */
+/* Uses the same fixed timers as CoreDNS. */
 void dns_write_soa(struct dns_writer *w,
                    enum dns_section section,
                    const struct dns_name *zone,
                    uint32_t ttl,
                    uint32_t serial);
 
-/* Copies what another server answered to a question for `asked`: records, rcode, flags. `ttl`
- * replaces that of the records unless it is DNS_TTL_KEEP. */
+/* Copies the records, rcode and flags of an upstream response for the name `asked`. `ttl` replaces
+ * the records' TTLs unless it is DNS_TTL_KEEP. */
 #define DNS_TTL_KEEP UINT32_MAX
 void dns_write_answer(struct dns_writer *w,
                       struct kvs_view message,
                       const struct dns_name *asked,
                       uint32_t ttl);
 
-/* Puts addresses that stand side by side in another order. */
+/* Shuffles adjacent address records. */
 void dns_write_shuffle(struct dns_writer *w, struct rng *rng);
 
-/* Brings the times of all answers between the two. */
+/* Clamps the TTLs of all records. */
 void dns_write_limit_ttl(struct dns_writer *w, uint32_t least, uint32_t most);
 
 /* True for ::ffff:a.b.c.d. */

@@ -1,5 +1,5 @@
-/* Reading messages. Everything comes from strangers: a name's pointers lead backwards only, so
- * reading ends, and nothing is read behind the message. */
+/* Parses untrusted messages. Compression pointers may only point backwards, so parsing terminates,
+ * and nothing is read past the end of the message. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <strings.h>
@@ -12,8 +12,8 @@ size_t dns_name_read_as_is(struct kvs_view message, size_t at, struct dns_name *
 {
     const uint8_t *data = message.data;
     size_t len = 0;
-    size_t after = 0;   /* the first pointer: what follows the name is there */
-    size_t before = at; /* a pointer leads in front of this */
+    size_t after = 0;   /* offset after the first pointer, where the name ends */
+    size_t before = at; /* a pointer must point before this */
 
     while (at < message.len) {
         size_t n = data[at];
@@ -48,7 +48,7 @@ size_t dns_name_read(struct kvs_view message, size_t at, struct dns_name *ret_na
 {
     size_t next = dns_name_read_as_is(message, at, ret_name);
 
-    /* Lengths are below 64, so no letters. */
+    /* Length bytes are below 64, so they are never letters. */
     for (size_t i = 0; next != 0 && i < ret_name->len; i++) {
         ret_name->wire[i] = dns_lower(ret_name->wire[i]);
     }
@@ -113,9 +113,9 @@ int dns_walk_next(struct dns_walk *w, struct dns_record *ret_record)
     return 1;
 }
 
-/* --- questions -------------------------------------------------------------------------------- */
+/* --- queries ---------------------------------------------------------------------------------- */
 
-/* What the client can do stands in a record of its own, behind all others. */
+/* Reads the client's capabilities from the OPT record in the additional section. */
 static int query_read_edns(struct kvs_view message, struct dns_query *q)
 {
     struct dns_walk walk;
@@ -183,7 +183,7 @@ int dns_query_read(struct kvs_view message, struct dns_query *ret_query)
                : query_read_edns(message, q);
 }
 
-/* --- words ------------------------------------------------------------------------------------ */
+/* --- type and rcode names --------------------------------------------------------------------- */
 
 static const struct {
     unsigned code;

@@ -1,4 +1,4 @@
-/* Writing answers. Names end with pointers to what is there already, in the same letters. */
+/* Writes responses. Names are compressed against earlier ones, case-sensitively. */
 #include "base/assert.h"
 #include "kube/node/dns/message.h"
 #include "kube/node/dns/record_text.h"
@@ -104,7 +104,7 @@ static void writer_name(struct dns_writer *w, const struct dns_name *name)
     writer_bytes(w, wire, 1);
 }
 
-/* A name that others may end with. */
+/* Writes a name that later ones can be compressed against. */
 static void writer_owner(struct dns_writer *w, const struct dns_name *owner)
 {
     size_t at = w->len;
@@ -209,7 +209,7 @@ void dns_write_srv(struct dns_writer *w,
         writer_u16(w, weight);
         writer_u16(w, port);
         at = w->len;
-        writer_bytes(w, target->wire, target->len); /* whole, as RFC 2782 wants it */
+        writer_bytes(w, target->wire, target->len); /* uncompressed, as RFC 2782 requires */
         if (!w->overflow) {
             writer_remember(w, at); /* its address follows */
         }
@@ -240,7 +240,7 @@ void dns_write_soa(struct dns_writer *w,
     struct dns_name mailbox = {11, "\12hostmaster"};
     struct writer_mark mark;
 
-    /* A zone that leaves no room for them: the names of the zone itself are as good. */
+    /* If the zone's name is too long for these prefixes, use it alone. */
     if (!dns_name_add(&server, zone) || !dns_name_add(&mailbox, zone)) {
         server = *zone;
         mailbox = *zone;
@@ -271,7 +271,8 @@ void dns_write_record(struct dns_writer *w,
 
 /* --- records of other messages ---------------------------------------------------------------- */
 
-/* How the data of the types begins that may have names in it which end elsewhere (RFC 3597). */
+/* For types whose data may hold compressed names (RFC 3597): the bytes before the names, and their
+ * number. */
 static void copy_shape(unsigned type, size_t *ret_skip, unsigned *ret_names)
 {
     *ret_skip = type == DNS_TYPE_MX ? 2 : type == DNS_TYPE_SRV ? 6 : 0;
@@ -282,7 +283,7 @@ static void copy_shape(unsigned type, size_t *ret_skip, unsigned *ret_names)
                      : 0;
 }
 
-/* In the letters of its author. `asked`: its name is the one that was asked for. */
+/* Copies a record, preserving case. `asked`: its owner is the queried name. */
 static void write_copy(struct dns_writer *w,
                        struct kvs_view message,
                        const struct dns_record *r,
@@ -307,7 +308,7 @@ static void write_copy(struct dns_writer *w,
         size_t next = dns_name_read_as_is(message, at, &name);
 
         if (next == 0 || next > r->end) {
-            break; /* as it is: malformed data is its author's */
+            break; /* copy malformed data unchanged */
         }
         writer_bytes(w, name.wire, name.len);
         at = next;
@@ -334,13 +335,13 @@ void dns_write_answer(struct dns_writer *w,
     flags = dns_get16(data + 2);
     w->flags |= flags & (DNS_FLAG_RECURSION | DNS_FLAG_AUTHENTIC | DNS_FLAG_TRUNCATED);
     if (is_alias) {
-        w->flags &= (uint16_t)~DNS_FLAG_AUTHENTIC; /* it would speak for the alias, too */
+        w->flags &= (uint16_t)~DNS_FLAG_AUTHENTIC; /* AD would also cover our CNAME */
     } else {
         w->flags |= flags & DNS_FLAG_AUTHORITY;
         w->rcode = flags & DNS_FLAG_RCODE;
     }
     while (dns_walk_next(&walk, &r) > 0) {
-        /* Who asked for an alias has an answer: that there is nothing behind it is no news. */
+        /* After a CNAME the client has an answer, so copy only the answer section. */
         if (r.type != DNS_TYPE_OPT && (!is_alias || r.section == DNS_ANSWER)) {
             write_copy(w, message, &r, dns_name_equal(&r.name, asked),
                        ttl != DNS_TTL_KEEP ? ttl : r.ttl);
@@ -348,7 +349,7 @@ void dns_write_answer(struct dns_writer *w,
     }
 }
 
-/* Over what has been written so far. */
+/* Walks the records written so far. */
 static bool writer_walk(struct dns_writer *w, struct dns_walk *ret_walk)
 {
     dns_put16(w->data + 4, 1);
@@ -373,8 +374,8 @@ void dns_write_limit_ttl(struct dns_writer *w, uint32_t least, uint32_t most)
 
 /* --- order ------------------------------------------------------------------------------------ */
 
-/* Where the record at `at` ends, if it is an address whose name is a pointer: such records can
- * change places. Else 0. Another server's address can have any length: that one stays. */
+/* The end of the record at `at` if it can be moved: an address whose name is a pointer. Else 0. An
+ * upstream's address record can have any length; one of the wrong length is not moved. */
 static size_t shuffle_end(const struct dns_writer *w, size_t at, unsigned *ret_type)
 {
     size_t len;
@@ -430,7 +431,7 @@ void dns_write_shuffle(struct dns_writer *w, struct rng *rng)
     }
 }
 
-/* --- the whole -------------------------------------------------------------------------------- */
+/* --- the message ------------------------------------------------------------------------------ */
 
 void dns_write_begin(struct dns_writer *w, uint8_t *data, size_t size, const struct dns_query *q)
 {

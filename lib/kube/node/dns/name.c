@@ -99,7 +99,7 @@ bool dns_name_is_in(const struct dns_name *name, const struct dns_name *zone)
     while (at < begin) {
         at += (size_t)name->wire[at] + 1;
     }
-    return at == begin; /* else it ends so inside a label */
+    return at == begin; /* else the suffix begins inside a label */
 }
 
 size_t dns_name_labels(const struct dns_name *name,

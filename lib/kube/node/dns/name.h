@@ -1,5 +1,5 @@
-/* Domain names as messages carry them: labels with their lengths, closed by the root's 0 byte. Kept
- * in lower case, so that equal names are equal bytes. Any thread, as all of this module. */
+/* Domain names in wire format: length-prefixed labels, ended by the root's 0 byte. Kept in lower
+ * case, so that equal names are equal bytes. Any thread, like the rest of this module. */
 #ifndef KUBE_DNS_NAME_H
 #define KUBE_DNS_NAME_H
 
@@ -29,7 +29,7 @@ void dns_name_root(struct dns_name *ret_name);
 /* "cluster.local", with or without its last dot; "." is the root. KVS_E_INVALID. */
 KVS_MUST_USE int dns_name_parse(struct kvs_view text, struct dns_name *ret_name);
 
-/* With its last dot; bytes that are no text as \123. Returns `text`. */
+/* Prints with the trailing dot, and unprintable bytes as \123. Returns `text`. */
 const char *dns_name_print(const struct dns_name *name, char text[DNS_NAME_TEXT_MAX]);
 
 /* Adds a label, or all labels of a name, at the end of one that has no root yet (len 0 at first).
@@ -47,11 +47,11 @@ static inline bool dns_name_equal(const struct dns_name *a, const struct dns_nam
     return a->len == b->len && memcmp(a->wire, b->wire, a->len) == 0;
 }
 
-/* True if `name` is the zone's, or lies below it. */
+/* True if `name` equals the zone or is below it. */
 bool dns_name_is_in(const struct dns_name *name, const struct dns_name *zone);
 
-/* The labels in front of the zone, in which the name is: those of "a.b" for "a.b.cluster.local".
- * Borrows `name`. Returns their number, at most `max`; more are counted, not returned. */
+/* The labels of a name before its zone: "a" and "b" for "a.b.cluster.local". Borrows `name`. Stores
+ * at most `max`, and returns the total number. */
 size_t dns_name_labels(const struct dns_name *name,
                        const struct dns_name *zone,
                        struct kvs_view *ret_labels,
@@ -61,7 +61,7 @@ size_t dns_name_labels(const struct dns_name *name,
  * all other names. */
 bool dns_name_to_ip(const struct dns_name *name, struct kube_ip *ret_ip);
 
-/* Lower case for ASCII, which is all that names fold. */
+/* DNS folds the case of ASCII letters only. */
 static inline uint8_t dns_lower(uint8_t c)
 {
     return c >= 'A' && c <= 'Z' ? (uint8_t)(c + ('a' - 'A')) : c;

@@ -4,7 +4,7 @@
 
 enum { TEXT_MAX = 1024, MATCHES_MAX = 32 };
 
-/* The text in the C library's words. False if it is too long, or has too many groups. */
+/* A pattern translated to POSIX syntax. This fails if it is too long, or has too many groups. */
 struct translation {
     struct dns_pattern *p;
     unsigned n_matches; /* groups as the C library counts them */
@@ -23,7 +23,7 @@ static bool add_text(struct translation *t, const char *text, size_t len)
     return true;
 }
 
-/* An opening bracket and what belongs to it. Returns how much was read, 0 if it cannot be said. */
+/* Translates the opening of a group. Returns the bytes consumed, 0 if it is unsupported. */
 static size_t add_group(struct translation *t, const char *at)
 {
     struct dns_pattern *p = t->p;
@@ -59,7 +59,7 @@ static bool translate(struct translation *t, const char *at)
             ok = add_text(t, in_set ? "0-9" : "[0-9]", in_set ? 3 : 5);
             n = 2;
         } else if (*at == '\\' && at[1] != '\0') {
-            /* In a set, the C library's backslash is one. */
+            /* In a POSIX bracket expression, a backslash is literal. */
             ok = in_set ? add_text(t, at + 1, 1) : add_text(t, at, 2);
             n = 2;
         } else if (*at == '(' && !in_set) {

@@ -5,7 +5,7 @@
 
 enum { WORD_MAX = 256 };
 
-/* The next word; quotes hold blanks together, brackets are passed over. False at the end. */
+/* The next word. Quotes group words, and parentheses are skipped. False at the end. */
 static bool next_word(struct kvs_view *text, struct kvs_view *ret_word)
 {
     const char *at = text->data;

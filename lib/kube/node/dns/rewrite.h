@@ -1,5 +1,5 @@
-/* Questions that are asked as other ones: the plugin `rewrite`. The client gets its own question
- * back, and answers to the new name under the old one. */
+/* The `rewrite` plugin: changes a query before it is resolved. The client gets its original
+ * question back, with the new name's records under the old name. */
 #ifndef KUBE_DNS_REWRITE_H
 #define KUBE_DNS_REWRITE_H
 
@@ -19,7 +19,7 @@ enum dns_rewrite_how {
 struct dns_rewrite {
     enum dns_rewrite_field field;
     enum dns_rewrite_how how;
-    bool goes_on; /* with the next rule, though this one matched */
+    bool goes_on; /* continue with the next rule after a match */
     const char *from;
     const char *to;
     const struct dns_pattern *pattern; /* of `from` */
@@ -29,9 +29,9 @@ struct dns_rewrite {
     uint32_t ttl_max;
 };
 
-/* What became of a question. */
+/* The effect of the rules on a query. */
 struct dns_rewritten {
-    bool name; /* it asks for another name */
+    bool name; /* the name was changed */
     bool ttl;
     uint32_t ttl_min;
     uint32_t ttl_max;

@@ -7,9 +7,9 @@
 
 enum { TEXT_MAX = 2048, RECORD_TTL_S = 3600 };
 
-/* What the values stand for in one question. */
+/* The template values for one query. */
 struct values {
-    const struct dns_pattern *pattern; /* NULL: none was asked for */
+    const struct dns_pattern *pattern; /* NULL: the template has no match */
     struct kvs_view groups[DNS_GROUPS_MAX];
     const char *name;
     const char *zone;

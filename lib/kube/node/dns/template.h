@@ -1,5 +1,5 @@
-/* Answers made from the question's name: the plugin `template`. Of Go's templates, the values that
- * are used for names are known: {{ .Name }}, .Zone, .Type, .Class, .Group.NAME, index .Match N. */
+/* The `template` plugin: builds records from the query name. Supports these values of Go's
+ * templates: {{ .Name }}, .Zone, .Type, .Class, .Group.NAME, index .Match N. */
 #ifndef KUBE_DNS_TEMPLATE_H
 #define KUBE_DNS_TEMPLATE_H
 
@@ -29,7 +29,7 @@ struct dns_template {
 /* False if a value in a record's text is not known; `ret_value` is it. */
 bool dns_template_check(const char *text, struct kvs_view *ret_value);
 
-/* As dns_zone_answer, by the first of the templates that takes the question. */
+/* As dns_zone_answer, with the first template that matches the query. */
 enum dns_result dns_template_answer(const struct dns_template *all,
                                     size_t n,
                                     const struct dns_query *q,

@@ -1,4 +1,4 @@
-/* The records of what was found, and the zone's own. */
+/* Writes the records for a lookup result, and those of the zone itself. */
 #include "kube/node/dns/zone.h"
 
 #include <string.h>
@@ -28,7 +28,7 @@ bool dns_falls_through(const struct dns_fallthrough *f, const struct dns_name *n
     return f->is_on && (f->zones.n == 0 || dns_zones_match(&f->zones, name) != NULL);
 }
 
-/* One answer in the making. */
+/* A response being written. */
 struct answer {
     const struct dns_zone_options *o;
     const struct dns_cluster *c;
@@ -36,10 +36,10 @@ struct answer {
     const struct dns_query *q;
     struct dns_writer *w;
     struct rng *rng;
-    struct dns_name zone; /* in the letters of the question */
+    struct dns_name zone; /* in the query's case */
 };
 
-/* --- names of what is shown ------------------------------------------------------------------- */
+/* --- service names ---------------------------------------------------------------------------- */
 
 static bool service_name(const struct dns_service *s,
                          const struct dns_name *zone,
@@ -223,8 +223,8 @@ static void answer_reverse(struct answer *a, const uint8_t ip[KUBE_IP_BYTES])
 
 /* --- NS --------------------------------------------------------------------------------------- */
 
-/* The services whose endpoint this server is; else its own addresses, as ns.dns. `with_names`: the
- * records of an NS question, else the addresses alone. */
+/* Writes the services that have this server as an endpoint, or else its own addresses as ns.dns.
+ * `with_names`: the records for an NS query, else only the addresses. */
 static void answer_server(struct answer *a, bool with_names)
 {
     struct dns_name name = {7, "\2ns\3dns"};
@@ -266,9 +266,9 @@ static void answer_server(struct answer *a, bool with_names)
     }
 }
 
-/* --- the whole -------------------------------------------------------------------------------- */
+/* --- the response ----------------------------------------------------------------------------- */
 
-/* Behind an alias that is no news: the client has an answer. */
+/* Writes a negative response, except after a CNAME, where the client already has an answer. */
 static void answer_none(struct answer *a, enum dns_rcode rcode)
 {
     if (a->w->counts[DNS_ANSWER] > 0) {
@@ -280,7 +280,7 @@ static void answer_none(struct answer *a, enum dns_rcode rcode)
     }
 }
 
-/* What is at the zone's own name. */
+/* The records at the zone apex. */
 static void answer_apex(struct answer *a)
 {
     if (a->q->type == DNS_TYPE_SOA) {
@@ -342,7 +342,7 @@ static bool zone_is_reverse(const struct dns_name *zone)
     return dns_name_is_in(zone, &arpa);
 }
 
-/* The zone's name as the client wrote it, if it did. */
+/* Uses the client's spelling of the zone, unless the query was changed. */
 static void answer_set_zone(struct answer *a, const struct dns_name *zone)
 {
     const uint8_t *asked = a->q->question.data;
@@ -364,7 +364,7 @@ enum dns_result dns_zone_answer(const struct dns_zone_options *o,
     const struct dns_name *zone = dns_zones_match(&o->zones, &q->name);
     struct answer a = {.o = o, .c = c, .self = self, .q = q, .w = w, .rng = rng};
     enum dns_result result = DNS_RESULT_DONE;
-    unsigned n_before = w->counts[DNS_ANSWER]; /* an alias leads here */
+    unsigned n_before = w->counts[DNS_ANSWER]; /* CNAMEs that led here */
     struct found f;
     struct kube_ip ip;
 

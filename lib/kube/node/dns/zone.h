@@ -1,5 +1,5 @@
-/* A cluster's names as a zone: what the plugin `kubernetes` of a Corefile answers, by version 1.1.0
- * of Kubernetes' DNS specification. Question and objects in, records out. */
+/* The `kubernetes` plugin: a cluster's names as a zone, by version 1.1.0 of Kubernetes' DNS
+ * specification. Query and objects in, records out. */
 #ifndef KUBE_DNS_ZONE_H
 #define KUBE_DNS_ZONE_H
 
@@ -15,10 +15,10 @@ struct dns_zones {
     size_t n;
 };
 
-/* The longest of the zones in which the name is; NULL if there is none. */
+/* The longest zone that contains the name; NULL if there is none. */
 const struct dns_name *dns_zones_match(const struct dns_zones *zones, const struct dns_name *name);
 
-/* Questions that a plugin knows no answer to go on to the next one, ... */
+/* Queries that a plugin cannot answer pass to the next one, ... */
 struct dns_fallthrough {
     bool is_on;
     struct dns_zones zones; /* ... if they are in these; none: all */
@@ -28,8 +28,7 @@ bool dns_falls_through(const struct dns_fallthrough *f, const struct dns_name *n
 
 struct dns_zone_options {
     struct dns_zones zones;
-    struct dns_name
-        primary; /* where addresses have their names: the first that is no reverse zone */
+    struct dns_name primary; /* for PTR targets: the first that is not a reverse zone */
     enum dns_pods pods;
     uint32_t ttl;
     bool endpoint_pod_names;
@@ -40,7 +39,7 @@ struct dns_zone_options {
     struct dns_fallthrough fallthrough;
 };
 
-/* What this server is known by, for NS records. */
+/* This server's addresses, for NS records. */
 struct dns_self {
     const struct kube_ip *ips;
     size_t n_ips;
@@ -48,12 +47,12 @@ struct dns_self {
 
 enum dns_result {
     DNS_RESULT_DONE,  /* the answer is written */
-    DNS_RESULT_NEXT,  /* it is the next plugin's to answer */
-    DNS_RESULT_CHASE, /* an alias is written; its target is another question */
+    DNS_RESULT_NEXT,  /* the next plugin answers */
+    DNS_RESULT_CHASE, /* a CNAME is written; resolve its target next */
 };
 
-/* Writes the answer to `q` behind what dns_write_begin wrote. `rng` decides with which endpoint a
- * service of many begins. Sets `ret_target` for DNS_RESULT_CHASE only. */
+/* Writes the response to `q` after what dns_write_begin wrote. `rng` chooses the first endpoint of
+ * a service that has several. Sets `ret_target` for DNS_RESULT_CHASE only. */
 enum dns_result dns_zone_answer(const struct dns_zone_options *o,
                                 const struct dns_cluster *c,
                                 const struct dns_self *self,

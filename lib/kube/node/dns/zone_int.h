@@ -1,5 +1,4 @@
-/* Between the files of the zone: what a name stands for (zone_find.c), and the records of it
- * (zone.c). */
+/* Shared by the zone's files: zone_find.c looks a name up, and zone.c writes its records. */
 #ifndef KUBE_DNS_ZONE_INT_H
 #define KUBE_DNS_ZONE_INT_H
 
@@ -19,10 +18,10 @@ enum found_kind {
 struct found {
     enum found_kind kind;
     const struct dns_service *service;
-    struct kvs_view host; /* of endpoints, those of this name; empty: all */
+    struct kvs_view host; /* only endpoints with this name; empty: all */
     struct kvs_view port; /* ports of this name and protocol; empty: all */
     struct kvs_view protocol;
-    bool pod_names; /* endpoints may have them as theirs */
+    bool pod_names; /* endpoints may be named after their pods */
     uint8_t ip[KUBE_IP_BYTES];
 };
 
@@ -37,10 +36,10 @@ bool zone_shows(const struct dns_zone_options *o,
                 struct kvs_view namespace);
 
 bool found_has_port(const struct found *f, const struct dns_port *port);
-/* One of the ports is asked for; without ports, all are. */
+/* True if one of the ports matches, or if there are none and the query names none. */
 bool found_has_ports(const struct found *f, const struct dns_port *ports, unsigned n);
 
-/* The endpoints that were found, each once, from `begin` on and around. */
+/* Iterates over the matching endpoints, each once, starting at `begin` and wrapping around. */
 struct found_walk {
     const struct dns_slice *slice;
     unsigned at;

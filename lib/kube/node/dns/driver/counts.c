@@ -90,7 +90,7 @@ static void write_histogram(struct buf *to,
                labels, below);
 }
 
-/* Calls `fn` for each zone at a port that is counted, with its labels. */
+/* Calls `fn` for each zone and port that has metrics, with its labels. */
 typedef void zone_fn(struct buf *to, const char *labels, const struct dns_counts *c);
 
 static void each_zone(const struct dns_server *s, struct buf *to, zone_fn *fn)
@@ -310,7 +310,7 @@ static void write_forward(const struct dns_server *s, struct buf *to)
         n_rejected);
 }
 
-/* --- the whole -------------------------------------------------------------------------------- */
+/* --- all metrics ------------------------------------------------------------------------------ */
 
 static void write_questions(const struct dns_server *s, struct buf *to)
 {

@@ -1,4 +1,4 @@
-/* Figures in CoreDNS' names and buckets, which dashboards know. */
+/* Metrics with CoreDNS' names and buckets, so that existing dashboards work. */
 #ifndef KUBE_DNS_COUNTS_H
 #define KUBE_DNS_COUNTS_H
 
@@ -34,12 +34,12 @@ struct dns_upstream_counts {
 void dns_histogram_add_ns(struct dns_histogram *h, uint64_t ns);
 void dns_histogram_add_bytes(struct dns_histogram *h, size_t bytes);
 
-/* Where a type is counted; the last place is for those without one. */
+/* The counter index of a query type; the last index is for all other types. */
 unsigned dns_counted_type(unsigned type);
 
 struct dns_server;
 
-/* All figures. */
+/* Writes all metrics. */
 void counts_write(const struct dns_server *s, struct buf *to);
 
 #endif

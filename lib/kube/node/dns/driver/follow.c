@@ -1,4 +1,4 @@
-/* The cluster's objects, followed at the API server and kept as small as answers need them. */
+/* Watches the API server and keeps a compact copy of the cluster's objects. */
 #include <stdio.h>
 #include <string.h>
 
@@ -49,7 +49,7 @@ static int follow_on_object(void *ctx, const struct kube_reflect_object *o)
     return dns_cluster_put(&f->server->cluster, f->kind, o->key, o->root);
 }
 
-/* How long it took from the change of a pod or service until its names are answered. */
+/* Measures the delay from a change of a pod or service until its names are served. */
 static void follow_measure(struct dns_follow *f, const struct kube_reflect_object *o)
 {
     const struct clock *c = f->server->clock;
@@ -117,7 +117,7 @@ static const struct kube_reflect_ops follow_ops = {.reset = follow_on_reset,
                                                    .progress = follow_on_progress,
                                                    .wake = follow_on_wake};
 
-/* A selector as a query has it. */
+/* Encodes a selector as a URL query. */
 static void selector_query(const char *selector, struct buf *to)
 {
     buf_append_str(to, "labelSelector=");

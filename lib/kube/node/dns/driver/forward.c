@@ -1,12 +1,12 @@
-/* Questions to other servers. Each has a socket of its own, so that its port is a secret that an
- * answer has to know, with the message's number.
+/* Forwards queries to upstream servers. Each query has its own socket, so a forged response must
+ * guess the port as well as the message id.
  *
- *     start --> ASKED --answer--> request_finish
+ *     start --> SENT --response--> request_finish
  *      ^          |
- *      `-- other upstream <-- silent for 2 s, refused, broken; after 5 s nobody is asked any more
+ *      `-- next upstream <-- no response in 2 s, refused, or error; no new attempt after 5 s
  *
- * An upstream that failed is asked for the root's servers until it answers; after `max_fails`
- * silent checks it gets no questions, as long as another one is well. */
+ * A failed upstream is probed with NS queries for the root until it responds. After `max_fails`
+ * failed probes it gets no queries, as long as another one is healthy. */
 #include <stdio.h>
 #include <string.h>
 
@@ -15,9 +15,9 @@
 #include "loop/tls.h"
 
 enum {
-    ANSWER_MS = 2000,   /* until another upstream is asked */
-    DEADLINE_MS = 5000, /* of the whole question */
-    LENGTH_BYTES = 2,   /* in front of a message over TCP */
+    ANSWER_MS = 2000,   /* before the next upstream is tried */
+    DEADLINE_MS = 5000, /* of the whole query */
+    LENGTH_BYTES = 2,   /* length prefix over TCP */
 };
 
 static uint16_t random_id(struct dns_server *s)
@@ -52,7 +52,7 @@ static void check_on_answer(void *ctx, struct udp_message *m)
     }
 }
 
-/* The last check has had its time; the next one follows. */
+/* Counts an unanswered check as failed, and sends the next one. */
 static void check_on_time(struct loop_timer *t)
 {
     struct dns_upstream_state *u = container_of(t, struct dns_upstream_state, timer);
@@ -80,7 +80,7 @@ static void check_on_time(struct loop_timer *t)
     }
 }
 
-/* Over TLS there is no small check: whether it answers is seen with the next question. */
+/* TLS upstreams have no cheap health check: the next query tests them. */
 static void upstream_failed(struct dns_upstream_state *u)
 {
     const struct dns_forward_options *o = u->forwarder->options;
@@ -112,9 +112,9 @@ void forwarder_fini(struct dns_forwarder *f)
     kvs_free(f->upstreams);
 }
 
-/* --- whom to ask ------------------------------------------------------------------------------ */
+/* --- choosing an upstream --------------------------------------------------------------------- */
 
-/* The first to try by the policy; then the others in their order. */
+/* The first upstream to try, by the policy. The others follow in order. */
 static size_t forwarder_first(struct dns_forwarder *f)
 {
     switch (f->options->policy) {
@@ -128,7 +128,7 @@ static size_t forwarder_first(struct dns_forwarder *f)
     return 0;
 }
 
-/* One that was not asked yet, and is well if one is; NULL when all were. */
+/* An untried upstream, healthy if possible; NULL when all have been tried. */
 static struct dns_upstream_state *forwarder_choose(struct dns_forwarder *f, uint64_t tried)
 {
     size_t first = forwarder_first(f);
@@ -150,13 +150,13 @@ static struct dns_upstream_state *forwarder_choose(struct dns_forwarder *f, uint
     return ill;
 }
 
-/* --- asking ----------------------------------------------------------------------------------- */
+/* --- sending ---------------------------------------------------------------------------------- */
 
 static void forward_try(struct dns_request *r);
 
-/* A connection outlives the request that has hung up. */
+/* A TCP connection, which outlives the request that closes it. */
 struct dns_dial {
-    struct dns_request *request; /* NULL: hung up */
+    struct dns_request *request; /* NULL: closing */
     struct stream *stream;
 };
 
@@ -184,7 +184,7 @@ void forward_stop(struct dns_request *r)
     forward_hang_up(r);
 }
 
-/* The question that was asked, whatever the letters' case. */
+/* True if the response matches the query, ignoring case. */
 static bool answer_fits(const struct dns_request *r, struct kvs_view message)
 {
     const uint8_t *data = message.data;
@@ -195,7 +195,7 @@ static bool answer_fits(const struct dns_request *r, struct kvs_view message)
         return false;
     }
     if (dns_get16(data + 4) == 0) {
-        return (data[3] & DNS_FLAG_RCODE) != 0; /* it did not understand */
+        return (data[3] & DNS_FLAG_RCODE) != 0; /* an error may omit the question */
     }
     end = dns_name_read(message, DNS_HEADER_BYTES, &name);
     return end != 0 && end + 4 <= message.len && dns_name_equal(&name, &r->ask.query.name) &&
@@ -244,7 +244,7 @@ static void forward_on_datagram(void *ctx, struct udp_message *m)
     struct dns_request *r = ctx;
 
     if (m->data == NULL) {
-        forward_failed(r); /* nobody listens there */
+        forward_failed(r); /* port unreachable */
     } else if (answer_fits(r, view_make(m->data, m->len))) {
         forward_take(r, view_make(m->data, m->len));
     }
@@ -316,7 +316,7 @@ static bool forward_dial(struct dns_request *r, const struct net_addr *addr)
     return true;
 }
 
-/* The client's question as it is asked now: in its letters, unless it has become another one. */
+/* Writes the upstream query. The name keeps the client's case, unless the query was changed. */
 static void forward_write(struct dns_request *r)
 {
     const struct dns_query *q = &r->ask.query;
@@ -347,7 +347,7 @@ static void forward_write(struct dns_request *r)
     r->out_len = len;
 }
 
-/* Who asked over TCP has room for a long answer, and so has to be asked for. */
+/* A TCP client can take a long response, so its query is forwarded over TCP too. */
 static bool forward_is_tcp(const struct dns_request *r)
 {
     const struct dns_forward_options *o = r->forwarder->options;
@@ -405,14 +405,14 @@ void forward_start(struct dns_request *r)
         return;
     }
     f->n_waiting++;
-    r->upstream = &f->upstreams[0]; /* until one is chosen: it is counted as waiting */
+    r->upstream = &f->upstreams[0]; /* placeholder, so that it counts as waiting */
     r->deadline_ms = loop_now_ms(r->server->loop) + DEADLINE_MS;
     forward_try(r);
 }
 
 /* --- loops ------------------------------------------------------------------------------------ */
 
-/* Nobody listens to the answer: what counts is whether the question comes back. */
+/* The response is ignored: what matters is whether the query comes back. */
 static void loop_on_answer(void *ctx, struct udp_message *m)
 {
     (void)ctx;
@@ -432,7 +432,7 @@ static void site_find_loop(struct dns_server *s, struct dns_site_state *site)
     if (dns_name_parse(view_str(text), &site->loop_name) != 0) {
         return;
     }
-    site->loop_name.len--; /* its root is the zone's */
+    site->loop_name.len--; /* drop the root label; the zone has one */
     if (!dns_name_add(&site->loop_name, &b->keys[0].zone)) {
         site->loop_name.len = 0;
         return;

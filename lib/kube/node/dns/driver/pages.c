@@ -1,5 +1,4 @@
-/* What is answered over HTTP: /health, /ready and /metrics, each at the place that its plugin
- * names. */
+/* HTTP endpoints: /health, /ready and /metrics, each at the address that its plugin names. */
 #include <string.h>
 
 #include "base/alloc.h"

@@ -1,5 +1,4 @@
-/* Where questions come in: a UDP socket and a TCP listener at each place that the Corefile names.
- */
+/* A UDP socket and a TCP listener at each listen address of the Corefile. */
 #include <arpa/inet.h>
 #include <string.h>
 
@@ -7,7 +6,7 @@
 #include "kube/node/dns/driver/server_int.h"
 
 enum {
-    QUEUE_MAX_BYTES = 1 << 20, /* of answers that a connection has not taken */
+    QUEUE_MAX_BYTES = 1 << 20, /* of unsent responses per connection */
     CONNS_MAX = 2000,          /* of a port */
     IDLE_MS = 10 * 1000        /* of a connection */
 };
@@ -49,7 +48,7 @@ static void port_on_datagram(void *ctx, struct udp_message *m)
         question_answer(port->server, &origin, view_make(m->data, m->len), m->reply, UDP_BYTES_MAX);
 }
 
-/* --- TCP: each message behind its length ------------------------------------------------------ */
+/* --- TCP: length-prefixed messages ------------------------------------------------------------ */
 
 void conn_send(struct dns_conn *conn, struct kvs_view message)
 {
@@ -72,7 +71,7 @@ static void conn_on_data(void *ctx, struct kvs_view data)
     loop_timer_start(&conn->idle, IDLE_MS);
     buf_append_view(&conn->in, data);
     if (conn->in.failed || stream_queued(conn->stream) > STREAM_QUEUE_HIGH) {
-        stream_close(conn->stream); /* it asks, and does not read */
+        stream_close(conn->stream); /* the client does not read its responses */
         return;
     }
     while (conn->in.len - at >= 2 && conn->in.len - at - 2 >= dns_get16(conn->in.data + at)) {
@@ -91,7 +90,7 @@ static void conn_on_data(void *ctx, struct kvs_view data)
     buf_consume(&conn->in, at);
 }
 
-/* Those who wait for others' answers wait no more. */
+/* Detaches forwarded queries from a closed port or connection. */
 static void
 requests_forget(struct dns_server *s, const struct dns_listener *port, const struct dns_conn *conn)
 {
@@ -126,7 +125,7 @@ static void conn_on_idle(struct loop_timer *t)
     stream_close(container_of(t, struct dns_conn, idle)->stream);
 }
 
-/* Its address is known now: "127.0.0.1:1234", "[::1]:1234". */
+/* The peer's address is known now: "127.0.0.1:1234", "[::1]:1234". */
 static void conn_on_open(void *ctx)
 {
     struct dns_conn *conn = ctx;
@@ -162,7 +161,7 @@ static void port_on_conn(void *ctx, struct stream *stream)
     stream_set_ops(stream, &conn_ops, conn);
 }
 
-/* --- places ----------------------------------------------------------------------------------- */
+/* --- listen addresses ------------------------------------------------------------------------- */
 
 static void port_close(struct dns_listener *port)
 {
@@ -247,7 +246,7 @@ int ports_open(struct dns_server *s, const struct dns_config *c, struct kvs_erro
         err = port_find(s, &place) == NULL ? port_open(s, &place, error) : 0;
     }
     if (err != 0) {
-        return err; /* what is open beyond the old setup is closed with the next one */
+        return err; /* the next setup closes ports that were opened here */
     }
     LIST_FOREACH_SAFE(node, after, &s->ports)
     {

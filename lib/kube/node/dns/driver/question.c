@@ -1,5 +1,5 @@
-/* One question: found its server block, answered on the spot, or kept as a request until another
- * server has answered. */
+/* Handles one query: finds its server block, then responds immediately or keeps it as a request
+ * until an upstream responds. */
 #include <string.h>
 
 #include "base/alloc.h"
@@ -13,7 +13,7 @@ static struct dns_site_state *setup_site(const struct dns_setup *setup, const st
     return &setup->sites[b - setup->config.blocks];
 }
 
-/* --- when it is answered ---------------------------------------------------------------------- */
+/* --- metrics and logging ---------------------------------------------------------------------- */
 
 struct answered {
     const struct dns_site_state *site;
@@ -21,7 +21,7 @@ struct answered {
     const struct dns_origin *origin;
     const struct dns_ask *ask;
     struct kvs_view question;
-    uint64_t began_ns; /* 0: nobody wants to know */
+    uint64_t began_ns; /* 0: no metrics and no log */
     size_t question_bytes;
     size_t answer_bytes;
 };
@@ -100,7 +100,7 @@ void request_finish(struct dns_request *r)
     request_free(r);
 }
 
-/* What has been written so far moves into the request. NULL without memory, or if too many wait. */
+/* Copies the partial response into a new request. NULL if out of memory or too many are pending. */
 static struct dns_request *request_new(struct dns_server *s,
                                        struct dns_site_state *site,
                                        const struct dns_origin *origin,
@@ -136,9 +136,9 @@ static struct dns_request *request_new(struct dns_server *s,
     return r;
 }
 
-/* --- questions -------------------------------------------------------------------------------- */
+/* --- queries ---------------------------------------------------------------------------------- */
 
-/* A question that this server has asked itself, and that came back from its own upstream. */
+/* Detects this server's own probe coming back from its upstream. */
 static void
 question_check_loop(struct dns_server *s, struct dns_site_state *site, const struct dns_name *name)
 {
@@ -161,7 +161,7 @@ static size_t answer_limit(const struct dns_origin *origin,
     return b != NULL && b->udp_bytes_max > 0 && b->udp_bytes_max < size ? b->udp_bytes_max : size;
 }
 
-/* An alias may lead from one server block to another: `site` is the last one then. */
+/* A CNAME may lead to another server block; `site` is set to the last one. */
 static enum dns_next question_ask(struct dns_server *s,
                                   const struct dns_origin *origin,
                                   struct dns_site_state **site,

@@ -1,7 +1,8 @@
-/* The life of the process.
+/* The life cycle of the process.
  *
- *     run: read the Corefile --> follow the cluster --loaded, or 5 s--> SERVING --SIGTERM-->
- * lameduck ^  |                                 | the Corefile changes `--' all closes */
+ *     read the Corefile --> watch the cluster --loaded, or 5 s--> SERVING --SIGTERM--> lameduck
+ *                                                                  ^  |                   |
+ *                                             the Corefile changes `--'               close all */
 #include "kube/node/dns/driver/server.h"
 
 #include <arpa/inet.h>
@@ -76,7 +77,7 @@ static void server_on_second(struct loop_timer *t)
     setup_refresh_hosts(s, s->setup);
 }
 
-/* Lines of answers leave together. */
+/* Writes the query log in batches. */
 static void server_on_log(struct loop_hook *h)
 {
     struct dns_server *s = container_of(h, struct dns_server, log_hook);
@@ -91,7 +92,7 @@ static void server_on_log(struct loop_hook *h)
     buf_clear(&s->log_lines);
 }
 
-/* --- another Corefile ------------------------------------------------------------------------- */
+/* --- reloading -------------------------------------------------------------------------------- */
 
 static bool text_equal(const char *a, const char *b)
 {
@@ -105,7 +106,7 @@ static bool cluster_equal(const struct dns_cluster_options *a, const struct dns_
            text_equal(a->labels, b->labels) && text_equal(a->namespace_labels, b->namespace_labels);
 }
 
-/* Zones that stay go on counting. */
+/* Carries over the counters of zones that remain. */
 static void counts_take_over(struct dns_setup *setup, const struct dns_setup *old)
 {
     for (size_t i = 0; i < setup->config.n_blocks; i++) {
@@ -125,7 +126,7 @@ static void counts_take_over(struct dns_setup *setup, const struct dns_setup *ol
     }
 }
 
-/* Ports and pages first: they may be somebody else's. */
+/* Opens the DNS and HTTP ports first, because they may be in use. */
 static int server_use(struct dns_server *s, struct dns_setup *setup, struct kvs_error *error)
 {
     struct dns_setup *old = s->setup;
@@ -203,7 +204,7 @@ static void server_on_lameduck(struct loop_timer *t)
     loop_stop(container_of(t, struct dns_server, lameduck)->loop);
 }
 
-/* Others have to hear first that it goes: it answers on for a while. */
+/* Keeps serving for the lameduck period, so that others notice the shutdown first. */
 static void server_on_signal(void *ctx, int signum)
 {
     struct dns_server *s = ctx;
@@ -246,7 +247,7 @@ static void server_close(struct dns_server *s)
 
 /* --- starting --------------------------------------------------------------------------------- */
 
-/* The machine's own addresses: by them it finds the service that it is behind. */
+/* Finds the machine's own addresses, which identify the service in front of this server. */
 static void server_find_ips(struct dns_server *s)
 {
     struct ifaddrs *all = NULL;

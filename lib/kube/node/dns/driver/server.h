@@ -1,5 +1,5 @@
-/* kube-dns as a process: the Corefile's server blocks at their ports, the cluster's objects behind
- * them, and pages that tell how it is. Not more than one in a process: it handles its signals. */
+/* The kube-dns process: serves the Corefile's server blocks from the cluster's objects, with health
+ * and metrics endpoints. At most one per process, because it handles signals. */
 #ifndef KUBE_DNS_SERVER_H
 #define KUBE_DNS_SERVER_H
 
@@ -9,21 +9,21 @@
 
 struct dns_server_options {
     const char *corefile;
-    unsigned port;          /* of zones without one */
-    const char *kubeconfig; /* where the Corefile names none; NULL: that of a pod in the cluster */
+    unsigned port;          /* default for zones without one */
+    const char *kubeconfig; /* unless the Corefile names one; NULL: in-cluster configuration */
     enum log_level log_level;
     /* Writes lines of the plugin `log`. */
     void (*print)(void *ctx, struct kvs_view lines);
-    /* It answers. May be NULL. */
+    /* Called when it starts serving. May be NULL. */
     void (*ready)(void *ctx);
     void *ctx;
 };
 
-/* Reads the Corefile and nothing else. Errors in words, with file and line. */
+/* Only validates the Corefile. Errors have a message with file and line. */
 KVS_MUST_USE int dns_server_check(const struct dns_server_options *options,
                                   struct kvs_error *error);
 
-/* Blocks until SIGTERM or SIGINT, or an error, which `error` says in words. */
+/* Blocks until SIGTERM, SIGINT, or an error, which `error` describes. */
 KVS_MUST_USE int dns_server_run(const struct dns_server_options *options, struct kvs_error *error);
 
 #endif

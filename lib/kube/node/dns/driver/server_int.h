@@ -1,12 +1,12 @@
 /* What the files of the server share.
  *
- *     port.c ---- a message ----> question.c ---- kube/node/dns/chain.h ----> the answer
+ *     port.c ---- a message ----> question.c ---- kube/node/dns/chain.h ----> response
  *       ^                             |
  *       |                             v
- *       `----------------------- forward.c: other servers
+ *       `----------------------- forward.c: upstream servers
  *
- * setup.c holds what a Corefile makes; a new one takes its place while questions that are under way
- * end with the old one. follow.c keeps the cluster's objects, pages.c answers HTTP. */
+ * setup.c holds the state built from a Corefile. A reload replaces it, and pending queries finish
+ * with the old one. follow.c keeps the cluster's objects, pages.c serves HTTP. */
 #ifndef KUBE_DNS_SERVER_INT_H
 #define KUBE_DNS_SERVER_INT_H
 
@@ -30,9 +30,9 @@ struct dns_dial;
 struct dns_upstream_state {
     struct dns_forwarder *forwarder;
     const struct dns_upstream *to;
-    unsigned n_fails; /* of health checks in a row */
+    unsigned n_fails; /* consecutive failed health checks */
     bool checking;
-    struct loop_timer timer;   /* the next check, or the end of waiting for its answer */
+    struct loop_timer timer;   /* the next check, or the current one's timeout */
     struct udp_socket *socket; /* a check is under way */
     uint16_t check_id;
     struct dns_upstream_counts counts;
@@ -46,15 +46,15 @@ struct dns_forwarder {
     unsigned n_waiting;
     unsigned turn; /* round robin */
     uint64_t n_rejected;
-    uint64_t n_broken; /* no server was well */
+    uint64_t n_broken; /* times that no upstream was healthy */
 };
 
-/* A server block at work, and what it has beside its plugins. */
+/* A server block's runtime state, with the driver's additions. */
 struct dns_site_state {
     struct dns_site site;
     struct dns_forwarder *forwarders;
     struct dns_counts *counts; /* for each key */
-    struct dns_name loop_name; /* len 0: nobody looks for a loop */
+    struct dns_name loop_name; /* len 0: no loop detection */
     unsigned n_looped;
     uint64_t hosts_hash; /* of the file */
     uint64_t hosts_due_ms;
@@ -70,9 +70,9 @@ struct dns_setup {
 KVS_MUST_USE int
 setup_new(struct dns_server *s, struct dns_setup **ret_setup, struct kvs_error *error);
 void setup_unref(struct dns_setup *setup);
-/* Reads the files of `hosts` again that have changed. */
+/* Reloads the `hosts` files that have changed. */
 void setup_refresh_hosts(struct dns_server *s, struct dns_setup *setup);
-/* Reads the Corefile and what it imports, of all of which `ret_hash` is the sum. */
+/* Reads the Corefile and its imports. `ret_hash` is a hash of all of them. */
 KVS_MUST_USE int setup_read_config(const struct dns_server_options *o,
                                    struct dns_config *ret_config,
                                    uint64_t *ret_hash,
@@ -100,16 +100,16 @@ struct dns_conn {
     uint16_t client_port;
 };
 
-/* Listens where the setup wants it, and no longer elsewhere. */
+/* Opens the listen addresses of `c` and closes all others. */
 KVS_MUST_USE int
 ports_open(struct dns_server *s, const struct dns_config *c, struct kvs_error *error);
 void ports_close(struct dns_server *s);
-/* Sends an answer that took its time. */
+/* Sends a response over TCP. */
 void conn_send(struct dns_conn *conn, struct kvs_view message);
 
 /* --- question.c ------------------------------------------------------------------------------- */
 
-/* Who asks, and where. */
+/* The client of a query, and where it arrived. */
 struct dns_origin {
     struct dns_listener *port;
     struct dns_conn *conn; /* NULL: by UDP, and `peer` is set */
@@ -118,15 +118,15 @@ struct dns_origin {
     uint16_t client_port;
 };
 
-/* One question for which others are asked. */
+/* A query that is being forwarded. */
 struct dns_request {
     struct list node;
     struct dns_server *server;
     struct dns_setup *setup;
-    struct dns_site_state *site;       /* that forwards it */
-    const struct dns_site_state *home; /* whose question it was, at this key of its */
+    struct dns_site_state *site;       /* the block that forwards it */
+    const struct dns_site_state *home; /* the block that received it, at `key` */
     const struct dns_key *key;
-    struct dns_origin origin; /* its port is NULL: nobody waits any more */
+    struct dns_origin origin; /* its port is NULL if the client is gone */
     struct dns_ask ask;
     uint64_t began_ns;
     size_t question_bytes;
@@ -143,29 +143,29 @@ struct dns_request {
     uint64_t asked_ns;
     uint64_t tried; /* a bit for each upstream */
     uint16_t id;
-    uint8_t out[DNS_NAME_MAX + 32]; /* what is asked, behind its length */
+    uint8_t out[DNS_NAME_MAX + 32]; /* the upstream query, length-prefixed */
     size_t out_len;
 
-    uint8_t data[]; /* the answer */
+    uint8_t data[]; /* the response */
 };
 
-/* Writes the answer to `message` into `to`. 0: there is none, or it comes later. */
+/* Writes the response to `message` into `to`. 0: there is none, or it is sent later. */
 size_t question_answer(struct dns_server *s,
                        const struct dns_origin *origin,
                        struct kvs_view message,
                        uint8_t *to,
                        size_t size);
-/* Sends the answer, which is complete but for its end, and frees the request. */
+/* Finalizes and sends the response, and frees the request. */
 void request_finish(struct dns_request *r);
 void request_free(struct dns_request *r);
 
 /* --- forward.c -------------------------------------------------------------------------------- */
 
-/* Asks; request_finish follows, now or later. */
+/* Sends the query upstream. request_finish is called now or later. */
 void forward_start(struct dns_request *r);
 void forward_stop(struct dns_request *r);
 void forwarder_fini(struct dns_forwarder *f);
-/* Asks this server itself for a name that only comes back if it is its own upstream. */
+/* Sends this server a probe query that comes back only if the server is its own upstream. */
 void forward_find_loops(struct dns_server *s);
 
 /* --- follow.c --------------------------------------------------------------------------------- */
@@ -204,14 +204,14 @@ struct dns_server {
     struct dns_cluster cluster;
     struct kube_https *https;
     struct dns_follow follows[DNS_KIND_COUNT];
-    struct dns_histogram programming; /* from a change of endpoints to its answer here */
+    struct dns_histogram programming; /* delay until an endpoint change is served */
 
     struct dns_world world;
     struct kube_ip ips[16];
     uint8_t *answer;      /* DNS_MESSAGE_MAX bytes */
-    struct buf log_lines; /* written at the end of the turn */
+    struct buf log_lines; /* written at the end of the loop iteration */
     struct loop_hook log_hook;
-    struct loop_timer start; /* serves, though the objects are not there yet */
+    struct loop_timer start; /* starts serving even if the objects are not loaded */
     struct loop_timer second;
     struct loop_timer reload;
     struct loop_timer lameduck;

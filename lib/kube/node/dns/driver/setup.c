@@ -1,5 +1,4 @@
-/* What a Corefile makes: its text and other files are read here, and its server blocks get what
- * they work with. */
+/* Reads the Corefile and the files that it names, and builds the state of its server blocks. */
 #include <glob.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -26,7 +25,7 @@ struct reading {
     uint64_t hash; /* of all that was read */
 };
 
-/* Several files, one after the other. */
+/* Appends a file and a newline. */
 static int read_more(const char *path, struct buf *to, struct kvs_error *error)
 {
     struct buf text;
@@ -43,8 +42,8 @@ static int read_more(const char *path, struct buf *to, struct kvs_error *error)
     return err;
 }
 
-/* A pattern may match nothing; a file that is named has to be there. Names are relative to the
- * Corefile's folder. */
+/* A pattern may match nothing, but a plain name must exist. Paths are relative to the Corefile's
+ * directory. */
 static int setup_import(void *ctx, const char *pattern, struct buf *to, struct kvs_error *error)
 {
     struct reading *reading = ctx;
@@ -94,7 +93,7 @@ int setup_read_config(const struct dns_server_options *o,
 
 /* --- hosts ------------------------------------------------------------------------------------ */
 
-/* A file that is not there has no lines, as upstream has it. */
+/* A missing file counts as empty, as in CoreDNS. */
 static void site_read_hosts(struct dns_server *s, struct dns_site_state *site, bool first)
 {
     const struct dns_hosts_options *o = &site->site.block->hosts;
@@ -195,7 +194,7 @@ static int site_init(struct dns_server *s,
 static void site_fini(struct dns_site_state *site)
 {
     if (site->site.block == NULL) {
-        return; /* it was never begun */
+        return; /* never initialized */
     }
     for (size_t i = 0; site->forwarders != NULL && i < site->site.block->n_forwards; i++) {
         forwarder_fini(&site->forwarders[i]);
