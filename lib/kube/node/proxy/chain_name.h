@@ -1,4 +1,4 @@
-/* The hashes in the names of chains, the same as kube-proxy's: what people search their rules for.
+/* The hashes in chain names. They match kube-proxy's, because people search their rules for them.
  * Any thread. */
 #ifndef KUBE_PROXY_CHAIN_NAME_H
 #define KUBE_PROXY_CHAIN_NAME_H

@@ -40,8 +40,8 @@ static int flows_push(struct proxy_flows *f, const struct proxy_flow *flow)
     return 0;
 }
 
-/* All addresses of a service in one family, with `port`; what is known of the targets is in `flow`.
- */
+/* Adds a service's external addresses and node port in one family. `flow` has the port and the
+ * targets. */
 static int flows_outside(struct proxy_flows *f,
                          const struct proxy_service *s,
                          bool is_six,
@@ -135,8 +135,8 @@ static bool flow_has(const struct proxy_flow *flow, const struct proxy_target *f
     return false;
 }
 
-/* Several may have the same address, such as a service before and after a change: it is enough if
- * one of them knows the sender. */
+/* Several flows may have the same address, such as a service before and after a change. It is
+ * enough if one of them has `from` as a target. */
 static bool flows_miss(const struct proxy_flows *f,
                        const struct proxy_flow *key,
                        const struct proxy_target *from)

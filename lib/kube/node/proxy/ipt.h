@@ -1,9 +1,9 @@
-/* What the modes share that write iptables: chains with fixed names, single rules in them, and the
- * text for iptables-restore.
+/* Shared by the modes that write iptables: chains with fixed names, single rules in them, and the
+ * input for iptables-restore.
  *
- *     ports --ipt_at, chains of their own--> pieces --changes--> ipt_script --> "*nat ... COMMIT"
+ *     ports --ipt_at, per-port chains--> pieces --changes--> ipt_script --> "*nat ... COMMIT"
  *
- * Inside of the modes, and for what cleans up behind them. Pure; any thread. */
+ * Internal to the modes and their cleanup code. Pure; any thread. */
 #ifndef KUBE_PROXY_IPT_H
 #define KUBE_PROXY_IPT_H
 
@@ -21,12 +21,12 @@ enum {
 #define IPT_LOCALHOST_COUNTER "localhost_nps_accepted_pkts"
 #define IPT_COUNT_LOCALHOST   "-d 127.0.0.0/8 -m nfacct --nfacct-name " IPT_LOCALHOST_COUNTER
 
-/* Who has a chain; several may. */
+/* Flags for the modes that use a chain. */
 enum ipt_mode { IPT_IPTABLES = 1, IPT_USERSPACE = 2, IPT_IPVS = 4 };
 
-/* Pieces that iptables has. Modes begin to count their own kinds at IPT_KIND_COUNT. */
+/* Kinds of iptables pieces. Modes number their own kinds from IPT_KIND_COUNT. */
 enum ipt_kind {
-    IPT_CHAIN, /* of the table nat; its rules without "-A" and its name */
+    IPT_CHAIN, /* in the nat table; the text is its rules without "-A NAME" */
     /* Single rules; the name is the whole text. */
     IPT_NAT_SERVICES,
     IPT_NAT_NODEPORTS,
@@ -52,7 +52,7 @@ struct ipt_port {
     const char *protocol;
     char name[IPT_TEXT_MAX]; /* "namespace/name:port" */
     char cluster_ip[KUBE_IP_TEXT_MAX];
-    char hash[CHAIN_HASH_MAX + 1]; /* behind KUBE-SVC- and its like; empty where there are none */
+    char hash[CHAIN_HASH_MAX + 1]; /* suffix of KUBE-SVC- and similar chains; empty without them */
 };
 
 struct ipt_port ipt_port_make(const struct proxy_port *port,
@@ -62,23 +62,23 @@ struct ipt_port ipt_port_make(const struct proxy_port *port,
 /* "10.1.2.3:80", "[fd00::1]:80" */
 void ipt_endpoint(const struct proxy_target *t, char ret_text[IPT_ENDPOINT_MAX]);
 
-/* What matches packets of pods: "-s 10.244.0.0/16". NULL: nothing is known. */
+/* The match for packets from pods: "-s 10.244.0.0/16". NULL if it is unknown. */
 const char *ipt_pods(const struct proxy_settings *s, bool is_six, char ret_text[IPT_MATCH_MAX]);
 
-/* Adds a rule for an address, or (NULL) for the node port. `comment` goes on behind the name. */
+/* Adds a rule for an address, or (NULL) for the node port. `comment` is appended to the name. */
 void ipt_at(struct ipt_port *p,
             enum ipt_kind kind,
             const char *comment,
             const char *ip,
             const char *target);
 
-/* Adds the rule for where nobody answers: refused, or dropped if others would elsewhere. */
+/* Adds the rule for a port without endpoints: REJECT, or DROP if other nodes have some. */
 void ipt_at_nobody(struct ipt_port *p, enum ipt_kind kind, const char *ip);
 
-/* Adds the rules that drop what has reached a balancer's address and was not let in. */
+/* Adds rules that drop packets to load balancer addresses that no source range admitted. */
 void ipt_at_balancers(struct ipt_port *p, const char *comment);
 
-/* Balancers may ask the health port. */
+/* Accepts traffic to the health check node port. */
 void ipt_health(struct ipt_port *p);
 
 /* --- scripts ---------------------------------------------------------------------------------- */
@@ -92,12 +92,12 @@ void ipt_script(unsigned mode,
                 const struct proxy_found *found,
                 struct buf *to);
 
-/* "KUBE-CLUSTER-IP", "KUBE-6-CLUSTER-IP": a set of ipset. Those of IPv6 may have to be cut. */
+/* The name of an ipset: "KUBE-CLUSTER-IP", "KUBE-6-CLUSTER-IP". IPv6 names may be truncated. */
 void ipt_set_name(bool is_six, const char *name, char ret_name[IPT_SET_MAX]);
 /* True if the mode ipvs has a set of that name. */
 bool ipt_is_set(const char *name);
 
-/* True if one of the modes has a chain of that name in the table, be it a service's. */
+/* True if one of the modes has a chain of that name in the table, including service chains. */
 bool ipt_has_chain(unsigned modes, const char *table, struct kvs_view chain);
 /* True for chains that only services have, also those of older proxies. */
 bool ipt_is_of_service(struct kvs_view chain);

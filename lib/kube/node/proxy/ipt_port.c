@@ -49,7 +49,7 @@ const char *ipt_pods(const struct proxy_settings *s, bool is_six, char ret_text[
     return ret_text;
 }
 
-/* Chains that only node ports lead to: their rules need not say so again. */
+/* Only node port traffic reaches these chains, so their rules need no address match. */
 static bool kind_is_of_node_ports(enum ipt_kind kind)
 {
     return kind == IPT_NAT_NODEPORTS || kind == IPT_NODEPORT_CONTAINER || kind == IPT_NODEPORT_HOST;

@@ -28,7 +28,7 @@ static const struct {
 
 /* --- the common parts ------------------------------------------------------------------------- */
 
-/* Jumps from the kernel's own chains, the first one last: each is put in front. */
+/* Jumps from built-in chains, in reverse order: each is inserted at the front. */
 static const struct {
     unsigned modes;
     const char *table;
@@ -86,7 +86,7 @@ static const struct {
     unsigned modes;
     const char *table;
     const char *chain;
-    const char *rules; /* with the words of ipt_expand */
+    const char *rules; /* with the variables of ipt_expand */
 } ipt_commons[] = {
     {IPT_IPTABLES | IPT_USERSPACE, "filter", "KUBE-EXTERNAL-SERVICES", ""},
     {IPT_IPTABLES, "filter", "KUBE-FIREWALL",
@@ -162,7 +162,7 @@ static const struct {
     {IPT_USERSPACE, "nat", "KUBE-PORTALS-HOST", ""},
 };
 
-/* Rules, each behind "-A CHAIN". */
+/* Appends the rules, each prefixed with "-A CHAIN". */
 static void ipt_rules(struct buf *to, struct kvs_view chain, struct kvs_view text)
 {
     const char *at = text.data;
@@ -179,7 +179,7 @@ static void ipt_rules(struct buf *to, struct kvs_view chain, struct kvs_view tex
     }
 }
 
-/* The name behind "$set:". Returns where the text goes on. */
+/* Expands the name after "$set:". Returns the rest of the text. */
 static const char *ipt_expand_set(const char *name, bool is_six, struct buf *to)
 {
     size_t len = strcspn(name, " ");
@@ -192,8 +192,8 @@ static const char *ipt_expand_set(const char *name, bool is_six, struct buf *to)
     return name + len;
 }
 
-/* How a set of services matches who is to be masqueraded: all, or who is no pod. Where nobody knows
- * that: this node, which asks from the service's own address. */
+/* The set match for traffic to masquerade: all of it, or all that is not from pods. If pods cannot
+ * be identified: only this node's, whose source is the service's own address. */
 static void ipt_expand_strangers(const struct proxy_settings *s, bool is_six, struct buf *to)
 {
     char text[IPT_MATCH_MAX];
@@ -206,7 +206,7 @@ static void ipt_expand_strangers(const struct proxy_settings *s, bool is_six, st
     }
 }
 
-/* Replaces the words that begin with a dollar sign. */
+/* Expands the $variables. */
 static void
 ipt_expand(const char *text, const struct proxy_settings *s, bool is_six, struct buf *to)
 {
@@ -230,7 +230,7 @@ ipt_expand(const char *text, const struct proxy_settings *s, bool is_six, struct
     }
 }
 
-/* Node ports are looked for last, at those of the node's addresses that answer there. */
+/* Node ports are matched last, at the node addresses that serve them. */
 static const struct {
     unsigned mode;
     const char *from;
@@ -324,7 +324,7 @@ static void ipt_begin(unsigned mode,
 
 /* --- scripts ---------------------------------------------------------------------------------- */
 
-/* A script in the making, for one family. */
+/* A script being written, for one family. */
 struct ipt_writer {
     const struct proxy_change *changes;
     size_t n;
@@ -333,14 +333,14 @@ struct ipt_writer {
     struct buf *to;
 };
 
-/* Whether iptables have it, in that table. */
+/* True if the change is an iptables piece in this table. */
 static bool ipt_is_in(const struct ipt_writer *s, const struct proxy_change *c, const char *table)
 {
     return c->is_six == s->is_six && c->kind < IPT_KIND_COUNT &&
            strcmp(ipt_shared[c->kind].table, table) == 0;
 }
 
-/* A chain that is named so is emptied, or made. */
+/* Declaring a chain creates or flushes it. */
 static void ipt_declare(const struct ipt_writer *s)
 {
     for (size_t i = 0; i < s->n; i++) {
@@ -352,7 +352,7 @@ static void ipt_declare(const struct ipt_writer *s)
     }
 }
 
-/* New rules come first in their chain: its last one has to stay the last. */
+/* New rules are inserted at the front, because the chain's last rule must stay last. */
 static void ipt_write_shared(const struct ipt_writer *s, const char *table)
 {
     for (size_t i = 0; i < s->n; i++) {
@@ -401,7 +401,7 @@ static bool ipt_touches(const struct ipt_writer *s, const char *table)
     return s->found != NULL;
 }
 
-/* Chains of services that were there before, and are not wanted any more. Jumps have a blank. */
+/* Removes old service chains that are no longer wanted. Names with a space are jumps. */
 static void ipt_clean(const struct ipt_writer *s, bool declare)
 {
     struct kube_keymap wanted;
@@ -435,7 +435,7 @@ void ipt_script(unsigned mode,
                 struct buf *to)
 {
     const struct ipt_writer s = {changes, n, is_six, found, to};
-    /* Another mode's are still in use, and go when this one's are in place. */
+    /* Another mode's chains are still in use, and are removed once this mode's are in place. */
     bool cleans = found != NULL && (mode & IPT_IPTABLES) != 0;
 
     if (ipt_touches(&s, "filter")) {
@@ -465,7 +465,7 @@ void ipt_script(unsigned mode,
     }
 }
 
-/* --- whose chains they are -------------------------------------------------------------------- */
+/* --- chain ownership -------------------------------------------------------------------------- */
 
 bool ipt_is_of_service(struct kvs_view chain)
 {

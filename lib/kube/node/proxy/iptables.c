@@ -1,12 +1,11 @@
 /* The plan as iptables rules, with kube-proxy's chains and comments:
  *
- *     KUBE-SERVICES --address and port--> KUBE-SVC-HASH --by chance--> KUBE-SEP-HASH --> DNAT
+ *     KUBE-SERVICES --address and port--> KUBE-SVC-HASH --at random--> KUBE-SEP-HASH --> DNAT
  *          |                                 ^
  *          |--from outside--> KUBE-EXT-HASH -'--only this node's--> KUBE-SVL-HASH --> KUBE-SEP-...
  *          `--> KUBE-NODEPORTS --^
  *
- * Rules of the chains that all services share are pieces of their own: they come and go one by one.
- */
+ * Each rule of a shared chain is a separate piece, and is added and removed individually. */
 #include <stdio.h>
 #include <string.h>
 
@@ -39,14 +38,14 @@ static void ipt_name_endpoint(const struct ipt_port *p,
     (void)snprintf(ret_chain, IPT_CHAIN_MAX, "KUBE-SEP-%s", hash);
 }
 
-/* What is in the text so far becomes the chain KUBE-what-HASH. */
+/* Adds the text so far as the chain KUBE-what-HASH. */
 static void ipt_chain(struct ipt_port *p, const char *what)
 {
     buf_printf(&p->to->name, "KUBE-%s-%s", what, p->hash);
     proxy_draft_add(p->to, IPT_CHAIN, p->port->is_six);
 }
 
-/* Who comes to the cluster's address from outside gets an answer by the same way. */
+/* Masquerades outside traffic to the cluster IP, so that replies return the same way. */
 static void ipt_masquerade(struct ipt_port *p)
 {
     char text[IPT_MATCH_MAX];
@@ -123,7 +122,7 @@ static void ipt_endpoints(struct ipt_port *p, const struct proxy_targets *target
     }
 }
 
-/* --- where it answers ------------------------------------------------------------------------- */
+/* --- service addresses ------------------------------------------------------------------------ */
 
 static void ipt_inside(struct ipt_port *p)
 {
@@ -144,7 +143,7 @@ static bool ipt_has_outside(const struct proxy_port *port)
     return port->cluster.n > 0 || (port->service->external_local && port->local.n > 0);
 }
 
-/* An address from outside, or (NULL) the node port. `chain`: "EXT", or "FW" for some only. */
+/* An external address, or (NULL) the node port. `what`: "EXT", or "FW" with source ranges. */
 static void ipt_outside(struct ipt_port *p,
                         const struct kube_ip *address,
                         const char *comment,
@@ -168,7 +167,7 @@ static void ipt_outside(struct ipt_port *p,
     }
 }
 
-/* Pods, and this node itself, reach all endpoints also by an address from outside. */
+/* Pods and this node reach all endpoints, even through an external address. */
 static void ipt_external_local(struct ipt_port *p)
 {
     struct buf *text = &p->to->text;
@@ -212,8 +211,8 @@ static void ipt_external_chain(struct ipt_port *p)
     ipt_chain(p, "EXT");
 }
 
-/* Only some ranges may use the balancer's addresses. Who gets through the chain was not let in, and
- * is dropped, since nobody has translated his packet. */
+/* Restricts the load balancer addresses to the source ranges. A packet that matches none is not
+ * translated, and is then dropped. */
 static void ipt_firewall(struct ipt_port *p)
 {
     const struct proxy_service *s = p->port->service;

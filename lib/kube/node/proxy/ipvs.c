@@ -1,30 +1,29 @@
-/* The plan as virtual servers of the kernel's IPVS. The addresses of services are this node's, on
- * an interface of their own; what comes there goes to an endpoint:
+/* The plan as IPVS virtual servers. Service addresses are assigned to a dedicated interface of this
+ * node, and their traffic is sent to an endpoint:
  *
  *     10.0.0.1:80 --address on kube-ipvs0--> virtual server --scheduler--> endpoint
- *          `--KUBE-CLUSTER-IP and other sets--> a few iptables rules, however many services there
- * are
+ *          `--KUBE-CLUSTER-IP and other sets--> a constant number of iptables rules
  *
- * A script has a part for each of those who take it, in an order in which nothing is missing:
+ * A script has one part for each handler, in dependency order:
  *
  *     *ipset                                            lines of `ipset restore`
- *     *nat, *filter                                     for iptables-restore, only at a beginning
+ *     *nat, *filter                                     for iptables-restore, only in a full sync
  *     *servers
- *     anew                                              nothing of before stays
+ *     anew                                              replaces all previous state
  *     serve tcp 10.0.0.1:80 rr 0 10.1.0.1:8080          scheduler, affinity in seconds, endpoints
  *     close tcp 10.0.0.2:80
  *     *addresses
  *     add 10.0.0.1
  *
- * each with COMMIT behind it. Which addresses the node has is for those to know who run it: a line
- * with $node is meant for each of them. */
+ * Each part ends with COMMIT. Only the driver knows the node's addresses: it repeats a line with
+ * $node for each of them. */
 #include <stdio.h>
 #include <string.h>
 
 #include "base/view.h"
 #include "kube/node/proxy/ipt.h"
 
-/* Sets in the order of their kinds; the names as kube-proxy has them. */
+/* The kinds of pieces, sets first. The sets have kube-proxy's names. */
 enum vs_kind {
     VS_CLUSTER_IP = IPT_KIND_COUNT,
     VS_LOOP_BACK,
@@ -34,7 +33,7 @@ enum vs_kind {
     VS_LOAD_BALANCER_LOCAL,
     VS_LOAD_BALANCER_FW,
     VS_LOAD_BALANCER_SOURCE_CIDR,
-    VS_NODE_PORT, /* ... of each protocol */
+    VS_NODE_PORT, /* one for each protocol */
     VS_NODE_PORT_LOCAL = VS_NODE_PORT + PROXY_PROTOCOL_COUNT,
     VS_HEALTH = VS_NODE_PORT_LOCAL + PROXY_PROTOCOL_COUNT,
     VS_ADDRESSES,
@@ -74,7 +73,7 @@ static const char node_text[] = "$node";
 
 /* --- one port --------------------------------------------------------------------------------- */
 
-/* An entry "ip,tcp:80" and what may follow. */
+/* Adds a set entry: "ip,tcp:80" followed by `more`. */
 static void
 vs_entry(struct ipt_port *p, unsigned kind, const char *ip, uint16_t port, const char *more)
 {
@@ -97,7 +96,7 @@ vs_serve(struct ipt_port *p, const char *ip, uint16_t number, const struct proxy
     proxy_draft_add(p->to, VS_SERVER, p->port->is_six);
 }
 
-/* The address becomes this node's, and answers at no other port. */
+/* Assigns the address to this node, and rejects its other ports. */
 static void vs_bind(struct ipt_port *p, const char *ip)
 {
     static const unsigned kinds[] = {VS_ADDRESSES, VS_ADDRESS};
@@ -108,7 +107,7 @@ static void vs_bind(struct ipt_port *p, const char *ip)
     }
 }
 
-/* A pod that reaches itself through a service would answer itself directly, and not be heard. */
+/* Hairpin: a pod that reaches itself through a service would reply directly, bypassing NAT. */
 static void vs_loops(struct ipt_port *p, const struct proxy_targets *targets)
 {
     char ip[KUBE_IP_TEXT_MAX];
@@ -123,7 +122,7 @@ static void vs_loops(struct ipt_port *p, const struct proxy_targets *targets)
     }
 }
 
-/* --- where it answers ------------------------------------------------------------------------- */
+/* --- service addresses ------------------------------------------------------------------------ */
 
 static void vs_inside(struct ipt_port *p)
 {
@@ -132,15 +131,15 @@ static void vs_inside(struct ipt_port *p)
     vs_bind(p, p->cluster_ip);
 }
 
-/* A server does not tell pods from others. Without endpoints here it has all, so that pods are
- * answered; others get answers that they do not understand. */
+/* A virtual server cannot tell pods from other clients. Without local endpoints it uses all of
+ * them, so that pods are served; other clients get replies that they do not recognize. */
 static const struct proxy_targets *vs_outside(const struct proxy_port *port)
 {
     return port->service->external_local && port->local.n > 0 ? &port->local : &port->cluster;
 }
 
-/* Only those ranges may use the balancer's address. No set has a range of all addresses, but its
- * halves. */
+/* Restricts the load balancer address to the source ranges. An ipset cannot hold a /0, so that is
+ * added as two halves. */
 static void vs_restrict(struct ipt_port *p, const char *ip)
 {
     const struct proxy_service *s = p->port->service;
@@ -279,7 +278,7 @@ static void vs_entries(const struct proxy_change *changes,
     }
 }
 
-/* A set in place of the one before, if there was one. */
+/* Fills a new set and swaps it with the existing one. */
 static void vs_replace(const struct proxy_change *changes,
                        size_t n,
                        unsigned kind,
@@ -294,7 +293,7 @@ static void vs_replace(const struct proxy_change *changes,
     ipt_set_name(is_six, name, fresh);
     vs_create(to, kind, is_six, set);
     vs_create(to, kind, is_six, fresh);
-    buf_printf(to, "flush %s\n", fresh); /* a process may have ended before its last line */
+    buf_printf(to, "flush %s\n", fresh); /* may be left from an interrupted run */
     vs_entries(changes, n, kind, is_six, fresh, to);
     buf_printf(to, "swap %s %s\ndestroy %s\n", fresh, set, fresh);
 }
@@ -324,7 +323,7 @@ static void vs_write_sets(
     }
 }
 
-/* Lines for what has changed of a kind, each with a word before it. */
+/* Writes a line for each change of a kind, prefixed with its verb. */
 static void vs_write_part(const struct proxy_change *changes,
                           size_t n,
                           unsigned kind,

@@ -10,23 +10,23 @@
 #include "kube/node/proxy/ruleset.h"
 #include "kube/node/proxy/settings.h"
 
-/* The chains that the kernel had when this process began to write. */
+/* The chains that existed when this process began to write. */
 struct proxy_found {
-    const struct kvs_view *names; /* those that services had, in one family */
+    const struct kvs_view *names; /* service chains of one family */
     size_t n;
-    bool remove_all; /* of what form they are is not known: nothing of them is kept */
+    bool remove_all; /* their format is unknown: remove them all */
 };
 
 struct proxy_mode {
     const char *name; /* "nftables" */
-    unsigned chains;  /* those of iptables that it has, as ipt.h counts them; 0: none */
+    unsigned chains;  /* its iptables chains, as enum ipt_mode; 0: none */
     /* Adds the pieces of a port; out of memory marks the draft. */
     void (*describe)(const struct proxy_port *port,
                      const struct proxy_settings *settings,
                      struct proxy_draft *to);
-    /* Appends the changes of one family as one transaction; nothing if there are none. `found`
-     * (NULL: the kernel has what was written before) makes it a beginning: the common parts come
-     * first, and what services had and have no more goes, all at once. */
+    /* Appends the changes of one family as one transaction; nothing if there are none. With
+     * `found`, it is a full sync: the common rules come first, and leftovers of services are
+     * removed in the same transaction. NULL: the kernel has what was written before. */
     void (*script)(const struct proxy_change *changes,
                    size_t n,
                    bool is_six,

@@ -1,11 +1,11 @@
-/* The plan as nftables rules: a table `kube-proxy` in each family, with kube-proxy's names. One
- * look into a map finds the service, however many there are:
+/* The plan as nftables rules: a table `kube-proxy` in each family, with kube-proxy's names. One map
+ * lookup finds the service, however many there are:
  *
  *     prerouting, output --> services --service-ips--> service-HASH-ns/name/tcp/port --> dnat
  *                                `---service-nodeports--> external-HASH-... (masquerades) --^
  *
- * Who is not translated there is refused or dropped after it, by no-endpoint-services. A service
- * with affinity has a chain and a set of clients for each of its endpoints. */
+ * Packets that are not translated there are then rejected or dropped by no-endpoint-services. A
+ * service with affinity has a chain and a set of clients for each of its endpoints. */
 #include <stdio.h>
 #include <string.h>
 
@@ -26,7 +26,7 @@ enum nft_kind {
     NFT_KIND_COUNT,
 };
 
-/* The kernel takes names of up to 255 letters, some of them for what the chain is. */
+/* The kernel allows names of up to 255 bytes, including the chain's prefix. */
 enum {
     SUFFIX_MAX = 240,
     TEXT_MAX = 512,
@@ -35,7 +35,7 @@ enum {
     TARGET_MAX = KUBE_IP_TEXT_MAX + 8
 };
 
-/* What an element is known by: addresses of the family, and behind them a protocol and a port. */
+/* The key of each set or map: addresses of the family, followed by a protocol and a port. */
 static const struct {
     const char *name;
     unsigned n_addresses;
@@ -68,7 +68,7 @@ struct nft_port {
     char suffix[SUFFIX_MAX]; /* of its chains: HASH-namespace/name/tcp/port */
 };
 
-/* The hash is that of the whole text, which may have to be cut. */
+/* Hashes the whole text, because the name may be truncated. */
 static void nft_hashed(char *to, const char *text)
 {
     char hash[HASH_LEN + 1];
@@ -106,8 +106,8 @@ static void nft_target(const struct proxy_target *t, bool in_map, char *ret_text
                    ip, t->port);
 }
 
-/* Any of the targets, by chance. Few of them are rules one after the other: each map is a set of
- * its own, and thousands of sets make every change of the table slow. */
+/* Chooses a target at random. A few targets become consecutive rules: each map is a separate set,
+ * and thousands of sets make every change of the table slow. */
 static void nft_translate(struct nft_port *p, const struct proxy_targets *targets)
 {
     struct buf *text = &p->to->text;
@@ -146,7 +146,7 @@ static void nft_name_endpoint(const struct nft_port *p, const struct proxy_targe
     nft_hashed(ret, text);
 }
 
-/* First the endpoint where the client was, then any of them. */
+/* Session affinity: the client's previous endpoint, else a random one. */
 static void nft_stay(struct nft_port *p, const struct proxy_targets *targets)
 {
     struct buf *text = &p->to->text;
@@ -182,7 +182,7 @@ static void nft_endpoints(struct nft_port *p, const struct proxy_targets *target
     }
 }
 
-/* Appends what matches packets of pods, or (`is` "!= ") all others. False: nothing is known. */
+/* Appends a match for packets from pods, or (`is` "!= ") for all others. False if it is unknown. */
 static bool nft_from_pods(struct nft_port *p, const char *is)
 {
     const struct proxy_settings *s = p->settings;
@@ -199,7 +199,7 @@ static bool nft_from_pods(struct nft_port *p, const char *is)
     return s->pods.has[p->port->is_six];
 }
 
-/* Who comes to the cluster's address from outside gets an answer by the same way. */
+/* Masquerades outside traffic to the cluster IP, so that replies return the same way. */
 static void nft_masquerade(struct nft_port *p)
 {
     const struct proxy_settings *s = p->settings;
@@ -233,7 +233,7 @@ static void nft_service(struct nft_port *p, const char *what, const struct proxy
     nft_add(p, NFT_CHAIN);
 }
 
-/* --- where it answers ------------------------------------------------------------------------- */
+/* --- service addresses ------------------------------------------------------------------------ */
 
 /* An element whose key is an address, or none (node ports), and the port. */
 static void nft_at(struct nft_port *p,
@@ -271,7 +271,7 @@ static void nft_inside(struct nft_port *p)
     }
 }
 
-/* Pods, and this node itself, reach all endpoints also by an address from outside. */
+/* Pods and this node reach all endpoints, even through an external address. */
 static void nft_external_local(struct nft_port *p)
 {
     struct buf *text = &p->to->text;
@@ -300,7 +300,7 @@ static void nft_external_chain(struct nft_port *p)
     nft_add(p, NFT_CHAIN);
 }
 
-/* An address from outside, or (NULL) the node port. */
+/* An external address, or (NULL) the node port. */
 static void nft_outside(struct nft_port *p, const struct kube_ip *ip)
 {
     const struct proxy_port *port = p->port;
@@ -317,7 +317,7 @@ static void nft_outside(struct nft_port *p, const struct kube_ip *ip)
     }
 }
 
-/* Only those ranges may use the balancer's addresses. */
+/* Restricts the load balancer addresses to the source ranges. */
 static void nft_firewall(struct nft_port *p)
 {
     const struct proxy_service *s = p->port->service;
@@ -368,7 +368,7 @@ static void nft_all_outside(struct nft_port *p)
     }
 }
 
-/* A pod that reaches itself through a service would answer itself directly, and not be heard. */
+/* Hairpin: a pod that reaches itself through a service would reply directly, bypassing NAT. */
 static void nft_loops(struct nft_port *p, const struct proxy_targets *targets)
 {
     char ip[KUBE_IP_TEXT_MAX];
@@ -406,7 +406,7 @@ nft_describe(const struct proxy_port *port, const struct proxy_settings *s, stru
 
 /* --- scripts ---------------------------------------------------------------------------------- */
 
-/* Beginning of a command on something in the family's table. */
+/* Begins a command on an object in the family's table. */
 static void nft_command(struct buf *to, const char *what, bool is_six)
 {
     buf_printf(to, "%s %s kube-proxy ", what, nft_family(is_six));
@@ -435,7 +435,7 @@ static void nft_on(struct buf *to, const char *what, bool is_six, struct kvs_vie
     buf_append_str(to, "\n");
 }
 
-/* Elements of one map, in one command. `add` false: those that go or change. */
+/* Writes the elements of one map in one command. `add` false: deletes removed and changed ones. */
 static void nft_elements(struct buf *to,
                          enum nft_kind kind,
                          const struct proxy_change *changes,
@@ -467,7 +467,7 @@ static void nft_elements(struct buf *to,
     buf_append_str(to, begun ? " }\n" : "");
 }
 
-/* Chains and sets that others point to exist before their elements, and go after them. */
+/* Chains and sets are created before the elements that refer to them, and deleted after those. */
 static void nft_write(const struct proxy_change *changes, size_t n, bool is_six, struct buf *to)
 {
     for (size_t i = 0; i < n; i++) {
@@ -514,12 +514,12 @@ static void nft_write(const struct proxy_change *changes, size_t n, bool is_six,
 struct nft_common {
     const char *chain;
     const char *hook;  /* NULL: none */
-    const char *rules; /* $ip: the family; $ports: which addresses answer at node ports */
+    const char *rules; /* $ip: the family; $ports: the match for node port addresses */
 };
 
-/* Sources and destinations are looked at before they are translated, endpoints that are missing
- * after that. Who connects by TCP gets a reset: over IPv6 the kernel may miss the first ICMP
- * answer, and the client waits a second for the next. */
+/* Source ranges are checked before DNAT, and missing endpoints after it. TCP is rejected with a
+ * reset: over IPv6 the kernel may miss the first ICMP error, and the client then waits a second for
+ * the next. */
 static const struct nft_common nft_commons[] = {
     {"mark-for-masquerade", NULL, "meta mark set meta mark | $mark\n"},
     {"refuse", NULL, "meta l4proto tcp reject with tcp reset\nreject\n"},
@@ -548,7 +548,7 @@ static const struct nft_common nft_commons[] = {
     {"nat-postrouting", "nat hook postrouting priority 100", "jump masquerading\n"},
 };
 
-/* Which addresses of the node answer at node ports. */
+/* The match for the node addresses that serve node ports. */
 static void nft_node_ports(const struct proxy_settings *s, bool is_six, struct buf *to)
 {
     char range[KUBE_IP_TEXT_MAX];
@@ -564,7 +564,7 @@ static void nft_node_ports(const struct proxy_settings *s, bool is_six, struct b
     buf_append_str(to, n > 0 ? " }" : is_six ? "!= ::1" : "!= 127.0.0.0/8");
 }
 
-/* Replaces the words that begin with a dollar sign. */
+/* Expands the $variables. */
 static void
 nft_expand(const char *text, const struct proxy_settings *s, bool is_six, struct buf *to)
 {
@@ -622,7 +622,7 @@ static bool nft_is_set(struct kvs_view name)
     return name.len > 9 && memcmp(name.data, "affinity-", 9) == 0;
 }
 
-/* Chains of before go, and come again with what is right now; the clients of endpoints stay. */
+/* Deletes the old service chains; those still wanted are recreated. Affinity sets are kept. */
 static void nft_clean(const struct proxy_found *found, bool is_six, struct buf *to)
 {
     for (size_t i = 0; i < found->n; i++) {

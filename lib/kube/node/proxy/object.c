@@ -5,7 +5,7 @@
 #include "base/alloc.h"
 #include "base/view.h"
 
-/* Most objects fit into one piece of this size. */
+/* Most objects fit into one chunk of this size. */
 enum { OBJECT_CHUNK_BYTES = 384, AFFINITY_DEFAULT_S = 10800 };
 
 const char *proxy_protocol_name(enum proxy_protocol protocol)
@@ -31,7 +31,7 @@ static bool read_is(yyjson_val *object, const char *name, const char *text)
     return view_equal_str(read_member(object, name), text);
 }
 
-/* A port that is no number, or none at all, is 0. */
+/* A missing or invalid port is 0. */
 static uint16_t read_port(yyjson_val *object, const char *name)
 {
     int64_t port = yyjson_get_sint(yyjson_obj_get(object, name));
@@ -80,7 +80,7 @@ static struct kvs_view address_plain(yyjson_val *value)
     return read_text(value);
 }
 
-/* Where a balancer has translated the address, nothing arrives for it here. */
+/* With ipMode Proxy the load balancer translates the address, so no traffic for it arrives here. */
 static struct kvs_view address_of_balancer(yyjson_val *value)
 {
     return read_is(value, "ipMode", "Proxy") ? view_make("", 0) : read_member(value, "ip");
@@ -142,7 +142,7 @@ static uint32_t read_affinity(yyjson_val *spec)
     return yyjson_get_sint(seconds) > 0 ? (uint32_t)yyjson_get_sint(seconds) : AFFINITY_DEFAULT_S;
 }
 
-/* Services of before there were two families have one address only. */
+/* Services from before dual-stack have only clusterIP. */
 static int read_cluster_ips(struct proxy_service *s, yyjson_val *spec)
 {
     yyjson_val *all = yyjson_obj_get(spec, "clusterIPs");
@@ -230,7 +230,7 @@ void proxy_service_free(struct proxy_service *service)
 
 /* --- slices ----------------------------------------------------------------------------------- */
 
-/* True if the condition says so, or nothing and that is `absent`. */
+/* The condition's value, or `absent` if it is not set. */
 static bool read_condition(yyjson_val *conditions, const char *name, bool absent)
 {
     yyjson_val *value = yyjson_obj_get(conditions, name);
@@ -260,7 +260,7 @@ static int read_zones(struct arena *arena, yyjson_val *list, struct proxy_endpoi
     return 0;
 }
 
-/* All addresses of an endpoint are the same pod's: the first one counts, as for kube-proxy. */
+/* All addresses of an endpoint belong to one pod. Only the first is used, as in kube-proxy. */
 static int read_endpoint(struct arena *arena,
                          yyjson_val *object,
                          const struct proxy_node *node,

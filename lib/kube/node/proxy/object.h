@@ -1,5 +1,5 @@
-/* What the proxy remembers of the cluster's objects: services, slices of endpoints, and its own
- * node, in a tenth of the memory that their JSON takes. Pure; any thread. */
+/* Compact forms of services, endpoint slices and this node, in a tenth of the memory that their
+ * JSON takes. Pure; any thread. */
 #ifndef KUBE_PROXY_OBJECT_H
 #define KUBE_PROXY_OBJECT_H
 
@@ -27,37 +27,36 @@ struct proxy_service_port {
 struct proxy_service {
     struct arena arena; /* holds all of it */
     const struct kube_ip *cluster_ips;
-    size_t n_cluster_ips; /* 0: nothing to do for it (headless, a name, another proxy's) */
+    size_t n_cluster_ips; /* 0: ignored (headless, ExternalName, or another proxy's) */
     const struct proxy_service_port *ports;
     size_t n_ports;
     const struct kube_ip *external_ips;
     size_t n_external_ips;
-    const struct kube_ip *balancer_ips; /* that arrive here as they are */
+    const struct kube_ip *balancer_ips; /* those whose traffic arrives untranslated */
     size_t n_balancer_ips;
-    struct kvs_view
-        announcer;          /* node that tells the network where those are; empty: none of ours */
-    bool has_source_ranges; /* only these may use them */
+    struct kvs_view announcer; /* the node that announces them; empty: none */
+    bool has_source_ranges;    /* only these may use them */
     const struct kube_ip_range *source_ranges;
     size_t n_source_ranges;
-    uint32_t affinity_s; /* a client stays with its endpoint so long after it was there; 0: none */
+    uint32_t affinity_s; /* session affinity timeout; 0: none */
     bool internal_local; /* traffic policies: only endpoints of this node */
     bool external_local;
-    uint16_t health_port; /* tells balancers whether there are any; 0: none */
+    uint16_t health_port; /* health check node port; 0: none */
 };
 
 struct proxy_endpoint {
     struct kube_ip ip;
     bool is_ready;
-    bool is_serving;              /* answers, although it is about to end */
+    bool is_serving;              /* terminating, but still serving */
     bool is_here;                 /* on this node */
     bool has_node;                /* false: it may be anywhere, here too */
-    const struct kvs_view *zones; /* whose clients it is for */
+    const struct kvs_view *zones; /* topology hints */
     size_t n_zones;
 };
 
 struct proxy_slice {
     struct arena arena;
-    struct kvs_view service; /* "namespace/name"; empty: nobody's */
+    struct kvs_view service; /* "namespace/name"; empty: no service */
     bool is_six;
     const struct proxy_service_port *ports; /* without node ports */
     size_t n_ports;
@@ -70,16 +69,16 @@ struct proxy_node {
     char zone[64]; /* empty: unknown */
 };
 
-/* Those that a node has for its pods. */
+/* Reads a node's pod CIDRs. */
 void proxy_ranges_read(yyjson_val *node, struct proxy_ranges *ret_ranges);
 bool proxy_ranges_equal(const struct proxy_ranges *a, const struct proxy_ranges *b);
 
-/* Read an object. What is of a wrong type reads as absent: the API server has checked it. The
- * result is to be freed. KVS_E_NOMEM. */
+/* Parses an object. Fields of the wrong type count as absent: the API server has validated them.
+ * The caller frees the result. KVS_E_NOMEM. */
 KVS_MUST_USE int proxy_service_read(yyjson_val *object, struct proxy_service **ret_service);
 void proxy_service_free(struct proxy_service *service); /* NULL is allowed */
 
-/* `node`: whose name tells which endpoints are here. */
+/* The name of `node` determines which endpoints are local. */
 KVS_MUST_USE int
 proxy_slice_read(yyjson_val *object, const struct proxy_node *node, struct proxy_slice **ret_slice);
 void proxy_slice_free(struct proxy_slice *slice);

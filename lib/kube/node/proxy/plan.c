@@ -5,7 +5,7 @@
 
 #include "base/view.h"
 
-/* An endpoint with the number that a port of the service has there. */
+/* An endpoint with its target port for one port of the service. */
 struct candidate {
     const struct proxy_endpoint *endpoint;
     uint16_t port;
@@ -16,14 +16,14 @@ struct candidates {
     size_t n;
 };
 
-/* What an endpoint has to be to be chosen. */
+/* Criteria for choosing endpoints. */
 struct wish {
     const char *zone; /* its hints name it; NULL: any */
     bool here;
-    bool ending; /* it still answers but is about to go; else it is ready */
+    bool ending; /* terminating but serving; false: ready */
 };
 
-/* --- who answers a port ----------------------------------------------------------------------- */
+/* --- candidate endpoints ---------------------------------------------------------------------- */
 
 static int candidate_compare(const void *a, const void *b)
 {
@@ -90,7 +90,7 @@ static int candidates_find(const struct proxy_slice *const *slices,
     return 0;
 }
 
-/* --- which of them are chosen ----------------------------------------------------------------- */
+/* --- choosing endpoints ----------------------------------------------------------------------- */
 
 static bool endpoint_is_for(const struct proxy_endpoint *e, const char *zone)
 {
@@ -130,7 +130,7 @@ static int targets_choose(const struct candidates *c,
     return 0;
 }
 
-/* Those that are ready; if there is none, those that are ending but still answer. */
+/* The ready endpoints; if there are none, those that are terminating but serving. */
 static int targets_find(const struct candidates *c,
                         struct wish wish,
                         struct arena *arena,

@@ -1,5 +1,5 @@
-/* The desired state: what each port of a service answers on this node, and who answers. All modes
- * write the same plan.
+/* The desired state: for each port of a service, its addresses on this node and its endpoints. All
+ * modes write the same plan.
  *
  *     service, its slices, the node  --proxy_plan-->  ports, each with its targets
  *
@@ -31,14 +31,14 @@ struct proxy_port {
     uint16_t port;
     uint16_t node_port;
     struct proxy_targets cluster; /* of the whole cluster, or of this zone where there are hints */
-    struct proxy_targets local;   /* of this node; only looked for if a policy asks for them */
-    bool has_any;                 /* somewhere. Without: refused; not here: dropped */
+    struct proxy_targets local;   /* of this node; only set with a Local traffic policy */
+    bool has_any;                 /* on any node. None: reject; none here: drop */
 };
 
 struct proxy_plan {
     const struct proxy_port *ports;
     size_t n_ports;
-    size_t n_here; /* ready endpoints on this node, for balancers that ask */
+    size_t n_here; /* ready local endpoints, for health checks */
 };
 
 /* The plan lives in `arena` and borrows from the objects. `service` NULL: it is gone, and so are
@@ -51,7 +51,7 @@ KVS_MUST_USE int proxy_plan(struct kvs_view service_name,
                             struct arena *arena,
                             struct proxy_plan *ret_plan);
 
-/* Who answers at the cluster's address: as the internal policy says. */
+/* The targets of the cluster IP, by the internal traffic policy. */
 const struct proxy_targets *proxy_port_inside(const struct proxy_port *port);
 
 #endif

@@ -17,7 +17,7 @@ struct network_node {
     char name[];
 };
 
-/* Destinations that are no machine elsewhere: groups and neighbours. */
+/* Multicast, broadcast and link-local destinations, which are never masqueraded. */
 static const char *const network_near[2] = {"224.0.0.0/4, 255.255.255.255", "fe80::/10, ff00::/8"};
 
 void pod_network_init(struct pod_network *n,
@@ -64,7 +64,7 @@ static void node_read(struct network_node *node, yyjson_val *object)
     }
 }
 
-/* Nodes report themselves all the time, mostly without news for others. */
+/* Nodes update their status often, mostly without a change that matters here. */
 static bool node_is_same(const struct network_node *a, const struct network_node *b)
 {
     bool is_same = proxy_ranges_equal(&a->pods, &b->pods);
@@ -153,7 +153,7 @@ int pod_route_compare(const void *a, const void *b)
     return order != 0 ? order : (int)left->bits - (int)right->bits;
 }
 
-/* Of two nodes with one range, one is about to go; this node's own range leads nowhere else. */
+/* Drops duplicate CIDRs, where one node is about to be deleted, and this node's own CIDR. */
 static size_t routes_settle(struct pod_route *routes, size_t n, const struct network_node *here)
 {
     size_t kept = 0;
@@ -206,7 +206,7 @@ static void rules_add_range(struct buf *to, const struct kube_ip_range *range)
     buf_printf(to, ", %s", text);
 }
 
-/* All that belongs to the cluster: pods, and the nodes themselves, which know the way back. */
+/* The cluster's addresses: pods, and the nodes themselves, which have routes back. */
 static void rules_add_cluster(const struct pod_network *n, bool is_six, struct buf *to)
 {
     struct kube_keymap_at at = kube_keymap_seek(&n->nodes, view_make("", 0));
@@ -334,7 +334,7 @@ static void plan_config(const struct network_node *here, unsigned mtu, struct bu
                        "}\n");
 }
 
-/* Moves what is in the buffer into the arena, and ends the buffer. */
+/* Moves the buffer's contents into the arena, and frees the buffer. */
 static int plan_keep(struct buf *from, struct arena *arena, struct kvs_view *ret_text)
 {
     char *copy = from->failed ? NULL : arena_strndup(arena, (const char *)from->data, from->len);

@@ -1,11 +1,11 @@
-/* The network between pods as one node takes part in it. Each node has a range of addresses for its
- * pods, and its neighbours reach that range through the node's own address:
+/* One node's part of the pod network. Each node has a CIDR for its pods, which other nodes reach
+ * through the node's own address:
  *
  *     nodes --pod_network_put, remove--> pod_network_plan --> configuration of the CNI plugins
  *                                                        |--> routes to the pods of other nodes
- *                                                        `--> rules: who leaves is masqueraded
+ *                                                        `--> rules that masquerade egress
  *
- * Within the cluster, pods are seen with their own addresses. Pure; one thread. */
+ * Within the cluster, pods keep their own source addresses. Pure; one thread. */
 #ifndef KUBE_PROXY_POD_NETWORK_H
 #define KUBE_PROXY_POD_NETWORK_H
 
@@ -19,8 +19,8 @@ struct pod_network {
     const struct proxy_settings *settings; /* borrowed */
     const char *here;                      /* this node's name; borrowed */
     struct kube_keymap nodes;
-    bool has_plugin; /* the runtime finds keelson-cni, which does what a chain of others does */
-    bool is_dirty;   /* something that the plan tells has changed since the last one */
+    bool has_plugin; /* keelson-cni is installed; it replaces a chain of plugins */
+    bool is_dirty;   /* the inputs have changed since the last plan */
 };
 
 /* Pods in `to` are reached through `via`. */
@@ -33,7 +33,7 @@ struct pod_network_plan {
     struct proxy_ranges pods; /* of this node */
     struct kvs_view config;   /* a CNI configuration list; empty: this node has no range yet */
     struct kvs_view rules;    /* for nft, NUL-terminated; empty likewise */
-    const struct pod_route *routes; /* as pod_route_compare has them; one for each range */
+    const struct pod_route *routes; /* sorted by pod_route_compare; one for each range */
     size_t n_routes;
 };
 
@@ -42,7 +42,7 @@ void pod_network_init(struct pod_network *n,
                       const char *here);
 void pod_network_fini(struct pod_network *n);
 
-/* A Node came or changed. KVS_E_NOMEM: it is as it was. */
+/* Adds or updates a Node. KVS_E_NOMEM: unchanged. */
 KVS_MUST_USE int pod_network_put(struct pod_network *n, struct kvs_view name, yyjson_val *node);
 void pod_network_remove(struct pod_network *n, struct kvs_view name);
 
@@ -50,7 +50,7 @@ void pod_network_remove(struct pod_network *n, struct kvs_view name);
 void pod_network_list(struct pod_network *n);
 void pod_network_listed(struct pod_network *n);
 
-/* All of the plan lives in `arena`. `mtu` of the interface that leads to other nodes, 0: not known.
+/* The plan is allocated in `arena`. `mtu`: of the interface to other nodes; 0: unknown.
  * KVS_E_NOMEM. */
 KVS_MUST_USE int pod_network_plan(struct pod_network *n,
                                   unsigned mtu,
@@ -60,7 +60,7 @@ KVS_MUST_USE int pod_network_plan(struct pod_network *n,
 /* The address of this node by family (0: IPv4), NULL if it has none. */
 const struct kube_ip *pod_network_address(const struct pod_network *n, bool is_six);
 
-/* By where they lead to, for qsort and bsearch over struct pod_route. */
+/* Orders by destination, for qsort and bsearch over struct pod_route. */
 int pod_route_compare(const void *a, const void *b);
 
 #endif

@@ -9,10 +9,10 @@
 enum { PIECE_HEAD = 2, TEXTS_CHUNK_BYTES = 64 * 1024 };
 
 struct ruleset_piece {
-    struct list node; /* in `touched`, or alone */
+    struct list node; /* in `touched`, or in no list */
     size_t refs;
     uint64_t wanted;  /* checksum of the text */
-    uint64_t written; /* of the one that the kernel has */
+    uint64_t written; /* checksum of the text in the kernel */
     bool is_written;
     struct kvs_view text; /* while it is touched */
     size_t key_len;
@@ -88,7 +88,7 @@ static void ruleset_touch(struct proxy_ruleset *r, struct ruleset_piece *piece)
     }
 }
 
-/* The piece of that name, made if there is none. NULL without memory. */
+/* Finds or creates the piece with this key. NULL if out of memory. */
 static struct ruleset_piece *ruleset_find(struct proxy_ruleset *r, struct kvs_view key)
 {
     struct ruleset_piece *piece = kube_keymap_get(&r->pieces, key);
@@ -108,7 +108,7 @@ static struct ruleset_piece *ruleset_find(struct proxy_ruleset *r, struct kvs_vi
         kvs_free(piece);
         return NULL;
     }
-    ruleset_touch(r, piece); /* it goes again if nobody takes it */
+    ruleset_touch(r, piece); /* freed again if nothing holds it */
     return piece;
 }
 

@@ -1,16 +1,16 @@
-/* What is written in the kernel, as named pieces, so that a change writes what has changed.
+/* The rules in the kernel as named pieces, so that only changes are written.
  *
  *     plan --a mode's pieces--> proxy_ruleset_hold --> proxy_ruleset_changes --> a mode's script
  *                                                            |
  *                       proxy_ruleset_written <-- the kernel took it
  *
- * A piece is a chain with its rules, an element of a map, a rule of a chain that all share.
- * Services hold pieces; one that nobody holds any more goes. Several may hold the same piece, as
- * long as they mean the same text: who comes later with another one (two services with one external
- * address) is refused until the first lets go.
+ * A piece is a chain with its rules, an element of a map, or a rule of a shared chain. Services
+ * hold pieces, and a piece without holders is removed. Several may hold the same piece if its text
+ * is the same. A later one with a different text (two services with one external address) is
+ * refused until the first releases it.
  *
- * Invariant: between proxy_ruleset_changes and the end of the writing nobody holds anew. Pure; one
- * thread. */
+ * Invariant: holdings do not change between proxy_ruleset_changes and the end of the write. Pure;
+ * one thread. */
 #ifndef KUBE_PROXY_RULESET_H
 #define KUBE_PROXY_RULESET_H
 
@@ -26,7 +26,7 @@ struct proxy_piece {
     struct kvs_view text;
 };
 
-/* Pieces in the making. The mode prints into the buffers, and adds. */
+/* Pieces being built. A mode prints into the buffers and calls proxy_draft_add. */
 struct proxy_draft {
     struct arena *arena; /* of the pieces */
     struct proxy_piece *first;
@@ -38,7 +38,7 @@ struct proxy_draft {
 
 void proxy_draft_init(struct proxy_draft *d, struct arena *arena);
 void proxy_draft_fini(struct proxy_draft *d);
-/* What is in the buffers becomes a piece; they are empty again. */
+/* Adds the buffers' contents as a piece, and clears them. */
 void proxy_draft_add(struct proxy_draft *d, unsigned kind, bool is_six);
 
 enum proxy_change_type { PROXY_ADDED, PROXY_CHANGED, PROXY_REMOVED };
@@ -48,7 +48,7 @@ struct proxy_change {
     unsigned kind;
     bool is_six;
     struct kvs_view name;
-    struct kvs_view text; /* the new one; none of what is removed */
+    struct kvs_view text; /* the new text; empty for a removal */
 };
 
 struct proxy_ruleset {
@@ -63,28 +63,28 @@ struct ruleset_piece;
 struct proxy_held {
     struct ruleset_piece **pieces;
     size_t n;
-    bool refused; /* somebody else holds one of its names */
+    bool refused; /* another holder has one of its names */
 };
 
 void proxy_ruleset_init(struct proxy_ruleset *r);
-/* All is forgotten: the kernel holds none of it, or nobody knows. What services held has been
- * dropped before. */
+/* Forgets all pieces, for when the kernel has none or its state is unknown. All holdings must be
+ * dropped first. */
 void proxy_ruleset_fini(struct proxy_ruleset *r);
 
 /* Holds these pieces instead of those before. KVS_E_NOMEM: nothing is held. */
 KVS_MUST_USE int proxy_ruleset_hold(struct proxy_ruleset *r,
                                     const struct proxy_piece *first,
                                     struct proxy_held *held);
-/* Holds nothing, and frees the list. Cannot fail. */
+/* Releases the pieces and frees the list. Cannot fail. */
 void proxy_ruleset_drop(struct proxy_ruleset *r, struct proxy_held *held);
 
-/* What the kernel does not have yet, in no particular order. Lives until the next call below.
- * KVS_E_NOMEM. */
+/* The changes that the kernel does not have yet, in no particular order. Valid until
+ * proxy_ruleset_written. KVS_E_NOMEM. */
 KVS_MUST_USE int proxy_ruleset_changes(struct proxy_ruleset *r,
                                        struct arena *arena,
                                        const struct proxy_change **ret_changes,
                                        size_t *ret_n);
-/* The kernel has it now. */
+/* Call when the kernel has applied the changes. */
 void proxy_ruleset_written(struct proxy_ruleset *r);
 
 #endif

@@ -1,4 +1,4 @@
-/* What an administrator may choose, for all modes. */
+/* The administrator's settings, for all modes. */
 #ifndef KUBE_PROXY_SETTINGS_H
 #define KUBE_PROXY_SETTINGS_H
 
@@ -15,10 +15,10 @@ struct proxy_ranges {
     bool has[2];
 };
 
-/* What the kernel is to remember of connections, beyond its own choice. 0: that stays. */
+/* Conntrack limits and timeouts. 0: keep the kernel's value. */
 struct proxy_conntrack {
     uint32_t max_per_core;
-    uint32_t min; /* of all cores together, if there is a number for each */
+    uint32_t min; /* lower bound of the total, if max_per_core is set */
     uint32_t tcp_established_ms;
     uint32_t tcp_close_wait_ms;
     uint32_t udp_ms;
@@ -29,27 +29,27 @@ struct proxy_conntrack {
 /* Of the mode ipvs. */
 struct proxy_ipvs_settings {
     char scheduler[PROXY_SCHEDULER_MAX]; /* "rr", "lc"... */
-    bool strict_arp;                     /* only the interface that has an address tells of it */
-    struct kube_ip_range excluded[PROXY_RANGES_MAX]; /* whose virtual servers are somebody else's */
+    bool strict_arp;                     /* answer ARP only on the interface that has the address */
+    struct kube_ip_range excluded[PROXY_RANGES_MAX]; /* virtual servers here are left alone */
     size_t n_excluded;
-    uint32_t tcp_ms; /* how long silent connections are kept; 0: as the kernel has it */
+    uint32_t tcp_ms; /* idle timeouts; 0: the kernel's */
     uint32_t tcp_fin_ms;
     uint32_t udp_ms;
 };
 
 struct proxy_settings {
-    /* Of pods. Who comes to a service from elsewhere is masqueraded. */
+    /* The pod CIDRs. Traffic to a service from other sources is masqueraded. */
     struct proxy_ranges pods;
-    /* Pods are known by where they come from instead: "cni0", or "veth*". Empty: by range. */
+    /* Identifies pods by their interface instead: "cni0", or "veth*". Empty: by CIDR. */
     char pod_interface[PROXY_INTERFACE_MAX + 1];
     bool masquerade_all;
     uint32_t masquerade_mark; /* one bit: packets whose source is to be masqueraded */
-    struct kube_ip_range node_ports[PROXY_RANGES_MAX]; /* addresses that answer at node ports */
+    struct kube_ip_range node_ports[PROXY_RANGES_MAX]; /* addresses that serve node ports */
     size_t n_node_ports;                               /* 0: all of the node's */
     bool no_localhost_node_ports;                      /* mode iptables: none at 127.0.0.0/8 */
-    bool counts_localhost; /* ... or their use is counted; the driver sets it, if the kernel can */
-    /* Mode userspace: which ports it may take for itself (0: the kernel chooses), and when a silent
-     * UDP client is forgotten. */
+    bool counts_localhost; /* ... or count their use; set by the driver if supported */
+    /* Userspace mode: the range of local ports (0: the kernel chooses), and the idle timeout of UDP
+     * clients. */
     uint16_t first_port;
     uint16_t last_port;
     uint32_t udp_idle_ms;

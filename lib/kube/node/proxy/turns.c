@@ -84,7 +84,7 @@ int proxy_turns_set(struct proxy_turns *t,
     return 0;
 }
 
-/* Those who have been away for too long, or longest of too many. */
+/* Forgets expired clients, and the least recently seen if there are too many. */
 static void turns_expire(struct proxy_turns *t, uint64_t now_ms)
 {
     while (!list_empty(&t->by_age)) {

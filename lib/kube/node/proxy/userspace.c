@@ -1,16 +1,15 @@
-/* The plan for a proxy that carries connections itself. It listens on a port for each service port,
- * and for those that prefer this node's endpoints on another one; iptables lead there:
+/* The plan for userspace mode. The proxy listens on one port for each service port, and on a second
+ * one for local endpoints under a Local traffic policy. iptables rules redirect to them:
  *
- *     PREROUTING --> KUBE-PORTALS-CONTAINER --address and port--> REDIRECT --to-ports {tcp
- * ns/web:p}
+ *     PREROUTING --> KUBE-PORTALS-CONTAINER --address, port--> REDIRECT --to-ports {tcp ns/web:p}
  *                         `--> KUBE-NODEPORT-CONTAINER --port--^
  *     OUTPUT     --> KUBE-PORTALS-HOST, KUBE-NODEPORT-HOST: the same
  *
- * Which number a port has is known when it is open: what runs the script puts it in place of the
- * braces. First come the ports themselves:
+ * A port's number is known only once it is open, so the driver substitutes it for the braces. A
+ * script begins with the ports:
  *
  *     *listeners
- *     anew                                                 nothing of before stays
+ *     anew                                                 replaces all previous state
  *     listen {tcp ns/web:p} 0 10.1.0.1:8080 10.1.0.2:8080  affinity in seconds, endpoints
  *     close {tcp ns/web:p}
  *     COMMIT */
@@ -81,7 +80,7 @@ static void us_redirect(struct ipt_port *p,
     proxy_draft_add(p->to, kind, p->port->is_six);
 }
 
-/* --- where it answers ------------------------------------------------------------------------- */
+/* --- service addresses ------------------------------------------------------------------------ */
 
 static void us_inside(struct ipt_port *p)
 {
@@ -94,7 +93,7 @@ static void us_inside(struct ipt_port *p)
     }
 }
 
-/* Pods, and this node itself, reach all endpoints also by an address from outside. */
+/* Pods and this node reach all endpoints, even through an external address. */
 static void us_outside(struct ipt_port *p, const char *ip)
 {
     const struct proxy_port *port = p->port;
@@ -118,7 +117,7 @@ static void us_outside(struct ipt_port *p, const char *ip)
     }
 }
 
-/* A balancer's address that only some ranges may use. Who is in none is dropped. */
+/* A load balancer address with source ranges. Traffic from other sources is dropped. */
 static void us_restricted(struct ipt_port *p, const char *ip)
 {
     const struct proxy_service *s = p->port->service;
@@ -169,7 +168,7 @@ static bool us_all_outside(struct ipt_port *p)
     return n > 0 || p->port->node_port != 0;
 }
 
-/* SCTP is not carried: its connections have several streams, and addresses. */
+/* SCTP is not proxied: its connections have several streams and addresses. */
 static void us_describe(const struct proxy_port *port,
                         const struct proxy_settings *settings,
                         struct proxy_draft *to)

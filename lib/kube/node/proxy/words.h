@@ -1,13 +1,13 @@
-/* Lines of a mode's script that this process carries out itself. Pure; any thread. */
+/* Parses the lines of a mode's script that this process executes itself. Pure; any thread. */
 #ifndef KUBE_PROXY_WORDS_H
 #define KUBE_PROXY_WORDS_H
 
 #include "kube/node/proxy/plan.h"
 
-/* The next line, without its end; moves `text` on. False behind the last one. */
+/* The next line, without its newline; advances `text`. False after the last one. */
 bool words_line(struct kvs_view *text, struct kvs_view *ret_line);
 
-/* The next word; moves `line` on. False at its end. */
+/* The next word; advances `line`. False at its end. */
 bool words_next(struct kvs_view *line, struct kvs_view *ret_word);
 
 /* "10.1.0.1:80", "[fd00::1]:80" */

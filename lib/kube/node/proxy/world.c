@@ -8,9 +8,9 @@
 
 enum { PLAN_CHUNK_BYTES = 32 * 1024 };
 
-/* A service, or only its name while others speak of it. */
+/* A service, or only its name while slices refer to it. */
 struct world_service {
-    struct list node;              /* in `dirty`, in `refused`, or alone */
+    struct list node;              /* in `dirty`, in `refused`, or in no list */
     struct proxy_service *service; /* NULL: there is none, yet or any more */
     struct list slices;            /* struct world_slice.node */
     struct proxy_held held;
@@ -22,7 +22,7 @@ struct world_service {
 
 struct world_slice {
     struct list node;
-    struct world_service *owner; /* NULL: nobody's */
+    struct world_service *owner; /* NULL: no service */
     struct proxy_slice *slice;
     bool is_listed;
     size_t key_len;
@@ -53,7 +53,7 @@ static void service_touch(struct proxy_world *w, struct world_service *s)
     list_push_back(&w->dirty, &s->node);
 }
 
-/* The entry of that name, made if there is none. NULL without memory. */
+/* Finds or creates the entry with this key. NULL if out of memory. */
 static struct world_service *service_at(struct proxy_world *w, struct kvs_view key)
 {
     struct world_service *s = kube_keymap_get(&w->objects[PROXY_SERVICES], key);
@@ -84,7 +84,7 @@ static void service_free(struct world_service *s)
     kvs_free(s);
 }
 
-/* The service is another one from now on, or (NULL) gone. */
+/* Replaces the service; NULL: it was deleted. */
 static void
 service_replace(struct proxy_world *w, struct world_service *s, struct proxy_service *service)
 {
@@ -96,7 +96,7 @@ service_replace(struct proxy_world *w, struct world_service *s, struct proxy_ser
     service_touch(w, s);
 }
 
-/* Frees the entry if nobody speaks of it any more, and nothing of it is written. */
+/* Frees the entry if nothing refers to it and it holds no rules. */
 static void service_settle(struct proxy_world *w, struct world_service *s)
 {
     if (s->service == NULL && list_empty(&s->slices) && s->held.n == 0 && list_empty(&s->node)) {
@@ -162,7 +162,7 @@ static int slice_put(struct proxy_world *w, struct kvs_view key, yyjson_val *obj
         err = kube_keymap_put(&w->objects[PROXY_SLICES], view_make(s->key, s->key_len), s, &old);
     }
     if (s != NULL && s->owner != NULL) {
-        service_touch(w, s->owner); /* if it is a new one, it goes with the next script */
+        service_touch(w, s->owner); /* the next script frees it if it is unused */
     }
     if (err != 0) {
         if (s != NULL) {
@@ -341,7 +341,7 @@ static int world_plan(struct proxy_world *w)
     return err;
 }
 
-/* What was former until now is looked at with this script. */
+/* Moves the former flows into this script's flows. */
 static void world_turn_flows(struct proxy_world *w)
 {
     struct proxy_flows looked_at = w->flows;

@@ -1,12 +1,12 @@
-/* The services of the cluster as this node has to know them, and which of them have changed since
- * the kernel was told.
+/* The cluster's services as this node sees them, and which have changed since the last write to the
+ * kernel.
  *
  *     services, slices --put, remove--> dirty --proxy_world_script--> text for the kernel
  *                                         ^                                |
  *                                         `--- failed ---- proxy_world_written
  *
- * A service is planned anew when it, one of its slices or the node's zone has changed; what comes
- * out is compared with what is written, so that a change of nothing costs nothing. Pure; one
+ * A service is replanned when it, one of its slices or the node's zone changes. The result is
+ * compared with the installed rules, so a change without effect writes nothing. Pure; one
  * thread. */
 #ifndef KUBE_PROXY_WORLD_H
 #define KUBE_PROXY_WORLD_H
@@ -23,11 +23,11 @@ struct proxy_world {
     struct kube_keymap objects[PROXY_KIND_COUNT];
     struct proxy_ruleset rules;
     struct list dirty;
-    struct list refused;                /* wait for others to let go of an address */
-    size_t n_changes[PROXY_KIND_COUNT]; /* since the last script: objects that came or went */
-    bool frees;                         /* the script under way takes something away */
-    struct proxy_flows flows;           /* UDP addresses of what has changed with that script */
-    struct proxy_flows former;          /* ... and of what there was before, for the next one */
+    struct list refused;                /* waiting for another service to release an address */
+    size_t n_changes[PROXY_KIND_COUNT]; /* object changes since the last script */
+    bool frees;                         /* the current script removes or changes a piece */
+    struct proxy_flows flows;           /* UDP addresses that the current script affects */
+    struct proxy_flows former;          /* those of replaced services, for the next script */
 };
 
 void proxy_world_init(struct proxy_world *w,
@@ -36,33 +36,33 @@ void proxy_world_init(struct proxy_world *w,
                       const char *node_name);
 void proxy_world_fini(struct proxy_world *w);
 
-/* An object came or changed. KVS_E_NOMEM: it is as it was. */
+/* Adds or updates an object. KVS_E_NOMEM: unchanged. */
 KVS_MUST_USE int proxy_world_put(struct proxy_world *w,
                                  enum proxy_kind kind,
                                  struct kvs_view key,
                                  yyjson_val *object);
 void proxy_world_remove(struct proxy_world *w, enum proxy_kind kind, struct kvs_view key);
 
-/* A list begins; what it does not have is removed at its end, not before: connections go on. */
+/* Begins a relist. Missing objects are removed only at its end, so connections continue. */
 void proxy_world_list(struct proxy_world *w, enum proxy_kind kind);
 void proxy_world_listed(struct proxy_world *w, enum proxy_kind kind);
 
 /* The zone of this node, by its labels. */
 void proxy_world_set_zone(struct proxy_world *w, struct kvs_view zone);
 
-/* Appends what has changed to the script of each family (0: IPv4), which stays empty if nothing
- * has. `found` (NULL, or one for each family) as in mode.h. Until proxy_world_written the world may
- * change, but there is no other script. KVS_E_NOMEM: proxy_world_forget is due. */
+/* Appends the changes to the script of each family (0: IPv4), which stays empty if there are none.
+ * `found` (NULL, or one for each family) as in mode.h. Until proxy_world_written the world may
+ * change, but no other script may be made. After KVS_E_NOMEM, call proxy_world_forget. */
 KVS_MUST_USE int
 proxy_world_script(struct proxy_world *w, const struct proxy_found *found, struct buf scripts[2]);
 void proxy_world_written(struct proxy_world *w);
-/* Nobody knows what the kernel has: all is to be written again, from its beginning. */
+/* The kernel's state is unknown: the next script rewrites everything. */
 void proxy_world_forget(struct proxy_world *w);
 
 /* True if there is something to write. */
 bool proxy_world_is_dirty(const struct proxy_world *w);
 
-/* A service that tells balancers whether it has endpoints here. */
+/* A service with a health check node port. */
 struct proxy_health {
     struct kvs_view service; /* "namespace/name" */
     uint16_t port;

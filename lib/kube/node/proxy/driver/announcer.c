@@ -17,7 +17,7 @@
 #include "loop/ready.h"
 
 enum {
-    FOUR_AT = 12, /* of the bytes of an address */
+    FOUR_AT = 12, /* offset of IPv4 in an address's bytes */
     FOUR_BYTES = 4,
     TIMES = 3, /* a single broadcast may be lost */
     PAUSE_MS = 1000,
@@ -26,13 +26,13 @@ enum {
 
 struct announced {
     struct kube_ip ip;
-    unsigned n_left; /* times to say so unasked */
+    unsigned n_left; /* gratuitous ARPs still to send */
 };
 
 struct proxy_announcer {
     struct loop *loop;
     struct log *log;
-    struct loop_ready *ready; /* the packet socket; NULL: nothing was to be announced yet */
+    struct loop_ready *ready; /* the packet socket; NULL until the first announcement */
     struct loop_timer again;
     struct announced *items;
     size_t n;
@@ -49,7 +49,7 @@ static const struct announced *announced_find(const struct proxy_announcer *a,
     return i < a->n ? &a->items[i] : NULL;
 }
 
-/* "`four` is at this interface", to `to`, who is at `target`. */
+/* Sends the ARP reply "`four` is at this interface" to the MAC `to` and the IP `target`. */
 static void say(const struct proxy_announcer *a,
                 const struct sockaddr_ll *link,
                 const unsigned char *four,
@@ -71,7 +71,7 @@ static void say(const struct proxy_announcer *a,
     memcpy(arp.arp_spa, four, FOUR_BYTES);
     memcpy(arp.arp_tha, to, ETH_ALEN);
     memcpy(arp.arp_tpa, target, FOUR_BYTES);
-    /* Who does not hear it asks. */
+    /* Errors are ignored: a host that misses it sends a request. */
     (void)sendto(loop_ready_fd(a->ready), &arp, sizeof arp, MSG_DONTWAIT,
                  (const struct sockaddr *)&address, sizeof address);
 }
@@ -175,7 +175,7 @@ static void announcer_repeat(struct loop_timer *timer)
     }
 }
 
-/* --- all of it -------------------------------------------------------------------------------- */
+/* --- the announcer ---------------------------------------------------------------------------- */
 
 int proxy_announcer_open(struct loop *l, struct log *log, struct proxy_announcer **ret_announcer)
 {

@@ -17,7 +17,7 @@ struct balancer {
     char name[]; /* "namespace/name" */
 };
 
-/* --- answers ---------------------------------------------------------------------------------- */
+/* --- responses -------------------------------------------------------------------------------- */
 
 static void balancer_answer(void *ctx, struct rpc_call *call)
 {

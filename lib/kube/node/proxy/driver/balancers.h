@@ -1,5 +1,5 @@
-/* What load balancers ask each node: has a service that takes only local endpoints any here? Each
- * such service has a port of its own for that. Loop thread. */
+/* Health checks for load balancers: whether a service with a Local traffic policy has endpoints on
+ * this node. Each such service has its own port for them. Loop thread. */
 #ifndef KUBE_PROXY_BALANCERS_H
 #define KUBE_PROXY_BALANCERS_H
 
@@ -16,8 +16,8 @@ struct proxy_balancers {
 void proxy_balancers_init(struct proxy_balancers *b, struct loop *l, struct log *log);
 void proxy_balancers_fini(struct proxy_balancers *b);
 
-/* Opens and closes ports, and takes over the numbers, as the last script has them. A port that is
- * taken is logged, and tried again with the next change. */
+/* Opens and closes ports, and updates the endpoint counts, to match the last script. A port that is
+ * in use is logged, and retried at the next change. */
 void proxy_balancers_update(struct proxy_balancers *b, const struct proxy_world *w);
 
 #endif

@@ -17,9 +17,9 @@ enum {
     EVENTS_MAX = 256,
     BACKLOG = 1024,
     CHUNK_BYTES = 64 * 1024, /* what a pipe holds */
-    CHUNKS_MAX = 16,         /* of one direction in one turn */
-    PIPES_MAX = 64,          /* that are kept for the next who speaks */
-    FILES_FREE = 256,        /* connections leave as many descriptors for all else */
+    CHUNKS_MAX = 16,         /* per direction and loop iteration */
+    PIPES_MAX = 64,          /* idle pipes kept for reuse */
+    FILES_FREE = 256,        /* descriptors reserved for other uses */
     RETRY_MS = 100,          /* when accepting fails */
     KEEPALIVE_S = 15
 };
@@ -28,27 +28,27 @@ static const uint32_t connect_ms[] = {250, 500, 1000, 2000};
 
 enum side { CLIENT, ENDPOINT, SIDE_COUNT };
 
-/* What the kernel tells of a descriptor goes to `ready`. */
+/* Receives the epoll events of a descriptor. */
 struct waiter {
     void (*ready)(struct waiter *w, uint32_t events);
 };
 
-/* From one side to the other. */
+/* One direction of a connection. */
 struct way {
     int pipe[2];
-    size_t held;   /* in the pipe. 0: it has none */
-    bool has_read; /* the end of what the one side says */
-    bool has_told; /* ... the other side */
+    size_t held;   /* bytes in the pipe; 0: it has no pipe */
+    bool has_read; /* EOF was read from the source */
+    bool has_told; /* EOF was passed on */
 };
 
 struct connection {
-    struct list node; /* of the port while it is connecting, then of the carrier; then dead */
-    struct list busy; /* in the carrier's list: there is more to be carried */
+    struct list node; /* in the port's `connecting`, then the carrier's `open`, then `dead` */
+    struct list busy; /* in the carrier's list: it has more data to forward */
     struct carrier *carrier;
     struct carrier_port *port; /* NULL once it is open */
     struct waiter waiters[SIDE_COUNT];
     int fds[SIDE_COUNT];
-    struct way ways[SIDE_COUNT]; /* by who speaks */
+    struct way ways[SIDE_COUNT]; /* by source side */
     struct kube_ip client;
     struct loop_timer patience;
     unsigned n_tries;
@@ -67,13 +67,13 @@ struct carrier_port {
 
 struct carrier {
     struct loop *loop;
-    struct loop_ready *ready; /* all descriptors, behind one */
+    struct loop_ready *ready; /* one epoll descriptor for all */
     struct loop_hook hook;
     struct loop_timer retry;
     struct list ports;
     struct list open;
     struct list busy;
-    struct list dead; /* an event that was read already may still speak of them */
+    struct list dead; /* pending events may still refer to them */
     int pipes[PIPES_MAX][2];
     unsigned n_pipes;
     uint64_t files_max;
@@ -104,7 +104,7 @@ static void way_give_pipe(struct way *w, struct carrier *c)
 
 enum way_state { WAY_WAITS, WAY_BUSY, WAY_BROKEN };
 
-/* Moves what there is, until one side makes it wait. */
+/* Forwards data until one side would block. */
 static enum way_state way_carry(struct way *w, int from, int to, struct carrier *c)
 {
     enum way_state state = WAY_BUSY;
@@ -145,15 +145,14 @@ static enum way_state way_carry(struct way *w, int from, int to, struct carrier 
 
 /* --- connections ------------------------------------------------------------------------------ */
 
-/* Closing alone does not end the kernel's watch while a child of this process, which is about to
- * become another program, still has the descriptor. */
+/* close() alone leaves the descriptor in epoll while a forked child has it, before its exec. */
 static void carrier_drop(struct carrier *c, int fd)
 {
     (void)epoll_ctl(loop_ready_fd(c->ready), EPOLL_CTL_DEL, fd, NULL);
     (void)close(fd);
 }
 
-/* `breaks`: both sides are told that it did not end well. */
+/* `breaks`: reset both sides. */
 static void connection_end(struct connection *c, bool breaks)
 {
     const struct linger at_once = {.l_onoff = 1};
@@ -200,7 +199,7 @@ static void connection_carry(struct connection *c)
     }
 }
 
-/* A side that has ended its speech and breaks afterwards is not found out by listening to it. */
+/* Reading does not detect an error on a side that has already sent EOF. */
 static void connection_ready(struct connection *c, enum side side, uint32_t events)
 {
     connection_carry(c);
@@ -252,7 +251,7 @@ static bool target_connect(const struct proxy_target *t, int *ret_fd)
     return true;
 }
 
-/* Asks the next endpoint, as long as there is patience. */
+/* Tries the next endpoint, or resets the connection if no attempts remain. */
 static void connection_try(struct connection *c)
 {
     struct carrier *carrier = c->carrier;
@@ -408,7 +407,7 @@ static int port_open(struct carrier_port *p, bool is_six, uint16_t number)
         listen(p->fd, BACKLOG) != 0 || getsockname(p->fd, (struct sockaddr *)&six, &len) != 0) {
         return KVS_E_ADDRESS;
     }
-    p->number = ntohs(six.sin6_port); /* it is at the same place in both */
+    p->number = ntohs(six.sin6_port); /* same offset in both families */
     return carrier_watch(p->carrier, p->fd, &p->waiter) == 0 ? 0 : KVS_E_NOMEM;
 }
 
@@ -459,7 +458,7 @@ void carrier_unlisten(struct carrier_port *p)
     kvs_free(p);
 }
 
-/* --- all of them ------------------------------------------------------------------------------ */
+/* --- the carrier ------------------------------------------------------------------------------ */
 
 static void carrier_ready(void *ctx)
 {

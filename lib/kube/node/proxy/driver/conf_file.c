@@ -37,8 +37,8 @@ int conf_file_write(const char *folder,
                     struct kvs_error *error)
 {
     char path[PATH_MAX];
-    /* In the same folder, under a name that readers do not look for: containerd does not notice a
-     * file that comes from elsewhere. */
+    /* In the same directory, under a name that readers ignore: containerd does not notice a file
+     * that is moved in from elsewhere. */
     char part[PATH_MAX];
     const struct file_options options = {
         .mode = 0644, .exact_mode = true, .sync = true, .temporary = part};

@@ -7,9 +7,8 @@
 #include "kvstore/err.h"
 #include "kvstore/types.h"
 
-/* Makes FOLDER/NAME say `text`, and the folder if there is none. Readers see the old file or the
- * new one; one that says so already stays as it is (`ret_changed` false). KVS_E_IO, in words in
- * `error`. */
+/* Atomically writes `text` to FOLDER/NAME, and creates the directory if needed. A file that already
+ * has this content is left alone (`ret_changed` false). KVS_E_IO, with a message in `error`. */
 int conf_file_write(const char *folder,
                     const char *name,
                     struct kvs_view text,

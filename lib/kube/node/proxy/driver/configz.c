@@ -54,7 +54,7 @@ put_detection(struct kube_edit *e, yyjson_mut_val *root, const struct proxy_proc
               is_prefix ? view_make(name.data, name.len - 1) : view_str(""));
 }
 
-/* Of both modes, which share their settings here. */
+/* The iptables and nftables modes share these settings. */
 static void put_rules(struct kube_edit *e,
                       yyjson_mut_val *root,
                       const char *mode,

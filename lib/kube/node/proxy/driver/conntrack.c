@@ -11,7 +11,7 @@
 
 enum { MESSAGE_BYTES = 1024, ANSWER_BYTES = 32 * 1024 };
 
-/* One direction of a flow: who sends, and to whom. */
+/* One direction of a flow. */
 struct tuple {
     struct kube_ip from;
     struct kube_ip to;
@@ -20,15 +20,15 @@ struct tuple {
     uint8_t protocol;
 };
 
-/* A walk through the kernel's table. What is stale is collected first: the table does not like to
- * be changed under a walk. */
+/* A dump of the conntrack table. Stale entries are collected first, because the table should not
+ * change during a dump. */
 struct walk {
     const struct proxy_flows *flows;
     struct ifaddrs *here;
-    struct buf stale; /* attributes CTA_TUPLE_ORIG, as they came, one behind the other */
+    struct buf stale; /* their raw CTA_TUPLE_ORIG attributes, concatenated */
 };
 
-/* With what stands between it and the next one. */
+/* The size including padding. */
 static size_t attribute_size(const struct nlattr *a)
 {
     return ((size_t)a->nla_len + MNL_ALIGNTO - 1) & ~(size_t)(MNL_ALIGNTO - 1);
@@ -105,7 +105,7 @@ static bool walk_is_here(const struct walk *w, const struct kube_ip *ip)
     return false;
 }
 
-/* A flow: how its first packet was sent, and from where it is answered. */
+/* A conntrack entry: its original and reply tuples. */
 struct entry {
     const struct nlattr *original;
     struct tuple sent;
@@ -169,7 +169,7 @@ static int socket_walk(struct mnl_socket *s, struct walk *w, char *answer)
     return state == MNL_CB_ERROR ? KVS_E_UNAVAILABLE : w->stale.failed ? KVS_E_NOMEM : 0;
 }
 
-/* An entry that has ended meanwhile is as good as forgotten. */
+/* An entry that has expired meanwhile counts as deleted. */
 static size_t socket_forget(struct mnl_socket *s, const struct buf *stale, char *answer)
 {
     char room[MESSAGE_BYTES];

@@ -10,7 +10,7 @@
 enum { KEY_BYTES = 2 * KUBE_IP_BYTES + 2, TALKERS_MAX = 4096 };
 
 struct talker {
-    unsigned char key[KEY_BYTES]; /* who asks, from which port, and at which address */
+    unsigned char key[KEY_BYTES]; /* client address and port, and local address */
     struct datagram_port *port;
     struct udp_peer peer;
     struct proxy_target target;
@@ -39,8 +39,8 @@ static void talker_idle(struct loop_timer *timer)
     talker_end(container_of(timer, struct talker, idle));
 }
 
-/* The endpoint answers, or (without data) there is nobody at that port: the next question goes to
- * another one. */
+/* A reply from the endpoint. Without data, its port is unreachable, and the client's next datagram
+ * goes to another endpoint. */
 static void talker_answered(void *ctx, struct udp_message *m)
 {
     struct talker *t = ctx;

@@ -1,5 +1,5 @@
-/* Carries datagrams: each client of a port has an endpoint for as long as either of them talks, and
- * a socket towards it, so that answers find their way back. Loop thread. */
+/* Proxies UDP. Each client of a port keeps its endpoint while either of them sends, and has its own
+ * socket to it, so that replies reach the right client. Loop thread. */
 #ifndef KUBE_PROXY_DATAGRAMS_H
 #define KUBE_PROXY_DATAGRAMS_H
 
@@ -9,8 +9,8 @@
 
 struct datagram_port;
 
-/* Receives at all addresses of the family; `port` 0: the kernel chooses. Borrows `turns`, which say
- * whose turn it is, until datagrams_unlisten. A client who is silent for `idle_ms` is forgotten.
+/* Receives at all addresses of the family; `port` 0: the kernel chooses. Borrows `turns`, which
+ * chooses endpoints, until datagrams_unlisten. A client that is idle for `idle_ms` is forgotten.
  * KVS_E_ADDRESS (in use), KVS_E_NOMEM. */
 KVS_MUST_USE int datagrams_listen(struct loop *l,
                                   bool is_six,
@@ -20,7 +20,7 @@ KVS_MUST_USE int datagrams_listen(struct loop *l,
                                   struct datagram_port **ret_port);
 uint16_t datagram_port_number(const struct datagram_port *p);
 
-/* The turns have changed: clients of endpoints that are gone get another one. */
+/* Call after `turns` has changed: clients of removed endpoints get another one. */
 void datagrams_turn(struct datagram_port *p);
 
 /* Frees. NULL is allowed. */

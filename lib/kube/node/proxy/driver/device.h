@@ -1,5 +1,5 @@
-/* An interface that leads nowhere, and only has addresses, so that they are this machine's.
- * Blocking; any thread, one at a time. Functions return 0 or an errno. */
+/* A dummy interface, which only holds addresses to make them local. Blocking; any thread, one at a
+ * time. Functions return 0 or an errno. */
 #ifndef KUBE_PROXY_DEVICE_H
 #define KUBE_PROXY_DEVICE_H
 
@@ -13,13 +13,13 @@ struct device {
     unsigned index;   /* 0: there is none */
 };
 
-/* To be closed in any case. */
+/* Must be closed even after a failure. */
 KVS_MUST_USE int device_open(struct device *d, const char *name);
 void device_close(struct device *d);
 
-/* Makes it, if there is none. EOPNOTSUPP: this kernel has no such interfaces. */
+/* Creates it if it is missing. EOPNOTSUPP: the kernel has no dummy interfaces. */
 KVS_MUST_USE int device_make(struct device *d);
-/* With its addresses. */
+/* Removes it with its addresses. */
 int device_remove(struct device *d);
 
 /* Appends the addresses of one family (struct kube_ip). */

@@ -11,7 +11,7 @@
 
 enum { PAUSE_LEAST_MS = 500, PAUSE_MOST_MS = 30000 };
 
-/* In the order in which they are tried when the one asked for does not work. */
+/* In fallback order, for when the requested mode does not work. */
 static const struct proxy_kernel_ops *const driver_modes[] = {
     &proxy_kernel_iptables, &proxy_kernel_nftables, &proxy_kernel_userspace, &proxy_kernel_ipvs};
 
@@ -39,11 +39,11 @@ static void job_run(struct proxy_errand *errand)
         job->flows_status = conntrack_clean(job->flows, &job->n_forgotten);
     }
     for (size_t i = 0; job->is_first && job->status == 0 && i < ARRAY_LEN(driver_modes); i++) {
-        driver_modes[i]->clean(job->ops->mode); /* the node may have had another mode before */
+        driver_modes[i]->clean(job->ops->mode); /* the node may have used another mode before */
     }
 }
 
-/* The kernel's state is unknown, or was lost: all is written again. */
+/* The kernel's state is unknown or lost: rewrite everything. */
 static void driver_restart(struct proxy_driver *d)
 {
     proxy_world_forget(&d->world);
@@ -62,7 +62,7 @@ static void driver_failed(struct proxy_driver *d, const char *why)
     d->pause_ms = d->pause_ms * 2 > PAUSE_MOST_MS ? PAUSE_MOST_MS : d->pause_ms * 2;
 }
 
-/* After the rules, so that nobody comes before there is somebody to answer. */
+/* Called after the rules are written, so that no traffic arrives before it can be handled. */
 static void driver_announce(struct proxy_driver *d)
 {
     struct buf ips;
@@ -77,7 +77,7 @@ static void driver_announce(struct proxy_driver *d)
     buf_fini(&ips);
 }
 
-/* The kernel has what the last script was made for. */
+/* Call when the kernel's rules match the last script. */
 static void driver_settle(struct proxy_driver *d)
 {
     const struct clock *clock = loop_clock(d->options.loop);
@@ -154,7 +154,7 @@ static void driver_submit(struct proxy_driver *d, bool looks)
     proxy_worker_do(&d->worker, &d->job.errand);
 }
 
-/* Ends the scripts, after the mode has taken its part. */
+/* Lets the mode process its part of the scripts, and NUL-terminates them. */
 static int driver_prepare(struct proxy_driver *d)
 {
     int err = 0;
@@ -173,7 +173,7 @@ static int driver_prepare(struct proxy_driver *d)
     return err;
 }
 
-/* What has changed, or everything if the kernel has nothing yet. */
+/* Builds scripts for the changes, or for everything if nothing is written yet. */
 static int driver_script(struct proxy_driver *d, struct arena *arena)
 {
     struct proxy_found found[2] = {{.remove_all = d->afresh}, {.remove_all = d->afresh}};
@@ -200,7 +200,7 @@ static int driver_script(struct proxy_driver *d, struct arena *arena)
     return err == 0 ? driver_prepare(d) : err;
 }
 
-/* Where pods are those of this node, its range is waited for; another one changes all rules. */
+/* In NodeCIDR mode, writing waits for this node's pod CIDR. A new CIDR rewrites all rules. */
 static bool driver_knows_pods(struct proxy_driver *d)
 {
     struct proxy_settings *s = &d->settings;
@@ -289,7 +289,7 @@ static int feed_put(void *ctx, const struct kube_reflect_object *o)
     return proxy_world_put(&f->driver->world, f->kind, o->key, o->root);
 }
 
-/* After the list, which tells of no change. */
+/* Only watch events count towards latency; listed objects do not. */
 static int feed_changed(void *ctx, const struct kube_reflect_object *o)
 {
     struct proxy_feed *f = ctx;
@@ -393,7 +393,7 @@ static const struct kube_reflect_ops node_ops = {.reset = node_reset,
 
 static int driver_follow(struct proxy_driver *d)
 {
-    /* Headless services have nothing to translate, and others may have a proxy of their own. */
+    /* Skip headless services, which need no rules, and those of other proxies. */
     static const char ours[] = "labelSelector=%21service.kubernetes.io%2Fheadless%2C"
                                "%21service.kubernetes.io%2Fservice-proxy-name";
     char this_node[320];
@@ -418,7 +418,7 @@ static int driver_follow(struct proxy_driver *d)
     return err;
 }
 
-/* The parts that have watches of their own. */
+/* Opens the parts that have their own watches. */
 static int driver_open_parts(struct proxy_driver *d)
 {
     const struct proxy_policies_options policies = {.loop = d->options.loop,
@@ -488,7 +488,7 @@ static int driver_choose(struct proxy_driver *d, struct kvs_error *error)
     return err;
 }
 
-/* --- life ------------------------------------------------------------------------------------- */
+/* --- life cycle ------------------------------------------------------------------------------- */
 
 static void driver_free(struct proxy_driver *d)
 {
@@ -595,7 +595,7 @@ void proxy_driver_clean(void)
     proxy_policies_clean();
 }
 
-/* --- figures ---------------------------------------------------------------------------------- */
+/* --- status and metrics ----------------------------------------------------------------------- */
 
 const char *proxy_driver_mode(const struct proxy_driver *d)
 {

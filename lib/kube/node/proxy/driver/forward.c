@@ -11,7 +11,7 @@
 static const char *const forward_lists[2] = {"iptables", "ip6tables"};
 static const char *const forward_restores[2] = {"iptables-restore", "ip6tables-restore"};
 
-/* The rules of the chain as text, as iptables-save has them; empty without iptables. */
+/* Lists the FORWARD chain in iptables-save format; empty without iptables. */
 static int forward_list(bool is_six, struct buf *ret_rules, struct kvs_error *error)
 {
     const char *const argv[] = {forward_lists[is_six], "-w", "5", "-S", "FORWARD", NULL};

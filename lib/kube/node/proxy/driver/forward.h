@@ -1,16 +1,16 @@
-/* On machines whose iptables forward nothing unless a rule allows it (Docker sets them up so), pods
- * get rules that do. Blocking; any thread. */
+/* Adds rules for pod traffic on machines whose FORWARD chain drops by default, as Docker sets it
+ * up. Blocking; any thread. */
 #ifndef KUBE_PROXY_FORWARD_H
 #define KUBE_PROXY_FORWARD_H
 
 #include "kube/node/proxy/settings.h"
 #include "kvstore/err.h"
 
-/* Packets from and to these pods may pass. Where iptables are missing or let all pass, nothing
- * happens. KVS_E_INTERNAL with the program's words in `error`; KVS_E_NOMEM. */
+/* Accepts packets from and to these pods. Does nothing if iptables is missing or accepts by
+ * default. KVS_E_INTERNAL with the program's message in `error`; KVS_E_NOMEM. */
 KVS_MUST_USE int forward_accept(const struct proxy_ranges *pods, struct kvs_error *error);
 
-/* Takes the rules back. */
+/* Removes the rules. */
 void forward_clean(void);
 
 #endif

@@ -25,7 +25,7 @@ void ip_list_sort(struct buf *ips)
     }
 }
 
-/* False for those that only this machine itself can use. */
+/* False for loopback and link-local addresses. */
 static bool address_read(const struct sockaddr *a, struct kube_ip *ret_ip)
 {
     const struct sockaddr_in *four = (const void *)a;

@@ -1,5 +1,4 @@
-/* Lists of addresses (struct kube_ip) in a buffer, in order; among them those of this machine.
- * Any thread. */
+/* Sorted lists of addresses (struct kube_ip) in a buffer, such as this machine's. Any thread. */
 #ifndef KUBE_PROXY_IP_LIST_H
 #define KUBE_PROXY_IP_LIST_H
 

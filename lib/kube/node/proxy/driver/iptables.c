@@ -47,10 +47,10 @@ int iptables_try(const struct proxy_mode *mode,
     return err;
 }
 
-/* --- what is there ---------------------------------------------------------------------------- */
+/* --- existing rules --------------------------------------------------------------------------- */
 
-/* Of ":CHAIN - [0:0]" the chain, of "-A CHAIN ... -j TARGET" both, as "TABLE CHAIN TARGET" (a jump
- * from one of the kernel's chains to one of ours). Empty for any other line. */
+/* Returns the chain of ":CHAIN - [0:0]" if it is a service's, and "TABLE CHAIN TARGET" for "-A
+ * CHAIN ... -j TARGET" (a jump from a built-in chain to one of ours). Empty for any other line. */
 static int
 save_name(struct kvs_view line, const char *table, struct arena *arena, struct kvs_view *ret_name)
 {
@@ -140,16 +140,16 @@ bool iptables_has(bool is_six, const char *chain, const char *what)
     return has;
 }
 
-/* --- taking all back -------------------------------------------------------------------------- */
+/* --- cleanup ---------------------------------------------------------------------------------- */
 
-/* The kubelet's stay, and what others call so. */
+/* The kubelet's chain, and other programs' chains with similar names, are kept. */
 static bool chain_goes(const char *table, struct kvs_view chain, unsigned now)
 {
     return ipt_has_chain(IPT_IPTABLES | IPT_USERSPACE | IPT_IPVS, table, chain) &&
            !ipt_has_chain(now, table, chain) && !view_equal_str(chain, "KUBE-FIREWALL");
 }
 
-/* Appends what removes chains from a table, and the jumps to them. False: there are none. */
+/* Appends commands that remove a table's chains and the jumps to them. False: there are none. */
 static bool clean_script(struct kvs_view saved, const char *table, unsigned now, struct buf *to)
 {
     struct kvs_view line;

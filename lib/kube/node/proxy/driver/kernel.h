@@ -1,7 +1,7 @@
-/* What runs a mode's scripts: nftables through its library, iptables through its programs, ipvs by
- * netlink; and for the mode userspace, what carries connections.
+/* Runs a mode's scripts: nftables through its library, iptables through its programs, ipvs over
+ * netlink. In userspace mode it also proxies the connections.
  *
- * Blocking; one thread at a time, on a worker while the proxy runs, but where it says "loop". */
+ * Blocking; one thread at a time. While the proxy runs, that is a worker, unless marked "Loop". */
 #ifndef KUBE_PROXY_KERNEL_H
 #define KUBE_PROXY_KERNEL_H
 
@@ -20,9 +20,9 @@ struct proxy_kernel_options {
 
 struct proxy_kernel_ops {
     const struct proxy_mode *mode;
-    /* Finds out whether this machine can do all that the mode's rules need, without changing
-     * anything. Borrows what the options point to. KVS_E_UNAVAILABLE, with what is missing in
-     * `error`; KVS_E_NOMEM. Loop. */
+    /* Checks that this machine supports the mode's rules, without changing anything. Borrows what
+     * the options point to. KVS_E_UNAVAILABLE, with what is missing in `error`; KVS_E_NOMEM.
+     * Loop. */
     int (*open)(const struct proxy_kernel_options *options,
                 struct proxy_kernel **ret_kernel,
                 struct kvs_error *error);
@@ -33,19 +33,20 @@ struct proxy_kernel_ops {
                 bool is_six,
                 struct arena *arena,
                 struct proxy_found *ret_found);
-    /* Takes its part out of a script, before the rest runs. Optional. Errors as `run`. Loop. */
+    /* Processes and removes its part of a script before the rest runs. Optional. Errors as `run`.
+     * Loop. */
     int (*prepare)(struct proxy_kernel *k,
                    bool is_six,
                    struct buf *script,
                    struct kvs_error *error);
-    /* All of the script, or nothing. KVS_E_INTERNAL with the kernel's words in `error`. */
+    /* Applies the script atomically. KVS_E_INTERNAL with the kernel's message in `error`. */
     int (*run)(struct proxy_kernel *k, bool is_six, const char *script, struct kvs_error *error);
-    /* What was prepared is in place. Optional. Loop. */
+    /* Called when the prepared script has been applied. Optional. Loop. */
     void (*written)(struct proxy_kernel *k);
-    /* False if somebody has removed the rules, or they do not fit any more: `why` says so. */
+    /* False if the rules were removed, or are outdated, which `why` then explains. */
     bool (*stands)(struct proxy_kernel *k, struct kvs_error *why);
-    /* Takes back the rules of this mode, of any process, but for what `now` has, too (NULL: all);
-     * harmless where there are none. */
+    /* Removes this mode's rules, whichever process wrote them, except those that `now` also uses
+     * (NULL: removes all). Harmless if there are none. */
     void (*clean)(const struct proxy_mode *now);
     void (*close)(struct proxy_kernel *k); /* rules stay. Loop */
 };

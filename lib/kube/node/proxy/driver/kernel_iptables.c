@@ -11,7 +11,7 @@ struct proxy_kernel {
     bool routes_loopback;
 };
 
-/* A node port answers at 127.0.0.1, too, if the kernel routes such packets to pods. */
+/* Node ports work at 127.0.0.1 only if the kernel routes such packets to pods. */
 static void kernel_route_loopback(bool routes)
 {
     FILE *f = fopen("/proc/sys/net/ipv4/conf/all/route_localnet", "w");
@@ -86,11 +86,11 @@ static bool kernel_stands(struct proxy_kernel *k, struct kvs_error *why)
     return true;
 }
 
-/* Also those of userspace and ipvs, which have some of the chains, too. */
+/* Also cleans up after the userspace and ipvs modes, which share some of the chains. */
 static void kernel_clean(const struct proxy_mode *now)
 {
     if (now != &proxy_iptables && iptables_has(false, "KUBE-SERVICES", "-j KUBE-NODEPORTS")) {
-        kernel_route_loopback(false); /* its guard goes */
+        kernel_route_loopback(false); /* only the iptables mode maintains its guard */
     }
     iptables_clean(now == NULL ? 0 : now->chains);
 }

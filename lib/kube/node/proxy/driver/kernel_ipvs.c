@@ -1,5 +1,5 @@
-/* The proxy's mode ipvs: runs each part of a script (ipvs.c has their form) by those who understand
- * it. Servers and addresses are written by netlink. */
+/* The ipvs mode: passes each part of a script to its handler; ../ipvs.c describes the format.
+ * Virtual servers and addresses are written over netlink. */
 #include <errno.h>
 #include <net/if.h>
 #include <stdio.h>
@@ -25,7 +25,7 @@ struct proxy_kernel {
     bool has_six;
     struct servers servers;
     struct device device;
-    struct buf own[2]; /* struct kube_ip, in order: addresses of this node */
+    struct buf own[2]; /* sorted struct kube_ip: this node's addresses */
 };
 
 static int kernel_fail(const char *what, int why, struct kvs_error *error)
@@ -35,7 +35,7 @@ static int kernel_fail(const char *what, int why, struct kvs_error *error)
     return KVS_E_INTERNAL;
 }
 
-/* Whether an address is in the ranges that were chosen, if any were for its family. */
+/* True if the address is in the node port ranges, or its family has none. */
 static bool node_answers_at(const struct proxy_settings *s, const struct kube_ip *ip)
 {
     bool has_any = false;
@@ -51,7 +51,7 @@ static bool node_answers_at(const struct proxy_settings *s, const struct kube_ip
 
 /* --- lines ------------------------------------------------------------------------------------ */
 
-/* Nothing is done about an address alone that the node has anyway: it belongs to others, too. */
+/* Lines for a bare address that the node already has are skipped: others use it too. */
 static bool line_is_of_node(const struct buf *own, struct kvs_view line)
 {
     struct kvs_view word;
@@ -68,7 +68,7 @@ static bool line_is_of_node(const struct buf *own, struct kvs_view line)
     return false;
 }
 
-/* Appends a line as often as it is meant: one with $node for each address that has node ports. */
+/* Appends a line. One with $node is repeated for each address that serves node ports. */
 static void line_expand(const struct proxy_settings *settings,
                         const struct buf *own,
                         struct kvs_view line,
@@ -154,7 +154,7 @@ static int run_sets(struct kvs_view text, struct kvs_error *error)
     return program_run(argv, text, NULL, error);
 }
 
-/* `head`: "*nat". What iptables get is the whole part, with head and end. */
+/* `head`: "*nat". iptables-restore gets the whole part, including header and COMMIT. */
 static int
 run_rules(bool is_six, struct kvs_view head, struct kvs_view text, struct kvs_error *error)
 {
@@ -214,7 +214,7 @@ kernel_run(struct proxy_kernel *k, bool is_six, const char *script, struct kvs_e
     return err;
 }
 
-/* --- what is there ---------------------------------------------------------------------------- */
+/* --- existing rules --------------------------------------------------------------------------- */
 
 static int
 kernel_find(struct proxy_kernel *k, bool is_six, struct arena *arena, struct proxy_found *ret_found)
@@ -223,7 +223,7 @@ kernel_find(struct proxy_kernel *k, bool is_six, struct arena *arena, struct pro
     return iptables_find(is_six, arena, ret_found);
 }
 
-/* Node ports are at each address, which may come and go. */
+/* Node ports are set up for each node address, and those can change. */
 static bool own_is_same(const struct proxy_kernel *k, bool is_six)
 {
     struct buf own;
@@ -256,7 +256,7 @@ static bool kernel_stands(struct proxy_kernel *k, struct kvs_error *why)
     return true;
 }
 
-/* --- life ------------------------------------------------------------------------------------- */
+/* --- life cycle ------------------------------------------------------------------------------- */
 
 static bool kernel_is_older_than(unsigned major, unsigned minor)
 {
@@ -271,8 +271,7 @@ static bool kernel_is_older_than(unsigned major, unsigned minor)
     return own < major || (own == major && *end == '.' && strtoul(end + 1, NULL, 10) < minor);
 }
 
-/* What the kernel has to do so that translated connections are masqueraded, and do not wait for
- * endpoints that are gone. */
+/* Sets the sysctls that let IPVS connections be masqueraded, and expire with their endpoints. */
 static void kernel_tune(const struct proxy_kernel_options *options)
 {
     const struct {
@@ -281,7 +280,7 @@ static void kernel_tune(const struct proxy_kernel_options *options)
         bool is_due;
     } settings[] = {
         {"net/ipv4/vs/conntrack", 1, true},
-        /* Before 5.9 a client's port that is used again costs it a second. */
+        /* Before 5.9, a client that reuses a port is delayed by a second. */
         {"net/ipv4/vs/conn_reuse_mode", 0, kernel_is_older_than(5, 9)},
         {"net/ipv4/vs/expire_nodest_conn", 1, true},
         {"net/ipv4/vs/expire_quiescent_template", 1, true},
@@ -306,7 +305,7 @@ static int kernel_lacks(const char *what, struct kvs_error *error)
     return KVS_E_UNAVAILABLE;
 }
 
-/* Whether all is there that the mode needs. Modules are loaded on the way. */
+/* Checks the mode's requirements, and loads kernel modules as needed. */
 static int kernel_try(struct proxy_kernel *k, struct kvs_error *error)
 {
     static const char *const load[] = {"modprobe", "ip_vs", NULL};
@@ -387,9 +386,9 @@ static bool kernel_has_six(const struct proxy_kernel *k)
     return k->has_six;
 }
 
-/* --- taking all back -------------------------------------------------------------------------- */
+/* --- cleanup ---------------------------------------------------------------------------------- */
 
-/* The port is in one of our sets: a node port, whatever the address. */
+/* True if the port is in one of our sets: it is a node port, whatever the address. */
 static bool clean_has_port(const struct virtual_server *s)
 {
     char name[64];
@@ -404,7 +403,7 @@ static bool clean_has_port(const struct virtual_server *s)
     return program_run(argv, view_make("", 0), NULL, &error) == 0;
 }
 
-/* Servers at the interface's addresses, and at node ports; others may be somebody else's. */
+/* Removes servers at the interface's addresses and at node ports. Others may not be ours. */
 static void clean_servers(struct virtual_link *v, struct device *d, bool is_six)
 {
     struct buf servers;
@@ -419,7 +418,7 @@ static void clean_servers(struct virtual_link *v, struct device *d, bool is_six)
                 &((const struct virtual_server *)(void *)servers.data)[i];
 
             if (ip_list_has(&ips, &s->ip) || clean_has_port(s)) {
-                (void)(virtual_remove(v, s) != 0); /* the others go all the same */
+                (void)(virtual_remove(v, s) != 0); /* continue with the others */
             }
         }
     }
@@ -451,7 +450,7 @@ static void clean_sets(void)
     buf_fini(&names);
 }
 
-/* Where the interface is, this mode was. The chains have gone with those of the mode iptables. */
+/* The interface shows that this mode was used. The iptables mode's cleanup removes the chains. */
 static void kernel_clean(const struct proxy_mode *now)
 {
     struct virtual_link servers = {0};

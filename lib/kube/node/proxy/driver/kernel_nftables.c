@@ -17,7 +17,7 @@ kernel_run(struct proxy_kernel *k, bool is_six, const char *script, struct kvs_e
     return nft_run(is_six, false, script, NULL, error);
 }
 
-/* Has the kernel check the common parts and one service, and drop them again. */
+/* Dry-runs the common rules and one service. */
 static int kernel_try(bool is_six, const struct proxy_settings *settings, struct kvs_error *error)
 {
     static const struct proxy_found nothing = {.remove_all = true};
@@ -70,9 +70,9 @@ static bool kernel_has_six(const struct proxy_kernel *k)
     return k->has_six;
 }
 
-/* --- what is there ---------------------------------------------------------------------------- */
+/* --- existing rules --------------------------------------------------------------------------- */
 
-/* Of a line "\tchain NAME {", the name. */
+/* Extracts the name from a line "\tchain NAME {". */
 static bool line_name(struct kvs_view line, const char *what, struct kvs_view *ret_name)
 {
     size_t len = strlen(what);
@@ -84,7 +84,7 @@ static bool line_name(struct kvs_view line, const char *what, struct kvs_view *r
     return true;
 }
 
-/* Chains of services, by the beginnings of their names; the common ones stay. */
+/* Recognizes service chains by their prefix; the common chains are kept. */
 static bool name_is_of_service(struct kvs_view name)
 {
     static const char *const beginnings[] = {"service-",  "local-",    "external-",
@@ -101,7 +101,7 @@ static bool name_is_of_service(struct kvs_view name)
     return false;
 }
 
-/* Walks through a listing of all tables. Counts, if `names` is NULL. */
+/* Collects names from a listing of all tables. Only counts them if `names` is NULL. */
 static size_t listing_names(const char *text, const char *what, struct kvs_view *names)
 {
     bool is_ours = false;

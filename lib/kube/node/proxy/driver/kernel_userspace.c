@@ -1,9 +1,9 @@
-/* The proxy's mode userspace: ports that this process listens on, and iptables that lead there. The
- * first part of a script tells of the ports (userspace.c has its form); in the rest, the number of
- * each takes the place of its name.
+/* The userspace mode: ports that this process listens on, and iptables rules that redirect to them.
+ * The first part of a script describes the ports; ../userspace.c describes the format. In the rest,
+ * port names are replaced by their numbers.
  *
- * Invariant: between `prepare` and `written` ports only come. Those that are not wanted any more go
- * when no rule leads there. */
+ * Invariant: between `prepare` and `written`, ports are only opened. Unwanted ones are closed once
+ * no rule redirects to them. */
 #include <stdio.h>
 #include <string.h>
 
@@ -30,7 +30,7 @@ struct proxy_kernel {
     bool has_six;
     struct carrier *carrier;
     struct kube_keymap portals[2]; /* of each family */
-    uint16_t next_port;            /* of the range that was allowed */
+    uint16_t next_port;            /* in the allowed range */
 };
 
 /* --- ports ------------------------------------------------------------------------------------ */
@@ -49,7 +49,7 @@ static int portal_listen(struct proxy_kernel *k, struct portal *p, bool is_six, 
     return err;
 }
 
-/* Any port, or the next one of the range that is free. */
+/* Listens on any port, or on the next free one in the range. */
 static int portal_open(struct proxy_kernel *k, struct portal *p, bool is_six)
 {
     const struct proxy_settings *s = k->options.settings;
@@ -76,7 +76,7 @@ static void portal_free(struct portal *p)
     kvs_free(p);
 }
 
-/* The port of that name, made if there is none. NULL without memory. */
+/* Finds or creates the port with this name. NULL if out of memory. */
 static struct portal *portal_at(struct proxy_kernel *k, bool is_six, struct kvs_view key)
 {
     struct portal *p = kube_keymap_get(&k->portals[is_six], key);
@@ -161,7 +161,7 @@ static void portals_forget(struct kube_keymap *portals)
     }
 }
 
-/* Copies a line with numbers in place of names; not at all if a port has none. */
+/* Copies a line with port numbers in place of names. Skips it if a port has no number. */
 static void
 line_fill(const struct kube_keymap *portals, const char *line, size_t len, struct buf *to)
 {
@@ -221,7 +221,7 @@ kernel_prepare(struct proxy_kernel *k, bool is_six, struct buf *script, struct k
     return err;
 }
 
-/* No rule leads to the others any more. */
+/* Closes the unwanted ports, now that no rule redirects to them. */
 static void kernel_written(struct proxy_kernel *k)
 {
     for (int six = 0; six < 2; six++) {
@@ -248,7 +248,7 @@ kernel_run(struct proxy_kernel *k, bool is_six, const char *script, struct kvs_e
     return iptables_restore(is_six, false, script, error);
 }
 
-/* --- life ------------------------------------------------------------------------------------- */
+/* --- life cycle ------------------------------------------------------------------------------- */
 
 static int kernel_open(const struct proxy_kernel_options *options,
                        struct proxy_kernel **ret_kernel,
@@ -302,7 +302,7 @@ static bool kernel_stands(struct proxy_kernel *k, struct kvs_error *why)
     return true;
 }
 
-/* The chains go with those of the mode iptables, the ports with the process. */
+/* The iptables mode's cleanup removes the chains, and the ports close with the process. */
 static void kernel_clean(const struct proxy_mode *now)
 {
     (void)now;

@@ -43,7 +43,7 @@ void proxy_latency_note(struct proxy_latency *l, yyjson_val *slice)
 
 void proxy_latency_begin(struct proxy_latency *l)
 {
-    buf_append_view(&l->writing, buf_view(&l->changed)); /* behind what a failed script had */
+    buf_append_view(&l->writing, buf_view(&l->changed)); /* keeps those of a failed script */
     buf_clear(&l->changed);
 }
 

@@ -1,6 +1,6 @@
-/* How long it takes from a change of a service's pods until the rules have it: upstream's histogram
- * kubeproxy_network_programming_duration_seconds, on which objectives are based. The controller of
- * endpoint slices notes the time of the change in an annotation. */
+/* The delay from a change of a service's pods until the rules reflect it: upstream's histogram
+ * kubeproxy_network_programming_duration_seconds, on which SLOs are based. The EndpointSlice
+ * controller records the time of the change in an annotation. */
 #ifndef KUBE_PROXY_LATENCY_H
 #define KUBE_PROXY_LATENCY_H
 
@@ -22,9 +22,9 @@ struct proxy_latency {
 void proxy_latency_init(struct proxy_latency *l);
 void proxy_latency_fini(struct proxy_latency *l);
 
-/* A slice has changed. Without a time nothing is measured. */
+/* Records a changed slice, if it has the annotation. */
 void proxy_latency_note(struct proxy_latency *l, yyjson_val *slice);
-/* What has changed until now is in the script that begins. */
+/* Assigns the changes so far to the script that is starting. */
 void proxy_latency_begin(struct proxy_latency *l);
 /* The script is written. */
 void proxy_latency_end(struct proxy_latency *l, uint64_t now_wall_ns);

@@ -5,7 +5,7 @@
 #include "base/attr.h"
 #include "kube/node/proxy/driver/sysctl.h"
 
-/* A bucket of the kernel's table has no more than so many connections. */
+/* The most connections per bucket of the conntrack hash table. */
 enum { CONNECTIONS_OF_BUCKET = 4, MS_OF_S = 1000 };
 
 static void limit_set(const char *name, uint64_t value, struct log *log)
@@ -18,7 +18,7 @@ static void limit_set(const char *name, uint64_t value, struct log *log)
     }
 }
 
-/* The machine's own limit may be higher, and is then good enough if it cannot be changed. */
+/* A higher limit that cannot be changed is good enough. */
 static void limit_connections(const struct proxy_conntrack *wanted, struct log *log)
 {
     long n_cores = sysconf(_SC_NPROCESSORS_ONLN);

@@ -1,13 +1,12 @@
-/* How many connections the kernel remembers, and for how long, as kube-proxy sets it. Blocking; any
- * thread. */
+/* Sets conntrack limits and timeouts, as kube-proxy does. Blocking; any thread. */
 #ifndef KUBE_PROXY_LIMITS_H
 #define KUBE_PROXY_LIMITS_H
 
 #include "base/log.h"
 #include "kube/node/proxy/settings.h"
 
-/* What is refused is logged: in a container, some of these belong to the machine. The first rule
- * that translates addresses has to be there, since the settings come with it. */
+/* Failures are logged: in a container, some settings belong to the host. Call after the first NAT
+ * rule is written, because the settings appear with it. */
 void conntrack_limit(const struct proxy_conntrack *wanted, struct log *log);
 
 #endif

@@ -37,7 +37,7 @@ struct nlmsghdr *netlink_message(
     return message;
 }
 
-/* What is left of an answer that was not read to its end belongs to an earlier question. */
+/* True for leftovers of an earlier response that was not read to its end. */
 static bool answer_is_late(const struct netlink *n, ssize_t len)
 {
     const struct nlmsghdr *first = (const void *)n->answer;

@@ -1,4 +1,4 @@
-/* Questions to the kernel by netlink, one after the other. Blocking; any thread, one at a time. */
+/* Sequential netlink requests. Blocking; any thread, one at a time. */
 #ifndef KUBE_PROXY_NETLINK_H
 #define KUBE_PROXY_NETLINK_H
 
@@ -16,11 +16,11 @@ struct netlink {
     unsigned sequence;
 };
 
-/* `bus`: NETLINK_ROUTE and its like. 0 or an errno; to be closed in any case. */
+/* `bus`: such as NETLINK_ROUTE. 0 or an errno. Must be closed even after a failure. */
 KVS_MUST_USE int netlink_open(struct netlink *n, int bus);
 void netlink_close(struct netlink *n);
 
-/* Begins a message in `room` (NETLINK_MESSAGE_BYTES) with the bus' own head. */
+/* Begins a message in `room` (NETLINK_MESSAGE_BYTES) with the protocol's header `head`. */
 struct nlmsghdr *netlink_message(struct netlink *n,
                                  char *room,
                                  uint16_t type,
@@ -28,8 +28,8 @@ struct nlmsghdr *netlink_message(struct netlink *n,
                                  const void *head,
                                  size_t head_len);
 
-/* Sends it and reads to the end of the answer: `flags` had NLM_F_ACK or NLM_F_DUMP. `cb` (may be
- * NULL) gets each message. 0 or an errno. */
+/* Sends the message and reads the whole response. Its flags must include NLM_F_ACK or NLM_F_DUMP.
+ * `cb` (may be NULL) gets each message. 0 or an errno. */
 int netlink_ask(struct netlink *n, struct nlmsghdr *message, mnl_cb_t cb, void *ctx);
 
 #endif

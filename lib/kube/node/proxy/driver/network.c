@@ -42,7 +42,7 @@ static const char *const part_troubles[PART_COUNT] = {
     [PART_FILE] = "failed to write the CNI configuration; new pods will not start",
 };
 
-/* What a worker does. */
+/* A job for the worker. */
 struct network_job {
     struct proxy_errand errand;
     struct arena arena; /* of the plan */
@@ -60,9 +60,9 @@ struct proxy_network {
     struct loop_hook hook;
     struct loop_timer look;
     struct network_job job;
-    struct buf rules;                                          /* as they were written last */
-    char told[PART_COUNT][sizeof((struct kvs_error *)0)->msg]; /* troubles that the log has */
-    uint32_t again_ms;                                         /* after the last trouble */
+    struct buf rules;                                          /* as last written */
+    char told[PART_COUNT][sizeof((struct kvs_error *)0)->msg]; /* errors already logged */
+    uint32_t again_ms;                                         /* retry delay after an error */
     bool loaded;
     bool is_due;
     bool working;
@@ -99,7 +99,7 @@ static void job_write_rules(struct network_job *job)
     }
 }
 
-/* The file comes last: with it, the node gets ready for pods. */
+/* The CNI configuration comes last, because it makes the node ready for pods. */
 static void job_run(struct proxy_errand *errand)
 {
     struct network_job *job = container_of(errand, struct network_job, errand);
@@ -114,7 +114,7 @@ static void job_run(struct proxy_errand *errand)
 
 /* --- the loop --------------------------------------------------------------------------------- */
 
-/* Says each trouble once, and again when it has changed. True if there is none. */
+/* Logs each error once, and again if it changes. True if there is none. */
 static bool network_tell(struct proxy_network *n)
 {
     bool is_well = true;
@@ -154,7 +154,7 @@ static void network_done(struct proxy_errand *errand)
     loop_hook_mark(&n->hook);
 }
 
-/* Of the interface that has this address; 0 if there is none. The loopback's means nothing. */
+/* The MTU of the interface with this address; 0 if there is none. Ignores the loopback. */
 static unsigned network_mtu(const struct kube_ip *address)
 {
     struct ifreq request = {0};
@@ -188,8 +188,8 @@ static unsigned network_mtu(const struct kube_ip *address)
     return (unsigned)request.ifr_mtu;
 }
 
-/* Runtimes look for plugins in one folder, which has `loopback` in any case. In the mode ipvs,
- * services have addresses of the node, and only portmap's rules know not to take their ports. */
+/* Runtimes load plugins from one directory, which always has `loopback`. In ipvs mode, service
+ * addresses are local to the node, and only portmap's rules avoid taking their ports. */
 static bool network_has_plugin(void)
 {
     static const char *const folders[] = {"/opt/cni/bin", "/usr/lib/cni", "/usr/libexec/cni"};
@@ -286,7 +286,7 @@ static const struct kube_reflect_ops nodes_ops = {.reset = nodes_reset,
                                                   .progress = nodes_progress,
                                                   .wake = nodes_wake};
 
-/* --- life ------------------------------------------------------------------------------------- */
+/* --- life cycle ------------------------------------------------------------------------------- */
 
 static void network_free(struct proxy_network *n)
 {

@@ -1,7 +1,7 @@
-/* The pod network at work: follows the nodes and keeps this one's CNI configuration, its routes to
- * the pods of others, and the rules for who leaves the cluster (kube/node/proxy/pod_network.h).
+/* The pod network's driver: watches the nodes, and maintains this node's CNI configuration, its
+ * routes to other nodes' pods, and the masquerading rules (kube/node/proxy/pod_network.h).
  *
- * All of it stays when the process ends. Loop thread. */
+ * All of these stay in place when the process exits. Loop thread. */
 #ifndef KUBE_PROXY_NETWORK_H
 #define KUBE_PROXY_NETWORK_H
 
@@ -22,17 +22,17 @@ struct proxy_network_options {
     const struct proxy_settings *settings;
     const char *node;   /* this node's name */
     const char *folder; /* for the CNI configuration */
-    uint32_t sync_ms;   /* how often it looks whether all is still in place */
+    uint32_t sync_ms;   /* interval of checks that all is still in place */
 };
 
 /* KVS_E_NOMEM. */
 KVS_MUST_USE int proxy_network_open(const struct proxy_network_options *options,
                                     struct proxy_network **ret_network);
 
-/* After the worker's end, or before the loop's beginning. NULL is allowed. */
+/* Call after the worker has ended, or before the loop runs. NULL is allowed. */
 void proxy_network_close(struct proxy_network *n);
 
-/* Takes routes and rules back. Blocking. */
+/* Removes the routes and rules. Blocking. */
 void proxy_network_clean(void);
 
 #endif

@@ -4,8 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
-/* For one command or script: what the library remembers of the table takes megabytes among 1,000
- * services, and is worth nothing after the next change. NULL without memory. */
+/* A context for one command or script: the library's cache takes megabytes with 1,000 services, and
+ * is useless after the next change. NULL if out of memory. */
 static struct nft_ctx *nft_open(void)
 {
     struct nft_ctx *nft = nft_ctx_new(NFT_CTX_DEFAULT);
@@ -20,7 +20,7 @@ static struct nft_ctx *nft_open(void)
     return nft;
 }
 
-/* The first line of the library's complaint, without its "Error: ". */
+/* Reports the first line of the library's error, without its "Error: ". */
 static int nft_fail(struct nft_ctx *nft, bool is_six, struct kvs_error *error)
 {
     const char *text = nft_ctx_get_error_buffer(nft);

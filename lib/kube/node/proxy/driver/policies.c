@@ -14,17 +14,17 @@ enum { PAUSE_LEAST_MS = 500, PAUSE_MOST_MS = 30000 };
 
 enum job_kind {
     JOB_WRITE,
-    JOB_END,  /* takes the table away */
-    JOB_LOOK, /* whether it is still there */
+    JOB_END,  /* removes the table */
+    JOB_LOOK, /* checks that it still exists */
 };
 
 struct policies_job {
     struct proxy_errand errand;
     enum job_kind kind;
     struct buf scripts[2]; /* empty: nothing to write in that family */
-    bool is_first;         /* with the table itself */
-    bool has_six;          /* the kernel has; found out with the first script */
-    bool lacks_bridge;     /* bridged packets pass by the rules */
+    bool is_first;         /* the script creates the table */
+    bool has_six;          /* kernel support; detected with the first script */
+    bool lacks_bridge;     /* bridged packets bypass the rules */
     int status;
     struct kvs_error error;
 };
@@ -41,19 +41,19 @@ struct proxy_policies {
     struct policy_world world;
     struct policies_feed feeds[POLICY_KIND_COUNT];
     struct loop_hook hook;
-    struct loop_timer pause; /* runs: no writing until it has ended */
+    struct loop_timer pause; /* no writes while it runs */
     struct loop_timer look;
     struct policies_job job;
-    struct kvs_error rejection; /* of the last script that the kernel did not take */
+    struct kvs_error rejection; /* of the last script that the kernel rejected */
     uint32_t pause_ms;          /* after the next failure */
     bool working;
-    bool is_clean; /* nothing of an earlier process is there */
-    bool has_told; /* that policies are enforced */
+    bool is_clean; /* no rules of an earlier process remain */
+    bool has_told; /* enforcement has been logged */
 };
 
 /* --- the worker ------------------------------------------------------------------------------- */
 
-/* False if somebody has removed the rules. */
+/* False if the rules were removed. */
 static bool job_stands(const struct policies_job *job)
 {
     struct kvs_error error;
@@ -163,7 +163,7 @@ static void policies_done(struct proxy_errand *errand)
         policies_rejected(p);
     } else if (p->job.kind == JOB_WRITE) {
         policies_written(p);
-    } /* without nftables there is nothing to take away */
+    } /* a failed JOB_END is ignored: without nftables there is nothing to remove */
     loop_hook_mark(&p->hook);
 }
 
@@ -174,7 +174,7 @@ static void policies_submit(struct proxy_policies *p, enum job_kind kind)
     proxy_worker_do(p->options.worker, &p->job.errand);
 }
 
-/* The last policy is gone, or there was none: so is all that enforced them. */
+/* Removes the table when there are no policies. */
 static void policies_end(struct proxy_policies *p)
 {
     for (int six = 0; six < 2; six++) {
@@ -306,7 +306,7 @@ static const struct kube_reflect_ops feed_ops = {.reset = feed_reset,
                                                  .progress = feed_progress,
                                                  .wake = feed_wake};
 
-/* Unless it is open. */
+/* Does nothing if the watch is already open. */
 static int feed_open(struct proxy_policies *p, enum policy_kind kind)
 {
     static const struct {
@@ -335,7 +335,7 @@ void proxy_policies_set_node(struct proxy_policies *p, yyjson_val *node)
     loop_hook_mark(&p->hook);
 }
 
-/* --- life ------------------------------------------------------------------------------------- */
+/* --- life cycle ------------------------------------------------------------------------------- */
 
 int proxy_policies_open(const struct proxy_policies_options *options,
                         struct proxy_policies **ret_policies)

@@ -1,10 +1,10 @@
-/* NetworkPolicies at work: follows them, and as soon as there is one also pods and namespaces, and
- * writes what follows for this node (kube/node/proxy/policy/world.h) into a table of its own,
- * whatever the mode of the proxy is.
+/* The NetworkPolicy driver. Watches policies and, once there is one, pods and namespaces. Writes
+ * this node's rules (kube/node/proxy/policy/world.h) into a separate table, whatever the proxy
+ * mode.
  *
- *     no policy --the first one--> WATCHING --all lists are there--> ENFORCING --the last one goes
+ *     no policy --the first one--> WATCHING --all lists loaded--> ENFORCING --last one deleted
  *         ^                                                                           |
- *         `---------------------------- the table goes -------------------------------'
+ *         `---------------------------- remove the table -----------------------------'
  *
  * Rules stay when the process ends, and the next one replaces them in one step. Loop thread. */
 #ifndef KUBE_PROXY_POLICIES_H
@@ -25,7 +25,7 @@ struct proxy_policies_options {
     struct kube_https *https;
     struct proxy_worker *worker;
     const char *node; /* this node's name */
-    uint32_t sync_ms; /* how often it looks whether its rules are still there */
+    uint32_t sync_ms; /* interval of checks that the rules still exist */
     bool has_output;  /* services are translated by IPVS */
 };
 
@@ -33,13 +33,13 @@ struct proxy_policies_options {
 KVS_MUST_USE int proxy_policies_open(const struct proxy_policies_options *options,
                                      struct proxy_policies **ret_policies);
 
-/* This node came or changed. */
+/* Call when this node is added or changed. */
 void proxy_policies_set_node(struct proxy_policies *p, yyjson_val *node);
 
-/* After the worker's end, or before the loop's beginning. NULL is allowed. */
+/* Call after the worker has ended, or before the loop runs. NULL is allowed. */
 void proxy_policies_close(struct proxy_policies *p);
 
-/* Takes the rules back. Blocking. */
+/* Removes the rules. Blocking. */
 void proxy_policies_clean(void);
 
 #endif

@@ -50,7 +50,7 @@ static void process_ready(void *ctx)
     }
 }
 
-/* Nodes have names in small letters. */
+/* Node names are lower case. */
 static void process_name(struct process *p)
 {
     if (p->options->node != NULL && *p->options->node != '\0') {
@@ -63,7 +63,7 @@ static void process_name(struct process *p)
     }
 }
 
-/* Configuration files have addresses without a port, too. */
+/* Configuration files may omit the port. */
 static int
 process_address(const char *text, unsigned port, struct net_addr *ret_addr, struct kvs_error *error)
 {

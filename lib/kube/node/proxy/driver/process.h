@@ -1,5 +1,5 @@
-/* The process around the proxy: it watches and writes until a signal ends it. Not more than one in
- * a process: it handles the process' signals. */
+/* The proxy's process: watches and writes rules until a signal stops it. At most one per process,
+ * because it handles signals. */
 #ifndef KUBE_PROXY_PROCESS_H
 #define KUBE_PROXY_PROCESS_H
 
@@ -9,7 +9,7 @@
 
 struct proxy_process_options {
     const char *kubeconfig;
-    const char *server; /* URL in place of the kubeconfig's; NULL */
+    const char *server; /* overrides the kubeconfig's URL; may be NULL */
     const char *node;   /* NULL or empty: this machine's name */
     const char *mode;   /* as struct proxy_driver_options; likewise the next ones */
     const struct proxy_settings *settings;
@@ -20,14 +20,14 @@ struct proxy_process_options {
     uint32_t min_sync_ms;
     const char *health_address;   /* "0.0.0.0:10256"; empty: none */
     const char *metrics_address;  /* "127.0.0.1:10249"; likewise */
-    bool must_bind;               /* it ends if one of them is taken */
-    const char *disabled_metrics; /* with commas; NULL: none */
+    bool must_bind;               /* exit if one of them is in use */
+    const char *disabled_metrics; /* comma-separated; NULL: none */
     enum log_level log_level;
     enum log_format log_format;
-    void (*ready)(void); /* services answer; may be NULL */
+    void (*ready)(void); /* services are reachable; may be NULL */
 };
 
-/* Blocks until SIGTERM or SIGINT, or an error, which `error` says in words. */
+/* Blocks until SIGTERM, SIGINT, or an error, which `error` describes. */
 KVS_MUST_USE int proxy_process_run(const struct proxy_process_options *options,
                                    struct kvs_error *error);
 

@@ -10,7 +10,7 @@
 #include "base/buf.h"
 #include "kube/node/proxy/driver/netlink.h"
 
-/* What the kernel has of ours: an array of struct pod_route. */
+/* Our routes in the kernel: an array of struct pod_route. */
 struct there {
     struct buf routes;
     size_t n;
@@ -93,7 +93,7 @@ static int routes_list(struct netlink *s, unsigned char family, struct there *th
     return there->routes.failed ? ENOMEM : err == EOPNOTSUPP ? 0 : err;
 }
 
-/* Remembers the first one that was refused. */
+/* Records the first failure. */
 static void refused(const struct pod_route *route, int why, struct kvs_error *error)
 {
     char to[KUBE_IP_TEXT_MAX];
@@ -108,7 +108,7 @@ static void refused(const struct pod_route *route, int why, struct kvs_error *er
     }
 }
 
-/* The one to the same place; NULL if there is none. */
+/* The route with the same destination; NULL if there is none. */
 static const struct pod_route *
 routes_find(const struct pod_route *routes, size_t n, const struct pod_route *route)
 {

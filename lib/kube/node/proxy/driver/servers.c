@@ -49,7 +49,7 @@ static void server_drain(struct servers *all, const struct virtual_server *s)
     buf_append(&all->draining, s, sizeof *s);
 }
 
-/* Carries out what becomes of an endpoint that the server has. */
+/* Keeps, drains, restores or removes an existing endpoint of the server. */
 static int target_settle(struct servers *all,
                          const struct virtual_server *s,
                          const struct virtual_target *t,
@@ -66,7 +66,7 @@ static int target_settle(struct servers *all,
                : virtual_set_weight(&all->link, s, &t->target, fate == PROXY_FATE_WAKE ? 1 : 0);
 }
 
-/* `wanted` are in order. */
+/* `wanted` is sorted. */
 static int server_settle(struct servers *all,
                          const struct virtual_server *s,
                          const struct proxy_target *wanted,
@@ -156,7 +156,7 @@ static bool server_is_excluded(const struct proxy_ipvs_settings *s, const struct
     return false;
 }
 
-/* Removes those that no line has spoken of. */
+/* Removes the servers that the script did not mention. */
 static int servers_clear(struct servers *all, bool is_six, struct buf *served)
 {
     size_t size = sizeof(struct virtual_server);

@@ -1,8 +1,7 @@
-/* The virtual servers of the mode ipvs: makes the kernel's what a script says (ipvs.c has its
- * form).
+/* Applies a script to the virtual servers of the ipvs mode; ../ipvs.c describes the format.
  *
- * Connections go on: a server of before is changed, not made anew, and an endpoint that is not
- * wanted any more goes when its last connection has ended. Blocking; any thread, one at a time. */
+ * Connections survive: an existing server is updated in place, and an unwanted endpoint is removed
+ * after its last connection has closed. Blocking; any thread, one at a time. */
 #ifndef KUBE_PROXY_SERVERS_H
 #define KUBE_PROXY_SERVERS_H
 
@@ -13,14 +12,14 @@
 struct servers {
     struct virtual_link link;                   /* opened and closed by the owner */
     const struct proxy_ipvs_settings *settings; /* borrowed */
-    struct buf draining; /* struct virtual_server: some of their endpoints are about to go */
+    struct buf draining; /* struct virtual_server: those with draining endpoints */
 };
 
-/* Carries out the lines of the part *servers. KVS_E_INTERNAL, in words in `error`. */
+/* Runs the lines of the *servers part. KVS_E_INTERNAL, with a message in `error`. */
 KVS_MUST_USE int
 servers_run(struct servers *all, bool is_six, struct kvs_view text, struct kvs_error *error);
 
-/* Endpoints whose last connection has ended go. */
+/* Removes draining endpoints whose last connection has closed. */
 void servers_drain(struct servers *all);
 
 #endif

@@ -44,7 +44,7 @@ static void time_print(uint64_t wall_ns, char ret_text[TIME_MAX])
                    (unsigned)(wall_ns % 1000000000));
 }
 
-/* Well, unless a change has waited for too long. */
+/* Healthy, unless a change has waited too long. */
 static void serving_health(const struct proxy_serving *s, struct rpc_call *call, bool is_live)
 {
     const struct clock *clock = loop_clock(s->options.loop);

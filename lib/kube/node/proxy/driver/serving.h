@@ -1,5 +1,5 @@
-/* What the proxy answers over HTTP: how it is (port 10256, for balancers and probes), and to the
- * node itself its mode and figures (port 10249). Loop thread. */
+/* The proxy's HTTP endpoints: health on port 10256, for load balancers and probes; mode and metrics
+ * on port 10249, for the node itself. Loop thread. */
 #ifndef KUBE_PROXY_SERVING_H
 #define KUBE_PROXY_SERVING_H
 
@@ -16,15 +16,15 @@ struct proxy_serving_options {
     const struct proxy_process_options *process; /* likewise; for /configz */
     const struct net_addr *health;               /* port 0: not served; likewise the next */
     const struct net_addr *metrics;
-    uint32_t late_ms; /* it is not well when a change has waited longer */
+    uint32_t late_ms; /* unhealthy if a change has waited longer */
     bool must;        /* an address that cannot be bound is an error, not a warning */
 };
 
-/* Copies the options. Errors as rpc_listen, KVS_E_NOMEM, in words in `error`. */
+/* Copies the options. Errors as rpc_listen, KVS_E_NOMEM, with a message in `error`. */
 KVS_MUST_USE int proxy_serving_open(const struct proxy_serving_options *options,
                                     struct proxy_serving **ret_serving,
                                     struct kvs_error *error);
-/* Before the driver's end. NULL is allowed. */
+/* Call before the driver is closed. NULL is allowed. */
 void proxy_serving_close(struct proxy_serving *s);
 
 #endif

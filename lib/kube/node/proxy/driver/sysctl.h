@@ -6,11 +6,11 @@
 
 #include "kvstore/err.h"
 
-/* Sets "net/ipv4/ip_forward" and its like, unless it has that value already. KVS_E_NOT_FOUND: this
- * kernel has no such setting; KVS_E_UNAVAILABLE: it may not be changed from here; both in words in
- * `error`. */
+/* Sets a parameter such as "net/ipv4/ip_forward", unless it has that value already.
+ * KVS_E_NOT_FOUND: the kernel has no such parameter; KVS_E_UNAVAILABLE: it cannot be changed from
+ * here; both with a message in `error`. */
 int sysctl_set(const char *name, uint64_t value, struct kvs_error *error);
-/* The first number that it says. Errors likewise. */
+/* Reads the parameter's first number. Errors likewise. */
 int sysctl_get(const char *name, uint64_t *ret_value, struct kvs_error *error);
 
 #endif

@@ -9,7 +9,7 @@
 #include <sys/socket.h>
 
 enum {
-    /* A server for packets with this mark lives while its scheduler is tried. */
+    /* The fwmark of a temporary server that tests a scheduler. */
     PROBE_MARK = 0x7ffffffe
 };
 
@@ -62,7 +62,7 @@ virtual_message(struct virtual_link *v, char *room, uint8_t command, unsigned fl
     return netlink_message(&v->netlink, room, v->family, flags, &head, sizeof head);
 }
 
-/* Addresses always have the room of IPv6. */
+/* Address attributes always have the size of IPv6. */
 static void put_ip(struct nlmsghdr *message, uint16_t type, const struct kube_ip *ip)
 {
     unsigned char bytes[KUBE_IP_BYTES] = {0};
@@ -71,7 +71,7 @@ static void put_ip(struct nlmsghdr *message, uint16_t type, const struct kube_ip
     mnl_attr_put(message, type, sizeof bytes, bytes);
 }
 
-/* What a server is known by. */
+/* Writes the attributes that identify a server. */
 static struct nlattr *put_server(struct nlmsghdr *message, const struct virtual_server *s)
 {
     struct nlattr *server = mnl_attr_nest_start(message, IPVS_CMD_ATTR_SERVICE);
@@ -94,7 +94,7 @@ static void put_choice(struct nlmsghdr *message, const struct virtual_server *s)
     mnl_attr_put_u32(message, IPVS_SVC_ATTR_NETMASK, s->ip.is_four ? UINT32_MAX : 128);
 }
 
-/* --- what is there ---------------------------------------------------------------------------- */
+/* --- listing ---------------------------------------------------------------------------------- */
 
 static void read_ip(const struct nlattr *a, bool is_four, struct kube_ip *ip)
 {
@@ -109,11 +109,11 @@ static void read_ip(const struct nlattr *a, bool is_four, struct kube_ip *ip)
     }
 }
 
-/* The kernel tells the family before the address. */
+/* The kernel sends the family before the address. */
 struct found_server {
     struct virtual_server server;
-    bool is_marked; /* it is for packets with a mark: not of our kind */
-    bool is_known;  /* its protocol is */
+    bool is_marked; /* a fwmark server: not ours */
+    bool is_known;  /* its protocol is known */
 };
 
 static int server_attribute(const struct nlattr *a, void *ctx)

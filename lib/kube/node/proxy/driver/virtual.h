@@ -19,7 +19,7 @@ struct virtual_server {
 struct virtual_target {
     struct proxy_target target;
     uint32_t weight;
-    uint32_t n_connections; /* those that have ended not long ago, too */
+    uint32_t n_connections; /* including recently closed ones */
 };
 
 struct virtual_link {
@@ -27,7 +27,7 @@ struct virtual_link {
     uint16_t family;
 };
 
-/* EOPNOTSUPP: this kernel has no IPVS. To be closed in any case. */
+/* EOPNOTSUPP: this kernel has no IPVS. Must be closed even after a failure. */
 KVS_MUST_USE int virtual_open(struct virtual_link *v);
 void virtual_close(struct virtual_link *v);
 
@@ -37,9 +37,9 @@ KVS_MUST_USE int virtual_list(struct virtual_link *v, bool is_six, struct buf *t
 KVS_MUST_USE int
 virtual_list_targets(struct virtual_link *v, const struct virtual_server *s, struct buf *to);
 
-/* Makes the server, or changes the one of that address and port. */
+/* Creates the server, or updates the one with that address and port. */
 KVS_MUST_USE int virtual_put(struct virtual_link *v, const struct virtual_server *s);
-/* With its targets, and without regard for connections. */
+/* Removes it with its targets, even if they have connections. */
 KVS_MUST_USE int virtual_remove(struct virtual_link *v, const struct virtual_server *s);
 
 KVS_MUST_USE int virtual_add_target(struct virtual_link *v,
@@ -53,7 +53,7 @@ KVS_MUST_USE int virtual_remove_target(struct virtual_link *v,
                                        const struct virtual_server *s,
                                        const struct proxy_target *target);
 
-/* How long silent connections are kept; 0: as before. */
+/* Sets the idle timeouts of connections; 0: unchanged. */
 KVS_MUST_USE int
 virtual_set_timeouts(struct virtual_link *v, uint32_t tcp_s, uint32_t tcp_fin_s, uint32_t udp_s);
 

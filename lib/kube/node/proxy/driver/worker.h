@@ -1,12 +1,12 @@
-/* What blocks, one errand after the other: the proxy has several parts that write into the kernel,
- * and neither libnftables nor iptables likes company. Loop thread. */
+/* Runs blocking jobs one at a time: several parts of the proxy write to the kernel, and neither
+ * libnftables nor iptables should be used concurrently. Loop thread. */
 #ifndef KUBE_PROXY_WORKER_H
 #define KUBE_PROXY_WORKER_H
 
 #include "base/list.h"
 #include "loop/loop.h"
 
-/* Caller's storage, which lives until `done` has begun. */
+/* Owned by the caller; must stay valid until `done` is called. */
 struct proxy_errand {
     struct list node;
     void (*run)(struct proxy_errand *e);  /* on a worker thread; touches only what it was given */
@@ -18,9 +18,9 @@ struct proxy_worker {
     struct list waiting;
     struct proxy_errand *now;
     struct loop_work work;
-    struct loop_timer again; /* runs: there was no memory for it */
+    struct loop_timer again; /* retries after running out of memory */
     struct loop_task ended;
-    void (*end_cb)(struct proxy_worker *w); /* set: it begins nothing any more */
+    void (*end_cb)(struct proxy_worker *w); /* set: no further job starts */
 };
 
 void proxy_worker_init(struct proxy_worker *w, struct loop *l);

@@ -83,7 +83,7 @@ set_read(struct world_set *set, const struct policy_peer *peer, const struct pol
     return kube_label_selector_parse(peer->pods, &set->pods, NULL) == 0 ? 0 : KVS_E_NOMEM;
 }
 
-/* The set of a peer or of a port (the other one is NULL) is needed. */
+/* Marks the set of a peer or of a port (the other is NULL) as needed, creating it if necessary. */
 static int
 set_claim(struct policy_world *w, const struct policy_peer *peer, const struct policy_port *port)
 {

@@ -6,7 +6,7 @@
 #include "base/view.h"
 #include "kube/node/proxy/chain_name.h"
 
-/* Most pods fit into one piece of this size. */
+/* Most pods fit into one chunk of this size. */
 enum { OBJECT_CHUNK_BYTES = 512 };
 
 const char *policy_direction_name(enum policy_direction direction)
@@ -83,7 +83,7 @@ static int read_selector(yyjson_val *value, struct kube_label_selector *ret_sele
     return err;
 }
 
-/* As a text that can be parsed again: "a=b,c in (d,e)". */
+/* Reads a selector as parsable text: "a=b,c in (d,e)". */
 static int read_selector_text(struct arena *arena, yyjson_val *value, struct kvs_view *ret_text)
 {
     struct kube_label_selector selector;
@@ -119,7 +119,7 @@ static int block_read(struct arena *arena, yyjson_val *block, struct policy_peer
     return 0;
 }
 
-/* The kernel's name for those whom the peer chooses. */
+/* Names the nftables set of the pods that the peer selects. */
 static int peer_name(struct arena *arena, struct policy_peer *peer)
 {
     char name[5 + CHAIN_HASH_MAX + 1] = "pods-";
@@ -139,7 +139,7 @@ static int peer_name(struct arena *arena, struct policy_peer *peer)
     return peer->set == NULL ? KVS_E_NOMEM : 0;
 }
 
-/* False in `ret_is_one`: it chooses nobody. */
+/* `ret_is_one` is false if the peer selects nothing. */
 static int peer_read(struct arena *arena,
                      yyjson_val *object,
                      struct kvs_view namespace,
@@ -232,7 +232,7 @@ static int policy_read_rules(struct policy *p,
     return err;
 }
 
-/* Without types, a policy is about ingress, and about egress if it has rules for it. */
+/* Without policyTypes, a policy applies to ingress, and to egress if it has egress rules. */
 static void policy_read_types(struct policy *p, yyjson_val *spec)
 {
     yyjson_val *types = yyjson_obj_get(spec, "policyTypes");

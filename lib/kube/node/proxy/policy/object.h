@@ -1,5 +1,5 @@
-/* What is remembered of NetworkPolicies, and of the pods and namespaces that they choose from.
- * Pure; any thread. */
+/* Compact forms of NetworkPolicies, and of the pods and namespaces that they select from. Pure; any
+ * thread. */
 #ifndef KUBE_PROXY_POLICY_OBJECT_H
 #define KUBE_PROXY_POLICY_OBJECT_H
 
@@ -15,23 +15,22 @@ struct policy_port {
     enum proxy_protocol protocol;
     uint16_t first; /* 0: all ports of the protocol */
     uint16_t last;
-    struct kvs_view name; /* not empty: the port to which a container gives this name */
+    struct kvs_view name; /* if not empty: a named container port */
 };
 
-/* Either addresses, or pods: those of one namespace, or of the namespaces that a selector chooses.
- */
+/* Either addresses, or pods: those of one namespace, or of the namespaces that match a selector. */
 struct policy_peer {
     bool is_block;
     struct kube_ip_range block;
     const struct kube_ip_range *except;
     size_t n_except;
-    struct kvs_view namespace; /* empty: `namespaces` chooses */
+    struct kvs_view namespace; /* empty: use `namespaces` */
     struct kvs_view namespaces;
     struct kvs_view pods;
-    const char *set; /* "pods-HASH", the same for peers that choose the same pods */
+    const char *set; /* "pods-HASH"; equal for peers that select the same pods */
 };
 
-/* One of the peers at one of the ports. */
+/* Allows any of the peers at any of the ports. */
 struct policy_rule {
     const struct policy_peer *peers;
     size_t n_peers;
@@ -53,12 +52,12 @@ struct policy_pod {
     struct arena arena;
     const struct kube_label *labels;
     size_t n_labels;
-    const struct kube_ip *ips; /* none before its network is made, and after its end */
+    const struct kube_ip *ips; /* none before its network is set up, or after it ends */
     size_t n_ips;
     const struct policy_port *ports; /* those with names */
     size_t n_ports;
-    bool is_here; /* on this node, and not at its end */
-    bool is_host; /* has the network of its node: no policy is about it */
+    bool is_here; /* on this node, and not ended */
+    bool is_host; /* hostNetwork: no policy applies to it */
 };
 
 struct policy_namespace {
@@ -67,13 +66,13 @@ struct policy_namespace {
     size_t n_labels;
 };
 
-/* Read an object. What is of a wrong type reads as absent, and a selector that cannot be read
- * selects nothing. The result is to be freed. KVS_E_NOMEM. */
+/* Parses an object. Fields of the wrong type count as absent, and an invalid selector selects
+ * nothing. The caller frees the result. KVS_E_NOMEM. */
 KVS_MUST_USE int
 policy_read(yyjson_val *object, struct kvs_view namespace, struct policy **ret_policy);
 void policy_free(struct policy *policy); /* NULL is allowed, as below */
 
-/* `node`: the name of this one. */
+/* `node`: this node's name. */
 KVS_MUST_USE int policy_pod_read(yyjson_val *object, const char *node, struct policy_pod **ret_pod);
 void policy_pod_free(struct policy_pod *pod);
 

@@ -1,4 +1,4 @@
-/* What a pod has in the rules: a place in sets, and, on its own node, who may reach it. */
+/* A pod's part of the rules: its set memberships and, on its own node, its isolation chains. */
 #include <stdio.h>
 #include <string.h>
 
@@ -50,8 +50,8 @@ pod_join_sets(const struct policy_world *w, const struct world_pod *p, struct pr
     }
 }
 
-/* The chain for pods that these policies select, in `to->text`; its name depends on them alone.
- * False if there are none. */
+/* Writes the chain of the policies that select the pod to `to->text`. Its name depends only on
+ * those policies. False if there are none. */
 static bool pod_isolate(const struct policy_world *w,
                         const struct world_pod *p,
                         enum policy_direction direction,
@@ -80,7 +80,7 @@ static bool pod_isolate(const struct policy_world *w,
     return true;
 }
 
-/* No address is known to be the pod's: all that may become it are closed. */
+/* The pod has no known address yet, so block all that it could get. */
 static void pod_start(const struct policy_world *w, struct proxy_draft *to)
 {
     char range[KUBE_IP_TEXT_MAX];

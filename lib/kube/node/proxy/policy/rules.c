@@ -132,7 +132,7 @@ static bool print_port(const struct policy_port *port, bool is_six, struct buf *
     return true;
 }
 
-/* What allows the peer (NULL: everybody) one of the ports. */
+/* Writes the rules that allow the peer (NULL: any) at each of the ports. */
 static void print_allowed(const struct policy_rule *rule,
                           const struct policy_peer *peer,
                           const char *side,
@@ -226,7 +226,7 @@ size_t policy_count_sets(const struct policy *p)
 
 /* --- scripts ---------------------------------------------------------------------------------- */
 
-/* $ip: the family, $type: its addresses. Neighbours have to find each other, also over a bridge. */
+/* $ip: the family, $type: its address type. Neighbour discovery must work, also over a bridge. */
 static const char script_begin[] =
     "add table $ip network-policy\n"
     "delete table $ip network-policy\n"
@@ -237,8 +237,8 @@ static const char script_begin[] =
     "add map $ip network-policy ingress-pods { type $type : verdict; }\n"
     "add chain $ip network-policy egress { type filter hook forward priority -2; }\n"
     "add chain $ip network-policy ingress { type filter hook forward priority -1; }\n";
-/* Where IPVS translates services, packets do not pass as forwarded but as sent by this node, with
- * the pod's address. What the node sends itself has one of its own. */
+/* With IPVS, service traffic passes the output hook instead of forward, with the pod's source
+ * address. The node's own traffic has a local source address. */
 static const char script_begin_output[] =
     "add chain $ip network-policy egress-output { type filter hook output priority -2; }\n"
     "add chain $ip network-policy ingress-output { type filter hook output priority -1; }\n"
@@ -333,7 +333,7 @@ static void print_chain(const struct proxy_change *c, struct buf *to)
     }
 }
 
-/* Sets and chains before what speaks of them; `adds` false: those that go, after it. */
+/* Sets and chains are added before references to them, and (`adds` false) deleted after those. */
 static void print_holders(const struct proxy_change *changes, size_t n, bool adds, struct buf *to)
 {
     for (size_t i = 0; i < n; i++) {
@@ -365,7 +365,7 @@ static struct kvs_view element_set(const struct proxy_change *c)
     return view_make(c->name.data, (size_t)(blank - (const char *)c->name.data));
 }
 
-/* One command for all elements of a set, which stand together. */
+/* One command for all elements of a set, which are adjacent after sorting. */
 static void print_elements(const struct proxy_change *changes, size_t n, bool adds, struct buf *to)
 {
     struct kvs_view last = {NULL, 0};

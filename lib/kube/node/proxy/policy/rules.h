@@ -1,16 +1,16 @@
 /* NetworkPolicies as nftables rules, in a table `network-policy` of each family:
  *
- *     forward --> egress: by who sends --egress-pods--> isolated-egress-HASH: jump to each policy
- *             --> ingress: by who gets --ingress-pods-> isolated-ingress-HASH    that selects the
+ *     forward --> egress: by source -----egress-pods--> isolated-egress-HASH: jump to each policy
+ *             --> ingress: by dest ------ingress-pods-> isolated-ingress-HASH    that selects the
  *                                                                                pod, else drop
  *
- * What a policy's chain accepts goes on to the other direction, which may still deny it. Rules see
- * addresses behind the translation of services. What the node itself sends to its pods, or they to
- * it, is not forwarded, and so always allowed. Replies are; all else is judged packet by packet, so
- * that a policy also ends connections that it does not allow.
+ * A packet that a policy's chain accepts continues to the other direction, which may still deny it.
+ * Rules see addresses after service DNAT. Traffic between the node and its own pods is not
+ * forwarded, so it is always allowed. Replies are allowed too. Everything else is checked packet by
+ * packet, so a policy also cuts established connections that it does not allow.
  *
- * Sets tell where pods are: `pods-HASH` has those of one peer, `port-tcp-web` the addresses and
- * ports to which containers give that name. Pure; any thread. */
+ * Sets hold the pods' addresses: `pods-HASH` those of one peer, `port-tcp-web` the addresses and
+ * ports of that named port. Pure; any thread. */
 #ifndef KUBE_PROXY_POLICY_RULES_H
 #define KUBE_PROXY_POLICY_RULES_H
 
@@ -19,12 +19,11 @@
 
 enum { POLICY_NAME_MAX = 256 };
 
-/* Pieces of kube/node/proxy/ruleset.h. An element's name begins with that of its set and a blank.
- */
+/* Pieces of kube/node/proxy/ruleset.h. An element's name begins with its set's name and a space. */
 enum policy_kind_of_piece {
     POLICY_SET,     /* the text is its type, without the address in front */
     POLICY_CHAIN,   /* the text is its rules, each with a line break */
-    POLICY_ELEMENT, /* the text is what a map makes of it; else empty */
+    POLICY_ELEMENT, /* the text is its value in a map; else empty */
 };
 
 /* "port-tcp-web"; false if no container can have such a name. */
@@ -44,14 +43,14 @@ void policy_draft_chains(const struct policy *p,
 /* The most sets that its rules need in one family. */
 size_t policy_count_sets(const struct policy *p);
 
-/* Appends a new table, in place of the one before. `has_output`: pods also reach each other by what
- * this node sends, since IPVS translates services. */
+/* Appends a new table that replaces the old one. `has_output`: also filter the output hook, which
+ * pod traffic passes when IPVS translates services. */
 void policy_print_begin(bool is_six, bool has_output, struct buf *to);
 
 /* Appends the changes of one family as one transaction; nothing if there are none. Sorts them. */
 void policy_print_script(struct proxy_change *changes, size_t n, bool is_six, struct buf *to);
 
-/* The script that takes the table away. */
+/* The script that removes the table. */
 const char *policy_script_of_end(bool is_six);
 
 #endif

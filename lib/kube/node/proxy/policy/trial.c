@@ -1,5 +1,6 @@
-/* Finds the policies that make the kernel reject a script, by halving those that it has not taken
- * yet. A policy that changes while a script is being written (`is_changed`) was not in it. */
+/* Finds the policies that make the kernel reject a script, by bisecting those that it has not
+ * accepted yet. A policy that changes while a script is being written (`is_changed`) was not in
+ * it. */
 #include "base/view.h"
 #include "kube/node/proxy/policy/world_int.h"
 

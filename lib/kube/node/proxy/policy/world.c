@@ -170,7 +170,7 @@ static int put_namespace(struct policy_world *w, struct kvs_view key, yyjson_val
     return 0;
 }
 
-/* What a change of this object means for others. */
+/* Marks what depends on this object as dirty. */
 static void world_touch(struct policy_world *w, enum policy_kind kind, struct kvs_view key)
 {
     w->is_dirty = true;
@@ -202,7 +202,7 @@ void policy_world_remove(struct policy_world *w, enum policy_kind kind, struct k
     if (e == NULL) {
         return;
     }
-    e->is_listed = true; /* nobody has to look for it any more */
+    e->is_listed = true; /* so that a relist does not remove it again */
     world_touch(w, kind, e->key);
     if (kind == POLICY_PODS) {
         pod_replace(w, (struct world_pod *)e, NULL);
@@ -237,7 +237,7 @@ void policy_world_listed(struct policy_world *w, enum policy_kind kind)
     while ((e = kube_keymap_next(&w->objects[kind], &at, NULL)) != NULL) {
         if (!e->is_listed) {
             policy_world_remove(w, kind, e->key);
-            if (kind == POLICY_NAMESPACES) { /* the others stay for a while */
+            if (kind == POLICY_NAMESPACES) { /* other kinds stay in the map for now */
                 at = kube_keymap_seek(&w->objects[kind], view_make("", 0));
             }
         }
@@ -320,7 +320,7 @@ void policy_world_written(struct policy_world *w)
     world_accept(w);
 }
 
-/* Leaves nothing held by anybody. */
+/* Releases all pieces of the ruleset. */
 static void world_drop(struct policy_world *w)
 {
     struct kube_keymap_at at = kube_keymap_seek(&w->objects[POLICY_POLICIES], view_make("", 0));

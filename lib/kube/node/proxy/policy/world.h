@@ -1,14 +1,14 @@
-/* NetworkPolicies as one node has to enforce them, and what of that has changed since the kernel
- * was told.
+/* The NetworkPolicies that one node must enforce, and what has changed since the last write to the
+ * kernel.
  *
  *     policies, pods, namespaces --put, remove--> dirty --policy_world_script--> text for nft
  *                                                   ^                               |
  *                                                   `--- forget --- failed ---------`--> written
  *
- * Only policies that select pods of this node have rules here, and only the pods that those speak
- * of are in sets. Each pod holds its own part: where it runs, which sets have it. A pod without an
- * address yet that a policy selects keeps all addresses that the node could give it closed, until
- * its own is known. Pure; one thread. */
+ * Only policies that select pods of this node have rules here, and only pods that those refer to
+ * are in sets. Each pod holds its own pieces: its rules on this node, and its set memberships.
+ * While a selected pod has no address yet, all addresses that the node could give it are blocked.
+ * Pure; one thread. */
 #ifndef KUBE_PROXY_POLICY_WORLD_H
 #define KUBE_PROXY_POLICY_WORLD_H
 
@@ -29,17 +29,17 @@ struct policy_world {
     struct list here;           /* pods of this node */
     struct proxy_ranges ranges; /* of this node's pods */
     size_t n_policies;
-    bool chooses;  /* which policies matter here is not known */
+    bool chooses;  /* the relevant policies must be recomputed */
     bool is_dirty; /* anything at all has changed */
     bool has_begun;
     bool has_trials; /* the last script may have had policies that were not tried before */
-    bool has_output; /* set by the owner: as rules.h has it */
+    bool has_output; /* set by the owner; see rules.h */
 };
 
 void policy_world_init(struct policy_world *w, const char *node);
 void policy_world_fini(struct policy_world *w);
 
-/* An object came or changed. KVS_E_NOMEM: it is as it was. */
+/* Adds or updates an object. KVS_E_NOMEM: unchanged. */
 KVS_MUST_USE int policy_world_put(struct policy_world *w,
                                   enum policy_kind kind,
                                   struct kvs_view key,
@@ -50,22 +50,21 @@ void policy_world_remove(struct policy_world *w, enum policy_kind kind, struct k
 void policy_world_list(struct policy_world *w, enum policy_kind kind);
 void policy_world_listed(struct policy_world *w, enum policy_kind kind);
 
-/* This node, for the range of its pods. */
+/* Reads this node's pod CIDRs. */
 void policy_world_set_node(struct policy_world *w, yyjson_val *node);
 
-/* Appends what has changed to the script of each family (0: IPv4), which stays empty if nothing
- * has. Until policy_world_written there is no other script. KVS_E_NOMEM: policy_world_forget is
- * due. */
+/* Appends the changes to the script of each family (0: IPv4), which stays empty if there are none.
+ * Call policy_world_written before the next script. After KVS_E_NOMEM, call policy_world_forget. */
 KVS_MUST_USE int policy_world_script(struct policy_world *w, struct buf scripts[2]);
 void policy_world_written(struct policy_world *w);
-/* Nobody knows what the kernel has: all is to be written again. */
+/* The kernel's state is unknown: the next script rewrites everything. */
 void policy_world_forget(struct policy_world *w);
 
 /* One policy must not keep the others from being written. One that is too large, or whose rules the
  * kernel rejects, is closed: it isolates its pods and allows nothing. */
 
-/* The kernel has rejected the last script. True: some policies are closed now, and another script
- * is worth trying at once. False: no policy is to blame. policy_world_forget is due either way. */
+/* Call when the kernel has rejected the last script. True: some policies are closed now, so retry
+ * immediately. False: no policy is to blame. Call policy_world_forget either way. */
 bool policy_world_rejected(struct policy_world *w);
 /* Gives rejected policies another try, since the cause may have passed. */
 void policy_world_retry(struct policy_world *w);

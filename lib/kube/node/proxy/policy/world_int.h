@@ -1,12 +1,12 @@
-/* Inside of the world of policies: its entries, and who does what with them. */
+/* Internals of the policy world. */
 #ifndef KUBE_PROXY_POLICY_WORLD_INT_H
 #define KUBE_PROXY_POLICY_WORLD_INT_H
 
 #include "kube/node/proxy/policy/rules.h"
 #include "kube/node/proxy/policy/world.h"
 
-/* How an entry of each kind begins. Its key stands behind it. Policies and pods that are gone stay
- * until what they hold is given back: that has to wait while the kernel is being written. */
+/* The header of each kind of entry; the key is stored after the entry. Deleted policies and pods
+ * stay until their pieces are released, which must wait while a script is being written. */
 struct world_entry {
     struct kvs_view key; /* "namespace/name" */
     bool is_listed;
@@ -15,7 +15,7 @@ struct world_entry {
 /* trial.c */
 enum policy_trial {
     POLICY_UNTRIED,
-    POLICY_ACCEPTED, /* the kernel has taken its rules */
+    POLICY_ACCEPTED, /* the kernel has accepted its rules */
     POLICY_WAITING,  /* closed while others are tried */
     POLICY_REJECTED,
     POLICY_TOO_LARGE,
@@ -28,7 +28,7 @@ struct world_policy {
     bool is_needed;
     bool is_changed;
     enum policy_trial trial;
-    bool is_reported; /* that it is closed */
+    bool is_reported; /* its closing has been reported */
 };
 
 /* It isolates its pods and allows nothing. */
@@ -50,12 +50,12 @@ struct world_namespace {
     struct policy_namespace *namespace;
 };
 
-/* Pods that a peer chooses, or ports of one name. */
+/* The pods that a peer selects, or the ports of one name. */
 struct world_set {
     struct proxy_held declared;
     bool is_port;
     struct policy_port port;   /* the name is copied */
-    struct kvs_view namespace; /* empty: those that `namespaces` chooses */
+    struct kvs_view namespace; /* empty: use `namespaces` */
     struct kube_label_selector namespaces;
     struct kube_label_selector pods;
     struct arena arena;
@@ -75,12 +75,12 @@ struct world_walk {
 
 void *world_walk(const struct kube_keymap *all, struct kvs_view namespace, struct world_walk *walk);
 
-/* What the pod holds is to be found out anew. */
+/* Marks the pod's pieces for recomputation. */
 void world_touch_pod(struct policy_world *w, struct world_pod *p);
 
 /* --- choose.c: which policies matter on this node, and which sets they need ------------------- */
 
-/* KVS_E_NOMEM: all is to be forgotten. */
+/* After KVS_E_NOMEM, call policy_world_forget. */
 KVS_MUST_USE int world_choose(struct policy_world *w, struct arena *arena);
 bool world_policy_selects(const struct world_policy *p, const struct world_pod *pod);
 /* Whether the pod has something in the set: its addresses, or one of its ports. */
