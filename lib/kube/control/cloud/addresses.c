@@ -4,7 +4,8 @@
 
 #define PROVIDED_IP "alpha.kubernetes.io/provided-node-ip"
 
-/* Only what a node's status can have: else it would never be as it was written. */
+/* Copies only the fields that a node's status stores. With others, the stored list would never
+ * equal the written one. */
 static void add(struct control_sync *s, yyjson_mut_val *list, yyjson_mut_val *address)
 {
     yyjson_mut_val *copy = edit_new(&s->edit);

@@ -1,14 +1,14 @@
-/* Nodes that are not ready may have lost their machine. Only the cloud knows:
+/* Checks whether the instance of a node that is not ready still exists:
  *
  *     not ready --> the instance is gone: the node is deleted, and with it its pods
- *               `-> it is shut down: a taint, until the node is ready again */
+ *               `-> it is shut down: the node is tainted until it is ready again */
 #include "kube/control/cloud/objects.h"
 #include "kube/control/controllers/condition.h"
 #include "kube/control/controllers/sync.h"
 #include "kube/control/controllers/taints.h"
 #include "kube/object/meta/object_meta.h"
 
-/* An instance that has just begun may not be known to all of its cloud. */
+/* A new instance may not be visible in all of the cloud's APIs yet. */
 enum { NEW_NODE_S = 60, SYNCS_MAX = 8 };
 
 static void delete_node(struct control_sync *s, yyjson_mut_val *node)
@@ -41,7 +41,7 @@ static void untaint_node(struct control_sync *s, yyjson_mut_val *node)
     }
 }
 
-/* Asks for both in turn. A refusal means that nothing is known: the node stays as it is. */
+/* Checks existence, then shutdown. After an error the node is left unchanged. */
 static void look_up(struct control_sync *s, yyjson_mut_val *node)
 {
     struct cloud_answer exists;
@@ -63,7 +63,7 @@ static void look_up(struct control_sync *s, yyjson_mut_val *node)
     control_again(s, cloud_config(s)->monitor_ms);
 }
 
-/* How long the cloud still has to get to know it, in seconds. */
+/* The seconds left for a new node's instance to appear in the cloud. */
 static int64_t grace_s(struct control_sync *s, yyjson_mut_val *node)
 {
     int64_t age_s =

@@ -1,4 +1,4 @@
-/* What goes over a provider's socket: JSON-RPC 2.0, one message on a line.
+/* The protocol on a provider's socket: JSON-RPC 2.0, one message per line.
  *
  *   --> {"jsonrpc":"2.0","id":7,"method":"instances.exists","params":{"node":{...}}}
  *   <-- {"jsonrpc":"2.0","id":7,"result":{"exists":true}}
@@ -16,7 +16,7 @@
 #include "base/buf.h"
 #include "kvstore/err.h"
 
-enum { CLOUD_MESSAGE_MAX = 3 << 20 }; /* an answer's bytes */
+enum { CLOUD_MESSAGE_MAX = 3 << 20 }; /* bytes in a response */
 
 /* Appends a request with its line end. `params` is JSON, or empty. */
 void cloud_message_write(struct buf *to,
@@ -28,26 +28,26 @@ struct cloud_message {
     uint64_t id;
     bool is_unknown_method;
     bool is_error;
-    char why[256];   /* the error in words, maybe cut */
+    char why[256];   /* the error message, possibly truncated */
     struct buf json; /* the result, or {"message": ...} */
 };
 
-/* Reads an answer without its line end. The caller ends `ret_message` with buf_fini of its JSON,
- * also after an error. KVS_E_MALFORMED: it is none, in words in `error`; KVS_E_NOMEM. */
+/* Parses a response without its newline. The caller frees `ret_message->json` with buf_fini, also
+ * after an error. KVS_E_MALFORMED: not a valid response; sets `error`. KVS_E_NOMEM. */
 KVS_MUST_USE int cloud_message_read(struct kvs_view line,
                                     struct cloud_message *ret_message,
                                     struct kvs_error *error);
 
-/* Lines out of bytes that come in pieces. */
+/* Splits a byte stream into lines. */
 struct cloud_lines {
-    struct buf begun; /* a line of which a part has come */
-    bool is_whole;    /* all of it, and the caller has it */
+    struct buf begun; /* a partially received line */
+    bool is_whole;    /* it is complete and was returned to the caller */
 };
 
 void cloud_lines_fini(struct cloud_lines *l);
 
-/* The next whole line, borrowed until the next call; moves `data` on. 0: it came; KVS_E_AGAIN:
- * `data` is used up; KVS_E_TOO_LONG: a line is longer than an answer may be; KVS_E_NOMEM. */
+/* Returns the next complete line, valid until the next call, and advances `data`. KVS_E_AGAIN:
+ * `data` is consumed; KVS_E_TOO_LONG: a line exceeds CLOUD_MESSAGE_MAX; KVS_E_NOMEM. */
 KVS_MUST_USE int
 cloud_lines_next(struct cloud_lines *l, struct kvs_view *data, struct kvs_view *ret_line);
 

@@ -1,10 +1,10 @@
-/* Nodes that a kubelet registers with --cloud-provider=external have a taint that keeps pods away,
- * until the cloud has said what they are:
+/* A kubelet with --cloud-provider=external registers its node with a taint that keeps pods away
+ * until this controller has initialized the node:
  *
- *     taint --> metadata of the instance --> addresses --> provider ID, labels, and no taint
+ *     taint --> instance metadata --> addresses --> provider ID, labels, taint removed
  *
- * Later, addresses and labels are compared once in a while. A node has two keys: its name, when it
- * has changed, and "refresh/NAME", when it is time to compare. */
+ * Afterwards, addresses and labels are refreshed periodically. A node has two keys: its name after
+ * a change, and "refresh/NAME" for the periodic refresh. */
 #include <string.h>
 
 #include "kube/control/cloud/addresses.h"
@@ -13,7 +13,7 @@
 
 #define REFRESH "refresh"
 
-/* Each under its present name and the one that it had before. */
+/* Each label under its current and its deprecated name. */
 static const struct {
     const char *member;
     const char *labels[2];
@@ -23,7 +23,7 @@ static const struct {
     {"region", {"topology.kubernetes.io/region", "failure-domain.beta.kubernetes.io/region"}},
 };
 
-/* "kubernetes.io/...", "x.k8s.io/...": the cluster's own, which a cloud does not set. */
+/* "kubernetes.io/..." and "x.k8s.io/..." are reserved for Kubernetes; a cloud may not set them. */
 static bool is_reserved(struct kvs_view label)
 {
     static const char *const domains[] = {"kubernetes.io/", "k8s.io/"};
@@ -39,7 +39,7 @@ static bool is_reserved(struct kvs_view label)
     return false;
 }
 
-/* The labels of the cloud's own that `present` lacks, or has with other values, into `to`. */
+/* Adds to `to` the cloud's additional labels that are missing or different in `present`. */
 static void add_labels(struct control_sync *s,
                        yyjson_mut_val *present,
                        yyjson_mut_val *metadata,
@@ -73,7 +73,7 @@ static void set_well_known(struct control_sync *s, yyjson_mut_val *labels, yyjso
     }
 }
 
-/* True if the node's are others. */
+/* Patches the addresses if they differ from the node's. True if it did. */
 static bool write_addresses(struct control_sync *s, yyjson_mut_val *node, yyjson_mut_val *addresses)
 {
     yyjson_mut_val *present = kube_json_get(kube_json_get(node, "status"), "addresses");
@@ -96,7 +96,7 @@ static void fail(struct control_sync *s, yyjson_mut_val *node, struct kvs_view w
     control_again(s, CLOUD_RETRY_MS);
 }
 
-/* The addresses come first: a node without them is of no use to a pod. */
+/* Writes the addresses first: pods cannot use a node without them. */
 static void initialize(struct control_sync *s, yyjson_mut_val *node, yyjson_mut_val *metadata)
 {
     struct kube_edit *e = &s->edit;
@@ -115,7 +115,7 @@ static void initialize(struct control_sync *s, yyjson_mut_val *node, yyjson_mut_
         return;
     }
     if (write_addresses(s, node, addresses)) {
-        return; /* this changes the node, and it comes again */
+        return; /* the update triggers another sync */
     }
     if (kube_json_get_str(spec, "providerID").len == 0) {
         edit_text(e, spec, "providerID", id);
@@ -177,7 +177,7 @@ static void node_sync(struct control_sync *s, struct kvs_view key)
     }
     if (!cloud_ask_about(s, node, "instances.metadata", &answer) ||
         (answer.is_ok && !kube_json_is_set(answer.result))) {
-        return; /* asked now, or not the cloud's */
+        return; /* the request is pending, or the node is not in this cloud */
     }
     if (answer.is_ok && is_new) {
         initialize(s, node, answer.result);

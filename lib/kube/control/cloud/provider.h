@@ -1,15 +1,14 @@
-/* What a cloud can do for a cluster, as a table of functions: Kubernetes' cloud provider interface.
- * Zones come with an instance's metadata; other clusters are nobody's business here.
+/* Kubernetes' cloud provider interface as a table of functions. Zones are part of an instance's
+ * metadata; there are no functions for other clusters.
  *
- * A function gets one call (kube/storage/client/client.h): `path` is the method, with a subject
- * behind a slash if several are asked at once; `body` is an object with the arguments below. It
- * submits: an error, and the callback never runs; or 0, and it runs once, later. So a slow cloud
- * holds up nobody. The answer is code 200 with the result in `json`; or a refusal: another code,
- * with the reason in the member `message`.
+ * Each function takes one call (kube/storage/client/client.h). `path` is the method, followed by a
+ * slash and a subject if several calls run at once; `body` is an object with the arguments below.
+ * Functions are asynchronous, so a slow cloud blocks nothing. If one returns an error, the callback
+ * never runs; if it returns 0, the callback runs once, later. The response is code 200 with the
+ * result in `json`, or another code with the reason in the member `message`.
  *
- * Nodes and services are shown as Kubernetes' objects have them, without what changes often
- * (objects.h). All functions may be called again with the same arguments: what is there already is
- * no mistake. A function that is NULL is not supported. Loop thread. */
+ * Nodes and services are Kubernetes objects without the fields that change often (objects.h). All
+ * functions must be idempotent. A NULL function is not supported. Loop thread. */
 #ifndef KUBE_CLOUD_PROVIDER_H
 #define KUBE_CLOUD_PROVIDER_H
 
@@ -26,14 +25,14 @@ struct cloud_provider_ops {
     /* {node} -> {shutdown} */
     cloud_fn *instance_is_shut_down;
     /* {node} -> {providerID, instanceType, zone, region, nodeAddresses: [{type, address}],
-     * additionalLabels: {}}; null: the node is not this cloud's */
+     * additionalLabels: {}}; null: the node is not in this cloud */
     cloud_fn *instance_metadata;
 
     /* {clusterName, service} -> {exists, status} */
     cloud_fn *balancer_get;
     /* {clusterName, service, nodes} -> {ingress: [{ip, hostname}]}, once it works */
     cloud_fn *balancer_ensure;
-    /* {clusterName, service, nodes}: other nodes for one that exists */
+    /* {clusterName, service, nodes}: changes the nodes of an existing load balancer */
     cloud_fn *balancer_update;
     /* {clusterName, service} */
     cloud_fn *balancer_delete;
@@ -45,14 +44,14 @@ struct cloud_provider_ops {
     /* {clusterName, route}, as it was listed */
     cloud_fn *route_delete;
 
-    /* Calls under way end soon, each with an answer or an error; further ones are refused with
+    /* Pending calls end soon, each with a response or an error. Later calls fail with
      * KVS_E_CLOSED. */
     void (*cancel)(struct cloud_provider *p);
-    /* After that, when no call is under way: frees it. `done` runs once, later. */
+    /* Frees the provider. Call after `cancel`, when no call is pending. `done` runs once, later. */
     void (*close)(struct cloud_provider *p, void (*done)(void *ctx), void *ctx);
 };
 
-/* A provider has its own struct around this one. */
+/* A provider embeds this in its own struct. */
 struct cloud_provider {
     const struct cloud_provider_ops *ops;
 };

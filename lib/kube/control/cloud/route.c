@@ -1,10 +1,10 @@
-/* Routes to the pods of each node, for clouds whose network does not know them by itself. Each
- * period, and when a node comes, all routes are compared with the nodes' ranges:
+/* Creates routes to each node's pods, for clouds whose network does not discover them. Every
+ * period, and when a node is added, all routes are compared with the nodes' pod CIDRs:
  *
- *   list --> delete those that lead nowhere --> create what is missing --> conditions of nodes
+ *   list --> delete stale routes --> create missing routes --> update node conditions
  *
- * Keys are that pass (empty) and nodes: these keep the memory of ranges, so that a pass need not
- * read all nodes, and write the condition NetworkUnavailable. */
+ * The empty key runs that pass. A node's key caches its CIDRs, so that a pass need not read all
+ * nodes, and writes the condition NetworkUnavailable. */
 #include <string.h>
 
 #include "base/alloc.h"
@@ -22,14 +22,14 @@
 
 enum {
     SYNCS_MAX = 8,
-    RANGES_MAX = 2,  /* one of each family */
-    CALLS_MAX = 200, /* of a pass; the next one goes on */
+    RANGES_MAX = 2,  /* one per IP family */
+    CALLS_MAX = 200, /* per pass; the next pass continues */
 };
 
 enum verdict { NOT_LOOKED_AT, HAS_ROUTES, LACKS_ROUTES };
 
 struct node {
-    struct kvs_view name; /* behind the struct */
+    struct kvs_view name; /* stored after the struct */
     char ranges[RANGES_MAX][KUBE_IP_TEXT_MAX];
     bool has_route[RANGES_MAX]; /* in this pass */
     unsigned n_ranges;
@@ -37,15 +37,15 @@ struct node {
 };
 
 struct routes {
-    struct map nodes; /* by the sum of their names: struct node */
+    struct map nodes; /* struct node, by name hash */
 };
 
 /* One sync of the empty key. */
 struct pass {
     struct control_sync *s;
     struct routes *all;
-    unsigned n_calls; /* asked or answered */
-    unsigned n_asked; /* now */
+    unsigned n_calls; /* sent or answered */
+    unsigned n_asked; /* sent in this sync */
     bool has_failed;
 };
 
@@ -77,7 +77,7 @@ static struct node *node_new(struct control_sync *s, struct routes *all, struct 
     return node;
 }
 
-/* True if it has others than before. */
+/* True if the ranges have changed. */
 static bool read_ranges(struct node *node, yyjson_mut_val *object)
 {
     yyjson_mut_val *list = kube_json_get(kube_json_get(object, "spec"), "podCIDRs");
@@ -99,7 +99,7 @@ static bool read_ranges(struct node *node, yyjson_mut_val *object)
     return memcmp(old.ranges, node->ranges, sizeof old.ranges) != 0;
 }
 
-/* The list of conditions is written as a whole, on the condition that the node has not changed. */
+/* Writes the whole list of conditions, with the resourceVersion as a precondition. */
 static void settle_condition(struct control_sync *s, yyjson_mut_val *object, bool has_routes)
 {
     const struct condition wanted = {
@@ -159,7 +159,7 @@ static yyjson_mut_val *arguments(struct control_sync *s)
     return all;
 }
 
-/* Others may have routes in the same network. */
+/* The network may also have routes that do not belong to this cluster. */
 static bool is_of_cluster(struct control_sync *s, struct kvs_view range)
 {
     const char *list = cloud_config(s)->cluster_cidr;
@@ -178,8 +178,8 @@ static bool is_of_cluster(struct control_sync *s, struct kvs_view range)
     return false;
 }
 
-/* Notes that the node's range has its route. False: there is no such range there. The memory may be
- * behind, so that the node itself has the last word. */
+/* Marks the target node's range as routed. False if the node has no such range. The cache may be
+ * stale, so a miss is checked against the Node object. */
 static bool note_route(struct pass *p, yyjson_mut_val *route)
 {
     struct kvs_view range = kube_json_get_str(route, "destinationCIDR");
@@ -199,7 +199,7 @@ static bool note_route(struct pass *p, yyjson_mut_val *route)
 
 enum step { ANSWERED, TO_ASK, TO_WAIT };
 
-/* Whoever gets TO_ASK asks. */
+/* On TO_ASK the caller must send the request. */
 static enum step next_step(struct pass *p, const char *subject, struct cloud_answer *ret_answer)
 {
     enum step step = cloud_answered(p->s, subject, ret_answer) ? ANSWERED
@@ -254,7 +254,7 @@ static void refused(struct pass *p, const struct node *node, unsigned i, struct 
                   node->ranges[i], PRINT_VIEW(node->name), PRINT_VIEW(why));
 }
 
-/* True if the pass knows about all of the node's ranges. */
+/* True if the outcome is known for all of the node's ranges. */
 static bool create_routes(struct pass *p, struct node *node)
 {
     bool is_known = true;
@@ -310,7 +310,7 @@ static void compare(struct pass *p, yyjson_mut_val *routes)
         }
     }
     if (p->n_asked > 0) {
-        return; /* what is to be created may be in their way */
+        return; /* routes that are being deleted may conflict with new ones */
     }
     for (at = 0; (node = map_next(&p->all->nodes, &at)) != NULL;) {
         is_known = create_routes(p, node);

@@ -1,11 +1,11 @@
 /* Load balancers of services:
  *
- *   type LoadBalancer --> finalizer --> ensure --> status.loadBalancer --other nodes--> update
- *   deleted, or of another type --> get --> delete --> no finalizer
+ *   type LoadBalancer --> finalizer --> ensure --> status.loadBalancer --nodes change--> update
+ *   deleted, or of another type --> get --> delete --> finalizer removed
  *
- * A service is ensured again when what the provider gets to see of it has changed. Readiness and
- * externalTrafficPolicy are for the load balancer's health checks: it finds healthCheckNodePort in
- * the service. Who has a loadBalancerClass is somebody else's.
+ * A service is ensured again when the fields sent to the provider change. Readiness and
+ * externalTrafficPolicy are left to the load balancer's health checks, which use the service's
+ * healthCheckNodePort. Services with a loadBalancerClass belong to other controllers.
  *
  * Keys are services ("namespace/name") and nodes. */
 #include <string.h>
@@ -25,20 +25,20 @@
 
 #define FINALIZER "service.kubernetes.io/load-balancer-cleanup"
 
-/* What the provider has been told of a service. A new leader begins without it, and tells again. */
+/* What was last sent to the provider for a service. A new leader starts without it and resends. */
 struct told {
-    uint64_t service; /* the sum of what it was last asked to ensure */
-    uint64_t nodes;   /* and of the nodes */
-    char *ingress;    /* its answer, as JSON; NULL: it has not said yet that all is well */
+    uint64_t service; /* hash of the service in the last ensure request */
+    uint64_t nodes;   /* hash of the nodes */
+    char *ingress;    /* the response, as JSON; NULL: no ensure has succeeded yet */
     unsigned failures;
 };
 
 struct services {
-    struct map told; /* by the sum of their keys */
+    struct map told; /* by key hash */
     struct cloud_targets targets;
 };
 
-/* A service under the controller's eyes. */
+/* The service being synced. */
 struct balanced {
     struct control_sync *s;
     struct services *all;
@@ -68,7 +68,7 @@ static void services_fini(void *state)
     cloud_targets_fini(&all->targets);
 }
 
-/* Of the service, made if there is none. False without memory. */
+/* Finds or creates `v->told`. False if out of memory. */
 static bool remember(struct balanced *v)
 {
     v->told = map_get(&v->all->told, text_id(v->key));
@@ -83,7 +83,7 @@ static bool remember(struct balanced *v)
     return true;
 }
 
-/* --- asking ----------------------------------------------------------------------------------- */
+/* --- requests --------------------------------------------------------------------------------- */
 
 static yyjson_mut_val *arguments(struct balanced *v)
 {
@@ -109,7 +109,7 @@ static void ask_with_nodes(struct balanced *v, const char *method)
     v->told->nodes = v->all->targets.sum;
 }
 
-/* Later each time. `what` was refused. */
+/* Records that `what` failed, and retries with exponential backoff. */
 static void
 fail(struct balanced *v, const char *reason, const char *what, const struct cloud_answer *refusal)
 {
@@ -125,7 +125,8 @@ fail(struct balanced *v, const char *reason, const char *what, const struct clou
 
 /* --- writing ---------------------------------------------------------------------------------- */
 
-/* Its version is a condition, because the list of finalizers is written as a whole. */
+/* The resourceVersion is a precondition, because the patch replaces the whole list of
+ * finalizers. */
 static yyjson_mut_val *patch_finalizers(struct balanced *v, bool has_ours)
 {
     struct kube_edit *e = &v->s->edit;
@@ -160,7 +161,7 @@ static yyjson_mut_val *ingress_of(yyjson_mut_val *object)
     return kube_json_get(kube_json_get(kube_json_get(object, "status"), "loadBalancer"), "ingress");
 }
 
-/* By what leads there: the API server adds more. */
+/* Compares only ip and hostname: the API server adds other fields. */
 static bool is_same_ingress(yyjson_mut_val *a, yyjson_mut_val *b)
 {
     yyjson_mut_val *one;
@@ -182,7 +183,7 @@ static bool is_same_ingress(yyjson_mut_val *a, yyjson_mut_val *b)
     return true;
 }
 
-/* The status says what the provider has said. */
+/* Updates the status to match the provider's response. */
 static void settle_status(struct balanced *v)
 {
     struct kube_edit *e = &v->s->edit;
@@ -226,10 +227,10 @@ static void hear_ensured(struct balanced *v, const struct cloud_answer *answer)
     v->told->failures = 0;
     control_event(v->s, v->object, "Normal", "EnsuredLoadBalancer", "Ensured load balancer");
     settle_status(v);
-    control_again(v->s, 0); /* the service may have changed since it was asked */
+    control_again(v->s, 0); /* the service may have changed since the request */
 }
 
-/* Whatever is wrong with a load balancer that cannot be updated: ensuring it puts that right. */
+/* After a failed update, the load balancer is ensured again to repair it. */
 static void hear_updated(struct balanced *v, const struct cloud_answer *answer)
 {
     if (answer->is_ok) {
@@ -267,7 +268,7 @@ static void serve(struct balanced *v, bool has_finalizer)
     uint64_t sum;
 
     if (!has_finalizer) {
-        (void)write_patch(v, patch_finalizers(v, true)); /* this changes it, and it comes again */
+        (void)write_patch(v, patch_finalizers(v, true)); /* the update triggers another sync */
         return;
     }
     if (!remember(v)) {
@@ -296,7 +297,7 @@ static void serve(struct balanced *v, bool has_finalizer)
     }
 }
 
-/* --- one that does not, or not any more ------------------------------------------------------- */
+/* --- a service that needs no load balancer ---------------------------------------------------- */
 
 static void forget(struct balanced *v)
 {

@@ -9,7 +9,7 @@
 #include "kube/control/cloud/message.h"
 #include "loop/stream.h"
 
-/* What a provider has not read yet: questions about thousands of nodes are long. */
+/* Limit of unsent bytes. Requests that list thousands of nodes are large. */
 enum { QUEUE_MAX = 64 << 20 };
 
 struct socket {
@@ -20,12 +20,12 @@ struct socket {
     uint64_t timeout_ms;
     struct stream *stream; /* NULL: there is no connection */
     struct cloud_lines lines;
-    struct list requests; /* that wait for their answers, on this connection */
+    struct list requests; /* awaiting responses on this connection */
     uint64_t last_id;
-    bool is_silent; /* the log knows already that nobody is there */
+    bool is_silent; /* the connection failure has been logged already */
     bool canceled;
     struct loop_task closing;
-    void (*done)(void *ctx); /* closing: it is freed when there is no connection any more */
+    void (*done)(void *ctx); /* set by close; the socket is freed once it is disconnected */
     void *done_ctx;
 };
 
@@ -37,7 +37,7 @@ struct request {
     uint64_t id;
 };
 
-/* --- the end of a request --------------------------------------------------------------------- */
+/* --- completing requests ---------------------------------------------------------------------- */
 
 static void request_end(struct request *r, int status)
 {
@@ -102,7 +102,7 @@ static void socket_maybe_free(struct socket *s)
     }
 }
 
-/* False: the line is no answer, and nothing behind it can be trusted. */
+/* False if the line is not a valid response; the rest of the stream is then unusable. */
 static bool hear(struct socket *s, struct kvs_view line)
 {
     struct cloud_message m;
@@ -116,7 +116,7 @@ static bool hear(struct socket *s, struct kvs_view line)
         buf_fini(&m.json);
         return false;
     }
-    r = find_request(s, m.id); /* NULL: it came too late */
+    r = find_request(s, m.id); /* NULL: the request has timed out */
     if (r != NULL) {
         if (m.is_error) {
             tell_refusal(s, r, &m);
@@ -171,7 +171,7 @@ static void socket_closed(void *ctx, int err, const char *text)
     }
     s->is_silent = err == KVS_E_CONNECT;
     list_init(&requests);
-    list_splice_back(&requests, &s->requests); /* their callers may ask again */
+    list_splice_back(&requests, &s->requests); /* callbacks may send new requests */
     while (!list_empty(&requests)) {
         request_end(list_entry(requests.next, struct request, node),
                     err == KVS_E_CONNECT ? err : KVS_E_CLOSED);
@@ -235,7 +235,7 @@ static int socket_call(struct cloud_provider *p, struct kube_call *c)
     return 0;
 }
 
-/* --- life ------------------------------------------------------------------------------------- */
+/* --- lifecycle -------------------------------------------------------------------------------- */
 
 static void socket_cancel(struct cloud_provider *p)
 {
@@ -265,7 +265,7 @@ static void socket_close(struct cloud_provider *p, void (*done)(void *ctx), void
 int cloud_socket_open(const struct cloud_socket_options *options,
                       struct cloud_provider **ret_provider)
 {
-    /* The other side says what it supports. */
+    /* The peer reports which methods it supports. */
     static const struct cloud_provider_ops ops = {.instance_exists = socket_call,
                                                   .instance_is_shut_down = socket_call,
                                                   .instance_metadata = socket_call,

@@ -1,5 +1,5 @@
-/* A provider that is a program of its own, behind a unix socket: message.h is the protocol. The
- * connection is made when there is something to ask, and again after it has ended. */
+/* A provider that runs as a separate process, on a unix socket; message.h has the protocol. The
+ * connection is opened on demand, and reopened after it closes. */
 #ifndef KUBE_CLOUD_SOCKET_H
 #define KUBE_CLOUD_SOCKET_H
 
@@ -11,10 +11,10 @@ struct cloud_socket_options {
     struct loop *loop;
     struct log *log;     /* may be NULL */
     const char *path;    /* "/run/my-cloud.sock" or "unix:///run/my-cloud.sock" */
-    uint64_t timeout_ms; /* for an answer */
+    uint64_t timeout_ms; /* for a response */
 };
 
-/* KVS_E_ADDRESS: the path cannot be a socket's; KVS_E_NOMEM. */
+/* KVS_E_ADDRESS: not a valid socket path; KVS_E_NOMEM. */
 KVS_MUST_USE int cloud_socket_open(const struct cloud_socket_options *options,
                                    struct cloud_provider **ret_provider);
 

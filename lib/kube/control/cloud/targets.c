@@ -8,7 +8,7 @@
 #define SOON_GONE "ToBeDeletedByClusterAutoscaler"
 
 struct cloud_target {
-    uint64_t sum; /* of what load balancers know it by */
+    uint64_t sum; /* hash of the node's name and provider ID */
 };
 
 void cloud_targets_fini(struct cloud_targets *t)
@@ -23,7 +23,7 @@ void cloud_targets_fini(struct cloud_targets *t)
     *t = (struct cloud_targets){.is_ready = false};
 }
 
-/* The node's tree if it is a target, else NULL. */
+/* The parsed node if it is a target, else NULL. */
 static yyjson_mut_val *read_target(struct control_sync *s, const struct kube_item *item)
 {
     yyjson_mut_val *node;

@@ -1,5 +1,5 @@
-/* The nodes that load balancers may send to. Whether they are ready is not looked at: a load
- * balancer finds out by itself, faster, and keeps the connections that a node still has. */
+/* The nodes that load balancers may send traffic to. Readiness is ignored: a load balancer detects
+ * it faster with health checks, and keeps a node's existing connections. */
 #ifndef KUBE_CLOUD_TARGETS_H
 #define KUBE_CLOUD_TARGETS_H
 
@@ -10,21 +10,21 @@
 #include "kube/control/runner/control.h"
 
 struct cloud_targets {
-    struct map nodes; /* by the sum of their names: struct cloud_target */
-    uint64_t sum;     /* of them all, in any order */
-    bool is_ready;    /* knows all nodes */
+    struct map nodes; /* struct cloud_target, by name hash */
+    uint64_t sum;     /* order-independent hash of all targets */
+    bool is_ready;    /* all nodes have been read */
 };
 
-/* Of a memory that is all zero. */
+/* A zeroed struct is a valid empty set. */
 void cloud_targets_fini(struct cloud_targets *t);
 
-/* Looks at all nodes, once. A failure is the sync's, and it begins again. */
+/* Reads all nodes; call once. On failure the sync fails and the set is reset. */
 void cloud_targets_begin(struct control_sync *s, struct cloud_targets *t);
 
-/* Looks at one that has changed, or has gone. True if load balancers have to know. */
+/* Rereads a changed or deleted node. True if load balancers must be updated. */
 bool cloud_targets_note(struct control_sync *s, struct cloud_targets *t, struct kvs_view name);
 
-/* The list for a provider, in the order of names; NULL after a failure. */
+/* The list for a provider, sorted by name; NULL on failure. */
 yyjson_mut_val *cloud_targets_show(struct control_sync *s);
 
 #endif
