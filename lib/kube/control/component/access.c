@@ -13,7 +13,7 @@
 
 enum {
     VERB_MAX = 16,
-    /* Anybody can cause reviews, so both their number and their size in the caches are limited. */
+    /* Any client can trigger reviews, so their number and their cached size are limited. */
     REVIEWS_MAX = 128,
     CACHED_BYTES_MAX = 4096,
 };
@@ -24,7 +24,7 @@ struct component_access {
     struct kube_https *authorization;
     struct kube_answer_cache users;  /* by token */
     struct kube_answer_cache rights; /* by SubjectAccessReview */
-    unsigned n_reviews;              /* under way */
+    unsigned n_reviews;              /* in flight */
     bool closing;
 };
 
@@ -33,8 +33,8 @@ struct request {
     struct rpc_call *call;
     struct kube_call review;
     char verb[VERB_MAX];
-    struct buf user;     /* as kube/access/auth/delegated.h keeps them; empty: not authenticated */
-    struct buf question; /* the key in a cache */
+    struct buf user;     /* format of kube/access/auth/delegated.h; empty: not authenticated */
+    struct buf question; /* the cache key */
     yyjson_mut_doc *parsed_user;
 };
 
@@ -100,7 +100,7 @@ static void review_send(struct request *r,
     }
 }
 
-/* The request of a review that has ended; NULL if nobody waits for the answer any more. */
+/* Returns the request of a finished review; NULL if it was canceled. */
 static struct request *review_end(struct kube_call *review, const char *kind)
 {
     struct request *r = container_of(review, struct request, review);
@@ -283,7 +283,7 @@ static bool bearer_token(struct rpc_call *call, struct kvs_view *ret_token)
     return true;
 }
 
-/* Sets the user that a front proxy names. KVS_E_INVALID: it names nobody. KVS_E_NOMEM. */
+/* Sets the user from a front proxy's headers. KVS_E_INVALID: they name no user. KVS_E_NOMEM. */
 static int request_read_proxy(struct request *r)
 {
     struct arena *arena = rpc_call_arena(r->call);
@@ -352,7 +352,7 @@ void component_access_check(struct component_access *access, struct rpc_call *ca
     request_authenticate(r);
 }
 
-/* --- life ------------------------------------------------------------------------------------- */
+/* --- lifecycle -------------------------------------------------------------------------------- */
 
 static int access_connect(const struct component_access_options *o,
                           const char *kubeconfig,

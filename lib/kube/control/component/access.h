@@ -1,10 +1,10 @@
 /* Authenticates and authorizes requests to a component's port.
  *
- * The user is the first of: the one that a front proxy names, that of a client certificate, that of
- * a bearer token (TokenReview), system:anonymous. Credentials that are not valid give 401.
+ * The user is taken from the first of: front proxy headers, a client certificate, a bearer token
+ * (TokenReview). Otherwise it is system:anonymous. Invalid credentials get 401.
  *
- * Allowed are the open paths, the group system:masters, GET /metrics by system:monitoring, and what
- * a SubjectAccessReview allows. Loop thread. */
+ * A request is allowed if its path is open, its user is in system:masters, it is GET /metrics by
+ * system:monitoring, or a SubjectAccessReview allows it. Loop thread. */
 #ifndef KUBE_COMPONENT_ACCESS_H
 #define KUBE_COMPONENT_ACCESS_H
 
@@ -19,7 +19,7 @@ struct component_access_options {
     struct log *log;
     const char *agent;
     const struct kube_component_access *how;
-    /* Has to complete the call. `refusal` NULL: it is allowed. */
+    /* Must complete the call. `refusal` is NULL if the request is allowed. */
     void (*decided)(void *ctx, struct rpc_call *call, const struct kube_status *refusal);
     void *ctx;
 };

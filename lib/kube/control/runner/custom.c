@@ -1,4 +1,4 @@
-/* Custom resources that controllers follow: all of them, for those that watch "*". */
+/* Follows all custom resources for the controllers that watch "*". */
 #include "base/alloc.h"
 #include "base/view.h"
 #include "kube/control/runner/control_int.h"

@@ -1,5 +1,5 @@
-/* Caches that a sync has found to be behind. One whose resource is quiet hears nothing of the
- * store's later revisions, so its source has to be asked. */
+/* Catches up caches that a sync found to be stale. The cache of an idle resource receives no events
+ * with the store's later revisions, so it must query its source. */
 #include "base/alloc.h"
 #include "base/view.h"
 #include "kube/control/runner/control_int.h"
@@ -65,7 +65,7 @@ static bool answer_is_empty_list(struct control_sync *s, const struct control_an
            kube_json_get_str(kube_json_get(list, "metadata"), "continue").len == 0;
 }
 
-/* The first object of a list; NULL: it has been asked for. */
+/* Lists at most one object; NULL while the request is pending. */
 static const struct control_answer *
 ask_for_one(struct control_sync *s, const struct kube_resource *r, struct kvs_view namespace)
 {
@@ -94,14 +94,14 @@ enum control_knowledge control_knows_all(struct control_sync *s,
     const struct control_answer *answer;
 
     if (cache == NULL) {
-        s->edit.failed = true; /* no memory to follow it */
+        s->edit.failed = true; /* out of memory */
         return CONTROL_PENDING;
     }
     if (cache->loaded && cache->revision >= revision) {
         return CONTROL_KNOWN;
     }
-    /* A list of a namespace that has none of them works without a conversion webhook. A list also
-     * makes Kubernetes' API server find out how far the store is, which a watch does not. */
+    /* Listing a namespace without such objects needs no conversion webhook. Unlike a watch, a list
+     * also makes Kubernetes' API server fetch the store's current revision. */
     answer = ask_for_one(s, r, namespace);
     if (answer == NULL) {
         hurry_begin(s->control, cache, revision);

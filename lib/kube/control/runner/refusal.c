@@ -7,9 +7,8 @@
 
 enum { NOT_FOUND = 404, CONFLICT = 409, TEXT_MAX = 1024 };
 
-/* A server that does not answer is told of by the connection. What exists already or is no longer
- * there, and a namespace that is on its way out, are changes that this program sees a little later.
- */
+/* The connection logs an unresponsive server. Conflicts, missing objects and terminating namespaces
+ * are changes that this program sees shortly afterwards. */
 static bool refusal_is_usual(const struct kube_call *answer, yyjson_val *status)
 {
     const char *cause = yyjson_get_str(yyjson_ptr_get(status, "/details/causes/0/reason"));

@@ -1,12 +1,12 @@
-/* A call that the API refused: a line in the log, with the words of the API. */
+/* Logs calls that the API server refused, with the server's message. */
 #ifndef KUBE_CONTROL_REFUSAL_H
 #define KUBE_CONTROL_REFUSAL_H
 
 #include "base/log.h"
 #include "kube/storage/client/client.h"
 
-/* Nothing if it was not refused; a warning unless it is usual. `who` called `verb` on `what`. `log`
- * may be NULL. Inside of the call's callback. */
+/* Does nothing if the call succeeded. Logs expected errors at debug level and others as warnings.
+ * `who` called `verb` on `what`. `log` may be NULL. Call from the call's callback. */
 void control_refused(struct log *log,
                      const char *who,
                      const char *verb,
