@@ -1,4 +1,4 @@
-/* Disks that a pod names itself, and that two pods of a node cannot both write to. */
+/* Inline disk volumes that two pods on a node cannot both write to. */
 #include "base/view.h"
 #include "kube/object/json/json.h"
 #include "kube/control/scheduler/class.h"
@@ -6,7 +6,7 @@
 static const struct {
     const char *source;
     const char *id[2];
-    const char *servers; /* the disk is the same if one of these is; NULL */
+    const char *servers; /* disks match only if they share one of these; may be NULL */
     bool may_share;      /* among readers */
 } kinds[] = {
     {"gcePersistentDisk", {"pdName", NULL}, NULL, true},
@@ -52,7 +52,7 @@ disk_add(struct sched_class *class, size_t kind, yyjson_mut_val *source, struct 
     return err;
 }
 
-/* With `class` NULL it only counts. */
+/* Only counts if `class` is NULL. */
 static int disks_walk(yyjson_mut_val *volumes, struct sched_class *class, size_t *count)
 {
     yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(volumes);

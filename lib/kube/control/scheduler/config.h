@@ -1,5 +1,5 @@
-/* Profiles and extenders of a KubeSchedulerConfiguration, checked and with their defaults. It does
- * not change once it is read, and outlives the schedulers that use it. */
+/* Profiles and extenders of a KubeSchedulerConfiguration, validated and with defaults applied. The
+ * configuration is immutable and outlives the schedulers that use it. */
 #ifndef KUBE_SCHED_CONFIG_H
 #define KUBE_SCHED_CONFIG_H
 
@@ -48,7 +48,7 @@ struct sched_profile {
     int percentage_of_nodes; /* -1: as in sched_options */
     struct sched_plugin_list prefilters;
     struct sched_plugin_list filters;
-    size_t n_shared; /* so many of the first filters look at class and node only */
+    size_t n_shared; /* number of leading filters that depend only on class and node */
     int64_t weights[SCHED_PLUGIN_COUNT]; /* 0: it does not score */
     bool gates;                          /* SchedulingGates */
     bool preempts;                       /* DefaultPreemption */
@@ -66,7 +66,7 @@ struct sched_profile {
     size_t n_shape;
     struct sched_texts ignored_resources;
     struct sched_texts ignored_groups;
-    bool system_spreads;          /* else those below are the default */
+    bool system_spreads;          /* if false, `spreads` are the default */
     struct sched_spread *spreads; /* without selectors */
     size_t n_spreads;
     uint64_t bind_timeout_ms;
@@ -80,15 +80,15 @@ enum sched_verb {
     SCHED_VERB_COUNT,
 };
 
-/* Texts are never NULL, but for those of TLS, where that means that they are not given. */
+/* Strings are never NULL, except TLS settings that are not set. */
 struct sched_extender {
-    const char *url;                     /* without a slash at its end */
-    const char *verbs[SCHED_VERB_COUNT]; /* empty: it is not asked that */
+    const char *url;                     /* without a trailing slash */
+    const char *verbs[SCHED_VERB_COUNT]; /* empty: not supported */
     int64_t weight;
     uint64_t timeout_ms;
     bool knows_nodes; /* nodeCacheCapable: names are enough */
     bool ignorable;
-    struct sched_texts managed; /* none: every pod concerns it */
+    struct sched_texts managed; /* empty: it is called for every pod */
     bool insecure;
     const char *server_name;
     const char *cert_file;
@@ -103,16 +103,15 @@ struct sched_config {
     struct arena arena;
     struct sched_profile *profiles; /* at least one */
     size_t n_profiles;
-    struct sched_extender
-        *extenders; /* in the order in which they are asked: ignorable ones last */
+    struct sched_extender *extenders; /* in call order: ignorable ones last */
     size_t n_extenders;
-    struct sched_texts resources; /* extended ones that profiles score, by their numbers */
+    struct sched_texts resources; /* extended resources that profiles score, by number */
     struct sched_texts unfitted;  /* ignoredByScheduler */
 };
 
-/* From the JSON texts of the members `profiles` and `extenders`; an empty text is an absent member.
- * Appends a line to `warnings` (may be NULL) for each setting that has no effect or is unsafe.
- * KVS_E_INVALID with the field's path in `error` (may be NULL), KVS_E_NOMEM. */
+/* Parses the JSON of the members `profiles` and `extenders`; empty means absent. Appends a line to
+ * `warnings` (may be NULL) for each setting that has no effect or is unsafe. KVS_E_INVALID with the
+ * field's path in `error` (may be NULL), KVS_E_NOMEM. */
 KVS_MUST_USE int sched_config_read(struct kvs_view profiles,
                                    struct kvs_view extenders,
                                    struct buf *warnings,

@@ -177,7 +177,7 @@ static void affinity_read(const struct setting *args, struct sched_profile *p)
     }
 }
 
-/* --- the others ------------------------------------------------------------------------------- */
+/* --- other plugins ---------------------------------------------------------------------------- */
 
 static void constraint_read(const struct setting *from, struct sched_spread *to)
 {

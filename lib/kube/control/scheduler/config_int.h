@@ -1,6 +1,6 @@
-/* Strict reading of the configuration. Reading a member removes it, and what is left of an object
- * at its end is refused, so no field is accepted without being read. After the first error all
- * values read as absent. */
+/* Strict parsing of the configuration. Reading a member removes it, and leftover members are
+ * rejected, so no field is accepted without being read. After the first error all values read as
+ * absent. */
 #ifndef KUBE_SCHED_CONFIG_INT_H
 #define KUBE_SCHED_CONFIG_INT_H
 
@@ -20,7 +20,7 @@ struct setting {
     char path[160];
 };
 
-/* "PATH TEXT" becomes the error, unless there is one; or a warning. */
+/* Records "PATH TEXT" as the error, unless one is set already, or as a warning. */
 void KVS_PRINTF(2, 3) setting_fail(const struct setting *s, const char *format, ...);
 void setting_warn(const struct setting *s, const char *text);
 void setting_no_memory(const struct setting *s);
@@ -33,7 +33,7 @@ void setting_end(const struct setting *object);
 /* The length of a list, which may be at most `max`. */
 size_t setting_count(const struct setting *list, size_t max);
 struct setting setting_at(const struct setting *list, size_t i);
-/* Zeroed room in the configuration for the elements; `*ret_n` is 0 after an error. */
+/* Allocates a zeroed array for the elements in the configuration; `*ret_n` is 0 after an error. */
 void *setting_array(const struct setting *list, size_t max, size_t size, size_t *ret_n);
 
 /* A copy in the configuration; "" if it is absent. */
@@ -44,7 +44,7 @@ struct sched_texts setting_texts(const struct setting *object, const char *name)
 bool setting_bool(const struct setting *object, const char *name);
 int64_t setting_int(
     const struct setting *object, const char *name, int64_t absent, int64_t min, int64_t max);
-/* Its place in `names`, which ends with NULL. `absent` below 0: it is required. */
+/* The value's index in `names`, which ends with NULL. A negative `absent` makes it required. */
 int setting_choice(const struct setting *object,
                    const char *name,
                    const char *const *names,

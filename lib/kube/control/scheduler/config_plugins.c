@@ -40,7 +40,7 @@ static const struct known {
     {"SchedulingGates", NO_ID, AT(PRE_ENQUEUE), 0, 0},
     {"PrioritySort", NO_ID, AT(QUEUE_SORT), 0, 0},
     {"NodeUnschedulable", SCHED_PLUGIN_UNSCHEDULABLE, AT(FILTER), 0, 0},
-    {"NodeName", NO_ID, AT(FILTER), 0, 0}, /* a pod that names its node never waits */
+    {"NodeName", NO_ID, AT(FILTER), 0, 0}, /* pods with a nodeName are never queued */
     {"TaintToleration", SCHED_PLUGIN_TAINTS, AT(FILTER) | SCORES, AT(PRE_SCORE), 3},
     {"NodeAffinity", SCHED_PLUGIN_AFFINITY, FILTERS | SCORES, 0, 2},
     {"NodePorts", SCHED_PLUGIN_PORTS, FILTERS, AT(PRE_FILTER), 0},
@@ -61,12 +61,12 @@ static const struct known {
 
 enum { KNOWN = ARRAY_LEN(known) };
 
-/* Places in `known`, each at most once. */
+/* Indexes into `known`, without duplicates. */
 struct set {
     size_t at[KNOWN];
     size_t n;
     unsigned bits;
-    int64_t weights[KNOWN]; /* by place in `known`; 0: not given */
+    int64_t weights[KNOWN]; /* by index in `known`; 0: not set */
 };
 
 static bool set_has(const struct set *set, size_t plugin)
@@ -93,9 +93,9 @@ static size_t known_find(const char *name)
     return i;
 }
 
-/* --- what the file says ----------------------------------------------------------------------- */
+/* --- parsing ---------------------------------------------------------------------------------- */
 
-/* `points`: where the list is. */
+/* `points`: the extension points that the list applies to. */
 static void enabled_read(const struct setting *list, unsigned points, struct set *to)
 {
     for (size_t i = 0; i < setting_count(list, SETTING_LIST_MAX); i++) {
@@ -120,7 +120,7 @@ static void enabled_read(const struct setting *list, unsigned points, struct set
     }
 }
 
-/* Bits of places in `known`. */
+/* Returns a bit set of indexes into `known`. */
 static unsigned disabled_read(const struct setting *list)
 {
     unsigned bits = 0;
@@ -171,7 +171,8 @@ static void multi_read(const struct setting *plugins, struct set *multi)
     }
 }
 
-/* First the plugins that the point names again, then the rest of multiPoint, then its own. */
+/* The order: multiPoint plugins that this point repeats, the rest of multiPoint, then this point's
+ * other plugins. */
 static void point_resolve(const struct setting *plugins,
                           enum point point,
                           const struct set *multi,
@@ -198,9 +199,9 @@ static void point_resolve(const struct setting *plugins,
     }
 }
 
-/* --- what follows from it --------------------------------------------------------------------- */
+/* --- building the profile --------------------------------------------------------------------- */
 
-/* Kubernetes starts with such a profile, and then fails each pod that the plugin looks at. */
+/* Kubernetes starts with such a profile, and then fails every pod that the plugin processes. */
 static void needs_check(const struct setting *plugins, const struct set *sets)
 {
     for (size_t i = 0; i < KNOWN; i++) {

@@ -1,5 +1,5 @@
-/* What drivers say of nodes: how many volumes they can attach to one (CSINode), and how much room
- * is left where (CSIStorageCapacity); and what they have attached (VolumeAttachment). */
+/* CSI state of nodes: attach limits (CSINode), free capacity by topology (CSIStorageCapacity), and
+ * attached volumes (VolumeAttachment). */
 #include "base/view.h"
 #include "kube/object/json/edit.h"
 #include "kube/control/scheduler/class.h"
@@ -10,7 +10,7 @@
 #include "kube/control/scheduler/related.h"
 #include "kube/control/scheduler/scheduler_int.h"
 
-/* Each is one piece of memory with its texts, but for the needs. */
+/* The arena holds the strings; `places` is allocated separately. */
 struct driven {
     struct kvs_view key;
     struct arena arena;
@@ -50,7 +50,7 @@ static int limits_read(struct driven *d, yyjson_mut_val *object)
 
         l->max = kube_json_get_int(kube_json_get(driver, "allocatable"), "count", -1);
         if (l->max < 0) {
-            continue; /* as many as you like */
+            continue; /* no limit */
         }
         if (arena_copy(&d->arena, kube_json_get_str(driver, "name"), &l->driver) != 0) {
             return KVS_E_NOMEM;
@@ -60,7 +60,7 @@ static int limits_read(struct driven *d, yyjson_mut_val *object)
     return d->limits == NULL ? KVS_E_NOMEM : 0;
 }
 
-/* A label selector as the term of a node selector. */
+/* Converts a label selector to a node selector term. */
 static int places_read(yyjson_mut_val *topology, struct kube_needs **ret_needs)
 {
     struct kube_edit e = {.doc = kube_json_new(kube_json_heap())};
@@ -87,7 +87,7 @@ static int places_read(yyjson_mut_val *topology, struct kube_needs **ret_needs)
     return err;
 }
 
-/* Without a topology it is nowhere; an empty one is everywhere. */
+/* A missing topology matches no node; an empty one matches all. */
 static int capacity_read(struct driven *d, yyjson_mut_val *object)
 {
     yyjson_mut_val *topology = kube_json_get(object, "nodeTopology");
@@ -182,7 +182,7 @@ void sched_driven_fini(struct sched *s)
     }
 }
 
-/* --- room ------------------------------------------------------------------------------------- */
+/* --- capacity --------------------------------------------------------------------------------- */
 
 bool sched_has_room(const struct sched *s,
                     const struct sched_storage_class *storage,
@@ -193,7 +193,7 @@ bool sched_has_room(const struct sched *s,
     const struct driven *d;
 
     if (kube_keymap_get(&s->csi_drivers, storage->provisioner) == NULL) {
-        return true; /* nobody says */
+        return true; /* the driver does not report capacity */
     }
     while ((d = kube_keymap_next(&s->capacities, &at, NULL)) != NULL) {
         if (d->has_room && view_equal(d->storage_class, storage->key) &&

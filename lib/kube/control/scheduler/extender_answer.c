@@ -1,5 +1,6 @@
-/* Answers of extenders. Each is checked as a whole before any of it takes effect, since a wrong one
- * of an ignorable extender counts as none. KVS_E_INVALID: the reason is in the question. */
+/* Responses of extenders. Each is validated completely before it takes effect, because an invalid
+ * response from an ignorable extender is ignored. With KVS_E_INVALID, the reason is in the
+ * question's `failure`. */
 #include <string.h>
 #include <strings.h>
 
@@ -10,7 +11,8 @@
 #include "kube/control/scheduler/preempt.h"
 #include "kube/control/scheduler/scheduler_int.h"
 
-/* Scores should be 0 to 10; Kubernetes takes any. This keeps the sums in range. */
+/* Scores should be 0 to 10, but Kubernetes accepts any. This limit prevents overflow of the
+ * sums. */
 enum { SCORE_MAX = 1000000000 };
 
 /* Go matches names without regard to case, and extenders rely on that. NULL if it is null. */
@@ -34,7 +36,7 @@ static int malformed(const struct sched_extender *e, struct buf *why)
     return KVS_E_INVALID;
 }
 
-/* Of the answers to filter and bind. */
+/* Checks the member Error of filter and bind responses. */
 static int error_check(const struct sched_extender *e, yyjson_mut_val *answer, struct buf *why)
 {
     yyjson_mut_val *error = member(answer, "Error");
@@ -49,8 +51,8 @@ static int error_check(const struct sched_extender *e, yyjson_mut_val *answer, s
 
 /* --- filter and prioritize -------------------------------------------------------------------- */
 
-/* The nodes that were asked about by slot: their place in the cycle + 1, else 0. NULL: no memory.
- */
+/* Maps a node's slot to its index in the cycle + 1, or 0 if it was not in the request. NULL if out
+ * of memory. */
 static uint32_t *places_new(const struct sched_cycle *c)
 {
     uint32_t *places = kvs_calloc(c->sched->slots_max, sizeof *places);
@@ -157,7 +159,7 @@ static void scores_read(struct sched *s, yyjson_mut_val *answer, uint32_t *place
 
         if (place > 0 && score >= -SCORE_MAX && score <= SCORE_MAX) {
             s->totals[place - 1] += score * 10 * s->question.extender->weight;
-            places[s->question.cycle.nodes[place - 1]->slot] = 0; /* once */
+            places[s->question.cycle.nodes[place - 1]->slot] = 0; /* count a node once */
         }
     }
 }
@@ -195,7 +197,7 @@ victims_read(struct sched *s, struct sched_node *n, yyjson_mut_val *list, struct
                        s->question.extender->url, PRINT_VIEW(uid), PRINT_VIEW(n->name));
             return KVS_E_INVALID;
         }
-        pointers_remove(victims, pod); /* named twice */
+        pointers_remove(victims, pod); /* it may be listed twice */
         err = pointers_add(victims, pod);
     }
     return err;
@@ -249,7 +251,7 @@ static int candidates_read(struct sched *s, yyjson_mut_val *answer)
     return 0;
 }
 
-/* --- the whole -------------------------------------------------------------------------------- */
+/* --- entry points ----------------------------------------------------------------------------- */
 
 static int answer_parse(const struct sched_extender *e,
                         struct kvs_view body,

@@ -1,4 +1,4 @@
-/* Which extenders are asked about a pod, and the bodies of the requests. */
+/* Selects the extenders for a pod and writes the request bodies. */
 #include "base/view.h"
 #include "kube/control/scheduler/extender.h"
 #include "kube/control/scheduler/pod.h"
@@ -73,7 +73,7 @@ struct writer {
     struct buf *to;
 };
 
-/* An object that has gone meanwhile is only named. */
+/* Writes only the name of an object that has been deleted meanwhile. */
 static void object_write(const struct writer *w,
                          enum sched_kind kind,
                          struct kvs_view key,

@@ -1,11 +1,11 @@
-/* NodeVolumeLimits: a CSI driver attaches only so many volumes to a node. */
+/* NodeVolumeLimits: enforces each CSI driver's limit of attached volumes per node. */
 #include "base/view.h"
 #include "kube/control/scheduler/cycle.h"
 #include "kube/control/scheduler/plugin.h"
 #include "kube/control/scheduler/related.h"
 #include "kube/control/scheduler/scheduler_int.h"
 
-/* Each volume counts once, however many pods use it. NULL is none. */
+/* Counts each volume once, however many pods use it. Ignores NULL. */
 static int count_once(struct sched *s, void *volume)
 {
     for (uint32_t i = 0; i < s->counted.count; i++) {
@@ -16,7 +16,8 @@ static int count_once(struct sched *s, void *volume)
     return volume == NULL ? 0 : pointers_add(&s->counted, volume);
 }
 
-/* The claim's volume, if it is the driver's; the claim itself stands for one that is to be made. */
+/* The claim's volume, if it belongs to the driver. The claim itself stands for a volume that is not
+ * provisioned yet. */
 static void *volume_of(const struct sched *s, struct sched_claim *claim, struct kvs_view driver)
 {
     struct sched_volume *v = kube_keymap_get(&s->volumes, claim->face->volume);
@@ -75,7 +76,7 @@ static int limit_check(struct sched_cycle *c,
     in_use = s->counted.count;
     err = err != 0 ? err : count_class(s, c->class, limit->driver);
     if (err != 0 || s->counted.count == in_use) {
-        return err; /* the pod adds none: it may go there even if there are too many */
+        return err; /* the pod adds no volume, so it fits even above the limit */
     }
     err = count_attached(s, n, limit->driver);
     if (s->counted.count > limit->max) {

@@ -1,5 +1,5 @@
-/* VolumeRestrictions: a ReadWriteOncePod claim is for one pod in the cluster, and some disks that
- * pods name themselves are for one writer on a node. */
+/* VolumeRestrictions: a ReadWriteOncePod claim allows one pod in the cluster, and some inline disk
+ * volumes allow one writer per node. */
 #include "base/view.h"
 #include "kube/control/scheduler/counter.h"
 #include "kube/control/scheduler/cycle.h"

@@ -1,4 +1,4 @@
-/* VolumeZone: a volume with labels of zones or regions is only reached from there. */
+/* VolumeZone: a volume with zone or region labels is reachable only from matching nodes. */
 #include <string.h>
 
 #include "base/view.h"
@@ -8,7 +8,7 @@
 #include "kube/control/scheduler/related.h"
 #include "kube/control/scheduler/scheduler_int.h"
 
-/* A node's label of the second pair stands in for that of the first. */
+/* If a node lacks a label of the first pair, that of the second pair is used. */
 static const char *const keys[] = {"failure-domain.beta.kubernetes.io/zone",
                                    "failure-domain.beta.kubernetes.io/region",
                                    "topology.kubernetes.io/zone", "topology.kubernetes.io/region"};
@@ -92,7 +92,7 @@ static int zone_begin(struct sched_cycle *c, sched_verdict *ret_verdict, bool *r
     return err;
 }
 
-/* `list`: "a__b". One with an empty part says nothing. */
+/* `list`: "a__b". A list with an empty part allows every node. */
 static bool list_allows(struct kvs_view list, const struct kube_label *label)
 {
     const char *at = list.len > 0 ? list.data : "";

@@ -17,7 +17,7 @@ void sched_wants_clear(struct sched *s)
     s->offers.count = 0;
 }
 
-/* What has been chosen for a claim, or for whom a volume has; NULL: nothing, nobody. */
+/* Finds the waiting pod that has reserved the claim or the volume; NULL if there is none. */
 static const struct sched_prepared *
 promise_find(const struct sched *s, struct kvs_view claim, struct kvs_view volume)
 {
@@ -68,7 +68,7 @@ static int offers_collect(struct sched *s, struct sched_want *w)
     return err;
 }
 
-/* Small claims choose first: what is left for the large ones is larger. */
+/* Small claims choose first, which leaves the larger volumes for large claims. */
 static void wants_insert(struct sched *s, const struct sched_want *w)
 {
     size_t at = s->n_wants++;
@@ -209,7 +209,7 @@ static void prepared_insert(struct sched *s, struct sched_prepared *p)
 
 int sched_prepare(struct sched *s, struct sched_pod *pod, uint64_t now_ms, struct sched_decision *d)
 {
-    bool fits = sched_wants_fit(s, pod->node) == SCHED_FITS; /* others have been tried since */
+    bool fits = sched_wants_fit(s, pod->node) == SCHED_FITS; /* other nodes were tried since */
     struct sched_prepared *p = prepared_new(s);
     struct sched_choice *choices = kvs_calloc(s->n_wants, sizeof *choices);
 
@@ -279,7 +279,7 @@ int sched_prepare_drop(struct sched *s, struct sched_pod *pod, uint64_t now_ms)
     return err;
 }
 
-/* --- what has become of the claims ------------------------------------------------------------ */
+/* --- waiting for claims to be bound ----------------------------------------------------------- */
 
 enum prepared_state { PREPARED_WAITS, PREPARED_READY, PREPARED_FAILED };
 
@@ -309,7 +309,7 @@ promise_look(struct sched *s, struct sched_promise *p, const struct sched_node *
     }
     if (view_equal(claim->face->node, n->name)) {
         p->is_told = true;
-    } else if (p->is_told) { /* whoever makes volumes has taken the node's name off */
+    } else if (p->is_told) { /* the provisioner has removed the selected node */
         buf_printf(&s->message, "provisioning failed for PVC \"%.*s\"", (int)claim->face->name.len,
                    (const char *)claim->face->name.data);
         return PREPARED_FAILED;

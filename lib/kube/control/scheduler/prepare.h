@@ -1,9 +1,9 @@
-/* Claims that wait for their first pod. Where it can go depends on their volumes, and their volumes
- * on where it goes: what is wanted is collected once for the pod, and tried on each node. A pod
- * whose place is found keeps it while its claims are being bound, and is bound itself after that.
+/* Claims with WaitForFirstConsumer binding. The pod's node and its volumes depend on each other, so
+ * the candidate volumes are collected once per pod and tried on each node. The pod keeps its node
+ * while its claims are being bound, and is bound after them.
  *
- *   wants --node--> a volume for each claim, or one to be made --PREPARE--> claims bound --> BIND
- *                                                                   `-- given up: tried anew */
+ *   wants --node--> a volume for each claim, or provisioning --PREPARE--> claims bound --> BIND
+ *                                                                   `-- failed: retried */
 #ifndef KUBE_SCHED_PREPARE_H
 #define KUBE_SCHED_PREPARE_H
 
@@ -14,55 +14,56 @@
 
 struct sched_node;
 
-/* What one claim of the pod at hand can get. */
+/* The candidate volumes for one claim of the current pod. */
 struct sched_want {
     const struct sched_claim *claim;
     const struct sched_storage_class *storage;
-    struct kvs_view node; /* its volume is to be made there and nowhere else; empty: anywhere */
-    bool is_prepared;     /* another pod sees to it */
-    uint32_t first;       /* of sched.offers: volumes that suit, the smallest first */
+    struct kvs_view node; /* the only node on which to provision its volume; empty: any */
+    bool is_prepared;     /* another pod is already preparing it */
+    uint32_t first;       /* index in sched.offers: matching volumes, smallest first */
     uint32_t n_offers;
-    bool is_meant;               /* the only one refers to the claim already */
-    struct sched_volume *chosen; /* on the last node that was tried; NULL: to be made */
+    bool is_meant;               /* the only offer is pre-bound to the claim */
+    struct sched_volume *chosen; /* for the last node tried; NULL: to be provisioned */
 };
 
-/* What was chosen for a claim, while it is being carried out. */
+/* The choice for a claim, kept until the claim is bound. */
 struct sched_promise {
     struct kvs_view claim;
     struct kvs_view volume;
-    bool is_shared; /* another pod's, which uses the same claim */
-    bool is_told;   /* the claim names the node */
+    bool is_shared; /* made for another pod that uses the same claim */
+    bool is_told;   /* the claim has been seen with this selected node */
 };
 
 struct sched_prepared {
-    struct list node; /* of sched.preparing, the first to time out first */
+    struct list node; /* in sched.preparing, earliest timeout first */
     struct sched_pod *pod;
     uint64_t until_ms;
     size_t n;
-    struct sched_promise promises[]; /* and then their texts */
+    struct sched_promise promises[]; /* followed by their strings */
 };
 
-/* Before a pod is looked at, and then for each of its claims that waits. KVS_E_NOMEM. */
+/* Clear before scheduling a pod, then add each of its unbound claims. KVS_E_NOMEM. */
 void sched_wants_clear(struct sched *s);
 KVS_MUST_USE int sched_wants_add(struct sched *s,
                                  const struct sched_claim *claim,
                                  const struct sched_storage_class *storage);
-/* Whether all wants can be had on the node; sets what is chosen there. SCHED_FITS, or why not. */
+/* Chooses volumes for all wants on the node. Returns SCHED_FITS, or the reason for the failure. */
 enum sched_said sched_wants_fit(struct sched *s, const struct sched_node *n);
 
-/* The pod has its place and waits for its claims: as they fit on its node. Fills in the decision.
- * KVS_E_NOMEM. */
+/* Reserves the volumes that fit the pod's node, and makes the pod wait for its claims. Fills in the
+ * decision. KVS_E_NOMEM. */
 KVS_MUST_USE int
 sched_prepare(struct sched *s, struct sched_pod *pod, uint64_t now_ms, struct sched_decision *d);
-/* It no longer does. */
+/* Ends the pod's wait. */
 void sched_prepare_end(struct sched_pod *pod);
-/* A pod that was waiting is given up; those that rely on it, too. KVS_E_NOMEM. */
+/* Abandons the pod's wait, and requeues the pods that share its claims. KVS_E_NOMEM. */
 KVS_MUST_USE int sched_prepare_drop(struct sched *s, struct sched_pod *pod, uint64_t now_ms);
 
-/* When one has waited for too long. */
+/* The time of the earliest timeout. */
 uint64_t sched_prepared_due_ms(const struct sched *s);
 
-/* A decision about a pod whose claims are bound, or will not be. False: none. KVS_E_NOMEM. */
+/* Decides on a pod whose claims are bound or have failed. `ret_decided` is false if there is none.
+ * KVS_E_NOMEM. */
 KVS_MUST_USE int
 sched_prepared_next(struct sched *s, uint64_t now_ms, struct sched_decision *d, bool *ret_decided);
 

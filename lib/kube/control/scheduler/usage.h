@@ -7,11 +7,11 @@
 
 struct sched_usage {
     int64_t asked; /* by the pod */
-    int64_t used;  /* with the pod; at most `all` */
-    int64_t all;   /* 0: the node has none, or it is an extended one that the pod does not need */
+    int64_t used;  /* including the pod; at most `all` */
+    int64_t all;   /* 0: the node has none, or it is an extended resource that the pod lacks */
 };
 
-/* `with_defaults`: containers without requests of CPU or memory count for something. */
+/* `with_defaults`: use default values for containers without CPU or memory requests. */
 static inline struct sched_usage sched_usage_of(const struct sched_class *class,
                                                 const struct sched_node *n,
                                                 uint32_t resource,

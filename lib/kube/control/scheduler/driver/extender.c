@@ -1,5 +1,5 @@
-/* Requests to extenders, each on a connection of its own. One question is under way at a time, as
- * in Kubernetes; bindings run side by side. */
+/* Requests to extenders, each on its own connection. As in Kubernetes, only one request is in
+ * flight at a time, except for bindings, which run concurrently. */
 #include <string.h>
 
 #include "base/alloc.h"
@@ -9,21 +9,21 @@
 #include "kube/control/scheduler/driver/driver_int.h"
 #include "rpc/rpc_exchange.h"
 
-enum { ANSWER_MAX = 256 << 20 }; /* the answer to a filter may repeat thousands of nodes */
+enum { ANSWER_MAX = 256 << 20 }; /* a filter response may repeat thousands of nodes */
 
 struct exchange {
     struct list node; /* sched_driver.exchanges */
     struct sched_driver *driver;
     const struct sched_extender *extender;
     enum sched_verb verb;
-    struct driver_call *binding; /* NULL: a question */
+    struct driver_call *binding; /* NULL: not a binding */
     struct rpc_exchange *connection;
     struct loop_timer timer;
     unsigned code;
     struct buf body;
 };
 
-/* --- answers ---------------------------------------------------------------------------------- */
+/* --- responses -------------------------------------------------------------------------------- */
 
 static void binding_ended(struct exchange *x, struct buf *failure)
 {
@@ -124,7 +124,7 @@ void driver_cut_questions(struct sched_driver *d)
 
 /* --- requests --------------------------------------------------------------------------------- */
 
-/* Moves `binding`, and frees `body`. Without memory the scheduler starts anew. */
+/* Takes ownership of `binding` and frees `body`. Restarts the scheduler if out of memory. */
 static void exchange_start(struct sched_driver *d,
                            const struct sched_extender *e,
                            enum sched_verb verb,

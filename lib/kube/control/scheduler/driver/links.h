@@ -1,5 +1,5 @@
-/* Where the extenders of a configuration are, and how they are trusted. Made at the start of the
- * program, so that a wrong URL or certificate is noticed then. */
+/* Addresses and TLS contexts of the extenders. They are created at startup, so that an invalid URL
+ * or certificate is reported early. */
 #ifndef KUBE_SCHEDULER_LINKS_H
 #define KUBE_SCHEDULER_LINKS_H
 
@@ -16,8 +16,8 @@ struct sched_links {
     struct sched_link at[SCHED_EXTENDERS_MAX]; /* in the order of the extenders */
 };
 
-/* Borrows from the configuration. `links` is all zero before, and is ended with fini, also after an
- * error. KVS_E_INVALID, KVS_E_TLS, KVS_E_NOMEM, in words in `error`. */
+/* Borrows from the configuration. `links` must be zeroed; call sched_links_fini also after an
+ * error. KVS_E_INVALID, KVS_E_TLS, KVS_E_NOMEM; sets `error`. */
 KVS_MUST_USE int sched_links_init(struct sched_links *links,
                                   const struct sched_config *config,
                                   struct kvs_error *error);

@@ -1,5 +1,5 @@
-/* Claims of a pod that has found its place: volumes that are there are given to them, and those
- * that make volumes are told for which node. Who binds the claims does the rest. */
+/* Prepares the claims of a pod that has a node: reserves existing volumes for them, or sets the
+ * selected node for provisioners. The volume binder does the rest. */
 #include <stdio.h>
 
 #include "base/view.h"
@@ -8,14 +8,14 @@
 #include "kube/control/scheduler/driver/driver_int.h"
 #include "kube/object/volume/volume.h"
 
-/* What is to be changed in a volume or claim, as a merge patch. */
+/* A merge patch for a volume or claim. */
 struct change {
     struct kube_edit edit;
     yyjson_mut_val *patch;
     yyjson_mut_val *annotations;
 };
 
-/* On the condition that the object is what was read. */
+/* Uses the object's resourceVersion as a precondition. */
 static void change_begin(struct change *c, yyjson_mut_val *object)
 {
     yyjson_mut_val *metadata;
@@ -69,7 +69,7 @@ static void claim_change(yyjson_mut_val *claim, struct kvs_view node, struct buf
     change_write(&c, to);
 }
 
-/* The volume's or claim's path, and what changes there; false if one of them has gone. */
+/* Writes the path and the patch of the volume or claim. False if either has been deleted. */
 static bool choice_write(struct sched_driver *d,
                          const struct sched_decision *decision,
                          const struct sched_choice *choice,
@@ -121,7 +121,7 @@ void driver_prepare(struct sched_driver *d, const struct sched_decision *decisio
         buf_fini(&body);
         driver_call_begun(c, sent);
         if (!sent) {
-            return; /* the pod has been given back, and the decision with it */
+            return; /* the pod was requeued, which invalidates the decision */
         }
     }
 }
