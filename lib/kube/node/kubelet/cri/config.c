@@ -14,7 +14,7 @@
 
 enum { POD_LABELS = 3, CONTAINER_ANNOTATIONS = 4 };
 
-/* --- pieces ----------------------------------------------------------------------------------- */
+/* --- helpers ---------------------------------------------------------------------------------- */
 
 /* NUL-terminated in the tree; "" if absent. */
 static const char *text_of(yyjson_mut_val *object, const char *name)
@@ -111,7 +111,7 @@ static int take_sysctls(struct arena *arena, yyjson_mut_val *spec, Cri__LinuxPod
     return 0;
 }
 
-/* Of equal keys the last counts, so a pod's labels cannot replace those by which it is found. */
+/* The last duplicate key wins, so a pod's labels cannot override those that identify it. */
 static int take_metadata(struct arena *arena, yyjson_mut_val *pod, Cri__PodSandboxConfig *to)
 {
     yyjson_mut_val *labels = kube_meta_labels(pod);

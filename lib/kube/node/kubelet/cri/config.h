@@ -1,5 +1,5 @@
-/* From a pod's object to what a runtime is asked for. Pure; results borrow from the object, from
- * what is handed in, and from `arena`. */
+/* Converts a pod to CRI sandbox and container configurations. Pure; results borrow from the object,
+ * the arguments and `arena`. */
 #ifndef KUBE_CRI_CONFIG_H
 #define KUBE_CRI_CONFIG_H
 
@@ -7,7 +7,7 @@
 #include "kube/object/json/json.h"
 #include "kube/node/kubelet/cri/security.h"
 
-/* By which a kubelet that was started again finds its pods. */
+/* A restarted kubelet finds its pods by these labels and annotations. */
 #define CRI_POD_NAME       "io.kubernetes.pod.name"
 #define CRI_POD_NAMESPACE  "io.kubernetes.pod.namespace"
 #define CRI_POD_UID        "io.kubernetes.pod.uid"
@@ -24,7 +24,7 @@ struct cri_pod {
     const char *hostname;      /* "": the node's */
     Cri__DNSConfig *dns;
     unsigned attempt;
-    const char *target_id; /* a container whose processes the new one sees; NULL: none */
+    const char *target_id; /* the container whose PID namespace to join; NULL: none */
     struct cri_confinement node;
 };
 
@@ -34,9 +34,9 @@ KVS_MUST_USE int cri_sandbox_config(const struct cri_pod *pod,
                                     Cri__PodSandboxConfig **ret,
                                     struct kvs_error *error);
 
-/* One container. Environment, command, mounts and resources are the caller's to fill in. `image`
- * is NULL if the runtime does not have it. Errors as above; KVS_E_INVALID also if `runAsNonRoot`
- * does not allow the user. */
+/* The caller fills in environment, command, mounts and resources. `image` is NULL if the runtime
+ * does not have it. Errors as above; KVS_E_INVALID also if `runAsNonRoot` does not allow the
+ * user. */
 KVS_MUST_USE int cri_container_config(const struct cri_pod *pod,
                                       yyjson_mut_val *container,
                                       unsigned attempt,
@@ -45,10 +45,10 @@ KVS_MUST_USE int cri_container_config(const struct cri_pod *pod,
                                       Cri__ContainerConfig **ret,
                                       struct kvs_error *error);
 
-/* Was the container with these annotations made of another definition than this one? */
+/* True if the container with these annotations was created from a different definition. */
 bool cri_is_outdated(const struct cri_pairs *annotations, yyjson_mut_val *container);
 
-/* "/var/log/pods/NAMESPACE_NAME_UID"; NULL without memory. */
+/* "/var/log/pods/NAMESPACE_NAME_UID"; NULL if out of memory. */
 const char *cri_log_folder(const struct cri_pod *pod, struct arena *arena);
 
 #endif

@@ -1,5 +1,4 @@
-/* Each call is a small object that owns its request, so that it can be made once more in the other
- * version of the interface. */
+/* Each call owns its request, so that it can be retried with the other API version. */
 #include "kube/node/kubelet/cri/cri.h"
 
 #include <stdio.h>
@@ -19,7 +18,7 @@ static const char *const versions[] = {"runtime.v1", "runtime.v1alpha2"};
 struct cri {
     struct loop *loop;
     struct rpc_client *client; /* NULL: closed */
-    unsigned version;          /* index into versions: the one that was understood last */
+    unsigned version;          /* index into versions: the last one that worked */
     struct metrics_family calls;
     struct metrics_family errors;
     struct metrics_family durations;
@@ -36,7 +35,7 @@ struct cri_call {
     struct buf request;
     cri_done_fn *done;
     void *ctx;
-    struct loop_task failed; /* it could not even be sent */
+    struct loop_task failed; /* reports a failure to send */
 };
 
 /* --- metrics ---------------------------------------------------------------------------------- */

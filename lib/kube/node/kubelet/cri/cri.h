@@ -1,5 +1,5 @@
-/* A container runtime on its unix socket: containerd, CRI-O, cri-dockerd. Calls are made in the
- * version of the interface that the runtime knows: runtime.v1, or runtime.v1alpha2.
+/* A client for a container runtime's unix socket: containerd, CRI-O, cri-dockerd. It uses the API
+ * version that the runtime supports: runtime.v1 or runtime.v1alpha2.
  *
  * Loop thread. */
 #ifndef KUBE_CRI_H
@@ -13,7 +13,7 @@
 
 struct cri;
 
-/* What has become of a call. All of it dies with the callback. */
+/* The result of a call; valid only during the callback. */
 struct cri_result {
     enum rpc_status status;
     const char *text;   /* why it failed; "" */
@@ -22,18 +22,18 @@ struct cri_result {
 
 typedef void cri_done_fn(void *ctx, const struct cri_result *result);
 
-/* `endpoint` is "unix:///run/containerd/containerd.sock". It connects, and connects again, by
- * itself. KVS_E_ADDRESS, KVS_E_NOMEM. */
+/* `endpoint` is like "unix:///run/containerd/containerd.sock". Connects and reconnects
+ * automatically. KVS_E_ADDRESS, KVS_E_NOMEM. */
 KVS_MUST_USE int cri_open(struct loop *l, const char *endpoint, struct cri **ret_cri);
 
-/* Ends all calls with RPC_UNAVAILABLE, from within; those made later end likewise, a moment after.
- * NULL is allowed, here and below. */
+/* Fails pending calls with RPC_UNAVAILABLE before it returns. Later calls fail likewise, but
+ * asynchronously. NULL is allowed, here and below. */
 void cri_close(struct cri *c);
-/* When no more calls are made or under way. */
+/* No call may be pending or made afterwards. */
 void cri_free(struct cri *c);
 
 /* `request` is the method's request message, as pbc_pack takes it; it is copied. `done` is called
- * exactly once, later; also if there was no memory. */
+ * exactly once, later, also if out of memory. */
 void cri_call(struct cri *c,
               enum cri_method method,
               void *request,
@@ -41,7 +41,7 @@ void cri_call(struct cri *c,
               cri_done_fn *done,
               void *ctx);
 
-/* Appends kubelet_runtime_operations_*: the calls that have ended. */
+/* Appends the kubelet_runtime_operations_* metrics of finished calls. */
 void cri_metrics(const struct cri *c, struct buf *to);
 
 #endif

@@ -39,18 +39,18 @@ struct cri_pairs {
 /* The value of a map's key; "" if there is none. */
 const char *cri_pairs_get(const struct cri_pairs *pairs, const char *key);
 
-/* Writes why the node is not ready into `why`, if it is not and `why` is empty. Only RuntimeReady
- * and NetworkReady count; other conditions are warnings, such as containerd's of deprecated
+/* If the runtime is not ready and `why` is empty, writes the reason into `why`. Only RuntimeReady
+ * and NetworkReady count; other conditions are warnings, such as containerd's about deprecated
  * settings. */
 void cri_why_not_ready(const Cri__StatusResponse *status, char *why, size_t size);
 
-/* Of the other family; NULL: there is none. */
+/* The address of the other IP family; NULL if there is none. */
 static inline const char *cri_sandbox_second_ip(const Cri__PodSandboxStatus *s)
 {
     return s->network->n_additional_ips > 0 ? s->network->additional_ips[0]->ip : NULL;
 }
 
-/* NULL: it has none, as in the node's network. */
+/* NULL if it has none, as with hostNetwork. */
 static inline const char *cri_sandbox_ip(const Cri__PodSandboxStatus *s)
 {
     return s->network->ip[0] != '\0' ? s->network->ip : NULL;

@@ -1,5 +1,5 @@
-/* What can be asked of a container runtime. proto/plugins/cri.proto has the request and the
- * response of each method. */
+/* The methods of a container runtime. proto/plugins/cri.proto defines their requests and
+ * responses. */
 #ifndef KUBE_CRI_METHOD_H
 #define KUBE_CRI_METHOD_H
 

@@ -27,7 +27,7 @@ static const char *masked[] = {"/proc/asound",
 static const char *readonly[] = {"/proc/bus", "/proc/fs", "/proc/irq", "/proc/sys",
                                  "/proc/sysrq-trigger"};
 
-/* One security context while it is made, with the messages that it points to. */
+/* A security context under construction, with the messages that it points to. */
 struct making {
     const struct cri_confinement *node;
     yyjson_mut_val *pod;
@@ -267,8 +267,8 @@ static Cri__SecurityProfile *seccomp_of(struct making *m)
     return to;
 }
 
-/* The container's field counts first, then its annotation, then the pod's field. `ret_name` is that
- * of a Localhost profile. False: none is set. */
+/* The container's field takes precedence, then its annotation, then the pod's field. `ret_name` is
+ * the name of a Localhost profile. False if none is set. */
 static bool find_apparmor(yyjson_mut_val *pod,
                           yyjson_mut_val *container,
                           Cri__ProfileType *ret_type,

@@ -1,5 +1,5 @@
-/* From securityContext to the confinement that a runtime is asked for. Pure; results borrow from
- * the pod, the image and `arena`. */
+/* Converts securityContext to CRI security contexts. Pure; results borrow from the pod, the image
+ * and `arena`. */
 #ifndef KUBE_CRI_SECURITY_H
 #define KUBE_CRI_SECURITY_H
 
@@ -8,7 +8,7 @@
 
 /* What the node and its runtime provide. */
 struct cri_confinement {
-    const char *root_dir; /* the kubelet's; seccomp profiles are in its folder "seccomp" */
+    const char *root_dir; /* the kubelet's; seccomp profiles are in its subdirectory "seccomp" */
     bool seccomp_default; /* containers without a profile get the runtime's */
     bool apparmor;
     bool strict_groups;           /* supplementalGroupsPolicy: Strict */

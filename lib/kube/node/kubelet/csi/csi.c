@@ -14,7 +14,7 @@ enum { BACKOFF_MS = 100, BACKOFF_MAX_MS = 1000, PATH_MAX_BYTES = 96 };
 struct csi {
     struct loop *loop;
     struct rpc_client *client;
-    struct list failed; /* struct csi_call: those that could not even be sent */
+    struct list failed; /* struct csi_call: calls that could not be sent */
 };
 
 struct csi_call {

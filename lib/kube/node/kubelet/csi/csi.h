@@ -1,4 +1,4 @@
-/* A plugin's unix socket: of its registration, or of its CSI driver. Loop thread. */
+/* A client for a plugin's unix socket: the registration socket or the CSI driver's. Loop thread. */
 #ifndef KUBE_CSI_H
 #define KUBE_CSI_H
 
@@ -8,7 +8,7 @@
 
 struct csi;
 
-/* What has become of a call. All of it dies with the callback. */
+/* The result of a call; valid only during the callback. */
 struct csi_result {
     enum rpc_status status;
     const char *text;   /* why it failed; "" */
@@ -17,11 +17,11 @@ struct csi_result {
 
 typedef void csi_done_fn(void *ctx, const struct csi_result *result);
 
-/* `path` is that of the socket, with or without "unix://". It connects, and connects again, by
- * itself. KVS_E_ADDRESS, KVS_E_NOMEM. */
+/* `path` is the socket's path, with or without "unix://". Connects and reconnects automatically.
+ * KVS_E_ADDRESS, KVS_E_NOMEM. */
 KVS_MUST_USE int csi_open(struct loop *l, const char *path, struct csi **ret_csi);
 
-/* Ends all calls with RPC_UNAVAILABLE, from within. NULL is allowed. */
+/* Fails pending calls with RPC_UNAVAILABLE before it returns. NULL is allowed. */
 void csi_free(struct csi *c);
 
 /* `request` is the method's request message, as pbc_pack takes it; it is copied. `done` is called

@@ -96,7 +96,7 @@ bool csi_members_list(struct kube_edit *e,
 
 /* --- Node ------------------------------------------------------------------------------------- */
 
-/* The annotation's value: a map from drivers to what they call the node, as JSON. */
+/* Parses the annotation: a JSON map from driver names to node IDs. */
 static yyjson_mut_val *ids_of(struct kube_edit *e, struct kvs_view text)
 {
     const struct kube_json_limits limits = kube_json_limits_default();

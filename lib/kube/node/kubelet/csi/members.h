@@ -1,5 +1,5 @@
-/* The drivers of a node as its objects show them: CSINode, and an annotation and labels of the Node
- * for programs that look there. Pure; any thread. */
+/* Records a node's CSI drivers in its CSINode, and in an annotation and labels of the Node for
+ * programs that read those. Pure; any thread. */
 #ifndef KUBE_CSI_MEMBERS_H
 #define KUBE_CSI_MEMBERS_H
 
@@ -12,7 +12,7 @@ struct csi_segment {
     struct kvs_view value;
 };
 
-/* What a driver says of the node. */
+/* The driver's response to NodeGetInfo. */
 struct csi_node_info {
     const char *id;
     int64_t volumes_max; /* 0: no limit */
@@ -22,11 +22,11 @@ struct csi_node_info {
 
 struct csi_member {
     const char *name;
-    bool gone; /* is to be forgotten; the rest is empty then */
+    bool gone; /* remove the driver; `info` is then empty */
     struct csi_node_info info;
 };
 
-/* Brings a CSINode up to date; entries of others stay. True if there was something to change. */
+/* Updates a CSINode, keeping the entries of other drivers. True if it changed. */
 bool csi_members_list(struct kube_edit *e,
                       yyjson_mut_val *csi_node,
                       const struct csi_member *members,
@@ -40,10 +40,11 @@ void csi_members_patch(struct kube_edit *e,
                        size_t n,
                        struct buf *to);
 
-/* A driver may not move a node: its labels stay. False: one of them differs, `why` says which. */
+/* A driver may not change a node's existing topology labels. False if one differs; `why` names
+ * it. */
 bool csi_member_fits(yyjson_mut_val *node, const struct csi_node_info *info, struct buf *why);
 
-/* Of the versions that a plugin speaks, one is 1.x. `why` as Kubernetes has it. */
+/* True if the plugin supports a 1.x version. Otherwise `why` has Kubernetes' message. */
 bool csi_versions_fit(const char *const *versions, size_t n, struct buf *why);
 
 #endif

@@ -112,7 +112,7 @@ bool csi_gives_group(const struct csi_driver *driver, const struct csi_source *s
             list_has(kube_json_get(source->spec, "accessModes"), "ReadWriteOnce"));
 }
 
-/* The first mode counts, as Kubernetes has it. */
+/* Only the first access mode is used, as in Kubernetes. */
 static Csi__AccessMode__Mode access_of(const struct csi_source *source, unsigned can)
 {
     yyjson_mut_val *first = yyjson_mut_arr_get_first(kube_json_get(source->spec, "accessModes"));
@@ -193,7 +193,7 @@ int csi_read_capability(const struct csi_source *source,
 
 /* --- maps ------------------------------------------------------------------------------------- */
 
-/* With room for `more`. */
+/* Reserves space for `more` extra entries. */
 static int read_map(yyjson_mut_val *map, size_t more, struct arena *arena, struct csi_pairs *ret)
 {
     yyjson_mut_obj_iter it = yyjson_mut_obj_iter_with(map);
@@ -236,7 +236,7 @@ int csi_read_secret(yyjson_mut_val *secret, struct arena *arena, struct csi_pair
     return err;
 }
 
-/* What is there already is replaced: a volume may not lie about its pod. */
+/* Replaces an existing entry, so that volume attributes cannot forge pod information. */
 static void put(struct csi_pairs *pairs, const char *key, struct kvs_view value)
 {
     size_t i = 0;
