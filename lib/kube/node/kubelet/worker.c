@@ -1,4 +1,4 @@
-/* The order of things in a pod: what it needs, its sandbox, its containers, and its end. */
+/* The pod's lifecycle: preparation, sandbox, containers, termination. */
 #include "kube/node/kubelet/worker.h"
 
 #include <stdarg.h>
@@ -37,7 +37,7 @@ void worker_tell(struct kubelet_worker *w,
                  const char *format,
                  ...)
 {
-    char text[MESSAGE_MAX]; /* an event's message is no longer */
+    char text[MESSAGE_MAX]; /* the limit of an event's message */
     va_list args;
 
     (void)w;
@@ -58,7 +58,7 @@ static bool worker_is_idle(const struct kubelet_worker *w)
 
 /* --- conditions ------------------------------------------------------------------------------- */
 
-/* A sidecar lets the next containers start once it has started, and does so from then on. */
+/* Once a sidecar has started, it no longer blocks the following containers. */
 static void note_passed(struct kubelet_worker *w)
 {
     bool later_runs = false;
@@ -143,7 +143,7 @@ void worker_conclude(struct kubelet_worker *w, int64_t now_ms)
                   now_ms);
 }
 
-/* --- the end ---------------------------------------------------------------------------------- */
+/* --- termination ------------------------------------------------------------------------------ */
 
 static void
 worker_order(struct kubelet_worker *w, enum kubelet_do what, struct kubelet_effects *effects)
@@ -169,7 +169,7 @@ static void worker_end(struct kubelet_worker *w, int64_t now_ms, struct kubelet_
     }
 }
 
-/* Its end does not wait for the back-off of its start. */
+/* Termination does not wait for the back-off of a failed start. */
 static void worker_begin_end(struct kubelet_worker *w, int64_t grace_s)
 {
     if (worker_is_ending(w)) {
@@ -200,7 +200,8 @@ bool kubelet_worker_is_stopped(const struct kubelet_worker *w)
     return worker_is_idle(w) && (w->sandbox_id == NULL || w->sandbox == KUBELET_SANDBOX_STOPPED);
 }
 
-/* In one piece with its texts. Users read in the status who has rejected a pod. */
+/* One allocation, including the strings. The prefix shows in the status that the pod was
+ * rejected. */
 static struct kubelet_failure *failure_copy(const struct kubelet_failure *failure)
 {
     const char *prefix = failure->rejected ? "Pod was rejected: " : "";
@@ -238,9 +239,9 @@ void kubelet_worker_fail(struct kubelet_worker *w,
     worker_conclude(w, now_ms);
 }
 
-/* --- the way there ---------------------------------------------------------------------------- */
+/* --- startup ---------------------------------------------------------------------------------- */
 
-/* What was lost is stopped, so that its network goes, and what ran in it has ended. */
+/* Stops a lost sandbox, after its containers, to release its network. */
 static void
 worker_replace_sandbox(struct kubelet_worker *w, int64_t now_ms, struct kubelet_effects *effects)
 {
@@ -263,8 +264,8 @@ worker_make_sandbox(struct kubelet_worker *w, int64_t now_ms, struct kubelet_eff
     }
 }
 
-/* Containers start side by side, except around a postStart hook: it can rely on those before it,
- * and holds back those behind it. Proxies of service meshes use that. */
+/* Containers start in parallel, except around a postStart hook: its container waits for the earlier
+ * ones and blocks the later ones. Service mesh proxies rely on that. */
 static void worker_run_mains(struct kubelet_worker *w,
                              size_t first,
                              int64_t now_ms,
@@ -305,7 +306,7 @@ worker_run_containers(struct kubelet_worker *w, int64_t now_ms, struct kubelet_e
             worker_run_mains(w, i, now_ms, effects);
             return;
         }
-        /* One that has done its work is not asked again because a later one has begun. */
+        /* A completed init container is not run again once a later container has started. */
         if (c->role == KUBELET_SIDECAR || !container_lets_pass(c)) {
             container_step(w, i, now_ms, effects);
         }
@@ -315,7 +316,7 @@ worker_run_containers(struct kubelet_worker *w, int64_t now_ms, struct kubelet_e
     }
 }
 
-/* The nearest time at which something is due that nobody will tell. */
+/* The time of the next deadline or retry. */
 static int64_t worker_next(const struct kubelet_worker *w, int64_t now_ms)
 {
     int64_t next = earlier(w->report_ms, worker_is_ending(w) ? KUBELET_NEVER : w->deadline_ms);
@@ -373,14 +374,14 @@ static void worker_failed(struct kubelet_worker *w,
     if (answer->what == KUBELET_PREPARE) {
         worker_tell(w, KUBELET_WHOLE_POD, effects, true,
                     answer->reason != NULL ? answer->reason : "FailedMount", "%s", answer->text);
-        /* Others may make it possible at any time. */
+        /* The cause may be fixed externally at any time. */
         w->due_ms = now_ms + earlier(worker_back_off(&w->unprepared), WORKER_RETRY_MS);
         return;
     }
     if (answer->what == KUBELET_RUN_SANDBOX) {
         worker_tell(w, KUBELET_WHOLE_POD, effects, true, "FailedCreatePodSandBox",
                     "Failed to create pod sandbox: %s", answer->text);
-        w->attempts++; /* the runtime may keep the name of what has failed */
+        w->attempts++; /* the runtime may keep the failed sandbox's name */
     } else {
         worker_tell(w, KUBELET_WHOLE_POD, effects, true, "FailedKillPod",
                     "error killing pod: failed to \"KillPodSandbox\" for \"%s\" with "

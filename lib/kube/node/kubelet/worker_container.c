@@ -1,5 +1,5 @@
-/* A container's way from an image to its end, and back. Each step orders one thing; what follows
- * from its answer is decided when that comes. */
+/* A container's lifecycle, from image pull to exit and restart. Each step emits one effect; its
+ * answer decides the next. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -16,14 +16,14 @@ enum {
     EXIT_START_FAILED = 128,
 };
 
-/* --- waits that double ------------------------------------------------------------------------ */
+/* --- back-off --------------------------------------------------------------------------------- */
 
 static bool backoff_is_old(const struct kubelet_backoff *b, int64_t at_ms)
 {
     return at_ms - b->since_ms > 2 * (int64_t)BACKOFF_MOST_MS;
 }
 
-/* When the wait for what happened at `at_ms` ends. */
+/* The end of the back-off for a failure at `at_ms`. */
 static int64_t backoff_end(const struct kubelet_backoff *b, int64_t at_ms)
 {
     return backoff_is_old(b, at_ms) ? at_ms : at_ms + b->wait_ms;
@@ -39,9 +39,9 @@ static void backoff_extend(struct kubelet_backoff *b, int64_t at_ms, int64_t now
     b->since_ms = now_ms;
 }
 
-/* --- what follows from its policy ------------------------------------------------------------- */
+/* --- restart policy --------------------------------------------------------------------------- */
 
-/* What the restart policy says of its exit code. */
+/* Whether the restart policy restarts the container after its exit code. */
 static bool policy_restarts(const struct kubelet_worker *w, const struct kubelet_container *c)
 {
     switch (c->role) {
@@ -94,7 +94,7 @@ static void container_wait(struct kubelet_worker *w,
 {
     kvs_assert(c->state != KUBELET_RUNNING);
     if (c->state == KUBELET_EXITED) {
-        container_retire(c); /* it is on its way to the next */
+        container_retire(c); /* a new run follows */
     }
     c->state = KUBELET_WAITING;
     c->waiting = reason;
@@ -120,7 +120,7 @@ void container_exited(struct kubelet_worker *w, struct kubelet_container *c, int
     if (container_restarts(w, c) && hook_failed) {
         container_wait(w, c, c->waiting, c->why, now_ms + WORKER_SYNC_MS);
     } else if (container_restarts(w, c) && !policy_restarts(w, c)) {
-        /* The API server lets no container leave an end that its policy makes final. */
+        /* The API server rejects leaving a terminated state that the policy makes final. */
         container_wait(w, c, NULL, NULL, now_ms);
     }
     c->killed = false;
@@ -160,9 +160,9 @@ static void container_order(struct kubelet_container *c,
                                                  .attempt = c->restarts + (c->ran ? 1 : 0)});
 }
 
-/* --- after an end ----------------------------------------------------------------------------- */
+/* --- restarts --------------------------------------------------------------------------------- */
 
-/* True while it has to wait after its last end. */
+/* True while the container is in back-off after its last exit. */
 static bool container_holds(struct kubelet_worker *w,
                             size_t at,
                             int64_t now_ms,
@@ -179,7 +179,7 @@ static bool container_holds(struct kubelet_worker *w,
         return false;
     }
     if (c->state == KUBELET_EXITED && now_ms < finished_ms + WORKER_SYNC_MS) {
-        c->due_ms = finished_ms + WORKER_SYNC_MS; /* until then people see how it ended */
+        c->due_ms = finished_ms + WORKER_SYNC_MS; /* until then the status shows the exit */
         return true;
     }
     worker_tell(w, (int)at, effects, true, "BackOff",
@@ -192,7 +192,8 @@ static bool container_holds(struct kubelet_worker *w,
     return true;
 }
 
-/* Ends what runs, so that it begins again as the object has it now. Init containers finish. */
+/* Stops an outdated container so that it restarts with the current spec. Init containers are left
+ * to finish. */
 static void container_replace(struct kubelet_worker *w,
                               size_t at,
                               int64_t now_ms,
@@ -343,7 +344,7 @@ static void container_pulled(struct kubelet_worker *w,
     container_wait(w, c, "ErrImagePull", answer->text, now_ms + WORKER_SYNC_MS);
 }
 
-/* --- making and starting ---------------------------------------------------------------------- */
+/* --- creating and starting -------------------------------------------------------------------- */
 
 static void container_created(struct kubelet_worker *w,
                               const struct kubelet_answer *answer,
@@ -374,7 +375,7 @@ static void container_created(struct kubelet_worker *w,
     }
 }
 
-/* What was interrupted has not failed. If it cannot be gone on with, it begins anew. */
+/* An interrupted start is not a failure. If it cannot be resumed, the container is recreated. */
 static bool container_is_interrupted(struct kubelet_container *c,
                                      const struct kubelet_answer *answer,
                                      int64_t now_ms)
@@ -449,7 +450,7 @@ static void container_post_started(struct kubelet_worker *w,
         container_is_up(w, c);
         return;
     }
-    /* What the hook has said may be secret: it goes into the status, not into events. */
+    /* The hook's output may be secret: it goes into the status, not into events. */
     worker_tell(w, at, effects, true, "FailedPostStartHook", "PostStartHook failed");
     worker_tell(w, at, effects, false, "Killing", "FailedPostStartHook");
     c->waiting = "PostStartHookError";
@@ -465,12 +466,12 @@ container_removed(struct kubelet_container *c, const struct kubelet_answer *answ
         kubelet_run_fini(&c->run);
         c->due_ms = now_ms;
     } else {
-        c->remains = KUBELET_MADE; /* somebody's call to start it may still be under way */
+        c->remains = KUBELET_MADE; /* an earlier call to start it may still be running */
         c->due_ms = now_ms + worker_back_off(&c->failures);
     }
 }
 
-/* How it has ended comes by kubelet_worker_see. Until then the stop is repeated. */
+/* The exit status arrives through kubelet_worker_see. Until then the stop is repeated. */
 static void container_stopped(struct kubelet_worker *w,
                               const struct kubelet_answer *answer,
                               int64_t now_ms,
@@ -513,7 +514,7 @@ void container_done(struct kubelet_worker *w,
     if (c->outdated && c->state != KUBELET_RUNNING &&
         (answer->what == KUBELET_LOOK_IMAGE || answer->what == KUBELET_PULL_IMAGE ||
          (answer->what == KUBELET_CREATE && !answer->ok))) {
-        c->due_ms = now_ms; /* that was about another image */
+        c->due_ms = now_ms; /* the answer is for the previous image */
     } else if (answer->what == KUBELET_LOOK_IMAGE) {
         container_looked(w, answer, now_ms, effects);
     } else if (answer->what == KUBELET_PULL_IMAGE) {

@@ -1,4 +1,4 @@
-/* The parts of a worker among themselves. */
+/* Declarations shared by the worker's source files. */
 #ifndef KUBE_KUBELET_WORKER_INT_H
 #define KUBE_KUBELET_WORKER_INT_H
 
@@ -6,10 +6,10 @@
 #include "kube/node/kubelet/worker.h"
 
 enum {
-    WORKER_RETRY_MS = 10 * 1000, /* until a kubelet looks again after a failure */
-    WORKER_SYNC_MS = 1000,       /* likewise, when it only has to notice */
+    WORKER_RETRY_MS = 10 * 1000, /* the retry interval after a failure */
+    WORKER_SYNC_MS = 1000,       /* the shortest retry interval */
     WORKER_EXIT_UNKNOWN = 137,
-    WORKER_BRIEF_AFTER = 2, /* refusals of a status, until it leaves out messages */
+    WORKER_BRIEF_AFTER = 2, /* rejections of a status before messages are omitted */
 };
 
 static inline int64_t earlier(int64_t a, int64_t b)
@@ -31,7 +31,8 @@ static inline struct kubelet_container *worker_container(const struct kubelet_wo
 /* Counts a failure. Returns how long to wait before the next try: 1 s, doubling up to 16 s. */
 int64_t worker_back_off(uint8_t *failures);
 
-/* Replaces an owned text by a copy; NULL and "" are none. Without memory there is none. */
+/* Replaces an owned string with a copy of `to`. Sets NULL if `to` is NULL or "", or if out of
+ * memory. */
 void worker_set_text(char **text, const char *to);
 
 void KVS_PRINTF(6, 7) worker_tell(struct kubelet_worker *w,
@@ -54,25 +55,25 @@ static inline bool container_is_idle(const struct kubelet_container *c)
     return c->doing == KUBELET_DO_COUNT;
 }
 
-/* As its status has it. */
+/* The state shown in the status. */
 static inline enum kubelet_state container_shown_state(const struct kubelet_container *c)
 {
     return c->starting ? KUBELET_WAITING : c->state;
 }
 
-/* Others wait for it. */
+/* Later containers wait for it. */
 static inline bool container_comes_first(const struct kubelet_container *c)
 {
     return c->role == KUBELET_INIT || c->role == KUBELET_SIDECAR;
 }
 
-/* The pod is ready when it is. */
+/* The pod's readiness depends on it. */
 static inline bool container_is_service(const struct kubelet_container *c)
 {
     return c->role == KUBELET_SIDECAR || c->role == KUBELET_MAIN;
 }
 
-/* Its policy has it started again after an end such as its last one. */
+/* True if the container restarts after its last exit. */
 bool container_restarts(const struct kubelet_worker *w, const struct kubelet_container *c);
 
 /* It will not run again. */
@@ -87,25 +88,25 @@ void container_step(struct kubelet_worker *w,
                     int64_t now_ms,
                     struct kubelet_effects *effects);
 
-/* An effect of its own has been answered. */
+/* Handles the answer to one of the container's effects. */
 void container_done(struct kubelet_worker *w,
                     const struct kubelet_answer *answer,
                     int64_t now_ms,
                     struct kubelet_effects *effects);
 
-/* The sandbox is another one: what has to run in it begins again. */
+/* Resets the container to run in a new sandbox. */
 void container_begin_again(struct kubelet_worker *w, struct kubelet_container *c, int64_t now_ms);
 
-/* Its end becomes the last one. */
+/* Moves `run` to `last`. */
 void container_retire(struct kubelet_container *c);
 
-/* `run` becomes what the runtime says. */
+/* Copies the runtime's status into `run`. */
 void container_take_run(struct kubelet_run *run, const struct kubelet_seen *seen);
 
 /* `run` has ended; its exit code and times are set. */
 void container_exited(struct kubelet_worker *w, struct kubelet_container *c, int64_t now_ms);
 
-/* The runtime has no such container; `run` says so. */
+/* The runtime has no such container; marks `run` as ContainerStatusUnknown. */
 void container_lose(struct kubelet_worker *w, struct kubelet_container *c, int64_t now_ms);
 
 /* --- worker_stop.c ---------------------------------------------------------------------------- */
@@ -117,14 +118,14 @@ void container_begin_stop(struct kubelet_container *c,
                           int64_t now_ms,
                           struct kubelet_effects *effects);
 
-/* Orders the stop of one that is `stopping`, once its hook is over. */
+/* Emits the stop of a `stopping` container once its hook has finished. */
 void container_go_on_stopping(struct kubelet_container *c,
                               size_t at,
                               int64_t now_ms,
                               struct kubelet_effects *effects);
 
-/* Stops all containers within one grace period, sidecars last. True once none runs and none is
- * being made. */
+/* Stops all containers within one grace period, sidecars last. True once none is running or being
+ * created. */
 bool worker_stop_containers(struct kubelet_worker *w,
                             int64_t now_ms,
                             struct kubelet_effects *effects);
@@ -143,7 +144,7 @@ void worker_write_status(const struct kubelet_worker *w,
 
 /* --- worker.c --------------------------------------------------------------------------------- */
 
-/* Conditions follow from the containers. */
+/* Updates the pod's conditions from its containers. */
 void worker_conclude(struct kubelet_worker *w, int64_t now_ms);
 
 #endif

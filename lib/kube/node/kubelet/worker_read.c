@@ -1,5 +1,5 @@
-/* From a pod's object to its worker, and, if somebody has already reported a status, to where it
- * was. The worker is one piece of memory with its texts, and so are its containers. */
+/* Builds a worker from a pod object, and restores its state from a previously reported status. The
+ * worker and its strings are one allocation, and so are the containers and theirs. */
 #include <string.h>
 
 #include "base/alloc.h"
@@ -10,7 +10,7 @@
 
 enum { GRACE_S = 30 };
 
-/* Where the next text goes. In a first pass `at` is NULL and only the size counts. */
+/* Space for strings. In the first pass `at` is NULL and only the size is computed. */
 struct room {
     char *at;
     size_t size;
@@ -56,7 +56,7 @@ static enum kubelet_pull read_pull(yyjson_mut_val *container)
                                                                  : KUBELET_PULL_IF_NOT_PRESENT;
 }
 
-/* As the status repeats them. */
+/* The status reports this for each read-only mount. */
 bool kubelet_wants_recursive(yyjson_mut_val *mount)
 {
     return kube_json_get_bool(mount, "readOnly") &&
@@ -165,7 +165,8 @@ make_containers(yyjson_mut_val *spec, struct kubelet_container **ret_containers,
 
 /* --- what may change -------------------------------------------------------------------------- */
 
-/* `c` as it is now, with the texts of the new definition. Another image has not failed yet. */
+/* Keeps the state of `c` and takes the strings of the new definition. A new image resets the
+ * back-offs. */
 static void continue_container(struct kubelet_container *c, const struct kubelet_container *read)
 {
     bool changed = strcmp(c->image, read->image) != 0;
@@ -182,7 +183,7 @@ static void continue_container(struct kubelet_container *c, const struct kubelet
     }
 }
 
-/* Are there others, or other images? */
+/* True if containers were added or images changed. */
 static bool
 has_changed(const struct kubelet_worker *w, const struct kubelet_container *read, size_t n)
 {
@@ -194,7 +195,7 @@ has_changed(const struct kubelet_worker *w, const struct kubelet_container *read
     return n > w->n_containers;
 }
 
-/* Without memory all stays as it is until the object changes again. */
+/* If out of memory, nothing changes until the next update of the object. */
 static void update_containers(struct kubelet_worker *w, yyjson_mut_val *spec)
 {
     struct kubelet_container *read;
@@ -238,7 +239,7 @@ static void take_terminated(struct kubelet_run *run, yyjson_mut_val *terminated)
     run->exit_code = (int)kube_json_get_int(terminated, "exitCode", 0);
 }
 
-/* Who waited begins to wait again. */
+/* A container that was waiting starts its wait again. */
 static void adopt_container(struct kubelet_container *c, yyjson_mut_val *status)
 {
     yyjson_mut_val *state = kube_json_get(status, "state");
@@ -325,7 +326,7 @@ static void adopt_order(struct kubelet_worker *w)
     }
 }
 
-/* A pod whose stored phase is final ends, whoever has written that. */
+/* A pod whose stored phase is final terminates, regardless of who wrote the phase. */
 static void adopt_phase(struct kubelet_worker *w, yyjson_mut_val *status)
 {
     bool failed = kube_json_is(status, "phase", "Failed");
@@ -399,7 +400,7 @@ static void write_closed_gates(yyjson_mut_val *gates, yyjson_mut_val *status, st
     }
 }
 
-/* Without memory they stay as they were. */
+/* If out of memory, the gates are unchanged. */
 static void update_gates(struct kubelet_worker *w, yyjson_mut_val *pod)
 {
     yyjson_mut_val *gates = kube_json_get(kube_json_get(pod, "spec"), "readinessGates");

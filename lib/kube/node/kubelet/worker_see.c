@@ -1,10 +1,10 @@
-/* News from the runtime: ends that came by themselves, and, after a new start of the kubelet,
- * everything that had been running before. */
+/* Changes reported by the runtime: containers that exited and, after a kubelet restart, everything
+ * that was already running. */
 #include <string.h>
 
 #include "kube/node/kubelet/worker_int.h"
 
-/* While it is being made its answers say more than a list that was written before. */
+/* While a container is being created, answers to effects take precedence over an older list. */
 static bool container_listens(const struct kubelet_container *c)
 {
     return container_is_idle(c) || c->doing == KUBELET_STOP;
@@ -48,13 +48,13 @@ void container_take_run(struct kubelet_run *run, const struct kubelet_seen *seen
     run->exit_code = seen->exit_code;
 }
 
-/* Somebody who has not reported it has made another one. */
+/* The runtime has a newer container, which was never reported. */
 static void container_see_next(struct kubelet_container *c, const struct kubelet_seen *seen)
 {
     if (c->state == KUBELET_EXITED) {
         container_retire(c);
     } else if (c->state == KUBELET_RUNNING && seen->attempt > c->restarts) {
-        kubelet_run_fini(&c->last); /* the one before has ended while nobody looked */
+        kubelet_run_fini(&c->last); /* the previous one ended unobserved */
         c->has_last = false;
     }
     c->restarts = seen->attempt;
@@ -86,7 +86,7 @@ static void container_take_state(struct kubelet_worker *w,
         return;
     }
     if (c->state != KUBELET_RUNNING) {
-        /* Until a probe says otherwise it is as it was reported. */
+        /* Keep the reported state until a probe changes it. */
         c->ready = container_is_service(c) && (!c->probed || c->ready);
         c->started = !c->probed || c->started;
     }

@@ -1,5 +1,5 @@
-/* The status of a pod as a kubelet reports it: the text of a strategic merge patch. What is absent
- * in such a patch stays as it is, so a condition says null for what it does not have. */
+/* Writes a pod's status as a strategic merge patch. Such a patch leaves absent fields unchanged, so
+ * conditions set their missing fields to null. */
 #include <string.h>
 
 #include "base/utf8.h"
@@ -91,7 +91,7 @@ static bool is_done(const struct kubelet_worker *w, const struct tally *t)
     return w->restart == KUBELET_ON_FAILURE && t->exited == t->mains && t->succeeded == t->mains;
 }
 
-/* Whoever replaces a pod that is over may rely on it that nothing of it runs. */
+/* The phase is final only when nothing runs; controllers that replace the pod rely on that. */
 const char *kubelet_worker_phase(const struct kubelet_worker *w)
 {
     struct tally t = tally_of(w);
@@ -311,7 +311,7 @@ static void write_names(const struct kubelet_worker *w, bool init, struct buf *t
     buf_append_u8(to, 0);
 }
 
-/* Others count such an end apart from failures: policies of jobs, budgets. */
+/* Job failure policies and disruption budgets treat disruptions differently from failures. */
 static bool is_disrupted(const struct kubelet_worker *w)
 {
     return w->failure != NULL && w->failure->disrupted;
@@ -382,9 +382,9 @@ static void write_conditions(const struct kubelet_worker *w, const char *phase, 
     }
 }
 
-/* --- the whole -------------------------------------------------------------------------------- */
+/* --- the complete status ---------------------------------------------------------------------- */
 
-/* Lists of addresses would be merged with the stored ones, which a new sandbox has replaced. */
+/* Address lists would otherwise be merged with the stored ones of an earlier sandbox. */
 #define REPLACE "{\"$patch\":\"replace\"}"
 
 static void write_addresses(const struct kubelet_worker *w, const char *host_ip, struct buf *to)

@@ -1,6 +1,6 @@
-/* How containers are stopped. Hook, waiting for others and signal share one grace period:
+/* Stops containers. The hook, the wait for other containers and the signal share one grace period:
  *
- *   preStop hook --> a sidecar waits for those behind it --> SIGTERM, at least 2 s --> SIGKILL */
+ *   preStop hook --> a sidecar waits for later containers --> SIGTERM, at least 2 s --> SIGKILL */
 #include "base/assert.h"
 #include "kube/node/kubelet/worker_int.h"
 
@@ -69,7 +69,7 @@ bool worker_stop_containers(struct kubelet_worker *w,
                             int64_t now_ms,
                             struct kubelet_effects *effects)
 {
-    int64_t grace_s = w->grace_s > 1 ? w->grace_s : 1; /* hooks run even with none */
+    int64_t grace_s = w->grace_s > 1 ? w->grace_s : 1; /* hooks run even with a grace of 0 */
     bool all_stopped = true;
     bool later_stopped = true; /* those that a sidecar serves */
 
