@@ -22,7 +22,7 @@ bool kubelet_is_critical(yyjson_mut_val *pod)
            kube_json_get_int(kube_json_get(pod, "spec"), "priority", 0) >= SYSTEM_CRITICAL;
 }
 
-/* What is being found out about one pod. */
+/* The state of one pod's admission. */
 struct admission {
     const struct kubelet_place *place;
     yyjson_mut_val *pod;
@@ -44,7 +44,7 @@ static const char *keep(struct admission *a, struct buf *text)
     return copy;
 }
 
-/* The first reason counts. */
+/* Only the first reason is kept. */
 static void refuse(struct admission *a, const char *reason, const char *message)
 {
     if (a->verdict.reason == NULL) {
@@ -53,7 +53,7 @@ static void refuse(struct admission *a, const char *reason, const char *message)
     }
 }
 
-/* --- what no other pod's end would help ------------------------------------------------------- */
+/* --- checks that preemption cannot fix -------------------------------------------------------- */
 
 /* "The node had condition: [MemoryPressure]. " */
 static void refuse_pressure(struct admission *a)
@@ -74,7 +74,8 @@ static void refuse_pressure(struct admission *a)
     refuse(a, "Evicted", keep(a, &text));
 }
 
-/* Without memory a node still takes pods that have asked for some, and those that do not mind. */
+/* Under memory pressure alone, the node still admits pods that are not BestEffort or that tolerate
+ * the taint. */
 static void check_pressure(struct admission *a)
 {
     static const struct kube_taint taint = {
@@ -138,7 +139,8 @@ static int64_t has_of(const struct admission *a, struct kvs_view resource, bool 
                : 0;
 }
 
-/* Those that a cluster keeps count of itself, such as licences, are none of the node's business. */
+/* Extended resources that the node lacks may be cluster-level, such as licences, and are
+ * skipped. */
 static bool is_extended(struct kvs_view resource)
 {
     static const char own[] = "kubernetes.io/";
@@ -184,7 +186,7 @@ static void check_amount(struct admission *a,
     refuse(a, keep(a, &reason), keep(a, &message));
 }
 
-/* First those that every node has, in Kubernetes' order. */
+/* Checks the standard resources first, in Kubernetes' order. */
 static void check_amounts(struct admission *a)
 {
     static const char *const first[] = {"pods", "cpu", "memory", "ephemeral-storage"};
@@ -236,7 +238,7 @@ static bool ports_clash(yyjson_mut_val *a, yyjson_mut_val *b)
 
 typedef bool port_fn(void *ctx, yyjson_mut_val *port);
 
-/* Of containers that stay; true once `fn` is. */
+/* True if `fn` is true for any port of a regular container or sidecar. */
 static bool any_port(yyjson_mut_val *pod, port_fn *fn, void *ctx)
 {
     static const char *const lists[] = {"initContainers", "containers"};
@@ -278,7 +280,7 @@ static bool is_taken(void *ctx, yyjson_mut_val *port)
     return false;
 }
 
-/* --- what both say of each other -------------------------------------------------------------- */
+/* --- affinity and taints ---------------------------------------------------------------------- */
 
 static bool is_untolerated(const struct admission *a)
 {
@@ -338,7 +340,7 @@ static void check_match(struct admission *a)
     }
 }
 
-/* --- room for those that have to run ---------------------------------------------------------- */
+/* --- preemption for critical pods ------------------------------------------------------------- */
 
 static void make_room(struct admission *a)
 {
@@ -363,7 +365,7 @@ static void make_room(struct admission *a)
     }
 }
 
-/* A critical pod is not refused for lack of room, only for what stays. */
+/* A critical pod that lacks resources preempts others, unless another check rejects it. */
 static void check_room(struct admission *a)
 {
     struct kubelet_verdict short_of;

@@ -1,42 +1,42 @@
-/* Whether a node takes a pod that somebody has bound to it. The scheduler has asked the same, but
- * it may have been wrong about the node, and not every pod comes from it. Reasons and messages are
- * Kubernetes' own. Pure; any thread. */
+/* Admission of pods that are bound to this node. The scheduler makes the same checks, but its view
+ * of the node may be stale, and some pods bypass it. Reasons and messages are those of Kubernetes.
+ * Pure; any thread. */
 #ifndef KUBE_KUBELET_ADMIT_H
 #define KUBE_KUBELET_ADMIT_H
 
 #include "kube/object/json/json.h"
 #include "kube/object/pod/amounts.h"
 
-/* Of what a node runs short: bits. */
+/* Node pressure conditions, as bits. */
 enum kubelet_pressure {
     KUBELET_MEMORY_PRESSURE = 1,
     KUBELET_DISK_PRESSURE = 2,
     KUBELET_PID_PRESSURE = 4,
 };
 
-/* A node as pods find it. */
+/* The node's state for admission. */
 struct kubelet_place {
     const char *name;
-    yyjson_mut_val *node; /* its object: labels, taints, what others have declared it to have */
+    yyjson_mut_val *node; /* the Node object: labels, taints, resources added by others */
     const struct kube_amounts *allocatable;
-    yyjson_mut_val *const *pods; /* those that it has taken */
+    yyjson_mut_val *const *pods; /* already admitted */
     size_t n_pods;
     const char *sysctls; /* kubelet_sysctls_allow */
     unsigned pressures;
 };
 
 struct kubelet_verdict {
-    const char *reason; /* NULL: it may run */
+    const char *reason; /* NULL: admitted */
     const char *message;
-    size_t *victims; /* of the place's pods: they have to go first */
+    size_t *victims; /* indexes into the place's pods; they must be evicted first */
     size_t n_victims;
 };
 
-/* What the node cannot do without: pods from files, and those with a system's priority. The
- * annotation kubernetes.io/config.source has to be the kubelet's own, not the user's. */
+/* True for static pods and pods with a system priority. The annotation kubernetes.io/config.source
+ * must have been set by the kubelet, not by the user. */
 bool kubelet_is_critical(yyjson_mut_val *pod);
 
-/* Texts and lists are `arena`'s. KVS_E_NOMEM. */
+/* Strings and lists are allocated in `arena`. KVS_E_NOMEM. */
 KVS_MUST_USE int kubelet_admit(const struct kubelet_place *place,
                                yyjson_mut_val *pod,
                                struct arena *arena,

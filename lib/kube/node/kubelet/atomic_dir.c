@@ -1,4 +1,4 @@
-/* Versions of a volume's files, and the links that lead to one of them. */
+/* Versions of a volume's files, and the symlinks to the current version. */
 #include "kube/node/kubelet/atomic_dir.h"
 
 #include <dirent.h>
@@ -20,15 +20,15 @@
 
 enum {
     MODE_FOLDER = 0755,
-    MODE_FOLDER_OF_GROUP = 02755, /* what is made in it belongs to the group, too */
+    MODE_FOLDER_OF_GROUP = 02755, /* new files inherit the group */
     VERSION_SIZE = 40,
 };
 
 struct writer {
-    int fd;          /* of the volume's folder */
+    int fd;          /* of the volume's directory */
     const char *dir; /* its path */
     const struct kubelet_payload *payload;
-    char version[VERSION_SIZE]; /* the name that ..data leads to; "" if there is none */
+    char version[VERSION_SIZE]; /* the target of ..data; "" if there is none */
     struct buf *why;
 };
 
@@ -44,7 +44,7 @@ static int fail(const struct writer *w, const char *what, const char *name)
 
 /* --- paths ------------------------------------------------------------------------------------ */
 
-/* The payload's paths are clean already. A mistake there would write anywhere as root. */
+/* The payload's paths are already clean. Check again: a bug there would write anywhere as root. */
 static bool is_below(struct kvs_view path)
 {
     const char *at = path.data;
@@ -80,7 +80,7 @@ static struct kvs_view top_of(const struct kubelet_file *file)
                : view_make(file->path.data, (size_t)(slash - (const char *)file->path.data));
 }
 
-/* --- is it the same? -------------------------------------------------------------------------- */
+/* --- comparison ------------------------------------------------------------------------------- */
 
 static bool has_content(int fd, struct kvs_view content)
 {
@@ -119,7 +119,7 @@ static bool is_there(const struct writer *w, const struct kubelet_file *file)
     return same;
 }
 
-/* A walk through a version; NULL if there is no memory, or the path is too long. */
+/* Opens a traversal of a version; NULL if out of memory or if the path is too long. */
 static FTS *open_version(const struct writer *w, const char *version)
 {
     char path[PATH_MAX];
@@ -132,7 +132,7 @@ static FTS *open_version(const struct writer *w, const char *version)
     return fts_open(roots, FTS_PHYSICAL | FTS_NOCHDIR | FTS_NOSTAT, NULL);
 }
 
-/* True if ..data leads to exactly the payload. A version that cannot be read is written anew. */
+/* True if ..data has exactly the payload. An unreadable version is rewritten. */
 static bool is_written(const struct writer *w)
 {
     FTS *tree;
@@ -164,7 +164,7 @@ static int give(const struct writer *w, int fd, int64_t owner, unsigned mode, co
 {
     int64_t group = w->payload->group;
 
-    /* The owner first: changing it takes away bits of the mode. */
+    /* Change the owner first, because that clears some mode bits. */
     if ((owner >= 0 || group >= 0) && fchown(fd, owner >= 0 ? (uid_t)owner : (uid_t)-1,
                                              group >= 0 ? (gid_t)group : (gid_t)-1) != 0) {
         return fail(w, "change the owner of", name);
@@ -189,7 +189,7 @@ static int make_folder(const struct writer *w, const char *name)
     return err;
 }
 
-/* The folders that lead to a file of the version. */
+/* Creates the parent directories of a file in the version. */
 static int make_parents(const struct writer *w, char *path)
 {
     int err = 0;
@@ -198,7 +198,7 @@ static int make_parents(const struct writer *w, char *path)
          slash++) {
         *slash = '\0';
         err = make_folder(w, path);
-        err = err == KVS_E_BUSY ? 0 : err; /* another file has been there */
+        err = err == KVS_E_BUSY ? 0 : err; /* created for an earlier file */
         *slash = '/';
     }
     return err;
@@ -227,7 +227,7 @@ static int write_file(const struct writer *w, const char *version, const struct 
     return err;
 }
 
-/* A folder named by the time; another one if there is one of this name. */
+/* Creates a directory named after the time. Picks another name if that one exists. */
 static int make_version(const struct writer *w, struct kube_time now, char ret_name[VERSION_SIZE])
 {
     char time[KUBE_TIME_TEXT_MAX];
@@ -247,7 +247,7 @@ static int make_version(const struct writer *w, struct kube_time now, char ret_n
 
 /* --- links ------------------------------------------------------------------------------------ */
 
-/* What is there already stays: a link, or a folder that something is mounted on. */
+/* Keeps existing entries: a link, or a directory that is a mount point. */
 static int make_links(const struct writer *w)
 {
     for (size_t i = 0; i < w->payload->n; i++) {
@@ -279,7 +279,7 @@ static int switch_to(struct writer *w, const char *version)
     return 0;
 }
 
-/* True for a link that we made for a name that the version has no more, or not yet. */
+/* True for one of our links whose target is not in the current version. */
 static bool is_stale_link(const struct writer *w, const char *name)
 {
     char target[NAME_MAX + sizeof DATA + 1];
@@ -305,7 +305,7 @@ static int remove_version(const struct writer *w, const char *version)
     return errno == 0 ? 0 : fail(w, "remove", version);
 }
 
-/* Removes one name if it is of an older version, or of a writer that did not come to his end. */
+/* Removes the entry if it belongs to an older version or was left by an interrupted write. */
 static int tidy_up_name(const struct writer *w, const char *name)
 {
     if (strncmp(name, "..", 2) != 0) {
@@ -339,9 +339,9 @@ static int tidy_up(const struct writer *w)
     return err;
 }
 
-/* --- together --------------------------------------------------------------------------------- */
+/* --- updating --------------------------------------------------------------------------------- */
 
-/* Reads where ..data leads. Only a name that we could have made counts. */
+/* Reads the target of ..data. Ignores a name that this code could not have created. */
 static void find_version(struct writer *w)
 {
     ssize_t len = readlinkat(w->fd, DATA, w->version, sizeof w->version - 1);
@@ -353,7 +353,7 @@ static void find_version(struct writer *w)
     }
 }
 
-/* The group may open the volume's folder, and what is made in it is the group's. */
+/* Gives the group access to the volume's directory, and makes new files inherit the group. */
 static int give_folder(const struct writer *w)
 {
     const unsigned mode = 02550;
@@ -414,7 +414,7 @@ int atomic_dir_write(const char *dir,
     if (err == 0) {
         err = tidy_up(&w);
     } else {
-        /* Half a version is of no use to anybody; why it is half is what counts. */
+        /* Remove the incomplete version, but report only the first error. */
         buf_init(&unheard);
         w.why = &unheard;
         (void)tidy_up(&w);

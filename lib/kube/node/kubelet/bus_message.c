@@ -105,7 +105,7 @@ static const char *write_unit(const struct bus_call *call, struct buf *body)
     if (!call->unit.is_new) {
         return "ba(sv)";
     }
-    write_properties(body, NULL, 0); /* no auxiliary units: an empty array of structures, too */
+    write_properties(body, NULL, 0); /* no auxiliary units: also an empty array of structs */
     return "a(sv)a(sa(sv))";
 }
 
@@ -135,7 +135,7 @@ void bus_write_call(const struct bus_call *call, uint32_t serial, struct buf *to
     buf_init(&fields);
     buf_init(&body);
     write_body(call, &body, signature);
-    /* They begin at a multiple of eight, so that they can be written apart. */
+    /* The fields start at a multiple of eight, so they can be built in a separate buffer. */
     write_text_field(&fields, 0, FIELD_PATH, "o", call->path);
     write_text_field(&fields, 0, FIELD_SERVICE, "s", call->service);
     write_text_field(&fields, 0, FIELD_INTERFACE, "s", call->interface);
@@ -158,7 +158,7 @@ void bus_write_call(const struct bus_call *call, uint32_t serial, struct buf *to
 
 /* --- reading ---------------------------------------------------------------------------------- */
 
-/* `at` goes on from value to value; `bad` once something does not fit. */
+/* `at` is the read offset; `bad` is set after the first error. */
 struct reader {
     const uint8_t *bytes;
     size_t len;
@@ -196,7 +196,7 @@ static uint32_t take_number(struct reader *r)
     return number;
 }
 
-/* With the zero that ends it. */
+/* Also consumes the terminating NUL. */
 static struct kvs_view take_chars(struct reader *r, size_t len)
 {
     const uint8_t *here = take(r, len + 1);
@@ -298,7 +298,7 @@ int bus_read(struct kvs_view bytes, struct bus_message *ret_message)
 
 /* --- values ----------------------------------------------------------------------------------- */
 
-/* At the first value of the body, if it is of this type. */
+/* Positions the reader at the body's first value. False if that has another type. */
 static bool find_value(const struct bus_message *m, char type, struct reader *ret)
 {
     struct kvs_view signature = m->signature;

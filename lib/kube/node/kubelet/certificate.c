@@ -20,7 +20,7 @@ const struct kubelet_certificate_kind kubelet_certificate_server = {
     .usages = {"digital signature", "key encipherment", "server auth"},
 };
 
-/* --- asking ----------------------------------------------------------------------------------- */
+/* --- the request ------------------------------------------------------------------------------ */
 
 static void
 put_base64(struct kube_edit *e, yyjson_mut_val *to, const char *name, struct kvs_view bytes)
@@ -71,7 +71,7 @@ int kubelet_certificate_ask(struct buf *to,
     return err;
 }
 
-/* --- the answer ------------------------------------------------------------------------------- */
+/* --- the response ----------------------------------------------------------------------------- */
 
 void kubelet_certificate_answer_init(struct kubelet_certificate_answer *a)
 {
@@ -165,7 +165,7 @@ int kubelet_certificate_read(struct kubelet_certificate_answer *a, struct kvs_vi
     return a->pem.failed ? KVS_E_NOMEM : err;
 }
 
-/* --- the next one ----------------------------------------------------------------------------- */
+/* --- renewal ---------------------------------------------------------------------------------- */
 
 int64_t kubelet_certificate_due(int64_t from_s, int64_t until_s, uint64_t chance)
 {

@@ -1,5 +1,5 @@
-/* A kubelet's certificates: what it asks the cluster for, what has become of that, and when the
- * next one is due. Pure; any thread. */
+/* The kubelet's certificates: builds signing requests, reads their status, and computes the renewal
+ * time. Pure; any thread. */
 #ifndef KUBE_KUBELET_CERTIFICATE_H
 #define KUBE_KUBELET_CERTIFICATE_H
 
@@ -7,7 +7,7 @@
 #include "kvstore/err.h"
 
 struct kubelet_certificate_kind {
-    const char *file;   /* "kubelet-client": beginning of its files' names */
+    const char *file;   /* "kubelet-client": prefix of its file names */
     const char *signer; /* "kubernetes.io/kube-apiserver-client-kubelet" */
     const char *usages[3];
 };
@@ -25,10 +25,10 @@ KVS_MUST_USE int kubelet_certificate_ask(struct buf *to,
                                          struct kvs_view pem);
 
 enum kubelet_certificate_state {
-    KUBELET_CERTIFICATE_PENDING,  /* nobody has decided */
+    KUBELET_CERTIFICATE_PENDING,  /* neither approved nor denied */
     KUBELET_CERTIFICATE_APPROVED, /* it is not signed yet */
     KUBELET_CERTIFICATE_ISSUED,
-    KUBELET_CERTIFICATE_REFUSED, /* denied, or the signer does not give it */
+    KUBELET_CERTIFICATE_REFUSED, /* denied, or signing failed */
 };
 
 struct kubelet_certificate_answer {
@@ -36,18 +36,18 @@ struct kubelet_certificate_answer {
     char name[254];
     char uid[40];
     struct buf request; /* PEM */
-    struct buf pem;     /* of what was issued, or why it was refused */
+    struct buf pem;     /* the issued certificate, or the reason for the refusal */
 };
 
 void kubelet_certificate_answer_init(struct kubelet_certificate_answer *a);
 void kubelet_certificate_answer_fini(struct kubelet_certificate_answer *a);
 
-/* Reads the object, in place of what `a` has. KVS_E_MALFORMED, KVS_E_NOMEM. */
+/* Parses the object, replacing the contents of `a`. KVS_E_MALFORMED, KVS_E_NOMEM. */
 KVS_MUST_USE int kubelet_certificate_read(struct kubelet_certificate_answer *a,
                                           struct kvs_view json);
 
-/* When to ask for the next one: after 70 to 90 % of its life, by `chance`, which is any number. In
- * seconds since 1970, as the arguments. */
+/* The renewal time: after 70 to 90 % of the certificate's lifetime, chosen by the random number
+ * `chance`. All times are in seconds since 1970. */
 int64_t kubelet_certificate_due(int64_t from_s, int64_t until_s, uint64_t chance);
 
 #endif

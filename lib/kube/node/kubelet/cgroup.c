@@ -15,14 +15,14 @@
 struct path {
     enum kubelet_cgroup_driver driver;
     struct arena *arena;
-    struct kvs_view text;  /* as far as it goes */
-    struct kvs_view slice; /* systemd: what the name of the next one begins with */
-    bool is_given;         /* a cgroup that is there has any name */
+    struct kvs_view text;  /* the path so far */
+    struct kvs_view slice; /* systemd: the prefix of the next slice's name */
+    bool is_given;         /* an existing cgroup may have any name */
     int err;
 };
 
-/* systemd reads a - as a step down; names that had a _ could not be told from those that get one.
- */
+/* systemd treats - as a level separator, so it becomes _. Names that already contain _ would be
+ * ambiguous. */
 static struct kvs_view escape(struct path *p, struct kvs_view name)
 {
     char *copy = arena_strndup(p->arena, name.data, name.len);
@@ -66,7 +66,7 @@ static void step_down(struct path *p, struct kvs_view name)
     }
 }
 
-/* Each name of "/a/b". */
+/* Appends each component of "/a/b". */
 static void step_down_to(struct path *p, struct kvs_view root)
 {
     const char *at = root.data;

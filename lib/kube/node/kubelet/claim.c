@@ -9,7 +9,7 @@
 #include "kube/object/pod/needs.h"
 #include "kube/object/volume/volume.h"
 
-/* What people read names a thing with its name. */
+/* Appends a message that includes an object's name. */
 static int refuse_name(struct buf *why, const char *before, struct kvs_view name, const char *after)
 {
     buf_append_str(why, before);
@@ -59,7 +59,7 @@ static bool is_controlled_by(yyjson_mut_val *claim, yyjson_mut_val *pod)
     return false;
 }
 
-/* Somebody still protects it while pods use it. */
+/* True if the claim still has the finalizer that protects it while pods use it. */
 static bool is_protected(yyjson_mut_val *claim)
 {
     yyjson_mut_arr_iter it =
@@ -102,7 +102,7 @@ int kubelet_claim_volume(yyjson_mut_val *pod,
 
 /* --- volumes ---------------------------------------------------------------------------------- */
 
-/* A volume may say which nodes have it. */
+/* Checks the volume's node affinity. */
 static int
 is_on_node(yyjson_mut_val *bound, yyjson_mut_val *node, struct arena *arena, bool *ret_is)
 {
@@ -150,7 +150,8 @@ static int check_bound(yyjson_mut_val *claim, yyjson_mut_val *bound, struct buf 
     return 0;
 }
 
-/* Both: who may write volumes may not have any path made by saying whose it is. */
+/* Checks both the annotation and the path. Otherwise a user who can write volumes could have any
+ * directory created by forging the annotation. */
 static bool is_directory(yyjson_mut_val *bound, struct kvs_view path)
 {
     static const char place[] = VOLUME_DIRECTORIES "/";
@@ -221,7 +222,7 @@ int kubelet_claim_path(yyjson_mut_val *claim,
     return 0;
 }
 
-/* --- their use -------------------------------------------------------------------------------- */
+/* --- use by containers ------------------------------------------------------------------------ */
 
 static bool is_listed(yyjson_mut_val *container, const char *list, struct kvs_view name)
 {

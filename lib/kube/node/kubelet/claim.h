@@ -1,5 +1,5 @@
-/* What a pod's claim comes to on its node: a path of the volume that it is bound to, if that is of
- * the node itself (hostPath and local), or a volume that a CSI driver mounts. Pure; any thread. */
+/* Resolves a pod's claim on its node: to the path of a hostPath or local volume, or to a volume
+ * that a CSI driver mounts. Pure; any thread. */
 #ifndef KUBE_KUBELET_CLAIM_H
 #define KUBE_KUBELET_CLAIM_H
 
@@ -11,32 +11,32 @@
 
 struct kubelet_claimed {
     struct kvs_view volume;        /* name of the PersistentVolume */
-    yyjson_mut_val *host_path;     /* NULL: it is a local one */
-    bool is_made;                  /* by the kubelet, for its first pod; `host_path` is NULL */
+    yyjson_mut_val *host_path;     /* NULL: it is a local volume */
+    bool is_made;                  /* the kubelet creates it on first use; `host_path` is NULL */
     bool is_block;                 /* a device, not a file system */
     bool is_exclusive;             /* ReadWriteOncePod */
-    yyjson_mut_val *csi;           /* the object, if a driver mounts it; it has no path then */
-    yyjson_mut_val *mount_options; /* of a local one: a list, or NULL */
+    yyjson_mut_val *csi;           /* the object, if a driver mounts it; then there is no path */
+    yyjson_mut_val *mount_options; /* of a local volume: a list, or NULL */
     struct kvs_view path;
     struct kvs_view group; /* its annotation KUBELET_VOLUME_GROUP, unchecked; may be empty */
 };
 
-/* The name of the claim that a volume of the pod refers to, or that was made for it; empty: none.
- * Borrows from the object or is `arena`'s. KVS_E_NOMEM. */
+/* The name of the claim that a pod's volume refers to, or that was generated for it; empty if there
+ * is none. Borrows from the object or `arena`. KVS_E_NOMEM. */
 KVS_MUST_USE int kubelet_claim_name(yyjson_mut_val *pod,
                                     yyjson_mut_val *volume,
                                     struct arena *arena,
                                     struct kvs_view *ret_name);
 
-/* The name of the volume that a claim is bound to. KVS_E_UNAVAILABLE: it cannot be used (now), in
- * Kubernetes' words in `why`. `claim` NULL: there is none. */
+/* The name of the volume that a claim is bound to. `claim` is NULL if it does not exist.
+ * KVS_E_UNAVAILABLE: it cannot be used now; `why` has Kubernetes' message. */
 KVS_MUST_USE int kubelet_claim_volume(yyjson_mut_val *pod,
                                       yyjson_mut_val *volume,
                                       yyjson_mut_val *claim,
                                       struct kvs_view *ret_name,
                                       struct buf *why);
 
-/* The volume `bound` (NULL: there is none) on the node with these labels, for that claim. Likewise;
+/* Resolves the claim's volume `bound` (NULL if it does not exist) on `node`. Errors as above, and
  * KVS_E_NOMEM. */
 KVS_MUST_USE int kubelet_claim_path(yyjson_mut_val *claim,
                                     yyjson_mut_val *bound,
@@ -45,7 +45,8 @@ KVS_MUST_USE int kubelet_claim_path(yyjson_mut_val *claim,
                                     struct kubelet_claimed *ret,
                                     struct buf *why);
 
-/* Containers have devices in volumeDevices and file systems in volumeMounts. Likewise. */
+/* Checks that containers list block volumes in volumeDevices and file systems in volumeMounts.
+ * Errors as above. */
 KVS_MUST_USE int kubelet_claim_use(yyjson_mut_val *pod,
                                    yyjson_mut_val *volume,
                                    const struct kubelet_claimed *found,

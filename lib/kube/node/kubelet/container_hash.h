@@ -12,7 +12,7 @@ enum { KUBELET_HASH_BYTES = 9 };
 KVS_MUST_USE bool kubelet_container_hash(yyjson_mut_val *container,
                                          char ret_hash[KUBELET_HASH_BYTES]);
 
-/* Also true for the value that our earlier releases wrote, and if memory is too short to tell. */
+/* Also true for the value that our earlier releases wrote, and if out of memory. */
 bool kubelet_container_has_hash(yyjson_mut_val *container, const char *hash);
 
 #endif

@@ -1,4 +1,4 @@
-/* The containers of a pod in the order in which they begin: first those of initContainers. */
+/* Iterates over a pod's containers in start order: initContainers first. */
 #ifndef KUBE_KUBELET_CONTAINERS_H
 #define KUBE_KUBELET_CONTAINERS_H
 
@@ -7,7 +7,7 @@
 struct kubelet_containers {
     yyjson_mut_val *spec;
     yyjson_mut_arr_iter at;
-    bool in_second; /* list */
+    bool in_second; /* past initContainers */
 };
 
 static inline struct kubelet_containers kubelet_containers(yyjson_mut_val *pod)

@@ -15,9 +15,9 @@ struct reading {
     struct arena *arena;
     struct kubelet_credentials *to;
     const char *image; /* with its registry, without tag and digest */
-    bool is_default;   /* its name does not say which registry */
+    bool is_default;   /* the image is from the default registry */
     size_t n_before;   /* credentials that stay ahead of all further ones */
-    bool has_nul;      /* a text of the current credential */
+    bool has_nul;      /* in a string of the current credential */
     int err;
 };
 
@@ -79,7 +79,7 @@ static struct kvs_view registry_of(struct kvs_view key)
     return view_make(from, len);
 }
 
-/* Each part of the host may have wildcards; the path is the beginning of the image's. */
+/* Each part of the host may have wildcards; the path must be a prefix of the image's. */
 static bool serves(const char *registry, const char *image)
 {
     size_t host = strcspn(registry, "/");
@@ -106,7 +106,7 @@ static bool serves(const char *registry, const char *image)
 
 /* --- secrets ---------------------------------------------------------------------------------- */
 
-/* `auth` is "user:password" in base64; it counts more than the members of these names. */
+/* `auth` is "user:password" in base64; it overrides the members username and password. */
 static void take_auth(struct reading *r, struct kvs_view auth, struct kubelet_credential *to)
 {
     struct kvs_view bytes;
@@ -171,7 +171,7 @@ static void take_registries(struct reading *r, yyjson_mut_val *registries)
     }
 }
 
-/* `name` is the secret's entry; the older form has no "auths" around its registries. */
+/* `name` is the key in the secret. The older format has no "auths" object around its registries. */
 static void take_secret(struct reading *r, yyjson_mut_val *secret, const char *name, bool has_auths)
 {
     const struct kube_json_limits limits = kube_json_limits_default();

@@ -1,4 +1,4 @@
-/* Who to be towards a registry: what a pod's imagePullSecrets and the node have for an image. */
+/* Registry credentials for an image, from the pod's imagePullSecrets and from the node. */
 #ifndef KUBE_KUBELET_CREDENTIALS_H
 #define KUBE_KUBELET_CREDENTIALS_H
 
@@ -13,14 +13,13 @@ struct kubelet_credential {
 };
 
 struct kubelet_credentials {
-    struct kubelet_credential *items; /* to be tried one by one: the pod's, then the node's; of
-                                         each, those for longer names first */
+    struct kubelet_credential *items; /* in the order to try: the pod's, then the node's */
     size_t n;
 };
 
-/* `of_node` is a map from registries to credentials, or NULL. Appends the names of secrets that are
- * not there to `missing`, separated by ", ". What a secret has that nobody can read is left out, as
- * upstream does. KVS_E_NOMEM. */
+/* `of_node` maps registries to credentials, or is NULL. Among the pod's credentials, and among the
+ * node's, longer registry names come first. Appends the names of missing secrets to `missing`,
+ * separated by ", ". Skips entries that cannot be parsed, as upstream does. KVS_E_NOMEM. */
 KVS_MUST_USE int kubelet_credentials(yyjson_mut_val *pod,
                                      const struct kubelet_lookup *objects,
                                      yyjson_mut_val *of_node,

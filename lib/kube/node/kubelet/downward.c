@@ -54,7 +54,7 @@ static int print_map(yyjson_mut_val *map, struct arena *arena, struct kvs_view *
     return err;
 }
 
-/* One label or annotation; KVS_E_NOT_FOUND if `path` is about something else. */
+/* Reads one label or annotation; KVS_E_NOT_FOUND if `path` has no subscript. */
 static int entry_of(yyjson_mut_val *metadata,
                     struct kvs_view path,
                     struct kvs_view *ret_value,
@@ -113,7 +113,7 @@ int kubelet_downward_metadata(yyjson_mut_val *pod,
     return KVS_E_INVALID;
 }
 
-/* Addresses with commas between them. */
+/* Joins addresses with commas. */
 static int
 print_ips(const struct kvs_view *ips, size_t n, struct arena *arena, struct kvs_view *ret_value)
 {
@@ -208,7 +208,7 @@ static struct kube_quantity amount_of(yyjson_mut_val *list, struct kvs_view name
     return q;
 }
 
-/* `of` in units of `divisor`: thousandths count for CPUs only. */
+/* `of` in units of `divisor`, rounded up. `milli` is for CPUs. */
 static int64_t divide_up(struct kube_quantity of, struct kube_quantity divisor, bool milli)
 {
     int64_t a = kube_quantity_scaled(&of, milli ? -3 : 0);
@@ -221,7 +221,7 @@ static int64_t divide_up(struct kube_quantity of, struct kube_quantity divisor, 
 struct resource {
     struct kvs_view name;
     bool is_limit;
-    bool is_pages; /* never more than asked for, so no limit stands in */
+    bool is_pages; /* huge pages: a missing limit does not default to allocatable */
 };
 
 static bool read_resource(struct kvs_view text, struct resource *ret)

@@ -1,23 +1,23 @@
-/* What a kubelet has to do for its pods, as a list that whoever decided it hands to whoever carries
- * it out. One list serves all pods, one after the other. */
+/* The list of actions that a pod worker hands to the driver. One list is reused for all pods in
+ * turn. */
 #ifndef KUBE_KUBELET_EFFECTS_H
 #define KUBE_KUBELET_EFFECTS_H
 
 #include "base/arena.h"
 
 enum kubelet_do {
-    KUBELET_PREPARE,      /* folders, volumes: what containers need of the node */
+    KUBELET_PREPARE,      /* set up directories and volumes on the node */
     KUBELET_RUN_SANDBOX,  /* `attempt` */
     KUBELET_STOP_SANDBOX, /* `id` */
     KUBELET_LOOK_IMAGE,
     KUBELET_PULL_IMAGE,
     KUBELET_CREATE,     /* `attempt` */
     KUBELET_START,      /* `id` */
-    KUBELET_POST_START, /* `id`, which the answer repeats; its hook. A stop may come meanwhile */
-    KUBELET_PRE_STOP,   /* `id`; its hook, for at most `grace_s`. The worker may not wait for it */
+    KUBELET_POST_START, /* `id`, repeated in the answer; runs the hook. A stop may overlap it */
+    KUBELET_PRE_STOP,   /* `id`; runs the hook for at most `grace_s`. The worker need not wait */
     KUBELET_STOP,       /* `id`, `grace_s` */
-    KUBELET_HURRY,      /* `id`, `grace_s`: another stop beside the effect that is under way */
-    KUBELET_REMOVE,     /* `id` of one that has never run: another one gets its number */
+    KUBELET_HURRY,      /* `id`, `grace_s`: a second stop while the first is in progress */
+    KUBELET_REMOVE,     /* `id` of a container that never ran; its attempt number is reused */
     KUBELET_TELL,       /* an event; the only effect without an answer */
     KUBELET_DO_COUNT,
 };
@@ -27,7 +27,7 @@ const char *kubelet_do_name(enum kubelet_do what);
 
 enum { KUBELET_WHOLE_POD = -1 };
 
-/* Texts live until the list is cleared. */
+/* Strings are valid until the list is cleared. */
 struct kubelet_effect {
     enum kubelet_do what;
     int container; /* its index; KUBELET_WHOLE_POD */
@@ -44,14 +44,14 @@ struct kubelet_effects {
     struct kubelet_effect *items;
     size_t n;
     size_t capacity;
-    bool failed; /* out of memory: something is missing */
+    bool failed; /* out of memory: the list is incomplete */
 };
 
 void kubelet_effects_init(struct kubelet_effects *e);
 void kubelet_effects_fini(struct kubelet_effects *e);
 void kubelet_effects_clear(struct kubelet_effects *e);
 
-/* Copies the texts. */
+/* Copies the strings. */
 void kubelet_effects_add(struct kubelet_effects *e, const struct kubelet_effect *effect);
 
 #endif

@@ -1,4 +1,4 @@
-/* A container's environment from its parts. */
+/* Builds a container's environment. */
 #include "kube/node/kubelet/environment.h"
 
 #include <stdlib.h>
@@ -24,7 +24,7 @@ static struct kvs_view namespace_of(const struct assembly *a)
     return kube_json_get_str(kube_json_get(a->needs->pod->pod, "metadata"), "namespace");
 }
 
-/* Replaces the references in `text`; `total_bytes` counts what comes out of all of them. */
+/* Expands the references in `text`, and adds the size of the result to `total_bytes`. */
 static int expand(struct kvs_view *text,
                   const struct kubelet_variables *first,
                   const struct kubelet_variables *second,
@@ -49,7 +49,7 @@ struct source {
     const char *kind_name; /* in events */
     struct kvs_view name;
     struct kvs_view prefix;
-    struct kvs_view *bad; /* names that no variable can have */
+    struct kvs_view *bad; /* invalid variable names */
     size_t n_bad;
 };
 
@@ -95,7 +95,7 @@ static int add_entry(struct assembly *a, struct source *s, yyjson_mut_val *key)
             return KVS_E_NOMEM;
         }
     }
-    /* 1.20 skipped names that begin with a digit as well; newer kubelets take what Linux does. */
+    /* 1.20 also skipped names that start with a digit; newer kubelets accept what Linux does. */
     if (!kube_name_env_var_relaxed(name, &messages)) {
         s->bad[s->n_bad++] = name;
         return 0;
@@ -198,7 +198,7 @@ static int value_from(struct assembly *a, yyjson_mut_val *from, struct kvs_view 
         return key_value(a, KUBELET_SECRET, reference, ret_value);
     }
     if (err == 0 && ret_value->data == NULL) {
-        *ret_value = VIEW_LITERAL(""); /* a field that is not set is a variable without a value */
+        *ret_value = VIEW_LITERAL(""); /* an unset field gives an empty variable */
     }
     return err;
 }
@@ -219,7 +219,7 @@ static int add_variable(struct assembly *a, yyjson_mut_val *variable)
     return err;
 }
 
-/* --- together --------------------------------------------------------------------------------- */
+/* --- entry points ----------------------------------------------------------------------------- */
 
 static int
 each(struct assembly *a, const char *list, int (*fn)(struct assembly *, yyjson_mut_val *))

@@ -2,9 +2,8 @@
  *
  *   services of the namespace  <  envFrom, in order  <  env, in order
  *
- * What stands further right wins. A variable keeps the place in which its name came first;
- * services stand behind the container's own. Pure: what is needed is handed in, what happened comes
- * out. */
+ * Sources further right take precedence. A variable keeps the position of its first definition;
+ * service variables follow the container's own. Pure: the caller passes in all inputs. */
 #ifndef KUBE_KUBELET_ENVIRONMENT_H
 #define KUBE_KUBELET_ENVIRONMENT_H
 
@@ -16,18 +15,18 @@
 struct kubelet_environment_needs {
     const struct kubelet_pod *pod;
     yyjson_mut_val *container;       /* of the pod */
-    yyjson_mut_val *const *services; /* of all namespaces, or only of those that count */
+    yyjson_mut_val *const *services; /* of all namespaces, or only the relevant ones */
     size_t n_services;
     struct kubelet_lookup objects;
 };
 
 struct kubelet_environment {
     struct kubelet_variables variables; /* items[0] to items[n - 1] */
-    struct kubelet_warnings warnings;   /* names of envFrom that no variable can have */
+    struct kubelet_warnings warnings;   /* about invalid variable names in envFrom */
 };
 
-/* Puts the environment together; it borrows from the objects and `arena`. An error is a reason
- * CreateContainerConfigError, `why` its message in Kubernetes' words; KVS_E_NOMEM has none. */
+/* Builds the environment; it borrows from the objects and `arena`. An error means
+ * CreateContainerConfigError, with Kubernetes' message in `why`; KVS_E_NOMEM has no message. */
 KVS_MUST_USE int kubelet_environment(const struct kubelet_environment_needs *needs,
                                      struct arena *arena,
                                      struct kubelet_environment *ret_environment,
@@ -38,7 +37,7 @@ struct kubelet_words {
     size_t n;
 };
 
-/* The container's "command" or "args", references replaced. Errors as above. */
+/* The container's "command" or "args", with references expanded. Errors as above. */
 KVS_MUST_USE int kubelet_words(yyjson_mut_val *container,
                                const char *which,
                                const struct kubelet_variables *variables,

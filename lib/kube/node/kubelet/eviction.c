@@ -14,13 +14,13 @@ const char *kubelet_signal_resource(enum kubelet_signal signal)
     return resources[signal];
 }
 
-/* Its place among the bits of enum kubelet_pressure. */
+/* The signal's bit index in enum kubelet_pressure. */
 static size_t pressure_of(enum kubelet_signal signal)
 {
     return signal == KUBELET_MEMORY_AVAILABLE ? 0 : signal == KUBELET_PID_AVAILABLE ? 2 : 1;
 }
 
-/* What is to be reclaimed counts once something is being done. */
+/* Once eviction has begun, the minimum reclaim is added to the threshold. */
 static bool
 is_met(const struct kubelet_threshold *t, const struct kubelet_observation *o, bool with_reclaim)
 {
@@ -48,7 +48,7 @@ const struct kubelet_threshold *kubelet_eviction_look(struct kubelet_eviction *e
         e->met_ms[i] = e->met_ms[i] == 0 ? now_ms : e->met_ms[i];
         e->pressure_ms[pressure_of(t->signal)] = now_ms;
         e->acted[i] = now_ms - e->met_ms[i] >= t->grace_ms;
-        /* Memory first: without it nothing else can be done. */
+        /* Memory has priority: nothing else works without it. */
         if (e->acted[i] && (first == NULL || (t->signal == KUBELET_MEMORY_AVAILABLE &&
                                               first->signal != KUBELET_MEMORY_AVAILABLE))) {
             first = t;
@@ -63,7 +63,7 @@ kubelet_eviction_pressures(const struct kubelet_eviction *e, int64_t period_ms, 
     unsigned bits = 0;
 
     for (size_t i = 0; i < KUBELET_PRESSURES; i++) {
-        /* What is seen right now counts without a period, too. */
+        /* Current pressure counts even if the period is zero. */
         if (e->pressure_ms[i] != 0 &&
             (now_ms == e->pressure_ms[i] || now_ms - e->pressure_ms[i] < period_ms)) {
             bits |= 1U << i;

@@ -1,4 +1,4 @@
-/* The order in which pods go, and what they are told. */
+/* Eviction order and eviction messages. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -7,7 +7,7 @@
 #include "kube/node/kubelet/eviction.h"
 #include "kube/object/pod/amounts.h"
 
-/* --- what a pod uses of a disk ---------------------------------------------------------------- */
+/* --- disk usage of a pod ---------------------------------------------------------------------- */
 
 struct use {
     uint64_t bytes;
@@ -20,7 +20,7 @@ static void use_add(struct use *sum, const struct kubelet_disk *disk)
     sum->inodes += disk->inodes_used;
 }
 
-/* Which of its volumes are on the node's disk and its own? */
+/* True if the volume counts as the pod's local ephemeral storage. */
 static bool is_ephemeral(yyjson_mut_val *pod, const struct kubelet_volume_usage *usage)
 {
     yyjson_mut_arr_iter it =
@@ -36,7 +36,7 @@ static bool is_ephemeral(yyjson_mut_val *pod, const struct kubelet_volume_usage 
     return false;
 }
 
-/* `written`: to the layers over images; `kept`: logs, volumes and /etc/hosts. */
+/* `written`: count writable layers; `kept`: count logs, volumes and /etc/hosts. */
 static struct use use_of(const struct kubelet_candidate *c, bool written, bool kept)
 {
     struct use sum = {0};
@@ -132,7 +132,7 @@ static struct rank rank_of(const struct kubelet_candidate *c,
     if (c->usage != NULL) {
         r.excess =
             used(c, signal, own_disk) - requested(c->pod, kubelet_signal_resource(signal), arena);
-        /* Nobody requests processes, so that priority alone decides. */
+        /* Pods cannot request PIDs, so priority comes first. */
         r.exceeds = r.excess > 0 && signal != KUBELET_PID_AVAILABLE;
     }
     return r;
@@ -162,7 +162,7 @@ int kubelet_eviction_rank(struct kubelet_candidate *candidates,
     return ranks == NULL ? KVS_E_NOMEM : 0;
 }
 
-/* --- words ------------------------------------------------------------------------------------ */
+/* --- messages --------------------------------------------------------------------------------- */
 
 static void write_amount(int64_t amount, bool bytes, struct buf *to)
 {
@@ -185,7 +185,7 @@ static yyjson_mut_val *container_named(yyjson_mut_val *pod, const char *name)
     return container;
 }
 
-/* Zero if it says nothing of it. */
+/* Zero if it is not set. */
 static struct kube_quantity
 amount_in(yyjson_mut_val *container, const char *which, const char *resource)
 {
@@ -272,7 +272,7 @@ static bool exceeds_volume(const struct kubelet_candidate *c, struct buf *to)
     return false;
 }
 
-/* All of it against what its containers may have together. */
+/* Compares the pod's total usage with the sum of its containers' limits. */
 static bool exceeds_total(const struct kubelet_candidate *c, struct buf *to)
 {
     struct use use = use_of(c, true, true);

@@ -4,7 +4,7 @@
 #include "kube/node/kubelet/pairs.h"
 #include "kube/object/text/quote.h"
 
-/* What this kubelet has, and what it has not. */
+/* Gates whose state is fixed in this kubelet. */
 static const struct {
     const char *name;
     bool is_on;

@@ -1,5 +1,5 @@
-/* Feature gates of the kubelet. Two can be turned off; for the others, this kubelet behaves in one
- * way, and says so if it is asked for the other. Any thread. */
+/* The kubelet's feature gates. Two can be turned off. The others are fixed, and an attempt to
+ * change one gives a warning. Any thread. */
 #ifndef KUBE_KUBELET_GATES_H
 #define KUBE_KUBELET_GATES_H
 

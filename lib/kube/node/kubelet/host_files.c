@@ -7,8 +7,8 @@
 #include "kube/object/text/quote.h"
 
 enum {
-    NAME_MAX_BYTES = 63,   /* what Linux takes, less one for programs that end it by 0 */
-    KERNEL_MAX_BYTES = 64, /* what Linux takes */
+    NAME_MAX_BYTES = 63,   /* Linux's limit, less one for a terminating NUL */
+    KERNEL_MAX_BYTES = 64, /* Linux's limit */
 };
 
 /* --- names ------------------------------------------------------------------------------------ */
@@ -29,7 +29,7 @@ static int check_label(struct kvs_view name, const char *what, struct buf *why)
     return KVS_E_INVALID;
 }
 
-/* Names of pods may be longer than those of hosts. */
+/* Pod names may be longer than host names. */
 static struct kvs_view shorten(struct kvs_view name)
 {
     const char *text = name.data;

@@ -1,4 +1,4 @@
-/* A pod's host name, and the /etc/hosts that its containers find. Pure; any thread. */
+/* A pod's host name, and the /etc/hosts of its containers. Pure; any thread. */
 #ifndef KUBE_KUBELET_HOST_FILES_H
 #define KUBE_KUBELET_HOST_FILES_H
 
@@ -9,11 +9,11 @@
 struct kubelet_hostname {
     struct kvs_view name;   /* "web-0" */
     struct kvs_view domain; /* "web.shop.svc.cluster.local" of a pod with a subdomain; else empty */
-    struct kvs_view kernel; /* what hostname(1) says: the name, or both if the pod wants that */
+    struct kvs_view kernel; /* what hostname(1) prints: the name, or the FQDN if requested */
 };
 
-/* For pods with a network of their own. Borrows from the pod or `arena`. KVS_E_INVALID with
- * Kubernetes' text in `why`; KVS_E_NOMEM. */
+/* For pods without hostNetwork. Borrows from the pod or `arena`. KVS_E_INVALID with Kubernetes'
+ * text in `why`; KVS_E_NOMEM. */
 KVS_MUST_USE int kubelet_hostname(yyjson_mut_val *pod,
                                   struct kvs_view cluster_domain,
                                   struct arena *arena,
@@ -27,7 +27,7 @@ void kubelet_hosts_file(yyjson_mut_val *pod,
                         size_t n_ips,
                         struct buf *out);
 
-/* The same for a pod in the node's network, whose own file is `of_node`. */
+/* The same for a hostNetwork pod; `of_node` is the node's file. */
 void kubelet_hosts_file_of_node(yyjson_mut_val *pod, struct kvs_view of_node, struct buf *out);
 
 #endif

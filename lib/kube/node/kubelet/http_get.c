@@ -13,7 +13,7 @@
 
 enum { REQUESTS_MAX = 10, HTTP_PORT = 80, HTTPS_PORT = 443, DELETE = 0x7f };
 
-/* What may stand unescaped beside letters and digits. */
+/* Characters that need no escaping, besides letters and digits. */
 #define IN_TEXT  "-_.~$&+,/:;=@"
 #define IN_PATH  IN_TEXT "!'()*[]%"
 #define IN_QUERY IN_PATH "?\"<>\\^`{|}"
@@ -71,7 +71,7 @@ static void append_query(struct buf *to, struct kvs_view query)
     }
 }
 
-/* A path may have a query and escapes. What is no URL is escaped as a whole. */
+/* The path may have a query and escapes. If it is not a valid URL, it is escaped as a whole. */
 void kubelet_http_get_init(struct kubelet_http_get *g,
                            yyjson_mut_val *action,
                            const char *host,
@@ -161,7 +161,7 @@ static struct kvs_view header_or(yyjson_mut_val *headers, const char *name, cons
     return view_str(otherwise);
 }
 
-/* "x-my-name" goes as "X-My-Name". */
+/* Sends "x-my-name" as "X-My-Name". */
 static void append_header(struct buf *to, struct kvs_view name, struct kvs_view value)
 {
     const uint8_t *at = name.data;
@@ -174,7 +174,7 @@ static void append_header(struct buf *to, struct kvs_view name, struct kvs_view 
     buf_append_str(to, "\r\n");
 }
 
-/* Not those that are written apart, nor those that announce a body. */
+/* Skips headers that are written separately or that announce a body. */
 static bool is_passed_on(const struct kubelet_http_get *g, struct kvs_view name, bool accepts)
 {
     static const char *const never[] = {"Host", "User-Agent", "Content-Length", "Transfer-Encoding",
@@ -258,7 +258,7 @@ static struct kvs_view split_authority(struct kvs_view authority, struct kvs_vie
     return view_make(text + bracket, (size_t)(colon - text) - 2 * bracket);
 }
 
-/* 0: it is none. */
+/* 0 if it is invalid. */
 static uint16_t read_port(struct kvs_view digits)
 {
     uint32_t port = 0;
@@ -269,7 +269,7 @@ static uint16_t read_port(struct kvs_view digits)
     return port <= UINT16_MAX ? (uint16_t)port : 0;
 }
 
-/* Cuts `path` behind its last slash. */
+/* Truncates `path` after its last slash. */
 static void keep_folder(struct buf *path)
 {
     while (path->len > 1 && path->data[path->len - 1] != '/') {

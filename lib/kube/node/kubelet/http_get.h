@@ -1,5 +1,5 @@
-/* The requests of a probe's or hook's httpGet, and the redirects that it follows. Whatever the pod
- * or the server says, a request is one GET to a network host. Pure; any thread. */
+/* The requests of a probe's or hook's httpGet, and the redirects that it follows. No input from the
+ * pod or the server can make a request anything but one GET to a network host. Pure; any thread. */
 #ifndef KUBE_KUBELET_HTTP_GET_H
 #define KUBE_KUBELET_HTTP_GET_H
 
@@ -19,7 +19,7 @@ struct kubelet_http_get {
     struct buf target;  /* escaped path and query */
 };
 
-/* Whether `host` can be a name or an IP address. A socket's path cannot. */
+/* Whether `host` can be a host name or an IP address. False for a socket path. */
 bool kubelet_host_is_valid(struct kvs_view host);
 
 /* Takes scheme and path from `action`, an HTTPGetAction. `host` is valid. */
@@ -30,23 +30,23 @@ void kubelet_http_get_init(struct kubelet_http_get *g,
                            bool is_hook);
 void kubelet_http_get_fini(struct kubelet_http_get *g);
 
-/* Appends `Get "URL": `, with which errors begin. */
+/* Appends `Get "URL": `, the prefix of error messages. */
 void kubelet_http_get_name(const struct kubelet_http_get *g, struct buf *to);
 
-/* Appends the request, with the action's headers. False: a header cannot be sent, `why` has the
- * reason appended. Lack of memory marks `to`. */
+/* Appends the request, with the action's headers. False if a header is invalid; appends the reason
+ * to `why`. Out of memory marks `to` as failed. */
 KVS_MUST_USE bool kubelet_http_get_write(const struct kubelet_http_get *g,
                                          yyjson_mut_val *action,
                                          struct buf *to,
                                          struct buf *why);
 
 enum kubelet_redirect {
-    KUBELET_REDIRECT_NONE,     /* the answer is final; also a redirect to another host */
+    KUBELET_REDIRECT_NONE,     /* the response is final, or redirects to another host */
     KUBELET_REDIRECT_FOLLOWED, /* `g` is the next request */
     KUBELET_REDIRECT_FAILED,   /* `why` has the reason appended */
 };
 
-/* `location` is the answer's header; empty: it has none. */
+/* `location` is the response's Location header; empty if absent. */
 enum kubelet_redirect kubelet_http_get_redirect(struct kubelet_http_get *g,
                                                 unsigned status,
                                                 struct kvs_view location,

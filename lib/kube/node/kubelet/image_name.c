@@ -8,7 +8,7 @@
 
 enum { TAG_MAX = 128 };
 
-/* The first part is a registry's if no path could have it: a dot, a port or a capital. */
+/* The first component is a registry if it has a dot, a port or a capital letter. */
 static const char *skip_registry(const char *image)
 {
     size_t len = strcspn(image, "/");
@@ -16,7 +16,7 @@ static const char *skip_registry(const char *image)
     return image[len] == '/' && strcspn(image, ".:" UPPER) < len ? image + len + 1 : image;
 }
 
-/* Behind what may stand between two words of a path; `at` itself if there is none. */
+/* Skips a separator between two words of a path; returns `at` if there is none. */
 static const char *skip_separator(const char *at)
 {
     if (strncmp(at, "__", 2) == 0) {

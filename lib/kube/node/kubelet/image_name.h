@@ -2,8 +2,8 @@
 #ifndef KUBE_KUBELET_IMAGE_NAME_H
 #define KUBE_KUBELET_IMAGE_NAME_H
 
-/* Why `image` is no name of an image, a constant; NULL: it is one. The registry's part and the
- * digest are left to the runtime. */
+/* NULL if `image` is a valid image name, else a static message. The runtime validates the registry
+ * and the digest. */
 const char *kubelet_image_name_fault(const char *image);
 
 #endif

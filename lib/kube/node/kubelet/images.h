@@ -1,5 +1,5 @@
-/* Images on a node's disk, and which of them may go when it fills up: those that have not been used
- * for the longest. */
+/* Image garbage collection: tracks a node's images and picks the least recently used for
+ * removal. */
 #ifndef KUBE_KUBELET_IMAGES_H
 #define KUBE_KUBELET_IMAGES_H
 
@@ -12,7 +12,7 @@
 struct kubelet_image {
     char id[80];
     uint64_t size_bytes;
-    int64_t found_ms; /* 0: it was there from the beginning */
+    int64_t found_ms; /* 0: it was in the first list */
     int64_t used_ms;  /* 0: never, as far as is known */
     bool listed;
 };
@@ -26,21 +26,21 @@ struct kubelet_images {
 
 void kubelet_images_fini(struct kubelet_images *images);
 
-/* One of those that the runtime has now; `used`: by a container, or never to be removed. Without
- * memory it stays unknown, and on the disk. */
+/* Records an image that the runtime lists. `used`: in use by a container, or pinned. If out of
+ * memory, the image is not tracked and so not removed. */
 void kubelet_images_see(
     struct kubelet_images *images, const char *id, uint64_t size_bytes, bool used, int64_t now_ms);
 
-/* All have been seen: what was not is forgotten. */
+/* Ends a list, and forgets the images that were not in it. */
 void kubelet_images_end(struct kubelet_images *images);
 
-/* The next to be removed, younger ones than `min_age_ms` apart; NULL: none. Those that are used at
- * `now_ms`, the time of the last list, stay. */
+/* The next image to remove, or NULL. Skips images younger than `min_age_ms` and those in use at
+ * `now_ms`, the time of the last list. */
 struct kubelet_image *
 kubelet_images_next(const struct kubelet_images *images, int64_t min_age_ms, int64_t now_ms);
 
-/* How much has to go of a file system that is fuller than `high_percent`, so that it is not fuller
- * than `low_percent`; 0: nothing. */
+/* The bytes to free to bring a file system down to `low_percent`, once its usage has reached
+ * `high_percent`; else 0. */
 uint64_t kubelet_images_excess(uint64_t capacity_bytes,
                                uint64_t available_bytes,
                                unsigned high_percent,

@@ -9,10 +9,10 @@
 struct parts {
     struct kvs_view time;
     struct kvs_view text;
-    bool whole; /* with its line end */
+    bool whole; /* it ends the line */
 };
 
-/* Takes a word and the blank behind it. */
+/* Consumes a word and the space after it. */
 static struct kvs_view next_word(struct kvs_view *line)
 {
     const char *at = line->data;
@@ -30,7 +30,7 @@ static struct parts parts_of(struct kvs_view line)
     struct kvs_view time = next_word(&line);
     struct kvs_view tag;
 
-    (void)next_word(&line); /* the stream: both go to the same place */
+    (void)next_word(&line); /* the stream: stdout and stderr are merged */
     tag = next_word(&line);
     return (struct parts){
         .time = time, .text = line, .whole = tag.len == 0 || *(const char *)tag.data != 'P'};
@@ -46,7 +46,7 @@ static bool is_before(struct kvs_view time, const struct kube_time *since)
     return t.seconds < since->seconds || (t.seconds == since->seconds && t.nanos < since->nanos);
 }
 
-/* False: there was room for a part only. */
+/* False once the byte limit is reached. */
 static bool lines_put(struct kubelet_log_lines *l, struct kvs_view text, struct buf *to)
 {
     if (l->left_bytes >= 0 && (int64_t)text.len > l->left_bytes) {
@@ -59,7 +59,7 @@ static bool lines_put(struct kubelet_log_lines *l, struct kvs_view text, struct 
     return l->left_bytes != 0;
 }
 
-/* With all nine digits, as upstream shows it, whatever the runtime has left out. */
+/* Always prints nine fractional digits, as upstream does, even if the runtime wrote fewer. */
 static bool lines_put_time(struct kubelet_log_lines *l, struct kvs_view time, struct buf *to)
 {
     char seconds[KUBE_TIME_TEXT_MAX];
@@ -87,7 +87,7 @@ static bool lines_put_parts(struct kubelet_log_lines *l, struct parts p, struct 
            lines_put(l, p.text, to) && (!p.whole || lines_put(l, view_str("\n"), to));
 }
 
-/* `line` without its end. One of Docker's that cannot be read is left out. */
+/* `line` has no newline. An invalid line in Docker's format is skipped. */
 static bool lines_take(struct kubelet_log_lines *l, struct kvs_view line, struct buf *to)
 {
     const struct kube_json_limits limits = kube_json_limits_default();
@@ -147,7 +147,7 @@ int64_t kubelet_log_lines_from_end(struct kvs_view bytes, bool at_end, int64_t *
     const char *start = bytes.data;
     const char *at = start + bytes.len;
 
-    /* The last line's own end says nothing about where it begins. */
+    /* The file's final newline does not start another line. */
     if (at_end && at > start && at[-1] == '\n') {
         at--;
     }

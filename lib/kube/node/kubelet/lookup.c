@@ -1,4 +1,4 @@
-/* What a pod names, found or not. */
+/* Looks up the objects that a pod refers to. */
 #include "kube/node/kubelet/lookup.h"
 
 #include "base/base64.h"

@@ -1,4 +1,4 @@
-/* The configMaps and secrets that a pod names, as the kubelet knows them at the moment. */
+/* The kubelet's current view of the configMaps and secrets that a pod refers to. */
 #ifndef KUBE_KUBELET_LOOKUP_H
 #define KUBE_KUBELET_LOOKUP_H
 
@@ -11,9 +11,9 @@ enum kubelet_object {
     KUBELET_OBJECT_COUNT,
 };
 
-/* Gives the object of this name in the pod's namespace, which has to live as long as what is made
- * of it; NULL if there is none. An error, with a text for people in `why`, if that cannot be told
- * now. */
+/* Finds an object in the pod's namespace; NULL if it does not exist. The object must outlive the
+ * results built from it. If its state is not known now, returns an error with a message in
+ * `why`. */
 typedef int kubelet_find_fn(void *ctx,
                             enum kubelet_object kind,
                             struct kvs_view name,
@@ -25,8 +25,8 @@ struct kubelet_lookup {
     void *ctx;
 };
 
-/* The same, but that there is none is KVS_E_NOT_FOUND, with Kubernetes' text, unless `reference`
- * says that it is optional. */
+/* The same, but a missing object is KVS_E_NOT_FOUND, with Kubernetes' text, unless `reference` is
+ * optional. */
 KVS_MUST_USE int kubelet_lookup(const struct kubelet_lookup *from,
                                 enum kubelet_object kind,
                                 yyjson_mut_val *reference,

@@ -6,7 +6,7 @@
 
 enum { PATH_MAX_BYTES = 180 };
 
-/* The way from the root to a value. */
+/* The path from the root to a value. */
 struct step {
     const struct step *parent;
     const char *name; /* NULL: an item of a list */

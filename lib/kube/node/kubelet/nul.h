@@ -1,6 +1,6 @@
-/* Texts with a NUL byte. The API accepts them, but paths, arguments and messages to runtimes and
- * drivers would end there, and the node would do something else than admission has allowed.
- * Pure; any thread. */
+/* Rejects strings with a NUL byte. The API accepts them, but paths, arguments and messages to
+ * runtimes and drivers would be truncated there, and the node would do something that admission did
+ * not allow. Pure; any thread. */
 #ifndef KUBE_KUBELET_NUL_H
 #define KUBE_KUBELET_NUL_H
 

@@ -1,10 +1,11 @@
-/* Lists such as "cpu=100m,memory=1Gi" and "memory.available<100Mi", as flags have them. */
+/* Parses flag values such as "cpu=100m,memory=1Gi" and "memory.available<100Mi". */
 #ifndef KUBE_KUBELET_PAIRS_H
 #define KUBE_KUBELET_PAIRS_H
 
 #include "base/view.h"
 
-/* The next pair; moves `list` on. Without the `separator` the value is empty. False at the end. */
+/* Reads the next pair and advances `list`. Without `separator` the value is empty. False at the
+ * end. */
 static inline bool kubelet_next_pair(const char **list,
                                      char separator,
                                      struct kvs_view *ret_name,

@@ -1,4 +1,4 @@
-/* Files from objects. */
+/* Builds a volume's files from API objects. */
 #include "kube/node/kubelet/payload.h"
 
 #include <stdlib.h>
@@ -10,7 +10,7 @@
 enum {
     MODE_DEFAULT = 0644,
     MODE_TOKEN = 0600,
-    MODE_OF_GROUP = 0440, /* what fsGroup adds: these volumes are only read */
+    MODE_OF_GROUP = 0440, /* added by fsGroup; these volumes are read-only */
     PATH_MAX_BYTES = 4096,
     NAME_MAX_BYTES = 255,
     TOKEN_DEFAULT_S = 3600,
@@ -23,7 +23,7 @@ struct entry {
     size_t order;
 };
 
-/* A volume being put together. All sources are looked at, whatever is wrong with one. */
+/* A volume being put together. All sources are processed, even after an error. */
 struct gathering {
     const struct kubelet_pod *pod;
     const struct kubelet_lookup *objects;
@@ -34,13 +34,13 @@ struct gathering {
     unsigned default_mode;
     int64_t owner; /* of tokens; -1: containers run as several users, or as the image's */
     int64_t group; /* -1: none */
-    struct kvs_view reasons[REASONS_MAX]; /* what is wrong, each once */
+    struct kvs_view reasons[REASONS_MAX]; /* distinct error messages */
     size_t n_reasons;
-    struct buf text; /* of the one that is being found out */
-    int err;         /* the first */
+    struct buf text; /* the current error's message */
+    int err;         /* the first error */
 };
 
-/* --- what is wrong ---------------------------------------------------------------------------- */
+/* --- errors ----------------------------------------------------------------------------------- */
 
 /* Notes an error, with its text in `g->text`. */
 static void note(struct gathering *g, int err)
@@ -93,7 +93,7 @@ static int check_path(struct kvs_view path, struct buf *why)
     return KVS_E_INVALID;
 }
 
-/* Appends one name of a path to its clean copy. */
+/* Appends one path component to the normalized copy. */
 static int
 add_name(char *clean, size_t *len, struct kvs_view name, struct kvs_view path, struct buf *why)
 {
@@ -123,7 +123,7 @@ add_name(char *clean, size_t *len, struct kvs_view name, struct kvs_view path, s
     return 0;
 }
 
-/* The path as the file system would have it, and nothing outside of the volume. */
+/* Normalizes the path, and rejects one that leaves the volume. */
 static int
 clean_path(struct kvs_view path, struct arena *arena, struct kvs_view *ret_path, struct buf *why)
 {
@@ -203,7 +203,7 @@ static const struct values of_secrets[] = {{"data", true}};
 struct object_source {
     enum kubelet_object kind;
     yyjson_mut_val *reference;
-    yyjson_mut_val *object; /* NULL: there is none, which is as good as an empty one */
+    yyjson_mut_val *object; /* NULL: missing, treated as empty */
     const struct values *values;
     size_t n_values;
 };
@@ -418,7 +418,7 @@ static int entry_order(const void *a, const void *b)
     return order != 0 ? order : one->order < other->order ? -1 : one->order > other->order;
 }
 
-/* The last file of each path, by path. */
+/* Sorts by path, and keeps the last file of each path. */
 static int finish(struct gathering *g, struct kubelet_payload *ret_payload)
 {
     struct kubelet_file *files = arena_calloc(g->arena, g->n, sizeof *files);

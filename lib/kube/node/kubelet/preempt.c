@@ -18,7 +18,7 @@ int64_t kubelet_request_of(const struct kube_amounts *requests, struct kvs_view 
                                              : kube_quantity_value(&amount->value);
 }
 
-/* One that may go. */
+/* A pod that may be preempted. */
 struct candidate {
     size_t at;
     enum kubelet_qos class;
@@ -42,8 +42,7 @@ static bool may_push(yyjson_mut_val *pod, yyjson_mut_val *other)
            (own != NULL && its != NULL && yyjson_mut_get_sint(own) > yyjson_mut_get_sint(its));
 }
 
-/* What is still missing when all go that have been chosen, and every one of the classes in
- * `classes` (bits). */
+/* The shortage that remains after evicting the chosen pods and all pods in `classes` (bits). */
 static int64_t missing(const struct choice *c, size_t shortage, unsigned classes)
 {
     int64_t left = c->shortages[shortage].amount;
@@ -66,7 +65,7 @@ static bool is_enough(const struct choice *c, unsigned classes)
     return true;
 }
 
-/* How much would be missing without this one: 0 to the number of shortages. */
+/* How much would still be missing after evicting this pod: 0 to the number of shortages. */
 static double distance(const struct choice *c, const struct candidate *candidate, unsigned classes)
 {
     double sum = 0;
@@ -82,7 +81,7 @@ static double distance(const struct choice *c, const struct candidate *candidate
     return sum;
 }
 
-/* Of equal ones the smaller goes. */
+/* Breaks ties: the smaller pod is evicted. */
 static bool is_smaller(const struct candidate *a, const struct candidate *b)
 {
     int64_t x = kubelet_request_of(&a->requests, VIEW_LITERAL("memory"));
@@ -93,7 +92,7 @@ static bool is_smaller(const struct candidate *a, const struct candidate *b)
                         kubelet_request_of(&b->requests, VIEW_LITERAL("cpu"));
 }
 
-/* Pods of one class, until those with all of `classes` are enough. */
+/* Chooses pods of one class until they, together with all pods in `classes`, are enough. */
 static void choose(struct choice *c, enum kubelet_qos class, unsigned classes)
 {
     while (!is_enough(c, classes)) {
@@ -179,7 +178,7 @@ int kubelet_preempt(yyjson_mut_val *pod,
         write_missing(&c, all, why);
         return KVS_E_UNAVAILABLE;
     }
-    /* Each class gives only what the lower ones cannot. */
+    /* Evict from each class only what the lower classes cannot provide. */
     choose(&c, KUBELET_GUARANTEED, best_effort | burstable);
     choose(&c, KUBELET_BURSTABLE, best_effort);
     choose(&c, KUBELET_BEST_EFFORT, 0);

@@ -1,4 +1,4 @@
-/* Probes in time. */
+/* Probe scheduling. */
 #include "kube/node/kubelet/probe.h"
 
 #include "base/view.h"
@@ -8,7 +8,7 @@ enum {
     EXTRA_MIN_MS = 250,
 };
 
-/* --- what a container wants ------------------------------------------------------------------- */
+/* --- probe settings --------------------------------------------------------------------------- */
 
 static int64_t positive(yyjson_mut_val *probe, const char *name, int64_t otherwise)
 {
@@ -43,7 +43,7 @@ void kubelet_probes_init(struct kubelet_probes *p, yyjson_mut_val *container)
 
 /* --- runs ------------------------------------------------------------------------------------- */
 
-/* The first try is at `at_ms`, or when the container allows it. */
+/* Schedules the first try at `at_ms`, or after the initial delay if that is later. */
 static void begin(const struct kubelet_probes *p, struct kubelet_probe *probe, int64_t at_ms)
 {
     int64_t allowed_ms = p->started_ms + probe->delay_ms;
@@ -55,7 +55,7 @@ static void begin(const struct kubelet_probes *p, struct kubelet_probe *probe, i
     }
 }
 
-/* A container has as many whole periods to start as it may fail: the first try is an extra one. */
+/* A container gets failureThreshold full periods to start: the first try is an extra one. */
 static void begin_startup(struct kubelet_probes *p, int64_t now_ms)
 {
     struct kubelet_probe *probe = &p->each[KUBELET_STARTUP];
@@ -64,7 +64,7 @@ static void begin_startup(struct kubelet_probes *p, int64_t now_ms)
     probe->regular_ms += probe->period_ms;
 }
 
-/* What the probes say together. True if it is news. */
+/* Derives `started` and `ready` from the probes. True if either changed. */
 static bool settle(struct kubelet_probes *p)
 {
     const struct kubelet_probe *startup = &p->each[KUBELET_STARTUP];
@@ -99,7 +99,7 @@ static void begin_others(struct kubelet_probes *p, int64_t now_ms)
 
     begin(p, &p->each[KUBELET_READINESS], now_ms);
     if (!p->ending) {
-        /* Who names no delay has a period to get going. */
+        /* Without an initial delay, the container gets one period to start. */
         begin(p, liveness, now_ms + (liveness->delay_ms == 0 ? liveness->period_ms : 0));
     }
 }
@@ -190,9 +190,9 @@ bool kubelet_probes_take(struct kubelet_probes *p, int64_t now_ms, struct kubele
     return false;
 }
 
-/* After a try that took longer than the period, the next one follows at once. A container that has
- * not been ready yet is asked more often, so that it need not wait for a long period to end: first
- * after a moment, then after as long again as it has taken so far. */
+/* If a try took longer than the period, the next one follows at once. A container that has never
+ * been ready is probed more often, so that it need not wait for a long period: first after
+ * EXTRA_MIN_MS, then after the time elapsed so far. */
 static void plan(struct kubelet_probe *probe, enum kubelet_probe_kind kind, int64_t now_ms)
 {
     int64_t so_far_ms = now_ms - probe->first_ms;
@@ -208,7 +208,7 @@ static void plan(struct kubelet_probe *probe, enum kubelet_probe_kind kind, int6
     }
 }
 
-/* Counts an answer. True if there have been enough of its kind. */
+/* Counts a result. True if its threshold is reached. */
 static bool count(struct kubelet_probe *probe, bool ok)
 {
     probe->in_a_row = probe->last_ok == ok && probe->in_a_row > 0 ? probe->in_a_row + 1 : 1;
@@ -216,7 +216,7 @@ static bool count(struct kubelet_probe *probe, bool ok)
     return probe->in_a_row >= (ok ? probe->successes : probe->failures);
 }
 
-/* A probe that cannot be asked is asked again at once, but not for ever. */
+/* A probe that could not be run is retried at once, up to BROKEN_MAX tries. */
 static struct kubelet_probe_result
 try_again(struct kubelet_probe *probe, enum kubelet_probe_kind kind, int64_t now_ms)
 {
@@ -229,7 +229,7 @@ try_again(struct kubelet_probe *probe, enum kubelet_probe_kind kind, int64_t now
     return (struct kubelet_probe_result){.tell = !probe->is_extra};
 }
 
-/* Enough answers of one kind in a row. */
+/* Acts on a success or failure threshold that has been reached. */
 static struct kubelet_probe_result
 decide(struct kubelet_probes *p, enum kubelet_probe_kind kind, bool ok, int64_t now_ms)
 {
@@ -266,7 +266,7 @@ struct kubelet_probe_result kubelet_probes_answer(struct kubelet_probes *p,
     }
     probe->under_way = false;
     if (probe->next_ms == KUBELET_PROBE_NEVER) {
-        return result; /* nobody wants to know any more */
+        return result; /* the result is no longer needed */
     }
     if (answer == KUBELET_PROBE_BROKEN) {
         return try_again(probe, tried.kind, now_ms);
@@ -274,7 +274,7 @@ struct kubelet_probe_result kubelet_probes_answer(struct kubelet_probes *p,
     probe->broken = 0;
     if (!ok && probe->is_extra) {
         plan(probe, tried.kind, now_ms);
-        return result; /* nobody asked for this try, so only success counts */
+        return result; /* only success counts for an extra try */
     }
     enough = count(probe, ok);
     plan(probe, tried.kind, now_ms);

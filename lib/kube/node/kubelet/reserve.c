@@ -29,14 +29,14 @@ int kubelet_capacity_amounts(const struct kubelet_capacity *capacity,
     return a.failed ? KVS_E_NOMEM : 0;
 }
 
-/* --- reserves --------------------------------------------------------------------------------- */
+/* --- reservations ----------------------------------------------------------------------------- */
 
 static struct kube_amount *find(struct kube_amounts *amounts, struct kvs_view name)
 {
     return (struct kube_amount *)kube_amounts_find(amounts, name);
 }
 
-/* "pid" counts only where `from` has it: it is no amount that pods request. */
+/* "pid" is subtracted only if `from` has it; pods do not request it. */
 static int
 take_reserve(const char *list, const char *what, struct kube_amounts *from, struct buf *why)
 {
@@ -71,7 +71,7 @@ take_reserve(const char *list, const char *what, struct kube_amounts *from, stru
     return 0;
 }
 
-/* Shares are of the capacity. */
+/* Percentages are relative to the capacity. */
 static void take_thresholds(const struct kubelet_thresholds *thresholds,
                             const struct kube_amounts *capacity,
                             struct kube_amounts *from)
@@ -160,7 +160,7 @@ void kubelet_amounts_write(const struct kube_amounts *amounts, struct buf *to)
     buf_append_u8(to, '}');
 }
 
-/* Of `from`, what neither the kubelet nor `known` has. */
+/* Writes the resources in `from` that are in neither `own` nor `known`. */
 static void write_others(const struct kube_amounts *own,
                          yyjson_mut_val *from,
                          yyjson_mut_val *known,

@@ -1,11 +1,11 @@
-/* What of a node its pods may use: all there is, less what is kept for the system. Any thread. */
+/* A node's allocatable resources: its capacity less the system's reservations. Any thread. */
 #ifndef KUBE_KUBELET_RESERVE_H
 #define KUBE_KUBELET_RESERVE_H
 
 #include "kube/node/kubelet/thresholds.h"
 #include "kube/object/pod/amounts.h"
 
-/* What the machine has, and how many pods it may. */
+/* The machine's resources and its pod limit. */
 struct kubelet_capacity {
     unsigned cpus;
     int64_t memory_bytes;
@@ -16,16 +16,16 @@ struct kubelet_capacity {
 struct kubelet_reserves {
     const char *kube;   /* for kubelet and runtime: "cpu=100m,memory=1Gi,ephemeral-storage=1Gi" */
     const char *system; /* for other processes, likewise */
-    const struct kubelet_thresholds *thresholds; /* hard ones: nobody gets to use that, either */
+    const struct kubelet_thresholds *thresholds; /* the hard ones are subtracted too */
 };
 
-/* By the names of status.capacity; texts and items are `arena`'s. KVS_E_NOMEM. */
+/* Uses the names of status.capacity. Strings and items are in `arena`. KVS_E_NOMEM. */
 KVS_MUST_USE int kubelet_capacity_amounts(const struct kubelet_capacity *capacity,
                                           struct arena *arena,
                                           struct kube_amounts *ret_amounts);
 
-/* What is left of those for pods. KVS_E_INVALID, in words in `why`: the reserves make no sense, or
- * are more than there is; KVS_E_NOMEM. */
+/* Computes what is left for pods. KVS_E_INVALID, with a message in `why`: the reservations are
+ * invalid or exceed the capacity; KVS_E_NOMEM. */
 KVS_MUST_USE int kubelet_allocatable_amounts(const struct kube_amounts *capacity,
                                              const struct kubelet_reserves *reserves,
                                              struct arena *arena,
@@ -35,8 +35,8 @@ KVS_MUST_USE int kubelet_allocatable_amounts(const struct kube_amounts *capacity
 /* Appends `{"cpu":"2",...}`. */
 void kubelet_amounts_write(const struct kube_amounts *amounts, struct buf *to);
 
-/* Likewise, for a merge into status.allocatable of the node's object: what others have added to its
- * capacity ("example.com/gpu") is for pods, and what they have removed goes. `node` may be NULL. */
+/* Likewise, as a merge patch for the node's status.allocatable. Resources that others added to the
+ * capacity ("example.com/gpu") are included; those they removed are deleted. `node` may be NULL. */
 void kubelet_allocatable_write(const struct kube_amounts *own,
                                yyjson_mut_val *node,
                                struct buf *to);

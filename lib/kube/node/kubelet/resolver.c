@@ -19,7 +19,7 @@ struct making {
 
 /* --- lists ------------------------------------------------------------------------------------ */
 
-/* What is beyond KUBELET_LIST_MAX would not make it into a file. */
+/* Entries beyond KUBELET_LIST_MAX would not reach the file anyway. */
 static void add(struct making *m, struct kubelet_name_list *to, struct kvs_view name)
 {
     if (to->n == KUBELET_LIST_MAX || m->failed) {
@@ -85,7 +85,7 @@ static struct kvs_view without_dot(struct kvs_view domain)
     return view_make(domain.data, domain.len - (has_dot ? 1 : 0));
 }
 
-/* Servers add up; of searches and options the last line counts. */
+/* nameserver lines accumulate; for search and options the last line wins. */
 static int read_line(struct making *m, struct kvs_view line, struct buf *why)
 {
     struct kvs_view key = next_word(&line);
@@ -183,7 +183,7 @@ static void miss_cluster(struct making *m)
     warn(m, "MissingClusterDNS", &message);
 }
 
-/* A node without a file has pods ask themselves: libc would do so without any server. */
+/* Without the node's file, pods query localhost, as libc does when no server is set. */
 static void use_node(struct making *m)
 {
     const struct kubelet_resolver_settings *s = m->settings;
@@ -250,7 +250,7 @@ static struct kvs_view option_name(struct kvs_view option)
                      colon == NULL ? option.len : (size_t)(colon - (const char *)option.data));
 }
 
-/* An option takes the place of one of the same name. */
+/* An option replaces one of the same name. */
 static void set_option(struct making *m, yyjson_mut_val *option)
 {
     struct kubelet_name_list *options = &m->r.options;

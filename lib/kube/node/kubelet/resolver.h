@@ -1,5 +1,4 @@
-/* Which name servers a pod asks, and what it appends to names: its /etc/resolv.conf. Pure; any
- * thread. */
+/* Builds a pod's /etc/resolv.conf: name servers, search domains and options. Pure; any thread. */
 #ifndef KUBE_KUBELET_RESOLVER_H
 #define KUBE_KUBELET_RESOLVER_H
 
@@ -7,9 +6,9 @@
 #include "kube/object/json/json.h"
 #include "kube/node/kubelet/warning.h"
 
-/* What the node has. */
+/* The node's DNS settings. */
 struct kubelet_resolver_settings {
-    struct kvs_view resolv_conf; /* the text of its file; NULL: pods shall know nothing of it */
+    struct kvs_view resolv_conf;        /* the file's contents; NULL: pods do not inherit from it */
     const struct kvs_view *cluster_dns; /* addresses */
     size_t n_cluster_dns;
     struct kvs_view cluster_domain; /* "cluster.local" */
@@ -31,7 +30,7 @@ struct kubelet_resolver {
     struct kubelet_warnings warnings; /* what had to be left out */
 };
 
-/* Limits of resolv.conf, and how much of one is looked at. */
+/* Limits of resolv.conf, and the number of entries read per list. */
 enum {
     KUBELET_SERVERS_MAX = 3,
     KUBELET_SEARCHES_MAX = 32,
@@ -39,8 +38,8 @@ enum {
     KUBELET_LIST_MAX = 256,
 };
 
-/* By the pod's dnsPolicy and dnsConfig. Borrows from the pod, the settings and `arena`.
- * KVS_E_MALFORMED for a resolv.conf with a text in `why`; KVS_E_NOMEM. */
+/* Applies the pod's dnsPolicy and dnsConfig. Borrows from the pod, the settings and `arena`.
+ * KVS_E_MALFORMED: invalid resolv.conf, with a message in `why`; KVS_E_NOMEM. */
 KVS_MUST_USE int kubelet_resolver(yyjson_mut_val *pod,
                                   const struct kubelet_resolver_settings *settings,
                                   struct arena *arena,

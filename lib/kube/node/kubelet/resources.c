@@ -41,7 +41,7 @@ enum kubelet_qos kubelet_qos(yyjson_mut_val *pod)
 
 /* --- numbers ---------------------------------------------------------------------------------- */
 
-/* a * b / c, and the greatest number if that is too large. */
+/* a * b / c, saturating at INT64_MAX. */
 static int64_t scale(int64_t a, int64_t b, int64_t c)
 {
     __int128 product = (__int128)a * b / c;
@@ -133,7 +133,7 @@ static void add_all_pages(const struct kubelet_machine *machine,
 
 /* --- containers ------------------------------------------------------------------------------- */
 
-/* Where the memory of the whole machine is 1000. */
+/* The memory of the whole machine corresponds to 1000 points. */
 static int64_t oom_score(const struct kubelet_machine *machine, yyjson_mut_val *container)
 {
     yyjson_mut_val *requests = kube_json_get(kube_json_get(container, "resources"), "requests");
@@ -142,8 +142,7 @@ static int64_t oom_score(const struct kubelet_machine *machine, yyjson_mut_val *
     return 1000 - scale(value_in(requests, "memory"), 1000, memory);
 }
 
-/* A sidecar goes after the containers that it serves: no greater score than the greatest of them.
- */
+/* A sidecar is killed after the main containers: its score is at most the highest of theirs. */
 static int64_t
 oom_score_of_served(const struct kubelet_machine *machine, yyjson_mut_val *pod, int64_t own)
 {
@@ -177,7 +176,7 @@ oom_score_adj(const struct kubelet_machine *machine, yyjson_mut_val *pod, yyjson
     if (kube_json_is(container, "restartPolicy", "Always")) {
         score = oom_score_of_served(machine, pod, score);
     }
-    /* Between the other two classes, whatever is requested. */
+    /* Keep the score between those of the other two classes. */
     if (score < 1000 + OOM_GUARANTEED) {
         return 1000 + OOM_GUARANTEED;
     }
@@ -207,7 +206,7 @@ struct kubelet_resources kubelet_container_resources(const struct kubelet_machin
 
 /* --- pods ------------------------------------------------------------------------------------- */
 
-/* True if every container has this limit: one without may use what it wants, and so may the pod. */
+/* True if every container has this limit. If one is unlimited, so is the pod. */
 static bool all_limit(yyjson_mut_val *pod, const char *resource)
 {
     struct kubelet_containers all = kubelet_containers(pod);

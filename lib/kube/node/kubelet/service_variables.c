@@ -122,7 +122,7 @@ void kubelet_service_variables(struct kubelet_variables *v,
                                bool links)
 {
     yyjson_mut_val *server = NULL;
-    bool has_own = false; /* a service kubernetes of the pod's namespace */
+    bool has_own = false; /* the pod's namespace has a service named kubernetes */
 
     for (size_t i = 0; i < n; i++) {
         yyjson_mut_val *metadata = kube_json_get(services[i], "metadata");

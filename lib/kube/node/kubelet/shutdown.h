@@ -1,5 +1,5 @@
-/* The order in which pods end before their machine does: ordinary ones first, then critical ones,
- * each within its part of the time. */
+/* Graceful node shutdown: stops ordinary pods first, then critical ones, each group within its part
+ * of the grace period. */
 #ifndef KUBE_KUBELET_SHUTDOWN_H
 #define KUBE_KUBELET_SHUTDOWN_H
 
@@ -10,7 +10,7 @@ enum kubelet_shutdown_stage {
     KUBELET_UP,
     KUBELET_ENDING_ORDINARY,
     KUBELET_ENDING_CRITICAL,
-    KUBELET_ENDED, /* the machine may go */
+    KUBELET_ENDED, /* the machine may shut down */
 };
 
 /* `critical_ms` is a part of `all_ms`. */
@@ -21,23 +21,23 @@ struct kubelet_shutdown_periods {
 
 struct kubelet_shutdown {
     enum kubelet_shutdown_stage stage;
-    int64_t until_ms; /* by then the next stage begins, whoever still runs */
+    int64_t until_ms; /* the next stage begins then, even if pods still run */
 };
 
-/* The machine goes down; it begins with the next call of kubelet_shutdown_step. */
+/* Starts the shutdown; call kubelet_shutdown_step next. */
 void kubelet_shutdown_begin(struct kubelet_shutdown *s,
                             const struct kubelet_shutdown_periods *periods,
                             int64_t now_ms);
 
-/* True if another stage has begun: those whose turn it is have to be told. `ordinary` and
- * `critical`: how many of them still run. */
+/* True if a new stage has begun; the caller must then stop that stage's pods. `ordinary` and
+ * `critical` are the numbers of pods still running. */
 bool kubelet_shutdown_step(struct kubelet_shutdown *s,
                            const struct kubelet_shutdown_periods *periods,
                            unsigned ordinary,
                            unsigned critical,
                            int64_t now_ms);
 
-/* What one of them gets whose own grace is `own_s`. */
+/* The grace period in this stage for a pod whose own is `own_s`. */
 int64_t kubelet_shutdown_grace_s(const struct kubelet_shutdown *s,
                                  const struct kubelet_shutdown_periods *periods,
                                  int64_t own_s);

@@ -11,7 +11,7 @@ static const char safe[] =
     "net.ipv4.tcp_keepalive_intvl,net.ipv4.tcp_keepalive_probes,net.ipv4.tcp_keepalive_time,"
     "net.ipv4.tcp_rmem,net.ipv4.tcp_syncookies,net.ipv4.tcp_wmem";
 
-/* The namespace that a setting, or all with this prefix, belongs to; NULL: it is the node's. */
+/* The namespace of a sysctl or prefix; NULL if it is not namespaced. */
 static const char *namespace_of(struct kvs_view name)
 {
     static const struct {
@@ -33,7 +33,7 @@ static const char *namespace_of(struct kvs_view name)
     return NULL;
 }
 
-/* Without its asterisk, if it has one. */
+/* Removes a trailing asterisk; true if there was one. */
 static bool is_pattern(struct kvs_view *text)
 {
     bool is = text->len > 0 && ((const char *)text->data)[text->len - 1] == '*';

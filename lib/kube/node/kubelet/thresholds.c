@@ -31,7 +31,7 @@ int64_t kubelet_part_of(const struct kubelet_part *part, int64_t capacity)
     return part->share != 0 ? (int64_t)((double)capacity * (double)part->share) : part->amount;
 }
 
-/* --- words ------------------------------------------------------------------------------------ */
+/* --- values ----------------------------------------------------------------------------------- */
 
 /* BEFORE name BETWEEN text */
 static int bad(struct buf *why,
@@ -47,7 +47,7 @@ static int bad(struct buf *why,
     return KVS_E_INVALID;
 }
 
-/* That of a container's writable layer follows those of the other two file systems. */
+/* Thresholds for containerfs are derived from those of the other two file systems. */
 static bool is_derived(struct kvs_view name)
 {
     return view_equal_str(name, "containerfs.available") ||
@@ -111,7 +111,7 @@ read_part(struct kvs_view name, struct kvs_view text, struct kubelet_part *ret, 
 
 /* --- lists ------------------------------------------------------------------------------------ */
 
-/* Nothing and everything are no thresholds. */
+/* 0% and 100% disable a threshold. */
 static int read_one(struct kvs_view name,
                     struct kvs_view value,
                     bool soft,
@@ -181,7 +181,7 @@ static int read_grace(const char *list, struct kubelet_thresholds *to, struct bu
     return 0;
 }
 
-/* Each soft one has to be in the list. */
+/* Each soft threshold must have a grace period. */
 static int check_grace(const char *all, const struct kubelet_thresholds *t, struct buf *why)
 {
     for (size_t i = 0; i < t->n; i++) {

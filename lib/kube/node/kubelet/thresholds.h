@@ -1,5 +1,5 @@
-/* How little of its memory, disks and processes a node may have left before it evicts pods. The
- * texts are those of the kubelet's flags; files say the same with maps. Any thread. */
+/* Eviction thresholds for a node's memory, disks and PIDs. The syntax is that of the kubelet's
+ * flags; configuration files use maps for the same settings. Any thread. */
 #ifndef KUBE_KUBELET_THRESHOLDS_H
 #define KUBE_KUBELET_THRESHOLDS_H
 
@@ -9,12 +9,12 @@
 
 #include "base/buf.h"
 
-/* What is measured: the part that is left. */
+/* Each signal measures the amount that is still available. */
 enum kubelet_signal {
     KUBELET_MEMORY_AVAILABLE,
     KUBELET_NODEFS_AVAILABLE, /* where volumes and logs are */
     KUBELET_NODEFS_INODES,
-    KUBELET_IMAGEFS_AVAILABLE, /* where the runtime keeps images and what containers write */
+    KUBELET_IMAGEFS_AVAILABLE, /* where the runtime keeps images and writable layers */
     KUBELET_IMAGEFS_INODES,
     KUBELET_PID_AVAILABLE,
     KUBELET_SIGNAL_COUNT,
@@ -23,20 +23,20 @@ enum kubelet_signal {
 /* "memory.available" */
 const char *kubelet_signal_name(enum kubelet_signal signal);
 
-/* An amount, or a share of what there is. */
+/* An amount, or a fraction of the capacity. */
 struct kubelet_part {
     int64_t amount;
-    float share; /* 0: `amount` counts */
+    float share; /* 0: use `amount` */
 };
 
 int64_t kubelet_part_of(const struct kubelet_part *part, int64_t capacity);
 
 struct kubelet_threshold {
     enum kubelet_signal signal;
-    bool soft;                   /* pods may take their time to end */
-    struct kubelet_part least;   /* with less than this, pods have to go */
-    struct kubelet_part reclaim; /* once they go, until there is so much more than that */
-    int64_t grace_ms;            /* how long there has to be less, if it is soft */
+    bool soft;                   /* evicted pods get a grace period */
+    struct kubelet_part least;   /* pods are evicted below this */
+    struct kubelet_part reclaim; /* eviction continues until this much more is available */
+    int64_t grace_ms;            /* how long a soft threshold must be met */
 };
 
 struct kubelet_thresholds {
@@ -48,7 +48,7 @@ struct kubelet_thresholds {
     "memory.available<100Mi,nodefs.available<10%,nodefs.inodesFree<5%,imagefs.available<15%,"      \
     "imagefs.inodesFree<5%"
 
-/* What a kubelet is told. */
+/* The kubelet's eviction settings. */
 struct kubelet_eviction_texts {
     const char *hard;    /* "memory.available<100Mi,nodefs.available<10%" */
     const char *soft;    /* likewise */
@@ -56,7 +56,7 @@ struct kubelet_eviction_texts {
     const char *reclaim; /* "nodefs.available=500Mi" */
 };
 
-/* KVS_E_INVALID, in Kubernetes' words in `why`. */
+/* KVS_E_INVALID, with Kubernetes' message in `why`. */
 KVS_MUST_USE int kubelet_thresholds_read(const struct kubelet_eviction_texts *texts,
                                          struct kubelet_thresholds *ret,
                                          struct buf *why);

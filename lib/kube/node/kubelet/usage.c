@@ -45,7 +45,7 @@ void kubelet_usage_rate(struct kube_answer_cache *before,
 
 static bool link_counts(const char *name, size_t len)
 {
-    static const char *const others[] = {"lo", "veth", "docker"}; /* as cAdvisor has it */
+    static const char *const others[] = {"lo", "veth", "docker"}; /* as in cAdvisor */
 
     for (size_t i = 0; i < sizeof others / sizeof others[0]; i++) {
         size_t n = strlen(others[i]);

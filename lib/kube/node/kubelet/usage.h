@@ -1,5 +1,4 @@
-/* What a node, its pods and their containers use, as those who measure a cluster read it. Any
- * thread. */
+/* Resource usage of a node, its pods and their containers, for monitoring clients. Any thread. */
 #ifndef KUBE_KUBELET_USAGE_H
 #define KUBE_KUBELET_USAGE_H
 
@@ -21,14 +20,14 @@ enum kubelet_link_count {
 struct kubelet_usage {
     int64_t at_ms;          /* when it was measured, since 1970 */
     uint64_t cpu_ns;        /* since the start */
-    uint64_t used_bytes;    /* of memory, with the files that are cached in it */
-    uint64_t working_bytes; /* without those that nobody has used lately */
-    uint64_t rss_bytes;     /* without any */
-    uint64_t nano_cores;    /* in use lately: kubelet_usage_rate */
+    uint64_t used_bytes;    /* memory, including the page cache */
+    uint64_t working_bytes; /* without inactive cached files */
+    uint64_t rss_bytes;     /* without any cached files */
+    uint64_t nano_cores;    /* recent CPU usage: kubelet_usage_rate */
     bool has_rate;
 };
 
-/* A file system, or what lies below a folder on one. */
+/* A file system, or a directory tree on one. */
 struct kubelet_disk {
     uint64_t capacity_bytes;
     uint64_t available_bytes;
@@ -39,7 +38,7 @@ struct kubelet_disk {
     bool is_known;
 };
 
-/* A network interface; counts since it was made. */
+/* A network interface; counters are cumulative. */
 struct kubelet_link {
     char name[32];
     uint64_t received[KUBELET_LINK_COUNTS];
@@ -54,11 +53,11 @@ struct kubelet_links {
 struct kubelet_volume_usage {
     const char *name;
     const char *path;  /* on the node */
-    bool is_elsewhere; /* than in the node's ephemeral storage: in memory, claimed or a driver's */
+    bool is_elsewhere; /* not in the node's ephemeral storage: in memory, claimed or CSI */
     struct kubelet_disk disk;
 };
 
-/* What only a container's cgroup tells, not the runtime. */
+/* Values that come from a container's cgroup, not from the runtime. */
 enum kubelet_cgroup_value {
     KUBELET_CFS_PERIODS, /* these three only with a CPU limit */
     KUBELET_CFS_THROTTLED,
@@ -80,8 +79,8 @@ struct kubelet_container_usage {
     const char *image;
     int64_t began_ms;
     struct kubelet_usage usage;
-    struct kubelet_disk written; /* over its image */
-    const char *log_path;        /* the folder; NULL: disks are not asked for */
+    struct kubelet_disk written; /* its writable layer */
+    const char *log_path;        /* the directory; NULL: do not measure disks */
     struct kubelet_disk logs;
     struct kubelet_cgroup_usage cgroup;
 };
@@ -100,7 +99,7 @@ struct kubelet_pod_usage {
     size_t n_volumes;
     const char *hosts_path; /* its /etc/hosts, which containers can write; NULL like log_path */
     struct kubelet_disk hosts;
-    const char *cgroup_path; /* NULL: cgroups are not asked for */
+    const char *cgroup_path; /* NULL: do not read cgroups */
 };
 
 struct kubelet_node_usage {
@@ -109,24 +108,24 @@ struct kubelet_node_usage {
     int64_t memory_bytes;
     int64_t began_ms;
     struct kubelet_usage usage;
-    struct kubelet_disk disk;   /* with the kubelet's folder */
-    struct kubelet_disk images; /* the runtime's; used by them */
+    struct kubelet_disk disk;   /* holds the kubelet's directory */
+    struct kubelet_disk images; /* the runtime's; usage is that of the images */
     struct kubelet_links links;
     struct kubelet_pod_usage *pods;
     size_t n_pods;
 };
 
-/* Adds one container's to that of its pod. */
+/* Adds a container's usage to its pod's. */
 void kubelet_usage_add(struct kubelet_usage *sum, const struct kubelet_usage *more);
 
-/* Sets how many cores have been in use since the last time that `id` was measured, if that is
- * known. `before` remembers; within a second it tells again what it told last. */
+/* Sets the CPU rate since the previous measurement of `id`, if there is one in the cache `before`.
+ * Within a second of that measurement it repeats the previous rate. */
 void kubelet_usage_rate(struct kube_answer_cache *before,
                         const char *id,
                         struct kubelet_usage *usage);
 
-/* Reads /proc/net/dev, without the loopback interface and those of other namespaces' ends. The
- * items are `arena`'s. KVS_E_NOMEM. */
+/* Parses /proc/net/dev, skipping loopback, veth and docker interfaces. The items are in `arena`.
+ * KVS_E_NOMEM. */
 KVS_MUST_USE int
 kubelet_usage_links(const char *text, struct arena *arena, struct kubelet_links *ret_links);
 
@@ -134,7 +133,7 @@ kubelet_usage_links(const char *text, struct arena *arena, struct kubelet_links 
 typedef void
 kubelet_cgroup_read_fn(void *ctx, const char *controller, const char *name, struct buf *to);
 
-/* Reads a cgroup of `version` 1 or 2. What its files do not have is not known. */
+/* Reads a cgroup of `version` 1 or 2. Values missing from its files are marked unknown. */
 void kubelet_usage_cgroup(int version,
                           kubelet_cgroup_read_fn *read_file,
                           void *ctx,
@@ -143,8 +142,8 @@ void kubelet_usage_cgroup(int version,
 /* True if `name`, a directory in a pod's cgroup, is the cgroup of the container `id`. */
 bool kubelet_usage_is_cgroup_of(const char *name, const char *id);
 
-/* Each appends a whole answer: /stats/summary (KVS_E_NOMEM), /metrics/resource, /metrics/cadvisor.
- */
+/* Each appends a complete response: /stats/summary (KVS_E_NOMEM), /metrics/resource,
+ * /metrics/cadvisor. */
 KVS_MUST_USE int kubelet_usage_summary(struct buf *to, const struct kubelet_node_usage *node);
 void kubelet_usage_resource(struct buf *to, const struct kubelet_node_usage *node);
 void kubelet_usage_cadvisor(struct buf *to, const struct kubelet_node_usage *node);

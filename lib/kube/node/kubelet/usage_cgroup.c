@@ -7,11 +7,11 @@
 struct source {
     const char *controller;
     const char *file;
-    const char *key; /* that its line starts with; "": the file is a number */
+    const char *key; /* the prefix of its line; "": the file is a number */
     uint64_t factor;
 };
 
-/* By version; the CPU quota is behind the values. */
+/* By cgroup version; the CPU quota follows the values. */
 static const struct source sources[2][KUBELET_CGROUP_VALUES + 1] = {
     {
         [KUBELET_CFS_PERIODS] = {"cpu", "cpu.stat", "nr_periods ", 1},

@@ -259,7 +259,7 @@ static void write_cgroups(struct buf *to, const struct kubelet_node_usage *node)
     }
 }
 
-/* --- all of it -------------------------------------------------------------------------------- */
+/* --- /metrics/cadvisor ------------------------------------------------------------------------ */
 
 void kubelet_usage_cadvisor(struct buf *to, const struct kubelet_node_usage *node)
 {

@@ -4,7 +4,7 @@
 #include "kube/object/json/edit.h"
 #include "kube/node/kubelet/usage.h"
 
-/* A time stands before each part. */
+/* Each part starts with a timestamp. */
 static yyjson_mut_val *
 summary_part(struct kube_edit *e, yyjson_mut_val *to, const char *name, int64_t at_ms)
 {
@@ -61,7 +61,7 @@ static void summary_link(struct kube_edit *e, yyjson_mut_val *to, const struct k
     edit_int(e, to, "txErrors", (int64_t)link->sent[KUBELET_LINK_ERRORS]);
 }
 
-/* eth0 is also told by itself. */
+/* eth0 is also reported at the top level. */
 static void summary_links(struct kube_edit *e,
                           yyjson_mut_val *to,
                           int64_t at_ms,
@@ -86,7 +86,7 @@ static void summary_links(struct kube_edit *e,
     }
 }
 
-/* All that a pod has on the node's disk: what its containers wrote, their output, its volumes. */
+/* A pod's total on the node's disk: writable layers, logs and volumes. */
 static void summary_ephemeral(struct kube_edit *e,
                               yyjson_mut_val *to,
                               const struct kubelet_pod_usage *pod,
@@ -128,7 +128,7 @@ summary_volumes(struct kube_edit *e, yyjson_mut_val *to, const struct kubelet_po
     }
 }
 
-/* What a container writes lies where the images do; its output on the node's disk. */
+/* A container's writable layer is on the image file system; its logs are on the node's disk. */
 static void summary_container_disks(struct kube_edit *e,
                                     yyjson_mut_val *to,
                                     const struct kubelet_container_usage *c,

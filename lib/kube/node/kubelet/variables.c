@@ -16,7 +16,7 @@ struct kubelet_variables kubelet_variables_make(struct arena *arena)
 
 /* --- by name ---------------------------------------------------------------------------------- */
 
-/* Where `name` stands, or the free slot for it. */
+/* The slot of `name`, or the free slot for it. */
 static uint32_t *slot_of(const struct kubelet_variables *v, struct kvs_view name)
 {
     size_t mask = v->capacity * 2 - 1;
@@ -75,14 +75,14 @@ const struct kubelet_variable *kubelet_variables_get(const struct kubelet_variab
 
 /* --- references ------------------------------------------------------------------------------- */
 
-/* A stretch of a text with references: to be written as it is, or the name of a variable. */
+/* A piece of a string with references: literal text, or the name of a variable. */
 struct piece {
-    struct kvs_view text; /* as written, or what stands for an escape */
+    struct kvs_view text; /* as written, or the result of an escape */
     struct kvs_view name;
     bool is_name;
 };
 
-/* The piece behind a $. */
+/* Parses the piece that starts with a $. */
 static struct piece reference(const char *text, size_t len, size_t *ret_used)
 {
     const char *end;
@@ -187,7 +187,7 @@ static int name_order(const void *a, const void *b)
     return view_compare(*(const struct kvs_view *)a, *(const struct kvs_view *)b);
 }
 
-/* By name, each once. */
+/* Lists the names sorted and without duplicates. */
 static void say_missing(struct buf *why, struct kvs_view *names, size_t n)
 {
     const char *between = "missing value for ";

@@ -1,8 +1,7 @@
-/* Environment variables by name, in the order in which they came, and texts that refer to them as
- * $(NAME).
+/* Environment variables by name, in insertion order, and expansion of $(NAME) references.
  *
- * Names and values are borrowed: they live in the objects that they come from, or in the arena.
- * Any thread; one at a time. */
+ * Names and values are borrowed from their source objects or the arena. Any thread; one at a
+ * time. */
 #ifndef KUBE_KUBELET_VARIABLES_H
 #define KUBE_KUBELET_VARIABLES_H
 
@@ -22,13 +21,13 @@ struct kubelet_variables {
     struct kubelet_variable *items;
     size_t n;
     size_t capacity;
-    uint32_t *slots; /* hashed by name: place in `items` + 1, or 0; twice as many as `capacity` */
-    bool failed;     /* out of memory: not all are there */
+    uint32_t *slots; /* hash table by name: index in `items` + 1, or 0; twice `capacity` slots */
+    bool failed;     /* out of memory: some variables are missing */
 };
 
 struct kubelet_variables kubelet_variables_make(struct arena *arena);
 
-/* Adds a variable behind the others, or gives one of this name a new value. */
+/* Appends a variable, or replaces the value of an existing one. */
 void kubelet_variables_set(struct kubelet_variables *v,
                            struct kvs_view name,
                            struct kvs_view value);
@@ -37,13 +36,13 @@ void kubelet_variables_set(struct kubelet_variables *v,
 const struct kubelet_variable *kubelet_variables_get(const struct kubelet_variables *v,
                                                      struct kvs_view name);
 
-/* More than Linux lets a process start with. References multiply: without a limit, thirty short
- * variables are a gigabyte. */
+/* More than Linux allows for a new process. Expansion is exponential: without a limit, thirty short
+ * variables can grow to a gigabyte. */
 #define KUBELET_EXPANDED_MAX ((size_t)8 << 20)
 
-/* `text` with every $(NAME) replaced by the value in `first`, else in `second` (may be NULL). What
- * neither knows stays as it is written, $$ becomes $. The result borrows from `text` or `arena`.
- * KVS_E_TOO_LONG above KUBELET_EXPANDED_MAX; KVS_E_NOMEM. */
+/* `text` with every $(NAME) replaced by the value in `first`, else in `second` (may be NULL).
+ * Unknown references are left unchanged, and $$ becomes $. The result borrows from `text` or
+ * `arena`. KVS_E_TOO_LONG above KUBELET_EXPANDED_MAX; KVS_E_NOMEM. */
 KVS_MUST_USE int kubelet_expand(struct arena *arena,
                                 struct kvs_view text,
                                 const struct kubelet_variables *first,

@@ -1,4 +1,4 @@
-/* Events of the type Warning that a decision has for its pod. */
+/* Warning events for the caller to record about a pod. */
 #ifndef KUBE_KUBELET_WARNING_H
 #define KUBE_KUBELET_WARNING_H
 
