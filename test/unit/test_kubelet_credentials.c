@@ -54,6 +54,8 @@ static void are_found(void **state)
         {"r.example/a:1", ".dockerconfigjson", "{'auths':{" USER("r.example", "u") "}}", "u:p "},
         {"r.example/a:1", ".dockercfg", "{" USER("r.example", "u") "}", "u:p "},
         {"r.example:5000/a", ".dockercfg", "{" USER("r.example", "u") "}", ""},
+        {"r.example/a@b/c", ".dockercfg", "{" USER("r.example", "u") "}", "u:p "},
+        {"r.example@b/c", ".dockercfg", "{" USER("r.example", "u") "}", ""},
         {"r.example:5000/a", ".dockercfg", "{" USER("https://r.example:5000/v2/", "u") "}", "u:p "},
         {"r.example/a/b@sha256:0", ".dockercfg",
          "{" USER("r.example", "u") "," USER("r.example/a", "v") "," USER("r.example/c", "w") "}",

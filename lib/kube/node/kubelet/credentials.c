@@ -37,10 +37,10 @@ static const char *copy(struct reading *r, struct kvs_view text)
 /* "redis:1" becomes "docker.io/library/redis". */
 static const char *full_name(struct reading *r, const char *image)
 {
-    const char *slash = strchr(image, '/');
-    size_t first = slash != NULL ? (size_t)(slash - image) : 0;
-    const char *last = strrchr(image, '/');
     size_t len = strcspn(image, "@");
+    const char *slash = memchr(image, '/', len);
+    size_t first = slash != NULL ? (size_t)(slash - image) : 0;
+    const char *last = memrchr(image, '/', len);
     const char *tag =
         memchr(last != NULL ? last : image, ':', len - (last != NULL ? (size_t)(last - image) : 0));
     bool has_host = memchr(image, '.', first) != NULL || memchr(image, ':', first) != NULL ||
