@@ -204,6 +204,30 @@ static int settle_machines(struct cluster *c, struct kvs_error *error)
     return 0;
 }
 
+static bool settle_has_entry(const struct cluster *c, const char *name)
+{
+    char path[CLUSTER_PATH_MAX];
+
+    (void)snprintf(path, sizeof path, "%.900s/%s", c->dir, name);
+    return access(path, F_OK) == 0;
+}
+
+/* After a restore for the wrong number of store nodes, the cluster would start empty. */
+static int settle_store_layout(const struct cluster *c, struct kvs_error *error)
+{
+    unsigned n = c->saved.store_nodes;
+    const char *expected = n == 1 ? "store/store" : "etcd-1/store";
+    const char *other = n == 1 ? "etcd-1/store" : "store/store";
+
+    if (n == 0 || settle_has_entry(c, expected) || !settle_has_entry(c, other)) {
+        return 0;
+    }
+    return settle_fail(error,
+                       "this cluster was created with --nodes %u and keeps its data in %s, but the "
+                       "data is in %s; restore the snapshot to the right directory",
+                       n, n == 1 ? "store/" : "etcd-N/", n == 1 ? "etcd-1/" : "store/");
+}
+
 int cluster_settle(struct cluster *c, struct kvs_error *error)
 {
     struct cluster_options *o = &c->options;
@@ -213,6 +237,9 @@ int cluster_settle(struct cluster *c, struct kvs_error *error)
 
     if (err == 0) {
         err = settle_machines(c, error);
+    }
+    if (err == 0) {
+        err = settle_store_layout(c, error);
     }
     if (err != 0) {
         return err;
