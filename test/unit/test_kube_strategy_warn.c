@@ -54,7 +54,7 @@ static const struct sample containers[] = {
      "dropped when using apply|spec.containers[0].env[4]: hides previous definition of \"A\", "
      "which may be dropped when using apply"},
     {"v1/pods",
-     CONTAINER("'resources':{'limits':{'memory':'1.5','cpu':'1.5','ephemeral-storage':'2'},"
+     CONTAINER("'resources':{'limits':{'memory':'1.5','cpu':'1.5','ephemeral-storage':'1e19'},"
                "'requests':{'memory':'1.5Ki','ephemeral-storage':'100m'}}"),
      NULL,
      "spec.containers[0].resources.limits[memory]: fractional byte value \"1500m\" is invalid, "

@@ -111,9 +111,13 @@ void warn_of_fraction(struct buf *out,
     struct kvs_view text = kube_json_get_str(map, resource);
     struct kube_path at = kube_path_key(path, view_str(resource));
     struct kube_quantity q;
+    int64_t milli;
 
-    if (text.len > 0 && kube_quantity_parse(text, &q, NULL) == 0 &&
-        kube_quantity_milli(&q) % MILLI != 0) {
+    if (text.len == 0 || kube_quantity_parse(text, &q, NULL) != 0) {
+        return;
+    }
+    milli = kube_quantity_milli(&q); /* saturates */
+    if (milli % MILLI != 0 && milli != INT64_MAX && milli != INT64_MIN) {
         warn_quoting(out, &at, "fractional byte value", text, " is invalid, must be an integer");
     }
 }
