@@ -19,7 +19,7 @@ static const char usage[] =
     "  --token TEXT       token of a user, as the Authenticate call returns it\n"
     "  --clients N        outstanding requests (1000)\n"
     "  --conns N          connections, distributed over the endpoints (100)\n"
-    "  --rate N           requests a second regardless of the answers; latency counts from when\n"
+    "  --rate N           fixed number of requests per second; latency counts from when\n"
     "                     a request was due (0: closed loop)\n"
     "  --seconds N        duration of the measurement (10)\n"
     "  --warmup-ms N      warm-up time before it (1000)\n"

@@ -181,7 +181,7 @@ static bool parse(struct arguments *a, int argc, char **argv)
          "number of nodes that run containers, including the control plane node (1, or 0 if this "
          "machine cannot run containers)"},
         {NULL, "hollow", FLAG_STRING, &a->hollow, "N",
-         "number of additional nodes that simulate pods (3 without --machines)"},
+         "number of additional nodes that simulate pods (3 if no node runs containers, else 0)"},
         {NULL, "name", FLAG_STRING, &a->options.name, "NAME",
          "name of the control plane node (minikube)"},
         {NULL, "port", FLAG_STRING, &a->port, "PORT",

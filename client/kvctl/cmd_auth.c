@@ -417,19 +417,18 @@ COMMAND(
     auth_status, "auth status", "", "Shows whether authentication is on", NULL, auth_status_run);
 COMMAND(role_add, "role add", "<role name>", "Adds a new role", NULL, role_add_run);
 COMMAND(role_delete, "role delete", "<role name>", "Deletes a role", NULL, role_delete_run);
-COMMAND(
-    role_get, "role get", "<role name>", "Gets detailed information of a role", NULL, role_get_run);
+COMMAND(role_get, "role get", "<role name>", "Shows a role's permissions", NULL, role_get_run);
 COMMAND(role_grant,
         "role grant-permission",
         "[options] <role name> <permission type> <key> [endkey]",
-        "Grants a key to a role",
+        "Gives a role access to keys",
         perm_flags,
         role_grant_run);
 COMMAND(role_list, "role list", "", "Lists all roles", NULL, role_list_run);
 COMMAND(role_revoke,
         "role revoke-permission",
         "<role name> <key> [endkey]",
-        "Revokes a key from a role",
+        "Revokes a role's access to keys",
         perm_flags,
         role_revoke_run);
 COMMAND(user_add,
@@ -442,7 +441,7 @@ COMMAND(user_delete, "user delete", "<user name>", "Deletes a user", NULL, user_
 COMMAND(user_get,
         "user get",
         "<user name> [options]",
-        "Gets detailed information of a user",
+        "Shows a user's roles",
         user_get_flags,
         user_get_run);
 COMMAND(user_grant,
@@ -455,7 +454,7 @@ COMMAND(user_list, "user list", "", "Lists all users", NULL, user_list_run);
 COMMAND(user_passwd,
         "user passwd",
         "<user name> [options]",
-        "Changes password of user",
+        "Changes a user's password",
         user_passwd_flags,
         user_passwd_run);
 COMMAND(user_revoke,

@@ -257,9 +257,8 @@ static int datascale_run(struct ctl *ctl)
     return code;
 }
 
-const struct command command_check_datascale = {
-    "check datascale", "[options]",
-    "Check the memory usage of holding data for different workloads on a given server endpoint.",
-    datascale_flags, datascale_run};
+const struct command command_check_datascale = {"check datascale", "[options]",
+                                                "Measures a server's memory use under a workload",
+                                                datascale_flags, datascale_run};
 const struct command command_check_perf = {
-    "check perf", "[options]", "Check the performance of the etcd cluster", perf_flags, perf_run};
+    "check perf", "[options]", "Measures the cluster's write performance", perf_flags, perf_run};

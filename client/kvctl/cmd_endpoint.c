@@ -158,12 +158,10 @@ static int hashkv_run(struct ctl *ctl)
     return code;
 }
 
-const struct command command_endpoint_health = {"endpoint health", "[options]",
-                                                "Checks the healthiness of the endpoints",
-                                                endpoint_flags, health_run};
-const struct command command_endpoint_status = {"endpoint status", "[options]",
-                                                "Prints out the status of the endpoints",
-                                                endpoint_flags, status_run};
+const struct command command_endpoint_health = {
+    "endpoint health", "[options]", "Checks endpoint health", endpoint_flags, health_run};
+const struct command command_endpoint_status = {
+    "endpoint status", "[options]", "Prints endpoint status", endpoint_flags, status_run};
 const struct command command_endpoint_hashkv = {"endpoint hashkv", "[options]",
                                                 "Prints the KV history hash for each endpoint",
                                                 hashkv_flags, hashkv_run};

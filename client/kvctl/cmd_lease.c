@@ -214,10 +214,9 @@ const struct command command_lease_grant = {"lease grant", "<ttl>", "Creates lea
 const struct command command_lease_revoke = {"lease revoke", "<leaseID>", "Revokes leases", NULL,
                                              revoke_run};
 const struct command command_lease_timetolive = {"lease timetolive", "<leaseID> [options]",
-                                                 "Get lease information", timetolive_flags,
+                                                 "Shows a lease's remaining time", timetolive_flags,
                                                  timetolive_run};
-const struct command command_lease_list = {"lease list", "", "List all active leases", NULL,
-                                           list_run};
+const struct command command_lease_list = {"lease list", "", "Lists all leases", NULL, list_run};
 const struct command command_lease_keep_alive = {"lease keep-alive", "[options] <leaseID>",
                                                  "Keeps leases alive (renew)", keep_alive_flags,
                                                  keep_alive_run};

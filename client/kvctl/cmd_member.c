@@ -221,7 +221,7 @@ static int promote_run(struct ctl *ctl)
 const struct command command_member_list = {"member list", "", "Lists all members in the cluster",
                                             list_flags, list_run};
 const struct command command_member_add = {"member add", "<memberName> [options]",
-                                           "Adds a member into the cluster", add_flags, add_run};
+                                           "Adds a member to the cluster", add_flags, add_run};
 const struct command command_member_remove = {
     "member remove", "<memberID>", "Removes a member from the cluster", NULL, remove_run};
 const struct command command_member_update = {"member update", "<memberID> [options]",

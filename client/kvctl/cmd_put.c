@@ -101,5 +101,5 @@ static int put_run(struct ctl *ctl)
 }
 
 const struct command command_put = {
-    "put", "[options] <key> <value> (<value> can also be given from stdin)",
-    "Puts the given key into the store", put_flags, put_run};
+    "put", "[options] <key> <value> (<value> can also be given from stdin)", "Sets a key's value",
+    put_flags, put_run};

@@ -315,5 +315,4 @@ static int txn_run(struct ctl *ctl)
     return code;
 }
 
-const struct command command_txn = {
-    "txn", "[options]", "Txn processes all the requests in one transaction", txn_flags, txn_run};
+const struct command command_txn = {"txn", "[options]", "Runs a transaction", txn_flags, txn_run};

@@ -180,4 +180,4 @@ static int watch_run(struct ctl *ctl)
 
 const struct command command_watch = {
     "watch", "[options] [key or prefix] [range_end] [--] [exec-command arg1 arg2 ...]",
-    "Watches events stream on keys or prefixes", watch_flags, watch_run};
+    "Watches keys or prefixes", watch_flags, watch_run};

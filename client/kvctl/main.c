@@ -1,5 +1,5 @@
-/* kvctl: the store from the command line, with etcdctl's commands, flags, environment, formats
- * and exit codes. */
+/* kvctl: command-line client for kvstored and etcd, with etcdctl's commands, flags, environment,
+ * formats and exit codes. */
 #include <locale.h>
 #include <signal.h>
 #include <stdarg.h>
@@ -96,7 +96,7 @@ static void print_help(const char *group)
 {
     size_t len = group != NULL ? strlen(group) : 0;
 
-    (void)printf("NAME:\n\tkvctl%s%s - the store from the command line\n\nUSAGE:\n"
+    (void)printf("NAME:\n\tkvctl%s%s - command-line client for kvstored and etcd\n\nUSAGE:\n"
                  "\tkvctl %s%s<command> [flags]\n\nCOMMANDS:\n",
                  group != NULL ? " " : "", group != NULL ? group : "", group != NULL ? group : "",
                  group != NULL ? " " : "");

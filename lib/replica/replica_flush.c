@@ -282,10 +282,10 @@ static void flush_loss(struct replica *r, enum core_loss loss)
 {
     static const char *const texts[] = {
         [CORE_LOSS_ALL] = "this member has already been bootstrapped, but its data is gone; remove "
-                          "it from the cluster and add it again",
+                          "it from the cluster, empty its data directory and add it again",
         [CORE_LOSS_PART] =
             "this member has lost data that it had acknowledged, as if its data directory were an "
-            "older copy; remove it from the cluster and add it again",
+            "older copy; remove it from the cluster, empty that directory and add it again",
         [CORE_LOSS_OF_OTHER] =
             "the leader's log conflicts with entries committed here: a member that had lost data "
             "counted towards the majority; keep this data directory",

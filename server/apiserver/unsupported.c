@@ -25,7 +25,7 @@ static const struct flag ignored[] = {
      "the server listens once its caches are loaded"},
     {NULL, "livez-grace-period", FLAG_NO_EFFECT, NULL, "0s",
      "the server listens once it has started"},
-    {NULL, "kubelet-timeout", FLAG_NO_EFFECT, NULL, "", "it tunes Go's HTTP client"},
+    {NULL, "kubelet-timeout", FLAG_NO_EFFECT, NULL, "", "not configurable"},
     {NULL, "shutdown-send-retry-after", FLAG_NO_EFFECT_BOOL, NULL, "false",
      "connections are drained at shutdown"},
     {NULL, "shutdown-watch-termination-grace-period", FLAG_NO_EFFECT, NULL, "0s",

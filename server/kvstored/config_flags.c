@@ -268,7 +268,7 @@ static void table_add_without_effect(struct config_table *t,
 {
     for (size_t i = 0; i < n; i++) {
         t->flags[t->n++] = (struct flag){
-            NULL, names[i], type, &c->ignored, "", "see docs/store/compatibility.md",
+            NULL, names[i], type, &c->ignored, "", "accepted for compatibility; no effect",
         };
     }
 }

@@ -29,9 +29,12 @@ static int gateway_parse(struct gateway *g, int argc, char **argv, struct kvs_er
         {NULL, "retry-delay", FLAG_DURATION_MS, &g->retry_delay_ms, "1m0s",
          "how long to try other members first after a member failed to respond"},
         {NULL, "discovery-srv", FLAG_REFUSED, NULL, "", "list the members in --endpoints"},
-        {NULL, "discovery-srv-name", FLAG_NO_EFFECT, NULL, "", "for --discovery-srv"},
-        {NULL, "insecure-discovery", FLAG_NO_EFFECT_BOOL, NULL, "false", "likewise"},
-        {NULL, "trusted-ca-file", FLAG_NO_EFFECT, NULL, "", "likewise"},
+        {NULL, "discovery-srv-name", FLAG_NO_EFFECT, NULL, "",
+         "no effect: DNS discovery is not supported"},
+        {NULL, "insecure-discovery", FLAG_NO_EFFECT_BOOL, NULL, "false",
+         "no effect: DNS discovery is not supported"},
+        {NULL, "trusted-ca-file", FLAG_NO_EFFECT, NULL, "",
+         "no effect: DNS discovery is not supported"},
         {NULL, "help", FLAG_BOOL, &g->help, "false", "print this text and exit"},
     };
     const struct flags flags = {.table = table, .n = ARRAY_LEN(table)};

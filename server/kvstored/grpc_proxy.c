@@ -95,16 +95,18 @@ static int proxy_parse(struct grpc_proxy *g, int argc, char **argv, struct kvs_e
         {"Other", "debug", FLAG_BOOL, &g->debug, "false", "log each call, except watches"},
         {NULL, "help", FLAG_BOOL, &g->help, "false", "print this text and exit"},
         {NULL, "discovery-srv", FLAG_REFUSED, NULL, "", "list the members in --endpoints"},
-        {NULL, "discovery-srv-name", FLAG_NO_EFFECT, NULL, "", "for --discovery-srv"},
-        {NULL, "insecure-discovery", FLAG_NO_EFFECT_BOOL, NULL, "false", "likewise"},
+        {NULL, "discovery-srv-name", FLAG_NO_EFFECT, NULL, "",
+         "no effect: DNS discovery is not supported"},
+        {NULL, "insecure-discovery", FLAG_NO_EFFECT_BOOL, NULL, "false",
+         "no effect: DNS discovery is not supported"},
         {NULL, "endpoints-auto-sync-interval", FLAG_REFUSED, NULL, "0s",
          "list the members in --endpoints"},
-        {NULL, "permit-without-stream", FLAG_NO_EFFECT_BOOL, NULL, "false", ""},
+        {NULL, "permit-without-stream", FLAG_NO_EFFECT_BOOL, NULL, "false", "no effect"},
         {NULL, "experimental-leasing-prefix", FLAG_REFUSED, NULL, "",
          "reads are always answered by the cluster"},
         {NULL, "experimental-serializable-ordering", FLAG_REFUSED_BOOL, NULL, "false", stay},
-        {NULL, "experimental-enable-grpc-logging", FLAG_NO_EFFECT_BOOL, NULL, "false", ""},
-        {NULL, "enable-pprof", FLAG_NO_EFFECT_BOOL, NULL, "false", ""},
+        {NULL, "experimental-enable-grpc-logging", FLAG_NO_EFFECT_BOOL, NULL, "false", "no effect"},
+        {NULL, "enable-pprof", FLAG_NO_EFFECT_BOOL, NULL, "false", "no effect"},
     };
     const struct flags flags = {.table = table, .n = ARRAY_LEN(table)};
 

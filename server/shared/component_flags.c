@@ -65,7 +65,7 @@ void component_flags_add_election(struct component_flags *c)
     struct kube_component_options *o = c->options;
     const struct flag flags[] = {
         {"Leader election", "leader-elect", FLAG_BOOL, &o->leader_elect, "true",
-         "work only while holding the Lease"},
+         "enable leader election"},
         {NULL, "leader-elect-lease-duration", FLAG_DURATION_MS, &o->lease_ms, "15s",
          "how long others wait after the last renewal before taking over"},
         {NULL, "leader-elect-renew-deadline", FLAG_DURATION_MS, &o->renew_ms, "10s",
@@ -98,7 +98,7 @@ static void add_access(struct flag_table *table, struct kube_component_serving *
         {"Authentication and authorization", "client-ca-file", FLAG_STRING, &s->client_ca_file, "",
          "CA of client certificates; default: looked up with --authentication-kubeconfig"},
         {NULL, "authentication-kubeconfig", FLAG_STRING, &a->authentication_kubeconfig, "",
-         "the API server that reviews bearer tokens; empty: tokens are ignored"},
+         "kubeconfig for token reviews; empty: tokens are ignored"},
         {NULL, "authentication-skip-lookup", FLAG_BOOL, &a->skip_lookup, "false",
          "do not look up the client CA in the cluster"},
         {NULL, "authentication-tolerate-lookup-failure", FLAG_BOOL, &a->tolerate_lookup_failure,
