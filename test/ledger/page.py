@@ -8,8 +8,9 @@ HEAD = """# Unsupported fields and settings
 
 <!-- Written by test/ledger/check --write. Do not edit. -->
 
-This page lists every `spec` field, configuration field and flag that Keelson knows but does not act on. None is accepted
-silently. The page is generated from the [ledger](../../test/ledger/README.md), whose check sends each of them to the program.
+This page lists every `spec` field, configuration field and flag that Keelson knows but does not act on. Each is refused,
+gets a warning, or is dropped as by Kubernetes 1.32.
+The page is generated from the [ledger](../../test/ledger/README.md), whose check sends each of them to the program.
 All other fields and flags have a test of their effect. [Compatibility](compatibility.md) summarizes the missing features.
 
 A value in parentheses is what Keelson does anyway. It is accepted without a message, and so is an empty value.
@@ -19,7 +20,7 @@ API = """
 
 A field marked "warning" is still stored, because the cluster may include Kubernetes' own kubelets and controllers. kubectl
 prints the warning. Warnings about the kubelet appear only if the cluster has a node. On Keelson's kubelet, a pod with an
-unsupported volume type or with `hostUsers: false` does not start.
+unsupported volume type does not start.
 
 Refused and dropped fields do not work in Kubernetes 1.32 either. Most belong to a disabled
 [feature gate](control-plane.md#feature-gates).
