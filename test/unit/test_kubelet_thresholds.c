@@ -141,8 +141,8 @@ static void reserves(void **state)
          "capacity of 4Gi"},
         {"gpu=1", "", "", "kubeReserved: cannot reserve \"gpu\" resource"},
         {"", "pods=1", "", "systemReserved: cannot reserve \"pods\" resource"},
-        {"cpu=-1", "", "", "kubeReserved: \"-1\" is no amount of \"cpu\" that can be reserved"},
-        {"memory", "", "", "kubeReserved: \"\" is no amount of \"memory\" that can be reserved"},
+        {"cpu=-1", "", "", "kubeReserved: \"-1\" is not a valid amount of \"cpu\" to reserve"},
+        {"memory", "", "", "kubeReserved: \"\" is not a valid amount of \"memory\" to reserve"},
     };
     const struct kubelet_capacity machine = {
         .cpus = 2, .memory_bytes = 4 * GI, .disk_bytes = 100 * GI, .pods_max = 110};
