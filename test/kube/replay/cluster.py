@@ -51,11 +51,15 @@ class Cluster(ControlPlane):
 
     def wait_until_idle(self):
         """Until all that scenarios have left is gone."""
-        wait_until(lambda: not self._left_behind(), STEP_S * 2, "the namespaces of ended scenarios going")
+        try:
+            wait_until(lambda: not self._left_behind(), STEP_S * 2, "deleting the namespaces of finished scenarios")
+        except TimeoutError as error:
+            raise TimeoutError(f"{error}: {self._left_behind()}") from None
 
     def _left_behind(self):
-        names = {item["metadata"]["name"] for item in self.server.call("GET", "/api/v1/namespaces")[1]["items"]}
-        return names - _NAMESPACES
+        """The status of each namespace that a scenario created."""
+        items = self.server.call("GET", "/api/v1/namespaces")[1]["items"]
+        return {item["metadata"]["name"]: item["status"] for item in items if item["metadata"]["name"] not in _NAMESPACES}
 
     def environment(self, folder):
         """What a scenario in `folder` sees: a kubeconfig of its own, and the client as kubectl."""
