@@ -1,0 +1,35 @@
+/* Files and ports of a machine that belongs to an installed cluster. */
+#ifndef KEELSON_HOST_PATHS_H
+#define KEELSON_HOST_PATHS_H
+
+#define HOST_ETC       "/etc/keelson"
+#define HOST_CONFIG    HOST_ETC "/config.yaml" /* the user's; never written */
+#define HOST_MANIFESTS HOST_ETC "/manifests"   /* the user's */
+#define HOST_ADMIN     HOST_ETC "/admin.conf"
+
+#define HOST_DATA       "/var/lib/keelson"
+#define HOST_MACHINE    HOST_DATA "/machine.json"
+#define HOST_CLUSTER    HOST_DATA "/cluster.json"
+#define HOST_PKI        HOST_DATA "/pki"
+#define HOST_STORE      HOST_DATA "/store"
+#define HOST_BACKUPS    HOST_DATA "/backups"
+#define HOST_IMAGES     HOST_DATA "/images" /* the user's */
+#define HOST_CONTAINERD HOST_DATA "/containerd"
+#define HOST_PROGRAMS   HOST_DATA "/programs"
+#define HOST_CURRENT    HOST_PROGRAMS "/current" /* bin, lib, libexec and share */
+#define HOST_GENERATED  HOST_DATA "/generated"   /* derived from the settings */
+#define HOST_PINNED     HOST_GENERATED "/pinned-images"
+#define HOST_NODE_CONF  HOST_GENERATED "/node.conf"
+
+#define HOST_RUN     "/run/keelson"
+#define HOST_SOCKET  HOST_RUN "/containerd.sock"
+#define HOST_LOGS    "/var/log/keelson"
+#define HOST_KUBELET "/var/lib/kubelet"
+#define HOST_UNITS   "/etc/systemd/system"
+
+#define HOST_API_PORT      "6443"
+#define HOST_BALANCER_PORT "6444"
+#define HOST_STORE_PORT    "2379"
+#define HOST_PEER_PORT     "2380"
+
+#endif

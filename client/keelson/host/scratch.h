@@ -1,0 +1,61 @@
+/* Text and JSON for commands that run briefly. Results stay valid until scratch_reset or the end of
+ * the process; nobody frees them. Running out of memory ends the process. One thread. */
+#ifndef KEELSON_HOST_SCRATCH_H
+#define KEELSON_HOST_SCRATCH_H
+
+#include "base/view.h"
+#include "kube/object/json/json.h"
+
+/* Prints "keelson: " and the message to standard error. Returns false. In this directory, a
+ * function that returns false or NULL for an error has printed it, unless its header says
+ * otherwise. */
+bool fail(const char *format, ...) KVS_PRINTF(1, 2);
+
+void scratch_reset(void);
+void *scratch_alloc(size_t size); /* zeroed */
+
+const char *textf(const char *format, ...) KVS_PRINTF(1, 2);
+const char *text_of(struct kvs_view view);
+/* Returns the content of `b`, followed by a NUL, and frees `b`. */
+struct kvs_view text_take(struct buf *b);
+const char *text_hex(struct kvs_view bytes);
+const char *text_base64(struct kvs_view bytes);
+/* `data` is NULL if the text is malformed. */
+struct kvs_view text_from_base64(const char *text);
+/* A JSON string with its quotes, which is also valid YAML. */
+const char *text_quoted(const char *text);
+/* "2026-12-26T23:52:08Z" */
+const char *text_time(int64_t seconds);
+
+static inline bool text_is(const char *a, const char *b)
+{
+    return strcmp(a, b) == 0;
+}
+
+yyjson_mut_doc *json_doc(void);
+/* NULL, silently, if the text is not JSON. */
+yyjson_mut_val *json_parse(struct kvs_view text);
+/* Parses the formatted text, which must be JSON. */
+yyjson_mut_val *jsonf(const char *format, ...) KVS_PRINTF(1, 2);
+const char *json_text(yyjson_mut_val *value);
+/* `path` is member names with dots between them. NULL if one is absent. */
+yyjson_mut_val *json_find(yyjson_mut_val *value, const char *path);
+/* The string at `path`; "" if there is none. */
+const char *json_str(yyjson_mut_val *value, const char *path);
+/* Sets a member to a copy of `value`; NULL removes it. */
+void json_set(yyjson_mut_val *object, const char *name, yyjson_mut_val *value);
+void json_set_str(yyjson_mut_val *object, const char *name, const char *text);
+/* The member `name`, which is added as an empty object if it is absent. */
+yyjson_mut_val *json_object(yyjson_mut_val *object, const char *name);
+
+/* Loops over the items of a list, or the members of an object; anything else counts as empty. */
+#define JSON_EACH(item, list)                                                                      \
+    for (yyjson_mut_arr_iter item##_at = yyjson_mut_arr_iter_with(list), *item##_on = &item##_at;  \
+         item##_on != NULL; item##_on = NULL)                                                      \
+        for (yyjson_mut_val * (item); ((item) = yyjson_mut_arr_iter_next(item##_on)) != NULL;)
+#define JSON_EACH_KEY(key, object)                                                                 \
+    for (yyjson_mut_obj_iter key##_at = yyjson_mut_obj_iter_with(object), *key##_on = &key##_at;   \
+         key##_on != NULL; key##_on = NULL)                                                        \
+        for (yyjson_mut_val * (key); ((key) = yyjson_mut_obj_iter_next(key##_on)) != NULL;)
+
+#endif
