@@ -5,7 +5,7 @@
 #include "base/assert.h"
 #include "shared/limits.h"
 #include "subcommand.h"
-#include "tcp_proxy.h"
+#include "loop/tcp_proxy.h"
 
 struct gateway {
     const char *listen_addr;

@@ -1,4 +1,4 @@
-#include "tcp_proxy.h"
+#include "loop/tcp_proxy.h"
 
 #include "base/alloc.h"
 #include "base/assert.h"

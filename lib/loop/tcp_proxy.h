@@ -3,8 +3,8 @@
  * if none does.
  *
  * Everything belongs to the loop's thread. */
-#ifndef KVSTORED_TCP_PROXY_H
-#define KVSTORED_TCP_PROXY_H
+#ifndef LOOP_TCP_PROXY_H
+#define LOOP_TCP_PROXY_H
 
 #include <stddef.h>
 #include <stdint.h>
