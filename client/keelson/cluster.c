@@ -385,10 +385,3 @@ void cluster_release(const struct cluster *c)
         fabric_close(&c->fabric);
     }
 }
-
-void cluster_free(struct cluster *c)
-{
-    for (size_t i = 0; i < c->n_texts; i++) {
-        free(c->texts[i]);
-    }
-}

@@ -128,6 +128,4 @@ pid_t cluster_pid(const struct cluster *c);
 /* Becomes the one who runs it. False if somebody else does. */
 bool cluster_lock(const struct cluster *c);
 
-void cluster_free(struct cluster *c);
-
 #endif

@@ -17,7 +17,7 @@ def case_mistyped(keelson):
             (("start", "--port", "http"), "--port: invalid number 'http' (maximum 65535)"),
             (("start", "--nodes", "2"), "1, 3 or 5"),
             (("start", "--dir", ""), "--dir must not be empty"),
-            (("start", "--service-range", "x"), "unknown option --service-range; see keelson --help"),
+            (("start", "--service-range", "x"), "unknown option --service-range; see keelson start --help"),
             (("strat",), 'unknown command "strat"; did you mean keelson start? See keelson --help'),
             (("frobnicate",), 'unknown command "frobnicate"; see keelson --help'),
             (("stop", "now"), 'stop does not take "now"'),
@@ -27,7 +27,7 @@ def case_mistyped(keelson):
     ):
         said = keelson.run(*args, status=2)
         expect(words in said and "\n" not in said.strip(), said)
-    expect(keelson.run("help") == keelson.run("start", "--help") == keelson.run("-fh") != "", "help")
+    expect(keelson.run("help") == keelson.run("--help") == keelson.run("-fh") != "", "help")
     expect("there is no cluster" in keelson.run("status", "--hol=4", "--no", "3", status=7), "shortened options")
     expect(os.listdir(keelson.env["HOME"]) == [], "something was made")
 

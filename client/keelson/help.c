@@ -1,0 +1,107 @@
+/* keelson help: the list of commands, and the usage and flags of each. */
+#include <string.h>
+
+#include "subcommand.h"
+
+enum { WIDTH = 100, COMMAND_COLUMN = 15, FLAG_COLUMN = 26 };
+
+/* Wraps `text` at WIDTH. The cursor is at `column`, where further lines begin too. */
+static void print_wrapped(FILE *to, const char *text, int column)
+{
+    int at = column;
+
+    while (*text != '\0') {
+        int len = (int)strcspn(text, " \n");
+
+        at += fprintf(to, "%.*s", len, text);
+        text += len;
+        if (*text == '\n' || (*text == ' ' && at + 1 + (int)strcspn(text + 1, " \n") > WIDTH)) {
+            at = fprintf(to, "\n%*s", column, "") - 1;
+        } else if (*text == ' ') {
+            at += fprintf(to, " ");
+        }
+        text += *text != '\0';
+    }
+    (void)fputc('\n', to);
+}
+
+static void print_row(FILE *to, const char *term, const char *text, int column)
+{
+    int at = fprintf(to, "  %s", term);
+
+    if (at + 2 > column) {
+        (void)fputc('\n', to);
+        at = 0;
+    }
+    (void)fprintf(to, "%*s", column - at, "");
+    print_wrapped(to, text, column);
+}
+
+static void print_flag(FILE *to, const struct subcommand *command, const struct flag *flag)
+{
+    char letter[8] = "";
+    char term[WIDTH];
+
+    for (const struct flag_letter *l = command->letters; l != NULL && l->name != NULL; l++) {
+        if (strcmp(l->name, flag->name) == 0) {
+            (void)snprintf(letter, sizeof letter, "-%c, ", l->letter);
+        }
+    }
+    (void)snprintf(term, sizeof term, "%s--%s %s", letter, flag->name,
+                   flag->default_text != NULL ? flag->default_text : "");
+    print_row(to, term, flag->help, FLAG_COLUMN);
+}
+
+static void print_commands(FILE *to)
+{
+    const struct subcommand *command;
+
+    (void)fputs("Usage: keelson COMMAND [ARGUMENTS] [OPTIONS]\n", to);
+    for (size_t i = 0; (command = subcommand_at(i)) != NULL; i++) {
+        (void)fputs(command == local_commands[0]     ? "\nA local cluster, in one directory:\n"
+                    : command == host_commands[0]    ? "\nA cluster installed on your machines:\n"
+                    : command == &completion_command ? "\nOther commands:\n"
+                                                     : "",
+                    to);
+        print_row(to, command->name, command->summary, COMMAND_COLUMN);
+    }
+    (void)fputs("\nFor a command's arguments and options: keelson COMMAND --help\n", to);
+}
+
+void subcommand_help(FILE *to, const struct subcommand *command)
+{
+    if (command == NULL) {
+        print_commands(to);
+        return;
+    }
+    (void)fprintf(to, "Usage: keelson %s%s%s\n\n", command->name,
+                  command->synopsis != NULL ? " " : "",
+                  command->synopsis != NULL ? command->synopsis : "");
+    print_wrapped(to, command->description != NULL ? command->description : command->summary, 0);
+    (void)fputs("\nOptions:\n", to);
+    for (size_t i = 0; i < command->n_flags; i++) {
+        if (subcommand_shows(command, &command->flags[i])) {
+            print_flag(to, command, &command->flags[i]);
+        }
+    }
+    print_row(to, "-h, --help", "print this text", FLAG_COLUMN);
+}
+
+static int run_help(const char *const *words, size_t n_words)
+{
+    const struct subcommand *command = n_words > 0 ? subcommand_find(words[0], false) : NULL;
+
+    if (n_words > 0 && command == NULL) {
+        return SUBCOMMAND_USAGE;
+    }
+    subcommand_help(stdout, command);
+    return 0;
+}
+
+const struct subcommand help_command = {
+    .name = "help",
+    .synopsis = "[COMMAND]",
+    .summary = "describe a command",
+    .description = "Lists the commands, or shows the arguments and options of one.",
+    .max_words = SUBCOMMAND_WORDS_MAX,
+    .run = run_help};
