@@ -1,5 +1,6 @@
 """What the kubelet asks of a simulated container runtime when it has no pods."""
 import contextlib
+import os
 import time
 from concurrent import futures
 
@@ -14,7 +15,7 @@ M = build_messages("critest", {
     "Pair": "key 1 string; value 2 string",
     "Sandbox": "id 1 string; metadata 2 .critest.Id; labels 5 .critest.Pair *",
     "Sandboxes": "items 1 .critest.Sandbox *",
-    "Image": "id 1 string; repo_tags 2 string *; size 4 uint64",
+    "Image": "id 1 string; repo_tags 2 string *; repo_digests 3 string *; size 4 uint64; pinned 8 bool",
     "Images": "images 1 .critest.Image *",
     "Disk": "fs_id 2 .critest.Id",
     "Disks": "image_filesystems 1 .critest.Disk *",
@@ -67,6 +68,32 @@ def case_sandbox_image_is_kept(b):
                  ["--pod-infra-container-image=own.test/pause:1"]) as calls:
         b.until(lambda: "default" in removed(), "the removal of an image")
     assert "own" not in removed()
+
+
+def case_pinned_images_are_kept(b):
+    """Under disk pressure. Images are removed in the order of the list, so the last one ends a collection."""
+    def removed():
+        return {M["HoldsId"].FromString(request).held.id for method, request, _ in calls if method == "RemoveImage"}
+
+    digest, path = f"sha256:{'1' * 64}", f"{b.folder}/pinned"
+    tags = {"short": "docker.io/library/dns:latest", "user": "docker.io/a/b:2", "full": "own.test:5000/c:3",
+            "local": "localhost/d:4", "last": "docker.io/a/b:3"}
+    images = [{"id": "runtime", "pinned": True}, {"id": "digest", "repo_digests": [f"own.test/e@{digest}"]},
+              *({"id": name, "repo_tags": [tag]} for name, tag in tags.items())]
+    answers = {"ListImages": M["Images"](images=images), "ImageFsInfo": M["Disks"](image_filesystems=[{"fs_id": {"id": b.folder}}])}
+    os.mkdir(path)
+    with running(b, answers, {"evictionHard": {"imagefs.available": "1Ei"}, "imageMinimumGCAge": "1ms"},
+                 [f"--pinned-images-file={path}"]) as calls:
+        b.until(lambda: "ImageFsInfo" in [call[0] for call in calls] and "no image is removed" in b.logs(), "a collection")
+    assert not removed()
+    os.rmdir(path)
+    b.write("pinned", f"# ours\r\ndns\r\n\n  a/b:2  # why\nNot Valid\nown.test:5000/c:3\nlocalhost/d:4\nown.test/e:5@{digest}")
+    with running(b, answers, {"evictionHard": {"imagefs.available": "1Ei"}, "imageMinimumGCAge": "1ms"},
+                 [f"--pinned-images-file={path}"]) as calls:
+        b.until(lambda: "last" in removed(), "the removal of an image")
+        assert removed() == {"last"} and "Not Valid" in b.logs(), removed()
+        os.unlink(path)
+        b.until(lambda: removed() == {"digest", *tags}, "the next collection")
 
 
 def case_failed_runtime_calls_back_off(b):

@@ -50,3 +50,19 @@ const char *kubelet_image_name_fault(const char *image)
     }
     return *at == '\0' || *at == '@' ? NULL : FORMAT;
 }
+
+void kubelet_image_name_full(const char *image, struct buf *to)
+{
+    const char *path = strncmp(image, "localhost/", 10) == 0 ? image + 10 : skip_registry(image);
+    const char *tag = path + strcspn(path, ":@");
+    const char *digest = strchr(path, '@');
+
+    if (path == image || strncmp(image, "docker.io/", 10) == 0 ||
+        strncmp(image, "index.docker.io/", 16) == 0) {
+        buf_append_str(to, strchr(path, '/') == NULL ? "docker.io/library/" : "docker.io/");
+        image = path;
+    }
+    buf_append(to, image, (size_t)(tag - image));
+    buf_append_str(to, digest != NULL ? digest : *tag != '\0' ? tag : ":latest");
+    buf_append_u8(to, 0);
+}

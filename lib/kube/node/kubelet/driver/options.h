@@ -92,6 +92,7 @@ struct kubelet_options {
     const char *root_dir;
     const char *log_dir;       /* for container logs */
     const char *sandbox_image; /* never removed */
+    const char *pinned_images; /* file with more images that are never removed; NULL: none */
     const char *labels;        /* "a=b,c=d" */
     const char *taints;        /* "key=value:NoSchedule,..." */
     const char *authorization_mode;

@@ -1,14 +1,20 @@
 /* Image garbage collection. When the image file system is nearly full, images that no container
  * uses are removed, least recently used first. */
+#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/statvfs.h>
+#include <unistd.h>
 
 #include "base/assert.h"
 #include "base/attr.h"
+#include "base/text_file.h"
+#include "base/view.h"
 #include "kube/node/kubelet/driver/kubelet.h"
+#include "kube/node/kubelet/image_name.h"
 
 enum { LOOK_EVERY_MS = 5 * 60 * 1000, SOON_MS = 10 * 1000, CALL_MS = 2 * 60 * 1000 };
+enum { PINNED_BYTES_MAX = 1 << 20 };
 
 /* Ends a pass. If images_reclaim was called meanwhile, the next pass starts at once. */
 static void look_again(struct kubelet *k, uint64_t after_ms)
@@ -129,15 +135,74 @@ static bool is_used(const struct kubelet *k, const Cri__Image *image)
     return image->pinned || is_named(image, k->options.sandbox_image);
 }
 
+/* Appends the full names of the images in --pinned-images-file, each with its NUL. False if the
+ * file exists but cannot be read. */
+static bool read_pinned(const struct kubelet *k, struct buf *to)
+{
+    const char *path = k->options.pinned_images;
+    struct kvs_error error = {.msg = "out of memory"};
+    char *rest = NULL;
+    struct buf text;
+    bool ok;
+
+    if (path == NULL || (access(path, F_OK) != 0 && errno == ENOENT)) {
+        return true;
+    }
+    buf_init(&text);
+    ok = text_file_read(path, PINNED_BYTES_MAX, &text, &error) == 0;
+    buf_append_u8(&text, 0);
+    ok = ok && !text.failed;
+    for (char *line = ok ? strtok_r((char *)text.data, "\r\n", &rest) : NULL; line != NULL;
+         line = strtok_r(NULL, "\r\n", &rest)) {
+        char *name = line + strspn(line, " \t");
+
+        name[view_trim_space(view_make(name, strcspn(name, "#"))).len] = '\0';
+        if (strncmp(name, "sha256:", 7) == 0) {
+            buf_append(to, name, strlen(name) + 1);
+        } else if (kubelet_image_name_fault(name) == NULL) {
+            kubelet_image_name_full(name, to);
+        } else if (*name != '\0') {
+            log_warn(k->log, "--pinned-images-file has an invalid image name",
+                     LOG_STR("image", name));
+        }
+    }
+    buf_fini(&text);
+    if (!ok || to->failed) {
+        log_warn(k->log, "no image is removed: cannot read --pinned-images-file",
+                 LOG_STR("reason", error.msg));
+    }
+    return ok && !to->failed;
+}
+
+static bool is_pinned(const struct buf *pinned, const Cri__Image *image)
+{
+    const char *names = (const char *)pinned->data;
+
+    for (size_t at = 0; at < pinned->len; at += strlen(names + at) + 1) {
+        if (is_named(image, names + at)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void images_listed(void *ctx, const struct cri_result *result)
 {
     struct kubelet *k = ctx;
     const Cri__ListImagesResponse *list = result->answer;
+    struct buf pinned;
+    bool keep_all;
 
+    buf_init(&pinned);
+    keep_all = !read_pinned(k, &pinned);
     for (size_t i = 0; list != NULL && i < list->n_images; i++) {
-        kubelet_images_see(&k->images.known, list->images[i]->id, list->images[i]->size,
-                           is_used(k, list->images[i]), k->images.now_ms);
+        const Cri__Image *image = list->images[i];
+
+        kubelet_images_see(&k->images.known, image->id, image->size,
+                           keep_all || is_used(k, image) || is_pinned(&pinned, image),
+                           k->images.now_ms);
     }
+    buf_fini(&pinned);
     arena_fini(&k->images.arena);
     if (list == NULL || k->stopping) {
         look_again(k, SOON_MS);
