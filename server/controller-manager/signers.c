@@ -40,6 +40,9 @@ void signers_add_flags(struct flag_table *table, struct signers *s)
          "CA of the signer kubernetes.io/legacy-unknown"},
         {NULL, "cluster-signing-legacy-unknown-key-file", FLAG_STRING, &s->each[3].key_file, "",
          "private key of that CA"},
+        {NULL, "approve-kubelet-serving-certificates", FLAG_BOOL, &s->approve_serving, "false",
+         "approve a node's request for a serving certificate if it asks only for the name and "
+         "addresses of its Node"},
     };
 
     flag_table_add(table, flags, ARRAY_LEN(flags));
@@ -85,6 +88,13 @@ static int signers_node_request(const struct controllers_signing *request, struc
     return kube_pki_node_request(&r, to_user);
 }
 
+static int signers_serving_request(const struct controllers_signing *request, struct buf *to_names)
+{
+    const struct kube_pki_request r = pki_request(request);
+
+    return kube_pki_serving_request(&r, to_names);
+}
+
 static int signers_sign(void *ctx,
                         const struct controllers_signing *request,
                         struct buf *to_cert,
@@ -116,6 +126,7 @@ int signers_settle(struct signers *s, struct controllers_config *config, struct 
         }
     }
     config->node_request = signers_node_request;
+    config->serving_request = s->approve_serving ? signers_serving_request : NULL;
     config->sign = signers_sign;
     config->has_signer = signers_have;
     config->sign_ctx = s;

@@ -16,6 +16,7 @@ struct signer {
 struct signers {
     struct signer all;
     struct signer each[N_SIGNERS];
+    bool approve_serving;
 };
 
 void signers_add_flags(struct flag_table *table, struct signers *s);

@@ -16,6 +16,9 @@ ADDED = (
     "clusterroles system:usage-reader: metrics.k8s.io/pods get list watch",
     # The binder asks a kubelet to remove the directory of a released volume.
     "clusterroles system:controller:persistent-volume-binder: /nodes/proxy delete",
+    # --approve-kubelet-serving-certificates
+    "clusterroles system:controller:certificate-controller: "
+    "certificates.k8s.io/signers[kubernetes.io/kubelet-serving] approve",
     # The load balancer controller reads the endpoints of services.
     "clusterroles system:controller:service-controller: discovery.k8s.io/endpointslices get list watch",
     # cloud-controller-manager may run with the kubeconfig of kube-controller-manager.
@@ -58,7 +61,11 @@ def differences(server):
     found, is_upstream = facts(Client(server)), isinstance(server, UpstreamApiServer)
     if is_upstream and os.environ.get("RECORD"):
         RECORDED.write_text("".join(f"{line}\n" for line in sorted(found)), "ascii")
-    expected = {*RECORDED.read_text("ascii").splitlines(), *(() if is_upstream else ADDED)}
+    values = collections.defaultdict(set)
+    for line in (*RECORDED.read_text("ascii").splitlines(), *(() if is_upstream else ADDED)):
+        words = line.split(" ")
+        values[" ".join(words[:3])].update(words[3:])
+    expected = {" ".join([key, *sorted(words)]) for key, words in values.items()}
     return [f"{'extra' if line in found else 'missing'}: {line}" for line in sorted(found ^ expected)]
 
 

@@ -323,3 +323,52 @@ def case_signers(b):
         assert [issuer(row[0]) for row in signers] == ["", "", "kubelet-serving", ""]
         manage(b, "--controllers=csrsigning", *flags)
         b.until(lambda: all(issuer(row[0]) == row[0] for row in signers), "all certificates")
+
+
+def case_serving_certificates_are_approved(b):
+    """The controller runs as its own service account. The requests that it must approve come last."""
+    def ask(name, requester, node, names, group="system:nodes"):
+        pem = openssl("req", "-new", *NEW_KEY, "-keyout", f"{b.folder}/unused.key", "-addext", f"subjectAltName={names}",
+                      "-subj", f"/O=system:nodes/CN=system:node:{node}")
+        context = client_context()
+        user = pair(b, "user", f"/O={group}/O=system:bootstrappers/CN=system:node:{requester}", f"{server.pki}/ca")
+        context.load_cert_chain(f"{user}.crt", f"{user}.key")
+        with contextlib.closing(http.client.HTTPSConnection("127.0.0.1", server.port, context=context, timeout=STEP_S)) as api:
+            api.request("POST", REQUESTS, json.dumps({"metadata": {"name": name}, "spec": {
+                "signerName": "kubernetes.io/kubelet-serving", "usages": ["digital signature", "server auth"],
+                "request": base64.b64encode(pem.encode()).decode()}}), {"Content-Type": "application/json"})
+            assert api.getresponse().status == 201, name
+
+    def approved():
+        return {item["metadata"]["name"] for item in b.get(REQUESTS)["items"] if item["status"].get("conditions")}
+
+    def node(name, *addresses):
+        return {"metadata": {"name": name}, "status": {"addresses": [{"type": "InternalIP", "address": a} for a in addresses]}}
+
+    with own_server(b, "--disable-admission-plugins=NodeRestriction") as server:  # it would refuse the first request
+        server.call("POST", f"{RBAC}/clusterrolebindings", {
+            "metadata": {"name": "ask"}, "roleRef": {"kind": "ClusterRole", "name": "system:node-bootstrapper"},
+            "subjects": [{"kind": "Group", "name": "system:bootstrappers"}]})
+        server.call("POST", "/api/v1/nodes", node("a", "192.0.2.1", "2001:db8:0::1", "a.test"))
+        server.call("POST", "/api/v1/nodes", node("b", "192.0.2.2"))
+        manage(b, "--controllers=csrapproving")
+        ask("other-requester", "b", "a", "DNS:a")
+        ask("no-node-user", "a", "a", "DNS:a", group="others")
+        ask("other-name", "a", "a", "DNS:a,DNS:kubernetes")
+        ask("new-address", "a", "a", "DNS:a,IP:192.0.2.3")
+        ask("new-node", "c", "c", "DNS:c")
+        ask("right", "a", "a", "DNS:a,DNS:a.test,IP:192.0.2.1,IP:2001:db8::1")
+        pem = openssl("req", "-new", *NEW_KEY, "-keyout", f"{b.folder}/unused.key", "-subj", "/O=system:nodes/CN=system:node:a")
+        server.call("POST", REQUESTS, {"metadata": {"name": "the-client"}, "spec": {
+            "signerName": "kubernetes.io/kube-apiserver-client-kubelet", "usages": ["digital signature", "client auth"],
+            "request": base64.b64encode(pem.encode()).decode()}})
+        b.until(approved, "the approval of a client certificate")
+        assert approved() == {"the-client"}, approved()
+        server.call("DELETE", f"{REQUESTS}/the-client")
+        manage(b, "--controllers=csrapproving", "--approve-kubelet-serving-certificates")
+        b.until(approved, "the approval")
+        assert approved() == {"right"}, approved()
+        server.call("POST", "/api/v1/nodes", node("c"))
+        server.call("PUT", "/api/v1/nodes/a/status", node("a", "192.0.2.3"))
+        b.until(lambda: approved() >= {"new-address", "new-node"}, "the approvals after the Nodes changed")
+        assert approved() == {"right", "new-address", "new-node"}, approved()

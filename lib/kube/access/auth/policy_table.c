@@ -213,7 +213,7 @@ static const struct policy_rule controller_rules[] = {
      "certificatesigningrequests/status",
      NULL},
     {NULL, "approve", "certificates.k8s.io", "signers",
-     "kubernetes.io/kube-apiserver-client-kubelet"},
+     "kubernetes.io/kube-apiserver-client-kubelet kubernetes.io/kubelet-serving"},
     {NULL, "sign", "certificates.k8s.io", "signers",
      "kubernetes.io/kube-apiserver-client "
      "kubernetes.io/kube-apiserver-client-kubelet kubernetes.io/kubelet-serving "

@@ -1,5 +1,6 @@
 #include "kube/access/pki/signing.h"
 
+#include <arpa/inet.h>
 #include <openssl/evp.h>
 #include <openssl/pem.h>
 #include <openssl/x509v3.h>
@@ -436,10 +437,46 @@ int kube_pki_sign(const char *ca_cert_file,
     return err;
 }
 
-int kube_pki_node_request(const struct kube_pki_request *request, struct buf *to_user)
+/* Appends a zero byte and the name. */
+static bool name_append(const GENERAL_NAME *name, struct buf *to)
 {
-    bool is_node = view_equal_str(request->signer, "kubernetes.io/kube-apiserver-client-kubelet");
-    X509_REQ *from = is_node ? request_read(request->pem, NULL) : NULL;
+    const ASN1_STRING *value = name->type == GEN_DNS ? name->d.dNSName : name->d.iPAddress;
+    const unsigned char *bytes = ASN1_STRING_get0_data(value);
+    size_t len = (size_t)ASN1_STRING_length(value);
+    char text[INET6_ADDRSTRLEN];
+
+    buf_append_u8(to, 0);
+    if (name->type == GEN_DNS) {
+        buf_append(to, bytes, len);
+        return len > 0 && memchr(bytes, 0, len) == NULL;
+    }
+    if ((len != 4 && len != 16) ||
+        inet_ntop(len == 4 ? AF_INET : AF_INET6, bytes, text, sizeof text) == NULL) {
+        return false;
+    }
+    buf_append_str(to, text);
+    return true;
+}
+
+/* The request has only DNS and IP names, if any. */
+static bool names_append(X509_REQ *from, struct buf *to)
+{
+    STACK_OF(X509_EXTENSION) *extensions = X509_REQ_get_extensions(from);
+    GENERAL_NAMES *names = X509V3_get_d2i(extensions, NID_subject_alt_name, NULL, NULL);
+    bool ok = true;
+
+    for (int i = 0; ok && i < sk_GENERAL_NAME_num(names); i++) {
+        ok = name_append(sk_GENERAL_NAME_value(names, i), to);
+    }
+    GENERAL_NAMES_free(names);
+    sk_X509_EXTENSION_pop_free(extensions, X509_EXTENSION_free);
+    return ok;
+}
+
+static int node_request(const struct kube_pki_request *request, const char *signer, struct buf *to)
+{
+    X509_REQ *from =
+        view_equal_str(request->signer, signer) ? request_read(request->pem, NULL) : NULL;
     X509_NAME *subject = NULL;
     int err = from == NULL ? KVS_E_INVALID : subject_read(from, &subject, NULL);
 
@@ -448,14 +485,23 @@ int kube_pki_node_request(const struct kube_pki_request *request, struct buf *to
     }
     if (err == 0) {
         int at = -1;
-        struct kvs_view name = subject_next(subject, NID_commonName, &at);
 
-        buf_append(to_user, name.data, name.len);
-        err = to_user->failed ? KVS_E_NOMEM : 0;
+        buf_append_view(to, subject_next(subject, NID_commonName, &at));
+        err = names_append(from, to) ? 0 : KVS_E_INVALID;
     }
     X509_NAME_free(subject);
     X509_REQ_free(from);
-    return err;
+    return to->failed ? KVS_E_NOMEM : err;
+}
+
+int kube_pki_node_request(const struct kube_pki_request *request, struct buf *to_user)
+{
+    return node_request(request, "kubernetes.io/kube-apiserver-client-kubelet", to_user);
+}
+
+int kube_pki_serving_request(const struct kube_pki_request *request, struct buf *to_names)
+{
+    return node_request(request, "kubernetes.io/kubelet-serving", to_names);
 }
 
 int kube_pki_check_request(struct kvs_view pem, struct kvs_error *error)

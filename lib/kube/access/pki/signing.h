@@ -31,6 +31,10 @@ KVS_MUST_USE int kube_pki_sign(const char *ca_cert_file,
  * the user that it would be: "system:node:NAME". KVS_E_INVALID: it is another request; KVS_E_NOMEM.
  */
 KVS_MUST_USE int kube_pki_node_request(const struct kube_pki_request *request, struct buf *to_user);
+/* The same for a kubelet's serving certificate. After the user, appends each DNS name and IP
+ * address of the request, with a zero byte before each. */
+KVS_MUST_USE int kube_pki_serving_request(const struct kube_pki_request *request,
+                                          struct buf *to_names);
 
 /* Whether `pem` is a request, signed with its own key. KVS_E_INVALID: why it is none, in words in
  * `error`, as Kubernetes says it. */

@@ -1,12 +1,17 @@
 /* Approves kubelets' requests for client certificates if the requester is authorized: a node that
  * renews its own certificate, or a joining node with a bootstrap token. The roles are
  * system:certificates.k8s.io:certificatesigningrequests:selfnodeclient and :nodeclient; kubeadm
- * binds them. */
+ * binds them. If configured, also approves a node's requests for its serving certificate. */
+#include <string.h>
+
 #include "kube/access/auth/rbac.h"
 #include "kube/control/controllers/certificate.h"
 #include "kube/control/controllers/condition.h"
 #include "kube/control/controllers/controllers.h"
 #include "kube/control/controllers/sync.h"
+#include "kube/object/text/ip.h"
+
+#define NODE_USER "system:node:"
 
 struct approver {
     struct kube_rbac *rbac; /* created on first use */
@@ -102,6 +107,91 @@ static void decide(struct control_sync *s, yyjson_mut_val *object, struct kvs_vi
     }
 }
 
+/* --- serving certificates --------------------------------------------------------------------- */
+
+static bool is_same_host(struct kvs_view a, struct kvs_view b)
+{
+    struct kube_ip ip_a;
+    struct kube_ip ip_b;
+
+    return view_equal(a, b) || (kube_ip_parse(a, &ip_a) && kube_ip_parse(b, &ip_b) &&
+                                memcmp(ip_a.bytes, ip_b.bytes, sizeof ip_a.bytes) == 0);
+}
+
+static bool node_has_name(yyjson_mut_val *node, struct kvs_view name)
+{
+    yyjson_mut_arr_iter it =
+        yyjson_mut_arr_iter_with(kube_json_get(kube_json_get(node, "status"), "addresses"));
+    yyjson_mut_val *address;
+
+    while ((address = yyjson_mut_arr_iter_next(&it)) != NULL) {
+        if (is_same_host(kube_json_get_str(address, "address"), name)) {
+            return true;
+        }
+    }
+    return is_same_host(kube_json_get_str(kube_json_get(node, "metadata"), "name"), name);
+}
+
+/* `names`: the subject's user and then the requested names, each ended by a zero byte. */
+static void decide_serving(struct control_sync *s, yyjson_mut_val *object, struct kvs_view names)
+{
+    struct kvs_view name = view_str(names.data);
+    struct kvs_view node_name;
+    struct kube_user user;
+    yyjson_mut_val *node;
+
+    if (!read_user(s, kube_json_get(object, "spec"), &user) || !view_equal(user.name, name) ||
+        !kube_user_in(&user, "system:nodes") || !view_cut_prefix(name, NODE_USER, &node_name)) {
+        return;
+    }
+    node = control_get(s, "nodes", view_make("", 0), node_name);
+    while (node != NULL && names.len > name.len + 1) {
+        names = view_skip(names, name.len + 1);
+        name = view_str(names.data);
+        if (!node_has_name(node, name)) {
+            return;
+        }
+    }
+    if (node != NULL) {
+        approve(s, object, "Auto approving kubelet serving certificate for the node's addresses.");
+    }
+}
+
+/* The JSON text of a Node's status.addresses; empty if it has none. */
+static struct kvs_view addresses_text(const struct kube_item *node)
+{
+    static const char start[] = "\"addresses\":[";
+    struct kvs_view json = rcbuf_view(node->json);
+    const char *at = memmem(json.data, json.len, start, sizeof start - 1);
+    const char *end =
+        at == NULL ? NULL : memchr(at, ']', json.len - (size_t)(at - (const char *)json.data));
+
+    return end == NULL ? view_make("", 0) : view_between(at, end);
+}
+
+/* A kubelet may send its request before its Node exists, or before the Node has a new address. */
+static void
+map_node(struct control_map *m, const struct kube_item *old, const struct kube_item *now)
+{
+    struct kube_cache *requests =
+        control_cache(control_map_control(m), "certificatesigningrequests");
+    struct kube_keymap_at at = kube_cache_seek(requests, view_make("", 0));
+    const struct kube_item *request;
+
+    if (now == NULL || (old != NULL && view_equal(addresses_text(old), addresses_text(now)))) {
+        return;
+    }
+    while ((request = kube_cache_next(requests, &at, view_make("", 0))) != NULL) {
+        struct kvs_view json = rcbuf_view(request->json);
+
+        if (memmem(json.data, json.len, now->key.data, now->key.len) != NULL) {
+            control_map_key(m, request->key);
+        }
+    }
+}
+
+/* --- the controller --------------------------------------------------------------------------- */
+
 static void approver_sync(struct control_sync *s, struct kvs_view name)
 {
     const struct controllers_config *config = controllers_config(s);
@@ -117,7 +207,13 @@ static void approver_sync(struct control_sync *s, struct kvs_view name)
     buf_init(&node);
     if (config->node_request(&request, &node) == 0) {
         decide(s, object, buf_view(&node));
+    } else if (config->serving_request != NULL && config->serving_request(&request, &node) == 0) {
+        buf_append_u8(&node, 0);
+        if (!node.failed) {
+            decide_serving(s, object, buf_view(&node));
+        }
     }
+    s->edit.failed = s->edit.failed || node.failed;
     buf_fini(&node);
 }
 
@@ -137,6 +233,7 @@ nothing_to_do(struct control_map *m, const struct kube_item *old, const struct k
 
 static const struct control_watch approver_watches[] = {
     {"certificatesigningrequests", control_map_self},
+    {"nodes", map_node},
     {"roles", nothing_to_do},
     {"clusterroles", nothing_to_do},
     {"rolebindings", nothing_to_do},

@@ -46,7 +46,10 @@ struct controllers_config {
     bool (*has_signer)(void *sign_ctx, struct kvs_view signer); /* NULL: `sign` has all */
     void *sign_ctx;
     controllers_node_request_fn *node_request; /* NULL: nobody approves them */
-    uint64_t autoscaler_period_ms;             /* between two looks at what a target's pods use */
+    /* For kubelets' serving certificates: after the user, also appends the requested names, with a
+     * zero byte before each. NULL: these requests are not approved automatically. */
+    controllers_node_request_fn *serving_request;
+    uint64_t autoscaler_period_ms; /* between two looks at what a target's pods use */
     uint64_t autoscaler_downscale_ms;
     uint64_t autoscaler_cpu_initialization_ms;
     uint64_t autoscaler_readiness_delay_ms;
