@@ -181,7 +181,7 @@ install: build ## install programs, library, headers and man pages in PREFIX (/u
 	@cmake --install $(BUILD)/release --prefix $${PREFIX:-/usr/local}
 
 packages: build ## build Debian packages in build/packages, each with a list of its contents
-	@cd $(BUILD)/release && cpack -G DEB -B $(abspath $(BUILD))/packages >$(abspath $(BUILD))/packages.log || { cat $(abspath $(BUILD))/packages.log; exit 1; }
+	@tools/package $(BUILD)/release $(BUILD)/packages deb
 	@tools/package-contents $(BUILD)/packages/*.deb
 	@ls $(BUILD)/packages/*.deb
 

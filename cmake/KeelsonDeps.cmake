@@ -21,8 +21,24 @@ add_library(lmdb INTERFACE)
 target_link_libraries(lmdb INTERFACE ${LMDB_LIBRARY})
 target_include_directories(lmdb SYSTEM INTERFACE ${LMDB_INCLUDE})
 
-# JSON of the objects. Debian 12 has it from trixie.
-pkg_check_modules(YYJSON REQUIRED IMPORTED_TARGET yyjson)
+# JSON of the objects. Debian 12 has no package of it, so tools/deps unpacks Debian 13's source, and it is linked statically.
+find_path(YYJSON_SOURCE yyjson.c PATHS /usr/local/share/keelson/yyjson/src NO_DEFAULT_PATH NO_CMAKE_FIND_ROOT_PATH)
+if(YYJSON_SOURCE)
+  add_library(yyjson STATIC ${YYJSON_SOURCE}/yyjson.c)
+  add_library(PkgConfig::YYJSON ALIAS yyjson)
+  # Built like a system library in every preset: optimised, without sanitizers or LTO.
+  set_target_properties(yyjson PROPERTIES INTERPROCEDURAL_OPTIMIZATION OFF COMPILE_DEFINITIONS "yyjson_api="
+    COMPILE_OPTIONS "-O2;-g1;-w;-fvisibility=hidden;-fstack-protector-strong;-ffunction-sections")
+  target_link_options(yyjson INTERFACE -Wl,--gc-sections)
+  set(YYJSON_LINK_LIBRARIES "")
+  # If the same header is installed, the compile commands stay as they are, and ccache's results stay valid.
+  execute_process(COMMAND cmp -s ${YYJSON_SOURCE}/yyjson.h ${CMAKE_SYSROOT}/usr/include/yyjson.h RESULT_VARIABLE differs)
+  if(differs)
+    target_include_directories(yyjson SYSTEM INTERFACE ${YYJSON_SOURCE})
+  endif()
+else()
+  pkg_check_modules(YYJSON REQUIRED IMPORTED_TARGET yyjson)
+endif()
 # Patterns in schemas and expressions; GLib needs it anyway.
 pkg_check_modules(PCRE2 REQUIRED IMPORTED_TARGET libpcre2-8)
 # Time zones of cron schedules.

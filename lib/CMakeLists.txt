@@ -12,6 +12,9 @@ endforeach()
 if(NOT LLHTTP_LIBRARY)
   list(APPEND modules llhttp) # compiled here, so it goes into the library
 endif()
+if(YYJSON_SOURCE)
+  list(APPEND modules yyjson)
+endif()
 
 set(archives)
 foreach(module ${modules})
@@ -78,7 +81,10 @@ target_link_libraries(kvstore::static INTERFACE ${UV_LINK_LIBRARIES} ${NGHTTP2_L
 include(CMakePackageConfigHelpers)
 # From the folder that holds pkgconfig/ and cmake/ back to the prefix: the package may be moved.
 file(RELATIVE_PATH libdir_to_prefix ${CMAKE_INSTALL_FULL_LIBDIR} ${CMAKE_INSTALL_PREFIX})
-set(requires "libuv libnghttp2 openssl libxxhash yyjson libcrypt lmdb")
+set(requires "libuv libnghttp2 openssl libxxhash libcrypt lmdb")
+if(NOT YYJSON_SOURCE)
+  string(APPEND requires " yyjson")
+endif()
 if(LLHTTP_LIBRARY)
   string(APPEND requires " libllhttp")
 endif()

@@ -15,7 +15,9 @@ MACHINES = {"x86_64": "amd64", "aarch64": "arm64"}
 class Archive:
     """Under construction: files by the hash of what they hold."""
 
-    def __init__(self) -> None:
+    def __init__(self, architecture: str = "") -> None:
+        """The default architecture is this machine's."""
+        self.architecture = architecture or MACHINES.get(platform.machine(), platform.machine())
         self.blobs: dict[str, bytes] = {}
         self.images: list[dict[str, object]] = []
 
@@ -27,7 +29,7 @@ class Archive:
     def add_image(self, name: str, layers: Sequence[bytes], config: dict[str, object], compress: bool = True) -> None:
         """A layer is a tar archive of files, which hide those below; `config` what the image says of its process."""
         contents = [f"sha256:{hashlib.sha256(layer).hexdigest()}" for layer in layers]
-        described = {"architecture": MACHINES.get(platform.machine(), platform.machine()), "os": "linux", "config": config,
+        described = {"architecture": self.architecture, "os": "linux", "config": config,
                      "rootfs": {"type": "layers", "diff_ids": contents}}
         packed = [self._add(gzip.compress(layer, 1, mtime=0), "layer.v1.tar+gzip") if compress else
                   self._add(layer, "layer.v1.tar") for layer in layers]

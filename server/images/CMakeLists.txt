@@ -10,9 +10,10 @@ if(TARGET kube-dns AND NOT KVS_FUZZ)
   add_custom_command(
     OUTPUT ${images}
     COMMAND ${CMAKE_COMMAND} -E make_directory ${CMAKE_BINARY_DIR}/share/keelson
-    COMMAND ${PROJECT_SOURCE_DIR}/tools/program-images ${images} keelson/pause:1=${pause}
-            keelson/kube-dns:1=$<TARGET_FILE:kube-dns>
-    DEPENDS ${pause} kube-dns ${PROJECT_SOURCE_DIR}/tools/program-images ${PROJECT_SOURCE_DIR}/tools/oci_archive.py)
+    COMMAND ${CMAKE_COMMAND} -E env SYSROOT=${CMAKE_SYSROOT} ${PROJECT_SOURCE_DIR}/tools/program-images ${images}
+            keelson/pause:1=${pause} keelson/kube-dns:1=$<TARGET_FILE:kube-dns>
+    DEPENDS ${pause} kube-dns ${PROJECT_SOURCE_DIR}/tools/program-images ${PROJECT_SOURCE_DIR}/tools/oci_archive.py
+            ${PROJECT_SOURCE_DIR}/tools/elf.py)
   add_custom_target(images ALL DEPENDS ${images})
   set_property(GLOBAL APPEND PROPERTY KVS_PROGRAMS images)
   install(FILES ${images} DESTINATION ${CMAKE_INSTALL_DATADIR}/keelson)

@@ -1,0 +1,100 @@
+"""A tree of programs that runs from any directory: their libraries, the container runtime, and the licences of both."""
+import glob
+import json
+import os
+import re
+import shutil
+import subprocess
+
+import elf
+from debian_root import Root
+
+RUNTIME = ("containerd", "containerd-shim-runc-v2", "ctr", "runc")
+# runc executes itself again from memory, where $ORIGIN means nothing. Machines of `keelson init` have this path; on others
+# that second process uses the system's libseccomp, which systemd and apt need too.
+RUNC_PATH = "$ORIGIN/../../lib/keelson:/var/lib/keelson/programs/current/lib/keelson"
+
+
+def copy(source: str, target: str) -> None:
+    os.makedirs(os.path.dirname(target), exist_ok=True)
+    shutil.copyfile(source, target)
+    os.chmod(target, 0o755 if os.access(source, os.X_OK) else 0o644)
+
+
+def set_runpath(path: str, runpath: str) -> None:
+    subprocess.run(["patchelf", "--set-rpath", runpath, path], check=True)
+
+
+def cache_entry(build: str, name: str) -> str:
+    """The value in CMake's cache; "" if there is none."""
+    with open(f"{build}/CMakeCache.txt", encoding="utf-8") as file:
+        found = re.search(rf"^{name}:\w+=(.*)$", file.read(), re.M)
+    return found[1] if found and not found[1].endswith("-NOTFOUND") else ""
+
+
+class Bundle:
+    """Adds other projects' files to the tree at `prefix`, and records them in share/doc/NAME/third-party."""
+
+    def __init__(self, prefix: str, name: str, root: Root) -> None:
+        self.prefix = prefix
+        self.name = name
+        self.root = root
+        self.notices = f"{prefix}/share/doc/{name}/third-party"
+        self.parts: dict[str, dict[str, object]] = {}
+
+    def _record(self, name: str, version: str, source: tuple[str, str], copyright_file: str) -> None:
+        self.parts[name] = {"name": name, "version": version, "source": "=".join(source)}
+        copy(copyright_file, f"{self.notices}/{name}.copyright")
+        with open(copyright_file, encoding="utf-8", errors="replace") as file:
+            for licence in set(re.findall(r"/usr/share/common-licenses/([\w.-]*\w)", file.read())):
+                if os.path.exists(f"/usr/share/common-licenses/{licence}"):
+                    copy(f"/usr/share/common-licenses/{licence}", f"{self.notices}/common-licenses/{licence}")
+
+    def record_package(self, package: str, root: Root | None = None) -> None:
+        root = root or self.root
+        self._record(package, root.packages[package]["Version"], root.source(package),
+                     f"{root.path}/usr/share/doc/{package}/copyright")
+        self.parts[package]["built_using"] = ["=".join(source) for source in root.built_using(package)]
+
+    def record_compiled_in(self, build: str, host: Root) -> None:
+        """The libraries that the build compiled from source."""
+        if llhttp := cache_entry(build, "LLHTTP_SOURCE"):
+            self.record_package(host.owner(f"{llhttp}/llhttp.c"), host)
+        if yyjson := cache_entry(build, "YYJSON_SOURCE"):
+            with open(f"{yyjson}/yyjson.h", encoding="utf-8") as file:
+                version = re.findall(r'#define YYJSON_VERSION_STRING "(.*)"', file.read())[0]
+            self._record("yyjson", version, ("yyjson", version), f"{yyjson}/../LICENSE")
+
+    def _take(self, path: str, target: str) -> str:
+        copy(self.root.path + path, f"{self.prefix}/{target}")
+        self.record_package(self.root.owner(path))
+        return f"{self.prefix}/{target}"
+
+    def add_runtime(self) -> None:
+        for name in RUNTIME:
+            self._take(self.root.program(name), f"libexec/keelson/{name}")
+        set_runpath(f"{self.prefix}/libexec/keelson/runc", RUNC_PATH)
+
+    def add_time_zones(self) -> None:
+        """For CronJobs on systems without tzdata."""
+        source = f"{self.root.path}/usr/share/zoneinfo"
+        shutil.copytree(source, f"{self.prefix}/share/keelson/zoneinfo",
+                        ignore=shutil.ignore_patterns("posix", "right", "localtime", "*.tab", "*.zi", "leap*"))
+        self.record_package("tzdata")
+
+    def add_libraries(self) -> None:
+        """All that the tree's programs need, except glibc's. Call it after add_runtime()."""
+        programs = glob.glob(f"{glob.escape(self.prefix)}/bin/*")
+        runtime = glob.glob(f"{glob.escape(self.prefix)}/libexec/keelson/*")
+        for path in elf.libraries(programs + runtime, self.root.path):
+            if self.root.owner(path) != "libc6":
+                set_runpath(self._take(path, f"lib/{self.name}/{os.path.basename(path)}"), "$ORIGIN")
+        for program in programs:
+            # lib/keelson comes first for kvstored and kvctl too: `keelson init` copies only that.
+            set_runpath(program, ":".join(f"$ORIGIN/../lib/{name}" for name in dict.fromkeys(("keelson", self.name))))
+
+    def write_list(self) -> None:
+        os.makedirs(self.notices, exist_ok=True)
+        with open(f"{self.notices}/packages.json", "w", encoding="utf-8") as file:
+            json.dump([self.parts[name] for name in sorted(self.parts)], file, indent=1)
+            file.write("\n")
