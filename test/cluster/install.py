@@ -1,0 +1,47 @@
+"""The ways in which Keelson gets onto a test machine. None needs a network."""
+import glob
+import os
+import shutil
+
+from cluster.machines import Machine
+from oci_archive import libraries
+
+PROGRAMS = ("keelson", "keelson-cni", "kube-apiserver", "kube-controller-manager", "kube-dns", "kube-proxy", "kube-scheduler",
+            "kubelet", "kvctl", "kvstored")
+RUNTIME = ("containerd", "containerd-shim-runc-v2", "ctr", "runc")
+
+
+def from_build(machine: Machine, build: str) -> None:
+    """For development: copies a build directory's programs and data, and this machine's runtime, to /usr/local."""
+    files = {f"bin/{name}": f"{build}/bin/{name}" for name in PROGRAMS if os.path.exists(f"{build}/bin/{name}")}
+    files |= {f"libexec/keelson/{name}": shutil.which(name) or name for name in RUNTIME}
+    for library in {library for program in files.values() for library in libraries(program)}:
+        if not os.path.lexists(machine.disk + library):
+            files[f"lib/{os.path.basename(library)}"] = library
+    for folder, _, names in os.walk(f"{build}/share", followlinks=True):
+        files |= {os.path.relpath(f"{folder}/{name}", build): f"{folder}/{name}" for name in names}
+    for path, source in files.items():
+        machine.copy_in(source, f"/usr/local/{path}")
+    machine.run("ldconfig")
+
+
+def from_packages(machine: Machine, packages: list[str]) -> None:
+    for package in packages:
+        machine.copy_in(package, f"/tmp/packages/{os.path.basename(package)}")
+    machine.sh("cd /tmp/packages; trap 'rm -r /tmp/packages' EXIT; apt-get install --yes ./*.deb")
+
+
+def from_archive(machine: Machine, archive: str) -> None:
+    machine.copy_in(archive, "/tmp/archive")
+    machine.sh("mkdir /tmp/unpacked; tar -xf /tmp/archive -C /tmp/unpacked; /tmp/unpacked/*/install.sh; "
+               "rm -r /tmp/archive /tmp/unpacked")
+
+
+def install(machine: Machine, source: str) -> None:
+    """`source` is a build directory, a directory of packages or an archive."""
+    if os.path.isfile(source):
+        from_archive(machine, source)
+    elif os.path.exists(f"{source}/bin/keelson"):
+        from_build(machine, source)
+    else:
+        from_packages(machine, glob.glob(f"{source}/*.deb"))
