@@ -1,0 +1,16 @@
+/* The add-ons that ship with an installed cluster: dns, storage, ingress and gateway. */
+#ifndef KEELSON_HOST_ADDONS_H
+#define KEELSON_HOST_ADDONS_H
+
+#include "api.h"
+#include "state.h"
+
+/* Validates {NAME: bool}; NULL is allowed. */
+bool addons_check(yyjson_mut_val *addons);
+/* On servers: applies the enabled add-ons and removes the others. Also false while gateway lacks
+ * its CRDs, so call it after apply_folder, and again after a failure. */
+bool addons_sync(const struct host *h, struct api *api);
+/* Prints the table of `keelson addons list`. An add-on that is not ready is no error. */
+bool addons_print(const struct host *h, struct api *api);
+
+#endif
