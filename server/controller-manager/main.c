@@ -134,6 +134,12 @@ static int main_parse(struct arguments *a, int argc, char **argv, struct kvs_err
         {NULL, "load-balancer-ip-ranges", FLAG_STRING, &c->load_balancer_ranges, "",
          "addresses for services of type LoadBalancer, which nodes announce: "
          "192.0.2.10-192.0.2.20,198.51.100.0/28; empty: no addresses are assigned"},
+        {NULL, "load-balancer-node-addresses", FLAG_BOOL, &c->load_balancer_node_addresses, "false",
+         "give services of type LoadBalancer the addresses of the ready nodes, unless "
+         "--load-balancer-ip-ranges is set"},
+        {NULL, "load-balancer-extra-addresses", FLAG_CSV, &c->load_balancer_extra_addresses, "",
+         "with --load-balancer-node-addresses: further addresses that lead to a node, such as a "
+         "virtual address"},
         {NULL, "terminated-pod-gc-threshold", FLAG_UINT, &c->terminated_pod_gc_threshold, "12500",
          "number of terminated pods to keep"},
         {NULL, "horizontal-pod-autoscaler-sync-period", FLAG_DURATION_MS, &a->autoscaler_period_ms,
@@ -226,6 +232,24 @@ static int main_balancers(const char *ranges, struct kvs_error *error)
     return err == KVS_E_INVALID ? main_fail(error, "--load-balancer-ip-ranges", why.msg) : err;
 }
 
+static int main_extra_addresses(const struct controllers_config *c, struct kvs_error *error)
+{
+    static const char flag[] = "--load-balancer-extra-addresses";
+    const char *list = c->load_balancer_extra_addresses;
+    struct kvs_view item;
+    struct kube_ip ip;
+
+    while (list != NULL && view_next_item(&list, &item)) {
+        if (!kube_ip_parse(item, &ip)) {
+            return main_fail(error, flag, "must be IP addresses, separated by commas");
+        }
+        if (!c->load_balancer_node_addresses) {
+            return main_fail(error, flag, "needs --load-balancer-node-addresses");
+        }
+    }
+    return 0;
+}
+
 /* A positive duration, which may be longer than a FLAG_DURATION_MS. */
 static int
 main_seconds(const char *flag, const char *text, uint64_t *ret_s, struct kvs_error *error)
@@ -295,6 +319,7 @@ static int main_settle(struct arguments *a, struct kvs_error *error)
     }
     if (err == 0) {
         err = main_balancers(c->load_balancer_ranges, error);
+        err = err != 0 ? err : main_extra_addresses(c, error);
     }
     if (err == 0 && a->allocate_node_cidrs && c->cluster_cidr != NULL) {
         err = main_pod_ranges(c, error);

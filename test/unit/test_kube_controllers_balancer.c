@@ -77,11 +77,28 @@ static void orders(void **state)
     assert_true(script_run(CONTROLLER_SCRIPTS "/balancers.txt", controllers) >= 7);
 }
 
+static void node_addresses(void **state)
+{
+    static const struct controllers_config configs[] = {
+        {.load_balancer_node_addresses = true},
+        {.load_balancer_node_addresses = true, .load_balancer_ranges = "192.0.2.10"}};
+    struct controller at_nodes = controller_balancer;
+    struct controller both = controller_balancer;
+    const struct script_controller controllers[] = {
+        {"nodes", &at_nodes}, {"both", &both}, {"off", &controller_balancer}, {NULL, NULL}};
+
+    (void)state;
+    at_nodes.config = &configs[0];
+    both.config = &configs[1];
+    assert_true(script_run(CONTROLLER_SCRIPTS "/balancer_nodes.txt", controllers) >= 5);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(ranges),
         cmocka_unit_test(orders),
+        cmocka_unit_test(node_addresses),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

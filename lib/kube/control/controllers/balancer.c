@@ -4,11 +4,14 @@
  *   service --address_pool.h--> status.loadBalancer.ingress, and an annotation with a node's name,
  *                               from which kube-proxy knows that it has to announce the address
  *
+ * Without ranges, services can get the nodes' own addresses instead (balancer_nodes.h).
+ *
  * Services that have an address from another provider, or a loadBalancerClass, are left alone. */
 #include <string.h>
 
 #include "base/alloc.h"
 #include "kube/control/controllers/address_pool.h"
+#include "kube/control/controllers/balancer_nodes.h"
 #include "kube/control/controllers/condition.h"
 #include "kube/control/controllers/config.h"
 #include "kube/control/controllers/controllers.h"
@@ -16,17 +19,12 @@
 #include "kube/control/controllers/text_id.h"
 #include "kube/object/meta/object_meta.h"
 
-#define ANNOUNCED_BY "keelson.io/announced-by"
-#define WANTED       "keelson.io/load-balancer-ips"
-#define NOT_THIS     "node.kubernetes.io/exclude-from-external-load-balancers"
+#define NOT_THIS "node.kubernetes.io/exclude-from-external-load-balancers"
 
+/* No node has this name. */
+static const struct kvs_view all_services = VIEW_LITERAL("*");
 static const struct kvs_view type_field = VIEW_LITERAL("spec.type");
 static const struct kvs_view balanced = VIEW_LITERAL("LoadBalancer");
-
-/* A node that can announce addresses. */
-struct balancer_node {
-    struct kvs_view name; /* stored after the struct */
-};
 
 struct balancer {
     bool is_ready; /* existing assignments have been loaded */
@@ -71,16 +69,17 @@ static bool node_can_announce(const struct kube_item *item, yyjson_mut_val *node
            condition_is(kube_json_get(node, "status"), "Ready", "True");
 }
 
-/* True if the set of nodes that can announce addresses has changed. */
+/* True if the nodes that can announce addresses, or their own addresses, have changed. */
 static bool node_note(struct control_sync *s, struct balancer *b, struct kvs_view name)
 {
     struct kube_item *item = control_item(s->control, "nodes", view_make("", 0), name);
-    bool can = node_can_announce(item, control_read(s, item));
+    yyjson_mut_val *object = control_read(s, item);
+    bool can = node_can_announce(item, object);
     struct balancer_node *node = kube_keymap_get(&b->nodes, name);
     void *old;
 
     if (s->edit.failed || can == (node != NULL)) {
-        return false;
+        return !s->edit.failed && can && balancer_node_read(node, object);
     }
     if (!can) {
         kvs_free(kube_keymap_remove(&b->nodes, name));
@@ -90,6 +89,7 @@ static bool node_note(struct control_sync *s, struct balancer *b, struct kvs_vie
     if (node != NULL) {
         memcpy(node + 1, name.data, name.len);
         node->name = view_make(node + 1, name.len);
+        (void)balancer_node_read(node, object);
     }
     if (node == NULL || kube_keymap_put(&b->nodes, node->name, node, &old) != 0) {
         kvs_free(node);
@@ -201,15 +201,16 @@ static void balancer_begin(struct control_sync *s, struct balancer *b)
 {
     const struct control_filter services = {.field = "spec.type", .value = balanced};
     const struct control_filter all = {.field = NULL};
+    const char *ranges = controllers_config(s)->load_balancer_ranges;
     struct kvs_error error;
     struct kube_item **items;
     size_t n;
 
-    if (address_pool_init(&b->pool, controllers_config(s)->load_balancer_ranges, &error) != 0) {
+    if (ranges != NULL && address_pool_init(&b->pool, ranges, &error) != 0) {
         s->edit.failed = true;
         return;
     }
-    n = control_find(s, "services", &services, &items);
+    n = ranges != NULL ? control_find(s, "services", &services, &items) : 0;
     for (size_t i = 0; i < n && !s->edit.failed; i++) {
         yyjson_mut_val *object = control_read(s, items[i]);
         struct kvs_view key =
@@ -487,21 +488,29 @@ static void sync_service(struct control_sync *s, struct balancer *b, struct kvs_
 
 static void balancer_sync(struct control_sync *s, struct kvs_view key)
 {
+    const struct controllers_config *config = controllers_config(s);
+    bool has_ranges = config->load_balancer_ranges != NULL;
+    bool is_at_nodes = !has_ranges && config->load_balancer_node_addresses;
+    bool is_service = memchr(key.data, '/', key.len) != NULL;
     struct balancer *b = s->state;
+    bool is_released;
 
-    b->is_off = controllers_config(s)->load_balancer_ranges == NULL;
-    if (b->is_off) {
-        return;
-    }
-    if (!b->is_ready) {
+    b->is_off = !has_ranges && !is_at_nodes;
+    if (!b->is_off && !b->is_ready) {
         balancer_begin(s, b);
     }
-    if (s->edit.failed) {
+    /* After a release, the pool sees the service again when the write arrives. */
+    is_released = is_service && balancer_nodes_release(s, key, is_at_nodes);
+    if (s->edit.failed || b->is_off || (is_released && has_ranges)) {
         return;
     }
-    if (memchr(key.data, '/', key.len) != NULL) {
+    if (view_equal(key, all_services)) {
+        balancer_nodes_sync(s, &b->nodes);
+    } else if (is_at_nodes && (is_service || node_note(s, b, key))) {
+        control_queue(s, all_services);
+    } else if (has_ranges && is_service) {
         sync_service(s, b, key);
-    } else if (node_note(s, b, key)) {
+    } else if (has_ranges && node_note(s, b, key)) {
         queue_all(s);
     }
 }

@@ -54,6 +54,9 @@ struct controllers_config {
     /* Addresses for services of type LoadBalancer, as address_pool.h reads them; NULL: another
      * program gives them theirs. */
     const char *load_balancer_ranges;
+    /* Without ranges: they get the nodes' addresses, after these (with commas; may be NULL). */
+    bool load_balancer_node_addresses;
+    const char *load_balancer_extra_addresses;
     uint64_t signing_s; /* a certificate is good for so long at most */
     uint64_t
         token_clean_up_s; /* of disuse, until a generated token is invalid; then until it goes */
