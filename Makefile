@@ -6,7 +6,7 @@ BUILD := build
 # What generators write stays as they write it.
 SOURCES = $(shell git ls-files --cached --others --exclude-standard '*.c' '*.h' ':!proto')
 
-.PHONY: help run run-store build dev test tsan memcheck growth oracle conformance envtest etcd-tests clients nemesis damage manifests node node-kills postgres vm ipvs mixed peers compare kubeadm sidebyside deps need-deps suite released bench fuzz fuzzers format check-format lint tidy clean install packages million imports
+.PHONY: help run run-store build dev test tsan memcheck growth oracle conformance envtest etcd-tests clients nemesis damage manifests node node-kills postgres vm ipvs wireguard mixed peers compare kubeadm sidebyside deps need-deps suite released bench fuzz fuzzers format check-format lint tidy clean install packages million imports
 
 help: ## list these targets
 	@sed -n 's/^\([a-z-]*\):.*## /\1\t/p' $(MAKEFILE_LIST) | expand -t 14
@@ -118,6 +118,10 @@ vm: build ## run the node tests in a virtual machine with systemd, cgroup v2 and
 
 ipvs: build ## test kube-proxy's ipvs mode in a virtual machine with Debian's kernel (slow without KVM)
 	@test/proxy/ipvs --apiserver $(CURDIR)/$(BUILD)/bin/kube-apiserver --proxy $(CURDIR)/$(BUILD)/bin/kube-proxy
+
+wireguard: build ## test the pod network over WireGuard in a virtual machine with Debian's kernel (slow without KVM)
+	@test/proxy/wireguard --apiserver $(CURDIR)/$(BUILD)/bin/kube-apiserver --proxy $(CURDIR)/$(BUILD)/bin/kube-proxy \
+		--plugin $(CURDIR)/$(BUILD)/bin/keelson-cni
 
 mixed: build ## test clusters that mix Kubernetes' programs with ours (slow)
 	@tools/kubernetes-build $(UPSTREAM) kube-scheduler kube-controller-manager kubelet kubeadm

@@ -16,6 +16,8 @@
 #include "base/notify.h"
 #include "flags/process_flags.h"
 
+#define KEY_FOLDER "/var/lib/keelson/wireguard"
+
 struct arguments {
     struct proxy_process_options process;
     struct proxy_settings settings;
@@ -27,6 +29,7 @@ struct arguments {
     const char *pods;
     const char *node_ports;
     const char *cni_folder;
+    const char *pod_network;
     const char *detect;
     const char *bridge;
     const char *prefix;
@@ -69,6 +72,14 @@ static int main_parse(struct arguments *a, int argc, char **argv, struct kvs_err
         {NULL, "cni-conf-dir", FLAG_STRING, &a->cni_folder, "",
          "configure the pod network of this node, with CNI files in this directory, for example "
          "/etc/cni/net.d"},
+        {NULL, "cni-bin-dir", FLAG_STRING, &a->settings.network.plugin_folder, "",
+         "the container runtime's directory of CNI plugins; default: /opt/cni/bin, /usr/lib/cni or "
+         "/usr/libexec/cni"},
+        {NULL, "pod-network", FLAG_STRING, &a->pod_network, "routes",
+         "how pods reach other nodes: routes, vxlan, wireguard, or auto (routes within a subnet, "
+         "else vxlan)"},
+        {NULL, "wireguard-key-dir", FLAG_STRING, &a->settings.network.key_folder, KEY_FOLDER,
+         "directory of this node's WireGuard key, which is created if it is missing"},
         {"Rules", "proxy-mode", FLAG_STRING, &a->mode, "iptables",
          "iptables, nftables, ipvs or userspace"},
         {NULL, "masquerade-all", FLAG_BOOL, &c->masquerade_all, "false",
@@ -103,7 +114,8 @@ static int main_parse(struct arguments *a, int argc, char **argv, struct kvs_err
          "ipvs mode: timeout of TCP connections after a FIN"},
         {NULL, "ipvs-udp-timeout", FLAG_DURATION_MS, &c->ipvs.udp_ms, "0s",
          "ipvs mode: timeout of UDP flows"},
-        {NULL, "cleanup", FLAG_BOOL, &a->cleanup, "", "remove all rules and routes and exit"},
+        {NULL, "cleanup", FLAG_BOOL, &a->cleanup, "",
+         "remove all rules, routes and devices and exit"},
         {"Connection tracking", "conntrack-max-per-core", FLAG_U32, &t->max_per_core, "32768",
          "maximum number of tracked connections per core"},
         {NULL, "conntrack-min", FLAG_U32, &t->min, "131072",
@@ -290,6 +302,32 @@ static int main_detect(struct arguments *a, struct kvs_error *error)
     return 0;
 }
 
+static int main_network(struct arguments *a, struct kvs_error *error)
+{
+    static const char *const modes[] = {[POD_NETWORK_ROUTES] = "routes",
+                                        [POD_NETWORK_VXLAN] = "vxlan",
+                                        [POD_NETWORK_WIREGUARD] = "wireguard",
+                                        [POD_NETWORK_AUTO] = "auto"};
+    struct proxy_network_settings *s = &a->settings.network;
+    size_t i = 0;
+
+    while (i < ARRAY_LEN(modes) && strcmp(modes[i], a->pod_network) != 0) {
+        i++;
+    }
+    if (i == ARRAY_LEN(modes)) {
+        return main_refuse(error, "pod-network", "must be routes, vxlan, wireguard or auto");
+    }
+    s->mode = (enum pod_network_mode)i;
+    if (s->key_folder[0] == '\0') {
+        return main_refuse(error, "wireguard-key-dir", "must not be empty");
+    }
+    if (a->cni_folder == NULL && (s->mode != POD_NETWORK_ROUTES || s->plugin_folder != NULL)) {
+        return main_refuse(error, s->plugin_folder != NULL ? "cni-bin-dir" : "pod-network",
+                           "needs --cni-conf-dir");
+    }
+    return 0;
+}
+
 static int main_settle(struct arguments *a, struct kvs_error *error)
 {
     struct proxy_config *c = &a->config;
@@ -303,6 +341,7 @@ static int main_settle(struct arguments *a, struct kvs_error *error)
     }
     main_merge(a);
     err = main_ipvs(a, error);
+    err = err != 0 ? err : main_network(a, error);
     err = err != 0 ? err : process_flags_settle(&a->shared, error);
     if (err != 0) {
         return err;
@@ -353,8 +392,7 @@ static int main_run(struct arguments *a, struct kvs_error *error)
         return 0;
     }
     if (a->cleanup) {
-        proxy_driver_clean();
-        return 0;
+        return proxy_driver_clean(error);
     }
     err = main_settle(a, error);
     if (err != 0 || a->check) {
@@ -378,6 +416,8 @@ int main(int argc, char **argv)
                                                    .min = 131072,
                                                    .tcp_established_ms = 24 * 3600 * 1000,
                                                    .tcp_close_wait_ms = 3600 * 1000}},
+                          .settings.network.key_folder = KEY_FOLDER,
+                          .pod_network = "routes",
                           .detect = "ClusterCIDR",
                           .bridge = "",
                           .prefix = "",

@@ -13,4 +13,9 @@ if(TARGET kube-proxy AND TARGET kube-apiserver AND EXISTS /usr/bin/python3)
     kvs_label_tests(proxy 300 proxy.${test})
     set_tests_properties(proxy.${test} PROPERTIES SKIP_RETURN_CODE 77)
   endforeach()
+  add_test(NAME proxy.tunnels COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/tunnels
+    --apiserver $<TARGET_FILE:kube-apiserver> --proxy $<TARGET_FILE:kube-proxy>
+    --plugin $<TARGET_FILE:keelson-cni> --manager $<TARGET_FILE:kube-controller-manager>)
+  kvs_label_tests(proxy 300 proxy.tunnels)
+  set_tests_properties(proxy.tunnels PROPERTIES SKIP_RETURN_CODE 77)
 endif()

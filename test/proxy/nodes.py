@@ -20,6 +20,7 @@ from harness.processes import complaint, wait_until
 SKIPPED = 77
 PLUGINS = ("/usr/lib/cni", "/opt/cni/bin")
 OUTSIDE = "192.0.2.1"
+ROUTER = "198.51.100.1"  # of a second subnet
 CLUSTER = "10.244.0.0/16"
 
 
@@ -35,21 +36,28 @@ def _plugins() -> str | None:
 class Pod(network.Namespace):
     """What the plugins of the node's configuration make of an empty namespace."""
 
-    def __init__(self, node: Node, name: str, ports: tuple[int, ...] = (80,)) -> None:
+    def __init__(self, node: Node, name: str, ports: tuple[int, ...] = (80,), host_ports: list[dict] | None = None) -> None:
         super().__init__()
         self.name, self.node = name, node
-        result = node.run_plugins("ADD", self)
+        result = node.run_plugins("ADD", self, host_ports)
         self.ip = result["ips"][0]["address"].split("/")[0]
         for port in ports:
             node.cluster.answers.at(self, port)
 
 
 class Node:
-    def __init__(self, cluster: Cluster, number: int) -> None:
+    def __init__(self, cluster: Cluster, number: int, is_far: bool = False) -> None:
+        """`is_far`: in the second subnet."""
         self.cluster, self.number, self.name = cluster, number, f"node-{number}"
-        self.ip, self.pods = f"192.0.2.{10 + number}", f"10.244.{number}.0/24"
-        self.host = network.Host(self.name, {f"{self.ip}/24": OUTSIDE})
-        network.run("ip", "link", "set", self.host.link, "master", "wire")
+        self.ip, self.pods = f"{'198.51.100' if is_far else '192.0.2'}.{10 + number}", f"10.244.{number}.0/24"
+        self.host = network.Host(self.name, {f"{self.ip}/24": ROUTER if is_far else OUTSIDE})
+        if is_far:
+            network.run("ip", "address", "add", f"{ROUTER}/24", "dev", self.host.link)
+        else:
+            network.run("ip", "link", "set", self.host.link, "master", "wire")
+        self.kubeconfig = cluster.kubeconfig
+        self.plugins = _plugins()
+        self.prefix: list[str] = []  # of kube-proxy's command line
         self.folder = f"{cluster.server.folder}/{self.name}"
         self.cni = f"{self.folder}/cni/net.d"
         self.proxy: subprocess.Popen[bytes] | None = None
@@ -68,7 +76,7 @@ class Node:
 
     def start_proxy(self, *flags: str) -> None:
         """Odd nodes have the mode iptables, the others nftables."""
-        command = [self.cluster.program, f"--kubeconfig={self.cluster.kubeconfig}", f"--hostname-override={self.name}",
+        command = [*self.prefix, self.cluster.program, f"--kubeconfig={self.kubeconfig}", f"--hostname-override={self.name}",
                    f"--cluster-cidr={CLUSTER}", f"--cni-conf-dir={self.cni}",
                    f"--proxy-mode={('nftables', 'iptables')[self.number % 2]}", *self.cluster.flags, *flags]
         with self.host.inside(), open(f"{self.folder}/proxy.log", "ab") as log:
@@ -103,7 +111,7 @@ class Node:
         with open(found[0], encoding="utf-8") as f:
             return json.load(f)
 
-    def run_plugins(self, command: str, pod: Pod) -> dict:
+    def run_plugins(self, command: str, pod: Pod, ports: list[dict] | None = None) -> dict:
         """As a runtime calls them, one after the other."""
         wait_until(self.configuration, STEP_S, "a CNI configuration")
         listed = self.configuration()
@@ -112,13 +120,15 @@ class Node:
             config = {**plugin, "name": listed["name"], "cniVersion": listed["cniVersion"]}
             if "ipam" in config:
                 config["ipam"] = {**config["ipam"], "dataDir": f"{self.folder}/addresses"}
+            if plugin["type"] == "keelson-cni":
+                config |= {"dataDir": f"{self.folder}/addresses", "runtimeConfig": {"portMappings": ports or []}}
             if result:
                 config["prevResult"] = result
             with self.host.inside():
-                done = subprocess.run([f"{_plugins()}/{plugin['type']}"], input=json.dumps(config), text=True,
+                done = subprocess.run([f"{self.plugins}/{plugin['type']}"], input=json.dumps(config), text=True,
                                       capture_output=True, check=False, timeout=STEP_S,
                                       env={**os.environ, "CNI_COMMAND": command, "CNI_CONTAINERID": pod.name,
-                                           "CNI_NETNS": pod.path, "CNI_IFNAME": "eth0", "CNI_PATH": _plugins() or ""})
+                                           "CNI_NETNS": pod.path, "CNI_IFNAME": "eth0", "CNI_PATH": self.plugins or ""})
             if done.returncode != 0:
                 raise AssertionError(f"{plugin['type']}: {done.stdout}{done.stderr}")
             result = json.loads(done.stdout) if done.stdout else {}
@@ -135,13 +145,13 @@ class Cluster:
         self.server = ApiServer(apiserver, flags=("--disable-admission-plugins", "ServiceAccount",
                                                   "--bind-address", "0.0.0.0", "--advertise-address", OUTSIDE))
         self.server.start()
-        self.kubeconfig = self._write_kubeconfig("system:kube-proxy")
+        self.kubeconfig = self.write_kubeconfig("system:kube-proxy")
         self.nodes = [Node(self, number) for number in range(1, n_nodes + 1)]
 
-    def _write_kubeconfig(self, user: str) -> str:
+    def write_kubeconfig(self, user: str, group: str | None = None) -> str:
         """With the rights that kube-proxy has in a cluster."""
         pki, path = self.server.pki, f"{self.server.folder}/{user}.conf"
-        make_client(pki, user)
+        make_client(pki, user, group)
         with open(path, "w", encoding="utf-8") as f:
             json.dump({"apiVersion": "v1", "kind": "Config", "current-context": "c",
                        "clusters": [{"name": "c", "cluster": {"server": f"https://{OUTSIDE}:{self.server.port}",
@@ -181,6 +191,8 @@ def run_cases(make: Callable[[argparse.Namespace], Any], cases: dict[str, Callab
     parser = argparse.ArgumentParser(description=description, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--apiserver", required=True)
     parser.add_argument("--proxy", required=True)
+    parser.add_argument("--plugin")
+    parser.add_argument("--manager")
     parser.add_argument("--only", action="append")
     arguments = parser.parse_args()
     lacks = missing()

@@ -180,6 +180,27 @@ static void test_list_removes_others(void **state)
     assert_string_equal(routes(n), "10.244.3.0/24>192.0.2.3 ");
 }
 
+/* A node without a key gets no route, and a tunnel over IPv6 takes 20 bytes more. */
+static void test_wireguard_waits_for_keys(void **state)
+{
+    struct network *n = *state;
+    static const char *const keys[] = {"AAAA", "AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA",
+                                       "AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAE="};
+    char spec[200];
+
+    n->settings.network.mode = POD_NETWORK_WIREGUARD;
+    put(n, "me", "podCIDR: 10.244.1.0/24", INTERNAL("'fd99::1'"));
+    for (size_t i = 0; i < 3; i++) {
+        (void)snprintf(spec, sizeof spec,
+                       "podCIDR: 10.244.2.0/24}, "
+                       "metadata: {annotations: {keelson.io/wireguard-public-key: '%s'}",
+                       keys[i]);
+        put(n, "b", spec, INTERNAL("'fd99::2'"));
+        assert_string_equal(routes(n), i < 2 ? "" : "10.244.2.0/24>10.244.2.0 ");
+    }
+    assert_true(says(n->plan.config, "\"mtu\": 1320,"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -189,6 +210,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_own_plugin, setup, teardown),
         cmocka_unit_test_setup_teardown(test_only_news_are_dirty, setup, teardown),
         cmocka_unit_test_setup_teardown(test_list_removes_others, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_wireguard_waits_for_keys, setup, teardown),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

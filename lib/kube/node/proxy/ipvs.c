@@ -218,7 +218,9 @@ static void vs_describe(const struct proxy_port *port,
                      "");
         }
         vs_serve(&p, ip, port->port, vs_outside(port));
-        vs_bind(&p, ip);
+        if (!is_balancer || !s->is_at_nodes) { /* other nodes would become unreachable */
+            vs_bind(&p, ip);
+        }
     }
     if (port->node_port != 0) {
         vs_node_port(&p);

@@ -173,6 +173,35 @@ static struct kvs_view read_announcer(yyjson_val *object)
     return read_member(yyjson_ptr_get(object, "/metadata/annotations"), "keelson.io/announced-by");
 }
 
+static bool read_is_at_nodes(yyjson_val *object)
+{
+    yyjson_arr_iter iter = yyjson_arr_iter_with(yyjson_ptr_get(object, "/status/conditions"));
+    yyjson_val *condition;
+
+    while ((condition = yyjson_arr_iter_next(&iter)) != NULL) {
+        if (read_is(condition, "type", "keelson.io/NodeAddresses")) {
+            return read_is(condition, "status", "True");
+        }
+    }
+    return false;
+}
+
+/* The controller lists the ports that it has granted, in the order of the spec. A port that was
+ * added since might be the API server's. */
+static bool ports_are_granted(const struct proxy_service *s, yyjson_val *ingress)
+{
+    yyjson_arr_iter iter = yyjson_arr_iter_with(yyjson_ptr_get(ingress, "/0/ports"));
+    bool are_granted = true;
+
+    for (size_t i = 0; i < s->n_ports && are_granted; i++) {
+        yyjson_val *port = yyjson_arr_iter_next(&iter);
+
+        are_granted = read_port(port, "port") == s->ports[i].port &&
+                      read_protocol(port) == s->ports[i].protocol;
+    }
+    return are_granted;
+}
+
 static int service_fill(struct proxy_service *s, yyjson_val *object)
 {
     yyjson_val *spec = yyjson_obj_get(object, "spec");
@@ -189,7 +218,11 @@ static int service_fill(struct proxy_service *s, yyjson_val *object)
                          ? read_port(spec, "healthCheckNodePort")
                          : 0;
     err = read_ports(&s->arena, yyjson_obj_get(spec, "ports"), &s->ports, &s->n_ports);
-    if (err == 0) {
+    s->is_at_nodes = read_is_at_nodes(object);
+    if (s->is_at_nodes && !ports_are_granted(s, ingress)) {
+        ingress = NULL;
+    }
+    if (err == 0 && !s->is_at_nodes) {
         err = arena_copy(&s->arena, read_announcer(object), &s->announcer);
     }
     if (err == 0) {

@@ -34,6 +34,7 @@ struct proxy_service {
     size_t n_external_ips;
     const struct kube_ip *balancer_ips; /* those whose traffic arrives untranslated */
     size_t n_balancer_ips;
+    bool is_at_nodes;          /* they are the nodes' own addresses */
     struct kvs_view announcer; /* the node that announces them; empty: none */
     bool has_source_ranges;    /* only these may use them */
     const struct kube_ip_range *source_ranges;

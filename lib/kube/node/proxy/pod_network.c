@@ -4,21 +4,12 @@
 #include <string.h>
 
 #include "base/alloc.h"
-#include "base/buf.h"
+#include "base/checksum.h"
 #include "base/view.h"
+#include "kube/node/proxy/pod_network_int.h"
 
-/* A node, by family (0: IPv4). */
-struct network_node {
-    struct proxy_ranges pods;
-    struct kube_ip address[2];
-    bool has_address[2];
-    bool is_listed;
-    size_t name_len;
-    char name[];
-};
-
-/* Multicast, broadcast and link-local destinations, which are never masqueraded. */
-static const char *const network_near[2] = {"224.0.0.0/4, 255.255.255.255", "fe80::/10, ff00::/8"};
+/* Bytes that a tunnel adds over IPv4; IPv6 adds 20 more. */
+enum { VXLAN_OVERHEAD = 50, WIREGUARD_OVERHEAD = 60, SIX_OVERHEAD = 20, USUAL_MTU = 1500 };
 
 void pod_network_init(struct pod_network *n,
                       const struct proxy_settings *settings,
@@ -54,10 +45,12 @@ static void node_read(struct network_node *node, yyjson_val *object)
     struct kube_ip ip;
 
     proxy_ranges_read(object, &node->pods);
+    pod_published_read(yyjson_ptr_get(object, "/metadata/annotations"), &node->published);
     while ((item = yyjson_arr_iter_next(&iter)) != NULL) {
         if (yyjson_equals_str(yyjson_obj_get(item, "type"), "InternalIP") &&
             kube_ip_parse(node_text(yyjson_obj_get(item, "address")), &ip) &&
             !node->has_address[!ip.is_four]) {
+            ip.is_mapped = false;
             node->address[!ip.is_four] = ip;
             node->has_address[!ip.is_four] = true;
         }
@@ -67,7 +60,8 @@ static void node_read(struct network_node *node, yyjson_val *object)
 /* Nodes update their status often, mostly without a change that matters here. */
 static bool node_is_same(const struct network_node *a, const struct network_node *b)
 {
-    bool is_same = proxy_ranges_equal(&a->pods, &b->pods);
+    bool is_same =
+        proxy_ranges_equal(&a->pods, &b->pods) && pod_published_equal(&a->published, &b->published);
 
     for (int six = 0; six < 2; six++) {
         is_same = is_same && a->has_address[six] == b->has_address[six] &&
@@ -139,6 +133,13 @@ const struct kube_ip *pod_network_address(const struct pod_network *n, bool is_s
     return here != NULL && here->has_address[is_six] ? &here->address[is_six] : NULL;
 }
 
+const struct pod_published *pod_network_published(const struct pod_network *n)
+{
+    const struct network_node *here = kube_keymap_get(&n->nodes, view_str(n->here));
+
+    return here != NULL ? &here->published : NULL;
+}
+
 /* --- routes ----------------------------------------------------------------------------------- */
 
 int pod_route_compare(const void *a, const void *b)
@@ -171,6 +172,77 @@ static size_t routes_settle(struct pod_route *routes, size_t n, const struct net
     return kept;
 }
 
+/* An annotation about an earlier address does not count. */
+static bool node_sees(const struct network_node *a, const struct network_node *b, bool is_six)
+{
+    const struct kube_ip_range *subnet = &a->published.subnets.of[is_six];
+
+    return a->published.subnets.has[is_six] && a->has_address[is_six] && b->has_address[is_six] &&
+           memcmp(subnet->ip.bytes, a->address[is_six].bytes, KUBE_IP_BYTES) == 0 &&
+           kube_ip_range_has(subnet, &b->address[is_six]);
+}
+
+/* Only the Node objects decide, so that both ends agree even if their netmasks differ. */
+bool pod_network_is_direct(const struct pod_network *n,
+                           const struct network_node *a,
+                           const struct network_node *b,
+                           bool is_six)
+{
+    enum pod_network_mode mode = n->settings->network.mode;
+
+    return mode == POD_NETWORK_ROUTES ||
+           (mode == POD_NETWORK_AUTO && node_sees(a, b, is_six) && node_sees(b, a, is_six));
+}
+
+/* The MAC address follows from the pod range, so nodes need not publish it. */
+static struct pod_peer peer_make(const struct network_node *node, bool is_six)
+{
+    uint64_t sum = checksum64(node->pods.of[!node->pods.has[0]].ip.bytes, KUBE_IP_BYTES, 0);
+    struct pod_peer peer = {
+        .address = node->address[is_six], .mac = {0x0e}, .key = node->published.key};
+
+    for (unsigned i = 1; i < POD_MAC_BYTES; i++) {
+        peer.mac[i] = (unsigned char)(sum >> (8 * i));
+    }
+    return peer;
+}
+
+/* The tunnel runs over IPv4 if the node has such an address, and carries both families. Mode auto
+ * always leaves room for it: a running pod keeps its MTU when a distant node joins. */
+static void plan_tunnel(const struct pod_network *n,
+                        const struct network_node *here,
+                        unsigned mtu,
+                        struct pod_tunnel *t)
+{
+    bool is_wireguard = n->settings->network.mode == POD_NETWORK_WIREGUARD;
+    bool is_six = !here->has_address[0];
+    unsigned overhead =
+        (is_wireguard ? WIREGUARD_OVERHEAD : VXLAN_OVERHEAD) + (is_six ? SIX_OVERHEAD : 0U);
+
+    t->mtu = mtu;
+    if (n->settings->network.mode == POD_NETWORK_ROUTES) {
+        return;
+    }
+    t->mtu = (mtu > overhead ? mtu : USUAL_MTU) - overhead;
+    if (here->has_address[is_six]) {
+        t->device = is_wireguard ? POD_WIREGUARD_DEVICE : POD_VXLAN_DEVICE;
+        t->own = peer_make(here, is_six);
+        t->own.pods = here->pods;
+    }
+}
+
+/* The gateway only names a neighbour entry. IPv6 accepts a link-local one without a route to it. */
+static struct pod_route route_through(const struct pod_peer *peer, const struct kube_ip_range *to)
+{
+    struct pod_route route = {.to = *to, .via = to->ip, .peer = peer};
+
+    if (!to->ip.is_four) {
+        route.via = (struct kube_ip){.bytes = {0xfe, 0x80}};
+        memcpy(route.via.bytes + KUBE_IP_BYTES - POD_MAC_BYTES, peer->mac, POD_MAC_BYTES);
+    }
+    return route;
+}
+
 static int plan_routes(const struct pod_network *n,
                        const struct network_node *here,
                        struct arena *arena,
@@ -178,77 +250,47 @@ static int plan_routes(const struct pod_network *n,
 {
     struct kube_keymap_at at = kube_keymap_seek(&n->nodes, view_make("", 0));
     struct pod_route *routes = arena_calloc(arena, 2 * n->nodes.count, sizeof *routes);
+    struct pod_tunnel *t = &plan->tunnel;
+    struct pod_peer *peers =
+        arena_calloc(arena, t->device != NULL ? n->nodes.count : 0, sizeof *peers);
+    bool needs_key = n->settings->network.mode == POD_NETWORK_WIREGUARD;
+    bool over_six = !t->own.address.is_four;
     const struct network_node *node;
     size_t count = 0;
 
-    if (routes == NULL) {
+    if (routes == NULL || peers == NULL) {
         return KVS_E_NOMEM;
     }
     while ((node = kube_keymap_next(&n->nodes, &at, NULL)) != NULL) {
+        struct pod_peer *peer = NULL;
+
+        if (node != here && t->device != NULL && node->has_address[over_six] &&
+            (!needs_key || node->published.key.is_set)) {
+            peer = &peers[t->n_peers++];
+            *peer = peer_make(node, over_six);
+        }
         for (int six = 0; six < 2 && node != here; six++) {
-            if (node->pods.has[six] && node->has_address[six]) {
-                routes[count++] = (struct pod_route){node->pods.of[six], node->address[six]};
+            bool is_direct = pod_network_is_direct(n, here, node, six != 0);
+
+            if (node->pods.has[six] && is_direct && node->has_address[six]) {
+                routes[count++] = (struct pod_route){node->pods.of[six], node->address[six], NULL};
+            } else if (node->pods.has[six] && peer != NULL && here->pods.has[six]) {
+                routes[count++] = route_through(peer, &node->pods.of[six]);
             }
         }
     }
     plan->routes = routes;
     plan->n_routes = routes_settle(routes, count, here);
+    t->peers = peers;
+    for (size_t i = 0; i < plan->n_routes; i++) {
+        if (routes[i].peer != NULL) {
+            struct proxy_ranges *pods = &peers[routes[i].peer - peers].pods;
+
+            pods->of[!routes[i].to.ip.is_four] = routes[i].to;
+            pods->has[!routes[i].to.ip.is_four] = true;
+        }
+    }
     return 0;
-}
-
-/* --- rules ------------------------------------------------------------------------------------ */
-
-static void rules_add_range(struct buf *to, const struct kube_ip_range *range)
-{
-    char text[KUBE_IP_TEXT_MAX];
-
-    (void)kube_ip_range_print(range, text);
-    buf_printf(to, ", %s", text);
-}
-
-/* The cluster's addresses: pods, and the nodes themselves, which have routes back. */
-static void rules_add_cluster(const struct pod_network *n, bool is_six, struct buf *to)
-{
-    struct kube_keymap_at at = kube_keymap_seek(&n->nodes, view_make("", 0));
-    const struct network_node *node;
-    char text[KUBE_IP_TEXT_MAX];
-
-    buf_append_str(to, network_near[is_six]);
-    if (n->settings->pods.has[is_six]) {
-        rules_add_range(to, &n->settings->pods.of[is_six]);
-    }
-    while ((node = kube_keymap_next(&n->nodes, &at, NULL)) != NULL) {
-        if (node->pods.has[is_six]) {
-            rules_add_range(to, &node->pods.of[is_six]);
-        }
-        if (node->has_address[is_six]) {
-            (void)kube_ip_print(&node->address[is_six], text);
-            buf_printf(to, ", %s", text);
-        }
-    }
-}
-
-static void plan_rules(const struct pod_network *n,
-                       const struct network_node *here,
-                       bool is_six,
-                       struct buf *to)
-{
-    const char *ip = is_six ? "ip6" : "ip";
-    char pods[KUBE_IP_TEXT_MAX];
-
-    (void)kube_ip_range_print(&here->pods.of[is_six], pods);
-    buf_printf(to,
-               "add table %s pod-network\n"
-               "delete table %s pod-network\n"
-               "table %s pod-network {\n"
-               "set cluster {\ntype %s\nflags interval\nauto-merge\nelements = { ",
-               ip, ip, ip, is_six ? "ipv6_addr" : "ipv4_addr");
-    rules_add_cluster(n, is_six, to);
-    buf_printf(to,
-               " }\n}\n"
-               "chain postrouting {\ntype nat hook postrouting priority 100\n"
-               "%s saddr %s %s daddr != @cluster masquerade fully-random\n}\n}\n",
-               ip, pods, ip);
 }
 
 /* --- configuration ---------------------------------------------------------------------------- */
@@ -361,6 +403,8 @@ int pod_network_plan(struct pod_network *n,
         return 0;
     }
     plan.pods = here->pods;
+    plan_tunnel(n, here, mtu, &plan.tunnel);
+    mtu = plan.tunnel.mtu;
     buf_init(&config);
     buf_init(&rules);
     if (n->has_plugin) {
@@ -368,11 +412,7 @@ int pod_network_plan(struct pod_network *n,
     } else {
         plan_config(here, mtu, &config);
     }
-    for (int six = 0; six < 2; six++) {
-        if (here->pods.has[six]) {
-            plan_rules(n, here, six != 0, &rules);
-        }
-    }
+    pod_network_rules(n, here, &plan.tunnel, &rules);
     err = plan_routes(n, here, arena, &plan);
     err = plan_keep(&config, arena, &plan.config) != 0 ? KVS_E_NOMEM : err;
     err = plan_keep(&rules, arena, &plan.rules) != 0 ? KVS_E_NOMEM : err;

@@ -37,6 +37,20 @@ struct proxy_ipvs_settings {
     uint32_t udp_ms;
 };
 
+/* How pods reach the pods of other nodes. */
+enum pod_network_mode {
+    POD_NETWORK_ROUTES,
+    POD_NETWORK_VXLAN,
+    POD_NETWORK_WIREGUARD,
+    POD_NETWORK_AUTO, /* routes within a subnet, else VXLAN */
+};
+
+struct proxy_network_settings {
+    enum pod_network_mode mode;
+    const char *plugin_folder; /* of the runtime's CNI plugins; NULL: the usual places */
+    const char *key_folder;    /* of the WireGuard key */
+};
+
 struct proxy_settings {
     /* The pod CIDRs. Traffic to a service from other sources is masqueraded. */
     struct proxy_ranges pods;
@@ -54,6 +68,7 @@ struct proxy_settings {
     uint16_t last_port;
     uint32_t udp_idle_ms;
     struct proxy_ipvs_settings ipvs;
+    struct proxy_network_settings network;
 };
 
 #endif

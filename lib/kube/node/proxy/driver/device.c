@@ -102,6 +102,7 @@ static int address_change(struct device *d, const struct kube_ip *ip, uint16_t t
 {
     const struct ifaddrmsg head = {.ifa_family = ip->is_four ? AF_INET : AF_INET6,
                                    .ifa_prefixlen = ip->is_four ? 32 : 128,
+                                   .ifa_flags = ip->is_four ? 0 : IFA_F_NODAD,
                                    .ifa_index = d->index};
     size_t len = ip->is_four ? 4 : KUBE_IP_BYTES;
     const void *bytes = ip->bytes + (ip->is_four ? 12 : 0);

@@ -1,4 +1,4 @@
-/* A dummy interface, which only holds addresses to make them local. Blocking; any thread, one at a
+/* An interface, and addresses that it holds to make them local. Blocking; any thread, one at a
  * time. Functions return 0 or an errno. */
 #ifndef KUBE_PROXY_DEVICE_H
 #define KUBE_PROXY_DEVICE_H
@@ -17,7 +17,7 @@ struct device {
 KVS_MUST_USE int device_open(struct device *d, const char *name);
 void device_close(struct device *d);
 
-/* Creates it if it is missing. EOPNOTSUPP: the kernel has no dummy interfaces. */
+/* Creates a dummy if it is missing. EOPNOTSUPP: the kernel has no dummy interfaces. */
 KVS_MUST_USE int device_make(struct device *d);
 /* Removes it with its addresses. */
 int device_remove(struct device *d);

@@ -419,7 +419,7 @@ static int driver_follow(struct proxy_driver *d)
 }
 
 /* Opens the parts that have their own watches. */
-static int driver_open_parts(struct proxy_driver *d)
+static int driver_open_parts(struct proxy_driver *d, struct kvs_error *error)
 {
     const struct proxy_policies_options policies = {.loop = d->options.loop,
                                                     .log = d->options.log,
@@ -438,7 +438,8 @@ static int driver_open_parts(struct proxy_driver *d)
                                                   .sync_ms = d->options.sync_ms};
     int err = proxy_policies_open(&policies, &d->policies);
 
-    return err != 0 || network.folder == NULL ? err : proxy_network_open(&network, &d->network);
+    return err != 0 || network.folder == NULL ? err
+                                              : proxy_network_open(&network, &d->network, error);
 }
 
 /* --- choosing a mode -------------------------------------------------------------------------- */
@@ -555,7 +556,7 @@ int proxy_driver_open(const struct proxy_driver_options *options,
         err = driver_follow(d);
     }
     if (err == 0) {
-        err = driver_open_parts(d);
+        err = driver_open_parts(d, error);
     }
     if (err != 0) {
         driver_unfollow(d);
@@ -586,13 +587,16 @@ void proxy_driver_close(struct proxy_driver *d, void (*cb)(void *ctx), void *ctx
     proxy_worker_end(&d->worker, driver_closed);
 }
 
-void proxy_driver_clean(void)
+int proxy_driver_clean(struct kvs_error *error)
 {
+    int err = proxy_network_clean(error);
+
     for (size_t i = 0; i < ARRAY_LEN(driver_modes); i++) {
         driver_modes[i]->clean(NULL);
     }
-    proxy_network_clean();
     proxy_policies_clean();
+    localhost_counter_remove();
+    return err;
 }
 
 /* --- status and metrics ----------------------------------------------------------------------- */

@@ -5,6 +5,7 @@
 
 #include "base/view.h"
 #include "base/program.h"
+#include "kube/node/proxy/driver/nft.h"
 #include "kube/node/proxy/words.h"
 
 /* Another program may be changing rules: wait for it. */
@@ -142,15 +143,78 @@ bool iptables_has(bool is_six, const char *chain, const char *what)
 
 /* --- cleanup ---------------------------------------------------------------------------------- */
 
-/* The kubelet's chain, and other programs' chains with similar names, are kept. */
-static bool chain_goes(const char *table, struct kvs_view chain, unsigned now)
+/* What a cleanup leaves in place. */
+struct kept {
+    unsigned mode;
+    bool firewall; /* KUBE-FIREWALL, which a kubelet may share */
+};
+
+/* Other programs' chains with similar names are kept too. */
+static bool chain_goes(const char *table, struct kvs_view chain, struct kept now)
 {
     return ipt_has_chain(IPT_IPTABLES | IPT_USERSPACE | IPT_IPVS, table, chain) &&
-           !ipt_has_chain(now, table, chain) && !view_equal_str(chain, "KUBE-FIREWALL");
+           !ipt_has_chain(now.mode, table, chain) &&
+           !(now.firewall && view_equal_str(chain, "KUBE-FIREWALL"));
+}
+
+static bool table_says(bool is_six, const char *table, const char *what)
+{
+    struct kvs_error error;
+    struct buf saved;
+    bool says;
+
+    buf_init(&saved);
+    says = iptables_save(is_six, table, &saved, &error) == 0 && saved.len > 0 &&
+           memmem(saved.data, saved.len, what, strlen(what)) != NULL;
+    buf_fini(&saved);
+    return says;
+}
+
+/* True for the lines of a listing that an empty table of iptables has. */
+static bool line_is_default(struct kvs_view line)
+{
+    static const char *const lines[] = {"chain INPUT {",
+                                        "chain FORWARD {",
+                                        "chain OUTPUT {",
+                                        "chain PREROUTING {",
+                                        "chain POSTROUTING {",
+                                        "}",
+                                        ""};
+    bool is_default = view_starts_with(line, "table ") ||
+                      (view_starts_with(line, "type ") && view_ends_with(line, "policy accept;"));
+
+    for (size_t i = 0; i < ARRAY_LEN(lines); i++) {
+        is_default = is_default || view_equal_str(line, lines[i]);
+    }
+    return is_default;
+}
+
+/* iptables-nft created the table and its built-in chains for our rules, and never removes them. */
+static void remove_if_empty(bool is_six, const char *table)
+{
+    const char *family = is_six ? "ip6" : "ip";
+    struct kvs_error error;
+    struct kvs_view text;
+    struct kvs_view line;
+    struct buf listing;
+    char command[64];
+    bool is_empty;
+
+    buf_init(&listing);
+    (void)snprintf(command, sizeof command, "list table %s %s", family, table);
+    is_empty = !table_says(is_six, table, "\n-A ") &&
+               nft_run(is_six, false, command, &listing, &error) == 0 && !listing.failed;
+    text = buf_view(&listing);
+    while (is_empty && words_line(&text, &line)) {
+        is_empty = line_is_default(view_trim_space(line));
+    }
+    (void)snprintf(command, sizeof command, "delete table %s %s", family, table);
+    (void)(is_empty && nft_run(is_six, false, command, NULL, &error) == 0);
+    buf_fini(&listing);
 }
 
 /* Appends commands that remove a table's chains and the jumps to them. False: there are none. */
-static bool clean_script(struct kvs_view saved, const char *table, unsigned now, struct buf *to)
+static bool clean_script(struct kvs_view saved, const char *table, struct kept now, struct buf *to)
 {
     struct kvs_view line;
     struct buf last;
@@ -179,7 +243,7 @@ static bool clean_script(struct kvs_view saved, const char *table, unsigned now,
     return has_any;
 }
 
-static void clean_table(bool is_six, const char *table, unsigned now)
+static void clean_table(bool is_six, const char *table, struct kept now)
 {
     struct kvs_error error;
     struct buf saved;
@@ -192,18 +256,23 @@ static void clean_table(bool is_six, const char *table, unsigned now)
         clean_script(buf_view(&saved), table, now, &script)) {
         buf_append_str(&script, "COMMIT\n");
         buf_append_u8(&script, '\0');
-        if (!script.failed) {
-            (void)iptables_restore(is_six, false, (const char *)script.data, &error);
+        if (!script.failed &&
+            iptables_restore(is_six, false, (const char *)script.data, &error) == 0) {
+            remove_if_empty(is_six, table);
         }
     }
     buf_fini(&script);
     buf_fini(&saved);
 }
 
-void iptables_clean(unsigned now)
+void iptables_clean(unsigned now, bool is_final)
 {
+    const struct kept kept = {now,
+                              !is_final || (table_says(false, "filter", ":KUBE-FIREWALL ") &&
+                                            table_says(false, "mangle", ":KUBE-IPTABLES-HINT "))};
+
     for (int six = 0; six < 2; six++) {
-        clean_table(six != 0, "nat", now);
-        clean_table(six != 0, "filter", now);
+        clean_table(six != 0, "nat", kept);
+        clean_table(six != 0, "filter", kept);
     }
 }

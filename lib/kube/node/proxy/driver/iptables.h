@@ -24,7 +24,7 @@ KVS_MUST_USE int iptables_find(bool is_six, struct arena *arena, struct proxy_fo
 bool iptables_has(bool is_six, const char *chain, const char *what);
 
 /* Removes the chains of all modes and the jumps to them, except those of the mode `now` (0: none).
- * The kubelet's are kept. */
-void iptables_clean(unsigned now);
+ * KUBE-FIREWALL goes only with `is_final`, and only if no kubelet has made its chains. */
+void iptables_clean(unsigned now, bool is_final);
 
 #endif

@@ -92,7 +92,7 @@ static void kernel_clean(const struct proxy_mode *now)
     if (now != &proxy_iptables && iptables_has(false, "KUBE-SERVICES", "-j KUBE-NODEPORTS")) {
         kernel_route_loopback(false); /* only the iptables mode maintains its guard */
     }
-    iptables_clean(now == NULL ? 0 : now->chains);
+    iptables_clean(now == NULL ? 0 : now->chains, now == NULL);
 }
 
 const struct proxy_kernel_ops proxy_kernel_iptables = {.mode = &proxy_iptables,

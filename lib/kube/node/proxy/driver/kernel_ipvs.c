@@ -403,7 +403,22 @@ static bool clean_has_port(const struct virtual_server *s)
     return program_run(argv, view_make("", 0), NULL, &error) == 0;
 }
 
-/* Removes servers at the interface's addresses and at node ports. Others may not be ours. */
+/* True for a load balancer's port. The address of a node is not on our interface. */
+static bool clean_has_balancer(const struct virtual_server *s)
+{
+    char set[IPT_SET_MAX];
+    char ip[KUBE_IP_TEXT_MAX];
+    char entry[KUBE_IP_TEXT_MAX + 16];
+    const char *const argv[] = {"ipset", "test", set, entry, NULL};
+    struct kvs_error error;
+
+    ipt_set_name(!s->ip.is_four, "LOAD-BALANCER", set);
+    (void)kube_ip_print(&s->ip, ip);
+    (void)snprintf(entry, sizeof entry, "%s,%s:%u", ip, proxy_protocol_name(s->protocol), s->port);
+    return program_run(argv, view_make("", 0), NULL, &error) == 0;
+}
+
+/* Removes servers at the interface's addresses and in our sets. Others may not be ours. */
 static void clean_servers(struct virtual_link *v, struct device *d, bool is_six)
 {
     struct buf servers;
@@ -417,7 +432,7 @@ static void clean_servers(struct virtual_link *v, struct device *d, bool is_six)
             const struct virtual_server *s =
                 &((const struct virtual_server *)(void *)servers.data)[i];
 
-            if (ip_list_has(&ips, &s->ip) || clean_has_port(s)) {
+            if (ip_list_has(&ips, &s->ip) || clean_has_port(s) || clean_has_balancer(s)) {
                 (void)(virtual_remove(v, s) != 0); /* continue with the others */
             }
         }

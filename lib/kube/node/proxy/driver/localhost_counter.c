@@ -46,6 +46,13 @@ bool localhost_counter_read(uint64_t *ret_packets)
     return counter_ask(NFNL_MSG_ACCT_GET, 0, ret_packets);
 }
 
+void localhost_counter_remove(void)
+{
+    uint64_t packets;
+
+    (void)counter_ask(NFNL_MSG_ACCT_DEL, 0, &packets);
+}
+
 bool localhost_counter_prepare(void)
 {
     /* Really written: with --test, the kernel never sees the rule. */

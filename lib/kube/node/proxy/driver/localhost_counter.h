@@ -13,4 +13,7 @@ bool localhost_counter_prepare(void);
 /* False if there is no such counter. */
 bool localhost_counter_read(uint64_t *ret_packets);
 
+/* Call after the rules that name it are gone. */
+void localhost_counter_remove(void);
+
 #endif

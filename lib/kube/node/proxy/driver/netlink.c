@@ -1,6 +1,7 @@
 #include "kube/node/proxy/driver/netlink.h"
 
 #include <errno.h>
+#include <linux/genetlink.h>
 #include <string.h>
 
 #include "base/alloc.h"
@@ -59,4 +60,51 @@ int netlink_ask(struct netlink *n, struct nlmsghdr *message, mnl_cb_t cb, void *
         }
     }
     return state == MNL_CB_ERROR ? errno : 0;
+}
+
+static int family_read(const struct nlattr *a, void *ctx)
+{
+    if (mnl_attr_get_type(a) == CTRL_ATTR_FAMILY_ID) {
+        *(uint16_t *)ctx = mnl_attr_get_u16(a);
+    }
+    return MNL_CB_OK;
+}
+
+static int family_message(const struct nlmsghdr *message, void *ctx)
+{
+    return mnl_attr_parse(message, sizeof(struct genlmsghdr), family_read, ctx);
+}
+
+int netlink_open_generic(struct netlink *n, const char *name, uint16_t *ret_family)
+{
+    const struct genlmsghdr head = {.cmd = CTRL_CMD_GETFAMILY, .version = 1};
+    char room[NETLINK_MESSAGE_BYTES];
+    struct nlmsghdr *message;
+    int err = netlink_open(n, NETLINK_GENERIC);
+
+    *ret_family = 0;
+    if (err != 0) {
+        return err;
+    }
+    message = netlink_message(n, room, GENL_ID_CTRL, NLM_F_ACK, &head, sizeof head);
+    mnl_attr_put_strz(message, CTRL_ATTR_FAMILY_NAME, name);
+    err = netlink_ask(n, message, family_message, ret_family);
+    return err != 0 || *ret_family == 0 ? EOPNOTSUPP : 0;
+}
+
+void netlink_put_ip(struct nlmsghdr *message, uint16_t type, const struct kube_ip *ip)
+{
+    size_t len = ip->is_four ? 4 : KUBE_IP_BYTES;
+
+    mnl_attr_put(message, type, len, ip->bytes + KUBE_IP_BYTES - len);
+}
+
+void netlink_get_ip(const struct nlattr *a, struct kube_ip *ip)
+{
+    size_t len = mnl_attr_get_payload_len(a);
+
+    if (len == 4 || len == KUBE_IP_BYTES) {
+        *ip = (struct kube_ip){.bytes = {[10] = 0xff, [11] = 0xff}, .is_four = len == 4};
+        memcpy(ip->bytes + KUBE_IP_BYTES - len, mnl_attr_get_payload(a), len);
+    }
 }

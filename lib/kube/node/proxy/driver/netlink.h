@@ -7,6 +7,7 @@
 #include <stdint.h>
 
 #include "base/attr.h"
+#include "kube/object/text/ip.h"
 
 enum { NETLINK_MESSAGE_BYTES = 1024 };
 
@@ -18,6 +19,8 @@ struct netlink {
 
 /* `bus`: such as NETLINK_ROUTE. 0 or an errno. Must be closed even after a failure. */
 KVS_MUST_USE int netlink_open(struct netlink *n, int bus);
+/* The same for the generic family `name`. EOPNOTSUPP: the kernel does not have it. */
+KVS_MUST_USE int netlink_open_generic(struct netlink *n, const char *name, uint16_t *ret_family);
 void netlink_close(struct netlink *n);
 
 /* Begins a message in `room` (NETLINK_MESSAGE_BYTES) with the protocol's header `head`. */
@@ -31,5 +34,9 @@ struct nlmsghdr *netlink_message(struct netlink *n,
 /* Sends the message and reads the whole response. Its flags must include NLM_F_ACK or NLM_F_DUMP.
  * `cb` (may be NULL) gets each message. 0 or an errno. */
 int netlink_ask(struct netlink *n, struct nlmsghdr *message, mnl_cb_t cb, void *ctx);
+
+/* An address as an attribute of 4 or 16 bytes. Another length leaves `ip` as it is. */
+void netlink_put_ip(struct nlmsghdr *message, uint16_t type, const struct kube_ip *ip);
+void netlink_get_ip(const struct nlattr *a, struct kube_ip *ip);
 
 #endif

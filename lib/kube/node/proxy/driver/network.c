@@ -1,11 +1,9 @@
 #include "kube/node/proxy/driver/network.h"
 
-#include <ifaddrs.h>
+#include <limits.h>
 #include <net/if.h>
-#include <netinet/in.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/ioctl.h>
 #include <unistd.h>
 
 #include "base/alloc.h"
@@ -14,13 +12,18 @@
 #include "kube/node/proxy/driver/conf_file.h"
 #include "kube/node/proxy/driver/forward.h"
 #include "kube/node/proxy/driver/nft.h"
+#include "kube/node/proxy/driver/publisher.h"
 #include "kube/node/proxy/driver/routes.h"
 #include "kube/node/proxy/driver/sysctl.h"
+#include "kube/node/proxy/driver/tunnel.h"
+#include "kube/node/proxy/driver/underlay.h"
+#include "kube/node/proxy/driver/wireguard.h"
 #include "kube/node/proxy/pod_network.h"
 
-#define FILE_NAME "10-pods.conflist"
+#define FILE_NAME     "10-pods.conflist"
+#define BRIDGE_FILTER "net/bridge/bridge-nf-call-iptables"
 
-enum { AGAIN_LEAST_MS = 500 };
+enum { AGAIN_LEAST_MS = 500, SETTLE_MS = 100 };
 
 enum part {
     PART_FORWARDING,
@@ -28,17 +31,21 @@ enum part {
     PART_FIREWALL,
     PART_ROUTES,
     PART_RULES,
+    PART_TUNNEL,
+    PART_PLUGINS,
     PART_FILE,
     PART_COUNT
 };
 
 static const char *const part_troubles[PART_COUNT] = {
     [PART_FORWARDING] = "pods cannot reach other nodes: set net.ipv4.ip_forward=1",
-    [PART_BRIDGE] = "services may not work between pods of this node: load br_netfilter",
+    [PART_BRIDGE] = "services hide the addresses of clients on the same node: load br_netfilter",
     [PART_FIREWALL] =
         "failed to allow pod traffic in the iptables FORWARD chain, which drops it by default",
     [PART_ROUTES] = "no route to the pods of another node; do the nodes share a subnet?",
     [PART_RULES] = "failed to write masquerading rules; pods cannot leave the cluster",
+    [PART_TUNNEL] = "failed to set up the tunnel; pods cannot reach other nodes through it",
+    [PART_PLUGINS] = "CNI plugins are missing; new pods will not start",
     [PART_FILE] = "failed to write the CNI configuration; new pods will not start",
 };
 
@@ -48,6 +55,8 @@ struct network_job {
     struct arena arena; /* of the plan */
     struct pod_network_plan plan;
     const char *folder;
+    struct pod_key private_key; /* of WireGuard */
+    struct pod_key public_key;
     bool has_rules; /* they were written before */
     bool changed_file;
     struct kvs_error errors[PART_COUNT];
@@ -59,6 +68,11 @@ struct proxy_network {
     struct kube_reflect *reflect;
     struct loop_hook hook;
     struct loop_timer look;
+    struct loop_timer settle; /* collects a burst of the kernel's notifications */
+    struct loop_ready *underlay;
+    struct proxy_publisher publisher;
+    struct pod_published published; /* what this node's annotations should say */
+    unsigned mtu;
     struct network_job job;
     struct buf rules;                                          /* as last written */
     char told[PART_COUNT][sizeof((struct kvs_error *)0)->msg]; /* errors already logged */
@@ -70,44 +84,55 @@ struct proxy_network {
 
 /* --- the worker ------------------------------------------------------------------------------- */
 
-static bool plan_has_six(const struct network_job *job)
-{
-    return memmem(job->plan.rules.data, job->plan.rules.len, "table ip6 ", 10) != NULL;
-}
-
 static void job_set(struct network_job *job)
 {
     struct kvs_error *forwarding = &job->errors[PART_FORWARDING];
     struct kvs_error *bridge = &job->errors[PART_BRIDGE];
 
-    if (sysctl_set("net/ipv4/ip_forward", 1, forwarding) == 0 && plan_has_six(job)) {
+    if (sysctl_set("net/ipv4/ip_forward", 1, forwarding) == 0 && job->plan.pods.has[1]) {
         (void)sysctl_set("net/ipv6/conf/all/forwarding", 1, forwarding);
     }
-    if (sysctl_set("net/bridge/bridge-nf-call-iptables", 1, bridge) == 0 && plan_has_six(job)) {
+    if (sysctl_set(BRIDGE_FILTER, 1, bridge) == 0 && job->plan.pods.has[1]) {
         (void)sysctl_set("net/bridge/bridge-nf-call-ip6tables", 1, bridge);
     }
 }
 
-static void job_write_rules(struct network_job *job)
+/* True if the kernel has these rules. */
+static bool job_write_rules(struct network_job *job)
 {
-    const char *look = plan_has_six(job) ? "list chain ip6 pod-network postrouting"
-                                         : "list chain ip pod-network postrouting";
+    static const char *const looks[] = {"list chain ip pod-network postrouting",
+                                        "list chain ip6 pod-network postrouting"};
+    static const char *const tables[] = {"table ip ", "table ip6 "};
     struct kvs_error *error = &job->errors[PART_RULES];
+    bool has_rules = job->has_rules;
 
-    if (!job->has_rules || nft_run(false, false, look, NULL, error) != 0) {
-        error->code = nft_run(false, false, job->plan.rules.data, NULL, error);
+    for (int six = 0; six < 2 && has_rules; six++) {
+        has_rules = strstr(job->plan.rules.data, tables[six]) == NULL ||
+                    nft_run(six != 0, false, looks[six], NULL, error) == 0;
     }
+    error->code = has_rules ? 0 : nft_run(false, false, job->plan.rules.data, NULL, error);
+    return error->code == 0;
 }
 
-/* The CNI configuration comes last, because it makes the node ready for pods. */
+/* The rules guard the tunnel, so it is left alone without them. The CNI configuration comes last,
+ * because it makes the node ready for pods. */
 static void job_run(struct proxy_errand *errand)
 {
     struct network_job *job = container_of(errand, struct network_job, errand);
+    const struct pod_key *key = job->private_key.is_set ? &job->private_key : NULL;
+    unsigned tunnel = 0;
 
     job_set(job);
     job->errors[PART_FIREWALL].code = forward_accept(&job->plan.pods, &job->errors[PART_FIREWALL]);
-    (void)routes_apply(job->plan.routes, job->plan.n_routes, &job->errors[PART_ROUTES]);
-    job_write_rules(job);
+    if (job_write_rules(job)) {
+        (void)tunnel_apply(&job->plan, key, &tunnel, &job->public_key, &job->errors[PART_TUNNEL]);
+    } else if (key != NULL) {
+        routes_block();
+        return;
+    } else if (job->plan.tunnel.device != NULL) {
+        tunnel = if_nametoindex(job->plan.tunnel.device);
+    }
+    (void)routes_apply(job->plan.routes, job->plan.n_routes, tunnel, &job->errors[PART_ROUTES]);
     (void)conf_file_write(job->folder, FILE_NAME, job->plan.config, &job->changed_file,
                           &job->errors[PART_FILE]);
 }
@@ -132,12 +157,28 @@ static bool network_tell(struct proxy_network *n)
     return is_well;
 }
 
+/* A key is published once the device has it, and stays while the device is being repaired. */
+static void network_publish(struct proxy_network *n)
+{
+    const struct pod_published *now = pod_network_published(&n->nodes);
+
+    if (now == NULL) {
+        return;
+    }
+    n->published.key =
+        n->job.private_key.is_set && !n->job.public_key.is_set ? now->key : n->job.public_key;
+    if (!pod_published_equal(now, &n->published)) {
+        proxy_publisher_send(&n->publisher, &n->published);
+    }
+}
+
 static void network_done(struct proxy_errand *errand)
 {
     struct proxy_network *n = container_of(errand, struct proxy_network, job.errand);
     bool is_well = network_tell(n);
 
     n->working = false;
+    network_publish(n);
     buf_clear(&n->rules);
     if (n->job.errors[PART_RULES].code == 0) {
         buf_append_view(&n->rules, n->job.plan.rules);
@@ -147,84 +188,91 @@ static void network_done(struct proxy_errand *errand)
                  LOG_STR("folder", n->options.folder), LOG_STR("file", FILE_NAME),
                  LOG_U64("routes", n->job.plan.n_routes));
     }
-    n->again_ms = is_well ? AGAIN_LEAST_MS : n->again_ms * 2;
+    is_well = is_well && n->publisher.request == NULL; /* it may fail */
+    n->again_ms = is_well                            ? AGAIN_LEAST_MS
+                  : n->again_ms > n->options.sync_ms ? n->again_ms
+                                                     : n->again_ms * 2;
     loop_timer_start(&n->look, is_well || n->again_ms > n->options.sync_ms ? n->options.sync_ms
                                                                            : n->again_ms);
     arena_reset(&n->job.arena);
     loop_hook_mark(&n->hook);
 }
 
-/* The MTU of the interface with this address; 0 if there is none. Ignores the loopback. */
-static unsigned network_mtu(const struct kube_ip *address)
+/* Reads the MTU and the subnets of this node's addresses. While an address is missing, as during a
+ * DHCP renewal, the last MTU stays. */
+static void network_inspect(struct proxy_network *n)
 {
-    struct ifreq request = {0};
-    struct ifaddrs *all = NULL;
-    int s = address == NULL || getifaddrs(&all) != 0 ? -1 : socket(AF_INET, SOCK_DGRAM, 0);
+    struct proxy_ranges *subnets = &n->published.subnets;
+    uint64_t bridge_filter;
+    struct kvs_error error;
 
-    for (const struct ifaddrs *i = s < 0 ? NULL : all; i != NULL; i = i->ifa_next) {
-        const void *bytes =
-            i->ifa_addr == NULL || (i->ifa_flags & IFF_LOOPBACK) != 0 ? NULL
-            : i->ifa_addr->sa_family == AF_INET
-                ? (const void *)&((const struct sockaddr_in *)(void *)i->ifa_addr)->sin_addr
-            : i->ifa_addr->sa_family == AF_INET6
-                ? &((const struct sockaddr_in6 *)(void *)i->ifa_addr)->sin6_addr
-                : NULL;
+    *subnets = (struct proxy_ranges){0};
+    for (int six = 1; six >= 0; six--) {
+        const struct kube_ip *address = pod_network_address(&n->nodes, six != 0);
+        struct underlay found;
 
-        if (bytes != NULL && (i->ifa_addr->sa_family == AF_INET) == address->is_four &&
-            memcmp(bytes, address->bytes + (address->is_four ? 12 : 0),
-                   address->is_four ? 4 : KUBE_IP_BYTES) == 0) {
-            (void)snprintf(request.ifr_name, sizeof request.ifr_name, "%s", i->ifa_name);
+        if (address == NULL || !underlay_find(address, &found)) {
+            continue;
+        }
+        n->mtu = found.mtu;
+        if (n->options.settings->network.mode == POD_NETWORK_AUTO) {
+            subnets->of[six] = (struct kube_ip_range){*address, found.bits};
+            subnets->has[six] = true;
         }
     }
-    if (request.ifr_name[0] == '\0' || ioctl(s, SIOCGIFMTU, &request) != 0) {
-        request.ifr_mtu = 0;
-    }
-    if (s >= 0) {
-        (void)close(s);
-    }
-    if (all != NULL) {
-        freeifaddrs(all);
-    }
-    return (unsigned)request.ifr_mtu;
+    n->nodes.lacks_bridge_filter = sysctl_get(BRIDGE_FILTER, &bridge_filter, &error) != 0;
+}
+
+static bool folder_has(const char *folder, const char *program)
+{
+    char path[PATH_MAX];
+
+    (void)snprintf(path, sizeof path, "%s/%s", folder, program);
+    return access(path, X_OK) == 0;
 }
 
 /* Runtimes load plugins from one directory, which always has `loopback`. In ipvs mode, service
  * addresses are local to the node, and only portmap's rules avoid taking their ports. */
-static bool network_has_plugin(void)
+static bool network_has_plugin(const char *given, struct kvs_error *error)
 {
     static const char *const folders[] = {"/opt/cni/bin", "/usr/lib/cni", "/usr/libexec/cni"};
-    char path[64];
+    bool is_ipvs = if_nametoindex("kube-ipvs0") != 0;
+    const char *folder = given;
+    bool has_plugin;
 
-    for (size_t i = 0; i < ARRAY_LEN(folders); i++) {
-        (void)snprintf(path, sizeof path, "%s/loopback", folders[i]);
-        if (access(path, X_OK) == 0) {
-            (void)snprintf(path, sizeof path, "%s/keelson-cni", folders[i]);
-            return access(path, X_OK) == 0 && if_nametoindex("kube-ipvs0") == 0;
-        }
+    for (size_t i = 0; i < ARRAY_LEN(folders) && folder == NULL; i++) {
+        folder = folder_has(folders[i], "loopback") ? folders[i] : NULL;
     }
-    return false;
+    has_plugin = folder != NULL && !is_ipvs && folder_has(folder, "keelson-cni");
+    if (given != NULL && !has_plugin && !folder_has(given, "bridge")) {
+        error->code = KVS_E_UNAVAILABLE;
+        (void)snprintf(error->msg, sizeof error->msg,
+                       "%.150s needs %sbridge, host-local and portmap", given,
+                       is_ipvs ? "in ipvs mode: " : "keelson-cni, or ");
+    }
+    return has_plugin;
 }
 
 static void network_work(struct loop_hook *hook)
 {
     struct proxy_network *n = container_of(hook, struct proxy_network, hook);
     struct network_job *job = &n->job;
-    const struct kube_ip *address = pod_network_address(&n->nodes, false);
 
     if (!n->loaded || n->working || (!n->is_due && !n->nodes.is_dirty)) {
         return;
     }
     n->is_due = false;
-    n->nodes.has_plugin = network_has_plugin();
-    address = address != NULL ? address : pod_network_address(&n->nodes, true);
-    if (pod_network_plan(&n->nodes, network_mtu(address), &job->arena, &job->plan) != 0) {
+    memset(job->errors, 0, sizeof job->errors);
+    n->nodes.has_plugin =
+        network_has_plugin(n->options.settings->network.plugin_folder, &job->errors[PART_PLUGINS]);
+    network_inspect(n);
+    if (pod_network_plan(&n->nodes, n->mtu, &job->arena, &job->plan) != 0) {
         loop_timer_start(&n->look, AGAIN_LEAST_MS);
     } else if (job->plan.config.len == 0) {
         log_info(n->options.log,
                  "waiting for the controller manager to assign a pod CIDR to this node",
                  LOG_STR("node", n->options.node));
     } else {
-        memset(job->errors, 0, sizeof job->errors);
         job->changed_file = false;
         job->has_rules = view_equal(buf_view(&n->rules), job->plan.rules);
         n->working = true;
@@ -238,6 +286,20 @@ static void network_look(struct loop_timer *timer)
 
     n->is_due = true;
     loop_hook_mark(&n->hook);
+}
+
+static void network_settled(struct loop_timer *timer)
+{
+    network_look(&container_of(timer, struct proxy_network, settle)->look);
+}
+
+static void network_notified(void *ctx)
+{
+    struct proxy_network *n = ctx;
+
+    if (underlay_has_changed(n->underlay) && !n->settle.active) {
+        loop_timer_start(&n->settle, SETTLE_MS);
+    }
 }
 
 /* --- watching --------------------------------------------------------------------------------- */
@@ -290,6 +352,8 @@ static const struct kube_reflect_ops nodes_ops = {.reset = nodes_reset,
 
 static void network_free(struct proxy_network *n)
 {
+    loop_ready_close(n->underlay);
+    proxy_publisher_fini(&n->publisher);
     arena_fini(&n->job.arena);
     buf_fini(&n->rules);
     pod_network_fini(&n->nodes);
@@ -297,8 +361,10 @@ static void network_free(struct proxy_network *n)
 }
 
 int proxy_network_open(const struct proxy_network_options *options,
-                       struct proxy_network **ret_network)
+                       struct proxy_network **ret_network,
+                       struct kvs_error *error)
 {
+    const struct proxy_network_settings *settings = &options->settings->network;
     struct proxy_network *n = kvs_calloc(1, sizeof *n);
     int err;
 
@@ -312,15 +378,28 @@ int proxy_network_open(const struct proxy_network_options *options,
     arena_init(&n->job.arena, 0);
     buf_init(&n->rules);
     pod_network_init(&n->nodes, options->settings, options->node);
-    err = kube_reflect_open(options->loop, options->log, options->https,
-                            kube_resource_find(view_str(""), view_str("v1"), view_str("nodes")),
-                            NULL, &nodes_ops, n, &n->reflect);
+    n->publisher = (struct proxy_publisher){
+        .https = options->https, .log = options->log, .node = options->node};
+    err = settings->mode == POD_NETWORK_WIREGUARD
+              ? wireguard_prepare(settings->key_folder, &n->job.private_key, error)
+              : 0;
+    if (err != 0) {
+        routes_block();
+    }
+    err = err != 0 ? err : underlay_watch(options->loop, network_notified, n, &n->underlay);
+    err =
+        err != 0
+            ? err
+            : kube_reflect_open(options->loop, options->log, options->https,
+                                kube_resource_find(view_str(""), view_str("v1"), view_str("nodes")),
+                                NULL, &nodes_ops, n, &n->reflect);
     if (err != 0) {
         network_free(n);
         return err;
     }
     loop_hook_init(options->loop, &n->hook, LOOP_PHASE_WORK, network_work);
     loop_timer_init(options->loop, &n->look, network_look);
+    loop_timer_init(options->loop, &n->settle, network_settled);
     *ret_network = n;
     return 0;
 }
@@ -330,23 +409,8 @@ void proxy_network_close(struct proxy_network *n)
     if (n != NULL) {
         kube_reflect_close(n->reflect);
         loop_timer_stop(&n->look);
+        loop_timer_stop(&n->settle);
         loop_hook_fini(&n->hook);
         network_free(n);
-    }
-}
-
-void proxy_network_clean(void)
-{
-    static const char *const scripts[] = {
-        "add table ip pod-network\ndelete table ip pod-network",
-        "add table ip6 pod-network\ndelete table ip6 pod-network"};
-    struct kvs_error error;
-
-    forward_clean();
-    (void)routes_apply(NULL, 0, &error);
-    for (int six = 0; six < 2; six++) {
-        if (nft_run(six != 0, false, scripts[six], NULL, &error) != 0) {
-            return; /* without nftables there is nothing of ours */
-        }
     }
 }

@@ -1,5 +1,5 @@
 /* The pod network's driver: watches the nodes, and maintains this node's CNI configuration, its
- * routes to other nodes' pods, and the masquerading rules (kube/node/proxy/pod_network.h).
+ * routes to other nodes' pods, the tunnel, and the rules (kube/node/proxy/pod_network.h).
  *
  * All of these stay in place when the process exits. Loop thread. */
 #ifndef KUBE_PROXY_NETWORK_H
@@ -25,14 +25,17 @@ struct proxy_network_options {
     uint32_t sync_ms;   /* interval of checks that all is still in place */
 };
 
-/* KVS_E_NOMEM. */
+/* KVS_E_NOMEM. If WireGuard is requested and not available, the errors of wireguard_prepare; routes
+ * of an earlier mode are then blocked. */
 KVS_MUST_USE int proxy_network_open(const struct proxy_network_options *options,
-                                    struct proxy_network **ret_network);
+                                    struct proxy_network **ret_network,
+                                    struct kvs_error *error);
 
 /* Call after the worker has ended, or before the loop runs. NULL is allowed. */
 void proxy_network_close(struct proxy_network *n);
 
-/* Removes the routes and rules. Blocking. */
-void proxy_network_clean(void);
+/* Removes the routes, rules and devices, also those of keelson-cni. Blocking. KVS_E_UNAVAILABLE,
+ * KVS_E_INTERNAL, KVS_E_NOMEM, with a message in `error`. */
+KVS_MUST_USE int proxy_network_clean(struct kvs_error *error);
 
 #endif

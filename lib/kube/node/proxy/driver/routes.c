@@ -16,11 +16,6 @@ struct there {
     size_t n;
 };
 
-static void *ip_bytes(struct kube_ip *ip)
-{
-    return ip->bytes + (ip->is_four ? 12 : 0);
-}
-
 static struct kube_ip ip_none(bool is_four)
 {
     struct kube_ip ip = {.is_four = is_four};
@@ -35,10 +30,9 @@ static int there_attribute(const struct nlattr *a, void *ctx)
     struct kube_ip *ip = mnl_attr_get_type(a) == RTA_DST       ? &route->to.ip
                          : mnl_attr_get_type(a) == RTA_GATEWAY ? &route->via
                                                                : NULL;
-    size_t len = route->to.ip.is_four ? 4 : KUBE_IP_BYTES;
 
-    if (ip != NULL && mnl_attr_get_payload_len(a) == len) {
-        memcpy(ip_bytes(ip), mnl_attr_get_payload(a), len);
+    if (ip != NULL) {
+        netlink_get_ip(a, ip);
     }
     return MNL_CB_OK;
 }
@@ -59,26 +53,37 @@ static int there_route(const struct nlmsghdr *message, void *ctx)
     return MNL_CB_OK;
 }
 
-static int routes_change(struct netlink *s, const struct pod_route *route, bool adds, bool replaces)
+enum change { ROUTE_ADD, ROUTE_REPLACE, ROUTE_BLOCK, ROUTE_DELETE };
+
+static int
+routes_change(struct netlink *s, const struct pod_route *r, enum change change, unsigned tunnel)
 {
-    struct pod_route r = *route;
-    size_t len = r.to.ip.is_four ? 4 : KUBE_IP_BYTES;
+    static const struct {
+        unsigned flags;
+        unsigned char type;
+    } changes[] = {[ROUTE_ADD] = {NLM_F_CREATE | NLM_F_EXCL, RTN_UNICAST},
+                   [ROUTE_REPLACE] = {NLM_F_CREATE | NLM_F_REPLACE, RTN_UNICAST},
+                   [ROUTE_BLOCK] = {NLM_F_REPLACE, RTN_UNREACHABLE},
+                   [ROUTE_DELETE] = {0, RTN_UNSPEC}};
     char room[NETLINK_MESSAGE_BYTES];
-    const struct rtmsg head = {.rtm_family = r.to.ip.is_four ? AF_INET : AF_INET6,
-                               .rtm_dst_len = (unsigned char)r.to.bits,
+    const struct rtmsg head = {.rtm_family = r->to.ip.is_four ? AF_INET : AF_INET6,
+                               .rtm_dst_len = (unsigned char)r->to.bits,
                                .rtm_table = RT_TABLE_MAIN,
                                .rtm_protocol = ROUTES_PROTOCOL,
                                .rtm_scope = RT_SCOPE_UNIVERSE,
-                               .rtm_type = RTN_UNICAST};
+                               .rtm_type = changes[change].type,
+                               .rtm_flags = r->peer != NULL && r->via.is_four ? RTNH_F_ONLINK : 0};
     struct nlmsghdr *message =
-        netlink_message(s, room, adds ? RTM_NEWROUTE : RTM_DELROUTE,
-                        (unsigned)NLM_F_ACK | (!adds      ? 0U
-                                               : replaces ? (unsigned)NLM_F_CREATE | NLM_F_REPLACE
-                                                          : (unsigned)NLM_F_CREATE | NLM_F_EXCL),
-                        &head, sizeof head);
+        netlink_message(s, room, change == ROUTE_DELETE ? RTM_DELROUTE : RTM_NEWROUTE,
+                        NLM_F_ACK | changes[change].flags, &head, sizeof head);
 
-    mnl_attr_put(message, RTA_DST, len, ip_bytes(&r.to.ip));
-    mnl_attr_put(message, RTA_GATEWAY, len, ip_bytes(&r.via));
+    netlink_put_ip(message, RTA_DST, &r->to.ip);
+    if (head.rtm_type == RTN_UNICAST) {
+        netlink_put_ip(message, RTA_GATEWAY, &r->via);
+    }
+    if (r->peer != NULL) {
+        mnl_attr_put_u32(message, RTA_OIF, tunnel);
+    }
     return netlink_ask(s, message, NULL, NULL);
 }
 
@@ -119,13 +124,16 @@ static void routes_settle(struct netlink *s,
                           struct there *there,
                           const struct pod_route *routes,
                           size_t n,
+                          unsigned tunnel,
                           struct kvs_error *error)
 {
     struct pod_route *old = (struct pod_route *)(void *)there->routes.data;
 
     for (size_t i = 0; i < there->n; i++) {
-        if (routes_find(routes, n, &old[i]) == NULL) {
-            int why = routes_change(s, &old[i], false, false);
+        const struct pod_route *wanted = routes_find(routes, n, &old[i]);
+
+        if (wanted == NULL || (wanted->peer != NULL && tunnel == 0)) {
+            int why = routes_change(s, &old[i], ROUTE_DELETE, 0);
 
             refused(&old[i], why == ESRCH ? 0 : why, error); /* gone meanwhile */
         }
@@ -136,13 +144,19 @@ static void routes_settle(struct netlink *s,
     for (size_t i = 0; i < n; i++) {
         const struct pod_route *is = routes_find(old, there->n, &routes[i]);
 
-        if (is == NULL || memcmp(is->via.bytes, routes[i].via.bytes, KUBE_IP_BYTES) != 0) {
-            refused(&routes[i], routes_change(s, &routes[i], true, is != NULL), error);
+        if ((routes[i].peer == NULL || tunnel != 0) &&
+            (is == NULL || memcmp(is->via.bytes, routes[i].via.bytes, KUBE_IP_BYTES) != 0)) {
+            refused(&routes[i],
+                    routes_change(s, &routes[i], is != NULL ? ROUTE_REPLACE : ROUTE_ADD, tunnel),
+                    error);
         }
     }
 }
 
-int routes_apply(const struct pod_route *routes, size_t n_routes, struct kvs_error *error)
+int routes_apply(const struct pod_route *routes,
+                 size_t n_routes,
+                 unsigned tunnel,
+                 struct kvs_error *error)
 {
     struct netlink s;
     struct there there = {0};
@@ -153,7 +167,7 @@ int routes_apply(const struct pod_route *routes, size_t n_routes, struct kvs_err
     why = why != 0 ? why : routes_list(&s, AF_INET, &there);
     why = why != 0 ? why : routes_list(&s, AF_INET6, &there);
     if (why == 0) {
-        routes_settle(&s, &there, routes, n_routes, error);
+        routes_settle(&s, &there, routes, n_routes, tunnel, error);
     } else {
         error->code = why == ENOMEM ? KVS_E_NOMEM : KVS_E_UNAVAILABLE;
         (void)snprintf(error->msg, sizeof error->msg, "netlink: %s", strerror(why));
@@ -161,4 +175,21 @@ int routes_apply(const struct pod_route *routes, size_t n_routes, struct kvs_err
     buf_fini(&there.routes);
     netlink_close(&s);
     return error->code;
+}
+
+void routes_block(void)
+{
+    struct netlink s;
+    struct there there = {0};
+
+    buf_init(&there.routes);
+    if (netlink_open(&s, NETLINK_ROUTE) == 0 && routes_list(&s, AF_INET, &there) == 0 &&
+        routes_list(&s, AF_INET6, &there) == 0) {
+        for (size_t i = 0; i < there.n; i++) {
+            (void)routes_change(&s, (struct pod_route *)(void *)there.routes.data + i, ROUTE_BLOCK,
+                                0);
+        }
+    }
+    buf_fini(&there.routes);
+    netlink_close(&s);
 }

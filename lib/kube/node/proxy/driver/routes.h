@@ -9,7 +9,14 @@
 enum { ROUTES_PROTOCOL = 75 };
 
 /* Makes our routes match `routes`, which are sorted by pod_route_compare. Continues after a
- * failure, and then returns KVS_E_UNAVAILABLE with the first one in `error`. KVS_E_NOMEM. */
-int routes_apply(const struct pod_route *routes, size_t n_routes, struct kvs_error *error);
+ * failure, and then returns KVS_E_UNAVAILABLE with the first one in `error`. KVS_E_NOMEM.
+ * `tunnel`: the index of its device; with 0, routes through the tunnel are left out. */
+int routes_apply(const struct pod_route *routes,
+                 size_t n_routes,
+                 unsigned tunnel,
+                 struct kvs_error *error);
+
+/* Makes the destinations of our routes unreachable, until the next routes_apply. */
+void routes_block(void);
 
 #endif

@@ -18,35 +18,9 @@ static const uint16_t virtual_protocols[PROXY_PROTOCOL_COUNT] = {
 
 /* --- messages --------------------------------------------------------------------------------- */
 
-static int family_read(const struct nlattr *a, void *ctx)
-{
-    if (mnl_attr_get_type(a) == CTRL_ATTR_FAMILY_ID) {
-        *(uint16_t *)ctx = mnl_attr_get_u16(a);
-    }
-    return MNL_CB_OK;
-}
-
-static int family_message(const struct nlmsghdr *message, void *ctx)
-{
-    return mnl_attr_parse(message, sizeof(struct genlmsghdr), family_read, ctx);
-}
-
 int virtual_open(struct virtual_link *v)
 {
-    const struct genlmsghdr head = {.cmd = CTRL_CMD_GETFAMILY, .version = 1};
-    char room[NETLINK_MESSAGE_BYTES];
-    struct nlmsghdr *message;
-    int err;
-
-    *v = (struct virtual_link){0};
-    err = netlink_open(&v->netlink, NETLINK_GENERIC);
-    if (err != 0) {
-        return err;
-    }
-    message = netlink_message(&v->netlink, room, GENL_ID_CTRL, NLM_F_ACK, &head, sizeof head);
-    mnl_attr_put_strz(message, CTRL_ATTR_FAMILY_NAME, IPVS_GENL_NAME);
-    err = netlink_ask(&v->netlink, message, family_message, &v->family);
-    return err != 0 || v->family == 0 ? EOPNOTSUPP : 0;
+    return netlink_open_generic(&v->netlink, IPVS_GENL_NAME, &v->family);
 }
 
 void virtual_close(struct virtual_link *v)

@@ -237,7 +237,7 @@ void policy_world_listed(struct policy_world *w, enum policy_kind kind)
     while ((e = kube_keymap_next(&w->objects[kind], &at, NULL)) != NULL) {
         if (!e->is_listed) {
             policy_world_remove(w, kind, e->key);
-            if (kind == POLICY_NAMESPACES) { /* other kinds stay in the map for now */
+            if (kind == POLICY_NAMESPACES) { /* other kinds keep their entries */
                 at = kube_keymap_seek(&w->objects[kind], view_make("", 0));
             }
         }
