@@ -246,9 +246,7 @@ X509 *pki_new_for(EVP_PKEY *key, int64_t backdated_s, int64_t seconds)
     return cert;
 }
 
-/* Without extensions and signature. NULL on failure. */
-static X509 *
-pki_new(EVP_PKEY *key, const char *common_name, const char *organization, unsigned days)
+X509 *pki_new(EVP_PKEY *key, const char *common_name, const char *organization, unsigned days)
 {
     X509 *cert = pki_new_for(key, BACKDATED_S, (int64_t)days * DAY_S);
 
@@ -267,7 +265,7 @@ bool pki_sign(X509 *cert, X509 *issuer, EVP_PKEY *issuer_key)
            X509_sign(cert, issuer_key, EVP_sha256()) > 0;
 }
 
-static X509 *pki_new_ca(EVP_PKEY *key, const char *common_name)
+X509 *pki_new_ca(EVP_PKEY *key, const char *common_name)
 {
     X509 *cert = pki_new(key, common_name, NULL, CA_DAYS);
 
@@ -321,7 +319,7 @@ void pki_write_names(const struct kube_pki_subject *subject, struct buf *to)
     buf_append_u8(to, 0);
 }
 
-static bool pki_extend_subject(X509 *cert, X509 *ca, const struct kube_pki_subject *subject)
+bool pki_extend_subject(X509 *cert, X509 *ca, const struct kube_pki_subject *subject)
 {
     const char *usage = subject->server && subject->client ? "serverAuth,clientAuth"
                         : subject->server                  ? "serverAuth"

@@ -35,6 +35,10 @@ bool pki_extend(X509 *cert, X509 *issuer, int nid, const char *value);
 /* Version, a serial number, times and the key: everything but names, extensions and signature. It
  * holds since `backdated_s` ago, and for `seconds` from now. */
 X509 *pki_new_for(EVP_PKEY *key, int64_t backdated_s, int64_t seconds);
+/* The same with a subject's name. */
+X509 *pki_new(EVP_PKEY *key, const char *common_name, const char *organization, unsigned days);
+X509 *pki_new_ca(EVP_PKEY *key, const char *common_name);
+bool pki_extend_subject(X509 *cert, X509 *ca, const struct kube_pki_subject *subject);
 bool pki_sign(X509 *cert, X509 *issuer, EVP_PKEY *issuer_key);
 
 #endif
