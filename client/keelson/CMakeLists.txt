@@ -1,6 +1,6 @@
 if(TARGET kvs_kube_pki)
   file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.c ${CMAKE_CURRENT_SOURCE_DIR}/host/*.c)
-  kvs_program(keelson SRCS ${sources} DEPS flags kube kube_client kube_pki server_shared)
+  kvs_program(keelson SRCS ${sources} ../kvctl/sha256.c DEPS flags kube kube_client kube_encryption kube_pki server_shared)
   target_include_directories(keelson PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
   install(TARGETS keelson)
   install(FILES ${PROJECT_SOURCE_DIR}/man/keelson.1 DESTINATION ${CMAKE_INSTALL_MANDIR}/man1)

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "commands.h"
+#include "host/cmd.h"
 #include "shell.h"
 #include "subcommand.h"
 
@@ -195,6 +196,11 @@ static int run_status(const char *const *words, size_t n_words)
 
     (void)words;
     (void)n_words;
+    if (given.options.dir == NULL && getenv("KEELSON_HOME") == NULL &&
+        cluster_find(&cluster, &given.options) && !cluster_exists(&cluster) &&
+        cmd_host_is_member()) {
+        return cmd_host_status() ? 0 : 1;
+    }
     return find_cluster(7, &status) ? cmd_status(&cluster) : status;
 }
 

@@ -3,6 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "host/agent.h"
+#include "host/vip.h"
 #include "node.h"
 #include "node_config.h"
 #include "subcommand.h"
@@ -31,6 +33,12 @@ int main(int argc, char **argv)
     }
     if (strcmp(first, "run-configured") == 0) {
         return node_config_main(argc - 2, argv + 2);
+    }
+    if (strcmp(first, "run-agent") == 0) {
+        return agent_run() ? 0 : 1;
+    }
+    if (strcmp(first, "run-vip") == 0) {
+        return vip_run() ? 0 : 1;
     }
     if (strcmp(first, "__complete") == 0) {
         return subcommand_complete(argc - 1, argv + 1);

@@ -260,10 +260,8 @@ int tcp_proxy_new(struct loop *loop,
     return 0;
 }
 
-void tcp_proxy_stop(struct tcp_proxy *p)
+static void proxy_close_pairs(struct tcp_proxy *p)
 {
-    listener_close(p->listener);
-    p->listener = NULL;
     LIST_FOREACH_SAFE(it, after, &p->pairs)
     {
         struct proxy_pair *pair = list_entry(it, struct proxy_pair, link);
@@ -275,6 +273,21 @@ void tcp_proxy_stop(struct tcp_proxy *p)
             stream_close(pair->server);
         }
     }
+}
+
+void tcp_proxy_switch(struct tcp_proxy *p, const struct net_addr *target)
+{
+    proxy_close_pairs(p);
+    p->n_targets = 1;
+    p->targets[0] = (struct proxy_target){.addr = *target};
+    (void)net_addr_text(target, p->targets[0].text);
+}
+
+void tcp_proxy_stop(struct tcp_proxy *p)
+{
+    listener_close(p->listener);
+    p->listener = NULL;
+    proxy_close_pairs(p);
 }
 
 void tcp_proxy_free(struct tcp_proxy *p)

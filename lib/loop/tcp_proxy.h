@@ -28,6 +28,9 @@ KVS_MUST_USE int tcp_proxy_new(struct loop *loop,
                                struct tcp_proxy **ret_proxy,
                                struct kvs_error *ret_error);
 
+/* Makes `target` (copied) the only server, and closes all connections, later. */
+void tcp_proxy_switch(struct tcp_proxy *p, const struct net_addr *target);
+
 /* Closes all connections, later. */
 void tcp_proxy_stop(struct tcp_proxy *p);
 

@@ -75,15 +75,27 @@ static void api_on_done(struct rpc_client_call *call,
     }
 }
 
-static struct api_response api_exchange(struct api *api, const struct rpc_http_question *question)
+static struct api_response api_exchange(struct api *api,
+                                        const char *method,
+                                        const char *path,
+                                        const char *content_type,
+                                        const char *body)
 {
+    const struct rpc_metadata type = {
+        "content-type", view_str(content_type == NULL ? "application/json" : content_type)};
+    const struct rpc_http_question question = {.method = method,
+                                               .path = view_str(path),
+                                               .fields = &type,
+                                               .n_fields = body == NULL ? 0 : 1,
+                                               .body = view_str(body == NULL ? "" : body),
+                                               .timeout_ms = api->timeout_ms};
     struct exchange x = {.http.call.on_done = api_on_done};
     int err;
 
     /* The loop has not run since the last request: its clock is old, and the connection may be
      * closed. */
     (void)loop_turn(api->loop, false);
-    err = kube_https_start(api->https, &x.http, question);
+    err = kube_https_start(api->https, &x.http, &question);
     if (err != 0) {
         return (struct api_response){.message = kvs_strerror(err)};
     }
@@ -99,19 +111,11 @@ struct api_response api_call(struct api *api,
                              const char *content_type,
                              const char *body)
 {
-    const struct rpc_metadata type = {
-        "content-type", view_str(content_type == NULL ? "application/json" : content_type)};
-    const struct rpc_http_question question = {.method = method,
-                                               .path = view_str(path),
-                                               .fields = &type,
-                                               .n_fields = body == NULL ? 0 : 1,
-                                               .body = view_str(body == NULL ? "" : body),
-                                               .timeout_ms = api->timeout_ms};
     struct deadline deadline = deadline_in(api->timeout_ms);
     struct api_response r;
 
     do {
-        r = api_exchange(api, &question);
+        r = api_exchange(api, method, path, content_type, body);
     } while ((r.code == 0 || r.code == 429 || r.code == 503) && deadline_pause(&deadline));
     return r;
 }
@@ -121,12 +125,25 @@ struct api_response api_get(struct api *api, const char *path)
     return api_call(api, "GET", path, NULL, NULL);
 }
 
+struct api_response
+api_once(struct api *api, const char *method, const char *path, const char *body)
+{
+    return api_exchange(api, method, path, NULL, body);
+}
+
 bool api_apply(struct api *api, const char *path, const char *object)
 {
     struct api_response r = api_call(
         api, "PATCH", textf("%s?fieldManager=keelson&force=true", path), API_APPLY_PATCH, object);
 
     return r.ok || fail("cannot apply %s: %s", path, r.message);
+}
+
+bool api_patch(struct api *api, const char *path, const char *patch)
+{
+    struct api_response r = api_call(api, "PATCH", path, API_MERGE_PATCH, patch);
+
+    return r.ok || fail("cannot update %s: %s", path, r.message);
 }
 
 bool api_delete(struct api *api, const char *path)

@@ -31,9 +31,14 @@ struct api_response api_call(struct api *api,
                              const char *content_type,
                              const char *body);
 struct api_response api_get(struct api *api, const char *path);
+/* As api_call with JSON, without retries. */
+struct api_response
+api_once(struct api *api, const char *method, const char *path, const char *body);
 
 /* Forced server-side apply, as the field manager "keelson". */
 bool api_apply(struct api *api, const char *path, const char *object);
+/* JSON merge patch. */
+bool api_patch(struct api *api, const char *path, const char *patch);
 /* An absent object is no error. */
 bool api_delete(struct api *api, const char *path);
 

@@ -1,4 +1,390 @@
-/* The commands for a cluster that is installed on this machine. */
-#include "subcommand.h"
+/* The commands for a cluster that is installed on this machine: their flags and help texts. */
+#include <stdlib.h>
 
-const struct subcommand *const host_commands[] = {NULL};
+#include "base/duration.h"
+#include "cmd.h"
+#include "manage.h"
+#include "programs.h"
+#include "run.h"
+#include "subcommand.h"
+#include "token.h"
+
+static struct {
+    struct settings_flags settings;
+    const char *token;
+    const char *ttl;
+    const char *verify;
+    bool control_plane;
+    bool delete_volumes;
+    bool force;
+    bool start;
+} given;
+
+static int status_of(bool ok)
+{
+    return ok ? 0 : 1;
+}
+
+static bool is_word(const char *const *words, size_t n_words, const char *word)
+{
+    return n_words == 1 && text_is(words[0], word);
+}
+
+#define FLAG_CONFIG                                                                                \
+    {                                                                                              \
+        NULL, "config", FLAG_STRING, &given.settings.config, "FILE",                               \
+            "settings as YAML (/etc/keelson/config.yaml, if it exists); flags override them"       \
+    }
+#define FLAG_NAME                                                                                  \
+    {                                                                                              \
+        NULL, "name", FLAG_STRING, &given.settings.name, "NAME",                                   \
+            "name of the node (the host name)"                                                     \
+    }
+#define FLAG_ADDRESS                                                                               \
+    {                                                                                              \
+        NULL, "address", FLAG_STRING, &given.settings.address, "IP",                               \
+            "address at which other machines reach this one (chosen by the routes)"                \
+    }
+#define FLAG_VIRTUAL_ADDRESS                                                                       \
+    {                                                                                              \
+        NULL, "virtual-address", FLAG_STRING, &given.settings.virtual_address, "IP",               \
+            "an unused address in the servers' subnet, which one healthy server holds"             \
+    }
+
+/* --- membership ------------------------------------------------------------------------------- */
+
+static const struct flag init_flags[] = {
+    FLAG_CONFIG,
+    FLAG_NAME,
+    FLAG_ADDRESS,
+    FLAG_VIRTUAL_ADDRESS,
+    {NULL, "tls-san", FLAG_LIST, &given.settings.tls_sans, "NAME",
+     "another name or address for the API servers' certificates; may be repeated"},
+    {NULL, "pod-cidr", FLAG_STRING, &given.settings.pod_cidr, "RANGE",
+     "addresses of pods (10.244.0.0/16)"},
+    {NULL, "service-cidr", FLAG_STRING, &given.settings.service_cidr, "RANGE",
+     "addresses of services (10.96.0.0/16)"},
+    {NULL, "cluster-domain", FLAG_STRING, &given.settings.cluster_domain, "DOMAIN",
+     "DNS domain of services (cluster.local)"},
+    {NULL, "pod-network", FLAG_STRING, &given.settings.pod_network, "KIND",
+     "auto, routes, vxlan, wireguard, or none to install your own (auto)"},
+    {NULL, "disable", FLAG_LIST, &given.settings.disable, "ADDON",
+     "do not install this add-on; may be repeated"},
+    {NULL, "extra-config", FLAG_LIST, &given.settings.extra_config, "COMPONENT.FLAG=VALUE",
+     "a flag for a component on all machines; COMPONENT.FLAG- removes it; may be repeated"},
+};
+
+static int run_init(const char *const *words, size_t n_words)
+{
+    (void)words;
+    (void)n_words;
+    return status_of(cmd_init(&given.settings));
+}
+
+static const struct subcommand init_command = {
+    .name = "init",
+    .summary = "create a cluster with this machine as its first server",
+    .description =
+        "Checks the machine, installs the control plane and a node as systemd units, and "
+        "prints the commands that add machines. Repeat it on any server to change the "
+        "cluster's settings, or after a failure.",
+    .flags = init_flags,
+    .n_flags = ARRAY_LEN(init_flags),
+    .run = run_init};
+
+static const struct flag join_flags[] = {
+    {NULL, "token", FLAG_STRING, &given.token, "TOKEN",
+     "from keelson init or keelson token create ($KEELSON_TOKEN)"},
+    {NULL, "control-plane", FLAG_BOOL, &given.control_plane, "", "join as a server"},
+    FLAG_CONFIG,
+    FLAG_NAME,
+    FLAG_ADDRESS,
+    {NULL, "extra-config", FLAG_LIST, &given.settings.extra_config, "COMPONENT.FLAG=VALUE",
+     "a flag for a component on this machine; COMPONENT.FLAG- removes it; may be repeated"},
+};
+
+static const struct subcommand join_command;
+
+static int run_join(const char *const *words, size_t n_words)
+{
+    if (n_words != 1) {
+        return subcommand_usage(&join_command);
+    }
+    return status_of(cmd_join(words[0], given.token != NULL ? given.token : getenv("KEELSON_TOKEN"),
+                              given.control_plane, &given.settings));
+}
+
+static const struct subcommand join_command = {
+    .name = "join",
+    .synopsis = "SERVER",
+    .summary = "add this machine to a cluster",
+    .description = "SERVER is the address of any server. A member needs no token: repeat the "
+                   "command there to change its flags, or if all servers have new addresses.",
+    .max_words = 1,
+    .flags = join_flags,
+    .n_flags = ARRAY_LEN(join_flags),
+    .run = run_join};
+
+static const struct flag token_flags[] = {
+    {NULL, "control-plane", FLAG_BOOL, &given.control_plane, "", "create: a token for a server"},
+    {NULL, "ttl", FLAG_STRING, &given.ttl, "DURATION", "create: how long it is valid (24h)"},
+};
+
+static const struct subcommand token_command;
+
+static int run_token(const char *const *words, size_t n_words)
+{
+    uint64_t ttl_ms = (uint64_t)TOKEN_DEFAULT_S * 1000;
+
+    programs_delegate();
+    if (is_word(words, n_words, "create")) {
+        if (given.ttl != NULL &&
+            (!duration_parse_ms(given.ttl, 365 * ttl_ms, &ttl_ms) || ttl_ms < 1000)) {
+            (void)fail("--ttl: %s is not a duration from 1s to 8760h", text_quoted(given.ttl));
+            return SUBCOMMAND_USAGE;
+        }
+        return status_of(manage_create_token(given.control_plane, (int64_t)(ttl_ms / 1000)));
+    }
+    if (given.ttl != NULL || given.control_plane) {
+        return subcommand_usage(&token_command);
+    }
+    if (n_words == 2 && text_is(words[0], "delete")) {
+        return status_of(manage_delete_token(words[1]));
+    }
+    return n_words == 0 || is_word(words, n_words, "list") ? status_of(manage_list_tokens())
+                                                           : subcommand_usage(&token_command);
+}
+
+static const struct subcommand token_command = {
+    .name = "token",
+    .synopsis = "create | list | delete ID",
+    .summary = "manage the tokens with which machines join",
+    .description = "create prints a keelson join command. A token can be used several times until "
+                   "it expires. A server's token gives full control of the cluster.",
+    .words = ARGS("create", "list", "delete"),
+    .max_words = 2,
+    .flags = token_flags,
+    .n_flags = ARRAY_LEN(token_flags),
+    .run = run_token};
+
+static const struct flag reset_flags[] = {
+    {NULL, "delete-volumes", FLAG_BOOL, &given.delete_volumes, "",
+     "also delete the volumes of the default storage class"},
+    {NULL, "force", FLAG_BOOL, &given.force, "",
+     "continue if a server cannot leave cleanly, or other nodes still need it"},
+};
+
+static int run_reset(const char *const *words, size_t n_words)
+{
+    (void)words;
+    (void)n_words;
+    return status_of(cmd_reset(given.delete_volumes, given.force));
+}
+
+static const struct subcommand reset_command = {
+    .name = "reset",
+    .summary = "leave the cluster and remove it from this machine",
+    .description = "Stops this machine's pods, and removes what init or join created. Volumes, "
+                   "backups and your own files stay. On the last server, this deletes the cluster.",
+    .flags = reset_flags,
+    .n_flags = ARRAY_LEN(reset_flags),
+    .run = run_reset};
+
+static const struct subcommand remove_command;
+
+static int run_remove(const char *const *words, size_t n_words)
+{
+    programs_delegate();
+    return n_words == 1 ? status_of(cmd_remove(words[0])) : subcommand_usage(&remove_command);
+}
+
+static const struct subcommand remove_command = {
+    .name = "remove",
+    .synopsis = "NODE",
+    .summary = "remove a lost machine from the cluster",
+    .description = "Run this on a server. It deletes the node with its pods, and its member of the "
+                   "store. For a machine that still works, use keelson reset there.",
+    .max_words = 1,
+    .run = run_remove};
+
+/* --- maintenance ------------------------------------------------------------------------------ */
+
+static const struct subcommand addons_command;
+
+static int run_addons(const char *const *words, size_t n_words)
+{
+    programs_delegate();
+    if (n_words == 2 && (text_is(words[0], "enable") || text_is(words[0], "disable"))) {
+        return status_of(manage_set_addon(words[1], text_is(words[0], "enable")));
+    }
+    return n_words == 0 || is_word(words, n_words, "list") ? status_of(manage_list_addons())
+                                                           : subcommand_usage(&addons_command);
+}
+
+static const struct subcommand addons_command = {
+    .name = "addons",
+    .synopsis = "list | enable NAME | disable NAME",
+    .summary = "manage the add-ons of an installed cluster",
+    .description = "Run this on a server. Your own manifests belong in /etc/keelson/manifests.",
+    .words = ARGS("list", "enable", "disable"),
+    .max_words = 2,
+    .run = run_addons};
+
+static const struct subcommand certs_command;
+
+static int run_certs(const char *const *words, size_t n_words)
+{
+    programs_delegate();
+    if (is_word(words, n_words, "renew")) {
+        return status_of(manage_renew_certificates());
+    }
+    if (is_word(words, n_words, "rotate-ca")) {
+        return status_of(manage_rotate_authorities());
+    }
+    return n_words == 0 || is_word(words, n_words, "list") ? status_of(manage_list_certificates())
+                                                           : subcommand_usage(&certs_command);
+}
+
+static const struct subcommand certs_command = {
+    .name = "certs",
+    .synopsis = "list | renew | rotate-ca",
+    .summary = "show expiry dates, and replace certificates or the CAs",
+    .description = "Certificates are renewed automatically. renew replaces those of this machine "
+                   "now. rotate-ca replaces the CAs and all certificates on all machines; earlier "
+                   "kubeconfigs and tokens for joining stop working. No pod is restarted.",
+    .words = ARGS("list", "renew", "rotate-ca"),
+    .max_words = 1,
+    .run = run_certs};
+
+static const struct subcommand secrets_command;
+
+static int run_secrets(const char *const *words, size_t n_words)
+{
+    programs_delegate();
+    if (is_word(words, n_words, "rotate-key")) {
+        return status_of(manage_rotate_encryption());
+    }
+    return n_words == 0 || is_word(words, n_words, "status") ? status_of(manage_list_encryption())
+                                                             : subcommand_usage(&secrets_command);
+}
+
+static const struct subcommand secrets_command = {
+    .name = "secrets",
+    .synopsis = "status | rotate-key",
+    .summary = "show or replace the key that encrypts Secrets",
+    .description = "rotate-key gives all servers a new key, rewrites all Secrets with it, and "
+                   "removes the old one.",
+    .words = ARGS("status", "rotate-key"),
+    .max_words = 1,
+    .run = run_secrets};
+
+static const struct flag backup_flags[] = {
+    {NULL, "verify", FLAG_STRING, &given.verify, "FILE",
+     "check an existing backup instead; works on any machine"},
+};
+
+static const struct subcommand backup_command;
+
+static int run_backup(const char *const *words, size_t n_words)
+{
+    if (given.verify != NULL) {
+        return n_words == 0 ? status_of(manage_verify_backup(given.verify))
+                            : subcommand_usage(&backup_command);
+    }
+    programs_delegate();
+    return status_of(manage_backup(words[0]));
+}
+
+static const struct subcommand backup_command = {
+    .name = "backup",
+    .synopsis = "[FILE]",
+    .summary = "write the store, keys and settings to one file",
+    .description = "Run this on a server. The default is a new file in /var/lib/keelson/backups. "
+                   "The file gives full control of the cluster. It does not contain volumes.",
+    .max_words = 1,
+    .flags = backup_flags,
+    .n_flags = ARRAY_LEN(backup_flags),
+    .run = run_backup};
+
+static const struct flag restore_flags[] = {FLAG_CONFIG, FLAG_NAME, FLAG_ADDRESS,
+                                            FLAG_VIRTUAL_ADDRESS};
+
+static const struct subcommand restore_command;
+
+static int run_restore(const char *const *words, size_t n_words)
+{
+    return n_words == 1 ? status_of(cmd_restore(words[0], &given.settings))
+                        : subcommand_usage(&restore_command);
+}
+
+static const struct subcommand restore_command = {
+    .name = "restore",
+    .synopsis = "FILE",
+    .summary = "create a cluster from a backup",
+    .description = "This machine becomes the only server; others join as after keelson init. The "
+                   "servers of the old cluster must be gone or reset.",
+    .max_words = 1,
+    .flags = restore_flags,
+    .n_flags = ARRAY_LEN(restore_flags),
+    .run = run_restore};
+
+static const struct flag upgrade_flags[] = {
+    {NULL, "force", FLAG_BOOL, &given.force, "",
+     "continue if the cluster is not healthy, or no backup can be taken"},
+};
+
+static int run_upgrade(const char *const *words, size_t n_words)
+{
+    (void)n_words;
+    return status_of(cmd_upgrade(words[0], given.force));
+}
+
+static const struct subcommand upgrade_command = {
+    .name = "upgrade",
+    .synopsis = "[ARCHIVE | DIRECTORY]",
+    .summary = "replace the programs on this machine",
+    .description = "Run this on each machine, servers first; they take turns. Without an argument, "
+                   "it uses the programs that are installed with this command. A server takes a "
+                   "backup first. No pod is restarted. If the new version is not healthy, the "
+                   "machine goes back to the previous one.",
+    .max_words = 1,
+    .flags = upgrade_flags,
+    .n_flags = ARRAY_LEN(upgrade_flags),
+    .run = run_upgrade};
+
+/* Every later version must keep `sync --start`: `upgrade` of earlier versions runs it. */
+static const struct flag sync_flags[] = {
+    {NULL, "start", FLAG_BOOL, &given.start, "",
+     "start stopped components and wait until all are healthy; skip folders and backups"},
+};
+
+static int run_sync(const char *const *words, size_t n_words)
+{
+    (void)words;
+    (void)n_words;
+    programs_delegate();
+    return status_of(manage_sync(given.start));
+}
+
+static const struct subcommand sync_command = {
+    .name = "sync",
+    .summary = "apply the cluster's settings and this machine's folders now",
+    .description = "The agent runs this after every change. Run it yourself to wait for the result "
+                   "and to see errors.",
+    .flags = sync_flags,
+    .n_flags = ARRAY_LEN(sync_flags),
+    .run = run_sync};
+
+const struct subcommand *const host_commands[] = {&init_command,
+                                                  &join_command,
+                                                  &token_command,
+                                                  &reset_command,
+                                                  &remove_command,
+                                                  &addons_command,
+                                                  &certs_command,
+                                                  &secrets_command,
+                                                  &backup_command,
+                                                  &restore_command,
+                                                  &upgrade_command,
+                                                  &sync_command,
+                                                  NULL};

@@ -129,10 +129,32 @@ yyjson_mut_val *files_list(const char *dir)
 
     for (int i = 0; i < n; i++) {
         if (!text_is(entries[i]->d_name, ".") && !text_is(entries[i]->d_name, "..")) {
-            (void)yyjson_mut_arr_add_strcpy(json_doc(), names, entries[i]->d_name);
+            json_push(names, entries[i]->d_name);
         }
         free(entries[i]);
     }
     free(entries);
     return names;
+}
+
+yyjson_mut_val *files_tree(const char *dir)
+{
+    yyjson_mut_val *files = jsonf("[]");
+    yyjson_mut_val *pending = jsonf("[\"\"]");
+    yyjson_mut_val *next;
+
+    while ((next = yyjson_mut_arr_remove_first(pending)) != NULL) {
+        JSON_EACH(name, files_list(textf("%s/%s", dir, json_str(next, "")))) {
+            const char *relative = textf("%s%s", json_str(next, ""), json_str(name, ""));
+            const char *path = textf("%s/%s", dir, relative);
+            struct stat info;
+
+            if (lstat(path, &info) == 0 && S_ISDIR(info.st_mode)) {
+                json_push(pending, textf("%s/", relative));
+            } else if (stat(path, &info) == 0 && S_ISREG(info.st_mode)) {
+                json_push(files, relative);
+            }
+        }
+    }
+    return files;
 }

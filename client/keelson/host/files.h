@@ -20,5 +20,7 @@ bool files_link(const char *target, const char *path);
 bool files_remove(const char *path);
 /* The names in a directory, sorted, as a JSON list; empty if it cannot be read. */
 yyjson_mut_val *files_list(const char *dir);
+/* The regular files below a directory, and links to them, as sorted relative paths. */
+yyjson_mut_val *files_tree(const char *dir);
 
 #endif

@@ -7,29 +7,37 @@
 #define HOST_MANIFESTS HOST_ETC "/manifests"   /* the user's */
 #define HOST_ADMIN     HOST_ETC "/admin.conf"
 
-#define HOST_DATA       "/var/lib/keelson"
-#define HOST_MACHINE    HOST_DATA "/machine.json"
-#define HOST_CLUSTER    HOST_DATA "/cluster.json"
-#define HOST_PKI        HOST_DATA "/pki"
-#define HOST_STORE      HOST_DATA "/store"
-#define HOST_BACKUPS    HOST_DATA "/backups"
-#define HOST_IMAGES     HOST_DATA "/images" /* the user's */
-#define HOST_CONTAINERD HOST_DATA "/containerd"
-#define HOST_PROGRAMS   HOST_DATA "/programs"
-#define HOST_CURRENT    HOST_PROGRAMS "/current" /* bin, lib, libexec and share */
-#define HOST_GENERATED  HOST_DATA "/generated"   /* derived from the settings */
-#define HOST_PINNED     HOST_GENERATED "/pinned-images"
-#define HOST_NODE_CONF  HOST_GENERATED "/node.conf"
+#define HOST_DATA        "/var/lib/keelson"
+#define HOST_MACHINE     HOST_DATA "/machine.json"
+#define HOST_CLUSTER     HOST_DATA "/cluster.json"
+#define HOST_PKI         HOST_DATA "/pki"
+#define HOST_KEYS        HOST_PKI "/keys.json"
+#define HOST_STORE       HOST_DATA "/store"
+#define HOST_BACKUPS     HOST_DATA "/backups"
+#define HOST_IMAGES      HOST_DATA "/images" /* the user's */
+#define HOST_CONTAINERD  HOST_DATA "/containerd"
+#define HOST_PROGRAMS    HOST_DATA "/programs"
+#define HOST_CURRENT     HOST_PROGRAMS "/current" /* bin, lib, libexec and share */
+#define HOST_GENERATED   HOST_DATA "/generated"   /* derived from the settings */
+#define HOST_CNI         HOST_GENERATED "/cni"
+#define HOST_PINNED      HOST_GENERATED "/pinned-images"
+#define HOST_NODE_CONF   HOST_GENERATED "/node.conf"
+#define HOST_MASTER_CONF HOST_GENERATED "/master.conf" /* for our own commands on servers */
+#define HOST_STORE_CONF  HOST_GENERATED "/store.conf"
 
-#define HOST_RUN     "/run/keelson"
-#define HOST_SOCKET  HOST_RUN "/containerd.sock"
-#define HOST_LOGS    "/var/log/keelson"
-#define HOST_KUBELET "/var/lib/kubelet"
-#define HOST_UNITS   "/etc/systemd/system"
+#define HOST_RUN      "/run/keelson"
+#define HOST_SOCKET   HOST_RUN "/containerd.sock"
+#define HOST_PROBLEMS HOST_RUN "/problems" /* errors of the agent's last sync */
+#define HOST_LOGS     "/var/log/keelson"
+#define HOST_KUBELET  "/var/lib/kubelet"
+#define HOST_VOLUMES  HOST_KUBELET "/provisioned"
+#define HOST_UNITS    "/etc/systemd/system"
 
 #define HOST_API_PORT      "6443"
 #define HOST_BALANCER_PORT "6444"
 #define HOST_STORE_PORT    "2379"
 #define HOST_PEER_PORT     "2380"
+
+#define HOST_LOCAL_API "https://127.0.0.1:" HOST_API_PORT
 
 #endif

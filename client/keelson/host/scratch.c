@@ -223,6 +223,21 @@ void json_set_str(yyjson_mut_val *object, const char *name, const char *text)
     json_set(object, name, value);
 }
 
+void json_push(yyjson_mut_val *list, const char *text)
+{
+    need(yyjson_mut_arr_add_strcpy(json_doc(), list, text));
+}
+
+bool json_has(yyjson_mut_val *list, const char *text)
+{
+    JSON_EACH(item, list) {
+        if (view_equal_str(kube_json_str(item), text)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 yyjson_mut_val *json_object(yyjson_mut_val *object, const char *name)
 {
     if (!yyjson_mut_is_obj(kube_json_get(object, name))) {

@@ -45,6 +45,10 @@ const char *json_str(yyjson_mut_val *value, const char *path);
 /* Sets a member to a copy of `value`; NULL removes it. */
 void json_set(yyjson_mut_val *object, const char *name, yyjson_mut_val *value);
 void json_set_str(yyjson_mut_val *object, const char *name, const char *text);
+/* Appends a string to a list. */
+void json_push(yyjson_mut_val *list, const char *text);
+/* Whether a list has this string. */
+bool json_has(yyjson_mut_val *list, const char *text);
 /* The member `name`, which is added as an empty object if it is absent. */
 yyjson_mut_val *json_object(yyjson_mut_val *object, const char *name);
 

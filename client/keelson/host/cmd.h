@@ -1,0 +1,22 @@
+/* The commands for an installed cluster; commands.c describes them. False means exit status 1. */
+#ifndef KEELSON_HOST_CMD_H
+#define KEELSON_HOST_CMD_H
+
+#include "settings.h"
+
+bool cmd_init(const struct settings_flags *flags);
+/* `token` may be NULL. */
+bool cmd_join(const char *server,
+              const char *token,
+              bool as_server,
+              const struct settings_flags *flags);
+bool cmd_restore(const char *file, const struct settings_flags *flags);
+bool cmd_reset(bool delete_volumes, bool force);
+bool cmd_remove(const char *name);
+/* `source` NULL: the programs beside this command. */
+bool cmd_upgrade(const char *source, bool force);
+/* Also works for users who cannot read the state. */
+bool cmd_host_is_member(void);
+bool cmd_host_status(void);
+
+#endif

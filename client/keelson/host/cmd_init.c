@@ -1,0 +1,91 @@
+/* keelson init: creates a cluster, or changes the settings of an existing one. */
+#include <stdio.h>
+
+#include "cmd.h"
+#include "enroll.h"
+#include "files.h"
+#include "keys.h"
+#include "paths.h"
+#include "preflight.h"
+#include "services.h"
+#include "shared.h"
+#include "sync.h"
+
+static bool ensure_keys(void)
+{
+    yyjson_mut_val *keys;
+
+    if (files_exists(HOST_KEYS)) {
+        return true;
+    }
+    keys = keys_create();
+    return keys != NULL && keys_save(keys);
+}
+
+static bool create(struct host *h, yyjson_mut_val *given)
+{
+    if (h->cluster == NULL) {
+        h->cluster = settings_defaults();
+        json_set_str(h->cluster, "id", text_hex(keys_random(16)));
+    }
+    h->address = json_str(h->machine, "address");
+    /* Once the store exists, it holds addresses from the ranges. */
+    return settings_merge(h->cluster, given, !files_exists(HOST_STORE)) &&
+           preflight_check_virtual_address(h) && enroll_begin(h) && ensure_keys() &&
+           enroll_first_server(h) && enroll_finish(h);
+}
+
+/* The other machines get the settings only if this one is healthy with them. */
+static bool try_here(struct host *h, yyjson_mut_val *given)
+{
+    yyjson_mut_val *before = json_parse(view_str(json_text(h->cluster)));
+
+    h->address = json_str(h->machine, "address");
+    if (!settings_merge(h->cluster, given, false) ||
+        (!text_is(json_str(before, "virtualAddress"), json_str(h->cluster, "virtualAddress")) &&
+         !preflight_check_virtual_address(h))) {
+        return false;
+    }
+    if (host_save(h) && sync_local(h, &(struct sync_options){.start = true}) && services_wait(h)) {
+        return true;
+    }
+    if (!kube_json_equal(before, h->cluster)) {
+        h->cluster = before;
+        if (host_save(h) && sync_local(h, &(struct sync_options){.start = true}) &&
+            services_wait(h)) {
+            (void)fail("the settings were not changed");
+        }
+    }
+    return false;
+}
+
+static bool change(struct host *h, yyjson_mut_val *given)
+{
+    struct api *api;
+    bool ok;
+
+    if (!h->is_server) {
+        return fail("this machine is a worker of a cluster; run keelson reset first");
+    }
+    if (!try_here(h, given)) {
+        return false;
+    }
+    api = sync_open_api(h);
+    ok = api != NULL && shared_merge(h, api, given);
+    api_close(api);
+    return ok && enroll_finish(h);
+}
+
+bool cmd_init(const struct settings_flags *flags)
+{
+    yyjson_mut_val *given;
+    struct host h;
+
+    if (!enroll_open(&h, "init", true)) {
+        return false;
+    }
+    given = settings_read(flags, kube_json_get(h.cluster, "components"));
+    return given != NULL && settings_place(h.machine, given, NULL) &&
+           (enroll_is_pending(&h) ? create(&h, given) : change(&h, given)) &&
+           enroll_print_welcome(&h);
+}

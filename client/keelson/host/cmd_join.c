@@ -1,0 +1,185 @@
+/* keelson join: adds this machine to a cluster, or reconnects a member. */
+#include <stdio.h>
+
+#include "certificates.h"
+#include "cmd.h"
+#include "contact.h"
+#include "enroll.h"
+#include "files.h"
+#include "generated.h"
+#include "health.h"
+#include "keys.h"
+#include "members.h"
+#include "paths.h"
+#include "services.h"
+#include "shared.h"
+#include "sync.h"
+
+enum { SERVERS_MAX = 7 };
+
+struct join {
+    struct host host;
+    const char *contact;
+    bool has_token;
+    struct token token;
+    struct api *api; /* to `contact`, as the token or as the node */
+};
+
+static bool check_role(const struct join *j, bool as_server)
+{
+    const struct host *h = &j->host;
+
+    if (h->is_server != as_server && (as_server || enroll_is_pending(h))) {
+        return fail("this machine is a %s; run keelson reset to change its role",
+                    h->is_server ? "server" : "worker");
+    }
+    if (!j->has_token) {
+        return !enroll_is_pending(h) || fail("--token is required; keelson token create on a "
+                                             "server prints the whole command");
+    }
+    return !as_server || j->token.key != NULL ||
+           fail("this token is for workers; run keelson token create --control-plane on a server");
+}
+
+static yyjson_mut_val *fetch_cluster(const struct join *j)
+{
+    yyjson_mut_val *cluster;
+    struct api_response r = api_once(j->api, "GET", "/version", NULL);
+
+    if (r.code == 401 && j->has_token) {
+        (void)fail("the token has expired or was deleted; run keelson token create on a server");
+        return NULL;
+    }
+    if (r.code == 0) {
+        (void)fail("cannot connect to %s: %s. The clocks of both machines must be right.",
+                   j->contact, r.message);
+        return NULL;
+    }
+    cluster = shared_get_cluster(j->api);
+    if (cluster != NULL && j->host.cluster != NULL &&
+        !text_is(json_str(cluster, "id"), json_str(j->host.cluster, "id"))) {
+        (void)fail("this machine belongs to another cluster; run keelson reset first");
+        return NULL;
+    }
+    return cluster;
+}
+
+/* A machine may take the place of a worker that is gone, and keeps its labels and volumes. */
+static bool check_name(const struct join *j)
+{
+    const struct host *h = &j->host;
+    const char *name = json_str(h->machine, "name");
+    yyjson_mut_val *servers = kube_json_get(h->cluster, "servers");
+    struct api_response r = api_get(j->api, textf("/api/v1/nodes/%s", name));
+    yyjson_mut_val *owner =
+        kube_json_get(json_find(r.body, "metadata.annotations"), SHARED_MACHINE);
+
+    if (!r.ok && r.code != 404) {
+        return fail("cannot read the node %s: %s", name, r.message);
+    }
+    if (files_exists(HOST_MACHINE)) {
+        return true;
+    }
+    if (kube_json_get(servers, name) != NULL ||
+        (health_node_is_ready(r.body) && !yyjson_mut_equals_str(owner, ""))) {
+        return fail("the cluster already has a node named %s; choose another name with --name, or "
+                    "run keelson remove %s on a server if that machine is gone",
+                    name, name);
+    }
+    return !h->is_server || yyjson_mut_obj_size(servers) < SERVERS_MAX ||
+           fail("the cluster already has %d servers; join as a worker", SERVERS_MAX);
+}
+
+/* The server is registered before it reads the keys again, so that a rotation either waits for it
+ * or has already stored its key. */
+static bool register_server(struct host *h)
+{
+    struct api *api;
+    bool ok;
+
+    if (!services_write(h, false) || !services_restart(COMPONENT_CONTAINERD, h) ||
+        !services_restart(COMPONENT_AGENT, h)) {
+        return false;
+    }
+    api = sync_open_api(h);
+    ok = api != NULL && shared_set_server(h, api, h->name, h->address) && shared_fetch(h, api);
+    api_close(api);
+    return ok;
+}
+
+static bool join_server(struct join *j)
+{
+    yyjson_mut_val *keys = token_get_keys(j->api, &j->token);
+    struct host *h = &j->host;
+
+    return keys != NULL && enroll_begin(h) && keys_save(keys) && register_server(h) &&
+           members_add(h) && services_write(h, false) && services_restart(COMPONENT_STORE, h) &&
+           members_promote(h);
+}
+
+static bool join_worker(struct join *j)
+{
+    return enroll_begin(&j->host) && certificates_request(&j->host, j->api, "node", false);
+}
+
+static bool reconnect(struct join *j)
+{
+    struct host *h = &j->host;
+
+    return host_save(h) && (h->is_server || certificates_request(h, j->api, "node", false)) &&
+           sync_local(h, &(struct sync_options){.start = true});
+}
+
+static bool join(struct join *j, const struct settings_flags *flags)
+{
+    struct host *h = &j->host;
+    yyjson_mut_val *given = settings_read(flags, kube_json_get(h->machine, "components"));
+    const char *peer = text_of(view_make(j->contact, strcspn(j->contact, ":")));
+
+    if (given == NULL || !settings_place(h->machine, given, peer)) {
+        return false;
+    }
+    j->api = j->has_token ? contact_open(j->contact, &j->token)
+                          : api_open(HOST_NODE_CONF, textf("https://%s", j->contact));
+    h->cluster = j->api == NULL ? NULL : fetch_cluster(j);
+    if (h->cluster == NULL || !check_name(j)) {
+        return false;
+    }
+    /* A member's file may be older than changes that were made on a server. */
+    if (enroll_is_pending(h) && !settings_match(h->cluster, given)) {
+        return false;
+    }
+    if (kube_json_get(given, "components") != NULL) {
+        json_set(h->machine, "components", kube_json_get(given, "components"));
+    }
+    json_set_str(h->machine, "contact", j->contact);
+    if (!enroll_is_pending(h)) {
+        return reconnect(j);
+    }
+    return h->is_server ? join_server(j) : join_worker(j);
+}
+
+bool cmd_join(const char *server,
+              const char *token,
+              bool as_server,
+              const struct settings_flags *flags)
+{
+    struct join j = {.contact = contact_resolve(server), .has_token = token != NULL};
+    size_t n_servers;
+    bool ok = j.contact != NULL && (token == NULL || token_parse(token, &j.token)) &&
+              enroll_open(&j.host, "join", as_server) && check_role(&j, as_server) &&
+              join(&j, flags);
+
+    api_close(j.api);
+    if (!ok || !enroll_finish(&j.host)) {
+        return false;
+    }
+    n_servers = yyjson_mut_obj_size(kube_json_get(j.host.cluster, "servers"));
+    (void)printf("The %s %s is running at %s.\n", j.host.is_server ? "server" : "worker",
+                 j.host.name, j.host.address);
+    if (j.host.is_server && n_servers % 2 == 0) {
+        (void)printf("Add another server: %zu tolerate no more failures than %zu.\n", n_servers,
+                     n_servers - 1);
+    }
+    return true;
+}

@@ -1,0 +1,235 @@
+/* keelson reset and keelson remove: a machine leaves the cluster, or is removed from it. */
+#include <stdio.h>
+
+#include "cmd.h"
+#include "deadline.h"
+#include "enroll.h"
+#include "files.h"
+#include "health.h"
+#include "kube/object/text/names.h"
+#include "members.h"
+#include "paths.h"
+#include "run.h"
+#include "shared.h"
+#include "sync.h"
+#include "teardown.h"
+
+enum { CALL_MS = 5000, DRAIN_MS = 45000 };
+
+static const char *node_path(const char *name)
+{
+    return textf("/api/v1/nodes/%s", name);
+}
+
+static bool pod_moves(yyjson_mut_val *pod)
+{
+    JSON_EACH(owner, json_find(pod, "metadata.ownerReferences")) {
+        if (kube_json_is(owner, "kind", "DaemonSet") || kube_json_is(owner, "kind", "Node")) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* Deletes the node's pods, or with `is_gone` also those that are bound to it, without waiting for
+ * its kubelet. Returns whether there was one. */
+static bool delete_pods(struct api *api, const char *node, bool is_gone)
+{
+    struct api_response r =
+        api_get(api, textf("/api/v1/pods?fieldSelector=spec.nodeName%%3D%s", node));
+    bool has_any = false;
+
+    JSON_EACH(pod, kube_json_get(r.body, "items")) {
+        if (!is_gone && !pod_moves(pod)) {
+            continue;
+        }
+        has_any = true;
+        if (is_gone || json_find(pod, "metadata.deletionTimestamp") == NULL) {
+            (void)api_call(
+                api, "DELETE",
+                textf("/api/v1/namespaces/%s/pods/%s%s", json_str(pod, "metadata.namespace"),
+                      json_str(pod, "metadata.name"), is_gone ? "?gracePeriodSeconds=0" : ""),
+                NULL, NULL); /* what remains is collected after the node */
+        }
+    }
+    return has_any;
+}
+
+static bool delete_node(struct api *api, const char *name)
+{
+    bool ok = api_delete(api, node_path(name));
+
+    if (ok) {
+        (void)delete_pods(api, name, true);
+    }
+    return ok;
+}
+
+/* Pods get their grace period, and the kubelet detaches their volumes. */
+static void drain(const struct host *h, struct api *api)
+{
+    struct deadline deadline = deadline_in(DRAIN_MS);
+
+    if (api_call(api, "PATCH", node_path(h->name), API_MERGE_PATCH,
+                 "{\"spec\":{\"unschedulable\":true}}")
+            .ok &&
+        health_problem(COMPONENT_KUBELET) == NULL) {
+        while (delete_pods(api, h->name, false) && deadline_pause(&deadline)) {
+        }
+    }
+}
+
+static bool is_last_server(const struct host *h)
+{
+    yyjson_mut_val *servers = kube_json_get(h->cluster, "servers");
+
+    return h->is_server &&
+           yyjson_mut_obj_size(servers) == (kube_json_get(servers, h->name) != NULL ? 1U : 0U);
+}
+
+static bool may_end_cluster(const struct host *h, struct api *api)
+{
+    JSON_EACH(node, kube_json_get(api_get(api, "/api/v1/nodes").body, "items")) {
+        if (!text_is(json_str(node, "metadata.name"), h->name) && health_node_is_ready(node)) {
+            return fail("this is the last server, and the node %s still uses it",
+                        json_str(node, "metadata.name"));
+        }
+    }
+    return true;
+}
+
+/* Without the store's quorum, removing a member would hang half done. */
+static bool quorum_remains(const struct host *h, const char *leaving)
+{
+    size_t n_others = 0;
+    size_t n_healthy = 0;
+
+    JSON_EACH_KEY(name, kube_json_get(h->cluster, "servers")) {
+        if (!yyjson_mut_equals_str(name, leaving)) {
+            n_others++;
+            n_healthy += members_is_healthy(h, yyjson_mut_get_str(name)) ? 1 : 0;
+        }
+    }
+    return 2 * n_healthy > n_others ||
+           fail("only %zu of the other %zu servers are healthy, so the store would lose its quorum",
+                n_healthy, n_others);
+}
+
+static bool leave(struct host *h, struct api *api)
+{
+    yyjson_mut_val *cluster = shared_get_cluster(api);
+
+    if (cluster == NULL) {
+        return is_last_server(h);
+    }
+    h->cluster = cluster;
+    if (is_last_server(h)) {
+        return may_end_cluster(h, api);
+    }
+    if (h->is_server && !quorum_remains(h, h->name)) {
+        return false;
+    }
+    drain(h, api);
+    /* The kubelet would register the node again. */
+    (void)run_quietly(ARGS("systemctl", "stop", components[COMPONENT_KUBELET].unit), NULL);
+    return delete_node(api, h->name) &&
+           (!h->is_server ||
+            (members_remove(h, h->name) && shared_set_server(h, api, h->name, NULL)));
+}
+
+/* Marks the machine first, so that no sync registers it again and a repetition skips this. */
+static bool leave_once(struct host *h, bool force)
+{
+    bool has_credentials = files_exists(HOST_NODE_CONF) && files_exists(HOST_PKI "/node.pem");
+    struct api *api = has_credentials ? sync_open_api(h) : NULL;
+    bool has_left = !has_credentials;
+
+    if (api != NULL) {
+        api_set_timeout(api, CALL_MS);
+        has_left = leave(h, api);
+        api_close(api);
+    }
+    if (!has_left && h->is_server && !force && !enroll_is_pending(h)) {
+        return fail("nothing was removed. keelson reset --force deletes this server's copy of the "
+                    "store anyway");
+    }
+    if (!has_left && !is_last_server(h)) {
+        (void)printf("If the cluster still exists, run keelson remove %s on a server.\n", h->name);
+    }
+    json_set_str(h->machine, "pending", "reset");
+    (void)host_save(h); /* a full disk must not prevent a reset */
+    return true;
+}
+
+bool cmd_reset(bool delete_volumes, bool force)
+{
+    struct host h = {0};
+
+    if (!host_lock()) {
+        return false;
+    }
+    if (!files_exists(HOST_MACHINE)) {
+        (void)printf("This machine is not part of a cluster.\n");
+        return !delete_volumes || yyjson_mut_arr_size(files_list(HOST_VOLUMES)) == 0 ||
+               fail("the volumes in " HOST_VOLUMES " were not deleted, since they may belong to "
+                    "another installation");
+    }
+    if (!host_load(&h) && !force) {
+        return fail("keelson reset --force continues without that file");
+    }
+    if (h.cluster != NULL && !text_is(json_str(h.machine, "pending"), "reset") &&
+        !leave_once(&h, force)) {
+        return false;
+    }
+    if (!teardown_run(&h, delete_volumes)) {
+        return false;
+    }
+    (void)printf("This machine is no longer part of a cluster.\n");
+    if (yyjson_mut_arr_size(files_list(HOST_VOLUMES)) > 0) {
+        (void)printf("Volumes remain in " HOST_VOLUMES ".\n");
+    }
+    if (yyjson_mut_arr_size(files_list(HOST_BACKUPS)) > 0) {
+        (void)printf("Backups remain in " HOST_BACKUPS "; they contain the cluster's keys.\n");
+    }
+    return true;
+}
+
+static bool remove_machine(struct host *h, struct api *api, const char *name)
+{
+    struct api_response r = api_get(api, node_path(name));
+    bool is_server = kube_json_get(kube_json_get(h->cluster, "servers"), name) != NULL;
+    yyjson_mut_val *owner =
+        kube_json_get(json_find(r.body, "metadata.annotations"), SHARED_MACHINE);
+
+    if (!r.ok && (r.code != 404 || !is_server)) {
+        return fail("%s", r.message);
+    }
+    /* After a restore, nodes have no owner and are Ready as in the backup. */
+    if (text_is(name, h->name) || (is_server && r.ok && members_is_healthy(h, name)) ||
+        (!is_server && health_node_is_ready(r.body) && !yyjson_mut_equals_str(owner, ""))) {
+        return fail("%s is running; run keelson reset there, or wait until it is NotReady", name);
+    }
+    return (!is_server || (members_remove(h, name) && shared_set_server(h, api, name, NULL))) &&
+           delete_node(api, name);
+}
+
+bool cmd_remove(const char *name)
+{
+    struct kube_name_messages messages;
+    struct api *api = NULL;
+    struct host h;
+    bool ok = (kube_name_dns1123_subdomain(view_str(name), &messages) ||
+               fail("%s is not the name of a node", text_quoted(name))) &&
+              host_begin(&h, true);
+
+    if (ok) {
+        api = sync_open_api(&h);
+        ok = api != NULL && shared_fetch(&h, api) && remove_machine(&h, api, name);
+    }
+    api_close(api);
+    if (ok) {
+        (void)printf("Removed %s. If that machine returns, run keelson reset --force on it.\n",
+                     name);
+    }
+    return ok;
+}

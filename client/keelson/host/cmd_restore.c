@@ -1,0 +1,144 @@
+/* keelson restore: makes this machine the first server of the cluster in a backup. */
+#include <errno.h>
+#include <stdio.h>
+
+#include "archive.h"
+#include "cmd.h"
+#include "enroll.h"
+#include "files.h"
+#include "keys.h"
+#include "paths.h"
+#include "preflight.h"
+#include "run.h"
+#include "shared.h"
+
+#define WORK     HOST_GENERATED "/backup"
+#define SNAPSHOT WORK "/store.db"
+#define LEASES   "/apis/coordination.k8s.io/v1/namespaces/kube-system/leases"
+
+static bool restore_files(yyjson_mut_val *files)
+{
+    JSON_EACH_KEY(name, files) {
+        const char *path = textf(HOST_ETC "/%s", yyjson_mut_get_str(name));
+        struct kvs_view content = text_from_base64(json_str(yyjson_mut_obj_iter_get_val(name), ""));
+
+        if (content.data == NULL || strstr(path, "/../") != NULL) {
+            return fail("the backup has an invalid entry: %s", json_text(name));
+        }
+        if (!files_exists(path)) {
+            if (!files_write(path, content, 0600)) {
+                return false;
+            }
+        } else if (!view_equal(files_read(path), content)) {
+            (void)printf("Kept %s, which differs from the file in the backup.\n", path);
+        }
+    }
+    return true;
+}
+
+/* The revision jumps ahead, so that clients that have seen later changes list everything again. */
+static bool restore_store(const struct host *h, const char *file)
+{
+    const char *url = textf("https://%s:" HOST_PEER_PORT, h->address);
+    FILE *snapshot;
+    bool ok;
+
+    /* An earlier attempt may have started them. */
+    (void)run_quietly(ARGS("systemctl", "stop", "keelson.target", "keelson-*.service"), NULL);
+    if (!files_remove(HOST_STORE "/store") || !files_remove(HOST_STORE "/wal") ||
+        !files_remove(HOST_STORE "/lock") || !files_make_dir(WORK, 0700)) {
+        return false;
+    }
+    snapshot = fopen(SNAPSHOT, "we");
+    if (snapshot == NULL) {
+        return fail("cannot create " SNAPSHOT ": %s", strerror(errno));
+    }
+    ok = archive_read(file, snapshot) != NULL;
+    (void)fclose(snapshot);
+    ok = ok && run_checked(ARGS("env", "-i", host_program("kvctl"), "snapshot", "restore", SNAPSHOT,
+                                ("--data-dir=" HOST_STORE), textf("--name=%s", h->name),
+                                textf("--initial-cluster=%s=%s", h->name, url),
+                                textf("--initial-advertise-peer-urls=%s", url),
+                                textf("--initial-cluster-token=%s", json_str(h->machine, "id")),
+                                "--bump-revision=1000000000", "--mark-compacted"));
+    return files_remove(WORK) && ok;
+}
+
+/* The machines of the backup hold no lease and no node name any more. Returns the other nodes. */
+static const char *release_claims(const struct host *h, struct api *api)
+{
+    struct api_response r = api_get(api, "/api/v1/nodes");
+    const char *others = "";
+    bool ok =
+        (r.ok || fail("cannot list the nodes: %s", r.message)) &&
+        api_delete(api, LEASES "/kube-controller-manager") &&
+        api_delete(api, LEASES "/kube-scheduler") && api_delete(api, LEASES "/keelson-vip") &&
+        api_patch(api, "/api/v1/namespaces/kube-system/configmaps/keelson-lock", "{\"data\":null}");
+
+    JSON_EACH(node, kube_json_get(r.body, "items")) {
+        const char *name = json_str(node, "metadata.name");
+
+        if (!text_is(name, h->name)) {
+            others = textf("%s %s", others, name);
+        }
+        ok = ok && api_patch(api, textf("/api/v1/nodes/%s", name),
+                             "{\"metadata\":{\"annotations\":{\"" SHARED_MACHINE "\":\"\"},"
+                             "\"labels\":{\"node-role.kubernetes.io/control-plane\":null}}}");
+    }
+    return ok ? others : NULL;
+}
+
+static bool prepare(struct host *h, yyjson_mut_val *state, const struct settings_flags *flags)
+{
+    yyjson_mut_val *given = settings_read(flags, NULL);
+
+    h->cluster = kube_json_get(state, "cluster");
+    if (keys_signer(kube_json_get(state, "keys"), "cluster") == NULL ||
+        *json_str(h->cluster, "podCIDR") == '\0') {
+        return fail("the backup lacks the cluster's keys or settings");
+    }
+    json_set(h->cluster, "servers", NULL);
+    if (given == NULL || !settings_place(h->machine, given, NULL) ||
+        !settings_merge(h->cluster, given, false)) {
+        return false;
+    }
+    h->address = json_str(h->machine, "address");
+    json_set_str(h->machine, "peerAddress", h->address);
+    return preflight_check_virtual_address(h) ||
+           fail("choose another one with --virtual-address, or none with --virtual-address=");
+}
+
+bool cmd_restore(const char *file, const struct settings_flags *flags)
+{
+    yyjson_mut_val *state;
+    const char *others;
+    struct api *api;
+    struct host h;
+
+    if (!enroll_open(&h, "restore", true)) {
+        return false;
+    }
+    if (!enroll_is_pending(&h)) {
+        return fail("this machine is part of a cluster; run keelson reset first, which keeps "
+                    "backups and volumes");
+    }
+    state = archive_read(file, NULL);
+    if (state == NULL || !prepare(&h, state, flags) || !enroll_begin(&h) ||
+        !keys_save(kube_json_get(state, "keys")) || !restore_files(kube_json_get(state, "files")) ||
+        !restore_store(&h, file) || !enroll_first_server(&h)) {
+        return false;
+    }
+    api = api_open(HOST_MASTER_CONF, HOST_LOCAL_API);
+    others = api == NULL ? NULL : release_claims(&h, api);
+    api_close(api);
+    if (others == NULL || !enroll_finish(&h)) {
+        return false;
+    }
+    (void)printf("Restored the backup of %s.\n", json_str(state, "created"));
+    if (*others != '\0') {
+        (void)printf("It has these other nodes:%s. Join machines under these names, or run keelson "
+                     "remove NAME so that their pods move at once.\n",
+                     others);
+    }
+    return enroll_print_welcome(&h);
+}

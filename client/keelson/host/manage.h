@@ -1,0 +1,22 @@
+/* The short commands of a member; commands.c describes them. Those that only read take no lock. */
+#ifndef KEELSON_HOST_MANAGE_H
+#define KEELSON_HOST_MANAGE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+bool manage_create_token(bool for_server, int64_t ttl_s);
+bool manage_list_tokens(void);
+bool manage_delete_token(const char *id);
+bool manage_list_addons(void);
+bool manage_set_addon(const char *name, bool is_enabled);
+bool manage_list_certificates(void);
+bool manage_renew_certificates(void);
+bool manage_rotate_authorities(void);
+bool manage_list_encryption(void);
+bool manage_rotate_encryption(void);
+bool manage_backup(const char *path); /* NULL: the default */
+bool manage_verify_backup(const char *path);
+bool manage_sync(bool start);
+
+#endif

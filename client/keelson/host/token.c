@@ -1,0 +1,187 @@
+#include "token.h"
+
+#include <stdio.h>
+#include <time.h>
+
+#include "base/base64.h"
+#include "keys.h"
+#include "kube/access/pki/pin.h"
+#include "roles.h"
+#include "shared.h"
+
+#define SECRET     SHARED_SECRETS "/bootstrap-token-%s"
+#define RBAC       "/apis/rbac.authorization.k8s.io/v1/namespaces/kube-system"
+#define CHARACTERS "abcdefghijklmnopqrstuvwxyz0123456789"
+
+enum { ID_LEN = 6, SECRET_LEN = 16, FIELDS_MAX = 5 };
+
+static const char *random_word(size_t len)
+{
+    char *word = scratch_alloc(len + 1);
+
+    for (size_t i = 0; i < len; i++) {
+        uint64_t number;
+
+        memcpy(&number, keys_random(sizeof number).data, sizeof number);
+        word[i] = CHARACTERS[number % (sizeof CHARACTERS - 1)];
+    }
+    return word;
+}
+
+static bool is_word(const char *text, size_t len)
+{
+    return strlen(text) == len && strspn(text, CHARACTERS) == len;
+}
+
+static const char *url_encode(struct kvs_view bytes)
+{
+    struct buf text;
+
+    buf_init(&text);
+    base64url_encode(bytes, &text);
+    return text_take(&text).data;
+}
+
+static struct kvs_view url_decode(const char *text)
+{
+    struct buf bytes;
+
+    buf_init(&bytes);
+    if (!base64url_decode(view_str(text), &bytes)) {
+        buf_clear(&bytes);
+    }
+    return text_take(&bytes);
+}
+
+bool token_parse(const char *text, struct token *ret_token)
+{
+    const char *fields[FIELDS_MAX] = {"", "", "", "", ""};
+    const char *at = text_of(view_trim_space(view_str(text)));
+    struct kvs_view key;
+
+    for (size_t i = 0; i < FIELDS_MAX && *at != '\0'; i++) {
+        size_t len = strcspn(at, ".");
+
+        fields[i] = text_of(view_make(at, len));
+        at += at[len] == '.' ? len + 1 : len;
+    }
+    key = url_decode(fields[4]);
+    *ret_token = (struct token){.pin = url_decode(fields[1]),
+                                .id = fields[2],
+                                .secret = fields[3],
+                                .key = *fields[4] == '\0' ? NULL : text_base64(key)};
+    return (*at == '\0' && text_is(fields[0], "K1") && ret_token->pin.len == KUBE_PKI_PIN_BYTES &&
+            is_word(ret_token->id, ID_LEN) && is_word(ret_token->secret, SECRET_LEN) &&
+            (ret_token->key == NULL || key.len == KEYS_KEY_BYTES)) ||
+           fail("the token is malformed or incomplete; copy it again, or run keelson token create "
+                "on a server");
+}
+
+/* The role belongs to the token's Secret, so that it is deleted with it. */
+static bool allow_keys(struct api *api, const char *id, const char *uid)
+{
+    const char *metadata = textf("{name: \"keelson:join:%s\", ownerReferences: [{apiVersion: v1, "
+                                 "kind: Secret, name: bootstrap-token-%s, uid: %s}]}",
+                                 id, id, text_quoted(uid));
+
+    return api_apply(api, textf(RBAC "/roles/keelson:join:%s", id),
+                     textf("{apiVersion: rbac.authorization.k8s.io/v1, kind: Role, metadata: %s, "
+                           "rules: [{apiGroups: [\"\"], resources: [secrets], verbs: [get], "
+                           "resourceNames: [keelson-keys, bootstrap-token-%s]}]}",
+                           metadata, id)) &&
+           api_apply(api, textf(RBAC "/rolebindings/keelson:join:%s", id),
+                     textf("{apiVersion: rbac.authorization.k8s.io/v1, kind: RoleBinding, "
+                           "metadata: %s, subjects: [{kind: User, name: \"system:bootstrap:%s\"}], "
+                           "roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, "
+                           "name: \"keelson:join:%s\"}}",
+                           metadata, id, id));
+}
+
+const char *token_create(const struct host *h, struct api *api, bool for_server, int64_t ttl_s)
+{
+    yyjson_mut_val *keys = keys_load();
+    const char *id = random_word(ID_LEN);
+    const char *secret = random_word(SECRET_LEN);
+    struct kvs_view key = keys_random(KEYS_KEY_BYTES);
+    const char *sealed = for_server ? keys_seal(text_base64(key), json_str(keys, "sealKey")) : "";
+    uint8_t pin[KUBE_PKI_PIN_BYTES];
+    struct api_response r;
+
+    if (keys == NULL || sealed == NULL ||
+        !kube_pki_pin(view_str(json_str(keys_signer(keys, "cluster"), "cert")), pin)) {
+        return NULL;
+    }
+    r = api_call(
+        api, "POST", SHARED_SECRETS, NULL,
+        textf("{\"metadata\":{\"name\":\"bootstrap-token-%s\"},"
+              "\"type\":\"bootstrap.kubernetes.io/token\",\"stringData\":{\"token-id\":\"%s\","
+              "\"token-secret\":\"%s\",\"expiration\":\"%s\",\"description\":\"%s\","
+              "\"usage-bootstrap-authentication\":\"true\","
+              "\"auth-extra-groups\":\"" ROLES_JOINERS "\",\"keelson-key\":\"%s\"}}",
+              id, id, secret, text_time(time(NULL) + ttl_s), for_server ? "server" : "worker",
+              sealed));
+    if (!r.ok) {
+        (void)fail("cannot create a token: %s", r.message);
+        return NULL;
+    }
+    if (for_server && !allow_keys(api, id, json_str(r.body, "metadata.uid"))) {
+        return NULL;
+    }
+    return textf("keelson join %s%s --token K1.%s.%s.%s%s", h->address,
+                 for_server ? " --control-plane" : "", url_encode(view_make(pin, sizeof pin)), id,
+                 secret, for_server ? textf(".%s", url_encode(key)) : "");
+}
+
+static const char *secret_field(yyjson_mut_val *secret, const char *name)
+{
+    return text_of(text_from_base64(json_str(kube_json_get(secret, "data"), name)));
+}
+
+yyjson_mut_val *token_get_keys(struct api *api, const struct token *token)
+{
+    struct api_response r = api_get(api, textf(SECRET, token->id));
+    const char *seal_key = keys_unseal(token->key, secret_field(r.body, "keelson-key"));
+
+    if (seal_key == NULL) {
+        (void)fail("this token does not give the cluster's keys: %s",
+                   r.ok ? "its last part is wrong" : r.message);
+        return NULL;
+    }
+    return shared_get_keys(api, seal_key);
+}
+
+bool token_print_all(struct api *api)
+{
+    struct api_response r =
+        api_get(api, SHARED_SECRETS "?fieldSelector=type%3Dbootstrap.kubernetes.io/token");
+
+    if (!r.ok) {
+        return fail("cannot list tokens: %s", r.message);
+    }
+    (void)printf("%-8s %-8s %s\n", "ID", "FOR", "EXPIRES");
+    JSON_EACH(secret, kube_json_get(r.body, "items")) {
+        const char *id = secret_field(secret, "token-id");
+        const char *expires = secret_field(secret, "expiration");
+
+        if (is_word(id, ID_LEN) &&
+            text_is(secret_field(secret, "auth-extra-groups"), ROLES_JOINERS) &&
+            strspn(expires, "0123456789-:TZ") == strlen(expires)) {
+            (void)printf("%-8s %-8s %s\n", id,
+                         *secret_field(secret, "keelson-key") != '\0' ? "server" : "worker",
+                         *expires != '\0' ? expires : "never");
+        }
+    }
+    return true;
+}
+
+bool token_delete(struct api *api, const char *id)
+{
+    struct token token = {.id = id};
+    struct api_response r;
+
+    if (!is_word(id, ID_LEN) && !token_parse(id, &token)) {
+        return false;
+    }
+    r = api_call(api, "DELETE", textf(SECRET, token.id), NULL, NULL);
+    return r.ok || fail("cannot delete the token %s: %s", token.id, r.message);
+}
