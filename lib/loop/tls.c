@@ -13,6 +13,7 @@
 #include "base/assert.h"
 #include "base/tls_policy.h"
 #include "loop/tls_client_ca.h"
+#include "loop/tls_credentials.h"
 #include "loop/tls_int.h"
 
 enum { TLS_FILES = 5 };
@@ -248,22 +249,31 @@ static int tls_copy_options(struct tls_options *o)
     return err == 0 ? 0 : KVS_E_NOMEM;
 }
 
+static int tls_check_pair(const struct tls_options *options, bool server, struct kvs_error *error)
+{
+    bool has_cert = options->cert_file != NULL || options->cert_text != NULL;
+    bool has_key = options->key_file != NULL || options->key_text != NULL;
+
+    if (has_cert == has_key && (has_cert || !server)) {
+        return 0;
+    }
+    if (error != NULL) {
+        error->code = KVS_E_INVALID;
+        (void)snprintf(error->msg, sizeof error->msg, "certificate or key is missing");
+    }
+    return KVS_E_INVALID;
+}
+
 static int tls_context_new(const struct tls_options *options,
                            bool server,
                            struct tls_context **ret_context,
                            struct kvs_error *error)
 {
-    bool has_cert = options->cert_file != NULL || options->cert_text != NULL;
-    bool has_key = options->key_file != NULL || options->key_text != NULL;
     struct tls_context *t;
-    int err;
+    int err = tls_check_pair(options, server, error);
 
-    if (has_cert != has_key || (server && !has_cert)) {
-        if (error != NULL) {
-            error->code = KVS_E_INVALID;
-            (void)snprintf(error->msg, sizeof error->msg, "certificate or key is missing");
-        }
-        return KVS_E_INVALID;
+    if (err != 0) {
+        return err;
     }
     t = kvs_calloc(1, sizeof *t);
     if (t == NULL) {
@@ -309,33 +319,50 @@ int tls_context_new_client(const struct tls_options *options,
     return tls_context_new(options, false, ret_context, error);
 }
 
-/* What a context shows, and where it looks for changes of that. */
+/* Sets a context's certificate, key and CA, and where it looks for changes of them. */
 static void tls_show(struct tls_context *t, const struct tls_options *shown)
 {
+    const char *const files[] = {shown->cert_file, shown->key_file, shown->ca_file};
+
     t->options.cert_file = shown->cert_file;
     t->options.key_file = shown->key_file;
+    t->options.ca_file = shown->ca_file;
     t->options.cert_text = shown->cert_text;
     t->options.key_text = shown->key_text;
-    t->files[0] = (struct tls_file){.name = (char *)(uintptr_t)shown->cert_file};
-    t->files[1] = (struct tls_file){.name = (char *)(uintptr_t)shown->key_file};
-    (void)tls_file_changed(&t->files[0]);
-    (void)tls_file_changed(&t->files[1]);
+    t->options.ca_text = shown->ca_text;
+    for (size_t i = 0; i < ARRAY_LEN(files); i++) {
+        t->files[i] = (struct tls_file){.name = (char *)(uintptr_t)files[i]};
+        (void)tls_file_changed(&t->files[i]);
+    }
 }
 
 static void tls_free_shown(const struct tls_options *shown)
 {
-    kvs_free((char *)(uintptr_t)shown->cert_file);
-    kvs_free((char *)(uintptr_t)shown->key_file);
-    kvs_free((char *)(uintptr_t)shown->cert_text);
-    kvs_free((char *)(uintptr_t)shown->key_text);
+    const char *const strings[] = {shown->cert_file, shown->key_file, shown->ca_file,
+                                   shown->cert_text, shown->key_text, shown->ca_text};
+
+    for (size_t i = 0; i < ARRAY_LEN(strings); i++) {
+        kvs_free((char *)(uintptr_t)strings[i]);
+    }
 }
 
-int tls_context_use_pair(struct tls_context *t, const char *file, struct kvs_error *error)
+int tls_context_use_credentials(struct tls_context *t,
+                                const struct tls_options *from,
+                                struct kvs_error *error)
 {
     const struct tls_options before = t->options;
-    const struct tls_options after = {.cert_file = kvs_strdup(file), .key_file = kvs_strdup(file)};
-    int err = after.cert_file == NULL || after.key_file == NULL ? KVS_E_NOMEM : 0;
+    struct tls_options after = {.cert_file = from->cert_file,
+                                .key_file = from->key_file,
+                                .ca_file = from->ca_file,
+                                .cert_text = from->cert_text,
+                                .key_text = from->key_text,
+                                .ca_text = from->ca_text};
+    int err = tls_check_pair(from, t->server, error);
 
+    if (err != 0) {
+        return err;
+    }
+    err = tls_copy_options(&after);
     if (err == 0) {
         tls_show(t, &after);
         err = tls_build(t, error);
@@ -345,6 +372,16 @@ int tls_context_use_pair(struct tls_context *t, const char *file, struct kvs_err
     }
     tls_free_shown(err == 0 ? &before : &after);
     return err;
+}
+
+int tls_context_use_pair(struct tls_context *t, const char *file, struct kvs_error *error)
+{
+    const struct tls_options pair = {.cert_file = file,
+                                     .key_file = file,
+                                     .ca_file = t->options.ca_file,
+                                     .ca_text = t->options.ca_text};
+
+    return tls_context_use_credentials(t, &pair, error);
 }
 
 int tls_context_use_client_ca(struct tls_context *t, const char *pem, struct kvs_error *error)

@@ -1,14 +1,17 @@
 #include "kube/storage/client/https.h"
 
 #include <string.h>
+#include <sys/stat.h>
 
 #include "base/alloc.h"
 #include "base/buf.h"
 #include "base/view.h"
 #include "kube/storage/client/kubeconfig.h"
+#include "loop/tls_credentials.h"
 
 enum {
     TOKEN_MS = 60 * 1000,
+    FILES_MS = 5 * 1000,
     KEEPALIVE_MS = 30 * 1000,
     BACKOFF_MIN_MS = 50,
     ANSWER_BYTES_MAX = 1 << 30, /* of answers that are collected */
@@ -21,6 +24,13 @@ struct kube_https {
     struct rpc_client *rpc;
     char *agent;
     struct loop_timer token_timer;
+    /* To read the kubeconfig again. */
+    struct loop_timer files_timer;
+    char *file;
+    char *server; /* overrides the file's; NULL */
+    bool anonymous;
+    uint64_t pem_stamp;  /* of the files that it refers to, when they were loaded */
+    uint64_t file_stamp; /* of those and itself, at the last check */
 };
 
 static void https_on_state(void *ctx, enum rpc_client_state state, const char *text)
@@ -91,6 +101,131 @@ static void https_forget_user(struct kubeconfig *config)
     tls->cert_file = tls->cert_text = tls->key_file = tls->key_text = NULL;
 }
 
+/* --- a changed kubeconfig --------------------------------------------------------------------- */
+
+/* A number that changes when the file does. */
+static uint64_t stamp_of(const char *file)
+{
+    struct stat st;
+
+    if (file == NULL || stat(file, &st) != 0) {
+        return 0;
+    }
+    return ((uint64_t)st.st_mtim.tv_sec * 1000000000 + (uint64_t)st.st_mtim.tv_nsec) * 31 +
+           (uint64_t)st.st_ino * 1000003 + (uint64_t)st.st_size;
+}
+
+static uint64_t pem_stamp_of(const struct tls_options *tls)
+{
+    return (stamp_of(tls->cert_file) * 31 + stamp_of(tls->key_file)) * 31 + stamp_of(tls->ca_file);
+}
+
+static bool is_same_text(const char *a, const char *b)
+{
+    return a == NULL || b == NULL ? a == b : strcmp(a, b) == 0;
+}
+
+static bool is_same_server(const struct kubeconfig *a, const struct kubeconfig *b)
+{
+    return strcmp(a->server.host, b->server.host) == 0 && a->server.port == b->server.port &&
+           a->server.tls == b->server.tls && strcmp(a->prefix, b->prefix) == 0 &&
+           is_same_text(a->tls.server_name, b->tls.server_name) &&
+           a->tls.insecure_skip_verify == b->tls.insecure_skip_verify;
+}
+
+static void https_follow_token(struct kube_https *https)
+{
+    if (https->config.token_file != NULL) {
+        loop_timer_start_repeat(&https->token_timer, TOKEN_MS, TOKEN_MS);
+    } else {
+        loop_timer_stop(&https->token_timer);
+    }
+}
+
+/* Swaps `next` with the configuration in use, unless there is an error. */
+static int https_adopt(struct kube_https *https, struct kubeconfig *next, struct kvs_error *error)
+{
+    const struct kubeconfig before = https->config;
+    uint64_t pem_stamp = pem_stamp_of(&next->tls);
+    bool reconnect =
+        https->tls != NULL && (pem_stamp != https->pem_stamp ||
+                               !is_same_text(next->tls.cert_text, before.tls.cert_text) ||
+                               !is_same_text(next->tls.ca_text, before.tls.ca_text));
+    int err = 0;
+
+    if (!is_same_server(next, &before)) {
+        /* Its credentials may be those of another cluster. */
+        *error = (struct kvs_error){KVS_E_INVALID, "another server requires a restart"};
+        return KVS_E_INVALID;
+    }
+    if (reconnect) {
+        err = tls_context_use_credentials(https->tls, &next->tls, error);
+    }
+    if (err == 0) {
+        err = https_set_fields(https, next->token);
+    }
+    if (err != 0) {
+        return err;
+    }
+    https->config = *next;
+    *next = before;
+    https->pem_stamp = pem_stamp;
+    https_follow_token(https);
+    if (reconnect) {
+        log_info(https->log, "reconnecting with new certificates",
+                 LOG_STR("kubeconfig", https->file));
+        rpc_client_renew(https->rpc);
+    }
+    return 0;
+}
+
+/* A connection keeps the certificate that it was made with, even one that had expired by then. */
+static void https_check_files(struct loop_timer *t)
+{
+    struct kube_https *https = container_of(t, struct kube_https, files_timer);
+    uint64_t stamp = stamp_of(https->file) + pem_stamp_of(&https->config.tls);
+    struct kvs_error error = {KVS_E_NOMEM, "out of memory"};
+    struct kubeconfig next;
+    int err;
+
+    if (stamp == https->file_stamp) {
+        return;
+    }
+    https->file_stamp = stamp;
+    err = kubeconfig_read_for(https->file, https->server, &next, &error);
+    if (err == 0) {
+        if (https->anonymous) {
+            https_forget_user(&next);
+        }
+        err = https_adopt(https, &next, &error);
+        kubeconfig_fini(&next);
+    }
+    if (err != 0) {
+        log_warn(https->log, "cannot use the changed kubeconfig; keeping the previous one",
+                 LOG_STR("kubeconfig", https->file), LOG_STR("reason", error.msg));
+    }
+}
+
+/* `stamp`: of the kubeconfig, from before it was read. */
+static int https_follow_files(struct kube_https *https,
+                              const char *kubeconfig,
+                              const char *server,
+                              uint64_t stamp)
+{
+    struct stat st;
+
+    if (kubeconfig == NULL || stat(kubeconfig, &st) != 0 || !S_ISREG(st.st_mode)) {
+        return 0; /* a pipe can be read only once */
+    }
+    https->file = kvs_strdup(kubeconfig);
+    https->server = server != NULL ? kvs_strdup(server) : NULL;
+    https->file_stamp = stamp + https->pem_stamp;
+    loop_timer_start_repeat(&https->files_timer, FILES_MS, FILES_MS);
+    return https->file == NULL || (server != NULL && https->server == NULL) ? KVS_E_NOMEM : 0;
+}
+
+/* --- open and close --------------------------------------------------------------------------- */
+
 static int https_init(struct kube_https *https,
                       struct loop *l,
                       const char *kubeconfig,
@@ -99,14 +234,19 @@ static int https_init(struct kube_https *https,
                       bool anonymous,
                       struct kvs_error *error)
 {
+    uint64_t stamp = stamp_of(kubeconfig);
     int err = kubeconfig_read_for(kubeconfig, server, &https->config, error);
 
+    loop_timer_init(l, &https->token_timer, https_renew_token);
+    loop_timer_init(l, &https->files_timer, https_check_files);
     if (err != 0) {
         return err;
     }
     if (anonymous) {
         https_forget_user(&https->config);
     }
+    https->anonymous = anonymous;
+    https->pem_stamp = pem_stamp_of(&https->config.tls);
     if (https->config.server.tls) {
         err = tls_context_new_client(&https->config.tls, &https->tls, error);
         if (err != 0) {
@@ -115,15 +255,15 @@ static int https_init(struct kube_https *https,
     }
     https->agent = kvs_strdup(agent);
     err = https->agent == NULL ? KVS_E_NOMEM : https_connect(https, l);
+    if (err == 0) {
+        err = https_follow_files(https, kubeconfig, server, stamp);
+    }
     if (err != 0) {
         *error = (struct kvs_error){.code = err};
         (void)strncpy(error->msg, kvs_strerror(err), sizeof error->msg - 1);
         return err;
     }
-    loop_timer_init(l, &https->token_timer, https_renew_token);
-    if (https->config.token_file != NULL) {
-        loop_timer_start_repeat(&https->token_timer, TOKEN_MS, TOKEN_MS);
-    }
+    https_follow_token(https);
     return 0;
 }
 
@@ -190,6 +330,7 @@ int kube_https_use_pair(struct kube_https *https, const char *file, struct kvs_e
     int err = https->tls == NULL ? 0 : tls_context_use_pair(https->tls, file, error);
 
     if (err == 0) {
+        loop_timer_stop(&https->files_timer);
         rpc_client_renew(https->rpc);
     }
     return err;
@@ -201,10 +342,13 @@ void kube_https_close(struct kube_https *https)
         return;
     }
     loop_timer_stop(&https->token_timer);
+    loop_timer_stop(&https->files_timer);
     rpc_client_free(https->rpc);
     tls_context_free(https->tls);
     kubeconfig_fini(&https->config);
     kvs_free(https->agent);
+    kvs_free(https->file);
+    kvs_free(https->server);
     kvs_free(https);
 }
 

@@ -11,7 +11,8 @@
 
 struct kube_https;
 
-/* Reads the kubeconfig now (NULL: kubeconfig.h), and a file with a token again every minute. Copies
+/* Reads the kubeconfig now (NULL: kubeconfig.h), and a file with a token again every minute. Takes
+ * new credentials within five seconds when the kubeconfig or its certificate files change. Copies
  * `agent`, the User-Agent. `log` may be NULL. KVS_E_INVALID, KVS_E_TLS, KVS_E_NOMEM, in words in
  * `error`. */
 KVS_MUST_USE int kube_https_open(struct loop *l,
@@ -40,8 +41,8 @@ KVS_MUST_USE int kube_https_open_anonymous(struct loop *l,
                                            struct kvs_error *error);
 
 /* Asks with the certificate in `file`, which holds its key, too, instead of the kubeconfig's: on a
- * new connection, to which it moves now. On failure all stays as it was. KVS_E_TLS, KVS_E_NOMEM, in
- * words in `error`. */
+ * new connection, to which it moves now. Changes of the kubeconfig are then ignored. On failure all
+ * stays as it was. KVS_E_TLS, KVS_E_NOMEM, in words in `error`. */
 KVS_MUST_USE int
 kube_https_use_pair(struct kube_https *https, const char *file, struct kvs_error *error);
 
