@@ -106,18 +106,49 @@ static bool self_write(const char *path, X509 *cert, EVP_PKEY *key)
     return ok;
 }
 
-static bool self_is_good(const char *path)
+/* True if the file is missing, or has a certificate as self_fill makes them that has expired or
+ * lost its key. Any other file is the administrator's. */
+static bool self_is_needed(const struct tls_self_signed *files)
+{
+    FILE *file = fopen(files->cert, "re");
+    char subject[16];
+    X509 *cert;
+    bool needed;
+
+    if (file == NULL) {
+        return errno == ENOENT || errno == ENOTDIR;
+    }
+    cert = PEM_read_X509(file, NULL, NULL, NULL);
+    needed =
+        cert != NULL && X509_NAME_entry_count(X509_get_subject_name(cert)) == 1 &&
+        X509_NAME_oneline(X509_get_subject_name(cert), subject, sizeof subject) != NULL &&
+        strcmp(subject, "/O=etcd") == 0 && X509_self_signed(cert, 0) == 1 &&
+        (X509_cmp_current_time(X509_get0_notAfter(cert)) <= 0 || access(files->key, F_OK) != 0);
+    X509_free(cert);
+    (void)fclose(file);
+    ERR_clear_error();
+    return needed;
+}
+
+/* The key in the file, which is created if it is missing. NULL on failure. */
+static EVP_PKEY *self_key(const char *path)
 {
     FILE *file = fopen(path, "re");
-    X509 *cert = file == NULL ? NULL : PEM_read_X509(file, NULL, NULL, NULL);
-    bool good = cert != NULL && X509_cmp_current_time(X509_get0_notAfter(cert)) > 0;
+    EVP_PKEY *key = NULL;
 
-    X509_free(cert);
     if (file != NULL) {
+        key = PEM_read_PrivateKey(file, NULL, NULL, (void *)(uintptr_t) "");
         (void)fclose(file);
+        errno = key == NULL ? EEXIST : 0;
+    } else if (errno == ENOENT) {
+        key = EVP_EC_gen("P-256");
+        errno = 0;
+        if (key != NULL && !self_write(path, NULL, key)) {
+            EVP_PKEY_free(key);
+            key = NULL;
+        }
     }
-    ERR_clear_error();
-    return good;
+    return key;
 }
 
 int tls_self_signed(const char *dir,
@@ -134,13 +165,12 @@ int tls_self_signed(const char *dir,
 
     (void)snprintf(files.cert, sizeof files.cert, "%.4000s/cert.pem", dir);
     (void)snprintf(files.key, sizeof files.key, "%.4000s/key.pem", dir);
-    if (!self_is_good(files.cert) || access(files.key, R_OK) != 0) {
+    if (self_is_needed(&files)) {
         (void)file_make_dirs(dir, 0700); /* writing the files reports a failure */
-        key = EVP_EC_gen("P-256");
         cert = X509_new();
-        errno = 0;
+        key = self_key(files.key);
         ok = key != NULL && cert != NULL && self_fill(cert, key, hosts, n_hosts, years) &&
-             self_write(files.key, NULL, key) && self_write(files.cert, cert, NULL);
+             self_write(files.cert, cert, NULL);
         X509_free(cert);
         EVP_PKEY_free(key);
         if (!ok) {

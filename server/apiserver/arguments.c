@@ -1,5 +1,6 @@
 #include "arguments.h"
 
+#include <ctype.h>
 #include <err.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -7,6 +8,8 @@
 
 #include "base/view.h"
 #include "kube/api/users/exchange.h"
+#include "kube/object/text/ip.h"
+#include "kube/object/text/names.h"
 #include "runtime_config.h"
 
 enum { HOUR_MS = 3600000, AUDIT_MEGABYTES = 100 };
@@ -204,6 +207,35 @@ static int settle_serving(struct arguments *a, struct kvs_error *error)
     return hidden == NULL ? KVS_E_NOMEM : runtime_config_read(a->runtime_config, hidden, error);
 }
 
+static int settle_names(struct arguments *a, struct kvs_error *error)
+{
+    const char *list = a->tls_sans != NULL ? a->tls_sans : "";
+    const char **names = arena_calloc(&a->arena, strlen(list) / 2 + 1, sizeof *names);
+    struct kvs_view item;
+
+    a->options.tls_sans = names;
+    while (names != NULL && view_next_item(&list, &item)) {
+        char *name = arena_calloc(&a->arena, item.len + KUBE_IP_TEXT_MAX, 1);
+        struct kube_name_messages messages;
+        struct kube_ip ip;
+
+        if (name == NULL) {
+            return KVS_E_NOMEM;
+        }
+        for (size_t i = 0; i < item.len; i++) {
+            name[i] = (char)tolower(((const unsigned char *)item.data)[i]);
+        }
+        if (kube_ip_parse(item, &ip)) {
+            (void)kube_ip_print(&ip, name);
+        } else if (!kube_name_dns1123_subdomain(view_str(name), &messages) &&
+                   !kube_name_wildcard_subdomain(view_str(name), &messages)) {
+            return flag_invalid(error, "tls-san", name, "use a host name or an IP address");
+        }
+        names[a->options.n_tls_sans++] = name;
+    }
+    return names == NULL ? KVS_E_NOMEM : 0;
+}
+
 static int settle_admission(struct arguments *a, struct kvs_error *error)
 {
     const char *on = a->plugins_on != NULL ? a->plugins_on : "";
@@ -271,7 +303,7 @@ static int settle_process(struct arguments *a, struct kvs_error *error)
 int arguments_parse(struct arguments *a, int argc, char **argv, struct kvs_error *error)
 {
     static int (*const steps[])(struct arguments * a, struct kvs_error * error) = {
-        settle_process, settle_store,     settle_serving, settle_users,
+        settle_process, settle_store,     settle_serving, settle_names, settle_users,
         settle_tokens,  settle_admission, settle_audit,   settle_gates};
     struct flag_table table = {.n = 0};
     struct flags flags = {

@@ -25,6 +25,7 @@ struct arguments {
     const char *etcd_servers;
     const char *prefix;
     const char *backend;
+    const char *tls_sans;
     unsigned port;
     unsigned node_port;
     const char *reconciler;

@@ -48,6 +48,8 @@ static void add_serving(struct flag_table *table, struct arguments *a)
         {NULL, "tls-cert-file", FLAG_STRING, &o->tls_cert_file, "",
          "serving certificate; default: created in --cert-dir"},
         {NULL, "tls-private-key-file", FLAG_STRING, &o->tls_key_file, "", "key of --tls-cert-file"},
+        {NULL, "tls-san", FLAG_CSV, &a->tls_sans, "",
+         "more host names or IP addresses for the serving certificate in --cert-dir; repeatable"},
         {NULL, "enable-priority-and-fairness", FLAG_BOOL, &o->fairness, "true",
          "queue and limit requests by FlowSchemas and PriorityLevelConfigurations"},
         {NULL, "max-requests-inflight", FLAG_UINT, &o->reads_max, "400",

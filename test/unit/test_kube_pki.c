@@ -13,6 +13,7 @@
 #include "kube/access/pki/identity.h"
 #include "kube/access/pki/pair.h"
 #include "kube/access/pki/pki.h"
+#include "kube/access/pki/pki_int.h"
 #include "kube/access/pki/request.h"
 #include "kube/access/pki/signing.h"
 
@@ -150,6 +151,31 @@ static void test_not_ours(void **state)
     X509_free(before);
 }
 
+/* The form of this certificate is all that says that an earlier release made it. */
+static void test_earlier_release(void **state)
+{
+    static const char pem[] = "-----BEGIN CERTIFICATE-----\n"
+                              "MIIBijCCATCgAwIBAgIQJASK29c55d5ig/ROuA3lyDAKBggqhkjOPQQDAjAZMRcw\n"
+                              "FQYDVQQDDA5mcm9udC1wcm94eS1jYTAeFw0yNjEyMjYyMzEwMDVaFw0yNzEyMjcw\n"
+                              "MDEwMDVaMB0xGzAZBgNVBAMMEmZyb250LXByb3h5LWNsaWVudDBZMBMGByqGSM49\n"
+                              "AgEGCCqGSM49AwEHA0IABAbzKeddgEhpCnsHewyxUu9mYl9LKEU0er7F/wvBLsA1\n"
+                              "8l/cSG26Ys4TVwCcbrDMGVr6QR8wW6R6TqElFyj2pO+jVjBUMAwGA1UdEwEB/wQC\n"
+                              "MAAwDgYDVR0PAQH/BAQDAgWgMBMGA1UdJQQMMAoGCCsGAQUFBwMCMB8GA1UdIwQY\n"
+                              "MBaAFAkA/dE2i39EbBydGr4OAyfGHZ50MAoGCCqGSM49BAMCA0gAMEUCIQD60oYD\n"
+                              "FrHikU2Yk9DPc8+wdBBhiDKDTCFqqh5KyI3TswIgHdwWd0olorftlKHy8Y+7HTcf\n"
+                              "aCb9v8SqZK9OSfgxVRY=\n"
+                              "-----END CERTIFICATE-----\n";
+    BIO *bio = pki_open_text(view_str(pem));
+    X509 *cert = PEM_read_bio_X509(bio, NULL, NULL, NULL);
+
+    (void)state;
+    assert_int_equal(pki_own_days(cert), 365);
+    X509_EXTENSION_free(X509_delete_ext(cert, 0));
+    assert_int_equal(pki_own_days(cert), 0);
+    X509_free(cert);
+    BIO_free(bio);
+}
+
 static void read_text(const char *file, struct buf *to)
 {
     struct kvs_error error;
@@ -200,6 +226,10 @@ static void test_join(void **state)
     check_join(buf_view(&both), buf_view(&one), buf_view(&both));
     check_join(buf_view(&old), buf_view(&one), buf_view(&one));
     check_join(buf_view(&noisy), view_str("nonsense"), buf_view(&one));
+    buf_append_str(&noisy, "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n");
+    buf_append_str(&noisy, "-----BEGIN CERTIFICATE-----\nMIIB\n");
+    buf_append_view(&noisy, buf_view(&other));
+    check_join(buf_view(&noisy), view_str(""), buf_view(&both));
     BIO_free(bio);
     X509_free(expired);
     buf_fini(&one);
@@ -585,6 +615,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_renewal, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_key_or_ca_lost, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_not_ours, set_up, tear_down),
+        cmocka_unit_test(test_earlier_release),
         cmocka_unit_test_setup_teardown(test_join, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_node, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_long_name, set_up, tear_down),

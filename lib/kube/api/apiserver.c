@@ -19,11 +19,11 @@
 #include "kube/api/users/decide.h"
 #include "kube/api/users/login.h"
 #include "kube/api/apiserver_files.h"
+#include "kube/api/apiserver_renewal.h"
 #include "kube/api/bootstrap.h"
 #include "kube/api/compactor.h"
 #include "kube/api/upkeep/flow_keeper.h"
 #include "kube/api/manifests.h"
-#include "kube/access/pki/identity.h"
 #include "kube/api/presence.h"
 #include "kube/api/upkeep/definer.h"
 #include "kube/api/upkeep/registrar.h"
@@ -31,7 +31,6 @@
 #include "kube/api/token_usage.h"
 #include "kube/api/upkeep/upkeep.h"
 #include "kube/access/audit/policy.h"
-#include "kube/access/pki/pki.h"
 #include "kube/access/pki/pki_store.h"
 #include "kube/storage/registry/repair.h"
 #include "loop/heap.h"
@@ -107,29 +106,6 @@ static int apiserver_error(struct kvs_error *error, int code, const char *what, 
     return code;
 }
 
-/* For the cluster's other parts, and last for the administrator, whose file says that all is there.
- */
-static int apiserver_kubeconfigs(const struct apiserver *s, const struct paths *p)
-{
-    const struct kube_apiserver_options *o = s->options;
-    char url[PATH_LEN_MAX];
-    int err;
-
-    (void)snprintf(url, sizeof url, "https://%s:%u",
-                   o->advertise_address == NULL ? "127.0.0.1" : o->advertise_address,
-                   (unsigned)kube_api_port(s->api));
-    err = kube_pki_ensure_parts(o->cert_dir, url, s->error);
-    if (err != 0 || o->kubeconfig == NULL) {
-        return err;
-    }
-    /* The administrator is on this machine, whatever address others have been given. */
-    if (strncmp(o->bind_address, "127.0.0.1", strlen("127.0.0.1")) == 0) {
-        (void)snprintf(url, sizeof url, "https://127.0.0.1:%u", (unsigned)kube_api_port(s->api));
-    }
-    return kube_pki_write_kubeconfig(o->kubeconfig, url, p->ca_cert, p->admin_cert, p->admin_key,
-                                     "kubernetes-admin", s->error);
-}
-
 /* --- the store -------------------------------------------------------------------------------- */
 
 /* The embedded store's own port. `files` lives until the node is open. */
@@ -141,6 +117,11 @@ static int apiserver_listen_store(const struct apiserver *s,
 
     if (s->options->store_listen == NULL) {
         return 0;
+    }
+    if (strstr(s->options->store_listen, "http://") != NULL) {
+        log_warn(s->log,
+                 "--store-listen with http: whoever can connect controls the cluster; use https",
+                 LOG_STR("url", s->options->store_listen));
     }
     err = kube_pki_ensure_store(s->options->cert_dir, files, s->error);
     o->listen_client_urls = s->options->store_listen;
@@ -403,7 +384,9 @@ static int apiserver_serve(struct apiserver *s)
 static void apiserver_shown(void *ctx)
 {
     struct apiserver *s = ctx;
-    int err = s->stopping ? KVS_E_CLOSED : apiserver_kubeconfigs(s, &s->paths);
+    int err = s->stopping ? KVS_E_CLOSED
+                          : apiserver_kubeconfigs(s->options, &s->paths, kube_api_port(s->api),
+                                                  s->log, s->error);
 
     if (err != 0) {
         apiserver_stop(s, err);
@@ -672,7 +655,7 @@ static int apiserver_read_options(struct apiserver *s)
     if (err == 0) {
         err = api_decisions_check(&o->decisions, s->error);
     }
-    apiserver_paths(o->cert_dir, &s->paths);
+    apiserver_paths(o, &s->paths);
     s->proxies = o->proxies;
     return err != 0 ? err : kube_front_proxy_settle(&s->proxies, s->paths.proxy_ca_cert, s->error);
 }
@@ -685,9 +668,11 @@ static int apiserver_open(struct apiserver *s)
         err = apiserver_open_sealer(s);
     }
     if (err == 0) {
-        err = apiserver_certificates(s->options, &s->paths, s->error);
+        err = apiserver_certificates(s->options, &s->paths, s->ranges.of[KUBE_ADDRESS_IP].first,
+                                     s->error);
     }
     if (err == 0) {
+        apiserver_check_names(s->options, &s->paths, s->log);
         err = apiserver_open_store(s);
     }
     if (err == 0) {
@@ -715,8 +700,12 @@ int kube_apiserver_run(const struct kube_apiserver_options *options, struct kvs_
         err = apiserver_open(&s);
     }
     if (err == 0) {
+        struct apiserver_renewal renewal = {.options = options, .paths = &s.paths, .log = s.log};
+
         heap_care_start(&heap, s.loop);
+        apiserver_renewal_start(&renewal, s.loop);
         loop_run(s.loop);
+        apiserver_renewal_stop(&renewal);
         heap_care_stop(&heap);
         err = s.status;
     }

@@ -72,6 +72,9 @@ struct kube_apiserver_options {
     const char *tls_cert_file;
     const char *tls_key_file;
     const char *token_key_file;
+    const char *const
+        *tls_sans; /* more host names and IP addresses for the certificate made here */
+    size_t n_tls_sans;
     /* What is encrypted in the store, as --encryption-provider-config has it; NULL: nothing. */
     const char *encryption;
     bool encryption_reloads;  /* when that file has changed */

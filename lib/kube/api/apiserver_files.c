@@ -1,15 +1,38 @@
 #include "kube/api/apiserver_files.h"
 
+#include <arpa/inet.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
+#include "base/alloc.h"
 #include "base/file.h"
+#include "kube/access/pki/identity.h"
 #include "kube/access/pki/pki.h"
+#include "kube/access/pki/renewal.h"
 
 enum { CERT_DAYS = 365 };
 
-void apiserver_paths(const char *dir, struct paths *p)
+/* A flag may also name the file in the directory before the first start has created it. */
+static bool is_supplied(const char *given, const char *own)
 {
+    return given != NULL && *given != '\0' && (strcmp(given, own) != 0 || access(own, F_OK) == 0);
+}
+
+static bool has_all_files(const struct kube_apiserver_options *o, const struct paths *p)
+{
+    return o->kubeconfig == NULL && is_supplied(o->tls_cert_file, p->server_cert) &&
+           is_supplied(o->client_ca_file, p->ca_cert) &&
+           is_supplied(o->kubelet_cert_file, p->kubelet_cert) &&
+           is_supplied(o->proxy_cert_file, p->proxy_cert) &&
+           is_supplied(o->proxies.ca_file, p->proxy_ca_cert) &&
+           is_supplied(o->token_key_file, p->token_key);
+}
+
+void apiserver_paths(const struct kube_apiserver_options *o, struct paths *p)
+{
+    const char *dir = o->cert_dir;
+
     (void)snprintf(p->ca_cert, PATH_LEN_MAX, "%s/ca.crt", dir);
     (void)snprintf(p->ca_key, PATH_LEN_MAX, "%s/ca.key", dir);
     (void)snprintf(p->server_cert, PATH_LEN_MAX, "%s/apiserver.crt", dir);
@@ -24,6 +47,7 @@ void apiserver_paths(const char *dir, struct paths *p)
     (void)snprintf(p->proxy_key, PATH_LEN_MAX, "%s/front-proxy-client.key", dir);
     (void)snprintf(p->token_key, PATH_LEN_MAX, "%s/sa.key", dir);
     (void)snprintf(p->token_public, PATH_LEN_MAX, "%s/sa.pub", dir);
+    p->all_given = has_all_files(o, p);
 }
 
 int apiserver_make_dir(const char *dir)
@@ -37,24 +61,51 @@ int apiserver_make_dir(const char *dir)
     return 0;
 }
 
-int apiserver_certificates(const struct kube_apiserver_options *o,
-                           const struct paths *p,
-                           struct kvs_error *error)
+static bool uses_own(const char *given, const char *own)
 {
-    const char *const names[] = {"kubernetes",
+    return given == NULL || strcmp(given, own) == 0;
+}
+
+static int ensure_serving(const struct kube_apiserver_options *o,
+                          const struct paths *p,
+                          uint32_t service_ip,
+                          struct kvs_error *error)
+{
+    const struct in_addr ip = {htonl(service_ip)};
+    char service[INET_ADDRSTRLEN];
+    const char *const fixed[] = {"kubernetes",
                                  "kubernetes.default",
                                  "kubernetes.default.svc",
                                  "kubernetes.default.svc.cluster.local",
                                  "localhost",
                                  "127.0.0.1",
                                  "::1",
-                                 "10.96.0.1",
+                                 inet_ntop(AF_INET, &ip, service, sizeof service),
                                  o->advertise_address == NULL ? "127.0.0.1" : o->advertise_address};
-    const struct kube_pki_subject server = {.common_name = "kube-apiserver",
-                                            .names = names,
-                                            .n_names = sizeof names / sizeof names[0],
-                                            .server = true,
-                                            .days = CERT_DAYS};
+    size_t n = ARRAY_LEN(fixed) + o->n_tls_sans;
+    const char **names = kvs_calloc(n, sizeof *names);
+    const struct kube_pki_subject subject = {.common_name = "kube-apiserver",
+                                             .names = names,
+                                             .n_names = n,
+                                             .server = true,
+                                             .days = CERT_DAYS};
+    int err;
+
+    if (names == NULL) {
+        return KVS_E_NOMEM;
+    }
+    for (size_t i = 0; i < n; i++) {
+        names[i] = i < ARRAY_LEN(fixed) ? fixed[i] : o->tls_sans[i - ARRAY_LEN(fixed)];
+    }
+    err = kube_pki_ensure(p->ca_cert, p->ca_key, p->server_cert, p->server_key, &subject, error);
+    kvs_free(names);
+    return err;
+}
+
+static int ensure_clients(const struct kube_apiserver_options *o,
+                          const struct paths *p,
+                          struct kvs_error *error)
+{
     const struct kube_pki_subject admin = {.common_name = "kubernetes-admin",
                                            .organization = "system:masters",
                                            .client = true,
@@ -65,30 +116,106 @@ int apiserver_certificates(const struct kube_apiserver_options *o,
                                               .days = CERT_DAYS};
     const struct kube_pki_subject proxy = {
         .common_name = "front-proxy-client", .client = true, .days = CERT_DAYS};
-    int err;
+    int err = 0;
 
-    if (apiserver_make_dir(o->cert_dir) != 0) {
-        error->code = KVS_E_INVALID;
-        (void)snprintf(error->msg, sizeof error->msg, "%s: not a writable directory", o->cert_dir);
-        return KVS_E_INVALID;
-    }
-    err = kube_pki_ensure_ca(p->ca_cert, p->ca_key, "kubernetes", error);
-    if (err == 0) {
-        err = kube_pki_ensure(p->ca_cert, p->ca_key, p->server_cert, p->server_key, &server, error);
-    }
-    if (err == 0) {
+    if (o->kubeconfig != NULL || access(p->ca_key, F_OK) == 0) {
         err = kube_pki_ensure(p->ca_cert, p->ca_key, p->admin_cert, p->admin_key, &admin, error);
     }
-    if (err == 0) {
+    if (err == 0 && uses_own(o->kubelet_cert_file, p->kubelet_cert)) {
         err = kube_pki_ensure(p->ca_cert, p->ca_key, p->kubelet_cert, p->kubelet_key, &kubelets,
                               error);
     }
     if (err == 0) {
         err = kube_pki_ensure_ca(p->proxy_ca_cert, p->proxy_ca_key, "front-proxy-ca", error);
     }
-    if (err == 0) {
+    if (err == 0 && uses_own(o->proxy_cert_file, p->proxy_cert)) {
         err = kube_pki_ensure(p->proxy_ca_cert, p->proxy_ca_key, p->proxy_cert, p->proxy_key,
                               &proxy, error);
     }
     return err;
+}
+
+static int files_fail(struct kvs_error *error, const char *path, const char *why)
+{
+    error->code = KVS_E_INVALID;
+    (void)snprintf(error->msg, sizeof error->msg, "%.200s: %s", path, why);
+    return KVS_E_INVALID;
+}
+
+int apiserver_certificates(const struct kube_apiserver_options *o,
+                           const struct paths *p,
+                           uint32_t service_ip,
+                           struct kvs_error *error)
+{
+    int err;
+
+    if (p->all_given) {
+        return access(o->token_key_file, F_OK) == 0
+                   ? 0
+                   : files_fail(error, o->token_key_file, "no such file");
+    }
+    if (apiserver_make_dir(o->cert_dir) != 0) {
+        return files_fail(error, o->cert_dir, "not a writable directory");
+    }
+    err = kube_pki_ensure_ca(p->ca_cert, p->ca_key, "kubernetes", error);
+    if (err == 0 && uses_own(o->tls_cert_file, p->server_cert)) {
+        err = ensure_serving(o, p, service_ip, error);
+    }
+    return err != 0 ? err : ensure_clients(o, p, error);
+}
+
+void apiserver_check_names(const struct kube_apiserver_options *o,
+                           const struct paths *p,
+                           struct log *log)
+{
+    const char *file = o->tls_cert_file != NULL ? o->tls_cert_file : p->server_cert;
+
+    for (size_t i = 0; i < o->n_tls_sans; i++) {
+        if (!kube_pki_has_name(file, o->tls_sans[i])) {
+            log_warn(log,
+                     "--tls-san has no effect: the serving certificate lacks the name, and this "
+                     "server does not issue it",
+                     LOG_STR("name", o->tls_sans[i]), LOG_STR("file", file));
+        }
+    }
+}
+
+int apiserver_kubeconfigs(const struct kube_apiserver_options *o,
+                          const struct paths *p,
+                          uint16_t port,
+                          struct log *log,
+                          struct kvs_error *error)
+{
+    struct kvs_error why = {0};
+    char url[PATH_LEN_MAX];
+    int err;
+
+    (void)snprintf(url, sizeof url, "https://%s:%u",
+                   o->advertise_address == NULL ? "127.0.0.1" : o->advertise_address,
+                   (unsigned)port);
+    err = p->all_given ? 0 : kube_pki_ensure_parts(o->cert_dir, url, &why);
+    if (err != 0 && access(p->ca_key, F_OK) == 0) {
+        *error = why;
+        return err;
+    }
+    if (err != 0) {
+        log_warn(log, "no kubeconfigs for the scheduler and the controller manager",
+                 LOG_STR("reason", why.msg));
+    }
+    if (o->kubeconfig == NULL) {
+        return 0;
+    }
+    if (!kube_pki_may_write_kubeconfig(o->kubeconfig)) {
+        log_warn(log,
+                 "--write-kubeconfig: the file is not replaced, because another program wrote or "
+                 "edited it",
+                 LOG_STR("file", o->kubeconfig));
+        return kube_pki_refresh_kubeconfig(o->kubeconfig, p->admin_cert, error);
+    }
+    /* The administrator is on this machine, whatever address others have been given. */
+    if (strncmp(o->bind_address, "127.0.0.1", strlen("127.0.0.1")) == 0) {
+        (void)snprintf(url, sizeof url, "https://127.0.0.1:%u", (unsigned)port);
+    }
+    return kube_pki_write_kubeconfig(o->kubeconfig, url, p->ca_cert, p->admin_cert, p->admin_key,
+                                     "kubernetes-admin", error);
 }

@@ -22,18 +22,33 @@ struct paths {
     char proxy_key[PATH_LEN_MAX];
     char token_key[PATH_LEN_MAX];
     char token_public[PATH_LEN_MAX];
+    bool all_given; /* flags name every file that the server needs, so it writes none */
 };
 
-void apiserver_paths(const char *dir, struct paths *p);
+void apiserver_paths(const struct kube_apiserver_options *o, struct paths *p);
 
 /* Creates the directory and its parents with mode 0700. KVS_E_INVALID: the name is empty or too
  * long. */
 KVS_MUST_USE int apiserver_make_dir(const char *dir);
 
-/* Creates or renews the CAs and certificates. Errors of kube/access/pki/pki.h, described in
- * `error`. */
+/* Creates the CAs and certificates that are missing, and renews our own. `service_ip`: that of the
+ * service `kubernetes`, in host order. Errors of kube/access/pki/pki.h, described in `error`. */
 KVS_MUST_USE int apiserver_certificates(const struct kube_apiserver_options *o,
                                         const struct paths *p,
+                                        uint32_t service_ip,
                                         struct kvs_error *error);
+
+/* Warns about each --tls-san that the serving certificate lacks. */
+void apiserver_check_names(const struct kube_apiserver_options *o,
+                           const struct paths *p,
+                           struct log *log);
+
+/* Writes the kubeconfigs of the scheduler and the controller manager, and last the administrator's,
+ * whose file says that the server is ready. Errors as above. */
+KVS_MUST_USE int apiserver_kubeconfigs(const struct kube_apiserver_options *o,
+                                       const struct paths *p,
+                                       uint16_t port,
+                                       struct log *log,
+                                       struct kvs_error *error);
 
 #endif

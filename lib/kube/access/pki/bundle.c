@@ -5,6 +5,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "base/view.h"
 #include "kube/access/pki/pki_int.h"
 #include "kube/access/pki/signing.h"
 
@@ -26,18 +27,24 @@ static bool bundle_add(STACK_OF(X509) * certs, X509 *cert)
     return X509_up_ref(cert) == 1 && sk_X509_push(certs, cert) > 0;
 }
 
-/* Text between certificates is skipped. Reading stops at a damaged certificate. */
+/* Skips text between certificates, and damaged certificates, which nobody can have trusted. */
 static bool bundle_read(STACK_OF(X509) * certs, struct kvs_view pem)
 {
-    BIO *bio = BIO_new_mem_buf(pem.len == 0 ? "" : pem.data, (int)pem.len);
-    bool ok = bio != NULL;
-    X509 *cert;
+    static const char begin[] = "-----BEGIN ";
+    bool ok = true;
 
-    while (ok && (cert = PEM_read_bio_X509(bio, NULL, NULL, NULL)) != NULL) {
-        ok = bundle_add(certs, cert);
+    while (ok && pem.len > 0) {
+        const char *next = memmem((const char *)pem.data + 1, pem.len - 1, begin, sizeof begin - 1);
+        size_t len = next == NULL ? pem.len : (size_t)(next - (const char *)pem.data);
+        BIO *bio = BIO_new_mem_buf(pem.data, (int)len);
+        X509 *cert = bio == NULL ? NULL : PEM_read_bio_X509(bio, NULL, NULL, NULL);
+
+        ok = bio != NULL && (cert == NULL || bundle_add(certs, cert));
         X509_free(cert);
+        BIO_free(bio);
+        pem = view_skip(pem, len);
     }
-    BIO_free(bio);
+    ERR_clear_error();
     return ok;
 }
 

@@ -43,6 +43,9 @@ int kube_pki_ensure_identity(const char *dir,
         return identity_too_long(error, name); /* the longest of them */
     }
     err = kube_pki_ensure(p.ca_cert, p.ca_key, p.cert, p.key, &subject, error);
+    if (err == 0 && !kube_pki_may_write_kubeconfig(p.config)) {
+        return kube_pki_refresh_kubeconfig(p.config, p.cert, error);
+    }
     return err != 0 ? err
                     : kube_pki_write_kubeconfig(p.config, server_url, p.ca_cert, p.cert, p.key,
                                                 user, error);

@@ -6,7 +6,7 @@
  *     kubelet-NODE.conf         system:node:NODE, in the group system:nodes
  *
  * Certificates are made once, kubeconfigs are written again each time: the port may be another one.
- * Blocking; any thread. */
+ * A kubeconfig that somebody else wrote or edited is not replaced. Blocking; any thread. */
 #ifndef KUBE_PKI_IDENTITY_H
 #define KUBE_PKI_IDENTITY_H
 

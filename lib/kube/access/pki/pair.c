@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -15,7 +16,7 @@
 
 /* --- certificate fields ----------------------------------------------------------------------- */
 
-static int64_t time_of(const ASN1_TIME *time)
+int64_t pki_seconds(const ASN1_TIME *time)
 {
     struct tm parts;
 
@@ -69,8 +70,8 @@ int kube_pki_check_pair(struct kvs_view cert_text,
         err =
             pki_error(error, KVS_E_INVALID, "the certificate is not for %s", subject->common_name);
     } else {
-        *ret_life = (struct kube_pki_life){.from_s = time_of(X509_get0_notBefore(cert)),
-                                           .until_s = time_of(X509_get0_notAfter(cert))};
+        *ret_life = (struct kube_pki_life){.from_s = pki_seconds(X509_get0_notBefore(cert)),
+                                           .until_s = pki_seconds(X509_get0_notAfter(cert))};
     }
     EVP_PKEY_free(key);
     X509_free(cert);
@@ -87,16 +88,40 @@ int kube_pki_write_secret(const char *file, struct kvs_view text, struct kvs_err
     return pki_write_file(file, 0600, &all, false, error);
 }
 
+int kube_pki_keep_original(const char *file, struct kvs_error *error)
+{
+    char kept[PATH_MAX + 32];
+    struct stat st;
+
+    if (lstat(file, &st) != 0 || !S_ISREG(st.st_mode)) {
+        return 0;
+    }
+    for (unsigned i = 1;; i++) {
+        (void)snprintf(kept, sizeof kept, "%s.original-%u", file, i);
+        if (link(file, kept) == 0) {
+            return 0;
+        }
+        if (errno != EEXIST) {
+            return pki_error(error, KVS_E_IO, "%s: %s", kept, strerror(errno));
+        }
+    }
+}
+
 /* Replaces the link atomically, so that it is never missing. */
 static int move_link(const char *dir, const char *name, const char *target, struct kvs_error *error)
 {
     char next[PATH_MAX];
     char current[PATH_MAX];
+    int err;
 
     if ((size_t)snprintf(next, sizeof next, "%s/%s-updated.pem", dir, name) >= sizeof next ||
         (size_t)snprintf(current, sizeof current, "%s/%s-current.pem", dir, name) >=
             sizeof current) {
         return pki_error(error, KVS_E_INVALID, "%s: file name too long", dir);
+    }
+    err = kube_pki_keep_original(current, error);
+    if (err != 0) {
+        return err;
     }
     (void)unlink(next); /* left by a process that was killed here */
     if (symlink(target, next) != 0 || rename(next, current) != 0) {

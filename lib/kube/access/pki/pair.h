@@ -31,6 +31,10 @@ KVS_MUST_USE int kube_pki_store_pair(const char *dir,
                                      struct kvs_view key,
                                      struct kvs_error *error);
 
+/* Before somebody else's file is replaced: keeps it as FILE.original-N. Does nothing if `file` is
+ * missing or a symbolic link, whose target stays anyway. KVS_E_IO, described in `error`. */
+KVS_MUST_USE int kube_pki_keep_original(const char *file, struct kvs_error *error);
+
 /* Writes a key or other secret to a file that only its owner can read. Errors as above. */
 KVS_MUST_USE int
 kube_pki_write_secret(const char *file, struct kvs_view text, struct kvs_error *error);

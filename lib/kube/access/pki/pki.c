@@ -8,8 +8,6 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <time.h>
-#include <unistd.h>
 
 #include "base/alloc.h"
 #include "base/attr.h"
@@ -22,8 +20,6 @@ enum {
     SERIAL_BYTES = 16,
     RSA_BITS = 2048,
     FILE_BYTES_MAX = 1 << 20,
-    BACKDATED_S = 3600, /* clocks of a cluster differ a little */
-    DAY_S = 24 * 3600,
 };
 
 int pki_error(struct kvs_error *error, int code, const char *format, ...)
@@ -39,9 +35,11 @@ int pki_error(struct kvs_error *error, int code, const char *format, ...)
     return code;
 }
 
-static bool pki_exists(const char *file)
+bool pki_exists(const char *file)
 {
-    return access(file, R_OK) == 0;
+    struct stat st;
+
+    return lstat(file, &st) == 0;
 }
 
 /* --- files ------------------------------------------------------------------------------------ */
@@ -90,7 +88,7 @@ static int pki_write_key(const char *file, EVP_PKEY *key, struct kvs_error *erro
     return err;
 }
 
-static int pki_write_cert(const char *file, X509 *cert, struct kvs_error *error)
+int pki_write_cert(const char *file, X509 *cert, bool once, struct kvs_error *error)
 {
     BIO *bio = BIO_new(BIO_s_mem());
     int err;
@@ -98,7 +96,7 @@ static int pki_write_cert(const char *file, X509 *cert, struct kvs_error *error)
     if (bio == NULL || PEM_write_bio_X509(bio, cert) != 1) {
         err = pki_error(error, KVS_E_TLS, "%s: cannot encode the certificate", file);
     } else {
-        err = pki_write_bio(file, 0644, bio, false, error);
+        err = pki_write_bio(file, 0644, bio, once, error);
     }
     BIO_free(bio);
     return err;
@@ -237,8 +235,8 @@ X509 *pki_new_for(EVP_PKEY *key, int64_t backdated_s, int64_t seconds)
 
     if (cert == NULL || X509_set_version(cert, X509_VERSION_3) != 1 || !pki_set_serial(cert) ||
         X509_gmtime_adj(X509_getm_notBefore(cert), (long)-backdated_s) == NULL ||
-        X509_time_adj_ex(X509_getm_notAfter(cert), (int)(seconds / DAY_S), (long)(seconds % DAY_S),
-                         NULL) == NULL ||
+        X509_time_adj_ex(X509_getm_notAfter(cert), (int)(seconds / PKI_DAY_S),
+                         (long)(seconds % PKI_DAY_S), NULL) == NULL ||
         X509_set_pubkey(cert, key) != 1) {
         X509_free(cert);
         return NULL;
@@ -250,7 +248,7 @@ X509 *pki_new_for(EVP_PKEY *key, int64_t backdated_s, int64_t seconds)
 static X509 *
 pki_new(EVP_PKEY *key, const char *common_name, const char *organization, unsigned days)
 {
-    X509 *cert = pki_new_for(key, BACKDATED_S, (int64_t)days * DAY_S);
+    X509 *cert = pki_new_for(key, PKI_BACKDATED_S, (int64_t)days * PKI_DAY_S);
 
     if (cert == NULL ||
         (organization != NULL && !pki_name_add(X509_get_subject_name(cert), "O", organization)) ||
@@ -290,7 +288,7 @@ int kube_pki_ensure_ca(const char *cert_file,
     X509 *cert = NULL;
     int err = 0;
 
-    if (pki_exists(cert_file) && pki_exists(key_file)) {
+    if (pki_exists(cert_file)) {
         return 0;
     }
     key = pki_ensure_private(key_file, pki_make_ec, error);
@@ -301,7 +299,7 @@ int kube_pki_ensure_ca(const char *cert_file,
     if (cert == NULL) {
         err = pki_error(error, KVS_E_TLS, "%s: cannot create the CA", cert_file);
     } else {
-        err = pki_write_cert(cert_file, cert, error);
+        err = pki_write_cert(cert_file, cert, true, error);
     }
     X509_free(cert);
     EVP_PKEY_free(key);
@@ -321,6 +319,7 @@ void pki_write_names(const struct kube_pki_subject *subject, struct buf *to)
     buf_append_u8(to, 0);
 }
 
+/* pki_own_days recognizes our certificates by these extensions and their order. */
 static bool pki_extend_subject(X509 *cert, X509 *ca, const struct kube_pki_subject *subject)
 {
     const char *usage = subject->server && subject->client ? "serverAuth,clientAuth"
@@ -354,35 +353,51 @@ bool pki_has_names(X509 *cert, const struct kube_pki_subject *subject)
     return true;
 }
 
-/* Less than a quarter of its time is left: servers start more often than that. */
-static bool pki_ends_soon(const X509 *cert, unsigned days)
+/* True if `cert` is one of ours, from a CA of this name, and no longer serves `subject`. */
+static bool
+pki_is_stale(X509 *cert, X509 *ca, const char *key_file, const struct kube_pki_subject *subject)
 {
-    time_t soon = time(NULL) + (time_t)days * (DAY_S / 4);
+    EVP_PKEY *key;
+    bool serves;
 
-    return X509_cmp_time(X509_get0_notAfter(cert), &soon) < 0;
+    if (ca == NULL || pki_own_days(cert) == 0 ||
+        X509_NAME_cmp(X509_get_issuer_name(cert), X509_get_subject_name(ca)) != 0) {
+        return false;
+    }
+    key = pki_read_key(key_file);
+    serves = key != NULL && X509_check_private_key(cert, key) == 1 &&
+             X509_verify(cert, X509_get0_pubkey(ca)) == 1 && pki_has_names(cert, subject) &&
+             !pki_is_due(cert, ca, subject->days);
+    EVP_PKEY_free(key);
+    return !serves;
 }
 
-/* Is the certificate of a file still what it is for? One that another CA has made is somebody's
- * own, and stays as it is. */
-static bool pki_serves(const char *cert_file,
-                       const char *key_file,
-                       const char *ca_cert_file,
-                       const struct kube_pki_subject *subject)
+static int pki_issue(X509 *ca,
+                     const char *ca_key_file,
+                     const char *cert_file,
+                     const char *key_file,
+                     const struct kube_pki_subject *subject,
+                     struct kvs_error *error)
 {
-    X509 *cert = pki_read_cert(cert_file);
-    X509 *ca = pki_read_cert(ca_cert_file);
-    EVP_PKEY *key = pki_read_key(key_file);
-    bool foreign = cert != NULL && ca != NULL &&
-                   X509_NAME_cmp(X509_get_issuer_name(cert), X509_get_subject_name(ca)) != 0;
-    bool serves = cert != NULL && key != NULL && ca != NULL &&
-                  X509_check_private_key(cert, key) == 1 &&
-                  X509_verify(cert, X509_get0_pubkey(ca)) == 1 && pki_has_names(cert, subject) &&
-                  !pki_ends_soon(cert, subject->days);
+    EVP_PKEY *ca_key = pki_read_key(ca_key_file);
+    EVP_PKEY *key = NULL;
+    X509 *cert = NULL;
+    int err = KVS_E_TLS;
 
-    EVP_PKEY_free(key);
-    X509_free(ca);
+    if (ca_key == NULL || X509_check_private_key(ca, ca_key) != 1) {
+        (void)pki_error(error, err,
+                        "cannot create %s: %s is missing, unreadable or not the CA's key",
+                        cert_file, ca_key_file);
+    } else if ((key = pki_ensure_private(key_file, pki_make_ec, error)) != NULL) {
+        cert = pki_new(key, subject->common_name, subject->organization, subject->days);
+        err = cert != NULL && pki_extend_subject(cert, ca, subject) && pki_sign(cert, ca, ca_key)
+                  ? pki_write_cert(cert_file, cert, false, error)
+                  : pki_error(error, KVS_E_TLS, "%s: cannot create the certificate", cert_file);
+    }
     X509_free(cert);
-    return foreign || serves;
+    EVP_PKEY_free(key);
+    EVP_PKEY_free(ca_key);
+    return err;
 }
 
 int kube_pki_ensure(const char *ca_cert_file,
@@ -392,36 +407,22 @@ int kube_pki_ensure(const char *ca_cert_file,
                     const struct kube_pki_subject *subject,
                     struct kvs_error *error)
 {
-    X509 *ca;
-    EVP_PKEY *ca_key;
-    EVP_PKEY *key;
-    X509 *cert;
+    bool exists = pki_exists(cert_file);
+    X509 *cert = exists ? pki_read_cert(cert_file) : NULL;
+    X509 *ca = pki_read_cert(ca_cert_file);
     int err = 0;
 
-    if (pki_exists(cert_file) && pki_exists(key_file) &&
-        (!pki_exists(ca_key_file) || pki_serves(cert_file, key_file, ca_cert_file, subject))) {
-        return 0;
-    }
-    key = pki_ensure_private(key_file, pki_make_ec, error);
-    if (key == NULL) {
-        return KVS_E_TLS;
-    }
-    ca = pki_read_cert(ca_cert_file);
-    ca_key = pki_read_key(ca_key_file);
-    cert = pki_new(key, subject->common_name, subject->organization, subject->days);
-    if (ca == NULL || ca_key == NULL) {
+    if (exists && cert == NULL) {
+        err =
+            pki_error(error, KVS_E_TLS,
+                      "%s: cannot read a certificate; delete the file to get a new one", cert_file);
+    } else if (!exists && ca == NULL) {
         err = pki_error(error, KVS_E_TLS, "%s: cannot read the CA", ca_cert_file);
-    } else if (cert == NULL || !pki_extend_subject(cert, ca, subject) ||
-               !pki_sign(cert, ca, ca_key)) {
-        err = pki_error(error, KVS_E_TLS, "%s: cannot create the certificate", cert_file);
+    } else if (!exists || (pki_exists(ca_key_file) && pki_is_stale(cert, ca, key_file, subject))) {
+        err = pki_issue(ca, ca_key_file, cert_file, key_file, subject, error);
     }
-    if (err == 0) {
-        err = pki_write_cert(cert_file, cert, error);
-    }
-    X509_free(cert);
-    EVP_PKEY_free(key);
-    EVP_PKEY_free(ca_key);
     X509_free(ca);
+    X509_free(cert);
     return err;
 }
 
@@ -487,63 +488,9 @@ int kube_pki_ensure_key(const char *private_file, const char *public_file, struc
     if (bio == NULL || PEM_write_bio_PUBKEY(bio, key) != 1) {
         err = pki_error(error, KVS_E_TLS, "%s: cannot encode the key", public_file);
     } else {
-        err = pki_write_bio(public_file, 0644, bio, false, error);
+        err = pki_write_bio(public_file, 0644, bio, true, error);
     }
     BIO_free(bio);
     EVP_PKEY_free(key);
-    return err;
-}
-
-/* --- kubeconfig ------------------------------------------------------------------------------- */
-
-/* Appends a file in base64. */
-static int pki_append_file(struct buf *to, const char *file, struct kvs_error *error)
-{
-    struct buf text;
-    uint8_t *room;
-    int err;
-
-    buf_init(&text);
-    err = text_file_read(file, FILE_BYTES_MAX, &text, error);
-    room = err == 0 ? buf_reserve(to, (text.len + 2) / 3 * 4 + 1) : NULL;
-    if (room != NULL) {
-        to->len += (size_t)EVP_EncodeBlock(room, text.data, (int)text.len);
-    }
-    buf_fini(&text);
-    return err == 0 && room == NULL ? pki_error(error, KVS_E_NOMEM, "out of memory") : err;
-}
-
-int kube_pki_write_kubeconfig(const char *file,
-                              const char *server_url,
-                              const char *ca_cert_file,
-                              const char *cert_file,
-                              const char *key_file,
-                              const char *user,
-                              struct kvs_error *error)
-{
-    struct buf text;
-    int err;
-
-    buf_init(&text);
-    buf_printf(&text,
-               "apiVersion: v1\nkind: Config\ncurrent-context: keelson\n"
-               "contexts:\n- name: keelson\n  context:\n    cluster: keelson\n    user: %s\n"
-               "clusters:\n- name: keelson\n  cluster:\n    server: %s\n"
-               "    certificate-authority-data: ",
-               user, server_url);
-    err = pki_append_file(&text, ca_cert_file, error);
-    if (err == 0) {
-        buf_printf(&text, "\nusers:\n- name: %s\n  user:\n    client-certificate-data: ", user);
-        err = pki_append_file(&text, cert_file, error);
-    }
-    if (err == 0) {
-        buf_append_str(&text, "\n    client-key-data: ");
-        err = pki_append_file(&text, key_file, error);
-    }
-    if (err == 0) {
-        buf_append_str(&text, "\n");
-        err = pki_write_file(file, 0600, &text, false, error);
-    }
-    buf_fini(&text);
     return err;
 }

@@ -22,16 +22,17 @@ struct kube_pki_subject {
     unsigned days;
 };
 
-/* A CA in `cert_file` and `key_file`, unless both are there. KVS_E_IO, KVS_E_TLS, KVS_E_NOMEM, in
- * words in `error`. */
+/* A CA in `cert_file` and `key_file`, unless `cert_file` is there. KVS_E_IO, KVS_E_TLS,
+ * KVS_E_NOMEM, in words in `error`. */
 KVS_MUST_USE int kube_pki_ensure_ca(const char *cert_file,
                                     const char *key_file,
                                     const char *common_name,
                                     struct kvs_error *error);
 
-/* A key and its certificate, signed by the CA, unless both files are there and serve `subject`. One
- * that will end soon, lacks a name, or is of an earlier CA is made again, with the same key; one
- * that another CA has made, or whose CA has no key here, is left alone. Errors likewise. */
+/* A key and its certificate, signed by the CA, unless `cert_file` is there. A certificate that this
+ * function made is issued again, with the same key, if it expires soon, lacks a name, or is from an
+ * earlier CA of the same name. Any other certificate is left alone, as is one whose CA has no key
+ * here. Errors likewise. */
 KVS_MUST_USE int kube_pki_ensure(const char *ca_cert_file,
                                  const char *ca_key_file,
                                  const char *cert_file,
@@ -50,7 +51,7 @@ KVS_MUST_USE int kube_pki_temporary(const struct kube_pki_subject *subject,
  * KVS_E_NOMEM. */
 KVS_MUST_USE int kube_pki_join(struct kvs_view a, struct kvs_view b, struct buf *to);
 
-/* An RSA key pair for signing tokens, unless both files are there. Errors likewise. */
+/* An RSA key pair for signing tokens. Writes only the files that are missing. Errors likewise. */
 KVS_MUST_USE int
 kube_pki_ensure_key(const char *private_file, const char *public_file, struct kvs_error *error);
 
@@ -63,5 +64,13 @@ KVS_MUST_USE int kube_pki_write_kubeconfig(const char *file,
                                            const char *key_file,
                                            const char *user,
                                            struct kvs_error *error);
+
+/* True if `file` is missing, empty, or as kube_pki_write_kubeconfig wrote it. */
+bool kube_pki_may_write_kubeconfig(const char *file);
+
+/* Where the kubeconfig `file` embeds an earlier issue of our certificate in `cert_file`, puts the
+ * current one there. Changes nothing else; skips a file that cannot be read. Errors likewise. */
+KVS_MUST_USE int
+kube_pki_refresh_kubeconfig(const char *file, const char *cert_file, struct kvs_error *error);
 
 #endif

@@ -5,14 +5,22 @@
 
 #include <openssl/x509.h>
 #include <stdbool.h>
+#include <stdint.h>
 #include <sys/types.h>
 
 #include "base/attr.h"
 #include "kube/access/pki/pki.h"
 
+enum {
+    PKI_BACKDATED_S = 3600, /* clocks of a cluster differ a little */
+    PKI_DAY_S = 24 * 3600,
+};
+
 /* Returns `code`; `error` may be NULL. */
 int pki_error(struct kvs_error *error, int code, const char *format, ...) KVS_PRINTF(3, 4);
 
+/* Also true for a file that cannot be read, and for a dangling link. */
+bool pki_exists(const char *file);
 X509 *pki_read_cert(const char *file);
 EVP_PKEY *pki_read_key(const char *file);
 EVP_PKEY *pki_parse_key(struct kvs_view text);
@@ -24,6 +32,7 @@ bool pki_append_bio(BIO *bio, struct buf *to);
  */
 int pki_write_file(
     const char *file, mode_t mode, const struct buf *text, bool once, struct kvs_error *error);
+int pki_write_cert(const char *file, X509 *cert, bool once, struct kvs_error *error);
 
 bool pki_name_add(X509_NAME *name, const char *field, const char *text);
 /* "DNS:localhost,IP:127.0.0.1", ended by a 0 byte. */
@@ -36,5 +45,13 @@ bool pki_extend(X509 *cert, X509 *issuer, int nid, const char *value);
  * holds since `backdated_s` ago, and for `seconds` from now. */
 X509 *pki_new_for(EVP_PKEY *key, int64_t backdated_s, int64_t seconds);
 bool pki_sign(X509 *cert, X509 *issuer, EVP_PKEY *issuer_key);
+
+/* In seconds since 1970; 0 if it is malformed. */
+int64_t pki_seconds(const ASN1_TIME *time);
+/* The days for which kube_pki_ensure issued the certificate; 0 if another program issued it. */
+unsigned pki_own_days(const X509 *cert);
+/* True if less than a quarter of `days` is left, or if the clock was set back to before its start.
+ */
+bool pki_is_due(const X509 *cert, const X509 *ca, unsigned days);
 
 #endif

@@ -3,8 +3,8 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/stat.h>
 
+#include "base/file.h"
 #include "kube/access/pki/pki.h"
 
 enum { CERT_DAYS = 365 };
@@ -34,7 +34,8 @@ int kube_pki_ensure_store(const char *dir,
                        "the certificate directory's path is too long");
         return KVS_E_INVALID;
     }
-    if (mkdir(folder, 0700) != 0 && errno != EEXIST) {
+    errno = file_make_dirs(folder, 0700);
+    if (errno != 0) {
         error->code = KVS_E_IO;
         (void)snprintf(error->msg, sizeof error->msg, "%.200s: %s", folder, strerror(errno));
         return KVS_E_IO;

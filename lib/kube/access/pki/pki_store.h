@@ -16,8 +16,8 @@ struct kube_pki_store {
     char client_key[KUBE_PKI_PATH_MAX];
 };
 
-/* Makes what is missing in `dir`/store ("ca.crt", "server.crt", "client.crt" and their keys); `dir`
- * exists. KVS_E_IO, KVS_E_TLS, KVS_E_NOMEM, in words in `error`. */
+/* Makes what is missing in `dir`/store ("ca.crt", "server.crt", "client.crt" and their keys).
+ * KVS_E_IO, KVS_E_TLS, KVS_E_NOMEM, in words in `error`. */
 KVS_MUST_USE int
 kube_pki_ensure_store(const char *dir, struct kube_pki_store *ret_files, struct kvs_error *error);
 
