@@ -22,6 +22,7 @@ struct start {
     struct cluster *c;
     struct timespec began;
     bool merge;
+    int64_t admin_changed_ns;
     int tell;       /* a pipe to who waits; -1: the screen is ours */
     int complaints; /* of rootlesskit; -1: it is not used */
 };
@@ -94,6 +95,11 @@ static void start_ready(void *ctx)
     (void)close(s->tell);
 }
 
+static void start_tick(void *ctx)
+{
+    kubeconfig_follow(((struct start *)ctx)->c, &((struct start *)ctx)->admin_changed_ns);
+}
+
 static int start_run(struct start *s)
 {
     struct cluster *c = s->c;
@@ -102,6 +108,7 @@ static int start_run(struct start *s)
                                     .log_dir = c->log_dir,
                                     .state_dir = c->run_dir,
                                     .ready = start_ready,
+                                    .tick = start_tick,
                                     .ctx = s};
     struct kvs_error error = {0};
     int err;

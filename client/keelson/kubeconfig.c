@@ -10,6 +10,7 @@
 
 #include "base/file.h"
 #include "base/text_file.h"
+#include "kube/access/pki/pki.h"
 #include "kube/object/json/edit.h"
 #include "kube/object/json/yaml.h"
 
@@ -331,17 +332,45 @@ int kubeconfig_merge(const struct cluster *c,
     return user_change(c, ret_file, CONFIG_ADD, error);
 }
 
-int kubeconfig_forget(const struct cluster *c, struct kvs_error *error)
+/* The user's file that has the cluster's context; empty if there is none. */
+static void merged_file(const struct cluster *c, char ret_file[CLUSTER_PATH_MAX])
 {
     char note[CLUSTER_PATH_MAX];
-    char user[CLUSTER_PATH_MAX] = "";
     FILE *file;
 
     merged_path(c, note);
+    ret_file[0] = '\0';
     file = fopen(note, "re");
     if (file != NULL) {
-        user[fread(user, 1, sizeof user - 1, file)] = '\0';
+        ret_file[fread(ret_file, 1, CLUSTER_PATH_MAX - 1, file)] = '\0';
         (void)fclose(file);
     }
+}
+
+int kubeconfig_forget(const struct cluster *c, struct kvs_error *error)
+{
+    char user[CLUSTER_PATH_MAX];
+
+    merged_file(c, user);
     return *user != '\0' && access(user, F_OK) == 0 ? user_change(c, user, CONFIG_DROP, error) : 0;
+}
+
+void kubeconfig_follow(const struct cluster *c, int64_t *changed_ns)
+{
+    char cert[CLUSTER_PATH_MAX];
+    char user[CLUSTER_PATH_MAX];
+    struct stat st;
+    int64_t now_ns;
+
+    (void)snprintf(cert, sizeof cert, "%.900s/admin.crt", c->pki_dir);
+    now_ns =
+        stat(cert, &st) != 0 ? 0 : (int64_t)st.st_mtim.tv_sec * 1000000000 + st.st_mtim.tv_nsec;
+    if (now_ns == *changed_ns) {
+        return;
+    }
+    merged_file(c, user);
+    if (kube_pki_refresh_kubeconfig(c->kubeconfig, cert, NULL) == 0 &&
+        kube_pki_refresh_kubeconfig(user, cert, NULL) == 0) {
+        *changed_ns = now_ns; /* otherwise the next call tries again */
+    }
 }

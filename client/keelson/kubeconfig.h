@@ -21,4 +21,8 @@ kubeconfig_merge(const struct cluster *c, char ret_file[CLUSTER_PATH_MAX], struc
 /* Takes it out again if it was put there, and the name is not another cluster's by now. */
 KVS_MUST_USE int kubeconfig_forget(const struct cluster *c, struct kvs_error *error);
 
+/* When the API server has renewed the administrator's certificate, puts it into the cluster's
+ * kubeconfig and the merged one. `changed_ns` is kept between calls; 0 at first. */
+void kubeconfig_follow(const struct cluster *c, int64_t *changed_ns);
+
 #endif

@@ -22,6 +22,7 @@ enum {
     PAUSE_MIN_MS = 100,
     PAUSE_MAX_MS = 10000,
     FAILURES_AT_START = 3,
+    TICK_MS = 5000,
     STOP_MS = 15000,
     LOG_END = 190,
     APART = CLONE_NEWPID | CLONE_NEWNS | CLONE_NEWUTS | CLONE_NEWIPC,
@@ -370,6 +371,10 @@ int supervisor_run(struct supervisor *s, struct kvs_error *error)
     while (err == 0 && !r.stopping) {
         int wait_ms = running_start(&r);
 
+        if (s->tick != NULL) {
+            s->tick(s->ctx);
+            wait_ms = wait_ms < 0 || wait_ms > TICK_MS ? TICK_MS : wait_ms;
+        }
         if (!r.stopping) {
             running_wait(&r, wait_ms);
         }

@@ -46,6 +46,7 @@ struct supervisor {
     const char *state_dir; /* NAME.pid each, while it runs; the socket for READY=1 */
     /* Runs once, when every part is ready for the first time. */
     void (*ready)(void *ctx);
+    void (*tick)(void *ctx); /* at least every five seconds; may be NULL */
     void *ctx;
 };
 
