@@ -12,6 +12,11 @@ if(TARGET kubelet AND TARGET kube-apiserver AND TARGET kube-controller-manager A
   add_test(NAME node.join COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/join --bin ${CMAKE_BINARY_DIR}/bin)
   kvs_label_tests(node 900 node.join)
   set_tests_properties(node.join PROPERTIES SKIP_RETURN_CODE 77 COST 100)
+  if(TARGET kvstored) # its tests have the library that shifts the clock
+    add_test(NAME node.recovery COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/recovery --bin ${CMAKE_BINARY_DIR}/bin)
+    kvs_label_tests(node 600 node.recovery)
+    set_tests_properties(node.recovery PROPERTIES SKIP_RETURN_CODE 77 COST 50)
+  endif()
   add_test(NAME node.slices COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/slices --bin ${CMAKE_BINARY_DIR}/bin)
   kvs_label_tests(node 600 node.slices)
   set_tests_properties(node.slices PROPERTIES SKIP_RETURN_CODE 77 COST 50)

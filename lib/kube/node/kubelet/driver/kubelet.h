@@ -552,7 +552,9 @@ struct kubelet {
     struct list pods; /* including those that are gone */
     struct kube_reflect *pod_watch;
     bool pods_loaded;
-    struct list handlers; /* running probes and hooks; handlers.c */
+    struct loop_timer clock_timer;
+    int64_t clock_offset_ms; /* the wall clock less the loop's, at the last check */
+    struct list handlers;    /* running probes and hooks; handlers.c */
     struct list static_pods;
     struct loop_timer static_timer;
     struct loop_timer rotation_timer;

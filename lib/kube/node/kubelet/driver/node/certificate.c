@@ -19,7 +19,7 @@ enum {
     PAUSE_MAX_MS = 32 * 1000,
     PATIENCE_MS = 2000,   /* delay before logging that approval is needed */
     CHECK_MS = 10 * 1000, /* interval of checks for an expired certificate */
-    LOOK_S = 3600,        /* longest timer: the clock may jump */
+    LOOK_S = 10,          /* longest timer: the clock may jump */
 };
 
 #define REQUESTS "/apis/certificates.k8s.io/v1/certificatesigningrequests"

@@ -118,6 +118,18 @@ static void write_ca(struct buf *to, const struct tls_options *tls)
     }
 }
 
+static bool file_has(const char *file, struct kvs_view text)
+{
+    struct buf there;
+    bool same;
+
+    buf_init(&there);
+    same = text_file_read(file, FILE_BYTES_MAX, &there, NULL) == 0 &&
+           view_equal(buf_view(&there), text);
+    buf_fini(&there);
+    return same;
+}
+
 /* Writes a kubeconfig for the same server, with the certificate and key in the file `pair`. */
 static int write_kubeconfig(const char *file,
                             const struct kubeconfig *joins,
@@ -140,7 +152,11 @@ static int write_kubeconfig(const char *file,
                           "users:\n- name: default-auth\n  user:\n");
     write_text(&text, "client-certificate", pair);
     write_text(&text, "client-key", pair);
-    err = text.failed ? KVS_E_NOMEM : kube_pki_write_secret(file, buf_view(&text), error);
+    err = text.failed ? KVS_E_NOMEM : 0;
+    if (err == 0 && !file_has(file, buf_view(&text))) {
+        err = kube_pki_keep_original(file, error);
+        err = err != 0 ? err : kube_pki_write_secret(file, buf_view(&text), error);
+    }
     buf_fini(&text);
     return err;
 }

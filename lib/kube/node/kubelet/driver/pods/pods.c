@@ -1,9 +1,12 @@
 /* Watches the pods that are bound to this node. */
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/view.h"
 #include "kube/node/kubelet/driver/kubelet.h"
+
+enum { CLOCK_CHECK_MS = 5000, CLOCK_JUMP_MS = 60 * 1000 };
 
 struct pod *pods_find(struct kubelet *k, const char *namespace, const char *name, const char *uid)
 {
@@ -152,10 +155,39 @@ static const struct kube_reflect_ops pod_ops = {
     .wake = pods_wake,
 };
 
+static int64_t clock_offset_ms(const struct kubelet *k)
+{
+    return kubelet_now_ms(k) - (int64_t)loop_now_ms(k->loop);
+}
+
+/* After a jump of the wall clock, or a suspend, the pods' tokens are invalid. */
+static void pods_check_clock(struct loop_timer *t)
+{
+    struct kubelet *k = container_of(t, struct kubelet, clock_timer);
+    int64_t jump_ms = clock_offset_ms(k) - k->clock_offset_ms;
+
+    k->clock_offset_ms += jump_ms;
+    if (llabs(jump_ms) < CLOCK_JUMP_MS) {
+        return;
+    }
+    log_info(k->log, "the clock has jumped; refreshing tokens", LOG_I64("seconds", jump_ms / 1000));
+    LIST_FOREACH(it, &k->pods)
+    {
+        struct pod *p = list_entry(it, struct pod, node);
+
+        if (p->refresh.active) {
+            loop_timer_start(&p->refresh, 1);
+        }
+    }
+}
+
 int pods_open(struct kubelet *k)
 {
     char query[400];
 
+    k->clock_offset_ms = clock_offset_ms(k);
+    loop_timer_init(k->loop, &k->clock_timer, pods_check_clock);
+    loop_timer_start_repeat(&k->clock_timer, CLOCK_CHECK_MS, CLOCK_CHECK_MS);
     (void)snprintf(query, sizeof query, "fieldSelector=spec.nodeName%%3D%s", k->options.hostname);
     return kube_reflect_open(k->loop, k->log, k->https,
                              kube_resource_find(view_str(""), view_str("v1"), view_str("pods")),
@@ -165,6 +197,7 @@ int pods_open(struct kubelet *k)
 /* The containers keep running. */
 void pods_close(struct kubelet *k)
 {
+    loop_timer_stop(&k->clock_timer);
     LIST_FOREACH_SAFE(it, after, &k->pods)
     {
         pod_free(list_entry(it, struct pod, node));

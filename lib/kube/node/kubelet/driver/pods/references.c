@@ -43,7 +43,8 @@ struct reference {
     bool asking;
     bool known; /* fetched, or known not to exist */
     uint64_t read_ms;
-    int64_t renew_ms; /* for a token */
+    int64_t taken_ms; /* for a token; both by the wall clock, which may be set back */
+    int64_t renew_ms;
     yyjson_mut_doc *doc;
     char why[160]; /* the last request's failure */
 };
@@ -179,12 +180,14 @@ static bool is_settled(const struct reference *s)
 static bool is_fresh(const struct reference *s)
 {
     const struct kubelet *k = s->pod->kubelet;
+    int64_t now_ms = kubelet_now_ms(k);
 
     if (s->doc != NULL && is_settled(s)) {
         return true;
     }
-    return s->kind == REFERENCE_TOKEN ? s->doc != NULL && kubelet_now_ms(k) < s->renew_ms
-                                      : s->known && loop_now_ms(k->loop) - s->read_ms < FRESH_MS;
+    return s->kind == REFERENCE_TOKEN
+               ? s->doc != NULL && now_ms >= s->taken_ms && now_ms < s->renew_ms
+               : s->known && loop_now_ms(k->loop) - s->read_ms < FRESH_MS;
 }
 
 /* A callback may free the pod, or wait again. */
@@ -225,6 +228,7 @@ static void reference_take(struct reference *s, struct kvs_view json)
                                            "expirationTimestamp");
         int64_t kept_ms = (end_s * 1000 - now_ms) / 5 * 4;
 
+        s->taken_ms = now_ms;
         s->renew_ms = now_ms + (kept_ms < TOKEN_KEPT_MAX_MS ? kept_ms : TOKEN_KEPT_MAX_MS);
     }
 }

@@ -57,13 +57,15 @@ int folder_make_all(const char *path, struct kvs_error *error)
 
 int folder_write(const char *path, mode_t mode, struct kvs_view text, struct kvs_error *error)
 {
-    int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, mode);
+    int fd = open(path, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, mode);
     int err = 0;
 
     if (fd < 0) {
         return folder_fail(error, path);
     }
-    if (fchmod(fd, mode) != 0 || file_write_all(fd, text) != 0) {
+    /* Truncated last: running containers have /etc/hosts mounted, and the disk may be full. */
+    if (fchmod(fd, mode) != 0 || file_write_all(fd, text) != 0 ||
+        ftruncate(fd, (off_t)text.len) != 0) {
         err = folder_fail(error, path);
     }
     (void)close(fd);
