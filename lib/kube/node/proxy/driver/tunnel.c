@@ -20,12 +20,14 @@ struct link_state {
 };
 
 /* The alias records the settings that a device cannot change; with others it is made again. */
-static struct link_state link_wanted(const struct pod_tunnel *t)
+static struct link_state link_wanted(const struct pod_tunnel *t, bool is_wireguard)
 {
     struct link_state state = {.mtu = t->mtu, .is_up = true};
     char texts[3][KUBE_IP_TEXT_MAX] = {"", "", ""};
 
-    (void)kube_ip_print(&t->own.address, texts[2]);
+    if (!is_wireguard) { /* its sessions survive a change of address */
+        (void)kube_ip_print(&t->own.address, texts[2]);
+    }
     for (int six = 0; six < 2; six++) {
         if (t->own.pods.has[six]) {
             (void)kube_ip_range_print(&t->own.pods.of[six], texts[six]);
@@ -98,7 +100,7 @@ static int link_make(struct device *d, const struct pod_tunnel *t, bool is_wireg
 /* The device has the first address of each pod range: the source of the node's own traffic. */
 static int link_settle(struct device *d, const struct pod_tunnel *t, bool is_wireguard)
 {
-    const struct link_state wanted = link_wanted(t);
+    const struct link_state wanted = link_wanted(t, is_wireguard);
     struct link_state now = {0};
     char room[NETLINK_MESSAGE_BYTES];
     int err = d->index == 0 ? 0
