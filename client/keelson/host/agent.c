@@ -27,6 +27,7 @@ struct agent {
     struct loop_timer tick;
     struct failover failover;
     uint64_t servers_hash;
+    uint64_t address_hash;
     uint64_t inputs_hash;
     bool inputs_changed;
     bool is_due;
@@ -108,6 +109,12 @@ static void follow_inputs(struct agent *a, const struct host *h)
     const char *address = address_current(h);
     uint64_t hash = hash_text(address == NULL ? "" : address, (uint64_t)(time(NULL) / period_s));
 
+    if (address != NULL && hash_text(address, 0) != a->address_hash) {
+        if (a->address_hash != 0) {
+            failover_reconnect(&a->failover);
+        }
+        a->address_hash = hash_text(address, 0);
+    }
     hash = hash_folder(HOST_IMAGES, hash_status("/etc/resolv.conf", hash));
     if (h->is_server) {
         hash = hash_folder(HOST_MANIFESTS, hash);

@@ -92,7 +92,6 @@ static void apiserver_flags(const struct host *h, yyjson_mut_val *flags)
         "encryption-provider-config", GENERATED("encryption.yaml"),
         "advertise-address", h->address,
         "service-cluster-ip-range", json_str(h->cluster, "serviceCIDR"),
-        "cert-dir", (HOST_RUN "/apiserver"),
         "tls-cert-file", PKI("apiserver.pem"),
         "tls-private-key-file", PKI("apiserver.pem"),
         "client-ca-file", PKI("cluster-ca.crt"),

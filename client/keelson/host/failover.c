@@ -165,3 +165,10 @@ bool failover_set_servers(struct failover *f, yyjson_mut_val *servers)
     loop_timer_start(&f->timer, 1);
     return f->proxy != NULL || failover_listen(f);
 }
+
+void failover_reconnect(struct failover *f)
+{
+    tcp_proxy_switch(f->proxy, &f->active);
+    f->must_reconnect = true;
+    loop_timer_start(&f->timer, 1);
+}

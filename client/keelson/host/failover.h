@@ -37,4 +37,7 @@ void failover_init(struct failover *f, struct loop *loop, struct log *log);
  * credentials again. The first call starts to listen. */
 bool failover_set_servers(struct failover *f, yyjson_mut_val *servers);
 
+/* Closes all connections, which would otherwise hang after this machine's address has changed. */
+void failover_reconnect(struct failover *f);
+
 #endif

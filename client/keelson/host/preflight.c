@@ -10,6 +10,9 @@
 #include <unistd.h>
 
 #include <linux/magic.h>
+#include <linux/netfilter/nf_tables.h>
+#include <linux/netfilter/nfnetlink.h>
+#include <linux/netlink.h>
 
 #include "address.h"
 #include "files.h"
@@ -34,6 +37,25 @@ static bool has_word(const char *file, const char *word)
     return false;
 }
 
+/* The request also makes the kernel load the module. */
+static bool has_nftables(void)
+{
+    const struct {
+        struct nlmsghdr header;
+        struct nfgenmsg message;
+    } request = {.header = {.nlmsg_len = sizeof request,
+                            .nlmsg_type = NFNL_SUBSYS_NFTABLES << 8 | NFT_MSG_GETGEN,
+                            .nlmsg_flags = NLM_F_REQUEST}};
+    int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_NETFILTER);
+    struct nlmsghdr answer;
+    bool has = send(fd, &request, sizeof request, 0) > 0 &&
+               recv(fd, &answer, sizeof answer, 0) == (ssize_t)sizeof answer &&
+               answer.nlmsg_type != NLMSG_ERROR;
+
+    (void)close(fd);
+    return has;
+}
+
 static bool check_kernel(void)
 {
     static const char *const controllers[] = {"cpu", "memory", "pids"};
@@ -51,6 +73,14 @@ static bool check_kernel(void)
     if (!has_word("/proc/filesystems", "overlay") &&
         !run_quietly(ARGS("modprobe", "overlay"), NULL)) {
         ok = fail("the kernel has no overlay file system; install its module \"overlay\"");
+    }
+    if (!has_nftables()) {
+        ok = fail("the kernel has no nftables; install its module \"nf_tables\"");
+    }
+    if (!files_exists("/proc/sys/net/bridge") &&
+        !run_quietly(ARGS("modprobe", "br_netfilter"), NULL)) {
+        ok = fail("the kernel cannot filter traffic between the pods of a node; install its module "
+                  "\"br_netfilter\"");
     }
     return ok;
 }
