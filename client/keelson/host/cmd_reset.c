@@ -14,7 +14,7 @@
 #include "sync.h"
 #include "teardown.h"
 
-enum { CALL_MS = 5000, DRAIN_MS = 45000 };
+enum { CALL_MS = 5000, FAILOVER_MS = 15000, DRAIN_MS = 45000 };
 
 static const char *node_path(const char *name)
 {
@@ -130,11 +130,16 @@ static bool leave(struct host *h, struct api *api)
         return false;
     }
     drain(h, api);
-    /* The kubelet would register the node again. */
-    (void)run_quietly(ARGS("systemctl", "stop", components[COMPONENT_KUBELET].unit), NULL);
-    return delete_node(api, h->name) &&
-           (!h->is_server ||
-            (members_remove(h, h->name) && shared_set_server(h, api, h->name, NULL)));
+    /* The kubelet would register the node again, and this API server is about to lose its store. */
+    (void)run_quietly(ARGS("systemctl", "stop", components[COMPONENT_KUBELET].unit,
+                           h->is_server ? components[COMPONENT_APISERVER].unit : NULL),
+                      NULL);
+    api_set_timeout(api, FAILOVER_MS);
+    if (h->is_server && !members_remove(h, h->name)) {
+        (void)run_quietly(ARGS("systemctl", "start", "keelson.target"), NULL);
+        return fail("the node stays cordoned; kubectl uncordon %s undoes that", h->name);
+    }
+    return (!h->is_server || shared_set_server(h, api, h->name, NULL)) && delete_node(api, h->name);
 }
 
 /* Marks the machine first, so that no sync registers it again and a repetition skips this. */
@@ -150,8 +155,9 @@ static bool leave_once(struct host *h, bool force)
         api_close(api);
     }
     if (!has_left && h->is_server && !force && !enroll_is_pending(h)) {
-        return fail("nothing was removed. keelson reset --force deletes this server's copy of the "
-                    "store anyway");
+        return fail(
+            "this server has not left the cluster. keelson reset --force deletes its copy of "
+            "the store anyway");
     }
     if (!has_left && !is_last_server(h)) {
         (void)printf("If the cluster still exists, run keelson remove %s on a server.\n", h->name);
