@@ -3,17 +3,13 @@
 #include <stdio.h>
 #include <time.h>
 
-#include "base/base64.h"
 #include "keys.h"
 #include "kube/access/pki/pin.h"
 #include "roles.h"
 #include "shared.h"
 
-#define SECRET     SHARED_SECRETS "/bootstrap-token-%s"
-#define RBAC       "/apis/rbac.authorization.k8s.io/v1/namespaces/kube-system"
-#define CHARACTERS "abcdefghijklmnopqrstuvwxyz0123456789"
-
-enum { ID_LEN = 6, SECRET_LEN = 16, FIELDS_MAX = 5 };
+#define SECRET SHARED_SECRETS "/bootstrap-token-%s"
+#define RBAC   "/apis/rbac.authorization.k8s.io/v1/namespaces/kube-system"
 
 static const char *random_word(size_t len)
 {
@@ -23,58 +19,9 @@ static const char *random_word(size_t len)
         uint64_t number;
 
         memcpy(&number, keys_random(sizeof number).data, sizeof number);
-        word[i] = CHARACTERS[number % (sizeof CHARACTERS - 1)];
+        word[i] = TOKEN_CHARACTERS[number % (sizeof TOKEN_CHARACTERS - 1)];
     }
     return word;
-}
-
-static bool is_word(const char *text, size_t len)
-{
-    return strlen(text) == len && strspn(text, CHARACTERS) == len;
-}
-
-static const char *url_encode(struct kvs_view bytes)
-{
-    struct buf text;
-
-    buf_init(&text);
-    base64url_encode(bytes, &text);
-    return text_take(&text).data;
-}
-
-static struct kvs_view url_decode(const char *text)
-{
-    struct buf bytes;
-
-    buf_init(&bytes);
-    if (!base64url_decode(view_str(text), &bytes)) {
-        buf_clear(&bytes);
-    }
-    return text_take(&bytes);
-}
-
-bool token_parse(const char *text, struct token *ret_token)
-{
-    const char *fields[FIELDS_MAX] = {"", "", "", "", ""};
-    const char *at = text_of(view_trim_space(view_str(text)));
-    struct kvs_view key;
-
-    for (size_t i = 0; i < FIELDS_MAX && *at != '\0'; i++) {
-        size_t len = strcspn(at, ".");
-
-        fields[i] = text_of(view_make(at, len));
-        at += at[len] == '.' ? len + 1 : len;
-    }
-    key = url_decode(fields[4]);
-    *ret_token = (struct token){.pin = url_decode(fields[1]),
-                                .id = fields[2],
-                                .secret = fields[3],
-                                .key = *fields[4] == '\0' ? NULL : text_base64(key)};
-    return (*at == '\0' && text_is(fields[0], "K1") && ret_token->pin.len == KUBE_PKI_PIN_BYTES &&
-            is_word(ret_token->id, ID_LEN) && is_word(ret_token->secret, SECRET_LEN) &&
-            (ret_token->key == NULL || key.len == KEYS_KEY_BYTES)) ||
-           fail("the token is malformed or incomplete; copy it again, or run keelson token create "
-                "on a server");
 }
 
 /* The role belongs to the token's Secret, so that it is deleted with it. */
@@ -100,8 +47,8 @@ static bool allow_keys(struct api *api, const char *id, const char *uid)
 const char *token_create(const struct host *h, struct api *api, bool for_server, int64_t ttl_s)
 {
     yyjson_mut_val *keys = keys_load();
-    const char *id = random_word(ID_LEN);
-    const char *secret = random_word(SECRET_LEN);
+    const char *id = random_word(TOKEN_ID_LEN);
+    const char *secret = random_word(TOKEN_SECRET_LEN);
     struct kvs_view key = keys_random(KEYS_KEY_BYTES);
     const char *sealed = for_server ? keys_seal(text_base64(key), json_str(keys, "sealKey")) : "";
     uint8_t pin[KUBE_PKI_PIN_BYTES];
@@ -127,9 +74,9 @@ const char *token_create(const struct host *h, struct api *api, bool for_server,
     if (for_server && !allow_keys(api, id, json_str(r.body, "metadata.uid"))) {
         return NULL;
     }
-    return textf("keelson join %s%s --token K1.%s.%s.%s%s", h->address,
-                 for_server ? " --control-plane" : "", url_encode(view_make(pin, sizeof pin)), id,
-                 secret, for_server ? textf(".%s", url_encode(key)) : "");
+    return textf("keelson join %s%s --token %s", h->address, for_server ? " --control-plane" : "",
+                 token_print(&(struct token){view_make(pin, sizeof pin), id, secret,
+                                             for_server ? text_base64(key) : NULL}));
 }
 
 static const char *secret_field(yyjson_mut_val *secret, const char *name)
@@ -163,8 +110,7 @@ bool token_print_all(struct api *api)
         const char *id = secret_field(secret, "token-id");
         const char *expires = secret_field(secret, "expiration");
 
-        if (is_word(id, ID_LEN) &&
-            text_is(secret_field(secret, "auth-extra-groups"), ROLES_JOINERS) &&
+        if (token_is_id(id) && text_is(secret_field(secret, "auth-extra-groups"), ROLES_JOINERS) &&
             strspn(expires, "0123456789-:TZ") == strlen(expires)) {
             (void)printf("%-8s %-8s %s\n", id,
                          *secret_field(secret, "keelson-key") != '\0' ? "server" : "worker",
@@ -179,7 +125,7 @@ bool token_delete(struct api *api, const char *id)
     struct token token = {.id = id};
     struct api_response r;
 
-    if (!is_word(id, ID_LEN) && !token_parse(id, &token)) {
+    if (!token_is_id(id) && !token_parse(id, &token)) {
         return false;
     }
     r = api_call(api, "DELETE", textf(SECRET, token.id), NULL, NULL);
