@@ -150,6 +150,7 @@ static void controller_flags(const struct host *h, yyjson_mut_val *flags)
         "use-service-account-credentials", "true",
         "root-ca-file", PKI("cluster-ca.crt"),
         "approve-kubelet-serving-certificates", "true",
+        "terminated-pod-gc-threshold", "12500",
         "allocate-node-cidrs", "true",
         "cluster-cidr", json_str(h->cluster, "podCIDR"),
         "service-cluster-ip-range", json_str(h->cluster, "serviceCIDR"),

@@ -6,6 +6,7 @@
 
 #include "../capable.h"
 #include "../node.h"
+#include "admin.h"
 #include "components.h"
 #include "files.h"
 #include "keys.h"
@@ -79,38 +80,6 @@ static bool write_kubeconfig(const char *name, const char *port, const char *ca,
                   pair)));
 }
 
-const char *generated_public_address(const struct host *h)
-{
-    const char *virtual = json_str(h->cluster, "virtualAddress");
-
-    return *virtual != '\0' ? virtual : h->address;
-}
-
-/* Self-contained, so that it can be copied to other machines. */
-static bool write_admin(const struct host *h)
-{
-    const char *pair = text_of(files_read(HOST_PKI "/admin.pem"));
-    const char *cert = strstr(pair, "-----BEGIN CERTIFICATE");
-    const char *key = strstr(pair, "-----BEGIN PRIVATE KEY");
-    const char *text;
-
-    if (cert == NULL || key == NULL) {
-        return fail(HOST_PKI "/admin.pem is damaged; run keelson certs renew");
-    }
-    if (!generated_is_ours(HOST_ADMIN)) {
-        (void)fail(HOST_ADMIN " was changed by another program and is no longer renewed; move it "
-                              "away to get a new one");
-        return true;
-    }
-    text = generated_kubeconfig(
-        textf("server: \"https://%s:" HOST_API_PORT "\", certificate-authority-data: %s",
-              generated_public_address(h), text_base64(files_read(HOST_PKI "/cluster-ca.crt"))),
-        textf("client-certificate-data: %s, client-key-data: %s",
-              text_base64(view_between(cert, key)), text_base64(view_str(key))));
-    return files_make_dir(HOST_MANIFESTS, 0700) &&
-           files_write(HOST_ADMIN, view_str(textf(GENERATED_MARK "%s", text)), 0600);
-}
-
 /* In a file of their own, because the store reads them only at its first start. Later they say
  * "existing", so that a member that has lost its data does not start an empty cluster. */
 static bool write_store_environment(const struct host *h)
@@ -131,7 +100,8 @@ static bool write_server(const struct host *h)
 {
     yyjson_mut_val *keys = keys_load();
 
-    return keys != NULL && write_admin(h) && write_store_environment(h) &&
+    return keys != NULL && admin_write(h) && files_make_dir(HOST_MANIFESTS, 0700) &&
+           write_store_environment(h) &&
            write_kubeconfig("master", HOST_BALANCER_PORT, "cluster", "master") &&
            write_kubeconfig("scheduler", HOST_BALANCER_PORT, "cluster", "scheduler") &&
            write_kubeconfig("controller-manager", HOST_BALANCER_PORT, "cluster",

@@ -12,7 +12,5 @@ bool generated_write(const struct host *h);
 bool generated_is_ours(const char *path);
 /* A kubeconfig. `cluster` and `user` are the fields of these two mappings, as "key: value, ...". */
 const char *generated_kubeconfig(const char *cluster, const char *user);
-/* The address of the API server for clients on other machines. */
-const char *generated_public_address(const struct host *h);
 
 #endif

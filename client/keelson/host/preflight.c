@@ -15,6 +15,7 @@
 #include <linux/netlink.h>
 
 #include "address.h"
+#include "admin.h"
 #include "files.h"
 #include "generated.h"
 #include "paths.h"
@@ -194,7 +195,7 @@ static bool check_files(const struct host *h)
     if (!generated_is_ours(UNITS_TARGET)) {
         ok = fail(UNITS_TARGET " was not written by keelson; move it away");
     }
-    if (h->is_server && !generated_is_ours(HOST_ADMIN)) {
+    if (h->is_server && !admin_is_ours()) {
         ok = fail(HOST_ADMIN " was not written by keelson; move it away");
     }
     if (yyjson_mut_arr_size(files_list(HOST_KUBELET "/pods")) > 0) {
@@ -223,6 +224,11 @@ bool preflight_check(const struct host *h)
     bool ok = programs_check(programs_own());
 
     ok = check_kernel() && ok;
+    if (text_is(json_str(h->cluster, "podNetwork"), "wireguard") &&
+        !files_exists("/sys/module/wireguard") &&
+        !run_quietly(ARGS("modprobe", "wireguard"), NULL)) {
+        ok = fail("the kernel has no WireGuard; install its module \"wireguard\"");
+    }
     ok = check_disk() && ok;
     ok = check_ports(h) && ok;
     ok = check_range(h, "podCIDR", "--pod-cidr") && ok;

@@ -8,10 +8,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "admin.h"
 #include "base/tree.h"
 #include "deadline.h"
 #include "files.h"
-#include "generated.h"
 #include "paths.h"
 #include "programs.h"
 #include "run.h"
@@ -215,7 +215,7 @@ bool teardown_run(const struct host *h, bool delete_volumes)
     remove_runtime_traces();
     ok = unmount_below(HOST_RUN) && unmount_below(HOST_CONTAINERD) &&
          remove_kubelet_files(found, delete_volumes) && remove_network() && empty_dir(HOST_RUN) &&
-         (!generated_is_ours(HOST_ADMIN) || files_remove(HOST_ADMIN));
+         admin_remove();
     for (size_t i = 0; ok && teardown_own_paths[i] != NULL; i++) {
         ok = empty_dir(teardown_own_paths[i]);
     }
