@@ -9,6 +9,7 @@
 
 #include "base/attr.h"
 #include "command.h"
+#include "host/scratch.h"
 
 /* Programs, and the packages of Debian that have them. */
 static const struct {
@@ -28,6 +29,14 @@ static const struct {
     {"slirp4netns", "slirp4netns"},
     {"rootlesskit", "rootlesskit"},
 };
+
+const char *capable_runtime(const char *bin)
+{
+    const char *slash = strrchr(bin, '/');
+    const char *folder = textf("%.*s/libexec/keelson", slash == NULL ? 0 : (int)(slash - bin), bin);
+
+    return access(textf("%s/containerd", folder), X_OK) == 0 ? folder : NULL;
+}
 
 const char *capable_plugins(void)
 {
@@ -130,9 +139,6 @@ bool capable_of_containers(char *ret_missing, size_t size)
         if (!command_exists(needs[i].program)) {
             add_missing(ret_missing, size, needs[i].package);
         }
-    }
-    if (capable_plugins() == NULL) {
-        add_missing(ret_missing, size, "containernetworking-plugins");
     }
     if (!may_make_namespaces()) {
         add_missing(ret_missing, size, "permission to create namespaces");

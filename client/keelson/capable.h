@@ -15,6 +15,10 @@ bool capable_is_guest(void);
 /* May this process limit what containers use? Users often may not. */
 bool capable_of_cgroups(void);
 
+/* The directory of the container runtime that is installed with the programs in `bin`; NULL: none.
+ */
+const char *capable_runtime(const char *bin);
+
 /* Where the network plugins are; NULL: nowhere. */
 const char *capable_plugins(void);
 

@@ -39,7 +39,7 @@ static bool is_part(const struct cluster *c, const char *part, const char *word)
 {
     size_t len = strlen(word);
 
-    if (strcmp(word, "etcd") == 0 && c->saved.store_nodes == 1) {
+    if (strcmp(word, "etcd") == 0 && cluster_embeds_store(c)) {
         word = "kube-apiserver";
         len = strlen(word);
     }
@@ -137,7 +137,7 @@ static void logs_find(struct logs *l)
 
     l->known[0] = '\0';
     logs_find_in(l, c->log_dir, c->saved.name, "");
-    for (unsigned i = 1; i <= c->saved.machines; i++) {
+    for (unsigned i = 0; cluster_next_machine(c, &i);) {
         cluster_machine(c, i, name);
         if (c->saved.machines > 1) {
             (void)snprintf(prefix, sizeof prefix, "%s/", name);
@@ -210,7 +210,7 @@ static bool logs_watch(const struct cluster *c, int events)
     const unsigned what = IN_MODIFY | IN_CREATE | IN_MOVED_TO | IN_DELETE | IN_ONLYDIR;
     char folder[2 * CLUSTER_PATH_MAX];
 
-    for (unsigned i = 1; i <= c->saved.machines; i++) {
+    for (unsigned i = 0; cluster_next_machine(c, &i);) {
         machine_logs(c, i, folder);
         for (char *end = strchr(folder + strlen(c->dir) + 1, '/'); end != NULL;
              end = strchr(end + 1, '/')) {

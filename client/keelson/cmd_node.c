@@ -19,22 +19,6 @@
 
 /* --- entering --------------------------------------------------------------------------------- */
 
-/* The first process of a node; 0: it is not running. */
-static int machine_pid(const struct cluster *c, unsigned number)
-{
-    char path[CLUSTER_PATH_MAX];
-    FILE *file;
-    int pid = 0;
-
-    (void)snprintf(path, sizeof path, "%.900s/node-%u.pid", c->run_dir, number);
-    file = cluster_pid(c) == 0 ? NULL : fopen(path, "re");
-    if (file != NULL) {
-        pid = fscanf(file, "%d", &pid) == 1 ? pid : 0;
-        (void)fclose(file);
-    }
-    return pid;
-}
-
 /* Children of this process are in the node from here on, and so is what it opens. */
 static bool machine_enter(int pid)
 {
@@ -113,8 +97,7 @@ static int machine_run(int pid, int input, const char *const args[])
     return await_child(child);
 }
 
-/* Whether there is a cluster whose nodes can be entered; says so if not. */
-static bool machines_are_there(const struct cluster *c)
+bool machines_are_there(const struct cluster *c)
 {
     if (cluster_pid(c) == 0) {
         (void)fprintf(stderr, "keelson: the cluster is not running; start it with keelson start\n");
@@ -134,14 +117,14 @@ static unsigned machine_find(const struct cluster *c, const char *name)
 {
     char known[CLUSTER_NAME_MAX];
 
-    for (unsigned i = 1; i <= c->saved.machines; i++) {
+    for (unsigned i = 0; cluster_next_machine(c, &i);) {
         cluster_machine(c, i, known);
         if (name == NULL || strcmp(name, known) == 0) {
             return i;
         }
     }
     (void)fprintf(stderr, "keelson: there is no node \"%s\"; nodes with containers:", name);
-    for (unsigned i = 1; i <= c->saved.machines; i++) {
+    for (unsigned i = 0; cluster_next_machine(c, &i);) {
         cluster_machine(c, i, known);
         (void)fprintf(stderr, " %s", known);
     }
@@ -164,7 +147,7 @@ int cmd_ssh(struct cluster *c, const char *node, const char *const command[])
     if (command[0] == NULL) {
         command = shells[access(shells[0][0], X_OK) == 0 ? 0 : 1];
     }
-    return machine_run(machine_pid(c, number), STDIN_FILENO, command);
+    return machine_run(cluster_machine_pid(c, number, NULL), STDIN_FILENO, command);
 }
 
 /* --- image ------------------------------------------------------------------------------------ */
@@ -173,9 +156,9 @@ static int machines_each(const struct cluster *c, int input, const char *const a
 {
     int worst = 0;
 
-    for (unsigned i = 1; i <= c->saved.machines; i++) {
+    for (unsigned i = 0; cluster_next_machine(c, &i);) {
         (void)lseek(input, 0, SEEK_SET);
-        worst = machine_run(machine_pid(c, i), input, args) != 0 ? 1 : worst;
+        worst = machine_run(cluster_machine_pid(c, i, NULL), input, args) != 0 ? 1 : worst;
     }
     return worst;
 }
@@ -226,7 +209,8 @@ int cmd_image_list(struct cluster *c)
     static const char list[] = "ctr --namespace=k8s.io images list --quiet | grep -v sha256:";
     static const char *const args[] = {"/bin/sh", "-c", list, NULL};
 
-    return machines_are_there(c) ? machine_run(machine_pid(c, 1), STDIN_FILENO, args) : 1;
+    return machines_are_there(c) ? machine_run(cluster_machine_pid(c, 1, NULL), STDIN_FILENO, args)
+                                 : 1;
 }
 
 /* Who can build images here, with the same arguments as Docker. */

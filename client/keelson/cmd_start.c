@@ -11,8 +11,10 @@
 #include <unistd.h>
 
 #include "commands.h"
+#include "extra_config.h"
 #include "kube/object/schema/version.h"
 #include "kubeconfig.h"
+#include "ports.h"
 #include "resolvers.h"
 #include "rootless.h"
 #include "shell.h"
@@ -36,6 +38,15 @@ static void say_program(const struct cluster *c, const char *name)
     shell_write(stdout, path);
 }
 
+static void say_list(const char *flag, const struct flag_list *list)
+{
+    for (size_t i = 0; i < list->n; i++) {
+        (void)printf("Using %s ", flag);
+        shell_write(stdout, list->items[i]);
+        (void)putchar('\n');
+    }
+}
+
 static void start_say(struct start *s)
 {
     const struct cluster *c = s->c;
@@ -45,6 +56,10 @@ static void start_say(struct start *s)
     (void)clock_gettime(CLOCK_MONOTONIC, &now);
     seconds =
         (double)(now.tv_sec - s->began.tv_sec) + (double)(now.tv_nsec - s->began.tv_nsec) / 1e9;
+    say_list("--extra-config", &c->extra_config);
+    if (c->options.machines > 0) {
+        say_list("--ports", &c->ports);
+    }
     (void)printf(
         "\nKubernetes %s is up after %.1f s at https://127.0.0.1:%u. In another terminal:\n\n"
         "  eval \"$(",
@@ -83,7 +98,16 @@ static int start_finish(struct start *s)
 static void start_ready(void *ctx)
 {
     struct start *s = ctx;
+    struct kvs_error error = {0};
 
+    /* Only now, so that a value that prevents the start is not remembered. */
+    s->c->saved.extra_config = s->c->extra_config;
+    s->c->saved.ports = s->c->ports;
+    if (cluster_save(s->c, &error) != 0) {
+        (void)dprintf(s->tell < 0 ? STDERR_FILENO : s->tell, "keelson: %s\n", error.msg);
+        (void)raise(SIGTERM);
+        return;
+    }
     if (s->tell < 0) {
         (void)start_finish(s);
         (void)printf("Ctrl-C stops it.\n");
@@ -94,6 +118,15 @@ static void start_ready(void *ctx)
     (void)close(s->tell);
 }
 
+/* `keelson node` has changed the settings. */
+static void start_reload(void *ctx)
+{
+    const struct start *s = ctx;
+
+    cluster_load(s->c);
+    cluster_switch_machines(s->c);
+}
+
 static int start_run(struct start *s)
 {
     struct cluster *c = s->c;
@@ -102,6 +135,7 @@ static int start_run(struct start *s)
                                     .log_dir = c->log_dir,
                                     .state_dir = c->run_dir,
                                     .ready = start_ready,
+                                    .reload = start_reload,
                                     .ctx = s};
     struct kvs_error error = {0};
     int err;
@@ -109,7 +143,8 @@ static int start_run(struct start *s)
     err = supervisor_run(&supervisor, &error);
     cluster_release(c);
     if (err != 0) {
-        (void)dprintf(s->tell < 0 ? STDERR_FILENO : s->tell, "keelson: %s\n", error.msg);
+        (void)dprintf(s->tell < 0 ? STDERR_FILENO : s->tell, "keelson: %s\n%s", error.msg,
+                      extra_config_hint(c));
         return 1;
     }
     return 0;
@@ -235,6 +270,9 @@ int cmd_start(struct cluster *c, bool foreground, bool merge)
     if (cluster_settle(c, &error) != 0 || variables_restore(c, &error) != 0) {
         return start_fail(&error);
     }
+    if (!extra_config_settle(c) || !extra_config_check(c) || !ports_settle(c) || !ports_check(c)) {
+        return 1;
+    }
     rootless = geteuid() != 0 && c->options.machines > 0;
     if (!rootless && cluster_prepare(c, &error) != 0) {
         cluster_release(c);
@@ -259,7 +297,9 @@ int cmd_run(struct cluster *c)
     struct start s = {.c = c, .tell = fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, 3), .complaints = -1};
     struct kvs_error error = {0};
 
-    if (cluster_settle(c, &error) != 0 || cluster_prepare(c, &error) != 0) {
+    c->is_rootless = true;
+    if (cluster_settle(c, &error) != 0 || !extra_config_settle(c) || !ports_settle(c) ||
+        cluster_prepare(c, &error) != 0) {
         (void)dprintf(s.tell, "keelson: %s\n", error.msg);
         return 1;
     }

@@ -34,6 +34,16 @@ struct logs_wanted {
 /* cmd_logs.c */
 int cmd_logs(const struct cluster *c, const struct logs_wanted *wanted);
 
+/* cmd_service.c: prints a URL for each TCP port of a service, once that accepts connections. */
+int cmd_service(struct cluster *c, const char *name, const char *namespace, unsigned wait_s);
+
+/* cmd_machines.c: nodes that run containers. */
+int cmd_node_add(struct cluster *c);
+int cmd_node_delete(struct cluster *c, const char *name);
+int cmd_node_list(struct cluster *c);
+
+/* cmd_node.c: is the cluster running, with nodes that run containers? If not, it prints why. */
+bool machines_are_there(const struct cluster *c);
 /* cmd_node.c: runs a command, or a shell, in a node that runs containers. `node` NULL: the first.
  */
 int cmd_ssh(struct cluster *c, const char *node, const char *const command[]);

@@ -1,30 +1,38 @@
 #include "fabric.h"
 
 #include <fcntl.h>
+#include <net/if.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "command.h"
 
-enum { NUMBERS = 10, BATCH_MAX = 1024, OUTPUT_MAX = 4096 };
+enum { BATCH_MAX = 1024, OUTPUT_MAX = 4096 };
 
 #define SERVICES "10.96.0.0/16"
 
-void fabric_name(struct fabric *f, unsigned number)
+void fabric_name(struct fabric *f, unsigned number, unsigned pod_number)
 {
     unsigned third = (49 + 9 * number) % 256;
 
     f->number = number;
+    f->pod_number = pod_number;
     (void)snprintf(f->bridge, sizeof f->bridge, "keelson%u", number % 100);
     (void)snprintf(f->host, sizeof f->host, "192.168.%u.1", third);
-    (void)snprintf(f->pods, sizeof f->pods, "10.%u.0.0/16", (244 + number) % 256);
+    (void)snprintf(f->pods, sizeof f->pods, "10.%u.0.0/16", (244 + pod_number) % 256);
 }
 
 void fabric_node(const struct fabric *f, unsigned node, char ret_address[FABRIC_ADDRESS_MAX])
 {
     (void)snprintf(ret_address, FABRIC_ADDRESS_MAX, "%.*s%u", (int)strlen(f->host) - 1, f->host,
                    (node + 1) % 255);
+}
+
+void fabric_mac(const struct fabric *f, unsigned node, char ret_mac[FABRIC_ADDRESS_MAX])
+{
+    (void)snprintf(ret_mac, FABRIC_ADDRESS_MAX, "02:6b:65:00:%02x:%02x", f->number % 256,
+                   (node + 1) % 256);
 }
 
 /* --- rules ------------------------------------------------------------------------------------ */
@@ -72,27 +80,14 @@ static void fabric_forward(void)
 
 /* --- the bridge ------------------------------------------------------------------------------- */
 
-/* Its alias says whose it is. */
-static bool fabric_is_free(const struct fabric *f, const char *owner)
+static bool fabric_is_free(const struct fabric *f)
 {
-    const char *const link[] = {"ip", "link", "show", "dev", f->bridge, NULL};
     const char *const routes[] = {"ip", "route", "show", "match", f->host, NULL};
-    const char *const remove[] = {"ip", "link", "delete", f->bridge, NULL};
     char output[OUTPUT_MAX];
-    struct kvs_error ignored;
-    const char *alias;
 
-    if (command_run(link, NULL, output, sizeof output) == 0) {
-        alias = strstr(output, "alias ");
-        if (alias == NULL || strcmp(alias + strlen("alias "), owner) != 0) {
-            return false;
-        }
-        (void)!fabric_rules(f, "-D", &ignored);
-        fabric_remove_open_rules(f);
-        (void)command_run(remove, NULL, output, sizeof output);
-    }
     /* Other networks may have these addresses; a default route matches every one. */
-    return command_run(routes, NULL, output, sizeof output) == 0 &&
+    return if_nametoindex(f->bridge) == 0 &&
+           command_run(routes, NULL, output, sizeof output) == 0 &&
            (output[0] == '\0' ||
             (strncmp(output, "default", 7) == 0 && strstr(output, "\n1") == NULL));
 }
@@ -101,23 +96,23 @@ static int fabric_make(const struct fabric *f, const char *owner, struct kvs_err
 {
     const char *const links[] = {"ip", "-batch", "-", NULL};
     char input[BATCH_MAX];
-    char first[FABRIC_ADDRESS_MAX];
+    char mac[FABRIC_ADDRESS_MAX];
 
-    fabric_node(f, 1, first);
+    fabric_mac(f, 0, mac);
     (void)snprintf(input, sizeof input,
-                   "link add %s type bridge\nlink set %s alias \"%s\"\naddress add %s/24 dev %s\n"
-                   "link set %s up\n",
-                   f->bridge, f->bridge, owner, f->host, f->bridge, f->bridge);
+                   "link add %s address %s type bridge\nlink set %s alias \"%s\"\n"
+                   "address add %s/24 dev %s\nlink set %s up\n",
+                   f->bridge, mac, f->bridge, owner, f->host, f->bridge, f->bridge);
     return command_must(links, input, error);
 }
 
-/* The first node passes on what goes to others. Another cluster may have the routes: then its
- * services are reached from here, and these only from their nodes. */
+/* The first node passes on what goes to others. If another cluster has the same routes, these
+ * take effect when it stops. */
 static void fabric_route(const struct fabric *f)
 {
     char first[FABRIC_ADDRESS_MAX];
-    const char *const pods[] = {"ip", "route", "add", f->pods, "via", first, NULL};
-    const char *const services[] = {"ip", "route", "add", SERVICES, "via", first, NULL};
+    const char *const pods[] = {"ip", "route", "append", f->pods, "via", first, NULL};
+    const char *const services[] = {"ip", "route", "append", SERVICES, "via", first, NULL};
     char output[OUTPUT_MAX];
 
     fabric_node(f, 1, first);
@@ -125,18 +120,32 @@ static void fabric_route(const struct fabric *f)
     (void)command_run(services, NULL, output, sizeof output);
 }
 
-int fabric_open(struct fabric *f, const char *owner, struct kvs_error *error)
+static bool fabric_choose(struct fabric *f)
 {
-    int err = KVS_E_UNAVAILABLE;
+    const struct fabric wanted = *f;
+    bool keeps_pods = wanted.bridge[0] != '\0';
 
-    (void)snprintf(error->msg, sizeof error->msg, "no free address range for nodes");
-    for (unsigned number = 0; number < NUMBERS; number++) {
-        fabric_name(f, number);
-        if (fabric_is_free(f, owner)) {
-            err = fabric_make(f, owner, error);
-            break;
+    for (unsigned i = 0; i < FABRIC_NUMBERS; i++) {
+        unsigned number = (wanted.pod_number + i) % FABRIC_NUMBERS;
+
+        fabric_name(f, number, keeps_pods ? wanted.pod_number : number);
+        if (fabric_is_free(f)) {
+            return true;
         }
     }
+    return false;
+}
+
+int fabric_open(struct fabric *f, const char *owner, struct kvs_error *error)
+{
+    int err;
+
+    fabric_close(owner);
+    if (!fabric_choose(f)) {
+        (void)snprintf(error->msg, sizeof error->msg, "no free address range for nodes");
+        return KVS_E_UNAVAILABLE;
+    }
+    err = fabric_make(f, owner, error);
     if (err == 0) {
         fabric_forward();
         fabric_route(f);
@@ -145,12 +154,33 @@ int fabric_open(struct fabric *f, const char *owner, struct kvs_error *error)
     return err;
 }
 
-void fabric_close(const struct fabric *f)
+/* The bridge's alias says whose it is. */
+static bool fabric_belongs_to(const struct fabric *f, const char *owner)
 {
-    const char *const remove[] = {"ip", "link", "delete", f->bridge, NULL};
+    const char *const link[] = {"ip", "link", "show", "dev", f->bridge, NULL};
+    char output[OUTPUT_MAX];
+    const char *alias;
+
+    if (if_nametoindex(f->bridge) == 0 || command_run(link, NULL, output, sizeof output) != 0) {
+        return false;
+    }
+    alias = strstr(output, "alias ");
+    return alias != NULL && strcmp(alias + strlen("alias "), owner) == 0;
+}
+
+void fabric_close(const char *owner)
+{
+    struct fabric f;
+    const char *const remove[] = {"ip", "link", "delete", f.bridge, NULL};
     char output[OUTPUT_MAX];
     struct kvs_error ignored;
 
-    (void)!fabric_rules(f, "-D", &ignored);
-    (void)command_run(remove, NULL, output, sizeof output); /* routes go with it */
+    for (unsigned number = 0; number < FABRIC_NUMBERS; number++) {
+        fabric_name(&f, number, number);
+        if (fabric_belongs_to(&f, owner)) {
+            (void)!fabric_rules(&f, "-D", &ignored);
+            fabric_remove_open_rules(&f);
+            (void)command_run(remove, NULL, output, sizeof output); /* routes go with it */
+        }
+    }
 }

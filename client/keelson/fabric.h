@@ -5,31 +5,39 @@
  *   keelson0 192.168.49.1 ------- 192.168.49.2 ------ 192.168.49.3
  *                                 pods 10.244.0.0/24  pods 10.244.1.0/24
  *
- * Each cluster on a machine has another number, and with it other addresses. What this changes on
- * the machine (the bridge, routes to pods and services, rules for iptables) goes when the cluster
- * stops; but forwarding stays on, since others may have come to rely on it. */
+ * Each running cluster has another number, and with it other addresses. Its pod range stays that of
+ * its first number, since nodes keep their share of it. What this changes on the machine (the
+ * bridge, routes to pods and services, rules for iptables) goes when the cluster stops; but
+ * forwarding stays on, since others may have come to rely on it. */
 #ifndef KEELSON_FABRIC_H
 #define KEELSON_FABRIC_H
 
 #include "kvstore/err.h"
 
-enum { FABRIC_ADDRESS_MAX = 20, FABRIC_NAME_MAX = 16 };
+enum { FABRIC_ADDRESS_MAX = 20, FABRIC_NAME_MAX = 16, FABRIC_NUMBERS = 10 };
 
 struct fabric {
     unsigned number;
+    unsigned pod_number;
     char bridge[FABRIC_NAME_MAX];
     char host[FABRIC_ADDRESS_MAX]; /* this machine's address */
     char pods[FABRIC_ADDRESS_MAX]; /* range of all pods */
 };
 
-/* What belongs to a number. */
-void fabric_name(struct fabric *f, unsigned number);
+/* Fills in the names and addresses that belong to the numbers. */
+void fabric_name(struct fabric *f, unsigned number, unsigned pod_number);
 /* The address of a node; the first is 1. */
 void fabric_node(const struct fabric *f, unsigned node, char ret_address[FABRIC_ADDRESS_MAX]);
 
-/* Takes the first free number. `owner` tells this cluster's remains, after a crash, from other
- * clusters. KVS_E_UNAVAILABLE, in words in `error`. */
+/* The MAC address of a node, or with 0 of the bridge. They are fixed, so that ARP caches stay right
+ * when nodes come and go. */
+void fabric_mac(const struct fabric *f, unsigned node, char ret_mac[FABRIC_ADDRESS_MAX]);
+
+/* Takes the first free number. If `f` is named already, it keeps its pod range and prefers the
+ * number of that. `owner` tells this cluster's remains, after a crash, from other clusters.
+ * KVS_E_UNAVAILABLE, in words in `error`. */
 KVS_MUST_USE int fabric_open(struct fabric *f, const char *owner, struct kvs_error *error);
-void fabric_close(const struct fabric *f);
+/* Removes the network of `owner`, if there is one. */
+void fabric_close(const char *owner);
 
 #endif

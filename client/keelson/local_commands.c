@@ -7,7 +7,7 @@
 #include "shell.h"
 #include "subcommand.h"
 
-enum { FOLLOW_LINES = 20, NO_CLUSTER_NEEDED = -1 };
+enum { FOLLOW_LINES = 20, SERVICE_WAIT_S = 20, NO_CLUSTER_NEEDED = -1 };
 
 /* --- flags ------------------------------------------------------------------------------------ */
 
@@ -22,16 +22,22 @@ static struct {
     const char *lines;
     unsigned last;           /* `lines` as a number */
     const char *const *rest; /* what follows "--"; NULL: there is no "--" */
+    const char *namespace;
+    unsigned wait_s;
+    bool url;
     bool foreground;
     bool follow;
     bool raw;
     bool merge;
-} given = {.options = {.machines = CLUSTER_NOT_GIVEN, .hollow = CLUSTER_NOT_GIVEN}};
+} given = {.options = {.machines = CLUSTER_NOT_GIVEN, .hollow = CLUSTER_NOT_GIVEN},
+           .namespace = "default",
+           .wait_s = SERVICE_WAIT_S};
+
+#define DIR_HELP "the cluster's directory (default $KEELSON_HOME, or ~/.keelson)"
 
 /* Each command accepts all of these, as in earlier releases, and shows those that it uses. */
 static const struct flag flags[] = {
-    {NULL, "dir", FLAG_STRING, &given.options.dir, "DIR",
-     "the cluster's directory (default $KEELSON_HOME, or ~/.keelson)"},
+    {NULL, "dir", FLAG_STRING, &given.options.dir, "DIR", DIR_HELP},
     {NULL, "nodes", FLAG_STRING, &given.store_nodes, "N",
      "number of store nodes: 1 (default) runs the store inside the API server, 3 or 5 run a store "
      "cluster"},
@@ -57,13 +63,21 @@ static const struct flag flags[] = {
      "print the last N lines (default all, or 20 with -f)"},
     {NULL, "raw", FLAG_BOOL, &given.raw, "", "print the original, unformatted lines"},
     {NULL, "tag", FLAG_STRING, &given.tag, "NAME", "name of the image to build"},
+    {NULL, "extra-config", FLAG_LIST, &given.options.extra_config, "COMPONENT.FLAG=VALUE",
+     "pass a flag to apiserver, controller-manager, scheduler, kubelet, kube-proxy or store (or "
+     "etcd). Repeatable. Later starts keep it; COMPONENT.FLAG- removes it"},
+    /* Keep this last: --po and --por are short for --port. */
+    {NULL, "ports", FLAG_LIST, &given.options.ports, "[ADDRESS:]HOSTPORT:NODEPORT",
+     "forward a TCP port of this machine, by default on all its addresses, to the control plane "
+     "node. Repeatable. Later starts keep the list; \"none\" clears it"},
 };
 
 static const struct flag_letter letters[] = {
     {'f', "follow"}, {'n', "lines"}, {'t', "tag"}, {0, NULL}};
 
 #define SHOWING(names)                                                                             \
-    .flags = flags, .n_flags = ARRAY_LEN(flags), .letters = letters, .shown = (names)
+    .flags = flags, .n_flags = ARRAY_LEN(flags), .n_first = ARRAY_LEN(flags) - 1,                  \
+    .letters = letters, .shown = (names)
 
 /* `text` NULL: not given. */
 static bool number(const char *option, const char *text, unsigned most, unsigned *ret_number)
@@ -147,7 +161,7 @@ static void complete_nodes(const char *const *words, size_t n_words, const char 
     if (!cluster_find(&cluster, &given.options)) {
         return;
     }
-    for (unsigned i = 1; i <= cluster.saved.machines; i++) {
+    for (unsigned i = 0; cluster_next_machine(&cluster, &i);) {
         cluster_machine(&cluster, i, name);
         subcommand_offer(name, prefix);
     }
@@ -186,7 +200,7 @@ static const struct subcommand start = {
         "Starts the cluster, and creates it first if needed. Returns when all components "
         "are ready. Nodes run containers if this machine can; otherwise they simulate "
         "pods.",
-    SHOWING("dir nodes machines hollow name port store-port foreground merge"),
+    SHOWING("dir nodes machines hollow name port store-port foreground merge extra-config ports"),
     .run = run_start};
 
 static int run_status(const char *const *words, size_t n_words)
@@ -201,7 +215,10 @@ static int run_status(const char *const *words, size_t n_words)
 static const struct subcommand status_command = {
     .name = "status",
     .summary = "check the health of each component",
-    .description = "Shows the state of each component. The exit status is 0 if all are healthy.",
+    .description =
+        "Asks each component's health endpoint and prints Running, Starting, Error or Stopped. The "
+        "exit status is 0 if all are Running, and 7 if the API server is not. Otherwise it is the "
+        "sum of 2 for a control plane component and 4 for a node component.",
     SHOWING("dir"),
     .run = run_status};
 
@@ -354,6 +371,79 @@ static const struct subcommand image = {
     SHOWING("dir tag"),
     .run = run_image};
 
+static int run_node(const char *const *words, size_t n_words)
+{
+    const char *what = n_words > 0 ? words[0] : "";
+    int status;
+
+    if (strcmp(what, "add") == 0 && n_words == 1) {
+        return find_cluster(1, &status) ? cmd_node_add(&cluster) : status;
+    }
+    if (strcmp(what, "delete") == 0 && n_words == 2) {
+        return find_cluster(1, &status) ? cmd_node_delete(&cluster, words[1]) : status;
+    }
+    if (strcmp(what, "list") == 0 && n_words == 1) {
+        return find_cluster(1, &status) ? cmd_node_list(&cluster) : status;
+    }
+    return subcommand_usage(subcommand_find("node", true));
+}
+
+static void complete_node(const char *const *words, size_t n_words, const char *prefix)
+{
+    if (n_words == 1 && strcmp(words[0], "delete") == 0) {
+        complete_nodes(words, n_words, prefix);
+    }
+}
+
+static const struct subcommand node = {
+    .name = "node",
+    .synopsis = "add | delete NAME | list",
+    .summary = "add, delete or list nodes",
+    .description = "add starts one more node that runs containers, and returns when it is Ready.\n"
+                   "delete stops a node and deletes it with its pods, images and volumes.\n"
+                   "list prints the name and address of each node.\n"
+                   "The other nodes keep running, and later starts keep the change.",
+    .words = (const char *const[]){"add", "delete", "list", NULL},
+    .max_words = 2,
+    .flags = flags,
+    .n_flags = 1, /* --dir */
+    .complete = complete_node,
+    .run = run_node};
+
+static int run_service(const char *const *words, size_t n_words)
+{
+    int status;
+
+    if (n_words == 0) {
+        return subcommand_usage(subcommand_find("service", true));
+    }
+    return find_cluster(1, &status) ? cmd_service(&cluster, words[0], given.namespace, given.wait_s)
+                                    : status;
+}
+
+static const struct flag service_flags[] = {
+    {NULL, "dir", FLAG_STRING, &given.options.dir, "DIR", DIR_HELP},
+    {NULL, "namespace", FLAG_STRING, &given.namespace, "NAME",
+     "the service's namespace (default \"default\")"},
+    {NULL, "wait", FLAG_UINT, &given.wait_s, "SECONDS",
+     "how long to wait until the service accepts connections (default 20)"},
+    {NULL, "url", FLAG_BOOL, &given.url, "",
+     "accepted as in minikube; the URL is always printed, and no browser is opened"},
+};
+
+static const struct subcommand service = {
+    .name = "service",
+    .synopsis = "NAME",
+    .summary = "print the URL of a service",
+    .description =
+        "Prints a URL that works on this machine for each TCP port of the service. For a "
+        "rootless cluster, it forwards a port on 127.0.0.1 until the cluster stops.",
+    .max_words = 1,
+    .flags = service_flags,
+    .n_flags = ARRAY_LEN(service_flags),
+    .letters = (const struct flag_letter[]){{'n', "namespace"}, {0, NULL}},
+    .run = run_service};
+
 static int run_envtest(const char *const *words, size_t n_words)
 {
     int status;
@@ -375,5 +465,5 @@ static const struct subcommand envtest = {
     .run = run_envtest};
 
 const struct subcommand *const local_commands[] = {
-    &start, &status_command, &stop,    &delete, &kubeconfig, &env, &logs,
-    &ssh,   &image,          &envtest, NULL};
+    &start, &status_command, &stop, &delete,  &kubeconfig, &env, &logs,
+    &ssh,   &image,          &node, &service, &envtest,    NULL};

@@ -11,13 +11,15 @@
 
 #include "base/tree.h"
 #include "cluster.h"
+#include "host/scratch.h"
 #include "kube/access/pki/identity.h"
 #include "kube/access/pki/pki.h"
+#include "node.h"
 #include "resolvers.h"
 #include "rootless.h"
 
 /* Also when another part of the cluster makes them at the same time. */
-static int machines_identify(const struct cluster *c, struct kvs_error *error)
+int cluster_identify_machines(const struct cluster *c, struct kvs_error *error)
 {
     char cert[CLUSTER_PATH_MAX];
     char key[CLUSTER_PATH_MAX];
@@ -27,13 +29,13 @@ static int machines_identify(const struct cluster *c, struct kvs_error *error)
 
     (void)snprintf(cert, sizeof cert, "%.900s/ca.crt", c->pki_dir);
     (void)snprintf(key, sizeof key, "%.900s/ca.key", c->pki_dir);
-    (void)snprintf(url, sizeof url, "https://%s:%u", c->fabric.host, c->options.port);
+    (void)snprintf(url, sizeof url, "https://%s:%u", c->saved.fabric.host, c->saved.port);
     err = kube_pki_ensure_ca(cert, key, "kubernetes", error);
     if (err == 0) {
         err = kube_pki_ensure_identity(c->pki_dir, "kube-proxy", "system:kube-proxy", NULL, url,
                                        error);
     }
-    for (unsigned i = 1; err == 0 && i <= c->options.machines; i++) {
+    for (unsigned i = 0; err == 0 && cluster_next_machine(c, &i);) {
         cluster_machine(c, i, name);
         err = kube_pki_ensure_node(c->pki_dir, name, url, NULL, 0, error);
     }
@@ -90,23 +92,16 @@ static int machines_check_mounts(const char *folder, struct kvs_error *error)
         err = machines_fail(error, KVS_E_IO, folder, "cannot list the mounts in this directory");
     } else if (points.len > 0) {
         err = machines_fail(error, KVS_E_IO, (const char *)points.data,
-                            "is a mount point; unmount it and delete the cluster again");
+                            "is a mount point; unmount it and try again");
     }
     buf_fini(&points);
     return err;
 }
 
-int cluster_remove_machines(const struct cluster *c, struct kvs_error *error)
+static int machines_remove_tree(const char *folder, struct kvs_error *error)
 {
-    char folder[CLUSTER_PATH_MAX];
-    char mark[CLUSTER_PATH_MAX];
-    int err;
+    int err = machines_check_mounts(folder, error);
 
-    machines_paths(c, folder, mark);
-    if (access(mark, F_OK) != 0) {
-        return 0;
-    }
-    err = machines_check_mounts(folder, error);
     if (err != 0) {
         return err;
     }
@@ -117,9 +112,54 @@ int cluster_remove_machines(const struct cluster *c, struct kvs_error *error)
     return machines_fail(error, KVS_E_IO, folder, strerror(err));
 }
 
+int cluster_remove_machines(const struct cluster *c, struct kvs_error *error)
+{
+    char folder[CLUSTER_PATH_MAX];
+    char mark[CLUSTER_PATH_MAX];
+
+    machines_paths(c, folder, mark);
+    return access(mark, F_OK) == 0 ? machines_remove_tree(folder, error) : 0;
+}
+
+int cluster_remove_machine(const struct cluster *c, unsigned number, struct kvs_error *error)
+{
+    static const char *const endings[] = {"crt", "key", "conf"};
+    char name[CLUSTER_NAME_MAX];
+    char folder[NODE_PATH_MAX];
+
+    cluster_machine(c, number, name);
+    for (size_t i = 0; i < ARRAY_LEN(endings); i++) {
+        cluster_remove_file(c, textf("pki/kubelet-%s.%s", name, endings[i]));
+    }
+    cluster_clean_machines(c, number);
+    node_folder(c->dir, name, folder);
+    return machines_remove_tree(folder, error);
+}
+
+bool cluster_next_machine(const struct cluster *c, unsigned *number)
+{
+    while (++*number <= CLUSTER_MACHINES_MAX) {
+        if ((c->saved.machine_set & 1U << *number) != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void cluster_switch_machines(struct cluster *c)
+{
+    unsigned number = 0;
+
+    for (size_t i = 0; i < c->n_parts; i++) {
+        if (c->parts[i].apart) {
+            c->parts[i].off = (c->saved.machine_set & 1U << ++number) == 0;
+        }
+    }
+}
+
 void cluster_machine(const struct cluster *c, unsigned number, char ret_name[CLUSTER_NAME_MAX])
 {
-    const char *first = c->options.name != NULL ? c->options.name : c->saved.name;
+    const char *first = c->saved.name;
 
     if (number == 1) {
         (void)snprintf(ret_name, CLUSTER_NAME_MAX, "%s", first);
@@ -135,24 +175,28 @@ int cluster_add_machines(struct cluster *c, struct kvs_error *error)
     char name[CLUSTER_NAME_MAX];
     int err;
 
-    for (unsigned i = 1; i <= c->options.machines; i++) {
+    for (unsigned i = 1; i <= CLUSTER_MACHINES_MAX; i++) {
         /* Nodes start beside the control plane, and keep trying until it answers. */
         struct part *p = cluster_add(c, names[i - 1], "keelson", -1);
 
         cluster_machine(c, i, name);
         p->apart = true;
-        cluster_arg(c, p, "run-node");
-        cluster_arg(c, p, "%s", c->dir);
-        cluster_arg(c, p, "%s", name);
-        cluster_arg(c, p, "%u", i);
-        cluster_arg(c, p, "%u", c->fabric.number);
-        cluster_arg(c, p, "%u", c->options.port);
+        cluster_arg(p, "run-node");
+        cluster_arg(p, "%s", c->dir);
+        cluster_arg(p, "%s", name);
+        cluster_arg(p, "%u", i);
+        cluster_arg(p, "%u", c->fabric.number);
+        cluster_arg(p, "%u", c->fabric.pod_number);
+        for (size_t e = 0; e < c->extra_config.n; e++) {
+            cluster_arg(p, "%s", c->extra_config.items[e]);
+        }
     }
+    cluster_switch_machines(c);
     err = machines_claim(c, error);
     if (err == 0) {
         err = resolvers_add_relay(c, error);
     }
-    return err != 0 ? err : machines_identify(c, error);
+    return err != 0 ? err : cluster_identify_machines(c, error);
 }
 
 /* Files in there go with their folder. */
@@ -166,13 +210,14 @@ static int clean_cgroup(const char *path, const struct stat *info, int type, str
     return 0;
 }
 
-void cluster_clean_machines(const struct cluster *c)
+void cluster_clean_machines(const struct cluster *c, unsigned number)
 {
     char pattern[128];
     glob_t found;
 
     /* Version 2, and each hierarchy of version 1. */
-    (void)snprintf(pattern, sizeof pattern, "/sys/fs/cgroup/{,*/}%s-[1-9]", c->fabric.bridge);
+    (void)snprintf(pattern, sizeof pattern, "/sys/fs/cgroup/{,*/}keelson[0-9]-%s-%08x",
+                   number == 0 ? "[1-9]" : textf("%u", number), node_cgroup_id(c->dir));
     if (glob(pattern, GLOB_BRACE | GLOB_NOSORT, NULL, &found) == 0) {
         for (size_t i = 0; i < found.gl_pathc; i++) {
             (void)nftw(found.gl_pathv[i], clean_cgroup, 16, FTW_DEPTH | FTW_PHYS | FTW_MOUNT);

@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "cluster.h"
+#include "host/files.h"
 
 enum { NAMES_MAX = 32, NAME_LEN_MAX = 32 };
 
@@ -20,7 +21,7 @@ enum { NAMES_MAX = 32, NAME_LEN_MAX = 32 };
 #define SEGMENT HEX4 HEX4 HEX4 HEX4 ".wal"
 #define OF_PARTS(end)                                                                              \
     "etcd-[1-5]" end, "kube-apiserver" end, "kube-controller-manager" end, "kube-scheduler" end,   \
-        "kubelet" end, "hollow-nodes" end, "node-[1-9]" end, "dns-relay" end
+        "kubelet" end, "hollow-nodes" end, "node-[1-9]" end, "dns-relay" end, "port-[1-8]" end
 
 /* Patterns of files; a folder comes before the one that it is in. */
 struct made {
@@ -30,7 +31,8 @@ struct made {
 
 static const struct made made[] = {
     {"logs", {OF_PARTS(".log")}},
-    {"run", {OF_PARTS(".pid"), "lock", "notify", "dns-relay.conf", "hollow-nodes.token"}},
+    {"run",
+     {OF_PARTS(".pid"), "lock", "notify", "dns-relay.conf", "hollow-nodes.token", "kubelet.sock"}},
     {"manifests",
      {"etcd.yaml", "kube-apiserver.yaml", "kube-controller-manager.yaml", "kube-scheduler.yaml"}},
     {"addons",
@@ -112,14 +114,19 @@ static int made_open(int root, const char *folder)
     return fd;
 }
 
+static bool made_matches(const char *name, const char *const *patterns)
+{
+    while (*patterns != NULL && fnmatch(*patterns, name, 0) != 0) {
+        patterns++;
+    }
+    return *patterns != NULL;
+}
+
 static bool made_is_one(int at, const char *name, const char *const *patterns)
 {
     struct stat info;
 
-    while (*patterns != NULL && fnmatch(*patterns, name, 0) != 0) {
-        patterns++;
-    }
-    return *patterns != NULL && fstatat(at, name, &info, AT_SYMLINK_NOFOLLOW) == 0 &&
+    return made_matches(name, patterns) && fstatat(at, name, &info, AT_SYMLINK_NOFOLLOW) == 0 &&
            (S_ISREG(info.st_mode) || S_ISSOCK(info.st_mode));
 }
 
@@ -229,6 +236,34 @@ static bool is_empty_folder(const char *path)
     return n == 2; /* "." and ".." */
 }
 
+static int refuse_taken(const char *path, struct kvs_error *error)
+{
+    error->code = KVS_E_INVALID;
+    (void)snprintf(error->msg, sizeof error->msg,
+                   "%.150s already exists, and the cluster needs this name; choose another "
+                   "directory with --dir",
+                   path);
+    return KVS_E_INVALID;
+}
+
+/* Unlike deletion this follows links, as the cluster's programs do. The user's certificates and
+ * keys are only read; every other file would be overwritten. */
+static int claim_files(const struct cluster *c, const struct made *m, struct kvs_error *error)
+{
+    static const char *const only_read[] = {"*.crt", "*.key", "*.pub", NULL};
+    const char *folder = textf("%s/%s", c->dir, m->folder);
+
+    JSON_EACH(entry, files_list(folder))
+    {
+        const char *name = yyjson_mut_get_str(entry);
+
+        if (made_matches(name, m->names) && !made_matches(name, only_read)) {
+            return refuse_taken(textf("%s/%s", folder, name), error);
+        }
+    }
+    return 0;
+}
+
 int cluster_claim(struct cluster *c, struct kvs_error *error)
 {
     /* These are written anew, or all that is in them is used; the others can be shared. */
@@ -242,11 +277,11 @@ int cluster_claim(struct cluster *c, struct kvs_error *error)
     for (size_t i = 0; i < sizeof alone / sizeof alone[0]; i++) {
         (void)snprintf(path, sizeof path, "%.900s/%s", c->dir, alone[i]);
         if (lstat(path, &info) == 0 && !is_empty_folder(path)) {
-            error->code = KVS_E_INVALID;
-            (void)snprintf(error->msg, sizeof error->msg,
-                           "%.150s already exists, and the cluster needs this name; choose another "
-                           "directory with --dir",
-                           path);
+            return refuse_taken(path, error);
+        }
+    }
+    for (size_t i = 0; i < ARRAY_LEN(made); i++) {
+        if (made[i].folder[0] != '\0' && claim_files(c, &made[i], error) != 0) {
             return KVS_E_INVALID;
         }
     }
@@ -290,6 +325,13 @@ static int remover_remove(void *ctx, const struct made_entry *entry)
     (void)snprintf(r->error->msg, sizeof r->error->msg, "%.150s/%.50s: %s", r->cluster->dir,
                    entry->path, strerror(errno));
     return KVS_E_IO;
+}
+
+void cluster_remove_file(const struct cluster *c, const char *path)
+{
+    if (!was_found(c->saved.found, path)) {
+        (void)unlink(textf("%s/%s", c->dir, path));
+    }
 }
 
 int cluster_remove(const struct cluster *c, struct kvs_error *error)

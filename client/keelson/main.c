@@ -5,6 +5,7 @@
 
 #include "node.h"
 #include "node_config.h"
+#include "ports.h"
 #include "subcommand.h"
 
 /* Ordinary users' PATH often lacks the folders of ip and iptables. */
@@ -31,6 +32,9 @@ int main(int argc, char **argv)
     }
     if (strcmp(first, "run-configured") == 0) {
         return node_config_main(argc - 2, argv + 2);
+    }
+    if (strcmp(first, "run-port") == 0) {
+        return port_forward_main(argc - 2, argv + 2);
     }
     if (strcmp(first, "__complete") == 0) {
         return subcommand_complete(argc - 1, argv + 1);

@@ -133,7 +133,7 @@ manifest_write(const struct cluster *c, const struct manifest *m, struct kvs_err
 int cluster_write_manifests(const struct cluster *c, struct kvs_error *error)
 {
     /* A store inside the API server is that process. */
-    const char *store = c->options.store_nodes == 1 ? "kube-apiserver" : "etcd-1";
+    const char *store = cluster_embeds_store(c) ? "kube-apiserver" : "etcd-1";
     const struct manifest manifests[] = {
         {"etcd", store, "100m", NULL, c->options.store_port},
         {"kube-apiserver", NULL, "250m", "/livez", c->options.port},

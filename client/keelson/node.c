@@ -5,11 +5,15 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/attr.h"
-#include "node_config.h"
+#include "base/checksum.h"
 #include "base/notify.h"
+#include "extra_config.h"
+#include "host/scratch.h"
+#include "node_config.h"
 
 enum { TEXT_MAX = 2 * NODE_PATH_MAX };
 
@@ -33,12 +37,20 @@ void node_folder(const char *dir, const char *name, char ret_folder[NODE_PATH_MA
     (void)snprintf(ret_folder, NODE_PATH_MAX, "%.200s/machines/%.253s", dir, name);
 }
 
+unsigned node_cgroup_id(const char *dir)
+{
+    struct stat info = {0};
+
+    (void)stat(dir, &info);
+    return (unsigned)checksum64(&info.st_ino, sizeof info.st_ino, info.st_dev);
+}
+
 static bool node_read(struct node *n, int argc, char **argv)
 {
     ssize_t len = readlink("/proc/self/exe", n->bin, sizeof n->bin - 1);
     char *slash;
 
-    if (argc != 5 || getpid() != 1 || len <= 0) {
+    if (argc < 5 || argc > 5 + FLAG_LIST_MAX || getpid() != 1 || len <= 0) {
         return false;
     }
     n->bin[len] = '\0';
@@ -47,11 +59,15 @@ static bool node_read(struct node *n, int argc, char **argv)
     n->dir = argv[0];
     n->name = argv[1];
     n->number = (unsigned)strtoul(argv[2], NULL, 10);
-    fabric_name(&n->fabric, (unsigned)strtoul(argv[3], NULL, 10));
-    n->api_port = (unsigned)strtoul(argv[4], NULL, 10);
+    fabric_name(&n->fabric, (unsigned)strtoul(argv[3], NULL, 10),
+                (unsigned)strtoul(argv[4], NULL, 10));
+    for (int i = 5; i < argc; i++) {
+        n->extra_config.items[n->extra_config.n++] = argv[i];
+    }
     fabric_node(&n->fabric, n->number, n->address);
     node_folder(n->dir, n->name, n->folder);
-    (void)snprintf(n->cgroup, sizeof n->cgroup, "/%s-%u", n->fabric.bridge, n->number);
+    (void)snprintf(n->cgroup, sizeof n->cgroup, "/%s-%u-%08x", n->fabric.bridge, n->number,
+                   node_cgroup_id(n->dir));
     return true;
 }
 
@@ -71,12 +87,15 @@ static void node_write_texts(const struct node *n, struct node_texts *t)
     (void)snprintf(t->logs, TEXT_MAX, "%s/var/log", n->folder);
 }
 
+/* Tells the cluster's supervisor. Programs that restart later must still report to this one. */
 static void node_ready(void *ctx)
 {
     const char *outer = ctx;
+    const char *own = textf("%s", getenv("NOTIFY_SOCKET"));
 
     (void)setenv("NOTIFY_SOCKET", outer, 1);
     notify_service_manager("READY=1");
+    (void)setenv("NOTIFY_SOCKET", own, 1);
 }
 
 static int node_run(const struct node *n, char *outer, struct kvs_error *error)
@@ -109,6 +128,10 @@ static int node_run(const struct node *n, char *outer, struct kvs_error *error)
     int err;
 
     node_write_texts(n, &t);
+    extra_config_append(&n->extra_config, "kubelet", &parts[2]);
+    extra_config_append(&n->extra_config, "kube-proxy", &parts[3]);
+    /* Not as a flag, which Kubernetes' own kubelet would refuse. */
+    (void)setenv("KUBELET_PINNED_IMAGES_FILE", NODE_PINNED, 0);
     err = supervisor_run(&supervisor, error);
     node_end();
     return err;
@@ -126,7 +149,8 @@ int node_main(int argc, char **argv)
     const char *notify = getenv("NOTIFY_SOCKET");
     char *outer = strdup(notify == NULL ? "" : notify);
     struct kvs_error error = {0};
-    struct node n;
+    struct node n = {0};
+    int failure = 1;
     int err;
 
     if (!node_read(&n, argc, argv)) {
@@ -145,10 +169,12 @@ int node_main(int argc, char **argv)
     }
     if (err == 0) {
         err = node_run(&n, outer, &error);
+        /* Its programs were tried several times, and the user's flags would stay the same. */
+        failure = n.extra_config.n > 0 ? PART_GIVES_UP : 1;
     }
     if (err != 0) {
         (void)fprintf(stderr, "keelson: node %s: %s\n", n.name, error.msg);
     }
     free(outer);
-    return err == 0 ? 0 : 1;
+    return err == 0 ? 0 : failure;
 }

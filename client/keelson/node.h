@@ -11,16 +11,17 @@
 #define KEELSON_NODE_H
 
 #include "fabric.h"
+#include "flags/flags.h"
 #include "resolvers.h"
 #include "supervisor.h"
 
 enum { NODE_PATH_MAX = 512, NODE_PARTS = 4 };
 
 struct node {
-    const char *dir;  /* the cluster's */
-    const char *name; /* the node's, also as its host name */
-    unsigned number;  /* 1 is the control plane's */
-    unsigned api_port;
+    const char *dir;               /* the cluster's */
+    const char *name;              /* the node's, also as its host name */
+    unsigned number;               /* 1 is the control plane's */
+    struct flag_list extra_config; /* extra_config.h */
     struct fabric fabric;
     char address[FABRIC_ADDRESS_MAX];
     char folder[NODE_PATH_MAX]; /* what it keeps, in the cluster's folder */
@@ -29,11 +30,16 @@ struct node {
     struct resolvers resolvers;
 };
 
-/* The command `keelson run-node DIR NAME NUMBER FABRIC PORT`; returns its exit status. */
+/* The command `keelson run-node DIR NAME NUMBER FABRIC PODS [EXTRA-CONFIG...]`; returns its exit
+ * status. */
 int node_main(int argc, char **argv);
 
 /* The folder of a node in that of its cluster. */
 void node_folder(const char *dir, const char *name, char ret_folder[NODE_PATH_MAX]);
+
+/* Ends the names of a cluster's cgroups. All namespaces share cgroups, and neither the bridge's
+ * name nor the folder's path is unique among them. */
+unsigned node_cgroup_id(const char *dir);
 
 /* node_network.c: an interface to the fabric. All calls: KVS_E_*, in words in `error`. */
 KVS_MUST_USE int node_connect(const struct node *n, struct kvs_error *error);
@@ -53,6 +59,7 @@ void node_end(void);
 #define NODE_CONTAINERD "/var/lib/containerd/config.toml"
 #define NODE_COMMANDS   "/run/keelson/bin"
 #define NODE_STATE      "/run/keelson/state" /* what runs, for `keelson status` */
+#define NODE_PINNED     "/run/keelson/pinned-images"
 #define NODE_PAUSE      "docker.io/keelson/pause:1"
 
 #endif

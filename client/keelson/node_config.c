@@ -24,19 +24,22 @@ static const struct source {
     const char *file;
     const char *own;
     const char *keeps[FIELDS_MAX]; /* fields that the node decides alone */
+    char *const *args;             /* of the program; set in a copy */
 } sources[] = {
     {"kubelet",
      "kubelet-config",
      "kubelet",
      NODE_CONFIG_KUBELET,
      NODE_OWN_KUBELET,
-     {"staticPodPath", "cgroupRoot", "cgroupsPerQOS", NULL}},
+     {"staticPodPath", "cgroupRoot", "cgroupsPerQOS", NULL},
+     NULL},
     {"kube-proxy",
      "kube-proxy",
      "config.conf",
      NODE_CONFIG_PROXY,
      NODE_OWN_PROXY,
-     {"clientConnection", NULL}},
+     {"clientConnection", NULL},
+     NULL},
 };
 
 /* --- the ConfigMap ---------------------------------------------------------------------------- */
@@ -153,6 +156,21 @@ static int write_file(const char *path, const struct buf *text, struct kvs_error
     return KVS_E_IO;
 }
 
+/* kube-proxy prefers its file to its flags, and the ConfigMap has these fields from the start. */
+static void drop_overridden(yyjson_mut_val *fields, char *const *args)
+{
+    static const char *const pairs[][2] = {{"--proxy-mode=", "mode"},
+                                           {"--metrics-bind-address=", "metricsBindAddress"}};
+
+    for (; *args != NULL; args++) {
+        for (size_t i = 0; i < ARRAY_LEN(pairs); i++) {
+            if (strncmp(*args, pairs[i][0], strlen(pairs[i][0])) == 0) {
+                kube_json_remove(fields, pairs[i][1]);
+            }
+        }
+    }
+}
+
 /* Appends the fields of `text`, with the node's own where it has none. */
 static int
 complete(const struct source *s, struct kvs_view text, struct buf *to, struct kvs_error *error)
@@ -180,6 +198,9 @@ complete(const struct source *s, struct kvs_view text, struct buf *to, struct kv
     if (err == 0) {
         for (size_t i = 0; text.len > 0 && s->keeps[i] != NULL; i++) {
             kube_json_remove(fields, s->keeps[i]);
+        }
+        if (text.len > 0) {
+            drop_overridden(fields, s->args);
         }
         edit_put(&e, both, "fields", text.len > 0 ? fields : edit_new(&e));
         edit_put(&e, both, "own", own);
@@ -261,7 +282,10 @@ int node_config_main(int argc, char **argv)
 
     for (size_t i = 0; name != NULL && i < ARRAY_LEN(sources); i++) {
         if (strcmp(name + 1, sources[i].program) == 0) {
-            if (configure(&sources[i], argv[0], argv[1], &error) != 0) {
+            struct source source = sources[i];
+
+            source.args = argv + 2;
+            if (configure(&source, argv[0], argv[1], &error) != 0) {
                 (void)fprintf(stderr, "keelson: %s\n", error.msg);
                 return 1;
             }

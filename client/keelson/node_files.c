@@ -12,6 +12,7 @@
 #include "base/attr.h"
 #include "base/file.h"
 #include "capable.h"
+#include "cluster.h"
 #include "command.h"
 #include "node.h"
 #include "node_config.h"
@@ -39,8 +40,9 @@ static int KVS_PRINTF(3, 4)
 }
 
 /* Without that capability, of the machine's root, the kernel refuses the score that the runtime
- * gives to sandboxes. crun does the same as runc in a third less CPU time for a whole pod. */
-static int write_containerd(struct kvs_error *error)
+ * gives to sandboxes. crun does the same as runc in a third less CPU time for a whole pod, but
+ * the machine's may be too old for the containerd that comes with us. */
+static int write_containerd(const struct node *n, struct kvs_error *error)
 {
     bool is_guest = capable_is_guest();
     bool may_lower = !is_guest && prctl(PR_CAPBSET_READ, CAP_SYS_RESOURCE, 0, 0, 0) == 1;
@@ -63,7 +65,8 @@ static int write_containerd(struct kvs_error *error)
         "    [plugins.\"io.containerd.grpc.v1.cri\".containerd.runtimes.runc.options]\n"
         "      BinaryName = \"%s\"\n",
         is_guest ? "true" : "false", capable_of_cgroups() ? "false" : "true",
-        may_lower ? "false" : "true", command_exists("crun") ? "crun" : "runc");
+        may_lower ? "false" : "true",
+        capable_runtime(n->bin) == NULL && command_exists("crun") ? "crun" : "runc");
 }
 
 /* What the cluster's ConfigMap does not say. The disk is the user's: that it is nearly full is no
@@ -153,8 +156,11 @@ static int write_commands(struct kvs_error *error)
 
 int node_write_files(const struct node *n, struct kvs_error *error)
 {
-    int err = write_containerd(error);
+    int err = write_containerd(n, error);
 
+    if (err == 0) { /* no registry has them */
+        err = write_file(NODE_PINNED, error, NODE_PAUSE "\n" CLUSTER_DNS_IMAGE "\n");
+    }
     if (err == 0) {
         err = write_kubelet(n, error);
     }

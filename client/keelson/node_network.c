@@ -47,11 +47,14 @@ static int network_plug(const struct node *n, int machine, int own, struct kvs_e
 {
     char input[BATCH_MAX];
     char end[FABRIC_NAME_MAX];
+    char mac[FABRIC_ADDRESS_MAX];
     int err;
 
     (void)snprintf(end, sizeof end, "ke%u-%u", n->fabric.number, n->number);
+    fabric_mac(&n->fabric, n->number, mac);
     (void)snprintf(input, sizeof input,
-                   "link add eth0 type veth peer name %s netns /proc/self/fd/%d\n", end, machine);
+                   "link add eth0 address %s type veth peer name %s netns /proc/self/fd/%d\n", mac,
+                   end, machine);
     err = network_batch(input, error);
     if (err != 0 || setns(machine, CLONE_NEWNET) != 0) {
         return err != 0 ? err : network_fail(error, "cannot enter the host's network namespace");

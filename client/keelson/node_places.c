@@ -1,6 +1,7 @@
 /* What a node sees of the machine's files, and what it has of its own. */
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,6 +12,7 @@
 #include "base/attr.h"
 #include "base/file.h"
 #include "capable.h"
+#include "host/scratch.h"
 #include "node.h"
 
 static int places_fail(struct kvs_error *error, const char *path)
@@ -90,19 +92,57 @@ static int mount_own(const struct node *n, const char *place, struct kvs_error *
     return mount(own, place, NULL, MS_BIND, NULL) == 0 ? 0 : places_fail(error, place);
 }
 
-/* The cluster's folder may be in one of the places that the node has its own of. */
-static int mount_again(const char *dir, int fd, struct kvs_error *error)
-{
-    char from[64];
+/* The cluster's folder and our programs may be below a place that the node has its own of. */
+struct kept {
+    const char *paths[6];
+    int fds[6];
+    size_t n;
+};
 
-    (void)snprintf(from, sizeof from, "/proc/self/fd/%d", fd);
-    if (access(dir, F_OK) == 0) {
-        return 0;
+static void kept_add(struct kept *k, const char *path)
+{
+    int fd = open(path, O_PATH | O_CLOEXEC);
+
+    if (fd >= 0) {
+        k->paths[k->n] = path;
+        k->fds[k->n++] = fd;
     }
-    if (make_folder(dir, error) != 0) {
-        return KVS_E_IO;
+}
+
+static void kept_open(struct kept *k, const struct node *n)
+{
+    static const char *const installed[] = {"share", "lib", "libexec"};
+    char real[PATH_MAX];
+
+    if (realpath(n->dir, real) != NULL && !text_is(real, n->dir)) {
+        kept_add(k, textf("%s", real));
     }
-    return mount(from, dir, NULL, MS_BIND | MS_REC, NULL) == 0 ? 0 : places_fail(error, dir);
+    kept_add(k, n->dir);
+    kept_add(k, n->bin);
+    for (size_t i = 0; i < ARRAY_LEN(installed); i++) {
+        if (realpath(textf("%s/../%s/keelson", n->bin, installed[i]), real) != NULL) {
+            kept_add(k, textf("%s", real));
+        }
+    }
+}
+
+/* Shows those again that a mount on `place` has just covered. */
+static int kept_show(const struct kept *k, const char *place, struct kvs_error *error)
+{
+    size_t len = strlen(place);
+
+    for (size_t i = 0; i < k->n; i++) {
+        const char *path = k->paths[i];
+
+        if (strncmp(path, place, len) != 0 || path[len] != '/') {
+            continue;
+        }
+        if (make_folder(path, error) != 0 ||
+            mount(textf("/proc/self/fd/%d", k->fds[i]), path, NULL, MS_BIND | MS_REC, NULL) != 0) {
+            return places_fail(error, path);
+        }
+    }
+    return 0;
 }
 
 /* Plugins where the manifests of network add-ons look for them. */
@@ -148,8 +188,9 @@ static int link_own_plugin(const struct node *n, struct kvs_error *error)
     return 0;
 }
 
-static int mount_all(const struct node *n, struct kvs_error *error)
+static int mount_all(const struct node *n, const struct kept *kept, struct kvs_error *error)
 {
+    static const char *const own[] = {"/var/lib", "/var/log"};
     int err;
 
     if (mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) != 0 ||
@@ -157,14 +198,15 @@ static int mount_all(const struct node *n, struct kvs_error *error)
         return places_fail(error, "/proc");
     }
     err = node_mount_cgroups(error);
-    if (err == 0) {
-        err = mount_own(n, "/var/lib", error);
-    }
-    if (err == 0) {
-        err = mount_own(n, "/var/log", error);
+    for (size_t i = 0; err == 0 && i < ARRAY_LEN(own); i++) {
+        err = mount_own(n, own[i], error);
+        err = err != 0 ? err : kept_show(kept, own[i], error);
     }
     if (err == 0 && mount("run", "/run", "tmpfs", MS_NOSUID | MS_NODEV, "mode=755") != 0) {
         err = places_fail(error, "/run");
+    }
+    if (err == 0) {
+        err = kept_show(kept, "/run", error);
     }
     if (err == 0) {
         err = make_folder(NODE_STATE, error);
@@ -177,20 +219,17 @@ int node_mount(struct node *n, struct kvs_error *error)
     static const char *const etc[] = {"cni/net.d", "containerd/certs.d", NULL};
     static const char *const opt[] = {"cni/bin", NULL};
     const char *plugins = capable_plugins();
-    int dir = open(n->dir, O_PATH | O_CLOEXEC);
-    int bin = open(n->bin, O_PATH | O_CLOEXEC);
+    struct kept kept = {0};
     int err;
 
+    kept_open(&kept, n);
     resolvers_find(&n->resolvers);
-    err = mount_all(n, error);
-    if (err == 0) {
-        err = mount_again(n->dir, dir, error);
-    }
-    if (err == 0) {
-        err = mount_again(n->bin, bin, error);
-    }
+    err = mount_all(n, &kept, error);
     if (err == 0) {
         err = mount_over(n, "/etc", etc, error);
+    }
+    if (err == 0) {
+        err = kept_show(&kept, "/etc", error);
     }
     if (err == 0) { /* the machine's describes other networks, and often only root can read it */
         err = mount_own(n, "/etc/cni", error);
@@ -201,8 +240,12 @@ int node_mount(struct node *n, struct kvs_error *error)
     if (err == 0) {
         err = mount_over(n, "/opt", opt, error);
     }
-    (void)close(dir);
-    (void)close(bin);
+    if (err == 0) {
+        err = kept_show(&kept, "/opt", error);
+    }
+    for (size_t i = 0; i < kept.n; i++) {
+        (void)close(kept.fds[i]);
+    }
     /* What a pod mounts on a folder of the node is seen by the others. */
     if (err == 0 && mount(NULL, "/", NULL, MS_REC | MS_SHARED, NULL) != 0) {
         err = places_fail(error, "/");

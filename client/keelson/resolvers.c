@@ -88,7 +88,7 @@ int resolvers_add_relay(struct cluster *c, struct kvs_error *error)
         (void)snprintf(error->msg, sizeof error->msg, "%.200s: %s", path, strerror(errno));
         return KVS_E_IO;
     }
-    cluster_arg(c, cluster_add(c, "dns-relay", "kube-dns", -1), "--conf=%s", path);
+    cluster_arg(cluster_add(c, "dns-relay", "kube-dns", -1), "--conf=%s", path);
     return 0;
 }
 

@@ -14,10 +14,21 @@
  * fails. The cluster writes to standard output as `cmd_run` does. */
 void rootless_run(const struct cluster *c);
 
+/* rootlesskit's API socket if the running cluster is rootless, else NULL. */
+const char *rootless_socket(const struct cluster *c);
+
+/* Forwards a port on this machine's loopback to `address` and `port` in the cluster, until that
+ * stops. Returns the local port, which is `port` if possible; 0 after printing an error. */
+unsigned rootless_forward(const char *socket, const char *address, unsigned port);
+
 /* Deletes a folder with files of the namespace's other users. Returns its exit status. */
 int rootless_remove(const char *folder);
 
 /* Children of this process, and itself, are root in the namespace that process `pid` is in. */
 bool rootless_enter(int pid);
+
+/* Moves this process into the network namespace of process `pid`, if it is not there. Sets errno.
+ */
+bool rootless_enter_network(int pid);
 
 #endif

@@ -1,49 +1,26 @@
 /* Ports, store nodes and the node's name: as the command line says, else as the cluster was made,
  * else the usual ones, or, where somebody listens there already (Debian starts etcd when it is
- * installed), others.
- *
- * The file "settings" keeps them, and after a line "found" what was in the folder before. */
-#include <arpa/inet.h>
+ * installed), others. */
 #include <errno.h>
-#include <netinet/in.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/socket.h>
 #include <unistd.h>
 
 #include "base/attr.h"
-#include "base/buf.h"
-#include "base/file.h"
 #include "capable.h"
 #include "cluster.h"
 #include "kube/object/text/names.h"
+#include "ports.h"
 
 enum { API_PORT = 6443, STORE_PORT = 2379, STEP = 10000, LAST_PORT = 65000, HOLLOW = 3 };
-
-#define FOUND  "found\n"
-#define CHOSEN " chosen"
 
 /* --- ports ------------------------------------------------------------------------------------ */
 
 /* 0, or why nobody can listen there. */
 static int port_check(unsigned port)
 {
-    struct sockaddr_in address = {.sin_family = AF_INET,
-                                  .sin_port = htons((uint16_t)port),
-                                  .sin_addr = {htonl(INADDR_LOOPBACK)}};
-    int on = 1;
-    int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    int reason = 0;
-
-    (void)setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
-    if (fd < 0 || bind(fd, (struct sockaddr *)&address, sizeof address) != 0) {
-        reason = errno;
-    }
-    if (fd >= 0) {
-        (void)close(fd);
-    }
-    return reason;
+    return ports_try("127.0.0.1", port) != 0 ? 0 : errno;
 }
 
 /* The first of the usual port and those 10,000 apart from it that has `n` free ones; 0: none. */
@@ -62,73 +39,7 @@ static unsigned port_find(unsigned usual, unsigned n)
     return 0;
 }
 
-/* --- the file --------------------------------------------------------------------------------- */
-
-static void settings_path(const struct cluster *c, char path[CLUSTER_PATH_MAX])
-{
-    (void)snprintf(path, CLUSTER_PATH_MAX, "%.900s/settings", c->dir);
-}
-
-void cluster_load(struct cluster *c)
-{
-    struct cluster_saved *s = &c->saved;
-    char path[CLUSTER_PATH_MAX];
-    char text[CLUSTER_FOUND_MAX + CLUSTER_NAME_MAX + 128];
-    const char *found;
-    const char *name;
-    FILE *file;
-
-    settings_path(c, path);
-    file = fopen(path, "re");
-    if (file == NULL) {
-        return;
-    }
-    text[fread(text, 1, sizeof text - 1, file)] = '\0';
-    (void)fclose(file);
-    if (sscanf(text, "nodes %u port %u store-port %u", &s->store_nodes, &s->port, &s->store_port) !=
-            3 ||
-        s->store_nodes == 0) {
-        *s = (struct cluster_saved){0}; /* a file of somebody else's */
-        return;
-    }
-    name = strstr(text, "\nmachines ");
-    (void)(name != NULL && sscanf(name, "\nmachines %u", &s->machines));
-    s->wants_no_machines = strstr(text, "\nmachines 0" CHOSEN "\n") != NULL;
-    name = strstr(text, "\nname ");
-    (void)snprintf(s->name, sizeof s->name, "%.*s", name == NULL ? 0 : (int)strcspn(name + 6, "\n"),
-                   name == NULL ? "" : name + 6);
-    found = strstr(text, "\n" FOUND);
-    if (found != NULL) {
-        (void)snprintf(s->found, sizeof s->found, "%s", found + sizeof FOUND);
-    } else {
-        cluster_find_older(c, s->found);
-    }
-}
-
-/* Written atomically: this file is what marks the directory as a cluster's. */
-int cluster_save(const struct cluster *c, struct kvs_error *error)
-{
-    const struct file_options options = {.mode = 0666};
-    char path[CLUSTER_PATH_MAX];
-    struct buf text;
-    int reason;
-
-    settings_path(c, path);
-    buf_init(&text);
-    buf_printf(&text, "nodes %u port %u store-port %u\nname %s\nmachines %u%s\n" FOUND "%s",
-               c->options.store_nodes, c->options.port, c->options.store_port, c->options.name,
-               c->options.machines, c->saved.wants_no_machines ? CHOSEN : "", c->saved.found);
-    reason = text.failed ? ENOMEM : file_replace(path, buf_view(&text), &options);
-    buf_fini(&text);
-    if (reason != 0) {
-        error->code = KVS_E_IO;
-        (void)snprintf(error->msg, sizeof error->msg, "%.200s: %s", path, strerror(reason));
-        return KVS_E_IO;
-    }
-    return 0;
-}
-
-/* --- both ------------------------------------------------------------------------------------- */
+/* --- settings --------------------------------------------------------------------------------- */
 
 static int KVS_PRINTF(2, 3) settle_fail(struct kvs_error *error, const char *format, ...)
 {
@@ -181,6 +92,19 @@ static int settle_name(struct cluster *c, struct kvs_error *error)
                              o->name);
 }
 
+/* More machines take the lowest free numbers; fewer lose the highest. */
+static void settle_machine_set(struct cluster_saved *s, unsigned wanted)
+{
+    for (unsigned i = 1; i <= CLUSTER_MACHINES_MAX && s->machines < wanted; i++) {
+        s->machines += (s->machine_set & 1U << i) == 0;
+        s->machine_set |= 1U << i;
+    }
+    for (unsigned i = CLUSTER_MACHINES_MAX; i > 0 && s->machines > wanted; i--) {
+        s->machines -= (s->machine_set & 1U << i) != 0;
+        s->machine_set &= ~(1U << i);
+    }
+}
+
 /* Containers where they can run, else simulated nodes. */
 static int settle_machines(struct cluster *c, struct kvs_error *error)
 {
@@ -198,6 +122,7 @@ static int settle_machines(struct cluster *c, struct kvs_error *error)
     if (o->machines == CLUSTER_NOT_GIVEN) {
         o->machines = !capable ? 0 : c->saved.machines != 0 ? c->saved.machines : 1;
     }
+    settle_machine_set(&c->saved, o->machines);
     if (o->hollow == CLUSTER_NOT_GIVEN) {
         o->hollow = o->machines == 0 ? HOLLOW : 0;
     }

@@ -151,8 +151,9 @@ static void part_log_end(const struct running *r, const struct part *p, char tex
     }
 }
 
-static void part_ended(struct running *r, struct part *p)
+static void part_ended(struct running *r, struct part *p, int status)
 {
+    bool gives_up = p->apart && WIFEXITED(status) && WEXITSTATUS(status) == PART_GIVES_UP;
     unsigned doublings = p->failures < 7 ? p->failures : 7;
     unsigned pause_ms = PAUSE_MIN_MS << doublings;
     char text[LOG_END + 1];
@@ -162,7 +163,7 @@ static void part_ended(struct running *r, struct part *p)
     p->state = PART_WAITING;
     p->start_at_ms = now_ms() + (pause_ms < PAUSE_MAX_MS ? pause_ms : PAUSE_MAX_MS);
     part_write_pid(r, p);
-    if (!r->was_ready && !r->stopping && p->failures == FAILURES_AT_START) {
+    if (!r->was_ready && !r->stopping && (gives_up || p->failures == FAILURES_AT_START)) {
         part_log_end(r, p, text);
         r->status = running_fail(r, KVS_E_UNAVAILABLE, p->name, text);
         r->stopping = true;
@@ -173,7 +174,7 @@ static void part_ended(struct running *r, struct part *p)
 
 static bool part_may_start(const struct running *r, const struct part *p)
 {
-    return p->state == PART_WAITING && p->pid == 0 &&
+    return !p->off && p->state == PART_WAITING && p->pid == 0 &&
            (p->after < 0 || r->s->parts[p->after].state == PART_READY);
 }
 
@@ -212,7 +213,7 @@ static void running_on_ready(struct running *r, pid_t pid)
             p->state = PART_READY;
             part_write_pid(r, p);
         }
-        n_ready += p->state == PART_READY;
+        n_ready += p->state == PART_READY || p->off;
     }
     if (n_ready == r->s->n_parts && !r->was_ready) {
         r->was_ready = true;
@@ -235,7 +236,7 @@ static void running_reap(struct running *r)
                 p->pid = 0;
                 part_write_pid(r, p);
             } else if (p->pid == pid) {
-                part_ended(r, p);
+                part_ended(r, p, status);
             }
         }
     }
@@ -265,12 +266,27 @@ static void running_notice(struct running *r)
     }
 }
 
+static void running_reload(struct running *r)
+{
+    if (r->s->reload == NULL || r->stopping) {
+        return;
+    }
+    r->s->reload(r->s->ctx);
+    for (size_t i = 0; i < r->s->n_parts; i++) {
+        if (r->s->parts[i].off && r->s->parts[i].pid != 0) {
+            (void)kill(r->s->parts[i].pid, SIGTERM);
+        }
+    }
+}
+
 static void running_signal(struct running *r)
 {
     struct signalfd_siginfo info;
 
     while (read(r->signals, &info, sizeof info) == (ssize_t)sizeof info) {
-        if (info.ssi_signo != SIGCHLD) {
+        if (info.ssi_signo == SIGUSR1) {
+            running_reload(r);
+        } else if (info.ssi_signo != SIGCHLD) {
             r->stopping = true;
         }
     }
@@ -351,6 +367,7 @@ static int running_open(struct running *r)
     (void)sigaddset(&set, SIGCHLD);
     (void)sigaddset(&set, SIGTERM);
     (void)sigaddset(&set, SIGINT);
+    (void)sigaddset(&set, SIGUSR1);
     (void)sigprocmask(SIG_BLOCK, &set, NULL);
     r->signals = signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
     if (r->signals < 0) {

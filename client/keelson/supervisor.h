@@ -17,7 +17,10 @@
 
 #include "kvstore/err.h"
 
-enum { PART_ARGS_MAX = 40, PARTS_MAX = 32 };
+enum { PART_ARGS_MAX = 64, PARTS_MAX = 32 };
+
+/* The exit status with which a part that is `apart` asks not to be tried again at the start. */
+enum { PART_GIVES_UP = 3 };
 
 enum part_state {
     PART_WAITING,
@@ -33,6 +36,7 @@ struct part {
     bool once;                     /* ready when it has ended with status 0 */
     bool apart; /* the first process of PID, mount, host name and IPC namespaces of its own; with
                    it, all that is in them ends */
+    bool off;   /* not wanted at present: it is not started, and stopped if it runs */
     enum part_state state;
     pid_t pid; /* 0: not running */
     unsigned failures;
@@ -46,6 +50,8 @@ struct supervisor {
     const char *state_dir; /* NAME.pid each, while it runs; the socket for READY=1 */
     /* Runs once, when every part is ready for the first time. */
     void (*ready)(void *ctx);
+    /* Runs after SIGUSR1, and may change which parts are `off`. May be NULL. */
+    void (*reload)(void *ctx);
     void *ctx;
 };
 

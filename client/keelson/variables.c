@@ -89,7 +89,8 @@ int variables_restore(const struct cluster *c, struct kvs_error *error)
 
 int variables_keep(const struct cluster *c, struct kvs_error *error)
 {
-    const struct file_options options = {.mode = 0600, .sync = true};
+    const struct file_options options = {
+        .mode = 0600, .exact_mode = true, .sync = true, .concurrent = true};
     char path[CLUSTER_PATH_MAX];
     struct buf text;
     int reason;

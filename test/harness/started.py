@@ -55,11 +55,11 @@ def run_apart(bindir: str, main: Callable[[], int]) -> int:
         return real_node.run_apart([sys.executable, os.path.abspath(sys.argv[0]), *sys.argv[1:]])
     finally:
         for node in range(1, 10):
-            real_node.remove_cgroups(f"keelson{number}-{node}")
+            real_node.remove_cgroups(f"keelson{number}-{node}-*")
 
 
 def _claim_network() -> int:
-    """Cgroups are named after the cluster's bridge and are shared by all namespaces, so each test takes another number."""
+    """Cgroups begin with the name of the cluster's bridge. With a number of its own, a test finds those that it has left."""
     for number in range(NETWORKS - 1, 0, -1):
         lock = os.open(f"/run/lock/keelson-test-network-{number}", os.O_CREAT | os.O_RDWR, 0o600)
         try:

@@ -1,5 +1,6 @@
 """`keelson delete` removes what keelson has made, and nothing else."""
 import os
+import re
 import shutil
 import subprocess
 
@@ -42,7 +43,7 @@ def case_nothing_is_left(keelson):
 def case_a_project_stays_as_it_was(keelson):
     project = f"{keelson.folder}/project"
     keelson.start(f"{keelson.folder}/other")  # whose CA is the project's
-    for name in ("src/main.c", "README.md", ".git/HEAD", "logs/app.log", "pki/mine.key", "run/app.pid"):
+    for name in ("src/main.c", "README.md", ".git/HEAD", "logs/app.log", "pki/mine.key", "run/app.pid", "settings.new"):
         write(f"{project}/{name}")
     os.symlink("/", f"{project}/root")
     os.mkdir(f"{project}/manifests")
@@ -86,12 +87,13 @@ def case_no_cluster_no_deletion(keelson):
 
 
 def case_names_that_are_taken(keelson):
-    for name in ("manifests/web.yaml", "env/bin/python", "store/index.js", "kubeconfig"):
+    for name in ("manifests/web.yaml", "env/bin/python", "store/index.js", "kubeconfig", "pki/admin.conf",
+                 "logs/kubelet.log", "run/kube-apiserver.pid"):
         project = f"{keelson.folder}/{name.replace('/', '-')}"
         write(f"{project}/{name}")
         before = tree(project)
         said = keelson.run("start", "--dir", project, status=1)
-        expect(f"{project}/{name.split('/')[0]} " in said and "--dir" in said, said)
+        expect(re.search(rf"{project}/({name.split('/')[0]}|{name}) ", said) and "--dir" in said, said)
         expect(tree(project) == before, tree(project).keys())
 
 

@@ -1,0 +1,230 @@
+/* keelson status: a component is Running if its process has started and its health check passes. */
+#include <stdio.h>
+#include <unistd.h>
+
+#include "commands.h"
+#include "host/files.h"
+#include "kube/object/json/yaml.h"
+#include "node.h"
+#include "node_config.h"
+#include "probe.h"
+#include "resolvers.h"
+
+enum {
+    TIMEOUT_MS = 5000,
+    CHECKS_MAX = PARTS_MAX + 3 * CLUSTER_MACHINES_MAX,
+    /* Bits of the exit status. minikube sets all three if the cluster is down. */
+    BAD_CONTROL_PLANE = 2,
+    BAD_NODE = 4,
+    BAD_ALL = 7,
+};
+
+struct check {
+    const char *name;
+    int bit;
+    const char *state; /* NULL while the probe runs */
+    struct probe probe;
+};
+
+struct checks {
+    const struct cluster *c;
+    struct check items[CHECKS_MAX];
+    size_t n;
+};
+
+/* `folder`: where the part's supervisor keeps its state; NULL: that does not run. */
+static struct check *
+check_add(struct checks *all, const char *folder, const char *part, int bit, struct probe probe)
+{
+    struct check *check = &all->items[all->n++];
+    bool is_ready = false;
+
+    *check = (struct check){.name = part, .bit = bit, .probe = probe};
+    if (folder == NULL || cluster_part_pid(all->c, folder, part, &is_ready) == 0) {
+        check->state = "Stopped";
+    } else if (!is_ready) {
+        check->state = "Starting";
+    } else {
+        check->probe.timeout_ms = TIMEOUT_MS;
+        probe_start(&check->probe);
+    }
+    return check;
+}
+
+/* A process of the control plane. `identity`: a certificate in the pki folder. */
+static struct check *
+check_server(struct checks *all, const char *part, unsigned port, const char *identity)
+{
+    const struct cluster *c = all->c;
+
+    return check_add(all, c->run_dir, part, BAD_CONTROL_PLANE,
+                     (struct probe){.url = textf("https://127.0.0.1:%u", port),
+                                    .path = "/readyz",
+                                    .identity = textf("%s/%s", c->pki_dir, identity),
+                                    .network = cluster_pid(c)});
+}
+
+static struct check *check_simulator(struct checks *all, const char *part, const char *url)
+{
+    return check_add(all, all->c->run_dir, part, BAD_NODE,
+                     (struct probe){.url = url, .path = "/status", .network = cluster_pid(all->c)});
+}
+
+/* --- nodes ------------------------------------------------------------------------------------ */
+
+/* The configuration that a program of the node has started with; NULL if it cannot be read. */
+static yyjson_mut_val *node_config(const char *folder, const char *file)
+{
+    const struct kube_json_limits limits = kube_json_limits_default();
+    struct kvs_view text = files_read(textf("%s%s", folder, file));
+    struct kvs_error ignored;
+    yyjson_mut_val *root = NULL;
+
+    return text.data != NULL &&
+                   kube_yaml_read_into(json_doc(), text, &limits, &root, NULL, &ignored) == 0
+               ? root
+               : NULL;
+}
+
+static const char *kubelet_address(const char *folder)
+{
+    yyjson_mut_val *config = node_config(folder, NODE_CONFIG_KUBELET);
+    yyjson_mut_val *port = json_find(config, "healthzPort");
+    const char *host = json_str(config, "healthzBindAddress");
+
+    return textf(strchr(host, ':') != NULL ? "[%s]:%d" : "%s:%d",
+                 *host != '\0' ? host : "127.0.0.1",
+                 port != NULL ? yyjson_mut_get_int(port) : 10248);
+}
+
+static const char *proxy_address(const char *folder)
+{
+    const char *address = json_str(node_config(folder, NODE_CONFIG_PROXY), "healthzBindAddress");
+
+    return *address == '\0'               ? "127.0.0.1:10256"
+           : strchr(address, ':') == NULL ? textf("%s:10256", address)
+                                          : address;
+}
+
+/* Adds containerd, kubelet and kube-proxy, in this order. */
+static void check_machine(struct checks *all, unsigned number)
+{
+    pid_t pid = cluster_machine_pid(all->c, number, NULL);
+    struct check *first = &all->items[all->n];
+    char name[CLUSTER_NAME_MAX];
+    char folder[NODE_PATH_MAX];
+    const char *state;
+
+    cluster_machine(all->c, number, name);
+    node_folder(all->c->dir, name, folder);
+    state = pid == 0 ? NULL : textf("%s" NODE_STATE, folder);
+    (void)check_add(
+        all, state, "containerd", BAD_NODE,
+        (struct probe){.kind = PROBE_GRPC,
+                       .url =
+                           textf("unix:///proc/%d/root/run/containerd/containerd.sock", (int)pid),
+                       .path = "/runtime.v1.RuntimeService/Version"});
+    (void)check_add(
+        all, state, "kubelet", BAD_NODE,
+        (struct probe){.url = kubelet_address(folder), .path = "/healthz", .network = pid});
+    (void)check_add(all, state, "kube-proxy", BAD_NODE,
+                    (struct probe){.url = proxy_address(folder), .path = "/livez", .network = pid});
+    for (struct check *check = first; check < &all->items[all->n]; check++) {
+        check->name = textf("%s/%s", name, check->name);
+    }
+}
+
+static void print_machines(const struct cluster *c, const struct check *rows)
+{
+    char name[CLUSTER_NAME_MAX];
+    int width = (int)strlen("NODE");
+
+    for (unsigned i = 0; cluster_next_machine(c, &i);) {
+        cluster_machine(c, i, name);
+        width = (int)strlen(name) > width ? (int)strlen(name) : width;
+    }
+    (void)printf("%-*s   CONTAINERD   KUBELET    KUBE-PROXY\n", width, "NODE");
+    for (unsigned i = 0; cluster_next_machine(c, &i); rows += 3) {
+        cluster_machine(c, i, name);
+        (void)printf("%-*s   %-10s   %-8s   %s\n", width, name, rows[0].state, rows[1].state,
+                     rows[2].state);
+    }
+    (void)putchar('\n');
+}
+
+/* --- all of them ------------------------------------------------------------------------------ */
+
+/* Components without a line in the output. */
+static void check_others(struct checks *all)
+{
+    const struct cluster *c = all->c;
+
+    for (unsigned i = 0; !cluster_embeds_store(c) && i < c->saved.store_nodes; i++) {
+        (void)check_server(all, textf("etcd-%u", i + 1), c->saved.store_port + 2 * i,
+                           "store/client");
+    }
+    if (cluster_part_pid(c, c->run_dir, "hollow-nodes", NULL) != 0) {
+        (void)check_simulator(all, "hollow-nodes", textf("127.0.0.1:%u", c->saved.port + 1));
+    }
+}
+
+/* Returns the exit status. Reasons go to standard error. */
+static int checks_finish(struct checks *all, size_t n_shown)
+{
+    int status = 0;
+
+    for (size_t i = 0; i < all->n; i++) {
+        struct check *check = &all->items[i];
+        const char *problem = i >= n_shown ? check->state : NULL;
+
+        if (check->state == NULL) {
+            problem = probe_finish(&check->probe);
+            check->state = problem == NULL ? "Running" : "Error";
+        }
+        if (problem != NULL) {
+            (void)fail("%s is not healthy: %s", check->name, problem);
+        }
+        status |= text_is(check->state, "Running") ? 0 : check->bit;
+    }
+    return status;
+}
+
+int cmd_status(struct cluster *c)
+{
+    struct checks all = {.c = c};
+    bool running = cluster_pid(c) != 0;
+    struct check *apiserver = check_server(&all, "kube-apiserver", c->saved.port, "admin");
+    struct check *scheduler = check_server(&all, "kube-scheduler", c->saved.port + 2, "admin");
+    struct check *manager =
+        check_server(&all, "kube-controller-manager", c->saved.port + 3, "admin");
+    struct check *rows = &all.items[all.n];
+    struct check *kubelet = rows + 1;
+    size_t n_shown;
+    int status;
+
+    apiserver->bit = BAD_ALL;
+    if (c->saved.machines == 0) {
+        kubelet = check_simulator(&all, "kubelet", textf("unix://%s/kubelet.sock", c->run_dir));
+    }
+    for (unsigned i = 0; cluster_next_machine(c, &i);) {
+        check_machine(&all, i);
+    }
+    n_shown = all.n;
+    if (running) {
+        check_others(&all);
+    }
+    status = checks_finish(&all, n_shown);
+    (void)printf("%s\ntype: Control Plane\nhost: %s\nkubelet: %s\napiserver: %s\nkubeconfig: %s\n"
+                 "controller-manager: %s\nscheduler: %s\n\n",
+                 c->saved.name[0] != '\0' ? c->saved.name : "minikube",
+                 running ? "Running" : "Stopped", kubelet->state, apiserver->state,
+                 access(c->kubeconfig, R_OK) == 0 ? "Configured" : "Misconfigured", manager->state,
+                 scheduler->state);
+    if (c->saved.machines > 0) {
+        print_machines(c, rows);
+    }
+    if (running && c->saved.machines > 0) {
+        resolvers_warn();
+    }
+    return status;
+}
