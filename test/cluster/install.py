@@ -4,10 +4,12 @@ import os
 import shutil
 
 from cluster.machines import Machine
+from harness.network import run
 from oci_archive import libraries
 
 PROGRAMS = ("keelson", "keelson-cni", "kube-apiserver", "kube-controller-manager", "kube-dns", "kube-proxy", "kube-scheduler",
             "kubelet", "kvctl", "kvstored")
+PACKAGES = ("keelson", "kvstored", "kvctl")
 RUNTIME = ("containerd", "containerd-shim-runc-v2", "ctr", "runc")
 
 
@@ -25,8 +27,19 @@ def from_build(machine: Machine, build: str) -> None:
     machine.run("ldconfig")
 
 
-def from_packages(machine: Machine, packages: list[str]) -> None:
-    for package in packages:
+def only(pattern: str) -> str:
+    """The one file that matches; ARCH stands for this machine's architecture."""
+    found = glob.glob(pattern.replace("ARCH", run("dpkg", "--print-architecture").strip()))
+    assert len(found) == 1, f"expected one {pattern}, found {found}"
+    return found[0]
+
+
+def packages_in(folder: str) -> list[str]:
+    return [only(f"{folder}/{name}_*_ARCH.deb") for name in PACKAGES]
+
+
+def from_packages(machine: Machine, folder: str) -> None:
+    for package in packages_in(folder):
         machine.copy_in(package, f"/tmp/packages/{os.path.basename(package)}")
     machine.sh("cd /tmp/packages; trap 'rm -r /tmp/packages' EXIT; apt-get install --yes ./*.deb")
 
@@ -44,4 +57,4 @@ def install(machine: Machine, source: str) -> None:
     elif os.path.exists(f"{source}/bin/keelson"):
         from_build(machine, source)
     else:
-        from_packages(machine, glob.glob(f"{source}/*.deb"))
+        from_packages(machine, source)

@@ -1,0 +1,235 @@
+"""A cluster on test machines, made and inspected as its administrator would."""
+import base64
+import http.client
+import json
+import pathlib
+import re
+import shlex
+import ssl
+import subprocess
+import time
+from collections.abc import Callable
+from typing import Any, TypeVar
+
+import yaml
+
+from cluster import machines
+from cluster.install import install
+from cluster.machines import STEP_S, Lab, Machine, Result
+from cluster.processes import process
+from harness.kubectl import Kubectl
+from harness.processes import complaint
+
+ADMIN = "/etc/keelson/admin.conf"
+DATA = "/var/lib/keelson"
+VIRTUAL = f"{machines.SUBNETS[0]}.100"
+T = TypeVar("T")
+
+
+class SanitizerReport(Exception):
+    """Not an AssertionError, which `eventually` would retry."""
+
+
+def eventually(check: Callable[[], T], timeout_s: float = STEP_S, interval_s: float = 0.5) -> T:
+    """Repeats `check` until it raises no assertion, connection error or timeout. Returns its result."""
+    end = time.monotonic() + timeout_s
+    while True:
+        try:
+            return check()
+        except (AssertionError, OSError, http.client.HTTPException, subprocess.TimeoutExpired) as error:
+            if time.monotonic() > end:
+                raise AssertionError(f"still after {timeout_s:g} s: {error}") from error
+        time.sleep(interval_s)
+
+
+def until(condition: Callable[[], object], what: str, timeout_s: float = STEP_S) -> None:
+    def check() -> None:
+        assert condition(), f"waiting for {what}"
+    eventually(check, timeout_s)
+
+
+def condition(item: dict[str, Any], kind: str) -> dict[str, str]:
+    return next((each for each in item["status"].get("conditions", []) if each["type"] == kind), {"status": "Unknown"})
+
+
+def try_keelson(machine: Machine, *words: str) -> Result:
+    done = machine.ask("keelson", *words)
+    if report := complaint(done.stderr):
+        raise SanitizerReport(f"keelson {' '.join(words)} on {machine}:\n{report}")
+    return done
+
+
+def keelson(machine: Machine, *words: str) -> str:
+    done = try_keelson(machine, *words)
+    assert done.returncode == 0, f"keelson {' '.join(words)} on {machine}: exit status {done.returncode}\n{done.stdout}{done.stderr}"
+    return done.stdout
+
+
+def refused(machine: Machine, cause: str, *words: str) -> None:
+    """The command must fail with a message that matches `cause`."""
+    done = try_keelson(machine, *words)
+    assert done.returncode in (1, 2) and re.search(cause, done.stderr, re.I), (
+        f"keelson {' '.join(words)} on {machine}: expected an error about {cause!r}, got exit status {done.returncode}\n"
+        f"{done.stdout}{done.stderr}")
+
+
+def join_line(output: str, server: bool) -> list[str]:
+    """The arguments of the printed `keelson join` command for this role."""
+    lines = [shlex.split(line)[1:] for line in output.splitlines() if line.strip().startswith("keelson join ")]
+    found = [words for words in lines if ("--control-plane" in words) == server]
+    assert len(found) == 1, output
+    return found[0]
+
+
+class Cluster:
+    """`source` is what `install` takes, and `images` are archives that every machine gets."""
+
+    def __init__(self, lab: Lab, source: str, images: list[str], **hardware: Any) -> None:
+        self.lab, self.source, self.images, self.hardware = lab, source, images, hardware
+        self.servers: list[Machine] = []
+        self.workers: list[Machine] = []
+        self.kubeconfig = f"{lab.folder}/admin.conf"
+        self.endpoint = ""  # the address for kubectl; by default that of the first running server
+        self._tls = ssl.create_default_context()
+        self._used_addresses = [10, 10]
+
+    @property
+    def members(self) -> list[Machine]:
+        return self.servers + self.workers
+
+    def new_address(self, subnet: int) -> str:
+        self._used_addresses[subnet] += 1
+        return f"{machines.SUBNETS[subnet]}.{self._used_addresses[subnet]}"
+
+    def new_machine(self, name: str, subnet: int = 0) -> Machine:
+        machine = self.lab.add(name, self.new_address(subnet), **self.hardware)
+        install(machine, self.source)
+        for image in self.images:
+            machine.copy_in(image, f"{DATA}/images/{pathlib.Path(image).name}")
+        return machine
+
+    def found(self, machine: Machine, *words: str) -> str:
+        """Runs `keelson init` or `restore`, and returns the output."""
+        output = keelson(machine, *words)
+        self.servers, self.workers = [machine], []
+        self.fetch_credentials()
+        self._expect_ready(machine)
+        return output
+
+    def join(self, machine: Machine, words: list[str]) -> None:
+        keelson(machine, *words)
+        (self.servers if "--control-plane" in words else self.workers).append(machine)
+        self._expect_ready(machine)
+
+    def _expect_ready(self, machine: Machine) -> None:
+        node = self.get(f"/api/v1/nodes/{machine}", machine.address if machine in self.servers else self.servers[0].address)
+        assert condition(node, "Ready")["status"] == "True", f"the command has returned, but {machine} is not Ready"
+
+    def invitation(self, server: bool, *flags: str) -> list[str]:
+        return join_line(keelson(self.server, "token", "create", *(["--control-plane"] if server else []), *flags), server)
+
+    def forget(self, machine: Machine) -> None:
+        (self.servers if machine in self.servers else self.workers).remove(machine)
+
+    def destroy(self, machine: Machine) -> None:
+        machine.power_off()
+        self.check_log(machine)
+        machine.destroy()
+
+    @property
+    def server(self) -> Machine:
+        return next(machine for machine in self.servers if machine.init)
+
+    def fetch_credentials(self) -> None:
+        text = self.server.run("cat", ADMIN)
+        pathlib.Path(self.kubeconfig).write_text(text, encoding="utf-8")
+        config = yaml.safe_load(text)
+        user, identity = config["users"][0]["user"], pathlib.Path(self.lab.folder, "admin.pem")
+        identity.write_bytes(base64.b64decode(user["client-certificate-data"]) + base64.b64decode(user["client-key-data"]))
+        self.authority = base64.b64decode(config["clusters"][0]["cluster"]["certificate-authority-data"]).decode()
+        self._tls = ssl.create_default_context(cadata=self.authority)
+        self._tls.load_cert_chain(identity)
+
+    @property
+    def kubectl(self) -> Kubectl:
+        """On the client, with a copy of admin.conf."""
+        kubectl = Kubectl(self.kubeconfig, f"--server=https://{self.endpoint or self.server.address}:6443",
+                          f"--cache-dir={self.lab.folder}/kubectl", timeout_s=STEP_S)
+        kubectl.command[:0] = self.lab.on_client()
+        return kubectl
+
+    def apply(self, manifests: str) -> None:
+        eventually(lambda: self.kubectl("apply", "--validate=false", "--filename=-", stdin=manifests))
+
+    def request(self, path: str, address: str = "", tls: ssl.SSLContext | None = None, token: str = "") -> tuple[int, bytes]:
+        """A GET from the client; cheaper than kubectl."""
+        connection = http.client.HTTPSConnection(address or self.endpoint or self.server.address, 6443, timeout=10,
+                                                 context=tls or self._tls)
+        try:
+            with self.lab.as_client():
+                connection.request("GET", path, headers={"Authorization": f"Bearer {token}"} if token else {})
+            response = connection.getresponse()
+            return response.status, response.read()
+        finally:
+            connection.close()
+
+    @property
+    def identity(self) -> ssl.SSLContext:
+        return self._tls
+
+    def get(self, path: str, address: str = "") -> Any:
+        status, body = self.request(path, address)
+        assert status == 200, f"GET {path}: {status} {body[:300]!r}"
+        return json.loads(body)
+
+    def nodes(self) -> dict[str, Any]:
+        return {node["metadata"]["name"]: node for node in self.get("/api/v1/nodes")["items"]}
+
+    def kvctl(self, server: Machine, *words: str) -> str:
+        """With the credentials of that machine's API server, on its own store member."""
+        flag = process(server, "kube-apiserver").flag
+        return server.run(f"{DATA}/programs/current/bin/kvctl", f"--endpoints=https://{server.address}:2379",
+                          f"--cacert={flag('etcd-cafile')}", f"--cert={flag('etcd-certfile')}", f"--key={flag('etcd-keyfile')}", *words)
+
+    def store_status(self, server: Machine) -> Any:
+        return json.loads(self.kvctl(server, "endpoint", "status", "--write-out=json"))[0]["Status"]
+
+    def check_healthy(self) -> None:
+        """Nodes, store members, API endpoints and workloads match the machines, and all are ready."""
+        self.fetch_credentials()
+        nodes = self.nodes()
+        assert sorted(nodes) == sorted(machine.name for machine in self.members), f"nodes: {sorted(nodes)}"
+        for machine in self.members:
+            node = nodes[machine.name]
+            assert condition(node, "Ready")["status"] == "True", f"{machine}: {condition(node, 'Ready')}"
+            assert not node["spec"].get("taints"), f"{machine}: {node['spec']['taints']}"
+            assert {"type": "InternalIP", "address": machine.address} in node["status"]["addresses"], f"{machine} has an old address"
+            boot = pathlib.Path(f"/proc/{machine.init}/root/proc/sys/kernel/random/boot_id").read_text(encoding="ascii").strip()
+            assert node["status"]["nodeInfo"]["bootID"] == boot, f"{machine} has not reported since its boot"
+        for kind, wanted, counts in (("deployments", "replicas", ("replicas", "updatedReplicas", "availableReplicas")),
+                                     ("daemonsets", "", ("updatedNumberScheduled", "numberAvailable"))):
+            for item in self.get(f"/apis/apps/v1/{kind}")["items"]:
+                status, n = item["status"], item["spec"].get(wanted, len(nodes))
+                assert status.get("observedGeneration") == item["metadata"]["generation"] and all(
+                    status.get(count, 0) == n for count in counts), f"{kind}/{item['metadata']['name']} is not ready: {status}"
+        addresses = sorted(machine.address for machine in self.servers)
+        endpoints = self.get("/api/v1/namespaces/default/endpoints/kubernetes").get("subsets", [])
+        assert sorted(each["ip"] for subset in endpoints for each in subset["addresses"]) == addresses, f"API endpoints: {endpoints}"
+        members = json.loads(self.kvctl(self.server, "member", "list", "--write-out=json"))["members"]
+        assert sorted(url for member in members if not member.get("isLearner") for url in member["peerURLs"]) == [
+            f"https://{address}:2380" for address in addresses] and len(members) == len(addresses), f"store members: {members}"
+        for machine in self.members:
+            keelson(machine, "status")
+
+    @staticmethod
+    def log(machine: Machine) -> str:
+        """Its journal and the output of its containers, also while it is off."""
+        journal = machines.execute(["journalctl", "--no-pager", f"--directory={machine.disk}/var/log/journal"], check=False).stdout
+        return journal + "".join(f"\n== {path.parent}\n{path.read_text(errors='replace')}"
+                                 for path in pathlib.Path(machine.disk, "var/log/pods").glob("*/*/*.log"))
+
+    def check_log(self, machine: Machine) -> None:
+        log = self.log(machine)
+        crash = re.search(r"^.*code=(dumped|killed), status=\d+/(SEGV|ABRT|BUS|ILL|FPE).*$", log, re.M)
+        if report := complaint(log) or (crash and crash[0]):
+            raise SanitizerReport(f"on {machine}:\n{report}")

@@ -1,0 +1,186 @@
+"""Phases in which the network is used to its limits, or something is lost."""
+import re
+
+from cluster import residue
+from cluster.caller import PAGE
+from cluster.cluster import DATA, VIRTUAL, condition, eventually, keelson, try_keelson, until
+from cluster.machines import Machine
+from cluster.processes import process
+from cluster.scene import IMAGE, LARGE, Scene
+from images import write_images
+
+VISITOR = """---
+{apiVersion: v1, kind: Pod, metadata: {name: %(name)s, labels: {app: %(name)s}}, spec: {nodeName: %(node)s,
+ containers: [{name: c, image: "%(image)s"}]}}
+---
+{apiVersion: v1, kind: Service, metadata: {name: %(name)s}, spec: {selector: {app: %(name)s}, ports: [{port: 80}]}}
+"""
+
+
+def network(scene: Scene) -> None:
+    """Pods reach each other and DNS across the subnets, and packets of the pods' MTU arrive unfragmented."""
+    def fragments() -> list[str]:
+        names, values = (line.split() for line in re.findall(r"^Ip: .*", scene.lab.run("cat", "/proc/self/net/snmp"), re.M))
+        counts = [dict(zip(names, values))["FragCreates"]]
+        return counts + [dict(zip(names, machine.sh("grep ^Ip: /proc/net/snmp | tail -n 1").split()))["ReasmReqds"]
+                         for machine in scene.members]
+
+    scene.check_pods_work()
+    before = fragments()
+    for here, there in ((scene.servers[0], scene.workers[0]), (scene.workers[0], scene.servers[1]), scene.servers[1:3]):
+        address = scene.pod_on(there)["status"]["podIP"]
+        mtu = int(scene.in_pod(here, "cat /sys/class/net/eth0/mtu"))
+        assert 1400 <= mtu <= 1500, mtu
+        scene.in_pod(here, f"ping -c 1 -W 10 -s {mtu - 28} {address}")
+        for target in (address, "web"):
+            assert int(scene.in_pod(here, f"wget -qO- http://{target}/large | wc -c")) == LARGE
+    assert fragments() == before, f"packets were fragmented: {before} before, {fragments()} after"
+
+
+def api_loss(scene: Scene) -> None:
+    """Each API server in turn hangs; the worker's kubelet and proxy carry on with the others."""
+    worker = scene.workers[0]
+    ready_since = condition(scene.nodes()[worker.name], "Ready")["lastTransitionTime"]
+    for n, server in enumerate(scene.servers):
+        name, pid = f"without-{server}", process(server, "kube-apiserver").pid
+        scene.endpoint = scene.servers[n - 1].address
+        server.sh(f"kill -STOP {pid}")
+        try:
+            scene.apply(VISITOR % {"name": name, "node": worker, "image": IMAGE})
+            address = scene.get(f"/api/v1/namespaces/default/services/{name}")["spec"]["clusterIP"]
+            until(lambda: scene.in_pod(worker, f"timeout 3 wget -qO- http://{address}/") == PAGE.decode(), "the new service")
+            assert try_keelson(server, "status").returncode != 0, "keelson status overlooks a hanging API server"
+        finally:
+            server.ask("sh", "-c", f"kill -CONT {pid}")
+        scene.kubectl("delete", f"pod/{name}", f"service/{name}", "--wait=false")
+        scene.endpoint = VIRTUAL
+        scene.settle()
+    assert condition(scene.nodes()[worker.name], "Ready")["lastTransitionTime"] == ready_since, "the worker was not Ready meanwhile"
+
+
+def _holder(scene: Scene) -> Machine:
+    holders = [server for server in scene.servers if server.init and f"inet {VIRTUAL}/" in server.inspect("ip", "address")]
+    assert len(holders) == 1, f"the virtual address is held by {holders}"
+    return holders[0]
+
+
+def _wait_until_noticed(scene: Scene, lost: Machine) -> None:
+    """Kubernetes sends requests to a lost node's pods until the node's grace period has passed."""
+    until(lambda: condition(scene.nodes()[lost.name], "Ready")["status"] != "True" and all(
+        pod["spec"]["nodeName"] != lost.name for pod in scene.pods("web")), f"the loss of {lost} to be noticed")
+    eventually(lambda: scene.check_served([machine for machine in scene.members if machine is not lost]))
+
+
+def power_off(scene: Scene) -> None:
+    """The server with the store's leader, the virtual address and a replica loses power, and comes back."""
+    victim = eventually(lambda: _holder(scene))
+    if all(pod["spec"]["nodeName"] != victim.name for pod in scene.pods("web")):
+        scene.roll_out()
+    scene.pod_on(victim, "web")
+    statuses = {server: scene.store_status(server) for server in scene.servers}
+    leader = next(server for server, status in statuses.items() if status["leader"] == status["header"]["member_id"])
+    if leader is not victim:
+        scene.kvctl(leader, "move-leader", f"{statuses[victim]['header']['member_id']:x}")
+    with scene.caller.outage():
+        victim.power_off()
+        eventually(lambda: scene.kubectl("--request-timeout=5s", "get", "nodes"))
+        _wait_until_noticed(scene, victim)
+    assert _holder(scene) is not victim
+    scene.roll_out()
+    scene.caller.sample()
+    victim.boot()
+    scene.settle()
+    eventually(lambda: _holder(scene))
+    scene.check_pods_work()
+
+
+def _while_drained(scene: Scene, machine: Machine, new_address: str = "") -> None:
+    eventually(lambda: scene.kubectl("drain", machine.name, "--ignore-daemonsets", "--delete-emptydir-data"))
+    machine.shut_down()
+    machine.boot(new_address)
+    eventually(lambda: scene.kubectl("--request-timeout=5s", "uncordon", machine.name))
+    scene.settle()
+
+
+def reboot_each(scene: Scene) -> None:
+    """Each machine in turn is drained and rebooted."""
+    for machine in scene.members:
+        _while_drained(scene, machine)
+    scene.check_pods_work()
+
+
+def reboot_all(scene: Scene) -> None:
+    """All machines lose power at once."""
+    with scene.caller.outage():
+        for machine in scene.members:
+            machine.power_off()
+        for machine in reversed(scene.members):
+            machine.boot()
+        scene.settle()
+    scene.check_pods_work()
+
+
+def address_change(scene: Scene) -> None:
+    """A server and the worker get new addresses while they run, and a drained server boots with a new one. No command is needed."""
+    def move(machine: Machine, subnet: int, running: bool) -> None:
+        old, new = machine.address, scene.new_address(subnet)
+        if running:
+            with scene.caller.outage():
+                machine.change_address(new)
+                scene.publish()
+                scene.settle()
+        else:
+            _while_drained(scene, machine, new)
+        scene.fresh[machine.name] = residue.moved(scene.fresh[machine.name], old, new)
+        if machine in scene.servers:
+            scene.get("/version", new)  # the certificate has the new address
+        scene.check_pods_work()
+
+    move(scene.servers[0], 0, running=True)
+    move(scene.workers[0], 1, running=True)
+    move(scene.servers[1], 0, running=False)
+
+
+def full_disk(scene: Scene) -> None:
+    """A server's disk fills up. The cluster accepts writes meanwhile, and the server keeps the images that no registry has."""
+    def ctr(*words: str) -> str:
+        return victim.run(f"{DATA}/programs/current/libexec/keelson/ctr", "--address=/run/keelson/containerd.sock",
+                          "--namespace=k8s.io", "images", *words)
+
+    def is_collected() -> bool:
+        if condition(scene.nodes()[victim.name], "DiskPressure")["status"] == "True" and unused not in ctr("list", "--quiet"):
+            return True
+        victim.fill_disk()
+        return False
+
+    victim, unused = eventually(lambda: _holder(scene)), "lab.test/unused:1"
+    images = {name for name in ctr("list", "--quiet").split() if not name.startswith("sha256:")}
+    assert any("dns" in name for name in images), images
+    write_images(f"{scene.lab.folder}/unused.tar", {unused: ["true"]}, {"unused": "unused"})
+    victim.copy_in(f"{scene.lab.folder}/unused.tar", "/root/unused.tar")
+    ctr("import", "/root/unused.tar")
+    with scene.caller.outage():  # the kubelet evicts without a grace period
+        victim.fill_disk()
+        until(is_collected, "disk pressure and the removal of an unused image")
+        until(lambda: all(pod["spec"]["nodeName"] != victim.name for pod in scene.pods("web")), "the eviction")
+        eventually(lambda: scene.check_served([machine for machine in scene.members if machine is not victim]))
+    victim.fill_disk()
+    scene.roll_out()
+    assert images <= set(ctr("list", "--quiet").split()), f"of {images} only these are left: {ctr('list', '--quiet')}"
+    victim.free_disk()
+    scene.settle()
+    scene.check_pods_work()
+
+
+def replace_server(scene: Scene) -> None:
+    """A server is lost for good, removed, and replaced."""
+    lost = scene.servers[0]
+    with scene.caller.outage():
+        scene.forget(lost)
+        scene.destroy(lost)
+        eventually(scene.nodes)
+        keelson(scene.server, "remove", lost.name)
+        scene.settle()
+    scene.join(scene.new_machine(f"{lost}b"), scene.invitation(server=True))
+    scene.settle()
+    scene.check_pods_work()
