@@ -121,6 +121,12 @@ class Cluster:
         (self.servers if "--control-plane" in words else self.workers).append(machine)
         self._expect_ready(machine)
 
+    def build(self, first: Machine, others: list[Machine], *words: str) -> None:
+        """One command per machine, as printed by the first; the last of `others` becomes a worker."""
+        printed = self.found(first, *words)
+        for machine in others:
+            self.join(machine, join_line(printed, server=machine is not others[-1]))
+
     def _expect_ready(self, machine: Machine) -> None:
         node = self.get(f"/api/v1/nodes/{machine}", machine.address if machine in self.servers else self.servers[0].address)
         assert condition(node, "Ready")["status"] == "True", f"the command has returned, but {machine} is not Ready"
@@ -206,10 +212,11 @@ class Cluster:
             assert {"type": "InternalIP", "address": machine.address} in node["status"]["addresses"], f"{machine} has an old address"
             boot = pathlib.Path(f"/proc/{machine.init}/root/proc/sys/kernel/random/boot_id").read_text(encoding="ascii").strip()
             assert node["status"]["nodeInfo"]["bootID"] == boot, f"{machine} has not reported since its boot"
-        for kind, wanted, counts in (("deployments", "replicas", ("replicas", "updatedReplicas", "availableReplicas")),
-                                     ("daemonsets", "", ("updatedNumberScheduled", "numberAvailable"))):
+        for kind, counts in (("deployments", ("replicas", "updatedReplicas", "availableReplicas")),
+                             ("daemonsets", ("updatedNumberScheduled", "numberAvailable"))):
             for item in self.get(f"/apis/apps/v1/{kind}")["items"]:
-                status, n = item["status"], item["spec"].get(wanted, len(nodes))
+                on_servers = "node-role.kubernetes.io/control-plane" in item["spec"]["template"]["spec"].get("nodeSelector", {})
+                status, n = item["status"], item["spec"].get("replicas", len(self.servers if on_servers else nodes))
                 assert status.get("observedGeneration") == item["metadata"]["generation"] and all(
                     status.get(count, 0) == n for count in counts), f"{kind}/{item['metadata']['name']} is not ready: {status}"
         addresses = sorted(machine.address for machine in self.servers)

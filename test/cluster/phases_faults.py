@@ -1,5 +1,7 @@
 """Phases in which the network is used to its limits, or something is lost."""
+import contextlib
 import re
+from collections.abc import Iterator
 
 from cluster import residue
 from cluster.caller import PAGE
@@ -64,11 +66,15 @@ def _holder(scene: Scene) -> Machine:
     return holders[0]
 
 
-def _wait_until_noticed(scene: Scene, lost: Machine) -> None:
-    """Kubernetes sends requests to a lost node's pods until the node's grace period has passed."""
-    until(lambda: condition(scene.nodes()[lost.name], "Ready")["status"] != "True" and all(
-        pod["spec"]["nodeName"] != lost.name for pod in scene.pods("web")), f"the loss of {lost} to be noticed")
-    eventually(lambda: scene.check_served([machine for machine in scene.members if machine is not lost]))
+@contextlib.contextmanager
+def _losing(scene: Scene, victim: Machine) -> Iterator[None]:
+    """Powers it off. Its pods get requests until the block ends; the Ingress retries those, and a service does not."""
+    with contextlib.nullcontext() if scene.has_ingress else scene.caller.outage():
+        with scene.caller.outage():
+            victim.power_off()
+        yield
+        until(lambda: all(pod["spec"]["nodeName"] != victim.name for pod in scene.pods("web")), f"the loss of {victim} to be noticed")
+        eventually(lambda: scene.check_served([machine for machine in scene.members if machine is not victim]))
 
 
 def power_off(scene: Scene) -> None:
@@ -81,10 +87,8 @@ def power_off(scene: Scene) -> None:
     leader = next(server for server, status in statuses.items() if status["leader"] == status["header"]["member_id"])
     if leader is not victim:
         scene.kvctl(leader, "move-leader", f"{statuses[victim]['header']['member_id']:x}")
-    with scene.caller.outage():
-        victim.power_off()
+    with _losing(scene, victim):
         eventually(lambda: scene.kubectl("--request-timeout=5s", "get", "nodes"))
-        _wait_until_noticed(scene, victim)
     assert _holder(scene) is not victim
     scene.roll_out()
     scene.caller.sample()
@@ -175,12 +179,12 @@ def full_disk(scene: Scene) -> None:
 def replace_server(scene: Scene) -> None:
     """A server is lost for good, removed, and replaced."""
     lost = scene.servers[0]
-    with scene.caller.outage():
+    with _losing(scene, lost):
         scene.forget(lost)
         scene.destroy(lost)
         eventually(scene.nodes)
         keelson(scene.server, "remove", lost.name)
-        scene.settle()
+    scene.settle()
     scene.join(scene.new_machine(f"{lost}b"), scene.invitation(server=True))
     scene.settle()
     scene.check_pods_work()

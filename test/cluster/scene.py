@@ -5,7 +5,7 @@ from typing import Any
 
 from cluster import residue
 from cluster.caller import HOST, PAGE, Caller, fetch
-from cluster.cluster import VIRTUAL, Cluster, condition, eventually, join_line
+from cluster.cluster import VIRTUAL, Cluster, condition, eventually
 from cluster.machines import Lab, Machine
 from cluster.versions import Versions
 from images import Layer
@@ -67,13 +67,6 @@ class Scene(Cluster):
         self.fresh[name] = residue.state(machine)
         return machine
 
-    def build(self, first: Machine, others: list[Machine], *words: str) -> None:
-        """One command per machine; the last of `others` becomes the worker."""
-        printed = self.found(first, *words)
-        for machine in others:
-            self.join(machine, join_line(printed, server=machine is not others[-1]))
-        self.endpoint = VIRTUAL
-
     @property
     def init_words(self) -> tuple[str, ...]:
         return INIT if self.has_ingress else (*INIT, "--disable=ingress")
@@ -81,6 +74,7 @@ class Scene(Cluster):
     def start(self) -> None:
         self.build(self.new_machine("s1"), [self.new_machine("s2"), self.new_machine("s3"), self.new_machine("w1", 1)],
                    *self.init_words)
+        self.endpoint = VIRTUAL
         self.deploy()
         self.caller = Caller(self.lab, lambda: self.records)
 
