@@ -46,7 +46,10 @@ struct controllers_config {
     bool (*has_signer)(void *sign_ctx, struct kvs_view signer); /* NULL: `sign` has all */
     void *sign_ctx;
     controllers_node_request_fn *node_request; /* NULL: nobody approves them */
-    uint64_t autoscaler_period_ms;             /* between two looks at what a target's pods use */
+    /* For kubelets' serving certificates: after the user, also appends the requested names, with a
+     * zero byte before each. NULL: these requests are not approved automatically. */
+    controllers_node_request_fn *serving_request;
+    uint64_t autoscaler_period_ms; /* between two looks at what a target's pods use */
     uint64_t autoscaler_downscale_ms;
     uint64_t autoscaler_cpu_initialization_ms;
     uint64_t autoscaler_readiness_delay_ms;
@@ -54,6 +57,9 @@ struct controllers_config {
     /* Addresses for services of type LoadBalancer, as address_pool.h reads them; NULL: another
      * program gives them theirs. */
     const char *load_balancer_ranges;
+    /* Without ranges: they get the nodes' addresses, after these (with commas; may be NULL). */
+    bool load_balancer_node_addresses;
+    const char *load_balancer_extra_addresses;
     uint64_t signing_s; /* a certificate is good for so long at most */
     uint64_t
         token_clean_up_s; /* of disuse, until a generated token is invalid; then until it goes */
