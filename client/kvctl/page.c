@@ -11,6 +11,8 @@
 #include <sys/time.h>
 #include <unistd.h>
 
+#include "loop/tls_system.h"
+
 enum { WAIT_MS = 2000, PAGE_MAX_BYTES = 16 << 20 };
 
 struct address {
@@ -84,7 +86,7 @@ static SSL_CTX *tls_settings(const struct kvs_client_tls *tls)
     if (ok && !tls->skip_verify) {
         SSL_CTX_set_verify(settings, SSL_VERIFY_PEER, NULL);
         ok = ca != NULL ? SSL_CTX_load_verify_locations(settings, ca, NULL) == 1
-                        : SSL_CTX_set_default_verify_paths(settings) == 1;
+                        : tls_use_system_cas(settings);
     }
     if (ok && cert != NULL) {
         ok = tls->key_file != NULL && SSL_CTX_use_certificate_chain_file(settings, cert) == 1 &&

@@ -14,6 +14,7 @@
 #include "base/tls_policy.h"
 #include "loop/tls_client_ca.h"
 #include "loop/tls_int.h"
+#include "loop/tls_system.h"
 
 enum { TLS_FILES = 5 };
 
@@ -131,7 +132,7 @@ static int tls_load_ca(SSL_CTX *ctx, const struct tls_options *o, struct kvs_err
     if (o->insecure_skip_verify) {
         return 0; /* reading the system's takes a tenth of a second, and nobody would ask them */
     }
-    return SSL_CTX_set_default_verify_paths(ctx) == 1 ? 0 : tls_error(e, "system CA files", NULL);
+    return tls_use_system_cas(ctx) ? 0 : tls_error(e, "system CA files", NULL);
 }
 
 /* A resumed session would go on with a certificate that has expired or was revoked since. */

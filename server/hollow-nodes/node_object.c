@@ -48,8 +48,10 @@ static void write_labels(const struct node *n, struct buf *to)
     struct kvs_view value;
 
     buf_printf(to,
-               "{\"beta.kubernetes.io/arch\":\"amd64\",\"beta.kubernetes.io/os\":\"linux\","
-               "\"kubernetes.io/arch\":\"amd64\",\"kubernetes.io/hostname\":\"%s\","
+               "{\"beta.kubernetes.io/arch\":\"" KUBE_ARCHITECTURE "\","
+               "\"beta.kubernetes.io/os\":\"linux\","
+               "\"kubernetes.io/arch\":\"" KUBE_ARCHITECTURE "\","
+               "\"kubernetes.io/hostname\":\"%s\","
                "\"kubernetes.io/os\":\"linux\"",
                n->name);
     while (next_pair(&list, &key, &value)) {
@@ -187,12 +189,13 @@ static void write_status(const struct node *n, struct buf *to)
                "\"addresses\":[{\"type\":\"InternalIP\",\"address\":\"%s\"},{\"type\":\"Hostname\","
                "\"address\":\"%s\"}],\"daemonEndpoints\":{\"kubeletEndpoint\":{\"Port\":10250}},",
                address, n->name);
-    buf_append_str(to,
-                   "\"nodeInfo\":{\"machineID\":\"\",\"systemUUID\":\"\",\"bootID\":\"\","
-                   "\"kernelVersion\":\"3.16.0-0.bpo.4-amd64\",\"osImage\":\"Debian GNU/Linux 7 "
-                   "(wheezy)\",\"containerRuntimeVersion\":\"fakeRuntime://0.1.0\","
-                   "\"kubeletVersion\":\"" KUBE_VERSION "\",\"kubeProxyVersion\":\"" KUBE_VERSION
-                   "\",\"operatingSystem\":\"linux\",\"architecture\":\"amd64\"},");
+    buf_append_str(to, "\"nodeInfo\":{\"machineID\":\"\",\"systemUUID\":\"\",\"bootID\":\"\","
+                       "\"kernelVersion\":\"3.16.0-0.bpo.4-" KUBE_ARCHITECTURE "\","
+                       "\"osImage\":\"Debian GNU/Linux 7 "
+                       "(wheezy)\",\"containerRuntimeVersion\":\"fakeRuntime://0.1.0\","
+                       "\"kubeletVersion\":\"" KUBE_VERSION
+                       "\",\"kubeProxyVersion\":\"" KUBE_VERSION "\",\"operatingSystem\":\"linux\","
+                       "\"architecture\":\"" KUBE_ARCHITECTURE "\"},");
     write_conditions(n, to);
     buf_append_str(to, "}");
 }

@@ -13,7 +13,7 @@ void kube_version_write(struct buf *to)
                        "  \"buildDate\": \"1970-01-01T00:00:00Z\",\n"
                        "  \"goVersion\": \"none\",\n"
                        "  \"compiler\": \"cc\",\n"
-                       "  \"platform\": \"linux/amd64\"\n}");
+                       "  \"platform\": \"linux/" KUBE_ARCHITECTURE "\"\n}");
 }
 
 void kube_version_metrics(struct buf *to)
@@ -23,6 +23,6 @@ void kube_version_metrics(struct buf *to)
         "[ALPHA] A metric with a constant '1' value labeled by major, minor, git version.");
     metrics_u64(to, "kubernetes_build_info",
                 "git_version=\"" KUBE_VERSION "\",major=\"" KUBE_VERSION_MAJOR
-                "\",minor=\"" KUBE_VERSION_MINOR "\",platform=\"linux/amd64\"",
+                "\",minor=\"" KUBE_VERSION_MINOR "\",platform=\"linux/" KUBE_ARCHITECTURE "\"",
                 1);
 }

@@ -13,4 +13,21 @@ void kube_version_write(struct buf *to);
 /* The same for Prometheus. */
 void kube_version_metrics(struct buf *to);
 
+/* What this build runs on, by Go's name for it. */
+#if defined(__x86_64__)
+#define KUBE_ARCHITECTURE "amd64"
+#elif defined(__aarch64__)
+#define KUBE_ARCHITECTURE "arm64"
+#elif defined(__powerpc64__) && defined(__LITTLE_ENDIAN__)
+#define KUBE_ARCHITECTURE "ppc64le"
+#elif defined(__s390x__)
+#define KUBE_ARCHITECTURE "s390x"
+#elif defined(__arm__)
+#define KUBE_ARCHITECTURE "arm"
+#elif defined(__riscv) && defined(__LP64__)
+#define KUBE_ARCHITECTURE "riscv64"
+#else
+#error "unknown architecture"
+#endif
+
 #endif

@@ -12,23 +12,36 @@
 
 #define ZONE_NAME_MAX 128
 #define ZONE_FOLDER   "/usr/share/zoneinfo"
+#define ZONE_BUNDLED  "../../share/keelson/zoneinfo" /* from the program's file */
 
 struct kube_zone {
     GTimeZone *zone;
 };
 
-/* GLib also takes offsets and POSIX rules for names; here only the zones of the system count, and
- * nothing outside their folder. */
 static bool zone_exists(const char *name)
 {
     const char *folder = getenv("TZDIR");
     char path[ZONE_NAME_MAX + 256];
     int n = snprintf(path, sizeof path, "%s/%s", folder != NULL ? folder : ZONE_FOLDER, name);
 
-    return n > 0 && (size_t)n < sizeof path && name[0] != '/' && name[0] != '\\' &&
-           strstr(name, "..") == NULL && access(path, R_OK) == 0;
+    return n > 0 && (size_t)n < sizeof path && access(path, R_OK) == 0;
 }
 
+/* Packages bring zones for systems that have none. */
+static GTimeZone *zone_load_bundled(const char *name)
+{
+    char *program = g_file_read_link("/proc/self/exe", NULL);
+    char *joined = g_build_filename(program != NULL ? program : "/", ZONE_BUNDLED, name, NULL);
+    char *path = g_canonicalize_filename(joined, "/");
+    GTimeZone *zone = access(path, R_OK) == 0 ? g_time_zone_new_identifier(path) : NULL;
+
+    g_free(path);
+    g_free(joined);
+    g_free(program);
+    return zone;
+}
+
+/* GLib also takes offsets, POSIX rules and paths; here only files in a folder of zones count. */
 static GTimeZone *zone_load(struct kvs_view name)
 {
     char text[ZONE_NAME_MAX];
@@ -41,7 +54,10 @@ static GTimeZone *zone_load(struct kvs_view name)
     }
     memcpy(text, name.data, name.len);
     text[name.len] = '\0';
-    return zone_exists(text) ? g_time_zone_new_identifier(text) : NULL;
+    if (text[0] == '/' || text[0] == '\\' || strstr(text, "..") != NULL) {
+        return NULL;
+    }
+    return zone_exists(text) ? g_time_zone_new_identifier(text) : zone_load_bundled(text);
 }
 
 int kube_zone_open(struct kvs_view name, struct kube_zone **ret_zone, struct buf *why)

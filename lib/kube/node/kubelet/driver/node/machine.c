@@ -1,4 +1,5 @@
 #include "kube/node/kubelet/driver/node/machine.h"
+#include "kube/object/schema/version.h"
 
 #include <arpa/inet.h>
 #include <ifaddrs.h>
@@ -119,22 +120,6 @@ static void read_os(char text[MACHINE_TEXT_MAX])
     (void)snprintf(text, MACHINE_TEXT_MAX, "%s", value + (value[0] == '"' || value[0] == '\''));
 }
 
-static const char *go_architecture(const char *machine)
-{
-    static const struct {
-        const char *system;
-        const char *go;
-    } names[] = {{"x86_64", "amd64"}, {"aarch64", "arm64"}, {"ppc64le", "ppc64le"},
-                 {"s390x", "s390x"},  {"armv7l", "arm"},    {"riscv64", "riscv64"}};
-
-    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
-        if (strcmp(machine, names[i].system) == 0) {
-            return names[i].go;
-        }
-    }
-    return "amd64";
-}
-
 /* The interface of the default route; "" if there is none. */
 static void default_interface(char name[IF_NAMESIZE])
 {
@@ -185,9 +170,8 @@ void machine_read(struct machine *m, const char *root_dir)
     struct statvfs disk;
     struct utsname system;
 
-    *m = (struct machine){.architecture = "amd64"};
+    *m = (struct machine){.architecture = KUBE_ARCHITECTURE};
     if (uname(&system) == 0) {
-        m->architecture = go_architecture(system.machine);
         (void)snprintf(m->kernel, sizeof m->kernel, "%s", system.release);
         (void)snprintf(m->hostname, sizeof m->hostname, "%s", system.nodename);
     }
