@@ -17,7 +17,7 @@ run: build ## build and start a cluster with three store nodes on loopback; Ctrl
 run-store: build ## start a three-node store without Kubernetes or TLS; Ctrl-C stops it
 	@tools/run-cluster $(BUILD)/bin
 
-build: need-deps ## build optimised programs and libraries; the programs are in build/bin
+build: need-deps-build ## build optimised programs and libraries; the programs are in build/bin
 	@cmake --preset release >$(BUILD)/cmake-release.log 2>&1 || { cat $(BUILD)/cmake-release.log; exit 1; }
 	@cmake --build --preset release --target programs -j $(JOBS)
 	@mkdir -p $(BUILD) && ln -sfn release/bin $(BUILD)/bin
@@ -139,12 +139,19 @@ kubeadm: build ## test kubeadm init and join of 1.32 with our programs; needs ma
 sidebyside: build ## compare our controllers and scheduler with Kubernetes'; part of make compare (root; slow)
 	@test/sidebyside/run --bin $(BUILD)/bin --real "$(KUBERNETES)"
 
-deps: ## install the packages for building and testing (Debian 12 or 13; root or sudo)
+deps: ## install the packages for building, packaging and testing (Debian 12 or 13; root or sudo)
 	@tools/deps
 
 need-deps:
 	@mkdir -p $(BUILD)
 	@tools/deps --check >$(BUILD)/deps.log || { cat $(BUILD)/deps.log; tools/deps; }
+
+need-deps-%:
+	@mkdir -p $(BUILD)
+	@tools/deps --check $* >$(BUILD)/deps-$*.log || { cat $(BUILD)/deps-$*.log; tools/deps $*; }
+
+# `build` alone does not install what tests need.
+conformance envtest manifests etcd-tests vm ipvs mixed compare kubeadm sidebyside bench million imports: need-deps
 
 ROUNDS ?= 3
 
@@ -180,10 +187,40 @@ tidy: need-deps ## run clang-tidy on all C files of lib, server and client (slow
 install: build ## install programs, library, headers and man pages in PREFIX (/usr/local)
 	@cmake --install $(BUILD)/release --prefix $${PREFIX:-/usr/local}
 
-packages: build ## build Debian packages in build/packages, each with a list of its contents
+packages: need-deps-packages build ## build Debian packages in build/packages, each with a list of its contents
 	@tools/package $(BUILD)/release $(BUILD)/packages deb
 	@tools/package-contents $(BUILD)/packages/*.deb
 	@ls $(BUILD)/packages/*.deb
+
+NATIVE := $(if $(filter aarch64,$(shell uname -m)),arm64,amd64)
+FOREIGN = $(filter-out $(NATIVE),amd64 arm64)
+ARCH ?= amd64 arm64
+
+.PHONY: dist dist-test cross cross-test need-debian-12
+
+dist: need-debian-12 need-deps-packages $(addprefix dist-programs-,$(ARCH)) ## build archives, packages and images in build/dist; ARCH (amd64 arm64)
+	@tools/dist $(ARCH)
+
+dist-programs-$(NATIVE): build sysroot-$(NATIVE) ;
+dist-programs-$(FOREIGN): cross ;
+
+need-debian-12:
+	@grep -qx VERSION_CODENAME=bookworm /etc/os-release || { echo "run this on Debian 12: the programs must work with its C library" >&2; exit 1; }
+
+# Downloaded each time, for the security updates of what is bundled.
+sysroot-%:
+	@tools/debian-unpack $(BUILD)/$@ bookworm $* $$(tools/deps --libraries) libc6-dev libcmocka-dev containerd runc tzdata
+
+cross: need-debian-12 need-deps-cross sysroot-$(FOREIGN)
+	@cmake --preset cross >$(BUILD)/cmake-cross.log 2>&1 || { cat $(BUILD)/cmake-cross.log; exit 1; }
+	@cmake --build --preset cross --target programs -j $(JOBS)
+
+cross-test: cross ## run the unit tests and a cluster of the arm64 build under qemu (on arm64: of the amd64 build)
+	@ninja -C $(BUILD)/cross -j $(JOBS) $$(ninja -C $(BUILD)/cross -t targets all | sed -n 's,^\(test/test_[a-z0-9_]*\):.*,\1,p')
+	@test/install/emulated $(BUILD)/cross $(BUILD)/sysroot-$(FOREIGN) -j $(JOBS)
+
+dist-test: need-deps ## install what make dist built on fresh Debian 12 and 13 machines, and run pods (root)
+	@test/install/dist $(BUILD)/dist
 
 million: build ## migrate a million keys from etcd, online and offline (ten minutes)
 	@KEELSON_KEYS=1000000 KEELSON_SLOW=40 test/migrate/run --server $(BUILD)/release/bin/kvstored an_etcd_moves_over_under_load many_keys_move_over_cold

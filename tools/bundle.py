@@ -44,6 +44,9 @@ class Bundle:
 
     def _record(self, name: str, version: str, source: tuple[str, str], copyright_file: str) -> None:
         self.parts[name] = {"name": name, "version": version, "source": "=".join(source)}
+        self._copy_licence(name, copyright_file)
+
+    def _copy_licence(self, name: str, copyright_file: str) -> None:
         copy(copyright_file, f"{self.notices}/{name}.copyright")
         with open(copyright_file, encoding="utf-8", errors="replace") as file:
             for licence in set(re.findall(r"/usr/share/common-licenses/([\w.-]*\w)", file.read())):
@@ -55,6 +58,9 @@ class Bundle:
         self._record(package, root.packages[package]["Version"], root.source(package),
                      f"{root.path}/usr/share/doc/{package}/copyright")
         self.parts[package]["built_using"] = ["=".join(source) for source in root.built_using(package)]
+        for name, _ in root.built_using(package):
+            if os.path.exists(path := f"{root.path}/usr/share/doc/built-using/{name}.copyright"):  # only in a sysroot
+                self._copy_licence(name, path)
 
     def record_compiled_in(self, build: str, host: Root) -> None:
         """The libraries that the build compiled from source."""

@@ -29,8 +29,9 @@ if(TARGET kubelet AND TARGET kvstored AND TARGET kube-scheduler AND TARGET kube-
   kvs_label_tests(install 300 install.services)
   set_tests_properties(install.services PROPERTIES SKIP_RETURN_CODE 77)
 endif()
-# The packages, where those that make them are.
-if(TARGET kvstore AND TARGET kvstored AND TARGET kvctl AND NOT KVS_FUZZ AND NOT KVS_TSAN AND NOT KVS_COVERAGE)
+add_test(NAME install.script COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/script)
+kvs_label_tests(install 60 install.script)
+if(TARGET kvstore AND TARGET keelson AND TARGET kube-proxy AND NOT KVS_FUZZ AND NOT KVS_TSAN AND NOT KVS_COVERAGE)
   add_test(NAME install.packages COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/packages ${CMAKE_BINARY_DIR} ${flags})
   kvs_label_tests(install 300 install.packages)
   set_tests_properties(install.packages PROPERTIES SKIP_RETURN_CODE 77)

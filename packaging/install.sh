@@ -1,0 +1,101 @@
+#!/bin/sh
+# Installs Keelson from its archive. Needs no network.
+#
+#   install.sh [--prefix DIR] [--force] [ARCHIVE]
+#
+#   ARCHIVE    must be listed in the SHA256SUMS beside it. The default is the archive for this machine beside this script,
+#              or the unpacked archive that this script is part of.
+#   --prefix   where to install (/usr/local)
+#   --force    also replace files that this script did not install
+set -eu
+umask 022
+export LC_ALL=C
+
+# The installed files, with their checksums.
+LIST=share/doc/keelson/SHA256SUMS
+
+fail() {
+    printf 'install.sh: %s\n' "$1" >&2
+    exit 1
+}
+
+usage() {
+    sed -n '2,/^[^#]/s/^# \{0,1\}//p' "$0"
+}
+
+paths_in() { # list
+    [ ! -e "$1" ] || cut -c 67- "$1"
+}
+
+prefix=/usr/local force='' archive=''
+while [ $# -gt 0 ]; do
+    case $1 in
+    --prefix) [ $# -ge 2 ] || fail "--prefix needs a directory"; prefix=$2; shift ;;
+    --prefix=*) prefix=${1#*=} ;;
+    --force) force=1 ;;
+    -h | --help) usage; exit ;;
+    -*) usage >&2; exit 2 ;;
+    *) [ -z "$archive" ] || fail "more than one archive given"; archive=$1 ;;
+    esac
+    shift
+done
+[ -n "$prefix" ] || fail "--prefix needs a directory"
+
+here=$(dirname "$0")
+if [ -z "$archive" ] && [ ! -e "$here/$LIST" ]; then
+    case $(uname -m) in
+    x86_64) arch=amd64 ;;
+    aarch64) arch=arm64 ;;
+    *) fail "there is no archive for $(uname -m)" ;;
+    esac
+    set -- "$here"/keelson-*-linux-"$arch".tar.gz
+    [ $# -eq 1 ] || fail "there are several archives in $here; name one"
+    archive=$1
+fi
+if [ -n "$archive" ]; then
+    [ -f "$archive" ] || fail "$archive does not exist"
+    sums=$(dirname "$archive")/SHA256SUMS
+    [ -f "$sums" ] || fail "$sums does not exist; copy it together with the archive"
+    sum=$(sha256sum <"$archive")
+    grep -qxF -e "${sum%% *}  $(basename "$archive")" "$sums" || fail "$archive does not match $sums"
+fi
+
+mkdir -p -- "$prefix" 2>/dev/null || :
+[ -w "$prefix" ] || fail "cannot write to $prefix; run as root or give --prefix"
+prefix=$(CDPATH='' cd -- "$prefix" && pwd)
+# On the same file system, so that mv renames.
+stage=$(mktemp -d "$prefix/.keelson-install.XXXXXX")
+trap 'rm -rf "$stage"' EXIT
+trap 'exit 1' HUP INT TERM
+if [ -n "$archive" ]; then
+    tar -xzf - --no-same-owner --strip-components=1 -C "$stage" <"$archive"
+else
+    cp -R "$here/bin" "$here/lib" "$here/libexec" "$here/share" "$stage"
+fi
+(cd "$stage" && sha256sum --check --quiet "$LIST") || fail "the files do not match their checksums"
+"$stage/bin/keelson" version >/dev/null || fail "the programs do not run here; they need their architecture and glibc 2.36 or newer"
+
+paths_in "$stage/$LIST" | sort >"$stage/new"
+paths_in "$prefix/$LIST" | sort >"$stage/old"
+comm -23 "$stage/new" "$stage/old" | while read -r path; do
+    if [ -z "$force" ] && { [ -e "$prefix/$path" ] || [ -L "$prefix/$path" ]; }; then
+        fail "$prefix/$path was not installed by this script; give another --prefix, or --force to replace it"
+    fi
+done
+
+# The list goes first, so that an interrupted installation can be repeated. Files are replaced, never written into: a running
+# cluster has hard links to them.
+comm -13 "$stage/new" "$stage/old" | while read -r path; do
+    rm -f "$prefix/$path"
+done
+sed -n 's,/[^/]*$,,p' "$stage/new" | sort -u | (cd "$prefix" && xargs mkdir -p "${LIST%/*}")
+for path in "$LIST" $(cat "$stage/new"); do
+    mv -f "$stage/$path" "$prefix/${path%/*}/"
+done
+
+printf 'Keelson is installed in %s.\n' "$prefix"
+if [ -e /var/lib/keelson/machine.json ]; then
+    printf 'This machine is a member of a cluster, which still runs the old programs. Switch with:\n  %s upgrade\n' "$prefix/bin/keelson"
+else
+    printf 'Create a cluster with:\n  %s init\n' "$prefix/bin/keelson"
+fi
