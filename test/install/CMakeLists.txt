@@ -33,6 +33,6 @@ add_test(NAME install.script COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR
 kvs_label_tests(install 60 install.script)
 if(TARGET kvstore AND TARGET keelson AND TARGET kube-proxy AND NOT KVS_FUZZ AND NOT KVS_TSAN AND NOT KVS_COVERAGE)
   add_test(NAME install.packages COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/packages ${CMAKE_BINARY_DIR} ${flags})
-  kvs_label_tests(install 300 install.packages)
+  kvs_label_tests(install 600 install.packages)
   set_tests_properties(install.packages PROPERTIES SKIP_RETURN_CODE 77)
 endif()

@@ -225,7 +225,7 @@ static void fixture_init(struct fixture *f)
 /* The answer as text; " -> NAME" behind it is where an alias leads. */
 static const char *ask_in(struct fixture *f, const char *question, size_t size)
 {
-    static char text[DNS_TEXT_MAX];
+    static char text[DNS_TEXT_MAX + sizeof " -> " + DNS_NAME_TEXT_MAX];
     static uint8_t message[DNS_MESSAGE_MAX];
     const struct dns_self self = {&f->self, 1};
     char name[DNS_NAME_TEXT_MAX];
