@@ -61,7 +61,7 @@ def try_keelson(machine: Machine, *words: str) -> Result:
 
 def keelson(machine: Machine, *words: str) -> str:
     done = try_keelson(machine, *words)
-    assert done.returncode == 0, f"keelson {' '.join(words)} on {machine}: exit status {done.returncode}\n{done.stdout}{done.stderr}"
+    assert done.returncode == 0, f"keelson {' '.join(words)} on {machine}: status {done.returncode}\n{done.stdout}{done.stderr}"
     return done.stdout
 
 
@@ -195,7 +195,8 @@ class Cluster:
         """With the credentials of that machine's API server, on its own store member."""
         flag = process(server, "kube-apiserver").flag
         return server.run(f"{DATA}/programs/current/bin/kvctl", f"--endpoints=https://{server.address}:2379",
-                          f"--cacert={flag('etcd-cafile')}", f"--cert={flag('etcd-certfile')}", f"--key={flag('etcd-keyfile')}", *words)
+                          f"--cacert={flag('etcd-cafile')}", f"--cert={flag('etcd-certfile')}", f"--key={flag('etcd-keyfile')}",
+                          *words)
 
     def store_status(self, server: Machine) -> Any:
         return json.loads(self.kvctl(server, "endpoint", "status", "--write-out=json"))[0]["Status"]
@@ -209,7 +210,7 @@ class Cluster:
             node = nodes[machine.name]
             assert condition(node, "Ready")["status"] == "True", f"{machine}: {condition(node, 'Ready')}"
             assert not node["spec"].get("taints"), f"{machine}: {node['spec']['taints']}"
-            assert {"type": "InternalIP", "address": machine.address} in node["status"]["addresses"], f"{machine} has an old address"
+            assert {"type": "InternalIP", "address": machine.address} in node["status"]["addresses"], f"{machine}: old address"
             boot = pathlib.Path(f"/proc/{machine.init}/root/proc/sys/kernel/random/boot_id").read_text(encoding="ascii").strip()
             assert node["status"]["nodeInfo"]["bootID"] == boot, f"{machine} has not reported since its boot"
         for kind, counts in (("deployments", ("replicas", "updatedReplicas", "availableReplicas")),
@@ -221,7 +222,7 @@ class Cluster:
                     status.get(count, 0) == n for count in counts), f"{kind}/{item['metadata']['name']} is not ready: {status}"
         addresses = sorted(machine.address for machine in self.servers)
         endpoints = self.get("/api/v1/namespaces/default/endpoints/kubernetes").get("subsets", [])
-        assert sorted(each["ip"] for subset in endpoints for each in subset["addresses"]) == addresses, f"API endpoints: {endpoints}"
+        assert sorted(each["ip"] for subset in endpoints for each in subset["addresses"]) == addresses, f"endpoints: {endpoints}"
         members = json.loads(self.kvctl(self.server, "member", "list", "--write-out=json"))["members"]
         assert sorted(url for member in members if not member.get("isLearner") for url in member["peerURLs"]) == [
             f"https://{address}:2380" for address in addresses] and len(members) == len(addresses), f"store members: {members}"

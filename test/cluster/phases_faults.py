@@ -66,6 +66,10 @@ def _holder(scene: Scene) -> Machine:
     return holders[0]
 
 
+def _has_replica(scene: Scene, machine: Machine) -> bool:
+    return any(pod["spec"]["nodeName"] == machine.name for pod in scene.pods("web"))
+
+
 @contextlib.contextmanager
 def _losing(scene: Scene, victim: Machine) -> Iterator[None]:
     """Powers it off. Its pods get requests until the block ends; the Ingress retries those, and a service does not."""
@@ -73,14 +77,14 @@ def _losing(scene: Scene, victim: Machine) -> Iterator[None]:
         with scene.caller.outage():
             victim.power_off()
         yield
-        until(lambda: all(pod["spec"]["nodeName"] != victim.name for pod in scene.pods("web")), f"the loss of {victim} to be noticed")
+        until(lambda: not _has_replica(scene, victim), f"the loss of {victim} to be noticed")
         eventually(lambda: scene.check_served([machine for machine in scene.members if machine is not victim]))
 
 
 def power_off(scene: Scene) -> None:
     """The server with the store's leader, the virtual address and a replica loses power, and comes back."""
     victim = eventually(lambda: _holder(scene))
-    if all(pod["spec"]["nodeName"] != victim.name for pod in scene.pods("web")):
+    if not _has_replica(scene, victim):
         scene.roll_out()
     scene.pod_on(victim, "web")
     statuses = {server: scene.store_status(server) for server in scene.servers}
@@ -166,7 +170,7 @@ def full_disk(scene: Scene) -> None:
     with scene.caller.outage():  # the kubelet evicts without a grace period
         victim.fill_disk()
         until(is_collected, "disk pressure and the removal of an unused image")
-        until(lambda: all(pod["spec"]["nodeName"] != victim.name for pod in scene.pods("web")), "the eviction")
+        until(lambda: not _has_replica(scene, victim), "the eviction")
         eventually(lambda: scene.check_served([machine for machine in scene.members if machine is not victim]))
     victim.fill_disk()
     scene.roll_out()

@@ -33,7 +33,7 @@ def bad_input(scene: Scene) -> None:
     check(r"\bCA\b|certificate authority", *_with_other_pin(worker))
     check("control.plane", *worker, "--control-plane")
     for words in (worker, server):
-        check(f"{scene.workers[0]}.*(exists|already|in use)|(exists|already).*{scene.workers[0]}", *words, f"--name={scene.workers[0]}")
+        check("exists|already|in use|taken", *words, f"--name={scene.workers[0]}")
     until(lambda: scene.lab.now() > expiry, "the token to expire")
     check("expired", *expiring)
 

@@ -38,9 +38,9 @@ def _leaves(scene: Scene) -> dict[str, Certificate]:
         for port in (6443, 2379, 2380, 10250) if machine in scene.servers else (10250,):
             with scene.lab.as_client():
                 found[f"{machine}:{port}"] = _parse(ssl.get_server_certificate((machine.address, port), timeout=10))
-        for path in machine.sh(f"grep -rsl -e 'BEGIN CERTIFICATE' -e client-certificate-data {DATA}/pki /etc/keelson || true").split():
+        for path in machine.ask("grep", "-rlE", "BEGIN CERTIFICATE|certificate-data", f"{DATA}/pki", "/etc/keelson").stdout.split():
             text = machine.run("cat", path)
-            text += "".join(base64.b64decode(data).decode() for data in re.findall(r'client-certificate-data"?: *"?([\w+/=]+)', text))
+            text += "".join(base64.b64decode(data).decode() for data in re.findall(r"client-certificate-data: ([\w+/=]+)", text))
             found |= {f"{machine}:{path}": _parse(pem) for pem in PEM.findall(text) if not _parse(pem).is_ca}
     return found
 

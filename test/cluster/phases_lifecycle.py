@@ -97,7 +97,7 @@ def reset(scene: Scene) -> None:
     until(lambda: scene.request("/api/v1/namespaces/default/configmaps/own")[0] == 200, "the manifest to be applied")
     scene.apply(VOLUME % (first, IMAGE))
     eventually(lambda: scene.in_pod(first, "echo precious >/data/in-a-volume", "writer"))
-    data = first.run("find", "/var", "/opt", "-path", "/var/lib/kubelet/pods", "-prune", "-o", "-name", "in-a-volume", "-print").strip()
+    data = first.sh("find /var /opt -path /var/lib/kubelet/pods -prune -o -name in-a-volume -print").strip()
     kept = (*OWN_FILES, data, f"{DATA}/backups")
     with scene.caller.outage():
         for machine in reversed(scene.members):

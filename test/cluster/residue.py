@@ -29,7 +29,8 @@ def state(machine: Machine) -> set[str]:
     lines = {f"{kind} {' '.join(line.split())}" for kind, text in found.items() for line in text.splitlines()}
     # systemd adds its own cgroups to further hierarchies when a service asks for a controller.
     return {line for line in lines if not IGNORED.match(line) and not re.fullmatch(
-        r"cgroup /sys/fs/cgroup(/[^/]+)?/(init\.scope|system\.slice(/dbus\.\w+|/systemd-.*|/system-\w+\.slice)?|user\.slice)", line)}
+        r"cgroup /sys/fs/cgroup(/[^/]+)?/(init\.scope|system\.slice(/dbus\.\w+|/systemd-.*|/system-\w+\.slice)?|user\.slice)",
+        line)}
 
 
 def moved(lines: set[str], old: str, new: str) -> set[str]:

@@ -1,5 +1,4 @@
 """What every phase starts from and returns to: three servers, a worker in another subnet, an application and its client."""
-import re
 import uuid
 from typing import Any
 
@@ -13,7 +12,7 @@ from oci_archive import Archive
 
 IMAGE = "lab.test/app:1"
 LARGE = 1 << 20
-SERVE = "trap exit TERM; httpd -f -h /pages & wait"
+SERVE = "echo started; trap exit TERM; httpd -f -h /pages & wait"
 # The pods wait before they stop, until every proxy has dropped them.
 APPLICATION = """---
 {apiVersion: apps/v1, kind: Deployment, metadata: {name: web}, spec: {replicas: 4, selector: {matchLabels: {app: web}},
@@ -24,7 +23,8 @@ APPLICATION = """---
    readinessProbe: {httpGet: {port: 80}, periodSeconds: 1, timeoutSeconds: 10},
    lifecycle: {preStop: {exec: {command: [sleep, "5"]}}}}]}}}}
 ---
-{apiVersion: policy/v1, kind: PodDisruptionBudget, metadata: {name: web}, spec: {minAvailable: 2, selector: {matchLabels: {app: web}}}}
+{apiVersion: policy/v1, kind: PodDisruptionBudget, metadata: {name: web}, spec: {minAvailable: 2,
+ selector: {matchLabels: {app: web}}}}
 ---
 {apiVersion: v1, kind: Service, metadata: {name: web}, spec: {type: %(type)s, selector: {app: web}, ports: [{port: 80}]}}
 ---
@@ -45,7 +45,7 @@ def write_image(path: str) -> str:
     layer.add_busybox(("cat", "httpd", "ping", "sh", "sleep", "timeout", "wc", "wget"))
     layer.add("pages/index.html", PAGE)
     layer.add("pages/large", bytes(LARGE))
-    archive.add_image(IMAGE, [layer.finish()], {"Env": ["PATH=/bin"], "Cmd": ["sh", "-c", f"echo started; {SERVE}"]}, compress=False)
+    archive.add_image(IMAGE, [layer.finish()], {"Env": ["PATH=/bin"], "Cmd": ["sh", "-c", SERVE]}, compress=False)
     archive.write(path)
     return path
 
@@ -128,8 +128,9 @@ class Scene(Cluster):
         """On each node: logs, exec, DNS, a service, and every other node's pod."""
         def check(machine: Machine) -> None:
             targets = ["web.default.svc.cluster.local", *(self.pod_on(other)["status"]["podIP"] for other in self.members)]
-            assert self.in_pod(machine, "; ".join(f"wget -qO- http://{target}/" for target in targets)) == PAGE.decode() * len(targets)
+            pages = self.in_pod(machine, "; ".join(f"wget -qO- http://{target}/" for target in targets))
+            assert pages == PAGE.decode() * len(targets), pages
             status, log = self.request(f"/api/v1/namespaces/default/pods/{self.pod_on(machine)['metadata']['name']}/log")
-            assert status == 200 and re.match(b"started\n", log), (status, log)
+            assert status == 200 and log.startswith(b"started\n"), (status, log)
         for member in self.members:
             eventually(lambda: check(member))
