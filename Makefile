@@ -219,6 +219,23 @@ cross-test: cross ## run the unit tests and a cluster of the arm64 build under q
 	@ninja -C $(BUILD)/cross -j $(JOBS) $$(ninja -C $(BUILD)/cross -t targets all | sed -n 's,^\(test/test_[a-z0-9_]*\):.*,\1,p')
 	@test/install/emulated $(BUILD)/cross $(BUILD)/sysroot-$(FOREIGN) -j $(JOBS)
 
+.PHONY: cluster cluster-bench cluster-conformance cluster-packages
+
+# Where the next targets find packages and the archive; for those of `make dist`, DIST=build/dist.
+DIST ?= $(BUILD)/cluster-dist
+
+cluster-packages: need-deps $(if $(filter file,$(origin DIST)),build)
+	@$(if $(filter file,$(origin DIST)),rm -rf $(DIST) && tools/package $(BUILD)/release $(DIST) deb archive)
+
+cluster: cluster-packages ## take four installed machines through faults, upgrades and a restore; PHASES (all) (root; slow)
+	@PEERS="$(PEERS)" test/cluster/run --dist $(DIST) $(PHASES)
+
+cluster-bench: cluster-packages ## time keelson init and join, and measure idle memory, from packages; ROUNDS (3) (root)
+	@bench/cluster --rounds $(ROUNDS) $(DIST)
+
+cluster-conformance: cluster-packages ## make conformance on four installed machines (root; slow)
+	@test/conformance/run --dist $(DIST) --suite $(SUITE) --set $(SET) --report $(BUILD)/cluster-conformance-$(SET)
+
 dist-test: need-deps ## install what make dist built on fresh Debian 12 and 13 machines, and run pods (root)
 	@test/install/dist $(BUILD)/dist
 

@@ -15,8 +15,8 @@ from harness.processes import wait_until
 
 
 def _with_other_pin(words: list[str]) -> list[str]:
-    changed = [re.sub(r"[0-9a-f]{64}", lambda pin: pin[0][::-1], word) for word in words]
-    assert changed != words, f"there is no SHA-256 in {words}"
+    changed = [re.sub(r"(?<=K1\.)[\w-]{16}", lambda pin: pin[0][::-1], word) for word in words]
+    assert changed != words, f"there is no token in {words}"
     return changed
 
 
@@ -53,7 +53,7 @@ def bad_input(scene: Scene) -> None:
         file.write_bytes(damaged)
         spare.copy_in(str(file), "/root/damaged")
         for words in (("backup", "--verify"), ("restore",)):
-            check("damaged|truncated|checksum|not a.* backup", *words, "/root/damaged")
+            check("cannot read the backup", *words, "/root/damaged")
 
     assert {name: node["metadata"]["uid"] for name, node in scene.nodes().items()} == uids
     scene.destroy(spare)
@@ -77,8 +77,8 @@ def interrupted(scene: Scene) -> None:
     def runs(name: str) -> Callable[[], bool]:
         return lambda: any(each.name == name for each in processes(spare))
 
-    def leave(*flags: str) -> None:
-        keelson(spare, "reset", *flags)
+    def leave() -> None:
+        keelson(spare, "reset")
         eventually(lambda: residue.check_unchanged(spare, scene.fresh[spare.name], (f"{DATA}/backups",)), 10)
 
     spare = scene.new_machine("spare")
@@ -89,7 +89,7 @@ def interrupted(scene: Scene) -> None:
         alone = Cluster(scene.lab, scene.source, [])
         alone.found(spare, *words)
         eventually(alone.check_healthy)
-        leave("--force")
+        leave()
     scene.fetch_credentials()
     for server, points in ((False, (*early, runs("kubelet"))), (True, (*early, runs("kvstored"), runs("kube-apiserver")))):
         words = scene.invitation(server)

@@ -61,7 +61,7 @@ def upgrade_archive(scene: Scene) -> None:
     running, broken = steady_containers(scene), scene.versions.archive(3, broken=True)
     for machine in (scene.servers[0], scene.workers[0]):
         machine.copy_in(broken, "/root/keelson.tar.gz")
-        refused(machine, "roll(ed|ing) back|previous version", "upgrade", "/root/keelson.tar.gz")
+        refused(machine, "runs the previous version again", "upgrade", "/root/keelson.tar.gz")
         assert "this version is broken" in machine.journal(), "the broken version was never started"
         _check_version(scene, machine, 2)
         scene.settle()
@@ -101,7 +101,7 @@ def reset(scene: Scene) -> None:
     kept = (*OWN_FILES, data, f"{DATA}/backups")
     with scene.caller.outage():
         for machine in reversed(scene.members):
-            keelson(machine, "reset", *(["--force"] if machine is first else []))
+            keelson(machine, "reset")
             eventually(lambda: residue.check_unchanged(machine, scene.fresh[machine.name], kept), 10)
             scene.forget(machine)
             if scene.members:
