@@ -274,7 +274,7 @@ class Machine:
         def is_up() -> bool:
             assert self.init or not log.stat().st_size, f"{self} does not boot: {log.read_text(encoding='utf-8')}"
             return bool(self.init) and os.path.exists(f"/proc/{self.init}/root/run/systemd/private") and self.ask(
-                "systemctl", "is-active", "systemd-user-sessions").returncode == 0
+                "systemctl", "is-active", "systemd-user-sessions", "systemd-logind").stdout == "active\n" * 2
         wait_until(is_up, STEP_S, f"the boot of {self}", 0.1)
 
     def power_off(self) -> None:

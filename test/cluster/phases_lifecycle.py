@@ -71,7 +71,7 @@ def upgrade_archive(scene: Scene) -> None:
 
 def restore(scene: Scene) -> None:
     """A backup is taken and all machines are destroyed. On new ones with other addresses, the application and a Secret return."""
-    file, name = f"{scene.lab.folder}/backup", scene.server.name
+    file, (*names, renamed, worker) = f"{scene.lab.folder}/backup", [machine.name for machine in scene.members]
     uid = scene.get("/apis/apps/v1/namespaces/default/deployments/web")["metadata"]["uid"]
     keelson(scene.server, "backup", "/root/backup")
     keelson(scene.server, "backup", "--verify", "/root/backup")
@@ -80,9 +80,10 @@ def restore(scene: Scene) -> None:
     with scene.caller.outage():
         for machine in scene.members:
             scene.destroy(machine)
-        first, others = scene.new_machine(name), [scene.new_machine("r2"), scene.new_machine("r3"), scene.new_machine("rw", 1)]
+        first, *others = *map(scene.new_machine, [*names, "new"]), scene.new_machine(worker, 1)
         first.copy_in(file, "/root/backup")
         scene.build(first, others, "restore", "/root/backup")
+        keelson(first, "remove", renamed)
         scene.settle()
     assert scene.get("/apis/apps/v1/namespaces/default/deployments/web")["metadata"]["uid"] == uid
     check_secret(scene)

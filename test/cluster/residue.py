@@ -8,7 +8,7 @@ from cluster.processes import processes
 # Debian's own bookkeeping, and the test's.
 IGNORED = re.compile(r"file (/var/log/(journal|apt)|/var/cache|/var/lib/(dpkg|apt|systemd)|/run/(systemd|log|credentials)|"
                      r"/(var/)?tmp/systemd-private|/root/)|(mount|cgroup) .*(/run/credentials|\.mount$|/systemd-[^/]*\.service)|"
-                     r"unit systemd-")
+                     r"process \(")
 
 
 def state(machine: Machine) -> set[str]:
