@@ -3,8 +3,8 @@
  * if none does.
  *
  * Everything belongs to the loop's thread. */
-#ifndef KVSTORED_TCP_PROXY_H
-#define KVSTORED_TCP_PROXY_H
+#ifndef LOOP_TCP_PROXY_H
+#define LOOP_TCP_PROXY_H
 
 #include <stddef.h>
 #include <stdint.h>
@@ -27,6 +27,9 @@ KVS_MUST_USE int tcp_proxy_new(struct loop *loop,
                                uint32_t retry_ms,
                                struct tcp_proxy **ret_proxy,
                                struct kvs_error *ret_error);
+
+/* Makes `target` (copied) the only server, and closes all connections, later. */
+void tcp_proxy_switch(struct tcp_proxy *p, const struct net_addr *target);
 
 /* Closes all connections, later. */
 void tcp_proxy_stop(struct tcp_proxy *p);
