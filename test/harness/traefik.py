@@ -30,7 +30,9 @@ def missing() -> str:
 def write_image(path: str, binary: str = "") -> str:
     """Writes an archive for a node's folder of images, and returns its path. It is as large as the binary."""
     binary, archive = binary or _binary(), Archive()
-    layer = layer_of([("/traefik", binary), *((library, library) for library in libraries(binary))])
+    # ldd lists nothing for a position-independent Go program, although that needs the loader.
+    needed = libraries(binary) or [path for path in libraries("/bin/sh") if "/ld-" in path]
+    layer = layer_of([("/traefik", binary), *((library, library) for library in needed)])
     archive.add_image(IMAGE, [layer], {"Entrypoint": ["/traefik"]}, compress=False)
     archive.write(path)
     return path
