@@ -6,6 +6,7 @@ import sys
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 sys.path.insert(0, f"{ROOT}/tools")
+from elf import interpreter  # noqa: E402
 from oci_archive import Archive, layer_of, libraries  # noqa: E402
 
 
@@ -30,9 +31,8 @@ def missing() -> str:
 def write_image(path: str, binary: str = "") -> str:
     """Writes an archive for a node's folder of images, and returns its path. It is as large as the binary."""
     binary, archive = binary or _binary(), Archive()
-    # ldd lists nothing for a position-independent Go program, although that needs the loader.
-    needed = libraries(binary) or [path for path in libraries("/bin/sh") if "/ld-" in path]
-    layer = layer_of([("/traefik", binary), *((library, library) for library in needed)])
+    # conda-forge's build needs the loader but no library, so ldd lists nothing.
+    layer = layer_of([("/traefik", binary), *((path, path) for path in sorted({*libraries(binary), *interpreter(binary)}))])
     archive.add_image(IMAGE, [layer], {"Entrypoint": ["/traefik"]}, compress=False)
     archive.write(path)
     return path
