@@ -61,7 +61,7 @@ def upgrade_archive(scene: Scene) -> None:
     running, broken = steady_containers(scene), scene.versions.archive(3, broken=True)
     for machine in (scene.servers[0], scene.workers[0]):
         machine.copy_in(broken, "/root/keelson.tar.gz")
-        refused(machine, "roll(ed|ing) back|previous version", "upgrade", "/root/keelson.tar.gz")
+        refused(machine, "runs the previous version again", "upgrade", "/root/keelson.tar.gz")
         assert "this version is broken" in machine.journal(), "the broken version was never started"
         _check_version(scene, machine, 2)
         scene.settle()
@@ -71,7 +71,7 @@ def upgrade_archive(scene: Scene) -> None:
 
 def restore(scene: Scene) -> None:
     """A backup is taken and all machines are destroyed. On new ones with other addresses, the application and a Secret return."""
-    file, name = f"{scene.lab.folder}/backup", scene.server.name
+    file, (*names, renamed, worker) = f"{scene.lab.folder}/backup", [machine.name for machine in scene.members]
     uid = scene.get("/apis/apps/v1/namespaces/default/deployments/web")["metadata"]["uid"]
     keelson(scene.server, "backup", "/root/backup")
     keelson(scene.server, "backup", "--verify", "/root/backup")
@@ -80,9 +80,10 @@ def restore(scene: Scene) -> None:
     with scene.caller.outage():
         for machine in scene.members:
             scene.destroy(machine)
-        first, others = scene.new_machine(name), [scene.new_machine("r2"), scene.new_machine("r3"), scene.new_machine("rw", 1)]
+        first, *others = *map(scene.new_machine, [*names, "new"]), scene.new_machine(worker, 1)
         first.copy_in(file, "/root/backup")
         scene.build(first, others, "restore", "/root/backup")
+        keelson(first, "remove", renamed)
         scene.settle()
     assert scene.get("/apis/apps/v1/namespaces/default/deployments/web")["metadata"]["uid"] == uid
     check_secret(scene)
@@ -97,11 +98,11 @@ def reset(scene: Scene) -> None:
     until(lambda: scene.request("/api/v1/namespaces/default/configmaps/own")[0] == 200, "the manifest to be applied")
     scene.apply(VOLUME % (first, IMAGE))
     eventually(lambda: scene.in_pod(first, "echo precious >/data/in-a-volume", "writer"))
-    data = first.run("find", "/var", "/opt", "-path", "/var/lib/kubelet/pods", "-prune", "-o", "-name", "in-a-volume", "-print").strip()
+    data = first.sh("find /var /opt -path /var/lib/kubelet/pods -prune -o -name in-a-volume -print").strip()
     kept = (*OWN_FILES, data, f"{DATA}/backups")
     with scene.caller.outage():
         for machine in reversed(scene.members):
-            keelson(machine, "reset", *(["--force"] if machine is first else []))
+            keelson(machine, "reset")
             eventually(lambda: residue.check_unchanged(machine, scene.fresh[machine.name], kept), 10)
             scene.forget(machine)
             if scene.members:
