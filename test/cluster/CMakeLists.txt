@@ -5,4 +5,7 @@ if(TARGET keelson AND TARGET images AND TARGET kubelet AND TARGET kube-controlle
     --logs ${CMAKE_BINARY_DIR}/cluster-logs)
   kvs_label_tests(cluster 1200 cluster.short)
   set_tests_properties(cluster.short PROPERTIES SKIP_RETURN_CODE 77 COST 400)
+  add_test(NAME cluster.addons COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/addons ${CMAKE_BINARY_DIR})
+  kvs_label_tests(cluster 900 cluster.addons)
+  set_tests_properties(cluster.addons PROPERTIES SKIP_RETURN_CODE 77 COST 100)
 endif()
