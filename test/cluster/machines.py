@@ -35,8 +35,7 @@ STEP_S = float(os.environ.get("KEELSON_STEP_S", "180"))
 # These reach the real machine's clock, kernel, kernel log and audit.
 DROPPED = "-sys_time,-sys_module,-sys_rawio,-syslog,-audit_control,-audit_read,-mac_admin,-wake_alarm"
 ENVIRONMENT = ("PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin", "HOME=/root", "DEBIAN_FRONTEND=noninteractive")
-# clock.c is loaded before the sanitizer's runtime.
-SANITIZERS = "ASAN_OPTIONS=verify_asan_link_order=0:quarantine_size_mb=16"
+SANITIZERS = "ASAN_OPTIONS=quarantine_size_mb=16"  # a lab runs some thirty servers
 MASKED = ("console-getty.service", "getty.target", "timers.target", "systemd-journald-audit.socket", "dev-hugepages.mount",
           "sys-fs-fuse-connections.mount")
 FILES = {"etc/systemd/journald.conf": "[Journal]\nStorage=persistent\nReadKMsg=no\nAudit=no\nRateLimitBurst=0\nSystemMaxUse=128M\n",

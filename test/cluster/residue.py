@@ -6,7 +6,7 @@ from cluster.machines import Machine
 from cluster.processes import processes
 
 # Debian's own bookkeeping, and the test's.
-IGNORED = re.compile(r"file (/var/log/(journal|apt)|/var/cache|/var/lib/(dpkg|apt|systemd)|/run/(systemd|log|credentials)|"
+IGNORED = re.compile(r"file (/var/log/(journal|apt)|/var/cache|/var/lib/(dpkg|apt|systemd)|/run/(systemd|log|credentials|keelson\.lock$)|"
                      r"/(var/)?tmp/systemd-private|/root/)|(mount|cgroup) .*(/run/credentials|\.mount$|/systemd-[^/]*\.service)|"
                      r"process \(")
 
