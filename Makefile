@@ -155,7 +155,7 @@ need-deps-%:
 	@tools/deps --check $* >$(BUILD)/deps-$*.log || { cat $(BUILD)/deps-$*.log; tools/deps $*; }
 
 # `build` alone does not install what tests need.
-conformance envtest manifests etcd-tests vm ipvs mixed compare kubeadm sidebyside bench million imports: need-deps
+conformance envtest manifests etcd-tests vm ipvs wireguard mixed compare kubeadm sidebyside bench million imports: need-deps
 
 ROUNDS ?= 3
 
@@ -225,6 +225,23 @@ cross-test: cross ## run the unit tests and a cluster of the arm64 build under q
 
 dist-test: need-deps ## install what make dist built on fresh Debian 12 and 13 machines, and run pods (root)
 	@test/install/dist $(BUILD)/dist
+
+.PHONY: cluster cluster-bench cluster-conformance cluster-packages
+
+# Where the next targets find packages and the archive; for those of `make dist`, DIST=build/dist.
+DIST ?= $(BUILD)/cluster-dist
+
+cluster-packages: need-deps $(if $(filter file,$(origin DIST)),build)
+	@$(if $(filter file,$(origin DIST)),rm -rf $(DIST) && tools/package $(BUILD)/release $(DIST) deb archive)
+
+cluster: cluster-packages ## take four installed machines through faults, upgrades and a restore; PHASES (all) (root; slow)
+	@PEERS="$(PEERS)" test/cluster/run --dist $(DIST) $(PHASES)
+
+cluster-bench: cluster-packages ## time keelson init and join, and measure idle memory, from packages; ROUNDS (3) (root)
+	@bench/cluster --rounds $(ROUNDS) $(DIST)
+
+cluster-conformance: cluster-packages ## make conformance on four installed machines (root; slow)
+	@test/conformance/run --dist $(DIST) --suite $(SUITE) --set $(SET) --report $(BUILD)/cluster-conformance-$(SET)
 
 million: build ## migrate a million keys from etcd, online and offline (ten minutes)
 	@KEELSON_KEYS=1000000 KEELSON_SLOW=40 test/migrate/run --server $(BUILD)/release/bin/kvstored an_etcd_moves_over_under_load many_keys_move_over_cold

@@ -26,7 +26,7 @@ endfunction()
 # process at once: a test of its own fails by the status, a server's by its log (test/harness).
 # No report is suppressed.
 set(KVS_SLOWER_BY 1)
-if(KVS_TSAN)
+if(KVS_TSAN OR CMAKE_CROSSCOMPILING) # so does an emulator
   set(KVS_SLOWER_BY 8)
 endif()
 function(kvs_label_tests labels seconds)
