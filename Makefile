@@ -155,7 +155,7 @@ need-deps-%:
 	@tools/deps --check $* >$(BUILD)/deps-$*.log || { cat $(BUILD)/deps-$*.log; tools/deps $*; }
 
 # `build` alone does not install what tests need.
-conformance envtest manifests etcd-tests vm ipvs mixed compare kubeadm sidebyside bench million imports: need-deps
+conformance envtest manifests etcd-tests vm ipvs wireguard mixed compare kubeadm sidebyside bench million imports: need-deps
 
 ROUNDS ?= 3
 
@@ -223,6 +223,9 @@ cross-test: cross ## run the unit tests and a cluster of the arm64 build under q
 	@ninja -C $(BUILD)/cross -j $(JOBS) $$(ninja -C $(BUILD)/cross -t targets all | sed -n 's,^\(test/test_[a-z0-9_]*\):.*,\1,p')
 	@test/install/emulated $(BUILD)/cross $(BUILD)/sysroot-$(FOREIGN) -j $(JOBS)
 
+dist-test: need-deps ## install what make dist built on fresh Debian 12 and 13 machines, and run pods (root)
+	@test/install/dist $(BUILD)/dist
+
 .PHONY: cluster cluster-bench cluster-conformance cluster-packages
 
 # Where the next targets find packages and the archive; for those of `make dist`, DIST=build/dist.
@@ -239,9 +242,6 @@ cluster-bench: cluster-packages ## time keelson init and join, and measure idle 
 
 cluster-conformance: cluster-packages ## make conformance on four installed machines (root; slow)
 	@test/conformance/run --dist $(DIST) --suite $(SUITE) --set $(SET) --report $(BUILD)/cluster-conformance-$(SET)
-
-dist-test: need-deps ## install what make dist built on fresh Debian 12 and 13 machines, and run pods (root)
-	@test/install/dist $(BUILD)/dist
 
 million: build ## migrate a million keys from etcd, online and offline (ten minutes)
 	@KEELSON_KEYS=1000000 KEELSON_SLOW=40 test/migrate/run --server $(BUILD)/release/bin/kvstored an_etcd_moves_over_under_load many_keys_move_over_cold

@@ -34,9 +34,11 @@ static void env_open(struct env *e, size_t map_bytes, unsigned readers_max)
 
 static int setup(void **state)
 {
+    const char *tmp = getenv("TMPDIR");
     struct env *e = test_calloc(1, sizeof *e);
 
-    snprintf(e->dir, sizeof e->dir, "/tmp/backend.XXXXXX");
+    snprintf(e->dir, sizeof e->dir, "%s/backend.XXXXXX",
+             tmp != NULL && strlen(tmp) < 40 ? tmp : "/tmp");
     assert_non_null(mkdtemp(e->dir));
     env_open(e, 64 << 20, 4);
     *state = e;
