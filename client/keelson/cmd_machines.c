@@ -9,7 +9,9 @@
 #include "commands.h"
 #include "host/api.h"
 #include "host/deadline.h"
+#include "host/drain.h"
 #include "host/files.h"
+#include "host/health.h"
 #include "node.h"
 
 enum { WAIT_MS = 120000 };
@@ -48,30 +50,6 @@ static bool set_wanted(struct cluster *c, unsigned number, bool is_wanted)
     return (supervisor != 0 && kill(supervisor, SIGUSR1) == 0) || fail("the cluster has stopped");
 }
 
-/* Without a kubelet nobody would confirm their end, so they get no grace period. */
-static bool delete_pods(struct api *api, const char *node)
-{
-    struct api_response r =
-        api_get(api, textf("/api/v1/pods?fieldSelector=spec.nodeName%%3D%s", node));
-    bool ok = r.ok || fail("cannot list the pods of %s: %s", node, r.message);
-
-    JSON_EACH(pod, json_find(r.body, "items"))
-    {
-        const char *path =
-            textf("/api/v1/namespaces/%s/pods/%s", json_str(pod, "metadata.namespace"),
-                  json_str(pod, "metadata.name"));
-
-        /* 409: a StatefulSet has replaced it by now. */
-        r = api_call(api, "DELETE", path, NULL,
-                     textf("{\"gracePeriodSeconds\":0,\"preconditions\":{\"uid\":%s}}",
-                           text_quoted(json_str(pod, "metadata.uid"))));
-        if (!r.ok && r.code != 404 && r.code != 409) {
-            ok = fail("cannot delete %s: %s", path, r.message);
-        }
-    }
-    return ok;
-}
-
 /* The node's folder goes last: while it exists, the command can be repeated. */
 static bool remove_node(struct cluster *c, struct api *api, unsigned number, const char *name)
 {
@@ -86,21 +64,8 @@ static bool remove_node(struct cluster *c, struct api *api, unsigned number, con
             return fail("%s did not stop within %d s", name, WAIT_MS / 1000);
         }
     }
-    return api_delete(api, textf("/api/v1/nodes/%s", name)) && delete_pods(api, name) &&
+    return api_delete(api, textf("/api/v1/nodes/%s", name)) && drain_delete_pods(api, name) &&
            (cluster_remove_machine(c, number, &error) == 0 || fail("%s", error.msg));
-}
-
-static bool node_is_ready(struct api *api, const char *name)
-{
-    struct api_response r = api_get(api, textf("/api/v1/nodes/%s", name));
-
-    JSON_EACH(condition, json_find(r.body, "status.conditions"))
-    {
-        if (text_is(json_str(condition, "type"), "Ready")) {
-            return text_is(json_str(condition, "status"), "True");
-        }
-    }
-    return false;
 }
 
 static bool await_node(const struct cluster *c, struct api *api, unsigned number, const char *name)
@@ -110,7 +75,8 @@ static bool await_node(const struct cluster *c, struct api *api, unsigned number
 
     do {
         (void)cluster_machine_pid(c, number, &has_started);
-        if (has_started && node_is_ready(api, name)) {
+        if (has_started &&
+            health_node_is_ready(api_get(api, textf("/api/v1/nodes/%s", name)).body)) {
             return true;
         }
     } while (cluster_pid(c) != 0 && deadline_pause(&deadline));

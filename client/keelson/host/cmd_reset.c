@@ -2,7 +2,7 @@
 #include <stdio.h>
 
 #include "cmd.h"
-#include "deadline.h"
+#include "drain.h"
 #include "enroll.h"
 #include "files.h"
 #include "health.h"
@@ -14,45 +14,11 @@
 #include "sync.h"
 #include "teardown.h"
 
-enum { CALL_MS = 5000, FAILOVER_MS = 15000, DRAIN_MS = 45000 };
+enum { CALL_MS = 5000, FAILOVER_MS = 15000 };
 
 static const char *node_path(const char *name)
 {
     return textf("/api/v1/nodes/%s", name);
-}
-
-static bool pod_moves(yyjson_mut_val *pod)
-{
-    JSON_EACH(owner, json_find(pod, "metadata.ownerReferences")) {
-        if (kube_json_is(owner, "kind", "DaemonSet") || kube_json_is(owner, "kind", "Node")) {
-            return false;
-        }
-    }
-    return true;
-}
-
-/* Deletes the node's pods, or with `is_gone` also those that are bound to it, without waiting for
- * its kubelet. Returns whether there was one. */
-static bool delete_pods(struct api *api, const char *node, bool is_gone)
-{
-    struct api_response r =
-        api_get(api, textf("/api/v1/pods?fieldSelector=spec.nodeName%%3D%s", node));
-    bool has_any = false;
-
-    JSON_EACH(pod, kube_json_get(r.body, "items")) {
-        if (!is_gone && !pod_moves(pod)) {
-            continue;
-        }
-        has_any = true;
-        if (is_gone || json_find(pod, "metadata.deletionTimestamp") == NULL) {
-            (void)api_call(
-                api, "DELETE",
-                textf("/api/v1/namespaces/%s/pods/%s%s", json_str(pod, "metadata.namespace"),
-                      json_str(pod, "metadata.name"), is_gone ? "?gracePeriodSeconds=0" : ""),
-                NULL, NULL); /* what remains is collected after the node */
-        }
-    }
-    return has_any;
 }
 
 static bool delete_node(struct api *api, const char *name)
@@ -60,23 +26,9 @@ static bool delete_node(struct api *api, const char *name)
     bool ok = api_delete(api, node_path(name));
 
     if (ok) {
-        (void)delete_pods(api, name, true);
+        (void)drain_delete_pods(api, name); /* the pod garbage collector deletes what remains */
     }
     return ok;
-}
-
-/* Pods get their grace period, and the kubelet detaches their volumes. */
-static void drain(const struct host *h, struct api *api)
-{
-    struct deadline deadline = deadline_in(DRAIN_MS);
-
-    if (api_call(api, "PATCH", node_path(h->name), API_MERGE_PATCH,
-                 "{\"spec\":{\"unschedulable\":true}}")
-            .ok &&
-        health_problem(COMPONENT_KUBELET) == NULL) {
-        while (delete_pods(api, h->name, false) && deadline_pause(&deadline)) {
-        }
-    }
 }
 
 static bool is_last_server(const struct host *h)
@@ -129,7 +81,9 @@ static bool leave(struct host *h, struct api *api)
     if (h->is_server && !quorum_remains(h, h->name)) {
         return false;
     }
-    drain(h, api);
+    if (health_problem(COMPONENT_KUBELET) == NULL) {
+        drain_node(api, h->name);
+    }
     /* The kubelet would register the node again, and this API server is about to lose its store. */
     (void)run_quietly(ARGS("systemctl", "stop", components[COMPONENT_KUBELET].unit,
                            h->is_server ? components[COMPONENT_APISERVER].unit : NULL),
