@@ -75,7 +75,13 @@ void addon_write_dns(FILE *to, const char *address, bool on_each_server)
         "  template:\n"
         "    metadata: {labels: {k8s-app: kube-dns}}\n"
         "    spec:\n"
-        "      nodeSelector: {node-role.kubernetes.io/control-plane: \"\"}\n";
+        "      nodeSelector: {node-role.kubernetes.io/control-plane: \"\"}\n"
+        "      securityContext:\n"
+        "        runAsNonRoot: true\n"
+        "        runAsUser: 65532\n"
+        "        runAsGroup: 65532\n"
+        "        seccompProfile: {type: RuntimeDefault}\n"
+        "        sysctls: [{name: net.ipv4.ip_unprivileged_port_start, value: \"53\"}]\n";
     static const char pod[] =
         "      serviceAccountName: coredns\n"
         "      priorityClassName: system-cluster-critical\n"

@@ -8,4 +8,7 @@ if(TARGET keelson AND TARGET images AND TARGET kubelet AND TARGET kube-controlle
   add_test(NAME cluster.addons COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/addons ${CMAKE_BINARY_DIR})
   kvs_label_tests(cluster 900 cluster.addons)
   set_tests_properties(cluster.addons PROPERTIES SKIP_RETURN_CODE 77 COST 100)
+  add_test(NAME cluster.settings COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/settings --build ${CMAKE_BINARY_DIR})
+  kvs_label_tests(cluster 900 cluster.settings)
+  set_tests_properties(cluster.settings PROPERTIES SKIP_RETURN_CODE 77 COST 100)
 endif()

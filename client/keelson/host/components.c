@@ -8,6 +8,11 @@
 
 #define PKI(file)       HOST_PKI "/" file
 #define GENERATED(file) HOST_GENERATED "/" file
+/* The CIS benchmark's list for TLS 1.2: no CBC. */
+#define CIPHERS                                                                                    \
+    "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256,TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256,"               \
+    "TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384,TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384,"               \
+    "TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256,TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256"
 
 const struct component components[COMPONENT_COUNT] = {
     {"containerd", "keelson-containerd", "containerd", "container runtime", false},
@@ -94,6 +99,7 @@ static void apiserver_flags(const struct host *h, yyjson_mut_val *flags)
         "service-cluster-ip-range", json_str(h->cluster, "serviceCIDR"),
         "tls-cert-file", PKI("apiserver.pem"),
         "tls-private-key-file", PKI("apiserver.pem"),
+        "tls-cipher-suites", (CIPHERS),
         "client-ca-file", PKI("cluster-ca.crt"),
         "anonymous-auth", "false",
         "enable-bootstrap-token-auth", "true",
@@ -193,6 +199,7 @@ static void kubelet_flags(const struct host *h, yyjson_mut_val *flags)
         "cluster-dns", host_service_address(h, 10),
         "cluster-domain", json_str(h->cluster, "clusterDomain"),
         "resolv-conf", GENERATED("resolv.conf"),
+        "tls-cipher-suites", (CIPHERS),
         "client-ca-file", PKI("cluster-ca.crt"),
         "anonymous-auth", "false",
         "authorization-mode", "Webhook"));

@@ -41,7 +41,7 @@ int conf_file_write(const char *folder,
      * that is moved in from elsewhere. */
     char part[PATH_MAX];
     const struct file_options options = {
-        .mode = 0644, .exact_mode = true, .sync = true, .temporary = part};
+        .mode = 0600, .exact_mode = true, .sync = true, .temporary = part};
     int why;
 
     if (snprintf(path, sizeof path, "%s/%s", folder, name) >= PATH_MAX ||
