@@ -56,8 +56,7 @@ static yyjson_mut_val *fetch_spec(const struct cluster *c, const char *name, con
 static void read_targets(struct service *s, yyjson_mut_val *ports)
 {
     s->targets = scratch_alloc((yyjson_mut_arr_size(ports) + 1) * sizeof *s->targets);
-    JSON_EACH(port, ports)
-    {
+    JSON_EACH(port, ports) {
         unsigned number = (unsigned)yyjson_mut_get_uint(json_find(port, "port"));
         bool is_https = number == 443 || text_is(json_str(port, "name"), "https") ||
                         text_is(json_str(port, "appProtocol"), "https");

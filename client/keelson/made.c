@@ -253,8 +253,7 @@ static int claim_files(const struct cluster *c, const struct made *m, struct kvs
     static const char *const only_read[] = {"*.crt", "*.key", "*.pub", NULL};
     const char *folder = textf("%s/%s", c->dir, m->folder);
 
-    JSON_EACH(entry, files_list(folder))
-    {
+    JSON_EACH(entry, files_list(folder)) {
         const char *name = yyjson_mut_get_str(entry);
 
         if (made_matches(name, m->names) && !made_matches(name, only_read)) {

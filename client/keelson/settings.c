@@ -70,8 +70,7 @@ static void find_network(struct cluster *c)
 {
     const char *folder = textf("%s/machines/%s/etc/cni/net.d", c->dir, c->saved.name);
 
-    JSON_EACH(name, files_list(folder))
-    {
+    JSON_EACH(name, files_list(folder)) {
         const char *text = files_read(textf("%s/%s", folder, yyjson_mut_get_str(name))).data;
 
         for (unsigned number = 0; text != NULL && number < FABRIC_NUMBERS; number++) {

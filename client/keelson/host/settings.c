@@ -235,9 +235,8 @@ static yyjson_mut_val *settings_read_file(const char *given)
     return settings_parse(path, text_take(&text));
 }
 
-static bool settings_add_flags(yyjson_mut_val *given,
-                               const struct settings_flags *f,
-                               yyjson_mut_val *so_far)
+static bool
+settings_add_flags(yyjson_mut_val *given, const struct settings_flags *f, yyjson_mut_val *so_far)
 {
     const char *const texts[][2] = {{"name", f->name},
                                     {"address", f->address},
