@@ -5,10 +5,10 @@ import shutil
 from cluster.machines import Machine
 from cluster.processes import processes
 
-# Debian's own bookkeeping, and the test's.
-IGNORED = re.compile(r"file (/var/log/(journal|apt)|/var/cache|/var/lib/(dpkg|apt|systemd)|/run/(systemd|log|credentials|keelson\.lock$)|"
+# Debian's own bookkeeping, the test's, and the lock of our commands, which cannot be removed while it is held.
+IGNORED = re.compile(r"file (/var/log/(journal|apt)|/var/cache|/var/lib/(dpkg|apt|systemd)|/run/(systemd|log|credentials)|"
                      r"/(var/)?tmp/systemd-private|/root/)|(mount|cgroup) .*(/run/credentials|\.mount$|/systemd-[^/]*\.service)|"
-                     r"process \(")
+                     r"process \(|file /run/keelson\.lock$")
 
 
 def state(machine: Machine) -> set[str]:
