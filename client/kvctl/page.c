@@ -11,7 +11,7 @@
 #include <sys/time.h>
 #include <unistd.h>
 
-#include "loop/tls_system.h"
+#include "base/ca_bundle.h"
 
 enum { WAIT_MS = 2000, PAGE_MAX_BYTES = 16 << 20 };
 
@@ -79,14 +79,15 @@ static int address_connect(const struct address *a)
 static SSL_CTX *tls_settings(const struct kvs_client_tls *tls)
 {
     SSL_CTX *settings = SSL_CTX_new(TLS_client_method());
-    const char *ca = tls->ca_file;
+    const char *ca =
+        tls->ca_file != NULL ? tls->ca_file : ca_bundle_path(X509_get_default_cert_dir());
     const char *cert = tls->cert_file;
     bool ok = settings != NULL;
 
     if (ok && !tls->skip_verify) {
         SSL_CTX_set_verify(settings, SSL_VERIFY_PEER, NULL);
         ok = ca != NULL ? SSL_CTX_load_verify_locations(settings, ca, NULL) == 1
-                        : tls_use_system_cas(settings);
+                        : SSL_CTX_set_default_verify_paths(settings) == 1;
     }
     if (ok && cert != NULL) {
         ok = tls->key_file != NULL && SSL_CTX_use_certificate_chain_file(settings, cert) == 1 &&

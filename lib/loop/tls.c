@@ -11,11 +11,11 @@
 
 #include "base/alloc.h"
 #include "base/assert.h"
+#include "base/ca_bundle.h"
 #include "base/tls_policy.h"
 #include "loop/tls_client_ca.h"
 #include "loop/tls_credentials.h"
 #include "loop/tls_int.h"
-#include "loop/tls_system.h"
 
 enum { TLS_FILES = 5 };
 
@@ -123,6 +123,8 @@ static int tls_load_key_pair(SSL_CTX *ctx, const struct tls_options *o, struct k
 
 static int tls_load_ca(SSL_CTX *ctx, const struct tls_options *o, struct kvs_error *e)
 {
+    const char *bundle;
+
     if (o->ca_text != NULL) {
         return tls_use_ca_text(ctx, o->ca_text) ? 0 : tls_error(e, "CA", NULL);
     }
@@ -133,7 +135,11 @@ static int tls_load_ca(SSL_CTX *ctx, const struct tls_options *o, struct kvs_err
     if (o->insecure_skip_verify) {
         return 0; /* reading the system's takes a tenth of a second, and nobody would ask them */
     }
-    return tls_use_system_cas(ctx) ? 0 : tls_error(e, "system CA files", NULL);
+    bundle = ca_bundle_path(X509_get_default_cert_dir());
+    if (bundle != NULL) {
+        return SSL_CTX_load_verify_file(ctx, bundle) == 1 ? 0 : tls_error(e, "CA file", bundle);
+    }
+    return SSL_CTX_set_default_verify_paths(ctx) == 1 ? 0 : tls_error(e, "system CA files", NULL);
 }
 
 /* A resumed session would go on with a certificate that has expired or was revoked since. */

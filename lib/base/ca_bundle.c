@@ -1,12 +1,11 @@
-#include "loop/tls_system.h"
+#include "base/ca_bundle.h"
 
-#include <openssl/ssl.h>
 #include <stdlib.h>
 #include <unistd.h>
 
 #include "base/attr.h"
 
-bool tls_use_system_cas(SSL_CTX *ctx)
+const char *ca_bundle_path(const char *default_dir)
 {
     static const char *const bundles[] = {
         "/etc/ssl/certs/ca-certificates.crt",                /* Arch, Gentoo */
@@ -15,14 +14,13 @@ bool tls_use_system_cas(SSL_CTX *ctx)
         "/etc/ssl/ca-bundle.pem",                            /* SUSE */
     };
 
-    if (getenv(X509_get_default_cert_file_env()) == NULL &&
-        getenv(X509_get_default_cert_dir_env()) == NULL &&
-        access(X509_get_default_cert_dir(), F_OK) != 0) {
+    if (getenv("SSL_CERT_FILE") == NULL && getenv("SSL_CERT_DIR") == NULL &&
+        access(default_dir, F_OK) != 0) {
         for (size_t i = 0; i < ARRAY_LEN(bundles); i++) {
             if (access(bundles[i], R_OK) == 0) {
-                return SSL_CTX_load_verify_locations(ctx, bundles[i], NULL) == 1;
+                return bundles[i];
             }
         }
     }
-    return SSL_CTX_set_default_verify_paths(ctx) == 1;
+    return NULL;
 }
