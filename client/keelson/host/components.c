@@ -162,7 +162,8 @@ static void controller_flags(const struct host *h, yyjson_mut_val *flags)
         "service-cluster-ip-range", json_str(h->cluster, "serviceCIDR"),
         "load-balancer-node-addresses", "true"));
     if (*json_str(h->cluster, "virtualAddress") != '\0') {
-        json_set_str(flags, "load-balancer-extra-addresses", json_str(h->cluster, "virtualAddress"));
+        json_set_str(flags, "load-balancer-extra-addresses",
+                     json_str(h->cluster, "virtualAddress"));
     }
     for (size_t i = 0; i < ARRAY_LEN(signers); i++) {
         json_set_str(flags, textf("cluster-signing-%s-cert-file", signers[i][0]), signers[i][1]);

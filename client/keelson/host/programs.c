@@ -193,6 +193,15 @@ const char *programs_current(void)
     return link_target(HOST_CURRENT);
 }
 
+const char *programs_runtime_id(void)
+{
+    uint64_t hash = 0;
+
+    return hash_file(HOST_CURRENT "/libexec/keelson/containerd", &hash)
+               ? textf("%016llx", (unsigned long long)hash)
+               : programs_current();
+}
+
 bool programs_switch(const char *id)
 {
     return files_link(id, HOST_CURRENT);

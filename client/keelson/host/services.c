@@ -46,7 +46,11 @@ static const char *stamp_of(enum component_id id, const struct host *h)
     if (id == COMPONENT_VIP) {
         hash = hash_pki_files(text_of(files_read(HOST_MASTER_CONF)), hash);
     }
-    return textf("%s %016llx\n", programs_current(), (unsigned long long)hash);
+    /* A restarted containerd can lose a sandbox on an overloaded machine, so avoid that. It finds
+     * the current shim and runc through its PATH. */
+    return textf("%s %016llx\n",
+                 id == COMPONENT_CONTAINERD ? programs_runtime_id() : programs_current(),
+                 (unsigned long long)hash);
 }
 
 static const char *stamp_path(enum component_id id)
