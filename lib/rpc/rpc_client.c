@@ -574,6 +574,11 @@ enum rpc_client_state rpc_client_state(const struct rpc_client *c)
     return c->state;
 }
 
+bool rpc_client_reconnects_at_once(const struct rpc_client *c)
+{
+    return c->retry_at_once;
+}
+
 bool rpc_client_takes_calls(const struct rpc_client *c)
 {
     return c->state == RPC_CLIENT_READY && !c->goaway && !c->closing;

@@ -69,6 +69,9 @@ void rpc_client_free(struct rpc_client *c);
 
 enum rpc_client_state rpc_client_state(const struct rpc_client *c);
 
+/* In RPC_CLIENT_BACKOFF: nothing has failed, the server has only asked for a new connection. */
+bool rpc_client_reconnects_at_once(const struct rpc_client *c);
+
 /* True if a call that starts now leaves on the connection there is: it is up, and the server has
  * not asked to go elsewhere. */
 bool rpc_client_takes_calls(const struct rpc_client *c);

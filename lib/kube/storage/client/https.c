@@ -37,7 +37,7 @@ static void https_on_state(void *ctx, enum rpc_client_state state, const char *t
 {
     struct kube_https *https = ctx;
 
-    if (state == RPC_CLIENT_BACKOFF) {
+    if (state == RPC_CLIENT_BACKOFF && !rpc_client_reconnects_at_once(https->rpc)) {
         log_info(https->log, "cannot connect to the API server",
                  LOG_STR("server", https->config.server.host), LOG_STR("reason", text));
     }
