@@ -66,6 +66,8 @@ struct apiserver {
     struct audit_webhook *audit_webhook; /* NULL: none, or not yet */
     struct audit_policy *audit;          /* NULL: nothing is recorded */
     struct loop_timer delay;             /* until it stops */
+    bool creating;    /* the initial objects or the manifests, through the registry */
+    bool close_waits; /* for the end of that */
     bool stopping;
     int status;
 };
@@ -259,6 +261,8 @@ static void apiserver_close_next(void *ctx)
     } else if (repair != NULL) {
         s->repair = NULL;
         kube_repair_close(repair, apiserver_close_next, s);
+    } else if (s->creating) {
+        s->close_waits = true;
     } else if (registry != NULL) {
         s->registry = NULL;
         kube_registry_close(registry, apiserver_close_next, s);
@@ -485,11 +489,21 @@ static void apiserver_start_compactor(struct apiserver *s)
     kube_compactor_start(&s->compactor, s->loop, s->store, s->log, interval_ms);
 }
 
+/* Returns whether the start goes on. */
+static bool apiserver_end_creating(struct apiserver *s)
+{
+    s->creating = false;
+    if (s->close_waits) {
+        apiserver_close_next(s);
+    }
+    return !s->stopping;
+}
+
 static void apiserver_created(void *ctx, int status)
 {
     struct apiserver *s = ctx;
 
-    if (s->stopping) {
+    if (!apiserver_end_creating(s)) {
         return;
     }
     if (status == 0) {
@@ -534,8 +548,9 @@ static void apiserver_repaired(void *ctx, int status)
     if (status != 0) {
         (void)apiserver_error(s->error, status, "cannot check the addresses of services",
                               kvs_strerror(status));
-    } else {
+    } else if (!s->stopping) {
         status = kube_manifests_start(&o);
+        s->creating = status == 0;
     }
     if (status != 0) {
         apiserver_stop(s, status);
@@ -546,7 +561,7 @@ static void apiserver_bootstrapped(void *ctx, int status)
 {
     struct apiserver *s = ctx;
 
-    if (s->stopping) {
+    if (!apiserver_end_creating(s)) {
         return;
     }
     if (status == 0) {
@@ -561,8 +576,13 @@ static void apiserver_bootstrapped(void *ctx, int status)
 static void apiserver_loaded(void *ctx)
 {
     struct apiserver *s = ctx;
-    int err = kube_bootstrap_start(s->registry, apiserver_bootstrapped, s);
+    int err;
 
+    if (s->stopping) {
+        return;
+    }
+    err = kube_bootstrap_start(s->registry, apiserver_bootstrapped, s);
+    s->creating = err == 0;
     if (err != 0) {
         apiserver_stop(s, apiserver_error(s->error, err, "namespaces", kvs_strerror(err)));
     }
