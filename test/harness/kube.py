@@ -57,7 +57,7 @@ class ApiServer:
         self.log = f"{self.folder}/log"
         self.process = None
 
-    def start(self):
+    def launch(self):
         with contextlib.suppress(FileNotFoundError):
             os.unlink(self.kubeconfig)
         with open(self.log, "ab") as log:
@@ -65,6 +65,9 @@ class ApiServer:
                 [self.binary, "--store", self.store, "--cert-dir", self.pki, "--bind-address", "127.0.0.1",
                  "--secure-port", str(self.port), "--write-kubeconfig", self.kubeconfig, *self.flags],
                 stdout=log, stderr=log)
+
+    def start(self):
+        self.launch()
         wait_until(self._serves, 2 * STEP_S, "the API server serving")
         return self
 

@@ -2,6 +2,7 @@
 import codecs
 import json
 import os
+import signal
 
 from cases_api import CONFIGMAPS, expect
 
@@ -39,6 +40,21 @@ def case_manifests_as_saved(server):
     texts = {item["metadata"]["name"]: item["data"]["text"] for item in found["items"] if "text" in item.get("data", {})}
     names = {"one", "two", "three", "bom", "utf-16", "four", "five", "six", "seven", "eight"}
     expect(code == 200 and texts == dict.fromkeys(names, "ä\nb\n"), texts)
+
+
+def case_manifests_interrupted(server):
+    """A stop signal arrives while the initial objects are written. Reading a pipe holds the server at that point."""
+    server.stop()
+    os.mkdir(folder := f"{server.folder}/manifests")
+    os.mkfifo(f"{folder}/a.yaml")
+    server.flags += ["--create-manifests", folder]
+    server.launch()
+    with open(f"{folder}/a.yaml", "w", encoding="utf-8") as pipe:
+        server.process.send_signal(signal.SIGTERM)
+        pipe.write("---\n".join(configmap(f"map-{n}") for n in range(50)))
+    expect(server.process.wait(60) == 0, server.log_text())
+    os.unlink(f"{folder}/a.yaml")
+    server.start()
 
 
 def case_token_file_as_saved(server):
