@@ -73,8 +73,8 @@ static bool take_snapshot(void)
            run_checked(ARGS(
                "env", "-i", kvctl, ("--endpoints=https://127.0.0.1:" HOST_STORE_PORT),
                ("--cacert=" HOST_PKI "/store-ca.crt"), ("--cert=" HOST_PKI "/store-client.pem"),
-               ("--key=" HOST_PKI "/store-client.pem"), "snapshot", "save", SNAPSHOT)) &&
-           run_checked(ARGS("env", "-i", kvctl, "snapshot", "status", SNAPSHOT));
+               ("--key=" HOST_PKI "/store-client.pem"), "snapshot", "save", (SNAPSHOT))) &&
+           run_checked(ARGS("env", "-i", kvctl, "snapshot", "status", (SNAPSHOT)));
 }
 
 static bool write_new(const char *path, const char *state)

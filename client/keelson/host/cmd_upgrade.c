@@ -38,7 +38,7 @@ static const char *find_prefix(const char *source)
     }
     if (!files_remove(UNPACKED) || !files_make_dir(UNPACKED, 0700) ||
         !run_checked(
-            ARGS("tar", "--no-same-owner", "--force-local", "-C", UNPACKED, "-xf", source))) {
+            ARGS("tar", "--no-same-owner", "--force-local", "-C", (UNPACKED), "-xf", source))) {
         return NULL;
     }
     names = files_list(UNPACKED);

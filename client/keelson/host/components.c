@@ -6,8 +6,8 @@
 #include "programs.h"
 #include "run.h"
 
-#define PKI(file)       HOST_PKI "/" file
-#define GENERATED(file) HOST_GENERATED "/" file
+#define PKI(file)       (HOST_PKI "/" file)
+#define GENERATED(file) (HOST_GENERATED "/" file)
 /* The CIS benchmark's list for TLS 1.2: no CBC. */
 #define CIPHERS                                                                                    \
     "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256,TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256,"               \
@@ -174,7 +174,7 @@ static void controller_flags(const struct host *h, yyjson_mut_val *flags)
 static void proxy_flags(const struct host *h, yyjson_mut_val *flags)
 {
     set_all(flags, ARGS(
-        "kubeconfig", HOST_NODE_CONF,
+        "kubeconfig", (HOST_NODE_CONF),
         "hostname-override", h->name,
         "cluster-cidr", json_str(h->cluster, "podCIDR")));
     if (!text_is(json_str(h->cluster, "podNetwork"), "none")) {
@@ -191,7 +191,7 @@ static void proxy_flags(const struct host *h, yyjson_mut_val *flags)
 static void kubelet_flags(const struct host *h, yyjson_mut_val *flags)
 {
     set_all(flags, ARGS(
-        "kubeconfig", HOST_NODE_CONF,
+        "kubeconfig", (HOST_NODE_CONF),
         "hostname-override", h->name,
         "node-ip", h->address,
         "container-runtime-endpoint", ("unix://" HOST_SOCKET),

@@ -39,7 +39,7 @@ const char *health_problem(enum component_id id)
     struct api *api;
 
     if (id == COMPONENT_CONTAINERD) {
-        return run_quietly(ARGS(host_program("ctr"), "--address", HOST_SOCKET, "--timeout=3s",
+        return run_quietly(ARGS(host_program("ctr"), "--address", (HOST_SOCKET), "--timeout=3s",
                                 "--connect-timeout=3s", "version"),
                            &r.message)
                    ? NULL
