@@ -89,7 +89,8 @@ bool apply_folder(const struct host *h, struct api *api, const char *folder)
     struct apply_set set = {.name = "manifests",
                             .holder = h->name,
                             .holder_id = json_str(h->machine, "id"),
-                            .members = json_find(h->cluster, "servers")};
+                            .members = json_find(h->cluster, "servers"),
+                            .has_user_data = true};
     struct ancestor top = {0};
 
     if (!files_exists(folder)) {

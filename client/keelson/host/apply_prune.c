@@ -1,5 +1,7 @@
 /* Deletes the objects that have left a set. */
 #include "apply_inventory.h"
+#include <stdio.h>
+
 #include "deadline.h"
 
 enum { CONFLICT_MS = 5000 };
@@ -168,6 +170,12 @@ static enum outcome prune_object(struct inventory *inv, yyjson_mut_val *key, yyj
                  textf("{\"propagationPolicy\":\"Background\",\"preconditions\":{\"uid\":\"%s\","
                        "\"resourceVersion\":\"%s\"}}",
                        json_str(live, "metadata.uid"), json_str(live, "metadata.resourceVersion")));
+    if (r.ok) {
+        const char *space = json_str(live, "metadata.namespace");
+
+        (void)printf("Deleted %s %s%s%s, which is no longer in the %s.\n", json_str(live, "kind"),
+                     space, *space == '\0' ? "" : "/", name, inv->set->name);
+    }
     if (r.ok || r.code == 404 || r.code == 409) {
         return r.code == 409 ? PRUNE_CHANGED : PRUNE_DONE;
     }

@@ -275,7 +275,7 @@ bool apply_run(struct apply_set *set, struct api *api)
         !apply_stage(&run, (struct stage){RANK_REFERENCED, RANK_WEBHOOK})) {
         return false;
     }
-    if (set->is_incomplete) {
+    if (set->is_incomplete || (set->has_user_data && !run.ok)) {
         return fail("nothing is pruned until the %s are corrected", set->name);
     }
     return inventory_prune(&run.inventory) && run.ok;

@@ -23,6 +23,7 @@ struct apply_set {
         *holder_id; /* changes with a reinstallation, whose empty folder must prune nothing */
     yyjson_mut_val *members; /* {NAME: any}: the holders that still count */
     bool is_incomplete;      /* some objects may be missing, so nothing is pruned */
+    bool has_user_data;      /* an object that is refused may replace one, so nothing is pruned */
     struct apply_item *first;
     struct apply_item *last;
     size_t count;

@@ -126,7 +126,8 @@ static const char *runtime_import(struct runtime *runtime, const char *archive)
     }
     if (command_run(decompressor == NULL ? plain : piped, NULL, runtime->output, OUTPUT_BYTES) !=
         0) {
-        (void)fail("cannot import %s: %s", archive, last_line(output));
+        (void)fail("cannot import %s: %s; is it a complete image archive?", archive,
+                   last_line(output));
         return NULL;
     }
     buf_init(&b);
