@@ -76,10 +76,12 @@ bool address_is_neighbor(const char *address, const char *other)
     struct ifreq *entry = address_find(address);
     int fd = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
     bool has_mask = entry != NULL && ioctl(fd, SIOCGIFNETMASK, entry) == 0;
+    in_addr_t mask = has_mask ? inet_addr(address_text(&entry->ifr_netmask)) : 0;
+    in_addr_t host = inet_addr(other) & ~mask;
 
     (void)close(fd);
-    return has_mask && ((inet_addr(address) ^ inet_addr(other)) &
-                        inet_addr(address_text(&entry->ifr_netmask))) == 0;
+    return has_mask && ((inet_addr(address) ^ inet_addr(other)) & mask) == 0 && host != 0 &&
+           host != ~mask;
 }
 
 static const char *address_source(const char *peer)

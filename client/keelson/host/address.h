@@ -7,7 +7,7 @@
 bool address_is_valid(const char *text);
 /* The interface that has `address`; NULL if none has. */
 const char *address_interface(const char *address);
-/* Whether `other` is in the subnet of this machine's `address`. */
+/* Whether `other` is in the subnet of this machine's `address`, and not its first or last. */
 bool address_is_neighbor(const char *address, const char *other);
 /* The source address for packets to `peer`, or for the default route if `peer` is NULL or has no
  * route. NULL if there is none. Sends nothing. */

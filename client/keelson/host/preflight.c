@@ -23,6 +23,7 @@
 #include "run.h"
 #include "teardown.h"
 #include "units.h"
+#include "vip_link.h"
 
 enum { FREE_MB_MIN = 500 };
 
@@ -208,6 +209,7 @@ static bool check_files(const struct host *h)
 bool preflight_check_virtual_address(const struct host *h)
 {
     const char *virtual = json_str(h->cluster, "virtualAddress");
+    int err;
 
     JSON_EACH_KEY(name, kube_json_get(h->cluster, "servers")) {
         if (yyjson_mut_equals_str(yyjson_mut_obj_iter_get_val(name), virtual)) {
@@ -215,8 +217,19 @@ bool preflight_check_virtual_address(const struct host *h)
                         yyjson_mut_get_str(name));
         }
     }
-    return *virtual == '\0' || address_is_neighbor(h->address, virtual) ||
-           fail("the virtual address %s is not in the subnet of %s", virtual, h->address);
+    if (*virtual == '\0') {
+        return true;
+    }
+    if (!address_is_neighbor(h->address, virtual)) {
+        return fail("the virtual address %s is not in the subnet of %s, or is its network or "
+                    "broadcast address",
+                    virtual, h->address);
+    }
+    err = vip_link_probe(address_interface(h->address), virtual);
+    if (err == EADDRINUSE) {
+        return fail("another machine has the virtual address %s; choose an unused one", virtual);
+    }
+    return err == 0 || fail("cannot send ARP requests for the virtual address: %s", strerror(err));
 }
 
 bool preflight_check(const struct host *h)

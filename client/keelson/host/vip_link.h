@@ -7,5 +7,7 @@ int vip_link_add(const char *interface, const char *address, unsigned lifetime_s
 int vip_link_remove(const char *interface, const char *address);
 /* Sends a gratuitous ARP request, so that neighbors update their caches. */
 int vip_link_announce(const char *interface, const char *address);
+/* Sends ARP probes (RFC 5227) for 0.3 s. EADDRINUSE: another machine has the address. */
+int vip_link_probe(const char *interface, const char *address);
 
 #endif
