@@ -39,6 +39,7 @@ static bool create(struct host *h, yyjson_mut_val *given)
 static bool try_here(struct host *h, yyjson_mut_val *given)
 {
     yyjson_mut_val *before = json_parse(view_str(json_text(h->cluster)));
+    const char *rejected = json_str(h->machine, "rejected");
 
     h->address = json_str(h->machine, "address");
     if (!settings_merge(h->cluster, given, false) ||
@@ -46,11 +47,13 @@ static bool try_here(struct host *h, yyjson_mut_val *given)
          !preflight_check_virtual_address(h))) {
         return false;
     }
+    json_set(h->machine, "rejected", NULL);
     if (host_save(h) && sync_local(h, &(struct sync_options){.start = true}) && services_wait(h)) {
         return true;
     }
-    if (!kube_json_equal(before, h->cluster)) {
+    if (!kube_json_equal(before, h->cluster) || *rejected != '\0') {
         h->cluster = before;
+        json_set_str(h->machine, "rejected", rejected);
         if (host_save(h) && sync_local(h, &(struct sync_options){.start = true}) &&
             services_wait(h)) {
             (void)fail("the settings were not changed");
@@ -78,14 +81,27 @@ static bool change(struct host *h, yyjson_mut_val *given)
 
 bool cmd_init(const struct settings_flags *flags)
 {
+    yyjson_mut_val *before;
     yyjson_mut_val *given;
     struct host h;
 
     if (!enroll_open(&h, "init", true)) {
         return false;
     }
-    given = settings_read(flags, kube_json_get(h.cluster, "components"));
-    return given != NULL && settings_place(h.machine, given, NULL) &&
-           (enroll_is_pending(&h) ? create(&h, given) : change(&h, given)) &&
-           enroll_print_welcome(&h);
+    given = settings_read(flags, h.cluster);
+    if (given == NULL || !settings_place(h.machine, given, NULL)) {
+        return false;
+    }
+    if (enroll_is_pending(&h)) {
+        return create(&h, given) && enroll_print_welcome(&h);
+    }
+    before = json_parse(view_str(json_text(h.cluster)));
+    if (!change(&h, given)) {
+        return false;
+    }
+    if (!settings_print_changes(before, h.cluster)) {
+        return enroll_print_welcome(&h);
+    }
+    (void)printf("The other machines follow now; keelson status names any that cannot.\n");
+    return true;
 }

@@ -133,7 +133,7 @@ static bool reconnect(struct join *j)
 static bool join(struct join *j, const struct settings_flags *flags)
 {
     struct host *h = &j->host;
-    yyjson_mut_val *given = settings_read(flags, kube_json_get(h->machine, "components"));
+    yyjson_mut_val *given = settings_read(flags, h->machine);
     const char *peer = text_of(view_make(j->contact, strcspn(j->contact, ":")));
 
     if (given == NULL || !settings_place(h->machine, given, peer)) {

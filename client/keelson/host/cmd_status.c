@@ -5,6 +5,7 @@
 #include "backup.h"
 #include "certificates.h"
 #include "cmd.h"
+#include "fallback.h"
 #include "files.h"
 #include "health.h"
 #include "members.h"
@@ -77,6 +78,30 @@ static void print_servers(const struct host *h)
     }
 }
 
+/* A server also names the other machines, whose failure is not its own. */
+static bool print_flags(const struct host *h)
+{
+    struct api *api = h->is_server ? sync_open_api(h) : NULL;
+    const char *names = fallback_is_active(h) ? textf(" %s", h->name) : "";
+
+    if (api != NULL) {
+        struct api_response r;
+
+        api_set_timeout(api, CALL_MS);
+        r = api_once(api, "GET", "/api/v1/nodes?labelSelector=" FALLBACK_LABEL, NULL);
+        api_close(api);
+        JSON_EACH(node, kube_json_get(r.body, "items")) {
+            if (!text_is(json_str(node, "metadata.name"), h->name)) {
+                names = textf("%s %s", names, json_str(node, "metadata.name"));
+            }
+        }
+    }
+    if (*names != '\0') {
+        (void)printf("flags: not applied on%s; see journalctl -u keelson-agent there\n", names);
+    }
+    return !fallback_is_active(h);
+}
+
 static bool print_certificates(const struct host *h)
 {
     const char *problem = NULL;
@@ -118,6 +143,7 @@ bool cmd_host_status(void)
     ok = print_components(&h);
     ok = print_node(&h) && ok;
     ok = print_certificates(&h) && ok;
+    ok = print_flags(&h) && ok;
     if (h.is_server) {
         int64_t last_s = backup_last_scheduled_s(&h);
 

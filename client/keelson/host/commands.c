@@ -59,7 +59,7 @@ static const struct flag init_flags[] = {
     FLAG_ADDRESS,
     FLAG_VIRTUAL_ADDRESS,
     {NULL, "tls-san", FLAG_LIST, &given.settings.tls_sans, "NAME",
-     "another name or address for the API servers' certificates; may be repeated"},
+     "adds a name or address to the API servers' certificates; NAME- removes it; may be repeated"},
     {NULL, "pod-cidr", FLAG_STRING, &given.settings.pod_cidr, "RANGE",
      "addresses of pods (10.244.0.0/16)"},
     {NULL, "service-cidr", FLAG_STRING, &given.settings.service_cidr, "RANGE",
@@ -290,6 +290,10 @@ static int run_backup(const char *const *words, size_t n_words)
     if (given.verify != NULL) {
         return n_words == 0 ? status_of(manage_verify_backup(given.verify))
                             : subcommand_usage(&backup_command);
+    }
+    if (is_word(words, n_words, "-")) {
+        (void)fail("a backup cannot be written to standard output; name a file");
+        return SUBCOMMAND_USAGE;
     }
     programs_delegate();
     return status_of(manage_backup(words[0]));

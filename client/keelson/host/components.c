@@ -276,12 +276,19 @@ static void merge_flags(yyjson_mut_val *flags, yyjson_mut_val *state, enum compo
     }
 }
 
+static void merge_user_flags(yyjson_mut_val *flags, const struct host *h, enum component_id id)
+{
+    bool is_rejected = *json_str(h->machine, "rejected") != '\0';
+
+    merge_flags(flags, is_rejected ? kube_json_get(h->machine, "proven") : h->cluster, id);
+    merge_flags(flags, h->machine, id);
+}
+
 yyjson_mut_val *component_flag(enum component_id id, const struct host *h, const char *flag)
 {
     yyjson_mut_val *flags = jsonf("{}");
 
-    merge_flags(flags, h->cluster, id);
-    merge_flags(flags, h->machine, id);
+    merge_user_flags(flags, h, id);
     return kube_json_get(flags, flag);
 }
 
@@ -294,8 +301,7 @@ yyjson_mut_val *component_command(enum component_id id, const struct host *h)
     if (id == COMPONENT_AGENT || id == COMPONENT_VIP) {
         json_push(command, textf("run-%s", components[id].name));
     }
-    merge_flags(flags, h->cluster, id);
-    merge_flags(flags, h->machine, id);
+    merge_user_flags(flags, h, id);
     push_flags(command, flags);
     return command;
 }

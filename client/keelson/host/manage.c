@@ -7,6 +7,7 @@
 #include "archive.h"
 #include "backup.h"
 #include "certificates.h"
+#include "fallback.h"
 #include "health.h"
 #include "keys.h"
 #include "paths.h"
@@ -163,7 +164,11 @@ bool manage_sync(bool start)
     if (!start) {
         bool ok = sync_machine(&h, &(struct sync_options){0});
 
-        return sync_content(&h, ok) && ok;
+        ok = sync_content(&h, ok) && ok;
+        return (!fallback_is_active(&h) ||
+                fail("this machine keeps its earlier flags, because a component was unhealthy with "
+                     "the cluster's; journalctl -u keelson-agent has the cause")) &&
+               ok;
     }
     if (!sync_machine(&h, &(struct sync_options){.start = true}) || !services_wait(&h)) {
         return false;

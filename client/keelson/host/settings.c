@@ -1,6 +1,7 @@
 #include "settings.h"
 
 #include <ctype.h>
+#include <stdio.h>
 #include <unistd.h>
 
 #include "address.h"
@@ -232,7 +233,33 @@ static yyjson_mut_val *settings_read_file(const char *given)
         (void)fail("%s", error.msg);
         return NULL;
     }
+    if (given == NULL) {
+        (void)printf("Using the settings in %s.\n", path);
+    }
     return settings_parse(path, text_take(&text));
+}
+
+/* "NAME" adds a name, and "NAME-" removes it. */
+static bool settings_change_names(yyjson_mut_val *given, struct kvs_view change)
+{
+    bool removes = view_ends_with(change, "-");
+    const char *name = text_of(view_make(change.data, change.len - (removes ? 1 : 0)));
+    yyjson_mut_val *old = kube_json_get(given, "tlsSANs");
+    yyjson_mut_val *names = jsonf("[]");
+
+    if (old != NULL && !check_names("tlsSANs", old)) {
+        return false;
+    }
+    JSON_EACH(item, old) {
+        if (!removes || !yyjson_mut_equals_str(item, name)) {
+            json_push(names, json_str(item, ""));
+        }
+    }
+    if (!removes && !json_has(names, name)) {
+        json_push(names, name);
+    }
+    json_set(given, "tlsSANs", names);
+    return true;
 }
 
 static bool
@@ -245,7 +272,6 @@ settings_add_flags(yyjson_mut_val *given, const struct settings_flags *f, yyjson
                                     {"serviceCIDR", f->service_cidr},
                                     {"clusterDomain", f->cluster_domain},
                                     {"podNetwork", f->pod_network}};
-    yyjson_mut_val *names = jsonf("[]");
     struct kvs_view item;
 
     for (size_t i = 0; i < ARRAY_LEN(texts); i++) {
@@ -253,11 +279,15 @@ settings_add_flags(yyjson_mut_val *given, const struct settings_flags *f, yyjson
             json_set_str(given, texts[i][0], texts[i][1]);
         }
     }
+    if (f->tls_sans.n > 0 && kube_json_get(given, "tlsSANs") == NULL) {
+        json_set(given, "tlsSANs", kube_json_get(so_far, "tlsSANs"));
+    }
     for (size_t i = 0; i < f->tls_sans.n; i++) {
         for (const char *at = f->tls_sans.items[i]; view_next_item(&at, &item);) {
-            json_push(names, text_of(item));
+            if (!settings_change_names(given, item)) {
+                return false;
+            }
         }
-        json_set(given, "tlsSANs", names);
     }
     for (size_t i = 0; i < f->disable.n; i++) {
         for (const char *at = f->disable.items[i]; view_next_item(&at, &item);) {
@@ -265,7 +295,7 @@ settings_add_flags(yyjson_mut_val *given, const struct settings_flags *f, yyjson
         }
     }
     if (f->extra_config.n > 0 && kube_json_get(given, "components") == NULL) {
-        json_set(given, "components", so_far);
+        json_set(given, "components", kube_json_get(so_far, "components"));
     }
     for (size_t i = 0; i < f->extra_config.n; i++) {
         if (!components_set(json_object(given, "components"), f->extra_config.items[i])) {
@@ -353,6 +383,29 @@ bool settings_match(yyjson_mut_val *cluster, yyjson_mut_val *given)
         }
     }
     return true;
+}
+
+bool settings_print_changes(yyjson_mut_val *before, yyjson_mut_val *after)
+{
+    bool has_changed = false;
+
+    for (size_t i = 0; i < ARRAY_LEN(settings); i++) {
+        const char *key = settings[i].key;
+        yyjson_mut_val *old = kube_json_get(before, key);
+        yyjson_mut_val *value = kube_json_get(after, key);
+
+        if (value == NULL || (old != NULL && kube_json_equal(old, value))) {
+            continue;
+        }
+        has_changed = true;
+        if (text_is(key, "registries")) {
+            (void)printf("Changed registries.\n"); /* they contain passwords */
+        } else {
+            (void)printf("Changed %s from %s to %s.\n", key, old == NULL ? "none" : json_text(old),
+                         json_text(value));
+        }
+    }
+    return has_changed;
 }
 
 static const char *settings_host_name(void)

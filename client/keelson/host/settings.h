@@ -21,8 +21,8 @@ struct settings_flags {
 };
 
 /* The given settings, checked one by one, under the keys of the configuration file. Flags override
- * the file. `so_far` is the present `components` (may be NULL), which --extra-config changes unless
- * the file replaces them. */
+ * the file. --extra-config and --tls-san change the file's lists, or else those in `so_far` (the
+ * cluster's or the machine's document; may be NULL). */
 yyjson_mut_val *settings_read(const struct settings_flags *flags, yyjson_mut_val *so_far);
 
 /* The settings of a new cluster. */
@@ -34,6 +34,9 @@ bool settings_merge(yyjson_mut_val *cluster, yyjson_mut_val *given, bool is_new)
 
 /* Whether the cluster-wide settings in `given`, except `components`, equal the cluster's. */
 bool settings_match(yyjson_mut_val *cluster, yyjson_mut_val *given);
+
+/* Prints the cluster-wide settings that differ. Whether there are any. */
+bool settings_print_changes(yyjson_mut_val *before, yyjson_mut_val *after);
 
 /* Sets name and address in `machine` from `given`, or to their defaults if it has none yet. `peer`
  * (may be NULL) is an address that the machine has to reach. */

@@ -16,6 +16,8 @@
  *     id, name, address, interface, controlPlane
  *     fixedAddress   the user chose the address, so it only moves within its interface
  *     components     flags for this machine, on top of the cluster's
+ *     proven         {components}: the cluster's flags with which this machine was last healthy
+ *     rejected       a hash of newer flags that failed here; while it is set, `proven` is used
  *     contact        "HOST:PORT" that was given to `join`, until the first sync
  *     pending        "init", "join" or "restore" until that command has succeeded
  *     peerAddress    the address under which the store knows this member

@@ -8,6 +8,7 @@
 #include "backup.h"
 #include "certificates.h"
 #include "deadline.h"
+#include "fallback.h"
 #include "files.h"
 #include "images.h"
 #include "members.h"
@@ -116,15 +117,16 @@ static bool sync_worker_certificates(struct host *h, bool renew)
 static bool report(const struct host *h)
 {
     struct api *api = sync_open_api(h);
-    bool ok = api != NULL && wait_registered(h, api) &&
-              api_patch(api, textf("/api/v1/nodes/%s", h->name),
-                        textf("{\"metadata\":{\"annotations\":{\"" SHARED_MACHINE "\":\"%s\","
-                              "\"" SHARED_GENERATION "\":\"%lld\"}%s}}",
-                              json_str(h->machine, "id"),
-                              (long long)kube_json_get_int(h->cluster, "generation", 0),
-                              h->is_server
-                                  ? ",\"labels\":{\"node-role.kubernetes.io/control-plane\":\"\"}"
-                                  : ""));
+    bool ok =
+        api != NULL && wait_registered(h, api) &&
+        api_patch(api, textf("/api/v1/nodes/%s", h->name),
+                  textf("{\"metadata\":{\"annotations\":{\"" SHARED_MACHINE "\":\"%s\","
+                        "\"" SHARED_GENERATION "\":\"%lld\"},\"labels\":{\"" FALLBACK_LABEL
+                        "\":%s%s}}}",
+                        json_str(h->machine, "id"),
+                        (long long)kube_json_get_int(h->cluster, "generation", 0),
+                        fallback_is_active(h) ? "\"\"" : "null",
+                        h->is_server ? ",\"node-role.kubernetes.io/control-plane\":\"\"" : ""));
 
     api_close(api);
     return ok;
@@ -136,7 +138,7 @@ bool sync_machine(struct host *h, const struct sync_options *options)
     if (!sync_local(h, options) && options->start) {
         return false;
     }
-    return sync_settings(h) && sync_local(h, &plain) &&
+    return sync_settings(h) && fallback_try_flags(h) && sync_local(h, &plain) &&
            (h->is_server || sync_worker_certificates(h, options->renew)) && report(h);
 }
 
