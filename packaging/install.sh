@@ -34,7 +34,7 @@ while [ $# -gt 0 ]; do
     --prefix=*) prefix=${1#*=} ;;
     --force) force=1 ;;
     -h | --help) usage; exit ;;
-    -*) usage >&2; exit 2 ;;
+    -*) echo "install.sh: unknown option $1" >&2; usage >&2; exit 2 ;;
     *) [ -z "$archive" ] || fail "more than one archive given"; archive=$1 ;;
     esac
     shift

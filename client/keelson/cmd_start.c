@@ -272,6 +272,9 @@ int cmd_start(struct cluster *c, bool foreground, bool merge)
     (void)clock_gettime(CLOCK_MONOTONIC, &s.began);
     if (cluster_pid(c) != 0) {
         (void)fprintf(stderr, "keelson: the cluster in %s is already running\n", c->dir);
+        if (c->options.ports.n > 0 || c->options.extra_config.n > 0) {
+            (void)fputs("keelson: to change its flags, run keelson stop first\n", stderr);
+        }
         return 1;
     }
     if (cluster_settle(c, &error) != 0 || variables_restore(c, &error) != 0) {

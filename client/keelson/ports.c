@@ -108,15 +108,26 @@ bool ports_settle(struct cluster *c)
 
 bool ports_check(const struct cluster *c)
 {
+    int listeners[PORTS_MAX];
     struct published_port port;
+    size_t n = 0;
+    bool ok = true;
 
-    for (size_t i = 0; c->options.machines > 0 && i < c->ports.n; i++) {
-        if (ports_parse(c->ports.items[i], &port) && ports_try(port.address, port.host_port) == 0) {
-            return fail("--ports %s: cannot listen there: %s; choose other ports, or --ports none",
-                        c->ports.items[i], strerror(errno));
+    /* All are held together, which also finds those that collide with each other. */
+    for (size_t i = 0; ok && c->options.machines > 0 && i < c->ports.n && i < PORTS_MAX; i++) {
+        if (!ports_parse(c->ports.items[i], &port)) {
+            continue;
         }
+        listeners[n] = ports_bind(port.address, port.host_port);
+        ok = (listeners[n] >= 0 && listen(listeners[n], 1) == 0) ||
+             fail("--ports %s: cannot listen there: %s; choose other ports, or --ports none",
+                  c->ports.items[i], strerror(errno));
+        n += listeners[n] >= 0 ? 1 : 0;
     }
-    return true;
+    while (n > 0) {
+        (void)close(listeners[--n]);
+    }
+    return ok;
 }
 
 void ports_add_parts(struct cluster *c)
