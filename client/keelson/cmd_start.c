@@ -12,6 +12,7 @@
 
 #include "commands.h"
 #include "extra_config.h"
+#include "host/components.h"
 #include "kube/object/schema/version.h"
 #include "kubeconfig.h"
 #include "ports.h"
@@ -276,6 +277,9 @@ int cmd_start(struct cluster *c, bool foreground, bool merge)
             (void)fputs("keelson: to change its flags, run keelson stop first\n", stderr);
         }
         return 1;
+    }
+    if (cluster_exists(c)) {
+        components_warn_of_registration(&c->options.extra_config);
     }
     if (cluster_settle(c, &error) != 0 || variables_restore(c, &error) != 0) {
         return start_fail(&error);

@@ -176,10 +176,9 @@ static bool keep_defaults(struct api *api, const struct apply_set *set)
     return ok;
 }
 
-bool addons_sync(const struct host *h, struct api *api)
+bool addons_sync(const struct host *h, struct api *api, bool may_wait)
 {
-    /* All servers have the same settings, so they act as one holder.
-     */
+    /* All servers have the same settings, so they act as one holder. */
     struct apply_set set = {.name = "addons", .holder = "cluster", .holder_id = ""};
     bool gateway = is_enabled(h, ADDON_GATEWAY);
     const char *obstacle = gateway ? gateway_obstacle(api) : "";
@@ -191,7 +190,11 @@ bool addons_sync(const struct host *h, struct api *api)
     }
     ok = !is_enabled(h, ADDON_DNS) || apply_corefile(h, api);
     ok = apply_run(&set, api) && ok;
-    return *obstacle == '\0' ? ok : fail("the add-on gateway %s", obstacle);
+    if (*obstacle != '\0') {
+        (void)fail("the add-on gateway %s; it stays enabled, and starts once that is corrected",
+                   obstacle);
+    }
+    return ok && (*obstacle == '\0' || may_wait);
 }
 
 /* --- listing ---------------------------------------------------------------------------------- */

@@ -95,6 +95,7 @@ bool cmd_init(const struct settings_flags *flags)
     if (enroll_is_pending(&h)) {
         return create(&h, given) && enroll_print_welcome(&h);
     }
+    components_warn_of_registration(&flags->extra_config);
     before = json_parse(view_str(json_text(h.cluster)));
     if (!change(&h, given)) {
         return false;

@@ -145,6 +145,10 @@ static bool join(struct join *j, const struct settings_flags *flags)
     if (h->cluster == NULL || !check_name(j)) {
         return false;
     }
+    if (h->is_server && !enroll_is_pending(h) &&
+        kube_json_get(kube_json_get(h->cluster, "servers"), h->name) == NULL) {
+        return fail("this server was removed from the cluster; run keelson reset --force first");
+    }
     /* A member's file may be older than changes that were made on a server. */
     if (enroll_is_pending(h) && !settings_match(h->cluster, given)) {
         return false;
@@ -154,6 +158,7 @@ static bool join(struct join *j, const struct settings_flags *flags)
     }
     json_set_str(h->machine, "contact", j->contact);
     if (!enroll_is_pending(h)) {
+        components_warn_of_registration(&flags->extra_config);
         return reconnect(j);
     }
     return h->is_server ? join_server(j) : join_worker(j);

@@ -406,3 +406,17 @@ bool components_set(yyjson_mut_val *setting, const char *change)
     }
     return true;
 }
+
+void components_warn_of_registration(const struct flag_list *changes)
+{
+    for (size_t i = 0; i < changes->n; i++) {
+        struct kvs_view change = view_str(changes->items[i]);
+
+        if (view_starts_with(change, "kubelet.node-labels=") ||
+            view_starts_with(change, "kubelet.register-with-taints=")) {
+            (void)fail("%s applies only to new nodes; change existing ones with kubectl label or "
+                       "kubectl taint",
+                       changes->items[i]);
+        }
+    }
+}

@@ -2,6 +2,7 @@
 #ifndef KEELSON_HOST_COMPONENTS_H
 #define KEELSON_HOST_COMPONENTS_H
 
+#include "flags/flags.h"
 #include "state.h"
 
 /* In the order of starting. */
@@ -39,5 +40,7 @@ yyjson_mut_val *component_flag(enum component_id id, const struct host *h, const
 bool components_check(yyjson_mut_val *setting);
 /* Applies "COMPONENT.FLAG=VALUE" to that setting; "COMPONENT.FLAG-" removes the flag. */
 bool components_set(yyjson_mut_val *setting, const char *change);
+/* Prints a warning for each such change that a kubelet applies only when it creates its Node. */
+void components_warn_of_registration(const struct flag_list *changes);
 
 #endif

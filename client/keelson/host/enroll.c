@@ -107,7 +107,7 @@ bool enroll_finish(struct host *h)
     }
     api = sync_open_api(h);
     /* Without a pod network, the node is not Ready until the user has installed one. */
-    ok = api != NULL && (!h->is_server || addons_sync(h, api)) && services_wait(h) &&
+    ok = api != NULL && (!h->is_server || addons_sync(h, api, true)) && services_wait(h) &&
          (text_is(json_str(h->cluster, "podNetwork"), "none") || health_wait_node(h, api));
     api_close(api);
     if (ok) {

@@ -76,7 +76,8 @@ bool manage_set_addon(const char *name, bool is_enabled)
     }
     api = open_as_server(&h);
     return close_with(api,
-                      api != NULL && shared_merge(&h, api, given) && addons_sync(&h, api) &&
+                      api != NULL && shared_merge(&h, api, given) &&
+                          addons_sync(&h, api, !is_enabled || !text_is(name, "gateway")) &&
                           printf("%s is %s.\n", name, is_enabled ? "enabled" : "disabled") > 0);
 }
 

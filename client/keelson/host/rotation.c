@@ -10,7 +10,7 @@
 #include "shared.h"
 #include "sync.h"
 
-enum { STEP_MS = 180000, CROSS_SIGNED_MAX = 3 };
+enum { STEP_MS = 180000, NOTICE_MS = 15000, CROSS_SIGNED_MAX = 3 };
 enum step { STEP_NONE, STEP_ACCEPTED, STEP_USED, STEP_DROPPED };
 
 struct rotation {
@@ -117,6 +117,7 @@ static bool run_step(struct host *h, const struct rotation *r)
     bool ok = api != NULL && shared_change_keys(h, api, take_step, r);
     struct deadline deadline;
     const char *waiting = "";
+    uint64_t notice_ms;
 
     api_close(api);
     if (!ok || !sync_machine(h, &(struct sync_options){0})) {
@@ -124,8 +125,13 @@ static bool run_step(struct host *h, const struct rotation *r)
     }
     api = sync_open_api(h); /* with new certificates */
     deadline = deadline_in(STEP_MS);
+    notice_ms = deadline_now_ms() + NOTICE_MS;
     while (api != NULL && *(waiting = laggards(h, api, r, false)) != '\0' &&
            deadline_pause(&deadline)) {
+        if (deadline_now_ms() >= notice_ms) {
+            (void)fprintf(stderr, "Waiting for:%s\n", waiting);
+            notice_ms += NOTICE_MS;
+        }
     }
     ok = api != NULL &&
          (*waiting == '\0' ||

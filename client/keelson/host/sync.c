@@ -149,7 +149,7 @@ bool sync_content(struct host *h, bool is_current)
 
     if (api != NULL) {
         ok = apply_folder(h, api, HOST_MANIFESTS) && ok; /* add-ons may need its definitions */
-        ok = addons_sync(h, api) && ok;
+        ok = addons_sync(h, api, false) && ok;
         api_close(api);
     }
     return (!h->is_server || backup_if_due(h)) && ok;
