@@ -14,6 +14,7 @@
 #include "base/view.h"
 #include "command.h"
 #include "commands.h"
+#include "host/images.h"
 #include "node.h"
 #include "rootless.h"
 
@@ -187,6 +188,8 @@ static int image_open(const char *path)
 int cmd_image_load(struct cluster *c, const char *path)
 {
     static const char *const args[] = {"ctr", "--namespace=k8s.io", "images", "import", "-", NULL};
+    static const char pipeline[] = "\"$1\" -dc | ctr --namespace=k8s.io images import -";
+    const char *piped[] = {"/bin/sh", "-c", pipeline, "sh", NULL, NULL};
     int input;
     int status;
 
@@ -198,7 +201,8 @@ int cmd_image_load(struct cluster *c, const char *path)
         (void)fprintf(stderr, "keelson: %s: %s\n", path, strerror(errno));
         return 1;
     }
-    status = machines_each(c, input, args);
+    piped[4] = images_decompressor(input);
+    status = machines_each(c, input, piped[4] == NULL ? args : piped);
     (void)close(input);
     return status;
 }

@@ -44,7 +44,7 @@ static const struct component {
      {"--check-config"},
      NOT_TO_RUN
      "config kubeconfig hostname-override node-ip cgroup-root container-runtime-endpoint "
-     "healthz-port healthz-bind-address "},
+     "healthz-port healthz-bind-address cluster-domain "},
     {"kube-proxy",
      "proxy",
      "kube-proxy",

@@ -46,7 +46,7 @@ class Caller:
         self._addresses = addresses
         self._calls: list[Call] = []
         self._pending: list[threading.Thread] = []
-        self._outages: list[list[float]] = []
+        self._outages: list[tuple[list[float], str]] = []
         self._since = time.monotonic()
         self._stopped = threading.Event()
         with lab.as_client():
@@ -76,10 +76,10 @@ class Caller:
         self._thread.join()
 
     @contextlib.contextmanager
-    def outage(self) -> Iterator[None]:
-        """Requests that overlap this block may fail."""
+    def outage(self, fault: str = "") -> Iterator[None]:
+        """Requests that overlap this block may fail; with `fault`, only in that way."""
         span = [time.monotonic(), math.inf]
-        self._outages.append(span)
+        self._outages.append((span, fault))
         try:
             yield
         finally:
@@ -105,5 +105,6 @@ class Caller:
             summary += f"; {dict(collections.Counter(call.fault.split(' from ')[0] for call in failed))}"
         epoch = time.time() - time.monotonic()
         unexpected = [f"{time.strftime('%T', time.gmtime(epoch + call.began))} {call.fault}" for call in failed
-                      if not any(call.ended >= first and call.began <= last for first, last in self._outages)]
+                      if not any(call.ended >= first and call.began <= last and fault in ("", call.fault)
+                                 for (first, last), fault in self._outages)]
         return summary, f"{len(unexpected)} requests failed outside an outage:\n" + "\n".join(unexpected[:10]) if unexpected else ""

@@ -81,6 +81,11 @@ def _losing(scene: Scene, victim: Machine) -> Iterator[None]:
         eventually(lambda: scene.check_served([machine for machine in scene.members if machine is not victim]))
 
 
+def _starting(scene: Scene, address: str) -> contextlib.AbstractContextManager[None]:
+    """Traefik accepts connections before it has read the Ingresses."""
+    return scene.caller.outage(f"status 404 from {address}")
+
+
 def power_off(scene: Scene) -> None:
     """The server with the store's leader, the virtual address and a replica loses power, and comes back."""
     victim = eventually(lambda: _holder(scene))
@@ -96,8 +101,9 @@ def power_off(scene: Scene) -> None:
     assert _holder(scene) is not victim
     scene.roll_out()
     scene.caller.sample()
-    victim.boot()
-    scene.settle()
+    with _starting(scene, victim.address):
+        victim.boot()
+        scene.settle()
     eventually(lambda: _holder(scene))
     scene.check_pods_work()
 
@@ -105,9 +111,10 @@ def power_off(scene: Scene) -> None:
 def _while_drained(scene: Scene, machine: Machine, new_address: str = "") -> None:
     eventually(lambda: scene.kubectl("drain", machine.name, "--ignore-daemonsets", "--delete-emptydir-data"))
     machine.shut_down()
-    machine.boot(new_address)
-    eventually(lambda: scene.kubectl("--request-timeout=5s", "uncordon", machine.name))
-    scene.settle()
+    with _starting(scene, new_address or machine.address):
+        machine.boot(new_address)
+        eventually(lambda: scene.kubectl("--request-timeout=5s", "uncordon", machine.name))
+        scene.settle()
 
 
 def reboot_each(scene: Scene) -> None:

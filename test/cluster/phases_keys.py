@@ -137,7 +137,9 @@ def rotate_ca(scene: Scene) -> None:
     old_authority, old_identity = scene.authority, scene.identity
     assert not any(map(is_refused, scene.servers))
     served = {place: each for place, each in _leaves(scene).items() if place.endswith((":6443", ":10250"))}
+    scene.invitation(server=False)
     keelson(scene.server, "certs", "rotate-ca")
+    assert keelson(scene.server, "token", "list").split() == ["ID", "FOR", "EXPIRES"]
     scene.settle()
     assert not set(PEM.findall(old_authority)) & set(PEM.findall(scene.authority)), "admin.conf still trusts the old CA"
     _wait_until_replaced(scene, served)

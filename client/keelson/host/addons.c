@@ -289,3 +289,14 @@ bool addons_print(const struct host *h, struct api *api)
     }
     return ok;
 }
+
+void addons_print_problems(const struct host *h, struct api *api)
+{
+    for (enum addon i = 0; i < ADDON_COUNT; i++) {
+        const char *status = is_enabled(h, i) ? addon_status(api, i) : NULL;
+
+        if (status != NULL && !view_starts_with(view_str(status), "ready")) {
+            (void)printf("add-on %s: %s\n", addons[i].name, status);
+        }
+    }
+}

@@ -8,10 +8,12 @@
 /* Validates {NAME: bool}; NULL is allowed. */
 bool addons_check(yyjson_mut_val *addons);
 /* On servers: applies the enabled add-ons and removes the others. Also false while gateway lacks
- * its CRDs, so call it after apply_folder, and again after a failure. `may_wait`: an add-on that
- * waits for the user's CRDs is only reported. */
+ * its CRDs, so call it after apply_folder, and again after a failure. With `may_wait`, that
+ * is only reported. */
 bool addons_sync(const struct host *h, struct api *api, bool may_wait);
 /* Prints the table of `keelson addons list`. An add-on that is not ready is no error. */
 bool addons_print(const struct host *h, struct api *api);
+/* Prints a line of `keelson status` for each enabled add-on that is not ready. */
+void addons_print_problems(const struct host *h, struct api *api);
 
 #endif

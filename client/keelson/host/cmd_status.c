@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <time.h>
 
+#include "addons.h"
 #include "backup.h"
 #include "certificates.h"
 #include "cmd.h"
@@ -78,28 +79,27 @@ static void print_servers(const struct host *h)
     }
 }
 
-/* A server also names the other machines, whose failure is not its own. */
-static bool print_flags(const struct host *h)
+/* Problems of the cluster, which a server shows although they are not its own. */
+static void print_cluster(const struct host *h)
 {
-    struct api *api = h->is_server ? sync_open_api(h) : NULL;
-    const char *names = fallback_is_active(h) ? textf(" %s", h->name) : "";
+    struct api *api = sync_open_api(h);
+    struct api_response r;
 
-    if (api != NULL) {
-        struct api_response r;
-
-        api_set_timeout(api, CALL_MS);
-        r = api_once(api, "GET", "/api/v1/nodes?labelSelector=" FALLBACK_LABEL, NULL);
-        api_close(api);
-        JSON_EACH(node, kube_json_get(r.body, "items")) {
-            if (!text_is(json_str(node, "metadata.name"), h->name)) {
-                names = textf("%s %s", names, json_str(node, "metadata.name"));
-            }
+    if (api == NULL) {
+        return;
+    }
+    api_set_timeout(api, CALL_MS);
+    r = api_once(api, "GET", "/api/v1/nodes?labelSelector=" FALLBACK_LABEL, NULL);
+    JSON_EACH(node, kube_json_get(r.body, "items")) {
+        if (!text_is(json_str(node, "metadata.name"), h->name)) {
+            (void)printf("flags: not applied on %s; see keelson status there\n",
+                         json_str(node, "metadata.name"));
         }
     }
-    if (*names != '\0') {
-        (void)printf("flags: not applied on%s; see journalctl -u keelson-agent there\n", names);
+    if (r.ok) {
+        addons_print_problems(h, api);
     }
-    return !fallback_is_active(h);
+    api_close(api);
 }
 
 static bool print_certificates(const struct host *h)
@@ -143,11 +143,14 @@ bool cmd_host_status(void)
     ok = print_components(&h);
     ok = print_node(&h) && ok;
     ok = print_certificates(&h) && ok;
-    ok = print_flags(&h) && ok;
+    if (fallback_is_active(&h)) {
+        ok = print_line("flags", NULL, "not applied; see journalctl -u keelson-agent");
+    }
     if (h.is_server) {
         int64_t last_s = backup_last_scheduled_s(&h);
 
         print_servers(&h);
+        print_cluster(&h);
         (void)print_line("last scheduled backup", last_s == 0 ? "none" : text_time(last_s), NULL);
     }
     return print_line("sync", "no errors",

@@ -45,7 +45,7 @@ static const char *const reserved[COMPONENT_COUNT] = {
                         "pod-network cleanup ",
     [COMPONENT_KUBELET] = " kubeconfig bootstrap-kubeconfig hostname-override node-ip root-dir "
                           "cgroup-root container-runtime-endpoint healthz-port register-node "
-                          "rotate-certificates rotate-server-certificates ",
+                          "rotate-certificates rotate-server-certificates cluster-domain ",
 };
 
 bool component_runs_on(enum component_id id, const struct host *h)

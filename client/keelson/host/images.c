@@ -82,27 +82,34 @@ static bool runtime_has(struct runtime *runtime, const char *images)
     return true;
 }
 
-/* The program that decompresses the file; NULL if it is not compressed. */
-static const char *decompressor_of(const char *archive)
+const char *images_decompressor(int fd)
 {
     static const struct {
         const char *magic;
         const char *program;
     } formats[] = {
         {"\x1f\x8b", "gzip"}, {"\x28\xb5\x2f\xfd", "zstd"}, {"\3757zXZ", "xz"}, {"BZh", "bzip2"}};
-    int fd = open(archive, O_RDONLY | O_CLOEXEC);
     char start[8] = "";
 
-    if (fd >= 0) {
-        (void)!read(fd, start, sizeof start - 1);
-        (void)close(fd);
-    }
+    (void)!pread(fd, start, sizeof start - 1, 0);
     for (size_t i = 0; i < ARRAY_LEN(formats); i++) {
         if (view_starts_with(view_str(start), formats[i].magic)) {
             return formats[i].program;
         }
     }
     return NULL;
+}
+
+static const char *decompressor_of(const char *archive)
+{
+    int fd = open(archive, O_RDONLY | O_CLOEXEC);
+    const char *program = NULL;
+
+    if (fd >= 0) {
+        program = images_decompressor(fd);
+        (void)close(fd);
+    }
+    return program;
 }
 
 /* Returns the images, each followed by a line end. NULL after an error. */

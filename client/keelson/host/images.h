@@ -10,5 +10,7 @@
 bool images_sync(const struct host *h);
 /* Only our own archive. Both wait up to 15 s for the runtime's socket. */
 bool images_sync_own(const struct host *h);
+/* The program that decompresses this open file; NULL if it is not compressed. */
+const char *images_decompressor(int fd);
 
 #endif

@@ -110,9 +110,13 @@ bool manage_renew_certificates(void)
 bool manage_rotate_authorities(void)
 {
     struct host h;
+    struct api *api =
+        host_begin(&h, true) && rotation_replace_authorities(&h) ? sync_open_api(&h) : NULL;
 
-    return host_begin(&h, true) && rotation_replace_authorities(&h) &&
-           printf("Replace all copies of " HOST_ADMIN ", and take a new backup.\n") > 0;
+    /* A token names the old CA, but the API server would still accept its secret. */
+    return close_with(
+        api, api != NULL && token_delete_all(api) &&
+                 printf("Replace all copies of " HOST_ADMIN ", and take a new backup.\n") > 0);
 }
 
 bool manage_list_encryption(void)

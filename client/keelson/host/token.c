@@ -97,10 +97,20 @@ yyjson_mut_val *token_get_keys(struct api *api, const struct token *token)
     return shared_get_keys(api, seal_key);
 }
 
+static struct api_response list_tokens(struct api *api)
+{
+    return api_get(api, SHARED_SECRETS "?fieldSelector=type%3Dbootstrap.kubernetes.io/token");
+}
+
+static bool is_for_joining(yyjson_mut_val *secret)
+{
+    return token_is_id(secret_field(secret, "token-id")) &&
+           text_is(secret_field(secret, "auth-extra-groups"), ROLES_JOINERS);
+}
+
 bool token_print_all(struct api *api)
 {
-    struct api_response r =
-        api_get(api, SHARED_SECRETS "?fieldSelector=type%3Dbootstrap.kubernetes.io/token");
+    struct api_response r = list_tokens(api);
 
     if (!r.ok) {
         return fail("cannot list tokens: %s", r.message);
@@ -110,8 +120,7 @@ bool token_print_all(struct api *api)
         const char *id = secret_field(secret, "token-id");
         const char *expires = secret_field(secret, "expiration");
 
-        if (token_is_id(id) && text_is(secret_field(secret, "auth-extra-groups"), ROLES_JOINERS) &&
-            strspn(expires, "0123456789-:TZ") == strlen(expires)) {
+        if (is_for_joining(secret) && strspn(expires, "0123456789-:TZ") == strlen(expires)) {
             (void)printf("%-8s %-8s %s\n", id,
                          *secret_field(secret, "keelson-key") != '\0' ? "server" : "worker",
                          *expires != '\0' ? expires : "never");
@@ -130,4 +139,17 @@ bool token_delete(struct api *api, const char *id)
     }
     r = api_call(api, "DELETE", textf(SECRET, token.id), NULL, NULL);
     return r.ok || fail("cannot delete the token %s: %s", token.id, r.message);
+}
+
+bool token_delete_all(struct api *api)
+{
+    struct api_response r = list_tokens(api);
+    bool ok = r.ok || fail("cannot list tokens: %s", r.message);
+
+    JSON_EACH(secret, kube_json_get(r.body, "items")) {
+        if (is_for_joining(secret)) {
+            ok = api_delete(api, textf(SECRET, secret_field(secret, "token-id"))) && ok;
+        }
+    }
+    return ok;
 }

@@ -15,5 +15,6 @@ yyjson_mut_val *token_get_keys(struct api *api, const struct token *token);
 bool token_print_all(struct api *api);
 /* `id` may be a whole token. */
 bool token_delete(struct api *api, const char *id);
+bool token_delete_all(struct api *api);
 
 #endif
