@@ -27,7 +27,8 @@ OWN_FILES = {"/etc/keelson/manifests/own.yaml": "{apiVersion: v1, kind: ConfigMa
 
 def _check_version(scene: Scene, machine: Machine, number: int) -> None:
     expected = SERVER if machine in scene.servers else NODE
-    running = [each for each in processes(machine) if each.name in expected and not each.in_pod]
+    running = [each for each in processes(machine) if each.name in expected and not each.in_pod
+               and "sync" not in each.arguments[1:2]]  # it may end at any moment
     assert {each.name for each in running} == expected, f"on {machine}: {running}"
     old = [each.arguments[:2] for each in running if not runs_file_ending(machine, each, mark(number))]
     assert not old, f"on {machine} these are not of version {number}: {old}"
@@ -58,6 +59,8 @@ def upgrade_archive(scene: Scene) -> None:
     for machine in scene.members:
         machine.copy_in(archive, "/root/keelson.tar.gz")
     _upgrade(scene, 2, lambda machine: keelson(machine, "upgrade", "/root/keelson.tar.gz"))
+    scene.server.copy_in(scene.versions.archive(3, damaged=True), "/root/keelson.tar.gz")
+    refused(scene.server, "FAILED", "upgrade", "/root/keelson.tar.gz")
     running, broken = steady_containers(scene), scene.versions.archive(3, broken=True)
     for machine in (scene.servers[0], scene.workers[0]):
         machine.copy_in(broken, "/root/keelson.tar.gz")

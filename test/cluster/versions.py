@@ -10,6 +10,7 @@ from harness.network import run
 
 # It passes any check before the switch, and fails as a service.
 BROKEN = '#!/bin/sh\n[ -z "$INVOCATION_ID" ] && exec "$0.real" "$@"\necho "this version is broken" >&2\nexit 1\n'
+SUMS = "share/doc/keelson/SHA256SUMS"
 
 
 def mark(number: int) -> bytes:
@@ -52,10 +53,13 @@ class Versions:
                 run("dpkg-deb", "-Znone", "--build", tree, folder)
         return folder
 
-    def archive(self, number: int, broken: bool = False) -> str:
+    def archive(self, number: int, broken: bool = False, damaged: bool = False) -> str:
+        """`damaged`: the programs do not match their checksums."""
         with tempfile.TemporaryDirectory(dir=self._scratch) as tree:
             run("tar", "-xf", only(f"{self._dist('archive')}/keelson-*-linux-ARCH.tar.gz"), "-C", tree)
             _vary(tree, number, broken)
+            if not damaged:
+                run("sh", "-ec", f'cd "$1"/*; sums=$(cut -c67- {SUMS} | xargs sha256sum); echo "$sums" >{SUMS}', "sh", tree)
             path = f"{self._scratch}/keelson-{number}.tar.gz"
             run("tar", "-cf", path, "--use-compress-program=gzip -1", "-C", tree, *os.listdir(tree))
         return path

@@ -130,13 +130,29 @@ static bool reconnect(struct join *j)
            sync_local(h, &(struct sync_options){.start = true});
 }
 
+static bool check_flags(const struct host *h, const struct flag_list *changes)
+{
+    for (size_t i = 0; i < changes->n; i++) {
+        for (enum component_id id = 0; id < COMPONENT_COUNT; id++) {
+            if (components[id].is_for_servers && !h->is_server &&
+                view_starts_with(view_str(changes->items[i]), textf("%s.", components[id].name)) &&
+                strchr(changes->items[i], '=') != NULL) {
+                return fail("--extra-config %s: a worker runs no %s", changes->items[i],
+                            components[id].description);
+            }
+        }
+    }
+    return true;
+}
+
 static bool join(struct join *j, const struct settings_flags *flags)
 {
     struct host *h = &j->host;
     yyjson_mut_val *given = settings_read(flags, h->machine);
     const char *peer = text_of(view_make(j->contact, strcspn(j->contact, ":")));
 
-    if (given == NULL || !settings_place(h->machine, given, peer)) {
+    if (given == NULL || !check_flags(h, &flags->extra_config) ||
+        !settings_place(h->machine, given, peer)) {
         return false;
     }
     j->api = j->has_token ? contact_open(j->contact, &j->token)
@@ -149,8 +165,9 @@ static bool join(struct join *j, const struct settings_flags *flags)
         kube_json_get(kube_json_get(h->cluster, "servers"), h->name) == NULL) {
         return fail("this server was removed from the cluster; run keelson reset --force first");
     }
-    /* A member's file may be older than changes that were made on a server. */
-    if (enroll_is_pending(h) && !settings_match(h->cluster, given)) {
+    /* A member only gets a warning: its file may be older than changes that were made on a server.
+     */
+    if (!settings_match(h->cluster, given) && enroll_is_pending(h)) {
         return false;
     }
     if (kube_json_get(given, "components") != NULL) {

@@ -111,7 +111,7 @@ static bool leave_once(struct host *h, bool force)
     if (!has_left && h->is_server && !force && !enroll_is_pending(h)) {
         return fail(
             "this server has not left the cluster. keelson reset --force deletes its copy of "
-            "the store anyway");
+            "the store anyway; if the other servers are lost, run keelson backup first");
     }
     if (!has_left && !is_last_server(h)) {
         (void)printf("If the cluster still exists, run keelson remove %s on a server.\n", h->name);

@@ -140,6 +140,7 @@ bool cmd_host_status(void)
     if (*json_str(h.machine, "pending") != '\0') {
         return fail("keelson %s has not finished", json_str(h.machine, "pending"));
     }
+    (void)printf("version: %s (%s)\n", KEELSON_VERSION, programs_current());
     ok = print_components(&h);
     ok = print_node(&h) && ok;
     ok = print_certificates(&h) && ok;

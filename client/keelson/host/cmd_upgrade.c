@@ -18,6 +18,7 @@
 #include "units.h"
 
 #define UNPACKED HOST_PROGRAMS "/unpacked"
+#define SUMS     "share/doc/keelson/SHA256SUMS"
 
 enum { TURN_MS = 600000, PEERS_MS = 30000, STABLE_MS = 5000 };
 
@@ -49,10 +50,22 @@ static const char *find_prefix(const char *source)
     return textf(UNPACKED "/%s", json_str(yyjson_mut_arr_get_first(names), ""));
 }
 
+/* Archives have checksums; the copies of earlier versions do not. */
+static bool is_intact(const char *prefix)
+{
+    return !files_exists(textf("%s/" SUMS, prefix)) ||
+           run_checked(ARGS("sh", "-c", "cd \"$1\" && sha256sum --check --quiet \"$2\"", "sh",
+                            prefix, SUMS));
+}
+
 static const char *stage(const char *source)
 {
     const char *prefix = find_prefix(source);
-    const char *id = prefix != NULL && programs_check(prefix) ? programs_stage(prefix) : NULL;
+    bool ok = prefix != NULL &&
+              (files_exists(textf("%s/bin/keelson", prefix)) ||
+               fail("%s is not an unpacked archive of Keelson", prefix)) &&
+              programs_check(prefix) && (source == NULL || is_intact(prefix));
+    const char *id = ok ? programs_stage(prefix) : NULL;
 
     if (!files_remove(UNPACKED) || id == NULL ||
         !run_checked(ARGS(textf(HOST_PROGRAMS "/%s/bin/keelson", id), "version"))) {

@@ -4,6 +4,7 @@
 #include <time.h>
 
 #include "addons.h"
+#include "apply.h"
 #include "archive.h"
 #include "backup.h"
 #include "certificates.h"
@@ -66,6 +67,7 @@ bool manage_list_addons(void)
 
 bool manage_set_addon(const char *name, bool is_enabled)
 {
+    bool needs_definitions = is_enabled && text_is(name, "gateway");
     yyjson_mut_val *given = jsonf("{}");
     struct api *api;
     struct host h;
@@ -75,9 +77,12 @@ bool manage_set_addon(const char *name, bool is_enabled)
         return false;
     }
     api = open_as_server(&h);
+    if (api != NULL && needs_definitions) {
+        (void)apply_folder(&h, api, HOST_MANIFESTS); /* the user may have just put them there */
+    }
     return close_with(api,
                       api != NULL && shared_merge(&h, api, given) &&
-                          addons_sync(&h, api, !is_enabled || !text_is(name, "gateway")) &&
+                          addons_sync(&h, api, !needs_definitions) &&
                           printf("%s is %s.\n", name, is_enabled ? "enabled" : "disabled") > 0);
 }
 
