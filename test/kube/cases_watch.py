@@ -58,6 +58,18 @@ def case_a_bookmark_comes_after_its_events(server):
     watch.close()
 
 
+def case_a_stopping_server_sends_a_bookmark(server):
+    """From there a client can resume on any server that is running."""
+    begin = revision(server.call("GET", CONFIGMAPS)[1])
+    quiet = server.watch(f"/api/v1/secrets?watch=true&allowWatchBookmarks=true&resourceVersion={begin}")
+    plain = server.watch(f"/api/v1/secrets?watch=true&resourceVersion={begin}")
+    last = fill(server, 0, 3)
+    server.call("GET", "/api/v1/secrets")
+    server.stop()
+    expect(follow(quiet, last)[0] == [] and plain.next() is None, "only a watch that allows bookmarks gets one")
+    server.start()
+
+
 def case_a_bookmark_by_the_clock_waits_for_a_slow_reader(server):
     """One comes each minute. The first falls into a time when the client does not read."""
     begin = revision(server.call("GET", CONFIGMAPS)[1])

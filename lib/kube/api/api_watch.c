@@ -655,6 +655,11 @@ void api_watch_stop(struct kube_api *api)
         struct api_watch *w = container_of(node, struct api_watch, node);
 
         node = node->next;
+        /* A server that has started since the client's last event refuses to resume from there.
+         * The client would list again, after a pause that grows with each restart. */
+        if (w->watching && w->call->query.bookmarks && w->batch == NULL) {
+            api_watch_due_bookmark(&w->bookmark);
+        }
         if (w->watching) {
             rpc_http_end(w->call->call); /* on_closed comes later */
         }
