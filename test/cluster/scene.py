@@ -36,8 +36,9 @@ APPLICATION = """---
 ---
 {apiVersion: v1, kind: Secret, metadata: {name: password}, stringData: {value: %(secret)s}}
 """
-# Five minutes by default.
-INIT = ("init", f"--virtual-address={VIRTUAL}", "--extra-config=kubelet.eviction-pressure-transition-period=10s")
+# Five and two minutes by default.
+INIT = ("init", f"--virtual-address={VIRTUAL}", "--extra-config=kubelet.eviction-pressure-transition-period=10s",
+        "--extra-config=kubelet.minimum-image-ttl-duration=10s")
 
 
 def write_image(path: str) -> str:

@@ -493,6 +493,7 @@ struct eviction_state {
     struct kubelet_eviction known;
     struct kubelet_observation observed[KUBELET_SIGNAL_COUNT];
     const struct kubelet_threshold *threshold; /* being acted on; NULL: none */
+    int64_t waiting_ms;                        /* since when, for an evicted pod; 0: for none */
     bool reclaimed;                            /* unused images were removed for it */
     bool stuck;                                /* no pod can be evicted; logged already */
     char image_path[PATH_BYTES];               /* the runtime's image store; "": unknown */

@@ -15,7 +15,13 @@
 #include "kube/node/kubelet/driver/volumes/folder.h"
 #include "kube/node/kubelet/driver/server/measures.h"
 
-enum { LOOK_EVERY_MS = 10 * 1000, GONE_MS = 1000, CALL_MS = 10 * 1000, AT_ONCE_S = 1 };
+enum {
+    LOOK_EVERY_MS = 10 * 1000,
+    GONE_MS = 1000,
+    GONE_WAIT_MS = 30 * 1000,
+    CALL_MS = 10 * 1000,
+    AT_ONCE_S = 1
+};
 
 static void look_again(struct kubelet *k, uint64_t after_ms)
 {
@@ -127,6 +133,7 @@ evict(struct pod *p, const char *signal, struct buf *why, bool disrupted, int64_
     buf_append_u8(why, 0);
     if (!why->failed) {
         measures_evicted(p->kubelet, signal);
+        p->kubelet->eviction.waiting_ms = 0;
         log_warn(p->kubelet->log, "evicting pod", LOG_STR("pod", p->worker->name),
                  LOG_STR("why", (const char *)why->data));
         pod_fail(p, &(struct kubelet_failure){.reason = "Evicted",
@@ -243,6 +250,19 @@ static bool is_evicting(const struct kubelet *k)
     return k->n_removing > 0 && k->eviction.threshold != NULL && is_of_disk(k->eviction.threshold);
 }
 
+/* On a full disk the runtime cannot record that a container has ended, so the wait is limited. */
+static bool waits_for_eviction(struct kubelet *k, int64_t now_ms)
+{
+    struct eviction_state *e = &k->eviction;
+
+    if (!is_evicting(k)) {
+        e->waiting_ms = 0;
+        return false;
+    }
+    e->waiting_ms = e->waiting_ms == 0 ? now_ms : e->waiting_ms;
+    return now_ms - e->waiting_ms < GONE_WAIT_MS;
+}
+
 static void look(struct kubelet *k);
 
 static void images_reclaimed(struct kubelet *k)
@@ -271,7 +291,7 @@ static void look(struct kubelet *k)
     node_set_pressures(k, kubelet_eviction_pressures(&e->known, k->settings.pressure_ms, now_ms));
     e->threshold = t;
     e->stuck = e->stuck && t != NULL;
-    if (is_evicting(k)) {
+    if (waits_for_eviction(k, now_ms)) {
         look_again(k, GONE_MS);
     } else if (t != NULL && !e->reclaimed && is_of_disk(t)) {
         tell_threshold(k, t);
