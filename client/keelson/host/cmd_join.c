@@ -51,8 +51,9 @@ static yyjson_mut_val *fetch_cluster(const struct join *j)
         return NULL;
     }
     if (r.code == 0) {
-        (void)fail("cannot connect to %s: %s. The clocks of both machines must be right.",
-                   j->contact, r.message);
+        (void)fail("cannot connect to %s: %s. The clocks of both machines must be right.%s",
+                   j->contact, r.message,
+                   j->has_token ? "" : " If the cluster's CA has changed, join with a token.");
         return NULL;
     }
     cluster = shared_get_cluster(j->api);

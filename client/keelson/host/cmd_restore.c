@@ -22,6 +22,10 @@ static bool restore_files(yyjson_mut_val *files)
         const char *path = textf(HOST_ETC "/%s", yyjson_mut_get_str(name));
         struct kvs_view content = text_from_base64(json_str(yyjson_mut_obj_iter_get_val(name), ""));
 
+        /* It may have the name and address of the old machine, and settings that were changed. */
+        if (text_is(path, HOST_CONFIG)) {
+            path = HOST_CONFIG ".restored";
+        }
         if (content.data == NULL || strstr(path, "/../") != NULL) {
             return fail("the backup has an invalid entry: %s", json_text(name));
         }
@@ -91,7 +95,12 @@ static const char *release_claims(const struct host *h, struct api *api)
 static bool prepare(struct host *h, yyjson_mut_val *state, const struct settings_flags *flags)
 {
     yyjson_mut_val *given = settings_read(flags, NULL);
+    yyjson_mut_val *changes = flags->config != NULL ? given : jsonf("{}");
 
+    /* Of a file that the user did not name, only name and address count. It may be outdated. */
+    if (flags->config == NULL && flags->virtual_address != NULL) {
+        json_set_str(changes, "virtualAddress", flags->virtual_address);
+    }
     h->cluster = kube_json_get(state, "cluster");
     if (keys_signer(kube_json_get(state, "keys"), "cluster") == NULL ||
         *json_str(h->cluster, "podCIDR") == '\0') {
@@ -99,7 +108,7 @@ static bool prepare(struct host *h, yyjson_mut_val *state, const struct settings
     }
     json_set(h->cluster, "servers", NULL);
     if (given == NULL || !settings_place(h->machine, given, NULL) ||
-        !settings_merge(h->cluster, given, false)) {
+        !settings_merge(h->cluster, changes, false)) {
         return false;
     }
     h->address = json_str(h->machine, "address");

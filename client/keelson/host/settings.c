@@ -234,7 +234,7 @@ static yyjson_mut_val *settings_read_file(const char *given)
         return NULL;
     }
     if (given == NULL) {
-        (void)printf("Using the settings in %s.\n", path);
+        (void)printf("Reading %s.\n", path);
     }
     return settings_parse(path, text_take(&text));
 }
@@ -430,8 +430,8 @@ bool settings_place(yyjson_mut_val *machine, yyjson_mut_val *given, const char *
             return false;
         }
     } else if (*name != '\0' && !text_is(name, json_str(machine, "name"))) {
-        return fail("this machine is the node %s; run keelson reset to rename it",
-                    json_str(machine, "name"));
+        return fail("this machine is the node %s, not %s; correct --name or the configuration file",
+                    json_str(machine, "name"), name);
     }
     if (*address != '\0') {
         json_set(machine, "fixedAddress", jsonf("true"));
@@ -444,7 +444,9 @@ bool settings_place(yyjson_mut_val *machine, yyjson_mut_val *given, const char *
         return fail("this machine has no default route; choose its address with --address");
     }
     if (address_interface(address) == NULL) {
-        return fail("no interface of this machine has the address %s", address);
+        return fail("no interface of this machine has the address %s; correct --address or the "
+                    "configuration file",
+                    address);
     }
     json_set_str(machine, "address", address);
     json_set_str(machine, "interface", address_interface(address));
