@@ -401,6 +401,7 @@ worker_has_sandbox(struct kubelet_worker *w, const struct kubelet_answer *answer
     w->changed = true;
     w->since.sandbox_ms = now_ms;
     worker_set_text(&w->sandbox_id, answer->id);
+    w->ip_is_adopted = false;
     worker_set_text(&w->ip, answer->ip);
     worker_set_text(&w->second_ip, answer->second_ip);
 }

@@ -147,6 +147,7 @@ struct kubelet_worker {
     bool final;         /* the stored phase is Succeeded or Failed, and cannot change */
     bool rejected;      /* by the node: its status has only the reason */
     bool changed;       /* since kubelet_worker_write_status */
+    bool ip_is_adopted; /* from the stored status, which may be about an earlier sandbox */
     unsigned attempts;  /* sandboxes so far */
     uint8_t failures;   /* of runtime calls for the sandbox, since one was ready */
     uint8_t unprepared; /* failures in a row of KUBELET_PREPARE */

@@ -358,6 +358,7 @@ static void adopt(struct kubelet_worker *w, yyjson_mut_val *status)
     adopt_order(w);
     if (ip != NULL) {
         w->sandbox = w->over ? KUBELET_SANDBOX_STOPPED : KUBELET_SANDBOX_READY;
+        w->ip_is_adopted = true;
         worker_set_text(&w->ip, ip);
         worker_set_text(&w->second_ip, kube_json_get_str(second, "ip").data);
     }

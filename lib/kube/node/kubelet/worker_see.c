@@ -160,6 +160,8 @@ void kubelet_worker_see_sandbox(struct kubelet_worker *w,
         w->changed = true;
     }
     if (ready && ips != NULL && ips[0] != NULL) {
+        w->changed = w->changed || w->ip == NULL || strcmp(w->ip, ips[0]) != 0;
+        w->ip_is_adopted = false;
         worker_set_text(&w->ip, ips[0]);
         worker_set_text(&w->second_ip, ips[1]);
     }

@@ -77,7 +77,11 @@ static void remove_sandbox(struct kubelet *k, const Cri__PodSandbox *s)
              leftover_removed, k);
 }
 
-/* Sets the address of a pod whose status lacks it. */
+static bool needs_address(const struct pod *p)
+{
+    return (p->worker->ip == NULL || p->worker->ip_is_adopted) && !p->worker->host_network;
+}
+
 static void sandbox_known(void *ctx, const struct cri_result *result)
 {
     struct kubelet *k = ctx;
@@ -85,7 +89,7 @@ static void sandbox_known(void *ctx, const struct cri_result *result)
     struct pod *p =
         status != NULL && !k->stopping ? owner_of(k, CRI_PAIRS(status->status, labels)) : NULL;
 
-    if (p != NULL && p->worker->ip == NULL) {
+    if (p != NULL && needs_address(p)) {
         const char *const ips[2] = {cri_sandbox_ip(status->status),
                                     cri_sandbox_second_ip(status->status)};
 
@@ -189,7 +193,7 @@ static void see_sandboxes(struct pod *p, const Cri__ListPodSandboxResponse *list
     kubelet_worker_see_sandbox(p->worker, newest != NULL ? newest->id : NULL, NULL,
                                newest != NULL ? newest->metadata->attempt : 0, ready,
                                kubelet_now_ms(k));
-    if (ready && p->worker->ip == NULL && !p->worker->host_network) {
+    if (ready && needs_address(p)) {
         cri_call(k->cri, CRI_SANDBOX_STATUS, CRI_SANDBOX_QUERY(newest->id, false), CALL_MS,
                  sandbox_known, k);
     }
