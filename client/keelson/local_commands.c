@@ -149,6 +149,11 @@ static bool find_cluster(int without, int *ret_status)
         shell_write(stderr, given.options.dir);
     }
     (void)fputc('\n', stderr);
+    if (cmd_host_is_member()) {
+        (void)fputs("keelson: this command is for local clusters; for the cluster of keelson init, "
+                    "use kubectl\n",
+                    stderr);
+    }
     *ret_status = without;
     return false;
 }

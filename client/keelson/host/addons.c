@@ -269,6 +269,13 @@ static const char *addon_status(struct api *api, enum addon addon)
     if (addon == ADDON_GATEWAY && !is_programmed(r.body)) {
         return textf("not ready: the Gateway is not programmed%s", pod_problem(api, addon));
     }
+    if (addon == ADDON_INGRESS && view_starts_with(view_str(pods_status(api, addon)), "ready")) {
+        r = api_get(api, "/api/v1/namespaces/" TRAEFIK_NAMESPACE "/services/traefik");
+        if (kube_json_is_empty(json_find(r.body, "status.loadBalancer.ingress"))) {
+            return "not ready: the service " TRAEFIK_NAMESPACE "/traefik has no address; another "
+                   "service may have port 80 or 443";
+        }
+    }
     return addons[addon].space == NULL ? "ready" : pods_status(api, addon);
 }
 
