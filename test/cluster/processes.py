@@ -45,8 +45,8 @@ def process(machine: Machine, name: str) -> Process:
     return found[0]
 
 
-def pss_bytes(machine: Machine, of: Process) -> int:
-    return 1024 * int(re.findall(r"^Pss: +(\d+)", (_proc(machine) / f"{of.pid}/smaps_rollup").read_text(), re.M)[0])
+def pss_bytes(machine: Machine, of: Process, field: str = "Pss") -> int:
+    return 1024 * int(re.findall(rf"^{field}: +(\d+)", (_proc(machine) / f"{of.pid}/smaps_rollup").read_text(), re.M)[0])
 
 
 def runs_file_ending(machine: Machine, of: Process, mark: bytes) -> bool:
