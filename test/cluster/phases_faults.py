@@ -5,7 +5,7 @@ from collections.abc import Iterator
 
 from cluster import residue
 from cluster.caller import PAGE
-from cluster.cluster import DATA, VIRTUAL, condition, eventually, keelson, try_keelson, until
+from cluster.cluster import DATA, VIRTUAL, condition, eventually, keelson, refused, try_keelson, until
 from cluster.machines import Machine
 from cluster.processes import process
 from cluster.scene import IMAGE, LARGE, Scene
@@ -180,6 +180,7 @@ def full_disk(scene: Scene) -> None:
         until(lambda: not _has_replica(scene, victim), "the eviction")
         eventually(lambda: scene.check_served([machine for machine in scene.members if machine is not victim]))
     victim.fill_disk()
+    refused(victim, "No space left", "certs", "renew")
     scene.roll_out()
     assert images <= set(ctr("list", "--quiet").split()), f"of {images} only these are left: {ctr('list', '--quiet')}"
     victim.free_disk()

@@ -109,9 +109,11 @@ static bool leave_once(struct host *h, bool force)
         api_close(api);
     }
     if (!has_left && h->is_server && !force && !enroll_is_pending(h)) {
-        return fail(
-            "this server has not left the cluster. keelson reset --force deletes its copy of "
-            "the store anyway; if the other servers are lost, run keelson backup first");
+        return fail("this server has not left the cluster. If its components are stopped, run "
+                    "keelson sync --start and try again. keelson reset --force deletes its copy of "
+                    "the store anyway, "
+                    "which stops the cluster unless most servers are still healthy; run keelson "
+                    "backup first");
     }
     if (!has_left && !is_last_server(h)) {
         (void)printf("If the cluster still exists, run keelson remove %s on a server.\n", h->name);

@@ -114,8 +114,8 @@ static bool print_certificates(const struct host *h)
         first_s = expires_s < first_s ? expires_s : first_s;
         if (days <
             (kube_json_get_bool(entry, "authority") ? CA_WARNING_DAYS : CERTIFICATE_WARNING_DAYS)) {
-            problem =
-                textf("%s is missing or expires soon; see keelson certs", json_str(entry, "name"));
+            problem = textf("%s is missing, has expired or expires soon; see keelson certs",
+                            json_str(entry, "name"));
         }
     }
     return print_line("certificates", textf("valid until %.10s", text_time(first_s)), problem);

@@ -135,7 +135,7 @@ static bool report(const struct host *h)
 bool sync_machine(struct host *h, const struct sync_options *options)
 {
     /* Newer settings may repair a component that fails with the present ones. */
-    if (!sync_local(h, options) && options->start) {
+    if (!sync_local(h, options) && (options->start || options->renew)) {
         return false;
     }
     return sync_settings(h) && fallback_try_flags(h) && sync_local(h, &plain) &&
