@@ -61,6 +61,8 @@ static void add_serving(struct flag_table *table, struct arguments *a)
          "timeout of requests, except long-running ones such as watches and logs; 0s: none"},
         {NULL, "shutdown-delay-duration", FLAG_DURATION_MS, &o->shutdown_delay_ms, "0s",
          "how long to keep serving after SIGTERM, while /readyz fails"},
+        {NULL, "shutdown-on-store-loss", FLAG_DURATION_MS, &o->store_loss_ms, "0s",
+         "exit once the store has been unavailable for this long; 0s: never"},
         {NULL, "min-request-timeout", FLAG_UINT, &o->watch_timeout_s, "1800",
          "a watch without a timeout ends after one to two times this many seconds"},
         {NULL, "http2-max-streams-per-connection", FLAG_UINT, &o->streams_max, "250",

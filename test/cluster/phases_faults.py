@@ -178,10 +178,14 @@ def full_disk(scene: Scene) -> None:
         victim.fill_disk()
         until(is_collected, "disk pressure and the removal of an unused image")
         until(lambda: not _has_replica(scene, victim), "the eviction")
+        victim.fill_disk()
+        refused(victim, "No space left", "certs", "renew")
+        # Its store may fail at any write. Watches of its API server are then outdated until that stops.
+        scene.roll_out()
+        until(lambda: len(scene.get("/api/v1/namespaces/default/pods?labelSelector=app%3Dweb&fieldSelector="
+                                    f"status.phase%3DRunning,spec.nodeName!%3D{victim}")["items"]) == 4, "the old pods to end")
         eventually(lambda: scene.check_served([machine for machine in scene.members if machine is not victim]))
-    victim.fill_disk()
-    refused(victim, "No space left", "certs", "renew")
-    scene.roll_out()
+    scene.caller.sample()
     assert images <= set(ctr("list", "--quiet").split()), f"of {images} only these are left: {ctr('list', '--quiet')}"
     victim.free_disk()
     scene.settle()

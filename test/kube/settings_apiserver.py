@@ -10,8 +10,10 @@ import subprocess
 import threading
 
 from harness.kube import signing_request
+from harness.processes import complaint, free_ports
 from integration.secured import Authority
 from settings_managers import manage, own_server
+from settings_store import store
 
 CORE = "/api/v1/namespaces/default"
 
@@ -51,6 +53,23 @@ def restart(server, *flags):
     server.stop()
     server.flags = list(flags)
     server.start()
+
+
+def case_api_stops_without_its_store(b):
+    """Only with the flag."""
+    def start(name, *flags):
+        port = free_ports(1)[0]
+        process = b.start("kube-apiserver", f"--etcd-servers={address}", f"--cert-dir={b.folder}/{name}", f"--secure-port={port}",
+                          f"--etcd-prefix=/{name}", "--bind-address=127.0.0.1", *flags)
+        b.until(lambda: f'"serving","port":{port}' in b.logs(), "the API server")
+        return process
+
+    address = store(b)
+    member, patient, strict = b.running[-1], start("patient"), start("strict", "--shutdown-on-store-loss=2s")
+    b.kill(member)
+    assert b.ended(strict) == 1 and "the store is unavailable; stopping" in b.logs()
+    assert patient.poll() is None and not complaint(b.logs())
+    b.kill(patient)
 
 
 def case_api_reaches_kubelets(b):

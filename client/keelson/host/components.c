@@ -94,6 +94,7 @@ static void apiserver_flags(const struct host *h, yyjson_mut_val *flags)
         "etcd-cafile", PKI("store-ca.crt"),
         "etcd-certfile", PKI("store-client.pem"),
         "etcd-keyfile", PKI("store-client.pem"),
+        "shutdown-on-store-loss", "10s",
         "encryption-provider-config", GENERATED("encryption.yaml"),
         "advertise-address", h->address,
         "service-cluster-ip-range", json_str(h->cluster, "serviceCIDR"),

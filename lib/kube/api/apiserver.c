@@ -27,6 +27,7 @@
 #include "kube/api/presence.h"
 #include "kube/api/upkeep/definer.h"
 #include "kube/api/upkeep/registrar.h"
+#include "kube/api/store_loss.h"
 #include "kube/api/token_issuer.h"
 #include "kube/api/token_usage.h"
 #include "kube/api/upkeep/upkeep.h"
@@ -63,6 +64,7 @@ struct apiserver {
     struct kube_trust trust;
     struct kube_address_ranges ranges;
     struct kube_compactor compactor;
+    struct store_loss store_loss;
     struct audit_webhook *audit_webhook; /* NULL: none, or not yet */
     struct audit_policy *audit;          /* NULL: nothing is recorded */
     struct loop_timer delay;             /* until it stops */
@@ -278,6 +280,7 @@ static void apiserver_stop(struct apiserver *s, int status)
     }
     loop_timer_stop(&s->delay);
     kube_compactor_stop(&s->compactor);
+    store_loss_stop(&s->store_loss);
     s->stopping = true;
     s->status = status;
     apiserver_close_next(s);
@@ -286,6 +289,14 @@ static void apiserver_stop(struct apiserver *s, int status)
 static void apiserver_delay_over(struct loop_timer *t)
 {
     apiserver_stop(container_of(t, struct apiserver, delay), 0);
+}
+
+static void apiserver_store_lost(struct store_loss *loss)
+{
+    struct apiserver *s = container_of(loss, struct apiserver, store_loss);
+
+    log_warn(s->log, "the store is unavailable; stopping, so that clients use another server");
+    apiserver_stop(s, KVS_E_UNAVAILABLE);
 }
 
 /* A second signal does not wait. */
@@ -397,6 +408,8 @@ static void apiserver_shown(void *ctx)
         return;
     }
     kube_api_started(s->api);
+    store_loss_start(&s->store_loss, s->loop, s->registry, s->options->store_loss_ms,
+                     apiserver_store_lost);
     log_info(s->log, "serving", LOG_I64("port", kube_api_port(s->api)));
     if (s->options->ready != NULL) {
         s->options->ready(s->options->ready_ctx, kube_api_port(s->api));

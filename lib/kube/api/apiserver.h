@@ -67,6 +67,7 @@ struct kube_apiserver_options {
     bool fairness;               /* as --enable-priority-and-fairness */
     uint32_t request_timeout_ms; /* as --request-timeout; 0: none */
     uint32_t shutdown_delay_ms;  /* it goes on serving when it is told to stop, but is not ready */
+    uint32_t store_loss_ms;      /* it stops after so long without the store; 0: never */
     /* The cluster's files where they are not in cert_dir; NULL: they are. */
     const char *client_ca_file;
     const char *tls_cert_file;
