@@ -49,7 +49,7 @@ def shared_flags(root, program, text):
 
 def flags(root):
     for folder, program in programs(root).items():
-        for path in sorted(glob.glob(f"{folder}/*.c", root_dir=root)):
+        for path in sorted(glob.glob(f"{folder}/**/*.c", root_dir=root, recursive=True)):
             text = read(root, path)
             command = re.fullmatch(r"client/kvctl/cmd_(\w+)\.c", path)
             owner = f"kvctl {command[1].replace('_', '-')}" if command else SUBCOMMANDS.get(path, program)
@@ -92,7 +92,7 @@ def table_fields(tables, name, owner, prefix):
 def config_files(root):
     """(kind, apiVersion, program, its tables) of each file that server/shared/config_file.h reads."""
     for folder, program in programs(root).items():
-        text = "".join(read(root, path) for path in sorted(glob.glob(f"{folder}/*.c", root_dir=root)))
+        text = "".join(read(root, path) for path in sorted(glob.glob(f"{folder}/**/*.c", root_dir=root, recursive=True)))
         tables = dict(re.findall(r"struct config_field (\w+)\[\] = \{(.*?)\{0\}", text, re.S))
         if tables:
             kind, version = (re.search(rf'"{name}",\s*CONFIG_TEXT,\s*\.only = "([^"]+)"', tables["fields"])[1]

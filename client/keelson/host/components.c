@@ -70,7 +70,7 @@ static void store_flags(const struct host *h, yyjson_mut_val *flags)
 {
     set_all(flags, ARGS(
         "name", h->name,
-        "data-dir", HOST_STORE,
+        "data-dir", (HOST_STORE),
         "listen-client-urls", ("https://0.0.0.0:" HOST_STORE_PORT),
         "advertise-client-urls", textf("https://%s:" HOST_STORE_PORT, h->address),
         "listen-peer-urls", ("https://0.0.0.0:" HOST_PEER_PORT),
@@ -197,7 +197,7 @@ static void kubelet_flags(const struct host *h, yyjson_mut_val *flags)
         "node-ip", h->address,
         "container-runtime-endpoint", ("unix://" HOST_SOCKET),
         "pod-infra-container-image", NODE_PAUSE,
-        "pinned-images-file", HOST_PINNED,
+        "pinned-images-file", (HOST_PINNED),
         "cluster-dns", host_service_address(h, 10),
         "cluster-domain", json_str(h->cluster, "clusterDomain"),
         "resolv-conf", GENERATED("resolv.conf"),
