@@ -111,7 +111,8 @@ def power_off(scene: Scene) -> None:
 def _while_drained(scene: Scene, machine: Machine, new_address: str = "") -> None:
     eventually(lambda: scene.kubectl("drain", machine.name, "--ignore-daemonsets", "--delete-emptydir-data"))
     machine.shut_down()
-    with _starting(scene, new_address or machine.address):
+    # A client with the old address in its ARP cache may still reach the machine.
+    with _starting(scene, machine.address), _starting(scene, new_address or machine.address):
         machine.boot(new_address)
         eventually(lambda: scene.kubectl("--request-timeout=5s", "uncordon", machine.name))
         scene.settle()
