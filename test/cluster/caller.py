@@ -24,11 +24,11 @@ class Call(NamedTuple):
     fault: str
 
 
-def fetch(connection: socket.socket) -> str:
+def fetch(connection: socket.socket, host: str = HOST) -> str:
     """The fault of a request on this connection, or "". Raises ConnectionError if it is closed without a response."""
     with connection:
         connection.settimeout(RESPONSE_S)
-        connection.sendall(f"GET / HTTP/1.1\r\nHost: {HOST}\r\nConnection: close\r\n\r\n".encode())
+        connection.sendall(f"GET / HTTP/1.1\r\nHost: {host}\r\nConnection: close\r\n\r\n".encode())
         try:
             with http.client.HTTPResponse(connection) as response:
                 response.begin()

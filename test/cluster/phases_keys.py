@@ -74,7 +74,7 @@ def backups(machine: Machine) -> set[str]:
 
 
 def _check_new_pod(scene: Scene) -> None:
-    """It starts on the worker, and its CA file and token work."""
+    """It starts on the worker, its CA file and token work, and every node's Ingress controller learns of it."""
     name, worker = f"new-{uuid.uuid4().hex[:6]}", scene.workers[0]
     scene.apply(VISITOR % {"name": name, "node": worker, "image": IMAGE})
     token, authority = (eventually(lambda: scene.in_pod(worker, f"cat /var/run/secrets/kubernetes.io/serviceaccount/{file}", name))
@@ -82,7 +82,11 @@ def _check_new_pod(scene: Scene) -> None:
     for server in scene.servers:
         assert scene.request("/api", server.address, ssl.create_default_context(cadata=authority), token)[0] == 200, server
     until(lambda: scene.in_pod(worker, f"wget -qO- http://{name}/"), "DNS to know the new service")
-    scene.kubectl("delete", f"pod/{name}", f"service/{name}")
+    if scene.has_ingress:
+        # A jump of the clock expires Traefik's token, and it then pauses its watches for up to a minute.
+        scene.kubectl("create", "ingress", name, f"--rule={name}.lab.test/*={name}:80")
+        eventually(lambda: scene.check_served(scene.members, f"{name}.lab.test"))
+    scene.kubectl("delete", "--ignore-not-found", f"ingress/{name}", f"pod/{name}", f"service/{name}")
 
 
 def clock(scene: Scene) -> None:

@@ -87,11 +87,11 @@ class Scene(Cluster):
     def publish(self) -> None:
         self.records = [machine.address for machine in self.members]
 
-    def check_served(self, machines: list[Machine]) -> None:
+    def check_served(self, machines: list[Machine], host: str = HOST) -> None:
         """By each of these, often enough to reach every replica."""
         for machine in machines:
             for _ in range(12):
-                fault = fetch(self.lab.connect(machine.address, 80, 2))
+                fault = fetch(self.lab.connect(machine.address, 80, 2), host)
                 assert not fault, f"the application through {machine}: {fault}"
 
     def settle(self) -> None:
