@@ -45,8 +45,12 @@ void api_send(struct kubelet *k,
                                  .body = buf_view(body)};
     r->answer = answer;
     r->ctx = ctx;
-    r->call.status =
-        path->failed || body->failed ? KVS_E_NOMEM : kube_client_call(k->client, &r->call);
+    if (k->client == NULL) {
+        r->call.status = KVS_E_CANCELED;
+    } else {
+        r->call.status =
+            path->failed || body->failed ? KVS_E_NOMEM : kube_client_call(k->client, &r->call);
+    }
     if (r->call.status != 0) {
         loop_task_init(&r->failed, request_failed);
         loop_task_post(k->loop, &r->failed);

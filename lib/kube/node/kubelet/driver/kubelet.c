@@ -92,8 +92,10 @@ void pod_release(struct pod *p)
 static void kubelet_events_closed(void *ctx)
 {
     struct kubelet *k = ctx;
+    struct kube_client *client = k->client;
 
-    kube_client_close(k->client, kubelet_closed, k);
+    k->client = NULL; /* watches and timers may still cause requests */
+    kube_client_close(client, kubelet_closed, k);
 }
 
 static void kubelet_on_signal(void *ctx, int signum)

@@ -657,6 +657,9 @@ static int node_on_object(void *ctx, const struct kube_reflect_object *o)
     struct kubelet *k = ctx;
     const char *uid = yyjson_get_str(yyjson_ptr_get(o->root, "/metadata/uid"));
 
+    if (k->stopping) {
+        return 0;
+    }
     node_see(k, o->json);
     if (uid != NULL && strcmp(uid, k->node.uid) != 0) {
         (void)snprintf(k->node.uid, sizeof k->node.uid, "%s", uid);
