@@ -112,6 +112,8 @@ def reset(scene: Scene) -> None:
                 assert sorted(eventually(scene.nodes)) == sorted(member.name for member in scene.members)
         keelson(first, "reset")
         assert first.run("cat", data, *OWN_FILES) == "precious\n" + "".join(OWN_FILES.values())
+        if scene.lab.clock_offset_s:  # the client, whose clock has not moved, would refuse the new CA
+            scene.lab.move_clock(-scene.lab.clock_offset_s)
         scene.found(first, *scene.init_words)
         assert scene.request("/api/v1/namespaces/default/secrets/password", first.address)[0] == 404
         scene.deploy()
