@@ -90,3 +90,4 @@ def slow_follower_is_served_from_the_log_files(server):
             wait_until(lambda: other.call("Status").header.revision >= revision, 60, "the follower catches up")
         check_hashes(c, revision)
         assert not said(leader, "sending database snapshot")
+        leader.stop()  # while the others run; else it waits for a successor for its long election timeout
