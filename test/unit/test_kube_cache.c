@@ -359,6 +359,26 @@ static void test_window_grows_for_who_is_behind(void **state)
     kube_cache_watch_close(&quick);
 }
 
+static void test_window_is_allocated_as_it_fills(void **state)
+{
+    struct fixture *f = *state;
+    struct kube_cache_watch w;
+
+    kube_cache_fini(&f->cache);
+    assert_int_equal(kube_cache_init(&f->cache, f->pods, 256), 0);
+    load(f, 1);
+    assert_true(f->cache.window_size < 256);
+    for (uint64_t i = 0; i < 300; i++) {
+        put(f, "ns/a", 2 + i);
+    }
+    assert_int_equal(kube_cache_watch_open(&f->cache, &w, 301 - 257, readable), KVS_E_COMPACTED);
+    assert_int_equal(kube_cache_watch_open(&f->cache, &w, 301 - 256, readable), 0);
+    for (uint64_t i = 1; i <= 256; i++) {
+        expect_event(f, &w, KUBE_EVENT_MODIFIED, "ns/a", 301 - 256 + i);
+    }
+    kube_cache_watch_close(&w);
+}
+
 /* A client that does not read costs no more than that. */
 static void test_patience_ends(void **state)
 {
@@ -553,6 +573,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_start_in_the_past, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_slow_watch_expires, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_window_grows_for_who_is_behind, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(test_window_is_allocated_as_it_fills, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_patience_ends, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_history_has_a_limit_in_bytes, set_up, tear_down),
         cmocka_unit_test_setup_teardown(test_window_grows_with_the_objects, set_up, tear_down),

@@ -9,6 +9,7 @@
 
 enum {
     NAMESPACE_MAX = 253,
+    WINDOW_FIRST = 8,       /* most resources never have more events */
     WINDOW_MAX = 64 * 1024, /* events, however patient */
     PATIENCE_BYTES = 32 << 20,
     OLD_BYTES_MAX = 48 << 20,    /* of old objects in a window, whoever has not seen them, ... */
@@ -32,10 +33,10 @@ int kube_cache_init(struct kube_cache *c, const struct kube_resource *r, size_t 
 
     kvs_assert(window_size > 0 && (window_size & (window_size - 1)) == 0);
     *c = (struct kube_cache){.resource = r,
-                             .window_size = window_size,
+                             .window_size = window_size < WINDOW_FIRST ? window_size : WINDOW_FIRST,
                              .window_least = window_size,
                              .patience = PATIENCE_BYTES};
-    c->window = kvs_calloc(window_size, sizeof *c->window);
+    c->window = kvs_calloc(c->window_size, sizeof *c->window);
     if (c->window == NULL) {
         return KVS_E_NOMEM;
     }
@@ -176,7 +177,7 @@ static void cache_make_room(struct kube_cache *c)
     if (c->end - c->first < c->window_size) {
         return;
     }
-    if ((c->window_grows && size <= c->objects.count / 4) ||
+    if (size <= c->window_least || (c->window_grows && size <= c->objects.count / 4) ||
         (size <= WINDOW_MAX && c->old_bytes < c->patience && cache_oldest_is_wanted(c))) {
         cache_resize(c, size);
     }

@@ -50,7 +50,7 @@ struct kube_cache {
     struct kube_snapshot *snapshot; /* of `objects`, if somebody asked since they changed */
     struct kube_event *window;      /* ring of `window_size`, a power of two */
     size_t window_size;
-    size_t window_least; /* where it began */
+    size_t window_least; /* events that are always kept */
     bool window_grows;   /* up to a quarter of the number of objects; the owner's to set */
     size_t patience;     /* bytes of old objects that a window may hold and still grow for a watch
                             that has not seen them (32 MiB) */

@@ -15,8 +15,8 @@
 #include "kube/object/meta/object_meta.h"
 
 enum {
-    WINDOW_EVENTS = 1024,
-    HURRY_MS = 200, /* until an awaited event is late */
+    WINDOW_EVENTS = 16, /* it grows for a watch that is behind */
+    HURRY_MS = 200,     /* until an awaited event is late */
 };
 
 struct https_client;

@@ -22,7 +22,7 @@ struct kube_client_https_options {
     const char *agent;      /* User-Agent: "hollow-node/v1.32.3" */
     const struct kube_client_follow *follow;
     size_t n_follow;
-    size_t window; /* events that each cache keeps; 0: 1024 */
+    size_t window; /* events that each cache keeps; 0: 16 */
     /* The service account in kube-system as which a part of the program acts (kube_client_as). The
      * kubeconfig's user asks for its tokens, and makes the calls itself where this is NULL or gives
      * NULL. */

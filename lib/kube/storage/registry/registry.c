@@ -11,7 +11,7 @@
 #include "kube/storage/registry/registry_int.h"
 #include "kube/storage/registry/store_metrics.h"
 
-enum { WINDOW_DEFAULT = 1024, EVENT_TTL_S = 3600 };
+enum { WINDOW_DEFAULT = 1024, WINDOW_UNSERVED = 16, EVENT_TTL_S = 3600 };
 
 /* --- caches ----------------------------------------------------------------------------------- */
 
@@ -73,7 +73,10 @@ static bool registry_follows(const struct kube_registry_options *options,
 static int registry_add_targets(struct kube_registry *r,
                                 const struct kube_registry_options *options)
 {
-    size_t window = options->window == 0 ? WINDOW_DEFAULT : options->window;
+    /* Only clients of the API begin a watch in the past. For one that is behind, a window grows. */
+    size_t window = options->window != 0 ? options->window
+                    : options->serves    ? WINDOW_DEFAULT
+                                         : WINDOW_UNSERVED;
 
     for (size_t i = 0; i < kube_resource_count(); i++) {
         if (!registry_follows(options, kube_resource_at(i))) {

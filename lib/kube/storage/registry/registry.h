@@ -35,7 +35,7 @@ struct kube_registry_options {
     const struct clock *clock;
     uint64_t seed; /* of names and uids: from the kernel */
     struct log *log;
-    size_t window; /* events that each cache keeps; 0: 1024 */
+    size_t window; /* events that each cache keeps; 0: 1024 if it serves, else 16 */
     bool serves;   /* others list and watch from here: more events of what has many objects */
     /* Resources to keep caches of; NULL: all. Those that requests look at themselves are always
      * among them. */
