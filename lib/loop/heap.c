@@ -1,14 +1,17 @@
 #include "loop/heap.h"
 
 #include <malloc.h>
+#include <sys/resource.h>
+#include <unistd.h>
 
 #include "base/attr.h"
 
 enum {
     LOOK_MS = 5000,
-    PIECES_PER_MS = 10, /* a look goes through every free piece, some 10,000 in a millisecond */
+    PIECES_PER_MS = 10,  /* a look goes through every free piece, some 10,000 in a millisecond */
+    IDLE_CPU_US = 50000, /* between two looks */
     MMAP_BYTES = 128 * 1024,
-    FREE_LEAST = 4 << 20,
+    FREE_LEAST = 128 * 1024,
 };
 
 bool heap_care_is_due(struct heap_care *h, size_t used_bytes, size_t free_bytes)
@@ -27,6 +30,22 @@ bool heap_care_is_due(struct heap_care *h, size_t used_bytes, size_t free_bytes)
     return true;
 }
 
+void heap_care_count_faults(struct heap_care *h, uint64_t cpu_us, uint64_t faults)
+{
+    if (cpu_us - h->cpu_us <= IDLE_CPU_US) {
+        uint64_t taken_bytes = (faults - h->faults) * (uint64_t)sysconf(_SC_PAGESIZE);
+
+        h->given_bytes = taken_bytes < h->given_bytes ? h->given_bytes - (size_t)taken_bytes : 0;
+        h->faults = faults;
+    }
+    h->cpu_us = cpu_us;
+}
+
+static uint64_t us_of(struct timeval time)
+{
+    return (uint64_t)time.tv_sec * 1000000 + (uint64_t)time.tv_usec;
+}
+
 uint64_t heap_care_pause_ms(size_t free_pieces)
 {
     return LOOK_MS + free_pieces / PIECES_PER_MS;
@@ -34,9 +53,15 @@ uint64_t heap_care_pause_ms(size_t free_pieces)
 
 static void heap_care_look(struct loop_timer *t)
 {
+    struct heap_care *h = container_of(t, struct heap_care, timer);
     struct mallinfo2 info = mallinfo2();
+    struct rusage usage;
 
-    if (heap_care_is_due(container_of(t, struct heap_care, timer), info.uordblks, info.fordblks)) {
+    if (getrusage(RUSAGE_SELF, &usage) == 0) {
+        heap_care_count_faults(h, us_of(usage.ru_utime) + us_of(usage.ru_stime),
+                               (uint64_t)usage.ru_minflt);
+    }
+    if (heap_care_is_due(h, info.uordblks, info.fordblks)) {
         (void)malloc_trim(0);
     }
     loop_timer_start(t, heap_care_pause_ms(info.ordblks));
@@ -48,6 +73,11 @@ void heap_care_start(struct heap_care *h, struct loop *l)
     (void)mallopt(M_MMAP_THRESHOLD, MMAP_BYTES);
     loop_timer_init(l, &h->timer, heap_care_look);
     loop_timer_start(&h->timer, LOOK_MS);
+}
+
+void heap_use_one_arena(void)
+{
+    (void)mallopt(M_ARENA_MAX, 1);
 }
 
 void heap_care_stop(struct heap_care *h)

@@ -10,6 +10,8 @@ struct heap_care {
     struct loop_timer timer;
     size_t free_bytes;  /* at the last look, if it was worth it */
     size_t given_bytes; /* free, and already given back */
+    uint64_t cpu_us;    /* of the process, at the last look */
+    uint64_t faults;    /* its page faults, at the last look when it was idle */
 };
 
 /* In the caller's storage, until it is stopped. */
@@ -17,9 +19,18 @@ void heap_care_start(struct heap_care *h, struct loop *l);
 /* Harmless if it was never started (all zero). */
 void heap_care_stop(struct heap_care *h);
 
+/* Makes all threads allocate from one arena, because only that one can shrink at its end. For a
+ * program whose other threads are mostly idle; call it before they start. */
+void heap_use_one_arena(void);
+
 /* One look: true if it is time to give memory back. What is free has to be much, and no less than
  * at the last look, since a burst that goes on would only fetch it again. */
 bool heap_care_is_due(struct heap_care *h, size_t used_bytes, size_t free_bytes);
+
+/* Before each look, with the process's totals. A burst between two looks takes pages back and may
+ * leave the same number of bytes free, so page faults count against what was given back. They
+ * count once the process is idle, since a steady load would only fetch the pages again. */
+void heap_care_count_faults(struct heap_care *h, uint64_t cpu_us, uint64_t faults);
 
 /* From one look to the next: a heap in many pieces takes long to look at, and the loop waits. */
 uint64_t heap_care_pause_ms(size_t free_pieces);

@@ -410,13 +410,31 @@ static void memory_goes_back_when_a_burst_is_over(void **state)
         {50 * MIB, 50 * MIB, false}, /* that has gone back already */
         {50 * MIB, 55 * MIB, false}, /* little has come since then */
         {90 * MIB, 10 * MIB, false}, /* the next burst */
-        {10 * MIB, 90 * MIB, false}, {10 * MIB, 90 * MIB, true}, {10 * MIB, 90 * MIB, false},
+        {10 * MIB, 90 * MIB, false}, {10 * MIB, 90 * MIB, true},
+        {10 * MIB, 90 * MIB, false}, {1 * MIB, 0, false},
+        {1 * MIB, MIB / 2, false},   {1 * MIB, MIB / 2, true}, /* a small program */
     };
     struct heap_care h = {0};
 
     (void)state;
     for (size_t i = 0; i < sizeof looks / sizeof looks[0]; i++) {
         assert_int_equal(heap_care_is_due(&h, looks[i].used, looks[i].free), looks[i].due);
+    }
+}
+
+static void memory_goes_back_after_a_burst_between_two_looks(void **state)
+{
+    enum { MIB = 1 << 20, BUSY_US = 4000000 };
+    struct heap_care h = {.given_bytes = 2 * MIB};
+
+    (void)state;
+    heap_care_count_faults(&h, BUSY_US, 1000);
+    assert_false(heap_care_is_due(&h, MIB, 2 * MIB));
+    heap_care_count_faults(&h, 2 * BUSY_US, 1000);
+    assert_false(heap_care_is_due(&h, MIB, 2 * MIB));
+    for (int look = 0; look < 4; look++) {
+        heap_care_count_faults(&h, 2 * BUSY_US, 1000);
+        assert_int_equal(heap_care_is_due(&h, MIB, 2 * MIB), look == 1);
     }
 }
 
@@ -476,6 +494,7 @@ int main(void)
         cmocka_unit_test(signals_reach_the_loop),
         cmocka_unit_test(addresses_parse),
         cmocka_unit_test(memory_goes_back_when_a_burst_is_over),
+        cmocka_unit_test(memory_goes_back_after_a_burst_between_two_looks),
         cmocka_unit_test(a_heap_after_a_burst_is_trimmed),
         cmocka_unit_test(a_heap_in_pieces_is_seldom_looked_at),
     };

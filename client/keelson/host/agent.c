@@ -14,6 +14,7 @@
 #include "base/notify.h"
 #include "failover.h"
 #include "files.h"
+#include "loop/heap.h"
 #include "paths.h"
 #include "run.h"
 #include "settings.h"
@@ -25,6 +26,7 @@ enum { TICK_MS = 1000, PERIOD_S = 3600, RETRY_MIN_MS = 1000, RETRY_MAX_MS = 3000
 struct agent {
     struct loop *loop;
     struct loop_timer tick;
+    struct heap_care heap;
     struct failover failover;
     uint64_t servers_hash;
     uint64_t address_hash;
@@ -196,6 +198,7 @@ bool agent_run(void)
     (void)unsetenv("NOTIFY_SOCKET");
     loop_timer_init(a.loop, &a.tick, agent_tick);
     loop_timer_start_repeat(&a.tick, 1, TICK_MS);
+    heap_care_start(&a.heap, a.loop);
     loop_run(a.loop);
     return false;
 }

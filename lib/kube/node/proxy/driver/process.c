@@ -134,6 +134,7 @@ int proxy_process_run(const struct proxy_process_options *options, struct kvs_er
     struct heap_care heap;
     int err = loop_new(&p.loop);
 
+    heap_use_one_arena(); /* for the worker's scripts, which are large and seldom */
     if (err != 0) {
         return err;
     }
