@@ -182,22 +182,9 @@ kernel_find(struct proxy_kernel *k, bool is_six, struct arena *arena, struct pro
 
 static bool kernel_stands(struct proxy_kernel *k, struct kvs_error *why)
 {
-    struct kvs_error error;
-    struct buf listing;
-    bool stands = true;
-
-    buf_init(&listing);
     (void)why;
-    for (int six = 0; six <= k->has_six && stands; six++) {
-        buf_clear(&listing);
-        stands = nft_run(six != 0, false,
-                         six != 0 ? "list chain ip6 kube-proxy nat-prerouting"
-                                  : "list chain ip kube-proxy nat-prerouting",
-                         &listing, &error) == 0 &&
-                 memmem(listing.data, listing.len, "jump services", 13) != NULL;
-    }
-    buf_fini(&listing);
-    return stands;
+    return nft_has_rules(false, "kube-proxy", "nat-prerouting") &&
+           (!k->has_six || nft_has_rules(true, "kube-proxy", "nat-prerouting"));
 }
 
 static void kernel_clean(const struct proxy_mode *now)

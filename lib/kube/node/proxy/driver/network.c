@@ -100,15 +100,13 @@ static void job_set(struct network_job *job)
 /* True if the kernel has these rules. */
 static bool job_write_rules(struct network_job *job)
 {
-    static const char *const looks[] = {"list chain ip pod-network postrouting",
-                                        "list chain ip6 pod-network postrouting"};
     static const char *const tables[] = {"table ip ", "table ip6 "};
     struct kvs_error *error = &job->errors[PART_RULES];
     bool has_rules = job->has_rules;
 
     for (int six = 0; six < 2 && has_rules; six++) {
         has_rules = strstr(job->plan.rules.data, tables[six]) == NULL ||
-                    nft_run(six != 0, false, looks[six], NULL, error) == 0;
+                    nft_has_chain(six != 0, "pod-network", "postrouting");
     }
     error->code = has_rules ? 0 : nft_run(false, false, job->plan.rules.data, NULL, error);
     return error->code == 0;

@@ -1,8 +1,13 @@
 #include "kube/node/proxy/driver/nft.h"
 
+#include <linux/netfilter.h>
+#include <linux/netfilter/nf_tables.h>
+#include <linux/netfilter/nfnetlink.h>
 #include <nftables/libnftables.h>
 #include <stdio.h>
 #include <string.h>
+
+#include "kube/node/proxy/driver/netlink.h"
 
 /* A context for one command or script: the library's cache takes megabytes with 1,000 services, and
  * is useless after the next change. NULL if out of memory. */
@@ -49,4 +54,41 @@ int nft_run(bool is_six, bool dry, const char *script, struct buf *output, struc
     }
     nft_ctx_free(nft);
     return err;
+}
+
+static int on_found(const struct nlmsghdr *message, void *ctx)
+{
+    (void)message;
+    *(bool *)ctx = true;
+    return MNL_CB_OK;
+}
+
+static bool nft_finds(bool is_six, const char *table, const char *chain, bool rules)
+{
+    const struct nfgenmsg head = {.nfgen_family = is_six ? NFPROTO_IPV6 : NFPROTO_IPV4};
+    uint16_t type = NFNL_SUBSYS_NFTABLES << 8 | (rules ? NFT_MSG_GETRULE : NFT_MSG_GETCHAIN);
+    char room[NETLINK_MESSAGE_BYTES];
+    struct netlink n;
+    bool found = false;
+
+    if (netlink_open(&n, NETLINK_NETFILTER) == 0) {
+        struct nlmsghdr *m =
+            netlink_message(&n, room, type, rules ? NLM_F_DUMP : NLM_F_ACK, &head, sizeof head);
+
+        mnl_attr_put_strz(m, rules ? NFTA_RULE_TABLE : NFTA_CHAIN_TABLE, table);
+        mnl_attr_put_strz(m, rules ? NFTA_RULE_CHAIN : NFTA_CHAIN_NAME, chain);
+        (void)netlink_ask(&n, m, on_found, &found);
+    }
+    netlink_close(&n);
+    return found;
+}
+
+bool nft_has_chain(bool is_six, const char *table, const char *chain)
+{
+    return nft_finds(is_six, table, chain, false);
+}
+
+bool nft_has_rules(bool is_six, const char *table, const char *chain)
+{
+    return nft_finds(is_six, table, chain, true);
 }

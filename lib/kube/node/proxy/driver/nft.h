@@ -14,4 +14,9 @@
 KVS_MUST_USE int
 nft_run(bool is_six, bool dry, const char *script, struct buf *output, struct kvs_error *error);
 
+/* Whether the chain exists, and whether it has a rule; false also if the kernel cannot be asked.
+ * These use netlink directly, so periodic checks do not need the library. */
+bool nft_has_chain(bool is_six, const char *table, const char *chain);
+bool nft_has_rules(bool is_six, const char *table, const char *chain);
+
 #endif

@@ -56,11 +56,8 @@ struct proxy_policies {
 /* False if the rules were removed. */
 static bool job_stands(const struct policies_job *job)
 {
-    struct kvs_error error;
-
-    return nft_run(false, false, "list chain ip network-policy ingress", NULL, &error) == 0 &&
-           (!job->has_six ||
-            nft_run(true, false, "list chain ip6 network-policy ingress", NULL, &error) == 0);
+    return nft_has_chain(false, "network-policy", "ingress") &&
+           (!job->has_six || nft_has_chain(true, "network-policy", "ingress"));
 }
 
 static void job_run(struct proxy_errand *errand)
