@@ -89,7 +89,7 @@ int subcommand_complete(int argc, char **argv)
     const struct subcommand *command;
 
     /* This also fails if the last word is a flag's value. */
-    if (!subcommand_parse(&line, argc - 1, argv)) {
+    if (!command_line_parse(&line, argc - 1, argv)) {
         return 0;
     }
     command = line.command;

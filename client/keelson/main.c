@@ -52,7 +52,7 @@ int main(int argc, char **argv)
         argc--;
         argv++;
     }
-    if (!subcommand_parse(&line, argc, argv)) {
+    if (!command_line_parse(&line, argc, argv)) {
         return SUBCOMMAND_USAGE;
     }
     if (line.help || line.command == NULL) {

@@ -184,7 +184,7 @@ static bool take_word(struct command_line *line, const char *word, bool after_fl
     return true;
 }
 
-bool subcommand_parse(struct command_line *line, int argc, char **argv)
+bool command_line_parse(struct command_line *line, int argc, char **argv)
 {
     bool only_words = false;
     bool ok = true;

@@ -55,7 +55,7 @@ struct command_line {
 
 /* Reads argv[1] and on. `line` is zero but for `quiet`, and for `command` if argv does not name it.
  * False after a usage error. */
-bool subcommand_parse(struct command_line *line, int argc, char **argv);
+bool command_line_parse(struct command_line *line, int argc, char **argv);
 
 bool subcommand_shows(const struct subcommand *command, const struct flag *flag);
 

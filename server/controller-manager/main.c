@@ -166,7 +166,7 @@ static int main_parse(struct arguments *a, int argc, char **argv, struct kvs_err
     process_flags_add_tls(&shared->table, &shared->process);
     process_flags_add(&shared->table, &shared->process);
     signers_add_flags(&shared->table, &a->signers);
-    unsupported_add(&shared->table);
+    unsupported_add_flags(&shared->table);
     return component_flags_parse(shared, "KEELSON_CONTROLLER_MANAGER_", argc, argv, error);
 }
 

@@ -75,7 +75,7 @@ static const struct flag refused[] = {
     {NULL, "pv-recycler-pod-template-filepath-nfs", FLAG_REFUSED, NULL, "", NO_RECYCLER},
 };
 
-void unsupported_add(struct flag_table *table)
+void unsupported_add_flags(struct flag_table *table)
 {
     flag_table_add(table, ignored, ARRAY_LEN(ignored));
     flag_table_add(table, refused, ARRAY_LEN(refused));

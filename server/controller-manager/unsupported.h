@@ -5,6 +5,6 @@
 #include "base/attr.h"
 #include "flags/flags.h"
 
-void unsupported_add(struct flag_table *table);
+void unsupported_add_flags(struct flag_table *table);
 
 #endif

@@ -193,7 +193,7 @@ config_read(struct config *c, struct flags *f, int argc, char **argv, struct kvs
         file = getenv("ETCD_CONFIG_FILE");
     }
     config_init(c);
-    return file != NULL && *file != '\0' ? config_file_read(file, f, &c->texts, ret_error)
+    return file != NULL && *file != '\0' ? config_file_load(file, f, &c->texts, ret_error)
                                          : flags_parse(f, argc, argv, ret_error);
 }
 

@@ -293,7 +293,7 @@ static int reader_document(struct reader *r)
     return err;
 }
 
-int config_file_read(const char *path,
+int config_file_load(const char *path,
                      const struct flags *flags,
                      struct arena *texts,
                      struct kvs_error *ret_error)

@@ -8,7 +8,7 @@
 /* Assigns what the file says through the table, with texts that live in `texts`. A name that is not
  * in the table is an error: it may be a guard. KVS_E_INVALID, KVS_E_MALFORMED, KVS_E_IO and others,
  * in words in `ret_error`. */
-KVS_MUST_USE int config_file_read(const char *path,
+KVS_MUST_USE int config_file_load(const char *path,
                                   const struct flags *flags,
                                   struct arena *texts,
                                   struct kvs_error *ret_error);

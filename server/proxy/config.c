@@ -19,7 +19,7 @@ static void config_choose(struct proxy_config *config, const struct rules *rules
     config->min_sync_ms = rules->min_sync_ms;
 }
 
-int config_read(const char *path, struct proxy_config *config, struct kvs_error *error)
+int proxy_config_read(const char *path, struct proxy_config *config, struct kvs_error *error)
 {
     static const char kind[] = "KubeProxyConfiguration of kubeproxy.config.k8s.io/v1alpha1";
     struct rules iptables = {config->masquerade_all, config->masquerade_bit, config->sync_ms,

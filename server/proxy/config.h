@@ -41,6 +41,6 @@ struct proxy_config {
 /* KVS_E_INVALID, in words in `error`: it cannot be read, has a field that there is not or a value
  * of another type, or asks for what is not there. */
 KVS_MUST_USE int
-config_read(const char *path, struct proxy_config *config, struct kvs_error *error);
+proxy_config_read(const char *path, struct proxy_config *config, struct kvs_error *error);
 
 #endif

@@ -335,7 +335,7 @@ static int main_settle(struct arguments *a, struct kvs_error *error)
 
     /* The mode decides which section of the file counts, also if only the flag names it. */
     (void)snprintf(c->mode, sizeof c->mode, "%s", a->mode != NULL ? a->mode : "");
-    err = a->config_file != NULL ? config_read(a->config_file, c, error) : 0;
+    err = a->config_file != NULL ? proxy_config_read(a->config_file, c, error) : 0;
     if (err != 0) {
         return err;
     }

@@ -23,7 +23,7 @@ static int read_text(const char *text, struct proxy_config *c, struct kvs_error 
     assert_int_equal(write(fd, text, strlen(text)), strlen(text));
     (void)close(fd);
     *error = (struct kvs_error){0};
-    err = config_read(path, c, error);
+    err = proxy_config_read(path, c, error);
     (void)unlink(path);
     return err;
 }

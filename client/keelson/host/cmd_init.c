@@ -88,7 +88,7 @@ bool cmd_init(const struct settings_flags *flags)
     if (!enroll_open(&h, "init", true)) {
         return false;
     }
-    given = settings_read(flags, h.cluster);
+    given = settings_gather(flags, h.cluster);
     if (given == NULL || !settings_place(h.machine, given, NULL)) {
         return false;
     }

@@ -149,7 +149,7 @@ static bool check_flags(const struct host *h, const struct flag_list *changes)
 static bool join(struct join *j, const struct settings_flags *flags)
 {
     struct host *h = &j->host;
-    yyjson_mut_val *given = settings_read(flags, h->machine);
+    yyjson_mut_val *given = settings_gather(flags, h->machine);
     const char *peer = text_of(view_make(j->contact, strcspn(j->contact, ":")));
 
     if (given == NULL || !check_flags(h, &flags->extra_config) ||

@@ -89,7 +89,7 @@ static bool leave(struct host *h, struct api *api)
                            h->is_server ? components[COMPONENT_APISERVER].unit : NULL),
                       NULL);
     api_set_timeout(api, FAILOVER_MS);
-    if (h->is_server && !members_remove(h, h->name)) {
+    if (h->is_server && !members_remove_server(h, h->name)) {
         (void)run_quietly(ARGS("systemctl", "start", "keelson.target"), NULL);
         return fail("the node stays cordoned; kubectl uncordon %s undoes that", h->name);
     }
@@ -171,7 +171,8 @@ static bool remove_machine(struct host *h, struct api *api, const char *name)
         (!is_server && health_node_is_ready(r.body) && !yyjson_mut_equals_str(owner, ""))) {
         return fail("%s is running; run keelson reset there, or wait until it is NotReady", name);
     }
-    return (!is_server || (members_remove(h, name) && shared_set_server(h, api, name, NULL))) &&
+    return (!is_server ||
+            (members_remove_server(h, name) && shared_set_server(h, api, name, NULL))) &&
            delete_node(api, name);
 }
 

@@ -94,7 +94,7 @@ static const char *release_claims(const struct host *h, struct api *api)
 
 static bool prepare(struct host *h, yyjson_mut_val *state, const struct settings_flags *flags)
 {
-    yyjson_mut_val *given = settings_read(flags, NULL);
+    yyjson_mut_val *given = settings_gather(flags, NULL);
     yyjson_mut_val *changes = flags->config != NULL ? given : jsonf("{}");
 
     /* Of a file that the user did not name, only name and address count. It may be outdated. */

@@ -179,7 +179,7 @@ static const char *server_address(const struct host *h, const char *name)
     return json_str(kube_json_get(kube_json_get(h->cluster, "servers"), name), "");
 }
 
-bool members_remove(const struct host *h, const char *name)
+bool members_remove_server(const struct host *h, const char *name)
 {
     struct deadline deadline = deadline_in(MOVE_MS);
     struct api_response r;

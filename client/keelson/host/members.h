@@ -11,7 +11,7 @@ bool members_promote(const struct host *h);
 /* Tells the store this server's new address, if it has changed. */
 bool members_follow_address(struct host *h);
 /* Removes the member of the server `name`, if there is one. */
-bool members_remove(const struct host *h, const char *name);
+bool members_remove_server(const struct host *h, const char *name);
 /* Whether the member of the server `name` passes its health check. Prints nothing. */
 bool members_is_healthy(const struct host *h, const char *name);
 

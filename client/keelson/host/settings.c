@@ -305,7 +305,7 @@ settings_add_flags(yyjson_mut_val *given, const struct settings_flags *f, yyjson
     return true;
 }
 
-yyjson_mut_val *settings_read(const struct settings_flags *flags, yyjson_mut_val *so_far)
+yyjson_mut_val *settings_gather(const struct settings_flags *flags, yyjson_mut_val *so_far)
 {
     yyjson_mut_val *given = settings_read_file(flags->config);
     bool ok = given != NULL;

@@ -23,7 +23,7 @@ struct settings_flags {
 /* The given settings, checked one by one, under the keys of the configuration file. Flags override
  * the file. --extra-config and --tls-san change the file's lists, or else those in `so_far` (the
  * cluster's or the machine's document; may be NULL). */
-yyjson_mut_val *settings_read(const struct settings_flags *flags, yyjson_mut_val *so_far);
+yyjson_mut_val *settings_gather(const struct settings_flags *flags, yyjson_mut_val *so_far);
 
 /* The settings of a new cluster. */
 yyjson_mut_val *settings_defaults(void);

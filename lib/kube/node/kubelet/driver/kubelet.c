@@ -17,6 +17,7 @@
 #include "kube/object/schema/version.h"
 #include "kube/node/kubelet/driver/server/measures.h"
 #include "base/notify.h"
+#include "loop/heap.h"
 
 enum { END_MAX_MS = 2000 };
 
@@ -121,7 +122,7 @@ static void kubelet_on_signal(void *ctx, int signum)
     cgroups_close(k);
     shutdown_close(k);
     runtime_close(k);
-    node_close(k);
+    node_status_close(k);
     plugins_close(k);
     csi_mount_close(k);
     control_events_close(k->events, kubelet_events_closed, k);
@@ -254,6 +255,7 @@ static void kubelet_name(struct kubelet *k)
 int kubelet_run(const struct kubelet_options *options, struct kvs_error *error)
 {
     static struct kubelet k; /* too large for a stack */
+    struct heap_care heap = {0};
     int err;
 
     k.options = *options;
@@ -292,7 +294,9 @@ int kubelet_run(const struct kubelet_options *options, struct kvs_error *error)
         return err; /* the process exits */
     }
     notify_service_manager("READY=1\nSTATUS=running as a node of the cluster");
+    heap_care_start(&heap, k.loop);
     loop_run(k.loop);
+    heap_care_stop(&heap);
     kubelet_free(&k);
     return 0;
 }

@@ -390,7 +390,7 @@ void stats_collect(struct kubelet *k, stats_done_fn *done);
 /* --- node.c: the Node object and its lease ---------------------------------------------------- */
 
 KVS_MUST_USE int node_open(struct kubelet *k);
-void node_close(struct kubelet *k);
+void node_status_close(struct kubelet *k);
 /* Reports the status now instead of at the next interval. */
 void node_report_soon(struct kubelet *k);
 /* Sets the pressure conditions: bits of enum kubelet_pressure. */

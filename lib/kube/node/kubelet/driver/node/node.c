@@ -735,7 +735,7 @@ int node_open(struct kubelet *k)
                              query, &node_ops, k, &n->watch);
 }
 
-void node_close(struct kubelet *k)
+void node_status_close(struct kubelet *k)
 {
     loop_timer_stop(&k->node.report_timer);
     loop_timer_stop(&k->node.lease_timer);
