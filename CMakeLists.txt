@@ -11,12 +11,15 @@ set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bin)
 list(APPEND CMAKE_MODULE_PATH ${PROJECT_SOURCE_DIR}/cmake)
 
 include(GNUInstallDirs)
+include(CheckLinkerFlag)
 include(KeelsonOptions)  # warnings, sanitizers, hardening
 include(KeelsonDeps)     # packages, found by name
 include(KeelsonModule)   # kvs_module(), kvs_program(), kvs_unit_tests()
 include(KeelsonProto)    # kvs_proto_library()
 
 if(PROJECT_IS_TOP_LEVEL)
+  include(KeelsonStatic) # the target property KVS_STATIC_LIBRARIES
+  include(KeelsonRare)   # KVS_RARE_SCRIPT
   enable_testing()
 endif()
 
@@ -41,6 +44,7 @@ endforeach()
 if(NOT PROJECT_IS_TOP_LEVEL)
   return()
 endif()
+add_subdirectory(server/combined)
 add_subdirectory(packaging/systemd)
 add_subdirectory(packaging/deb)
 add_subdirectory(examples)

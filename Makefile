@@ -191,7 +191,12 @@ tidy: need-deps ## run clang-tidy on all C files of lib, server and client (slow
 install: build ## install programs, library, headers and man pages in PREFIX (/usr/local)
 	@cmake --install $(BUILD)/release --prefix $${PREFIX:-/usr/local}
 
-packages: need-deps-packages build ## build Debian packages in build/packages, each with a list of its contents
+.PHONY: combined
+
+combined: build ## build the servers as packages have them: one shared library, and launchers
+	@cmake --build --preset release --target combined -j $(JOBS)
+
+packages: need-deps-packages combined ## build Debian packages in build/packages, each with a list of its contents
 	@tools/package $(BUILD)/release $(BUILD)/packages deb
 	@tools/package-contents $(BUILD)/packages/*.deb
 	@ls $(BUILD)/packages/*.deb
@@ -205,7 +210,10 @@ ARCH ?= amd64 arm64
 dist: need-debian-12 need-deps-packages $(addprefix dist-programs-,$(ARCH)) ## build archives, packages and images in build/dist; ARCH (amd64 arm64)
 	@tools/dist $(ARCH)
 
-dist-programs-$(NATIVE): build sysroot-$(NATIVE) ;
+dist-programs-$(NATIVE): need-deps-build sysroot-$(NATIVE)
+	@cmake --preset release -DKVS_ARCHIVE_ROOT=$(abspath $(BUILD))/sysroot-$(NATIVE) >$(BUILD)/cmake-release.log 2>&1 || \
+		{ cat $(BUILD)/cmake-release.log; exit 1; }
+	@$(MAKE) --no-print-directory combined
 dist-programs-$(FOREIGN): cross ;
 
 need-debian-12:
@@ -217,7 +225,7 @@ sysroot-%:
 
 cross: need-debian-12 need-deps-cross sysroot-$(FOREIGN)
 	@cmake --preset cross >$(BUILD)/cmake-cross.log 2>&1 || { cat $(BUILD)/cmake-cross.log; exit 1; }
-	@cmake --build --preset cross --target programs -j $(JOBS)
+	@cmake --build --preset cross --target programs combined -j $(JOBS)
 
 cross-test: cross ## run the unit tests and a cluster of the arm64 build under qemu (on arm64: of the amd64 build)
 	@ninja -C $(BUILD)/cross -j $(JOBS) $$(ninja -C $(BUILD)/cross -t targets all | sed -n 's,^\(test/test_[a-z0-9_]*\):.*,\1,p')
@@ -231,7 +239,7 @@ dist-test: need-deps ## install what make dist built on fresh Debian 12 and 13 m
 # Where the next targets find packages and the archive; for those of `make dist`, DIST=build/dist.
 DIST ?= $(BUILD)/cluster-dist
 
-cluster-packages: need-deps $(if $(filter file,$(origin DIST)),build)
+cluster-packages: need-deps $(if $(filter file,$(origin DIST)),combined)
 	@$(if $(filter file,$(origin DIST)),rm -rf $(DIST) && tools/package $(BUILD)/release $(DIST) deb archive)
 
 cluster: cluster-packages ## take four installed machines through faults, upgrades and a restore; PHASES (all) (root; slow)

@@ -71,6 +71,13 @@ class Bundle:
                 version = re.findall(r'#define YYJSON_VERSION_STRING "(.*)"', file.read())[0]
             self._record("yyjson", version, ("yyjson", version), f"{yyjson}/../LICENSE")
 
+    def record_archives(self, build: str) -> None:
+        """The static libraries in the servers and the DNS image."""
+        folder, *archives = cache_entry(build, "KVS_ARCHIVES").split(";")
+        root = Root(folder or "/")
+        for path in archives:
+            self.record_package(root.owner(path.removeprefix(folder)), root)
+
     def _take(self, path: str, target: str) -> str:
         copy(self.root.path + path, f"{self.prefix}/{target}")
         self.record_package(self.root.owner(path))

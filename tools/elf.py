@@ -42,7 +42,8 @@ def needed(path: str) -> list[str]:
 
 def glibc_version(paths: Iterable[str]) -> tuple[int, int]:
     """The oldest glibc that has all symbols of these files."""
-    return max((2, int(minor)) for path in paths for minor in _find(r"Name: GLIBC_2\.(\d+)", "--version-info", path))
+    names = (name for path in paths for name in _find(r"Name: GLIBC_(2\.\d+|ABI_DT_RELR)", "--version-info", path))
+    return max((2, 36 if name == "ABI_DT_RELR" else int(name[2:])) for name in names)
 
 
 def locate(name: str, user: str, root: str) -> str:

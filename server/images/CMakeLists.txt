@@ -7,12 +7,18 @@ if(TARGET kube-dns AND NOT KVS_FUZZ)
     OUTPUT ${pause}
     COMMAND ${CMAKE_C_COMPILER} -std=c11 -D_GNU_SOURCE -Os -static -s -o ${pause} ${CMAKE_CURRENT_SOURCE_DIR}/pause.c
     DEPENDS pause.c)
+  # No other process shares the libraries of an image, so they are linked in, and only the parts that it uses.
+  add_executable(image-dns $<TARGET_OBJECTS:kube-dns>)
+  target_link_libraries(image-dns PRIVATE kvs_kube_dns_driver kvs_server_shared kvs_flags)
+  set_target_properties(image-dns PROPERTIES OUTPUT_NAME kube-dns RUNTIME_OUTPUT_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR}
+    LINKER_LANGUAGE C KVS_STATIC_LIBRARIES "OPENSSL;NGHTTP2;UV;YAML;XXHASH")
+  set_property(TARGET image-dns PROPERTY LINK_DEPENDS ${KVS_ARCHIVE_STAMP})
   add_custom_command(
     OUTPUT ${images}
     COMMAND ${CMAKE_COMMAND} -E make_directory ${CMAKE_BINARY_DIR}/share/keelson
     COMMAND ${CMAKE_COMMAND} -E env SYSROOT=${CMAKE_SYSROOT} ${PROJECT_SOURCE_DIR}/tools/program-images ${images}
-            keelson/pause:1=${pause} keelson/kube-dns:1=$<TARGET_FILE:kube-dns>
-    DEPENDS ${pause} kube-dns ${PROJECT_SOURCE_DIR}/tools/program-images ${PROJECT_SOURCE_DIR}/tools/oci_archive.py
+            keelson/pause:1=${pause} keelson/kube-dns:1=$<TARGET_FILE:image-dns>
+    DEPENDS ${pause} image-dns ${PROJECT_SOURCE_DIR}/tools/program-images ${PROJECT_SOURCE_DIR}/tools/oci_archive.py
             ${PROJECT_SOURCE_DIR}/tools/elf.py)
   add_custom_target(images ALL DEPENDS ${images})
   set_property(GLOBAL APPEND PROPERTY KVS_PROGRAMS images)

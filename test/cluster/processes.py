@@ -7,6 +7,8 @@ from typing import NamedTuple
 
 from cluster.machines import Machine
 
+SERVERS_LIBRARY = "libkeelson-servers.so"
+
 
 class Process(NamedTuple):
     pid: int  # on the machine
@@ -49,7 +51,19 @@ def pss_bytes(machine: Machine, of: Process, field: str = "Pss") -> int:
     return 1024 * int(re.findall(rf"^{field}: +(\d+)", (_proc(machine) / f"{of.pid}/smaps_rollup").read_text(), re.M)[0])
 
 
+def mapped_files(machine: Machine, of: Process) -> dict[str, pathlib.Path]:
+    """By base name; each path opens the file that is mapped, even if it was replaced since."""
+    found = {}
+    for link in (_proc(machine) / f"{of.pid}/map_files").iterdir():
+        with contextlib.suppress(FileNotFoundError):  # it was just unmapped
+            found[os.path.basename(os.readlink(link)).removesuffix(" (deleted)")] = link
+    return found
+
+
 def runs_file_ending(machine: Machine, of: Process, mark: bytes) -> bool:
-    with open(_proc(machine) / f"{of.pid}/exe", "rb") as file:
-        file.seek(-len(mark), os.SEEK_END)
-        return file.read() == mark
+    """True if both the launcher and the library with its code end so."""
+    def ending(path: pathlib.Path) -> bytes:
+        with open(path, "rb") as file:
+            file.seek(-len(mark), os.SEEK_END)
+            return file.read()
+    return ending(_proc(machine) / f"{of.pid}/exe") == mark == ending(mapped_files(machine, of)[SERVERS_LIBRARY])

@@ -6,6 +6,7 @@ import tempfile
 from collections.abc import Callable
 
 from cluster.install import PROGRAMS, only, packages_in
+from cluster.processes import SERVERS_LIBRARY
 from harness.network import run
 
 # It passes any check before the switch, and fails as a service.
@@ -19,8 +20,8 @@ def mark(number: int) -> bytes:
 
 
 def _vary(folder: str, number: int, broken: bool = False) -> None:
-    for program in pathlib.Path(folder).glob("*/bin/*"):
-        if program.name in PROGRAMS:
+    for program in (path for pattern in ("*/bin/*", "*/lib*/keelson/*") for path in pathlib.Path(folder).glob(pattern)):
+        if program.name in (*PROGRAMS, SERVERS_LIBRARY):
             with program.open("ab") as file:
                 file.write(mark(number))
     for program in list(pathlib.Path(folder).glob("*/bin/*")):

@@ -1,6 +1,7 @@
 #include "kube/object/text/zone.h"
 
 #include <glib.h>
+#include <limits.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -12,7 +13,7 @@
 
 #define ZONE_NAME_MAX 128
 #define ZONE_FOLDER   "/usr/share/zoneinfo"
-#define ZONE_BUNDLED  "../../share/keelson/zoneinfo" /* from the program's file */
+#define ZONE_BUNDLED  "../share/keelson/zoneinfo" /* from the program's folder */
 
 struct kube_zone {
     GTimeZone *zone;
@@ -30,15 +31,17 @@ static bool zone_exists(const char *name)
 /* Packages bring zones for systems that have none. */
 static GTimeZone *zone_load_bundled(const char *name)
 {
-    char *program = g_file_read_link("/proc/self/exe", NULL);
-    char *joined = g_build_filename(program != NULL ? program : "/", ZONE_BUNDLED, name, NULL);
-    char *path = g_canonicalize_filename(joined, "/");
-    GTimeZone *zone = access(path, R_OK) == 0 ? g_time_zone_new_identifier(path) : NULL;
+    char program[PATH_MAX];
+    char path[PATH_MAX + sizeof ZONE_BUNDLED + ZONE_NAME_MAX];
+    ssize_t len = readlink("/proc/self/exe", program, sizeof program);
+    const char *end = len > 0 ? memrchr(program, '/', (size_t)len) : NULL;
 
-    g_free(path);
-    g_free(joined);
-    g_free(program);
-    return zone;
+    if (end == NULL) {
+        return NULL;
+    }
+    (void)snprintf(path, sizeof path, "%.*s/" ZONE_BUNDLED "/%s", (int)(end - program), program,
+                   name);
+    return access(path, R_OK) == 0 ? g_time_zone_new_identifier(path) : NULL;
 }
 
 /* GLib also takes offsets, POSIX rules and paths; here only files in a folder of zones count. */
