@@ -322,3 +322,29 @@ int cni_call_read(const struct cni_environment *environment,
                ? read_config(ret_call, yyjson_mut_doc_get_root(doc), arena, fault)
                : cni_fail(fault, CNI_BAD_JSON, "the configuration is not a JSON object");
 }
+
+int cni_network_read(struct kvs_view list,
+                     struct arena *arena,
+                     struct cni_call *ret_call,
+                     struct cni_fault *fault)
+{
+    const struct kube_json_limits limits = kube_json_limits_default();
+    yyjson_alc alc = kube_json_arena(arena);
+    yyjson_mut_val *root;
+    yyjson_mut_val *plugin;
+    yyjson_mut_doc *doc;
+    int code;
+
+    *ret_call = (struct cni_call){.command = CNI_CHECK};
+    root =
+        kube_json_read(list, &limits, &alc, &doc, NULL) == 0 ? yyjson_mut_doc_get_root(doc) : NULL;
+    plugin = yyjson_mut_arr_get_first(kube_json_get(root, "plugins"));
+    if (!kube_json_is(plugin, "type", "keelson-cni") ||
+        !yyjson_mut_obj_add_val(doc, plugin, "name",
+                                kube_json_copy(doc, kube_json_get(root, "name")))) {
+        return cni_fail(fault, CNI_BAD_JSON,
+                        "the input is not a named configuration list that begins with keelson-cni");
+    }
+    code = read_names(ret_call, plugin, fault);
+    return code != 0 ? code : read_subnets(ret_call, plugin, fault);
+}

@@ -79,4 +79,10 @@ KVS_MUST_USE int cni_call_read(const struct cni_environment *environment,
                                struct cni_call *ret_call,
                                struct cni_fault *fault);
 
+/* Likewise, but only the network's names and subnets, from a configuration list. */
+KVS_MUST_USE int cni_network_read(struct kvs_view list,
+                                  struct arena *arena,
+                                  struct cni_call *ret_call,
+                                  struct cni_fault *fault);
+
 #endif

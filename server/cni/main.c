@@ -199,11 +199,43 @@ static int answer_runtime(void)
     return code;
 }
 
+static int restore_host_ports(void)
+{
+    char folder[RECORDS_PATH_MAX];
+    struct cni_fault fault = {0};
+    struct cni_records records;
+    struct cni_call call;
+    struct arena arena;
+    struct buf input;
+    int code;
+
+    arena_init(&arena, 0);
+    buf_init(&input);
+    read_input(&input);
+    code = cni_network_read(buf_view(&input), &arena, &call, &fault);
+    /* Without the folder there has been no pod. */
+    if (code == 0 && snprintf(folder, sizeof folder, "%s/%s", call.folder, call.network) > 0 &&
+        access(folder, F_OK) == 0) {
+        code = records_open(&records, &call, &arena, &fault);
+        code = code != 0 ? code : ports_restore(&records, &call, &fault);
+        records_close(&records);
+    }
+    if (code != 0) {
+        (void)fprintf(stderr, "keelson-cni: %s\n", fault.msg);
+    }
+    buf_fini(&input);
+    arena_fini(&arena);
+    return code == 0 ? 0 : 1;
+}
+
 int main(int argc, char **argv)
 {
+    bool restore = false;
     bool version = false;
     bool help = false;
     const struct flag table[] = {
+        {"Repair", "restore-host-ports", FLAG_BOOL, &restore, "",
+         "write the rules of host ports again, for the configuration list on standard input"},
         {"Other", "version", FLAG_BOOL, &version, "", "print the version and exit"},
         {NULL, "help", FLAG_BOOL, &help, "", "print this text and exit"},
     };
@@ -224,5 +256,5 @@ int main(int argc, char **argv)
         (void)printf("keelson-cni %s\n", KUBE_VERSION);
         return 0;
     }
-    return answer_runtime();
+    return restore ? restore_host_ports() : answer_runtime();
 }

@@ -7,6 +7,8 @@
 #include "kube/node/proxy/driver/nft.h"
 #include "kube/node/proxy/driver/sysctl.h"
 
+#define ROUTE_LOCALNET "net/ipv4/conf/%s/route_localnet"
+
 /* Clients whose answers would pass the node by: pods of the same bridge, and the node's own
  * loopback. */
 static void add_neighbours(const struct cni_call *call, bool is_six, struct buf *to)
@@ -109,7 +111,7 @@ static int route_loopback(const struct cni_call *call, struct cni_fault *fault)
     if (nft_run(false, false, guard, NULL, &error) != 0) {
         return cni_fail(fault, CNI_FAILED, "host ports: %.200s", error.msg);
     }
-    (void)snprintf(name, sizeof name, "net/ipv4/conf/%s/route_localnet", call->bridge);
+    (void)snprintf(name, sizeof name, ROUTE_LOCALNET, call->bridge);
     (void)sysctl_set(name, 1, &error); /* all other ways work without */
     return 0;
 }
@@ -134,6 +136,25 @@ int ports_apply(const struct cni_records *r, const struct cni_call *call, struct
     }
     if (code == 0 && call->command == CNI_ADD && call->n_ports > 0 && call->has_subnet[0]) {
         code = route_loopback(call, fault);
+    }
+    return code;
+}
+
+int ports_restore(const struct cni_records *r, const struct cni_call *call, struct cni_fault *fault)
+{
+    struct kvs_error ignored;
+    uint64_t is_routed = 0;
+    char name[64];
+    int code = 0;
+
+    (void)snprintf(name, sizeof name, ROUTE_LOCALNET, call->bridge);
+    if (sysctl_get(name, &is_routed, &ignored) == 0 && is_routed != 0) {
+        code = route_loopback(call, fault);
+    }
+    for (size_t i = 0; code == 0 && i < r->n; i++) {
+        if (!r->all[i].is_free && r->all[i].ports[0] != '\0') {
+            return ports_apply(r, call, fault);
+        }
     }
     return code;
 }

@@ -15,6 +15,10 @@ void ports_script(const struct cni_records *r,
 KVS_MUST_USE int
 ports_apply(const struct cni_records *r, const struct cni_call *call, struct cni_fault *fault);
 
+/* The same after the rules were flushed, with the guard of the node's loopback. */
+KVS_MUST_USE int
+ports_restore(const struct cni_records *r, const struct cni_call *call, struct cni_fault *fault);
+
 /* Has the kernel forget where UDP clients of the pod's ports were sent before. */
 void ports_forget(const struct cni_call *call, const struct kube_ip ips[2]);
 

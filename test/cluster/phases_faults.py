@@ -39,6 +39,20 @@ def network(scene: Scene) -> None:
     assert fragments() == before, f"packets were fragmented: {before} before, {fragments()} after"
 
 
+def firewall_reload(scene: Scene) -> None:
+    """The worker loses all its rules, as when nftables.service is reloaded, and a server those of one table."""
+    def has(machine: Machine, table: str, rule: str) -> None:
+        assert rule in machine.run("nft", "list", "table", "ip", table), f"{table} on {machine}"
+
+    worker, server = scene.workers[0], scene.servers[1]
+    with scene.caller.outage():
+        worker.run("nft", "flush", "ruleset")
+        server.run("nft", "flush", "table", "ip", "pod-network")
+        eventually(lambda: (has(worker, "loopback-guard", "drop"), has(server, "pod-network", "masquerade")))
+        scene.settle()
+    scene.check_pods_work()
+
+
 def api_loss(scene: Scene) -> None:
     """Each API server in turn hangs; the worker's kubelet and proxy carry on with the others."""
     worker = scene.workers[0]

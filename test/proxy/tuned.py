@@ -39,6 +39,9 @@ def case_sync_period(w) -> None:  # type: ignore[no-untyped-def]
         w.restart_with(flag)
         removals: list[float] = []
         wait_until(is_repaired_again, 4 * STEP_S, f"frequent repairs with {flag}")
+    if w.mode != "nftables":
+        network.run("iptables", "-w", "-F")
+        wait_until(lambda: "-j KUBE-PROXY-FIREWALL" in network.run("iptables", "-w", "-S", "INPUT"), STEP_S, "the table filter")
     w.restart_with()
 
 

@@ -126,10 +126,10 @@ int iptables_find(bool is_six, struct arena *arena, struct proxy_found *ret_foun
     return err;
 }
 
-bool iptables_has(bool is_six, const char *chain, const char *what)
+static bool chain_has(bool is_six, const char *table, const char *chain, const char *what)
 {
     const char *const argv[] = {
-        is_six ? "ip6tables" : "iptables", LOCK_WAIT, "-t", "nat", "-S", chain, NULL};
+        is_six ? "ip6tables" : "iptables", LOCK_WAIT, "-t", table, "-S", chain, NULL};
     struct kvs_error error;
     struct buf text;
     bool has;
@@ -139,6 +139,16 @@ bool iptables_has(bool is_six, const char *chain, const char *what)
           memmem(text.data, text.len, what, strlen(what)) != NULL;
     buf_fini(&text);
     return has;
+}
+
+bool iptables_has(bool is_six, const char *chain, const char *what)
+{
+    return chain_has(is_six, "nat", chain, what);
+}
+
+bool iptables_has_filter(bool is_six)
+{
+    return chain_has(is_six, "filter", "INPUT", "-j KUBE-PROXY-FIREWALL");
 }
 
 /* --- cleanup ---------------------------------------------------------------------------------- */

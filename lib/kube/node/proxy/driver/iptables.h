@@ -22,6 +22,8 @@ KVS_MUST_USE int iptables_find(bool is_six, struct arena *arena, struct proxy_fo
 
 /* True if a chain of the table nat has a rule with that text. */
 bool iptables_has(bool is_six, const char *chain, const char *what);
+/* False if the table filter was flushed. */
+bool iptables_has_filter(bool is_six);
 
 /* Removes the chains of all modes and the jumps to them, except those of the mode `now` (0: none).
  * KUBE-FIREWALL goes only with `is_final`, and only if no kubelet has made its chains. */

@@ -78,7 +78,8 @@ static bool kernel_stands(struct proxy_kernel *k, struct kvs_error *why)
 {
     (void)why;
     for (int six = 0; six <= k->has_six; six++) {
-        if (!iptables_has(six != 0, "PREROUTING", "-j KUBE-SERVICES") ||
+        if (!iptables_has_filter(six != 0) ||
+            !iptables_has(six != 0, "PREROUTING", "-j KUBE-SERVICES") ||
             !iptables_has(six != 0, "KUBE-POSTROUTING", "-j MASQUERADE")) {
             return false;
         }

@@ -294,7 +294,8 @@ static bool kernel_stands(struct proxy_kernel *k, struct kvs_error *why)
 {
     (void)why;
     for (int six = 0; six <= k->has_six; six++) {
-        if (!iptables_has(six != 0, "PREROUTING", "-j KUBE-PORTALS-CONTAINER") ||
+        if (!iptables_has_filter(six != 0) ||
+            !iptables_has(six != 0, "PREROUTING", "-j KUBE-PORTALS-CONTAINER") ||
             !iptables_has(six != 0, "KUBE-PORTALS-CONTAINER", "-j KUBE-NODEPORT-CONTAINER")) {
             return false;
         }

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "base/alloc.h"
+#include "base/program.h"
 #include "base/view.h"
 #include "kube/storage/client/reflect.h"
 #include "kube/node/proxy/driver/conf_file.h"
@@ -31,6 +32,7 @@ enum part {
     PART_FIREWALL,
     PART_ROUTES,
     PART_RULES,
+    PART_HOST_PORTS,
     PART_TUNNEL,
     PART_PLUGINS,
     PART_FILE,
@@ -44,6 +46,7 @@ static const char *const part_troubles[PART_COUNT] = {
         "failed to allow pod traffic in the iptables FORWARD chain, which drops it by default",
     [PART_ROUTES] = "no route to the pods of another node; do the nodes share a subnet?",
     [PART_RULES] = "failed to write masquerading rules; pods cannot leave the cluster",
+    [PART_HOST_PORTS] = "failed to restore the rules of host ports",
     [PART_TUNNEL] = "failed to set up the tunnel; pods cannot reach other nodes through it",
     [PART_PLUGINS] = "CNI plugins are missing; new pods will not start",
     [PART_FILE] = "failed to write the CNI configuration; new pods will not start",
@@ -57,7 +60,9 @@ struct network_job {
     const char *folder;
     struct pod_key private_key; /* of WireGuard */
     struct pod_key public_key;
-    bool has_rules; /* they were written before */
+    const char *plugin_folder; /* of keelson-cni; NULL: it is not used */
+    bool has_rules;            /* they were written before */
+    bool was_flushed;          /* until the host ports are restored */
     bool changed_file;
     struct kvs_error errors[PART_COUNT];
 };
@@ -102,14 +107,32 @@ static bool job_write_rules(struct network_job *job)
 {
     static const char *const tables[] = {"table ip ", "table ip6 "};
     struct kvs_error *error = &job->errors[PART_RULES];
-    bool has_rules = job->has_rules;
+    bool stands = true;
 
-    for (int six = 0; six < 2 && has_rules; six++) {
-        has_rules = strstr(job->plan.rules.data, tables[six]) == NULL ||
-                    nft_has_chain(six != 0, "pod-network", "postrouting");
+    for (int six = 0; six < 2 && stands; six++) {
+        stands = job->plan.pods.has[six]
+                     ? nft_has_rules(six != 0, "pod-network", "postrouting")
+                     : strstr(job->plan.rules.data, tables[six]) == NULL ||
+                           nft_has_chain(six != 0, "pod-network", "postrouting");
     }
-    error->code = has_rules ? 0 : nft_run(false, false, job->plan.rules.data, NULL, error);
+    job->was_flushed = job->was_flushed || !stands;
+    error->code =
+        job->has_rules && stands ? 0 : nft_run(false, false, job->plan.rules.data, NULL, error);
     return error->code == 0;
+}
+
+/* What removes our table, such as a firewall's reload, also removes the plugin's. */
+static void job_restore_ports(struct network_job *job)
+{
+    struct kvs_error *error = &job->errors[PART_HOST_PORTS];
+    char path[PATH_MAX];
+
+    if (job->was_flushed && job->plugin_folder != NULL) {
+        (void)snprintf(path, sizeof path, "%s/keelson-cni", job->plugin_folder);
+        error->code = program_run((const char *const[]){path, "--restore-host-ports", NULL},
+                                  job->plan.config, NULL, error);
+    }
+    job->was_flushed = error->code != 0;
 }
 
 /* The rules guard the tunnel, so it is left alone without them. The CNI configuration comes last,
@@ -130,6 +153,7 @@ static void job_run(struct proxy_errand *errand)
     } else if (job->plan.tunnel.device != NULL) {
         tunnel = if_nametoindex(job->plan.tunnel.device);
     }
+    job_restore_ports(job);
     (void)routes_apply(job->plan.routes, job->plan.n_routes, tunnel, &job->errors[PART_ROUTES]);
     (void)conf_file_write(job->folder, FILE_NAME, job->plan.config, &job->changed_file,
                           &job->errors[PART_FILE]);
@@ -229,9 +253,10 @@ static bool folder_has(const char *folder, const char *program)
     return access(path, X_OK) == 0;
 }
 
-/* Runtimes load plugins from one directory, which always has `loopback`. In ipvs mode, service
+/* The folder of keelson-cni; NULL if it is not to be used.
+ * Runtimes load plugins from one directory, which always has `loopback`. In ipvs mode, service
  * addresses are local to the node, and only portmap's rules avoid taking their ports. */
-static bool network_has_plugin(const char *given, struct kvs_error *error)
+static const char *network_find_plugin(const char *given, struct kvs_error *error)
 {
     static const char *const folders[] = {"/opt/cni/bin", "/usr/lib/cni", "/usr/libexec/cni"};
     bool is_ipvs = if_nametoindex("kube-ipvs0") != 0;
@@ -248,7 +273,7 @@ static bool network_has_plugin(const char *given, struct kvs_error *error)
                        "%.150s needs %sbridge, host-local and portmap", given,
                        is_ipvs ? "in ipvs mode: " : "keelson-cni, or ");
     }
-    return has_plugin;
+    return has_plugin ? folder : NULL;
 }
 
 static void network_work(struct loop_hook *hook)
@@ -261,8 +286,9 @@ static void network_work(struct loop_hook *hook)
     }
     n->is_due = false;
     memset(job->errors, 0, sizeof job->errors);
-    n->nodes.has_plugin =
-        network_has_plugin(n->options.settings->network.plugin_folder, &job->errors[PART_PLUGINS]);
+    job->plugin_folder =
+        network_find_plugin(n->options.settings->network.plugin_folder, &job->errors[PART_PLUGINS]);
+    n->nodes.has_plugin = job->plugin_folder != NULL;
     network_inspect(n);
     if (pod_network_plan(&n->nodes, n->mtu, &job->arena, &job->plan) != 0) {
         loop_timer_start(&n->look, AGAIN_LEAST_MS);

@@ -56,8 +56,8 @@ struct proxy_policies {
 /* False if the rules were removed. */
 static bool job_stands(const struct policies_job *job)
 {
-    return nft_has_chain(false, "network-policy", "ingress") &&
-           (!job->has_six || nft_has_chain(true, "network-policy", "ingress"));
+    return nft_has_rules(false, "network-policy", "ingress") &&
+           (!job->has_six || nft_has_rules(true, "network-policy", "ingress"));
 }
 
 static void job_run(struct proxy_errand *errand)
