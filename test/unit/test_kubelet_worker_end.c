@@ -232,7 +232,7 @@ static void failed_sandboxes_back_off(void **state)
     }
 }
 
-static void failed_removals_back_off(void **state)
+static void a_container_that_cannot_be_removed_is_replaced(void **state)
 {
     struct world w;
 
@@ -243,7 +243,9 @@ static void failed_removals_back_off(void **state)
                        START);
     w.failing = BIT(REMOVE) | BIT(START);
     world_run(&w, 60);
-    assert_times(&w, "remove", DOUBLING);
+    assert_times(&w, "remove", "0 1 3 7 15");
+    assert_non_null(strstr(shown(&w.trace), "15 create(a)"));
+    assert_true(w.worker->containers[0].restarts > 0);
     world_end(&w);
 }
 
@@ -340,7 +342,7 @@ int main(void)
         cmocka_unit_test(a_deleted_pod_that_waits_has_failed),
         cmocka_unit_test(failed_stops_back_off),
         cmocka_unit_test(failed_sandboxes_back_off),
-        cmocka_unit_test(failed_removals_back_off),
+        cmocka_unit_test(a_container_that_cannot_be_removed_is_replaced),
         cmocka_unit_test(what_others_write_is_corrected),
         cmocka_unit_test(a_refused_status_is_sent_again),
     };

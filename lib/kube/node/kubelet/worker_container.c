@@ -458,12 +458,22 @@ static void container_post_started(struct kubelet_worker *w,
     container_begin_stop(c, (size_t)at, w->grace_s, now_ms, effects);
 }
 
+enum { REMOVE_RETRIES = 4 };
+
 static void
 container_removed(struct kubelet_container *c, const struct kubelet_answer *answer, int64_t now_ms)
 {
     if (answer->ok) {
         c->remains = KUBELET_NO_REMAINS;
         kubelet_run_fini(&c->run);
+        c->due_ms = now_ms;
+    } else if (!answer->unsure && c->failures >= REMOVE_RETRIES) {
+        /* containerd can never remove a container whose task it leaked in a canceled start. That
+         * attempt keeps its name, so it has to count. */
+        container_retire(c);
+        c->remains = KUBELET_NO_REMAINS;
+        c->ran = true;
+        c->failures = 0;
         c->due_ms = now_ms;
     } else {
         c->remains = KUBELET_MADE; /* an earlier call to start it may still be running */
