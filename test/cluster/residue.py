@@ -8,7 +8,7 @@ from cluster.processes import processes
 # Debian's own bookkeeping, the test's, and the lock of our commands, which cannot be removed while it is held.
 IGNORED = re.compile(r"file (/var/log/(journal|apt)|/var/cache|/var/lib/(dpkg|apt|systemd)|/run/(systemd|log|credentials)|"
                      r"/(var/)?tmp/systemd-private|/root/)|(mount|cgroup) .*(/run/credentials|\.mount$|/systemd-[^/]*\.service)|"
-                     r"process \(|file /run/keelson\.lock$")
+                     r"process \(|file /run/keelson\.lock$|file /tmp/namespace-dev-\w+(/dev)?$")
 
 
 def state(machine: Machine) -> set[str]:
