@@ -36,14 +36,8 @@ static int file_read(int fd, struct buf *to)
 static int program_spawn(const char *const *argv, const int ends[END_COUNT], pid_t *ret_pid)
 {
     posix_spawn_file_actions_t actions;
-    char *arguments[16];
-    size_t n = 0;
     int err;
 
-    for (; argv[n] != NULL && n + 1 < ARRAY_LEN(arguments); n++) {
-        arguments[n] = (char *)argv[n];
-    }
-    arguments[n] = NULL;
     if (posix_spawn_file_actions_init(&actions) != 0) {
         return ENOMEM;
     }
@@ -52,7 +46,7 @@ static int program_spawn(const char *const *argv, const int ends[END_COUNT], pid
         err = posix_spawn_file_actions_adddup2(&actions, ends[i], i);
     }
     if (err == 0) {
-        err = posix_spawnp(ret_pid, argv[0], &actions, NULL, arguments, environ);
+        err = posix_spawnp(ret_pid, argv[0], &actions, NULL, (char *const *)argv, environ);
     }
     (void)posix_spawn_file_actions_destroy(&actions);
     return err;
