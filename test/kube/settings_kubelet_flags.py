@@ -115,5 +115,5 @@ def case_iptables_util_chains(b):
              f"--kubeconfig={b.folder}/none", f"--root-dir={b.folder}/root", f"--pod-log-dir={b.folder}/logs"],
             capture_output=True, text=True, timeout=STEP_S, check=True)
         for line in (":KUBE-IPTABLES-HINT", "-A INPUT -j KUBE-FIREWALL", "-A OUTPUT -j KUBE-FIREWALL",
-                     "-A KUBE-FIREWALL ! -s 127.0.0.0/8 -d 127.0.0.0/8"):
+                     "-A KUBE-FIREWALL ! -s 127.0.0.0/8 -d 127.0.0.0/8", "! --ctstate RELATED,ESTABLISHED,DNAT -j DROP"):
             assert done.stdout.count(line) == made, (line, done)
