@@ -27,9 +27,10 @@ static bool loop_has_more(const struct loop *l)
 
 static void loop_run_hooks(struct loop *l, enum loop_phase phase)
 {
-    LIST_FOREACH(it, &l->hooks[phase])
-    {
-        struct loop_hook *h = list_entry(it, struct loop_hook, node);
+    const struct list *end = &l->hooks[phase];
+
+    for (l->hook_at = end->next; l->hook_at != end; l->hook_at = l->hook_at->next) {
+        struct loop_hook *h = list_entry(l->hook_at, struct loop_hook, node);
 
         if (h->marked) {
             h->marked = false;
@@ -292,6 +293,9 @@ void loop_hook_fini(struct loop_hook *h)
         return;
     }
     loop_assert_owner(h->loop);
+    if (h->loop->hook_at == &h->node) {
+        h->loop->hook_at = h->node.prev;
+    }
     list_remove(&h->node);
     h->loop = NULL;
     h->marked = false;

@@ -76,7 +76,7 @@ void loop_hook_init(struct loop *l,
  * (itself included) makes the next turn start without sleeping. */
 void loop_hook_mark(struct loop_hook *h);
 
-/* Unregisters; never registered (all zero) is allowed. Not from another hook. */
+/* Unregisters; never registered (all zero) is allowed. Also from a hook, even its own. */
 void loop_hook_fini(struct loop_hook *h);
 
 /* ---- tasks: "not now, not inside this call" ---- */

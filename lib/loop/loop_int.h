@@ -44,6 +44,7 @@ struct loop {
     uv_prepare_t turn_end; /* runs the hooks: after all callbacks, before sleeping */
     uv_idle_t again;       /* active: the next poll does not sleep */
     struct list hooks[LOOP_PHASE_COUNT];
+    struct list *hook_at; /* the hook that runs; if it is removed, the one before it */
     struct list tasks;
     struct list dirty_streams;
 

@@ -7,6 +7,7 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include <cmocka.h>
@@ -84,6 +85,32 @@ static void hooks_run_in_phase_order_once_per_turn(void **state)
 }
 
 static int remarks;
+
+static void free_fn(struct loop_hook *h)
+{
+    loop_hook_fini(h);
+    free(h);
+}
+
+/* As an RPC client does that is freed in the callback of a call. */
+static void a_hook_may_free_itself(void **state)
+{
+    struct loop *l;
+
+    (void)state;
+    assert_int_equal(loop_new(&l), 0);
+    for (int i = 0; i < 2; i++) {
+        struct loop_hook *h = malloc(sizeof *h);
+
+        loop_hook_init(l, h, LOOP_PHASE_WORK, free_fn);
+        loop_hook_mark(h);
+    }
+    loop_hook_init(l, &work_hook, LOOP_PHASE_WORK, loop_hook_fini);
+    loop_hook_mark(&work_hook);
+    (void)loop_turn(l, false);
+    assert_null(work_hook.loop);
+    loop_free(l);
+}
 
 static void remark_fn(struct loop_hook *h)
 {
@@ -487,6 +514,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(hooks_run_in_phase_order_once_per_turn),
         cmocka_unit_test(a_hook_that_marks_itself_runs_next_turn),
+        cmocka_unit_test(a_hook_may_free_itself),
         cmocka_unit_test(wheel_fires_in_order_and_exactly_once),
         cmocka_unit_test(timers_repeat_and_stop_each_other),
         cmocka_unit_test(messages_arrive_in_order),
