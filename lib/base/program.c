@@ -15,8 +15,6 @@
 
 extern char **environ;
 
-enum { END_COUNT = 3 };
-
 static int file_read(int fd, struct buf *to)
 {
     struct stat status;
@@ -33,21 +31,28 @@ static int file_read(int fd, struct buf *to)
 }
 
 /* Standard input, output and error are these three; everything else is closed in the program. */
-static int program_spawn(const char *const *argv, const int ends[END_COUNT], pid_t *ret_pid)
+static int program_spawn(struct program *p, const struct program_options *o)
 {
     posix_spawn_file_actions_t actions;
+    posix_spawnattr_t attributes;
     int err;
 
     if (posix_spawn_file_actions_init(&actions) != 0) {
         return ENOMEM;
     }
-    err = 0;
-    for (int i = 0; i < END_COUNT && err == 0; i++) {
-        err = posix_spawn_file_actions_adddup2(&actions, ends[i], i);
+    if (posix_spawnattr_init(&attributes) != 0) {
+        (void)posix_spawn_file_actions_destroy(&actions);
+        return ENOMEM;
+    }
+    err = o->own_group ? posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETPGROUP) : 0;
+    for (int i = 0; i < PROGRAM_END_COUNT && err == 0; i++) {
+        err = posix_spawn_file_actions_adddup2(&actions, p->ends[i], i);
     }
     if (err == 0) {
-        err = posix_spawnp(ret_pid, argv[0], &actions, NULL, (char *const *)argv, environ);
+        err = posix_spawnp(&p->pid, o->argv[0], &actions, &attributes, (char *const *)o->argv,
+                           o->environment != NULL ? (char *const *)o->environment : environ);
     }
+    (void)posix_spawnattr_destroy(&attributes);
     (void)posix_spawn_file_actions_destroy(&actions);
     return err;
 }
@@ -80,40 +85,66 @@ static int program_wait(const char *name, pid_t pid, int complaints, struct kvs_
     return program_fail(name, text[0] != '\0' ? text : "failed without an error message", error);
 }
 
+static void program_close(const struct program *p)
+{
+    for (int i = 0; i < PROGRAM_END_COUNT; i++) {
+        if (p->ends[i] >= 0) {
+            (void)close(p->ends[i]);
+        }
+    }
+}
+
+int program_start(struct program *p, const struct program_options *options, struct kvs_error *error)
+{
+    int err = 0;
+
+    for (int i = 0; i < PROGRAM_END_COUNT; i++) {
+        p->ends[i] = memfd_create("program", MFD_CLOEXEC);
+        err = p->ends[i] < 0 ? KVS_E_NOMEM : err;
+    }
+    if (err == 0 &&
+        (file_write_all(p->ends[0], options->input) != 0 || lseek(p->ends[0], 0, SEEK_SET) != 0)) {
+        err = KVS_E_NOMEM;
+    }
+    if (err == 0) {
+        int why = program_spawn(p, options);
+
+        if (why != 0) {
+            (void)program_fail(options->argv[0], strerror(why), error);
+            err = why == ENOENT ? KVS_E_NOT_FOUND : KVS_E_INTERNAL;
+        }
+    }
+    if (err != 0) {
+        program_close(p);
+    }
+    return err;
+}
+
+bool program_has_ended(const struct program *p)
+{
+    siginfo_t info = {0};
+
+    return waitid(P_PID, (id_t)p->pid, &info, WEXITED | WNOHANG | WNOWAIT) != 0 || info.si_pid != 0;
+}
+
+int program_finish(struct program *p, const char *name, struct buf *output, struct kvs_error *error)
+{
+    int err = program_wait(name, p->pid, p->ends[2], error);
+
+    if (err == 0 && output != NULL) {
+        err = file_read(p->ends[1], output);
+    }
+    program_close(p);
+    return err;
+}
+
 int program_run(const char *const *argv,
                 struct kvs_view input,
                 struct buf *output,
                 struct kvs_error *error)
 {
-    int ends[END_COUNT];
-    int err = 0;
-    pid_t pid;
+    struct program p;
+    int err = program_start(&p, &(struct program_options){.argv = argv, .input = input}, error);
 
-    for (int i = 0; i < END_COUNT; i++) {
-        ends[i] = memfd_create("program", MFD_CLOEXEC);
-        err = ends[i] < 0 ? KVS_E_NOMEM : err;
-    }
-    if (err == 0 && (file_write_all(ends[0], input) != 0 || lseek(ends[0], 0, SEEK_SET) != 0)) {
-        err = KVS_E_NOMEM;
-    }
-    if (err == 0) {
-        int why = program_spawn(argv, ends, &pid);
-
-        if (why != 0) {
-            (void)program_fail(argv[0], strerror(why), error);
-            err = why == ENOENT ? KVS_E_NOT_FOUND : KVS_E_INTERNAL;
-        }
-    }
-    if (err == 0) {
-        err = program_wait(argv[0], pid, ends[2], error);
-    }
-    if (err == 0 && output != NULL) {
-        err = file_read(ends[1], output);
-    }
-    for (int i = 0; i < END_COUNT; i++) {
-        if (ends[i] >= 0) {
-            (void)close(ends[i]);
-        }
-    }
-    return err;
+    return err != 0 ? err : program_finish(&p, argv[0], output, error);
 }

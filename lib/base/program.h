@@ -2,6 +2,8 @@
 #ifndef BASE_PROGRAM_H
 #define BASE_PROGRAM_H
 
+#include <sys/types.h>
+
 #include "base/buf.h"
 #include "kvstore/err.h"
 
@@ -12,5 +14,32 @@ KVS_MUST_USE int program_run(const char *const *argv,
                              struct kvs_view input,
                              struct buf *output,
                              struct kvs_error *error);
+
+/* --- the same in steps, for callers that must not block --------------------------------------- */
+
+enum { PROGRAM_END_COUNT = 3 };
+
+struct program {
+    pid_t pid;
+    int ends[PROGRAM_END_COUNT]; /* standard input, output and error */
+};
+
+struct program_options {
+    const char *const *argv;
+    const char *const *environment; /* "NAME=value", ends with NULL; NULL: this process's */
+    struct kvs_view input;
+    bool own_group; /* a new process group, whose ID is `pid` */
+};
+
+/* Does not block. After success, call program_finish once. Errors as program_run. */
+KVS_MUST_USE int
+program_start(struct program *p, const struct program_options *options, struct kvs_error *error);
+
+/* True if program_finish will not block. */
+bool program_has_ended(const struct program *p);
+
+/* Waits for the end. `name` is for the message. Output and errors as program_run. */
+KVS_MUST_USE int
+program_finish(struct program *p, const char *name, struct buf *output, struct kvs_error *error);
 
 #endif
