@@ -87,6 +87,11 @@ const struct field kubelet_fields[] = {
     {"registerNode", USED, BOOL, SHOWN(BOOL, register_node)},
     {"rotateCertificates", USED, BOOL, SHOWN(BOOL, rotate_certificates)},
     {"serverTLSBootstrap", USED, BOOL, SHOWN(BOOL, server_bootstrap)},
+    {"cpuManagerPolicy", GUARD, TEXT, SHOWN(STRING, cpu_policy)},
+    {"cpuManagerReconcilePeriod", USED, TEXT, SHOWN(DURATION, cpu_reconcile_ms)},
+    {"reservedSystemCPUs", GUARD, TEXT, SHOWN(STRING, reserved_cpus)},
+    {"memorySwap", GUARD, OBJECT, .shown = true},
+    {"memorySwap.swapBehavior", GUARD, TEXT, SHOWN(STRING, swap_behavior)},
     /* Supported, but not in /configz. */
     {"containerLogMonitorInterval", USED, TEXT, AT(DURATION, log_check_ms)},
     {"eventBurst", USED, INT, AT(COUNT, event_burst)},
@@ -99,14 +104,15 @@ const struct field kubelet_fields[] = {
     {"oomScoreAdj", USED, INT, AT(INTEGER, oom_score)},
     {"podsPerCore", USED, INT, AT(COUNT, pods_per_core)},
     {"providerID", USED, TEXT, AT(STRING, provider_id)},
+    {"registerWithTaints", GUARD, LIST, AT(TAINTS, taints)},
     /* Not supported. */
     {"apiVersion", IGNORED, TEXT, .values = "\"kubelet.config.k8s.io/v1beta1\""},
     {"configMapAndSecretChangeDetectionStrategy", IGNORED, TEXT, .values = "\"Get\""},
     {"containerLogMaxWorkers", IGNORED, INT, .values = "1"},
     {"contentType", IGNORED, TEXT, .values = "\"application/json\""},
-    {"cpuManagerPolicy", REFUSED, TEXT, .values = "\"none\""},
+
     {"cpuManagerPolicyOptions", REFUSED, MAP, .values = ""},
-    {"cpuManagerReconcilePeriod", IGNORED, TEXT, .values = ""},
+
     {"crashLoopBackOff", REFUSED, MAP, .values = ""},
     {"enableContentionProfiling", IGNORED, BOOL, .values = "false"},
     {"enableControllerAttachDetach", IGNORED, BOOL, .values = "true"},
@@ -132,17 +138,17 @@ const struct field kubelet_fields[] = {
     {"logging.vmodule", IGNORED, LIST, .values = ""},
     {"maxParallelImagePulls", IGNORED, INT, .values = ""},
     {"memoryManagerPolicy", REFUSED, TEXT, .values = "\"None\""},
-    {"memorySwap", REFUSED, MAP, .values = "{\"swapBehavior\":\"\"} {\"swapBehavior\":\"NoSwap\"}"},
+
     {"memoryThrottlingFactor", IGNORED, INT, .values = ""},
     {"podCIDR", IGNORED, TEXT, .values = ""},
     {"podLogsDir", REFUSED, TEXT, .values = "\"/var/log/pods\" \"/var/log/pods/\""},
     {"qosReserved", REFUSED, MAP, .values = ""},
     {"readOnlyPort", REFUSED, INT, .values = ""},
-    {"registerWithTaints", REFUSED, LIST, .values = ""},
+
     {"registryBurst", IGNORED, INT, .values = ""},
     {"registryPullQPS", IGNORED, INT, .values = ""},
     {"reservedMemory", REFUSED, LIST, .values = ""},
-    {"reservedSystemCPUs", REFUSED, TEXT, .values = ""},
+
     {"runOnce", REFUSED, BOOL, .values = "false"},
     {"runtimeRequestTimeout", IGNORED, TEXT, .values = "\"2m\" \"2m0s\""},
     {"serializeImagePulls", IGNORED, BOOL, .values = "false"},

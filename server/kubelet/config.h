@@ -26,6 +26,7 @@ enum field_form {
     FORM_PAIRS,       /* const char *: "a=1,b=2" */
     FORM_THRESHOLDS,  /* const char *: "a<1,b<2" */
     FORM_GATES,       /* const char *: "A=true,B=false" */
+    FORM_TAINTS,      /* const char *: "a=1:NoSchedule,b:NoExecute" */
     FORM_BOOL,        /* bool */
     FORM_MODE,        /* bool: AlwaysAllow, not Webhook */
     FORM_ENFORCEMENT, /* bool: [pods], not [none] or [] */

@@ -92,11 +92,16 @@ static int check_swap(struct kvs_error *error)
     return 0;
 }
 
-static int check_cgroups(struct kvs_error *error)
+static bool has_cgroup_v2(void)
 {
     struct statfs fs;
 
-    if (statfs("/sys/fs/cgroup", &fs) == 0 && fs.f_type == CGROUP2_SUPER_MAGIC) {
+    return statfs("/sys/fs/cgroup", &fs) == 0 && fs.f_type == CGROUP2_SUPER_MAGIC;
+}
+
+static int check_cgroups(struct kvs_error *error)
+{
+    if (has_cgroup_v2()) {
         return 0;
     }
     (void)snprintf(error->msg, sizeof error->msg,
@@ -117,6 +122,9 @@ int host_prepare(const struct kubelet_settings *s, struct kvs_error *error)
     }
     if (err != 0) {
         return err;
+    }
+    if (s->limited_swap && !has_cgroup_v2()) {
+        warnx("warning: LimitedSwap has no effect: this machine does not use cgroup v2");
     }
     if (s->util_chains) {
         util_chains_make();

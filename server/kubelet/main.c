@@ -8,6 +8,7 @@
 #include "flags/flags.h"
 #include "host.h"
 #include "kube/node/kubelet/driver/kubelet.h"
+#include "provider_files.h"
 #include "settings.h"
 #include "unsupported.h"
 
@@ -32,6 +33,8 @@ static int parse(struct kubelet_options *o,
          "renew the node's client certificate before it expires"},
         {NULL, "config", FLAG_STRING, &o->config, "",
          "file with a KubeletConfiguration; flags override it"},
+        {NULL, "config-dir", FLAG_STRING, &o->config_dir, "",
+         "directory whose *.conf files are merged into --config, in the order of their names"},
         {NULL, "check-config", FLAG_BOOL, &o->check, "",
          "check the --config file and the flags, and exit: status 2 if they are not valid"},
         {"Node", "hostname-override", FLAG_STRING, &o->hostname, "",
@@ -82,6 +85,10 @@ static int parse(struct kubelet_options *o,
          "registry.k8s.io/pause:3.10", "image of the runtime's pod sandboxes; it is never removed"},
         {NULL, "pinned-images-file", FLAG_STRING, &o->pinned_images, "",
          "file with one image per line; these images are never removed"},
+        {NULL, "image-credential-provider-config", FLAG_STRING, &o->provider_config, "",
+         "file with a CredentialProviderConfig, or a directory of such files"},
+        {NULL, "image-credential-provider-bin-dir", FLAG_STRING, &o->provider_dir, "",
+         "directory with the programs of the credential providers"},
         {NULL, "pod-manifest-path", FLAG_STRING, &s->static_pods, "",
          "directory of static pod manifests"},
         {NULL, "file-check-frequency", FLAG_DURATION_MS, &s->file_check_ms, "20s",
@@ -187,7 +194,7 @@ configure(struct kubelet_options *o, bool *help, int argc, char **argv, struct k
     if (err != 0 || *help || o->version) {
         return err;
     }
-    err = settings_read(&o->settings, o->config, &fields, e);
+    err = settings_read(&o->settings, o->config, o->config_dir, &fields, e);
     if (err == 0) {
         err = parse(o, &fields, help, false, argc, argv, e);
     }
@@ -207,6 +214,10 @@ configure(struct kubelet_options *o, bool *help, int argc, char **argv, struct k
         err = settings_check(&o->settings, e);
     }
     if (err == 0) {
+        err = provider_files_read(o, e);
+    }
+    if (err == 0) {
+        o->taints = o->taints != NULL ? o->taints : o->settings.taints;
         err = set_cloud(o, e);
     }
     if (err == 0 && o->kubeconfig == NULL && !o->check) {
@@ -222,7 +233,7 @@ int main(int argc, char **argv)
                                       .log_dir = "/var/log/pods",
                                       .sandbox_image = "registry.k8s.io/pause:3.10",
                                       .labels = "",
-                                      .taints = "",
+
                                       .cloud_provider = "",
                                       .write_settings = settings_write};
     struct kvs_error error = {0};

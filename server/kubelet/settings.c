@@ -5,14 +5,17 @@
 #include <string.h>
 
 #include "base/attr.h"
-#include "base/text_file.h"
+
 #include "base/view.h"
 #include "config.h"
+#include "config_files.h"
 #include "field_flags.h"
 #include "kube/object/json/edit.h"
-#include "kube/object/json/yaml.h"
+#include "kube/object/text/names.h"
+#include "kube/node/kubelet/cpu_set.h"
 #include "kube/node/kubelet/gates.h"
 #include "kube/node/kubelet/pairs.h"
+#include "kube/node/kubelet/reserve.h"
 #include "kube/node/kubelet/sysctl.h"
 #include "kube/object/text/duration.h"
 #include "kube/object/text/quantity.h"
@@ -36,6 +39,7 @@ enum {
     PRESSURE_MS = 300 * 1000,
     STATUS_IMAGES = 50,
     CPU_PERIOD_MS = 100,
+    CPU_RECONCILE_MS = 10 * 1000,
     TOKEN_MS = 120 * 1000,
     ALLOWED_MS = 300 * 1000,
     DENIED_MS = 30 * 1000,
@@ -79,6 +83,11 @@ void settings_init(struct kubelet_settings *s)
         .unsafe_sysctls = "",
         .status_images = STATUS_IMAGES,
         .provider_id = "",
+        .taints = "",
+        .swap_behavior = "",
+        .cpu_policy = "none",
+        .reserved_cpus = "",
+        .cpu_reconcile_ms = CPU_RECONCILE_MS,
         .cpu_quota = true,
         .cpu_period_ms = CPU_PERIOD_MS,
         .register_node = true,
@@ -254,6 +263,41 @@ static void read_map(struct reader *r, enum field_form form, const char **to)
     read_keep(r, &list, to);
 }
 
+static bool is_taint(yyjson_mut_val *taint)
+{
+    yyjson_mut_val *value = kube_json_get(taint, "value");
+    struct kube_name_messages messages;
+
+    return yyjson_mut_obj_size(taint) ==
+               2U + (value != NULL) + yyjson_mut_is_null(kube_json_get(taint, "timeAdded")) &&
+           kube_name_qualified(kube_json_get_str(taint, "key"), &messages) &&
+           (!kube_json_is_set(value) ||
+            (yyjson_mut_is_str(value) && kube_name_label_value(kube_json_str(value), &messages))) &&
+           (kube_json_is(taint, "effect", "NoSchedule") ||
+            kube_json_is(taint, "effect", "PreferNoSchedule") ||
+            kube_json_is(taint, "effect", "NoExecute"));
+}
+
+static void read_taints(struct reader *r, const char **to)
+{
+    yyjson_mut_arr_iter iter = yyjson_mut_arr_iter_with(r->value);
+    yyjson_mut_val *taint;
+    struct buf list;
+
+    buf_init(&list);
+    while ((taint = yyjson_mut_arr_iter_next(&iter)) != NULL) {
+        struct kvs_view value = kube_json_get_str(taint, "value");
+
+        if (!is_taint(taint)) {
+            read_bad(r, r->place, "a taint needs a valid key and effect, and may have a value");
+        }
+        buf_printf(&list, "%s%.*s%s%.*s:%.*s", list.len > 0 ? "," : "",
+                   PRINT_VIEW(kube_json_get_str(taint, "key")), value.len > 0 ? "=" : "",
+                   PRINT_VIEW(value), PRINT_VIEW(kube_json_get_str(taint, "effect")));
+    }
+    read_keep(r, &list, to);
+}
+
 static void read_bool(const struct reader *r, bool *to)
 {
     if (yyjson_mut_is_bool(r->value)) {
@@ -303,6 +347,9 @@ static void read_field(struct reader *r, const struct field *f)
     case FORM_GATES:
         read_map(r, f->form, to);
         break;
+    case FORM_TAINTS:
+        read_taints(r, to);
+        break;
     case FORM_BOOL:
         read_bool(r, to);
         break;
@@ -343,6 +390,16 @@ static void check_limits(struct reader *r)
 
     if (s->image_low_percent >= s->image_high_percent) {
         read_bad(r, "imageGCLowThresholdPercent", "must be below imageGCHighThresholdPercent");
+    }
+    if (strcmp(s->cpu_policy, "none") != 0 && strcmp(s->cpu_policy, "static") != 0) {
+        read_bad(r, "cpuManagerPolicy", "is neither none nor static");
+    }
+    if (!kubelet_cpus_parse(view_str(s->reserved_cpus), &(struct kubelet_cpus){0})) {
+        read_bad(r, "reservedSystemCPUs", "must be a list of CPUs below 4096, such as 0,2-3");
+    }
+    if (s->swap_behavior[0] != '\0' && strcmp(s->swap_behavior, "NoSwap") != 0 &&
+        strcmp(s->swap_behavior, "LimitedSwap") != 0) {
+        read_bad(r, "memorySwap.swapBehavior", "is neither NoSwap nor LimitedSwap");
     }
     if (s->log_files < 2) {
         read_bad(r, "containerLogMaxFiles", "must be at least 2");
@@ -406,36 +463,19 @@ static int read_known(struct reader *r)
 
 int settings_read(struct kubelet_settings *s,
                   const char *file,
+                  const char *directory,
                   const struct field_flags *flags,
                   struct kvs_error *error)
 {
-    const struct kube_json_limits limits = kube_json_limits_default();
     yyjson_mut_doc *doc = kube_json_new(kube_json_heap());
-    struct reader r = {.settings = s, .error = error};
     struct kvs_error why = {0};
-    struct buf text;
-    int err;
+    struct reader r = {.settings = s, .error = &why};
+    int err = doc != NULL ? config_files_read(doc, file, directory, &r.config, error) : KVS_E_NOMEM;
 
-    buf_init(&text);
-    if (file == NULL) {
-        buf_append_str(&text, "kind: KubeletConfiguration");
-    }
-    err = doc == NULL || text.failed ? KVS_E_NOMEM : 0;
-    if (err == 0 && file != NULL) {
-        err = text_file_read(file, KUBE_JSON_BYTES_MAX, &text, error);
-    }
-    if (err == 0) {
-        err = kube_yaml_read_into(doc, buf_view(&text), &limits, &r.config, NULL, &why);
-    }
-    if (err == 0 && !kube_json_is(r.config, "kind", "KubeletConfiguration")) {
-        (void)snprintf(why.msg, sizeof why.msg, "not a KubeletConfiguration");
-        err = KVS_E_INVALID;
-    }
     if (err == 0) {
         err = field_flags_merge(flags, doc, r.config, error);
     }
     if (err == 0) {
-        r.error = &why;
         err = read_known(&r);
     }
     if (err == 0) {
@@ -443,10 +483,11 @@ int settings_read(struct kubelet_settings *s,
         err = r.err;
     }
     if (why.msg[0] != '\0') {
-        (void)snprintf(error->msg, sizeof error->msg, "%.100s: %.140s",
-                       file != NULL ? file : "flags", why.msg);
+        config_files_blame(directory != NULL ? "--config and --config-dir"
+                           : file != NULL    ? file
+                                             : "flags",
+                           view_str(why.msg), error);
     }
-    buf_fini(&text);
     yyjson_mut_doc_free(doc);
     return err;
 }
@@ -459,6 +500,12 @@ static void apply_gates(struct kubelet_settings *s)
     buf_init(&warnings);
     kubelet_gates_read(s->file_gates, &gates, &warnings);
     kubelet_gates_read(s->flag_gates, &gates, &warnings);
+    s->fine_authorization = gates.fine_authorization;
+    s->limited_swap = strcmp(s->swap_behavior, "LimitedSwap") == 0;
+    if (gates.no_swap && s->limited_swap) {
+        s->limited_swap = false;
+        buf_append_str(&warnings, "LimitedSwap has no effect: NodeSwap is off\n");
+    }
     if (gates.no_graceful_shutdown && s->shutdown.all_ms > 0) {
         s->shutdown = (struct kubelet_shutdown_periods){0};
         buf_append_str(&warnings,
@@ -472,6 +519,48 @@ static void apply_gates(struct kubelet_settings *s)
     print_warnings(&warnings);
 }
 
+/* Sets the cpu of a reservation; 0 removes it. */
+static int reserve_cpus(struct kubelet_settings *s, const char **list, unsigned count)
+{
+    struct reader r = {.settings = s};
+    const char *rest = *list;
+    struct kvs_view name;
+    struct kvs_view value;
+    struct buf text;
+
+    buf_init(&text);
+    if (count > 0) {
+        buf_printf(&text, "cpu=%u", count);
+    }
+    while (kubelet_next_pair(&rest, '=', &name, &value)) {
+        if (!view_equal_str(name, "cpu")) {
+            buf_printf(&text, "%s%.*s=%.*s", text.len > 0 ? "," : "", PRINT_VIEW(name),
+                       PRINT_VIEW(value));
+        }
+    }
+    read_keep(&r, &text, list);
+    return r.err;
+}
+
+static int apply_reserved_cpus(struct kubelet_settings *s, struct buf *why)
+{
+    struct kubelet_cpus cpus;
+    unsigned count =
+        kubelet_cpus_parse(view_str(s->reserved_cpus), &cpus) ? kubelet_cpus_count(&cpus) : 0;
+
+    if (count > 0 && (reserve_cpus(s, &s->kube_reserved, 0) != 0 ||
+                      reserve_cpus(s, &s->system_reserved, count) != 0)) {
+        return KVS_E_NOMEM;
+    }
+    if (strcmp(s->cpu_policy, "static") == 0 &&
+        kubelet_reserved_cpus(s->kube_reserved, s->system_reserved) == 0) {
+        buf_append_str(why, "cpuManagerPolicy static needs reservedSystemCPUs, or cpu in "
+                            "kubeReserved or systemReserved");
+        return KVS_E_INVALID;
+    }
+    return 0;
+}
+
 int settings_check(struct kubelet_settings *s, struct kvs_error *error)
 {
     struct buf why;
@@ -479,7 +568,10 @@ int settings_check(struct kubelet_settings *s, struct kvs_error *error)
 
     apply_gates(s);
     buf_init(&why);
-    err = kubelet_thresholds_read(&s->eviction, &s->thresholds, &why);
+    err = apply_reserved_cpus(s, &why);
+    if (err == 0) {
+        err = kubelet_thresholds_read(&s->eviction, &s->thresholds, &why);
+    }
     if (err == 0) {
         err = kubelet_sysctls_check(s->unsafe_sysctls, &why);
     }
@@ -552,6 +644,7 @@ write_field(struct kube_edit *e, yyjson_mut_val *config, const struct field *f, 
         write_text(e, to, name, *(const char *const *)from);
         break;
     case FORM_LIST:
+    case FORM_TAINTS:
         write_list(e, to, name, *(const char *const *)from);
         break;
     case FORM_PAIRS:

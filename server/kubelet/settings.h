@@ -14,10 +14,12 @@ void settings_fini(struct kubelet_settings *s);
 /* "Webhook" or "AlwaysAllow"; false for anything else. */
 bool settings_set_mode(struct kubelet_settings *s, struct kvs_view mode);
 
-/* Applies a KubeletConfiguration file (NULL: none) and `flags`. Warns on standard error about
- * fields without effect. KVS_E_IO, KVS_E_MALFORMED, KVS_E_INVALID, KVS_E_NOMEM; sets `error`. */
+/* Applies a KubeletConfiguration file, a directory of drop-in files (NULL: none) and `flags`. Warns
+ * on standard error about fields without effect. KVS_E_IO, KVS_E_MALFORMED, KVS_E_INVALID,
+ * KVS_E_NOMEM; sets `error`. */
 KVS_MUST_USE int settings_read(struct kubelet_settings *s,
                                const char *file,
+                               const char *directory,
                                const struct field_flags *flags,
                                struct kvs_error *error);
 

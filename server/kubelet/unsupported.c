@@ -26,7 +26,7 @@ static const struct flag ignored[] = {
     {NULL, "storage-driver-table", FLAG_NO_EFFECT, NULL, "", NO_CADVISOR},
     {NULL, "storage-driver-user", FLAG_NO_EFFECT, NULL, "", NO_CADVISOR},
     {NULL, "contention-profiling", FLAG_NO_EFFECT_BOOL, NULL, "false", "there is no Go profiler"},
-    {NULL, "cpu-manager-reconcile-period", FLAG_NO_EFFECT, NULL, "", "there is no CPU manager"},
+
     {NULL, "enable-controller-attach-detach", FLAG_NO_EFFECT_BOOL, NULL, "true",
      "volumes are always attached by the controller"},
     {NULL, "kube-api-burst", FLAG_NO_EFFECT, NULL, "", "requests are not throttled"},
@@ -63,10 +63,10 @@ static const struct flag ignored[] = {
 
 static const struct flag refused[] = {
     {NULL, "cloud-config", FLAG_REFUSED, NULL, "", "run a cloud controller manager"},
-    {NULL, "config-dir", FLAG_REFUSED, NULL, "", "merge the files into the --config file"},
-    {NULL, "cpu-manager-policy", FLAG_REFUSED, NULL, "none", "there is no CPU manager"},
-    {NULL, "cpu-manager-policy-options", FLAG_REFUSED, NULL, "", "there is no CPU manager"},
-    {NULL, "reserved-cpus", FLAG_REFUSED, NULL, "", "there is no CPU manager"},
+
+    {NULL, "cpu-manager-policy-options", FLAG_REFUSED, NULL, "",
+     "the static policy has no options"},
+
     {NULL, "memory-manager-policy", FLAG_REFUSED, NULL, "None", "there is no memory manager"},
     {NULL, "reserved-memory", FLAG_REFUSED, NULL, "", "there is no memory manager"},
     {NULL, "topology-manager-policy", FLAG_REFUSED, NULL, "none", "there is no topology manager"},
@@ -83,10 +83,7 @@ static const struct flag refused[] = {
     {NULL, "experimental-allocatable-ignore-eviction", FLAG_REFUSED_BOOL, NULL, "false",
      "eviction thresholds always count against allocatable"},
     {NULL, "experimental-mounter-path", FLAG_REFUSED, NULL, "", "there is no external mounter"},
-    {NULL, "image-credential-provider-bin-dir", FLAG_REFUSED, NULL, "",
-     "use imagePullSecrets, or config.json in --root-dir"},
-    {NULL, "image-credential-provider-config", FLAG_REFUSED, NULL, "",
-     "use imagePullSecrets, or config.json in --root-dir"},
+
     {NULL, "image-service-endpoint", FLAG_REFUSED, NULL, "",
      "images are handled at --container-runtime-endpoint"},
     {NULL, "kube-reserved-cgroup", FLAG_REFUSED, NULL, "", "only the cgroup of pods is limited"},

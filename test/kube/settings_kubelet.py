@@ -59,6 +59,35 @@ def case_registration(b):
     assert os.path.isdir(f"{b.folder}/root") and os.path.isdir(f"{b.folder}/logs/pods")
 
 
+def case_taints_in_file(b):
+    taints = [{"key": "example.com/a", "value": "v", "effect": "NoExecute"}, {"key": "b", "effect": "NoSchedule"}]
+    for flags, expected in ([], taints), (["--register-with-taints=c:NoSchedule"], [{"key": "c", "effect": "NoSchedule"}]):
+        start(b, {"registerWithTaints": taints}, flags)
+        assert [taint for taint in node_of(b)["spec"]["taints"] if "node.kubernetes.io" not in taint["key"]] == expected
+
+
+def case_reserved_cpus(b):
+    """The CPU in the state file is one that the second start reserves."""
+    if os.cpu_count() < 2:
+        raise Skipped("needs two CPUs")
+    state = pathlib.Path(f"{b.folder}/root/cpu_manager_state")
+    flags = ["--cpu-manager-policy=static", "--cpu-manager-reconcile-period=1h", "--kube-reserved=cpu=100m"]
+    for how in {"config": {"reservedSystemCPUs": "0"}}, {"flags": [*flags, "--reserved-cpus=0"]}:
+        start(b, **how)
+        assert node_of(b)["status"]["allocatable"]["cpu"] == str(os.cpu_count() - 1)
+    b.stop_all()
+    state.write_text(state.read_text().replace('"checksum"', '"entries":{"uid":{"c":"1"}},"checksum"'))
+    for cpus, says in ("1", "CPUs that are now reserved or offline; drain the node"), ("4095", "are not among the machine's"):
+        assert b.ended(start(b, flags=[*flags, f"--reserved-cpus={cpus}"])) == 1 and says in b.logs()
+
+
+def case_damaged_device_checkpoint(b):
+    b.write("root/device-plugins/kubelet_internal_checkpoint", '{"Data":{"PodDeviceEntries":[{"PodUID":1}]}}')
+    start(b)
+    b.until(lambda: any(event["reason"] == "InvalidDeviceCheckpoint" and event["involvedObject"]["name"] == b.node
+                        for event in b.get("/api/v1/events")["items"]), "the event")
+
+
 def case_capacity(b):
     config = {"providerID": "own://1", "maxPods": 7, "kubeReserved": {"memory": "10Mi"}, "systemReserved": {"memory": "20Mi"},
               "evictionHard": {"memory.available": "3Mi"}}

@@ -117,3 +117,38 @@ def case_iptables_util_chains(b):
         for line in (":KUBE-IPTABLES-HINT", "-A INPUT -j KUBE-FIREWALL", "-A OUTPUT -j KUBE-FIREWALL",
                      "-A KUBE-FIREWALL ! -s 127.0.0.0/8 -d 127.0.0.0/8", "! --ctstate RELATED,ESTABLISHED,DNAT -j DROP"):
             assert done.stdout.count(line) == made, (line, done)
+
+
+def case_bad_files(b):
+    def says(text, *flags):
+        done = run(b, "kubelet", "--check-config", *flags)
+        assert done.returncode == 2 and text in done.stderr, (text, done)
+
+    head = {"apiVersion": "kubelet.config.k8s.io/v1beta1", "kind": "KubeletConfiguration"}
+    for fields, text in (({"maxPod": 1}, 'a.conf: unknown field "maxPod"'), ({"apiVersion": None}, "a.conf: apiVersion must be"),
+                         ({"kind": "Pod"}, "a.conf: not a KubeletConfiguration"), ({"port": 70000}, "port: is out of range"),
+                         ({"registerWithTaints": [{"key": "a,b", "effect": "NoSchedule"}]}, "a taint needs a valid key"),
+                         ({"registerWithTaints": [{"key": "a", "effect": "Never"}]}, "a taint needs a valid key"),
+                         ({"cpuManagerPolicy": "static"}, "static needs reservedSystemCPUs"),
+                         ({"cpuManagerPolicy": "dynamic"}, "neither none nor static"),
+                         ({"reservedSystemCPUs": "3-1"}, "must be a list of CPUs"),
+                         ({"memorySwap": {"swapBehavior": "UnlimitedSwap"}}, "neither NoSwap nor LimitedSwap")):
+        b.write("drop/a.conf", {**head, **fields})
+        says(text, f"--config-dir={b.folder}/drop")
+    says("none: No such file or directory", f"--config-dir={b.folder}/none")
+    good = {"name": "true", "apiVersion": "credentialprovider.kubelet.k8s.io/v1", "matchImages": ["*.example.com"],
+            "defaultCacheDuration": "1m"}
+    flags = [f"--image-credential-provider-config={b.folder}/providers", "--image-credential-provider-bin-dir=/bin"]
+    for providers, text in (([], "no credential provider is listed"), ([good, good], "providers[1]: name is used twice"),
+                            ([{**good, "name": "../sh"}], "name must be a file name"),
+                            ([{**good, "name": "none"}], "/bin/none: the credential provider is missing"),
+                            ([{**good, "matchImages": []}], "matchImages must list"), ([{**good, "args": [1]}], "args must be"),
+                            ([{**good, "defaultCacheDuration": "-1s"}], "defaultCacheDuration must be"),
+                            ([{**good, "tokenAttributes": {}}], "tokenAttributes is not supported"),
+                            ([{**good, "arg": []}], 'unknown field "arg"'), ([good], None)):
+        b.write("providers/a.json", {"apiVersion": "kubelet.config.k8s.io/v1", "kind": "CredentialProviderConfig",
+                                     "providers": providers})
+        if text:
+            says(text, *flags)
+    assert run(b, "kubelet", "--check-config", *flags).returncode == 0
+    says("must be set together", flags[0])

@@ -1,5 +1,6 @@
 """Pulling images."""
 import base64
+import contextlib
 import json
 import sys
 import tempfile
@@ -19,12 +20,28 @@ def logins(user, password):
     return {f"localhost:{PORT}": {"auth": base64.b64encode(f"{user}:{password}".encode()).decode()}}
 
 
+@contextlib.contextmanager
+def private_registry(s):
+    """For the first node; the user is reader, the password secret. Yields its image and the registry."""
+    image, archive = f"localhost:{PORT}/private/app:1", f"{tempfile.mkdtemp()}/private.tar"
+    machine = s.cluster.on_node("ip route show default").split()[2]
+    write_images(archive, {image: ["sleep", "0"]}, {})
+    # Runtimes use plain HTTP for localhost; containerd 2 has to be told.
+    hosts = f"/etc/containerd/certs.d/localhost:{PORT}"
+    s.cluster.on_node(f"mkdir -p {hosts}; echo '[host.\"http://localhost:{PORT}\"]' >{hosts}/hosts.toml")
+    s.pod("relay", container(f"exec nc -ll -p {PORT} -e nc {machine} {PORT}", readinessProbe={
+        "tcpSocket": {"port": PORT}, "periodSeconds": 1}), nodeName=s.cluster.nodes[0], hostNetwork=True)
+    with Registry(archive, PORT, "reader", "secret", machine) as registry:
+        s.wait_ready("relay")
+        yield image, registry
+    s.delete("pods/relay")
+    s.wait_gone("pods/relay")
+
+
 @alone
 def case_credentials_of_node(s):
     """config.json in the kubelet's folder counts before .dockercfg, and after the pod's secrets."""
-    image, node = f"localhost:{PORT}/private/app:1", s.cluster.nodes[0]
-    archive = f"{tempfile.mkdtemp()}/private.tar"
-    machine = s.cluster.on_node("ip route show default").split()[2]
+    node = s.cluster.nodes[0]
 
     def pull(name, **spec):
         s.pod(name, {"name": "c", "image": image, "imagePullPolicy": "Always"}, nodeName=node, restartPolicy="Never", **spec)
@@ -34,17 +51,10 @@ def case_credentials_of_node(s):
         if s.is_upstream:  # it keeps what it has read for five minutes
             s.cluster.restart("kubelet")
 
-    write_images(archive, {image: ["sleep", "0"]}, {})
-    # Runtimes use plain HTTP for localhost; containerd 2 has to be told.
-    hosts = f"/etc/containerd/certs.d/localhost:{PORT}"
-    s.cluster.on_node(f"mkdir -p {hosts}; echo '[host.\"http://localhost:{PORT}\"]' >{hosts}/hosts.toml")
-    s.pod("relay", container(f"exec nc -ll -p {PORT} -e nc {machine} {PORT}", readinessProbe={
-        "tcpSocket": {"port": PORT}, "periodSeconds": 1}), nodeName=node, hostNetwork=True)
     s.create("secrets", {"metadata": {"name": "wrong"}, "type": "kubernetes.io/dockerconfigjson",
                          "stringData": {".dockerconfigjson": json.dumps({"auths": logins("reader", "wrong")})}})
-    with Registry(archive, PORT, "reader", "secret", machine) as registry:
+    with private_registry(s) as (image, registry):
         try:
-            s.wait_ready("relay")
             s.cluster.on_node("""echo '{"auths": {"a": "hunter2' >/var/lib/kubelet/.dockercfg""")
             pull("nobody")
             s.wait_event("nobody", "Failed", "ErrImagePull")

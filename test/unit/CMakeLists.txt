@@ -41,7 +41,8 @@ if(CMOCKA_FOUND)
   endif()
   if(TARGET test_kubelet_config)
     set(folder ${PROJECT_SOURCE_DIR}/server/kubelet)
-    target_sources(test_kubelet_config PRIVATE ${folder}/config.c ${folder}/field_flags.c ${folder}/settings.c)
+    target_sources(test_kubelet_config PRIVATE ${folder}/config.c ${folder}/config_files.c ${folder}/field_flags.c
+      ${folder}/settings.c ${PROJECT_SOURCE_DIR}/lib/kube/node/kubelet/driver/listing.c)
     target_link_libraries(test_kubelet_config PRIVATE kvs_server_shared kvs_process_flags)
   endif()
   # Killed before each change on disk.

@@ -60,8 +60,8 @@ static void claims(void **state)
          "'volumeMode':'Block','local':{'path':'/dev/b'}}}",
          "data /dev/b local device"},
         {CLAIM, "{'metadata':{'uid':'c-1'}," BOUND "}",
-         "{'metadata':{'name':'pv-1'},'spec':{" OF_CLAIM "'nfs':{}}}",
-         "volume pv-1 is neither csi, hostPath nor local: this kubelet supports no others"},
+         "{'metadata':{'name':'pv-1'},'spec':{" OF_CLAIM "'iscsi':{}}}",
+         "volume pv-1 is neither csi, hostPath, local nor nfs: this kubelet supports no others"},
         /* Claims that were made for a volume of the pod. */
         {"'ephemeral':{'volumeClaimTemplate':{}}", "{" OWNED "," BOUND "}", VOLUME(OF_CLAIM),
          "p-v /srv/a hostPath"},

@@ -73,17 +73,16 @@ static void files(void **state)
         /* What would not be done. */
         {HEAD "shutdownGracePeriod: 30s\nshutdownGracePeriodCriticalPods: 10s\n", ""},
         {HEAD "runOnce: true\n", "runOnce: true is not supported by this kubelet, only false"},
-        {HEAD "cpuManagerPolicy: static\n",
-         "cpuManagerPolicy: \"static\" is not supported by this kubelet, only \"none\""},
+        {HEAD "topologyManagerPolicy: restricted\n",
+         "topologyManagerPolicy: \"restricted\" is not supported by this kubelet, only \"none\""},
         {HEAD "readOnlyPort: 10255\n", "readOnlyPort: 10255 is not supported by this kubelet"},
         {HEAD "enableServer: false\n",
          "enableServer: false is not supported by this kubelet, only true"},
         {HEAD "enforceNodeAllocatable:\n- pods\n- system-reserved\n",
          "enforceNodeAllocatable: [\"pods\",\"system-reserved\"] is not supported by this kubelet, "
          "only [\"pods\"] [\"none\"]"},
-        {HEAD "memorySwap:\n  swapBehavior: LimitedSwap\n",
-         "memorySwap: {\"swapBehavior\":\"LimitedSwap\"} is not supported by this kubelet, only "
-         "{\"swapBehavior\":\"\"} {\"swapBehavior\":\"NoSwap\"}"},
+        {HEAD "memorySwap:\n  swapBehaviour: LimitedSwap\n",
+         "unknown field \"memorySwap.swapBehaviour\"; did you mean \"memorySwap.swapBehavior\"?"},
         {HEAD "tlsCipherSuites: TLS_AES_128_GCM_SHA256\n", "tlsCipherSuites must be a list"},
         /* What nobody knows. */
         {HEAD "maxPod: 3\n", "unknown field \"maxPod\"; did you mean \"maxPods\"?"},
@@ -124,7 +123,7 @@ static void read_settings(const char *json, struct kubelet_settings *s)
     assert_int_equal(write(fd, text.data, text.len), text.len);
     assert_int_equal(close(fd), 0);
     settings_init(s);
-    err = settings_read(s, path, &(struct field_flags){{NULL}}, &error);
+    err = settings_read(s, path, NULL, &(struct field_flags){{NULL}}, &error);
     assert_int_equal(unlink(path), 0);
     assert_string_equal(error.msg, "");
     assert_int_equal(err, 0);
@@ -155,7 +154,8 @@ static void read_settings(const char *json, struct kubelet_settings *s)
     "'shutdownGracePeriod':'13s','shutdownGracePeriodCriticalPods':'12s',"                         \
     "'protectKernelDefaults':true,'failSwapOn':true,'failCgroupV1':true,'seccompDefault':true,"    \
     "'enableSystemLogHandler':false,'registerNode':false,'rotateCertificates':true,"               \
-    "'serverTLSBootstrap':true"
+    "'serverTLSBootstrap':true,'cpuManagerPolicy':'static','cpuManagerReconcilePeriod':'14s',"     \
+    "'reservedSystemCPUs':'0-1','memorySwap':{'swapBehavior':'LimitedSwap'}"
 
 static void configz_shows_the_file(void **state)
 {

@@ -62,6 +62,8 @@ static void are_found(void **state)
          "v:p u:p "},
         {"x.r.example/a", ".dockercfg", "{" USER("*.r.example", "u") "}", "u:p "},
         {"x.y.r.example/a", ".dockercfg", "{" USER("*.r.example", "u") "}", ""},
+        {"r.example:5000/a", ".dockercfg", "{" USER("r.*", "u") "}", ""},
+        {"r.example:5000/a", ".dockercfg", "{" USER("r.*:5000", "u") "}", "u:p "},
         {"redis:1", ".dockercfg", "{" USER("https://index.docker.io/v1/", "u") "}", "u:p "},
         {"me/app", ".dockercfg", "{" USER("docker.io", "u") "}", "u:p "},
         {"r.example/a", ".dockercfg", "{" USER("index.docker.io", "u") "}", ""},

@@ -18,6 +18,14 @@ static bool is_below(struct kvs_view path, const char *top)
     return path.len >= len && memcmp(text, top, len) == 0 && (path.len == len || text[len] == '/');
 }
 
+const char *kube_delegated_narrow_subresource(struct kvs_view path)
+{
+    if (is_below(path, "/pods") || is_below(path, "/runningpods")) {
+        return "pods";
+    }
+    return is_below(path, "/healthz") ? "healthz" : is_below(path, "/configz") ? "configz" : NULL;
+}
+
 struct kube_delegated_access kube_delegated_access_of(struct kvs_view method, struct kvs_view path)
 {
     static const char *const verbs[][2] = {{"GET", "get"},

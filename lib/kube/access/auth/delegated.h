@@ -16,6 +16,9 @@ struct kube_delegated_access {
 
 struct kube_delegated_access kube_delegated_access_of(struct kvs_view method, struct kvs_view path);
 
+/* A narrower subresource that also gives access to `path`: "pods", "healthz", "configz" or NULL. */
+const char *kube_delegated_narrow_subresource(struct kvs_view path);
+
 /* A user is represented as in the spec of a SubjectAccessReview: `{"user":"ada","groups":[...]}`.
  * Appends the user of a verified certificate, with the group system:authenticated. */
 void kube_delegated_user_of_certificate(struct buf *to,

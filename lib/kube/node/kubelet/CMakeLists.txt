@@ -4,4 +4,5 @@ target_link_libraries(kvs_kube_kubelet PUBLIC kvs_kube_auth kvs_kube_volume)
 add_library(kvs_kubelet ALIAS kvs_kube_kubelet) # the name that test_kubelet_* go by
 add_subdirectory(cri)
 add_subdirectory(csi)
+add_subdirectory(devices)
 add_subdirectory(driver)

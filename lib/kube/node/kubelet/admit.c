@@ -208,7 +208,8 @@ static void check_amounts(struct admission *a)
         for (size_t j = 0; j < ARRAY_LEN(first); j++) {
             is_first = is_first || view_equal_str(wanted.items[i].name, first[j]);
         }
-        if (!is_first) {
+        if (!is_first && (a->place->is_device == NULL ||
+                          !a->place->is_device(a->place->ctx, wanted.items[i].name))) {
             check_amount(a, used, wanted.items[i].name,
                          kubelet_request_of(&wanted, wanted.items[i].name));
         }

@@ -23,6 +23,10 @@ struct kubelet_place {
     size_t n_pods;
     const char *sysctls; /* kubelet_sysctls_allow */
     unsigned pressures;
+    /* True for a resource of a device plugin, whose amount is checked later. NULL: there is none.
+     */
+    bool (*is_device)(void *ctx, struct kvs_view resource);
+    void *ctx;
 };
 
 struct kubelet_verdict {

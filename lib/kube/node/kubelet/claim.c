@@ -175,6 +175,7 @@ int kubelet_claim_path(yyjson_mut_val *claim,
     yyjson_mut_val *spec = kube_json_get(bound, "spec");
     yyjson_mut_val *host = kube_json_get(spec, "hostPath");
     yyjson_mut_val *local = kube_json_get(spec, "local");
+    yyjson_mut_val *nfs = kube_json_get(spec, "nfs");
     yyjson_mut_val *options = kube_json_get(spec, "mountOptions");
     struct kvs_view group = kube_json_get_str(kube_meta_annotations(bound), KUBELET_VOLUME_GROUP);
     bool is_block = kube_json_is(spec, "volumeMode", "Block");
@@ -196,13 +197,24 @@ int kubelet_claim_path(yyjson_mut_val *claim,
             .volume = kube_meta_name(bound), .csi = bound, .is_block = is_block, .group = group};
         return 0;
     }
-    if (host != NULL && is_block) {
+    if ((host != NULL || kube_json_is_set(nfs)) && is_block) {
         return refuse_name(why, "volume ", kube_meta_name(bound),
                            " has volumeMode Block, which only csi and local volumes can have");
     }
+    if (kube_json_is_set(nfs)) {
+        *ret = (struct kubelet_claimed){
+            .volume = kube_meta_name(bound),
+            .nfs = nfs,
+            .option_text = kube_json_get_str(kube_meta_annotations(bound),
+                                             "volume.beta.kubernetes.io/mount-options"),
+            .mount_options = options,
+            .group = group};
+        return 0;
+    }
     if (host == NULL && local == NULL) {
-        return refuse_name(why, "volume ", kube_meta_name(bound),
-                           " is neither csi, hostPath nor local: this kubelet supports no others");
+        return refuse_name(
+            why, "volume ", kube_meta_name(bound),
+            " is neither csi, hostPath, local nor nfs: this kubelet supports no others");
     }
     if (host != NULL && yyjson_mut_arr_size(options) > 0) {
         return refuse_name(why, "MountVolume.MountOptionSupport check failed for volume \"",

@@ -16,7 +16,9 @@ struct kubelet_claimed {
     bool is_block;                 /* a device, not a file system */
     bool is_exclusive;             /* ReadWriteOncePod */
     yyjson_mut_val *csi;           /* the object, if a driver mounts it; then there is no path */
-    yyjson_mut_val *mount_options; /* of a local volume: a list, or NULL */
+    yyjson_mut_val *nfs;           /* the source of an NFS volume; there is no path either */
+    yyjson_mut_val *mount_options; /* of a local or NFS volume: a list, or NULL */
+    struct kvs_view option_text;   /* of an NFS volume: an annotation that replaces them, if set */
     struct kvs_view path;
     struct kvs_view group; /* its annotation KUBELET_VOLUME_GROUP, unchecked; may be empty */
 };

@@ -14,6 +14,14 @@ static void hash_add(uint32_t *hash, const char *text)
     }
 }
 
+uint32_t kubelet_dump_hash(const char *dump)
+{
+    uint32_t hash = UINT32_C(2166136261);
+
+    hash_add(&hash, dump);
+    return hash;
+}
+
 /* What is hashed is a dump of the JSON text as a Go value: "([]uint8)[123 34 ...]". */
 bool kubelet_container_hash(yyjson_mut_val *container, char ret_hash[KUBELET_HASH_BYTES])
 {

@@ -15,4 +15,7 @@ KVS_MUST_USE bool kubelet_container_hash(yyjson_mut_val *container,
 /* Also true for the value that our earlier releases wrote, and if out of memory. */
 bool kubelet_container_has_hash(yyjson_mut_val *container, const char *hash);
 
+/* The hash that Kubernetes takes of the dump of a Go value. */
+uint32_t kubelet_dump_hash(const char *dump);
+
 #endif

@@ -33,4 +33,11 @@ static inline yyjson_mut_val *kubelet_containers_next(struct kubelet_containers 
     return container;
 }
 
+/* True if `container`, the last result, is an init container other than a sidecar. */
+static inline bool kubelet_containers_at_init(const struct kubelet_containers *c,
+                                              yyjson_mut_val *container)
+{
+    return !c->in_second && !kube_json_is(container, "restartPolicy", "Always");
+}
+
 #endif

@@ -79,8 +79,14 @@ static struct kvs_view registry_of(struct kvs_view key)
     return view_make(from, len);
 }
 
-/* Each part of the host may have wildcards; the path must be a prefix of the image's. */
-static bool serves(const char *registry, const char *image)
+static struct kvs_view port_of(const char *host)
+{
+    const char *colon = strrchr(host, ':');
+
+    return view_str(colon != NULL ? colon : "");
+}
+
+bool kubelet_registry_serves(const char *registry, const char *image)
 {
     size_t host = strcspn(registry, "/");
     size_t image_host = strcspn(image, "/");
@@ -101,7 +107,7 @@ static bool serves(const char *registry, const char *image)
     for (char *at = name; *at != '\0'; at++) {
         *at = *at == '.' ? '/' : *at;
     }
-    return fnmatch(pattern, name, FNM_PATHNAME) == 0;
+    return view_equal(port_of(pattern), port_of(name)) && fnmatch(pattern, name, FNM_PATHNAME) == 0;
 }
 
 /* --- secrets ---------------------------------------------------------------------------------- */
@@ -135,7 +141,7 @@ static void take_credential(struct reading *r, struct kvs_view key, yyjson_mut_v
     struct kubelet_credential *items;
     size_t at = r->to->n;
 
-    if (r->err != 0 || (!serves(c.registry, r->image) &&
+    if (r->err != 0 || (!kubelet_registry_serves(c.registry, r->image) &&
                         !(r->is_default && strcmp(c.registry, DEFAULT_REGISTRY) == 0))) {
         return;
     }
@@ -224,4 +230,21 @@ int kubelet_credentials(yyjson_mut_val *pod,
     r.n_before = ret->n;
     take_registries(&r, of_node);
     return r.err;
+}
+
+int kubelet_credentials_append(yyjson_mut_val *registries,
+                               const char *image,
+                               struct arena *arena,
+                               struct kubelet_credentials *to)
+{
+    struct reading r = {.arena = arena, .to = to, .n_before = to->n};
+
+    r.image = full_name(&r, image);
+    take_registries(&r, registries);
+    return r.image != NULL ? r.err : KVS_E_NOMEM;
+}
+
+const char *kubelet_repository(const char *image, struct arena *arena)
+{
+    return full_name(&(struct reading){.arena = arena}, image);
 }

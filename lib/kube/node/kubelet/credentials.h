@@ -28,4 +28,17 @@ KVS_MUST_USE int kubelet_credentials(yyjson_mut_val *pod,
                                      struct kubelet_credentials *ret,
                                      struct buf *missing);
 
+/* Adds the image's credentials in `registries` after those that `to` has. KVS_E_NOMEM. */
+KVS_MUST_USE int kubelet_credentials_append(yyjson_mut_val *registries,
+                                            const char *image,
+                                            struct arena *arena,
+                                            struct kubelet_credentials *to);
+
+/* The image with its registry, and without tag and digest. NULL: out of memory. */
+const char *kubelet_repository(const char *image, struct arena *arena);
+
+/* Matches a kubelet_repository. Each part of the host in `registry` may have wildcards, the ports
+ * must be equal, and its path must be a prefix of the image's. */
+bool kubelet_registry_serves(const char *registry, const char *image);
+
 #endif

@@ -24,7 +24,7 @@ static const struct {
     {"KubeletTracing", false},
     {"MemoryQoS", false},
     {"NodeLogQuery", false},
-    {"NodeSwap", false},
+
     {"PodLevelResources", false},
     {"PodLifecycleSleepAction", true},
     {"QOSReserved", false},
@@ -57,6 +57,10 @@ void kubelet_gates_read(const char *list, struct kubelet_gates *gates, struct bu
             gates->no_graceful_shutdown = !on;
         } else if (view_equal_str(name, "RotateKubeletServerCertificate")) {
             gates->no_server_certificate = !on;
+        } else if (view_equal_str(name, "KubeletFineGrainedAuthz")) {
+            gates->fine_authorization = on;
+        } else if (view_equal_str(name, "NodeSwap")) {
+            gates->no_swap = !on;
         } else if (!is_so_anyway(name, on)) {
             problem = "is accepted, but has no effect";
         }

@@ -13,6 +13,34 @@ static struct kube_quantity count(int64_t amount)
     return kube_quantity_make(amount, 0, KUBE_QUANTITY_DECIMAL_SI);
 }
 
+/* The two usual sizes are listed even if the machine has none. */
+static void add_pages(const struct kubelet_capacity *capacity, struct kube_amounts *to)
+{
+    int64_t of_2_mib = 0;
+    int64_t of_1_gib = 0;
+
+    for (size_t i = 0; i < capacity->n_pools; i++) {
+        const struct kubelet_page_pool *pool = &capacity->pools[i];
+        const struct kube_quantity size = bytes(pool->page_bytes);
+        struct kvs_view name = {0};
+        struct buf text;
+
+        if (pool->page_bytes == 2 << 20 || pool->page_bytes == 1 << 30) {
+            *(pool->page_bytes == 2 << 20 ? &of_2_mib : &of_1_gib) = pool->total_bytes;
+            continue;
+        }
+        buf_init(&text);
+        buf_append_str(&text, "hugepages-");
+        kube_amount_print(&size, &text);
+        to->failed =
+            to->failed || text.failed || arena_copy(to->arena, buf_view(&text), &name) != 0;
+        buf_fini(&text);
+        kube_amounts_add(to, name, bytes(pool->total_bytes));
+    }
+    kube_amounts_add(to, VIEW_LITERAL("hugepages-1Gi"), bytes(of_1_gib));
+    kube_amounts_add(to, VIEW_LITERAL("hugepages-2Mi"), bytes(of_2_mib));
+}
+
 int kubelet_capacity_amounts(const struct kubelet_capacity *capacity,
                              struct arena *arena,
                              struct kube_amounts *ret_amounts)
@@ -21,10 +49,10 @@ int kubelet_capacity_amounts(const struct kubelet_capacity *capacity,
 
     kube_amounts_add(&a, VIEW_LITERAL("cpu"), count(capacity->cpus));
     kube_amounts_add(&a, VIEW_LITERAL("ephemeral-storage"), bytes(capacity->disk_bytes));
-    kube_amounts_add(&a, VIEW_LITERAL("hugepages-1Gi"), bytes(0));
-    kube_amounts_add(&a, VIEW_LITERAL("hugepages-2Mi"), bytes(0));
+    add_pages(capacity, &a);
     kube_amounts_add(&a, VIEW_LITERAL("memory"), bytes(capacity->memory_bytes));
     kube_amounts_add(&a, VIEW_LITERAL("pods"), count(capacity->pods_max));
+    kube_amounts_sort(&a);
     *ret_amounts = a;
     return a.failed ? KVS_E_NOMEM : 0;
 }
@@ -69,6 +97,26 @@ take_reserve(const char *list, const char *what, struct kube_amounts *from, stru
         }
     }
     return 0;
+}
+
+int64_t kubelet_reserved_cpus(const char *kube, const char *system)
+{
+    const char *lists[] = {kube, system};
+    struct kube_quantity sum = count(0);
+
+    for (size_t i = 0; i < ARRAY_LEN(lists); i++) {
+        struct kube_quantity amount;
+        struct kvs_view name;
+        struct kvs_view value;
+
+        while (kubelet_next_pair(&lists[i], '=', &name, &value)) {
+            if (view_equal_str(name, "cpu") && kube_quantity_parse(value, &amount, NULL) == 0 &&
+                amount.nano > 0) {
+                kube_quantity_add(&sum, &amount);
+            }
+        }
+    }
+    return kube_quantity_value(&sum);
 }
 
 /* Percentages are relative to the capacity. */
@@ -140,6 +188,19 @@ int kubelet_allocatable_amounts(const struct kube_amounts *capacity,
         *ret_amounts = left;
     }
     return err;
+}
+
+void kubelet_allocatable_less_pages(struct kube_amounts *allocatable)
+{
+    struct kube_quantity *memory = &find(allocatable, VIEW_LITERAL("memory"))->value;
+
+    for (size_t i = 0; i < allocatable->n; i++) {
+        if (view_starts_with(allocatable->items[i].name, "hugepages-") &&
+            allocatable->items[i].value.nano > 0) {
+            kube_quantity_sub(memory, &allocatable->items[i].value);
+        }
+    }
+    *memory = memory->nano < 0 ? bytes(0) : *memory;
 }
 
 static void write_members(const struct kube_amounts *amounts, struct buf *to)

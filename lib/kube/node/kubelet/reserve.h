@@ -5,12 +5,20 @@
 #include "kube/node/kubelet/thresholds.h"
 #include "kube/object/pod/amounts.h"
 
+/* The huge pages of one size that the kernel has set aside. */
+struct kubelet_page_pool {
+    int64_t page_bytes;
+    int64_t total_bytes;
+};
+
 /* The machine's resources and its pod limit. */
 struct kubelet_capacity {
     unsigned cpus;
     int64_t memory_bytes;
     int64_t disk_bytes;
     unsigned pods_max;
+    const struct kubelet_page_pool *pools;
+    size_t n_pools;
 };
 
 struct kubelet_reserves {
@@ -31,6 +39,12 @@ KVS_MUST_USE int kubelet_allocatable_amounts(const struct kube_amounts *capacity
                                              struct arena *arena,
                                              struct kube_amounts *ret_amounts,
                                              struct buf *why);
+
+/* The cpu of both reservations together, rounded up to whole CPUs. Invalid amounts count as 0. */
+int64_t kubelet_reserved_cpus(const char *kube, const char *system);
+
+/* Subtracts the huge pages from the memory, which they are no part of for pods. */
+void kubelet_allocatable_less_pages(struct kube_amounts *allocatable);
 
 /* Appends `{"cpu":"2",...}`. */
 void kubelet_amounts_write(const struct kube_amounts *amounts, struct buf *to);

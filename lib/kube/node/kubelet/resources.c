@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/view.h"
+#include "kube/node/kubelet/admit.h"
 #include "kube/node/kubelet/containers.h"
 #include "kube/object/pod/amounts.h"
 #include "kube/object/pod/qos.h"
@@ -202,6 +203,21 @@ struct kubelet_resources kubelet_container_resources(const struct kubelet_machin
     }
     add_all_pages(machine, limits, &r);
     return r;
+}
+
+int64_t kubelet_container_swap(const struct kubelet_machine *machine,
+                               yyjson_mut_val *pod,
+                               yyjson_mut_val *container)
+{
+    yyjson_mut_val *resources = kube_json_get(container, "resources");
+    int64_t request = value_in(kube_json_get(resources, "requests"), "memory");
+
+    if (machine->swap_bytes == 0 || request == 0 || request > machine->memory_bytes ||
+        request == value_in(kube_json_get(resources, "limits"), "memory") ||
+        kubelet_qos(pod) != KUBELET_BURSTABLE || kubelet_is_critical(pod)) {
+        return 0;
+    }
+    return (int64_t)((double)request / (double)machine->memory_bytes * (double)machine->swap_bytes);
 }
 
 /* --- pods ------------------------------------------------------------------------------------- */

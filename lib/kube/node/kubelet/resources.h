@@ -30,6 +30,7 @@ enum { KUBELET_PAGE_SIZES_MAX = 8 };
 /* The machine and how the kubelet is set up. */
 struct kubelet_machine {
     int64_t memory_bytes;
+    int64_t swap_bytes;                         /* that containers may use; 0 with NoSwap */
     bool no_cpu_quota;                          /* CPU limits are not enforced */
     int64_t cpu_period_us;                      /* 0: 100 ms */
     int64_t pids_max;                           /* of a pod; 0: no limit */
@@ -52,6 +53,12 @@ struct kubelet_resources {
 struct kubelet_resources kubelet_container_resources(const struct kubelet_machine *machine,
                                                      yyjson_mut_val *pod,
                                                      yyjson_mut_val *container);
+
+/* The swap that a container may use. It is in proportion to the memory request, and only for a
+ * container that may exceed that request, in a Burstable pod that is not critical. */
+int64_t kubelet_container_swap(const struct kubelet_machine *machine,
+                               yyjson_mut_val *pod,
+                               yyjson_mut_val *container);
 
 /* The limits of a pod's cgroup. `arena` is scratch space. KVS_E_NOMEM. */
 KVS_MUST_USE int kubelet_pod_resources(const struct kubelet_machine *machine,

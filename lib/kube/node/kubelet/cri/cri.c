@@ -55,6 +55,7 @@ static const char *const operations[CRI_METHOD_COUNT] = {
     [CRI_CONTAINER_STATUS] = "container_status",
     [CRI_LIST_CONTAINERS] = "list_containers",
     [CRI_LIST_STATS] = "list_container_stats",
+    [CRI_UPDATE] = "update_container",
     [CRI_REOPEN_LOG] = "reopen_container_log",
     [CRI_EXEC_SYNC] = "exec_sync",
     [CRI_EXEC] = "exec",

@@ -56,6 +56,7 @@ const struct pbc_method cri_methods[CRI_METHOD_COUNT] = {
     [CRI_CONTAINER_STATUS] = {&cri__runtime_service__descriptor, "ContainerStatus"},
     [CRI_LIST_CONTAINERS] = {&cri__runtime_service__descriptor, "ListContainers"},
     [CRI_LIST_STATS] = {&cri__runtime_service__descriptor, "ListContainerStats"},
+    [CRI_UPDATE] = {&cri__runtime_service__descriptor, "UpdateContainerResources"},
     [CRI_REOPEN_LOG] = {&cri__runtime_service__descriptor, "ReopenContainerLog"},
     [CRI_EXEC_SYNC] = {&cri__runtime_service__descriptor, "ExecSync"},
     [CRI_EXEC] = {&cri__runtime_service__descriptor, "Exec"},

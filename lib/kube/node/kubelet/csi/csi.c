@@ -20,7 +20,8 @@ struct csi {
 struct csi_call {
     struct rpc_client_call call;
     struct list node;
-    enum csi_method method;
+    struct pbc_method method;
+    csi_message_fn *on_message;
     csi_done_fn *done;
     void *ctx;
     struct loop_task task;
@@ -46,7 +47,7 @@ static void call_done(struct rpc_client_call *call,
                       struct kvs_view response)
 {
     struct csi_call *c = container_of(call, struct csi_call, call);
-    const ProtobufCMessageDescriptor *type = pbc_method_types(&csi_methods[c->method])->output;
+    const ProtobufCMessageDescriptor *type = pbc_method_types(&c->method)->output;
     struct csi_result result = {.status = status, .text = text};
     struct arena arena;
 
@@ -60,6 +61,63 @@ static void call_done(struct rpc_client_call *call,
     arena_fini(&arena);
 }
 
+static void call_message(struct rpc_client_call *call, struct kvs_view bytes)
+{
+    struct csi_call *c = container_of(call, struct csi_call, call);
+    const void *message;
+    struct arena arena;
+
+    arena_init(&arena, 0);
+    message = pbc_unpack(&arena, pbc_method_types(&c->method)->output, bytes);
+    if (message != NULL) {
+        c->on_message(c->ctx, message);
+    } else {
+        rpc_client_cancel(call);
+    }
+    arena_fini(&arena);
+}
+
+static struct csi_call *
+call_new(struct pbc_method method, csi_done_fn *done, void *ctx, char ret_path[PATH_MAX_BYTES])
+{
+    struct csi_call *c = kvs_calloc(1, sizeof *c);
+
+    kvs_assert(c != NULL); /* a call that never ends would be worse */
+    c->method = method;
+    c->done = done;
+    c->ctx = ctx;
+    c->call.on_done = call_done;
+    (void)snprintf(ret_path, PATH_MAX_BYTES, "/%s/%s", method.service->name, method.name);
+    return c;
+}
+
+static void call_fail_later(struct csi *csi, struct csi_call *c)
+{
+    list_push_back(&csi->failed, &c->node);
+    loop_task_init(&c->task, call_failed);
+    loop_task_post(csi->loop, &c->task);
+}
+
+void csi_call_method(struct csi *csi,
+                     struct pbc_method method,
+                     void *request,
+                     unsigned timeout_ms,
+                     csi_done_fn *done,
+                     void *ctx)
+{
+    char path[PATH_MAX_BYTES];
+    struct csi_call *c = call_new(method, done, ctx, path);
+    struct buf bytes;
+
+    buf_init(&bytes);
+    pbc_pack(&bytes, pbc_method_types(&method)->input, request);
+    if (bytes.failed ||
+        rpc_client_unary(csi->client, &c->call, path, buf_view(&bytes), timeout_ms) != 0) {
+        call_fail_later(csi, c);
+    }
+    buf_fini(&bytes);
+}
+
 void csi_call(struct csi *csi,
               enum csi_method method,
               void *request,
@@ -67,26 +125,27 @@ void csi_call(struct csi *csi,
               csi_done_fn *done,
               void *ctx)
 {
-    struct csi_call *c = kvs_calloc(1, sizeof *c);
-    char path[PATH_MAX_BYTES];
-    struct buf bytes;
+    csi_call_method(csi, csi_methods[method], request, timeout_ms, done, ctx);
+}
 
-    kvs_assert(c != NULL); /* a call that never ends would be worse */
-    c->method = method;
-    c->done = done;
-    c->ctx = ctx;
-    c->call.on_done = call_done;
-    buf_init(&bytes);
-    pbc_pack(&bytes, pbc_method_types(&csi_methods[method])->input, request);
-    (void)snprintf(path, sizeof path, "/%s/%s", csi_methods[method].service->name,
-                   csi_methods[method].name);
-    if (bytes.failed ||
-        rpc_client_unary(csi->client, &c->call, path, buf_view(&bytes), timeout_ms) != 0) {
-        list_push_back(&csi->failed, &c->node);
-        loop_task_init(&c->task, call_failed);
-        loop_task_post(csi->loop, &c->task);
+void csi_watch(struct csi *csi,
+               struct pbc_method method,
+               csi_message_fn *on_message,
+               csi_done_fn *done,
+               void *ctx)
+{
+    char path[PATH_MAX_BYTES];
+    struct csi_call *c = call_new(method, done, ctx, path);
+
+    c->on_message = on_message;
+    c->call.on_message = call_message;
+    if (rpc_client_stream_start(csi->client, &c->call, path, NULL, 0, 0) != 0) {
+        call_fail_later(csi, c);
+    } else if (rpc_client_send(&c->call, (struct kvs_view){"", 0}) != 0) {
+        rpc_client_cancel(&c->call);
+    } else {
+        rpc_client_half_close(&c->call);
     }
-    buf_fini(&bytes);
 }
 
 int csi_open(struct loop *l, const char *path, struct csi **ret_csi)

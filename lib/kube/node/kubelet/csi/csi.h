@@ -1,4 +1,5 @@
-/* A client for a plugin's unix socket: the registration socket or the CSI driver's. Loop thread. */
+/* A client for a plugin's unix socket: a registration socket, a CSI driver or a device plugin. Loop
+ * thread. */
 #ifndef KUBE_CSI_H
 #define KUBE_CSI_H
 
@@ -32,5 +33,24 @@ void csi_call(struct csi *c,
               unsigned timeout_ms,
               csi_done_fn *done,
               void *ctx);
+
+/* The same for a method of any service. */
+void csi_call_method(struct csi *c,
+                     struct pbc_method method,
+                     void *request,
+                     unsigned timeout_ms,
+                     csi_done_fn *done,
+                     void *ctx);
+
+/* `message` is valid only during the callback, which must not call csi_free. */
+typedef void csi_message_fn(void *ctx, const void *message);
+
+/* Calls a method with an empty request and a stream of responses. `done` is called as above, when
+ * the stream ends. */
+void csi_watch(struct csi *c,
+               struct pbc_method method,
+               csi_message_fn *on_message,
+               csi_done_fn *done,
+               void *ctx);
 
 #endif

@@ -18,6 +18,10 @@
 #include "kube/node/kubelet/driver/server/measures.h"
 #include "base/notify.h"
 #include "loop/heap.h"
+#include "kube/node/kubelet/driver/child.h"
+#include "kube/node/kubelet/driver/runtime/providers.h"
+#include "kube/node/kubelet/driver/cpus/cpus.h"
+#include "kube/node/kubelet/driver/devices/devices.h"
 
 enum { END_MAX_MS = 2000 };
 
@@ -116,10 +120,13 @@ static void kubelet_on_signal(void *ctx, int signum)
     identity_close(k);
     serve_close(k);
     handlers_close(k);
+    children_close(k);
     rotation_close(k);
     images_close(k);
     eviction_close(k);
     cgroups_close(k);
+    cpus_close(k);
+    devices_close(k);
     shutdown_close(k);
     runtime_close(k);
     node_status_close(k);
@@ -170,6 +177,12 @@ static int kubelet_start(struct kubelet *k, struct kvs_error *error)
         err = capacity_open(k, error);
     }
     if (err == 0) {
+        err = cpus_open(k, error);
+    }
+    if (err == 0) {
+        err = devices_open(k);
+    }
+    if (err == 0) {
         cgroups_open(k);
         err = identity_open(k, error);
     }
@@ -208,6 +221,8 @@ static void kubelet_free(struct kubelet *k)
     csi_release_close(k);
     pods_close(k);
     services_close(k);
+    providers_close(k);
+    devices_free(k);
     capacity_close(k);
     kubelet_effects_fini(&k->effects);
     kube_answer_cache_fini(&k->access.users);
@@ -267,6 +282,8 @@ int kubelet_run(const struct kubelet_options *options, struct kvs_error *error)
     k.log = log_new(k.settings.process.level, k.settings.process.format, NULL, NULL);
     list_init(&k.pods);
     list_init(&k.handlers);
+    list_init(&k.children);
+    list_init(&k.provider_answers);
     list_init(&k.static_pods);
     list_init(&k.csi.plugins);
     list_init(&k.csi.releases);

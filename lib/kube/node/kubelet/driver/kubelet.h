@@ -35,7 +35,10 @@
 #include "kube/object/pod/amounts.h"
 
 struct kubelet;
+struct cpus;
+struct devices;
 struct logind;
+struct nfs_mounting;
 struct prober;
 struct rpc_server;
 struct static_pod;
@@ -99,14 +102,17 @@ struct pod {
     struct loop_timer references_timer;
     struct loop_timer refresh; /* refreshes configMap, secret and similar volumes */
     struct references_wait refresh_wait;
-    struct prober *probers; /* NULL: it has no probes */
-    size_t n_probers;       /* one for each container that it had at creation */
-    bool removing;          /* its sandbox is being removed; then it is freed */
-    bool released;          /* its volumes, other than CSI's, have been removed */
-    bool has_cgroup;        /* this process has set its cgroup limits */
-    bool growing;           /* volumes are being expanded; csi_grow.c */
-    bool publishing;        /* volumes are being republished; csi_mount.c */
-    bool admitted;          /* admission is over; admit.c */
+    struct nfs_mounting *mounting; /* NULL: no NFS volume is being mounted */
+    struct prober *probers;        /* NULL: it has no probes */
+    size_t n_probers;              /* one for each container that it had at creation */
+    bool removing;                 /* its sandbox is being removed; then it is freed */
+    bool released;                 /* its volumes, other than CSI's, have been removed */
+    bool has_cgroup;               /* this process has set its cgroup limits */
+    bool growing;                  /* volumes are being expanded; csi_grow.c */
+    bool publishing;               /* volumes are being republished; csi_mount.c */
+    bool admitted;                 /* admission is over; admit.c */
+    bool assigned;                 /* it has its exclusive CPUs and its devices */
+    bool assigning;
     bool asking_node;
     bool node_was_asked; /* the Node was fetched to recheck its labels */
     bool makes_room;     /* preempted for a critical pod */
@@ -158,6 +164,16 @@ void pod_answer(struct pod *p, const struct kubelet_answer *answer);
 /* False while admission is undecided; the pod is stepped again later. True also for a rejected pod,
  * which has then failed. */
 bool admit_pod(struct pod *p);
+
+/* Whether a pod still needs the CPUs and devices that it was assigned. */
+enum tenure {
+    TENURE_ENDED,
+    TENURE_ENDING, /* its containers are stopping, or it is unknown while pods are being loaded */
+    TENURE_HELD,
+};
+
+enum tenure admit_tenure_of(const struct pod *p);
+enum tenure admit_tenure(const struct kubelet *k, const char *uid);
 
 /* --- carry.c: effects ------------------------------------------------------------------------- */
 
@@ -250,6 +266,9 @@ void volumes_sweep(struct kubelet *k);
 /* A volume's path on the node, and whether it is read-only regardless of the mount's setting. */
 void volumes_source(const struct pod *p, struct kvs_view name, char path[PATH_BYTES]);
 bool volumes_is_readonly(const struct pod *p, struct kvs_view name);
+
+/* True if a container mounts the volume, or has it as a device. */
+bool volumes_is_used(const struct pod *p, yyjson_mut_val *volume);
 /* The supplemental groups of the claimed volumes that containers use, in `arena`. NULL: out of
  * memory. */
 const int64_t *volumes_groups(const struct pod *p, struct arena *arena, size_t *ret_n);
@@ -501,6 +520,7 @@ struct eviction_state {
 
 struct cgroups_state {
     struct kubelet_resources all; /* the limits of all pods together; capacity.c */
+    bool limits_pages;            /* the machine has huge pages, and their controller */
     int64_t burstable_shares;     /* the last queued value */
     struct list changes;          /* the first is running */
     struct loop_timer timer;
@@ -548,6 +568,8 @@ struct kubelet {
     struct cgroups_state cgroups;
     struct shutdown_state shutdown;
     struct csi_state csi;
+    struct cpus *cpus; /* NULL: the policy is none */
+    struct devices *devices;
     struct measures_state measures;
     struct kube_keymap by_key;
     struct list pods; /* including those that are gone */
@@ -556,6 +578,9 @@ struct kubelet {
     struct loop_timer clock_timer;
     int64_t clock_offset_ms; /* the wall clock less the loop's, at the last check */
     struct list handlers;    /* running probes and hooks; handlers.c */
+    struct list children;    /* child.h */
+    bool reaps_children;
+    struct list provider_answers; /* providers.h */
     struct list static_pods;
     struct loop_timer static_timer;
     struct loop_timer rotation_timer;

@@ -10,6 +10,7 @@
 #include "kube/node/kubelet/shutdown.h"
 #include "kube/node/kubelet/thresholds.h"
 #include "flags/process_flags.h"
+#include "kube/object/json/json.h"
 
 /* Settings from the KubeletConfiguration and from flags. Strings are borrowed from the arena or
  * from argv. Lists are separated by commas. */
@@ -58,6 +59,7 @@ struct kubelet_settings {
     uint32_t pressure_ms;                 /* a pressure is reported this long after it ends */
     unsigned eviction_grace_s;            /* maximum grace period of a soft eviction */
     const char *unsafe_sysctls;           /* "kernel.msg*,net.core.somaxconn" */
+    const char *taints;                   /* as in struct kubelet_options, which overrides them */
     const char *provider_id;              /* the cloud's ID of this machine */
     unsigned pods_per_core;               /* 0: only max_pods applies */
     unsigned status_images;               /* maximum number in the node's status */
@@ -65,8 +67,14 @@ struct kubelet_settings {
     bool cpu_quota;                       /* enforce CPU limits */
     uint32_t cpu_period_ms;               /* the CFS period */
     bool seccomp_default;                 /* RuntimeDefault if a pod sets no profile */
+    const char *swap_behavior;            /* "", NoSwap or LimitedSwap */
+    bool limited_swap;                    /* settings_check */
+    const char *cpu_policy;               /* none or static */
+    const char *reserved_cpus;            /* "0,2-3"; they replace the cpu of both reservations */
+    uint32_t cpu_reconcile_ms;
     bool register_node;
-    bool protect_kernel; /* these three: server/kubelet/host.h */
+    bool fine_authorization; /* the gate KubeletFineGrainedAuthz */
+    bool protect_kernel;     /* these three: server/kubelet/host.h */
     bool fail_swap_on;
     bool fail_cgroup_v1;
     bool util_chains;
@@ -87,6 +95,10 @@ struct kubelet_options {
     const char *bootstrap_kubeconfig; /* NULL: no TLS bootstrapping */
     const char *cert_dir;             /* NULL: ROOT_DIR/pki */
     const char *config;
+    const char *config_dir;      /* drop-in files; NULL: none */
+    const char *provider_config; /* of image credential providers; NULL: none */
+    const char *provider_dir;    /* their programs */
+    yyjson_mut_val *providers;   /* provider.h; a list in the settings' arena, or NULL */
     const char *hostname;
     const char *node_ip;
     const char *root_dir;

@@ -38,6 +38,32 @@ bool cgroup_tree_is_writable(void)
     return access(file, W_OK) == 0;
 }
 
+bool cgroup_tree_has_controller(const char *name)
+{
+    char file[FILE_PATH_BYTES];
+    struct buf names;
+    bool has;
+
+    locate(name, "", version() == 1 ? "cgroup.procs" : "cgroup.controllers", file);
+    if (version() == 1) {
+        return access(file, F_OK) == 0;
+    }
+    buf_init(&names);
+    has = folder_read(file, STAT_BYTES, &names) &&
+          memmem(names.data, names.len, name, strlen(name)) != NULL;
+    buf_fini(&names);
+    return has;
+}
+
+int cgroup_tree_swap_version(const char *path)
+{
+    char file[FILE_PATH_BYTES];
+
+    locate("memory", path, version() == 1 ? "memory.memsw.limit_in_bytes" : "memory.swap.max",
+           file);
+    return access(file, F_OK) == 0 ? version() : 0;
+}
+
 /* --- limits ----------------------------------------------------------------------------------- */
 
 /* Returns errno. */
@@ -103,15 +129,28 @@ set_limit(const char *path, const struct kubelet_cgroup_file *limit, struct kvs_
     return 0;
 }
 
+/* Limits huge pages already when they are mapped: "hugetlb.2MB.rsvd.max", since Linux 5.7. */
+static void limit_reservations(const char *path, const struct kubelet_cgroup_file *limit)
+{
+    const char *end = strrchr(limit->name, '.');
+    char name[sizeof limit->name + 8];
+    char file[FILE_PATH_BYTES];
+
+    (void)snprintf(name, sizeof name, "%.*s.rsvd%s", (int)(end - limit->name), limit->name, end);
+    locate(limit->controller, path, name, file);
+    (void)write_value(file, limit->value);
+}
+
 /* The files are written with the systemd driver too: systemd rounds values and does not report
  * failures. */
 int cgroup_tree_apply(const char *path,
                       bool systemd,
+                      const struct kubelet_machine *machine,
                       const struct kubelet_resources *limits,
                       struct kvs_error *error)
 {
     struct kubelet_cgroup_file files[KUBELET_CGROUP_FILES_MAX];
-    size_t n = kubelet_cgroup_files(&(struct kubelet_machine){0}, limits, version(), files);
+    size_t n = kubelet_cgroup_files(machine, limits, version(), files);
     int err = systemd ? slices_apply(strrchr(path, '/') + 1, limits, version(), error) : 0;
     bool lacking = false;
 
@@ -119,6 +158,9 @@ int cgroup_tree_apply(const char *path,
         err = make_all(files[i].controller, path, error);
         if (err == 0) {
             err = set_limit(path, &files[i], error);
+        }
+        if (err == 0 && strcmp(files[i].controller, "hugetlb") == 0) {
+            limit_reservations(path, &files[i]);
         }
         if (err == KVS_E_UNSUPPORTED) {
             lacking = true;

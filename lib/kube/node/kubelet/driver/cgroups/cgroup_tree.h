@@ -9,10 +9,16 @@
 /* False if this process may not create cgroups. Then the runtime may not either. */
 bool cgroup_tree_is_writable(void);
 
+bool cgroup_tree_has_controller(const char *name);
+
+/* The cgroup version if swap can be limited in the existing cgroup `path`, else 0. */
+int cgroup_tree_swap_version(const char *path);
+
 /* Creates the cgroup and its parents, and sets its limits. KVS_E_UNSUPPORTED: the cgroup exists,
  * but a limit's controller is missing. KVS_E_IO. Both set `error`. */
 KVS_MUST_USE int cgroup_tree_apply(const char *path,
                                    bool systemd,
+                                   const struct kubelet_machine *machine,
                                    const struct kubelet_resources *limits,
                                    struct kvs_error *error);
 

@@ -22,6 +22,7 @@ struct change {
     char path[PATH_BYTES];
     bool systemd;
     bool removes;
+    struct kubelet_machine machine;
     struct kubelet_resources limits;
     int err;
     struct kvs_error error;
@@ -67,7 +68,7 @@ static void change_run(struct loop_work *work)
     } else if (c->removes) {
         c->err = cgroup_tree_remove(c->path, c->systemd, &c->error);
     } else if (c->err == 0) {
-        c->err = cgroup_tree_apply(c->path, c->systemd, &c->limits, &c->error);
+        c->err = cgroup_tree_apply(c->path, c->systemd, &c->machine, &c->limits, &c->error);
     }
 }
 
@@ -104,6 +105,7 @@ static void queue(struct kubelet *k, enum kubelet_qos class, const char *uid, st
     *c = change;
     c->kubelet = k;
     c->systemd = is_systemd(k);
+    c->machine = config_machine(k);
     c->work = (struct loop_work){.run = change_run, .done = change_done};
     path_of(k, class, uid, c->path);
     list_init(&c->node);
@@ -213,6 +215,22 @@ static bool has_limits(const struct pod *p)
     return false;
 }
 
+static bool wants_pages(const struct pod *p)
+{
+    struct arena arena;
+    struct kube_amounts limits;
+    bool wants = false;
+
+    arena_init(&arena, 0);
+    limits = kube_amounts_of_pod(&arena, pod_object(p), "limits", false);
+    for (size_t i = 0; i < limits.n; i++) {
+        wants = wants || (view_starts_with(limits.items[i].name, "hugepages-") &&
+                          limits.items[i].value.nano > 0);
+    }
+    arena_fini(&arena);
+    return wants;
+}
+
 static void report_unenforced(struct pod *p)
 {
     if (has_limits(p) && !cgroup_tree_is_writable()) {
@@ -253,6 +271,12 @@ void cgroups_prepare(struct pod *p, cgroups_done_fn *done, void *ctx)
     struct change c = {.ended = pod_ended, .pod = p, .done = done, .ctx = ctx};
     struct arena arena;
 
+    if (k->node.machine.n_pools > 0 && !(k->cgroups.limits_pages && k->settings.cgroups_per_qos) &&
+        wants_pages(p)) {
+        pod_event(p, KUBELET_WHOLE_POD, true, "LimitsNotEnforced",
+                  "limits of huge pages are not enforced: they need cgroupsPerQOS and the cgroup "
+                  "controller hugetlb");
+    }
     if (!k->settings.cgroups_per_qos) {
         report_unenforced(p);
         done(ctx, NULL);

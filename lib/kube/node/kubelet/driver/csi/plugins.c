@@ -13,6 +13,7 @@
 #include "base/checksum.h"
 #include "base/view.h"
 #include "kube/node/kubelet/driver/csi/csi.h"
+#include "kube/node/kubelet/driver/devices/devices.h"
 
 enum { SCAN_MS = 1000, ANSWER_MS = 10 * 1000, RETRY_MS = 500, RETRY_DOUBLINGS = 8 };
 
@@ -189,15 +190,22 @@ static bool plugin_take(struct plugin *p, const Plugin__Info *info, struct buf *
 static void plugin_told(void *ctx, const struct csi_result *result)
 {
     struct plugin *p = ctx;
+    const Plugin__Info *info = result->answer;
+    bool is_device;
     struct buf why;
 
     if (plugin_has_failed(p, result)) {
         return;
     }
+    is_device = strcmp(info->type, "DevicePlugin") == 0;
     buf_init(&why);
     arena_reset(&p->arena);
     p->member = (struct csi_member){0};
-    if (plugin_take(p, result->answer, &why)) {
+    if (is_device && devices_register(p->kubelet, info->name,
+                                      info->endpoint[0] != '\0' ? info->endpoint : p->path,
+                                      info->supported_versions, info->n_supported_versions, &why)) {
+        plugin_notify(p); /* it stays NEW here: the rest is between it and devices.h */
+    } else if (!is_device && plugin_take(p, info, &why)) {
         csi_call(p->driver, CSI_GET_NODE, NULL, CSI_CALL_MS, plugin_node_known, p);
     } else {
         buf_append_u8(&why, 0);

@@ -3,6 +3,8 @@
 
 #include "kube/node/kubelet/reserve.h"
 #include "kube/node/kubelet/driver/kubelet.h"
+#include "kube/node/kubelet/driver/cgroups/cgroup_tree.h"
+#include "kube/node/kubelet/driver/runtime/cri_config.h"
 
 /* Keeps the allocatable resources as JSON, for the downward API. */
 static int capacity_share(struct kubelet *k)
@@ -29,6 +31,7 @@ static int capacity_limit(struct kubelet *k, struct buf *why)
         .kube = s->enforce_allocatable ? s->kube_reserved : "",
         .system = s->enforce_allocatable ? s->system_reserved : "",
         .thresholds = &(struct kubelet_thresholds){.n = 0}};
+    const struct kubelet_machine machine = config_machine(k);
     struct kube_amounts all = kube_amounts_make(&k->node.arena);
     struct kube_amounts left;
     int64_t available;
@@ -44,7 +47,7 @@ static int capacity_limit(struct kubelet *k, struct buf *why)
     err = all.failed ? KVS_E_NOMEM
                      : kubelet_allocatable_amounts(&all, &reserves, &k->node.arena, &left, why);
     if (err == 0) {
-        k->cgroups.all = kubelet_node_resources(&(struct kubelet_machine){0}, &left);
+        k->cgroups.all = kubelet_node_resources(&machine, &left);
     }
     return err;
 }
@@ -59,10 +62,13 @@ int capacity_open(struct kubelet *k, struct kvs_error *error)
         .cpus = m->cpus,
         .memory_bytes = m->memory_bytes,
         .disk_bytes = m->disk_bytes,
+        .pools = m->pools,
+        .n_pools = m->n_pools,
         .pods_max = by_core > 0 && by_core < s->max_pods ? by_core : s->max_pods};
     struct buf why;
     int err;
 
+    k->cgroups.limits_pages = m->n_pools > 0 && cgroup_tree_has_controller("hugetlb");
     arena_init(&n->arena, 0);
     buf_init(&why);
     err = kubelet_capacity_amounts(&machine, &n->arena, &n->capacity);
@@ -74,6 +80,7 @@ int capacity_open(struct kubelet *k, struct kvs_error *error)
                                           &n->arena, &n->allocatable_amounts, &why);
     }
     if (err == 0) {
+        kubelet_allocatable_less_pages(&n->allocatable_amounts);
         err = capacity_share(k);
     }
     if (err == 0) {

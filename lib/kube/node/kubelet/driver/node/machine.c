@@ -1,5 +1,6 @@
 #include "kube/node/kubelet/driver/node/machine.h"
 #include "kube/object/schema/version.h"
+#include "kube/node/kubelet/driver/listing.h"
 
 #include <arpa/inet.h>
 #include <ifaddrs.h>
@@ -165,6 +166,27 @@ static void read_address(char text[64])
     freeifaddrs(all);
 }
 
+static void read_pools(struct machine *m)
+{
+    static const char folder[] = "/sys/kernel/mm/hugepages";
+    static const char prefix[] = "hugepages-";
+    struct listing sizes;
+
+    (void)listing_read(&sizes, folder, prefix);
+    for (size_t i = 0; i < sizes.n && m->n_pools < KUBELET_PAGE_SIZES_MAX; i++) {
+        int64_t page_bytes = strtoll(sizes.entries[i].name + sizeof prefix - 1, NULL, 10) * 1024;
+        char path[2 * MACHINE_TEXT_MAX];
+        char count[MACHINE_TEXT_MAX];
+
+        (void)snprintf(path, sizeof path, "%s/%s/nr_hugepages", folder, sizes.entries[i].name);
+        read_line(path, count);
+        m->pools[m->n_pools] =
+            (struct kubelet_page_pool){page_bytes, page_bytes * strtoll(count, NULL, 10)};
+        m->n_pools += m->pools[m->n_pools].total_bytes > 0;
+    }
+    listing_fini(&sizes);
+}
+
 void machine_read(struct machine *m, const char *root_dir)
 {
     struct statvfs disk;
@@ -185,6 +207,8 @@ void machine_read(struct machine *m, const char *root_dir)
     read_address(m->address);
     m->cpus = (unsigned)sysconf(_SC_NPROCESSORS_ONLN);
     m->memory_bytes = memory_line("MemTotal:");
+    m->swap_bytes = memory_line("SwapTotal:");
+    read_pools(m);
     if (statvfs(root_dir, &disk) == 0) {
         m->disk_bytes = (int64_t)disk.f_blocks * (int64_t)disk.f_frsize;
     }

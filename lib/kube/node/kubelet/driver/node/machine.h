@@ -5,6 +5,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "kube/node/kubelet/reserve.h"
+#include "kube/node/kubelet/resources.h"
 #include "kube/node/kubelet/usage.h"
 
 enum { MACHINE_TEXT_MAX = 256 };
@@ -20,6 +22,9 @@ struct machine {
     const char *architecture; /* as Go names it */
     unsigned cpus;
     int64_t memory_bytes;
+    int64_t swap_bytes;
+    struct kubelet_page_pool pools[KUBELET_PAGE_SIZES_MAX]; /* only those that have pages */
+    size_t n_pools;
     int64_t disk_bytes; /* of the file system that holds the root directory */
 };
 

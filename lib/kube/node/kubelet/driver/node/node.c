@@ -14,6 +14,7 @@
 #include "kube/object/schema/version.h"
 #include "kube/object/text/timestamp.h"
 #include "kube/node/kubelet/driver/kubelet.h"
+#include "kube/node/kubelet/driver/devices/devices.h"
 
 enum { RETRY_MS = 1000, FIRST_LOOKS_MS = 100, CALL_MS = 10 * 1000, RENEWALS = 4 };
 
@@ -221,13 +222,41 @@ static void write_addresses(const struct kubelet *k, int64_t now_ms, struct buf 
                k->node.machine.address, k->options.hostname);
 }
 
+static struct kube_amounts with_devices(const struct kubelet *k,
+                                        const struct kube_amounts *own,
+                                        bool only_healthy,
+                                        struct arena *arena)
+{
+    struct kube_amounts all = kube_amounts_make(arena);
+
+    for (size_t i = 0; i < own->n; i++) {
+        kube_amounts_add(&all, own->items[i].name, own->items[i].value);
+    }
+    devices_add_amounts(k, only_healthy, &all);
+    return all;
+}
+
+static void write_amounts(const struct kubelet *k, struct buf *to)
+{
+    struct kube_amounts capacity;
+    struct kube_amounts allocatable;
+    struct arena arena;
+
+    arena_init(&arena, 0);
+    capacity = with_devices(k, &k->node.capacity, false, &arena);
+    allocatable = with_devices(k, &k->node.allocatable_amounts, true, &arena);
+    buf_append_str(to, "\"capacity\":");
+    kubelet_amounts_write(&capacity, to);
+    buf_append_str(to, ",\"allocatable\":");
+    kubelet_allocatable_write(&allocatable, yyjson_mut_doc_get_root(k->node.object), to);
+    to->failed = to->failed || capacity.failed || allocatable.failed;
+    arena_fini(&arena);
+}
+
 static void write_status(const struct kubelet *k, int64_t now_ms, struct buf *to)
 {
-    buf_append_str(to, "{\"capacity\":");
-    kubelet_amounts_write(&k->node.capacity, to);
-    buf_append_str(to, ",\"allocatable\":");
-    kubelet_allocatable_write(&k->node.allocatable_amounts, yyjson_mut_doc_get_root(k->node.object),
-                              to);
+    buf_append_str(to, "{");
+    write_amounts(k, to);
     write_addresses(k, now_ms, to);
     buf_printf(to, ",\"daemonEndpoints\":{\"kubeletEndpoint\":{\"Port\":%u}},", k->settings.port);
     write_info(k, to);

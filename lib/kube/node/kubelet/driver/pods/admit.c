@@ -8,8 +8,10 @@
 #include "base/assert.h"
 #include "base/view.h"
 #include "kube/node/kubelet/driver/kubelet.h"
+#include "kube/node/kubelet/driver/cpus/cpus.h"
+#include "kube/node/kubelet/driver/devices/devices.h"
 
-enum { ROOM_MS = 100 }; /* interval of checks while preempted pods stop */
+enum { ROOM_MS = 100 }; /* interval of checks while other pods stop */
 
 static bool has_begun(const struct pod *p)
 {
@@ -20,12 +22,17 @@ static bool has_begun(const struct pod *p)
 }
 
 /* As in the scheduler, pods in a final phase do not count, even if their sandbox still exists. */
-static bool is_counted(const struct pod *p, const struct pod *apart)
+static bool is_active(const struct pod *p)
 {
     const char *phase = kubelet_worker_phase(p->worker);
 
-    return p != apart && !p->gone && !p->worker->over && strcmp(phase, "Succeeded") != 0 &&
-           strcmp(phase, "Failed") != 0 && has_begun(p);
+    return !p->gone && !p->worker->over && strcmp(phase, "Succeeded") != 0 &&
+           strcmp(phase, "Failed") != 0;
+}
+
+static bool is_counted(const struct pod *p, const struct pod *apart)
+{
+    return p != apart && is_active(p) && has_begun(p);
 }
 
 /* The admitted pods other than `apart`, and their objects. NULL: out of memory. */
@@ -145,23 +152,26 @@ static bool admit_act(struct pod *p, struct pod *const *pods, const struct kubel
     return true;
 }
 
-bool admit_pod(struct pod *p)
+static bool is_device(void *kubelet, struct kvs_view resource)
+{
+    return devices_manage(kubelet, resource);
+}
+
+static bool check_pod(struct pod *p)
 {
     struct kubelet *k = p->kubelet;
     struct kubelet_place place = {.name = k->options.hostname,
                                   .node = yyjson_mut_doc_get_root(k->node.object),
                                   .allocatable = &k->node.allocatable_amounts,
                                   .sysctls = k->settings.unsafe_sysctls,
-                                  .pressures = k->node.pressures};
+                                  .pressures = k->node.pressures,
+                                  .is_device = is_device,
+                                  .ctx = k};
     struct kubelet_verdict verdict = {0};
     yyjson_mut_val **objects;
     struct pod **pods;
     struct arena arena;
 
-    if (p->admitted || p->worker->over || p->worker->deleting || has_begun(p)) {
-        p->admitted = true;
-        return true;
-    }
     if (p->asking_node) {
         return false;
     }
@@ -180,4 +190,114 @@ bool admit_pod(struct pod *p)
     p->admitted = admit_act(p, pods, &verdict);
     arena_fini(&arena);
     return p->admitted;
+}
+
+/* --- CPUs and devices ------------------------------------------------------------------------- */
+
+enum tenure admit_tenure_of(const struct pod *p)
+{
+    bool may_run = !p->known;
+
+    if (is_active(p)) {
+        return TENURE_HELD;
+    }
+    for (size_t i = 0; i < p->worker->n_containers; i++) {
+        const struct kubelet_container *c = &p->worker->containers[i];
+
+        may_run = may_run || c->state == KUBELET_RUNNING || c->doing == KUBELET_START;
+    }
+    return may_run ? TENURE_ENDING : TENURE_ENDED;
+}
+
+/* A static pod that restarts has the uid of the one that stops. */
+enum tenure admit_tenure(const struct kubelet *k, const char *uid)
+{
+    enum tenure most = TENURE_ENDED;
+    bool is_found = false;
+
+    LIST_FOREACH(it, &k->pods)
+    {
+        const struct pod *p = list_entry(it, struct pod, node);
+
+        if (strcmp(p->worker->uid, uid) == 0) {
+            enum tenure one = admit_tenure_of(p);
+
+            most = one > most ? one : most;
+            is_found = true;
+        }
+    }
+    return is_found || (k->pods_loaded && k->static_loaded) ? most : TENURE_ENDING;
+}
+
+static void assign_failed(struct pod *p, int err, const char *why)
+{
+    char message[700];
+
+    if (err == KVS_E_BUSY) {
+        loop_timer_start(&p->timer, ROOM_MS);
+        return;
+    }
+    (void)snprintf(message, sizeof message, "Allocate failed due to %s, which is unexpected",
+                   why[0] != '\0' ? why : kvs_strerror(err));
+    (void)admit_act(
+        p, NULL,
+        &(struct kubelet_verdict){.reason = "UnexpectedAdmissionError", .message = message});
+}
+
+static void devices_allocated(void *ctx, int err, const char *why)
+{
+    struct pod *p = ctx;
+
+    p->assigning = false;
+    loop_timer_start(&p->timer, 1);
+    if (err != 0 && !p->kubelet->stopping && !p->worker->deleting && !p->worker->over) {
+        assign_failed(p, err, why);
+    }
+    pod_release(p);
+}
+
+static bool assign(struct pod *p)
+{
+    struct kvs_error error = {0};
+    int err;
+
+    if (p->assigning) {
+        return false;
+    }
+    if (devices_are_missing(p)) {
+        p->assigning = true;
+        pod_hold(p);
+        devices_allocate(p, devices_allocated, p);
+        return false;
+    }
+    err = cpus_assign(p, &error);
+    if (err != 0) {
+        assign_failed(p, err, error.msg);
+    }
+    return err == 0;
+}
+
+/* Its devices are checked when a container starts. It lacks CPUs if the policy has changed. */
+static void adopt(struct pod *p)
+{
+    struct kvs_error error = {0};
+
+    if (is_active(p) && cpus_assign(p, &error) != 0) {
+        pod_event(p, KUBELET_WHOLE_POD, true, "NoExclusiveCPUs", error.msg);
+    }
+    p->admitted = p->assigned = true;
+}
+
+bool admit_pod(struct pod *p)
+{
+    if (p->worker->over || p->worker->deleting) {
+        p->admitted = p->assigned = true;
+    } else if (!p->admitted && has_begun(p)) {
+        adopt(p);
+    }
+    if (!p->admitted && !check_pod(p)) {
+        return false;
+    }
+    p->assigned = p->assigned || p->worker->over || assign(p);
+    return p->assigned;
 }

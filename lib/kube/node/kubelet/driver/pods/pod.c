@@ -16,6 +16,7 @@
 #include "kube/object/meta/object_meta.h"
 #include "kube/node/kubelet/driver/server/measures.h"
 #include "kube/node/kubelet/driver/pods/probes.h"
+#include "kube/node/kubelet/driver/volumes/nfs.h"
 
 enum { ADOPT_MS = 1000 };
 
@@ -226,6 +227,9 @@ void pod_step(struct pod *p)
 
     if (!p->known || !is_informed(p) || k->stopping || p->removing || !admit_pod(p)) {
         return;
+    }
+    if (p->worker->deleting || p->worker->over) {
+        nfs_cancel(p);
     }
     probes_follow(p);
     kubelet_effects_clear(&k->effects);

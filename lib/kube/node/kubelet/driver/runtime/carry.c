@@ -12,6 +12,9 @@
 #include "kube/node/kubelet/credentials.h"
 #include "kube/node/kubelet/nul.h"
 #include "kube/node/kubelet/driver/kubelet.h"
+#include "kube/node/kubelet/driver/runtime/providers.h"
+#include "kube/node/kubelet/driver/volumes/nfs.h"
+#include "kube/node/kubelet/driver/devices/devices.h"
 
 enum {
     CALL_MS = 2 * 60 * 1000,
@@ -38,6 +41,7 @@ struct work {
     char *why; /* error of a failed start, kept while the status is fetched */
     struct loop_task later;
     struct references_wait wait;
+    struct providers_query providers;
 };
 
 static struct kubelet *kubelet_of(const struct work *w)
@@ -59,6 +63,7 @@ static void work_end(struct work *w, struct kubelet_answer *answer)
     }
     kvs_free(w->id);
     kvs_free(w->why);
+    yyjson_mut_doc_free(w->providers.doc);
     kvs_free(w);
 }
 
@@ -224,7 +229,7 @@ static void image_known(void *ctx, const struct cri_result *result)
 
 static void image_pulled(void *ctx, const struct cri_result *result);
 
-/* Finds the credentials for the image in the pod's secrets and on the node. */
+/* Finds the credentials for the image in the pod's secrets, on the node and from its providers. */
 static int find_credentials(struct work *w,
                             const char *image,
                             struct arena *arena,
@@ -247,7 +252,7 @@ static int find_credentials(struct work *w,
         pod_event(w->pod, KUBELET_WHOLE_POD, true, "FailedToRetrieveImagePullSecret", text);
     }
     buf_fini(&missing);
-    return err;
+    return err != 0 ? err : kubelet_credentials_append(w->providers.registries, image, arena, ret);
 }
 
 /* False if all credentials have been tried. */
@@ -284,6 +289,12 @@ static bool work_pull_image(struct work *w)
     }
     arena_fini(&arena);
     return true;
+}
+
+static void providers_asked(struct providers_query *q)
+{
+    (void)work_pull_image(
+        container_of(q, struct work, providers)); /* the first attempt is always made */
 }
 
 static void image_pulled(void *ctx, const struct cri_result *result)
@@ -334,6 +345,17 @@ static void container_image_known(void *ctx, const struct cri_result *result)
         work_settle(w, err, "CreateContainerConfigError");
     }
     arena_fini(&arena);
+}
+
+static void devices_ready(void *ctx, int err, const char *why)
+{
+    struct work *w = ctx;
+
+    if (err != 0) {
+        work_fail(w, "CreateContainerConfigError", why);
+    } else {
+        work_ask_image(w, container_image_known);
+    }
 }
 
 /* --- container status ------------------------------------------------------------------------- */
@@ -582,6 +604,18 @@ static void volumes_mounted(void *ctx, const char *why)
     }
 }
 
+static void shares_mounted(void *ctx, const char *why)
+{
+    struct work *w = ctx;
+
+    if (why != NULL) {
+        (void)snprintf(w->error.msg, sizeof w->error.msg, "%s", why);
+        work_settle(w, KVS_E_IO, NULL);
+    } else {
+        csi_mount(w->pod, volumes_mounted, w);
+    }
+}
+
 static void cgroup_made(void *ctx, const char *why)
 {
     struct work *w = ctx;
@@ -593,7 +627,7 @@ static void cgroup_made(void *ctx, const char *why)
     }
     err = volumes_prepare(w->pod, &w->error);
     if (err == 0) {
-        csi_mount(w->pod, volumes_mounted, w);
+        nfs_mount(w->pod, shares_mounted, w);
     } else {
         work_settle(w, err, NULL);
     }
@@ -611,9 +645,10 @@ static void work_references_fetched(struct references_wait *wait)
     } else if (w->what == KUBELET_RUN_SANDBOX) {
         work_run_sandbox(w);
     } else if (w->what == KUBELET_PULL_IMAGE) {
-        (void)work_pull_image(w); /* the first attempt is always made */
+        providers_ask(kubelet_of(w), w->pod->worker->containers[w->container].image, &w->providers,
+                      providers_asked);
     } else {
-        work_ask_image(w, container_image_known);
+        devices_before_start(w->pod, w->container, devices_ready, w);
     }
 }
 

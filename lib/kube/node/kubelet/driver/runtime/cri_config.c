@@ -2,6 +2,7 @@
  * and mounts. */
 #include "kube/node/kubelet/driver/runtime/cri_config.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 
 #include "base/attr.h"
@@ -12,6 +13,9 @@
 #include "kube/node/kubelet/host_files.h"
 #include "kube/node/kubelet/nul.h"
 #include "kube/node/kubelet/resolver.h"
+#include "kube/node/kubelet/driver/cgroups/cgroup_tree.h"
+#include "kube/node/kubelet/driver/cpus/cpus.h"
+#include "kube/node/kubelet/driver/devices/devices.h"
 
 enum { RESOLV_CONF_MAX = 64 * 1024 };
 
@@ -286,6 +290,9 @@ static int config_process(struct pod *p,
         err = kubelet_environment(&needs, arena, ret_environment, why);
     }
     if (err == 0) {
+        err = devices_add_variables(p, to->metadata->name, &ret_environment->variables);
+    }
+    if (err == 0) {
         err = take_environment(arena, variables, to, why);
     }
     if (err == 0) {
@@ -298,23 +305,82 @@ static int config_process(struct pod *p,
 struct kubelet_machine config_machine(const struct kubelet *k)
 {
     const struct kubelet_settings *s = &k->settings;
+    struct kubelet_machine machine = {.memory_bytes = k->node.machine.memory_bytes,
+                                      .swap_bytes =
+                                          s->limited_swap ? k->node.machine.swap_bytes : 0,
+                                      .no_cpu_quota = !s->cpu_quota,
+                                      .cpu_period_us = (int64_t)s->cpu_period_ms * 1000,
+                                      .pids_max = s->pids_max};
 
-    return (struct kubelet_machine){.memory_bytes = k->node.machine.memory_bytes,
-                                    .no_cpu_quota = !s->cpu_quota,
-                                    .cpu_period_us = (int64_t)s->cpu_period_ms * 1000,
-                                    .pids_max = s->pids_max};
+    for (size_t i = 0; k->cgroups.limits_pages && i < k->node.machine.n_pools; i++) {
+        machine.page_sizes[machine.n_page_sizes++] = k->node.machine.pools[i].page_bytes;
+    }
+    return machine;
 }
 
-static Cri__LinuxContainerResources config_resources(const struct pod *p, yyjson_mut_val *container)
+static int config_pages(const struct kubelet_machine *machine,
+                        const struct kubelet_resources *r,
+                        struct arena *arena,
+                        Cri__LinuxContainerResources *to)
+{
+    enum { SIZE_BYTES = 24 };
+
+    to->hugepage_limits = pbc_list(arena, machine->n_page_sizes, sizeof **to->hugepage_limits);
+    for (size_t i = 0; to->hugepage_limits != NULL && i < machine->n_page_sizes; i++) {
+        char *size = arena_alloc(arena, SIZE_BYTES);
+
+        if (size == NULL) {
+            return KVS_E_NOMEM;
+        }
+        kubelet_page_size_print(machine->page_sizes[i], size, SIZE_BYTES);
+        *to->hugepage_limits[to->n_hugepage_limits++] =
+            (Cri__HugepageLimit){.page_size = size, .limit = (uint64_t)r->page_bytes[i]};
+    }
+    return to->hugepage_limits != NULL ? 0 : KVS_E_NOMEM;
+}
+
+/* Cgroup v1 limits only the sum of memory and swap. */
+static int config_swap(const char *pod_cgroup,
+                       int64_t bytes,
+                       struct arena *arena,
+                       Cri__LinuxContainerResources *to)
+{
+    int version = cgroup_tree_swap_version(pod_cgroup);
+
+    if (version != 2) {
+        to->memory_swap_limit_in_bytes = version == 1 ? to->memory_limit_in_bytes : 0;
+        return 0;
+    }
+    to->unified = pbc_list(arena, 1, sizeof **to->unified);
+    if (to->unified == NULL) {
+        return KVS_E_NOMEM;
+    }
+    *to->unified[to->n_unified++] = (Cri__KeyValue){
+        .key = "memory.swap.max", .value = arena_printf(arena, "%" PRId64, bytes).data};
+    return to->unified[0]->value != NULL ? 0 : KVS_E_NOMEM;
+}
+
+static int config_resources(const struct pod *p,
+                            yyjson_mut_val *container,
+                            struct arena *arena,
+                            const Cri__CreateContainerRequest *request)
 {
     const struct kubelet_machine machine = config_machine(p->kubelet);
     struct kubelet_resources r = kubelet_container_resources(&machine, pod_object(p), container);
+    Cri__LinuxContainerResources *to = request->config->linux->resources;
+    int err;
 
-    return (Cri__LinuxContainerResources){.cpu_period = r.cpu_period_us,
-                                          .cpu_quota = r.cpu_quota_us,
-                                          .cpu_shares = r.cpu_shares,
-                                          .memory_limit_in_bytes = r.memory_bytes,
-                                          .oom_score_adj = r.oom_score_adj};
+    *to = (Cri__LinuxContainerResources){.cpu_period = r.cpu_period_us,
+                                         .cpu_quota = r.cpu_quota_us,
+                                         .cpu_shares = r.cpu_shares,
+                                         .memory_limit_in_bytes = r.memory_bytes,
+                                         .oom_score_adj = r.oom_score_adj};
+    err = config_pages(&machine, &r, arena, to);
+    if (err == 0) {
+        err = config_swap(request->sandbox_config->linux->cgroup_parent,
+                          kubelet_container_swap(&machine, pod_object(p), container), arena, to);
+    }
+    return err != 0 ? err : cpus_configure(p, request->config->metadata->name, arena, to);
 }
 
 /* An ephemeral container shares the process namespace of its target. */
@@ -394,9 +460,14 @@ int config_container(struct pod *p,
     }
     if (err == 0) {
         warn_of_selinux(p, at, ret->config->linux->security_context->selinux_options);
-        *ret->config->linux->resources = config_resources(p, container);
+        err = config_resources(p, container, arena, ret);
+    }
+    if (err == 0) {
         err = mounts_configure(p, container, attempt, &environment.variables, arena, ret->config,
                                error);
+    }
+    if (err == 0) {
+        err = devices_configure(p, at, arena, ret->config);
     }
     return err != 0 ? err : make_log_folder(ret, error);
 }

@@ -21,8 +21,9 @@ struct check {
     struct rpc_call *call;
     access_allowed_fn *allowed;
     struct kube_delegated_access access;
-    struct buf user;     /* in the form of kube/access/auth/delegated.h */
-    struct buf question; /* the cache key: a token or a SubjectAccessReview */
+    const char *fallback; /* a wider subresource to try after a denial; NULL: none */
+    struct buf user;      /* in the form of kube/access/auth/delegated.h */
+    struct buf question;  /* the cache key: a token or a SubjectAccessReview */
 };
 
 static void check_free(struct check *a)
@@ -97,6 +98,19 @@ static void log_unanswered(const struct check *a, const char *what, const struct
              LOG_STR("why", call->status != 0 ? kvs_strerror(call->status) : ""));
 }
 
+static void check_authorize(struct check *a);
+
+/* Changes to the wider subresource. False if there is none. */
+static bool check_widen(struct check *a)
+{
+    if (a->fallback == NULL) {
+        return false;
+    }
+    a->access.subresource = a->fallback;
+    a->fallback = NULL;
+    return true;
+}
+
 static void right_reviewed(void *ctx, const struct kube_call *call)
 {
     struct check *a = ctx;
@@ -116,12 +130,14 @@ static void right_reviewed(void *ctx, const struct kube_call *call)
                           loop_now_ms(a->kubelet->loop) + (allowed ? s->allowed_ms : s->denied_ms));
     if (allowed) {
         check_allow(a);
+    } else if (check_widen(a)) {
+        check_authorize(a);
     } else {
         check_refuse(a, 403, "Forbidden");
     }
 }
 
-/* Call once the user is known. */
+/* Call once the user is known. Recurses at most once. NOLINTNEXTLINE(misc-no-recursion) */
 static void check_authorize(struct check *a)
 {
     struct kubelet *k = a->kubelet;
@@ -145,6 +161,8 @@ static void check_authorize(struct check *a)
         check_send(a, "/apis/authorization.k8s.io/v1/subjectaccessreviews", &body, right_reviewed);
     } else if (known.len > 0) {
         check_allow(a);
+    } else if (check_widen(a)) {
+        check_authorize(a);
     } else {
         check_refuse(a, 403, "Forbidden");
     }
@@ -224,6 +242,7 @@ static bool bearer_token(struct rpc_call *call, struct kvs_view *ret_token)
 void access_check(struct kubelet *k, struct rpc_call *call, access_allowed_fn *allowed)
 {
     const struct stream_peer *peer = rpc_call_peer(call);
+    const char *narrow = kube_delegated_narrow_subresource(rpc_call_path(call));
     struct check *a = kvs_calloc(1, sizeof *a);
     struct kvs_view token;
 
@@ -236,6 +255,10 @@ void access_check(struct kubelet *k, struct rpc_call *call, access_allowed_fn *a
                         .allowed = allowed,
                         .access =
                             kube_delegated_access_of(rpc_http_method(call), rpc_call_path(call))};
+    if (k->settings.fine_authorization && narrow != NULL) {
+        a->fallback = a->access.subresource;
+        a->access.subresource = narrow;
+    }
     log_debug(k->log, "request", LOG_STR("verb", a->access.verb),
               LOG_STR("subresource", a->access.subresource));
     buf_init(&a->user);

@@ -16,6 +16,7 @@
 #include "kube/node/kubelet/driver/volumes/own_volume.h"
 #include "kube/node/kubelet/driver/pods/probes.h"
 #include "kube/node/kubelet/driver/server/serve.h"
+#include "kube/node/kubelet/driver/volumes/nfs.h"
 
 enum {
     CALL_MS = 10 * 1000,
@@ -105,7 +106,7 @@ static void gather_container(struct measuring *m,
     }
 }
 
-/* Adds all volumes other than hostPath. */
+/* Adds all volumes other than hostPath, and NFS, whose server may not respond. */
 static void gather_volumes(struct measuring *m, const struct pod *p, struct kubelet_pod_usage *to)
 {
     yyjson_mut_val *all = kube_json_get(kube_json_get(pod_object(p), "spec"), "volumes");
@@ -119,12 +120,13 @@ static void gather_volumes(struct measuring *m, const struct pod *p, struct kube
         struct kvs_view name = kube_json_get_str(volume, "name");
         char path[PATH_BYTES];
 
-        if (to->volumes != NULL && kube_json_get(volume, "hostPath") == NULL) {
-            volumes_source(p, name, path);
+        volumes_source(p, name, path);
+        if (to->volumes != NULL && kube_json_get(volume, "hostPath") == NULL &&
+            !nfs_is_path(path)) {
             to->volumes[to->n_volumes++] = (struct kubelet_volume_usage){
                 .name = keep(m, name.data),
                 .path = keep(m, path),
-                .is_elsewhere = own_volume_is_tmpfs(volume) || claims_is(volume)};
+                .is_elsewhere = own_volume_is_in_memory(volume) || claims_is(volume)};
         }
     }
 }

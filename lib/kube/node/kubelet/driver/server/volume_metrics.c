@@ -129,8 +129,8 @@ static void add_volume(struct scrape *s, struct pod *p, yyjson_mut_val *volume)
     struct claim *c;
     void *old;
 
-    if (!claims_known(p, volume, &found) || found.host_path != NULL || found.is_block ||
-        kubelet_claim_name(pod_object(p), volume, &s->arena, &name) != 0 ||
+    if (!claims_known(p, volume, &found) || found.host_path != NULL || found.nfs != NULL ||
+        found.is_block || kubelet_claim_name(pod_object(p), volume, &s->arena, &name) != 0 ||
         (c = arena_calloc(&s->arena, 1, sizeof *c)) == NULL) {
         return;
     }

@@ -12,6 +12,7 @@
 #include "kube/node/kubelet/claim.h"
 #include "kube/node/kubelet/nul.h"
 #include "kube/api/relay/params.h"
+#include "kube/node/kubelet/driver/volumes/nfs.h"
 
 bool claims_is(yyjson_mut_val *volume)
 {
@@ -340,6 +341,11 @@ int claims_prepare(struct pod *p, yyjson_mut_val *volume, struct kvs_error *erro
         err = KVS_E_UNAVAILABLE;
     } else if (found.csi != NULL) {
         err = link_driven(p, volume, &found, error);
+    } else if (found.nfs != NULL) {
+        char path[PATH_BYTES];
+
+        nfs_path(p, found.volume, path);
+        err = claims_link(p, volume, view_str(path), error);
     } else {
         err = found.host_path != NULL ? check_host(&found, error) : check_local(&found, error);
         err = err != 0 ? err : link_local(p, volume, &found, error);

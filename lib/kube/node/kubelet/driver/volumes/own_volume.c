@@ -11,6 +11,7 @@
 #include "base/tree.h"
 #include "kube/node/kubelet/driver/runtime/cri_config.h"
 #include "kube/node/kubelet/payload.h"
+#include "kube/node/kubelet/driver/volumes/huge_volume.h"
 
 /* The directories are the same as in Kubernetes, so either kubelet can take over from the other. */
 static const struct own_type {
@@ -57,11 +58,11 @@ bool own_volume_path(const struct pod *p, yyjson_mut_val *volume, char path[PATH
     return type != NULL;
 }
 
-bool own_volume_is_tmpfs(yyjson_mut_val *volume)
+bool own_volume_is_in_memory(yyjson_mut_val *volume)
 {
     const struct own_type *type = type_of(volume);
 
-    return (type != NULL && type->is_tmpfs) ||
+    return (type != NULL && type->is_tmpfs) || huge_volume_is(volume) ||
            kube_json_is(kube_json_get(volume, "emptyDir"), "medium", "Memory");
 }
 
@@ -173,7 +174,7 @@ int own_volume_make(struct pod *p, yyjson_mut_val *volume, struct kvs_error *err
     int64_t bytes;
     int err = 0;
 
-    if (medium.len > 0 && !own_volume_is_tmpfs(volume)) {
+    if (medium.len > 0 && !own_volume_is_in_memory(volume)) {
         (void)snprintf(error->msg, sizeof error->msg,
                        "storage medium \"%.60s\" is not supported by this kubelet",
                        (const char *)medium.data);
@@ -186,8 +187,11 @@ int own_volume_make(struct pod *p, yyjson_mut_val *volume, struct kvs_error *err
     if (access(path, F_OK) != 0) {
         err = make_directory(p, volume, path, group, error);
     }
-    if (err != 0 || !own_volume_is_tmpfs(volume) || has_own_file_system(path)) {
+    if (err != 0 || !own_volume_is_in_memory(volume) || has_own_file_system(path)) {
         return err;
+    }
+    if (huge_volume_is(volume)) {
+        return huge_volume_mount(p, volume, path, group, error);
     }
     err = tmpfs_size(p, volume, &bytes);
     return err != 0 ? err : mount_tmpfs(path, bytes, group, error);

@@ -8,8 +8,8 @@
 /* The path of `volume`. For any other type, returns false and leaves `path` unchanged. */
 bool own_volume_path(const struct pod *p, yyjson_mut_val *volume, char path[PATH_BYTES]);
 
-/* True if its medium is memory. */
-bool own_volume_is_tmpfs(yyjson_mut_val *volume);
+/* True for a tmpfs or huge pages. */
+bool own_volume_is_in_memory(yyjson_mut_val *volume);
 
 /* Creates the directory and mounts its tmpfs. An existing one keeps its contents, owner and mode.
  * KVS_E_UNSUPPORTED for an unknown medium, KVS_E_IO, KVS_E_NOMEM; sets `error`. */

@@ -160,10 +160,12 @@ static bool may_own(struct pod *p, struct kvs_view volume, const char *path, int
     return false;
 }
 
-/* hostPath volumes, volumes of the default class and devices keep their owners and modes. */
+/* hostPath and NFS volumes, volumes of the default class and devices keep their owners and modes.
+ */
 static bool is_local(const struct kubelet_claimed *found)
 {
-    return found->host_path == NULL && !found->is_made && found->csi == NULL && !found->is_block;
+    return found->host_path == NULL && !found->is_made && found->csi == NULL &&
+           found->nfs == NULL && !found->is_block;
 }
 
 static void own_collect(struct pod *p, struct owning *o)

@@ -15,6 +15,7 @@
 #include "base/attr.h"
 #include "base/tree.h"
 #include "kube/node/kubelet/driver/csi/csi.h"
+#include "kube/node/kubelet/driver/volumes/nfs.h"
 
 #define REMOVED ".removed-"
 #define DRIVEN  "kubernetes.io~csi"
@@ -118,11 +119,16 @@ static void discard_volumes(struct kubelet *k, const char *uid)
     }
 }
 
-/* False if a subPath is still mounted. CSI volumes must not be unpublished then. */
+/* False if a subPath or an NFS volume is still mounted. CSI volumes must not be unpublished then.
+ */
 static bool release_own(struct kubelet *k, const char *uid)
 {
     static const char *const subpaths[] = {"volume-subpaths", "subpaths" /* earlier releases */};
     char path[PATH_BYTES];
+
+    if (!nfs_release(k, uid)) {
+        return false;
+    }
 
     for (size_t i = 0; i < ARRAY_LEN(subpaths); i++) {
         (void)snprintf(path, sizeof path, "%s/pods/%s/%s", k->options.root_dir, uid, subpaths[i]);

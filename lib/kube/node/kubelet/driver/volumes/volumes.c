@@ -17,6 +17,8 @@
 #include "kube/node/kubelet/driver/runtime/cri_config.h"
 #include "kube/node/kubelet/atomic_dir.h"
 #include "kube/node/kubelet/driver/volumes/own_volume.h"
+#include "kube/node/kubelet/driver/volumes/nfs.h"
+#include "kube/node/kubelet/driver/csi/csi.h"
 
 /* --- volumes ---------------------------------------------------------------------------------- */
 
@@ -101,6 +103,8 @@ void volumes_source(const struct pod *p, struct kvs_view name, char path[PATH_BY
     } else if (kube_json_is_set(kube_json_get(volume, "csi"))) {
         folder_path(p, path, "/volumes/kubernetes.io~csi/%.*s/mount", (int)name.len,
                     (const char *)name.data);
+    } else if (kube_json_is_set(kube_json_get(volume, "nfs"))) {
+        nfs_path(p, name, path);
     } else if (!own_volume_path(p, volume, path)) {
         path[0] = '\0';
     }
@@ -122,6 +126,7 @@ bool volumes_is_readonly(const struct pod *p, struct kvs_view name)
     volumes_source(p, name, path);
     return kubelet_has_payload(volume) || claims_is_mounted_readonly(path) ||
            kube_json_get_bool(kube_json_get(volume, "csi"), "readOnly") ||
+           kube_json_get_bool(kube_json_get(volume, "nfs"), "readOnly") ||
            kube_json_get_bool(kube_json_get(volume, "persistentVolumeClaim"), "readOnly");
 }
 
@@ -178,9 +183,17 @@ int volumes_check_host(yyjson_mut_val *host, struct kvs_error *error)
 /* The volume's type if this kubelet does not support it, else NULL. */
 static const char *unsupported_type(yyjson_mut_val *volume)
 {
-    static const char *const known[] = {
-        "name",        "emptyDir",  "configMap", "secret",    "hostPath",
-        "downwardAPI", "projected", "csi",       "ephemeral", "persistentVolumeClaim"};
+    static const char *const known[] = {"name",
+                                        "emptyDir",
+                                        "configMap",
+                                        "secret",
+                                        "hostPath",
+                                        "downwardAPI",
+                                        "projected",
+                                        "csi",
+                                        "ephemeral",
+                                        "nfs",
+                                        "persistentVolumeClaim"};
     yyjson_mut_obj_iter it = yyjson_mut_obj_iter_with(volume);
     yyjson_mut_val *key;
 
@@ -214,7 +227,7 @@ static int set_up(struct pod *p, yyjson_mut_val *volume, struct kvs_error *error
         return volumes_check_host(host, error);
     }
     if (!own_volume_path(p, volume, path)) {
-        return 0; /* a driver mounts it: csi_mount.c */
+        return 0; /* mounted later: csi_mount.c, nfs.c */
     }
     err = own_volume_make(p, volume, error);
     return err == 0 && kubelet_has_payload(volume) ? write_payload(p, volume, path, error) : err;
@@ -252,7 +265,7 @@ static bool is_listed(yyjson_mut_val *list, struct kvs_view name)
     return false;
 }
 
-static bool is_used(const struct pod *p, yyjson_mut_val *volume)
+bool volumes_is_used(const struct pod *p, yyjson_mut_val *volume)
 {
     struct kvs_view name = kube_json_get_str(volume, "name");
     yyjson_mut_val *container;
@@ -275,7 +288,7 @@ const int64_t *volumes_groups(const struct pod *p, struct arena *arena, size_t *
 
     *ret_n = 0;
     while (groups != NULL && (volume = yyjson_mut_arr_iter_next(&iter)) != NULL) {
-        if (claims_is(volume) && is_used(p, volume) &&
+        if (claims_is(volume) && volumes_is_used(p, volume) &&
             claims_group(p, kube_json_get_str(volume, "name"), &groups[*ret_n])) {
             (*ret_n)++;
         }
@@ -292,7 +305,7 @@ static int prepare_volumes(struct pod *p, struct kvs_error *error)
     yyjson_mut_arr_iter_init(kube_json_get(kube_json_get(pod_object(p), "spec"), "volumes"), &iter);
     while (err == 0 && (volume = yyjson_mut_arr_iter_next(&iter)) != NULL) {
         own_volume_upgrade(p, volume);
-        if (is_used(p, volume) || claims_is(volume) || unsupported_type(volume) != NULL) {
+        if (volumes_is_used(p, volume) || claims_is(volume) || unsupported_type(volume) != NULL) {
             err = prepare_volume(p, volume, error);
         }
     }
@@ -322,11 +335,27 @@ static bool is_set_up(const struct pod *p, yyjson_mut_val *volume)
     char data[PATH_BYTES + 8];
 
     volumes_source(p, kube_json_get_str(volume, "name"), path);
-    if (claims_is(volume) || kube_json_is_set(kube_json_get(volume, "csi"))) {
+    if (claims_is(volume) || kube_json_is_set(kube_json_get(volume, "csi")) || nfs_is_path(path)) {
         return path[0] != '\0'; /* a network file system may hang */
     }
     (void)snprintf(data, sizeof data, "%s/..data", path);
     return access(kubelet_has_payload(volume) ? data : path, F_OK) == 0;
+}
+
+/* A container must not write to the empty mount point instead. */
+static int check_nfs(const struct pod *p, yyjson_mut_val *volume, struct kvs_error *error)
+{
+    struct kvs_view name = kube_json_get_str(volume, "name");
+    char path[PATH_BYTES];
+
+    volumes_source(p, name, path);
+    if (kube_json_get(volume, "hostPath") == NULL && nfs_is_path(path) &&
+        !csi_is_mounted(path, false)) {
+        (void)snprintf(error->msg, sizeof error->msg, "the NFS volume \"%.*s\" is not mounted",
+                       PRINT_VIEW(name));
+        return KVS_E_UNAVAILABLE;
+    }
+    return 0;
 }
 
 int volumes_ensure(struct pod *p, struct kvs_view name, struct kvs_error *error)
@@ -340,12 +369,14 @@ int volumes_ensure(struct pod *p, struct kvs_view name, struct kvs_error *error)
         return KVS_E_INVALID;
     }
     if (!is_set_up(p, volume)) {
-        return prepare_volume(p, volume, error);
+        int err = prepare_volume(p, volume, error);
+
+        return err != 0 ? err : check_nfs(p, volume, error);
     }
     if (kubelet_has_payload(volume)) {
         (void)prepare_volume(p, volume, &ignored); /* on failure, the old files are used */
     }
-    return 0;
+    return check_nfs(p, volume, error);
 }
 
 void volumes_refresh(struct pod *p)
@@ -356,7 +387,7 @@ void volumes_refresh(struct pod *p)
     yyjson_mut_arr_iter_init(kube_json_get(kube_json_get(pod_object(p), "spec"), "volumes"), &iter);
     while (!p->released && (volume = yyjson_mut_arr_iter_next(&iter)) != NULL) {
         struct kvs_error why = {0};
-        bool is_due = kubelet_has_payload(volume) ? is_used(p, volume)
+        bool is_due = kubelet_has_payload(volume) ? volumes_is_used(p, volume)
                                                   : claims_is(volume) && !is_set_up(p, volume);
 
         if (is_due && prepare_volume(p, volume, &why) != 0) {

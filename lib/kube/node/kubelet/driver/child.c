@@ -1,0 +1,88 @@
+#include "kube/node/kubelet/driver/child.h"
+
+#include <signal.h>
+#include <stdio.h>
+
+#include "base/assert.h"
+
+static void child_end(struct child *c)
+{
+    struct kvs_error error = {0};
+    struct buf output;
+    int err;
+
+    list_remove(&c->node);
+    loop_timer_stop(&c->deadline);
+    buf_init(&output);
+    err = program_finish(&c->program, c->name, &output, &error);
+    if (err != 0 && (c->killed != NULL || error.msg[0] == '\0')) {
+        (void)snprintf(error.msg, sizeof error.msg, "%s: %s", c->name,
+                       c->killed != NULL ? c->killed : kvs_strerror(err));
+    }
+    c->done(c, err != 0 ? error.msg : NULL, buf_view(&output));
+    buf_fini(&output);
+}
+
+static void children_reap(void *ctx, int signum)
+{
+    struct kubelet *k = ctx;
+
+    (void)signum;
+    LIST_FOREACH_SAFE(it, after, &k->children)
+    {
+        struct child *c = list_entry(it, struct child, node);
+
+        if (program_has_ended(&c->program)) {
+            child_end(c);
+        }
+    }
+}
+
+void child_kill(struct child *c, const char *why)
+{
+    c->killed = why;
+    kvs_assert(c->program.pid > 0);
+    (void)kill(-c->program.pid, SIGKILL);
+}
+
+static void child_expire(struct loop_timer *t)
+{
+    child_kill(container_of(t, struct child, deadline), "timed out");
+}
+
+int child_start(struct kubelet *k,
+                struct child *c,
+                struct program_options options,
+                unsigned timeout_ms,
+                struct kvs_error *error)
+{
+    int err = k->stopping ? KVS_E_CLOSED : 0;
+
+    if (err == 0 && !k->reaps_children) {
+        err = loop_signal(k->loop, SIGCHLD, children_reap, k);
+        k->reaps_children = err == 0;
+    }
+    error->msg[0] = '\0';
+    options.own_group = true;
+    err = err != 0 ? err : program_start(&c->program, &options, error);
+    if (err != 0) {
+        if (error->msg[0] == '\0') {
+            (void)snprintf(error->msg, sizeof error->msg, "%s", kvs_strerror(err));
+        }
+        return err;
+    }
+    (void)snprintf(c->name, sizeof c->name, "%s", options.argv[0]);
+    c->killed = NULL;
+    list_push_back(&k->children, &c->node);
+    loop_timer_init(k->loop, &c->deadline, child_expire);
+    loop_timer_start(&c->deadline, timeout_ms);
+    return 0;
+}
+
+void children_close(struct kubelet *k)
+{
+    LIST_FOREACH(it, &k->children)
+    {
+        child_kill(list_entry(it, struct child, node), "the kubelet is stopping");
+    }
+}

@@ -1,0 +1,308 @@
+/* Assigns CPUs, and keeps the cpusets of running containers up to date. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/alloc.h"
+#include "base/checksum.h"
+#include "base/view.h"
+#include "kube/node/kubelet/containers.h"
+#include "kube/node/kubelet/driver/cpus/cpus_int.h"
+#include "kube/node/kubelet/reserve.h"
+
+enum { CALL_MS = 10 * 1000 };
+
+const struct kubelet_cpus *cpus_exclusive(const struct pod *p, const char *container)
+{
+    return p->kubelet->cpus != NULL ? cpus_find(p->kubelet->cpus, p->worker->uid, container) : NULL;
+}
+
+const struct kubelet_cpus *cpus_assignable(const struct kubelet *k)
+{
+    return k->cpus != NULL ? &k->cpus->assignable : NULL;
+}
+
+/* Appends the container's cpuset, with a NUL. */
+static void print_cpuset(const struct pod *p, const char *container, struct buf *to)
+{
+    const struct kubelet_cpus *own = cpus_exclusive(p, container);
+    const struct kubelet_cpus cpus = own != NULL ? *own : cpus_shared(p->kubelet->cpus);
+
+    kubelet_cpus_print(&cpus, to);
+    buf_append_u8(to, 0);
+}
+
+int cpus_configure(const struct pod *p,
+                   const char *container,
+                   struct arena *arena,
+                   Cri__LinuxContainerResources *to)
+{
+    struct buf text;
+
+    if (p->kubelet->cpus == NULL) {
+        return 0;
+    }
+    buf_init(&text);
+    print_cpuset(p, container, &text);
+    to->cpuset_cpus = text.failed ? NULL : arena_strndup(arena, (const char *)text.data, text.len);
+    buf_fini(&text);
+    return to->cpuset_cpus != NULL ? 0 : KVS_E_NOMEM;
+}
+
+/* Frees the CPUs of pods that have ended. Adds those of pods that are stopping to `leaving`. */
+static void release_ended(struct cpus *m, struct kubelet_cpus *leaving)
+{
+    struct kvs_error error = {0};
+    bool changed = false;
+
+    LIST_FOREACH_SAFE(it, after, &m->assignments)
+    {
+        struct cpu_assignment *a = list_entry(it, struct cpu_assignment, node);
+        enum tenure tenure = admit_tenure(m->kubelet, a->uid);
+
+        if (tenure == TENURE_ENDING) {
+            kubelet_cpus_add(leaving, &a->cpus);
+        } else if (tenure == TENURE_ENDED) {
+            cpus_forget(a);
+            changed = true;
+        }
+    }
+    if (changed && cpus_store(m, &error) != 0) {
+        log_warn(m->kubelet->log, "cannot store the CPU assignments", LOG_STR("why", error.msg));
+    }
+}
+
+/* --- running containers ----------------------------------------------------------------------- */
+
+struct update {
+    struct kubelet *kubelet;
+    uint64_t hash;
+};
+
+static void update_done(void *ctx, const struct cri_result *result)
+{
+    struct update u = *(struct update *)ctx;
+    struct cpus *m = u.kubelet->cpus;
+
+    kvs_free(ctx);
+    if (m == NULL) {
+        return; /* closed */
+    }
+    if (result->status == RPC_OK) {
+        buf_append(&m->updated, &u.hash, sizeof u.hash);
+    } else {
+        log_warn(u.kubelet->log, "cannot update a container's CPUs; will retry",
+                 LOG_STR("why", result->text));
+    }
+    if (--m->n_updating == 0 && m->again) {
+        loop_timer_start(&m->timer, 1);
+    }
+}
+
+static bool was_updated(const struct cpus *m, uint64_t hash)
+{
+    for (size_t at = 0; at < m->previous.len; at += sizeof hash) {
+        if (memcmp(m->previous.data + at, &hash, sizeof hash) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void update_container(struct cpus *m, const struct pod *p, const struct kubelet_container *c)
+{
+    struct update *u = NULL;
+    struct buf cpuset;
+    uint64_t hash;
+
+    buf_init(&cpuset);
+    print_cpuset(p, c->name, &cpuset);
+    hash = checksum64(cpuset.data, cpuset.len, checksum64(c->run.id, strlen(c->run.id), 0));
+    if (was_updated(m, hash)) {
+        buf_append(&m->updated, &hash, sizeof hash);
+    } else if (!cpuset.failed && (u = kvs_malloc(sizeof *u)) != NULL) {
+        Cri__LinuxContainerResources resources = {.cpuset_cpus = (const char *)cpuset.data};
+
+        *u = (struct update){m->kubelet, hash};
+        m->n_updating++;
+        cri_call(
+            m->kubelet->cri, CRI_UPDATE,
+            &(Cri__UpdateContainerResourcesRequest){.container_id = c->run.id, .linux = &resources},
+            CALL_MS, update_done, u);
+    }
+    buf_fini(&cpuset);
+}
+
+/* Passes do not overlap, so that an older cpuset cannot overwrite a newer one. */
+static void reconcile(struct loop_timer *t)
+{
+    struct cpus *m = container_of(t, struct cpus, timer);
+    struct buf spare = m->previous;
+
+    loop_timer_start(t, m->kubelet->settings.cpu_reconcile_ms);
+    m->again = m->n_updating > 0;
+    if (m->again) {
+        return;
+    }
+    release_ended(m, &(struct kubelet_cpus){0});
+    m->previous = m->updated;
+    m->updated = spare;
+    buf_clear(&m->updated);
+    LIST_FOREACH(it, &m->kubelet->pods)
+    {
+        const struct pod *p = list_entry(it, struct pod, node);
+
+        for (size_t i = 0; p->known && p->process == NULL && i < p->worker->n_containers; i++) {
+            const struct kubelet_container *c = &p->worker->containers[i];
+
+            if (c->state == KUBELET_RUNNING && c->run.id != NULL) {
+                update_container(m, p, c);
+            }
+        }
+    }
+}
+
+/* --- assigning -------------------------------------------------------------------------------- */
+
+static int assign_container(struct cpus *m,
+                            const struct pod *p,
+                            const char *name,
+                            int64_t count,
+                            const struct kubelet_cpus *reusable,
+                            const struct kubelet_cpus *leaving,
+                            struct kvs_error *error)
+{
+    struct kubelet_cpus unused = m->assignable;
+    struct kubelet_cpus chosen;
+    struct cpu_assignment *a;
+    int err;
+
+    LIST_FOREACH(it, &m->assignments)
+    {
+        kubelet_cpus_remove(&unused, &list_entry(it, struct cpu_assignment, node)->cpus);
+    }
+    kubelet_cpus_add(&unused, reusable);
+    err = kubelet_choose_cpus(m->machine, m->n_machine, &unused, count, &chosen);
+    if (err == KVS_E_UNAVAILABLE) {
+        (void)snprintf(error->msg, sizeof error->msg,
+                       "not enough cpus available to satisfy request: requested=%" PRId64
+                       ", available=%u",
+                       count, kubelet_cpus_count(&unused));
+        return kubelet_cpus_count(leaving) > 0 ? KVS_E_BUSY : err;
+    }
+    a = err == 0 ? cpus_remember(m, p->worker->uid, name, &chosen) : NULL;
+    if (a == NULL) {
+        return KVS_E_NOMEM;
+    }
+    err = cpus_store(m, error);
+    if (err != 0) {
+        cpus_forget(a);
+    }
+    loop_timer_start(&m->timer, 1);
+    return err;
+}
+
+int cpus_assign(struct pod *p, struct kvs_error *error)
+{
+    struct cpus *m = p->kubelet->cpus;
+    struct kubelet_containers all = kubelet_containers(pod_object(p));
+    struct kubelet_cpus reusable = {0}; /* of init containers, which will have ended */
+    struct kubelet_cpus leaving = {0};
+    yyjson_mut_val *container;
+
+    if (m == NULL || p->process != NULL) {
+        return 0;
+    }
+    release_ended(m, &leaving);
+    while ((container = kubelet_containers_next(&all)) != NULL) {
+        const char *name = cri_text(kube_json_get_str(container, "name").data);
+        int64_t count = kubelet_exclusive_cpus(pod_object(p), container);
+        int err = count > 0 && cpus_exclusive(p, name) == NULL
+                      ? assign_container(m, p, name, count, &reusable, &leaving, error)
+                      : 0;
+
+        if (err != 0) {
+            return err;
+        }
+        if (count > 0) {
+            (kubelet_containers_at_init(&all, container) ? kubelet_cpus_add : kubelet_cpus_remove)(
+                &reusable, cpus_exclusive(p, name));
+        }
+    }
+    return 0;
+}
+
+/* --- open and close --------------------------------------------------------------------------- */
+
+static int reserve(struct cpus *m, struct kvs_error *error)
+{
+    const struct kubelet_settings *s = &m->kubelet->settings;
+    struct kubelet_cpus reserved;
+    int err = kubelet_cpus_parse(view_str(s->reserved_cpus), &reserved) &&
+                      kubelet_cpus_contain(&m->online, &reserved)
+                  ? 0
+                  : KVS_E_UNAVAILABLE;
+
+    if (err == 0 && kubelet_cpus_count(&reserved) == 0) {
+        err = kubelet_choose_cpus(m->machine, m->n_machine, &m->online,
+                                  kubelet_reserved_cpus(s->kube_reserved, s->system_reserved),
+                                  &reserved);
+    }
+    if (err == KVS_E_UNAVAILABLE) {
+        (void)snprintf(error->msg, sizeof error->msg,
+                       "the reserved CPUs are not among the machine's %zu online CPUs",
+                       m->n_machine);
+        return KVS_E_INVALID;
+    }
+    m->assignable = m->online;
+    kubelet_cpus_remove(&m->assignable, &reserved);
+    return err;
+}
+
+int cpus_open(struct kubelet *k, struct kvs_error *error)
+{
+    bool is_static = strcmp(k->settings.cpu_policy, "static") == 0;
+    struct cpus *m;
+    int err;
+
+    if (!is_static && k->settings.reserved_cpus[0] == '\0') {
+        return 0;
+    }
+    k->cpus = m = kvs_calloc(1, sizeof *m);
+    if (m == NULL) {
+        return KVS_E_NOMEM;
+    }
+    m->kubelet = k;
+    list_init(&m->assignments);
+    buf_init(&m->updated);
+    buf_init(&m->previous);
+    loop_timer_init(k->loop, &m->timer, reconcile);
+    err = cpus_read_machine(m, error);
+    err = err != 0 ? err : reserve(m, error);
+    if (err != 0 || !is_static) {
+        cpus_close(k);
+        return err;
+    }
+    loop_timer_start(&m->timer, k->settings.cpu_reconcile_ms);
+    err = cpus_load(m, error);
+    return err != 0 ? err : cpus_store(m, error);
+}
+
+void cpus_close(struct kubelet *k)
+{
+    struct cpus *m = k->cpus;
+
+    if (m == NULL) {
+        return;
+    }
+    k->cpus = NULL;
+    loop_timer_stop(&m->timer);
+    LIST_FOREACH_SAFE(it, after, &m->assignments)
+    {
+        cpus_forget(list_entry(it, struct cpu_assignment, node));
+    }
+    buf_fini(&m->updated);
+    buf_fini(&m->previous);
+    kvs_free(m->machine);
+    kvs_free(m);
+}

@@ -1,0 +1,50 @@
+/* The state of the static CPU policy, shared by the files of this directory. */
+#ifndef KUBELET_CPUS_INT_H
+#define KUBELET_CPUS_INT_H
+
+#include "kube/node/kubelet/driver/cpus/cpus.h"
+
+/* An init container's CPUs may also be assigned to later containers of its pod. */
+struct cpu_assignment {
+    struct list node;
+    struct kubelet_cpus cpus;
+    const char *container;
+    char uid[]; /* followed by the container's name */
+};
+
+struct cpus {
+    struct kubelet *kubelet;
+    struct kubelet_cpu *machine;
+    size_t n_machine;
+    struct kubelet_cpus online;
+    struct kubelet_cpus assignable; /* online, and not reserved */
+    struct list assignments;
+    struct loop_timer timer;
+    struct buf
+        updated; /* uint64_t: a hash of container ID and cpuset, for each that is up to date */
+    struct buf previous; /* the same from the last pass */
+    unsigned n_updating;
+    bool again; /* the assignments changed during a pass */
+};
+
+/* Reads the online CPUs and their topology from sysfs. KVS_E_IO sets `error`; KVS_E_NOMEM. */
+KVS_MUST_USE int cpus_read_machine(struct cpus *m, struct kvs_error *error);
+
+/* --- state.c: the assignments, and ROOT/cpu_manager_state in Kubernetes' format --------------- */
+
+/* NULL: out of memory. */
+struct cpu_assignment *cpus_remember(struct cpus *m,
+                                     const char *uid,
+                                     const char *container,
+                                     const struct kubelet_cpus *cpus);
+void cpus_forget(struct cpu_assignment *a);
+const struct kubelet_cpus *cpus_find(const struct cpus *m, const char *uid, const char *container);
+
+/* The CPUs that are not assigned, the reserved ones included. */
+struct kubelet_cpus cpus_shared(const struct cpus *m);
+
+/* Errors as cpus_open. */
+KVS_MUST_USE int cpus_load(struct cpus *m, struct kvs_error *error);
+KVS_MUST_USE int cpus_store(const struct cpus *m, struct kvs_error *error);
+
+#endif

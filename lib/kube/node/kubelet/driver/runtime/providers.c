@@ -1,0 +1,257 @@
+#include "kube/node/kubelet/driver/runtime/providers.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/alloc.h"
+#include "base/view.h"
+#include "kube/node/kubelet/credentials.h"
+#include "kube/node/kubelet/driver/child.h"
+#include "kube/node/kubelet/provider.h"
+
+enum { RUN_MS = 60 * 1000 };
+
+/* One run of a provider, and then its cached response. */
+struct answer {
+    struct list node;
+    struct kubelet *kubelet;
+    yyjson_mut_val *provider;
+    struct child child;
+    bool is_pending;
+    struct list waiters; /* struct providers_query */
+    yyjson_mut_doc *response;
+    struct kubelet_provided provided;
+    struct loop_timer expiry;
+    char repository[];
+};
+
+static void query_continue(struct providers_query *q);
+
+static void answer_free(struct answer *a)
+{
+    list_remove(&a->node);
+    loop_timer_stop(&a->expiry);
+    yyjson_mut_doc_free(a->response);
+    kvs_free(a);
+}
+
+static void answer_expire(struct loop_timer *t)
+{
+    answer_free(container_of(t, struct answer, expiry));
+}
+
+static void log_failure(const struct answer *a, const char *why)
+{
+    log_warn(a->kubelet->log, "credential provider failed",
+             LOG_STR("provider", kube_json_get_str(a->provider, "name").data),
+             LOG_STR("image", a->repository), LOG_STR("why", why));
+}
+
+/* Registries may repeat: the credentials of several providers are tried in turn. */
+static void query_take(struct providers_query *q, const struct answer *a)
+{
+    yyjson_mut_obj_iter it = yyjson_mut_obj_iter_with(a->provided.registries);
+    yyjson_mut_val *key;
+
+    while ((key = yyjson_mut_obj_iter_next(&it)) != NULL) {
+        (void)yyjson_mut_obj_add(q->registries, kube_json_copy(q->doc, key),
+                                 kube_json_copy(q->doc, yyjson_mut_obj_iter_get_val(key)));
+    }
+}
+
+/* --- running a provider ----------------------------------------------------------------------- */
+
+static void answer_known(struct child *c, const char *why, struct kvs_view output)
+{
+    const struct kube_json_limits limits = kube_json_limits_default();
+    struct answer *a = container_of(c, struct answer, child);
+    struct list *it;
+
+    if (why == NULL && kube_json_read(output, &limits, kube_json_heap(), &a->response, NULL) != 0) {
+        why = "the output is not JSON"; /* the parser's message could quote a password */
+    }
+    if (why == NULL) {
+        why = kubelet_provider_response(a->provider, yyjson_mut_doc_get_root(a->response),
+                                        &a->provided);
+    }
+    if (why != NULL) {
+        log_failure(a, why);
+        a->provided = (struct kubelet_provided){0};
+    }
+    a->is_pending = false;
+    list_remove(&a->node);
+    while ((it = list_pop_front(&a->waiters)) != NULL) {
+        query_take(list_entry(it, struct providers_query, node), a);
+        query_continue(list_entry(it, struct providers_query, node));
+    }
+    if (a->provided.keep_ms == 0) {
+        answer_free(a);
+        return;
+    }
+    list_push_back(&a->kubelet->provider_answers, &a->node);
+    loop_timer_start(&a->expiry, a->provided.keep_ms);
+}
+
+/* NULL: out of memory, here and below. */
+static const char **command_of(const struct answer *a, struct arena *arena)
+{
+    yyjson_mut_val *args = kube_json_get(a->provider, "args");
+    const char **argv = arena_calloc(arena, yyjson_mut_arr_size(args) + 2, sizeof *argv);
+    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(args);
+    yyjson_mut_val *arg;
+    size_t n = 0;
+
+    if (argv == NULL) {
+        return NULL;
+    }
+    argv[n++] = arena_printf(arena, "%s/%.*s", a->kubelet->options.provider_dir,
+                             PRINT_VIEW(kube_json_get_str(a->provider, "name")))
+                    .data;
+    while ((arg = yyjson_mut_arr_iter_next(&it)) != NULL) {
+        argv[n++] = yyjson_mut_get_str(arg);
+    }
+    return argv[0] != NULL ? argv : NULL;
+}
+
+/* The provider's variables replace the kubelet's. */
+static const char **environment_of(const struct answer *a, struct arena *arena)
+{
+    struct kubelet_variables all = kubelet_variables_make(arena);
+    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(kube_json_get(a->provider, "env"));
+    yyjson_mut_val *item;
+    const char **texts;
+
+    for (char **own = environ; *own != NULL; own++) {
+        const char *equals = strchr(*own, '=');
+
+        if (equals != NULL) {
+            kubelet_variables_set(&all, view_between(*own, equals), view_str(equals + 1));
+        }
+    }
+    while ((item = yyjson_mut_arr_iter_next(&it)) != NULL) {
+        kubelet_variables_set(&all, kube_json_get_str(item, "name"),
+                              kube_json_get_str(item, "value"));
+    }
+    texts = all.failed ? NULL : arena_calloc(arena, all.n + 1, sizeof *texts);
+    for (size_t i = 0; texts != NULL && i < all.n; i++) {
+        texts[i] = arena_printf(arena, "%.*s=%.*s", PRINT_VIEW(all.items[i].name),
+                                PRINT_VIEW(all.items[i].value))
+                       .data;
+        texts = texts[i] != NULL ? texts : NULL;
+    }
+    return texts;
+}
+
+static bool answer_run(struct answer *a)
+{
+    struct kvs_error error = {.msg = "out of memory"};
+    struct program_options options;
+    struct arena arena;
+    struct buf request;
+    bool runs;
+
+    arena_init(&arena, 0);
+    buf_init(&request);
+    kubelet_provider_request(a->provider, a->repository, &request);
+    options = (struct program_options){.argv = command_of(a, &arena),
+                                       .environment = environment_of(a, &arena),
+                                       .input = buf_view(&request)};
+    a->child.done = answer_known;
+    runs = options.argv != NULL && options.environment != NULL && !request.failed &&
+           child_start(a->kubelet, &a->child, options, RUN_MS, &error) == 0;
+    if (!runs) {
+        log_failure(a, error.msg);
+    }
+    buf_fini(&request);
+    arena_fini(&arena);
+    return runs;
+}
+
+/* A cached response, a run that is in progress, or a new run. NULL if none could be started. */
+static struct answer *
+answer_for(struct kubelet *k, yyjson_mut_val *provider, const char *repository)
+{
+    size_t size = strlen(repository) + 1;
+    struct answer *a;
+
+    LIST_FOREACH(it, &k->provider_answers)
+    {
+        a = list_entry(it, struct answer, node);
+        if (a->provider == provider &&
+            kubelet_provider_covers(a->provided.scope, a->repository, repository)) {
+            return a;
+        }
+    }
+    a = kvs_calloc(1, sizeof *a + size);
+    if (a == NULL) {
+        return NULL;
+    }
+    *a = (struct answer){.kubelet = k,
+                         .provider = provider,
+                         .is_pending = true,
+                         .provided.scope = KUBELET_FOR_IMAGE};
+    memcpy(a->repository, repository, size);
+    list_init(&a->waiters);
+    list_push_back(&k->provider_answers, &a->node);
+    loop_timer_init(k->loop, &a->expiry, answer_expire);
+    if (!answer_run(a)) {
+        answer_free(a);
+        return NULL;
+    }
+    return a;
+}
+
+/* --- queries ---------------------------------------------------------------------------------- */
+
+static void query_continue(struct providers_query *q)
+{
+    yyjson_mut_val *provider;
+
+    while (q->repository != NULL &&
+           (provider = yyjson_mut_arr_get(q->kubelet->options.providers, q->next++)) != NULL) {
+        struct answer *a = kubelet_provider_matches(provider, q->repository)
+                               ? answer_for(q->kubelet, provider, q->repository)
+                               : NULL;
+
+        if (a != NULL && a->is_pending) {
+            list_push_back(&a->waiters, &q->node);
+            return;
+        }
+        if (a != NULL) {
+            query_take(q, a);
+        }
+    }
+    q->done(q);
+}
+
+void providers_ask(struct kubelet *k,
+                   const char *image,
+                   struct providers_query *q,
+                   void (*done)(struct providers_query *q))
+{
+    *q = (struct providers_query){.kubelet = k, .done = done};
+    q->doc = k->options.providers != NULL ? kube_json_new(kube_json_heap()) : NULL;
+    if (q->doc != NULL) {
+        struct arena arena;
+
+        arena_init(&arena, 0);
+        q->repository =
+            yyjson_mut_get_str(yyjson_mut_strcpy(q->doc, kubelet_repository(image, &arena)));
+        q->registries = yyjson_mut_obj(q->doc);
+        arena_fini(&arena);
+    }
+    query_continue(q);
+}
+
+void providers_close(struct kubelet *k)
+{
+    LIST_FOREACH_SAFE(it, after, &k->provider_answers)
+    {
+        struct answer *a = list_entry(it, struct answer, node);
+
+        if (!a->is_pending) {
+            answer_free(a);
+        }
+    }
+}

@@ -1,0 +1,155 @@
+#include "config_files.h"
+
+#include <limits.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/text_file.h"
+#include "base/view.h"
+#include "config.h"
+#include "kube/node/kubelet/driver/listing.h"
+#include "kube/node/kubelet/pairs.h"
+#include "kube/node/kubelet/thresholds.h"
+#include "kube/object/json/edit.h"
+#include "kube/object/json/yaml.h"
+#include "kube/object/patch/patch_merge.h"
+
+void config_files_blame(const char *path, struct kvs_view why, struct kvs_error *error)
+{
+    (void)snprintf(error->msg, sizeof error->msg, "%.100s: %.*s", path, PRINT_VIEW(why));
+}
+
+int config_files_parse(yyjson_mut_doc *doc,
+                       const char *path,
+                       yyjson_mut_val **ret_value,
+                       struct kvs_error *error)
+{
+    const struct kube_json_limits limits = kube_json_limits_default();
+    struct kvs_error why = {0};
+    struct buf text;
+    int err;
+
+    buf_init(&text);
+    err = text_file_read(path, KUBE_JSON_BYTES_MAX, &text, error);
+    if (err == 0 &&
+        (err = kube_yaml_read_into(doc, buf_view(&text), &limits, ret_value, NULL, &why)) != 0) {
+        config_files_blame(path, view_str(why.msg), error);
+    }
+    buf_fini(&text);
+    return err;
+}
+
+static int read_config(yyjson_mut_doc *doc,
+                       const char *path,
+                       yyjson_mut_val **ret_config,
+                       struct kvs_error *error)
+{
+    int err = config_files_parse(doc, path, ret_config, error);
+
+    if (err == 0 && !kube_json_is(*ret_config, "kind", "KubeletConfiguration")) {
+        config_files_blame(path, view_str("not a KubeletConfiguration"), error);
+        err = KVS_E_INVALID;
+    }
+    return err;
+}
+
+/* --- drop-in files ---------------------------------------------------------------------------- */
+
+/* The file is checked alone, so that an error names it. Warnings come from the merged result. */
+static int
+merge_file(yyjson_mut_doc *doc, yyjson_mut_val *config, const char *path, struct kvs_error *error)
+{
+    yyjson_mut_val *patch;
+    struct buf warnings;
+    struct buf why;
+    int err = read_config(doc, path, &patch, error);
+
+    if (err != 0) {
+        return err;
+    }
+    buf_init(&warnings);
+    buf_init(&why);
+    if (!kube_json_is(patch, "apiVersion", "kubelet.config.k8s.io/v1beta1")) {
+        buf_append_str(&why, "apiVersion must be kubelet.config.k8s.io/v1beta1");
+        err = KVS_E_INVALID;
+    }
+    err = err != 0 ? err : kubelet_config_check(patch, &warnings, &why);
+    err = err != 0 ? err : kube_patch_merge(doc, config, patch, &why);
+    if (err != 0) {
+        config_files_blame(path, why.len > 0 ? buf_view(&why) : view_str(kvs_strerror(err)), error);
+    }
+    buf_fini(&warnings);
+    buf_fini(&why);
+    return err;
+}
+
+/* Links to directories are not followed, and PATH_MAX limits the depth. */
+static int /* NOLINTNEXTLINE(misc-no-recursion) */
+merge_directory(yyjson_mut_doc *doc,
+                yyjson_mut_val *config,
+                const char *directory,
+                struct kvs_error *error)
+{
+    struct listing files;
+    int why = listing_read(&files, directory, "");
+    int err = why != 0 ? KVS_E_IO : 0;
+
+    if (why != 0) {
+        config_files_blame(directory, view_str(strerror(why)), error);
+    }
+    for (size_t i = 0; i < files.n && err == 0; i++) {
+        char path[PATH_MAX];
+
+        if (snprintf(path, sizeof path, "%s/%s", directory, files.entries[i].name) >= PATH_MAX) {
+            config_files_blame(directory, view_str("a path is too long"), error);
+            err = KVS_E_INVALID;
+        } else if (files.entries[i].is_directory) {
+            err = merge_directory(doc, config, path, error);
+        } else if (view_ends_with(view_str(path), ".conf")) {
+            err = merge_file(doc, config, path, error);
+        }
+    }
+    listing_fini(&files);
+    return err;
+}
+
+/* Kubernetes merges into the defaults. That matters for a map, and where one default follows
+ * another field. */
+static int fill_defaults(yyjson_mut_doc *doc, yyjson_mut_val *config, bool has_file)
+{
+    struct kube_edit e = {.doc = doc};
+    struct kvs_view frequency = kube_json_get_str(config, "nodeStatusUpdateFrequency");
+    const char *thresholds = KUBELET_EVICTION_HARD;
+    struct kvs_view signal;
+    struct kvs_view least;
+
+    if (has_file && !kube_json_is_set(kube_json_get(config, "evictionHard"))) {
+        while (kubelet_next_pair(&thresholds, '<', &signal, &least)) {
+            edit_map(&e, edit_object(&e, config, "evictionHard"), signal, least);
+        }
+    }
+    edit_default_text(&e, config, "nodeStatusReportFrequency",
+                      frequency.len > 0 ? frequency.data : "5m");
+    return e.failed ? KVS_E_NOMEM : 0;
+}
+
+int config_files_read(yyjson_mut_doc *doc,
+                      const char *file,
+                      const char *directory,
+                      yyjson_mut_val **ret_config,
+                      struct kvs_error *error)
+{
+    int err;
+
+    if (file != NULL) {
+        err = read_config(doc, file, ret_config, error);
+    } else {
+        *ret_config = yyjson_mut_obj(doc);
+        err = *ret_config != NULL ? 0 : KVS_E_NOMEM;
+    }
+    if (err != 0 || directory == NULL || directory[0] == '\0') {
+        return err;
+    }
+    err = fill_defaults(doc, *ret_config, file != NULL);
+    return err != 0 ? err : merge_directory(doc, *ret_config, directory, error);
+}

@@ -1,0 +1,25 @@
+/* Reads the KubeletConfiguration of --config, and merges the drop-in files of --config-dir into it.
+ * Errors are KVS_E_IO, KVS_E_MALFORMED, KVS_E_INVALID and KVS_E_NOMEM; `error` names the file. */
+#ifndef KUBELET_CONFIG_FILES_H
+#define KUBELET_CONFIG_FILES_H
+
+#include "kube/object/json/json.h"
+#include "kvstore/err.h"
+
+/* `file` and `directory` may be NULL. The result is in `doc`. */
+KVS_MUST_USE int config_files_read(yyjson_mut_doc *doc,
+                                   const char *file,
+                                   const char *directory,
+                                   yyjson_mut_val **ret_config,
+                                   struct kvs_error *error);
+
+/* Reads any YAML or JSON file. */
+KVS_MUST_USE int config_files_parse(yyjson_mut_doc *doc,
+                                    const char *path,
+                                    yyjson_mut_val **ret_value,
+                                    struct kvs_error *error);
+
+/* Sets the message "PATH: WHY". */
+void config_files_blame(const char *path, struct kvs_view why, struct kvs_error *error);
+
+#endif

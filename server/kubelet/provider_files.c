@@ -1,0 +1,98 @@
+#include "provider_files.h"
+
+#include <limits.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/view.h"
+#include "config_files.h"
+#include "kube/node/kubelet/driver/listing.h"
+#include "kube/node/kubelet/provider.h"
+
+static int
+read_file(yyjson_mut_doc *doc, const char *path, yyjson_mut_val *all, struct kvs_error *error)
+{
+    yyjson_mut_val *config;
+    struct buf why;
+    int err = config_files_parse(doc, path, &config, error);
+
+    buf_init(&why);
+    if (err == 0 && (err = kubelet_providers_take(config, all, &why)) != 0) {
+        config_files_blame(path, buf_view(&why), error);
+    }
+    buf_fini(&why);
+    return err;
+}
+
+static int
+read_all(yyjson_mut_doc *doc, const char *from, yyjson_mut_val *all, struct kvs_error *error)
+{
+    struct listing files;
+    int err = 0;
+
+    if (listing_read(&files, from, "") != 0) {
+        err = read_file(doc, from, all, error);
+    }
+    for (size_t i = 0; i < files.n && err == 0; i++) {
+        struct kvs_view name = view_str(files.entries[i].name);
+        char path[PATH_MAX];
+
+        if (!files.entries[i].is_directory &&
+            (view_ends_with(name, ".json") || view_ends_with(name, ".yaml") ||
+             view_ends_with(name, ".yml"))) {
+            (void)snprintf(path, sizeof path, "%s/%s", from, files.entries[i].name);
+            err = read_file(doc, path, all, error);
+        }
+    }
+    listing_fini(&files);
+    if (err == 0 && yyjson_mut_arr_size(all) == 0) {
+        config_files_blame(from, view_str("no credential provider is listed"), error);
+        err = KVS_E_INVALID;
+    }
+    return err;
+}
+
+static int check_programs(const struct kubelet_options *o, struct kvs_error *error)
+{
+    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(o->providers);
+    yyjson_mut_val *provider;
+
+    while ((provider = yyjson_mut_arr_iter_next(&it)) != NULL) {
+        char path[PATH_MAX];
+        struct stat st;
+
+        (void)snprintf(path, sizeof path, "%s/%.*s", o->provider_dir,
+                       PRINT_VIEW(kube_json_get_str(provider, "name")));
+        if (stat(path, &st) != 0 || !S_ISREG(st.st_mode) || access(path, X_OK) != 0) {
+            config_files_blame(
+                path, view_str("the credential provider is missing or not executable"), error);
+            return KVS_E_INVALID;
+        }
+    }
+    return 0;
+}
+
+int provider_files_read(struct kubelet_options *o, struct kvs_error *error)
+{
+    const yyjson_alc alc = kube_json_arena(&o->settings.arena);
+    bool has_config = o->provider_config != NULL && o->provider_config[0] != '\0';
+    yyjson_mut_doc *doc;
+    int err;
+
+    if (has_config != (o->provider_dir != NULL && o->provider_dir[0] != '\0')) {
+        (void)snprintf(error->msg, sizeof error->msg,
+                       "--image-credential-provider-config and --image-credential-provider-bin-dir "
+                       "must be set together");
+        return KVS_E_INVALID;
+    }
+    if (!has_config) {
+        return 0;
+    }
+    doc = kube_json_new(&alc);
+    o->providers = yyjson_mut_arr(doc);
+    err =
+        o->providers != NULL ? read_all(doc, o->provider_config, o->providers, error) : KVS_E_NOMEM;
+    return err != 0 ? err : check_programs(o, error);
+}
