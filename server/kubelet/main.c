@@ -11,6 +11,7 @@
 #include "provider_files.h"
 #include "settings.h"
 #include "unsupported.h"
+#include "kube/node/kubelet/taints.h"
 
 static int parse(struct kubelet_options *o,
                  struct field_flags *fields,
@@ -219,6 +220,9 @@ configure(struct kubelet_options *o, bool *help, int argc, char **argv, struct k
     if (err == 0) {
         o->taints = o->taints != NULL ? o->taints : o->settings.taints;
         err = set_cloud(o, e);
+    }
+    if (err == 0) {
+        err = kubelet_taints_check(o->taints, e);
     }
     if (err == 0 && o->kubeconfig == NULL && !o->check) {
         (void)snprintf(e->msg, sizeof e->msg, "--kubeconfig is required");

@@ -10,8 +10,8 @@
 #include "config.h"
 #include "config_files.h"
 #include "field_flags.h"
+#include "kube/node/kubelet/taints.h"
 #include "kube/object/json/edit.h"
-#include "kube/object/text/names.h"
 #include "kube/node/kubelet/cpu_set.h"
 #include "kube/node/kubelet/gates.h"
 #include "kube/node/kubelet/pairs.h"
@@ -266,16 +266,13 @@ static void read_map(struct reader *r, enum field_form form, const char **to)
 static bool is_taint(yyjson_mut_val *taint)
 {
     yyjson_mut_val *value = kube_json_get(taint, "value");
-    struct kube_name_messages messages;
 
     return yyjson_mut_obj_size(taint) ==
                2U + (value != NULL) + yyjson_mut_is_null(kube_json_get(taint, "timeAdded")) &&
-           kube_name_qualified(kube_json_get_str(taint, "key"), &messages) &&
-           (!kube_json_is_set(value) ||
-            (yyjson_mut_is_str(value) && kube_name_label_value(kube_json_str(value), &messages))) &&
-           (kube_json_is(taint, "effect", "NoSchedule") ||
-            kube_json_is(taint, "effect", "PreferNoSchedule") ||
-            kube_json_is(taint, "effect", "NoExecute"));
+           (!kube_json_is_set(value) || yyjson_mut_is_str(value)) &&
+           kubelet_taint_is_valid(&(struct kubelet_taint){kube_json_get_str(taint, "key"),
+                                                          kube_json_get_str(taint, "value"),
+                                                          kube_json_get_str(taint, "effect")});
 }
 
 static void read_taints(struct reader *r, const char **to)

@@ -135,6 +135,11 @@ def case_bad_files(b):
                          ({"memorySwap": {"swapBehavior": "UnlimitedSwap"}}, "neither NoSwap nor LimitedSwap")):
         b.write("drop/a.conf", {**head, **fields})
         says(text, f"--config-dir={b.folder}/drop")
+    for taints in "a", "a:Never", "a b:NoSchedule", "a=b=c:NoSchedule", "b:NoExecute,a:b:NoSchedule":
+        says("is not key[=value]:NoSchedule", f"--register-with-taints={taints}")
+    says('the taint "a" is listed twice', "--register-with-taints=a=1:NoSchedule,a:NoExecute,a=2:NoSchedule")
+    b.write("drop/a.conf", {**head, "registerWithTaints": [{"key": "a", "effect": "NoSchedule"}] * 2})
+    says('the taint "a" is listed twice', f"--config-dir={b.folder}/drop")
     says("none: No such file or directory", f"--config-dir={b.folder}/none")
     good = {"name": "true", "apiVersion": "credentialprovider.kubelet.k8s.io/v1", "matchImages": ["*.example.com"],
             "defaultCacheDuration": "1m"}

@@ -11,6 +11,7 @@
 #include "base/view.h"
 #include "kube/node/kubelet/driver/csi/csi.h"
 #include "kube/node/kubelet/reserve.h"
+#include "kube/node/kubelet/taints.h"
 #include "kube/object/schema/version.h"
 #include "kube/object/text/timestamp.h"
 #include "kube/node/kubelet/driver/kubelet.h"
@@ -78,30 +79,22 @@ static void write_labels(const struct kubelet *k, bool own, struct buf *to)
     buf_append_str(to, "}");
 }
 
-/* "key=value:Effect" or "key:Effect" */
 static void write_taints(const struct kubelet *k, struct buf *to)
 {
     const char *list = k->options.taints;
     const char *gap = "";
-    struct kvs_view item;
+    struct kubelet_taint taint;
 
     buf_append_str(to, "[");
-    while (view_next_item(&list, &item)) {
-        const char *text = item.data;
-        const char *colon = item.len > 0 ? memrchr(text, ':', item.len) : NULL;
-        size_t front = colon != NULL ? (size_t)(colon - text) : item.len;
-        const char *equals = front > 0 ? memchr(text, '=', front) : NULL;
-        size_t key = equals != NULL ? (size_t)(equals - text) : front;
-
+    while (kubelet_next_taint(&list, &taint)) {
         buf_printf(to, "%s{\"key\":", gap);
-        buf_append_json(to, view_make(text, key));
-        if (equals != NULL) {
+        buf_append_json(to, taint.key);
+        if (taint.value.len > 0) {
             buf_append_str(to, ",\"value\":");
-            buf_append_json(to, view_make(equals + 1, front - key - 1));
+            buf_append_json(to, taint.value);
         }
         buf_append_str(to, ",\"effect\":");
-        buf_append_json(to, colon != NULL ? view_make(colon + 1, item.len - front - 1)
-                                          : view_make("", 0));
+        buf_append_json(to, taint.effect);
         buf_append_str(to, "}");
         gap = ",";
     }
