@@ -73,16 +73,20 @@ static int review_decide(struct review *r, const struct kube_user *user)
     struct api_decision decision;
     struct buf reason;
     struct buf fields;
+    struct buf labels;
     struct buf trouble;
     bool ok = true;
     int err;
 
     buf_init(&reason);
     buf_init(&fields);
+    buf_init(&labels);
     buf_init(&trouble);
-    kube_review_selectors(kube_json_get(r->spec, "resourceAttributes"), &fields, &trouble);
+    kube_review_selectors(kube_json_get(r->spec, "resourceAttributes"), &fields, &labels, &trouble);
     access.fields = buf_view(&fields);
-    err = fields.failed ? KVS_E_NOMEM : api_decide(r->call, user, &access, &reason, &decision);
+    access.labels = buf_view(&labels);
+    err = fields.failed || labels.failed ? KVS_E_NOMEM
+                                         : api_decide(r->call, user, &access, &reason, &decision);
     if (err == 0 && decision.error != NULL) {
         buf_printf(&trouble, "%s%s", trouble.len > 0 ? "; " : "", decision.error);
     }
@@ -94,6 +98,7 @@ static int review_decide(struct review *r, const struct kube_user *user)
              (trouble.len == 0 || review_add_text(r, "evaluationError", buf_view(&trouble)));
     }
     buf_fini(&trouble);
+    buf_fini(&labels);
     buf_fini(&fields);
     buf_fini(&reason);
     return err == 0 ? review_result(ok) : err;

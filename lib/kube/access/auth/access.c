@@ -103,6 +103,9 @@ static int access_collection(struct arena *arena, struct kvs_view query, struct 
         a->verb = q->watch ? VIEW_LITERAL("watch") : VIEW_LITERAL("list");
     }
     a->options = q;
+    if (err == 0) {
+        a->labels = q->label_selector;
+    }
     if (err != 0 || q->field_selector.len == 0) {
         return 0;
     }

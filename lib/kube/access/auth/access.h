@@ -27,6 +27,7 @@ struct kube_access {
     struct kvs_view name;             /* empty: any */
     bool every_name;                  /* a permission to grant: only rules without names cover it */
     struct kvs_view fields;           /* the field selector of a list or watch, as it came */
+    struct kvs_view labels;           /* and its label selector */
     const struct kube_query *options; /* of a collection that is read or deleted, as far as they can
                                          be read; NULL: none */
 };

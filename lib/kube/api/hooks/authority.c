@@ -39,7 +39,8 @@ static int authority_ask(struct api_call *c,
                                        .sub = check->sub,
                                        .namespace = check->namespace,
                                        .name = check->name,
-                                       .fields = check->fields};
+                                       .fields = check->fields,
+                                       .labels = check->labels};
     struct kube_user user = c->user;
     int err = check->account.len == 0 ? 0 : authority_account(c->arena, check, &user);
 

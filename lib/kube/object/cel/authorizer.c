@@ -157,12 +157,13 @@ static struct cel_value with_fields(struct cel_run *run, const struct cel_value 
     return question_value(run, &resource_class, &q);
 }
 
-/* No authorizer here decides by labels, so the check is for all objects. */
 static struct cel_value with_labels(struct cel_run *run, const struct cel_value *args, size_t n)
 {
-    (void)run;
+    struct question q = question_of(&args[0]);
+
     (void)n;
-    return args[0];
+    q.check.labels = args[1].u.text;
+    return question_value(run, &resource_class, &q);
 }
 
 /* --- the decision ----------------------------------------------------------------------------- */

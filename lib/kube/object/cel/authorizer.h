@@ -22,6 +22,7 @@ struct kube_cel_check {
     struct kvs_view namespace;
     struct kvs_view name;
     struct kvs_view fields; /* a field selector */
+    struct kvs_view labels; /* a label selector */
 };
 
 struct kube_cel_decision {

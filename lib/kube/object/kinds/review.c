@@ -164,24 +164,51 @@ static bool append_field(struct buf *out, yyjson_mut_val *requirement)
     return true;
 }
 
-static bool read_raw(struct kvs_view raw, bool is_label, struct buf *fields)
+/* False for an unknown operator. Valid keys and values need no escapes. */
+static bool append_label(struct buf *out, yyjson_mut_val *requirement)
+{
+    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(kube_json_get(requirement, "values"));
+    const char *gap = kube_json_is(requirement, "operator", "In") ? " in (" : " notin (";
+    yyjson_mut_val *value;
+
+    if (!takes_values(requirement) && !takes_none(requirement)) {
+        return false;
+    }
+    buf_append_str(out, out->len > 0 ? "," : "");
+    buf_append_str(out, kube_json_is(requirement, "operator", "DoesNotExist") ? "!" : "");
+    buf_append_view(out, pod_text(requirement, "key"));
+    while ((value = yyjson_mut_arr_iter_next(&it)) != NULL) {
+        buf_append_str(out, gap);
+        buf_append_view(out, kube_json_str(value));
+        gap = ",";
+    }
+    buf_append_str(out, takes_values(requirement) ? ")" : "");
+    return true;
+}
+
+static bool read_raw(struct kvs_view raw, bool is_label, struct buf *out)
 {
     struct kube_field_selector field;
     struct kube_label_selector label;
     int err = is_label ? kube_label_selector_parse(raw, &label, NULL)
                        : kube_field_selector_parse(raw, &field, NULL);
 
-    fields->failed = fields->failed || err == KVS_E_NOMEM;
+    out->failed = out->failed || err == KVS_E_NOMEM;
     if (err == 0 && is_label) {
         kube_label_selector_fini(&label);
     } else if (err == 0) {
         kube_field_selector_fini(&field);
-        buf_append_view(fields, raw);
+    }
+    if (err == 0) {
+        buf_append_view(out, raw);
     }
     return err == 0;
 }
 
-void kube_review_selectors(yyjson_mut_val *attributes, struct buf *fields, struct buf *ignored)
+void kube_review_selectors(yyjson_mut_val *attributes,
+                           struct buf *fields,
+                           struct buf *labels,
+                           struct buf *ignored)
 {
     for (size_t i = 0; i < ARRAY_LEN(selectors); i++) {
         yyjson_mut_val *selector = kube_json_get(attributes, selectors[i]);
@@ -193,11 +220,10 @@ void kube_review_selectors(yyjson_mut_val *attributes, struct buf *fields, struc
         size_t n_read = 0;
 
         while ((item = yyjson_mut_arr_iter_next(&it)) != NULL) {
-            n_read +=
-                is_label ? takes_values(item) || takes_none(item) : append_field(fields, item);
+            n_read += is_label ? append_label(labels, item) : append_field(fields, item);
         }
         if (n_read < yyjson_mut_arr_size(list) ||
-            (raw.len > 0 && !read_raw(raw, is_label, fields))) {
+            (raw.len > 0 && !read_raw(raw, is_label, is_label ? labels : fields))) {
             buf_printf(ignored, "%sspec.resourceAttributes.%s %signored due to parse error",
                        ignored->len > 0 ? "; " : "", selectors[i], n_read > 0 ? "partially " : "");
         }

@@ -13,9 +13,12 @@ void kube_review_validate(const struct kube_change *change,
                           yyjson_mut_val *review,
                           struct kube_errors *errors);
 
-/* Reads the selectors of valid resourceAttributes. Appends the field selector as text to `fields`,
+/* Reads the selectors of valid resourceAttributes. Appends them as text to `fields` and `labels`,
  * and what was not understood to `ignored`, after a "; " if that has text. Selectors only narrow a
  * request, so ignoring a part never allows more. Out of memory marks the buffers. */
-void kube_review_selectors(yyjson_mut_val *attributes, struct buf *fields, struct buf *ignored);
+void kube_review_selectors(yyjson_mut_val *attributes,
+                           struct buf *fields,
+                           struct buf *labels,
+                           struct buf *ignored);
 
 #endif
