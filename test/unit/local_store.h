@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #include "base/attr.h"
+#include "base/tree.h"
 #include "base/view.h"
 #include "kvstore/client.h"
 #include "kvstore/node.h"
@@ -82,12 +83,10 @@ static inline void local_store_start(struct local_store *s)
 
 static inline void local_store_stop(struct local_store *s)
 {
-    char command[128];
-
     kvs_client_close(s->client);
     kvs_node_close(s->node);
-    (void)snprintf(command, sizeof command, "rm -rf %s", s->dir);
-    assert_int_equal(system(command), 0);
+    /* Not system(): under qemu-user, a fork while other nodes' threads run can deadlock. */
+    assert_int_equal(tree_remove(s->dir), 0);
 }
 
 static inline kvs_revision local_put(struct kvs_client *c, const char *key, const char *value)
