@@ -20,6 +20,7 @@
 #include "base/view.h"
 #include "kvstore/client.h"
 #include "kvstore/node.h"
+#include "temp_dir.h"
 
 enum { LOCAL_READY_MS = 60000 };
 
@@ -55,8 +56,7 @@ static inline void local_store_open(struct local_store *s, struct kvs_node_optio
 {
     struct kvs_error error = {0};
 
-    (void)snprintf(s->dir, sizeof s->dir, "/tmp/keelson-local-XXXXXX");
-    assert_non_null(mkdtemp(s->dir));
+    assert_true(temp_dir_create(s->dir, sizeof s->dir, "local"));
     s->client = NULL;
     options->data_dir = s->dir;
     options->log_fn = local_log_nothing;

@@ -9,9 +9,11 @@
 
 #include <cmocka.h>
 
+#include "base/tree.h"
 #include "base/view.h"
 #include "kvstore/client.h"
 #include "kvstore/node.h"
+#include "temp_dir.h"
 
 enum { READY_MS = 30000 };
 
@@ -58,8 +60,7 @@ static int setup(void **state)
     struct embedded *e = calloc(1, sizeof *e);
 
     assert_non_null(e);
-    (void)snprintf(e->dir, sizeof e->dir, "/tmp/keelson-node-XXXXXX");
-    assert_non_null(mkdtemp(e->dir));
+    assert_true(temp_dir_create(e->dir, sizeof e->dir, "node"));
     embedded_start(e);
     *state = e;
     return 0;
@@ -68,13 +69,11 @@ static int setup(void **state)
 static int teardown(void **state)
 {
     struct embedded *e = *state;
-    char command[128];
 
     if (e->node != NULL) {
         embedded_stop(e);
     }
-    (void)snprintf(command, sizeof command, "rm -rf %s", e->dir);
-    assert_int_equal(system(command), 0);
+    assert_int_equal(tree_remove(e->dir), 0);
     free(e);
     return 0;
 }

@@ -41,8 +41,7 @@ static int setup(void **state)
     FILE *out;
 
     assert_non_null(s);
-    (void)snprintf(s->dir, sizeof s->dir, "/tmp/keelson-restore-XXXXXX");
-    assert_non_null(mkdtemp(s->dir));
+    assert_true(temp_dir_create(s->dir, sizeof s->dir, "restore"));
     (void)snprintf(s->file, sizeof s->file, "%s/file", s->dir);
     (void)snprintf(s->data_dir, sizeof s->data_dir, "%s/above/data", s->dir);
     local_store_start(&store);
@@ -207,7 +206,7 @@ static void test_bad_options_are_refused(void **state)
     assert_refused(s, s->file, false, KVS_E_INVALID, "invalid --initial-cluster entry");
     s->options.initial_cluster = NULL;
     s->options.wal_dir = s->dir; /* the file is in there */
-    assert_refused(s, s->file, false, KVS_E_INVALID, "wal-dir \"/tmp/");
+    assert_refused(s, s->file, false, KVS_E_INVALID, "wal-dir \"/");
     s->options.wal_dir = NULL;
     assert_refused(s, "/none", false, KVS_E_NOT_FOUND, "open /none: ");
     assert_restored(s, s->file, false);
