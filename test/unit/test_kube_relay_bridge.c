@@ -157,6 +157,37 @@ static void test_kubelet_speaks(void **state)
     buf_fini(&input);
 }
 
+static void test_connection_ends_without_status(void **state)
+{
+    (void)state;
+    for (int has_status = 0; has_status <= 1; has_status++) {
+        struct bridge *b = bridge_new(ALL);
+        struct buf input;
+        struct buf to_client;
+        struct buf to_server;
+
+        buf_init(&input);
+        buf_init(&to_client);
+        buf_init(&to_server);
+        spdy_put_data(&input, has_status ? 7 : 3, view_str("{}"), false);
+        assert_true(bridge_from_server(b, buf_view(&input), &to_client, &to_server));
+        buf_clear(&to_client);
+        bridge_end(b, &to_client);
+        if (has_status) {
+            assert_int_equal(to_client.len, 4);
+        } else {
+            assert_int_equal(to_client.data[1], to_client.len - 2 - 4);
+            assert_int_equal(to_client.data[2], BRIDGE_ERROR);
+            assert_non_null(memmem(to_client.data, to_client.len, "\"Failure\"", 9));
+        }
+        assert_memory_equal(to_client.data + to_client.len - 4, "\x88\2\3\xe8", 4);
+        buf_fini(&input);
+        buf_fini(&to_client);
+        buf_fini(&to_server);
+        bridge_free(b);
+    }
+}
+
 static void test_bad_frames(void **state)
 {
     static const struct {
@@ -269,9 +300,13 @@ static void test_accept(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_client_speaks), cmocka_unit_test(test_kubelet_speaks),
-        cmocka_unit_test(test_bad_frames),    cmocka_unit_test(test_tunnel),
-        cmocka_unit_test(test_reader),        cmocka_unit_test(test_accept),
+        cmocka_unit_test(test_client_speaks),
+        cmocka_unit_test(test_kubelet_speaks),
+        cmocka_unit_test(test_connection_ends_without_status),
+        cmocka_unit_test(test_bad_frames),
+        cmocka_unit_test(test_tunnel),
+        cmocka_unit_test(test_reader),
+        cmocka_unit_test(test_accept),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -19,6 +19,7 @@ struct bridge {
     unsigned channels; /* bits of the channels in use; 0: a tunnel */
     unsigned open;     /* those that the kubelet still writes to */
     unsigned channel;  /* of the client's current message */
+    bool has_status;   /* the kubelet has written to the error channel */
     bool closed;       /* the close frame has been sent */
     bool answers;      /* no SPDY: the server sends a response body ... */
     bool base64;       /* ... which the client gets as text */
@@ -99,8 +100,17 @@ static void bridge_close(struct bridge *b, uint16_t code, struct buf *to_client)
     }
 }
 
+/* Clients take an empty error channel for exit status 0. */
 void bridge_end(struct bridge *b, struct buf *to_client)
 {
+    static const char lost[] = "{\"metadata\":{},\"status\":\"Failure\",\"message\":\"the "
+                               "connection to the container ended without an exit status\"}";
+
+    if (b->channels != 0 && !b->has_status && !b->closed) {
+        websocket_put_head(to_client, WEBSOCKET_BINARY, 1 + sizeof lost - 1);
+        buf_append_u8(to_client, BRIDGE_ERROR);
+        buf_append(to_client, lost, sizeof lost - 1);
+    }
     bridge_close(b, CLOSE_NORMAL, to_client);
 }
 
@@ -173,6 +183,7 @@ static bool server_data(struct bridge *b, const struct spdy_event *e, struct buf
         return true;
     }
     if (e->data.len > 0) {
+        b->has_status = b->has_status || channel == BRIDGE_ERROR;
         websocket_put_head(to_client, WEBSOCKET_BINARY, e->data.len + 1);
         buf_append_u8(to_client, (uint8_t)channel);
         buf_append_view(to_client, e->data);

@@ -53,7 +53,8 @@ KVS_MUST_USE bool bridge_from_server(struct bridge *b,
                                      struct buf *to_client,
                                      struct buf *to_server);
 
-/* Call it when the kubelet's connection has ended. Appends the close frame, unless it was sent. */
+/* Call it when the kubelet's connection has ended. Appends the close frame, unless it was sent,
+ * and before it a failure if a command's status is missing. */
 void bridge_end(struct bridge *b, struct buf *to_client);
 
 #endif
