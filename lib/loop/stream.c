@@ -66,8 +66,7 @@ void stream_close(struct stream *s)
     stream_fail(s, 0, "closed");
 }
 
-/* Of what we have sent, the kernel included. */
-static bool stream_has_untaken(const struct stream *s)
+bool stream_has_untaken(const struct stream *s)
 {
     uv_os_fd_t fd;
     int n = 0;

@@ -365,6 +365,11 @@ bool rpc_exchange_is_full(const struct rpc_exchange *e)
     return e->stream != NULL && stream_queued(e->stream) >= STREAM_QUEUE_HIGH;
 }
 
+bool rpc_exchange_is_sending(const struct rpc_exchange *e)
+{
+    return e->stream != NULL && stream_has_untaken(e->stream);
+}
+
 void rpc_exchange_pause(struct rpc_exchange *e)
 {
     if (e->stream != NULL) {

@@ -69,6 +69,9 @@ KVS_MUST_USE int rpc_exchange_write(struct rpc_exchange *e, struct kvs_view data
 /* Time to stop writing; on_writable is sure to come. */
 bool rpc_exchange_is_full(const struct rpc_exchange *e);
 
+/* True while the server has not acknowledged everything that was written. */
+bool rpc_exchange_is_sending(const struct rpc_exchange *e);
+
 /* Holds the server back. What has already been received may still come. */
 void rpc_exchange_pause(struct rpc_exchange *e);
 void rpc_exchange_resume(struct rpc_exchange *e);

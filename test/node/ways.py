@@ -1,9 +1,11 @@
 """The ways into a pod, with every kubectl at hand: commands, files, ports, logs."""
 import contextlib
+import ctypes
 import hashlib
 import json
 import os
 import pty
+import re
 import socket
 import subprocess
 import tempfile
@@ -18,6 +20,7 @@ from steps import STEP_S, Kubectl
 CONNECTIONS = 50
 LATE_S = 7.0  # servers wait 5 s for clients that do not read
 LINES = 500  # less than what has a log rotated
+SO_MAX_PACING_RATE = 47
 POD = {"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "ways"}, "spec": {
     "terminationGracePeriodSeconds": 1, "containers": [{"name": "c", "image": "nginx:1"}]}}
 
@@ -35,6 +38,22 @@ def started(*command: str) -> Iterator[subprocess.Popen[str]]:
             yield process
         finally:
             process.kill()
+
+
+@contextlib.contextmanager
+def slow_runtime(node: Node) -> Iterator[None]:
+    """containerd sends 1 MB/s on new streaming connections, so output is still unsent when it closes one."""
+    pid = node.parts["containerd"].pid
+    listeners = subprocess.run(["ss", "-Hltnp"], capture_output=True, text=True, check=True).stdout
+    (number,) = re.findall(rf"pid={pid},fd=(\d+)", listeners)
+    process = os.pidfd_open(pid)
+    with socket.socket(fileno=ctypes.CDLL(None).pidfd_getfd(process, int(number), 0)) as listener:
+        os.close(process)
+        listener.setsockopt(socket.SOL_SOCKET, SO_MAX_PACING_RATE, 1000 * 1000)
+        try:
+            yield
+        finally:
+            listener.setsockopt(socket.SOL_SOCKET, SO_MAX_PACING_RATE, -1)
 
 
 def version_of(program: str) -> str:
@@ -90,11 +109,14 @@ class Ways:
         expect(b"31 77\r\n" in text, text)
 
     def data(self) -> None:
-        """All of it arrives, whatever the command does with its output; one that wants less ends all the same."""
-        size = os.path.getsize(self.file)
+        """All of it arrives, whatever the command does with its output."""
         self.sends("cat > /there")
         expect(self.inside("busybox sha256sum < /there")[:64].decode() == self.sum, f"{self.name}: what was sent is not what came")
         expect(hashlib.sha256(self.inside("cat /there")).hexdigest() == self.sum, f"{self.name}: what came back")
+
+    def unread_input(self) -> None:
+        """A command that leaves input unread still delivers all its output and its exit status."""
+        size = os.path.getsize(self.file)
         text = self.sends("busybox head -c 1000 > /dev/null; busybox head -c 300000 /there; exit 3", status=3)
         expect(len(text) == min(300000, size), f"{self.name}: {len(text)} bytes of a command that reads only some")
 
@@ -154,7 +176,7 @@ class Ways:
         kubectl("delete", "pod", pod, "--wait=false")
 
 
-def go_all_ways(kubectl: Kubectl, programs: list[str], megabytes: int) -> None:
+def go_all_ways(node: Node, kubectl: Kubectl, programs: list[str], megabytes: int) -> None:
     kubectl("apply", "-f", "-", stdin=json.dumps(POD))
     kubectl("wait", "pod/ways", "--for=condition=Ready", f"--timeout={STEP_S:.0f}s")
     with tempfile.NamedTemporaryFile() as file:
@@ -166,6 +188,10 @@ def go_all_ways(kubectl: Kubectl, programs: list[str], megabytes: int) -> None:
             ways.commands()
             ways.terminal()
             ways.data()
+            ways.unread_input()
+            with slow_runtime(node):
+                for _ in range(3):
+                    ways.unread_input()
             with ways.reads_late():
                 ways.copies()
                 ways.ports()
@@ -173,12 +199,12 @@ def go_all_ways(kubectl: Kubectl, programs: list[str], megabytes: int) -> None:
     kubectl("delete", "pod", "ways", f"--timeout={STEP_S:.0f}s")
 
 
-def all_ways(_: Node, kubectl: Kubectl) -> None:
+def all_ways(node: Node, kubectl: Kubectl) -> None:
     """Every kubectl at hand."""
-    go_all_ways(kubectl, kubectls(), 100)
+    go_all_ways(node, kubectl, kubectls(), 100)
 
 
-def some_ways(_: Node, kubectl: Kubectl) -> None:
+def some_ways(node: Node, kubectl: Kubectl) -> None:
     """The oldest and the newest: they speak SPDY and WebSocket."""
     programs = sorted(kubectls(), key=lambda program: [int(part) for part in version_of(program).split(".")])
-    go_all_ways(kubectl, [programs[0], programs[-1]] if len(programs) > 1 else programs, 3)
+    go_all_ways(node, kubectl, [programs[0], programs[-1]] if len(programs) > 1 else programs, 3)

@@ -23,6 +23,7 @@ struct relay {
     bool redirected;         /* the response is a rejected redirect */
     bool rewrites;           /* the response is an HTML page */
     bool waits;              /* for the client to read */
+    bool input_paused;       /* by the owner */
     uint64_t received_bytes; /* from the other server */
     struct buf explanation;
 };
@@ -87,7 +88,7 @@ static void relay_pace(struct relay *r)
     } else {
         rpc_exchange_resume(r->exchange);
     }
-    if (server_is_full || (echoes && r->waits)) {
+    if (server_is_full || r->input_paused || (echoes && r->waits)) {
         rpc_stream_pause(r->call);
     } else if (r->upgraded) {
         rpc_stream_resume(r->call);
@@ -236,6 +237,21 @@ uint64_t relay_received(struct rpc_call *call, bool *ret_waits)
 
     *ret_waits = r->waits;
     return r->received_bytes;
+}
+
+void relay_pause_input(struct rpc_call *call, bool paused)
+{
+    struct relay *r = rpc_call_user(call);
+
+    r->input_paused = paused && r->upgraded;
+    relay_pace(r);
+}
+
+bool relay_is_sending(struct rpc_call *call)
+{
+    const struct relay *r = rpc_call_user(call);
+
+    return r->exchange != NULL && rpc_exchange_is_sending(r->exchange);
 }
 
 static void relay_on_closed(struct rpc_call *call, bool canceled)

@@ -70,6 +70,11 @@ KVS_MUST_USE int relay_start(struct rpc_call *call,
  * waiting for the client to read. */
 uint64_t relay_received(struct rpc_call *call, bool *ret_waits);
 
+/* Stops or resumes reading from the client of an upgraded call. Output is still forwarded. */
+void relay_pause_input(struct rpc_call *call, bool paused);
+/* True while input of the client is on its way to the other server. */
+bool relay_is_sending(struct rpc_call *call);
+
 /* Appends a request line and the fields that every request has. False if `path` is invalid. */
 KVS_MUST_USE bool relay_request_begin(struct buf *to,
                                       struct kvs_view method,

@@ -18,7 +18,11 @@
 #include "loop/ready.h"
 
 enum { OUTPUT, ERRORS, OUTPUT_COUNT };
-enum { SETTLE_MS = 5 };
+enum {
+    SETTLE_MS = 5,
+    DRAIN_MS = 25,
+    PAUSE_MS = 3000, /* the longest pause of the input, in case the command was another call's */
+};
 
 /* A directory of pipes, and the process that uses them. */
 struct command {
@@ -31,6 +35,8 @@ struct command {
     struct loop_ready *input;   /* after it has exited */
     struct loop_timer settle;
     uint64_t received_bytes; /* at the last check */
+    bool drained;            /* input was discarded since the last check */
+    bool has_paused;         /* the client's input */
 };
 
 /*   STATE/containers/CONTAINER/io/NUMBER/COMMAND-stdin, -stdout, -stderr
@@ -43,7 +49,9 @@ struct pipes {
     int io_watch;
     char io[PATH_BYTES];
     char task[PATH_BYTES];
-    struct list commands;
+    struct list commands; /* oldest first */
+    struct loop_timer resume;
+    bool paused;
 };
 
 static void command_let_go(struct command *c)
@@ -72,8 +80,10 @@ static void input_readable(void *ctx)
 {
     static uint8_t unread[64 * 1024];
     struct command *c = ctx;
+    ssize_t n = read(loop_ready_fd(c->input), unread, sizeof unread);
 
-    if (read(loop_ready_fd(c->input), unread, sizeof unread) == 0) {
+    c->drained = c->drained || n > 0;
+    if (n == 0) {
         command_free(c); /* containerd has closed it too */
     }
 }
@@ -90,18 +100,59 @@ static bool command_has_output(const struct command *c)
     return n > 0;
 }
 
-/* containerd closes the connection soon after the outputs end. If it has not read all of the
- * client's input, which is likely now, the close discards output that it has not sent. So the
- * output must have arrived here first. */
+/* Nothing links pipes to a connection. The call's own command is the first one after its request,
+ * unless several start at the same moment. */
+static bool command_is_first(const struct command *c)
+{
+    LIST_FOREACH(it, &c->pipes->commands)
+    {
+        const struct command *other = list_entry(it, struct command, node);
+
+        if (other->id[0] != '\0') {
+            return other == c;
+        }
+    }
+    return false;
+}
+
+static void pipes_resume(struct loop_timer *t)
+{
+    struct pipes *p = container_of(t, struct pipes, resume);
+    bool waits;
+
+    (void)relay_received(p->call, &waits);
+    if (waits) {
+        loop_timer_start(&p->resume, PAUSE_MS); /* containerd may still have output to send */
+    } else {
+        p->paused = false;
+        relay_pause_input(p->call, false);
+    }
+}
+
+/* containerd closes the connection soon after the outputs end. If input is unread then, or arrives
+ * later, the kernel resets the connection and discards unsent output and the exit status. So the
+ * output is forwarded first, then the input is paused and drained, and only then the outputs end.
+ */
 static void command_settle(struct loop_timer *t)
 {
     struct command *c = container_of(t, struct command, settle);
+    struct pipes *p = c->pipes;
     bool waits;
-    uint64_t received_bytes = relay_received(c->pipes->call, &waits);
+    uint64_t received_bytes = relay_received(p->call, &waits);
 
-    if (waits || received_bytes != c->received_bytes || command_has_output(c)) {
+    if (!c->has_paused && (waits || received_bytes != c->received_bytes || command_has_output(c))) {
         c->received_bytes = received_bytes;
         loop_timer_start(&c->settle, SETTLE_MS);
+        return;
+    }
+    if (!c->has_paused && (c->drained || relay_is_sending(p->call)) && command_is_first(c)) {
+        c->has_paused = p->paused = true;
+        relay_pause_input(p->call, true);
+        loop_timer_start(&p->resume, PAUSE_MS);
+    }
+    if (c->has_paused && p->paused && (c->drained || relay_is_sending(p->call))) {
+        c->drained = false;
+        loop_timer_start(&c->settle, DRAIN_MS);
     } else {
         command_let_go(c);
     }
@@ -311,6 +362,7 @@ struct pipes *pipes_guard(struct kubelet *k,
     p->kubelet = k;
     p->call = call;
     list_init(&p->commands);
+    loop_timer_init(k->loop, &p->resume, pipes_resume);
     (void)snprintf(p->io, sizeof p->io, "%.700s/containers/%s/io", state, container);
     (void)snprintf(p->task, sizeof p->task, "%.700s/../io.containerd.runtime.v2.task/k8s.io/%s",
                    state, container);
@@ -331,6 +383,7 @@ void pipes_release(struct pipes *p)
     {
         command_free(list_entry(it, struct command, node));
     }
+    loop_timer_stop(&p->resume);
     loop_ready_close(p->notify);
     kvs_free(p);
 }

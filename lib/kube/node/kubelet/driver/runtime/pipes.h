@@ -1,11 +1,12 @@
-/* Works around two faults of containerd with commands that read input (kubectl exec -i):
+/* Works around three faults of containerd with commands that read input (kubectl exec -i):
  *
  *   It closes a command's input when its stdout or stderr ends. `sh -c 'cat > file'` then
  *   receives only the first part of the input, and succeeds.
  *   If a command exits without reading all input, it waits until the rest has been read.
+ *   If input still arrives when it closes the connection, output and the exit status can be lost.
  *
  * So the output pipes are held open until the process has exited and the output has been forwarded.
- * The remaining input is drained afterwards. */
+ * The remaining input is drained, and the client is paused until the connection ends. */
 #ifndef KUBELET_PIPES_H
 #define KUBELET_PIPES_H
 
