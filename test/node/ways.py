@@ -114,10 +114,11 @@ class Ways:
         expect(self.inside("busybox sha256sum < /there")[:64].decode() == self.sum, f"{self.name}: what was sent is not what came")
         expect(hashlib.sha256(self.inside("cat /there")).hexdigest() == self.sum, f"{self.name}: what came back")
 
-    def unread_input(self) -> None:
+    def unread_input(self, source: str) -> None:
         """A command that leaves input unread still delivers all its output and its exit status."""
         size = os.path.getsize(self.file)
-        text = self.sends("busybox head -c 1000 > /dev/null; busybox head -c 300000 /there; exit 3", status=3)
+        with open(source, "rb") as data:
+            text = self.inside("busybox head -c 1000 > /dev/null; busybox head -c 300000 /there; exit 3", data, status=3)
         expect(len(text) == min(300000, size), f"{self.name}: {len(text)} bytes of a command that reads only some")
 
     @contextlib.contextmanager
@@ -188,10 +189,10 @@ def go_all_ways(node: Node, kubectl: Kubectl, programs: list[str], megabytes: in
             ways.commands()
             ways.terminal()
             ways.data()
-            ways.unread_input()
+            ways.unread_input(file.name)
             with slow_runtime(node):
                 for _ in range(3):
-                    ways.unread_input()
+                    ways.unread_input("/dev/zero")
             with ways.reads_late():
                 ways.copies()
                 ways.ports()
