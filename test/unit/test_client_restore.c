@@ -192,6 +192,7 @@ static void test_directory_must_be_empty(void **state)
 static void test_bad_options_are_refused(void **state)
 {
     struct saved *s = *state;
+    char message[PATH_BYTES];
 
     s->options.name = "b";
     s->options.initial_cluster = "a=http://h:1";
@@ -206,7 +207,8 @@ static void test_bad_options_are_refused(void **state)
     assert_refused(s, s->file, false, KVS_E_INVALID, "invalid --initial-cluster entry");
     s->options.initial_cluster = NULL;
     s->options.wal_dir = s->dir; /* the file is in there */
-    assert_refused(s, s->file, false, KVS_E_INVALID, "wal-dir \"/");
+    (void)snprintf(message, sizeof message, "wal-dir \"%s\"", s->dir);
+    assert_refused(s, s->file, false, KVS_E_INVALID, message);
     s->options.wal_dir = NULL;
     assert_refused(s, "/none", false, KVS_E_NOT_FOUND, "open /none: ");
     assert_restored(s, s->file, false);
