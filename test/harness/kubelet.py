@@ -15,7 +15,7 @@ class Kubelet:
     """A context manager. `pki` has the cluster's CA, which signs the kubelet's certificate and its client's.
 
     `logs` are texts by container, `more` queues of what follows them (None: the end), `asked` the requests that came,
-    `pages` functions that answer a path with a text."""
+    `pages` functions that answer a path with a text, `streams` the sockets of SPDY sessions."""
 
     def __init__(self, pki, folder, address="127.0.0.1"):
         name = f"{folder}/kubelet"
@@ -29,6 +29,7 @@ class Kubelet:
         self.more = {}
         self.asked = []
         self.pages = {}
+        self.streams = []
         self.server = _Server((address, 0), _Handler)
         self.server.kubelet = self
         context = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH, cafile=f"{pki}/ca.crt")
@@ -150,6 +151,7 @@ class _Handler(http.server.BaseHTTPRequestHandler):
             self._answer(400, "unable to upgrade: missing upgrade headers in request")
             return
         self._upgrade("SPDY/3.1", ("X-Stream-Protocol-Version", wanted))
+        self.server.kubelet.streams.append(self.connection)
         session = Session(self.connection)
         if what == "portForward":
             session.forward()

@@ -277,6 +277,27 @@ def case_exec_kubectl(server):
             expect((done.returncode, done.stdout == data) == (0, True), (program, done.stderr))
 
 
+def exec_that_is_cut(server, kubelet, program):
+    """kubectl's exit status and stderr when the kubelet's connection ends while the command runs."""
+    command = [program, f"--kubeconfig={server.kubeconfig}", f"--cache-dir={server.folder}/cache", "exec", "-v=6", "-i", "p", "--",
+               "sh", "-c", "echo started; exec cat"]
+    with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE) as process:
+        expect(process.stdout.readline() == b"started\n", program)
+        socket.socket.shutdown(kubelet.streams[-1], socket.SHUT_RDWR)
+        return process.wait(STEP_S), process.stderr.read()
+
+
+def case_exec_is_cut(server):
+    """WebSocket clients, which do not POST, get an error."""
+    with node(server) as kubelet:
+        results = [exec_that_is_cut(server, kubelet, program) for program in KUBECTLS]
+    results = [(status, log) for status, log in results if b"POST" not in log]
+    if not results:
+        print("skipped: case_exec_is_cut, no kubectl uses WebSocket")
+    for status, log in results:
+        expect(status == 1 and b"ended without an exit status" in log, (status, log))
+
+
 class Greeter(http.server.BaseHTTPRequestHandler):
     def do_GET(self):  # noqa: N802
         self.send_response(200)
