@@ -21,7 +21,7 @@ enum { OUTPUT, ERRORS, OUTPUT_COUNT };
 enum {
     SETTLE_MS = 5,
     DRAIN_MS = 25,
-    PAUSE_MS = 3000, /* the longest pause of the input, in case the command was another call's */
+    PAUSE_MS = 3000, /* input then resumes, in case the command was another call's */
 };
 
 /* A directory of pipes, and the process that uses them. */

@@ -6,7 +6,7 @@
  *   If input still arrives when it closes the connection, output and the exit status can be lost.
  *
  * So the output pipes are held open until the process has exited and the output has been forwarded.
- * The remaining input is drained, and the client is paused until the connection ends. */
+ * The remaining input is drained, and the client is paused while containerd closes. */
 #ifndef KUBELET_PIPES_H
 #define KUBELET_PIPES_H
 
