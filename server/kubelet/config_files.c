@@ -3,6 +3,7 @@
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "base/text_file.h"
 #include "base/view.h"
@@ -37,6 +38,17 @@ int config_files_parse(yyjson_mut_doc *doc,
     }
     buf_fini(&text);
     return err;
+}
+
+int config_files_check_entry(const char *path, struct kvs_error *error)
+{
+    struct stat status;
+
+    if (stat(path, &status) == 0 && !S_ISREG(status.st_mode)) {
+        config_files_blame(path, view_str("not a regular file"), error);
+        return KVS_E_INVALID;
+    }
+    return 0;
 }
 
 static int read_config(yyjson_mut_doc *doc,
@@ -106,7 +118,8 @@ merge_directory(yyjson_mut_doc *doc,
         } else if (files.entries[i].is_directory) {
             err = merge_directory(doc, config, path, error);
         } else if (view_ends_with(view_str(path), ".conf")) {
-            err = merge_file(doc, config, path, error);
+            err = config_files_check_entry(path, error);
+            err = err != 0 ? err : merge_file(doc, config, path, error);
         }
     }
     listing_fini(&files);

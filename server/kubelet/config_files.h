@@ -22,4 +22,8 @@ KVS_MUST_USE int config_files_parse(yyjson_mut_doc *doc,
 /* Sets the message "PATH: WHY". */
 void config_files_blame(const char *path, struct kvs_view why, struct kvs_error *error);
 
+/* For a file that was found in a directory: KVS_E_INVALID if it is a pipe, a device or the like,
+ * which could block the reader. Follows links. Sets `error`. */
+KVS_MUST_USE int config_files_check_entry(const char *path, struct kvs_error *error);
+
 #endif

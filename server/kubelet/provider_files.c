@@ -43,7 +43,8 @@ read_all(yyjson_mut_doc *doc, const char *from, yyjson_mut_val *all, struct kvs_
             (view_ends_with(name, ".json") || view_ends_with(name, ".yaml") ||
              view_ends_with(name, ".yml"))) {
             (void)snprintf(path, sizeof path, "%s/%s", from, files.entries[i].name);
-            err = read_file(doc, path, all, error);
+            err = config_files_check_entry(path, error);
+            err = err != 0 ? err : read_file(doc, path, all, error);
         }
     }
     listing_fini(&files);

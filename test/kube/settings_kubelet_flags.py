@@ -157,3 +157,11 @@ def case_bad_files(b):
             says(text, *flags)
     assert run(b, "kubelet", "--check-config", *flags).returncode == 0
     says("must be set together", flags[0])
+    # Nothing writes to these pipes, so opening one would block.
+    os.mkfifo(f"{b.folder}/providers/b.json")
+    says("b.json: not a regular file", *flags)
+    b.write("drop/a.conf", head)
+    os.symlink("a.conf", f"{b.folder}/drop/link.conf")
+    assert run(b, "kubelet", "--check-config", f"--config-dir={b.folder}/drop").returncode == 0
+    os.mkfifo(f"{b.folder}/drop/pipe.conf")
+    says("pipe.conf: not a regular file", f"--config-dir={b.folder}/drop")
