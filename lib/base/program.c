@@ -127,6 +127,17 @@ bool program_has_ended(const struct program *p)
     return waitid(P_PID, (id_t)p->pid, &info, WEXITED | WNOHANG | WNOWAIT) != 0 || info.si_pid != 0;
 }
 
+uint64_t program_written(const struct program *p)
+{
+    uint64_t bytes = 0;
+    struct stat status;
+
+    for (int i = STDOUT_FILENO; i <= STDERR_FILENO; i++) {
+        bytes += fstat(p->ends[i], &status) == 0 ? (uint64_t)status.st_size : 0;
+    }
+    return bytes;
+}
+
 int program_finish(struct program *p, const char *name, struct buf *output, struct kvs_error *error)
 {
     int err = program_wait(name, p->pid, p->ends[2], error);

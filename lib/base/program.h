@@ -38,6 +38,9 @@ program_start(struct program *p, const struct program_options *options, struct k
 /* True if program_finish will not block. */
 bool program_has_ended(const struct program *p);
 
+/* Bytes that it has written to standard output and error so far. They are held in memory. */
+uint64_t program_written(const struct program *p);
+
 /* Waits for the end. `name` is for the message. Output and errors as program_run. */
 KVS_MUST_USE int
 program_finish(struct program *p, const char *name, struct buf *output, struct kvs_error *error);

@@ -19,6 +19,8 @@ echo "$request" >>{folder}/$1.log
 case $1 in
 fails) echo "no credentials today" >&2; exit 1 ;;
 garbage) echo hunter2 ;;
+large) head -c 5000000 /dev/zero ;;
+noisy) head -c 5000000 /dev/zero >&2; exec sleep 600 ;;
 *) echo '{{"apiVersion": "credentialprovider.kubelet.k8s.io/v1", "kind": "CredentialProviderResponse",
            "cacheKeyType": "Registry", "auth": {{"localhost:{port}": {{"username": "reader", "password": "'$PASSWORD'"}}}}}}' ;;
 esac
@@ -74,6 +76,7 @@ def case_credential_providers(s):
     (folder / "config.json").write_text(json.dumps({
         "apiVersion": "kubelet.config.k8s.io/v1", "kind": "CredentialProviderConfig", "providers": [
             provider("fails", host), provider("garbage", host), provider("wrong", f"local*:{PORT}", "wrong"),
+            *([] if s.is_upstream else [provider("large", host), provider("noisy", host)]),
             provider("right", f"{host}/private", "secret", "1h"), provider("port", "local*"), provider("path", f"{host}/other")]}))
     with kubelet_with(s, f"--image-credential-provider-config={folder}/config.json",
                       f"--image-credential-provider-bin-dir={folder}"), private_registry(s) as (image, _):
@@ -84,6 +87,8 @@ def case_credential_providers(s):
         equal([len(requests(name)) for name in ("fails", "garbage", "wrong", "port", "path")], [2, 2, 2, 0, 0])
         logs = s.cluster.on_node("cat /var/log/kubelet.log")
         assert "no credentials today" in logs and "hunter2" not in logs
+        if not s.is_upstream:
+            equal([logs.count(f"/{name}: wrote more than 4 MiB") for name in ("large", "noisy")], [2, 2])
 
 
 @alone

@@ -5,16 +5,26 @@
 
 #include "base/assert.h"
 
+enum { OUTPUT_MAX = 4 << 20, SIZE_CHECK_MS = 50 };
+
+static const char too_much[] = "wrote more than 4 MiB";
+
 static void child_end(struct child *c)
 {
+    bool is_over = program_written(&c->program) > OUTPUT_MAX;
     struct kvs_error error = {0};
     struct buf output;
     int err;
 
     list_remove(&c->node);
     loop_timer_stop(&c->deadline);
+    loop_timer_stop(&c->size_check);
     buf_init(&output);
-    err = program_finish(&c->program, c->name, &output, &error);
+    err = program_finish(&c->program, c->name, is_over ? NULL : &output, &error);
+    if (is_over) {
+        c->killed = too_much;
+        err = KVS_E_TOO_LONG;
+    }
     if (err != 0 && (c->killed != NULL || error.msg[0] == '\0')) {
         (void)snprintf(error.msg, sizeof error.msg, "%s: %s", c->name,
                        c->killed != NULL ? c->killed : kvs_strerror(err));
@@ -50,6 +60,18 @@ static void child_expire(struct loop_timer *t)
     child_kill(container_of(t, struct child, deadline), "timed out");
 }
 
+/* The output goes to files in memory, whose growth causes no event. */
+static void child_check_size(struct loop_timer *t)
+{
+    struct child *c = container_of(t, struct child, size_check);
+
+    if (program_written(&c->program) > OUTPUT_MAX) {
+        child_kill(c, too_much);
+    } else {
+        loop_timer_start(t, SIZE_CHECK_MS);
+    }
+}
+
 int child_start(struct kubelet *k,
                 struct child *c,
                 struct program_options options,
@@ -76,6 +98,8 @@ int child_start(struct kubelet *k,
     list_push_back(&k->children, &c->node);
     loop_timer_init(k->loop, &c->deadline, child_expire);
     loop_timer_start(&c->deadline, timeout_ms);
+    loop_timer_init(k->loop, &c->size_check, child_check_size);
+    loop_timer_start(&c->size_check, SIZE_CHECK_MS);
     return 0;
 }
 

@@ -13,11 +13,13 @@ struct child {
     struct list node; /* private from here */
     struct program program;
     struct loop_timer deadline;
+    struct loop_timer size_check;
     const char *killed; /* the reason; NULL: not killed */
     char name[64];
 };
 
-/* Starts the program; it is killed after `timeout_ms`. After success, `done` is called once, later.
+/* Starts the program; it is killed after `timeout_ms`, and fails if it writes more than 4 MiB.
+ * After success, `done` is called once, later.
  * Errors as program_start, and KVS_E_CLOSED while the kubelet stops; sets `error`. */
 KVS_MUST_USE int child_start(struct kubelet *k,
                              struct child *c,
