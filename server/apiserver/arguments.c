@@ -286,7 +286,7 @@ static int settle_audit(struct arguments *a, struct kvs_error *error)
 
 static int settle_gates(struct arguments *a, struct kvs_error *error)
 {
-    return a->gates == NULL ? 0 : kube_gates_parse(a->gates, &a->options.gates, error);
+    return kube_gates_parse(a->emulated_version, a->gates, &a->options.gates, error);
 }
 
 static int settle_process(struct arguments *a, struct kvs_error *error)
@@ -303,8 +303,8 @@ static int settle_process(struct arguments *a, struct kvs_error *error)
 int arguments_parse(struct arguments *a, int argc, char **argv, struct kvs_error *error)
 {
     static int (*const steps[])(struct arguments * a, struct kvs_error * error) = {
-        settle_process, settle_store,     settle_serving, settle_names, settle_users,
-        settle_tokens,  settle_admission, settle_audit,   settle_gates};
+        settle_process, settle_gates,  settle_store,     settle_serving, settle_names,
+        settle_users,   settle_tokens, settle_admission, settle_audit};
     struct flag_table table = {.n = 0};
     struct flags flags = {
         .table = table.items, .env_prefix = "KEELSON_APISERVER_", .arena = &a->arena};

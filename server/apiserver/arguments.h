@@ -37,6 +37,7 @@ struct arguments {
     struct flag_list key_files;
     const char *audience_names;
     uint64_t expiration_max_ms;
+    const char *emulated_version;
     const char *gates;
     const char *plugins_on;
     const char *plugins_off;

@@ -77,7 +77,6 @@ static const struct flag refused[] = {
     {NULL, "strict-transport-security-directives", FLAG_REFUSED, NULL, "",
      "add the header in a reverse proxy"},
     {NULL, "debug-socket-path", FLAG_REFUSED, NULL, "", "there is no Go profiler to serve"},
-    {NULL, "emulated-version", FLAG_REFUSED, NULL, "1.32", "the API is that of 1.32"},
     {NULL, "enable-garbage-collector", FLAG_REFUSED_BOOL, NULL, "true",
      "deletions always honor owner references"},
     {NULL, "enable-logs-handler", FLAG_REFUSED_BOOL, NULL, "false", "/logs is not served"},

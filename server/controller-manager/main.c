@@ -330,6 +330,7 @@ static int main_settle(struct arguments *a, struct kvs_error *error)
     if (!a->allocate_node_cidrs) {
         c->cluster_cidr = NULL;
     }
+    c->gates = &a->component.gates;
     c->autoscaler_period_ms = a->autoscaler_period_ms;
     c->autoscaler_downscale_ms = a->autoscaler_downscale_ms;
     c->autoscaler_cpu_initialization_ms = a->autoscaler_cpu_initialization_ms;

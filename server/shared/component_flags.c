@@ -48,13 +48,13 @@ static void add_cluster(struct component_flags *c)
         {NULL, "etcd-keyfile", FLAG_STRING, &o->store_tls.key_file, "", "key of --etcd-certfile"},
         {NULL, "etcd-prefix", FLAG_STRING, &c->prefix, "/registry",
          "with --store, the API server's --etcd-prefix"},
-        {NULL, "feature-gates", FLAG_CSV, &c->gates, "",
-         "feature gates: Name=true,Other=false; most can only be set to their default"},
+        {NULL, "emulated-version", FLAG_STRING, &c->emulated_version, "1.36",
+         "behave as this version of Kubernetes, 1.32 to 1.36"},
+        {NULL, "feature-gates", FLAG_CSV, &c->gates, "", "feature gates: Name=true,Other=false"},
         {NULL, "kube-api-qps", FLAG_NO_EFFECT, NULL, "", "no effect: requests are not throttled"},
         {NULL, "kube-api-burst", FLAG_NO_EFFECT, NULL, "", "no effect: requests are not throttled"},
         {NULL, "kube-api-content-type", FLAG_NO_EFFECT, NULL, "application/json",
          "no effect: requests are in JSON"},
-        {NULL, "emulated-version", FLAG_REFUSED, NULL, "1.32", "the behavior is that of 1.32"},
     };
 
     flag_table_add(&c->table, flags, ARRAY_LEN(flags));
@@ -296,12 +296,9 @@ static int settle_access(struct component_flags *c, struct kvs_error *error)
     return kube_front_proxy_settle(p, NULL, error);
 }
 
-/* No gate that can be switched concerns these programs, so the list is only checked. */
 static int settle_gates(struct component_flags *c, struct kvs_error *error)
 {
-    struct kube_gates gates = {0};
-
-    return c->gates == NULL ? 0 : kube_gates_parse(c->gates, &gates, error);
+    return kube_gates_parse(c->emulated_version, c->gates, &c->options->gates, error);
 }
 
 int component_flags_settle(struct component_flags *c, struct kvs_error *error)

@@ -23,6 +23,7 @@ struct component_flags {
     struct arena arena;
     struct process_flags process;
     const char *prefix;
+    const char *emulated_version;
     const char *gates;
     char default_port[8];
     bool version;

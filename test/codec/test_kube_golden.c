@@ -18,8 +18,7 @@
 #define SKIPPED 77
 
 static const char *const places[] = {
-    "/usr/share/gocode/src/k8s.io/api/testdata/HEAD",
-    "/usr/local/share/keelson/gocode/src/k8s.io/api/testdata/HEAD",
+    "/usr/local/share/keelson/kubernetes-1.36/usr/share/gocode/src/k8s.io/api/testdata/HEAD",
 };
 
 struct tally {

@@ -49,6 +49,7 @@ class ApiServer:
     def __init__(self, binary, store=None, flags=("--disable-admission-plugins", "ServiceAccount")):
         self.binary = binary
         self.flags = list(flags)  # further ones, from the next start on
+        self.version = None  # the emulated one
         self.folder = tempfile.mkdtemp(prefix="keelson-test-")
         self.store = store or f"embedded:{self.folder}/store"
         self.pki = f"{self.folder}/pki"
@@ -63,7 +64,8 @@ class ApiServer:
         with open(self.log, "ab") as log:
             self.process = subprocess.Popen(
                 [self.binary, "--store", self.store, "--cert-dir", self.pki, "--bind-address", "127.0.0.1",
-                 "--secure-port", str(self.port), "--write-kubeconfig", self.kubeconfig, *self.flags],
+                 "--secure-port", str(self.port), "--write-kubeconfig", self.kubeconfig,
+                 *([f"--emulated-version={self.version}"] if self.version else []), *self.flags],
                 stdout=log, stderr=log)
 
     def start(self):

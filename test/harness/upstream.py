@@ -8,6 +8,22 @@ from harness.processes import free_ports, wait_until
 
 ADDRESS = "192.0.2.10"
 OUR_DEFAULTS = ("--enable-admission-plugins=NodeRestriction", "--allow-privileged")
+CASE_PREFIXES = {"1.32": "case_upstream_", "1.34": "case_upstream134_"}
+
+
+def version_of_case(name):
+    """The version of Kubernetes whose answers the case expects; None for the default version."""
+    return next((version for version, prefix in CASE_PREFIXES.items() if name.startswith(prefix)), None)
+
+
+def version_of(folder):
+    """Such as "1.34"."""
+    text = subprocess.run([f"{folder}/kube-apiserver", "--version"], check=True, capture_output=True, text=True).stdout
+    return ".".join(text.split(" v")[1].split(".")[:2])
+
+
+def case_prefix(folder):
+    return CASE_PREFIXES[version_of(folder)]
 
 
 def with_our_defaults(flags):

@@ -109,7 +109,7 @@ static inline void fixture_add_policy(struct fixture *f)
 
     for (size_t n = 0; kube_policy_at(n, &name); n++) {
         yyjson_mut_doc *doc = kube_json_new(kube_json_heap());
-        yyjson_mut_val *object = kube_policy_build(n, doc);
+        yyjson_mut_val *object = kube_policy_build(n, NULL, doc);
 
         assert_non_null(object);
         fixture_put(f, name.resource, object);

@@ -71,7 +71,8 @@ static inline bool check(const struct sample *s)
     bool right;
 
     assert_non_null(change.doc);
-    assert_int_equal(kube_gates_parse("ImageVolume=true", &gates, &(struct kvs_error){0}), 0);
+    assert_int_equal(kube_gates_parse("1.32", "ImageVolume=true", &gates, &(struct kvs_error){0}),
+                     0);
     object = object_of(&change, s->object, s->old == NULL);
     kube_errors_init(&errors);
     buf_init(&got);

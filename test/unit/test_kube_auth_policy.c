@@ -20,7 +20,7 @@ static void assert_built(const char *resource, const char *name, const char *quo
 {
     yyjson_mut_doc *doc = kube_json_new(kube_json_heap());
 
-    assert_json(kube_policy_build(find(resource, name), doc), quoted);
+    assert_json(kube_policy_build(find(resource, name), NULL, doc), quoted);
     yyjson_mut_doc_free(doc);
 }
 
@@ -63,7 +63,7 @@ static void test_consistent(void **state)
     (void)state;
     for (size_t n = 0; kube_policy_at(n, &a); n++) {
         yyjson_mut_doc *doc = kube_json_new(kube_json_heap());
-        yyjson_mut_val *ref = kube_json_get(kube_policy_build(n, doc), "roleRef");
+        yyjson_mut_val *ref = kube_json_get(kube_policy_build(n, NULL, doc), "roleRef");
 
         for (size_t k = 0; k < n; k++) {
             assert_true(kube_policy_at(k, &b));
@@ -93,8 +93,8 @@ static struct outcome reconcile(const char *resource, const char *name, yyjson_m
 {
     struct outcome o;
 
-    assert_int_equal(kube_policy_reconcile(find(resource, name), doc, yyjson_mut_doc_get_root(doc),
-                                           &o.changed, &o.replace),
+    assert_int_equal(kube_policy_reconcile(find(resource, name), NULL, doc,
+                                           yyjson_mut_doc_get_root(doc), &o.changed, &o.replace),
                      0);
     return o;
 }
@@ -107,11 +107,11 @@ static void test_same(void **state)
     (void)state;
     for (size_t n = 0; kube_policy_at(n, &name); n++) {
         yyjson_mut_doc *doc = kube_json_new(kube_json_heap());
-        yyjson_mut_val *object = kube_policy_build(n, doc);
+        yyjson_mut_val *object = kube_policy_build(n, NULL, doc);
         bool changed;
         bool replace;
 
-        assert_int_equal(kube_policy_reconcile(n, doc, object, &changed, &replace), 0);
+        assert_int_equal(kube_policy_reconcile(n, NULL, doc, object, &changed, &replace), 0);
         assert_false(changed);
         assert_false(replace);
         yyjson_mut_doc_free(doc);

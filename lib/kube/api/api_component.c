@@ -49,12 +49,11 @@ static void component_write(const struct kube_api *api, size_t i, struct buf *to
     bool is_well =
         lease == NULL ? kube_registry_is_connected(api->registry) : component_leads(api, lease);
 
-    buf_printf(
-        to,
-        "{\"kind\":\"ComponentStatus\",\"apiVersion\":\"v1\",\"metadata\":{\"name\":\"%s\","
-        "\"creationTimestamp\":null},\"conditions\":[{\"type\":\"Healthy\",\"status\":\"%s\","
-        "\"message\":\"",
-        components[i].name, is_well ? "True" : "False");
+    buf_printf(to,
+               "{\"kind\":\"ComponentStatus\",\"apiVersion\":\"v1\",\"metadata\":{\"name\":\"%s\""
+               "},\"conditions\":[{\"type\":\"Healthy\",\"status\":\"%s\","
+               "\"message\":\"",
+               components[i].name, is_well ? "True" : "False");
     if (is_well) {
         buf_append_str(to, "ok");
     } else if (lease != NULL) {

@@ -45,7 +45,7 @@ static void images_write(const struct kube_request *q, struct buf *to)
     bool is_first = true;
 
     buf_append_str(to, "{\"kind\":\"ImageReview\",\"apiVersion\":\"imagepolicy.k8s.io/v1alpha1\","
-                       "\"metadata\":{\"creationTimestamp\":null},\"spec\":{\"containers\":[");
+                       "\"metadata\":{},\"spec\":{\"containers\":[");
     if (q->route->sub == KUBE_SUB_EPHEMERALCONTAINERS) {
         images_write_list(kube_json_get(spec, "ephemeralContainers"), &is_first, to);
     } else {

@@ -104,6 +104,7 @@ static void metrics_reply(struct api_call *c, int64_t size_bytes)
     kube_store_meter_write(kube_store_meter(store), &page);
     api_extensions_metrics(api->extensions, &page);
     kube_version_metrics(&page);
+    kube_gates_metrics(kube_registry_gates(c->api->registry), &page);
     metrics_process(&page);
     kube_sealer_metrics(kube_store_sealer(store), &page);
     api_flow_metrics(api->flow, &page);

@@ -171,7 +171,7 @@ static bool api_watch_bookmark(struct api_watch *w, uint64_t revision, bool init
     buf_init(&json);
     buf_printf(&json,
                "{\"kind\":\"%s\",\"apiVersion\":\"%s%s%s\",\"metadata\":"
-               "{\"resourceVersion\":\"%" PRIu64 "\",\"creationTimestamp\":null",
+               "{\"resourceVersion\":\"%" PRIu64 "\"",
                r->kind, r->group, r->group[0] == '\0' ? "" : "/", r->version, revision);
     if (initial) {
         buf_append_str(&json, ",\"annotations\":");

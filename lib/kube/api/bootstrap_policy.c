@@ -107,7 +107,8 @@ static int policy_submit(struct policy_write *w, enum kube_action action, yyjson
 static int policy_create(struct policy_write *w)
 {
     yyjson_mut_doc *doc = kube_json_new(kube_json_heap());
-    yyjson_mut_val *object = doc == NULL ? NULL : kube_policy_build(w->n, doc);
+    yyjson_mut_val *object =
+        doc == NULL ? NULL : kube_policy_build(w->n, kube_registry_gates(w->start->registry), doc);
     int err = object == NULL ? KVS_E_NOMEM : policy_submit(w, KUBE_ACTION_CREATE, object);
 
     yyjson_mut_doc_free(doc);
@@ -149,7 +150,8 @@ static int policy_update(struct policy_write *w, const struct kube_item *item, b
 
     if (err == 0) {
         object = yyjson_mut_doc_get_root(doc);
-        err = kube_policy_reconcile(w->n, doc, object, &changed, &replace);
+        err = kube_policy_reconcile(w->n, kube_registry_gates(w->start->registry), doc, object,
+                                    &changed, &replace);
         if (err == 0 && replace) {
             err = policy_submit(w, KUBE_ACTION_DELETE, NULL);
         } else if (err == 0 && changed) {
@@ -199,7 +201,9 @@ static void policy_begin(struct api_fresh *f)
     s->status = f->status;
     s->n_writing = 1; /* this loop */
     for (size_t n = 0; s->status == 0 && kube_policy_at(n, &name); n++) {
-        s->status = policy_ensure(s, n, &name);
+        if (kube_gates_is_on(kube_registry_gates(s->registry), name.gate)) {
+            s->status = policy_ensure(s, n, &name);
+        }
     }
     if (--s->n_writing == 0) {
         policy_refresh(s, policy_shown);

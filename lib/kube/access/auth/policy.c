@@ -90,6 +90,12 @@ bool kube_policy_at(size_t n, struct kube_policy_name *ret_name)
         return false;
     }
     cluster = item.namespace[0] == '\0';
+    ret_name->gate = KUBE_GATE_NONE;
+    for (const struct policy_optional_role *r = policy_optional_roles; r->role != NULL; r++) {
+        if (strcmp(r->role, item.name) == 0) {
+            ret_name->gate = r->gate;
+        }
+    }
     ret_name->namespace = item.namespace;
     ret_name->resource = policy_is_role(&item) ? (cluster ? "clusterroles" : "roles")
                                                : (cluster ? "clusterrolebindings" : "rolebindings");
@@ -149,6 +155,23 @@ static bool policy_add_rules(yyjson_mut_doc *doc,
     return true;
 }
 
+static bool policy_add_role(yyjson_mut_doc *doc,
+                            const struct kube_gates *gates,
+                            yyjson_mut_val *list,
+                            const struct policy_item *item)
+{
+    unsigned minor = kube_gates_minor(gates);
+    bool ok = policy_add_rules(doc, list, item->rules, item->n_rules);
+
+    for (const struct policy_optional_rule *r = policy_optional_rules; r->rule.role != NULL; r++) {
+        if (strcmp(r->rule.role, item->name) == 0 && kube_gates_is_on(gates, r->gate) &&
+            minor >= r->since && (r->until == 0 || minor <= r->until)) {
+            ok = ok && policy_add_rules(doc, list, &r->rule, 1);
+        }
+    }
+    return ok;
+}
+
 static struct policy_item policy_cluster_role(const char *name)
 {
     struct policy_item item;
@@ -163,7 +186,10 @@ static struct policy_item policy_cluster_role(const char *name)
 }
 
 /* The rules that an aggregated role has at first: in the order of the names of its parts. */
-static bool policy_add_parts(yyjson_mut_doc *doc, yyjson_mut_val *list, const char *from)
+static bool policy_add_parts(yyjson_mut_doc *doc,
+                             const struct kube_gates *gates,
+                             yyjson_mut_val *list,
+                             const char *from)
 {
     char own[64];
     struct policy_item item;
@@ -177,27 +203,29 @@ static bool policy_add_parts(yyjson_mut_doc *doc, yyjson_mut_val *list, const ch
             continue;
         }
         if (strcmp(own, a->role) < 0) {
-            ok = policy_add_rules(doc, list, item.rules, item.n_rules);
+            ok = policy_add_role(doc, gates, list, &item);
             own_added = true;
         }
-        ok = ok && policy_add_parts(doc, list, a->from);
+        ok = ok && policy_add_parts(doc, gates, list, a->from);
     }
-    ok = ok && (own_added || policy_add_rules(doc, list, item.rules, item.n_rules));
+    ok = ok && (own_added || policy_add_role(doc, gates, list, &item));
     for (const struct policy_part *p = policy_parts; p->role != NULL && ok; p++) {
         if (strcmp(p->into, from) == 0) {
             item = policy_cluster_role(p->role);
-            ok = policy_add_rules(doc, list, item.rules, item.n_rules);
+            ok = policy_add_role(doc, gates, list, &item);
         }
     }
     return ok;
 }
 
-yyjson_mut_val *policy_rules_json(yyjson_mut_doc *doc, const struct policy_item *item)
+yyjson_mut_val *policy_rules_json(yyjson_mut_doc *doc,
+                                  const struct kube_gates *gates,
+                                  const struct policy_item *item)
 {
     yyjson_mut_val *list = yyjson_mut_arr(doc);
     bool ok = item->kind == POLICY_AGGREGATE
-                  ? policy_add_parts(doc, list, item->aggregate->from)
-                  : policy_add_rules(doc, list, item->rules, item->n_rules);
+                  ? policy_add_parts(doc, gates, list, item->aggregate->from)
+                  : policy_add_role(doc, gates, list, item);
 
     return ok ? list : NULL;
 }
@@ -206,8 +234,10 @@ struct rbac_rules *kube_policy_rules(const char *cluster_role)
 {
     struct policy_item item = policy_cluster_role(cluster_role);
     yyjson_mut_doc *doc = kube_json_new(kube_json_heap());
-    yyjson_mut_val *list = doc == NULL ? NULL : policy_rules_json(doc, &item);
-    struct rbac_rules *rules = list == NULL ? NULL : rbac_rules_read(list);
+    yyjson_mut_val *list = yyjson_mut_arr(doc);
+    struct rbac_rules *rules = list != NULL && policy_add_rules(doc, list, item.rules, item.n_rules)
+                                   ? rbac_rules_read(list)
+                                   : NULL;
 
     yyjson_mut_doc_free(doc);
     return rules;
@@ -324,7 +354,7 @@ int policy_mark(const struct policy_item *item,
     return err;
 }
 
-yyjson_mut_val *kube_policy_build(size_t n, yyjson_mut_doc *doc)
+yyjson_mut_val *kube_policy_build(size_t n, const struct kube_gates *gates, yyjson_mut_doc *doc)
 {
     yyjson_mut_val *object = yyjson_mut_obj(doc);
     struct kube_policy_name name;
@@ -343,7 +373,8 @@ yyjson_mut_val *kube_policy_build(size_t n, yyjson_mut_doc *doc)
                                           policy_aggregation(doc, item.aggregate));
     }
     if (policy_is_role(&item)) {
-        ok = ok && yyjson_mut_obj_add_val(doc, object, "rules", policy_rules_json(doc, &item));
+        ok = ok &&
+             yyjson_mut_obj_add_val(doc, object, "rules", policy_rules_json(doc, gates, &item));
     } else {
         ok = ok && yyjson_mut_obj_add_val(doc, object, "subjects", policy_subjects(doc, &item)) &&
              yyjson_mut_obj_add_val(doc, object, "roleRef", policy_role_ref(doc, &item));

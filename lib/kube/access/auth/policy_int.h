@@ -6,6 +6,7 @@
 #include <stddef.h>
 
 #include "kube/object/json/json.h"
+#include "kube/object/schema/gates.h"
 
 /* One rule of a role. */
 struct policy_rule {
@@ -15,6 +16,22 @@ struct policy_rule {
     const char *resources; /* or paths */
     const char *names;     /* NULL: any */
 };
+
+/* A rule that its role has only with a gate, or in some releases. */
+struct policy_optional_rule {
+    struct policy_rule rule;
+    enum kube_gate gate;
+    uint8_t since, until; /* the first and the last minor release; 0: no limit */
+};
+
+struct policy_optional_role {
+    const char *role;
+    enum kube_gate gate;
+};
+
+/* Each ends with a NULL role. */
+extern const struct policy_optional_rule policy_optional_rules[];
+extern const struct policy_optional_role policy_optional_roles[];
 
 /* Roles that are put together from others, by labels. */
 struct policy_aggregate {
@@ -76,7 +93,9 @@ struct policy_item {
 bool policy_find(size_t n, struct policy_item *ret_item);
 
 /* Parts of the object; NULL if out of memory. */
-yyjson_mut_val *policy_rules_json(yyjson_mut_doc *doc, const struct policy_item *item);
+yyjson_mut_val *policy_rules_json(yyjson_mut_doc *doc,
+                                  const struct kube_gates *gates,
+                                  const struct policy_item *item);
 yyjson_mut_val *policy_aggregation(yyjson_mut_doc *doc, const struct policy_aggregate *a);
 yyjson_mut_val *policy_subjects(yyjson_mut_doc *doc, const struct policy_item *item);
 yyjson_mut_val *policy_role_ref(yyjson_mut_doc *doc, const struct policy_item *item);

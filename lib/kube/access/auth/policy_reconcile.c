@@ -74,12 +74,13 @@ policy_add_missing(yyjson_mut_doc *doc, yyjson_mut_val *object, const struct rba
     return 0;
 }
 
-static int policy_reconcile_rules(const struct policy_item *item,
+static int policy_reconcile_rules(const struct kube_gates *gates,
+                                  const struct policy_item *item,
                                   yyjson_mut_doc *doc,
                                   yyjson_mut_val *object,
                                   bool *ret_changed)
 {
-    yyjson_mut_val *list = policy_rules_json(doc, item);
+    yyjson_mut_val *list = policy_rules_json(doc, gates, item);
     struct rbac_rules *wanted = list == NULL ? NULL : rbac_rules_read(list);
     struct rbac_rules *there = rbac_rules_read(kube_json_get(object, "rules"));
     struct rbac_missing missing = {0};
@@ -163,8 +164,12 @@ static int policy_reconcile_aggregate(const struct policy_item *item,
                                  kube_json_get(wanted, "clusterRoleSelectors"), ret_changed);
 }
 
-int kube_policy_reconcile(
-    size_t n, yyjson_mut_doc *doc, yyjson_mut_val *object, bool *ret_changed, bool *ret_replace)
+int kube_policy_reconcile(size_t n,
+                          const struct kube_gates *gates,
+                          yyjson_mut_doc *doc,
+                          yyjson_mut_val *object,
+                          bool *ret_changed,
+                          bool *ret_replace)
 {
     struct policy_item item;
     struct kvs_view update;
@@ -187,7 +192,7 @@ int kube_policy_reconcile(
         return policy_reconcile_aggregate(&item, doc, object, ret_changed);
     }
     if (item.kind == POLICY_ROLE) {
-        return policy_reconcile_rules(&item, doc, object, ret_changed);
+        return policy_reconcile_rules(gates, &item, doc, object, ret_changed);
     }
     ref = policy_role_ref(doc, &item);
     if (ref == NULL) {

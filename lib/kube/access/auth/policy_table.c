@@ -1,5 +1,5 @@
-/* The policy of Kubernetes 1.32 without its optional features: what `kubectl get clusterroles` of a
- * fresh cluster shows. test/kube/cases_roles.py compares them, and lists what is added here. */
+/* The default roles and bindings; policy_versions.c has the parts that depend on the version.
+ * test/kube/cases_roles.py compares them, and lists what is added here. */
 #include "kube/access/auth/policy_int.h"
 
 #define READ  "get list watch"
@@ -354,6 +354,30 @@ static const struct policy_rule controller_rules[] = {
     EVENTS,
     {NULL, "delete update", "core", "persistentvolumeclaims", NULL},
     {NULL, "update", "core", "pods/finalizers", NULL},
+    {"device-taint-eviction-controller", "delete get list watch", "core", "pods", NULL},
+    {NULL, "patch update", "core", "pods/status", NULL},
+    {NULL, READ, "resource.k8s.io", "deviceclasses resourceclaims resourceslices", NULL},
+    EVENTS,
+    {"resource-claim-controller", READ, "core", "pods", NULL},
+    {NULL, "update", "core", "pods/finalizers", NULL},
+    {NULL, "create delete get list watch", "resource.k8s.io", "resourceclaims", NULL},
+    {NULL, "patch update", "resource.k8s.io", "resourceclaims resourceclaims/status", NULL},
+    {NULL, "patch update", "core", "pods/status", NULL},
+    EVENTS,
+    {"selinux-warning-controller", READ, "core", "persistentvolumeclaims persistentvolumes pods",
+     NULL},
+    {NULL, READ, "storage.k8s.io", "csidrivers", NULL},
+    EVENTS,
+    {"service-cidrs-controller", "get list patch update watch", "networking.k8s.io", "servicecidrs",
+     NULL},
+    {NULL, "patch update", "networking.k8s.io", "servicecidrs/finalizers servicecidrs/status",
+     NULL},
+    {NULL, READ, "networking.k8s.io", "ipaddresses", NULL},
+    EVENTS,
+    {"volumeattributesclass-protection-controller", READ, "core",
+     "persistentvolumeclaims persistentvolumes", NULL},
+    {NULL, EDIT, "storage.k8s.io", "volumeattributesclasses", NULL},
+    EVENTS,
     {"ttl-after-finished-controller", "delete get list watch", "batch", "jobs", NULL},
     EVENTS,
     {"ttl-controller", "list patch update watch", "core", "nodes", NULL},
@@ -374,12 +398,10 @@ static const struct policy_rule public_rules[] = {
 static const struct policy_rule system_rules[] = {
     {"extension-apiserver-authentication-reader", READ, "core", "configmaps",
      "extension-apiserver-authentication"},
-    {"system::leader-locking-kube-controller-manager", "watch", "core", "configmaps", NULL},
-    {NULL, "get update", "core", "configmaps", "kube-controller-manager"},
-    {NULL, "create get list update watch", "coordination.k8s.io", "leasecandidates leases", NULL},
-    {"system::leader-locking-kube-scheduler", "watch", "core", "configmaps", NULL},
-    {NULL, "get update", "core", "configmaps", "kube-scheduler"},
-    {NULL, "create get list update watch", "coordination.k8s.io", "leasecandidates leases", NULL},
+    {"system::leader-locking-kube-controller-manager", "create get list update watch",
+     "coordination.k8s.io", "leasecandidates leases", NULL},
+    {"system::leader-locking-kube-scheduler", "create get list update watch", "coordination.k8s.io",
+     "leasecandidates leases", NULL},
     {"system:controller:bootstrap-signer", READ, "core", "secrets", NULL},
     {"system:controller:cloud-provider", "create get list watch", "core", "configmaps", NULL},
     {"system:controller:token-cleaner", "delete get list watch", "core", "secrets", NULL},

@@ -368,6 +368,7 @@ static int component_open_store(struct component *c, const char *kubeconfig)
     }
     if (err == 0) {
         r.store = c->store;
+        r.gates = c->options->gates;
         r.follow = all;
         r.n_follow = component_resources(c, all);
         err = kube_registry_open(&r, &c->registry);
@@ -406,6 +407,7 @@ static int component_open(struct component *c)
     (void)snprintf(c->identity, sizeof c->identity, "%s_%016llx", c->host,
                    (unsigned long long)c->shared.seed);
     c->shared.host = c->host;
+    c->shared.gates = &c->options->gates;
     c->shared.clock = clock_system();
     err = loop_signal(c->shared.loop, SIGTERM, component_on_signal, c);
     if (err == 0) {

@@ -27,6 +27,7 @@ struct kube_component {
     struct log *log;
     uint64_t seed;
     const char *host; /* this machine's name */
+    const struct kube_gates *gates;
 };
 
 #define KUBE_COMPONENT_OPEN_PATHS "/healthz,/readyz,/livez,/healthz/*,/readyz/*,/livez/*"
@@ -75,6 +76,7 @@ struct kube_component_options {
     unsigned lease_ms;            /* as control_election_options; 0: defaults */
     unsigned renew_ms;
     unsigned retry_ms;
+    struct kube_gates gates;
     enum log_level log_level;
     enum log_format log_format;
     struct kube_component_serving serving;

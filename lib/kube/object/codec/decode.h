@@ -6,7 +6,7 @@
  *   1. Members are those that the type has, in the order of its struct; maps are sorted by key.
  *   2. What is empty and `omitempty` is absent. What is not omitempty is there: `null` for lists,
  *      maps and pointers, zero values else, objects with such members for structs
- *      ("metadata": {"creationTimestamp": null}, "status": {}).
+ *      ("metadata": {}, "status": {}).
  *   3. Null where Go has no pointer is the zero value.
  *   4. Times are in UTC with whole seconds (or six digits), bytes are canonical base64, amounts
  *      as Kubernetes writes them (quantity.h).
@@ -56,7 +56,7 @@ KVS_MUST_USE int kube_decode(yyjson_mut_doc *doc,
                              yyjson_mut_val *value,
                              struct kube_report *report);
 
-/* True if all amounts in a stored object are in normal form: what this release has written. */
+/* True if the amounts and templates of a stored object are in normal form. */
 bool kube_amounts_are_normal(const struct kube_message *message, yyjson_val *object);
 
 /* The value that a missing, required field of this type has; NULL if out of memory. */

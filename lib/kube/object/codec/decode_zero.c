@@ -35,7 +35,7 @@ bool kube_decode_is_empty(const struct kube_field *f, yyjson_mut_val *value)
     if (value == NULL) {
         return true;
     }
-    if ((f->flags & KUBE_FIELD_POINTER) != 0) {
+    if ((f->flags & (KUBE_FIELD_POINTER | KUBE_FIELD_OMITZERO)) != 0) {
         return yyjson_mut_is_null(value);
     }
     if (f->shape != KUBE_SHAPE_ONE || is_wrapper(f)) {
@@ -87,7 +87,8 @@ static bool is_due(const struct kube_field *f)
     if ((f->flags & KUBE_FIELD_OMITEMPTY) == 0) {
         return true;
     }
-    if (f->shape != KUBE_SHAPE_ONE || (f->flags & KUBE_FIELD_POINTER) != 0) {
+    if (f->shape != KUBE_SHAPE_ONE ||
+        (f->flags & (KUBE_FIELD_POINTER | KUBE_FIELD_OMITZERO)) != 0) {
         return false;
     }
     switch (f->type) {

@@ -9,44 +9,56 @@
 #include "kube/object/schema/schema.h"
 #include "kube/schema_sizes.h"
 
-/* Sets of fields are bit masks, by index in the table. */
+/* A walk looks only at fields whose gates are off. */
 struct walk {
     struct kube_edit edit;
-    uint64_t found;
-    uint64_t drop; /* 0 while the object is only read */
+    const struct kube_gates *gates;
+    bool *in_use; /* by gate; filled by a walk that does not drop */
+    bool drops;
+    bool found;
     struct buf *warnings;
 };
 
-static uint64_t bit(size_t i)
+static bool is_used(const struct kube_field *f, yyjson_mut_val *value)
 {
-    return UINT64_C(1) << i;
+    if (f->gate == KUBE_GATE_ProcMountType) {
+        return !view_equal_str(kube_json_str(value), "Default");
+    }
+    return f->gate == KUBE_GATE_CrossNamespaceVolumeDataSource ? yyjson_mut_get_len(value) > 0
+                                                               : !yyjson_mut_is_null(value);
 }
 
-static bool is_used(const struct kube_gated_field *g, yyjson_mut_val *value)
+/* Most fields of a pod's status are kept only if its spec uses the feature. */
+static bool counts_as_use(size_t message, const struct kube_field *f)
 {
-    if (g->drop == KUBE_DROP_TO_DEFAULT) {
-        return value != NULL && !view_equal_str(kube_json_str(value), "Default");
-    }
-    return g->drop == KUBE_DROP_OWNER ? yyjson_mut_get_len(value) > 0 : value != NULL;
+    return (message != KUBE_MESSAGE_CORE_V1_PODSTATUS &&
+            message != KUBE_MESSAGE_CORE_V1_CONTAINERSTATUS) ||
+           f->gate == KUBE_GATE_PodObservedGenerationTracking ||
+           f->gate == KUBE_GATE_DRAExtendedResource;
+}
+
+static bool is_dropped(const struct walk *w, enum kube_gate gate)
+{
+    return w->drops && !w->in_use[gate] && !kube_gates_is_on(w->gates, gate);
 }
 
 static void warn_if_confining(struct walk *w,
-                              const struct kube_gated_field *g,
-                              yyjson_mut_val *owner,
+                              const struct kube_field *f,
+                              yyjson_mut_val *value,
                               const struct kube_path *path)
 {
-    yyjson_mut_val *value = kube_json_get(owner, g->field);
-    bool confines = strcmp(g->field, "hostUsers") == 0
+    bool confines = f->gate == KUBE_GATE_UserNamespacesSupport
                         ? yyjson_mut_is_false(value)
-                        : view_equal_str(kube_json_str(value), "Strict");
-    char text[128];
+                        : f->gate == KUBE_GATE_SupplementalGroupsPolicy &&
+                              view_equal_str(kube_json_str(value), "Strict");
+    char text[160];
 
     if (confines && w->warnings != NULL) {
         (void)snprintf(
             text, sizeof text,
             "dropped, because the feature gate %s is off; pods run without this protection",
-            g->gate);
-        warn_at(w->warnings, path, g->field, text);
+            kube_gate_name(f->gate));
+        warn_at(w->warnings, path, kube_field_name(f), text);
     }
 }
 
@@ -86,32 +98,28 @@ static void drop_volumes(struct walk *w, yyjson_mut_val *spec, const char *sourc
 
 /* --- the walk --------------------------------------------------------------------------------- */
 
-/* False if `object` itself must be removed. */
-static bool
-visit(struct walk *w, size_t message, yyjson_mut_val *object, const struct kube_path *path)
+/* False if the field must be removed. */
+static bool visit(struct walk *w,
+                  size_t message,
+                  const struct kube_field *f,
+                  yyjson_mut_val *value,
+                  const struct kube_path *path)
 {
-    const struct kube_gated_field *g;
-    bool stays = true;
-
-    for (size_t i = 0; (g = kube_gated_field_at(i)) != NULL; i++) {
-        bool drops = (w->drop & bit(i)) != 0;
-
-        if (drops && g->drop == KUBE_DROP_VOLUME && message == KUBE_MESSAGE_CORE_V1_PODSPEC) {
-            drop_volumes(w, object, g->field);
-        }
-        if (g->message != message || !is_used(g, kube_json_get(object, g->field))) {
-            continue;
-        }
-        w->found |= bit(i);
-        if (drops && g->drop == KUBE_DROP_TO_DEFAULT) {
-            edit_text(&w->edit, object, g->field, view_str("Default"));
-        } else if (drops) {
-            warn_if_confining(w, g, object, path);
-            kube_json_remove(object, g->field);
-            stays = stays && g->drop != KUBE_DROP_OWNER;
-        }
+    if (kube_gates_is_on(w->gates, f->gate) || !is_used(f, value)) {
+        return true;
     }
-    return stays;
+    w->found = true;
+    if (!w->drops && counts_as_use(message, f)) {
+        w->in_use[f->gate] = true;
+    }
+    if (!is_dropped(w, f->gate)) {
+        return true;
+    }
+    if (f->gate == KUBE_GATE_ProcMountType) {
+        return yyjson_mut_set_str(value, "Default");
+    }
+    warn_if_confining(w, f, value, path);
+    return false;
 }
 
 /* Kubernetes leaves the templates of claims and inline volumes alone: their fields are dropped when
@@ -120,80 +128,97 @@ static bool is_entered(const struct kube_field *f, const struct kube_path *path)
 {
     bool is_nested = path != NULL;
 
-    return f != NULL && f->type == KUBE_TYPE_MESSAGE && f->shape != KUBE_SHAPE_MAP &&
-           strcmp(kube_field_name(f), "metadata") != 0 &&
+    return f->type == KUBE_TYPE_MESSAGE &&
+           (kube_field_message(f)->flags & KUBE_MESSAGE_HAS_GATES) != 0 &&
            !(is_nested && (f->target == KUBE_MESSAGE_CORE_V1_PERSISTENTVOLUMECLAIM ||
                            f->target == KUBE_MESSAGE_CORE_V1_PERSISTENTVOLUMECLAIMSPEC ||
                            f->target == KUBE_MESSAGE_CORE_V1_PERSISTENTVOLUMESPEC));
 }
 
-/* False if `value` must be removed. Decoding has limited the depth. */
-static bool walk(struct walk *w, /* NOLINT(misc-no-recursion) */
+static bool walk(struct walk *w,
                  const struct kube_message *m,
-                 yyjson_mut_val *value,
-                 const struct kube_path *path)
+                 yyjson_mut_val *object,
+                 const struct kube_path *path);
+
+/* NOLINTNEXTLINE(misc-no-recursion) */
+static bool walk_field(struct walk *w,
+                       const struct kube_field *f,
+                       yyjson_mut_val *value,
+                       const struct kube_path *parent)
 {
+    const struct kube_path path = kube_path_child(parent, kube_field_name(f));
     yyjson_mut_arr_iter items = yyjson_mut_arr_iter_with(value);
-    bool stays = !yyjson_mut_is_obj(value) || visit(w, kube_message_id_of(m), value, path);
-    yyjson_mut_obj_iter members = yyjson_mut_obj_iter_with(value);
+    yyjson_mut_obj_iter entries = yyjson_mut_obj_iter_with(value);
     yyjson_mut_val *next;
 
+    if (f->shape == KUBE_SHAPE_ONE) {
+        return walk(w, kube_field_message(f), value, &path);
+    }
     for (size_t i = 0; (next = yyjson_mut_arr_iter_next(&items)) != NULL; i++) {
-        struct kube_path at = kube_path_index(path, i);
+        struct kube_path at = kube_path_index(&path, i);
 
-        (void)walk(w, m, next, &at);
+        (void)walk(w, kube_field_message(f), next, &at);
     }
-    while ((next = yyjson_mut_obj_iter_next(&members)) != NULL) {
-        yyjson_mut_val *inner = yyjson_mut_obj_iter_get_val(next);
-        const struct kube_field *f =
-            yyjson_mut_is_ctn(inner) ? kube_field_named(m, kube_json_str(next)) : NULL;
-        struct kube_path at = kube_path_child(path, yyjson_mut_get_str(next));
+    while ((next = yyjson_mut_obj_iter_next(&entries)) != NULL) {
+        struct kube_path at = kube_path_key(&path, kube_json_str(next));
 
-        if (is_entered(f, path) && !walk(w, kube_field_message(f), inner, &at)) {
-            (void)yyjson_mut_obj_iter_remove(&members);
+        (void)walk(w, kube_field_message(f), yyjson_mut_obj_iter_get_val(next), &at);
+    }
+    return true;
+}
+
+/* False if `object` must be removed. Decoding has limited the depth. */
+static bool walk(struct walk *w, /* NOLINT(misc-no-recursion) */
+                 const struct kube_message *m,
+                 yyjson_mut_val *object,
+                 const struct kube_path *path)
+{
+    size_t message = kube_message_id_of(m);
+    yyjson_mut_obj_iter members = yyjson_mut_obj_iter_with(object);
+    yyjson_mut_val *key;
+
+    if (message == KUBE_MESSAGE_CORE_V1_PODSPEC && is_dropped(w, KUBE_GATE_ImageVolume)) {
+        drop_volumes(w, object, "image");
+    }
+    while ((key = yyjson_mut_obj_iter_next(&members)) != NULL) {
+        yyjson_mut_val *value = yyjson_mut_obj_iter_get_val(key);
+        const struct kube_field *f = kube_field_named(m, kube_json_str(key));
+
+        if (f == NULL || (visit(w, message, f, value, path) &&
+                          (!is_entered(f, path) || walk_field(w, f, value, path)))) {
+            continue;
         }
+        /* Without its namespace, the reference would name another object. */
+        if (f->gate == KUBE_GATE_CrossNamespaceVolumeDataSource) {
+            return false;
+        }
+        (void)yyjson_mut_obj_iter_remove(&members);
     }
-    return stays;
+    return true;
 }
 
 /* --- what is dropped -------------------------------------------------------------------------- */
 
-static bool is_feature_used(const char *gate, uint64_t used)
+/* True if `object` has a field whose gate is off. `kind` and `object` may be NULL. */
+static bool find_uses(const struct kube_change *change,
+                      const struct kube_kind *kind,
+                      yyjson_mut_val *object,
+                      bool in_use[KUBE_N_GATES])
 {
-    const struct kube_gated_field *g;
+    struct walk w = {.gates = change->gates, .in_use = in_use};
 
-    for (size_t i = 0; (g = kube_gated_field_at(i)) != NULL; i++) {
-        if ((used & bit(i)) != 0 && g->drop != KUBE_DROP_POD_STATUS && strcmp(g->gate, gate) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static uint64_t choose(const struct kube_change *change, uint64_t found, uint64_t used)
-{
-    const struct kube_gated_field *g;
-    uint64_t drop = 0;
-
-    for (size_t i = 0; (g = kube_gated_field_at(i)) != NULL; i++) {
-        if ((found & bit(i)) != 0 &&
-            (change->sub != KUBE_SUB_STATUS || g->drop == KUBE_DROP_STATUS) &&
-            !kube_gates_is_on(change->gates, g->gate) && !is_feature_used(g->gate, used)) {
-            drop |= bit(i);
-        }
-    }
-    return drop;
-}
-
-/* The fields that `object` uses; it may be NULL. */
-static uint64_t fields_of(const struct kube_kind *kind, yyjson_mut_val *object)
-{
-    struct walk w = {0};
-
-    if (kind != NULL) {
+    memset(in_use, 0, KUBE_N_GATES * sizeof *in_use);
+    if (kind != NULL && (kube_kind_message(kind)->flags & KUBE_MESSAGE_HAS_GATES) != 0) {
         (void)walk(&w, kube_kind_message(kind), object, NULL);
     }
     return w.found;
+}
+
+static bool keeps_whole_status(const struct kube_change *change)
+{
+    return change->sub == KUBE_SUB_STATUS &&
+           (change->resource->id == KUBE_RES_NODE ||
+            (change->resource->id == KUBE_RES_POD && kube_gates_minor(change->gates) < 33));
 }
 
 static const struct kube_kind *kind_of(const struct kube_resource *r)
@@ -214,12 +239,13 @@ const struct kube_resource *kube_gated_owner(const struct kube_change *change,
         {"Pod", "v1", "", "ReplicationController"},     {"Job", "batch/v1", "batch", "CronJob"},
         {"ReplicaSet", "apps/v1", "apps", "Deployment"}};
     yyjson_mut_val *owner = kube_meta_controller(object);
+    bool in_use[KUBE_N_GATES];
 
     for (size_t i = 0; owner != NULL && i < ARRAY_LEN(owners); i++) {
         if (strcmp(change->resource->kind, owners[i][0]) == 0 &&
             kube_json_is(owner, "apiVersion", owners[i][1]) &&
             kube_json_is(owner, "kind", owners[i][3]) &&
-            choose(change, fields_of(kind_of(change->resource), object), 0) != 0) {
+            find_uses(change, kind_of(change->resource), object, in_use)) {
             return kube_resource_by_kind(view_str(owners[i][2]), view_str("v1"),
                                          view_str(owners[i][3]));
         }
@@ -230,23 +256,24 @@ const struct kube_resource *kube_gated_owner(const struct kube_change *change,
 int kube_drop_gated(const struct kube_change *change, yyjson_mut_val *object, yyjson_mut_val *owner)
 {
     const struct kube_kind *kind = kind_of(change->resource);
-    struct walk now = {.edit = {.doc = change->doc}, .warnings = change->warnings};
-    uint64_t used;
+    bool in_use[KUBE_N_GATES];
+    struct walk w = {.edit = {.doc = change->doc},
+                     .gates = change->gates,
+                     .in_use = in_use,
+                     .drops = true,
+                     .warnings = change->warnings};
 
-    /* Only claims lose fields in a write to their status. */
-    if (kind == NULL || (change->sub == KUBE_SUB_STATUS &&
-                         change->resource->id != KUBE_RES_PERSISTENT_VOLUME_CLAIM)) {
+    if (keeps_whole_status(change) || !find_uses(change, kind, object, in_use)) {
         return 0;
     }
-    now.found = fields_of(kind, object);
-    if (now.found == 0) {
-        return 0;
+    if (owner == NULL) {
+        (void)find_uses(change, kind, change->old, in_use);
+    } else {
+        (void)find_uses(change,
+                        kube_kind_find_api(kube_json_get_str(owner, "apiVersion"),
+                                           kube_json_get_str(owner, "kind")),
+                        owner, in_use);
     }
-    used = owner == NULL ? fields_of(kind, change->old)
-                         : fields_of(kube_kind_find_api(kube_json_get_str(owner, "apiVersion"),
-                                                        kube_json_get_str(owner, "kind")),
-                                     owner);
-    now.drop = choose(change, now.found, used);
-    (void)walk(&now, kube_kind_message(kind), object, NULL);
-    return now.edit.failed ? KVS_E_NOMEM : 0;
+    (void)walk(&w, kube_kind_message(kind), object, NULL);
+    return w.edit.failed ? KVS_E_NOMEM : 0;
 }

@@ -169,7 +169,7 @@ void pod_volume_default(struct kube_edit *e, yyjson_mut_val *volume)
         edit_default_pointer(e, source, "type", "");
     }
     source = kube_json_get(volume, "image");
-    if (yyjson_mut_is_obj(source) && kube_gates_is_on(e->change->gates, "ImageVolume")) {
+    if (yyjson_mut_is_obj(source) && kube_gates_is_on(e->change->gates, KUBE_GATE_ImageVolume)) {
         pull_default(e, source, "reference", "pullPolicy");
     }
     source = kube_json_get(volume, "azureDisk");

@@ -101,6 +101,9 @@ static void errors_print_value(struct kube_bad_value value, struct buf *out)
     case KUBE_BAD_BOOL:
         buf_append_str(out, value.number != 0 ? ": true" : ": false");
         return;
+    case KUBE_BAD_NULL:
+        buf_append_str(out, ": \"null\"");
+        return;
     case KUBE_BAD_TEXT:
         buf_append_str(out, ": ");
         buf_append_view(out, value.text);

@@ -75,7 +75,8 @@ struct kube_bad_value {
         KUBE_BAD_STRING, /* printed quoted */
         KUBE_BAD_INT,
         KUBE_BAD_BOOL,
-        KUBE_BAD_TEXT, /* printed as it is: what Go's %#v makes of a struct, a map, a list */
+        KUBE_BAD_NULL,
+        KUBE_BAD_TEXT, /* a struct, a map or a list, as JSON or in Go's syntax (%#v) */
     } kind;
     struct kvs_view text;
     int64_t number;
@@ -109,7 +110,7 @@ static inline struct kube_bad_value kube_bad_text(struct kvs_view text)
 /* As Go prints a pointer that is nil. */
 static inline struct kube_bad_value kube_bad_null(void)
 {
-    return kube_bad_string(VIEW_LITERAL("null"));
+    return (struct kube_bad_value){.kind = KUBE_BAD_NULL};
 }
 
 struct kube_error {
@@ -126,7 +127,8 @@ struct kube_errors {
     struct kube_error *items;
     size_t count;
     size_t capacity;
-    bool failed; /* out of memory: errors are missing */
+    unsigned minor; /* the wording is that of Kubernetes 1.minor; 0: of 1.32 */
+    bool failed;    /* out of memory: errors are missing */
 };
 
 void kube_errors_init(struct kube_errors *errors);

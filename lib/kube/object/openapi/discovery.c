@@ -288,9 +288,9 @@ static void write_aggregated_group(const struct kube_catalog *catalog,
 {
     buf_append_str(to, "{\"metadata\":{");
     if (name[0] != '\0') {
-        buf_printf(to, "\"name\":\"%s\",", name);
+        buf_printf(to, "\"name\":\"%s\"", name);
     }
-    buf_append_str(to, "\"creationTimestamp\":null},\"versions\":[");
+    buf_append_str(to, "},\"versions\":[");
     for (size_t i = 0; versions[i] != NULL; i++) {
         buf_append_str(to, i == 0 ? "" : ",");
         write_aggregated_version(catalog, name, versions[i], to);

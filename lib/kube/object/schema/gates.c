@@ -1,88 +1,83 @@
 #include "kube/object/schema/gates.h"
 
+#include <ctype.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
-#include "base/assert.h"
+#include "base/metrics.h"
 #include "base/view.h"
-#include "kube/schema_sizes.h"
 
-/* test/ledger/unsupported.txt lists those of a spec as dropped. */
-static const struct kube_gated_field fields[] = {
-    {KUBE_MESSAGE_APPS_V1_ROLLINGUPDATESTATEFULSETSTRATEGY, KUBE_DROP_FIELD, "maxUnavailable",
-     "MaxUnavailableStatefulSet"},
-    {KUBE_MESSAGE_COORDINATION_V1_LEASESPEC, KUBE_DROP_FIELD, "preferredHolder",
-     "CoordinatedLeaderElection"},
-    {KUBE_MESSAGE_COORDINATION_V1_LEASESPEC, KUBE_DROP_FIELD, "strategy",
-     "CoordinatedLeaderElection"},
-    {KUBE_MESSAGE_CORE_V1_CONTAINER, KUBE_DROP_FIELD, "resizePolicy", "InPlacePodVerticalScaling"},
-    {KUBE_MESSAGE_CORE_V1_CONTAINERSTATUS, KUBE_DROP_POD_STATUS, "allocatedResources",
-     "InPlacePodVerticalScalingAllocatedStatus"},
-    {KUBE_MESSAGE_CORE_V1_CONTAINERSTATUS, KUBE_DROP_POD_STATUS, "allocatedResourcesStatus",
-     "ResourceHealthStatus"},
-    {KUBE_MESSAGE_CORE_V1_CONTAINERSTATUS, KUBE_DROP_POD_STATUS, "resources",
-     "InPlacePodVerticalScaling"},
-    {KUBE_MESSAGE_CORE_V1_CONTAINERSTATUS, KUBE_DROP_POD_STATUS, "user",
-     "SupplementalGroupsPolicy"},
-    {KUBE_MESSAGE_CORE_V1_EPHEMERALCONTAINER, KUBE_DROP_FIELD, "resizePolicy",
-     "InPlacePodVerticalScaling"},
-    {KUBE_MESSAGE_CORE_V1_NODESTATUS, KUBE_DROP_FIELD, "features", "SupplementalGroupsPolicy"},
-    {KUBE_MESSAGE_CORE_V1_PERSISTENTVOLUMECLAIMSPEC, KUBE_DROP_FIELD, "volumeAttributesClassName",
-     "VolumeAttributesClass"},
-    {KUBE_MESSAGE_CORE_V1_PERSISTENTVOLUMECLAIMSTATUS, KUBE_DROP_STATUS,
-     "currentVolumeAttributesClassName", "VolumeAttributesClass"},
-    {KUBE_MESSAGE_CORE_V1_PERSISTENTVOLUMECLAIMSTATUS, KUBE_DROP_STATUS, "modifyVolumeStatus",
-     "VolumeAttributesClass"},
-    {KUBE_MESSAGE_CORE_V1_PERSISTENTVOLUMESPEC, KUBE_DROP_FIELD, "volumeAttributesClassName",
-     "VolumeAttributesClass"},
-    {KUBE_MESSAGE_CORE_V1_PODSECURITYCONTEXT, KUBE_DROP_FIELD, "seLinuxChangePolicy",
-     "SELinuxChangePolicy"},
-    {KUBE_MESSAGE_CORE_V1_PODSECURITYCONTEXT, KUBE_DROP_FIELD, "supplementalGroupsPolicy",
-     "SupplementalGroupsPolicy"},
-    {KUBE_MESSAGE_CORE_V1_PODSPEC, KUBE_DROP_FIELD, "hostUsers", "UserNamespacesSupport"},
-    {KUBE_MESSAGE_CORE_V1_PODSPEC, KUBE_DROP_FIELD, "resourceClaims", "DynamicResourceAllocation"},
-    {KUBE_MESSAGE_CORE_V1_PODSPEC, KUBE_DROP_FIELD, "resources", "PodLevelResources"},
-    {KUBE_MESSAGE_CORE_V1_PODSTATUS, KUBE_DROP_POD_STATUS, "resize", "InPlacePodVerticalScaling"},
-    {KUBE_MESSAGE_CORE_V1_PODSTATUS, KUBE_DROP_POD_STATUS, "resourceClaimStatuses",
-     "DynamicResourceAllocation"},
-    {KUBE_MESSAGE_CORE_V1_RESOURCEREQUIREMENTS, KUBE_DROP_FIELD, "claims",
-     "DynamicResourceAllocation"},
-    {KUBE_MESSAGE_CORE_V1_SECURITYCONTEXT, KUBE_DROP_TO_DEFAULT, "procMount", "ProcMountType"},
-    {KUBE_MESSAGE_CORE_V1_TYPEDOBJECTREFERENCE, KUBE_DROP_OWNER, "namespace",
-     "CrossNamespaceVolumeDataSource"},
-    {KUBE_MESSAGE_CORE_V1_VOLUME, KUBE_DROP_VOLUME, "image", "ImageVolume"},
-    {KUBE_MESSAGE_CORE_V1_VOLUMEPROJECTION, KUBE_DROP_FIELD, "clusterTrustBundle",
-     "ClusterTrustBundleProjection"},
+enum { STATE_SIZE = sizeof "b+", N_RELEASES = KUBE_MINOR_LATEST - KUBE_MINOR_OLDEST + 1 };
+
+#define KUBE_GATE(name, states) _Static_assert(sizeof(states) / STATE_SIZE == N_RELEASES, #name);
+#include "kube/gate_list.inc"
+#undef KUBE_GATE
+
+/* Arrays, not pointers, so that the tables need no relocation. */
+static const char names[KUBE_N_GATES][64] = {
+    "",
+#define KUBE_GATE(name, states) #name,
+#include "kube/gate_list.inc"
+#undef KUBE_GATE
 };
 
-_Static_assert(ARRAY_LEN(fields) <= 64, "users keep sets of fields in 64 bits");
+static const char histories[KUBE_N_GATES][N_RELEASES * STATE_SIZE] = {
+    "",
+#define KUBE_GATE(name, states) states,
+#include "kube/gate_list.inc"
+#undef KUBE_GATE
+};
 
-const struct kube_gated_field *kube_gated_field_at(size_t i)
+/* The stage, then the default; see gate_list.inc. */
+static const char *state_of(const struct kube_gates *gates, enum kube_gate gate)
 {
-    return i < ARRAY_LEN(fields) ? &fields[i] : NULL;
+    return &histories[gate][(size_t)(kube_gates_minor(gates) - KUBE_MINOR_OLDEST) * STATE_SIZE];
 }
 
-static int gate_order(const void *name, const void *gate)
+static bool is_on_by_default(const struct kube_gates *gates, enum kube_gate gate)
 {
-    return view_compare(*(const struct kvs_view *)name,
-                        view_str(((const struct kube_gate *)gate)->name));
+    return state_of(gates, gate)[1] == '+' && kube_gate_support(gate) != KUBE_GATE_IS_MISSING;
 }
 
-const struct kube_gate *kube_gate_find(struct kvs_view name)
+const char *kube_gate_name(enum kube_gate gate)
 {
-    return bsearch(&name, kube_gate_table, KUBE_N_GATES, sizeof kube_gate_table[0], gate_order);
+    return names[gate];
 }
 
-bool kube_gates_is_on(const struct kube_gates *gates, const char *name)
+enum kube_gate kube_gate_find(struct kvs_view name)
 {
-    const struct kube_gate *gate = kube_gate_find(view_str(name));
-
-    kvs_assert(gate != NULL);
-    return gate->is_default_on != (gates != NULL && gates->is_switched[gate - kube_gate_table]);
+    for (enum kube_gate gate = KUBE_GATE_NONE + 1; gate < KUBE_N_GATES; gate++) {
+        if (view_equal_str(name, names[gate])) {
+            return gate;
+        }
+    }
+    return KUBE_GATE_NONE;
 }
 
-/* --- the flag --------------------------------------------------------------------------------- */
+bool kube_gates_is_on(const struct kube_gates *gates, enum kube_gate gate)
+{
+    return gate == KUBE_GATE_NONE ||
+           is_on_by_default(gates, gate) != (gates != NULL && gates->is_switched[gate]);
+}
+
+void kube_gates_metrics(const struct kube_gates *gates, struct buf *to)
+{
+    static const char letters[] = "abgd";
+    static const char *const stages[] = {"ALPHA", "BETA", "", "DEPRECATED"};
+
+    metrics_head(to, "kubernetes_feature_enabled", "gauge",
+                 "[BETA] Whether a feature gate is enabled, by name and stage.");
+    for (enum kube_gate gate = KUBE_GATE_NONE + 1; gate < KUBE_N_GATES; gate++) {
+        const char *letter = strchr(letters, tolower(state_of(gates, gate)[0]));
+
+        if (letter != NULL) {
+            buf_printf(to, "kubernetes_feature_enabled{name=\"%s\",stage=\"%s\"} %d\n", names[gate],
+                       stages[letter - letters], kube_gates_is_on(gates, gate));
+        }
+    }
+}
+
+/* --- the flags -------------------------------------------------------------------------------- */
 
 /* The spellings that Kubernetes takes. */
 static bool read_bool(struct kvs_view text, bool *ret_on)
@@ -99,36 +94,69 @@ static bool read_bool(struct kvs_view text, bool *ret_on)
     return false;
 }
 
-/* Returns what is wrong, or NULL. */
-static const char *gate_set(struct kube_gates *gates, struct kvs_view name, struct kvs_view value)
+const char *kube_gates_set(struct kube_gates *gates, struct kvs_view name, struct kvs_view value)
 {
-    const struct kube_gate *gate = kube_gate_find(name);
+    enum kube_gate gate = kube_gate_find(name);
     bool on;
 
-    if (gate == NULL) {
+    if (gate == KUBE_GATE_NONE) {
         return "is unknown";
     }
     if (!read_bool(value, &on)) {
         return "needs the value true or false";
     }
     /* Either value switches gates: false turns off those that are on by default. */
-    if (view_equal_str(name, "AllBeta")) {
+    if (gate == KUBE_GATE_AllBeta) {
         return "is not supported: name the gates one by one";
     }
-    if (on != gate->is_default_on && !gate->is_switchable) {
-        return on ? "cannot be turned on in Keelson" : "cannot be turned off in Keelson";
+    if (state_of(gates, gate)[0] == '.') {
+        return "does not exist in the emulated version";
     }
-    gates->is_switched[gate - kube_gate_table] = on != gate->is_default_on;
+    if (on != is_on_by_default(gates, gate)) {
+        if (kube_gate_support(gate) != KUBE_GATE_IS_SWITCHABLE) {
+            return on ? "cannot be turned on in Keelson" : "cannot be turned off in Keelson";
+        }
+        if (isupper(state_of(gates, gate)[0])) {
+            return on ? "is locked to false in this version" : "is locked to true in this version";
+        }
+    }
+    gates->is_switched[gate] = on != is_on_by_default(gates, gate);
     return NULL;
 }
 
-int kube_gates_parse(const char *list, struct kube_gates *gates, struct kvs_error *error)
+static int read_version(const char *text, struct kube_gates *gates, struct kvs_error *error)
+{
+    struct kvs_view version = view_str(text + (strncmp(text, "kube=", 5) == 0 ? 5 : 0));
+
+    for (unsigned minor = KUBE_MINOR_OLDEST; minor <= KUBE_MINOR_LATEST; minor++) {
+        char name[16];
+
+        (void)snprintf(name, sizeof name, "v1.%u", minor);
+        if (view_equal_str(version, name) || view_equal_str(version, name + 1)) {
+            gates->releases_back = (uint8_t)(KUBE_MINOR_LATEST - minor);
+            return 0;
+        }
+    }
+    error->code = KVS_E_INVALID;
+    (void)snprintf(error->msg, sizeof error->msg,
+                   "invalid --emulated-version \"%s\": use 1.%d to 1.%d", text, KUBE_MINOR_OLDEST,
+                   KUBE_MINOR_LATEST);
+    return KVS_E_INVALID;
+}
+
+int kube_gates_parse(const char *version,
+                     const char *list,
+                     struct kube_gates *gates,
+                     struct kvs_error *error)
 {
     static const char component[] = "kube:";
-    struct kube_gates result = *gates;
+    struct kube_gates result = {0};
     struct kvs_view item;
 
-    while (view_next_item(&list, &item)) {
+    if (version != NULL && version[0] != '\0' && read_version(version, &result, error) != 0) {
+        return KVS_E_INVALID;
+    }
+    while (list != NULL && view_next_item(&list, &item)) {
         const char *from = item.data;
         const char *end = from + item.len;
         const char *equals = memchr(from, '=', item.len);
@@ -139,11 +167,11 @@ int kube_gates_parse(const char *list, struct kube_gates *gates, struct kvs_erro
             from += sizeof component - 1;
         }
         name = view_trim(view_between(from, equals == NULL ? end : equals), " ");
-        problem =
-            item.len == 0
-                ? NULL
-                : gate_set(&result, name,
-                           view_trim(view_between(equals == NULL ? end : equals + 1, end), " "));
+        problem = item.len == 0
+                      ? NULL
+                      : kube_gates_set(
+                            &result, name,
+                            view_trim(view_between(equals == NULL ? end : equals + 1, end), " "));
         if (problem != NULL) {
             error->code = KVS_E_INVALID;
             (void)snprintf(error->msg, sizeof error->msg,

@@ -1,5 +1,5 @@
-/* Kubernetes' feature gates: which exist, which are on, and which API fields they guard. The tables
- * are constant. Any thread. */
+/* Kubernetes' feature gates and the emulated version. Together they decide which fields are kept,
+ * which resources are served, and the default roles. The tables are constant. Any thread. */
 #ifndef KUBE_SCHEMA_GATES_H
 #define KUBE_SCHEMA_GATES_H
 
@@ -8,57 +8,57 @@
 #include <stdint.h>
 
 #include "base/attr.h"
+#include "base/buf.h"
 #include "kvstore/err.h"
 #include "kvstore/types.h"
 
-enum { KUBE_N_GATES = 179 };
+/* The releases of Kubernetes 1.x that can be emulated. */
+enum { KUBE_MINOR_OLDEST = 32, KUBE_MINOR_LATEST = 36 };
 
-enum kube_stage { KUBE_STAGE_ALPHA, KUBE_STAGE_BETA, KUBE_STAGE_GA, KUBE_STAGE_DEPRECATED };
-
-struct kube_gate {
-    const char *name;
-    enum kube_stage stage; /* in 1.32 */
-    bool is_default_on;    /* in 1.32 */
-    uint8_t on_since;      /* minor release from which it is on by default; 0: none up to 1.34 */
-    bool is_switchable;    /* Keelson implements both states */
+enum kube_gate {
+    KUBE_GATE_NONE, /* always on */
+#define KUBE_GATE(name, states) KUBE_GATE_##name,
+#include "kube/gate_list.inc"
+#undef KUBE_GATE
+    KUBE_N_GATES
 };
 
-extern const struct kube_gate kube_gate_table[KUBE_N_GATES];
+enum kube_gate_support {
+    KUBE_GATE_IS_FIXED,      /* can only be set to its default */
+    KUBE_GATE_IS_SWITCHABLE, /* both states are implemented */
+    KUBE_GATE_IS_MISSING,    /* off, even where Kubernetes has it on */
+};
 
-/* NULL if there is no such gate. */
-const struct kube_gate *kube_gate_find(struct kvs_view name);
+enum kube_gate_support kube_gate_support(enum kube_gate gate);
+const char *kube_gate_name(enum kube_gate gate);
+/* KUBE_GATE_NONE if there is no such gate. */
+enum kube_gate kube_gate_find(struct kvs_view name);
 
-/* What a program runs with. All zero: the defaults. */
+/* What a program runs with. All zero, or a NULL pointer: the latest release with its defaults. */
 struct kube_gates {
+    uint8_t releases_back;
     bool is_switched[KUBE_N_GATES]; /* away from its default */
 };
 
-/* Applies a --feature-gates value, "A=true,B=false", to `gates`. KVS_E_INVALID, with the gate's
- * name in `error`, if it is unknown or cannot be switched; `gates` is then unchanged. */
-KVS_MUST_USE int
-kube_gates_parse(const char *list, struct kube_gates *gates, struct kvs_error *error);
+/* The emulated version: 32 for 1.32. */
+static inline unsigned kube_gates_minor(const struct kube_gates *gates)
+{
+    return KUBE_MINOR_LATEST - (gates == NULL ? 0u : gates->releases_back);
+}
 
-/* `name` has to be in the table. `gates` NULL: the defaults. */
-bool kube_gates_is_on(const struct kube_gates *gates, const char *name);
+bool kube_gates_is_on(const struct kube_gates *gates, enum kube_gate gate);
 
-/* What happens to a guarded field while its gate is off. */
-enum kube_drop {
-    KUBE_DROP_FIELD,
-    KUBE_DROP_TO_DEFAULT, /* the string becomes "Default" */
-    KUBE_DROP_OWNER,      /* the object that has it is removed, unless the string is empty */
-    KUBE_DROP_VOLUME,     /* the volume is removed, with its mounts */
-    KUBE_DROP_STATUS,     /* like FIELD, also in a write to the status subresource */
-    KUBE_DROP_POD_STATUS, /* like FIELD, but only a use in the old spec keeps it */
-};
+/* Fills `gates` from --emulated-version ("1.34", "kube=1.34") and --feature-gates
+ * ("A=true,B=false"); either may be NULL. KVS_E_INVALID, with the cause in `error`. */
+KVS_MUST_USE int kube_gates_parse(const char *version,
+                                  const char *list,
+                                  struct kube_gates *gates,
+                                  struct kvs_error *error);
 
-struct kube_gated_field {
-    uint16_t message; /* enum kube_message_id */
-    enum kube_drop drop;
-    const char *field;
-    const char *gate;
-};
+/* Sets one gate. Returns NULL, or a static text that says why it cannot be set. */
+const char *kube_gates_set(struct kube_gates *gates, struct kvs_view name, struct kvs_view value);
 
-/* The fields of gates that can be off, at most 64; NULL after the last. */
-const struct kube_gated_field *kube_gated_field_at(size_t i);
+/* Appends the metric kubernetes_feature_enabled. */
+void kube_gates_metrics(const struct kube_gates *gates, struct buf *to);
 
 #endif

@@ -1,8 +1,9 @@
-/* The table, in the order in which `kubectl api-resources` of 1.32 lists it. */
+/* The table, in the order in which `kubectl api-resources` lists it. */
 #include "kube/object/schema/resource.h"
 
 #include "base/assert.h"
 #include "base/view.h"
+#include "kube/object/schema/schema.h"
 
 #define READ_ONLY (KUBE_VERB_GET | KUBE_VERB_LIST)
 #define ALL       KUBE_VERB_ALL
@@ -27,6 +28,7 @@
 #define POLICY         "policy", "v1"
 #define RBAC           "rbac.authorization.k8s.io", "v1"
 #define REGISTRATION   "apiregistration.k8s.io", "v1"
+#define RESOURCE       "resource.k8s.io", "v1"
 #define SCHEDULING     "scheduling.k8s.io", "v1"
 #define STORAGE        "storage.k8s.io", "v1"
 
@@ -87,6 +89,17 @@ static const struct kube_resource resources[] = {
      .verbs = ALL, .subresources = KUBE_SUB_STATUS | KUBE_SUB_PROXY, .namespaced = true,
      .name_rule = KUBE_NAME_DNS1035,
      .traits = KUBE_TRAIT_CREATED_BY_UPDATE | KUBE_TRAIT_SHOWS_DELETED | KUBE_TRAIT_ALWAYS_CACHED},
+    {KUBE_RES_MUTATING_ADMISSION_POLICY, ADMISSION, "MutatingAdmissionPolicy",
+     "mutatingadmissionpolicies", "mutatingadmissionpolicy", "", "api-extensions",
+     "mutatingadmissionpolicies", .verbs = ALL,
+     .traits = GENERATIONS | KUBE_TRAIT_NEEDS_VERSION | KUBE_TRAIT_ANY_FINALIZER |
+               KUBE_TRAIT_ALWAYS_CACHED,
+     .gate = KUBE_GATE_MutatingAdmissionPolicy},
+    {KUBE_RES_MUTATING_ADMISSION_POLICY_BINDING, ADMISSION, "MutatingAdmissionPolicyBinding",
+     "mutatingadmissionpolicybindings", "mutatingadmissionpolicybinding", "", "api-extensions",
+     "mutatingadmissionpolicybindings", .verbs = ALL,
+     .traits = GENERATIONS | KUBE_TRAIT_NEEDS_VERSION | KUBE_TRAIT_ANY_FINALIZER,
+     .gate = KUBE_GATE_MutatingAdmissionPolicy},
     {KUBE_RES_MUTATING_WEBHOOK_CONFIGURATION, ADMISSION, "MutatingWebhookConfiguration",
      "mutatingwebhookconfigurations", "mutatingwebhookconfiguration", "", "api-extensions",
      "mutatingwebhookconfigurations", .verbs = ALL,
@@ -184,8 +197,14 @@ static const struct kube_resource resources[] = {
      "ingressclasses", .verbs = ALL, .traits = GENERATIONS | KUBE_TRAIT_ALWAYS_CACHED},
     {KUBE_RES_INGRESS, NETWORKING, "Ingress", "ingresses", "ingress", "ing", "", "ingress",
      .verbs = ALL, .subresources = KUBE_SUB_STATUS, .namespaced = true, .traits = GENERATIONS},
+    {KUBE_RES_IP_ADDRESS, NETWORKING, "IPAddress", "ipaddresses", "ipaddress", "ip", "",
+     "ipaddresses", .verbs = ALL, .name_rule = KUBE_NAME_PATH_SEGMENT,
+     .gate = KUBE_GATE_MultiCIDRServiceAllocator},
     {KUBE_RES_NETWORK_POLICY, NETWORKING, "NetworkPolicy", "networkpolicies", "networkpolicy",
      "netpol", "", "networkpolicies", .verbs = ALL, .namespaced = true, .traits = GENERATIONS},
+    {KUBE_RES_SERVICE_CIDR, NETWORKING, "ServiceCIDR", "servicecidrs", "servicecidr", "", "",
+     "servicecidrs", .verbs = ALL, .subresources = KUBE_SUB_STATUS,
+     .traits = KUBE_TRAIT_STATUS_KEEPS_METADATA, .gate = KUBE_GATE_MultiCIDRServiceAllocator},
     {KUBE_RES_RUNTIME_CLASS, NODE, "RuntimeClass", "runtimeclasses", "runtimeclass", "", "",
      "runtimeclasses", .verbs = ALL,
      .traits = KUBE_TRAIT_NEEDS_VERSION | KUBE_TRAIT_CREATED_BY_UPDATE | KUBE_TRAIT_ANY_FINALIZER |
@@ -207,6 +226,19 @@ static const struct kube_resource resources[] = {
     {KUBE_RES_ROLE, RBAC, "Role", "roles", "role", "", "", "roles", .verbs = ALL,
      .namespaced = true, .name_rule = KUBE_NAME_PATH_SEGMENT,
      .traits = KUBE_TRAIT_CREATED_BY_UPDATE},
+    {KUBE_RES_DEVICE_CLASS, RESOURCE, "DeviceClass", "deviceclasses", "deviceclass", "", "",
+     "deviceclasses", .verbs = ALL, .traits = GENERATIONS | KUBE_TRAIT_SHOWS_DELETED,
+     .gate = KUBE_GATE_DynamicResourceAllocation},
+    {KUBE_RES_RESOURCE_CLAIM, RESOURCE, "ResourceClaim", "resourceclaims", "resourceclaim", "", "",
+     "resourceclaims", .verbs = ALL, .subresources = KUBE_SUB_STATUS, .namespaced = true,
+     .traits = KUBE_TRAIT_STATUS_KEEPS_METADATA | KUBE_TRAIT_SHOWS_DELETED,
+     .gate = KUBE_GATE_DynamicResourceAllocation},
+    {KUBE_RES_RESOURCE_CLAIM_TEMPLATE, RESOURCE, "ResourceClaimTemplate", "resourceclaimtemplates",
+     "resourceclaimtemplate", "", "", "resourceclaimtemplates", .verbs = ALL, .namespaced = true,
+     .traits = KUBE_TRAIT_SHOWS_DELETED, .gate = KUBE_GATE_DynamicResourceAllocation},
+    {KUBE_RES_RESOURCE_SLICE, RESOURCE, "ResourceSlice", "resourceslices", "resourceslice", "", "",
+     "resourceslices", .verbs = ALL, .traits = GENERATIONS | KUBE_TRAIT_SHOWS_DELETED,
+     .gate = KUBE_GATE_DynamicResourceAllocation},
     {KUBE_RES_PRIORITY_CLASS, SCHEDULING, "PriorityClass", "priorityclasses", "priorityclass", "pc",
      "", "priorityclasses", .verbs = ALL,
      .traits = KUBE_TRAIT_SETS_GENERATION | KUBE_TRAIT_ALWAYS_CACHED},
@@ -224,6 +256,9 @@ static const struct kube_resource resources[] = {
      "volumeattachment", "", "", "volumeattachments", .verbs = ALL, .subresources = KUBE_SUB_STATUS,
      .traits =
          KUBE_TRAIT_NEEDS_VERSION | KUBE_TRAIT_STATUS_KEEPS_METADATA | KUBE_TRAIT_SHOWS_DELETED},
+    {KUBE_RES_VOLUME_ATTRIBUTES_CLASS, STORAGE, "VolumeAttributesClass", "volumeattributesclasses",
+     "volumeattributesclass", "vac", "", "volumeattributesclasses", .verbs = ALL,
+     .traits = KUBE_TRAIT_SHOWS_DELETED, .gate = KUBE_GATE_VolumeAttributesClass},
 };
 
 enum { N_RESOURCES = sizeof resources / sizeof resources[0] };
@@ -252,14 +287,23 @@ static const struct kube_group groups[] = {
     {"coordination.k8s.io", only_v1},
     {"node.k8s.io", only_v1},
     {"discovery.k8s.io", only_v1},
+    {"resource.k8s.io", only_v1},
     {"flowcontrol.apiserver.k8s.io", only_v1},
     {"metrics.k8s.io", only_v1beta1},
 };
 
 static const char *const subresource_names[KUBE_SUB_COUNT] = {
     "status", "scale", "binding", "eviction", "ephemeralcontainers", "finalize", "approval",
-    "token",  "log",   "exec",    "attach",   "portforward",         "proxy",
+    "token",  "log",   "exec",    "attach",   "portforward",         "proxy",    "resize",
 };
+
+bool kube_resource_is_enabled(const struct kube_resource *r, const struct kube_gates *gates)
+{
+    const struct kube_kind *kind =
+        kube_kind_find(view_str(r->group), view_str(r->version), view_str(r->kind));
+
+    return kube_gates_is_on(gates, r->gate) && kind->introduced <= kube_gates_minor(gates);
+}
 
 size_t kube_resource_count(void)
 {

@@ -3,7 +3,7 @@
  * table, most through catalog.h, which adds the custom resources. The fields of an object are in
  * the schema.
  *
- * Facts: Kubernetes 1.32 (`kubectl api-resources -o wide`, `kubectl get --raw /apis`); storage
+ * Facts: Kubernetes 1.36 (`kubectl api-resources -o wide`, `kubectl get --raw /apis`); storage
  * prefixes as kube-apiserver writes them. Everything is constant; any thread. */
 #ifndef KUBE_RESOURCE_H
 #define KUBE_RESOURCE_H
@@ -11,6 +11,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+#include "kube/object/schema/gates.h"
 #include "kvstore/types.h"
 
 enum kube_verb {
@@ -41,9 +42,10 @@ enum kube_subresource {
     KUBE_SUB_ATTACH = 1u << 10,
     KUBE_SUB_PORTFORWARD = 1u << 11,
     KUBE_SUB_PROXY = 1u << 12,
+    KUBE_SUB_RESIZE = 1u << 13,
 };
 
-enum { KUBE_SUB_COUNT = 13 };
+enum { KUBE_SUB_COUNT = 14 };
 
 /* Identifies a built-in resource in code. All versions of a resource have the same id, and so do
  * the events of both groups. Modules above this one attach their functions by id. */
@@ -66,6 +68,8 @@ enum kube_resource_id {
     KUBE_RES_SECRET,
     KUBE_RES_SERVICE_ACCOUNT,
     KUBE_RES_SERVICE,
+    KUBE_RES_MUTATING_ADMISSION_POLICY,
+    KUBE_RES_MUTATING_ADMISSION_POLICY_BINDING,
     KUBE_RES_MUTATING_WEBHOOK_CONFIGURATION,
     KUBE_RES_VALIDATING_ADMISSION_POLICY,
     KUBE_RES_VALIDATING_ADMISSION_POLICY_BINDING,
@@ -95,19 +99,26 @@ enum kube_resource_id {
     KUBE_RES_POD_METRICS,
     KUBE_RES_INGRESS_CLASS,
     KUBE_RES_INGRESS,
+    KUBE_RES_IP_ADDRESS,
     KUBE_RES_NETWORK_POLICY,
+    KUBE_RES_SERVICE_CIDR,
     KUBE_RES_RUNTIME_CLASS,
     KUBE_RES_POD_DISRUPTION_BUDGET,
     KUBE_RES_CLUSTER_ROLE_BINDING,
     KUBE_RES_CLUSTER_ROLE,
     KUBE_RES_ROLE_BINDING,
     KUBE_RES_ROLE,
+    KUBE_RES_DEVICE_CLASS,
+    KUBE_RES_RESOURCE_CLAIM,
+    KUBE_RES_RESOURCE_CLAIM_TEMPLATE,
+    KUBE_RES_RESOURCE_SLICE,
     KUBE_RES_PRIORITY_CLASS,
     KUBE_RES_CSI_DRIVER,
     KUBE_RES_CSI_NODE,
     KUBE_RES_CSI_STORAGE_CAPACITY,
     KUBE_RES_STORAGE_CLASS,
     KUBE_RES_VOLUME_ATTACHMENT,
+    KUBE_RES_VOLUME_ATTRIBUTES_CLASS,
     KUBE_RES_COUNT,
 };
 
@@ -191,6 +202,7 @@ struct kube_resource {
     enum kube_name_rule name_rule;
     enum kube_pod_spec_at pod_spec;
     bool namespaced;
+    enum kube_gate gate;
     const struct kube_custom *custom; /* NULL: it is built in */
 };
 
@@ -198,6 +210,9 @@ static inline bool kube_resource_has(const struct kube_resource *r, enum kube_tr
 {
     return (r->traits & (unsigned)trait) != 0;
 }
+
+/* True if the emulated version has this built-in resource, and its gate is on. */
+bool kube_resource_is_enabled(const struct kube_resource *r, const struct kube_gates *gates);
 
 size_t kube_resource_count(void);
 const struct kube_resource *kube_resource_at(size_t i);

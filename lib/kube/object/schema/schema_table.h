@@ -41,6 +41,7 @@ enum kube_field_flag {
         1 << 3, /* marked so; required is what is neither optional nor omitempty */
     KUBE_FIELD_REQUIRED = 1 << 4, /* marked so */
     KUBE_FIELD_OR_BOOL = 1 << 5,  /* a message, or true or false instead */
+    KUBE_FIELD_OMITZERO = 1 << 6, /* a time that is left out of JSON instead of being null */
 };
 
 struct kube_field {
@@ -53,6 +54,19 @@ struct kube_field {
     uint8_t flags;    /* enum kube_field_flag */
     uint8_t rule;     /* how lists and maps are merged */
     uint8_t default_value;
+    uint8_t constraint; /* in kube_table_constraints; 0: none */
+    uint16_t gate;      /* enum kube_gate */
+};
+
+/* The validation markers of a field. Limits of 0 are no limits. */
+struct kube_constraint {
+    uint32_t format; /* "k8s-short-name" */
+    int32_t minimum;
+    uint16_t max_items;
+    uint16_t max_bytes;
+    uint8_t has_minimum;
+    uint8_t is_required;
+    uint8_t is_immutable;
 };
 
 enum kube_message_flag {
@@ -60,6 +74,8 @@ enum kube_message_flag {
     KUBE_MESSAGE_ATOMIC = 1 << 1,  /* server-side apply replaces it as a whole */
     KUBE_MESSAGE_HAS_INLINE = 1 << 2,
     KUBE_MESSAGE_HAS_AMOUNTS = 1 << 3, /* some field of it, or below it, is a KUBE_TYPE_QUANTITY */
+    KUBE_MESSAGE_HAS_GATES = 1 << 4,   /* likewise, has a feature gate */
+    KUBE_MESSAGE_HAS_CONSTRAINTS = 1 << 5, /* likewise, has validation markers */
 };
 
 struct kube_message {
@@ -129,6 +145,7 @@ extern const uint16_t kube_table_flat[];     /* per message: fields in JSON's or
 extern const uint8_t kube_table_by_name[];   /* per message: places in flat, by length and bytes */
 extern const uint8_t kube_table_by_number[]; /* per message: fields by protobuf number */
 extern const uint32_t kube_table_defaults[]; /* JSON texts; 0 is none */
+extern const struct kube_constraint kube_table_constraints[];
 extern const struct kube_rule kube_table_rules[];
 extern const struct kube_enum kube_table_enums[]; /* 0 is none */
 extern const uint32_t kube_table_enum_values[];

@@ -3,11 +3,15 @@
 #include "base/metrics.h"
 
 /* goVersion and compiler are what clients print as they find it; they name what this is. */
-void kube_version_write(struct buf *to)
+void kube_version_write(unsigned minor, struct buf *to)
 {
     buf_append_str(to, "{\n  \"major\": \"" KUBE_VERSION_MAJOR "\",\n"
-                       "  \"minor\": \"" KUBE_VERSION_MINOR "\",\n"
-                       "  \"gitVersion\": \"" KUBE_VERSION "\",\n"
+                       "  \"minor\": \"" KUBE_VERSION_MINOR "\",\n");
+    buf_printf(to,
+               "  \"emulationMajor\": \"1\",\n  \"emulationMinor\": \"%u\",\n"
+               "  \"minCompatibilityMajor\": \"1\",\n  \"minCompatibilityMinor\": \"%u\",\n",
+               minor, minor - 1);
+    buf_append_str(to, "  \"gitVersion\": \"" KUBE_VERSION "\",\n"
                        "  \"gitCommit\": \"" KUBE_GIT_COMMIT "\",\n"
                        "  \"gitTreeState\": \"clean\",\n"
                        "  \"buildDate\": \"1970-01-01T00:00:00Z\",\n"

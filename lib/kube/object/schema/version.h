@@ -5,11 +5,11 @@
 #include "base/buf.h"
 
 #define KUBE_VERSION_MAJOR "1"
-#define KUBE_VERSION_MINOR "32"
-#define KUBE_VERSION       "v1.32.4"
+#define KUBE_VERSION_MINOR "36"
+#define KUBE_VERSION       "v1.36.4"
 
-/* The answer to /version. */
-void kube_version_write(struct buf *to);
+/* The answer to /version, for the emulated version 1.`minor`. */
+void kube_version_write(unsigned minor, struct buf *to);
 /* The same for Prometheus. */
 void kube_version_metrics(struct buf *to);
 

@@ -117,8 +117,27 @@ static void registry_free(struct kube_registry *r)
     }
     kvs_free(r->targets);
     kvs_free(r->by_resource);
+    kvs_free(r->hidden);
     kvs_free(r->prefix);
     kvs_free(r);
+}
+
+static int registry_hide(struct kube_registry *r, const bool *not_served)
+{
+    r->hidden = kvs_calloc(kube_resource_count(), sizeof *r->hidden);
+    if (r->hidden == NULL) {
+        return KVS_E_NOMEM;
+    }
+    for (size_t i = 0; i < kube_resource_count(); i++) {
+        r->hidden[i] = (not_served != NULL && not_served[i]) ||
+                       !kube_resource_is_enabled(kube_resource_at(i), &r->gates);
+    }
+    return kube_definitions_hide(r->custom.follow.definitions, r->hidden);
+}
+
+const struct kube_gates *kube_registry_gates(const struct kube_registry *r)
+{
+    return &r->gates;
 }
 
 int kube_registry_open(const struct kube_registry_options *options,
@@ -156,8 +175,8 @@ int kube_registry_open(const struct kube_registry_options *options,
     if (err == 0) {
         err = registry_custom_open(r);
     }
-    if (err == 0 && options->not_served != NULL) {
-        err = kube_definitions_hide(r->custom.follow.definitions, options->not_served);
+    if (err == 0) {
+        err = registry_hide(r, options->not_served);
     }
     if (err == 0) {
         err = kube_feed_open(r->loop, r->store, view_str(r->prefix), r->targets, r->n_targets,

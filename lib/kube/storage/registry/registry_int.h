@@ -43,6 +43,7 @@ struct kube_registry {
     const struct kube_admission_config *admission; /* NULL: the defaults */
     struct kube_admission_config direct; /* what `admission` is for direct writes (direct.h) */
     struct kube_gates gates;
+    bool *hidden; /* by kube_resource_index */
     struct registry_expiry expiry;
     struct registry_custom custom;
     struct kube_converter *converter; /* conversion.h; NULL: nobody asks webhooks */

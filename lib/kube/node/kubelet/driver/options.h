@@ -11,6 +11,7 @@
 #include "kube/node/kubelet/thresholds.h"
 #include "flags/process_flags.h"
 #include "kube/object/json/json.h"
+#include "kube/object/schema/gates.h"
 
 /* Settings from the KubeletConfiguration and from flags. Strings are borrowed from the arena or
  * from argv. Lists are separated by commas. */
@@ -72,6 +73,7 @@ struct kubelet_settings {
     const char *cpu_policy;               /* none or static */
     const char *reserved_cpus;            /* "0,2-3"; they replace the cpu of both reservations */
     uint32_t cpu_reconcile_ms;
+    struct kube_gates gates;
     bool register_node;
     bool fine_authorization; /* the gate KubeletFineGrainedAuthz */
     bool protect_kernel;     /* these three: server/kubelet/host.h */
