@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "kube/object/kinds/container_restart.h"
 #include "kube/object/kinds/pod_int.h"
 
 /* --- ports ------------------------------------------------------------------------------------ */
@@ -134,7 +135,7 @@ static void check_common(const struct check *container, struct pod_rules *rules)
     (void)check_required(container, "image");
     check_required_one_of(container, "terminationMessagePolicy", ends, ARRAY_LEN(ends));
     check_each(container, "ports", check_port_of, NULL);
-    pod_check_env(container);
+    pod_check_env(container, rules);
     pod_check_mounts(container, rules);
     check_required_one_of(container, "imagePullPolicy", pulls, ARRAY_LEN(pulls));
     check_enter(container, "resources", &path, &resources);
@@ -160,22 +161,19 @@ static void check_container(const struct check *container, void *ctx)
         say_duplicate(container);
     }
     pod_check_running(container, ctx);
-    if (kube_json_is_set(kube_json_get(container->object, "restartPolicy"))) {
-        check_forbid(container, "restartPolicy", "may not be set for non-init containers");
-    }
+    container_check_restart(container, false);
 }
 
 /* What starts before the others and ends has no probes, unless it goes on as a sidecar. */
 static void check_init_container(const struct check *container, void *ctx)
 {
-    static const char *const restarts[] = {"Always"};
     static const char *const running[] = {"lifecycle", "livenessProbe", "readinessProbe",
                                           "startupProbe"};
     struct pod_rules *rules = ctx;
     struct kvs_view name = pod_text(container->object, "name");
 
     check_common(container, rules);
-    pod_one_of(container, "restartPolicy", restarts, ARRAY_LEN(restarts));
+    container_check_restart(container, true);
     if (name.len > 0 &&
         (kube_keymap_get(&rules->containers, name) != NULL || check_seen(container, "name"))) {
         say_duplicate(container);
@@ -222,9 +220,9 @@ void pod_check_image_blanks(const struct check *container, void *ctx)
 /* A visitor serves nobody, so it has nothing that a service needs. */
 static void check_ephemeral_container(const struct check *container, void *ctx)
 {
-    static const char *const services[] = {"ports",         "resources",     "resizePolicy",
-                                           "restartPolicy", "livenessProbe", "readinessProbe",
-                                           "startupProbe",  "lifecycle"};
+    static const char *const services[] = {"ports",          "resources",          "resizePolicy",
+                                           "restartPolicy",  "restartPolicyRules", "livenessProbe",
+                                           "readinessProbe", "startupProbe",       "lifecycle"};
     struct pod_rules *rules = ctx;
     struct kvs_view name = pod_text(container->object, "name");
     struct kvs_view target = pod_text(container->object, "targetContainerName");

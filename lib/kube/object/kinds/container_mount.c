@@ -1,5 +1,6 @@
 /* Validation of containers' volume mounts and raw block devices. */
 #include "kube/object/kinds/pod_int.h"
+#include "kube/object/kinds/versions.h"
 
 /* The mounts and devices of one container, by name and by path. */
 struct mounts {
@@ -19,7 +20,7 @@ static void check_sub_paths(const struct check *mount, const struct mounts *m, b
     struct check list = *mount;
 
     list.path = &m->list;
-    for (size_t i = 0; is_image && i < ARRAY_LEN(names); i++) {
+    for (size_t i = 0; is_image && !check_since(mount, 33) && i < ARRAY_LEN(names); i++) {
         struct kvs_view path = pod_text(mount->object, names[i]);
 
         if (path.len > 0) {

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "kube/object/kinds/pod_int.h"
+#include "kube/object/kinds/versions.h"
 
 /* --- actions ---------------------------------------------------------------------------------- */
 
@@ -29,7 +30,13 @@ static void check_sleep(const struct check *handler, const struct pod_rules *rul
     yyjson_mut_val *grace = kube_json_get(rules->spec->object, "terminationGracePeriodSeconds");
     int64_t seconds = kube_json_get_int(kube_json_get(handler->object, "sleep"), "seconds", 0);
 
-    if (yyjson_mut_is_int(grace) && (seconds <= 0 || seconds > yyjson_mut_get_sint(grace))) {
+    if (check_gate(handler, KUBE_GATE_PodLifecycleSleepActionAllowZero)) {
+        if (yyjson_mut_is_int(grace) && (seconds < 0 || seconds > yyjson_mut_get_sint(grace))) {
+            pod_say(handler, "sleep", kube_bad_int(seconds),
+                    "must be non-negative and less than terminationGracePeriodSeconds (%lld)",
+                    (long long)yyjson_mut_get_sint(grace));
+        }
+    } else if (yyjson_mut_is_int(grace) && (seconds <= 0 || seconds > yyjson_mut_get_sint(grace))) {
         pod_say(handler, "sleep", kube_bad_int(seconds),
                 "must be greater than 0 and less than terminationGracePeriodSeconds (%lld). Enable "
                 "AllowPodLifecycleSleepActionZeroValue feature gate for zero sleep.",

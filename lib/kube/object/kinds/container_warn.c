@@ -4,6 +4,7 @@
 
 #include "kube/object/kinds/pod_int.h"
 #include "kube/object/kinds/pod_warn.h"
+#include "kube/object/kinds/versions.h"
 
 /* --- environment ------------------------------------------------------------------------------ */
 
@@ -214,10 +215,58 @@ static void warn_ports(const struct check *container, void *ctx)
     check_each(container, "ports", warn_port, ctx);
 }
 
+struct port_names {
+    struct buf *out;
+    struct kube_keymap first; /* by name: the path of its first use */
+};
+
+static void warn_port_name(const struct check *port, void *ctx)
+{
+    struct port_names *names = ctx;
+    struct kvs_view name = pod_text(port->object, "name");
+    char *first = kube_keymap_get(&names->first, name);
+    void *before = NULL;
+    struct buf text;
+
+    if (name.len == 0) {
+        return;
+    }
+    buf_init(&text);
+    if (first != NULL) {
+        kube_path_print(port->path, names->out);
+        buf_printf(names->out,
+                   ": duplicate port name \"%.*s\" with %s, services and probes that select ports "
+                   "by name will use ",
+                   (int)name.len, (const char *)name.data, first);
+        warn_say(names->out, first);
+    } else {
+        kube_path_print(port->path, &text);
+        first = text.failed
+                    ? NULL
+                    : arena_strndup(&port->errors->arena, (const char *)text.data, text.len);
+        if (first == NULL || kube_keymap_put(&names->first, name, first, &before) != 0) {
+            port->errors->failed = true;
+        }
+    }
+    buf_fini(&text);
+}
+
+static void warn_port_names(const struct check *container, void *names)
+{
+    check_each(container, "ports", warn_port_name, names);
+}
+
 void pod_warn_containers(struct pod_warnings *w)
 {
     struct port_search search = {.w = w, .left = COMPARISONS_MAX};
 
     pod_each_container(w->spec, warn_container, w);
     pod_each_container(w->spec, warn_ports, &search);
+    if (check_since(w->spec, 33)) {
+        struct port_names names = {.out = w->out};
+
+        kube_keymap_init(&names.first);
+        pod_each_container(w->spec, warn_port_names, &names);
+        kube_keymap_fini(&names.first);
+    }
 }

@@ -5,6 +5,7 @@
 #include "base/view.h"
 #include "kube/object/kinds/admission.h"
 #include "kube/object/kinds/texts.h"
+#include "kube/object/kinds/versions.h"
 #include "kube/object/text/ip.h"
 
 /* --- backends --------------------------------------------------------------------------------- */
@@ -22,7 +23,10 @@ static void check_backend_service(const struct check *backend, const struct chec
     struct kube_path path;
     struct check at;
 
-    check_filled(service, "name", "", kube_name_dns1035_label);
+    check_filled(service, "name", "",
+                 check_gate(service, KUBE_GATE_RelaxedServiceNameValidation)
+                     ? kube_name_dns1123_label
+                     : kube_name_dns1035_label);
     check_enter(service, "port", &path, &at);
     if (has_name && has_number) {
         say_backend(backend, "cannot set both port name & port number");

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "kube/object/kinds/pod_int.h"
+#include "kube/object/kinds/versions.h"
 #include "kube/object/meta/meta_validate.h"
 
 /* --- names ------------------------------------------------------------------------------------ */
@@ -58,6 +59,71 @@ check_texts(const struct check *c, const char *name, kube_name_fn grammar, bool 
     }
 }
 
+static bool is_lower_alnum(char c)
+{
+    return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9');
+}
+
+static bool is_search_domain(const char *p, size_t len)
+{
+    for (size_t i = 0; i < len; i++) {
+        i += p[i] == '_';
+        if (i == len || !is_lower_alnum(p[i])) {
+            return false;
+        }
+        while (i < len && (is_lower_alnum(p[i]) || p[i] == '-' || p[i] == '_')) {
+            i++;
+        }
+        if (i == len || p[i] != '.' || !is_lower_alnum(p[i - 1])) {
+            return i == len && is_lower_alnum(p[i - 1]);
+        }
+    }
+    return false;
+}
+
+static void check_relaxed_search(const struct check *search, void *ctx)
+{
+    struct kvs_view text = kube_json_str(search->object);
+
+    (void)ctx;
+    if (view_equal_str(text, ".")) {
+        return;
+    }
+    text.len -= text.len > 0 && ((const char *)text.data)[text.len - 1] == '.';
+    if (text.len > 253) {
+        pod_say_here(search, kube_bad_string(text), "must be no more than 253 characters");
+    }
+    if (!is_search_domain(text.data, text.len)) {
+        pod_say_here(search, kube_bad_string(text),
+                     "a lowercase RFC 1123 subdomain must consist of lower case alphanumeric "
+                     "characters, '_', '-' or '.', and must start and end with an alphanumeric "
+                     "character (e.g. 'example.com', regex used for validation is "
+                     "'_?[a-z0-9]([-_a-z0-9]*[a-z0-9])?(\\._?[a-z0-9]([-_a-z0-9]*[a-z0-9])?)*')");
+    }
+}
+
+static void check_hostname_override(const struct check *spec)
+{
+    enum { HOSTNAME_MAX = 64 };
+    static const char name[] = "hostnameOverride";
+    struct kube_path path = kube_path_child(spec->path, name);
+    struct kvs_view text = pod_text(spec->object, name);
+
+    if (kube_json_get(spec->object, name) == NULL) {
+        return;
+    }
+    if (kube_json_get_bool(spec->object, "setHostnameAsFQDN")) {
+        check_forbid(spec, name, "may not be specified when setHostnameAsFQDN is true");
+    }
+    if (kube_json_get_bool(spec->object, "hostNetwork")) {
+        check_forbid(spec, name, "may not be specified when hostNetwork is true");
+    }
+    if (text.len > HOSTNAME_MAX) {
+        kube_errors_too_long(spec->errors, &path, HOSTNAME_MAX);
+    }
+    check_text(spec, name, text, kube_name_dns1123_subdomain);
+}
+
 static void check_dns_option(const struct check *option, void *ctx)
 {
     (void)ctx;
@@ -97,7 +163,11 @@ static void check_dns_config(const struct check *spec)
         say_list(&config, "searches",
                  "must not have more than 2048 characters (including spaces) in the search list");
     }
-    check_texts(&config, "searches", kube_name_dns1123_subdomain, true);
+    if (check_gate(spec, KUBE_GATE_RelaxedDNSSearchValidation)) {
+        check_each(&config, "searches", check_relaxed_search, NULL);
+    } else {
+        check_texts(&config, "searches", kube_name_dns1123_subdomain, true);
+    }
     check_each(&config, "options", check_dns_option, NULL);
 }
 
@@ -228,6 +298,7 @@ static void check_spec(struct pod_rules *rules)
     check_spreading(spec);
     pod_check_host_process(spec);
     pod_check_host_users(spec);
+    check_hostname_override(spec);
     check_settings(spec);
 }
 

@@ -1,5 +1,5 @@
 /* Shared by the validation of a pod's spec. Each file covers one part of it. Rules, paths and
- * messages are those of Kubernetes 1.32's ValidatePodSpec, including its quirks: a few errors name
+ * messages are those of Kubernetes' ValidatePodSpec, including its quirks: a few errors name
  * the list instead of the item.
  *
  * Fields of features that are off are checked where they have not been dropped (gated.h). */
@@ -73,7 +73,7 @@ void pod_check_projected(const struct check *projected);
 /* ---- containers: container*.c ---- */
 
 void pod_check_containers(struct pod_rules *rules);
-void pod_check_env(const struct check *container);
+void pod_check_env(const struct check *container, struct pod_rules *rules);
 void pod_check_mounts(const struct check *container, const struct pod_rules *rules);
 void pod_check_running(const struct check *container, const struct pod_rules *rules);
 /* The name of a resource that containers may request. */

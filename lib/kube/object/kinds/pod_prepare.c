@@ -51,9 +51,11 @@ void pod_prepare_affinity(struct kube_edit *e, yyjson_mut_val *pod)
     static const char *const lists[] = {"preferredDuringSchedulingIgnoredDuringExecution",
                                         "requiredDuringSchedulingIgnoredDuringExecution"};
     yyjson_mut_val *affinity = kube_json_get(kube_json_get(pod, "spec"), "affinity");
+    yyjson_mut_arr_iter spreads = yyjson_mut_arr_iter_with(
+        kube_json_get(kube_json_get(pod, "spec"), "topologySpreadConstraints"));
     struct kube_tree_index labels;
 
-    if (affinity == NULL) {
+    if (affinity == NULL && !yyjson_mut_arr_iter_has_next(&spreads)) {
         return;
     }
     if (kube_tree_index_init(&labels, kube_meta_labels(pod)) != 0) {
@@ -68,6 +70,11 @@ void pod_prepare_affinity(struct kube_edit *e, yyjson_mut_val *pod)
         while ((term = yyjson_mut_arr_iter_next(&it)) != NULL) {
             term_add_keys(e, i % 2 == 0 ? kube_json_get(term, "podAffinityTerm") : term, &labels);
         }
+    }
+    while (yyjson_mut_arr_iter_has_next(&spreads) &&
+           kube_gates_is_on(e->change->gates,
+                            KUBE_GATE_MatchLabelKeysInPodTopologySpreadSelectorMerge)) {
+        term_add_keys(e, yyjson_mut_arr_iter_next(&spreads), &labels);
     }
     kube_tree_index_fini(&labels);
 }

@@ -4,6 +4,7 @@
 
 #include "base/view.h"
 #include "kube/object/kinds/pod_int.h"
+#include "kube/object/kinds/versions.h"
 
 /* --- profiles --------------------------------------------------------------------------------- */
 
@@ -244,6 +245,14 @@ void pod_check_container_security(const struct check *container, const struct ch
     check_app_armor(&context);
 }
 
+static void check_no_devices(const struct check *container, void *ctx)
+{
+    (void)ctx;
+    if (!kube_json_is_empty(kube_json_get(container->object, "volumeDevices"))) {
+        check_forbid(container, "volumeDevices", "when `hostUsers` is false");
+    }
+}
+
 void pod_check_host_users(const struct check *spec)
 {
     static const char *const names[][2] = {
@@ -254,7 +263,12 @@ void pod_check_host_users(const struct check *spec)
     }
     for (size_t i = 0; i < ARRAY_LEN(names); i++) {
         if (kube_json_get_bool(spec->object, names[i][0])) {
-            check_forbid(spec, names[i][1], "when `pod.Spec.HostUsers` is false");
+            check_forbid(spec, names[i][1],
+                         check_since(spec, 34) ? "when `hostUsers` is false"
+                                               : "when `pod.Spec.HostUsers` is false");
         }
+    }
+    if (check_since(spec, 34)) {
+        pod_each_container(spec, check_no_devices, NULL);
     }
 }

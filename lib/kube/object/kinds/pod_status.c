@@ -1,8 +1,10 @@
 /* Validation of a pod's status: addresses, conditions, and containers that must stay terminated. */
 #include "kube/object/json/tree.h"
+#include "kube/object/kinds/container_restart.h"
 #include "kube/object/kinds/pod_int.h"
 #include "kube/object/kinds/status.h"
 #include "kube/object/kinds/texts.h"
+#include "kube/object/kinds/versions.h"
 #include "kube/object/text/ip.h"
 
 /* --- addresses -------------------------------------------------------------------------------- */
@@ -16,7 +18,7 @@ static void check_ip(const struct check *item, void *ctx)
     if (!kube_name_ip(text, &messages)) {
         kube_errors_names(item->errors, item->path, text, &messages);
     }
-    if (check_seen(item, "ip")) {
+    if (!check_since(item, 33) && check_seen(item, "ip")) {
         kube_errors_duplicate(item->errors, item->path, kube_bad_string(text));
     }
 }
@@ -66,14 +68,27 @@ static void check_host_ips(const struct check *status)
 struct containers {
     struct kube_keymap specs; /* by name */
     struct kube_keymap live;  /* new statuses that are not terminated, by name */
+    yyjson_mut_val *pod_spec; /* NULL for ephemeral containers, which never restart */
     bool is_ephemeral;
-    bool restarts_failed;
     bool is_windows;
 };
 
 static yyjson_mut_val *terminated_of(yyjson_mut_val *container)
 {
     return kube_json_get(kube_json_get(container, "state"), "terminated");
+}
+
+static bool has_terminated(yyjson_mut_val *statuses)
+{
+    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(statuses);
+    yyjson_mut_val *status;
+
+    while ((status = yyjson_mut_arr_iter_next(&it)) != NULL) {
+        if (terminated_of(status) != NULL) {
+            return true;
+        }
+    }
+    return false;
 }
 
 static void note_live(const struct check *container, void *ctx)
@@ -94,9 +109,9 @@ static void check_stays_terminated(const struct check *old, void *ctx)
     struct kvs_view name = pod_text(old->object, "name");
     yyjson_mut_val *end = terminated_of(old->object);
 
-    if (end != NULL && !(all->restarts_failed && kube_json_get_int(end, "exitCode", 0) != 0) &&
-        !kube_json_is(kube_keymap_get(&all->specs, name), "restartPolicy", "Always") &&
-        kube_keymap_get(&all->live, name) != NULL) {
+    if (end != NULL && kube_keymap_get(&all->live, name) != NULL &&
+        !container_may_restart(all->pod_spec, kube_keymap_get(&all->specs, name),
+                               kube_json_get_int(end, "exitCode", 0))) {
         check_forbid(old, "state", "may not be transitioned to non-terminated state");
     }
 }
@@ -114,13 +129,14 @@ static void check_group(const struct check *group, void *ctx)
 
 static void check_user(const struct check *container, const struct containers *all)
 {
-    struct kube_path path = kube_path_child(container->path, "linux");
+    const char *name = check_since(container, 33) ? "user.linux" : "linux";
+    struct kube_path path = kube_path_child(container->path, name);
     struct check user = *container;
 
     user.path = &path;
     user.object = kube_json_get(kube_json_get(container->object, "user"), "linux");
     if (user.object != NULL && all->is_windows) {
-        check_forbid(container, "linux", "cannot be set for a windows pod");
+        check_forbid(container, name, "cannot be set for a windows pod");
         return;
     }
     check_range(&user, "uid", 0, INT32_MAX);
@@ -187,8 +203,7 @@ static void check_containers(const struct check *status,
 {
     struct containers all = {
         .is_ephemeral = specs == NULL,
-        .restarts_failed =
-            specs != NULL && kube_json_is(spec->object, "restartPolicy", "OnFailure"),
+        .pod_spec = specs == NULL ? NULL : spec->object,
         .is_windows = kube_json_is(kube_json_get(spec->object, "os"), "name", "windows")};
     struct check old = *status;
 
@@ -198,7 +213,8 @@ static void check_containers(const struct check *status,
     old.object = status->old;
     check_index(spec, specs == NULL ? "ephemeralContainers" : specs, "name", &all.specs);
     kube_keymap_init(&all.live);
-    if (all.is_ephemeral || !kube_json_is(spec->object, "restartPolicy", "Always")) {
+    if (has_terminated(kube_json_get(old.object, statuses)) &&
+        (all.is_ephemeral || !pod_may_restart_all(spec))) {
         check_each(status, statuses, note_live, &all);
         check_each(&old, statuses, check_stays_terminated, &all);
     }
@@ -233,7 +249,7 @@ static void check_claim(const struct check *claim, void *claims)
     }
 }
 
-/* Annotations can be changed together with the status. Kubernetes reports errors of conditions
+/* Annotations can be changed together with the status. Kubernetes 1.32 reports errors of conditions
  * under "metadata", too. */
 static void
 check_metadata(const struct check *status, const struct check *spec, yyjson_mut_val *pod)
@@ -248,7 +264,7 @@ check_metadata(const struct check *status, const struct check *spec, yyjson_mut_
     pod_check_annotation_changes(&at, kube_json_get(status->change->old, "metadata"));
     pod_check_annotations(spec, at.object, &annotations);
     at.object = status->object;
-    check_each(&at, "conditions", check_condition, NULL);
+    check_each(check_since(status, 33) ? status : &at, "conditions", check_condition, NULL);
 }
 
 void pod_check_status(const struct check *status, yyjson_mut_val *pod)

@@ -1,6 +1,7 @@
 #include "kube/object/kinds/pod_warn.h"
 
 #include "kube/object/kinds/pod_int.h"
+#include "kube/object/kinds/versions.h"
 
 static const char no_selector[] = "a null labelSelector results in matching no pod";
 
@@ -30,12 +31,37 @@ static void warn_required_term(const struct check *term, void *ctx)
     warn_of_node_term(w->out, term->path, term->object);
 }
 
+static void warn_label_value(const struct check *value, void *ctx)
+{
+    struct pod_warnings *w = ctx;
+    struct kube_name_messages messages;
+
+    if (kube_name_label_value(kube_json_str(value->object), &messages)) {
+        return;
+    }
+    for (size_t i = 0; i < messages.count; i++) {
+        kube_path_print(value->path, w->out);
+        buf_printf(w->out, ": %s is invalid, ", yyjson_mut_get_str(value->object));
+        warn_say(w->out, messages.text[i]);
+    }
+}
+
+static void warn_label_values(const struct check *expression, void *ctx)
+{
+    check_each(expression, "values", warn_label_value, ctx);
+}
+
 static void warn_preferred_term(const struct check *term, void *ctx)
 {
     struct pod_warnings *w = ctx;
-    struct kube_path path = kube_path_child(term->path, "preference");
+    struct kube_path path;
+    struct check preference;
 
-    warn_of_node_term(w->out, &path, kube_json_get(term->object, "preference"));
+    check_enter(term, "preference", &path, &preference);
+    warn_of_node_term(w->out, &path, preference.object);
+    if (check_since(term, 33)) {
+        check_each(&preference, "matchExpressions", warn_label_values, w);
+    }
 }
 
 static void warn_node_affinity(struct pod_warnings *w)
@@ -191,14 +217,19 @@ static void warn_spec(struct pod_warnings *w)
     warn_pod_affinity(w);
 }
 
-void pod_warn_template(struct buf *out, const struct kube_path *path, yyjson_mut_val *template)
+void pod_warn_template(const struct kube_change *change,
+                       struct buf *out,
+                       const struct kube_path *path,
+                       yyjson_mut_val *template)
 {
     struct kube_path metadata = kube_path_child(path, "metadata");
     struct kube_path annotated = kube_path_child(&metadata, "annotations");
     struct kube_path spec_path = kube_path_child(path, "spec");
     struct kube_errors errors; /* only records running out of memory */
-    struct check spec = {
-        .errors = &errors, .path = &spec_path, .object = kube_json_get(template, "spec")};
+    struct check spec = {.change = change,
+                         .errors = &errors,
+                         .path = &spec_path,
+                         .object = kube_json_get(template, "spec")};
     struct pod_warnings w = {.out = out,
                              .spec = &spec,
                              .annotations =

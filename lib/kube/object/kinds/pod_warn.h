@@ -16,7 +16,10 @@ struct pod_warnings {
 };
 
 /* `template` has metadata and a spec; `path` is NULL for a pod itself. */
-void pod_warn_template(struct buf *out, const struct kube_path *path, yyjson_mut_val *template);
+void pod_warn_template(const struct kube_change *change,
+                       struct buf *out,
+                       const struct kube_path *path,
+                       yyjson_mut_val *template);
 
 /* container_warn.c */
 void pod_warn_containers(struct pod_warnings *w);

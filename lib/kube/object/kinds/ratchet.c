@@ -43,6 +43,7 @@ void kube_ratchet(const struct kube_change *change,
         return;
     }
     kube_errors_init(&known);
+    known.minor = errors->minor;
     kube_meta_validate_update(old, old, meta, &path, &known);
     kube_strategy_validate_update(change, old, old, &known);
     /* An update skips a pod spec that is unchanged, so the old one is checked as if it were new. */

@@ -1,3 +1,5 @@
+#include "kube/object/kinds/ip_fields.h"
+#include "kube/object/kinds/markers.h"
 #include "kube/object/kinds/warn.h"
 #include "kube/object/codec/decode.h"
 #include "kube/object/kinds/rules.h"
@@ -92,9 +94,15 @@ static void rules_random(struct kube_rules *rules, uint8_t to[16])
     memcpy(to, words, sizeof words);
 }
 
-static struct kube_meta_rules rules_of_metadata(const struct kube_resource *r)
+static struct kube_meta_rules rules_of_metadata(const struct kube_rules *rules, bool is_new)
 {
-    return (struct kube_meta_rules){.name = r->name_rule,
+    const struct kube_resource *r = rules->route->resource;
+    bool is_relaxed =
+        r->id == KUBE_RES_SERVICE &&
+        (is_new ? kube_gates_is_on(rules->gates, KUBE_GATE_RelaxedServiceNameValidation)
+                : kube_gates_minor(rules->gates) >= 34);
+
+    return (struct kube_meta_rules){.name = is_relaxed ? KUBE_NAME_LABEL : r->name_rule,
                                     .is_namespaced = r->namespaced,
                                     .is_custom = kube_resource_has(r, KUBE_TRAIT_ANY_FINALIZER)};
 }
@@ -133,6 +141,7 @@ static int rules_warn(struct kube_rules *rules, yyjson_mut_val *object, yyjson_m
     change.old = old;
     if (rules->warnings != NULL) {
         kube_strategy_warn(&change, object, rules->warnings);
+        ip_fields_warn(&change, object, rules->warnings);
     }
     if (rules->warnings != NULL && change.sub == KUBE_SUB_NONE) {
         kube_warn_unsupported(change.resource, object, old, !rules->has_no_nodes, rules->warnings);
@@ -143,14 +152,17 @@ static int rules_warn(struct kube_rules *rules, yyjson_mut_val *object, yyjson_m
 static int rules_validate(struct kube_rules *rules, yyjson_mut_val *object)
 {
     const struct kube_change change = rules_change(rules);
-    const struct kube_meta_rules meta = rules_of_metadata(rules->route->resource);
+    const struct kube_meta_rules meta = rules_of_metadata(rules, true);
     struct kube_path path = kube_path_root("metadata");
     struct kube_errors errors;
     int err;
 
     kube_errors_init(&errors);
+    errors.minor = kube_gates_minor(rules->gates);
     kube_meta_validate(object, &meta, &path, &errors);
     kube_strategy_validate(&change, object, &errors);
+    ip_fields_validate(&change, object, &errors);
+    markers_validate(&change, object, &errors);
     err = rules_conclude(rules, object, &errors);
     return err == 0 ? rules_warn(rules, object, NULL) : err;
 }
@@ -158,17 +170,25 @@ static int rules_validate(struct kube_rules *rules, yyjson_mut_val *object)
 static int
 rules_validate_update(struct kube_rules *rules, yyjson_mut_val *object, yyjson_mut_val *old)
 {
-    const struct kube_change change = rules_change(rules);
-    const struct kube_meta_rules meta = rules_of_metadata(rules->route->resource);
+    struct kube_change change = rules_change(rules);
+    const struct kube_meta_rules meta = rules_of_metadata(rules, false);
     struct kube_path path = kube_path_root("metadata");
     struct kube_errors errors;
+    bool is_valid;
     int err;
 
     kube_errors_init(&errors);
+    errors.minor = kube_gates_minor(rules->gates);
     kube_meta_validate_update(object, old, &meta, &path, &errors);
     kube_strategy_validate_update(&change, object, old, &errors);
+    is_valid = errors.count == 0;
     if (change.resource->custom == NULL) {
         kube_ratchet(&change, &meta, old, &errors);
+    }
+    change.old = old;
+    ip_fields_validate(&change, object, &errors);
+    if (is_valid) { /* or the markers would bring back errors that were just forgiven */
+        markers_validate(&change, object, &errors);
     }
     err = rules_conclude(rules, object, &errors);
     return err == 0 ? rules_warn(rules, object, old) : err;
@@ -273,6 +293,7 @@ static int rules_refuse_unconditional(struct kube_rules *rules)
 
     named.kind = named.plural;
     kube_errors_init(&errors);
+    errors.minor = kube_gates_minor(rules->gates);
     kube_errors_invalid(&errors, &path, kube_bad_text(view_str("0x0")),
                         "must be specified for an update");
     err = kube_errors_result(&errors);

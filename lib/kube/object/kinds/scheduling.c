@@ -4,6 +4,8 @@
 #include "kube/object/kinds/pod_int.h"
 #include "kube/object/json/tree.h"
 #include "kube/object/kinds/check.h"
+#include "kube/object/kinds/texts.h"
+#include "kube/object/kinds/versions.h"
 #include "kube/object/select/label_selector.h"
 #include "kube/object/text/quote.h"
 
@@ -11,12 +13,18 @@ enum { SPREAD_TEXT_MAX = 512 };
 
 /* --- nodes ------------------------------------------------------------------------------------ */
 
+static void check_node_value(const struct check *value, void *ctx)
+{
+    (void)ctx;
+    check_item(value, kube_name_label_value);
+}
+
+/* `ctx`, if not NULL, points to a bool: whether the values must be label values. */
 static void check_node_requirement(const struct check *rule, void *ctx)
 {
     struct kvs_view op = kube_json_get_str(rule->object, "operator");
     size_t n = yyjson_mut_arr_size(kube_json_get(rule->object, "values"));
 
-    (void)ctx;
     if (view_equal_str(op, "In") || view_equal_str(op, "NotIn")) {
         if (n == 0) {
             check_need(rule, "values", "must be specified when `operator` is 'In' or 'NotIn'");
@@ -35,6 +43,9 @@ static void check_node_requirement(const struct check *rule, void *ctx)
         check_say(rule, "operator", kube_bad_string(op), "not a valid selector operator");
     }
     check_key(rule, "key");
+    if (ctx != NULL && *(const bool *)ctx) {
+        check_each(rule, "values", check_node_value, NULL);
+    }
 }
 
 /* Of a node's fields there is only its name to choose by. */
@@ -76,10 +87,12 @@ static void check_node_term(const struct check *term, void *ctx)
 
 void check_node_selector(const struct check *selector)
 {
+    bool is_strict = check_since(selector, 33);
+
     if (kube_json_is_empty(kube_json_get(selector->object, "nodeSelectorTerms"))) {
         check_need(selector, "nodeSelectorTerms", "must have at least one node selector term");
     }
-    check_each(selector, "nodeSelectorTerms", check_node_term, NULL);
+    check_each(selector, "nodeSelectorTerms", check_node_term, &is_strict);
 }
 
 static void check_weight(const struct check *term)
@@ -395,10 +408,15 @@ static void check_spread(const struct check *constraint, void *ctx)
     check_min_domains(constraint);
     pod_one_of(constraint, "nodeAffinityPolicy", policies, ARRAY_LEN(policies));
     pod_one_of(constraint, "nodeTaintsPolicy", policies, ARRAY_LEN(policies));
-    index_selector(constraint, &selected);
-    check_label_keys(constraint, "matchLabelKeys", &selected,
-                     "exists in both matchLabelKeys and labelSelector");
-    kube_keymap_fini(&selected);
+    if (check_gate(constraint, KUBE_GATE_MatchLabelKeysInPodTopologySpreadSelectorMerge)) {
+        check_label_keys(constraint, "matchLabelKeys", NULL, NULL);
+        check_keys_not_selected(constraint);
+    } else {
+        index_selector(constraint, &selected);
+        check_label_keys(constraint, "matchLabelKeys", &selected,
+                         "exists in both matchLabelKeys and labelSelector");
+        kube_keymap_fini(&selected);
+    }
     check_label_selector(constraint, "labelSelector");
 }
 

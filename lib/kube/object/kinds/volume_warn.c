@@ -4,6 +4,7 @@
 #include "kube/object/cache/keymap.h"
 #include "kube/object/kinds/pod_int.h"
 #include "kube/object/kinds/pod_warn.h"
+#include "kube/object/kinds/versions.h"
 #include "kube/object/text/quote.h"
 
 /* --- plugins ---------------------------------------------------------------------------------- */
@@ -36,7 +37,10 @@ static void warn_plugin(const struct check *volume, void *ctx)
 
     for (size_t i = 0; i < ARRAY_LEN(gone); i++) {
         if (yyjson_mut_is_obj(kube_json_get(volume->object, gone[i][0]))) {
-            warn_at(w->out, volume->path, gone[i][1], gone[i][2]);
+            warn_at(w->out, volume->path, gone[i][1],
+                    strcmp(gone[i][0], "gitRepo") == 0 && check_since(volume, 33)
+                        ? "deprecated in v1.11, and disabled by default in v1.33+"
+                        : gone[i][2]);
         }
     }
     for (size_t i = 0; i < ARRAY_LEN(maps); i++) {

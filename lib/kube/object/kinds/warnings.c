@@ -3,6 +3,7 @@
 
 #include "base/alloc.h"
 #include "base/base64.h"
+#include "kube/object/kinds/versions.h"
 #include "kube/object/kinds/warn.h"
 
 #define STORAGE_CLASS_ANNOTATION "volume.beta.kubernetes.io/storage-class"
@@ -42,6 +43,19 @@ warn_each(struct buf *out, const struct kube_path *path, yyjson_mut_val *list, w
     }
 }
 
+static void warn_headless(yyjson_mut_val *spec, struct buf *out)
+{
+    if (kube_json_get_str(spec, "loadBalancerIP").len > 0) {
+        warn_say(out, "spec.loadBalancerIP is ignored for headless services");
+    }
+    if (!kube_json_is_empty(kube_json_get(spec, "externalIPs"))) {
+        warn_say(out, "spec.externalIPs is ignored for headless services");
+    }
+    if (!kube_json_is(spec, "sessionAffinity", "None")) {
+        warn_say(out, "spec.SessionAffinity is ignored for headless services");
+    }
+}
+
 void service_warn(const struct kube_change *change, yyjson_mut_val *object, struct buf *out)
 {
     static const struct {
@@ -54,18 +68,34 @@ void service_warn(const struct kube_change *change, yyjson_mut_val *object, stru
     struct kube_path balancer = kube_path_child(&path, "loadBalancerIP");
     yyjson_mut_val *spec = kube_json_get(object, "spec");
     bool external = kube_json_is(spec, "type", "ExternalName");
+    bool headless =
+        kube_json_is(spec, "type", "ClusterIP") && kube_json_is(spec, "clusterIP", "None");
 
-    (void)change;
     if (annotation(object, "service.kubernetes.io/topology-aware-hints") != NULL) {
         warn_say(out, "annotation service.kubernetes.io/topology-aware-hints is deprecated, please "
                       "use service.kubernetes.io/topology-mode instead");
     }
-    for (size_t i = 0; i < ARRAY_LEN(lists); i++) {
+    for (size_t i = 0; i < ARRAY_LEN(lists) && !change_since(change, 33); i++) {
         struct kube_path at = kube_path_child(&path, lists[i].name);
 
         warn_each(out, &at, kube_json_get(spec, lists[i].name), lists[i].fn);
     }
-    warn_of_ip(out, &balancer, kube_json_get_str(spec, "loadBalancerIP"));
+    if (!change_since(change, 33)) { /* later: ip_fields.h */
+        warn_of_ip(out, &balancer, kube_json_get_str(spec, "loadBalancerIP"));
+    }
+    if (headless && change_since(change, 34)) {
+        warn_headless(spec, out);
+    }
+    if (!headless && !external && change_since(change, 36) &&
+        !kube_json_is_empty(kube_json_get(spec, "externalIPs"))) {
+        warn_say(
+            out,
+            "spec.externalIPs is deprecated and may no longer be implemented in some clusters");
+    }
+    if (change_since(change, 35) && kube_json_is(spec, "trafficDistribution", "PreferClose")) {
+        warn_say(out,
+                 "spec.trafficDistribution: \"PreferClose\" is deprecated; use \"PreferSameZone\"");
+    }
     if (external && !kube_json_is_empty(kube_json_get(spec, "externalIPs"))) {
         warn_say(out, "spec.externalIPs is ignored when spec.type is \"ExternalName\"");
     }

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "kube/object/kinds/pod_int.h"
+#include "kube/object/kinds/versions.h"
 #include "kube/object/meta/meta_validate.h"
 #include "kube/object/meta/object_meta.h"
 #include "kube/object/select/label_selector.h"
@@ -469,13 +470,69 @@ static void check_stateful_strategy(const struct check *spec)
 
 /* Kubernetes does not look into the template: its pods have volumes that the template has not, so
  * what is wrong there shows when the first pod is refused. */
+static void check_claim_template(const struct check *claim, void *ctx)
+{
+    struct kube_path path;
+    struct check spec;
+
+    (void)ctx;
+    check_enter(claim, "spec", &path, &spec);
+    check_claim_spec(&spec);
+}
+
+/* A copy of the template as the controller completes it: with a volume for each claim template. */
+static yyjson_mut_val *stateful_template(const struct check *spec)
+{
+    struct kube_edit e = {.doc = spec->change->doc};
+    yyjson_mut_val *copy = kube_json_copy(e.doc, kube_json_get(spec->object, "template"));
+    yyjson_mut_val *pod = kube_json_get(copy, "spec");
+    yyjson_mut_arr_iter own = yyjson_mut_arr_iter_with(kube_json_get(pod, "volumes"));
+    yyjson_mut_arr_iter claims =
+        yyjson_mut_arr_iter_with(kube_json_get(spec->object, "volumeClaimTemplates"));
+    struct kube_keymap names;
+    yyjson_mut_val *next;
+
+    kube_json_remove(pod, "hostname");
+    kube_json_remove(pod, "subdomain");
+    kube_json_remove(pod, "volumes");
+    kube_keymap_init(&names);
+    while ((next = yyjson_mut_arr_iter_next(&claims)) != NULL) {
+        struct kvs_view name = pod_text(kube_json_get(next, "metadata"), "name");
+        yyjson_mut_val *volume = edit_new(&e);
+        void *before = NULL;
+
+        e.failed = kube_keymap_put(&names, name, next, &before) != 0 || e.failed;
+        if (before == NULL) {
+            edit_text(&e, volume, "name", name);
+            edit_text(&e, edit_object(&e, volume, "persistentVolumeClaim"), "claimName", name);
+            edit_append(&e, pod, "volumes", volume);
+        }
+    }
+    while ((next = yyjson_mut_arr_iter_next(&own)) != NULL) {
+        if (kube_keymap_get(&names, pod_text(next, "name")) == NULL) {
+            edit_append(&e, pod, "volumes", kube_json_copy(e.doc, next));
+        }
+    }
+    kube_keymap_fini(&names);
+    spec->errors->failed = spec->errors->failed || e.failed || copy == NULL;
+    return copy;
+}
+
 static void check_stateful_template(const struct check *spec)
 {
     struct kube_path path;
     struct check template;
 
     check_enter(spec, "template", &path, &template);
-    check_template_metadata(&template);
+    if (!check_since(spec, 34)) {
+        check_template_metadata(&template);
+    } else if (template.old == NULL || !check_equal(spec, template.object, template.old)) {
+        struct check completed = template;
+
+        completed.object = stateful_template(spec);
+        completed.old = NULL;
+        check_template(&completed);
+    }
     check_runs_on(&template, "StatefulSet");
 }
 
@@ -495,10 +552,16 @@ void statefulset_validate(const struct kube_change *change,
     check_enter(&spec, "persistentVolumeClaimRetentionPolicy", &retention_path, &retention);
     check_one_of(&retention, "whenDeleted", retentions, ARRAY_LEN(retentions));
     check_one_of(&retention, "whenScaled", retentions, ARRAY_LEN(retentions));
+    if (change->old == NULL && change_since(change, 34)) {
+        check_each(&spec, "volumeClaimTemplates", check_claim_template, NULL);
+    }
     check_not_negative(&spec, "replicas");
     check_not_negative(&spec, "minReadySeconds");
     if (start < 0) {
         kube_errors_invalid(errors, &ordinals, kube_bad_int(start), CHECK_NOT_NEGATIVE);
+    }
+    if (change->old == NULL && change_since(change, 33)) {
+        check_name(&spec, "serviceName", kube_name_dns1123_label);
     }
     workload_selector(&spec, true, "empty selector is invalid for statefulset");
     check_selector_matches(&spec, "");
@@ -516,14 +579,18 @@ void statefulset_validate_update(const struct kube_change *change,
     struct check spec = enter_spec(change, object, errors, &path);
     yyjson_mut_val *old = kube_json_get(old_object, "spec");
 
-    for (size_t i = 0; i < ARRAY_LEN(fixed); i++) {
+    for (size_t i = 0; i < ARRAY_LEN(fixed) - (change_since(change, 33) ? 1 : 0); i++) {
         if (!check_equal(&spec, kube_json_get(spec.object, fixed[i]),
                          kube_json_get(old, fixed[i]))) {
             kube_errors_forbidden(
                 errors, &path,
-                "updates to statefulset spec for fields other than 'replicas', 'ordinals', "
-                "'template', 'updateStrategy', 'persistentVolumeClaimRetentionPolicy' and "
-                "'minReadySeconds' are forbidden");
+                change_since(change, 33)
+                    ? "updates to statefulset spec for fields other than 'replicas', 'ordinals', "
+                      "'template', 'updateStrategy', 'revisionHistoryLimit', "
+                      "'persistentVolumeClaimRetentionPolicy' and 'minReadySeconds' are forbidden"
+                    : "updates to statefulset spec for fields other than 'replicas', 'ordinals', "
+                      "'template', 'updateStrategy', 'persistentVolumeClaimRetentionPolicy' and "
+                      "'minReadySeconds' are forbidden");
             return;
         }
     }

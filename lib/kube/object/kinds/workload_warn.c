@@ -10,7 +10,7 @@ void pod_warn(const struct kube_change *change, yyjson_mut_val *object, struct b
 {
     if (change->old == NULL) { /* pods are mostly updated by programs */
         warn_of_name(out, object, "the Pod's hostname");
-        pod_warn_template(out, NULL, object);
+        pod_warn_template(change, out, NULL, object);
     }
 }
 
@@ -29,7 +29,7 @@ static void warn_of_template(const struct kube_change *change,
     struct kube_path path = kube_path_child(spec_path, "template");
 
     if (warns_of_spec(change, object)) {
-        pod_warn_template(out, &path, kube_json_get(spec, "template"));
+        pod_warn_template(change, out, &path, kube_json_get(spec, "template"));
     }
 }
 

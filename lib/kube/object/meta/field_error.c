@@ -5,6 +5,7 @@
 
 #include "base/alloc.h"
 #include "base/assert.h"
+#include "kube/object/meta/go_value.h"
 #include "kube/object/text/quote.h"
 
 #define FIELD_ERROR_FIRST 4 /* items of the first allocation */
@@ -86,7 +87,7 @@ static struct kube_error *errors_next(struct kube_errors *errors)
     return &errors->items[errors->count];
 }
 
-static void errors_print_value(struct kube_bad_value value, struct buf *out)
+static void errors_print_value(struct kube_bad_value value, bool as_json, struct buf *out)
 {
     switch (value.kind) {
     case KUBE_BAD_OMITTED:
@@ -102,11 +103,15 @@ static void errors_print_value(struct kube_bad_value value, struct buf *out)
         buf_append_str(out, value.number != 0 ? ": true" : ": false");
         return;
     case KUBE_BAD_NULL:
-        buf_append_str(out, ": \"null\"");
+        buf_append_str(out, as_json ? ": null" : ": \"null\"");
         return;
     case KUBE_BAD_TEXT:
         buf_append_str(out, ": ");
-        buf_append_view(out, value.text);
+        if (as_json) {
+            kube_go_value_to_json(value.text, out);
+        } else {
+            buf_append_view(out, value.text);
+        }
         return;
     }
 }
@@ -132,7 +137,7 @@ void kube_errors_add(struct kube_errors *errors,
     field_len = text.len;
     buf_append_str(&text, error_kinds[type].title);
     if (error_kinds[type].has_value) {
-        errors_print_value(value, &text);
+        errors_print_value(value, errors->minor >= 34, &text);
     }
     if (detail[0] != '\0') {
         buf_append_str(&text, ": ");
