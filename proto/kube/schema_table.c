@@ -17,10 +17,10 @@
 
 const char kube_table_strings[102406] =
     "\0"
-    "k8s-long-name\0"
     "k8s-short-name\0"
     "k8s-uuid\0"
     "k8s-long-name-caseless\0"
+    "k8s-long-name\0"
     "k8s-label-key\0"
     "io.k8s.api.admission.v1.AdmissionRequest\0"
     "uid\0"
@@ -5144,8 +5144,8 @@ const struct kube_field kube_table_fields[4661] = {
     {1672, 22801, 255, 2, KUBE_TYPE_MESSAGE, KUBE_SHAPE_LIST, 0, 0, 0, 0, KUBE_GATE_NONE}, /* items */
     /* io.k8s.api.autoscaling.v1.HorizontalPodAutoscalerSpec */
     {22884, 22899, 254, 1, KUBE_TYPE_MESSAGE, KUBE_SHAPE_ONE, 0, 0, 0, 0, KUBE_GATE_NONE}, /* scaleTargetRef */
-    {22930, 2375, 0, 2, KUBE_TYPE_INT32, KUBE_SHAPE_ONE, KUBE_FIELD_OMITEMPTY | KUBE_FIELD_POINTER | KUBE_FIELD_OPTIONAL, 0, 0, 2, KUBE_GATE_NONE}, /* minReplicas */
-    {22942, 2375, 0, 3, KUBE_TYPE_INT32, KUBE_SHAPE_ONE, KUBE_FIELD_REQUIRED, 0, 0, 20, KUBE_GATE_NONE}, /* maxReplicas */
+    {22930, 2375, 0, 2, KUBE_TYPE_INT32, KUBE_SHAPE_ONE, KUBE_FIELD_OMITEMPTY | KUBE_FIELD_POINTER | KUBE_FIELD_OPTIONAL, 0, 0, 0, KUBE_GATE_NONE}, /* minReplicas */
+    {22942, 2375, 0, 3, KUBE_TYPE_INT32, KUBE_SHAPE_ONE, KUBE_FIELD_REQUIRED, 0, 0, 3, KUBE_GATE_NONE}, /* maxReplicas */
     {22954, 2375, 0, 4, KUBE_TYPE_INT32, KUBE_SHAPE_ONE, KUBE_FIELD_OMITEMPTY | KUBE_FIELD_POINTER | KUBE_FIELD_OPTIONAL, 0, 0, 0, KUBE_GATE_NONE}, /* targetCPUUtilizationPercentage */
     /* io.k8s.api.autoscaling.v1.HorizontalPodAutoscalerStatus */
     {4045, 4064, 0, 1, KUBE_TYPE_INT64, KUBE_SHAPE_ONE, KUBE_FIELD_OMITEMPTY | KUBE_FIELD_POINTER | KUBE_FIELD_OPTIONAL, 0, 0, 0, KUBE_GATE_NONE}, /* observedGeneration */
@@ -5213,8 +5213,8 @@ const struct kube_field kube_table_fields[4661] = {
     {1672, 24215, 269, 2, KUBE_TYPE_MESSAGE, KUBE_SHAPE_LIST, 0, 0, 0, 0, KUBE_GATE_NONE}, /* items */
     /* io.k8s.api.autoscaling.v2.HorizontalPodAutoscalerSpec */
     {22884, 24298, 264, 1, KUBE_TYPE_MESSAGE, KUBE_SHAPE_ONE, 0, 0, 0, 0, KUBE_GATE_NONE}, /* scaleTargetRef */
-    {22930, 2375, 0, 2, KUBE_TYPE_INT32, KUBE_SHAPE_ONE, KUBE_FIELD_OMITEMPTY | KUBE_FIELD_POINTER | KUBE_FIELD_OPTIONAL, 0, 0, 2, KUBE_GATE_NONE}, /* minReplicas */
-    {22942, 2375, 0, 3, KUBE_TYPE_INT32, KUBE_SHAPE_ONE, KUBE_FIELD_REQUIRED, 0, 0, 20, KUBE_GATE_NONE}, /* maxReplicas */
+    {22930, 2375, 0, 2, KUBE_TYPE_INT32, KUBE_SHAPE_ONE, KUBE_FIELD_OMITEMPTY | KUBE_FIELD_POINTER | KUBE_FIELD_OPTIONAL, 0, 0, 0, KUBE_GATE_NONE}, /* minReplicas */
+    {22942, 2375, 0, 3, KUBE_TYPE_INT32, KUBE_SHAPE_ONE, KUBE_FIELD_REQUIRED, 0, 0, 3, KUBE_GATE_NONE}, /* maxReplicas */
     {24329, 24337, 276, 4, KUBE_TYPE_MESSAGE, KUBE_SHAPE_LIST, KUBE_FIELD_OMITEMPTY | KUBE_FIELD_OPTIONAL, 1, 0, 0, KUBE_GATE_NONE}, /* metrics */
     {24353, 24362, 270, 5, KUBE_TYPE_MESSAGE, KUBE_SHAPE_ONE, KUBE_FIELD_OMITEMPTY | KUBE_FIELD_POINTER | KUBE_FIELD_OPTIONAL, 0, 0, 0, KUBE_GATE_NONE}, /* behavior */
     /* io.k8s.api.autoscaling.v2.HorizontalPodAutoscalerStatus */
@@ -6557,7 +6557,7 @@ const struct kube_field kube_table_fields[4661] = {
     /* io.k8s.api.core.v1.ReplicationController */
     {131, 201, 0, 0, KUBE_TYPE_STRING, KUBE_SHAPE_ONE, KUBE_FIELD_OMITEMPTY | KUBE_FIELD_OPTIONAL, 0, 0, 0, KUBE_GATE_NONE}, /* kind */
     {569, 201, 0, 0, KUBE_TYPE_STRING, KUBE_SHAPE_ONE, KUBE_FIELD_OMITEMPTY | KUBE_FIELD_OPTIONAL, 0, 0, 0, KUBE_GATE_NONE}, /* apiVersion */
-    {1425, 1434, 1127, 1, KUBE_TYPE_MESSAGE, KUBE_SHAPE_ONE, KUBE_FIELD_OMITEMPTY | KUBE_FIELD_OPTIONAL, 0, 0, 3, KUBE_GATE_NONE}, /* metadata */
+    {1425, 1434, 1127, 1, KUBE_TYPE_MESSAGE, KUBE_SHAPE_ONE, KUBE_FIELD_OMITEMPTY | KUBE_FIELD_OPTIONAL, 0, 0, 0, KUBE_GATE_NONE}, /* metadata */
     {1448, 45823, 519, 2, KUBE_TYPE_MESSAGE, KUBE_SHAPE_ONE, KUBE_FIELD_OMITEMPTY | KUBE_FIELD_OPTIONAL, 0, 0, 0, KUBE_GATE_NONE}, /* spec */
     {422, 45852, 520, 3, KUBE_TYPE_MESSAGE, KUBE_SHAPE_ONE, KUBE_FIELD_OMITEMPTY | KUBE_FIELD_OPTIONAL, 0, 0, 0, KUBE_GATE_NONE}, /* status */
     /* io.k8s.api.core.v1.ReplicationControllerCondition */
@@ -7271,7 +7271,7 @@ const struct kube_field kube_table_fields[4661] = {
     {255, 201, 0, 1, KUBE_TYPE_STRING, KUBE_SHAPE_ONE, 0, 0, 0, 0, KUBE_GATE_NONE}, /* name */
     /* io.k8s.api.flowcontrol.v1.LimitResponse */
     {4125, 56169, 0, 1, KUBE_TYPE_STRING, KUBE_SHAPE_ONE, 0, 0, 0, 1, KUBE_GATE_NONE}, /* type */
-    {56190, 56198, 664, 2, KUBE_TYPE_MESSAGE, KUBE_SHAPE_ONE, KUBE_FIELD_OMITEMPTY | KUBE_FIELD_POINTER | KUBE_FIELD_OPTIONAL, 0, 0, 1, KUBE_GATE_NONE}, /* queuing */
+    {56190, 56198, 664, 2, KUBE_TYPE_MESSAGE, KUBE_SHAPE_ONE, KUBE_FIELD_OMITEMPTY | KUBE_FIELD_POINTER | KUBE_FIELD_OPTIONAL, 0, 0, 0, KUBE_GATE_NONE}, /* queuing */
     /* io.k8s.api.flowcontrol.v1.LimitedPriorityLevelConfiguration */
     {55493, 2375, 0, 1, KUBE_TYPE_INT32, KUBE_SHAPE_ONE, KUBE_FIELD_POINTER | KUBE_FIELD_OPTIONAL, 0, 0, 0, KUBE_GATE_NONE}, /* nominalConcurrencyShares */
     {56282, 56296, 654, 2, KUBE_TYPE_MESSAGE, KUBE_SHAPE_ONE, KUBE_FIELD_OMITEMPTY, 0, 0, 0, KUBE_GATE_NONE}, /* limitResponse */
@@ -7305,7 +7305,7 @@ const struct kube_field kube_table_fields[4661] = {
     {255, 201, 0, 1, KUBE_TYPE_STRING, KUBE_SHAPE_ONE, 0, 0, 0, 0, KUBE_GATE_NONE}, /* name */
     /* io.k8s.api.flowcontrol.v1.PriorityLevelConfigurationSpec */
     {4125, 56942, 0, 1, KUBE_TYPE_STRING, KUBE_SHAPE_ONE, 0, 0, 0, 1, KUBE_GATE_NONE}, /* type */
-    {56969, 56977, 655, 2, KUBE_TYPE_MESSAGE, KUBE_SHAPE_ONE, KUBE_FIELD_OMITEMPTY | KUBE_FIELD_POINTER | KUBE_FIELD_OPTIONAL, 0, 0, 1, KUBE_GATE_NONE}, /* limited */
+    {56969, 56977, 655, 2, KUBE_TYPE_MESSAGE, KUBE_SHAPE_ONE, KUBE_FIELD_OMITEMPTY | KUBE_FIELD_POINTER | KUBE_FIELD_OPTIONAL, 0, 0, 0, KUBE_GATE_NONE}, /* limited */
     {57014, 57021, 646, 3, KUBE_TYPE_MESSAGE, KUBE_SHAPE_ONE, KUBE_FIELD_OMITEMPTY | KUBE_FIELD_POINTER | KUBE_FIELD_OPTIONAL, 0, 0, 0, KUBE_GATE_NONE}, /* exempt */
     /* io.k8s.api.flowcontrol.v1.PriorityLevelConfigurationStatus */
     {4099, 57116, 659, 1, KUBE_TYPE_MESSAGE, KUBE_SHAPE_LIST, KUBE_FIELD_OMITEMPTY | KUBE_FIELD_OPTIONAL, 10, 0, 0, KUBE_GATE_NONE}, /* conditions */
@@ -7362,7 +7362,7 @@ const struct kube_field kube_table_fields[4661] = {
     {255, 201, 0, 1, KUBE_TYPE_STRING, KUBE_SHAPE_ONE, 0, 0, 0, 0, KUBE_GATE_NONE}, /* name */
     /* io.k8s.api.flowcontrol.v1beta1.LimitResponse */
     {4125, 58228, 0, 1, KUBE_TYPE_STRING, KUBE_SHAPE_ONE, 0, 0, 0, 1, KUBE_GATE_NONE}, /* type */
-    {56190, 58254, 687, 2, KUBE_TYPE_MESSAGE, KUBE_SHAPE_ONE, KUBE_FIELD_OMITEMPTY | KUBE_FIELD_POINTER | KUBE_FIELD_OPTIONAL, 0, 0, 1, KUBE_GATE_NONE}, /* queuing */
+    {56190, 58254, 687, 2, KUBE_TYPE_MESSAGE, KUBE_SHAPE_ONE, KUBE_FIELD_OMITEMPTY | KUBE_FIELD_POINTER | KUBE_FIELD_OPTIONAL, 0, 0, 0, KUBE_GATE_NONE}, /* queuing */
     /* io.k8s.api.flowcontrol.v1beta1.LimitedPriorityLevelConfiguration */
     {58348, 2375, 0, 1, KUBE_TYPE_INT32, KUBE_SHAPE_ONE, KUBE_FIELD_OPTIONAL, 0, 0, 0, KUBE_GATE_NONE}, /* assuredConcurrencyShares */
     {56282, 58373, 677, 2, KUBE_TYPE_MESSAGE, KUBE_SHAPE_ONE, KUBE_FIELD_OMITEMPTY, 0, 0, 0, KUBE_GATE_NONE}, /* limitResponse */
@@ -7396,7 +7396,7 @@ const struct kube_field kube_table_fields[4661] = {
     {255, 201, 0, 1, KUBE_TYPE_STRING, KUBE_SHAPE_ONE, 0, 0, 0, 0, KUBE_GATE_NONE}, /* name */
     /* io.k8s.api.flowcontrol.v1beta1.PriorityLevelConfigurationSpec */
     {4125, 59063, 0, 1, KUBE_TYPE_STRING, KUBE_SHAPE_ONE, 0, 0, 0, 1, KUBE_GATE_NONE}, /* type */
-    {56969, 59095, 678, 2, KUBE_TYPE_MESSAGE, KUBE_SHAPE_ONE, KUBE_FIELD_OMITEMPTY | KUBE_FIELD_POINTER | KUBE_FIELD_OPTIONAL, 0, 0, 1, KUBE_GATE_NONE}, /* limited */
+    {56969, 59095, 678, 2, KUBE_TYPE_MESSAGE, KUBE_SHAPE_ONE, KUBE_FIELD_OMITEMPTY | KUBE_FIELD_POINTER | KUBE_FIELD_OPTIONAL, 0, 0, 0, KUBE_GATE_NONE}, /* limited */
     {57014, 59137, 669, 3, KUBE_TYPE_MESSAGE, KUBE_SHAPE_ONE, KUBE_FIELD_OMITEMPTY | KUBE_FIELD_POINTER | KUBE_FIELD_OPTIONAL, 0, 0, 0, KUBE_GATE_NONE}, /* exempt */
     /* io.k8s.api.flowcontrol.v1beta1.PriorityLevelConfigurationStatus */
     {4099, 59242, 682, 1, KUBE_TYPE_MESSAGE, KUBE_SHAPE_LIST, KUBE_FIELD_OMITEMPTY | KUBE_FIELD_OPTIONAL, 4, 0, 0, KUBE_GATE_NONE}, /* conditions */
@@ -7453,7 +7453,7 @@ const struct kube_field kube_table_fields[4661] = {
     {255, 201, 0, 1, KUBE_TYPE_STRING, KUBE_SHAPE_ONE, 0, 0, 0, 0, KUBE_GATE_NONE}, /* name */
     /* io.k8s.api.flowcontrol.v1beta2.LimitResponse */
     {4125, 60358, 0, 1, KUBE_TYPE_STRING, KUBE_SHAPE_ONE, 0, 0, 0, 1, KUBE_GATE_NONE}, /* type */
-    {56190, 60384, 710, 2, KUBE_TYPE_MESSAGE, KUBE_SHAPE_ONE, KUBE_FIELD_OMITEMPTY | KUBE_FIELD_POINTER | KUBE_FIELD_OPTIONAL, 0, 0, 1, KUBE_GATE_NONE}, /* queuing */
+    {56190, 60384, 710, 2, KUBE_TYPE_MESSAGE, KUBE_SHAPE_ONE, KUBE_FIELD_OMITEMPTY | KUBE_FIELD_POINTER | KUBE_FIELD_OPTIONAL, 0, 0, 0, KUBE_GATE_NONE}, /* queuing */
     /* io.k8s.api.flowcontrol.v1beta2.LimitedPriorityLevelConfiguration */
     {58348, 2375, 0, 1, KUBE_TYPE_INT32, KUBE_SHAPE_ONE, KUBE_FIELD_OPTIONAL, 0, 0, 0, KUBE_GATE_NONE}, /* assuredConcurrencyShares */
     {56282, 60478, 700, 2, KUBE_TYPE_MESSAGE, KUBE_SHAPE_ONE, KUBE_FIELD_OMITEMPTY, 0, 0, 0, KUBE_GATE_NONE}, /* limitResponse */
@@ -7487,7 +7487,7 @@ const struct kube_field kube_table_fields[4661] = {
     {255, 201, 0, 1, KUBE_TYPE_STRING, KUBE_SHAPE_ONE, 0, 0, 0, 0, KUBE_GATE_NONE}, /* name */
     /* io.k8s.api.flowcontrol.v1beta2.PriorityLevelConfigurationSpec */
     {4125, 61168, 0, 1, KUBE_TYPE_STRING, KUBE_SHAPE_ONE, 0, 0, 0, 1, KUBE_GATE_NONE}, /* type */
-    {56969, 61200, 701, 2, KUBE_TYPE_MESSAGE, KUBE_SHAPE_ONE, KUBE_FIELD_OMITEMPTY | KUBE_FIELD_POINTER | KUBE_FIELD_OPTIONAL, 0, 0, 1, KUBE_GATE_NONE}, /* limited */
+    {56969, 61200, 701, 2, KUBE_TYPE_MESSAGE, KUBE_SHAPE_ONE, KUBE_FIELD_OMITEMPTY | KUBE_FIELD_POINTER | KUBE_FIELD_OPTIONAL, 0, 0, 0, KUBE_GATE_NONE}, /* limited */
     {57014, 61242, 692, 3, KUBE_TYPE_MESSAGE, KUBE_SHAPE_ONE, KUBE_FIELD_OMITEMPTY | KUBE_FIELD_POINTER | KUBE_FIELD_OPTIONAL, 0, 0, 0, KUBE_GATE_NONE}, /* exempt */
     /* io.k8s.api.flowcontrol.v1beta2.PriorityLevelConfigurationStatus */
     {4099, 61347, 705, 1, KUBE_TYPE_MESSAGE, KUBE_SHAPE_LIST, KUBE_FIELD_OMITEMPTY | KUBE_FIELD_OPTIONAL, 4, 0, 0, KUBE_GATE_NONE}, /* conditions */
@@ -7544,7 +7544,7 @@ const struct kube_field kube_table_fields[4661] = {
     {255, 201, 0, 1, KUBE_TYPE_STRING, KUBE_SHAPE_ONE, 0, 0, 0, 0, KUBE_GATE_NONE}, /* name */
     /* io.k8s.api.flowcontrol.v1beta3.LimitResponse */
     {4125, 62463, 0, 1, KUBE_TYPE_STRING, KUBE_SHAPE_ONE, 0, 0, 0, 1, KUBE_GATE_NONE}, /* type */
-    {56190, 62489, 733, 2, KUBE_TYPE_MESSAGE, KUBE_SHAPE_ONE, KUBE_FIELD_OMITEMPTY | KUBE_FIELD_POINTER | KUBE_FIELD_OPTIONAL, 0, 0, 1, KUBE_GATE_NONE}, /* queuing */
+    {56190, 62489, 733, 2, KUBE_TYPE_MESSAGE, KUBE_SHAPE_ONE, KUBE_FIELD_OMITEMPTY | KUBE_FIELD_POINTER | KUBE_FIELD_OPTIONAL, 0, 0, 0, KUBE_GATE_NONE}, /* queuing */
     /* io.k8s.api.flowcontrol.v1beta3.LimitedPriorityLevelConfiguration */
     {55493, 2375, 0, 1, KUBE_TYPE_INT32, KUBE_SHAPE_ONE, KUBE_FIELD_OPTIONAL, 0, 0, 0, KUBE_GATE_NONE}, /* nominalConcurrencyShares */
     {56282, 62583, 723, 2, KUBE_TYPE_MESSAGE, KUBE_SHAPE_ONE, KUBE_FIELD_OMITEMPTY, 0, 0, 0, KUBE_GATE_NONE}, /* limitResponse */
@@ -7578,7 +7578,7 @@ const struct kube_field kube_table_fields[4661] = {
     {255, 201, 0, 1, KUBE_TYPE_STRING, KUBE_SHAPE_ONE, 0, 0, 0, 0, KUBE_GATE_NONE}, /* name */
     /* io.k8s.api.flowcontrol.v1beta3.PriorityLevelConfigurationSpec */
     {4125, 63273, 0, 1, KUBE_TYPE_STRING, KUBE_SHAPE_ONE, 0, 0, 0, 1, KUBE_GATE_NONE}, /* type */
-    {56969, 63305, 724, 2, KUBE_TYPE_MESSAGE, KUBE_SHAPE_ONE, KUBE_FIELD_OMITEMPTY | KUBE_FIELD_POINTER | KUBE_FIELD_OPTIONAL, 0, 0, 1, KUBE_GATE_NONE}, /* limited */
+    {56969, 63305, 724, 2, KUBE_TYPE_MESSAGE, KUBE_SHAPE_ONE, KUBE_FIELD_OMITEMPTY | KUBE_FIELD_POINTER | KUBE_FIELD_OPTIONAL, 0, 0, 0, KUBE_GATE_NONE}, /* limited */
     {57014, 63347, 715, 3, KUBE_TYPE_MESSAGE, KUBE_SHAPE_ONE, KUBE_FIELD_OMITEMPTY | KUBE_FIELD_POINTER | KUBE_FIELD_OPTIONAL, 0, 0, 0, KUBE_GATE_NONE}, /* exempt */
     /* io.k8s.api.flowcontrol.v1beta3.PriorityLevelConfigurationStatus */
     {4099, 63452, 728, 1, KUBE_TYPE_MESSAGE, KUBE_SHAPE_LIST, KUBE_FIELD_OMITEMPTY | KUBE_FIELD_OPTIONAL, 10, 0, 0, KUBE_GATE_NONE}, /* conditions */
@@ -8212,7 +8212,7 @@ const struct kube_field kube_table_fields[4661] = {
     /* io.k8s.api.resource.v1.DeviceClass */
     {131, 201, 0, 0, KUBE_TYPE_STRING, KUBE_SHAPE_ONE, KUBE_FIELD_OMITEMPTY | KUBE_FIELD_OPTIONAL, 0, 0, 0, KUBE_GATE_NONE}, /* kind */
     {569, 201, 0, 0, KUBE_TYPE_STRING, KUBE_SHAPE_ONE, KUBE_FIELD_OMITEMPTY | KUBE_FIELD_OPTIONAL, 0, 0, 0, KUBE_GATE_NONE}, /* apiVersion */
-    {1425, 1434, 1127, 1, KUBE_TYPE_MESSAGE, KUBE_SHAPE_ONE, KUBE_FIELD_OMITEMPTY | KUBE_FIELD_OPTIONAL, 0, 0, 3, KUBE_GATE_NONE}, /* metadata */
+    {1425, 1434, 1127, 1, KUBE_TYPE_MESSAGE, KUBE_SHAPE_ONE, KUBE_FIELD_OMITEMPTY | KUBE_FIELD_OPTIONAL, 0, 0, 0, KUBE_GATE_NONE}, /* metadata */
     {1448, 72535, 879, 2, KUBE_TYPE_MESSAGE, KUBE_SHAPE_ONE, 0, 0, 0, 0, KUBE_GATE_NONE}, /* spec */
     /* io.k8s.api.resource.v1.DeviceClassConfiguration */
     {0, 72041, 880, 1, KUBE_TYPE_MESSAGE, KUBE_SHAPE_ONE, KUBE_FIELD_INLINE, 0, 0, 0, KUBE_GATE_NONE}, /* (v1.DeviceConfiguration) */
@@ -8380,7 +8380,7 @@ const struct kube_field kube_table_fields[4661] = {
     {75332, 2375, 0, 5, KUBE_TYPE_INT32, KUBE_SHAPE_ONE, KUBE_FIELD_OMITEMPTY | KUBE_FIELD_POINTER | KUBE_FIELD_OPTIONAL, 0, 0, 2, KUBE_GATE_NONE}, /* allocatedDevices */
     {75349, 2375, 0, 6, KUBE_TYPE_INT32, KUBE_SHAPE_ONE, KUBE_FIELD_OMITEMPTY | KUBE_FIELD_POINTER | KUBE_FIELD_OPTIONAL, 0, 0, 2, KUBE_GATE_NONE}, /* availableDevices */
     {75366, 2375, 0, 7, KUBE_TYPE_INT32, KUBE_SHAPE_ONE, KUBE_FIELD_OMITEMPTY | KUBE_FIELD_POINTER | KUBE_FIELD_OPTIONAL, 0, 0, 2, KUBE_GATE_NONE}, /* unavailableDevices */
-    {29290, 201, 0, 3, KUBE_TYPE_STRING, KUBE_SHAPE_ONE, KUBE_FIELD_OMITEMPTY | KUBE_FIELD_POINTER | KUBE_FIELD_OPTIONAL, 0, 0, 3, KUBE_GATE_NONE}, /* nodeName */
+    {29290, 201, 0, 3, KUBE_TYPE_STRING, KUBE_SHAPE_ONE, KUBE_FIELD_OMITEMPTY | KUBE_FIELD_POINTER | KUBE_FIELD_OPTIONAL, 0, 0, 20, KUBE_GATE_NONE}, /* nodeName */
     {75385, 201, 0, 10, KUBE_TYPE_STRING, KUBE_SHAPE_ONE, KUBE_FIELD_OMITEMPTY | KUBE_FIELD_POINTER | KUBE_FIELD_OPTIONAL, 0, 0, 15, KUBE_GATE_NONE}, /* validationError */
     /* io.k8s.api.resource.v1alpha3.ResourcePoolStatusRequest */
     {131, 201, 0, 0, KUBE_TYPE_STRING, KUBE_SHAPE_ONE, KUBE_FIELD_OMITEMPTY | KUBE_FIELD_OPTIONAL, 0, 0, 0, KUBE_GATE_NONE}, /* kind */
@@ -8475,7 +8475,7 @@ const struct kube_field kube_table_fields[4661] = {
     /* io.k8s.api.resource.v1beta1.DeviceClass */
     {131, 201, 0, 0, KUBE_TYPE_STRING, KUBE_SHAPE_ONE, KUBE_FIELD_OMITEMPTY | KUBE_FIELD_OPTIONAL, 0, 0, 0, KUBE_GATE_NONE}, /* kind */
     {569, 201, 0, 0, KUBE_TYPE_STRING, KUBE_SHAPE_ONE, KUBE_FIELD_OMITEMPTY | KUBE_FIELD_OPTIONAL, 0, 0, 0, KUBE_GATE_NONE}, /* apiVersion */
-    {1425, 1434, 1127, 1, KUBE_TYPE_MESSAGE, KUBE_SHAPE_ONE, KUBE_FIELD_OMITEMPTY | KUBE_FIELD_OPTIONAL, 0, 0, 3, KUBE_GATE_NONE}, /* metadata */
+    {1425, 1434, 1127, 1, KUBE_TYPE_MESSAGE, KUBE_SHAPE_ONE, KUBE_FIELD_OMITEMPTY | KUBE_FIELD_OPTIONAL, 0, 0, 0, KUBE_GATE_NONE}, /* metadata */
     {1448, 77233, 935, 2, KUBE_TYPE_MESSAGE, KUBE_SHAPE_ONE, 0, 0, 0, 0, KUBE_GATE_NONE}, /* spec */
     /* io.k8s.api.resource.v1beta1.DeviceClassConfiguration */
     {0, 76738, 936, 1, KUBE_TYPE_MESSAGE, KUBE_SHAPE_ONE, KUBE_FIELD_INLINE, 0, 0, 0, KUBE_GATE_NONE}, /* (v1beta1.DeviceConfiguration) */
@@ -8679,7 +8679,7 @@ const struct kube_field kube_table_fields[4661] = {
     /* io.k8s.api.resource.v1beta2.DeviceClass */
     {131, 201, 0, 0, KUBE_TYPE_STRING, KUBE_SHAPE_ONE, KUBE_FIELD_OMITEMPTY | KUBE_FIELD_OPTIONAL, 0, 0, 0, KUBE_GATE_NONE}, /* kind */
     {569, 201, 0, 0, KUBE_TYPE_STRING, KUBE_SHAPE_ONE, KUBE_FIELD_OMITEMPTY | KUBE_FIELD_OPTIONAL, 0, 0, 0, KUBE_GATE_NONE}, /* apiVersion */
-    {1425, 1434, 1127, 1, KUBE_TYPE_MESSAGE, KUBE_SHAPE_ONE, KUBE_FIELD_OMITEMPTY | KUBE_FIELD_OPTIONAL, 0, 0, 3, KUBE_GATE_NONE}, /* metadata */
+    {1425, 1434, 1127, 1, KUBE_TYPE_MESSAGE, KUBE_SHAPE_ONE, KUBE_FIELD_OMITEMPTY | KUBE_FIELD_OPTIONAL, 0, 0, 0, KUBE_GATE_NONE}, /* metadata */
     {1448, 80650, 978, 2, KUBE_TYPE_MESSAGE, KUBE_SHAPE_ONE, 0, 0, 0, 0, KUBE_GATE_NONE}, /* spec */
     /* io.k8s.api.resource.v1beta2.DeviceClassConfiguration */
     {0, 80155, 979, 1, KUBE_TYPE_MESSAGE, KUBE_SHAPE_ONE, KUBE_FIELD_INLINE, 0, 0, 0, KUBE_GATE_NONE}, /* (v1beta2.DeviceConfiguration) */
@@ -8847,7 +8847,7 @@ const struct kube_field kube_table_fields[4661] = {
     {1425, 1660, 1124, 1, KUBE_TYPE_MESSAGE, KUBE_SHAPE_ONE, KUBE_FIELD_OMITEMPTY | KUBE_FIELD_OPTIONAL, 0, 0, 0, KUBE_GATE_NONE}, /* metadata */
     {1672, 83252, 1009, 2, KUBE_TYPE_MESSAGE, KUBE_SHAPE_LIST, 0, 0, 0, 0, KUBE_GATE_NONE}, /* items */
     /* io.k8s.api.scheduling.v1alpha2.GangSchedulingPolicy */
-    {83376, 2375, 0, 1, KUBE_TYPE_INT32, KUBE_SHAPE_ONE, KUBE_FIELD_REQUIRED, 0, 0, 20, KUBE_GATE_NONE}, /* minCount */
+    {83376, 2375, 0, 1, KUBE_TYPE_INT32, KUBE_SHAPE_ONE, KUBE_FIELD_REQUIRED, 0, 0, 3, KUBE_GATE_NONE}, /* minCount */
     /* io.k8s.api.scheduling.v1alpha2.PodGroup */
     {131, 201, 0, 0, KUBE_TYPE_STRING, KUBE_SHAPE_ONE, KUBE_FIELD_OMITEMPTY | KUBE_FIELD_OPTIONAL, 0, 0, 0, KUBE_GATE_NONE}, /* kind */
     {569, 201, 0, 0, KUBE_TYPE_STRING, KUBE_SHAPE_ONE, KUBE_FIELD_OMITEMPTY | KUBE_FIELD_OPTIONAL, 0, 0, 0, KUBE_GATE_NONE}, /* apiVersion */
@@ -8861,11 +8861,11 @@ const struct kube_field kube_table_fields[4661] = {
     {1672, 83515, 1013, 2, KUBE_TYPE_MESSAGE, KUBE_SHAPE_LIST, 0, 0, 0, 0, KUBE_GATE_NONE}, /* items */
     /* io.k8s.api.scheduling.v1alpha2.PodGroupResourceClaim */
     {255, 201, 0, 1, KUBE_TYPE_STRING, KUBE_SHAPE_ONE, KUBE_FIELD_REQUIRED, 0, 0, 8, KUBE_GATE_NONE}, /* name */
-    {38144, 201, 0, 2, KUBE_TYPE_STRING, KUBE_SHAPE_ONE, KUBE_FIELD_OMITEMPTY | KUBE_FIELD_POINTER | KUBE_FIELD_OPTIONAL, 0, 0, 3, KUBE_GATE_NONE}, /* resourceClaimName */
-    {43166, 201, 0, 3, KUBE_TYPE_STRING, KUBE_SHAPE_ONE, KUBE_FIELD_OMITEMPTY | KUBE_FIELD_POINTER | KUBE_FIELD_OPTIONAL, 0, 0, 3, KUBE_GATE_NONE}, /* resourceClaimTemplateName */
+    {38144, 201, 0, 2, KUBE_TYPE_STRING, KUBE_SHAPE_ONE, KUBE_FIELD_OMITEMPTY | KUBE_FIELD_POINTER | KUBE_FIELD_OPTIONAL, 0, 0, 20, KUBE_GATE_NONE}, /* resourceClaimName */
+    {43166, 201, 0, 3, KUBE_TYPE_STRING, KUBE_SHAPE_ONE, KUBE_FIELD_OMITEMPTY | KUBE_FIELD_POINTER | KUBE_FIELD_OPTIONAL, 0, 0, 20, KUBE_GATE_NONE}, /* resourceClaimTemplateName */
     /* io.k8s.api.scheduling.v1alpha2.PodGroupResourceClaimStatus */
     {255, 201, 0, 1, KUBE_TYPE_STRING, KUBE_SHAPE_ONE, KUBE_FIELD_REQUIRED, 0, 0, 0, KUBE_GATE_NONE}, /* name */
-    {38144, 201, 0, 2, KUBE_TYPE_STRING, KUBE_SHAPE_ONE, KUBE_FIELD_OMITEMPTY | KUBE_FIELD_POINTER | KUBE_FIELD_OPTIONAL, 0, 0, 3, KUBE_GATE_NONE}, /* resourceClaimName */
+    {38144, 201, 0, 2, KUBE_TYPE_STRING, KUBE_SHAPE_ONE, KUBE_FIELD_OMITEMPTY | KUBE_FIELD_POINTER | KUBE_FIELD_OPTIONAL, 0, 0, 20, KUBE_GATE_NONE}, /* resourceClaimName */
     /* io.k8s.api.scheduling.v1alpha2.PodGroupSchedulingConstraints */
     {51508, 83708, 1023, 1, KUBE_TYPE_MESSAGE, KUBE_SHAPE_LIST, KUBE_FIELD_OMITEMPTY | KUBE_FIELD_OPTIONAL, 1, 0, 21, KUBE_GATE_NONE}, /* topology */
     /* io.k8s.api.scheduling.v1alpha2.PodGroupSchedulingPolicy */
@@ -8895,7 +8895,7 @@ const struct kube_field kube_table_fields[4661] = {
     /* io.k8s.api.scheduling.v1alpha2.TopologyConstraint */
     {981, 201, 0, 1, KUBE_TYPE_STRING, KUBE_SHAPE_ONE, KUBE_FIELD_REQUIRED, 0, 0, 23, KUBE_GATE_NONE}, /* key */
     /* io.k8s.api.scheduling.v1alpha2.TypedLocalObjectReference */
-    {49396, 201, 0, 1, KUBE_TYPE_STRING, KUBE_SHAPE_ONE, KUBE_FIELD_OMITEMPTY | KUBE_FIELD_OPTIONAL, 0, 0, 3, KUBE_GATE_NONE}, /* apiGroup */
+    {49396, 201, 0, 1, KUBE_TYPE_STRING, KUBE_SHAPE_ONE, KUBE_FIELD_OMITEMPTY | KUBE_FIELD_OPTIONAL, 0, 0, 20, KUBE_GATE_NONE}, /* apiGroup */
     {131, 201, 0, 2, KUBE_TYPE_STRING, KUBE_SHAPE_ONE, KUBE_FIELD_REQUIRED, 0, 0, 35, KUBE_GATE_NONE}, /* kind */
     {255, 201, 0, 3, KUBE_TYPE_STRING, KUBE_SHAPE_ONE, KUBE_FIELD_REQUIRED, 0, 0, 35, KUBE_GATE_NONE}, /* name */
     /* io.k8s.api.scheduling.v1alpha2.Workload */
@@ -11429,24 +11429,24 @@ const struct kube_constraint kube_table_constraints[37] = {
     {0, 0, 0, 0, 0, 0, 0},
     {0, 0, 0, 0, 0, 1, 0},
     {0, 0, 0, 0, 1, 0, 0},
-    {1, 0, 0, 0, 0, 0, 0},
+    {0, 1, 0, 0, 1, 1, 0},
     {0, 0, 100, 0, 0, 1, 0},
     {0, 0, 0, 0, 0, 1, 1},
-    {15, 0, 0, 0, 0, 1, 1},
-    {30, 0, 0, 0, 0, 0, 0},
-    {15, 0, 0, 0, 0, 1, 0},
+    {1, 0, 0, 0, 0, 1, 1},
+    {16, 0, 0, 0, 0, 0, 0},
+    {1, 0, 0, 0, 0, 1, 0},
     {0, 0, 2, 0, 0, 0, 0},
     {0, 0, 32, 0, 0, 0, 0},
     {0, 0, 8, 0, 0, 0, 0},
-    {39, 0, 0, 63, 0, 1, 0},
-    {1, 0, 0, 0, 0, 1, 0},
+    {25, 0, 0, 63, 0, 1, 0},
+    {48, 0, 0, 0, 0, 1, 0},
     {62, 0, 0, 0, 0, 0, 0},
     {0, 0, 0, 256, 0, 0, 0},
     {0, 0, 0, 0, 0, 0, 1},
     {0, 0, 256, 0, 0, 0, 0},
-    {39, 0, 0, 0, 0, 1, 0},
+    {25, 0, 0, 0, 0, 1, 0},
     {0, 0, 0, 0, 1, 1, 0},
-    {0, 1, 0, 0, 1, 1, 0},
+    {48, 0, 0, 0, 0, 0, 0},
     {0, 0, 1, 0, 0, 0, 0},
     {0, 0, 4, 0, 0, 0, 0},
     {62, 0, 0, 0, 0, 1, 0},
