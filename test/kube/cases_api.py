@@ -338,7 +338,7 @@ def case_identities(server):
     refused(server.call("GET", CONFIGMAPS, identity=None), 403, "Forbidden")
     for path in ("/healthz", "/livez", "/readyz"):
         expect(server.call("GET", path, identity=None) == (200, "ok"), path)
-    expect(server.call("GET", "/version", identity=None)[1]["minor"] == "32", "version")
+    expect(server.call("GET", "/version", identity=None)[1]["minor"] == "36", "version")
 
 
 def case_graceful_deletion(server):

@@ -209,6 +209,7 @@ def case_feature_gates(server):
         ended = subprocess.run([server.binary, f"--feature-gates=AppArmor=true,{value}", "--version"], capture_output=True,
                                text=True, check=False)
         expect(ended.returncode == 2 and f'"{value.partition("=")[0]}" {why}' in ended.stderr, ended)
+    server.version = "1.32"
     restart(server, "--feature-gates=UserNamespacesSupport=true, SidecarContainers=true",
             "--feature-gates=kube:SupplementalGroupsPolicy=true")
     expect(confined(make(server, f"{CORE}/pods", "old", {"spec": CONFINED})), "the gates are on")

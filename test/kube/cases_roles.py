@@ -1,4 +1,5 @@
-"""The default roles and bindings. default_roles.txt holds those of Kubernetes 1.32.3; with --real, RECORD=1 writes it again."""
+"""The default roles and bindings. default_roles.txt holds those of Kubernetes 1.32.3, and default_roles_1.34.txt the
+lines that differ in 1.34.3. With --real, RECORD=1 writes them again."""
 import collections
 import itertools
 import os
@@ -8,6 +9,7 @@ from access import RBAC, Client, expect_none
 from harness.upstream import UpstreamApiServer
 
 RECORDED = pathlib.Path(__file__).with_name("default_roles.txt")
+RECORDED_134 = RECORDED.with_name("default_roles_1.34.txt")
 # What Keelson adds, and why.
 ADDED = (
     # The API server serves metrics.k8s.io itself; elsewhere this role comes with metrics-server.
@@ -59,10 +61,11 @@ def facts(api):
 
 def differences(server):
     found, is_upstream = facts(Client(server)), isinstance(server, UpstreamApiServer)
+    record, base = (RECORDED, set()) if server.version == "1.32" else (RECORDED_134, set(RECORDED.read_text("ascii").splitlines()))
     if is_upstream and os.environ.get("RECORD"):
-        RECORDED.write_text("".join(f"{line}\n" for line in sorted(found)), "ascii")
+        record.write_text("".join(f"{line}\n" for line in sorted(found ^ base)), "ascii")
     values = collections.defaultdict(set)
-    for line in (*RECORDED.read_text("ascii").splitlines(), *(() if is_upstream else ADDED)):
+    for line in (*(base ^ set(record.read_text("ascii").splitlines())), *(() if is_upstream else ADDED)):
         words = line.split(" ")
         values[" ".join(words[:3])].update(words[3:])
     expected = {" ".join([key, *sorted(words)]) for key, words in values.items()}
@@ -73,9 +76,14 @@ def case_upstream_default_roles(server):
     expect_none(differences(server))
 
 
+def case_upstream134_default_roles(server):
+    expect_none(differences(server))
+
+
 def case_default_roles_reach_existing_clusters(server):
     """Roles and bindings that an earlier release stored lack verbs, rules or subjects."""
     api = Client(server)
+    complete = facts(api)
     for item in api.must("GET", f"{RBAC}/clusterroles")["items"]:
         rules = [{**rule, "verbs": [verb for verb in rule["verbs"] if verb != "watch"] or ["watch"]}
                  for rule in item.get("rules") or [] if "leasecandidates" not in rule.get("resources", [])]
@@ -84,4 +92,4 @@ def case_default_roles_reach_existing_clusters(server):
         api.must("PATCH", f"{RBAC}/namespaces/kube-system/{resource}/system::leader-locking-kube-controller-manager",
                  {member: None})
     server.stop()
-    expect_none(differences(server.start()))
+    expect_none(sorted(facts(Client(server.start())) ^ complete))

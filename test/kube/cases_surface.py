@@ -1,10 +1,10 @@
-"""What the API server says about itself. With run --real, compares it with Kubernetes 1.32; surface.txt has the differences."""
+"""What the API server says about itself. With run --real, compares it with Kubernetes 1.34; surface.txt has the differences."""
 import itertools
 import json
 import pathlib
 import re
 
-from access import Client, expect_none, minor_version
+from access import Client, expect_none
 from cases_api import expect
 from harness.kube import ApiServer
 from harness.upstream import UpstreamApiServer
@@ -113,15 +113,14 @@ def unused(known, found):
     return [f"no longer differs: {line}" for line, pattern in known.items() if not any(map(pattern.fullmatch, found))]
 
 
-def case_upstream_surface(server):
+def case_upstream134_surface(server):
     known = patterns()
     if not isinstance(server, UpstreamApiServer):  # only what we add can be checked
         additions = {line: pattern for line, pattern in known.items() if line.startswith("added ")}
         expect_none(unused(additions, list(differences(surface(server), {}))))
-    elif minor_version(Client(server)) != 32:
-        print("skipped: upstream_surface, surface.txt is about Kubernetes 1.32")
     else:
         ours = ApiServer(server.binary)
+        ours.version = server.version
         try:
             found = sorted(differences(surface(ours.start()), surface(server)))
         finally:

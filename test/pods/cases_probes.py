@@ -17,6 +17,10 @@ printf "HTTP/1.1 $status\r\nContent-Length: 4\r\nConnection: close\r\n\r\nbody"
 """
 
 
+def release(s):
+    return "1.32" if s.is_upstream else "1.36"
+
+
 def server(**fields):
     return container('echo "$ANSWER" >/tmp/answer; exec nc -ll -p 80 -e sh /tmp/answer', "server",
                      env=[{"name": "ANSWER", "value": ANSWER}],
@@ -49,7 +53,8 @@ def case_http_requests(s):
     s.pod("p", server(readinessProbe={"httpGet": {"port": "web", "path": "a b?c=d"}, "periodSeconds": 2}),
           probed("headers", httpGet=get("/headers", host="app.test", accept="", user_agent="mine", x_more="1", content_length="9")))
     address = s.wait(lambda: s.status("p").get("podIP"), "its address")
-    equal(wait_request(s, "/a%20b?c=d"), ["Accept: */*", "Connection: close", f"Host: {address}:80", "User-Agent: kube-probe/1.32"])
+    equal(wait_request(s, "/a%20b?c=d"), ["Accept: */*", "Connection: close", f"Host: {address}:80",
+                                          f"User-Agent: kube-probe/{release(s)}"])
     equal(wait_request(s, "/headers"), ["Connection: close", "Host: app.test", "User-Agent: mine", "X-More: 1"])
 
 
@@ -81,7 +86,7 @@ def case_http_hooks(s):
     hooks = {"postStart": {"httpGet": get("/start\nbroken")}, "preStop": {"httpGet": get("/to//stop")}}
     s.pod("p", container(SERVE, lifecycle=hooks, livenessProbe={**command("false"), "periodSeconds": 1, "failureThreshold": 1}),
           initContainers=[server(restartPolicy="Always", startupProbe=listens)])
-    assert "User-Agent: kube-lifecycle/1.32" in wait_request(s, "/start%0Abroken")
+    assert f"User-Agent: kube-lifecycle/{release(s)}" in wait_request(s, "/start%0Abroken")
     wait_request(s, "/stop")
     equal([event["message"] for event in s.events("p") if "Hook" in event["reason"]], [])
 

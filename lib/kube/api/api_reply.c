@@ -135,7 +135,7 @@ void api_drop(struct api_call *c)
     rpc_fail(c->call, RPC_CANCELED, NULL);
 }
 
-/* Sets the field that says that the request's token, or else its version of a custom resource, is
+/* Sets the field that says that the request's token, or else its version of the resource, is
  * deprecated. Returns how many it has set: 0 or 1. */
 static size_t reply_deprecation(struct api_call *c, struct rpc_http_field *field)
 {
@@ -145,6 +145,12 @@ static size_t reply_deprecation(struct api_call *c, struct rpc_http_field *field
 
     if (c->warning != NULL) {
         *field = (struct rpc_http_field){"warning", c->warning};
+        return 1;
+    }
+    if (resource != NULL && resource->id == KUBE_RES_ENDPOINTS &&
+        kube_gates_minor(kube_registry_gates(c->api->registry)) >= 33) {
+        *field = (struct rpc_http_field){"warning", "299 - \"v1 Endpoints is deprecated in v1.33+; "
+                                                    "use discovery.k8s.io/v1 EndpointSlice\""};
         return 1;
     }
     if (resource == NULL || resource->custom == NULL) {

@@ -5,6 +5,7 @@
 
 #include "kube/object/kinds/pod_int.h"
 #include "kube/object/kinds/texts.h"
+#include "kube/object/kinds/versions.h"
 
 /* --- metrics ---------------------------------------------------------------------------------- */
 
@@ -61,6 +62,22 @@ static bool has(const struct check *c, const char *name)
     return kube_json_is_set(kube_json_get(c->object, name));
 }
 
+static void check_api_version(const struct check *ref, bool needs_group)
+{
+    struct kvs_view text = pod_text(ref->object, "apiVersion");
+    const char *slash = memchr(text.data, '/', text.len);
+
+    if (!check_since(ref, 34)) {
+        return;
+    }
+    if (slash != NULL && strchr(slash + 1, '/') != NULL) {
+        pod_say(ref, "apiVersion", kube_bad_string(text), "unexpected GroupVersion string: %s",
+                (const char *)text.data);
+    } else if (needs_group && (slash == NULL || slash == text.data)) {
+        check_say(ref, "apiVersion", kube_bad_string(text), "apiVersion must specify API group");
+    }
+}
+
 static void check_object_metric(const struct check *source)
 {
     struct kube_path path;
@@ -68,6 +85,7 @@ static void check_object_metric(const struct check *source)
 
     check_enter(source, "describedObject", &path, &at);
     check_reference(&at, "", "");
+    check_api_version(&at, false);
     check_metric_name(source);
     check_target(source, &path, &at);
     if (!has(&at, "value") && !has(&at, "averageValue")) {
@@ -327,6 +345,7 @@ void autoscaler_validate(const struct kube_change *change,
     check_counts(&spec);
     check_enter(&spec, "scaleTargetRef", &part_path, &part);
     check_reference(&part, "", "");
+    check_api_version(&part, !kube_json_is(part.object, "kind", "ReplicationController"));
     check_scale_to_zero(&spec);
     if (strcmp(change->resource->version, "v1") == 0) {
         check_cpu_target(&spec);

@@ -6,6 +6,7 @@
 #include "kube/object/json/tree.h"
 #include "kube/object/kinds/status.h"
 #include "kube/object/kinds/texts.h"
+#include "kube/object/kinds/versions.h"
 #include "kube/object/meta/object_meta.h"
 #include "kube/schema_sizes.h"
 #include "kube/object/text/ip.h"
@@ -325,7 +326,9 @@ static void check_pod_range(const struct check *range, void *ctx)
 static void check_range_once(const struct check *range, void *ctx)
 {
     (void)ctx;
-    check_item_once(range);
+    if (!check_since(range, 33)) {
+        check_item_once(range);
+    }
 }
 
 /* One range of each family of addresses, at most. */

@@ -2,8 +2,11 @@
 #include <string.h>
 
 #include "kube/object/kinds/address.h"
+#include "kube/object/kinds/pod_int.h"
 #include "kube/object/kinds/texts.h"
+#include "kube/object/kinds/versions.h"
 #include "kube/object/meta/meta_validate.h"
+#include "kube/object/text/ip.h"
 
 static const char *const protocols[] = {"SCTP", "TCP", "UDP"};
 
@@ -96,6 +99,30 @@ static void check_full_name(const struct check *item)
     }
 }
 
+static void check_slice_ip(const struct check *item, bool is_four)
+{
+    struct kvs_view text = check_text_of(item->object);
+    char canonical[KUBE_IP_TEXT_MAX];
+    char why[KUBE_IP_TEXT_MAX + 32];
+    struct kube_ip ip;
+
+    if (!check_since(item, 33)) {
+        check_item(item, is_four ? kube_name_ipv4 : kube_name_ipv6);
+        check_ordinary_ip(item, text);
+    } else if (!kube_ip_parse(text, &ip)) {
+        check_item(item, kube_name_ip);
+    } else if (!is_four && !view_equal(text, view_make(canonical, kube_ip_print(&ip, canonical)))) {
+        (void)snprintf(why, sizeof why, "must be in canonical form (\"%s\")", canonical);
+        pod_say_here(item, kube_bad_string(text), why);
+    } else {
+        if (ip.is_four != is_four) {
+            kube_errors_invalid(item->errors, item->path->parent, kube_bad_string(text),
+                                is_four ? "must be an IPv4 address" : "must be an IPv6 address");
+        }
+        check_ordinary_ip(item, text);
+    }
+}
+
 /* `ctx`: the slice, which gives the address type. */
 static void check_slice_address(const struct check *item, void *ctx)
 {
@@ -104,11 +131,9 @@ static void check_slice_address(const struct check *item, void *ctx)
     if (kube_json_is(slice, "addressType", "FQDN")) {
         check_full_name(item);
     } else if (kube_json_is(slice, "addressType", "IPv4")) {
-        check_item(item, kube_name_ipv4);
-        check_ordinary_ip(item, check_text_of(item->object));
+        check_slice_ip(item, true);
     } else if (kube_json_is(slice, "addressType", "IPv6")) {
-        check_item(item, kube_name_ipv6);
-        check_ordinary_ip(item, check_text_of(item->object));
+        check_slice_ip(item, false);
     }
 }
 

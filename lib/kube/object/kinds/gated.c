@@ -37,6 +37,23 @@ static bool counts_as_use(size_t message, const struct kube_field *f)
            f->gate == KUBE_GATE_DRAExtendedResource;
 }
 
+/* From 1.34 on, only the restart policy of a sidecar needs no gate. Before, others were refused. */
+static enum kube_gate gate_of(const struct walk *w,
+                              size_t message,
+                              const struct kube_field *f,
+                              yyjson_mut_val *value,
+                              const struct kube_path *path)
+{
+    if ((message == KUBE_MESSAGE_CORE_V1_CONTAINER ||
+         message == KUBE_MESSAGE_CORE_V1_EPHEMERALCONTAINER) &&
+        kube_gates_minor(w->gates) >= 34 && strcmp(kube_field_name(f), "restartPolicy") == 0 &&
+        !(path != NULL && view_equal_str(path->parent->name, "initContainers") &&
+          yyjson_mut_equals_str(value, "Always"))) {
+        return KUBE_GATE_ContainerRestartRules;
+    }
+    return f->gate;
+}
+
 static bool is_dropped(const struct walk *w, enum kube_gate gate)
 {
     return w->drops && !w->in_use[gate] && !kube_gates_is_on(w->gates, gate);
@@ -105,14 +122,16 @@ static bool visit(struct walk *w,
                   yyjson_mut_val *value,
                   const struct kube_path *path)
 {
-    if (kube_gates_is_on(w->gates, f->gate) || !is_used(f, value)) {
+    enum kube_gate gate = gate_of(w, message, f, value, path);
+
+    if (kube_gates_is_on(w->gates, gate) || !is_used(f, value)) {
         return true;
     }
     w->found = true;
     if (!w->drops && counts_as_use(message, f)) {
-        w->in_use[f->gate] = true;
+        w->in_use[gate] = true;
     }
-    if (!is_dropped(w, f->gate)) {
+    if (!is_dropped(w, gate)) {
         return true;
     }
     if (f->gate == KUBE_GATE_ProcMountType) {
@@ -189,7 +208,8 @@ static bool walk(struct walk *w, /* NOLINT(misc-no-recursion) */
             continue;
         }
         /* Without its namespace, the reference would name another object. */
-        if (f->gate == KUBE_GATE_CrossNamespaceVolumeDataSource) {
+        if (f->gate == KUBE_GATE_CrossNamespaceVolumeDataSource ||
+            (message == KUBE_MESSAGE_CORE_V1_LIFECYCLE && yyjson_mut_obj_size(object) == 1)) {
             return false;
         }
         (void)yyjson_mut_obj_iter_remove(&members);

@@ -213,6 +213,9 @@ static void warn(struct search *s, const struct kube_path *path, const struct sp
     char after[2 * KUBE_IP_TEXT_MAX + 96];
     char host[KUBE_IP_TEXT_MAX];
 
+    if ((s->field->flags & STATUS) != 0 && s->field->resource != KUBE_RES_POD) {
+        path = path->parent; /* as in Kubernetes */
+    }
     if (v->has_host_bits) {
         (void)kube_ip_print(&v->range.ip, host);
         (void)snprintf(

@@ -5,6 +5,7 @@
 #include "base/view.h"
 #include "kube/object/json/tree.h"
 #include "kube/object/kinds/pod_int.h"
+#include "kube/object/kinds/versions.h"
 #include "kube/object/kinds/warn.h"
 #include "kube/object/meta/object_meta.h"
 
@@ -175,7 +176,9 @@ static void armor_container(const struct check *container, void *ctx)
     }
     annotation = kube_tree_index_find(&a->annotations, buf_view(&a->key));
     if (annotation == NULL) {
-        armor_annotate(a, own != NULL ? own : a->of_pod);
+        if (!change_since(a->edit->change, 34)) {
+            armor_annotate(a, own != NULL ? own : a->of_pod);
+        }
     } else if (own == NULL) {
         armor_set_field(a, container->object, kube_json_str(kube_tree_slot_value(annotation)));
     }

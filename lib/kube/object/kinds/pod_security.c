@@ -170,7 +170,7 @@ void pod_check_security(const struct check *spec)
 {
     static const char *const changes[] = {"Always", "OnRootMismatch"};
     static const char *const groups[] = {"Merge", "Strict"};
-    static const char *const labels[] = {"MountOption", "Recursive"};
+    static const char *const labels[] = {"Recursive"}; /* MountOption needs SELinuxMount */
     struct kube_path path;
     struct check context;
     struct check whole = *spec;

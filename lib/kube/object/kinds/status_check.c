@@ -4,6 +4,7 @@
 #include "kube/object/kinds/pod_int.h"
 #include "kube/object/kinds/status.h"
 #include "kube/object/kinds/texts.h"
+#include "kube/object/kinds/versions.h"
 #include "kube/object/meta/object_meta.h"
 #include "kube/object/text/ip.h"
 
@@ -243,7 +244,9 @@ static void check_claim(const struct check *status, yyjson_mut_val *object)
     static const char *const states[] = {"ControllerResizeInProgress", "ControllerResizeInfeasible",
                                          "NodeResizeInProgress", "NodeResizeInfeasible",
                                          "NodeResizePending"};
-    struct kube_path path = kube_path_child(status->path, "allocatedResourceStatus");
+    struct kube_path path =
+        kube_path_child(status->path, check_since(status, 33) ? "allocatedResourceStatuses"
+                                                              : "allocatedResourceStatus");
     yyjson_mut_obj_iter it =
         yyjson_mut_obj_iter_with(kube_json_get(status->object, "allocatedResourceStatuses"));
     yyjson_mut_val *key;

@@ -526,7 +526,9 @@ static void check_stateful_template(const struct check *spec)
     check_enter(spec, "template", &path, &template);
     if (!check_since(spec, 34)) {
         check_template_metadata(&template);
-    } else if (template.old == NULL || !check_equal(spec, template.object, template.old)) {
+    } else if (template.old == NULL || !check_equal(spec, template.object, template.old) ||
+               !check_equal(spec, kube_json_get(spec->object, "volumeClaimTemplates"),
+                            kube_json_get(spec->old, "volumeClaimTemplates"))) {
         struct check completed = template;
 
         completed.object = stateful_template(spec);

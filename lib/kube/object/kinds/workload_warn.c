@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "kube/object/kinds/pod_warn.h"
+#include "kube/object/kinds/versions.h"
 #include "kube/object/meta/object_meta.h"
 
 static const char in_pods[] = "Pod names and hostnames";
@@ -77,6 +78,11 @@ void statefulset_warn(const struct kube_change *change, yyjson_mut_val *object, 
 
             warn_of_fraction(out, &map, kube_json_get(amounts, maps[m]), "storage");
         }
+    }
+    if (change_since(change, 33) &&
+        kube_json_get_int(kube_json_get(object, "spec"), "revisionHistoryLimit", 0) < 0) {
+        warn_say(out, "spec.revisionHistoryLimit: a negative value retains all historical "
+                      "revisions; a value >= 0 is recommended");
     }
 }
 

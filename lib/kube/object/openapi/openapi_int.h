@@ -49,6 +49,7 @@ struct openapi {
     bool failed; /* out of memory: what was made is not complete */
     yyjson_mut_doc *doc;
     const struct kube_catalog *catalog;   /* NULL: built-in resources only */
+    bool only_built_in;                   /* of the catalog's resources */
     const struct kube_foreigns *foreigns; /* NULL: none */
     const struct openapi_doc *about;      /* custom resources of this document only; NULL: all */
     unsigned n_customs;                   /* definitions of custom resources that were looked at */
@@ -173,6 +174,8 @@ struct openapi_doc {
 
 /* The n-th; false when there are no more. */
 bool openapi_doc_at(size_t n, struct openapi_doc *ret_doc);
+/* False if none of the resources of its group or version is served. */
+bool openapi_doc_is_served(const struct kube_catalog *catalog, const struct openapi_doc *doc);
 
 /* The next document that only custom resources have, `at` being 0 at first; false when there are no
  * more. */

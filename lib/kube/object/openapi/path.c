@@ -47,6 +47,19 @@ bool openapi_doc_at(size_t n, struct openapi_doc *ret_doc)
     return false;
 }
 
+bool openapi_doc_is_served(const struct kube_catalog *catalog, const struct openapi_doc *doc)
+{
+    for (size_t i = 0; i < kube_catalog_count(catalog); i++) {
+        const struct kube_resource *r = kube_catalog_at(catalog, i);
+
+        if (strcmp(r->group, doc->group) == 0 && kube_catalog_serves(catalog, r) &&
+            (doc->version[0] == '\0' || strcmp(r->version, doc->version) == 0)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static bool is_built_in(const struct kube_resource *r)
 {
     const struct kube_group *g = kube_group_find(view_str(r->group));
@@ -333,7 +346,8 @@ bool openapi_next_path(struct openapi *o, struct openapi_walk *w, yyjson_mut_val
     while (item == NULL && !o->failed && w->resource < kube_catalog_count(o->catalog)) {
         const struct kube_resource *r = kube_catalog_at(o->catalog, w->resource);
 
-        if (strcmp(r->group, w->doc.group) != 0 || strcmp(r->version, w->doc.version) != 0) {
+        if (strcmp(r->group, w->doc.group) != 0 || strcmp(r->version, w->doc.version) != 0 ||
+            !kube_catalog_serves(o->catalog, r) || (r->custom != NULL && o->only_built_in)) {
             w->resource++;
             continue;
         }

@@ -26,9 +26,11 @@ struct walk_all {
 
 static bool next_doc(const struct openapi *o, struct walk_all *w, struct openapi_doc *ret_doc)
 {
-    if (openapi_doc_at(w->n, ret_doc)) {
+    while (openapi_doc_at(w->n, ret_doc)) {
         w->n++;
-        return true;
+        if (openapi_doc_is_served(o->catalog, ret_doc)) {
+            return true;
+        }
     }
     return openapi_next_custom_doc(o->catalog, &w->custom, ret_doc);
 }

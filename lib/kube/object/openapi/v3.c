@@ -30,7 +30,7 @@ void kube_openapi_v3_name(size_t n, char *to, size_t size)
     openapi_doc_name(&doc, to, size);
 }
 
-size_t kube_openapi_v3_find(struct kvs_view name)
+size_t kube_openapi_v3_find(const struct kube_catalog *catalog, struct kvs_view name)
 {
     struct openapi_doc doc;
     char text[NAME_SIZE];
@@ -68,7 +68,7 @@ static int openapi_v3_body(struct openapi *o, const struct openapi_doc *doc, str
     return o->failed || to->failed ? KVS_E_NOMEM : err;
 }
 
-int kube_openapi_v3_write(size_t n, struct buf *to)
+int kube_openapi_v3_write(const struct kube_catalog *catalog, size_t n, struct buf *to)
 {
     struct openapi_doc doc = {0};
     struct openapi o;
