@@ -428,6 +428,9 @@ static struct cel_value in_map(struct cel_run *run, const struct cel_value *args
     struct cel_value value;
 
     (void)n;
+    if (args[1].u.ref.class->has != NULL) {
+        return cel_bool(args[1].u.ref.class->has(&args[1], &args[0]));
+    }
     return cel_bool(cel_find(run, &args[1], &args[0], &value));
 }
 

@@ -93,6 +93,8 @@ struct cel_class {
     struct cel_value (*add)(struct cel_run *run,
                             const struct cel_value *a,
                             const struct cel_value *b);
+    /* `key in v`, for a map whose `find` returns a default for missing keys. */
+    bool (*has)(const struct cel_value *v, const struct cel_value *key);
 };
 
 /* ---- making them ---- */

@@ -16,6 +16,7 @@ HOOK = {"name": "k#.example.com", "clientConfig": {"url": "https://127.0.0.1:1"}
 BINDING = {"roleRef": {"kind": "ClusterRole", "name": "none"}}
 REQUIREMENT = {"key": "k#", "operator": "In", "values": ["v"]}
 BACKEND = {"service": {"name": "s", "port": {"number": 80}}}
+DEVICES = {"devices": {"requests": [{"name": "k0", "exactly": {"deviceClassName": "c"}}]}}
 REVIEW = {"spec": {"resourceAttributes": {"verb": "get", "namespace": "default"}}}
 
 KINDS: dict[str, dict[str, Any]] = {
@@ -34,6 +35,9 @@ KINDS: dict[str, dict[str, Any]] = {
     "PersistentVolumeClaim": {"spec": CLAIM},
     "PersistentVolume": {"spec": {"accessModes": ["ReadWriteOnce"], "capacity": {"storage": "1"},
                                   "csi": {"driver": "a.b", "volumeHandle": "h"}}},
+    "DeviceClass": {"spec": {}},
+    "ResourceClaim": {"spec": DEVICES}, "ResourceClaimTemplate": {"spec": {"spec": DEVICES}},
+    "ResourceSlice": {"spec": {"driver": "a.b", "nodeName": "n", "pool": {"name": "p", "resourceSliceCount": 1}}},
     "StorageClass": {"provisioner": "a.b/c"},
     "VolumeAttachment": {"spec": {"attacher": "a.b", "nodeName": "n", "source": {"persistentVolumeName": "v"}}},
     "Ingress": {"spec": {"defaultBackend": BACKEND}},
@@ -67,6 +71,8 @@ ITEMS: dict[str, Any] = {
     "DownwardAPIVolumeFile": {"path": "k#", "fieldRef": {"fieldPath": "metadata.name"}},
     "EnvFromSource": {"configMapRef": {"name": "k#"}},
     "PodResourceClaim": {"name": "k#", "resourceClaimName": "c"},
+    "DeviceRequest": {"name": "k#", "exactly": {"deviceClassName": "c"}},
+    "DeviceSelector": {"cel": {"expression": "true"}},
     "HostAlias": {"ip": "10.0.0.1", "hostnames": ["k#"]},
     "TopologySpreadConstraint": {"maxSkew": 1, "topologyKey": "k#", "whenUnsatisfiable": "DoNotSchedule"},
     "LabelSelectorRequirement": REQUIREMENT, "NodeSelectorRequirement": REQUIREMENT,

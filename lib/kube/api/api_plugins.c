@@ -61,19 +61,28 @@ static bool is_core(const struct kube_route *route, const char *plural)
 
 static bool concerns_images(const struct api_call *c)
 {
-    return c->api->plugins->images != NULL && is_core(&c->route, "pods") &&
+    return c->api->plugins != NULL && c->api->plugins->images != NULL &&
+           is_core(&c->route, "pods") &&
            (c->route.sub == KUBE_SUB_NONE || c->route.sub == KUBE_SUB_EPHEMERALCONTAINERS);
 }
 
 static bool concerns_events(const struct api_call *c)
 {
-    return c->api->plugins->events != NULL && is_core(&c->route, "events");
+    return c->api->plugins != NULL && c->api->plugins->events != NULL &&
+           is_core(&c->route, "events");
 }
 
 static bool concerns_owners(const struct api_call *c)
 {
     return plugin_is_on(c->api->plugins, KUBE_PLUGIN_OWNER_PERMISSION) &&
            !(is_core(&c->route, "pods") && c->route.sub == KUBE_SUB_STATUS);
+}
+
+static bool concerns_claims(const struct api_call *c)
+{
+    return c->route.sub == KUBE_SUB_STATUS && c->route.resource->id == KUBE_RES_RESOURCE_CLAIM &&
+           kube_gates_is_on(kube_registry_gates(c->api->registry),
+                            KUBE_GATE_DRAResourceClaimGranularStatusAuthorization);
 }
 
 static void plugins_resume(struct api_call *c);
@@ -93,6 +102,9 @@ static int plugins_check(struct api_call *c, struct kube_request *q)
     }
     if (err == 0 && concerns_owners(c)) {
         err = api_owners_check(c, q);
+    }
+    if (err == 0 && concerns_claims(c)) {
+        err = api_claims_check(c, q);
     }
     if (err != API_WAITS) {
         c->go_on = NULL;
@@ -127,8 +139,8 @@ void api_plugins_ask(struct api_call *c, struct kube_request *q)
     bool writes = action == KUBE_ACTION_UPDATE || action == KUBE_ACTION_PATCH ||
                   (action == KUBE_ACTION_CREATE && c->route.sub == KUBE_SUB_NONE);
 
-    if (c->api->plugins != NULL && writes &&
-        (concerns_images(c) || concerns_events(c) || concerns_owners(c))) {
+    if (writes &&
+        (concerns_images(c) || concerns_events(c) || concerns_owners(c) || concerns_claims(c))) {
         c->plugins.request = q;
         c->plugins.next = q->hook;
         q->hook = plugins_hook;

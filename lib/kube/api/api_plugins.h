@@ -32,6 +32,7 @@ bool api_plugins_provision(struct api_call *c, void (*again)(struct api_call *c)
 /* Individual plugins. Each may be run again (users/reviewer.h): 0, API_WAITS, KVS_E_NOMEM, or
  * KVS_E_INVALID with q->status set. */
 KVS_MUST_USE int api_owners_check(struct api_call *c, struct kube_request *q);
+KVS_MUST_USE int api_claims_check(struct api_call *c, struct kube_request *q);
 KVS_MUST_USE int api_images_check(struct api_call *c, struct kube_request *q);
 
 /* An api_keep_fn for ImageReview responses; `ctx` is the struct api_plugins. */

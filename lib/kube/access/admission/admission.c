@@ -148,6 +148,7 @@ int kube_admission_validate(struct kube_admission *a)
 {
     admit_begin(a);
     admit_privileged(a);
+    admit_device_admin(a);
     for (unsigned i = 0; i < KUBE_PLUGIN_COUNT && admit_goes_on(a); i++) {
         if (plugins[i].validate != NULL && (a->plugins & (1u << i)) != 0) {
             plugins[i].validate(a);

@@ -141,6 +141,8 @@ static void node_pod_status(struct kube_admission *a, const char *node)
         admit_forbid(a, "node \"%s\" cannot update labels through pod status", node);
     } else if (field_changed(a, "status", "resourceClaimStatuses")) {
         admit_forbid(a, "node \"%s\" cannot update resource claim statuses", node);
+    } else if (field_changed(a, "status", "extendedResourceClaimStatus")) {
+        admit_forbid(a, "node \"%s\" cannot update extended resource claim status", node);
     }
 }
 
@@ -366,6 +368,18 @@ static void node_claim(struct kube_admission *a, const char *node)
 
 /* --- the plugin ------------------------------------------------------------------------------- */
 
+/* The node name is immutable, so the authorizer covers updates. */
+static void node_slice(struct kube_admission *a, const char *node)
+{
+    bool creates = a->operation == KUBE_OPERATION_CREATE;
+
+    if (a->operation != KUBE_OPERATION_UPDATE &&
+        !kube_json_is(kube_json_get(creates ? a->object : a->old, "spec"), "nodeName", node)) {
+        admit_forbid(a, "can only %s ResourceSlice with the same NodeName as the requesting node",
+                     creates ? "create" : "delete");
+    }
+}
+
 static void node_admit(struct kube_admission *a, const char *node)
 {
     enum kube_resource_id id = a->route->resource->id;
@@ -376,6 +390,8 @@ static void node_admit(struct kube_admission *a, const char *node)
         node_itself(a, node);
     } else if (id == KUBE_RES_PERSISTENT_VOLUME_CLAIM) {
         node_claim(a, node);
+    } else if (id == KUBE_RES_RESOURCE_SLICE) {
+        node_slice(a, node);
     } else if (id == KUBE_RES_LEASE) {
         if (!view_equal_str(a->route->namespace, "kube-node-lease")) {
             admit_forbid(a, "can only access leases in the \"kube-node-lease\" system namespace");

@@ -8,9 +8,11 @@
 #include "kube/access/admission/quota.h"
 #include "kube/object/json/edit.h"
 #include "kube/object/meta/object_meta.h"
+#include "kube/object/pod/resource_claims.h"
 #include "kube/object/text/timestamp.h"
 
 static const char class_suffix[] = ".storageclass.storage.k8s.io/";
+static const char devices_suffix[] = ".deviceclass.resource.k8s.io/devices";
 
 static bool contains(struct kvs_view text, const char *part)
 {
@@ -91,6 +93,9 @@ bool kube_quota_counts(const struct kube_resource *r, struct kvs_view name)
     }
     if (r->id == KUBE_RES_SERVICE) {
         return services_count(name);
+    }
+    if (r->id == KUBE_RES_RESOURCE_CLAIM) {
+        return view_ends_with(name, devices_suffix);
     }
     return kube_resource_has(r, KUBE_TRAIT_QUOTA_BY_PLURAL) && view_equal_str(name, r->plural);
 }
@@ -257,6 +262,51 @@ static void usage_of_claim(struct kube_amounts *to, yyjson_mut_val *claim)
     buf_fini(&prefix);
 }
 
+/* The most devices of a class that an exact request or a subrequest can get. */
+static int64_t devices_asked(yyjson_mut_val *request, const char *class)
+{
+    return kube_json_is(request, "deviceClassName", class)
+               ? kube_json_get_int(request, "count", KUBE_CLAIM_DEVICES_MAX)
+               : 0;
+}
+
+/* Adds the class that `asker` names. Of a prioritized list, its largest alternative counts. */
+static void usage_of_class(struct kube_amounts *to, yyjson_mut_val *claim, yyjson_mut_val *asker)
+{
+    const char *class = kube_json_get_str(asker, "deviceClassName").data;
+    struct kube_quantity sum = {0};
+    struct kvs_view rest;
+
+    for (size_t i = 0; class != NULL && i < to->n; i++) {
+        if (view_cut_prefix(to->items[i].name, class, &rest) &&
+            view_equal_str(rest, devices_suffix)) {
+            return;
+        }
+    }
+    if (class == NULL) {
+        return;
+    }
+    KUBE_EACH(request, kube_claim_requests(claim)) {
+        int64_t most = devices_asked(kube_json_get(request, "exactly"), class);
+
+        KUBE_EACH(sub, kube_json_get(request, "firstAvailable")) {
+            most = devices_asked(sub, class) > most ? devices_asked(sub, class) : most;
+        }
+        sum.nano += kube_quantity_make(most, 0, KUBE_QUANTITY_DECIMAL_SI).nano;
+    }
+    usage_add(to, class, view_str(devices_suffix), sum);
+}
+
+static void usage_of_devices(struct kube_amounts *to, yyjson_mut_val *claim)
+{
+    KUBE_EACH(request, kube_claim_requests(claim)) {
+        usage_of_class(to, claim, kube_json_get(request, "exactly"));
+        KUBE_EACH(sub, kube_json_get(request, "firstAvailable")) {
+            usage_of_class(to, claim, sub);
+        }
+    }
+}
+
 struct kube_amounts kube_quota_usage(struct arena *arena,
                                      const struct kube_resource *r,
                                      yyjson_mut_val *object,
@@ -273,6 +323,8 @@ struct kube_amounts kube_quota_usage(struct arena *arena,
         usage_of_service(&usage, object);
     } else if (r->id == KUBE_RES_PERSISTENT_VOLUME_CLAIM) {
         usage_of_claim(&usage, object);
+    } else if (r->id == KUBE_RES_RESOURCE_CLAIM) {
+        usage_of_devices(&usage, object);
     } else if (kube_resource_has(r, KUBE_TRAIT_QUOTA_BY_PLURAL)) {
         usage_count(&usage, r->plural, 1);
     }

@@ -16,6 +16,7 @@ struct kube_authorizer_caches {
     struct kube_rbac_caches rbac;
     struct kube_cache *pods; /* what a node's pods refer to is the node's to read */
     struct kube_cache *volumes;
+    struct kube_cache *slices;
     struct kube_cache *attachments;
 };
 

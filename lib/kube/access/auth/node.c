@@ -370,6 +370,32 @@ static bool node_pod(const struct node_question *q)
     return (pod != NULL && node_has_pod(q, pod)) || node_unrelated(q);
 }
 
+static bool node_resource_claim(const struct node_question *q)
+{
+    return node_gets_one(q) &&
+           (node_any_pod(q, q->access->namespace, POD_RESOURCE_CLAIM, q->access->name) ||
+            node_unrelated(q));
+}
+
+/* NodeRestriction checks the node name of new slices. */
+static bool node_slice(const struct node_question *q)
+{
+    const struct kube_item *slice = kube_cache_get(q->authorizer->caches.slices, q->access->name);
+
+    if (q->access->sub.len > 0) {
+        return node_question_refuse(q, "cannot authorize ResourceSlice subresources");
+    }
+    if (node_verb_in(q, "list watch deletecollection")) {
+        return node_selects_itself(q) ||
+               node_question_refuse(q, "can only list/watch/deletecollection resourceslices with "
+                                       "nodeName field selector");
+    }
+    if (node_verb_in(q, "get update patch delete")) {
+        return node_has_name(q) && ((slice != NULL && node_has_pod(q, slice)) || node_unrelated(q));
+    }
+    return node_verb_in(q, "create");
+}
+
 static const struct {
     const char *group;
     const char *resource;
@@ -383,6 +409,8 @@ static const struct {
     {"", "serviceaccounts", node_token},
     {"coordination.k8s.io", "leases", node_lease},
     {"storage.k8s.io", "csinodes", node_csi_node},
+    {"resource.k8s.io", "resourceclaims", node_resource_claim},
+    {"resource.k8s.io", "resourceslices", node_slice},
     {"", "nodes", node_itself},
     {"", "pods", node_pod},
 };

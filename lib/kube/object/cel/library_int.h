@@ -10,6 +10,11 @@ extern const struct cel_library kube_cel_lists;
 extern const struct cel_library kube_cel_net;
 extern const struct cel_library kube_cel_format;
 extern const struct cel_library kube_cel_regex;
+extern const struct cel_library kube_cel_semver;
+
+/* What quantity(text) and semver(text) return. */
+struct cel_value kube_cel_quantity_of(struct cel_run *run, struct kvs_view text);
+struct cel_value kube_cel_semver_of(struct cel_run *run, struct kvs_view text);
 
 /* Costs by function name, including standard CEL functions. */
 extern const struct cel_cost_rule kube_cel_costs[];

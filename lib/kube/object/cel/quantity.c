@@ -31,6 +31,13 @@ static struct cel_value quantity(struct cel_run *run, const struct cel_value *ar
                                                               : cel_fail(run, "%s", why);
 }
 
+struct cel_value kube_cel_quantity_of(struct cel_run *run, struct kvs_view text)
+{
+    const struct cel_value arg = cel_string(text);
+
+    return quantity(run, &arg, 1);
+}
+
 static struct cel_value is_quantity(struct cel_run *run, const struct cel_value *args, size_t n)
 {
     struct kube_quantity q;

@@ -5,6 +5,7 @@
 #include "base/attr.h"
 #include "base/view.h"
 #include "kube/object/meta/object_meta.h"
+#include "kube/object/pod/resource_claims.h"
 
 /* Paths are field names joined by dots; "[]" stands for every item of a list. */
 struct reference_path {
@@ -118,7 +119,8 @@ static bool pod_has(yyjson_mut_val *pod, enum pod_reference kind, const struct k
 
 bool pod_refers_to(yyjson_mut_val *pod, enum pod_reference kind, struct kvs_view name)
 {
-    return pod_has(pod, kind, &name);
+    return kind == POD_RESOURCE_CLAIM ? kube_claim_is_used_by(name, pod)
+                                      : pod_has(pod, kind, &name);
 }
 
 bool pod_refers_to_any(yyjson_mut_val *pod, enum pod_reference kind)

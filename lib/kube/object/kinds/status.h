@@ -13,4 +13,7 @@ typedef void status_check_fn(const struct check *status, yyjson_mut_val *object)
 
 status_check_fn pod_check_status, job_check_status, node_check_status, quota_check_status;
 
+/* A metav1.Condition. */
+check_item_fn check_standard_condition;
+
 #endif

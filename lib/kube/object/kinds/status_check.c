@@ -1,6 +1,7 @@
 /* Validation of the status, by kind. Pods, jobs, nodes and quotas have their own files. */
 #include <string.h>
 
+#include "kube/object/kinds/device.h"
 #include "kube/object/kinds/pod_int.h"
 #include "kube/object/kinds/status.h"
 #include "kube/object/kinds/texts.h"
@@ -66,7 +67,7 @@ static void check_type_once(const struct check *condition)
     }
 }
 
-static void check_standard_condition(const struct check *condition, void *ctx)
+void check_standard_condition(const struct check *condition, void *ctx)
 {
     enum { REASON_MAX = 1024, MESSAGE_MAX = 32768 };
     int64_t generation = kube_json_get_int(condition->object, "observedGeneration", 0);
@@ -357,6 +358,7 @@ static const struct status_rules {
     [KUBE_RES_VOLUME_ATTACHMENT] = {.check = check_attachment},
     [KUBE_RES_CERTIFICATE_SIGNING_REQUEST] = {.check = check_certificate},
     [KUBE_RES_VALIDATING_ADMISSION_POLICY] = {.check = check_policy},
+    [KUBE_RES_RESOURCE_CLAIM] = {.check = device_claim_check_status},
     [KUBE_RES_FLOW_SCHEMA] = {.check = check_flow},
     [KUBE_RES_PRIORITY_LEVEL_CONFIGURATION] = {.check = check_flow},
     [KUBE_RES_API_SERVICE] = {.check = check_api_service},

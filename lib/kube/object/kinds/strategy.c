@@ -6,6 +6,7 @@
 #include "kube/object/custom/custom.h"
 #include "kube/object/custom/definition.h"
 #include "kube/object/kinds/custom_object.h"
+#include "kube/object/kinds/device.h"
 #include "kube/object/kinds/status.h"
 #include "kube/object/kinds/strategy_int.h"
 
@@ -79,6 +80,13 @@ static const struct kube_strategy strategies[KUBE_RES_COUNT] = {
     [KUBE_RES_CERTIFICATE_SIGNING_REQUEST] = {NULL, NULL, certificate_prepare_update,
                                               certificate_validate, certificate_validate_update,
                                               NULL},
+    [KUBE_RES_DEVICE_CLASS] = {NULL, NULL, NULL, device_class_validate, NULL, NULL},
+    [KUBE_RES_RESOURCE_CLAIM] = {device_claim_default, NULL, device_claim_prepare_update,
+                                 device_claim_validate, NULL, NULL},
+    [KUBE_RES_RESOURCE_CLAIM_TEMPLATE] = {device_template_default, NULL, NULL,
+                                          device_template_validate, NULL, NULL},
+    [KUBE_RES_RESOURCE_SLICE] = {NULL, device_slice_prepare, device_slice_prepare_update,
+                                 device_slice_validate, NULL, device_slice_warn},
     [KUBE_RES_LEASE] = {NULL, NULL, NULL, lease_validate, NULL, NULL},
     [KUBE_RES_EVENT] = {NULL, NULL, NULL, event_validate, event_validate_update, NULL},
     [KUBE_RES_RUNTIME_CLASS] = {NULL, NULL, NULL, runtime_class_validate,

@@ -235,6 +235,10 @@ static int typed_keyed_element(const struct kube_typed *t,
         yyjson_mut_val *value;
 
         err = typed_key(t, list, item, key, &value);
+        if (err == KVS_E_INVALID && n > 0 && list->node == NULL) {
+            err = 0; /* an optional key, such as the shareID in a device's status */
+            continue;
+        }
         if (err == KVS_E_INVALID && why != NULL) {
             buf_printf(why,
                        "associative list with keys has an element that omits key field \"%.*s\" "

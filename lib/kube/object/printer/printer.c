@@ -62,7 +62,7 @@ static const struct kube_printer *const printers[] = {
     printers_node,         printers_event,     printers_network,     printers_endpoints,
     printers_storage,      printers_csi,       printers_policy,      printers_flow,
     printers_access,       printers_admission, printers_autoscaling, printers_usage,
-    printers_registration,
+    printers_registration, printers_device,
 };
 
 const struct kube_printer *kube_printer_find(const struct kube_resource *r)

@@ -47,6 +47,7 @@ extern const struct kube_printer printers_network[];
 extern const struct kube_printer printers_endpoints[];
 extern const struct kube_printer printers_storage[];
 extern const struct kube_printer printers_csi[];
+extern const struct kube_printer printers_device[];
 extern const struct kube_printer printers_policy[];
 extern const struct kube_printer printers_flow[];
 extern const struct kube_printer printers_autoscaling[];

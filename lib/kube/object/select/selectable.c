@@ -89,6 +89,9 @@ static const struct kube_selectable service_fields[] = {
 static const struct kube_selectable signing_fields[] = {
     NAME, {"spec.signerName", NULL, "", NULL}, END};
 
+static const struct kube_selectable slice_fields[] = {
+    NAME, {"spec.nodeName", NULL, "", NULL}, {"spec.driver", NULL, "", NULL}, END};
+
 /* NULL: only the fields of the metadata. */
 static const struct kube_selectable *const tables[KUBE_RES_COUNT] = {
     [KUBE_RES_POD] = pod_fields,
@@ -97,6 +100,7 @@ static const struct kube_selectable *const tables[KUBE_RES_COUNT] = {
     [KUBE_RES_NAMESPACE] = namespace_fields,
     [KUBE_RES_SECRET] = secret_fields,
     [KUBE_RES_REPLICATION_CONTROLLER] = replicas_fields,
+    [KUBE_RES_RESOURCE_SLICE] = slice_fields,
     [KUBE_RES_JOB] = job_fields,
     [KUBE_RES_SERVICE] = service_fields,
     [KUBE_RES_CERTIFICATE_SIGNING_REQUEST] = signing_fields,

@@ -2,6 +2,7 @@
  * definitions and admission policies must compile. */
 
 #include "base/view.h"
+#include "kube/object/cel/device.h"
 #include "kube/object/cel/environment.h"
 #include "kube/object/cel/policy.h"
 #include "kube/object/cel/rules.h"
@@ -150,8 +151,16 @@ static int webhooks_compile(yyjson_mut_val *configuration, struct findings *foun
     return err;
 }
 
+static int selectors_compile(yyjson_mut_val *object, struct findings *found)
+{
+    return kube_cel_devices_check(object, &found->errors);
+}
+
 /* Which objects have expressions, besides custom resources. */
 static compile_fn *const compilers[KUBE_RES_COUNT] = {
+    [KUBE_RES_DEVICE_CLASS] = selectors_compile,
+    [KUBE_RES_RESOURCE_CLAIM] = selectors_compile,
+    [KUBE_RES_RESOURCE_CLAIM_TEMPLATE] = selectors_compile,
     [KUBE_RES_CUSTOM_RESOURCE_DEFINITION] = definition_compile,
     [KUBE_RES_VALIDATING_ADMISSION_POLICY] = policy_compile,
     [KUBE_RES_MUTATING_WEBHOOK_CONFIGURATION] = webhooks_compile,
