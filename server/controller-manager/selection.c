@@ -8,6 +8,7 @@
 #include "base/view.h"
 #include "kube/control/controllers/controllers.h"
 #include "kube/control/controllers/policy_status.h"
+#include "kube/control/controllers/resource_claim.h"
 
 /* By the names that --controllers of Kubernetes 1.32 knows, without "-controller", and those of
  * earlier versions where they differ. */
@@ -49,6 +50,10 @@ static const struct {
     {"horizontal-pod-autoscaler", "horizontalpodautoscaling", &controller_autoscaler,
      "horizontal-pod-autoscaler", false},
     {"pod-garbage-collector", "podgc", &controller_pod_gc, "pod-garbage-collector", false},
+    {"resourceclaim", "resource-claim", &controller_resource_claim, "resource-claim-controller",
+     false},
+    {"device-taint-eviction", NULL, &controller_device_eviction, "device-taint-eviction-controller",
+     false},
     {"resourcequota", NULL, &controller_quota, "resourcequota-controller", false},
     {"disruption", NULL, &controller_disruption, "disruption-controller", false},
     {"clusterrole-aggregation", NULL, &controller_cluster_role,
@@ -86,8 +91,6 @@ static const struct {
     {"cloud-node-lifecycle", IN_CLOUD},
     {"kube-apiserver-serving-clustertrustbundle-publisher", GATED_OFF},
     {"node-route", IN_CLOUD},
-    {"resource-claim", GATED_OFF},
-    {"resourceclaim", GATED_OFF},
     {"route", IN_CLOUD},
     {"selinux-warning", "it is off by default in Kubernetes 1.32"},
     {"service-cidr", GATED_OFF},
