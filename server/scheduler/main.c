@@ -32,6 +32,7 @@ static int work_start(void *ctx, const struct kube_component *component)
         .log = component->log,
         .sched = {.seed = component->seed,
                   .config = w->config->sched,
+                  .gates = component->gates,
                   .backoff_ms = 1000 * (uint64_t)w->config->backoff_s,
                   .backoff_max_ms = 1000 * (uint64_t)w->config->backoff_max_s,
                   .percentage_of_nodes = w->config->percentage_of_nodes},
@@ -126,6 +127,7 @@ static int main_run(struct arguments *a, struct kvs_error *error)
     int err = sched_links_init(&w.links, a->config.sched, error);
 
     a->component.resources = sched_driver_resources;
+    a->component.later_resources = sched_driver_later_resources;
     a->component.start = work_start;
     a->component.stop = work_stop;
     a->component.metrics = work_metrics;

@@ -49,6 +49,7 @@ class UpstreamApiServer(ApiServer):
         self.upstream = folder
         self.url = store
         self.others = []
+        self.upstream_flags = []  # that ours does not accept
 
     def start(self):
         super().start()
@@ -67,7 +68,8 @@ class UpstreamApiServer(ApiServer):
                  f"--tls-cert-file={pki}/apiserver.crt", f"--tls-private-key-file={pki}/apiserver.key",
                  f"--client-ca-file={pki}/ca.crt", f"--service-account-key-file={pki}/sa.pub",
                  f"--service-account-signing-key-file={pki}/sa.key", "--service-account-issuer=https://kubernetes.default.svc",
-                 "--service-cluster-ip-range=10.96.0.0/16", *with_our_defaults(self.flags)], stdout=log, stderr=log)
+                 "--service-cluster-ip-range=10.96.0.0/16", *with_our_defaults(self.flags), *self.upstream_flags],
+                stdout=log, stderr=log)
         wait_until(self._is_ready, 6 * STEP_S, "Kubernetes' API server being ready")
         return self
 

@@ -45,6 +45,9 @@ def places(api, name, value, way=()):
         for field, schema in api.fields(name).items():
             if field in value and api.inner(name, field) and "additionalProperties" not in schema:
                 yield from places(api, api.inner(name, field), value[field], (*way, field))
+            elif api.inner(name, field) and "properties" not in api.fields(api.inner(name, field)):  # a map, but not of schemas
+                for key, item in value.get(field, {}).items():
+                    yield from places(api, api.inner(name, field), item, (*way, field, key))
 
 
 def follow(value, way):

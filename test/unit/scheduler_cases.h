@@ -261,6 +261,9 @@ static inline void apply_objects(struct sched *s, yyjson_mut_val *list)
         [SCHED_VOLUME] = "PersistentVolume",
         [SCHED_CLAIM] = "PersistentVolumeClaim",
         [SCHED_POD] = "Pod",
+        [SCHED_DEVICE_CLASS] = "DeviceClass",
+        [SCHED_DEVICE_SLICE] = "ResourceSlice",
+        [SCHED_DEVICE_CLAIM] = "ResourceClaim",
     };
     yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(list);
     yyjson_mut_val *object;

@@ -371,6 +371,11 @@ static int component_open_store(struct component *c, const char *kubeconfig)
         r.gates = c->options->gates;
         r.follow = all;
         r.n_follow = component_resources(c, all);
+        /* One watch of the store covers all resources. */
+        for (const char *const *name = c->options->later_resources; name != NULL && *name != NULL;
+             name++) {
+            all[r.n_follow++] = control_resource(*name);
+        }
         err = kube_registry_open(&r, &c->registry);
     }
     return err != 0

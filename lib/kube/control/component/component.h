@@ -70,10 +70,11 @@ struct kube_component_options {
     /* Over an API server, the service account of each part of the work; client_https.h. */
     const char *(*account)(const char *part);
     const char *const *resources; /* plural names to follow, ended by NULL; NULL: all but events */
-    bool leader_elect;            /* false: works at once */
-    const char *lease_name;       /* NULL: `name` */
-    const char *lease_namespace;  /* NULL: kube-system */
-    unsigned lease_ms;            /* as control_election_options; 0: defaults */
+    const char *const *later_resources; /* further ones, for kube_client_demand; may be NULL */
+    bool leader_elect;                  /* false: works at once */
+    const char *lease_name;             /* NULL: `name` */
+    const char *lease_namespace;        /* NULL: kube-system */
+    unsigned lease_ms;                  /* as control_election_options; 0: defaults */
     unsigned renew_ms;
     unsigned retry_ms;
     struct kube_gates gates;

@@ -2,6 +2,7 @@
 
 #include "base/checksum.h"
 #include "base/view.h"
+#include "kube/control/scheduler/devices.h"
 #include "kube/object/json/json.h"
 #include "kube/object/meta/object_meta.h"
 #include "kube/control/scheduler/counter.h"
@@ -71,6 +72,11 @@ int sched_class_key(yyjson_mut_val *pod, struct buf *to)
         } else if (sched_is_disk(volume)) {
             key_add(to, volume);
         }
+    }
+    if (sched_pod_needs_devices(pod)) {
+        buf_append_view(to, kube_meta_uid(pod)); /* it may own or use the claims already */
+        key_add(to, kube_json_get(spec, "resourceClaims"));
+        key_add(to, kube_json_get(kube_json_get(pod, "status"), "resourceClaimStatuses"));
     }
     return to->failed ? KVS_E_NOMEM : 0;
 }

@@ -76,6 +76,8 @@ struct sched_class {
     size_t n_claims;
     struct sched_disk *disks;
     size_t n_disks;
+    struct sched_device_claim *device_claims;
+    size_t n_device_claims;
     int32_t priority;
     bool never_preempts;
     bool gated;

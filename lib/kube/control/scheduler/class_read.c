@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "base/view.h"
+#include "kube/control/scheduler/devices.h"
 #include "kube/control/scheduler/scheduler_int.h"
 #include "kube/control/scheduler/extender.h"
 #include "kube/object/json/json.h"
@@ -278,7 +279,7 @@ int sched_class_read(struct sched *s, yyjson_mut_val *pod, struct sched_class *c
         kube_needs_read(spec, &class->needs) != 0 ||
         sched_class_read_requests(s, spec, class) != 0 || all_containers_read(spec, class) != 0 ||
         claims_read(spec, kube_meta_name(pod), class) != 0 ||
-        sched_class_read_disks(spec, class) != 0 ||
+        sched_class_read_disks(spec, class) != 0 || sched_class_read_devices(s, pod, class) != 0 ||
         all_wishes_read(kube_json_get(spec, "affinity"), class) != 0) {
         return KVS_E_NOMEM;
     }

@@ -51,6 +51,7 @@ struct sched_profile {
     size_t n_shared; /* number of leading filters that depend only on class and node */
     int64_t weights[SCHED_PLUGIN_COUNT]; /* 0: it does not score */
     bool gates;                          /* SchedulingGates */
+    bool deallocates;                    /* DynamicResources at postFilter */
     bool preempts;                       /* DefaultPreemption */
 
     /* Arguments of plugins. */
@@ -70,6 +71,9 @@ struct sched_profile {
     struct sched_spread *spreads; /* without selectors */
     size_t n_spreads;
     uint64_t bind_timeout_ms;
+    uint64_t device_timeout_ms;
+    uint64_t
+        device_steps_max; /* on one node; a step is a look at a device, or a unit of CEL cost */
 };
 
 enum sched_verb {

@@ -5,6 +5,7 @@
 #include "base/view.h"
 #include "kube/control/scheduler/class.h"
 #include "kube/control/scheduler/config_int.h"
+#include "kube/object/text/duration.h"
 #include "kube/object/text/names.h"
 
 static void name_check(const struct setting *at, const char *field, const char *name)
@@ -253,6 +254,30 @@ static void binding_read(const struct setting *args, struct sched_profile *p)
     }
 }
 
+static uint64_t
+duration_ms(const struct setting *args, const char *name, int64_t absent_s, int min_s)
+{
+    const int64_t ns_per_s = 1000000000;
+    struct setting s = setting_take(args, name);
+    int64_t ns = absent_s * ns_per_s;
+
+    if (s.value != NULL && (kube_duration_parse(view_str(setting_as_text(&s)), &ns, NULL) != 0 ||
+                            ns < min_s * ns_per_s)) {
+        setting_fail(&s, "must be a duration of at least %ds", min_s);
+    }
+    return ((uint64_t)ns + 999999) / 1000000;
+}
+
+/* The scheduler reads no clock, so the time for a search becomes a number of steps. */
+static void devices_read(const struct setting *args, struct sched_profile *p)
+{
+    enum { STEPS_PER_MS = 200, UNLIMITED_MS = 600000 };
+    uint64_t ms = duration_ms(args, "filterTimeout", 10, 0);
+
+    p->device_steps_max = STEPS_PER_MS * (ms == 0 ? UNLIMITED_MS : ms);
+    p->device_timeout_ms = duration_ms(args, "bindingTimeout", 600, 1);
+}
+
 /* --- the list --------------------------------------------------------------------------------- */
 
 static const struct {
@@ -262,7 +287,7 @@ static const struct {
     {"DefaultPreemption", preemption_read}, {"InterPodAffinity", interpod_read},
     {"NodeAffinity", affinity_read},        {"NodeResourcesBalancedAllocation", balanced_read},
     {"NodeResourcesFit", fit_read},         {"PodTopologySpread", spread_read},
-    {"VolumeBinding", binding_read},
+    {"VolumeBinding", binding_read},        {"DynamicResources", devices_read},
 };
 
 static void args_read(const struct setting *args, size_t reader, struct sched_profile *p)

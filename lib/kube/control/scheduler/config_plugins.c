@@ -53,6 +53,10 @@ static const struct known {
     {"PodTopologySpread", SCHED_PLUGIN_SPREAD, FILTERS | SCORES, AT(PRE_FILTER) | AT(PRE_SCORE), 2},
     {"InterPodAffinity", SCHED_PLUGIN_INTERPOD, FILTERS | SCORES, AT(PRE_FILTER) | AT(PRE_SCORE),
      2},
+    /* With its filter, it always prefilters, reserves and writes. Profiles that were written before
+     * it existed disable "*" at those points, and have to keep working. */
+    {"DynamicResources", SCHED_PLUGIN_DEVICES,
+     AT(PRE_ENQUEUE) | FILTERS | AT(POST_FILTER) | AT(SCORE) | AT(RESERVE) | AT(PRE_BIND), 0, 2},
     {"DefaultPreemption", NO_ID, AT(POST_FILTER), 0, 0},
     {"NodeResourcesBalancedAllocation", SCHED_PLUGIN_BALANCED, SCORES, 0, 1},
     {"ImageLocality", SCHED_PLUGIN_IMAGES, AT(SCORE), 0, 1},
@@ -258,6 +262,7 @@ void sched_config_plugins(const struct setting *plugins, struct sched_profile *p
             profile->weights[known[i].id] = sets[SCORE].weights[i] > 0 ? sets[SCORE].weights[i] : 1;
         }
     }
-    profile->gates = sets[PRE_ENQUEUE].n > 0;
-    profile->preempts = sets[POST_FILTER].n > 0;
+    profile->gates = set_has(&sets[PRE_ENQUEUE], known_find("SchedulingGates"));
+    profile->preempts = set_has(&sets[POST_FILTER], known_find("DefaultPreemption"));
+    profile->deallocates = set_has(&sets[POST_FILTER], known_find("DynamicResources"));
 }

@@ -27,6 +27,7 @@ struct sched_cycle {
     /* Of plugins, from begin to the end: */
     bool nobody_near; /* no pod anywhere matches the required affinity */
     bool by_name;     /* only the nodes that the pod names come into question */
+    uint64_t device_steps;
     bool lost_volume;
     bool claim_is_taken;
     sched_verdict zone_refusal;

@@ -2,6 +2,7 @@
 #include "base/assert.h"
 #include "base/view.h"
 #include "kube/control/scheduler/cycle.h"
+#include "kube/control/scheduler/devices.h"
 #include "kube/control/scheduler/hint.h"
 #include "kube/control/scheduler/node.h"
 #include "kube/control/scheduler/pod.h"
@@ -66,6 +67,7 @@ static int decide_bind(struct sched *s,
     if (err == 0 && s->n_wants > 0) {
         err = sched_prepare(s, pod, now_ms, d);
     }
+    err = err != 0 ? err : sched_devices_reserve(&s->question.cycle, now_ms, d);
     /* Where there was room for one there may be room for another. */
     return err != 0 ? err : sched_queue_wake_class(s, pod->class, now_ms);
 }
@@ -204,6 +206,7 @@ static int decide_failed(struct sched_cycle *c, uint64_t now_ms, struct sched_de
         c->class->failed_by |= 1U << SCHED_PLUGIN_EXTENDER; /* it need not give reasons */
     }
     buf_clear(&s->preemption);
+    err = err != 0 ? err : sched_devices_give_up(c, d);
     if (err == 0 && c->class->profile->preempts) {
         err = sched_preempt(c, c->verdict != SCHED_FITS, &n, &keep);
     }
@@ -342,10 +345,17 @@ int sched_next(struct sched *s,
     }
     err = sched_queue_tick(s, now_ms);
     err = err != 0 ? err : sched_prepared_next(s, now_ms, ret_decision, ret_decided);
+    err = err != 0 ? err : sched_devices_next(s, now_ms, ret_decision, ret_decided);
     if (err != 0 || *ret_decided) {
         return err;
     }
-    pod = sched_queue_pop(s);
+    while ((pod = sched_queue_pop(s)) != NULL && !sched_devices_are_ready(s, pod)) {
+        pod->class->failed_by = 0; /* only a change of its claims helps */
+        pod->wait->attempts--;
+        if (sched_queue_block(s, pod, now_ms) != 0) {
+            return KVS_E_NOMEM;
+        }
+    }
     if (pod == NULL) {
         return 0;
     }

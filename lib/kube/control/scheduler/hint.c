@@ -1,5 +1,6 @@
 #include "kube/control/scheduler/hint.h"
 
+#include "kube/control/scheduler/devices.h"
 #include "kube/control/scheduler/node.h"
 #include "kube/control/scheduler/plan.h"
 #include "kube/control/scheduler/pod.h"
@@ -127,6 +128,28 @@ static int hint_failed_by(struct sched *s, unsigned plugins, uint64_t now_ms)
 int sched_hint_volumes(struct sched *s, uint64_t now_ms)
 {
     return hint_failed_by(s, HINT_VOLUMES, now_ms);
+}
+
+int sched_hint_devices(struct sched *s, uint64_t now_ms)
+{
+    return hint_failed_by(s, 1U << SCHED_PLUGIN_DEVICES, now_ms);
+}
+
+int sched_hint_device_claim(struct sched *s, struct kvs_view key, uint64_t now_ms)
+{
+    int err = 0;
+
+    LIST_FOREACH_SAFE(it, after, &s->blocked)
+    {
+        struct sched_class *class = list_entry(it, struct sched_class, in_blocked);
+
+        for (size_t i = 0; err == 0 && i < class->n_device_claims; i++) {
+            if (view_equal(class->device_claims[i].key, key)) {
+                err = sched_queue_wake_class(s, class, now_ms);
+            }
+        }
+    }
+    return err;
 }
 
 int sched_hint_extenders(struct sched *s, uint64_t now_ms)

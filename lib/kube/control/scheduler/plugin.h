@@ -43,6 +43,7 @@ extern const struct sched_plugin sched_plugin_volumes;
 extern const struct sched_plugin sched_plugin_zone;
 extern const struct sched_plugin sched_plugin_spread;
 extern const struct sched_plugin sched_plugin_interpod;
+extern const struct sched_plugin sched_plugin_devices;
 extern const struct sched_plugin sched_plugin_balanced;
 extern const struct sched_plugin sched_plugin_images;
 

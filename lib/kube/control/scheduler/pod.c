@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/view.h"
+#include "kube/control/scheduler/devices.h"
 #include "kube/object/json/json.h"
 #include "kube/object/meta/object_meta.h"
 #include "kube/control/scheduler/class.h"
@@ -64,6 +65,7 @@ void sched_pod_free(struct sched *s, struct sched_pod *pod)
     struct sched_node *n = pod->node;
 
     sched_prepare_end(pod);
+    sched_devices_release(s, pod);
     sched_queue_remove(s, pod);
     if (n != NULL) {
         sched_unplace_pod(s, pod);
@@ -247,6 +249,7 @@ static int pod_update(struct sched *s,
     if (state->node.len > 0) {
         err = sched_node_get(s, state->node, &n);
         sched_prepare_end(pod);
+        sched_devices_release(s, pod);
         pod->assumed = false;
     }
     pod->started = state->started;

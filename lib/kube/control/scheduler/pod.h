@@ -21,10 +21,11 @@ struct sched_pod {
     struct sched_wait *wait; /* NULL if it never waited */
     struct sched_node *nominated;
     struct list in_nominated;
-    bool nominated_told;             /* by the pod's status */
-    int64_t started;                 /* seconds since 1970; INT64_MAX: not yet */
-    struct sched_prepared *prepared; /* NULL: it does not wait for claims */
-    bool assumed;                    /* bound by us, and not yet seen there */
+    bool nominated_told;                   /* by the pod's status */
+    int64_t started;                       /* seconds since 1970; INT64_MAX: not yet */
+    struct sched_prepared *prepared;       /* NULL: it does not wait for claims */
+    struct sched_reservation *reservation; /* NULL: nor for ResourceClaims */
+    bool assumed;                          /* bound by us, and not yet seen there */
     bool deleting;
     bool preempted; /* deleting, because a scheduler said so */
 };

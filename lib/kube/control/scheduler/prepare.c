@@ -373,13 +373,17 @@ int sched_prepared_next(struct sched *s,
     if (!s->volumes_moved && now_ms < sched_prepared_due_ms(s)) {
         return 0;
     }
-    LIST_FOREACH(it, &s->preparing)
+    LIST_FOREACH_SAFE(it, after, &s->preparing)
     {
         struct sched_prepared *p = list_entry(it, struct sched_prepared, node);
         struct sched_pod *pod = p->pod;
         enum prepared_state state = prepared_look(s, p, now_ms);
 
         if (state == PREPARED_WAITS) {
+            continue;
+        }
+        if (state == PREPARED_READY && pod->reservation != NULL) {
+            sched_prepare_end(pod); /* it is bound when its devices are ready, too */
             continue;
         }
         *d = sched_decision_of(s, pod);

@@ -1,4 +1,5 @@
 #include "kube/control/scheduler/class.h"
+#include "kube/control/scheduler/devices.h"
 #include "kube/control/scheduler/pod.h"
 #include "kube/control/scheduler/prepare.h"
 #include "kube/control/scheduler/queue.h"
@@ -176,6 +177,7 @@ static void wait_back_off(const struct sched *s, struct sched_wait *w, uint64_t 
     for (unsigned i = 1; i < w->attempts && ms < s->backoff_max_ms; i++) {
         ms *= 2;
     }
+    ms = w->attempts == 0 ? 0 : ms; /* it only waits for its ResourceClaims */
     w->until_ms = now_ms + (ms < s->backoff_max_ms ? ms : s->backoff_max_ms);
 }
 
@@ -336,6 +338,9 @@ uint64_t sched_due_ms(const struct sched *s)
 
     if (s->active.count > 0 || s->question.state == SCHED_ANSWERED) {
         return 0;
+    }
+    if (sched_devices_due_ms(s) < due) {
+        due = sched_devices_due_ms(s);
     }
     if (sched_prepared_due_ms(s) < due) {
         due = sched_prepared_due_ms(s);

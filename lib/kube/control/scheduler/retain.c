@@ -1,6 +1,7 @@
 /* Objects that went while nobody looked. */
 #include "base/view.h"
 #include "kube/control/scheduler/counter.h"
+#include "kube/control/scheduler/devices.h"
 #include "kube/control/scheduler/node.h"
 #include "kube/control/scheduler/related.h"
 #include "kube/control/scheduler/scheduler_int.h"
@@ -25,7 +26,7 @@ static struct kube_keymap *map_of(struct sched *s, enum sched_kind kind)
         [SCHED_POD] = &s->pods,
     };
 
-    return maps[kind];
+    return kind >= SCHED_DEVICE_CLASS ? sched_devices_map(s, kind) : maps[kind];
 }
 
 /* The key of the object behind an entry, in `to`; false if the entry is none of this kind, or only
@@ -54,6 +55,9 @@ static bool key_of(enum sched_kind kind, struct kvs_view entry, const void *valu
     case SCHED_VOLUME:
     case SCHED_CLAIM:
     case SCHED_POD:
+    case SCHED_DEVICE_CLASS:
+    case SCHED_DEVICE_SLICE:
+    case SCHED_DEVICE_CLAIM:
     case SCHED_KIND_COUNT:
         break;
     }
@@ -97,6 +101,9 @@ int sched_retain(struct sched *s,
     struct buf gone;
     int err;
 
+    if (kind >= SCHED_DEVICE_CLASS && s->devices == NULL) {
+        return 0;
+    }
     buf_init(&gone);
     err = gone_collect(s, kind, exists, ctx, &gone);
     for (size_t at = 0; err == 0 && at < gone.len;) {

@@ -5,6 +5,7 @@
 #include "kube/control/scheduler/class.h"
 #include "kube/control/scheduler/counter.h"
 #include "kube/control/scheduler/cycle.h"
+#include "kube/control/scheduler/devices.h"
 #include "kube/control/scheduler/hint.h"
 #include "kube/control/scheduler/node.h"
 #include "kube/control/scheduler/plan.h"
@@ -50,6 +51,7 @@ static int sched_configure(struct sched *s, const struct sched_options *options)
         options->config != NULL ? 0 : sched_config_read(none, none, NULL, &s->own_config, NULL);
 
     s->config = options->config != NULL ? options->config : s->own_config;
+    s->gates = options->gates;
     s->percentage_of_nodes = options->percentage_of_nodes;
     s->backoff_ms = options->backoff_ms > 0 ? options->backoff_ms : 1000;
     s->backoff_max_ms = options->backoff_max_ms > 0 ? options->backoff_max_ms : 10000;
@@ -122,6 +124,7 @@ void sched_free(struct sched *s)
     sched_budgets_fini(s);
     sched_volumes_fini(s);
     sched_driven_fini(s);
+    sched_devices_free(s);
     sched_plans_fini(s);
     sched_verdicts_fini(s);
     sched_queue_fini(s);
@@ -178,6 +181,9 @@ const char *sched_kind_resource(enum sched_kind kind)
         [SCHED_VOLUME] = "persistentvolumes",
         [SCHED_CLAIM] = "persistentvolumeclaims",
         [SCHED_POD] = "pods",
+        [SCHED_DEVICE_CLASS] = "deviceclasses",
+        [SCHED_DEVICE_SLICE] = "resourceslices",
+        [SCHED_DEVICE_CLAIM] = "resourceclaims",
     };
 
     return names[kind];
@@ -238,6 +244,10 @@ int sched_apply(struct sched *s,
         return err != 0 ? err : sched_hint_volumes(s, now_ms);
     case SCHED_POD:
         return sched_pod_apply(s, key, object, now_ms);
+    case SCHED_DEVICE_CLASS:
+    case SCHED_DEVICE_SLICE:
+    case SCHED_DEVICE_CLAIM:
+        return sched_devices_apply(s, kind, key, object, now_ms);
     case SCHED_KIND_COUNT:
         break;
     }
@@ -256,6 +266,7 @@ int sched_unbind(struct sched *s, struct kvs_view key, struct kvs_view uid, uint
     n = pod->node;
     sched_unplace_pod(s, pod);
     pod->assumed = false;
+    sched_devices_release(s, pod);
     err = sched_prepare_drop(s, pod, now_ms);
     err = err != 0 || pod->deleting ? err : sched_queue_retry(s, pod, now_ms);
     err = err != 0 ? err : sched_hint_left(s, pod->class, n, now_ms);

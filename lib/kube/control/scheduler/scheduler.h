@@ -30,6 +30,7 @@
 #include "base/attr.h"
 #include "base/buf.h"
 #include "kube/control/scheduler/config.h"
+#include "kube/object/schema/gates.h"
 #include "kvstore/types.h"
 
 struct sched;
@@ -37,6 +38,7 @@ struct sched;
 struct sched_options {
     uint64_t seed;                     /* of choices among equals */
     const struct sched_config *config; /* borrowed; NULL: one default profile */
+    const struct kube_gates *gates;    /* borrowed; NULL: the defaults */
     uint64_t backoff_ms;               /* after a pod's first failure, then doubled; 0: 1 s */
     uint64_t backoff_max_ms;           /* 0: 10 s */
     /* Of how many nodes it looks for a place before it takes the best: 0: by the size of the
@@ -65,6 +67,10 @@ enum sched_kind {
     SCHED_VOLUME,
     SCHED_CLAIM,
     SCHED_POD, /* last, so that what pods refer to is there when one begins */
+    /* Only needed once sched_devices_are_wanted: */
+    SCHED_DEVICE_CLASS,
+    SCHED_DEVICE_SLICE,
+    SCHED_DEVICE_CLAIM,
     SCHED_KIND_COUNT,
 };
 
@@ -86,6 +92,27 @@ KVS_MUST_USE int sched_retain(struct sched *s,
                               bool (*exists)(void *ctx, struct kvs_view key),
                               void *ctx,
                               uint64_t now_ms);
+
+/* A pod with ResourceClaims waits. Apply all objects of the last three kinds before the next
+ * decision, or none. */
+bool sched_devices_are_wanted(const struct sched *s);
+/* Seconds since 1970, for the timestamps of allocations. */
+void sched_set_wall_time(struct sched *s, int64_t wall_s);
+
+/* A merge patch of a ResourceClaim. Its success is reported through sched_apply. */
+struct sched_claim_write {
+    struct kvs_view claim; /* "namespace/name"; empty: there is nothing to write */
+    struct kvs_view version;
+    struct kvs_view patch;
+    bool is_status;
+};
+
+/* Without `is_certain`, the write may still take effect. Allowed while an extender is asked. */
+void sched_claim_write_failed(struct sched *s,
+                              struct kvs_view key,
+                              struct kvs_view version,
+                              bool is_certain,
+                              struct kvs_view why);
 
 enum sched_outcome {
     SCHED_BIND,    /* the pod goes to `node` */
@@ -126,6 +153,7 @@ struct sched_decision {
     struct kvs_view message;            /* FAILED: "0/3 nodes are available: ..." */
     const struct sched_choice *choices; /* PREPARE: what nobody sees to yet; may be none */
     size_t n_choices;
+    struct sched_claim_write write; /* PREPARE, FAILED */
     const struct sched_victim *victims;
     size_t n_victims;
     /* Pods that were nominated for the same node and lose it: "namespace/name" each. */

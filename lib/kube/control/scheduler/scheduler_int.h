@@ -43,6 +43,7 @@ struct sched {
     struct rng rng;
     const struct sched_config *config;
     struct sched_config *own_config; /* if none was given */
+    const struct kube_gates *gates;
     uint64_t backoff_ms;
     uint64_t backoff_max_ms;
     unsigned percentage_of_nodes;
@@ -86,6 +87,10 @@ struct sched {
     bool volumes_moved;          /* pods that wait for their claims have to be looked at */
     struct list preparing;       /* struct sched_prepared: these pods */
     struct tally priorities;     /* pods on nodes, by priority */
+
+    struct sched_devices *devices; /* NULL until the first such object */
+    bool wants_devices;
+    int64_t wall_s;
 
     struct sched_reason *verdicts;
     size_t n_verdicts;

@@ -1,4 +1,5 @@
 #include "kube/storage/client/client_as.h"
+#include "kube/storage/client/client_demand.h"
 #include "kube/storage/client/client_int.h"
 
 int kube_client_call(struct kube_client *client, struct kube_call *c)
@@ -47,4 +48,13 @@ void kube_client_on_ready(struct kube_client *client, void (*cb)(void *ctx), voi
 void kube_client_close(struct kube_client *client, void (*cb)(void *ctx), void *ctx)
 {
     client->ops->close(client, cb, ctx);
+}
+
+struct kube_cache *kube_client_demand(struct kube_client *client,
+                                      const struct kube_resource *resource)
+{
+    struct kube_cache *cache = kube_client_cache(client, resource);
+
+    return cache != NULL || client->ops->demand == NULL ? cache
+                                                        : client->ops->demand(client, resource);
 }

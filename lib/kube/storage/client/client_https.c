@@ -217,8 +217,15 @@ static struct kube_cache *https_custom_cache(struct https_client *c,
         kvs_free(x);
         return NULL;
     }
+    x->follow.loaded = true; /* the client is ready without it */
     list_push_back(&c->customs, &x->node);
     return x->follow.cache;
+}
+
+static struct kube_cache *https_demand(struct kube_client *client,
+                                       const struct kube_resource *resource)
+{
+    return https_custom_cache(https_of(client), resource);
 }
 
 int kube_client_fill(struct kube_client *client, struct kube_cache *cache)
@@ -440,6 +447,7 @@ static const struct kube_client_ops https_ops = {
     .call = https_call,
     .as = https_as,
     .cache = https_cache,
+    .demand = https_demand,
     .catalog = https_catalog,
     .wait = https_wait,
     .is_ready = https_is_ready,

@@ -9,6 +9,8 @@ struct kube_client_ops {
     int (*call)(struct kube_client *client, struct kube_call *c);
     struct kube_client *(*as)(struct kube_client *client, const char *name); /* NULL: itself */
     struct kube_cache *(*cache)(struct kube_client *client, const struct kube_resource *resource);
+    /* Starts to follow a built-in resource; NULL: not possible. */
+    struct kube_cache *(*demand)(struct kube_client *client, const struct kube_resource *resource);
     const struct kube_catalog *(*catalog)(struct kube_client *client); /* NULL: built-in ones */
     void (*wait)(struct kube_client *client,
                  struct kube_cache *cache,

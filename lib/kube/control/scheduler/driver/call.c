@@ -255,6 +255,10 @@ static void call_ended(struct kube_call *call)
             place_lost(c, "running PreBind plugin \"VolumeBinding\": ");
         }
         break;
+    case CALL_CLAIM:
+        driver_claim_written(c,
+                             call->status == 0 ? refusal(c) : view_str(kvs_strerror(call->status)));
+        break;
     case CALL_MARK:
         goes_on = !d->closing && victim_delete(c);
         break;
@@ -513,6 +517,12 @@ carry_displaced(struct sched_driver *d, struct kvs_view pod, const struct sched_
 void driver_carry_out(struct sched_driver *d, const struct sched_decision *decision)
 {
     kvs_assert(d->sched != NULL && !d->closing);
+    if (decision->write.claim.len > 0) {
+        driver_write_claim(d, decision);
+    }
+    if (d->sched == NULL) {
+        return;
+    }
     if (decision->outcome == SCHED_ASK) {
         driver_ask(d, decision);
         return;

@@ -159,8 +159,8 @@ static int driver_load(struct sched_driver *d)
         d->feeds[i].seen = 0;
     }
     d->watching = err == 0;
-    for (size_t i = 0; err == 0 && i < SCHED_KIND_COUNT; i++) {
-        err = feed_catch_up(&d->feeds[i]);
+    for (d->n_feeds = 0; err == 0 && d->n_feeds < SCHED_DEVICE_CLASS; d->n_feeds++) {
+        err = feed_catch_up(&d->feeds[d->n_feeds]);
     }
     return err;
 }
@@ -237,9 +237,17 @@ static int driver_follow(struct sched_driver *d)
     size_t budget = DRIVER_EVENTS_MAX;
     int err = tell_postponed(d);
 
-    for (size_t i = 0; err == 0 && i < SCHED_KIND_COUNT; i++) {
+    for (size_t i = 0; err == 0 && i < d->n_feeds; i++) {
         err = feed_follow(&d->feeds[i], &budget);
     }
+    if (err == 0 && d->n_feeds < SCHED_KIND_COUNT && sched_devices_are_wanted(d->sched)) {
+        err = driver_demand_devices(d);
+        while (err == 0 && !d->waits_for_devices && d->n_feeds < SCHED_KIND_COUNT) {
+            err = feed_catch_up(&d->feeds[d->n_feeds++]);
+        }
+    }
+    sched_set_wall_time(d->sched,
+                        (int64_t)(d->options.clock->wall_ns(d->options.clock->ctx) / 1000000000));
     if (budget == 0) {
         loop_hook_mark(&d->hook);
     }
@@ -413,7 +421,7 @@ int sched_driver_open(const struct sched_driver_options *options, struct sched_d
         f->kind = (enum sched_kind)i;
         f->cache = kube_client_cache(options->client,
                                      control_resource(sched_kind_resource((enum sched_kind)i)));
-        kvs_assert(f->cache != NULL); /* The client has to follow it. */
+        kvs_assert(f->cache != NULL || i >= SCHED_DEVICE_CLASS); /* The client has to follow it. */
     }
     loop_hook_init(options->loop, &d->hook, LOOP_PHASE_WORK, driver_turn);
     loop_timer_init(options->loop, &d->timer, driver_timer);
@@ -448,6 +456,9 @@ void sched_driver_close(struct sched_driver *d, void (*cb)(void *ctx), void *ctx
     driver_forget(d);
     if (d->waits) {
         kube_cache_wait_cancel(&d->seen);
+    }
+    if (d->waits_for_devices) {
+        kube_cache_wait_cancel(&d->devices_loaded);
     }
     loop_timer_stop(&d->timer);
     loop_hook_fini(&d->hook);

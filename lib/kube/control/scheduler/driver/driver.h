@@ -31,6 +31,8 @@ struct sched_driver_options {
 
 /* The resources that the client has to follow, by their plural names, ended by NULL. */
 extern const char *const sched_driver_resources[];
+/* Those that it may ask for later, with kube_client_demand. */
+extern const char *const sched_driver_later_resources[];
 
 /* Borrows what the options point to until it is closed. KVS_E_NOMEM. */
 KVS_MUST_USE int sched_driver_open(const struct sched_driver_options *options,

@@ -27,6 +27,10 @@ struct sched_driver {
     struct sched_driver_options options;
     struct sched *sched; /* NULL: it has to be told everything again */
     struct driver_feed feeds[SCHED_KIND_COUNT];
+    size_t n_feeds; /* that are followed */
+    struct kube_cache_wait devices_loaded;
+    bool waits_for_devices;
+    uint64_t claims_written; /* revision of the last write to a ResourceClaim */
     bool watching;
     struct arena arena; /* of one object at a time */
     struct loop_hook hook;
@@ -59,6 +63,7 @@ void driver_carry_out(struct sched_driver *d, const struct sched_decision *decis
 enum call_kind {
     CALL_BIND,
     CALL_PREPARE,
+    CALL_CLAIM, /* `pod` and `uid` are a ResourceClaim's key and resourceVersion */
     CALL_TELL,
     CALL_MARK,
     CALL_DELETE,
@@ -98,6 +103,11 @@ void driver_call_begun(struct driver_call *c, bool sent);
 
 /* Gives the pod's claims what the decision says. */
 void driver_prepare(struct sched_driver *d, const struct sched_decision *decision);
+
+/* Gets the caches of devices; they are usable unless waits_for_devices is set. KVS_E_NOMEM. */
+KVS_MUST_USE int driver_demand_devices(struct sched_driver *d);
+void driver_write_claim(struct sched_driver *d, const struct sched_decision *decision);
+void driver_claim_written(struct driver_call *c, struct kvs_view message);
 
 /* Asks the extender, or has it bind the pod: extender.c. */
 void driver_ask(struct sched_driver *d, const struct sched_decision *decision);

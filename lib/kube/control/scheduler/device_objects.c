@@ -1,0 +1,287 @@
+/* DeviceClasses, ResourceSlices and ResourceClaims, and the indexes over them. */
+#include "kube/control/scheduler/devices_int.h"
+#include "kube/control/scheduler/hint.h"
+#include "kube/object/cel/device.h"
+
+struct device_entry {
+    struct device_entry *next;
+    struct kube_keymap *index;
+    struct kvs_view key;
+    struct kvs_view pool; /* that depends on the entry */
+};
+
+void *device_index_next(const struct kube_keymap *index,
+                        struct kube_keymap_at *at,
+                        struct kvs_view prefix)
+{
+    struct kvs_view key;
+    void *value = kube_keymap_next(index, at, &key);
+
+    return value != NULL && view_has_prefix(key, prefix) ? value : NULL;
+}
+
+static int entry_add(struct sched_devices *d,
+                     struct device_object *o,
+                     struct kube_keymap *index,
+                     struct kvs_view key,
+                     struct kvs_view pool,
+                     void *value)
+{
+    struct device_entry *entry = arena_alloc(&o->arena, sizeof *entry);
+    void *before;
+
+    if (entry == NULL || key.data == NULL || pool.data == NULL ||
+        kube_keymap_put(index, key, value, &before) != 0) {
+        return KVS_E_NOMEM;
+    }
+    *entry = (struct device_entry){o->entries, index, key, pool};
+    o->entries = entry;
+    device_pool_free(kube_keymap_remove(&d->pools, pool));
+    return 0;
+}
+
+static void entries_drop(struct sched_devices *d, struct device_object *o)
+{
+    for (; o->entries != NULL; o->entries = o->entries->next) {
+        (void)kube_keymap_remove(o->entries->index, o->entries->key);
+        device_pool_free(kube_keymap_remove(&d->pools, o->entries->pool));
+    }
+    arena_fini(&o->arena);
+    kube_needs_unref(o->reach);
+    o->reach = NULL;
+}
+
+static struct kvs_view
+pool_key(struct device_object *o, yyjson_mut_val *with_driver, struct kvs_view pool)
+{
+    return arena_printf(&o->arena, "%.*s %.*s ",
+                        PRINT_VIEW(kube_json_get_str(with_driver, "driver")), PRINT_VIEW(pool));
+}
+
+static int slice_index(struct sched_devices *d, struct device_object *o)
+{
+    yyjson_mut_val *spec = device_spec(o);
+    struct kvs_view node = kube_json_get_str(spec, "nodeName");
+    int err;
+
+    o->pool = pool_key(o, spec, kube_json_get_str(kube_json_get(spec, "pool"), "name"));
+    err = entry_add(d, o, &d->by_pool,
+                    arena_printf(&o->arena, "%.*s%.*s", PRINT_VIEW(o->pool), PRINT_VIEW(o->key)),
+                    o->pool, o);
+    return err != 0 ? err
+                    : entry_add(d, o, &d->by_node,
+                                arena_printf(&o->arena, "%.*s %.*s", PRINT_VIEW(node),
+                                             PRINT_VIEW(o->key)),
+                                o->pool, o);
+}
+
+static int claim_index(struct sched_devices *d, struct device_object *o)
+{
+    yyjson_mut_val *allocation = device_allocation(o);
+    yyjson_mut_val *selector = kube_json_get(allocation, "nodeSelector");
+    int err = selector == NULL ? 0 : kube_needs_make(NULL, selector, NULL, NULL, &o->reach);
+    size_t n = 0;
+
+    KUBE_EACH(result, kube_json_get(kube_json_get(allocation, "devices"), "results")) {
+        struct kvs_view pool = pool_key(o, result, kube_json_get_str(result, "pool"));
+
+        if (err == 0 && !kube_json_get_bool(result, "adminAccess")) {
+            err = entry_add(
+                d, o, &d->holds,
+                arena_printf(&o->arena, "%.*s%.*s %zu", PRINT_VIEW(pool), PRINT_VIEW(o->key), n++),
+                pool, result);
+        }
+    }
+    return err;
+}
+
+/* NULL if out of memory. */
+static yyjson_mut_doc *doc_of(yyjson_mut_val *value)
+{
+    yyjson_mut_doc *doc = kube_json_new(kube_json_heap());
+    yyjson_mut_val *copy = doc == NULL ? NULL : kube_json_copy(doc, value);
+
+    if (copy == NULL) {
+        yyjson_mut_doc_free(doc);
+        return NULL;
+    }
+    yyjson_mut_doc_set_root(doc, copy);
+    return doc;
+}
+
+int device_hold(struct sched_devices *d, struct device_object *claim, yyjson_mut_val *allocation)
+{
+    kvs_assert(device_allocation(claim) == NULL);
+    claim->pending = doc_of(allocation);
+    return claim->pending == NULL ? KVS_E_NOMEM : claim_index(d, claim);
+}
+
+void device_let_go(struct sched_devices *d, struct device_object *claim)
+{
+    if (claim->pending != NULL && claim->waiters.count == 0 && !claim->is_writing &&
+        !claim->may_be_written) {
+        entries_drop(d, claim);
+        yyjson_mut_doc_free(claim->pending);
+        claim->pending = NULL;
+        d->has_freed = true;
+    }
+}
+
+static void object_free(struct sched_devices *d, struct device_object *o)
+{
+    d->has_freed = d->has_freed || o->entries != NULL;
+    device_stir(d, o, true);
+    entries_drop(d, o);
+    yyjson_mut_doc_free(o->doc);
+    yyjson_mut_doc_free(o->pending);
+    pointers_fini(&o->waiters);
+    buf_fini(&o->refusal);
+    kvs_free(o);
+}
+
+static struct device_object *object_add(struct kube_keymap *map, struct kvs_view key)
+{
+    struct device_object *o = kvs_calloc(1, sizeof *o + key.len);
+
+    if (o == NULL) {
+        return NULL;
+    }
+    o->key = view_make(memcpy(o + 1, key.data, key.len), key.len);
+    arena_init(&o->arena, 0);
+    buf_init(&o->refusal);
+    if (sched_keep(map, o->key, o) != 0) {
+        kvs_free(o);
+        return NULL;
+    }
+    return o;
+}
+
+/* No write to an earlier version can succeed any more. */
+static int claim_renew(struct sched_devices *d, struct device_object *o)
+{
+    if (kube_claim_allocation(o->doc->root) != NULL) {
+        yyjson_mut_doc_free(o->pending);
+        o->pending = NULL;
+    }
+    o->is_writing = o->may_be_written = false;
+    buf_clear(&o->refusal);
+    device_let_go(d, o);
+    device_stir(d, o, false);
+    return claim_index(d, o);
+}
+
+static int object_set(struct sched_devices *d,
+                      enum sched_kind kind,
+                      struct device_object *o,
+                      yyjson_mut_val *object)
+{
+    bool was_held = o->entries != NULL;
+    int err = 0;
+
+    entries_drop(d, o);
+    yyjson_mut_doc_free(o->doc);
+    kube_meta_remove(object, "managedFields");
+    o->doc = doc_of(object);
+    if (o->doc == NULL) {
+        return KVS_E_NOMEM;
+    }
+    if (kind != SCHED_DEVICE_CLASS) {
+        err = kind == SCHED_DEVICE_SLICE ? slice_index(d, o) : claim_renew(d, o);
+    }
+    d->has_freed = d->has_freed || kind != SCHED_DEVICE_CLAIM || (was_held && o->entries == NULL);
+    return err;
+}
+
+struct kube_keymap *sched_devices_map(struct sched *s, enum sched_kind kind)
+{
+    if (kind == SCHED_DEVICE_CLASS) {
+        return &s->devices->classes;
+    }
+    return kind == SCHED_DEVICE_SLICE ? &s->devices->slices : &s->devices->claims;
+}
+
+static int devices_open(struct sched *s)
+{
+    struct sched_devices *d = kvs_calloc(1, sizeof *d);
+
+    if (d == NULL) {
+        return KVS_E_NOMEM;
+    }
+    s->devices = d;
+    list_init(&d->idle);
+    list_init(&d->stirred);
+    d->due_ms = UINT64_MAX;
+    d->has_freed = true;
+    d->cel = kube_cel_devices_new();
+    return d->cel == NULL ? KVS_E_NOMEM : 0;
+}
+
+int sched_devices_apply(struct sched *s,
+                        enum sched_kind kind,
+                        struct kvs_view key,
+                        yyjson_mut_val *object,
+                        uint64_t now_ms)
+{
+    struct kube_keymap *map;
+    struct device_object *o;
+    int err = s->devices == NULL ? devices_open(s) : 0;
+
+    if (err != 0) {
+        return err;
+    }
+    map = sched_devices_map(s, kind);
+    o = kube_keymap_get(map, key);
+    s->changes++;
+    if (o != NULL &&
+        (object == NULL || !view_equal(kube_meta_uid(object), kube_meta_uid(o->doc->root)))) {
+        object_free(s->devices, kube_keymap_remove(map, key));
+        o = NULL;
+    }
+    if (object == NULL) {
+        return 0;
+    }
+    o = o != NULL ? o : object_add(map, key);
+    err = o == NULL ? KVS_E_NOMEM : object_set(s->devices, kind, o, object);
+    return err != 0 || kind != SCHED_DEVICE_CLAIM ? err : sched_hint_device_claim(s, key, now_ms);
+}
+
+bool sched_devices_are_wanted(const struct sched *s)
+{
+    return s->wants_devices;
+}
+
+void sched_set_wall_time(struct sched *s, int64_t wall_s)
+{
+    s->wall_s = wall_s;
+}
+
+static void objects_free(struct sched_devices *d, struct kube_keymap *map)
+{
+    struct kube_keymap_at at = {0};
+    struct device_object *o;
+
+    while ((o = kube_keymap_next(map, &at, NULL)) != NULL) {
+        object_free(d, o);
+    }
+    kube_keymap_fini(map);
+}
+
+void sched_devices_free(struct sched *s)
+{
+    struct sched_devices *d = s->devices;
+
+    if (d == NULL) {
+        return;
+    }
+    objects_free(d, &d->classes);
+    objects_free(d, &d->slices);
+    objects_free(d, &d->claims);
+    kube_keymap_fini(&d->by_node);
+    kube_keymap_fini(&d->by_pool);
+    kube_keymap_fini(&d->holds);
+    kube_keymap_fini(&d->pools);
+    kube_cel_devices_free(d->cel);
+    tally_fini(&d->scores);
+    buf_fini(&d->patch);
+    kvs_free(d);
+}
