@@ -21,13 +21,13 @@ static yyjson_mut_doc *read_text(const struct buf *text)
 
 static yyjson_mut_doc *read_v3(const char *name)
 {
-    size_t n = kube_openapi_v3_find(view_str(name));
+    size_t n = kube_openapi_v3_find(NULL, view_str(name));
     yyjson_mut_doc *doc;
     struct buf text;
 
     assert_true(n < kube_openapi_v3_count());
     buf_init(&text);
-    assert_int_equal(kube_openapi_v3_write(n, &text), 0);
+    assert_int_equal(kube_openapi_v3_write(NULL, n, &text), 0);
     doc = read_text(&text);
     buf_fini(&text);
     return doc;
@@ -90,14 +90,14 @@ static void test_v3_references(void **state)
         yyjson_mut_val *schemas;
 
         kube_openapi_v3_name(n, name, sizeof name);
-        assert_int_equal(kube_openapi_v3_find(view_str(name)), n);
+        assert_int_equal(kube_openapi_v3_find(NULL, view_str(name)), n);
         doc = read_v3(name);
         schemas = AT(doc->root, "components", "schemas");
         assert_true(check_refs(doc->root, schemas, "#/components/schemas/") > 0);
         assert_true(yyjson_mut_obj_size(AT(doc->root, "paths")) > 0);
         yyjson_mut_doc_free(doc);
     }
-    assert_int_equal(kube_openapi_v3_find(view_str("apis/nothing")), kube_openapi_v3_count());
+    assert_int_equal(kube_openapi_v3_find(NULL, view_str("apis/nothing")), kube_openapi_v3_count());
 }
 
 static void test_v2_references(void **state)
@@ -287,7 +287,7 @@ static void test_index(void **state)
 
     (void)state;
     assert_true(kube_openapi_v3_count() <= 64);
-    hashes[kube_openapi_v3_find(view_str("apis/apps/v1"))] = 0xabcdef;
+    hashes[kube_openapi_v3_find(NULL, view_str("apis/apps/v1"))] = 0xabcdef;
     buf_init(&text);
     kube_openapi_v3_index(NULL, NULL, hashes, &text);
     doc = read_text(&text);
@@ -714,7 +714,7 @@ static int write_group(void)
     int err;
 
     buf_init(&text);
-    err = kube_openapi_v3_write(kube_openapi_v3_find(view_str("apis/apps")), &text);
+    err = kube_openapi_v3_write(NULL, kube_openapi_v3_find(NULL, view_str("apis/apps")), &text);
     buf_fini(&text);
     return err;
 }

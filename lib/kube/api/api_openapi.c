@@ -119,7 +119,7 @@ openapi_make_index(struct api_openapi *a, const struct kube_foreigns *foreigns, 
 
         if (!d->has_hash) {
             buf_clear(&body);
-            err = kube_openapi_v3_write(i, &body);
+            err = kube_openapi_v3_write(a->catalog, i, &body);
             d->hash = checksum64(body.data, body.len, 0);
             d->has_hash = err == 0;
         }
@@ -140,7 +140,7 @@ static int openapi_write(struct api_openapi *a, size_t n, struct buf *to)
     int err;
 
     if (n < a->n_v3) {
-        return kube_openapi_v3_write(n, to);
+        return kube_openapi_v3_write(a->catalog, n, to);
     }
     err = api_extensions_describe(a->extensions, &foreigns);
     if (err == 0) {
@@ -397,7 +397,7 @@ static bool openapi_v3_document(const struct api_openapi *a, struct kvs_view pat
     if (path.len < len || memcmp(path.data, prefix, len) != 0) {
         return false;
     }
-    n = kube_openapi_v3_find(view_make((const char *)path.data + len, path.len - len));
+    n = kube_openapi_v3_find(a->catalog, view_make((const char *)path.data + len, path.len - len));
     *ret_n = n;
     return n < a->n_v3;
 }

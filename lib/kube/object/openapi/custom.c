@@ -140,7 +140,8 @@ custom_list_schema(struct openapi *o, const struct kube_resource *r, unsigned it
 
 bool openapi_next_custom(struct openapi *o, yyjson_mut_val **ret_schema)
 {
-    size_t end = 2 * (kube_catalog_count(o->catalog) - kube_resource_count());
+    size_t end =
+        o->only_built_in ? 0 : 2 * (kube_catalog_count(o->catalog) - kube_resource_count());
 
     while (!o->failed && o->n_customs < end) {
         unsigned id = OPENAPI_N_DEFINITIONS + o->n_customs++;

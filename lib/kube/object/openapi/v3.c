@@ -38,7 +38,7 @@ size_t kube_openapi_v3_find(const struct kube_catalog *catalog, struct kvs_view 
 
     for (; openapi_doc_at(n, &doc); n++) {
         openapi_doc_name(&doc, text, sizeof text);
-        if (view_equal_str(name, text)) {
+        if (view_equal_str(name, text) && openapi_doc_is_served(catalog, &doc)) {
             break;
         }
     }
@@ -77,6 +77,8 @@ int kube_openapi_v3_write(const struct kube_catalog *catalog, size_t n, struct b
 
     kvs_assert(found);
     openapi_init(&o, true);
+    o.catalog = catalog;
+    o.only_built_in = true;
     buf_append_str(to, "{\"openapi\":\"3.0.0\",\"info\":{\"title\":\"Kubernetes\",\"version\":"
                        "\"" KUBE_VERSION "\"},\"paths\":{");
     err = openapi_v3_body(&o, &doc, to);
@@ -127,6 +129,9 @@ void kube_openapi_v3_index(const struct kube_catalog *catalog,
 
     buf_append_str(to, "{\"paths\":{");
     for (size_t n = 0; openapi_doc_at(n, &doc); n++) {
+        if (!openapi_doc_is_served(catalog, &doc)) {
+            continue;
+        }
         openapi_doc_name(&doc, name, sizeof name);
         buf_append_str(to, n == 0 ? "" : ",");
         write_entry(name, hashes[n], to);

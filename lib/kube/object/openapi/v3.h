@@ -16,10 +16,11 @@ size_t kube_openapi_v3_count(void);
 void kube_openapi_v3_name(size_t n, char *to, size_t size);
 
 /* Which document has this name; kube_openapi_v3_count() if none has. */
-size_t kube_openapi_v3_find(struct kvs_view name);
+size_t kube_openapi_v3_find(const struct kube_catalog *catalog, struct kvs_view name);
 
 /* Appends the n-th document as JSON. KVS_E_NOMEM. */
-KVS_MUST_USE int kube_openapi_v3_write(size_t n, struct buf *to);
+KVS_MUST_USE int
+kube_openapi_v3_write(const struct kube_catalog *catalog, size_t n, struct buf *to);
 
 /* The document of a group and version that has custom resources. KVS_E_NOMEM. */
 KVS_MUST_USE int kube_openapi_v3_write_custom(const struct kube_catalog *catalog,
