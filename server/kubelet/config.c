@@ -92,6 +92,8 @@ const struct field kubelet_fields[] = {
     {"reservedSystemCPUs", GUARD, TEXT, SHOWN(STRING, reserved_cpus)},
     {"memorySwap", GUARD, OBJECT, .shown = true},
     {"memorySwap.swapBehavior", GUARD, TEXT, SHOWN(STRING, swap_behavior)},
+    {"userNamespaces", GUARD, OBJECT, .shown = true},
+    {"userNamespaces.idsPerPod", GUARD, INT, SHOWN(INTEGER, ids_per_pod)},
     /* Supported, but not in /configz. */
     {"containerLogMonitorInterval", USED, TEXT, AT(DURATION, log_check_ms)},
     {"eventBurst", USED, INT, AT(COUNT, event_burst)},

@@ -43,6 +43,7 @@ enum {
     TOKEN_MS = 120 * 1000,
     ALLOWED_MS = 300 * 1000,
     DENIED_MS = 30 * 1000,
+    IDS_PER_POD = 65536,
 };
 
 void settings_init(struct kubelet_settings *s)
@@ -89,6 +90,7 @@ void settings_init(struct kubelet_settings *s)
         .reserved_cpus = "",
         .cpu_reconcile_ms = CPU_RECONCILE_MS,
         .cpu_quota = true,
+        .ids_per_pod = IDS_PER_POD,
         .cpu_period_ms = CPU_PERIOD_MS,
         .register_node = true,
         .oom_score = LIMITS_OOM_KEEP,
@@ -397,6 +399,9 @@ static void check_limits(struct reader *r)
     if (s->swap_behavior[0] != '\0' && strcmp(s->swap_behavior, "NoSwap") != 0 &&
         strcmp(s->swap_behavior, "LimitedSwap") != 0) {
         read_bad(r, "memorySwap.swapBehavior", "is neither NoSwap nor LimitedSwap");
+    }
+    if (s->ids_per_pod <= 0 || s->ids_per_pod > INT32_MAX || s->ids_per_pod % IDS_PER_POD != 0) {
+        read_bad(r, "userNamespaces.idsPerPod", "must be a multiple of 65536 below 2147483648");
     }
     if (s->log_files < 2) {
         read_bad(r, "containerLogMaxFiles", "must be at least 2");

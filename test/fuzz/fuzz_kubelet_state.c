@@ -1,5 +1,5 @@
 /* The kubelet's state files: a device checkpoint or a list of CPUs that can be read is written so
- * that it reads back the same. */
+ * that it reads back the same. The same input is also searched as an env file. */
 #include <stddef.h>
 #include <stdint.h>
 
@@ -7,6 +7,7 @@
 #include "base/view.h"
 #include "kube/node/kubelet/cpu_set.h"
 #include "kube/node/kubelet/devices/checkpoint.h"
+#include "kube/node/kubelet/env_file.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -48,6 +49,10 @@ static void fuzz(bool (*rewrite)(struct kvs_view text, struct buf *to), struct k
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
+    struct kvs_view value;
+
+    (void)kubelet_env_file_find(view_make(data, size), view_str("A"), &value);
+    kvs_assert(value.len == 0 || (size_t)((const uint8_t *)value.data - data) + value.len <= size);
     fuzz(rewrite_checkpoint, view_make(data, size));
     fuzz(rewrite_cpus, view_make(data, size));
     return 0;

@@ -77,14 +77,15 @@ def case_supplemental_groups(s):
 
 
 def case_strict_supplemental_groups(s):
-    """Dropped by the API server, applied, or refused."""
-    pod = s.pod("p", confined("id -G", "c", IMAGE_OF_NAME), restartPolicy="Never",
-                securityContext={"supplementalGroups": [6], "supplementalGroupsPolicy": "Strict"})
-    if "supplementalGroupsPolicy" not in pod["spec"]["securityContext"] or s.is_upstream:
-        raise Skip("the feature is off")
+    """Applied or refused."""
+    s.pod("p", confined("id -G", "c", IMAGE_OF_NAME), restartPolicy="Never",
+          securityContext={"supplementalGroups": [6], "supplementalGroupsPolicy": "Strict"})
     s.wait(lambda: s.status("p")["phase"] == "Succeeded" or any("Strict" in e["message"] for e in s.events("p")), "an outcome")
     if s.status("p")["phase"] == "Succeeded":
         equal(set(s.logs("p").split()), {"65534", "6"})
+        user = s.container_status("p")["user"]["linux"]
+        equal((user["uid"], user["gid"], set(user["supplementalGroups"])), (65534, 65534, {65534, 6}))
+        equal(s.node_status["features"], {"supplementalGroupsPolicy": True})
     else:
         assert_never_ran(s, "p")
 
@@ -193,16 +194,6 @@ def case_host_namespaces(s):
                                 ("ipc", "hostIPC", ["ipc"])):
         seen = s.output(name, container(script), nodeName=s.cluster.nodes[0], **{field: True})
         equal([link[:3] for link in node & set(seen.split())], shared)
-
-
-def case_host_users(s):
-    """Dropped by the API server, with procMount, or refused."""
-    pod = s.pod("p", confined("true", "c", procMount="Unmasked"), hostUsers=False)
-    if "hostUsers" in pod["spec"]:
-        s.wait_event("p", "FailedCreatePodSandBox", "ostUsers")
-        assert_never_ran(s, "p")
-    else:
-        equal(pod["spec"]["containers"][0]["securityContext"].get("procMount", "Default"), "Default")
 
 
 def case_runtime_class(s):

@@ -84,10 +84,14 @@ class Space:
         self.wait(lambda: self.get("serviceaccounts/default") and self.get("configmaps/kube-root-ca.crt"), "the namespace")
 
     @property
+    def node_status(self) -> Object:
+        """Of the first node."""
+        return dict(json.loads(self.api.must("GET", f"/api/v1/nodes/{self.cluster.nodes[0]}"))["status"])
+
+    @property
     def runtime(self) -> str:
         """containerd, cri-o or docker."""
-        node = json.loads(self.api.must("GET", f"/api/v1/nodes/{self.cluster.nodes[0]}"))
-        return str(node["status"]["nodeInfo"]["containerRuntimeVersion"]).split(":", maxsplit=1)[0]
+        return str(self.node_status["nodeInfo"]["containerRuntimeVersion"]).split(":", maxsplit=1)[0]
 
     @property
     def handler(self) -> str:

@@ -155,7 +155,8 @@ static void read_settings(const char *json, struct kubelet_settings *s)
     "'protectKernelDefaults':true,'failSwapOn':true,'failCgroupV1':true,'seccompDefault':true,"    \
     "'enableSystemLogHandler':false,'registerNode':false,'rotateCertificates':true,"               \
     "'serverTLSBootstrap':true,'cpuManagerPolicy':'static','cpuManagerReconcilePeriod':'14s',"     \
-    "'reservedSystemCPUs':'0-1','memorySwap':{'swapBehavior':'LimitedSwap'}"
+    "'reservedSystemCPUs':'0-1','memorySwap':{'swapBehavior':'LimitedSwap'},"                      \
+    "'userNamespaces':{'idsPerPod':131072}"
 
 static void configz_shows_the_file(void **state)
 {

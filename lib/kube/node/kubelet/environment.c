@@ -7,6 +7,7 @@
 #include "base/view.h"
 #include "kube/node/kubelet/service_variables.h"
 #include "kube/object/text/names.h"
+#include "kube/node/kubelet/env_file.h"
 
 /* An environment being put together. */
 struct assembly {
@@ -180,6 +181,55 @@ static int key_value(struct assembly *a,
     return err;
 }
 
+/* Messages quote nothing from the file, which may hold secrets. */
+static int find_in_file(struct assembly *a,
+                        yyjson_mut_val *reference,
+                        struct kvs_view text,
+                        struct kvs_view *ret_value)
+{
+    struct kvs_view path = kube_json_get_str(reference, "path");
+    struct kvs_view key = kube_json_get_str(reference, "key");
+    struct kvs_view value;
+    size_t line = 1;
+
+    *ret_value = view_make(NULL, 0);
+    if (!kubelet_env_file_find(text, key, &value)) {
+        for (const char *at = text.data; at != value.data; at++) {
+            line += *at == '\n';
+        }
+        buf_printf(a->why, "couldn't parse env file \"%.*s\": line %zu is not NAME='value'",
+                   PRINT_VIEW(path), line);
+        return KVS_E_INVALID;
+    }
+    if (value.len == 0 && kube_json_get_bool(reference, "optional")) {
+        return 0;
+    }
+    if (value.len == 0) {
+        buf_printf(a->why, "environment variable key \"%.*s\" not found in file \"%.*s\"",
+                   PRINT_VIEW(key), PRINT_VIEW(path));
+        return KVS_E_NOT_FOUND;
+    }
+    a->expanded_bytes += value.len;
+    if (a->expanded_bytes > KUBELET_EXPANDED_MAX) {
+        buf_printf(a->why, "variables expand to more than %zu bytes", KUBELET_EXPANDED_MAX);
+        return KVS_E_TOO_LONG;
+    }
+    *ret_value = view_make(arena_strndup(a->arena, value.data, value.len), value.len);
+    return ret_value->data == NULL ? KVS_E_NOMEM : 0;
+}
+
+static int file_value(struct assembly *a, yyjson_mut_val *reference, struct kvs_view *ret_value)
+{
+    struct buf text;
+    int err;
+
+    buf_init(&text);
+    err = a->needs->read_file(a->needs->objects.ctx, reference, &text, a->why);
+    err = err != 0 ? err : find_in_file(a, reference, buf_view(&text), ret_value);
+    buf_fini(&text);
+    return err;
+}
+
 static int value_from(struct assembly *a, yyjson_mut_val *from, struct kvs_view *ret_value)
 {
     const struct kubelet_environment_needs *needs = a->needs;
@@ -196,6 +246,8 @@ static int value_from(struct assembly *a, yyjson_mut_val *from, struct kvs_view 
         return key_value(a, KUBELET_CONFIG_MAP, reference, ret_value);
     } else if (kube_json_is_set(reference = kube_json_get(from, "secretKeyRef"))) {
         return key_value(a, KUBELET_SECRET, reference, ret_value);
+    } else if (kube_json_is_set(reference = kube_json_get(from, "fileKeyRef"))) {
+        return file_value(a, reference, ret_value);
     }
     if (err == 0 && ret_value->data == NULL) {
         *ret_value = VIEW_LITERAL(""); /* an unset field gives an empty variable */

@@ -18,6 +18,8 @@ struct kubelet_environment_needs {
     yyjson_mut_val *const *services; /* of all namespaces, or only the relevant ones */
     size_t n_services;
     struct kubelet_lookup objects;
+    /* Reads the file of a fileKeyRef; gets `objects.ctx`. A missing file is empty. */
+    int (*read_file)(void *ctx, yyjson_mut_val *reference, struct buf *to, struct buf *why);
 };
 
 struct kubelet_environment {

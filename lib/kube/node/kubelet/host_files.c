@@ -79,6 +79,7 @@ int kubelet_hostname(yyjson_mut_val *pod,
     struct kvs_view space = kube_json_get_str(metadata, "namespace");
     struct kvs_view wanted = kube_json_get_str(spec, "hostname");
     struct kvs_view subdomain = kube_json_get_str(spec, "subdomain");
+    struct kvs_view override = kube_json_get_str(spec, "hostnameOverride");
     struct kubelet_hostname h = {
         .name = shorten(wanted.len > 0 ? wanted : kube_json_get_str(metadata, "name")),
         .domain = view_make("", 0),
@@ -86,7 +87,13 @@ int kubelet_hostname(yyjson_mut_val *pod,
     int err = check_label(wanted, "Hostname", why);
 
     err = err != 0 ? err : check_label(subdomain, "Subdomain", why);
-    if (err == 0 && subdomain.len > 0) {
+    if (err == 0 && override.len > 0) {
+        h.name = shorten(override);
+        if (!kube_name_dns1123_subdomain(override, &(struct kube_name_messages){0})) {
+            buf_append_str(why, "pod HostnameOverride is not a valid DNS subdomain");
+            err = KVS_E_INVALID;
+        }
+    } else if (err == 0 && subdomain.len > 0) {
         h.domain = arena_printf(arena, "%.*s.%.*s.svc.%.*s", PRINT_VIEW(subdomain),
                                 PRINT_VIEW(space), PRINT_VIEW(cluster_domain));
         err = h.domain.data == NULL ? KVS_E_NOMEM : 0;

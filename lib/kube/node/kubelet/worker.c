@@ -131,7 +131,7 @@ set_condition(struct kubelet_worker *w, bool *condition, int64_t *since_ms, bool
 void worker_conclude(struct kubelet_worker *w, int64_t now_ms)
 {
     note_passed(w);
-    if (!worker_is_ending(w) && is_over(w)) {
+    if (!worker_is_ending(w) && !w->restarting && is_over(w)) {
         w->over = true;
         w->changed = true;
         w->since.sandbox_ms = now_ms;
@@ -265,7 +265,8 @@ worker_make_sandbox(struct kubelet_worker *w, int64_t now_ms, struct kubelet_eff
 }
 
 /* Containers start in parallel, except around a postStart hook: its container waits for the earlier
- * ones and blocks the later ones. Service mesh proxies rely on that. */
+ * ones and blocks the later ones. Service mesh proxies rely on that. A container with image
+ * volumes waits too: containerd fails if two mount the same image at once. */
 static void worker_run_mains(struct kubelet_worker *w,
                              size_t first,
                              int64_t now_ms,
@@ -277,7 +278,8 @@ static void worker_run_mains(struct kubelet_worker *w,
     for (size_t i = first; i < w->n_containers && w->containers[i].role == KUBELET_MAIN; i++) {
         const struct kubelet_container *c = &w->containers[i];
 
-        if (c->state != KUBELET_RUNNING && c->has_post_start && any_on_its_way) {
+        if (c->state != KUBELET_RUNNING && (c->has_post_start || c->volume_images[0] != '\0') &&
+            any_on_its_way) {
             held = true;
         }
         if (!held || c->state == KUBELET_RUNNING) {
@@ -353,13 +355,16 @@ kubelet_worker_step(struct kubelet_worker *w, int64_t now_ms, struct kubelet_eff
         w->report_ms = KUBELET_NEVER;
         w->changed = true;
     }
+    if (w->restarting && !worker_is_ending(w)) {
+        worker_restart_all(w, now_ms, effects);
+    }
     worker_conclude(w, now_ms);
     if (worker_is_ending(w)) {
         worker_end(w, now_ms, effects);
-    } else if (w->sandbox == KUBELET_SANDBOX_READY) {
-        worker_run_containers(w, now_ms, effects);
-    } else {
+    } else if (w->sandbox != KUBELET_SANDBOX_READY) {
         worker_make_sandbox(w, now_ms, effects);
+    } else if (!w->restarting) {
+        worker_run_containers(w, now_ms, effects);
     }
     return worker_next(w, now_ms);
 }

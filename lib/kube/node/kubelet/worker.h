@@ -51,6 +51,7 @@ struct kubelet_run {
     char *id;
     char *image; /* as the runtime names it */
     char *image_id;
+    char *user; /* JSON for the status */
     char *reason;
     char *message;
     int64_t started_ms;
@@ -68,12 +69,18 @@ struct kubelet_container {
     const char *name;
     const char *image;
     const char *mounts[2]; /* JSON of the status' volumeMounts, by `recursive_mounts`; NULL: none */
-    uint8_t role;          /* enum kubelet_role */
-    uint8_t pull;          /* enum kubelet_pull */
-    uint8_t state;         /* enum kubelet_state */
-    uint8_t doing;         /* the pending enum kubelet_do; KUBELET_DO_COUNT: none */
-    uint8_t remains;       /* enum kubelet_remains; `run` describes it */
-    bool probed;           /* probes decide its readiness: kubelet_worker_set_ready */
+    const char *rules;     /* restart_rules.h; NULL: none */
+    /* The images that it mounts. Each is a digit, its enum kubelet_pull, and the name with a NUL.
+     * An empty string ends the list. */
+    const char *volume_images;
+    uint32_t image_at; /* offset of the one being fetched; its own image comes last */
+    uint8_t role;      /* enum kubelet_role */
+    uint8_t restart;   /* enum kubelet_restart: its own, or the pod's */
+    uint8_t pull;      /* enum kubelet_pull */
+    uint8_t state;     /* enum kubelet_state */
+    uint8_t doing;     /* the pending enum kubelet_do; KUBELET_DO_COUNT: none */
+    uint8_t remains;   /* enum kubelet_remains; `run` describes it */
+    bool probed;       /* probes decide its readiness: kubelet_worker_set_ready */
     bool ready;
     bool started;  /* its startup probe, if any, has succeeded */
     bool ran;      /* `run` is a container that has run */
@@ -99,6 +106,9 @@ struct kubelet_container {
     struct kubelet_run last; /* the one before */
 };
 
+/* The image that KUBELET_LOOK_IMAGE and KUBELET_PULL_IMAGE are about. */
+const char *kubelet_wanted_image(const struct kubelet_container *c);
+
 enum kubelet_sandbox {
     KUBELET_SANDBOX_NONE,
     KUBELET_SANDBOX_PREPARED, /* directories and volumes are set up */
@@ -123,6 +133,7 @@ struct kubelet_since {
     int64_t containers_ready_ms;
     int64_t ready_ms;
     int64_t failed_ms;
+    int64_t restarting_ms;
 };
 
 struct kubelet_worker {
@@ -132,7 +143,6 @@ struct kubelet_worker {
     struct kubelet_container *containers; /* init containers first, ephemeral ones last */
     size_t n_containers;
     struct kubelet_failure *failure; /* owned, including the strings; NULL: none */
-    uint8_t restart;                 /* enum kubelet_restart */
     uint8_t sandbox;                 /* enum kubelet_sandbox */
     uint8_t doing;                   /* for the whole pod; KUBELET_DO_COUNT: nothing */
     bool host_network;
@@ -140,7 +150,9 @@ struct kubelet_worker {
     bool scheduled_known;  /* the stored status has the condition PodScheduled */
     bool initialized;
     bool containers_ready;
-    bool ready; /* and its readiness gates are open */
+    bool ready;           /* and its readiness gates are open */
+    bool may_restart_all; /* a rule has the action RestartAllContainers */
+    bool restarting;      /* such a rule has matched, and the containers are being stopped */
     bool deleting;
     bool over;          /* Succeeded or Failed, or about to be */
     bool failed;        /* whatever its containers' exit codes are */
@@ -154,13 +166,14 @@ struct kubelet_worker {
     uint8_t refusals;   /* consecutive rejections of the status by the API server */
     char *closed_gates; /* the message about readiness gates; NULL: all are open */
     char *sandbox_id;
-    char *ip;            /* NULL: none yet */
-    char *second_ip;     /* of the other IP family; NULL: none */
-    int64_t grace_s;     /* for stopping its containers */
-    int64_t started_ms;  /* when the kubelet first saw it */
-    int64_t deadline_ms; /* from activeDeadlineSeconds; KUBELET_NEVER: none */
-    int64_t due_ms;      /* for the whole pod */
-    int64_t report_ms;   /* when the status is sent again though unchanged; KUBELET_NEVER */
+    char *ip;                /* NULL: none yet */
+    char *second_ip;         /* of the other IP family; NULL: none */
+    int64_t grace_s;         /* for stopping its containers */
+    int64_t started_ms;      /* when the kubelet first saw it */
+    int64_t deadline_ms;     /* from activeDeadlineSeconds; KUBELET_NEVER: none */
+    int64_t due_ms;          /* for the whole pod */
+    int64_t report_ms;       /* when the status is sent again though unchanged; KUBELET_NEVER */
+    uint32_t restart_max_ms; /* the longest back-off of a restart; 0: 5 min. The caller sets it */
     struct kubelet_since since;
 };
 
@@ -238,6 +251,7 @@ struct kubelet_seen {
     const char *id;
     const char *image;
     const char *image_id;
+    const char *user;         /* as in struct kubelet_run */
     enum kubelet_state state; /* WAITING: created, never started */
     unsigned attempt;
     int64_t started_ms;

@@ -9,6 +9,7 @@
 #include "kube/node/kubelet/image_name.h"
 #include "kube/node/kubelet/worker_int.h"
 #include "kube/object/text/duration.h"
+#include "kube/node/kubelet/restart_rules.h"
 
 enum {
     BACKOFF_FIRST_MS = 10 * 1000,
@@ -42,26 +43,28 @@ static void backoff_extend(struct kubelet_backoff *b, int64_t at_ms, int64_t now
 /* --- restart policy --------------------------------------------------------------------------- */
 
 /* Whether the restart policy restarts the container after its exit code. */
-static bool policy_restarts(const struct kubelet_worker *w, const struct kubelet_container *c)
+static bool policy_restarts(const struct kubelet_container *c)
 {
+    bool has_rule = kubelet_rule_for(c->rules, c->run.exit_code) != KUBELET_NO_RULE;
+
     switch (c->role) {
     case KUBELET_SIDECAR:
         return true;
     case KUBELET_INIT:
-        return c->run.exit_code != 0 && w->restart != KUBELET_NO_RESTART;
+        return c->run.exit_code != 0 && (has_rule || c->restart != KUBELET_NO_RESTART);
     case KUBELET_EPHEMERAL:
         return false;
     default:
-        return w->restart == KUBELET_ALWAYS ||
-               (w->restart == KUBELET_ON_FAILURE && c->run.exit_code != 0);
+        return has_rule || c->restart == KUBELET_ALWAYS ||
+               (c->restart == KUBELET_ON_FAILURE && c->run.exit_code != 0);
     }
 }
 
 bool container_restarts(const struct kubelet_worker *w, const struct kubelet_container *c)
 {
-    bool has_failed = c->killed && c->role == KUBELET_MAIN && w->restart != KUBELET_NO_RESTART;
+    bool has_failed = c->killed && c->role == KUBELET_MAIN && c->restart != KUBELET_NO_RESTART;
 
-    return !worker_is_ending(w) && (c->outdated || has_failed || policy_restarts(w, c));
+    return !worker_is_ending(w) && (c->outdated || has_failed || policy_restarts(c));
 }
 
 bool container_is_over(const struct kubelet_worker *w, const struct kubelet_container *c)
@@ -117,9 +120,14 @@ void container_exited(struct kubelet_worker *w, struct kubelet_container *c, int
     c->stopping = false;
     c->due_ms = now_ms;
     w->changed = true;
+    if (!w->restarting && !worker_is_ending(w) &&
+        kubelet_rule_for(c->rules, c->run.exit_code) == KUBELET_RESTART_ALL) {
+        w->restarting = true;
+        w->since.restarting_ms = now_ms;
+    }
     if (container_restarts(w, c) && hook_failed) {
         container_wait(w, c, c->waiting, c->why, now_ms + WORKER_SYNC_MS);
-    } else if (container_restarts(w, c) && !policy_restarts(w, c)) {
+    } else if (container_restarts(w, c) && !policy_restarts(c)) {
         /* The API server rejects leaving a terminated state that the policy makes final. */
         container_wait(w, c, NULL, NULL, now_ms);
     }
@@ -143,6 +151,14 @@ void container_begin_again(struct kubelet_worker *w, struct kubelet_container *c
     }
     if (c->remains == KUBELET_MADE) {
         c->remains = KUBELET_BROKEN;
+    }
+}
+
+void container_rewind(struct kubelet_worker *w, struct kubelet_container *c, int64_t now_ms)
+{
+    c->passed = false;
+    if (c->ran) {
+        container_wait(w, c, WORKER_RESTARTING_ALL, NULL, now_ms);
     }
 }
 
@@ -176,6 +192,9 @@ static bool container_holds(struct kubelet_worker *w,
 
     if (now_ms >= end_ms) {
         backoff_extend(&c->crash, finished_ms, now_ms);
+        if (w->restart_max_ms != 0 && c->crash.wait_ms > w->restart_max_ms) {
+            c->crash.wait_ms = w->restart_max_ms;
+        }
         return false;
     }
     if (c->state == KUBELET_EXITED && now_ms < finished_ms + WORKER_SYNC_MS) {
@@ -246,10 +265,21 @@ void container_step(struct kubelet_worker *w,
         return;
     }
     c->outdated = false;
+    c->image_at = 0;
     container_order(c, at, KUBELET_LOOK_IMAGE, effects);
 }
 
 /* --- images ----------------------------------------------------------------------------------- */
+
+const char *kubelet_wanted_image(const struct kubelet_container *c)
+{
+    return c->volume_images[c->image_at] != '\0' ? &c->volume_images[c->image_at + 1] : c->image;
+}
+
+static int wanted_pull(const struct kubelet_container *c)
+{
+    return c->volume_images[c->image_at] != '\0' ? c->volume_images[c->image_at] - '0' : c->pull;
+}
 
 static void container_wait_image(struct kubelet_worker *w,
                                  size_t at,
@@ -261,19 +291,26 @@ static void container_wait_image(struct kubelet_worker *w,
     bool told = c->waiting != NULL && strcmp(c->waiting, "ImagePullBackOff") == 0;
     char why[1024];
 
-    worker_tell(w, (int)at, effects, false, "BackOff", "Back-off pulling image \"%s\"", c->image);
+    worker_tell(w, (int)at, effects, false, "BackOff", "Back-off pulling image \"%s\"",
+                kubelet_wanted_image(c));
     worker_tell(w, (int)at, effects, true, "Failed", "Error: ImagePullBackOff");
     if (!told) {
-        (void)snprintf(why, sizeof why, "Back-off pulling image \"%s\": ErrImagePull: %s", c->image,
-                       c->why != NULL ? c->why : "");
+        (void)snprintf(why, sizeof why, "Back-off pulling image \"%s\": ErrImagePull: %s",
+                       kubelet_wanted_image(c), c->why != NULL ? c->why : "");
         container_wait(w, c, "ImagePullBackOff", why, 0);
     }
     c->due_ms = earlier(end_ms, now_ms + WORKER_RETRY_MS);
 }
 
 static void
-container_create(struct kubelet_container *c, size_t at, struct kubelet_effects *effects)
+container_has_image(struct kubelet_container *c, size_t at, struct kubelet_effects *effects)
 {
+    if (c->volume_images[c->image_at] != '\0') {
+        c->image_at += (uint32_t)strlen(&c->volume_images[c->image_at]) + 1;
+        container_order(c, at, KUBELET_LOOK_IMAGE, effects);
+        return;
+    }
+    c->image_backoff = (struct kubelet_backoff){0};
     container_order(c, at, KUBELET_CREATE, effects);
 }
 
@@ -284,36 +321,38 @@ static void container_looked(struct kubelet_worker *w,
 {
     int at = answer->container;
     struct kubelet_container *c = &w->containers[at];
-    const char *fault = answer->present ? NULL : kubelet_image_name_fault(c->image);
+    const char *fault = answer->present ? NULL : kubelet_image_name_fault(kubelet_wanted_image(c));
     char why[1024];
 
     if (fault != NULL) {
         (void)snprintf(why, sizeof why,
                        "Failed to apply default image tag \"%s\": couldn't parse image name "
                        "\"%s\": %s",
-                       c->image, c->image, fault);
+                       kubelet_wanted_image(c), kubelet_wanted_image(c), fault);
         worker_tell(w, at, effects, true, "InspectFailed", "%s", why);
         worker_tell(w, at, effects, true, "Failed", "Error: InvalidImageName");
         container_wait(w, c, "InvalidImageName", why, now_ms + WORKER_RETRY_MS);
     } else if (!answer->ok) {
         worker_tell(w, at, effects, true, "InspectFailed", "Failed to inspect image \"%s\": %s",
-                    c->image, answer->text);
+                    kubelet_wanted_image(c), answer->text);
         worker_tell(w, at, effects, true, "Failed", "Error: ImageInspectError");
         container_wait(w, c, "ImageInspectError", answer->text, now_ms + WORKER_RETRY_MS);
-    } else if (answer->present && c->pull != KUBELET_PULL_ALWAYS) {
+    } else if (answer->present && wanted_pull(c) != KUBELET_PULL_ALWAYS) {
         worker_tell(w, at, effects, false, "Pulled",
-                    "Container image \"%s\" already present on machine", c->image);
-        container_create(c, (size_t)at, effects);
-    } else if (c->pull == KUBELET_PULL_NEVER && !answer->present) {
+                    "Container image \"%s\" already present on machine", kubelet_wanted_image(c));
+        container_has_image(c, (size_t)at, effects);
+    } else if (wanted_pull(c) == KUBELET_PULL_NEVER && !answer->present) {
         (void)snprintf(why, sizeof why,
-                       "Container image \"%s\" is not present with pull policy of Never", c->image);
+                       "Container image \"%s\" is not present with pull policy of Never",
+                       kubelet_wanted_image(c));
         worker_tell(w, at, effects, true, "ErrImageNeverPull", "%s", why);
         worker_tell(w, at, effects, true, "Failed", "Error: ErrImageNeverPull");
         container_wait(w, c, "ErrImageNeverPull", why, now_ms + WORKER_RETRY_MS);
     } else if (now_ms < backoff_end(&c->image_backoff, c->image_backoff.since_ms)) {
         container_wait_image(w, (size_t)at, now_ms, effects);
     } else {
-        worker_tell(w, at, effects, false, "Pulling", "Pulling image \"%s\"", c->image);
+        worker_tell(w, at, effects, false, "Pulling", "Pulling image \"%s\"",
+                    kubelet_wanted_image(c));
         container_order(c, (size_t)at, KUBELET_PULL_IMAGE, effects);
     }
 }
@@ -332,13 +371,12 @@ static void container_pulled(struct kubelet_worker *w,
         worker_tell(w, at, effects, false, "Pulled",
                     "Successfully pulled image \"%s\" in %s (%s including waiting). Image size: "
                     "%" PRIu64 " bytes.",
-                    c->image, took, took, answer->size_bytes);
-        c->image_backoff = (struct kubelet_backoff){0};
-        container_create(c, (size_t)at, effects);
+                    kubelet_wanted_image(c), took, took, answer->size_bytes);
+        container_has_image(c, (size_t)at, effects);
         return;
     }
-    worker_tell(w, at, effects, true, "Failed", "Failed to pull image \"%s\": %s", c->image,
-                answer->text);
+    worker_tell(w, at, effects, true, "Failed", "Failed to pull image \"%s\": %s",
+                kubelet_wanted_image(c), answer->text);
     worker_tell(w, at, effects, true, "Failed", "Error: ErrImagePull");
     backoff_extend(&c->image_backoff, now_ms, now_ms);
     container_wait(w, c, "ErrImagePull", answer->text, now_ms + WORKER_SYNC_MS);

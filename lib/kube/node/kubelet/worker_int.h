@@ -12,6 +12,8 @@ enum {
     WORKER_BRIEF_AFTER = 2, /* rejections of a status before messages are omitted */
 };
 
+#define WORKER_RESTARTING_ALL "RestartingAllContainers"
+
 static inline int64_t earlier(int64_t a, int64_t b)
 {
     return a < b ? a : b;
@@ -97,6 +99,8 @@ void container_done(struct kubelet_worker *w,
 /* Resets the container to run in a new sandbox. */
 void container_begin_again(struct kubelet_worker *w, struct kubelet_container *c, int64_t now_ms);
 
+/* Resets a stopped container for RestartAllContainers. */
+void container_rewind(struct kubelet_worker *w, struct kubelet_container *c, int64_t now_ms);
 /* Moves `run` to `last`. */
 void container_retire(struct kubelet_container *c);
 
@@ -130,6 +134,8 @@ bool worker_stop_containers(struct kubelet_worker *w,
                             int64_t now_ms,
                             struct kubelet_effects *effects);
 
+/* Stops the containers of a `restarting` pod without hooks, then lets them start over. */
+void worker_restart_all(struct kubelet_worker *w, int64_t now_ms, struct kubelet_effects *effects);
 /* All containers have stopped for good: those that waited get their final state. */
 void worker_end_waiting(struct kubelet_worker *w, int64_t now_ms);
 

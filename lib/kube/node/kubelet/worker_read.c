@@ -7,6 +7,7 @@
 #include "base/view.h"
 #include "kube/node/kubelet/worker_int.h"
 #include "kube/object/meta/object_meta.h"
+#include "kube/node/kubelet/restart_rules.h"
 
 enum { GRACE_S = 30 };
 
@@ -49,11 +50,64 @@ const char *kubelet_role_list(enum kubelet_role role)
     return names[role];
 }
 
-static enum kubelet_pull read_pull(yyjson_mut_val *container)
+static enum kubelet_pull read_pull(yyjson_mut_val *object, const char *name)
 {
-    return kube_json_is(container, "imagePullPolicy", "Always")  ? KUBELET_PULL_ALWAYS
-           : kube_json_is(container, "imagePullPolicy", "Never") ? KUBELET_PULL_NEVER
-                                                                 : KUBELET_PULL_IF_NOT_PRESENT;
+    return kube_json_is(object, name, "Always")  ? KUBELET_PULL_ALWAYS
+           : kube_json_is(object, name, "Never") ? KUBELET_PULL_NEVER
+                                                 : KUBELET_PULL_IF_NOT_PRESENT;
+}
+
+static enum kubelet_restart read_restart(yyjson_mut_val *spec, yyjson_mut_val *container)
+{
+    yyjson_mut_val *from = kube_json_get_str(container, "restartPolicy").len > 0 ? container : spec;
+
+    return kube_json_is(from, "restartPolicy", "Never")       ? KUBELET_NO_RESTART
+           : kube_json_is(from, "restartPolicy", "OnFailure") ? KUBELET_ON_FAILURE
+                                                              : KUBELET_ALWAYS;
+}
+
+static const char *read_rules(yyjson_mut_val *container, struct room *r)
+{
+    char table[KUBELET_RULES_BYTES];
+
+    return kubelet_rules_read(container, table) ? room_text(r, view_make(table, sizeof table))
+                                                : NULL;
+}
+
+static bool is_mounted(yyjson_mut_val *volume, yyjson_mut_val *container)
+{
+    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(kube_json_get(container, "volumeMounts"));
+    yyjson_mut_val *mount;
+
+    while ((mount = yyjson_mut_arr_iter_next(&it)) != NULL) {
+        if (view_equal(kube_json_get_str(mount, "name"), kube_json_get_str(volume, "name"))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static const char *
+read_volume_images(yyjson_mut_val *spec, yyjson_mut_val *container, struct room *r)
+{
+    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(kube_json_get(spec, "volumes"));
+    const char *list = r->at;
+    yyjson_mut_val *volume;
+
+    while ((volume = yyjson_mut_arr_iter_next(&it)) != NULL) {
+        yyjson_mut_val *image = kube_json_get(volume, "image");
+        const char *name = kube_json_get_str(image, "reference").data;
+
+        if (name != NULL && is_mounted(volume, container)) {
+            r->size++;
+            if (r->at != NULL) {
+                *r->at++ = (char)('0' + read_pull(image, "pullPolicy"));
+            }
+            (void)room_text(r, view_str(name));
+        }
+    }
+    (void)room_text(r, view_str(""));
+    return list;
 }
 
 /* The status reports this for each read-only mount. */
@@ -98,6 +152,7 @@ static const char *read_mounts(yyjson_mut_val *container, bool recursive, struct
 
 /* `c` NULL: only for the size. */
 static void read_container(struct kubelet_container *c,
+                           yyjson_mut_val *spec,
                            yyjson_mut_val *container,
                            enum kubelet_role role,
                            struct room *r)
@@ -112,7 +167,10 @@ static void read_container(struct kubelet_container *c,
         .image = room_text(r, kube_json_get_str(container, "image")),
         .mounts = {read_mounts(container, false, r), read_mounts(container, true, r)},
         .role = (uint8_t)(role == KUBELET_INIT && always ? KUBELET_SIDECAR : role),
-        .pull = (uint8_t)read_pull(container),
+        .pull = (uint8_t)read_pull(container, "imagePullPolicy"),
+        .volume_images = read_volume_images(spec, container, r),
+        .restart = (uint8_t)read_restart(spec, container),
+        .rules = read_rules(container, r),
         .doing = KUBELET_DO_COUNT,
         .has_post_start = kube_json_is_set(kube_json_get(hooks, "postStart")),
         .has_pre_stop = kube_json_is_set(pre_stop) && !kube_json_is_set(sleep),
@@ -138,7 +196,7 @@ static size_t read_containers(yyjson_mut_val *spec, struct kubelet_container *to
 
         yyjson_mut_arr_iter_init(kube_json_get(spec, kubelet_role_list(lists[i])), &iter);
         while ((container = yyjson_mut_arr_iter_next(&iter)) != NULL) {
-            read_container(to != NULL ? &to[n] : NULL, container, lists[i], r);
+            read_container(to != NULL ? &to[n] : NULL, spec, container, lists[i], r);
             n++;
         }
     }
@@ -173,6 +231,8 @@ static void continue_container(struct kubelet_container *c, const struct kubelet
 
     c->name = read->name;
     c->image = read->image;
+    c->rules = read->rules;
+    c->volume_images = read->volume_images;
     memcpy(c->mounts, read->mounts, sizeof c->mounts);
     if (changed) {
         c->outdated = c->state == KUBELET_RUNNING || c->doing != KUBELET_DO_COUNT ||
@@ -239,6 +299,18 @@ static void take_terminated(struct kubelet_run *run, yyjson_mut_val *terminated)
     run->exit_code = (int)kube_json_get_int(terminated, "exitCode", 0);
 }
 
+static void take_user(struct kubelet_run *run, yyjson_mut_val *user)
+{
+    struct buf json;
+
+    buf_init(&json);
+    if (user != NULL && kube_json_write(&json, user) == 0) {
+        buf_append_u8(&json, 0);
+        worker_set_text(&run->user, json.failed ? NULL : (const char *)json.data);
+    }
+    buf_fini(&json);
+}
+
 /* A container that was waiting starts its wait again. */
 static void adopt_container(struct kubelet_container *c, yyjson_mut_val *status)
 {
@@ -257,6 +329,7 @@ static void adopt_container(struct kubelet_container *c, yyjson_mut_val *status)
     if (running != NULL || terminated != NULL) {
         take_terminated(&c->run, terminated);
         take_id(&c->run.id, status);
+        take_user(&c->run, kube_json_get(status, "user"));
         worker_set_text(&c->run.image, kube_json_get_str(status, "image").data);
         worker_set_text(&c->run.image_id, kube_json_get_str(status, "imageID").data);
         c->state = running != NULL ? KUBELET_RUNNING : KUBELET_EXITED;
@@ -267,6 +340,9 @@ static void adopt_container(struct kubelet_container *c, yyjson_mut_val *status)
     } else if (terminated == NULL) {
         c->ran = last != NULL; /* it waited for its next start */
         c->run.finished_ms = c->last.finished_ms;
+        if (kube_json_is(kube_json_get(state, "waiting"), "reason", WORKER_RESTARTING_ALL)) {
+            c->waiting = WORKER_RESTARTING_ALL;
+        }
     }
 }
 
@@ -308,6 +384,9 @@ static void adopt_conditions(struct kubelet_worker *w, yyjson_mut_val *condition
             w->since.containers_ready_ms = since_ms;
         } else if (kube_json_is(condition, "type", "PodReadyToStartContainers")) {
             w->since.sandbox_ms = since_ms;
+        } else if (kube_json_is(condition, "type", "AllContainersRestarting")) {
+            w->restarting = is && w->may_restart_all;
+            w->since.restarting_ms = since_ms;
         }
     }
 }
@@ -321,8 +400,9 @@ static void adopt_order(struct kubelet_worker *w)
         struct kubelet_container *c = &w->containers[i];
 
         c->passed = c->role == KUBELET_SIDECAR && later_began;
-        later_began = later_began || (c->role != KUBELET_EPHEMERAL &&
-                                      (c->state != KUBELET_WAITING || c->has_last));
+        later_began =
+            later_began || (c->role != KUBELET_EPHEMERAL &&
+                            (c->state != KUBELET_WAITING || (c->has_last && c->waiting == NULL)));
     }
 }
 
@@ -463,13 +543,16 @@ int kubelet_worker_new(yyjson_mut_val *pod, int64_t now_ms, struct kubelet_worke
     r.at = (char *)(w + 1);
     read_names(w, pod, &r);
     w->doing = KUBELET_DO_COUNT;
-    w->restart = (uint8_t)(kube_json_is(spec, "restartPolicy", "Never")       ? KUBELET_NO_RESTART
-                           : kube_json_is(spec, "restartPolicy", "OnFailure") ? KUBELET_ON_FAILURE
-                                                                              : KUBELET_ALWAYS);
+    for (size_t i = 0; i < w->n_containers && !w->may_restart_all; i++) {
+        const char *rules = w->containers[i].rules;
+
+        w->may_restart_all =
+            rules != NULL && memchr(rules, KUBELET_RESTART_ALL, KUBELET_RULES_BYTES) != NULL;
+    }
     w->host_network = kube_json_get_bool(spec, "hostNetwork");
     w->changed = true;
     w->started_ms = now_ms;
-    w->since = (struct kubelet_since){now_ms, now_ms, now_ms, now_ms, now_ms};
+    w->since = (struct kubelet_since){now_ms, now_ms, now_ms, now_ms, now_ms, now_ms};
     w->report_ms = KUBELET_NEVER;
     w->grace_s = kube_json_get_int(spec, "terminationGracePeriodSeconds", GRACE_S);
     adopt(w, kube_json_get(pod, "status"));
@@ -483,6 +566,7 @@ void kubelet_run_fini(struct kubelet_run *run)
     kvs_free(run->id);
     kvs_free(run->image);
     kvs_free(run->image_id);
+    kvs_free(run->user);
     kvs_free(run->reason);
     kvs_free(run->message);
     *run = (struct kubelet_run){0};

@@ -41,6 +41,7 @@ void container_take_run(struct kubelet_run *run, const struct kubelet_seen *seen
     worker_set_text(&run->id, seen->id);
     worker_set_text(&run->image, seen->image);
     worker_set_text(&run->image_id, seen->image_id);
+    worker_set_text(&run->user, seen->user);
     worker_set_text(&run->reason, seen->reason);
     worker_set_text(&run->message, seen->message);
     run->started_ms = seen->started_ms;

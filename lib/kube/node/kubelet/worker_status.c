@@ -6,6 +6,7 @@
 #include "base/view.h"
 #include "kube/node/kubelet/worker_int.h"
 #include "kube/object/text/timestamp.h"
+#include "kube/node/kubelet/restart_rules.h"
 
 enum { MESSAGES_MAX = 12 * 1024 }; /* of all containers of a pod together */
 
@@ -52,7 +53,7 @@ struct tally {
     bool any_runs; /* or is being started */
     unsigned mains;
     unsigned waiting; /* for their first start */
-    unsigned exited;
+    unsigned exited;  /* for good */
     unsigned succeeded;
 };
 
@@ -67,12 +68,16 @@ static struct tally tally_of(const struct kubelet_worker *w)
 
         t.any_runs = t.any_runs || c->state == KUBELET_RUNNING || c->doing == KUBELET_START;
         if (c->role == KUBELET_INIT && !c->passed) {
-            t.init_failed = t.init_failed || (stopped && exit_code != 0);
+            bool runs_again = c->restart != KUBELET_NO_RESTART ||
+                              kubelet_rule_for(c->rules, exit_code) != KUBELET_NO_RULE ||
+                              (w->may_restart_all && c->state == KUBELET_WAITING);
+
+            t.init_failed = t.init_failed || (stopped && exit_code != 0 && !runs_again);
             t.init_pending = t.init_pending || !stopped;
         } else if (c->role == KUBELET_MAIN) {
             t.mains++;
             t.waiting += container_shown_state(c) == KUBELET_WAITING && !c->has_last;
-            t.exited += c->state == KUBELET_EXITED;
+            t.exited += container_is_over(w, c);
             t.succeeded += stopped && exit_code == 0;
         }
     }
@@ -82,13 +87,7 @@ static struct tally tally_of(const struct kubelet_worker *w)
 /* Nothing is started any more. */
 static bool is_done(const struct kubelet_worker *w, const struct tally *t)
 {
-    if (worker_is_ending(w)) {
-        return true;
-    }
-    if (w->restart == KUBELET_NO_RESTART) {
-        return t->init_failed || t->exited == t->mains;
-    }
-    return w->restart == KUBELET_ON_FAILURE && t->exited == t->mains && t->succeeded == t->mains;
+    return worker_is_ending(w) || (!w->restarting && (t->init_failed || t->exited == t->mains));
 }
 
 /* The phase is final only when nothing runs; controllers that replace the pod rely on that. */
@@ -205,6 +204,9 @@ static void write_container(const struct kubelet_worker *w,
     }
     buf_append_str(to, "\"state\":");
     write_state(w, c, runtime, to);
+    if (run->user != NULL) {
+        buf_printf(to, ",\"user\":%s", run->user);
+    }
     if (c->mounts[w->recursive_mounts] != NULL) {
         buf_printf(to, ",\"volumeMounts\":%s", c->mounts[w->recursive_mounts]);
     }
@@ -358,6 +360,18 @@ static void write_initialized(const struct kubelet_worker *w, bool succeeded, st
     buf_fini(&incomplete);
 }
 
+static void write_restarting(const struct kubelet_worker *w, const char *over, struct buf *to)
+{
+    struct condition c = {"AllContainersRestarting", w->restarting && !worker_is_ending(w),
+                          w->since.restarting_ms, over, NULL};
+
+    if (c.is) {
+        c.reason = "RestartAllContainersStarted";
+        c.message = "container exited with restart policy rule";
+    }
+    write_condition(&c, to);
+}
+
 static void write_conditions(const struct kubelet_worker *w, const char *phase, struct buf *to)
 {
     bool succeeded = strcmp(phase, "Succeeded") == 0;
@@ -370,6 +384,9 @@ static void write_conditions(const struct kubelet_worker *w, const char *phase, 
         write_condition(&(struct condition){"DisruptionTarget", true, w->since.failed_ms,
                                             "TerminationByKubelet", w->failure->message},
                         to);
+    }
+    if (w->may_restart_all) {
+        write_restarting(w, over, to);
     }
     write_condition(&(struct condition){"PodReadyToStartContainers",
                                         w->sandbox == KUBELET_SANDBOX_READY && over == NULL,
@@ -420,6 +437,7 @@ void worker_write_status(const struct kubelet_worker *w,
     if (!w->rejected) {
         buf_append_str(to, "\"$setElementOrder/conditions\":[");
         buf_append_str(to, is_disrupted(w) ? "{\"type\":\"DisruptionTarget\"}," : "");
+        buf_append_str(to, w->may_restart_all ? "{\"type\":\"AllContainersRestarting\"}," : "");
         buf_append_str(to, "{\"type\":\"PodReadyToStartContainers\"},{\"type\":\"Initialized\"},"
                            "{\"type\":\"Ready\"},{\"type\":\"ContainersReady\"},"
                            "{\"type\":\"PodScheduled\"}],\"conditions\":[");

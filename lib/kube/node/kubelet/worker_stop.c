@@ -93,6 +93,34 @@ bool worker_stop_containers(struct kubelet_worker *w,
     return all_stopped;
 }
 
+void worker_restart_all(struct kubelet_worker *w, int64_t now_ms, struct kubelet_effects *effects)
+{
+    bool all_stopped = true;
+    size_t n = 0;
+
+    for (; n < w->n_containers && w->containers[n].role != KUBELET_EPHEMERAL; n++) {
+        struct kubelet_container *c = &w->containers[n];
+
+        if (c->state == KUBELET_RUNNING) {
+            if (!c->stopping) {
+                worker_tell(w, (int)n, effects, false, "Killing", "Stopping container %s", c->name);
+            }
+            container_begin_stop(c, n, 0, now_ms, effects);
+            container_go_on_stopping(c, n, now_ms, effects);
+        }
+        all_stopped = all_stopped && c->state != KUBELET_RUNNING && container_is_idle(c);
+    }
+    if (!all_stopped) {
+        return;
+    }
+    for (size_t i = 0; i < n; i++) {
+        container_rewind(w, &w->containers[i], now_ms);
+    }
+    w->restarting = false;
+    w->since.restarting_ms = now_ms;
+    w->changed = true;
+}
+
 void worker_end_waiting(struct kubelet_worker *w, int64_t now_ms)
 {
     kvs_assert(worker_is_ending(w));

@@ -152,8 +152,9 @@ static Cri__NamespaceOption *namespaces_of(struct making *m)
     yyjson_mut_val *spec = kube_json_get(m->pod, "spec");
     Cri__NamespaceOption *to = &m->namespaces; /* zero is the pod's namespace */
 
-    if (yyjson_mut_is_false(kube_json_get(spec, "hostUsers"))) {
-        refuse(m, "spec.hostUsers is false, but this kubelet does not support user namespaces");
+    to->userns_options = m->node->users;
+    if (yyjson_mut_is_false(kube_json_get(spec, "hostUsers")) && to->userns_options == NULL) {
+        refuse(m, "spec.hostUsers is false, but user namespaces are not available");
     }
     if (kube_json_get_bool(spec, "hostNetwork")) {
         to->network = CRI__NAMESPACE_MODE__NODE;
@@ -435,12 +436,13 @@ int cri_container_security(const struct cri_confinement *node,
     to->supplemental_groups = groups_of(m, &to->n_supplemental_groups);
     to->supplemental_groups_policy = groups_policy_of(m);
     to->seccomp = seccomp_of(m);
-    /* Runtimes skip these for privileged containers. `procMount: Unmasked` needs a user namespace,
-     * which no pod gets. */
-    to->masked_paths = masked;
-    to->n_masked_paths = ARRAY_LEN(masked);
-    to->readonly_paths = readonly;
-    to->n_readonly_paths = ARRAY_LEN(readonly);
+    /* Runtimes skip these for privileged containers. No API server has validated a static pod. */
+    if (node->users == NULL || !kube_json_is(context, "procMount", "Unmasked")) {
+        to->masked_paths = masked;
+        to->n_masked_paths = ARRAY_LEN(masked);
+        to->readonly_paths = readonly;
+        to->n_readonly_paths = ARRAY_LEN(readonly);
+    }
     take_apparmor(m, to);
     check_mounts(m);
     take_user(m, image, to);

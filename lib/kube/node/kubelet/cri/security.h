@@ -15,6 +15,7 @@ struct cri_confinement {
     bool recursive_mounts;        /* recursiveReadOnly, with the pod's runtime handler */
     const int64_t *volume_groups; /* supplemental groups that the pod's volumes add */
     size_t n_volume_groups;
+    Cri__UserNamespace *users; /* NULL: the node's */
 };
 
 #define CRI_NO_APPARMOR "Cannot enforce AppArmor: AppArmor is not enabled on the host"

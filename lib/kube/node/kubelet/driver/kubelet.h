@@ -263,6 +263,8 @@ bool volumes_release(struct pod *p);
 void volumes_clean(struct kubelet *k, const char *uid);
 /* Does the same for all unknown pods, such as those deleted while no kubelet ran. */
 void volumes_sweep(struct kubelet *k);
+/* The item of spec.volumes; NULL if there is none. */
+yyjson_mut_val *volumes_find(const struct pod *p, struct kvs_view name);
 /* A volume's path on the node, and whether it is read-only regardless of the mount's setting. */
 void volumes_source(const struct pod *p, struct kvs_view name, char path[PATH_BYTES]);
 bool volumes_is_readonly(const struct pod *p, struct kvs_view name);

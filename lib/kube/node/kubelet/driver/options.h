@@ -73,6 +73,7 @@ struct kubelet_settings {
     const char *cpu_policy;               /* none or static */
     const char *reserved_cpus;            /* "0,2-3"; they replace the cpu of both reservations */
     uint32_t cpu_reconcile_ms;
+    int64_t ids_per_pod; /* in a user namespace */
     struct kube_gates gates;
     bool register_node;
     bool fine_authorization; /* the gate KubeletFineGrainedAuthz */

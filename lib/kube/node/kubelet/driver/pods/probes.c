@@ -42,7 +42,7 @@ static void prober_kill(struct prober *p, enum kubelet_probe_kind kind)
 
     buf_init(&message);
     kubelet_probe_kill_message(kind, view_str(c->name), c->role == KUBELET_SIDECAR,
-                               p->pod->worker->restart != KUBELET_NO_RESTART, &message);
+                               c->restart != KUBELET_NO_RESTART, &message);
     buf_append_u8(&message, 0);
     pod_kill(p->pod, p->container, message.failed ? "" : (const char *)message.data, grace_s);
     buf_fini(&message);

@@ -204,9 +204,14 @@ static void work_stop_sandbox(struct work *w)
 
 /* --- images ----------------------------------------------------------------------------------- */
 
+static const char *image_of(const struct work *w)
+{
+    return kubelet_wanted_image(&w->pod->worker->containers[w->container]);
+}
+
 static void work_ask_image(struct work *w, cri_done_fn *done)
 {
-    const char *image = w->pod->worker->containers[w->container].image;
+    const char *image = image_of(w);
 
     cri_call(kubelet_of(w)->cri, CRI_IMAGE_STATUS, CRI_IMAGE(image), LOOK_MS, done, w);
 }
@@ -258,7 +263,7 @@ static int find_credentials(struct work *w,
 /* False if all credentials have been tried. */
 static bool work_pull_image(struct work *w)
 {
-    Cri__ImageSpec image = {.image = w->pod->worker->containers[w->container].image};
+    Cri__ImageSpec image = {.image = image_of(w)};
     Cri__PullImageRequest request = {.image = &image};
     struct kubelet_credentials credentials;
     Cri__AuthConfig auth;
@@ -400,19 +405,46 @@ static const char *state_name(Cri__ContainerState state)
                                   : "unknown";
 }
 
+static bool is_id(int64_t id)
+{
+    return id >= 0 && id <= INT32_MAX;
+}
+
+/* NULL if it is unknown, or has an ID for which the API server would reject the whole status. */
+static const char *write_user(const Cri__LinuxContainerUser *user, struct buf *to)
+{
+    if (user == NULL || !is_id(user->uid) || !is_id(user->gid)) {
+        return NULL;
+    }
+    buf_printf(to, "{\"linux\":{\"uid\":%d,\"gid\":%d,\"supplementalGroups\":[", (int)user->uid,
+               (int)user->gid);
+    for (size_t i = 0; i < user->n_supplemental_groups; i++) {
+        if (!is_id(user->supplemental_groups[i])) {
+            return NULL;
+        }
+        buf_printf(to, "%s%d", i > 0 ? "," : "", (int)user->supplemental_groups[i]);
+    }
+    buf_append(to, "]}}", sizeof "]}}");
+    return to->failed ? NULL : (const char *)to->data;
+}
+
 static void see(struct pod *p, int container, const Cri__ContainerStatus *c)
 {
     struct kubelet_seen seen;
     struct buf message;
+    struct buf user;
 
     buf_init(&message);
+    buf_init(&user);
     seen = seen_of(p, container, c, &message);
+    seen.user = write_user(c->user->linux, &user);
     log_info(p->kubelet->log, "state of a container", LOG_STR("pod", p->worker->name),
              LOG_STR("container", p->worker->containers[container].name), LOG_STR("id", c->id),
              LOG_U64("attempt", c->metadata->attempt), LOG_STR("state", state_name(c->state)),
              LOG_I64("exit-code", c->exit_code), LOG_STR("reason", cri_text(c->reason)));
     kubelet_worker_see(p->worker, (size_t)container, &seen, kubelet_now_ms(p->kubelet));
     buf_fini(&message);
+    buf_fini(&user);
 }
 
 /* The container was started or stopped. The worker gets its new status along with the answer. */
@@ -645,8 +677,7 @@ static void work_references_fetched(struct references_wait *wait)
     } else if (w->what == KUBELET_RUN_SANDBOX) {
         work_run_sandbox(w);
     } else if (w->what == KUBELET_PULL_IMAGE) {
-        providers_ask(kubelet_of(w), w->pod->worker->containers[w->container].image, &w->providers,
-                      providers_asked);
+        providers_ask(kubelet_of(w), image_of(w), &w->providers, providers_asked);
     } else {
         devices_before_start(w->pod, w->container, devices_ready, w);
     }

@@ -16,6 +16,8 @@
 #include "kube/node/kubelet/driver/cgroups/cgroup_tree.h"
 #include "kube/node/kubelet/driver/cpus/cpus.h"
 #include "kube/node/kubelet/driver/devices/devices.h"
+#include "kube/node/kubelet/driver/runtime/user_namespace.h"
+#include "kube/node/kubelet/driver/volumes/env_source.h"
 
 enum { RESOLV_CONF_MAX = 64 * 1024 };
 
@@ -180,6 +182,13 @@ int config_runtime_handler(struct pod *p, const char **ret_handler, struct kvs_e
         buf_printf(&why, "runtimeclass.node.k8s.io \"%s\" not found", (const char *)name.data);
         err = KVS_E_UNAVAILABLE;
     }
+    if (err == 0 && user_namespace_is_wanted(p) &&
+        !support_has_user_namespaces(&p->kubelet->runtime.support,
+                                     cri_text(kube_json_get_str(class, "handler").data))) {
+        buf_append_str(
+            &why, "can't set `spec.hostUsers: false`, runtime does not support user namespaces");
+        err = KVS_E_UNSUPPORTED;
+    }
     if (copy_error(err, &why, error) == 0) {
         *ret_handler = cri_text(kube_json_get_str(class, "handler").data);
         p->worker->recursive_mounts =
@@ -189,7 +198,10 @@ int config_runtime_handler(struct pod *p, const char **ret_handler, struct kvs_e
     return err;
 }
 
-static int config_confinement(const struct pod *p, struct arena *arena, struct cri_confinement *ret)
+static int config_confinement(const struct pod *p,
+                              struct arena *arena,
+                              struct cri_confinement *ret,
+                              struct kvs_error *error)
 {
     const struct kubelet *k = p->kubelet;
 
@@ -199,7 +211,8 @@ static int config_confinement(const struct pod *p, struct arena *arena, struct c
                                     .strict_groups = k->runtime.support.strict_groups,
                                     .recursive_mounts = p->worker->recursive_mounts};
     ret->volume_groups = volumes_groups(p, arena, &ret->n_volume_groups);
-    return ret->volume_groups != NULL ? 0 : KVS_E_NOMEM;
+    return ret->volume_groups != NULL ? user_namespace_of(p, arena, &ret->users, error)
+                                      : KVS_E_NOMEM;
 }
 
 int config_sandbox(struct pod *p,
@@ -215,7 +228,7 @@ int config_sandbox(struct pod *p,
 
     pod.dns = dns;
     if (err == 0) {
-        err = config_confinement(p, arena, &pod.node);
+        err = config_confinement(p, arena, &pod.node, error);
     }
     if (err == 0) {
         err = config_hostname(p, arena, &pod.hostname, error);
@@ -279,8 +292,10 @@ static int config_process(struct pod *p,
 {
     struct kvs_view addresses[3];
     struct kubelet_pod pod = config_downward_pod(p, addresses);
-    struct kubelet_environment_needs needs = {
-        .pod = &pod, .container = container, .objects = references_lookup(p)};
+    struct kubelet_environment_needs needs = {.pod = &pod,
+                                              .container = container,
+                                              .objects = references_lookup(p),
+                                              .read_file = env_source_read};
     const struct kubelet_variables *variables = &ret_environment->variables;
     yyjson_mut_val **services;
     int err = services_of(p->kubelet, arena, &services, &needs.n_services);
@@ -444,7 +459,7 @@ int config_container(struct pod *p,
 
     ret->pod_sandbox_id = p->worker->sandbox_id;
     if (err == 0) {
-        err = config_confinement(p, arena, &pod.node);
+        err = config_confinement(p, arena, &pod.node, error);
     }
     if (err == 0) {
         err = find_target(p, container, &pod.target_id, error);
@@ -468,6 +483,9 @@ int config_container(struct pod *p,
     }
     if (err == 0) {
         err = devices_configure(p, at, arena, ret->config);
+    }
+    if (err == 0) {
+        user_namespace_map_mounts(ret->config);
     }
     return err != 0 ? err : make_log_folder(ret, error);
 }

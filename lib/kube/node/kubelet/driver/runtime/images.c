@@ -174,6 +174,24 @@ static bool read_pinned(const struct kubelet *k, struct buf *to)
     return ok && !to->failed;
 }
 
+/* The runtime's list of containers does not show the images that they mount. */
+static void pin_volumes(const struct kubelet *k, struct buf *to)
+{
+    LIST_FOREACH(it, &k->pods)
+    {
+        const struct pod *p = list_entry(it, struct pod, node);
+
+        for (size_t i = 0; !p->released && i < p->worker->n_containers; i++) {
+            for (const char *at = p->worker->containers[i].volume_images; *at != '\0';
+                 at += strlen(at) + 1) {
+                if (kubelet_image_name_fault(at + 1) == NULL) {
+                    kubelet_image_name_full(at + 1, to);
+                }
+            }
+        }
+    }
+}
+
 static bool is_pinned(const struct buf *pinned, const Cri__Image *image)
 {
     const char *names = (const char *)pinned->data;
@@ -194,7 +212,8 @@ static void images_listed(void *ctx, const struct cri_result *result)
     bool keep_all;
 
     buf_init(&pinned);
-    keep_all = !read_pinned(k, &pinned);
+    pin_volumes(k, &pinned);
+    keep_all = !read_pinned(k, &pinned) || pinned.failed;
     for (size_t i = 0; list != NULL && i < list->n_images; i++) {
         const Cri__Image *image = list->images[i];
 

@@ -282,6 +282,22 @@ static void see_container(struct pod *p, const Cri__Container *c)
     }
 }
 
+/* After a restart of the kubelet, an exit that was acted on must not restart the pod again. */
+static bool
+is_history(const struct pod *p, const Cri__Container *c, const Cri__ListContainersResponse *list)
+{
+    for (size_t i = 0; !p->known && p->worker->may_restart_all && i < list->n_containers; i++) {
+        const Cri__Container *other = list->containers[i];
+
+        if (other->metadata->attempt > c->metadata->attempt &&
+            strcmp(other->metadata->name, c->metadata->name) == 0 &&
+            owner_of(p->kubelet, CRI_PAIRS(other, labels)) == p) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void see_missing(struct pod *p)
 {
     for (size_t i = 0; i < p->worker->n_containers; i++) {
@@ -304,7 +320,7 @@ static void containers_listed(void *ctx, const struct cri_result *result)
     for (size_t i = 0; i < list->n_containers; i++) {
         struct pod *p = owner_of(k, CRI_PAIRS(list->containers[i], labels));
 
-        if (p != NULL && is_settled(p)) {
+        if (p != NULL && is_settled(p) && !is_history(p, list->containers[i], list)) {
             see_container(p, list->containers[i]);
         }
     }

@@ -23,6 +23,7 @@ void support_read(struct support *s, const Cri__StatusResponse *status)
         struct runtime_handler *to = &s->handlers[s->n_handlers];
 
         to->recursive_mounts = from->features->recursive_read_only_mounts;
+        to->user_namespaces = from->features->user_namespaces;
         if (snprintf(to->name, sizeof to->name, "%s", from->name) < HANDLER_NAME_BYTES) {
             s->n_handlers++;
         }
@@ -31,24 +32,52 @@ void support_read(struct support *s, const Cri__StatusResponse *status)
     qsort(s->handlers, s->n_handlers, sizeof *s->handlers, by_name);
 }
 
-bool support_has_recursive_mounts(const struct support *s, const char *handler)
+static const struct runtime_handler *find_handler(const struct support *s, const char *name)
 {
+    static const struct runtime_handler unknown;
+
     for (size_t i = 0; i < s->n_handlers; i++) {
-        if (strcmp(s->handlers[i].name, handler) == 0) {
-            return s->handlers[i].recursive_mounts;
+        if (strcmp(s->handlers[i].name, name) == 0) {
+            return &s->handlers[i];
         }
     }
-    return false;
+    return &unknown;
+}
+
+bool support_has_recursive_mounts(const struct support *s, const char *handler)
+{
+    return find_handler(s, handler)->recursive_mounts;
+}
+
+bool support_has_user_namespaces(const struct support *s, const char *handler)
+{
+    return find_handler(s, handler)->user_namespaces;
+}
+
+bool support_has_image_volumes(const char *runtime, const char *version, bool with_sub_path)
+{
+    const char *number = version + (version[0] == 'v');
+
+    if (number[0] < '0' || number[0] > '9') {
+        return false;
+    }
+    if (strcmp(runtime, "containerd") == 0) {
+        return strverscmp(number, with_sub_path ? "2.2" : "2.1") >= 0;
+    }
+    return strcmp(runtime, "cri-o") == 0 && strverscmp(number, "1.33") >= 0;
 }
 
 void support_write_handlers(const struct support *s, struct buf *to)
 {
+    buf_printf(to, "\"features\":%s,",
+               s->strict_groups ? "{\"supplementalGroupsPolicy\":true}" : "null");
     buf_append_str(to, "\"runtimeHandlers\":");
     for (size_t i = 0; i < s->n_handlers; i++) {
         buf_append_str(to, i == 0 ? "[{\"name\":" : ",{\"name\":");
         buf_append_json(to, view_str(s->handlers[i].name));
-        buf_printf(to, ",\"features\":{\"recursiveReadOnlyMounts\":%s,\"userNamespaces\":false}}",
-                   s->handlers[i].recursive_mounts ? "true" : "false");
+        buf_printf(to, ",\"features\":{\"recursiveReadOnlyMounts\":%s,\"userNamespaces\":%s}}",
+                   s->handlers[i].recursive_mounts ? "true" : "false",
+                   s->handlers[i].user_namespaces ? "true" : "false");
     }
     buf_append_str(to, s->n_handlers > 0 ? "]," : "null,");
 }

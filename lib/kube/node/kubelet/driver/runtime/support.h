@@ -9,6 +9,7 @@ enum { HANDLER_NAME_BYTES = 64, HANDLERS_MAX = 32 };
 struct runtime_handler {
     char name[HANDLER_NAME_BYTES]; /* "": the default */
     bool recursive_mounts;         /* supports recursive read-only mounts */
+    bool user_namespaces;
 };
 
 /* Zeroed: nothing is supported. Runtimes before containerd 2 and CRI-O 1.30 list no handlers. */
@@ -21,7 +22,10 @@ struct support {
 
 void support_read(struct support *s, const Cri__StatusResponse *status);
 bool support_has_recursive_mounts(const struct support *s, const char *handler);
-/* Appends the member "runtimeHandlers" of the node's status, and a comma. */
+bool support_has_user_namespaces(const struct support *s, const char *handler);
+/* Runtimes do not report this feature, so their name and version decide. */
+bool support_has_image_volumes(const char *runtime, const char *version, bool with_sub_path);
+/* Appends the members "features" and "runtimeHandlers" of the node's status, and a comma. */
 void support_write_handlers(const struct support *s, struct buf *to);
 
 /* Whether the kernel has the security module turned on. */

@@ -103,15 +103,42 @@ static const char *target_of(const struct mounting *m, yyjson_mut_val *mount)
     return path[0] == '/' ? path : arena_printf(m->arena, "/%s", path).data;
 }
 
+/* An older runtime would ignore the image, or mount all of it instead of `part`. */
+static int
+mount_image(struct mounting *m, yyjson_mut_val *source, const char *target, const char *part)
+{
+    const struct node_state *node = &m->pod->kubelet->node;
+    const char *name = kube_json_get_str(source, "reference").data;
+    Cri__ImageSpec *image = arena_alloc(m->arena, sizeof *image);
+
+    if (image == NULL) {
+        return KVS_E_NOMEM;
+    }
+    if (!support_has_image_volumes(node->runtime_name, node->runtime_version, part[0] != '\0')) {
+        (void)snprintf(m->error->msg, sizeof m->error->msg,
+                       "%s %s does not support image volumes%s", node->runtime_name,
+                       node->runtime_version, part[0] != '\0' ? " with a subPath" : "");
+        return KVS_E_UNSUPPORTED;
+    }
+    *image = (Cri__ImageSpec){.image = name, .user_specified_image = name};
+    *m->to->mounts[m->to->n_mounts++] = (Cri__Mount){
+        .container_path = target, .readonly = true, .image = image, .image_sub_path = part};
+    return 0;
+}
+
 static int mount_volume(struct mounting *m, yyjson_mut_val *mount, size_t number)
 {
     struct kvs_view name = kube_json_get_str(mount, "name");
+    yyjson_mut_val *image = kube_json_get(volumes_find(m->pod, name), "image");
     const char *target = target_of(m, mount);
     char source[PATH_BYTES];
     char place[PATH_BYTES];
     const char *part;
     int err = target == NULL ? KVS_E_NOMEM : part_of(m, mount, &part);
 
+    if (err == 0 && kube_json_is_set(image)) {
+        return mount_image(m, image, target, part);
+    }
     if (err == 0) {
         err = volumes_ensure(m->pod, name, m->error);
     }

@@ -16,6 +16,7 @@
 #include "base/tree.h"
 #include "kube/node/kubelet/driver/csi/csi.h"
 #include "kube/node/kubelet/driver/volumes/nfs.h"
+#include "kube/node/kubelet/driver/runtime/user_namespace.h"
 
 #define REMOVED ".removed-"
 #define DRIVEN  "kubernetes.io~csi"
@@ -137,6 +138,8 @@ static bool release_own(struct kubelet *k, const char *uid)
         }
     }
     discard_volumes(k, uid);
+    (void)snprintf(path, sizeof path, "%s/pods/%s/" USER_NAMESPACE_FILE, k->options.root_dir, uid);
+    (void)unlink(path);
     return true;
 }
 

@@ -77,7 +77,7 @@ write_payload(struct pod *p, yyjson_mut_val *volume, const char *path, struct kv
 
 /* --- paths ------------------------------------------------------------------------------------ */
 
-static yyjson_mut_val *find_volume(const struct pod *p, struct kvs_view name)
+yyjson_mut_val *volumes_find(const struct pod *p, struct kvs_view name)
 {
     yyjson_mut_arr_iter iter;
     yyjson_mut_val *volume;
@@ -93,7 +93,7 @@ static yyjson_mut_val *find_volume(const struct pod *p, struct kvs_view name)
 
 void volumes_source(const struct pod *p, struct kvs_view name, char path[PATH_BYTES])
 {
-    yyjson_mut_val *volume = find_volume(p, name);
+    yyjson_mut_val *volume = volumes_find(p, name);
     yyjson_mut_val *host = kube_json_get(volume, "hostPath");
 
     if (claims_is(volume)) {
@@ -112,7 +112,7 @@ void volumes_source(const struct pod *p, struct kvs_view name, char path[PATH_BY
 
 const char *volumes_disk_name(struct pod *p, struct kvs_view name)
 {
-    yyjson_mut_val *volume = find_volume(p, name);
+    yyjson_mut_val *volume = volumes_find(p, name);
     struct kubelet_claimed found;
 
     return claims_known(p, volume, &found) ? found.volume.data : name.data;
@@ -120,7 +120,7 @@ const char *volumes_disk_name(struct pod *p, struct kvs_view name)
 
 bool volumes_is_readonly(const struct pod *p, struct kvs_view name)
 {
-    yyjson_mut_val *volume = find_volume(p, name);
+    yyjson_mut_val *volume = volumes_find(p, name);
     char path[PATH_BYTES];
 
     volumes_source(p, name, path);
@@ -183,17 +183,9 @@ int volumes_check_host(yyjson_mut_val *host, struct kvs_error *error)
 /* The volume's type if this kubelet does not support it, else NULL. */
 static const char *unsupported_type(yyjson_mut_val *volume)
 {
-    static const char *const known[] = {"name",
-                                        "emptyDir",
-                                        "configMap",
-                                        "secret",
-                                        "hostPath",
-                                        "downwardAPI",
-                                        "projected",
-                                        "csi",
-                                        "ephemeral",
-                                        "nfs",
-                                        "persistentVolumeClaim"};
+    static const char *const known[] = {
+        "name",      "emptyDir", "configMap", "secret", "hostPath", "downwardAPI",
+        "projected", "csi",      "ephemeral", "nfs",    "image",    "persistentVolumeClaim"};
     yyjson_mut_obj_iter it = yyjson_mut_obj_iter_with(volume);
     yyjson_mut_val *key;
 
@@ -227,7 +219,7 @@ static int set_up(struct pod *p, yyjson_mut_val *volume, struct kvs_error *error
         return volumes_check_host(host, error);
     }
     if (!own_volume_path(p, volume, path)) {
-        return 0; /* mounted later: csi_mount.c, nfs.c */
+        return 0; /* mounted later: csi_mount.c, nfs.c, or the runtime */
     }
     err = own_volume_make(p, volume, error);
     return err == 0 && kubelet_has_payload(volume) ? write_payload(p, volume, path, error) : err;
@@ -360,7 +352,7 @@ static int check_nfs(const struct pod *p, yyjson_mut_val *volume, struct kvs_err
 
 int volumes_ensure(struct pod *p, struct kvs_view name, struct kvs_error *error)
 {
-    yyjson_mut_val *volume = find_volume(p, name);
+    yyjson_mut_val *volume = volumes_find(p, name);
     struct kvs_error ignored = {0};
 
     if (volume == NULL) {
