@@ -194,7 +194,7 @@ static void write_status(const struct node *n, struct buf *to)
                        "\"osImage\":\"Debian GNU/Linux 7 "
                        "(wheezy)\",\"containerRuntimeVersion\":\"fakeRuntime://0.1.0\","
                        "\"kubeletVersion\":\"" KUBE_VERSION
-                       "\",\"kubeProxyVersion\":\"" KUBE_VERSION "\",\"operatingSystem\":\"linux\","
+                       "\",\"kubeProxyVersion\":\"\",\"operatingSystem\":\"linux\","
                        "\"architecture\":\"" KUBE_ARCHITECTURE "\"},");
     write_conditions(n, to);
     buf_append_str(to, "}");

@@ -94,6 +94,10 @@ const struct field kubelet_fields[] = {
     {"memorySwap.swapBehavior", GUARD, TEXT, SHOWN(STRING, swap_behavior)},
     {"userNamespaces", GUARD, OBJECT, .shown = true},
     {"userNamespaces.idsPerPod", GUARD, INT, SHOWN(INTEGER, ids_per_pod)},
+    {"crashLoopBackOff", GUARD, OBJECT, .shown = true},
+    {"crashLoopBackOff.maxContainerRestartPeriod", USED, TEXT, SHOWN(DURATION, restart_max_ms)},
+    {"imageMaximumGCAge", USED, TEXT, SHOWN(STRING, image_max_age)},
+    {"mergeDefaultEvictionSettings", GUARD, BOOL, SHOWN(BOOL, merge_eviction)},
     /* Supported, but not in /configz. */
     {"containerLogMonitorInterval", USED, TEXT, AT(DURATION, log_check_ms)},
     {"eventBurst", USED, INT, AT(COUNT, event_burst)},
@@ -115,7 +119,6 @@ const struct field kubelet_fields[] = {
 
     {"cpuManagerPolicyOptions", REFUSED, MAP, .values = ""},
 
-    {"crashLoopBackOff", REFUSED, MAP, .values = ""},
     {"enableContentionProfiling", IGNORED, BOOL, .values = "false"},
     {"enableControllerAttachDetach", IGNORED, BOOL, .values = "true"},
     {"enableDebugFlagsHandler", IGNORED, BOOL, .values = "false"},
@@ -125,7 +128,6 @@ const struct field kubelet_fields[] = {
     {"enableSystemLogQuery", REFUSED, BOOL, .values = "false"},
     {"hairpinMode", IGNORED, TEXT, .values = ""},
     {"httpCheckFrequency", IGNORED, TEXT, .values = ""},
-    {"imageMaximumGCAge", REFUSED, TEXT, .values = ""},
     {"imageServiceEndpoint", REFUSED, TEXT, .values = ""},
     {"iptablesDropBit", IGNORED, INT, .values = ""},
     {"iptablesMasqueradeBit", IGNORED, INT, .values = ""},
@@ -141,6 +143,7 @@ const struct field kubelet_fields[] = {
     {"maxParallelImagePulls", IGNORED, INT, .values = ""},
     {"memoryManagerPolicy", REFUSED, TEXT, .values = "\"None\""},
 
+    {"memoryReservationPolicy", REFUSED, TEXT, .values = "\"None\""},
     {"memoryThrottlingFactor", IGNORED, INT, .values = ""},
     {"podCIDR", IGNORED, TEXT, .values = ""},
     {"podLogsDir", REFUSED, TEXT, .values = "\"/var/log/pods\" \"/var/log/pods/\""},
@@ -162,6 +165,7 @@ const struct field kubelet_fields[] = {
     {"streamingConnectionIdleTimeout", IGNORED, TEXT, .values = ""},
     {"systemCgroups", IGNORED, TEXT, .values = ""},
     {"systemReservedCgroup", REFUSED, TEXT, .values = ""},
+    {"tlsCurvePreferences", REFUSED, LIST, .values = ""},
     {"topologyManagerPolicy", REFUSED, TEXT, .values = "\"none\""},
     {"topologyManagerPolicyOptions", REFUSED, MAP, .values = ""},
     {"topologyManagerScope", IGNORED, TEXT, .values = "\"container\""},

@@ -1,4 +1,4 @@
-/* The fields of a KubeletConfiguration, up to Kubernetes 1.32. One table says which are supported,
+/* The fields of a KubeletConfiguration, up to Kubernetes 1.36. One table says which are supported,
  * which setting each one sets, and what /configz shows.
  *
  * shared/config_file.h does not fit: it is strict, while a kubelet only warns about most values of

@@ -44,6 +44,7 @@ enum {
     ALLOWED_MS = 300 * 1000,
     DENIED_MS = 30 * 1000,
     IDS_PER_POD = 65536,
+    RESTART_MAX_MS = 300 * 1000,
 };
 
 void settings_init(struct kubelet_settings *s)
@@ -90,6 +91,8 @@ void settings_init(struct kubelet_settings *s)
         .reserved_cpus = "",
         .cpu_reconcile_ms = CPU_RECONCILE_MS,
         .cpu_quota = true,
+        .restart_max_ms = RESTART_MAX_MS,
+        .image_max_age = "0s",
         .ids_per_pod = IDS_PER_POD,
         .cpu_period_ms = CPU_PERIOD_MS,
         .register_node = true,
@@ -415,6 +418,21 @@ static void check_limits(struct reader *r)
     }
 }
 
+static void check_periods(struct reader *r)
+{
+    struct kubelet_settings *s = r->settings;
+    int64_t ns = 0;
+
+    if (kube_duration_parse(view_str(s->image_max_age), &ns, NULL) != 0 ||
+        (ns != 0 && ns / 1000000 <= s->image_min_age_ms)) {
+        read_bad(r, "imageMaximumGCAge", "must be 0s or a duration above imageMinimumGCAge");
+    }
+    s->image_max_age_ms = ns / 1000000;
+    if (s->restart_max_ms < 1000 || s->restart_max_ms > RESTART_MAX_MS) {
+        read_bad(r, "crashLoopBackOff.maxContainerRestartPeriod", "must be from 1s to 300s");
+    }
+}
+
 static void read_all(struct reader *r)
 {
     /* As upstream: this is also the default of nodeStatusReportFrequency. */
@@ -427,6 +445,7 @@ static void read_all(struct reader *r)
         r->settings->resolv_conf = "/dev/null"; /* pods inherit nothing from the node's resolver */
     }
     check_limits(r);
+    check_periods(r);
 }
 
 /* Prints each line, and frees the buffer. */
@@ -496,24 +515,29 @@ int settings_read(struct kubelet_settings *s,
 
 static void apply_gates(struct kubelet_settings *s)
 {
-    struct kubelet_gates gates = {0};
     struct buf warnings;
 
     buf_init(&warnings);
-    kubelet_gates_read(s->file_gates, &gates, &warnings);
-    kubelet_gates_read(s->flag_gates, &gates, &warnings);
-    s->fine_authorization = gates.fine_authorization;
+    kubelet_gates_read(s->file_gates, &s->gates, &warnings);
+    kubelet_gates_read(s->flag_gates, &s->gates, &warnings);
     s->limited_swap = strcmp(s->swap_behavior, "LimitedSwap") == 0;
-    if (gates.no_swap && s->limited_swap) {
+    if (!kube_gates_is_on(&s->gates, KUBE_GATE_NodeSwap) && s->limited_swap) {
         s->limited_swap = false;
         buf_append_str(&warnings, "LimitedSwap has no effect: NodeSwap is off\n");
     }
-    if (gates.no_graceful_shutdown && s->shutdown.all_ms > 0) {
+    if (!kube_gates_is_on(&s->gates, KUBE_GATE_KubeletCrashLoopBackOffMax) &&
+        s->restart_max_ms != RESTART_MAX_MS) {
+        s->restart_max_ms = RESTART_MAX_MS;
+        buf_append_str(&warnings,
+                       "crashLoopBackOff has no effect: KubeletCrashLoopBackOffMax is off\n");
+    }
+    if (!kube_gates_is_on(&s->gates, KUBE_GATE_GracefulNodeShutdown) && s->shutdown.all_ms > 0) {
         s->shutdown = (struct kubelet_shutdown_periods){0};
         buf_append_str(&warnings,
                        "shutdownGracePeriod has no effect: GracefulNodeShutdown is off\n");
     }
-    if (gates.no_server_certificate && s->server_bootstrap) {
+    if (!kube_gates_is_on(&s->gates, KUBE_GATE_RotateKubeletServerCertificate) &&
+        s->server_bootstrap) {
         s->server_bootstrap = false;
         buf_append_str(&warnings,
                        "serverTLSBootstrap has no effect: RotateKubeletServerCertificate is off\n");
@@ -563,6 +587,27 @@ static int apply_reserved_cpus(struct kubelet_settings *s, struct buf *why)
     return 0;
 }
 
+static int merge_eviction(struct kubelet_settings *s)
+{
+    struct reader r = {.settings = s};
+    const char *defaults = KUBELET_EVICTION_HARD;
+    const char *own = s->eviction.hard;
+    struct kvs_view name;
+    struct kvs_view value;
+    struct buf text;
+
+    buf_init(&text);
+    buf_append_str(&text, own);
+    while (kubelet_next_pair(&defaults, '<', &name, &value)) {
+        if (memmem(own, strlen(own), name.data, name.len) == NULL) {
+            buf_printf(&text, "%s%.*s<%.*s", text.len > 0 ? "," : "", PRINT_VIEW(name),
+                       PRINT_VIEW(value));
+        }
+    }
+    read_keep(&r, &text, &s->eviction.hard);
+    return r.err;
+}
+
 int settings_check(struct kubelet_settings *s, struct kvs_error *error)
 {
     struct buf why;
@@ -571,6 +616,9 @@ int settings_check(struct kubelet_settings *s, struct kvs_error *error)
     apply_gates(s);
     buf_init(&why);
     err = apply_reserved_cpus(s, &why);
+    if (err == 0 && s->merge_eviction) {
+        err = merge_eviction(s);
+    }
     if (err == 0) {
         err = kubelet_thresholds_read(&s->eviction, &s->thresholds, &why);
     }

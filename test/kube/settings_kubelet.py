@@ -100,6 +100,31 @@ def case_capacity(b):
         assert (has - gives, node["status"]["capacity"]["pods"], node["spec"]["providerID"]) == (33 << 10, "7", "own://1"), node
 
 
+def case_merged_eviction(b):
+    for merges, kept_mib in (False, 0), (True, 100):
+        start(b, {"evictionHard": {"pid.available": "1"}, "mergeDefaultEvictionSettings": merges})
+        has, gives = (int(node_of(b)["status"][of]["memory"].removesuffix("Ki")) for of in ("capacity", "allocatable"))
+        assert has - gives == kept_mib << 10, (has, gives)
+
+
+def case_declared_features_and_swap(b):
+    gate = "RestartAllContainersOnContainerExits"
+    for is_on, swap in (True, 4), (False, 0):
+        memory = f"MemTotal: 4000000 kB\nMemAvailable: 3000000 kB\nSwapTotal: {swap} kB\n"
+        start(b, {"featureGates": {gate: is_on}}, wrapper=seeing(b, {"/proc/meminfo": memory}))
+        status = node_of(b)["status"]
+        assert (gate in status.get("declaredFeatures", []), status["nodeInfo"]["kubeProxyVersion"]) == (is_on, ""), status
+        assert status["nodeInfo"].get("swap") == ({"capacity": 4096} if swap else None), status
+
+
+def case_watchdog(b):
+    with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as systemd:
+        systemd.bind(f"{b.folder}/notify")
+        systemd.settimeout(60)
+        start(b, wrapper=["env", f"NOTIFY_SOCKET={b.folder}/notify", "WATCHDOG_USEC=200000"])
+        assert [systemd.recv(200) for _ in range(4)].count(b"WATCHDOG=1") >= 3
+
+
 def case_pods_per_core(b):
     for how in ({"config": {"podsPerCore": 1, "maxPods": 9999}}, {"flags": ["--pods-per-core=1", "--max-pods=9999"]}):
         start(b, **how)

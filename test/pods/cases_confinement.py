@@ -87,7 +87,7 @@ def case_strict_supplemental_groups(s):
         equal((user["uid"], user["gid"], set(user["supplementalGroups"])), (65534, 65534, {65534, 6}))
         equal(s.node_status["features"], {"supplementalGroupsPolicy": True})
     else:
-        assert_never_ran(s, "p")
+        equal(s.wait_phase("p", "Failed")["reason"], "SupplementalGroupsPolicyNotSupported")
 
 
 def case_run_as_non_root(s):

@@ -114,9 +114,8 @@ def case_narrow_rights(s):
 
         return " ".join(path for path in ("/pods", "/runningpods/", "/healthz", "/configz", "/exec/a/b/c") if code(path) != 403)
 
-    if not s.is_upstream:  # on by default from 1.33
+    equal({right: allowed(right) for right in tokens}, {
+        "pods": "/pods /runningpods/", "healthz": "/healthz", "configz": "/configz",
+        "proxy": "/pods /runningpods/ /healthz /configz /exec/a/b/c"})
+    with kubelet_with(s, "--feature-gates=KubeletFineGrainedAuthz=false"):
         equal(allowed("pods"), "")
-    with kubelet_with(s, "--feature-gates=KubeletFineGrainedAuthz=true"):
-        equal({right: allowed(right) for right in tokens}, {
-            "pods": "/pods /runningpods/", "healthz": "/healthz", "configz": "/configz",
-            "proxy": "/pods /runningpods/ /healthz /configz /exec/a/b/c"})

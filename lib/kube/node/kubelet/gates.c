@@ -4,7 +4,7 @@
 #include "kube/node/kubelet/pairs.h"
 #include "kube/object/text/quote.h"
 
-/* Gates whose state is fixed in this kubelet. */
+/* Gates whose state is fixed in this kubelet, whatever the shared table says. */
 static const struct {
     const char *name;
     bool is_on;
@@ -13,36 +13,38 @@ static const struct {
     {"ContainerCheckpoint", false},
     {"CPUManagerPolicyOptions", false},
     {"CustomCPUCFSQuotaPeriod", true},
-    {"DynamicResourceAllocation", false},
     {"EventedPLEG", false},
     {"GracefulNodeShutdownBasedOnPodPriority", false},
-    {"ImageMaximumGCAge", false},
-    {"ImageVolume", false},
-    {"InPlacePodVerticalScaling", false},
-    {"KubeletCrashLoopBackOffMax", false},
     {"KubeletInUserNamespace", true},
     {"KubeletTracing", false},
     {"MemoryQoS", false},
     {"NodeLogQuery", false},
 
-    {"PodLevelResources", false},
     {"PodLifecycleSleepAction", true},
     {"QOSReserved", false},
+    {"ReloadKubeletClientCAFile", true},
     {"SeccompDefault", true},
     {"SidecarContainers", true},
 };
 
-static bool is_so_anyway(struct kvs_view name, bool on)
+static bool set(struct kube_gates *gates, struct kvs_view name, bool on)
 {
+    enum kube_gate gate = kube_gate_find(name);
+
     for (size_t i = 0; i < ARRAY_LEN(fixed); i++) {
         if (view_equal_str(name, fixed[i].name)) {
             return fixed[i].is_on == on;
         }
     }
-    return false;
+    /* Kubernetes has locked these, but earlier releases of this kubelet let them be turned off. */
+    if (gate == KUBE_GATE_NodeSwap || gate == KUBE_GATE_KubeletFineGrainedAuthz) {
+        gates->is_switched[gate] = !on;
+        return true;
+    }
+    return kube_gates_set(gates, name, view_str(on ? "true" : "false")) == NULL;
 }
 
-void kubelet_gates_read(const char *list, struct kubelet_gates *gates, struct buf *warnings)
+void kubelet_gates_read(const char *list, struct kube_gates *gates, struct buf *warnings)
 {
     struct kvs_view name;
     struct kvs_view value;
@@ -53,15 +55,7 @@ void kubelet_gates_read(const char *list, struct kubelet_gates *gates, struct bu
 
         if (!on && !view_equal_str(value, "false")) {
             problem = "has no effect: it must be true or false";
-        } else if (view_equal_str(name, "GracefulNodeShutdown")) {
-            gates->no_graceful_shutdown = !on;
-        } else if (view_equal_str(name, "RotateKubeletServerCertificate")) {
-            gates->no_server_certificate = !on;
-        } else if (view_equal_str(name, "KubeletFineGrainedAuthz")) {
-            gates->fine_authorization = on;
-        } else if (view_equal_str(name, "NodeSwap")) {
-            gates->no_swap = !on;
-        } else if (!is_so_anyway(name, on)) {
+        } else if (!set(gates, name, on)) {
             problem = "is accepted, but has no effect";
         }
         if (problem != NULL) {

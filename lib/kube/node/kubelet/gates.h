@@ -1,21 +1,12 @@
-/* The kubelet's feature gates. Four can be switched. The others are fixed, and an attempt to
- * change one gives a warning. Any thread. */
+/* Reads the kubelet's feature gates. Unlike in the other programs, a gate that cannot be set only
+ * causes a warning: one configuration often serves kubelets of several versions. Any thread. */
 #ifndef KUBE_KUBELET_GATES_H
 #define KUBE_KUBELET_GATES_H
 
-#include <stdbool.h>
-
-#include "base/buf.h"
-
-struct kubelet_gates {
-    bool no_graceful_shutdown;  /* GracefulNodeShutdown=false */
-    bool no_server_certificate; /* RotateKubeletServerCertificate=false */
-    bool no_swap;               /* NodeSwap=false */
-    bool fine_authorization;    /* KubeletFineGrainedAuthz=true */
-};
+#include "kube/object/schema/gates.h"
 
 /* Applies "A=true,B=false" to `gates`. Appends a line to `warnings` for each gate that will have no
  * effect. */
-void kubelet_gates_read(const char *list, struct kubelet_gates *gates, struct buf *warnings);
+void kubelet_gates_read(const char *list, struct kube_gates *gates, struct buf *warnings);
 
 #endif

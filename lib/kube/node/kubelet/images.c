@@ -78,6 +78,16 @@ kubelet_images_next(const struct kubelet_images *images, int64_t min_age_ms, int
     return next;
 }
 
+struct kubelet_image *kubelet_images_unused(const struct kubelet_images *images, int64_t since_ms)
+{
+    for (size_t i = 0; i < images->n; i++) {
+        if (images->items[i].used_ms < since_ms && images->items[i].found_ms < since_ms) {
+            return &images->items[i];
+        }
+    }
+    return NULL;
+}
+
 uint64_t kubelet_images_excess(uint64_t capacity_bytes,
                                uint64_t available_bytes,
                                unsigned high_percent,

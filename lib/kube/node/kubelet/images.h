@@ -39,6 +39,9 @@ void kubelet_images_end(struct kubelet_images *images);
 struct kubelet_image *
 kubelet_images_next(const struct kubelet_images *images, int64_t min_age_ms, int64_t now_ms);
 
+/* An image that was neither found nor used at or after `since_ms`, or NULL. */
+struct kubelet_image *kubelet_images_unused(const struct kubelet_images *images, int64_t since_ms);
+
 /* The bytes to free to bring a file system down to `low_percent`, once its usage has reached
  * `high_percent`; else 0. */
 uint64_t kubelet_images_excess(uint64_t capacity_bytes,

@@ -66,6 +66,7 @@ static const char *const operations[CRI_METHOD_COUNT] = {
     [CRI_PULL] = "pull_image",
     [CRI_REMOVE_IMAGE] = "remove_image",
     [CRI_IMAGE_FS] = "image_fs_info",
+    [CRI_RUNTIME_CONFIG] = "runtime_config",
 };
 
 /* 0.005 * 2.5^n, with the rounding that Kubernetes' labels have. */

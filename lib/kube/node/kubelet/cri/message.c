@@ -67,4 +67,5 @@ const struct pbc_method cri_methods[CRI_METHOD_COUNT] = {
     [CRI_PULL] = {&cri__image_service__descriptor, "PullImage"},
     [CRI_REMOVE_IMAGE] = {&cri__image_service__descriptor, "RemoveImage"},
     [CRI_IMAGE_FS] = {&cri__image_service__descriptor, "ImageFsInfo"},
+    [CRI_RUNTIME_CONFIG] = {&cri__runtime_service__descriptor, "RuntimeConfig"},
 };

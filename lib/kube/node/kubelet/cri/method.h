@@ -31,6 +31,7 @@ enum cri_method {
     CRI_PULL,
     CRI_REMOVE_IMAGE,
     CRI_IMAGE_FS,
+    CRI_RUNTIME_CONFIG,
     CRI_METHOD_COUNT,
 };
 

@@ -22,6 +22,7 @@
 #include "kube/node/kubelet/driver/runtime/providers.h"
 #include "kube/node/kubelet/driver/cpus/cpus.h"
 #include "kube/node/kubelet/driver/devices/devices.h"
+#include "kube/node/kubelet/driver/node/watchdog.h"
 
 enum { END_MAX_MS = 2000 };
 
@@ -271,6 +272,7 @@ int kubelet_run(const struct kubelet_options *options, struct kvs_error *error)
 {
     static struct kubelet k; /* too large for a stack */
     struct heap_care heap = {0};
+    struct loop_timer watchdog;
     int err;
 
     k.options = *options;
@@ -294,6 +296,7 @@ int kubelet_run(const struct kubelet_options *options, struct kvs_error *error)
     kube_answer_cache_init(&k.access.rights);
     kube_answer_cache_init(&k.measured);
     measures_open(&k);
+    watchdog_start(k.loop, &watchdog);
     err = folder_make_all(k.options.root_dir, error); /* needed to measure the disk capacity */
     kubelet_name(&k);
     err = err == 0 ? kubelet_await_signals(&k) : err;
@@ -314,6 +317,7 @@ int kubelet_run(const struct kubelet_options *options, struct kvs_error *error)
     heap_care_start(&heap, k.loop);
     loop_run(k.loop);
     heap_care_stop(&heap);
+    loop_timer_stop(&watchdog);
     kubelet_free(&k);
     return 0;
 }

@@ -306,6 +306,8 @@ void message_read(const struct pod *p,
 /* Limits all pods together, and the QoS classes. Call after capacity_open. */
 void cgroups_open(struct kubelet *k);
 void cgroups_close(struct kubelet *k);
+/* Call before any pod has started. `driver` is a constant. */
+void cgroups_use_driver(struct kubelet *k, const char *driver);
 
 /* `why` is NULL if the pod may start. */
 typedef void cgroups_done_fn(void *ctx, const char *why);
@@ -479,6 +481,7 @@ struct identity_state {
 struct runtime_state {
     struct support support;
     struct loop_timer timer;
+    bool driver_known; /* the runtime has been asked for its cgroup driver */
     bool looking;
     bool again;
     uint64_t swept_ms; /* time of the last volumes_sweep; 0: none yet */

@@ -53,6 +53,9 @@ struct kubelet_settings {
     unsigned image_high_percent; /* disk usage that starts image garbage collection */
     unsigned image_low_percent;  /* disk usage that ends it */
     uint32_t image_min_age_ms;
+    const char *image_max_age; /* a duration that may exceed 32 bits */
+    int64_t image_max_age_ms;  /* 0: none */
+    uint32_t restart_max_ms;   /* the longest back-off of a restart */
     const char *kube_reserved; /* "cpu=100m,memory=1Gi" */
     const char *system_reserved;
     struct kubelet_eviction_texts eviction;
@@ -76,8 +79,8 @@ struct kubelet_settings {
     int64_t ids_per_pod; /* in a user namespace */
     struct kube_gates gates;
     bool register_node;
-    bool fine_authorization; /* the gate KubeletFineGrainedAuthz */
-    bool protect_kernel;     /* these three: server/kubelet/host.h */
+    bool merge_eviction; /* evictionHard adds to the defaults */
+    bool protect_kernel; /* these three: server/kubelet/host.h */
     bool fail_swap_on;
     bool fail_cgroup_v1;
     bool util_chains;

@@ -193,6 +193,19 @@ void cgroups_open(struct kubelet *k)
     }
 }
 
+void cgroups_use_driver(struct kubelet *k, const char *driver)
+{
+    if (strcmp(k->settings.cgroup_driver, driver) == 0) {
+        return;
+    }
+    log_warn(k->log, "cgroupDriver has no effect: the container runtime uses another",
+             LOG_STR("driver", driver));
+    k->settings.cgroup_driver = driver;
+    if (k->settings.cgroups_per_qos) {
+        update_all(&k->cgroups.timer);
+    }
+}
+
 void cgroups_close(struct kubelet *k)
 {
     loop_timer_stop(&k->cgroups.timer);

@@ -16,6 +16,7 @@
 #include "kube/object/text/timestamp.h"
 #include "kube/node/kubelet/driver/kubelet.h"
 #include "kube/node/kubelet/driver/devices/devices.h"
+#include "kube/node/kubelet/pod_features.h"
 
 enum { RETRY_MS = 1000, FIRST_LOOKS_MS = 100, CALL_MS = 10 * 1000, RENEWALS = 4 };
 
@@ -181,6 +182,7 @@ static void write_info(const struct kubelet *k, struct buf *to)
     const struct machine *m = &k->node.machine;
 
     support_write_handlers(&k->runtime.support, to);
+    kubelet_write_features(&k->settings.gates, to);
     buf_append_str(to, "\"nodeInfo\":{\"machineID\":");
     write_text(to, m->machine_id);
     buf_append_str(to, ",\"systemUUID\":");
@@ -191,11 +193,16 @@ static void write_info(const struct kubelet *k, struct buf *to)
     write_text(to, m->kernel);
     buf_append_str(to, ",\"osImage\":");
     write_text(to, m->os_image);
-    buf_printf(to,
-               ",\"containerRuntimeVersion\":\"%s://%s\",\"kubeletVersion\":\"" KUBE_VERSION
-               "\",\"kubeProxyVersion\":\"" KUBE_VERSION
-               "\",\"operatingSystem\":\"linux\",\"architecture\":\"%s\"},",
-               k->node.runtime_name, k->node.runtime_version, m->architecture);
+    if (m->swap_bytes > 0 && kube_gates_is_on(&k->settings.gates, KUBE_GATE_NodeSwap)) {
+        buf_printf(to, ",\"swap\":{\"capacity\":%" PRId64 "}", m->swap_bytes);
+    } else {
+        buf_append_str(to, ",\"swap\":null");
+    }
+    buf_printf(
+        to,
+        ",\"containerRuntimeVersion\":\"%s://%s\",\"kubeletVersion\":\"" KUBE_VERSION
+        "\",\"kubeProxyVersion\":\"\",\"operatingSystem\":\"linux\",\"architecture\":\"%s\"},",
+        k->node.runtime_name, k->node.runtime_version, m->architecture);
 }
 
 static bool is_in_cloud(const struct kubelet *k)

@@ -10,6 +10,7 @@
 #include "kube/node/kubelet/driver/kubelet.h"
 #include "kube/node/kubelet/driver/cpus/cpus.h"
 #include "kube/node/kubelet/driver/devices/devices.h"
+#include "kube/node/kubelet/pod_features.h"
 
 enum { ROOM_MS = 100 }; /* interval of checks while other pods stop */
 
@@ -157,6 +158,33 @@ static bool is_device(void *kubelet, struct kvs_view resource)
     return devices_manage(kubelet, resource);
 }
 
+/* Returns true and sets the verdict if the node cannot run such a pod. */
+static bool is_unsupported(const struct pod *p, struct arena *arena, struct kubelet_verdict *ret)
+{
+    const struct kube_gates *gates = &p->kubelet->settings.gates;
+    yyjson_mut_val *context =
+        kube_json_get(kube_json_get(pod_object(p), "spec"), "securityContext");
+    enum kube_gate missing = kubelet_missing_feature(gates, pod_object(p));
+    const char *field = p->file != NULL ? kubelet_api_reference(pod_object(p)) : NULL;
+
+    if (missing != KUBE_GATE_NONE) {
+        ret->reason = "PodFeatureUnsupported";
+        ret->message =
+            cri_text(arena_printf(arena, "Pod requires node features that are not available: %s",
+                                  kube_gate_name(missing))
+                         .data);
+    } else if (field != NULL && kube_gates_is_on(gates, KUBE_GATE_PreventStaticPodAPIReferences)) {
+        ret->reason = "InvalidStaticPod";
+        ret->message = cri_text(
+            arena_printf(arena, "static pods may not reference API objects: %s", field).data);
+    } else if (kube_json_is(context, "supplementalGroupsPolicy", "Strict") &&
+               !p->kubelet->runtime.support.strict_groups) {
+        ret->reason = "SupplementalGroupsPolicyNotSupported";
+        ret->message = "SupplementalGroupsPolicy=Strict is not supported in this node";
+    }
+    return ret->reason != NULL;
+}
+
 static bool check_pod(struct pod *p)
 {
     struct kubelet *k = p->kubelet;
@@ -183,7 +211,8 @@ static bool check_pod(struct pod *p)
             .reason = "NodeShutdown", .message = "Pod was rejected as the node is shutting down."};
     } else if (cri_needs_apparmor(pod_object(p)) && !support_has_apparmor()) {
         verdict = (struct kubelet_verdict){.reason = "AppArmor", .message = CRI_NO_APPARMOR};
-    } else if (pods == NULL || kubelet_admit(&place, pod_object(p), &arena, &verdict) != 0) {
+    } else if (!is_unsupported(p, &arena, &verdict) &&
+               (pods == NULL || kubelet_admit(&place, pod_object(p), &arena, &verdict) != 0)) {
         verdict = (struct kubelet_verdict){.reason = "UnexpectedAdmissionError",
                                            .message = "the kubelet is out of memory"};
     }

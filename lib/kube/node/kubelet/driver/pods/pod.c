@@ -375,6 +375,7 @@ pod_new(struct kubelet *k, struct kvs_view key, struct kvs_view json, struct sta
         return NULL;
     }
     pod_reconcile(p, pod_object(p));
+    p->worker->restart_max_ms = k->settings.restart_max_ms;
     probes_init(p);
     loop_timer_init(k->loop, &p->refresh, pod_refresh);
     /* If the pod has already started, its objects may have changed while no kubelet ran. */

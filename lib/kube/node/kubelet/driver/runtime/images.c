@@ -64,11 +64,16 @@ static void image_removed(void *ctx, const struct cri_result *result)
 static void remove_next(struct kubelet *k)
 {
     struct images_state *s = &k->images;
+    int64_t max_age_ms = k->settings.image_max_age_ms;
     char text[200];
 
     s->removing = s->freed_bytes < s->excess_bytes
                       ? kubelet_images_next(&s->known, k->settings.image_min_age_ms, s->now_ms)
                       : NULL;
+    /* Use before the kubelet started is not known. */
+    if (s->removing == NULL && max_age_ms > 0 && s->now_ms - max_age_ms > k->node.began_ms) {
+        s->removing = kubelet_images_unused(&s->known, s->now_ms - max_age_ms);
+    }
     if (s->removing != NULL) {
         cri_call(k->cri, CRI_REMOVE_IMAGE, CRI_IMAGE(s->removing->id), CALL_MS, image_removed, k);
         return;
@@ -81,7 +86,7 @@ static void remove_next(struct kubelet *k)
             (unsigned long long)s->excess_bytes, (unsigned long long)s->freed_bytes);
         node_event(k, true, "FreeDiskSpaceFailed", text);
     }
-    look_again(k, LOOK_EVERY_MS);
+    look_again(k, max_age_ms > 0 && max_age_ms < LOOK_EVERY_MS ? SOON_MS : LOOK_EVERY_MS);
 }
 
 /* --- listing ---------------------------------------------------------------------------------- */

@@ -406,6 +406,25 @@ static void support_known(void *ctx, const struct cri_result *result)
     cri_call(k->cri, CRI_LIST_SANDBOXES, NULL, CALL_MS, sandboxes_listed, k);
 }
 
+/* With a runtime that does not tell, such as containerd 1, the configured driver counts. */
+static void driver_known(void *ctx, const struct cri_result *result)
+{
+    const Cri__RuntimeConfigResponse *config = result->answer;
+    struct kubelet *k = ctx;
+
+    if (k->stopping || (config == NULL && result->status != RPC_UNIMPLEMENTED)) {
+        sandboxes_listed(k, &(struct cri_result){.status = result->status, .text = result->text});
+        return;
+    }
+    if (config != NULL && config->linux != NULL) {
+        cgroups_use_driver(k, config->linux->cgroup_driver == CRI__CGROUP_DRIVER__SYSTEMD
+                                  ? "systemd"
+                                  : "cgroupfs");
+    }
+    k->runtime.driver_known = true;
+    cri_call(k->cri, CRI_STATUS, NULL, CALL_MS, support_known, k);
+}
+
 static void look(struct loop_timer *t)
 {
     struct kubelet *k = container_of(t, struct kubelet, runtime.timer);
@@ -415,7 +434,9 @@ static void look(struct loop_timer *t)
     k->runtime.looking = true;
     k->runtime.began_ms = loop_now_ms(k->loop);
     /* No pod starts before a poll has ended, so the runtime's features are known by then. */
-    if (!k->runtime.support.known || k->runtime.failing) {
+    if (!k->runtime.driver_known) {
+        cri_call(k->cri, CRI_RUNTIME_CONFIG, NULL, CALL_MS, driver_known, k);
+    } else if (!k->runtime.support.known || k->runtime.failing) {
         cri_call(k->cri, CRI_STATUS, NULL, CALL_MS, support_known, k);
     } else {
         cri_call(k->cri, CRI_LIST_SANDBOXES, NULL, CALL_MS, sandboxes_listed, k);

@@ -255,7 +255,7 @@ void access_check(struct kubelet *k, struct rpc_call *call, access_allowed_fn *a
                         .allowed = allowed,
                         .access =
                             kube_delegated_access_of(rpc_http_method(call), rpc_call_path(call))};
-    if (k->settings.fine_authorization && narrow != NULL) {
+    if (kube_gates_is_on(&k->settings.gates, KUBE_GATE_KubeletFineGrainedAuthz) && narrow != NULL) {
         a->fallback = a->access.subresource;
         a->access.subresource = narrow;
     }
