@@ -14,6 +14,7 @@
 #include "kube/object/text/names.h"
 #include "kube/object/text/quantity.h"
 #include "kube/object/text/quote.h"
+#include "kube/object/text/semver.h"
 #include "kube/object/text/timestamp.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
@@ -153,6 +154,17 @@ static void fuzz_names(struct kvs_view text)
     }
 }
 
+static void fuzz_version(struct kvs_view text)
+{
+    struct kube_semver strict;
+    struct kube_semver lenient;
+    bool is_lenient = kube_semver_parse(text, true, &lenient);
+
+    if (kube_semver_parse(text, false, &strict)) {
+        kvs_assert(is_lenient && kube_semver_compare(&strict, &lenient) == 0);
+    }
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct kvs_view text = {data, size};
@@ -167,6 +179,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     fuzz_times(text, &out);
     fuzz_schedule(text, &out);
     fuzz_names(text);
+    fuzz_version(text);
     (void)kube_intstr_scaled(&value, 10, true, &scaled, &out); /* Only that it ends well. */
     kube_quote(&out, text);
     buf_fini(&out);

@@ -1,4 +1,6 @@
 """Dynamic resource allocation through API server, scheduler and controllers. With --real, all three are Kubernetes'."""
+import itertools
+import random
 import time
 
 from resource_claims import (ADMIN, CLAIMS, CLASSES, DRIVER, FULL, PODS, SLICES, TEMPLATES, cel, cluster, exactly, first, named,
@@ -49,6 +51,37 @@ def case_upstream134_devices_are_selected(server):
         same(c.ask("class", exactly(deviceClassName="none")),
              "0/2 nodes are available: request r: device class none does not exist. no new claims to deallocate, "
              "preemption: 0/2 nodes are available: 2 Preemption is not helpful for scheduling.")
+
+
+def first_solution(requests, groups, tied, taken):
+    """By brute force. A request is a list of alternatives (devices, count); the requests in `tied` use one group of devices."""
+    choices = [[(k, some) for k, (devices, count) in enumerate(request)
+                for some in itertools.combinations(sorted(set(devices) - taken), count)] for request in requests]
+    for choice in itertools.product(*choices):
+        used = [device for _, some in choice for device in some]
+        if len(set(used)) == len(used) and len({groups[device] for i in tied for device in choice[i][1]}) == 1:
+            taken.update(used)
+            return " ".join(f"r{i}/s{k}=d{device}" for i, (k, some) in enumerate(choice) for device in some)
+    return FULL
+
+
+def case_upstream134_devices_match_a_model(server):
+    rng = random.Random(1)
+    groups, taken, outcomes = [rng.randrange(2) for _ in range(128)], set(), set()
+    with cluster(server) as c:
+        c.slice("p", [{"name": f"d{i}", "attributes": {"index": {"int": i}, "group": {"int": group}}}
+                      for i, group in enumerate(groups)])
+        c.schedule()
+        for n in range(40):
+            requests = [[(rng.sample(range(3 * n, 3 * n + 7), 4), rng.randint(1, 2)) for _ in range(2)] for _ in range(3)]
+            tied = rng.sample(range(3), 2)
+            outcome = c.ask(f"c{n}", *({**first(**{f"s{k}": {"selectors": index(f"in {devices}"), "count": count}
+                                                   for k, (devices, count) in enumerate(request)}), "name": f"r{i}"}
+                                       for i, request in enumerate(requests)),
+                            constraints=[{"matchAttribute": f"{DRIVER}/group", "requests": [f"r{i}" for i in tied]}])
+            same(outcome, first_solution(requests, groups, tied, taken))
+            outcomes.add(outcome)
+        assert FULL in outcomes and len(outcomes) > 10, outcomes
 
 
 def case_upstream134_devices_and_nodes(server):

@@ -460,16 +460,87 @@ static void missed(void **state)
     world_close(&w);
 }
 
+static void show_device_claim(struct world *w, const char *name, int version)
+{
+    char key[32];
+    char text[320];
+
+    (void)snprintf(key, sizeof key, "default/%s", name);
+    (void)snprintf(
+        text, sizeof text,
+        "{metadata: {resourceVersion: '%d', finalizers: "
+        "[resource.kubernetes.io/delete-protection]}, spec: {devices: {requests: [{name: r, "
+        "exactly: {deviceClassName: c, allocationMode: ExactCount, count: 1}}]}}}",
+        version);
+    show(w, SCHED_DEVICE_CLAIM, key, text, 0);
+}
+
+/* The only device is being written to the claim of x. Then x is deleted, and z wants the device. */
+static void device_in_flight(struct world *w)
+{
+    world_open(w);
+    tell(w, SCHED_NODE, "{name: a}", 0);
+    show(w, SCHED_DEVICE_CLASS, "c", "{spec: {}}", 0);
+    show(w, SCHED_DEVICE_SLICE, "s",
+         "{spec: {driver: d, nodeName: a, pool: {name: p, resourceSliceCount: 1}, devices: [{name: "
+         "d}]}}",
+         0);
+    show_device_claim(w, "x", 1);
+    show_device_claim(w, "z", 1);
+    show(w, SCHED_POD, "default/x",
+         "{metadata: {namespace: default, uid: x}, spec: {resourceClaims: [{resourceClaimName: "
+         "x}]}}",
+         0);
+    assert_string_equal(next(w, 1), "x: a later");
+    assert_string_equal(next(w, 1), "x: a later");
+    assert_true(w->d.write.is_status && view_equal_str(w->d.write.version, "1"));
+    assert_string_equal(next(w, 1), "");
+    gone(w, SCHED_POD, "default/x", 1);
+    show(w, SCHED_POD, "default/z",
+         "{metadata: {namespace: default, uid: z}, spec: {resourceClaims: [{resourceClaimName: "
+         "z}]}}",
+         1);
+    assert_string_equal(next(w, 1), "z: -");
+}
+
+static void write_fails(struct world *w, const char *version, bool is_certain)
+{
+    sched_claim_write_failed(w->s, view_str("default/x"), view_str(version), is_certain,
+                             view_str("no"));
+}
+
+static void devices_are_held_while_a_write_may_succeed(void **state)
+{
+    struct world w;
+
+    (void)state;
+    device_in_flight(&w);
+    write_fails(&w, "0", true);
+    assert_string_equal(next(&w, 5000), "");
+    write_fails(&w, "1", true);
+    assert_string_equal(next(&w, 5000), "z: a later");
+    world_close(&w);
+
+    device_in_flight(&w);
+    write_fails(&w, "1", false);
+    write_fails(&w, "1", true); /* says nothing about the first attempt */
+    assert_string_equal(next(&w, 5000), "");
+    show_device_claim(&w, "x", 2);
+    assert_string_equal(next(&w, 5000), "z: a later");
+    world_close(&w);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(order),          cmocka_unit_test(backoff),
-        cmocka_unit_test(claims),         cmocka_unit_test(prepared),
-        cmocka_unit_test(refused),        cmocka_unit_test(unprepared),
-        cmocka_unit_test(hints),          cmocka_unit_test(one_by_one),
-        cmocka_unit_test(bindings),       cmocka_unit_test(gates),
-        cmocka_unit_test(promises),       cmocka_unit_test(displaced),
-        cmocka_unit_test(shared_failure), cmocka_unit_test(missed),
+        cmocka_unit_test(order),      cmocka_unit_test(devices_are_held_while_a_write_may_succeed),
+        cmocka_unit_test(backoff),    cmocka_unit_test(claims),
+        cmocka_unit_test(prepared),   cmocka_unit_test(refused),
+        cmocka_unit_test(unprepared), cmocka_unit_test(hints),
+        cmocka_unit_test(one_by_one), cmocka_unit_test(bindings),
+        cmocka_unit_test(gates),      cmocka_unit_test(promises),
+        cmocka_unit_test(displaced),  cmocka_unit_test(shared_failure),
+        cmocka_unit_test(missed),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

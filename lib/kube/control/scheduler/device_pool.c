@@ -225,8 +225,9 @@ static int64_t each_slice(struct builder *b, void (*fn)(struct builder *b, yyjso
     int64_t n = 0;
 
     while ((slice = device_index_next(index, &at, b->pool->key)) != NULL) {
-        if (pool_number(device_spec(slice), "generation") >=
-            pool_number(b->pool->spec, "generation")) {
+        if (view_equal(slice->pool, b->pool->key) &&
+            pool_number(device_spec(slice), "generation") >=
+                pool_number(b->pool->spec, "generation")) {
             fn(b, device_spec(slice));
             n++;
         }
