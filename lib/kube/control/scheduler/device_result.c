@@ -49,7 +49,7 @@ pick_write(struct kube_edit *e, struct rng *rng, const struct device_pick *pick)
 static yyjson_mut_val *
 config_add(struct kube_edit *e, yyjson_mut_val *devices, yyjson_mut_val *config, const char *source)
 {
-    yyjson_mut_val *copy = kube_json_copy(e->doc, config);
+    yyjson_mut_val *copy = yyjson_mut_is_obj(config) ? kube_json_copy(e->doc, config) : edit_new(e);
 
     edit_text(e, copy, "source", view_str(source));
     edit_append(e, devices, "config", copy);
