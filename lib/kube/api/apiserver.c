@@ -16,6 +16,7 @@
 #include "base/text_file.h"
 #include "kube/access/admission/config.h"
 #include "kube/api/api.h"
+#include "kube/api/upkeep/default_cidr.h"
 #include "kube/api/users/decide.h"
 #include "kube/api/users/login.h"
 #include "kube/api/apiserver_files.h"
@@ -58,6 +59,7 @@ struct apiserver {
     struct kube_definer *definer;         /* likewise */
     struct kube_registrar *registrar;     /* likewise */
     struct kube_flow_keeper *flow_keeper; /* likewise */
+    struct kube_default_cidr *cidr;       /* likewise */
     char address[PRESENCE_ADDRESS_MAX];
     struct paths paths;
     struct kube_front_proxy proxies; /* settled */
@@ -230,6 +232,7 @@ static void apiserver_close_next(void *ctx)
     struct kube_definer *definer = s->definer;
     struct kube_registrar *registrar = s->registrar;
     struct kube_flow_keeper *flow_keeper = s->flow_keeper;
+    struct kube_default_cidr *cidr = s->cidr;
     struct kube_repair *repair = s->repair;
     struct kube_registry *registry = s->registry;
 
@@ -257,6 +260,9 @@ static void apiserver_close_next(void *ctx)
     } else if (flow_keeper != NULL) {
         s->flow_keeper = NULL;
         kube_flow_keeper_close(flow_keeper, apiserver_close_next, s);
+    } else if (cidr != NULL) {
+        s->cidr = NULL;
+        kube_default_cidr_close(cidr, apiserver_close_next, s);
     } else if (registrar != NULL) {
         s->registrar = NULL;
         kube_registrar_close(registrar, apiserver_close_next, s);
@@ -470,13 +476,25 @@ static int apiserver_show(struct apiserver *s)
     return kube_presence_open(&o, &s->presence);
 }
 
-static void apiserver_registered(void *ctx)
+static void apiserver_cidr_kept(void *ctx)
 {
     struct apiserver *s = ctx;
     int err = s->stopping ? 0 : apiserver_show(s);
 
     if (err != 0) {
         apiserver_stop(s, err);
+    }
+}
+
+static void apiserver_registered(void *ctx)
+{
+    struct apiserver *s = ctx;
+
+    if (s->stopping || !s->ranges.has_cidrs) {
+        apiserver_cidr_kept(s);
+    } else if (kube_default_cidr_open(s->registry, &s->ranges, s->log, apiserver_cidr_kept, s,
+                                      &s->cidr) != 0) {
+        apiserver_stop(s, KVS_E_NOMEM);
     }
 }
 
@@ -612,6 +630,7 @@ static int apiserver_open_registry(struct apiserver *s)
                                       .serves = true};
     int err;
 
+    s->ranges.has_cidrs = kube_gates_is_on(&s->options->gates, KUBE_GATE_MultiCIDRServiceAllocator);
     o.ranges = &s->ranges;
     o.prefix = s->options->store_prefix;
     o.admission = s->options->admission;

@@ -182,15 +182,22 @@ struct filling {
     bool look;
 };
 
+static bool uses_cidrs(const struct filling *f, const struct kube_address *address)
+{
+    return f->ranges->has_cidrs && address->kind != KUBE_ADDRESS_PORT;
+}
+
 /* An address of the kind that `address` has. False: there is none, and the request is refused. */
 static bool fill_choose(struct filling *f, struct kube_address *address)
 {
     const char *what = address->kind != KUBE_ADDRESS_PORT ? "a serviceIP"
                        : address->port < 0                ? "a HealthCheck NodePort 0"
                                                           : "a nodePort";
+    const struct kube_address_range *range = &f->ranges->of[address->kind];
 
     address->chosen = true;
-    if (!address_choose(f->a, &f->ranges->of[address->kind], &f->list, f->look, address)) {
+    if (uses_cidrs(f, address) ? !cidrs_choose(f->a, range, f->look, address)
+                               : !address_choose(f->a, range, &f->list, f->look, address)) {
         if (!f->a->edit.failed) {
             f->a->stale = true;
             f->a->err = KVS_E_INVALID;
@@ -347,7 +354,14 @@ static void plan_check(struct filling *f, struct kube_address_list *taken)
         const struct kube_address *own = addresses_find(&f->list, address);
 
         address->chosen = own != NULL && own->chosen;
-        if (!address_range_has(range, address)) {
+        if (uses_cidrs(f, address)) {
+            const char *why = address->chosen ? NULL : cidrs_refuse(f->a, range, address);
+
+            if (why != NULL) {
+                f->a->stale = true;
+                refuse_address(f->a, address, why);
+            }
+        } else if (!address_range_has(range, address)) {
             refuse_range(f->a, address, range->text);
         }
     }

@@ -36,6 +36,7 @@ struct kube_address_range {
 
 struct kube_address_ranges {
     struct kube_address_range of[KUBE_ADDRESS_KIND_COUNT];
+    bool has_cidrs; /* ServiceCIDRs add ranges, and IPs have objects (ip_address.h) */
 };
 
 /* The defaults. */

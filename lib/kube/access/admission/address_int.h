@@ -23,6 +23,21 @@ bool address_choose(struct kube_admission *a,
                     bool look,
                     struct kube_address *address);
 
+/* The part of a CIDR range that addresses are chosen from. False: it has none of this kind. */
+bool address_range_of(struct kvs_view cidr,
+                      enum kube_address_kind kind,
+                      struct kube_address_range *ret_range);
+
+/* Like address_choose, from the flag's range `own` and the ServiceCIDRs. */
+bool cidrs_choose(struct kube_admission *a,
+                  const struct kube_address_range *own,
+                  bool look,
+                  struct kube_address *address);
+/* Why a service may not request this IP; NULL if it may. */
+const char *cidrs_refuse(struct kube_admission *a,
+                         const struct kube_address_range *own,
+                         const struct kube_address *address);
+
 /* Types that have cluster IPs, node ports, a port for health checks. */
 bool service_has_ip(yyjson_mut_val *spec);
 bool service_has_node_ports(yyjson_mut_val *spec);

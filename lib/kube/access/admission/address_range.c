@@ -128,40 +128,54 @@ static int range_refuse(struct kvs_error *error, const char *what, const char *t
     return KVS_E_INVALID;
 }
 
-/* The address of the network is nobody's, and of IPv4 the last one, to all, neither. Of IPv6
- * addresses the first 65,536 are used, as Kubernetes does. */
+enum { HOST_BITS_MAX = 20, HOST_BITS_SIX = 16 };
+
+static unsigned host_bits(const struct kube_ip_range *range)
+{
+    return (range->ip.is_four && !range->ip.is_mapped ? 32 : 128) - range->bits;
+}
+
+/* Leaves out the network's address, and the broadcast address of IPv4. */
+bool address_range_of(struct kvs_view cidr,
+                      enum kube_address_kind kind,
+                      struct kube_address_range *ret_range)
+{
+    unsigned most = kind == KUBE_ADDRESS_IP ? HOST_BITS_MAX : HOST_BITS_SIX;
+    uint32_t unused = kind == KUBE_ADDRESS_IP ? 2 : 1;
+    char text[KUBE_IP_TEXT_MAX];
+    struct kube_ip_range range;
+    struct kube_address base;
+    uint32_t size;
+
+    if (!kube_ip_range_parse(cidr, &range)) {
+        return false;
+    }
+    size = UINT32_C(1) << (host_bits(&range) < most ? host_bits(&range) : most);
+    range = kube_ip_range_masked(&range);
+    (void)kube_ip_print(&range.ip, text);
+    if (size <= unused || !address_parse_ip(view_str(text), &base) || base.kind != kind) {
+        return false;
+    }
+    *ret_range = (struct kube_address_range){.first = base.number + 1,
+                                             .count = size - unused,
+                                             .reserved = range_reserve(size, 16, 16, 256)};
+    memcpy(ret_range->network, base.network, KUBE_ADDRESS_NETWORK);
+    (void)kube_ip_range_print(&range, text);
+    (void)snprintf(ret_range->text, sizeof ret_range->text, "%.50s", text);
+    return true;
+}
+
 static bool range_parse_ips(struct kvs_view text, struct kube_address_ranges *ret)
 {
-    enum { BITS_MIN = 12, BITS_MAX = 30, SIX_MAX = 65536 };
-    const char *slash = memchr(text.data, '/', text.len);
-    struct kube_address_range *range;
-    struct kube_address base;
-    struct kvs_view mask;
-    uint32_t bits = 0;
-    uint32_t size;
-    bool is_six;
+    struct kube_ip_range range;
+    enum kube_address_kind kind;
 
-    if (slash == NULL ||
-        !address_parse_ip(view_make(text.data, (size_t)(slash - (const char *)text.data)), &base)) {
+    if (!kube_ip_range_parse(text, &range) || host_bits(&range) < 2 ||
+        host_bits(&range) > HOST_BITS_MAX) {
         return false;
     }
-    mask = view_make(slash + 1, text.len - (size_t)(slash + 1 - (const char *)text.data));
-    is_six = base.kind == KUBE_ADDRESS_IP6;
-    range = &ret->of[base.kind];
-    if (mask.len == 0 || !address_parse_port(mask, &bits) || bits < (is_six ? 108 : BITS_MIN) ||
-        bits > (is_six ? 96 : 0) + BITS_MAX || range->count > 0) {
-        return false;
-    }
-    size = UINT32_C(1) << ((is_six ? 128 : 32) - bits);
-    base.number &= ~(size - 1);
-    address_print(&base, range->text);
-    (void)snprintf(range->text + strlen(range->text), 5, "/%u", bits);
-    size = is_six && size > SIX_MAX ? SIX_MAX : size;
-    range->first = base.number + 1;
-    range->count = is_six ? size - 1 : size - 2;
-    range->reserved = range_reserve(size, 16, 16, 256);
-    memcpy(range->network, base.network, KUBE_ADDRESS_NETWORK);
-    return true;
+    kind = range.ip.is_four ? KUBE_ADDRESS_IP : KUBE_ADDRESS_IP6;
+    return ret->of[kind].count == 0 && address_range_of(text, kind, &ret->of[kind]);
 }
 
 /* One of IPv4, and perhaps one of IPv6 behind it. */
@@ -248,11 +262,9 @@ static void use_add_service(struct kube_admission *a,
     struct kube_address address;
     struct kvs_view text;
 
-    if (kind == KUBE_ADDRESS_IP) {
-        if (kube_item_field(item, view_str("spec.clusterIP"), &text) &&
-            address_parse_ip(text, &address) && address.kind == kind) {
-            use_set(use, &address);
-        }
+    if (kube_item_field(item, view_str("spec.clusterIP"), &text) &&
+        address_parse_ip(text, &address) && address.kind == kind) {
+        use_set(use, &address);
         return;
     }
     if (kind == KUBE_ADDRESS_PORT && kube_item_field(item, view_str("spec.type"), &text) &&

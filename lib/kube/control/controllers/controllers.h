@@ -34,6 +34,7 @@ extern const struct controller controller_endpoints;
 extern const struct controller controller_endpoint_slice;
 extern const struct controller controller_endpoint_mirror;
 extern const struct controller controller_balancer;
+extern const struct controller controller_service_cidr;
 extern const struct controller controller_disruption;
 extern const struct controller controller_quota;
 extern const struct controller controller_cluster_role;

@@ -206,6 +206,31 @@ void ip_fields_validate(const struct kube_change *change,
     }
 }
 
+static void refuse_any(struct search *s, const struct kube_path *path, const struct spelling *v)
+{
+    char why[KUBE_IP_TEXT_MAX + 32];
+
+    (void)snprintf(why, sizeof why, "must be in canonical form (\"%s\")", v->canonical);
+    kube_errors_invalid(s->errors, path, kube_bad_string(v->text),
+                        problem_of(v) != NULL ? problem_of(v) : why);
+}
+
+void ip_fields_need_canonical(struct kube_errors *errors,
+                              const struct kube_path *path,
+                              struct kvs_view text,
+                              bool is_range)
+{
+    const struct ip_field field = {.flags = is_range ? RANGE : 0};
+    struct kube_name_messages messages;
+
+    if ((is_range ? kube_name_cidr : kube_name_ip)(text, &messages)) {
+        inspect(&(struct search){.field = &field, .found = refuse_any, .errors = errors}, path,
+                text);
+    } else {
+        kube_errors_names(errors, path, text, &messages);
+    }
+}
+
 /* --- warnings --------------------------------------------------------------------------------- */
 
 static void warn(struct search *s, const struct kube_path *path, const struct spelling *v)

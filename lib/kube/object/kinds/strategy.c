@@ -7,6 +7,7 @@
 #include "kube/object/custom/definition.h"
 #include "kube/object/kinds/custom_object.h"
 #include "kube/object/kinds/device.h"
+#include "kube/object/kinds/service_cidr.h"
 #include "kube/object/kinds/status.h"
 #include "kube/object/kinds/strategy_int.h"
 
@@ -41,6 +42,8 @@ static const struct kube_strategy strategies[KUBE_RES_COUNT] = {
                                 ingress_class_validate_update, NULL},
     [KUBE_RES_NETWORK_POLICY] = {network_policy_default, NULL, NULL, network_policy_validate, NULL,
                                  NULL},
+    [KUBE_RES_SERVICE_CIDR] = {.validate = service_cidr_validate},
+    [KUBE_RES_IP_ADDRESS] = {.validate = ip_address_validate},
     [KUBE_RES_CONFIG_MAP] = {NULL, NULL, NULL, config_map_validate, config_map_validate_update,
                              NULL},
     [KUBE_RES_SECRET] = {secret_default, NULL, NULL, secret_validate, secret_validate_update,

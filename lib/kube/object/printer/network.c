@@ -212,7 +212,51 @@ static void network_policy_cells(struct kube_row *row)
     kube_cell_age(row);
 }
 
+/* ---- addresses of services ---- */
+
+static const struct kube_column service_cidr_columns[] = {
+    PRINTER_NAME,
+    {"CIDRs", "string", "", 0, PRINTER_DOC("networking.v1.ServiceCIDRSpec", "cidrs")},
+    PRINTER_AGE,
+};
+
+static void service_cidr_cells(struct kube_row *row)
+{
+    struct printer_words cidrs = {0};
+
+    kube_cell_name(row);
+    printer_words_add_list(&cidrs, printer_at(row->object, "spec.cidrs"));
+    printer_cell_words(row, &cidrs, ",", "");
+    kube_cell_age(row);
+}
+
+static const struct kube_column ip_address_columns[] = {
+    PRINTER_NAME,
+    {"ParentRef", "string", "", 0, PRINTER_DOC("networking.v1.IPAddressSpec", "parentRef")},
+};
+
+static void ip_address_cells(struct kube_row *row)
+{
+    yyjson_mut_val *parent = printer_at(row->object, "spec.parentRef");
+    struct kvs_view group = printer_str(parent, "group");
+    struct kvs_view namespace = printer_str(parent, "namespace");
+    struct buf text;
+
+    buf_init(&text);
+    printer_append_lower(&text, printer_str(parent, "resource"));
+    buf_append_str(&text, group.len > 0 ? "." : "");
+    printer_append_lower(&text, group);
+    buf_append_str(&text, namespace.len > 0 ? "/" : "");
+    buf_append_view(&text, namespace);
+    buf_append_str(&text, yyjson_mut_is_obj(parent) ? "/" : "<none>");
+    buf_append_view(&text, printer_str(parent, "name"));
+    kube_cell_name(row);
+    kube_cell_buf(row, &text);
+}
+
 const struct kube_printer printers_network[] = {
+    PRINTER_OF(KUBE_RES_SERVICE_CIDR, service_cidr_columns, service_cidr_cells),
+    PRINTER_OF(KUBE_RES_IP_ADDRESS, ip_address_columns, ip_address_cells),
     PRINTER_OF(KUBE_RES_SERVICE, service_columns, service_cells),
     PRINTER_OF(KUBE_RES_INGRESS, ingress_columns, ingress_cells),
     PRINTER_OF(KUBE_RES_INGRESS_CLASS, ingress_class_columns, ingress_class_cells),

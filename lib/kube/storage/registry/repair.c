@@ -13,6 +13,7 @@
 #include "base/attr.h"
 #include "base/view.h"
 #include "kube/access/admission/address.h"
+#include "kube/access/admission/ip_address.h"
 #include "kube/object/cache/keymap.h"
 #include "kube/storage/registry/registry_int.h"
 
@@ -21,7 +22,7 @@ enum { PERIOD_MS = 3 * 60 * 1000, FIXES_MAX = 1 << 20 };
 /* A key that is there (expected is its revision), or is to be made (0). */
 struct repair_fix {
     struct kvs_view key;   /* in the arena of the round */
-    struct kvs_view owner; /* of one to be made */
+    struct kvs_view value; /* empty: the key is deleted */
     uint64_t expected;
 };
 
@@ -37,6 +38,7 @@ struct kube_repair {
     size_t n_fixes;
     size_t capacity;
     size_t at;
+    uint64_t revision; /* of the listed keys */
     bool busy;
     bool waiting; /* for the cache */
     bool closing;
@@ -100,6 +102,70 @@ static int repair_add_fix(struct kube_repair *r, struct repair_fix fix)
     return 0;
 }
 
+static int
+repair_key(struct kube_repair *r, const char *below, struct kvs_view name, struct kvs_view *ret_key)
+{
+    struct buf key;
+    int err;
+
+    buf_init(&key);
+    buf_printf(&key, "%s%s%.*s", r->registry->prefix, below, PRINT_VIEW(name));
+    err = key.failed ? KVS_E_NOMEM : arena_copy(&r->arena, buf_view(&key), ret_key);
+    buf_fini(&key);
+    return err;
+}
+
+static const struct kube_cache *repair_ips(const struct kube_repair *r)
+{
+    return kube_registry_cache(r->registry, kube_resource_of(KUBE_RES_IP_ADDRESS));
+}
+
+/* Creates the service's IPAddress, or replaces that of an earlier service. */
+static int repair_want_ip(struct kube_repair *r,
+                          const struct kube_item *service,
+                          const struct kube_address *address)
+{
+    const struct clock *clock = r->registry->clock;
+    char below[KUBE_ADDRESS_KEY_MAX];
+    const struct kube_item *item =
+        kube_cache_get(repair_ips(r), kube_ip_address_key(address, below));
+    struct repair_fix fix = {.expected = item == NULL ? 0 : item->revision};
+    int err;
+
+    if (item != NULL && (item->revision > r->revision || !kube_ip_address_is_managed(item) ||
+                         kube_ip_address_is_of(item, service->key))) {
+        return 0;
+    }
+    err = repair_key(r, below, view_str(""), &fix.key);
+    if (err == 0) {
+        err = kube_ip_address_make(address, service->key, clock->wall_ns(clock->ctx),
+                                   &r->registry->rng, &r->arena, &fix.value);
+    }
+    return err == 0 ? repair_add_fix(r, fix) : err;
+}
+
+/* Deletes the IPAddresses of services that have gone. */
+static int repair_sweep_ips(struct kube_repair *r)
+{
+    struct kube_keymap_at at = kube_cache_seek(repair_ips(r), view_str(""));
+    const struct kube_item *item;
+    int err = 0;
+
+    while (err == 0 && (item = kube_cache_next(repair_ips(r), &at, view_str(""))) != NULL) {
+        struct repair_fix fix = {.expected = item->revision};
+
+        if (item->revision > r->revision || !kube_ip_address_is_managed(item)) {
+            continue;
+        }
+        err = repair_key(r, "ranges/serviceips/", item->name, &fix.key);
+        if (err == 0 && kube_keymap_get(&r->wanted, fix.key) == NULL) {
+            err = repair_key(r, KUBE_IP_ADDRESS_PREFIX, item->name, &fix.key);
+            err = err == 0 ? repair_add_fix(r, fix) : err;
+        }
+    }
+    return err;
+}
+
 /* Remembers that the service has the address; of two, the first by name. */
 static int repair_want(struct kube_repair *r,
                        const struct kube_item *service,
@@ -107,17 +173,11 @@ static int repair_want(struct kube_repair *r,
 {
     struct repair_fix *fix = arena_calloc(&r->arena, 1, sizeof *fix);
     char below[KUBE_ADDRESS_KEY_MAX];
-    struct buf key;
     void *old;
     int err;
 
     kube_address_key(address, below);
-    buf_init(&key);
-    buf_append_str(&key, r->registry->prefix);
-    buf_append_str(&key, below);
-    err =
-        fix == NULL || key.failed ? KVS_E_NOMEM : arena_copy(&r->arena, buf_view(&key), &fix->key);
-    buf_fini(&key);
+    err = fix == NULL ? KVS_E_NOMEM : repair_key(r, below, view_str(""), &fix->key);
     if (err == 0 && kube_keymap_get(&r->wanted, fix->key) != NULL) {
         log_error(r->registry->log,
                   "two services have the same address; delete and recreate one of them",
@@ -125,7 +185,10 @@ static int repair_want(struct kube_repair *r,
         return 0;
     }
     if (err == 0) {
-        err = arena_copy(&r->arena, service->key, &fix->owner);
+        err = arena_copy(&r->arena, service->key, &fix->value);
+    }
+    if (err == 0 && r->registry->ranges.has_cidrs && address->kind != KUBE_ADDRESS_PORT) {
+        err = repair_want_ip(r, service, address);
     }
     return err == 0 ? kube_keymap_put(&r->wanted, fix->key, fix, &old) : err;
 }
@@ -168,6 +231,9 @@ static int repair_compare(struct kube_repair *r, const struct kube_cache *servic
     size_t kept = 0;
     int err = repair_read_services(r, services);
 
+    if (err == 0 && r->registry->ranges.has_cidrs) {
+        err = repair_sweep_ips(r);
+    }
     for (size_t i = 0; err == 0 && i < r->n_fixes; i++) {
         if (kube_keymap_remove(&r->wanted, r->fixes[i].key) == NULL) {
             r->fixes[kept++] = r->fixes[i];
@@ -208,9 +274,9 @@ static void repair_fix_next(struct kube_repair *r)
     r->at++;
     r->write =
         (struct kube_store_write){.cb = repair_fixed,
-                                  .op = fix->expected == 0 ? KUBE_STORE_PUT : KUBE_STORE_DELETE,
+                                  .op = fix->value.len > 0 ? KUBE_STORE_PUT : KUBE_STORE_DELETE,
                                   .key = fix->key,
-                                  .value = fix->owner,
+                                  .value = fix->value,
                                   .expected = fix->expected};
     err = kube_store_write(r->registry->store, &r->write);
     if (err != 0) {
@@ -271,6 +337,7 @@ static void repair_listed(struct kube_store_list *l)
         repair_end(r, err);
         return;
     }
+    r->revision = l->revision;
     r->wait.cb = repair_waited;
     r->waiting = true;
     kube_registry_wait(r->registry, kube_registry_cache(r->registry, repair_services()), &r->wait,

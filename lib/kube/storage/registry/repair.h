@@ -1,7 +1,8 @@
 /* Keeps the keys of services' addresses (kube/access/admission/address.h) true to the services.
  * Servers write both in one transaction; others may have written services without keys: an earlier
  * release, a kube-apiserver, somebody with a backup. Before a server takes requests, and now and
- * then after, keys that are missing are made and those of nobody deleted. Loop thread. */
+ * then after, keys that are missing are made and those of nobody deleted. The same goes for
+ * IPAddress objects. Loop thread. */
 #ifndef KUBE_REPAIR_H
 #define KUBE_REPAIR_H
 

@@ -12,6 +12,7 @@
 #include "base/attr.h"
 #include "base/view.h"
 #include "kube/access/admission/config.h"
+#include "kube/access/admission/ip_address.h"
 #include "kube/access/admission/quota.h"
 #include "kube/object/managed/managed_fields.h"
 #include "kube/object/meta/object_meta.h"
@@ -19,6 +20,7 @@
 
 /* So often an address is left to chance; after that it is looked up what is free. */
 enum { CHANCES = 3, PARTS_TRIES_MAX = 1000 };
+enum { IPS_MAX = 4 }; /* that one request takes and releases */
 
 /* --- the chain -------------------------------------------------------------------------------- */
 
@@ -117,6 +119,37 @@ static int part_of_address(struct kube_request *q,
     return part_key(q, key, &part->key);
 }
 
+/* The IPAddress of a cluster IP. One that a server without them has left behind is replaced; the
+ * plan has refused all others. */
+static int part_of_ip(struct kube_request *q,
+                      const struct kube_address *address,
+                      bool taken,
+                      struct kvs_view owner)
+{
+    struct kube_registry *r = q->registry;
+    const struct kube_cache *cache =
+        r->by_resource[kube_resource_index(kube_resource_of(KUBE_RES_IP_ADDRESS))];
+    char key[KUBE_ADDRESS_KEY_MAX];
+    struct kvs_view name = kube_ip_address_key(address, key);
+    const struct kube_item *item = cache == NULL ? NULL : kube_cache_get(cache, name);
+    bool is_foreign = item != NULL && !kube_ip_address_is_managed(item);
+    struct kube_store_part *part;
+    int err;
+
+    if (address->kind == KUBE_ADDRESS_PORT || (taken ? !r->ranges.has_cidrs : is_foreign)) {
+        return 0;
+    }
+    part = part_add(q, taken ? KUBE_STORE_PUT : KUBE_STORE_DELETE);
+    part->expected = KUBE_STORE_ANY;
+    err = part_key(q, key, &part->key);
+    if (err != 0 || !taken) {
+        return err;
+    }
+    part->expected = item == NULL || is_foreign ? 0 : item->revision;
+    return kube_ip_address_make(address, owner, r->clock->wall_ns(r->clock->ctx), &r->rng, q->arena,
+                                &part->value);
+}
+
 /* "default/web": whose address it is. */
 static int address_owner(struct kube_request *q, struct kvs_view *ret_owner)
 {
@@ -144,6 +177,12 @@ static int parts_of_plan(struct kube_request *q)
     }
     for (size_t i = 0; err == 0 && i < plan->released.n; i++) {
         err = part_of_address(q, &plan->released.items[i], false, view_make(NULL, 0));
+    }
+    for (size_t i = 0; err == 0 && i < plan->taken.n; i++) {
+        err = part_of_ip(q, &plan->taken.items[i], true, owner);
+    }
+    for (size_t i = 0; err == 0 && i < plan->released.n; i++) {
+        err = part_of_ip(q, &plan->released.items[i], false, owner);
     }
     return err;
 }
@@ -215,7 +254,8 @@ static int part_of_namespace(struct kube_request *q)
 static int parts_collect(struct kube_request *q, const struct kube_charges *charges)
 {
     bool is_inside = q->base_revision == 0 && q->route->namespace.len > 0;
-    size_t n = q->plan.taken.n + q->plan.released.n + charges->n + is_inside;
+    size_t n_addresses = q->plan.taken.n + q->plan.released.n;
+    size_t n = n_addresses + (n_addresses > 0 ? IPS_MAX : 0) + charges->n + is_inside;
     int err;
 
     q->n_parts = 0;
