@@ -63,6 +63,8 @@ static const struct {
      "pvc-protection-controller", false},
     {"persistentvolume-protection", "pv-protection", &controller_volume_protection,
      "pv-protection-controller", false},
+    {"volumeattributesclass-protection", NULL, &controller_attributes_protection,
+     "volumeattributesclass-protection-controller", false},
     {"persistentvolume-binder", NULL, &controller_volume_binder, "persistent-volume-binder", false},
     {"persistentvolume-attach-detach", "attachdetach", &controller_attacher,
      "attachdetach-controller", false},
@@ -97,7 +99,6 @@ static const struct {
     {"storage-version-gc", GATED_OFF},
     {"storage-version-migrator", GATED_OFF},
     {"storageversion-garbage-collector", GATED_OFF},
-    {"volumeattributesclass-protection", GATED_OFF},
 };
 
 #define N_ALL (sizeof selection_all / sizeof selection_all[0])

@@ -1,2 +1,2 @@
 file(GLOB sources CONFIGURE_DEPENDS *.c)
-kvs_module(kube_admission SRCS ${sources} DEPS kube)
+kvs_module(kube_admission SRCS ${sources} DEPS kube kube_volume)

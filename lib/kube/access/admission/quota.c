@@ -220,15 +220,15 @@ static bool quota_handles(const struct kube_admission *a)
 }
 
 /* What the request adds: amounts above zero only. */
-static struct kube_amounts quota_delta(struct kube_admission *a)
+static struct kube_amounts quota_delta(struct kube_admission *a, yyjson_mut_val *old)
 {
     const struct kube_resource *r = a->route->resource;
     struct kube_amounts delta = kube_quota_usage(a->arena, r, a->object, 0);
     struct kube_amounts before = kube_amounts_make(a->arena);
     size_t kept = 0;
 
-    if (a->old != NULL) {
-        before = kube_quota_usage(a->arena, r, a->old, 0);
+    if (old != NULL) {
+        before = kube_quota_usage(a->arena, r, old, 0);
     }
     for (size_t i = 0; i < delta.n; i++) {
         const struct kube_amount *was = kube_amounts_find(&before, delta.items[i].name);
@@ -252,11 +252,16 @@ static void quota_charge_one(struct kube_admission *a,
 {
     yyjson_mut_val *quota = admit_parse(a, item);
     yyjson_mut_val *status = kube_json_get(quota, "status");
+    /* An update that moves the object into the quota's scope is charged in full. */
+    const struct kube_amounts added =
+        a->old != NULL && !kube_quota_selects(quota, a->route->resource, a->old)
+            ? quota_delta(a, NULL)
+            : *delta;
     const struct quota_case q = {.a = a,
                                  .name = admit_text(a, item->name),
                                  .hard = kube_json_get(status, "hard"),
                                  .used = kube_json_get(status, "used"),
-                                 .delta = delta};
+                                 .delta = &added};
 
     if (quota != NULL && kube_quota_selects(quota, a->route->resource, a->object) &&
         quota_concerns(&q) && quota_judge(&q)) {
@@ -298,7 +303,7 @@ int kube_quota_charge(struct kube_admission *a, struct kube_charges *ret_charges
     if (charges.items == NULL) {
         return KVS_E_NOMEM;
     }
-    delta = quota_delta(a);
+    delta = quota_delta(a, a->old);
     admit_walk_begin(a, KUBE_RES_RESOURCE_QUOTA, a->route->namespace, &walk);
     while (a->err == 0 && !a->edit.failed && (item = admit_walk_next(&walk)) != NULL) {
         quota_charge_one(a, item, &delta, &charges);

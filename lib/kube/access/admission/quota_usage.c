@@ -10,6 +10,7 @@
 #include "kube/object/meta/object_meta.h"
 #include "kube/object/pod/resource_claims.h"
 #include "kube/object/text/timestamp.h"
+#include "kube/object/volume/attributes.h"
 
 static const char class_suffix[] = ".storageclass.storage.k8s.io/";
 static const char devices_suffix[] = ".deviceclass.resource.k8s.io/devices";
@@ -422,6 +423,27 @@ static bool pod_is_in_scope(yyjson_mut_val *pod, struct kvs_view scope, yyjson_m
     return view_equal_str(scope, "CrossNamespacePodAffinity") && pod_looks_elsewhere(spec);
 }
 
+static bool is_in_scope(const struct kube_resource *r,
+                        yyjson_mut_val *object,
+                        struct kvs_view scope,
+                        yyjson_mut_val *rule)
+{
+    struct kvs_view classes[VOLUME_ATTRIBUTES_MAX];
+    size_t n;
+
+    if (r->id != KUBE_RES_PERSISTENT_VOLUME_CLAIM ||
+        !view_equal_str(scope, "VolumeAttributesClass")) {
+        return r->id == KUBE_RES_POD && pod_is_in_scope(object, scope, rule);
+    }
+    n = volume_attributes_classes(object, classes);
+    for (size_t i = 0; i < n; i++) {
+        if (class_matches(classes[i], rule)) {
+            return true;
+        }
+    }
+    return n == 0 && class_matches(view_str(""), rule);
+}
+
 bool kube_quota_selects(yyjson_mut_val *quota,
                         const struct kube_resource *r,
                         yyjson_mut_val *object)
@@ -430,16 +452,15 @@ bool kube_quota_selects(yyjson_mut_val *quota,
     yyjson_mut_val *rules = kube_json_get(kube_json_get(spec, "scopeSelector"), "matchExpressions");
     yyjson_mut_arr_iter scopes = yyjson_mut_arr_iter_with(kube_json_get(spec, "scopes"));
     yyjson_mut_arr_iter selectors = yyjson_mut_arr_iter_with(rules);
-    bool is_pod = r->id == KUBE_RES_POD; /* Nothing else has scopes. */
     yyjson_mut_val *item;
 
     while ((item = yyjson_mut_arr_iter_next(&scopes)) != NULL) {
-        if (!is_pod || !pod_is_in_scope(object, kube_json_str(item), NULL)) {
+        if (!is_in_scope(r, object, kube_json_str(item), NULL)) {
             return false;
         }
     }
     while ((item = yyjson_mut_arr_iter_next(&selectors)) != NULL) {
-        if (!is_pod || !pod_is_in_scope(object, kube_json_get_str(item, "scopeName"), item)) {
+        if (!is_in_scope(r, object, kube_json_get_str(item, "scopeName"), item)) {
             return false;
         }
     }

@@ -94,6 +94,8 @@ void admit_storage_protection(struct kube_admission *a)
         finalizer = "kubernetes.io/pvc-protection";
     } else if (admit_is(a, KUBE_RES_PERSISTENT_VOLUME)) {
         finalizer = "kubernetes.io/pv-protection";
+    } else if (admit_is(a, KUBE_RES_VOLUME_ATTRIBUTES_CLASS)) {
+        finalizer = "kubernetes.io/vac-protection";
     }
     if (a->operation == KUBE_OPERATION_CREATE && finalizer != NULL &&
         kube_meta_add_finalizer(a->doc, a->object, view_str(finalizer)) != 0) {

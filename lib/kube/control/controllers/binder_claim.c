@@ -22,8 +22,10 @@ static bool claim_say(struct control_sync *s,
 
     edit_text(&s->edit, status, "phase", view_str(phase));
     edit_copy(&s->edit, status, "accessModes", kube_json_get(volume, "accessModes"));
-    if (volume == NULL || is_new) { /* after binding, the resizer sets the capacity */
+    if (volume == NULL || is_new) { /* after binding, the resizer sets these */
         edit_copy(&s->edit, status, "capacity", kube_json_get(volume, "capacity"));
+        edit_copy(&s->edit, status, "currentVolumeAttributesClassName",
+                  kube_json_get(volume, "volumeAttributesClassName"));
     }
     return status_update(s, "persistentvolumeclaims", c->object, status) != NULL;
 }

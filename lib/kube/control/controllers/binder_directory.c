@@ -25,6 +25,9 @@ refusal(struct control_sync *s, const struct binder_claim *c, yyjson_mut_val *st
         control_item(s->control, "nodes", view_make("", 0), c->face->node);
     struct kvs_view host;
 
+    if (c->face->attributes.len > 0) {
+        return "a directory cannot have a VolumeAttributesClass";
+    }
     if (c->face->is_block) {
         return VOLUME_DIRECTORY_PROVISIONER " does not support block volume provisioning";
     }

@@ -40,6 +40,7 @@ extern const struct controller controller_quota;
 extern const struct controller controller_cluster_role;
 extern const struct controller controller_claim_protection;
 extern const struct controller controller_volume_protection;
+extern const struct controller controller_attributes_protection;
 extern const struct controller controller_volume_binder;
 extern const struct controller controller_volume_expander;
 extern const struct controller controller_attacher;

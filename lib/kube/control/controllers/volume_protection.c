@@ -1,11 +1,12 @@
 /* Volumes and claims that are in use are not deleted under who uses them: a finalizer holds them
- * until no pod uses the claim, and no claim the volume. */
+ * until no pod uses the claim, no claim the volume, and neither the VolumeAttributesClass. */
 #include "base/view.h"
 #include "kube/control/controllers/controllers.h"
 #include "kube/control/controllers/pod_claims.h"
 #include "kube/control/controllers/settle.h"
 #include "kube/control/controllers/sync.h"
 #include "kube/object/meta/object_meta.h"
+#include "kube/object/volume/attributes.h"
 
 /* Puts the finalizer where it belongs, or takes it away. `object` NULL: it could not be read. */
 static void protect(struct control_sync *s,
@@ -125,4 +126,70 @@ const struct controller controller_volume_protection = {
     .name = "persistentvolume-protection-controller",
     .watches = volume_watches,
     .sync = volume_sync,
+};
+
+/* --- attributes classes ----------------------------------------------------------------------- */
+
+static bool class_is_used_by(struct control_sync *s, const char *resource, struct kvs_view name)
+{
+    const struct control_filter all = {.field = NULL};
+    struct kube_item **items;
+    size_t n = control_find(s, resource, &all, &items);
+
+    for (size_t i = 0; i < n; i++) {
+        struct kvs_view classes[VOLUME_ATTRIBUTES_MAX];
+        struct kvs_view json = rcbuf_view(items[i]->json);
+
+        if (memmem(json.data, json.len, name.data, name.len) == NULL) {
+            continue;
+        }
+        for (size_t j = volume_attributes_classes(control_read(s, items[i]), classes); j > 0; j--) {
+            if (view_equal(classes[j - 1], name)) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+static void class_sync(struct control_sync *s, struct kvs_view name)
+{
+    const struct kube_item *item =
+        control_item(s->control, "volumeattributesclasses", view_str(""), name);
+
+    if (item != NULL) {
+        protect(s, "volumeattributesclasses", item, control_read(s, item),
+                VIEW_LITERAL("kubernetes.io/vac-protection"),
+                item->is_deleting && (class_is_used_by(s, "persistentvolumes", name) ||
+                                      class_is_used_by(s, "persistentvolumeclaims", name)));
+    }
+}
+
+static void
+class_map_user(struct control_map *m, const struct kube_item *old, const struct kube_item *now)
+{
+    const struct kube_cache *classes =
+        control_cache(control_map_control(m), "volumeattributesclasses");
+    struct kube_keymap_at at = kube_cache_seek(classes, view_str(""));
+    const struct kube_item *class;
+
+    (void)now;
+    while (old != NULL && (class = kube_cache_next(classes, &at, view_str(""))) != NULL) {
+        if (class->is_deleting) {
+            control_map_key(m, class->key);
+        }
+    }
+}
+
+static const struct control_watch class_watches[] = {
+    {"volumeattributesclasses", control_map_self},
+    {"persistentvolumes", class_map_user},
+    {"persistentvolumeclaims", class_map_user},
+    {NULL, NULL},
+};
+
+const struct controller controller_attributes_protection = {
+    .name = "volumeattributesclass-protection-controller",
+    .watches = class_watches,
+    .sync = class_sync,
 };

@@ -3,6 +3,7 @@
 
 #include "kube/object/kinds/admission.h"
 #include "kube/object/kinds/texts.h"
+#include "kube/object/kinds/versions.h"
 #include "kube/object/kinds/volume.h"
 #include "kube/object/meta/object_meta.h"
 
@@ -54,6 +55,21 @@ void check_more_than_none(const struct check *map, struct kvs_view name)
     if (text.len > 0 && kube_quantity_parse(text, &q, NULL) == 0 && q.nano <= 0) {
         kube_errors_invalid(map->errors, &path, kube_bad_string(text), "must be greater than zero");
     }
+}
+
+bool check_attributes_change(const struct check *spec, yyjson_mut_val *old)
+{
+    yyjson_mut_val *now = kube_json_get(spec->object, ATTRIBUTES_CLASS);
+    yyjson_mut_val *before = kube_json_get(old, ATTRIBUTES_CLASS);
+
+    if ((now == NULL) == (before == NULL) && check_equal(spec, now, before)) {
+        return false;
+    }
+    if (!check_gate(spec, KUBE_GATE_VolumeAttributesClass)) {
+        check_forbid(spec, ATTRIBUTES_CLASS,
+                     "update is forbidden when the VolumeAttributesClass feature gate is disabled");
+    }
+    return true;
 }
 
 /* --- claims ----------------------------------------------------------------------------------- */
@@ -128,6 +144,9 @@ void check_claim_spec(const struct check *spec)
     check_name(spec, "storageClassName", kube_name_dns1123_subdomain);
     check_volume_mode(spec);
     check_data_sources(spec);
+    if (check_gate(spec, KUBE_GATE_VolumeAttributesClass)) {
+        check_name(spec, ATTRIBUTES_CLASS, kube_name_dns1123_subdomain);
+    }
 }
 
 void claim_validate(const struct kube_change *change,
@@ -209,6 +228,25 @@ static bool claim_keeps_resources(const struct check *spec, bool is_bound)
     return check_equal(spec, now, old);
 }
 
+/* A bound claim may request another class, and withdraw a request until a class is applied. */
+static bool claim_keeps_attributes(const struct check *spec, yyjson_mut_val *old_status)
+{
+    yyjson_mut_val *class = kube_json_get(spec->object, ATTRIBUTES_CLASS);
+
+    if (!check_attributes_change(spec, spec->old)) {
+        return true;
+    }
+    if (yyjson_mut_get_len(class) == 0 &&
+        kube_json_is_set(kube_json_get(old_status, "currentVolumeAttributesClassName"))) {
+        check_forbid(spec, ATTRIBUTES_CLASS,
+                     class == NULL ? "update to nil is forbidden when "
+                                     "status.currentVolumeAttributesClassName is not nil"
+                                   : "update to empty string is forbidden when "
+                                     "status.currentVolumeAttributesClassName is not nil");
+    }
+    return kube_json_is(old_status, "phase", "Bound");
+}
+
 void claim_validate_update(const struct kube_change *change,
                            yyjson_mut_val *object,
                            yyjson_mut_val *old_object,
@@ -236,7 +274,7 @@ void claim_validate_update(const struct kube_change *change,
         same = same && check_equal(&spec, kube_json_get(spec.object, fixed[i]),
                                    kube_json_get(old, fixed[i]));
     }
-    if (!same) {
+    if (!claim_keeps_attributes(&spec, kube_json_get(old_object, "status")) || !same) {
         kube_errors_forbidden(errors, &path,
                               "spec is immutable after creation except resources.requests and "
                               "volumeAttributesClassName for bound claims");

@@ -8,14 +8,14 @@
 
 /* --- classes ---------------------------------------------------------------------------------- */
 
-static void check_provisioner(const struct check *root)
+static void check_provisioner(const struct check *root, const char *name)
 {
-    struct kvs_view text = kube_json_get_str(root->object, "provisioner");
+    struct kvs_view text = kube_json_get_str(root->object, name);
     struct kube_name_messages messages;
-    struct kube_path path = kube_path_root("provisioner");
+    struct kube_path path = kube_path_root(name);
     char lower[512];
 
-    if (!check_required(root, "provisioner")) {
+    if (!check_required(root, name)) {
         return;
     }
     for (size_t i = 0; i < text.len && i < sizeof lower; i++) {
@@ -114,11 +114,21 @@ void storage_class_validate(const struct kube_change *change,
     struct check root = {.change = change, .errors = errors, .object = object};
     size_t n_empty = yyjson_mut_arr_size(kube_json_get(object, "allowedTopologies"));
 
-    check_provisioner(&root);
+    check_provisioner(&root, "provisioner");
     check_class_parameters(&root);
     check_one_of(&root, "reclaimPolicy", policies, ARRAY_LEN(policies));
     check_choice(&root, "volumeBindingMode", modes, ARRAY_LEN(modes));
     check_each(&root, "allowedTopologies", check_topology, &n_empty);
+}
+
+static void check_class_keeps(const struct check *root, yyjson_mut_val *old, const char *name)
+{
+    char why[64];
+
+    if (!check_equal(root, kube_json_get(root->object, name), kube_json_get(old, name))) {
+        (void)snprintf(why, sizeof why, "updates to %s are forbidden.", name);
+        check_forbid(root, name, why);
+    }
 }
 
 void storage_class_validate_update(const struct kube_change *change,
@@ -126,17 +136,29 @@ void storage_class_validate_update(const struct kube_change *change,
                                    yyjson_mut_val *old,
                                    struct kube_errors *errors)
 {
-    static const char *const fixed[] = {"parameters", "provisioner", "reclaimPolicy"};
     struct check root = {.change = change, .errors = errors, .object = object};
-    char why[64];
 
-    for (size_t i = 0; i < ARRAY_LEN(fixed); i++) {
-        if (!check_equal(&root, kube_json_get(object, fixed[i]), kube_json_get(old, fixed[i]))) {
-            (void)snprintf(why, sizeof why, "updates to %s are forbidden.", fixed[i]);
-            check_forbid(&root, fixed[i], why);
-        }
-    }
+    check_class_keeps(&root, old, "parameters");
+    check_class_keeps(&root, old, "provisioner");
+    check_class_keeps(&root, old, "reclaimPolicy");
     check_immutable(&root, old, "volumeBindingMode");
+}
+
+void attributes_class_validate(const struct kube_change *change,
+                               yyjson_mut_val *object,
+                               struct kube_errors *errors)
+{
+    struct check root = {.change = change, .errors = errors, .object = object};
+
+    check_provisioner(&root, "driverName");
+    check_class_parameters(&root);
+    if (kube_json_is_empty(kube_json_get(object, "parameters"))) {
+        check_need(&root, "parameters", "must contain at least one key/value pair");
+    }
+    if (change->old != NULL) {
+        check_class_keeps(&root, change->old, "driverName");
+        check_class_keeps(&root, change->old, "parameters");
+    }
 }
 
 /* --- drivers ---------------------------------------------------------------------------------- */

@@ -7,6 +7,7 @@
 #include "kube/object/kinds/lookup.h"
 #include "kube/object/kinds/status.h"
 #include "kube/object/kinds/texts.h"
+#include "kube/object/kinds/versions.h"
 
 /* --- names of resources ----------------------------------------------------------------------- */
 
@@ -296,19 +297,22 @@ static const struct {
     bool counts_compute; /* cpu and memory, not only pods */
     bool has_values;     /* a selector may compare values, not only test for existence */
 } scopes[] = {
-    {"Terminating", true, false},  {"NotTerminating", true, false},
-    {"BestEffort", false, false},  {"NotBestEffort", true, false},
-    {"PriorityClass", true, true}, {"CrossNamespacePodAffinity", true, false},
+    {"Terminating", true, false},           {"NotTerminating", true, false},
+    {"BestEffort", false, false},           {"NotBestEffort", true, false},
+    {"PriorityClass", true, true},          {"CrossNamespacePodAffinity", true, false},
+    {"VolumeAttributesClass", false, true},
 };
 
-static size_t scope_find(struct kvs_view name)
+enum { SCOPE_OF_CLAIMS = ARRAY_LEN(scopes) - 1 };
+
+static size_t scope_find(const struct check *spec, struct kvs_view name)
 {
     size_t i = 0;
 
     while (i < ARRAY_LEN(scopes) && !view_equal_str(name, scopes[i].name)) {
         i++;
     }
-    return i;
+    return i == SCOPE_OF_CLAIMS && !check_since(spec, 33) ? ARRAY_LEN(scopes) : i;
 }
 
 static bool scope_counts(size_t scope, struct kvs_view resource)
@@ -316,6 +320,10 @@ static bool scope_counts(size_t scope, struct kvs_view resource)
     static const char *const compute[] = {"cpu",           "memory",       "limits.cpu",
                                           "limits.memory", "requests.cpu", "requests.memory"};
 
+    if (scope == SCOPE_OF_CLAIMS) {
+        return view_equal_str(resource, "persistentvolumeclaims") ||
+               view_equal_str(resource, "requests.storage");
+    }
     return scope == ARRAY_LEN(scopes) || view_equal_str(resource, "pods") ||
            (scopes[scope].counts_compute && check_is_among(resource, compute, ARRAY_LEN(compute)));
 }
@@ -361,7 +369,7 @@ static void check_scopes(const struct check *spec)
 
     scopes_miss(spec, misses);
     while ((item = yyjson_mut_arr_iter_next(&it)) != NULL) {
-        size_t scope = scope_find(check_text_of(item));
+        size_t scope = scope_find(spec, check_text_of(item));
 
         if (scope == ARRAY_LEN(scopes) && said++ < SAID_MAX) {
             check_say_list(spec, "scopes", SCOPE_TYPE, "unsupported scope");
@@ -421,7 +429,7 @@ static void check_scope_selector(const struct check *spec)
     while ((item = yyjson_mut_arr_iter_next(&it)) != NULL) {
         struct check at = {.errors = spec->errors, .path = &list, .object = item};
         struct kvs_view name = check_text_of(kube_json_get(item, "scopeName"));
-        size_t scope = scope_find(name);
+        size_t scope = scope_find(spec, name);
 
         if (scope == ARRAY_LEN(scopes)) {
             check_say(&at, "scopeName", kube_bad_string(name), "unsupported scope");

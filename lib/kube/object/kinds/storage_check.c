@@ -3,6 +3,7 @@
 
 #include "kube/object/kinds/admission.h"
 #include "kube/object/kinds/texts.h"
+#include "kube/object/kinds/versions.h"
 #include "kube/object/kinds/volume.h"
 #include "kube/object/meta/object_meta.h"
 
@@ -133,6 +134,14 @@ void check_volume_spec(const struct check *spec, struct kvs_view name, bool is_i
     } else {
         check_own_volume(spec, name);
     }
+    if (kube_json_is_set(kube_json_get(spec->object, ATTRIBUTES_CLASS)) &&
+        check_gate(spec, KUBE_GATE_VolumeAttributesClass)) {
+        check_filled(spec, ATTRIBUTES_CLASS, "an empty string is disallowed",
+                     kube_name_dns1123_subdomain);
+        if (!kube_json_is_set(kube_json_get(spec->object, "csi"))) {
+            check_need(spec, "csi", "has to be specified when using " ATTRIBUTES_CLASS);
+        }
+    }
 }
 
 /* The annotation that came before the member is known to some sources only. */
@@ -222,5 +231,10 @@ void volume_validate_update(const struct kube_change *change,
     check_immutable(&spec, old, "volumeMode");
     if (kube_json_is_set(kube_json_get(old, "nodeAffinity"))) {
         check_immutable(&spec, old, "nodeAffinity");
+    }
+    spec.path = &spec_path;
+    if (check_attributes_change(&spec, old) &&
+        !kube_json_is_set(kube_json_get(spec.object, ATTRIBUTES_CLASS))) {
+        check_forbid(&spec, ATTRIBUTES_CLASS, "update from non-nil value to nil is forbidden");
     }
 }

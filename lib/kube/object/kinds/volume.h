@@ -19,4 +19,10 @@ void check_volume_mode(const struct check *spec);
 /* The quantity `name` of a map must be positive, if it is set. */
 void check_more_than_none(const struct check *map, struct kvs_view name);
 
+#define ATTRIBUTES_CLASS "volumeAttributesClassName"
+
+/* True if an update changes that member, which needs the feature gate. */
+bool check_attributes_change(const struct check *spec, yyjson_mut_val *old);
+strategy_check_fn attributes_class_validate;
+
 #endif

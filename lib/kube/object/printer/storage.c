@@ -197,7 +197,21 @@ static void class_cells(struct kube_row *row)
     kube_cell_age(row);
 }
 
+static const struct kube_column attributes_columns[] = {
+    PRINTER_NAME,
+    {"DriverName", "string", "", 0, PRINTER_DOC("storage.v1.VolumeAttributesClass", "driverName")},
+    PRINTER_AGE,
+};
+
+static void attributes_cells(struct kube_row *row)
+{
+    kube_cell_name(row);
+    printer_cell_str(row, "driverName");
+    kube_cell_age(row);
+}
+
 const struct kube_printer printers_storage[] = {
+    PRINTER_OF(KUBE_RES_VOLUME_ATTRIBUTES_CLASS, attributes_columns, attributes_cells),
     PRINTER_OF(KUBE_RES_PERSISTENT_VOLUME, volume_columns, volume_cells),
     PRINTER_OF(KUBE_RES_PERSISTENT_VOLUME_CLAIM, claim_columns, claim_cells),
     PRINTER_OF(KUBE_RES_STORAGE_CLASS, class_columns, class_cells),

@@ -86,6 +86,8 @@ static int volume_read(struct volume_face *v, yyjson_mut_val *volume)
     (void)class_read(volume, &storage_class);
     if (arena_copy(&v->arena, kube_meta_name(volume), &v->name) != 0 ||
         arena_copy(&v->arena, storage_class, &v->storage_class) != 0 ||
+        arena_copy(&v->arena, kube_json_get_str(spec, "volumeAttributesClassName"),
+                   &v->attributes) != 0 ||
         arena_copy(&v->arena, kube_json_get_str(claim, "namespace"), &v->claim_namespace) != 0 ||
         arena_copy(&v->arena, kube_json_get_str(claim, "name"), &v->claim_name) != 0 ||
         arena_copy(&v->arena, kube_json_get_str(claim, "uid"), &v->claim_uid) != 0) {
@@ -153,6 +155,8 @@ static int claim_read(struct claim_face *c, yyjson_mut_val *claim)
         arena_copy(&c->arena, kube_meta_name(claim), &c->name) != 0 ||
         arena_copy(&c->arena, kube_meta_uid(claim), &c->uid) != 0 ||
         arena_copy(&c->arena, storage_class, &c->storage_class) != 0 ||
+        arena_copy(&c->arena, kube_json_get_str(spec, "volumeAttributesClassName"),
+                   &c->attributes) != 0 ||
         arena_copy(&c->arena, kube_json_get_str(spec, "volumeName"), &c->volume) != 0 ||
         arena_copy(&c->arena, node, &c->node) != 0) {
         return KVS_E_NOMEM;

@@ -20,6 +20,9 @@ const char *volume_refuses(const struct volume_face *v, const struct claim_face 
     if (!view_equal(v->storage_class, c->storage_class)) {
         return "storageClassName does not match";
     }
+    if (!view_equal(v->attributes, c->attributes)) {
+        return "volumeAttributesClassName does not match";
+    }
     if (v->is_block != c->is_block) {
         return "incompatible volumeMode";
     }
@@ -39,5 +42,6 @@ bool volume_suits(const struct volume_face *v, const struct claim_face *c)
 bool volume_holds(const struct volume_face *v, const struct claim_face *c)
 {
     return volume_is_of(v, c) && !v->is_deleting && v->is_block == c->is_block &&
+           view_equal(v->attributes, c->attributes) &&
            kube_quantity_compare(&v->size, &c->size) >= 0;
 }

@@ -28,6 +28,7 @@ struct volume_face {
     struct arena arena; /* of all below */
     struct kvs_view name;
     struct kvs_view storage_class; /* empty: none */
+    struct kvs_view attributes;    /* volumeAttributesClassName; empty: none */
     struct kube_quantity size;
     unsigned modes; /* access modes, as bits defined in face.c */
     bool is_block;
@@ -48,6 +49,7 @@ struct claim_face {
     struct kvs_view uid;
     struct kvs_view storage_class; /* empty: none */
     bool has_class;                /* the class is set, possibly to "" */
+    struct kvs_view attributes;    /* volumeAttributesClassName; empty: none */
     struct kube_quantity size;
     unsigned modes;
     bool is_block;
