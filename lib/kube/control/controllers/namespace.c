@@ -13,6 +13,7 @@
 #include "base/buf.h"
 #include "base/view.h"
 #include "kube/control/controllers/condition.h"
+#include "kube/control/controllers/config.h"
 #include "kube/control/controllers/controllers.h"
 #include "kube/control/controllers/sync.h"
 #include "kube/object/meta/object_meta.h"
@@ -135,12 +136,23 @@ static struct kvs_view resource_title(struct control_sync *s, const struct kube_
     return view_make(text, size - 1);
 }
 
+/* Pods go first, so that none outlives its NetworkPolicy. */
+static bool content_has_pods(struct control_sync *s, struct kvs_view namespace)
+{
+    const struct kube_cache *pods = control_cache(s->control, "pods");
+    struct kube_keymap_at at = kube_cache_seek(pods, namespace);
+
+    return kube_gates_is_on(controllers_config(s)->gates, KUBE_GATE_OrderedNamespaceDeletion) &&
+           kube_cache_next(pods, &at, namespace) != NULL;
+}
+
 /* Deletes what is not being deleted yet, and counts what is still there. */
 static struct content content_delete(struct control_sync *s, yyjson_mut_val *namespace)
 {
     const struct control_filter filter = {.namespace = kube_meta_name(namespace)};
     struct content c = {.deleted_s =
                             kube_json_get_time(kube_meta_get(namespace), "deletionTimestamp")};
+    bool only_pods = content_has_pods(s, filter.namespace);
     const struct kube_resource *r;
     size_t n_resources = 0;
     size_t at = 0;
@@ -155,7 +167,7 @@ static struct content content_delete(struct control_sync *s, yyjson_mut_val *nam
         struct kube_item **items;
         size_t n;
 
-        if (!resource_is_content(r)) {
+        if (!resource_is_content(r) || (only_pods && r->id != KUBE_RES_POD)) {
             continue;
         }
         n = control_find(s, control_name(r), &filter, &items);
