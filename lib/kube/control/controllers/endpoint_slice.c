@@ -1,5 +1,6 @@
 /* EndpointSlices of services: what kube-proxy, ingress controllers and DNS follow. */
 #include "base/view.h"
+#include "kube/control/controllers/config.h"
 #include "kube/control/controllers/controllers.h"
 #include "kube/control/controllers/endpoint.h"
 #include "kube/control/controllers/sync.h"
@@ -43,6 +44,7 @@ struct slice_context {
     const struct kube_cache *nodes;
     struct slice_zone *zones; /* ZONES; of nodes that meet in one the last */
     bool prefers_close;
+    bool prefers_node;
     const struct endpoint *endpoints; /* of one family */
     const struct kvs_view *hints;     /* for each of these, by zone_hints_assign; may be NULL */
 };
@@ -63,6 +65,19 @@ static const struct slice_zone *endpoint_zone(const struct slice_context *c,
     return zone;
 }
 
+static void read_distribution(struct control_sync *s, struct slice_context *c)
+{
+    struct kvs_view wanted = kube_json_get_str(c->service->spec, "trafficDistribution");
+    bool knows_same =
+        kube_gates_is_on(controllers_config(s)->gates, KUBE_GATE_PreferSameTrafficDistribution);
+
+    if (!zone_hints_are_wanted(c->service->object)) {
+        c->prefers_node = knows_same && view_equal_str(wanted, "PreferSameNode");
+        c->prefers_close = c->prefers_node || view_equal_str(wanted, "PreferClose") ||
+                           (knows_same && view_equal_str(wanted, "PreferSameZone"));
+    }
+}
+
 /* The zone that a ready endpoint is to serve; empty: any. */
 static struct kvs_view endpoint_hint(const struct slice_context *c, const struct endpoint *e)
 {
@@ -72,12 +87,15 @@ static struct kvs_view endpoint_hint(const struct slice_context *c, const struct
     return c->prefers_close ? endpoint_zone(c, e)->name : view_make("", 0);
 }
 
-static void endpoint_add_hints(struct control_sync *s, yyjson_mut_val *to, struct kvs_view zone)
+static void endpoint_add_hints(struct control_sync *s,
+                               yyjson_mut_val *to,
+                               const char *list,
+                               struct kvs_view name)
 {
     yyjson_mut_val *hint = edit_new(&s->edit);
 
-    edit_text(&s->edit, hint, "name", zone);
-    edit_append(&s->edit, edit_object(&s->edit, to, "hints"), "forZones", hint);
+    edit_text(&s->edit, hint, "name", name);
+    edit_append(&s->edit, edit_object(&s->edit, to, "hints"), list, hint);
 }
 
 /* Of all that endpoint_make looks at. */
@@ -87,7 +105,8 @@ static uint64_t endpoint_sum(const struct slice_context *c, const struct endpoin
     const uint64_t all[] = {e->sum, hint.len == 0 ? 0 : text_id(hint), endpoint_zone(c, e)->sum,
                             e->hostname.len == 0 ? 0 : text_id(e->hostname),
                             (uint64_t)e->pod->is_ready | (uint64_t)e->pod->is_deleting << 1 |
-                                (uint64_t)c->service->publishes_not_ready << 2};
+                                (uint64_t)c->service->publishes_not_ready << 2 |
+                                (uint64_t)c->prefers_node << 3};
 
     return text_id(view_make(all, sizeof all));
 }
@@ -120,7 +139,10 @@ static yyjson_mut_val *endpoint_make(struct control_sync *s, const void *ctx, co
         edit_text(&s->edit, to, "zone", zone);
     }
     if (is_ready && endpoint_hint(c, e).len > 0) {
-        endpoint_add_hints(s, to, endpoint_hint(c, e));
+        endpoint_add_hints(s, to, "forZones", endpoint_hint(c, e));
+    }
+    if (is_ready && c->prefers_node && e->node.len > 0) {
+        endpoint_add_hints(s, to, "forNodes", e->node);
     }
     return to;
 }
@@ -274,8 +296,7 @@ static void slice_sync(struct control_sync *s, struct kvs_view key)
         s->edit.failed = true;
         return;
     }
-    context.prefers_close = kube_json_is(service.spec, "trafficDistribution", "PreferClose") &&
-                            !zone_hints_are_wanted(service.object);
+    read_distribution(s, &context);
     families_of(&service, types);
     for (size_t i = 0; types[i] != NULL; i++) {
         families[i] = context;

@@ -271,6 +271,17 @@ static bool read_condition(yyjson_val *conditions, const char *name, bool absent
     return yyjson_is_bool(value) ? yyjson_get_bool(value) : absent;
 }
 
+static void read_node_hints(yyjson_val *list, const char *node, struct proxy_endpoint *e)
+{
+    yyjson_arr_iter iter = yyjson_arr_iter_with(list);
+    yyjson_val *hint;
+
+    while ((hint = yyjson_arr_iter_next(&iter)) != NULL) {
+        e->has_node_hints = true;
+        e->is_hinted_here = e->is_hinted_here || view_equal_str(read_member(hint, "name"), node);
+    }
+}
+
 static int read_zones(struct arena *arena, yyjson_val *list, struct proxy_endpoint *e)
 {
     struct kvs_view *zones;
@@ -307,6 +318,7 @@ static int read_endpoint(struct arena *arena,
                     read_condition(conditions, "terminating", false);
     e->has_node = where.len > 0;
     e->is_here = e->has_node && view_equal_str(where, node->name);
+    read_node_hints(yyjson_ptr_get(object, "/hints/forNodes"), node->name, e);
     return read_zones(arena, yyjson_ptr_get(object, "/hints/forZones"), e);
 }
 

@@ -48,9 +48,11 @@ struct proxy_service {
 struct proxy_endpoint {
     struct kube_ip ip;
     bool is_ready;
-    bool is_serving;              /* terminating, but still serving */
-    bool is_here;                 /* on this node */
-    bool has_node;                /* false: it may be anywhere, here too */
+    bool is_serving; /* terminating, but still serving */
+    bool is_here;    /* on this node */
+    bool has_node;   /* false: it may be anywhere, here too */
+    bool has_node_hints;
+    bool is_hinted_here;          /* one of them names this node */
     const struct kvs_view *zones; /* topology hints */
     size_t n_zones;
 };

@@ -19,6 +19,7 @@ struct candidates {
 /* Criteria for choosing endpoints. */
 struct wish {
     const char *zone; /* its hints name it; NULL: any */
+    bool hinted_here; /* its hints name this node */
     bool here;
     bool ending; /* terminating but serving; false: ready */
 };
@@ -105,6 +106,7 @@ static bool endpoint_is_for(const struct proxy_endpoint *e, const char *zone)
 static bool wish_fits(const struct wish *w, const struct proxy_endpoint *e)
 {
     return (w->ending ? !e->is_ready && e->is_serving : e->is_ready) && (!w->here || e->is_here) &&
+           (!w->hinted_here || e->is_hinted_here) &&
            (w->zone == NULL || endpoint_is_for(e, w->zone));
 }
 
@@ -162,6 +164,22 @@ static const char *candidates_zone(const struct candidates *c, const struct prox
     return found && node->zone[0] != '\0' ? node->zone : NULL;
 }
 
+/* Hints for nodes count on the same conditions, and come first. */
+static struct wish candidates_wish(const struct candidates *c, const struct proxy_node *node)
+{
+    bool all_have_hints = true;
+    bool found = false;
+
+    for (size_t i = 0; i < c->n && all_have_hints; i++) {
+        const struct proxy_endpoint *e = c->all[i].endpoint;
+
+        all_have_hints = !e->is_ready || e->has_node_hints;
+        found = found || (e->is_ready && e->is_hinted_here);
+    }
+    return found && all_have_hints ? (struct wish){.hinted_here = true}
+                                   : (struct wish){.zone = candidates_zone(c, node)};
+}
+
 static bool candidates_any(const struct candidates *c)
 {
     for (size_t i = 0; i < c->n; i++) {
@@ -194,7 +212,7 @@ static int port_choose(struct proxy_port *p,
                        struct arena *arena)
 {
     const struct proxy_service *s = p->service;
-    int err = targets_find(c, (struct wish){.zone = candidates_zone(c, node)}, arena, &p->cluster);
+    int err = targets_find(c, candidates_wish(c, node), arena, &p->cluster);
 
     p->has_any = candidates_any(c);
     if (err == 0 && (s->internal_local || s->external_local)) {

@@ -137,33 +137,40 @@ static void check_slice_address(const struct check *item, void *ctx)
     }
 }
 
-static void check_zone_hint(const struct check *hint, void *ctx)
+static void check_hint(const struct check *hint, void *grammar)
 {
     struct kube_path path = kube_path_child(hint->path, "name");
 
-    (void)ctx;
     if (check_seen(hint, "name")) {
         kube_errors_duplicate(hint->errors, &path,
                               kube_bad_string(check_text_of(kube_json_get(hint->object, "name"))));
     }
-    check_always(hint, "name", kube_name_label_value);
+    check_always(hint, "name", *(kube_name_fn *)grammar);
+}
+
+/* False if the list is too long. */
+static bool check_hint_list(const struct check *hints, const char *name, kube_name_fn grammar)
+{
+    enum { HINTS_MAX = 8 };
+    struct kube_path path = kube_path_child(hints->path, name);
+    size_t n = yyjson_mut_arr_size(kube_json_get(hints->object, name));
+
+    if (n > HINTS_MAX) {
+        kube_errors_too_many(hints->errors, &path, (int)n, HINTS_MAX);
+        return false;
+    }
+    check_each(hints, name, check_hint, &grammar);
+    return true;
 }
 
 static void check_hints(const struct check *endpoint)
 {
-    enum { ZONES_MAX = 8 };
     struct kube_path path;
     struct check hints;
-    struct kube_path zones;
-    size_t n;
 
     check_enter(endpoint, "hints", &path, &hints);
-    zones = kube_path_child(&path, "forZones");
-    n = yyjson_mut_arr_size(kube_json_get(hints.object, "forZones"));
-    if (n > ZONES_MAX) {
-        kube_errors_too_many(endpoint->errors, &zones, (int)n, ZONES_MAX);
-    } else {
-        check_each(&hints, "forZones", check_zone_hint, NULL);
+    if (check_hint_list(&hints, "forZones", kube_name_label_value)) {
+        (void)check_hint_list(&hints, "forNodes", kube_name_dns1123_subdomain);
     }
 }
 

@@ -6,6 +6,7 @@
 #include "base/view.h"
 #include "kube/object/kinds/address.h"
 #include "kube/object/kinds/texts.h"
+#include "kube/object/kinds/versions.h"
 #include "kube/object/meta/meta_validate.h"
 #include "kube/object/text/quote.h"
 
@@ -270,7 +271,7 @@ static bool has_health_check(yyjson_mut_val *spec)
 static void check_traffic(const struct check *spec)
 {
     static const char *const policies[] = {"Cluster", "Local"};
-    static const char *const distributions[] = {"PreferClose"};
+    static const char *const distributions[] = {"PreferClose", "PreferSameZone", "PreferSameNode"};
     struct kvs_view policy = kube_json_get_str(spec->object, "externalTrafficPolicy");
     int64_t port = kube_json_get_int(spec->object, "healthCheckNodePort", 0);
 
@@ -288,7 +289,9 @@ static void check_traffic(const struct check *spec)
         check_range(spec, "healthCheckNodePort", 1, UINT16_MAX);
     }
     check_choice(spec, "internalTrafficPolicy", policies, ARRAY_LEN(policies));
-    check_choice(spec, "trafficDistribution", distributions, ARRAY_LEN(distributions));
+    check_choice(
+        spec, "trafficDistribution", distributions,
+        check_gate(spec, KUBE_GATE_PreferSameTrafficDistribution) ? ARRAY_LEN(distributions) : 1);
 }
 
 /* --- the whole -------------------------------------------------------------------------------- */
