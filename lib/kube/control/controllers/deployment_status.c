@@ -4,6 +4,7 @@
 
 #include "base/view.h"
 #include "kube/control/controllers/condition.h"
+#include "kube/control/controllers/config.h"
 #include "kube/control/controllers/sync.h"
 #include "kube/object/meta/object_meta.h"
 
@@ -59,6 +60,28 @@ void deployment_say_refused(struct deployment *d)
 
 /* --- counts ----------------------------------------------------------------------------------- */
 
+/* Left out while the controller of some ReplicaSet does not report it. */
+static void count_terminating(struct deployment *d)
+{
+    static const char name[] = "terminatingReplicas";
+    bool is_known = kube_gates_is_on(controllers_config(d->s)->gates,
+                                     KUBE_GATE_DeploymentReplicaSetTerminatingReplicas);
+    int64_t sum = 0;
+
+    for (size_t i = 0; i < d->n_sets && is_known; i++) {
+        yyjson_mut_val *status = kube_json_get(d->sets[i].object, "status");
+
+        is_known = kube_json_is_set(kube_json_get(status, name)) ||
+                   kube_json_get_int(status, "observedGeneration", 0) == 0;
+        sum += kube_json_get_int(status, name, 0);
+    }
+    if (is_known) {
+        edit_int(&d->s->edit, d->status, name, sum);
+    } else {
+        kube_json_remove(d->status, name);
+    }
+}
+
 void deployment_count(struct deployment *d)
 {
     struct control_sync *s = d->s;
@@ -81,6 +104,7 @@ void deployment_count(struct deployment *d)
     edit_count(&s->edit, d->status, "readyReplicas", ready);
     edit_count(&s->edit, d->status, "availableReplicas", available);
     edit_count(&s->edit, d->status, "unavailableReplicas", size > available ? size - available : 0);
+    count_terminating(d);
     enough = available >= d->rolling.wanted - d->rolling.unavailable;
     say(d, "Available", enough ? "True" : "False",
         enough ? "MinimumReplicasAvailable" : "MinimumReplicasUnavailable",

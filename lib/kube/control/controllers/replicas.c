@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "base/view.h"
 #include "kube/control/controllers/condition.h"
+#include "kube/control/controllers/config.h"
 #include "kube/control/controllers/sync.h"
 #include "kube/control/controllers/pods.h"
 #include "kube/control/controllers/template.h"
@@ -19,9 +20,28 @@ struct replicas {
     struct pod *pods; /* active ones */
     size_t n_pods;
     int64_t wanted;
+    const struct kube_label_selector *selector;
 };
 
 /* --- pods ------------------------------------------------------------------------------------- */
+
+static int64_t replicas_terminating(const struct replicas *r)
+{
+    const struct control_filter own = {.namespace = kube_meta_namespace(r->object),
+                                       .owner = kube_meta_uid(r->object)};
+    struct kube_item **items;
+    size_t n = control_find(r->s, "pods", &own, &items);
+    int64_t count = 0;
+
+    for (size_t i = 0; i < n; i++) {
+        const struct pod *pod = items[i]->is_deleting ? pods_make(r->s, &items[i], 1) : NULL;
+
+        count +=
+            pod != NULL && !pod_is_finished(pod) &&
+            kube_label_selector_matches_labels(r->selector, items[i]->labels, items[i]->n_labels);
+    }
+    return count;
+}
 
 static void replicas_create(struct replicas *r, size_t n)
 {
@@ -151,6 +171,11 @@ static yyjson_mut_val *replicas_status(struct replicas *r, yyjson_mut_val *old)
     edit_count(&s->edit, status, "fullyLabeledReplicas", labeled);
     edit_count(&s->edit, status, "readyReplicas", ready);
     edit_count(&s->edit, status, "availableReplicas", available);
+    if (r->kind == &owner_replicaset &&
+        kube_gates_is_on(controllers_config(s)->gates,
+                         KUBE_GATE_DeploymentReplicaSetTerminatingReplicas)) {
+        edit_int(&s->edit, status, "terminatingReplicas", replicas_terminating(r));
+    }
     edit_count(&s->edit, status, "observedGeneration", kube_meta_generation(r->object));
     if (kube_json_is_set(kube_json_get(old, "conditions"))) {
         edit_copy(&s->edit, status, "conditions", kube_json_get(old, "conditions"));
@@ -185,7 +210,7 @@ void replicas_sync(struct control_sync *s, struct kvs_view key, const struct own
     struct kvs_view name;
     struct kube_label_selector selector;
     struct kube_item **items = NULL;
-    struct replicas r = {.s = s, .kind = kind};
+    struct replicas r = {.s = s, .kind = kind, .selector = &selector};
     struct claim claim = {.kind = kind, .selector = &selector, .is_active_only = true};
 
     control_split_key(key, &namespace, &name);

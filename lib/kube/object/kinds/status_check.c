@@ -48,6 +48,7 @@ static void check_collisions(const struct check *status, yyjson_mut_val *object)
 
 static void check_replicas(const struct check *status, yyjson_mut_val *object)
 {
+    check_not_negative(status, "terminatingReplicas");
     check_at_most(status, "availableReplicas", "readyReplicas",
                   kube_json_is(object, "kind", "StatefulSet")
                       ? "cannot be greater than status.readyReplicas"
