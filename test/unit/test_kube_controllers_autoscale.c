@@ -126,7 +126,7 @@ static void counting(void **state)
                                                 .replicas = counts[i].current,
                                                 .now_ms = NOW_MS,
                                                 .is_cpu = !is_memory,
-                                                .tolerance = 0.1,
+                                                .tolerance = {0.1, 0.1},
                                                 .cpu_initialization_ms = 300 * 1000,
                                                 .readiness_delay_ms = 30 * 1000};
         struct autoscale_pod pods[PODS_MAX];
@@ -182,7 +182,7 @@ static void counting_values(void **state)
                                           .replicas = values[i].replicas,
                                           .reported = values[i].reported,
                                           .ready = values[i].ready,
-                                          .tolerance = 0.1};
+                                          .tolerance = {0.1, 0.1}};
         int64_t got = autoscale_count_value(&v);
 
         if (got != values[i].want) {

@@ -68,9 +68,9 @@ static double ratio_of(const struct autoscale_target *t, const struct sum *s)
     return (double)used / (double)(t->percent > 0 ? t->percent : t->average);
 }
 
-static bool is_within(double tolerance, double ratio)
+static bool is_within(struct autoscale_tolerance tolerance, double ratio)
 {
-    return ratio >= 1.0 ? ratio - 1.0 <= tolerance : 1.0 - ratio <= tolerance;
+    return ratio >= 1.0 ? ratio - 1.0 <= tolerance.up : 1.0 - ratio <= tolerance.down;
 }
 
 static void add(struct sum *to, const struct sum *more)

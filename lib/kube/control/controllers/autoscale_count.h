@@ -8,6 +8,12 @@
 #include <stddef.h>
 #include <stdint.h>
 
+/* By how much a metric may be below or above its target, as a fraction, without scaling. */
+struct autoscale_tolerance {
+    double down;
+    double up;
+};
+
 /* Amounts in thousandths, times in milliseconds since 1970; 0: unknown. */
 struct autoscale_pod {
     int64_t request;
@@ -29,7 +35,7 @@ struct autoscale_target {
     int64_t replicas; /* now */
     int64_t now_ms;
     bool is_cpu; /* CPU usage is higher during startup */
-    double tolerance;
+    struct autoscale_tolerance tolerance;
     int64_t cpu_initialization_ms;
     int64_t readiness_delay_ms;
 };
@@ -69,7 +75,7 @@ struct autoscale_value {
     int64_t replicas; /* spec.replicas */
     int64_t reported; /* status.replicas */
     int64_t ready;
-    double tolerance;
+    struct autoscale_tolerance tolerance;
 };
 
 int64_t autoscale_count_value(const struct autoscale_value *v);

@@ -15,6 +15,7 @@
 #include "kube/control/controllers/autoscaler_int.h"
 #include "kube/control/controllers/condition.h"
 #include "kube/object/meta/object_meta.h"
+#include "kube/object/text/quantity.h"
 
 enum { NS_PER_MS = 1000000 };
 
@@ -203,6 +204,20 @@ static bool has_rivals(struct autoscaler *a)
 
 /* --- metrics ---------------------------------------------------------------------------------- */
 
+static double tolerance_of(const struct autoscaler *a, const char *direction)
+{
+    const struct controllers_config *config = controllers_config(a->s);
+    yyjson_mut_val *behavior = kube_json_get(kube_json_get(a->object, "spec"), "behavior");
+    struct kvs_view text = kube_json_get_str(kube_json_get(behavior, direction), "tolerance");
+    struct kube_quantity own;
+
+    if (text.len > 0 && kube_gates_is_on(config->gates, KUBE_GATE_HPAConfigurableTolerance) &&
+        kube_quantity_parse(text, &own, NULL) == 0) {
+        return (double)own.nano / 1e9;
+    }
+    return config->autoscaler_tolerance;
+}
+
 /* Takes the highest count of all metrics. The condition reports the first failure. Any failure
  * prevents scaling down, because that metric may need the pods. False: no recommendation. */
 static bool measure(struct autoscaler *a)
@@ -215,6 +230,8 @@ static bool measure(struct autoscaler *a)
     size_t i;
     size_t n;
 
+    a->target.tolerance = (struct autoscale_tolerance){.down = tolerance_of(a, "scaleDown"),
+                                                       .up = tolerance_of(a, "scaleUp")};
     a->metrics = yyjson_mut_arr(a->s->edit.doc);
     yyjson_mut_arr_foreach(specs, i, n, spec)
     {

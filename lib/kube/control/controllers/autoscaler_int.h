@@ -11,6 +11,7 @@
 /* What is scaled. */
 struct autoscaler_target {
     struct scale scale;
+    struct autoscale_tolerance tolerance;
     struct kube_label_selector selector; /* borrowed */
 };
 

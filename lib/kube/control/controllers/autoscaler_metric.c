@@ -194,7 +194,7 @@ make_target(struct control_sync *s, const struct autoscaler_target *t, yyjson_mu
     struct autoscale_target target = {
         .replicas = t->scale.replicas,
         .now_ms = (int64_t)(s->now_ns / 1000000),
-        .tolerance = config->autoscaler_tolerance,
+        .tolerance = t->tolerance,
         .cpu_initialization_ms = (int64_t)config->autoscaler_cpu_initialization_ms,
         .readiness_delay_ms = (int64_t)config->autoscaler_readiness_delay_ms};
 

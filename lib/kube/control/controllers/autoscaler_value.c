@@ -97,8 +97,7 @@ static int64_t add_values(yyjson_mut_val *items)
 }
 
 /* Returns an empty view on success, else the error message. */
-static struct kvs_view judge(struct control_sync *s,
-                             yyjson_mut_val *items,
+static struct kvs_view judge(yyjson_mut_val *items,
                              const struct autoscaler_target *t,
                              const struct autoscaler_pods *pods,
                              struct judged *j)
@@ -109,7 +108,7 @@ static struct kvs_view judge(struct control_sync *s,
                                           .replicas = t->scale.replicas,
                                           .reported = t->scale.reported,
                                           .ready = count_ready(pods),
-                                          .tolerance = controllers_config(s)->autoscaler_tolerance};
+                                          .tolerance = t->tolerance};
 
     if (!j->is_average && t->scale.replicas > 0 && pods->n == 0) {
         return VIEW_LITERAL("unable to calculate ready pods: no pods returned by selector while "
@@ -176,7 +175,7 @@ static struct kvs_view judge_object(struct control_sync *s,
                           PRINT_VIEW(kube_meta_namespace(object)),
                           PRINT_VIEW(kube_json_get_str(described, "name")));
     }
-    return judge(s, figures.items, t, pods, j);
+    return judge(figures.items, t, pods, j);
 }
 
 struct autoscaler_metric autoscaler_measure_object(struct control_sync *s,
@@ -237,7 +236,7 @@ struct autoscaler_metric autoscaler_measure_external(struct control_sync *s,
                                             "target nor an average value target was set"));
     }
     why = figures.refusal.len == 0
-              ? judge(s, figures.items, t, pods, &j)
+              ? judge(figures.items, t, pods, &j)
               : sync_print(s, "unable to get external metric %.*s/%.*s/%.*s: %.*s",
                            PRINT_VIEW(kube_meta_namespace(object)), PRINT_VIEW(name),
                            PRINT_VIEW(selector), PRINT_VIEW(figures.refusal));

@@ -152,6 +152,7 @@ rules_copy(struct kube_edit *e, yyjson_mut_val *behavior, const char *name, yyjs
         edit_copy(e, made, "PeriodSeconds", kube_json_get(policy, "periodSeconds"));
         edit_append(e, to, "Policies", made);
     }
+    edit_copy(e, to, "Tolerance", kube_json_get(rules, "tolerance"));
 }
 
 static void

@@ -273,6 +273,11 @@ static void check_rules(const struct check *behavior, const char *name)
         check_need(&rules, "policies", "must specify at least one Policy");
     }
     check_each(&rules, "policies", check_policy, NULL);
+    if (view_starts_with(kube_json_get_str(rules.object, "tolerance"), "-")) {
+        check_say(&rules, "tolerance",
+                  kube_bad_string(kube_json_get_str(rules.object, "tolerance")),
+                  CHECK_NOT_NEGATIVE);
+    }
 }
 
 /* --- the autoscaler --------------------------------------------------------------------------- */
