@@ -13,6 +13,7 @@
 
 #include "base/view.h"
 #include "kube/control/controllers/condition.h"
+#include "kube/control/controllers/config.h"
 #include "kube/control/controllers/sync.h"
 #include "kube/object/meta/object_meta.h"
 
@@ -236,6 +237,11 @@ static void job_say_suspended(struct job *j)
 
     if (j->end.type == NULL && j->is_suspended != was_suspended) {
         condition_put(j->s, j->status, &suspended);
+        if (j->is_suspended &&
+            kube_gates_is_on(controllers_config(j->s)->gates,
+                             KUBE_GATE_MutableSchedulingDirectivesForSuspendedJobs)) {
+            kube_json_remove(j->status, "startTime");
+        }
         control_event(j->s, j->object, "Normal", j->is_suspended ? "Suspended" : "Resumed",
                       j->is_suspended ? "Job suspended" : "Job resumed");
     }

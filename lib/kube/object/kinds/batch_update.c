@@ -1,6 +1,8 @@
-/* Validation of job updates: how many pods run may change and, until the job starts, where they
- * run. */
+/* Validation of job updates: how many pods run may change and, while the job is suspended, where
+ * they run and what they request. */
 #include "kube/object/kinds/batch_int.h"
+#include "kube/object/kinds/versions.h"
+#include "kube/object/meta/condition.h"
 
 /* The scheduling directives of a job may change until it starts. */
 static yyjson_mut_val *
@@ -37,6 +39,33 @@ static bool has_started(yyjson_mut_val *job)
            kube_json_is_set(kube_json_get(kube_json_get(job, "status"), "startTime"));
 }
 
+static bool is_at_rest(yyjson_mut_val *job)
+{
+    return kube_json_get_bool(kube_json_get(job, "spec"), "suspend") &&
+           (!has_started(job) || kube_condition_is_true(job, "Suspended")) &&
+           kube_json_get_int(kube_json_get(job, "status"), "active", 0) == 0;
+}
+
+static yyjson_mut_val *
+with_resources(struct kube_edit *e, yyjson_mut_val *pod, yyjson_mut_val *from)
+{
+    static const char *const lists[] = {"containers", "initContainers"};
+    yyjson_mut_val *copy = kube_json_copy(e->doc, pod);
+
+    e->failed = e->failed || copy == NULL;
+    for (size_t i = 0; i < ARRAY_LEN(lists); i++) {
+        yyjson_mut_arr_iter to = yyjson_mut_arr_iter_with(kube_json_get(copy, lists[i]));
+        yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(kube_json_get(from, lists[i]));
+        yyjson_mut_val *container;
+
+        while ((container = yyjson_mut_arr_iter_next(&to)) != NULL) {
+            edit_copy(e, container, "resources",
+                      kube_json_get(yyjson_mut_arr_iter_next(&it), "resources"));
+        }
+    }
+    return copy;
+}
+
 /* The template is shown in JSON, not as Go's structs. */
 static void check_job_template(const struct check *job, yyjson_mut_val *old_job)
 {
@@ -44,14 +73,23 @@ static void check_job_template(const struct check *job, yyjson_mut_val *old_job)
     yyjson_mut_val *template = kube_json_get(job->object, "template");
     yyjson_mut_val *old = kube_json_get(kube_json_get(old_job, "spec"), "template");
 
-    if (!has_started(old_job)) {
+    if (check_gate(job, KUBE_GATE_MutableSchedulingDirectivesForSuspendedJobs)
+            ? is_at_rest(old_job)
+            : !has_started(old_job)) {
         old = with_directives(&e, old, template);
         if (old == NULL) {
             job->errors->failed = true;
             return;
         }
     }
-    if (!check_equal(job, template, old)) {
+    if (check_gate(job, KUBE_GATE_MutablePodResourcesForSuspendedJobs) && is_at_rest(old_job)) {
+        yyjson_mut_val *pod = kube_json_get(template, "spec");
+
+        if (!check_equal(job, pod, with_resources(&e, kube_json_get(old, "spec"), pod))) {
+            pod_say_json(job, "template.spec", pod, CHECK_IMMUTABLE);
+        }
+        job->errors->failed = job->errors->failed || e.failed;
+    } else if (!check_equal(job, template, old)) {
         pod_say_json(job, "template", template, CHECK_IMMUTABLE);
     }
 }
