@@ -30,6 +30,7 @@ class World:
         self.scheduler = f"{real or folder}/kube-scheduler"
         self.api = ApiServer(f"{folder}/kube-apiserver", flags=[
             "--disable-admission-plugins", "ServiceAccount,TaintNodesByCondition,Priority,DefaultStorageClass"])
+        self.api.version = "1.32"  # of the recording
         self.log = f"{self.api.folder}/scheduler.log"
         self.process = None
         self.lines = []
@@ -42,7 +43,8 @@ class World:
                        "clientConnection": {"kubeconfig": self.api.kubeconfig, **({"qps": 1000} if self.real else {})},
                        "leaderElection": {"leaderElect": False}, **config}, f)
         with open(self.log, "ab") as log:
-            self.process = subprocess.Popen([self.scheduler, "--config", path, "--secure-port", "0"], stdout=log, stderr=log)
+            self.process = subprocess.Popen([self.scheduler, "--config", path, "--secure-port", "0",
+                                             f"--emulated-version={self.api.version}"], stdout=log, stderr=log)
 
     def stop_scheduler(self):
         if self.process is not None:

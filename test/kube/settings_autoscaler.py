@@ -61,6 +61,15 @@ def case_autoscaler_tolerance(b):
         settles(b, 1, "ReadyForNewScale")
 
 
+def case_autoscaler_own_tolerance(b):
+    with measured_pod(b):
+        for direction, replicas, reason in (("scaleDown", 2, "ValidMetricFound"), ("scaleUp", 1, "ReadyForNewScale")):
+            autoscale(b, "memory", "50Mi", behavior={direction: {"tolerance": "1.5"}})
+            settles(b, replicas, reason)
+        autoscale(b, "memory", "200Mi", replicas=3, behavior={"scaleDown": {"tolerance": "0.6"}})
+        settles(b, 3, "ReadyForNewScale")
+
+
 def case_autoscaler_downscale_stabilization(b):
     with measured_pod(b):
         autoscale(b, "memory", "200Mi", replicas=3)

@@ -29,6 +29,8 @@ KINDS = {
     "CSINode": ("storage.k8s.io/v1", "csinodes", False),
     "CSIStorageCapacity": ("storage.k8s.io/v1", "csistoragecapacities", True),
     "VolumeAttachment": ("storage.k8s.io/v1", "volumeattachments", False),
+    "VolumeAttributesClass": ("storage.k8s.io/v1", "volumeattributesclasses", False),
+    "ServiceCIDR": ("networking.k8s.io/v1", "servicecidrs", False),
     "Herd": ("example.com/v1", "herds", True),
 }
 HERDS = {"metadata": {"name": "herds.example.com"}, "spec": {
@@ -119,7 +121,10 @@ class Mirror:
             while True:
                 connection = self.plane.connect(None)
                 connection.request("GET", f"{path_of(kind)}?watch=1&resourceVersion={version}", headers=self.plane.headers)
-                for line in connection.getresponse():
+                response = connection.getresponse()
+                if response.status == 404:  # a kind of a later version
+                    return
+                for line in response:
                     event = json.loads(line)
                     if event.get("type") not in ("ADDED", "MODIFIED", "DELETED"):
                         raise RuntimeError(f"the watch of {kind} failed: {event}")

@@ -11,11 +11,15 @@ from harness import network
 from harness.control_plane import ControlPlane
 from harness.kube import STEP_S
 from harness.processes import free_ports, wait_until
+from harness.upstream import version_of
 
 # Played nodes send no heartbeats.
 MANAGER_FLAGS = ("--node-monitor-grace-period=1h", "--node-startup-grace-period=1h", "--node-eviction-rate=100",
                  "--secondary-node-eviction-rate=100", "--unhealthy-zone-threshold=1",
                  "--horizontal-pod-autoscaler-sync-period=2s")
+# By version: features of later releases that Kubernetes already has behind a gate.
+GATES = {"1.32": [], "1.34": ["--feature-gates=DeploymentReplicaSetTerminatingReplicas=true,"
+                              "NominatedNodeNameForExpectation=true,ClearingNominatedNodeNameAfterBinding=true"]}
 
 
 class Ours(ControlPlane):
@@ -24,8 +28,9 @@ class Ours(ControlPlane):
     n_nodes = 0
     headers = {}
 
-    def __init__(self, binaries, through_api=False):
-        super().__init__(binaries, api_flags=())
+    def __init__(self, binaries, version, through_api=False):
+        self.version_flags = [f"--emulated-version={version}", *GATES[version]]
+        super().__init__(binaries, api_flags=self.version_flags)
         self.through_api = through_api
 
     def start_nodes(self):
@@ -37,7 +42,7 @@ class Ours(ControlPlane):
                 pki = self.server.pki
                 flags = [f"--kubeconfig={pki}/controller-manager.conf", f"--root-ca-file={pki}/ca.crt"]
             flags = [*flags, *MANAGER_FLAGS]
-        super().start_part(name, flags)
+        super().start_part(name, [*flags, *self.version_flags])
 
     def start_controllers(self):
         """They run already, and follow new custom resources at once."""
@@ -55,6 +60,7 @@ class Real:
     def __init__(self, programs, etcd):
         self.programs = programs
         self.etcd = etcd
+        self.gates = GATES[version_of(programs)]
         self.folder = tempfile.mkdtemp(prefix="keelson-test-")
         self.ca = f"{self.folder}/apiserver.crt"
         self.port, self.store_port, self.peer_port = free_ports(3)
@@ -99,7 +105,7 @@ class Real:
                   "--unsafe-no-fsync")
         self._run(f"{self.programs}/kube-apiserver", f"--etcd-servers={store}", f"--secure-port={self.port}",
                   "--bind-address=127.0.0.1", f"--advertise-address={self.ADDRESS}", f"--cert-dir={folder}",
-                  f"--token-auth-file={folder}/tokens",
+                  f"--token-auth-file={folder}/tokens", *self.gates,
                   "--authorization-mode=Node,RBAC", "--service-cluster-ip-range=10.96.0.0/16",
                   "--service-account-issuer=https://kubernetes.default.svc.cluster.local",
                   f"--service-account-key-file={folder}/sa.key", f"--service-account-signing-key-file={folder}/sa.key")
@@ -120,7 +126,7 @@ class Real:
     def start_controllers(self):
         """After the custom resources are defined: the garbage collector looks for new ones only every 30 s."""
         common = (f"--kubeconfig={self.folder}/kubeconfig", "--secure-port=0", "--leader-elect=false", "--kube-api-qps=1000",
-                  "--kube-api-burst=1000")
+                  "--kube-api-burst=1000", *self.gates)
         self._run(f"{self.programs}/kube-controller-manager", *common, *MANAGER_FLAGS, "--node-monitor-period=1s",
                   f"--service-account-private-key-file={self.folder}/sa.key", f"--root-ca-file={self.ca}",
                   "--pvclaimbinder-sync-period=2s")

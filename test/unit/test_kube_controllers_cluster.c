@@ -60,6 +60,10 @@ static int node_request(const struct controllers_signing *request, struct buf *t
 
 static const struct controllers_config with_approver = {.node_request = node_request, CONFIG};
 
+/* The scripts of Endpoints leave out the label managed-by, which test/sidebyside covers. */
+static const struct kube_gates oldest = {.releases_back = KUBE_MINOR_LATEST - KUBE_MINOR_OLDEST};
+static const struct controllers_config as_oldest = {.gates = &oldest};
+
 /* A controller with a configuration of its own. */
 static const struct controller *configured(struct controller *copy,
                                            const struct controller *from,
@@ -72,7 +76,7 @@ static const struct controller *configured(struct controller *copy,
 
 static void run(const char *name, size_t n_min)
 {
-    struct controller copies[8];
+    struct controller copies[9];
     const struct script_controller controllers[] = {
         {"bootstrap-cleaner", &controller_bootstrap_cleaner},
         {"bootstrap-signer", &controller_bootstrap_signer},
@@ -87,7 +91,7 @@ static void run(const char *name, size_t n_min)
         {"disruption", &controller_disruption},
         {"endpoint-mirror", &controller_endpoint_mirror},
         {"endpoint-slices", &controller_endpoint_slice},
-        {"endpoints", &controller_endpoints},
+        {"endpoints", configured(&copies[8], &controller_endpoints, &as_oldest)},
         {"garbage", &controller_garbage},
         {"namespace", &controller_namespace},
         {"node-ipam", configured(&copies[0], &controller_node_ipam, &with_range)},

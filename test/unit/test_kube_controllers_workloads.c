@@ -6,16 +6,29 @@
 #include <cmocka.h>
 
 #include "controller_script.h"
+#include "kube/control/controllers/config.h"
 #include "kube/control/controllers/controllers.h"
+
+/* These scripts leave out terminatingReplicas, which test/sidebyside covers. */
+static const struct kube_gates oldest = {.releases_back = KUBE_MINOR_LATEST - KUBE_MINOR_OLDEST};
+static const struct controllers_config as_oldest = {.gates = &oldest};
+
+static const struct controller *emulating(struct controller *copy, const struct controller *c)
+{
+    *copy = *c;
+    copy->config = &as_oldest;
+    return copy;
+}
 
 static void run(const char *name, size_t n_min)
 {
-    static const struct script_controller controllers[] = {
+    struct controller copies[2];
+    const struct script_controller controllers[] = {
         {"cronjob", &controller_cronjob},
         {"daemonset", &controller_daemonset},
-        {"deployment", &controller_deployment},
+        {"deployment", emulating(&copies[0], &controller_deployment)},
         {"job", &controller_job},
-        {"replicaset", &controller_replicaset},
+        {"replicaset", emulating(&copies[1], &controller_replicaset)},
         {"replicationcontroller", &controller_replicationcontroller},
         {"statefulset", &controller_statefulset},
         {"ttl-after-finished", &controller_ttl_after_finished},

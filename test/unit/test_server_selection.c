@@ -112,7 +112,7 @@ static void all_of_kubernetes(void **state)
             assert_non_null(strstr(error.msg, "is not supported: "));
         }
     }
-    assert_int_equal(n_running, 40);
+    assert_int_equal(n_running, 42);
 }
 
 static void accounts(void **state)

@@ -1,0 +1,83 @@
+"""Controllers across an upgrade, and a change of --emulated-version."""
+import base64
+import json
+import urllib.request
+
+from access import Client
+from cases_store_writers import open_store
+from harness.kube import STEP_S
+from settings_managers import NODES, POD, PODS, manage, own_server
+
+APPS = "/apis/apps/v1/namespaces/default"
+WORKLOADS = ("deployments", "daemonsets", "statefulsets")
+CLAIM = {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}
+
+
+def workload(resource):
+    """With each kind of nested metadata."""
+    pod = {**POD, "tolerations": [{"operator": "Exists"}],
+           "volumes": [{"name": "v", "ephemeral": {"volumeClaimTemplate": {"spec": CLAIM}}}]}
+    spec = {"selector": {"matchLabels": {"app": resource}}, "template": {"metadata": {"labels": {"app": resource}}, "spec": pod}}
+    if resource == "statefulsets":
+        spec.update(serviceName="s", podManagementPolicy="Parallel",
+                    volumeClaimTemplates=[{"metadata": {"name": "data"}, "spec": CLAIM}])
+    return {"metadata": {"name": resource}, "spec": spec}
+
+
+def store_as_earlier_releases(store, resource, found):
+    """They wrote `creationTimestamp: null` into all nested metadata."""
+    def add_null(value):
+        if "metadata" in value:
+            value["metadata"] = {"creationTimestamp": None, **value["metadata"]}
+        return value
+
+    del found["metadata"]["resourceVersion"]
+    entry = {"key": f"/registry/{resource}/default/{found['metadata']['name']}",
+             "value": json.dumps(json.loads(json.dumps(found), object_hook=add_null), separators=(",", ":"))}
+    request = {name: base64.b64encode(text.encode()).decode() for name, text in entry.items()}
+    urllib.request.urlopen(f"{store}/v3/kv/put", json.dumps(request).encode(), STEP_S).close()
+
+
+def case_version_change_rolls_nothing_out(b):
+    def run_as(version):
+        b.stop_all()
+        b.server.stop()
+        b.server.version = version
+        client = Client(b.server.start())
+        manage(b, "--controllers=deployment,replicaset,daemonset,statefulset", f"--emulated-version={version}")
+        return client
+
+    def uids(path):
+        return {o["metadata"]["uid"] for o in b.get(path)["items"] if "deletionTimestamp" not in o["metadata"]}
+
+    def settled(n_pods):
+        def is_settled():
+            found = [b.get(f"{APPS}/{r}/{r}") for r in WORKLOADS]
+            return all(o["status"].get("observedGeneration") == o["metadata"]["generation"] for o in found) and n_pods == sum(
+                o["status"].get("updatedReplicas", 0) + o["status"].get("updatedNumberScheduled", 0) for o in found)
+        b.until(is_settled, f"{n_pods} up-to-date pods")
+        return uids(PODS), uids(f"{APPS}/replicasets") | uids(f"{APPS}/controllerrevisions")
+
+    with own_server(b):
+        store = open_store(b.server)
+        c = run_as("1.32")
+        c.must("POST", NODES, {"metadata": {"name": "n"}})
+        for r in WORKLOADS:
+            c.must("POST", f"{APPS}/{r}", workload(r))
+        pods, revisions = settled(3)
+        b.stop_all()
+        for r in (*WORKLOADS, "replicasets", "controllerrevisions"):
+            for item in b.get(f"{APPS}/{r}")["items"]:
+                store_as_earlier_releases(store, r, b.get(f"{APPS}/{r}/{item['metadata']['name']}"))
+        assert '"creationTimestamp": null' in json.dumps(b.get(f"{APPS}/controllerrevisions"))
+        for replicas, version in enumerate(("1.36", "1.32"), 2):
+            c = run_as(version)
+            for r in WORKLOADS:
+                path = f"{APPS}/{r}/{r}"
+                generation = b.get(path)["metadata"]["generation"]
+                assert c.must("PATCH", path, workload(r))["metadata"]["generation"] == generation, (version, r)
+                now = c.must("PATCH", path, {"spec": {"minReadySeconds" if r == "daemonsets" else "replicas": replicas}})
+                assert version == "1.32" or "creationTimestamp" not in now["spec"]["template"]["metadata"], now
+            more_pods, same_revisions = settled(1 + 2 * replicas)
+            assert pods < more_pods and same_revisions == revisions, version
+            pods = more_pods
