@@ -217,8 +217,8 @@ class Sidecars:
         return self
 
     def stop(self):
-        for watch in self.watches:
-            watch.connection.sock.shutdown(2)
+        while self.watches:
+            self.watches.pop().connection.sock.shutdown(2)
         for thread in self.threads:
             thread.join()
 

@@ -4,7 +4,9 @@
 
 #include "kube/object/kinds/admission.h"
 #include "kube/object/kinds/texts.h"
+#include "kube/object/kinds/versions.h"
 #include "kube/object/kinds/volume.h"
+#include "kube/object/kinds/warn.h"
 
 /* --- classes ---------------------------------------------------------------------------------- */
 
@@ -188,6 +190,41 @@ static void check_token_request(const struct check *request, void *ctx)
     }
 }
 
+#define SECRET_TOKENS "serviceAccountTokenInSecrets"
+
+static void check_node_settings(const struct check *spec)
+{
+    enum { PERIOD_MIN_S = 10 };
+    static const char period[] = "nodeAllocatableUpdatePeriodSeconds";
+    int64_t seconds = kube_json_get_int(spec->object, period, PERIOD_MIN_S);
+    yyjson_mut_val *secret = kube_json_get(spec->object, SECRET_TOKENS);
+
+    if (seconds < PERIOD_MIN_S) {
+        check_say(spec, period, kube_bad_int(seconds),
+                  "must be greater than or equal to 10 seconds");
+    }
+    if (kube_json_is_set(secret) &&
+        kube_json_is_empty(kube_json_get(spec->object, "tokenRequests"))) {
+        check_say(spec, SECRET_TOKENS, kube_bad_bool(yyjson_mut_get_bool(secret)),
+                  SECRET_TOKENS " is set but no tokenRequests are specified");
+    }
+}
+
+void csi_driver_warn(const struct kube_change *change, yyjson_mut_val *object, struct buf *out)
+{
+    yyjson_mut_val *spec = kube_json_get(object, "spec");
+    yyjson_mut_val *tokens = kube_json_get(spec, "tokenRequests");
+    yyjson_mut_val *before = kube_json_get(kube_json_get(change->old, "spec"), "tokenRequests");
+
+    if (kube_gates_is_on(change->gates, KUBE_GATE_CSIServiceAccountTokenSecrets) &&
+        !kube_json_is_empty(tokens) && !kube_json_is_set(kube_json_get(spec, SECRET_TOKENS)) &&
+        (before == NULL || !kube_json_equal(tokens, before))) {
+        warn_say(out,
+                 "spec." SECRET_TOKENS " is unset; if supported by this CSI driver, set to true to "
+                                       "prevent possible logging of tokens in volume attributes");
+    }
+}
+
 void csi_driver_validate(const struct kube_change *change,
                          yyjson_mut_val *object,
                          struct kube_errors *errors)
@@ -210,6 +247,7 @@ void csi_driver_validate(const struct kube_change *change,
                                       modes, ARRAY_LEN(modes));
         }
     }
+    check_node_settings(&spec);
 }
 
 void csi_driver_validate_update(const struct kube_change *change,
@@ -309,8 +347,16 @@ static void check_driver_kept(const struct check *driver, void *ctx)
     yyjson_mut_val *old =
         kube_keymap_get(before, check_text_of(kube_json_get(driver->object, "name")));
 
+    if (old != NULL && check_gate(driver, KUBE_GATE_MutableCSINodeAllocatableCount)) {
+        struct kube_edit e = {.doc = driver->change->doc};
+
+        old = kube_json_copy(e.doc, old);
+        edit_copy(&e, old, "allocatable", kube_json_get(driver->object, "allocatable"));
+        driver->errors->failed = driver->errors->failed || e.failed || old == NULL;
+    }
     if (old != NULL && !check_equal(driver, driver->object, old)) {
-        say_immutable(&root, "CSINodeDriver", driver->object);
+        say_immutable(&root, check_since(driver, 33) ? "spec.drivers" : "CSINodeDriver",
+                      driver->object);
     }
 }
 

@@ -288,6 +288,7 @@ static void check_attachment(const struct check *status, yyjson_mut_val *object)
 
         check_enter(status, errors[i], &path, &error);
         check_length(&error, "message", MESSAGE_MAX, MESSAGE_MAX);
+        check_range(&error, "errorCode", 0, INT32_MAX);
     }
 }
 

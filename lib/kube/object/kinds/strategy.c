@@ -64,7 +64,7 @@ static const struct kube_strategy strategies[KUBE_RES_COUNT] = {
                                 storage_class_validate_update, storage_class_warn},
     [KUBE_RES_VOLUME_ATTRIBUTES_CLASS] = {.validate = attributes_class_validate},
     [KUBE_RES_CSI_DRIVER] = {csi_driver_default, NULL, NULL, csi_driver_validate,
-                             csi_driver_validate_update, NULL},
+                             csi_driver_validate_update, csi_driver_warn},
     [KUBE_RES_CSI_NODE] = {NULL, NULL, NULL, csi_node_validate, csi_node_validate_update, NULL},
     [KUBE_RES_CSI_STORAGE_CAPACITY] = {NULL, NULL, NULL, storage_capacity_validate,
                                        storage_capacity_validate_update, storage_capacity_warn},

@@ -24,5 +24,6 @@ void check_more_than_none(const struct check *map, struct kvs_view name);
 /* True if an update changes that member, which needs the feature gate. */
 bool check_attributes_change(const struct check *spec, yyjson_mut_val *old);
 strategy_check_fn attributes_class_validate;
+void csi_driver_warn(const struct kube_change *change, yyjson_mut_val *object, struct buf *out);
 
 #endif

@@ -43,6 +43,8 @@ void csi_driver_read(yyjson_mut_val *object, struct csi_driver *ret)
         .group_policy = kube_json_is(spec, "fsGroupPolicy", "File")   ? CSI_GROUP_ALWAYS
                         : kube_json_is(spec, "fsGroupPolicy", "None") ? CSI_GROUP_NEVER
                                                                       : CSI_GROUP_IF_SINGLE,
+        .has_secret_tokens = kube_json_get_bool(spec, "serviceAccountTokenInSecrets"),
+        .limit_period_s = kube_json_get_int(spec, "nodeAllocatableUpdatePeriodSeconds", 0),
         .tokens = kube_json_is_empty(tokens) ? NULL : tokens};
 }
 
@@ -236,6 +238,8 @@ int csi_read_secret(yyjson_mut_val *secret, struct arena *arena, struct csi_pair
     return err;
 }
 
+static const char tokens_key[] = "csi.storage.k8s.io/serviceAccount.tokens";
+
 /* Replaces an existing entry, so that volume attributes cannot forge pod information. */
 static void put(struct csi_pairs *pairs, const char *key, struct kvs_view value)
 {
@@ -269,8 +273,30 @@ int csi_read_context(const struct csi_source *source,
             kube_json_get_str(kube_json_get(pod, "spec"), "serviceAccountName"));
         put(ret, "csi.storage.k8s.io/ephemeral", view_str(source->spec == NULL ? "true" : "false"));
     }
-    if (tokens.len > 0) {
-        put(ret, "csi.storage.k8s.io/serviceAccount.tokens", tokens);
+    if (tokens.len > 0 && !driver->has_secret_tokens) {
+        put(ret, tokens_key, tokens);
     }
+    return 0;
+}
+
+int csi_add_secret_tokens(const struct csi_driver *driver,
+                          struct kvs_view tokens,
+                          struct arena *arena,
+                          struct csi_pairs *secrets)
+{
+    Csi__Entry **items;
+
+    if (tokens.len == 0 || !driver->has_secret_tokens) {
+        return 0;
+    }
+    items = pbc_list(arena, secrets->n + 1, sizeof **items);
+    if (items == NULL) {
+        return KVS_E_NOMEM;
+    }
+    for (size_t i = 0; i < secrets->n; i++) {
+        *items[i] = *secrets->items[i];
+    }
+    secrets->items = items;
+    put(secrets, tokens_key, tokens);
     return 0;
 }

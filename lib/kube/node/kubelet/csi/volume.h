@@ -23,8 +23,10 @@ struct csi_driver {
     bool republishes; /* requiresRepublish: called periodically, with new tokens */
     bool takes_persistent;
     bool takes_inline;
+    bool has_secret_tokens; /* serviceAccountTokenInSecrets */
     uint8_t group_policy;   /* enum csi_group_policy */
     yyjson_mut_val *tokens; /* tokenRequests; NULL: none */
+    int64_t limit_period_s; /* nodeAllocatableUpdatePeriodSeconds; 0: none */
 };
 
 /* `object` is NULL if the driver has no CSIDriver, which is allowed. */
@@ -79,5 +81,11 @@ KVS_MUST_USE int csi_read_context(const struct csi_source *source,
                                   struct kvs_view tokens,
                                   struct arena *arena,
                                   struct csi_pairs *ret);
+
+/* Adds the serialized tokens to `secrets`, if the driver wants them there. KVS_E_NOMEM. */
+KVS_MUST_USE int csi_add_secret_tokens(const struct csi_driver *driver,
+                                       struct kvs_view tokens,
+                                       struct arena *arena,
+                                       struct csi_pairs *secrets);
 
 #endif

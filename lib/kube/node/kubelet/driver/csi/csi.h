@@ -42,6 +42,7 @@ struct plugin {
     unsigned can; /* bits (1 << enum csi_can) */
     unsigned failures;
     struct loop_timer retry;
+    struct loop_timer limit; /* runs csi_limit_look */
 };
 
 void plugins_open(struct kubelet *k);
@@ -57,6 +58,12 @@ void plugin_free(struct plugin *p);
 
 void csi_node_open(struct kubelet *k);
 void csi_node_sync(struct kubelet *k);
+
+/* --- csi_limit.c: how many volumes can be attached -------------------------------------------- */
+
+void csi_limit_look(struct loop_timer *t);
+/* Asks the driver now, and updates the CSINode. */
+void csi_limit_refresh(struct plugin *p);
 
 /* --- csi_places.c: state on disk -------------------------------------------------------------- */
 

@@ -21,6 +21,7 @@
 #include "kube/object/volume/csi.h"
 
 enum { N_STEPS = 12, ATTACH_MS = 2 * 60 * 1000, WHY_BYTES = 1024, NOT_FOUND = 404, TOKEN_S = 3600 };
+enum { ATTACH_CHECK_MS = 2000 };
 
 struct csi_mounts {
     struct list node; /* in k->csi.mounts */
@@ -47,7 +48,8 @@ struct csi_mounts {
     struct csi_pairs publish_secrets;
     yyjson_mut_val *tokens; /* by audience */
     size_t n_tokens;
-    bool awaits; /* waiting for the attachment */
+    unsigned n_checks; /* of the attachment, for an exhausted limit */
+    bool awaits;       /* waiting for the attachment */
     char stage[PATH_BYTES];
     char target[PATH_BYTES];
 };
@@ -232,12 +234,57 @@ static bool lists(const struct csi_mounts *m, const char *list, const char *memb
     return found;
 }
 
+static void get_attachment(struct csi_mounts *m, api_answer_fn *answer)
+{
+    char id[CSI_ID_BYTES];
+
+    csi_attachment_id(m->source.handle, m->source.driver, view_str(m->kubelet->options.hostname),
+                      id);
+    get(m, answer, "/apis/storage.k8s.io/v1/volumeattachments/%s", id);
+}
+
+static bool checks_limit(const struct csi_mounts *m)
+{
+    return m->driver.limit_period_s > 0 &&
+           kube_gates_is_on(&m->kubelet->settings.gates, KUBE_GATE_MutableCSINodeAllocatableCount);
+}
+
+/* A pod whose volume does not fit on the node fails, so that its controller can replace it. */
+static void limit_checked(void *ctx, const struct kube_call *call)
+{
+    static const struct kubelet_failure full = {
+        .reason = "VolumeAttachmentLimitExceeded",
+        .message =
+            "Pod was rejected: Node has reached its volume attachment limit, rejecting pod."};
+    struct csi_mounts *m = ctx;
+    yyjson_mut_val *object = kube_call_is_ok(call) ? edit_json(&m->edit, call->json) : NULL;
+    yyjson_mut_val *error = kube_json_get(kube_json_get(object, "status"), "attachError");
+    struct plugin *p = plugins_find(m->kubelet, m->source.driver);
+
+    if (m->kubelet->stopping || m->pod->gone || m->pod->worker->deleting) {
+        mounts_end(m, "the pod is being deleted, or the kubelet is stopping");
+    } else if (kube_json_get_int(error, "errorCode", 0) == RPC_RESOURCE_EXHAUSTED) {
+        if (p != NULL) {
+            csi_limit_refresh(p);
+        }
+        pod_fail(m->pod, &full);
+        mounts_end(m, full.message);
+    } else {
+        go(m);
+    }
+}
+
 static void attached_late(struct loop_timer *t)
 {
     struct csi_mounts *m = container_of(t, struct csi_mounts, late);
     const char *name = m->source.name.data;
     char text[WHY_BYTES];
 
+    if (checks_limit(m) && ++m->n_checks < ATTACH_MS / ATTACH_CHECK_MS) {
+        m->awaits = false; /* so that nothing ends `m` during the request */
+        get_attachment(m, limit_checked);
+        return;
+    }
     (void)snprintf(text, sizeof text,
                    "Unable to attach or mount volumes: unmounted volumes=[%.250s], unattached "
                    "volumes=[%.250s], failed to process volumes=[]: timed out waiting for the "
@@ -259,8 +306,10 @@ static bool step_attached(struct csi_mounts *m)
     }
     if (!m->awaits) {
         m->awaits = true;
-        loop_timer_start(&m->late, ATTACH_MS);
-        node_report_soon(m->kubelet);
+        loop_timer_start(&m->late, checks_limit(m) ? ATTACH_CHECK_MS : ATTACH_MS);
+        if (m->n_checks == 0) {
+            node_report_soon(m->kubelet);
+        }
     }
     return false;
 }
@@ -330,14 +379,10 @@ static void attachment_known(void *ctx, const struct kube_call *call)
 
 static bool step_attachment(struct csi_mounts *m)
 {
-    char id[CSI_ID_BYTES];
-
     if (!m->driver.attaches || m->source.spec == NULL) {
         return true;
     }
-    csi_attachment_id(m->source.handle, m->source.driver, view_str(m->kubelet->options.hostname),
-                      id);
-    get(m, attachment_known, "/apis/storage.k8s.io/v1/volumeattachments/%s", id);
+    get_attachment(m, attachment_known);
     return false;
 }
 
@@ -538,8 +583,7 @@ static bool step_publish(struct csi_mounts *m)
                                              CSI_MAP(publish_context, m->publish_context),
                                              .staging_target_path = m->stage,
                                              .target_path = m->target,
-                                             .readonly = m->source.readonly,
-                                             CSI_MAP(secrets, m->publish_secrets)};
+                                             .readonly = m->source.readonly};
     struct csi_pairs context;
     struct buf tokens;
     struct kvs_view text = {NULL, 0};
@@ -554,7 +598,7 @@ static bool step_publish(struct csi_mounts *m)
         err = err != 0 ? err : arena_copy(&m->arena, buf_view(&tokens), &text);
     }
     buf_fini(&tokens);
-    if (err != 0 ||
+    if (err != 0 || csi_add_secret_tokens(&m->driver, text, &m->arena, &m->publish_secrets) != 0 ||
         csi_read_context(&m->source, &m->driver, m->object, text, &m->arena, &context) != 0 ||
         csi_read_capability(&m->source, p->can, m->group, &m->arena, &request.volume_capability) !=
             0) {
@@ -562,6 +606,8 @@ static bool step_publish(struct csi_mounts *m)
     } else {
         request.volume_context = context.items;
         request.n_volume_context = context.n;
+        request.secrets = m->publish_secrets.items;
+        request.n_secrets = m->publish_secrets.n;
         csi_call(p->driver, CSI_PUBLISH, &request, CSI_CALL_MS, published, m);
     }
     return false;
@@ -632,6 +678,7 @@ static void next_begin(struct csi_mounts *m)
     m->publish_context = m->stage_secrets = m->publish_secrets = (struct csi_pairs){0};
     m->tokens = NULL;
     m->n_tokens = 0;
+    m->n_checks = 0;
     m->awaits = false;
 }
 

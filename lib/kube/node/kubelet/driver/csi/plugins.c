@@ -81,6 +81,7 @@ void plugin_accepted(struct plugin *p)
 {
     p->state = PLUGIN_REGISTERED;
     p->failures = 0;
+    loop_timer_start(&p->limit, 1);
     log_info(p->kubelet->log, "CSI driver registered", LOG_STR("driver", p->member.name));
     plugin_notify(p);
 }
@@ -245,6 +246,7 @@ static void plugin_new(struct kubelet *k, const char *path, uint64_t id)
     (void)snprintf(p->path, sizeof p->path, "%s", path);
     arena_init(&p->arena, 0);
     loop_timer_init(k->loop, &p->retry, plugin_retry);
+    loop_timer_init(k->loop, &p->limit, csi_limit_look);
     if (csi_open(k->loop, path, &p->registration) != 0) {
         log_warn(k->log, "the path of a plugin's socket is too long", LOG_STR("socket", path));
         kvs_free(p);
@@ -264,6 +266,7 @@ static void plugin_disconnect(struct plugin *p)
     p->driver = NULL;
     p->registration = NULL;
     loop_timer_stop(&p->retry);
+    loop_timer_stop(&p->limit);
     csi_free(driver);
     csi_free(registration);
 }
