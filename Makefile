@@ -59,7 +59,7 @@ oracle: dev ## simulate the Raft core 2,000 times each on our engine and on libr
 	@cmake --build --preset dev --target oracle
 
 # Where Kubernetes' own programs are built, once.
-UPSTREAM ?= $(BUILD)/kubernetes
+UPSTREAM ?= $(PEERS)/k134/bin
 
 # A folder with Kubernetes' test programs, and which of its tests: conformance, node or other.
 SUITE ?= $(BUILD)/e2e
@@ -123,10 +123,9 @@ wireguard: build ## test the pod network over WireGuard in a virtual machine wit
 	@test/proxy/wireguard --apiserver $(CURDIR)/$(BUILD)/bin/kube-apiserver --proxy $(CURDIR)/$(BUILD)/bin/kube-proxy \
 		--plugin $(CURDIR)/$(BUILD)/bin/keelson-cni
 
-mixed: build ## test clusters that mix Kubernetes' programs with ours (slow)
-	@tools/kubernetes-build $(UPSTREAM) kube-scheduler kube-controller-manager kubelet kubeadm
-	@test/mixed/join --bin $(BUILD)/bin --upstream $(UPSTREAM)/bin
-	@test/mixed/run --bin $(BUILD)/bin --upstream $(UPSTREAM)/bin
+mixed: build ## test clusters that mix Kubernetes' programs with ours; needs make peers or UPSTREAM (root; slow)
+	@test/mixed/join --bin $(BUILD)/bin --upstream "$(UPSTREAM)"
+	@test/mixed/run --bin $(BUILD)/bin --upstream "$(UPSTREAM)"
 
 PEERS ?= $(BUILD)/peers
 KUBERNETES ?= $(PEERS)/k132/bin
@@ -137,8 +136,8 @@ peers: ## install Kubernetes 1.32.3 and 1.34.3 in PEERS (build/peers); needs mic
 compare: build ## compare our programs with Kubernetes', from make peers or in KUBERNETES (root; slow)
 	@test/peers/run $(BUILD)/bin "$(KUBERNETES)"
 
-kubeadm: build ## test kubeadm init and join of 1.32 with our programs; needs make peers or KUBERNETES (root)
-	@test/mixed/init --bin $(BUILD)/bin --upstream "$(KUBERNETES)"
+kubeadm: build ## test kubeadm init and join of 1.34 with our programs; needs make peers or UPSTREAM (root)
+	@test/mixed/init --bin $(BUILD)/bin --upstream "$(UPSTREAM)"
 
 sidebyside: build ## compare our controllers and scheduler with Kubernetes'; part of make compare (root; slow)
 	@test/sidebyside/run --bin $(BUILD)/bin --real "$(KUBERNETES)"

@@ -42,7 +42,7 @@ KINDS: dict[str, dict[str, Any]] = {
     "VolumeAttachment": {"spec": {"attacher": "a.b", "nodeName": "n", "source": {"persistentVolumeName": "v"}}},
     "VolumeAttributesClass": {"driverName": "a.b", "parameters": {"a": "b"}},
     "ServiceCIDR": {"spec": {"cidrs": ["10.200.0.0/24"]}},
-    "IPAddress": {"metadata": {"name": "fd00::a#"}, "spec": {"parentRef": {"resource": "a", "name": "b"}}},
+    "IPAddress": {"metadata": {"name": "@ip"}, "spec": {"parentRef": {"resource": "a", "name": "b"}}},
     "Ingress": {"spec": {"defaultBackend": BACKEND}},
     "IngressClass": {"spec": {"controller": "a.b/c"}},
     "HorizontalPodAutoscaler": {"spec": {"maxReplicas": 2, "scaleTargetRef": {"kind": "Deployment", "name": "d"}}},

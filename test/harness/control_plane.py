@@ -76,21 +76,21 @@ class ControlPlane:
         self.start_part(name, self._upstream_manager_flags() if name == "kube-controller-manager"
                         else self._upstream_scheduler_flags())
 
-    def _upstream_flags(self):
-        kubeconfig = self.server.kubeconfig
+    def _upstream_flags(self, identity):
+        kubeconfig = f"{self.server.pki}/{identity}.conf"
         return [f"--kubeconfig={kubeconfig}", f"--authentication-kubeconfig={kubeconfig}",
-                f"--authorization-kubeconfig={kubeconfig}", "--port=0", f"--secure-port={free_ports(1)[0]}",
-                "--bind-address=127.0.0.1", f"--cert-dir={self.folder}/certificates", "--leader-elect=false"]
+                f"--authorization-kubeconfig={kubeconfig}", f"--secure-port={free_ports(1)[0]}",
+                "--bind-address=127.0.0.1", f"--cert-dir={self.folder}/certificates"]
 
     def _upstream_scheduler_flags(self):
-        # It knows disruption budgets in their beta version only.
-        return [*self._upstream_flags(), "--feature-gates=PodDisruptionBudget=false"]
+        return self._upstream_flags("scheduler")
 
     def _upstream_manager_flags(self):
         pki = self.server.pki
-        return [*self._upstream_flags(), f"--root-ca-file={pki}/ca.crt", "--use-service-account-credentials",
+        return [*self._upstream_flags("controller-manager"), f"--root-ca-file={pki}/ca.crt", "--use-service-account-credentials",
                 f"--service-account-private-key-file={pki}/sa.key", f"--cluster-signing-cert-file={pki}/ca.crt",
-                f"--cluster-signing-key-file={pki}/ca.key", "--allocate-node-cidrs", "--cluster-cidr=10.244.0.0/16"]
+                f"--cluster-signing-key-file={pki}/ca.key", "--allocate-node-cidrs", "--cluster-cidr=10.244.0.0/16",
+                f"--flex-volume-plugin-dir={self.folder}/volume-plugins"]
 
     def _has_nodes(self):
         for name, process in self.parts.items():

@@ -250,7 +250,7 @@ class RealNodePlane(ControlPlane):
             "users": [{"name": "joining", "user": {"token": TOKEN}}],
             "contexts": [{"name": "joining", "context": {"cluster": "mixed", "user": "joining"}}]})
         return [f"--config={config}", f"--bootstrap-kubeconfig={joining}", f"--kubeconfig={self.root}/kubelet.conf",
-                f"--root-dir={self.root}/kubelet", f"--cert-dir={self.root}/kubelet-pki", "--container-runtime=remote",
+                f"--root-dir={self.root}/kubelet", f"--cert-dir={self.root}/kubelet-pki",
                 "--container-runtime-endpoint=unix:///run/containerd/containerd.sock", "--hostname-override=real",
                 f"--node-ip={ADDRESS}", f"--volume-plugin-dir={self.root}/volume-plugins"]
 

@@ -2,7 +2,7 @@
 import harness.kubectl
 from harness.processes import wait_until
 
-STEP_S = 180.0  # a kubelet of 1.20 lets go of deleted pods in rounds, once a minute
+STEP_S = 180.0
 WORKLOADS = """---
 {apiVersion: v1, kind: Namespace, metadata: {name: mixed}}
 ---
