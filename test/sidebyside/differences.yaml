@@ -51,3 +51,7 @@
   scenarios: ['budget_*']
   sometimes: true
   lines: ['only ours: event PodDisruptionBudget/\w+ Normal NoPods: .*']
+
+- reason: While a namespace waits for its pods, its conditions say so. Kubernetes reports that all content has been removed.
+  scenarios: [namespace_deletes_pods_first]
+  lines: ['Namespace/NS status.conditions.NamespaceContentRemaining.*']

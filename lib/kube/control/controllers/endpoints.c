@@ -7,6 +7,7 @@
 
 #include "base/bytes.h"
 #include "base/view.h"
+#include "kube/control/controllers/config.h"
 #include "kube/control/controllers/controllers.h"
 #include "kube/control/controllers/endpoint.h"
 #include "kube/control/controllers/sync.h"
@@ -334,6 +335,10 @@ static void endpoints_fill(struct control_sync *s,
     edit_copy(&s->edit, metadata, "labels", kube_meta_labels(service->object));
     if (service->is_headless) {
         edit_map(&s->edit, edit_object(&s->edit, metadata, "labels"), headless, VIEW_LITERAL(""));
+    }
+    if (kube_gates_minor(controllers_config(s)->gates) >= 33) {
+        edit_text(&s->edit, edit_object(&s->edit, metadata, "labels"),
+                  "endpoints.kubernetes.io/managed-by", VIEW_LITERAL("endpoint-controller"));
     }
     if (kube_meta_set_annotation(s->edit.doc, object, over_capacity,
                                  is_cut ? &VIEW_LITERAL("truncated") : NULL) != 0) {
