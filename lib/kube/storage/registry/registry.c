@@ -132,6 +132,9 @@ static int registry_hide(struct kube_registry *r, const bool *not_served)
         r->hidden[i] = (not_served != NULL && not_served[i]) ||
                        !kube_resource_is_enabled(kube_resource_at(i), &r->gates);
     }
+    if (r->custom.follow.definitions == NULL) {
+        return 0;
+    }
     return kube_definitions_hide(r->custom.follow.definitions, r->hidden);
 }
 
