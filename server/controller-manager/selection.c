@@ -10,7 +10,7 @@
 #include "kube/control/controllers/policy_status.h"
 #include "kube/control/controllers/resource_claim.h"
 
-/* By the names that --controllers of Kubernetes 1.32 knows, without "-controller", and those of
+/* By the names that --controllers of Kubernetes 1.36 knows, without "-controller", and those of
  * earlier versions where they differ. */
 static const struct {
     const char *name;
@@ -83,7 +83,7 @@ static const struct {
 };
 
 #define IN_CLOUD  "it is part of cloud-controller-manager"
-#define GATED_OFF "its API is off by default in Kubernetes 1.32, and is not served"
+#define GATED_OFF "its API is off by default in Kubernetes, and is not served"
 
 /* Kubernetes has them, and they have nothing to do here: they can only be left out, as installers
  * do. */
@@ -94,8 +94,11 @@ static const struct {
     {"cloud-node-lifecycle", IN_CLOUD},
     {"kube-apiserver-serving-clustertrustbundle-publisher", GATED_OFF},
     {"node-route", IN_CLOUD},
+    {"podcertificaterequest-cleaner", GATED_OFF},
+    {"podgroup-protection", GATED_OFF},
+    {"resourcepoolstatusrequest", GATED_OFF},
     {"route", IN_CLOUD},
-    {"selinux-warning", "it is off by default in Kubernetes 1.32"},
+    {"selinux-warning", "it is off by default in Kubernetes"},
     {"storage-version-gc", GATED_OFF},
     {"storage-version-migrator", GATED_OFF},
     {"storageversion-garbage-collector", GATED_OFF},
