@@ -1,6 +1,6 @@
 """What controllers gained after 1.32. planes.py turns on the gates that 1.34 does not have by default."""
 from cases_endpoints import WEB, ZONE, behind, service, start
-from cases_volumes import BODY, CLAIM, bound, claim, volume
+from cases_volumes import BODY, CLAIM, USES, bound, claim, storage_class, volume
 
 VERSION = "1.34"
 GOLD = "VolumeAttributesClass/gold"
@@ -95,3 +95,17 @@ def case_namespace_deletes_pods_first(s):
     s.look("only the pod is deleted")
     s.hold_pods(False)
     s.gone("ConfigMap/kept", "Namespace/")
+
+
+def case_pod_is_nominated_while_its_volume_is_made(s):
+    storage_class(s, "volumeBindingMode: WaitForFirstConsumer")
+    claim(s)
+    s.event("WaitForFirstConsumer")
+    pod = s.pod("one", USES)
+    s.status(pod, "nominatedNodeName: $NS-a")
+    s.event("ExternalProvisioning")
+    s.look("nominated")
+    s.make("PersistentVolume/made", "spec: {storageClassName: $NS-class, accessModes: [ReadWriteOnce], capacity: {storage: 2Gi}, "
+           f"hostPath: {{path: /made}}, claimRef: {{namespace: $NS, name: c, uid: {s.uid(CLAIM)}}}}}")
+    s.status(pod, "phase: Running")
+    s.look("bound")

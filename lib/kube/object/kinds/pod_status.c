@@ -267,6 +267,19 @@ check_metadata(const struct check *status, const struct check *spec, yyjson_mut_
     check_each(check_since(status, 33) ? status : &at, "conditions", check_condition, NULL);
 }
 
+static void check_nomination(const struct check *status, const struct check *spec)
+{
+    static const char name[] = "nominatedNodeName";
+    struct kvs_view node = pod_text(status->object, name);
+
+    check_name(status, name, kube_name_dns1123_subdomain);
+    if (node.len > 0 && pod_text(spec->object, "nodeName").len > 0 &&
+        !view_equal(node, pod_text(status->old, name)) &&
+        check_gate(status, KUBE_GATE_ClearingNominatedNodeNameAfterBinding)) {
+        check_forbid(status, name, "may not be set on pods that are already bound to a node");
+    }
+}
+
 void pod_check_status(const struct check *status, yyjson_mut_val *pod)
 {
     struct kube_path path = kube_path_root("spec");
@@ -277,7 +290,7 @@ void pod_check_status(const struct check *status, yyjson_mut_val *pod)
     struct kube_keymap claims;
 
     check_metadata(status, &spec, pod);
-    check_name(status, "nominatedNodeName", kube_name_dns1123_subdomain);
+    check_nomination(status, &spec);
     /* A pod that was stored without a class gets one from its kubelet. */
     if (pod_text(status->old, "qosClass").len > 0) {
         check_immutable(status, status->old, "qosClass");

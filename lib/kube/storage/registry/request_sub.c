@@ -431,6 +431,9 @@ static int bind_assign(struct kube_request *q, yyjson_mut_val *pod, yyjson_mut_v
                                              yyjson_mut_str(q->doc, "nodeName"), value)) {
         return KVS_E_NOMEM;
     }
+    if (kube_gates_is_on(rules.gates, KUBE_GATE_ClearingNominatedNodeNameAfterBinding)) {
+        kube_json_remove(kube_json_get(pod, "status"), "nominatedNodeName");
+    }
     err = bind_annotate(q, pod, binding);
     return err != 0 ? err : kube_condition_set(q->doc, pod, &scheduled, view_make(now, len));
 }

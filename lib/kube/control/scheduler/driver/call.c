@@ -334,6 +334,16 @@ static yyjson_mut_val *scheduled_condition(yyjson_mut_val *pod)
     return NULL;
 }
 
+static bool announces_nodes(const struct sched_driver *d)
+{
+    return kube_gates_is_on(d->options.sched.gates, KUBE_GATE_NominatedNodeNameForExpectation);
+}
+
+static bool is_nominated(yyjson_mut_val *pod, struct kvs_view node)
+{
+    return view_equal(kube_json_get_str(kube_json_get(pod, "status"), "nominatedNodeName"), node);
+}
+
 /* False if the pod's status says all of this already. */
 static bool tell_body(struct sched_driver *d,
                       const struct sched_decision *decision,
@@ -346,6 +356,7 @@ static bool tell_body(struct sched_driver *d,
     yyjson_mut_val *condition;
     yyjson_mut_val *pod;
     bool was_false;
+    bool renominate;
 
     if (item == NULL || driver_read(d, item, &pod) != 0 ||
         kube_json_get_str(kube_json_get(pod, "spec"), "nodeName").len > 0) {
@@ -353,14 +364,15 @@ static bool tell_body(struct sched_driver *d,
     }
     condition = scheduled_condition(pod);
     was_false = kube_json_is(condition, "status", "False");
-    if (was_false && !decision->renominate && kube_json_is(condition, "reason", reason) &&
+    renominate = decision->renominate || (announces_nodes(d) && !is_nominated(pod, decision->node));
+    if (was_false && !renominate && kube_json_is(condition, "reason", reason) &&
         view_equal(kube_json_get_str(condition, "message"), message)) {
         return false;
     }
     now_print(d, now);
     status_begin(body, decision->uid);
     condition_append(body, "PodScheduled", "False", reason, message, was_false ? NULL : now);
-    if (decision->renominate) {
+    if (renominate) {
         buf_append_str(body, ",\"nominatedNodeName\":");
         if (decision->node.len > 0) {
             append_text(body, decision->node);
@@ -514,6 +526,29 @@ carry_displaced(struct sched_driver *d, struct kvs_view pod, const struct sched_
     }
 }
 
+/* Tells node autoscalers where a pod will go once its volumes and devices are ready. */
+static void carry_expectation(struct sched_driver *d, const struct sched_decision *decision)
+{
+    struct kube_item *item = kube_cache_get(d->feeds[SCHED_POD].cache, decision->pod);
+    struct driver_call *c;
+    yyjson_mut_val *pod;
+    struct buf body;
+
+    if (!announces_nodes(d) || item == NULL || driver_read(d, item, &pod) != 0 ||
+        is_nominated(pod, decision->node)) {
+        return;
+    }
+    c = driver_call_new(d, CALL_TELL, decision->pod, decision->uid, decision);
+    if (c != NULL) {
+        buf_init(&body);
+        status_begin(&body, decision->uid);
+        buf_append_str(&body, "\"nominatedNodeName\":");
+        append_text(&body, decision->node);
+        buf_append_str(&body, "}}");
+        driver_call_begun(c, call_send(c, "PATCH", "/status", strategic, &body));
+    }
+}
+
 void driver_carry_out(struct sched_driver *d, const struct sched_decision *decision)
 {
     kvs_assert(d->sched != NULL && !d->closing);
@@ -536,6 +571,7 @@ void driver_carry_out(struct sched_driver *d, const struct sched_decision *decis
         return;
     }
     if (decision->outcome == SCHED_PREPARE) {
+        carry_expectation(d, decision);
         driver_prepare(d, decision);
         return;
     }
