@@ -65,11 +65,11 @@ def case_version_change_rolls_nothing_out(b):
         for r in WORKLOADS:
             c.must("POST", f"{APPS}/{r}", workload(r))
         pods, revisions = settled(3)
+        assert '"creationTimestamp": null' in json.dumps(b.get(f"{APPS}/controllerrevisions"))
         b.stop_all()
-        for r in (*WORKLOADS, "replicasets", "controllerrevisions"):
+        for r in (*WORKLOADS, "replicasets"):
             for item in b.get(f"{APPS}/{r}")["items"]:
                 store_as_earlier_releases(store, r, b.get(f"{APPS}/{r}/{item['metadata']['name']}"))
-        assert '"creationTimestamp": null' in json.dumps(b.get(f"{APPS}/controllerrevisions"))
         for replicas, version in enumerate(("1.36", "1.32"), 2):
             c = run_as(version)
             for r in WORKLOADS:

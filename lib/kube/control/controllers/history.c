@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/view.h"
+#include "kube/control/controllers/config.h"
 #include "kube/control/controllers/sync.h"
 #include "kube/object/meta/object_meta.h"
 #include "kube/object/text/number.h"
@@ -62,6 +63,19 @@ static bool history_load(struct control_sync *s,
 
 /* --- the present template --------------------------------------------------------------------- */
 
+static void add_null_time(struct kube_edit *e, yyjson_mut_val *template)
+{
+    if (kube_json_is_set(template)) {
+        edit_put(e, edit_object(e, template, "metadata"), "creationTimestamp",
+                 yyjson_mut_null(e->doc));
+    }
+}
+
+static void add_null_time_of_volume(struct kube_edit *e, yyjson_mut_val *volume)
+{
+    add_null_time(e, kube_json_get(kube_json_get(volume, "ephemeral"), "volumeClaimTemplate"));
+}
+
 /* What a revision keeps: a patch that replaces the owner's template, as kubectl applies it. Its
  * text is to the byte what Kubernetes' own controllers write, by which they know a template again.
  */
@@ -74,6 +88,12 @@ static struct kvs_view history_data(struct control_sync *s, yyjson_mut_val *owne
 
     edit_put(&s->edit, spec, "template", template_normal(s, template_of(owner)));
     edit_text(&s->edit, edit_object(&s->edit, spec, "template"), "$patch", VIEW_LITERAL("replace"));
+    if (kube_gates_minor(controllers_config(s)->gates) < 34) {
+        yyjson_mut_val *template = kube_json_get(spec, "template");
+
+        add_null_time(&s->edit, template);
+        edit_each(&s->edit, kube_json_get(template, "spec"), "volumes", add_null_time_of_volume);
+    }
     buf_init(&written);
     if (s->edit.failed || kube_json_write_go(&written, data) != 0 ||
         arena_copy(s->arena, buf_view(&written), &text) != 0) {
