@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/view.h"
+#include "cel/collection.h"
 #include "cel/estimate_int.h"
 #include "cel/eval_int.h"
 
@@ -393,9 +394,41 @@ static const struct cel_type *check_group(struct checker *c, struct node *node)
     return type;
 }
 
+static void check_record(struct checker *c, struct node *node, const struct cel_type *type)
+{
+    struct cel_class *class = keep(c, sizeof *class);
+
+    if (class != NULL) {
+        *class = cel_record_class(type->name);
+    }
+    node->u.group.class = class;
+    for (size_t i = 0; i < node->u.group.n_items; i += 2) {
+        const struct node_item *field = &node->u.group.items[i];
+        const struct node_item value = {field[1].node, field->is_optional};
+        const struct cel_type *wanted =
+            object_member(c, field->node, type, field->node->u.constant.u.text);
+        const struct cel_type *given;
+
+        check_node(c, value.node);
+        given = join(c, &value, NULL);
+        if (!vars_fit(&c->vars, wanted, given)) {
+            check_mismatch(c, field->node->at,
+                           "expected type of field is '%s' but provided type is '%s'", wanted,
+                           given);
+        }
+    }
+}
+
 static const struct cel_type *check_struct(struct checker *c, struct node *node)
 {
     struct kvs_view name = node->u.group.name;
+    const struct cel_type *type =
+        c->env->find_record == NULL ? NULL : c->env->find_record(name, c->arena);
+
+    if (type != NULL) {
+        check_record(c, node, type);
+        return type;
+    }
 
     if (!c->is_untyped) {
         source_error(c->source, node->at, "undeclared reference to '%.*s' (in container '%s')",
@@ -435,12 +468,22 @@ static const struct cel_type *check_fold(struct checker *c, struct node *node)
     const struct scope *outer = c->scope;
     struct scope accu;
     struct scope var;
+    struct scope second;
 
     check_node(c, f->range);
     check_node(c, f->init);
     var = (struct scope){&accu, f->var, element_type(c, f->range), f->var_slot};
     accu = (struct scope){outer, f->accu, f->init->type, f->accu_slot};
     c->scope = &var;
+    if (f->second.len > 0) {
+        const struct cel_type *range = vars_resolve(&c->vars, f->range->type, false);
+
+        second = (struct scope){&var, f->second,
+                                range->kind == CEL_TYPE_MAP ? range->params[1] : var.type,
+                                f->second_slot};
+        var.type = range->kind == CEL_TYPE_LIST ? plain(CEL_TYPE_INT) : var.type;
+        c->scope = &second;
+    }
     check_node(c, f->condition);
     expect(c, f->condition, plain(CEL_TYPE_BOOL));
     check_node(c, f->step);

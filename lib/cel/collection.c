@@ -268,3 +268,32 @@ bool cel_find(struct cel_run *run,
 {
     return map->u.ref.class->find != NULL && map->u.ref.class->find(run, map, key, ret_value);
 }
+
+bool cel_map_reserve(struct cel_run *run, struct cel_value *map)
+{
+    const struct cel_table *t = map->u.ref.data;
+    bool ok;
+
+    if (t->n < t->n_max) {
+        return true;
+    }
+    *map = cel_map(run, 2 * t->n + 4);
+    ok = !cel_is_error(map);
+    for (size_t i = 0; ok && i < t->n; i++) {
+        ok = cel_map_add(run, map, &t->entries[i].key, &t->entries[i].value);
+    }
+    return ok;
+}
+
+struct cel_class cel_record_class(const char *name)
+{
+    struct cel_class class = table_class;
+
+    class.name = name;
+    return class;
+}
+
+bool cel_is_record(const struct cel_value *v)
+{
+    return v->kind == CEL_OBJECT && v->u.ref.class->find == table_find;
+}

@@ -35,4 +35,13 @@ bool cel_find(struct cel_run *run,
               const struct cel_value *key,
               struct cel_value *ret_value);
 
+/* Makes room for one more member in a result of cel_map; a full one is copied. False: the run is
+ * out of memory. */
+KVS_MUST_USE bool cel_map_reserve(struct cel_run *run, struct cel_value *map);
+
+/* A record is the result of `name{field: value}`: a result of cel_map, as an object of this class.
+ */
+struct cel_class cel_record_class(const char *name);
+bool cel_is_record(const struct cel_value *v);
+
 #endif

@@ -24,6 +24,7 @@ struct cel_env *cel_env_new(const struct cel_env *base, unsigned features)
         env->features |= base->features;
         env->container = base->container;
         env->zone = base->zone;
+        env->find_record = base->find_record;
         env->n_variables = base->n_variables;
     }
     return env;
@@ -45,6 +46,11 @@ void cel_env_set_container(struct cel_env *env, const char *container)
 void cel_env_set_zones(struct cel_env *env, cel_zone_fn zone)
 {
     env->zone = zone;
+}
+
+void cel_env_set_records(struct cel_env *env, cel_record_fn find)
+{
+    env->find_record = find;
 }
 
 /* ---- functions ---- */

@@ -15,9 +15,12 @@ enum cel_feature {
         1 << 2, /* items of a list that is written out have one type, as members of a map */
     CEL_FREE_TESTS = 1 << 3, /* has() costs nothing by itself */
     CEL_STRICT = 1 << 4, /* constants that cannot be converted, or are no pattern, are refused */
-    /* Estimates as in Kubernetes: the name of a type has the size of the first variable, and
-     * comparing two values of a library's type costs 1. */
+    /* Estimates as in Kubernetes: the name of a type has the size of the first variable, the result
+       of map() or filter() has that of its range, and comparing two values of a library's type
+       costs 1. */
     CEL_SCHEMA_ESTIMATES = 1 << 5,
+    CEL_TWO_VARIABLES = 1 << 6, /* all(i, v, ...), transformList and so on; needs cel_transforms */
+    CEL_SORT_BY = 1 << 7,       /* sortBy; needs cel_lists */
 };
 
 struct cel_env;
@@ -59,5 +62,9 @@ void cel_env_set_container(struct cel_env *env, const char *container);
 
 /* Without this, times are in UTC or at a fixed offset. */
 void cel_env_set_zones(struct cel_env *env, cel_zone_fn zone);
+
+/* Finds the type that `name{field: value}` constructs; NULL: none. It must have `member`. */
+typedef const struct cel_type *(*cel_record_fn)(struct kvs_view name, struct arena *arena);
+void cel_env_set_records(struct cel_env *env, cel_record_fn find);
 
 #endif

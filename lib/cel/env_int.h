@@ -34,6 +34,7 @@ struct cel_env {
     unsigned features;
     const char *container;
     cel_zone_fn zone;
+    cel_record_fn find_record;
     uint32_t n_variables;
     const struct cel_cost_rule *costs;
     size_t n_costs;

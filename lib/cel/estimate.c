@@ -202,14 +202,28 @@ static struct estimate estimate_fold(struct checker *c, struct node *node)
     struct cel_range cost = cel_range_add(range->cost, estimate_node(c, f->init)->cost);
     struct cel_range turn;
     struct scope var = {outer, f->var, declared_element(range->declared), f->var_slot};
+    struct scope second = {&var, f->second, var.type, f->second_slot};
+    const struct scope bound = {outer, f->accu, estimate_node(c, f->init)->declared, f->accu_slot};
+    enum cel_type_kind kind = type_of(c, f->init)->kind;
+    bool is_sized = (c->env->features & CEL_SCHEMA_ESTIMATES) != 0 &&
+                    view_equal_str(f->accu, "@result") &&
+                    (kind == CEL_TYPE_LIST || kind == CEL_TYPE_MAP);
 
-    c->scope = &var;
+    if (f->second.len > 0 && var.type != NULL) {
+        if (range->declared->kind == CEL_TYPE_MAP) {
+            second.type = range->declared->params[1];
+        } else {
+            var.type = NULL;
+        }
+    }
+    c->scope = f->second.len > 0 ? &second : &var;
     turn = cel_range_add(estimate_node(c, f->condition)->cost, estimate_node(c, f->step)->cost);
-    c->scope = outer;
+    c->scope = &bound;
     cost = cel_range_add(cost, estimate_node(c, f->result)->cost);
+    c->scope = outer;
     return (struct estimate){
         .cost = cel_range_add(cost, cel_range_multiply(size_of(c, f->range), turn)),
-        .size = CEL_SIZE_UNKNOWN,
+        .size = is_sized ? size_of(c, f->range) : CEL_SIZE_UNKNOWN,
     };
 }
 

@@ -299,6 +299,18 @@ static struct cel_value eval_map(struct cel_run *run, const struct node *node)
     return charge(run, EVAL_MAP_COST) ? map : over(run);
 }
 
+static struct cel_value eval_record(struct cel_run *run, const struct node *node)
+{
+    struct cel_value record = eval_map(run, node);
+
+    if (cel_is_error(&record)) {
+        return record;
+    }
+    record.kind = CEL_OBJECT;
+    record.u.ref.class = node->u.group.class;
+    return charge(run, EVAL_RECORD_COST - EVAL_MAP_COST) ? record : over(run);
+}
+
 /* ---- loops ---- */
 
 static struct cel_value eval_fold(struct cel_run *run, const struct node *node)
@@ -319,7 +331,10 @@ static struct cel_value eval_fold(struct cel_run *run, const struct node *node)
     while (!run->is_over && range.u.ref.class->next(run, &range, &cursor, &key, &item)) {
         struct cel_value goes_on;
 
-        run->locals[f->var_slot] = range.kind == CEL_LIST ? item : key;
+        run->locals[f->var_slot] = range.kind == CEL_LIST && f->second.len == 0 ? item : key;
+        if (f->second.len > 0) {
+            run->locals[f->second_slot] = item;
+        }
         goes_on = eval_node(run, f->condition);
         if (goes_on.kind != CEL_BOOL || !goes_on.u.boolean) {
             break;
@@ -358,6 +373,7 @@ static struct cel_value eval_kind(struct cel_run *run, const struct node *node)
     case NODE_FOLD:
         return eval_fold(run, node);
     case NODE_STRUCT:
+        return eval_record(run, node);
     case NODE_KIND_COUNT:
         break;
     }

@@ -8,6 +8,7 @@
 enum {
     EVAL_LIST_COST = 10,
     EVAL_MAP_COST = 30,
+    EVAL_RECORD_COST = 40,
 };
 
 /* The value of a checked tree. Recurses as deep as the tree is. */

@@ -21,5 +21,8 @@ extern const struct cel_library cel_math;       /* math.abs(), math.greatest(), 
 extern const struct cel_library cel_encoders;   /* base64.encode(), base64.decode() */
 extern const struct cel_library cel_optionals;  /* optional.of(), orValue(), ...: CEL_OPTIONALS */
 extern const struct cel_library cel_sets;       /* sets.contains(), ... */
+extern const struct cel_library cel_lists;      /* slice(), sort(), distinct(), ... */
+extern const struct cel_library cel_transforms; /* for CEL_TWO_VARIABLES */
+extern const struct cel_library cel_optional_items; /* first(), last(), unwrapOpt() */
 
 #endif

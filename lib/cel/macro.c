@@ -299,6 +299,83 @@ static struct node *expand_opt_flat_map(struct parser *p, struct node *call)
     return expand_optional(p, call, true);
 }
 
+/* A map with an entry for each element that passes the optional filter. */
+static struct node *make_transform(struct parser *p, struct node *call, bool keeps_key)
+{
+    struct node **args = call->u.call.args;
+    struct node *value = args[call->u.call.n_args - 1];
+    uint32_t at = call->at;
+    struct node *accu = make_ident(p, at, ACCU);
+    struct node **parts = make_parts(p, accu, keeps_key ? args[0] : value, value, 3);
+    struct node *step = parts == NULL ? NULL
+                                      : parser_call(p, at, VIEW_LITERAL("@mapInsert"), NULL, parts,
+                                                    keeps_key ? 3 : 2);
+
+    if (call->u.call.n_args == 3) {
+        step = make_logic(p, NODE_CHOICE, at, args[1], step, accu);
+    }
+    return make_fold(p, at,
+                     (struct node_fold){
+                         .range = call->u.call.target,
+                         .var = args[0]->u.ident.name,
+                         .accu = ACCU,
+                         .init = parser_done(p, parser_node(p, NODE_MAP, at)),
+                         .condition = make_const(p, at, cel_bool(true)),
+                         .step = step,
+                         .result = accu,
+                     });
+}
+
+static struct node *expand_values(struct parser *p, struct node *call)
+{
+    return make_transform(p, call, true);
+}
+
+static struct node *expand_entries(struct parser *p, struct node *call)
+{
+    return make_transform(p, call, false);
+}
+
+static struct node *expand_sort_by(struct parser *p, struct node *call)
+{
+    struct node *list = make_ident(p, call->at, VIEW_LITERAL("@unsorted"));
+    struct node over_list = *call;
+    struct node *keys;
+
+    over_list.u.call.target = list;
+    keys = expand_map(p, &over_list);
+    return keys == NULL || list == NULL
+               ? NULL
+               : make_binding(p, call->at, list, call->u.call.target,
+                              make_call(p, call->at, "@sortByKeys", list, keys));
+}
+
+/* Expands the call without its second variable, then adds that to the loop. */
+static struct node *expand_two(struct parser *p,
+                               struct node *call,
+                               struct node *(*expand)(struct parser *p, struct node *call))
+{
+    struct node **args = call->u.call.args;
+    const struct node *second = args[1];
+    struct node *loop;
+
+    if (!is_name(args[0]) || !is_name(second)) {
+        return parser_fail(p, args[is_name(args[0])]->at, "argument must be a simple name");
+    }
+    if (view_equal(args[0]->u.ident.name, second->u.ident.name)) {
+        return parser_fail(p, second->at, "duplicate variable name");
+    }
+    args[1] = args[0];
+    call->u.call.args++;
+    call->u.call.n_args--;
+    loop = expand(p, call);
+    if (loop != NULL) {
+        loop->u.fold->second = second->u.ident.name;
+        loop->u.fold->second_slot = p->n_locals++;
+    }
+    return loop;
+}
+
 static const struct {
     const char *name;
     size_t n_args;
@@ -316,6 +393,17 @@ static const struct {
     {"bind", 3, true, CEL_BINDINGS, expand_bind},
     {"optMap", 2, true, CEL_OPTIONALS, expand_opt_map},
     {"optFlatMap", 2, true, CEL_OPTIONALS, expand_opt_flat_map},
+    {"sortBy", 2, true, CEL_SORT_BY, expand_sort_by},
+    {"all", 3, true, CEL_TWO_VARIABLES, expand_all},
+    {"exists", 3, true, CEL_TWO_VARIABLES, expand_exists},
+    {"existsOne", 3, true, CEL_TWO_VARIABLES, expand_exists_one},
+    {"exists_one", 3, true, CEL_TWO_VARIABLES, expand_exists_one},
+    {"transformList", 3, true, CEL_TWO_VARIABLES, expand_map},
+    {"transformList", 4, true, CEL_TWO_VARIABLES, expand_map},
+    {"transformMap", 3, true, CEL_TWO_VARIABLES, expand_values},
+    {"transformMap", 4, true, CEL_TWO_VARIABLES, expand_values},
+    {"transformMapEntry", 3, true, CEL_TWO_VARIABLES, expand_entries},
+    {"transformMapEntry", 4, true, CEL_TWO_VARIABLES, expand_entries},
 };
 
 struct node *macro_expand(struct parser *p, struct node *call)
@@ -325,7 +413,8 @@ struct node *macro_expand(struct parser *p, struct node *call)
             macros[i].has_target == (call->u.call.target != NULL) &&
             (macros[i].feature == 0 || (p->features & macros[i].feature) != 0) &&
             view_equal_str(call->u.call.name, macros[i].name)) {
-            return macros[i].expand(p, call);
+            return macros[i].feature == CEL_TWO_VARIABLES ? expand_two(p, call, macros[i].expand)
+                                                          : macros[i].expand(p, call);
         }
     }
     return call;

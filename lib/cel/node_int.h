@@ -17,7 +17,7 @@ enum node_kind {
     NODE_CHOICE, /* a ? b : c */
     NODE_LIST,
     NODE_MAP,
-    NODE_STRUCT, /* T{a: b}; no type that can be made so is known */
+    NODE_STRUCT, /* T{a: b} */
     NODE_FOLD,   /* what macros become: a loop over a list or map */
     NODE_KIND_COUNT
 };
@@ -68,7 +68,8 @@ struct node {
         struct {
             struct node_item *items; /* LIST: items; MAP and STRUCT: keys and values in turn */
             size_t n_items;
-            struct kvs_view name; /* of STRUCT */
+            struct kvs_view name;          /* of STRUCT */
+            const struct cel_class *class; /* of STRUCT, after the check */
         } group;
         struct node_fold *fold;
     } u;
@@ -78,8 +79,10 @@ struct node {
 struct node_fold {
     struct node *range;
     struct kvs_view var;
+    struct kvs_view second; /* the item or value, with `var` as its index or key; empty: none */
     struct kvs_view accu;
     uint32_t var_slot;
+    uint32_t second_slot;
     uint32_t accu_slot;
     struct node *init;
     struct node *condition;

@@ -1,4 +1,5 @@
 /* The functions of optional values. Their syntax is in the parser. */
+#include "cel/collection.h"
 #include "cel/library.h"
 
 static struct cel_value optional_of(struct cel_run *run, const struct cel_value *args, size_t n)
@@ -110,3 +111,55 @@ static const struct cel_function functions[] = {
 };
 
 const struct cel_library cel_optionals = {functions, ARRAY_LEN(functions)};
+
+static struct cel_value list_end(struct cel_run *run, const struct cel_value *list, bool is_last)
+{
+    size_t len = cel_size(list);
+    struct cel_value item;
+
+    if (len == 0) {
+        return cel_optional(NULL);
+    }
+    item = cel_list_at(run, list, is_last ? len - 1 : 0);
+    return cel_is_error(&item) ? item : optional_of(run, &item, 1);
+}
+
+static struct cel_value first(struct cel_run *run, const struct cel_value *args, size_t n)
+{
+    (void)n;
+    return list_end(run, args, false);
+}
+
+static struct cel_value last(struct cel_run *run, const struct cel_value *args, size_t n)
+{
+    (void)n;
+    return list_end(run, args, true);
+}
+
+static struct cel_value unwrap(struct cel_run *run, const struct cel_value *args, size_t n)
+{
+    struct cel_value list = cel_list();
+    struct cel_cursor cursor = {0};
+    struct cel_value key;
+    struct cel_value item;
+
+    (void)n;
+    while (cel_step(run, 1) && args->u.ref.class->next(run, args, &cursor, &key, &item)) {
+        if (item.kind != CEL_OPTIONAL) {
+            return cel_no_overload(run);
+        }
+        if (item.u.some != NULL && !cel_list_add(run, &list, item.u.some)) {
+            return cel_no_memory(run);
+        }
+    }
+    return list;
+}
+
+static const struct cel_function item_functions[] = {
+    {"(list(A)).first() -> optional(A)", first, NULL, 0},
+    {"(list(A)).last() -> optional(A)", last, NULL, 0},
+    {"optional.unwrap(list(optional(A))) -> list(A)", unwrap, NULL, 0},
+    {"(list(optional(A))).unwrapOpt() -> list(A)", unwrap, NULL, 0},
+};
+
+const struct cel_library cel_optional_items = {item_functions, ARRAY_LEN(item_functions)};

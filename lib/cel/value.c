@@ -166,6 +166,9 @@ static bool maps_equal(struct cel_run *run, const struct cel_value *a, const str
 
 static bool objects_equal(struct cel_run *run, const struct cel_value *a, const struct cel_value *b)
 {
+    if (cel_is_record(a) && cel_is_record(b)) {
+        return strcmp(a->u.ref.class->name, b->u.ref.class->name) == 0 && maps_equal(run, a, b);
+    }
     if (a->u.ref.class != b->u.ref.class) {
         return false;
     }

@@ -40,7 +40,7 @@ static void judge(const char *schema,
     assert_non_null(doc);
     assert_int_equal(kube_structural_new(yyjson_doc_get_root(doc), &structural, &error), 0);
     kube_errors_init(&errors);
-    assert_int_equal(kube_cel_rules_new(structural, &path, &errors, &rules), 0);
+    assert_int_equal(kube_cel_rules_new(structural, &path, 32, &errors, &rules), 0);
     kube_errors_print(&errors, refused);
     kube_errors_fini(&errors);
     kube_errors_init(&errors);
@@ -281,7 +281,7 @@ static void without_memory(void **state)
 
         kube_errors_init(&errors);
         allocations_left = n++;
-        err = kube_cel_rules_new(structural, &path, &errors, &rules);
+        err = kube_cel_rules_new(structural, &path, 32, &errors, &rules);
         if (err == 0) {
             assert_non_null(rules);
             kube_errors_fini(&errors);

@@ -433,7 +433,7 @@ int kube_api_open(const struct kube_api_options *options,
         err = api_converter_new(api, &api->converter);
     }
     if (err == 0) {
-        err = api_policies_new(api, &api->policies);
+        err = api_policies_new(api, KUBE_HOOK_VALIDATE, &api->policies);
     }
     if (err == 0) {
         err = api_extensions_new(api, options, &api->extensions);

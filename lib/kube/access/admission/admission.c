@@ -62,7 +62,7 @@ static const struct {
     {"CertificateApproval", true},           {"CertificateSigning", true},
     {"CertificateSubjectRestriction", true}, {"MutatingAdmissionWebhook", true},
     {"ValidatingAdmissionWebhook", true},    {"ValidatingAdmissionPolicy", true},
-    {"ClusterTrustBundleAttest", false},     {"MutatingAdmissionPolicy", false},
+    {"ClusterTrustBundleAttest", false},     {"MutatingAdmissionPolicy", true},
 };
 
 static int plugin_refuse(struct kvs_view name, const char *why, struct kvs_error *error)

@@ -1,7 +1,8 @@
 /* Runs the admission webhooks of a request. Mutating webhooks are called one at a time, ordered by
- * the names of their configurations. If one changes the object, earlier ones with
- * reinvocationPolicy IfNeeded are called once more. Validating webhooks are called in parallel; the
- * first rejection in the same order is returned.
+ * the names of their configurations. Mutating policies come before them. If the object changes, a
+ * second pass runs the built-in plugins, and the policies and webhooks with reinvocationPolicy
+ * IfNeeded. Validating webhooks are called in parallel; the first rejection in the same order is
+ * returned.
  *
  * A call holds a reference to the configurations, since they may change meanwhile. */
 #include "kube/api/hooks/hook.h"
@@ -12,6 +13,7 @@
 #include "base/view.h"
 #include "kube/api/hooks/hook_int.h"
 #include "kube/api/hooks/policy.h"
+#include "kube/storage/registry/mutation.h"
 
 /* --- lifecycle -------------------------------------------------------------------------------- */
 
@@ -21,7 +23,8 @@ int api_hooks_new(struct kube_api *api, struct api_hooks **ret_hooks)
                                           "validatingwebhookconfigurations"};
     struct api_hooks *h = kvs_calloc(1, sizeof *h);
 
-    if (h == NULL) {
+    if (h == NULL || api_policies_new(api, KUBE_HOOK_MUTATE, &h->mutating) != 0) {
+        kvs_free(h);
         return KVS_E_NOMEM;
     }
     h->api = api;
@@ -40,6 +43,7 @@ void api_hooks_free(struct api_hooks *hooks)
     if (hooks != NULL) {
         hook_table_unref(hooks->sources[0].table);
         hook_table_unref(hooks->sources[1].table);
+        api_policies_free(hooks->mutating);
         kvs_free(hooks);
     }
 }
@@ -145,7 +149,9 @@ static bool is_admission_configuration(const struct kube_resource *r)
 
 static bool is_policy_configuration(const struct kube_resource *r)
 {
-    return r->id == KUBE_RES_VALIDATING_ADMISSION_POLICY ||
+    return r->id == KUBE_RES_MUTATING_ADMISSION_POLICY ||
+           r->id == KUBE_RES_MUTATING_ADMISSION_POLICY_BINDING ||
+           r->id == KUBE_RES_VALIDATING_ADMISSION_POLICY ||
            r->id == KUBE_RES_VALIDATING_ADMISSION_POLICY_BINDING;
 }
 
@@ -162,14 +168,9 @@ static bool run_ask_next(struct hook_run *run)
     const struct kube_hooks *hooks = &run->table->hooks;
     const struct kube_resource *resource;
 
-    while (run->next < hooks->n || (!run->is_second && run->wants_second)) {
+    while (run->next < hooks->n) {
         size_t at = run->next++;
 
-        if (at >= hooks->n) {
-            run->is_second = true;
-            run->next = 0;
-            continue;
-        }
         if (run->is_second && run->turns[at] != HOOK_AGAIN) {
             continue;
         }
@@ -196,24 +197,17 @@ static void run_find_namespace(struct hook_run *run)
     run->request.n_namespace_labels = item == NULL ? 0 : item->n_labels;
 }
 
-static void run_go_on(struct hook_run *run)
+void hook_run_answered(struct hook_run *run)
 {
     struct kube_request *q = run->q;
 
-    run_find_namespace(run);
-    if (run->stage == KUBE_HOOK_MUTATE && hook_run_convert(run, run_go_on) == KUBE_HOOK_WAITS) {
+    if (--run->waiting > 0 || !run->has_begun) {
         return;
     }
-    if (run->stage == KUBE_HOOK_MUTATE && hook_run_is_well(run) && run_ask_next(run)) {
-        return;
-    }
-    kube_request_go_on(q, run_result(run));
-}
-
-void hook_run_answered(struct hook_run *run)
-{
-    if (--run->waiting == 0 && run->has_begun) {
-        run_go_on(run);
+    if (run->stage == KUBE_HOOK_MUTATE) {
+        hook_run_resume(run);
+    } else {
+        kube_request_go_on(q, run_result(run));
     }
 }
 
@@ -299,12 +293,26 @@ run_new(struct api_hooks *hooks, struct kube_request *q, enum kube_hook_stage st
 
 static void run_waited(struct kube_cache_wait *w);
 static void run_rehearsed(struct api_call *c);
-static void run_begin_late(struct hook_run *run);
+
+int hook_run_await_params(struct hook_run *run, struct api_policies *policies)
+{
+    struct kube_cache *unread = NULL;
+
+    if (run->err == 0 && api_policies_exist(policies)) {
+        run->err = api_policies_unread(policies, &run->request, &unread);
+    }
+    if (unread == NULL) {
+        return 0;
+    }
+    run->wait.cb = run_waited;
+    kube_registry_wait(run->hooks->api->registry, unread, &run->wait, 1);
+    return KUBE_HOOK_WAITS;
+}
 
 /* Does the conversions and authorizations that must precede the first call. */
 static int run_prepare(struct hook_run *run)
 {
-    int outcome = hook_run_convert(run, run_begin_late);
+    int outcome = hook_run_convert(run, hook_run_resume);
 
     return outcome == 0 && hook_run_is_well(run) ? hook_run_rehearse(run, run_rehearsed) : outcome;
 }
@@ -313,17 +321,9 @@ static int run_prepare(struct hook_run *run)
 static int run_validate(struct hook_run *run)
 {
     struct kube_api *api = run->hooks->api;
-    struct kube_cache *unread = NULL;
 
-    if (run->err == 0 && api_policies_exist(api->policies)) {
-        run->err = api_policies_unread(api->policies, &run->request, &unread);
-        if (unread != NULL) {
-            run->wait.cb = run_waited;
-            kube_registry_wait(api->registry, unread, &run->wait, 1);
-            return KUBE_HOOK_WAITS;
-        }
-    }
-    if (run_prepare(run) == KUBE_HOOK_WAITS) {
+    if (hook_run_await_params(run, api->policies) == KUBE_HOOK_WAITS ||
+        run_prepare(run) == KUBE_HOOK_WAITS) {
         return KUBE_HOOK_WAITS;
     }
     if (hook_run_is_well(run) && api_policies_exist(api->policies)) {
@@ -336,16 +336,37 @@ static int run_validate(struct hook_run *run)
     return run->waiting > 0 ? KUBE_HOOK_WAITS : run_result(run);
 }
 
+static void run_begin_second(struct hook_run *run)
+{
+    bool has_changed = false;
+
+    run->is_second = true;
+    run->next = 0;
+    run->pass = (struct policy_pass){.again = run->pass.again};
+    if (run->request.type == NULL && run->request.options == NULL) {
+        run->err = kube_request_readmit(run->q, &has_changed);
+    }
+    if (has_changed) {
+        run->request.shapes = NULL;
+        hook_run_changed(run);
+    }
+}
+
+/* Is called again after each wait. */
 static int run_mutate(struct hook_run *run)
 {
-    if (run_prepare(run) == KUBE_HOOK_WAITS) {
-        return KUBE_HOOK_WAITS;
-    }
-    if (hook_run_is_well(run)) {
-        (void)run_ask_next(run);
-    }
     run->has_begun = true;
-    return run->waiting > 0 ? KUBE_HOOK_WAITS : run_result(run);
+    while (hook_run_is_well(run)) {
+        if (hook_run_policies(run) == KUBE_HOOK_WAITS || run_prepare(run) == KUBE_HOOK_WAITS ||
+            (hook_run_is_well(run) && run_ask_next(run))) {
+            return KUBE_HOOK_WAITS;
+        }
+        if (!hook_run_is_well(run) || run->is_second || !run->wants_second) {
+            break;
+        }
+        run_begin_second(run);
+    }
+    return run_result(run);
 }
 
 static int run_begin(struct hook_run *run)
@@ -354,8 +375,7 @@ static int run_begin(struct hook_run *run)
     return run->stage == KUBE_HOOK_VALIDATE ? run_validate(run) : run_mutate(run);
 }
 
-/* Resumes after a wait that preceded the first call. */
-static void run_begin_late(struct hook_run *run)
+void hook_run_resume(struct hook_run *run)
 {
     struct kube_request *q = run->q;
     int outcome = run_begin(run);
@@ -367,12 +387,12 @@ static void run_begin_late(struct hook_run *run)
 
 static void run_waited(struct kube_cache_wait *w)
 {
-    run_begin_late(container_of(w, struct hook_run, wait));
+    hook_run_resume(container_of(w, struct hook_run, wait));
 }
 
 static void run_rehearsed(struct api_call *c)
 {
-    run_begin_late(c->go_on_ctx);
+    hook_run_resume(c->go_on_ctx);
 }
 
 static int hook_ask(struct kube_request *q, enum kube_hook_stage stage)
@@ -394,10 +414,17 @@ void api_hooks_ask(struct api_call *c, struct kube_request *q)
 {
     struct api_hooks *hooks = c->api->hooks;
 
+    if (is_policy_configuration(c->route.resource) &&
+        (c->route.action == KUBE_ACTION_CREATE || c->route.action == KUBE_ACTION_UPDATE ||
+         c->route.action == KUBE_ACTION_PATCH)) {
+        q->hook = api_policy_access;
+        q->hook_ctx = c;
+    }
     if ((c->route.action == KUBE_ACTION_GET && !is_connect(&c->route)) ||
         is_policy_configuration(c->route.resource) ||
         (hooks->sources[0].cache->objects.count == 0 &&
-         hooks->sources[1].cache->objects.count == 0 && !api_policies_exist(c->api->policies))) {
+         hooks->sources[1].cache->objects.count == 0 && !api_policies_exist(c->api->policies) &&
+         !api_policies_exist(hooks->mutating))) {
         return;
     }
     q->hook = hook_ask;

@@ -29,6 +29,7 @@ struct api_hooks {
     struct kube_api *api;
     struct rng rng;
     struct hook_source sources[2]; /* by enum kube_hook_stage */
+    struct api_policies *mutating;
 };
 
 /* A conversion to another version: hooks/hook_convert.c. */
@@ -50,6 +51,16 @@ enum hook_turn {
     HOOK_AGAIN,      /* the object has changed since its call */
 };
 
+/* The progress of mutating policies: hooks/policy_mutate.c. */
+struct policy_pass {
+    bool has_begun;
+    struct policy_turn *turns; /* the bindings that matched when the pass began */
+    size_t n_turns;
+    size_t next;
+    const struct kube_resource *wanted; /* the version that the next turn needs; NULL: none */
+    yyjson_mut_val *again; /* by binding: the parameters that are due in the second pass */
+};
+
 /* One request at one stage. */
 struct hook_run {
     struct api_hooks *hooks;
@@ -59,7 +70,8 @@ struct hook_run {
     enum kube_hook_stage stage;
     size_t next;       /* mutating: the next hook to call */
     uint8_t *turns;    /* mutating: enum hook_turn of each hook */
-    bool wants_second; /* mutating: some hook needs reinvocation */
+    bool wants_second; /* mutating: the object has changed, or a policy is due again */
+    struct policy_pass pass;
     bool is_second;    /* mutating: in the reinvocation pass */
     unsigned waiting;  /* pending responses */
     size_t refused_by; /* the first in order; SIZE_MAX: none */
@@ -110,5 +122,17 @@ bool hook_run_is_well(const struct hook_run *run);
 void hook_run_refuse(struct hook_run *run, size_t at, struct kube_status *status);
 /* Counts one pending response as received. */
 void hook_run_answered(struct hook_run *run);
+
+/* Takes the mutated object, in the request's version. */
+void hook_run_take(struct hook_run *run, yyjson_mut_val *object);
+/* Marks for reinvocation the hooks that saw the object before it changed. */
+void hook_run_changed(struct hook_run *run);
+
+/* Applies the mutating policies that are left in this pass. KUBE_HOOK_WAITS: hook_run_resume runs
+ * later. */
+KVS_MUST_USE int hook_run_policies(struct hook_run *run);
+/* Waits for the parameters of the policies that match, likewise. */
+KVS_MUST_USE int hook_run_await_params(struct hook_run *run, struct api_policies *policies);
+void hook_run_resume(struct hook_run *run);
 
 #endif

@@ -49,13 +49,12 @@ static void question_unanswered(struct hook_question *question)
     question_failed(question, why);
 }
 
-/* Marks for reinvocation the hooks that saw the object before this one changed it. */
-static void question_changed(struct hook_run *run)
+void hook_run_changed(struct hook_run *run)
 {
+    run->wants_second = true;
     for (size_t i = 0; i < run->table->hooks.n; i++) {
         if (run->turns[i] == HOOK_IS_CURRENT) {
             run->turns[i] = HOOK_AGAIN;
-            run->wants_second = true;
         }
     }
 }
@@ -66,7 +65,7 @@ static void question_over(struct hook_question *question)
     struct hook_run *run = question->run;
 
     if (question->has_changed) {
-        question_changed(run);
+        hook_run_changed(run);
     }
     if (run->table->hooks.items[question->at].runs_again) {
         run->turns[question->at] = HOOK_IS_CURRENT;
@@ -86,18 +85,19 @@ static void question_refuse(struct hook_question *question, int err)
     }
 }
 
-/* Takes the patched object, in the request's version. */
-static void question_patched(struct hook_question *question)
+void hook_run_take(struct hook_run *run, yyjson_mut_val *object)
 {
-    struct hook_run *run = question->run;
-
-    run->request.object = question->convert.object;
+    run->request.object = object;
     run->request.shapes = NULL;
     if (run->q->route->sub == KUBE_SUB_SCALE) {
-        run->err = kube_request_rescale(run->q, question->convert.object);
-    } else {
-        run->q->object = question->convert.object;
+        run->err = kube_request_rescale(run->q, object);
+        return;
     }
+    /* The validating plugins must see what will be stored. */
+    if (run->q->admission.object == run->q->object) {
+        run->q->admission.object = object;
+    }
+    run->q->object = object;
 }
 
 static void question_patched_late(struct hook_convert *c)
@@ -107,7 +107,7 @@ static void question_patched_late(struct hook_convert *c)
     if (c->status.code != 0) {
         question_refuse(question, KVS_E_INVALID);
     } else {
-        question_patched(question);
+        hook_run_take(question->run, c->object);
     }
     question_over(question);
 }
@@ -166,7 +166,7 @@ static int question_answered(struct hook_question *question)
     if (err == 0 && !kube_json_is_empty(answer.patch)) {
         err = question_patch(question, answer.patch);
         if (err == 0) {
-            question_patched(question);
+            hook_run_take(run, question->convert.object);
         }
     }
     buf_append_u8(&why, 0);

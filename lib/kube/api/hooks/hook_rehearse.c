@@ -10,6 +10,7 @@ static int rehearse_conditions(struct hook_run *run)
 {
     struct kube_cel_policy_input input;
     const struct kube_resource *resource;
+    struct kube_hook_shape shape;
     struct buf why;
     bool matches;
     int err = 0;
@@ -18,7 +19,8 @@ static int rehearse_conditions(struct hook_run *run)
         const struct kube_cel_policy *conditions = run->table->conditions[i];
 
         if (conditions == NULL || !kube_cel_policy_asks(conditions) ||
-            !kube_hook_matches(&run->table->hooks.items[i], &run->request, &resource)) {
+            !kube_hook_matches(&run->table->hooks.items[i], &run->request, &resource) ||
+            !kube_hook_shape_of(&run->request, resource, &shape)) {
             continue;
         }
         buf_init(&why);

@@ -21,6 +21,10 @@ static const struct kube_resource *run_wants(struct hook_run *run)
     const struct kube_resource *r;
     struct kube_hook_shape shape;
 
+    if (run->pass.wanted != NULL) {
+        return kube_hook_shape_of(&run->request, run->pass.wanted, &shape) ? NULL
+                                                                           : run->pass.wanted;
+    }
     for (size_t i = 0; i < hooks->n; i++) {
         if (!run_is_past(run, i) && kube_hook_matches(&hooks->items[i], &run->request, &r) &&
             !kube_hook_shape_of(&run->request, r, &shape)) {

@@ -31,7 +31,7 @@ static int table_compile(struct hook_table *t)
         yyjson_mut_val *config = t->hooks.items[i].config;
 
         if (yyjson_mut_arr_size(kube_json_get(config, "matchConditions")) > 0) {
-            err = kube_cel_policy_new(config, &path, true, NULL, &t->conditions[i]);
+            err = kube_cel_policy_new(config, &path, true, 0, NULL, &t->conditions[i]);
         }
     }
     return t->conditions == NULL ? KVS_E_NOMEM : err;

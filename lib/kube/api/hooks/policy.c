@@ -120,10 +120,10 @@ static int policies_read_policy(struct api_policies *p, const struct kube_item *
     p->n_policies++;
     spec = kube_json_get(policy->object, "spec");
     err = scope_init(&policy->scope, kube_json_get(spec, "matchConstraints"));
-    return err != 0 ? err : kube_cel_policy_new(spec, &path, false, NULL, &policy->compiled);
+    return err != 0 ? err : kube_cel_policy_new(spec, &path, false, 0, NULL, &policy->compiled);
 }
 
-static const struct api_policy *policies_find(const struct api_policies *p, struct kvs_view name)
+const struct api_policy *policies_find(const struct api_policies *p, struct kvs_view name)
 {
     for (size_t i = 0; i < p->n_policies; i++) {
         if (view_equal(kube_meta_name(p->policies[i].object), name)) {
@@ -278,13 +278,20 @@ bool api_policies_ask(struct api_policies *p, const struct kube_hook_request *re
 
 bool api_policies_exist(const struct api_policies *p)
 {
-    return p->caches[SOURCE_BINDINGS]->objects.count > 0;
+    const struct kube_cache *bindings = p->caches[SOURCE_BINDINGS];
+
+    return bindings->objects.count > 0 &&
+           kube_catalog_serves(kube_registry_catalog(p->api->registry), bindings->resource);
 }
 
-int api_policies_new(struct kube_api *api, struct api_policies **ret_policies)
+int api_policies_new(struct kube_api *api,
+                     enum kube_hook_stage stage,
+                     struct api_policies **ret_policies)
 {
-    static const char *const plurals[] = {"validatingadmissionpolicies",
-                                          "validatingadmissionpolicybindings"};
+    static const char *const plurals[][SOURCE_COUNT] = {
+        [KUBE_HOOK_MUTATE] = {"mutatingadmissionpolicies", "mutatingadmissionpolicybindings"},
+        [KUBE_HOOK_VALIDATE] = {"validatingadmissionpolicies",
+                                "validatingadmissionpolicybindings"}};
     struct api_policies *p = kvs_calloc(1, sizeof *p);
 
     if (p == NULL) {
@@ -294,7 +301,7 @@ int api_policies_new(struct kube_api *api, struct api_policies **ret_policies)
     for (size_t i = 0; i < SOURCE_COUNT; i++) {
         p->caches[i] = kube_registry_cache(
             api->registry, kube_resource_find(view_str("admissionregistration.k8s.io"),
-                                              view_str("v1"), view_str(plurals[i])));
+                                              view_str("v1"), view_str(plurals[stage][i])));
     }
     *ret_policies = p;
     return 0;

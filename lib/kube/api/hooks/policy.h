@@ -1,4 +1,4 @@
-/* Enforces ValidatingAdmissionPolicies: finds the bindings that match a request and their
+/* Enforces admission policies: finds the bindings that match a request and their
  * parameters, and evaluates their policies. Loop thread. */
 #ifndef KUBE_API_POLICY_H
 #define KUBE_API_POLICY_H
@@ -9,8 +9,10 @@
 
 struct api_policies;
 
-/* KVS_E_NOMEM. */
-KVS_MUST_USE int api_policies_new(struct kube_api *api, struct api_policies **ret_policies);
+/* The mutating or the validating ones. KVS_E_NOMEM. */
+KVS_MUST_USE int api_policies_new(struct kube_api *api,
+                                  enum kube_hook_stage stage,
+                                  struct api_policies **ret_policies);
 void api_policies_free(struct api_policies *policies); /* NULL is allowed */
 
 /* Builds the CEL variables of a request in q->doc, without parameters. The objects are in the
@@ -43,5 +45,8 @@ bool api_policies_ask(struct api_policies *policies, const struct kube_hook_requ
 KVS_MUST_USE int api_policies_judge(struct api_policies *policies,
                                     struct kube_request *q,
                                     const struct kube_hook_request *request);
+
+/* The hook for writes of policies and bindings: the user must be allowed to read the parameters. */
+KVS_MUST_USE int api_policy_access(struct kube_request *q, enum kube_hook_stage stage);
 
 #endif

@@ -52,4 +52,20 @@ yyjson_mut_val *policy_param_kind(const struct api_binding *binding);
 const struct kube_resource *policy_params_resource(const struct api_policies *p,
                                                    yyjson_mut_val *kind);
 
+/* NULL if there is none. */
+const struct api_policy *policies_find(const struct api_policies *p, struct kvs_view name);
+
+struct policy_params {
+    struct kube_request *q; /* parameters are read into its document */
+    int (*found)(void *ctx, yyjson_mut_val *params);
+    void *ctx;
+    const char *failure; /* out: why the binding cannot be evaluated; NULL: it can */
+};
+
+/* Calls `found` for each object that the binding's paramRef selects, or once with NULL if it has
+ * none. Returns the first error of `found`. KVS_E_NOMEM. */
+KVS_MUST_USE int policy_each_params(const struct api_policies *p,
+                                    const struct api_binding *binding,
+                                    struct policy_params *each);
+
 #endif

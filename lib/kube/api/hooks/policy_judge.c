@@ -19,9 +19,8 @@ struct judgement {
     struct kube_request *q;
     const struct api_binding *binding;
     struct kube_cel_policy_input input;
-    struct kvs_view param_namespace; /* of the parameters; empty: cluster-scoped */
-    bool is_denied;                  /* and the request's status says why */
-    struct buf audited;              /* JSON, for the audit log */
+    bool is_denied;     /* and the request's status says why */
+    struct buf audited; /* JSON, for the audit log */
     size_t n_audited;
     struct policy_annotations annotations;
 };
@@ -158,8 +157,11 @@ static int judge_found(void *ctx, const struct kube_cel_finding *finding)
     return binding_does(j->binding, "Deny") ? judge_deny(j, finding->reason, finding->message) : 0;
 }
 
-static int judge_once(struct judgement *j)
+static int judge_once(void *ctx, yyjson_mut_val *params)
 {
+    struct judgement *j = ctx;
+
+    j->input.params = params;
     return kube_cel_policy_judge(j->binding->policy->compiled, &j->input, judge_found, j);
 }
 
@@ -179,97 +181,12 @@ static int judge_unbound(struct judgement *j, const char *why)
     return err;
 }
 
-/* --- parameters ------------------------------------------------------------------------------- */
-
-static int judge_with(struct judgement *j, const struct kube_item *item)
-{
-    const struct kube_json_limits limits = {SIZE_MAX, KUBE_JSON_DEPTH_MAX};
-
-    return kube_json_read_into(j->q->doc, rcbuf_view(item->json), &limits, &j->input.params,
-                               NULL) != 0
-               ? KVS_E_NOMEM
-               : judge_once(j);
-}
-
-static int
-judge_with_named(struct judgement *j, struct kube_cache *cache, struct kvs_view name, size_t *ret_n)
-{
-    const struct kube_item *item;
-    struct buf key;
-
-    buf_init(&key);
-    if (cache->resource->namespaced) {
-        buf_append_view(&key, j->param_namespace);
-        buf_append_str(&key, "/");
-    }
-    buf_append_view(&key, name);
-    if (key.failed) {
-        return KVS_E_NOMEM;
-    }
-    item = kube_cache_get(cache, buf_view(&key));
-    buf_fini(&key);
-    *ret_n = item != NULL;
-    return item == NULL ? 0 : judge_with(j, item);
-}
-
-static int judge_with_selected(struct judgement *j,
-                               struct kube_cache *cache,
-                               yyjson_mut_val *selector_of,
-                               size_t *ret_n)
-{
-    struct kube_keymap_at at = kube_cache_seek(cache, j->param_namespace);
-    struct kube_label_selector selector;
-    const struct kube_item *item;
-    int err = 0;
-
-    if (kube_label_selector_read(selector_of, &selector, NULL) != 0) {
-        return KVS_E_NOMEM;
-    }
-    while (err == 0 && (item = kube_cache_next(cache, &at, j->param_namespace)) != NULL) {
-        if (kube_label_selector_matches_labels(&selector, item->labels, item->n_labels)) {
-            (*ret_n)++;
-            err = judge_with(j, item);
-        }
-    }
-    kube_label_selector_fini(&selector);
-    return err;
-}
-
-/* Evaluates once for each object that the binding's paramRef selects; without a paramRef, with no
- * parameters. */
 static int judge_with_params(struct judgement *j)
 {
-    yyjson_mut_val *kind = policy_param_kind(j->binding);
-    yyjson_mut_val *reference =
-        kube_json_get(kube_json_get(j->binding->object, "spec"), "paramRef");
-    const struct kube_resource *r = policy_params_resource(j->policies, kind);
-    struct kube_cache *cache =
-        r == NULL ? NULL : kube_registry_cache(j->policies->api->registry, r);
-    struct kvs_view name = kube_json_get_str(reference, "name");
-    size_t n = 0;
-    int err;
+    struct policy_params each = {.q = j->q, .found = judge_once, .ctx = j};
+    int err = policy_each_params(j->policies, j->binding, &each);
 
-    if (!kube_json_is_set(kind) || !kube_json_is_set(reference)) {
-        return judge_once(j);
-    }
-    if (cache == NULL || !cache->loaded) {
-        return judge_unbound(j, "failed to find resource referenced by paramKind");
-    }
-    j->param_namespace = kube_json_get_str(reference, "namespace");
-    if (j->param_namespace.len == 0 && r->namespaced) {
-        j->param_namespace = j->q->route->namespace;
-    }
-    if (j->param_namespace.len == 0 && r->namespaced) {
-        return judge_unbound(j, "cannot use namespaced paramRef in policy binding that matches "
-                                "cluster-scoped resources");
-    }
-    err = name.len > 0 ? judge_with_named(j, cache, name, &n)
-                       : judge_with_selected(j, cache, kube_json_get(reference, "selector"), &n);
-    if (err == 0 && n == 0 && !kube_json_is(reference, "parameterNotFoundAction", "Allow")) {
-        err = judge_unbound(
-            j, "no params found for policy binding with `Deny` parameterNotFoundAction");
-    }
-    return err;
+    return each.failure != NULL ? judge_unbound(j, each.failure) : err;
 }
 
 /* --- variables -------------------------------------------------------------------------------- */
@@ -367,7 +284,6 @@ int api_policies_judge(struct api_policies *p,
         }
         if (err == 0) {
             j.binding = binding;
-            j.input.params = NULL;
             err = judge_with_params(&j);
         }
     }

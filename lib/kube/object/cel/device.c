@@ -313,8 +313,7 @@ struct kube_cel_devices *kube_cel_devices_new(void)
     arena_init(&d->run, RUN_BYTES_MAX);
     d->base = kube_cel_env_new();
     d->env = d->base == NULL ? NULL : cel_env_new(d->base, CEL_BINDINGS);
-    if (d->env == NULL || cel_env_add_library(d->env, &kube_cel_semver) != 0 ||
-        cel_env_add_variable(d->env, "device", &device_type) != 0) {
+    if (d->env == NULL || cel_env_add_variable(d->env, "device", &device_type) != 0) {
         kube_cel_devices_free(d);
         return NULL;
     }

@@ -5,6 +5,7 @@
 #include "base/view.h"
 #include "cel/library.h"
 #include "kube/object/cel/library_int.h"
+#include "kube/object/schema/gates.h"
 #include "kube/object/text/zone.h"
 
 static bool zone_offset(struct kvs_view name, int64_t seconds, int32_t *ret_offset)
@@ -67,17 +68,39 @@ static int add_all(struct cel_env *env, bool is_strict)
     return err;
 }
 
-static struct cel_env *environment_new(bool is_strict)
-{
-    struct cel_env *env = cel_env_new(NULL, CEL_OPTIONALS | CEL_SAME_ITEMS | CEL_FREE_TESTS |
-                                                CEL_STRICT | CEL_SCHEMA_ESTIMATES);
+/* By the first release that accepts them in new expressions. */
+static const struct {
+    unsigned minor;
+    const struct cel_library *library;
+    unsigned features;
+} additions[] = {
+    {33, &cel_optional_items, 0},
+    {33, &cel_transforms, CEL_TWO_VARIABLES},
+    {34, &kube_cel_semver, 0},
+    {35, &cel_lists, CEL_SORT_BY},
+};
 
+static struct cel_env *environment_new(bool is_strict, unsigned minor)
+{
+    unsigned features =
+        CEL_OPTIONALS | CEL_SAME_ITEMS | CEL_FREE_TESTS | CEL_STRICT | CEL_SCHEMA_ESTIMATES;
+    struct cel_env *env;
+    int err;
+
+    for (size_t i = 0; i < ARRAY_LEN(additions) && additions[i].minor <= minor; i++) {
+        features |= additions[i].features;
+    }
+    env = cel_env_new(NULL, features);
     if (env == NULL) {
         return NULL;
     }
     cel_env_set_zones(env, zone_offset);
     cel_env_set_costs(env, kube_cel_costs, kube_cel_n_costs);
-    if (add_all(env, is_strict) != 0) {
+    err = add_all(env, is_strict);
+    for (size_t i = 0; err == 0 && i < ARRAY_LEN(additions) && additions[i].minor <= minor; i++) {
+        err = cel_env_add_library(env, additions[i].library);
+    }
+    if (err != 0) {
         cel_env_free(env);
         return NULL;
     }
@@ -86,12 +109,12 @@ static struct cel_env *environment_new(bool is_strict)
 
 struct cel_env *kube_cel_env_new(void)
 {
-    return environment_new(false);
+    return environment_new(false, KUBE_MINOR_LATEST);
 }
 
-struct cel_env *kube_cel_env_new_strict(void)
+struct cel_env *kube_cel_env_new_strict(unsigned minor)
 {
-    return environment_new(true);
+    return environment_new(true, minor);
 }
 
 struct cel_value

@@ -1,4 +1,4 @@
-/* What expressions in Kubernetes may use: the functions of 1.32, and their costs. */
+/* What expressions in Kubernetes may use: the functions and their costs. */
 #ifndef KUBE_CEL_ENVIRONMENT_H
 #define KUBE_CEL_ENVIRONMENT_H
 
@@ -11,8 +11,8 @@
 /* The base environment, without variables; each caller extends it. NULL if out of memory. Any
  * thread. */
 struct cel_env *kube_cel_env_new(void);
-/* The same for expressions that are being submitted. It lacks two functions that Kubernetes 1.32
- * does not have; expressions stored by earlier releases may use them. */
-struct cel_env *kube_cel_env_new_strict(void);
+/* The same for expressions that are being submitted. It has what Kubernetes 1.`minor` accepts in
+ * new expressions; stored ones may use more. */
+struct cel_env *kube_cel_env_new_strict(unsigned minor);
 
 #endif

@@ -75,13 +75,24 @@ static const char *policy_text(struct kube_cel_policy *p, yyjson_mut_val *from, 
 }
 
 /* What an expression is for. */
-enum policy_use { USE_VARIABLE, USE_CONDITION, USE_MESSAGE, USE_ANNOTATION };
+enum policy_use { USE_VARIABLE, USE_CONDITION, USE_MESSAGE, USE_ANNOTATION, USE_APPLY, USE_PATCH };
+
+static bool is_named(const struct cel_type *type, const char *name)
+{
+    return type->kind == CEL_TYPE_OBJECT && strcmp(type->name, name) == 0;
+}
 
 static bool
 has_type(const struct kube_cel_policy *p, const struct cel_program *program, enum policy_use use)
 {
     enum cel_type_kind kind = cel_program_type(program)->kind;
 
+    if (use == USE_APPLY) {
+        return is_named(cel_program_type(program), "Object");
+    }
+    if (use == USE_PATCH) {
+        return kind == CEL_TYPE_LIST && is_named(cel_program_type(program)->params[0], "JSONPatch");
+    }
     if (use == USE_VARIABLE || (kind == CEL_TYPE_DYN && !p->is_strict)) {
         return true;
     }
@@ -100,8 +111,12 @@ static int policy_compile(struct kube_cel_policy *p,
     static const char *const wanted[] = {[USE_VARIABLE] = "",
                                          [USE_CONDITION] = "bool",
                                          [USE_MESSAGE] = "string",
+                                         [USE_APPLY] = "Object",
+                                         [USE_PATCH] = "list(JSONPatch)",
                                          [USE_ANNOTATION] = "one of [string null_type]"};
-    const struct cel_env *env = use == USE_MESSAGE && p->is_strict ? p->message_env : p->env;
+    const struct cel_env *env = use == USE_APPLY || use == USE_PATCH ? p->mutation_env
+                                : use == USE_MESSAGE && p->is_strict ? p->message_env
+                                                                     : p->env;
     struct buf why;
     int err;
 
@@ -157,6 +172,24 @@ static int policy_read(struct kube_cel_policy *p,
     return err;
 }
 
+static int policy_read_mutation(struct kube_cel_policy *p,
+                                yyjson_mut_val *from,
+                                const struct kube_path *path,
+                                struct kube_errors *errors,
+                                struct policy_expression *e)
+{
+    bool is_patch = kube_json_is(from, "patchType", "JSONPatch");
+    const char *field = is_patch ? "jsonPatch" : "applyConfiguration";
+    const struct kube_path at = kube_path_child(path, field);
+
+    if (p->mutation_env == NULL) {
+        p->mutation_env = mutation_env_new(p->env);
+    }
+    return p->mutation_env == NULL ? KVS_E_NOMEM
+                                   : policy_read(p, kube_json_get(from, field),
+                                                 is_patch ? USE_PATCH : USE_APPLY, &at, errors, e);
+}
+
 static int policy_read_list(struct kube_cel_policy *p,
                             yyjson_mut_val *spec,
                             const struct kube_path *spec_path,
@@ -180,8 +213,10 @@ static int policy_read_list(struct kube_cel_policy *p,
     }
     while (err == 0 && (from = yyjson_mut_arr_iter_next(&it)) != NULL) {
         const struct kube_path at = kube_path_index(&path, ret_list->n);
+        struct policy_expression *e = &ret_list->items[ret_list->n++];
 
-        err = policy_read(p, from, use, &at, errors, &ret_list->items[ret_list->n++]);
+        err = ret_list == &p->mutations ? policy_read_mutation(p, from, &at, errors, e)
+                                        : policy_read(p, from, use, &at, errors, e);
         p->n_compiled = p->variables.n;
     }
     return err;
@@ -189,7 +224,7 @@ static int policy_read_list(struct kube_cel_policy *p,
 
 /* NULL if out of memory. */
 static struct kube_cel_policy *
-policy_open(size_t n_variables, const struct cel_type *const *types, bool is_strict)
+policy_open(size_t n_variables, const struct cel_type *const *types, bool is_strict, unsigned minor)
 {
     struct kube_cel_policy *p = kvs_calloc(1, sizeof *p);
 
@@ -200,7 +235,7 @@ policy_open(size_t n_variables, const struct cel_type *const *types, bool is_str
     p->variables_type = (struct cel_type){
         .kind = CEL_TYPE_OBJECT, .name = "kubernetes.variables", .member = variables_member};
     p->is_strict = is_strict;
-    p->common = is_strict ? kube_cel_env_new_strict() : kube_cel_env_new();
+    p->common = is_strict ? kube_cel_env_new_strict(minor) : kube_cel_env_new();
     p->env = policy_make_env(p, n_variables, types, true);
     p->message_env = is_strict ? policy_make_env(p, n_variables, types, false) : NULL;
     if (p->env == NULL || (is_strict && p->message_env == NULL)) {
@@ -214,7 +249,7 @@ int policy_new_typed(yyjson_mut_val *spec,
                      const struct cel_type *const *types,
                      struct kube_cel_policy **ret_policy)
 {
-    struct kube_cel_policy *p = policy_open(VAR_COUNT, types, false);
+    struct kube_cel_policy *p = policy_open(VAR_COUNT, types, false, 0);
 
     if (p == NULL || policy_read_list(p, spec, NULL, "variables", NULL, &p->variables) != 0) {
         kube_cel_policy_free(p);
@@ -227,6 +262,7 @@ int policy_new_typed(yyjson_mut_val *spec,
 int kube_cel_policy_new(yyjson_mut_val *spec,
                         const struct kube_path *path,
                         bool is_webhook,
+                        unsigned minor,
                         struct kube_errors *errors,
                         struct kube_cel_policy **ret_policy)
 {
@@ -241,7 +277,7 @@ int kube_cel_policy_new(yyjson_mut_val *spec,
         types[VAR_REQUEST] = kube_cel_request_type();
         types[VAR_NAMESPACE] = kube_cel_namespace_type();
     }
-    p = policy_open(is_webhook ? VAR_WEBHOOK_COUNT : VAR_COUNT, types, errors != NULL);
+    p = policy_open(is_webhook ? VAR_WEBHOOK_COUNT : VAR_COUNT, types, errors != NULL, minor);
     if (p == NULL) {
         return KVS_E_NOMEM;
     }
@@ -254,6 +290,9 @@ int kube_cel_policy_new(yyjson_mut_val *spec,
     }
     if (err == 0 && !is_webhook) {
         err = policy_read_list(p, spec, path, "auditAnnotations", errors, &p->annotations);
+    }
+    if (err == 0 && !is_webhook) {
+        err = policy_read_list(p, spec, path, "mutations", errors, &p->mutations);
     }
     if (err != 0) {
         kube_cel_policy_free(p);
@@ -299,6 +338,8 @@ void kube_cel_policy_free(struct kube_cel_policy *p)
     list_free(&p->variables);
     list_free(&p->validations);
     list_free(&p->annotations);
+    list_free(&p->mutations);
+    cel_env_free(p->mutation_env);
     cel_env_free(p->env);
     cel_env_free(p->message_env);
     cel_env_free(p->common);

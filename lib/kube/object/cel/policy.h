@@ -1,4 +1,4 @@
-/* ValidatingAdmissionPolicies and the match conditions of webhooks: compiled once, then evaluated
+/* Admission policies and the match conditions of webhooks: compiled once, then evaluated
  * for each request that their rules match. Messages are those of Kubernetes 1.32. Constant once
  * compiled; any thread. */
 #ifndef KUBE_CEL_POLICY_H
@@ -12,11 +12,13 @@ struct kube_cel_policy;
 
 /* Compiles the expressions of a policy's spec; with `is_webhook`, the matchConditions of a webhook.
  * `spec` is at `path`, and may be freed afterwards. With `errors`, the policy is only checked, as
- * strictly as Kubernetes does, and must not be run. With NULL, types may be left to run time, as
- * earlier releases allowed; an invalid expression fails whenever it is evaluated. KVS_E_NOMEM. */
+ * strictly as Kubernetes 1.`minor` does, and must not be run. With NULL, types may be left to run
+ * time, as earlier releases allowed; an invalid expression fails whenever it is evaluated.
+ * KVS_E_NOMEM. */
 KVS_MUST_USE int kube_cel_policy_new(yyjson_mut_val *spec,
                                      const struct kube_path *path,
                                      bool is_webhook,
+                                     unsigned minor,
                                      struct kube_errors *errors,
                                      struct kube_cel_policy **ret_policy);
 void kube_cel_policy_free(struct kube_cel_policy *policy); /* NULL is allowed */
@@ -57,5 +59,16 @@ KVS_MUST_USE int kube_cel_policy_judge(const struct kube_cel_policy *policy,
                                        int (*found)(void *ctx,
                                                     const struct kube_cel_finding *finding),
                                        void *ctx);
+
+size_t kube_cel_policy_n_mutations(const struct kube_cel_policy *policy);
+
+/* Evaluates a mutation into `doc`: a list is a JSON patch, an object is an apply configuration.
+ * KVS_E_INVALID with the reason in `message`; KVS_E_NOMEM. */
+KVS_MUST_USE int kube_cel_policy_mutation(const struct kube_cel_policy *policy,
+                                          size_t index,
+                                          const struct kube_cel_policy_input *input,
+                                          yyjson_mut_doc *doc,
+                                          yyjson_mut_val **ret_patch,
+                                          struct buf *message);
 
 #endif

@@ -45,6 +45,8 @@ struct kube_cel_policy {
     struct policy_list variables;
     struct policy_list validations;
     struct policy_list annotations;
+    struct policy_list mutations;
+    struct cel_env *mutation_env; /* NULL without mutations */
 };
 
 /* A policy with only its variables compiled; other expressions can be compiled in its `env`.
@@ -53,5 +55,15 @@ struct kube_cel_policy {
 KVS_MUST_USE int policy_new_typed(yyjson_mut_val *spec,
                                   const struct cel_type *const *types,
                                   struct kube_cel_policy **ret_policy);
+
+/* Adds the types Object and JSONPatch, and jsonpatch.escapeKey. NULL if out of memory. */
+struct cel_env *mutation_env_new(const struct cel_env *base);
+
+/* The result of a mutation as JSON. KVS_E_INVALID with the reason in `why`. */
+KVS_MUST_USE int mutation_to_json(struct cel_run *run,
+                                  const struct cel_value *value,
+                                  yyjson_mut_doc *doc,
+                                  yyjson_mut_val **ret_patch,
+                                  struct buf *why);
 
 #endif

@@ -311,3 +311,30 @@ int kube_cel_policy_judge(const struct kube_cel_policy *policy,
     buf_fini(&message);
     return err;
 }
+
+size_t kube_cel_policy_n_mutations(const struct kube_cel_policy *policy)
+{
+    return policy->mutations.n;
+}
+
+int kube_cel_policy_mutation(const struct kube_cel_policy *policy,
+                             size_t index,
+                             const struct kube_cel_policy_input *input,
+                             yyjson_mut_doc *doc,
+                             yyjson_mut_val **ret_patch,
+                             struct buf *message)
+{
+    struct policy_run r;
+    struct arena arena;
+    struct cel_value value;
+    int err = KVS_E_NOMEM;
+
+    arena_init(&arena, RUN_MEMORY_MAX);
+    if (run_begin(&r, policy, input, &arena)) {
+        err = expression_run(&r, &policy->mutations.items[index], &value, message)
+                  ? mutation_to_json(&r.run, &value, doc, ret_patch, message)
+                  : KVS_E_INVALID;
+    }
+    arena_fini(&arena);
+    return message->failed ? KVS_E_NOMEM : err;
+}

@@ -445,6 +445,7 @@ compile_node(struct compiler *c, const struct kube_node *node, const struct plac
 
 int kube_cel_rules_new(const struct kube_structural *schema,
                        const struct kube_path *path,
+                       unsigned minor,
                        struct kube_errors *errors,
                        struct kube_cel_rules **ret_rules)
 {
@@ -459,7 +460,7 @@ int kube_cel_rules_new(const struct kube_structural *schema,
     }
     kube_errors_init(&ignored);
     arena_init(&rules->arena, 0);
-    rules->common = errors != NULL ? kube_cel_env_new_strict() : kube_cel_env_new();
+    rules->common = errors != NULL ? kube_cel_env_new_strict(minor) : kube_cel_env_new();
     c.no_memory = rules->common == NULL;
     if (!c.no_memory) {
         rules->root = compile_node(&c, kube_structural_root(schema), &place);

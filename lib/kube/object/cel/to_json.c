@@ -1,6 +1,7 @@
 /* Values of expressions as JSON. */
 #include "base/base64.h"
 #include "base/view.h"
+#include "cel/collection.h"
 #include "cel/function.h"
 #include "cel/library.h"
 #include "kube/object/cel/value.h"
@@ -83,6 +84,7 @@ kube_cel_to_json(struct cel_run *run, const struct cel_value *v, yyjson_mut_doc 
     case CEL_MAP:
         return map(run, v, doc);
     case CEL_OBJECT:
+        return cel_is_record(v) ? map(run, v, doc) : NULL;
     case CEL_TYPE:
     case CEL_OPTIONAL:
     case CEL_ERROR:

@@ -48,6 +48,36 @@ static void check_match_resources(const struct check *match)
     check_each(match, "excludeResourceRules", check_named_rule, NULL);
 }
 
+static bool is_mutating(const struct check *c)
+{
+    return c->change->resource->id == KUBE_RES_MUTATING_ADMISSION_POLICY ||
+           c->change->resource->id == KUBE_RES_MUTATING_ADMISSION_POLICY_BINDING;
+}
+
+/* A deletion has no object to mutate. Kubernetes reports this without indexes. */
+static void check_mutable_operations(const struct check *match)
+{
+    static const char *const allowed[] = {"*", "CONNECT", "CREATE", "UPDATE"};
+    const struct kube_path list = kube_path_child(match->path, "resourceRules");
+    const struct kube_path path = kube_path_child(&list, "operations");
+    yyjson_mut_arr_iter rules =
+        yyjson_mut_arr_iter_with(kube_json_get(match->object, "resourceRules"));
+    yyjson_mut_val *rule;
+
+    while (is_mutating(match) && (rule = yyjson_mut_arr_iter_next(&rules)) != NULL) {
+        yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(kube_json_get(rule, "operations"));
+        yyjson_mut_val *operation;
+
+        while ((operation = yyjson_mut_arr_iter_next(&it)) != NULL) {
+            if (!check_is_among(check_text_of(operation), allowed, ARRAY_LEN(allowed))) {
+                kube_errors_not_supported(match->errors, &path,
+                                          kube_bad_string(check_text_of(operation)), allowed,
+                                          ARRAY_LEN(allowed));
+            }
+        }
+    }
+}
+
 /* --- policies --------------------------------------------------------------------------------- */
 
 static bool is_blank(yyjson_mut_val *value)
@@ -239,6 +269,46 @@ static void check_constraints(const struct check *spec)
     if (kube_json_is_empty(kube_json_get(match.object, "resourceRules"))) {
         check_need(&match, "resourceRules", "");
     }
+    check_mutable_operations(&match);
+}
+
+static void check_mutation(const struct check *mutation, void *ctx)
+{
+    static const char *const types[] = {"ApplyConfiguration", "JSONPatch"};
+    static const char *const fields[] = {"applyConfiguration", "jsonPatch"};
+    static const char *const shown[] = {"{applyConfiguration}", "{jsonPatch}"};
+    size_t own = kube_json_is(mutation->object, "patchType", types[1]);
+    struct kube_path path;
+    struct check body;
+    char why[80];
+
+    (void)ctx;
+    if (!kube_json_is(mutation->object, "patchType", types[own])) {
+        check_required_one_of(mutation, "patchType", types, ARRAY_LEN(types));
+        return;
+    }
+    check_enter(mutation, fields[own], &path, &body);
+    if (!kube_json_is_set(body.object)) {
+        (void)snprintf(why, sizeof why, "must be specified when patchType is %s", types[own]);
+        check_need(mutation, fields[own], why);
+    } else if (is_blank(kube_json_get(body.object, "expression"))) {
+        check_need(&body, "expression", "");
+    }
+    if (kube_json_is_set(kube_json_get(mutation->object, fields[1 - own]))) {
+        (void)snprintf(why, sizeof why, "must not be specified when patchType is %s", types[own]);
+        check_say(mutation, fields[1 - own], kube_bad_string(view_str(shown[1 - own])), why);
+    }
+}
+
+static void check_mutations(const struct check *spec)
+{
+    static const char *const policies[] = {"IfNeeded", "Never"};
+
+    if (kube_json_is_empty(kube_json_get(spec->object, "mutations"))) {
+        check_need(spec, "mutations", "mutations must contain at least one item");
+    }
+    check_each(spec, "mutations", check_mutation, NULL);
+    check_required_one_of(spec, "reinvocationPolicy", policies, ARRAY_LEN(policies));
 }
 
 void admission_policy_validate(const struct kube_change *change,
@@ -260,6 +330,10 @@ void admission_policy_validate(const struct kube_change *change,
     check_constraints(&spec);
     check_match_conditions(&spec);
     check_each(&spec, "variables", check_variable, NULL);
+    if (is_mutating(&spec)) {
+        check_mutations(&spec);
+        return;
+    }
     if (kube_json_is_empty(kube_json_get(spec.object, "validations")) &&
         kube_json_is_empty(kube_json_get(spec.object, "auditAnnotations"))) {
         check_need(&spec, "validations", none);
@@ -338,6 +412,9 @@ void admission_binding_validate(const struct kube_change *change,
     check_enter(&spec, "matchResources", &part_path, &part);
     if (kube_json_is_set(part.object)) {
         check_match_resources(&part);
+        check_mutable_operations(&part);
     }
-    check_actions(&spec);
+    if (!is_mutating(&spec)) {
+        check_actions(&spec);
+    }
 }

@@ -64,4 +64,11 @@ KVS_MUST_USE int kube_typed_ensure_named(const struct kube_typed *t,
                                          const struct kube_field_set *set,
                                          const struct kube_field_set **ret_set);
 
+/* Appends the paths of the atomic lists, maps and structs in a valid object, separated by commas.
+ * Lack of memory marks `to`. */
+void kube_typed_atomics(const struct kube_typed *t,
+                        const struct kube_message *type,
+                        yyjson_mut_val *object,
+                        struct buf *to);
+
 #endif

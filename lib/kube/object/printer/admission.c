@@ -29,7 +29,17 @@ static const struct kube_column policy_columns[] = {
     PRINTER_AGE,
 };
 
-static void policy_cells(struct kube_row *row)
+static const struct kube_column mutating_columns[] = {
+    PRINTER_NAME,
+    {"Mutations", "integer", "", 0,
+     PRINTER_SAYS(
+         "Mutation indicates the number of mutations rules defined in this configuration")},
+    {"ParamKind", "string", "", 0,
+     PRINTER_SAYS("ParamKind specifies the kind of resources used to parameterize this policy")},
+    PRINTER_AGE,
+};
+
+static void policy_cells_with(struct kube_row *row, const char *counted)
 {
     yyjson_mut_val *kind = printer_at(row->object, "spec.paramKind");
     struct buf text;
@@ -43,9 +53,19 @@ static void policy_cells(struct kube_row *row)
         buf_append_str(&text, "<unset>");
     }
     kube_cell_name(row);
-    printer_cell_count(row, "spec.validations");
+    printer_cell_count(row, counted);
     kube_cell_buf(row, &text);
     kube_cell_age(row);
+}
+
+static void policy_cells(struct kube_row *row)
+{
+    policy_cells_with(row, "spec.validations");
+}
+
+static void mutating_cells(struct kube_row *row)
+{
+    policy_cells_with(row, "spec.mutations");
 }
 
 /* ---- bindings of policies ---- */
@@ -143,5 +163,7 @@ const struct kube_printer printers_admission[] = {
     PRINTER_OF(KUBE_RES_VALIDATING_WEBHOOK_CONFIGURATION, webhook_columns, webhook_cells),
     PRINTER_OF(KUBE_RES_VALIDATING_ADMISSION_POLICY, policy_columns, policy_cells),
     PRINTER_OF(KUBE_RES_VALIDATING_ADMISSION_POLICY_BINDING, binding_columns, binding_cells),
+    PRINTER_OF(KUBE_RES_MUTATING_ADMISSION_POLICY, mutating_columns, mutating_cells),
+    PRINTER_OF(KUBE_RES_MUTATING_ADMISSION_POLICY_BINDING, binding_columns, binding_cells),
     {0},
 };

@@ -128,9 +128,9 @@ static bool item_may_match(const struct kube_item *item, const char *plural)
 
 static void hooks_read(struct kube_registry *r, const char *plural, struct buf *to_reason)
 {
-    static const char *const sources[] = {"mutatingwebhookconfigurations",
-                                          "validatingwebhookconfigurations",
-                                          "validatingadmissionpolicies"};
+    static const char *const sources[] = {
+        "mutatingwebhookconfigurations", "validatingwebhookconfigurations",
+        "mutatingadmissionpolicies", "validatingadmissionpolicies"};
     const struct kvs_view all = VIEW_LITERAL("");
 
     for (size_t i = 0; i < ARRAY_LEN(sources) && to_reason->len == 0; i++) {

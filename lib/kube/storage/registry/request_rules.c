@@ -29,7 +29,7 @@ static int rules_of(const struct kube_resource *r, const struct kube_cel_rules *
     if (defined->free_rules == NULL) {
         err = kube_custom_schema(defined, &schema);
         if (err == 0) {
-            err = kube_cel_rules_new(schema, NULL, NULL, &rules);
+            err = kube_cel_rules_new(schema, NULL, 0, NULL, &rules);
         }
         if (err != 0) {
             return err;
@@ -43,6 +43,7 @@ static int rules_of(const struct kube_resource *r, const struct kube_cel_rules *
 
 /* The errors in an object's expressions. */
 struct findings {
+    unsigned minor; /* the emulated version */
     struct kube_errors errors;
     struct kube_errors defaults; /* of a definition: defaults that break rules; reported first */
 };
@@ -72,7 +73,7 @@ static int schema_compile(yyjson_mut_val *schema,
     err =
         doc == NULL ? KVS_E_NOMEM : kube_structural_new(yyjson_doc_get_root(doc), &compiled, NULL);
     if (err == 0) {
-        err = kube_cel_rules_new(compiled, &path, &found->errors, &rules);
+        err = kube_cel_rules_new(compiled, &path, found->minor, &found->errors, &rules);
     }
     if (rules != NULL) {
         kube_cel_rules_check_defaults(rules, &path, budget, &found->defaults);
@@ -117,10 +118,10 @@ static int definition_compile(yyjson_mut_val *definition, struct findings *found
 static int compile_at(yyjson_mut_val *from,
                       const struct kube_path *path,
                       bool is_webhook,
-                      struct kube_errors *errors)
+                      struct findings *found)
 {
     struct kube_cel_policy *policy = NULL;
-    int err = kube_cel_policy_new(from, path, is_webhook, errors, &policy);
+    int err = kube_cel_policy_new(from, path, is_webhook, found->minor, &found->errors, &policy);
 
     kube_cel_policy_free(policy);
     return err;
@@ -130,7 +131,7 @@ static int policy_compile(yyjson_mut_val *policy, struct findings *found)
 {
     const struct kube_path path = kube_path_root("spec");
 
-    return compile_at(kube_json_get(policy, "spec"), &path, false, &found->errors);
+    return compile_at(kube_json_get(policy, "spec"), &path, false, found);
 }
 
 static int webhooks_compile(yyjson_mut_val *configuration, struct findings *found)
@@ -145,7 +146,7 @@ static int webhooks_compile(yyjson_mut_val *configuration, struct findings *foun
         const struct kube_path at = kube_path_index(&path, i++);
 
         if (yyjson_mut_arr_size(kube_json_get(hook, "matchConditions")) > 0) {
-            err = compile_at(hook, &at, true, &found->errors);
+            err = compile_at(hook, &at, true, found);
         }
     }
     return err;
@@ -163,6 +164,7 @@ static compile_fn *const compilers[KUBE_RES_COUNT] = {
     [KUBE_RES_RESOURCE_CLAIM_TEMPLATE] = selectors_compile,
     [KUBE_RES_CUSTOM_RESOURCE_DEFINITION] = definition_compile,
     [KUBE_RES_VALIDATING_ADMISSION_POLICY] = policy_compile,
+    [KUBE_RES_MUTATING_ADMISSION_POLICY] = policy_compile,
     [KUBE_RES_MUTATING_WEBHOOK_CONFIGURATION] = webhooks_compile,
     [KUBE_RES_VALIDATING_WEBHOOK_CONFIGURATION] = webhooks_compile,
 };
@@ -172,8 +174,9 @@ static compile_fn *compiler_of(const struct kube_request *q)
     return q->route->sub == KUBE_SUB_NONE ? compilers[q->route->resource->id] : NULL;
 }
 
-static void findings_init(struct findings *found)
+static void findings_init(struct findings *found, const struct kube_request *q)
 {
+    found->minor = kube_gates_minor(&q->registry->gates);
     kube_errors_init(&found->errors);
     kube_errors_init(&found->defaults);
 }
@@ -193,7 +196,7 @@ static int compile_changes(struct kube_request *q, compile_fn *compile, struct f
     if (err != 0 || q->old == NULL || found->errors.count + found->defaults.count == 0) {
         return err;
     }
-    findings_init(&known);
+    findings_init(&known, q);
     err = compile(q->old, &known);
     kube_ratchet_known(&found->errors, &known.errors);
     kube_ratchet_known(&found->defaults, &known.defaults);
@@ -287,7 +290,7 @@ static int rules_check(struct kube_request *q)
     struct findings found;
     int err = 0;
 
-    findings_init(&found);
+    findings_init(&found, q);
     err = compile != NULL ? compile_changes(q, compile, &found) : rules_of(r, &rules);
     if (rules != NULL && !check_object(q, rules, &found.errors)) {
         findings_fini(&found);
