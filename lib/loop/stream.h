@@ -49,6 +49,7 @@ struct stream_peer {
     const char *common_name;          /* of its subject; NULL if none */
     const char *const *organizations; /* likewise, all of them in order */
     size_t n_organizations;
+    const char *uid; /* Kubernetes' attribute of the subject; NULL: none; "": invalid, or several */
     const char *const *dns_names; /* subject alternative names: DNS, then addresses as text */
     size_t n_dns_names;
     const char *alpn; /* what was negotiated, "" if nothing */

@@ -152,6 +152,7 @@ struct tls_session {
     char alpn[16];        /* what was negotiated */
     char fingerprint[65]; /* of the peer's certificate */
     char *common_name;
+    char *uid;
     char **organizations;
     char **dns_names;
 };

@@ -176,6 +176,7 @@ void stream_tls_free(struct stream *s)
     buf_fini(&t->aside);
     buf_fini(&t->cipher);
     kvs_free(t->common_name);
+    kvs_free(t->uid);
     for (size_t i = 0; i < s->peer.n_dns_names; i++) {
         kvs_free(t->dns_names[i]);
     }
@@ -312,6 +313,19 @@ static void tls_read_organizations(struct stream *s, X509 *cert)
     s->peer.organizations = (const char *const *)s->tls->organizations;
 }
 
+static void tls_read_uid(struct stream *s, X509 *cert)
+{
+    X509_NAME *subject = X509_get_subject_name(cert);
+    ASN1_OBJECT *type = OBJ_txt2obj("1.3.6.1.4.1.57683.2", 1);
+    int at = type == NULL ? -1 : X509_NAME_get_index_by_OBJ(subject, type, -1);
+
+    if (at >= 0 && X509_NAME_get_index_by_OBJ(subject, type, at) < 0) {
+        s->tls->uid = tls_copy_string(X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, at)));
+    }
+    s->peer.uid = at >= 0 && s->tls->uid == NULL ? "" : s->tls->uid;
+    ASN1_OBJECT_free(type);
+}
+
 static void tls_read_names(struct stream *s, X509 *cert)
 {
     GENERAL_NAMES *names = X509_get_ext_d2i(cert, NID_subject_alt_name, NULL, NULL);
@@ -358,6 +372,7 @@ static void tls_read_peer(struct stream *s)
     tls_read_expiry(s, cert);
     tls_read_common_name(s, cert);
     tls_read_organizations(s, cert);
+    tls_read_uid(s, cert);
     tls_read_names(s, cert);
     X509_free(cert);
 }

@@ -174,10 +174,11 @@ int api_audit_begin(struct api_call *c, bool is_known)
 
 /* --- request details -------------------------------------------------------------------------- */
 
-void api_audit_impersonated(struct api_call *c)
+void api_audit_impersonated(struct api_call *c, const char *constraint)
 {
     if (c->audit != NULL) {
         c->audit->impersonated = c->user;
+        c->audit->event.constraint = constraint;
         c->audit->event.impersonated = &c->audit->impersonated;
     }
 }

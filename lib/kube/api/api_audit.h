@@ -14,8 +14,8 @@
  * cannot be audited is rejected. */
 KVS_MUST_USE int api_audit_begin(struct api_call *c, bool is_known);
 
-/* From here on the call runs as the impersonated user. */
-void api_audit_impersonated(struct api_call *c);
+/* From here on the call runs as the impersonated user. `constraint` is static, or NULL. */
+void api_audit_impersonated(struct api_call *c, const char *constraint);
 void api_audit_decided(struct api_call *c, bool allowed, struct kvs_view reason);
 /* The violations of admission policies, as JSON; replaces earlier ones. */
 void api_audit_violations(struct api_call *c, struct kvs_view json);

@@ -11,9 +11,11 @@
 #include "kube/api/users/decide.h"
 #include "kube/api/users/login.h"
 #include "kube/api/token_usage.h"
-#include "kube/access/auth/user_extra.h"
 
-enum { IMPERSONATED_MAX = 256 }; /* groups and extra values of one request */
+bool api_gate_is_on(const struct kube_api *api, enum kube_gate gate)
+{
+    return kube_gates_is_on(kube_registry_gates(api->registry), gate);
+}
 
 /* --- life ------------------------------------------------------------------------------------- */
 
@@ -33,6 +35,7 @@ static int auth_open_authorizer(struct api_auth *a, struct kube_registry *r)
                  .role_bindings = auth_cache(r, rbac, "rolebindings"),
                  .cluster_role_bindings = auth_cache(r, rbac, "clusterrolebindings")},
         .pods = auth_cache(r, "", "pods"),
+        .gates = kube_registry_gates(r),
         .slices = auth_cache(r, "resource.k8s.io", "resourceslices"),
         .volumes = auth_cache(r, "", "persistentvolumes"),
         .attachments = auth_cache(r, "storage.k8s.io", "volumeattachments")};
@@ -173,6 +176,12 @@ static int auth_certificate(struct api_call *c, const struct stream_peer *peer)
         groups[i] = view_str(peer->organizations[i]);
     }
     groups[n] = VIEW_LITERAL(KUBE_GROUP_AUTHENTICATED);
+    if (peer->uid != NULL && api_gate_is_on(c->api, KUBE_GATE_AllowParsingUserUIDFromCertAuth)) {
+        if (peer->uid[0] == '\0') {
+            return KVS_E_INVALID;
+        }
+        user.uid = view_str(peer->uid);
+    }
     return kube_user_copy(c->arena, &user, &c->user) != 0 ? KVS_E_NOMEM : auth_credential(c, peer);
 }
 
@@ -326,163 +335,6 @@ static int auth_identify(struct api_call *c, struct kube_status *status)
     return err == KVS_E_NOMEM ? auth_out_of_memory(status) : err;
 }
 
-/* --- as somebody else ------------------------------------------------------------------------- */
-
-/* What the headers Impersonate-* ask for. */
-struct impersonation {
-    struct kube_user user;
-    struct kvs_view *groups;
-    struct kube_user_extra *extra;
-    bool asked;
-};
-
-static int impersonation_read(struct api_call *c, struct impersonation *i)
-{
-    struct kvs_view name;
-    struct kvs_view value;
-    struct kvs_view key;
-    size_t at = 0;
-    size_t n = 0;
-
-    while (n < IMPERSONATED_MAX && rpc_call_header_next(c->call, &at, &name, &value)) {
-        if (!view_cut_prefix(name, "impersonate-", &key)) {
-            continue;
-        }
-        if (!i->asked) {
-            i->asked = true;
-            i->groups = arena_calloc(c->arena, IMPERSONATED_MAX + 3, sizeof *i->groups);
-            i->extra = arena_calloc(c->arena, IMPERSONATED_MAX + 1, sizeof *i->extra);
-        }
-        if (i->groups == NULL || i->extra == NULL) {
-            return KVS_E_NOMEM;
-        }
-        if (view_equal_str(key, "user")) {
-            i->user.name = i->user.name.len == 0 ? value : i->user.name; /* the first, as in Go */
-        } else if (view_equal_str(key, "uid")) {
-            i->user.uid = value;
-        } else if (view_equal_str(key, "group")) {
-            i->groups[i->user.n_groups++] = value;
-        } else if (view_cut_prefix(key, "extra-", &key) &&
-                   user_extra_add(c->arena, i->extra, &i->user.n_extra, key, value) != 0) {
-            return KVS_E_NOMEM;
-        }
-        n++;
-    }
-    i->user.groups = i->groups;
-    i->user.extra = i->extra;
-    return 0;
-}
-
-/* One thing that the user wants to be: a user, a group, a value. */
-static int impersonation_check(struct api_call *c,
-                               const char *group,
-                               const char *resource,
-                               struct kvs_view sub,
-                               struct kvs_view namespace,
-                               struct kvs_view name,
-                               struct kube_status *status)
-{
-    const struct kube_access access = {.verb = VIEW_LITERAL("impersonate"),
-                                       .is_resource = true,
-                                       .group = view_str(group),
-                                       .version = VIEW_LITERAL("v1"),
-                                       .resource = view_str(resource),
-                                       .sub = sub,
-                                       .namespace = namespace,
-                                       .name = name};
-    struct api_decision decision;
-    int err = api_decide(c, &c->user, &access, NULL, &decision);
-
-    if (err == API_WAITS || (err == 0 && decision.allowed)) {
-        return err;
-    }
-    return err != 0 ||
-                   kube_access_forbidden(&access, &c->user, view_make("", 0), c->arena, status) != 0
-               ? auth_out_of_memory(status)
-               : KVS_E_INVALID;
-}
-
-static int impersonation_check_all(struct api_call *c,
-                                   const struct impersonation *i,
-                                   struct kube_status *status)
-{
-    const struct kvs_view none = {"", 0};
-    const struct kube_user *user = &i->user;
-    struct kvs_view namespace;
-    struct kvs_view name;
-    int err = kube_user_service_account(user->name, &namespace, &name)
-                  ? impersonation_check(c, "", "serviceaccounts", none, namespace, name, status)
-                  : impersonation_check(c, "", "users", none, none, user->name, status);
-
-    for (size_t k = 0; k < user->n_groups && err == 0; k++) {
-        err = impersonation_check(c, "", "groups", none, none, user->groups[k], status);
-    }
-    for (size_t k = 0; k < user->n_extra; k++) {
-        const struct kube_user_extra *extra = &user->extra[k];
-
-        for (size_t v = 0; v < extra->n_values && err == 0; v++) {
-            err = impersonation_check(c, "authentication.k8s.io", "userextras", extra->key, none,
-                                      extra->values[v], status);
-        }
-    }
-    if (user->uid.len > 0 && err == 0) {
-        err =
-            impersonation_check(c, "authentication.k8s.io", "uids", none, none, user->uid, status);
-    }
-    return err;
-}
-
-/* Groups that everybody has whom nobody gave any. */
-static int impersonation_add_groups(struct api_call *c, struct impersonation *i)
-{
-    struct kvs_view namespace;
-    struct kvs_view name;
-    const struct kvs_view *own;
-    size_t *n = &i->user.n_groups;
-
-    if (*n == 0 && kube_user_service_account(i->user.name, &namespace, &name)) {
-        own = kube_user_account_groups(c->arena, namespace);
-        if (own == NULL) {
-            return KVS_E_NOMEM;
-        }
-        memcpy(i->groups, own, 2 * sizeof *own);
-        *n = 2;
-    }
-    if (view_equal_str(i->user.name, KUBE_USER_ANONYMOUS)) {
-        i->groups[(*n)++] = VIEW_LITERAL(KUBE_GROUP_ANYBODY);
-    } else if (!kube_user_in(&i->user, KUBE_GROUP_AUTHENTICATED)) {
-        i->groups[(*n)++] = VIEW_LITERAL(KUBE_GROUP_AUTHENTICATED);
-    }
-    return 0;
-}
-
-static int auth_impersonate(struct api_call *c, struct kube_status *status)
-{
-    struct impersonation i = {.asked = false};
-    int err = impersonation_read(c, &i);
-
-    if (err != 0) {
-        return auth_out_of_memory(status);
-    }
-    if (!i.asked) {
-        return 0;
-    }
-    if (i.user.name.len == 0) {
-        kube_status_bad_request(status, "requested groups, uid or extra without impersonating a "
-                                        "user");
-        return KVS_E_INVALID;
-    }
-    err = impersonation_check_all(c, &i, status);
-    if (err == 0 && impersonation_add_groups(c, &i) != 0) {
-        err = auth_out_of_memory(status);
-    }
-    if (err == 0) {
-        c->user = i.user;
-        api_audit_impersonated(c);
-    }
-    return err;
-}
-
 /* --- may they --------------------------------------------------------------------------------- */
 
 /* Health is for load balancers, which have no identity. */
@@ -556,26 +408,55 @@ int api_identify(struct api_call *c, struct kube_status *status)
         c->is_known = true;
     }
     if (err == 0) {
-        err = auth_impersonate(c, status);
+        err = auth_parse_access(c, status);
     }
-    return err == 0 ? auth_parse_access(c, status) : err;
+    if (err == 0) {
+        err = api_impersonate(c, status);
+    }
+    return err == KVS_E_NOMEM ? auth_out_of_memory(status) : err;
 }
 
-int api_may(struct api_call *c, struct kube_status *status)
+static int
+auth_require(struct api_call *c, const struct kube_access *access, struct kube_status *status)
 {
     bool allowed = false;
-    int err;
+    int err = auth_decide(c, access, &allowed);
 
-    if (auth_is_health(rpc_call_path(c->call))) {
-        api_audit_decided(c, true, view_make("", 0));
-        return 0;
-    }
-    err = auth_decide(c, &c->access, &allowed);
     if (err != 0) {
         return err == API_WAITS ? err : auth_out_of_memory(status);
     }
     if (allowed || c->failure != NULL) {
         return allowed ? 0 : KVS_E_INVALID;
     }
-    return auth_refuse(c, &c->access, status);
+    return auth_refuse(c, access, status);
+}
+
+/* A WebSocket is opened with GET, but permission to read must not be enough for a shell. */
+static bool auth_needs_create(const struct api_call *c)
+{
+    const struct kube_access *a = &c->access;
+
+    return (view_equal_str(a->sub, "exec") || view_equal_str(a->sub, "attach") ||
+            view_equal_str(a->sub, "portforward")) &&
+           a->group.len == 0 && view_equal_str(a->resource, "pods") &&
+           !view_equal_str(a->verb, "create") &&
+           api_gate_is_on(c->api, KUBE_GATE_AuthorizePodWebsocketUpgradeCreatePermission);
+}
+
+int api_may(struct api_call *c, struct kube_status *status)
+{
+    int err;
+
+    if (auth_is_health(rpc_call_path(c->call))) {
+        api_audit_decided(c, true, view_make("", 0));
+        return 0;
+    }
+    err = auth_require(c, &c->access, status);
+    if (err == 0 && auth_needs_create(c)) {
+        struct kube_access create = c->access;
+
+        create.verb = VIEW_LITERAL("create");
+        err = auth_require(c, &create, status);
+    }
+    return err;
 }

@@ -79,4 +79,17 @@ void api_token(struct api_call *c);
  * call is complete. */
 bool api_issuer(struct api_call *c);
 
+bool api_gate_is_on(const struct kube_api *api, enum kube_gate gate);
+
+/* Applies the Impersonate-* headers to c->user. API_WAITS; KVS_E_INVALID with `status` set;
+ * KVS_E_NOMEM. */
+KVS_MUST_USE int api_impersonate(struct api_call *c, struct kube_status *status);
+
+/* Whether the calling node may get a token for `audience` that is bound to `pod`; empty: the
+ * server's own. API_WAITS; KVS_E_INVALID with q->status set; KVS_E_NOMEM. */
+KVS_MUST_USE int api_node_audience_check(struct api_call *c,
+                                         struct kube_request *q,
+                                         yyjson_mut_val *pod,
+                                         struct kvs_view audience);
+
 #endif

@@ -37,6 +37,7 @@ struct token_call {
     struct api_key_wait key;
     struct loop_work work;
     struct kube_account_token claims;
+    yyjson_mut_val *pod; /* that it is bound to; NULL: none */
     char id[KUBE_UID_TEXT_MAX];
     struct buf payload;
     struct buf token;
@@ -237,6 +238,7 @@ static int token_bind_pod(struct token_call *t, yyjson_mut_val *pod)
                                 (int)account.len, (const char *)account.data);
         return KVS_E_INVALID;
     }
+    t->pod = pod;
     t->claims.node.name = kube_json_get_str(spec, "nodeName");
     if (t->claims.node.name.len == 0) {
         return 0;
@@ -304,6 +306,60 @@ static int token_check_node(struct token_call *t)
                ? 0
                : token_forbid_node(
                      t, "node requested token bound to a pod scheduled on a different node");
+}
+
+static void token_fresh(struct api_fresh *f);
+
+static void token_authorized(struct api_call *c)
+{
+    token_fresh(c->go_on_ctx);
+}
+
+/* After token_check_node. API_WAITS: token_fresh runs again. */
+static int token_check_audience(struct token_call *t)
+{
+    bool is_default = t->claims.audiences == t->auth->audiences.at;
+    struct api_call *c = t->call;
+    struct kvs_view node;
+    int err;
+
+    if (!kube_user_node(&c->user, &node) ||
+        !api_gate_is_on(c->api, KUBE_GATE_ServiceAccountNodeAudienceRestriction)) {
+        return 0;
+    }
+    if (!is_default && t->claims.n_audiences > 1) {
+        return token_forbid_node(t, "node may only request 0 or 1 audiences");
+    }
+    c->go_on = token_authorized;
+    c->go_on_ctx = &t->fresh;
+    err = api_node_audience_check(c, &t->request, t->pod,
+                                  is_default ? VIEW_LITERAL("") : t->claims.audiences[0]);
+    if (err != API_WAITS) {
+        c->go_on = NULL;
+    }
+    return err;
+}
+
+/* The account may have been deleted and created again since the client saw it. */
+static int token_check_uid(struct token_call *t)
+{
+    static const struct kube_resource about = {.group = "authentication.k8s.io",
+                                               .plural = "TokenRequest"};
+    struct kube_request *q = &t->request;
+    struct kvs_view asked = kube_meta_uid(q->object);
+    struct kvs_view own = t->claims.account.uid;
+
+    if (!api_gate_is_on(t->call->api, KUBE_GATE_TokenRequestServiceAccountUIDValidation)) {
+        return 0;
+    }
+    if (asked.len == 0 || view_equal(asked, own)) {
+        return kube_meta_set_text(q->doc, q->object, "uid", own);
+    }
+    kube_status_conflict(
+        &q->status, &about, t->claims.account.name,
+        "the UID in the token request (%.*s) does not match the UID of the service account (%.*s)",
+        (int)asked.len, (const char *)asked.data, (int)own.len, (const char *)own.data);
+    return KVS_E_INVALID;
 }
 
 static int token_bind(struct token_call *t)
@@ -394,10 +450,16 @@ static int token_build(struct token_call *t)
 
     if (err == 0) {
         t->claims.account.uid = kube_meta_uid(account);
+        err = token_check_uid(t);
+    }
+    if (err == 0) {
         err = token_bind(t);
     }
     if (err == 0) {
         err = token_check_node(t);
+    }
+    if (err == 0) {
+        err = token_check_audience(t);
     }
     if (err != 0) {
         return err;
@@ -456,6 +518,9 @@ static void token_fresh(struct api_fresh *f)
     struct token_call *t = container_of(f, struct token_call, fresh);
     int err = f->status == 0 ? token_build(t) : f->status;
 
+    if (err == API_WAITS) {
+        return;
+    }
     if (err == 0) {
         err = token_describe(t);
     }

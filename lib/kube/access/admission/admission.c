@@ -26,6 +26,7 @@ static const struct {
     [KUBE_PLUGIN_CLAIM_RESIZE] = {"PersistentVolumeClaimResize", NULL, admit_claim_resize},
     [KUBE_PLUGIN_RUNTIME_CLASS] = {"RuntimeClass", admit_runtime_mutate, admit_runtime_validate},
     [KUBE_PLUGIN_DEFAULT_INGRESS_CLASS] = {"DefaultIngressClass", admit_ingress_class, NULL},
+    [KUBE_PLUGIN_TOPOLOGY_LABELS] = {"PodTopologyLabels", admit_topology, NULL},
     [KUBE_PLUGIN_RESOURCE_QUOTA] = {"ResourceQuota", NULL, NULL}, /* quota.h */
     /* Off by default. */
     [KUBE_PLUGIN_ALWAYS_ADMIT] = {"AlwaysAdmit", NULL, NULL},
@@ -57,12 +58,19 @@ const char *kube_plugin_name(enum kube_plugin plugin)
 /* Upstream's plugins that are no switches here. */
 static const struct {
     const char *name;
-    bool is_on; /* always; else it belongs to an API that is off in 1.32, and does nothing */
+    bool is_on; /* always; else it belongs to an API that is not served, and does nothing */
 } fixed[] = {
-    {"CertificateApproval", true},           {"CertificateSigning", true},
-    {"CertificateSubjectRestriction", true}, {"MutatingAdmissionWebhook", true},
-    {"ValidatingAdmissionWebhook", true},    {"ValidatingAdmissionPolicy", true},
-    {"ClusterTrustBundleAttest", false},     {"MutatingAdmissionPolicy", true},
+    {"CertificateApproval", true},
+    {"CertificateSigning", true},
+    {"CertificateSubjectRestriction", true},
+    {"MutatingAdmissionWebhook", true},
+    {"ValidatingAdmissionWebhook", true},
+    {"ValidatingAdmissionPolicy", true},
+    {"ClusterTrustBundleAttest", false},
+    {"MutatingAdmissionPolicy", true},
+    {"PodGroupProtection", false},
+    {"PodGroupWorkloadExists", false},
+    {"JobValidation", false},
 };
 
 static int plugin_refuse(struct kvs_view name, const char *why, struct kvs_error *error)

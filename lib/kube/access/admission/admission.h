@@ -16,6 +16,7 @@
 #include "kube/object/rest/route.h"
 #include "kube/object/rest/status.h"
 #include "kube/object/rest/user.h"
+#include "kube/object/schema/gates.h"
 
 /* In the order of the chain. */
 enum kube_plugin {
@@ -44,6 +45,7 @@ enum kube_plugin {
     KUBE_PLUGIN_RUNTIME_CLASS,
     KUBE_PLUGIN_DEFAULT_INGRESS_CLASS,
     KUBE_PLUGIN_DENY_EXTERNAL_IPS,
+    KUBE_PLUGIN_TOPOLOGY_LABELS,
     KUBE_PLUGIN_RESOURCE_QUOTA,
     KUBE_PLUGIN_ALWAYS_DENY,
     KUBE_PLUGIN_COUNT,
@@ -84,6 +86,7 @@ enum kube_operation {
 struct kube_admission {
     enum kube_operation operation;
     const struct kube_route *route;
+    const struct kube_gates *gates;
     unsigned plugins;                           /* bits of those that are on */
     const struct kube_admission_config *config; /* NULL: the defaults */
     struct kube_cache *const *caches;           /* by kube_resource_index */
@@ -111,5 +114,9 @@ KVS_MUST_USE int kube_admission_mutate(struct kube_admission *a);
 
 /* Judges the object as it would be written, quotas apart (quota.h). Errors as above. */
 KVS_MUST_USE int kube_admission_validate(struct kube_admission *a);
+
+/* After kube_admission_mutate for a pod's binding: adds the node's topology labels to the Binding.
+ * KVS_E_NOMEM. */
+KVS_MUST_USE int kube_admission_label_binding(struct kube_admission *a, yyjson_mut_val *binding);
 
 #endif

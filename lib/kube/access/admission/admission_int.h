@@ -13,6 +13,7 @@ admit_fn admit_limits_mutate, admit_limits_validate;
 admit_fn admit_account;
 admit_fn admit_node;
 admit_fn admit_taints;
+admit_fn admit_topology;
 admit_fn admit_security;
 admit_fn admit_priority_mutate, admit_priority_validate;
 admit_fn admit_tolerations;

@@ -106,6 +106,25 @@ static void node_check_references(struct kube_admission *a, const char *node)
     }
 }
 
+/* From 1.34 on, volumes that need other API objects are refused too. */
+static void node_check_volumes(struct kube_admission *a, const char *node)
+{
+    yyjson_mut_arr_iter it =
+        yyjson_mut_arr_iter_with(kube_json_get(kube_json_get(a->object, "spec"), "volumes"));
+    yyjson_mut_val *volume;
+
+    while (a->err == 0 && kube_gates_minor(a->gates) >= 34 &&
+           (volume = yyjson_mut_arr_iter_next(&it)) != NULL) {
+        bool is_csi = kube_json_is_set(kube_json_get(volume, "csi"));
+
+        if (is_csi || kube_json_is_set(kube_json_get(volume, "glusterfs"))) {
+            admit_forbid(a, "node \"%s\" can not create pods that reference %s", node,
+                         is_csi ? "csidrivers (via CSI volumes)"
+                                : "endpoints (via glusterFS volumes)");
+        }
+    }
+}
+
 static void node_create_pod(struct kube_admission *a, const char *node)
 {
     yyjson_mut_val *owners = kube_meta_owner_references(a->object);
@@ -127,6 +146,7 @@ static void node_create_pod(struct kube_admission *a, const char *node)
     }
     if (a->err == 0) {
         node_check_references(a, node);
+        node_check_volumes(a, node);
     }
 }
 

@@ -140,8 +140,11 @@ static bool versions_equal(struct security_standard a, struct security_standard 
 /* --- pods and workloads ----------------------------------------------------------------------- */
 
 /* `VERB PodSecurity "baseline:latest": ...` in the empty `to`. False if the pod passes. */
-static bool
-violation(struct security_standard standard, yyjson_mut_val *pod, const char *verb, struct buf *to)
+static bool violation(const struct kube_admission *a,
+                      struct security_standard standard,
+                      yyjson_mut_val *pod,
+                      const char *verb,
+                      struct buf *to)
 {
     size_t head;
 
@@ -152,7 +155,7 @@ violation(struct security_standard standard, yyjson_mut_val *pod, const char *ve
     security_print(to, standard);
     buf_append_str(to, "\": ");
     head = to->len;
-    security_evaluate(standard, pod, true, to);
+    security_evaluate(standard, kube_gates_minor(a->gates), pod, true, to);
     if (to->len == head && !to->failed) {
         buf_clear(to);
         return false;
@@ -174,7 +177,7 @@ static void judge(struct kube_admission *a, struct policy *p, yyjson_mut_val *po
         kube_errors_print(&p->errors, invalid);
         security_annotate(a, "error", buf_view(invalid));
     }
-    if (violation(p->modes[SECURITY_AUDIT], pod, "would violate", &texts[SECURITY_AUDIT])) {
+    if (violation(a, p->modes[SECURITY_AUDIT], pod, "would violate", &texts[SECURITY_AUDIT])) {
         security_annotate(a, "audit-violations", buf_view(&texts[SECURITY_AUDIT]));
     }
     if (enforces) {
@@ -182,9 +185,9 @@ static void judge(struct kube_admission *a, struct policy *p, yyjson_mut_val *po
         security_annotate(a, "enforce-policy", buf_view(enforced));
     }
     if (enforces &&
-        violation(p->modes[SECURITY_ENFORCE], pod, "violates", &texts[SECURITY_ENFORCE])) {
+        violation(a, p->modes[SECURITY_ENFORCE], pod, "violates", &texts[SECURITY_ENFORCE])) {
         admit_forbid_stale(a, "%s", admit_text(a, buf_view(&texts[SECURITY_ENFORCE])));
-    } else if (violation(p->modes[SECURITY_WARN], pod, "would violate", &texts[SECURITY_WARN])) {
+    } else if (violation(a, p->modes[SECURITY_WARN], pod, "would violate", &texts[SECURITY_WARN])) {
         security_warn(a, &texts[SECURITY_WARN]);
     }
     for (size_t i = 0; i < ARRAY_LEN(texts); i++) {
@@ -304,7 +307,7 @@ static void survey_pod(struct kube_admission *a,
 
     buf_init(&reasons);
     if (pod != NULL && !runtime_is_exempt(a, pod)) {
-        security_evaluate(standard, pod, false, &reasons);
+        security_evaluate(standard, kube_gates_minor(a->gates), pod, false, &reasons);
     }
     if (reasons.len > 0) {
         survey_note(a, s, item->name, buf_view(&reasons));

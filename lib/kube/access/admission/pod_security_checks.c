@@ -1,4 +1,4 @@
-/* The Pod Security Standards up to version 1.32. Messages and their order are those of Kubernetes,
+/* The Pod Security Standards up to version 1.36. Messages and their order are those of Kubernetes,
  * since tools read them. */
 #include <string.h>
 
@@ -35,6 +35,12 @@ static yyjson_mut_val *setting(yyjson_mut_val *holder, const char *name)
 static bool is_for_windows(const struct finding *f)
 {
     return f->minor >= 25 && kube_json_is(kube_json_get(f->spec, "os"), "name", "windows");
+}
+
+/* From 1.35 on, root in a user namespace does not count as root. */
+static bool has_own_users(const struct finding *f)
+{
+    return f->minor >= 35 && yyjson_mut_is_false(kube_json_get(f->spec, "hostUsers"));
 }
 
 /* --- AppArmor, seccomp and SELinux ------------------------------------------------------------ */
@@ -345,6 +351,45 @@ static void check_host_ports(struct finding *f)
     }
 }
 
+static bool handler_names_host(struct finding *f, yyjson_mut_val *handler, const char *action)
+{
+    struct kvs_view host = kube_json_get_str(kube_json_get(handler, action), "host");
+
+    if (host.len > 0) {
+        finding_add(f, &f->values, host);
+    }
+    return host.len > 0;
+}
+
+static bool calls_other_host(struct finding *f, yyjson_mut_val *container)
+{
+    yyjson_mut_val *hooks = kube_json_get(container, "lifecycle");
+    yyjson_mut_val *const handlers[] = {
+        kube_json_get(container, "livenessProbe"), kube_json_get(container, "readinessProbe"),
+        kube_json_get(container, "startupProbe"), kube_json_get(hooks, "postStart"),
+        kube_json_get(hooks, "preStop")};
+    bool calls = false;
+
+    for (size_t i = 0; i < ARRAY_LEN(handlers); i++) {
+        calls = handler_names_host(f, handlers[i], "httpGet") || calls;
+        calls = handler_names_host(f, handlers[i], "tcpSocket") || calls;
+    }
+    return calls;
+}
+
+static void check_handler_hosts(struct finding *f)
+{
+    if (finding_in_containers(f, calls_other_host)) {
+        texts_sort(&f->names);
+        texts_sort(&f->values);
+        finding_say_who(f);
+        finding_say(f, f->names.n == 1 ? " uses" : " use");
+        finding_say(f,
+                    f->values.n == 1 ? " probe or lifecycle host " : " probe or lifecycle hosts ");
+        finding_say_values(f);
+    }
+}
+
 static void check_host_paths(struct finding *f)
 {
     yyjson_mut_arr_iter at = yyjson_mut_arr_iter_with(kube_json_get(f->spec, "volumes"));
@@ -373,6 +418,7 @@ static struct kvs_view restricted_source(const struct finding *f, yyjson_mut_val
 
     while ((key = yyjson_mut_obj_iter_next(&at)) != NULL) {
         if (!is_allowed(f, fields, kube_json_str(key)) &&
+            !(f->latest >= 33 && yyjson_mut_equals_str(key, "image")) &&
             kube_json_is_set(yyjson_mut_obj_iter_get_val(key))) {
             return kube_json_str(key);
         }
@@ -466,6 +512,13 @@ static void check_proc_mount(struct finding *f)
     }
 }
 
+static void check_host_proc_mount(struct finding *f)
+{
+    if (!has_own_users(f)) {
+        check_proc_mount(f);
+    }
+}
+
 static bool is_host_process(struct finding *f, yyjson_mut_val *holder)
 {
     (void)f;
@@ -508,6 +561,9 @@ static bool lacks_non_root(struct finding *f, yyjson_mut_val *container)
 
 static void check_non_root(struct finding *f)
 {
+    if (has_own_users(f)) {
+        return;
+    }
     if (finding_in_pod(f, allows_root)) {
         finding_say_who(f);
         finding_say(f, " must not set securityContext.runAsNonRoot=false");
@@ -525,7 +581,7 @@ static bool runs_as_root(struct finding *f, yyjson_mut_val *holder)
 
 static void check_user(struct finding *f)
 {
-    if (finding_in_pod(f, runs_as_root)) {
+    if (!has_own_users(f) && finding_in_pod(f, runs_as_root)) {
         finding_say_who(f);
         finding_say(f, " must not set runAsUser=0");
     }
@@ -547,14 +603,16 @@ static const struct {
     {"host namespaces", check_host_namespaces, SECURITY_BASELINE, 0, NEVER},
     {"hostPath volumes", check_host_paths, SECURITY_BASELINE, 0, 0},
     {"hostPort", check_host_ports, SECURITY_BASELINE, 0, NEVER},
+    {"probe or lifecycle host", check_handler_hosts, SECURITY_BASELINE, 34, NEVER},
     {"privileged", check_privileged, SECURITY_BASELINE, 0, NEVER},
-    {"procMount", check_proc_mount, SECURITY_BASELINE, 0, NEVER},
+    {"procMount", check_host_proc_mount, SECURITY_BASELINE, 0, 35},
     {"seLinuxOptions", check_selinux, SECURITY_BASELINE, 0, NEVER},
     {"seccompProfile", check_seccomp, SECURITY_BASELINE, 0, 19},
     {"forbidden sysctls", check_sysctls, SECURITY_BASELINE, 0, NEVER},
     {"hostProcess", check_host_process, SECURITY_BASELINE, 0, NEVER},
     {"allowPrivilegeEscalation != false", check_escalation, SECURITY_RESTRICTED, 8, NEVER},
     {"unrestricted capabilities", check_no_capabilities, SECURITY_RESTRICTED, 22, NEVER},
+    {"procMount", check_proc_mount, SECURITY_RESTRICTED, 35, NEVER},
     {"restricted volume types", check_volume_types, SECURITY_RESTRICTED, 0, NEVER},
     {"runAsNonRoot != true", check_non_root, SECURITY_RESTRICTED, 0, NEVER},
     {"runAsUser=0", check_user, SECURITY_RESTRICTED, 23, NEVER},
@@ -562,11 +620,12 @@ static const struct {
 };
 
 void security_evaluate(struct security_standard standard,
+                       int64_t latest,
                        yyjson_mut_val *pod,
                        bool details,
                        struct buf *to)
 {
-    int64_t minor = standard.is_pinned ? standard.minor : INT64_MAX;
+    int64_t minor = standard.is_pinned && standard.minor < latest ? standard.minor : latest;
     size_t start = to->len;
     struct arena arena;
 
@@ -575,6 +634,7 @@ void security_evaluate(struct security_standard standard,
         struct finding f = {.spec = kube_json_get(pod, "spec"),
                             .annotations = kube_meta_annotations(pod),
                             .minor = minor,
+                            .latest = latest,
                             .arena = &arena,
                             .reason = checks[i].reason};
         bool is_replaced = standard.level == SECURITY_RESTRICTED && checks[i].replaced != NEVER &&

@@ -16,6 +16,7 @@ struct finding {
     yyjson_mut_val *spec;        /* in: of the pod */
     yyjson_mut_val *annotations; /* in */
     int64_t minor;               /* in: the version of the standard */
+    int64_t latest;              /* in: the emulated version */
     struct arena *arena;         /* in */
     const char *reason;          /* the name of the check in messages */
     struct buf detail;           /* empty: the pod passes. `failed`: out of memory */

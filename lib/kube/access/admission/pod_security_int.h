@@ -19,8 +19,10 @@ bool security_parse_version(struct kvs_view text, struct security_standard *stan
 void security_print(struct buf *to, struct security_standard standard);
 
 /* Appends the checks that a pod or pod template fails: `privileged (container "c" must ...), ...`,
- * or only their names without `details`. Appends nothing if it passes. */
+ * or only their names without `details`. Appends nothing if it passes. No standard is newer
+ * than 1.`latest`. */
 void security_evaluate(struct security_standard standard,
+                       int64_t latest,
                        yyjson_mut_val *pod,
                        bool details,
                        struct buf *to);

@@ -190,6 +190,10 @@ void audit_event_write(const struct audit_event *e,
         buf_append_str(to, ",\"impersonatedUser\":");
         write_user(to, e->impersonated);
     }
+    if (e->constraint != NULL) {
+        buf_printf(to, ",\"authenticationMetadata\":{\"impersonationConstraint\":\"%s\"}",
+                   e->constraint);
+    }
     write_json(to, ",\"sourceIPs\":", e->sources);
     write_agent(to, e->agent);
     write_reference(to, e);

@@ -14,6 +14,7 @@ struct audit_event {
     const struct kube_access *access;
     const struct kube_user *user;         /* NULL: not authenticated */
     const struct kube_user *impersonated; /* NULL: no impersonation */
+    const char *constraint;               /* the verb of a constrained one; NULL: none */
     struct kvs_view sources;              /* JSON; audit_sources_write */
     struct kvs_view agent;
     /* From the object, for when the URL does not have them. */

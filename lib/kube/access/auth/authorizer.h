@@ -9,10 +9,12 @@
 #define KUBE_AUTH_AUTHORIZER_H
 
 #include "kube/access/auth/rbac.h"
+#include "kube/object/schema/gates.h"
 
 struct kube_authorizer;
 
 struct kube_authorizer_caches {
+    const struct kube_gates *gates;
     struct kube_rbac_caches rbac;
     struct kube_cache *pods; /* what a node's pods refer to is the node's to read */
     struct kube_cache *volumes;

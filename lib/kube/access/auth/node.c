@@ -243,6 +243,11 @@ static bool node_token(const struct node_question *q)
 {
     const struct kube_access *a = q->access;
 
+    if (node_verb_in(q, "get") && a->sub.len == 0 &&
+        kube_gates_is_on(q->authorizer->caches.gates,
+                         KUBE_GATE_KubeletServiceAccountTokenForCredentialProviders)) {
+        return node_reads_named(q, POD_SERVICE_ACCOUNT);
+    }
     if (!node_verb_in(q, "create") || a->name.len == 0) {
         return node_question_refuse(q, "can only create tokens for individual service accounts");
     }

@@ -76,10 +76,10 @@ static void extra_name(struct buf *to, struct kvs_view key)
     buf_append_u8(to, 0);
 }
 
-static bool user_put(struct buf *to, const struct kube_user *user)
+static bool user_put(struct buf *to, const struct kube_user *user, bool with_uid)
 {
     bool ok = header_put(to, "X-Remote-User", user->name) &&
-              (user->uid.len == 0 || header_put(to, "X-Remote-Uid", user->uid));
+              (!with_uid || user->uid.len == 0 || header_put(to, "X-Remote-Uid", user->uid));
     struct buf name;
 
     for (size_t i = 0; ok && i < user->n_groups; i++) {
@@ -171,7 +171,9 @@ call_write(struct api_call *c, const struct net_addr *target, bool upgrade, stru
     ok = !path.failed && relay_request_begin(to, rpc_http_method(c->call), buf_view(&path), target);
     to->failed = to->failed || path.failed;
     buf_fini(&path);
-    ok = ok && user_put(to, &c->user);
+    ok = ok && user_put(to, &c->user,
+                        kube_gates_is_on(kube_registry_gates(c->api->registry),
+                                         KUBE_GATE_RemoteRequestHeaderUID));
     if (ok) {
         relay_request_fields_except(to, c->call, upgrade, kube_front_proxy_names_user,
                                     c->api->auth->proxies);

@@ -6,6 +6,7 @@
 #include "base/buf.h"
 #include "base/view.h"
 #include "kube/object/text/ip.h"
+#include "kube/object/text/names.h"
 #include "kube/object/text/timestamp.h"
 #include "kube/object/text/url.h"
 
@@ -21,6 +22,20 @@ static bool has(struct kvs_view text, char c)
 }
 
 /* ---- network ---- */
+
+static bool is_short_name(struct kvs_view text)
+{
+    struct kube_name_messages messages;
+
+    return kube_name_dns1123_label(text, &messages);
+}
+
+static bool is_long_name(struct kvs_view text)
+{
+    struct kube_name_messages messages;
+
+    return kube_name_dns1123_subdomain(text, &messages);
+}
 
 static bool is_ipv4(struct kvs_view text)
 {
@@ -242,6 +257,8 @@ static const struct kube_format formats[] = {
     {"isbn", "^[\\d\\sX-]*$", is_isbn},
     {"isbn10", "^[\\d\\sX-]*$", is_isbn10},
     {"isbn13", "^[\\d\\s-]*$", is_isbn13},
+    {"k8slongname", NULL, is_long_name},
+    {"k8sshortname", NULL, is_short_name},
     {"mac",
      "(?i)^(?:" ANY_MAC(HEX("2"), ":", "5", "7", "19") "|" ANY_MAC(
          HEX("2"), "-", "5", "7", "19") "|" ANY_MAC(HEX("4"), "\\.", "2", "3", "9") ")$",

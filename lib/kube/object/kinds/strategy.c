@@ -117,7 +117,7 @@ static const struct kube_strategy strategies[KUBE_RES_COUNT] = {
                               api_service_validate, NULL, NULL},
     [KUBE_RES_CUSTOM_RESOURCE_DEFINITION] = {kube_definition_default, kube_definition_prepare,
                                              definition_prepare_update, definition_validate, NULL,
-                                             NULL},
+                                             definition_warn},
 };
 
 const struct kube_strategy *kube_strategy_of(const struct kube_resource *r)

@@ -102,6 +102,7 @@ strategy_carry_fn certificate_prepare_update;
 strategy_check_fn certificate_validate;
 strategy_check_update_fn certificate_validate_update;
 
+strategy_warn_fn definition_warn;
 strategy_warn_fn service_warn, ingress_warn, endpointslice_warn, volume_warn, claim_warn,
     storage_class_warn, node_warn, runtime_class_warn, service_account_warn, secret_warn,
     storage_capacity_warn;

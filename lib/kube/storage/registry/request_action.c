@@ -43,6 +43,9 @@ int request_read_action(struct kube_request *q)
         return kube_json_read_into(q->doc, q->asked, &limits, &q->object, NULL);
     }
     outcome = request_decode(q, &q->object);
+    if (outcome == 0 && q->route->sub == KUBE_SUB_BINDING) {
+        outcome = kube_admission_label_binding(&q->admission, q->object);
+    }
     return outcome == 0 ? action_check_name(q, q->object) : outcome;
 }
 

@@ -33,6 +33,7 @@ static void admit_prepare(struct kube_request *q,
 
     q->admission = (struct kube_admission){.operation = operation,
                                            .route = q->route,
+                                           .gates = &r->gates,
                                            .plugins = r->admission == NULL ? KUBE_PLUGINS_DEFAULT
                                                                            : r->admission->plugins,
                                            .config = r->admission,

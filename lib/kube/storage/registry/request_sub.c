@@ -9,6 +9,7 @@
 #include "kube/object/json/json_select.h"
 #include "kube/object/meta/condition.h"
 #include "kube/object/meta/object_meta.h"
+#include "kube/object/text/names.h"
 #include "kube/storage/registry/registry_int.h"
 #include "kube/object/select/label_selector.h"
 
@@ -416,6 +417,33 @@ static int bind_annotate(struct kube_request *q, yyjson_mut_val *pod, yyjson_mut
     return err;
 }
 
+/* The pod is not validated again, so the labels are checked here. */
+static int bind_label(struct kube_request *q, yyjson_mut_val *pod, yyjson_mut_val *binding)
+{
+    enum { LABELS_MAX = 100 };
+    yyjson_mut_obj_iter it = yyjson_mut_obj_iter_with(kube_meta_labels(binding));
+    struct kube_name_messages messages;
+    yyjson_mut_val *key;
+    int err = 0;
+
+    if (it.max > LABELS_MAX) {
+        kube_status_bad_request(&q->status, "a Binding may have at most %d labels", LABELS_MAX);
+        return KVS_E_INVALID;
+    }
+    while (err == 0 && (key = yyjson_mut_obj_iter_next(&it)) != NULL) {
+        struct kvs_view name = kube_json_str(key);
+        struct kvs_view value = kube_json_str(yyjson_mut_obj_iter_get_val(key));
+
+        if (!kube_name_qualified(name, &messages) || !kube_name_label_value(value, &messages)) {
+            kube_status_bad_request(&q->status, "invalid label \"%.*s\": %s", (int)name.len,
+                                    (const char *)name.data, messages.text[0]);
+            return KVS_E_INVALID;
+        }
+        err = kube_meta_set_label(q->doc, pod, name, &value);
+    }
+    return err;
+}
+
 static int bind_assign(struct kube_request *q, yyjson_mut_val *pod, yyjson_mut_val *binding)
 {
     static const struct kube_condition scheduled = {.type = "PodScheduled", .status = "True"};
@@ -435,6 +463,9 @@ static int bind_assign(struct kube_request *q, yyjson_mut_val *pod, yyjson_mut_v
         kube_json_remove(kube_json_get(pod, "status"), "nominatedNodeName");
     }
     err = bind_annotate(q, pod, binding);
+    if (err == 0 && kube_gates_is_on(&q->registry->gates, KUBE_GATE_PodTopologyLabelsAdmission)) {
+        err = bind_label(q, pod, binding);
+    }
     return err != 0 ? err : kube_condition_set(q->doc, pod, &scheduled, view_make(now, len));
 }
 
