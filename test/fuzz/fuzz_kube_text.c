@@ -7,6 +7,7 @@
 #include "base/assert.h"
 #include "base/view.h"
 #include "kube/object/json/intstr.h"
+#include "kube/object/meta/go_value.h"
 #include "kube/object/select/field_selector.h"
 #include "kube/object/select/label_selector.h"
 #include "kube/object/text/cron.h"
@@ -18,6 +19,23 @@
 #include "kube/object/text/timestamp.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+static void fuzz_go_value(struct kvs_view text)
+{
+    struct buf json;
+
+    buf_init(&json);
+    kube_go_value_to_json(text, &json);
+    buf_fini(&json);
+}
+
+static void fuzz_semver(struct kvs_view text)
+{
+    struct kube_semver version;
+
+    kvs_assert(!kube_semver_parse(text, true, &version) ||
+               kube_semver_compare(&version, &version) == 0);
+}
 
 static void fuzz_quantity(struct kvs_view text)
 {

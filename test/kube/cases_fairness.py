@@ -110,7 +110,7 @@ def case_fairness_refusals(server):
             'FlowSchema.flowcontrol.apiserver.k8s.io "bad" is invalid: [spec.matchingPrecedence: Invalid value: 10001: must not be '
             "greater than 10000, spec.rules[0].subjects[1].group: Required value: group is required when subject kind is 'Group', "
             "spec.rules[0].subjects[1].user: Forbidden: user is forbidden when subject kind is not 'User', "
-            "spec.rules[0].resourceRules[0].verbs: Invalid value: []string{\"*\", \"get\"}: if '*' is present, must not specify "
+            "spec.rules[0].resourceRules[0].verbs: Invalid value: [\"*\",\"get\"]: if '*' is present, must not specify "
             "other verbs]")
     queuing = {"queues": 1000000, "handSize": 8, "queueLengthLimit": 1}
     refused(server.call("POST", LEVELS, level("bad", -1, {"type": "Queue", "queuing": queuing})), 422, "Invalid",

@@ -226,5 +226,5 @@ def case_feature_gates(server):
         expect(confined(pod) == keeps, (owner, pod))
     make(server, "/api/v1/nodes", "a", {})
     code, told = warnings(server, "POST", f"{CORE}/pods", {"metadata": {"name": "new"}, "spec": CONFINED})
-    expect(code == 201 and [text.split(":")[0] for text in told if "without this protection" in text] == [
+    expect(code == 201 and sorted(text.split(":")[0] for text in told if "without this protection" in text) == [
         '299 - "spec.hostUsers', '299 - "spec.securityContext.supplementalGroupsPolicy'], told)

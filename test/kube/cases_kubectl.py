@@ -25,7 +25,7 @@ def says(server, line, pattern, status=0, stdin=None, editor=""):
 
 
 def _object_commands(server):
-    says(server, "version", r"Server Version: .*v1\.32")
+    says(server, "version", r"Server Version: .*v1\.36")
     says(server, "get namespaces -o name", r"namespace/default\nnamespace/kube-node-lease\nnamespace/kube-public")
     says(server, "create configmap a --from-literal=x=1", r"configmap/a created")
     says(server, "create configmap a --from-literal=x=1", r'configmaps "a" already exists', 1)
@@ -195,7 +195,7 @@ def _refusals(server):
          r'\* spec.restartPolicy: Unsupported value: "Sometimes": supported values: "Always", "OnFailure", "Never"',
          1, BAD_POD)
     says(server, "create --validate=false -f -", r'The Deployment "d" is invalid: spec.template.metadata.labels: Invalid value: '
-         r'map\[string\]string\{"app":"b"\}: `selector` does not match template `labels`', 1, BAD_SELECTOR)
+         r'\{"app":"b"\}: `selector` does not match template `labels`', 1, BAD_SELECTOR)
     kubectl(server, "create deployment web --image=nginx")
     says(server, "scale deployment web --replicas=-1", r"", 1)
     kubectl(server, "run p --image=nginx")

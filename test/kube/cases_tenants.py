@@ -82,5 +82,5 @@ def case_defaults_in_other_spellings(server):
 
     expect(says("--service-account-lookup=True", "--enable-logs-handler=0", "--goaway-chance=0.0", "--profiling=False",
                 "--livez-grace-period=0m") == (0, ""), "what the server does anyway")
-    for flag in "--service-account-lookup=False", "--goaway-chance=0.001", "--emulated-version=1.3":
+    for flag in "--service-account-lookup=False", "--goaway-chance=0.001":
         expect("is not supported" in says(flag)[1], flag)

@@ -46,7 +46,7 @@ def case_updates_that_name_no_version(server):
     made = server.call("POST", lease, {"metadata": {"name": "a"}, "spec": {"holderIdentity": "x"}})[1]
     del made["metadata"]["resourceVersion"]
     refused(server.call("PUT", f"{lease}/a", made), 422, "Invalid",
-            "metadata.resourceVersion: Invalid value: 0x0: must be specified for an update")
+            "metadata.resourceVersion: Invalid value: 0: must be specified for an update")
     code, _ = server.call("PATCH", f"{lease}/a", {"spec": {"holderIdentity": "y"}}, "application/merge-patch+json")
     expect(code == 200, "a patch is of the version at hand")
 

@@ -205,12 +205,12 @@ static void test_item_owners(void **state)
 static void test_item_of_an_earlier_release(void **state)
 {
     static const char *const texts[][2] = {
-        {"{'kind':'Pod','apiVersion':'v1','metadata':{'name':'p','uid':'u',"
-         "'creationTimestamp':null},'spec':{'containers':[{'name':'c','resources':{'limits':{"
+        {"{'kind':'Pod','apiVersion':'v1','metadata':{'name':'p','uid':'u'"
+         "},'spec':{'containers':[{'name':'c','resources':{'limits':{"
          "'cpu':'0.5','memory':'100mi'}}}]},'status':{}}",
          "{'limits':{'cpu':'500m','memory':'0'}}"},
-        {"{'kind':'Pod','apiVersion':'v1','metadata':{'name':'p','uid':'u',"
-         "'creationTimestamp':null},'spec':{'containers':[{'name':'c','resources':{'limits':{"
+        {"{'kind':'Pod','apiVersion':'v1','metadata':{'name':'p','uid':'u'"
+         "},'spec':{'containers':[{'name':'c','resources':{'limits':{"
          "'cpu':'1.2.3'}},'tty':1}]}}",
          "{'limits':{'cpu':'1.2.3'}}"}, /* wrong elsewhere: left alone */
     };

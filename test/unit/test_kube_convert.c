@@ -142,8 +142,8 @@ static void test_items(void **state)
 static void test_protobuf_values(void **state)
 {
     const struct kube_resource *r = resource("", "v1", "ConfigMap");
-    yyjson_mut_doc *doc = doc_of("{'kind':'ConfigMap','apiVersion':'v1','metadata':{'name':'c',"
-                                 "'creationTimestamp':null},'data':{'a':'b'}}");
+    yyjson_mut_doc *doc = doc_of("{'kind':'ConfigMap','apiVersion':'v1','metadata':{'name':'c'"
+                                 "},'data':{'a':'b'}}");
     const struct kube_kind *kind = kube_kind_find_api(view_str("v1"), view_str("ConfigMap"));
     struct kube_item *item;
     struct rcbuf *proto;

@@ -35,12 +35,10 @@ static void test_normal_form(void **state)
     } cases[] = {
         /* Struct order; what may not be missing is there. */
         {CORE "ConfigMap", "{'data':{'b':'2','a':'1'},'kind':'ConfigMap','apiVersion':'v1'}",
-         "{'kind':'ConfigMap','apiVersion':'v1','metadata':{'creationTimestamp':null},"
+         "{'kind':'ConfigMap','apiVersion':'v1','metadata':{},"
          "'data':{'a':'1','b':'2'}}"},
-        {CORE "Pod", "{}",
-         "{'metadata':{'creationTimestamp':null},'spec':{'containers':null},'status':{}}"},
-        {CORE "Pod", "null",
-         "{'metadata':{'creationTimestamp':null},'spec':{'containers':null},'status':{}}"},
+        {CORE "Pod", "{}", "{'metadata':{},'spec':{'containers':null},'status':{}}"},
+        {CORE "Pod", "null", "{'metadata':{},'spec':{'containers':null},'status':{}}"},
         {CORE "PodSpec", "{'containers':[]}", "{'containers':[]}"},
         {CORE "PodSpec", "{'containers':[{}]}", "{'containers':[{'name':'','resources':{}}]}"},
         {CORE "PodSpec", "{'containers':[null]}", "{'containers':[{'name':'','resources':{}}]}"},
@@ -55,10 +53,9 @@ static void test_normal_form(void **state)
         {CORE "PodSpec",
          "{'containers':null,'priority':null,'volumes':null,'securityContext':null}",
          "{'containers':null}"},
-        {CORE "ConfigMap", "{'data':{'a':null}}",
-         "{'metadata':{'creationTimestamp':null},'data':{'a':''}}"},
+        {CORE "ConfigMap", "{'data':{'a':null}}", "{'metadata':{},'data':{'a':''}}"},
         {META "ObjectMeta", "{'finalizers':['a',null],'creationTimestamp':null}",
-         "{'creationTimestamp':null,'finalizers':['a','']}"},
+         "{'finalizers':['a','']}"},
         /* Embedded structs are flat. */
         {CORE "Volume", "{'emptyDir':{},'name':'v'}", "{'name':'v','emptyDir':{}}"},
         {CORE "Probe", "{'timeoutSeconds':1,'httpGet':{'port':'web','path':'/'}}",
@@ -76,16 +73,14 @@ static void test_normal_form(void **state)
          "{'limits':{'a':'0.5','b':'1000m','c':'1024Ki','d':' 100m\\n','e':0.25,'f':'1.5Gi'}}",
          "{'limits':{'a':'500m','b':'1','c':'1Mi','d':'100m','e':'250m','f':'1536Mi'}}"},
         {CORE "EmptyDirVolumeSource", "{'sizeLimit':'2048Mi'}", "{'sizeLimit':'2Gi'}"},
-        {CORE "Secret", "{'data':{'a':'aGVsbG9='}}",
-         "{'metadata':{'creationTimestamp':null},'data':{'a':'aGVsbG8='}}"},
+        {CORE "Secret", "{'data':{'a':'aGVsbG9='}}", "{'metadata':{},'data':{'a':'aGVsbG8='}}"},
         {CORE "Secret", "{'data':{'a':'aGVs\\nbG8=','b':null,'c':''}}",
-         "{'metadata':{'creationTimestamp':null},'data':{'a':'aGVsbG8=','b':'','c':''}}"},
+         "{'metadata':{},'data':{'a':'aGVsbG8=','b':'','c':''}}"},
         /* Free-form values stay as they are. */
         {"io.k8s.api.apps.v1.ControllerRevision", "{'data':{'z':1,'a':[{'y':null,'b':{}}]}}",
-         "{'metadata':{'creationTimestamp':null},'data':{'z':1,'a':[{'y':null,'b':{}}]},"
+         "{'metadata':{},'data':{'z':1,'a':[{'y':null,'b':{}}]},"
          "'revision':0}"},
-        {"io.k8s.api.apps.v1.ControllerRevision", "{}",
-         "{'metadata':{'creationTimestamp':null},'data':null,'revision':0}"},
+        {"io.k8s.api.apps.v1.ControllerRevision", "{}", "{'metadata':{},'data':null,'revision':0}"},
         /* Lists with a name of their own. */
         {META "APIResource", "{'name':'pods','verbs':['get']}",
          "{'name':'pods','singularName':'','namespaced':false,'kind':'','verbs':['get']}"},
@@ -93,7 +88,7 @@ static void test_normal_form(void **state)
          "{'name':'','singularName':'','namespaced':false,'kind':'','verbs':null}"},
         {"io.k8s.api.authentication.v1.UserInfo", "{'extra':{'b':['x'],'a':null}}",
          "{'extra':{'a':null,'b':['x']}}"},
-        {"io.k8s.api.rbac.v1.Role", "{}", "{'metadata':{'creationTimestamp':null},'rules':null}"},
+        {"io.k8s.api.rbac.v1.Role", "{}", "{'metadata':{},'rules':null}"},
     };
 
     (void)state;
@@ -279,7 +274,7 @@ static void test_unknown_and_duplicate_fields(void **state)
     }
     assert_null(kube_report_finding(&d.report, ARRAY_LEN(want)));
     assert_json(yyjson_mut_doc_get_root(d.doc),
-                "{'metadata':{'creationTimestamp':null,'labels':{'a':'2'}},'spec':{'containers':"
+                "{'metadata':{'labels':{'a':'2'}},'spec':{'containers':"
                 "[{'name':'a','resources':{}},{'name':'b','resources':{}}],'nodeName':'n'},"
                 "'status':{}}");
     buf_init(&strict);

@@ -124,7 +124,7 @@ static void test_questions(void **state)
 {
     struct buf want = text_of(
         "{'kind':'SubjectAccessReview','apiVersion':'authorization.k8s.io/v1beta1','metadata':"
-        "{'creationTimestamp':null},'spec':{'resourceAttributes':{'namespace':'x','verb':'get',"
+        "{},'spec':{'resourceAttributes':{'namespace':'x','verb':'get',"
         "'version':'v1','resource':'pods','name':'p'},'user':'jane','group':['dev']}}");
     struct buf text;
 

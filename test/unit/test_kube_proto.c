@@ -103,8 +103,7 @@ static void test_other_spellings(void **state)
         struct bytes bytes;
         const char *json;
     } cases[] = {
-        {CORE "Pod", BYTES(""),
-         "{'metadata':{'creationTimestamp':null},'spec':{'containers':null},'status':{}}"},
+        {CORE "Pod", BYTES(""), "{'metadata':{},'spec':{'containers':null},'status':{}}"},
         /* Packed numbers, and one by one. */
         {CORE "PodSecurityContext", BYTES("\x22\x02\x01\x02\x20\x03"),
          "{'supplementalGroups':[1,2,3]}"},
@@ -127,14 +126,14 @@ static void test_other_spellings(void **state)
                "b"),
          "{'matchLabels':{'a':'2','b':'3','c':''}}"},
         /* A time of no bytes is none. Nanoseconds are not for metav1.Time. */
-        {META "ObjectMeta", BYTES("\x42\x00"), "{'creationTimestamp':null}"},
+        {META "ObjectMeta", BYTES("\x42\x00"), "{}"},
         {META "ObjectMeta", BYTES("\x42\x04\x08\x01\x10\x05"),
          "{'creationTimestamp':'1970-01-01T00:00:01Z'}"},
         {META "ObjectMeta", BYTES("\x42\x02\x10\x05"),
          "{'creationTimestamp':'1970-01-01T00:00:00Z'}"},
         /* No text at all in a RawExtension; FieldsV1 likewise. */
         {"io.k8s.api.apps.v1.ControllerRevision", BYTES("\x12\x00\x18\x07"),
-         "{'metadata':{'creationTimestamp':null},'data':null,'revision':7}"},
+         "{'metadata':{},'data':null,'revision':7}"},
         {META "ManagedFieldsEntry", BYTES("\x3a\x00"), "{}"},
         {CORE "ResourceRequirements",
          BYTES("\x0a\x05\x0a\x03"

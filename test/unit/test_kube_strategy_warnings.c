@@ -80,7 +80,9 @@ static const struct sample warnings[] = {
 
 static bool check_warnings(const struct sample *s)
 {
+    const struct kube_gates gates = {.releases_back = KUBE_MINOR_LATEST - 32};
     struct kube_change change = {.resource = resource_of(s->resource),
+                                 .gates = &gates,
                                  .doc = kube_json_new(kube_json_heap())};
     yyjson_mut_val *object;
     struct buf got;

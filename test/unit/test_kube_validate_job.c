@@ -141,7 +141,7 @@ static const struct sample jobs[] = {
      "{'metadata':{'name':'j','uid':'u'},'spec':{'manualSelector':true,'selector':{'matchLabels':{}"
      "},"
      "'template':{'spec':{'containers':[{'name':'c','image':'i'}],'restartPolicy':'Never'}}}}",
-     "spec.template: Invalid value: {\"metadata\":{\"creationTimestamp\":null},"
+     "spec.template: Invalid value: {\"metadata\":{},"
      "\"spec\":{\"containers\":[{\"name\":\"c\",\"image\":\"i\",\"resources\":{},"
      "\"imagePullPolicy\":\"Always\",\"terminationMessagePath\":\"/dev/termination-log\","
      "\"terminationMessagePolicy\":\"File\"}],\"restartPolicy\":\"Never\","
