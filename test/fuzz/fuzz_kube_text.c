@@ -20,23 +20,6 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
-static void fuzz_go_value(struct kvs_view text)
-{
-    struct buf json;
-
-    buf_init(&json);
-    kube_go_value_to_json(text, &json);
-    buf_fini(&json);
-}
-
-static void fuzz_semver(struct kvs_view text)
-{
-    struct kube_semver version;
-
-    kvs_assert(!kube_semver_parse(text, true, &version) ||
-               kube_semver_compare(&version, &version) == 0);
-}
-
 static void fuzz_quantity(struct kvs_view text)
 {
     struct kube_quantity q;
@@ -200,6 +183,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     fuzz_version(text);
     (void)kube_intstr_scaled(&value, 10, true, &scaled, &out); /* Only that it ends well. */
     kube_quote(&out, text);
+    kube_go_value_to_json(text, &out);
     buf_fini(&out);
     return 0;
 }

@@ -213,6 +213,9 @@ static void test_item_of_an_earlier_release(void **state)
          "},'spec':{'containers':[{'name':'c','resources':{'limits':{"
          "'cpu':'1.2.3'}},'tty':1}]}}",
          "{'limits':{'cpu':'1.2.3'}}"}, /* wrong elsewhere: left alone */
+        {"{'kind':'PodTemplate','apiVersion':'v1','metadata':{'name':'p','uid':'u'},"
+         "'template':{'metadata':{'creationTimestamp':null},'spec':{'containers':null}}}",
+         "'template':{'metadata':{},"},
     };
     struct fixture *f = *state;
 

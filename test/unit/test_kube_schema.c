@@ -100,7 +100,7 @@ static void test_versions_are_in_order_of_preference(void **state)
         {"batch", "CronJob", "v1"},
         {"", "Pod", "v1"},
         {"networking.k8s.io", "Ingress", "v1"},
-        {"admissionregistration.k8s.io", "MutatingAdmissionPolicy", "v1alpha1"},
+        {"admissionregistration.k8s.io", "MutatingAdmissionPolicy", "v1"},
         {"resource.k8s.io", "ResourceClaim", "v1beta1"},
     };
     size_t n = 0;

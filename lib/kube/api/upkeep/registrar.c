@@ -40,6 +40,7 @@ static const struct {
     {"coordination.k8s.io", 16500},
     {"node.k8s.io", 16300},
     {"discovery.k8s.io", 16200},
+    {"resource.k8s.io", 16200},
     {"flowcontrol.apiserver.k8s.io", 16100},
 };
 
@@ -103,6 +104,7 @@ static void registrar_create(struct kube_registrar *r,
     edit_int(&e, spec, "versionPriority",
              priority == 1000                                     ? 100
              : group[0] == '\0'                                   ? 1
+             : strcmp(group, "resource.k8s.io") == 0              ? 21
              : is_newer                                           ? 30
              : strcmp(group, "flowcontrol.apiserver.k8s.io") == 0 ? 21
                                                                   : 15);
