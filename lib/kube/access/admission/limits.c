@@ -10,7 +10,8 @@
 
 static bool limits_concern(const struct kube_admission *a)
 {
-    return (admit_is(a, KUBE_RES_POD) && a->operation == KUBE_OPERATION_CREATE) ||
+    return a->route->sub == KUBE_SUB_RESIZE ||
+           (admit_is(a, KUBE_RES_POD) && a->operation == KUBE_OPERATION_CREATE) ||
            (admit_is(a, KUBE_RES_PERSISTENT_VOLUME_CLAIM) && a->operation != KUBE_OPERATION_DELETE);
 }
 
@@ -123,7 +124,7 @@ void admit_limits_mutate(struct kube_admission *a)
     struct admit_walk walk;
     const struct kube_item *item;
 
-    if (!limits_concern(a) || !admit_is(a, KUBE_RES_POD)) {
+    if (!limits_concern(a) || a->route->resource->id != KUBE_RES_POD) {
         return;
     }
     admit_walk_begin(a, KUBE_RES_LIMIT_RANGE, a->route->namespace, &walk);
@@ -351,7 +352,7 @@ static void limits_check_range(struct findings *f, yyjson_mut_val *range)
 {
     yyjson_mut_val *limits = kube_json_get(kube_json_get(range, "spec"), "limits");
     yyjson_mut_arr_iter at = yyjson_mut_arr_iter_with(limits);
-    bool is_pod = admit_is(f->a, KUBE_RES_POD);
+    bool is_pod = f->a->route->resource->id == KUBE_RES_POD;
     yyjson_mut_val *limit;
 
     while ((limit = yyjson_mut_arr_iter_next(&at)) != NULL) {

@@ -109,7 +109,8 @@ static bool quota_concerns(const struct quota_case *q)
             unknown = unknown || kube_json_get_view(q->used, kube_json_str(key)) == NULL;
         }
     }
-    if (concerned && admit_is(q->a, KUBE_RES_POD)) {
+    if (concerned && q->a->route->resource->id == KUBE_RES_POD &&
+        !kube_pod_has_own_amounts(kube_json_get(q->a->object, "spec"))) {
         quota_check_pod(q->a, q->name, q->hard);
     }
     if (unknown && q->a->err == 0) {
@@ -209,21 +210,36 @@ static bool pod_scope_changed(const struct kube_admission *a)
 /* Changes cost something where an object can grow. */
 static bool quota_handles(const struct kube_admission *a)
 {
-    if ((a->plugins & (1u << KUBE_PLUGIN_RESOURCE_QUOTA)) == 0 || a->route->sub != KUBE_SUB_NONE ||
+    if ((a->plugins & (1u << KUBE_PLUGIN_RESOURCE_QUOTA)) == 0 ||
+        (a->route->sub != KUBE_SUB_NONE && a->route->sub != KUBE_SUB_RESIZE) ||
         a->route->namespace.len == 0 || a->operation == KUBE_OPERATION_DELETE ||
         kube_resource_is_event(a->route->resource)) {
         return false;
     }
-    return a->operation == KUBE_OPERATION_CREATE || admit_is(a, KUBE_RES_SERVICE) ||
-           admit_is(a, KUBE_RES_PERSISTENT_VOLUME_CLAIM) ||
+    return a->operation == KUBE_OPERATION_CREATE || a->route->sub == KUBE_SUB_RESIZE ||
+           admit_is(a, KUBE_RES_SERVICE) || admit_is(a, KUBE_RES_PERSISTENT_VOLUME_CLAIM) ||
            (admit_is(a, KUBE_RES_POD) && pod_scope_changed(a));
+}
+
+/* A resize is charged by its spec. The status may call an earlier resize infeasible, and then any
+ * amount would be free. */
+static yyjson_mut_val *quota_object(struct kube_admission *a)
+{
+    yyjson_mut_val *pod;
+
+    if (a->route->sub != KUBE_SUB_RESIZE) {
+        return a->object;
+    }
+    pod = kube_json_copy(a->doc, a->object);
+    edit_copy(&a->edit, edit_object(&a->edit, pod, "status"), "conditions", NULL);
+    return pod;
 }
 
 /* What the request adds: amounts above zero only. */
 static struct kube_amounts quota_delta(struct kube_admission *a, yyjson_mut_val *old)
 {
     const struct kube_resource *r = a->route->resource;
-    struct kube_amounts delta = kube_quota_usage(a->arena, r, a->object, 0);
+    struct kube_amounts delta = kube_quota_usage(a->arena, r, quota_object(a), 0);
     struct kube_amounts before = kube_amounts_make(a->arena);
     size_t kept = 0;
 

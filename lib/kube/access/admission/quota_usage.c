@@ -10,6 +10,7 @@
 #include "kube/object/meta/object_meta.h"
 #include "kube/object/pod/resource_claims.h"
 #include "kube/object/text/timestamp.h"
+#include "kube/object/pod/held.h"
 #include "kube/object/volume/attributes.h"
 
 static const char class_suffix[] = ".storageclass.storage.k8s.io/";
@@ -184,6 +185,8 @@ static void usage_of_pod(struct kube_amounts *to, yyjson_mut_val *pod, int64_t n
     if (!pod_is_alive(pod, now_s)) {
         return;
     }
+    pod = kube_pod_as_held(to->arena, pod);
+    to->failed = to->failed || pod == NULL;
     requests = kube_amounts_of_pod(to->arena, pod, "requests", true);
     limits = kube_amounts_of_pod(to->arena, pod, "limits", true);
     usage_count(to, "pods", 1);

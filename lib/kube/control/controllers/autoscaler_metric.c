@@ -7,6 +7,7 @@
 #include "kube/object/meta/object_meta.h"
 #include "kube/object/text/duration.h"
 #include "kube/object/text/quantity.h"
+#include "kube/object/pod/amounts.h"
 
 /* A resource, of all containers or of one. */
 struct measured {
@@ -147,10 +148,21 @@ static struct kvs_view count_resource(struct control_sync *s,
 
         all[i] = read_pod(pods->items[i], pods->objects[i]);
         read_use(m, pods->used[i], &all[i]);
-        if (target->percent > 0 && (!add_requests(m, kube_json_get(spec, "containers"), false,
-                                                  &all[i].request, &container) ||
-                                    !add_requests(m, kube_json_get(spec, "initContainers"), true,
-                                                  &all[i].request, &container))) {
+        if (target->percent > 0 && m->container.len == 0 &&
+            !kube_json_is_empty(kube_json_get(kube_json_get(spec, "resources"), "requests"))) {
+            struct kube_amounts requests =
+                kube_amounts_of_pod(s->arena, pods->objects[i], "requests", true);
+            const struct kube_amount *request = kube_amounts_find(&requests, m->resource);
+
+            if (request == NULL) {
+                return sync_print(s, "missing pod-level request for %.*s in Pod %.*s",
+                                  PRINT_VIEW(m->resource), PRINT_VIEW(pods->items[i]->name));
+            }
+            all[i].request = kube_quantity_milli(&request->value);
+        } else if (target->percent > 0 && (!add_requests(m, kube_json_get(spec, "containers"),
+                                                         false, &all[i].request, &container) ||
+                                           !add_requests(m, kube_json_get(spec, "initContainers"),
+                                                         true, &all[i].request, &container))) {
             return sync_print(s, "missing request for %.*s in container %.*s of Pod %.*s",
                               PRINT_VIEW(m->resource), PRINT_VIEW(container),
                               PRINT_VIEW(pods->items[i]->name));

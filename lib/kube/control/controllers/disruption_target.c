@@ -8,6 +8,7 @@
 #include "base/rcbuf.h"
 #include "kube/control/controllers/condition.h"
 #include "kube/control/controllers/sync.h"
+#include "kube/object/meta/object_meta.h"
 
 #define CONDITION "DisruptionTarget"
 
@@ -46,6 +47,8 @@ static void target_expire(struct control_sync *s, const struct kube_item *item)
         return;
     }
     condition_put(s, status, &(struct condition){.type = CONDITION, .status = "False"});
+    edit_count(&s->edit, condition_find(status, CONDITION), "observedGeneration",
+               kube_meta_generation(pod));
     (void)control_update(s, "pods", "status", pod);
 }
 

@@ -33,6 +33,7 @@ static void pod_mark(struct control_sync *s, yyjson_mut_val *pod, const char *wh
 
     if (!kube_json_is(status, "phase", "Succeeded") && !kube_json_is(status, "phase", "Failed")) {
         edit_text(&s->edit, status, "phase", VIEW_LITERAL("Failed"));
+        edit_count(&s->edit, status, "observedGeneration", kube_meta_generation(pod));
     }
     if (why != NULL) {
         condition_set(s, status,
@@ -40,6 +41,8 @@ static void pod_mark(struct control_sync *s, yyjson_mut_val *pod, const char *wh
                                           .status = "True",
                                           .reason = "DeletionByPodGC",
                                           .message = view_str(why)});
+        edit_count(&s->edit, condition_find(status, "DisruptionTarget"), "observedGeneration",
+                   kube_meta_generation(pod));
     }
 }
 

@@ -197,8 +197,19 @@ static struct kvs_view phase_of(const struct kube_item *item)
     return phase;
 }
 
-/* Something is given back when an object goes, when a pod ends, and when a service needs no node
- * port any more. */
+/* True if the generation is above 1. Parsing every change of every pod would cost too much, and a
+ * wrong guess only causes a recount. */
+static bool may_be_resized(const struct kube_item *pod)
+{
+    static const char first[] = "\"generation\":1,";
+    struct kvs_view json = rcbuf_view(pod->json);
+
+    return memmem(json.data, json.len, first, strlen(first)) == NULL &&
+           memmem(json.data, json.len, first, strlen("\"generation\":")) != NULL;
+}
+
+/* Something is given back when an object goes, when a pod ends or shrinks, and when a service needs
+ * no node port any more. */
 static bool
 gives_back(const struct kube_resource *r, const struct kube_item *old, const struct kube_item *now)
 {
@@ -206,7 +217,7 @@ gives_back(const struct kube_resource *r, const struct kube_item *old, const str
         return false;
     }
     return now == NULL || !view_equal(phase_of(old), phase_of(now)) ||
-           r == control_resource("services");
+           r == control_resource("services") || (r->id == KUBE_RES_POD && may_be_resized(now));
 }
 
 static void

@@ -122,6 +122,7 @@ static void pod_mark(struct control_sync *s, yyjson_mut_val *pod)
     edit_text(&s->edit, condition, "reason", VIEW_LITERAL("DeletionByTaintManager"));
     edit_text(&s->edit, condition, "message",
               VIEW_LITERAL("Taint manager: deleting due to NoExecute taint"));
+    edit_count(&s->edit, condition, "observedGeneration", kube_meta_generation(pod));
     (void)control_update(s, "pods", "status", pod);
 }
 

@@ -59,6 +59,7 @@ int sched_class_key(yyjson_mut_val *pod, struct buf *to)
     key_add(to, kube_meta_labels(pod));
     key_add_members(to, kube_meta_controller(pod), owner_members);
     key_add_members(to, spec, spec_members);
+    key_add(to, kube_json_get(spec, "resources"));
     key_add_list(to, kube_json_get(spec, "containers"), container_members);
     key_add_list(to, kube_json_get(spec, "initContainers"), container_members);
     while ((volume = yyjson_mut_arr_iter_next(&it)) != NULL) {

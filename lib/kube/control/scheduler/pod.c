@@ -14,6 +14,7 @@
 #include "kube/control/scheduler/queue.h"
 #include "kube/control/scheduler/scheduler_int.h"
 #include "kube/object/text/timestamp.h"
+#include "kube/object/pod/held.h"
 
 static struct sched_pod *pod_new(struct kvs_view key, struct kvs_view uid)
 {
@@ -271,6 +272,18 @@ static int pod_update(struct sched *s,
     return err;
 }
 
+static int pod_class_get(struct sched *s, yyjson_mut_val *object, struct sched_class **ret_class)
+{
+    struct arena arena;
+    int err;
+
+    arena_init(&arena, 0);
+    object = kube_pod_as_held(&arena, object);
+    err = object != NULL ? sched_class_get(s, object, ret_class) : KVS_E_NOMEM;
+    arena_fini(&arena);
+    return err;
+}
+
 int sched_pod_apply(struct sched *s, struct kvs_view key, yyjson_mut_val *object, uint64_t now_ms)
 {
     struct sched_pod *pod = kube_keymap_get(&s->pods, key);
@@ -286,7 +299,7 @@ int sched_pod_apply(struct sched *s, struct kvs_view key, yyjson_mut_val *object
     if (err != 0 || object == NULL || pod_is_over(object) || !pod_is_ours(s, object)) {
         return err;
     }
-    if (sched_class_get(s, object, &class) != 0) {
+    if (pod_class_get(s, object, &class) != 0) {
         return KVS_E_NOMEM;
     }
     if (pod == NULL) {

@@ -10,6 +10,7 @@
 #include "base/checksum.h"
 #include "base/map.h"
 #include "base/view.h"
+#include "kube/object/schema/catalog_gates.h"
 
 /* An interned string; it lives as long as the definitions. */
 struct definition_text {
@@ -520,8 +521,11 @@ int kube_definitions_commit(struct kube_definitions *d)
     return err;
 }
 
-int kube_definitions_hide(struct kube_definitions *d, const bool *hidden)
+int kube_definitions_hide(struct kube_definitions *d,
+                          const bool *hidden,
+                          const struct kube_gates *gates)
 {
+    kube_catalog_set_gates(d->catalog, gates);
     return kube_catalog_hide(d->catalog, hidden);
 }
 

@@ -7,8 +7,11 @@
 #include "base/attr.h"
 
 struct kube_definitions;
+struct kube_gates;
 
-/* kube_catalog_hide on their catalog. */
-KVS_MUST_USE int kube_definitions_hide(struct kube_definitions *d, const bool *hidden);
+/* kube_catalog_hide and kube_catalog_set_gates on their catalog. */
+KVS_MUST_USE int kube_definitions_hide(struct kube_definitions *d,
+                                       const bool *hidden,
+                                       const struct kube_gates *gates);
 
 #endif

@@ -164,6 +164,16 @@ static void check_container(const struct check *container, void *ctx)
     container_check_restart(container, false);
 }
 
+static void check_init_resize(const struct check *policy, void *ctx)
+{
+    (void)ctx;
+    if (kube_gates_minor(policy->change->gates) >= 36 &&
+        kube_json_is(policy->object, "restartPolicy", "RestartContainer")) {
+        check_say(policy, "restartPolicy", kube_bad_string(view_str("RestartContainer")),
+                  "must not be set to 'RestartContainer' for non-sidecar initContainers");
+    }
+}
+
 /* What starts before the others and ends has no probes, unless it goes on as a sidecar. */
 static void check_init_container(const struct check *container, void *ctx)
 {
@@ -189,6 +199,7 @@ static void check_init_container(const struct check *container, void *ctx)
                          "may not be set for init containers without restartPolicy=Always");
         }
     }
+    check_each(container, "resizePolicy", check_init_resize, NULL);
 }
 
 /* --- visitors --------------------------------------------------------------------------------- */

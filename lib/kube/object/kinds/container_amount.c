@@ -5,6 +5,7 @@
 #include "base/view.h"
 #include "kube/object/json/tree.h"
 #include "kube/object/kinds/pod_int.h"
+#include "kube/object/pod/amounts.h"
 
 static const char *const of_containers[] = {"cpu", "ephemeral-storage", "memory"};
 /* Resource names that are valid for quotas but not for containers. */
@@ -67,21 +68,38 @@ static bool is_shared(struct kvs_view name)
     return is_native(name) && !is_huge_pages(name);
 }
 
+static bool is_of_containers(struct kvs_view name)
+{
+    return is_huge_pages(name) || is_among(name, of_containers, ARRAY_LEN(of_containers));
+}
+
+static bool check_any_resource_name(struct kube_errors *errors,
+                                    const struct kube_path *path,
+                                    struct kvs_view name)
+{
+    struct kube_name_messages messages;
+
+    if (!kube_name_qualified(name, &messages)) {
+        kube_errors_names(errors, path, name, &messages);
+        return false;
+    }
+    if (memchr(name.data, '/', name.len) == NULL && !is_of_containers(name) &&
+        !is_among(name, of_quotas, ARRAY_LEN(of_quotas))) {
+        kube_errors_invalid(errors, path, kube_bad_string(name),
+                            "must be a standard resource type or fully qualified");
+        return false;
+    }
+    return true;
+}
+
 void pod_check_resource_name(struct kube_errors *errors,
                              const struct kube_path *path,
                              struct kvs_view name)
 {
     bool plain = memchr(name.data, '/', name.len) == NULL;
-    bool known = is_huge_pages(name) || is_among(name, of_containers, ARRAY_LEN(of_containers));
-    struct kube_name_messages messages;
 
-    if (!kube_name_qualified(name, &messages)) {
-        kube_errors_names(errors, path, name, &messages);
-    } else if (plain && !known && !is_among(name, of_quotas, ARRAY_LEN(of_quotas))) {
-        kube_errors_invalid(errors, path, kube_bad_string(name),
-                            "must be a standard resource type or fully qualified");
-    }
-    if (plain && !known) {
+    (void)check_any_resource_name(errors, path, name);
+    if (plain && !is_of_containers(name)) {
         kube_errors_invalid(errors, path, kube_bad_string(name),
                             "must be a standard resource for containers");
     } else if (!plain && !is_native(name) && !is_extended(name)) {
@@ -124,9 +142,24 @@ static void check_pages(const struct amount *a)
     }
 }
 
-static void check_amount(const struct amount *a)
+static void check_pod_level_name(const struct amount *a)
 {
-    pod_check_resource_name(a->resources->errors, &a->path, a->name);
+    static const char *const supported[] = {"cpu", "hugepages-", "memory"};
+
+    if (check_any_resource_name(a->resources->errors, &a->path, a->name) &&
+        !kube_amount_is_pod_level(a->name)) {
+        kube_errors_not_supported(a->resources->errors, &a->path, kube_bad_string(a->name),
+                                  supported, ARRAY_LEN(supported));
+    }
+}
+
+static void check_amount(const struct amount *a, bool is_pod_level)
+{
+    if (is_pod_level) {
+        check_pod_level_name(a);
+    } else {
+        pod_check_resource_name(a->resources->errors, &a->path, a->name);
+    }
     if (a->q.nano < 0) {
         say(a, CHECK_NOT_NEGATIVE);
     }
@@ -163,6 +196,7 @@ static void check_against_limit(const struct amount *request, struct kvs_view li
 }
 
 struct found {
+    bool is_pod_level;
     bool pages;
     bool cpu_or_memory;
 };
@@ -187,7 +221,7 @@ static void check_amounts(const struct check *resources,
         if (kube_quantity_parse(a.text, &a.q, NULL) != 0) {
             continue; /* Decoding has refused it. */
         }
-        check_amount(&a);
+        check_amount(&a, found->is_pod_level);
         if (limits != NULL) {
             struct kube_tree_slot *limit = kube_tree_index_find(limits, a.name);
 
@@ -293,7 +327,7 @@ static void check_claim(const struct check *claim, void *ctx)
 void pod_check_resources(const struct check *resources, const struct pod_rules *rules)
 {
     struct kube_tree_index limits;
-    struct found found = {0};
+    struct found found = {.is_pod_level = resources->path->parent == rules->spec->path};
 
     if (kube_tree_index_init(&limits, kube_json_get(resources->object, "limits")) != 0) {
         resources->errors->failed = true;

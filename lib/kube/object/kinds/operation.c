@@ -60,6 +60,9 @@ static const struct kube_operation_rule rules[] = {
     {ALL, KUBE_SUB_EPHEMERALCONTAINERS, GET, NULL, NULL, false, NULL},
     {ALL, KUBE_SUB_EPHEMERALCONTAINERS, WRITE, IDENTITY " spec.ephemeralContainers", NULL, false,
      NULL},
+    {ALL, KUBE_SUB_RESIZE, GET, NULL, NULL, false, NULL},
+    {ALL, KUBE_SUB_RESIZE, WRITE, IDENTITY " spec.containers spec.initContainers spec.resources",
+     NULL, false, NULL},
 
     /* The server assigns the pod and adds the binding's annotations; deletes it; stores nothing. */
     {ALL, KUBE_SUB_BINDING, CREATE, NULL, NULL, false, NULL},

@@ -5,6 +5,8 @@
 #include "kube/object/kinds/pod_int.h"
 #include "kube/object/kinds/strategy_int.h"
 #include "kube/object/pod/qos.h"
+#include "kube/object/kinds/pod_resources.h"
+#include "kube/object/json/list_index.h"
 
 /* --- containers ------------------------------------------------------------------------------- */
 
@@ -189,6 +191,7 @@ static void pod_only_default(struct kube_edit *e, yyjson_mut_val *spec)
 {
     edit_each(e, spec, "containers", requests_default);
     edit_each(e, spec, "initContainers", requests_default);
+    pod_level_default(e, spec);
     edit_default_bool(e, spec, "enableServiceLinks", true);
     if (kube_json_get_int(spec, "terminationGracePeriodSeconds", 0) < 0) {
         edit_put(e, spec, "terminationGracePeriodSeconds", yyjson_mut_sint(e->doc, 1));
@@ -301,11 +304,40 @@ pod_keep_all_but_ephemeral(struct kube_edit *e, yyjson_mut_val *pod, yyjson_mut_
     }
 }
 
+static void keep_observed(struct kube_edit *e, yyjson_mut_val *to, yyjson_mut_val *old)
+{
+    static const char name[] = "observedGeneration";
+
+    if (kube_json_get_int(to, name, 0) == 0 && kube_json_get(old, name) != NULL) {
+        edit_copy(e, to, name, kube_json_get(old, name));
+    }
+}
+
+/* Older clients drop the field observedGeneration. */
+static void keep_generations(struct kube_edit *e, yyjson_mut_val *status, yyjson_mut_val *old)
+{
+    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(kube_json_get(status, "conditions"));
+    struct kube_list_index before;
+    yyjson_mut_val *condition;
+
+    keep_observed(e, status, old);
+    kube_list_index_init(&before, kube_json_get(old, "conditions"), "type");
+    while ((condition = yyjson_mut_arr_iter_next(&it)) != NULL) {
+        keep_observed(e, condition, kube_list_index_find(&before, condition));
+    }
+    kube_list_index_fini(&before);
+}
+
 void pod_prepare_update(struct kube_edit *e, yyjson_mut_val *pod, yyjson_mut_val *old)
 {
     yyjson_mut_val *class = kube_json_get(kube_json_get(old, "status"), "qosClass");
 
-    if (e->change->sub == KUBE_SUB_EPHEMERALCONTAINERS) {
+    if (e->change->sub == KUBE_SUB_STATUS) {
+        keep_generations(e, edit_object(e, pod, "status"), kube_json_get(old, "status"));
+    }
+    if (e->change->sub == KUBE_SUB_RESIZE) {
+        pod_resize_prepare(e, kube_json_get(pod, "spec"), kube_json_get(old, "spec"));
+    } else if (e->change->sub == KUBE_SUB_EPHEMERALCONTAINERS) {
         pod_keep_all_but_ephemeral(e, pod, old);
     } else if (e->change->sub == KUBE_SUB_STATUS &&
                kube_json_get_str(kube_json_get(pod, "status"), "qosClass").len == 0) {

@@ -5,6 +5,7 @@
 #include "kube/object/kinds/pod_int.h"
 #include "kube/object/kinds/versions.h"
 #include "kube/object/meta/meta_validate.h"
+#include "kube/object/kinds/pod_resources.h"
 
 /* --- names ------------------------------------------------------------------------------------ */
 
@@ -287,6 +288,7 @@ static void check_spec(struct pod_rules *rules)
     pod_check_volumes(rules);
     check_each(spec, "resourceClaims", check_claim, NULL);
     pod_check_containers(rules);
+    pod_level_check(rules);
     check_required_one_of(spec, "restartPolicy", restarts, ARRAY_LEN(restarts));
     check_dns_policy(spec);
     kube_meta_validate_labels(kube_json_get(spec->object, "nodeSelector"), &selector, spec->errors);

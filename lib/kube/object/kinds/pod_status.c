@@ -225,9 +225,20 @@ static void check_containers(const struct check *status,
 
 /* --- the whole -------------------------------------------------------------------------------- */
 
+static void check_generation(const struct check *c)
+{
+    int64_t generation = kube_json_get_int(c->object, "observedGeneration", 0);
+
+    if (generation < 0) {
+        check_say(c, "observedGeneration", kube_bad_int(generation),
+                  "must be a non-negative integer");
+    }
+}
+
 static void check_condition(const struct check *condition, void *ctx)
 {
     (void)ctx;
+    check_generation(condition);
     check_text(condition, "Type", pod_text(condition->object, "type"), kube_name_qualified);
 }
 
@@ -291,6 +302,7 @@ void pod_check_status(const struct check *status, yyjson_mut_val *pod)
 
     check_metadata(status, &spec, pod);
     check_nomination(status, &spec);
+    check_generation(status);
     /* A pod that was stored without a class gets one from its kubelet. */
     if (pod_text(status->old, "qosClass").len > 0) {
         check_immutable(status, status->old, "qosClass");

@@ -7,6 +7,7 @@
 #include "kube/object/json/list_index.h"
 #include "kube/object/kinds/pod_int.h"
 #include "kube/object/meta/object_meta.h"
+#include "kube/object/kinds/pod_resources.h"
 
 static void check_deadline(const struct check *spec, yyjson_mut_val *old)
 {
@@ -385,6 +386,8 @@ void pod_validate_update(const struct kube_change *change,
         kube_errors_forbidden(errors, &path, "static pods do not support ephemeral containers");
     } else if (change->sub == KUBE_SUB_EPHEMERALCONTAINERS) {
         check_ephemeral_kept(&spec, old);
+    } else if (change->sub == KUBE_SUB_RESIZE) {
+        pod_resize_check(&spec, old_pod);
     } else {
         check_changes(&spec, old);
     }

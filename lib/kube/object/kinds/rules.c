@@ -232,6 +232,15 @@ rules_prepare_update(struct kube_rules *rules, yyjson_mut_val *object, yyjson_mu
     return err != 0 ? err : rules_drop(rules, object, old);
 }
 
+/* Pods have a generation since 1.33. */
+static bool rules_has_generation(const struct kube_rules *rules, unsigned trait)
+{
+    const struct kube_resource *r = rules->route->resource;
+
+    return r->id == KUBE_RES_POD ? kube_gates_minor(rules->gates) >= 33
+                                 : kube_resource_has(r, trait);
+}
+
 int kube_rules_create(struct kube_rules *rules, yyjson_mut_val *object)
 {
     const struct kube_resource *r = rules->route->resource;
@@ -258,7 +267,7 @@ int kube_rules_create(struct kube_rules *rules, yyjson_mut_val *object)
         !rules_put(rules, kube_meta_get(object), "deletionTimestamp", deleted)) {
         err = KVS_E_NOMEM;
     }
-    if (err == 0 && kube_resource_has(r, KUBE_TRAIT_SETS_GENERATION)) {
+    if (err == 0 && rules_has_generation(rules, KUBE_TRAIT_SETS_GENERATION)) {
         err = kube_meta_set_number(rules->doc, object, "generation", 1);
     }
     if (err == 0) {
@@ -496,7 +505,7 @@ int kube_rules_update(struct kube_rules *rules,
         err = rules_spec_changed(r, object, old, &changed);
     }
     changed = changed || has_other_endpoints || rules_metadata_counts(rules, object, old);
-    if (err == 0 && changed && kube_resource_has(r, KUBE_TRAIT_COUNTS_GENERATION) &&
+    if (err == 0 && changed && rules_has_generation(rules, KUBE_TRAIT_COUNTS_GENERATION) &&
         !rules_count(rules, object)) {
         err = KVS_E_NOMEM;
     }

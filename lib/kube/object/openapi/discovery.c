@@ -6,6 +6,7 @@
 
 #include "base/base64.h"
 #include "base/view.h"
+#include "kube/object/schema/catalog_gates.h"
 
 static const char *const verb_names[] = {
     "create", "delete", "deletecollection", "get", "list", "patch", "update", "watch",
@@ -25,6 +26,7 @@ static const struct kube_sub_facts subs[] = {
     {KUBE_SUB_LOG, NULL, NULL, NULL, KUBE_VERB_GET},
     {KUBE_SUB_PORTFORWARD, NULL, NULL, "PodPortForwardOptions", KUBE_VERB_CREATE | KUBE_VERB_GET},
     {KUBE_SUB_PROXY, NULL, NULL, "ProxyOptions", KUBE_VERB_CREATE | KUBE_VERB_DELETE | CHANGE},
+    {KUBE_SUB_RESIZE, NULL, NULL, NULL, CHANGE},
     {KUBE_SUB_SCALE, "autoscaling", "v1", "Scale", CHANGE},
     {KUBE_SUB_STATUS, NULL, NULL, NULL, CHANGE},
     {KUBE_SUB_TOKEN, "authentication.k8s.io", "v1", "TokenRequest", KUBE_VERB_CREATE},
@@ -206,7 +208,7 @@ void kube_discovery_resources(const struct kube_catalog *catalog,
         first = false;
         write_resource(r, to);
         for (size_t j = 0; j < N_SUBS; j++) {
-            if ((r->subresources & subs[j].sub) != 0) {
+            if ((kube_catalog_subresources(catalog, r) & subs[j].sub) != 0) {
                 write_subresource(r, &subs[j], to);
             }
         }
@@ -223,14 +225,16 @@ write_response_kind(const char *group, const char *version, const char *kind, st
                version, kind);
 }
 
-static void write_aggregated_subs(const struct kube_resource *r, struct buf *to)
+static void write_aggregated_subs(const struct kube_catalog *catalog,
+                                  const struct kube_resource *r,
+                                  struct buf *to)
 {
     bool first = true;
 
     for (size_t j = 0; j < N_SUBS; j++) {
         const struct kube_sub_facts *s = &subs[j];
 
-        if ((r->subresources & s->sub) == 0) {
+        if ((kube_catalog_subresources(catalog, r) & s->sub) == 0) {
             continue;
         }
         buf_append_str(to, first ? ",\"subresources\":[" : ",");
@@ -247,7 +251,9 @@ static void write_aggregated_subs(const struct kube_resource *r, struct buf *to)
     buf_append_str(to, first ? "" : "]");
 }
 
-static void write_aggregated_resource(const struct kube_resource *r, struct buf *to)
+static void write_aggregated_resource(const struct kube_catalog *catalog,
+                                      const struct kube_resource *r,
+                                      struct buf *to)
 {
     buf_printf(to, "{\"resource\":\"%s\",", r->plural);
     write_response_kind(r->group, r->version, r->kind, to);
@@ -256,7 +262,7 @@ static void write_aggregated_resource(const struct kube_resource *r, struct buf 
     write_verbs(r->verbs, to);
     write_words("shortNames", r->short_names, to);
     write_words("categories", r->categories, to);
-    write_aggregated_subs(r, to);
+    write_aggregated_subs(catalog, r, to);
     buf_append_str(to, "}");
 }
 
@@ -275,7 +281,7 @@ static void write_aggregated_version(const struct kube_catalog *catalog,
             kube_catalog_serves(catalog, r)) {
             buf_append_str(to, first ? "" : ",");
             first = false;
-            write_aggregated_resource(r, to);
+            write_aggregated_resource(catalog, r, to);
         }
     }
     buf_append_str(to, "],\"freshness\":\"Current\"}");

@@ -5,6 +5,7 @@
 #include "base/view.h"
 #include "kube/object/openapi/discovery.h"
 #include "kube/object/openapi/openapi_int.h"
+#include "kube/object/schema/catalog_gates.h"
 
 /* --- documents -------------------------------------------------------------------------------- */
 
@@ -277,7 +278,8 @@ static yyjson_mut_val *openapi_sub(struct openapi *o,
     yyjson_mut_val *item;
     char suffix[64];
 
-    if ((r->subresources & facts->sub) == 0 || !openapi_sub_has_schema(facts)) {
+    if ((kube_catalog_subresources(o->catalog, r) & facts->sub) == 0 ||
+        !openapi_sub_has_schema(facts)) {
         return NULL;
     }
     op.sub = kube_subresource_name(facts->sub);

@@ -101,6 +101,7 @@ struct pod_amount {
         POD_SIDECAR, /* begins before the containers, and stays */
         POD_INIT,    /* has ended before the containers begin */
         POD_CONTAINER,
+        POD_LEVEL,
         POD_OVERHEAD,
     } part;
     bool is_default;
@@ -114,6 +115,7 @@ struct pod_amounts {
     const char *which;                  /* "requests" or "limits" */
     const struct kube_amount *defaults; /* for containers that do not name the resource */
     size_t n_defaults;
+    bool only_containers;
     bool has_defaults; /* among the items */
 };
 
@@ -139,6 +141,9 @@ static void pod_add_map(struct pod_amounts *p, yyjson_mut_val *map, unsigned par
 
         *item = (struct pod_amount){.name = kube_json_str(key), .order = p->n};
         item->part = part;
+        if (part == POD_LEVEL && !kube_amount_is_pod_level(item->name)) {
+            continue;
+        }
         if (kube_quantity_parse(kube_json_str(yyjson_mut_obj_iter_get_val(key)), &item->value,
                                 NULL) == 0) {
             p->n++;
@@ -209,6 +214,10 @@ pod_total(const struct pod_amount *items, size_t n, bool defaults, bool *ret_has
             continue;
         }
         *ret_has = true;
+        if (items[i].part == POD_LEVEL) {
+            most = items[i].value;
+            continue;
+        }
         kube_quantity_add(&at_once, &items[i].value);
         if (items[i].part != POD_INIT) {
             running = at_once;
@@ -228,14 +237,18 @@ pod_read(struct pod_amounts *p, struct arena *arena, yyjson_mut_val *spec, bool 
     yyjson_mut_val *init = kube_json_get(spec, "initContainers");
     yyjson_mut_val *containers = kube_json_get(spec, "containers");
     yyjson_mut_val *fixed = overhead ? kube_json_get(spec, "overhead") : NULL;
+    yyjson_mut_val *own =
+        p->only_containers ? NULL : kube_json_get(kube_json_get(spec, "resources"), p->which);
 
-    p->capacity = pod_count(p, init) + pod_count(p, containers) + yyjson_mut_obj_size(fixed);
+    p->capacity = pod_count(p, init) + pod_count(p, containers) + yyjson_mut_obj_size(fixed) +
+                  yyjson_mut_obj_size(own);
     p->items = amounts_alloc(arena, p->capacity + 1, sizeof *p->items);
     if (p->items == NULL) {
         return;
     }
     pod_add_containers(p, init, true);
     pod_add_containers(p, containers, false);
+    pod_add_map(p, own, POD_LEVEL);
     pod_add_map(p, fixed, POD_OVERHEAD);
     qsort(p->items, p->n, sizeof *p->items, pod_amount_order);
 }
@@ -271,6 +284,29 @@ kube_amounts_of_pod(struct arena *arena, yyjson_mut_val *pod, const char *which,
 
     pod_read(&p, arena, kube_json_get(pod, "spec"), overhead);
     return pod_sum(&p, arena, false);
+}
+
+struct kube_amounts
+kube_amounts_of_containers(struct arena *arena, yyjson_mut_val *spec, const char *which)
+{
+    struct pod_amounts p = {.which = which, .only_containers = true};
+
+    pod_read(&p, arena, spec, false);
+    return pod_sum(&p, arena, false);
+}
+
+bool kube_pod_has_own_amounts(yyjson_mut_val *spec)
+{
+    yyjson_mut_val *resources = kube_json_get(spec, "resources");
+
+    return !kube_json_is_empty(kube_json_get(resources, "requests")) ||
+           !kube_json_is_empty(kube_json_get(resources, "limits"));
+}
+
+bool kube_amount_is_pod_level(struct kvs_view name)
+{
+    return view_equal_str(name, "cpu") || view_equal_str(name, "memory") ||
+           view_starts_with(name, "hugepages-");
 }
 
 struct kube_requests kube_requests_read(struct arena *arena,

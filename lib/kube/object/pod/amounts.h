@@ -34,9 +34,17 @@ const struct kube_amount *kube_amounts_find(const struct kube_amounts *a, struct
 
 /* What a pod needs of each resource, "requests" or "limits": all its containers together, or the
  * greatest of those that run before them, with the sidecars that run by then. `overhead`: what its
- * runtime needs is added. */
+ * runtime needs is added. Pod-level amounts replace those of the containers. */
 struct kube_amounts
 kube_amounts_of_pod(struct arena *arena, yyjson_mut_val *pod, const char *which, bool overhead);
+
+/* The same without pod-level amounts and overhead. */
+struct kube_amounts
+kube_amounts_of_containers(struct arena *arena, yyjson_mut_val *spec, const char *which);
+
+/* Whether spec.resources has requests or limits, and whether it may name a resource. */
+bool kube_pod_has_own_amounts(yyjson_mut_val *spec);
+bool kube_amount_is_pod_level(struct kvs_view name);
 
 /* A pod's total requests, with overhead. Both lists name the same resources. */
 struct kube_requests {

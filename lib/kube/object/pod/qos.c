@@ -37,8 +37,12 @@ const char *kube_pod_qos(yyjson_mut_val *spec)
 {
     static const char *const lists[] = {"containers", "initContainers"};
     struct qos_sum sum = {.guaranteed = true};
+    bool is_pod_level = kube_json_is_set(kube_json_get(spec, "resources"));
 
-    for (size_t i = 0; i < sizeof lists / sizeof lists[0]; i++) {
+    if (is_pod_level) {
+        qos_add(&sum, spec);
+    }
+    for (size_t i = 0; !is_pod_level && i < sizeof lists / sizeof lists[0]; i++) {
         yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(kube_json_get(spec, lists[i]));
         yyjson_mut_val *container;
 

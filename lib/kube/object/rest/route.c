@@ -6,6 +6,7 @@
 #include "base/attr.h"
 #include "base/view.h"
 #include "kube/object/rest/query.h"
+#include "kube/object/schema/catalog_gates.h"
 
 enum { SEGMENTS_MAX = 16 };
 
@@ -113,7 +114,7 @@ static bool route_resource(struct kube_route *route, struct segments *s)
         sub = segments_take(s);
         route->sub = kube_subresource_find(sub);
         if (s->is_watch || route->name.len == 0 ||
-            (route->resource->subresources & route->sub) == 0) {
+            (kube_catalog_subresources(s->catalog, route->resource) & route->sub) == 0) {
             return false;
         }
     }

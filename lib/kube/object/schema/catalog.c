@@ -6,6 +6,7 @@
 #include "base/alloc.h"
 #include "base/assert.h"
 #include "base/view.h"
+#include "kube/object/schema/catalog_gates.h"
 
 struct kube_catalog {
     const struct kube_resource **custom; /* sorted */
@@ -14,6 +15,7 @@ struct kube_catalog {
     size_t n_groups;
     const char **versions; /* of those groups, each list ended by NULL */
     const bool *hidden;    /* NULL: none are */
+    const struct kube_gates *gates;
     uint64_t generation;
 };
 
@@ -230,7 +232,7 @@ void kube_catalog_free(struct kube_catalog *c)
 int kube_catalog_set(struct kube_catalog *c, const struct kube_resource *const *custom, size_t n)
 {
     struct kube_catalog next = {
-        .n_custom = n, .hidden = c->hidden, .generation = c->generation + 1};
+        .n_custom = n, .hidden = c->hidden, .gates = c->gates, .generation = c->generation + 1};
 
     next.custom = kvs_calloc(n + 1, sizeof(const struct kube_resource *));
     if (next.custom == NULL) {
@@ -259,6 +261,18 @@ bool kube_catalog_serves(const struct kube_catalog *c, const struct kube_resourc
 {
     return c == NULL || c->hidden == NULL || r->custom != NULL ||
            !c->hidden[kube_resource_index(r)];
+}
+
+void kube_catalog_set_gates(struct kube_catalog *c, const struct kube_gates *gates)
+{
+    c->gates = gates;
+}
+
+unsigned kube_catalog_subresources(const struct kube_catalog *c, const struct kube_resource *r)
+{
+    bool resizes = c == NULL || kube_gates_is_on(c->gates, KUBE_GATE_InPlacePodVerticalScaling);
+
+    return resizes ? r->subresources : r->subresources & ~(unsigned)KUBE_SUB_RESIZE;
 }
 
 uint64_t kube_catalog_generation(const struct kube_catalog *c)

@@ -66,7 +66,7 @@ static const struct kube_resource resources[] = {
     {KUBE_RES_POD, CORE, "Pod", "pods", "pod", "po", "all", "pods", .verbs = ALL,
      .subresources = KUBE_SUB_STATUS | KUBE_SUB_BINDING | KUBE_SUB_EVICTION |
                      KUBE_SUB_EPHEMERALCONTAINERS | KUBE_SUB_LOG | KUBE_SUB_EXEC | KUBE_SUB_ATTACH |
-                     KUBE_SUB_PORTFORWARD | KUBE_SUB_PROXY,
+                     KUBE_SUB_PORTFORWARD | KUBE_SUB_PROXY | KUBE_SUB_RESIZE,
      .namespaced = true, .pod_spec = KUBE_POD_SPEC_OWN,
      .traits = KUBE_TRAIT_GRACEFUL | KUBE_TRAIT_SHOWS_DELETED},
     {KUBE_RES_POD_TEMPLATE, CORE, "PodTemplate", "podtemplates", "podtemplate", "", "",

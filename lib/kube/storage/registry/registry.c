@@ -135,7 +135,7 @@ static int registry_hide(struct kube_registry *r, const bool *not_served)
     if (r->custom.follow.definitions == NULL) {
         return 0;
     }
-    return kube_definitions_hide(r->custom.follow.definitions, r->hidden);
+    return kube_definitions_hide(r->custom.follow.definitions, r->hidden, &r->gates);
 }
 
 const struct kube_gates *kube_registry_gates(const struct kube_registry *r)

@@ -304,6 +304,7 @@ static void status_begin(struct buf *body, struct kvs_view uid)
 }
 
 static void condition_append(struct buf *body,
+                             int64_t generation,
                              const char *type,
                              const char *status,
                              const char *reason,
@@ -317,7 +318,18 @@ static void condition_append(struct buf *body,
     if (since != NULL) {
         buf_printf(body, ",\"lastTransitionTime\":\"%s\"", since);
     }
+    if (generation > 0) {
+        buf_printf(body, ",\"observedGeneration\":%lld", (long long)generation);
+    }
     buf_append_str(body, "}]");
+}
+
+static int64_t generation_of(struct sched_driver *d, struct kvs_view key)
+{
+    struct kube_item *item = kube_cache_get(d->feeds[SCHED_POD].cache, key);
+    yyjson_mut_val *pod;
+
+    return item != NULL && driver_read(d, item, &pod) == 0 ? kube_meta_generation(pod) : 0;
 }
 
 static yyjson_mut_val *scheduled_condition(yyjson_mut_val *pod)
@@ -366,12 +378,15 @@ static bool tell_body(struct sched_driver *d,
     was_false = kube_json_is(condition, "status", "False");
     renominate = decision->renominate || (announces_nodes(d) && !is_nominated(pod, decision->node));
     if (was_false && !renominate && kube_json_is(condition, "reason", reason) &&
+        kube_json_get_int(condition, "observedGeneration", INT64_MAX) >=
+            kube_meta_generation(pod) &&
         view_equal(kube_json_get_str(condition, "message"), message)) {
         return false;
     }
     now_print(d, now);
     status_begin(body, decision->uid);
-    condition_append(body, "PodScheduled", "False", reason, message, was_false ? NULL : now);
+    condition_append(body, kube_meta_generation(pod), "PodScheduled", "False", reason, message,
+                     was_false ? NULL : now);
     if (renominate) {
         buf_append_str(body, ",\"nominatedNodeName\":");
         if (decision->node.len > 0) {
@@ -506,8 +521,8 @@ static void carry_victim(struct sched_driver *d,
     buf_append_str(&message, decision->profile->name);
     buf_append_str(&message, ": preempting to accommodate a higher priority pod");
     status_begin(&body, victim->uid);
-    condition_append(&body, "DisruptionTarget", "True", "PreemptionByScheduler", buf_view(&message),
-                     now);
+    condition_append(&body, generation_of(d, victim->pod), "DisruptionTarget", "True",
+                     "PreemptionByScheduler", buf_view(&message), now);
     buf_append_str(&body, "}}");
     buf_fini(&message);
     driver_call_begun(c, call_send(c, "PATCH", "/status", strategic, &body));
