@@ -140,6 +140,9 @@ int pod_init(struct pod *p, yyjson_mut_val *object, int64_t now_ms, uint32_t del
 void pod_update(struct pod *p, yyjson_mut_val *object)
 {
     kubelet_worker_update(p->worker, object);
+    if (kube_meta_generation(object) > 0) { /* not before 1.33; every resize succeeds at once */
+        kubelet_worker_show_resources(p->worker, NULL, object, object);
+    }
     read_containers(p, object);
 }
 

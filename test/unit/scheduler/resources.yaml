@@ -21,6 +21,11 @@ cases:
   - {case: an overfull node takes who asks for nothing, nodes: [{name: a}], pods: [{name: x, at: a, asks: {cpu: 9}}], pod: {}, best: [a]}
   - {case: an overfull node refuses who asks for that, nodes: [{name: a}], pods: [{name: x, at: a, asks: {cpu: 9}}], pod: {asks: {cpu: 1m}}, why: 1 Insufficient cpu}
   - {case: an overfull node takes who asks for something else, nodes: [{name: a}], pods: [{name: x, at: a, asks: {cpu: 9}}], pod: {asks: {memory: 1Gi}}, best: [a]}
+  # resizes and pod-level requests
+  - {case: a shrinking pod holds its old request, pods: [{name: x, at: a, spec: {containers: [{name: c, resources: {requests: {cpu: '1'}}}]}, status: {containerStatuses: [{name: c, resources: {requests: {cpu: '2'}}}]}}], pod: {asks: {cpu: 3}}, why: 3 Insufficient cpu}
+  - {case: a growing pod holds its new request, pods: [{name: x, at: a, spec: {containers: [{name: c, resources: {requests: {cpu: '2'}}}]}, status: {containerStatuses: [{name: c, resources: {requests: {cpu: '1'}}}]}}], pod: {asks: {cpu: 3}}, why: 3 Insufficient cpu}
+  - {case: an infeasible resize holds nothing more, pods: [{name: x, at: a, spec: {containers: [{name: c, resources: {requests: {cpu: '9'}}}]}, status: {conditions: [{type: PodResizePending, reason: Infeasible}], containerStatuses: [{name: c, resources: {requests: {cpu: '1'}}}]}}], pod: {asks: {cpu: 3}}, best: [a]}
+  - {case: the request of the pod replaces that of its containers, pods: [{name: x, at: a, asks: {cpu: 1}}], pod: {asks: {cpu: 1}, spec: {resources: {requests: {cpu: '4'}}}}, why: 3 Insufficient cpu}
   # how many
   - {case: too many pods, nodes: [{name: a, has: {pods: 1}}], pods: [{name: x, at: a}], pod: {}, message: "0/1 nodes are available: 1 Too many pods. preemption: 0/1 nodes are available: 1 No preemption victims found for incoming pod."}
   - {case: room for one more, nodes: [{name: a, has: {pods: 2}}], pods: [{name: x, at: a}], pod: {}, best: [a]}

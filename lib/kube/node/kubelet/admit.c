@@ -186,19 +186,27 @@ static void check_amount(struct admission *a,
     refuse(a, keep(a, &reason), keep(a, &message));
 }
 
+static const struct kube_amounts *requests_of_others(struct admission *a)
+{
+    struct kube_amounts *used = arena_calloc(a->arena, a->place->n_pods, sizeof *used);
+
+    a->failed = a->failed || used == NULL;
+    for (size_t i = 0; i < a->place->n_pods && !a->failed; i++) {
+        used[i] = kube_amounts_of_pod(a->arena, a->place->pods[i], "requests", true);
+        a->failed = used[i].failed;
+    }
+    return used;
+}
+
 /* Checks the standard resources first, in Kubernetes' order. */
 static void check_amounts(struct admission *a)
 {
     static const char *const first[] = {"pods", "cpu", "memory", "ephemeral-storage"};
     struct kube_amounts wanted = kube_amounts_of_pod(a->arena, a->pod, "requests", true);
-    struct kube_amounts *used = arena_calloc(a->arena, a->place->n_pods, sizeof *used);
+    const struct kube_amounts *used = requests_of_others(a);
 
     a->shortages = arena_calloc(a->arena, wanted.n + ARRAY_LEN(first), sizeof *a->shortages);
-    a->failed = a->failed || wanted.failed || used == NULL || a->shortages == NULL;
-    for (size_t i = 0; i < a->place->n_pods && !a->failed; i++) {
-        used[i] = kube_amounts_of_pod(a->arena, a->place->pods[i], "requests", true);
-        a->failed = used[i].failed;
-    }
+    a->failed = a->failed || wanted.failed || a->shortages == NULL;
     for (size_t i = 0; i < ARRAY_LEN(first) && !a->failed; i++) {
         check_amount(a, used, view_str(first[i]), kubelet_request_of(&wanted, view_str(first[i])));
     }
@@ -407,4 +415,40 @@ int kubelet_admit(const struct kubelet_place *place,
     }
     *ret_verdict = a.verdict;
     return 0;
+}
+
+struct kubelet_verdict kubelet_admit_resize(const struct kubelet_place *place,
+                                            yyjson_mut_val *pod,
+                                            yyjson_mut_val *wanted,
+                                            struct arena *arena)
+{
+    static const char *const names[] = {"memory", "cpu"};
+    struct kube_amounts had = kube_amounts_of_pod(arena, pod, "requests", true);
+    struct kube_amounts needs = kube_amounts_of_pod(arena, wanted, "requests", true);
+    struct kubelet_shortage shortages[ARRAY_LEN(names)];
+    struct admission a = {.place = place,
+                          .arena = arena,
+                          .shortages = shortages,
+                          .failed = had.failed || needs.failed};
+    const struct kube_amounts *used = requests_of_others(&a);
+
+    for (size_t i = 0; i < ARRAY_LEN(names) && !a.failed; i++) {
+        int64_t request = kubelet_request_of(&needs, view_str(names[i]));
+        int64_t capacity = kubelet_request_of(place->allocatable, view_str(names[i]));
+
+        if (request > capacity) {
+            return (struct kubelet_verdict){
+                .reason = "Infeasible",
+                .message = arena_printf(arena,
+                                        "Node didn't have enough capacity: %s, requested: %" PRId64
+                                        ", capacity: %" PRId64,
+                                        names[i], request, capacity)
+                               .data};
+        }
+        if (request > kubelet_request_of(&had, view_str(names[i]))) {
+            check_amount(&a, used, view_str(names[i]), request);
+        }
+    }
+    a.verdict.reason = a.failed || a.verdict.reason != NULL ? "Deferred" : NULL;
+    return a.verdict;
 }

@@ -46,4 +46,11 @@ KVS_MUST_USE int kubelet_admit(const struct kubelet_place *place,
                                struct arena *arena,
                                struct kubelet_verdict *ret_verdict);
 
+/* Whether the CPU and memory that `wanted` adds to `pod` are free. If not, the reason is "Deferred"
+ * or "Infeasible". */
+struct kubelet_verdict kubelet_admit_resize(const struct kubelet_place *place,
+                                            yyjson_mut_val *pod,
+                                            yyjson_mut_val *wanted,
+                                            struct arena *arena);
+
 #endif

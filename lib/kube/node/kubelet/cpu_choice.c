@@ -12,6 +12,7 @@ int64_t kubelet_exclusive_cpus(yyjson_mut_val *pod, yyjson_mut_val *container)
     struct kube_quantity cpu;
 
     if (kubelet_qos(pod) != KUBELET_GUARANTEED ||
+        kube_pod_has_own_amounts(kube_json_get(pod, "spec")) ||
         kube_quantity_parse(kube_json_get_str(requests, "cpu"), &cpu, NULL) != 0 ||
         kube_quantity_milli(&cpu) % 1000 != 0) {
         return 0;

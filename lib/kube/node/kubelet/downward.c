@@ -271,6 +271,9 @@ int kubelet_downward_resource(const struct kubelet_pod *of,
     resources = kube_json_get(container, "resources");
     amount = amount_of(kube_json_get(resources, r.is_limit ? "limits" : "requests"), r.name);
     if (r.is_limit && !r.is_pages && kube_quantity_is_zero(&amount)) {
+        amount = amount_of(yyjson_mut_ptr_get(of->pod, "/spec/resources/limits"), r.name);
+    }
+    if (r.is_limit && !r.is_pages && kube_quantity_is_zero(&amount)) {
         amount = amount_of(of->allocatable, r.name);
     }
     if (kube_quantity_is_zero(&divisor)) {

@@ -8,6 +8,7 @@
 #include "kube/node/kubelet/containers.h"
 #include "kube/object/pod/amounts.h"
 #include "kube/object/pod/qos.h"
+#include "kube/node/kubelet/preempt.h"
 
 enum {
     SHARES_MIN = 2,
@@ -134,13 +135,45 @@ static void add_all_pages(const struct kubelet_machine *machine,
 
 /* --- containers ------------------------------------------------------------------------------- */
 
+static yyjson_mut_val *pod_level(yyjson_mut_val *pod, const char *which)
+{
+    return kube_json_get(kube_json_get(kube_json_get(pod, "spec"), "resources"), which);
+}
+
+/* The container's `limits` if they have the resource, else the pod's. */
+static yyjson_mut_val *limits_for(yyjson_mut_val *pod, yyjson_mut_val *limits, const char *name)
+{
+    return milli_in(limits, name) > 0 ? limits : pod_level(pod, "limits");
+}
+
+/* Each container's part of the memory that the pod requests beyond its containers. */
+static int64_t memory_share(yyjson_mut_val *pod)
+{
+    yyjson_mut_val *spec = kube_json_get(pod, "spec");
+    size_t n = yyjson_mut_arr_size(kube_json_get(spec, "containers")) +
+               yyjson_mut_arr_size(kube_json_get(spec, "initContainers"));
+    int64_t rest = value_in(pod_level(pod, "requests"), "memory");
+    struct kube_amounts requests;
+    struct arena arena;
+
+    if (rest == 0 || n == 0) {
+        return 0;
+    }
+    arena_init(&arena, 0);
+    requests = kube_amounts_of_containers(&arena, spec, "requests");
+    rest -= kubelet_request_of(&requests, view_str("memory"));
+    arena_fini(&arena);
+    return rest > 0 ? rest / (int64_t)n : 0;
+}
+
 /* The memory of the whole machine corresponds to 1000 points. */
-static int64_t oom_score(const struct kubelet_machine *machine, yyjson_mut_val *container)
+static int64_t
+oom_score(const struct kubelet_machine *machine, yyjson_mut_val *container, int64_t share)
 {
     yyjson_mut_val *requests = kube_json_get(kube_json_get(container, "resources"), "requests");
     int64_t memory = machine->memory_bytes > 0 ? machine->memory_bytes : INT64_MAX;
 
-    return 1000 - scale(value_in(requests, "memory"), 1000, memory);
+    return 1000 - scale(value_in(requests, "memory") + share, 1000, memory);
 }
 
 /* A sidecar is killed after the main containers: its score is at most the highest of theirs. */
@@ -150,10 +183,11 @@ oom_score_of_served(const struct kubelet_machine *machine, yyjson_mut_val *pod, 
     yyjson_mut_val *list = kube_json_get(kube_json_get(pod, "spec"), "containers");
     yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(list);
     yyjson_mut_val *container;
+    int64_t share = memory_share(pod);
     int64_t greatest = INT64_MIN;
 
     while ((container = yyjson_mut_arr_iter_next(&it)) != NULL) {
-        int64_t score = oom_score(machine, container);
+        int64_t score = oom_score(machine, container, share);
 
         greatest = score > greatest ? score : greatest;
     }
@@ -173,7 +207,7 @@ oom_score_adj(const struct kubelet_machine *machine, yyjson_mut_val *pod, yyjson
     if (class == KUBELET_BEST_EFFORT) {
         return OOM_BEST_EFFORT;
     }
-    score = oom_score(machine, container);
+    score = oom_score(machine, container, memory_share(pod));
     if (kube_json_is(container, "restartPolicy", "Always")) {
         score = oom_score_of_served(machine, pod, score);
     }
@@ -190,18 +224,23 @@ struct kubelet_resources kubelet_container_resources(const struct kubelet_machin
 {
     yyjson_mut_val *limits = kube_json_get(kube_json_get(container, "resources"), "limits");
     yyjson_mut_val *requests = kube_json_get(kube_json_get(container, "resources"), "requests");
-    int64_t limit = milli_in(limits, "cpu");
+    int64_t limit = milli_in(limits_for(pod, limits, "cpu"), "cpu");
     int64_t request = milli_in(requests, "cpu");
     struct kubelet_resources r = {
         .cpu_shares = shares_of(request == 0 ? limit : request),
-        .memory_bytes = value_in(limits, "memory"),
+        .memory_bytes = value_in(limits_for(pod, limits, "memory"), "memory"),
         .oom_score_adj = oom_score_adj(machine, pod, container),
     };
+    struct kubelet_resources of_pod = {0};
 
     if (!machine->no_cpu_quota) {
         set_quota(machine, limit, &r);
     }
     add_all_pages(machine, limits, &r);
+    add_all_pages(machine, pod_level(pod, "limits"), &of_pod);
+    for (size_t i = 0; i < machine->n_page_sizes; i++) {
+        r.page_bytes[i] = r.page_bytes[i] > 0 ? r.page_bytes[i] : of_pod.page_bytes[i];
+    }
     return r;
 }
 
@@ -222,12 +261,14 @@ int64_t kubelet_container_swap(const struct kubelet_machine *machine,
 
 /* --- pods ------------------------------------------------------------------------------------- */
 
-/* True if every container has this limit. If one is unlimited, so is the pod. */
-static bool all_limit(yyjson_mut_val *pod, const char *resource)
+bool kubelet_pod_is_limited(yyjson_mut_val *pod, const char *resource)
 {
     struct kubelet_containers all = kubelet_containers(pod);
     yyjson_mut_val *container;
 
+    if (milli_in(pod_level(pod, "limits"), resource) > 0) {
+        return true;
+    }
     while ((container = kubelet_containers_next(&all)) != NULL) {
         if (milli_in(kube_json_get(kube_json_get(container, "resources"), "limits"), resource) ==
             0) {
@@ -264,11 +305,11 @@ int kubelet_pod_resources(const struct kubelet_machine *machine,
     }
     if (kubelet_qos(pod) != KUBELET_BEST_EFFORT) {
         r.cpu_shares = shares_of(kube_quantity_milli(&cpu));
-        if (all_limit(pod, "cpu")) {
+        if (kubelet_pod_is_limited(pod, "cpu")) {
             set_quota(machine, kube_quantity_milli(&cpu_limit), &r);
             r.cpu_quota_us = machine->no_cpu_quota ? -1 : r.cpu_quota_us;
         }
-        if (all_limit(pod, "memory")) {
+        if (kubelet_pod_is_limited(pod, "memory")) {
             r.memory_bytes = kube_quantity_value(&memory_limit);
         }
     }

@@ -60,6 +60,9 @@ int64_t kubelet_container_swap(const struct kubelet_machine *machine,
                                yyjson_mut_val *pod,
                                yyjson_mut_val *container);
 
+/* True if the pod has this limit, or each of its containers. */
+bool kubelet_pod_is_limited(yyjson_mut_val *pod, const char *resource);
+
 /* The limits of a pod's cgroup. `arena` is scratch space. KVS_E_NOMEM. */
 KVS_MUST_USE int kubelet_pod_resources(const struct kubelet_machine *machine,
                                        yyjson_mut_val *pod,

@@ -21,6 +21,7 @@
 #include "base/buf.h"
 #include "kube/object/json/json.h"
 #include "kube/node/kubelet/effects.h"
+#include "kube/object/schema/gates.h"
 
 #define KUBELET_NEVER INT64_MAX
 
@@ -100,6 +101,7 @@ struct kubelet_container {
     char *why;           /* its message; NULL: none */
     int64_t due_ms;      /* no action before this time */
     int64_t stop_by_ms;  /* the end of its grace period, if `stopping` */
+    char *resources;     /* JSON members of its status, each with a comma; NULL: none */
     struct kubelet_backoff crash;
     struct kubelet_backoff image_backoff;
     struct kubelet_run run;  /* the current one, or the last if it has EXITED */
@@ -134,6 +136,21 @@ struct kubelet_since {
     int64_t ready_ms;
     int64_t failed_ms;
     int64_t restarting_ms;
+};
+
+enum kubelet_resize_stage {
+    KUBELET_RESIZE_PENDING,
+    KUBELET_RESIZE_IN_PROGRESS,
+    KUBELET_RESIZE_STAGES
+};
+
+enum { KUBELET_RESIZE_MESSAGE_BYTES = 400 };
+
+struct kubelet_resize_condition {
+    const char *reason; /* a constant, possibly ""; NULL: the pod lacks the condition */
+    char message[KUBELET_RESIZE_MESSAGE_BYTES];
+    int64_t generation;
+    int64_t since_ms;
 };
 
 struct kubelet_worker {
@@ -175,6 +192,9 @@ struct kubelet_worker {
     int64_t report_ms;       /* when the status is sent again though unchanged; KUBELET_NEVER */
     uint32_t restart_max_ms; /* the longest back-off of a restart; 0: 5 min. The caller sets it */
     struct kubelet_since since;
+    int64_t generation;                      /* reported as observed; 0: none */
+    char *resources;                         /* as of a container */
+    struct kubelet_resize_condition *resize; /* by stage; NULL: never resized */
 };
 
 /* --- worker_read.c: from a pod's object ------------------------------------------------------- */
@@ -304,6 +324,23 @@ void kubelet_worker_write_status(struct kubelet_worker *w,
 
 /* Whether an item of volumeMounts asks for recursiveReadOnly, if possible or in any case. */
 bool kubelet_wants_recursive(yyjson_mut_val *mount);
+
+/* --- worker_resize.c -------------------------------------------------------------------------- */
+
+/* Sets the generation and the resources in the status, from the pod with its allocated resources
+ * and with those in force. */
+void kubelet_worker_show_resources(struct kubelet_worker *w,
+                                   const struct kube_gates *gates,
+                                   yyjson_mut_val *allocated,
+                                   yyjson_mut_val *actual);
+
+/* Sets or removes a condition. False if it has this reason and generation already. */
+bool kubelet_worker_show_resize(struct kubelet_worker *w,
+                                enum kubelet_resize_stage stage,
+                                const char *reason,
+                                const char *message,
+                                int64_t generation,
+                                int64_t now_ms);
 
 /* --- worker_report.c: the status as the API server has stored it ------------------------------ */
 

@@ -581,9 +581,12 @@ void kubelet_worker_free(struct kubelet_worker *w)
         kubelet_run_fini(&w->containers[i].run);
         kubelet_run_fini(&w->containers[i].last);
         kvs_free(w->containers[i].why);
+        kvs_free(w->containers[i].resources);
     }
     kvs_free(w->containers);
     kvs_free(w->failure);
+    kvs_free(w->resources);
+    kvs_free(w->resize);
     kvs_free(w->closed_gates);
     kvs_free(w->sandbox_id);
     kvs_free(w->ip);

@@ -1,4 +1,6 @@
 /* Keeps the stored status equal to the worker's: after failed reports, and after others' writes. */
+#include <string.h>
+
 #include "base/view.h"
 #include "kube/node/kubelet/worker_int.h"
 
@@ -25,11 +27,19 @@ static bool has_items(yyjson_mut_val *patch, yyjson_mut_val *stored)
     yyjson_mut_val *item;
 
     while ((item = yyjson_mut_arr_iter_next(&iter)) != NULL) {
-        if (!is_in_list(item, stored)) {
+        if (is_in_list(item, stored) == kube_json_is(item, "$patch", "delete")) {
             return false;
         }
     }
     return true;
+}
+
+/* An API server drops these if their feature gates are off. */
+static bool is_dropped(const char *name, yyjson_mut_val *stored)
+{
+    return (strcmp(name, "observedGeneration") == 0 || strcmp(name, "resources") == 0 ||
+            strcmp(name, "allocatedResources") == 0) &&
+           kube_json_get(stored, name) == NULL;
 }
 
 static bool has_members(yyjson_mut_val *patch, yyjson_mut_val *stored)
@@ -41,7 +51,7 @@ static bool has_members(yyjson_mut_val *patch, yyjson_mut_val *stored)
         const char *name = yyjson_mut_get_str(key);
         bool is_directive = name[0] == '$';
 
-        if (!is_directive &&
+        if (!is_directive && !is_dropped(name, stored) &&
             !is_applied(yyjson_mut_obj_iter_get_val(key), kube_json_get(stored, name))) {
             return false;
         }

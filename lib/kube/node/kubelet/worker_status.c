@@ -202,6 +202,7 @@ static void write_container(const struct kubelet_worker *w,
     if (c->role != KUBELET_EPHEMERAL) {
         buf_printf(to, "\"started\":%s,", c->started ? "true" : "false");
     }
+    buf_append_str(to, c->resources != NULL ? c->resources : "");
     buf_append_str(to, "\"state\":");
     write_state(w, c, runtime, to);
     if (run->user != NULL) {
@@ -272,12 +273,20 @@ struct condition {
     const char *message; /* likewise */
 };
 
-static void write_condition(const struct condition *c, struct buf *to)
+static void write_generation(int64_t generation, struct buf *to)
+{
+    if (generation > 0) {
+        buf_printf(to, "\"observedGeneration\":%lld,", (long long)generation);
+    }
+}
+
+static void write_condition(int64_t generation, const struct condition *c, struct buf *to)
 {
     bool first = to->len > 0 && to->data[to->len - 1] == '[';
 
     buf_printf(to, "%s{\"type\":\"%s\",\"status\":\"%s\",\"lastProbeTime\":null,", first ? "" : ",",
                c->type, c->is ? "True" : "False");
+    write_generation(generation, to);
     buf_append_str(to, "\"lastTransitionTime\":");
     write_time(to, c->since_ms);
     if (c->reason != NULL) {
@@ -339,8 +348,8 @@ static void write_readiness(const struct kubelet_worker *w, const char *over, st
         ready.reason = "ReadinessGatesNotReady";
         ready.message = w->closed_gates;
     }
-    write_condition(&ready, to);
-    write_condition(&containers, to);
+    write_condition(w->generation, &ready, to);
+    write_condition(w->generation, &containers, to);
     buf_fini(&unready);
 }
 
@@ -356,7 +365,7 @@ static void write_initialized(const struct kubelet_worker *w, bool succeeded, st
         c.reason = "ContainersNotInitialized";
         c.message = incomplete.failed ? NULL : (const char *)incomplete.data;
     }
-    write_condition(&c, to);
+    write_condition(w->generation, &c, to);
     buf_fini(&incomplete);
 }
 
@@ -369,7 +378,38 @@ static void write_restarting(const struct kubelet_worker *w, const char *over, s
         c.reason = "RestartAllContainersStarted";
         c.message = "container exited with restart policy rule";
     }
-    write_condition(&c, to);
+    write_condition(w->generation, &c, to);
+}
+
+static const char *const resize_types[] = {"PodResizePending", "PodResizeInProgress"};
+
+static void write_resize_order(const struct kubelet_worker *w, struct buf *to)
+{
+    for (size_t i = 0; w->resize != NULL && i < KUBELET_RESIZE_STAGES; i++) {
+        if (w->resize[i].reason != NULL) {
+            buf_printf(to, "{\"type\":\"%s\"},", resize_types[i]);
+        }
+    }
+}
+
+/* These come first in the list. */
+static void write_resize(const struct kubelet_worker *w, struct buf *to)
+{
+    for (size_t i = 0; w->resize != NULL && i < KUBELET_RESIZE_STAGES; i++) {
+        const struct kubelet_resize_condition *c = &w->resize[i];
+        bool has_reason = c->reason != NULL && c->reason[0] != '\0';
+
+        if (c->reason == NULL) {
+            buf_printf(to, "%s{\"type\":\"%s\",\"$patch\":\"delete\"}", i > 0 ? "," : "",
+                       resize_types[i]);
+        } else {
+            write_condition(w->generation > 0 ? c->generation : 0,
+                            &(struct condition){resize_types[i], true, c->since_ms,
+                                                has_reason ? c->reason : NULL,
+                                                has_reason ? c->message : NULL},
+                            to);
+        }
+    }
 }
 
 static void write_conditions(const struct kubelet_worker *w, const char *phase, struct buf *to)
@@ -381,21 +421,28 @@ static void write_conditions(const struct kubelet_worker *w, const char *phase, 
         over = "PodCompleted";
     }
     if (is_disrupted(w)) {
-        write_condition(&(struct condition){"DisruptionTarget", true, w->since.failed_ms,
+        write_condition(w->generation,
+                        &(struct condition){"DisruptionTarget", true, w->since.failed_ms,
                                             "TerminationByKubelet", w->failure->message},
                         to);
     }
     if (w->may_restart_all) {
         write_restarting(w, over, to);
     }
-    write_condition(&(struct condition){"PodReadyToStartContainers",
+    write_condition(w->generation,
+                    &(struct condition){"PodReadyToStartContainers",
                                         w->sandbox == KUBELET_SANDBOX_READY && over == NULL,
                                         w->since.sandbox_ms, NULL, NULL},
                     to);
     write_initialized(w, succeeded, to);
     write_readiness(w, over, to);
     if (!w->scheduled_known) {
-        write_condition(&(struct condition){"PodScheduled", true, w->started_ms, NULL, NULL}, to);
+        write_condition(w->generation,
+                        &(struct condition){"PodScheduled", true, w->started_ms, NULL, NULL}, to);
+    } else if (w->generation > 0) {
+        buf_append_str(to, ",{");
+        write_generation(w->generation, to);
+        buf_append_str(to, "\"type\":\"PodScheduled\",\"status\":\"True\"}");
     }
 }
 
@@ -436,18 +483,22 @@ void worker_write_status(const struct kubelet_worker *w,
     buf_printf(to, "{\"metadata\":{\"uid\":\"%s\"},\"status\":{", uid);
     if (!w->rejected) {
         buf_append_str(to, "\"$setElementOrder/conditions\":[");
+        write_resize_order(w, to);
         buf_append_str(to, is_disrupted(w) ? "{\"type\":\"DisruptionTarget\"}," : "");
         buf_append_str(to, w->may_restart_all ? "{\"type\":\"AllContainersRestarting\"}," : "");
         buf_append_str(to, "{\"type\":\"PodReadyToStartContainers\"},{\"type\":\"Initialized\"},"
                            "{\"type\":\"Ready\"},{\"type\":\"ContainersReady\"},"
                            "{\"type\":\"PodScheduled\"}],\"conditions\":[");
+        write_resize(w, to);
         write_conditions(w, phase, to);
         buf_append_str(to, "],");
         write_containers(w, "containerStatuses", KUBELET_MAIN, runtime, to);
         write_containers(w, "initContainerStatuses", KUBELET_INIT, runtime, to);
         write_containers(w, "ephemeralContainerStatuses", KUBELET_EPHEMERAL, runtime, to);
         write_addresses(w, host_ip, to);
+        buf_append_str(to, w->resources != NULL ? w->resources : "");
     }
+    write_generation(w->generation, to);
     if (w->failure != NULL && strcmp(phase, "Failed") == 0) {
         buf_printf(to, "\"reason\":\"%s\",\"message\":", w->failure->reason);
         write_text(to, w->failure->message);

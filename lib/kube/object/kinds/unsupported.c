@@ -22,7 +22,6 @@ struct unsupported {
 /* test/ledger reads this table, and prints docs/cluster/unsupported.md from it. */
 static const struct unsupported table[] = {
     {KUBE_MESSAGE_APPS_V1_ROLLINGUPDATESTATEFULSETSTRATEGY, "maxUnavailable", CONTROLLERS, "1"},
-    {KUBE_MESSAGE_CORE_V1_CONTAINER, "resizePolicy", KUBELET, NULL},
     {KUBE_MESSAGE_CORE_V1_LOCALVOLUMESOURCE, "fsType", KUBELET, NULL},
     {KUBE_MESSAGE_CORE_V1_NODESPEC, "configSource", KUBELET, NULL},
     {KUBE_MESSAGE_CORE_V1_NODESPEC, "externalID", CONTROLLERS, NULL},
@@ -46,9 +45,6 @@ static const struct unsupported table[] = {
     {KUBE_MESSAGE_CORE_V1_PERSISTENTVOLUMESPEC, "vsphereVolume", KUBELET, NULL},
     {KUBE_MESSAGE_CORE_V1_PODSECURITYCONTEXT, "seLinuxChangePolicy", KUBELET, "\"Recursive\""},
     {KUBE_MESSAGE_CORE_V1_PODSECURITYCONTEXT, "windowsOptions", KUBELET, NULL},
-    {KUBE_MESSAGE_CORE_V1_PODSPEC, "resourceClaims", KUBELET, NULL},
-    {KUBE_MESSAGE_CORE_V1_PODSPEC, "resources", KUBELET, NULL},
-    {KUBE_MESSAGE_CORE_V1_RESOURCEREQUIREMENTS, "claims", KUBELET, NULL},
     {KUBE_MESSAGE_CORE_V1_SECURITYCONTEXT, "windowsOptions", KUBELET, NULL},
     {KUBE_MESSAGE_CORE_V1_TYPEDOBJECTREFERENCE, "namespace", CONTROLLERS, NULL},
     {KUBE_MESSAGE_CORE_V1_VOLUME, "awsElasticBlockStore", KUBELET, NULL},

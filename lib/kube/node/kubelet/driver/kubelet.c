@@ -23,6 +23,7 @@
 #include "kube/node/kubelet/driver/cpus/cpus.h"
 #include "kube/node/kubelet/driver/devices/devices.h"
 #include "kube/node/kubelet/driver/node/watchdog.h"
+#include "kube/node/kubelet/driver/dra/dra.h"
 
 enum { END_MAX_MS = 2000 };
 
@@ -128,6 +129,7 @@ static void kubelet_on_signal(void *ctx, int signum)
     cgroups_close(k);
     cpus_close(k);
     devices_close(k);
+    dra_close(k);
     shutdown_close(k);
     runtime_close(k);
     node_status_close(k);
@@ -181,6 +183,9 @@ static int kubelet_start(struct kubelet *k, struct kvs_error *error)
         err = cpus_open(k, error);
     }
     if (err == 0) {
+        err = dra_open(k, error);
+    }
+    if (err == 0) {
         err = devices_open(k);
     }
     if (err == 0) {
@@ -224,6 +229,7 @@ static void kubelet_free(struct kubelet *k)
     services_close(k);
     providers_close(k);
     devices_free(k);
+    dra_free(k);
     capacity_close(k);
     kubelet_effects_fini(&k->effects);
     kube_answer_cache_fini(&k->access.users);

@@ -33,13 +33,16 @@
 #include "kube/node/kubelet/driver/options.h"
 #include "kube/node/kubelet/driver/runtime/support.h"
 #include "kube/object/pod/amounts.h"
+#include "kube/node/kubelet/admit.h"
 
 struct kubelet;
 struct cpus;
 struct devices;
+struct dra;
 struct logind;
 struct nfs_mounting;
 struct prober;
+struct resize;
 struct rpc_server;
 struct static_pod;
 struct tls_context;
@@ -103,6 +106,7 @@ struct pod {
     struct loop_timer refresh; /* refreshes configMap, secret and similar volumes */
     struct references_wait refresh_wait;
     struct nfs_mounting *mounting; /* NULL: no NFS volume is being mounted */
+    struct resize *resize;         /* NULL: it was never resized */
     struct prober *probers;        /* NULL: it has no probes */
     size_t n_probers;              /* one for each container that it had at creation */
     bool removing;                 /* its sandbox is being removed; then it is freed */
@@ -164,6 +168,11 @@ void pod_answer(struct pod *p, const struct kubelet_answer *answer);
 /* False while admission is undecided; the pod is stepped again later. True also for a rejected pod,
  * which has then failed. */
 bool admit_pod(struct pod *p);
+/* True if this kubelet or an earlier one has admitted it. */
+bool admit_has_begun(const struct pod *p);
+/* kubelet_admit_resize on this node. */
+struct kubelet_verdict
+admit_resize(const struct pod *p, yyjson_mut_val *wanted, struct arena *arena);
 
 /* Whether a pod still needs the CPUs and devices that it was assigned. */
 enum tenure {
@@ -317,6 +326,15 @@ typedef void cgroups_done_fn(void *ctx, const char *why);
 void cgroups_prepare(struct pod *p, cgroups_done_fn *done, void *ctx);
 /* Does the same for a running pod that an earlier kubelet started. */
 void cgroups_adopt(struct pod *p);
+/* Changes the limits of the pod's cgroup; with `only_raises`, lower ones are left for later. `done`
+ * as above. */
+void cgroups_resize(struct pod *p,
+                    const struct kubelet_resources *limits,
+                    bool only_raises,
+                    cgroups_done_fn *done,
+                    void *ctx);
+/* The working set of a container, or of the pod if `id` is NULL; 0 if unknown. */
+uint64_t cgroups_working_bytes(const struct pod *p, const char *id);
 void cgroups_clean(struct kubelet *k, const char *uid);
 /* The memory left under the limit of all pods together; INT64_MAX if there is no limit. */
 int64_t cgroups_available_bytes(const struct kubelet *k);
@@ -575,6 +593,7 @@ struct kubelet {
     struct csi_state csi;
     struct cpus *cpus; /* NULL: the policy is none */
     struct devices *devices;
+    struct dra *dra;
     struct measures_state measures;
     struct kube_keymap by_key;
     struct list pods; /* including those that are gone */

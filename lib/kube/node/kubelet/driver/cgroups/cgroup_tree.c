@@ -244,6 +244,42 @@ uint64_t cgroup_tree_working_bytes(const char *path)
     return used > cache ? used - cache : 0;
 }
 
+uint64_t cgroup_tree_container_bytes(const char *pod_path, const char *id)
+{
+    char folder[FILE_PATH_BYTES];
+    char path[PATH_BYTES] = "";
+    const struct dirent *entry;
+    DIR *dir;
+
+    locate("memory", pod_path, "", folder);
+    dir = opendir(folder);
+    if (dir == NULL) {
+        return 0;
+    }
+    while ((entry = readdir(dir)) != NULL) {
+        if (kubelet_usage_is_cgroup_of(entry->d_name, id)) {
+            (void)snprintf(path, sizeof path, "%s/%s", pod_path, entry->d_name);
+        }
+    }
+    (void)closedir(dir);
+    return path[0] != '\0' ? cgroup_tree_working_bytes(path) : 0;
+}
+
+/* No limit reads as 0 in version 2 ("max"), and as a huge number in version 1. */
+void cgroup_tree_drop_lower(const char *path, struct kubelet_resources *limits)
+{
+    bool v1 = version() == 1;
+    uint64_t quota = read_number("cpu", path, v1 ? "cpu.cfs_quota_us" : "cpu.max", "");
+    uint64_t memory = read_number("memory", path, v1 ? "memory.limit_in_bytes" : "memory.max", "");
+
+    if (quota == 0 || quota > (uint64_t)limits->cpu_quota_us) {
+        limits->cpu_quota_us = limits->cpu_period_us = 0;
+    }
+    if (memory == 0 || memory > (uint64_t)limits->memory_bytes) {
+        limits->memory_bytes = 0;
+    }
+}
+
 static void read_file(void *path, const char *controller, const char *name, struct buf *to)
 {
     char file[FILE_PATH_BYTES];

@@ -29,6 +29,9 @@ KVS_MUST_USE int cgroup_tree_remove(const char *path, bool systemd, struct kvs_e
  * they cannot be read. */
 uint64_t cgroup_tree_processes(const char *path);
 uint64_t cgroup_tree_working_bytes(const char *path);
+uint64_t cgroup_tree_container_bytes(const char *pod_path, const char *id);
+/* Unsets the CPU and memory limits that are lower than the cgroup's present ones. */
+void cgroup_tree_drop_lower(const char *path, struct kubelet_resources *limits);
 /* Sets `cgroup` for each container that has a cgroup below the pod's `cgroup_path`. */
 void cgroup_tree_measure(struct kubelet_pod_usage *pod);
 

@@ -22,6 +22,7 @@ struct change {
     char path[PATH_BYTES];
     bool systemd;
     bool removes;
+    bool only_raises;
     struct kubelet_machine machine;
     struct kubelet_resources limits;
     int err;
@@ -68,6 +69,9 @@ static void change_run(struct loop_work *work)
     } else if (c->removes) {
         c->err = cgroup_tree_remove(c->path, c->systemd, &c->error);
     } else if (c->err == 0) {
+        if (c->only_raises) {
+            cgroup_tree_drop_lower(c->path, &c->limits);
+        }
         c->err = cgroup_tree_apply(c->path, c->systemd, &c->machine, &c->limits, &c->error);
     }
 }
@@ -225,7 +229,7 @@ static bool has_limits(const struct pod *p)
             return true;
         }
     }
-    return false;
+    return !kube_json_is_empty(kube_json_get(kube_json_get(all.spec, "resources"), "limits"));
 }
 
 static bool wants_pages(const struct pod *p)
@@ -311,6 +315,28 @@ void cgroups_adopt(struct pod *p)
     }
 }
 
+void cgroups_resize(struct pod *p,
+                    const struct kubelet_resources *limits,
+                    bool only_raises,
+                    cgroups_done_fn *done,
+                    void *ctx)
+{
+    if (!p->kubelet->settings.cgroups_per_qos) {
+        done(ctx, NULL);
+        return;
+    }
+    update_burstable(p->kubelet);
+    pod_hold(p);
+    p->has_cgroup = true;
+    queue(p->kubelet, kubelet_qos(pod_object(p)), p->worker->uid,
+          (struct change){.ended = pod_ended,
+                          .pod = p,
+                          .done = done,
+                          .ctx = ctx,
+                          .limits = *limits,
+                          .only_raises = only_raises});
+}
+
 static void removal_ended(struct change *c)
 {
     if (c->err != 0) {
@@ -339,6 +365,17 @@ uint64_t cgroups_processes(const struct pod *p)
 
     path_of(p->kubelet, kubelet_qos(pod_object(p)), p->worker->uid, path);
     return path[0] != '\0' ? cgroup_tree_processes(path) : 0;
+}
+
+uint64_t cgroups_working_bytes(const struct pod *p, const char *id)
+{
+    char path[PATH_BYTES];
+
+    path_of(p->kubelet, kubelet_qos(pod_object(p)), p->worker->uid, path);
+    if (path[0] == '\0') {
+        return 0;
+    }
+    return id != NULL ? cgroup_tree_container_bytes(path, id) : cgroup_tree_working_bytes(path);
 }
 
 int64_t cgroups_available_bytes(const struct kubelet *k)

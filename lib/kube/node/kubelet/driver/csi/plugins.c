@@ -14,6 +14,7 @@
 #include "base/view.h"
 #include "kube/node/kubelet/driver/csi/csi.h"
 #include "kube/node/kubelet/driver/devices/devices.h"
+#include "kube/node/kubelet/driver/dra/dra.h"
 
 enum { SCAN_MS = 1000, ANSWER_MS = 10 * 1000, RETRY_MS = 500, RETRY_DOUBLINGS = 8 };
 
@@ -188,6 +189,17 @@ static bool plugin_take(struct plugin *p, const Plugin__Info *info, struct buf *
     return true;
 }
 
+/* Plugins for devices are served by dra.h and devices.h. */
+static bool hand_over(struct plugin *p, const Plugin__Info *info, struct buf *why)
+{
+    if (strcmp(info->type, "DRAPlugin") == 0) {
+        return dra_register(p->kubelet, p->path, info, why);
+    }
+    return devices_register(p->kubelet, info->name,
+                            info->endpoint[0] != '\0' ? info->endpoint : p->path,
+                            info->supported_versions, info->n_supported_versions, why);
+}
+
 static void plugin_told(void *ctx, const struct csi_result *result)
 {
     struct plugin *p = ctx;
@@ -198,14 +210,12 @@ static void plugin_told(void *ctx, const struct csi_result *result)
     if (plugin_has_failed(p, result)) {
         return;
     }
-    is_device = strcmp(info->type, "DevicePlugin") == 0;
+    is_device = strcmp(info->type, "DevicePlugin") == 0 || strcmp(info->type, "DRAPlugin") == 0;
     buf_init(&why);
     arena_reset(&p->arena);
     p->member = (struct csi_member){0};
-    if (is_device && devices_register(p->kubelet, info->name,
-                                      info->endpoint[0] != '\0' ? info->endpoint : p->path,
-                                      info->supported_versions, info->n_supported_versions, &why)) {
-        plugin_notify(p); /* it stays NEW here: the rest is between it and devices.h */
+    if (is_device && hand_over(p, info, &why)) {
+        plugin_notify(p); /* it stays NEW here */
     } else if (!is_device && plugin_take(p, info, &why)) {
         csi_call(p->driver, CSI_GET_NODE, NULL, CSI_CALL_MS, plugin_node_known, p);
     } else {
@@ -284,6 +294,7 @@ static void plugin_lose(struct plugin *p)
     bool was_used = p->state != PLUGIN_NEW;
 
     if (!was_used) {
+        dra_unregister(p->kubelet, p->path);
         plugin_free(p);
         return;
     }

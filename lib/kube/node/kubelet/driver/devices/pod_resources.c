@@ -3,6 +3,7 @@
 
 #include "kube/node/kubelet/driver/cpus/cpus.h"
 #include "kube/node/kubelet/driver/devices/devices_int.h"
+#include "kube/node/kubelet/driver/dra/dra.h"
 
 struct reply {
     struct rpc_call *call;
@@ -109,7 +110,10 @@ static void describe_pod(struct reply *r, const struct pod *p, Pr__Pod *to)
                     .containers = new_list(r, w->n_containers, sizeof **to->containers)};
     for (size_t i = 0; !r->failed && i < w->n_containers; i++) {
         if (w->containers[i].role == KUBELET_MAIN || w->containers[i].role == KUBELET_SIDECAR) {
-            describe_container(r, p, w->containers[i].name, to->containers[to->n_containers++]);
+            Pr__Container *c = to->containers[to->n_containers++];
+
+            describe_container(r, p, w->containers[i].name, c);
+            r->failed = r->failed || dra_describe(p, (int)i, rpc_call_arena(r->call), c) != 0;
         }
     }
 }

@@ -14,7 +14,7 @@
 
 enum { ROOM_MS = 100 }; /* interval of checks while other pods stop */
 
-static bool has_begun(const struct pod *p)
+bool admit_has_begun(const struct pod *p)
 {
     yyjson_mut_val *status = kube_json_get(pod_object(p), "status");
 
@@ -33,7 +33,7 @@ static bool is_active(const struct pod *p)
 
 static bool is_counted(const struct pod *p, const struct pod *apart)
 {
-    return p != apart && is_active(p) && has_begun(p);
+    return p != apart && is_active(p) && admit_has_begun(p);
 }
 
 /* The admitted pods other than `apart`, and their objects. NULL: out of memory. */
@@ -221,6 +221,19 @@ static bool check_pod(struct pod *p)
     return p->admitted;
 }
 
+struct kubelet_verdict
+admit_resize(const struct pod *p, yyjson_mut_val *wanted, struct arena *arena)
+{
+    struct kubelet_place place = {.allocatable = &p->kubelet->node.allocatable_amounts};
+    yyjson_mut_val **objects;
+
+    if (admitted_pods(p, arena, &objects, &place.n_pods) == NULL) {
+        return (struct kubelet_verdict){.reason = "Deferred", .message = "out of memory"};
+    }
+    place.pods = objects;
+    return kubelet_admit_resize(&place, pod_object(p), wanted, arena);
+}
+
 /* --- CPUs and devices ------------------------------------------------------------------------- */
 
 enum tenure admit_tenure_of(const struct pod *p)
@@ -321,7 +334,7 @@ bool admit_pod(struct pod *p)
 {
     if (p->worker->over || p->worker->deleting) {
         p->admitted = p->assigned = true;
-    } else if (!p->admitted && has_begun(p)) {
+    } else if (!p->admitted && admit_has_begun(p)) {
         adopt(p);
     }
     if (!p->admitted && !check_pod(p)) {

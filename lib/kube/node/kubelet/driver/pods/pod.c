@@ -17,6 +17,8 @@
 #include "kube/node/kubelet/driver/server/measures.h"
 #include "kube/node/kubelet/driver/pods/probes.h"
 #include "kube/node/kubelet/driver/volumes/nfs.h"
+#include "kube/node/kubelet/driver/resize/resize.h"
+#include "kube/node/kubelet/driver/dra/dra.h"
 
 enum { ADOPT_MS = 1000 };
 
@@ -155,6 +157,7 @@ void pod_free(struct pod *p)
         probes_fini(p);
     }
     references_fini(p);
+    resize_free(p);
     kubelet_worker_free(p->worker);
     yyjson_mut_doc_free(p->doc);
     kvs_free(p->process);
@@ -193,6 +196,13 @@ static void pod_remove(struct pod *p)
 
 /* --- steps ------------------------------------------------------------------------------------ */
 
+static bool has_final_phase(const struct kubelet_worker *w)
+{
+    const char *phase = kubelet_worker_phase(w);
+
+    return strcmp(phase, "Succeeded") == 0 || strcmp(phase, "Failed") == 0;
+}
+
 static void pod_conclude(struct pod *p)
 {
     struct kubelet_worker *w = p->worker;
@@ -201,6 +211,10 @@ static void pod_conclude(struct pod *p)
      * them. */
     bool stopped = ended && volumes_release(p) && w->deleting;
 
+    /* A final phase lets the claims go to other pods, so it is reported after their release. */
+    if (ended ? !dra_release(p) : has_final_phase(w) && dra_holds(p)) {
+        return;
+    }
     if (p->gone) {
         if (stopped && p->n_holds == 0 && !p->removing) {
             pod_remove(p);
@@ -231,6 +245,7 @@ void pod_step(struct pod *p)
     if (p->worker->deleting || p->worker->over) {
         nfs_cancel(p);
     }
+    resize_step(p);
     probes_follow(p);
     kubelet_effects_clear(&k->effects);
     due_ms = kubelet_worker_step(p->worker, now_ms, &k->effects);
@@ -374,6 +389,7 @@ pod_new(struct kubelet *k, struct kvs_view key, struct kvs_view json, struct sta
         pod_free(p);
         return NULL;
     }
+    resize_see(p, NULL);
     pod_reconcile(p, pod_object(p));
     p->worker->restart_max_ms = k->settings.restart_max_ms;
     probes_init(p);
@@ -391,9 +407,12 @@ void pod_update(struct pod *p, struct kvs_view json)
 
     kvs_assert(!p->gone && p->file == NULL);
     if (doc != NULL) {
+        yyjson_mut_doc *old = p->doc;
+
         volumes_see(p, yyjson_mut_doc_get_root(doc));
-        yyjson_mut_doc_free(p->doc);
         p->doc = doc;
+        resize_see(p, yyjson_mut_doc_get_root(old));
+        yyjson_mut_doc_free(old);
         kubelet_worker_update(p->worker, pod_object(p));
         pod_reconcile(p, pod_object(p));
         csi_mount_resume(p->kubelet);

@@ -15,6 +15,7 @@
 #include "kube/node/kubelet/driver/runtime/providers.h"
 #include "kube/node/kubelet/driver/volumes/nfs.h"
 #include "kube/node/kubelet/driver/devices/devices.h"
+#include "kube/node/kubelet/driver/dra/dra.h"
 
 enum {
     CALL_MS = 2 * 60 * 1000,
@@ -667,19 +668,33 @@ static void cgroup_made(void *ctx, const char *why)
 
 /* --- dispatch --------------------------------------------------------------------------------- */
 
+static void claims_prepared(void *ctx, const char *why)
+{
+    struct work *w = ctx;
+    bool is_pod = w->what == KUBELET_PREPARE;
+
+    if (why != NULL) {
+        work_fail(w, is_pod ? "FailedPrepareDynamicResources" : "CreateContainerConfigError", why);
+    } else if (is_pod) {
+        cgroups_prepare(w->pod, cgroup_made, w);
+    } else {
+        devices_before_start(w->pod, w->container, devices_ready, w);
+    }
+}
+
 /* The pod's references have been fetched, as far as that was possible. */
 static void work_references_fetched(struct references_wait *wait)
 {
     struct work *w = container_of(wait, struct work, wait);
 
     if (w->what == KUBELET_PREPARE) {
-        cgroups_prepare(w->pod, cgroup_made, w);
+        dra_prepare(w->pod, claims_prepared, w);
     } else if (w->what == KUBELET_RUN_SANDBOX) {
         work_run_sandbox(w);
     } else if (w->what == KUBELET_PULL_IMAGE) {
         providers_ask(kubelet_of(w), image_of(w), &w->providers, providers_asked);
     } else {
-        devices_before_start(w->pod, w->container, devices_ready, w);
+        dra_prepare(w->pod, claims_prepared, w);
     }
 }
 

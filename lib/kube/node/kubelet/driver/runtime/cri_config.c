@@ -18,6 +18,7 @@
 #include "kube/node/kubelet/driver/devices/devices.h"
 #include "kube/node/kubelet/driver/runtime/user_namespace.h"
 #include "kube/node/kubelet/driver/volumes/env_source.h"
+#include "kube/node/kubelet/driver/dra/dra.h"
 
 enum { RESOLV_CONF_MAX = 64 * 1024 };
 
@@ -375,14 +376,15 @@ static int config_swap(const char *pod_cgroup,
     return to->unified[0]->value != NULL ? 0 : KVS_E_NOMEM;
 }
 
-static int config_resources(const struct pod *p,
-                            yyjson_mut_val *container,
-                            struct arena *arena,
-                            const Cri__CreateContainerRequest *request)
+int config_resources(const struct pod *p,
+                     int at,
+                     struct arena *arena,
+                     Cri__LinuxContainerResources *to)
 {
+    yyjson_mut_val *container = pod_container(p, at);
     const struct kubelet_machine machine = config_machine(p->kubelet);
     struct kubelet_resources r = kubelet_container_resources(&machine, pod_object(p), container);
-    Cri__LinuxContainerResources *to = request->config->linux->resources;
+    const char *parent = "";
     int err;
 
     *to = (Cri__LinuxContainerResources){.cpu_period = r.cpu_period_us,
@@ -392,10 +394,13 @@ static int config_resources(const struct pod *p,
                                          .oom_score_adj = r.oom_score_adj};
     err = config_pages(&machine, &r, arena, to);
     if (err == 0) {
-        err = config_swap(request->sandbox_config->linux->cgroup_parent,
-                          kubelet_container_swap(&machine, pod_object(p), container), arena, to);
+        err = config_cgroup_path(p, arena, &parent);
     }
-    return err != 0 ? err : cpus_configure(p, request->config->metadata->name, arena, to);
+    if (err == 0) {
+        err = config_swap(parent, kubelet_container_swap(&machine, pod_object(p), container), arena,
+                          to);
+    }
+    return err != 0 ? err : cpus_configure(p, p->worker->containers[at].name, arena, to);
 }
 
 /* An ephemeral container shares the process namespace of its target. */
@@ -475,7 +480,7 @@ int config_container(struct pod *p,
     }
     if (err == 0) {
         warn_of_selinux(p, at, ret->config->linux->security_context->selinux_options);
-        err = config_resources(p, container, arena, ret);
+        err = config_resources(p, at, arena, ret->config->linux->resources);
     }
     if (err == 0) {
         err = mounts_configure(p, container, attempt, &environment.variables, arena, ret->config,
@@ -483,6 +488,9 @@ int config_container(struct pod *p,
     }
     if (err == 0) {
         err = devices_configure(p, at, arena, ret->config);
+    }
+    if (err == 0) {
+        err = dra_configure(p, at, arena, ret->config);
     }
     if (err == 0) {
         user_namespace_map_mounts(ret->config);

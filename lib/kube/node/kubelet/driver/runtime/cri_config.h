@@ -21,6 +21,12 @@ config_cgroup_path(const struct pod *p, struct arena *arena, const char **ret_pa
 KVS_MUST_USE int
 config_runtime_handler(struct pod *p, const char **ret_handler, struct kvs_error *error);
 
+/* The limits of a new or resized container. Errors as config_cgroup_path. */
+KVS_MUST_USE int config_resources(const struct pod *p,
+                                  int at,
+                                  struct arena *arena,
+                                  Cri__LinuxContainerResources *to);
+
 /* Both create the log directory. Results borrow from the pod and `arena`. KVS_E_*; sets `error`. */
 KVS_MUST_USE int config_sandbox(struct pod *p,
                                 unsigned attempt,

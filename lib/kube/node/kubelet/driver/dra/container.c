@@ -1,0 +1,137 @@
+/* The prepared devices that a container gets, by its resources.claims. */
+#include <string.h>
+
+#include "base/view.h"
+#include "kube/node/kubelet/driver/dra/dra_int.h"
+
+/* A device that names no request serves all; "gpu/large" is an alternative of "gpu". */
+static bool serves(const Dra__Device *d, struct kvs_view request)
+{
+    for (size_t i = 0; i < d->n_request_names; i++) {
+        if (view_equal(request,
+                       view_make(d->request_names[i], strcspn(d->request_names[i], "/")))) {
+            return true;
+        }
+    }
+    return request.len == 0 || d->n_request_names == 0;
+}
+
+static bool is_claimed(yyjson_mut_val *container, const struct dra_use *u, const Dra__Device *d)
+{
+    yyjson_mut_arr_iter it =
+        yyjson_mut_arr_iter_with(kube_json_get(kube_json_get(container, "resources"), "claims"));
+    yyjson_mut_val *claim;
+
+    while ((claim = yyjson_mut_arr_iter_next(&it)) != NULL) {
+        if (kube_json_is(claim, "name", u->text[DRA_ENTRY]) &&
+            serves(d, kube_json_get_str(claim, "request"))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Iterates over a container's devices. */
+struct walk {
+    const struct pod *pod;
+    yyjson_mut_val *container;
+    struct list *node;
+    size_t at;
+    const struct dra_use *use; /* of the last result */
+};
+
+static struct walk walk_begin(const struct pod *p, int container)
+{
+    return (struct walk){
+        .pod = p, .container = pod_container(p, container), .node = p->kubelet->dra->uses.next};
+}
+
+static const Dra__Device *walk_next(struct walk *w)
+{
+    for (; w->node != &w->pod->kubelet->dra->uses; w->node = w->node->next, w->at = 0) {
+        w->use = list_entry(w->node, struct dra_use, node);
+        if (w->use->prepared == NULL || strcmp(w->use->text[DRA_POD], w->pod->worker->uid) != 0) {
+            continue;
+        }
+        while (w->at < w->use->prepared->n_devices) {
+            const Dra__Device *d = w->use->prepared->devices[w->at++];
+
+            if (is_claimed(w->container, w->use, d)) {
+                return d;
+            }
+        }
+    }
+    return NULL;
+}
+
+int dra_configure(const struct pod *p, int container, struct arena *arena, Cri__ContainerConfig *to)
+{
+    const Cri__ContainerConfig before = *to;
+    size_t n = to->n_cdi_devices;
+    const Dra__Device *d;
+
+    for (struct walk w = walk_begin(p, container); (d = walk_next(&w)) != NULL;) {
+        n += d->n_cdi_device_ids;
+    }
+    to->cdi_devices = pbc_list(arena, n, sizeof **to->cdi_devices);
+    if (to->cdi_devices == NULL) {
+        return KVS_E_NOMEM;
+    }
+    for (size_t i = 0; i < before.n_cdi_devices; i++) {
+        to->cdi_devices[i] = before.cdi_devices[i];
+    }
+    for (struct walk w = walk_begin(p, container); (d = walk_next(&w)) != NULL;) {
+        for (size_t i = 0; i < d->n_cdi_device_ids; i++) {
+            to->cdi_devices[to->n_cdi_devices++]->name = d->cdi_device_ids[i];
+        }
+    }
+    return 0;
+}
+
+static bool describe_device(const struct dra_use *u,
+                            const Dra__Device *d,
+                            struct arena *arena,
+                            Pr__ClaimDevice *to)
+{
+    *to = (Pr__ClaimDevice){.driver_name = u->text[DRA_DRIVER],
+                            .pool_name = d->pool_name,
+                            .device_name = d->device_name,
+                            .share_id = d->share_id,
+                            .cdi_devices =
+                                pbc_list(arena, d->n_cdi_device_ids, sizeof **to->cdi_devices)};
+    for (size_t i = 0; to->cdi_devices != NULL && i < d->n_cdi_device_ids; i++) {
+        to->cdi_devices[to->n_cdi_devices++]->name = d->cdi_device_ids[i];
+    }
+    return to->cdi_devices != NULL;
+}
+
+int dra_describe(const struct pod *p, int container, struct arena *arena, Pr__Container *to)
+{
+    Pr__ClaimDevice **devices;
+    Pr__Claim *claim = NULL;
+    const Dra__Device *d;
+    size_t n = 0;
+
+    if (!kube_gates_is_on(&p->kubelet->settings.gates,
+                          KUBE_GATE_KubeletPodResourcesDynamicResources)) {
+        return 0;
+    }
+    for (struct walk w = walk_begin(p, container); walk_next(&w) != NULL;) {
+        n++;
+    }
+    to->claims = pbc_list(arena, n, sizeof **to->claims);
+    devices = pbc_list(arena, n, sizeof **devices);
+    for (struct walk w = walk_begin(p, container); (d = walk_next(&w)) != NULL; devices++) {
+        if (to->claims == NULL || devices == NULL || !describe_device(w.use, d, arena, *devices)) {
+            return KVS_E_NOMEM;
+        }
+        if (claim == NULL || strcmp(claim->name, w.use->text[DRA_NAME]) != 0) {
+            claim = to->claims[to->n_claims++];
+            *claim = (Pr__Claim){.name = w.use->text[DRA_NAME],
+                                 .namespace_ = w.use->text[DRA_NAMESPACE],
+                                 .devices = devices};
+        }
+        claim->n_devices++;
+    }
+    return 0;
+}

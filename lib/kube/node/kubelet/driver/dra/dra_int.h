@@ -1,0 +1,85 @@
+/* Shared by the files of dynamic resource allocation. */
+#ifndef KUBELET_DRA_INT_H
+#define KUBELET_DRA_INT_H
+
+#include <dra.pb-c.h>
+
+#include "kube/node/kubelet/csi/csi.h"
+#include "kube/node/kubelet/driver/dra/dra.h"
+
+#define DRA_API "/apis/resource.k8s.io/v1"
+
+enum { DRA_NAME_BYTES = 64, DRA_CHECK_MS = 2000 };
+
+/* One registration. During a rolling update a driver has two. It outlives its socket until the
+ * driver's slices are removed. */
+struct dra_driver {
+    struct list node;
+    struct dra *dra;
+    char name[DRA_NAME_BYTES];
+    char socket[PATH_BYTES];
+    char endpoint[PATH_BYTES];
+    struct csi *client; /* NULL: unregistered */
+    bool is_beta;
+    bool is_wiping;
+    bool is_wiped;
+    uint64_t lost_ms; /* since when it cannot be reached; 0: it can */
+};
+
+enum dra_text {
+    DRA_POD,   /* its uid */
+    DRA_ENTRY, /* the name in spec.resourceClaims */
+    DRA_NAMESPACE,
+    DRA_NAME,
+    DRA_UID,
+    DRA_DRIVER,
+    DRA_TEXTS,
+};
+
+/* A pod's use of one driver's devices in one claim. It is stored before the driver is called. */
+struct dra_use {
+    struct list node;
+    struct dra *dra;
+    struct arena arena;
+    const char *text[DRA_TEXTS];
+    Dra__Prepared *prepared; /* NULL: not yet */
+    bool is_fresh;           /* prepared by this process, so since the machine started */
+    bool is_ended;           /* its pod has stopped */
+    bool is_unpreparing;
+};
+
+struct dra {
+    struct kubelet *kubelet;
+    struct list drivers;
+    struct list uses;
+    struct loop_timer timer; /* runs only while there are drivers or uses */
+    ProtobufCServiceDescriptor beta;
+};
+
+/* --- state.c --- */
+
+/* Copies `text`. NULL: out of memory. */
+struct dra_use *dra_use_new(struct dra *d, const struct kvs_view text[DRA_TEXTS]);
+void dra_use_free(struct dra_use *u);
+/* Copies `prepared`. False: out of memory. */
+bool dra_use_set(struct dra_use *u, Dra__Prepared *prepared);
+/* True for another use of the same claim and driver. */
+bool dra_use_shares(const struct dra_use *u, const struct dra_use *other);
+KVS_MUST_USE int dra_save(struct dra *d, struct kvs_error *error);
+/* For removals, which a restarted kubelet can repeat. */
+void dra_save_or_warn(struct dra *d);
+
+/* --- drivers.c --- */
+
+/* NULL if the name is invalid or memory runs out. */
+struct dra_driver *dra_driver_new(struct dra *d, struct kvs_view name);
+/* False if the driver is not registered; `done` is then not called. */
+bool dra_call(const struct dra_use *u, const char *method, csi_done_fn *done, void *ctx);
+void dra_check_drivers(struct dra *d);
+
+/* --- release.c --- */
+
+/* Retries failed releases, and releases the claims of pods that no longer exist. */
+void dra_sweep(struct dra *d);
+
+#endif
