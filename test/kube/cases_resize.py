@@ -104,6 +104,14 @@ def case_upstream134_resize_status(server):
     assert api.must("DELETE", path)["metadata"]["generation"] == 2
 
 
+def case_upstream134_resize_of_static_pod(server):
+    Client(server).must("POST", f"{CORE}/pods", {"metadata": {"name": "p", "annotations": {"kubernetes.io/config.mirror": "x"}},
+                                                 "spec": {**main(ONE), "nodeName": "n"}})
+    assert "static pods cannot be resized" in resize(server, "p", main(TWO))[1]["message"]
+    debug = {"spec": {"ephemeralContainers": [{"name": "d", "image": "i"}]}}
+    assert "static pods do not support" in server.call("PATCH", f"{CORE}/pods/p/ephemeralcontainers", debug, MERGE)[1]["message"]
+
+
 def case_upstream134_resize_admission(server):
     def wait_refusal(send, name, spec, text):
         wait_until(lambda: text in send(server, name, spec, "?dryRun=All")[1].get("message", ""), STEP_S, text)

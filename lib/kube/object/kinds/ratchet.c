@@ -45,7 +45,10 @@ void kube_ratchet(const struct kube_change *change,
     kube_errors_init(&known);
     known.minor = errors->minor;
     kube_meta_validate_update(old, old, meta, &path, &known);
-    kube_strategy_validate_update(change, old, old, &known);
+    /* These refuse some pods whatever the change is, and that must not be forgiven. */
+    if (change->sub != KUBE_SUB_RESIZE && change->sub != KUBE_SUB_EPHEMERALCONTAINERS) {
+        kube_strategy_validate_update(change, old, old, &known);
+    }
     /* An update skips a pod spec that is unchanged, so the old one is checked as if it were new. */
     if (change->sub != KUBE_SUB_STATUS) {
         kube_strategy_validate(change, old, &known);
