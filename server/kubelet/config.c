@@ -92,6 +92,8 @@ const struct field kubelet_fields[] = {
     {"reservedSystemCPUs", GUARD, TEXT, SHOWN(STRING, reserved_cpus)},
     {"memorySwap", GUARD, OBJECT, .shown = true},
     {"memorySwap.swapBehavior", GUARD, TEXT, SHOWN(STRING, swap_behavior)},
+    {"imagePullCredentialsVerificationPolicy", GUARD, TEXT, SHOWN(STRING, pull_policy)},
+    {"preloadedImagesVerificationAllowlist", GUARD, LIST, SHOWN(LIST, pull_allowlist)},
     {"userNamespaces", GUARD, OBJECT, .shown = true},
     {"userNamespaces.idsPerPod", GUARD, INT, SHOWN(INTEGER, ids_per_pod)},
     {"crashLoopBackOff", GUARD, OBJECT, .shown = true},

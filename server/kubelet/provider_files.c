@@ -66,6 +66,15 @@ static int check_programs(const struct kubelet_options *o, struct kvs_error *err
 
         (void)snprintf(path, sizeof path, "%s/%.*s", o->provider_dir,
                        PRINT_VIEW(kube_json_get_str(provider, "name")));
+        if (kube_json_is_set(kube_json_get(provider, "tokenAttributes")) &&
+            !kube_gates_is_on(&o->settings.gates,
+                              KUBE_GATE_KubeletServiceAccountTokenForCredentialProviders)) {
+            config_files_blame(path,
+                               view_str("tokenAttributes needs the feature gate "
+                                        "KubeletServiceAccountTokenForCredentialProviders"),
+                               error);
+            return KVS_E_INVALID;
+        }
         if (stat(path, &st) != 0 || !S_ISREG(st.st_mode) || access(path, X_OK) != 0) {
             config_files_blame(
                 path, view_str("the credential provider is missing or not executable"), error);

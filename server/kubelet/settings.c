@@ -20,6 +20,7 @@
 #include "kube/object/text/duration.h"
 #include "kube/object/text/quantity.h"
 #include "shared/limits.h"
+#include "kube/node/kubelet/pull_record.h"
 
 enum {
     PORT = 10250,
@@ -91,6 +92,8 @@ void settings_init(struct kubelet_settings *s)
         .reserved_cpus = "",
         .cpu_reconcile_ms = CPU_RECONCILE_MS,
         .cpu_quota = true,
+        .pull_policy = KUBELET_PULL_POLICY,
+        .pull_allowlist = "",
         .restart_max_ms = RESTART_MAX_MS,
         .image_max_age = "0s",
         .ids_per_pod = IDS_PER_POD,
@@ -406,6 +409,16 @@ static void check_limits(struct reader *r)
     if (s->ids_per_pod <= 0 || s->ids_per_pod > INT32_MAX || s->ids_per_pod % IDS_PER_POD != 0) {
         read_bad(r, "userNamespaces.idsPerPod", "must be a multiple of 65536 below 2147483648");
     }
+    if (!kubelet_pull_policy_is_valid(s->pull_policy)) {
+        read_bad(r, "imagePullCredentialsVerificationPolicy",
+                 "must be NeverVerify, NeverVerifyPreloadedImages, NeverVerifyAllowlistedImages or "
+                 "AlwaysVerify");
+    }
+    if (!kubelet_pull_allowlist_is_valid(s->pull_policy, s->pull_allowlist)) {
+        read_bad(r, "preloadedImagesVerificationAllowlist",
+                 "needs the policy NeverVerifyAllowlistedImages, and names without tag or digest, "
+                 "which may end with /*");
+    }
     if (s->log_files < 2) {
         read_bad(r, "containerLogMaxFiles", "must be at least 2");
     }
@@ -521,6 +534,11 @@ static void apply_gates(struct kubelet_settings *s)
     kubelet_gates_read(s->file_gates, &s->gates, &warnings);
     kubelet_gates_read(s->flag_gates, &s->gates, &warnings);
     s->limited_swap = strcmp(s->swap_behavior, "LimitedSwap") == 0;
+    if (!kube_gates_is_on(&s->gates, KUBE_GATE_KubeletEnsureSecretPulledImages) &&
+        strcmp(s->pull_policy, KUBELET_PULL_POLICY) != 0) {
+        buf_append_str(&warnings, "imagePullCredentialsVerificationPolicy has no effect: "
+                                  "KubeletEnsureSecretPulledImages is off\n");
+    }
     if (!kube_gates_is_on(&s->gates, KUBE_GATE_NodeSwap) && s->limited_swap) {
         s->limited_swap = false;
         buf_append_str(&warnings, "LimitedSwap has no effect: NodeSwap is off\n");

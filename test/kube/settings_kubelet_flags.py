@@ -149,7 +149,7 @@ def case_bad_files(b):
                             ([{**good, "name": "none"}], "/bin/none: the credential provider is missing"),
                             ([{**good, "matchImages": []}], "matchImages must list"), ([{**good, "args": [1]}], "args must be"),
                             ([{**good, "defaultCacheDuration": "-1s"}], "defaultCacheDuration must be"),
-                            ([{**good, "tokenAttributes": {}}], "tokenAttributes is not supported"),
+                            ([{**good, "tokenAttributes": {}}], "tokenAttributes needs"),
                             ([{**good, "arg": []}], 'unknown field "arg"'), ([good], None)):
         b.write("providers/a.json", {"apiVersion": "kubelet.config.k8s.io/v1", "kind": "CredentialProviderConfig",
                                      "providers": providers})

@@ -21,11 +21,11 @@ def logins(user, password):
 
 
 @contextlib.contextmanager
-def private_registry(s):
+def private_registry(s, tag="1"):
     """For the first node; the user is reader, the password secret. Yields its image and the registry."""
-    image, archive = f"localhost:{PORT}/private/app:1", f"{tempfile.mkdtemp()}/private.tar"
+    image, archive = f"localhost:{PORT}/private/app:{tag}", f"{tempfile.mkdtemp()}/private.tar"
     machine = s.cluster.on_node("ip route show default").split()[2]
-    write_images(archive, {image: ["sleep", "0"]}, {})
+    write_images(archive, {image: ["true", tag]}, {})
     # Runtimes use plain HTTP for localhost; containerd 2 has to be told.
     hosts = f"/etc/containerd/certs.d/localhost:{PORT}"
     s.cluster.on_node(f"mkdir -p {hosts}; echo '[host.\"http://localhost:{PORT}\"]' >{hosts}/hosts.toml")

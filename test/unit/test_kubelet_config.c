@@ -156,7 +156,9 @@ static void read_settings(const char *json, struct kubelet_settings *s)
     "'enableSystemLogHandler':false,'registerNode':false,'rotateCertificates':true,"               \
     "'serverTLSBootstrap':true,'cpuManagerPolicy':'static','cpuManagerReconcilePeriod':'14s',"     \
     "'reservedSystemCPUs':'0-1','memorySwap':{'swapBehavior':'LimitedSwap'},"                      \
-    "'userNamespaces':{'idsPerPod':131072},"                                                       \
+    "'imagePullCredentialsVerificationPolicy':'NeverVerifyAllowlistedImages',"                     \
+    "'preloadedImagesVerificationAllowlist':['a:1/*','b:2/"                                        \
+    "c'],'userNamespaces':{'idsPerPod':131072},"                                                   \
     "'crashLoopBackOff':{'maxContainerRestartPeriod':'15s'},'imageMaximumGCAge':'2160h',"          \
     "'mergeDefaultEvictionSettings':true"
 

@@ -14,10 +14,11 @@ enum { HOST_MAX = 256 };
 struct reading {
     struct arena *arena;
     struct kubelet_credentials *to;
-    const char *image; /* with its registry, without tag and digest */
-    bool is_default;   /* the image is from the default registry */
-    size_t n_before;   /* credentials that stay ahead of all further ones */
-    bool has_nul;      /* in a string of the current credential */
+    const char *image;      /* with its registry, without tag and digest */
+    bool is_default;        /* the image is from the default registry */
+    size_t n_before;        /* credentials that stay ahead of all further ones */
+    bool has_nul;           /* in a string of the current credential */
+    yyjson_mut_val *secret; /* being read */
     int err;
 };
 
@@ -162,6 +163,7 @@ static void take_credential(struct reading *r, struct kvs_view key, yyjson_mut_v
     for (size_t i = 0; i < r->to->n; i++) {
         items[i < at ? i : i + 1] = r->to->items[i];
     }
+    c.secret = r->secret;
     items[at] = c;
     *r->to = (struct kubelet_credentials){items, r->to->n + 1};
 }
@@ -224,9 +226,11 @@ int kubelet_credentials(yyjson_mut_val *pod,
             buf_append_view(missing, name);
         }
         buf_fini(&why);
+        r.secret = secret;
         take_secret(&r, secret, ".dockerconfigjson", true);
         take_secret(&r, secret, ".dockercfg", false);
     }
+    r.secret = NULL;
     r.n_before = ret->n;
     take_registries(&r, of_node);
     return r.err;

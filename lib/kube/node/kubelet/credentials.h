@@ -10,6 +10,8 @@ struct kubelet_credential {
     const char *username;
     const char *password;
     const char *identity_token;
+    yyjson_mut_val *secret;  /* where it is from; NULL: from no secret */
+    yyjson_mut_val *account; /* the ServiceAccount that a provider issued it for, or NULL */
 };
 
 struct kubelet_credentials {

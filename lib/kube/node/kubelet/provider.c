@@ -8,6 +8,9 @@
 #include "kube/object/text/duration.h"
 #include "kube/object/text/quote.h"
 
+#define REQUIRED_KEYS "requiredServiceAccountAnnotationKeys"
+#define OPTIONAL_KEYS "optionalServiceAccountAnnotationKeys"
+
 static bool is_text(yyjson_mut_val *value)
 {
     return yyjson_mut_is_str(value) && !kubelet_has_nul(kube_json_str(value));
@@ -108,6 +111,35 @@ static bool is_taken(yyjson_mut_val *all, struct kvs_view name)
     return false;
 }
 
+static const char *token_fault(yyjson_mut_val *provider)
+{
+    yyjson_mut_val *token = kube_json_get(provider, "tokenAttributes");
+    yyjson_mut_val *is_required = kube_json_get(token, "requireServiceAccount");
+
+    if (!kube_json_is_set(token)) {
+        return NULL;
+    }
+    if (!kube_json_is(provider, "apiVersion", "credentialprovider.kubelet.k8s.io/v1")) {
+        return "tokenAttributes needs the apiVersion credentialprovider.kubelet.k8s.io/v1";
+    }
+    if (kube_json_get_str(token, "serviceAccountTokenAudience").len == 0 ||
+        !yyjson_mut_is_bool(is_required)) {
+        return "tokenAttributes needs serviceAccountTokenAudience and requireServiceAccount";
+    }
+    if (!kube_json_is(token, "cacheType", "Token") &&
+        !kube_json_is(token, "cacheType", "ServiceAccount")) {
+        return "tokenAttributes.cacheType must be Token or ServiceAccount";
+    }
+    if (!is_list_of(kube_json_get(token, REQUIRED_KEYS), is_text) ||
+        !is_list_of(kube_json_get(token, OPTIONAL_KEYS), is_text)) {
+        return "the annotation keys of tokenAttributes must be lists of strings";
+    }
+    return yyjson_mut_is_false(is_required) &&
+                   !kube_json_is_empty(kube_json_get(token, REQUIRED_KEYS))
+               ? REQUIRED_KEYS " needs requireServiceAccount"
+               : NULL;
+}
+
 /* NULL if the provider is valid. */
 static const char *provider_fault(yyjson_mut_val *provider, yyjson_mut_val *all)
 {
@@ -135,9 +167,7 @@ static const char *provider_fault(yyjson_mut_val *provider, yyjson_mut_val *all)
     if (!is_list_of(kube_json_get(provider, "env"), is_variable)) {
         return "env must be a list of names and values, both strings";
     }
-    return kube_json_is_set(kube_json_get(provider, "tokenAttributes"))
-               ? "tokenAttributes is not supported by this kubelet"
-               : NULL;
+    return token_fault(provider);
 }
 
 int kubelet_providers_take(yyjson_mut_val *config, yyjson_mut_val *all, struct buf *why)
@@ -146,6 +176,12 @@ int kubelet_providers_take(yyjson_mut_val *config, yyjson_mut_val *all, struct b
     static const char *const of_provider[] = {
         "name", "apiVersion", "matchImages",     "defaultCacheDuration",
         "args", "env",        "tokenAttributes", NULL};
+    static const char *const of_token[] = {"serviceAccountTokenAudience",
+                                           "cacheType",
+                                           "requireServiceAccount",
+                                           REQUIRED_KEYS,
+                                           OPTIONAL_KEYS,
+                                           NULL};
     yyjson_mut_val *providers = kube_json_get(config, "providers");
     yyjson_mut_val *provider;
 
@@ -160,7 +196,8 @@ int kubelet_providers_take(yyjson_mut_val *config, yyjson_mut_val *all, struct b
     for (size_t i = 0; (provider = yyjson_mut_arr_remove_first(providers)) != NULL; i++) {
         const char *fault = provider_fault(provider, all);
 
-        if (!has_only(provider, of_provider, why)) {
+        if (!has_only(provider, of_provider, why) ||
+            !has_only(kube_json_get(provider, "tokenAttributes"), of_token, why)) {
             return KVS_E_INVALID;
         }
         if (fault != NULL) {
@@ -187,12 +224,52 @@ bool kubelet_provider_matches(yyjson_mut_val *provider, const char *repository)
     return false;
 }
 
-void kubelet_provider_request(yyjson_mut_val *provider, const char *repository, struct buf *to)
+bool kubelet_provider_annotations(yyjson_mut_val *provider, yyjson_mut_val *account, struct buf *to)
+{
+    static const char *const lists[] = {REQUIRED_KEYS, OPTIONAL_KEYS};
+    yyjson_mut_val *all = kube_json_get(kube_json_get(account, "metadata"), "annotations");
+    const char *gap = "";
+
+    buf_append_str(to, "{");
+    for (size_t i = 0; i < ARRAY_LEN(lists); i++) {
+        yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(
+            kube_json_get(kube_json_get(provider, "tokenAttributes"), lists[i]));
+        yyjson_mut_val *key;
+
+        while ((key = yyjson_mut_arr_iter_next(&it)) != NULL) {
+            yyjson_mut_val *value = kube_json_get_view(all, kube_json_str(key));
+
+            if (value != NULL) {
+                buf_append_str(to, gap);
+                buf_append_json(to, kube_json_str(key));
+                buf_append_str(to, ":");
+                buf_append_json(to, kube_json_str(value));
+                gap = ",";
+            } else if (i == 0) {
+                return false;
+            }
+        }
+    }
+    buf_append_str(to, "}");
+    return true;
+}
+
+void kubelet_provider_request(yyjson_mut_val *provider,
+                              const char *repository,
+                              const char *token,
+                              struct kvs_view annotations,
+                              struct buf *to)
 {
     buf_append_str(to, "{\"kind\":\"CredentialProviderRequest\",\"apiVersion\":");
     buf_append_json(to, kube_json_get_str(provider, "apiVersion"));
     buf_append_str(to, ",\"image\":");
     buf_append_json(to, view_str(repository));
+    if (token != NULL) {
+        buf_append_str(to, ",\"serviceAccountToken\":");
+        buf_append_json(to, view_str(token));
+        buf_append_str(to, ",\"serviceAccountAnnotations\":");
+        buf_append_view(to, annotations);
+    }
     buf_append_str(to, "}\n");
 }
 

@@ -13,8 +13,18 @@ kubelet_providers_take(yyjson_mut_val *config, yyjson_mut_val *all, struct buf *
 /* `repository` is a kubelet_repository, here and below. */
 bool kubelet_provider_matches(yyjson_mut_val *provider, const char *repository);
 
-/* Appends a CredentialProviderRequest. */
-void kubelet_provider_request(yyjson_mut_val *provider, const char *repository, struct buf *to);
+/* Appends the annotations of a ServiceAccount that the provider asks for, as a JSON object. False
+ * if a required one is missing. */
+bool kubelet_provider_annotations(yyjson_mut_val *provider,
+                                  yyjson_mut_val *account,
+                                  struct buf *to);
+
+/* Appends a CredentialProviderRequest. `token` NULL: without a token and `annotations`. */
+void kubelet_provider_request(yyjson_mut_val *provider,
+                              const char *repository,
+                              const char *token,
+                              struct kvs_view annotations,
+                              struct buf *to);
 
 /* For which images a response may be used again. */
 enum kubelet_provider_scope { KUBELET_FOR_IMAGE, KUBELET_FOR_REGISTRY, KUBELET_FOR_ALL };

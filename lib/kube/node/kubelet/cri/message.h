@@ -39,6 +39,9 @@ struct cri_pairs {
 /* The value of a map's key; "" if there is none. */
 const char *cri_pairs_get(const struct cri_pairs *pairs, const char *key);
 
+/* True if `name` is the image's ID, or one of its full names. */
+bool cri_image_is_named(const Cri__Image *image, const char *name);
+
 /* If the runtime is not ready and `why` is empty, writes the reason into `why`. Only RuntimeReady
  * and NetworkReady count; other conditions are warnings, such as containerd's about deprecated
  * settings. */

@@ -199,6 +199,7 @@ enum reference_kind {
     REFERENCE_SECRET,
     REFERENCE_CLAIM,
     REFERENCE_VOLUME, /* a claim's PersistentVolume */
+    REFERENCE_ACCOUNT,
     REFERENCE_TOKEN,
     REFERENCE_RUNTIME_CLASS,
     REFERENCE_KINDS,

@@ -76,7 +76,9 @@ struct kubelet_settings {
     const char *cpu_policy;               /* none or static */
     const char *reserved_cpus;            /* "0,2-3"; they replace the cpu of both reservations */
     uint32_t cpu_reconcile_ms;
-    int64_t ids_per_pod; /* in a user namespace */
+    int64_t ids_per_pod;        /* in a user namespace */
+    const char *pull_policy;    /* for kubelet_pull_must_verify */
+    const char *pull_allowlist; /* likewise */
     struct kube_gates gates;
     bool register_node;
     bool merge_eviction; /* evictionHard adds to the defaults */

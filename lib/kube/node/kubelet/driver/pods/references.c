@@ -12,6 +12,7 @@
 #include "kube/node/kubelet/payload.h"
 #include "kube/object/meta/object_meta.h"
 #include "kube/node/kubelet/driver/kubelet.h"
+#include "kube/node/kubelet/driver/runtime/providers.h"
 
 enum {
     FRESH_MS = 1000,    /* an object this fresh is not fetched again */
@@ -29,6 +30,7 @@ static const struct {
     [REFERENCE_SECRET] = {"secret", "secrets"},
     [REFERENCE_CLAIM] = {"persistentvolumeclaim", "persistentvolumeclaims"},
     [REFERENCE_VOLUME] = {"persistentvolume", "persistentvolumes"},
+    [REFERENCE_ACCOUNT] = {"serviceaccount", "serviceaccounts"},
     [REFERENCE_TOKEN] = {"token", ""},
     [REFERENCE_RUNTIME_CLASS] = {"runtimeclass", "runtimeclasses"},
 };
@@ -158,6 +160,10 @@ static void want_all(struct pod *p)
     yyjson_mut_arr_iter_init(kube_json_get(spec, "imagePullSecrets"), &iter);
     while ((volume = yyjson_mut_arr_iter_next(&iter)) != NULL) {
         want_reference(p, REFERENCE_SECRET, volume, "name");
+    }
+    if (providers_use_accounts(p->kubelet) &&
+        kube_json_get_str(spec, "serviceAccountName").len > 0) {
+        want_reference(p, REFERENCE_ACCOUNT, spec, "serviceAccountName");
     }
     if (p->worker->sandbox != KUBELET_SANDBOX_READY &&
         kube_json_get_str(spec, "runtimeClassName").len > 0) {

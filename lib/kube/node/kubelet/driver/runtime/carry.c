@@ -16,6 +16,7 @@
 #include "kube/node/kubelet/driver/volumes/nfs.h"
 #include "kube/node/kubelet/driver/devices/devices.h"
 #include "kube/node/kubelet/driver/dra/dra.h"
+#include "kube/node/kubelet/driver/runtime/pulls.h"
 
 enum {
     CALL_MS = 2 * 60 * 1000,
@@ -43,6 +44,8 @@ struct work {
     struct loop_task later;
     struct references_wait wait;
     struct providers_query providers;
+    struct pull pull;
+    char *image; /* a copy, because the pod may get another meanwhile */
 };
 
 static struct kubelet *kubelet_of(const struct work *w)
@@ -65,6 +68,8 @@ static void work_end(struct work *w, struct kubelet_answer *answer)
     kvs_free(w->id);
     kvs_free(w->why);
     yyjson_mut_doc_free(w->providers.doc);
+    yyjson_mut_doc_free(w->pull.edit.doc);
+    kvs_free(w->image);
     kvs_free(w);
 }
 
@@ -205,16 +210,9 @@ static void work_stop_sandbox(struct work *w)
 
 /* --- images ----------------------------------------------------------------------------------- */
 
-static const char *image_of(const struct work *w)
-{
-    return kubelet_wanted_image(&w->pod->worker->containers[w->container]);
-}
-
 static void work_ask_image(struct work *w, cri_done_fn *done)
 {
-    const char *image = image_of(w);
-
-    cri_call(kubelet_of(w)->cri, CRI_IMAGE_STATUS, CRI_IMAGE(image), LOOK_MS, done, w);
+    cri_call(kubelet_of(w)->cri, CRI_IMAGE_STATUS, CRI_IMAGE(w->image), LOOK_MS, done, w);
 }
 
 static void image_known(void *ctx, const struct cri_result *result)
@@ -224,9 +222,16 @@ static void image_known(void *ctx, const struct cri_result *result)
     if (!work_has_failed(w, result)) {
         const Cri__ImageStatusResponse *status = result->answer;
         uint64_t took_ms = loop_now_ms(kubelet_of(w)->loop) - w->began_ms;
+        bool present = status->image != NULL;
+
+        if (present && w->what == KUBELET_PULL_IMAGE) {
+            pulls_end(&w->pull, kubelet_of(w), status->image);
+        } else if (present) {
+            present = pulls_allow(w->pod, w->image, status->image);
+        }
 
         work_end(w, &(struct kubelet_answer){.ok = true,
-                                             .present = status->image != NULL,
+                                             .present = present,
                                              .size_bytes =
                                                  status->image != NULL ? status->image->size : 0,
                                              .took_ms = (int64_t)took_ms});
@@ -258,13 +263,13 @@ static int find_credentials(struct work *w,
         pod_event(w->pod, KUBELET_WHOLE_POD, true, "FailedToRetrieveImagePullSecret", text);
     }
     buf_fini(&missing);
-    return err != 0 ? err : kubelet_credentials_append(w->providers.registries, image, arena, ret);
+    return err != 0 ? err : providers_append(&w->providers, arena, ret);
 }
 
 /* False if all credentials have been tried. */
 static bool work_pull_image(struct work *w)
 {
-    Cri__ImageSpec image = {.image = image_of(w)};
+    Cri__ImageSpec image = {.image = w->image};
     Cri__PullImageRequest request = {.image = &image};
     struct kubelet_credentials credentials;
     Cri__AuthConfig auth;
@@ -287,6 +292,7 @@ static bool work_pull_image(struct work *w)
         auth = (Cri__AuthConfig){
             .username = c->username, .password = c->password, .identity_token = c->identity_token};
         request.auth = &auth;
+        err = pulls_try(&w->pull, c, &w->error);
     }
     if (err == 0) {
         cri_call(kubelet_of(w)->cri, CRI_PULL, &request, 0, image_pulled, w);
@@ -297,10 +303,26 @@ static bool work_pull_image(struct work *w)
     return true;
 }
 
+static void previous_image_known(void *ctx, const struct cri_result *result)
+{
+    const Cri__ImageStatusResponse *status = result->answer;
+    struct work *w = ctx;
+    int err;
+
+    if (work_has_failed(w, result)) {
+        return;
+    }
+    err = pulls_begin(&w->pull, w->pod, w->container, w->image, status->image);
+    if (err != 0) {
+        work_settle(w, err, NULL);
+    } else {
+        (void)work_pull_image(w); /* the first attempt is always made */
+    }
+}
+
 static void providers_asked(struct providers_query *q)
 {
-    (void)work_pull_image(
-        container_of(q, struct work, providers)); /* the first attempt is always made */
+    work_ask_image(container_of(q, struct work, providers), previous_image_known);
 }
 
 static void image_pulled(void *ctx, const struct cri_result *result)
@@ -309,8 +331,13 @@ static void image_pulled(void *ctx, const struct cri_result *result)
 
     if (result->status != RPC_OK && !kubelet_of(w)->stopping) {
         w->tried++;
+        /* A pull has no deadline of ours, so a timeout is the registry's. */
+        w->unsure = w->unsure || result->status == RPC_UNAVAILABLE;
         if (work_pull_image(w)) {
             return;
+        }
+        if (!w->unsure) {
+            pulls_end(&w->pull, kubelet_of(w), NULL);
         }
     }
     if (!work_has_failed(w, result)) {
@@ -339,6 +366,10 @@ static void container_image_known(void *ctx, const struct cri_result *result)
     int err;
 
     if (work_has_failed(w, result)) {
+        return;
+    }
+    if (strcmp(w->image, w->pod->worker->containers[w->container].image) != 0) {
+        work_fail(w, NULL, "the image has changed"); /* the new one has not been checked */
         return;
     }
     arena_init(&arena, 0);
@@ -692,7 +723,9 @@ static void work_references_fetched(struct references_wait *wait)
     } else if (w->what == KUBELET_RUN_SANDBOX) {
         work_run_sandbox(w);
     } else if (w->what == KUBELET_PULL_IMAGE) {
-        providers_ask(kubelet_of(w), image_of(w), &w->providers, providers_asked);
+        providers_ask(w->pod, w->image, &w->providers, providers_asked);
+    } else if (w->what == KUBELET_LOOK_IMAGE) {
+        work_ask_image(w, image_known);
     } else {
         dra_prepare(w->pod, claims_prepared, w);
     }
@@ -738,7 +771,8 @@ static void work_begin(struct work *w)
     if (w->pod->process != NULL) {
         work_leave(w);
     } else if (w->what == KUBELET_PREPARE || w->what == KUBELET_CREATE ||
-               w->what == KUBELET_PULL_IMAGE || w->what == KUBELET_RUN_SANDBOX) {
+               w->what == KUBELET_PULL_IMAGE || w->what == KUBELET_RUN_SANDBOX ||
+               (w->what == KUBELET_LOOK_IMAGE && pulls_need_references(w->pod))) {
         w->wait.done = work_references_fetched;
         references_fetch(w->pod, &w->wait);
     } else if (w->what == KUBELET_STOP_SANDBOX) {
@@ -790,6 +824,11 @@ void carry_out(struct pod *p, const struct kubelet_effect *effect)
     if (effect->id != NULL) {
         w->id = kvs_strdup(effect->id);
         kvs_assert(w->id != NULL);
+    }
+    if (w->what == KUBELET_LOOK_IMAGE || w->what == KUBELET_PULL_IMAGE ||
+        w->what == KUBELET_CREATE) {
+        w->image = kvs_strdup(kubelet_wanted_image(&p->worker->containers[w->container]));
+        kvs_assert(w->image != NULL);
     }
     pod_hold(p);
     work_log(w);

@@ -12,6 +12,7 @@
 #include "base/view.h"
 #include "kube/node/kubelet/driver/kubelet.h"
 #include "kube/node/kubelet/image_name.h"
+#include "kube/node/kubelet/driver/runtime/pulls.h"
 
 enum { LOOK_EVERY_MS = 5 * 60 * 1000, SOON_MS = 10 * 1000, CALL_MS = 2 * 60 * 1000 };
 enum { PINNED_BYTES_MAX = 1 << 20 };
@@ -112,32 +113,16 @@ static void file_system_known(void *ctx, const struct cri_result *result)
     remove_next(k);
 }
 
-static bool has_text(const char *const *texts, size_t n, const char *text)
-{
-    for (size_t i = 0; i < n; i++) {
-        if (strcmp(texts[i], text) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static bool is_named(const Cri__Image *image, const char *name)
-{
-    return strcmp(image->id, name) == 0 || has_text(image->repo_tags, image->n_repo_tags, name) ||
-           has_text(image->repo_digests, image->n_repo_digests, name);
-}
-
 /* True if a container uses the image, even one that has exited. The runtime's lists do not show the
  * sandbox image as used. */
 static bool is_used(const struct kubelet *k, const Cri__Image *image)
 {
     for (size_t i = 0; i < k->images.n_used; i++) {
-        if (is_named(image, k->images.used[i])) {
+        if (cri_image_is_named(image, k->images.used[i])) {
             return true;
         }
     }
-    return image->pinned || is_named(image, k->options.sandbox_image);
+    return image->pinned || cri_image_is_named(image, k->options.sandbox_image);
 }
 
 /* Appends the full names of the images in --pinned-images-file, each with its NUL. False if the
@@ -202,7 +187,7 @@ static bool is_pinned(const struct buf *pinned, const Cri__Image *image)
     const char *names = (const char *)pinned->data;
 
     for (size_t at = 0; at < pinned->len; at += strlen(names + at) + 1) {
-        if (is_named(image, names + at)) {
+        if (cri_image_is_named(image, names + at)) {
             return true;
         }
     }
@@ -233,6 +218,7 @@ static void images_listed(void *ctx, const struct cri_result *result)
         return;
     }
     kubelet_images_end(&k->images.known);
+    pulls_sweep(k, list, k->images.now_ms);
     cri_call(k->cri, CRI_IMAGE_FS, NULL, CALL_MS, file_system_known, k);
 }
 

@@ -9,8 +9,9 @@
 #include "kube/node/kubelet/credentials.h"
 #include "kube/node/kubelet/driver/child.h"
 #include "kube/node/kubelet/provider.h"
+#include "kube/object/meta/object_meta.h"
 
-enum { RUN_MS = 60 * 1000 };
+enum { RUN_MS = 60 * 1000, TOKEN_S = 3600 };
 
 /* One run of a provider, and then its cached response. */
 struct answer {
@@ -23,6 +24,8 @@ struct answer {
     yyjson_mut_doc *response;
     struct kubelet_provided provided;
     struct loop_timer expiry;
+    struct buf owner; /* for whom it is: a uid, then annotations; empty: for the node */
+    char *token;      /* that the provider got */
     char repository[];
 };
 
@@ -33,6 +36,8 @@ static void answer_free(struct answer *a)
     list_remove(&a->node);
     loop_timer_stop(&a->expiry);
     yyjson_mut_doc_free(a->response);
+    buf_fini(&a->owner);
+    kvs_free(a->token);
     kvs_free(a);
 }
 
@@ -55,12 +60,18 @@ static void query_take(struct providers_query *q, const struct answer *a)
     yyjson_mut_val *key;
 
     while ((key = yyjson_mut_obj_iter_next(&it)) != NULL) {
-        (void)yyjson_mut_obj_add(q->registries, kube_json_copy(q->doc, key),
+        (void)yyjson_mut_obj_add(a->owner.len > 0 ? q->of_account : q->of_node,
+                                 kube_json_copy(q->doc, key),
                                  kube_json_copy(q->doc, yyjson_mut_obj_iter_get_val(key)));
     }
 }
 
 /* --- running a provider ----------------------------------------------------------------------- */
+
+static bool is_for_one_token(yyjson_mut_val *provider)
+{
+    return kube_json_is(kube_json_get(provider, "tokenAttributes"), "cacheType", "Token");
+}
 
 static void answer_known(struct child *c, const char *why, struct kvs_view output)
 {
@@ -74,6 +85,12 @@ static void answer_known(struct child *c, const char *why, struct kvs_view outpu
     if (why == NULL) {
         why = kubelet_provider_response(a->provider, yyjson_mut_doc_get_root(a->response),
                                         &a->provided);
+    }
+    if (a->token != NULL && is_for_one_token(a->provider)) {
+        a->provided.keep_ms = 0; /* each run gets a new token */
+    } else if (why == NULL && a->token != NULL &&
+               memmem(output.data, output.len, a->token, strlen(a->token)) != NULL) {
+        why = "a response that contains the pod's token needs the cacheType Token";
     }
     if (why != NULL) {
         log_failure(a, why);
@@ -145,6 +162,7 @@ static const char **environment_of(const struct answer *a, struct arena *arena)
 
 static bool answer_run(struct answer *a)
 {
+    const char *annotations = a->owner.len > 0 ? strchr((const char *)a->owner.data, '{') : "";
     struct kvs_error error = {.msg = "out of memory"};
     struct program_options options;
     struct arena arena;
@@ -153,7 +171,7 @@ static bool answer_run(struct answer *a)
 
     arena_init(&arena, 0);
     buf_init(&request);
-    kubelet_provider_request(a->provider, a->repository, &request);
+    kubelet_provider_request(a->provider, a->repository, a->token, view_str(annotations), &request);
     options = (struct program_options){.argv = command_of(a, &arena),
                                        .environment = environment_of(a, &arena),
                                        .input = buf_view(&request)};
@@ -168,17 +186,36 @@ static bool answer_run(struct answer *a)
     return runs;
 }
 
-/* A cached response, a run that is in progress, or a new run. NULL if none could be started. */
-static struct answer *
-answer_for(struct kubelet *k, yyjson_mut_val *provider, const char *repository)
+static void token_issued(void *ctx, const struct kube_call *call)
 {
+    yyjson_doc *doc =
+        kube_call_is_ok(call) ? yyjson_read(call->json.data, call->json.len, 0) : NULL;
+    const char *token = yyjson_get_str(yyjson_doc_ptr_get(doc, "/status/token"));
+    struct answer *a = ctx;
+    char why[80];
+
+    a->token = token != NULL ? kvs_strdup(token) : NULL;
+    yyjson_doc_free(doc);
+    (void)snprintf(why, sizeof why, "no service account token: the API server returned %u",
+                   call->code);
+    if (a->token == NULL || a->kubelet->stopping || !answer_run(a)) {
+        answer_known(&a->child, a->token == NULL ? why : "it was not started", view_str(""));
+    }
+}
+
+/* A cached response, a run that is in progress, or a new run, which takes the contents of `owner`.
+ * NULL if none could be started. */
+static struct answer *
+answer_for(const struct pod *p, yyjson_mut_val *provider, const char *repository, struct buf *owner)
+{
+    struct kubelet *k = p->kubelet;
     size_t size = strlen(repository) + 1;
     struct answer *a;
 
     LIST_FOREACH(it, &k->provider_answers)
     {
         a = list_entry(it, struct answer, node);
-        if (a->provider == provider &&
+        if (a->provider == provider && view_equal(buf_view(&a->owner), buf_view(owner)) &&
             kubelet_provider_covers(a->provided.scope, a->repository, repository)) {
             return a;
         }
@@ -195,7 +232,14 @@ answer_for(struct kubelet *k, yyjson_mut_val *provider, const char *repository)
     list_init(&a->waiters);
     list_push_back(&k->provider_answers, &a->node);
     loop_timer_init(k->loop, &a->expiry, answer_expire);
-    if (!answer_run(a)) {
+    a->owner = *owner;
+    buf_init(owner);
+    if (a->owner.len > 0) {
+        references_request_token(p,
+                                 kube_json_get_str(kube_json_get(provider, "tokenAttributes"),
+                                                   "serviceAccountTokenAudience"),
+                                 TOKEN_S, token_issued, a);
+    } else if (!answer_run(a)) {
         answer_free(a);
         return NULL;
     }
@@ -204,15 +248,71 @@ answer_for(struct kubelet *k, yyjson_mut_val *provider, const char *repository)
 
 /* --- queries ---------------------------------------------------------------------------------- */
 
+static struct kvs_view account_name(const struct pod *p)
+{
+    return kube_json_get_str(kube_json_get(pod_object(p), "spec"), "serviceAccountName");
+}
+
+bool providers_use_accounts(const struct kubelet *k)
+{
+    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(k->options.providers);
+    yyjson_mut_val *provider;
+
+    while ((provider = yyjson_mut_arr_iter_next(&it)) != NULL) {
+        if (kube_json_is_set(kube_json_get(provider, "tokenAttributes"))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+yyjson_mut_val *providers_account(const struct pod *p)
+{
+    yyjson_mut_val *account = NULL;
+    struct buf why;
+    int err;
+
+    buf_init(&why);
+    err = references_object(p, REFERENCE_ACCOUNT, account_name(p), &account, &why);
+    buf_fini(&why);
+    return err == 0 ? account : NULL;
+}
+
+/* False if the provider is not asked for this pod. */
+static bool write_owner(const struct providers_query *q, yyjson_mut_val *provider, struct buf *to)
+{
+    yyjson_mut_val *token = kube_json_get(provider, "tokenAttributes");
+    bool is_complete;
+
+    if (!kube_json_is_set(token) || account_name(q->pod).len == 0) {
+        return !kube_json_get_bool(token, "requireServiceAccount");
+    }
+    if (q->account == NULL) {
+        log_warn(q->pod->kubelet->log, "cannot get the service account for a credential provider",
+                 LOG_STR("pod", q->pod->worker->name));
+        return false;
+    }
+    buf_append_view(to,
+                    kube_meta_uid(is_for_one_token(provider) ? pod_object(q->pod) : q->account));
+    is_complete = kubelet_provider_annotations(provider, q->account, to);
+    buf_append_u8(to, 0);
+    return is_complete && !to->failed;
+}
+
 static void query_continue(struct providers_query *q)
 {
     yyjson_mut_val *provider;
 
     while (q->repository != NULL &&
-           (provider = yyjson_mut_arr_get(q->kubelet->options.providers, q->next++)) != NULL) {
-        struct answer *a = kubelet_provider_matches(provider, q->repository)
-                               ? answer_for(q->kubelet, provider, q->repository)
-                               : NULL;
+           (provider = yyjson_mut_arr_get(q->pod->kubelet->options.providers, q->next++)) != NULL) {
+        struct answer *a = NULL;
+        struct buf owner;
+
+        buf_init(&owner);
+        if (kubelet_provider_matches(provider, q->repository) && write_owner(q, provider, &owner)) {
+            a = answer_for(q->pod, provider, q->repository, &owner);
+        }
+        buf_fini(&owner);
 
         if (a != NULL && a->is_pending) {
             list_push_back(&a->waiters, &q->node);
@@ -225,23 +325,42 @@ static void query_continue(struct providers_query *q)
     q->done(q);
 }
 
-void providers_ask(struct kubelet *k,
+void providers_ask(struct pod *p,
                    const char *image,
                    struct providers_query *q,
                    void (*done)(struct providers_query *q))
 {
-    *q = (struct providers_query){.kubelet = k, .done = done};
-    q->doc = k->options.providers != NULL ? kube_json_new(kube_json_heap()) : NULL;
+    *q = (struct providers_query){.pod = p, .done = done};
+    q->doc = p->kubelet->options.providers != NULL ? kube_json_new(kube_json_heap()) : NULL;
     if (q->doc != NULL) {
         struct arena arena;
 
         arena_init(&arena, 0);
         q->repository =
             yyjson_mut_get_str(yyjson_mut_strcpy(q->doc, kubelet_repository(image, &arena)));
-        q->registries = yyjson_mut_obj(q->doc);
+        q->of_node = yyjson_mut_obj(q->doc);
+        q->of_account = yyjson_mut_obj(q->doc);
+        q->account = yyjson_mut_val_mut_copy(q->doc, providers_account(p));
         arena_fini(&arena);
     }
     query_continue(q);
+}
+
+int providers_append(const struct providers_query *q,
+                     struct arena *arena,
+                     struct kubelet_credentials *to)
+{
+    size_t first = to->n;
+    int err;
+
+    if (q->repository == NULL) {
+        return 0;
+    }
+    err = kubelet_credentials_append(q->of_account, q->repository, arena, to);
+    for (size_t i = first; i < to->n; i++) {
+        to->items[i].account = q->account;
+    }
+    return err != 0 ? err : kubelet_credentials_append(q->of_node, q->repository, arena, to);
 }
 
 void providers_close(struct kubelet *k)
