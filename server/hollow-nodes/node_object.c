@@ -8,6 +8,7 @@
 #include "kube/object/schema/version.h"
 #include "kube/object/text/timestamp.h"
 #include "text.h"
+#include "kube/node/kubelet/pod_features.h"
 
 /* The part of "a;b;c" that is this node's turn. */
 static struct kvs_view turn_of(const char *list, unsigned index)
@@ -189,6 +190,7 @@ static void write_status(const struct node *n, struct buf *to)
                "\"addresses\":[{\"type\":\"InternalIP\",\"address\":\"%s\"},{\"type\":\"Hostname\","
                "\"address\":\"%s\"}],\"daemonEndpoints\":{\"kubeletEndpoint\":{\"Port\":10250}},",
                address, n->name);
+    kubelet_write_features(NULL, to);
     buf_append_str(to, "\"nodeInfo\":{\"machineID\":\"\",\"systemUUID\":\"\",\"bootID\":\"\","
                        "\"kernelVersion\":\"3.16.0-0.bpo.4-" KUBE_ARCHITECTURE "\","
                        "\"osImage\":\"Debian GNU/Linux 7 "

@@ -1,4 +1,5 @@
 """Restart policies and rules of single containers."""
+from cases_flags import kubelet_with
 from space import alone, container, equal
 
 SHARED = {"volumeMounts": [{"name": "v", "mountPath": "/v"}]}
@@ -35,9 +36,12 @@ def case_restart_all(s):
                         restartPolicyRules=[rule("RestartAllContainers", "In", 88)], **SHARED)
     main = container("echo main >>/v/log; until [ -e /v/end ]; do sleep 0.2; done; cat /v/log", **SHARED,
                      lifecycle={"preStop": {"exec": {"command": ["sh", "-c", "echo hook >>/v/log"]}}})
-    s.pod("p", main, container("true", "done"), initContainers=[container("echo init >>/v/log", "init", **SHARED), watcher],
-          restartPolicy="Never", volumes=[{"name": "v"}], terminationGracePeriodSeconds=3,
-          nodeSelector={"kubernetes.io/hostname": s.cluster.nodes[0]})
+    with kubelet_with(s, "--feature-gates=RestartAllContainersOnContainerExits=false"):
+        s.wait(lambda: "RestartAll" not in str(s.node_status), "the node's features")
+        s.pod("p", main, container("true", "done"), initContainers=[container("echo init >>/v/log", "init", **SHARED), watcher],
+              restartPolicy="Never", volumes=[{"name": "v"}], terminationGracePeriodSeconds=3,
+              nodeSelector={"kubernetes.io/hostname": s.cluster.nodes[0]})
+        s.wait_event("p", "FailedScheduling", "1 node(s) didn't match Pod's required features")
     s.wait(lambda: s.container_status("p").get("ready") and "terminated" in s.container_status("p", "done")["state"], "the start")
     address = s.status("p")["podIP"]
     s.exec("p", "touch /v/again", check=False)

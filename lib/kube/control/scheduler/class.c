@@ -45,8 +45,8 @@ int sched_class_key(yyjson_mut_val *pod, struct buf *to)
                                                "overhead",        "preemptionPolicy",
                                                "schedulingGates", "priority",
                                                "schedulerName",   NULL};
-    static const char *const container_members[] = {"resources", "ports", "image", "restartPolicy",
-                                                    NULL};
+    static const char *const container_members[] = {
+        "restartPolicyRules", "resources", "ports", "image", "restartPolicy", NULL};
     static const char *const volume_members[] = {"persistentVolumeClaim", "ephemeral", NULL};
     static const char *const owner_members[] = {"kind", "name", NULL};
     yyjson_mut_val *spec = kube_json_get(pod, "spec");

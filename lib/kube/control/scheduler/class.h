@@ -80,6 +80,7 @@ struct sched_class {
     size_t n_device_claims;
     int32_t priority;
     bool never_preempts;
+    bool restarts_all; /* a rule has the action RestartAllContainers */
     bool gated;
     struct kvs_view owner_kind; /* its controller, if that is one that selects pods */
     struct kvs_view owner;

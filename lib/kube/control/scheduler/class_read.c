@@ -9,6 +9,7 @@
 #include "kube/object/meta/object_meta.h"
 #include "kube/control/scheduler/class.h"
 #include "kube/control/scheduler/counter.h"
+#include "kube/object/kinds/container_restart.h"
 
 /* ---- host ports, images, claims ---- */
 
@@ -100,6 +101,7 @@ static int all_containers_read(yyjson_mut_val *spec, struct sched_class *class)
     yyjson_mut_val *containers = kube_json_get(spec, "containers");
     yyjson_mut_val *init = kube_json_get(spec, "initContainers");
 
+    class->restarts_all = pod_may_restart_all(&(struct check){.object = spec});
     class->n_containers = yyjson_mut_arr_size(containers) + yyjson_mut_arr_size(init);
     class->images = arena_calloc(&class->arena, class->n_containers, sizeof *class->images);
     class->ports = arena_calloc(&class->arena, ports_count(containers) + ports_count(init),

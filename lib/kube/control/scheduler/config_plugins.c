@@ -61,6 +61,7 @@ static const struct known {
     {"NodeResourcesBalancedAllocation", SCHED_PLUGIN_BALANCED, SCORES, 0, 1},
     {"ImageLocality", SCHED_PLUGIN_IMAGES, AT(SCORE), 0, 1},
     {"DefaultBinder", NO_ID, AT(BIND), 0, 0},
+    {"NodeDeclaredFeatures", SCHED_PLUGIN_FEATURES, FILTERS, 0, 0},
 };
 
 enum { KNOWN = ARRAY_LEN(known) };

@@ -157,6 +157,20 @@ static int zone_read(struct sched_node *n)
     return err;
 }
 
+static bool declares(yyjson_mut_val *object, enum kube_gate feature)
+{
+    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(
+        kube_json_get(kube_json_get(object, "status"), "declaredFeatures"));
+    yyjson_mut_val *name;
+
+    while ((name = yyjson_mut_arr_iter_next(&it)) != NULL) {
+        if (yyjson_mut_equals_str(name, kube_gate_name(feature))) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static int face_read(struct sched_node *n, yyjson_mut_val *object)
 {
     yyjson_mut_val *spec = kube_json_get(object, "spec");
@@ -164,6 +178,7 @@ static int face_read(struct sched_node *n, yyjson_mut_val *object)
 
     arena_fini(&n->arena);
     n->face = (struct kube_node_view){.name = n->name};
+    n->restarts_all = declares(object, KUBE_GATE_RestartAllContainersOnContainerExits);
     n->unschedulable = yyjson_mut_is_true(kube_json_get(spec, "unschedulable"));
     if (kube_labels_read(kube_meta_labels(object), &n->arena, &labels, &n->face.n_labels) != 0) {
         return KVS_E_NOMEM;
@@ -261,7 +276,8 @@ node_update(struct sched *s, struct sched_node *n, yyjson_mut_val *object, unsig
     yyjson_mut_val *spec = kube_json_get(object, "spec");
     yyjson_mut_val *status = kube_json_get(object, "status");
     yyjson_mut_val *const face[] = {kube_meta_labels(object), kube_json_get(spec, "taints"),
-                                    kube_json_get(spec, "unschedulable")};
+                                    kube_json_get(spec, "unschedulable"),
+                                    kube_json_get(status, "declaredFeatures")};
     yyjson_mut_val *const amounts = kube_json_get(status, "allocatable");
     yyjson_mut_val *const images = kube_json_get(status, "images");
     uint64_t face_sum;

@@ -21,6 +21,7 @@ struct sched_node {
     uint32_t slot;
     bool exists; /* else only pods have named it */
     bool unschedulable;
+    bool restarts_all; /* it declares RestartAllContainersOnContainerExits */
     int64_t allocatable[SCHED_AMOUNT_COUNT];
     int64_t used[SCHED_AMOUNT_COUNT];
     int64_t scored[SCHED_AMOUNT_COUNT]; /* used, as scores count it */

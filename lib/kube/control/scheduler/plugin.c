@@ -16,6 +16,7 @@ const struct sched_plugin *const sched_plugins[SCHED_PLUGIN_COUNT] = {
     [SCHED_PLUGIN_SPREAD] = &sched_plugin_spread,
     [SCHED_PLUGIN_INTERPOD] = &sched_plugin_interpod,
     [SCHED_PLUGIN_DEVICES] = &sched_plugin_devices,
+    [SCHED_PLUGIN_FEATURES] = &sched_plugin_features,
     [SCHED_PLUGIN_BALANCED] = &sched_plugin_balanced,
     [SCHED_PLUGIN_IMAGES] = &sched_plugin_images,
 };

@@ -33,6 +33,7 @@ struct sched_plugin {
 };
 
 extern const struct sched_plugin sched_plugin_unschedulable;
+extern const struct sched_plugin sched_plugin_features;
 extern const struct sched_plugin sched_plugin_taints;
 extern const struct sched_plugin sched_plugin_affinity;
 extern const struct sched_plugin sched_plugin_ports;

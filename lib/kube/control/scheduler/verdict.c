@@ -21,6 +21,8 @@ static const struct sched_reason verdict_fixed[SCHED_SAID_COUNT] = {
     [SCHED_FITS] = {.text = {"", 0}},
     [SCHED_SAID_UNSCHEDULABLE] = {.text = SAYS("node(s) were unschedulable"),
                                   .plugin = SCHED_PLUGIN_UNSCHEDULABLE},
+    [SCHED_SAID_FEATURES] = {.text = SAYS("node(s) didn't match Pod's required features"),
+                             .plugin = SCHED_PLUGIN_FEATURES},
     [SCHED_SAID_NODE_AFFINITY] = {.text = SAYS("node(s) didn't match Pod's node affinity/selector"),
                                   .plugin = SCHED_PLUGIN_AFFINITY},
     [SCHED_SAID_NODE_CONFLICT] = {.text = SAYS("pod affinity terms conflict"),
