@@ -100,6 +100,7 @@ const struct field kubelet_fields[] = {
     {"crashLoopBackOff.maxContainerRestartPeriod", USED, TEXT, SHOWN(DURATION, restart_max_ms)},
     {"imageMaximumGCAge", USED, TEXT, SHOWN(STRING, image_max_age)},
     {"mergeDefaultEvictionSettings", GUARD, BOOL, SHOWN(BOOL, merge_eviction)},
+    {"enableSystemLogQuery", GUARD, BOOL, SHOWN(BOOL, log_query)},
     /* Supported, but not in /configz. */
     {"containerLogMonitorInterval", USED, TEXT, AT(DURATION, log_check_ms)},
     {"eventBurst", USED, INT, AT(COUNT, event_burst)},
@@ -127,7 +128,6 @@ const struct field kubelet_fields[] = {
     {"enableDebuggingHandlers", REFUSED, BOOL, .values = "true"},
     {"enableProfilingHandler", IGNORED, BOOL, .values = "false"},
     {"enableServer", REFUSED, BOOL, .values = "true"},
-    {"enableSystemLogQuery", REFUSED, BOOL, .values = "false"},
     {"hairpinMode", IGNORED, TEXT, .values = ""},
     {"httpCheckFrequency", IGNORED, TEXT, .values = ""},
     {"imageServiceEndpoint", REFUSED, TEXT, .values = ""},

@@ -419,6 +419,9 @@ static void check_limits(struct reader *r)
                  "needs the policy NeverVerifyAllowlistedImages, and names without tag or digest, "
                  "which may end with /*");
     }
+    if (s->log_query && !s->node_logs) {
+        read_bad(r, "enableSystemLogQuery", "needs enableSystemLogHandler");
+    }
     if (s->log_files < 2) {
         read_bad(r, "containerLogMaxFiles", "must be at least 2");
     }

@@ -177,6 +177,15 @@ def case_access(b):
         assert answers()[::2] == [200, 200]
 
 
+def case_client_ca_reload(b):
+    other, own = (pathlib.Path(path).read_text(encoding="ascii") for path in (b.certificate()[0], f"{b.server.pki}/ca.crt"))
+    start(b, flags=[f"--client-ca-file={b.write('clients.crt', own)}"])
+    node_of(b)
+    for text, code in (own, 200), (other, 401), (own, 200):
+        b.write("clients.crt", text)
+        b.until(lambda: b.ask("127.0.0.1", b.port, "/pods", identity="admin") == code, f"the answer {code}")
+
+
 def case_remembered_access(b):
     """With the default times, each of these changes would show only after 30 seconds or more."""
     def becomes(code):

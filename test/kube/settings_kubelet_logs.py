@@ -33,6 +33,24 @@ def fetch(b, path, field="Content-Type", method="GET"):
         return answer.status, answer.getheader(field), answer.read().decode()
 
 
+def case_log_query(b):
+    """The journalctl of this test prints its arguments."""
+    b.write("seen/var/log/cron.log", "from a file\n")
+    os.chmod(b.write("bin/journalctl", '#!/bin/sh\n[ $# = 1 ] && echo kubelet.service || printf "%s\\n" "$@"\n'), 0o755)
+    wrapper = [*seeing(b, {"/var/log": None}), "env", f"PATH={b.folder}/bin:{os.environ['PATH']}"]
+    start(b, OPEN, wrapper=wrapper)
+    node_of(b)
+    assert "<pre>" in fetch(b, "/logs/?query=kubelet")[2]
+    start(b, {**OPEN, "enableSystemLogQuery": True}, wrapper=wrapper)
+    node_of(b)
+    seen = fetch(b, "/logs/?query=kubelet&tailLines=2&boot=-1&pattern=a+--all%3B&sinceTime=1970-01-01T01:01:00%2B01:00")[2]
+    assert seen.splitlines()[3:] == ["--unit=kubelet", "--lines=2", "--boot=-1", "--grep=a --all;", "--since=@60"], seen
+    assert {fetch(b, f"/logs/{how}")[2] for how in ("?query=cron", "?query=/cron.log", "cron.log?timeout=1s")} == {"from a file\n"}
+    for query, code in (("cron&tailLines=1", 406), ("let", 404), ("../log/cron.log", 404), ("*", 400), ("a&boot=1", 400),
+                        ("a&untilTime=now", 400), ("a%00", 400), ("a" + "&pattern=a" * 20, 400), ("&boot=0", 400)):
+        assert fetch(b, f"/logs/?query={query}")[0] == code, query
+
+
 def case_node_logs(b):
     top, text = f"{b.folder}/seen/var/log", "text/plain; charset=utf-8"
     start_with_logs(b, OPEN)

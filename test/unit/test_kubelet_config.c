@@ -160,7 +160,7 @@ static void read_settings(const char *json, struct kubelet_settings *s)
     "'preloadedImagesVerificationAllowlist':['a:1/*','b:2/"                                        \
     "c'],'userNamespaces':{'idsPerPod':131072},"                                                   \
     "'crashLoopBackOff':{'maxContainerRestartPeriod':'15s'},'imageMaximumGCAge':'2160h',"          \
-    "'mergeDefaultEvictionSettings':true"
+    "'mergeDefaultEvictionSettings':true,'enableSystemLogQuery':false"
 
 static void configz_shows_the_file(void **state)
 {

@@ -18,8 +18,6 @@ static const struct {
     {"KubeletInUserNamespace", true},
     {"KubeletTracing", false},
     {"MemoryQoS", false},
-    {"NodeLogQuery", false},
-
     {"PodLifecycleSleepAction", true},
     {"QOSReserved", false},
     {"ReloadKubeletClientCAFile", true},

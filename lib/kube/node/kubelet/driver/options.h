@@ -33,6 +33,7 @@ struct kubelet_settings {
     bool token_webhook;       /* tokens are reviewed by the API server */
     bool always_allow;        /* authorize every request */
     bool node_logs;           /* /logs/ serves /var/log */
+    bool log_query;           /* and the journal */
     uint32_t token_ms;        /* cache lifetimes: of token reviews, */
     uint32_t allowed_ms;      /* of allowed requests, */
     uint32_t denied_ms;       /* and of denied requests */

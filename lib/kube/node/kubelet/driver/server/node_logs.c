@@ -239,6 +239,23 @@ static void send_path(struct rpc_call *call, const char *route)
     }
 }
 
+bool serve_log_file(struct rpc_call *call, const char *name)
+{
+    int fd = open_inside(name);
+    char path[32];
+    struct stat st;
+    bool found = fd >= 0 && fstat(fd, &st) == 0 && S_ISREG(st.st_mode);
+
+    if (found) {
+        (void)snprintf(path, sizeof path, "/proc/self/fd/%d", fd);
+        send_file(call, path, st.st_size);
+    }
+    if (fd >= 0) {
+        (void)close(fd);
+    }
+    return found;
+}
+
 void serve_node_logs(const struct serve_request *r)
 {
     struct arena *arena = rpc_call_arena(r->call);
@@ -251,6 +268,9 @@ void serve_node_logs(const struct serve_request *r)
     }
     if (!view_equal_str(rpc_http_method(r->call), "GET")) {
         serve_text(r->call, 405, "405: Method Not Allowed");
+        return;
+    }
+    if (r->kubelet->settings.log_query && serve_log_query(r)) {
         return;
     }
     if (kube_percent_decode(arena, rpc_call_path(r->call), false, &decoded) == 0) {

@@ -33,6 +33,13 @@ void serve_logs(const struct serve_request *r);
 
 /* /logs/PATH, of any depth: `parts` is not used. */
 void serve_node_logs(const struct serve_request *r);
+/* Responds with the regular file /var/log + `name`. False, without a response, if there is none. */
+bool serve_log_file(struct rpc_call *call, const char *name);
+
+/* --- log_query.c ------------------------------------------------------------------------------ */
+
+/* /logs/?query=SERVICE. False, without a response, if the request is no such query. */
+bool serve_log_query(const struct serve_request *r);
 
 /* --- stats.c: /stats/summary, /metrics and the pages below it --------------------------------- */
 
