@@ -1,4 +1,6 @@
 """Volumes: what containers find in them, and that no data is lost."""
+import re
+
 from space import IMAGE, Skip, container, equal
 
 SLEEP = "exec sleep 1000"
@@ -255,6 +257,28 @@ def case_mount_options_of_local_volume(s):
     s.delete("pods/p")
     s.wait(lambda: not run("ls -d $D 2>/dev/null || true"), "the removal of the pod's directory")
     equal(run(f"cat {top}/db"), "rows\n")
+
+
+def case_local_device(s):
+    """A loop device over a new file is formatted once, and never as another type."""
+    file = f"/var/lib/{s.name}.img"
+    device = s.cluster.on_node(f"truncate -s 16M {file}; losetup --find --show {file}", check=False).strip()
+    if not re.fullmatch(r"/dev/loop\d+", device):
+        raise Skip(f"no loop device: {device}")
+    try:
+        data = claim(s, "data", local={"path": device, "fsType": "ext3"}, mountOptions=["noatime"])
+        script = "mkdir /data/d; echo kept >/data/d/f; stat -c %g /data; grep -o ' /data ext3 rw,noatime' /proc/mounts"
+        equal(s.output("first", container(script, volumeMounts=[at("data")]), volumes=[data], securityContext={"fsGroup": 7}),
+              "7\n /data ext3 rw,noatime\n")
+        s.wait(lambda: f"{device} " not in s.cluster.on_node("cat /proc/mounts"), "the unmount")
+        other = claim(s, "other", local={"path": device, "fsType": "minix"})
+        s.pod("other", container("true", volumeMounts=[at("other")]), volumes=[other])
+        s.wait_event("other", "FailedMount", "MountDevice")
+        s.delete("pods/other")
+        equal(s.output("second", container("cat /data/f", volumeMounts=[at("data", subPath="d")]), volumes=[data]), "kept\n")
+        s.wait(lambda: f"{device} " not in s.cluster.on_node("cat /proc/mounts"), "the second unmount")
+    finally:
+        s.cluster.on_node(f"losetup --detach {device}; rm {file}")
 
 
 def case_mount_options_annotation_is_refused(s):

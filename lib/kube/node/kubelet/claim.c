@@ -223,6 +223,7 @@ int kubelet_claim_path(yyjson_mut_val *claim,
     }
     *ret = (struct kubelet_claimed){.volume = kube_meta_name(bound),
                                     .mount_options = options,
+                                    .fs_type = kube_json_get_str(local, "fsType"),
                                     .group = group,
                                     .host_path = host,
                                     .is_block = is_block,

@@ -20,7 +20,8 @@ struct kubelet_claimed {
     yyjson_mut_val *mount_options; /* of a local or NFS volume: a list, or NULL */
     struct kvs_view option_text;   /* of an NFS volume: an annotation that replaces them, if set */
     struct kvs_view path;
-    struct kvs_view group; /* its annotation KUBELET_VOLUME_GROUP, unchecked; may be empty */
+    struct kvs_view fs_type; /* of a local volume on a device; may be empty */
+    struct kvs_view group;   /* its annotation KUBELET_VOLUME_GROUP, unchecked; may be empty */
 };
 
 /* The name of the claim that a pod's volume refers to, or that was generated for it; empty if there

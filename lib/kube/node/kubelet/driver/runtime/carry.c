@@ -17,6 +17,7 @@
 #include "kube/node/kubelet/driver/devices/devices.h"
 #include "kube/node/kubelet/driver/dra/dra.h"
 #include "kube/node/kubelet/driver/runtime/pulls.h"
+#include "kube/node/kubelet/driver/volumes/local_device.h"
 
 enum {
     CALL_MS = 2 * 60 * 1000,
@@ -668,7 +669,7 @@ static void volumes_mounted(void *ctx, const char *why)
     }
 }
 
-static void shares_mounted(void *ctx, const char *why)
+static void disks_mounted(void *ctx, const char *why)
 {
     struct work *w = ctx;
 
@@ -677,6 +678,17 @@ static void shares_mounted(void *ctx, const char *why)
         work_settle(w, KVS_E_IO, NULL);
     } else {
         csi_mount(w->pod, volumes_mounted, w);
+    }
+}
+
+static void shares_mounted(void *ctx, const char *why)
+{
+    struct work *w = ctx;
+
+    if (why != NULL) {
+        disks_mounted(w, why);
+    } else {
+        local_devices_mount(w->pod, disks_mounted, w);
     }
 }
 

@@ -13,6 +13,7 @@
 #include "kube/node/kubelet/nul.h"
 #include "kube/api/relay/params.h"
 #include "kube/node/kubelet/driver/volumes/nfs.h"
+#include "kube/node/kubelet/driver/volumes/local_device.h"
 
 bool claims_is(yyjson_mut_val *volume)
 {
@@ -125,11 +126,11 @@ static int check_local(const struct kubelet_claimed *found, struct kvs_error *er
                        (const char *)found->volume.data, path);
         return KVS_E_UNAVAILABLE;
     }
-    if (!found->is_block && !S_ISDIR(st.st_mode)) {
+    if (!found->is_block && !S_ISDIR(st.st_mode) && !S_ISBLK(st.st_mode)) {
         (void)snprintf(
             error->msg, sizeof error->msg,
-            "MountVolume.SetUp failed for volume \"%.60s\" : \"%.80s\" is not a directory; "
-            "this kubelet does not mount devices",
+            "MountVolume.SetUp failed for volume \"%.60s\" : \"%.80s\" is not a directory "
+            "or a block device",
             (const char *)found->volume.data, path);
         return KVS_E_UNAVAILABLE;
     }
@@ -265,8 +266,14 @@ static int link_local(struct pod *p,
     bool readonly = found->host_path == NULL && !found->is_made &&
                     kube_json_get_bool(kube_json_get(volume, "persistentVolumeClaim"), "readOnly");
     char path[PATH_BYTES];
+    struct stat st;
     int err;
 
+    if (found->host_path == NULL && !found->is_made && !found->is_block &&
+        stat(found->path.data, &st) == 0 && S_ISBLK(st.st_mode)) {
+        folder_path(p, path, LOCAL_DEVICES "/%.*s", PRINT_VIEW(found->volume));
+        return claims_link(p, volume, view_str(path), error);
+    }
     if (found->is_block || (!readonly && yyjson_mut_arr_size(found->mount_options) == 0)) {
         return claims_link(p, volume, found->path, error);
     }

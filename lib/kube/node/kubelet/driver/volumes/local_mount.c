@@ -8,6 +8,7 @@
 #include "base/view.h"
 #include "kube/node/kubelet/driver/volumes/claims.h"
 #include "kube/node/kubelet/driver/csi/csi.h"
+#include "kube/node/kubelet/driver/volumes/local_device.h"
 
 #define LOCAL_VOLUMES "/volumes/kubernetes.io~local-volume/"
 #define ACCESS_TIMES  (MS_NOATIME | MS_RELATIME | MS_STRICTATIME)
@@ -67,8 +68,8 @@ bool claims_is_mounted_readonly(const char *path)
 {
     struct statvfs st;
 
-    return strstr(path, LOCAL_VOLUMES) != NULL && statvfs(path, &st) == 0 &&
-           (st.f_flag & ST_RDONLY) != 0;
+    return (strstr(path, LOCAL_VOLUMES) != NULL || local_device_is_path(path)) &&
+           statvfs(path, &st) == 0 && (st.f_flag & ST_RDONLY) != 0;
 }
 
 int claims_mount_local(struct pod *p,

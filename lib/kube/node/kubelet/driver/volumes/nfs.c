@@ -10,6 +10,7 @@
 #include "kube/node/kubelet/driver/child.h"
 #include "kube/node/kubelet/driver/csi/csi.h"
 #include "kube/node/kubelet/driver/volumes/claims.h"
+#include "kube/node/kubelet/driver/volumes/local_device.h"
 
 #define NFS_VOLUMES "/volumes/kubernetes.io~nfs"
 
@@ -184,7 +185,7 @@ static void unmount_start(struct unmounting *u)
 
     if (child_start(u->kubelet, &u->child, (struct program_options){.argv = argv}, UNMOUNT_MS,
                     &error) != 0) {
-        log_warn(u->kubelet->log, "cannot unmount NFS volume", LOG_STR("path", u->path),
+        log_warn(u->kubelet->log, "cannot unmount volume", LOG_STR("path", u->path),
                  LOG_STR("why", error.msg));
         kvs_free(u);
     }
@@ -198,7 +199,7 @@ static void unmounted(struct child *c, const char *why, struct kvs_view output)
 
     (void)output;
     if (!is_gone && !k->stopping) {
-        log_warn(k->log, "cannot unmount NFS volume", LOG_STR("path", u->path),
+        log_warn(k->log, "cannot unmount volume", LOG_STR("path", u->path),
                  LOG_STR("why", cri_text(why)));
     }
     if (!is_gone && !u->is_forced && !k->stopping) {
@@ -243,10 +244,11 @@ static bool find_mount(const char *pod_folder, const char *volumes, char ret_pat
     buf_init(&points);
     ok = tree_mounts(volumes, &points);
     if (ok && points.len > 0) {
-        const char *name = strstr(last_of(&points), NFS_VOLUMES "/");
+        const char *type = strrchr(volumes, '/');
+        const char *name = strstr(last_of(&points), type);
         char subpaths[2 * PATH_BYTES];
 
-        name = name != NULL ? name + sizeof NFS_VOLUMES : "";
+        name = name != NULL && name[strlen(type)] == '/' ? name + strlen(type) + 1 : "";
         (void)snprintf(subpaths, sizeof subpaths, "%s/volume-subpaths/%.*s", pod_folder,
                        (int)strcspn(name, "/"), name);
         ok = name[0] == '\0' || access(subpaths, F_OK) != 0 || tree_mounts(subpaths, &points);
@@ -256,15 +258,15 @@ static bool find_mount(const char *pod_folder, const char *volumes, char ret_pat
     return ok;
 }
 
-bool nfs_release(struct kubelet *k, const char *uid)
+static bool release(struct kubelet *k, const char *uid, const char *type)
 {
     char folder[PATH_BYTES];
-    char volumes[PATH_BYTES + sizeof NFS_VOLUMES];
+    char volumes[2 * PATH_BYTES];
     char path[PATH_BYTES];
     struct unmounting *u;
 
     (void)snprintf(folder, sizeof folder, "%s/pods/%s", k->options.root_dir, uid);
-    (void)snprintf(volumes, sizeof volumes, "%s" NFS_VOLUMES, folder);
+    (void)snprintf(volumes, sizeof volumes, "%s%s", folder, type);
     if (access(volumes, F_OK) != 0) {
         return true;
     }
@@ -280,4 +282,9 @@ bool nfs_release(struct kubelet *k, const char *uid)
         unmount_start(u);
     }
     return path[0] == '\0';
+}
+
+bool nfs_release(struct kubelet *k, const char *uid)
+{ /* Unmounting a device blocks too, until its data is written. */
+    return release(k, uid, NFS_VOLUMES) && release(k, uid, LOCAL_DEVICES);
 }

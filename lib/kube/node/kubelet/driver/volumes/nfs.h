@@ -21,9 +21,9 @@ void nfs_mount(struct pod *p, void (*done)(void *ctx, const char *why), void *ct
 /* Makes a mount that is in progress fail soon. */
 void nfs_cancel(struct pod *p);
 
-/* Unmounts the NFS volumes of a pod whose containers have stopped, with their subPaths. True if
- * none is left. Otherwise the pod is stepped after each success; without a pod, the next sweep
- * continues. */
+/* Unmounts the NFS volumes and local devices of a pod whose containers have stopped, with their
+ * subPaths. True if none is left. Otherwise the pod is stepped after each success; without a pod,
+ * the next sweep continues. */
 bool nfs_release(struct kubelet *k, const char *uid);
 
 #endif

@@ -141,12 +141,13 @@ static bool is_in_use(const struct pod *p, const char *path)
 }
 
 /* Ownership does not change while another pod uses the volume. */
-static bool may_own(struct pod *p, struct kvs_view volume, const char *path, int64_t group)
+static bool
+may_own(struct pod *p, struct kvs_view volume, const char *source, const char *path, int64_t group)
 {
     struct stat st;
     char text[300];
 
-    if (!is_in_use(p, path) || stat(path, &st) != 0) {
+    if (!is_in_use(p, source) || stat(path, &st) != 0) {
         return true;
     }
     if ((int64_t)st.st_gid != group) {
@@ -178,10 +179,12 @@ static void own_collect(struct pod *p, struct owning *o)
     while (o->paths != NULL && (volume = yyjson_mut_arr_iter_next(&it)) != NULL) {
         struct kvs_view name = kube_json_get_str(volume, "name");
         struct kubelet_claimed found;
+        char path[PATH_BYTES];
 
+        volumes_source(p, name, path);
         if (!volumes_is_readonly(p, name) && claims_known(p, volume, &found) && is_local(&found) &&
-            may_own(p, name, found.path.data, (int64_t)o->group)) {
-            o->paths[o->n] = arena_strndup(&o->arena, found.path.data, found.path.len);
+            may_own(p, name, found.path.data, path, (int64_t)o->group)) {
+            o->paths[o->n] = arena_strndup(&o->arena, path, strlen(path));
             o->n += o->paths[o->n] != NULL;
         }
     }

@@ -19,6 +19,7 @@
 #include "kube/node/kubelet/driver/volumes/own_volume.h"
 #include "kube/node/kubelet/driver/volumes/nfs.h"
 #include "kube/node/kubelet/driver/csi/csi.h"
+#include "kube/node/kubelet/driver/volumes/local_device.h"
 
 /* --- volumes ---------------------------------------------------------------------------------- */
 
@@ -335,15 +336,15 @@ static bool is_set_up(const struct pod *p, yyjson_mut_val *volume)
 }
 
 /* A container must not write to the empty mount point instead. */
-static int check_nfs(const struct pod *p, yyjson_mut_val *volume, struct kvs_error *error)
+static int check_mounted(const struct pod *p, yyjson_mut_val *volume, struct kvs_error *error)
 {
     struct kvs_view name = kube_json_get_str(volume, "name");
     char path[PATH_BYTES];
 
     volumes_source(p, name, path);
-    if (kube_json_get(volume, "hostPath") == NULL && nfs_is_path(path) &&
-        !csi_is_mounted(path, false)) {
-        (void)snprintf(error->msg, sizeof error->msg, "the NFS volume \"%.*s\" is not mounted",
+    if (kube_json_get(volume, "hostPath") == NULL &&
+        (nfs_is_path(path) || local_device_is_path(path)) && !csi_is_mounted(path, false)) {
+        (void)snprintf(error->msg, sizeof error->msg, "the volume \"%.*s\" is not mounted",
                        PRINT_VIEW(name));
         return KVS_E_UNAVAILABLE;
     }
@@ -363,12 +364,12 @@ int volumes_ensure(struct pod *p, struct kvs_view name, struct kvs_error *error)
     if (!is_set_up(p, volume)) {
         int err = prepare_volume(p, volume, error);
 
-        return err != 0 ? err : check_nfs(p, volume, error);
+        return err != 0 ? err : check_mounted(p, volume, error);
     }
     if (kubelet_has_payload(volume)) {
         (void)prepare_volume(p, volume, &ignored); /* on failure, the old files are used */
     }
-    return check_nfs(p, volume, error);
+    return check_mounted(p, volume, error);
 }
 
 void volumes_refresh(struct pod *p)
