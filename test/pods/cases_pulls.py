@@ -46,7 +46,8 @@ def case_present_images(s):
     try:
         s.cluster.configure_kubelet(imagePullCredentialsVerificationPolicy="NeverVerifyAllowlistedImages",
                                     preloadedImagesVerificationAllowlist=[f"localhost:{PORT}/*", "pods.test/busybox"])
-        equal([runs(s, image), runs(s, IMAGE), runs(s, IMAGE_OF_USER)], [True, True, False])
+        # Kubernetes 1.34 does not match an exact entry to an image with a tag.
+        equal([runs(s, image), runs(s, IMAGE), runs(s, IMAGE_OF_USER)], [True, not s.is_upstream, False])
     finally:
         s.cluster.configure_kubelet(imagePullCredentialsVerificationPolicy=None, preloadedImagesVerificationAllowlist=None)
 

@@ -17,6 +17,8 @@ def ids(s, pod):
 
 
 def case_host_users(s):
+    if s.is_upstream and is_supported(s):
+        raise Skip("for that kubelet the harness covers files in /proc, so a user namespace cannot mount its own")
     s.create("secrets", {"metadata": {"name": "s"}, "stringData": {"key": "value"}})
     mounts = [{"name": "data", "mountPath": "/data"}, {"name": "secret", "mountPath": "/key", "subPath": "key"}]
     uid = s.pod("p", container("exec sleep 1000", volumeMounts=mounts),
