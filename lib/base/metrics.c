@@ -114,7 +114,7 @@ static uint64_t metrics_open_fds(void)
 }
 
 /* Field 22 of stat is in ticks since the machine was started; the name before may have blanks. */
-static double metrics_start_time_s(void)
+double metrics_start_time_s(void)
 {
     char text[1024];
     FILE *file = fopen("/proc/self/stat", "re");

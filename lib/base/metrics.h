@@ -47,5 +47,7 @@ void metrics_histogram_series(struct buf *b,
 
 /* process_* and os_* samples of this process, read from /proc. */
 void metrics_process(struct buf *b);
+/* When this process started, in seconds since 1970. */
+double metrics_start_time_s(void);
 
 #endif

@@ -96,6 +96,9 @@ static int flags_give(const struct flags *f, const struct flag *flag, const char
     if (f->given != NULL) {
         f->given[flag - f->table] = true;
     }
+    if (f->values != NULL) {
+        f->values[flag - f->table] = whole;
+    }
     if (f->quiet || (flag->type != FLAG_NO_EFFECT && flag->type != FLAG_NO_EFFECT_BOOL)) {
         return 0;
     }

@@ -93,6 +93,7 @@ struct flags {
     enum flags_style style;
     const struct flag_letter *letters; /* closed by a NULL name; may be NULL */
     bool *given;                       /* for each flag of the table; may be NULL */
+    const char **values;               /* likewise: as given, or NULL */
     struct arena *arena;               /* holds joined values; required with FLAG_CSV */
 };
 

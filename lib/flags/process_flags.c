@@ -52,6 +52,8 @@ void process_flags_add_tls(struct flag_table *table, struct process_flags *p)
          "repeated"},
         {NULL, "permit-address-sharing", FLAG_NO_EFFECT_BOOL, NULL, "true",
          "always on: ports are bound with SO_REUSEADDR"},
+        {NULL, "tls-curve-preferences", FLAG_REFUSED, NULL, "",
+         "the key exchange groups are those of OpenSSL"},
         {NULL, "permit-port-sharing", FLAG_REFUSED_BOOL, NULL, "false",
          "give each process its own address or port"},
         {NULL, "disable-http2-serving", FLAG_REFUSED_BOOL, NULL, "false",

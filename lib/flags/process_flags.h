@@ -1,6 +1,6 @@
 /* The flags that all of Kubernetes' programs have: logging, metrics, profiling and TLS.
  *
- *     process_flags_add(&table, &shared);       before flags_parse, which needs an arena
+ *     process_flags_add(&table, &shared);       before process_flags_parse
  *     process_flags_add_tls(&table, &shared);   only for programs that serve HTTPS
  *     process_flags_settle(&shared, error);     afterwards
  *
@@ -19,6 +19,7 @@ struct process_flags {
     enum log_format format;
     struct tls_policy tls;
     const char *disabled_metrics; /* with commas; NULL: none */
+    const char *const *listed;    /* names and values in turn, sorted, then NULL */
 
     /* As given. */
     const char *level_name;
@@ -30,6 +31,11 @@ struct process_flags {
 
 void process_flags_add(struct flag_table *table, struct process_flags *p);
 void process_flags_add_tls(struct flag_table *table, struct process_flags *p);
+
+/* flags_parse, which also sets `listed`, in the arena of `f`. Flags that are not given have their
+ * default there. */
+KVS_MUST_USE int process_flags_parse(
+    struct process_flags *p, const struct flags *f, int argc, char **argv, struct kvs_error *error);
 
 /* Checks the values and fills in the results. KVS_E_INVALID, in words in `error`. */
 KVS_MUST_USE int process_flags_settle(struct process_flags *p, struct kvs_error *error);

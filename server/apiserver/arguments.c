@@ -295,6 +295,7 @@ static int settle_process(struct arguments *a, struct kvs_error *error)
 
     a->options.log_level = a->process.level;
     a->options.log_format = a->process.format;
+    a->options.flags = a->process.listed;
     a->options.tls_policy = &a->process.tls;
     a->options.disabled_metrics = a->process.disabled_metrics;
     return err;
@@ -323,7 +324,7 @@ int arguments_parse(struct arguments *a, int argc, char **argv, struct kvs_error
     kube_admission_config_init(&a->admission);
     arguments_add_flags(&table, a);
     flags.n = table.n;
-    err = flags_parse(&flags, argc, argv, error);
+    err = process_flags_parse(&a->process, &flags, argc, argv, error);
     for (size_t i = 0; err == 0 && i < ARRAY_LEN(steps); i++) {
         err = steps[i](a, error);
     }

@@ -154,7 +154,7 @@ static int parse(struct kubelet_options *o,
     field_flags_add(&table, fields);
     unsupported_add(&table);
     flags.n = table.n;
-    err = flags_parse(&flags, argc, argv, e);
+    err = process_flags_parse(&s->process, &flags, argc, argv, e);
     if (err == 0 && *help) {
         flags_print(&flags);
     }

@@ -161,7 +161,7 @@ static int main_parse(struct arguments *a, int argc, char **argv, struct kvs_err
     flag_table_add(&table, own, ARRAY_LEN(own));
     process_flags_add(&table, &a->shared);
     flags.n = table.n;
-    err = flags_parse(&flags, argc, argv, error);
+    err = process_flags_parse(&a->shared, &flags, argc, argv, error);
     if (err == 0 && a->help) {
         flags_print(&flags);
     }
@@ -372,6 +372,7 @@ static int main_settle(struct arguments *a, struct kvs_error *error)
                                                 .health_address = a->health_address,
                                                 .metrics_address = a->metrics_address,
                                                 .must_bind = c->must_bind,
+                                                .flags = a->shared.listed,
                                                 .disabled_metrics = a->shared.disabled_metrics,
                                                 .log_level = a->shared.level,
                                                 .log_format = a->shared.format,

@@ -187,7 +187,7 @@ int component_flags_parse(struct component_flags *c,
                                 .env_prefix = env_prefix,
                                 .arena = &c->arena,
                                 .given = c->given};
-    int err = flags_parse(&flags, argc, argv, error);
+    int err = process_flags_parse(&c->process, &flags, argc, argv, error);
 
     if (err != 0) {
         return err;
@@ -312,6 +312,7 @@ int component_flags_settle(struct component_flags *c, struct kvs_error *error)
     o->log_level = c->process.level;
     o->log_format = c->process.format;
     o->serving.tls_policy = &c->process.tls;
+    o->serving.flags = c->process.listed;
     o->serving.disabled_metrics = c->process.disabled_metrics;
     for (size_t i = 0; err == 0 && i < ARRAY_LEN(steps); i++) {
         err = steps[i](c, error);

@@ -54,6 +54,8 @@ def case_flags_override_fields(b):
         parent, name = place(shown, path)
         assert parent[name] == value, (flag, parent[name])
     assert pathlib.Path(f"/proc/{kubelet.pid}/oom_score_adj").read_text(encoding="ascii") == "432\n"
+    assert "\nmax-open-files=777\n" in fetch(b.port, "/flagz", f"{b.server.pki}/admin")[1]
+    assert "kubelet statusz" in fetch(b.port, "/statusz", f"{b.server.pki}/admin")[1]
     assert " 777 " in pathlib.Path(f"/proc/{kubelet.pid}/limits").read_text(encoding="ascii")
     assert "has no effect" not in b.logs()
     for flag, says in (("--image-gc-low-threshold=90", "must be below"), ("--pod-max-pids=many", "invalid --pod-max-pids"),

@@ -372,3 +372,26 @@ def case_serving_certificates_are_approved(b):
         server.call("PUT", "/api/v1/nodes/a/status", node("a", "192.0.2.3"))
         b.until(lambda: approved() >= {"new-address", "new-node"}, "the approvals after the Nodes changed")
         assert approved() == {"right", "new-address", "new-node"}, approved()
+
+
+def check_zpages(program, port, cert, flag):
+    """`flag` is the one that has set the port."""
+    def structured(kind):
+        accept = f"text/html, application/json; g=config.k8s.io;v=v1beta1;as={kind}"
+        return json.loads(fetch(port, f"/{kind.lower()}", cert, headers={"Accept": accept})[1])
+
+    status = structured("Statusz")
+    assert status["metadata"]["name"] == program and status["emulationVersion"] == "1.36" and status["uptimeSeconds"] < 3600, status
+    assert structured("Flagz")["flags"][flag] == str(port)
+    assert f"\n{flag}={port}\n" in fetch(port, "/flagz", cert)[1] and "\nBinary version: 1.36." in fetch(port, "/statusz", cert)[1]
+    assert fetch(port, "/flagz", cert, headers={"Accept": "application/json"})[0] == 406
+
+
+def case_zpages(b):
+    admin = f"{b.server.pki}/admin"
+    ports = {program: serve(b, program, *delegating(b), f"--client-ca-file={b.server.pki}/ca.crt")[1] for program in PROGRAMS}
+    for program, port in {**ports, "kube-apiserver": b.server.port}.items():
+        check_zpages(program, port, admin, "secure-port")
+        assert fetch(port, "/flagz")[0] == 403
+    port = serve(b, "kube-scheduler", f"--client-ca-file={b.server.pki}/ca.crt", "--feature-gates=ComponentFlagz=false")[1]
+    assert [fetch(port, path, admin)[0] for path in ("/flagz", "/statusz")] == [404, 200]

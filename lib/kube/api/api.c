@@ -401,6 +401,7 @@ int kube_api_open(const struct kube_api_options *options,
     api->registry = options->registry;
     api->log = options->log;
     api->audit = options->audit;
+    api->flags = options->flags;
     api->disabled_metrics = options->disabled_metrics;
     api->watch_timeout_s = options->watch_timeout_s;
     api->request_timeout_ms = options->request_timeout_ms;

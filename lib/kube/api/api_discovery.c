@@ -137,6 +137,12 @@ paths_collect(struct api_paths *p, const struct kube_api *api, const struct kube
             paths_add(p, "/apis/%s/%s", g->name, g->versions[v]);
         }
     }
+    if (kube_gates_is_on(kube_registry_gates(api->registry), KUBE_GATE_ComponentFlagz)) {
+        paths_add(p, "/flagz");
+    }
+    if (kube_gates_is_on(kube_registry_gates(api->registry), KUBE_GATE_ComponentStatusz)) {
+        paths_add(p, "/statusz");
+    }
     for (size_t i = 0; api_health_path(api, i, p->at[p->n], PATH_MAX_BYTES); i++) {
         p->n++;
     }

@@ -5,6 +5,7 @@
 #include "base/view.h"
 #include "kube/api/api_int.h"
 #include "kube/object/rest/health.h"
+#include "kube/object/rest/zpages.h"
 
 static bool health_always(const void *api)
 {
@@ -122,6 +123,25 @@ static void health_indicators(struct api_call *c)
     api_reply(c, 200, "text/plain; version=0.0.4; charset=utf-8", NULL, 0, &text);
 }
 
+static bool health_zpage(struct api_call *c)
+{
+    const struct kube_zpages z = {"kube-apiserver", kube_registry_gates(c->api->registry),
+                                  c->api->flags,
+                                  "/flagz,/healthz,/livez,/metrics,/readyz,/version"};
+    struct kvs_view accept = {"", 0};
+    const char *type;
+    struct buf body;
+    unsigned code;
+
+    buf_init(&body);
+    (void)rpc_call_header(c->call, "accept", &accept);
+    code = kube_zpage(&z, rpc_call_path(c->call), accept, &type, &body);
+    if (code != 0) {
+        api_reply(c, code, type, NULL, 0, &body);
+    }
+    return code != 0;
+}
+
 bool api_health(struct api_call *c)
 {
     static const struct rpc_http_field fields[] = {{"cache-control", "no-cache, private"},
@@ -139,7 +159,7 @@ bool api_health(struct api_call *c)
     code = kube_health(health_checks(c->api), c->api, path, rpc_http_query(c->call), &text);
     if (code == 0) {
         buf_fini(&text);
-        return false;
+        return health_zpage(c);
     }
     is_part = memchr((const char *)path.data + 1, '/', path.len - 1) != NULL;
     api_reply(c, code, "text/plain; charset=utf-8", fields, is_part && code == 200 ? 1 : 2, &text);

@@ -57,6 +57,7 @@ struct kube_api {
     struct api_policies *policies;     /* hooks/policy.h */
     struct api_extensions *extensions; /* forward/extension.h */
     struct api_plugins *plugins;       /* api_plugins.h; NULL: none */
+    const char *const *flags;          /* as in struct kube_zpages */
     const char *disabled_metrics;      /* with commas; NULL: none */
     unsigned watch_timeout_s;          /* 0: the default */
     struct list asks;                  /* questions about users: struct api_exchange.node */

@@ -380,6 +380,7 @@ static int apiserver_serve(struct apiserver *s)
         .token_public_file = apiserver_public_file(s),
         .tokens = given->tokens,
         .tls_policy = given->tls_policy,
+        .flags = given->flags,
         .disabled_metrics = given->disabled_metrics,
         .admission = given->admission,
         .streams_max = given->streams_max,

@@ -46,6 +46,7 @@ struct kube_apiserver_options {
     /* As in struct kube_api_options. */
     struct kube_token_options tokens;
     const struct tls_policy *tls_policy;
+    const char *const *flags; /* as in struct kube_zpages */
     const char *disabled_metrics;
     unsigned streams_max;
     unsigned watch_timeout_s;

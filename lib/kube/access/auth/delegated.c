@@ -33,8 +33,9 @@ struct kube_delegated_access kube_delegated_access_of(struct kvs_view method, st
                                            {"PUT", "update"},
                                            {"PATCH", "patch"},
                                            {"DELETE", "delete"}};
-    static const char *const places[][2] = {
-        {"/stats", "stats"}, {"/metrics", "metrics"}, {"/logs", "log"}, {"/spec", "spec"}};
+    static const char *const places[][2] = {{"/stats", "stats"},     {"/metrics", "metrics"},
+                                            {"/logs", "log"},        {"/spec", "spec"},
+                                            {"/statusz", "statusz"}, {"/flagz", "configz"}};
     struct kube_delegated_access access = {.verb = "", .subresource = "proxy"};
 
     for (size_t i = 0; i < ARRAY_LEN(verbs); i++) {

@@ -280,6 +280,7 @@ static int component_serve(struct component *c)
                                                 .log = c->shared.log,
                                                 .where = &c->options->serving,
                                                 .name = c->options->name,
+                                                .gates = &c->options->gates,
                                                 .checks = component_checks,
                                                 .metrics = component_metrics,
                                                 .failed = component_serving_failed,

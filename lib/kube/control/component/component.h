@@ -54,6 +54,7 @@ struct kube_component_serving {
     const char *cert_dir; /* without `cert_file`: where the certificate is kept; NULL: nowhere */
     const char *client_ca_file;          /* of client certificates; NULL: the cluster's, or none */
     const struct tls_policy *tls_policy; /* may be NULL */
+    const char *const *flags;            /* as in struct kube_zpages */
     const char *disabled_metrics;        /* with commas; NULL: none */
     struct kube_component_access access;
 };

@@ -12,6 +12,7 @@
 #include "kube/control/component/client_ca.h"
 #include "kube/access/pki/pki.h"
 #include "kube/object/rest/status.h"
+#include "kube/object/rest/zpages.h"
 #include "loop/tls.h"
 #include "rpc/rpc_server.h"
 
@@ -49,6 +50,24 @@ static void serving_refuse(struct rpc_call *call, const struct kube_status *stat
     serving_reply(call, status->code, "application/json", &body);
 }
 
+static bool serving_zpage(const struct component_serving_options *o, struct rpc_call *call)
+{
+    const struct kube_zpages z = {o->name, o->gates, o->where->flags,
+                                  "/flagz,/healthz,/livez,/metrics,/readyz"};
+    struct kvs_view accept = {"", 0};
+    const char *type;
+    struct buf body;
+    unsigned code;
+
+    buf_init(&body);
+    (void)rpc_call_header(call, "accept", &accept);
+    code = kube_zpage(&z, rpc_call_path(call), accept, &type, &body);
+    if (code != 0) {
+        serving_reply(call, code, type, &body);
+    }
+    return code != 0;
+}
+
 static void serving_answer(void *ctx, struct rpc_call *call, const struct kube_status *refusal)
 {
     struct component_serving *s = ctx;
@@ -59,6 +78,9 @@ static void serving_answer(void *ctx, struct rpc_call *call, const struct kube_s
 
     if (refusal != NULL) {
         serving_refuse(call, refusal);
+        return;
+    }
+    if (serving_zpage(o, call)) {
         return;
     }
     buf_init(&body);

@@ -14,6 +14,7 @@ struct component_serving_options {
     struct log *log;
     const struct kube_component_serving *where; /* its port is not 0 */
     const char *name;                           /* for a certificate that is made here */
+    const struct kube_gates *gates;
     const struct kube_health_check *checks;
     void (*metrics)(void *ctx, struct buf *to);
     void (*failed)(void *ctx, const char *why); /* as in client_ca.h */

@@ -21,6 +21,7 @@ struct proxy_process_options {
     const char *health_address;   /* "0.0.0.0:10256"; empty: none */
     const char *metrics_address;  /* "127.0.0.1:10249"; likewise */
     bool must_bind;               /* exit if one of them is in use */
+    const char *const *flags;     /* as in struct kube_zpages */
     const char *disabled_metrics; /* comma-separated; NULL: none */
     enum log_level log_level;
     enum log_format log_format;

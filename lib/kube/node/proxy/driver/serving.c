@@ -10,6 +10,7 @@
 #include "base/view.h"
 #include "kube/node/proxy/driver/configz.h"
 #include "kube/object/schema/version.h"
+#include "kube/object/rest/zpages.h"
 #include "rpc/rpc_server.h"
 
 enum { TAG_HEALTH, TAG_METRICS, TIME_MAX = 64 };
@@ -74,6 +75,24 @@ static void serving_metrics(const struct proxy_serving *s, struct buf *body)
     metrics_filter(body, s->options.process->disabled_metrics);
 }
 
+static bool serving_zpage(const struct proxy_serving *s, struct rpc_call *call)
+{
+    const struct kube_zpages z = {"kube-proxy", NULL, s->options.process->flags,
+                                  "/configz,/flagz,/healthz,/metrics,/proxyMode"};
+    struct kvs_view accept = {"", 0};
+    const char *type;
+    struct buf body;
+    unsigned code;
+
+    buf_init(&body);
+    (void)rpc_call_header(call, "accept", &accept);
+    code = kube_zpage(&z, rpc_call_path(call), accept, &type, &body);
+    if (code != 0) {
+        serving_reply(call, code, type, &body);
+    }
+    return code != 0;
+}
+
 static void serving_handle(void *ctx, struct rpc_call *call)
 {
     const struct proxy_serving *s = ctx;
@@ -86,6 +105,9 @@ static void serving_handle(void *ctx, struct rpc_call *call)
     log_debug(s->options.log, "request", LOG_STR("port", is_health ? "health" : "metrics"));
     if (is_health && (view_equal_str(path, "/healthz") || view_equal_str(path, "/livez"))) {
         serving_health(s, call, view_equal_str(path, "/livez"));
+        return;
+    }
+    if (!is_health && serving_zpage(s, call)) {
         return;
     }
     buf_init(&body);

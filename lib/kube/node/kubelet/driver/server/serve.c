@@ -13,6 +13,7 @@
 #include "kube/object/json/edit.h"
 #include "kube/access/pki/pki.h"
 #include "kube/api/relay/params.h"
+#include "kube/object/rest/zpages.h"
 #include "loop/tls.h"
 
 enum { CERT_DAYS = 365, TAG_HEALTHZ = 1 };
@@ -178,6 +179,24 @@ static const struct {
     {"portForward", 3, 4, serve_port_forward},
 };
 
+static bool serve_zpage(const struct kubelet *k, struct rpc_call *call)
+{
+    const struct kube_zpages z = {"kubelet", &k->settings.gates, k->settings.process.listed,
+                                  "/configz,/flagz,/healthz,/metrics,/pods,/stats"};
+    struct kvs_view accept = {"", 0};
+    const char *type;
+    struct buf body;
+    unsigned code;
+
+    buf_init(&body);
+    (void)rpc_call_header(call, "accept", &accept);
+    code = kube_zpage(&z, rpc_call_path(call), accept, &type, &body);
+    if (code != 0) {
+        serve_body(call, code, type, &body);
+    }
+    return code != 0;
+}
+
 static void serve_allowed(struct kubelet *k, struct rpc_call *call)
 {
     struct serve_request r = {.kubelet = k, .call = call, .query = rpc_http_query(call)};
@@ -185,6 +204,9 @@ static void serve_allowed(struct kubelet *k, struct rpc_call *call)
 
     if (r.n_parts > 0 && strcmp(r.parts[0], "logs") == 0) {
         serve_node_logs(&r);
+        return;
+    }
+    if (serve_zpage(k, call)) {
         return;
     }
     for (size_t i = 0; i < ARRAY_LEN(places) && is_split; i++) {
