@@ -1,6 +1,7 @@
 #include "jws/key.h"
 
 #include <limits.h>
+#include <openssl/err.h>
 #include <openssl/pem.h>
 #include <openssl/sha.h>
 #include <openssl/x509.h>
@@ -50,6 +51,12 @@ int jws_key_read(struct kvs_view text, enum jws_key_form form, struct jws_key **
     if (form == JWS_SECRET) {
         buf_append_view(&key->secret, text);
         err = key->secret.failed ? KVS_E_NOMEM : 0;
+    } else if (form == JWS_PUBLIC_DER) {
+        const unsigned char *at = text.data;
+
+        key->pair = text.len == 0 ? NULL : d2i_PUBKEY(NULL, &at, (long)text.len);
+        err = key->pair == NULL ? KVS_E_INVALID : 0;
+        ERR_clear_error();
     } else {
         key->pair = key_read_pem(text, form == JWS_PRIVATE);
         err = key->pair == NULL ? KVS_E_INVALID : 0;

@@ -10,9 +10,10 @@
 struct jws_key;
 
 enum jws_key_form {
-    JWS_PRIVATE, /* PEM */
-    JWS_PUBLIC,  /* PEM, of the key or of a certificate that has it */
-    JWS_SECRET,  /* the bytes themselves */
+    JWS_PRIVATE,    /* PEM */
+    JWS_PUBLIC,     /* PEM, of the key or of a certificate that has it */
+    JWS_PUBLIC_DER, /* a SubjectPublicKeyInfo */
+    JWS_SECRET,     /* the bytes themselves */
 };
 
 /* KVS_E_INVALID: there is no such key in `text`; KVS_E_NOMEM. */

@@ -254,12 +254,12 @@ void jws_key_set_write_item(const struct jws_key *key,
 {
     bool is_ec = method->family == JWS_EC;
 
-    buf_printf(to, "{\"use\":\"sig\",\"kty\":\"%s\",\"kid\":\"", is_ec ? "EC" : "RSA");
-    buf_append_view(to, name);
+    buf_printf(to, "{\"use\":\"sig\",\"kty\":\"%s\",\"kid\":", is_ec ? "EC" : "RSA");
+    buf_append_json(to, name);
     if (is_ec) {
-        buf_printf(to, "\",\"crv\":\"P-%u", jws_key_bits(key));
+        buf_printf(to, ",\"crv\":\"P-%u\"", jws_key_bits(key));
     }
-    buf_printf(to, "\",\"alg\":\"%s\",\"%s\":\"", jws_method_name(method), is_ec ? "x" : "n");
+    buf_printf(to, ",\"alg\":\"%s\",\"%s\":\"", jws_method_name(method), is_ec ? "x" : "n");
     number_write(key, is_ec ? OSSL_PKEY_PARAM_EC_PUB_X : OSSL_PKEY_PARAM_RSA_N,
                  method->number_bytes, to);
     buf_printf(to, "\",\"%s\":\"", is_ec ? "y" : "e");

@@ -129,6 +129,29 @@ static int settle_audiences(struct arguments *a)
     return 0;
 }
 
+static int settle_signer(struct arguments *a, struct kvs_error *error)
+{
+    static const char flag[] = "service-account-signing-endpoint";
+    const char *path = a->options.tokens.signer;
+    struct net_addr addr;
+
+    if (!is_given(path)) {
+        a->options.tokens.signer = NULL;
+        return 0;
+    }
+    if (!kube_gates_is_on(&a->options.gates, KUBE_GATE_ExternalServiceAccountTokenSigner)) {
+        return flag_invalid(error, flag, path, "needs the gate ExternalServiceAccountTokenSigner");
+    }
+    if (is_given(a->options.token_key_file) || a->key_files.n > 0) {
+        return flag_invalid(error, flag, path,
+                            "cannot be combined with --service-account-signing-key-file or "
+                            "--service-account-key-file");
+    }
+    return net_addr_unix(path, &addr) == 0
+               ? 0
+               : flag_invalid(error, flag, path, "use the absolute path of a socket");
+}
+
 static int settle_tokens(struct arguments *a, struct kvs_error *error)
 {
     struct kube_token_options *t = &a->options.tokens;
@@ -304,8 +327,8 @@ static int settle_process(struct arguments *a, struct kvs_error *error)
 int arguments_parse(struct arguments *a, int argc, char **argv, struct kvs_error *error)
 {
     static int (*const steps[])(struct arguments * a, struct kvs_error * error) = {
-        settle_process, settle_gates,  settle_store,     settle_serving, settle_names,
-        settle_users,   settle_tokens, settle_admission, settle_audit};
+        settle_process, settle_gates,  settle_store,  settle_serving,   settle_names,
+        settle_users,   settle_tokens, settle_signer, settle_admission, settle_audit};
     struct flag_table table = {.n = 0};
     struct flags flags = {
         .table = table.items, .env_prefix = "KEELSON_APISERVER_", .arena = &a->arena};

@@ -120,6 +120,8 @@ static void add_tokens(struct flag_table *table, struct arguments *a)
         {"Service accounts", "service-account-issuer", FLAG_LIST, &a->issuers,
          "https://kubernetes.default.svc.cluster.local",
          "issuer of service account tokens; if repeated, the first issues and all are accepted"},
+        {NULL, "service-account-signing-endpoint", FLAG_STRING, &o->tokens.signer, "",
+         "unix socket of a service that signs service account tokens, in place of a key file"},
         {NULL, "service-account-signing-key-file", FLAG_STRING, &o->token_key_file, "",
          "RSA or ECDSA private key that signs tokens; default: created in --cert-dir"},
         {NULL, "service-account-key-file", FLAG_LIST, &a->key_files, "",

@@ -108,8 +108,6 @@ static const struct flag refused[] = {
      "requests are not proxied to servers of other versions"},
     {NULL, "service-account-lookup", FLAG_REFUSED_BOOL, NULL, "true",
      "tokens are always checked against their service account"},
-    {NULL, "service-account-signing-endpoint", FLAG_REFUSED, NULL, "",
-     "use --service-account-signing-key-file"},
     {NULL, "storage-media-type", FLAG_REFUSED, NULL, "application/json",
      "objects are stored as application/json"},
     {NULL, "tracing-config-file", FLAG_REFUSED, NULL, "", "the server sends no traces"},

@@ -55,6 +55,9 @@ class UpstreamApiServer(ApiServer):
         super().start()
         super().stop()
         pki = self.pki
+        has_signer = any(flag.startswith("--service-account-signing-endpoint") for flag in self.flags)
+        keys = [] if has_signer else [f"--service-account-key-file={pki}/sa.pub",
+                                      f"--service-account-signing-key-file={pki}/sa.key"]
         with open(self.log, "ab") as log:
             if self.url is None:
                 self.url, peer = (f"http://127.0.0.1:{port}" for port in free_ports(2))
@@ -66,8 +69,7 @@ class UpstreamApiServer(ApiServer):
                 [f"{self.upstream}/kube-apiserver", f"--etcd-servers={self.url}", f"--secure-port={self.port}",
                  f"--advertise-address={ADDRESS}",
                  f"--tls-cert-file={pki}/apiserver.crt", f"--tls-private-key-file={pki}/apiserver.key",
-                 f"--client-ca-file={pki}/ca.crt", f"--service-account-key-file={pki}/sa.pub",
-                 f"--service-account-signing-key-file={pki}/sa.key", "--service-account-issuer=https://kubernetes.default.svc",
+                 f"--client-ca-file={pki}/ca.crt", *keys, "--service-account-issuer=https://kubernetes.default.svc",
                  "--service-cluster-ip-range=10.96.0.0/16", *with_our_defaults(self.flags), *self.upstream_flags],
                 stdout=log, stderr=log)
         wait_until(self._is_ready, 6 * STEP_S, "Kubernetes' API server being ready")

@@ -22,6 +22,7 @@
 #include "kube/api/forward/usage_ask.h"
 #include "kube/object/rest/query.h"
 #include "kube/object/text/quote.h"
+#include "kube/api/users/signer.h"
 #include "loop/stream.h"
 
 enum {
@@ -417,6 +418,9 @@ int kube_api_open(const struct kube_api_options *options,
     err = api_auth_new(options, &api->auth, error);
     if (err == 0) {
         err = api_login_new(api, options, &api->auth->login, error);
+    }
+    if (err == 0 && options->tokens.signer != NULL) {
+        err = api_signer_new(api, &api->auth->signer);
     }
     if (err == 0) {
         err = api_decisions_new(api, options, &api->auth->decisions, error);

@@ -58,7 +58,8 @@ struct kube_token_options {
     size_t n_audiences;
     const char *const *key_files; /* keys that verify tokens besides the one that signs */
     size_t n_key_files;
-    const char *jwks_uri;      /* for the discovery document; NULL: on this server */
+    const char *signer;   /* socket of an external signer, in place of all key files; NULL: none */
+    const char *jwks_uri; /* for the discovery document; NULL: on this server */
     const char *external_host; /* its name there, with or without a port; NULL: its address */
     int64_t expiration_max_s;  /* 0: no limit */
     bool extends;              /* tokens that kubelets mount by default are valid for a year */

@@ -11,6 +11,7 @@
 #include "kube/api/users/decide.h"
 #include "kube/api/users/login.h"
 #include "kube/api/token_usage.h"
+#include "kube/api/users/signer.h"
 
 bool api_gate_is_on(const struct kube_api *api, enum kube_gate gate)
 {
@@ -78,7 +79,7 @@ int api_auth_new(const struct kube_api_options *options,
     if (options->client_ca_file != NULL) {
         err = text_file_read(options->client_ca_file, KUBE_JSON_BYTES_MAX, &a->ca, error);
     }
-    if (err == 0 && options->token_key_file != NULL) {
+    if (err == 0 && options->token_key_file != NULL && options->tokens.signer == NULL) {
         err = api_key_open(a, options->loop, options->token_key_file, options->token_public_file,
                            error);
     }
@@ -100,6 +101,8 @@ int api_auth_new(const struct kube_api_options *options,
 void api_auth_free(struct api_auth *a)
 {
     if (a != NULL) {
+        api_signer_free(a->signer);
+        a->signer = NULL;
         api_login_free(a->login);
         api_decisions_free(a->decisions);
         kube_authorizer_free(a->authorizer);
@@ -253,6 +256,9 @@ int api_authenticate(struct api_call *c,
         buf_append_str(why, "the token's secret has the label " KUBE_TOKEN_INVALID_SINCE
                             "; remove the label to allow the token again");
         return err;
+    }
+    if (err == KVS_E_INVALID && a->signer != NULL && api_signer_awaits_key(a->signer, c, token)) {
+        return API_WAITS;
     }
     return err == KVS_E_INVALID ? api_login_token(c, token, audiences, ret_user, why) : err;
 }

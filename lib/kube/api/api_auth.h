@@ -21,6 +21,7 @@ struct api_auth {
     struct api_login *login;                  /* ... likewise */
     struct api_decisions *decisions;          /* ... likewise */
     struct jwt_key *key; /* of service accounts' tokens; NULL: not made yet, or there are none */
+    struct api_signer *signer; /* NULL: none. With one, `key` only verifies, and is replaced */
     bool making_key;
     struct list waiting; /* struct api_key_wait.node */
     struct buf ca;       /* the cluster's, as PEM: for whoever gets a token in a secret */

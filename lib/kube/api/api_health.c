@@ -6,6 +6,7 @@
 #include "kube/api/api_int.h"
 #include "kube/object/rest/health.h"
 #include "kube/object/rest/zpages.h"
+#include "kube/api/users/signer.h"
 
 static bool health_always(const void *api)
 {
@@ -30,7 +31,9 @@ void kube_api_started(struct kube_api *api)
 
 static bool health_started(const void *api)
 {
-    return ((const struct kube_api *)api)->is_started;
+    const struct kube_api *a = api;
+
+    return a->is_started && !api_signer_is_missing(a);
 }
 
 static bool health_stays(const void *api)

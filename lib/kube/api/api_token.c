@@ -17,6 +17,7 @@
 #include "kube/api/hooks/hook.h"
 #include "kube/object/json/edit.h"
 #include "kube/object/meta/object_meta.h"
+#include "kube/api/users/signer.h"
 
 enum {
     EXPIRES_DEFAULT_S = 3600,
@@ -36,6 +37,7 @@ struct token_call {
     struct api_auth *auth; /* one reference: signing goes on when the server has gone */
     struct api_key_wait key;
     struct loop_work work;
+    struct api_signing signing;
     struct kube_account_token claims;
     yyjson_mut_val *pod; /* that it is bound to; NULL: none */
     char id[KUBE_UID_TEXT_MAX];
@@ -85,7 +87,7 @@ static int token_read_expiry(struct token_call *t, yyjson_mut_val *spec)
 {
     yyjson_mut_val *value = kube_json_get(spec, "expirationSeconds");
     int64_t seconds = yyjson_mut_is_int(value) ? yyjson_mut_get_sint(value) : EXPIRES_DEFAULT_S;
-    int64_t most = t->auth->tokens.expiration_max_s;
+    int64_t most = api_signer_limit(t->auth->signer, t->auth->tokens.expiration_max_s);
     const struct clock *clock = clock_system();
 
     if (seconds < EXPIRES_LEAST_S) {
@@ -438,7 +440,7 @@ static void token_extend(struct token_call *t)
         }
     }
     claims->warn_after_s = claims->expires_s;
-    claims->expires_s = claims->issued_s + EXPIRES_EXTENDED_S;
+    claims->expires_s = claims->issued_s + api_signer_limit(t->auth->signer, EXPIRES_EXTENDED_S);
 }
 
 static int token_build(struct token_call *t)
@@ -475,12 +477,27 @@ static int token_build(struct token_call *t)
     return t->payload.failed ? KVS_E_NOMEM : 0;
 }
 
+static void token_signed_outside(struct api_signing *s, const char *failure)
+{
+    struct token_call *t = container_of(s, struct token_call, signing);
+
+    if (failure != NULL) {
+        kube_status_internal(&t->request.status, "failed to generate token: %s", failure);
+        t->err = KVS_E_INVALID;
+    }
+    token_signed(&t->work);
+}
+
 static void token_key_there(struct api_key_wait *w)
 {
     struct token_call *t = container_of(w, struct token_call, key);
     int err = KVS_E_UNAVAILABLE;
 
-    if (t->auth->key != NULL) {
+    if (t->auth->signer != NULL) {
+        t->signing = (struct api_signing){
+            .payload = buf_view(&t->payload), .token = &t->token, .done = token_signed_outside};
+        err = api_signer_sign(t->auth->signer, &t->signing);
+    } else if (t->auth->key != NULL) {
         t->work = (struct loop_work){.run = token_sign, .done = token_signed};
         err = loop_work_submit(t->loop, &t->work);
     }
@@ -566,6 +583,9 @@ void api_token(struct api_call *c)
     t->claims.account.name = c->route.name;
     if (c->route.action != KUBE_ACTION_CREATE) {
         kube_status_no_method(&t->request.status, NULL, "");
+        err = KVS_E_INVALID;
+    } else if (api_signer_is_missing(c->api)) {
+        kube_status_internal(&t->request.status, "the token signer has not provided its keys yet");
         err = KVS_E_INVALID;
     } else {
         err = token_read(t);

@@ -26,7 +26,7 @@ static bool has_all_files(const struct kube_apiserver_options *o, const struct p
            is_supplied(o->kubelet_cert_file, p->kubelet_cert) &&
            is_supplied(o->proxy_cert_file, p->proxy_cert) &&
            is_supplied(o->proxies.ca_file, p->proxy_ca_cert) &&
-           is_supplied(o->token_key_file, p->token_key);
+           (o->tokens.signer != NULL || is_supplied(o->token_key_file, p->token_key));
 }
 
 void apiserver_paths(const struct kube_apiserver_options *o, struct paths *p)
@@ -150,7 +150,7 @@ int apiserver_certificates(const struct kube_apiserver_options *o,
     int err;
 
     if (p->all_given) {
-        return access(o->token_key_file, F_OK) == 0
+        return o->tokens.signer != NULL || access(o->token_key_file, F_OK) == 0
                    ? 0
                    : files_fail(error, o->token_key_file, "no such file");
     }

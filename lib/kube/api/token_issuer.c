@@ -275,6 +275,12 @@ static void issuer_turn(struct loop_task *task)
         issuer_free(t);
         return;
     }
+    if (t->auth->tokens.signer != NULL) {
+        log_warn(t->auth->log,
+                 "token secrets are not filled with --service-account-signing-endpoint");
+        issuer_clear(t);
+        return;
+    }
     if (t->auth->key == NULL) {
         issuer_clear(t);
         if (t->auth->making_key) {

@@ -314,20 +314,22 @@ int kube_authenticator_new(const struct kube_authenticator_options *options,
 
 void kube_authenticator_set_key(struct kube_authenticator *a, const struct jwt_key *key)
 {
+    struct list *node;
+
+    /* Remembered tokens may be of a key that has been withdrawn. */
+    while ((node = list_pop_front(&a->order)) != NULL) {
+        known_free(container_of(node, struct known_token, node));
+    }
+    name_table_fini(&a->known);
     a->options.key = key;
 }
 
 void kube_authenticator_free(struct kube_authenticator *a)
 {
-    struct list *node;
-
     if (a == NULL) {
         return;
     }
-    while ((node = list_pop_front(&a->order)) != NULL) {
-        known_free(container_of(node, struct known_token, node));
-    }
-    name_table_fini(&a->known);
+    kube_authenticator_set_key(a, NULL);
     token_file_free(a->file);
     kvs_free(a);
 }

@@ -12,7 +12,8 @@ enum { RSA_BITS_LEAST = 2048, KEY_BYTES_MAX = 1 << 20, KEYS_MAX = 64 };
 struct jwt_pair {
     struct jws_key *key;
     const struct jws_method *method;
-    struct buf id; /* "kid": a hash of the public key */
+    struct buf id; /* "kid": a hash of the public key, or what its signer calls it */
+    bool is_hidden;
 };
 
 /* The first one signs; all verify. */
@@ -149,6 +150,46 @@ int jwt_key_open(const char *private_file, struct jwt_key **ret_key, struct kvs_
     return 0;
 }
 
+struct jwt_key *jwt_key_new(void)
+{
+    return kvs_calloc(1, sizeof(struct jwt_key));
+}
+
+int jwt_key_add_named(struct jwt_key *key,
+                      struct kvs_view id,
+                      struct kvs_view der,
+                      bool is_hidden,
+                      struct kvs_error *error)
+{
+    struct jwt_pair pair = {.is_hidden = is_hidden};
+
+    if (key->n == KEYS_MAX) {
+        return jwt_error(error, KVS_E_TLS, "key set", "more than 64 keys");
+    }
+    if (jws_key_read(der, JWS_PUBLIC_DER, &pair.key) == 0) {
+        pair.method = jwt_method(pair.key);
+    }
+    if (pair.method == NULL) {
+        jws_key_free(pair.key);
+        return jwt_error(error, KVS_E_TLS, "key set", unusable);
+    }
+    buf_init(&pair.id);
+    buf_append_view(&pair.id, id);
+    key->pairs[key->n++] = pair;
+    return pair.id.failed ? jwt_error(error, KVS_E_NOMEM, "key set", "out of memory") : 0;
+}
+
+bool jwt_key_has(const struct jwt_key *key, struct kvs_view id, bool *ret_is_hidden)
+{
+    for (size_t i = 0; i < key->n; i++) {
+        if (view_equal(buf_view(&key->pairs[i].id), id)) {
+            *ret_is_hidden = key->pairs[i].is_hidden;
+            return true;
+        }
+    }
+    return false;
+}
+
 void jwt_key_free(struct jwt_key *key)
 {
     for (size_t i = 0; key != NULL && i < key->n; i++) {
@@ -160,11 +201,16 @@ void jwt_key_free(struct jwt_key *key)
 
 void jwt_key_set(const struct jwt_key *key, struct buf *to)
 {
+    size_t n = 0;
+
     buf_append_str(to, "{\"keys\":[");
     for (size_t i = 0; i < key->n; i++) {
         const struct jwt_pair *pair = &key->pairs[i];
 
-        buf_append_str(to, i == 0 ? "" : ",");
+        if (pair->is_hidden) {
+            continue;
+        }
+        buf_append_str(to, n++ == 0 ? "" : ",");
         jws_key_set_write_item(pair->key, pair->method, buf_view(&pair->id), to);
     }
     buf_append_str(to, "]}");
@@ -172,11 +218,14 @@ void jwt_key_set(const struct jwt_key *key, struct buf *to)
 
 void jwt_key_methods(const struct jwt_key *key, struct buf *to)
 {
-    const char *before = "[";
+    const char *before = "";
+
+    buf_append_str(to, "[");
 
     for (size_t m = 0; m < ARRAY_LEN(method_names); m++) {
         for (size_t i = 0; i < key->n; i++) {
-            if (strcmp(jws_method_name(key->pairs[i].method), method_names[m]) == 0) {
+            if (!key->pairs[i].is_hidden &&
+                strcmp(jws_method_name(key->pairs[i].method), method_names[m]) == 0) {
                 buf_printf(to, "%s\"%s\"", before, method_names[m]);
                 before = ",";
                 break;

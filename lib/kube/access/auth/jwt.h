@@ -41,4 +41,15 @@ void jwt_key_set(const struct jwt_key *key, struct buf *to);
 /* Appends their algorithms as a JSON list. Likewise. */
 void jwt_key_methods(const struct jwt_key *key, struct buf *to);
 
+/* A key that only verifies: add public keys with jwt_key_add_named. NULL if out of memory. */
+struct jwt_key *jwt_key_new(void);
+/* `der` is a SubjectPublicKeyInfo. A hidden key is left out of jwt_key_set. Errors as jwt_key_open.
+ */
+KVS_MUST_USE int jwt_key_add_named(struct jwt_key *key,
+                                   struct kvs_view id,
+                                   struct kvs_view der,
+                                   bool is_hidden,
+                                   struct kvs_error *error);
+bool jwt_key_has(const struct jwt_key *key, struct kvs_view id, bool *ret_is_hidden);
+
 #endif
