@@ -687,6 +687,10 @@ static void test_plugins_can_be_off(void **state)
     assert_int_equal(c.a.plugins, KUBE_PLUGINS_DEFAULT & ~(1u << KUBE_PLUGIN_SERVICE_ACCOUNT) &
                                       ~(1u << KUBE_PLUGIN_PRIORITY));
     expect_outcome(&c, &request, request_admit(&c));
+    assert_int_equal(kube_plugins_disable("PodResizeValidator,JobValidation", &c.a.plugins, &error),
+                     0);
+    assert_int_equal(kube_plugins_enable("PodResizeValidator", &c.a.plugins, &error),
+                     KVS_E_INVALID);
     assert_int_equal(kube_plugins_disable("Nope", &c.a.plugins, &error), KVS_E_INVALID);
     assert_string_equal(error.msg, "admission plugin \"Nope\" is unknown");
     for (unsigned i = 0; i < KUBE_PLUGIN_COUNT; i++) {
