@@ -6,6 +6,7 @@ from access import Client, expect_none
 from cases_api import CONFIGMAPS, expect, refused
 from cases_audit import audited
 from cases_custom import DEFINITIONS, WIDGETS, define, definition, widget
+from cases_hollow import program
 from cases_login import restart
 from cases_sub import PODS
 from harness.issuer import Reviewer
@@ -179,6 +180,17 @@ def case_upstream134_restricted_topology_labels(server):
     c.must("POST", f"{PODS}/p/binding", {"metadata": {"name": "p", "labels": {"b": "2"}}, "target": {"kind": "Node", "name": "n"}})
     labels = c.must("GET", f"{PODS}/p")["metadata"]["labels"]
     expect(labels == {**topology, "own": "1", "b": "2"}, labels)
+
+
+def case_restricted_topology_by_the_scheduler(server):
+    c = Client(server)
+    c.must("POST", "/api/v1/nodes", {"metadata": {"name": "n", "labels": {ZONE: "z"}}, "status": {"allocatable": {"pods": "9"}}})
+    c.must("POST", PODS, pod("p", tolerations=[{"operator": "Exists"}]))
+    with program(server, "kube-scheduler"):
+        wait_until(lambda: c.must("GET", f"{PODS}/p")["metadata"].get("labels") == {ZONE: "z"}, STEP_S, "the label")
+    bad = {"metadata": {"name": "q", "labels": {"a b": ""}}, "target": {"name": "n"}}
+    c.must("POST", PODS, pod("q"))
+    refused(c.call("POST", f"{PODS}/q/binding", bad), 400, "BadRequest", 'invalid label "a b"')
 
 
 CALLING = pod("p", {"startupProbe": {"tcpSocket": {"host": "b", "port": 1}},
