@@ -40,7 +40,7 @@ def case_upstream134_service_cidrs(server):
     default = c.must("GET", f"{CIDRS}/kubernetes")
     expect((default["spec"]["cidrs"], default["status"]["conditions"][0]["status"]) == (["10.96.0.0/16"], "True"), default)
     expect_none(c.wrong_answers(None, [
-        ("POST", SERVICES, service("a", "10.200.0.9"), 422, OUTSIDE),
+        ("POST", SERVICES, service("a", "10.200.0.9"), 422, f'["10.200.0.9"]: failed to allocate IP 10.200.0.9: {OUTSIDE}'),
         ("POST", f"{SERVICES}?dryRun=All", service("b", "10.96.0.8"), 201, ""),
         ("GET", f"{IPS}/10.96.0.8", None, 404, ""),
         ("POST", CIDRS, cidr("more"), 422, "at least one CIDR required"),

@@ -188,12 +188,12 @@ static void test_creations(void **state)
               "'allocateLoadBalancerNodePorts':false," PORT),
          NULL, "spec.healthCheckNodePort", "30007", "+* +30007"},
         {SPEC("'clusterIP':'10.97.1.1'," PORT), NULL, NULL,
-         INVALID "spec.clusterIPs: Invalid value: []string{'10.97.1.1'}: failed to allocate IP "
+         INVALID "spec.clusterIPs: Invalid value: ['10.97.1.1']: failed to allocate IP "
                  "10.97.1.1: the provided IP (10.97.1.1) is not in the valid range. The range of "
                  "valid IPs is 10.96.0.0/16",
          ""},
         {SPEC("'clusterIP':'10.96.0.0'," PORT), NULL, NULL,
-         INVALID "spec.clusterIPs: Invalid value: []string{'10.96.0.0'}: failed to allocate IP "
+         INVALID "spec.clusterIPs: Invalid value: ['10.96.0.0']: failed to allocate IP "
                  "10.96.0.0: the provided IP (10.96.0.0) is not in the valid range. The range of "
                  "valid IPs is 10.96.0.0/16",
          ""},
@@ -206,11 +206,11 @@ static void test_creations(void **state)
                  "10.9.8.7 or 2001:db8::ffff)",
          ""},
         {SPEC("'clusterIPs':['10.96.0.9']," PORT), NULL, NULL,
-         INVALID "spec.clusterIPs: Invalid value: []string{'10.96.0.9'}: must be empty when "
+         INVALID "spec.clusterIPs: Invalid value: ['10.96.0.9']: must be empty when "
                  "`clusterIP` is not specified",
          ""},
         {SPEC("'clusterIP':'10.96.0.8','clusterIPs':['10.96.0.9']," PORT), NULL, NULL,
-         INVALID "spec.clusterIPs: Invalid value: []string{'10.96.0.9'}: first value must match "
+         INVALID "spec.clusterIPs: Invalid value: ['10.96.0.9']: first value must match "
                  "`clusterIP`",
          ""},
         {SPEC("'ipFamilyPolicy':'RequireDualStack'," PORT), NULL, NULL,
@@ -292,7 +292,7 @@ static void test_two_families(void **state)
          ""},
         {SPEC(PREFER "'clusterIP':'10.96.0.9','clusterIPs':['10.96.0.9','10.96.0.8']," PORT), NULL,
          NULL,
-         INVALID "spec.clusterIPs: Invalid value: []string{'10.96.0.9', '10.96.0.8'}: may specify "
+         INVALID "spec.clusterIPs: Invalid value: ['10.96.0.9','10.96.0.8']: may specify "
                  "no more than one IP for each IP family",
          ""},
         {SPEC("'clusterIP':'10.96.0.9','ipFamilies':['IPv6']," PORT), NULL, NULL,
@@ -300,7 +300,7 @@ static void test_two_families(void **state)
                  "indicated by `ipFamilies[0]`",
          ""},
         {SPEC("'clusterIP':'fd00:97::1'," PORT), NULL, NULL,
-         INVALID "spec.clusterIPs: Invalid value: []string{'fd00:97::1'}: failed to allocate IP "
+         INVALID "spec.clusterIPs: Invalid value: ['fd00:97::1']: failed to allocate IP "
                  "fd00:97::1: the provided IP (fd00:97::1) is not in the valid range. The range of "
                  "valid IPs is fd00:96::/112",
          ""},
@@ -407,7 +407,7 @@ static void test_taken_by_others(void **state)
         const char *text;
     } cases[] = {
         {{.number = 0x0a604d07},
-         INVALID "spec.clusterIPs: Invalid value: []string{'10.96.77.7'}: failed to allocate IP "
+         INVALID "spec.clusterIPs: Invalid value: ['10.96.77.7']: failed to allocate IP "
                  "10.96.77.7: provided IP is already allocated"},
         {{.kind = KUBE_ADDRESS_PORT, .number = 30080, .port = 1},
          INVALID

@@ -103,6 +103,7 @@ static void refuse_field(struct kube_admission *a,
     struct kvs_view name;
 
     kube_errors_init(&errors);
+    errors.minor = kube_gates_minor(a->gates);
     kube_errors_invalid(&errors, path, value, why);
     if (kube_errors_result(&errors) == KVS_E_NOMEM ||
         arena_copy(a->arena, kube_meta_name(a->object), &name) != 0) {

@@ -340,6 +340,7 @@ void service_set_families(struct kube_admission *a,
     }
     default_policy(&f);
     kube_errors_init(&f.errors);
+    f.errors.minor = kube_gates_minor(a->gates);
     check_ips(&f);
     check_names(&f);
     check_policy(&f);
