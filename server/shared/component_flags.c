@@ -51,6 +51,8 @@ static void add_cluster(struct component_flags *c)
         {NULL, "emulated-version", FLAG_STRING, &c->emulated_version, "1.36",
          "behave as this version of Kubernetes, 1.32 to 1.36"},
         {NULL, "feature-gates", FLAG_CSV, &c->gates, "", "feature gates: Name=true,Other=false"},
+        {NULL, "min-compatibility-version", FLAG_NO_EFFECT, NULL, "",
+         "no effect: only --emulated-version selects features"},
         {NULL, "kube-api-qps", FLAG_NO_EFFECT, NULL, "", "no effect: requests are not throttled"},
         {NULL, "kube-api-burst", FLAG_NO_EFFECT, NULL, "", "no effect: requests are not throttled"},
         {NULL, "kube-api-content-type", FLAG_NO_EFFECT, NULL, "application/json",
