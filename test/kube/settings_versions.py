@@ -81,3 +81,10 @@ def case_version_change_rolls_nothing_out(b):
             more_pods, same_revisions = settled(1 + 2 * replicas)
             assert pods < more_pods and same_revisions == revisions, version
             pods = more_pods
+
+
+def case_version_of_the_server_lacks_resources(b):
+    """The leader must not wait for the caches of resources that are not served."""
+    with own_server(b, "--emulated-version=1.32"):
+        manage(b, "--leader-elect=true")
+        b.until(lambda: b.get("/api/v1/namespaces/default/serviceaccounts")["items"], "the default service account")

@@ -160,7 +160,7 @@ static bool election_catch_up(struct control_election *e)
     for (size_t i = 0; i < kube_resource_count(); i++) {
         struct kube_cache *cache = kube_client_cache(client, kube_resource_at(i));
 
-        if (cache != NULL && cache->revision < revision) {
+        if (cache != NULL && !cache->unserved && cache->revision < revision) {
             n_behind++;
             e->waits[i].election = e;
             e->waits[i].wait.cb = election_caught_up;
