@@ -98,6 +98,7 @@ CHANGES = {
     "scale": {"spec"},
     "approval": META | {"status"},
     "finalize": META | {"spec"},
+    "resize": set(),
     "ephemeralcontainers": {"ephemeralContainers"},
 }
 

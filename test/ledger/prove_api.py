@@ -103,8 +103,6 @@ def problems(server, api, samples, entries):
     connection = server.connect()
     names = (f"sample-{n}" for n in itertools.count())
     for entry in entries:
-        if str(entry) == "EphemeralContainer: resizePolicy":  # no new pod has such a container; dropped with Container's
-            continue
         if entry.group in (*UNSUPPORTED, STORED) and entry.owner in api.long:
             why = problem(connection, api, samples, entry, next(names))
             if why:

@@ -60,17 +60,12 @@ static const struct {
     const char *name;
     bool is_on; /* always; else it belongs to an API that is not served, and does nothing */
 } fixed[] = {
-    {"CertificateApproval", true},
-    {"CertificateSigning", true},
-    {"CertificateSubjectRestriction", true},
-    {"MutatingAdmissionWebhook", true},
-    {"ValidatingAdmissionWebhook", true},
-    {"ValidatingAdmissionPolicy", true},
-    {"ClusterTrustBundleAttest", false},
-    {"MutatingAdmissionPolicy", true},
-    {"PodGroupProtection", false},
-    {"PodGroupWorkloadExists", false},
-    {"JobValidation", false},
+    {"CertificateApproval", true},           {"CertificateSigning", true},
+    {"CertificateSubjectRestriction", true}, {"MutatingAdmissionWebhook", true},
+    {"ValidatingAdmissionWebhook", true},    {"ValidatingAdmissionPolicy", true},
+    {"ClusterTrustBundleAttest", false},     {"MutatingAdmissionPolicy", true},
+    {"NodeDeclaredFeatureValidator", true},  {"PodGroupProtection", false},
+    {"PodGroupWorkloadExists", false},       {"JobValidation", false},
 };
 
 static int plugin_refuse(struct kvs_view name, const char *why, struct kvs_error *error)
@@ -161,6 +156,7 @@ int kube_admission_validate(struct kube_admission *a)
     admit_begin(a);
     admit_privileged(a);
     admit_device_admin(a);
+    admit_node_features(a);
     for (unsigned i = 0; i < KUBE_PLUGIN_COUNT && admit_goes_on(a); i++) {
         if (plugins[i].validate != NULL && (a->plugins & (1u << i)) != 0) {
             plugins[i].validate(a);
