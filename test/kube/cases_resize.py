@@ -141,6 +141,28 @@ def case_upstream_resize_is_not_served(server):
         assert name not in json.dumps(Client(server).must("GET", path)), path
 
 
+def case_resize_needs_declared_features(server):
+    api = Client(server)
+    api.must("POST", "/api/v1/nodes", {"metadata": {"name": "n"}})
+    create(server, "p", {**init(ONE), "nodeName": "n"})
+    for feature, change in (("InPlacePodVerticalScalingInitContainers", init(TWO)),
+                            ("InPlacePodLevelResourcesVerticalScaling", {"resources": {"requests": TWO}})):
+        assert f"requires features {feature}" in resize(server, "p", change)[1]["message"]
+        api.must("PATCH", "/api/v1/nodes/n/status", {"status": {"declaredFeatures": [feature]}})
+        wait_until(lambda c=change: resize(server, "p", c)[0] == 200, STEP_S, feature)
+    assert "pod-level resources cannot be removed" in resize(server, "p", {"resources": None})[1]["message"]
+
+
+def case_device_health_names_a_claim(server):
+    claims = [{"name": "a"}, {"name": "b", "request": "r"}]
+    create(server, "p", {**main(resources={"claims": claims}),
+                         "resourceClaims": [{"name": n, "resourceClaimName": n} for n in "ab"]})
+    for name, length, code in ("a", 1, 200), ("b/r", 1024, 200), ("b", 1, 422), ("a/", 1, 422), ("a", 0, 422), ("a", 1025, 422):
+        health = [{"name": f"claim:{name}", "resources": [{"resourceID": "d", "health": "Healthy", "message": "m" * length}]}]
+        status = {"containerStatuses": [{"name": "c", "allocatedResourcesStatus": health}]}
+        assert server.call("PATCH", f"{CORE}/pods/p/status", {"status": status}, MERGE)[0] == code, (name, length)
+
+
 def case_resize_on_hollow_nodes(server):
     def reported():
         status = server.call("GET", f"{CORE}/pods/p")[1]["status"]

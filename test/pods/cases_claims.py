@@ -6,7 +6,7 @@ import subprocess
 import sys
 import threading
 
-from cases_devices import NODE, listed, node_status
+from cases_devices import NODE, Plugin, listed, node_status
 from cases_volumes import CRASHES, EMPTY, SLEEP, at, crash
 from space import Skip, alone, container, equal, slow
 
@@ -86,6 +86,26 @@ def case_not_reserved(s):
         s.pod("p", container("true", resources=WHOLE), resourceClaims=claim(s, "c"), nodeName=s.cluster.nodes[NODE])
         s.wait_event("p", "FailedPrepareDynamicResources", "not allowed" if s.is_upstream else "not reserved")
     equal(calls, ["registered"])
+
+
+def case_health(s):
+    def wait_health(name, *expected):
+        entry = {"name": name, "resources": [dict(zip(("resourceID", "health", "message"), one)) for one in expected]}
+        s.wait(lambda: entry in s.container_status("p").get("allocatedResourcesStatus", []), f"the health {entry}")
+
+    if s.is_upstream:
+        raise Skip("needs 1.36")
+    a, b = (f"{s.name}.test/pool/{name}" for name in "ab")
+    with driver(s), Plugin(s, "x") as plugin:
+        s.pod("p", container(SLEEP, resources={**WHOLE, **plugin.wants(1)}), resourceClaims=claim(s, "c"))
+        wait_health("claim:r", (a, "Healthy"), (b, "Unhealthy", "\u00e9" * 510 + "..."))
+        wait_health(plugin.resource, ("x", "Healthy"))
+        plugin.report({"x": "Unhealthy"})
+        wait_health(plugin.resource, ("x", "Unhealthy"))
+    wait_health("claim:r", (a, "Unknown"), (b, "Unknown"))
+    with driver(s):
+        s.delete("pods/p")
+        s.wait_gone("pods/p")
 
 
 @alone

@@ -9,6 +9,7 @@ import contextlib
 import json
 import os
 import sys
+import threading
 from concurrent import futures
 
 import grpc
@@ -31,6 +32,9 @@ M = build_messages("d", {
     "Unprepared": "error 1 string",
     "UnpreparedEntry": "key 1 string; value 2 .d.Unprepared",
     "AllUnprepared": "claims 1 .d.UnpreparedEntry *",
+    "Identifier": "pool 1 string; name 2 string",
+    "Health": "device 1 .d.Identifier; health 2 int32; timeout 4 int64; message 5 string",
+    "Report": "devices 1 .d.Health *",
 })
 NAME, VERSION = sys.argv[1:]
 CALLS: list[str] = []
@@ -71,11 +75,21 @@ def notify(status):
     return M["Nothing"]()
 
 
+def watch_health(_, context):
+    ended = threading.Event()
+    context.add_callback(ended.set)
+    yield M["Report"](devices=[{"device": {"pool": "pool", "name": "a"}, "health": 1, "timeout": 9999}])
+    yield M["Report"](devices=[{"device": {"pool": "pool", "name": "b"}, "health": 2, "timeout": 9999, "message": "\u00e9" * 600}])
+    ended.wait()
+
+
 def main() -> None:
     os.makedirs("/var/run/cdi", exist_ok=True)
     info = M["Info"](type="DRAPlugin", name=NAME, supported_versions=[f"{VERSION}.DRAPlugin"])
-    server = grpc.server(futures.ThreadPoolExecutor(1))
+    server = grpc.server(futures.ThreadPoolExecutor(3))
     server.add_generic_rpc_handlers((
+        grpc.method_handlers_generic_handler("v1alpha1.DRAResourceHealth", {"NodeWatchResources": (
+            grpc.unary_stream_rpc_method_handler(watch_health, None, M["Report"].SerializeToString))} if VERSION == "v1" else {}),
         grpc.method_handlers_generic_handler(f"k8s.io.kubelet.pkg.apis.dra.{VERSION}.DRAPlugin", {
             "NodePrepareResources": for_each_claim(prepare, "AllPrepared"),
             "NodeUnprepareResources": for_each_claim(unprepare, "AllUnprepared")}),

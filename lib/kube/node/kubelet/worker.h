@@ -102,6 +102,7 @@ struct kubelet_container {
     int64_t due_ms;      /* no action before this time */
     int64_t stop_by_ms;  /* the end of its grace period, if `stopping` */
     char *resources;     /* JSON members of its status, each with a comma; NULL: none */
+    char *health;        /* likewise */
     struct kubelet_backoff crash;
     struct kubelet_backoff image_backoff;
     struct kubelet_run run;  /* the current one, or the last if it has EXITED */
@@ -333,6 +334,9 @@ void kubelet_worker_show_resources(struct kubelet_worker *w,
                                    const struct kube_gates *gates,
                                    yyjson_mut_val *allocated,
                                    yyjson_mut_val *actual);
+
+/* Sets a container's allocatedResourcesStatus. */
+void kubelet_worker_show_health(struct kubelet_worker *w, size_t container, yyjson_mut_val *list);
 
 /* Sets or removes a condition. False if it has this reason and generation already. */
 bool kubelet_worker_show_resize(struct kubelet_worker *w,

@@ -582,6 +582,7 @@ void kubelet_worker_free(struct kubelet_worker *w)
         kubelet_run_fini(&w->containers[i].last);
         kvs_free(w->containers[i].why);
         kvs_free(w->containers[i].resources);
+        kvs_free(w->containers[i].health);
     }
     kvs_free(w->containers);
     kvs_free(w->failure);

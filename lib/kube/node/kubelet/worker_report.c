@@ -38,7 +38,8 @@ static bool has_items(yyjson_mut_val *patch, yyjson_mut_val *stored)
 static bool is_dropped(const char *name, yyjson_mut_val *stored)
 {
     return (strcmp(name, "observedGeneration") == 0 || strcmp(name, "resources") == 0 ||
-            strcmp(name, "allocatedResources") == 0) &&
+            strcmp(name, "allocatedResources") == 0 ||
+            strcmp(name, "allocatedResourcesStatus") == 0) &&
            kube_json_get(stored, name) == NULL;
 }
 

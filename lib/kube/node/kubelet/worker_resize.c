@@ -9,6 +9,17 @@
 #include "kube/object/json/edit.h"
 #include "kube/object/meta/object_meta.h"
 
+/* Frees `text`. */
+static void replace(struct kubelet_worker *w, char **shown, struct buf *text)
+{
+    buf_append_u8(text, 0);
+    if (!text->failed && (*shown == NULL || strcmp(*shown, (const char *)text->data) != 0)) {
+        worker_set_text(shown, (const char *)text->data);
+        w->changed = true;
+    }
+    buf_fini(text);
+}
+
 static void write_member(const char *name, yyjson_mut_val *value, struct buf *to)
 {
     buf_printf(to, "\"%s\":", name);
@@ -30,12 +41,7 @@ show(struct kubelet_worker *w, char **shown, yyjson_mut_val *allocated, yyjson_m
         write_member("allocatedResources", allocated, &text);
     }
     write_member("resources", actual, &text);
-    buf_append_u8(&text, 0);
-    if (!text.failed && (*shown == NULL || strcmp(*shown, (const char *)text.data) != 0)) {
-        worker_set_text(shown, (const char *)text.data);
-        w->changed = true;
-    }
-    buf_fini(&text);
+    replace(w, shown, &text);
 }
 
 static yyjson_mut_val *
@@ -103,6 +109,15 @@ void kubelet_worker_show_resources(struct kubelet_worker *w,
     if (kube_gates_is_on(gates, KUBE_GATE_InPlacePodLevelResourcesVerticalScaling)) {
         show_pod(w, allocated, actual);
     }
+}
+
+void kubelet_worker_show_health(struct kubelet_worker *w, size_t container, yyjson_mut_val *list)
+{
+    struct buf text;
+
+    buf_init(&text);
+    write_member("allocatedResourcesStatus", list, &text);
+    replace(w, &worker_container(w, container)->health, &text);
 }
 
 bool kubelet_worker_show_resize(struct kubelet_worker *w,

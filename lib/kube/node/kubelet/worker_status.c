@@ -203,6 +203,7 @@ static void write_container(const struct kubelet_worker *w,
         buf_printf(to, "\"started\":%s,", c->started ? "true" : "false");
     }
     buf_append_str(to, c->resources != NULL ? c->resources : "");
+    buf_append_str(to, c->health != NULL ? c->health : "");
     buf_append_str(to, "\"state\":");
     write_state(w, c, runtime, to);
     if (run->user != NULL) {

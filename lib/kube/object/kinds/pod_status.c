@@ -6,6 +6,7 @@
 #include "kube/object/kinds/texts.h"
 #include "kube/object/kinds/versions.h"
 #include "kube/object/text/ip.h"
+#include "kube/object/json/list_index.h"
 
 /* --- addresses -------------------------------------------------------------------------------- */
 
@@ -146,23 +147,61 @@ static void check_user(const struct check *container, const struct containers *a
 
 static void check_health(const struct check *device, void *ctx)
 {
+    enum { MESSAGE_MAX = 1024 };
     static const char *const states[] = {"Healthy", "Unhealthy", "Unknown"};
     struct kube_path path = kube_path_child(device->path, "resourceID");
 
     (void)ctx;
     check_plain_choice(device, "health", states, ARRAY_LEN(states));
+    if (yyjson_mut_equals_str(kube_json_get(device->object, "message"), "")) {
+        check_need(device, "message", "must be non-empty if specified");
+    } else if (pod_text(device->object, "message").len > MESSAGE_MAX) {
+        struct kube_path at = kube_path_child(device->path, "message");
+
+        kube_errors_too_long(device->errors, &at, MESSAGE_MAX);
+    }
     if (check_seen(device, "resourceID")) {
         kube_errors_duplicate(device->errors, &path,
                               kube_bad_string(pod_text(device->object, "resourceID")));
     }
 }
 
-/* `requests` is NULL if the pod has no such container. */
-static void check_allocated(const struct check *resource, void *requests)
+/* What a container's spec asks for. */
+struct asked {
+    struct kube_tree_index requests;
+    struct kube_list_index claims;
+};
+
+/* `name` is "claim:NAME" or "claim:NAME/REQUEST". */
+static bool is_claimed(const struct check *c, const struct asked *asked, struct kvs_view name)
+{
+    const char *start = (const char *)name.data + strlen("claim:");
+    const char *end = (const char *)name.data + name.len;
+    const char *slash = memchr(start, '/', (size_t)(end - start));
+    struct kube_edit e = {.doc = c->change->doc};
+    yyjson_mut_val *like = edit_new(&e);
+
+    edit_text(&e, like, "name", view_make(start, (size_t)((slash != NULL ? slash : end) - start)));
+    if (slash != NULL) {
+        edit_text(&e, like, "request", view_make(slash + 1, (size_t)(end - slash - 1)));
+    }
+    c->errors->failed = c->errors->failed || e.failed;
+    return end[-1] != '/' && kube_list_index_find(&asked->claims, like) != NULL;
+}
+
+/* `ctx` is NULL if the pod has no such container. */
+static void check_allocated(const struct check *resource, void *ctx)
 {
     struct kvs_view name = pod_text(resource->object, "name");
+    struct asked *asked = ctx;
 
-    if (requests != NULL && kube_tree_index_find(requests, name) == NULL) {
+    if (asked != NULL && view_starts_with(name, "claim:")) {
+        if (!is_claimed(resource, asked, name)) {
+            check_say(resource, "name", kube_bad_string(name),
+                      "must match one of the container's resource claims in a format "
+                      "'claim:<claimName>/<request>' or 'claim:<claimName>' if request is empty");
+        }
+    } else if (asked != NULL && kube_tree_index_find(&asked->requests, name) == NULL) {
         check_say(resource, "name", kube_bad_string(name),
                   "must match one of the container's resource requests");
     }
@@ -174,7 +213,7 @@ static void check_container(const struct check *container, void *ctx)
     static const char name[] = "allocatedResourcesStatus";
     const struct containers *all = ctx;
     yyjson_mut_val *spec = kube_keymap_get(&all->specs, pod_text(container->object, "name"));
-    struct kube_tree_index requests;
+    struct asked asked;
 
     check_user(container, all);
     if (kube_json_is_empty(kube_json_get(container->object, name))) {
@@ -186,13 +225,16 @@ static void check_container(const struct check *container, void *ctx)
     }
     /* Indexed once per container, however often its name is repeated. */
     spec = check_seen(container, "name") ? NULL : spec;
-    if (kube_tree_index_init(&requests,
+    if (kube_tree_index_init(&asked.requests,
                              kube_json_get(kube_json_get(spec, "resources"), "requests")) != 0) {
         container->errors->failed = true;
         return;
     }
-    check_each(container, name, check_allocated, spec == NULL ? NULL : &requests);
-    kube_tree_index_fini(&requests);
+    kube_list_index_init(&asked.claims, kube_json_get(kube_json_get(spec, "resources"), "claims"),
+                         "name,request");
+    check_each(container, name, check_allocated, spec == NULL ? NULL : &asked);
+    kube_list_index_fini(&asked.claims);
+    kube_tree_index_fini(&asked.requests);
 }
 
 /* `specs` is the list in the spec that `statuses` is about; NULL: the ephemeral containers. */

@@ -12,6 +12,7 @@
 #include "base/view.h"
 #include "kube/node/kubelet/driver/devices/devices_int.h"
 #include "kube/object/text/names.h"
+#include "kube/node/kubelet/driver/devices/health.h"
 
 enum { ANSWER_MS = 10 * 1000, RETRY_MS = 200, ATTEMPTS_MAX = 50, EXPIRY_MS = 5 * 60 * 1000 };
 
@@ -121,6 +122,7 @@ static void connection_free(struct connection *c, const char *why)
         }
         loop_timer_start(&p->expiry, EXPIRY_MS);
         node_report_soon(c->kubelet);
+        health_changed(c->kubelet);
     }
     csi_free(client);
     kvs_free(c);
@@ -161,6 +163,7 @@ static void devices_listed(void *ctx, const void *message)
     }
     c->plugin->has_listed = true;
     node_report_soon(c->kubelet);
+    health_changed(c->kubelet);
 }
 
 static void stream_ended(void *ctx, const struct csi_result *result)

@@ -1,4 +1,5 @@
 /* The prepared devices that a container gets, by its resources.claims. */
+#include <stdio.h>
 #include <string.h>
 
 #include "base/view.h"
@@ -16,6 +17,13 @@ static bool serves(const Dra__Device *d, struct kvs_view request)
     return request.len == 0 || d->n_request_names == 0;
 }
 
+/* `claim` is an item of resources.claims. */
+static bool selects(yyjson_mut_val *claim, const struct dra_use *u, const Dra__Device *d)
+{
+    return kube_json_is(claim, "name", u->text[DRA_ENTRY]) &&
+           serves(d, kube_json_get_str(claim, "request"));
+}
+
 static bool is_claimed(yyjson_mut_val *container, const struct dra_use *u, const Dra__Device *d)
 {
     yyjson_mut_arr_iter it =
@@ -23,8 +31,7 @@ static bool is_claimed(yyjson_mut_val *container, const struct dra_use *u, const
     yyjson_mut_val *claim;
 
     while ((claim = yyjson_mut_arr_iter_next(&it)) != NULL) {
-        if (kube_json_is(claim, "name", u->text[DRA_ENTRY]) &&
-            serves(d, kube_json_get_str(claim, "request"))) {
+        if (selects(claim, u, d)) {
             return true;
         }
     }
@@ -134,4 +141,38 @@ int dra_describe(const struct pod *p, int container, struct arena *arena, Pr__Co
         claim->n_devices++;
     }
     return 0;
+}
+
+static void add_health(struct walk w, yyjson_mut_val *claim, struct health_list *list)
+{
+    struct kvs_view request = kube_json_get_str(claim, "request");
+    const Dra__Device *d;
+
+    while ((d = walk_next(&w)) != NULL) {
+        const char *message;
+        const char *health = dra_health_of(w.use, d, &message);
+        char name[160];
+        char id[400];
+
+        if (selects(claim, w.use, d)) {
+            (void)snprintf(name, sizeof name, "claim:%s%s%.*s", w.use->text[DRA_ENTRY],
+                           request.len > 0 ? "/" : "", PRINT_VIEW(request));
+            (void)snprintf(id, sizeof id, "%s/%s/%s", w.use->text[DRA_DRIVER], d->pool_name,
+                           d->device_name);
+            health_add(list, name, d->n_cdi_device_ids > 0 ? d->cdi_device_ids[0] : id, health,
+                       message);
+        }
+    }
+}
+
+void dra_add_health(const struct pod *p, int container, struct health_list *list)
+{
+    struct walk w = walk_begin(p, container);
+    yyjson_mut_arr_iter it =
+        yyjson_mut_arr_iter_with(kube_json_get(kube_json_get(w.container, "resources"), "claims"));
+    yyjson_mut_val *claim;
+
+    while ((claim = yyjson_mut_arr_iter_next(&it)) != NULL) {
+        add_health(w, claim, list);
+    }
 }

@@ -8,6 +8,7 @@
 #include "kube/node/kubelet/csi/message.h"
 #include "kube/node/kubelet/devices/message.h"
 #include "kube/node/kubelet/driver/kubelet.h"
+#include "kube/node/kubelet/driver/devices/health.h"
 
 /* KVS_E_INVALID if the stored state is damaged; sets `error`. KVS_E_NOMEM. */
 KVS_MUST_USE int dra_open(struct kubelet *k, struct kvs_error *error);
@@ -36,5 +37,7 @@ KVS_MUST_USE int
 dra_configure(const struct pod *p, int container, struct arena *arena, Cri__ContainerConfig *to);
 KVS_MUST_USE int
 dra_describe(const struct pod *p, int container, struct arena *arena, Pr__Container *to);
+
+void dra_add_health(const struct pod *p, int container, struct health_list *list);
 
 #endif

@@ -19,7 +19,9 @@ struct dra_driver {
     char name[DRA_NAME_BYTES];
     char socket[PATH_BYTES];
     char endpoint[PATH_BYTES];
-    struct csi *client; /* NULL: unregistered */
+    struct csi *client;        /* NULL: unregistered */
+    struct kube_keymap health; /* by "pool/device"; health.c */
+    bool is_watched;           /* or it has no health service */
     bool is_beta;
     bool is_wiping;
     bool is_wiped;
@@ -73,13 +75,22 @@ void dra_save_or_warn(struct dra *d);
 
 /* NULL if the name is invalid or memory runs out. */
 struct dra_driver *dra_driver_new(struct dra *d, struct kvs_view name);
+/* The newest registration; one that can be reached, if there is one. */
+struct dra_driver *dra_find_driver(struct dra *d, const char *name);
 /* False if the driver is not registered; `done` is then not called. */
 bool dra_call(const struct dra_use *u, const char *method, csi_done_fn *done, void *ctx);
 void dra_check_drivers(struct dra *d);
 
+/* --- health.c --- */
+
+void dra_watch_health(struct dra_driver *driver);
+/* "Healthy", "Unhealthy" or "Unknown". The message is borrowed. */
+const char *dra_health_of(const struct dra_use *u, const Dra__Device *d, const char **ret_message);
+
 /* --- release.c --- */
 
-/* Retries failed releases, and releases the claims of pods that no longer exist. */
+/* Retries failed releases, and releases the claims of pods that no longer exist. Steps the other
+ * pods, for the health of their devices. */
 void dra_sweep(struct dra *d);
 
 #endif

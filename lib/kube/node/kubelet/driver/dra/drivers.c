@@ -28,6 +28,7 @@ struct dra_driver *dra_driver_new(struct dra *d, struct kvs_view name)
         return NULL;
     }
     driver->dra = d;
+    kube_keymap_init(&driver->health);
     list_push_back(&d->drivers, &driver->node);
     return driver;
 }
@@ -90,8 +91,7 @@ void dra_unregister(struct kubelet *k, const char *socket)
     }
 }
 
-/* The newest registration; one that can be reached, if there is one. */
-static struct dra_driver *find_driver(struct dra *d, const char *name)
+struct dra_driver *dra_find_driver(struct dra *d, const char *name)
 {
     struct dra_driver *best = NULL;
 
@@ -109,7 +109,7 @@ static struct dra_driver *find_driver(struct dra *d, const char *name)
 
 bool dra_call(const struct dra_use *u, const char *method, csi_done_fn *done, void *ctx)
 {
-    const struct dra_driver *driver = find_driver(u->dra, u->text[DRA_DRIVER]);
+    const struct dra_driver *driver = dra_find_driver(u->dra, u->text[DRA_DRIVER]);
     Dra__Claim *claim = &(Dra__Claim){
         .namespace_ = u->text[DRA_NAMESPACE], .uid = u->text[DRA_UID], .name = u->text[DRA_NAME]};
 
@@ -175,7 +175,7 @@ void dra_check_drivers(struct dra *d)
     LIST_FOREACH_SAFE(it, after, &d->drivers)
     {
         struct dra_driver *driver = list_entry(it, struct dra_driver, node);
-        const struct dra_driver *best = find_driver(d, driver->name);
+        const struct dra_driver *best = dra_find_driver(d, driver->name);
 
         if (driver->is_wiping) {
             continue;
@@ -187,6 +187,7 @@ void dra_check_drivers(struct dra *d)
         } else if (driver->client != NULL && is_listening(driver->endpoint)) {
             driver->lost_ms = 0;
             driver->is_wiped = false;
+            dra_watch_health(driver);
         } else if (driver->lost_ms == 0 || (best != NULL && best->lost_ms == 0)) {
             driver->lost_ms = now_ms;
         } else if (!driver->is_wiped && now_ms - driver->lost_ms >= WIPE_AFTER_MS) {

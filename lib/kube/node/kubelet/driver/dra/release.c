@@ -94,9 +94,12 @@ void dra_sweep(struct dra *d)
     LIST_FOREACH_SAFE(it, after, &d->uses)
     {
         struct dra_use *u = list_entry(it, struct dra_use, node);
+        struct pod *p = pod_of(u);
 
-        if (!u->is_unpreparing && (u->is_ended || (may_sweep && pod_of(u) == NULL))) {
+        if (!u->is_unpreparing && (u->is_ended || (may_sweep && p == NULL))) {
             release(u);
+        } else if (p != NULL) {
+            loop_timer_start(&p->timer, 1);
         }
     }
 }

@@ -19,6 +19,7 @@
 #include "kube/node/kubelet/driver/volumes/nfs.h"
 #include "kube/node/kubelet/driver/resize/resize.h"
 #include "kube/node/kubelet/driver/dra/dra.h"
+#include "kube/node/kubelet/driver/devices/health.h"
 
 enum { ADOPT_MS = 1000 };
 
@@ -246,6 +247,7 @@ void pod_step(struct pod *p)
         nfs_cancel(p);
     }
     resize_step(p);
+    health_show(p);
     probes_follow(p);
     kubelet_effects_clear(&k->effects);
     due_ms = kubelet_worker_step(p->worker, now_ms, &k->effects);
