@@ -17,6 +17,7 @@ struct arguments {
     const char *audit_path;
     struct log_rotation audit_rotation;
     const char *admission_file; /* not read yet */
+    const char *tracing_file;   /* likewise */
     const char *egress_file;    /* likewise */
     bool version;
     bool help;

@@ -204,6 +204,8 @@ static void add_cluster(struct flag_table *table, struct arguments *a)
         {NULL, "kubelet-preferred-address-types", FLAG_CSV, &o->kubelet_address_types,
          "InternalIP,ExternalIP,Hostname",
          "types of node addresses to use, in order of preference"},
+        {NULL, "tracing-config-file", FLAG_STRING, &a->tracing_file, "",
+         "TracingConfiguration: an OpenTelemetry collector for the spans of requests"},
         {NULL, "egress-selector-config-file", FLAG_STRING, &a->egress_file, "",
          "EgressSelectorConfiguration: a proxy for connections to nodes, pods and services"},
         {"Cluster", "service-cluster-ip-range", FLAG_STRING, &o->service_ips, "10.96.0.0/16",

@@ -7,6 +7,7 @@
 #include "arguments.h"
 #include "audit_log.h"
 #include "egress.h"
+#include "tracing_file.h"
 #include "kube/object/schema/version.h"
 #include "shared/limits.h"
 #include "base/notify.h"
@@ -27,6 +28,9 @@ static int main_run(struct arguments *a, struct kvs_error *error)
     limits_raise_files();
     if (err == 0) {
         err = egress_read(a->egress_file, &a->arena, &a->options.cluster_proxy, error);
+    }
+    if (err == 0) {
+        err = tracing_file_read(a->tracing_file, &a->options.tracing, error);
     }
     if (err == 0 && a->audit_path != NULL) {
         err = audit_log_open(a->audit_path, &a->audit_rotation, &log, error);

@@ -110,7 +110,6 @@ static const struct flag refused[] = {
      "tokens are always checked against their service account"},
     {NULL, "storage-media-type", FLAG_REFUSED, NULL, "application/json",
      "objects are stored as application/json"},
-    {NULL, "tracing-config-file", FLAG_REFUSED, NULL, "", "the server sends no traces"},
 };
 
 void arguments_add_unsupported(struct flag_table *table)

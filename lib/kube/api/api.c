@@ -23,6 +23,7 @@
 #include "kube/object/rest/query.h"
 #include "kube/object/text/quote.h"
 #include "kube/api/users/signer.h"
+#include "kube/api/tracing.h"
 #include "loop/stream.h"
 
 enum {
@@ -270,6 +271,7 @@ static void api_free(struct kube_api *api)
     rpc_server_free(api->server);
     api_openapi_free(api->openapi);
     api_usage_free(api->usage);
+    api_tracer_free(api->tracer);
     api_hooks_free(api->hooks);
     api_converter_free(api->converter);
     api_policies_free(api->policies);
@@ -421,6 +423,9 @@ int kube_api_open(const struct kube_api_options *options,
     }
     if (err == 0 && options->tokens.signer != NULL) {
         err = api_signer_new(api, &api->auth->signer);
+    }
+    if (err == 0 && options->tracing.is_on) {
+        err = api_tracer_new(api, &options->tracing, &api->tracer);
     }
     if (err == 0) {
         err = api_decisions_new(api, options, &api->auth->decisions, error);

@@ -15,6 +15,7 @@
 #include "kube/access/external/deciders.h"
 #include "kube/access/external/login.h"
 #include "kube/storage/registry/registry.h"
+#include "loop/addr.h"
 #include "loop/loop.h"
 
 struct kube_api;
@@ -65,6 +66,12 @@ struct kube_token_options {
     bool extends;              /* tokens that kubelets mount by default are valid for a year */
 };
 
+struct kube_tracing_options {
+    bool is_on;
+    struct net_addr collector;
+    uint32_t per_million; /* of the requests that have no trusted parent span */
+};
+
 /* An HTTP proxy for connections to nodes, pods and services. */
 struct kube_cluster_proxy {
     const char *url; /* "https://host:port", "http://host:port" or a socket's path; NULL: none */
@@ -99,6 +106,7 @@ struct kube_api_options {
                                     none. Both outlive the server */
     const char *proxy_key_file;
     struct kube_cluster_proxy cluster_proxy;
+    struct kube_tracing_options tracing;
     const char *kubelet_cert_file; /* the server's, as a client of kubelets; NULL: none */
     const char *kubelet_key_file;
     const char *kubelet_ca_file; /* who signs theirs; NULL: anybody */

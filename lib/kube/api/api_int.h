@@ -55,6 +55,7 @@ struct kube_api {
     struct api_hooks *hooks;           /* hooks/hook.h */
     struct api_converter *converter;   /* hooks/convert.h */
     struct api_policies *policies;     /* hooks/policy.h */
+    struct api_tracer *tracer;         /* tracing.h; NULL: none */
     struct api_extensions *extensions; /* forward/extension.h */
     struct api_plugins *plugins;       /* api_plugins.h; NULL: none */
     const char *const *flags;          /* as in struct kube_zpages */

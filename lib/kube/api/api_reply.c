@@ -14,6 +14,7 @@
 #include "kube/api/gzip.h"
 #include "kube/api/warning.h"
 #include "kube/object/custom/custom.h"
+#include "kube/api/tracing.h"
 
 /* As kube-apiserver: below, it is not worth the client's time. */
 enum { GZIP_LEAST_BYTES = 128 * 1024 };
@@ -80,6 +81,9 @@ void api_close_if_unused(struct kube_api *api)
 static void reply_told(struct api_call *c, unsigned code)
 {
     reply_log(c, code);
+    if (c->api->tracer != NULL) {
+        api_trace(c, code);
+    }
     api_audit_end(c, code);
     api_metrics_count(c, code);
 }

@@ -394,6 +394,7 @@ static int apiserver_serve(struct apiserver *s)
         .kubelet_key_file = own ? p->kubelet_key : given->kubelet_key_file,
         .kubelet_ca_file = given->kubelet_ca_file,
         .cluster_proxy = given->cluster_proxy,
+        .tracing = given->tracing,
         .kubelet_address_types = given->kubelet_address_types,
         .issuer = s->options->issuer,
         .login = given->login,

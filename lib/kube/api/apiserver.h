@@ -63,6 +63,7 @@ struct kube_apiserver_options {
     const char *kubelet_ca_file;
     const char *kubelet_address_types;
     struct kube_cluster_proxy cluster_proxy;
+    struct kube_tracing_options tracing;
     unsigned reads_max; /* requests at once, as --max-requests-inflight; 0: any number */
     unsigned writes_max;
     bool fairness;               /* as --enable-priority-and-fairness */
