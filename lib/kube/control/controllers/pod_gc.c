@@ -65,6 +65,7 @@ static void pod_write(struct control_sync *s, yyjson_mut_val *pod)
               kube_json_get(kube_json_get(pod, "metadata"), "resourceVersion"));
     edit_copy(&s->edit, change, "phase", kube_json_get(status, "phase"));
     edit_copy(&s->edit, change, "conditions", kube_json_get(status, "conditions"));
+    edit_copy(&s->edit, change, "observedGeneration", kube_json_get(status, "observedGeneration"));
     (void)control_patch(s, "pods", "status", kube_meta_namespace(pod), kube_meta_name(pod), patch);
 }
 
