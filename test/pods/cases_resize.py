@@ -127,6 +127,15 @@ def case_pod_level(s):
         has_pod_limits(s, "p", *wanted)
 
 
+def case_unscheduled_pod(s):
+    s.pod("p", container(SLEEP, resources=size(100, 1 << 30)))
+    for generation, mebibytes in (1, 1 << 29), (2, 30):
+        s.wait(lambda n=generation: s.condition("p", "PodScheduled").get("observedGeneration") == n, "the scheduler's verdict")
+        resize(s, "p", c=size(100, mebibytes))
+    s.wait_ready("p")
+    equal(inside(s, "p"), (100, 30))
+
+
 @alone
 def case_pending_over_restart(s):
     node = s.cluster.nodes[-1]
