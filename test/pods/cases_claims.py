@@ -71,6 +71,23 @@ def case_devices_of_containers(s):
         s.wait(lambda: [call.split()[0] for call in calls] == ["registered", "prepare", "unprepare"], "the release")
 
 
+def case_extended_resources(s):
+    if s.is_upstream:
+        raise Skip("the feature is off in Kubernetes 1.34")
+    name = "cdi" if has_cdi(s) else "plain"
+    resources = (f"{s.name}.test/gadget", f"deviceclass.resource.kubernetes.io/{s.name}")
+    with driver(s) as calls:
+        publish(s, s.name)
+        s.api.must("POST", f"{API}/deviceclasses", {"metadata": {"name": s.name}, "spec": {
+            "extendedResourceName": resources[0], "selectors": [{"cel": {"expression": f"device.driver == '{s.name}.test'"}}]}})
+        s.pod(name, *(container(SHOW, one, resources={"limits": {resource: 1}}) for one, resource in zip("ab", resources)),
+              container(SHOW, "none"), restartPolicy="Never")
+        made = s.wait_phase(name, "Succeeded")["extendedResourceClaimStatus"]["resourceClaimName"]
+        if name == "cdi":
+            equal([s.logs(name, one) for one in ("a", "b", "none")], [f"{made},", f",{made}", ","])
+        s.wait(lambda: calls[1:] == [f"prepare {made}", f"unprepare {made}"], "the release")
+
+
 def case_retries(s):
     with driver(s, "v9", "refused"):
         s.pod("p", container("true", resources=WHOLE), resourceClaims=claim(s, "flaky"), restartPolicy="Never")

@@ -52,8 +52,8 @@ def prepare(claim) -> dict:
     with open(f"/var/run/cdi/{claim.uid}.json", "w", encoding="utf-8") as file:
         json.dump({"cdiVersion": "0.5.0", "kind": f"{NAME}/gadget", "devices": devices}, file)
     return {"error": note(f"prepare {claim.name}"), "devices": [
-        {"requests": [name], "pool": "pool", "name": name, "cdi": [f"{NAME}/gadget={claim.name}-{name}"] * ("cdi" in claim.name)}
-        for name in "ab"]}
+        {"requests": [name, f"container-{i}-request-0"], "pool": "pool", "name": name,
+         "cdi": [f"{NAME}/gadget={claim.name}-{name}"] * ("cdi" in claim.name)} for i, name in enumerate("ab")]}
 
 
 def unprepare(claim) -> dict:

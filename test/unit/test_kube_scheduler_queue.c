@@ -493,7 +493,8 @@ static void device_in_flight(struct world *w)
          0);
     assert_string_equal(next(w, 1), "x: a later");
     assert_string_equal(next(w, 1), "x: a later");
-    assert_true(w->d.write.is_status && view_equal_str(w->d.write.version, "1"));
+    assert_true(w->d.write.kind == SCHED_PATCH_CLAIM_STATUS &&
+                view_equal_str(w->d.write.version, "1"));
     assert_string_equal(next(w, 1), "");
     gone(w, SCHED_POD, "default/x", 1);
     show(w, SCHED_POD, "default/z",

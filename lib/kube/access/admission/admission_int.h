@@ -70,6 +70,8 @@ void admit_forbid_stale(struct kube_admission *a, const char *format, ...) KVS_P
 /* The name that messages have: of the URL, of the object, or what its name will begin with. */
 struct kvs_view admit_name(const struct kube_admission *a);
 
+const struct kube_cache *admit_cache(const struct kube_admission *a, enum kube_resource_id id);
+
 /* An object of the caches; NULL if it is not there, or after a failure. `namespace` empty: the
  * resource has none. */
 const struct kube_item *admit_get(struct kube_admission *a,

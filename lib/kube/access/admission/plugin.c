@@ -76,8 +76,7 @@ bool admit_is(const struct kube_admission *a, enum kube_resource_id id)
     return a->route->sub == KUBE_SUB_NONE && a->route->resource->id == id;
 }
 
-static const struct kube_cache *admit_cache(const struct kube_admission *a,
-                                            enum kube_resource_id id)
+const struct kube_cache *admit_cache(const struct kube_admission *a, enum kube_resource_id id)
 {
     return a->caches[kube_resource_index(kube_resource_of(id))];
 }

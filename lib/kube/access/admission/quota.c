@@ -243,6 +243,13 @@ static struct kube_amounts quota_delta(struct kube_admission *a, yyjson_mut_val 
     struct kube_amounts before = kube_amounts_make(a->arena);
     size_t kept = 0;
 
+    if (r->id == KUBE_RES_RESOURCE_CLAIM) {
+        const struct kube_quota_caches caches = {admit_cache(a, KUBE_RES_DEVICE_CLASS),
+                                                 admit_cache(a, r->id),
+                                                 admit_cache(a, KUBE_RES_POD)};
+
+        kube_quota_add_extended(&a->edit, &caches, a->object, &delta);
+    }
     if (old != NULL) {
         before = kube_quota_usage(a->arena, r, old, 0);
     }

@@ -30,6 +30,21 @@ struct kube_amounts kube_quota_usage(struct arena *arena,
                                      yyjson_mut_val *object,
                                      int64_t now_s);
 
+/* After the name of a DeviceClass. */
+#define KUBE_QUOTA_DEVICES ".deviceclass.resource.k8s.io/devices"
+
+struct kube_quota_caches {
+    const struct kube_cache *classes;
+    const struct kube_cache *claims;
+    const struct kube_cache *pods;
+};
+
+/* Adds to a ResourceClaim's usage the extended resources that its classes provide. */
+void kube_quota_add_extended(struct kube_edit *e,
+                             const struct kube_quota_caches *caches,
+                             yyjson_mut_val *claim,
+                             struct kube_amounts *usage);
+
 /* True if the quota counts objects like this one, by its scopes. */
 bool kube_quota_selects(yyjson_mut_val *quota,
                         const struct kube_resource *r,

@@ -14,7 +14,6 @@
 #include "kube/object/volume/attributes.h"
 
 static const char class_suffix[] = ".storageclass.storage.k8s.io/";
-static const char devices_suffix[] = ".deviceclass.resource.k8s.io/devices";
 
 static bool contains(struct kvs_view text, const char *part)
 {
@@ -26,7 +25,8 @@ static bool contains(struct kvs_view text, const char *part)
 /* "nvidia.com/gpu": what is no resource of Kubernetes itself. */
 static bool is_extended(struct kvs_view name)
 {
-    return contains(name, "/") && !contains(name, "kubernetes.io/");
+    return contains(name, "/") &&
+           (!contains(name, "kubernetes.io/") || contains(name, KUBE_CLASS_RESOURCE_PREFIX));
 }
 
 static bool one_of(struct kvs_view name, const char *const *names, size_t n)
@@ -97,7 +97,8 @@ bool kube_quota_counts(const struct kube_resource *r, struct kvs_view name)
         return services_count(name);
     }
     if (r->id == KUBE_RES_RESOURCE_CLAIM) {
-        return view_ends_with(name, devices_suffix);
+        return view_ends_with(name, KUBE_QUOTA_DEVICES) ||
+               (view_starts_with(name, "requests.") && is_extended(name));
     }
     return kube_resource_has(r, KUBE_TRAIT_QUOTA_BY_PLURAL) && view_equal_str(name, r->plural);
 }
@@ -283,7 +284,7 @@ static void usage_of_class(struct kube_amounts *to, yyjson_mut_val *claim, yyjso
 
     for (size_t i = 0; class != NULL && i < to->n; i++) {
         if (view_cut_prefix(to->items[i].name, class, &rest) &&
-            view_equal_str(rest, devices_suffix)) {
+            view_equal_str(rest, KUBE_QUOTA_DEVICES)) {
             return;
         }
     }
@@ -298,7 +299,7 @@ static void usage_of_class(struct kube_amounts *to, yyjson_mut_val *claim, yyjso
         }
         sum.nano += kube_quantity_make(most, 0, KUBE_QUANTITY_DECIMAL_SI).nano;
     }
-    usage_add(to, class, view_str(devices_suffix), sum);
+    usage_add(to, class, view_str(KUBE_QUOTA_DEVICES), sum);
 }
 
 static void usage_of_devices(struct kube_amounts *to, yyjson_mut_val *claim)

@@ -54,6 +54,13 @@ static void count_object(struct control_sync *s,
         return;
     }
     usage = kube_quota_usage(s->arena, r, object, sync_now_s(s));
+    if (r->id == KUBE_RES_RESOURCE_CLAIM) {
+        const struct kube_quota_caches caches = {control_cache(s->control, "deviceclasses"),
+                                                 control_cache(s->control, r->plural),
+                                                 control_cache(s->control, "pods")};
+
+        kube_quota_add_extended(&s->edit, &caches, object, &usage);
+    }
     s->edit.failed = s->edit.failed || usage.failed;
     for (size_t i = 0; i < c->used.n; i++) {
         const struct kube_amount *amount = kube_amounts_find(&usage, c->used.items[i].name);

@@ -46,7 +46,7 @@ int sched_class_key(yyjson_mut_val *pod, struct buf *to)
                                                "schedulingGates", "priority",
                                                "schedulerName",   NULL};
     static const char *const container_members[] = {
-        "restartPolicyRules", "resources", "ports", "image", "restartPolicy", NULL};
+        "restartPolicyRules", "resources", "ports", "image", "restartPolicy", "name", NULL};
     static const char *const volume_members[] = {"persistentVolumeClaim", "ephemeral", NULL};
     static const char *const owner_members[] = {"kind", "name", NULL};
     yyjson_mut_val *spec = kube_json_get(pod, "spec");

@@ -78,6 +78,8 @@ struct sched_class {
     size_t n_disks;
     struct sched_device_claim *device_claims;
     size_t n_device_claims;
+    const struct sched_device_ask *device_asks;
+    size_t n_device_asks;
     int32_t priority;
     bool never_preempts;
     bool restarts_all; /* a rule has the action RestartAllContainers */

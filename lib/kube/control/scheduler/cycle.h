@@ -28,6 +28,8 @@ struct sched_cycle {
     bool nobody_near; /* no pod anywhere matches the required affinity */
     bool by_name;     /* only the nodes that the pod names come into question */
     uint64_t device_steps;
+    struct device_object *extended_claim; /* from an earlier attempt, or NULL */
+    bool uses_devices;
     bool lost_volume;
     bool claim_is_taken;
     sched_verdict zone_refusal;

@@ -152,7 +152,7 @@ static int failure_keep(struct sched_cycle *c, const struct sched_decision *d)
 
     class->failed_at = 0;
     buf_clear(&class->failure);
-    if (d->node.len > 0 || d->renominate || class->extenders != 0) {
+    if (d->node.len > 0 || d->renominate || class->extenders != 0 || c->extended_claim != NULL) {
         return 0;
     }
     buf_append_view(&class->failure, buf_view(&c->sched->message));
@@ -240,7 +240,8 @@ decide_nowhere(struct sched *s, struct sched_pod *pod, uint64_t now_ms, struct s
 /* An equal pod has failed, and nothing has changed since. */
 static bool failure_is_known(const struct sched *s, const struct sched_pod *pod)
 {
-    return pod->class->failed_at == s->changes && pod->nominated == NULL;
+    return pod->class->failed_at == s->changes && !sched_devices_set_apart(s, pod) &&
+           pod->nominated == NULL;
 }
 
 static int
@@ -350,7 +351,7 @@ int sched_next(struct sched *s,
         return err;
     }
     while ((pod = sched_queue_pop(s)) != NULL && !sched_devices_are_ready(s, pod)) {
-        pod->class->failed_by = 0; /* only a change of its claims helps */
+
         pod->wait->attempts--;
         if (sched_queue_block(s, pod, now_ms) != 0) {
             return KVS_E_NOMEM;

@@ -156,6 +156,23 @@ static struct device_object *object_add(struct kube_keymap *map, struct kvs_view
     return o;
 }
 
+struct device_object *device_draft_keep(struct sched_devices *d, const struct device_object *draft)
+{
+    struct device_object *o = object_add(&d->claims, draft->key);
+
+    if (o == NULL) {
+        return NULL;
+    }
+    o->is_draft = true;
+    o->doc = doc_of(draft->doc->root);
+    return o->doc == NULL ? NULL : o;
+}
+
+void device_claim_forget(struct sched_devices *d, struct device_object *claim)
+{
+    object_free(d, kube_keymap_remove(&d->claims, claim->key));
+}
+
 /* No write to an earlier version can succeed any more. */
 static int claim_renew(struct sched_devices *d, struct device_object *o)
 {
@@ -163,7 +180,7 @@ static int claim_renew(struct sched_devices *d, struct device_object *o)
         yyjson_mut_doc_free(o->pending);
         o->pending = NULL;
     }
-    o->is_writing = o->may_be_written = false;
+    o->is_draft = o->is_writing = o->may_be_written = false;
     buf_clear(&o->refusal);
     device_let_go(d, o);
     device_stir(d, o, false);
@@ -200,10 +217,14 @@ struct kube_keymap *sched_devices_map(struct sched *s, enum sched_kind kind)
     return kind == SCHED_DEVICE_SLICE ? &s->devices->slices : &s->devices->claims;
 }
 
-static int devices_open(struct sched *s)
+int device_open(struct sched *s)
 {
-    struct sched_devices *d = kvs_calloc(1, sizeof *d);
+    struct sched_devices *d;
 
+    if (s->devices != NULL) {
+        return 0;
+    }
+    d = kvs_calloc(1, sizeof *d);
     if (d == NULL) {
         return KVS_E_NOMEM;
     }
@@ -216,15 +237,38 @@ static int devices_open(struct sched *s)
     return d->cel == NULL ? KVS_E_NOMEM : 0;
 }
 
+/* A draft's devices are only right for the claim if admission has not changed it. */
+static bool is_version_of(const struct device_object *o, yyjson_mut_val *object)
+{
+    yyjson_mut_val *spec = kube_json_get(object, "spec");
+
+    return o->is_draft
+               ? spec != NULL && kube_json_equal(device_spec(o), spec)
+               : object != NULL && view_equal(kube_meta_uid(object), kube_meta_uid(o->doc->root));
+}
+
+struct sched_pod *
+device_pod_named(struct sched *s, const struct device_object *claim, yyjson_mut_val *reference)
+{
+    struct sched_pod *pod;
+
+    buf_clear(&s->scratch);
+    buf_printf(&s->scratch, "%.*s/%.*s", PRINT_VIEW(kube_meta_namespace(claim->doc->root)),
+               PRINT_VIEW(kube_json_get_str(reference, "name")));
+    pod = kube_keymap_get(&s->pods, buf_view(&s->scratch));
+    return pod != NULL && view_equal(pod->uid, kube_json_get_str(reference, "uid")) ? pod : NULL;
+}
+
 int sched_devices_apply(struct sched *s,
                         enum sched_kind kind,
                         struct kvs_view key,
                         yyjson_mut_val *object,
                         uint64_t now_ms)
 {
+    struct sched_pod *owner = NULL;
     struct kube_keymap *map;
     struct device_object *o;
-    int err = s->devices == NULL ? devices_open(s) : 0;
+    int err = device_open(s);
 
     if (err != 0) {
         return err;
@@ -232,17 +276,23 @@ int sched_devices_apply(struct sched *s,
     map = sched_devices_map(s, kind);
     o = kube_keymap_get(map, key);
     s->changes++;
-    if (o != NULL &&
-        (object == NULL || !view_equal(kube_meta_uid(object), kube_meta_uid(o->doc->root)))) {
+    if (o != NULL) {
+        owner = device_pod_named(s, o, kube_meta_controller(o->doc->root));
+    }
+    if (o != NULL && !is_version_of(o, object)) {
         object_free(s->devices, kube_keymap_remove(map, key));
         o = NULL;
     }
-    if (object == NULL) {
-        return 0;
+    if (object != NULL) {
+        o = o != NULL ? o : object_add(map, key);
+        err = o == NULL ? KVS_E_NOMEM : object_set(s->devices, kind, o, object);
     }
-    o = o != NULL ? o : object_add(map, key);
-    err = o == NULL ? KVS_E_NOMEM : object_set(s->devices, kind, o, object);
-    return err != 0 || kind != SCHED_DEVICE_CLAIM ? err : sched_hint_device_claim(s, key, now_ms);
+    err = err != 0 || owner == NULL ? err : sched_queue_wake(s, owner, now_ms);
+    if (err != 0 || kind == SCHED_DEVICE_SLICE) {
+        return err;
+    }
+    return kind == SCHED_DEVICE_CLASS ? sched_hint_device_class(s, now_ms)
+                                      : sched_hint_device_claim(s, key, now_ms);
 }
 
 bool sched_devices_are_wanted(const struct sched *s)

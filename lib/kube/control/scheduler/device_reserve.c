@@ -1,5 +1,7 @@
 /* Pods that have a node and wait for their ResourceClaims. Each claim gets the finalizer, then the
  * allocation and the pod as a user; the pod is bound when all claims are seen like that. */
+#include <stdio.h>
+
 #include "kube/control/scheduler/devices_int.h"
 #include "kube/control/scheduler/hint.h"
 
@@ -7,6 +9,9 @@ struct sched_reservation {
     struct list node; /* in sched_devices.idle or .stirred */
     struct sched_pod *pod;
     uint64_t until_ms;
+    char serial[24];
+    struct buf pod_patch; /* until it has been written */
+    bool is_patching_pod;
     size_t n;
     struct device_object *claims[]; /* NULL: deleted since */
 };
@@ -54,31 +59,84 @@ static int allocations_hold(struct sched_cycle *c, const struct sched_reservatio
     return e.failed ? KVS_E_NOMEM : 0;
 }
 
-int sched_devices_reserve(struct sched_cycle *c, uint64_t now_ms, struct sched_decision *d)
+/* The pod's status has to name the claim for its extended resources, or none. */
+static void pod_patch_write(struct buf *to, const struct sched_pod *pod, yyjson_mut_val *status)
 {
-    size_t n = c->class->n_device_claims;
-    struct sched_reservation *r;
-
-    if (n == 0) {
-        return 0;
+    buf_append_str(to, "{\"metadata\":{\"uid\":");
+    kube_json_quote(to, pod->uid);
+    buf_append_str(to, "},\"status\":{\"extendedResourceClaimStatus\":");
+    if (status == NULL) {
+        buf_append_str(to, "null");
+    } else if (kube_json_write(to, status) != 0) {
+        to->failed = true;
     }
-    r = kvs_calloc(1, sizeof *r + n * sizeof(struct device_object *));
+    buf_append_str(to, "}}");
+}
+
+static int reservation_new(struct sched_cycle *c, const struct device_draft *draft, uint64_t now_ms)
+{
+    struct sched_devices *devices = c->sched->devices;
+    struct sched_reservation *r =
+        kvs_calloc(1, sizeof *r + (c->class->n_device_claims + 1) * sizeof(struct device_object *));
+    struct device_object *claim;
+
     if (r == NULL) {
         return KVS_E_NOMEM;
     }
     r->pod = c->pod;
     r->until_ms = now_ms + c->class->profile->device_timeout_ms;
+    (void)snprintf(r->serial, sizeof r->serial, "%llu",
+                   (unsigned long long)++devices->n_reservations);
     c->pod->reservation = r;
-    list_push_back(&c->sched->devices->stirred, &r->node);
-    for (; r->n < n; r->n++) {
-        r->claims[r->n] = device_claim_at(c->sched, c->class, r->n);
-        buf_clear(&r->claims[r->n]->refusal);
-        if (pointers_add(&r->claims[r->n]->waiters, r) != 0) {
+    list_push_back(&devices->stirred, &r->node);
+    if (draft->status != NULL || c->pod->names_extended_claim) {
+        c->pod->names_extended_claim = true;
+        pod_patch_write(&r->pod_patch, c->pod, draft->status);
+    }
+    if (draft->status != NULL && c->extended_claim == NULL) {
+        c->extended_claim = device_draft_keep(devices, &draft->claim);
+        if (c->extended_claim == NULL) {
             return KVS_E_NOMEM;
         }
     }
-    d->outcome = SCHED_PREPARE;
-    return allocations_hold(c, r);
+    while ((claim = device_cycle_claim(c, r->n)) != NULL) {
+        r->claims[r->n++] = claim;
+        buf_clear(&claim->refusal);
+        if (pointers_add(&claim->waiters, r) != 0) {
+            return KVS_E_NOMEM;
+        }
+    }
+    return r->pod_patch.failed ? KVS_E_NOMEM : allocations_hold(c, r);
+}
+
+int sched_devices_reserve(struct sched_cycle *c, uint64_t now_ms, struct sched_decision *d)
+{
+    struct device_draft draft;
+    int err;
+
+    if (!c->uses_devices && !c->pod->names_extended_claim) {
+        return 0;
+    }
+    err = device_draft_init(&draft, c, c->pod->node);
+    if (err == 0 &&
+        (c->class->n_device_claims > 0 || draft.status != NULL || c->pod->names_extended_claim)) {
+        d->outcome = SCHED_PREPARE;
+        err = device_open(c->sched);
+        err = err != 0 ? err : reservation_new(c, &draft, now_ms);
+    }
+    device_draft_fini(&draft);
+    return err;
+}
+
+void sched_pod_status_written(struct sched *s, struct kvs_view key, struct kvs_view version)
+{
+    struct sched_pod *pod = kube_keymap_get(&s->pods, key);
+
+    if (pod != NULL && pod->reservation != NULL &&
+        view_equal_str(version, pod->reservation->serial)) {
+        buf_clear(&pod->reservation->pod_patch);
+        move_to(&s->devices->stirred, pod->reservation);
+    }
 }
 
 void sched_devices_release(struct sched *s, struct sched_pod *pod)
@@ -89,12 +147,15 @@ void sched_devices_release(struct sched *s, struct sched_pod *pod)
         return;
     }
     for (size_t i = 0; i < r->n; i++) {
-        if (r->claims[i] != NULL) {
+        if (r->claims[i] != NULL && r->claims[i]->is_draft) {
+            device_claim_forget(s->devices, r->claims[i]);
+        } else if (r->claims[i] != NULL) {
             pointers_remove(&r->claims[i]->waiters, r);
             device_let_go(s->devices, r->claims[i]);
         }
     }
     list_remove(&r->node);
+    buf_fini(&r->pod_patch);
     kvs_free(r);
     pod->reservation = NULL;
 }
@@ -146,28 +207,67 @@ patch_deallocation(struct kube_edit *e, yyjson_mut_val *patch, const struct devi
         edit_json(e, VIEW_LITERAL("{\"allocation\":null,\"reservedFor\":null,\"devices\":null}")));
 }
 
+static void
+body_of_deletion(struct kube_edit *e, yyjson_mut_val *body, const struct device_object *claim)
+{
+    (void)claim;
+    edit_copy(e, body, "preconditions", kube_meta_get(body));
+    kube_json_remove(body, "metadata");
+}
+
+/* `fill` NULL: the body is the claim itself. */
 static int claim_write(struct sched_devices *devices,
                        struct device_object *claim,
+                       enum sched_write_kind kind,
                        patch_fn *fill,
                        struct sched_decision *d)
 {
     struct kube_edit e = {.doc = kube_json_new(kube_json_heap())};
     struct kvs_view version = kube_meta_resource_version(claim->doc->root);
-    yyjson_mut_val *patch;
+    yyjson_mut_val *body = claim->doc->root;
 
     if (e.doc == NULL) {
         return KVS_E_NOMEM;
     }
-    patch = edit_new(&e);
-    edit_text(&e, edit_object(&e, patch, "metadata"), "resourceVersion", version);
-    fill(&e, patch, claim);
+    if (fill != NULL) {
+        body = edit_new(&e);
+        edit_text(&e, edit_object(&e, body, "metadata"), "resourceVersion", version);
+        fill(&e, body, claim);
+    }
     buf_clear(&devices->patch);
-    e.failed = e.failed || kube_json_write(&devices->patch, patch) != 0 || devices->patch.failed;
+    e.failed = e.failed || kube_json_write(&devices->patch, body) != 0 || devices->patch.failed;
     yyjson_mut_doc_free(e.doc);
     claim->is_writing = true;
-    d->write = (struct sched_claim_write){claim->key, version, buf_view(&devices->patch),
-                                          fill != patch_finalizer};
+    d->write = (struct sched_write){kind, claim->key, version, buf_view(&devices->patch)};
     return e.failed ? KVS_E_NOMEM : 0;
+}
+
+/* The next write towards a claim that is allocated and reserved. */
+static int claim_write_next(struct sched_devices *devices,
+                            struct device_object *claim,
+                            struct sched_decision *d)
+{
+    if (claim->is_draft) {
+        return claim_write(devices, claim, SCHED_CREATE_CLAIM, NULL, d);
+    }
+    if (claim->pending != NULL &&
+        !kube_meta_has_finalizer(claim->doc->root, VIEW_LITERAL(KUBE_CLAIM_FINALIZER))) {
+        return claim_write(devices, claim, SCHED_PATCH_CLAIM, patch_finalizer, d);
+    }
+    return claim_write(devices, claim, SCHED_PATCH_CLAIM_STATUS, patch_users, d);
+}
+
+/* The next write towards a claim that is deallocated, and then deleted. */
+static int claim_write_back(struct sched_devices *devices,
+                            struct device_object *claim,
+                            struct sched_decision *d)
+{
+    if (claim->pending != NULL) { /* its write got no answer, and has to be settled first */
+        return claim_write_next(devices, claim, d);
+    }
+    return device_allocation(claim) != NULL
+               ? claim_write(devices, claim, SCHED_PATCH_CLAIM_STATUS, patch_deallocation, d)
+               : claim_write(devices, claim, SCHED_DELETE_CLAIM, body_of_deletion, d);
 }
 
 void sched_claim_write_failed(struct sched *s,
@@ -182,7 +282,8 @@ void sched_claim_write_failed(struct sched *s,
         claim->is_writing = false;
         claim->may_be_written = claim->may_be_written || !is_certain;
         buf_clear(&claim->refusal);
-        buf_printf(&claim->refusal, "could not be updated: %.*s", PRINT_VIEW(why));
+        buf_printf(&claim->refusal, "could not be %s: %.*s",
+                   claim->is_draft ? "created" : "updated", PRINT_VIEW(why));
         device_stir(s->devices, claim, false);
         /* A suspended cycle may rely on the allocation. */
         if (s->question.state == SCHED_NOT_ASKING) {
@@ -195,14 +296,9 @@ void sched_claim_write_failed(struct sched *s,
 static bool claim_is_idle(struct sched *s, const struct device_object *claim)
 {
     KUBE_EACH(user, kube_claim_users(claim->doc->root)) {
-        const struct sched_pod *pod;
+        const struct sched_pod *pod = device_pod_named(s, claim, user);
 
-        buf_clear(&s->scratch);
-        buf_printf(&s->scratch, "%.*s/%.*s", PRINT_VIEW(kube_meta_namespace(claim->doc->root)),
-                   PRINT_VIEW(kube_json_get_str(user, "name")));
-        pod = kube_keymap_get(&s->pods, buf_view(&s->scratch));
-        if (pod == NULL || pod->node != NULL ||
-            !view_equal(pod->uid, kube_json_get_str(user, "uid"))) {
+        if (pod == NULL || pod->node != NULL) {
             return false;
         }
     }
@@ -216,16 +312,14 @@ int sched_devices_give_up(struct sched_cycle *c, struct sched_decision *d)
         c->verdict == SCHED_FITS ? "still not schedulable" : "no new claims to deallocate";
     int err = 0;
 
-    if (c->class->n_device_claims == 0 || !c->class->profile->deallocates) {
+    if (!c->uses_devices || !c->class->profile->deallocates) {
         return 0;
     }
-    for (size_t i = 0; i < c->class->n_device_claims; i++) {
-        struct device_object *claim = device_claim_at(s, c->class, i);
+    for (size_t i = 0; device_cycle_claim(c, i) != NULL; i++) {
+        struct device_object *claim = device_cycle_claim(c, i);
 
-        if (claim->is_in_the_way && claim_is_idle(s, claim)) {
-            /* An allocation whose write got no answer has to be stored before it can be removed. */
-            err = claim_write(s->devices, claim,
-                              claim->pending != NULL ? patch_users : patch_deallocation, d);
+        if ((claim->is_in_the_way || claim == c->extended_claim) && claim_is_idle(s, claim)) {
+            err = claim_write_back(s->devices, claim, d);
             text = "deallocation of ResourceClaim completed";
             break;
         }
@@ -345,13 +439,8 @@ static int reservation_advance(struct sched *s,
             return reservation_fail(s, pod, claim, problem, now_ms, d);
         }
         if (!is_reserved(claim, pod) && !claim->is_writing) {
-            bool is_protected =
-                kube_meta_has_finalizer(claim->doc->root, VIEW_LITERAL(KUBE_CLAIM_FINALIZER));
-
             d->outcome = SCHED_PREPARE;
-            return claim_write(
-                s->devices, claim,
-                claim->pending == NULL || is_protected ? patch_users : patch_finalizer, d);
+            return claim_write_next(s->devices, claim, d);
         }
         /* A write in flight may be a deallocation. */
         if (claim->is_writing || device_binding_of(s, pod->class->profile, claim) != DEVICE_READY) {
@@ -360,6 +449,15 @@ static int reservation_advance(struct sched *s,
     }
     if (awaited != NULL && now_ms >= r->until_ms) {
         return reservation_fail(s, pod, awaited, VIEW_LITERAL("binding timeout"), now_ms, d);
+    }
+    if (awaited == NULL && r->pod_patch.len > 0) {
+        d->outcome = SCHED_PREPARE;
+        d->write = (struct sched_write){SCHED_PATCH_POD_STATUS, pod->key, view_str(r->serial),
+                                        buf_view(&r->pod_patch)};
+        *ret_decided = !r->is_patching_pod;
+        r->is_patching_pod = true;
+        move_to(&s->devices->idle, r);
+        return 0;
     }
     d->outcome = SCHED_BIND;
     *ret_decided = awaited == NULL && pod->prepared == NULL; /* its volumes may take longer */

@@ -435,14 +435,15 @@ void device_search(struct sched_cycle *c,
         pool_add(x, pools.at[i]);
     }
     pointers_fini(&pools);
-    for (size_t i = 0; i < c->class->n_device_claims && step(x, 1); i++) {
-        struct device_object *claim = device_claim_at(c->sched, c->class, i);
+    for (size_t i = 0; device_cycle_claim(c, i) != NULL && step(x, 1); i++) {
+        struct device_object *claim = device_cycle_claim(c, i);
 
         if (device_allocation(claim) == NULL) {
             claim_add(x, claim);
         }
     }
-    x->picks = allocate(x, c->class->n_device_claims * KUBE_CLAIM_DEVICES_MAX, sizeof *x->picks);
+    x->picks =
+        allocate(x, (c->class->n_device_claims + 1) * KUBE_CLAIM_DEVICES_MAX, sizeof *x->picks);
     x->found = step(x, 1) && is_plausible(x) && solve(x, 0);
 }
 

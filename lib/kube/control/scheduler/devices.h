@@ -31,6 +31,14 @@ bool sched_pod_needs_devices(yyjson_mut_val *pod);
 KVS_MUST_USE int
 sched_class_read_devices(struct sched *s, yyjson_mut_val *pod, struct sched_class *class);
 
+/* True if a DeviceClass provides an extended resource of the pod that the node lacks. */
+bool sched_devices_provide(const struct sched *s,
+                           const struct sched_class *class,
+                           const struct sched_node *n,
+                           uint32_t resource);
+/* True if the pod has a claim that equal pods do not have. */
+bool sched_devices_set_apart(const struct sched *s, const struct sched_pod *pod);
+
 /* False while a claim is missing, being deleted or another pod's: the pod waits silently. */
 bool sched_devices_are_ready(const struct sched *s, const struct sched_pod *pod);
 

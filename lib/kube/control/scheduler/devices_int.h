@@ -26,6 +26,7 @@ struct device_object {
     /* Of a claim: */
     yyjson_mut_doc *pending; /* an allocation that the claim does not show yet */
     struct pointers waiters; /* struct sched_reservation */
+    bool is_draft;           /* it has not been created yet */
     bool is_writing;         /* a write to this version is in flight, or has succeeded */
     bool may_be_written;     /* a write to this version has ended without an answer */
     struct buf refusal;      /* why the last write failed */
@@ -47,6 +48,7 @@ struct sched_devices {
     bool has_freed;      /* blocked pods have not heard of it yet */
     struct tally scores; /* of the current pod, by the node's slot */
     struct buf patch;
+    uint64_t n_reservations;
 };
 
 static inline yyjson_mut_val *device_spec(const struct device_object *o)
@@ -72,15 +74,56 @@ device_claim_at(const struct sched *s, const struct sched_class *class, size_t i
     return kube_keymap_get(&s->devices->claims, class->device_claims[i].key);
 }
 
+/* Claim `i` of the current pod; the one for extended resources is last. NULL at the end. */
+static inline struct device_object *device_cycle_claim(const struct sched_cycle *c, size_t i)
+{
+    if (i < c->class->n_device_claims) {
+        return device_claim_at(c->sched, c->class, i);
+    }
+    return i == c->class->n_device_claims ? c->extended_claim : NULL;
+}
+
+/* Creates sched.devices, if necessary. KVS_E_NOMEM. */
+KVS_MUST_USE int device_open(struct sched *s);
+
+/* Adds a copy of a draft to the claims. NULL if out of memory. */
+struct device_object *device_draft_keep(struct sched_devices *d, const struct device_object *draft);
+void device_claim_forget(struct sched_devices *d, struct device_object *claim);
+
 /* Makes a copy of `allocation` the claim's pending one. KVS_E_NOMEM. */
 KVS_MUST_USE int
 device_hold(struct sched_devices *d, struct device_object *claim, yyjson_mut_val *allocation);
 /* Drops a pending allocation that no pod waits for and no write can still store. */
 void device_let_go(struct sched_devices *d, struct device_object *claim);
+/* The pod that a claim names as its owner or user; NULL if it is unknown. */
+struct sched_pod *
+device_pod_named(struct sched *s, const struct device_object *claim, yyjson_mut_val *reference);
 /* The next value of an index whose key starts with `prefix`; NULL at the end. */
 void *device_index_next(const struct kube_keymap *index,
                         struct kube_keymap_at *at,
                         struct kvs_view prefix);
+
+/* --- extended resources: device_extended.c --- */
+
+enum { DEVICE_KEY_MAX = 128 };
+
+/* The claim that a pod needs on one node. */
+struct device_draft {
+    struct device_object claim; /* only its key and doc */
+    yyjson_mut_val *status;     /* the pod's extendedResourceClaimStatus; NULL: it needs no claim */
+    char key[DEVICE_KEY_MAX];
+};
+
+/* Both return 0 or KVS_E_NOMEM. Call fini in either case. */
+KVS_MUST_USE int device_asks_read(struct sched *s, yyjson_mut_val *spec, struct sched_class *class);
+KVS_MUST_USE int device_draft_init(struct device_draft *draft,
+                                   const struct sched_cycle *c,
+                                   const struct sched_node *n);
+void device_draft_fini(struct device_draft *draft);
+bool device_draft_matches(yyjson_mut_val *draft, yyjson_mut_val *claim);
+bool device_has_provider(const struct sched *s, const struct sched_class *class);
+/* NULL if the pod has none. */
+struct device_object *device_extended_claim(const struct sched *s, const struct sched_pod *pod);
 
 /* --- pools: device_pool.c --- */
 

@@ -135,6 +135,13 @@ int sched_hint_devices(struct sched *s, uint64_t now_ms)
     return hint_failed_by(s, 1U << SCHED_PLUGIN_DEVICES, now_ms);
 }
 
+/* It may provide an extended resource. */
+int sched_hint_device_class(struct sched *s, uint64_t now_ms)
+{
+    s->epoch++;
+    return hint_failed_by(s, 1U << SCHED_PLUGIN_FIT, now_ms);
+}
+
 int sched_hint_device_claim(struct sched *s, struct kvs_view key, uint64_t now_ms)
 {
     int err = 0;

@@ -20,8 +20,9 @@ KVS_MUST_USE int sched_hint_left(struct sched *s,
                                  uint64_t now_ms);
 /* A claim, volume or storage class is new or has changed. */
 KVS_MUST_USE int sched_hint_volumes(struct sched *s, uint64_t now_ms);
-/* Devices have appeared or become free; one ResourceClaim has changed. */
+/* Devices have appeared or become free; a DeviceClass or a ResourceClaim has changed. */
 KVS_MUST_USE int sched_hint_devices(struct sched *s, uint64_t now_ms);
+KVS_MUST_USE int sched_hint_device_class(struct sched *s, uint64_t now_ms);
 KVS_MUST_USE int sched_hint_device_claim(struct sched *s, struct kvs_view key, uint64_t now_ms);
 /* A node has changed in some way; extenders may look at any of it. */
 KVS_MUST_USE int sched_hint_extenders(struct sched *s, uint64_t now_ms);

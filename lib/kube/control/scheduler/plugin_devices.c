@@ -39,10 +39,14 @@ int sched_class_read_devices(struct sched *s, yyjson_mut_val *pod, struct sched_
     struct kvs_view name;
     int err = 0;
 
-    if (!sched_pod_needs_devices(pod) || class->profile == NULL ||
+    if (class->profile == NULL ||
         (class->profile->filters.bits & 1U << SCHED_PLUGIN_DEVICES) == 0 ||
         !kube_gates_is_on(s->gates, KUBE_GATE_DynamicResourceAllocation)) {
         return 0;
+    }
+    err = device_asks_read(s, kube_json_get(pod, "spec"), class);
+    if (err != 0 || !sched_pod_needs_devices(pod)) {
+        return err;
     }
     s->wants_devices = true;
     class->device_claims =
@@ -66,20 +70,33 @@ int sched_class_read_devices(struct sched *s, yyjson_mut_val *pod, struct sched_
     return err;
 }
 
+static bool claim_is_ready(struct device_object *claim, const struct sched_pod *pod, bool is_owned)
+{
+    if (claim == NULL || claim->is_draft || kube_meta_is_deleting(claim->doc->root)) {
+        return false;
+    }
+    claim->is_in_the_way = false;
+    return !is_owned ||
+           view_equal(kube_json_get_str(kube_meta_controller(claim->doc->root), "uid"), pod->uid);
+}
+
 bool sched_devices_are_ready(const struct sched *s, const struct sched_pod *pod)
 {
-    for (size_t i = 0; i < pod->class->n_device_claims; i++) {
-        struct device_object *claim = s->devices == NULL ? NULL : device_claim_at(s, pod->class, i);
+    struct device_object *extended = device_extended_claim(s, pod);
 
-        if (claim == NULL || kube_meta_is_deleting(claim->doc->root) ||
-            (pod->class->device_claims[i].from_template &&
-             !view_equal(kube_json_get_str(kube_meta_controller(claim->doc->root), "uid"),
-                         pod->uid))) {
+    for (size_t i = 0; i < pod->class->n_device_claims; i++) {
+        if (s->devices == NULL || device_claim_at(s, pod->class, i) == extended ||
+            !claim_is_ready(device_claim_at(s, pod->class, i), pod,
+                            pod->class->device_claims[i].from_template)) {
             return false;
         }
-        claim->is_in_the_way = false;
     }
-    return true;
+    return extended == NULL || claim_is_ready(extended, pod, true);
+}
+
+bool sched_devices_set_apart(const struct sched *s, const struct sched_pod *pod)
+{
+    return device_extended_claim(s, pod) != NULL;
 }
 
 /* --- before any node -------------------------------------------------------------------------- */
@@ -132,9 +149,11 @@ static int devices_begin(struct sched_cycle *c, sched_verdict *ret_verdict, bool
 {
     int err = 0;
 
-    *ret_idle = c->class->n_device_claims == 0;
-    for (size_t i = 0; err == 0 && i < c->class->n_device_claims; i++) {
-        const struct device_object *claim = device_claim_at(c->sched, c->class, i);
+    c->extended_claim = device_extended_claim(c->sched, c->pod);
+    c->uses_devices = device_cycle_claim(c, 0) != NULL || device_has_provider(c->sched, c->class);
+    *ret_idle = !c->uses_devices;
+    for (size_t i = 0; err == 0 && device_cycle_claim(c, i) != NULL; i++) {
+        const struct device_object *claim = device_cycle_claim(c, i);
         yyjson_mut_val *users = kube_claim_users(claim->doc->root);
 
         if (device_allocation(claim) == NULL) {
@@ -176,15 +195,15 @@ static const char *why_not(const struct device_search *x)
 }
 
 static int
-devices_filter(struct sched_cycle *c, const struct sched_node *n, sched_verdict *ret_verdict)
+claims_filter(struct sched_cycle *c, const struct sched_node *n, sched_verdict *ret_verdict)
 {
     struct sched *s = c->sched;
     struct device_search x;
     bool reaches = true;
     int err;
 
-    for (size_t i = 0; i < c->class->n_device_claims; i++) {
-        struct device_object *claim = device_claim_at(s, c->class, i);
+    for (size_t i = 0; device_cycle_claim(c, i) != NULL; i++) {
+        struct device_object *claim = device_cycle_claim(c, i);
 
         if (!device_claim_reaches(claim, n) ||
             device_binding_of(s, c->class->profile, claim) >= DEVICE_FAILED) {
@@ -209,6 +228,27 @@ devices_filter(struct sched_cycle *c, const struct sched_node *n, sched_verdict 
                   : sched_verdict_say(s, SCHED_PLUGIN_DEVICES, ret_verdict, "%s", why_not(&x));
     device_search_fini(&x);
     return x.err == KVS_E_NOMEM ? x.err : err;
+}
+
+static int
+devices_filter(struct sched_cycle *c, const struct sched_node *n, sched_verdict *ret_verdict)
+{
+    struct device_object *earlier = c->extended_claim;
+    struct device_draft draft;
+    int err = device_draft_init(&draft, c, n);
+
+    if (err == 0 && earlier != NULL &&
+        (draft.status == NULL ||
+         !device_draft_matches(draft.claim.doc->root, earlier->doc->root))) {
+        err = sched_verdict_say(c->sched, SCHED_PLUGIN_DEVICES, ret_verdict,
+                                "cannot schedule extended resource claim");
+    } else if (err == 0) {
+        c->extended_claim = earlier == NULL && draft.status != NULL ? &draft.claim : earlier;
+        err = claims_filter(c, n, ret_verdict);
+        c->extended_claim = earlier;
+    }
+    device_draft_fini(&draft);
+    return err;
 }
 
 /* Since 1.35, nodes that satisfy an earlier entry of a prioritized list are preferred. */

@@ -3,6 +3,7 @@
 #include "kube/control/scheduler/config.h"
 #include "kube/control/scheduler/class.h"
 #include "kube/control/scheduler/cycle.h"
+#include "kube/control/scheduler/devices.h"
 #include "kube/control/scheduler/node.h"
 #include "kube/control/scheduler/plugin.h"
 #include "kube/control/scheduler/usage.h"
@@ -18,7 +19,17 @@ static int64_t extra_left(const struct sched_node *n, uint32_t resource)
     return 0;
 }
 
-static bool fit_is_fine(const struct sched_class *class, const struct sched_node *n)
+static bool extra_fits(const struct sched *s,
+                       const struct sched_class *class,
+                       const struct sched_node *n,
+                       const struct sched_extra *extra)
+{
+    return extra->amount <= extra_left(n, extra->resource) ||
+           sched_devices_provide(s, class, n, extra->resource);
+}
+
+static bool
+fit_is_fine(const struct sched *s, const struct sched_class *class, const struct sched_node *n)
 {
     bool fine = n->n_pods < n->pods_max;
 
@@ -27,7 +38,7 @@ static bool fit_is_fine(const struct sched_class *class, const struct sched_node
             fine && (class->request[i] == 0 || class->request[i] <= n->allocatable[i] - n->used[i]);
     }
     for (size_t i = 0; i < class->n_fitted && fine; i++) {
-        fine = class->extras[i].amount <= extra_left(n, class->extras[i].resource);
+        fine = extra_fits(s, class, n, &class->extras[i]);
     }
     return fine;
 }
@@ -48,7 +59,7 @@ static void fit_explain(const struct sched *s,
         }
     }
     for (size_t i = 0; i < class->n_fitted; i++) {
-        if (class->extras[i].amount > extra_left(n, class->extras[i].resource)) {
+        if (!extra_fits(s, class, n, &class->extras[i])) {
             buf_append_str(to, "Insufficient ");
             buf_append_view(to, sched_resource_name(s, class->extras[i].resource));
             buf_append_u8(to, '\0');
@@ -61,7 +72,7 @@ static int fit_filter(struct sched_cycle *c, const struct sched_node *n, sched_v
     struct buf text;
     int err;
 
-    if (fit_is_fine(c->class, n)) {
+    if (fit_is_fine(c->sched, c->class, n)) {
         return 0;
     }
     buf_init(&text);

@@ -13,6 +13,7 @@
 #include "kube/control/scheduler/prepare.h"
 #include "kube/control/scheduler/queue.h"
 #include "kube/control/scheduler/scheduler_int.h"
+#include "kube/object/pod/resource_claims.h"
 #include "kube/object/text/timestamp.h"
 #include "kube/object/pod/held.h"
 
@@ -234,6 +235,7 @@ static int pod_wait(struct sched *s, struct sched_pod *pod, uint64_t now_ms)
         sched_queue_remove(s, pod);
         return 0;
     }
+    s->wants_devices = s->wants_devices || pod->class->n_device_asks > 0;
     return pod->wait == NULL ? sched_queue_add(s, pod, now_ms) : 0;
 }
 
@@ -312,6 +314,9 @@ int sched_pod_apply(struct sched *s, struct kvs_view key, yyjson_mut_val *object
         pod->class = class;
         class->refs++;
     }
+    pod->names_extended_claim =
+        pod->names_extended_claim ||
+        (class->n_device_asks > 0 && kube_claim_extended_status(object) != NULL);
     state = state_read(object);
     return pod_update(s, pod, class, &state, now_ms);
 }

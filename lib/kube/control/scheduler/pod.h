@@ -26,6 +26,7 @@ struct sched_pod {
     struct sched_prepared *prepared;       /* NULL: it does not wait for claims */
     struct sched_reservation *reservation; /* NULL: nor for ResourceClaims */
     bool assumed;                          /* bound by us, and not yet seen there */
+    bool names_extended_claim;             /* its status may */
     bool deleting;
     bool preempted; /* deleting, because a scheduler said so */
 };

@@ -93,19 +93,31 @@ KVS_MUST_USE int sched_retain(struct sched *s,
                               void *ctx,
                               uint64_t now_ms);
 
-/* A pod with ResourceClaims waits. Apply all objects of the last three kinds before the next
- * decision, or none. */
+/* A pod with ResourceClaims or extended resources waits. Apply all objects of the last three kinds
+ * before the next decision, or none. */
 bool sched_devices_are_wanted(const struct sched *s);
 /* Seconds since 1970, for the timestamps of allocations. */
 void sched_set_wall_time(struct sched *s, int64_t wall_s);
 
-/* A merge patch of a ResourceClaim. Its success is reported through sched_apply. */
-struct sched_claim_write {
-    struct kvs_view claim; /* "namespace/name"; empty: there is nothing to write */
-    struct kvs_view version;
-    struct kvs_view patch;
-    bool is_status;
+enum sched_write_kind {
+    SCHED_WRITE_NOTHING,
+    SCHED_PATCH_CLAIM,
+    SCHED_PATCH_CLAIM_STATUS,
+    SCHED_CREATE_CLAIM,
+    SCHED_DELETE_CLAIM,
+    SCHED_PATCH_POD_STATUS,
 };
+
+/* Patches are merge patches. The success of a claim's write is reported through sched_apply. */
+struct sched_write {
+    enum sched_write_kind kind;
+    struct kvs_view key;     /* "namespace/name" */
+    struct kvs_view version; /* to be passed back */
+    struct kvs_view body;
+};
+
+/* Call sched_unbind if it has failed. Allowed while an extender is asked. */
+void sched_pod_status_written(struct sched *s, struct kvs_view key, struct kvs_view version);
 
 /* Without `is_certain`, the write may still take effect. Allowed while an extender is asked. */
 void sched_claim_write_failed(struct sched *s,
@@ -153,7 +165,7 @@ struct sched_decision {
     struct kvs_view message;            /* FAILED: "0/3 nodes are available: ..." */
     const struct sched_choice *choices; /* PREPARE: what nobody sees to yet; may be none */
     size_t n_choices;
-    struct sched_claim_write write; /* PREPARE, FAILED */
+    struct sched_write write; /* PREPARE, FAILED */
     const struct sched_victim *victims;
     size_t n_victims;
     /* Pods that were nominated for the same node and lose it: "namespace/name" each. */

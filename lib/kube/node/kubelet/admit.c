@@ -10,6 +10,7 @@
 #include "kube/node/kubelet/sysctl.h"
 #include "kube/object/meta/object_meta.h"
 #include "kube/object/pod/needs.h"
+#include "kube/object/pod/resource_claims.h"
 
 enum { SYSTEM_CRITICAL = 2000000000 };
 
@@ -171,7 +172,8 @@ static void check_amount(struct admission *a,
     struct buf reason;
     struct buf message;
 
-    if (requested <= 0 || requested <= has - in_use || (!is_known && is_extended(resource))) {
+    if (requested <= 0 || requested <= has - in_use || (!is_known && is_extended(resource)) ||
+        kube_claim_provides(a->pod, resource)) {
         return;
     }
     buf_init(&reason);

@@ -157,7 +157,7 @@ void device_check_attribute_name(const struct check *c, void *ctx)
     check_half(c, name, IDENTIFIER_MAX, kube_name_c_identifier, if_empty);
 }
 
-static void index_name(const struct check *c, struct kube_keymap *names, struct kvs_view name)
+void device_index_name(const struct check *c, struct kube_keymap *names, struct kvs_view name)
 {
     void *before;
 
@@ -172,11 +172,11 @@ void device_index_requests(const struct check *c, yyjson_mut_val *requests, stru
     KUBE_EACH(request, requests) {
         struct kvs_view name = check_text_of(kube_json_get(request, "name"));
 
-        index_name(c, ret, name);
+        device_index_name(c, ret, name);
         KUBE_EACH(sub, name.len > POOL_MAX ? NULL : kube_json_get(request, "firstAvailable")) {
-            index_name(c, ret,
-                       arena_printf(&c->errors->arena, "%.*s/%.*s", PRINT_VIEW(name),
-                                    PRINT_VIEW(kube_json_get_str(sub, "name"))));
+            device_index_name(c, ret,
+                              arena_printf(&c->errors->arena, "%.*s/%.*s", PRINT_VIEW(name),
+                                           PRINT_VIEW(kube_json_get_str(sub, "name"))));
         }
     }
 }

@@ -12,7 +12,7 @@ strategy_carry_fn device_claim_prepare_update, device_slice_prepare_update;
 strategy_check_fn device_class_validate, device_claim_validate, device_template_validate,
     device_slice_validate;
 strategy_warn_fn device_slice_warn;
-status_check_fn device_claim_check_status;
+status_check_fn device_claim_check_status, device_check_extended_status;
 
 /* 1.35 changed the paths and types of several errors. */
 static inline bool device_is_before_135(const struct check *c)
@@ -43,6 +43,8 @@ check_item_fn device_check_pool_name, device_check_attribute_name, device_check_
     device_check_node_selector, device_check_capacity_policy, device_check_reference,
     device_check_config;
 
+/* Adds a borrowed name to a set. */
+void device_index_name(const struct check *c, struct kube_keymap *names, struct kvs_view name);
 /* The names "request" and "request/subrequest". Free with kube_keymap_fini. */
 void device_index_requests(const struct check *c,
                            yyjson_mut_val *requests,

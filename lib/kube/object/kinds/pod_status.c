@@ -1,6 +1,7 @@
 /* Validation of a pod's status: addresses, conditions, and containers that must stay terminated. */
 #include "kube/object/json/tree.h"
 #include "kube/object/kinds/container_restart.h"
+#include "kube/object/kinds/device.h"
 #include "kube/object/kinds/pod_int.h"
 #include "kube/object/kinds/status.h"
 #include "kube/object/kinds/texts.h"
@@ -355,6 +356,7 @@ void pod_check_status(const struct check *status, yyjson_mut_val *pod)
     check_index(&spec, "resourceClaims", "name", &claims);
     check_each(status, "resourceClaimStatuses", check_claim, &claims);
     kube_keymap_fini(&claims);
+    device_check_extended_status(status, pod);
     check_ips(status, "podIPs");
     check_host_ips(status);
 }

@@ -32,9 +32,18 @@ bool kube_claim_is_used_by(struct kvs_view name, yyjson_mut_val *pod)
            (kube_claim_find(kube_json_get(kube_json_get(pod, "spec"), "resourceClaims"), field,
                             name) != NULL ||
             kube_claim_find(kube_json_get(status, "resourceClaimStatuses"), field, name) != NULL ||
-            view_equal(
-                kube_json_get_str(kube_json_get(status, "extendedResourceClaimStatus"), field),
-                name));
+            view_equal(kube_json_get_str(kube_claim_extended_status(pod), field), name));
+}
+
+yyjson_mut_val *kube_claim_extended_status(yyjson_mut_val *pod)
+{
+    return kube_json_get(kube_json_get(pod, "status"), "extendedResourceClaimStatus");
+}
+
+bool kube_claim_provides(yyjson_mut_val *pod, struct kvs_view resource)
+{
+    return kube_claim_find(kube_json_get(kube_claim_extended_status(pod), "requestMappings"),
+                           "resourceName", resource) != NULL;
 }
 
 yyjson_mut_val *kube_claim_requests(yyjson_mut_val *claim)

@@ -5,6 +5,10 @@
 #include "kube/object/json/json.h"
 
 #define KUBE_CLAIM_FINALIZER "resource.kubernetes.io/delete-protection"
+/* The annotation of a claim that the scheduler has created for a pod's extended resources. */
+#define KUBE_CLAIM_EXTENDED "resource.kubernetes.io/extended-resource-claim"
+/* With the name of any DeviceClass, this is a resource that containers can request. */
+#define KUBE_CLASS_RESOURCE_PREFIX "deviceclass.resource.kubernetes.io/"
 
 enum {
     KUBE_CLAIM_DEVICES_MAX = 32, /* also of requests and constraints */
@@ -21,6 +25,10 @@ enum {
  * it has not been created from its template yet. */
 bool kube_claim_name_of(yyjson_mut_val *pod, yyjson_mut_val *entry, struct kvs_view *ret_name);
 bool kube_claim_is_used_by(struct kvs_view name, yyjson_mut_val *pod);
+
+/* status.extendedResourceClaimStatus, or NULL; and whether that claim provides a resource. */
+yyjson_mut_val *kube_claim_extended_status(yyjson_mut_val *pod);
+bool kube_claim_provides(yyjson_mut_val *pod, struct kvs_view resource);
 
 /* Parts of a claim; NULL if absent. */
 yyjson_mut_val *kube_claim_requests(yyjson_mut_val *claim);

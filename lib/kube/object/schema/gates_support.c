@@ -24,7 +24,7 @@ static const uint8_t support[KUBE_N_GATES] = {
     SWITCHABLE(DRAConsumableCapacity),
     SWITCHABLE(DRADeviceBindingConditions),
     SWITCHABLE(DRADeviceTaints),
-    MISSING(DRAExtendedResource),
+    SWITCHABLE(DRAExtendedResource),
     SWITCHABLE(DRAPartitionableDevices),
     SWITCHABLE(DRAPrioritizedList),
     SWITCHABLE(DRAResourceClaimDeviceStatus),

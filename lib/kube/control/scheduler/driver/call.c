@@ -259,6 +259,14 @@ static void call_ended(struct kube_call *call)
         driver_claim_written(c,
                              call->status == 0 ? refusal(c) : view_str(kvs_strerror(call->status)));
         break;
+    case CALL_NAME_CLAIM:
+        if (!kube_call_is_ok(call)) {
+            c->uid = c->by_uid;
+            place_lost(c, "running PreBind plugin \"DynamicResources\": ");
+        } else if (d->sched != NULL) {
+            sched_pod_status_written(d->sched, c->pod, c->uid);
+        }
+        break;
     case CALL_MARK:
         goes_on = !d->closing && victim_delete(c);
         break;
@@ -549,8 +557,8 @@ static void carry_expectation(struct sched_driver *d, const struct sched_decisio
     yyjson_mut_val *pod;
     struct buf body;
 
-    if (!announces_nodes(d) || item == NULL || driver_read(d, item, &pod) != 0 ||
-        is_nominated(pod, decision->node)) {
+    if (!announces_nodes(d) || decision->follows_prepare || item == NULL ||
+        driver_read(d, item, &pod) != 0 || is_nominated(pod, decision->node)) {
         return;
     }
     c = driver_call_new(d, CALL_TELL, decision->pod, decision->uid, decision);
@@ -567,7 +575,7 @@ static void carry_expectation(struct sched_driver *d, const struct sched_decisio
 void driver_carry_out(struct sched_driver *d, const struct sched_decision *decision)
 {
     kvs_assert(d->sched != NULL && !d->closing);
-    if (decision->write.claim.len > 0) {
+    if (decision->write.kind != SCHED_WRITE_NOTHING) {
         driver_write_claim(d, decision);
     }
     if (d->sched == NULL) {

@@ -39,8 +39,22 @@ int driver_demand_devices(struct sched_driver *d)
 
 void driver_write_claim(struct sched_driver *d, const struct sched_decision *decision)
 {
-    const struct sched_claim_write *w = &decision->write;
-    struct driver_call *c = driver_call_new(d, CALL_CLAIM, w->claim, w->version, decision);
+    static const char merge[] = "application/merge-patch+json";
+    static const struct {
+        const char *method;
+        const char *type;
+        const char *sub; /* NULL: the collection */
+    } requests[] = {
+        [SCHED_PATCH_CLAIM] = {"PATCH", merge, ""},
+        [SCHED_PATCH_CLAIM_STATUS] = {"PATCH", merge, "/status"},
+        [SCHED_CREATE_CLAIM] = {"POST", NULL, NULL},
+        [SCHED_DELETE_CLAIM] = {"DELETE", NULL, ""},
+        [SCHED_PATCH_POD_STATUS] = {"PATCH", merge, "/status"},
+    };
+    const struct sched_write *w = &decision->write;
+    bool is_pod = w->kind == SCHED_PATCH_POD_STATUS;
+    struct driver_call *c =
+        driver_call_new(d, is_pod ? CALL_NAME_CLAIM : CALL_CLAIM, w->key, w->version, decision);
     struct kvs_view namespace;
     struct kvs_view name;
     struct buf path;
@@ -50,14 +64,17 @@ void driver_write_claim(struct sched_driver *d, const struct sched_decision *dec
         driver_restart(d);
         return;
     }
-    control_split_key(w->claim, &namespace, &name);
+    control_split_key(w->key, &namespace, &name);
     buf_init(&path);
     buf_init(&body);
-    buf_printf(&path, "/apis/resource.k8s.io/v1/namespaces/%.*s/resourceclaims/%.*s%s",
-               PRINT_VIEW(namespace), PRINT_VIEW(name), w->is_status ? "/status" : "");
-    buf_append_view(&body, w->patch);
-    driver_call_begun(c,
-                      driver_call_send(c, "PATCH", &path, "application/merge-patch+json", &body));
+    buf_printf(&path, "%s/namespaces/%.*s/%s", is_pod ? "/api/v1" : "/apis/resource.k8s.io/v1",
+               PRINT_VIEW(namespace), is_pod ? "pods" : "resourceclaims");
+    if (requests[w->kind].sub != NULL) {
+        buf_printf(&path, "/%.*s%s", PRINT_VIEW(name), requests[w->kind].sub);
+    }
+    buf_append_view(&body, w->body);
+    driver_call_begun(
+        c, driver_call_send(c, requests[w->kind].method, &path, requests[w->kind].type, &body));
     buf_fini(&path);
     buf_fini(&body);
 }

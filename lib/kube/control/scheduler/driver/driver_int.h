@@ -63,7 +63,8 @@ void driver_carry_out(struct sched_driver *d, const struct sched_decision *decis
 enum call_kind {
     CALL_BIND,
     CALL_PREPARE,
-    CALL_CLAIM, /* `pod` and `uid` are a ResourceClaim's key and resourceVersion */
+    CALL_CLAIM,      /* `pod` and `uid` are a ResourceClaim's key and resourceVersion */
+    CALL_NAME_CLAIM, /* in the pod's status; `uid` is the version of the sched_write */
     CALL_TELL,
     CALL_MARK,
     CALL_DELETE,

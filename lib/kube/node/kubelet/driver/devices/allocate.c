@@ -11,6 +11,7 @@
 #include "base/view.h"
 #include "kube/node/kubelet/containers.h"
 #include "kube/node/kubelet/driver/devices/devices_int.h"
+#include "kube/object/pod/resource_claims.h"
 
 enum { PRE_START_MS = 30 * 1000, REGISTRATION_MS = 60 * 1000 };
 
@@ -104,7 +105,7 @@ static bool find_need(const struct pod *p, struct need *ret)
             struct kube_quantity count;
 
             if (kube_quantity_parse(kube_json_get_str(limits, r->name), &count, NULL) == 0 &&
-                count.nano > 0 &&
+                count.nano > 0 && !kube_claim_provides(pod_object(p), view_str(r->name)) &&
                 !has_grant(p, name, r->name, kubelet_containers_at_init(&all, container))) {
                 *ret = (struct need){r->plugin, at, kube_quantity_value(&count)};
                 return true;

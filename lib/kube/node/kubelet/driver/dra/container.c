@@ -4,6 +4,7 @@
 
 #include "base/view.h"
 #include "kube/node/kubelet/driver/dra/dra_int.h"
+#include "kube/object/pod/resource_claims.h"
 
 /* A device that names no request serves all; "gpu/large" is an alternative of "gpu". */
 static bool serves(const Dra__Device *d, struct kvs_view request)
@@ -53,6 +54,21 @@ static struct walk walk_begin(const struct pod *p, int container)
         .pod = p, .container = pod_container(p, container), .node = p->kubelet->dra->uses.next};
 }
 
+/* The device serves one of the container's extended resources. */
+static bool is_mapped(const struct walk *w, const Dra__Device *d)
+{
+    yyjson_mut_val *status = kube_claim_extended_status(pod_object(w->pod));
+
+    KUBE_EACH(mapping, kube_json_get(status, "requestMappings")) {
+        if (view_equal(kube_json_get_str(mapping, "containerName"),
+                       kube_json_get_str(w->container, "name")) &&
+            serves(d, kube_json_get_str(mapping, "requestName"))) {
+            return strcmp(w->use->text[DRA_ENTRY], KUBE_CLAIM_EXTENDED) == 0;
+        }
+    }
+    return false;
+}
+
 static const Dra__Device *walk_next(struct walk *w)
 {
     for (; w->node != &w->pod->kubelet->dra->uses; w->node = w->node->next, w->at = 0) {
@@ -63,7 +79,7 @@ static const Dra__Device *walk_next(struct walk *w)
         while (w->at < w->use->prepared->n_devices) {
             const Dra__Device *d = w->use->prepared->devices[w->at++];
 
-            if (is_claimed(w->container, w->use, d)) {
+            if (is_claimed(w->container, w->use, d) || is_mapped(w, d)) {
                 return d;
             }
         }

@@ -30,7 +30,7 @@ struct dra_driver {
 
 enum dra_text {
     DRA_POD,   /* its uid */
-    DRA_ENTRY, /* the name in spec.resourceClaims */
+    DRA_ENTRY, /* the name in spec.resourceClaims, or KUBE_CLAIM_EXTENDED */
     DRA_NAMESPACE,
     DRA_NAME,
     DRA_UID,

@@ -7,6 +7,7 @@
 #include "base/view.h"
 #include "kube/node/kubelet/driver/dra/dra_int.h"
 #include "kube/object/meta/object_meta.h"
+#include "kube/object/pod/resource_claims.h"
 
 enum { STATUS_MS = 10 * 1000 };
 
@@ -184,10 +185,19 @@ static yyjson_mut_val *find_item(yyjson_mut_val *list, const char *key, struct k
     return item;
 }
 
+/* The claim for extended resources follows those of the spec. */
 static yyjson_mut_val *entry_of(const struct pod *p, size_t at)
 {
-    return yyjson_mut_arr_get(kube_json_get(kube_json_get(pod_object(p), "spec"), "resourceClaims"),
-                              at);
+    yyjson_mut_val *entries = kube_json_get(kube_json_get(pod_object(p), "spec"), "resourceClaims");
+
+    return at == yyjson_mut_arr_size(entries) ? kube_claim_extended_status(pod_object(p))
+                                              : yyjson_mut_arr_get(entries, at);
+}
+
+static struct kvs_view name_of(yyjson_mut_val *entry)
+{
+    return kube_json_is(entry, "name", "") ? VIEW_LITERAL(KUBE_CLAIM_EXTENDED)
+                                           : kube_json_get_str(entry, "name");
 }
 
 /* The entry, or its status if the claim is made from a template. NULL: it is not made yet. */
@@ -211,7 +221,7 @@ static bool has_use(const struct job *j, struct kvs_view driver)
     {
         const struct dra_use *u = list_entry(it, struct dra_use, node);
 
-        if (is_own(j, u) && kube_json_is(entry, "name", u->text[DRA_ENTRY]) &&
+        if (is_own(j, u) && view_equal_str(name_of(entry), u->text[DRA_ENTRY]) &&
             (driver.len == 0 || view_equal_str(driver, u->text[DRA_DRIVER]))) {
             return true;
         }
@@ -251,8 +261,7 @@ static int add_uses(struct job *j, yyjson_mut_val *claim, struct kvs_error *erro
     yyjson_mut_arr_iter it =
         yyjson_mut_arr_iter_with(yyjson_mut_ptr_get(claim, "/status/allocation/devices/results"));
     struct kvs_view text[DRA_TEXTS] = {[DRA_POD] = view_str(j->pod->worker->uid),
-                                       [DRA_ENTRY] =
-                                           kube_json_get_str(entry_of(j->pod, j->at), "name"),
+                                       [DRA_ENTRY] = name_of(entry_of(j->pod, j->at)),
                                        [DRA_NAMESPACE] = kube_meta_namespace(claim),
                                        [DRA_NAME] = kube_meta_name(claim),
                                        [DRA_UID] = kube_meta_uid(claim)};
