@@ -35,6 +35,10 @@ def case_upstream134_devices_are_validated(server):
         same(c.claim("c")["spec"]["devices"]["requests"], [exactly(allocationMode="ExactCount", count=1)])
         c.slice("p", plain(1))
         c.slice("q", plain(1), allNodes=True)
+        # The gate of taints is off: they are dropped after the generation is counted, and tolerations are kept.
+        changed = c.must("PATCH", f"{SLICES}/q", {"spec": {"devices": [{**plain(1)[0], "taints": [{"key": "k"}]}]}})
+        same((changed["metadata"]["generation"], changed["spec"]["devices"]), (2, plain(1)))
+        expect_none(c.wrong_answers(None, [claim(422, "tolerations[0].key", exactly(tolerations=[{"key": "a b"}]))]))
         label = "requires the `resource.kubernetes.io/admin-access: true` label"
         expect_none(c.wrong_answers(None, [
             claim(422, "requests[0]: Required value: exactly one of", {"name": "r"}),

@@ -115,6 +115,14 @@ static void drop_volumes(struct walk *w, yyjson_mut_val *spec, const char *sourc
 
 /* --- the walk --------------------------------------------------------------------------------- */
 
+/* Kubernetes 1.34 stores these even if their gate is off. */
+static bool is_kept_anyway(const struct walk *w, size_t message, const struct kube_field *f)
+{
+    return kube_gates_minor(w->gates) <= 34 &&
+           (message == KUBE_MESSAGE_RESOURCE_V1_DEVICECONSTRAINT ||
+            (f->gate == KUBE_GATE_DRADeviceTaints && message != KUBE_MESSAGE_RESOURCE_V1_DEVICE));
+}
+
 /* False if the field must be removed. */
 static bool visit(struct walk *w,
                   size_t message,
@@ -124,7 +132,7 @@ static bool visit(struct walk *w,
 {
     enum kube_gate gate = gate_of(w, message, f, value, path);
 
-    if (kube_gates_is_on(w->gates, gate) || !is_used(f, value)) {
+    if (kube_gates_is_on(w->gates, gate) || !is_used(f, value) || is_kept_anyway(w, message, f)) {
         return true;
     }
     w->found = true;

@@ -489,6 +489,9 @@ int kube_rules_update(struct kube_rules *rules,
         r->id == KUBE_RES_ENDPOINT_SLICE &&
         yyjson_mut_arr_size(kube_json_get(object, "endpoints")) > 0 &&
         !kube_json_equal(kube_json_get(object, "endpoints"), kube_json_get(old, "endpoints"));
+    bool has_other_devices =
+        r->id == KUBE_RES_RESOURCE_SLICE &&
+        !kube_json_equal(kube_json_get(object, "spec"), kube_json_get(old, "spec"));
     bool changed = false;
     int err = rules_check_identity(rules, metadata, old_metadata);
 
@@ -504,7 +507,8 @@ int kube_rules_update(struct kube_rules *rules,
     if (err == 0) {
         err = rules_spec_changed(r, object, old, &changed);
     }
-    changed = changed || has_other_endpoints || rules_metadata_counts(rules, object, old);
+    changed = changed || has_other_endpoints || has_other_devices ||
+              rules_metadata_counts(rules, object, old);
     if (err == 0 && changed && rules_has_generation(rules, KUBE_TRAIT_COUNTS_GENERATION) &&
         !rules_count(rules, object)) {
         err = KVS_E_NOMEM;
