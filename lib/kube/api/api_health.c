@@ -77,6 +77,7 @@ static const struct kube_health_check checks[] = {
     STEP("rbac/bootstrap-roles"),
     STEP("scheduling/bootstrap-system-priority-classes"),
     STEP("start-service-ip-repair-controllers"),
+    STEP("start-kubernetes-service-cidr-controller"),
     STEP("start-cluster-authentication-info-controller"),
     STEP("start-legacy-token-tracking-controller"),
     STEP("start-apiextensions-controllers"),
