@@ -133,8 +133,9 @@ KUBERNETES ?= $(PEERS)/k132/bin
 peers: ## install Kubernetes 1.32.3 and 1.34.3 in PEERS (build/peers); needs micromamba, mamba or conda
 	@tools/peers "$(PEERS)"
 
-compare: build ## compare our programs with Kubernetes', from make peers or in KUBERNETES (root; slow)
+compare: build ## compare our programs with Kubernetes', from make peers or in KUBERNETES and UPSTREAM (root; slow)
 	@test/peers/run $(BUILD)/bin "$(KUBERNETES)"
+	@test/peers/run $(BUILD)/bin "$(UPSTREAM)"
 
 kubeadm: build ## test kubeadm init and join of 1.34 with our programs; needs make peers or UPSTREAM (root)
 	@test/mixed/init --bin $(BUILD)/bin --upstream "$(UPSTREAM)"

@@ -9,7 +9,7 @@ HEAD = """# Unsupported fields and settings
 <!-- Written by test/ledger/check --write. Do not edit. -->
 
 This page lists every `spec` field, configuration field and flag that Keelson knows but does not act on. Each is refused,
-gets a warning, or is dropped as by Kubernetes 1.32.
+gets a warning, or is dropped as by Kubernetes 1.36.
 The page is generated from the [ledger](../../test/ledger/README.md), whose check sends each of them to the program.
 All other fields and flags have a test of their effect. [Compatibility](compatibility.md) summarizes the missing features.
 
@@ -22,8 +22,8 @@ A field marked "warning" is still stored, because the cluster may include Kubern
 prints the warning. Warnings about the kubelet appear only if the cluster has a node. On Keelson's kubelet, a pod with an
 unsupported volume type does not start.
 
-Refused and dropped fields do not work in Kubernetes 1.32 either. Most belong to a disabled
-[feature gate](control-plane.md#feature-gates).
+Refused and dropped fields do not work in Kubernetes 1.36 either. Most belong to a disabled
+[feature gate](versions.md#feature-gates).
 """
 SETTINGS = """
 ## Configuration files and flags
