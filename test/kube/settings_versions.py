@@ -88,3 +88,21 @@ def case_version_of_the_server_lacks_resources(b):
     with own_server(b, "--emulated-version=1.32"):
         manage(b, "--leader-elect=true")
         b.until(lambda: b.get("/api/v1/namespaces/default/serviceaccounts")["items"], "the default service account")
+
+
+def case_version_selects_features(b):
+    """Only 1.36 needs a node to declare RestartAllContainers, and counts a ReplicaSet's terminating pods."""
+    container = {"name": "c", "image": "i", "restartPolicy": "Never", "restartPolicyRules": [
+        {"action": "RestartAllContainers", "exitCodes": {"operator": "In", "values": [1]}}]}
+    template = {"metadata": {"labels": {"a": "b"}}, "spec": {"tolerations": [{"operator": "Exists"}], "containers": [container]}}
+    for version, is_new in ("1.34", False), ("1.36", True):
+        with own_server(b, "--disable-admission-plugins=ServiceAccount"):
+            b.server.call("POST", NODES, {"metadata": {"name": "n"}, "status": {"allocatable": {"pods": "9"}}})
+            b.server.call("POST", f"{APPS}/replicasets", {"metadata": {"name": "r"}, "spec": {
+                "selector": {"matchLabels": {"a": "b"}}, "template": template}})
+            manage(b, "--controllers=replicaset", f"--emulated-version={version}")
+            b.start("kube-scheduler", f"--kubeconfig={b.server.kubeconfig}", "--secure-port=0", f"--emulated-version={version}")
+            b.until(lambda: any("conditions" in pod["status"] for pod in b.get(PODS)["items"]), "a decision")
+            b.until(lambda: b.get(f"{APPS}/replicasets/r")["status"]["replicas"] == 1, "the status")
+            assert ("nodeName" in b.get(PODS)["items"][0]["spec"]) != is_new, version
+            assert ("terminatingReplicas" in b.get(f"{APPS}/replicasets/r")["status"]) == is_new, version

@@ -92,12 +92,12 @@ def table_fields(tables, name, owner, prefix):
 def config_files(root):
     """(kind, apiVersion, program, its tables) of each file that server/shared/config_file.h reads."""
     for folder, program in programs(root).items():
-        text = "".join(read(root, path) for path in sorted(glob.glob(f"{folder}/**/*.c", root_dir=root, recursive=True)))
-        tables = dict(re.findall(r"struct config_field (\w+)\[\] = \{(.*?)\{0\}", text, re.S))
-        if tables:
-            kind, version = (re.search(rf'"{name}",\s*CONFIG_TEXT,\s*\.only = "([^"]+)"', tables["fields"])[1]
-                             for name in ("kind", "apiVersion"))
-            yield kind, version, program, tables
+        for path in sorted(glob.glob(f"{folder}/**/*.c", root_dir=root, recursive=True)):
+            tables = dict(re.findall(r"struct config_field (\w+)\[\] = \{(.*?)\{0\}", read(root, path), re.S))
+            if tables:
+                kind, version = (re.search(rf'"{name}",\s*CONFIG_TEXT,\s*\.only = "([^"]+)"', tables["fields"])[1]
+                                 for name in ("kind", "apiVersion"))
+                yield kind, version, program, tables
 
 
 def schema_fields(schema, owner, prefix=""):
