@@ -217,7 +217,7 @@ struct kube_keymap *sched_devices_map(struct sched *s, enum sched_kind kind)
     return kind == SCHED_DEVICE_SLICE ? &s->devices->slices : &s->devices->claims;
 }
 
-int device_open(struct sched *s)
+int device_setup(struct sched *s)
 {
     struct sched_devices *d;
 
@@ -268,7 +268,7 @@ int sched_devices_apply(struct sched *s,
     struct sched_pod *owner = NULL;
     struct kube_keymap *map;
     struct device_object *o;
-    int err = device_open(s);
+    int err = device_setup(s);
 
     if (err != 0) {
         return err;

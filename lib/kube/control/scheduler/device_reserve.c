@@ -121,7 +121,7 @@ int sched_devices_reserve(struct sched_cycle *c, uint64_t now_ms, struct sched_d
     if (err == 0 &&
         (c->class->n_device_claims > 0 || draft.status != NULL || c->pod->names_extended_claim)) {
         d->outcome = SCHED_PREPARE;
-        err = device_open(c->sched);
+        err = device_setup(c->sched);
         err = err != 0 ? err : reservation_new(c, &draft, now_ms);
     }
     device_draft_fini(&draft);

@@ -84,7 +84,7 @@ static inline struct device_object *device_cycle_claim(const struct sched_cycle 
 }
 
 /* Creates sched.devices, if necessary. KVS_E_NOMEM. */
-KVS_MUST_USE int device_open(struct sched *s);
+KVS_MUST_USE int device_setup(struct sched *s);
 
 /* Adds a copy of a draft to the claims. NULL if out of memory. */
 struct device_object *device_draft_keep(struct sched_devices *d, const struct device_object *draft);
