@@ -221,7 +221,7 @@ static void test_update_of_any_version(void **state)
         {"apps", "controllerrevisions", NULL},
         {"coordination.k8s.io", "leases",
          "leases.coordination.k8s.io \"d\" is invalid: metadata.resourceVersion: Invalid value: "
-         "0x0: must be specified for an update"},
+         "0: must be specified for an update"},
         {"node.k8s.io", "runtimeclasses", "must be specified for an update"},
         {"policy", "poddisruptionbudgets", "must be specified for an update"},
         {"storage.k8s.io", "csidrivers", "must be specified for an update"},

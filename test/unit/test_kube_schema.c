@@ -101,7 +101,7 @@ static void test_versions_are_in_order_of_preference(void **state)
         {"", "Pod", "v1"},
         {"networking.k8s.io", "Ingress", "v1"},
         {"admissionregistration.k8s.io", "MutatingAdmissionPolicy", "v1"},
-        {"resource.k8s.io", "ResourceClaim", "v1beta1"},
+        {"resource.k8s.io", "ResourceClaim", "v1"},
     };
     size_t n = 0;
 

@@ -13,7 +13,7 @@ static void assert_buf(struct buf *b, const char *expected)
 }
 
 #define HOST     " HTTP/1.1\r\nHost: 10.0.0.7:80\r\n"
-#define OURS     "User-Agent: kube-probe/1.32\r\nAccept: */*\r\n"
+#define OURS     "User-Agent: kube-probe/1.36\r\nAccept: */*\r\n"
 #define END      "Connection: close\r\n\r\n"
 #define H(n, v)  "{'name':'" n "','value':'" v "'}"
 #define ALL(all) "{'httpHeaders':[" all "]}"
