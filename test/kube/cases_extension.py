@@ -112,7 +112,7 @@ def forwarded(server, other):
            and json.loads(body) == {"kind": "Flunder"}, other.seen)
     expect(headers["X-Remote-User"] == "kubernetes-admin" and headers["X-Remote-Group"] and "Authorization" not in headers, headers)
     server.call("POST", FLUNDERS, {}, headers={"Impersonate-User": "u", "Impersonate-Group": "system:masters",
-                                              "Impersonate-Uid": "7"})
+                                               "Impersonate-Uid": "7"})
     expect([seen[2]["X-Remote-Uid"] for seen in other.seen if seen[2].get("X-Remote-User") == "u"] == ["7"], other.seen)
     code, answer = server.call("GET", FLUNDERS + "/x")
     expect(code == 418 and answer["message"] == "no such flunder", "its errors are its own")

@@ -4,7 +4,7 @@ import json
 import pathlib
 import re
 
-from access import Client, expect_none
+from access import expect_none
 from cases_api import expect
 from harness.kube import ApiServer
 from harness.upstream import UpstreamApiServer

@@ -343,6 +343,8 @@ def case_metadata_does_not_steer_the_kubelet(s):
     source = {"annotations": {"kubernetes.io/config.source": "file"}}
     s.pod("big", container(SERVE, resources={"requests": {"cpu": "10000"}}), metadata=source, nodeName=node)
     status = s.wait_phase("big", "Failed")
+    if not s.is_upstream:  # 1.32 lacks it
+        equal(status.pop("observedGeneration"), 1)
     equal((status["reason"], sorted(status)), ("OutOfcpu", ["message", "phase", "qosClass", "reason", "startTime"]))
     labels = {f"io.kubernetes.pod.{key}": "other" for key in ("name", "namespace", "uid")}
     seen = {"name": "SOURCE", "valueFrom": {"fieldRef": {"fieldPath": "metadata.annotations['kubernetes.io/config.source']"}}}
