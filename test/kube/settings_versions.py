@@ -6,6 +6,7 @@ import urllib.request
 from access import Client
 from cases_store_writers import open_store
 from harness.kube import STEP_S
+from harness.processes import free_ports
 from settings_managers import NODES, POD, PODS, manage, own_server
 
 APPS = "/apis/apps/v1/namespaces/default"
@@ -88,6 +89,20 @@ def case_version_of_the_server_lacks_resources(b):
     with own_server(b, "--emulated-version=1.32"):
         manage(b, "--leader-elect=true")
         b.until(lambda: b.get("/api/v1/namespaces/default/serviceaccounts")["items"], "the default service account")
+
+
+def case_version_hides_content_of_a_namespace(b):
+    """Controllers that read the store see objects that the API server does not serve, and cannot delete them."""
+    store = f"http://127.0.0.1:{free_ports(1)[0]}"
+    with own_server(b, f"--store-listen={store}") as server:
+        Client(server).must("POST", "/api/v1/namespaces", {"metadata": {"name": "n"}})
+        Client(server).must("POST", "/apis/resource.k8s.io/v1/namespaces/n/resourceclaimtemplates", {"metadata": {"name": "t"}})
+        server.stop()
+        server.version = "1.32"
+        server.start()
+        manage(b, f"--store={store}", "--emulated-version=1.32")
+        Client(server).must("DELETE", "/api/v1/namespaces/n")
+        b.until(lambda: server.call("GET", "/api/v1/namespaces/n")[0] == 404, "the namespace's deletion")
 
 
 def case_version_selects_features(b):

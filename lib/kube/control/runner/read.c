@@ -43,7 +43,7 @@ static bool builtin_is_served(struct control *c, const struct kube_resource *r)
 {
     const struct kube_cache *cache = kube_client_cache(c->options.client, r);
 
-    return cache == NULL || !cache->unserved;
+    return kube_catalog_serves(control_catalog(c), r) && (cache == NULL || !cache->unserved);
 }
 
 const struct kube_resource *control_next_resource(struct control *c, size_t *at)
