@@ -112,6 +112,8 @@ def case_upstream134_mutations(server):
         ([append("string(Object{a: 1} == Object{a: 1}) + string(Object{a: 2}.a)")], {}, "true2"),
         ([apply("Object{x: 1}")], {},
          denied("error applying patch: failed to convert patch object to typed object: .x: field not declared in schema")),
+        ([apply("Object{data: null}")], {}, denied("error applying patch: ")),
+        ([apply("Object{data: {'trace': null}}")], {}, denied("error applying patch: ")),
         ([apply("Object{metadata: Object.spec{}}")], {},
          denied('type mismatch: unexpected type name "Object.spec", expected "Object.metadata"')),
         ([append(f"string({hundred}.all(a, {hundred}.all(b, {hundred}.all(c, a + b + c >= 0))))")], {}, denied("expression")),

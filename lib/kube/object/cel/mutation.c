@@ -90,6 +90,7 @@ struct cel_env *mutation_env_new(const struct cel_env *base)
 struct result_check {
     struct cel_run *run;
     size_t bytes; /* values share their parts, so a cheap one can be huge as JSON */
+    bool is_apply_configuration;
     struct buf *why;
 };
 
@@ -132,6 +133,11 @@ static bool check_value(struct result_check *c,
         buf_append_str(c->why, "the mutation contains a number that is not finite");
         return false;
     }
+    if (v->kind == CEL_NULL && c->is_apply_configuration) {
+        buf_append_str(c->why, "error applying patch: an apply configuration cannot contain null; "
+                               "remove fields with a JSONPatch");
+        return false;
+    }
     while (ok && (is_record || v->kind == CEL_LIST || v->kind == CEL_MAP) &&
            v->u.ref.class->next(c->run, v, &cursor, &key, &item)) {
         c->bytes += key.kind == CEL_STRING ? key.u.text.len : 0;
@@ -147,7 +153,8 @@ int mutation_to_json(struct cel_run *run,
                      yyjson_mut_val **ret_patch,
                      struct buf *why)
 {
-    struct result_check c = {.run = run, .why = why};
+    struct result_check c = {
+        .run = run, .is_apply_configuration = cel_is_record(value), .why = why};
 
     if (!check_value(&c, value, NULL, VIEW_LITERAL(""), 0)) {
         return KVS_E_INVALID;

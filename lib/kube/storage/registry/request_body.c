@@ -357,8 +357,8 @@ int request_check_remade(struct kube_request *q)
     }
     buf_init(&why);
     buf_append_view(&why, buf_view(&q->status.message));
-    kube_status_internal(&q->status, "an admission webhook returned an invalid %s: %.*s", r->kind,
-                         (int)why.len, why.len == 0 ? "" : (const char *)why.data);
+    kube_status_internal(&q->status, "an admission webhook or policy returned an invalid %s: %.*s",
+                         r->kind, (int)why.len, why.len == 0 ? "" : (const char *)why.data);
     buf_fini(&why);
     return err;
 }
