@@ -8,6 +8,7 @@
 
 #include "base/view.h"
 #include "kube/api/users/exchange.h"
+#include "kube/object/schema/resource.h"
 #include "kube/object/text/ip.h"
 #include "kube/object/text/names.h"
 #include "runtime_config.h"
@@ -309,7 +310,22 @@ static int settle_audit(struct arguments *a, struct kvs_error *error)
 
 static int settle_gates(struct arguments *a, struct kvs_error *error)
 {
-    return kube_gates_parse(a->emulated_version, a->gates, &a->options.gates, error);
+    struct kube_gates *gates = &a->options.gates;
+    int err = kube_gates_parse(a->emulated_version, a->gates, gates, error);
+
+    for (size_t i = 0; err == 0 && i < kube_resource_count(); i++) {
+        const struct kube_resource *r = kube_resource_at(i);
+
+        if (gates->is_switched[r->gate] && kube_gates_is_on(gates, r->gate) &&
+            !kube_resource_is_enabled(r, gates)) {
+            err = error->code = KVS_E_INVALID;
+            (void)snprintf(error->msg, sizeof error->msg,
+                           "invalid --feature-gates: the gate \"%s\" needs a later "
+                           "--emulated-version, which serves %s",
+                           kube_gate_name(r->gate), r->plural);
+        }
+    }
+    return err;
 }
 
 static int settle_process(struct arguments *a, struct kvs_error *error)
