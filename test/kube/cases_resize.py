@@ -175,3 +175,25 @@ def case_resize_on_hollow_nodes(server):
         wait_until(lambda: reported() == (1, [{"requests": ONE}]), STEP_S, "the first status")
         resize(server, "p", main(TWO))
         wait_until(lambda: reported() == (2, [{"requests": TWO}]), STEP_S, "the resize")
+
+
+def case_upstream134_subresources_own_their_fields(server):
+    api = Client(server)
+    api.call("POST", f"{CORE}/serviceaccounts", {"metadata": {"name": "default"}})
+    api.must("POST", f"{CORE}/pods?fieldManager=maker", {"metadata": {"name": "p"}, "spec": main(ONE)})
+    patch = {"spec": {**main({"cpu": "2"}), "ephemeralContainers": [{"name": "e", "image": "i"}]}}
+    for sub in "resize", "ephemeralcontainers":
+        code, pod = api.call("PATCH", f"{CORE}/pods/p/{sub}?fieldManager={sub}", patch,
+                             content_type="application/strategic-merge-patch+json")
+        assert code == 200, pod
+    owned = {entry["manager"]: entry["fieldsV1"] for entry in pod["metadata"]["managedFields"]}
+    key = 'k:{"name":"c"}'
+    assert owned["resize"] == {"f:spec": {"f:containers": {key: {"f:resources": {"f:requests": {"f:cpu": {}}}}}}}, owned
+    assert "f:ephemeralContainers" in owned["ephemeralcontainers"]["f:spec"], owned
+
+
+def case_upstream134_mirror_pods_have_no_claims(server):
+    code, answer = Client(server).call("POST", f"{CORE}/pods", {
+        "metadata": {"name": "p", "annotations": {"kubernetes.io/config.mirror": "x"}},
+        "spec": {**main(), "nodeName": "n", "resourceClaims": [{"name": "a", "resourceClaimName": "a"}]}})
+    assert code == 422 and "static pods do not support resource claims" in answer["message"], answer

@@ -292,8 +292,8 @@ void pod_prepare_create(struct kube_edit *e, yyjson_mut_val *pod)
 static void
 pod_keep_all_but_ephemeral(struct kube_edit *e, yyjson_mut_val *pod, yyjson_mut_val *old)
 {
-    static const char *const kept[] = {"generateName",    "labels",     "annotations",
-                                       "ownerReferences", "finalizers", "managedFields"};
+    static const char *const kept[] = {"generateName", "labels", "annotations", "ownerReferences",
+                                       "finalizers"};
     yyjson_mut_val *metadata = kube_json_get(pod, "metadata");
     yyjson_mut_val *ephemeral = kube_json_get(kube_json_get(pod, "spec"), "ephemeralContainers");
 
@@ -301,6 +301,10 @@ pod_keep_all_but_ephemeral(struct kube_edit *e, yyjson_mut_val *pod, yyjson_mut_
     edit_copy(e, kube_json_get(pod, "spec"), "ephemeralContainers", ephemeral);
     for (size_t i = 0; i < ARRAY_LEN(kept); i++) {
         edit_copy(e, metadata, kept[i], kube_json_get(kube_json_get(old, "metadata"), kept[i]));
+    }
+    if (kube_gates_minor(e->change->gates) < 33) {
+        edit_copy(e, metadata, "managedFields",
+                  kube_json_get(kube_json_get(old, "metadata"), "managedFields"));
     }
 }
 

@@ -122,6 +122,10 @@ void pod_check_annotations(const struct check *spec,
         struct kvs_view value = kube_json_str(yyjson_mut_obj_iter_get_val(key));
         struct kube_path path = kube_path_key(annotations, name);
 
+        if (view_equal_str(name, MIRROR) &&
+            !kube_json_is_empty(kube_json_get(spec->object, "resourceClaims"))) {
+            check_forbid(spec, "resourceClaims", "static pods do not support resource claims");
+        }
         if (view_equal_str(name, MIRROR) && pod_text(spec->object, "nodeName").len == 0) {
             kube_errors_invalid(spec->errors, &path, kube_bad_string(value),
                                 "must set spec.nodeName if mirror pod annotation is set");
