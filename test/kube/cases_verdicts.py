@@ -27,8 +27,7 @@ def case_warnings_of_deprecated_members(server):
     expect(warnings(server, "PUT", f"{INGRESSES}/a", made) == (200, []), "one that had it")
     node = {"metadata": {"name": "n"}, "spec": {"externalID": "x"}}
     expect(warnings(server, "POST", "/api/v1/nodes", node) == (201, [
-        '299 - "spec.externalID: this field is deprecated, and is unused by Kubernetes"',
-        '299 - "spec.externalID: not supported by Keelson\'s controller manager"']), "a node")
+        '299 - "spec.externalID: this field is deprecated, and is unused by Kubernetes"']), "a node")
 
 
 def case_autoscalers_have_a_target(server):
