@@ -111,6 +111,7 @@ def _images(suite: str) -> dict[str, Image]:
     tools = _add_tools(Layer(), "usr/bin", NETWORK_TOOLS).finish()
     agnhost = _program(suite, "agnhost")
     dns = [_program(suite, "coredns")] if os.path.exists(f"{suite}/coredns") else []
+    plugins = [name for name in ("hostpathplugin", "sample-device-plugin") if os.path.exists(f"{suite}/{name}")]
     return {
         "busybox": ([_own_shell()], {"Cmd": ["sh"]}),
         "alpine": ([], {"Cmd": ["sh"]}),
@@ -124,7 +125,7 @@ def _images(suite: str) -> dict[str, Image]:
         "httpd": _web_server("usr/local/apache2/htdocs"),
         "nginx": _web_server("usr/share/nginx/html"),
         **{name: ([_program(suite, name)], {"Entrypoint": [f"/{name}"]})
-           for name in ("sample-apiserver", "regression-issue-74839")},
+           for name in ("sample-apiserver", "regression-issue-74839", *plugins)},
         **{pet: ([agnhost, _file("data.json", f'{{"image": "{pet}.jpg"}}\n'.encode())],
                  {"Entrypoint": ["/agnhost"], "Cmd": ["test-webserver"]}) for pet in ("nautilus", "kitten")}}
 
@@ -132,6 +133,7 @@ def _images(suite: str) -> dict[str, Image]:
 def write(folder: str, suite: str) -> tuple[str, str]:
     """Archives with the public images and with the private ones, under the names that this version of the suite has."""
     names = subprocess.run([f"{suite}/e2e.test", "--list-images"], capture_output=True, text=True, check=True).stdout.split()
+    names.append(f"{PUBLIC}/e2e-test-images/sample-device-plugin:1.7")  # named only in a manifest
     basic, images = _basic(), _images(suite)
     for host in (PUBLIC, PRIVATE):
         archive = Archive()
