@@ -238,8 +238,8 @@ static void mutate_begin(struct rng *rng, struct buf *to)
                                            {"PATCH", "application/merge-patch+json"},
                                            {"PATCH", "application/strategic-merge-patch+json"},
                                            {"PATCH", "application/apply-patch+yaml"}};
-    static const char *const subs[] = {
-        "", "", "", "/status", "/status", "/scale", "/ephemeralcontainers"};
+    static const char *const subs[] = {"",        "",       "",        "/status",
+                                       "/status", "/scale", "/resize", "/ephemeralcontainers"};
     const struct request *r = &world.created[rng_below(rng, world.n_created)];
     const char *const *verb = verbs[rng_below(rng, ARRAY_LEN(verbs))];
     const char *user = rng_percent(rng, 10) ? "node" : "admin";

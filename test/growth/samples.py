@@ -45,7 +45,8 @@ KINDS: dict[str, dict[str, Any]] = {
     "IPAddress": {"metadata": {"name": "@ip"}, "spec": {"parentRef": {"resource": "a", "name": "b"}}},
     "Ingress": {"spec": {"defaultBackend": BACKEND}},
     "IngressClass": {"spec": {"controller": "a.b/c"}},
-    "HorizontalPodAutoscaler": {"spec": {"maxReplicas": 2, "scaleTargetRef": {"kind": "Deployment", "name": "d"}}},
+    "HorizontalPodAutoscaler": {"spec": {"maxReplicas": 2, "scaleTargetRef": {
+        "apiVersion": "apps/v1", "kind": "Deployment", "name": "d"}}},
     "RoleBinding": BINDING, "ClusterRoleBinding": BINDING,
     "FlowSchema": {"spec": {"priorityLevelConfiguration": {"name": "exempt"}}},
     "PriorityLevelConfiguration": {"spec": {"type": "Limited", "limited": {"limitResponse": {"type": "Reject"}}}},

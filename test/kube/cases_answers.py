@@ -144,7 +144,8 @@ def case_versions_of_one_resource(server):
     """kubectl 1.20 makes autoscalers of v1; controllers change those of v2."""
     one, two = (f"/apis/autoscaling/{v}/namespaces/default/horizontalpodautoscalers" for v in ("v1", "v2"))
     code, made = server.call("POST", one, {"metadata": {"name": "a"}, "spec": {
-        "maxReplicas": 4, "targetCPUUtilizationPercentage": 70, "scaleTargetRef": {"kind": "Deployment", "name": "d"}}})
+        "maxReplicas": 4, "targetCPUUtilizationPercentage": 70, "scaleTargetRef": {
+            "apiVersion": "apps/v1", "kind": "Deployment", "name": "d"}}})
     expect(code == 201 and made["apiVersion"] == "autoscaling/v1", made)
     code, body = server.call("GET", f"{two}/a")
     cpu = {"type": "Resource", "resource": {"name": "cpu", "target": {"type": "Utilization", "averageUtilization": 70}}}

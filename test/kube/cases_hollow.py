@@ -479,7 +479,8 @@ def _check_tokens_of_pods(server, node):
     """A node gets tokens that end with its pods, and no others."""
     accounts = "/api/v1/namespaces/default/serviceaccounts"
     server.call("POST", accounts, {"metadata": {"name": "robot"}})
-    uids = {name: create(server, name, where, serviceAccountName="robot")["metadata"]["uid"]
+    volumes = [{"name": "token", "projected": {"sources": [{"serviceAccountToken": {"path": "token"}}]}}]
+    uids = {name: create(server, name, where, serviceAccountName="robot", volumes=volumes)["metadata"]["uid"]
             for name, where in (("own", node), ("other", "elsewhere"))}
     for bound, code, text in ((None, 403, "node requested token not bound to a pod"),
                               ({"name": "own"}, 403, "node requested token with a pod binding without a uid"),
