@@ -730,9 +730,7 @@ static void work_references_fetched(struct references_wait *wait)
 {
     struct work *w = container_of(wait, struct work, wait);
 
-    if (w->what == KUBELET_PREPARE) {
-        dra_prepare(w->pod, claims_prepared, w);
-    } else if (w->what == KUBELET_RUN_SANDBOX) {
+    if (w->what == KUBELET_RUN_SANDBOX) {
         work_run_sandbox(w);
     } else if (w->what == KUBELET_PULL_IMAGE) {
         providers_ask(w->pod, w->image, &w->providers, providers_asked);
