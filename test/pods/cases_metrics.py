@@ -1,8 +1,12 @@
 """The kubelet's metrics: what alerts and recording rules read is there, and follows what pods do."""
+import json
+import os
+import re
+
 from cases_volumes import EMPTY, SLEEP, at, claim
 from harness import cgroups
 from harness.metrics import Page
-from space import container, equal
+from space import Skip, container, equal
 
 
 def scrape(s, page=""):
@@ -74,3 +78,31 @@ def case_node(s):
         equal(scrape(s, "/slis").sum("kubernetes_healthcheck", name="ping", type="healthz"), 1)
     finally:
         s.cluster.on_node(f"umount -l {folder}")
+
+
+def case_pressure(s):
+    def stalled():
+        summary = json.loads(s.api.must("GET", f"/api/v1/nodes/{s.cluster.nodes[0]}/proxy/stats/summary"))
+        pod = next((pod for pod in summary["pods"] if pod["podRef"]["namespace"] == s.name), {})
+        found = {item["name"]: item for item in pod.get("containers") or [] if "psi" in item["cpu"]}
+        if len(found) < 2 or found["busy"]["cpu"]["psi"]["some"]["avg10"] < found["c"]["cpu"]["psi"]["some"]["avg10"] + 50:
+            return None
+        return found["busy"], pod, summary["node"]
+
+    if not os.path.exists("/sys/fs/cgroup/cpu.pressure"):
+        raise Skip("needs cgroup v2 with pressure stall information")
+    s.pod("p", container("while :; do :; done", "busy", resources={"limits": {"cpu": "100m"}}), container(SLEEP),
+          nodeName=s.cluster.nodes[0])
+    s.wait_ready("p")
+    levels = s.wait(stalled, "the pressure of the throttled container")
+    page = scrape(s, "/cadvisor")
+    busy = {"namespace": s.name, "container": "busy"}
+    for resource in "cpu", "memory", "io":
+        kernel = dict(re.findall(r"(\w+) .*total=(\d+)", s.exec("p", f"cat /sys/fs/cgroup/{resource}.pressure", "busy")))
+        for kind, word in ("some", "waiting"), ("full", "stalled"):
+            name = f"container_pressure_{resource}_{word}_seconds_total"
+            totals = [levels[0][resource]["psi"][kind]["total"], round(page.sum(name, **busy) * 1e6), int(kernel[kind])]
+            equal(totals, sorted(totals))
+            assert page.sum(name, id="/") is not None, name
+            equal([sorted(level[resource]["psi"][kind]) for level in levels], [["avg10", "avg300", "avg60", "total"]] * 3)
+    assert all(level["cpu"]["psi"]["some"]["total"] > 0 for level in levels), levels

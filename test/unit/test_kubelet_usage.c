@@ -317,6 +317,25 @@ static void cgroup_files(void **state)
     }
 }
 
+static void pressure_files(void **state)
+{
+    const char *files[] = {"cpu.pressure", "some avg10=1.50 avg60=0.25 avg300=0.00 total=7\n",
+                           "io.pressure",
+                           "some avg10=0.00 avg60=0.00 avg300=0.00 total=9\n"
+                           "full avg10=0.00 avg60=0.00 avg300=2.00 total=8\n",
+                           NULL};
+    struct kubelet_psi got[KUBELET_PSI_COUNT];
+
+    (void)state;
+    kubelet_usage_pressure(read_file, files, got);
+    assert_true(got[KUBELET_PSI_CPU].is_known);
+    assert_int_equal((int)(got[KUBELET_PSI_CPU].some.percent[1] * 100), 25);
+    assert_int_equal(got[KUBELET_PSI_CPU].full.total_us, 0);
+    assert_false(got[KUBELET_PSI_MEMORY].is_known);
+    assert_int_equal(got[KUBELET_PSI_IO].some.total_us, 9);
+    assert_int_equal(got[KUBELET_PSI_IO].full.total_us, 8);
+}
+
 static void cgroup_names(void **state)
 {
     static const char *const its[] = {"1f", "crio-1f", "cri-containerd-1f.scope",
@@ -335,9 +354,11 @@ static void cgroup_names(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(summary),      cmocka_unit_test(disks),        cmocka_unit_test(links),
-        cmocka_unit_test(rates),        cmocka_unit_test(resource),     cmocka_unit_test(cadvisor),
-        cmocka_unit_test(cgroup_files), cmocka_unit_test(cgroup_names),
+        cmocka_unit_test(summary),        cmocka_unit_test(disks),
+        cmocka_unit_test(links),          cmocka_unit_test(rates),
+        cmocka_unit_test(resource),       cmocka_unit_test(cadvisor),
+        cmocka_unit_test(cgroup_files),   cmocka_unit_test(cgroup_names),
+        cmocka_unit_test(pressure_files),
     };
 
     return cmocka_run_group_tests(tests, add_up, NULL);

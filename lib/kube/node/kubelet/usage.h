@@ -73,6 +73,20 @@ struct kubelet_cgroup_usage {
     bool is_known[KUBELET_CGROUP_VALUES];
 };
 
+enum { KUBELET_PSI_CPU, KUBELET_PSI_MEMORY, KUBELET_PSI_IO, KUBELET_PSI_COUNT };
+
+struct kubelet_stall {
+    uint64_t total_us;
+    double percent[3]; /* of the last 10, 60 and 300 seconds */
+};
+
+/* For how long some or all tasks of a cgroup have waited for a resource. */
+struct kubelet_psi {
+    struct kubelet_stall some;
+    struct kubelet_stall full;
+    bool is_known;
+};
+
 struct kubelet_container_usage {
     const char *name;
     const char *id;
@@ -83,6 +97,7 @@ struct kubelet_container_usage {
     const char *log_path;        /* the directory; NULL: do not measure disks */
     struct kubelet_disk logs;
     struct kubelet_cgroup_usage cgroup;
+    struct kubelet_psi pressure[KUBELET_PSI_COUNT];
 };
 
 struct kubelet_pod_usage {
@@ -100,6 +115,7 @@ struct kubelet_pod_usage {
     const char *hosts_path; /* its /etc/hosts, which containers can write; NULL like log_path */
     struct kubelet_disk hosts;
     const char *cgroup_path; /* NULL: do not read cgroups */
+    struct kubelet_psi pressure[KUBELET_PSI_COUNT];
 };
 
 struct kubelet_node_usage {
@@ -113,6 +129,7 @@ struct kubelet_node_usage {
     struct kubelet_links links;
     struct kubelet_pod_usage *pods;
     size_t n_pods;
+    struct kubelet_psi pressure[KUBELET_PSI_COUNT];
 };
 
 /* Adds a container's usage to its pod's. */
@@ -138,6 +155,11 @@ void kubelet_usage_cgroup(int version,
                           kubelet_cgroup_read_fn *read_file,
                           void *ctx,
                           struct kubelet_cgroup_usage *ret_usage);
+
+/* Reads the pressure files of a cgroup of version 2. */
+void kubelet_usage_pressure(kubelet_cgroup_read_fn *read_file,
+                            void *ctx,
+                            struct kubelet_psi ret[KUBELET_PSI_COUNT]);
 
 /* True if `name`, a directory in a pod's cgroup, is the cgroup of the container `id`. */
 bool kubelet_usage_is_cgroup_of(const char *name, const char *id);

@@ -259,6 +259,58 @@ static void write_cgroups(struct buf *to, const struct kubelet_node_usage *node)
     }
 }
 
+/* --- pressure --------------------------------------------------------------------------------- */
+
+struct stall_series {
+    const char *name;
+    int resource;
+    bool is_full;
+};
+
+static void write_stall(struct buf *to,
+                        const struct stall_series *s,
+                        const char *labels,
+                        const struct kubelet_psi all[KUBELET_PSI_COUNT],
+                        int64_t at_ms)
+{
+    const uint64_t second_us = 1000000;
+    const struct kubelet_psi *p = &all[s->resource];
+    uint64_t us = s->is_full ? p->full.total_us : p->some.total_us;
+
+    if (p->is_known) {
+        buf_printf(to, "%s{%s} %" PRIu64 ".%06" PRIu64 " %" PRId64 "\n", s->name, labels,
+                   us / second_us, us % second_us, at_ms);
+    }
+}
+
+static void write_pressure(struct buf *to, const struct kubelet_node_usage *node)
+{
+    static const struct stall_series series[] = {
+        {"container_pressure_cpu_stalled_seconds_total", KUBELET_PSI_CPU, true},
+        {"container_pressure_cpu_waiting_seconds_total", KUBELET_PSI_CPU, false},
+        {"container_pressure_memory_stalled_seconds_total", KUBELET_PSI_MEMORY, true},
+        {"container_pressure_memory_waiting_seconds_total", KUBELET_PSI_MEMORY, false},
+        {"container_pressure_io_stalled_seconds_total", KUBELET_PSI_IO, true},
+        {"container_pressure_io_waiting_seconds_total", KUBELET_PSI_IO, false},
+    };
+    char labels[LABELS_MAX];
+
+    for (const struct stall_series *s = series; s < series + ARRAY_LEN(series); s++) {
+        metrics_head(to, s->name, "counter",
+                     s->is_full ? "Seconds in which all active tasks waited for the resource."
+                                : "Seconds in which some task waited for the resource.");
+        write_stall(to, s, "id=\"/\"", node->pressure, node->usage.at_ms);
+        for (size_t i = 0; i < node->n_pods; i++) {
+            for (size_t j = 0; j < node->pods[i].n_containers; j++) {
+                const struct kubelet_container_usage *c = &node->pods[i].containers[j];
+
+                (void)container_labels(&node->pods[i], c, true, labels);
+                write_stall(to, s, labels, c->pressure, c->usage.at_ms);
+            }
+        }
+    }
+}
+
 /* --- /metrics/cadvisor ------------------------------------------------------------------------ */
 
 void kubelet_usage_cadvisor(struct buf *to, const struct kubelet_node_usage *node)
@@ -284,6 +336,9 @@ void kubelet_usage_cadvisor(struct buf *to, const struct kubelet_node_usage *nod
         write_containers(to, &series[i], node, true);
     }
     write_cgroups(to, node);
+    if (node->pressure[KUBELET_PSI_CPU].is_known) {
+        write_pressure(to, node);
+    }
     write_network(to, node);
     metrics_head(to, "container_fs_limit_bytes", "gauge",
                  "Number of bytes that can be consumed by the container on this filesystem.");

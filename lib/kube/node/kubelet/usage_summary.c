@@ -31,6 +31,32 @@ summary_usage(struct kube_edit *e, yyjson_mut_val *to, const struct kubelet_usag
 }
 
 static void
+summary_stall(struct kube_edit *e, yyjson_mut_val *to, const struct kubelet_stall *stall)
+{
+    edit_int(e, to, "total", (int64_t)stall->total_us);
+    edit_put(e, to, "avg10", yyjson_mut_real(e->doc, stall->percent[0]));
+    edit_put(e, to, "avg60", yyjson_mut_real(e->doc, stall->percent[1]));
+    edit_put(e, to, "avg300", yyjson_mut_real(e->doc, stall->percent[2]));
+}
+
+static void summary_pressure(struct kube_edit *e,
+                             yyjson_mut_val *to,
+                             int64_t at_ms,
+                             const struct kubelet_psi all[KUBELET_PSI_COUNT])
+{
+    static const char *const parts[] = {"cpu", "memory", "io"};
+
+    for (size_t i = 0; i < KUBELET_PSI_COUNT; i++) {
+        if (all[i].is_known) {
+            yyjson_mut_val *psi = edit_object(e, summary_part(e, to, parts[i], at_ms), "psi");
+
+            summary_stall(e, edit_object(e, psi, "full"), &all[i].full);
+            summary_stall(e, edit_object(e, psi, "some"), &all[i].some);
+        }
+    }
+}
+
+static void
 summary_disk_of(struct kube_edit *e, yyjson_mut_val *part, const struct kubelet_disk *disk)
 {
     edit_int(e, part, "availableBytes", (int64_t)disk->available_bytes);
@@ -164,10 +190,12 @@ static yyjson_mut_val *summary_pod(struct kube_edit *e,
         edit_text(e, container, "name", view_str(c->name));
         edit_time(e, container, "startTime", c->began_ms / 1000);
         summary_usage(e, container, &c->usage);
+        summary_pressure(e, container, c->usage.at_ms, c->pressure);
         summary_container_disks(e, container, c, node);
         edit_append(e, to, "containers", container);
     }
     summary_usage(e, to, &pod->usage);
+    summary_pressure(e, to, pod->usage.at_ms, pod->pressure);
     summary_links(e, to, pod->usage.at_ms, &pod->links);
     summary_volumes(e, to, pod);
     summary_ephemeral(e, to, pod, &node->disk);
@@ -190,6 +218,7 @@ int kubelet_usage_summary(struct buf *to, const struct kubelet_node_usage *node)
     edit_text(&e, own, "nodeName", view_str(node->name));
     edit_time(&e, own, "startTime", node->began_ms / 1000);
     summary_usage(&e, own, &node->usage);
+    summary_pressure(&e, own, node->usage.at_ms, node->pressure);
     edit_int(&e, edit_object(&e, own, "memory"), "availableBytes", available > 0 ? available : 0);
     summary_links(&e, own, node->usage.at_ms, &node->links);
     summary_disk(&e, own, "fs", node->usage.at_ms, &node->disk);

@@ -7,7 +7,6 @@
 static const uint8_t support[KUBE_N_GATES] = {
     MISSING(CRDObservedGenerationTracking),
     MISSING(ExtendWebSocketsToKubelet),
-    MISSING(KubeletPSI),
     MISSING(StructuredAuthenticationConfigurationEgressSelector),
     MISSING(StructuredAuthenticationConfigurationJWKSMetrics),
     MISSING(UnknownVersionInteroperabilityProxy),
@@ -43,6 +42,7 @@ static const uint8_t support[KUBE_N_GATES] = {
     SWITCHABLE(KubeletCrashLoopBackOffMax),
     SWITCHABLE(KubeletEnsureSecretPulledImages),
     SWITCHABLE(KubeletFineGrainedAuthz),
+    SWITCHABLE(KubeletPSI),
     SWITCHABLE(KubeletPodResourcesDynamicResources),
     SWITCHABLE(KubeletServiceAccountTokenForCredentialProviders),
     SWITCHABLE(MatchLabelKeysInPodTopologySpreadSelectorMerge),

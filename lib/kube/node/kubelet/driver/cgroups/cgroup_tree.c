@@ -288,14 +288,24 @@ static void read_file(void *path, const char *controller, const char *name, stru
     (void)folder_read(file, STAT_BYTES, to);
 }
 
+void cgroup_tree_pressure(const char *path, struct kubelet_psi ret[KUBELET_PSI_COUNT])
+{
+    if (version() == 2) {
+        kubelet_usage_pressure(read_file, (void *)(uintptr_t)path, ret);
+    }
+}
+
 /* Runtimes name container cgroups differently, so this searches the pod's cgroup for them. */
-void cgroup_tree_measure(struct kubelet_pod_usage *pod)
+void cgroup_tree_measure(struct kubelet_pod_usage *pod, bool with_values, bool with_pressure)
 {
     char folder[FILE_PATH_BYTES];
     char path[PATH_BYTES];
     const struct dirent *entry;
     DIR *dir;
 
+    if (with_pressure) {
+        cgroup_tree_pressure(pod->cgroup_path, pod->pressure);
+    }
     locate("memory", pod->cgroup_path, "", folder);
     dir = opendir(folder);
     if (dir == NULL) {
@@ -305,7 +315,12 @@ void cgroup_tree_measure(struct kubelet_pod_usage *pod)
         for (size_t i = 0; i < pod->n_containers; i++) {
             if (kubelet_usage_is_cgroup_of(entry->d_name, pod->containers[i].id)) {
                 (void)snprintf(path, sizeof path, "%s/%s", pod->cgroup_path, entry->d_name);
-                kubelet_usage_cgroup(version(), read_file, path, &pod->containers[i].cgroup);
+                if (with_values) {
+                    kubelet_usage_cgroup(version(), read_file, path, &pod->containers[i].cgroup);
+                }
+                if (with_pressure) {
+                    cgroup_tree_pressure(path, pod->containers[i].pressure);
+                }
             }
         }
     }

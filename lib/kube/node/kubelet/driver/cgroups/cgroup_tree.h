@@ -32,7 +32,9 @@ uint64_t cgroup_tree_working_bytes(const char *path);
 uint64_t cgroup_tree_container_bytes(const char *pod_path, const char *id);
 /* Unsets the CPU and memory limits that are lower than the cgroup's present ones. */
 void cgroup_tree_drop_lower(const char *path, struct kubelet_resources *limits);
-/* Sets `cgroup` for each container that has a cgroup below the pod's `cgroup_path`. */
-void cgroup_tree_measure(struct kubelet_pod_usage *pod);
+/* Sets `cgroup` and `pressure`, as requested, from the cgroups at and below `cgroup_path`. */
+void cgroup_tree_measure(struct kubelet_pod_usage *pod, bool with_values, bool with_pressure);
+/* Leaves `ret` unchanged with cgroup v1. */
+void cgroup_tree_pressure(const char *path, struct kubelet_psi ret[KUBELET_PSI_COUNT]);
 
 #endif

@@ -37,7 +37,8 @@ struct measuring {
     stats_write_fn *write;
     stats_done_fn *done; /* set instead of `call` */
     bool with_disks;
-    bool with_cgroups; /* only with disks */
+    bool with_cgroups;  /* only with disks */
+    bool with_pressure; /* likewise */
     struct arena arena;
     struct kubelet_node_usage node;
     const char *image_path;
@@ -164,7 +165,8 @@ static bool gather_pod(struct measuring *m,
         folder_path(p, hosts, "/etc-hosts");
         to->hosts_path = keep(m, hosts);
     }
-    if (m->with_cgroups && config_cgroup_path(p, &m->arena, &to->cgroup_path) != 0) {
+    if ((m->with_cgroups || m->with_pressure) &&
+        config_cgroup_path(p, &m->arena, &to->cgroup_path) != 0) {
         to->cgroup_path = NULL;
     }
     return to->containers != NULL;
@@ -301,6 +303,9 @@ static void read_disks(struct loop_work *work)
 
     disks_system(m->kubelet->options.root_dir, &m->node.disk);
     disks_links(0, &m->arena, &m->node.links);
+    if (m->with_pressure) {
+        cgroup_tree_pressure("", m->node.pressure);
+    }
     if (m->node.images.is_known) {
         disks_system(m->image_path, &m->node.images);
         m->node.images.used_bytes = used_bytes;
@@ -308,7 +313,7 @@ static void read_disks(struct loop_work *work)
     for (size_t i = 0; i < m->node.n_pods; i++) {
         disks_tree(m->node.pods[i].hosts_path, &m->node.pods[i].hosts);
         if (m->node.pods[i].cgroup_path != NULL) {
-            cgroup_tree_measure(&m->node.pods[i]);
+            cgroup_tree_measure(&m->node.pods[i], m->with_cgroups, m->with_pressure);
         }
         if (m->pids[i] > 0) {
             disks_links(m->pids[i], &m->arena, &m->node.pods[i].links);
@@ -471,6 +476,8 @@ measure(const struct serve_request *r, const char *type, enum depth depth, stats
     m->type = type;
     m->with_disks = depth >= WITH_DISKS;
     m->with_cgroups = depth == WITH_CGROUPS;
+    m->with_pressure =
+        m->with_disks && kube_gates_is_on(&r->kubelet->settings.gates, KUBE_GATE_KubeletPSI);
     m->write = write;
     arena_init(&m->arena, 0);
     cri_call(r->kubelet->cri, CRI_LIST_STATS, NULL, CALL_MS, measured, m);
