@@ -20,7 +20,7 @@ FOLDERS = ("/", "/usr/local/share/keelson/kernel")
 _ALWAYS = ("crc32c_generic", "virtio_pci", "9pnet_virtio", "9p", "overlay")
 # Programs start several times faster so: a second processor costs more than it gives, and code at a random address is
 # translated again each time.
-_EMULATED = ["-accel", "tcg", "-cpu", "Nehalem", "-smp", "1"]
+_EMULATED = ["-accel", "tcg", "-cpu", "Nehalem"]
 _EMULATED_SETTINGS = "norandmaps tsc=reliable clocksource=tsc init_on_alloc=0 preempt=none"
 _MOUNTS = """#!/bin/busybox sh
 export PATH=/bin
@@ -161,10 +161,10 @@ def _prepare_boot(folder: str, kernel: str) -> str:
 
 
 def run(command: list[str], modules: tuple[str, ...] = (), timeout_s: float = 600, memory_mib: int = 2048,
-        systemd: bool = False, prefix: str = "") -> int:
+        systemd: bool = False, prefix: str = "", selinux: bool = False, emulated_cpus: int = 1) -> int:
     """Runs a command there, as root, and shows what it prints. `modules`: patterns of those that it needs; with `systemd`,
     which needs kmod and e2fsprogs, they are loaded on demand and /var/tmp is a disk. `prefix` starts each line. Returns
-    its status."""
+    its status. With `selinux` the kernel has that instead of AppArmor, without a policy."""
     found = next(kernel for kernel in map(_find_kernel, _folders()) if kernel)
     needed = _Modules(found[1])
     for pattern in (*_ALWAYS, *modules, *(("ext4", "virtio_blk") if systemd else ())):
@@ -178,7 +178,9 @@ def run(command: list[str], modules: tuple[str, ...] = (), timeout_s: float = 60
         processor = ["-accel", "kvm", "-cpu", "max", "-smp", str(min(os.cpu_count() or 1, 4))]
         settings = "console=ttyS0 quiet loglevel=3 panic=-1 no_timer_check mitigations=off"
         if os.environ.get("KEELSON_EMULATE") or not os.access("/dev/kvm", os.W_OK):
-            processor, settings = _EMULATED, f"{settings} {_EMULATED_SETTINGS}"
+            processor, settings = [*_EMULATED, "-smp", str(emulated_cpus)], f"{settings} {_EMULATED_SETTINGS}"
+        if selinux:
+            settings += " security=selinux"
         machine = subprocess.Popen(
             ["timeout", str(timeout_s), "qemu-system-x86_64", *processor, *disk, "-m", str(memory_mib),
              "-display", "none", "-serial", "stdio", "-no-reboot", "-nic", "none",

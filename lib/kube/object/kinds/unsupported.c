@@ -41,7 +41,6 @@ static const struct unsupported table[] = {
     {KUBE_MESSAGE_CORE_V1_PERSISTENTVOLUMESPEC, "scaleIO", KUBELET, NULL},
     {KUBE_MESSAGE_CORE_V1_PERSISTENTVOLUMESPEC, "storageos", KUBELET, NULL},
     {KUBE_MESSAGE_CORE_V1_PERSISTENTVOLUMESPEC, "vsphereVolume", KUBELET, NULL},
-    {KUBE_MESSAGE_CORE_V1_PODSECURITYCONTEXT, "seLinuxChangePolicy", KUBELET, NULL},
     {KUBE_MESSAGE_CORE_V1_PODSECURITYCONTEXT, "windowsOptions", KUBELET, NULL},
     {KUBE_MESSAGE_CORE_V1_SECURITYCONTEXT, "windowsOptions", KUBELET, NULL},
     {KUBE_MESSAGE_CORE_V1_TYPEDOBJECTREFERENCE, "namespace", CONTROLLERS, NULL},
@@ -65,7 +64,6 @@ static const struct unsupported table[] = {
     {KUBE_MESSAGE_CORE_V1_VOLUME, "storageos", KUBELET, NULL},
     {KUBE_MESSAGE_CORE_V1_VOLUME, "vsphereVolume", KUBELET, NULL},
     {KUBE_MESSAGE_CORE_V1_VOLUMEPROJECTION, "clusterTrustBundle", KUBELET, NULL},
-    {KUBE_MESSAGE_STORAGE_V1_CSIDRIVERSPEC, "seLinuxMount", KUBELET, NULL},
 };
 
 static bool is_usual(const struct unsupported *u, yyjson_mut_val *value)

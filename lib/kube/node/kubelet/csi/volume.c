@@ -40,6 +40,7 @@ void csi_driver_read(yyjson_mut_val *object, struct csi_driver *ret)
         .republishes = kube_json_get_bool(spec, "requiresRepublish"),
         .takes_persistent = kube_json_is_empty(modes) || list_has(modes, "Persistent"),
         .takes_inline = list_has(modes, "Ephemeral"),
+        .takes_label = kube_json_get_bool(spec, "seLinuxMount"),
         .group_policy = kube_json_is(spec, "fsGroupPolicy", "File")   ? CSI_GROUP_ALWAYS
                         : kube_json_is(spec, "fsGroupPolicy", "None") ? CSI_GROUP_NEVER
                                                                       : CSI_GROUP_IF_SINGLE,
@@ -154,6 +155,14 @@ static int read_mount(const struct csi_source *source,
     mount->mount_flags = flags;
     while ((option = yyjson_mut_arr_iter_next(&it)) != NULL) {
         flags[mount->n_mount_flags++] = kube_json_str(option).data;
+    }
+    if (source->label.len > 0) {
+        const char *flag = arena_printf(arena, "context=\"%.*s\"", PRINT_VIEW(source->label)).data;
+
+        if (flag == NULL) {
+            return KVS_E_NOMEM;
+        }
+        flags[mount->n_mount_flags++] = flag;
     }
     if (group >= 0 && (can & 1U << CSI_CAN_SET_GROUP) != 0) {
         int len = snprintf(text, sizeof text, "%lld", (long long)group);

@@ -23,6 +23,7 @@ struct csi_driver {
     bool republishes; /* requiresRepublish: called periodically, with new tokens */
     bool takes_persistent;
     bool takes_inline;
+    bool takes_label;       /* seLinuxMount */
     bool has_secret_tokens; /* serviceAccountTokenInSecrets */
     uint8_t group_policy;   /* enum csi_group_policy */
     yyjson_mut_val *tokens; /* tokenRequests; NULL: none */
@@ -38,6 +39,7 @@ struct csi_source {
     struct kvs_view name;   /* of the PersistentVolume, or of the pod's inline volume */
     yyjson_mut_val *source; /* "csi" */
     yyjson_mut_val *spec;   /* of the PersistentVolume; NULL: an inline volume */
+    struct kvs_view label;  /* for the mount option "context"; empty: none */
     bool readonly;
 };
 

@@ -73,6 +73,7 @@ struct csi_note {
     const char *folder; /* the directory that holds the note */
     struct kvs_view driver;
     struct kvs_view handle;
+    struct kvs_view label; /* the SELinux label that it is mounted with; empty: none */
     bool is_inline;
     bool is_attached; /* by a controller, so it is listed in volumesInUse */
     bool is_pending;  /* the last call did not succeed; the mount may be incomplete */
@@ -109,6 +110,9 @@ bool csi_folder_remove(const char *folder, const char *mount);
 /* True if something is mounted at `path` or, with `below`, anywhere below it. Also true if the
  * mount table cannot be read, so that callers do not remove mounted files. */
 bool csi_is_mounted(const char *path, bool below);
+/* True if `path` is a mount point whose files have no SELinux labels of their own, because of its
+ * file system or the option "context". Also true if the mount table cannot be read. */
+bool csi_has_fixed_label(const char *path);
 
 /* Appends the attached volumes that are in use, as a JSON list or null. */
 void csi_write_in_use(const struct kubelet *k, struct buf *to);

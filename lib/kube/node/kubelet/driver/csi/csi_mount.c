@@ -1,7 +1,7 @@
 /* Mounts a pod's CSI volumes, one at a time. The steps for each volume:
  *
- *   CSIDriver --> vol_data.json --> in use, attached --> secrets, tokens --> wait for turn -->
- *   NodeStageVolume --> NodePublishVolume --> fsGroup --> vol_data.json: done
+ *   CSIDriver --> SELinux label --> vol_data.json --> in use, attached --> secrets, tokens -->
+ *   wait for turn --> NodeStageVolume --> NodePublishVolume --> fsGroup --> vol_data.json: done
  *
  * A step returns true if it completed synchronously. Otherwise its callback continues. A failure
  * ends the whole operation; the worker retries, and completed volumes are skipped. A mount alone
@@ -19,8 +19,9 @@
 #include "kube/node/kubelet/driver/csi/csi.h"
 #include "kube/object/meta/object_meta.h"
 #include "kube/object/volume/csi.h"
+#include "kube/node/kubelet/driver/volumes/selinux.h"
 
-enum { N_STEPS = 12, ATTACH_MS = 2 * 60 * 1000, WHY_BYTES = 1024, NOT_FOUND = 404, TOKEN_S = 3600 };
+enum { N_STEPS = 13, ATTACH_MS = 2 * 60 * 1000, WHY_BYTES = 1024, NOT_FOUND = 404, TOKEN_S = 3600 };
 enum { ATTACH_CHECK_MS = 2000 };
 
 struct csi_mounts {
@@ -40,6 +41,7 @@ struct csi_mounts {
     size_t next;            /* index into the pod's volumes */
     unsigned step;
     /* The volume that is being mounted. */
+    yyjson_mut_val *volume;
     struct csi_turn turn;
     struct csi_source source;
     struct csi_driver driver;
@@ -184,6 +186,49 @@ static struct plugin *driver_of(struct csi_mounts *m, const char *what)
                     (int)m->source.driver.len, (const char *)m->source.driver.data);
     }
     return p;
+}
+
+/* The first note of the same volume, of one pod or of all; NULL if there is none. */
+static const struct csi_note *find_note(struct csi_mounts *m, const char *uid)
+{
+    const struct csi_note *note = csi_notes(m->kubelet, uid, &m->arena);
+
+    while (note != NULL && !(view_equal(note->driver, m->source.driver) &&
+                             view_equal(note->handle, m->source.handle))) {
+        note = note->next;
+    }
+    return note;
+}
+
+/* All mounts of a file system have one label. A pod that needs another must not write its note yet,
+ * because that would keep the volume staged with the old one. */
+static bool step_label(struct csi_mounts *m)
+{
+    const struct csi_note *note;
+    struct kvs_error error = {.msg = "out of memory"};
+
+    if (m->source.spec == NULL || !support_has_selinux()) {
+        return true;
+    }
+    note = find_note(m, m->pod->worker->uid);
+    if (note != NULL) {
+        m->source.label = note->label;
+        return true;
+    }
+    if (m->driver.takes_label && selinux_mount_label(m->pod, m->volume, m->source.spec, &m->arena,
+                                                     &m->source.label, &error) != 0) {
+        mounts_fail(m, "MountVolume.SetUp", "%s", error.msg);
+        return false;
+    }
+    note = find_note(m, NULL);
+    if (note != NULL && !view_equal(note->label, m->source.label)) {
+        mounts_fail(m, "MountVolume.SetUp",
+                    "conflicting SELinux labels of volume %.*s: \"%.*s\" and \"%.*s\"",
+                    PRINT_VIEW(m->source.name), PRINT_VIEW(note->label),
+                    PRINT_VIEW(m->source.label));
+        return false;
+    }
+    return true;
 }
 
 /* False after a failure; `m` has then been freed. */
@@ -636,8 +681,9 @@ static bool step_own(struct csi_mounts *m)
 /* --- the sequence of steps -------------------------------------------------------------------- */
 
 static bool (*const steps[N_STEPS])(struct csi_mounts *m) = {
-    step_driver, step_note, step_attached, step_attachment, step_stage_secret, step_publish_secret,
-    step_tokens, step_turn, step_stage,    step_publish,    step_own,          step_done,
+    step_driver,         step_label,  step_note, step_attached, step_attachment, step_stage_secret,
+    step_publish_secret, step_tokens, step_turn, step_stage,    step_publish,    step_own,
+    step_done,
 };
 
 /* The PersistentVolume of a claim, as cached when the claim was linked; NULL if there is none. */
@@ -659,6 +705,7 @@ static bool next_volume(struct csi_mounts *m)
         char folder[PATH_BYTES];
 
         m->next++;
+        m->volume = volume;
         if ((claims_is(volume) && bound == NULL) ||
             !csi_source_read(m->object, volume, bound, &m->arena, &m->source)) {
             continue;

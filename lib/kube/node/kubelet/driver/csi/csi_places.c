@@ -79,7 +79,8 @@ static bool resolve(const char *path, char real[PATH_MAX + 256])
     return true;
 }
 
-bool csi_is_mounted(const char *path, bool below)
+/* Ignores the mounts whose line contains `except`, unless that is NULL. */
+static bool find_mount(const char *path, bool below, const char *except)
 {
     char real[PATH_MAX + 256];
     char line[PATH_MAX + 256];
@@ -101,11 +102,22 @@ bool csi_is_mounted(const char *path, bool below)
             field = strchr(field, ' ');
             field = field != NULL ? field + 1 : NULL;
         }
-        found = begins && field != NULL && is_point(field, real, below);
+        found = begins && field != NULL && is_point(field, real, below) &&
+                (except == NULL || strstr(field, except) == NULL);
         begins = strchr(line, '\n') != NULL; /* skip the rest of a long line */
     }
     (void)fclose(mounts);
     return found;
+}
+
+bool csi_is_mounted(const char *path, bool below)
+{
+    return find_mount(path, below, NULL);
+}
+
+bool csi_has_fixed_label(const char *path)
+{
+    return find_mount(path, false, ",seclabel");
 }
 
 /* --- notes ------------------------------------------------------------------------------------ */
@@ -160,6 +172,9 @@ int csi_note_write(const struct kubelet *k,
         add(&text, "nodeName", node);
         add(&text, "specVolID", source->name);
     }
+    if (source->label.len > 0) {
+        add(&text, "seLinuxMountContext", source->label);
+    }
     add(&text, "volumeHandle", source->handle);
     if (uid != NULL) {
         add(&text, "volumeLifecycleMode",
@@ -190,6 +205,7 @@ static struct csi_note *read_note(const char *folder, struct arena *arena)
         note->folder = arena_strndup(arena, folder, strlen(folder));
         note->driver = kube_json_get_str(root, "driverName");
         note->handle = kube_json_get_str(root, "volumeHandle");
+        note->label = kube_json_get_str(root, "seLinuxMountContext");
         note->is_pending = kube_json_get(root, PENDING) != NULL;
         note->is_inline = kube_json_is(root, "volumeLifecycleMode", "Ephemeral");
         note->is_attached = !note->is_inline && kube_json_get(root, "attachmentID") != NULL;

@@ -15,6 +15,7 @@
 #include "kube/node/kubelet/driver/csi/csi.h"
 #include "kube/node/kubelet/driver/devices/devices.h"
 #include "kube/node/kubelet/driver/dra/dra.h"
+#include "kube/node/kubelet/driver/volumes/selinux.h"
 
 enum { SCAN_MS = 1000, ANSWER_MS = 10 * 1000, RETRY_MS = 500, RETRY_DOUBLINGS = 8 };
 
@@ -371,6 +372,7 @@ void plugins_open(struct kubelet *k)
         if (folder_make(path, 0750, &why) != 0) {
             log_warn(k->log, "cannot create plugin directory", LOG_STR("why", why.msg));
         }
+        selinux_share(k, path);
     }
     csi_node_open(k);
     loop_timer_init(k->loop, &k->csi.scan, scan);

@@ -13,6 +13,7 @@
 #include "kube/node/kubelet/driver/devices/devices_int.h"
 #include "kube/node/kubelet/driver/listing.h"
 #include "kube/node/kubelet/driver/volumes/folder.h"
+#include "kube/node/kubelet/driver/volumes/selinux.h"
 
 enum { CHECKPOINT_BYTES_MAX = 256 << 20 };
 
@@ -153,6 +154,8 @@ static void listen_in(struct kubelet *k, const char *name, enum devices_socket s
     if (folder_make(folder, 0750, &error) != 0 || net_addr_unix(path, &addr) != 0 ||
         rpc_listen(k->devices->server, &addr, NULL, RPC_LISTEN_GRPC, socket, &port, &error) != 0) {
         log_warn(k->log, "cannot open socket", LOG_STR("path", path), LOG_STR("why", error.msg));
+    } else if (socket == DEVICES_REGISTRATION) {
+        selinux_share(k, folder);
     }
 }
 

@@ -95,7 +95,16 @@ bool support_has_apparmor(void)
     return enabled;
 }
 
+/* Until a policy is loaded, every process has the label "kernel". */
 bool support_has_selinux(void)
 {
-    return access("/sys/fs/selinux/enforce", F_OK) == 0;
+    struct buf label;
+    bool enabled;
+
+    buf_init(&label);
+    enabled = access("/sys/fs/selinux/enforce", F_OK) == 0 &&
+              folder_read("/proc/self/attr/current", PATH_BYTES, &label) && label.len > 0 &&
+              memchr(label.data, ':', label.len) != NULL;
+    buf_fini(&label);
+    return enabled;
 }

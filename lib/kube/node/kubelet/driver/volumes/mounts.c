@@ -8,6 +8,7 @@
 #include "kube/node/kubelet/driver/volumes/folder.h"
 #include "kube/node/kubelet/host_files.h"
 #include "kube/node/kubelet/driver/volumes/subpath.h"
+#include "kube/node/kubelet/driver/volumes/selinux.h"
 
 enum { HOSTS_MAX = 64 * 1024 };
 
@@ -42,6 +43,7 @@ mounts_add(struct mounting *m, const char *target, const char *source, yyjson_mu
         .host_path = copy,
         .readonly = kube_json_get_bool(mount, "readOnly") ||
                     volumes_is_readonly(m->pod, kube_json_get_str(mount, "name")),
+        .selinux_relabel = selinux_relabels(m->pod, mount),
         .recursive_read_only = m->pod->worker->recursive_mounts && kubelet_wants_recursive(mount),
         .propagation = propagation_of(mount)};
     return copy == NULL ? KVS_E_NOMEM : 0;
