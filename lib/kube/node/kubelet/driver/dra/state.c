@@ -7,6 +7,7 @@
 #include "base/alloc.h"
 #include "base/base64.h"
 #include "base/file.h"
+#include "base/text_file.h"
 #include "base/view.h"
 #include "kube/node/kubelet/driver/dra/dra_int.h"
 #include "kube/node/kubelet/driver/volumes/folder.h"
@@ -188,7 +189,7 @@ static int load(struct dra *d, struct kvs_error *error)
         return 0;
     }
     buf_init(&text);
-    ok = folder_read(path, STATE_BYTES_MAX, &text) &&
+    ok = text_file_read(path, STATE_BYTES_MAX, &text, NULL) == 0 &&
          kube_json_read(buf_view(&text), &limits, kube_json_heap(), &doc, NULL) == 0 &&
          read_state(d, yyjson_mut_doc_get_root(doc));
     yyjson_mut_doc_free(doc);
