@@ -89,8 +89,7 @@ static int plugin_set(struct kvs_view name, bool on, unsigned *enabled, struct k
             return on || !fixed[i].is_on ? 0 : plugin_refuse(name, "cannot be disabled", error);
         }
     }
-    if (view_equal_str(name, "PodResizeValidator") ||
-        view_equal_str(name, "NodeDeclaredFeatureValidator")) {
+    if (view_equal_str(name, "PodResizeValidator")) {
         return on ? plugin_refuse(name, "is not supported", error) : 0;
     }
     return plugin_refuse(name, "is unknown", error);
