@@ -98,6 +98,14 @@ def case_retries(s):
     equal(calls[1:], ["prepare flaky"] * 2 + ["unprepare flaky"] * 2)
 
 
+def case_deleted_without_a_driver(s):
+    with driver(s, "v9", "refused"):
+        s.pod("p", container("true", resources=WHOLE), resourceClaims=claim(s, "c"))
+        s.wait_event("p", "FailedPrepareDynamicResources", "is not registered")
+        s.delete("pods/p")
+        s.wait_gone("pods/p")
+
+
 def case_not_reserved(s):
     with driver(s) as calls:
         s.pod("p", container("true", resources=WHOLE), resourceClaims=claim(s, "c"), nodeName=s.cluster.nodes[NODE])

@@ -255,6 +255,19 @@ static const char *find_fault(const struct job *j, yyjson_mut_val *claim)
     return kube_json_get(status, "allocation") == NULL ? "it is not allocated" : NULL;
 }
 
+/* Only the driver can release a use. With one of an absent driver, the pod could not be deleted. */
+static int add_use(struct dra *d, const struct kvs_view text[DRA_TEXTS], struct kvs_error *error)
+{
+    const struct dra_use *u = dra_use_new(d, text);
+
+    if (u != NULL && dra_find_driver(d, u->text[DRA_DRIVER]) == NULL) {
+        (void)snprintf(error->msg, sizeof error->msg, "DRA driver %s is not registered",
+                       u->text[DRA_DRIVER]);
+        return KVS_E_INVALID;
+    }
+    return u == NULL ? KVS_E_NOMEM : 0;
+}
+
 /* Adds a use for each of the claim's drivers, or none. */
 static int add_uses(struct job *j, yyjson_mut_val *claim, struct kvs_error *error)
 {
@@ -271,8 +284,8 @@ static int add_uses(struct job *j, yyjson_mut_val *claim, struct kvs_error *erro
 
     while (err == 0 && (result = yyjson_mut_arr_iter_next(&it)) != NULL) {
         text[DRA_DRIVER] = kube_json_get_str(result, "driver");
-        if (!has_use(j, text[DRA_DRIVER]) && dra_use_new(j->dra, text) == NULL) {
-            err = KVS_E_NOMEM;
+        if (!has_use(j, text[DRA_DRIVER])) {
+            err = add_use(j->dra, text, error);
         }
     }
     err = err != 0 ? err : dra_save(j->dra, error);
