@@ -116,11 +116,19 @@ def restart(server, version, *flags):
     return Client(server.start())
 
 
+def owns_nested_timestamp(server):
+    made = Client(server).must("POST", f"{CORE}/replicationcontrollers?dryRun=All",
+                               {"metadata": {"name": "a"}, "spec": {"template": pod()[1]}})
+    return "f:creationTimestamp" in made["metadata"]["managedFields"][0]["fieldsV1"]["f:spec"]["f:template"]["f:metadata"]
+
+
 def case_upstream_versions(server):
+    assert owns_nested_timestamp(server)
     compare(server, "1.32", REQUESTS)
 
 
 def case_upstream134_versions(server):
+    assert not owns_nested_timestamp(server)
     compare(server, "1.34", {**REQUESTS, **NEWER_REQUESTS})
     restart(server, "1.34", "--feature-gates=" + ",".join(f"{name}=true" for name in LATER_GATES))
     compare(server, "1.34 with later gates", {**REQUESTS, **NEWER_REQUESTS})

@@ -230,7 +230,7 @@ static void fields_of_objects(void **state)
         print_message("%s\n", cases[i].object);
         sets_init(&s);
         buf_init(&text);
-        typed = (struct kube_typed){&s.arena, s.doc, NULL};
+        typed = (struct kube_typed){.arena = &s.arena, .doc = s.doc};
         assert_int_equal(kube_typed_fields(&typed, message_of(cases[i].type),
                                            tree_into(s.doc, cases[i].object), &set),
                          0);

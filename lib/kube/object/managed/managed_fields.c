@@ -95,7 +95,8 @@ int managed_init(struct managed *m, const struct kube_manager *manager)
 
     *m = (struct managed){.manager = manager};
     arena_init(&m->arena, MANAGED_SCRATCH_MAX);
-    m->typed = (struct kube_typed){&m->arena, manager->doc, manager->custom};
+    m->typed =
+        (struct kube_typed){&m->arena, manager->doc, manager->custom, manager->has_null_timestamps};
     err = managed_make_strip(m);
     return err != 0 ? err : managed_make_reset(m);
 }

@@ -27,6 +27,8 @@ struct kube_manager {
     const char *subresource;              /* "status"; "" for the object itself */
     int64_t now_s;
     bool has_status; /* the status is a subresource: the object's own writers never own it */
+    /* Before 1.34, nested metadata had `creationTimestamp: null`, which its writer owned. */
+    bool has_null_timestamps;
     /* For kinds whose versions have different fields; otherwise NULL. Makes a copy of `object` in
      * another version. KVS_E_INVALID if that cannot be done; KVS_E_NOMEM. */
     int (*convert)(void *ctx,

@@ -18,6 +18,7 @@ struct kube_typed {
     struct arena *arena;
     yyjson_mut_doc *doc;                  /* of all objects, and of the keys in sets */
     const struct kube_structural *custom; /* what objects without a `type` are: custom resources */
+    bool has_null_timestamps;             /* as in struct kube_manager */
 };
 
 /* What differs between two objects. */

@@ -1,7 +1,9 @@
 /* Typed trees: the fields of an object, and what two objects differ in. */
 #include "base/assert.h"
+#include "base/view.h"
 #include "kube/object/json/tree.h"
 #include "kube/object/managed/typed_int.h"
+#include "kube/schema_sizes.h"
 
 /* ---- the fields of an object ---- */
 
@@ -185,6 +187,17 @@ static int compare_below(const struct kube_typed *t,
     return err;
 }
 
+static int add_timestamp(const struct kube_typed *t, struct kube_field_node *metadata)
+{
+    struct kube_field_node node = {
+        .element = {.kind = KUBE_ELEMENT_FIELD, .name = VIEW_LITERAL("creationTimestamp")},
+        .is_member = true};
+    const struct kube_field_set *set;
+    int err = kube_field_set_make(t->arena, &node, 1, &set);
+
+    return err != 0 ? err : kube_field_set_union(t->arena, metadata->below, set, &metadata->below);
+}
+
 static int compare_values(const struct kube_typed *t,
                           const struct typed_at *at,
                           yyjson_mut_val *from,
@@ -192,14 +205,20 @@ static int compare_values(const struct kube_typed *t,
                           struct difference *d)
 {
     const struct typed_at settled = typed_settle(at, from, to);
+    int err = 0;
 
     if (settled.shape == TYPED_LEAF || (typed_is_empty(from) && typed_is_empty(to))) {
         compare_leaves(from, to, d);
-        return 0;
+    } else {
+        d->added.is_member = from == NULL;
+        d->removed.is_member = to == NULL;
+        err = compare_below(t, &settled, from, to, d);
     }
-    d->added.is_member = from == NULL;
-    d->removed.is_member = to == NULL;
-    return compare_below(t, &settled, from, to, d);
+    if (err == 0 && t->has_null_timestamps && (from == NULL || to == NULL) &&
+        settled.message == kube_message_at(KUBE_MESSAGE_META_V1_OBJECTMETA)) {
+        err = add_timestamp(t, from == NULL ? &d->added : &d->removed);
+    }
+    return err;
 }
 
 int kube_typed_compare(const struct kube_typed *t,

@@ -105,7 +105,8 @@ static int request_manager(struct kube_request *q, struct request_manager *m)
         .api_version = view_make(m->api_version, (size_t)len),
         .subresource = q->route->sub == KUBE_SUB_NONE ? "" : kube_subresource_name(q->route->sub),
         .now_s = (int64_t)(clock->wall_ns(clock->ctx) / 1000000000),
-        .has_status = (r->subresources & KUBE_SUB_STATUS) != 0};
+        .has_status = (r->subresources & KUBE_SUB_STATUS) != 0,
+        .has_null_timestamps = kube_gates_minor(&q->registry->gates) < 34};
     if (r->custom == NULL && !request_is_action(q) && kube_resource_has_versions(r)) {
         m->manager.convert = manager_convert;
         m->manager.ctx = q;
