@@ -15,6 +15,7 @@ from oci_archive import Archive, libraries  # noqa: E402
 PUBLIC = "registry.k8s.io"
 PRIVATE = "gcr.io"
 PROGRAMS = ("e2e.test", "ginkgo", "kubectl", "agnhost", "nonewprivs", "pause", "regression-issue-74839", "sample-apiserver")
+OPTIONAL_PROGRAMS = ("hostpathplugin", "sample-device-plugin", "resource-consumer")
 # Debian's busybox has no printenv, and its shell drops variables with a dash in the name.
 BASIC_TOOLS = ("bash", "printenv")
 NETWORK_TOOLS = ("curl", "dig", "getent", "ip", "nc", "ss")
@@ -111,8 +112,8 @@ def _images(suite: str) -> dict[str, Image]:
     tools = _add_tools(Layer(), "usr/bin", NETWORK_TOOLS).finish()
     agnhost = _program(suite, "agnhost")
     dns = [_program(suite, "coredns")] if os.path.exists(f"{suite}/coredns") else []
-    plugins = [name for name in ("hostpathplugin", "sample-device-plugin") if os.path.exists(f"{suite}/{name}")]
-    return {
+    optional = [name for name in OPTIONAL_PROGRAMS if os.path.exists(f"{suite}/{name}")]
+    images: dict[str, Image] = {
         "busybox": ([_own_shell()], {"Cmd": ["sh"]}),
         "alpine": ([], {"Cmd": ["sh"]}),
         "nonroot": ([], {"Cmd": ["sh"], "User": "1234"}),
@@ -125,9 +126,12 @@ def _images(suite: str) -> dict[str, Image]:
         "httpd": _web_server("usr/local/apache2/htdocs"),
         "nginx": _web_server("usr/share/nginx/html"),
         **{name: ([_program(suite, name)], {"Entrypoint": [f"/{name}"]})
-           for name in ("sample-apiserver", "regression-issue-74839", *plugins)},
+           for name in ("sample-apiserver", "regression-issue-74839", *optional)},
         **{pet: ([agnhost, _file("data.json", f'{{"image": "{pet}.jpg"}}\n'.encode())],
                  {"Entrypoint": ["/agnhost"], "Cmd": ["test-webserver"]}) for pet in ("nautilus", "kitten")}}
+    if "resource-consumer" in images:
+        images["resource-consumer"][0].append(_program(suite, "consume-cpu", "consume-cpu/consume-cpu"))
+    return images
 
 
 def write(folder: str, suite: str) -> tuple[str, str]:
