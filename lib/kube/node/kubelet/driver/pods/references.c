@@ -177,8 +177,9 @@ static void want_all(struct pod *p)
 static bool is_settled(const struct reference *s)
 {
     yyjson_mut_val *object = yyjson_mut_doc_get_root(s->doc);
+    yyjson_mut_val *owner = kube_json_get(kube_json_get(object, "spec"), "claimRef");
 
-    return s->kind == REFERENCE_VOLUME ||
+    return (s->kind == REFERENCE_VOLUME && kube_json_get_str(owner, "uid").len > 0) ||
            (s->kind == REFERENCE_CLAIM &&
             kube_json_is(kube_json_get(object, "status"), "phase", "Bound"));
 }
