@@ -181,6 +181,40 @@ def case_volume_is_attached_and_detached(s):
     s.look("detached")
 
 
+def disk_nodes(s):
+    for name in "ab":
+        s.node(name, "metadata: {annotations: {volumes.kubernetes.io/controller-managed-attach-detach: 'true'}}")
+
+
+def case_disk_moves_after_its_release(s):
+    name = "'kubernetes.io/iscsi/127.0.0.1:iqn.2000-01.test:moves:3'"
+    disk_nodes(s)
+    volume(s, "v", "csi: null, iscsi: {targetPortal: 127.0.0.1, iqn: 'iqn.2000-01.test:moves', lun: 3}")
+    bound(s)
+    s.look("bound")
+    s.pod("p", f"nodeName: $NS-a, {USES}")
+    s.wait("Node/a", f"status: {{volumesAttached: [{{name: {name}}}]}}")
+    s.patch("Node/a", f"status: {{volumesInUse: [{name}]}}", "status")
+    s.pod("q", f"nodeName: $NS-b, {USES}")
+    s.event("FailedAttachVolume")
+    s.look("refused")
+    s.delete("Pod/p")
+    s.gone("Pod/p")
+    s.look("still in use")
+    s.patch("Node/a", "status: {volumesInUse: null}", "status")
+    s.wait("Node/b", f"status: {{volumesAttached: [{{name: {name}}}]}}")
+    s.look("moved")
+
+
+def case_disk_in_a_pod_is_attached(s):
+    disk_nodes(s)
+    s.pod("p", "nodeName: $NS-a, volumes: [{name: v, fc: {targetWWNs: [50a1, 50a2], lun: 2}}]")
+    s.pod("q", "nodeName: $NS-b, volumes: [{name: v, fc: {wwids: [36a1, 36a2]}}]")
+    s.running(2)
+    s.event("SuccessfulAttachVolume")
+    s.look("attached")
+
+
 def case_volume_needs_no_attachment(s):
     attachable(s, "attachRequired: false")
     s.look("no attachment")

@@ -5,7 +5,8 @@
  *   a pod of the node claims a volume --> VolumeAttachment --(attached)--> the node's status
  *                                            --> its kubelet mounts the volume
  *
- * attacher_detach.c handles volumes that are no longer used. */
+ * attacher_detach.c handles volumes that are no longer used, attacher_disks.c iSCSI and Fibre
+ * Channel. */
 #include <stdio.h>
 
 #include "base/attr.h"
@@ -15,9 +16,9 @@
 #include "kube/control/controllers/pod_claims.h"
 #include "kube/control/controllers/sync.h"
 #include "kube/object/meta/object_meta.h"
+#include "kube/object/volume/disk.h"
 
 enum { SOON_MS = 2000, RETRY_MS = 15000 };
-#define ORDERED_NS UINT64_C(10000000000)
 
 /* --- what pods want --------------------------------------------------------------------------- */
 
@@ -42,7 +43,7 @@ static void want_volume(struct control_sync *s, struct wanting *w, yyjson_mut_va
     struct kvs_view name = kube_meta_name(volume);
     struct attach_wanted *one = w->list;
 
-    while (one != NULL && !view_equal(one->name, name)) {
+    while (one != NULL && (one->is_disk || !view_equal(one->name, name))) {
         one = one->next;
     }
     if (one == NULL && source != NULL && attaches(s, driver)) {
@@ -63,6 +64,54 @@ static void want_volume(struct control_sync *s, struct wanting *w, yyjson_mut_va
     }
 }
 
+/* `volume` is the PersistentVolume of `spec`, or NULL if that is a pod's volume. */
+static void
+want_disk(struct control_sync *s, struct wanting *w, yyjson_mut_val *spec, yyjson_mut_val *volume)
+{
+    struct attach_wanted *one = w->list;
+    struct kvs_view unique;
+
+    if (!volume_is_disk(spec)) {
+        return;
+    }
+    unique = volume_disk_name(spec, s->arena);
+    while (one != NULL && !view_equal(one->unique, unique)) {
+        one = one->next;
+    }
+    if (one == NULL) {
+        one = arena_alloc(s->arena, sizeof *one);
+        if (one == NULL || unique.data == NULL) {
+            s->edit.failed = true;
+            return;
+        }
+        *one = (struct attach_wanted){.next = w->list, .is_disk = true, .unique = unique};
+        w->list = one;
+    }
+    if (attacher_is_shareable(one)) { /* the strictest use counts */
+        one->volume = volume;
+        one->name = volume != NULL ? kube_meta_name(volume) : kube_json_get_str(spec, "name");
+    }
+    if (one->n_pods < ARRAY_LEN(one->pods)) {
+        one->pods[one->n_pods++] = w->pod;
+    }
+}
+
+static void want_inline(struct control_sync *s, struct wanting *w)
+{
+    yyjson_mut_arr_iter it =
+        yyjson_mut_arr_iter_with(kube_json_get(kube_json_get(w->pod, "spec"), "volumes"));
+    yyjson_mut_val *volume;
+
+    while ((volume = yyjson_mut_arr_iter_next(&it)) != NULL) {
+        want_disk(s, w, volume, NULL);
+    }
+}
+
+static bool may_want(const struct kube_item *pod)
+{
+    return pod_may_have_claims(pod) || attacher_pod_may_have_disks(pod);
+}
+
 /* Retries later if the claim is not bound yet. */
 static void want_claim(struct control_sync *s, struct kvs_view name, void *ctx)
 {
@@ -77,6 +126,7 @@ static void want_claim(struct control_sync *s, struct kvs_view name, void *ctx)
     if (volume != NULL && claim != NULL &&
         view_equal(kube_json_get_str(owner, "uid"), kube_meta_uid(claim))) {
         want_volume(s, w, volume);
+        want_disk(s, w, kube_json_get(volume, "spec"), volume);
     } else {
         control_again(s, SOON_MS);
     }
@@ -98,9 +148,10 @@ static struct attach_wanted *wanted_on(struct control_sync *s, struct kvs_view n
     size_t n = control_find(s, "pods", &here, &pods);
 
     for (size_t i = 0; i < n && !s->edit.failed; i++) {
-        if (pod_may_have_claims(pods[i]) && !has_ended(pods[i])) {
+        if (may_want(pods[i]) && !has_ended(pods[i])) {
             w.pod = control_read(s, pods[i]);
             pod_each_claim(s, w.pod, want_claim, &w);
+            want_inline(s, &w);
         }
     }
     return w.list;
@@ -140,9 +191,9 @@ users_on(struct control_sync *s, struct kvs_view node, yyjson_mut_val *volume)
     return names;
 }
 
-static bool is_shareable(yyjson_mut_val *volume)
+bool attacher_is_shareable(const struct attach_wanted *w)
 {
-    yyjson_mut_val *modes = kube_json_get(kube_json_get(volume, "spec"), "accessModes");
+    yyjson_mut_val *modes = kube_json_get(kube_json_get(w->volume, "spec"), "accessModes");
     yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(modes);
     yyjson_mut_val *mode;
 
@@ -152,7 +203,7 @@ static bool is_shareable(yyjson_mut_val *volume)
             return true;
         }
     }
-    return false;
+    return w->volume == NULL;
 }
 
 /* True if it is in the cache, or was created too recently to be there. */
@@ -170,7 +221,7 @@ static const struct attachment *elsewhere(struct control_sync *s, const struct a
     struct kube_keymap_at at = {0, 0};
     const struct attachment *a;
 
-    while (!is_shareable(w->volume) &&
+    while (!attacher_is_shareable(w) &&
            (a = kube_keymap_next(&state->attachments, &at, NULL)) != NULL) {
         if (view_equal(a->volume, w->name) && !view_equal_str(a->name, w->id) && exists(s, a)) {
             return a;
@@ -179,12 +230,11 @@ static const struct attachment *elsewhere(struct control_sync *s, const struct a
     return NULL;
 }
 
-static void refuse(struct control_sync *s,
-                   const struct attach_wanted *w,
-                   const struct attachment *other,
-                   struct kvs_view node)
+void attacher_tell_refusal(struct control_sync *s,
+                           const struct attach_wanted *w,
+                           struct kvs_view other)
 {
-    struct kvs_view users = users_on(s, other->node, w->volume);
+    struct kvs_view users = users_on(s, other, w->volume);
     struct kvs_view text =
         users.len > 0
             ? sync_print(s,
@@ -196,10 +246,9 @@ static void refuse(struct control_sync *s,
                          "attached to one node and can't be attached to another",
                          PRINT_VIEW(w->name));
 
-    if (attacher_wait(s->state, node) && !s->edit.failed) {
+    if (!s->edit.failed) {
         tell_pods(s, w, true, "FailedAttachVolume", text.data);
     }
-    control_again(s, RETRY_MS);
 }
 
 static void attach(struct control_sync *s, const struct attach_wanted *w, struct kvs_view node)
@@ -210,7 +259,10 @@ static void attach(struct control_sync *s, const struct attach_wanted *w, struct
     yyjson_mut_val *spec = edit_object(&s->edit, object, "spec");
 
     if (other != NULL) {
-        refuse(s, w, other, node);
+        if (attacher_wait(s->state, node)) {
+            attacher_tell_refusal(s, w, other->node);
+        }
+        control_again(s, RETRY_MS);
         return;
     }
     edit_text(&s->edit, edit_object(&s->edit, object, "metadata"), "name", view_str(w->id));
@@ -223,22 +275,25 @@ static void attach(struct control_sync *s, const struct attach_wanted *w, struct
 
 /* --- the node's status ------------------------------------------------------------------------ */
 
-static bool has_listed(yyjson_mut_val *list, struct kvs_view unique)
+void attacher_tell_success(struct control_sync *s, const struct attach_wanted *w)
 {
-    yyjson_mut_arr_iter it = yyjson_mut_arr_iter_with(list);
-    yyjson_mut_val *item;
+    tell_pods(
+        s, w, false, "SuccessfulAttachVolume",
+        sync_print(s, "AttachVolume.Attach succeeded for volume \"%.*s\" ", PRINT_VIEW(w->name))
+            .data);
+}
 
-    while ((item = yyjson_mut_arr_iter_next(&it)) != NULL) {
-        if (view_equal(kube_json_get_str(item, "name"), unique)) {
-            return true;
-        }
-    }
-    return false;
+void attacher_list(struct control_sync *s, yyjson_mut_val *list, struct kvs_view unique)
+{
+    yyjson_mut_val *entry = edit_new(&s->edit);
+
+    edit_text(&s->edit, entry, "name", unique);
+    edit_text(&s->edit, entry, "devicePath", VIEW_LITERAL(""));
+    edit_push(&s->edit, list, entry);
 }
 
 /* True if the volume may be mounted. The success event is recorded only once. */
-static bool
-is_attached(struct control_sync *s, const struct attach_wanted *w, yyjson_mut_val *before)
+static bool is_attached(struct control_sync *s, const struct attach_wanted *w, yyjson_mut_val *node)
 {
     const struct kube_item *item =
         control_item(s->control, "volumeattachments", view_make("", 0), view_str(w->id));
@@ -247,11 +302,8 @@ is_attached(struct control_sync *s, const struct attach_wanted *w, yyjson_mut_va
     if (a == NULL || a->is_deleting) {
         return false;
     }
-    if (a->is_attached && !has_listed(before, w->unique)) {
-        tell_pods(
-            s, w, false, "SuccessfulAttachVolume",
-            sync_print(s, "AttachVolume.Attach succeeded for volume \"%.*s\" ", PRINT_VIEW(w->name))
-                .data);
+    if (a->is_attached && !volume_is_listed(node, "volumesAttached", w->unique)) {
+        attacher_tell_success(s, w);
     } else if (!a->is_attached && a->error.len > 0) {
         tell_pods(s, w, true, "FailedAttachVolume",
                   sync_print(s, "AttachVolume.Attach failed for volume \"%.*s\" : %.*s",
@@ -272,15 +324,15 @@ static void list_attached(struct control_sync *s,
     yyjson_mut_val *patch = edit_new(&s->edit);
 
     for (const struct attach_wanted *w = wanted; w != NULL; w = w->next) {
-        if (is_attached(s, w, before)) {
-            yyjson_mut_val *entry = edit_new(&s->edit);
-
-            edit_text(&s->edit, entry, "name", w->unique);
-            edit_text(&s->edit, entry, "devicePath", VIEW_LITERAL(""));
-            edit_push(&s->edit, after, entry);
+        if (!w->is_disk && is_attached(s, w, object)) {
+            attacher_list(s, after, w->unique);
         }
     }
-    if (kube_json_equal(before, after) ||
+    if (attacher_list_disks(s, wanted, node, object, after) && object != NULL) {
+        edit_text(&s->edit, edit_object(&s->edit, patch, "metadata"), "resourceVersion",
+                  kube_json_get_str(kube_meta_get(object), "resourceVersion"));
+    }
+    if (object == NULL || kube_json_equal(before, after) ||
         (kube_json_is_empty(before) && kube_json_is_empty(after))) {
         return;
     }
@@ -319,17 +371,17 @@ static void attacher_sync(struct control_sync *s, struct kvs_view key)
     const struct kube_cache *cache = control_cache(s->control, "volumeattachments");
     const struct kube_item *node = control_item(s->control, "nodes", view_make("", 0), key);
     const struct attach_wanted *wanted = node != NULL ? wanted_on(s, key) : NULL;
+    const struct attacher *state = s->state;
     yyjson_mut_val *object;
     struct kube_keymap_at at = {0, 0};
     const struct kube_item *item;
 
-    if (s->edit.failed || (wanted == NULL && cache->objects.count == 0)) {
+    if (s->edit.failed || (wanted == NULL && cache->objects.count == 0 && state->holds.count == 0 &&
+                           !attacher_node_may_have_disks(node))) {
         return;
     }
     object = control_read(s, node);
-    if (node != NULL) {
-        list_attached(s, wanted, key, object);
-    }
+    list_attached(s, wanted, key, object);
     while ((item = kube_keymap_next(&cache->objects, &at, NULL)) != NULL && !s->edit.failed) {
         struct attachment *a = attacher_read(s->state, item);
 
@@ -342,8 +394,8 @@ static void attacher_sync(struct control_sync *s, struct kvs_view key)
         }
     }
     for (const struct attach_wanted *w = wanted; w != NULL && !s->edit.failed; w = w->next) {
-        if (control_item(s->control, "volumeattachments", view_make("", 0), view_str(w->id)) ==
-            NULL) {
+        if (!w->is_disk && control_item(s->control, "volumeattachments", view_make("", 0),
+                                        view_str(w->id)) == NULL) {
             attach(s, w, key);
         }
     }
@@ -368,7 +420,7 @@ attacher_map_pod(struct control_map *m, const struct kube_item *old, const struc
     struct kvs_view before = {NULL, 0};
     struct kvs_view after = {NULL, 0};
 
-    if (!pod_may_have_claims(now != NULL ? now : old)) {
+    if (!may_want(now != NULL ? now : old)) {
         return;
     }
     if (old != NULL && now != NULL) {

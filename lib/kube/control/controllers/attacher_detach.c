@@ -68,24 +68,33 @@ static void let_go(struct control_sync *s, const struct attachment *a)
     (void)control_delete(s, "volumeattachments", item->namespace, item->name, item->uid, -1, NULL);
 }
 
+bool attacher_may_detach(struct control_sync *s,
+                         const struct kube_item *node,
+                         yyjson_mut_val *object,
+                         bool in_use,
+                         uint64_t *unwanted_ns)
+{
+    bool silent = node == NULL || !node->is_ready;
+    uint64_t waited_ns;
+
+    *unwanted_ns = *unwanted_ns != 0 ? *unwanted_ns : s->now_ns;
+    waited_ns = s->now_ns - *unwanted_ns;
+    if (!in_use || is_out_of_service(object) || (silent && waited_ns >= PATIENCE_NS)) {
+        return true;
+    }
+    if (silent) { /* a ready node reports the unmount */
+        control_again(s, (PATIENCE_NS - waited_ns) / 1000000 + 1);
+    }
+    return false;
+}
+
 void attacher_detach(struct control_sync *s,
                      const struct kube_item *node,
                      yyjson_mut_val *object,
                      struct attachment *a)
 {
-    uint64_t waited_ns;
-    bool silent;
-
-    if (a->is_deleting) {
-        return;
-    }
-    a->unwanted_ns = a->unwanted_ns != 0 ? a->unwanted_ns : s->now_ns;
-    waited_ns = s->now_ns - a->unwanted_ns;
-    silent = node == NULL || !node->is_ready;
-    if (!is_in_use(s, object, a) || is_out_of_service(object) ||
-        (silent && waited_ns >= PATIENCE_NS)) {
+    if (!a->is_deleting &&
+        attacher_may_detach(s, node, object, is_in_use(s, object, a), &a->unwanted_ns)) {
         let_go(s, a);
-    } else if (silent) { /* a ready node reports the unmount */
-        control_again(s, (PATIENCE_NS - waited_ns) / 1000000 + 1);
     }
 }

@@ -6,6 +6,8 @@
 #include "kube/control/runner/control.h"
 #include "kube/object/volume/csi.h"
 
+#define ORDERED_NS UINT64_C(10000000000) /* until a write must be in the cache */
+
 /* A VolumeAttachment, read once per version. */
 struct attachment {
     struct kvs_view name; /* the key; strings are stored after the struct */
@@ -24,6 +26,8 @@ struct attachment {
 struct attacher {
     struct kube_keymap attachments; /* struct attachment by name */
     struct kube_keymap waiting;     /* nodes waiting for another node to release a volume */
+    struct kube_keymap holds;       /* attacher_disks.c */
+    bool knows_holds;               /* those of all nodes have been read */
 };
 
 /* --- attacher_memory.c --- */
@@ -50,13 +54,21 @@ void attacher_wake(struct control_map *m);
 /* A volume that pods of the node use. */
 struct attach_wanted {
     struct attach_wanted *next;
-    yyjson_mut_val *volume;  /* the PersistentVolume */
+    yyjson_mut_val *volume;  /* the PersistentVolume; NULL for a disk in a pod */
+    bool is_disk;            /* iSCSI or Fibre Channel; it has no `id` */
     struct kvs_view name;    /* the volume's name */
     char id[CSI_ID_BYTES];   /* of the attachment */
     struct kvs_view unique;  /* its name in the node's status */
     yyjson_mut_val *pods[8]; /* receive events; further pods get none */
     size_t n_pods;
 };
+
+/* True if an unwanted volume may leave the node now. `unwanted_ns` is 0 at the first call. */
+bool attacher_may_detach(struct control_sync *s,
+                         const struct kube_item *node,
+                         yyjson_mut_val *object,
+                         bool in_use,
+                         uint64_t *unwanted_ns);
 
 /* Deletes an unwanted attachment once the node no longer uses the volume. */
 void attacher_detach(struct control_sync *s,
@@ -66,5 +78,30 @@ void attacher_detach(struct control_sync *s,
 
 /* "kubernetes.io/csi/DRIVER^HANDLE"; empty if there is no such CSI volume. */
 struct kvs_view attacher_unique(struct control_sync *s, struct kvs_view volume);
+
+/* --- attacher.c --- */
+
+bool attacher_is_shareable(const struct attach_wanted *w);
+/* Events for the volume's pods. `other` is the node that has it. */
+void attacher_tell_success(struct control_sync *s, const struct attach_wanted *w);
+void attacher_tell_refusal(struct control_sync *s,
+                           const struct attach_wanted *w,
+                           struct kvs_view other);
+/* Appends an entry of volumesAttached. */
+void attacher_list(struct control_sync *s, yyjson_mut_val *list, struct kvs_view unique);
+
+/* --- attacher_disks.c --- */
+
+/* Without parsing; true may be wrong. */
+bool attacher_pod_may_have_disks(const struct kube_item *pod);
+bool attacher_node_may_have_disks(const struct kube_item *node);
+
+/* Appends the disks that the node may use to `list`. `object` is NULL for a deleted node. True if
+ * the result is valid only for this version of the node. */
+bool attacher_list_disks(struct control_sync *s,
+                         const struct attach_wanted *wanted,
+                         struct kvs_view name,
+                         yyjson_mut_val *object,
+                         yyjson_mut_val *list);
 
 #endif

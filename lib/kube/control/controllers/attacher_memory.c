@@ -154,7 +154,7 @@ void attacher_wake(struct control_map *m)
 void attacher_fini(void *state)
 {
     struct attacher *a = state;
-    struct kube_keymap *const maps[] = {&a->attachments, &a->waiting};
+    struct kube_keymap *const maps[] = {&a->attachments, &a->waiting, &a->holds};
 
     for (size_t i = 0; i < ARRAY_LEN(maps); i++) {
         struct kube_keymap_at at = {0, 0};
