@@ -46,7 +46,8 @@ static int program_spawn(struct program *p, const struct program_options *o)
     }
     err = o->own_group ? posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETPGROUP) : 0;
     for (int i = 0; i < PROGRAM_END_COUNT && err == 0; i++) {
-        err = posix_spawn_file_actions_adddup2(&actions, p->ends[i], i);
+        err = posix_spawn_file_actions_adddup2(&actions, p->ends[o->joins_output && i > 0 ? 1 : i],
+                                               i);
     }
     if (err == 0) {
         err = posix_spawnp(&p->pid, o->argv[0], &actions, &attributes, (char *const *)o->argv,
@@ -98,6 +99,7 @@ int program_start(struct program *p, const struct program_options *options, stru
 {
     int err = 0;
 
+    p->joins_output = options->joins_output;
     for (int i = 0; i < PROGRAM_END_COUNT; i++) {
         p->ends[i] = memfd_create("program", MFD_CLOEXEC);
         err = p->ends[i] < 0 ? KVS_E_NOMEM : err;
@@ -144,6 +146,8 @@ int program_finish(struct program *p, const char *name, struct buf *output, stru
 
     if (err == 0 && output != NULL) {
         err = file_read(p->ends[1], output);
+    } else if (p->joins_output && output != NULL) {
+        (void)file_read(p->ends[1], output);
     }
     program_close(p);
     return err;

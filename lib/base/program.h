@@ -22,13 +22,15 @@ enum { PROGRAM_END_COUNT = 3 };
 struct program {
     pid_t pid;
     int ends[PROGRAM_END_COUNT]; /* standard input, output and error */
+    bool joins_output;
 };
 
 struct program_options {
     const char *const *argv;
     const char *const *environment; /* "NAME=value", ends with NULL; NULL: this process's */
     struct kvs_view input;
-    bool own_group; /* a new process group, whose ID is `pid` */
+    bool own_group;    /* a new process group, whose ID is `pid` */
+    bool joins_output; /* the output includes standard error, and is returned after a failure too */
 };
 
 /* Does not block. After success, call program_finish once. Errors as program_run. */

@@ -29,6 +29,7 @@ const struct field kubelet_fields[] = {
     {"cgroupRoot", USED, TEXT, SHOWN(STRING, cgroup_root)},
     {"cgroupDriver", USED, TEXT, SHOWN(STRING, cgroup_driver)},
     {"staticPodPath", USED, TEXT, SHOWN(STRING, static_pods)},
+    {"volumePluginDir", USED, TEXT, SHOWN(STRING, volume_plugin_dir)},
     {"containerRuntimeEndpoint", USED, TEXT, SHOWN(STRING, runtime_endpoint)},
     {"cgroupsPerQOS", USED, BOOL, SHOWN(BOOL, cgroups_per_qos)},
     {"enforceNodeAllocatable", REFUSED, LIST, .values = "[\"pods\"] [\"none\"]",
@@ -172,7 +173,6 @@ const struct field kubelet_fields[] = {
     {"topologyManagerPolicyOptions", REFUSED, MAP, .values = ""},
     {"topologyManagerScope", IGNORED, TEXT, .values = "\"container\""},
     {"tracing", IGNORED, MAP, .values = ""},
-    {"volumePluginDir", IGNORED, TEXT, .values = ""},
     {"volumeStatsAggPeriod", IGNORED, TEXT, .values = ""},
     {0},
 };

@@ -4,6 +4,7 @@ import os
 import subprocess
 import sys
 
+import cases_flex
 from cases_volumes import EMPTY, SLEEP, at, claim, claim_of_class
 from space import Skip, alone, container, equal
 
@@ -43,6 +44,18 @@ def expect_label(s, pod, label, paths):
     """Looks through the container's root, because its busybox cannot print labels."""
     seen = s.cluster.on_node(f"cd /proc/{process(s, pod)}/root; stat -L -c %C {paths}")
     equal(dict(zip(paths.split(), seen.split())), dict.fromkeys(paths.split(), label))
+
+
+@alone
+def case_flex_capability(s):
+    need_selinux(s)
+    cases_flex.install(s, "usual")
+    cases_flex.install(s, "fixed", selinuxRelabel=False)
+    cases_flex.prepare(s)
+    start(s, "p", [{"name": name, **cases_flex.flex(name)} for name in ("usual", "fixed")], **with_level(ONE))
+    s.wait_ready("p")
+    expect_label(s, "p", file_label(ONE), "usual")
+    expect_label(s, "p", NODE_FILE, "fixed")
 
 
 @alone

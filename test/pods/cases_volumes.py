@@ -226,15 +226,15 @@ def case_annotating_refreshes_volumes(s):
 def case_unsupported_volumes_are_refused(s):
     if s.is_upstream:
         raise Skip("Kubernetes' kubelet has these types")
-    iscsi = {"iscsi": {"targetPortal": "127.0.0.1", "iqn": "iqn.2000-01.test:a", "lun": 0}}
-    sources = {"iscsi": (iscsi, "volumes of type iscsi are not supported"),
+    rbd = {"rbd": {"monitors": ["127.0.0.1"], "image": "a"}}
+    sources = {"rbd": (rbd, "volumes of type rbd are not supported"),
                "git": ({"gitRepo": {"repository": "none"}}, "volumes of type gitRepo are not supported"),
                "tape": ({"emptyDir": {"medium": "Tape"}}, 'storage medium "Tape" is not supported'),
                "huge": ({"emptyDir": {"medium": "HugePages"}}, "there is no resource request for huge pages"),
                "nfs": ({**claim(s, "n", nfs={"server": "127.0.0.1", "path": "/"}, mountOptions=["nfsvers=9"]), "name": "v"},
                        f'MountVolume.SetUp failed for volume "{s.name}-n" : mount: '),
                "option": ({"nfs": {"server": "--help", "path": "/"}}, "is not a server's name"),
-               "claimed": (claim(s, "v", **iscsi), "neither csi, hostPath, local nor nfs")}
+               "claimed": (claim(s, "v", **rbd), "has a type that this kubelet does not support")}
     for name, (source, _) in sources.items():
         s.pod(name, container(SLEEP, volumeMounts=[at("v")]), volumes=[{"name": "v", **source}])
     for name, (_, text) in sources.items():

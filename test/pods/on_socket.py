@@ -5,7 +5,7 @@ import os
 import shlex
 import shutil
 import subprocess
-from typing import Any, NoReturn, Sequence
+from typing import Any, Iterator, NoReturn, Sequence
 
 import grpc
 
@@ -25,6 +25,8 @@ class OnSocket(Started):
 
     `load` is the runtime's command that imports an image archive; `driver` is its cgroup driver.
     """
+
+    kubelet: "subprocess.Popen[bytes]"
 
     def __init__(self, bindir: str, images: Sequence[str], socket: str, load: str, driver: str) -> None:
         super().__init__(bindir, 1, images)
@@ -57,14 +59,28 @@ class OnSocket(Started):
                        "staticPodPath": self.manifests, "fileCheckFrequency": "1s",
                        "evictionHard": {"memory.available": "1Mi"}, "imageGCHighThresholdPercent": 100}, file)
         self.cleanup.callback(real_node.remove_cgroups, name)
-        with open(f"{self.root}/kubelet.log", "wb") as log:
-            kubelet = self.cleanup.enter_context(subprocess.Popen(
+        self.cleanup.callback(self._stop_kubelet)
+        self._run_kubelet()
+
+    def _stop_kubelet(self) -> None:
+        self.kubelet.terminate()
+        self.kubelet.wait()
+
+    @contextlib.contextmanager
+    def without_kubelet(self) -> Iterator[None]:
+        self.kubelet.kill()
+        self.kubelet.wait()
+        yield
+        self._run_kubelet()
+
+    def _run_kubelet(self) -> None:
+        with open(f"{self.root}/kubelet.log", "ab") as log:
+            self.kubelet = subprocess.Popen(
                 [f"{self.bindir}/kubelet", f"--config={self.root}/kubelet.json", f"--kubeconfig={self.kubeconfig}",
-                 f"--root-dir={self.root}/kubelet", f"--hostname-override={self.nodes[0]}"], stdout=log, stderr=log))
-        self.cleanup.callback(kubelet.terminate)
+                 f"--root-dir={self.root}/kubelet", f"--hostname-override={self.nodes[0]}"], stdout=log, stderr=log)
 
         def is_ready() -> bool:
-            if kubelet.poll() is not None:
+            if self.kubelet.poll() is not None:
                 raise AssertionError(f"the kubelet has ended:\n{self.logs()}")
             ready = "jsonpath={..conditions[?(@.type=='Ready')].status}"
             return self.kubectl("get", "node", self.nodes[0], "-o", ready, check=False) == "True"

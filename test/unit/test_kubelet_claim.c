@@ -54,14 +54,14 @@ static void claims(void **state)
          "MountVolume.NodeAffinity check failed for volume \"pv-1\" : no matching "
          "NodeSelectorTerms"},
         {CLAIM, "{'metadata':{'uid':'c-1'}," BOUND "}", VOLUME(OF_CLAIM "'volumeMode':'Block',"),
-         "volume pv-1 has volumeMode Block, which only csi and local volumes can have"},
+         "volume pv-1 has volumeMode Block, which only csi, fc, iscsi and local volumes can have"},
         {CLAIM, "{'metadata':{'uid':'c-1'}," BOUND "}",
          "{'metadata':{'name':'pv-1'},'spec':{" OF_CLAIM
          "'volumeMode':'Block','local':{'path':'/dev/b'}}}",
          "data /dev/b local device"},
         {CLAIM, "{'metadata':{'uid':'c-1'}," BOUND "}",
-         "{'metadata':{'name':'pv-1'},'spec':{" OF_CLAIM "'iscsi':{}}}",
-         "volume pv-1 is neither csi, hostPath, local nor nfs: this kubelet supports no others"},
+         "{'metadata':{'name':'pv-1'},'spec':{" OF_CLAIM "'rbd':{}}}",
+         "volume pv-1 has a type that this kubelet does not support"},
         /* Claims that were made for a volume of the pod. */
         {"'ephemeral':{'volumeClaimTemplate':{}}", "{" OWNED "," BOUND "}", VOLUME(OF_CLAIM),
          "p-v /srv/a hostPath"},

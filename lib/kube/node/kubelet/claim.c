@@ -7,6 +7,7 @@
 #include "base/view.h"
 #include "kube/object/meta/object_meta.h"
 #include "kube/object/pod/needs.h"
+#include "kube/object/volume/disk.h"
 #include "kube/object/volume/volume.h"
 
 /* Appends a message that includes an object's name. */
@@ -179,6 +180,7 @@ int kubelet_claim_path(yyjson_mut_val *claim,
     yyjson_mut_val *options = kube_json_get(spec, "mountOptions");
     struct kvs_view group = kube_json_get_str(kube_meta_annotations(bound), KUBELET_VOLUME_GROUP);
     bool is_block = kube_json_is(spec, "volumeMode", "Block");
+    bool is_flex = kube_json_is_set(kube_json_get(spec, "flexVolume"));
     bool is_here = true;
     int err = check_bound(claim, bound, why);
 
@@ -197,14 +199,22 @@ int kubelet_claim_path(yyjson_mut_val *claim,
             .volume = kube_meta_name(bound), .csi = bound, .is_block = is_block, .group = group};
         return 0;
     }
-    if ((host != NULL || kube_json_is_set(nfs)) && is_block) {
-        return refuse_name(why, "volume ", kube_meta_name(bound),
-                           " has volumeMode Block, which only csi and local volumes can have");
+    if ((host != NULL || is_flex || kube_json_is_set(nfs)) && is_block) {
+        return refuse_name(
+            why, "volume ", kube_meta_name(bound),
+            " has volumeMode Block, which only csi, fc, iscsi and local volumes can have");
     }
-    if (kube_json_is_set(nfs)) {
+    if ((host != NULL || is_flex) && yyjson_mut_arr_size(options) > 0) {
+        return refuse_name(why, "MountVolume.MountOptionSupport check failed for volume \"",
+                           kube_meta_name(bound),
+                           "\" : mount options are not supported for this volume type");
+    }
+    if (kube_json_is_set(nfs) || is_flex || volume_is_disk(spec)) {
         *ret = (struct kubelet_claimed){
             .volume = kube_meta_name(bound),
             .nfs = nfs,
+            .external = kube_json_is_set(nfs) ? NULL : spec,
+            .is_block = is_block,
             .option_text = kube_json_get_str(kube_meta_annotations(bound),
                                              "volume.beta.kubernetes.io/mount-options"),
             .mount_options = options,
@@ -212,14 +222,8 @@ int kubelet_claim_path(yyjson_mut_val *claim,
         return 0;
     }
     if (host == NULL && local == NULL) {
-        return refuse_name(
-            why, "volume ", kube_meta_name(bound),
-            " is neither csi, hostPath, local nor nfs: this kubelet supports no others");
-    }
-    if (host != NULL && yyjson_mut_arr_size(options) > 0) {
-        return refuse_name(why, "MountVolume.MountOptionSupport check failed for volume \"",
-                           kube_meta_name(bound),
-                           "\" : mount options are not supported for this volume type");
+        return refuse_name(why, "volume ", kube_meta_name(bound),
+                           " has a type that this kubelet does not support");
     }
     *ret = (struct kubelet_claimed){.volume = kube_meta_name(bound),
                                     .mount_options = options,

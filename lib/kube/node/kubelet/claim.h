@@ -17,8 +17,9 @@ struct kubelet_claimed {
     bool is_exclusive;             /* ReadWriteOncePod */
     yyjson_mut_val *csi;           /* the object, if a driver mounts it; then there is no path */
     yyjson_mut_val *nfs;           /* the source of an NFS volume; there is no path either */
-    yyjson_mut_val *mount_options; /* of a local or NFS volume: a list, or NULL */
-    struct kvs_view option_text;   /* of an NFS volume: an annotation that replaces them, if set */
+    yyjson_mut_val *external;      /* the spec of a flexVolume, iscsi or fc volume; no path */
+    yyjson_mut_val *mount_options; /* a list, or NULL */
+    struct kvs_view option_text;   /* an annotation that replaces them, if set */
     struct kvs_view path;
     struct kvs_view fs_type; /* of a local volume on a device; may be empty */
     struct kvs_view group;   /* its annotation KUBELET_VOLUME_GROUP, unchecked; may be empty */

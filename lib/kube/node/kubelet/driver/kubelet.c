@@ -291,6 +291,7 @@ int kubelet_run(const struct kubelet_options *options, struct kvs_error *error)
     list_init(&k.pods);
     list_init(&k.handlers);
     list_init(&k.children);
+    list_init(&k.volume_tasks);
     list_init(&k.provider_answers);
     list_init(&k.static_pods);
     list_init(&k.csi.plugins);

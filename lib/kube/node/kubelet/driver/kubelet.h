@@ -605,6 +605,7 @@ struct kubelet {
     struct list handlers;    /* running probes and hooks; handlers.c */
     struct list children;    /* child.h */
     bool reaps_children;
+    struct list volume_tasks;     /* external/task.c */
     struct list provider_answers; /* providers.h */
     struct list static_pods;
     struct loop_timer static_timer;

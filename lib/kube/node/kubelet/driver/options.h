@@ -13,6 +13,8 @@
 #include "kube/object/json/json.h"
 #include "kube/object/schema/gates.h"
 
+#define KUBELET_VOLUME_PLUGIN_DIR "/usr/libexec/kubernetes/kubelet-plugins/volume/exec/"
+
 /* Settings from the KubeletConfiguration and from flags. Strings are borrowed from the arena or
  * from argv. Lists are separated by commas. */
 struct kubelet_settings {
@@ -43,6 +45,7 @@ struct kubelet_settings {
     bool enforce_allocatable; /* the cgroup of all pods excludes the reservations */
     const char *static_pods;  /* directory; NULL: none */
     const char *runtime_endpoint;
+    const char *volume_plugin_dir; /* NULL or empty: KUBELET_VOLUME_PLUGIN_DIR */
     unsigned max_pods;
     uint32_t lease_s;
     uint32_t status_ms; /* interval of node status checks */

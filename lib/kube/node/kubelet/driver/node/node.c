@@ -10,6 +10,7 @@
 #include "base/checksum.h"
 #include "base/view.h"
 #include "kube/node/kubelet/driver/csi/csi.h"
+#include "kube/node/kubelet/driver/external/external.h"
 #include "kube/node/kubelet/reserve.h"
 #include "kube/node/kubelet/taints.h"
 #include "kube/object/schema/version.h"
@@ -261,7 +262,7 @@ static void write_status(const struct kubelet *k, int64_t now_ms, struct buf *to
     buf_printf(to, ",\"daemonEndpoints\":{\"kubeletEndpoint\":{\"Port\":%u}},", k->settings.port);
     write_info(k, to);
     buf_append_str(to, "\"volumesInUse\":");
-    csi_write_in_use(k, to);
+    external_write_in_use(k, to);
     buf_append_str(to, ",");
     if (k->node.images.len > 0) {
         buf_append_str(to, "\"images\":");

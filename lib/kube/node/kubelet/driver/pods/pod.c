@@ -16,6 +16,7 @@
 #include "kube/object/meta/object_meta.h"
 #include "kube/node/kubelet/driver/server/measures.h"
 #include "kube/node/kubelet/driver/pods/probes.h"
+#include "kube/node/kubelet/driver/external/external.h"
 #include "kube/node/kubelet/driver/volumes/nfs.h"
 #include "kube/node/kubelet/driver/resize/resize.h"
 #include "kube/node/kubelet/driver/dra/dra.h"
@@ -245,6 +246,7 @@ void pod_step(struct pod *p)
     }
     if (p->worker->deleting || p->worker->over) {
         nfs_cancel(p);
+        external_cancel(p);
     }
     resize_step(p);
     health_show(p);

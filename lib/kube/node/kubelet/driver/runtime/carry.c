@@ -13,6 +13,7 @@
 #include "kube/node/kubelet/nul.h"
 #include "kube/node/kubelet/driver/kubelet.h"
 #include "kube/node/kubelet/driver/runtime/providers.h"
+#include "kube/node/kubelet/driver/external/external.h"
 #include "kube/node/kubelet/driver/volumes/nfs.h"
 #include "kube/node/kubelet/driver/devices/devices.h"
 #include "kube/node/kubelet/driver/dra/dra.h"
@@ -669,6 +670,17 @@ static void volumes_mounted(void *ctx, const char *why)
     }
 }
 
+static void externals_mounted(void *ctx, const char *why)
+{
+    struct work *w = ctx;
+
+    if (why != NULL) {
+        work_fail(w, NULL, why);
+    } else {
+        csi_mount(w->pod, volumes_mounted, w);
+    }
+}
+
 static void disks_mounted(void *ctx, const char *why)
 {
     struct work *w = ctx;
@@ -677,7 +689,7 @@ static void disks_mounted(void *ctx, const char *why)
         (void)snprintf(w->error.msg, sizeof w->error.msg, "%s", why);
         work_settle(w, KVS_E_IO, NULL);
     } else {
-        csi_mount(w->pod, volumes_mounted, w);
+        external_mount(w->pod, externals_mounted, w);
     }
 }
 

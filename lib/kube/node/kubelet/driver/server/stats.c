@@ -16,6 +16,7 @@
 #include "kube/node/kubelet/driver/volumes/own_volume.h"
 #include "kube/node/kubelet/driver/pods/probes.h"
 #include "kube/node/kubelet/driver/server/serve.h"
+#include "kube/node/kubelet/driver/external/external.h"
 #include "kube/node/kubelet/driver/volumes/nfs.h"
 
 enum {
@@ -107,7 +108,7 @@ static void gather_container(struct measuring *m,
     }
 }
 
-/* Adds all volumes other than hostPath, and NFS, whose server may not respond. */
+/* Adds all volumes other than hostPath, and those whose server may not respond. */
 static void gather_volumes(struct measuring *m, const struct pod *p, struct kubelet_pod_usage *to)
 {
     yyjson_mut_val *all = kube_json_get(kube_json_get(pod_object(p), "spec"), "volumes");
@@ -123,7 +124,7 @@ static void gather_volumes(struct measuring *m, const struct pod *p, struct kube
 
         volumes_source(p, name, path);
         if (to->volumes != NULL && kube_json_get(volume, "hostPath") == NULL &&
-            !nfs_is_path(path)) {
+            !nfs_is_path(path) && !external_is(volume) && !external_state(p, path).is_known) {
             to->volumes[to->n_volumes++] = (struct kubelet_volume_usage){
                 .name = keep(m, name.data),
                 .path = keep(m, path),

@@ -130,7 +130,8 @@ static void add_volume(struct scrape *s, struct pod *p, yyjson_mut_val *volume)
     void *old;
 
     if (!claims_known(p, volume, &found) || found.host_path != NULL || found.nfs != NULL ||
-        found.is_block || kubelet_claim_name(pod_object(p), volume, &s->arena, &name) != 0 ||
+        kube_json_get(found.external, "flexVolume") != NULL || found.is_block ||
+        kubelet_claim_name(pod_object(p), volume, &s->arena, &name) != 0 ||
         (c = arena_calloc(&s->arena, 1, sizeof *c)) == NULL) {
         return;
     }

@@ -12,6 +12,7 @@
 #include "kube/node/kubelet/claim.h"
 #include "kube/node/kubelet/nul.h"
 #include "kube/api/relay/params.h"
+#include "kube/node/kubelet/driver/external/external.h"
 #include "kube/node/kubelet/driver/volumes/nfs.h"
 #include "kube/node/kubelet/driver/volumes/local_device.h"
 
@@ -348,6 +349,11 @@ int claims_prepare(struct pod *p, yyjson_mut_val *volume, struct kvs_error *erro
         err = KVS_E_UNAVAILABLE;
     } else if (found.csi != NULL) {
         err = link_driven(p, volume, &found, error);
+    } else if (found.external != NULL) {
+        char path[PATH_BYTES];
+
+        external_path(p, found.external, found.volume, path);
+        err = claims_link(p, volume, view_str(path), error);
     } else if (found.nfs != NULL) {
         char path[PATH_BYTES];
 

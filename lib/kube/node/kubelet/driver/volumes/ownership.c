@@ -166,7 +166,7 @@ may_own(struct pod *p, struct kvs_view volume, const char *source, const char *p
 static bool is_local(const struct kubelet_claimed *found)
 {
     return found->host_path == NULL && !found->is_made && found->csi == NULL &&
-           found->nfs == NULL && !found->is_block;
+           found->nfs == NULL && found->external == NULL && !found->is_block;
 }
 
 static void own_collect(struct pod *p, struct owning *o)

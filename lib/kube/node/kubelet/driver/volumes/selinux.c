@@ -7,6 +7,7 @@
 #include "base/view.h"
 #include "kube/node/kubelet/driver/csi/csi.h"
 #include "kube/node/kubelet/driver/volumes/claims.h"
+#include "kube/node/kubelet/driver/external/external.h"
 #include "kube/node/kubelet/driver/volumes/nfs.h"
 #include "kube/node/kubelet/driver/volumes/own_volume.h"
 #include "kube/node/kubelet/selinux_label.h"
@@ -77,7 +78,8 @@ bool selinux_relabels(struct pod *p, yyjson_mut_val *mount)
     }
     volumes_source(p, name, path);
     return path[0] == '/' && !may_be_host_path(p, volume) && !nfs_is_path(path) &&
-           !volumes_is_readonly(p, name) && !csi_has_fixed_label(path);
+           !volumes_is_readonly(p, name) && !csi_has_fixed_label(path) &&
+           !external_state(p, path).forbids_relabel;
 }
 
 void selinux_share(const struct kubelet *k, const char *folder)

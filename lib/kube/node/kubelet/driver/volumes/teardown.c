@@ -15,6 +15,7 @@
 #include "base/attr.h"
 #include "base/tree.h"
 #include "kube/node/kubelet/driver/csi/csi.h"
+#include "kube/node/kubelet/driver/external/external.h"
 #include "kube/node/kubelet/driver/volumes/nfs.h"
 #include "kube/node/kubelet/driver/runtime/user_namespace.h"
 
@@ -120,8 +121,7 @@ static void discard_volumes(struct kubelet *k, const char *uid)
     }
 }
 
-/* False if a subPath or an NFS volume is still mounted. CSI volumes must not be unpublished then.
- */
+/* False if a subPath or a volume is still mounted. CSI volumes must not be unpublished then. */
 static bool release_own(struct kubelet *k, const char *uid)
 {
     static const char *const subpaths[] = {"volume-subpaths", "subpaths" /* earlier releases */};
@@ -136,6 +136,9 @@ static bool release_own(struct kubelet *k, const char *uid)
         if (access(path, F_OK) == 0 && (!unmount(k, path) || tree_remove(path) != 0)) {
             return false;
         }
+    }
+    if (!external_release(k, uid)) {
+        return false;
     }
     discard_volumes(k, uid);
     (void)snprintf(path, sizeof path, "%s/pods/%s/" USER_NAMESPACE_FILE, k->options.root_dir, uid);

@@ -17,6 +17,7 @@
 #include "kube/node/kubelet/driver/runtime/cri_config.h"
 #include "kube/node/kubelet/atomic_dir.h"
 #include "kube/node/kubelet/driver/volumes/own_volume.h"
+#include "kube/node/kubelet/driver/external/external.h"
 #include "kube/node/kubelet/driver/volumes/nfs.h"
 #include "kube/node/kubelet/driver/csi/csi.h"
 #include "kube/node/kubelet/driver/volumes/local_device.h"
@@ -106,6 +107,8 @@ void volumes_source(const struct pod *p, struct kvs_view name, char path[PATH_BY
                     (const char *)name.data);
     } else if (kube_json_is_set(kube_json_get(volume, "nfs"))) {
         nfs_path(p, name, path);
+    } else if (external_is(volume)) {
+        external_path(p, volume, name, path);
     } else if (!own_volume_path(p, volume, path)) {
         path[0] = '\0';
     }
@@ -126,6 +129,7 @@ bool volumes_is_readonly(const struct pod *p, struct kvs_view name)
 
     volumes_source(p, name, path);
     return kubelet_has_payload(volume) || claims_is_mounted_readonly(path) ||
+           ((claims_is(volume) || external_is(volume)) && external_state(p, path).is_readonly) ||
            kube_json_get_bool(kube_json_get(volume, "csi"), "readOnly") ||
            kube_json_get_bool(kube_json_get(volume, "nfs"), "readOnly") ||
            kube_json_get_bool(kube_json_get(volume, "persistentVolumeClaim"), "readOnly");
@@ -185,8 +189,9 @@ int volumes_check_host(yyjson_mut_val *host, struct kvs_error *error)
 static const char *unsupported_type(yyjson_mut_val *volume)
 {
     static const char *const known[] = {
-        "name",      "emptyDir", "configMap", "secret", "hostPath", "downwardAPI",
-        "projected", "csi",      "ephemeral", "nfs",    "image",    "persistentVolumeClaim"};
+        "name",       "emptyDir", "configMap", "secret", "hostPath", "downwardAPI",
+        "projected",  "csi",      "ephemeral", "nfs",    "image",    "persistentVolumeClaim",
+        "flexVolume", "iscsi",    "fc"};
     yyjson_mut_obj_iter it = yyjson_mut_obj_iter_with(volume);
     yyjson_mut_val *key;
 
@@ -220,7 +225,7 @@ static int set_up(struct pod *p, yyjson_mut_val *volume, struct kvs_error *error
         return volumes_check_host(host, error);
     }
     if (!own_volume_path(p, volume, path)) {
-        return 0; /* mounted later: csi_mount.c, nfs.c, or the runtime */
+        return 0; /* mounted later: csi_mount.c, nfs.c, external.c, or the runtime */
     }
     err = own_volume_make(p, volume, error);
     return err == 0 && kubelet_has_payload(volume) ? write_payload(p, volume, path, error) : err;
@@ -328,22 +333,38 @@ static bool is_set_up(const struct pod *p, yyjson_mut_val *volume)
     char data[PATH_BYTES + 8];
 
     volumes_source(p, kube_json_get_str(volume, "name"), path);
-    if (claims_is(volume) || kube_json_is_set(kube_json_get(volume, "csi")) || nfs_is_path(path)) {
+    if (claims_is(volume) || kube_json_is_set(kube_json_get(volume, "csi")) || nfs_is_path(path) ||
+        external_is(volume)) {
         return path[0] != '\0'; /* a network file system may hang */
     }
     (void)snprintf(data, sizeof data, "%s/..data", path);
     return access(kubelet_has_payload(volume) ? data : path, F_OK) == 0;
 }
 
+static bool is_missing(struct pod *p, yyjson_mut_val *volume, const char *path)
+{
+    struct external_state state = {0};
+    struct kubelet_claimed found;
+
+    if (claims_is(volume) || external_is(volume)) {
+        state = external_state(p, path);
+    }
+    if (state.is_known) {
+        return !state.is_usable;
+    }
+    return (nfs_is_path(path) || local_device_is_path(path) || external_is(volume) ||
+            (claims_known(p, volume, &found) && found.external != NULL)) &&
+           !csi_is_mounted(path, false);
+}
+
 /* A container must not write to the empty mount point instead. */
-static int check_mounted(const struct pod *p, yyjson_mut_val *volume, struct kvs_error *error)
+static int check_mounted(struct pod *p, yyjson_mut_val *volume, struct kvs_error *error)
 {
     struct kvs_view name = kube_json_get_str(volume, "name");
     char path[PATH_BYTES];
 
     volumes_source(p, name, path);
-    if (kube_json_get(volume, "hostPath") == NULL &&
-        (nfs_is_path(path) || local_device_is_path(path)) && !csi_is_mounted(path, false)) {
+    if (kube_json_get(volume, "hostPath") == NULL && is_missing(p, volume, path)) {
         (void)snprintf(error->msg, sizeof error->msg, "the volume \"%.*s\" is not mounted",
                        PRINT_VIEW(name));
         return KVS_E_UNAVAILABLE;
