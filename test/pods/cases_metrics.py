@@ -80,6 +80,16 @@ def case_node(s):
         s.cluster.on_node(f"umount -l {folder}")
 
 
+def case_user_namespace_starts(s):
+    """The sandbox fails on a runtime without user namespaces, and the container on others."""
+    def counts():
+        return [scrape(s).sum(f"kubelet_started_user_namespaced_pods_{name}") for name in ("total", "errors_total")]
+
+    before = counts()
+    s.pod("p", {**container(""), "command": ["missing"]}, hostUsers=False, nodeName=s.cluster.nodes[0])
+    s.wait(lambda: all(now > then for now, then in zip(counts(), before)), "a failed start")
+
+
 def case_pressure(s):
     def stalled():
         summary = json.loads(s.api.must("GET", f"/api/v1/nodes/{s.cluster.nodes[0]}/proxy/stats/summary"))

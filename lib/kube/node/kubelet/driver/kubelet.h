@@ -76,7 +76,8 @@ struct pod_timing {
     const char *operation; /* the worker's current operation; NULL: idle */
     uint64_t since_ns;     /* when that began */
     bool has_worked;
-    bool has_started; /* it has left the phase Pending */
+    bool has_started;        /* it has left the phase Pending */
+    bool is_starting_userns; /* counted as started, and not yet as failed */
 };
 
 struct pod {
@@ -564,6 +565,8 @@ struct measures_state {
     struct metrics_family intervals;
     struct metrics_family evictions;
     uint64_t relist_ns; /* start of the last poll; 0: none yet */
+    uint64_t userns_starts;
+    uint64_t userns_errors;
 };
 
 struct kubelet {

@@ -5,6 +5,7 @@
 #include "base/alloc.h"
 #include "base/assert.h"
 #include "base/attr.h"
+#include "kube/node/kubelet/driver/server/measures.h"
 #include "kube/node/kubelet/driver/volumes/claims.h"
 #include "kube/node/kubelet/driver/csi/csi.h"
 #include "kube/node/kubelet/driver/runtime/cri_config.h"
@@ -65,6 +66,7 @@ static void work_end(struct work *w, struct kubelet_answer *answer)
     answer->container = w->container;
     pod_release(p);
     if (!p->kubelet->stopping) {
+        measures_answered(p, answer);
         pod_answer(p, answer);
     }
     kvs_free(w->id);

@@ -6,6 +6,7 @@
 #include "base/attr.h"
 #include "base/metrics.h"
 #include "kube/node/kubelet/driver/node/identity.h"
+#include "kube/node/kubelet/driver/runtime/user_namespace.h"
 
 static const double seconds[] = {0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10};
 static const double start_seconds[] = {0.5, 1,   2,   3,    4,    5,    6,   8,   10,
@@ -127,6 +128,24 @@ void measures_follow(struct pod *p)
     }
 }
 
+void measures_answered(struct pod *p, const struct kubelet_answer *answer)
+{
+    struct measures_state *m = &p->kubelet->measures;
+    bool is_sandbox = answer->what == KUBELET_RUN_SANDBOX;
+    bool is_first_start =
+        !p->timing.has_started && (answer->what == KUBELET_PULL_IMAGE ||
+                                   answer->what == KUBELET_CREATE || answer->what == KUBELET_START);
+
+    if (is_sandbox && user_namespace_is_wanted(p)) {
+        m->userns_starts++;
+        p->timing.is_starting_userns = true;
+    }
+    if (p->timing.is_starting_userns && !answer->ok && (is_sandbox || is_first_start)) {
+        m->userns_errors++;
+        p->timing.is_starting_userns = false;
+    }
+}
+
 /* --- the runtime ------------------------------------------------------------------------------ */
 
 void measures_relist_begin(struct kubelet *k)
@@ -153,6 +172,11 @@ static void write_work(const struct kubelet *k, struct buf *to)
     metrics_family_write(&k->measures.relists, &relists, to);
     metrics_family_write(&k->measures.intervals, &intervals, to);
     metrics_family_write(&k->measures.evictions, &evictions, to);
+    metrics_counter(to, "kubelet_started_user_namespaced_pods_total",
+                    "Attempts to start a pod in a user namespace.", k->measures.userns_starts);
+    metrics_counter(to, "kubelet_started_user_namespaced_pods_errors_total",
+                    "Failed attempts to start a pod in a user namespace.",
+                    k->measures.userns_errors);
     cri_metrics(k->cri, to);
 }
 

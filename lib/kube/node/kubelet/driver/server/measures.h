@@ -10,6 +10,8 @@ void measures_close(struct kubelet *k);
 
 /* Call after each step of the pod's worker. */
 void measures_follow(struct pod *p);
+/* Call before the worker gets the answer. */
+void measures_answered(struct pod *p, const struct kubelet_answer *answer);
 /* Call at the start and the end of each poll of the runtime. */
 void measures_relist_begin(struct kubelet *k);
 void measures_relist_end(struct kubelet *k);
