@@ -138,6 +138,21 @@ def case_versions_default(server):
     compare(server, "1.34 with later gates", {**REQUESTS, **NEWER_REQUESTS})
 
 
+def case_upstream_merge_patch_drops_nulls_in_lists(server):
+    """A limit of null would be stored as 0."""
+    api = Client(server)
+    api.must("POST", f"{CORE}/podtemplates", {"metadata": {"name": "a"}, "template": pod()[1]})
+    stored = api.must("PATCH", f"{CORE}/podtemplates/a", {"template": pod({"resources": {"limits": {"cpu": None}}})[1]})
+    assert stored["template"]["spec"]["containers"][0]["resources"] == {}, stored
+
+
+def case_upstream134_unchanged_endpoints_are_not_checked(server):
+    api, slices = Client(server), "/apis/discovery.k8s.io/v1/namespaces/default/endpointslices"
+    api.must("POST", slices, {"metadata": {"name": "a"}, "addressType": "IPv4", "endpoints": [{"addresses": ["10.0.0.1"]}]})
+    refusal = api.call("PATCH", f"{slices}/a", {"addressType": "IPv6"})[1]
+    assert [cause["field"] for cause in refusal["details"]["causes"]] == ["addressType"], refusal
+
+
 def case_versions_decide_what_is_served(server):
     since = {"/apis/networking.k8s.io/v1/servicecidrs": 33, "/apis/resource.k8s.io/v1/deviceclasses": 34,
              "/apis/storage.k8s.io/v1/volumeattributesclasses": 34, "/openapi/v3/apis/resource.k8s.io/v1": 34,

@@ -240,9 +240,12 @@ void endpointslice_validate(const struct kube_change *change,
 {
     static const char *const types[] = {"FQDN", "IPv4", "IPv6"};
     struct check root = {.change = change, .errors = errors, .object = object};
+    bool is_unchanged = change->old != NULL && check_since(&root, 33) &&
+                        check_equal(&root, kube_json_get(object, "endpoints"),
+                                    kube_json_get(change->old, "endpoints"));
 
     check_required_one_of(&root, "addressType", types, ARRAY_LEN(types));
-    if (check_count(&root, "endpoints", SLICE_ENDPOINTS_MAX)) {
+    if (!is_unchanged && check_count(&root, "endpoints", SLICE_ENDPOINTS_MAX)) {
         check_each(&root, "endpoints", check_slice_endpoint, object);
     }
     if (check_count(&root, "ports", SLICE_PORTS_MAX)) {

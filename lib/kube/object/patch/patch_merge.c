@@ -128,6 +128,32 @@ int kube_patch_merge(yyjson_mut_doc *doc,
     return merge_objects(doc, target, patch);
 }
 
+static void prune(yyjson_mut_val *value, bool is_in_list, unsigned depth)
+{
+    yyjson_mut_obj_iter members = yyjson_mut_obj_iter_with(value);
+    yyjson_mut_arr_iter items = yyjson_mut_arr_iter_with(value);
+    yyjson_mut_val *next;
+
+    if (depth > KUBE_TREE_DEPTH_MAX) {
+        return; /* the merge refuses it */
+    }
+    while ((next = yyjson_mut_arr_iter_next(&items)) != NULL) {
+        prune(next, true, depth + 1);
+    }
+    while ((next = yyjson_mut_obj_iter_get_val(yyjson_mut_obj_iter_next(&members))) != NULL) {
+        if (is_in_list && yyjson_mut_is_null(next)) {
+            (void)yyjson_mut_obj_iter_remove(&members);
+        } else {
+            prune(next, is_in_list, depth + 1);
+        }
+    }
+}
+
+void kube_patch_merge_prune(yyjson_mut_val *patch)
+{
+    prune(patch, false, 0);
+}
+
 /* ---- the patch between two objects ---- */
 
 static int

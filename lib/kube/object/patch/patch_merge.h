@@ -17,6 +17,10 @@ KVS_MUST_USE int kube_patch_merge(yyjson_mut_doc *doc,
                                   yyjson_mut_val *patch,
                                   struct buf *why);
 
+/* Removes null members from the objects inside the lists of a parsed patch, as Kubernetes' API
+ * server does. RFC 7386 keeps them. Any thread. */
+void kube_patch_merge_prune(yyjson_mut_val *patch);
+
 /* Makes the patch that turns the object `from` into `to`, an object of `doc` (empty if they are
  * equal). A member of `to` that is null cannot be had by a merge patch and counts as absent.
  * KVS_E_TOO_LONG, KVS_E_NOMEM. Any thread. */

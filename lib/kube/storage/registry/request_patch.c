@@ -214,6 +214,7 @@ static int patch_apply(struct kube_request *q, yyjson_mut_val **target, yyjson_m
         err = kube_patch_strategic(q->doc, kube_kind_message(request_kind_of(kube_request_type(q))),
                                    *target, patch, target, &why);
     } else {
+        kube_patch_merge_prune(patch);
         err = kube_patch_merge(q->doc, *target, patch, &why);
     }
     if (err != 0) {
