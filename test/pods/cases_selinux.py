@@ -5,6 +5,7 @@ import subprocess
 import sys
 
 import cases_flex
+from cases_takeover import find, use_kubelet
 from cases_volumes import EMPTY, SLEEP, at, claim, claim_of_class
 from space import Skip, alone, container, equal
 
@@ -100,11 +101,15 @@ def drivers(s):
         s.kubectl("delete", "pods", "--all")
 
 
-def csi_claim(s, name, mode="ReadWriteOncePod", driver="able.test", handle=None):
+def claim_in_mode(s, name, mode, **source):
     spec = {"accessModes": [mode], "storageClassName": "manual"}
     s.api.must("POST", "/api/v1/persistentvolumes", {"metadata": {"name": f"{s.name}-{name}"}, "spec": {
-        "capacity": {"storage": "1Gi"}, "csi": {"driver": driver, "volumeHandle": handle or name}, **spec}})
+        "capacity": {"storage": "1Gi"}, **source, **spec}})
     return claim_of_class(s, name, volumeName=f"{s.name}-{name}", **spec)
+
+
+def csi_claim(s, name, mode="ReadWriteOncePod", driver="able.test", handle=None):
+    return claim_in_mode(s, name, mode, csi={"driver": driver, "volumeHandle": handle or name})
 
 
 def mounted_with(s, pod, level, names):
@@ -139,3 +144,32 @@ def case_mount_option(s):
         s.wait_event("rival", "FailedMount", "conflicting SELinux labels of volume")
         s.delete("pods/p")
         equal(mounted_with(s, "rival", OTHER, "same"), ["/same"])
+
+
+@alone
+def case_disks(s):
+    need_selinux(s)
+    subprocess.run(["sh", "-ec", "modprobe sd_mod; modprobe scsi_debug dev_size_mb=16 add_host=2 per_host_store=1"], check=True)
+    s.wait(lambda: all(map(os.path.exists, ("/dev/sda", "/dev/sdb"))), "the disks")
+    s.cluster.on_node("mkdir -p /dev/disk/by-id; for d in a b; do ln -s /dev/sd$d /dev/disk/by-id/scsi-$d; done")
+    start(s, "p", [claim_in_mode(s, "own", "ReadWriteOncePod", fc={"wwids": ["a"]}),
+                   claim_in_mode(s, "shared", "ReadWriteOnce", fc={"wwids": ["b"]})], **with_level(ONE))
+    equal(mounted_with(s, "p", ONE, "own shared"), ["/own"])
+    s.kubectl("delete", "pod", "p")
+
+
+@alone
+def case_upgrade(s):
+    need_selinux(s)
+    use_kubelet(s, 0, find(s, "KEELSON_PREVIOUS", "kubelet"))
+    try:
+        start(s, "p", [EMPTY], **with_level(ONE))
+        s.wait_ready("p")
+        before = process(s, "p")
+    finally:
+        use_kubelet(s, 0, None)
+    s.output("later", container("true"))
+    equal(process(s, "p"), before)
+    s.cluster.on_node(f"kill -9 {before}")
+    s.wait(lambda: (status := s.container_status("p"))["restartCount"] == 1 and status["ready"], "the restart")
+    equal(mounted_with(s, "p", ONE, "e"), [])
