@@ -229,8 +229,8 @@ static bool has_use(const struct job *j, struct kvs_view driver)
     return false;
 }
 
-/* NULL if the pod may use the claim. */
-static const char *find_fault(const struct job *j, yyjson_mut_val *claim)
+/* NULL if the pod may use the claim. The text may be in `error`. */
+static const char *find_fault(const struct job *j, yyjson_mut_val *claim, struct kvs_error *error)
 {
     yyjson_mut_val *status = kube_json_get(claim, "status");
     const char *uid = j->pod->worker->uid;
@@ -249,7 +249,10 @@ static const char *find_fault(const struct job *j, yyjson_mut_val *claim)
         if (view_equal_str(kube_meta_name(claim), u->text[DRA_NAME]) &&
             view_equal_str(kube_meta_namespace(claim), u->text[DRA_NAMESPACE]) &&
             !view_equal_str(kube_meta_uid(claim), u->text[DRA_UID])) {
-            return "old ResourceClaim with same name and different UID still exists";
+            (void)snprintf(error->msg, sizeof error->msg,
+                           "old ResourceClaim with same name %s and different UID %s still exists",
+                           u->text[DRA_NAME], u->text[DRA_UID]);
+            return error->msg;
         }
     }
     return kube_json_get(status, "allocation") == NULL ? "it is not allocated" : NULL;
@@ -310,7 +313,7 @@ static void claim_fetched(void *ctx, const struct kube_call *call)
              (unsigned)call->code);
         return;
     }
-    fault = find_fault(j, yyjson_mut_doc_get_root(doc));
+    fault = find_fault(j, yyjson_mut_doc_get_root(doc), &error);
     if (fault == NULL && add_uses(j, yyjson_mut_doc_get_root(doc), &error) != 0) {
         fault = error.msg;
     }
