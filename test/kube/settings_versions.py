@@ -71,6 +71,16 @@ def case_version_change_rolls_nothing_out(b):
         for r in (*WORKLOADS, "replicasets"):
             for item in b.get(f"{APPS}/{r}")["items"]:
                 store_as_earlier_releases(store, r, b.get(f"{APPS}/{r}/{item['metadata']['name']}"))
+        for r in WORKLOADS:
+            path = f"{APPS}/{r}/{r}"
+            spec = b.get(path)["spec"]
+            assert spec["template"]["metadata"]["creationTimestamp"] is None, spec
+            c.must("PATCH", f"{path}/status", {"status": {"observedGeneration": 0}})
+            assert b.get(path)["spec"] == spec, r
+            assert list(b.get(path)["spec"]["template"]["metadata"]) == ["creationTimestamp", "labels"]
+            c.connection.request("GET", path, headers={"Accept": "application/vnd.kubernetes.protobuf"})
+            response = c.connection.getresponse()
+            assert (response.read()[:4], response.status) == (b"k8s\0", 200), r
         for replicas, version in enumerate(("1.36", "1.32"), 2):
             c = run_as(version)
             for r in WORKLOADS:

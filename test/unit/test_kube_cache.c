@@ -215,7 +215,7 @@ static void test_item_of_an_earlier_release(void **state)
          "{'limits':{'cpu':'1.2.3'}}"}, /* wrong elsewhere: left alone */
         {"{'kind':'PodTemplate','apiVersion':'v1','metadata':{'name':'p','uid':'u'},"
          "'template':{'metadata':{'creationTimestamp':null},'spec':{'containers':null}}}",
-         "'template':{'metadata':{},"},
+         "'template':{'metadata':{'creationTimestamp':null},"},
     };
     struct fixture *f = *state;
 

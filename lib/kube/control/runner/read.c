@@ -6,6 +6,7 @@
 #include "base/view.h"
 #include "kube/control/runner/catalog.h"
 #include "kube/control/runner/control_int.h"
+#include "kube/object/codec/null_times.h"
 
 const struct kube_resource *control_resource(const char *plural)
 {
@@ -272,6 +273,12 @@ yyjson_mut_val *control_read(struct control_sync *s, const struct kube_item *ite
     }
     if (kube_json_read_into(s->edit.doc, rcbuf_view(item->json), &limits, &object, NULL) != 0) {
         s->edit.failed = true; /* it was read before it came into the cache: no memory */
+        return NULL;
+    }
+    /* Else equal templates of different releases would differ, and cause a rollout. */
+    if (kube_null_times_occur(rcbuf_view(item->json)) &&
+        kube_null_times_set(s->edit.doc, object, false) != 0) {
+        s->edit.failed = true;
         return NULL;
     }
     return object;

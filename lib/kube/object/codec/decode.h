@@ -56,7 +56,7 @@ KVS_MUST_USE int kube_decode(yyjson_mut_doc *doc,
                              yyjson_mut_val *value,
                              struct kube_report *report);
 
-/* True if the amounts and templates of a stored object are in normal form. */
+/* True if the amounts of a stored object are in normal form. */
 bool kube_amounts_are_normal(const struct kube_message *message, yyjson_val *object);
 
 /* The value that a missing, required field of this type has; NULL if out of memory. */

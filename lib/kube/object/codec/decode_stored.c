@@ -4,7 +4,6 @@
 #include "base/view.h"
 #include "kube/object/codec/decode_int.h"
 #include "kube/object/text/quantity.h"
-#include "kube/schema_sizes.h"
 
 static bool message_is_normal(const struct kube_message *m, yyjson_val *object, unsigned depth);
 
@@ -46,13 +45,6 @@ static bool field_is_normal(const struct kube_field *f, yyjson_val *value, unsig
     return true;
 }
 
-/* Earlier releases wrote this into templates. Every template with metadata also has amounts. */
-static bool has_null_timestamp(const struct kube_field *f, yyjson_val *value)
-{
-    return f->type == KUBE_TYPE_MESSAGE && f->target == KUBE_MESSAGE_META_V1_OBJECTMETA &&
-           yyjson_is_null(yyjson_obj_get(value, "creationTimestamp"));
-}
-
 static bool has_amounts(const struct kube_field *f)
 {
     const struct kube_message *inner = kube_field_message(f);
@@ -76,9 +68,6 @@ static bool message_is_normal(const struct kube_message *m, yyjson_val *object, 
         const struct kube_field *f = pos < 0 ? NULL : kube_field_flat(m, (size_t)pos);
 
         hint = pos < 0 ? hint : (size_t)pos + 1;
-        if (f != NULL && has_null_timestamp(f, yyjson_obj_iter_get_val(key))) {
-            return false;
-        }
         if (f != NULL && has_amounts(f) &&
             !field_is_normal(f, yyjson_obj_iter_get_val(key), depth)) {
             return false;

@@ -187,6 +187,7 @@ struct kube_request {
     int (*converted)(struct kube_request *q);    /* what follows; an outcome */
     int (*opened)(struct kube_request *q, struct kvs_view value, uint64_t revision);
     bool is_outdated;      /* it is stored in another version than it would be now */
+    bool keeps_null_times; /* a subresource leaves the templates of an earlier release alone */
     yyjson_mut_val *owner; /* request_find_owner */
     bool has_spaces;       /* request_revision.c */
     bool gone;

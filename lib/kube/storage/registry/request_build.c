@@ -6,6 +6,7 @@
 #include "base/assert.h"
 #include "base/attr.h"
 #include "base/view.h"
+#include "kube/object/codec/null_times.h"
 #include "kube/object/custom/custom.h"
 #include "kube/object/json/edit.h"
 #include "kube/object/json/stored.h"
@@ -541,6 +542,7 @@ int request_change(struct kube_request *q, struct kvs_view stored)
     }
     q->pace.is_large = q->pacer != NULL && q->body.len + stored.len >= KUBE_LARGE_BYTES;
     q->is_outdated = kube_convert_is_outdated(q->route->resource, stored);
+    q->keeps_null_times = q->route->sub != KUBE_SUB_NONE && kube_null_times_occur(stored);
     outcome = request_in_version(q, stored, q->base_revision, request_build_change);
     if (outcome == KVS_E_MALFORMED && q->route->action == KUBE_ACTION_DELETE &&
         request_is_unreadable(q, stored)) {

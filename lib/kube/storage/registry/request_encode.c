@@ -1,6 +1,7 @@
 /* The last steps of a write: the value for the store, and sending it. */
 
 #include "base/view.h"
+#include "kube/object/codec/null_times.h"
 #include "kube/object/custom/custom.h"
 #include "kube/object/json/edit.h"
 #include "kube/object/json/stored.h"
@@ -83,6 +84,9 @@ static int compute_normal(struct kube_request *q)
 {
     int err = request_normalise(q, q->route->resource, q->object);
 
+    if (err == 0 && q->keeps_null_times) {
+        err = kube_null_times_set(q->doc, q->object, true);
+    }
     return err == 0 && !q->gone ? request_check_depth(q) : err;
 }
 
