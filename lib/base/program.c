@@ -83,7 +83,12 @@ static int program_wait(const char *name, pid_t pid, int complaints, struct kvs_
     n = pread(complaints, text, sizeof text - 1, 0);
     text[n > 0 ? n : 0] = '\0';
     text[strcspn(text, "\n")] = '\0';
-    return program_fail(name, text[0] != '\0' ? text : "failed without an error message", error);
+    if (text[0] == '\0') {
+        (void)snprintf(text, sizeof text, "failed without an error message (%s %d)",
+                       WIFEXITED(status) ? "exit status" : "signal",
+                       WIFEXITED(status) ? WEXITSTATUS(status) : WTERMSIG(status));
+    }
+    return program_fail(name, text, error);
 }
 
 static void program_close(const struct program *p)

@@ -67,6 +67,28 @@ static int read_config(yyjson_mut_doc *doc,
 
 /* --- drop-in files ---------------------------------------------------------------------------- */
 
+/* Those that are not empty. Only the first would be read. */
+static size_t count_documents(yyjson_mut_doc *doc, const char *path)
+{
+    const struct kube_json_limits limits = kube_json_limits_default();
+    struct kvs_view rest = {0};
+    struct kvs_view document;
+    yyjson_mut_val *value;
+    struct buf text;
+    size_t n = 0;
+
+    buf_init(&text);
+    if (text_file_read(path, KUBE_JSON_BYTES_MAX, &text, NULL) == 0) {
+        rest = buf_view(&text);
+    }
+    while (n < 2 && kube_yaml_next(&rest, &document)) {
+        n += kube_yaml_read_into(doc, document, &limits, &value, NULL, NULL) == 0 &&
+             !yyjson_mut_is_null(value);
+    }
+    buf_fini(&text);
+    return n;
+}
+
 /* The file is checked alone, so that an error names it. Warnings come from the merged result. */
 static int
 merge_file(yyjson_mut_doc *doc, yyjson_mut_val *config, const char *path, struct kvs_error *error)
@@ -83,6 +105,9 @@ merge_file(yyjson_mut_doc *doc, yyjson_mut_val *config, const char *path, struct
     buf_init(&why);
     if (!kube_json_is(patch, "apiVersion", "kubelet.config.k8s.io/v1beta1")) {
         buf_append_str(&why, "apiVersion must be kubelet.config.k8s.io/v1beta1");
+        err = KVS_E_INVALID;
+    } else if (count_documents(doc, path) > 1) {
+        buf_append_str(&why, "more than one YAML document");
         err = KVS_E_INVALID;
     }
     err = err != 0 ? err : kubelet_config_check(patch, &warnings, &why);

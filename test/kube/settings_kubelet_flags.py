@@ -142,6 +142,10 @@ def case_bad_files(b):
     says('the taint "a" is listed twice', "--register-with-taints=a=1:NoSchedule,a:NoExecute,a=2:NoSchedule")
     b.write("drop/a.conf", {**head, "registerWithTaints": [{"key": "a", "effect": "NoSchedule"}] * 2})
     says('the taint "a" is listed twice', f"--config-dir={b.folder}/drop")
+    b.write("drop/a.conf", f"---\n{head}\n---\nmaxPods: 1\n")
+    says("a.conf: more than one YAML document", f"--config-dir={b.folder}/drop")
+    b.write("drop/a.conf", f"# comment\n---\n{dict(head, port=70000)}\n---\n# comment\n")
+    says("port: is out of range", f"--config-dir={b.folder}/drop")
     says("none: No such file or directory", f"--config-dir={b.folder}/none")
     good = {"name": "true", "apiVersion": "credentialprovider.kubelet.k8s.io/v1", "matchImages": ["*.example.com"],
             "defaultCacheDuration": "1m"}

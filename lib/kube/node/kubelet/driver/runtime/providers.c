@@ -188,16 +188,15 @@ static bool answer_run(struct answer *a)
 
 static void token_issued(void *ctx, const struct kube_call *call)
 {
-    yyjson_doc *doc =
-        kube_call_is_ok(call) ? yyjson_read(call->json.data, call->json.len, 0) : NULL;
+    yyjson_doc *doc = yyjson_read(call->json.data, call->json.len, 0);
     const char *token = yyjson_get_str(yyjson_doc_ptr_get(doc, "/status/token"));
     struct answer *a = ctx;
-    char why[80];
+    char why[500];
 
     a->token = token != NULL ? kvs_strdup(token) : NULL;
+    (void)snprintf(why, sizeof why, "no service account token: the API server returned %u: %s",
+                   call->code, cri_text(yyjson_get_str(yyjson_doc_ptr_get(doc, "/message"))));
     yyjson_doc_free(doc);
-    (void)snprintf(why, sizeof why, "no service account token: the API server returned %u",
-                   call->code);
     if (a->token == NULL || a->kubelet->stopping || !answer_run(a)) {
         answer_known(&a->child, a->token == NULL ? why : "it was not started", view_str(""));
     }

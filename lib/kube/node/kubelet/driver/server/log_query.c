@@ -150,7 +150,7 @@ static void entries_known(struct child *c, const char *why, struct kvs_view outp
     struct buf body;
 
     /* journalctl also fails, silently, if the pattern matches nothing. */
-    if (why != NULL && !view_ends_with(view_str(why), "failed without an error message")) {
+    if (why != NULL && strstr(why, "failed without an error message") == NULL) {
         serve_text(q->call, 500, "%s\n", why);
         return;
     }
