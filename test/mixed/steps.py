@@ -48,6 +48,8 @@ def roll_out(kubectl: Kubectl) -> None:
     if "nginx:2" not in images:
         raise AssertionError(f"the pods run {images}")
     wait_until(lambda: len(kubectl.addresses()) == 4, STEP_S, "four endpoints")
+    # kubectl port-forward may choose a pod that is terminating.
+    wait_until(lambda: len(kubectl.names("pods", "-l", "app=web")) == 4, STEP_S, "the old pods' deletion")
 
 
 def heal(kubectl: Kubectl) -> None:
