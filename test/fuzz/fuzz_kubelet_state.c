@@ -1,6 +1,6 @@
 /* The kubelet's state files: a device checkpoint or a list of CPUs that can be read is written so
  * that it reads back the same. The same input is also read as the state of the CPU manager and of
- * resource claims, a pull record, an env file, SELinux settings and a pressure file. */
+ * resource claims, a pull record, an env file, SELinux settings, a pressure file and a disk. */
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
@@ -14,6 +14,7 @@
 #include "kube/node/kubelet/devices/checkpoint.h"
 #include "kube/node/kubelet/driver/cpus/cpus_int.h"
 #include "kube/node/kubelet/driver/dra/dra.h"
+#include "kube/node/kubelet/driver/external/external_int.h"
 #include "kube/node/kubelet/env_file.h"
 #include "kube/node/kubelet/pull_record.h"
 #include "kube/node/kubelet/selinux_label.h"
@@ -122,6 +123,17 @@ static void extend_record(struct kvs_view text)
     yyjson_mut_doc_free(e.doc);
 }
 
+static void check_disk(struct kvs_view text)
+{
+    struct kube_edit e = {.doc = kube_json_new(kube_json_heap())};
+    yyjson_mut_val *source = edit_json(&e, text);
+
+    (void)disk_fc.check(source);
+    kvs_assert(disk_iscsi.check(source) != NULL ||
+               strchr(external_text(source, "targetPortal"), '/') == NULL);
+    yyjson_mut_doc_free(e.doc);
+}
+
 static void read_input(void *text, const char *controller, const char *name, struct buf *to)
 {
     (void)controller;
@@ -141,6 +153,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     fuzz(rewrite_cpus, text);
     load_files(text);
     extend_record(text);
+    check_disk(text);
     kvs_assert(kubelet_selinux_setting(text, "file").len <= size);
     kubelet_usage_pressure(read_input, &text, pressure);
     return 0;
