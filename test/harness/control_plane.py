@@ -1,4 +1,5 @@
 """API server, controllers, scheduler and simulated nodes as processes on loopback."""
+import os
 import signal
 import subprocess
 
@@ -86,6 +87,7 @@ class ControlPlane:
         return self._upstream_flags("scheduler")
 
     def _upstream_manager_flags(self):
+        wait_until(lambda: os.path.exists(f"{self.server.pki}/sa.key"), STEP_S, "the token key")  # made in the background
         pki = self.server.pki
         return [*self._upstream_flags("controller-manager"), f"--root-ca-file={pki}/ca.crt", "--use-service-account-credentials",
                 f"--service-account-private-key-file={pki}/sa.key", f"--cluster-signing-cert-file={pki}/ca.crt",

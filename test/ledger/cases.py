@@ -30,7 +30,7 @@ def is_registered(root, script):
     lists = f"{folder}/CMakeLists.txt"
     if os.path.exists(f"{root}/{lists}") and re.search(rf"CURRENT_SOURCE_DIR\}}/{name}\b", read(root, lists)):
         return os.path.basename(folder) in words(read(root, "test/CMakeLists.txt"))
-    if f'["{script.removeprefix("test/")}"' in read(root, "test/node/vm"):  # one of its suites
+    if folder == "test/node" and f'["node/{name}"' in read(root, "test/node/vm"):  # one of its suites
         return is_registered(root, "test/node/vm")
     return re.search(rf"^\t.*\b{script}\s", read(root, "Makefile"), re.M) is not None
 

@@ -321,8 +321,8 @@ static void pressure_files(void **state)
 {
     const char *files[] = {"cpu.pressure", "some avg10=1.50 avg60=0.25 avg300=0.00 total=7\n",
                            "io.pressure",
-                           "some avg10=0.00 avg60=0.00 avg300=0.00 total=9\n"
-                           "full avg10=0.00 avg60=0.00 avg300=2.00 total=8\n",
+                           ("some avg10=0.00 avg60=0.00 avg300=0.00 total=9\n"
+                            "full avg10=0.00 avg60=0.00 avg300=2.00 total=8\n"),
                            NULL};
     struct kubelet_psi got[KUBELET_PSI_COUNT];
 
