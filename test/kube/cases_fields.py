@@ -30,14 +30,14 @@ def create(server, path, name, **fields):
 def case_fields_unsupported_warn(server):
     """By their place, also in templates; not for defaults, and not again while the spec stays."""
     text = "299 - \"{}: not supported on nodes that run Keelson's kubelet\""
-    volumes = [{"name": "a", "emptyDir": {}}, {"name": "b", "fc": {"wwids": ["w"]}}]
+    volumes = [{"name": "a", "emptyDir": {}}, {"name": "b", "cinder": {"volumeID": "w"}}]
     path = "/apis/batch/v1/namespaces/default/cronjobs"
     alone = warnings(server, "POST", f"{CORE}/pods?dryRun=All", {"metadata": {"name": "a"}, "spec": {**POD, "volumes": volumes}})
     expect(alone == (201, []), "a cluster without nodes has no kubelet to warn of")
     create(server, "/api/v1/nodes", "a")
     body = {"metadata": {"name": "a"}, "spec": {"schedule": "* * * * *", "jobTemplate": {"spec": {"template": {"spec": {
         **POD, "restartPolicy": "Never", "volumes": volumes}}}}}}
-    told = [text.format("spec.jobTemplate.spec.template.spec.volumes[1].fc")]
+    told = [text.format("spec.jobTemplate.spec.template.spec.volumes[1].cinder")]
     expect(warnings(server, "POST", path, body) == (201, told), "at creation")
     stored = server.call("GET", f"{path}/a")[1]
     stored["metadata"].update(labels={"a": "b"}, resourceVersion="")
@@ -46,7 +46,7 @@ def case_fields_unsupported_warn(server):
     expect(warnings(server, "PUT", f"{path}/a", stored) == (200, told), "a new spec")
     answer = warnings(server, "POST", f"{CORE}/podtemplates", {"metadata": {"name": "a"}, "template": {"spec": {
         **POD, "volumes": volumes}}})
-    expect(answer == (201, [text.format("template.spec.volumes[1].fc")]), answer)
+    expect(answer == (201, [text.format("template.spec.volumes[1].cinder")]), answer)
     usual = {**POD, "resources": {}, "hostUsers": True, "securityContext": {"windowsOptions": {}}}
     answer = warnings(server, "POST", f"{CORE}/pods", {"metadata": {"name": "a"}, "spec": usual})
     expect(answer == (201, []), answer)
