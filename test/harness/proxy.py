@@ -1,4 +1,5 @@
 """`kvstored gateway` and `kvstored grpc-proxy` in front of a cluster, and etcd's."""
+import os
 import signal
 import subprocess
 import tempfile
@@ -17,8 +18,9 @@ class Proxy:
         self.process = None
 
     def said(self):
-        self.log.seek(0)
-        return self.log.read()
+        """Without a seek: the proxy shares the offset, and would overwrite its first lines."""
+        fd = self.log.fileno()
+        return os.pread(fd, os.fstat(fd).st_size, 0).decode(errors="replace")
 
     def __enter__(self):
         self.log = tempfile.TemporaryFile("w+", errors="replace")
