@@ -5,7 +5,7 @@ if(TARGET kvs_rpc)
 endif()
 
 # The load generator of bench/kube.
-kvs_program(kubebench DEPS loop SRCS kube_load.c kube_http.c hist.c procs.c)
+kvs_program(kubebench DEPS rpc kube_codec SRCS kube_load.c kube_http.c kube_protobuf.c hist.c procs.c)
 set_target_properties(kubebench PROPERTIES EXCLUDE_FROM_ALL ON)
 
 # Measurements of one module each, left out of `make build`: a release build links each with LTO. Where all is built they

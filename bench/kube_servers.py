@@ -1,27 +1,34 @@
-"""The two API servers that bench/kube measures. Both listen on loopback only and use the same certificates."""
+"""The two API servers that benchmarks compare. Both listen on loopback only and use the same certificates."""
+import argparse
+import contextlib
 import functools
 import json
 import os
 import re
 import shutil
+import signal
 import ssl
 import subprocess
+import sys
+import tempfile
 import time
 import urllib.request
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from typing import Any
 
 from harness.processes import free_ports
 from harness.upstream import ADDRESS, with_our_defaults
 
+ROOT = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 TIMEOUT_S = 120
 
 
 class Server:
     """The processes of an API server and its store. Can be started repeatedly."""
 
-    def __init__(self, name: str, folder: str) -> None:
+    def __init__(self, name: str, folder: str, bindir: str) -> None:
         self.name = name
+        self.bindir = bindir
         self.pki = f"{folder}/pki"
         self.data = f"{folder}/{name}"
         self.log = f"{folder}/{name}.log"
@@ -90,6 +97,23 @@ class Server:
     def wait_for(self, path: str) -> float:
         return self.retry(path, lambda: self.fetch(f"https://127.0.0.1:{self.port}{path}"))
 
+    def load(self, path: str, body: object = None, **flags: object) -> Any:
+        """Runs kubebench and returns its result. A request with a body is a POST by default."""
+        command = [f"{self.bindir}/kubebench", f"--server=127.0.0.1:{self.port}", f"--ca={self.pki}/ca.crt",
+                   f"--cert={self.pki}/admin.crt", f"--key={self.pki}/admin.key", f"--path={path}",
+                   f"--pids={','.join(map(str, self.pids()))}", "--seconds=3600"]
+        if body is not None:
+            command += ["--method=POST", f"--body={json.dumps(body)}"]
+        command += [f"--{name}" if value is True else f"--{name}={value}" for name, value in flags.items() if value is not False]
+        done = subprocess.run(command, capture_output=True, text=True, check=False)
+        if done.returncode != 0:
+            raise SystemExit(f"bench: {self.name}: {path}: {done.stderr}{done.stdout}")
+        return json.loads(done.stdout)
+
+    def create_account(self) -> None:
+        """Pods need it, and no controller runs that would create it."""
+        self.load("/api/v1/namespaces/default/serviceaccounts", {"metadata": {"name": "default"}}, count=1)
+
     def pids(self) -> list[int]:
         return [process.pid for process in self.processes]
 
@@ -103,8 +127,7 @@ class Server:
 
 class Keelson(Server):
     def __init__(self, folder: str, bindir: str) -> None:
-        super().__init__("Keelson", folder)
-        self.bindir = bindir
+        super().__init__("Keelson", folder, bindir)
         self.kubeconfig = f"{folder}/kubeconfig"
 
     def launch(self) -> None:
@@ -121,8 +144,8 @@ class Keelson(Server):
 class Kubernetes(Server):
     """Kubernetes' kube-apiserver with one etcd, and with Keelson's defaults for authorization and admission."""
 
-    def __init__(self, folder: str, real: str, etcd: str) -> None:
-        super().__init__("Kubernetes", folder)
+    def __init__(self, folder: str, bindir: str, real: str, etcd: str) -> None:
+        super().__init__("Kubernetes", folder, bindir)
         self.apiserver = f"{real}/kube-apiserver"
         self.etcd = etcd
         self.client_url, self.peer_url = (f"http://127.0.0.1:{port}" for port in free_ports(2))
@@ -143,3 +166,50 @@ class Kubernetes(Server):
                    f"--client-ca-file={self.pki}/ca.crt", f"--service-account-key-file={self.pki}/sa.pub",
                    f"--service-account-signing-key-file={self.pki}/sa.key",
                    "--service-account-issuer=https://kubernetes.default.svc", *with_our_defaults([]))
+
+
+def absolute(path: str) -> str:
+    return os.path.abspath(path)
+
+
+def positive(text: str) -> int:
+    if int(text) < 1:
+        raise argparse.ArgumentTypeError("must be at least 1")
+    return int(text)
+
+
+def argument_parser(description: str, real: bool = True) -> argparse.ArgumentParser:
+    parser = argparse.ArgumentParser(description=description, formatter_class=argparse.RawDescriptionHelpFormatter)
+    if real:
+        parser.add_argument("--real", metavar="FOLDER", type=absolute,
+                            help="compare with Kubernetes' programs in this folder (see make peers)")
+        parser.add_argument("--etcd", metavar="FILE", default=shutil.which(f"{ROOT}/build/etcd-3.5/etcd") or "etcd",
+                            help="the etcd for --real; default: build/etcd-3.5/etcd if it exists, else the system's")
+    parser.add_argument("--rounds", type=positive, default=1, help="default: %(default)s")
+    parser.add_argument("bindir", nargs="?", type=absolute, default=f"{ROOT}/build/bin")
+    parser.set_defaults(real=None)
+    return parser
+
+
+@contextlib.contextmanager
+def servers(args: argparse.Namespace) -> Iterator[list[Server]]:
+    """Keelson and, with --real, Kubernetes. Neither is started."""
+    programs = [f"{args.bindir}/kube-apiserver", f"{args.bindir}/kubebench"]
+    for program in programs + ([f"{args.real}/kube-apiserver", args.etcd] if args.real else []):
+        if shutil.which(program) is None:
+            raise SystemExit(f"bench: program not found: {program}")
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
+    os.makedirs(f"{ROOT}/build", exist_ok=True)
+    with tempfile.TemporaryDirectory(prefix="keelson-bench-", dir=f"{ROOT}/build") as folder:
+        keelson = Keelson(folder, args.bindir)
+        both: list[Server] = [keelson]
+        if args.real:
+            kubernetes = Kubernetes(folder, args.bindir, args.real, args.etcd)
+            both.append(kubernetes)
+            print(f"compared with {kubernetes.versions()}", flush=True)
+        try:
+            keelson.create_certificates()
+            yield both
+        finally:
+            for server in both:
+                server.remove()

@@ -1,10 +1,9 @@
 #include "procs.h"
 
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
+#include <time.h>
 
 int procs_parse(const char *text, struct procs *ret_procs)
 {
@@ -39,22 +38,15 @@ static void procs_read(pid_t pid, const char *what, char *text, size_t size)
     }
 }
 
-/* Fields 14 and 15 of stat; the name in field 2 may hold anything, even ')'. */
-static uint64_t procs_cpu_us(pid_t pid)
+uint64_t procs_cpu_us(pid_t pid)
 {
-    char text[1024];
-    uint64_t user = 0;
-    uint64_t system = 0;
-    char *at;
+    clockid_t clock;
+    struct timespec t;
 
-    procs_read(pid, "stat", text, sizeof text);
-    at = strrchr(text, ')');
-    if (at == NULL ||
-        sscanf(at + 1, " %*c %*d %*d %*d %*d %*d %*u %*u %*u %*u %*u %" SCNu64 " %" SCNu64, &user,
-               &system) != 2) {
+    if (clock_getcpuclockid(pid, &clock) != 0 || clock_gettime(clock, &t) != 0) {
         return 0;
     }
-    return (user + system) * 1000000 / (uint64_t)sysconf(_SC_CLK_TCK);
+    return (uint64_t)t.tv_sec * 1000000 + (uint64_t)t.tv_nsec / 1000;
 }
 
 static uint64_t procs_field(const char *text, const char *name)
