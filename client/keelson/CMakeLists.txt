@@ -1,6 +1,7 @@
 if(TARGET kvs_kube_pki)
-  file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.c ${CMAKE_CURRENT_SOURCE_DIR}/host/*.c)
-  kvs_program(keelson SRCS ${sources} ../kvctl/sha256.c DEPS flags kube kube_client kube_encryption kube_pki server_shared)
+  file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.c ${CMAKE_CURRENT_SOURCE_DIR}/host/*.c
+       ${CMAKE_CURRENT_SOURCE_DIR}/dashboard/*.c)
+  kvs_program(keelson SRCS ${sources} ../kvctl/sha256.c DEPS flags kube kube_client kube_encryption kube_pki kube_relay server_shared)
   target_include_directories(keelson PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
   set_property(SOURCE host/cmd_status.c APPEND PROPERTY COMPILE_DEFINITIONS KEELSON_VERSION="${PROJECT_VERSION}")
   install(TARGETS keelson)

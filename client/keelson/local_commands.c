@@ -476,5 +476,5 @@ static const struct subcommand envtest = {
     .run = run_envtest};
 
 const struct subcommand *const local_commands[] = {
-    &start, &status_command, &stop, &delete,  &kubeconfig, &env, &logs,
-    &ssh,   &image,          &node, &service, &envtest,    NULL};
+    &start, &status_command, &stop, &delete,  &kubeconfig,        &env,     &logs,
+    &ssh,   &image,          &node, &service, &dashboard_command, &envtest, NULL};

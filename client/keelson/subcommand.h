@@ -72,6 +72,6 @@ void subcommand_offer(const char *word, const char *prefix);
  * completions of the last word, which may be empty, one per line. */
 int subcommand_complete(int argc, char **argv);
 
-extern const struct subcommand help_command, completion_command;
+extern const struct subcommand help_command, completion_command, dashboard_command;
 
 #endif

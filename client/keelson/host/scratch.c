@@ -7,6 +7,7 @@
 
 #include "base/assert.h"
 #include "base/base64.h"
+#include "base/utf8.h"
 
 static struct arena arena;
 static bool arena_is_ready;
@@ -85,6 +86,15 @@ struct kvs_view text_take(struct buf *b)
     need(!b->failed);
     buf_fini(b);
     return text;
+}
+
+struct kvs_view text_valid(struct kvs_view bytes)
+{
+    struct buf text;
+
+    buf_init(&text);
+    utf8_append_valid(&text, bytes);
+    return text_take(&text);
 }
 
 const char *text_hex(struct kvs_view bytes)
@@ -199,6 +209,11 @@ yyjson_mut_val *json_find(yyjson_mut_val *value, const char *path)
 const char *json_str(yyjson_mut_val *value, const char *path)
 {
     return text_of(kube_json_str(json_find(value, path)));
+}
+
+long long json_decimal(yyjson_mut_val *object, const char *path)
+{
+    return strtoll(json_str(object, path), NULL, 10);
 }
 
 void json_set(yyjson_mut_val *object, const char *name, yyjson_mut_val *value)

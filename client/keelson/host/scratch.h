@@ -18,6 +18,8 @@ const char *textf(const char *format, ...) KVS_PRINTF(1, 2);
 const char *text_of(struct kvs_view view);
 /* Returns the content of `b`, followed by a NUL, and frees `b`. */
 struct kvs_view text_take(struct buf *b);
+/* A copy, followed by a NUL, with U+FFFD for each byte that is not UTF-8. */
+struct kvs_view text_valid(struct kvs_view bytes);
 const char *text_hex(struct kvs_view bytes);
 const char *text_base64(struct kvs_view bytes);
 /* `data` is NULL if the text is malformed. */
@@ -42,6 +44,8 @@ const char *json_text(yyjson_mut_val *value);
 yyjson_mut_val *json_find(yyjson_mut_val *value, const char *path);
 /* The string at `path`; "" if there is none. */
 const char *json_str(yyjson_mut_val *value, const char *path);
+/* The number in the string at `path`; 0 if there is none. */
+long long json_decimal(yyjson_mut_val *object, const char *path);
 /* Sets a member to a copy of `value`; NULL removes it. */
 void json_set(yyjson_mut_val *object, const char *name, yyjson_mut_val *value);
 void json_set_str(yyjson_mut_val *object, const char *name, const char *text);

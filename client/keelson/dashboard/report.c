@@ -1,0 +1,253 @@
+#include "report.h"
+
+#include "base/alloc.h"
+#include "base/assert.h"
+#include "kube/api/relay/params.h"
+#include "reply.h"
+
+enum { TIMEOUT_MS = 4000, BODY_MAX = 4 << 20 };
+
+struct request {
+    struct list node;
+    struct report *report;
+    struct rpc_exchange *exchange; /* NULL: ended */
+    struct loop_timer timeout;
+    unsigned status;
+    unsigned arrival;
+    struct buf body; /* or why there is none */
+    struct samples samples;
+    char key[]; /* identifies the question */
+};
+
+static void report_run(struct report *r)
+{
+    if (r->call != NULL) {
+        scratch_reset();
+        r->n_pending = 0;
+        r->write(r);
+    }
+    if (r->call != NULL) {
+        kvs_assert(r->n_open > 0);
+        return;
+    }
+    LIST_FOREACH_SAFE(it, after, &r->requests)
+    {
+        struct request *q = list_entry(it, struct request, node);
+
+        if (q->exchange != NULL) {
+            rpc_exchange_cut(q->exchange, "no longer needed");
+        } else {
+            list_remove(it);
+            buf_fini(&q->body);
+            kvs_free(q);
+        }
+    }
+    if (r->n_open == 0) {
+        kvs_free(r);
+    }
+}
+
+static void on_cancel(struct rpc_call *call)
+{
+    struct report *r = rpc_call_user(call);
+
+    rpc_fail(call, RPC_CANCELED, NULL);
+    r->call = NULL;
+    report_run(r);
+}
+
+void report_start(struct dashboard *d, struct rpc_call *call, report_fn write)
+{
+    struct report *r = kvs_calloc(1, sizeof *r);
+
+    if (r == NULL) {
+        rpc_fail_err(call, KVS_E_NOMEM);
+        return;
+    }
+    *r = (struct report){
+        .dashboard = d, .call = call, .write = write, .started_ms = loop_now_ms(d->loop)};
+    list_init(&r->requests);
+    rpc_call_set_user(call, r);
+    rpc_call_on_cancel(call, on_cancel);
+    report_run(r);
+}
+
+struct kvs_view report_param(const struct report *r, const char *name)
+{
+    struct kvs_view value;
+
+    return relay_params_text(rpc_http_query(r->call), name, rpc_call_arena(r->call), &value) == 0 &&
+                   value.len > 0
+               ? value
+               : view_str("");
+}
+
+void report_reply(struct report *r, yyjson_mut_val *body)
+{
+    const struct clock *clock = clock_system();
+
+    if (r->n_pending == 0) {
+        json_set(body, "time", jsonf("%lld", (long long)(clock->wall_ns(clock->ctx) / 1000000)));
+        reply_json(r->call, 200, body);
+        r->call = NULL;
+    }
+}
+
+void report_fail(struct report *r, unsigned status, const char *reason, const char *message)
+{
+    reply_error(r->call, status, reason, message);
+    r->call = NULL;
+}
+
+bool report_needs(struct report *r, struct answer a)
+{
+    if (!a.ok && !a.is_pending) {
+        report_fail(r, 502, "Unreachable", a.problem);
+    }
+    return a.ok;
+}
+
+/* --- requests --------------------------------------------------------------------------------- */
+
+static void
+on_head(void *ctx, unsigned status, const struct rpc_http_field *fields, size_t n_fields)
+{
+    struct request *q = ctx;
+
+    (void)fields;
+    (void)n_fields;
+    q->status = status;
+    upstream_note_status(&q->report->dashboard->upstream, status);
+}
+
+static void on_data(void *ctx, struct kvs_view data)
+{
+    struct request *q = ctx;
+
+    if (q->samples.series != NULL && q->status == 200) {
+        samples_feed(&q->samples, data);
+        return;
+    }
+    buf_append_view(&q->body, data);
+    if (q->body.failed || q->body.len > BODY_MAX) {
+        rpc_exchange_cut(q->exchange, "the response is larger than 4 MiB");
+    }
+}
+
+static void on_end(void *ctx, int err, const char *text)
+{
+    struct request *q = ctx;
+
+    loop_timer_stop(&q->timeout);
+    q->exchange = NULL;
+    if (err != 0) {
+        q->status = 0;
+        buf_clear(&q->body);
+        buf_append_str(&q->body, text);
+    }
+    q->arrival = q->report->n_ended++;
+    q->report->n_open--;
+    report_run(q->report);
+}
+
+static void on_timeout(struct loop_timer *t)
+{
+    rpc_exchange_cut(container_of(t, struct request, timeout)->exchange,
+                     textf("no response within %d s", TIMEOUT_MS / 1000));
+}
+
+struct kvs_view
+report_request(const struct report *r, struct question q, struct net_addr *ret_target)
+{
+    struct kvs_view method = view_str(q.body != NULL ? "POST" : "GET");
+    struct buf text;
+    bool ok;
+
+    buf_init(&text);
+    *ret_target = r->dashboard->upstream.config.server;
+    ok = q.url == NULL ? upstream_begin(&r->dashboard->upstream, &text, method, q.path)
+                       : net_addr_parse(q.url, ret_target) == 0 &&
+                             relay_request_begin(&text, method, view_str(q.path), ret_target);
+    if (ok && q.body != NULL) {
+        buf_printf(&text, "Content-Type: application/json\r\nContent-Length: %zu\r\n\r\n%s",
+                   strlen(q.body), q.body);
+    } else if (ok) {
+        buf_append_str(&text, "\r\n");
+    }
+    return text_take(&text);
+}
+
+static struct request *request_for(struct report *r, struct question question)
+{
+    static const struct rpc_exchange_ops ops = {
+        .on_head = on_head, .on_data = on_data, .on_end = on_end};
+    const char *key = textf("%s %s %s", question.url != NULL ? question.url : "", question.path,
+                            question.body != NULL ? question.body : "");
+    struct tls_context *tls = question.url != NULL ? question.tls : r->dashboard->upstream.tls;
+    struct net_addr target;
+    struct kvs_view text;
+    struct request *q;
+
+    LIST_FOREACH_SAFE(it, after, &r->requests)
+    {
+        q = list_entry(it, struct request, node);
+        if (text_is(q->key, key)) {
+            return q;
+        }
+    }
+    text = report_request(r, question, &target);
+    q = text.len > 0 ? kvs_calloc(1, sizeof *q + strlen(key) + 1) : NULL;
+    if (q == NULL || rpc_exchange_start(r->dashboard->loop, &target, target.tls ? tls : NULL, text,
+                                        false, &ops, q, &q->exchange) != 0) {
+        kvs_free(q);
+        return NULL;
+    }
+    memcpy(q->key, key, strlen(key) + 1);
+    q->report = r;
+    buf_init(&q->body);
+    samples_init(&q->samples, question.series);
+    loop_timer_init(r->dashboard->loop, &q->timeout, on_timeout);
+    loop_timer_start(&q->timeout, TIMEOUT_MS);
+    list_init(&q->node);
+    list_push_back(&r->requests, &q->node);
+    r->n_open++;
+    return q;
+}
+
+/* From a Status, the store's /health, or the first failed check of a /readyz. */
+static const char *problem_of(const struct request *q, yyjson_mut_val *json)
+{
+    const char *text = *json_str(json, "message") != '\0' ? json_str(json, "message")
+                       : json != NULL                     ? json_str(json, "reason")
+                                                          : text_of(buf_view(&q->body));
+    const char *check = strstr(text, "[-]");
+
+    text = textf("%.400s", check != NULL ? check + strlen("[-]") : text);
+    return *text != '\0' ? textf("%.*s", (int)strcspn(text, "\n"), text)
+                         : textf("status %u", q->status);
+}
+
+struct answer report_ask(struct report *r, struct question question)
+{
+    const struct request *q = request_for(r, question);
+    struct answer a = {.is_pending = q != NULL && q->exchange != NULL,
+                       .problem = "it has no usable address"};
+
+    r->n_pending += a.is_pending;
+    if (q != NULL && !a.is_pending) {
+        a.status = q->status;
+        a.arrival = q->arrival;
+        a.ok = q->status / 100 == 2;
+        a.json = q->body.len > 0 ? json_parse(buf_view(&q->body)) : NULL;
+        a.problem = a.ok ? "" : text_valid(view_str(problem_of(q, a.json))).data;
+    }
+    for (size_t i = 0; i < SERIES_MAX; i++) {
+        a.sums[i] = a.ok ? q->samples.sums[i] : -1;
+    }
+    return a;
+}
+
+struct answer report_get(struct report *r, const char *api_path)
+{
+    return report_ask(r, (struct question){.path = api_path});
+}
