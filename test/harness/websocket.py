@@ -6,8 +6,10 @@ import struct
 class WebSocket:
     """Connected when it is made; `status` is that of the answer, and only 101 is the beginning of a conversation."""
 
-    def __init__(self, port: int, path: str, protocol: str = "") -> None:
+    def __init__(self, port: int, path: str, protocol: str = "", origin: str = "") -> None:
         offer = f"Sec-WebSocket-Protocol: {protocol}\r\n" if protocol else ""
+        offer += f"Origin: {origin}\r\n" if origin else ""
+        self.close_code = 0
         self._socket = socket.create_connection(("127.0.0.1", port), timeout=60)
         self._file = self._socket.makefile("rb")
         self._socket.sendall((f"GET {path} HTTP/1.1\r\nHost: 127.0.0.1:{port}\r\nConnection: Upgrade\r\n"
@@ -26,16 +28,17 @@ class WebSocket:
         self._file.close()
         self._socket.close()
 
-    def send(self, text: str) -> None:
+    def send(self, text: str, opcode: int = 1) -> None:
         data = text.encode()
         mask = b"\x01\x02\x03\x04"
         length = bytes([0x80 | len(data)]) if len(data) < 126 else b"\xfe" + struct.pack(">H", len(data))
-        self._socket.sendall(b"\x81" + length + mask + bytes(b ^ mask[i % 4] for i, b in enumerate(data)))
+        self._socket.sendall(bytes([0x80 | opcode]) + length + mask + bytes(b ^ mask[i % 4] for i, b in enumerate(data)))
 
     def receive(self) -> str | None:
         """The next message; None when there will be no more."""
         head = self._file.read(2)
         if len(head) < 2 or head[0] & 15 == 8:
+            self.close_code = int.from_bytes(self._file.read(head[1])[:2], "big") if len(head) == 2 else 0
             return None
         length = head[1]
         if length > 125:
