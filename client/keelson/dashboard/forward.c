@@ -231,6 +231,7 @@ static void copy_handshake(struct buf *to, struct rpc_call *call)
     const char *list = request_header(call, "sec-websocket-protocol");
     const char *before = "\r\nSec-WebSocket-Protocol: ";
 
+    copy_header(to, call, "origin"); /* Kubernetes requires one for watches */
     copy_header(to, call, "sec-websocket-key");
     copy_header(to, call, "sec-websocket-version");
     buf_append_str(to, "Connection: Upgrade\r\nUpgrade: websocket");

@@ -10,11 +10,10 @@
 
 bool page_find(struct dashboard *d, const char *bin)
 {
-    /* Installed, and in a build tree, where `bin` is build/PRESET/bin. */
+    bool is_source_tree = files_exists(textf("%s/../CMakeCache.txt", bin)) &&
+                          files_exists(textf("%s/../../../CMakePresets.json", bin));
     const char *dir =
-        textf(files_exists(textf("%s/../CMakeCache.txt", bin)) ? "%s/../../console"
-                                                               : "%s/../share/keelson/console",
-              bin);
+        textf("%s/../%s", bin, is_source_tree ? "../console" : "share/keelson/console");
     const char *chosen = getenv("KEELSON_CONSOLE_DIR");
 
     (void)snprintf(d->page_dir, sizeof d->page_dir, "%s",
