@@ -78,6 +78,14 @@ class Bundle:
         for path in archives:
             self.record_package(root.owner(path.removeprefix(folder)), root)
 
+    def record_console(self) -> None:
+        """The npm packages in the dashboard's page, if the tree has it."""
+        if os.path.exists(path := f"{self.prefix}/share/keelson/console/LICENSES.txt"):
+            copy(path, f"{self.notices}/console.copyright")
+            with open(path, encoding="utf-8") as file:
+                for name, version, licence in re.findall(r"^== (\S+) (\S+) \((.+)\)$", file.read(), re.M):
+                    self.parts[f"npm {name} {version}"] = {"name": name, "version": version, "source": "npm", "license": licence}
+
     def _take(self, path: str, target: str) -> str:
         copy(self.root.path + path, f"{self.prefix}/{target}")
         self.record_package(self.root.owner(path))

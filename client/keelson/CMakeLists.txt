@@ -5,5 +5,7 @@ if(TARGET kvs_kube_pki)
   target_include_directories(keelson PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
   set_property(SOURCE host/cmd_status.c APPEND PROPERTY COMPILE_DEFINITIONS KEELSON_VERSION="${PROJECT_VERSION}")
   install(TARGETS keelson)
+  # The dashboard's page, if `make console` has built it.
+  install(DIRECTORY ${PROJECT_SOURCE_DIR}/build/console DESTINATION share/keelson OPTIONAL)
   install(FILES ${PROJECT_SOURCE_DIR}/man/keelson.1 DESTINATION ${CMAKE_INSTALL_MANDIR}/man1)
 endif()
