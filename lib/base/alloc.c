@@ -11,7 +11,7 @@
 static void *alloc_libc_realloc(void *ctx, void *old, size_t size)
 {
     (void)ctx;
-    return realloc(old, size);
+    return old == NULL ? malloc(size) : realloc(old, size);
 }
 
 static void alloc_libc_free(void *ctx, void *memory)

@@ -102,13 +102,18 @@ void buf_append_le64(struct buf *b, uint64_t value)
 
 void buf_printf(struct buf *b, const char *format, ...)
 {
+    size_t room = b->failed ? 0 : b->capacity - b->len;
     va_list args;
     int len;
 
     va_start(args, format);
-    len = vsnprintf(NULL, 0, format, args);
+    len = vsnprintf(room == 0 ? NULL : (char *)b->data + b->len, room, format, args);
     va_end(args);
     kvs_assert(len >= 0);
+    if ((size_t)len < room) {
+        b->len += (size_t)len;
+        return;
+    }
     if (buf_reserve(b, (size_t)len + 1) == NULL) {
         return;
     }

@@ -9754,88 +9754,88 @@ const struct kube_message kube_table_messages[1158] = {
     {11764, 479, 494, 3, 3, 0}, /* 117 io.k8s.api.apiserverinternal.v1alpha1.StorageVersionStatus */
     {11928, 482, 497, 5, 5, 0}, /* 118 io.k8s.api.apps.v1.ControllerRevision */
     {11980, 487, 502, 4, 4, KUBE_MESSAGE_HAS_GATES}, /* 119 io.k8s.api.apps.v1.ControllerRevisionList */
-    {12046, 491, 506, 5, 5, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES}, /* 120 io.k8s.api.apps.v1.DaemonSet */
+    {12046, 491, 506, 5, 5, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES}, /* 120 io.k8s.api.apps.v1.DaemonSet */
     {12111, 496, 511, 5, 5, 0}, /* 121 io.k8s.api.apps.v1.DaemonSetCondition */
-    {12194, 501, 516, 4, 4, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES}, /* 122 io.k8s.api.apps.v1.DaemonSetList */
-    {12242, 505, 520, 5, 5, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES}, /* 123 io.k8s.api.apps.v1.DaemonSetSpec */
+    {12194, 501, 516, 4, 4, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES}, /* 122 io.k8s.api.apps.v1.DaemonSetList */
+    {12242, 505, 520, 5, 5, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES}, /* 123 io.k8s.api.apps.v1.DaemonSetSpec */
     {12382, 510, 525, 10, 10, 0}, /* 124 io.k8s.api.apps.v1.DaemonSetStatus */
     {12590, 520, 535, 2, 2, 0}, /* 125 io.k8s.api.apps.v1.DaemonSetUpdateStrategy */
-    {12704, 522, 537, 5, 5, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES}, /* 126 io.k8s.api.apps.v1.Deployment */
+    {12704, 522, 537, 5, 5, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES}, /* 126 io.k8s.api.apps.v1.Deployment */
     {12772, 527, 542, 6, 6, 0}, /* 127 io.k8s.api.apps.v1.DeploymentCondition */
-    {12853, 533, 548, 4, 4, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES}, /* 128 io.k8s.api.apps.v1.DeploymentList */
-    {12903, 537, 552, 8, 8, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES}, /* 129 io.k8s.api.apps.v1.DeploymentSpec */
+    {12853, 533, 548, 4, 4, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES}, /* 128 io.k8s.api.apps.v1.DeploymentList */
+    {12903, 537, 552, 8, 8, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES}, /* 129 io.k8s.api.apps.v1.DeploymentSpec */
     {13008, 545, 560, 9, 9, KUBE_MESSAGE_HAS_GATES}, /* 130 io.k8s.api.apps.v1.DeploymentStatus */
     {13157, 554, 569, 2, 2, 0}, /* 131 io.k8s.api.apps.v1.DeploymentStrategy */
-    {13248, 556, 571, 5, 5, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES}, /* 132 io.k8s.api.apps.v1.ReplicaSet */
+    {13248, 556, 571, 5, 5, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES}, /* 132 io.k8s.api.apps.v1.ReplicaSet */
     {13316, 561, 576, 5, 5, 0}, /* 133 io.k8s.api.apps.v1.ReplicaSetCondition */
-    {13382, 566, 581, 4, 4, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES}, /* 134 io.k8s.api.apps.v1.ReplicaSetList */
-    {13432, 570, 585, 4, 4, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES}, /* 135 io.k8s.api.apps.v1.ReplicaSetSpec */
+    {13382, 566, 581, 4, 4, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES}, /* 134 io.k8s.api.apps.v1.ReplicaSetList */
+    {13432, 570, 585, 4, 4, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES}, /* 135 io.k8s.api.apps.v1.ReplicaSetSpec */
     {13466, 574, 589, 7, 7, KUBE_MESSAGE_HAS_GATES}, /* 136 io.k8s.api.apps.v1.ReplicaSetStatus */
     {13548, 581, 596, 2, 2, 0}, /* 137 io.k8s.api.apps.v1.RollingUpdateDaemonSet */
     {13633, 583, 598, 2, 2, 0}, /* 138 io.k8s.api.apps.v1.RollingUpdateDeployment */
     {13676, 585, 600, 2, 2, KUBE_MESSAGE_HAS_GATES}, /* 139 io.k8s.api.apps.v1.RollingUpdateStatefulSetStrategy */
-    {13738, 587, 602, 5, 5, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES}, /* 140 io.k8s.api.apps.v1.StatefulSet */
+    {13738, 587, 602, 5, 5, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES}, /* 140 io.k8s.api.apps.v1.StatefulSet */
     {13809, 592, 607, 5, 5, 0}, /* 141 io.k8s.api.apps.v1.StatefulSetCondition */
-    {13877, 597, 612, 4, 4, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES}, /* 142 io.k8s.api.apps.v1.StatefulSetList */
+    {13877, 597, 612, 4, 4, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES}, /* 142 io.k8s.api.apps.v1.StatefulSetList */
     {13929, 601, 616, 1, 1, 0}, /* 143 io.k8s.api.apps.v1.StatefulSetOrdinals */
     {13974, 602, 617, 2, 2, 0}, /* 144 io.k8s.api.apps.v1.StatefulSetPersistentVolumeClaimRetentionPolicy */
-    {14108, 604, 619, 11, 11, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES}, /* 145 io.k8s.api.apps.v1.StatefulSetSpec */
+    {14108, 604, 619, 11, 11, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES}, /* 145 io.k8s.api.apps.v1.StatefulSetSpec */
     {14399, 615, 630, 10, 10, 0}, /* 146 io.k8s.api.apps.v1.StatefulSetStatus */
     {14509, 625, 640, 2, 2, KUBE_MESSAGE_HAS_GATES}, /* 147 io.k8s.api.apps.v1.StatefulSetUpdateStrategy */
     {14623, 627, 642, 5, 5, 0}, /* 148 io.k8s.api.apps.v1beta1.ControllerRevision */
     {14666, 632, 647, 4, 4, KUBE_MESSAGE_HAS_GATES}, /* 149 io.k8s.api.apps.v1beta1.ControllerRevisionList */
-    {14742, 636, 651, 5, 5, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES}, /* 150 io.k8s.api.apps.v1beta1.Deployment */
+    {14742, 636, 651, 5, 5, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES}, /* 150 io.k8s.api.apps.v1beta1.Deployment */
     {14825, 641, 656, 6, 6, 0}, /* 151 io.k8s.api.apps.v1beta1.DeploymentCondition */
-    {14901, 647, 662, 4, 4, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES}, /* 152 io.k8s.api.apps.v1beta1.DeploymentList */
+    {14901, 647, 662, 4, 4, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES}, /* 152 io.k8s.api.apps.v1beta1.DeploymentList */
     {14961, 651, 666, 5, 5, 0}, /* 153 io.k8s.api.apps.v1beta1.DeploymentRollback */
-    {15057, 656, 671, 9, 9, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES}, /* 154 io.k8s.api.apps.v1beta1.DeploymentSpec */
+    {15057, 656, 671, 9, 9, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES}, /* 154 io.k8s.api.apps.v1beta1.DeploymentSpec */
     {15123, 665, 680, 9, 9, 0}, /* 155 io.k8s.api.apps.v1beta1.DeploymentStatus */
     {15194, 674, 689, 2, 2, 0}, /* 156 io.k8s.api.apps.v1beta1.DeploymentStrategy */
     {15300, 676, 691, 1, 1, 0}, /* 157 io.k8s.api.apps.v1beta1.RollbackConfig */
     {15339, 677, 692, 2, 2, 0}, /* 158 io.k8s.api.apps.v1beta1.RollingUpdateDeployment */
     {15387, 679, 694, 2, 2, 0}, /* 159 io.k8s.api.apps.v1beta1.RollingUpdateStatefulSetStrategy */
-    {15444, 681, 696, 5, 5, KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 160 io.k8s.api.apps.v1beta1.Scale */
-    {15512, 686, 701, 1, 1, KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 161 io.k8s.api.apps.v1beta1.ScaleSpec */
+    {15444, 681, 696, 5, 5, KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 160 io.k8s.api.apps.v1beta1.Scale */
+    {15512, 686, 701, 1, 1, KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 161 io.k8s.api.apps.v1beta1.ScaleSpec */
     {15548, 687, 702, 3, 3, 0}, /* 162 io.k8s.api.apps.v1beta1.ScaleStatus */
-    {15599, 690, 705, 5, 5, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES}, /* 163 io.k8s.api.apps.v1beta1.StatefulSet */
+    {15599, 690, 705, 5, 5, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES}, /* 163 io.k8s.api.apps.v1beta1.StatefulSet */
     {15685, 695, 710, 5, 5, 0}, /* 164 io.k8s.api.apps.v1beta1.StatefulSetCondition */
-    {15763, 700, 715, 4, 4, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES}, /* 165 io.k8s.api.apps.v1beta1.StatefulSetList */
+    {15763, 700, 715, 4, 4, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES}, /* 165 io.k8s.api.apps.v1beta1.StatefulSetList */
     {15825, 704, 719, 1, 1, 0}, /* 166 io.k8s.api.apps.v1beta1.StatefulSetOrdinals */
     {15869, 705, 720, 2, 2, 0}, /* 167 io.k8s.api.apps.v1beta1.StatefulSetPersistentVolumeClaimRetentionPolicy */
-    {15990, 707, 722, 11, 11, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES}, /* 168 io.k8s.api.apps.v1beta1.StatefulSetSpec */
+    {15990, 707, 722, 11, 11, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES}, /* 168 io.k8s.api.apps.v1beta1.StatefulSetSpec */
     {16180, 718, 733, 10, 10, 0}, /* 169 io.k8s.api.apps.v1beta1.StatefulSetStatus */
     {16253, 728, 743, 2, 2, 0}, /* 170 io.k8s.api.apps.v1beta1.StatefulSetUpdateStrategy */
     {16382, 730, 745, 5, 5, 0}, /* 171 io.k8s.api.apps.v1beta2.ControllerRevision */
     {16425, 735, 750, 4, 4, KUBE_MESSAGE_HAS_GATES}, /* 172 io.k8s.api.apps.v1beta2.ControllerRevisionList */
-    {16501, 739, 754, 5, 5, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES}, /* 173 io.k8s.api.apps.v1beta2.DaemonSet */
+    {16501, 739, 754, 5, 5, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES}, /* 173 io.k8s.api.apps.v1beta2.DaemonSet */
     {16581, 744, 759, 5, 5, 0}, /* 174 io.k8s.api.apps.v1beta2.DaemonSetCondition */
-    {16655, 749, 764, 4, 4, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES}, /* 175 io.k8s.api.apps.v1beta2.DaemonSetList */
-    {16713, 753, 768, 5, 5, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES}, /* 176 io.k8s.api.apps.v1beta2.DaemonSetSpec */
+    {16655, 749, 764, 4, 4, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES}, /* 175 io.k8s.api.apps.v1beta2.DaemonSetList */
+    {16713, 753, 768, 5, 5, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES}, /* 176 io.k8s.api.apps.v1beta2.DaemonSetSpec */
     {16783, 758, 773, 10, 10, 0}, /* 177 io.k8s.api.apps.v1beta2.DaemonSetStatus */
     {16852, 768, 783, 2, 2, 0}, /* 178 io.k8s.api.apps.v1beta2.DaemonSetUpdateStrategy */
-    {16967, 770, 785, 5, 5, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES}, /* 179 io.k8s.api.apps.v1beta2.Deployment */
+    {16967, 770, 785, 5, 5, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES}, /* 179 io.k8s.api.apps.v1beta2.Deployment */
     {17050, 775, 790, 6, 6, 0}, /* 180 io.k8s.api.apps.v1beta2.DeploymentCondition */
-    {17126, 781, 796, 4, 4, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES}, /* 181 io.k8s.api.apps.v1beta2.DeploymentList */
-    {17186, 785, 800, 8, 8, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES}, /* 182 io.k8s.api.apps.v1beta2.DeploymentSpec */
+    {17126, 781, 796, 4, 4, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES}, /* 181 io.k8s.api.apps.v1beta2.DeploymentList */
+    {17186, 785, 800, 8, 8, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES}, /* 182 io.k8s.api.apps.v1beta2.DeploymentSpec */
     {17252, 793, 808, 9, 9, 0}, /* 183 io.k8s.api.apps.v1beta2.DeploymentStatus */
     {17323, 802, 817, 2, 2, 0}, /* 184 io.k8s.api.apps.v1beta2.DeploymentStrategy */
-    {17429, 804, 819, 5, 5, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES}, /* 185 io.k8s.api.apps.v1beta2.ReplicaSet */
+    {17429, 804, 819, 5, 5, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES}, /* 185 io.k8s.api.apps.v1beta2.ReplicaSet */
     {17512, 809, 824, 5, 5, 0}, /* 186 io.k8s.api.apps.v1beta2.ReplicaSetCondition */
-    {17588, 814, 829, 4, 4, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES}, /* 187 io.k8s.api.apps.v1beta2.ReplicaSetList */
-    {17648, 818, 833, 4, 4, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES}, /* 188 io.k8s.api.apps.v1beta2.ReplicaSetSpec */
+    {17588, 814, 829, 4, 4, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES}, /* 187 io.k8s.api.apps.v1beta2.ReplicaSetList */
+    {17648, 818, 833, 4, 4, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES}, /* 188 io.k8s.api.apps.v1beta2.ReplicaSetSpec */
     {17687, 822, 837, 7, 7, 0}, /* 189 io.k8s.api.apps.v1beta2.ReplicaSetStatus */
     {17758, 829, 844, 2, 2, 0}, /* 190 io.k8s.api.apps.v1beta2.RollingUpdateDaemonSet */
     {17805, 831, 846, 2, 2, 0}, /* 191 io.k8s.api.apps.v1beta2.RollingUpdateDeployment */
     {17853, 833, 848, 2, 2, 0}, /* 192 io.k8s.api.apps.v1beta2.RollingUpdateStatefulSetStrategy */
-    {17910, 835, 850, 5, 5, KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 193 io.k8s.api.apps.v1beta2.Scale */
-    {17978, 840, 855, 1, 1, KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 194 io.k8s.api.apps.v1beta2.ScaleSpec */
+    {17910, 835, 850, 5, 5, KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 193 io.k8s.api.apps.v1beta2.Scale */
+    {17978, 840, 855, 1, 1, KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 194 io.k8s.api.apps.v1beta2.ScaleSpec */
     {18012, 841, 856, 3, 3, 0}, /* 195 io.k8s.api.apps.v1beta2.ScaleStatus */
-    {18048, 844, 859, 5, 5, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES}, /* 196 io.k8s.api.apps.v1beta2.StatefulSet */
+    {18048, 844, 859, 5, 5, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES}, /* 196 io.k8s.api.apps.v1beta2.StatefulSet */
     {18134, 849, 864, 5, 5, 0}, /* 197 io.k8s.api.apps.v1beta2.StatefulSetCondition */
-    {18212, 854, 869, 4, 4, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES}, /* 198 io.k8s.api.apps.v1beta2.StatefulSetList */
+    {18212, 854, 869, 4, 4, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES}, /* 198 io.k8s.api.apps.v1beta2.StatefulSetList */
     {18274, 858, 873, 1, 1, 0}, /* 199 io.k8s.api.apps.v1beta2.StatefulSetOrdinals */
     {18318, 859, 874, 2, 2, 0}, /* 200 io.k8s.api.apps.v1beta2.StatefulSetPersistentVolumeClaimRetentionPolicy */
-    {18439, 861, 876, 11, 11, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES}, /* 201 io.k8s.api.apps.v1beta2.StatefulSetSpec */
+    {18439, 861, 876, 11, 11, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES}, /* 201 io.k8s.api.apps.v1beta2.StatefulSetSpec */
     {18629, 872, 887, 10, 10, 0}, /* 202 io.k8s.api.apps.v1beta2.StatefulSetStatus */
     {18702, 882, 897, 2, 2, 0}, /* 203 io.k8s.api.apps.v1beta2.StatefulSetUpdateStrategy */
     {18831, 884, 899, 4, 4, 0}, /* 204 io.k8s.api.authentication.v1.BoundObjectReference */
@@ -9893,8 +9893,8 @@ const struct kube_message kube_table_messages[1158] = {
     {22747, 1067, 1082, 4, 4, KUBE_MESSAGE_HAS_GATES | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 256 io.k8s.api.autoscaling.v1.HorizontalPodAutoscalerList */
     {22830, 1071, 1086, 4, 4, KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 257 io.k8s.api.autoscaling.v1.HorizontalPodAutoscalerSpec */
     {22985, 1075, 1090, 5, 5, 0}, /* 258 io.k8s.api.autoscaling.v1.HorizontalPodAutoscalerStatus */
-    {23103, 1080, 1095, 5, 5, KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 259 io.k8s.api.autoscaling.v1.Scale */
-    {23163, 1085, 1100, 1, 1, KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 260 io.k8s.api.autoscaling.v1.ScaleSpec */
+    {23103, 1080, 1095, 5, 5, KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 259 io.k8s.api.autoscaling.v1.Scale */
+    {23163, 1085, 1100, 1, 1, KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 260 io.k8s.api.autoscaling.v1.ScaleSpec */
     {23199, 1086, 1101, 2, 2, 0}, /* 261 io.k8s.api.autoscaling.v1.ScaleStatus */
     {23237, 1088, 1103, 3, 3, KUBE_MESSAGE_HAS_AMOUNTS}, /* 262 io.k8s.api.autoscaling.v2.ContainerResourceMetricSource */
     {23342, 1091, 1106, 3, 3, KUBE_MESSAGE_HAS_AMOUNTS}, /* 263 io.k8s.api.autoscaling.v2.ContainerResourceMetricStatus */
@@ -9920,16 +9920,16 @@ const struct kube_message kube_table_messages[1158] = {
     {25225, 1164, 1179, 2, 2, KUBE_MESSAGE_HAS_AMOUNTS}, /* 283 io.k8s.api.autoscaling.v2.PodsMetricStatus */
     {25268, 1166, 1181, 2, 2, KUBE_MESSAGE_HAS_AMOUNTS}, /* 284 io.k8s.api.autoscaling.v2.ResourceMetricSource */
     {25315, 1168, 1183, 2, 2, KUBE_MESSAGE_HAS_AMOUNTS}, /* 285 io.k8s.api.autoscaling.v2.ResourceMetricStatus */
-    {25362, 1170, 1185, 5, 5, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 286 io.k8s.api.batch.v1.CronJob */
-    {25422, 1175, 1190, 4, 4, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 287 io.k8s.api.batch.v1.CronJobList */
-    {25467, 1179, 1194, 8, 8, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 288 io.k8s.api.batch.v1.CronJobSpec */
+    {25362, 1170, 1185, 5, 5, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 286 io.k8s.api.batch.v1.CronJob */
+    {25422, 1175, 1190, 4, 4, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 287 io.k8s.api.batch.v1.CronJobList */
+    {25467, 1179, 1194, 8, 8, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 288 io.k8s.api.batch.v1.CronJobSpec */
     {25669, 1187, 1202, 3, 3, 0}, /* 289 io.k8s.api.batch.v1.CronJobStatus */
-    {25767, 1190, 1205, 5, 5, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES}, /* 290 io.k8s.api.batch.v1.Job */
+    {25767, 1190, 1205, 5, 5, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES}, /* 290 io.k8s.api.batch.v1.Job */
     {25815, 1195, 1210, 6, 6, 0}, /* 291 io.k8s.api.batch.v1.JobCondition */
-    {25882, 1201, 1216, 4, 4, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES}, /* 292 io.k8s.api.batch.v1.JobList */
-    {25919, 1205, 1220, 16, 16, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES}, /* 293 io.k8s.api.batch.v1.JobSpec */
+    {25882, 1201, 1216, 4, 4, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES}, /* 292 io.k8s.api.batch.v1.JobList */
+    {25919, 1205, 1220, 16, 16, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES}, /* 293 io.k8s.api.batch.v1.JobSpec */
     {26239, 1221, 1236, 11, 11, 0}, /* 294 io.k8s.api.batch.v1.JobStatus */
-    {26429, 1232, 1247, 2, 2, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES}, /* 295 io.k8s.api.batch.v1.JobTemplateSpec */
+    {26429, 1232, 1247, 2, 2, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES}, /* 295 io.k8s.api.batch.v1.JobTemplateSpec */
     {26465, 1234, 1249, 1, 1, 0}, /* 296 io.k8s.api.batch.v1.PodFailurePolicy */
     {26528, 1235, 1250, 3, 3, 0}, /* 297 io.k8s.api.batch.v1.PodFailurePolicyOnExitCodesRequirement */
     {26664, 1238, 1253, 2, 2, 0}, /* 298 io.k8s.api.batch.v1.PodFailurePolicyOnPodConditionsPattern */
@@ -9937,11 +9937,11 @@ const struct kube_message kube_table_messages[1158] = {
     {26931, 1243, 1258, 1, 1, 0}, /* 300 io.k8s.api.batch.v1.SuccessPolicy */
     {26988, 1244, 1259, 2, 2, 0}, /* 301 io.k8s.api.batch.v1.SuccessPolicyRule */
     {27058, 1246, 1261, 2, 2, 0}, /* 302 io.k8s.api.batch.v1.UncountedTerminatedPods */
-    {27114, 1248, 1263, 5, 5, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 303 io.k8s.api.batch.v1beta1.CronJob */
-    {27189, 1253, 1268, 4, 4, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 304 io.k8s.api.batch.v1beta1.CronJobList */
-    {27244, 1257, 1272, 8, 8, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 305 io.k8s.api.batch.v1beta1.CronJobSpec */
+    {27114, 1248, 1263, 5, 5, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 303 io.k8s.api.batch.v1beta1.CronJob */
+    {27189, 1253, 1268, 4, 4, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 304 io.k8s.api.batch.v1beta1.CronJobList */
+    {27244, 1257, 1272, 8, 8, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 305 io.k8s.api.batch.v1beta1.CronJobSpec */
     {27331, 1265, 1280, 3, 3, 0}, /* 306 io.k8s.api.batch.v1beta1.CronJobStatus */
-    {27370, 1268, 1283, 2, 2, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES}, /* 307 io.k8s.api.batch.v1beta1.JobTemplateSpec */
+    {27370, 1268, 1283, 2, 2, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES}, /* 307 io.k8s.api.batch.v1beta1.JobTemplateSpec */
     {27411, 1270, 1285, 5, 5, 0}, /* 308 io.k8s.api.certificates.v1.CertificateSigningRequest */
     {27532, 1275, 1290, 6, 6, 0}, /* 309 io.k8s.api.certificates.v1.CertificateSigningRequestCondition */
     {27618, 1281, 1296, 4, 4, KUBE_MESSAGE_HAS_GATES}, /* 310 io.k8s.api.certificates.v1.CertificateSigningRequestList */
@@ -9960,9 +9960,9 @@ const struct kube_message kube_table_messages[1158] = {
     {28784, 1335, 1350, 4, 4, KUBE_MESSAGE_HAS_GATES}, /* 323 io.k8s.api.certificates.v1beta1.ClusterTrustBundleList */
     {28868, 1339, 1354, 2, 2, 0}, /* 324 io.k8s.api.certificates.v1beta1.ClusterTrustBundleSpec */
     {28923, 1341, 1356, 1, 1, KUBE_MESSAGE_IS_LIST}, /* 325 io.k8s.api.certificates.v1beta1.ExtraValue */
-    {28966, 1342, 1357, 5, 5, 0}, /* 326 io.k8s.api.certificates.v1beta1.PodCertificateRequest */
-    {29090, 1347, 1362, 4, 4, KUBE_MESSAGE_HAS_GATES}, /* 327 io.k8s.api.certificates.v1beta1.PodCertificateRequestList */
-    {29180, 1351, 1366, 12, 12, 0}, /* 328 io.k8s.api.certificates.v1beta1.PodCertificateRequestSpec */
+    {28966, 1342, 1357, 5, 5, KUBE_MESSAGE_HAS_DEFAULTS}, /* 326 io.k8s.api.certificates.v1beta1.PodCertificateRequest */
+    {29090, 1347, 1362, 4, 4, KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES}, /* 327 io.k8s.api.certificates.v1beta1.PodCertificateRequestList */
+    {29180, 1351, 1366, 12, 12, KUBE_MESSAGE_HAS_DEFAULTS}, /* 328 io.k8s.api.certificates.v1beta1.PodCertificateRequestSpec */
     {29425, 1363, 1378, 5, 5, 0}, /* 329 io.k8s.api.certificates.v1beta1.PodCertificateRequestStatus */
     {29536, 1368, 1383, 4, 4, KUBE_MESSAGE_HAS_GATES}, /* 330 io.k8s.api.coordination.v1.Lease */
     {29582, 1372, 1387, 4, 4, KUBE_MESSAGE_HAS_GATES}, /* 331 io.k8s.api.coordination.v1.LeaseList */
@@ -9980,33 +9980,33 @@ const struct kube_message kube_table_messages[1158] = {
     {30489, 1430, 1445, 3, 3, 0}, /* 343 io.k8s.api.core.v1.Affinity */
     {30608, 1433, 1448, 2, 2, 0}, /* 344 io.k8s.api.core.v1.AppArmorProfile */
     {30683, 1435, 1450, 2, 2, 0}, /* 345 io.k8s.api.core.v1.AttachedVolume */
-    {30748, 1437, 1452, 6, 6, 0}, /* 346 io.k8s.api.core.v1.AzureDiskVolumeSource */
+    {30748, 1437, 1452, 6, 6, KUBE_MESSAGE_HAS_DEFAULTS}, /* 346 io.k8s.api.core.v1.AzureDiskVolumeSource */
     {30901, 1443, 1458, 4, 4, 0}, /* 347 io.k8s.api.core.v1.AzureFilePersistentVolumeSource */
     {30989, 1447, 1462, 3, 3, 0}, /* 348 io.k8s.api.core.v1.AzureFileVolumeSource */
     {31030, 1450, 1465, 4, 4, 0}, /* 349 io.k8s.api.core.v1.Binding */
     {31076, 1454, 1469, 10, 10, 0}, /* 350 io.k8s.api.core.v1.CSIPersistentVolumeSource */
-    {31290, 1464, 1479, 5, 5, 0}, /* 351 io.k8s.api.core.v1.CSIVolumeSource */
+    {31290, 1464, 1479, 5, 5, KUBE_MESSAGE_HAS_DEFAULTS}, /* 351 io.k8s.api.core.v1.CSIVolumeSource */
     {31349, 1469, 1484, 2, 2, 0}, /* 352 io.k8s.api.core.v1.Capabilities */
     {31406, 1471, 1486, 6, 6, 0}, /* 353 io.k8s.api.core.v1.CephFSPersistentVolumeSource */
-    {31484, 1477, 1492, 6, 6, 0}, /* 354 io.k8s.api.core.v1.CephFSVolumeSource */
+    {31484, 1477, 1492, 6, 6, KUBE_MESSAGE_HAS_DEFAULTS}, /* 354 io.k8s.api.core.v1.CephFSVolumeSource */
     {31522, 1483, 1498, 4, 4, 0}, /* 355 io.k8s.api.core.v1.CinderPersistentVolumeSource */
-    {31570, 1487, 1502, 4, 4, 0}, /* 356 io.k8s.api.core.v1.CinderVolumeSource */
+    {31570, 1487, 1502, 4, 4, KUBE_MESSAGE_HAS_DEFAULTS}, /* 356 io.k8s.api.core.v1.CinderVolumeSource */
     {31608, 1491, 1506, 1, 1, 0}, /* 357 io.k8s.api.core.v1.ClientIPConfig */
     {31642, 1492, 1507, 5, 5, 0}, /* 358 io.k8s.api.core.v1.ClusterTrustBundleProjection */
     {31699, 1497, 1512, 4, 4, 0}, /* 359 io.k8s.api.core.v1.ComponentCondition */
     {31763, 1501, 1516, 4, 4, 0}, /* 360 io.k8s.api.core.v1.ComponentStatus */
     {31822, 1505, 1520, 4, 4, KUBE_MESSAGE_HAS_GATES}, /* 361 io.k8s.api.core.v1.ComponentStatusList */
     {31882, 1509, 1524, 6, 6, 0}, /* 362 io.k8s.api.core.v1.ConfigMap */
-    {31951, 1515, 1530, 2, 2, KUBE_MESSAGE_HAS_INLINE}, /* 363 io.k8s.api.core.v1.ConfigMapEnvSource */
-    {31989, 1517, 1532, 3, 3, KUBE_MESSAGE_ATOMIC | KUBE_MESSAGE_HAS_INLINE}, /* 364 io.k8s.api.core.v1.ConfigMapKeySelector */
+    {31951, 1515, 1530, 2, 2, KUBE_MESSAGE_HAS_INLINE | KUBE_MESSAGE_HAS_DEFAULTS}, /* 363 io.k8s.api.core.v1.ConfigMapEnvSource */
+    {31989, 1517, 1532, 3, 3, KUBE_MESSAGE_ATOMIC | KUBE_MESSAGE_HAS_INLINE | KUBE_MESSAGE_HAS_DEFAULTS}, /* 364 io.k8s.api.core.v1.ConfigMapKeySelector */
     {32029, 1520, 1535, 4, 4, KUBE_MESSAGE_HAS_GATES}, /* 365 io.k8s.api.core.v1.ConfigMapList */
     {32077, 1524, 1539, 5, 5, 0}, /* 366 io.k8s.api.core.v1.ConfigMapNodeConfigSource */
-    {32155, 1529, 1544, 3, 3, KUBE_MESSAGE_HAS_INLINE}, /* 367 io.k8s.api.core.v1.ConfigMapProjection */
-    {32209, 1532, 1547, 4, 4, KUBE_MESSAGE_HAS_INLINE}, /* 368 io.k8s.api.core.v1.ConfigMapVolumeSource */
-    {32262, 1536, 1551, 25, 25, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES}, /* 369 io.k8s.api.core.v1.Container */
+    {32155, 1529, 1544, 3, 3, KUBE_MESSAGE_HAS_INLINE | KUBE_MESSAGE_HAS_DEFAULTS}, /* 367 io.k8s.api.core.v1.ConfigMapProjection */
+    {32209, 1532, 1547, 4, 4, KUBE_MESSAGE_HAS_INLINE | KUBE_MESSAGE_HAS_DEFAULTS}, /* 368 io.k8s.api.core.v1.ConfigMapVolumeSource */
+    {32262, 1536, 1551, 25, 25, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES}, /* 369 io.k8s.api.core.v1.Container */
     {32882, 1561, 1576, 3, 3, 0}, /* 370 io.k8s.api.core.v1.ContainerExtendedResourceRequest */
     {32959, 1564, 1579, 2, 2, 0}, /* 371 io.k8s.api.core.v1.ContainerImage */
-    {33009, 1566, 1581, 5, 5, 0}, /* 372 io.k8s.api.core.v1.ContainerPort */
+    {33009, 1566, 1581, 5, 5, KUBE_MESSAGE_HAS_DEFAULTS}, /* 372 io.k8s.api.core.v1.ContainerPort */
     {33085, 1571, 1586, 2, 2, 0}, /* 373 io.k8s.api.core.v1.ContainerResizePolicy */
     {33157, 1573, 1588, 2, 2, 0}, /* 374 io.k8s.api.core.v1.ContainerRestartRule */
     {33272, 1575, 1590, 2, 2, 0}, /* 375 io.k8s.api.core.v1.ContainerRestartRuleOnExitCodes */
@@ -10026,11 +10026,11 @@ const struct kube_message kube_table_messages[1158] = {
     {34416, 1624, 1639, 3, 3, 0}, /* 389 io.k8s.api.core.v1.EndpointSubset */
     {34517, 1627, 1642, 4, 4, 0}, /* 390 io.k8s.api.core.v1.Endpoints */
     {34574, 1631, 1646, 4, 4, KUBE_MESSAGE_HAS_GATES}, /* 391 io.k8s.api.core.v1.EndpointsList */
-    {34622, 1635, 1650, 3, 3, 0}, /* 392 io.k8s.api.core.v1.EnvFromSource */
-    {34716, 1638, 1653, 3, 3, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES}, /* 393 io.k8s.api.core.v1.EnvVar */
-    {34768, 1641, 1656, 5, 5, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES}, /* 394 io.k8s.api.core.v1.EnvVarSource */
-    {34904, 1646, 1661, 2, 26, KUBE_MESSAGE_HAS_INLINE | KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES}, /* 395 io.k8s.api.core.v1.EphemeralContainer */
-    {34990, 1648, 1687, 25, 25, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES}, /* 396 io.k8s.api.core.v1.EphemeralContainerCommon */
+    {34622, 1635, 1650, 3, 3, KUBE_MESSAGE_HAS_DEFAULTS}, /* 392 io.k8s.api.core.v1.EnvFromSource */
+    {34716, 1638, 1653, 3, 3, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES}, /* 393 io.k8s.api.core.v1.EnvVar */
+    {34768, 1641, 1656, 5, 5, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES}, /* 394 io.k8s.api.core.v1.EnvVarSource */
+    {34904, 1646, 1661, 2, 26, KUBE_MESSAGE_HAS_INLINE | KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES}, /* 395 io.k8s.api.core.v1.EphemeralContainer */
+    {34990, 1648, 1687, 25, 25, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES}, /* 396 io.k8s.api.core.v1.EphemeralContainerCommon */
     {35034, 1673, 1712, 1, 1, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES}, /* 397 io.k8s.api.core.v1.EphemeralVolumeSource */
     {35128, 1674, 1713, 17, 17, 0}, /* 398 io.k8s.api.core.v1.Event */
     {35302, 1691, 1730, 4, 4, KUBE_MESSAGE_HAS_GATES}, /* 399 io.k8s.api.core.v1.EventList */
@@ -10038,12 +10038,12 @@ const struct kube_message kube_table_messages[1158] = {
     {35390, 1697, 1736, 2, 2, 0}, /* 401 io.k8s.api.core.v1.EventSource */
     {35436, 1699, 1738, 1, 1, 0}, /* 402 io.k8s.api.core.v1.ExecAction */
     {35466, 1700, 1739, 5, 5, 0}, /* 403 io.k8s.api.core.v1.FCVolumeSource */
-    {35521, 1705, 1744, 4, 4, KUBE_MESSAGE_ATOMIC}, /* 404 io.k8s.api.core.v1.FileKeySelector */
+    {35521, 1705, 1744, 4, 4, KUBE_MESSAGE_ATOMIC | KUBE_MESSAGE_HAS_DEFAULTS}, /* 404 io.k8s.api.core.v1.FileKeySelector */
     {35567, 1709, 1748, 5, 5, 0}, /* 405 io.k8s.api.core.v1.FlexPersistentVolumeSource */
-    {35613, 1714, 1753, 5, 5, 0}, /* 406 io.k8s.api.core.v1.FlexVolumeSource */
+    {35613, 1714, 1753, 5, 5, KUBE_MESSAGE_HAS_DEFAULTS}, /* 406 io.k8s.api.core.v1.FlexVolumeSource */
     {35649, 1719, 1758, 2, 2, 0}, /* 407 io.k8s.api.core.v1.FlockerVolumeSource */
     {35712, 1721, 1760, 4, 4, 0}, /* 408 io.k8s.api.core.v1.GCEPersistentDiskVolumeSource */
-    {35768, 1725, 1764, 2, 2, 0}, /* 409 io.k8s.api.core.v1.GRPCAction */
+    {35768, 1725, 1764, 2, 2, KUBE_MESSAGE_HAS_DEFAULTS}, /* 409 io.k8s.api.core.v1.GRPCAction */
     {35801, 1727, 1766, 3, 3, 0}, /* 410 io.k8s.api.core.v1.GitRepoVolumeSource */
     {35861, 1730, 1769, 4, 4, 0}, /* 411 io.k8s.api.core.v1.GlusterfsPersistentVolumeSource */
     {35941, 1734, 1773, 3, 3, 0}, /* 412 io.k8s.api.core.v1.GlusterfsVolumeSource */
@@ -10052,8 +10052,8 @@ const struct kube_message kube_table_messages[1158] = {
     {36093, 1744, 1783, 2, 2, 0}, /* 415 io.k8s.api.core.v1.HostAlias */
     {36132, 1746, 1785, 1, 1, 0}, /* 416 io.k8s.api.core.v1.HostIP */
     {36158, 1747, 1786, 2, 2, 0}, /* 417 io.k8s.api.core.v1.HostPathVolumeSource */
-    {36214, 1749, 1788, 11, 11, 0}, /* 418 io.k8s.api.core.v1.ISCSIPersistentVolumeSource */
-    {36359, 1760, 1799, 11, 11, 0}, /* 419 io.k8s.api.core.v1.ISCSIVolumeSource */
+    {36214, 1749, 1788, 11, 11, KUBE_MESSAGE_HAS_DEFAULTS}, /* 418 io.k8s.api.core.v1.ISCSIPersistentVolumeSource */
+    {36359, 1760, 1799, 11, 11, KUBE_MESSAGE_HAS_DEFAULTS}, /* 419 io.k8s.api.core.v1.ISCSIVolumeSource */
     {36396, 1771, 1810, 2, 2, 0}, /* 420 io.k8s.api.core.v1.ImageVolumeSource */
     {36454, 1773, 1812, 1, 1, 0}, /* 421 io.k8s.api.core.v1.ImageVolumeStatus */
     {36500, 1774, 1813, 3, 3, 0}, /* 422 io.k8s.api.core.v1.KeyToPath */
@@ -10067,7 +10067,7 @@ const struct kube_message kube_table_messages[1158] = {
     {37053, 1802, 1841, 4, 4, KUBE_MESSAGE_HAS_GATES}, /* 430 io.k8s.api.core.v1.List */
     {37100, 1806, 1845, 4, 4, 0}, /* 431 io.k8s.api.core.v1.LoadBalancerIngress */
     {37184, 1810, 1849, 1, 1, 0}, /* 432 io.k8s.api.core.v1.LoadBalancerStatus */
-    {37255, 1811, 1850, 1, 1, KUBE_MESSAGE_ATOMIC}, /* 433 io.k8s.api.core.v1.LocalObjectReference */
+    {37255, 1811, 1850, 1, 1, KUBE_MESSAGE_ATOMIC | KUBE_MESSAGE_HAS_DEFAULTS}, /* 433 io.k8s.api.core.v1.LocalObjectReference */
     {37295, 1812, 1851, 2, 2, 0}, /* 434 io.k8s.api.core.v1.LocalVolumeSource */
     {37332, 1814, 1853, 2, 2, 0}, /* 435 io.k8s.api.core.v1.ModifyVolumeStatus */
     {37445, 1816, 1855, 3, 3, 0}, /* 436 io.k8s.api.core.v1.NFSVolumeSource */
@@ -10098,7 +10098,7 @@ const struct kube_message kube_table_messages[1158] = {
     {39546, 1900, 1939, 11, 11, 0}, /* 461 io.k8s.api.core.v1.NodeSystemInfo */
     {39738, 1911, 1950, 2, 2, KUBE_MESSAGE_ATOMIC}, /* 462 io.k8s.api.core.v1.ObjectFieldSelector */
     {39787, 1913, 1952, 7, 7, KUBE_MESSAGE_ATOMIC}, /* 463 io.k8s.api.core.v1.ObjectReference */
-    {39822, 1920, 1959, 5, 5, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES}, /* 464 io.k8s.api.core.v1.PersistentVolume */
+    {39822, 1920, 1959, 5, 5, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES}, /* 464 io.k8s.api.core.v1.PersistentVolume */
     {39908, 1925, 1964, 5, 5, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES}, /* 465 io.k8s.api.core.v1.PersistentVolumeClaim */
     {40009, 1930, 1969, 6, 6, 0}, /* 466 io.k8s.api.core.v1.PersistentVolumeClaimCondition */
     {40097, 1936, 1975, 4, 4, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES}, /* 467 io.k8s.api.core.v1.PersistentVolumeClaimList */
@@ -10106,12 +10106,12 @@ const struct kube_message kube_table_messages[1158] = {
     {40417, 1949, 1988, 8, 8, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES}, /* 469 io.k8s.api.core.v1.PersistentVolumeClaimStatus */
     {40673, 1957, 1996, 2, 2, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES}, /* 470 io.k8s.api.core.v1.PersistentVolumeClaimTemplate */
     {40722, 1959, 1998, 2, 2, 0}, /* 471 io.k8s.api.core.v1.PersistentVolumeClaimVolumeSource */
-    {40785, 1961, 2000, 4, 4, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES}, /* 472 io.k8s.api.core.v1.PersistentVolumeList */
-    {40847, 1965, 2004, 22, 22, 0}, /* 473 io.k8s.api.core.v1.PersistentVolumeSource */
-    {41740, 1987, 2026, 10, 31, KUBE_MESSAGE_HAS_INLINE | KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES}, /* 474 io.k8s.api.core.v1.PersistentVolumeSpec */
+    {40785, 1961, 2000, 4, 4, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES}, /* 472 io.k8s.api.core.v1.PersistentVolumeList */
+    {40847, 1965, 2004, 22, 22, KUBE_MESSAGE_HAS_DEFAULTS}, /* 473 io.k8s.api.core.v1.PersistentVolumeSource */
+    {41740, 1987, 2026, 10, 31, KUBE_MESSAGE_HAS_INLINE | KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES}, /* 474 io.k8s.api.core.v1.PersistentVolumeSpec */
     {41913, 1997, 2057, 4, 4, 0}, /* 475 io.k8s.api.core.v1.PersistentVolumeStatus */
     {42004, 2001, 2061, 2, 2, 0}, /* 476 io.k8s.api.core.v1.PhotonPersistentDiskVolumeSource */
-    {42061, 2003, 2063, 5, 5, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES}, /* 477 io.k8s.api.core.v1.Pod */
+    {42061, 2003, 2063, 5, 5, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES}, /* 477 io.k8s.api.core.v1.Pod */
     {42108, 2008, 2068, 2, 2, 0}, /* 478 io.k8s.api.core.v1.PodAffinity */
     {42189, 2010, 2070, 6, 6, 0}, /* 479 io.k8s.api.core.v1.PodAffinityTerm */
     {42280, 2016, 2076, 2, 2, 0}, /* 480 io.k8s.api.core.v1.PodAntiAffinity */
@@ -10123,7 +10123,7 @@ const struct kube_message kube_table_messages[1158] = {
     {42630, 2044, 2104, 8, 8, 0}, /* 486 io.k8s.api.core.v1.PodExecOptions */
     {42664, 2052, 2112, 2, 2, 0}, /* 487 io.k8s.api.core.v1.PodExtendedResourceClaimStatus */
     {42768, 2054, 2114, 1, 1, 0}, /* 488 io.k8s.api.core.v1.PodIP */
-    {42793, 2055, 2115, 4, 4, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES}, /* 489 io.k8s.api.core.v1.PodList */
+    {42793, 2055, 2115, 4, 4, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES}, /* 489 io.k8s.api.core.v1.PodList */
     {42829, 2059, 2119, 12, 12, KUBE_MESSAGE_HAS_GATES}, /* 490 io.k8s.api.core.v1.PodLogOptions */
     {42969, 2071, 2131, 1, 1, 0}, /* 491 io.k8s.api.core.v1.PodOS */
     {43004, 2072, 2132, 3, 3, 0}, /* 492 io.k8s.api.core.v1.PodPortForwardOptions */
@@ -10134,26 +10134,26 @@ const struct kube_message kube_table_messages[1158] = {
     {43234, 2084, 2144, 1, 1, 0}, /* 497 io.k8s.api.core.v1.PodSchedulingGate */
     {43271, 2085, 2145, 1, 1, 0}, /* 498 io.k8s.api.core.v1.PodSchedulingGroup */
     {43322, 2086, 2146, 13, 13, KUBE_MESSAGE_HAS_GATES}, /* 499 io.k8s.api.core.v1.PodSecurityContext */
-    {43691, 2099, 2159, 42, 42, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES}, /* 500 io.k8s.api.core.v1.PodSpec */
+    {43691, 2099, 2159, 42, 42, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES}, /* 500 io.k8s.api.core.v1.PodSpec */
     {44583, 2141, 2201, 21, 21, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES}, /* 501 io.k8s.api.core.v1.PodStatus */
     {45031, 2162, 2222, 4, 4, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES}, /* 502 io.k8s.api.core.v1.PodStatusResult */
-    {45066, 2166, 2226, 4, 4, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES}, /* 503 io.k8s.api.core.v1.PodTemplate */
-    {45097, 2170, 2230, 4, 4, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES}, /* 504 io.k8s.api.core.v1.PodTemplateList */
-    {45149, 2174, 2234, 2, 2, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES}, /* 505 io.k8s.api.core.v1.PodTemplateSpec */
+    {45066, 2166, 2226, 4, 4, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES}, /* 503 io.k8s.api.core.v1.PodTemplate */
+    {45097, 2170, 2230, 4, 4, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES}, /* 504 io.k8s.api.core.v1.PodTemplateList */
+    {45149, 2174, 2234, 2, 2, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES}, /* 505 io.k8s.api.core.v1.PodTemplateSpec */
     {45184, 2176, 2236, 3, 3, 0}, /* 506 io.k8s.api.core.v1.PortStatus */
     {45214, 2179, 2239, 3, 3, 0}, /* 507 io.k8s.api.core.v1.PortworxVolumeSource */
     {45254, 2182, 2242, 2, 2, 0}, /* 508 io.k8s.api.core.v1.PreferredSchedulingTerm */
-    {45335, 2184, 2244, 7, 10, KUBE_MESSAGE_HAS_INLINE}, /* 509 io.k8s.api.core.v1.Probe */
-    {45430, 2191, 2254, 4, 4, 0}, /* 510 io.k8s.api.core.v1.ProbeHandler */
-    {45481, 2195, 2258, 2, 2, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES}, /* 511 io.k8s.api.core.v1.ProjectedVolumeSource */
+    {45335, 2184, 2244, 7, 10, KUBE_MESSAGE_HAS_INLINE | KUBE_MESSAGE_HAS_DEFAULTS}, /* 509 io.k8s.api.core.v1.Probe */
+    {45430, 2191, 2254, 4, 4, KUBE_MESSAGE_HAS_DEFAULTS}, /* 510 io.k8s.api.core.v1.ProbeHandler */
+    {45481, 2195, 2258, 2, 2, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES}, /* 511 io.k8s.api.core.v1.ProjectedVolumeSource */
     {45552, 2197, 2260, 6, 6, 0}, /* 512 io.k8s.api.core.v1.QuobyteVolumeSource */
-    {45614, 2203, 2266, 8, 8, 0}, /* 513 io.k8s.api.core.v1.RBDPersistentVolumeSource */
-    {45706, 2211, 2274, 8, 8, 0}, /* 514 io.k8s.api.core.v1.RBDVolumeSource */
+    {45614, 2203, 2266, 8, 8, KUBE_MESSAGE_HAS_DEFAULTS}, /* 513 io.k8s.api.core.v1.RBDPersistentVolumeSource */
+    {45706, 2211, 2274, 8, 8, KUBE_MESSAGE_HAS_DEFAULTS}, /* 514 io.k8s.api.core.v1.RBDVolumeSource */
     {45741, 2219, 2282, 5, 5, 0}, /* 515 io.k8s.api.core.v1.RangeAllocation */
-    {45782, 2224, 2287, 5, 5, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 516 io.k8s.api.core.v1.ReplicationController */
+    {45782, 2224, 2287, 5, 5, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 516 io.k8s.api.core.v1.ReplicationController */
     {45883, 2229, 2292, 5, 5, 0}, /* 517 io.k8s.api.core.v1.ReplicationControllerCondition */
-    {45971, 2234, 2297, 4, 4, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 518 io.k8s.api.core.v1.ReplicationControllerList */
-    {46043, 2238, 2301, 4, 4, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 519 io.k8s.api.core.v1.ReplicationControllerSpec */
+    {45971, 2234, 2297, 4, 4, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 518 io.k8s.api.core.v1.ReplicationControllerList */
+    {46043, 2238, 2301, 4, 4, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 519 io.k8s.api.core.v1.ReplicationControllerSpec */
     {46090, 2242, 2305, 6, 6, 0}, /* 520 io.k8s.api.core.v1.ReplicationControllerStatus */
     {46173, 2248, 2311, 2, 2, 0}, /* 521 io.k8s.api.core.v1.ResourceClaim */
     {46206, 2250, 2313, 3, 3, KUBE_MESSAGE_ATOMIC | KUBE_MESSAGE_HAS_AMOUNTS}, /* 522 io.k8s.api.core.v1.ResourceFieldSelector */
@@ -10165,33 +10165,33 @@ const struct kube_message kube_table_messages[1158] = {
     {46626, 2270, 2333, 3, 3, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES}, /* 528 io.k8s.api.core.v1.ResourceRequirements */
     {46701, 2273, 2336, 2, 2, KUBE_MESSAGE_HAS_GATES}, /* 529 io.k8s.api.core.v1.ResourceStatus */
     {46755, 2275, 2338, 4, 4, 0}, /* 530 io.k8s.api.core.v1.SELinuxOptions */
-    {46800, 2279, 2342, 10, 10, 0}, /* 531 io.k8s.api.core.v1.ScaleIOPersistentVolumeSource */
-    {46940, 2289, 2352, 10, 10, 0}, /* 532 io.k8s.api.core.v1.ScaleIOVolumeSource */
+    {46800, 2279, 2342, 10, 10, KUBE_MESSAGE_HAS_DEFAULTS}, /* 531 io.k8s.api.core.v1.ScaleIOPersistentVolumeSource */
+    {46940, 2289, 2352, 10, 10, KUBE_MESSAGE_HAS_DEFAULTS}, /* 532 io.k8s.api.core.v1.ScaleIOVolumeSource */
     {46979, 2299, 2362, 1, 1, KUBE_MESSAGE_ATOMIC}, /* 533 io.k8s.api.core.v1.ScopeSelector */
     {47051, 2300, 2363, 3, 3, 0}, /* 534 io.k8s.api.core.v1.ScopedResourceSelectorRequirement */
     {47161, 2303, 2366, 2, 2, 0}, /* 535 io.k8s.api.core.v1.SeccompProfile */
     {47217, 2305, 2368, 7, 7, 0}, /* 536 io.k8s.api.core.v1.Secret */
-    {47268, 2312, 2375, 2, 2, KUBE_MESSAGE_HAS_INLINE}, /* 537 io.k8s.api.core.v1.SecretEnvSource */
-    {47303, 2314, 2377, 3, 3, KUBE_MESSAGE_ATOMIC | KUBE_MESSAGE_HAS_INLINE}, /* 538 io.k8s.api.core.v1.SecretKeySelector */
+    {47268, 2312, 2375, 2, 2, KUBE_MESSAGE_HAS_INLINE | KUBE_MESSAGE_HAS_DEFAULTS}, /* 537 io.k8s.api.core.v1.SecretEnvSource */
+    {47303, 2314, 2377, 3, 3, KUBE_MESSAGE_ATOMIC | KUBE_MESSAGE_HAS_INLINE | KUBE_MESSAGE_HAS_DEFAULTS}, /* 538 io.k8s.api.core.v1.SecretKeySelector */
     {47340, 2317, 2380, 4, 4, KUBE_MESSAGE_HAS_GATES}, /* 539 io.k8s.api.core.v1.SecretList */
-    {47382, 2321, 2384, 3, 3, KUBE_MESSAGE_HAS_INLINE}, /* 540 io.k8s.api.core.v1.SecretProjection */
+    {47382, 2321, 2384, 3, 3, KUBE_MESSAGE_HAS_INLINE | KUBE_MESSAGE_HAS_DEFAULTS}, /* 540 io.k8s.api.core.v1.SecretProjection */
     {47418, 2324, 2387, 2, 2, KUBE_MESSAGE_ATOMIC}, /* 541 io.k8s.api.core.v1.SecretReference */
     {47453, 2326, 2389, 4, 4, 0}, /* 542 io.k8s.api.core.v1.SecretVolumeSource */
     {47491, 2330, 2393, 12, 12, KUBE_MESSAGE_HAS_GATES}, /* 543 io.k8s.api.core.v1.SecurityContext */
     {47641, 2342, 2405, 3, 3, 0}, /* 544 io.k8s.api.core.v1.SerializedReference */
-    {47680, 2345, 2408, 5, 5, 0}, /* 545 io.k8s.api.core.v1.Service */
-    {47739, 2350, 2413, 6, 6, 0}, /* 546 io.k8s.api.core.v1.ServiceAccount */
-    {47781, 2356, 2419, 4, 4, KUBE_MESSAGE_HAS_GATES}, /* 547 io.k8s.api.core.v1.ServiceAccountList */
+    {47680, 2345, 2408, 5, 5, KUBE_MESSAGE_HAS_DEFAULTS}, /* 545 io.k8s.api.core.v1.Service */
+    {47739, 2350, 2413, 6, 6, KUBE_MESSAGE_HAS_DEFAULTS}, /* 546 io.k8s.api.core.v1.ServiceAccount */
+    {47781, 2356, 2419, 4, 4, KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES}, /* 547 io.k8s.api.core.v1.ServiceAccountList */
     {47839, 2360, 2423, 3, 3, 0}, /* 548 io.k8s.api.core.v1.ServiceAccountTokenProjection */
-    {47897, 2363, 2426, 4, 4, KUBE_MESSAGE_HAS_GATES}, /* 549 io.k8s.api.core.v1.ServiceList */
-    {47941, 2367, 2430, 6, 6, 0}, /* 550 io.k8s.api.core.v1.ServicePort */
+    {47897, 2363, 2426, 4, 4, KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES}, /* 549 io.k8s.api.core.v1.ServiceList */
+    {47941, 2367, 2430, 6, 6, KUBE_MESSAGE_HAS_DEFAULTS}, /* 550 io.k8s.api.core.v1.ServicePort */
     {47992, 2373, 2436, 3, 3, 0}, /* 551 io.k8s.api.core.v1.ServiceProxyOptions */
-    {48031, 2376, 2439, 20, 20, 0}, /* 552 io.k8s.api.core.v1.ServiceSpec */
+    {48031, 2376, 2439, 20, 20, KUBE_MESSAGE_HAS_DEFAULTS}, /* 552 io.k8s.api.core.v1.ServiceSpec */
     {48555, 2396, 2459, 2, 2, 0}, /* 553 io.k8s.api.core.v1.ServiceStatus */
     {48623, 2398, 2461, 1, 1, 0}, /* 554 io.k8s.api.core.v1.SessionAffinityConfig */
     {48691, 2399, 2462, 1, 1, 0}, /* 555 io.k8s.api.core.v1.SleepAction */
     {48730, 2400, 2463, 5, 5, 0}, /* 556 io.k8s.api.core.v1.StorageOSPersistentVolumeSource */
-    {48797, 2405, 2468, 5, 5, 0}, /* 557 io.k8s.api.core.v1.StorageOSVolumeSource */
+    {48797, 2405, 2468, 5, 5, KUBE_MESSAGE_HAS_DEFAULTS}, /* 557 io.k8s.api.core.v1.StorageOSVolumeSource */
     {48838, 2410, 2473, 2, 2, 0}, /* 558 io.k8s.api.core.v1.Sysctl */
     {48864, 2412, 2475, 2, 2, 0}, /* 559 io.k8s.api.core.v1.TCPSocketAction */
     {48899, 2414, 2477, 4, 4, 0}, /* 560 io.k8s.api.core.v1.Taint */
@@ -10201,14 +10201,14 @@ const struct kube_message kube_table_messages[1158] = {
     {49178, 2426, 2489, 8, 8, 0}, /* 564 io.k8s.api.core.v1.TopologySpreadConstraint */
     {49351, 2434, 2497, 3, 3, KUBE_MESSAGE_ATOMIC}, /* 565 io.k8s.api.core.v1.TypedLocalObjectReference */
     {49405, 2437, 2500, 4, 4, KUBE_MESSAGE_HAS_GATES}, /* 566 io.k8s.api.core.v1.TypedObjectReference */
-    {49445, 2441, 2504, 2, 31, KUBE_MESSAGE_HAS_INLINE | KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES}, /* 567 io.k8s.api.core.v1.Volume */
+    {49445, 2441, 2504, 2, 31, KUBE_MESSAGE_HAS_INLINE | KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES}, /* 567 io.k8s.api.core.v1.Volume */
     {49487, 2443, 2535, 2, 2, 0}, /* 568 io.k8s.api.core.v1.VolumeDevice */
     {49519, 2445, 2537, 7, 7, 0}, /* 569 io.k8s.api.core.v1.VolumeMount */
     {49654, 2452, 2544, 5, 5, KUBE_MESSAGE_HAS_GATES}, /* 570 io.k8s.api.core.v1.VolumeMountStatus */
     {49720, 2457, 2549, 1, 1, 0}, /* 571 io.k8s.api.core.v1.VolumeNodeAffinity */
-    {49767, 2458, 2550, 6, 6, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES}, /* 572 io.k8s.api.core.v1.VolumeProjection */
+    {49767, 2458, 2550, 6, 6, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES}, /* 572 io.k8s.api.core.v1.VolumeProjection */
     {50037, 2464, 2556, 2, 2, KUBE_MESSAGE_HAS_AMOUNTS}, /* 573 io.k8s.api.core.v1.VolumeResourceRequirements */
-    {50083, 2466, 2558, 30, 30, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES}, /* 574 io.k8s.api.core.v1.VolumeSource */
+    {50083, 2466, 2558, 30, 30, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES}, /* 574 io.k8s.api.core.v1.VolumeSource */
     {50624, 2496, 2588, 1, 1, KUBE_MESSAGE_HAS_GATES}, /* 575 io.k8s.api.core.v1.VolumeStatus */
     {50677, 2497, 2589, 4, 4, 0}, /* 576 io.k8s.api.core.v1.VsphereVirtualDiskVolumeSource */
     {50772, 2501, 2593, 2, 2, 0}, /* 577 io.k8s.api.core.v1.WeightedPodAffinityTerm */
@@ -10235,17 +10235,17 @@ const struct kube_message kube_table_messages[1158] = {
     {52166, 2587, 2679, 17, 17, 0}, /* 598 io.k8s.api.events.v1beta1.Event */
     {52218, 2604, 2696, 4, 4, KUBE_MESSAGE_HAS_GATES}, /* 599 io.k8s.api.events.v1beta1.EventList */
     {52270, 2608, 2700, 2, 2, 0}, /* 600 io.k8s.api.events.v1beta1.EventSeries */
-    {52308, 2610, 2702, 5, 5, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES}, /* 601 io.k8s.api.extensions.v1beta1.DaemonSet */
+    {52308, 2610, 2702, 5, 5, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES}, /* 601 io.k8s.api.extensions.v1beta1.DaemonSet */
     {52394, 2615, 2707, 5, 5, 0}, /* 602 io.k8s.api.extensions.v1beta1.DaemonSetCondition */
-    {52474, 2620, 2712, 4, 4, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES}, /* 603 io.k8s.api.extensions.v1beta1.DaemonSetList */
-    {52538, 2624, 2716, 6, 6, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES}, /* 604 io.k8s.api.extensions.v1beta1.DaemonSetSpec */
+    {52474, 2620, 2712, 4, 4, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES}, /* 603 io.k8s.api.extensions.v1beta1.DaemonSetList */
+    {52538, 2624, 2716, 6, 6, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES}, /* 604 io.k8s.api.extensions.v1beta1.DaemonSetSpec */
     {52633, 2630, 2722, 10, 10, 0}, /* 605 io.k8s.api.extensions.v1beta1.DaemonSetStatus */
     {52708, 2640, 2732, 2, 2, 0}, /* 606 io.k8s.api.extensions.v1beta1.DaemonSetUpdateStrategy */
-    {52829, 2642, 2734, 5, 5, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES}, /* 607 io.k8s.api.extensions.v1beta1.Deployment */
+    {52829, 2642, 2734, 5, 5, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES}, /* 607 io.k8s.api.extensions.v1beta1.Deployment */
     {52870, 2647, 2739, 6, 6, 0}, /* 608 io.k8s.api.extensions.v1beta1.DeploymentCondition */
-    {52920, 2653, 2745, 4, 4, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES}, /* 609 io.k8s.api.extensions.v1beta1.DeploymentList */
+    {52920, 2653, 2745, 4, 4, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES}, /* 609 io.k8s.api.extensions.v1beta1.DeploymentList */
     {52965, 2657, 2749, 5, 5, 0}, /* 610 io.k8s.api.extensions.v1beta1.DeploymentRollback */
-    {53014, 2662, 2754, 9, 9, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES}, /* 611 io.k8s.api.extensions.v1beta1.DeploymentSpec */
+    {53014, 2662, 2754, 9, 9, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES}, /* 611 io.k8s.api.extensions.v1beta1.DeploymentSpec */
     {53059, 2671, 2763, 9, 9, 0}, /* 612 io.k8s.api.extensions.v1beta1.DeploymentStatus */
     {53106, 2680, 2772, 2, 2, 0}, /* 613 io.k8s.api.extensions.v1beta1.DeploymentStrategy */
     {53155, 2682, 2774, 3, 3, 0}, /* 614 io.k8s.api.extensions.v1beta1.HTTPIngressPath */
@@ -10269,16 +10269,16 @@ const struct kube_message kube_table_messages[1158] = {
     {54508, 2729, 2821, 3, 3, KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 632 io.k8s.api.extensions.v1beta1.NetworkPolicyPeer */
     {54592, 2732, 2824, 3, 3, 0}, /* 633 io.k8s.api.extensions.v1beta1.NetworkPolicyPort */
     {54648, 2735, 2827, 4, 4, KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 634 io.k8s.api.extensions.v1beta1.NetworkPolicySpec */
-    {54805, 2739, 2831, 5, 5, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES}, /* 635 io.k8s.api.extensions.v1beta1.ReplicaSet */
+    {54805, 2739, 2831, 5, 5, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES}, /* 635 io.k8s.api.extensions.v1beta1.ReplicaSet */
     {54894, 2744, 2836, 5, 5, 0}, /* 636 io.k8s.api.extensions.v1beta1.ReplicaSetCondition */
-    {54976, 2749, 2841, 4, 4, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES}, /* 637 io.k8s.api.extensions.v1beta1.ReplicaSetList */
-    {55042, 2753, 2845, 4, 4, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES}, /* 638 io.k8s.api.extensions.v1beta1.ReplicaSetSpec */
+    {54976, 2749, 2841, 4, 4, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES}, /* 637 io.k8s.api.extensions.v1beta1.ReplicaSetList */
+    {55042, 2753, 2845, 4, 4, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES}, /* 638 io.k8s.api.extensions.v1beta1.ReplicaSetSpec */
     {55087, 2757, 2849, 7, 7, 0}, /* 639 io.k8s.api.extensions.v1beta1.ReplicaSetStatus */
     {55164, 2764, 2856, 1, 1, 0}, /* 640 io.k8s.api.extensions.v1beta1.RollbackConfig */
     {55209, 2765, 2857, 2, 2, 0}, /* 641 io.k8s.api.extensions.v1beta1.RollingUpdateDaemonSet */
     {55262, 2767, 2859, 2, 2, 0}, /* 642 io.k8s.api.extensions.v1beta1.RollingUpdateDeployment */
-    {55316, 2769, 2861, 5, 5, KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 643 io.k8s.api.extensions.v1beta1.Scale */
-    {55352, 2774, 2866, 1, 1, KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 644 io.k8s.api.extensions.v1beta1.ScaleSpec */
+    {55316, 2769, 2861, 5, 5, KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 643 io.k8s.api.extensions.v1beta1.Scale */
+    {55352, 2774, 2866, 1, 1, KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 644 io.k8s.api.extensions.v1beta1.ScaleSpec */
     {55392, 2775, 2867, 3, 3, 0}, /* 645 io.k8s.api.extensions.v1beta1.ScaleStatus */
     {55434, 2778, 2870, 2, 2, 0}, /* 646 io.k8s.api.flowcontrol.v1.ExemptPriorityLevelConfiguration */
     {55534, 2780, 2872, 1, 1, 0}, /* 647 io.k8s.api.flowcontrol.v1.FlowDistinguisherMethod */
@@ -10496,7 +10496,7 @@ const struct kube_message kube_table_messages[1158] = {
     {70959, 3458, 3550, 3, 3, KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 859 io.k8s.api.rbac.v1beta1.RoleRef */
     {70991, 3461, 3553, 4, 4, KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 860 io.k8s.api.rbac.v1beta1.Subject */
     {71023, 3465, 3557, 7, 7, KUBE_MESSAGE_HAS_GATES | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 861 io.k8s.api.resource.v1.AllocatedDeviceStatus */
-    {71116, 3472, 3564, 3, 3, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 862 io.k8s.api.resource.v1.AllocationResult */
+    {71116, 3472, 3564, 3, 3, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 862 io.k8s.api.resource.v1.AllocationResult */
     {71210, 3475, 3567, 1, 1, 0}, /* 863 io.k8s.api.resource.v1.CELDeviceSelector */
     {71251, 3476, 3568, 3, 3, KUBE_MESSAGE_HAS_AMOUNTS}, /* 864 io.k8s.api.resource.v1.CapacityRequestPolicy */
     {71369, 3479, 3571, 3, 3, KUBE_MESSAGE_HAS_AMOUNTS}, /* 865 io.k8s.api.resource.v1.CapacityRequestPolicyRange */
@@ -10505,10 +10505,10 @@ const struct kube_message kube_table_messages[1158] = {
     {71538, 3484, 3576, 2, 2, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 868 io.k8s.api.resource.v1.CounterSet */
     {71603, 3486, 3578, 13, 13, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 869 io.k8s.api.resource.v1.Device */
     {71962, 3499, 3591, 3, 3, KUBE_MESSAGE_HAS_INLINE | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 870 io.k8s.api.resource.v1.DeviceAllocationConfiguration */
-    {72064, 3502, 3594, 2, 2, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 871 io.k8s.api.resource.v1.DeviceAllocationResult */
+    {72064, 3502, 3594, 2, 2, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 871 io.k8s.api.resource.v1.DeviceAllocationResult */
     {72188, 3504, 3596, 8, 8, KUBE_MESSAGE_HAS_GATES}, /* 872 io.k8s.api.resource.v1.DeviceAttribute */
     {72257, 3512, 3604, 2, 2, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES}, /* 873 io.k8s.api.resource.v1.DeviceCapacity */
-    {72334, 3514, 3606, 3, 3, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 874 io.k8s.api.resource.v1.DeviceClaim */
+    {72334, 3514, 3606, 3, 3, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 874 io.k8s.api.resource.v1.DeviceClaim */
     {72452, 3517, 3609, 2, 2, KUBE_MESSAGE_HAS_INLINE | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 875 io.k8s.api.resource.v1.DeviceClaimConfiguration */
     {72500, 3519, 3611, 4, 4, KUBE_MESSAGE_HAS_GATES | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 876 io.k8s.api.resource.v1.DeviceClass */
     {72554, 3523, 3615, 1, 1, KUBE_MESSAGE_HAS_INLINE | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 877 io.k8s.api.resource.v1.DeviceClassConfiguration */
@@ -10517,24 +10517,24 @@ const struct kube_message kube_table_messages[1158] = {
     {72805, 3531, 3623, 1, 1, KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 880 io.k8s.api.resource.v1.DeviceConfiguration */
     {72884, 3532, 3624, 3, 3, KUBE_MESSAGE_HAS_GATES | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 881 io.k8s.api.resource.v1.DeviceConstraint */
     {73013, 3535, 3627, 2, 2, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 882 io.k8s.api.resource.v1.DeviceCounterConsumption */
-    {73072, 3537, 3629, 3, 3, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 883 io.k8s.api.resource.v1.DeviceRequest */
-    {73176, 3540, 3632, 10, 10, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 884 io.k8s.api.resource.v1.DeviceRequestAllocationResult */
+    {73072, 3537, 3629, 3, 3, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 883 io.k8s.api.resource.v1.DeviceRequest */
+    {73176, 3540, 3632, 10, 10, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 884 io.k8s.api.resource.v1.DeviceRequestAllocationResult */
     {73303, 3550, 3642, 1, 1, 0}, /* 885 io.k8s.api.resource.v1.DeviceSelector */
-    {73366, 3551, 3643, 7, 7, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 886 io.k8s.api.resource.v1.DeviceSubRequest */
+    {73366, 3551, 3643, 7, 7, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 886 io.k8s.api.resource.v1.DeviceSubRequest */
     {73485, 3558, 3650, 4, 4, KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 887 io.k8s.api.resource.v1.DeviceTaint */
-    {73541, 3562, 3654, 5, 5, KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 888 io.k8s.api.resource.v1.DeviceToleration */
-    {73617, 3567, 3659, 7, 7, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 889 io.k8s.api.resource.v1.ExactDeviceRequest */
+    {73541, 3562, 3654, 5, 5, KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 888 io.k8s.api.resource.v1.DeviceToleration */
+    {73617, 3567, 3659, 7, 7, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 889 io.k8s.api.resource.v1.ExactDeviceRequest */
     {73659, 3574, 3666, 3, 3, KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 890 io.k8s.api.resource.v1.NetworkDeviceData */
     {73734, 3577, 3669, 2, 2, KUBE_MESSAGE_HAS_AMOUNTS}, /* 891 io.k8s.api.resource.v1.NodeAllocatableResourceMapping */
     {73838, 3579, 3671, 2, 2, KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 892 io.k8s.api.resource.v1.OpaqueDeviceConfiguration */
-    {73887, 3581, 3673, 5, 5, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 893 io.k8s.api.resource.v1.ResourceClaim */
+    {73887, 3581, 3673, 5, 5, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 893 io.k8s.api.resource.v1.ResourceClaim */
     {73968, 3586, 3678, 4, 4, 0}, /* 894 io.k8s.api.resource.v1.ResourceClaimConsumerReference */
-    {74022, 3590, 3682, 4, 4, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 895 io.k8s.api.resource.v1.ResourceClaimList */
-    {74063, 3594, 3686, 1, 1, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 896 io.k8s.api.resource.v1.ResourceClaimSpec */
-    {74119, 3595, 3687, 3, 3, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 897 io.k8s.api.resource.v1.ResourceClaimStatus */
-    {74295, 3598, 3690, 4, 4, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 898 io.k8s.api.resource.v1.ResourceClaimTemplate */
-    {74369, 3602, 3694, 4, 4, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 899 io.k8s.api.resource.v1.ResourceClaimTemplateList */
-    {74445, 3606, 3698, 2, 2, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 900 io.k8s.api.resource.v1.ResourceClaimTemplateSpec */
+    {74022, 3590, 3682, 4, 4, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 895 io.k8s.api.resource.v1.ResourceClaimList */
+    {74063, 3594, 3686, 1, 1, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 896 io.k8s.api.resource.v1.ResourceClaimSpec */
+    {74119, 3595, 3687, 3, 3, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 897 io.k8s.api.resource.v1.ResourceClaimStatus */
+    {74295, 3598, 3690, 4, 4, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 898 io.k8s.api.resource.v1.ResourceClaimTemplate */
+    {74369, 3602, 3694, 4, 4, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 899 io.k8s.api.resource.v1.ResourceClaimTemplateList */
+    {74445, 3606, 3698, 2, 2, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 900 io.k8s.api.resource.v1.ResourceClaimTemplateSpec */
     {74494, 3608, 3700, 3, 3, 0}, /* 901 io.k8s.api.resource.v1.ResourcePool */
     {74560, 3611, 3703, 4, 4, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 902 io.k8s.api.resource.v1.ResourceSlice */
     {74618, 3615, 3707, 4, 4, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 903 io.k8s.api.resource.v1.ResourceSliceList */
@@ -10546,12 +10546,12 @@ const struct kube_message kube_table_messages[1158] = {
     {75170, 3642, 3734, 1, 1, 0}, /* 909 io.k8s.api.resource.v1alpha3.DeviceTaintRuleStatus */
     {75221, 3643, 3735, 3, 3, 0}, /* 910 io.k8s.api.resource.v1alpha3.DeviceTaintSelector */
     {75270, 3646, 3738, 10, 10, KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 911 io.k8s.api.resource.v1alpha3.PoolStatus */
-    {75401, 3656, 3748, 5, 5, KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 912 io.k8s.api.resource.v1alpha3.ResourcePoolStatusRequest */
-    {75536, 3661, 3753, 4, 4, KUBE_MESSAGE_HAS_GATES | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 913 io.k8s.api.resource.v1alpha3.ResourcePoolStatusRequestList */
-    {75632, 3665, 3757, 3, 3, KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 914 io.k8s.api.resource.v1alpha3.ResourcePoolStatusRequestSpec */
+    {75401, 3656, 3748, 5, 5, KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 912 io.k8s.api.resource.v1alpha3.ResourcePoolStatusRequest */
+    {75536, 3661, 3753, 4, 4, KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 913 io.k8s.api.resource.v1alpha3.ResourcePoolStatusRequestList */
+    {75632, 3665, 3757, 3, 3, KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 914 io.k8s.api.resource.v1alpha3.ResourcePoolStatusRequestSpec */
     {75701, 3668, 3760, 3, 3, KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 915 io.k8s.api.resource.v1alpha3.ResourcePoolStatusRequestStatus */
     {75800, 3671, 3763, 7, 7, KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 916 io.k8s.api.resource.v1beta1.AllocatedDeviceStatus */
-    {75876, 3678, 3770, 3, 3, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 917 io.k8s.api.resource.v1beta1.AllocationResult */
+    {75876, 3678, 3770, 3, 3, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 917 io.k8s.api.resource.v1beta1.AllocationResult */
     {75952, 3681, 3773, 12, 12, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 918 io.k8s.api.resource.v1beta1.BasicDevice */
     {76207, 3693, 3785, 1, 1, 0}, /* 919 io.k8s.api.resource.v1beta1.CELDeviceSelector */
     {76253, 3694, 3786, 3, 3, KUBE_MESSAGE_HAS_AMOUNTS}, /* 920 io.k8s.api.resource.v1beta1.CapacityRequestPolicy */
@@ -10561,10 +10561,10 @@ const struct kube_message kube_table_messages[1158] = {
     {76522, 3702, 3794, 2, 2, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 924 io.k8s.api.resource.v1beta1.CounterSet */
     {76588, 3704, 3796, 2, 2, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 925 io.k8s.api.resource.v1beta1.Device */
     {76649, 3706, 3798, 3, 3, KUBE_MESSAGE_HAS_INLINE | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 926 io.k8s.api.resource.v1beta1.DeviceAllocationConfiguration */
-    {76766, 3709, 3801, 2, 2, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 927 io.k8s.api.resource.v1beta1.DeviceAllocationResult */
+    {76766, 3709, 3801, 2, 2, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 927 io.k8s.api.resource.v1beta1.DeviceAllocationResult */
     {76897, 3711, 3803, 8, 8, 0}, /* 928 io.k8s.api.resource.v1beta1.DeviceAttribute */
     {76941, 3719, 3811, 2, 2, KUBE_MESSAGE_HAS_AMOUNTS}, /* 929 io.k8s.api.resource.v1beta1.DeviceCapacity */
-    {77014, 3721, 3813, 3, 3, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 930 io.k8s.api.resource.v1beta1.DeviceClaim */
+    {77014, 3721, 3813, 3, 3, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 930 io.k8s.api.resource.v1beta1.DeviceClaim */
     {77140, 3724, 3816, 2, 2, KUBE_MESSAGE_HAS_INLINE | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 931 io.k8s.api.resource.v1beta1.DeviceClaimConfiguration */
     {77193, 3726, 3818, 4, 4, KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 932 io.k8s.api.resource.v1beta1.DeviceClass */
     {77257, 3730, 3822, 1, 1, KUBE_MESSAGE_HAS_INLINE | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 933 io.k8s.api.resource.v1beta1.DeviceClassConfiguration */
@@ -10573,29 +10573,29 @@ const struct kube_message kube_table_messages[1158] = {
     {77480, 3738, 3830, 1, 1, KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 936 io.k8s.api.resource.v1beta1.DeviceConfiguration */
     {77562, 3739, 3831, 3, 3, KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 937 io.k8s.api.resource.v1beta1.DeviceConstraint */
     {77634, 3742, 3834, 2, 2, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 938 io.k8s.api.resource.v1beta1.DeviceCounterConsumption */
-    {77687, 3744, 3836, 9, 9, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 939 io.k8s.api.resource.v1beta1.DeviceRequest */
-    {77841, 3753, 3845, 10, 10, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 940 io.k8s.api.resource.v1beta1.DeviceRequestAllocationResult */
+    {77687, 3744, 3836, 9, 9, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 939 io.k8s.api.resource.v1beta1.DeviceRequest */
+    {77841, 3753, 3845, 10, 10, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 940 io.k8s.api.resource.v1beta1.DeviceRequestAllocationResult */
     {77899, 3763, 3855, 1, 1, 0}, /* 941 io.k8s.api.resource.v1beta1.DeviceSelector */
-    {77968, 3764, 3856, 7, 7, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 942 io.k8s.api.resource.v1beta1.DeviceSubRequest */
+    {77968, 3764, 3856, 7, 7, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 942 io.k8s.api.resource.v1beta1.DeviceSubRequest */
     {78013, 3771, 3863, 4, 4, KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 943 io.k8s.api.resource.v1beta1.DeviceTaint */
-    {78079, 3775, 3867, 5, 5, KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 944 io.k8s.api.resource.v1beta1.DeviceToleration */
+    {78079, 3775, 3867, 5, 5, KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 944 io.k8s.api.resource.v1beta1.DeviceToleration */
     {78157, 3780, 3872, 3, 3, KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 945 io.k8s.api.resource.v1beta1.NetworkDeviceData */
     {78203, 3783, 3875, 2, 2, KUBE_MESSAGE_HAS_AMOUNTS}, /* 946 io.k8s.api.resource.v1beta1.NodeAllocatableResourceMapping */
     {78284, 3785, 3877, 2, 2, KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 947 io.k8s.api.resource.v1beta1.OpaqueDeviceConfiguration */
-    {78338, 3787, 3879, 5, 5, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 948 io.k8s.api.resource.v1beta1.ResourceClaim */
+    {78338, 3787, 3879, 5, 5, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 948 io.k8s.api.resource.v1beta1.ResourceClaim */
     {78434, 3792, 3884, 4, 4, 0}, /* 949 io.k8s.api.resource.v1beta1.ResourceClaimConsumerReference */
-    {78493, 3796, 3888, 4, 4, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 950 io.k8s.api.resource.v1beta1.ResourceClaimList */
-    {78563, 3800, 3892, 1, 1, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 951 io.k8s.api.resource.v1beta1.ResourceClaimSpec */
-    {78629, 3801, 3893, 3, 3, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 952 io.k8s.api.resource.v1beta1.ResourceClaimStatus */
-    {78775, 3804, 3896, 4, 4, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 953 io.k8s.api.resource.v1beta1.ResourceClaimTemplate */
-    {78859, 3808, 3900, 4, 4, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 954 io.k8s.api.resource.v1beta1.ResourceClaimTemplateList */
-    {78945, 3812, 3904, 2, 2, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 955 io.k8s.api.resource.v1beta1.ResourceClaimTemplateSpec */
+    {78493, 3796, 3888, 4, 4, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 950 io.k8s.api.resource.v1beta1.ResourceClaimList */
+    {78563, 3800, 3892, 1, 1, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 951 io.k8s.api.resource.v1beta1.ResourceClaimSpec */
+    {78629, 3801, 3893, 3, 3, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 952 io.k8s.api.resource.v1beta1.ResourceClaimStatus */
+    {78775, 3804, 3896, 4, 4, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 953 io.k8s.api.resource.v1beta1.ResourceClaimTemplate */
+    {78859, 3808, 3900, 4, 4, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 954 io.k8s.api.resource.v1beta1.ResourceClaimTemplateList */
+    {78945, 3812, 3904, 2, 2, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 955 io.k8s.api.resource.v1beta1.ResourceClaimTemplateSpec */
     {78999, 3814, 3906, 3, 3, 0}, /* 956 io.k8s.api.resource.v1beta1.ResourcePool */
     {79040, 3817, 3909, 4, 4, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 957 io.k8s.api.resource.v1beta1.ResourceSlice */
     {79108, 3821, 3913, 4, 4, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 958 io.k8s.api.resource.v1beta1.ResourceSliceList */
     {79178, 3825, 3917, 8, 8, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 959 io.k8s.api.resource.v1beta1.ResourceSliceSpec */
     {79283, 3833, 3925, 7, 7, KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 960 io.k8s.api.resource.v1beta2.AllocatedDeviceStatus */
-    {79359, 3840, 3932, 3, 3, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 961 io.k8s.api.resource.v1beta2.AllocationResult */
+    {79359, 3840, 3932, 3, 3, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 961 io.k8s.api.resource.v1beta2.AllocationResult */
     {79435, 3843, 3935, 1, 1, 0}, /* 962 io.k8s.api.resource.v1beta2.CELDeviceSelector */
     {79481, 3844, 3936, 3, 3, KUBE_MESSAGE_HAS_AMOUNTS}, /* 963 io.k8s.api.resource.v1beta2.CapacityRequestPolicy */
     {79566, 3847, 3939, 3, 3, KUBE_MESSAGE_HAS_AMOUNTS}, /* 964 io.k8s.api.resource.v1beta2.CapacityRequestPolicyRange */
@@ -10604,10 +10604,10 @@ const struct kube_message kube_table_messages[1158] = {
     {79750, 3852, 3944, 2, 2, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 967 io.k8s.api.resource.v1beta2.CounterSet */
     {79816, 3854, 3946, 13, 13, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 968 io.k8s.api.resource.v1beta2.Device */
     {80066, 3867, 3959, 3, 3, KUBE_MESSAGE_HAS_INLINE | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 969 io.k8s.api.resource.v1beta2.DeviceAllocationConfiguration */
-    {80183, 3870, 3962, 2, 2, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 970 io.k8s.api.resource.v1beta2.DeviceAllocationResult */
+    {80183, 3870, 3962, 2, 2, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 970 io.k8s.api.resource.v1beta2.DeviceAllocationResult */
     {80314, 3872, 3964, 8, 8, 0}, /* 971 io.k8s.api.resource.v1beta2.DeviceAttribute */
     {80358, 3880, 3972, 2, 2, KUBE_MESSAGE_HAS_AMOUNTS}, /* 972 io.k8s.api.resource.v1beta2.DeviceCapacity */
-    {80431, 3882, 3974, 3, 3, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 973 io.k8s.api.resource.v1beta2.DeviceClaim */
+    {80431, 3882, 3974, 3, 3, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 973 io.k8s.api.resource.v1beta2.DeviceClaim */
     {80557, 3885, 3977, 2, 2, KUBE_MESSAGE_HAS_INLINE | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 974 io.k8s.api.resource.v1beta2.DeviceClaimConfiguration */
     {80610, 3887, 3979, 4, 4, KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 975 io.k8s.api.resource.v1beta2.DeviceClass */
     {80674, 3891, 3983, 1, 1, KUBE_MESSAGE_HAS_INLINE | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 976 io.k8s.api.resource.v1beta2.DeviceClassConfiguration */
@@ -10616,29 +10616,29 @@ const struct kube_message kube_table_messages[1158] = {
     {80897, 3899, 3991, 1, 1, KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 979 io.k8s.api.resource.v1beta2.DeviceConfiguration */
     {80979, 3900, 3992, 3, 3, KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 980 io.k8s.api.resource.v1beta2.DeviceConstraint */
     {81051, 3903, 3995, 2, 2, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 981 io.k8s.api.resource.v1beta2.DeviceCounterConsumption */
-    {81104, 3905, 3997, 3, 3, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 982 io.k8s.api.resource.v1beta2.DeviceRequest */
-    {81200, 3908, 4000, 10, 10, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 983 io.k8s.api.resource.v1beta2.DeviceRequestAllocationResult */
+    {81104, 3905, 3997, 3, 3, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 982 io.k8s.api.resource.v1beta2.DeviceRequest */
+    {81200, 3908, 4000, 10, 10, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 983 io.k8s.api.resource.v1beta2.DeviceRequestAllocationResult */
     {81285, 3918, 4010, 1, 1, 0}, /* 984 io.k8s.api.resource.v1beta2.DeviceSelector */
-    {81354, 3919, 4011, 7, 7, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 985 io.k8s.api.resource.v1beta2.DeviceSubRequest */
+    {81354, 3919, 4011, 7, 7, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 985 io.k8s.api.resource.v1beta2.DeviceSubRequest */
     {81457, 3926, 4018, 4, 4, KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 986 io.k8s.api.resource.v1beta2.DeviceTaint */
     {81523, 3930, 4022, 5, 5, KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 987 io.k8s.api.resource.v1beta2.DeviceTaintRule */
     {81625, 3935, 4027, 4, 4, KUBE_MESSAGE_HAS_GATES | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 988 io.k8s.api.resource.v1beta2.DeviceTaintRuleList */
     {81699, 3939, 4031, 2, 2, KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 989 io.k8s.api.resource.v1beta2.DeviceTaintRuleSpec */
     {81795, 3941, 4033, 1, 1, 0}, /* 990 io.k8s.api.resource.v1beta2.DeviceTaintRuleStatus */
     {81845, 3942, 4034, 3, 3, 0}, /* 991 io.k8s.api.resource.v1beta2.DeviceTaintSelector */
-    {81893, 3945, 4037, 5, 5, KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 992 io.k8s.api.resource.v1beta2.DeviceToleration */
-    {81971, 3950, 4042, 7, 7, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 993 io.k8s.api.resource.v1beta2.ExactDeviceRequest */
+    {81893, 3945, 4037, 5, 5, KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 992 io.k8s.api.resource.v1beta2.DeviceToleration */
+    {81971, 3950, 4042, 7, 7, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 993 io.k8s.api.resource.v1beta2.ExactDeviceRequest */
     {82018, 3957, 4049, 3, 3, KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 994 io.k8s.api.resource.v1beta2.NetworkDeviceData */
     {82064, 3960, 4052, 2, 2, KUBE_MESSAGE_HAS_AMOUNTS}, /* 995 io.k8s.api.resource.v1beta2.NodeAllocatableResourceMapping */
     {82145, 3962, 4054, 2, 2, KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 996 io.k8s.api.resource.v1beta2.OpaqueDeviceConfiguration */
-    {82199, 3964, 4056, 5, 5, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 997 io.k8s.api.resource.v1beta2.ResourceClaim */
+    {82199, 3964, 4056, 5, 5, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 997 io.k8s.api.resource.v1beta2.ResourceClaim */
     {82295, 3969, 4061, 4, 4, 0}, /* 998 io.k8s.api.resource.v1beta2.ResourceClaimConsumerReference */
-    {82354, 3973, 4065, 4, 4, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 999 io.k8s.api.resource.v1beta2.ResourceClaimList */
-    {82424, 3977, 4069, 1, 1, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 1000 io.k8s.api.resource.v1beta2.ResourceClaimSpec */
-    {82490, 3978, 4070, 3, 3, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 1001 io.k8s.api.resource.v1beta2.ResourceClaimStatus */
-    {82636, 3981, 4073, 4, 4, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 1002 io.k8s.api.resource.v1beta2.ResourceClaimTemplate */
-    {82720, 3985, 4077, 4, 4, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 1003 io.k8s.api.resource.v1beta2.ResourceClaimTemplateList */
-    {82806, 3989, 4081, 2, 2, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 1004 io.k8s.api.resource.v1beta2.ResourceClaimTemplateSpec */
+    {82354, 3973, 4065, 4, 4, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 999 io.k8s.api.resource.v1beta2.ResourceClaimList */
+    {82424, 3977, 4069, 1, 1, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 1000 io.k8s.api.resource.v1beta2.ResourceClaimSpec */
+    {82490, 3978, 4070, 3, 3, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 1001 io.k8s.api.resource.v1beta2.ResourceClaimStatus */
+    {82636, 3981, 4073, 4, 4, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 1002 io.k8s.api.resource.v1beta2.ResourceClaimTemplate */
+    {82720, 3985, 4077, 4, 4, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 1003 io.k8s.api.resource.v1beta2.ResourceClaimTemplateList */
+    {82806, 3989, 4081, 2, 2, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 1004 io.k8s.api.resource.v1beta2.ResourceClaimTemplateSpec */
     {82860, 3991, 4083, 3, 3, 0}, /* 1005 io.k8s.api.resource.v1beta2.ResourcePool */
     {82901, 3994, 4086, 4, 4, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 1006 io.k8s.api.resource.v1beta2.ResourceSlice */
     {82969, 3998, 4090, 4, 4, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 1007 io.k8s.api.resource.v1beta2.ResourceSliceList */
@@ -10647,13 +10647,13 @@ const struct kube_message kube_table_messages[1158] = {
     {83209, 4017, 4109, 4, 4, KUBE_MESSAGE_HAS_GATES}, /* 1010 io.k8s.api.scheduling.v1.PriorityClassList */
     {83271, 4021, 4113, 0, 0, 0}, /* 1011 io.k8s.api.scheduling.v1alpha2.BasicSchedulingPolicy */
     {83324, 4021, 4113, 1, 1, KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 1012 io.k8s.api.scheduling.v1alpha2.GangSchedulingPolicy */
-    {83385, 4022, 4114, 5, 5, KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 1013 io.k8s.api.scheduling.v1alpha2.PodGroup */
-    {83471, 4027, 4119, 4, 4, KUBE_MESSAGE_HAS_GATES | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 1014 io.k8s.api.scheduling.v1alpha2.PodGroupList */
+    {83385, 4022, 4114, 5, 5, KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 1013 io.k8s.api.scheduling.v1alpha2.PodGroup */
+    {83471, 4027, 4119, 4, 4, KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 1014 io.k8s.api.scheduling.v1alpha2.PodGroupList */
     {83535, 4031, 4123, 3, 3, KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 1015 io.k8s.api.scheduling.v1alpha2.PodGroupResourceClaim */
     {83588, 4034, 4126, 2, 2, KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 1016 io.k8s.api.scheduling.v1alpha2.PodGroupResourceClaimStatus */
     {83647, 4036, 4128, 1, 1, KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 1017 io.k8s.api.scheduling.v1alpha2.PodGroupSchedulingConstraints */
     {83738, 4037, 4129, 2, 2, KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 1018 io.k8s.api.scheduling.v1alpha2.PodGroupSchedulingPolicy */
-    {83860, 4039, 4131, 7, 7, KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 1019 io.k8s.api.scheduling.v1alpha2.PodGroupSpec */
+    {83860, 4039, 4131, 7, 7, KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 1019 io.k8s.api.scheduling.v1alpha2.PodGroupSpec */
     {84149, 4046, 4138, 2, 2, KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 1020 io.k8s.api.scheduling.v1alpha2.PodGroupStatus */
     {84234, 4048, 4140, 7, 7, KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 1021 io.k8s.api.scheduling.v1alpha2.PodGroupTemplate */
     {84282, 4055, 4147, 1, 1, KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 1022 io.k8s.api.scheduling.v1alpha2.PodGroupTemplateReference */
@@ -10677,10 +10677,10 @@ const struct kube_message kube_table_messages[1158] = {
     {85789, 4126, 4218, 10, 10, KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 1040 io.k8s.api.storage.v1.StorageClass */
     {85954, 4136, 4228, 4, 4, KUBE_MESSAGE_HAS_GATES | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 1041 io.k8s.api.storage.v1.StorageClassList */
     {86011, 4140, 4232, 2, 2, 0}, /* 1042 io.k8s.api.storage.v1.TokenRequest */
-    {86046, 4142, 4234, 5, 5, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 1043 io.k8s.api.storage.v1.VolumeAttachment */
-    {86135, 4147, 4239, 4, 4, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 1044 io.k8s.api.storage.v1.VolumeAttachmentList */
-    {86200, 4151, 4243, 2, 2, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES}, /* 1045 io.k8s.api.storage.v1.VolumeAttachmentSource */
-    {86283, 4153, 4245, 3, 3, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 1046 io.k8s.api.storage.v1.VolumeAttachmentSpec */
+    {86046, 4142, 4234, 5, 5, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 1043 io.k8s.api.storage.v1.VolumeAttachment */
+    {86135, 4147, 4239, 4, 4, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 1044 io.k8s.api.storage.v1.VolumeAttachmentList */
+    {86200, 4151, 4243, 2, 2, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES}, /* 1045 io.k8s.api.storage.v1.VolumeAttachmentSource */
+    {86283, 4153, 4245, 3, 3, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 1046 io.k8s.api.storage.v1.VolumeAttachmentSpec */
     {86361, 4156, 4248, 4, 4, KUBE_MESSAGE_HAS_GATES}, /* 1047 io.k8s.api.storage.v1.VolumeAttachmentStatus */
     {86473, 4160, 4252, 5, 5, 0}, /* 1048 io.k8s.api.storage.v1.VolumeAttributesClass */
     {86528, 4165, 4257, 4, 4, KUBE_MESSAGE_HAS_GATES}, /* 1049 io.k8s.api.storage.v1.VolumeAttributesClassList */
@@ -10688,10 +10688,10 @@ const struct kube_message kube_table_messages[1158] = {
     {86652, 4172, 4264, 1, 1, 0}, /* 1051 io.k8s.api.storage.v1.VolumeNodeResources */
     {86694, 4173, 4265, 7, 7, KUBE_MESSAGE_HAS_AMOUNTS}, /* 1052 io.k8s.api.storage.v1alpha1.CSIStorageCapacity */
     {86741, 4180, 4272, 4, 4, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES}, /* 1053 io.k8s.api.storage.v1alpha1.CSIStorageCapacityList */
-    {86822, 4184, 4276, 5, 5, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 1054 io.k8s.api.storage.v1alpha1.VolumeAttachment */
-    {86929, 4189, 4281, 4, 4, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 1055 io.k8s.api.storage.v1alpha1.VolumeAttachmentList */
-    {87006, 4193, 4285, 2, 2, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES}, /* 1056 io.k8s.api.storage.v1alpha1.VolumeAttachmentSource */
-    {87057, 4195, 4287, 3, 3, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 1057 io.k8s.api.storage.v1alpha1.VolumeAttachmentSpec */
+    {86822, 4184, 4276, 5, 5, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 1054 io.k8s.api.storage.v1alpha1.VolumeAttachment */
+    {86929, 4189, 4281, 4, 4, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 1055 io.k8s.api.storage.v1alpha1.VolumeAttachmentList */
+    {87006, 4193, 4285, 2, 2, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES}, /* 1056 io.k8s.api.storage.v1alpha1.VolumeAttachmentSource */
+    {87057, 4195, 4287, 3, 3, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 1057 io.k8s.api.storage.v1alpha1.VolumeAttachmentSpec */
     {87138, 4198, 4290, 4, 4, 0}, /* 1058 io.k8s.api.storage.v1alpha1.VolumeAttachmentStatus */
     {87210, 4202, 4294, 5, 5, 0}, /* 1059 io.k8s.api.storage.v1alpha1.VolumeAttributesClass */
     {87260, 4207, 4299, 4, 4, KUBE_MESSAGE_HAS_GATES}, /* 1060 io.k8s.api.storage.v1alpha1.VolumeAttributesClassList */
@@ -10708,10 +10708,10 @@ const struct kube_message kube_table_messages[1158] = {
     {87992, 4257, 4349, 10, 10, KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 1071 io.k8s.api.storage.v1beta1.StorageClass */
     {88058, 4267, 4359, 4, 4, KUBE_MESSAGE_HAS_GATES | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 1072 io.k8s.api.storage.v1beta1.StorageClassList */
     {88125, 4271, 4363, 2, 2, 0}, /* 1073 io.k8s.api.storage.v1beta1.TokenRequest */
-    {88165, 4273, 4365, 5, 5, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 1074 io.k8s.api.storage.v1beta1.VolumeAttachment */
-    {88269, 4278, 4370, 4, 4, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 1075 io.k8s.api.storage.v1beta1.VolumeAttachmentList */
-    {88344, 4282, 4374, 2, 2, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES}, /* 1076 io.k8s.api.storage.v1beta1.VolumeAttachmentSource */
-    {88394, 4284, 4376, 3, 3, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_GATES | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 1077 io.k8s.api.storage.v1beta1.VolumeAttachmentSpec */
+    {88165, 4273, 4365, 5, 5, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 1074 io.k8s.api.storage.v1beta1.VolumeAttachment */
+    {88269, 4278, 4370, 4, 4, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 1075 io.k8s.api.storage.v1beta1.VolumeAttachmentList */
+    {88344, 4282, 4374, 2, 2, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES}, /* 1076 io.k8s.api.storage.v1beta1.VolumeAttachmentSource */
+    {88394, 4284, 4376, 3, 3, KUBE_MESSAGE_HAS_AMOUNTS | KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_GATES | KUBE_MESSAGE_HAS_CONSTRAINTS}, /* 1077 io.k8s.api.storage.v1beta1.VolumeAttachmentSpec */
     {88473, 4287, 4379, 4, 4, 0}, /* 1078 io.k8s.api.storage.v1beta1.VolumeAttachmentStatus */
     {88543, 4291, 4383, 5, 5, 0}, /* 1079 io.k8s.api.storage.v1beta1.VolumeAttributesClass */
     {88592, 4296, 4388, 4, 4, KUBE_MESSAGE_HAS_GATES}, /* 1080 io.k8s.api.storage.v1beta1.VolumeAttributesClassList */
@@ -11102,165 +11102,324 @@ const uint16_t kube_table_flat[4753] = {
     4656, 4657, 4658, 4659, 4660,
 };
 
-const uint8_t kube_table_by_name[4753] = {
-    0, 1, 7, 13, 11, 14, 2, 10, 8, 12, 9, 4, 3, 5, 6, 0, 3, 2, 1, 6, 4, 5, 0, 2, 3, 1, 0, 1, 7,
-    13, 11, 14, 2, 10, 8, 12, 9, 4, 3, 5, 6, 0, 3, 2, 1, 6, 4, 5, 0, 2, 3, 1, 0, 0, 1, 1, 0, 0,
-    0, 1, 4, 2, 1, 0, 3, 0, 3, 2, 1, 0, 3, 2, 1, 0, 3, 2, 1, 1, 0, 2, 0, 3, 2, 1, 3, 0, 2, 4, 5,
-    1, 6, 0, 2, 4, 7, 1, 3, 6, 8, 11, 5, 10, 9, 0, 2, 3, 1, 0, 3, 2, 1, 2, 0, 1, 5, 2, 4, 1, 3,
-    0, 1, 0, 0, 2, 1, 3, 3, 0, 2, 1, 4, 1, 3, 0, 2, 1, 2, 3, 0, 0, 0, 3, 4, 2, 1, 0, 3, 2, 1, 0,
-    3, 2, 1, 1, 0, 2, 3, 0, 3, 2, 1, 0, 6, 2, 3, 5, 4, 1, 2, 1, 0, 0, 2, 4, 7, 1, 3, 6, 8, 10,
-    5, 9, 0, 2, 3, 1, 0, 3, 2, 1, 2, 1, 0, 3, 0, 1, 0, 1, 2, 0, 0, 1, 1, 0, 0, 0, 1, 4, 2, 1, 0,
-    3, 0, 3, 2, 1, 0, 3, 2, 1, 0, 3, 2, 1, 1, 0, 2, 0, 3, 2, 1, 3, 0, 2, 4, 5, 1, 6, 2, 0, 1, 5,
-    2, 4, 1, 3, 0, 1, 0, 0, 2, 1, 3, 0, 0, 3, 4, 2, 1, 0, 3, 2, 1, 0, 3, 2, 1, 1, 0, 2, 3, 0, 3,
-    2, 1, 0, 6, 2, 3, 5, 4, 1, 2, 1, 0, 2, 1, 0, 3, 0, 1, 0, 0, 1, 1, 0, 0, 0, 1, 4, 2, 1, 0, 3,
-    0, 3, 2, 1, 0, 3, 2, 1, 0, 3, 2, 1, 1, 0, 2, 0, 3, 2, 1, 3, 0, 2, 4, 5, 1, 6, 0, 2, 4, 7, 1,
-    3, 6, 8, 11, 5, 10, 9, 0, 2, 3, 1, 0, 3, 2, 1, 2, 0, 1, 5, 2, 4, 1, 3, 0, 1, 0, 0, 2, 1, 3,
-    1, 2, 3, 0, 0, 0, 3, 4, 2, 1, 0, 3, 2, 1, 0, 3, 2, 1, 1, 0, 2, 3, 0, 3, 2, 1, 0, 6, 2, 3, 5,
-    4, 1, 2, 1, 0, 0, 2, 4, 7, 1, 3, 6, 8, 10, 5, 9, 0, 2, 3, 1, 0, 3, 2, 1, 2, 1, 0, 3, 0, 1,
-    0, 1, 2, 0, 2, 3, 1, 0, 3, 2, 1, 2, 4, 0, 6, 5, 1, 7, 3, 3, 0, 1, 2, 0, 2, 1, 0, 2, 3, 1, 0,
-    3, 2, 1, 2, 4, 0, 6, 5, 1, 7, 3, 3, 0, 1, 2, 0, 2, 1, 0, 3, 1, 2, 0, 3, 4, 2, 1, 0, 4, 1, 5,
-    3, 2, 0, 3, 2, 1, 2, 0, 1, 3, 0, 2, 4, 1, 0, 3, 2, 1, 0, 3, 4, 2, 1, 0, 3, 1, 4, 2, 0, 3, 2,
-    1, 0, 1, 2, 3, 4, 9, 3, 8, 6, 7, 1, 4, 0, 2, 5, 0, 1, 0, 3, 4, 2, 1, 0, 4, 1, 5, 2, 3, 0, 3,
-    2, 1, 6, 0, 1, 3, 2, 4, 5, 7, 1, 7, 3, 8, 2, 4, 0, 6, 5, 0, 1, 0, 3, 4, 2, 1, 0, 3, 1, 4, 2,
-    0, 3, 2, 1, 0, 2, 3, 1, 0, 6, 2, 3, 5, 4, 1, 1, 0, 1, 0, 0, 1, 0, 3, 4, 2, 1, 0, 3, 1, 4, 2,
-    0, 3, 2, 1, 0, 1, 0, 10, 0, 1, 2, 4, 6, 8, 5, 7, 3, 9, 1, 8, 2, 7, 6, 3, 5, 4, 9, 0, 0, 1,
-    3, 0, 2, 4, 1, 0, 3, 2, 1, 0, 3, 4, 2, 1, 0, 4, 1, 5, 2, 3, 0, 3, 2, 1, 0, 2, 1, 4, 3, 6, 0,
-    1, 3, 2, 7, 4, 5, 8, 1, 7, 3, 8, 2, 4, 0, 6, 5, 0, 1, 0, 1, 0, 0, 1, 0, 3, 4, 2, 1, 0, 0, 1,
-    2, 0, 3, 4, 2, 1, 0, 3, 1, 4, 2, 0, 3, 2, 1, 0, 1, 0, 10, 0, 1, 2, 4, 6, 8, 5, 7, 3, 9, 1,
-    8, 2, 7, 6, 3, 5, 4, 9, 0, 0, 1, 3, 0, 2, 4, 1, 0, 3, 2, 1, 0, 3, 4, 2, 1, 0, 3, 1, 4, 2, 0,
-    3, 2, 1, 0, 1, 2, 3, 4, 9, 3, 8, 6, 7, 1, 4, 0, 2, 5, 0, 1, 0, 3, 4, 2, 1, 0, 4, 1, 5, 2, 3,
-    0, 3, 2, 1, 6, 0, 1, 3, 2, 4, 5, 7, 1, 7, 3, 8, 2, 4, 0, 6, 5, 0, 1, 0, 3, 4, 2, 1, 0, 3, 1,
-    4, 2, 0, 3, 2, 1, 0, 2, 3, 1, 0, 6, 2, 3, 5, 4, 1, 1, 0, 1, 0, 0, 1, 0, 3, 4, 2, 1, 0, 0, 1,
-    2, 0, 3, 4, 2, 1, 0, 3, 1, 4, 2, 0, 3, 2, 1, 0, 1, 0, 10, 0, 1, 2, 4, 6, 8, 5, 7, 3, 9, 1,
-    8, 2, 7, 6, 3, 5, 4, 9, 0, 0, 1, 3, 0, 2, 1, 0, 0, 3, 2, 1, 0, 0, 3, 4, 2, 1, 0, 2, 1, 0, 1,
-    0, 3, 4, 2, 1, 0, 1, 1, 3, 2, 0, 1, 3, 2, 0, 0, 3, 2, 1, 0, 0, 0, 3, 2, 1, 0, 0, 3, 4, 2, 1,
-    0, 1, 1, 3, 2, 0, 1, 3, 2, 0, 0, 0, 1, 0, 1, 0, 3, 4, 2, 1, 0, 1, 0, 1, 6, 1, 2, 3, 4, 0, 5,
-    7, 8, 0, 1, 2, 3, 0, 3, 4, 2, 1, 0, 1, 0, 3, 4, 2, 1, 0, 0, 3, 4, 2, 1, 5, 2, 4, 3, 0, 1, 1,
-    2, 0, 3, 2, 0, 3, 1, 0, 0, 3, 4, 2, 1, 0, 1, 0, 1, 6, 1, 2, 3, 4, 0, 5, 7, 8, 0, 1, 2, 3, 0,
-    3, 4, 2, 1, 0, 1, 0, 3, 4, 2, 1, 0, 0, 3, 4, 2, 1, 5, 2, 4, 3, 0, 1, 1, 2, 0, 3, 2, 0, 3, 1,
-    0, 1, 2, 0, 3, 4, 2, 1, 0, 3, 2, 1, 2, 1, 0, 3, 1, 2, 3, 0, 4, 0, 3, 4, 2, 1, 0, 0, 1, 0, 1,
-    2, 0, 1, 2, 0, 1, 2, 0, 1, 0, 1, 0, 1, 2, 2, 3, 1, 0, 0, 3, 4, 2, 1, 0, 1, 0, 3, 1, 4, 2, 0,
-    3, 2, 1, 3, 4, 2, 1, 0, 5, 1, 4, 2, 3, 0, 0, 1, 2, 0, 1, 5, 3, 4, 2, 0, 1, 5, 3, 4, 0, 1, 2,
-    3, 0, 1, 2, 2, 1, 0, 0, 1, 2, 0, 1, 0, 1, 0, 1, 0, 1, 0, 3, 4, 2, 1, 0, 3, 2, 1, 4, 0, 1, 5,
-    3, 7, 2, 6, 0, 1, 2, 0, 3, 4, 2, 1, 0, 4, 1, 5, 2, 3, 0, 3, 2, 1, 13, 8, 10, 15, 1, 0, 5, 4,
-    12, 9, 7, 3, 6, 14, 2, 11, 10, 3, 5, 1, 4, 0, 6, 8, 2, 7, 9, 1, 0, 0, 2, 1, 0, 0, 1, 0, 1,
-    2, 0, 1, 0, 1, 0, 0, 3, 4, 2, 1, 0, 3, 2, 1, 4, 0, 1, 5, 3, 7, 2, 6, 0, 1, 2, 1, 0, 0, 3, 4,
-    2, 1, 0, 2, 1, 3, 4, 5, 0, 3, 2, 1, 5, 7, 6, 3, 0, 4, 1, 2, 0, 1, 0, 0, 3, 2, 1, 0, 3, 2, 1,
-    0, 1, 0, 3, 4, 2, 1, 0, 2, 1, 3, 4, 5, 0, 3, 2, 1, 5, 7, 6, 3, 0, 4, 1, 2, 0, 1, 0, 3, 2, 1,
-    0, 3, 2, 1, 0, 1, 0, 0, 3, 4, 2, 1, 0, 3, 2, 1, 2, 6, 1, 5, 0, 8, 9, 4, 10, 3, 7, 11, 4, 2,
-    0, 3, 1, 0, 3, 2, 1, 0, 3, 2, 1, 5, 3, 2, 0, 6, 4, 1, 0, 3, 2, 1, 0, 3, 2, 1, 1, 5, 0, 2, 3,
-    4, 0, 3, 2, 1, 0, 3, 2, 1, 0, 3, 2, 1, 1, 5, 0, 2, 3, 4, 0, 3, 2, 1, 5, 3, 2, 0, 6, 4, 1, 1,
-    3, 0, 2, 1, 0, 2, 0, 1, 0, 1, 5, 3, 1, 0, 4, 2, 2, 1, 0, 3, 2, 1, 0, 0, 3, 2, 1, 0, 3, 2, 1,
-    4, 6, 9, 7, 8, 5, 0, 2, 1, 3, 4, 0, 1, 1, 2, 0, 5, 4, 3, 1, 2, 0, 5, 4, 3, 1, 2, 0, 3, 1, 2,
-    0, 3, 0, 0, 4, 3, 1, 2, 0, 3, 1, 2, 0, 2, 1, 3, 0, 3, 2, 1, 4, 0, 2, 3, 1, 5, 0, 1, 1, 0, 2,
-    0, 3, 2, 1, 2, 1, 0, 3, 4, 0, 1, 2, 0, 1, 3, 2, 7, 24, 3, 0, 1, 5, 22, 2, 6, 17, 8, 23, 4,
-    9, 16, 12, 14, 10, 13, 15, 20, 21, 11, 18, 19, 2, 1, 0, 0, 1, 0, 4, 1, 3, 2, 0, 1, 0, 1, 1,
-    0, 1, 0, 2, 0, 2, 1, 3, 0, 4, 5, 6, 0, 1, 0, 12, 5, 3, 1, 6, 8, 2, 10, 14, 7, 4, 11, 9, 13,
-    0, 0, 0, 3, 0, 1, 2, 0, 1, 0, 1, 0, 1, 2, 3, 0, 1, 2, 3, 2, 0, 1, 0, 3, 2, 1, 0, 3, 2, 1, 0,
-    2, 1, 0, 1, 2, 0, 4, 3, 2, 1, 7, 24, 3, 0, 1, 5, 22, 2, 6, 17, 8, 23, 4, 9, 16, 12, 14, 10,
-    13, 15, 20, 21, 11, 25, 18, 19, 7, 24, 3, 0, 1, 5, 22, 2, 6, 17, 8, 23, 4, 9, 16, 12, 14,
-    10, 13, 15, 20, 21, 11, 18, 19, 0, 0, 10, 9, 13, 4, 12, 6, 5, 14, 2, 11, 1, 8, 7, 3, 16, 15,
-    0, 3, 2, 1, 0, 1, 1, 0, 0, 1, 4, 2, 3, 0, 2, 1, 3, 0, 0, 1, 4, 3, 2, 0, 1, 4, 3, 2, 0, 1, 1,
-    0, 3, 2, 0, 1, 1, 2, 0, 1, 2, 0, 3, 1, 2, 0, 2, 0, 1, 3, 4, 0, 1, 0, 1, 0, 0, 1, 1, 2, 4, 6,
-    5, 9, 0, 10, 3, 8, 7, 1, 2, 4, 6, 5, 9, 0, 10, 3, 8, 7, 0, 1, 0, 0, 2, 1, 1, 0, 2, 0, 3, 1,
-    2, 0, 3, 2, 1, 1, 2, 0, 3, 4, 5, 0, 3, 2, 1, 0, 1, 0, 2, 0, 3, 2, 1, 0, 3, 2, 1, 0, 0, 0, 1,
-    1, 0, 1, 0, 2, 0, 3, 4, 2, 1, 0, 3, 1, 4, 2, 0, 3, 2, 1, 0, 0, 1, 0, 3, 4, 2, 1, 0, 1, 0, 1,
-    2, 1, 0, 0, 4, 1, 5, 2, 3, 0, 3, 1, 0, 2, 0, 0, 0, 3, 2, 1, 0, 2, 1, 0, 1, 1, 0, 0, 0, 2, 1,
-    1, 0, 4, 0, 1, 6, 2, 5, 3, 2, 10, 7, 0, 12, 6, 4, 3, 1, 8, 5, 11, 9, 13, 0, 10, 2, 4, 0, 1,
-    9, 3, 6, 8, 7, 5, 1, 0, 3, 0, 2, 6, 1, 4, 5, 0, 3, 4, 2, 1, 0, 3, 4, 2, 1, 0, 4, 1, 5, 2, 3,
-    0, 3, 2, 1, 1, 2, 6, 5, 3, 0, 7, 4, 8, 0, 2, 3, 1, 4, 7, 5, 6, 1, 0, 1, 0, 0, 3, 2, 1, 9,
-    21, 4, 5, 6, 19, 8, 7, 10, 14, 18, 2, 15, 12, 3, 20, 11, 13, 17, 0, 1, 16, 10, 22, 5, 6, 7,
-    20, 9, 8, 11, 15, 19, 0, 24, 3, 16, 13, 4, 21, 12, 28, 23, 27, 29, 14, 18, 26, 1, 2, 17, 30,
-    25, 0, 2, 1, 3, 0, 1, 0, 3, 4, 2, 1, 0, 1, 1, 2, 0, 4, 5, 3, 0, 1, 5, 0, 2, 4, 3, 6, 1, 4,
-    1, 0, 6, 5, 3, 2, 0, 5, 2, 6, 3, 4, 1, 2, 1, 0, 0, 1, 5, 0, 2, 4, 3, 7, 6, 1, 0, 1, 0, 0, 3,
-    2, 1, 0, 3, 11, 4, 2, 6, 8, 1, 9, 7, 5, 10, 0, 0, 2, 1, 0, 2, 1, 0, 0, 1, 2, 0, 1, 0, 0, 7,
-    8, 2, 3, 4, 0, 10, 1, 11, 5, 9, 12, 6, 35, 15, 14, 0, 21, 19, 12, 32, 26, 27, 7, 36, 39, 20,
-    2, 24, 13, 23, 8, 4, 22, 1, 28, 38, 10, 37, 41, 17, 40, 18, 31, 29, 25, 34, 30, 9, 3, 6, 16,
-    33, 11, 5, 1, 8, 6, 9, 4, 15, 7, 3, 13, 19, 10, 2, 12, 5, 18, 0, 11, 16, 14, 17, 20, 0, 3,
-    2, 1, 0, 2, 3, 1, 0, 3, 2, 1, 1, 0, 0, 2, 1, 1, 2, 0, 0, 1, 0, 3, 1, 2, 6, 5, 8, 7, 4, 9, 0,
-    3, 1, 2, 0, 1, 3, 4, 5, 1, 2, 0, 3, 4, 1, 2, 5, 0, 7, 6, 3, 4, 1, 2, 5, 0, 7, 6, 4, 0, 3, 2,
-    1, 0, 3, 4, 2, 1, 0, 3, 1, 4, 2, 0, 3, 2, 1, 0, 2, 3, 1, 0, 5, 2, 3, 4, 1, 0, 1, 2, 1, 0, 1,
-    2, 0, 0, 3, 4, 2, 1, 0, 3, 2, 1, 0, 1, 2, 0, 1, 2, 0, 1, 0, 1, 1, 2, 0, 3, 8, 1, 0, 9, 2, 3,
-    7, 6, 5, 4, 8, 1, 0, 9, 2, 3, 7, 6, 5, 4, 0, 2, 1, 0, 0, 1, 4, 0, 6, 2, 3, 1, 5, 0, 1, 1, 0,
-    2, 0, 3, 2, 1, 0, 1, 2, 0, 1, 1, 3, 0, 2, 9, 4, 1, 5, 0, 6, 2, 10, 3, 11, 7, 8, 0, 2, 1, 0,
-    3, 4, 2, 1, 0, 3, 2, 1, 4, 5, 0, 3, 2, 1, 2, 0, 1, 0, 3, 2, 1, 0, 3, 5, 1, 4, 2, 0, 2, 1, 4,
-    0, 1, 2, 3, 14, 5, 9, 15, 7, 6, 17, 11, 19, 10, 18, 13, 8, 12, 16, 1, 0, 0, 0, 2, 3, 4, 0,
-    1, 2, 3, 4, 0, 1, 0, 1, 1, 0, 0, 1, 2, 3, 0, 2, 3, 1, 4, 0, 1, 0, 0, 4, 1, 3, 7, 6, 2, 5, 1,
-    2, 0, 1, 2, 0, 3, 17, 28, 7, 11, 0, 30, 8, 14, 13, 6, 15, 5, 21, 26, 2, 1, 22, 18, 19, 29,
-    9, 24, 27, 12, 16, 20, 25, 3, 4, 23, 10, 0, 1, 0, 4, 1, 3, 6, 5, 2, 0, 2, 1, 4, 3, 0, 0, 2,
-    1, 5, 4, 3, 0, 1, 16, 27, 6, 10, 29, 7, 13, 12, 5, 14, 4, 20, 25, 1, 0, 21, 17, 18, 28, 8,
-    23, 26, 11, 15, 19, 24, 2, 3, 22, 9, 0, 1, 0, 3, 2, 0, 1, 3, 2, 1, 0, 6, 7, 2, 5, 0, 3, 1,
-    4, 0, 1, 2, 1, 0, 0, 2, 1, 3, 0, 5, 2, 4, 1, 3, 0, 3, 2, 1, 0, 0, 6, 2, 5, 4, 0, 3, 1, 0, 1,
-    2, 1, 0, 0, 2, 1, 3, 0, 5, 2, 4, 1, 3, 0, 3, 2, 1, 0, 0, 0, 11, 12, 7, 8, 4, 10, 2, 3, 9, 1,
-    16, 13, 6, 5, 15, 14, 0, 3, 2, 1, 0, 1, 0, 11, 12, 7, 8, 4, 10, 2, 3, 9, 1, 16, 13, 6, 5,
-    15, 14, 0, 3, 2, 1, 0, 1, 0, 3, 4, 2, 1, 0, 3, 1, 4, 2, 0, 3, 2, 1, 0, 1, 2, 3, 4, 5, 9, 3,
-    8, 6, 7, 1, 4, 0, 2, 5, 0, 1, 0, 3, 4, 2, 1, 0, 4, 1, 5, 2, 3, 0, 3, 2, 1, 0, 2, 1, 4, 3, 6,
-    0, 1, 3, 2, 7, 4, 5, 8, 1, 7, 3, 8, 2, 4, 0, 6, 5, 0, 1, 0, 2, 1, 0, 0, 1, 0, 3, 4, 2, 1, 2,
-    0, 1, 0, 3, 2, 1, 0, 2, 1, 0, 0, 2, 1, 0, 1, 0, 2, 3, 1, 0, 0, 0, 1, 0, 3, 2, 1, 1, 0, 1, 0,
-    0, 3, 2, 1, 2, 0, 1, 1, 2, 0, 2, 1, 0, 3, 0, 3, 4, 2, 1, 0, 3, 1, 4, 2, 0, 3, 2, 1, 0, 2, 3,
-    1, 0, 6, 2, 3, 5, 4, 1, 0, 1, 0, 1, 0, 0, 3, 4, 2, 1, 0, 0, 1, 2, 1, 0, 0, 0, 3, 4, 2, 1, 0,
-    3, 1, 4, 2, 0, 3, 2, 1, 3, 1, 2, 0, 0, 0, 0, 1, 1, 2, 3, 0, 0, 1, 0, 1, 2, 0, 3, 4, 2, 1, 0,
-    3, 1, 4, 2, 0, 3, 2, 1, 0, 0, 2, 1, 0, 0, 1, 2, 0, 1, 2, 4, 3, 1, 0, 0, 1, 2, 3, 0, 1, 0, 0,
-    0, 3, 4, 2, 1, 0, 3, 1, 4, 2, 0, 3, 2, 1, 3, 1, 2, 0, 0, 0, 0, 1, 1, 2, 3, 0, 0, 1, 0, 1, 2,
-    0, 3, 4, 2, 1, 0, 3, 1, 4, 2, 0, 3, 2, 1, 0, 0, 2, 1, 0, 0, 1, 2, 0, 1, 2, 4, 3, 1, 0, 0, 1,
-    2, 3, 0, 1, 0, 0, 0, 3, 4, 2, 1, 0, 3, 1, 4, 2, 0, 3, 2, 1, 3, 1, 2, 0, 0, 0, 0, 1, 1, 2, 3,
-    0, 0, 1, 0, 1, 2, 0, 3, 4, 2, 1, 0, 3, 1, 4, 2, 0, 3, 2, 1, 0, 0, 2, 1, 0, 0, 1, 2, 0, 1, 2,
-    4, 3, 1, 0, 0, 1, 2, 3, 0, 1, 0, 0, 0, 3, 4, 2, 1, 0, 3, 1, 4, 2, 0, 3, 2, 1, 3, 1, 2, 0, 0,
-    0, 0, 1, 1, 2, 3, 0, 0, 1, 0, 1, 2, 0, 3, 4, 2, 1, 0, 3, 1, 4, 2, 0, 3, 2, 1, 0, 0, 2, 1, 0,
-    0, 1, 2, 0, 1, 2, 4, 3, 1, 0, 0, 1, 2, 3, 0, 0, 3, 4, 2, 1, 0, 2, 0, 1, 1, 0, 2, 0, 2, 1, 0,
-    0, 3, 2, 1, 0, 3, 2, 1, 0, 0, 1, 0, 3, 4, 2, 1, 0, 1, 0, 3, 2, 1, 0, 3, 2, 1, 1, 2, 3, 0, 4,
-    0, 1, 0, 3, 2, 1, 0, 2, 1, 0, 0, 2, 1, 0, 1, 0, 0, 1, 2, 3, 1, 0, 0, 0, 1, 0, 3, 2, 1, 1, 0,
-    1, 0, 0, 3, 2, 1, 2, 0, 1, 1, 2, 0, 2, 1, 0, 3, 3, 0, 1, 2, 0, 1, 0, 3, 4, 2, 1, 0, 3, 2, 1,
-    0, 0, 0, 2, 1, 0, 0, 3, 2, 1, 0, 3, 2, 1, 0, 0, 3, 4, 2, 1, 2, 0, 1, 0, 3, 2, 1, 0, 3, 2, 1,
-    1, 2, 3, 0, 4, 0, 1, 0, 3, 2, 1, 0, 2, 1, 0, 0, 2, 1, 0, 1, 0, 2, 3, 1, 0, 0, 0, 1, 3, 0, 1,
-    2, 0, 3, 4, 2, 1, 0, 3, 2, 1, 0, 0, 0, 0, 3, 2, 4, 1, 5, 0, 3, 2, 1, 1, 0, 0, 0, 3, 2, 1, 0,
-    3, 2, 1, 1, 2, 0, 1, 0, 0, 0, 3, 2, 4, 1, 5, 0, 3, 2, 1, 1, 0, 0, 2, 1, 3, 0, 3, 4, 2, 1, 0,
-    3, 2, 1, 1, 0, 2, 3, 6, 5, 1, 3, 4, 2, 0, 0, 2, 1, 3, 0, 3, 4, 2, 1, 0, 3, 2, 1, 1, 0, 2, 3,
-    6, 5, 1, 3, 4, 2, 0, 0, 0, 3, 2, 1, 4, 0, 4, 2, 3, 1, 0, 3, 2, 1, 0, 3, 2, 1, 0, 1, 2, 3, 4,
-    0, 3, 2, 1, 0, 4, 2, 3, 1, 0, 3, 2, 1, 0, 3, 2, 1, 1, 2, 0, 0, 2, 1, 3, 0, 0, 3, 2, 1, 4, 0,
-    4, 2, 3, 1, 0, 3, 2, 1, 0, 3, 2, 1, 0, 1, 2, 3, 4, 0, 3, 2, 1, 0, 4, 2, 3, 1, 0, 3, 2, 1, 0,
-    3, 2, 1, 1, 2, 0, 0, 2, 3, 1, 0, 0, 3, 2, 1, 4, 0, 4, 2, 3, 1, 0, 3, 2, 1, 0, 3, 2, 1, 0, 1,
-    2, 3, 4, 0, 3, 2, 1, 0, 4, 2, 3, 1, 0, 3, 2, 1, 0, 3, 2, 1, 1, 2, 0, 0, 2, 1, 3, 5, 1, 2, 0,
-    3, 4, 6, 0, 1, 2, 0, 0, 2, 1, 1, 0, 2, 0, 0, 0, 1, 0, 7, 6, 2, 4, 1, 8, 5, 3, 9, 11, 10, 12,
-    2, 0, 1, 1, 0, 0, 1, 4, 5, 2, 6, 3, 7, 0, 1, 2, 0, 1, 1, 0, 0, 3, 2, 1, 0, 0, 3, 2, 1, 1, 0,
-    2, 0, 0, 1, 2, 1, 0, 0, 1, 2, 2, 3, 1, 0, 8, 4, 5, 9, 6, 7, 0, 0, 4, 6, 2, 5, 3, 1, 0, 1, 2,
-    3, 0, 2, 3, 1, 4, 3, 6, 1, 4, 5, 2, 0, 1, 0, 2, 0, 1, 0, 1, 0, 3, 4, 2, 1, 3, 2, 0, 1, 0, 3,
-    2, 1, 0, 2, 0, 1, 0, 3, 2, 1, 0, 3, 2, 1, 1, 0, 0, 1, 2, 0, 3, 2, 1, 0, 3, 2, 1, 1, 0, 5, 4,
-    2, 3, 7, 6, 0, 1, 2, 3, 0, 3, 4, 2, 1, 0, 3, 2, 1, 1, 0, 0, 1, 2, 0, 0, 8, 1, 2, 4, 9, 5, 6,
-    3, 7, 0, 3, 4, 2, 1, 0, 3, 2, 1, 2, 0, 1, 1, 0, 2, 5, 1, 2, 0, 3, 4, 6, 0, 1, 2, 6, 5, 1, 3,
-    0, 7, 4, 2, 8, 10, 9, 11, 0, 0, 2, 1, 1, 0, 2, 0, 0, 0, 1, 0, 1, 2, 0, 1, 1, 0, 0, 1, 4, 5,
-    2, 6, 3, 7, 0, 1, 2, 0, 1, 1, 0, 0, 3, 2, 1, 0, 0, 3, 2, 1, 1, 0, 2, 0, 0, 1, 2, 1, 0, 0, 4,
-    8, 2, 5, 7, 3, 6, 1, 2, 3, 1, 0, 8, 4, 5, 9, 6, 7, 0, 0, 4, 6, 2, 5, 3, 1, 0, 1, 2, 3, 0, 2,
-    3, 1, 4, 1, 0, 2, 0, 1, 0, 1, 0, 3, 4, 2, 1, 3, 2, 0, 1, 0, 3, 2, 1, 0, 2, 0, 1, 0, 3, 2, 1,
-    0, 3, 2, 1, 1, 0, 0, 1, 2, 0, 3, 2, 1, 0, 3, 2, 1, 1, 0, 5, 4, 2, 3, 7, 6, 5, 1, 2, 0, 3, 4,
-    6, 0, 1, 2, 0, 0, 2, 1, 1, 0, 2, 0, 0, 0, 1, 0, 7, 6, 2, 4, 1, 8, 5, 3, 9, 11, 10, 12, 2, 0,
-    1, 1, 0, 0, 1, 4, 5, 2, 6, 3, 7, 0, 1, 2, 0, 1, 1, 0, 0, 3, 2, 1, 0, 0, 3, 2, 1, 1, 0, 2, 0,
-    0, 1, 2, 1, 0, 0, 1, 2, 2, 3, 1, 0, 8, 4, 5, 9, 6, 7, 0, 0, 4, 6, 2, 5, 3, 1, 0, 1, 2, 3, 0,
-    3, 4, 2, 1, 0, 3, 2, 1, 1, 0, 0, 1, 2, 0, 0, 2, 3, 1, 4, 3, 6, 1, 4, 5, 2, 0, 1, 0, 2, 0, 1,
-    0, 1, 0, 3, 4, 2, 1, 3, 2, 0, 1, 0, 3, 2, 1, 0, 2, 0, 1, 0, 3, 2, 1, 0, 3, 2, 1, 1, 0, 0, 1,
-    2, 0, 3, 2, 1, 0, 3, 2, 1, 1, 0, 5, 4, 2, 3, 7, 6, 0, 3, 2, 1, 5, 4, 6, 0, 3, 2, 1, 0, 0, 3,
-    4, 2, 1, 0, 3, 2, 1, 0, 1, 2, 0, 1, 0, 1, 0, 6, 4, 3, 1, 5, 0, 2, 0, 1, 0, 6, 4, 3, 1, 5, 2,
-    0, 0, 1, 2, 0, 0, 3, 2, 1, 0, 3, 2, 1, 0, 1, 0, 1, 0, 3, 2, 1, 5, 4, 6, 0, 3, 2, 1, 0, 3, 2,
-    1, 0, 3, 2, 1, 7, 4, 5, 0, 1, 3, 6, 2, 9, 10, 8, 0, 3, 2, 1, 0, 1, 3, 2, 0, 3, 2, 1, 0, 0,
-    5, 2, 1, 3, 4, 6, 0, 3, 2, 1, 0, 2, 1, 4, 3, 6, 5, 9, 8, 7, 0, 3, 2, 1, 0, 1, 0, 3, 4, 2, 1,
-    0, 3, 2, 1, 1, 0, 1, 0, 2, 0, 2, 3, 1, 0, 2, 1, 3, 4, 0, 3, 2, 1, 0, 1, 2, 0, 0, 5, 2, 1, 3,
-    4, 6, 0, 3, 2, 1, 0, 3, 4, 2, 1, 0, 3, 2, 1, 1, 0, 1, 0, 2, 0, 2, 3, 1, 0, 2, 1, 3, 4, 0, 3,
-    2, 1, 0, 1, 2, 0, 3, 2, 1, 0, 3, 2, 1, 7, 4, 5, 0, 1, 3, 6, 2, 9, 10, 8, 0, 3, 2, 1, 0, 1,
-    3, 2, 0, 3, 2, 1, 0, 0, 5, 2, 1, 3, 4, 6, 0, 3, 2, 1, 0, 2, 1, 4, 3, 6, 5, 9, 8, 7, 0, 3, 2,
-    1, 0, 1, 0, 3, 4, 2, 1, 0, 3, 2, 1, 1, 0, 1, 0, 2, 0, 2, 3, 1, 0, 2, 1, 3, 4, 0, 3, 2, 1, 0,
-    1, 2, 0, 0, 3, 4, 2, 1, 0, 3, 2, 1, 0, 0, 1, 0, 1, 2, 5, 4, 3, 1, 0, 0, 3, 4, 2, 1, 0, 3, 1,
-    4, 2, 0, 3, 2, 1, 3, 0, 4, 1, 5, 2, 0, 1, 2, 3, 4, 5, 0, 1, 2, 0, 5, 1, 2, 3, 6, 8, 4, 7, 0,
-    2, 1, 1, 0, 0, 1, 0, 0, 27, 2, 19, 4, 24, 26, 23, 25, 6, 5, 1, 7, 35, 8, 10, 14, 15, 16, 36,
-    22, 12, 13, 18, 28, 33, 3, 17, 31, 34, 20, 21, 32, 9, 11, 30, 29, 42, 41, 43, 39, 40, 38,
-    37, 0, 1, 2, 3, 0, 0, 3, 1, 4, 5, 2, 0, 1, 2, 0, 1, 0, 2, 3, 1, 4, 5, 0, 2, 1, 5, 0, 3, 6,
-    4, 8, 2, 7, 1, 9, 0, 3, 1, 2, 0, 2, 1, 3, 0, 4, 1, 5, 3, 2, 0, 2, 1, 3, 4, 0, 6, 1, 3, 4, 5,
-    2, 7, 0, 2, 1, 0, 1, 2, 0, 1, 1, 0, 2, 0, 1, 0, 1, 2, 0, 1, 0, 2, 1, 0, 3, 2, 1, 2, 0, 4, 1,
-    3, 0, 9, 4, 10, 1, 3, 2, 12, 8, 6, 11, 5, 7, 3, 0, 5, 1, 2, 4, 6, 4, 0, 10, 3, 2, 13, 6, 11,
-    1, 14, 12, 5, 7, 8, 9, 3, 1, 2, 0, 4, 5, 0, 2, 1, 0, 3, 2, 1, 0, 3, 2, 1, 4, 5, 0, 1, 0, 1,
-    0, 7, 0, 5, 3, 6, 4, 2, 1, 2, 0, 1, 3, 2, 0, 1, 4, 5, 0, 4, 2, 1, 3, 0, 1, 2, 4, 3, 0, 1, 2,
-    0, 2, 1, 0, 2, 1, 3, 0, 2, 1, 3, 4, 0, 0, 1, 0, 3, 2, 1, 0, 3, 4, 2, 1, 0, 3, 1, 4, 2, 0, 3,
-    2, 1, 1, 0, 2, 4, 6, 5, 3, 0, 1, 2, 0, 0, 1, 0, 5, 4, 2, 3, 1, 0, 3, 2, 1, 0, 4, 2, 3, 1, 5,
-    0, 3, 2, 1,
+const uint16_t kube_table_marks[4753] = {
+    876, 1137, 2196, 2959, 2951, 3883, 4699, 1144, 2442, 2452, 2137, 1738, 2497, 1628, 1999,
+    876, 1898, 1780, 1444, 2411, 4307, 2263, 1137, 2745, 2045, 2178, 876, 1137, 2196, 2959,
+    2951, 3883, 4699, 1144, 2442, 2452, 2137, 1738, 2497, 1628, 1999, 876, 1898, 1780, 1444,
+    2411, 4307, 2263, 1137, 2745, 2045, 2178, 2752, 1001, 4040, 2140, 1938, 2752, 1144, 2752,
+    4539, 3772, 3520, 5335, 2988, 1137, 2745, 2112, 1111, 1137, 2745, 2112, 1111, 1137, 2745,
+    2112, 1469, 2718, 2177, 3819, 1137, 2745, 2112, 1469, 2419, 4331, 2494, 2542, 3556, 4060,
+    4860, 1144, 3325, 1499, 3556, 2988, 4539, 3772, 3018, 3730, 6120, 4860, 4060, 1137, 2745,
+    2112, 2281, 1137, 2745, 2112, 1469, 2411, 4766, 2354, 3520, 2800, 2524, 3036, 2550, 1411,
+    2745, 1137, 1144, 2442, 2234, 6094, 2524, 3036, 2550, 1411, 2800, 2524, 3036, 2550, 1411,
+    2442, 1144, 1188, 1266, 4820, 1137, 2745, 2112, 1111, 1780, 1137, 2745, 2112, 1111, 1137,
+    2745, 2112, 1469, 2718, 2177, 3819, 4584, 1137, 2745, 2112, 1469, 2419, 4331, 3006, 3556,
+    4307, 4060, 2494, 4768, 3188, 2788, 1144, 3325, 1499, 3556, 2988, 4539, 3772, 3018, 3730,
+    6120, 4060, 1137, 2745, 2112, 2281, 1137, 2745, 2112, 1469, 2752, 1929, 1741, 4567, 1144,
+    2752, 959, 1944, 2160, 2752, 1001, 4040, 2140, 1938, 2752, 1144, 2752, 4539, 3772, 3520,
+    5335, 2988, 1137, 2745, 2112, 1111, 1137, 2745, 2112, 1111, 1137, 2745, 2112, 1469, 2718,
+    2177, 3819, 1137, 2745, 2112, 1469, 2419, 4331, 2494, 2542, 3556, 4060, 4860, 2411, 4766,
+    2354, 3520, 2800, 2524, 3036, 2550, 1411, 2745, 1137, 1144, 2442, 2234, 6094, 4820, 1137,
+    2745, 2112, 1111, 1780, 1137, 2745, 2112, 1111, 1137, 2745, 2112, 1469, 2718, 2177, 3819,
+    4584, 1137, 2745, 2112, 1469, 2419, 4331, 3006, 3556, 4307, 4060, 2494, 4768, 3188, 2788,
+    2752, 1929, 1741, 4567, 1144, 2752, 2752, 1001, 4040, 2140, 1938, 2752, 1144, 2752, 4539,
+    3772, 3520, 5335, 2988, 1137, 2745, 2112, 1111, 1137, 2745, 2112, 1111, 1137, 2745, 2112,
+    1469, 2718, 2177, 3819, 1137, 2745, 2112, 1469, 2419, 4331, 2494, 2542, 3556, 4060, 4860,
+    1144, 3325, 1499, 3556, 2988, 4539, 3772, 3018, 3730, 6120, 4860, 4060, 1137, 2745, 2112,
+    2281, 1137, 2745, 2112, 1469, 2411, 4766, 2354, 3520, 2800, 2524, 3036, 2550, 1411, 2745,
+    1137, 1144, 2442, 2234, 6094, 2442, 1144, 1188, 1266, 4820, 1137, 2745, 2112, 1111, 1780,
+    1137, 2745, 2112, 1111, 1137, 2745, 2112, 1469, 2718, 2177, 3819, 4584, 1137, 2745, 2112,
+    1469, 2419, 4331, 3006, 3556, 4307, 4060, 2494, 4768, 3188, 2788, 1144, 3325, 1499, 3556,
+    2988, 4539, 3772, 3018, 3730, 6120, 4060, 1137, 2745, 2112, 2281, 1137, 2745, 2112, 1469,
+    2752, 1929, 1741, 4567, 1144, 2752, 959, 1944, 2160, 1137, 2745, 2112, 2262, 1137, 2745,
+    2112, 1469, 2196, 3207, 1411, 4140, 1521, 2690, 2773, 3301, 2959, 3207, 3509, 1521, 2001,
+    2550, 2499, 1137, 2745, 2112, 2262, 1137, 2745, 2112, 1469, 2196, 3207, 1411, 4140, 1521,
+    2690, 2773, 3301, 2959, 3207, 3509, 1521, 2001, 2550, 2499, 2963, 3996, 4536, 3783, 1137,
+    2745, 2112, 1111, 1780, 1159, 1780, 4768, 4714, 1741, 1929, 1137, 2745, 2112, 1469, 3994,
+    5521, 2788, 1137, 2745, 2112, 1127, 2253, 1137, 2745, 2112, 1469, 1137, 2745, 2112, 1111,
+    1780, 1159, 1780, 4714, 1741, 1929, 1137, 2745, 2112, 1469, 2234, 2171, 3616, 4093, 5367,
+    5710, 4739, 5711, 2835, 4768, 5728, 3987, 4436, 3804, 2788, 1159, 3434, 1137, 2745, 2112,
+    1111, 1780, 1159, 1780, 3666, 4714, 1741, 1929, 1137, 2745, 2112, 1469, 2258, 2234, 2171,
+    2078, 4093, 5367, 1669, 6081, 4768, 2258, 3984, 3526, 4533, 5086, 5091, 2788, 3804, 1159,
+    3434, 1137, 2745, 2112, 1111, 1780, 1159, 1780, 4714, 1741, 1929, 1137, 2745, 2112, 1469,
+    2258, 4093, 2234, 2171, 2258, 5306, 3526, 4533, 5091, 4768, 2788, 3667, 2191, 3667, 2191,
+    2477, 3667, 1137, 2745, 2112, 1111, 1780, 1159, 1780, 4714, 1741, 1929, 1137, 2745, 2112,
+    1469, 1474, 2914, 2652, 2258, 2234, 2171, 5346, 2911, 4870, 3616, 5367, 4093, 9442, 2270,
+    4768, 2258, 3526, 3966, 3984, 3931, 3750, 3804, 2788, 4533, 1159, 3434, 1137, 2745, 2112,
+    1127, 2253, 1137, 2745, 2112, 1469, 1137, 2745, 2112, 1111, 1780, 1159, 1780, 3666, 4714,
+    1741, 1929, 1137, 2745, 2112, 1469, 1137, 2745, 1144, 4836, 2718, 2258, 2234, 2171, 2078,
+    4093, 5367, 1669, 2718, 6081, 4768, 2258, 3984, 3526, 4533, 5086, 5091, 2788, 3804, 1159,
+    3434, 2253, 3667, 2191, 2477, 3667, 1137, 2745, 2112, 1111, 1780, 2258, 2258, 2234, 3777,
+    1137, 2745, 2112, 1111, 1780, 1159, 1780, 4714, 1741, 1929, 1137, 2745, 2112, 1469, 1474,
+    2914, 2652, 2258, 2234, 2171, 5346, 2911, 4870, 3616, 5367, 4093, 9442, 2270, 4768, 2258,
+    3526, 3966, 3984, 3931, 3750, 3804, 2788, 4533, 1159, 3434, 1137, 2745, 2112, 1127, 2253,
+    1137, 2745, 2112, 1469, 1137, 2745, 2112, 1111, 1780, 1159, 1780, 4714, 1741, 1929, 1137,
+    2745, 2112, 1469, 2234, 2171, 3616, 4093, 5367, 5710, 4739, 5711, 2835, 4768, 5728, 3987,
+    4436, 3804, 2788, 1159, 3434, 1137, 2745, 2112, 1111, 1780, 1159, 1780, 3666, 4714, 1741,
+    1929, 1137, 2745, 2112, 1469, 2258, 2234, 2171, 2078, 4093, 5367, 1669, 6081, 4768, 2258,
+    3984, 3526, 4533, 5086, 5091, 2788, 3804, 1159, 3434, 1137, 2745, 2112, 1111, 1780, 1159,
+    1780, 4714, 1741, 1929, 1137, 2745, 2112, 1469, 2258, 4093, 2234, 2171, 2258, 5306, 3526,
+    4533, 5091, 4768, 2788, 3667, 2191, 3667, 2191, 2477, 3667, 1137, 2745, 2112, 1111, 1780,
+    2258, 2258, 2234, 3777, 1137, 2745, 2112, 1111, 1780, 1159, 1780, 4714, 1741, 1929, 1137,
+    2745, 2112, 1469, 1474, 2914, 2652, 2258, 2234, 2171, 5346, 2911, 4870, 3616, 5367, 4093,
+    9442, 2270, 4768, 2258, 3526, 3966, 3984, 3931, 3750, 3804, 2788, 4533, 1159, 3434, 1137,
+    2745, 1144, 876, 1469, 1137, 2745, 2112, 1780, 2137, 1137, 2745, 2112, 1111, 1780, 2485,
+    4567, 3690, 1463, 5055, 1137, 2745, 2112, 1111, 1780, 1463, 2485, 3449, 1218, 2485, 1497,
+    2178, 876, 1771, 1384, 1137, 2745, 2112, 1780, 2137, 1469, 1137, 2745, 2112, 1780, 2137,
+    1137, 2745, 2112, 1111, 1780, 1463, 2485, 3449, 1218, 2485, 1497, 2178, 876, 1771, 1384,
+    1469, 3028, 3270, 3028, 3270, 1137, 2745, 2112, 1111, 1780, 1188, 1146, 1521, 4082, 2442,
+    1146, 1476, 2001, 2196, 2959, 1144, 3507, 3513, 1521, 2524, 2550, 3520, 1137, 2745, 2112,
+    1111, 1780, 4851, 5570, 1137, 2745, 2112, 1111, 1780, 2442, 1137, 2745, 2112, 1111, 1780,
+    4851, 5570, 1218, 1771, 1384, 876, 1898, 1627, 1741, 4030, 3520, 4329, 2684, 4030, 1469,
+    1137, 2745, 2112, 1111, 1780, 1188, 1146, 1521, 4082, 2442, 1146, 1476, 2001, 2196, 2959,
+    1144, 3507, 3513, 1521, 2524, 2550, 3520, 1137, 2745, 2112, 1111, 1780, 4851, 5570, 1137,
+    2745, 2112, 1111, 1780, 2442, 1137, 2745, 2112, 1111, 1780, 4851, 5570, 1218, 1476, 1384,
+    876, 1898, 1627, 1741, 4030, 3520, 4329, 2684, 4030, 1137, 1144, 2745, 1137, 2745, 2112,
+    1111, 1780, 1137, 2745, 2112, 1469, 3731, 3042, 3042, 7770, 4768, 3410, 3966, 3967, 8084,
+    1137, 2745, 2112, 1111, 1780, 2258, 2258, 2234, 1144, 1749, 2468, 1144, 2021, 2468, 1137,
+    1144, 2745, 1656, 1749, 1656, 2021, 1159, 1405, 3470, 6813, 3250, 2238, 2445, 1137, 2745,
+    2112, 1111, 1780, 1991, 2468, 1159, 1780, 4714, 1741, 1929, 1137, 2745, 2112, 1469, 3731,
+    3042, 3042, 2024, 2274, 4768, 3410, 3966, 3967, 3695, 2788, 1144, 2234, 1159, 1738, 1217,
+    2196, 4476, 2223, 1159, 1738, 1217, 2196, 4476, 2223, 1159, 1405, 3155, 4766, 1405, 3155,
+    4766, 4031, 1749, 1656, 1656, 2021, 4031, 1656, 1749, 1656, 2021, 1144, 1749, 1144, 2021,
+    1137, 2745, 2112, 1111, 1780, 1137, 2745, 2112, 1469, 2146, 2117, 6084, 4604, 1919, 2932,
+    6904, 5837, 1631, 4187, 4744, 1137, 2745, 2112, 1111, 1780, 1159, 1780, 3452, 4714, 1741,
+    1929, 1137, 2745, 2112, 1469, 2991, 2999, 5578, 4117, 3355, 3264, 5349, 4286, 2234, 3770,
+    2171, 5986, 3681, 1919, 5126, 2545, 2788, 2450, 3681, 1631, 2398, 1638, 2959, 4276, 3430,
+    6128, 1508, 2112, 1111, 1499, 3440, 2224, 1786, 1159, 1780, 1694, 3056, 4062, 1499, 4292,
+    3790, 2398, 1638, 1137, 2745, 2112, 1111, 1780, 1137, 2745, 2112, 1469, 2146, 2117, 6084,
+    4604, 1919, 2932, 6904, 5837, 1631, 4187, 4744, 2112, 1111, 1137, 2745, 2112, 1111, 1780,
+    1159, 1780, 1741, 1929, 3666, 4714, 1137, 2745, 2112, 1469, 2045, 2700, 4567, 1743, 2178,
+    876, 1771, 1384, 2788, 2904, 1469, 1137, 2745, 2112, 1111, 1137, 2745, 2112, 1469, 2700,
+    3069, 1137, 2745, 2112, 1111, 1780, 1159, 1780, 1741, 1929, 3666, 4714, 1137, 2745, 2112,
+    1469, 2045, 2700, 4567, 1743, 2178, 876, 1771, 1384, 2788, 2904, 1137, 2745, 2112, 1111,
+    1137, 2745, 2112, 1469, 2700, 3069, 1469, 1137, 2745, 2112, 1111, 1780, 1137, 2745, 2112,
+    1469, 2700, 1821, 1611, 4703, 4472, 2075, 1913, 5325, 3557, 4543, 4402, 6601, 2788, 4232,
+    2400, 3776, 2238, 1137, 2745, 2112, 1111, 1137, 2745, 2112, 1469, 3811, 5324, 2938, 2458,
+    4315, 2078, 4029, 1137, 2745, 2112, 1111, 1137, 2745, 2112, 1469, 2398, 2095, 2458, 3430,
+    4273, 2078, 1137, 2745, 2112, 1111, 1137, 2745, 2112, 1111, 1137, 2745, 2112, 1469, 2398,
+    2095, 2458, 3430, 4273, 2078, 1137, 2745, 2112, 1469, 3811, 5324, 2938, 2458, 4315, 2078,
+    4029, 2201, 1684, 2477, 2222, 3311, 3057, 3970, 1159, 4235, 1144, 2667, 2065, 1956, 2928,
+    1684, 2222, 1137, 2706, 2405, 2222, 3929, 2706, 2405, 2222, 1137, 2745, 2112, 1749, 1764,
+    3089, 2222, 1684, 4343, 6769, 4657, 5232, 6525, 4964, 1764, 2222, 1684, 4343, 5232, 841,
+    1217, 2286, 1188, 1218, 2706, 2412, 2222, 2286, 1188, 1218, 2706, 2412, 2222, 2201, 1684,
+    2222, 2412, 2201, 1684, 2222, 2412, 3730, 1144, 2700, 3513, 2224, 1188, 1159, 1780, 1929,
+    1497, 1137, 2745, 2112, 2788, 1137, 2745, 2112, 1469, 1137, 2745, 2112, 2440, 1127, 2676,
+    1144, 2224, 1144, 1001, 2224, 1137, 2745, 2112, 1469, 2442, 1144, 876, 4003, 4103, 1144,
+    1469, 2224, 1144, 1469, 2923, 2224, 1144, 1359, 1894, 1211, 2783, 1515, 1842, 1001, 2550,
+    3249, 3357, 4827, 3202, 3431, 3464, 3726, 3206, 2392, 5683, 6386, 4092, 3850, 1441, 2432,
+    799, 3440, 3166, 2958, 1498, 2398, 1144, 2180, 3545, 2225, 1780, 3166, 3357, 1694, 2387,
+    2224, 1786, 1956, 1933, 2682, 2555, 2289, 1713, 1741, 1929, 2555, 2762, 2938, 1741, 1929,
+    1144, 1369, 2344, 1508, 3322, 1359, 1914, 2938, 1925, 4732, 2550, 3202, 1218, 6355, 2722,
+    1534, 1234, 1469, 1188, 2140, 4110, 1116, 1469, 2923, 1699, 2435, 713, 2165, 2075, 2413,
+    1144, 1266, 2225, 2978, 2485, 4438, 1515, 1137, 2745, 2112, 2033, 1137, 2745, 2112, 1469,
+    1770, 3092, 2412, 1144, 1405, 2464, 2140, 4110, 3920, 3102, 2655, 1144, 1359, 1894, 1211,
+    2783, 1515, 1842, 1001, 2550, 3249, 3357, 4827, 3202, 3431, 3464, 3726, 3206, 2392, 5683,
+    6386, 4092, 3850, 1441, 2432, 799, 5011, 1144, 1359, 1894, 1211, 2783, 1515, 1842, 1001,
+    2550, 3249, 3357, 4827, 3202, 3431, 3464, 3726, 3206, 2392, 5683, 6386, 4092, 3850, 1441,
+    2432, 799, 4980, 1137, 2745, 2112, 3777, 1741, 1929, 1676, 3773, 3523, 1518, 1159, 2436,
+    1747, 1694, 1873, 4711, 4458, 1137, 2745, 2112, 1469, 1518, 4229, 2524, 1261, 1894, 2805,
+    973, 1684, 2222, 1495, 2664, 1188, 1001, 2224, 1764, 1684, 2412, 2222, 1999, 1764, 1684,
+    2412, 2222, 1999, 2902, 2927, 1622, 1684, 2477, 2222, 1266, 1944, 2812, 2253, 2524, 2519,
+    1188, 2222, 4626, 2519, 1188, 2222, 1188, 1266, 1261, 1637, 3004, 1144, 1405, 713, 2519,
+    713, 1188, 1159, 3160, 958, 973, 3720, 1684, 2222, 2033, 4478, 3997, 2412, 3464, 3160, 958,
+    973, 3720, 1684, 2222, 2033, 4478, 3997, 2412, 3464, 2443, 2572, 2146, 1001, 1188, 1116,
+    2453, 1913, 2722, 1097, 2020, 2541, 1458, 1137, 2745, 2112, 1111, 1159, 984, 938, 1971,
+    3718, 5321, 1137, 2745, 2112, 1469, 1740, 876, 862, 4852, 1137, 2745, 2112, 1469, 713, 2165,
+    1657, 1515, 2020, 1144, 1188, 1684, 8077, 1780, 1779, 1188, 2222, 1137, 2745, 2112, 1111,
+    1780, 1159, 1780, 4714, 1741, 1929, 1137, 2745, 2112, 1469, 2758, 1366, 2788, 1137, 2745,
+    2112, 1111, 1780, 1159, 2012, 11945, 12220, 4606, 2755, 2550, 1159, 1780, 4491, 4714, 1741,
+    1929, 2478, 2130, 1631, 3445, 1497, 3942, 6295, 1137, 2745, 2112, 1469, 1137, 2745, 1188,
+    1144, 2282, 6074, 3785, 4540, 1001, 2224, 1786, 4328, 2916, 1911, 2160, 2680, 3428, 1763,
+    3103, 2699, 2267, 2887, 1366, 2788, 2485, 4051, 2130, 1731, 3218, 4085, 1638, 3951, 2282,
+    4187, 2267, 2436, 2710, 1690, 3439, 1913, 6063, 3695, 4312, 4020, 3155, 1190, 2745, 2410,
+    1137, 2442, 1144, 876, 2745, 4003, 2410, 1137, 2745, 2112, 1111, 1780, 1137, 2745, 2112,
+    1111, 1780, 1159, 1780, 3452, 4714, 1741, 1929, 1137, 2745, 2112, 1469, 3039, 2234, 2550,
+    2664, 4218, 2664, 2676, 3469, 6552, 1366, 3039, 2267, 2788, 4732, 6611, 8316, 4849, 2112,
+    1111, 2413, 2222, 1137, 2745, 2112, 1469, 4525, 5354, 2096, 2536, 965, 852, 1393, 1709,
+    1728, 580, 1965, 2678, 2387, 3432, 1882, 2429, 5272, 3739, 2016, 1417, 2491, 923, 2267,
+    4525, 5354, 2096, 2536, 965, 852, 1393, 1709, 1728, 580, 1965, 2678, 2387, 3432, 1882, 2429,
+    5272, 3739, 2016, 1417, 2491, 923, 3039, 2164, 7430, 4218, 3298, 2664, 3311, 6552, 1366,
+    1929, 1741, 5970, 1063, 1684, 1137, 2745, 2112, 1111, 1780, 11945, 12220, 3513, 2787, 2832,
+    4539, 3768, 4470, 11945, 12220, 1137, 2745, 1441, 1772, 1728, 799, 2468, 2700, 1834, 5325,
+    5121, 1843, 5226, 4071, 1159, 4768, 1780, 3452, 4714, 1741, 1929, 3010, 2241, 1999, 1144,
+    1405, 1137, 2745, 1441, 1772, 1728, 799, 2468, 1894, 3966, 4606, 713, 1137, 2745, 2112,
+    1469, 1137, 2745, 2468, 1771, 2256, 3271, 2405, 2805, 2429, 2647, 7198, 1693, 1144, 1137,
+    2745, 1515, 1137, 2745, 1188, 3425, 1144, 4606, 6524, 1144, 4606, 1144, 3218, 3717, 3721,
+    2537, 2647, 3307, 4852, 6295, 1996, 1985, 5080, 3622, 3962, 5093, 2042, 3818, 2755, 4947,
+    3357, 7618, 5578, 2304, 3280, 4703, 3682, 7308, 2075, 2948, 1952, 1945, 5519, 3850, 4306,
+    2165, 2498, 2298, 3450, 3004, 3025, 4604, 2069, 2434, 3824, 4217, 4844, 4108, 2147, 6588,
+    4536, 749, 2444, 4051, 3782, 2550, 4120, 4030, 4768, 1366, 2788, 1929, 1741, 4445, 1780,
+    2025, 1484, 1648, 2450, 5592, 4574, 2266, 6829, 1648, 5562, 7136, 4732, 2550, 9440, 1137,
+    2745, 2112, 1780, 1137, 2745, 2112, 2171, 1137, 2745, 2112, 1469, 2112, 1111, 1266, 2225,
+    1497, 2201, 1684, 2222, 1752, 2697, 1097, 2020, 2541, 1132, 5074, 3730, 3470, 4199, 4186,
+    7618, 1097, 2020, 2541, 1132, 2030, 2923, 2074, 1688, 2222, 1218, 1476, 1731, 2286, 1359,
+    1684, 1201, 1218, 1938, 2412, 2222, 2286, 1359, 1684, 1201, 1218, 1938, 2412, 2222, 1137,
+    2745, 2112, 1407, 1127, 1137, 2745, 2112, 1111, 1780, 1159, 1780, 4714, 1741, 1929, 1137,
+    2745, 2112, 1469, 2258, 4093, 2234, 2171, 2258, 5306, 3526, 4533, 4768, 2788, 1144, 2045,
+    3440, 2196, 1981, 2724, 1668, 1929, 1137, 2745, 2112, 1111, 1780, 1137, 2745, 2112, 1469,
+    1146, 1768, 3520, 1146, 1120, 1740, 2246, 1731, 1144, 2550, 1218, 1145, 1159, 1474, 2021,
+    1738, 2412, 2642, 4287, 2972, 2923, 2664, 1684, 2222, 2021, 1738, 2412, 2642, 4287, 2972,
+    2923, 2664, 1684, 2222, 4328, 2405, 2224, 1786, 1159, 4235, 1137, 2745, 2112, 2440, 1127,
+    2639, 1159, 1144, 2224, 1144, 1001, 2224, 1137, 2745, 2112, 1469, 1144, 1469, 2224, 1144,
+    2442, 2706, 1469, 2923, 2224, 3276, 2672, 3717, 3721, 2537, 2647, 3307, 5833, 6296, 2435,
+    3622, 3962, 1137, 2745, 2443, 1137, 2745, 2112, 1111, 1780, 1137, 2745, 2112, 2030, 4306,
+    7308, 1137, 2745, 2112, 1469, 2131, 4567, 1188, 1137, 2745, 2112, 1469, 1144, 2225, 2978,
+    1266, 2812, 2186, 1137, 2745, 1188, 1515, 2234, 2543, 2743, 1159, 3028, 3973, 3775, 6282,
+    3147, 5591, 5053, 6328, 5503, 2761, 3619, 7626, 4571, 5595, 5071, 3278, 2788, 2269, 2021,
+    2664, 3932, 1684, 2222, 2412, 2664, 3932, 1684, 2222, 2412, 1144, 1405, 1266, 1261, 1001,
+    1405, 1728, 2547, 1001, 2224, 1405, 1728, 4582, 1001, 1786, 5473, 1959, 2832, 4502, 3513,
+    2777, 4856, 4121, 3768, 2247, 1137, 1144, 2247, 1137, 1144, 2442, 1144, 2096, 2286, 4525,
+    5354, 1894, 1781, 965, 1393, 2536, 5485, 852, 2678, 1709, 1728, 1965, 2950, 580, 2387, 2478,
+    3432, 1882, 2429, 5272, 2395, 3739, 2016, 2491, 923, 2464, 1359, 1144, 2667, 1144, 2222,
+    4592, 2465, 1851, 4287, 3053, 1144, 2465, 2222, 4592, 3220, 2153, 1781, 2950, 2478, 5022,
+    4741, 3694, 1740, 2246, 2096, 2286, 4525, 5354, 1894, 1781, 965, 1393, 2536, 5485, 852,
+    2678, 1709, 1728, 1965, 2950, 580, 2387, 2478, 3432, 1882, 2429, 5272, 2395, 3739, 2016,
+    2491, 923, 2464, 1359, 1359, 2685, 1684, 4483, 3903, 1752, 4021, 5733, 4710, 3470, 3043,
+    2485, 2788, 2165, 2413, 4831, 2075, 1159, 1495, 1508, 1958, 2959, 2264, 2264, 1144, 2225,
+    1266, 2978, 1137, 2745, 2112, 2941, 2519, 1515, 1137, 2745, 2112, 1469, 1144, 1144, 2485,
+    2788, 2165, 2413, 2055, 2075, 1495, 1508, 1958, 2959, 2264, 2264, 1144, 2225, 1266, 2978,
+    1137, 2745, 2112, 2941, 2519, 1515, 1137, 2745, 2112, 1469, 1144, 1144, 1137, 2745, 2112,
+    2436, 1747, 4953, 4458, 1694, 1741, 2457, 1873, 1165, 1159, 4182, 6346, 6039, 4076, 1137,
+    2745, 2112, 1469, 1518, 4229, 1137, 2745, 2112, 2436, 1747, 4953, 4458, 1694, 1741, 2457,
+    1873, 1165, 1159, 4182, 6346, 6039, 4076, 1137, 2745, 2112, 1469, 1518, 4229, 1137, 2745,
+    2112, 1111, 1780, 1159, 1780, 4714, 1741, 1929, 1137, 2745, 2112, 1469, 2234, 2171, 3616,
+    4093, 4773, 5367, 5710, 4739, 5711, 2835, 4768, 5728, 3987, 4436, 3804, 2788, 1159, 3434,
+    1137, 2745, 2112, 1111, 1780, 1159, 1780, 3666, 4714, 1741, 1929, 1137, 2745, 2112, 1469,
+    1137, 2745, 1144, 4836, 2718, 2258, 2234, 2171, 2078, 4093, 5367, 1669, 2718, 6081, 4768,
+    2258, 3984, 3526, 4533, 5086, 5091, 2788, 3804, 1159, 3434, 1188, 2095, 1887, 1521, 1197,
+    1728, 1137, 2745, 2112, 1111, 1780, 2911, 3016, 2196, 1137, 2745, 2112, 1469, 713, 2165,
+    1515, 2020, 1266, 2225, 1497, 1261, 1236, 1236, 4208, 1887, 989, 1499, 3278, 1510, 2706,
+    1137, 2745, 2112, 1111, 1515, 714, 1515, 1198, 1137, 2745, 2112, 1469, 3026, 4539, 1946,
+    2225, 1266, 1921, 3026, 2020, 1721, 2816, 1137, 2745, 2112, 1111, 1780, 1159, 1780, 4714,
+    1741, 1929, 1137, 2745, 2112, 1469, 2258, 4093, 2234, 2171, 2258, 5306, 3526, 4533, 5091,
+    4768, 2788, 2253, 3667, 2191, 3667, 2191, 1137, 2745, 2112, 1111, 1780, 2258, 2258, 2234,
+    3777, 6377, 4039, 1159, 1137, 2745, 2112, 1111, 1780, 1159, 1780, 4714, 1741, 1929, 1137,
+    2745, 2112, 1469, 6715, 4742, 4985, 1499, 2788, 1144, 1159, 1953, 6377, 3422, 4039, 5577,
+    1521, 4082, 2247, 3520, 4329, 1137, 2745, 2112, 1111, 1780, 1159, 1780, 4714, 1741, 1929,
+    1137, 2745, 2112, 1469, 1144, 1159, 1891, 1752, 2788, 1781, 2084, 4306, 1521, 2524, 2550,
+    3196, 2787, 2442, 1144, 1137, 1218, 1476, 3682, 1144, 6377, 4039, 1159, 1137, 2745, 2112,
+    1111, 1780, 1159, 1780, 4714, 1741, 1929, 1137, 2745, 2112, 1469, 6715, 4742, 4985, 1499,
+    2788, 1144, 1159, 1953, 6364, 3422, 4039, 5577, 1521, 4082, 2247, 3520, 4329, 1137, 2745,
+    2112, 1111, 1780, 1159, 1780, 4714, 1741, 1929, 1137, 2745, 2112, 1469, 1144, 1159, 1891,
+    1752, 2788, 1781, 2084, 4306, 1521, 2524, 2550, 3196, 2787, 2442, 1144, 1137, 1218, 1476,
+    3682, 1144, 6377, 4039, 1159, 1137, 2745, 2112, 1111, 1780, 1159, 1780, 4714, 1741, 1929,
+    1137, 2745, 2112, 1469, 6715, 4742, 4985, 1499, 2788, 1144, 1159, 1953, 6364, 3422, 4039,
+    5577, 1521, 4082, 2247, 3520, 4329, 1137, 2745, 2112, 1111, 1780, 1159, 1780, 4714, 1741,
+    1929, 1137, 2745, 2112, 1469, 1144, 1159, 1891, 1752, 2788, 1781, 2084, 4306, 1521, 2524,
+    2550, 3196, 2787, 2442, 1144, 1137, 1218, 1476, 3682, 1144, 6377, 4039, 1159, 1137, 2745,
+    2112, 1111, 1780, 1159, 1780, 4714, 1741, 1929, 1137, 2745, 2112, 1469, 6715, 4742, 4985,
+    1499, 2788, 1144, 1159, 1953, 6377, 3422, 4039, 5577, 1521, 4082, 2247, 3520, 4329, 1137,
+    2745, 2112, 1111, 1780, 1159, 1780, 4714, 1741, 1929, 1137, 2745, 2112, 1469, 1144, 1159,
+    1891, 1752, 2788, 1781, 2084, 4306, 1521, 2524, 2550, 3196, 2787, 2442, 1144, 1137, 1218,
+    1476, 3682, 1144, 1137, 2745, 2112, 1111, 1780, 1359, 2755, 2985, 2442, 1898, 1741, 4307,
+    1188, 2095, 1887, 1521, 1137, 2745, 2112, 1111, 1137, 2745, 2112, 1469, 2436, 1197, 1728,
+    1137, 2745, 2112, 1111, 1780, 1944, 2196, 1137, 2745, 2112, 1111, 1137, 2745, 2112, 1469,
+    2247, 1137, 1144, 1411, 2442, 2766, 2756, 1137, 2745, 2112, 1469, 713, 2165, 1515, 2020,
+    1266, 2225, 1497, 1261, 1236, 1236, 1144, 1266, 4208, 3814, 989, 1499, 3278, 1510, 2706,
+    1137, 2745, 2112, 1111, 1515, 714, 1515, 1198, 1137, 2745, 2112, 1469, 3026, 4539, 1946,
+    2225, 1266, 1921, 3026, 2020, 1721, 2816, 1476, 2196, 2442, 1144, 1144, 1714, 1137, 2745,
+    2112, 1111, 1780, 1137, 2745, 2112, 1469, 1460, 2788, 1188, 2095, 1887, 1521, 1137, 2745,
+    2112, 1111, 1137, 2745, 2112, 1469, 2436, 1137, 2745, 2112, 1111, 1780, 2911, 3016, 2196,
+    1137, 2745, 2112, 1111, 1137, 2745, 2112, 1469, 2247, 1137, 1144, 1411, 2442, 2766, 2756,
+    1137, 2745, 2112, 1469, 713, 2165, 1515, 2020, 1266, 2225, 1497, 1261, 1236, 1236, 4208,
+    1887, 989, 1499, 3278, 1510, 2706, 1476, 2196, 2442, 1144, 1137, 2745, 2112, 1111, 1780,
+    1137, 2745, 2112, 1469, 1460, 2788, 2151, 1137, 2745, 2112, 1970, 2147, 2723, 1137, 2745,
+    2112, 1469, 3280, 3004, 2151, 1137, 2745, 2112, 1111, 1137, 2745, 2112, 1469, 3688, 2147,
+    2723, 3280, 3004, 2151, 1137, 2745, 2112, 1970, 2147, 2723, 1137, 2745, 2112, 1469, 3280,
+    3004, 1137, 2745, 2112, 3446, 1137, 2745, 2112, 1111, 1780, 1137, 2745, 2112, 1469, 3179,
+    2234, 3667, 6694, 4768, 3557, 4714, 3722, 3723, 3257, 2788, 1137, 2745, 2112, 3446, 1137,
+    2745, 2112, 1111, 1780, 1137, 2745, 2112, 1469, 3179, 2234, 3667, 6694, 4768, 3557, 4714,
+    3722, 3723, 3257, 2788, 5303, 1137, 2745, 2112, 1499, 3968, 1137, 2745, 2112, 2247, 1899,
+    1137, 2745, 2112, 1469, 1137, 2745, 2112, 1469, 1521, 2524, 2550, 3520, 4082, 1137, 2745,
+    2112, 1499, 1137, 2745, 2112, 2247, 1899, 1137, 2745, 2112, 1469, 1137, 2745, 2112, 1469,
+    2247, 1137, 1144, 1137, 2247, 1144, 2442, 5303, 1137, 2745, 2112, 1499, 3968, 1137, 2745,
+    2112, 2247, 1899, 1137, 2745, 2112, 1469, 1137, 2745, 2112, 1469, 1521, 2524, 2550, 3520,
+    4082, 1137, 2745, 2112, 1499, 1137, 2745, 2112, 2247, 1899, 1137, 2745, 2112, 1469, 1137,
+    2745, 2112, 1469, 2247, 1137, 1144, 1137, 2745, 1144, 2442, 5303, 1137, 2745, 2112, 1499,
+    3968, 1137, 2745, 2112, 2247, 1899, 1137, 2745, 2112, 1469, 1137, 2745, 2112, 1469, 1521,
+    2524, 2550, 3520, 4082, 1137, 2745, 2112, 1499, 1137, 2745, 2112, 2247, 1899, 1137, 2745,
+    2112, 1469, 1137, 2745, 2112, 1469, 2247, 1137, 1144, 1137, 2247, 1144, 2442, 1764, 1201,
+    1634, 1957, 2788, 1127, 2923, 1988, 3280, 5051, 2752, 1971, 2973, 2607, 938, 984, 1202,
+    2246, 1405, 1144, 2276, 1144, 2732, 2267, 4177, 2075, 3280, 2259, 1763, 2849, 4564, 6365,
+    6325, 8073, 1676, 2246, 1669, 2038, 1638, 991, 1187, 1663, 2001, 1258, 1492, 2003, 2262,
+    1405, 3357, 2246, 3038, 1638, 2246, 1669, 1137, 2745, 2112, 1111, 1669, 1137, 2745, 2112,
+    1469, 2497, 1638, 5249, 1669, 2246, 3724, 4586, 2750, 2276, 1144, 2013, 3660, 2045, 1764,
+    1201, 1634, 2889, 3004, 4564, 6365, 1957, 4219, 902, 1144, 3947, 2497, 3679, 1518, 3004,
+    2267, 1001, 1405, 1728, 2547, 1001, 2224, 1405, 1728, 4582, 3947, 2497, 3679, 1518, 2889,
+    3004, 2267, 3407, 990, 4028, 3053, 5222, 1764, 2756, 1137, 2745, 2112, 1111, 1780, 2247,
+    2196, 1144, 876, 1137, 2745, 2112, 1469, 1988, 2694, 3058, 1988, 1137, 2745, 2112, 1111,
+    1137, 2745, 2112, 1469, 2112, 1111, 1144, 2700, 4834, 1137, 2745, 2112, 1111, 1137, 2745,
+    2112, 1469, 1764, 1201, 2075, 3280, 2259, 1988, 5790, 3813, 1001, 1405, 1728, 2547, 1137,
+    2745, 2112, 1111, 1780, 1137, 2745, 2112, 1469, 3761, 1499, 2788, 1764, 1201, 1634, 1764,
+    2077, 2700, 4834, 3272, 4274, 4277, 4830, 2075, 4047, 1137, 2745, 2112, 1111, 1780, 1137,
+    2745, 2112, 1469, 1764, 2077, 1503, 2405, 1506, 2788, 1764, 1201, 1634, 1957, 2788, 1127,
+    2923, 1988, 3280, 5051, 2732, 2267, 4177, 2075, 3280, 2259, 1763, 2849, 4564, 6365, 6325,
+    8073, 2752, 1971, 2973, 2607, 938, 984, 1202, 2246, 1405, 1144, 2276, 1144, 1392, 1676,
+    2246, 1669, 2038, 1638, 991, 1187, 1663, 2001, 1258, 1492, 2003, 2262, 1405, 3357, 2246,
+    3038, 1638, 2246, 1669, 1137, 2745, 2112, 1111, 1669, 1137, 2745, 2112, 1469, 2497, 1638,
+    5249, 1669, 2246, 3724, 4586, 2750, 2276, 1144, 3947, 2497, 3679, 1518, 2889, 3660, 3004,
+    2267, 2045, 1764, 1201, 1634, 2889, 3004, 4564, 6365, 1957, 4219, 902, 1144, 3947, 2497,
+    3679, 1518, 3004, 2267, 1001, 1405, 1728, 2547, 1001, 2224, 1405, 1728, 4582, 3407, 990,
+    4028, 3053, 5222, 1764, 2756, 1137, 2745, 2112, 1111, 1780, 2247, 2196, 1144, 876, 1137,
+    2745, 2112, 1469, 1988, 2694, 3058, 1988, 1137, 2745, 2112, 1111, 1137, 2745, 2112, 1469,
+    2112, 1111, 1144, 2700, 4834, 1137, 2745, 2112, 1111, 1137, 2745, 2112, 1469, 1764, 1201,
+    2075, 3280, 2259, 1988, 5790, 3813, 1764, 1201, 1634, 1957, 2788, 1127, 2923, 1988, 3280,
+    5051, 2752, 1971, 2973, 2607, 938, 984, 1202, 2246, 1405, 1144, 2276, 1144, 2732, 2267,
+    4177, 2075, 3280, 2259, 1763, 2849, 4564, 6365, 6325, 8073, 1676, 2246, 1669, 2038, 1638,
+    991, 1187, 1663, 2001, 1258, 1492, 2003, 2262, 1405, 3357, 2246, 3038, 1638, 2246, 1669,
+    1137, 2745, 2112, 1111, 1669, 1137, 2745, 2112, 1469, 2497, 1638, 5249, 1669, 2246, 3724,
+    4586, 2750, 2276, 1144, 2013, 3660, 2045, 1764, 1201, 1634, 2889, 3004, 4564, 6365, 1957,
+    4219, 902, 1144, 3947, 2497, 3679, 1518, 3004, 2267, 1001, 1405, 1728, 2547, 1137, 2745,
+    2112, 1111, 1780, 1137, 2745, 2112, 1469, 3761, 1499, 2788, 1764, 1201, 1634, 1001, 2224,
+    1405, 1728, 4582, 3947, 2497, 3679, 1518, 2889, 3004, 2267, 3407, 990, 4028, 3053, 5222,
+    1764, 2756, 1137, 2745, 2112, 1111, 1780, 2247, 2196, 1144, 876, 1137, 2745, 2112, 1469,
+    1988, 2694, 3058, 1988, 1137, 2745, 2112, 1111, 1137, 2745, 2112, 1469, 2112, 1111, 1144,
+    2700, 4834, 1137, 2745, 2112, 1111, 1137, 2745, 2112, 1469, 1764, 1201, 2075, 3280, 2259,
+    1988, 5790, 3813, 1137, 2745, 2112, 1405, 3423, 2977, 4108, 1137, 2745, 2112, 1469, 2278,
+    1137, 2745, 2112, 1111, 1780, 1137, 2745, 2112, 1469, 1144, 4606, 6524, 1144, 4606, 2055,
+    1392, 1154, 4969, 4108, 5473, 3782, 3682, 4604, 2069, 2788, 5562, 1144, 4108, 5473, 3782,
+    3682, 4604, 2069, 2167, 1001, 2247, 1137, 1144, 1137, 2745, 2112, 1111, 1137, 2745, 2112,
+    1469, 3165, 5242, 3441, 4497, 1137, 2745, 2112, 1405, 3423, 2977, 4108, 1137, 2745, 2112,
+    1469, 1137, 2745, 2112, 1111, 1137, 2745, 2112, 1469, 3660, 3721, 5316, 3979, 3333, 3528,
+    4416, 3079, 8895, 7316, 7533, 1137, 2745, 2112, 1111, 1144, 1657, 3278, 2887, 1137, 2745,
+    2112, 1469, 2027, 1137, 2745, 2112, 3085, 4218, 2267, 4477, 1137, 2745, 2112, 1469, 1137,
+    2745, 2112, 3047, 2756, 3336, 3298, 5266, 4483, 4563, 1137, 2745, 2112, 1469, 2131, 4567,
+    1137, 2745, 2112, 1111, 1780, 1137, 2745, 2112, 1469, 5173, 4194, 2216, 1676, 2075, 2118,
+    4708, 2999, 3002, 1137, 2745, 2112, 2685, 2756, 1137, 2745, 2112, 1469, 1150, 1929, 2430,
+    1518, 1137, 2745, 2112, 3085, 4218, 2267, 4477, 1137, 2745, 2112, 1469, 1137, 2745, 2112,
+    1111, 1780, 1137, 2745, 2112, 1469, 5173, 4194, 2216, 1676, 2075, 2118, 4708, 2999, 3002,
+    1137, 2745, 2112, 2685, 2756, 1137, 2745, 2112, 1469, 1150, 1929, 2430, 1137, 2745, 2112,
+    1111, 1137, 2745, 2112, 1469, 3660, 3721, 5316, 3979, 3333, 3528, 4416, 3079, 8895, 7316,
+    7533, 1137, 2745, 2112, 1111, 1144, 1657, 3278, 2887, 1137, 2745, 2112, 1469, 2027, 1137,
+    2745, 2112, 3085, 4218, 2267, 4477, 1137, 2745, 2112, 1469, 1137, 2745, 2112, 3047, 2756,
+    3336, 3298, 5266, 4483, 4563, 1137, 2745, 2112, 1469, 2131, 4567, 1137, 2745, 2112, 1111,
+    1780, 1137, 2745, 2112, 1469, 5173, 4194, 2216, 1676, 2075, 2118, 4708, 2999, 3002, 1137,
+    2745, 2112, 2685, 2756, 1137, 2745, 2112, 1469, 1150, 1929, 2430, 1518, 1137, 2745, 2112,
+    1111, 1780, 1137, 2745, 2112, 1469, 2196, 2788, 4003, 1144, 1159, 1753, 2977, 2069, 2098,
+    2078, 1948, 1137, 2745, 2112, 1111, 1780, 1159, 1780, 4714, 1741, 1929, 1137, 2745, 2112,
+    1469, 1722, 2288, 2690, 1137, 2057, 2773, 1476, 1498, 1411, 2262, 2747, 5590, 2788, 3509,
+    3783, 1144, 1681, 1932, 2633, 4738, 1609, 3301, 6337, 4316, 4230, 4751, 4467, 1780, 1369,
+    3864, 2977, 959, 593, 1795, 1053, 2977, 1159, 1753, 1427, 1971, 1955, 4239, 1955, 4239,
+    2420, 2420, 1998, 2286, 2286, 3017, 2695, 1215, 3554, 3554, 2153, 1469, 1391, 1384, 1430,
+    999, 2795, 5238, 4587, 3256, 4048, 3012, 3245, 1903, 2132, 9459, 7777, 6788, 6881, 5780,
+    5482, 6180, 2098, 2442, 1144, 1188, 1266, 1145, 1929, 4567, 1741, 2410, 3965, 959, 1944,
+    2160, 3325, 6378, 1137, 2745, 1144, 2262, 4254, 6750, 1137, 2745, 1771, 1144, 3161, 2682,
+    1476, 2001, 1137, 1521, 2690, 2773, 4769, 1137, 2745, 3224, 2550, 1137, 2745, 2262, 6750,
+    1159, 1780, 4768, 4714, 1741, 1929, 1137, 2745, 1628, 3239, 4012, 1137, 2745, 4825, 3521,
+    4324, 4602, 1628, 12326, 1001, 2224, 1786, 1137, 2745, 4003, 1476, 2196, 3224, 2001, 1476,
+    2001, 1137, 1476, 2001, 2196, 2934, 4328, 1001, 2224, 1786, 1137, 2745, 2112, 1469, 2116,
+    4003, 2145, 4729, 2472, 1137, 2745, 3513, 3507, 1451, 5054, 4003, 5280, 3730, 1503, 2145,
+    4563, 3520, 1966, 2452, 2745, 1150, 2690, 2281, 2959, 1144, 3206, 2442, 2116, 876, 4003,
+    2700, 4463, 4464, 6777, 1728, 2985, 4038, 2758, 3518, 2745, 1137, 1144, 876, 2766, 4794,
+    1137, 2745, 2112, 1137, 2745, 2112, 1469, 1137, 2745, 1628, 1407, 3239, 4012, 876, 4003,
+    2813, 3419, 2234, 1137, 2745, 2112, 1780, 1929, 1741, 1964, 1106, 1741, 1929, 1361, 1144,
+    1476, 1137, 876, 1761, 4550, 1137, 2745, 2112, 4538, 1276, 1144, 1159, 1753, 2977, 2069,
+    1137, 2745, 3524, 1484, 2788, 1738, 1159, 1780, 1741, 1929, 1137, 2745, 1628, 3239, 4012,
+    1469, 1159, 1738, 1137, 2745, 2112, 1469, 1137, 2745, 2112, 1111, 1780, 1159, 1780, 4714,
+    1741, 1929, 1137, 2745, 2112, 1469, 1944, 1476, 2001, 5619, 2160, 5277, 4021, 2788, 2442,
+    1144, 1266, 1144, 1371, 1137, 2745, 2112, 2525, 1764, 1371, 1137, 2745, 2112, 1469, 1137,
+    2745, 2112, 2525, 1764, 2755, 1137, 2745, 2112, 1469,
 };
 
 const uint8_t kube_table_by_number[4661] = {

@@ -3,6 +3,7 @@
 #include "base/assert.h"
 #include "base/view.h"
 #include "kube/object/codec/decode_int.h"
+#include "kube/object/json/ring.h"
 #include "kube/schema_sizes.h"
 
 static int decode_message(struct kube_decoder *d,
@@ -92,38 +93,50 @@ static int decode_field(struct kube_decoder *d,
                                        : decode_map(d, f, value, path);
 }
 
-/* Decodes each member and notes it by its place in the struct. */
+/* Decodes each member, and rearranges the object unless it is in normal form already. */
 static int decode_members(struct kube_decoder *d,
                           const struct kube_message *m,
                           yyjson_mut_val *object,
-                          const struct kube_json_path *path,
-                          yyjson_mut_val **keys,
-                          yyjson_mut_val **values)
+                          const struct kube_json_path *path)
 {
     struct kube_json_path at = {path, KUBE_JSON_FIELD, {NULL, 0}, 0};
-    yyjson_mut_obj_iter it = yyjson_mut_obj_iter_with(object);
-    yyjson_mut_val *key;
-    size_t hint = 0;
-    int err = 0;
+    yyjson_mut_val *key = ring_first(object);
+    struct kube_slots slots;
+    bool is_normal = true;
+    int hint = 0;
 
-    while (err == 0 && (key = yyjson_mut_obj_iter_next(&it)) != NULL) {
-        int pos;
+    slots.present = 0;
+    for (size_t n = unsafe_yyjson_get_len(object); n > 0; n--, key = key->next->next) {
+        yyjson_mut_val *value = key->next;
+        int pos = kube_field_find(m, ring_text(key), (size_t)hint);
+        const struct kube_field *f;
+        int err;
 
-        at.name = kube_json_str(key);
-        pos = kube_field_find(m, at.name, hint);
+        at.name = ring_text(key);
+        is_normal = is_normal && pos >= hint;
         if (pos < 0) {
             kube_report_add(d->report, "unknown field", &at);
             continue;
         }
-        if (keys[pos] != NULL) {
+        if ((slots.present >> pos & 1) != 0) {
             kube_report_add(d->report, "duplicate field", &at);
         }
-        keys[pos] = key;
-        values[pos] = yyjson_mut_obj_iter_get_val(key);
-        hint = (size_t)pos + 1;
-        err = decode_field(d, kube_field_flat(m, (size_t)pos), values[pos], &at);
+        kube_slots_put(&slots, (size_t)pos, key, value);
+        hint = pos + 1;
+        f = kube_field_flat(m, (size_t)pos);
+        if (f->type == KUBE_TYPE_STRING && f->shape == KUBE_SHAPE_ONE &&
+            unsafe_yyjson_is_str(value) && ring_text(value).len > 0) {
+            continue;
+        }
+        err = decode_field(d, f, value, &at);
+        if (err != 0) {
+            return err;
+        }
+        is_normal = is_normal && !kube_decode_is_empty(f, value);
     }
-    return err;
+    return is_normal && (kube_decode_due(m) & ~slots.present) == 0
+               ? 0
+               : kube_slots_arrange(d->doc, m, object, &slots);
 }
 
 static int decode_message(struct kube_decoder *d,
@@ -131,8 +144,6 @@ static int decode_message(struct kube_decoder *d,
                           yyjson_mut_val *value,
                           const struct kube_json_path *path)
 {
-    yyjson_mut_val *keys[KUBE_N_FLAT_MAX] = {NULL};
-    yyjson_mut_val *values[KUBE_N_FLAT_MAX] = {NULL};
     const struct kube_message *outer = d->in;
     int err;
 
@@ -143,10 +154,10 @@ static int decode_message(struct kube_decoder *d,
         return KVS_E_TOO_LONG;
     }
     d->in = m;
-    err = decode_members(d, m, value, path, keys, values);
+    err = decode_members(d, m, value, path);
     d->in = outer;
     d->depth--;
-    return err != 0 ? err : kube_decode_arrange(d->doc, m, value, keys, values);
+    return err;
 }
 
 int kube_decode(yyjson_mut_doc *doc,

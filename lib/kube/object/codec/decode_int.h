@@ -4,6 +4,7 @@
 
 #include "kube/object/codec/decode.h"
 #include "kube/object/json/json_member.h"
+#include "kube/schema_sizes.h"
 
 /* Types nest some 15 deep; what is free-form is not walked. */
 #define KUBE_DECODE_DEPTH_MAX 64
@@ -44,5 +45,29 @@ KVS_MUST_USE int kube_decode_arrange(yyjson_mut_doc *doc,
                                      yyjson_mut_val *object,
                                      yyjson_mut_val *const *keys,
                                      yyjson_mut_val *const *values);
+
+/* The members of an object by flat position. Only the positions in `present` are initialised. */
+struct kube_slots {
+    uint64_t present;
+    yyjson_mut_val *keys[KUBE_N_FLAT_MAX];
+    yyjson_mut_val *values[KUBE_N_FLAT_MAX];
+};
+
+static inline void
+kube_slots_put(struct kube_slots *s, size_t pos, yyjson_mut_val *key, yyjson_mut_val *value)
+{
+    s->present |= UINT64_C(1) << pos;
+    s->keys[pos] = key;
+    s->values[pos] = value;
+}
+
+/* As kube_decode_arrange. */
+KVS_MUST_USE int kube_slots_arrange(yyjson_mut_doc *doc,
+                                    const struct kube_message *m,
+                                    yyjson_mut_val *object,
+                                    const struct kube_slots *s);
+
+/* A bit for the flat position of each field that may not be missing. */
+uint64_t kube_decode_due(const struct kube_message *m);
 
 #endif

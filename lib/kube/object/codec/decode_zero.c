@@ -1,4 +1,5 @@
 /* Empty values: what Go leaves out, and what it writes for a field that nobody set. */
+#include <stdatomic.h>
 #include <string.h>
 
 #include "base/assert.h"
@@ -106,7 +107,7 @@ static bool is_due(const struct kube_field *f)
 
 int kube_decode_set_zero(yyjson_mut_doc *doc, const struct kube_field *f, yyjson_mut_val *value)
 {
-    static yyjson_mut_val *const nothing[KUBE_N_FLAT_MAX];
+    static const struct kube_slots nothing;
 
     switch (f->type) {
     case KUBE_TYPE_BOOL:
@@ -130,7 +131,7 @@ int kube_decode_set_zero(yyjson_mut_doc *doc, const struct kube_field *f, yyjson
     case KUBE_TYPE_MESSAGE:
         if (!is_wrapper(f)) {
             (void)yyjson_mut_set_obj(value);
-            return kube_decode_arrange(doc, kube_field_message(f), value, nothing, nothing);
+            return kube_slots_arrange(doc, kube_field_message(f), value, &nothing);
         }
         break;
     default:
@@ -150,21 +151,53 @@ yyjson_mut_val *kube_decode_zero(yyjson_mut_doc *doc, const struct kube_field *f
     return kube_decode_set_zero(doc, f, value) == 0 ? value : NULL;
 }
 
+uint64_t kube_decode_due(const struct kube_message *m)
+{
+    _Static_assert(KUBE_N_FLAT_MAX < 64, "a bit for each field, and one for `known`");
+    static _Atomic uint64_t cached[KUBE_N_MESSAGES]; /* every thread computes the same */
+    const uint64_t known = UINT64_C(1) << 63;
+    uint64_t due = atomic_load_explicit(&cached[m - kube_table_messages], memory_order_relaxed);
+
+    if (due == 0) {
+        for (size_t pos = 0; pos < m->n_flat; pos++) {
+            due |= (uint64_t)is_due(kube_field_flat(m, pos)) << pos;
+        }
+        atomic_store_explicit(&cached[m - kube_table_messages], due | known, memory_order_relaxed);
+    }
+    return due & ~known;
+}
+
 int kube_decode_arrange(yyjson_mut_doc *doc,
                         const struct kube_message *m,
                         yyjson_mut_val *object,
                         yyjson_mut_val *const *keys,
                         yyjson_mut_val *const *values)
 {
-    (void)yyjson_mut_obj_clear(object);
+    struct kube_slots s;
+
+    s.present = 0;
     for (size_t pos = 0; pos < m->n_flat; pos++) {
+        if (values[pos] != NULL) {
+            kube_slots_put(&s, pos, keys[pos], values[pos]);
+        }
+    }
+    return kube_slots_arrange(doc, m, object, &s);
+}
+
+int kube_slots_arrange(yyjson_mut_doc *doc,
+                       const struct kube_message *m,
+                       yyjson_mut_val *object,
+                       const struct kube_slots *s)
+{
+    (void)yyjson_mut_obj_clear(object);
+    for (uint64_t left = s->present | kube_decode_due(m); left != 0; left &= left - 1) {
+        size_t pos = (size_t)__builtin_ctzll(left);
         const struct kube_field *f = kube_field_flat(m, pos);
         bool omit = (f->flags & KUBE_FIELD_OMITEMPTY) != 0;
-        yyjson_mut_val *key = keys[pos];
-        yyjson_mut_val *value = values[pos];
+        yyjson_mut_val *key = (s->present >> pos & 1) != 0 ? s->keys[pos] : NULL;
+        yyjson_mut_val *value = (s->present >> pos & 1) != 0 ? s->values[pos] : NULL;
 
-        if (value != NULL ? omit && kube_decode_is_empty(f, value) && !stays_empty(m, f, value)
-                          : !is_due(f)) {
+        if (value != NULL && omit && kube_decode_is_empty(f, value) && !stays_empty(m, f, value)) {
             continue;
         }
         key = key != NULL ? key : yyjson_mut_str(doc, kube_field_name(f));

@@ -4,6 +4,7 @@
 
 #include "base/view.h"
 #include "kube/object/codec/decode_int.h"
+#include "kube/object/json/ring.h"
 #include "kube/schema_sizes.h"
 #include "kube/object/text/quantity.h"
 
@@ -53,7 +54,8 @@ static int default_values(yyjson_mut_doc *doc,
     if (is_resource_list(f)) {
         return round_amounts(doc, value);
     }
-    if (inner == NULL || (inner->flags & KUBE_MESSAGE_IS_LIST) != 0) {
+    if (inner == NULL || (inner->flags & KUBE_MESSAGE_IS_LIST) != 0 ||
+        (inner->flags & (KUBE_MESSAGE_HAS_DEFAULTS | KUBE_MESSAGE_HAS_AMOUNTS)) == 0) {
         return 0;
     }
     if (f->shape == KUBE_SHAPE_ONE) {
@@ -88,8 +90,7 @@ static int default_message(yyjson_mut_doc *doc,
                            yyjson_mut_val *object,
                            unsigned depth)
 {
-    yyjson_mut_val *keys[KUBE_N_FLAT_MAX] = {NULL};
-    yyjson_mut_val *values[KUBE_N_FLAT_MAX] = {NULL};
+    struct kube_slots slots;
     yyjson_mut_obj_iter it = yyjson_mut_obj_iter_with(object);
     yyjson_mut_val *key;
     size_t hint = 0;
@@ -102,26 +103,30 @@ static int default_message(yyjson_mut_doc *doc,
     if (!yyjson_mut_is_obj(object)) {
         return 0;
     }
+    slots.present = 0;
     while ((key = yyjson_mut_obj_iter_next(&it)) != NULL) {
-        int pos = kube_field_find(m, kube_json_str(key), hint);
+        int pos = kube_field_find(m, ring_text(key), hint);
 
         if (pos >= 0) {
-            keys[pos] = key;
-            values[pos] = yyjson_mut_obj_iter_get_val(key);
+            kube_slots_put(&slots, (size_t)pos, key, key->next);
             hint = (size_t)pos + 1;
         }
     }
     for (size_t pos = 0; err == 0 && pos < m->n_flat; pos++) {
         const struct kube_field *f = kube_field_flat(m, pos);
-        yyjson_mut_val *before = values[pos];
+        yyjson_mut_val *before = (slots.present >> pos & 1) != 0 ? slots.values[pos] : NULL;
+        yyjson_mut_val *value = before;
 
-        err = set_default(doc, f, &values[pos]);
-        changed = changed || values[pos] != before;
-        if (err == 0 && values[pos] != NULL) {
-            err = default_values(doc, f, values[pos], depth + 1);
+        err = f->default_value == 0 ? 0 : set_default(doc, f, &value);
+        if (value != before) {
+            kube_slots_put(&slots, pos, NULL, value);
+            changed = true;
+        }
+        if (err == 0 && yyjson_mut_is_ctn(value)) {
+            err = default_values(doc, f, value, depth + 1);
         }
     }
-    return err == 0 && changed ? kube_decode_arrange(doc, m, object, keys, values) : err;
+    return err == 0 && changed ? kube_slots_arrange(doc, m, object, &slots) : err;
 }
 
 int kube_default(yyjson_mut_doc *doc, const struct kube_message *message, yyjson_mut_val *value)
@@ -141,8 +146,9 @@ void kube_null_empty_lists(const struct kube_message *message, yyjson_mut_val *v
         kube_null_empty_lists(message, next);
     }
     while ((next = yyjson_mut_obj_iter_next(&members)) != NULL) {
-        const struct kube_field *f = kube_field_named(message, kube_json_str(next));
         yyjson_mut_val *inner = yyjson_mut_obj_iter_get_val(next);
+        const struct kube_field *f =
+            yyjson_mut_is_ctn(inner) ? kube_field_named(message, ring_text(next)) : NULL;
 
         if (f == NULL || f->shape == KUBE_SHAPE_MAP) {
             continue;

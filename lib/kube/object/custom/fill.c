@@ -2,6 +2,7 @@
 #include "base/view.h"
 #include "kube/object/custom/structural_int.h"
 #include "kube/object/json/json_member.h"
+#include "kube/object/json/ring.h"
 #include "kube/object/json/tree.h"
 
 static int fill_value(yyjson_mut_doc *doc, const struct kube_node *node, yyjson_mut_val *value);
@@ -61,10 +62,10 @@ static int fill_absent(yyjson_mut_doc *doc, const struct kube_node *node, yyjson
         if (member->node.default_value == NULL) {
             continue;
         }
-        while (key != NULL && view_compare(kube_json_str(key), member->name) < 0) {
+        while (key != NULL && short_compare(ring_text(key), member->name) < 0) {
             key = yyjson_mut_obj_iter_next(&it);
         }
-        if (key != NULL && view_equal(kube_json_str(key), member->name)) {
+        if (key != NULL && short_equal(ring_text(key), member->name)) {
             continue;
         }
         name = yyjson_mut_strncpy(doc, member->name.data, member->name.len);
@@ -85,8 +86,12 @@ static int fill_members(yyjson_mut_doc *doc, const struct kube_node *node, yyjso
     err = err != 0 ? err : fill_absent(doc, node, object);
     it = yyjson_mut_obj_iter_with(object);
     while (err == 0 && (key = yyjson_mut_obj_iter_next(&it)) != NULL) {
-        const struct kube_node *member = kube_node_member(node, kube_json_str(key));
+        const struct kube_node *member;
 
+        if (!yyjson_mut_is_ctn(key->next) && !yyjson_mut_is_null(key->next)) {
+            continue;
+        }
+        member = kube_node_member(node, kube_json_str(key));
         member = member == NULL ? node->values : member;
         if (member != NULL) {
             err = fill_found(doc, member, yyjson_mut_obj_iter_get_val(key));

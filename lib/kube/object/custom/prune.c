@@ -65,8 +65,10 @@ int kube_custom_sort(yyjson_mut_val *value,
     members = yyjson_mut_obj_iter_with(value);
     at.step = KUBE_JSON_KEY;
     while (err == 0 && (next = yyjson_mut_obj_iter_next(&members)) != NULL) {
-        at.name = kube_json_str(next);
-        err = kube_custom_sort(yyjson_mut_obj_iter_get_val(next), &at, report);
+        if (!yyjson_mut_is_str(next->next) && !kube_json_is_empty(next->next)) {
+            at.name = kube_json_str(next);
+            err = kube_custom_sort(next->next, &at, report);
+        }
     }
     return err;
 }

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/alloc.h"
+#include "base/short_view.h"
 #include "base/view.h"
 #include "kube/object/custom/rules.h"
 #include "kube/object/custom/structural_int.h"
@@ -359,7 +360,7 @@ const struct kube_node *kube_node_member(const struct kube_node *node, struct kv
 
     while (low < high) {
         size_t middle = low + (high - low) / 2;
-        int order = view_compare(name, node->members[middle].name);
+        int order = short_compare(name, node->members[middle].name);
 
         if (order == 0) {
             return &node->members[middle].node;

@@ -7,6 +7,7 @@
 
 #include "base/alloc.h"
 #include "base/assert.h"
+#include "kube/object/json/json_copy.h"
 #include "kube/object/json/stored.h"
 
 struct kube_json_limits kube_json_limits_default(void)
@@ -75,40 +76,25 @@ yyjson_mut_doc *kube_json_new(const yyjson_alc *alc)
 
 /* ---- reading ---- */
 
-/* Containers that are open while their values are walked in the order of the text. */
-struct depth_walk {
-    const yyjson_val *end[KUBE_JSON_DEPTH_MAX];
-    unsigned n;
-};
-
-/* Values lie one after the other, a container before what is in it: no recursion is needed. */
-static bool depth_is_within(yyjson_doc *doc, unsigned depth_max)
+/* A container with fewer values than levels are left cannot be too deep, and is not entered. */
+static bool depth_is_within(yyjson_val *value, unsigned depth_left)
 {
-    struct depth_walk w = {.n = 0};
-    yyjson_val *val = yyjson_doc_get_root(doc);
-    size_t n = yyjson_doc_get_val_count(doc);
+    yyjson_val *end = unsafe_yyjson_get_next(value);
 
-    for (size_t i = 0; i < n; i++, val++) {
-        while (w.n > 0 && val >= w.end[w.n - 1]) {
-            w.n--;
-        }
-        if (!yyjson_is_ctn(val)) {
-            continue;
-        }
-        if (w.n + 1 >= depth_max && yyjson_get_len(val) > 0) {
+    if ((size_t)(end - value) <= depth_left) {
+        return true;
+    }
+    for (value++; depth_left > 1 && value < end; value = unsafe_yyjson_get_next(value)) {
+        if (!depth_is_within(value, depth_left - 1)) {
             return false;
         }
-        if (w.n < KUBE_JSON_DEPTH_MAX) {
-            w.end[w.n++] = unsafe_yyjson_get_next(val);
-        }
     }
-    return true;
+    return depth_left > 1;
 }
 
 bool kube_stored_is_readable(yyjson_doc *doc)
 {
-    return yyjson_doc_get_val_count(doc) < KUBE_JSON_DEPTH_MAX ||
-           depth_is_within(doc, KUBE_JSON_DEPTH_MAX);
+    return depth_is_within(yyjson_doc_get_root(doc), KUBE_JSON_DEPTH_MAX);
 }
 
 /* What Go's decoder says of the character at which it stopped. */
@@ -158,13 +144,16 @@ static int limit_error(struct kvs_error *error, const char *what, size_t limit)
     return KVS_E_TOO_LONG;
 }
 
-static int read_text(struct kvs_view text,
+/* The text is parsed in place, in a copy that `into` owns, so its strings need no further copy. */
+static int read_text(yyjson_mut_doc *into,
+                     struct kvs_view text,
                      const struct kube_json_limits *limits,
                      yyjson_doc **ret_doc,
                      struct kvs_error *error)
 {
     yyjson_read_err err = {0};
     yyjson_doc *doc;
+    char *copy;
 
     kvs_assert(limits->depth_max > 0 && limits->depth_max <= KUBE_JSON_DEPTH_MAX);
     if (text.len > limits->bytes_max) {
@@ -176,19 +165,19 @@ static int read_text(struct kvs_view text,
         syntax_error(error, text, &err);
         return KVS_E_MALFORMED;
     }
-    /* Without YYJSON_READ_INSITU the text is not changed, whatever the parameter's type says. */
-    doc = yyjson_read_opts((char *)(uintptr_t)text.data, text.len, YYJSON_READ_NOFLAG,
-                           kube_json_heap(), &err);
+    copy = into == NULL ? NULL : unsafe_yyjson_mut_str_alc(into, text.len + YYJSON_PADDING_SIZE);
+    if (copy == NULL) {
+        return KVS_E_NOMEM;
+    }
+    memcpy(copy, text.data, text.len);
+    memset(copy + text.len, 0, YYJSON_PADDING_SIZE);
+    doc = yyjson_read_opts(copy, text.len, YYJSON_READ_INSITU, kube_json_heap(), &err);
     if (doc == NULL) {
         if (err.code == YYJSON_READ_ERROR_MEMORY_ALLOCATION) {
             return KVS_E_NOMEM;
         }
         syntax_error(error, text, &err);
         return KVS_E_MALFORMED;
-    }
-    if (!depth_is_within(doc, limits->depth_max)) {
-        yyjson_doc_free(doc);
-        return limit_error(error, "exceeded max depth of", limits->depth_max);
     }
     *ret_doc = doc;
     return 0;
@@ -201,19 +190,15 @@ int kube_json_read_into(yyjson_mut_doc *doc,
                         struct kvs_error *error)
 {
     yyjson_doc *read;
-    yyjson_mut_val *value;
-    int err = read_text(text, limits, &read, error);
+    int err = read_text(doc, text, limits, &read, error);
 
     if (err != 0) {
         return err;
     }
-    value = yyjson_val_mut_copy(doc, yyjson_doc_get_root(read));
+    err = kube_json_adopt(doc, read, limits->depth_max, ret_value);
     yyjson_doc_free(read);
-    if (value == NULL) {
-        return KVS_E_NOMEM;
-    }
-    *ret_value = value;
-    return 0;
+    return err == KVS_E_TOO_LONG ? limit_error(error, "exceeded max depth of", limits->depth_max)
+                                 : err;
 }
 
 int kube_json_read(struct kvs_view text,
@@ -237,39 +222,4 @@ int kube_json_read(struct kvs_view text,
     yyjson_mut_doc_set_root(doc, root);
     *ret_doc = doc;
     return 0;
-}
-
-/* ---- writing ---- */
-
-static int write_flags(struct buf *to, yyjson_mut_val *value, yyjson_write_flag flags)
-{
-    yyjson_write_err err = {0};
-    size_t len = 0;
-    char *text = yyjson_mut_val_write_opts(value, flags, kube_json_heap(), &len, &err);
-
-    if (text == NULL) {
-        if (err.code != YYJSON_WRITE_ERROR_MEMORY_ALLOCATION) {
-            return KVS_E_MALFORMED;
-        }
-        to->failed = true;
-        return KVS_E_NOMEM;
-    }
-    if (to->data == NULL && !to->failed) {
-        /* The writer's memory is of base's allocator, as the buffer's: no copy. */
-        *to = (struct buf){.data = (uint8_t *)text, .len = len, .capacity = len + 1};
-        return 0;
-    }
-    buf_append(to, text, len);
-    kvs_free(text);
-    return to->failed ? KVS_E_NOMEM : 0;
-}
-
-int kube_json_write(struct buf *to, yyjson_mut_val *value)
-{
-    return write_flags(to, value, YYJSON_WRITE_NOFLAG);
-}
-
-int kube_json_write_pretty(struct buf *to, yyjson_mut_val *value)
-{
-    return write_flags(to, value, YYJSON_WRITE_PRETTY_TWO_SPACES);
 }

@@ -6,6 +6,7 @@
 #include "base/view.h"
 #include "kube/object/json/json.h"
 #include "kube/object/json/json_member.h"
+#include "kube/object/json/ring.h"
 #include "kube/object/json/tree.h"
 #include "kube/object/text/timestamp.h"
 
@@ -19,12 +20,20 @@ struct kvs_view kube_json_str(yyjson_mut_val *value)
 
 yyjson_mut_val *kube_json_get_view(yyjson_mut_val *object, struct kvs_view name)
 {
-    return yyjson_mut_obj_getn(object, name.data, name.len);
+    size_t n = name.data == NULL ? 0 : yyjson_mut_obj_size(object);
+
+    for (yyjson_mut_val *key = n == 0 ? NULL : ring_first(object); n > 0; n--) {
+        if (short_equal(ring_text(key), name)) {
+            return key->next;
+        }
+        key = key->next->next;
+    }
+    return NULL;
 }
 
 yyjson_mut_val *kube_json_get(yyjson_mut_val *object, const char *name)
 {
-    return kube_json_get_view(object, view_str(name));
+    return yyjson_mut_obj_size(object) == 0 ? NULL : kube_json_get_view(object, view_str(name));
 }
 
 struct kvs_view kube_json_get_str(yyjson_mut_val *object, const char *name)
@@ -60,11 +69,6 @@ int64_t kube_json_get_time(yyjson_mut_val *object, const char *name)
 void kube_json_remove(yyjson_mut_val *object, const char *name)
 {
     (void)yyjson_mut_obj_remove_key(object, name); /* NULL: it was not there */
-}
-
-yyjson_mut_val *kube_json_copy(yyjson_mut_doc *doc, yyjson_mut_val *value)
-{
-    return yyjson_mut_val_mut_copy(doc, value);
 }
 
 /* ---- comparison ---- */
@@ -127,7 +131,7 @@ static bool objects_equal(yyjson_mut_val *a, yyjson_mut_val *b)
     while ((key = yyjson_mut_obj_iter_next(&x)) != NULL) {
         yyjson_mut_val *other = yyjson_mut_obj_iter_next(&y);
 
-        if (!view_equal(kube_json_str(key), kube_json_str(other))) {
+        if (!short_equal(ring_text(key), ring_text(other))) {
             return rest_equal(&x, key, b);
         }
         if (!kube_json_equal(yyjson_mut_obj_iter_get_val(key),
@@ -149,7 +153,7 @@ bool kube_json_equal(yyjson_mut_val *a, yyjson_mut_val *b)
     case YYJSON_TYPE_BOOL:
         return yyjson_mut_get_bool(a) == yyjson_mut_get_bool(b);
     case YYJSON_TYPE_STR:
-        return view_equal(kube_json_str(a), kube_json_str(b));
+        return short_equal(ring_text(a), ring_text(b));
     case YYJSON_TYPE_ARR:
         return yyjson_mut_arr_size(a) == yyjson_mut_arr_size(b) && arrays_equal(a, b);
     case YYJSON_TYPE_OBJ:
@@ -170,7 +174,7 @@ static int compare_members(const void *a, const void *b)
 {
     const struct kube_member *x = a;
     const struct kube_member *y = b;
-    int order = view_compare(kube_member_name(x), kube_member_name(y));
+    int order = short_compare(ring_text(x->key), ring_text(y->key));
 
     if (order != 0) {
         return order;
@@ -193,7 +197,7 @@ static bool members_ascend(yyjson_mut_val *object)
     yyjson_mut_val *key;
 
     while ((key = yyjson_mut_obj_iter_next(&it)) != NULL) {
-        if (view_compare(kube_json_str(before), kube_json_str(key)) >= 0) {
+        if (short_compare(ring_text(before), ring_text(key)) >= 0) {
             return false;
         }
         before = key;
@@ -224,7 +228,7 @@ static size_t members_unique(struct kube_member *members,
 
     for (size_t i = 0; i < n; i++) {
         if (i + 1 < n &&
-            view_equal(kube_member_name(&members[i]), kube_member_name(&members[i + 1]))) {
+            short_equal(ring_text(members[i].key), ring_text(members[i + 1].key))) {
             struct kube_json_path at = {path, KUBE_JSON_KEY, kube_member_name(&members[i]), 0};
 
             if (found != NULL) {
@@ -237,6 +241,26 @@ static size_t members_unique(struct kube_member *members,
     return kept;
 }
 
+enum { FEW_MEMBERS = 64 };
+
+/* Most objects are small, and sorted except for a member that was just added. */
+static void members_sort(struct kube_member *members, size_t n)
+{
+    if (n > FEW_MEMBERS) {
+        qsort(members, n, sizeof *members, compare_members);
+        return;
+    }
+    for (size_t i = 1; i < n; i++) {
+        struct kube_member member = members[i];
+        size_t at = i;
+
+        for (; at > 0 && compare_members(&member, &members[at - 1]) < 0; at--) {
+            members[at] = members[at - 1];
+        }
+        members[at] = member;
+    }
+}
+
 int kube_json_sort_members(yyjson_mut_val *object,
                            bool keep_order,
                            const struct kube_json_path *path,
@@ -244,18 +268,19 @@ int kube_json_sort_members(yyjson_mut_val *object,
                            void *ctx)
 {
     size_t n = yyjson_mut_obj_size(object);
+    struct kube_member few[FEW_MEMBERS];
     struct kube_member *members;
     size_t kept;
 
     if (n < 2 || members_ascend(object)) {
         return 0;
     }
-    members = kvs_calloc(n, sizeof *members);
+    members = n <= FEW_MEMBERS ? few : kvs_calloc(n, sizeof *members);
     if (members == NULL) {
         return KVS_E_NOMEM;
     }
     members_take(object, members);
-    qsort(members, n, sizeof *members, compare_members);
+    members_sort(members, n);
     kept = members_unique(members, n, path, found, ctx);
     if (keep_order) {
         qsort(members, kept, sizeof *members, compare_places);
@@ -266,7 +291,9 @@ int kube_json_sort_members(yyjson_mut_val *object,
             (void)yyjson_mut_obj_add(object, members[i].key, members[i].value);
         }
     }
-    kvs_free(members);
+    if (members != few) {
+        kvs_free(members);
+    }
     return 0;
 }
 

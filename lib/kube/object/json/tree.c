@@ -1,4 +1,5 @@
 #include "kube/object/json/json.h"
+#include "kube/object/json/ring.h"
 #include "kube/object/json/tree.h"
 
 #include <stdlib.h>
@@ -35,7 +36,7 @@ int kube_tree_index_init(struct kube_tree_index *index, yyjson_mut_val *object)
     }
     while ((key = yyjson_mut_obj_iter_next(&it)) != NULL) {
         index->slots[index->count] =
-            (struct kube_tree_slot){.name = kube_json_str(key), .key = key, .order = index->count};
+            (struct kube_tree_slot){.name = ring_text(key), .key = key, .order = index->count};
         index->count++;
     }
     kvs_assert(index->count == n);
@@ -61,7 +62,7 @@ struct kube_tree_slot *kube_tree_index_find(struct kube_tree_index *index, struc
 
     if (index->slots == index->small) {
         for (size_t i = index->count; i-- > 0;) {
-            if (view_equal(index->slots[i].name, name)) {
+            if (short_equal(index->slots[i].name, name)) {
                 return &index->slots[i];
             }
         }
@@ -81,42 +82,30 @@ struct kube_tree_slot *kube_tree_index_find(struct kube_tree_index *index, struc
 
 /* ---- depth ---- */
 
+/* Of a container. */
 static bool tree_depth(yyjson_mut_val *value, unsigned max, size_t *visited)
 {
-    yyjson_mut_obj_iter members;
-    yyjson_mut_arr_iter items;
-    yyjson_mut_val *child;
+    bool is_keyed = unsafe_yyjson_is_obj(value);
+    yyjson_mut_val *child = ring_first(value);
 
-    (*visited)++;
-    if (!yyjson_mut_is_ctn(value)) {
-        return true;
-    }
-    if (max == 0) {
-        return false;
-    }
-    if (yyjson_mut_is_obj(value)) {
-        members = yyjson_mut_obj_iter_with(value);
-        while ((child = yyjson_mut_obj_iter_next(&members)) != NULL) {
-            if (!tree_depth(yyjson_mut_obj_iter_get_val(child), max - 1, visited)) {
-                return false;
-            }
-        }
-        return true;
-    }
-    items = yyjson_mut_arr_iter_with(value);
-    while ((child = yyjson_mut_arr_iter_next(&items)) != NULL) {
-        if (!tree_depth(child, max - 1, visited)) {
+    *visited += unsafe_yyjson_get_len(value);
+    for (size_t n = unsafe_yyjson_get_len(value); max > 0 && n > 0; n--, child = child->next) {
+        child = is_keyed ? child->next : child;
+        if (unsafe_yyjson_is_ctn(child) && (unsafe_yyjson_get_len(child) > 0 || max == 1) &&
+            !tree_depth(child, max - 1, visited)) {
             return false;
         }
     }
-    return true;
+    return max > 0;
 }
 
 bool kube_tree_depth_within(yyjson_mut_val *value, unsigned max, size_t *visited)
 {
     size_t ignored = 0;
 
-    return value == NULL || tree_depth(value, max, visited != NULL ? visited : &ignored);
+    visited = visited != NULL ? visited : &ignored;
+    *visited += value != NULL;
+    return !yyjson_mut_is_ctn(value) || tree_depth(value, max, visited);
 }
 
 /* ---- equality ---- */
@@ -153,16 +142,23 @@ static int tree_lists_equal(yyjson_mut_val *a, yyjson_mut_val *b, unsigned depth
 static int tree_objects_equal(yyjson_mut_val *a, yyjson_mut_val *b, unsigned depth, bool *ret_equal)
 {
     yyjson_mut_obj_iter it = yyjson_mut_obj_iter_with(a);
+    yyjson_mut_val *key = yyjson_mut_obj_iter_next(&it);
+    yyjson_mut_val *other = ring_first(b);
     struct kube_tree_index index;
-    yyjson_mut_val *key;
-    int err;
+    int err = 0;
 
     *ret_equal = yyjson_mut_obj_size(a) == yyjson_mut_obj_size(b);
-    if (!*ret_equal) {
-        return 0;
+    /* Members are mostly in the same order, which needs no index. */
+    while (err == 0 && *ret_equal && key != NULL && short_equal(ring_text(key), ring_text(other))) {
+        err = tree_equal(key->next, other->next, depth, ret_equal);
+        key = yyjson_mut_obj_iter_next(&it);
+        other = other->next->next;
+    }
+    if (err != 0 || !*ret_equal || key == NULL) {
+        return err;
     }
     err = kube_tree_index_init(&index, b);
-    while (err == 0 && *ret_equal && (key = yyjson_mut_obj_iter_next(&it)) != NULL) {
+    for (; err == 0 && *ret_equal && key != NULL; key = yyjson_mut_obj_iter_next(&it)) {
         struct kube_tree_slot *slot = kube_tree_index_find(&index, kube_json_str(key));
 
         if (slot == NULL) {
@@ -204,7 +200,7 @@ static int tree_equal(yyjson_mut_val *a, yyjson_mut_val *b, unsigned depth, bool
             memcmp(yyjson_mut_get_raw(a), yyjson_mut_get_raw(b), yyjson_mut_get_len(a)) == 0;
         return 0;
     case YYJSON_TYPE_STR:
-        *ret_equal = view_equal(kube_json_str(a), kube_json_str(b));
+        *ret_equal = short_equal(ring_text(a), ring_text(b));
         return 0;
     default: /* null, or no value at all on both sides */
         return 0;

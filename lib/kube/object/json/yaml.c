@@ -581,6 +581,10 @@ int kube_yaml_read_into(yyjson_mut_doc *doc,
         *ret_value = yyjson_mut_null(doc);
         return *ret_value == NULL ? KVS_E_NOMEM : 0;
     }
+    err = yaml_read_as_json(doc, text, limits, ret_value);
+    if (err != KVS_E_NOT_FOUND) {
+        return err;
+    }
     r = kvs_calloc(1, sizeof *r);
     if (r == NULL) {
         return KVS_E_NOMEM;

@@ -16,4 +16,10 @@ yaml_tagged(yyjson_mut_doc *doc, struct kvs_view text, const char *tag, bool *re
  * by older ones (times, numbers to the base of 60). */
 bool yaml_is_text(struct kvs_view text);
 
+/* KVS_E_NOT_FOUND if the text needs the YAML parser; KVS_E_NOMEM. */
+KVS_MUST_USE int yaml_read_as_json(yyjson_mut_doc *doc,
+                                   struct kvs_view text,
+                                   const struct kube_json_limits *limits,
+                                   yyjson_mut_val **ret_value);
+
 #endif

@@ -65,6 +65,9 @@ void check_each(const struct check *c, const char *list, check_item_fn *fn, void
     struct kube_keymap seen;
     yyjson_mut_val *object;
 
+    if (it.max == 0) {
+        return;
+    }
     kube_keymap_init(&seen);
     for (size_t i = 0; (object = yyjson_mut_arr_iter_next(&it)) != NULL; i++) {
         struct kube_path at = kube_path_index(&path, i);

@@ -124,7 +124,7 @@ void kube_warn_unsupported(const struct kube_resource *resource,
     yyjson_mut_val *spec = kube_json_get(object, name);
     const struct kube_field *f;
 
-    if (kind == NULL || spec == NULL || yyjson_mut_equals(spec, kube_json_get(old, name))) {
+    if (kind == NULL || spec == NULL || kube_json_equal(spec, kube_json_get(old, name))) {
         return;
     }
     f = kube_field_named(kube_kind_message(kind), view_str(name));

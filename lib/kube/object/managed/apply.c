@@ -147,10 +147,11 @@ static int apply_prune(struct applying *a)
     const struct kube_field_set *owned = NULL;
     const struct kube_field_set *lost = NULL;
     yyjson_mut_val *pruned = NULL;
-    int err;
+    int err =
+        kube_field_set_difference(&a->m.arena, a->last, a->m.entries[a->self].set, false, &lost);
 
-    if (a->last == NULL) {
-        return 0;
+    if (err != 0 || lost == NULL) {
+        return err; /* the manager has given up no field */
     }
     err = apply_ensure(a, a->last, &last);
     if (err == 0) {

@@ -8,6 +8,7 @@
 #include "base/view.h"
 #include "kube/object/json/json.h"
 #include "kube/object/json/json_member.h"
+#include "kube/object/json/ring.h"
 
 /* ---- order ---- */
 
@@ -76,7 +77,7 @@ static int value_compare_maps(yyjson_mut_val *a, yyjson_mut_val *b)
         if (p == NULL || q == NULL) {
             return p != NULL ? 1 : q != NULL ? -1 : 0;
         }
-        order = view_compare(kube_json_str(p), kube_json_str(q));
+        order = short_equal(ring_text(p), ring_text(q)) ? 0 : short_compare(ring_text(p), ring_text(q));
         if (order == 0) {
             order = value_compare(yyjson_mut_obj_iter_get_val(p), yyjson_mut_obj_iter_get_val(q));
         }
@@ -92,8 +93,7 @@ static int value_compare(yyjson_mut_val *a, yyjson_mut_val *b)
     int y;
 
     if (yyjson_mut_is_str(a) && yyjson_mut_is_str(b)) {
-        return view_compare(view_make(a->uni.str, unsafe_yyjson_get_len(a)),
-                            view_make(b->uni.str, unsafe_yyjson_get_len(b)));
+        return short_compare(ring_text(a), ring_text(b));
     }
     x = value_rank(a);
     y = value_rank(b);
@@ -119,8 +119,11 @@ int kube_element_compare(const struct kube_element *a, const struct kube_element
     if (a->kind != b->kind) {
         return a->kind < b->kind ? -1 : 1;
     }
-    return a->kind == KUBE_ELEMENT_FIELD ? view_compare(a->name, b->name)
-                                         : value_compare(a->value, b->value);
+    if (a->kind == KUBE_ELEMENT_FIELD) {
+        return short_compare(a->name, b->name);
+    }
+    return a->kind == KUBE_ELEMENT_KEY ? value_compare_maps(a->value, b->value)
+                                       : value_compare(a->value, b->value);
 }
 
 static int node_compare(const void *a, const void *b)
@@ -133,20 +136,21 @@ static int node_compare(const void *a, const void *b)
 
 /* Most callers walk sorted entries, and most of the nodes that a comparison makes are empty.
  * Returns how many are not. */
-static size_t nodes_sort(struct kube_field_node *nodes, size_t n)
+static size_t nodes_sort(struct kube_field_node *nodes, size_t n, bool *ret_was_ascending)
 {
     bool is_sorted = true;
     size_t kept = 0;
 
     for (size_t i = 0; i < n; i++) {
         if (nodes[i].is_member || nodes[i].below != NULL) {
-            is_sorted = is_sorted && (kept == 0 || node_compare(&nodes[kept - 1], &nodes[i]) <= 0);
+            is_sorted = is_sorted && (kept == 0 || node_compare(&nodes[kept - 1], &nodes[i]) < 0);
             nodes[kept++] = nodes[i];
         }
     }
     if (!is_sorted) {
         qsort(nodes, kept, sizeof *nodes, node_compare);
     }
+    *ret_was_ascending = is_sorted;
     return kept;
 }
 
@@ -180,9 +184,10 @@ int kube_field_set_make(struct arena *a,
                         const struct kube_field_set **ret_set)
 {
     struct kube_field_set *set;
+    bool is_unique;
     int err;
 
-    n = nodes_sort(nodes, n);
+    n = nodes_sort(nodes, n, &is_unique);
     if (n == 0) {
         *ret_set = NULL;
         return 0;
@@ -192,7 +197,7 @@ int kube_field_set_make(struct arena *a,
         return err;
     }
     for (size_t i = 0; err == 0 && i < n; i++) {
-        struct kube_field_node *last = set->n == 0 ? NULL : &set->nodes[set->n - 1];
+        struct kube_field_node *last = is_unique || set->n == 0 ? NULL : &set->nodes[set->n - 1];
 
         if (last != NULL && kube_element_compare(&last->element, &nodes[i].element) == 0) {
             last->is_member = last->is_member || nodes[i].is_member;
@@ -278,7 +283,9 @@ static int set_read(struct set_reader *r,
             continue;
         }
         err = element_read(r->doc, kube_json_str(key), &nodes[n].element);
-        if (err == 0) {
+        if (err == 0 && depth > 1 && yyjson_mut_obj_size(key->next) == 0) {
+            nodes[n++].is_member = true;
+        } else if (err == 0) {
             err = set_read(r, yyjson_mut_obj_iter_get_val(key), depth - 1, &nodes[n].is_member,
                            &nodes[n].below);
             n++;
@@ -313,47 +320,53 @@ int kube_field_set_read(struct arena *a,
 
 /* ---- writing ---- */
 
-static yyjson_mut_val *element_write(yyjson_mut_doc *doc, const struct kube_element *e)
+/* `scratch` is for the JSON of keys. */
+static bool element_write(yyjson_mut_doc *doc,
+                          const struct kube_element *e,
+                          struct buf *scratch,
+                          yyjson_mut_val *key)
 {
-    static const char *const prefixes[] = {"f:", "k:", "v:", "i:"};
-    yyjson_mut_val *key = NULL;
-    struct buf text;
+    struct kvs_view name = e->name;
+    char *text;
 
-    buf_init(&text);
-    buf_append_str(&text, prefixes[e->kind]);
-    if (e->kind == KUBE_ELEMENT_FIELD) {
-        buf_append_view(&text, e->name);
-    } else if (kube_json_write(&text, e->value) != 0) {
-        text.failed = true;
+    if (e->kind != KUBE_ELEMENT_FIELD) {
+        scratch->len = 0;
+        if (kube_json_write(scratch, e->value) != 0) {
+            return false;
+        }
+        name = buf_view(scratch);
     }
-    if (!text.failed) {
-        key = yyjson_mut_strncpy(doc, (const char *)text.data, text.len);
+    text = unsafe_yyjson_mut_str_alc(doc, name.len + 2);
+    if (text != NULL) {
+        text[0] = "fkvi"[e->kind];
+        text[1] = ':';
+        *short_copy(text + 2, name) = '\0';
     }
-    buf_fini(&text);
-    return key;
+    return yyjson_mut_set_strn(key, text, name.len + 2);
 }
 
-static int
-set_write(yyjson_mut_doc *doc, const struct kube_field_set *set, yyjson_mut_val *to, bool is_member)
+static bool set_write(yyjson_mut_doc *doc,
+                      const struct kube_field_set *set,
+                      yyjson_mut_val *to,
+                      struct buf *scratch)
 {
-    int err = 0;
-
-    if (is_member && !yyjson_mut_obj_add(to, yyjson_mut_str(doc, "."), yyjson_mut_obj(doc))) {
-        return KVS_E_NOMEM;
-    }
-    for (size_t i = 0; err == 0 && set != NULL && i < set->n; i++) {
+    for (size_t i = 0; i < set->n; i++) {
         const struct kube_field_node *node = &set->nodes[i];
-        yyjson_mut_val *key = element_write(doc, &node->element);
+        yyjson_mut_val *key = yyjson_mut_null(doc);
         yyjson_mut_val *value = yyjson_mut_obj(doc);
 
-        if (key == NULL || value == NULL || !yyjson_mut_obj_add(to, key, value)) {
-            return KVS_E_NOMEM;
+        if (!element_write(doc, &node->element, scratch, key) ||
+            !yyjson_mut_obj_add(to, key, value)) {
+            return false;
         }
-        if (node->below != NULL) {
-            err = set_write(doc, node->below, value, node->is_member);
+        if (node->below != NULL &&
+            ((node->is_member &&
+              !yyjson_mut_obj_add(value, yyjson_mut_str(doc, "."), yyjson_mut_obj(doc))) ||
+             !set_write(doc, node->below, value, scratch))) {
+            return false;
         }
     }
-    return err;
+    return true;
 }
 
 int kube_field_set_write(yyjson_mut_doc *doc,
@@ -361,12 +374,16 @@ int kube_field_set_write(yyjson_mut_doc *doc,
                          yyjson_mut_val **ret_fields)
 {
     yyjson_mut_val *fields = yyjson_mut_obj(doc);
-    int err = fields == NULL ? KVS_E_NOMEM : set_write(doc, set, fields, false);
+    struct buf scratch;
+    bool ok;
 
-    if (err == 0) {
+    buf_init(&scratch);
+    ok = fields != NULL && (set == NULL || set_write(doc, set, fields, &scratch));
+    buf_fini(&scratch);
+    if (ok) {
         *ret_fields = fields;
     }
-    return err;
+    return ok ? 0 : KVS_E_NOMEM;
 }
 
 /* ---- algebra ---- */
@@ -377,6 +394,30 @@ const struct kube_field_node *kube_field_set_find(const struct kube_field_set *s
     const struct kube_field_node wanted = {.element = *element};
 
     return set == NULL ? NULL : bsearch(&wanted, set->nodes, set->n, sizeof wanted, node_compare);
+}
+
+bool kube_field_set_may_overlap(yyjson_mut_val *fields, const struct kube_field_set *set)
+{
+    yyjson_mut_obj_iter it = yyjson_mut_obj_iter_with(fields);
+    yyjson_mut_val *key;
+
+    while (set != NULL && (key = yyjson_mut_obj_iter_next(&it)) != NULL) {
+        struct kube_element element = {.kind = KUBE_ELEMENT_FIELD};
+        const struct kube_field_node *node;
+
+        if (view_equal_str(ring_text(key), ".")) {
+            continue;
+        }
+        if (!view_cut_prefix(ring_text(key), "f:", &element.name)) {
+            return true;
+        }
+        node = kube_field_set_find(set, &element);
+        if (node != NULL &&
+            (node->is_member || kube_field_set_may_overlap(key->next, node->below))) {
+            return true;
+        }
+    }
+    return false;
 }
 
 enum set_operation {

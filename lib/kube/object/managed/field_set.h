@@ -72,6 +72,9 @@ KVS_MUST_USE int kube_field_set_write(yyjson_mut_doc *doc,
 const struct kube_field_node *kube_field_set_find(const struct kube_field_set *set,
                                                   const struct kube_element *element);
 
+/* False only if no member of the FieldsV1 tree is in `set`. Much cheaper than reading the tree. */
+bool kube_field_set_may_overlap(yyjson_mut_val *fields, const struct kube_field_set *set);
+
 KVS_MUST_USE int kube_field_set_union(struct arena *a,
                                       const struct kube_field_set *x,
                                       const struct kube_field_set *y,

@@ -39,9 +39,7 @@ static struct kube_field_node managed_named(const char *name, bool member)
 
 static int managed_make_strip(struct managed *m)
 {
-    static const char *const names[] = {"name",       "namespace",     "creationTimestamp",
-                                        "selfLink",   "uid",           "clusterName",
-                                        "generation", "managedFields", "resourceVersion"};
+    static const char *const names[] = {"clusterName", "creationTimestamp", "generation", "managedFields", "name", "namespace", "resourceVersion", "selfLink", "uid"};
     struct kube_field_node metadata[ARRAY_LEN(names)];
     struct kube_field_node top[] = {managed_named("apiVersion", true), managed_named("kind", true),
                                     managed_named("metadata", true)};
@@ -95,6 +93,7 @@ int managed_init(struct managed *m, const struct kube_manager *manager)
 
     *m = (struct managed){.manager = manager};
     arena_init(&m->arena, MANAGED_SCRATCH_MAX);
+    arena_set_chunk(&m->arena, 32 * 1024);
     m->typed =
         (struct kube_typed){&m->arena, manager->doc, manager->custom, manager->has_null_timestamps};
     err = managed_make_strip(m);
@@ -179,6 +178,10 @@ static int managed_read_entry(struct managed *m, yyjson_mut_val *from)
     if ((!entry.applied && !view_equal_str(operation, "Update")) || entry.api_version.len == 0 ||
         !kube_json_is(from, "fieldsType", "FieldsV1")) {
         return KVS_E_MALFORMED;
+    }
+    if (m->is_lazy && yyjson_mut_obj_size(kube_json_get(from, "fieldsV1")) > 0) {
+        entry.unread = kube_json_get(from, "fieldsV1");
+        return managed_add(m, &entry);
     }
     err = kube_field_set_read(&m->arena, m->manager->doc, kube_json_get(from, "fieldsV1"),
                               &entry.set);
@@ -312,8 +315,8 @@ managed_write_entry(struct managed *m, const struct managed_entry *e, yyjson_mut
 {
     yyjson_mut_doc *doc = m->manager->doc;
     yyjson_mut_val *to = yyjson_mut_obj(doc);
-    yyjson_mut_val *fields = NULL;
-    int err = kube_field_set_write(doc, e->set, &fields);
+    yyjson_mut_val *fields = kube_json_copy(doc, e->unread);
+    int err = e->unread != NULL ? 0 : kube_field_set_write(doc, e->set, &fields);
 
     if (err != 0 || to == NULL) {
         return KVS_E_NOMEM;
@@ -340,7 +343,7 @@ int managed_write(struct managed *m, yyjson_mut_val *object)
         qsort(m->entries, m->n, sizeof *m->entries, managed_order);
     }
     for (size_t i = 0; err == 0 && i < m->n; i++) {
-        if (m->entries[i].set != NULL) {
+        if (m->entries[i].set != NULL || m->entries[i].unread != NULL) {
             err = managed_write_entry(m, &m->entries[i], list);
         }
     }
@@ -502,6 +505,27 @@ static int managed_cap(struct managed *m)
     return managed_unite(m, ancient, n, &m->entries[first].set);
 }
 
+/* Reads the sets that the write may change. A malformed one is dropped. */
+static int managed_read_affected(struct managed *m,
+                                 const struct managed_entry *self,
+                                 const struct kube_comparison *c)
+{
+    for (struct managed_entry *e = m->entries; m->n > 0 && e < m->entries + m->n; e++) {
+        if (e->unread != NULL &&
+            (m->n >= KUBE_MANAGED_UPDATES_MAX || managed_is(e, self) || managed_is_other(m, e) ||
+             kube_field_set_may_overlap(e->unread, c->added) ||
+             kube_field_set_may_overlap(e->unread, c->modified) ||
+             kube_field_set_may_overlap(e->unread, c->removed))) {
+            if (kube_field_set_read(&m->arena, m->manager->doc, e->unread, &e->set) ==
+                KVS_E_NOMEM) {
+                return KVS_E_NOMEM;
+            }
+            e->unread = NULL;
+        }
+    }
+    return 0;
+}
+
 int managed_track(struct managed *m,
                   struct kvs_view manager,
                   const char *subresource,
@@ -515,6 +539,9 @@ int managed_track(struct managed *m,
     struct managed_entry *previous;
     int err = managed_compare(m, from, to, &c);
 
+    if (err == 0) {
+        err = managed_read_affected(m, &self, &c);
+    }
     if (err == 0) {
         err = managed_reduce(m, NULL, &c);
     }
@@ -596,6 +623,8 @@ int kube_managed_update(const struct kube_manager *manager,
     struct managed m;
     int err = managed_init(&m, manager);
 
+    /* Only a write to the object itself can bring entries that need checking. */
+    m.is_lazy = manager->subresource[0] != '\0';
     if (err == 0) {
         err = managed_update(&m, old, object);
     }

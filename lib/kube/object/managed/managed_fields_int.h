@@ -13,6 +13,7 @@ struct managed_entry {
     struct kvs_view time; /* as it is written; empty: none */
     bool applied;
     const struct kube_field_set *set;
+    yyjson_mut_val *unread; /* its FieldsV1, while `set` has not been read from it */
 };
 
 /* The entries of an object, while they are changed. Entries with an empty set are left out when
@@ -24,6 +25,7 @@ struct managed {
     struct managed_entry *entries;
     size_t n;
     size_t room;
+    bool is_lazy; /* sets are read only if the write may change them */
     const struct kube_field_set *strip; /* what is never owned */
     const struct kube_field_set *reset; /* what this kind of request cannot set */
     /* The last comparison again, for entries of the kind's other version. */

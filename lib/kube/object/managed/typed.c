@@ -6,6 +6,7 @@
 
 #include "base/view.h"
 #include "kube/object/json/json_member.h"
+#include "kube/object/json/ring.h"
 #include "kube/object/managed/typed_int.h"
 #include "kube/schema_sizes.h"
 
@@ -196,9 +197,8 @@ static int typed_key(const struct kube_typed *t,
                      yyjson_mut_val **ret_value)
 {
     const struct kube_json_limits limits = kube_json_limits_default();
-    const struct kube_field *f =
-        list->message == NULL ? NULL : kube_field_named(list->message, key);
-    const char *text = f == NULL ? NULL : kube_field_default(f);
+    const struct kube_field *f;
+    const char *text;
     yyjson_mut_val *value = kube_json_get_view(item, key);
     const struct kube_node *member;
 
@@ -210,6 +210,8 @@ static int typed_key(const struct kube_typed *t,
         member = kube_node_member(list->node->items, key);
         return typed_key_default(t, member, ret_value);
     }
+    f = list->message == NULL ? NULL : kube_field_named(list->message, key);
+    text = f == NULL ? NULL : kube_field_default(f);
     /* OpenAPI gives the zero value as the default of a field that Go always writes. */
     if (text == NULL && f != NULL &&
         (f->flags & (KUBE_FIELD_POINTER | KUBE_FIELD_OMITEMPTY)) == 0) {
@@ -327,21 +329,41 @@ static void entries_of_map(yyjson_mut_val *map, struct typed_entries *to)
     yyjson_mut_val *key;
 
     while ((key = yyjson_mut_obj_iter_next(&it)) != NULL) {
-        to->at[to->n] = (struct typed_entry){.element.name = kube_json_str(key),
+        to->at[to->n] = (struct typed_entry){.element.name = ring_text(key),
                                              .value = yyjson_mut_obj_iter_get_val(key),
                                              .at = to->n};
         to->n++;
     }
 }
 
-static bool entries_ascend(const struct typed_entries *entries)
+/* Stable. Returns false if two entries may have the same element. */
+static bool entries_sort(struct typed_entries *entries)
 {
+    size_t moves_left = 256 + entries->n; /* most are few, or nearly sorted */
+    bool is_unique = true;
+
     for (size_t i = 1; i < entries->n; i++) {
-        if (kube_element_compare(&entries->at[i - 1].element, &entries->at[i].element) >= 0) {
+        size_t at = i;
+        int order = -1;
+
+        while (at > 0 && (order = kube_element_compare(&entries->at[at - 1].element,
+                                                       &entries->at[i].element)) > 0) {
+            at--;
+        }
+        if (i - at > moves_left) {
+            qsort(entries->at, entries->n, sizeof *entries->at, entry_compare);
             return false;
         }
+        if (at < i) {
+            struct typed_entry entry = entries->at[i];
+
+            memmove(&entries->at[at + 1], &entries->at[at], (i - at) * sizeof entry);
+            entries->at[at] = entry;
+            moves_left -= i - at;
+        }
+        is_unique = is_unique && order != 0;
     }
-    return true;
+    return is_unique;
 }
 
 /* Keeps the first of equal entries, which are next to each other. */
@@ -384,7 +406,7 @@ int typed_entries_of(const struct kube_typed *t,
     int err = 0;
 
     *ret_entries =
-        (struct typed_entries){arena_calloc(t->arena, room + 1, sizeof *ret_entries->at), 0};
+        (struct typed_entries){arena_alloc(t->arena, room * sizeof *ret_entries->at), 0};
     if (ret_entries->at == NULL) {
         return KVS_E_NOMEM;
     }
@@ -393,11 +415,7 @@ int typed_entries_of(const struct kube_typed *t,
     } else if (fits) {
         entries_of_map(value, ret_entries);
     }
-    if (err == 0 && entries_ascend(ret_entries)) {
-        return 0;
-    }
-    qsort(ret_entries->at, ret_entries->n, sizeof *ret_entries->at, entry_compare);
-    return err != 0 ? err : entries_fold(t, ret_entries);
+    return err != 0 || entries_sort(ret_entries) ? err : entries_fold(t, ret_entries);
 }
 
 struct typed_entry *typed_entries_find(const struct typed_entries *entries,

@@ -12,6 +12,24 @@ static int fields_of(const struct kube_typed *t,
                      yyjson_mut_val *value,
                      struct kube_field_node *node);
 
+/* The entries of a value, and an empty set with room for them. They are in the order of a set. */
+static int set_for_entries(const struct kube_typed *t,
+                           const struct typed_at *at,
+                           yyjson_mut_val *value,
+                           struct typed_entries *ret_entries,
+                           struct kube_field_set **ret_set)
+{
+    int err = typed_entries_of(t, at, value, ret_entries);
+
+    *ret_set = arena_alloc(t->arena,
+                           sizeof **ret_set + ret_entries->n * sizeof(struct kube_field_node));
+    if (*ret_set == NULL) {
+        return KVS_E_NOMEM;
+    }
+    (*ret_set)->n = 0;
+    return err;
+}
+
 /* Every entry of maps and lists is a member; of structs those that have nothing below them. */
 static int fields_below(const struct kube_typed *t,
                         const struct typed_at *at,
@@ -19,26 +37,26 @@ static int fields_below(const struct kube_typed *t,
                         const struct kube_field_set **ret_set)
 {
     struct typed_entries entries;
-    struct kube_field_node *nodes;
-    int err = typed_entries_of(t, at, value, &entries);
+    struct kube_field_set *set;
+    int err = set_for_entries(t, at, value, &entries, &set);
 
-    if (err != 0) {
-        return err;
-    }
-    nodes = arena_calloc(t->arena, entries.n + 1, sizeof *nodes);
-    err = nodes == NULL ? KVS_E_NOMEM : 0;
     for (size_t i = 0; err == 0 && i < entries.n; i++) {
-        const struct typed_at below = typed_below(at, &entries.at[i].element);
+        struct kube_field_node *node = &set->nodes[set->n];
         yyjson_mut_val *child = entries.at[i].value;
 
-        nodes[i].element = entries.at[i].element;
-        nodes[i].is_member = at->shape != TYPED_STRUCT || yyjson_mut_is_null(child) ||
-                             (yyjson_mut_is_obj(child) && yyjson_mut_obj_size(child) == 0);
+        *node = (struct kube_field_node){
+            .element = entries.at[i].element,
+            .is_member = at->shape != TYPED_STRUCT || yyjson_mut_is_null(child) ||
+                         (yyjson_mut_is_obj(child) && yyjson_mut_obj_size(child) == 0)};
         if (entries.at[i].duplicates == NULL) {
-            err = fields_of(t, &below, child, &nodes[i]);
+            const struct typed_at below = typed_below(at, &node->element);
+
+            err = fields_of(t, &below, child, node);
         }
+        set->n += node->is_member || node->below != NULL;
     }
-    return err != 0 ? err : kube_field_set_make(t->arena, nodes, entries.n, ret_set);
+    *ret_set = err == 0 && set->n > 0 ? set : NULL;
+    return err;
 }
 
 static int fields_of(const struct kube_typed *t,
@@ -82,13 +100,6 @@ static int compare_values(const struct kube_typed *t,
                           yyjson_mut_val *from,
                           yyjson_mut_val *to,
                           struct difference *d);
-
-static void compare_leaves(yyjson_mut_val *from, yyjson_mut_val *to, struct difference *d)
-{
-    d->added.is_member = from == NULL;
-    d->removed.is_member = from != NULL && to == NULL;
-    d->modified.is_member = from != NULL && to != NULL && !kube_json_equal(from, to);
-}
 
 /* The entries of both, one after the other. */
 struct pairs {
@@ -151,7 +162,7 @@ static int pairs_init(const struct kube_typed *t,
     }
     for (int i = 0; err == 0 && i < 3; i++) {
         pairs->nodes[i] =
-            arena_calloc(t->arena, pairs->from.n + pairs->to.n + 1, sizeof *pairs->nodes[i]);
+            arena_alloc(t->arena, (pairs->from.n + pairs->to.n) * sizeof *pairs->nodes[i]);
         err = pairs->nodes[i] == NULL ? KVS_E_NOMEM : 0;
     }
     return err;
@@ -168,18 +179,16 @@ static int compare_below(const struct kube_typed *t,
     struct pairs pairs;
     int err = pairs_init(t, at, from, to, &pairs);
 
-    for (size_t i = 0; err == 0 && i < pairs.from.n; i++) {
-        const struct kube_element *element = &pairs.from.at[i].element;
+    for (size_t i = 0, j = 0; err == 0 && (i < pairs.from.n || j < pairs.to.n);) {
+        int order = i == pairs.from.n ? 1
+                    : j == pairs.to.n
+                        ? -1
+                        : kube_element_compare(&pairs.from.at[i].element, &pairs.to.at[j].element);
+        const struct typed_entry *before = order <= 0 ? &pairs.from.at[i++] : NULL;
+        const struct typed_entry *after = order >= 0 ? &pairs.to.at[j++] : NULL;
 
-        err = compare_entry(t, at, element, &pairs.from.at[i],
-                            typed_entries_find(&pairs.to, element), &pairs);
-    }
-    for (size_t i = 0; err == 0 && i < pairs.to.n; i++) {
-        const struct kube_element *element = &pairs.to.at[i].element;
-
-        if (typed_entries_find(&pairs.from, element) == NULL) {
-            err = compare_entry(t, at, element, NULL, &pairs.to.at[i], &pairs);
-        }
+        err = compare_entry(t, at, order <= 0 ? &before->element : &after->element, before, after,
+                            &pairs);
     }
     for (int i = 0; err == 0 && i < 3; i++) {
         err = kube_field_set_make(t->arena, pairs.nodes[i], pairs.n, sets[i]);
@@ -198,6 +207,39 @@ static int add_timestamp(const struct kube_typed *t, struct kube_field_node *met
     return err != 0 ? err : kube_field_set_union(t->arena, metadata->below, set, &metadata->below);
 }
 
+/* A value that only one side has: it and everything in it are members. */
+static int compare_alone(const struct kube_typed *t,
+                         const struct typed_at *at,
+                         yyjson_mut_val *value,
+                         struct kube_field_node *node)
+{
+    const struct typed_at settled = typed_settle(at, value, NULL);
+    struct typed_entries entries = {NULL, 0};
+    struct kube_field_set *set = NULL;
+    int err = 0;
+
+    if (settled.shape != TYPED_LEAF && !typed_is_empty(value)) {
+        err = set_for_entries(t, &settled, value, &entries, &set);
+    }
+    for (size_t i = 0; err == 0 && i < entries.n; i++) {
+        const struct typed_entry *e = &entries.at[i];
+
+        set->nodes[set->n++] = (struct kube_field_node){.element = e->element, .is_member = true};
+        if (e->duplicates == NULL && (yyjson_mut_is_ctn(e->value) || t->has_null_timestamps)) {
+            const struct typed_at below = typed_below(&settled, &e->element);
+
+            err = compare_alone(t, &below, e->value, &set->nodes[i]);
+        }
+    }
+    node->is_member = true;
+    node->below = entries.n > 0 ? set : NULL;
+    if (err == 0 && t->has_null_timestamps &&
+        settled.message == kube_message_at(KUBE_MESSAGE_META_V1_OBJECTMETA)) {
+        err = add_timestamp(t, node);
+    }
+    return err;
+}
+
 static int compare_values(const struct kube_typed *t,
                           const struct typed_at *at,
                           yyjson_mut_val *from,
@@ -205,20 +247,20 @@ static int compare_values(const struct kube_typed *t,
                           struct difference *d)
 {
     const struct typed_at settled = typed_settle(at, from, to);
-    int err = 0;
 
+    if (from == NULL || to == NULL) {
+        return from == NULL ? compare_alone(t, at, to, &d->added)
+                            : compare_alone(t, at, from, &d->removed);
+    }
     if (settled.shape == TYPED_LEAF || (typed_is_empty(from) && typed_is_empty(to))) {
-        compare_leaves(from, to, d);
-    } else {
-        d->added.is_member = from == NULL;
-        d->removed.is_member = to == NULL;
-        err = compare_below(t, &settled, from, to, d);
+        d->modified.is_member = !kube_json_equal(from, to);
+        return 0;
     }
-    if (err == 0 && t->has_null_timestamps && (from == NULL || to == NULL) &&
-        settled.message == kube_message_at(KUBE_MESSAGE_META_V1_OBJECTMETA)) {
-        err = add_timestamp(t, from == NULL ? &d->added : &d->removed);
+    /* This test repeats at each level above a change, so only where a schema limits the depth. */
+    if (at->shape != TYPED_GUESSED && kube_json_equal(from, to)) {
+        return 0;
     }
-    return err;
+    return compare_below(t, &settled, from, to, d);
 }
 
 int kube_typed_compare(const struct kube_typed *t,

@@ -181,7 +181,7 @@ static int merge_value(const struct kube_typed *t,
     if (settled.shape == TYPED_LEAF || typed_is_empty(to)) {
         return merge_copy(t, to, from);
     }
-    if (typed_is_empty(from)) {
+    if (typed_is_empty(from) || (at->field != NULL && kube_json_equal(to, from))) {
         return 0;
     }
     return typed_is_list(&settled) ? merge_items(t, &settled, to, from)

@@ -14,7 +14,15 @@ struct validation {
     struct buf path;
     struct buf found; /* "  .path: text\n" each */
     size_t n;
+    bool has_paths; /* false in the first pass, which only counts the findings */
 };
+
+static void path_add(struct validation *v, const struct kube_element *element)
+{
+    if (v->has_paths) {
+        kube_element_print(&v->path, element);
+    }
+}
 
 static void found(struct validation *v, const char *format, ...) KVS_PRINTF(2, 3);
 
@@ -129,7 +137,7 @@ static int check_map(struct validation *v, const struct kube_field *f, yyjson_mu
     while (err == 0 && (key = yyjson_mut_obj_iter_next(&it)) != NULL) {
         const struct kube_element element = {.name = kube_json_str(key)};
 
-        kube_element_print(&v->path, &element);
+        path_add(v, &element);
         err = check_one(v, f, yyjson_mut_obj_iter_get_val(key));
         v->path.len = len;
     }
@@ -148,6 +156,9 @@ static int check_element(struct validation *v,
     int err;
 
     *ret_go = true;
+    if (!v->has_paths) {
+        return 0; /* check_unique has counted the items without a key */
+    }
     if (!typed_is_list(at)) {
         buf_printf(&v->path, "[%zu]", place);
         return 0;
@@ -159,7 +170,7 @@ static int check_element(struct validation *v,
         *ret_go = false;
         err = 0;
     } else if (err == 0) {
-        kube_element_print(&v->path, &element);
+        path_add(v, &element);
     }
     buf_fini(&why);
     return err;
@@ -174,6 +185,10 @@ static int check_unique(struct validation *v, const struct typed_at *at, yyjson_
     int err = typed_is_list(at) ? typed_entries_of(v->typed, at, list, &entries) : 0;
     size_t place = 0;
 
+    if (!v->has_paths) {
+        v->n += err == 0 && typed_is_list(at) && entries.n != yyjson_mut_arr_size(list);
+        return err;
+    }
     buf_init(&text);
     while (err == 0 && typed_is_list(at) && (item = yyjson_mut_arr_iter_next(&it)) != NULL) {
         struct kube_element element;
@@ -255,7 +270,7 @@ static int check_members(struct validation *v, const struct typed_at *at, yyjson
         bool known;
         const struct typed_at below = typed_member(at, element.name, &known);
 
-        kube_element_print(&v->path, &element);
+        path_add(v, &element);
         if (!known) {
             found(v, "field not declared in schema");
         } else {
@@ -308,6 +323,12 @@ int kube_typed_validate(const struct kube_typed *t,
     buf_init(&v.path);
     buf_init(&v.found);
     err = check_struct(&v, type, object);
+    if (err == 0 && v.n > 0) {
+        v.n = 0;
+        v.has_paths = true;
+        buf_clear(&v.found);
+        err = check_struct(&v, type, object);
+    }
     if (v.path.failed || v.found.failed) {
         err = KVS_E_NOMEM;
     }

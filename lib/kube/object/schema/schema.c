@@ -4,7 +4,7 @@
 
 #include "base/assert.h"
 #include "base/attr.h"
-#include "base/view.h"
+#include "base/short_view.h"
 #include "kube/schema_sizes.h"
 
 /* All tables together are meant to stay small (lib/kube/README.md). */
@@ -45,7 +45,15 @@ size_t kube_message_id_of(const struct kube_message *m)
 
 static int compare_str(struct kvs_view text, uint32_t at)
 {
-    return view_compare(text, view_str(kube_string(at)));
+    const uint8_t *x = text.data;
+    const uint8_t *y = (const uint8_t *)kube_string(at);
+
+    for (size_t i = 0; i < text.len; i++) {
+        if (y[i] == '\0' || x[i] != y[i]) {
+            return x[i] < y[i] ? -1 : 1;
+        }
+    }
+    return y[text.len] == '\0' ? 0 : -1;
 }
 
 static int kind_compare(const struct kube_kind *k,
@@ -176,38 +184,22 @@ const char *kube_message_go_type(const struct kube_message *m)
     return at;
 }
 
-/* The order of kube_table_by_name: most names differ in length already. */
-static int name_compare(struct kvs_view name, const struct kube_field *f)
-{
-    const char *other = kube_field_name(f);
-    size_t len = strlen(other);
-
-    if (name.len != len) {
-        return name.len < len ? -1 : 1;
-    }
-    return len > 0 ? memcmp(name.data, other, len) : 0;
-}
-
+/* tools/kube-schema computes the same mark. */
 int kube_field_find(const struct kube_message *m, struct kvs_view name, size_t hint)
 {
-    size_t low = 0;
-    size_t high = m->n_flat;
+    const uint16_t *marks = &kube_table_marks[m->first_flat];
+    const uint8_t *at = name.data;
+    size_t mark;
 
-    if (hint < m->n_flat && name_compare(name, kube_field_flat(m, hint)) == 0) {
-        return (int)hint;
+    if (name.len == 0) {
+        return -1;
     }
-    while (low < high) {
-        size_t mid = low + (high - low) / 2;
-        size_t pos = kube_table_by_name[m->first_flat + mid];
-        int order = name_compare(name, kube_field_flat(m, pos));
-
-        if (order == 0) {
+    mark = name.len << 8 | (uint8_t)(at[0] + 3 * at[name.len / 2] + 7 * at[name.len - 1]);
+    for (size_t pos = hint, left = m->n_flat; left > 0; pos++, left--) {
+        pos = pos < m->n_flat ? pos : 0;
+        if (marks[pos] == mark &&
+            short_equal(name, view_make(kube_field_name(kube_field_flat(m, pos)), name.len))) {
             return (int)pos;
-        }
-        if (order < 0) {
-            high = mid;
-        } else {
-            low = mid + 1;
         }
     }
     return -1;
@@ -263,14 +255,14 @@ const char *kube_field_enum(const struct kube_field *f, size_t n)
 bool kube_rule_key(const struct kube_rule *rule, size_t n, struct kvs_view *ret_key)
 {
     const char *at = kube_string(rule->list_keys);
+    size_t len = 0;
 
-    for (; n > 0; n--) {
-        at = strchr(at, ',');
-        if (at == NULL) {
-            return false;
-        }
-        at++;
+    for (; n > 0 && *at != '\0'; at++) {
+        n -= *at == ',';
     }
-    *ret_key = view_make(at, strcspn(at, ","));
-    return ret_key->len > 0;
+    while (at[len] != ',' && at[len] != '\0') {
+        len++;
+    }
+    *ret_key = view_make(at, len);
+    return len > 0;
 }

@@ -13,18 +13,20 @@
 
 static __int128 quantity_pow10(int exponent)
 {
-    __int128 power = 1;
+    static const uint32_t small[] = {1, 10, 100, 1000, 10000, 100000, 1000000, 10000000, 100000000};
+    __int128 power;
 
     kvs_assert(exponent >= 0 && exponent <= QUANTITY_EXP_MAX - QUANTITY_NANO);
-    while (exponent-- > 0) {
-        power *= 10;
+    for (power = small[exponent % 9]; exponent >= 9; exponent -= 9) {
+        power *= QUANTITY_UNIT;
     }
     return power;
 }
 
 static __int128 quantity_limit(void)
 {
-    return quantity_pow10(QUANTITY_EXP_MAX - QUANTITY_NANO);
+    _Static_assert(QUANTITY_EXP_MAX - QUANTITY_NANO == 37, "the constant below");
+    return (__int128)10 * QUANTITY_UNIT * QUANTITY_UNIT * QUANTITY_UNIT * QUANTITY_UNIT;
 }
 
 static __int128 quantity_clamp(__int128 nano)
@@ -96,7 +98,8 @@ static bool quantity_suffix_parse(struct kvs_view text, struct quantity_suffix *
     const char *p = text.data;
 
     for (size_t i = 0; i < ARRAY_LEN(quantity_suffixes); i++) {
-        if (view_equal_str(text, quantity_suffixes[i].text)) {
+        if ((text.len == 0 || p[0] == quantity_suffixes[i].text[0]) &&
+            view_equal_str(text, quantity_suffixes[i].text)) {
             *ret_suffix = quantity_suffixes[i];
             return true;
         }
@@ -203,7 +206,7 @@ quantity_sum_binary(struct quantity_sum *sum, const struct quantity_parts *parts
     __int128 nano = 0;
 
     quantity_sum_digits(sum, parts->whole, 0);
-    sum->nano = sum->nano > quantity_limit() / scale ? quantity_limit() : sum->nano * scale;
+    sum->nano = sum->nano > quantity_limit() >> shift ? quantity_limit() : sum->nano * scale;
     /* Horner's rule from the last digit: x = (digit * scale + x) / 10, with nine more places. */
     for (size_t i = parts->fraction.len; i-- > 0;) {
         __int128 value = ((p[i] - '0') * scale * (__int128)QUANTITY_UNIT) + nano;
