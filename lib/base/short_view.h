@@ -1,5 +1,5 @@
-/* Comparing and copying views that are mostly a few bytes long, such as the names of fields. At that
- * size, a call into the C library costs more than the work. For hot loops only. */
+/* Comparing and copying views that are mostly a few bytes long, such as the names of fields. At
+ * that size, a call into the C library costs more than the work. For hot loops only. */
 #ifndef BASE_SHORT_VIEW_H
 #define BASE_SHORT_VIEW_H
 

@@ -11,7 +11,7 @@
 
 static bool loop_has_more(const struct loop *l)
 {
-    if (!list_empty(&l->tasks) || !list_empty(&l->dirty_streams)) {
+    if (!list_empty(&l->tasks) || !list_empty(&l->jobs) || !list_empty(&l->dirty_streams)) {
         return true;
     }
     for (int phase = 0; phase < LOOP_PHASE_COUNT; phase++) {
@@ -89,6 +89,7 @@ static void loop_turn_end_cb(uv_prepare_t *prepare)
 {
     struct loop *l = container_of(prepare, struct loop, turn_end);
 
+    loop_run_jobs(l);
     loop_run_tasks(l);
     loop_run_hooks(l, LOOP_PHASE_WORK);
     loop_run_hooks(l, LOOP_PHASE_FLUSH);
@@ -173,6 +174,7 @@ int loop_new(struct loop **ret_loop)
         list_init(&l->hooks[phase]);
     }
     list_init(&l->tasks);
+    list_init(&l->jobs);
     list_init(&l->dirty_streams);
     list_init(&l->mboxes);
     list_init(&l->signals);
@@ -203,6 +205,7 @@ void loop_free(struct loop *l)
     kvs_assert(l->n_streams == 0);
     err = uv_loop_close(&l->uv);
     kvs_assert(err == 0); /* else somebody did not close */
+    loop_workers_fini(l);
     loop_free_chunks(l);
     kvs_free(l->read_buffer);
     kvs_free(l);

@@ -46,6 +46,8 @@ struct loop {
     struct list hooks[LOOP_PHASE_COUNT];
     struct list *hook_at; /* the hook that runs; if it is removed, the one before it */
     struct list tasks;
+    struct list jobs;             /* struct loop_job.node */
+    struct loop_workers *workers; /* NULL: none */
     struct list dirty_streams;
 
     struct timer_wheel wheel;
@@ -79,5 +81,8 @@ void loop_deliver_messages(struct loop *l);
 /* Frees what loop_free owns. */
 void loop_mboxes_fini(struct loop *l);
 void loop_signals_fini(struct loop *l);
+void loop_workers_fini(struct loop *l);
+
+void loop_run_jobs(struct loop *l);
 
 #endif

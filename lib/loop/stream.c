@@ -55,6 +55,9 @@ void stream_fail(struct stream *s, int err, const char *text)
     (void)snprintf(s->text, sizeof s->text, "%s", text);
     s->state = STREAM_CLOSING;
     list_remove(&s->dirty);
+    if (s->tls != NULL) {
+        (void)loop_job_cancel(&s->tls->job);
+    }
     loop_timer_stop(&s->timer);
     stream_connect_cancel(s);
     uv_close((uv_handle_t *)&s->tcp, stream_closed_cb);
@@ -136,6 +139,7 @@ static void stream_read_cb(uv_stream_t *uv, ssize_t n, const uv_buf_t *buf)
         return;
     }
     if (n < 0) {
+        stream_tls_catch_up(s);
         stream_fail(s, n == UV_EOF ? 0 : KVS_E_CLOSED, uv_strerror((int)n));
         return;
     }
@@ -367,6 +371,9 @@ void loop_flush_streams(struct loop *l)
 
     list_init(&dirty);
     list_splice_back(&dirty, &l->dirty_streams);
+    if (l->workers != NULL && dirty.next != dirty.prev) {
+        streams_send_in_parallel(l, &dirty);
+    }
     for (struct list *node = list_pop_front(&dirty); node != NULL; node = list_pop_front(&dirty)) {
         struct stream *s = list_entry(node, struct stream, dirty);
 

@@ -7,6 +7,7 @@
 
 #include "base/buf.h"
 #include "loop/loop_int.h"
+#include "loop/workers.h"
 
 typedef struct ssl_st SSL;
 typedef struct bio_st BIO;
@@ -60,8 +61,8 @@ KVS_MUST_USE int stream_queue_owned(struct stream_queue *q,
 /* Describes the first bytes in at most `max` pieces; returns how many. */
 unsigned stream_queue_peek(const struct stream_queue *q, uv_buf_t *bufs, unsigned max);
 
-/* Copies up to `max` first bytes to `to` and removes them. */
-size_t stream_queue_take(struct stream_queue *q, uint8_t *to, size_t max);
+/* Copies up to `max` bytes from `offset` on. */
+size_t stream_queue_read(const struct stream_queue *q, size_t offset, uint8_t *to, size_t max);
 
 /* Removes the first `len` bytes and releases owners. */
 void stream_queue_consume(struct stream_queue *q, size_t len);
@@ -144,6 +145,9 @@ struct tls_session {
     BIO_METHOD *sink; /* of the BIO into which ssl writes: to `cipher` while that is filled ... */
     struct buf aside; /* ... else here: answers to what came in, until the next flush */
     bool filling;
+    struct loop_job job; /* works on the input */
+    int why;             /* OpenSSL's result of that; the text of a failure is in the stream */
+    struct buf plain;    /* decrypted by it */
     uint8_t head[9]; /* the first bytes from a client: the headers of a record and a ClientHello */
     uint8_t head_len;
     struct buf cipher;  /* for the peer, being written; not moved while a write is pending */
@@ -171,6 +175,15 @@ void stream_tls_input(struct stream *s, const uint8_t *data, size_t len);
 
 /* Encrypts queued bytes into `cipher` (while no write of it is pending). False on failure. */
 bool stream_tls_fill(struct stream *s);
+
+/* The same from `*offset` of the queue, which stays as it is. Touches only the stream. */
+bool stream_tls_encrypt(struct stream *s, size_t *offset);
+
+/* Handles input that waits for the turn's batch now. */
+void stream_tls_catch_up(struct stream *s);
+
+/* stream_batch.c: `dirty` has struct stream.dirty, and keeps them. */
+void streams_send_in_parallel(struct loop *l, struct list *dirty);
 
 /* Says goodbye (close_notify) into the output. False if that was done before. */
 bool stream_tls_shutdown(struct stream *s);

@@ -212,17 +212,20 @@ void stream_queue_consume(struct stream_queue *q, size_t len)
     }
 }
 
-size_t stream_queue_take(struct stream_queue *q, uint8_t *to, size_t max)
+size_t stream_queue_read(const struct stream_queue *q, size_t offset, uint8_t *to, size_t max)
 {
     size_t taken = 0;
 
     for (unsigned i = 0; i < q->count && taken < max; i++) {
         const struct segment *s = queue_at(q, i);
-        size_t n = s->len < max - taken ? s->len : max - taken;
+        size_t skip = offset < s->len ? offset : s->len;
+        size_t n = s->len - skip < max - taken ? s->len - skip : max - taken;
 
-        memcpy(to + taken, s->data, n);
+        if (n > 0) {
+            memcpy(to + taken, s->data + skip, n);
+        }
+        offset -= skip;
         taken += n;
     }
-    stream_queue_consume(q, taken);
     return taken;
 }

@@ -16,9 +16,11 @@
 
 enum {
     TLS_RECORD_BYTES = 16 * 1024,
-    TLS_CIPHER_HIGH = 64 * 1024, /* encrypt ahead of the socket up to here */
-    TLS_HELLO_MAX = 32 * 1024,   /* real ones have about 2 kB */
+    TLS_CIPHER_HIGH = 112 * 1024, /* encrypt ahead of the socket up to here: seven records */
+    TLS_HELLO_MAX = 32 * 1024,    /* real ones have about 2 kB */
     TLS_DEBT_MAX_NS = 50 * 1000 * 1000,
+    TLS_HANDSHAKE_US = 1000,
+    TLS_DECRYPT_US = 4,
     TLS_NAMES_MAX = 64,
     TLS_EXPIRY_CHECK_MS = 60 * 60 * 1000, /* the wall clock may be set meanwhile */
 };
@@ -175,6 +177,7 @@ void stream_tls_free(struct stream *s)
     BIO_meth_free(t->sink);
     buf_fini(&t->aside);
     buf_fini(&t->cipher);
+    buf_fini(&t->plain);
     kvs_free(t->common_name);
     kvs_free(t->uid);
     for (size_t i = 0; i < s->peer.n_dns_names; i++) {
@@ -214,6 +217,14 @@ static void tls_failure_text(struct stream *s, const char *what, char *text, siz
         ERR_clear_error();
     } else {
         tls_error_text(text, size, what);
+    }
+}
+
+/* Looking is several times cheaper than clearing. */
+static void tls_clear_errors(void)
+{
+    if (ERR_peek_error() != 0) {
+        ERR_clear_error();
     }
 }
 
@@ -415,83 +426,91 @@ static void tls_limit_client(struct stream *s)
 
 /* ---- bytes ---- */
 
-static void tls_charge_handshake(struct loop *l, uint64_t begun_ns)
+static void tls_charge_handshake(struct loop *l, uint64_t used_ns)
 {
     uint64_t now_ns = clock_ns(loop_clock(l));
+    uint64_t begun_ns = now_ns - used_ns;
     uint64_t from_ns = l->handshakes_until_ns > begun_ns ? l->handshakes_until_ns : begun_ns;
-    uint64_t until_ns = from_ns + 2 * (now_ns - begun_ns);
+    uint64_t until_ns = from_ns + 2 * used_ns;
 
     l->handshakes_until_ns =
         until_ns < now_ns + TLS_DEBT_MAX_NS ? until_ns : now_ns + TLS_DEBT_MAX_NS;
 }
 
-void stream_tls_handshake(struct stream *s)
+/* Like tls_decrypt, this touches only the stream. */
+static void tls_handshake_compute(struct stream *s)
 {
-    uint64_t begun_ns = clock_ns(loop_clock(s->loop));
-    SSL *ssl = s->tls->ssl;
-    int ok;
-    int why;
+    struct tls_session *t = s->tls;
 
     ERR_clear_error();
-    ok = SSL_do_handshake(ssl);
-    why = SSL_get_error(ssl, ok);
-    if (SSL_is_server(ssl) == 1) {
-        tls_charge_handshake(s->loop, begun_ns);
-    }
-    stream_mark_dirty(s);
-    if (ok == 1) {
+    t->why = SSL_get_error(t->ssl, SSL_do_handshake(t->ssl));
+    t->why = t->why == SSL_ERROR_ZERO_RETURN ? SSL_ERROR_SSL : t->why;
+    if (t->why == SSL_ERROR_NONE) {
         tls_read_peer(s);
-        tls_limit_client(s);
-        stream_opened(s);
-    } else if (tls_is_failure(why) || why == SSL_ERROR_ZERO_RETURN) {
-        tls_fail(s, "TLS handshake");
+    } else if (tls_is_failure(t->why)) {
+        tls_failure_text(s, "TLS handshake", s->text, sizeof s->text);
     }
 }
 
-/* Decrypts into the loop's buffer, which the ciphertext has left. Returns how much; `ret_why` is
- * SSL_ERROR_NONE if there may be more, else OpenSSL's reason. */
-static size_t tls_decrypt(struct stream *s, int *ret_why)
-{
-    SSL *ssl = s->tls->ssl;
-    size_t len = 0;
-
-    *ret_why = SSL_ERROR_NONE;
-    while (len < READ_BUFFER_BYTES) {
-        int n;
-
-        ERR_clear_error();
-        n = SSL_read(ssl, s->loop->read_buffer + len, (int)(READ_BUFFER_BYTES - len));
-        if (n <= 0) {
-            *ret_why = SSL_get_error(ssl, n);
-            break;
-        }
-        len += (size_t)n;
-    }
-    return len;
-}
-
-/* All that has come, then what became of the connection. */
-static void tls_deliver(struct stream *s)
+static void tls_end_if_over(struct stream *s)
 {
     char text[sizeof s->text];
-    int why = SSL_ERROR_NONE;
 
-    while (s->state == STREAM_READY && why == SSL_ERROR_NONE) {
-        size_t len = tls_decrypt(s, &why);
-
-        if (tls_is_failure(why)) {
-            tls_failure_text(s, "TLS", text, sizeof text);
-        }
-        if (len > 0) {
-            s->ops->on_data(s->ctx, view_make(s->loop->read_buffer, len));
-        }
-    }
-    if (why == SSL_ERROR_ZERO_RETURN) {
+    if (s->tls->why == SSL_ERROR_ZERO_RETURN) {
         stream_fail(s, 0, "end of file");
-    } else if (tls_is_failure(why)) {
+    } else if (tls_is_failure(s->tls->why)) {
+        memcpy(text, s->text, sizeof text);
         tls_send_alert(s);
         stream_fail(s, KVS_E_TLS, text);
     }
+}
+
+static void tls_handshake_finish(struct stream *s)
+{
+    stream_mark_dirty(s);
+    if (s->tls->why == SSL_ERROR_NONE) {
+        tls_limit_client(s);
+        stream_opened(s);
+    }
+    tls_end_if_over(s);
+}
+
+void stream_tls_handshake(struct stream *s)
+{
+    uint64_t begun_ns = clock_ns(loop_clock(s->loop));
+
+    tls_handshake_compute(s);
+    if (SSL_is_server(s->tls->ssl) == 1) {
+        tls_charge_handshake(s->loop, clock_ns(loop_clock(s->loop)) - begun_ns);
+    }
+    tls_handshake_finish(s);
+}
+
+/* Returns how much. `why` is SSL_ERROR_NONE if there may be more, else OpenSSL's reason. */
+static size_t tls_decrypt(struct stream *s, uint8_t *to, size_t room)
+{
+    struct tls_session *t = s->tls;
+    size_t len = 0;
+
+    t->why = SSL_ERROR_NONE;
+    while (len < room && t->why == SSL_ERROR_NONE) {
+        int n;
+
+        tls_clear_errors();
+        n = SSL_read(t->ssl, to + len, (int)(room - len));
+        if (n <= 0) {
+            t->why = SSL_get_error(t->ssl, n);
+            break;
+        }
+        len += (size_t)n;
+        if (BIO_pending(t->in) == 0 && SSL_has_pending(t->ssl) == 0) {
+            t->why = SSL_ERROR_WANT_READ;
+        }
+    }
+    if (tls_is_failure(t->why)) {
+        tls_failure_text(s, "TLS", s->text, sizeof s->text);
+    }
+    return len;
 }
 
 /* OpenSSL allocates what the header of a ClientHello announces, up to 128 KiB, before any of it has
@@ -524,6 +543,95 @@ static void tls_release_input(struct tls_session *t)
     }
 }
 
+/* All that has come, then what became of the connection. The ciphertext has left the loop's buffer.
+ */
+static void tls_deliver(struct stream *s)
+{
+    struct tls_session *t = s->tls;
+
+    if (s->state != STREAM_READY) {
+        return;
+    }
+    if (t->plain.len > 0) {
+        s->ops->on_data(s->ctx, buf_view(&t->plain));
+    }
+    buf_fini(&t->plain);
+    while (s->state == STREAM_READY && t->why == SSL_ERROR_NONE) {
+        size_t len = tls_decrypt(s, s->loop->read_buffer, READ_BUFFER_BYTES);
+
+        if (len > 0) {
+            s->ops->on_data(s->ctx, view_make(s->loop->read_buffer, len));
+        }
+    }
+    tls_end_if_over(s);
+    if (s->state != STREAM_CLOSING) {
+        tls_release_input(t);
+    }
+    if (t->aside.len > 0) {
+        stream_mark_dirty(s); /* a key update, an alert */
+    }
+}
+
+static void tls_take_input(struct stream *s)
+{
+    s->tls->why = SSL_ERROR_NONE;
+    if (s->state == STREAM_HANDSHAKE) {
+        stream_tls_handshake(s);
+    }
+    tls_deliver(s);
+}
+
+void stream_tls_catch_up(struct stream *s)
+{
+    if (s->tls != NULL && loop_job_cancel(&s->tls->job)) {
+        tls_take_input(s);
+    }
+}
+
+static void tls_job_run(struct loop_job *j)
+{
+    struct tls_session *t = container_of(j, struct tls_session, job);
+
+    if (t->stream->state == STREAM_HANDSHAKE) {
+        tls_handshake_compute(t->stream);
+    } else if (buf_reserve(&t->plain, BIO_ctrl_pending(t->in)) != NULL) {
+        t->plain.len = tls_decrypt(t->stream, t->plain.data, t->plain.capacity);
+    }
+}
+
+static void tls_job_done(struct loop_job *j)
+{
+    struct stream *s = container_of(j, struct tls_session, job)->stream;
+    unsigned n_threads = loop_workers_stats(s->loop).n_started + 1;
+
+    if (s->state == STREAM_HANDSHAKE && !j->has_run) {
+        loop_job_post(s->loop, j);
+    } else if (s->state == STREAM_HANDSHAKE) {
+        tls_charge_handshake(s->loop, j->cpu_ns / n_threads);
+        tls_handshake_finish(s);
+    }
+    tls_deliver(s);
+}
+
+/* Leaves the input to the turn's batch. Not while more keeps coming: the owner may want a pause. */
+static bool tls_defer_input(struct stream *s, size_t len)
+{
+    struct tls_session *t = s->tls;
+    bool is_handshake = s->state == STREAM_HANDSHAKE;
+
+    if (s->loop->workers == NULL || loop_job_cancel(&t->job) || len == READ_BUFFER_BYTES ||
+        SSL_is_server(t->ssl) != 1 || (is_handshake && tls_context_has_named(t->context))) {
+        return false;
+    }
+    t->why = SSL_ERROR_NONE;
+    t->job = (struct loop_job){.run = tls_job_run,
+                               .done = tls_job_done,
+                               .cost_us = is_handshake ? TLS_HANDSHAKE_US : TLS_DECRYPT_US,
+                               .is_metered = is_handshake};
+    loop_job_post(s->loop, &t->job);
+    return true;
+}
+
 void stream_tls_input(struct stream *s, const uint8_t *data, size_t len)
 {
     kvs_assert(len <= READ_BUFFER_BYTES);
@@ -535,17 +643,8 @@ void stream_tls_input(struct stream *s, const uint8_t *data, size_t len)
         stream_fail(s, KVS_E_NOMEM, "out of memory");
         return;
     }
-    if (s->state == STREAM_HANDSHAKE) {
-        stream_tls_handshake(s);
-    }
-    if (s->state == STREAM_READY) {
-        tls_deliver(s);
-        if (s->state != STREAM_CLOSING) {
-            tls_release_input(s->tls);
-        }
-        if (s->state != STREAM_CLOSING && s->tls->aside.len > 0) {
-            stream_mark_dirty(s); /* a key update, an alert */
-        }
+    if (!tls_defer_input(s, len)) {
+        tls_take_input(s);
     }
 }
 
@@ -572,29 +671,49 @@ static bool tls_write(struct tls_session *t, const uint8_t *data, size_t len)
 {
     bool ok;
 
-    ERR_clear_error();
+    tls_clear_errors();
     t->filling = true;
     ok = SSL_write(t->ssl, data, (int)len) == (int)len;
     t->filling = false;
     return ok;
 }
 
+bool stream_tls_encrypt(struct stream *s, size_t *offset)
+{
+    uint8_t record[TLS_RECORD_BYTES];
+    bool ok = true;
+
+    /* Doubling would reach the size at which malloc maps fresh pages each time. */
+    if (s->out.bytes - *offset > TLS_RECORD_BYTES && s->tls->cipher.data == NULL) {
+        size_t room = TLS_CIPHER_HIGH + TLS_RECORD_BYTES / 2;
+
+        s->tls->cipher.data = kvs_malloc(room);
+        s->tls->cipher.capacity = s->tls->cipher.data == NULL ? 0 : room;
+    }
+    while (ok && *offset < s->out.bytes && s->tls->cipher.len < TLS_CIPHER_HIGH) {
+        size_t len = stream_queue_read(&s->out, *offset, record, sizeof record);
+
+        ok = tls_write(s->tls, record, len);
+        *offset += len;
+    }
+    return ok;
+}
+
 bool stream_tls_fill(struct stream *s)
 {
-    struct tls_session *t = s->tls;
-    uint8_t *scratch = s->loop->read_buffer; /* free at the end of a turn */
+    size_t n_encrypted = 0;
 
     kvs_assert(s->write_len == 0);
     if (!tls_take_aside(s)) {
         return false;
     }
-    while (s->state >= STREAM_READY && s->out.bytes > 0 && t->cipher.len < TLS_CIPHER_HIGH) {
-        size_t len = stream_queue_take(&s->out, scratch, TLS_RECORD_BYTES);
-
-        if (!tls_write(t, scratch, len)) {
-            tls_fail(s, "TLS");
-            return false;
-        }
+    if (s->state >= STREAM_READY && s->tls->cipher.len < TLS_KEPT_BYTES &&
+        !stream_tls_encrypt(s, &n_encrypted)) {
+        tls_fail(s, "TLS");
+        return false;
+    }
+    if (n_encrypted > 0) {
+        stream_queue_consume(&s->out, n_encrypted);
     }
     return true;
 }

@@ -201,6 +201,11 @@ static int tls_build(struct tls_context *t, struct kvs_error *error)
     (void)SSL_CTX_set_mode(ctx, SSL_MODE_RELEASE_BUFFERS | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
     (void)SSL_CTX_set_options(ctx, SSL_OP_NO_COMPRESSION | SSL_OP_NO_RENEGOTIATION |
                                        SSL_OP_CIPHER_SERVER_PREFERENCE);
+    /* The order of Go's servers. AES-128 encrypts a large list a fifth faster than AES-256. */
+    if (t->server && o->policy != NULL) {
+        (void)SSL_CTX_set_ciphersuites(
+            ctx, "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256");
+    }
     if (!tls_set_versions(ctx, o)) {
         err = tls_error(error, "TLS versions", NULL);
     } else if (o->ciphers != NULL && SSL_CTX_set_cipher_list(ctx, o->ciphers) != 1) {
@@ -489,4 +494,9 @@ unsigned tls_context_reloads(const struct tls_context *t)
 unsigned tls_context_reload_failures(const struct tls_context *t)
 {
     return t->reload_failures;
+}
+
+bool tls_context_has_named(const struct tls_context *t)
+{
+    return t->named != NULL;
 }

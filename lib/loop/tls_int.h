@@ -18,6 +18,9 @@ SSL *tls_context_session(struct tls_context *t);
 
 const struct tls_options *tls_context_options(const struct tls_context *t);
 
+/* True if a handshake chooses among certificates by name, which may reload them. */
+bool tls_context_has_named(const struct tls_context *t);
+
 /* For as long as a session refers to it; undone by tls_context_free. Returns `t`. */
 struct tls_context *tls_context_ref(struct tls_context *t);
 

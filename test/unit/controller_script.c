@@ -266,7 +266,7 @@ static void script_patch(struct script *s, char *rest)
     if (item == NULL) {
         fail_msg("%s:%u: there is no %s %s", s->file, s->line, resource, key);
     }
-    assert_int_equal(kube_json_read_into(doc, rcbuf_view(item->json), &limits, &object, NULL), 0);
+    assert_int_equal(kube_json_read_into(doc, kube_item_json(item), &limits, &object, NULL), 0);
     assert_int_equal(kube_patch_merge(doc, object, script_yaml(s, doc, yaml), NULL), 0);
     script_put_object(s, doc, resource, key, object);
     yyjson_mut_doc_free(doc);
@@ -469,7 +469,7 @@ static void script_show_put(struct script *s, const char *path, const char *body
     yyjson_mut_val *patch;
 
     assert_non_null(item);
-    assert_int_equal(kube_json_read_into(doc, rcbuf_view(item->json), &limits, &before, NULL), 0);
+    assert_int_equal(kube_json_read_into(doc, kube_item_json(item), &limits, &before, NULL), 0);
     assert_int_equal(kube_json_read_into(doc, view_str(body), &limits, &after, NULL), 0);
     drop_nulls(before);
     drop_nulls(after);

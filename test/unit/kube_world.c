@@ -278,11 +278,10 @@ world_write(struct world_call *c, const struct kube_route *route, struct kube_ru
         kube_status_not_found(&c->status, route->resource, route->name);
         return;
     } else if (route->action == KUBE_ACTION_GET) {
-        buf_append_view(&c->json, rcbuf_view(item->json));
+        buf_append_view(&c->json, kube_item_json(item));
         return;
     } else {
-        err =
-            world_change(c, route, rules, world_read(rules->doc, rcbuf_view(item->json)), &object);
+        err = world_change(c, route, rules, world_read(rules->doc, kube_item_json(item)), &object);
     }
     if (err != 0) {
         return;
@@ -291,7 +290,7 @@ world_write(struct world_call *c, const struct kube_route *route, struct kube_ru
         world_normalise(rules->doc, route->resource, object);
         world_store(w, cache, object);
         item = kube_cache_get(cache, view_str(key));
-        buf_append_view(&c->json, rcbuf_view(item->json));
+        buf_append_view(&c->json, kube_item_json(item));
     } else {
         w->revision++;
         assert_int_equal(kube_cache_apply_delete(cache, view_str(key), w->revision), 0);

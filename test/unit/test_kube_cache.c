@@ -112,7 +112,7 @@ static void test_item(void **state)
 
     assert_true(view_equal_str(item->namespace, "ns"));
     assert_true(view_equal_str(item->name, "p"));
-    assert_true(view_equal_str(rcbuf_view(item->json),
+    assert_true(view_equal_str(kube_item_json(item),
                                "{\"metadata\":{\"name\":\"p\",\"namespace\":\"ns\",\"uid\":\"u\","
                                "\"resourceVersion\":\"42\",\"labels\":{\"b\":\"2\",\"a\":\"1\"}},"
                                "\"spec\":{\"nodeName\":\"node-7\"}}"));
@@ -164,8 +164,8 @@ static void test_item_revision(void **state)
         quoted(cases[i].stored, stored, sizeof stored);
         quoted(cases[i].shown, shown, sizeof shown);
         assert_int_equal(kube_item_new(f->pods, view_str("ns/a"), view_str(stored), 7, &item), 0);
-        assert_int_equal(item->json->len, strlen(shown));
-        assert_memory_equal(item->json->data, shown, strlen(shown));
+        assert_int_equal(item->json.len, strlen(shown));
+        assert_memory_equal(kube_item_json(item).data, shown, strlen(shown));
         kube_item_unref(item);
     }
 }
@@ -227,7 +227,7 @@ static void test_item_of_an_earlier_release(void **state)
         quoted(texts[i][0], stored, sizeof stored);
         quoted(texts[i][1], want, sizeof want);
         assert_int_equal(kube_item_new(f->pods, view_str("ns/p"), view_str(stored), 3, &item), 0);
-        assert_non_null(memmem(item->json->data, item->json->len, want, strlen(want)));
+        assert_non_null(memmem(kube_item_json(item).data, item->json.len, want, strlen(want)));
         assert_int_equal(item->revision, 3);
         kube_item_unref(item);
     }
@@ -391,7 +391,7 @@ static void test_patience_ends(void **state)
     load(f, 1);
     assert_int_equal(kube_cache_watch_open(&f->cache, &w, 1, readable), 0);
     put(f, "ns/a", 2);
-    f->cache.patience = 3 * WINDOW * kube_cache_get(&f->cache, view_str("ns/a"))->json->len;
+    f->cache.patience = 3 * WINDOW * kube_cache_get(&f->cache, view_str("ns/a"))->json.len;
     for (uint64_t i = 1; !kube_cache_watch_expired(&f->cache, &w); i++) {
         assert_true(i <= 8 * WINDOW);
         put(f, "ns/a", 2 + i);

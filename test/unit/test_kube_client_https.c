@@ -304,7 +304,7 @@ static void lists_in_pages_then_follows(void **state)
     fixture_wait(&fx, cache()->revision == 106);
     assert_true(cache_has("ns/a", 105) && cache_has("ns/b", 0) && cache_has("ns/d", 104));
     /* An item of a list is what an item of a watch is. */
-    assert_non_null(memmem(kube_cache_get(cache(), view_str("ns/c"))->json->data, 40,
+    assert_non_null(memmem(kube_cache_get(cache(), view_str("ns/c"))->json.bytes->data, 40,
                            "\"kind\":\"ConfigMap\"", 18));
     kube_cache_check(cache());
 }

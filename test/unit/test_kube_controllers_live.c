@@ -35,7 +35,7 @@ static bool says(const char *resource, const char *key, const char *text)
     struct kvs_view json;
 
     assert_non_null(item);
-    json = rcbuf_view(item->json);
+    json = kube_item_json(item);
     return memmem(json.data, json.len, text, strlen(text)) != NULL;
 }
 
@@ -157,7 +157,7 @@ static void put_pods(unsigned from, unsigned to)
 
 static size_t count_text(const struct kube_item *item, const char *text)
 {
-    struct kvs_view json = rcbuf_view(item->json);
+    struct kvs_view json = kube_item_json(item);
     const char *at = json.data;
     const char *end = at + json.len;
     size_t n = 0;

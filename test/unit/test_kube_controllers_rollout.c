@@ -42,7 +42,7 @@ static yyjson_mut_doc *read_item(const struct kube_item *item)
     const struct kube_json_limits limits = kube_json_limits_default();
     yyjson_mut_doc *doc = NULL;
 
-    assert_int_equal(kube_json_read(rcbuf_view(item->json), &limits, kube_json_heap(), &doc, NULL),
+    assert_int_equal(kube_json_read(kube_item_json(item), &limits, kube_json_heap(), &doc, NULL),
                      0);
     return doc;
 }
@@ -226,7 +226,7 @@ assert_says(struct kube_world *w, const char *resource, const char *key, const c
     struct kvs_view json;
 
     assert_non_null(item);
-    json = rcbuf_view(item->json);
+    json = kube_item_json(item);
     if (memmem(json.data, json.len, text, strlen(text)) == NULL) {
         print_message("%.*s\n", (int)json.len, (const char *)json.data);
         fail_msg("%s %s has no %s", resource, key, text);
@@ -362,8 +362,8 @@ static void says_what_is_refused(void **state)
     w->refuse = NULL;
     world_advance(w, 3600000);
     assert_rolled_out(w, 100);
-    assert_int_equal(memmem(rcbuf_view(world_item(w, "deployments", "a/web")->json).data,
-                            rcbuf_view(world_item(w, "deployments", "a/web")->json).len,
+    assert_int_equal(memmem(kube_item_json(world_item(w, "deployments", "a/web")).data,
+                            kube_item_json(world_item(w, "deployments", "a/web")).len,
                             "ReplicaFailure", 14),
                      NULL);
 }

@@ -129,8 +129,8 @@ static void test_items(void **state)
     assert_int_equal(kube_convert_item(core, item, &same), 0);
     assert_ptr_equal(same, item);
     assert_int_equal(kube_convert_item(events, item, &other), 0);
-    assert_non_null(memmem(rcbuf_view(other->json).data, rcbuf_view(other->json).len,
-                           "\"note\":\"hello\"", 14));
+    assert_non_null(
+        memmem(kube_item_json(other).data, kube_item_json(other).len, "\"note\":\"hello\"", 14));
     assert_int_equal(other->revision, 7);
     kube_item_unref(other);
     kube_item_unref(same);
@@ -154,8 +154,7 @@ static void test_protobuf_values(void **state)
     assert_int_equal(
         kube_proto_encode(&value, kube_kind_message(kind), yyjson_mut_doc_get_root(doc)), 0);
     assert_int_equal(kube_item_new(r, view_str("ns/c"), buf_view(&value), 9, &item), 0);
-    assert_non_null(
-        memmem(rcbuf_view(item->json).data, rcbuf_view(item->json).len, "\"a\":\"b\"", 7));
+    assert_non_null(memmem(kube_item_json(item).data, kube_item_json(item).len, "\"a\":\"b\"", 7));
     assert_int_equal(kube_item_proto(item, &proto), 0);
     assert_true(rcbuf_view(proto).len > 0);
     kube_item_unref(item);

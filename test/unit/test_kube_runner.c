@@ -37,7 +37,7 @@ static int tear_down(void **state)
 
 static bool has_text(const struct kube_item *item, const char *text)
 {
-    struct kvs_view json = rcbuf_view(item->json);
+    struct kvs_view json = kube_item_json(item);
 
     return memmem(json.data, json.len, text, strlen(text)) != NULL;
 }

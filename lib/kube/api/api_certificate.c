@@ -368,7 +368,7 @@ int api_certificate_prepare(struct api_call *c)
     if (item == NULL) {
         return 0; /* the registry reports it */
     }
-    if (kube_json_read(rcbuf_view(item->json), &limits, kube_json_heap(), &doc, NULL) != 0) {
+    if (kube_json_read(kube_item_json(item), &limits, kube_json_heap(), &doc, NULL) != 0) {
         return KVS_E_NOMEM; /* the JSON is known to be valid */
     }
     err = signer_allows(

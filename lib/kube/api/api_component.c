@@ -31,7 +31,7 @@ static bool component_leads(const struct kube_api *api, const char *lease)
     bool leads;
 
     if (item == NULL ||
-        kube_json_read(rcbuf_view(item->json), &limits, kube_json_heap(), &doc, NULL) != 0) {
+        kube_json_read(kube_item_json(item), &limits, kube_json_heap(), &doc, NULL) != 0) {
         return false;
     }
     spec = kube_json_get(yyjson_mut_doc_get_root(doc), "spec");

@@ -38,7 +38,7 @@ static struct kvs_view *flow_texts(const struct kube_cache *cache)
     const struct kube_item *item;
 
     for (size_t i = 0; texts != NULL && (item = kube_cache_next(cache, &at, all)) != NULL; i++) {
-        texts[i] = rcbuf_view(item->json);
+        texts[i] = kube_item_json(item);
     }
     return texts;
 }

@@ -166,7 +166,7 @@ struct api_call {
     bool has_begun;            /* api_begin */
     bool is_late;              /* api_give_up: what comes now, nobody hears */
     unsigned *inflight;        /* counts this call; NULL: not yet, or no more */
-    struct buf *yaml;          /* the answer, if a worker has made it; NULL: none has */
+    struct buf *encoded; /* the response in YAML or protobuf, if a worker has made it; else NULL */
     /* Of an answer in pieces: */
     struct kube_json_indent indent;
     struct buf indented;
@@ -260,14 +260,19 @@ void api_close_if_unused(struct kube_api *api);
 /* False if the object does not fit its type, or there is no memory. */
 bool api_proto_object(struct kvs_view json, struct buf *to);
 bool api_proto_event(const char *type, struct kvs_view json, struct buf *to);
+/* The same for an item of `r`, which is encoded once for all watches. */
+bool api_proto_item_event(const char *type,
+                          const struct kube_resource *r,
+                          struct kube_item *item,
+                          struct buf *to);
 /* A list: its beginning, told the sum of its items' bytes; then each item's head and message; then
  * kube_proto_end. KVS_E_NOMEM. */
 KVS_MUST_USE int api_proto_list_begin(const struct kube_resource *r,
                                       const struct kube_list_facts *facts,
                                       size_t items_bytes,
                                       struct buf *to);
-size_t api_proto_item_bytes(const struct rcbuf *message);
-void api_proto_item_head(const struct rcbuf *message, struct buf *to);
+size_t api_proto_item_bytes(const struct kube_item *item);
+void api_proto_item_head(const struct kube_item *item, struct buf *to);
 
 /* False if it is to be a Table with something in its rows that there is not: `status` is set. */
 bool api_table_check(const struct api_call *c, struct kube_status *status);
@@ -276,6 +281,8 @@ void api_table_object(struct api_call *c, struct kvs_view object, struct buf *to
 /* A Table in pieces: its beginning, a row for each item with commas between them, "]}". */
 void api_table_begin(struct api_call *c, const struct kube_list_facts *facts, struct buf *to);
 void api_table_row(struct api_call *c, struct kvs_view object, struct buf *to);
+/* The same, cached in the item. */
+void api_table_item(struct api_call *c, struct kube_item *item, struct buf *to);
 void api_table_write(struct api_call *c,
                      struct kube_item *const *items,
                      size_t n,

@@ -26,10 +26,10 @@
 #include "kube/object/kinds/convert.h"
 
 enum {
-    PIECE = 500,                      /* objects looked at in one turn of the loop */
-    ENCODED_COSTS = 9,                /* as much as so many more */
-    ENCODED_BYTES_PER_COST = 2048,    /* and one more for so many of its bytes */
-    QUEUE_BYTES = 4 * RPC_QUEUE_HIGH, /* references: it is not memory that this costs */
+    PIECE = 500,                   /* objects looked at in one turn of the loop */
+    ENCODED_COSTS = 9,             /* as much as so many more */
+    ENCODED_BYTES_PER_COST = 2048, /* and one more for so many of its bytes */
+    QUEUE_BYTES = 4 * RPC_QUEUE_HIGH,
 };
 
 static void api_list_continue(struct rpc_call *call);
@@ -43,6 +43,7 @@ static void api_list_free(struct api_list_call *l)
     kube_filter_fini(&l->filter);
     buf_fini(&l->type);
     buf_fini(&l->tail);
+    buf_fini(&l->scratch);
     kvs_free(l);
 }
 
@@ -80,7 +81,7 @@ static void api_list_pace(struct rpc_call *call,
 
 static void api_list_spend(size_t *budget, const struct kube_item *item)
 {
-    size_t cost = ENCODED_COSTS + item->json->len / ENCODED_BYTES_PER_COST;
+    size_t cost = ENCODED_COSTS + item->json.len / ENCODED_BYTES_PER_COST;
 
     *budget -= *budget < cost ? *budget : cost;
 }
@@ -95,8 +96,9 @@ static int api_list_shape(struct api_list_call *l,
     bool is_unshaped = l->call->route.resource->custom != NULL && item->shapes == NULL;
     int err = api_shape_item(l->call, item, ret);
 
-    if (err == 0 && (*ret != item || is_unshaped || l->call->format == API_TABLE ||
-                     l->call->text != API_COMPACT || l->call->gzip != NULL)) {
+    if (err == 0 &&
+        (*ret != item || is_unshaped || (l->call->format == API_TABLE && item->row == NULL) ||
+         l->call->text != API_COMPACT || l->call->gzip != NULL)) {
         api_list_spend(budget, item);
     }
     return err;
@@ -104,39 +106,41 @@ static int api_list_shape(struct api_list_call *l,
 
 /* --- sending ---------------------------------------------------------------------------------- */
 
-static int api_list_write_proto(struct api_call *c, struct kube_item *item)
+/* Moves `bytes`; NULL if they could not be made. */
+static int
+api_list_write(struct api_list_call *l, struct kvs_view head, struct rcbuf *bytes, size_t skip)
 {
-    struct rcbuf *message;
-    struct buf head;
-    int err = kube_item_proto(item, &message); /* it is there */
+    int err = bytes == NULL || l->scratch.failed ? KVS_E_NOMEM
+                                                 : api_write_rcbuf(l->call, head, bytes, skip);
+
+    rcbuf_unref(bytes);
+    return err;
+}
+
+static int api_list_write_proto(struct api_list_call *l, struct kube_item *item)
+{
+    int err = kube_item_proto(item);
 
     if (err != 0) {
         return err;
     }
-    buf_init(&head);
-    api_proto_item_head(message, &head);
-    err = head.failed ? KVS_E_NOMEM : api_write_rcbuf(c, buf_view(&head), message, 0);
-    buf_fini(&head);
-    return err;
+    buf_clear(&l->scratch);
+    api_proto_item_head(item, &l->scratch);
+    return api_list_write(l, buf_view(&l->scratch), kube_packed_share(&item->proto), 0);
 }
 
-static int api_list_write_row(struct api_list_call *l, const struct kube_item *item)
+static int api_list_write_row(struct api_list_call *l, struct kube_item *item)
 {
-    struct buf row;
-    int err;
-
-    buf_init(&row);
-    buf_append_str(&row, l->n_sent > 0 ? "," : "");
-    api_table_row(l->call, rcbuf_view(item->json), &row);
-    err = row.failed ? KVS_E_NOMEM : api_write(l->call, buf_view(&row));
-    buf_fini(&row);
-    return err;
+    buf_clear(&l->scratch);
+    buf_append_str(&l->scratch, l->n_sent > 0 ? "," : "");
+    api_table_item(l->call, item, &l->scratch);
+    return api_list_write(l, view_make("", 0), rcbuf_copy(buf_view(&l->scratch)), 0);
 }
 
-static int api_list_write_yaml(struct api_list_call *l, const struct kube_item *item)
+static int api_list_write_yaml(struct api_list_call *l, struct kube_item *item)
 {
     bool is_table = l->call->format == API_TABLE;
-    struct kvs_view json = rcbuf_view(item->json);
+    struct kvs_view json = kube_item_json(item);
     struct buf text;
     struct buf row;
     int err;
@@ -144,7 +148,7 @@ static int api_list_write_yaml(struct api_list_call *l, const struct kube_item *
     buf_init(&text);
     buf_init(&row);
     if (is_table) {
-        api_table_row(l->call, json, &row);
+        api_table_item(l->call, item, &row);
         json = buf_view(&row);
     }
     api_yaml_item(json, is_table || l->call->is_partial, &text);
@@ -157,20 +161,21 @@ static int api_list_write_yaml(struct api_list_call *l, const struct kube_item *
 /* The list says of which kind its items are. */
 static int api_list_write_json(struct api_list_call *l, const struct kube_item *item)
 {
-    size_t skip = kube_list_typed(rcbuf_view(item->json), buf_view(&l->type));
+    struct rcbuf *json = kube_packed_share(&item->json);
+    size_t skip = json == NULL ? 0 : kube_list_typed(rcbuf_view(json), buf_view(&l->type));
     const char *head = l->n_sent > 0 ? ",{" : "{";
 
-    return api_write_rcbuf(l->call, view_make(head, strlen(head) - (skip == 0)), item->json, skip);
+    return api_list_write(l, view_make(head, strlen(head) - (skip == 0)), json, skip);
 }
 
 /* In JSON a comma and the text; in a table a row; in protobuf a field with the message. */
 static int api_list_write_item(struct api_list_call *l, struct kube_item *item)
 {
     if (l->call->format == API_PROTO) {
-        return api_list_write_proto(l->call, item);
+        return api_list_write_proto(l, item);
     }
     if (l->call->text == API_YAML) {
-        return l->call->format != API_TABLE && item->json->len >= KUBE_LARGE_BYTES
+        return l->call->format != API_TABLE && item->json.len >= KUBE_LARGE_BYTES
                    ? api_list_yaml_start(l, item, api_list_continue)
                    : api_list_write_yaml(l, item);
     }
@@ -179,16 +184,16 @@ static int api_list_write_item(struct api_list_call *l, struct kube_item *item)
 }
 
 /* The audit log has the list in JSON, whatever the client takes. */
-static void api_list_record_item(struct api_list_call *l, const struct kube_item *item)
+static void api_list_record_item(struct api_list_call *l, struct kube_item *item)
 {
-    struct kvs_view json = rcbuf_view(item->json);
+    struct kvs_view json = kube_item_json(item);
     struct buf row;
     size_t skip;
 
     buf_init(&row);
     buf_append_str(&row, l->n_sent > 0 ? "," : "");
     if (l->call->format == API_TABLE) {
-        api_table_row(l->call, json, &row);
+        api_table_item(l->call, item, &row);
     } else {
         skip = kube_list_typed(json, buf_view(&l->type));
         buf_append_str(&row, skip > 0 ? "{" : "");
@@ -396,33 +401,28 @@ static void api_list_send(struct api_list_call *l)
     buf_fini(&head);
 }
 
-/* Its share in the size of the list. In protobuf that is told beforehand, so what nobody has asked
- * for yet is encoded now; an object that does not fit its type makes it a list in JSON. */
-static int api_list_measure_item(struct api_list_call *l, struct kube_item *item, size_t *budget)
+/* Its share in the size of the list. In protobuf the size is sent first, so items that are not
+ * encoded yet are added to `batch`. */
+static int api_list_measure_item(struct api_list_call *l,
+                                 struct kube_item *item,
+                                 size_t *budget,
+                                 struct api_list_batch *batch)
 {
     struct kube_item *shaped;
-    struct rcbuf *message;
     int err;
 
     if (l->call->format != API_PROTO) {
-        l->bytes += item->json->len;
+        l->bytes += item->json.len;
         return 0;
     }
-    if (item->proto == NULL) {
-        api_list_spend(budget, item);
-    }
     err = api_list_shape(l, item, budget, &shaped);
-    if (err != 0) {
-        return err;
+    if (err == 0 && shaped->proto.bytes == NULL) {
+        api_list_spend(budget, item);
+        batch->at[batch->n++].item = shaped;
+    } else if (err == 0) {
+        l->bytes += api_proto_item_bytes(shaped);
+        kube_item_unref(shaped);
     }
-    err = kube_item_proto(shaped, &message);
-    if (err == 0) {
-        l->bytes += api_proto_item_bytes(message);
-    } else if (err != KVS_E_NOMEM) {
-        l->call->format = API_JSON;
-        err = 0;
-    }
-    kube_item_unref(shaped);
     return err;
 }
 
@@ -440,6 +440,7 @@ static void api_list_measure_piece(struct rpc_call *call)
 {
     struct api_list_call *l = rpc_call_user(call);
     struct kube_page *p = &l->page;
+    struct api_list_batch batch = {0};
     size_t budget = PIECE;
     struct kube_item *item;
     int err = 0;
@@ -448,9 +449,11 @@ static void api_list_measure_piece(struct rpc_call *call)
         api_list_drop(l);
         return;
     }
-    while (err == 0 && (item = kube_page_next(p, &budget)) != NULL) {
-        err = api_list_measure_item(l, item, &budget);
+    while (err == 0 && batch.n < ARRAY_LEN(batch.at) &&
+           (item = kube_page_next(p, &budget)) != NULL) {
+        err = api_list_measure_item(l, item, &budget, &batch);
     }
+    err = api_list_encode(l, &batch) != 0 ? KVS_E_NOMEM : err;
     err = err == 0 ? p->status : err;
     if (err == 0 && !p->ended &&
         (p->limit > 0 || l->call->format == API_PROTO || l->call->text == API_YAML)) {

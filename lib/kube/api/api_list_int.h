@@ -22,6 +22,7 @@ struct api_list_call {
     struct api_list_yaml *yaml;            /* the item that a worker is writing; NULL: none */
     struct buf type;                       /* the prefix of each item that is omitted */
     struct buf tail;                       /* in YAML, the text after the items */
+    struct buf scratch;
     /* While a webhook converts the objects: */
     struct api_batch *batch;
     struct kube_item **converted; /* a reference each */
@@ -42,6 +43,20 @@ KVS_MUST_USE int api_list_yaml_start(struct api_list_call *l,
                                      void (*go_on)(struct rpc_call *call));
 /* Call it before the list is freed. Harmless if no worker has an item. */
 void api_list_yaml_cancel(struct api_list_call *l);
+
+/* Items to encode as protobuf, a reference each. */
+struct api_list_batch {
+    size_t n;
+    struct {
+        struct kube_item *item;
+        struct rcbuf *proto;
+        int err;
+    } at[64];
+};
+
+/* Encodes them in parallel, adds their size to the list's, and drops the references. An object that
+ * does not fit its type makes it a list in JSON. KVS_E_NOMEM. */
+KVS_MUST_USE int api_list_encode(struct api_list_call *l, struct api_list_batch *batch);
 
 /* The first pass. */
 void api_list_measure(struct rpc_call *call);

@@ -63,7 +63,7 @@ int api_list_yaml_start(struct api_list_call *l,
                                 .api = l->call->api,
                                 .list = l,
                                 .go_on = go_on,
-                                .json = rcbuf_ref(item->json),
+                                .json = rcbuf_ref(item->json.bytes), /* too large to be packed */
                                 .is_typed = l->call->is_partial};
     buf_init(&y->text);
     l->yaml = y;

@@ -84,6 +84,16 @@ static void metrics_load(const struct kube_api *api, struct buf *to)
                     "[ALPHA] Number of events sent in watch clients", m->watch_events);
 }
 
+static void metrics_workers(const struct loop *loop, struct buf *to)
+{
+    static const char name[] = "keelson_parallel_cpu_seconds_total";
+    struct loop_workers_stats stats = loop_workers_stats(loop);
+
+    metrics_gauge(to, "keelson_workers", "Worker threads that have started.", stats.n_started);
+    metrics_head(to, name, "counter", "CPU time of work that any thread could take.");
+    metrics_f64(to, name, NULL, (double)stats.parallel_ns / 1e9);
+}
+
 /* `size_bytes` is negative if unknown. */
 static void metrics_reply(struct api_call *c, int64_t size_bytes)
 {
@@ -95,6 +105,7 @@ static void metrics_reply(struct api_call *c, int64_t size_bytes)
     buf_init(&page);
     api_metrics_write(&api->metrics, &page);
     metrics_load(api, &page);
+    metrics_workers(api->loop, &page);
     metrics_objects(api->registry, &page);
     metrics_reads(api->registry, &page);
     if (size_bytes >= 0) {

@@ -18,7 +18,8 @@ struct api_object_call {
     struct kube_request request;
     uint64_t revision; /* that has to have been seen; 0: any */
     struct kube_job job;
-    struct buf yaml;
+    struct loop_job proto_job;
+    struct buf encoded;
 };
 
 void api_request_init(struct api_call *c, struct kube_request *q)
@@ -52,14 +53,35 @@ static void api_object_make_yaml(struct kube_job *job)
 {
     struct api_object_call *o = container_of(job, struct api_object_call, job);
 
-    api_yaml(buf_view(&o->request.json), &o->yaml);
+    api_yaml(buf_view(&o->request.json), &o->encoded);
 }
 
 static void api_object_has_yaml(struct kube_job *job)
 {
     struct api_object_call *o = container_of(job, struct api_object_call, job);
 
-    o->call->yaml = &o->yaml;
+    o->call->encoded = &o->encoded;
+    api_object_reply(o);
+}
+
+static void api_object_make_proto(struct loop_job *job)
+{
+    struct api_object_call *o = container_of(job, struct api_object_call, proto_job);
+
+    if (!api_proto_object(buf_view(&o->request.json), &o->encoded)) {
+        buf_fini(&o->encoded);
+    }
+}
+
+static void api_object_has_proto(struct loop_job *job)
+{
+    struct api_object_call *o = container_of(job, struct api_object_call, proto_job);
+
+    if (o->encoded.len > 0 && o->call->format == API_PROTO) { /* a timeout changes the format */
+        o->call->encoded = &o->encoded;
+    } else {
+        buf_fini(&o->encoded);
+    }
     api_object_reply(o);
 }
 
@@ -69,12 +91,20 @@ static void api_object_done(struct kube_request *q)
     struct api_object_call *o = container_of(q, struct api_object_call, request);
     const struct api_call *c = o->call;
 
+    buf_init(&o->encoded);
+    if (c->format == API_PROTO && !c->is_partial && q->status.code == 0 &&
+        q->json.len < KUBE_LARGE_BYTES) {
+        o->proto_job = (struct loop_job){.run = api_object_make_proto,
+                                         .done = api_object_has_proto,
+                                         .cost_us = kube_job_cost_us(q->json.len)};
+        loop_job_post(c->api->loop, &o->proto_job);
+        return;
+    }
     if (c->text != API_YAML || c->format != API_JSON || c->is_partial || q->status.code != 0 ||
         q->json.len < KUBE_LARGE_BYTES) {
         api_object_reply(o);
         return;
     }
-    buf_init(&o->yaml);
     o->job = (struct kube_job){.run = api_object_make_yaml, .done = api_object_has_yaml};
     api_share_submit(c, &o->job);
 }

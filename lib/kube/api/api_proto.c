@@ -44,6 +44,7 @@ bool api_proto_object(struct kvs_view json, struct buf *to)
     kind = kube_kind_find_api(kube_json_get_str(object, "apiVersion"),
                               kube_json_get_str(object, "kind"));
     if (kind != NULL) {
+        (void)buf_reserve(to, json.len);
         ok = kube_proto_encode(to, kube_kind_message(kind), object) == 0;
     }
     yyjson_mut_doc_free(doc);
@@ -52,9 +53,9 @@ bool api_proto_object(struct kvs_view json, struct buf *to)
 
 /* --- lists ------------------------------------------------------------------------------------ */
 
-size_t api_proto_item_bytes(const struct rcbuf *message)
+size_t api_proto_item_bytes(const struct kube_item *item)
 {
-    return pb_len_field_size(FIELD_ITEMS, rcbuf_view(message).len);
+    return pb_len_field_size(FIELD_ITEMS, item->proto.len);
 }
 
 static int proto_list_meta(const struct kube_list_facts *facts, struct buf *to)
@@ -107,34 +108,56 @@ int api_proto_list_begin(const struct kube_resource *r,
     return err;
 }
 
-void api_proto_item_head(const struct rcbuf *message, struct buf *to)
+void api_proto_item_head(const struct kube_item *item, struct buf *to)
 {
-    proto_field(to, FIELD_ITEMS, rcbuf_view(message).len);
+    proto_field(to, FIELD_ITEMS, item->proto.len);
 }
 
 /* --- events ----------------------------------------------------------------------------------- */
 
+/* Ends `object`. */
+static bool proto_event(const char *type, struct buf *object, struct buf *to)
+{
+    size_t extension = pb_len_field_size(RAW, object->len);
+    size_t event =
+        pb_len_field_size(EVENT_TYPE, strlen(type)) + pb_len_field_size(EVENT_OBJECT, extension);
+    bool ok = !object->failed;
+
+    for (int shift = 24; shift >= 0; shift -= 8) {
+        buf_append_u8(to, (uint8_t)(event >> shift));
+    }
+    proto_bytes(to, EVENT_TYPE, view_str(type));
+    proto_field(to, EVENT_OBJECT, extension);
+    proto_bytes(to, RAW, buf_view(object));
+    buf_fini(object);
+    return ok && !to->failed;
+}
+
 bool api_proto_event(const char *type, struct kvs_view json, struct buf *to)
 {
     struct buf object;
-    struct buf extension;
-    struct buf event;
-    bool ok;
 
     buf_init(&object);
-    buf_init(&extension);
-    buf_init(&event);
-    ok = api_proto_object(json, &object);
-    proto_bytes(&extension, RAW, buf_view(&object));
-    proto_bytes(&event, EVENT_TYPE, view_str(type));
-    proto_bytes(&event, EVENT_OBJECT, buf_view(&extension));
-    for (int shift = 24; shift >= 0; shift -= 8) {
-        buf_append_u8(to, (uint8_t)(event.len >> shift));
+    object.failed = !api_proto_object(json, &object);
+    return proto_event(type, &object, to);
+}
+
+bool api_proto_item_event(const char *type,
+                          const struct kube_resource *r,
+                          struct kube_item *item,
+                          struct buf *to)
+{
+    char version[KUBE_API_VERSION_MAX];
+    struct buf object;
+
+    if (kube_item_proto(item) != 0) {
+        return false;
     }
-    buf_append_view(to, buf_view(&event));
-    ok = ok && !object.failed && !extension.failed && !event.failed && !to->failed;
-    buf_fini(&object);
-    buf_fini(&extension);
-    buf_fini(&event);
-    return ok;
+    (void)snprintf(version, sizeof version, "%s%s%s", r->group, r->group[0] == '\0' ? "" : "/",
+                   r->version);
+    buf_init(&object);
+    kube_proto_begin(&object, view_str(version), view_str(r->kind), item->proto.len);
+    buf_append_view(&object, kube_packed_view(&item->proto));
+    kube_proto_end(&object);
+    return proto_event(type, &object, to);
 }

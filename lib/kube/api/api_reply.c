@@ -234,12 +234,12 @@ static const char *reply_form(struct api_call *c, struct buf *json)
     if (!json->failed) {
         api_audit_answer(c, buf_view(json));
     }
-    if (c->format == API_PROTO && api_proto_object(buf_view(json), &other)) {
+    if (c->encoded != NULL) {
+        type = c->format == API_PROTO ? API_PROTO_TYPE : API_YAML_TYPE;
+        reply_replace(json, c->encoded);
+    } else if (c->format == API_PROTO && api_proto_object(buf_view(json), &other)) {
         type = API_PROTO_TYPE;
         reply_replace(json, &other);
-    } else if (c->yaml != NULL) {
-        type = API_YAML_TYPE;
-        reply_replace(json, c->yaml);
     } else if (c->text == API_YAML) {
         type = API_YAML_TYPE;
         api_yaml(buf_view(json), &other);

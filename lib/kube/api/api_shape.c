@@ -49,7 +49,7 @@ int api_shape_item(const struct api_call *c, struct kube_item *item, struct kube
     }
     buf_init(&json);
     err =
-        api_shape_metadata(c, rcbuf_view(item->json), &json)
+        api_shape_metadata(c, kube_item_json(item), &json)
             ? kube_item_new(c->route.resource, item->key, buf_view(&json), item->revision, ret_item)
             : KVS_E_NOMEM;
     buf_fini(&json);

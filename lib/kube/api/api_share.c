@@ -245,7 +245,7 @@ static size_t stored_bytes(const struct api_call *c)
     buf_append_view(&key, a->name);
     item = key.failed ? NULL : kube_cache_get(cache, buf_view(&key));
     buf_fini(&key);
-    return item == NULL ? 0 : item->json->len;
+    return item == NULL ? 0 : item->json.len;
 }
 
 /* 0: it is not counted. Long-running requests would never release their bytes. */

@@ -1,6 +1,4 @@
 /* Measures each client's time on the event loop, and turns it into pauses and bans. */
-#include <time.h>
-
 #include "base/attr.h"
 #include "kube/api/api_share_int.h"
 
@@ -16,15 +14,6 @@ enum {
     BAN_FACTOR = 200,
     BAN_MAX_MS = 60000,
 };
-
-/* CPU time, not wall time: a client is not to blame for a busy machine. */
-static uint64_t thread_cpu_ns(void)
-{
-    struct timespec now = {0};
-
-    (void)clock_gettime(CLOCK_THREAD_CPUTIME_ID, &now);
-    return (uint64_t)now.tv_sec * 1000000000 + (uint64_t)now.tv_nsec;
-}
 
 static uint64_t stall_ms(uint64_t used_ns)
 {
@@ -66,7 +55,7 @@ static uint64_t watch_read(struct stopwatch *w, uint64_t now_ns)
 
     if (now_ns - w->read_ns >= PIECE_NS) {
         w->read_ns = now_ns;
-        w->cpu_ns = thread_cpu_ns();
+        w->cpu_ns = loop_thread_cpu_ns(); /* a client is not to blame for a busy machine */
     }
     return w->cpu_ns - before_ns;
 }
@@ -164,7 +153,26 @@ static void pacer_submit(void *call, struct kube_job *job)
     api_share_submit(call, job);
 }
 
-const struct kube_pacer shares_pacer = {pacer_start, pacer_stop, pacer_pause_ms, pacer_submit};
+static bool pacer_is_metered(void *call)
+{
+    const struct api_call *c = call;
+
+    return !c->is_exempt &&
+           shares_have_company(c->api->shares, c->client, loop_now_ms(c->api->loop));
+}
+
+static void pacer_charge(void *call, uint64_t cpu_ns)
+{
+    const struct api_call *c = call;
+    struct share *s = cpu_ns < PIECE_NS ? NULL : share_get(c->api->shares, c->client);
+
+    if (s != NULL) {
+        share_spend(s, cpu_ns, !client_is_system(c));
+    }
+}
+
+const struct kube_pacer shares_pacer = {pacer_start,  pacer_stop,       pacer_pause_ms,
+                                        pacer_submit, pacer_is_metered, pacer_charge};
 
 void api_share_pace(struct api_call *c, struct kube_request *q)
 {

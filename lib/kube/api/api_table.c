@@ -3,6 +3,7 @@
 #include "base/attr.h"
 #include "base/view.h"
 #include "kube/api/api_int.h"
+#include "kube/api/api_row.h"
 #include "kube/object/json/json.h"
 #include "kube/object/kinds/autoscaler_annotations.h"
 #include "kube/object/meta/object_meta.h"
@@ -87,23 +88,22 @@ static void table_drop_annotations(const struct kube_resource *r, yyjson_mut_val
     }
 }
 
-/* What goes with a row: the metadata, everything, or nothing. */
-static void
-table_object(const struct api_call *c, yyjson_mut_val *object, struct kvs_view json, struct buf *to)
+/* What follows the cells: nothing, the object, or its metadata. True in the last case: the caller
+ * appends that and two closing braces. */
+static bool table_object(const struct api_call *c, struct kvs_view json, struct buf *to)
 {
-    if (view_equal_str(c->query.include_object, "None")) {
-        buf_append_str(to, "null");
-    } else if (view_equal_str(c->query.include_object, "Object")) {
-        buf_append_view(to, json);
-    } else {
-        table_drop_annotations(c->route.resource, object);
-        buf_printf(to, "{\"kind\":\"PartialObjectMetadata\",\"apiVersion\":\"%s\",\"metadata\":",
-                   api_shape_version(c));
-        if (kube_json_write(to, kube_json_get(object, "metadata")) != 0) {
-            to->failed = true;
-        }
+    bool is_none = view_equal_str(c->query.include_object, "None");
+
+    buf_append_str(to, "\"object\":");
+    if (is_none || view_equal_str(c->query.include_object, "Object")) {
+        buf_append_view(to, is_none ? VIEW_LITERAL("null") : json);
         buf_append_str(to, "}");
+        return false;
     }
+    buf_append_str(to, "{\"kind\":\"PartialObjectMetadata\",\"apiVersion\":\"");
+    buf_append_str(to, api_shape_version(c));
+    buf_append_str(to, "\",\"metadata\":");
+    return true;
 }
 
 static void table_conditions(const struct kube_printer *p, yyjson_mut_val *object, struct buf *to)
@@ -130,20 +130,43 @@ static yyjson_mut_doc *table_read(struct kvs_view json, struct buf *to)
     return doc;
 }
 
-/* `json` is the text of `object`. */
-static void
-table_row(struct api_call *c, yyjson_mut_val *object, struct kvs_view json, struct buf *to)
+static uint64_t table_now_ns(const struct api_call *c)
 {
-    const struct kube_printer *p = table_printer(c);
     const struct clock *clock = loop_clock(c->api->loop);
 
+    return clock->wall_ns(clock->ctx);
+}
+
+/* `json` is the text of `object`. `item` (may be NULL) keeps the row. */
+static void table_row(struct api_call *c,
+                      yyjson_mut_val *object,
+                      struct kvs_view json,
+                      struct kube_item *item,
+                      struct buf *to)
+{
+    const struct kube_printer *p = table_printer(c);
+    struct kube_row row = {.object = object, .now_ns = table_now_ns(c), .to = to, .printer = p};
+    size_t begin = to->len;
+    size_t cells_end;
+    size_t metadata;
+
     buf_append_str(to, "{\"cells\":[");
-    kube_printer_write(p, object, clock->wall_ns(clock->ctx), to);
+    p->cells(&row);
     buf_append_str(to, "],");
     table_conditions(p, object, to);
-    buf_append_str(to, "\"object\":");
-    table_object(c, object, json, to);
-    buf_append_str(to, "}");
+    cells_end = to->len;
+    if (!table_object(c, json, to)) {
+        return;
+    }
+    metadata = to->len;
+    table_drop_annotations(c->route.resource, object);
+    if (kube_json_write(to, kube_json_get(object, "metadata")) != 0) {
+        to->failed = true;
+    }
+    if (item != NULL && c->route.resource->custom == NULL) { /* their columns can change */
+        api_row_keep(item, &row, begin, cells_end, metadata);
+    }
+    buf_append_str(to, "}}");
 }
 
 static void table_begin(const struct api_call *c, struct buf *to)
@@ -165,13 +188,29 @@ void api_table_begin(struct api_call *c, const struct kube_list_facts *facts, st
     table_begin_rows(c, to);
 }
 
-void api_table_row(struct api_call *c, struct kvs_view object, struct buf *to)
+static void
+table_row_of(struct api_call *c, struct kvs_view json, struct kube_item *item, struct buf *to)
 {
-    yyjson_mut_doc *doc = table_read(object, to);
+    yyjson_mut_doc *doc = table_read(json, to);
 
     if (doc != NULL) {
-        table_row(c, yyjson_mut_doc_get_root(doc), object, to);
+        table_row(c, yyjson_mut_doc_get_root(doc), json, item, to);
         yyjson_mut_doc_free(doc);
+    }
+}
+
+void api_table_row(struct api_call *c, struct kvs_view object, struct buf *to)
+{
+    table_row_of(c, object, NULL, to);
+}
+
+void api_table_item(struct api_call *c, struct kube_item *item, struct buf *to)
+{
+    if (!api_row_cells(item, table_printer(c), table_now_ns(c), to)) {
+        table_row_of(c, kube_item_json(item), item, to);
+    } else if (table_object(c, kube_item_json(item), to)) {
+        buf_append_view(to, api_row_metadata(item));
+        buf_append_str(to, "}}");
     }
 }
 
@@ -184,7 +223,7 @@ void api_table_write(struct api_call *c,
     api_table_begin(c, facts, to);
     for (size_t i = 0; i < n; i++) {
         buf_append_str(to, i == 0 ? "" : ",");
-        api_table_row(c, rcbuf_view(items[i]->json), to);
+        api_table_item(c, items[i], to);
     }
     buf_append_str(to, "]}");
 }
@@ -208,7 +247,7 @@ void api_table_object(struct api_call *c, struct kvs_view object, struct buf *to
         table_begin(c, to);
         table_write_version(yyjson_mut_doc_get_root(doc), to);
         table_begin_rows(c, to);
-        table_row(c, yyjson_mut_doc_get_root(doc), object, to);
+        table_row(c, yyjson_mut_doc_get_root(doc), object, NULL, to);
         buf_append_str(to, "]}");
         yyjson_mut_doc_free(doc);
     }

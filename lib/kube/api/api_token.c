@@ -212,7 +212,7 @@ static int token_find(struct token_call *t,
         kube_status_not_found(&t->request.status, r, name);
         return KVS_E_INVALID;
     }
-    return kube_json_read_into(t->request.doc, rcbuf_view(item->json), &limits, ret_object, NULL);
+    return kube_json_read_into(t->request.doc, kube_item_json(item), &limits, ret_object, NULL);
 }
 
 static const struct {

@@ -60,13 +60,18 @@ static void api_watch_pump(struct api_watch *w);
 
 /* --- frames ----------------------------------------------------------------------------------- */
 
-static bool api_watch_proto(struct api_watch *w, const char *type, struct kvs_view object)
+/* Of `item`, or of the text `object` if that is NULL. */
+static bool api_watch_proto(struct api_watch *w,
+                            const char *type,
+                            struct kvs_view object,
+                            struct kube_item *item)
 {
     struct buf event;
     bool ok;
 
     buf_init(&event);
-    ok = api_proto_event(type, object, &event) &&
+    ok = (item == NULL ? api_proto_event(type, object, &event)
+                       : api_proto_item_event(type, api_shape_resource(w->call), item, &event)) &&
          rpc_http_write(w->call->call, buf_view(&event)) == 0;
     buf_fini(&event);
     if (!ok) {
@@ -84,7 +89,7 @@ static bool api_watch_frame(struct api_watch *w, const char *type, struct kvs_vi
 
     w->call->api->metrics.watch_events++;
     if (w->call->format == API_PROTO) {
-        return api_watch_proto(w, type, object);
+        return api_watch_proto(w, type, object, NULL);
     }
     len = snprintf(head, sizeof head, "{\"type\":\"%s\",\"object\":", type);
 
@@ -98,10 +103,16 @@ static bool api_watch_shared(struct api_watch *w, const char *type, struct kube_
     struct rpc_call *call = w->call->call;
     char head[48];
     int len = snprintf(head, sizeof head, "{\"type\":\"%s\",\"object\":", type);
+    struct rcbuf *json = kube_packed_share(&item->json);
+    bool ok = json != NULL && rpc_http_write_rcbuf(call, view_make(head, (size_t)len), json) == 0 &&
+              rpc_http_write(call, view_str("}\n")) == 0;
 
     w->call->api->metrics.watch_events++;
-    return rpc_http_write_rcbuf(call, view_make(head, (size_t)len), item->json) == 0 &&
-           rpc_http_write(call, view_str("}\n")) == 0;
+    if (json == NULL) {
+        rpc_http_end(call); /* the event must not be skipped */
+    }
+    rcbuf_unref(json);
+    return ok;
 }
 
 static bool api_watch_shaped(struct api_watch *w, const char *type, struct kube_item *item)
@@ -113,8 +124,9 @@ static bool api_watch_shaped(struct api_watch *w, const char *type, struct kube_
     if (w->call->format == API_JSON) {
         return api_watch_shared(w, type, item);
     }
-    if (w->call->format != API_TABLE) {
-        return api_watch_frame(w, type, rcbuf_view(item->json));
+    if (w->call->format == API_PROTO) {
+        w->call->api->metrics.watch_events++;
+        return api_watch_proto(w, type, view_make(NULL, 0), item);
     }
     buf_init(&table);
     api_table_write(w->call, &item, 1, &facts, &table);

@@ -12,6 +12,7 @@
 #include "base/alloc.h"
 #include "base/attr.h"
 #include "base/clock.h"
+#include "base/cores.h"
 #include "base/log.h"
 #include "base/text_file.h"
 #include "kube/access/admission/config.h"
@@ -36,6 +37,7 @@
 #include "kube/access/pki/pki_store.h"
 #include "kube/storage/registry/repair.h"
 #include "loop/heap.h"
+#include "loop/workers.h"
 
 enum { GRACE_MS = 10000, STORE_READY_MS = 30000, COMPACTION_MS = 300000 };
 
@@ -750,6 +752,7 @@ int kube_apiserver_run(const struct kube_apiserver_options *options, struct kvs_
     struct heap_care heap;
     int err = loop_new(&s.loop);
 
+    err = err != 0 ? err : loop_use_workers(s.loop, cores_available());
     if (err == 0) {
         s.log = log_new(options->log_level, options->log_format, NULL, NULL);
         err = apiserver_open(&s);

@@ -146,7 +146,7 @@ static int policy_update(struct policy_write *w, const struct kube_item *item, b
     yyjson_mut_val *object;
     bool changed = false;
     bool replace = false;
-    int err = kube_json_read(rcbuf_view(item->json), &limits, kube_json_heap(), &doc, NULL);
+    int err = kube_json_read(kube_item_json(item), &limits, kube_json_heap(), &doc, NULL);
 
     if (err == 0) {
         object = yyjson_mut_doc_get_root(doc);

@@ -224,7 +224,7 @@ static bool object_is_right(const struct kube_presence *p, const struct kube_ite
     yyjson_mut_val *found;
     yyjson_mut_val *wanted;
     bool same = doc != NULL &&
-                kube_json_read_into(doc, rcbuf_view(item->json), &limits, &found, NULL) == 0 &&
+                kube_json_read_into(doc, kube_item_json(item), &limits, &found, NULL) == 0 &&
                 kube_json_read_into(doc, buf_view(&p->body), &limits, &wanted, NULL) == 0;
 
     for (size_t i = 0; same && i < ARRAY_LEN(objects[0].compared); i++) {

@@ -159,7 +159,7 @@ issuer_write(struct kube_token_issuer *t, const struct kube_item *item, yyjson_m
 static void issuer_fill(struct kube_token_issuer *t, const struct kube_item *item)
 {
     struct kube_edit e = {.doc = kube_json_new(kube_json_heap())};
-    yyjson_mut_val *secret = e.doc == NULL ? NULL : edit_json(&e, rcbuf_view(item->json));
+    yyjson_mut_val *secret = e.doc == NULL ? NULL : edit_json(&e, kube_item_json(item));
     const struct kube_item *account = NULL;
 
     if (secret != NULL && kube_json_is(secret, "type", KUBE_TOKEN_TYPE) &&

@@ -36,7 +36,7 @@ static bool usage_write(struct kube_token_usage *u, const char *key)
     char text[KUBE_TIME_TEXT_MAX];
     struct kvs_view today = kube_token_day(now_s, text);
     struct kube_edit e = {.doc = item == NULL ? NULL : kube_json_new(kube_json_heap())};
-    yyjson_mut_val *secret = e.doc == NULL ? NULL : edit_json(&e, rcbuf_view(item->json));
+    yyjson_mut_val *secret = e.doc == NULL ? NULL : edit_json(&e, kube_item_json(item));
     bool writes =
         secret != NULL && !kube_token_use_is_recorded(secret, now_s) &&
         kube_meta_set_label(e.doc, secret, VIEW_LITERAL(KUBE_TOKEN_LAST_USED), &today) == 0;

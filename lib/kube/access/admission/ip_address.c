@@ -87,7 +87,7 @@ bool kube_ip_address_is_of(const struct kube_item *item, struct kvs_view service
     yyjson_mut_val *parent;
     bool is_of;
 
-    if (kube_json_read(rcbuf_view(item->json), &limits, kube_json_heap(), &doc, NULL) != 0) {
+    if (kube_json_read(kube_item_json(item), &limits, kube_json_heap(), &doc, NULL) != 0) {
         return true;
     }
     split(service, &namespace, &name);

@@ -83,7 +83,7 @@ const struct kube_cache *admit_cache(const struct kube_admission *a, enum kube_r
 
 yyjson_mut_val *admit_parse(struct kube_admission *a, const struct kube_item *item)
 {
-    return edit_json(&a->edit, rcbuf_view(item->json));
+    return edit_json(&a->edit, kube_item_json(item));
 }
 
 const struct kube_item *admit_get(struct kube_admission *a,

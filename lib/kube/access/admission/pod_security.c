@@ -302,7 +302,7 @@ static void survey_pod(struct kube_admission *a,
                        struct security_standard standard)
 {
     struct kube_edit e = {.doc = kube_json_new(kube_json_heap())};
-    yyjson_mut_val *pod = e.doc == NULL ? NULL : edit_json(&e, rcbuf_view(item->json));
+    yyjson_mut_val *pod = e.doc == NULL ? NULL : edit_json(&e, kube_item_json(item));
     struct buf reasons;
 
     buf_init(&reasons);
@@ -366,7 +366,7 @@ static void survey_namespace(struct kube_admission *a, struct security_standard 
     admit_walk_begin(a, KUBE_RES_POD, a->route->name, &walk);
     while ((pod = admit_walk_next(&walk)) != NULL) {
         if (s.n_pods++ < EXISTING_PODS_MAX && bytes < EXISTING_BYTES_MAX) {
-            bytes += rcbuf_view(pod->json).len;
+            bytes += kube_item_json(pod).len;
             survey_pod(a, &s, pod, standard);
         }
     }

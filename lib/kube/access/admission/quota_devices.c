@@ -9,7 +9,7 @@ cached(struct kube_edit *e, const struct kube_cache *cache, struct kvs_view key)
 {
     const struct kube_item *item = cache == NULL ? NULL : kube_cache_get(cache, key);
 
-    return item == NULL ? NULL : edit_json(e, rcbuf_view(item->json));
+    return item == NULL ? NULL : edit_json(e, kube_item_json(item));
 }
 
 static bool has_sibling(const struct kube_cache *claims, yyjson_mut_val *claim, struct kvs_view pod)
@@ -20,7 +20,7 @@ static bool has_sibling(const struct kube_cache *claims, yyjson_mut_val *claim, 
 
     while ((item = kube_cache_next(claims, &at, namespace)) != NULL) {
         if (view_equal(item->owner.uid, pod) && !view_equal(item->name, kube_meta_name(claim)) &&
-            memmem(item->json->data, item->json->len, KUBE_CLAIM_EXTENDED,
+            memmem(kube_item_json(item).data, item->json.len, KUBE_CLAIM_EXTENDED,
                    sizeof KUBE_CLAIM_EXTENDED - 1) != NULL) {
             return true;
         }

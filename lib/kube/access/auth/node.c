@@ -145,7 +145,7 @@ static bool node_mounts_with(const struct node_question *q)
     bool found = false;
 
     while (!found && (item = kube_keymap_next(&volumes->objects, &at, NULL)) != NULL) {
-        struct kvs_view json = rcbuf_view(item->json);
+        struct kvs_view json = kube_item_json(item);
 
         /* The search only saves parsing; it allows nothing. */
         if (memmem(json.data, json.len, a->name.data, a->name.len) != NULL &&

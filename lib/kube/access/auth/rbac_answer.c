@@ -76,7 +76,7 @@ static bool rbac_own_rules_allow(struct rbac_role *role, const struct rbac_quest
         return false;
     }
     role->asked = q->rbac->n_questions;
-    q->rbac->searched_bytes += role->item->json->len;
+    q->rbac->searched_bytes += role->item->json.len;
     return rbac_rules_allow(role->rules, q->access, q->verb_bit);
 }
 

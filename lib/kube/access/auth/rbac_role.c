@@ -20,7 +20,7 @@ int rbac_parse(const struct kube_item *item, yyjson_mut_doc **ret_doc)
     int err;
 
     *ret_doc = NULL;
-    err = kube_json_read(rcbuf_view(item->json), &limits, kube_json_heap(), ret_doc, NULL);
+    err = kube_json_read(kube_item_json(item), &limits, kube_json_heap(), ret_doc, NULL);
     return err == KVS_E_NOMEM ? err : 0; /* the cache has read it before */
 }
 

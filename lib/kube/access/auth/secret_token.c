@@ -88,7 +88,7 @@ static int token_find(struct arena *arena,
     if (item == NULL || item->is_deleting) {
         return KVS_E_INVALID;
     }
-    if (kube_json_read(rcbuf_view(item->json), &limits, &alc, &doc, NULL) != 0) {
+    if (kube_json_read(kube_item_json(item), &limits, &alc, &doc, NULL) != 0) {
         return KVS_E_NOMEM;
     }
     *ret_found = (struct found){item, yyjson_mut_doc_get_root(doc)};

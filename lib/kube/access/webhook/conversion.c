@@ -38,7 +38,7 @@ int kube_conversion_write(const struct kube_conversion_review *review, struct bu
                review->version, review->uid, review->to->group, review->to->version);
     for (size_t i = 0; i < review->n; i++) {
         buf_append_str(to, i == 0 ? "" : ",");
-        buf_append_view(to, rcbuf_view(review->items[i]->json));
+        buf_append_view(to, kube_item_json(review->items[i]));
     }
     buf_append_str(to, "]},\"response\":{\"uid\":\"\",\"convertedObjects\":null,"
                        "\"result\":{\"metadata\":{}}}}");
@@ -68,7 +68,7 @@ void kube_conversion_name(const struct kube_conversion_review *review, struct bu
     yyjson_mut_doc *doc;
 
     buf_append_str(to, "conversion webhook for ");
-    if (kube_json_read(rcbuf_view(review->items[0]->json), &limits, kube_json_heap(), &doc, NULL) !=
+    if (kube_json_read(kube_item_json(review->items[0]), &limits, kube_json_heap(), &doc, NULL) !=
         0) {
         to->failed = true; /* out of memory: the JSON is known to be valid */
         return;
@@ -245,8 +245,8 @@ static int read_object(struct reading *r, yyjson_mut_val *object)
 {
     const struct kube_json_limits limits = {SIZE_MAX, KUBE_JSON_DEPTH_MAX};
     yyjson_mut_val *before;
-    int err = kube_json_read_into(r->doc, rcbuf_view(r->review->items[r->at]->json), &limits,
-                                  &before, NULL);
+    int err = kube_json_read_into(r->doc, kube_item_json(r->review->items[r->at]), &limits, &before,
+                                  NULL);
 
     if (err != 0) {
         return KVS_E_NOMEM; /* the JSON is known to be valid */

@@ -32,7 +32,7 @@ static int backend_object(struct kube_api *api,
     if (item == NULL) {
         return KVS_E_INVALID;
     }
-    return kube_json_read(rcbuf_view(item->json), &limits, kube_json_heap(), ret_doc, NULL) == 0
+    return kube_json_read(kube_item_json(item), &limits, kube_json_heap(), ret_doc, NULL) == 0
                ? 0
                : KVS_E_NOMEM; /* it was JSON when it came */
 }

@@ -74,7 +74,7 @@ static int extensions_read(struct api_extensions *x, const struct kube_item *ite
     yyjson_mut_doc *doc;
     yyjson_mut_val *spec;
 
-    if (kube_json_read(rcbuf_view(item->json), &limits, kube_json_heap(), &doc, NULL) != 0) {
+    if (kube_json_read(kube_item_json(item), &limits, kube_json_heap(), &doc, NULL) != 0) {
         return KVS_E_NOMEM; /* it was JSON when it came */
     }
     spec = kube_json_get(yyjson_mut_doc_get_root(doc), "spec");

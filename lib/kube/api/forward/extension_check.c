@@ -107,7 +107,7 @@ static bool extension_write(struct api_extension *e)
     bool writes;
 
     if (item == NULL ||
-        kube_json_read(rcbuf_view(item->json), &limits, kube_json_heap(), &doc, NULL) != 0) {
+        kube_json_read(kube_item_json(item), &limits, kube_json_heap(), &doc, NULL) != 0) {
         return false;
     }
     now = view_make(

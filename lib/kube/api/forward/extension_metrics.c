@@ -32,7 +32,7 @@ static void write_unavailable(const char *name, const struct kube_item *item, st
     yyjson_mut_val *condition;
     yyjson_mut_doc *doc;
 
-    if (kube_json_read(rcbuf_view(item->json), &limits, kube_json_heap(), &doc, NULL) != 0) {
+    if (kube_json_read(kube_item_json(item), &limits, kube_json_heap(), &doc, NULL) != 0) {
         return;
     }
     condition = kube_condition_find(yyjson_mut_doc_get_root(doc), "Available");

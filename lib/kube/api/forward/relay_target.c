@@ -32,7 +32,7 @@ target_look_up(struct api_relay *r, const struct kube_resource *resource, struct
     buf_append_view(&key, name);
     item = kube_cache_get(kube_registry_cache(c->api->registry, resource), buf_view(&key));
     buf_fini(&key);
-    if (item == NULL || kube_json_read(rcbuf_view(item->json), &limits, &alc, &doc, NULL) != 0) {
+    if (item == NULL || kube_json_read(kube_item_json(item), &limits, &alc, &doc, NULL) != 0) {
         return NULL;
     }
     return yyjson_mut_doc_get_root(doc);

@@ -189,7 +189,7 @@ static const char real[] = "real";
 static const char *usage_look_at(const struct kube_item *node)
 {
     static const char fake[] = "\"containerRuntimeVersion\":\"fakeRuntime:";
-    struct kvs_view json = rcbuf_view(node->json);
+    struct kvs_view json = kube_item_json(node);
 
     return memmem(json.data, json.len, fake, sizeof fake - 1) != NULL ? simulated : real;
 }

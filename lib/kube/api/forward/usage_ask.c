@@ -280,7 +280,7 @@ static int node_find(struct usage_node *n, struct net_addr *ret, struct kube_sta
         kube_status_not_found(status, nodes, n->name);
         return KVS_E_INVALID;
     }
-    err = kube_json_read(rcbuf_view(item->json), &limits, kube_json_heap(), &doc, NULL);
+    err = kube_json_read(kube_item_json(item), &limits, kube_json_heap(), &doc, NULL);
     if (err == 0) {
         err = relay_kubelet_address(yyjson_mut_doc_get_root(doc), api->kubelets.address_types, ret,
                                     status);

@@ -52,7 +52,7 @@ void api_batch_add(struct api_batch *b, const char *type, struct kube_item *item
     b->entries[b->n].item = kube_item_ref(item);
     b->entries[b->n].type = type;
     b->n++;
-    b->bytes += item->json->len;
+    b->bytes += item->json.len;
 }
 
 /* Replaces each item with its converted form, if that exists. */

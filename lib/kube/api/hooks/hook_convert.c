@@ -49,7 +49,7 @@ static int convert_take(struct hook_convert *c, size_t *at, yyjson_mut_val **obj
         return KVS_E_INVALID;
     }
     if (err == 0) {
-        err = kube_json_read_into(c->q->doc, rcbuf_view(item->json), &limits, object, NULL);
+        err = kube_json_read_into(c->q->doc, kube_item_json(item), &limits, object, NULL);
         kube_item_unref(item);
     }
     return err;

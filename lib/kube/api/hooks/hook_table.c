@@ -45,7 +45,7 @@ static struct hook_table *table_new(const struct kube_cache *cache)
     int err = t == NULL ? KVS_E_NOMEM : 0;
 
     while (err == 0 && (item = kube_cache_next(cache, &at, view_make(NULL, 0))) != NULL) {
-        err = kube_hooks_add(&t->hooks, rcbuf_view(item->json));
+        err = kube_hooks_add(&t->hooks, kube_item_json(item));
     }
     if (t == NULL) {
         return NULL;

@@ -100,7 +100,7 @@ object_read(const struct kube_item *item, yyjson_mut_doc **ret_doc, yyjson_mut_v
 {
     const struct kube_json_limits limits = {SIZE_MAX, KUBE_JSON_DEPTH_MAX};
 
-    if (kube_json_read(rcbuf_view(item->json), &limits, kube_json_heap(), ret_doc, NULL) != 0) {
+    if (kube_json_read(kube_item_json(item), &limits, kube_json_heap(), ret_doc, NULL) != 0) {
         return KVS_E_NOMEM; /* it was JSON when it was stored */
     }
     *ret_object = yyjson_mut_doc_get_root(*ret_doc);

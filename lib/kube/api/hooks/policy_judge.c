@@ -231,8 +231,8 @@ judge_namespace(struct kube_api *api, struct kube_request *q, yyjson_mut_val **r
         q->route->namespace.len == 0 ? NULL : kube_cache_get(cache, q->route->namespace);
 
     *ret_namespace = NULL;
-    return item == NULL || kube_json_read_into(q->doc, rcbuf_view(item->json), &limits,
-                                               ret_namespace, NULL) == 0
+    return item == NULL || kube_json_read_into(q->doc, kube_item_json(item), &limits, ret_namespace,
+                                               NULL) == 0
                ? 0
                : KVS_E_NOMEM;
 }

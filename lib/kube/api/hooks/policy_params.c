@@ -14,7 +14,7 @@ static int params_with(struct policy_params *each, const struct kube_item *item)
     const struct kube_json_limits limits = {SIZE_MAX, KUBE_JSON_DEPTH_MAX};
     yyjson_mut_val *params;
 
-    return kube_json_read_into(each->q->doc, rcbuf_view(item->json), &limits, &params, NULL) != 0
+    return kube_json_read_into(each->q->doc, kube_item_json(item), &limits, &params, NULL) != 0
                ? KVS_E_NOMEM
                : each->found(each->ctx, params);
 }

@@ -60,7 +60,7 @@ static void add_ready(struct kube_edit *e, yyjson_mut_val *object)
 static bool keeper_write(struct kube_default_cidr *k, struct kube_edit *e)
 {
     const struct kube_item *item = kube_cache_get(k->follow.cache, default_name);
-    yyjson_mut_val *object = item == NULL ? edit_new(e) : edit_json(e, rcbuf_view(item->json));
+    yyjson_mut_val *object = item == NULL ? edit_new(e) : edit_json(e, kube_item_json(item));
     yyjson_mut_val *spec = edit_object(e, object, "spec");
     yyjson_mut_val *found = kube_json_get(spec, "cidrs");
     yyjson_mut_val *wanted = wanted_cidrs(k, e);

@@ -183,7 +183,7 @@ static bool definer_name(struct kube_definer *d, struct kube_edit *e, yyjson_mut
 static bool definer_mind_names(struct kube_definer *d, const struct kube_item *item)
 {
     yyjson_doc *from =
-        yyjson_read_opts((char *)item->json->data, item->json->len, 0, kube_json_heap(), NULL);
+        yyjson_read_opts((char *)item->json.bytes->data, item->json.len, 0, kube_json_heap(), NULL);
     yyjson_mut_doc *doc = from == NULL ? NULL : kube_json_new(kube_json_heap());
     struct kube_edit e = {.doc = doc};
     yyjson_mut_val *old = doc == NULL ? NULL : kube_definition_outline(doc, from);
@@ -264,7 +264,7 @@ static bool definer_mind_end(struct kube_definer *d, const struct kube_item *ite
     yyjson_mut_doc *doc;
     bool minded;
 
-    if (kube_json_read(rcbuf_view(item->json), &limits, kube_json_heap(), &doc, NULL) != 0) {
+    if (kube_json_read(kube_item_json(item), &limits, kube_json_heap(), &doc, NULL) != 0) {
         loop_timer_start(&d->timer, RETRY_MS); /* stored JSON is valid, so this is out of memory */
         return true;
     }
@@ -293,7 +293,8 @@ static bool definer_is_settled(const struct kube_definer *d, const struct kube_i
 
         if (!item->is_deleting && view_equal_str(item->name, r->custom->name)) {
             return kube_defined_of(r)->is_named &&
-                   kube_defined_of(r)->checksum == checksum64(item->json->data, item->json->len, 0);
+                   kube_defined_of(r)->checksum ==
+                       checksum64(kube_item_json(item).data, item->json.len, 0);
         }
     }
     return false;

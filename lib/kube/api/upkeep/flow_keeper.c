@@ -127,9 +127,8 @@ static yyjson_mut_doc *keeper_read(struct kube_flow_keeper *k, const struct kube
     const struct kube_json_limits limits = {SIZE_MAX, KUBE_JSON_DEPTH_MAX};
     yyjson_mut_doc *doc = NULL;
 
-    k->failed =
-        kube_json_read(rcbuf_view(item->json), &limits, kube_json_heap(), &doc, NULL) != 0 ||
-        k->failed;
+    k->failed = kube_json_read(kube_item_json(item), &limits, kube_json_heap(), &doc, NULL) != 0 ||
+                k->failed;
     return doc;
 }
 

@@ -22,7 +22,7 @@ static yyjson_mut_val *trust_present(const struct kube_trust *t, struct kube_edi
     const struct kube_item *item =
         kube_cache_get(kube_registry_cache(t->registry, maps), trust_key);
 
-    return item == NULL ? NULL : edit_json(e, rcbuf_view(item->json));
+    return item == NULL ? NULL : edit_json(e, kube_item_json(item));
 }
 
 /* Appends the file's certificates to those in `present`. */

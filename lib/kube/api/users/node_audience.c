@@ -22,7 +22,7 @@ static yyjson_mut_val *spec_of(struct search *s, enum kube_resource_id id, struc
     yyjson_mut_val *object = NULL;
 
     if (item != NULL &&
-        kube_json_read_into(s->doc, rcbuf_view(item->json), &limits, &object, NULL) != 0) {
+        kube_json_read_into(s->doc, kube_item_json(item), &limits, &object, NULL) != 0) {
         s->failed = true;
         return NULL;
     }

@@ -27,7 +27,7 @@ struct hold {
 
 static bool mentions(const struct kube_item *item, const char *text)
 {
-    struct kvs_view json = rcbuf_view(item->json);
+    struct kvs_view json = kube_item_json(item);
 
     return memmem(json.data, json.len, text, strlen(text)) != NULL;
 }

@@ -74,7 +74,7 @@ struct attachment *attacher_read(struct attacher *a, const struct kube_item *ite
     if (old != NULL && old->revision == item->revision) {
         return old;
     }
-    if (kube_json_read(rcbuf_view(item->json), &limits, kube_json_heap(), &doc, NULL) == 0) {
+    if (kube_json_read(kube_item_json(item), &limits, kube_json_heap(), &doc, NULL) == 0) {
         now = attachment_parse(item, yyjson_mut_doc_get_root(doc));
     }
     yyjson_mut_doc_free(doc);

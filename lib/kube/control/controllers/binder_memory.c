@@ -26,9 +26,8 @@ static yyjson_mut_doc *item_parse(const struct kube_item *item)
     const struct kube_json_limits limits = {SIZE_MAX, KUBE_JSON_DEPTH_MAX};
     yyjson_mut_doc *doc = NULL;
 
-    return kube_json_read(rcbuf_view(item->json), &limits, kube_json_heap(), &doc, NULL) == 0
-               ? doc
-               : NULL;
+    return kube_json_read(kube_item_json(item), &limits, kube_json_heap(), &doc, NULL) == 0 ? doc
+                                                                                            : NULL;
 }
 
 /* --- volumes ---------------------------------------------------------------------------------- */

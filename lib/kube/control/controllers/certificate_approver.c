@@ -161,7 +161,7 @@ static void decide_serving(struct control_sync *s, yyjson_mut_val *object, struc
 static struct kvs_view addresses_text(const struct kube_item *node)
 {
     static const char start[] = "\"addresses\":[";
-    struct kvs_view json = rcbuf_view(node->json);
+    struct kvs_view json = kube_item_json(node);
     const char *at = memmem(json.data, json.len, start, sizeof start - 1);
     const char *end =
         at == NULL ? NULL : memchr(at, ']', json.len - (size_t)(at - (const char *)json.data));
@@ -182,7 +182,7 @@ map_node(struct control_map *m, const struct kube_item *old, const struct kube_i
         return;
     }
     while ((request = kube_cache_next(requests, &at, view_make("", 0))) != NULL) {
-        struct kvs_view json = rcbuf_view(request->json);
+        struct kvs_view json = kube_item_json(request);
 
         if (memmem(json.data, json.len, now->key.data, now->key.len) != NULL) {
             control_map_key(m, request->key);

@@ -210,7 +210,7 @@ bool claim_labels_equal(const struct kube_item *a, const struct kube_item *b)
  * each for every new object is too much. A label that is selected stands in the owner's text. */
 static bool owner_may_select(const struct kube_item *owner, const struct kube_item *item)
 {
-    struct kvs_view json = rcbuf_view(owner->json);
+    struct kvs_view json = kube_item_json(owner);
     char text[512];
 
     if (memmem(json.data, json.len, "\"matchExpressions\"", strlen("\"matchExpressions\"")) !=
@@ -239,7 +239,7 @@ static bool owner_selects(const struct owner_kind *kind,
     yyjson_mut_doc *doc = NULL;
     bool selects = false;
 
-    if (kube_json_read(rcbuf_view(owner->json), &limits, kube_json_heap(), &doc, NULL) != 0) {
+    if (kube_json_read(kube_item_json(owner), &limits, kube_json_heap(), &doc, NULL) != 0) {
         return true; /* No memory: a look too many does no harm. */
     }
     if (selector_read(doc, kind, yyjson_mut_doc_get_root(doc), &selector) == 0) {

@@ -89,7 +89,7 @@ aggregate_map(struct control_map *m, const struct kube_item *old, const struct k
     (void)old;
     (void)now;
     while ((role = kube_keymap_next(&roles->objects, &at, NULL)) != NULL) {
-        struct kvs_view json = rcbuf_view(role->json);
+        struct kvs_view json = kube_item_json(role);
 
         if (memmem(json.data, json.len, "\"aggregationRule\"", 17) != NULL) {
             control_map_key(m, role->key);

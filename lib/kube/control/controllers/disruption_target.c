@@ -16,7 +16,7 @@ enum { STALE_AFTER_S = 120, KEY_MAX = 640 };
 
 void disruption_target_map(struct control_map *m, const struct kube_item *pod)
 {
-    struct kvs_view json = rcbuf_view(pod->json);
+    struct kvs_view json = kube_item_json(pod);
     char key[KEY_MAX];
     int len;
 

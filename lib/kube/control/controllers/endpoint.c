@@ -108,7 +108,7 @@ static int32_t port_read(struct control_sync *s,
                          struct kvs_view name,
                          struct kvs_view protocol)
 {
-    struct kvs_view json = rcbuf_view(pod->json);
+    struct kvs_view json = kube_item_json(pod);
     yyjson_doc *doc =
         yyjson_read_opts((char *)(uintptr_t)json.data, json.len, 0, kube_json_heap(), NULL);
     yyjson_val *spec = yyjson_obj_get(yyjson_doc_get_root(doc), "spec");
@@ -326,7 +326,7 @@ static struct endpoint_pod pod_look(const struct kube_item *pod)
     struct kvs_view phase = pod_field(pod, VIEW_LITERAL("status.phase"));
     struct kvs_view ip = pod_field(pod, VIEW_LITERAL("status.podIP"));
     struct kvs_view node = pod_field(pod, VIEW_LITERAL("spec.nodeName"));
-    struct kvs_view json = rcbuf_view(pod->json);
+    struct kvs_view json = kube_item_json(pod);
 
     return (struct endpoint_pod){
         .item = pod,

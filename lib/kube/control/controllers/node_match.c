@@ -20,14 +20,14 @@ bool node_match_spec(const struct kube_item *node,
 /* Most nodes have no taints, and are not read for that. */
 static bool has_taints(const struct kube_item *node)
 {
-    struct kvs_view json = rcbuf_view(node->json);
+    struct kvs_view json = kube_item_json(node);
 
     return memmem(json.data, json.len, "\"taints\"", strlen("\"taints\"")) != NULL;
 }
 
 static yyjson_doc *read_node(const struct kube_item *node)
 {
-    struct kvs_view json = rcbuf_view(node->json);
+    struct kvs_view json = kube_item_json(node);
 
     return yyjson_read_opts((char *)(uintptr_t)json.data, json.len, 0, kube_json_heap(), NULL);
 }

@@ -39,7 +39,7 @@ static void ttl_sync(struct control_sync *s, struct kvs_view name)
 {
     const struct kube_item *node = control_item(s->control, "nodes", view_make("", 0), name);
     unsigned seconds = ttl_seconds(s->state, control_cache(s->control, "nodes")->objects.count);
-    struct kvs_view json = node == NULL ? view_make("", 0) : rcbuf_view(node->json);
+    struct kvs_view json = node == NULL ? view_make("", 0) : kube_item_json(node);
     yyjson_mut_val *metadata;
     yyjson_mut_val *patch;
     char text[sizeof TTL_KEY + 32];

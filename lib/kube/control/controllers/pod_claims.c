@@ -9,7 +9,7 @@
 
 bool pod_may_have_claims(const struct kube_item *pod)
 {
-    struct kvs_view json = rcbuf_view(pod->json);
+    struct kvs_view json = kube_item_json(pod);
 
     return memmem(json.data, json.len, "\"persistentVolumeClaim\"", 23) != NULL ||
            memmem(json.data, json.len, "\"ephemeral\"", 11) != NULL;

@@ -124,7 +124,7 @@ static bool node_is_gone(struct control_sync *s, struct map *seen, struct kvs_vi
 static bool node_is_out_of_service(const struct kube_item *node)
 {
     static const char taint[] = "\"node.kubernetes.io/out-of-service\"";
-    struct kvs_view json = rcbuf_view(node->json);
+    struct kvs_view json = kube_item_json(node);
 
     return !node->is_ready && memmem(json.data, json.len, taint, sizeof taint - 1) != NULL;
 }

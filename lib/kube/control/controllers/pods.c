@@ -130,7 +130,7 @@ static uint64_t pod_read_target(yyjson_val *spec)
 
 static bool pod_read(const struct kube_item *item, struct pod_facts *ret)
 {
-    struct kvs_view json = rcbuf_view(item->json);
+    struct kvs_view json = kube_item_json(item);
     yyjson_doc *doc =
         yyjson_read_opts((char *)(uintptr_t)json.data, json.len, 0, kube_json_heap(), NULL);
     yyjson_val *root = yyjson_doc_get_root(doc);

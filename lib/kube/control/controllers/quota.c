@@ -178,7 +178,7 @@ static void quota_sync(struct control_sync *s, struct kvs_view key)
  * quota with every object that it counts, and nothing of that has to be counted again. */
 static struct kvs_view quota_spec(const struct kube_item *quota)
 {
-    struct kvs_view json = rcbuf_view(quota->json);
+    struct kvs_view json = kube_item_json(quota);
     const char *spec = memmem(json.data, json.len, "\"spec\":", 7);
     const char *status = memmem(json.data, json.len, "\"status\":", 9);
 
@@ -209,7 +209,7 @@ static struct kvs_view phase_of(const struct kube_item *item)
 static bool may_be_resized(const struct kube_item *pod)
 {
     static const char first[] = "\"generation\":1,";
-    struct kvs_view json = rcbuf_view(pod->json);
+    struct kvs_view json = kube_item_json(pod);
 
     return memmem(json.data, json.len, first, strlen(first)) == NULL &&
            memmem(json.data, json.len, first, strlen("\"generation\":")) != NULL;

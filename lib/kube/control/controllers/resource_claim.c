@@ -283,7 +283,7 @@ static void map_claims_of(struct control_map *m, const struct kube_item *item)
     yyjson_mut_doc *doc;
     yyjson_mut_val *status;
 
-    if (kube_json_read(rcbuf_view(item->json), &limits, kube_json_heap(), &doc, NULL) != 0) {
+    if (kube_json_read(kube_item_json(item), &limits, kube_json_heap(), &doc, NULL) != 0) {
         map_mentioning(m, KEY_CLAIM, item->namespace, item->uid);
         return;
     }

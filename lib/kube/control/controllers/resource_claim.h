@@ -14,7 +14,7 @@ extern const struct controller controller_device_eviction;
 static inline bool item_mentions(const struct kube_item *item, struct kvs_view text)
 {
     return item != NULL && text.len > 0 &&
-           memmem(item->json->data, item->json->len, text.data, text.len) != NULL;
+           memmem(kube_item_json(item).data, item->json.len, text.data, text.len) != NULL;
 }
 
 #endif

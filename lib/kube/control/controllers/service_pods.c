@@ -53,7 +53,7 @@ static struct kvs_view selector_keep(char **text, yyjson_val *value)
 /* NULL if there is no memory. */
 static struct service_selector *selector_read(const struct kube_item *service)
 {
-    struct kvs_view json = rcbuf_view(service->json);
+    struct kvs_view json = kube_item_json(service);
     yyjson_doc *doc =
         yyjson_read_opts((char *)(uintptr_t)json.data, json.len, 0, kube_json_heap(), NULL);
     yyjson_val *spec = yyjson_obj_get(yyjson_doc_get_root(doc), "spec");

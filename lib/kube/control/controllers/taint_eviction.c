@@ -189,7 +189,7 @@ static void eviction_keep(struct control_sync *s, uint64_t node, struct eviction
 
 static bool item_evicts(const struct kube_item *node)
 {
-    struct kvs_view json = rcbuf_view(node->json);
+    struct kvs_view json = kube_item_json(node);
 
     return memmem(json.data, json.len, "\"NoExecute\"", 11) != NULL;
 }

@@ -74,7 +74,7 @@ static void secret_gone(struct control_sync *s, struct kvs_view namespace, struc
     size_t n = control_find(s, "serviceaccounts", &filter, &accounts);
 
     for (size_t i = 0; i < n && !s->edit.failed; i++) {
-        struct kvs_view json = rcbuf_view(accounts[i]->json);
+        struct kvs_view json = kube_item_json(accounts[i]);
 
         if (memmem(json.data, json.len, "\"secrets\"", 9) != NULL) {
             account_forget(s, accounts[i], name);
@@ -92,7 +92,7 @@ static void account_check(struct control_sync *s, struct kvs_view namespace, str
     size_t n = control_find(s, "secrets", &filter, &secrets);
 
     for (size_t i = 0; i < n && !s->edit.failed; i++) {
-        struct kvs_view json = rcbuf_view(secrets[i]->json);
+        struct kvs_view json = kube_item_json(secrets[i]);
 
         if (memmem(json.data, json.len, name.data, name.len) != NULL) {
             secret_check(s, secrets[i]);

@@ -41,7 +41,7 @@ static bool secret_is_in_a_pod(struct control_sync *s, yyjson_mut_val *secret)
     size_t n = control_find(s, "pods", &filter, &pods);
 
     for (size_t i = 0; i < n; i++) {
-        struct kvs_view json = rcbuf_view(pods[i]->json);
+        struct kvs_view json = kube_item_json(pods[i]);
 
         if (memmem(json.data, json.len, name.data, name.len) != NULL &&
             pod_refers_to(control_read(s, pods[i]), POD_SECRET, name)) {

@@ -138,7 +138,7 @@ static bool class_is_used_by(struct control_sync *s, const char *resource, struc
 
     for (size_t i = 0; i < n; i++) {
         struct kvs_view classes[VOLUME_ATTRIBUTES_MAX];
-        struct kvs_view json = rcbuf_view(items[i]->json);
+        struct kvs_view json = kube_item_json(items[i]);
 
         if (memmem(json.data, json.len, name.data, name.len) == NULL) {
             continue;

@@ -290,7 +290,7 @@ void zone_hints_forget(struct zone_hints *h, struct kvs_view uid)
 static struct kvs_view node_allocatable(const struct kube_item *node)
 {
     static const char member[] = "\"allocatable\":{";
-    struct kvs_view json = rcbuf_view(node->json);
+    struct kvs_view json = kube_item_json(node);
     const char *begin = memmem(json.data, json.len, member, sizeof member - 1);
     const char *end = NULL;
 
@@ -322,7 +322,7 @@ void zone_hints_queue(struct control_sync *s)
     size_t n = control_find(s, "services", &all, &services);
 
     for (size_t i = 0; i < n; i++) {
-        struct kvs_view json = rcbuf_view(services[i]->json);
+        struct kvs_view json = kube_item_json(services[i]);
 
         if (memmem(json.data, json.len, prefix, sizeof prefix - 1) != NULL) {
             control_queue(s, services[i]->key);

@@ -271,12 +271,12 @@ yyjson_mut_val *control_read(struct control_sync *s, const struct kube_item *ite
     if (item == NULL) {
         return NULL;
     }
-    if (kube_json_read_into(s->edit.doc, rcbuf_view(item->json), &limits, &object, NULL) != 0) {
+    if (kube_json_read_into(s->edit.doc, kube_item_json(item), &limits, &object, NULL) != 0) {
         s->edit.failed = true; /* it was read before it came into the cache: no memory */
         return NULL;
     }
     /* Else equal templates of different releases would differ, and cause a rollout. */
-    if (kube_null_times_occur(rcbuf_view(item->json)) &&
+    if (kube_null_times_occur(kube_item_json(item)) &&
         kube_null_times_set(s->edit.doc, object, false) != 0) {
         s->edit.failed = true;
         return NULL;

@@ -6,6 +6,7 @@
 #include "base/assert.h"
 #include "base/attr.h"
 #include "base/view.h"
+#include "kube/object/cache/cache_pack.h"
 
 enum {
     NAMESPACE_MAX = 253,
@@ -54,7 +55,7 @@ static struct kube_event *cache_slot(const struct kube_cache *c, uint64_t sequen
 /* Of objects that only the window has. */
 static size_t cache_old_bytes(const struct kube_event *e)
 {
-    return (e->prev == NULL ? 0 : e->prev->json->len) + (e->last == NULL ? 0 : e->last->json->len);
+    return (e->prev == NULL ? 0 : e->prev->json.len) + (e->last == NULL ? 0 : e->last->json.len);
 }
 
 static void cache_drop_oldest(struct kube_cache *c)
@@ -91,6 +92,7 @@ void kube_cache_fini(struct kube_cache *c)
 {
     kvs_assert(list_empty(&c->watches) && list_empty(&c->waiters));
     cache_forget(c);
+    cache_pack_fini(c);
     kvs_free(c->window);
 }
 
@@ -116,6 +118,7 @@ int kube_cache_put(struct kube_cache *c, struct kube_item *item)
     if (err != 0) {
         return err;
     }
+    cache_pack(c, item, old);
     kube_item_unref(old);
     return 0;
 }
@@ -211,7 +214,7 @@ static void cache_record(struct kube_cache *c,
 {
     cache_make_room(c);
     kvs_assert(c->end - c->first < c->window_size);
-    c->old_bytes += prev == NULL ? 0 : prev->json->len;
+    c->old_bytes += prev == NULL ? 0 : prev->json.len;
     *cache_slot(c, c->end++) =
         (struct kube_event){.type = type, .revision = item->revision, .item = item, .prev = prev};
     c->revision = item->revision;
@@ -230,6 +233,7 @@ int kube_cache_apply_put(struct kube_cache *c, struct kube_item *item)
         kube_item_unref(item);
         return err;
     }
+    cache_pack(c, item, old);
     cache_record(c, old == NULL ? KUBE_EVENT_ADDED : KUBE_EVENT_MODIFIED, kube_item_ref(item), old);
     return 0;
 }
@@ -505,7 +509,7 @@ int kube_cache_last_seen(struct kube_cache *c, struct kube_event *e, struct kube
     kvs_assert(e->prev != NULL);
     if (e->last == NULL) {
         err = kube_item_at_revision(c->resource, e->prev, e->revision, &e->last);
-        c->old_bytes += err == 0 ? e->last->json->len : 0;
+        c->old_bytes += err == 0 ? e->last->json.len : 0;
     }
     *ret_item = e->last;
     return err;

@@ -46,6 +46,8 @@ struct kube_event {
 
 struct kube_cache {
     const struct kube_resource *resource;
+    struct kube_packer *packer;     /* cache_pack.h; NULL until it is needed */
+    struct kube_item *packed_last;  /* counted */
     struct kube_keymap objects;     /* values: struct kube_item, counted */
     struct kube_snapshot *snapshot; /* of `objects`, if somebody asked since they changed */
     struct kube_event *window;      /* ring of `window_size`, a power of two */

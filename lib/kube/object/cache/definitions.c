@@ -8,7 +8,7 @@ static void follow_waited(struct kube_cache_wait *w);
 
 static void follow_put(struct kube_definitions_follow *f, const struct kube_item *item)
 {
-    int err = kube_definitions_put(f->definitions, item->json);
+    int err = kube_definitions_put(f->definitions, item->json.bytes);
 
     if (err != 0) {
         log_error(f->log, "cannot serve a custom resource",

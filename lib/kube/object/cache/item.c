@@ -9,6 +9,7 @@
 #include "base/alloc.h"
 #include "base/assert.h"
 #include "base/view.h"
+#include "kube/object/cache/version_text.h"
 #include "kube/object/codec/decode.h"
 #include "kube/object/codec/proto.h"
 #include "kube/object/json/json.h"
@@ -73,63 +74,6 @@ static int item_write(yyjson_doc *from, uint64_t revision, struct rcbuf **ret_js
     return *ret_json == NULL ? KVS_E_NOMEM : 0;
 }
 
-/* Behind the next `what` in the text; 0 if there is none. */
-static size_t item_behind(struct kvs_view text, size_t from, const char *what)
-{
-    size_t len = strlen(what);
-    const char *at = text.data;
-    const char *found = memmem(at + from, text.len - from, what, len);
-
-    return found == NULL ? 0 : (size_t)(found - at) + len;
-}
-
-static bool item_has_brace(struct kvs_view text, size_t from, size_t to)
-{
-    const char *at = text.data;
-
-    return memchr(at + from, '{', to - from) != NULL || memchr(at + from, '}', to - from) != NULL;
-}
-
-/* Where an object as servers write it has its resourceVersion, or would have it: behind the uid,
- * up to which there are only strings. Quotes inside those are escaped, so what is found is no part
- * of one. False if the text looks otherwise. */
-static bool item_find_place(struct kvs_view text, size_t *ret_begin, size_t *ret_end)
-{
-    static const char version[] = ",\"resourceVersion\":\"";
-    size_t metadata = item_behind(text, 0, "\"metadata\":{");
-    size_t uid = metadata == 0 ? 0 : item_behind(text, metadata, "\"uid\":\"");
-    size_t end = uid == 0 ? 0 : item_behind(text, uid, "\"");
-    const char *at = text.data;
-
-    if (end == 0 || at[end - 2] == '\\' || at[text.len - 1] != '}' ||
-        item_has_brace(text, 1, metadata - 1) || item_has_brace(text, metadata, uid)) {
-        return false;
-    }
-    *ret_begin = end;
-    *ret_end = end;
-    if (text.len - end > sizeof version && memcmp(at + end, version, sizeof version - 1) == 0) {
-        *ret_end = item_behind(text, end + sizeof version - 1, "\"");
-    }
-    return *ret_end > 0;
-}
-
-/* The text is what it was, but for the revision. */
-static struct rcbuf *item_splice(struct kvs_view text, size_t begin, size_t end, uint64_t revision)
-{
-    const char *at = text.data;
-    char version[sizeof ",\"resourceVersion\":\"\"" + REVISION_TEXT_MAX];
-    size_t len =
-        (size_t)snprintf(version, sizeof version, ",\"resourceVersion\":\"%" PRIu64 "\"", revision);
-    struct rcbuf *json = rcbuf_new(begin + len + text.len - end);
-
-    if (json != NULL) {
-        memcpy(json->data, at, begin);
-        memcpy(json->data + begin, version, len);
-        memcpy(json->data + begin + len, at + end, text.len - end);
-    }
-    return json;
-}
-
 static int
 item_encode(yyjson_doc *from, struct kvs_view text, uint64_t revision, struct rcbuf **ret_json)
 {
@@ -142,8 +86,8 @@ item_encode(yyjson_doc *from, struct kvs_view text, uint64_t revision, struct rc
         *ret_json = rcbuf_copy(text);
         return *ret_json == NULL ? KVS_E_NOMEM : 0;
     }
-    if (item_find_place(text, &begin, &end) && (known != NULL) == (begin < end)) {
-        *ret_json = item_splice(text, begin, end, revision);
+    if (kube_version_find(text, &begin, &end) && (known != NULL) == (begin < end)) {
+        *ret_json = kube_version_splice(text, begin, end, revision);
         return *ret_json == NULL ? KVS_E_NOMEM : 0;
     }
     return item_write(from, revision, ret_json);
@@ -390,6 +334,7 @@ static int item_from_doc(const struct kube_resource *r,
     yyjson_val *metadata = yyjson_obj_get(root, "metadata");
     struct item_facts f = {0};
     struct kube_item *item = NULL;
+    struct rcbuf *json = NULL;
     int err;
 
     if (!yyjson_is_obj(metadata)) {
@@ -401,13 +346,14 @@ static int item_from_doc(const struct kube_resource *r,
         item_find_identity(metadata, &f);
         f.is_ready = item_find_ready(root);
         item = item_build(key, &f);
-        err = item == NULL ? KVS_E_NOMEM : item_encode(doc, text, revision, &item->json);
+        err = item == NULL ? KVS_E_NOMEM : item_encode(doc, text, revision, &json);
     }
     kvs_free(f.labels);
     if (err != 0) {
         kube_item_unref(item);
         return err;
     }
+    item->json = kube_packed_make(json);
     item->revision = revision;
     item_set_key(item, r->namespaced);
     *ret_item = item;
@@ -527,7 +473,12 @@ int kube_item_at_revision(const struct kube_resource *r,
                           uint64_t revision,
                           struct kube_item **ret_item)
 {
-    return kube_item_new(r, item->key, rcbuf_view(item->json), revision, ret_item);
+    int err = kube_item_new(r, item->key, kube_item_json(item), revision, ret_item);
+
+    if (err == 0) {
+        (void)kube_packed_pack(&(*ret_item)->json, item->json.base);
+    }
+    return err;
 }
 
 /* --- shapes ----------------------------------------------------------------------------------- */
@@ -601,8 +552,9 @@ void kube_item_unref(struct kube_item *item)
     }
     kvs_assert(item->refs > 0);
     if (--item->refs == 0) {
-        rcbuf_unref(item->json);
-        rcbuf_unref(item->proto);
+        kube_packed_fini(&item->json);
+        kube_packed_fini(&item->proto);
+        kvs_free(item->row);
         item_drop_shapes(item);
         kvs_free(item);
     }

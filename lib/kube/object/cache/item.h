@@ -9,7 +9,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "base/rcbuf.h"
+#include "kube/object/cache/packed.h"
 #include "kube/object/schema/resource.h"
 #include "kube/object/select/label_selector.h"
 #include "kvstore/err.h"
@@ -38,8 +38,9 @@ struct kube_item {
     struct kvs_view key;       /* below the resource's prefix: "namespace/name", or "name" */
     struct kvs_view namespace; /* empty if the resource has none */
     struct kvs_view name;
-    struct rcbuf *json;
-    struct rcbuf *proto;             /* kube_item_proto; NULL until somebody asks */
+    struct kube_packed json;   /* kube_item_json */
+    struct kube_packed proto;  /* kube_item_proto; made on demand */
+    struct kube_item_row *row; /* the API server's row of a table, one allocation; made on demand */
     struct kube_item_shape *shapes;  /* of a custom resource: those that somebody has asked for */
     const struct kube_label *labels; /* in order of their names */
     size_t n_labels;
@@ -65,9 +66,19 @@ KVS_MUST_USE int kube_item_at_revision(const struct kube_resource *r,
                                        uint64_t revision,
                                        struct kube_item **ret_item);
 
-/* The object as a protobuf message, encoded when somebody asks for it first. Borrowed.
- * KVS_E_MALFORMED if it does not fit its type; KVS_E_NOMEM. */
-KVS_MUST_USE int kube_item_proto(struct kube_item *item, struct rcbuf **ret_proto);
+/* The object's text. Caches pack pods, and the view of a packed pod lasts only until a few others
+ * have been viewed (packed.h): use it at once, or take kube_packed_share. */
+static inline struct kvs_view kube_item_json(const struct kube_item *item)
+{
+    return kube_packed_view(&item->json);
+}
+
+/* Fills item->proto, the object as a protobuf message, unless that was done before. KVS_E_MALFORMED
+ * if it does not fit its type; KVS_E_NOMEM. */
+KVS_MUST_USE int kube_item_proto(struct kube_item *item);
+/* The same in two steps. The first only reads the item, on any thread; the second moves `proto`. */
+KVS_MUST_USE int kube_item_encode_proto(const struct kube_item *item, struct rcbuf **ret_proto);
+void kube_item_keep_proto(struct kube_item *item, struct rcbuf *proto);
 
 /* How the item is shown as one of `r`, by the definition with that checksum; NULL: not known yet.
  */

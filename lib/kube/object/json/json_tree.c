@@ -227,8 +227,7 @@ static size_t members_unique(struct kube_member *members,
     size_t kept = 0;
 
     for (size_t i = 0; i < n; i++) {
-        if (i + 1 < n &&
-            short_equal(ring_text(members[i].key), ring_text(members[i + 1].key))) {
+        if (i + 1 < n && short_equal(ring_text(members[i].key), ring_text(members[i + 1].key))) {
             struct kube_json_path at = {path, KUBE_JSON_KEY, kube_member_name(&members[i]), 0};
 
             if (found != NULL) {

@@ -1,5 +1,5 @@
-/* Most clients send JSON where YAML is expected, and the JSON reader is ten times faster. It is used
- * for texts that mean the same in both languages. */
+/* Most clients send JSON where YAML is expected, and the JSON reader is ten times faster. It is
+ * used for texts that mean the same in both languages. */
 #include "kube/object/json/json.h"
 #include "kube/object/json/ring.h"
 #include "kube/object/json/tree.h"

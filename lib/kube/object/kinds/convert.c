@@ -233,7 +233,7 @@ static int convert_json(const struct kube_resource *r, struct kvs_view json, str
 static bool convert_is_needed(const struct kube_resource *r, const struct kube_item *item)
 {
     static const char name[] = "\"apiVersion\":\"";
-    struct kvs_view json = rcbuf_view(item->json);
+    struct kvs_view json = kube_item_json(item);
     const char *at = memmem(json.data, json.len, name, sizeof name - 1);
     char version[KUBE_API_VERSION_MAX + 1];
     size_t left;
@@ -264,7 +264,7 @@ int kube_convert_item(const struct kube_resource *r,
         return 0;
     }
     buf_init(&json);
-    err = convert_json(r, rcbuf_view(item->json), &json);
+    err = convert_json(r, kube_item_json(item), &json);
     if (err == 0) {
         err = kube_item_new(r, item->key, buf_view(&json), item->revision, ret_item);
     }

@@ -42,7 +42,7 @@ static int shape_keep(const struct kube_resource *r,
 
     buf_init(&json);
     err = kube_json_write(&json, object);
-    if (err == 0 && !view_equal(buf_view(&json), rcbuf_view(item->json))) {
+    if (err == 0 && !view_equal(buf_view(&json), kube_item_json(item))) {
         err = kube_item_new(r, item->key, buf_view(&json), item->revision, &shape);
     }
     buf_fini(&json);
@@ -76,7 +76,7 @@ static int shape_open(const struct kube_item *item, yyjson_mut_doc **ret_doc)
 {
     const struct kube_json_limits limits = {SIZE_MAX, KUBE_JSON_DEPTH_MAX};
 
-    return kube_json_read(rcbuf_view(item->json), &limits, kube_json_heap(), ret_doc, NULL);
+    return kube_json_read(kube_item_json(item), &limits, kube_json_heap(), ret_doc, NULL);
 }
 
 static int shape_error(int err)

@@ -77,7 +77,8 @@ static int value_compare_maps(yyjson_mut_val *a, yyjson_mut_val *b)
         if (p == NULL || q == NULL) {
             return p != NULL ? 1 : q != NULL ? -1 : 0;
         }
-        order = short_equal(ring_text(p), ring_text(q)) ? 0 : short_compare(ring_text(p), ring_text(q));
+        order =
+            short_equal(ring_text(p), ring_text(q)) ? 0 : short_compare(ring_text(p), ring_text(q));
         if (order == 0) {
             order = value_compare(yyjson_mut_obj_iter_get_val(p), yyjson_mut_obj_iter_get_val(q));
         }

@@ -39,7 +39,9 @@ static struct kube_field_node managed_named(const char *name, bool member)
 
 static int managed_make_strip(struct managed *m)
 {
-    static const char *const names[] = {"clusterName", "creationTimestamp", "generation", "managedFields", "name", "namespace", "resourceVersion", "selfLink", "uid"};
+    static const char *const names[] = {
+        "clusterName",     "creationTimestamp", "generation", "managedFields", "name", "namespace",
+        "resourceVersion", "selfLink",          "uid"};
     struct kube_field_node metadata[ARRAY_LEN(names)];
     struct kube_field_node top[] = {managed_named("apiVersion", true), managed_named("kind", true),
                                     managed_named("metadata", true)};

@@ -25,7 +25,7 @@ struct managed {
     struct managed_entry *entries;
     size_t n;
     size_t room;
-    bool is_lazy; /* sets are read only if the write may change them */
+    bool is_lazy;                       /* sets are read only if the write may change them */
     const struct kube_field_set *strip; /* what is never owned */
     const struct kube_field_set *reset; /* what this kind of request cannot set */
     /* The last comparison again, for entries of the kind's other version. */

@@ -329,9 +329,8 @@ static void entries_of_map(yyjson_mut_val *map, struct typed_entries *to)
     yyjson_mut_val *key;
 
     while ((key = yyjson_mut_obj_iter_next(&it)) != NULL) {
-        to->at[to->n] = (struct typed_entry){.element.name = ring_text(key),
-                                             .value = yyjson_mut_obj_iter_get_val(key),
-                                             .at = to->n};
+        to->at[to->n] = (struct typed_entry){
+            .element.name = ring_text(key), .value = yyjson_mut_obj_iter_get_val(key), .at = to->n};
         to->n++;
     }
 }
@@ -405,8 +404,7 @@ int typed_entries_of(const struct kube_typed *t,
     size_t room = fits ? yyjson_mut_get_len(value) : 0;
     int err = 0;
 
-    *ret_entries =
-        (struct typed_entries){arena_alloc(t->arena, room * sizeof *ret_entries->at), 0};
+    *ret_entries = (struct typed_entries){arena_alloc(t->arena, room * sizeof *ret_entries->at), 0};
     if (ret_entries->at == NULL) {
         return KVS_E_NOMEM;
     }

@@ -21,8 +21,8 @@ static int set_for_entries(const struct kube_typed *t,
 {
     int err = typed_entries_of(t, at, value, ret_entries);
 
-    *ret_set = arena_alloc(t->arena,
-                           sizeof **ret_set + ret_entries->n * sizeof(struct kube_field_node));
+    *ret_set =
+        arena_alloc(t->arena, sizeof **ret_set + ret_entries->n * sizeof(struct kube_field_node));
     if (*ret_set == NULL) {
         return KVS_E_NOMEM;
     }

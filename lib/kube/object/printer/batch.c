@@ -56,7 +56,6 @@ static void cell_completions(struct kube_row *row)
 
 static void cell_duration(struct kube_row *row)
 {
-    int64_t end = (int64_t)row->now_ns;
     int64_t start;
     struct buf text;
 
@@ -64,10 +63,11 @@ static void cell_duration(struct kube_row *row)
     if (printer_time(printer_str(row->object, "status.startTime"), &start)) {
         int64_t completion;
 
-        if (printer_time(printer_str(row->object, "status.completionTime"), &completion)) {
-            end = completion;
+        if (!printer_time(printer_str(row->object, "status.completionTime"), &completion)) {
+            kube_cell_timed(row, "", start, "");
+            return;
         }
-        printer_append_span(&text, start, end);
+        printer_append_span(&text, start, completion);
     }
     kube_cell_buf(row, &text);
 }

@@ -65,18 +65,34 @@ void kube_cell_name(struct kube_row *row)
     printer_cell_str(row, "metadata.name");
 }
 
+void kube_printer_age(struct buf *to, int64_t since_ns, uint64_t now_ns)
+{
+    printer_append_span(to, since_ns, (int64_t)now_ns);
+}
+
+void kube_cell_timed(struct kube_row *row, const char *before, int64_t since_ns, const char *after)
+{
+    struct kube_row_age *age = &row->ages[row->n_ages++ % KUBE_ROW_AGES_MAX];
+
+    cell_next(row);
+    buf_append_u8(row->to, '"');
+    buf_append_str(row->to, before);
+    *age = (struct kube_row_age){.begin = (uint32_t)row->to->len, .since_ns = since_ns};
+    kube_printer_age(row->to, since_ns, row->now_ns);
+    age->end = (uint32_t)row->to->len;
+    buf_append_str(row->to, after);
+    buf_append_u8(row->to, '"');
+}
+
 void kube_cell_since(struct kube_row *row, struct kvs_view time)
 {
-    struct buf text;
     int64_t at;
 
-    buf_init(&text);
     if (printer_time(time, &at)) {
-        printer_append_span(&text, at, (int64_t)row->now_ns);
+        kube_cell_timed(row, "", at, "");
     } else {
-        buf_append_str(&text, "<unknown>");
+        kube_cell_text(row, VIEW_LITERAL("<unknown>"));
     }
-    kube_cell_buf(row, &text);
 }
 
 void kube_cell_age(struct kube_row *row)

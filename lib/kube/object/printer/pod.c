@@ -268,9 +268,12 @@ static void pod_cell_restarts(struct kube_row *row, const struct pod_state *s)
     buf_init(&text);
     printer_append_int(&text, s->restarts);
     if (s->restarts != 0 && s->last_restart_ns != INT64_MIN) {
-        buf_append_str(&text, " (");
-        printer_append_span(&text, s->last_restart_ns, (int64_t)row->now_ns);
-        buf_append_str(&text, " ago)");
+        buf_append(&text, " (", sizeof " (");
+        if (!text.failed) {
+            kube_cell_timed(row, (const char *)text.data, s->last_restart_ns, " ago)");
+            buf_fini(&text);
+            return;
+        }
     }
     kube_cell_buf(row, &text);
 }

@@ -82,7 +82,7 @@ void kube_printer_write(const struct kube_printer *p,
                         uint64_t now_ns,
                         struct buf *to)
 {
-    struct kube_row row = {object, now_ns, to, 0, p};
+    struct kube_row row = {.object = object, .now_ns = now_ns, .to = to, .printer = p};
 
     p->cells(&row);
 }

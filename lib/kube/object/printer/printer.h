@@ -23,6 +23,15 @@ struct kube_column {
     const char *field;       /* NULL, or the field whose documentation is the description */
 };
 
+/* Where a row's text depends on the current time. */
+struct kube_row_age {
+    uint32_t begin; /* in the buffer */
+    uint32_t end;
+    int64_t since_ns;
+};
+
+enum { KUBE_ROW_AGES_MAX = 4 };
+
 /* A row while its cells are written. */
 struct kube_row {
     yyjson_mut_val *object;
@@ -30,6 +39,8 @@ struct kube_row {
     struct buf *to;
     size_t n_cells;
     const struct kube_printer *printer;
+    size_t n_ages; /* may exceed the room for them */
+    struct kube_row_age ages[KUBE_ROW_AGES_MAX];
 };
 
 struct kube_printer {
@@ -57,6 +68,9 @@ void kube_printer_write(const struct kube_printer *p,
                         uint64_t now_ns,
                         struct buf *to);
 
+/* Appends the text of an age: "5m3s". */
+void kube_printer_age(struct buf *to, int64_t since_ns, uint64_t now_ns);
+
 /* Constant; "" if the API says nothing. */
 const char *kube_column_description(const struct kube_column *c);
 
@@ -76,5 +90,8 @@ void kube_cell_name(struct kube_row *row);
 void kube_cell_age(struct kube_row *row);
 /* The time since an RFC 3339 text; "<unknown>" for none, or for Go's zero time. */
 void kube_cell_since(struct kube_row *row, struct kvs_view time);
+/* The age of `since_ns` between two texts that need no escaping. All cells that depend on the
+ * current time are written by this call. */
+void kube_cell_timed(struct kube_row *row, const char *before, int64_t since_ns, const char *after);
 
 #endif

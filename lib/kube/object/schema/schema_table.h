@@ -76,7 +76,7 @@ enum kube_message_flag {
     KUBE_MESSAGE_HAS_AMOUNTS = 1 << 3, /* some field of it, or below it, is a KUBE_TYPE_QUANTITY */
     KUBE_MESSAGE_HAS_GATES = 1 << 4,   /* likewise, has a feature gate */
     KUBE_MESSAGE_HAS_CONSTRAINTS = 1 << 5, /* likewise, has validation markers */
-    KUBE_MESSAGE_HAS_DEFAULTS = 1 << 6, /* likewise, has a default */
+    KUBE_MESSAGE_HAS_DEFAULTS = 1 << 6,    /* likewise, has a default */
 };
 
 struct kube_message {
@@ -143,7 +143,7 @@ extern const char kube_table_strings[];
 extern const struct kube_field kube_table_fields[];
 extern const struct kube_message kube_table_messages[];
 extern const uint16_t kube_table_flat[];     /* per message: fields in JSON's order */
-extern const uint16_t kube_table_marks[]; /* beside flat: length << 8 | hash of the name */
+extern const uint16_t kube_table_marks[];    /* beside flat: length << 8 | hash of the name */
 extern const uint8_t kube_table_by_number[]; /* per message: fields by protobuf number */
 extern const uint32_t kube_table_defaults[]; /* JSON texts; 0 is none */
 extern const struct kube_constraint kube_table_constraints[];

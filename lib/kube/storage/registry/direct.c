@@ -107,8 +107,8 @@ static bool item_may_match(const struct kube_item *item, const char *plural)
     const struct kube_json_limits limits = {SIZE_MAX, KUBE_JSON_DEPTH_MAX};
     yyjson_mut_doc *doc = kube_json_new(kube_json_heap());
     yyjson_mut_val *object = NULL;
-    bool matches = doc == NULL ||
-                   kube_json_read_into(doc, rcbuf_view(item->json), &limits, &object, NULL) != 0;
+    bool matches =
+        doc == NULL || kube_json_read_into(doc, kube_item_json(item), &limits, &object, NULL) != 0;
 
     if (!matches) {
         yyjson_mut_val *webhooks = kube_json_get(object, "webhooks");

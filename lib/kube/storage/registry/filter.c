@@ -142,7 +142,7 @@ static bool filter_is_metadata(struct kvs_view field)
 static struct kvs_view filter_field(void *ctx, struct kvs_view field)
 {
     struct filter_object *o = ctx;
-    struct kvs_view json = rcbuf_view(o->item->json);
+    struct kvs_view json = kube_item_json(o->item);
     struct kvs_view value = {NULL, 0};
     yyjson_val *found;
 

@@ -3,10 +3,16 @@
 #ifndef KUBE_REGISTRY_PACER_H
 #define KUBE_REGISTRY_PACER_H
 
-#include "loop/loop.h"
+#include "loop/workers.h"
 
 /* A request is large if its body and the stored object together have at least this size. */
 enum { KUBE_LARGE_BYTES = 64 * 1024 };
+
+/* Roughly the time to parse and encode an object of this size, for loop_parallel. */
+static inline unsigned kube_job_cost_us(size_t bytes)
+{
+    return (unsigned)(5 + bytes / 256);
+}
 
 /* Work for a worker thread. Allocated by the caller; must live until `done` is called. */
 struct kube_job {
@@ -25,6 +31,9 @@ struct kube_pacer {
     /* How long the request has to wait before it uses the loop again; 0: not at all. */
     uint64_t (*pause_ms)(void *ctx);
     void (*submit)(void *ctx, struct kube_job *j);
+    /* CPU time in the loop's batches is charged, too. It is measured only while that matters. */
+    bool (*is_metered)(void *ctx);
+    void (*charge)(void *ctx, uint64_t cpu_ns);
 };
 
 #endif

@@ -130,6 +130,17 @@ struct kube_request_pace {
     bool has_no_nodes;
 };
 
+/* The registry's: see request_batch.c. */
+struct kube_request_batch {
+    bool is_on;
+    bool is_running;
+    bool had_versions; /* the custom resource, when the try began */
+    size_t bytes;      /* of the body and the stored object */
+    struct loop_job job;
+    int (*step)(struct kube_request *q); /* waits for its batch; NULL: none */
+    int outcome;
+};
+
 /* One request for one object or its subresource, as kube_route_parse made it of method, path and
  * query. Caller-allocated; the callback runs once, later, and is the last use. What it points to
  * lives until then. */
@@ -168,7 +179,8 @@ struct kube_request {
     bool dry_run;
     bool is_fresh;  /* the caches have seen all that was acknowledged before the request came */
     bool is_cached; /* the try began with the cache's object, which may be outdated */
-    bool has_leave; /* an eviction: the pod's disruption budget has been asked */
+    bool is_unconfirmed; /* it has a response, which holds if that object was current */
+    bool has_leave;      /* an eviction: the pod's disruption budget has been asked */
     struct kube_store_barrier barrier;
     struct kube_cache_wait wait;
     struct kvs_view key;
@@ -207,6 +219,7 @@ struct kube_request {
     struct loop_timer patience;
     bool has_waited;
     struct kube_request_pace pace;
+    struct kube_request_batch batch;
     struct kube_store_read read;
     struct kube_store_write write;
     struct buf value;

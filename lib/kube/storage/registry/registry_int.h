@@ -195,8 +195,20 @@ uint64_t request_pause_ms(struct kube_request *q);
 KVS_MUST_USE int request_go_on_paced(struct kube_request *q);
 /* Runs a pure step on a worker; the try goes on afterwards. Needs a pacer. An outcome. */
 KVS_MUST_USE int request_offload(struct kube_request *q, int (*step)(struct kube_request *q));
-/* Likewise if the request is large; otherwise it calls the step. */
+/* Likewise if the request is large; otherwise in a batch, or without a pacer at once. */
 KVS_MUST_USE int request_compute(struct kube_request *q, int (*step)(struct kube_request *q));
+
+/* Goes on after a step that ran elsewhere. */
+void request_resume(struct kube_request *q, int outcome);
+
+/* --- parallel steps: request_batch.c --- */
+
+/* Decides where the pure steps of a try run. */
+void request_weigh(struct kube_request *q, size_t stored_bytes);
+/* Runs `step`, and the pure steps after it, in the loop's next batch. An outcome. */
+KVS_MUST_USE int request_batch(struct kube_request *q, int (*step)(struct kube_request *q));
+/* True if the try's next step may run in a batch. */
+bool request_step_is_pure(const struct kube_request *q);
 
 /* --- memory: request_memory.c --- */
 

@@ -198,7 +198,7 @@ static int repair_read_service(struct kube_repair *r, const struct kube_item *se
     const struct kube_json_limits limits = {KUBE_JSON_BYTES_MAX * 8, KUBE_JSON_DEPTH_MAX};
     struct kube_address_list held;
     yyjson_mut_doc *doc;
-    int err = kube_json_read(rcbuf_view(service->json), &limits, kube_json_heap(), &doc, NULL);
+    int err = kube_json_read(kube_item_json(service), &limits, kube_json_heap(), &doc, NULL);
 
     if (err != 0) {
         return err;

@@ -17,6 +17,7 @@
 #include "base/attr.h"
 #include "base/view.h"
 #include "kube/object/custom/custom.h"
+#include "kube/object/kinds/convert.h"
 #include "kube/object/kinds/operation.h"
 #include "kube/storage/registry/registry_int.h"
 
@@ -323,6 +324,15 @@ void request_write_cb(struct kube_store_write *w)
 
 static int request_found(struct kube_request *q, const struct kube_store_read *r)
 {
+    bool is_confirmed = q->is_unconfirmed && r->status == 0 && r->found && !r->stale &&
+                        r->mod_revision == q->base_revision;
+
+    q->is_unconfirmed = false;
+    if (is_confirmed) {
+        return REQUEST_ANSWERED;
+    }
+    q->base_revision = 0;
+    buf_clear(&q->json);
     if (r->status == KVS_E_PERMISSION && r->found) {
         return request_sealed(q);
     }
@@ -395,7 +405,7 @@ int request_confirm(struct kube_request *q, int outcome)
     q->is_cached = false;
     kube_status_fini(&q->status);
     kube_status_init(&q->status);
-    buf_clear(&q->json);
+    q->is_unconfirmed = outcome == REQUEST_ANSWERED;
     return request_read(q);
 }
 
@@ -410,15 +420,20 @@ static int request_change_cached(struct kube_request *q)
 
     if (cache != NULL && cache->loaded && q->hook == NULL && q->route->sub != KUBE_SUB_EVICTION) {
         item = request_cached(q, cache);
+        if (item == NULL && q->body.len < KUBE_LARGE_BYTES && kube_request_may_create(q) &&
+            !kube_convert_by_webhook(q->route->resource)) {
+            q->is_cached = true;
+            return request_confirm(q, request_create(q));
+        }
     }
     if (item == NULL || !request_is_converted(q, item) ||
-        item->json->len + q->body.len >= KUBE_LARGE_BYTES) {
+        item->json.len + q->body.len >= KUBE_LARGE_BYTES) {
         return request_read(q);
     }
     q->base_revision = item->revision;
     q->stale = false; /* nothing to change: that is looked at again */
     q->is_cached = true;
-    return request_confirm(q, request_change(q, rcbuf_view(item->json)));
+    return request_confirm(q, request_change(q, kube_item_json(item)));
 }
 
 static int request_begin(struct kube_request *q)

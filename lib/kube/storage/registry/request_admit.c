@@ -204,7 +204,7 @@ static int quota_manage(struct kube_request *q, const struct kube_charge *charge
                                          .has_status = true};
     yyjson_mut_val *old;
     int err =
-        request_decode_stored(q, r, rcbuf_view(charge->item->json), charge->item->revision, &old);
+        request_decode_stored(q, r, kube_item_json(charge->item), charge->item->revision, &old);
 
     if (err == 0) {
         err = kube_managed_update(&manager, old, charge->quota);

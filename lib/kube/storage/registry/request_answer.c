@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/view.h"
+#include "kube/object/cache/version_text.h"
 #include "kube/object/kinds/convert.h"
 #include "kube/storage/registry/registry_int.h"
 
@@ -45,6 +46,27 @@ static unsigned request_code(const struct kube_request *q)
     return q->base_revision == 0 ? 201 : 200;
 }
 
+/* Mostly the response is the stored text with its resourceVersion. */
+static bool answer_from_value(struct kube_request *q, uint64_t revision)
+{
+    const struct kube_resource *r = q->route->resource;
+    struct kvs_view value = buf_view(&q->value);
+    size_t begin;
+    size_t end;
+
+    if (q->gone || revision == 0 || q->has_spaces || r->custom != NULL ||
+        kube_resource_storage(r) != r || q->route->sub == KUBE_SUB_SCALE || request_is_action(q) ||
+        !kube_version_find(value, &begin, &end)) {
+        return false;
+    }
+    q->code = request_code(q);
+    (void)buf_reserve(&q->json, value.len + 64);
+    buf_append(&q->json, value.data, begin);
+    buf_printf(&q->json, ",\"resourceVersion\":\"%llu\"", (unsigned long long)revision);
+    buf_append_view(&q->json, view_skip(value, end));
+    return true;
+}
+
 int request_answer_write(struct kube_request *q, uint64_t revision)
 {
     yyjson_mut_val *metadata = kube_json_get(q->object, "metadata");
@@ -56,7 +78,9 @@ int request_answer_write(struct kube_request *q, uint64_t revision)
                                   kube_json_get_str(metadata, "uid"), &q->json);
         return REQUEST_ANSWERED;
     }
-    return request_answer(q, request_code(q), q->gone ? 0 : revision);
+    return answer_from_value(q, revision)
+               ? REQUEST_ANSWERED
+               : request_answer(q, request_code(q), q->gone ? 0 : revision);
 }
 
 int request_answer_same(struct kube_request *q)
@@ -105,14 +129,14 @@ int request_show_cached(struct kube_request *q, const struct kube_cache *cache)
     }
     if (q->route->sub == KUBE_SUB_SCALE || !request_is_converted(q, item) ||
         (r->custom == NULL && kube_resource_has_versions(r))) {
-        return request_show(q, rcbuf_view(item->json), item->revision);
+        return request_show(q, kube_item_json(item), item->revision);
     }
     err = kube_convert_item(r, item, &item);
     if (err != 0) {
         return err;
     }
     q->code = 200;
-    buf_append_view(&q->json, rcbuf_view(item->json));
+    buf_append_view(&q->json, kube_item_json(item));
     kube_item_unref(item);
     return q->json.failed ? KVS_E_NOMEM : REQUEST_ANSWERED;
 }

@@ -51,8 +51,7 @@ int request_set_key(struct kube_request *q, struct kvs_view name)
 
 static bool has_no_nodes(struct kube_registry *r)
 {
-    const struct kube_cache *nodes =
-        kube_registry_cache(r, kube_resource_find(view_str(""), view_str("v1"), view_str("nodes")));
+    const struct kube_cache *nodes = kube_registry_cache(r, kube_resource_of(KUBE_RES_NODE));
 
     return nodes != NULL && nodes->objects.count == 0;
 }
@@ -66,7 +65,7 @@ struct kube_rules request_rules(struct kube_request *q)
                                .query = q->query,
                                .doc = q->doc,
                                .now_ns = r->clock->wall_ns(r->clock->ctx),
-                               .rng = is_on_worker ? &q->pace.rng : &r->rng,
+                               .rng = is_on_worker || q->batch.is_running ? &q->pace.rng : &r->rng,
                                .status = &q->status,
                                .stored = q->kept,
                                .warnings = &q->warnings,
@@ -443,6 +442,16 @@ static build_step *const steps_of_mutate[] = {request_manage_action, build_mutat
                                               request_check_action, build_connected};
 static build_step *const steps_of_validate[] = {build_validate, build_connected};
 
+bool request_step_is_pure(const struct kube_request *q)
+{
+    build_step *step = q->steps[q->step];
+
+    return step == build_new_metadata || step == build_managed || step == build_owners ||
+           step == build_changed_rules || (step == build_tell && q->heard == NULL) ||
+           (step == build_changed && q->route->sub != KUBE_SUB_SCALE) ||
+           (step == request_make_value && !q->batch.had_versions);
+}
+
 /* The last step always has an outcome. */
 int request_go_on(struct kube_request *q)
 {
@@ -466,11 +475,8 @@ static int request_begin_steps(struct kube_request *q, build_step *const *steps)
 static int request_open(struct kube_request *q, struct kvs_view stored, yyjson_mut_val **ret_old)
 {
     const struct kube_resource *storage = kube_resource_storage(q->route->resource);
-    int err = request_fresh(q);
+    int err = request_decode_stored(q, q->route->resource, stored, q->base_revision, ret_old);
 
-    if (err == 0) {
-        err = request_decode_stored(q, q->route->resource, stored, q->base_revision, ret_old);
-    }
     if (err == 0 && storage != q->route->resource && storage->custom == NULL) {
         err = request_decode_stored(q, storage, stored, q->base_revision, &q->kept);
     }
@@ -478,12 +484,27 @@ static int request_open(struct kube_request *q, struct kvs_view stored, yyjson_m
     return err == 0 ? request_default(q, *ret_old) : err;
 }
 
+static int compute_open(struct kube_request *q)
+{
+    return request_open(q, buf_view(&q->value), &q->old);
+}
+
 /* From the stored value, in the request's version: what it becomes. */
 static int request_build_change(struct kube_request *q, struct kvs_view stored, uint64_t revision)
 {
-    int err = request_open(q, stored, &q->old);
+    int err = request_fresh(q);
 
     (void)revision;
+    /* A deletion must know at once whether the object can be read. */
+    if (err == 0 && q->batch.is_on && !q->batch.had_versions &&
+        q->route->action != KUBE_ACTION_DELETE) {
+        buf_clear(&q->value);
+        buf_append_view(&q->value, stored);
+        err = q->value.failed ? KVS_E_NOMEM : 0;
+        q->batch.step = err == 0 ? compute_open : NULL;
+    } else if (err == 0) {
+        err = request_open(q, stored, &q->old);
+    }
     if (err != 0) {
         return err;
     }
@@ -540,7 +561,7 @@ int request_change(struct kube_request *q, struct kvs_view stored)
     if (request_waits_for_lease(q)) {
         return REQUEST_WAITING;
     }
-    q->pace.is_large = q->pacer != NULL && q->body.len + stored.len >= KUBE_LARGE_BYTES;
+    request_weigh(q, stored.len);
     q->is_outdated = kube_convert_is_outdated(q->route->resource, stored);
     q->keeps_null_times = q->route->sub != KUBE_SUB_NONE && kube_null_times_occur(stored);
     outcome = request_in_version(q, stored, q->base_revision, request_build_change);
@@ -563,6 +584,6 @@ int request_ask_at(struct kube_request *q, enum kube_hook_stage stage)
 
 int request_create(struct kube_request *q)
 {
-    q->pace.is_large = q->pacer != NULL && q->body.len >= KUBE_LARGE_BYTES;
+    request_weigh(q, 0);
     return request_waits_for_lease(q) ? REQUEST_WAITING : request_begin_steps(q, steps_of_create);
 }

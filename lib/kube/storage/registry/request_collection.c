@@ -61,7 +61,7 @@ static void collection_write(const struct collection *c, struct buf *to)
     kube_list_type(r, &type);
     kube_list_begin(r, &facts, to);
     for (size_t i = 0; i < c->n; i++) {
-        kube_list_add(rcbuf_view(c->items[i]->json), buf_view(&type), i == 0, to);
+        kube_list_add(kube_item_json(c->items[i]), buf_view(&type), i == 0, to);
     }
     buf_append_str(to, "]}");
     to->failed = to->failed || token.failed || type.failed;
@@ -152,7 +152,7 @@ static bool collection_next(struct collection *c, struct collection_part *part)
     }
     item = c->items[c->next++];
     part->of = c;
-    part->bytes = item->json->len + q->body.len;
+    part->bytes = item->json.len + q->body.len;
     c->bytes_under_way += part->bytes;
     part->route = *q->route;
     part->route.action = KUBE_ACTION_DELETE;

@@ -60,7 +60,7 @@ static int convert_open(struct kube_request *q)
     int outcome = convert_source(q, q->route->resource, convert_open, &item);
 
     if (outcome == 0) {
-        outcome = q->opened(q, rcbuf_view(item->json), item->revision);
+        outcome = q->opened(q, kube_item_json(item), item->revision);
         kube_item_unref(item);
     }
     return outcome;
@@ -129,7 +129,7 @@ static int convert_answer(struct kube_request *q)
     if (outcome != 0) {
         return outcome;
     }
-    outcome = kube_json_read_into(q->doc, rcbuf_view(shown->json), &limits, &q->object, NULL);
+    outcome = kube_json_read_into(q->doc, kube_item_json(shown), &limits, &q->object, NULL);
     kube_item_unref(shown);
     return outcome == 0 ? request_go_on(q) : outcome;
 }

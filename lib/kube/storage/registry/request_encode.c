@@ -65,9 +65,10 @@ static int request_encode(struct kube_request *q)
     (void)yyjson_mut_obj_remove_key(metadata, "resourceVersion");
     buf_clear(&q->value);
     if (q->source != NULL) {
-        buf_append_view(&q->value, rcbuf_view(q->source->json));
+        buf_append_view(&q->value, kube_item_json(q->source));
         return q->value.failed ? KVS_E_NOMEM : 0;
     }
+    (void)buf_reserve(&q->value, q->batch.is_on ? 2 * q->batch.bytes : 0);
     err = request_store_as(q, &stored);
     err = err == 0 ? kube_json_write(&q->value, stored) : err;
     err = err == 0 ? request_revision_mark(q) : err;

@@ -57,8 +57,8 @@ static int evict_find_budget(struct kube_request *q,
     *ret_budget = NULL;
     while ((item = kube_cache_next(budgets, &at, namespace)) != NULL) {
         yyjson_mut_val *budget;
-        int err = request_decode_stored(q, budgets->resource, rcbuf_view(item->json),
-                                        item->revision, &budget);
+        int err = request_decode_stored(q, budgets->resource, kube_item_json(item), item->revision,
+                                        &budget);
 
         if (err != 0) {
             return err;

@@ -4,7 +4,7 @@
 #include "base/view.h"
 #include "kube/storage/registry/registry_int.h"
 
-enum { TRY_BYTES_MAX = 80 << 20 };
+enum { TRY_BYTES_MAX = 80 << 20, STRINGS_BYTES = 4096, VALUES_PER_CHUNK = 512 };
 
 /* A document frees nothing before its end, so the budget only shrinks. */
 struct try_memory {
@@ -48,6 +48,12 @@ int request_new_doc(struct kube_request *q)
     if (m != NULL) {
         *m = (struct try_memory){.left_bytes = TRY_BYTES_MAX};
         q->doc = kube_json_new(&alc);
+    }
+    /* Few allocations, all below the size at which malloc maps fresh pages. */
+    if (q->doc != NULL && q->batch.is_on) {
+        (void)yyjson_mut_doc_set_str_pool_size(q->doc, q->batch.bytes + STRINGS_BYTES);
+        (void)yyjson_mut_doc_set_val_pool_size(q->doc, VALUES_PER_CHUNK);
+        q->doc->val_pool.chunk_size_max = 2 * q->doc->val_pool.chunk_size;
     }
     return q->doc == NULL ? KVS_E_NOMEM : 0;
 }

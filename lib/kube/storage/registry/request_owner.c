@@ -70,5 +70,5 @@ int request_find_owner(struct kube_request *q, yyjson_mut_val **ret_owner)
     item = kube_cache_get(cache, view_make((const char *)key.data + prefix, key.len - prefix));
     return item == NULL || !view_equal(item->uid, kube_json_get_str(reference, "uid"))
                ? 0
-               : request_decode_stored(q, r, rcbuf_view(item->json), item->revision, ret_owner);
+               : request_decode_stored(q, r, kube_item_json(item), item->revision, ret_owner);
 }

@@ -29,7 +29,7 @@ uint64_t request_pause_ms(struct kube_request *q)
     return q->pacer == NULL ? 0 : q->pacer->pause_ms(q->pacer_ctx);
 }
 
-static void pace_resume(struct kube_request *q, int outcome)
+void request_resume(struct kube_request *q, int outcome)
 {
     struct kube_pacer *p = request_clock_start(q);
 
@@ -40,7 +40,7 @@ static void pace_resume(struct kube_request *q, int outcome)
 
 static void pace_pause_over(struct loop_timer *t)
 {
-    pace_resume(container_of(t, struct kube_request, pace.pause), 0);
+    request_resume(container_of(t, struct kube_request, pace.pause), 0);
 }
 
 int request_go_on_paced(struct kube_request *q)
@@ -48,7 +48,7 @@ int request_go_on_paced(struct kube_request *q)
     uint64_t pause_ms = request_pause_ms(q);
 
     if (pause_ms == 0) {
-        return request_go_on(q);
+        return q->batch.step != NULL ? request_batch(q, q->batch.step) : request_go_on(q);
     }
     loop_timer_init(q->registry->loop, &q->pace.pause, pace_pause_over);
     loop_timer_start(&q->pace.pause, pause_ms);
@@ -69,7 +69,7 @@ static void pace_done(struct kube_job *j)
     kvs_assert(q->route == &q->pace.route);
     q->route = q->pace.shared_route;
     q->pace.step = NULL;
-    pace_resume(q, q->pace.outcome);
+    request_resume(q, q->pace.outcome);
 }
 
 int request_offload(struct kube_request *q, int (*step)(struct kube_request *q))
@@ -77,6 +77,10 @@ int request_offload(struct kube_request *q, int (*step)(struct kube_request *q))
     struct kube_request_pace *p = &q->pace;
 
     kvs_assert(q->route != &p->route);
+    if (q->batch.is_running) {
+        q->batch.step = step;
+        return REQUEST_WAITING;
+    }
     p->route = *q->route;
     if (p->route.resource->custom != NULL) {
         if (p->defined == NULL) {
@@ -99,5 +103,8 @@ int request_offload(struct kube_request *q, int (*step)(struct kube_request *q))
 
 int request_compute(struct kube_request *q, int (*step)(struct kube_request *q))
 {
+    if (q->batch.is_on && !q->batch.is_running) {
+        return request_batch(q, step);
+    }
     return q->pace.is_large ? request_offload(q, step) : step(q);
 }

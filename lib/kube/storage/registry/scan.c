@@ -50,10 +50,15 @@ static void scan_prefetch(const struct kube_scan *s)
     const struct kube_item *later = kube_keymap_ahead(s->objects, &s->at, 2 * AHEAD);
 
     if (later != NULL) {
+        __builtin_prefetch(later);
         __builtin_prefetch(&later->json);
+        __builtin_prefetch(&later->row);
     }
     if (soon != NULL) {
-        __builtin_prefetch(soon->json);
+        __builtin_prefetch(soon->json.bytes);
+        __builtin_prefetch(soon->proto.bytes);
+        __builtin_prefetch(soon->row);
+        __builtin_prefetch(soon->key.data);
     }
 }
 

@@ -48,7 +48,7 @@ int driver_read(struct sched_driver *d, const struct kube_item *item, yyjson_mut
 
     arena_reset(&d->arena);
     alc = kube_json_arena(&d->arena);
-    err = kube_json_read(view_make(item->json->data, item->json->len), &limits, &alc, &doc, NULL);
+    err = kube_json_read(kube_item_json(item), &limits, &alc, &doc, NULL);
     if (err == 0) {
         *ret_object = yyjson_mut_doc_get_root(doc);
     }

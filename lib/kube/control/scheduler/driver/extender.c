@@ -170,7 +170,7 @@ static struct kvs_view cached_object(void *ctx, enum sched_kind kind, struct kvs
     const struct kube_item *item =
         kube_cache_get(((struct sched_driver *)ctx)->feeds[kind].cache, key);
 
-    return item == NULL ? view_make(NULL, 0) : rcbuf_view(item->json);
+    return item == NULL ? view_make(NULL, 0) : kube_item_json(item);
 }
 
 void driver_ask(struct sched_driver *d, const struct sched_decision *decision)

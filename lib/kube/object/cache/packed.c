@@ -1,0 +1,274 @@
+/* Differences are a series of steps: a struct step, then its literal bytes. */
+#include "kube/object/cache/packed.h"
+
+#include "base/alloc.h"
+#include "base/short_view.h"
+
+enum {
+    PACKED_MIN = 256,
+    SHARE_MAX = 5, /* the differences may take a fifth of the value */
+    WORD = 8,
+    MATCH_MIN = 16,
+    STRIDE = 4,
+    INDEX_BITS = 12,
+    INDEXES = 4,
+};
+
+struct step {
+    uint16_t n_literal;
+    uint16_t n_copied;
+    uint16_t from; /* in the base */
+};
+
+struct kube_base {
+    unsigned refs;
+    struct kube_packer *packer;
+    struct kube_base *second; /* of the second encoding; NULL */
+    struct rcbuf *bytes;
+};
+
+/* Only the bases that were used last have an index. */
+struct base_index {
+    const struct kube_base *base;
+    uint16_t at[1 << INDEX_BITS]; /* by the hash of a word */
+};
+
+struct kube_packer {
+    unsigned refs;
+    unsigned n_indexed;
+    unsigned n_viewed;
+    const struct rcbuf *viewed; /* the differences of the last view */
+    struct base_index indexes[INDEXES];
+    uint8_t views[KUBE_PACKED_VIEWS][KUBE_PACKED_MAX]; /* not resident beyond what is used */
+};
+
+struct kube_packer *kube_packer_new(void)
+{
+    struct kube_packer *packer = kvs_malloc(sizeof *packer);
+
+    if (packer != NULL) {
+        memset(packer, 0, offsetof(struct kube_packer, views));
+        packer->refs = 1;
+    }
+    return packer;
+}
+
+void kube_packer_unref(struct kube_packer *packer)
+{
+    if (packer != NULL && --packer->refs == 0) {
+        kvs_free(packer);
+    }
+}
+
+static void base_unref(struct kube_base *base)
+{
+    while (base != NULL && --base->refs == 0) {
+        struct kube_base *second = base->second;
+
+        for (size_t i = 0; i < INDEXES; i++) {
+            if (base->packer->indexes[i].base == base) {
+                base->packer->indexes[i].base = NULL;
+            }
+        }
+        kube_packer_unref(base->packer);
+        rcbuf_unref(base->bytes);
+        kvs_free(base);
+        base = second;
+    }
+}
+
+struct kube_packed kube_packed_make(struct rcbuf *bytes)
+{
+    return (struct kube_packed){.bytes = bytes, .len = bytes == NULL ? 0 : bytes->len};
+}
+
+void kube_packed_fini(struct kube_packed *p)
+{
+    if (p->base != NULL && p->base->packer->viewed == p->bytes) {
+        p->base->packer->viewed = NULL;
+    }
+    rcbuf_unref(p->bytes);
+    base_unref(p->base);
+    *p = (struct kube_packed){0};
+}
+
+/* --- packing ---------------------------------------------------------------------------------- */
+
+static size_t hash_at(const uint8_t *bytes, size_t at)
+{
+    uint64_t mixed = short_load(bytes, at, WORD) * 31 + short_load(bytes, at + WORD, WORD);
+
+    return (size_t)(mixed * UINT64_C(0x9e3779b97f4a7c15) >> (64 - INDEX_BITS));
+}
+
+static const uint16_t *index_of(const struct kube_base *base)
+{
+    struct kube_packer *packer = base->packer;
+    struct base_index *index;
+
+    for (size_t i = 0; i < INDEXES; i++) {
+        if (packer->indexes[i].base == base) {
+            return packer->indexes[i].at;
+        }
+    }
+    index = &packer->indexes[packer->n_indexed++ % INDEXES];
+    *index = (struct base_index){.base = base};
+    for (size_t at = base->bytes->len - MATCH_MIN; at >= STRIDE; at -= STRIDE) {
+        index->at[hash_at(base->bytes->data, at)] = (uint16_t)at;
+    }
+    return index->at;
+}
+
+static inline size_t match_len(const struct rcbuf *a, size_t i, const struct rcbuf *b, size_t j)
+{
+    size_t most = j >= b->len ? 0 : a->len - i < b->len - j ? a->len - i : b->len - j;
+    size_t n = 0;
+
+    while (n + WORD <= most &&
+           short_load(a->data, i + n, WORD) == short_load(b->data, j + n, WORD)) {
+        n += WORD;
+    }
+    while (n > 0 && n < most && a->data[i + n] == b->data[j + n]) {
+        n++;
+    }
+    return n;
+}
+
+static size_t put_step(uint8_t *to, const uint8_t *literal, size_t n, size_t n_copied, size_t from)
+{
+    const struct step step = {(uint16_t)n, (uint16_t)n_copied, (uint16_t)from};
+
+    memcpy(to, &step, sizeof step);
+    memcpy(to + sizeof step, literal, n);
+    return sizeof step + n;
+}
+
+/* Returns the length of the differences; 0 if it would exceed `room`. */
+static size_t
+differences(const struct rcbuf *value, const struct kube_base *base, uint8_t *to, size_t room)
+{
+    const struct rcbuf *model = base->bytes;
+    const uint16_t *index = index_of(base);
+    size_t len = 0;
+    size_t done = 0;   /* of the value */
+    size_t beside = 0; /* the same place in the base */
+
+    for (size_t at = 0; at + MATCH_MIN <= value->len;) {
+        size_t from = beside + (at - done); /* most differences keep the length */
+        size_t n = match_len(value, at, model, from);
+
+        if (len + sizeof(struct step) + (at - done) > room) {
+            return 0;
+        }
+        if (n < MATCH_MIN) {
+            from = index[hash_at(value->data, at)];
+            n = match_len(value, at, model, from);
+        }
+        if (n < MATCH_MIN) {
+            at++;
+            continue;
+        }
+        for (; at > done && from > 0 && value->data[at - 1] == model->data[from - 1]; n++) {
+            at--;
+            from--;
+        }
+        len += put_step(to + len, value->data + done, at - done, n, from);
+        at += n;
+        done = at;
+        beside = from + n;
+    }
+    return len + sizeof(struct step) + (value->len - done) > room
+               ? 0
+               : len + put_step(to + len, value->data + done, value->len - done, 0, 0);
+}
+
+static bool can_pack(const struct kube_packed *p)
+{
+    return p->base == NULL && p->len >= PACKED_MIN && p->len <= KUBE_PACKED_MAX;
+}
+
+bool kube_packed_pack(struct kube_packed *p, struct kube_base *base)
+{
+    uint8_t found[KUBE_PACKED_MAX / SHARE_MAX];
+    size_t len =
+        base != NULL && can_pack(p) ? differences(p->bytes, base, found, p->len / SHARE_MAX) : 0;
+    struct rcbuf *bytes = len == 0 ? NULL : rcbuf_copy(view_make(found, len));
+
+    if (bytes == NULL) {
+        return false;
+    }
+    rcbuf_unref(p->bytes);
+    p->bytes = bytes;
+    p->base = base;
+    base->refs++;
+    return true;
+}
+
+void kube_packed_make_base(struct kube_packed *p, struct kube_packer *packer)
+{
+    struct kube_base *base = can_pack(p) ? kvs_malloc(sizeof *base) : NULL;
+
+    if (base != NULL) {
+        *base = (struct kube_base){.refs = 1, .packer = packer, .bytes = rcbuf_ref(p->bytes)};
+        packer->refs++;
+        p->base = base;
+    }
+}
+
+void kube_packed_pack_beside(struct kube_packed *p, const struct kube_packed *first)
+{
+    if (first->base == NULL || kube_packed_pack(p, first->base->second)) {
+        return;
+    }
+    kube_packed_make_base(p, first->base->packer);
+    if (p->base != NULL) {
+        base_unref(first->base->second);
+        first->base->second = p->base;
+        p->base->refs++;
+    }
+}
+
+/* --- unpacking -------------------------------------------------------------------------------- */
+
+static bool is_whole(const struct kube_packed *p)
+{
+    return p->base == NULL || p->bytes == p->base->bytes;
+}
+
+static void unpack(const struct kube_packed *p, uint8_t *to)
+{
+    struct step step;
+
+    for (size_t at = 0; at < p->bytes->len; at += sizeof step + step.n_literal) {
+        memcpy(&step, p->bytes->data + at, sizeof step);
+        to = (uint8_t *)short_copy((char *)to,
+                                   view_make(p->bytes->data + at + sizeof step, step.n_literal));
+        memcpy(to, p->base->bytes->data + step.from, step.n_copied);
+        to += step.n_copied;
+    }
+}
+
+struct kvs_view kube_packed_view(const struct kube_packed *p)
+{
+    struct kube_packer *packer;
+
+    if (is_whole(p)) {
+        return rcbuf_view(p->bytes);
+    }
+    packer = p->base->packer;
+    if (packer->viewed != p->bytes) {
+        packer->viewed = p->bytes;
+        unpack(p, packer->views[++packer->n_viewed % KUBE_PACKED_VIEWS]);
+    }
+    return view_make(packer->views[packer->n_viewed % KUBE_PACKED_VIEWS], p->len);
+}
+
+struct rcbuf *kube_packed_share(const struct kube_packed *p)
+{
+    struct rcbuf *whole = is_whole(p) ? rcbuf_ref(p->bytes) : rcbuf_new(p->len);
+
+    if (whole != NULL && !is_whole(p)) {
+        unpack(p, whole->data);
+    }
+    return whole;
+}

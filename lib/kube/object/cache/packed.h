@@ -1,0 +1,52 @@
+/* Bytes that are kept as their differences from similar bytes, their base. The pods of a workload
+ * differ in a few names, addresses and times, so each takes about a tenth of its size.
+ *
+ * One thread, except where stated. */
+#ifndef KUBE_PACKED_H
+#define KUBE_PACKED_H
+
+#include <stdbool.h>
+
+#include "base/rcbuf.h"
+
+enum {
+    KUBE_PACKED_MAX = 32 * 1024, /* longer values stay as they are */
+    KUBE_PACKED_VIEWS = 4,
+};
+
+struct kube_packer; /* the scratch memory of related values; counted */
+struct kube_base;
+
+/* All zero: there is no value. */
+struct kube_packed {
+    struct rcbuf *bytes;    /* the value, or its differences */
+    struct kube_base *base; /* NULL: `bytes` is the value */
+    size_t len;             /* of the value */
+};
+
+/* NULL if out of memory. */
+KVS_MUST_USE struct kube_packer *kube_packer_new(void);
+/* NULL is allowed. */
+void kube_packer_unref(struct kube_packer *packer);
+
+/* Moves `bytes`, which may be NULL. */
+struct kube_packed kube_packed_make(struct rcbuf *bytes);
+void kube_packed_fini(struct kube_packed *p);
+
+/* The next three calls end views of `p`, and leave it as it is if memory is short. */
+
+/* False if `base` is NULL or not similar enough. */
+bool kube_packed_pack(struct kube_packed *p, struct kube_base *base);
+/* Makes the value a base that others can be packed against. */
+void kube_packed_make_base(struct kube_packed *p, struct kube_packer *packer);
+/* `p` is a second encoding of `first`: packs it against that of others with the same base. */
+void kube_packed_pack_beside(struct kube_packed *p, const struct kube_packed *first);
+
+/* A view of a packed value ends when KUBE_PACKED_VIEWS others of its packer have been viewed. */
+struct kvs_view kube_packed_view(const struct kube_packed *p);
+
+/* The value with a reference of the caller's; NULL if out of memory. Any thread, while `p` does not
+ * change. */
+KVS_MUST_USE struct rcbuf *kube_packed_share(const struct kube_packed *p);
+
+#endif

@@ -1,0 +1,16 @@
+/* Sets the resourceVersion in an object's text without parsing it. Any thread. */
+#ifndef KUBE_VERSION_TEXT_H
+#define KUBE_VERSION_TEXT_H
+
+#include "base/buf.h"
+#include "base/rcbuf.h"
+
+/* Finds where the text has its resourceVersion, or would have it (`*ret_begin == *ret_end`). False
+ * if the text is not as servers write built-in kinds. */
+bool kube_version_find(struct kvs_view text, size_t *ret_begin, size_t *ret_end);
+
+/* The text with `revision` in that place; NULL if out of memory. */
+KVS_MUST_USE struct rcbuf *
+kube_version_splice(struct kvs_view text, size_t begin, size_t end, uint64_t revision);
+
+#endif

@@ -1,0 +1,90 @@
+/* Collects a turn's jobs into batches. A job that is posted when another is done runs in the same
+ * turn, so a request passes through its steps without waiting for the network. */
+#include "loop/loop_int.h"
+#include "loop/workers.h"
+
+enum {
+    BATCH_JOBS = 512,
+    BATCH_NS = 4 * 1000 * 1000, /* no job starts later: sockets and timers are waiting */
+    BATCHES_PER_TURN = 8,
+};
+
+struct job_batch {
+    uint64_t until_ns;
+    struct loop_job *jobs[BATCH_JOBS];
+};
+
+static void job_run(void *ctx, size_t i)
+{
+    const struct job_batch *b = ctx;
+    struct loop_job *j = b->jobs[i];
+
+    if (i == 0 || clock_ns(clock_system()) < b->until_ns) {
+        uint64_t begun_ns = j->is_metered ? loop_thread_cpu_ns() : 0;
+
+        j->run(j);
+        j->has_run = true;
+        j->cpu_ns = j->is_metered ? loop_thread_cpu_ns() - begun_ns : 0;
+    }
+}
+
+static void jobs_run_batch(struct loop *l)
+{
+    struct job_batch b;
+    uint64_t cost_us = 0;
+    size_t n = 0;
+
+    b.until_ns = clock_ns(clock_system()) + BATCH_NS;
+    for (struct list *at = l->jobs.next; at != &l->jobs && n < BATCH_JOBS; at = at->next) {
+        b.jobs[n] = list_entry(at, struct loop_job, node);
+        cost_us += b.jobs[n++]->cost_us;
+    }
+    loop_parallel(l, n, cost_us, job_run, &b);
+}
+
+/* Callbacks may cancel any job. `left` takes those that have not run; NULL: they are done, too. */
+static void jobs_finish(struct list *jobs, struct list *left)
+{
+    struct list taken;
+
+    list_init(&taken);
+    list_splice_back(&taken, jobs);
+    for (struct list *at = list_pop_front(&taken); at != NULL; at = list_pop_front(&taken)) {
+        struct loop_job *j = list_entry(at, struct loop_job, node);
+
+        if (j->has_run || left == NULL) {
+            j->done(j);
+        } else {
+            list_push_back(left, at);
+        }
+    }
+}
+
+void loop_run_jobs(struct loop *l)
+{
+    struct list left;
+
+    list_init(&left);
+    for (int i = 0; i < BATCHES_PER_TURN && !list_empty(&l->jobs); i++) {
+        jobs_run_batch(l);
+        jobs_finish(&l->jobs, &left);
+    }
+    jobs_finish(&left, NULL);
+}
+
+void loop_job_post(struct loop *l, struct loop_job *j)
+{
+    j->has_run = false;
+    j->cpu_ns = 0;
+    list_push_back(&l->jobs, &j->node);
+}
+
+bool loop_job_cancel(struct loop_job *j)
+{
+    bool is_posted = j->node.next != NULL && !list_empty(&j->node);
+
+    if (is_posted) {
+        list_remove(&j->node);
+    }
+    return is_posted;
+}
