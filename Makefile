@@ -26,7 +26,20 @@ dev: need-deps ## build with sanitizers and debug information; the programs are 
 	@cmake --preset dev >$(BUILD)/cmake-dev.log 2>&1 || { cat $(BUILD)/cmake-dev.log; exit 1; }
 	@cmake --build --preset dev -j $(JOBS)
 
-test: dev ## run the test suite, with sanitizers
+.PHONY: console lint-console
+
+console: $(BUILD)/console/LICENSES.txt ## build the page of keelson dashboard in build/console (needs Node.js)
+
+$(BUILD)/console/LICENSES.txt: console/node_modules/.package-lock.json $(wildcard console/*.js* console/src/* console/src/*/* console/test/*)
+	@cd console && node build.js
+
+console/node_modules/.package-lock.json: console/package-lock.json | need-deps-console
+	@cd console && npm ci --include=dev --prefer-offline --loglevel=error
+
+lint-console: console/node_modules/.package-lock.json
+	@cd console && npm run --silent lint && echo "tsc, eslint, prettier: no findings"
+
+test: dev console ## run the test suite, with sanitizers
 	@$(MAKE) --no-print-directory --keep-going -j2 suite released
 
 suite:
@@ -180,7 +193,7 @@ format: ## run clang-format on all C files
 check-format:
 	@clang-format --dry-run -Werror $(SOURCES)
 
-lint: need-deps ## run clang-tidy, flake8, shellcheck and mypy on the files that tools/lint --list prints
+lint: need-deps lint-console ## run clang-tidy, flake8, shellcheck and mypy on the files that tools/lint --list prints; check console/
 	@cmake --preset dev >$(BUILD)/cmake-dev.log 2>&1 || { cat $(BUILD)/cmake-dev.log; exit 1; }
 	@tools/lint --build $(BUILD)/dev --jobs $(JOBS)
 

@@ -1,0 +1,92 @@
+// The frame around all pages, and which page an address shows.
+import { useCallback, useErrorBoundary, useRef } from "preact/hooks";
+import { discover, type Resource, Resources } from "./api/discovery";
+import { type Loaded, useGet, useLoad } from "./api/hooks";
+import { ApiError, codeOf, get, reasonOf, toError } from "./api/http";
+import type { Info, StoreStatus } from "./api/types";
+import { ObjectPage } from "./object/ObjectPage";
+import { Catalog, ListPage, Workloads } from "./pages/lists";
+import { Nodes } from "./pages/Nodes";
+import { Overview } from "./pages/Overview";
+import { Store } from "./pages/Store";
+import { Sidebar } from "./Sidebar";
+import { Empty, Failure, lazy, Loading, Notice } from "./ui/states";
+
+const Create = lazy(async () => (await import("./pages/Create")).Create);
+
+// Watches cannot tell a quiet cluster from one that hangs.
+const heartbeat = () => get<{ gitVersion: string }>("/k8s/version", { signal: AbortSignal.timeout(10_000) });
+
+interface PageProps {
+    parts: string[];
+    resources: Loaded<Resource[]>;
+    store: Loaded<StoreStatus>;
+    info?: Info;
+}
+
+function Page({ parts: [page, id, ...names], resources, store, info }: PageProps) {
+    const crash: unknown = useErrorBoundary()[0];
+    if (crash) return <Failure error={toError(crash)} />;
+    // These two are useful while the API server is down.
+    if (!page) return <Overview store={store} />;
+    if (page === "store") return <Store store={store} />;
+    if (!resources.data) return <Loading error={resources.error} />;
+    if (page === "workloads") return <Workloads />;
+    if (page === "nodes") return <Nodes />;
+    if (page === "resources") return <Catalog />;
+    if (page === "create") return info ? <Create fallbackNamespace={info.namespace || "default"} /> : <Loading />;
+    const resource = resources.data.find((candidate) => page === "r" && candidate.id === id);
+    if (resource && !names.length) return <ListPage resource={resource} />;
+    if (resource && names.length === (resource.namespaced ? 2 : 1))
+        return <ObjectPage resource={resource} namespace={names.at(-2)} name={names.at(-1) ?? ""} />;
+    return <Failure error={new ApiError(404, "", "This cluster has no such page or resource.")} />;
+}
+
+/** Discovery is repeated for each page, to find new custom resources. An unchanged result keeps its identity. */
+function useResources(path: string): Loaded<Resource[]> {
+    const known = useRef<Resource[]>();
+    const load = useCallback(
+        async (signal: AbortSignal) => {
+            const found = await discover(signal);
+            if (JSON.stringify(found) !== JSON.stringify(known.current)) known.current = found;
+            return path;
+        },
+        [path],
+    );
+    return { error: useLoad(load).error, data: known.current };
+}
+
+export function App({ parts }: { parts: string[] }) {
+    const path = `/${parts.join("/")}`;
+    const info = useGet<Info>("/console/info").data;
+    const version = useLoad(heartbeat, 3000);
+    const store = useGet<StoreStatus>("/console/store", path === "/" || path === "/store" ? 2000 : 60_000);
+    const hasStore = (useRef(false).current ||= !!store.data);
+    const resources = useResources(path);
+    if (reasonOf(version.error) === "ConsoleToken")
+        return (
+            <main>
+                <Empty>
+                    <img src="icon.svg" alt="" width={48} />
+                    <h1>The console needs its token</h1>
+                    <p>
+                        Open the address that <code>keelson dashboard</code> printed.
+                    </p>
+                </Empty>
+            </main>
+        );
+    const lost = [0, 502].includes(codeOf(version.error) ?? -1);
+    return (
+        <Resources.Provider value={resources.data ?? []}>
+            <Sidebar path={path} info={info} version={version.data?.gitVersion} hasStore={hasStore} connected={!lost} />
+            <main tabIndex={-1} class={lost ? "stale" : ""}>
+                {lost && (
+                    <Notice tone="bad" title="Disconnected">
+                        What you see may be out of date. {version.error?.message}
+                    </Notice>
+                )}
+                <Page key={path} parts={parts} resources={resources} store={store} info={info} />
+            </main>
+        </Resources.Provider>
+    );
+}

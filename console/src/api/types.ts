@@ -1,0 +1,157 @@
+// The fields that the page reads, of Kubernetes' objects and of the command's own responses.
+export type Strings = Record<string, string>;
+
+export interface Owner {
+    apiVersion: string;
+    kind: string;
+    name: string;
+    uid: string;
+    controller?: boolean;
+}
+
+export interface Metadata {
+    name: string;
+    namespace?: string;
+    uid: string;
+    resourceVersion?: string;
+    creationTimestamp?: string;
+    deletionTimestamp?: string;
+    labels?: Strings;
+    annotations?: Strings;
+    finalizers?: string[];
+    ownerReferences?: Owner[];
+    managedFields?: { time?: string }[];
+}
+
+export interface Condition {
+    type: string;
+    status: string;
+    reason?: string;
+    message?: string;
+    lastTransitionTime?: string;
+}
+
+export interface KubeObject {
+    metadata: Metadata;
+    status?: { conditions?: Condition[] };
+}
+
+export interface TableColumn {
+    name: string;
+    priority: number;
+    description: string;
+}
+
+export interface Row extends KubeObject {
+    cells: unknown[];
+}
+
+export interface Container {
+    name: string;
+    image: string;
+    restartPolicy?: string;
+    resources?: { requests?: Strings; limits?: Strings };
+}
+
+interface ContainerState {
+    waiting?: { reason?: string; message?: string };
+    running?: { startedAt: string };
+    terminated?: { reason?: string; exitCode: number; startedAt?: string };
+}
+
+export interface ContainerStatus {
+    name: string;
+    ready: boolean;
+    restartCount: number;
+    containerID?: string;
+    state?: ContainerState;
+    lastState?: ContainerState;
+}
+
+export interface Pod extends KubeObject {
+    spec: {
+        nodeName?: string;
+        schedulerName?: string;
+        containers: Container[];
+        initContainers?: Container[];
+        ephemeralContainers?: Container[];
+        resources?: Container["resources"];
+        overhead?: Strings;
+        volumes?: { emptyDir?: object }[];
+    };
+    status: {
+        phase?: string;
+        reason?: string;
+        message?: string;
+        conditions?: Condition[];
+        containerStatuses?: ContainerStatus[];
+        initContainerStatuses?: ContainerStatus[];
+        ephemeralContainerStatuses?: ContainerStatus[];
+    };
+}
+
+export interface KubeNode extends KubeObject {
+    spec: { unschedulable?: boolean; taints?: { key: string; effect: string }[] };
+    status: { conditions?: Condition[]; allocatable?: Strings; nodeInfo?: Strings };
+}
+
+export interface KubeEvent extends KubeObject {
+    type?: string;
+    reason?: string;
+    message?: string;
+    count?: number;
+    firstTimestamp?: string | null;
+    lastTimestamp?: string | null;
+    eventTime?: string | null;
+    series?: { count: number; lastObservedTime: string };
+    involvedObject: { fieldPath?: string };
+}
+
+export interface EndpointSlice extends KubeObject {
+    endpoints?: { targetRef?: { uid?: string }; conditions?: { ready?: boolean } }[] | null;
+}
+
+export interface Metrics {
+    timestamp: string;
+    usage?: Strings;
+    containers?: { usage: Strings }[];
+}
+
+export interface Info {
+    context: string;
+    server: string;
+    namespace: string;
+}
+
+export interface Component {
+    kind: "store" | "apiserver" | "scheduler" | "controller-manager" | "dns" | "kubelet" | "proxy" | "runtime";
+    name: string;
+    health: "ok" | "failing" | "unknown";
+    reason: string;
+    memoryBytes: number | null;
+    requests: number | null;
+}
+
+export interface Components {
+    time: number;
+    components: Component[];
+}
+
+export interface Member extends Component {
+    id: string;
+    leader: boolean;
+    learner: boolean;
+    embedded: boolean;
+    term: number | null;
+    lag: number | null;
+    revision: number | null;
+    sizeBytes: number | null;
+    usedBytes: number | null;
+    quotaBytes: number | null;
+}
+
+export interface StoreStatus {
+    time: number;
+    members: Member[];
+    alarms: { member: string; alarm: string }[] | null;
+}

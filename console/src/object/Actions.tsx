@@ -1,0 +1,113 @@
+// Scale, restart, cordon and delete. Each asks first.
+import type { FunctionComponent } from "preact";
+import { useState } from "preact/hooks";
+import { objectPath } from "../api/discovery";
+import { useGet } from "../api/hooks";
+import { send } from "../api/http";
+import type { KubeNode } from "../api/types";
+import { Dialog } from "../ui/Dialog";
+import { Failure } from "../ui/states";
+import { Drain } from "./Drain";
+import type { Subject } from "./ObjectPage";
+
+export interface ActionProps extends Subject {
+    name: string;
+    path: string;
+    dialog: { title: string; onClose: () => void };
+}
+
+const RESTARTABLE = ["deployments.apps", "statefulsets.apps", "daemonsets.apps"];
+const ALSO_DELETED: Record<string, string> = {
+    namespaces: "Everything in this namespace",
+    "customresourcedefinitions.apiextensions.k8s.io": "Every object of this kind",
+};
+
+const patch = (path: string, spec: object) => send("PATCH", `${path}?fieldManager=keelson-console`, { spec });
+
+function Scale({ name, path, dialog }: ActionProps) {
+    const { data, error } = useGet<{ spec?: { replicas?: number } }>(`${path}/scale`);
+    const [typed, setTyped] = useState<string>();
+    const value = typed ?? (data ? String(data.spec?.replicas ?? 0) : "");
+    return (
+        <Dialog {...dialog} action={{ name, run: () => patch(`${path}/scale`, { replicas: Number(value) }) }}>
+            <label>
+                Replicas{" "}
+                <input type="number" required min={0} value={value} onInput={(event) => setTyped(event.currentTarget.value)} />
+            </label>
+            <Failure error={error} />
+        </Dialog>
+    );
+}
+
+function Restart({ name, path, object, dialog }: ActionProps) {
+    const paused = (object as { spec?: { paused?: boolean } }).spec?.paused;
+    const run = () =>
+        patch(path, { template: { metadata: { annotations: { "kubectl.kubernetes.io/restartedAt": new Date().toISOString() } } } });
+    return (
+        <Dialog {...dialog} action={{ name, run, disabled: paused }}>
+            <p>
+                {paused
+                    ? "A paused Deployment cannot be restarted."
+                    : "Its pods will be replaced according to its update strategy."}
+            </p>
+        </Dialog>
+    );
+}
+
+const Cordon = ({ name, path, dialog }: ActionProps) => (
+    <Dialog {...dialog} action={{ name, run: () => patch(path, { unschedulable: name === "Cordon" }) }}>
+        <p>
+            {name === "Cordon"
+                ? "No new pods will be scheduled on it. Its pods keep running."
+                : "Pods can be scheduled on it again."}
+        </p>
+    </Dialog>
+);
+
+function Delete({ name, path, resource, object, dialog }: ActionProps) {
+    const run = () => send("DELETE", path, { propagationPolicy: "Background", preconditions: { uid: object.metadata.uid } });
+    return (
+        <Dialog {...dialog} action={{ name, run, danger: true }}>
+            <p>{ALSO_DELETED[resource.id] ?? "Everything that it owns"} will be deleted too. This cannot be undone.</p>
+        </Dialog>
+    );
+}
+
+const DIALOGS: Record<string, FunctionComponent<ActionProps>> = { Scale, Restart, Cordon, Uncordon: Cordon, Drain, Delete };
+
+export function Actions({ resource, object }: Subject) {
+    const [chosen, setChosen] = useState("");
+    const { name, namespace } = object.metadata;
+    const offered = [
+        resource.subresources.includes("scale") && "Scale",
+        RESTARTABLE.includes(resource.id) && "Restart",
+        ...(resource.id === "nodes" ? [(object as KubeNode).spec.unschedulable ? "Uncordon" : "Cordon", "Drain"] : []),
+        resource.verbs.includes("delete") && "Delete",
+    ];
+    const Chosen = DIALOGS[chosen];
+    const dialog = {
+        title: `${chosen} ${resource.kind} ${namespace ? `${namespace}/` : ""}${name}?`,
+        onClose: () => setChosen(""),
+    };
+    return (
+        <>
+            {offered.map(
+                (action) =>
+                    action && (
+                        <button class={action === "Delete" ? "danger" : ""} onClick={() => setChosen(action)}>
+                            {action}
+                        </button>
+                    ),
+            )}
+            {Chosen && (
+                <Chosen
+                    name={chosen}
+                    path={objectPath(resource, object.metadata)}
+                    resource={resource}
+                    object={object}
+                    dialog={dialog}
+                />
+            )}
+        </>
+    );
+}

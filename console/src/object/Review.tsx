@@ -1,0 +1,50 @@
+// The dry run that precedes each write of YAML.
+import { useEffect } from "preact/hooks";
+import { request, withQuery } from "../api/http";
+import { fromJson, type Manifest, toJson } from "../model/manifest";
+import { Dialog } from "../ui/Dialog";
+import { Diff } from "../ui/Diff";
+import { Notice } from "../ui/states";
+
+export interface Preview {
+    before: string;
+    after: string;
+    warnings: string[];
+    save: () => Promise<void>;
+}
+
+export async function write(method: "POST" | "PUT", path: string, object: Manifest, dryRun: boolean) {
+    const query = { fieldManager: "keelson-console", fieldValidation: "Strict", dryRun: dryRun && "All" };
+    const { text, warnings } = await request(withQuery(path, query), { method, body: toJson(object) });
+    return { result: fromJson(text), warnings };
+}
+
+/** Asks before a link or closing the tab discards an edit. */
+export function useLeaveWarning(unsaved: boolean) {
+    useEffect(() => {
+        if (!unsaved) return;
+        const abort = new AbortController();
+        const onClick = (event: Event) => {
+            if ((event.target as Element).closest("a") && !confirm("Discard your changes?")) event.preventDefault();
+        };
+        addEventListener("click", onClick, { signal: abort.signal });
+        addEventListener("beforeunload", (event) => event.preventDefault(), { signal: abort.signal });
+        return () => abort.abort();
+    }, [unsaved]);
+}
+
+export const Review = ({ preview, action, onClose }: { preview: Preview; action: string; onClose: () => void }) => (
+    <Dialog
+        title="Review the changes"
+        onClose={onClose}
+        action={{ name: action, run: preview.save, disabled: preview.before === preview.after }}
+    >
+        <p class="muted">This is the result of a dry run on the server. Nothing has been saved yet.</p>
+        {preview.warnings.map((warning) => (
+            <Notice key={warning} tone="warn" title="Warning">
+                {warning}
+            </Notice>
+        ))}
+        <Diff before={preview.before} after={preview.after} />
+    </Dialog>
+);

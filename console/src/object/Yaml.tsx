@@ -1,0 +1,141 @@
+// Viewing and editing an object.
+import { useCallback, useMemo, useState } from "preact/hooks";
+import { objectPath } from "../api/discovery";
+import { useLoad, useTask } from "../api/hooks";
+import { codeOf, request } from "../api/http";
+import { editable, fromJson, fromYaml, type Manifest, merge, same, toYaml, viewable } from "../model/manifest";
+import { Dialog } from "../ui/Dialog";
+import { Diff } from "../ui/Diff";
+import { Editor } from "../ui/Editor";
+import { Failure, Loading, Notice } from "../ui/states";
+import type { Subject } from "./ObjectPage";
+import { type Preview, Review, useLeaveWarning, write } from "./Review";
+
+const read = async (path: string) => fromJson((await request(path)).text);
+
+function Edit({
+    path,
+    subresources,
+    original,
+    onDone,
+}: {
+    path: string;
+    subresources: string[];
+    original: Manifest;
+    onDone: () => void;
+}) {
+    const [base, setBase] = useState(() => editable(original, subresources));
+    const before = useMemo(() => toYaml(base), [base]);
+    const [text, setText] = useState(before);
+    const [preview, setPreview] = useState<Preview>();
+    const [conflict, setConflict] = useState<{ theirs: Manifest; merged: Manifest; clashes: string[] }>();
+    const task = useTask();
+    useLeaveWarning(text !== before);
+
+    /** Writes only if the object still equals `from`; a change of its status alone is no conflict. */
+    async function put(from: Manifest, mine: Manifest, dryRun: boolean) {
+        for (let attempt = 1; ; attempt++) {
+            const latest = await read(path);
+            const theirs = editable(latest, subresources);
+            if (!same(theirs, from)) {
+                const clashes: string[] = [];
+                setConflict({ theirs, merged: merge(from, mine, theirs, clashes) as Manifest, clashes });
+                return undefined;
+            }
+            const metadata = { ...mine.metadata, resourceVersion: latest.metadata.resourceVersion };
+            try {
+                return await write("PUT", path, { ...mine, metadata }, dryRun);
+            } catch (error) {
+                if (codeOf(error) !== 409 || attempt === 3) throw error;
+            }
+        }
+    }
+
+    async function review(from: Manifest, yaml: string) {
+        const [mine, extra] = fromYaml(yaml);
+        if (!mine || extra) throw new Error("The text must hold exactly one object.");
+        const dryRun = await put(from, mine, true);
+        const save = async () => {
+            if (await put(from, mine, false)) onDone();
+        };
+        if (dryRun)
+            setPreview({
+                before: toYaml(from),
+                after: toYaml(editable(dryRun.result, subresources)),
+                warnings: dryRun.warnings,
+                save,
+            });
+    }
+
+    function rebase(theirs: Manifest, yaml: string) {
+        setBase(theirs);
+        setText(yaml);
+        setConflict(undefined);
+        task.run(() => review(theirs, yaml));
+        return Promise.resolve();
+    }
+
+    return (
+        <>
+            <div class="bar">
+                <button class="primary" disabled={task.busy} onClick={() => task.run(() => review(base, text))}>
+                    Review
+                </button>
+                <button onClick={onDone}>Discard</button>
+            </div>
+            <Failure error={task.error} />
+            <Editor text={text} onChange={setText} />
+            {preview && <Review preview={preview} action="Save" onClose={() => setPreview(undefined)} />}
+            {conflict && (
+                <Dialog
+                    title="Conflict"
+                    onClose={() => setConflict(undefined)}
+                    action={{ name: "Merge and review", run: () => rebase(conflict.theirs, toYaml(conflict.merged)) }}
+                >
+                    <p>Your edit was not saved. Someone else made these changes in the meantime:</p>
+                    <Diff before={before} after={toYaml(conflict.theirs)} />
+                    {conflict.clashes.length > 0 && (
+                        <Notice tone="warn" title="Changed by both">
+                            A merge keeps your value of {conflict.clashes.join(", ")}.
+                        </Notice>
+                    )}
+                </Dialog>
+            )}
+        </>
+    );
+}
+
+export function Yaml({ resource, object }: Subject) {
+    const path = objectPath(resource, object.metadata);
+    const version = object.metadata.resourceVersion;
+    const [text, setText] = useState<string>();
+    const [original, setOriginal] = useState<Manifest>();
+    const task = useTask();
+    // The watched object has lost the precision of large integers, so each version is read again.
+    const load = useCallback(
+        async (signal: AbortSignal) => {
+            const latest = await read(path);
+            if (!signal.aborted) setText(toYaml(viewable(latest)));
+            return version;
+        },
+        [path, version],
+    );
+    const { error } = useLoad(load);
+    if (original)
+        return <Edit path={path} subresources={resource.subresources} original={original} onDone={() => setOriginal(undefined)} />;
+    if (!text) return <Loading error={error} />;
+    return (
+        <>
+            <div class="bar">
+                {resource.verbs.includes("update") && (
+                    <button class="primary" onClick={() => task.run(() => read(path).then(setOriginal))}>
+                        Edit
+                    </button>
+                )}
+                <button onClick={() => task.run(() => navigator.clipboard.writeText(text))}>Copy</button>
+            </div>
+            <Failure error={task.error ?? error} />
+            <Editor text={text} />
+        </>
+    );
+}

@@ -1,0 +1,70 @@
+import { useContext, useState } from "preact/hooks";
+import { findKind, listPath, type Resource, Resources } from "../api/discovery";
+import { useTask } from "../api/hooks";
+import { editable, fromYaml, type Manifest, toYaml } from "../model/manifest";
+import { type Preview, Review, useLeaveWarning, write } from "../object/Review";
+import { objectLink, useParams } from "../route";
+import { Editor } from "../ui/Editor";
+import { Heading } from "../ui/parts";
+import { Failure } from "../ui/states";
+
+function template(namespace: string, resource?: Resource) {
+    const { apiVersion = "apps/v1", kind = "Deployment", namespaced = true } = resource ?? {};
+    const labels = { app: "example" };
+    const pod = { containers: [{ name: "web", image: "nginx" }] };
+    const deployment = { replicas: 1, selector: { matchLabels: labels }, template: { metadata: { labels }, spec: pod } };
+    const spec = kind === "Deployment" ? deployment : kind === "Pod" ? pod : undefined;
+    return toYaml({ apiVersion, kind, metadata: { name: "example", namespace: namespaced ? namespace : undefined }, spec });
+}
+
+export function Create({ fallbackNamespace }: { fallbackNamespace: string }) {
+    const resources = useContext(Resources);
+    const { ns = fallbackNamespace, resource: id } = useParams();
+    const initial = template(
+        ns,
+        resources.find((resource) => resource.id === id),
+    );
+    const [text, setText] = useState(initial);
+    const [preview, setPreview] = useState<Preview>();
+    const task = useTask();
+    useLeaveWarning(text !== initial);
+
+    async function post(object: Manifest, dryRun: boolean) {
+        const resource = findKind(resources, object);
+        if (!resource) throw new Error(`This cluster has no kind ${object.kind} in ${object.apiVersion}.`);
+        const path = listPath({ ...resource, apiVersion: object.apiVersion }, object.metadata.namespace ?? ns);
+        return { resource, ...(await write("POST", path, object, dryRun)) };
+    }
+
+    async function review() {
+        const objects = fromYaml(text);
+        if (!objects.length) throw new Error("There is no object to create.");
+        const results = [];
+        for (const object of objects) results.push(await post(object, true));
+        const links: string[] = [];
+        const save = async () => {
+            // A retry continues with the object that failed.
+            for (const object of objects.slice(links.length)) {
+                const { resource, result } = await post(object, false);
+                links.push(objectLink(resource.id, { name: "", ...result.metadata }));
+            }
+            location.hash = links[0] ?? "";
+        };
+        const after = results.map(({ resource, result }) => toYaml(editable(result, resource.subresources))).join("---\n");
+        setPreview({ before: "", after, warnings: results.flatMap(({ warnings }) => warnings), save });
+    }
+
+    return (
+        <>
+            <Heading title="Create">
+                <button class="primary" disabled={task.busy} onClick={() => task.run(review)}>
+                    Review
+                </button>
+            </Heading>
+            <p class="muted">One or more objects as YAML or JSON. The default namespace is {ns}.</p>
+            <Failure error={task.error} />
+            <Editor text={text} onChange={setText} />
+            {preview && <Review preview={preview} action="Create" onClose={() => setPreview(undefined)} />}
+        </>
+    );
+}

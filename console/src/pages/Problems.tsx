@@ -1,0 +1,144 @@
+// What is wrong in the cluster, from the store upwards.
+import type { ComponentChildren } from "preact";
+import { useCallback, useState } from "preact/hooks";
+import { listPath, objectPath, PODS } from "../api/discovery";
+import { keyOf, type List } from "../api/follow";
+import { type Loaded, useList, useLoad } from "../api/hooks";
+import { codeOf, get, withQuery } from "../api/http";
+import type { Component, KubeEvent, KubeNode, KubeObject, Pod, Row, StoreStatus } from "../api/types";
+import { bytes, count } from "../model/format";
+import { conditionsOf, conditionTone, rowStatus, type Tone, toneOf } from "../model/health";
+import { trouble } from "../model/pod";
+import { link, objectLink, useParams } from "../route";
+import { Badge, Card } from "../ui/parts";
+import { Notice } from "../ui/states";
+import { type Architecture, TITLES } from "./Diagram";
+
+interface Problem {
+    subject: string;
+    status: string;
+    tone: Tone;
+    reason: ComponentChildren;
+    href?: () => string;
+}
+
+const DEPLOYMENTS = { apiVersion: "apps/v1", plural: "deployments", namespaced: true };
+
+const failing = (components: Component[] = []) =>
+    components
+        .filter(({ health }) => health === "failing")
+        .map(({ kind, name, reason }): Problem => ({ subject: `${TITLES[kind]} ${name}`, status: "Failing", tone: "bad", reason }));
+
+export function storeProblems({ data, error }: Loaded<StoreStatus>): Problem[] {
+    const problem = (status: string, reason: string, tone: Tone = "bad") => ({
+        subject: "Store",
+        status,
+        tone,
+        reason,
+        href: () => link("/store"),
+    });
+    if (error || !data) return error && codeOf(error) === 502 ? [problem("Unreachable", error.message)] : [];
+    return [
+        ...(data.alarms ?? []).map(({ member, alarm }) =>
+            problem(alarm, `Member ${member} has raised this alarm. The store refuses writes.`),
+        ),
+        ...failing(data.members),
+        ...data.members.flatMap(({ name, sizeBytes: size, quotaBytes: quota }) =>
+            size && quota && size >= 0.8 * quota
+                ? problem("Nearly full", `Member ${name} uses ${bytes(size)} of ${bytes(quota)}.`, "warn")
+                : [],
+        ),
+    ];
+}
+
+function badConditions(kind: string, id: string, objects: KubeObject[], except?: string) {
+    return objects.flatMap((object): Problem[] => {
+        const bad = conditionsOf(object).find((condition) => condition.type !== except && conditionTone(condition) === "bad");
+        if (!bad) return [];
+        const subject = `${kind} ${keyOf(object).replace(/^\//, "")}`;
+        const status = bad.status === "True" ? bad.type : `Not${bad.type}`;
+        return [{ subject, status, tone: "bad", reason: bad.message ?? bad.reason, href: () => objectLink(id, object.metadata) }];
+    });
+}
+
+/** Rows have no reasons, so the pods on screen are read in full. */
+function PodReason({ row: { metadata } }: { row: Row }) {
+    const path = objectPath(PODS, metadata);
+    const events = withQuery(listPath({ ...PODS, plural: "events" }, metadata.namespace), {
+        fieldSelector: `involvedObject.uid=${metadata.uid}`,
+    });
+    const load = useCallback(
+        async (signal: AbortSignal) => {
+            const { items } = await get<{ items: KubeEvent[] }>(events, { signal }).catch(() => ({ items: [] }));
+            return trouble(await get<Pod>(path, { signal }), items);
+        },
+        [path, events],
+    );
+    const { data, error } = useLoad(load, 5000);
+    return <>{data ?? error?.message}</>;
+}
+
+function podProblems(pods: List<Row>) {
+    return pods.items.flatMap((row): Problem[] => {
+        const status = rowStatus(pods, row);
+        // The deletion timestamp is the end of the grace period.
+        const deadline = Date.parse(row.metadata.deletionTimestamp ?? "");
+        if (status === "Running" || status === "Completed" || deadline + 10_000 > Date.now()) return [];
+        const reason = deadline ? (
+            `Its deletion waits for ${row.metadata.finalizers?.join(", ") ?? "the kubelet"}.`
+        ) : (
+            <PodReason row={row} />
+        );
+        return [
+            {
+                subject: `Pod ${keyOf(row)}`,
+                status,
+                tone: toneOf(status) === "bad" ? "bad" : "warn",
+                reason,
+                href: () => objectLink("pods", row.metadata),
+            },
+        ];
+    });
+}
+
+export function Problems({ store, control, agents, nodes, pods }: Architecture & { nodes: List<KubeNode>; pods: List<Row> }) {
+    const deployments = useList({ path: listPath(DEPLOYMENTS, useParams().ns) });
+    const [limit, setLimit] = useState(5);
+    const problems = [
+        ...storeProblems(store),
+        ...[control, ...(agents?.values() ?? [])].flatMap(({ data }) => failing(data?.components)),
+        ...badConditions("Node", "nodes", nodes.items),
+        ...badConditions("Deployment", "deployments.apps", deployments.items, "Available"), // its pods explain that better
+        ...podProblems(pods),
+    ].sort((a, b) => Number(b.tone === "bad") - Number(a.tone === "bad"));
+    const sources: Record<string, { error?: Error; truncated?: boolean }> = { components: control, nodes, deployments, pods };
+    const gaps = Object.entries(sources).flatMap(([name, { error, truncated }]) =>
+        error ? `${name} (${codeOf(error) === 403 ? "forbidden" : "unavailable"})` : truncated ? `some ${name} (too many)` : [],
+    );
+    const loading = nodes.loading || pods.loading || deployments.loading || !control.data || !agents;
+    if (!problems.length && !gaps.length)
+        return <Notice tone={loading ? "plain" : "good"} title={loading ? "Checking…" : "No problems found"} />;
+    const more = problems.length > limit && (
+        <button class="bare link" onClick={() => setLimit(limit + 10)}>
+            Show more of {count(problems.length)}
+        </button>
+    );
+    return (
+        <Card title="Needs attention" aside={more}>
+            {gaps.length > 0 && (
+                <Notice tone="warn" title="Not checked">
+                    {gaps.join(", ")}
+                </Notice>
+            )}
+            <ul class="problems">
+                {problems.slice(0, limit).map(({ subject, status, tone, reason, href }) => (
+                    <li key={subject + status}>
+                        <Badge text={status} tone={tone} />
+                        <a href={href?.()}>{subject}</a>
+                        <span class="muted">{reason}</span>
+                    </li>
+                ))}
+            </ul>
+        </Card>
+    );
+}

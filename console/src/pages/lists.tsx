@@ -1,0 +1,81 @@
+// The pages that list objects and resources.
+import { useContext, useMemo } from "preact/hooks";
+import { listPath, type Resource, Resources, titleOf } from "../api/discovery";
+import { useList, useLists } from "../api/hooks";
+import type { Row } from "../api/types";
+import { contains, count } from "../model/format";
+import { link, useParams } from "../route";
+import { Filters } from "../ui/Filters";
+import { Badge, Card, Heading, ParamCheckbox, Search } from "../ui/parts";
+import { ResourceTable } from "../ui/ResourceTable";
+import { Empty } from "../ui/states";
+import { Tree, WORKLOADS } from "../ui/Tree";
+
+export function ListPage({ resource }: { resource: Resource }) {
+    const { ns, labels } = useParams();
+    const list = useList<Row>({ path: listPath(resource, ns), form: "table", labels });
+    const total = list.items.length > 0 && <Badge text={count(list.items.length) + (list.loading ? "…" : "")} />;
+    return (
+        <>
+            <Heading title={titleOf(resource)} badge={total}>
+                {resource.verbs.includes("create") && (
+                    <a class="button primary" href={link("/create", { resource: resource.id })}>
+                        Create
+                    </a>
+                )}
+            </Heading>
+            <Filters namespaced={resource.namespaced}>
+                {list.columns.some((column) => column.priority > 0) && <ParamCheckbox name="wide">All columns</ParamCheckbox>}
+            </Filters>
+            <ResourceTable id={resource.id} list={list} namespaces={resource.namespaced && !ns} />
+        </>
+    );
+}
+
+export function Workloads() {
+    const { ns, labels, q } = useParams();
+    const all = useContext(Resources);
+    const resources = useMemo(() => all.filter(({ id }) => WORKLOADS.includes(id)), [all]);
+    const lists = useLists<Row>(resources.map((resource) => ({ path: listPath(resource, ns), form: "table", labels })));
+    return (
+        <>
+            <Heading title="Workloads">
+                <a class="button primary" href={link("/create")}>
+                    Create
+                </a>
+            </Heading>
+            <Filters namespaced />
+            <Tree resources={resources} lists={lists} search={q} />
+        </>
+    );
+}
+
+export function Catalog() {
+    const { q } = useParams();
+    const resources = useContext(Resources).filter(({ id, kind, shortNames }) => contains([id, kind, ...shortNames].join(" "), q));
+    return (
+        <>
+            <Heading title="All resources" />
+            <div class="bar filters">
+                <Search label="Filter" />
+            </div>
+            {!resources.length && <Empty>No resources found.</Empty>}
+            <div class="catalog">
+                {[...new Set(resources.map(({ group }) => group))].map((group) => (
+                    <Card key={group} title={group || "core"}>
+                        <ul>
+                            {resources
+                                .filter((resource) => resource.group === group)
+                                .map((resource) => (
+                                    <li key={resource.id}>
+                                        <a href={link(`/r/${resource.id}`)}>{titleOf(resource)}</a>{" "}
+                                        <small class="muted">{resource.shortNames.join(", ")}</small>
+                                    </li>
+                                ))}
+                        </ul>
+                    </Card>
+                ))}
+            </div>
+        </>
+    );
+}
