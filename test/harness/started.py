@@ -106,8 +106,9 @@ def run(command: Sequence[str], stdin: str | None = None, check: bool = True) ->
 class Started:
     """To be used within `run_apart`. At its end the logs are searched for sanitizers' reports, and the cluster is deleted."""
 
-    def __init__(self, bindir: str, machines: int = 1, images: Sequence[str] = ()) -> None:
+    def __init__(self, bindir: str, machines: int = 1, images: Sequence[str] = (), flags: Sequence[str] = ()) -> None:
         self.bindir = bindir
+        self.flags = flags
         self.machines = machines
         self.images = images
         self.dir = f"{tempfile.mkdtemp()}/c"
@@ -142,7 +143,7 @@ class Started:
             self.restart("kubelet", node=node)
 
     def start(self) -> None:
-        self.keelson("start", "--machines", str(self.machines), "--hollow", "0")
+        self.keelson("start", "--machines", str(self.machines), "--hollow", "0", *self.flags)
         wait_until(lambda: len(self.kubectl("get", "nodes", "-o", "name").split()) >= self.machines, STEP_S, "all nodes", 0.2)
         self.kubectl("wait", "--for=condition=Ready", "nodes", *self.nodes, f"--timeout={STEP_S:.0f}s")
 

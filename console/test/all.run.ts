@@ -1,0 +1,3 @@
+import "./model";
+import "./api.run";
+import "./cluster";

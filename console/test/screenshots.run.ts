@@ -1,0 +1,92 @@
+// Pictures of every page, wide and narrow, in both themes. The argument is their folder.
+import assert from "node:assert/strict";
+import { apply, createNamespace, deployment, kubectl, launch, object, podSpec, service, startDashboard } from "./tools";
+
+function populate() {
+    const script = 'while sleep 0.3; do echo "$(date +%T) GET /cart/$RANDOM 200 $((RANDOM % 40))ms"; done';
+    const resources = { requests: { cpu: "150m", memory: "512Mi" } };
+    const readinessProbe = { exec: { command: ["true"] }, initialDelaySeconds: 2, periodSeconds: 3, timeoutSeconds: 30 };
+    createNamespace("shop");
+    apply(
+        "shop",
+        service("web"),
+        deployment("web", 1, podSpec(script, { resources, readinessProbe })),
+        deployment("cart", 3, podSpec("true", { resources })),
+        object("Pod", "report", { spec: podSpec("true", { resources: { requests: { memory: "4Ti" } } }) }),
+        object("Secret", "login", { stringData: { password: "example" } }),
+    );
+    kubectl("-n shop rollout status deployment/web");
+}
+
+async function main(folder: string) {
+    if (!kubectl("get namespace shop --ignore-not-found")) populate();
+    const pod = `/r/pods/shop/${kubectl("-n shop get pods -l app=web -o jsonpath={.items[0].metadata.name}")}`;
+    const dashboard = await startDashboard();
+    const browser = await launch();
+    const page = await browser.newPage();
+    const click = (name: string) => page.getByRole("button", { name }).click();
+    const collect = (seconds: number) => () => page.waitForTimeout(seconds * 1000); // points for the plots
+    const shell = async () => {
+        await click("Start a shell");
+        await page.getByText(/[~/] #/).waitFor();
+        await page.keyboard.type("ls /; ps\n");
+    };
+    const edit = async () => {
+        await click("Edit");
+        await page.getByText("Discard").waitFor();
+        await page.getByText("replicas: 1").click();
+        await page.keyboard.type("2");
+        await click("Review");
+    };
+    const pages: Record<string, [string, (() => Promise<void>)?]> = {
+        overview: ["/", collect(20)],
+        workloads: ["/workloads"],
+        pods: ["/r/pods"],
+        events: ["/r/events"],
+        resources: ["/resources"],
+        empty: ["/r/jobs.batch"],
+        pod: [pod, collect(35)],
+        pending: ["/r/pods/shop/report"],
+        logs: [`${pod}?tab=logs&q=cart/1`],
+        terminal: [`${pod}?tab=terminal`, shell],
+        tree: [`${pod}?tab=tree`],
+        yaml: [`${pod}?tab=yaml`],
+        diff: ["/r/deployments.apps/shop/web?tab=yaml", edit],
+        create: ["/create"],
+        secret: ["/r/secrets/shop/login"],
+        nodes: ["/nodes"],
+        node: ["/r/nodes/minikube"],
+        drain: ["/r/nodes/minikube?tab=pods", () => click("Drain")],
+        store: ["/store", collect(6)],
+        disconnected: ["/r/pods", () => page.getByRole("table").waitFor().then(dashboard.stop).then(collect(4))],
+    };
+    try {
+        await page.goto(dashboard.url);
+        for (const [name, [path, prepare]] of Object.entries(pages)) {
+            if (!new RegExp(process.argv[3] ?? "").test(name)) continue;
+            await page.goto(`${dashboard.origin}/#${path}`);
+            await prepare?.();
+            await collect(1)();
+            await page.locator(".spinner").first().waitFor({ state: "detached" });
+            for (const [size, viewport] of Object.entries({
+                narrow: { width: 390, height: 1200 },
+                wide: { width: 1280, height: 720 },
+            })) {
+                await page.setViewportSize(viewport);
+                for (const colorScheme of ["light", "dark"] as const) {
+                    await page.emulateMedia({ colorScheme });
+                    await page.screenshot({ path: `${folder}/${name}-${size}-${colorScheme}.png` });
+                }
+                assert.ok(
+                    await page.getByRole("main").evaluate((main) => main.scrollWidth <= main.clientWidth),
+                    `${name} is too wide`,
+                );
+            }
+        }
+    } finally {
+        await browser.close();
+        await dashboard.stop();
+    }
+}
+
+void main(process.argv[2] ?? ".");
