@@ -209,7 +209,7 @@ install: build ## install programs, library, headers and man pages in PREFIX (/u
 combined: build ## build the servers as packages have them: one shared library, and launchers
 	@cmake --build --preset release --target combined -j $(JOBS)
 
-packages: need-deps-packages combined ## build Debian packages in build/packages, each with a list of its contents
+packages: need-deps-packages combined console ## build Debian packages in build/packages, each with a list of its contents
 	@tools/package $(BUILD)/release $(BUILD)/packages deb
 	@tools/package-contents $(BUILD)/packages/*.deb
 	@ls $(BUILD)/packages/*.deb
@@ -220,7 +220,7 @@ ARCH ?= amd64 arm64
 
 .PHONY: dist dist-test cross cross-test need-debian-12
 
-dist: need-debian-12 need-deps-packages $(addprefix dist-programs-,$(ARCH)) ## build archives, packages and images in build/dist; ARCH (amd64 arm64)
+dist: need-debian-12 need-deps-packages console $(addprefix dist-programs-,$(ARCH)) ## build archives, packages and images in build/dist; ARCH (amd64 arm64)
 	@tools/dist $(ARCH)
 
 dist-programs-$(NATIVE): need-deps-build sysroot-$(NATIVE)
@@ -252,7 +252,7 @@ dist-test: need-deps ## install what make dist built on fresh Debian 12 and 13 m
 # Where the next targets find packages and the archive; for those of `make dist`, DIST=build/dist.
 DIST ?= $(BUILD)/cluster-dist
 
-cluster-packages: need-deps $(if $(filter file,$(origin DIST)),combined)
+cluster-packages: need-deps $(if $(filter file,$(origin DIST)),combined console)
 	@$(if $(filter file,$(origin DIST)),rm -rf $(DIST) && tools/package $(BUILD)/release $(DIST) deb archive)
 
 cluster: cluster-packages ## take four installed machines through faults, upgrades and a restore; PHASES (all) (root; slow)
