@@ -240,7 +240,7 @@ cross: need-debian-12 need-deps-cross sysroot-$(FOREIGN)
 	@cmake --preset cross >$(BUILD)/cmake-cross.log 2>&1 || { cat $(BUILD)/cmake-cross.log; exit 1; }
 	@cmake --build --preset cross --target programs combined -j $(JOBS)
 
-cross-test: cross ## run the unit tests and a cluster of the arm64 build under qemu (on arm64: of the amd64 build)
+cross-test: cross console ## run the unit tests and a cluster of the arm64 build under qemu (on arm64: of the amd64 build)
 	@ninja -C $(BUILD)/cross -j $(JOBS) $$(ninja -C $(BUILD)/cross -t targets all | sed -n 's,^\(test/test_[a-z0-9_]*\):.*,\1,p')
 	@test/install/emulated $(BUILD)/cross $(BUILD)/sysroot-$(FOREIGN) -j $(JOBS)
 
