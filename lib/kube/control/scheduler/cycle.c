@@ -10,6 +10,8 @@
 #include "kube/control/scheduler/scheduler_int.h"
 #include "kube/control/scheduler/verdict.h"
 
+enum { SEARCH_AHEAD = 16 };
+
 /* ---- before any node ---- */
 
 static int
@@ -253,7 +255,7 @@ int sched_cycle_search(struct sched_cycle *c)
 {
     struct sched *s = c->sched;
     size_t enough = search_enough(s, c->class->profile);
-    size_t i;
+    size_t at = s->start;
 
     c->only_nominated = false;
     if (c->pod->nominated != NULL && c->pod->nominated->exists && !c->tried_nominated) {
@@ -272,14 +274,20 @@ int sched_cycle_search(struct sched_cycle *c)
     if (c->by_name) {
         return search_named(c);
     }
-    for (i = 0; i < s->n_order && c->n_nodes < enough; i++) {
-        int err = search_node(c, s->order[(s->start + i) % s->n_order]);
+    for (size_t i = 0; i < s->n_order && c->n_nodes < enough; i++) {
+        int err = search_node(c, s->order[at]);
 
         if (err != 0) {
             return err;
         }
+        /* Nodes are scattered over the heap: waiting for each would be most of the search. */
+        if (at + SEARCH_AHEAD < s->n_order) {
+            __builtin_prefetch(&s->order[at + SEARCH_AHEAD]->changed);
+            __builtin_prefetch(&s->order[at + SEARCH_AHEAD]->slot);
+        }
+        at = at + 1 < s->n_order ? at + 1 : 0;
     }
-    s->start = (s->start + i) % s->n_order;
+    s->start = at;
     return 0;
 }
 

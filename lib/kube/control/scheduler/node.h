@@ -17,9 +17,10 @@ struct sched_image {
 };
 
 struct sched_node {
-    uint64_t changed; /* sched.changes when anything here was last touched */
-    uint32_t slot;
-    bool exists; /* else only pods have named it */
+    uint64_t changed;      /* sched.changes when anything here was last touched */
+    struct list nominated; /* pods that have been promised a place: sched_pod.in_nominated */
+    uint32_t slot;         /* a search reads only the fields up to here */
+    bool exists;           /* else only pods have named it */
     bool unschedulable;
     bool restarts_all; /* it declares RestartAllContainersOnContainerExits */
     int64_t allocatable[SCHED_AMOUNT_COUNT];
@@ -32,7 +33,6 @@ struct sched_node {
     size_t n_extras;
     struct sched_port *ports;
     size_t n_ports;
-    struct list nominated; /* pods that have been promised a place: sched_pod.in_nominated */
     struct kube_node_view face;
     struct kvs_view name;
     struct kvs_view zone;
