@@ -479,6 +479,7 @@ static void events_send(struct control_events *ev,
 void control_events_post(struct control_events *ev, const struct control_event *event)
 {
     uint64_t now_ns = ev->options.clock->wall_ns(ev->options.clock->ctx);
+    uint64_t happened_ns = event->wall_ns != 0 ? event->wall_ns : now_ns;
     struct control_event all = *event;
     enum entry_kind kind = ENTRY_EVENT;
     struct events_entry *known;
@@ -488,7 +489,7 @@ void control_events_post(struct control_events *ev, const struct control_event *
     if (ev->closing || !events_allow(ev, event, now_ns)) {
         return;
     }
-    known = events_entry_of(ev, ENTRY_EVENT, event, now_ns);
+    known = events_entry_of(ev, ENTRY_EVENT, event, happened_ns);
     if (known != NULL && known->count == 0 && events_combine(ev, event, now_ns)) {
         entry_free(known);
         len = snprintf(message, sizeof message, "%s%.*s", combined, (int)event->message.len,
@@ -497,7 +498,7 @@ void control_events_post(struct control_events *ev, const struct control_event *
             view_make(message, len < (int)sizeof message ? (size_t)len : sizeof message - 1);
         kind = ENTRY_COMBINED;
     }
-    events_send(ev, kind, &all, now_ns);
+    events_send(ev, kind, &all, happened_ns);
 }
 
 /* --- life ------------------------------------------------------------------------------------- */

@@ -32,6 +32,7 @@ struct control_event {
     struct kvs_view reason;
     struct kvs_view message;
     struct kvs_view action; /* what was tried: "Binding"; asked for with `is_new_style` */
+    uint64_t wall_ns;       /* when it happened; 0: now */
 };
 
 /* From an object's tree; borrows from it. */

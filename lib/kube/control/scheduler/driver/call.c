@@ -117,6 +117,11 @@ static const struct {
     [SAID_PREEMPTED] = {"Normal", "Preempted", "Preempting"},
 };
 
+struct control_events *driver_recorder(const struct driver_call *c)
+{
+    return c->driver->events[c->profile - c->driver->options.sched.config->profiles];
+}
+
 static void post(struct driver_call *c, enum said what, struct kvs_view message)
 {
     struct control_event event = {
@@ -124,11 +129,11 @@ static void post(struct driver_call *c, enum said what, struct kvs_view message)
         .type = view_str(said[what].type),
         .reason = view_str(said[what].reason),
         .message = message,
-        .action = view_str(said[what].action)};
+        .action = view_str(said[what].action),
+        .wall_ns = c->bound_wall_ns};
 
     control_split_key(c->pod, &event.about.namespace, &event.about.name);
-    control_events_post(c->driver->events[c->profile - c->driver->options.sched.config->profiles],
-                        &event);
+    control_events_post(driver_recorder(c), &event);
 }
 
 static void post_text(struct driver_call *c, enum said what, struct buf *text)
@@ -173,13 +178,19 @@ static void place_lost(struct driver_call *c, const char *what)
     }
 }
 
+/* Moves the call. */
 static void bound(struct driver_call *c)
 {
-    struct buf text;
-
     c->driver->n_scheduled++;
     driver_time_attempt(c->driver, c->profile, "scheduled", c->attempt_ns);
     driver_time_pod(c->driver, &c->history);
+    driver_backlog_add(c);
+}
+
+void driver_post_scheduled(struct driver_call *c)
+{
+    struct buf text;
+
     buf_init(&text);
     buf_append_str(&text, "Successfully assigned ");
     buf_append_view(&text, c->pod);
@@ -246,6 +257,7 @@ static void call_ended(struct kube_call *call)
     case CALL_BIND:
         if (kube_call_is_ok(call)) {
             bound(c);
+            c = NULL;
         } else {
             place_lost(c, "binding rejected: running Bind plugin \"DefaultBinder\": ");
         }
@@ -506,8 +518,8 @@ void driver_bound_by_extender(struct driver_call *c, struct kvs_view failure)
         driver_time_attempt(c->driver, c->profile, "error", c->attempt_ns);
         driver_tell(c->driver, false, c->pod, c->uid);
         carry_failure(c->driver, &failed);
+        kvs_free(c);
     }
-    kvs_free(c);
 }
 
 static void carry_victim(struct sched_driver *d,

@@ -410,6 +410,7 @@ int sched_driver_open(const struct sched_driver_options *options, struct sched_d
     arena_init(&d->arena, 0);
     buf_init(&d->postponed);
     list_init(&d->exchanges);
+    list_init(&d->backlog);
     if (driver_open_events(d) != 0) {
         driver_free(d);
         return KVS_E_NOMEM;
@@ -425,6 +426,7 @@ int sched_driver_open(const struct sched_driver_options *options, struct sched_d
     }
     loop_hook_init(options->loop, &d->hook, LOOP_PHASE_WORK, driver_turn);
     loop_timer_init(options->loop, &d->timer, driver_timer);
+    loop_timer_init(options->loop, &d->backlog_timer, driver_backlog_send);
     loop_hook_mark(&d->hook);
     *ret_driver = d;
     return 0;
@@ -460,6 +462,7 @@ void sched_driver_close(struct sched_driver *d, void (*cb)(void *ctx), void *ctx
     if (d->waits_for_devices) {
         kube_cache_wait_cancel(&d->devices_loaded);
     }
+    driver_backlog_send(&d->backlog_timer);
     loop_timer_stop(&d->timer);
     loop_hook_fini(&d->hook);
     d->n_calls++;

@@ -47,6 +47,9 @@ struct sched_driver {
     uint64_t written;            /* revision of the last write to a pod */
     struct kube_cache_wait seen; /* ... until the cache of pods has it, before a new start */
     struct driver_timing timing;
+    struct list backlog; /* ended bindings whose event is not sent yet, oldest first */
+    size_t n_backlog;
+    struct loop_timer backlog_timer;
     bool waits;
     bool closing;
     struct loop_task closed;
@@ -84,6 +87,9 @@ struct driver_call {
     struct kvs_view by_uid;
     struct sched_history history;
     uint64_t attempt_ns; /* when the attempt began */
+    struct list in_backlog;
+    uint64_t bound_ms;
+    uint64_t bound_wall_ns;
     char texts[];
 };
 
@@ -101,6 +107,15 @@ bool driver_call_send(struct driver_call *c,
                       const struct buf *body);
 /* Counts the call, or ends it at once as if it had been refused. */
 void driver_call_begun(struct driver_call *c, bool sent);
+
+/* The event recorder of the call's profile. */
+struct control_events *driver_recorder(const struct driver_call *c);
+void driver_post_scheduled(struct driver_call *c);
+
+/* Takes a successful binding, and frees it once its event is posted: backlog.c. */
+void driver_backlog_add(struct driver_call *c);
+/* Posts the events that need not wait; all, if the driver is closing. */
+void driver_backlog_send(struct loop_timer *timer);
 
 /* Gives the pod's claims what the decision says. */
 void driver_prepare(struct sched_driver *d, const struct sched_decision *decision);
