@@ -172,13 +172,18 @@ conformance envtest manifests etcd-tests vm ipvs wireguard mixed compare kubeadm
 
 ROUNDS ?= 3
 
-bench: build ## benchmark the store against etcd 3.5, with and without TLS, then the control plane; ROUNDS (3)
+BENCH_REAL = $$(test ! -x "$(UPSTREAM)/kube-apiserver" || echo --real "$(UPSTREAM)")
+bench: build ## benchmark the store against etcd 3.5, then the control plane and a node against Kubernetes 1.34; ROUNDS (3)
+	@test -x "$(UPSTREAM)/kube-apiserver" || tools/peers "$(PEERS)" || echo "bench: Kubernetes is missing and will not be compared"
 	@tools/etcd-3.5 $(BUILD)/etcd-3.5
 	@bench/run --etcd $(BUILD)/etcd-3.5/etcd --rounds $(ROUNDS) $(BUILD)/bin
 	@bench/run --etcd $(BUILD)/etcd-3.5/etcd --rounds $(ROUNDS) secure $(BUILD)/bin
 	@bench/run --etcd $(BUILD)/etcd-3.5/etcd --rounds $(ROUNDS) store $(BUILD)/bin
-	@bench/kube --rounds $(ROUNDS) --etcd $(BUILD)/etcd-3.5/etcd $(addprefix --real ,$(wildcard $(PEERS)/k134/bin)) $(BUILD)/bin
-	@bench/schedule $(BUILD)/bin
+	@bench/kube --rounds $(ROUNDS) --etcd $(BUILD)/etcd-3.5/etcd $(BENCH_REAL) $(BUILD)/bin
+	@bench/cores --rounds $(ROUNDS) $(BUILD)/bin
+	@bench/schedule --rounds $(ROUNDS) --etcd $(BUILD)/etcd-3.5/etcd $(BENCH_REAL) $(BUILD)/bin
+	@bench/controllers --rounds $(ROUNDS) --etcd $(BUILD)/etcd-3.5/etcd $(BENCH_REAL) $(BUILD)/bin
+	@bench/node --rounds $(ROUNDS) $(BENCH_REAL) $(BUILD)/bin || [ $$? = 77 ] # skipped without root or containerd
 
 fuzzers: need-deps
 	@cmake --preset fuzz >$(BUILD)/cmake-fuzz.log 2>&1 || { cat $(BUILD)/cmake-fuzz.log; exit 1; }

@@ -20,13 +20,13 @@ WIDGET = {"apiVersion": "example.com/v1", "kind": "Widget", "metadata": {"name":
 
 def definition(kind: str, spec: dict[str, object]) -> dict[str, object]:
     plural = f"{kind.lower()}s"
-    schema = {"type": "object", "properties": {"spec": {"type": "object", **spec}}}
+    schema = {"type": "object", "properties": {"spec": dict(spec, type="object")}}
     return {"metadata": {"name": f"{plural}.example.com"}, "spec": {
         "group": "example.com", "scope": "Namespaced", "names": {"plural": plural, "kind": kind},
         "versions": [{"name": "v1", "served": True, "storage": True, "schema": {"openAPIV3Schema": schema}}]}}
 
 
+DEFAULTED: dict[str, object] = {f"f{i}": {"type": "string", "maxLength": 64, "default": "x"} for i in range(50)}
 WIDGET_DEFINITION = definition("Widget", {
     "x-kubernetes-validations": [{"rule": "self.min <= self.max"}],
-    "properties": {"min": {"type": "integer"}, "max": {"type": "integer"},
-                   **{f"f{i}": {"type": "string", "maxLength": 64, "default": "x"} for i in range(50)}}})
+    "properties": dict(DEFAULTED, min={"type": "integer"}, max={"type": "integer"})})

@@ -23,6 +23,14 @@ ROOT = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
 TIMEOUT_S = 120
 
 
+def rss_mb(pids: list[int]) -> float:
+    total_kb = 0
+    for pid in pids:
+        with open(f"/proc/{pid}/status", encoding="ascii") as file:
+            total_kb += int(re.findall(r"VmRSS:\s+(\d+)", file.read())[0])
+    return total_kb / 1024
+
+
 class Server:
     """The processes of an API server and its store. Can be started repeatedly."""
 
@@ -30,6 +38,7 @@ class Server:
         self.name = name
         self.bindir = bindir
         self.pki = f"{folder}/pki"
+        self.kubeconfig = f"{folder}/kubeconfig"
         self.data = f"{folder}/{name}"
         self.log = f"{folder}/{name}.log"
         self.port: int = free_ports(1)[0]
@@ -79,6 +88,15 @@ class Server:
     def get(self, path: str) -> Any:
         return json.loads(self.fetch(f"https://127.0.0.1:{self.port}{path}"))
 
+    def failure(self, what: str) -> SystemExit:
+        with open(self.log, encoding="utf-8", errors="replace") as log:
+            return SystemExit(f"bench: {self.name}: {what}\n{''.join(log.readlines()[-10:])}")
+
+    def watch(self, path: str, query: str) -> Any:
+        """The open response; it has one line per event."""
+        return urllib.request.urlopen(f"https://127.0.0.1:{self.port}{path}?watch=1&{query}", context=self.context,
+                                      timeout=TIMEOUT_S)
+
     def retry(self, what: str, attempt: Callable[[], object]) -> float:
         """Calls `attempt` until it raises no OSError. Returns the milliseconds that this took."""
         begun = time.monotonic()
@@ -89,8 +107,7 @@ class Server:
             except OSError as error:
                 waited = time.monotonic() - begun
                 if waited > TIMEOUT_S or any(process.poll() is not None for process in self.processes):
-                    with open(self.log, encoding="utf-8", errors="replace") as log:
-                        raise SystemExit(f"bench: {self.name}: {what}: {error}\n{''.join(log.readlines()[-10:])}") from None
+                    raise self.failure(f"{what}: {error}") from None
                 # Precise to 2 %, without taking much CPU time from a slow start.
                 time.sleep(max(0.001, waited / 50))
 
@@ -118,26 +135,21 @@ class Server:
         return [process.pid for process in self.processes]
 
     def rss_mb(self) -> float:
-        total_kb = 0
-        for pid in self.pids():
-            with open(f"/proc/{pid}/status", encoding="ascii") as file:
-                total_kb += int(re.findall(r"VmRSS:\s+(\d+)", file.read())[0])
-        return total_kb / 1024
+        return rss_mb(self.pids())
 
 
 class Keelson(Server):
     def __init__(self, folder: str, bindir: str) -> None:
         super().__init__("Keelson", folder, bindir)
-        self.kubeconfig = f"{folder}/kubeconfig"
 
     def launch(self) -> None:
         self.spawn(f"{self.bindir}/kube-apiserver", "--store", f"embedded:{self.data}", "--cert-dir", self.pki,
                    "--bind-address", "127.0.0.1", "--secure-port", str(self.port), "--write-kubeconfig", self.kubeconfig)
 
     def create_certificates(self) -> None:
-        """The first start creates them, and writes the kubeconfig last."""
+        """The first start creates them."""
         self.launch()
-        self.retry("first start", lambda: os.stat(self.kubeconfig))
+        self.retry("first start", lambda: [os.stat(file) for file in (self.kubeconfig, f"{self.pki}/sa.key", f"{self.pki}/sa.pub")])
         self.remove()
 
 
@@ -165,7 +177,9 @@ class Kubernetes(Server):
                    f"--tls-cert-file={self.pki}/apiserver.crt", f"--tls-private-key-file={self.pki}/apiserver.key",
                    f"--client-ca-file={self.pki}/ca.crt", f"--service-account-key-file={self.pki}/sa.pub",
                    f"--service-account-signing-key-file={self.pki}/sa.key",
-                   "--service-account-issuer=https://kubernetes.default.svc", *with_our_defaults([]))
+                   "--service-account-issuer=https://kubernetes.default.svc", *with_our_defaults([]),
+                   # Affects only new nodes. Removing its taint from thousands of them would take minutes.
+                   "--disable-admission-plugins=TaintNodesByCondition")
 
 
 def absolute(path: str) -> str:
@@ -205,6 +219,7 @@ def servers(args: argparse.Namespace) -> Iterator[list[Server]]:
         both: list[Server] = [keelson]
         if args.real:
             kubernetes = Kubernetes(folder, args.bindir, args.real, args.etcd)
+            kubernetes.port = keelson.port  # they run in turn, and share the kubeconfigs
             both.append(kubernetes)
             print(f"compared with {kubernetes.versions()}", flush=True)
         try:

@@ -1,0 +1,152 @@
+"""Keelson's and Kubernetes' control planes with simulated nodes, on loopback."""
+import argparse
+import contextlib
+import json
+import os
+import pathlib
+import subprocess
+import sys
+import tempfile
+import time
+from collections.abc import Callable, Iterator
+
+from kube_servers import Server, absolute, argument_parser, rss_mb, servers
+from results import Results, cpu_s
+
+NAMESPACE = "/api/v1/namespaces/bench"
+QPS = 10000  # Kubernetes' default rate limits would be all that is measured
+TIMEOUT_S = 600
+GRACE = "2h"  # before a node without heartbeats counts as lost
+
+
+class LocalCluster(Server):
+    """What `keelson start` runs."""
+
+    def __init__(self, name: str, folder: str, bindir: str, program: str) -> None:
+        super().__init__(name, folder, bindir)
+        self.program = program
+        self.pki = f"{self.data}/pki"
+        self.port = 26443  # it also uses the next three
+
+    def keelson(self, *args: str) -> str:
+        return subprocess.check_output([self.program, *args, "--dir", self.data], text=True,
+                                       env=dict(os.environ, HOLLOW_EVENTS="false",  # of the control plane's own node
+                                                KEELSON_CONTROLLER_MANAGER_NODE_MONITOR_GRACE_PERIOD=GRACE))
+
+    def launch(self) -> None:
+        vars(self).pop("context", None)  # each cluster has new certificates
+        machines = ["--machines", "0"] if "--machines" in self.keelson("start", "--help") else []  # early releases have none
+        self.keelson("start", "--port", str(self.port), "--store-port", "22379", "--hollow", "0", *machines)
+        pathlib.Path(self.kubeconfig).write_text(self.keelson("kubeconfig"), encoding="utf-8")
+
+    def pids(self) -> list[int]:
+        return [int(pathlib.Path(f"{self.data}/run/kube-{part}.pid").read_text(encoding="ascii").split()[0])
+                for part in ("apiserver", "controller-manager", "scheduler")]
+
+    def remove(self) -> None:
+        if os.path.exists(self.data):
+            self.keelson("delete")
+        super().remove()
+
+
+class Plane:
+    def __init__(self, args: argparse.Namespace, server: Server, results: Results) -> None:
+        self.args = args
+        self.server = server
+        self.results = results
+        self.parts: dict[str, list[int]] = {}
+
+    def start_real(self, part: str, *flags: str) -> None:
+        self.server.spawn(f"{self.args.real}/kube-{part}", f"--kubeconfig={self.server.pki}/{part}.conf", "--secure-port=0",
+                          "--leader-elect=false", f"--kube-api-qps={QPS}", f"--kube-api-burst={QPS}", *flags)
+
+    @contextlib.contextmanager
+    def running(self, nodes: int, *node_flags: str) -> Iterator[None]:
+        """An empty cluster whose nodes are ready for pods."""
+        server = self.server
+        try:
+            server.start()
+            if not isinstance(server, LocalCluster):
+                self.start_real("controller-manager", "--use-service-account-credentials", f"--root-ca-file={server.pki}/ca.crt",
+                                f"--service-account-private-key-file={server.pki}/sa.key", f"--node-monitor-grace-period={GRACE}",
+                                f"--flex-volume-plugin-dir={server.data}/plugins")
+                self.start_real("scheduler")
+            *api, controllers, scheduler = server.pids()
+            self.parts = {"API server and store": api, "controllers": [controllers], "scheduler": [scheduler],
+                          "control plane": server.pids()}
+            server.spawn(f"{self.args.bindir}/hollow-nodes", f"--kubeconfig={server.kubeconfig}", f"--nodes={nodes}",
+                         "--labels=bench=", "--events=false", *node_flags)
+            server.load("/api/v1/namespaces", {"metadata": {"name": "bench"}}, count=1)
+            server.wait_for(f"{NAMESPACE}/serviceaccounts/default")
+            self.wait_for_nodes(nodes)
+            yield
+        finally:
+            server.remove()
+
+    def wait_for_nodes(self, count: int) -> None:
+        """Until all are registered and have no taint."""
+        ready = set()
+        while True:  # a server ends a watch that falls behind
+            with self.server.watch("/api/v1/nodes", "labelSelector=bench") as watch:
+                for event in map(json.loads, watch):
+                    if event["type"] != "ERROR" and "taints" not in event["object"]["spec"]:
+                        ready.add(event["object"]["metadata"]["name"])
+                    if len(ready) == count:
+                        return
+
+    def stop_nodes(self) -> None:
+        """They stay Ready."""
+        with self.server.processes.pop() as nodes:
+            nodes.kill()
+
+    def wait(self, what: str, is_so: Callable[[], object]) -> None:
+        deadline = time.monotonic() + TIMEOUT_S
+        while not is_so():
+            if time.monotonic() > deadline or not all(map(is_running, self.parts["control plane"])):
+                raise self.server.failure(f"waiting for {what}: timed out, or a program has ended")
+            time.sleep(0.1)
+
+    def count(self, resource: str) -> int:
+        page = self.server.get(f"{NAMESPACE}/{resource}?limit=1")
+        return len(page["items"]) + page["metadata"].get("remainingItemCount", 0)
+
+    def note(self, row: str, value: float, unit: str) -> None:
+        self.results.note(self.server.name, row, value, unit)
+
+    def note_memory(self, row: str) -> None:
+        for part, pids in self.parts.items():
+            self.note(f"{row}, {part}", rss_mb(pids), "MB")
+
+    @contextlib.contextmanager
+    def noting_cpu(self, row: str, factor: float, unit: str) -> Iterator[None]:
+        before = {pid: cpu_s(pid) for pid in self.parts["control plane"]}
+        yield
+        for part, pids in self.parts.items():
+            self.note(f"{row}, {part}", sum(cpu_s(pid) - before[pid] for pid in pids) * factor, unit)
+
+
+def is_running(pid: int) -> bool:
+    return os.path.exists(f"/proc/{pid}/exe")
+
+
+def plane_arguments(description: str) -> argparse.ArgumentParser:
+    parser = argument_parser(description)
+    parser.add_argument("--before", metavar="BINDIR", type=absolute, help="compare with another build of Keelson")
+    return parser
+
+
+def compare(args: argparse.Namespace, measure: Callable[[Plane], None]) -> Results:
+    """Measures each control plane in turn, and prints the medians."""
+    results = Results()
+    builds = {"Keelson": args.bindir} | ({"before": args.before} if args.before else {})
+    # Not in build/: the path of a cluster's sockets must be short. Not in /tmp, which may be in memory.
+    with servers(args) as (_, *real), tempfile.TemporaryDirectory(prefix="keelson-bench-", dir="/var/tmp") as folder:
+        if real:
+            print(f"Kubernetes' scheduler and controllers may send {QPS:,} requests per second", flush=True)
+        ours: list[Server] = [LocalCluster(name, folder, args.bindir, f"{bindir}/keelson") for name, bindir in builds.items()]
+        for round_ in range(1, args.rounds + 1):
+            for server in ours + real:
+                print(f"round {round_} of {args.rounds}: {server.name}", file=sys.stderr)
+                measure(Plane(args, server, results))
+    results.print()
+    return results
