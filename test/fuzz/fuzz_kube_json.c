@@ -8,6 +8,7 @@
 #include "base/view.h"
 #include "kube/object/codec/decode.h"
 #include "kube/object/codec/proto.h"
+#include "kube/object/json/stored.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -86,6 +87,28 @@ static void check_stable(yyjson_mut_doc *doc, const struct kube_message *m)
     buf_fini(&second);
 }
 
+/* Reading, copying and writing give the same text as the library's own functions. */
+static void check_as_library(struct kvs_view text)
+{
+    const struct kube_json_limits limits = kube_json_limits_default();
+    yyjson_doc *theirs = yyjson_read(text.data, text.len, 0);
+    char *expected = yyjson_write(theirs, 0, NULL);
+    yyjson_mut_doc *doc;
+    int err = kube_json_read(text, &limits, kube_json_heap(), &doc, NULL);
+    struct buf written;
+
+    buf_init(&written);
+    kvs_assert((err == 0) == (theirs != NULL && kube_stored_is_readable(theirs)));
+    if (err == 0) {
+        kvs_assert(kube_json_write(&written, kube_json_copy(doc, doc->root)) == 0);
+        kvs_assert(view_equal_str(buf_view(&written), expected));
+        yyjson_mut_doc_free(doc);
+    }
+    buf_fini(&written);
+    free(expected);
+    yyjson_doc_free(theirs);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     static const struct kvs_allocator failing = {countdown_realloc, countdown_free, NULL};
@@ -101,6 +124,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     }
     m = kube_kind_message(kube_kind_at((data[0] | (data[1] & 128U) << 1) % kube_n_kinds()));
     kvs_alloc_set(&failing);
+    check_as_library(view_make(data + 2, size - 2));
     countdown = data[1] & 63U; /* mostly more than are made */
     err = kube_json_read(view_make(data + 2, size - 2), &limits, kube_json_heap(), &doc, &error);
     if (err == 0) {

@@ -26,6 +26,25 @@ static void fuzz_again(yyjson_mut_doc *doc, yyjson_mut_val *value)
     buf_fini(&json);
 }
 
+/* A blank line in front keeps JSON from its shortcut. libyaml refuses some JSON, such as a line
+ * break before a colon. */
+static void fuzz_shortcut(yyjson_mut_doc *doc, struct kvs_view text, yyjson_mut_val *value)
+{
+    const struct kube_json_limits limits = kube_json_limits_default();
+    yyjson_mut_val *parsed;
+    struct buf other;
+
+    buf_init(&other);
+    buf_append_str(&other, "\n");
+    buf_append_view(&other, text);
+    if (view_starts_with(text, "{") &&
+        kube_yaml_read_into(doc, buf_view(&other), &limits, &parsed, NULL, NULL) == 0 &&
+        yyjson_mut_equals(parsed, parsed)) { /* not so with .nan */
+        kvs_assert(yyjson_mut_equals(parsed, value));
+    }
+    buf_fini(&other);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     const struct kube_json_limits limits = {1 << 16, 40};
@@ -40,6 +59,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (err == 0) {
         kvs_assert(kube_tree_depth_within(value, limits.depth_max, NULL));
         fuzz_again(doc, value);
+        fuzz_shortcut(doc, view_make(data, size), value);
     } else {
         kvs_assert(error.code == err && error.msg[0] != '\0');
     }

@@ -146,7 +146,6 @@ static void test_protobuf_values(void **state)
                                  "},'data':{'a':'b'}}");
     const struct kube_kind *kind = kube_kind_find_api(view_str("v1"), view_str("ConfigMap"));
     struct kube_item *item;
-    struct rcbuf *proto;
     struct buf value;
 
     (void)state;
@@ -155,8 +154,8 @@ static void test_protobuf_values(void **state)
         kube_proto_encode(&value, kube_kind_message(kind), yyjson_mut_doc_get_root(doc)), 0);
     assert_int_equal(kube_item_new(r, view_str("ns/c"), buf_view(&value), 9, &item), 0);
     assert_non_null(memmem(kube_item_json(item).data, kube_item_json(item).len, "\"a\":\"b\"", 7));
-    assert_int_equal(kube_item_proto(item, &proto), 0);
-    assert_true(rcbuf_view(proto).len > 0);
+    assert_int_equal(kube_item_proto(item), 0);
+    assert_true(item->proto.len > 0);
     kube_item_unref(item);
     value.len -= 20; /* cut off */
     assert_int_equal(kube_item_new(r, view_str("ns/c"), buf_view(&value), 9, &item),

@@ -1,0 +1,132 @@
+"""Requests that are computed in the same batch, and what the cache keeps of similar pods."""
+import json
+import os
+import re
+import signal
+import struct
+
+from cases_answers import PROTO, fields, raw, unwrap
+from cases_api import expect
+from cases_custom import define, definition
+from harness.kube import STEP_S
+from harness.processes import wait_until
+
+PODS = "/api/v1/namespaces/default/pods"
+DEPLOYMENTS = "/apis/apps/v1/namespaces/default/deployments"
+WIDGETS = "/apis/example.com/v1/namespaces/default/widgets"
+DEFINITION = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/widgets.example.com"
+TABLE = "application/json;as=Table;v=v1;g=meta.k8s.io"
+JSON, APPLY, MERGE = "application/json", "application/apply-patch+yaml", "application/merge-patch+json"
+CLIENTS = 16
+
+
+def pod_spec(mark):
+    env = [{"name": f"V{i}", "value": "x" * 20} for i in range(40)]
+    return {"containers": [{"name": "web", "image": f"web:{mark}", "env": env, "resources": {"limits": {"cpu": "0.5"}}}]}
+
+
+def deployment(name):
+    template = {"metadata": {"labels": {"a": name}}, "spec": pod_spec(name)}
+    return {"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": name},
+            "spec": {"selector": {"matchLabels": {"a": name}}, "template": template}}
+
+
+def versions(default):
+    spec = {"type": "object", "x-kubernetes-validations": [{"rule": "self.n % 2 == 0 && self.s.matches('^a+$')"}],
+            "properties": {"n": {"type": "integer"}, "d": {"type": "integer", "default": default},
+                           "s": {"type": "string", "maxLength": 4000, "pattern": "^a"}}}
+    return [{"name": "v1", "served": True, "storage": True,
+             "schema": {"openAPIV3Schema": {"type": "object", "properties": {"spec": spec}}}}]
+
+
+def together(server, connections, requests):
+    """The server is stopped while the requests arrive, so that it reads all of them in one turn."""
+    server.process.send_signal(signal.SIGSTOP)
+    try:
+        for connection, (method, path, media, body) in zip(connections, requests):
+            connection.request(method, path, json.dumps(body), {"Content-Type": media})
+    finally:
+        server.process.send_signal(signal.SIGCONT)
+    return [(response.status, json.load(response)) for response in (c.getresponse() for c in connections)]
+
+
+def start_workers(server, connections):
+    def started():
+        for _ in range(20):
+            together(server, connections, [("POST", f"{DEPLOYMENTS}?dryRun=All", JSON, deployment("d"))] * CLIENTS)
+        page = server.call("GET", "/metrics")[1]
+        workers, seconds = (float(re.search(rf"^keelson_{name} (.*)", page, re.M)[1]) for name in ("workers", "parallel_cpu_seconds_total"))
+        expect(workers < len(os.sched_getaffinity(0)), workers)
+        return workers > 0 or seconds == 0  # on one core, nothing is offered to workers
+
+    expect("\nkeelson_workers 0\n" in server.call("GET", "/metrics")[1], "an idle server has no workers")
+    wait_until(started, 6 * STEP_S, "workers have started")
+
+
+def case_parallel_requests(server):
+    define(server, definition(versions=versions(0)))
+    connections = [server.connect() for _ in range(CLIENTS)]
+    for connection in connections:
+        connection.connect()
+    start_workers(server, connections)
+    watch = server.watch(f"{PODS}?watch=true")
+    uids = set()
+    for turn in range(4):
+        names = [f"p{turn}-{i}" for i in range(CLIENTS)]
+        made = together(server, connections, [("POST", PODS, JSON, {"metadata": {"name": n}, "spec": pod_spec(n)}) for n in names])
+        expect([(code, pod["spec"]["containers"][0]["image"]) for code, pod in made] == [(201, f"web:{n}") for n in names], made)
+        uids |= {pod["metadata"]["uid"] for _, pod in made}
+        # All change the same pod: none of the labels may be lost.
+        patched = together(server, connections, [("PATCH", f"{PODS}/{names[0]}", MERGE, {"metadata": {"labels": {n: "x"}}}) for n in names])
+        written = sorted((pod for _, pod in made + patched), key=lambda pod: int(pod["metadata"]["resourceVersion"]))
+        expect(set(written[-1]["metadata"]["labels"]) == set(names), written[-1])
+        expect([watch.next()["object"] for _ in written] == written, "the watch shows the responses, in order")
+
+        # Two clients apply each Deployment: one creates it, and the other changes nothing.
+        applies = [("PATCH", f"{DEPLOYMENTS}/{n}?fieldManager=m", APPLY, deployment(n)) for n in names[:CLIENTS // 2] * 2]
+        first = together(server, connections, applies)
+        expect(sorted(code for code, _ in first) == [200] * (CLIENTS // 2) + [201] * (CLIENTS // 2), first)
+        expect(together(server, connections, applies) == [(200, body) for _, body in first], "unchanged")
+
+        widgets = [("POST", WIDGETS, JSON, {"apiVersion": "example.com/v1", "kind": "Widget", "metadata": {"name": n},
+                                            "spec": {"n": i, "s": "a" * 3000}}) for i, n in enumerate(names)]
+        if turn % 2:
+            widgets[0] = "PATCH", DEFINITION, MERGE, {"spec": {"versions": versions(turn)}}
+        codes = [code for code, _ in together(server, connections, widgets)]
+        expect(codes[1:] == [422 if i % 2 else 201 for i in range(1, CLIENTS)] and codes[0] < 300, codes)
+    expect(len(uids) == 4 * CLIENTS, uids)
+
+
+def case_packed_pods_are_served_whole(server):
+    names = [f"web-{i:02}" for i in range(30)]
+    pods = [server.call("POST", PODS, {"metadata": {"name": n}, "spec": pod_spec("x" * (i % 7))})[1] for i, n in enumerate(names)]
+    for _ in range(2):
+        messages = [unwrap(raw(server, f"{PODS}/{n}", Accept=PROTO)[1])[2] for n in names]
+        for _ in range(2):
+            expect([{"kind": "Pod", "apiVersion": "v1", **pod} for pod in server.call("GET", PODS)[1]["items"]] == pods, "JSON")
+            expect([item for number, item in fields(unwrap(raw(server, PODS, Accept=PROTO)[1])[2]) if number == 2] == messages, "protobuf")
+            rows = server.call("GET", PODS, headers={"Accept": TABLE})[1]["rows"]
+            expect([(row["cells"][0], row["object"]["metadata"]) for row in rows] == [(n, p["metadata"]) for n, p in zip(names, pods)], rows)
+        rows = server.call("GET", f"{PODS}?includeObject=Object", headers={"Accept": TABLE})[1]["rows"]
+        expect([row["object"] for row in rows] == pods, "rows with objects")
+        watch = server.watch(f"{PODS}?watch=true", accept=PROTO)
+        events = [dict(fields(watch.response.read(struct.unpack(">I", watch.response.read(4))[0]))) for _ in names]
+        expect([unwrap(dict(fields(event[2]))[1]) for event in events] == [("v1", "Pod", m) for m in messages], "events")
+        watch.close()
+        server.stop()
+        server.start()
+
+
+def case_cached_rows_have_current_ages(server):
+    def cells():
+        return server.call("GET", PODS, headers={"Accept": TABLE})[1]["rows"][0]["cells"]
+
+    pod = server.call("POST", PODS, {"metadata": {"name": "p"}, "spec": pod_spec("1")})[1]
+    expect(cells()[3] == "0", "no restarts yet")
+    ended = {"terminated": {"exitCode": 1, "finishedAt": pod["metadata"]["creationTimestamp"]}}
+    status = {"containerStatuses": [{"name": "web", "restartCount": 3, "lastState": ended}]}
+    expect(server.call("PATCH", f"{PODS}/p/status", {"status": status}, MERGE)[0] == 200, "status")
+    first = cells()
+    wait_until(lambda: cells()[4] != first[4], STEP_S, "the age has advanced")
+    later = cells()
+    expect(later[3] == f"3 ({later[4]} ago)" and later[:3] + later[5:] == first[:3] + first[5:], later)
