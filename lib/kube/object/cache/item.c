@@ -74,8 +74,26 @@ static int item_write(yyjson_doc *from, uint64_t revision, struct rcbuf **ret_js
     return *ret_json == NULL ? KVS_E_NOMEM : 0;
 }
 
-static int
-item_encode(yyjson_doc *from, struct kvs_view text, uint64_t revision, struct rcbuf **ret_json)
+/* The sorted metadata of a custom object ends with its uid. The parser's strings lie in a copy of
+ * the text, at their original offsets. 0 if the text has to be rewritten. */
+static size_t item_end_of_uid(yyjson_doc *doc, struct kvs_view text)
+{
+    yyjson_val *uid = yyjson_obj_get(yyjson_obj_get(doc->root, "metadata"), "uid");
+    size_t end;
+
+    if (!yyjson_is_str(uid) || yyjson_get_subtype(uid) != YYJSON_SUBTYPE_NOESC ||
+        memchr(text.data, '\n', text.len) != NULL) {
+        return 0;
+    }
+    end = (size_t)(yyjson_get_str(uid) - doc->str_pool) + yyjson_get_len(uid);
+    return end < text.len && view_starts_with(view_skip(text, end), "\"}") ? end + 1 : 0;
+}
+
+static int item_encode(const struct kube_resource *r,
+                       yyjson_doc *from,
+                       struct kvs_view text,
+                       uint64_t revision,
+                       struct rcbuf **ret_json)
 {
     yyjson_val *known =
         yyjson_obj_get(yyjson_obj_get(yyjson_doc_get_root(from), "metadata"), "resourceVersion");
@@ -88,6 +106,11 @@ item_encode(yyjson_doc *from, struct kvs_view text, uint64_t revision, struct rc
     }
     if (kube_version_find(text, &begin, &end) && (known != NULL) == (begin < end)) {
         *ret_json = kube_version_splice(text, begin, end, revision);
+        return *ret_json == NULL ? KVS_E_NOMEM : 0;
+    }
+    end = known == NULL && r->custom != NULL ? item_end_of_uid(from, text) : 0;
+    if (end > 0) {
+        *ret_json = kube_version_splice(text, end, end, revision);
         return *ret_json == NULL ? KVS_E_NOMEM : 0;
     }
     return item_write(from, revision, ret_json);
@@ -346,7 +369,7 @@ static int item_from_doc(const struct kube_resource *r,
         item_find_identity(metadata, &f);
         f.is_ready = item_find_ready(root);
         item = item_build(key, &f);
-        err = item == NULL ? KVS_E_NOMEM : item_encode(doc, text, revision, &json);
+        err = item == NULL ? KVS_E_NOMEM : item_encode(r, doc, text, revision, &json);
     }
     kvs_free(f.labels);
     if (err != 0) {

@@ -33,7 +33,19 @@ yyjson_mut_val *kube_json_get_view(yyjson_mut_val *object, struct kvs_view name)
 
 yyjson_mut_val *kube_json_get(yyjson_mut_val *object, const char *name)
 {
-    return yyjson_mut_obj_size(object) == 0 ? NULL : kube_json_get_view(object, view_str(name));
+    size_t n = yyjson_mut_obj_size(object);
+    size_t len = SIZE_MAX; /* most names that are looked up are absent */
+
+    for (yyjson_mut_val *key = n == 0 ? NULL : ring_first(object); n > 0; n--) {
+        if (ring_text(key).len == 0 || key->uni.str[0] == name[0]) {
+            len = len == SIZE_MAX ? strlen(name) : len;
+            if (short_equal(ring_text(key), view_make(name, len))) {
+                return key->next;
+            }
+        }
+        key = key->next->next;
+    }
+    return NULL;
 }
 
 struct kvs_view kube_json_get_str(yyjson_mut_val *object, const char *name)
@@ -121,6 +133,13 @@ static bool rest_equal(yyjson_mut_obj_iter *a, yyjson_mut_val *key, yyjson_mut_v
     return equal;
 }
 
+/* A quick test that holds for copies, which share their strings, and for empty containers. */
+static inline bool is_same_leaf(yyjson_mut_val *a, yyjson_mut_val *b)
+{
+    return a->tag == b->tag &&
+           (unsafe_yyjson_is_str(a) ? a->uni.str == b->uni.str : a->tag == YYJSON_TYPE_OBJ);
+}
+
 /* Trees are mostly in the same order. */
 static bool objects_equal(yyjson_mut_val *a, yyjson_mut_val *b)
 {
@@ -134,8 +153,7 @@ static bool objects_equal(yyjson_mut_val *a, yyjson_mut_val *b)
         if (!short_equal(ring_text(key), ring_text(other))) {
             return rest_equal(&x, key, b);
         }
-        if (!kube_json_equal(yyjson_mut_obj_iter_get_val(key),
-                             yyjson_mut_obj_iter_get_val(other))) {
+        if (!is_same_leaf(key->next, other->next) && !kube_json_equal(key->next, other->next)) {
             return false;
         }
     }

@@ -526,8 +526,9 @@ static int apply_merge(struct applying *a)
 static int apply_settle(struct applying *a, yyjson_mut_val *live)
 {
     struct managed_entry *own;
-    struct kube_comparison c;
-    int err = managed_compare(&a->m, live, a->merged, &c);
+    struct kube_comparison c = {0};
+    /* The changes matter only to other managers. */
+    int err = a->m.n == 1 ? 0 : managed_compare(&a->m, live, a->merged, &c);
 
     if (err == 0 && !a->in->force) {
         err = apply_check_conflicts(a, &c);

@@ -274,8 +274,9 @@ int kube_typed_compare(const struct kube_typed *t,
     int err;
 
     kvs_assert(from != NULL && to != NULL);
-    if (!kube_tree_depth_within(from, KUBE_TREE_DEPTH_MAX, NULL) ||
-        !kube_tree_depth_within(to, KUBE_TREE_DEPTH_MAX, NULL)) {
+    /* The walk goes no deeper than a built-in type, and decoding has limited that. */
+    if (type == NULL && (!kube_tree_depth_within(from, KUBE_TREE_DEPTH_MAX, NULL) ||
+                         !kube_tree_depth_within(to, KUBE_TREE_DEPTH_MAX, NULL))) {
         return KVS_E_TOO_LONG;
     }
     err = compare_below(t, &root, from, to, &d);

@@ -184,10 +184,17 @@ const char *kube_message_go_type(const struct kube_message *m)
     return at;
 }
 
+/* The lengths are equal. */
+static inline bool field_is(const struct kube_message *m, size_t pos, struct kvs_view name)
+{
+    return short_equal(name, view_make(kube_field_name(kube_field_flat(m, pos)), name.len));
+}
+
 /* tools/kube-schema computes the same mark. */
 int kube_field_find(const struct kube_message *m, struct kvs_view name, size_t hint)
 {
     const uint16_t *marks = &kube_table_marks[m->first_flat];
+    const uint64_t lanes = UINT64_MAX / UINT16_MAX;
     const uint8_t *at = name.data;
     size_t mark;
 
@@ -195,10 +202,18 @@ int kube_field_find(const struct kube_message *m, struct kvs_view name, size_t h
         return -1;
     }
     mark = name.len << 8 | (uint8_t)(at[0] + 3 * at[name.len / 2] + 7 * at[name.len - 1]);
-    for (size_t pos = hint, left = m->n_flat; left > 0; pos++, left--) {
-        pos = pos < m->n_flat ? pos : 0;
-        if (marks[pos] == mark &&
-            short_equal(name, view_make(kube_field_name(kube_field_flat(m, pos)), name.len))) {
+    if (hint < m->n_flat && marks[hint] == mark && field_is(m, hint, name)) {
+        return (int)hint;
+    }
+    for (size_t pos = 0; pos < m->n_flat; pos++) {
+        for (; pos + 4 < m->n_flat; pos += 4) { /* skips four marks at a time */
+            uint64_t four = short_load(&marks[pos], 0, sizeof four) ^ mark * lanes;
+
+            if (((four - lanes) & ~four & lanes << 15) != 0) {
+                break;
+            }
+        }
+        if (marks[pos] == mark && field_is(m, pos, name)) {
             return (int)pos;
         }
     }

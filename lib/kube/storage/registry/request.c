@@ -397,6 +397,19 @@ static int request_get(struct kube_request *q)
     return REQUEST_WAITING;
 }
 
+static void request_confirm_told(struct kube_store_barrier *b)
+{
+    struct kube_request *q = container_of(b, struct kube_request, barrier);
+    const struct kube_cache *cache = kube_registry_cache(q->registry, q->route->resource);
+    bool is_current =
+        b->status == 0 && cache != NULL && cache->loaded && cache->revision >= b->revision;
+    const struct kube_item *item = is_current ? request_cached(q, cache) : NULL;
+
+    request_proceed(q, b->status != 0                                       ? b->status
+                       : item != NULL && item->revision == q->base_revision ? REQUEST_ANSWERED
+                                                                            : request_read(q));
+}
+
 int request_confirm(struct kube_request *q, int outcome)
 {
     if (!q->is_cached || outcome == KVS_E_NOMEM || (outcome > 0 && outcome != REQUEST_ANSWERED)) {
@@ -406,6 +419,12 @@ int request_confirm(struct kube_request *q, int outcome)
     kube_status_fini(&q->status);
     kube_status_init(&q->status);
     q->is_unconfirmed = outcome == REQUEST_ANSWERED;
+    /* As for a get; but only the store knows whether a value has to be encrypted again. */
+    if (q->is_unconfirmed && kube_store_sealer(q->registry->store) == NULL) {
+        q->barrier.cb = request_confirm_told;
+        kube_store_barrier(q->registry->store, &q->barrier);
+        return REQUEST_WAITING;
+    }
     return request_read(q);
 }
 

@@ -6,6 +6,8 @@
 #include "kube/object/custom/custom.h"
 #include "kube/storage/registry/registry_int.h"
 
+enum { STEPS_US = 15 }; /* what the smallest objects take */
+
 /* The definition may have changed since the job was posted. */
 static bool definition_is_ready(const struct kube_request *q)
 {
@@ -64,7 +66,7 @@ int request_batch(struct kube_request *q, int (*step)(struct kube_request *q))
     b->outcome = 0;
     b->job = (struct loop_job){.run = batch_run,
                                .done = batch_done,
-                               .cost_us = kube_job_cost_us(b->bytes) * 2,
+                               .cost_us = STEPS_US + kube_job_cost_us(b->bytes),
                                .is_metered = q->pacer->is_metered(q->pacer_ctx)};
     rng_init(&q->pace.rng, rng_next(&q->registry->rng));
     loop_job_post(q->registry->loop, &b->job);
