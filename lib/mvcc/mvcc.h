@@ -237,6 +237,13 @@ KVS_MUST_USE int mvcc_iter_open(struct mvcc_read *r,
                                 struct mvcc_iter **ret_iter);
 /* KVS_E_NOT_FOUND at the end. */
 KVS_MUST_USE int mvcc_iter_next(struct mvcc_iter *it, struct kvs_kv *ret_kv);
+/* The count of `req`, whose iterator has returned req->limit keys, up to `last`, and is used up by
+ * this. Of successive pages only the first walks the range. */
+KVS_MUST_USE int mvcc_count_page(struct mvcc_read *r,
+                                 const struct kvs_range_req *req,
+                                 struct mvcc_iter *it,
+                                 struct kvs_view last,
+                                 int64_t *ret_count);
 void mvcc_iter_close(struct mvcc_iter *it); /* NULL is allowed */
 
 /* From now on, values have their length, but their bytes must not be looked at. Much cheaper. */

@@ -241,6 +241,26 @@ static void range_expect_next_page(const struct mvcc_read *r,
     }
 }
 
+int mvcc_count_page(struct mvcc_read *r,
+                    const struct kvs_range_req *req,
+                    struct mvcc_iter *it,
+                    struct kvs_view last,
+                    int64_t *ret_count)
+{
+    kvs_revision rev;
+    int err = read_revision(r, req->revision, &rev);
+
+    if (err == 0) {
+        err = range_count(r, req, rev, it, req->limit, ret_count);
+    }
+    if (err == 0 && range_cache(r, rev) != NULL &&
+        *ret_count - req->limit > r->store->options.count_keep_min) {
+        count_cache_put_after(range_cache(r, rev), last, req->range_end, rev,
+                              *ret_count - req->limit);
+    }
+    return err;
+}
+
 static void range_finish(const struct kvs_range_req *req,
                          struct range_result *out,
                          struct kvs_range_resp *ret_resp)

@@ -57,14 +57,15 @@ static int range_stream_measure(struct range_stream *s)
 
     mvcc_iter_skip_values(s->it);
     while ((err = mvcc_iter_next(s->it, &kv)) == 0) {
-        if (s->req.limit <= 0 || s->n_kvs < s->req.limit) {
-            range_stream_view(s, &kv);
-            s->bytes += etcd_pb_range_kv_size(&kv);
-            s->n_kvs++;
+        range_stream_view(s, &kv);
+        s->bytes += etcd_pb_range_kv_size(&kv);
+        s->count = ++s->n_kvs;
+        if (s->n_kvs == s->req.limit) {
+            err = mvcc_count_page(&s->read, &s->req, s->it, kv.key, &s->count);
+            break;
         }
-        s->count++;
     }
-    if (err != KVS_E_NOT_FOUND) {
+    if (err != 0 && err != KVS_E_NOT_FOUND) {
         return err;
     }
     s->bytes += etcd_pb_range_head_size(&s->header);
