@@ -12,6 +12,7 @@
 #include <malloc.h>
 #include <stdio.h>
 #include <sys/mman.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
@@ -24,6 +25,12 @@
 #define HEAP_BLOCK_BYTES ((size_t)120 << 10)
 #define HEAP_BLOCKS      500
 #define HEAP_GAP_BYTES   64 /* between neighbours, at most: what malloc keeps there */
+
+enum {
+    SCAN_LOOK_VALUES = 1024,
+    SCAN_MINOR_FAULTS = 2048, /* each maps up to 64 KiB */
+    SCAN_MAJOR_FAULTS = 8,
+};
 
 /* One line of /proc/self/maps that is a mapping of (device, inode). */
 static bool resident_line_is(const char *line, const struct stat *st, struct backend_map *ret_map)
@@ -69,6 +76,27 @@ void backend_release_map(struct backend *b)
     if (b->map.base != NULL) {
         /* Advice: nothing is lost if it is not taken. */
         (void)madvise(b->map.base, b->map.bytes, MADV_DONTNEED);
+        if (atomic_exchange(&b->reads_ahead, false)) {
+            (void)madvise(b->map.base, b->map.bytes, MADV_RANDOM);
+        }
+    }
+}
+
+void backend_note_scan(struct backend *b, size_t n)
+{
+    struct rusage usage;
+
+    if (atomic_fetch_add(&b->n_scanned, n) % SCAN_LOOK_VALUES + n < SCAN_LOOK_VALUES ||
+        b->map.base == NULL || getrusage(RUSAGE_SELF, &usage) != 0) {
+        return;
+    }
+    if (usage.ru_minflt - b->minor_faults > SCAN_MINOR_FAULTS) {
+        b->minor_faults = usage.ru_minflt;
+        (void)madvise(b->map.base, b->map.bytes, MADV_DONTNEED);
+    }
+    if (usage.ru_majflt - atomic_exchange(&b->major_faults, usage.ru_majflt) > SCAN_MAJOR_FAULTS &&
+        !atomic_exchange(&b->reads_ahead, true)) {
+        (void)madvise(b->map.base, b->map.bytes, MADV_NORMAL);
     }
 }
 
