@@ -21,8 +21,8 @@ enum {
     LISTEN_BACKLOG = 1024,
     LISTEN_SOCKETS_MAX = 8,
     LISTEN_ACCEPTS_MAX = 64, /* in one turn, of one socket */
-    LISTEN_TLS_ACCEPTS_MAX = 8,
-    LISTEN_TLS_ACCEPT_MS = 10,
+    LISTEN_TLS_ACCEPTS_MAX = 32,
+    LISTEN_TLS_ACCEPT_MS = 3,
     LISTEN_TLS_DEBT_MS = 5,
     LISTEN_PAUSE_MS = 100,        /* when accepting fails */
     LISTEN_FILES_FREE = 128,      /* connections leave as many descriptors for files, */

@@ -40,7 +40,7 @@ void client_mark_dirty(struct rpc_client *c)
 {
     if (!c->freed) {
         c->dirty = true;
-        loop_hook_mark(&c->flush);
+        client_flush_soon(c);
     }
 }
 
@@ -467,7 +467,22 @@ static void client_flush_cb(struct loop_hook *h)
         c->dirty = false;
         client_flush_wire(c);
     }
+    if (!h->marked) {
+        loop_hook_fini(h);
+    }
     client_unref(c);
+}
+
+/* The loop visits every hook in every turn, so an idle client has none. */
+void client_flush_soon(struct rpc_client *c)
+{
+    if (c->freed) {
+        return;
+    }
+    if (c->flush.loop == NULL) {
+        loop_hook_init(c->loop, &c->flush, LOOP_PHASE_FLUSH, client_flush_cb);
+    }
+    loop_hook_mark(&c->flush);
 }
 
 /* ---- the owner's side ---- */
@@ -532,7 +547,6 @@ int rpc_client_new(struct loop *l,
         client_unref(c);
         return KVS_E_NOMEM;
     }
-    loop_hook_init(l, &c->flush, LOOP_PHASE_FLUSH, client_flush_cb);
     if (!options->lazy) {
         loop_task_post(l, &c->begin);
     }

@@ -52,7 +52,7 @@ void client_stream_finish(struct rpc_client_stream *s, enum rpc_status status, c
     list_remove(&s->ready);
     list_push_back(&s->client->finished, &s->done);
     if (!s->client->freed) {
-        loop_hook_mark(&s->client->flush);
+        client_flush_soon(s->client);
     }
     if (!s->submitted) {
         list_remove(&s->node);
@@ -388,7 +388,7 @@ static void client_stream_ready(struct rpc_client_stream *s)
 {
     if (list_empty(&s->ready) && !s->over) {
         list_push_back(&s->client->ready, &s->ready);
-        loop_hook_mark(&s->client->flush);
+        client_flush_soon(s->client);
     }
 }
 

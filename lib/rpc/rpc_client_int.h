@@ -168,6 +168,7 @@ void client_run_finished(struct rpc_client *c);
 /* ---- rpc_client.c ---- */
 
 void client_mark_dirty(struct rpc_client *c);
+void client_flush_soon(struct rpc_client *c);
 
 /* A new call wants a connection. */
 void client_want(struct rpc_client *c);
