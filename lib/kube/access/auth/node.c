@@ -1,8 +1,7 @@
 /* What a kubelet may do: what every node needs, and of the rest only what its own pods refer to, so
  * that one node that is taken over does not give away the others' secrets.
  *
- * Which pods are on the node is looked up when it asks: a scan over the pods of one namespace,
- * which reads the specification of those on the node. Kubelets ask rarely, pods change often. */
+ * Each question reads the specifications of the node's pods in one namespace. */
 #include <string.h>
 
 #include "base/rcbuf.h"
@@ -12,8 +11,6 @@
 #include "kube/object/kinds/pod_reference.h"
 #include "kube/object/meta/object_meta.h"
 #include "kube/object/select/field_selector.h"
-
-enum { NAMESPACE_MAX = 63 };
 
 struct node_question {
     struct kube_authorizer *authorizer;
@@ -78,19 +75,11 @@ static bool node_any_pod(const struct node_question *q,
                          enum pod_reference kind,
                          struct kvs_view name)
 {
-    const struct kube_cache *pods = q->authorizer->caches.pods;
-    char prefix[NAMESPACE_MAX + 1]; /* keys are "namespace/name" */
-    struct kube_keymap_at at;
+    const struct kube_keymap *pods = kube_cache_of_node(q->authorizer->caches.pods, q->node);
+    struct kube_keymap_at at = kube_objects_seek(pods, namespace);
     const struct kube_item *pod;
 
-    if (namespace.len == 0 || namespace.len > NAMESPACE_MAX) {
-        return false;
-    }
-    memcpy(prefix, namespace.data, namespace.len);
-    prefix[namespace.len] = '/';
-    at = kube_keymap_seek(&pods->objects, view_make(prefix, namespace.len + 1));
-    while ((pod = kube_keymap_next(&pods->objects, &at, NULL)) != NULL &&
-           view_equal(pod->namespace, namespace)) {
+    while (namespace.len > 0 && (pod = kube_objects_next(pods, &at, namespace)) != NULL) {
         if (node_has_pod(q, pod) && pod_names(pod, kind, name)) {
             return true;
         }

@@ -6,6 +6,7 @@
 #include "base/assert.h"
 #include "base/attr.h"
 #include "base/view.h"
+#include "kube/object/cache/cache_int.h"
 #include "kube/object/cache/cache_pack.h"
 
 enum {
@@ -17,6 +18,8 @@ enum {
     OLD_BYTES_PER_OBJECT = 2048, /* ... and so many more for each object of the cache */
     TRIMMED_AT_ONCE = 256,
 };
+
+#define SEQUENCE_FIRST (UINT64_C(1) << 32) /* leaves room for kube_cache_prepend */
 
 static void cache_ref_item(void *item)
 {
@@ -36,6 +39,8 @@ int kube_cache_init(struct kube_cache *c, const struct kube_resource *r, size_t 
     *c = (struct kube_cache){.resource = r,
                              .window_size = window_size < WINDOW_FIRST ? window_size : WINDOW_FIRST,
                              .window_least = window_size,
+                             .first = SEQUENCE_FIRST,
+                             .end = SEQUENCE_FIRST,
                              .patience = PATIENCE_BYTES};
     c->window = kvs_calloc(c->window_size, sizeof *c->window);
     if (c->window == NULL) {
@@ -44,6 +49,8 @@ int kube_cache_init(struct kube_cache *c, const struct kube_resource *r, size_t 
     kube_keymap_init_counting(&c->objects, &counting);
     list_init(&c->watches);
     list_init(&c->waiters);
+    map_init(&c->sleepers);
+    map_init(&c->by_node);
     return 0;
 }
 
@@ -64,6 +71,7 @@ static void cache_drop_oldest(struct kube_cache *c)
 
     kvs_assert(c->first < c->end && c->old_bytes >= cache_old_bytes(e));
     c->since = e->revision;
+    c->floor = c->since;
     c->old_bytes -= cache_old_bytes(e);
     kube_item_unref(e->item);
     kube_item_unref(e->prev);
@@ -84,13 +92,14 @@ static void cache_forget(struct kube_cache *c)
         cache_drop_oldest(c);
     }
     kvs_assert(c->old_bytes == 0);
+    cache_index_reset(c);
     cache_drop_snapshot(c);
     kube_keymap_fini(&c->objects);
 }
 
 void kube_cache_fini(struct kube_cache *c)
 {
-    kvs_assert(list_empty(&c->watches) && list_empty(&c->waiters));
+    kvs_assert(list_empty(&c->watches) && c->sleepers.count == 0 && list_empty(&c->waiters));
     cache_forget(c);
     cache_pack_fini(c);
     kvs_free(c->window);
@@ -128,6 +137,7 @@ void kube_cache_loaded(struct kube_cache *c, uint64_t revision)
     kvs_assert(!c->loaded);
     c->loaded = true;
     c->since = revision;
+    c->floor = 0;
     c->revision = revision;
     c->wake_needed = true;
 }
@@ -189,12 +199,50 @@ static void cache_make_room(struct kube_cache *c)
     }
 }
 
-/* What was kept for slow watches goes when they have read it, a few events at a time. */
-static void cache_trim(struct kube_cache *c)
+static size_t cache_usual_events(const struct kube_cache *c)
 {
     size_t usual = c->window_grows ? c->objects.count / 4 : 0;
 
-    usual = usual < c->window_least ? c->window_least : usual;
+    return usual < c->window_least ? c->window_least : usual;
+}
+
+bool kube_cache_has_room(const struct kube_cache *c, size_t n_events, size_t bytes)
+{
+    return c->end - c->first + n_events <= cache_usual_events(c) &&
+           c->old_bytes + bytes <= OLD_BYTES_MAX + c->objects.count * OLD_BYTES_PER_OBJECT;
+}
+
+bool kube_cache_prepend(struct kube_cache *c,
+                        uint64_t since,
+                        const struct kube_event *events,
+                        size_t n)
+{
+    size_t size = c->window_size;
+
+    kvs_assert(c->loaded && c->floor <= since && since < c->since);
+    while (size < c->end - c->first + n) {
+        size *= 2;
+    }
+    cache_resize(c, size);
+    if (c->window_size != size) {
+        return false;
+    }
+    while (n > 0) {
+        struct kube_event *e = cache_slot(c, --c->first);
+
+        *e = events[--n];
+        cache_set_topics(e);
+        c->old_bytes += cache_old_bytes(e);
+    }
+    c->since = since;
+    return true;
+}
+
+/* What was kept for slow watches goes when they have read it, a few events at a time. */
+static void cache_trim(struct kube_cache *c)
+{
+    size_t usual = cache_usual_events(c);
+
     for (unsigned i = 0; i < TRIMMED_AT_ONCE && c->end - c->first > usual; i++) {
         if (cache_oldest_is_wanted(c)) {
             return;
@@ -212,11 +260,14 @@ static void cache_record(struct kube_cache *c,
                          struct kube_item *item,
                          struct kube_item *prev)
 {
+    struct kube_event e = {.type = type, .revision = item->revision, .item = item, .prev = prev};
+
+    cache_set_topics(&e);
+    cache_index_event(c, &e);
     cache_make_room(c);
     kvs_assert(c->end - c->first < c->window_size);
     c->old_bytes += prev == NULL ? 0 : prev->json.len;
-    *cache_slot(c, c->end++) =
-        (struct kube_event){.type = type, .revision = item->revision, .item = item, .prev = prev};
+    *cache_slot(c, c->end++) = e;
     c->revision = item->revision;
     c->wake_needed = true;
 }
@@ -478,21 +529,36 @@ void kube_cache_watch_close(struct kube_cache_watch *w)
 {
     list_remove(&w->node);
     list_init(&w->node);
+    if (w->asleep_in != NULL) {
+        cache_leave_sleepers(w);
+    }
 }
 
 bool kube_cache_watch_expired(const struct kube_cache *c, const struct kube_cache_watch *w)
 {
-    return w->generation != c->generation || w->next < c->first;
+    return w->generation != c->generation || (w->asleep_in == NULL && w->next < c->first);
+}
+
+static bool event_has_topic(const struct kube_event *e, uint16_t topic)
+{
+    return topic == 0 || e->topics[0] == topic || e->topics[1] == topic || e->topics[2] == topic ||
+           e->topics[3] == topic;
 }
 
 struct kube_event *kube_cache_watch_next(struct kube_cache *c, struct kube_cache_watch *w)
 {
-    if (kube_cache_watch_expired(c, w)) {
+    if (w->asleep_in != NULL || kube_cache_watch_expired(c, w)) {
         return NULL;
     }
     kvs_assert(w->next <= c->end);
+    while (w->next < c->end && !event_has_topic(cache_slot(c, w->next), w->topic)) {
+        w->next++;
+    }
     if (w->next == c->end) {
         w->waiting = true;
+        if (w->topic != 0) {
+            cache_sleep(c, w);
+        }
         return NULL;
     }
     return cache_slot(c, w->next++);

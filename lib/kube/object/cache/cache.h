@@ -26,6 +26,7 @@
 #include <stdint.h>
 
 #include "base/list.h"
+#include "base/map.h"
 #include "kube/object/cache/item.h"
 #include "kube/object/cache/keymap.h"
 
@@ -38,6 +39,7 @@ enum kube_event_type {
 
 struct kube_event {
     enum kube_event_type type;
+    uint16_t topics[4]; /* kube_cache_topic of its name, namespace, and node now and before */
     uint64_t revision;
     struct kube_item *item; /* of a deletion: the last state, at the deletion's revision */
     struct kube_item *prev; /* NULL for ADDED */
@@ -62,12 +64,16 @@ struct kube_cache {
     uint64_t end;
     uint64_t since;    /* events after this revision are in the window, if there were any */
     uint64_t revision; /* everything up to here is in */
+    uint64_t floor;    /* kube_cache_prepend cannot lower `since` below this */
     bool loaded;
     bool sealed;   /* whoever feeds cannot decrypt an object: it is not loaded until it can */
     bool unserved; /* the API server has the resource turned off: it counts as loaded and empty */
     uint64_t generation; /* counts loads: an older watch has expired */
     struct list watches; /* struct kube_cache_watch.node */
     struct list waiters; /* struct kube_cache_wait.node, by revision */
+    struct map sleepers; /* by topic, a list of the watches that have read everything */
+    struct map by_node;  /* struct kube_keymap, by the hash of the node's name */
+    bool has_by_node;
     bool wake_needed;
     uint64_t n_read; /* objects that lists and beginnings of watches have looked at, ever */
 };
@@ -96,6 +102,15 @@ kube_cache_apply_delete(struct kube_cache *c, struct kvs_view key, uint64_t revi
 /* Nothing else happened up to `revision`. */
 void kube_cache_progress(struct kube_cache *c, uint64_t revision);
 
+/* True if the window would keep so many more events. */
+bool kube_cache_has_room(const struct kube_cache *c, size_t n_events, size_t bytes);
+/* `events` are all that happened after `since` and before the window. Takes over their references,
+ * unless it returns false for lack of memory. */
+bool kube_cache_prepend(struct kube_cache *c,
+                        uint64_t since,
+                        const struct kube_event *events,
+                        size_t n);
+
 /* Runs the callbacks of watches that have something to read and of waiters whose revision has
  * come. Once after one or more of the calls above. */
 void kube_cache_wake(struct kube_cache *c);
@@ -104,6 +119,10 @@ void kube_cache_wake(struct kube_cache *c);
 
 /* NULL if absent; borrowed until the next change. */
 struct kube_item *kube_cache_get(const struct kube_cache *c, struct kvs_view key);
+
+/* A map with at least the objects whose spec.nodeName is `node`; borrowed until the next change.
+ * The first call makes an index. */
+const struct kube_keymap *kube_cache_of_node(struct kube_cache *c, struct kvs_view node);
 
 /* True if what the cache holds now is what there was at `revision`, too. */
 bool kube_cache_shows(const struct kube_cache *c, uint64_t revision);
@@ -164,7 +183,13 @@ struct kube_cache_watch {
     uint64_t generation;
     void (*readable)(struct kube_cache_watch *w); /* from kube_cache_wake */
     bool waiting;                                 /* wants to be told of what comes */
+    /* The owner's to set before it reads: events without this topic are skipped. 0: none are. */
+    uint16_t topic;
+    struct kube_cache *asleep_in; /* if not NULL, it is among the sleepers and `next` is stale */
 };
+
+/* A hash of an object's name, namespace or spec.nodeName; 0 for an empty one. */
+uint16_t kube_cache_topic(struct kvs_view text);
 
 /* Follows events after `revision`. KVS_E_COMPACTED if the window no longer has them all;
  * KVS_E_FUTURE_REV if the cache is not there yet (wait first). */

@@ -193,6 +193,24 @@ bool kube_filter_needs_webhook(const struct kube_filter *f)
     return f->version != NULL && kube_convert_by_webhook(f->version);
 }
 
+struct kvs_view kube_filter_requires(const struct kube_filter *f, const char *field)
+{
+    struct kvs_view value = {NULL, 0};
+
+    if (f->has_fields && f->version == NULL) {
+        (void)kube_field_selector_exact(&f->fields, view_str(field), &value);
+    }
+    return value;
+}
+
+uint16_t kube_filter_topic(const struct kube_filter *f)
+{
+    struct kvs_view name = kube_filter_requires(f, "metadata.name");
+    struct kvs_view node = kube_filter_requires(f, "spec.nodeName");
+
+    return kube_cache_topic(name.len > 0 ? name : node.len > 0 ? node : f->namespace);
+}
+
 bool kube_filter_matches(const struct kube_filter *f, const struct kube_item *item)
 {
     if (f->namespace.len > 0 && !view_equal(f->namespace, item->namespace)) {

@@ -33,6 +33,11 @@ bool kube_filter_matches(const struct kube_filter *f, const struct kube_item *it
 /* True if what matches has to be converted, and the result matched again. */
 bool kube_filter_needs_webhook(const struct kube_filter *f);
 
+/* The value that the selector requires of a built-in field; empty if it requires none. */
+struct kvs_view kube_filter_requires(const struct kube_filter *f, const char *field);
+/* For kube_cache_watch.topic. */
+uint16_t kube_filter_topic(const struct kube_filter *f);
+
 /* True if all objects of the namespace match. */
 static inline bool kube_filter_is_everything(const struct kube_filter *f)
 {

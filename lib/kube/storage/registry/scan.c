@@ -1,5 +1,6 @@
 #include "kube/storage/registry/scan.h"
 
+#include "base/alloc.h"
 #include "base/buf.h"
 #include "base/view.h"
 
@@ -8,25 +9,15 @@ enum {
     TERMS_PER_OBJECT = 64, /* this many selector terms cost as much as one object */
 };
 
-int kube_scan_open(struct kube_scan *s,
-                   struct kube_cache *cache,
-                   const struct kube_filter *filter,
-                   struct kvs_view start)
+/* Continues at a key below the filter's namespace. */
+static int scan_seek(struct kube_scan *s, struct kvs_view start)
 {
     struct buf key;
     int err;
 
-    *s = (struct kube_scan){.cache = cache,
-                            .filter = filter,
-                            .objects = &cache->objects,
-                            .at = kube_objects_seek(&cache->objects, filter->namespace),
-                            .revision = cache->revision};
-    if (start.len == 0) {
-        return 0;
-    }
     buf_init(&key);
-    if (filter->namespace.len > 0) {
-        buf_append_view(&key, filter->namespace);
+    if (s->filter->namespace.len > 0) {
+        buf_append_view(&key, s->filter->namespace);
         buf_append_str(&key, "/");
     }
     buf_append_view(&key, start);
@@ -34,6 +25,26 @@ int kube_scan_open(struct kube_scan *s,
     err = key.failed ? KVS_E_NOMEM : 0;
     buf_fini(&key);
     return err;
+}
+
+int kube_scan_open(struct kube_scan *s,
+                   struct kube_cache *cache,
+                   const struct kube_filter *filter,
+                   struct kvs_view start)
+{
+    struct kvs_view node = kube_filter_requires(filter, "spec.nodeName");
+
+    *s = (struct kube_scan){.cache = cache,
+                            .filter = filter,
+                            .objects =
+                                node.len > 0 ? kube_cache_of_node(cache, node) : &cache->objects,
+                            .revision = cache->revision};
+    s->at = kube_objects_seek(s->objects, filter->namespace);
+    if (start.len == 0 && (filter->namespace.len > 0 || !cache->resource->namespaced)) {
+        s->name = kube_filter_requires(filter, "metadata.name");
+        start = s->name;
+    }
+    return start.len == 0 ? 0 : scan_seek(s, start);
 }
 
 void kube_scan_close(struct kube_scan *s)
@@ -78,7 +89,7 @@ struct kube_item *kube_scan_next(struct kube_scan *s, size_t *budget)
 
         scan_prefetch(s);
         item = kube_objects_next(s->objects, &s->at, s->filter->namespace);
-        if (item == NULL) {
+        if (item == NULL || (s->name.len > 0 && !view_equal(item->name, s->name))) {
             s->ended = true;
             break;
         }
@@ -93,7 +104,26 @@ struct kube_item *kube_scan_next(struct kube_scan *s, size_t *budget)
 
 size_t kube_scan_left(const struct kube_scan *s)
 {
-    return s->ended ? 0 : kube_objects_left(s->objects, s->at, s->filter->namespace);
+    size_t left = s->ended ? 0 : kube_objects_left(s->objects, s->at, s->filter->namespace);
+
+    return s->name.len > 0 && left > 1 ? 1 : left;
+}
+
+static struct kube_snapshot *scan_snapshot(const struct kube_scan *s)
+{
+    struct kube_snapshot *own;
+
+    if (s->objects == &s->cache->objects) {
+        return kube_cache_snapshot(s->cache);
+    }
+    own = kvs_calloc(1, sizeof *own);
+    if (own == NULL ||
+        (s->objects->count > 0 && kube_keymap_copy(s->objects, &own->objects) != 0)) {
+        kvs_free(own);
+        return NULL;
+    }
+    own->refs = 1;
+    return own;
 }
 
 int kube_scan_hold(struct kube_scan *s)
@@ -101,7 +131,7 @@ int kube_scan_hold(struct kube_scan *s)
     if (s->ended || s->snapshot != NULL) {
         return 0;
     }
-    s->snapshot = kube_cache_snapshot(s->cache);
+    s->snapshot = scan_snapshot(s);
     if (s->snapshot == NULL) {
         return KVS_E_NOMEM;
     }

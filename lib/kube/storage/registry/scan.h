@@ -15,6 +15,7 @@ struct kube_scan {
     const struct kube_keymap *objects; /* the cache's; once held, those of the snapshot */
     struct kube_snapshot *snapshot;
     struct kube_keymap_at at;
+    struct kvs_view name; /* of the only object that can match; else empty */
     uint64_t revision;
     bool ended;
 };
