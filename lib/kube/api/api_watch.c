@@ -44,7 +44,7 @@ struct api_watch {
     struct api_batch *batch;       /* of events whose objects a webhook converts; NULL: none does */
     struct kube_item *after;       /* of a change: the next to go into the batch; a reference */
     struct kube_item *before;      /* of a change: converted, if it matched; a reference */
-    struct kube_cache_wait behind; /* until the cache has caught up with the others */
+    struct kube_cache_wait behind; /* for old events, or for the cache to catch up */
     struct loop_timer pause;
     struct loop_timer bookmark;
     struct loop_timer timeout;
@@ -57,6 +57,7 @@ static const char change_before[] = "before";
 static const char change_after[] = "after";
 
 static void api_watch_pump(struct api_watch *w);
+static void api_watch_fresh(struct rpc_call *call);
 
 /* --- frames ----------------------------------------------------------------------------------- */
 
@@ -560,8 +561,14 @@ static int api_watch_set_cursor(struct api_watch *w)
     w->scan.ended = true;
     err = kube_cache_watch_open(w->cache, &w->watch, w->revision, api_watch_readable);
     w->watching = err == 0;
+    w->watch.topic = kube_filter_topic(&w->filter);
     return err == 0 && all ? kube_scan_open(&w->scan, w->cache, &w->filter, view_make(NULL, 0))
                            : err;
+}
+
+static void api_watch_recalled(struct kube_cache_wait *wait)
+{
+    rpc_call_in_turn(container_of(wait, struct api_watch, behind)->call->call, api_watch_fresh);
 }
 
 /* The cache has seen the revision that was asked for. */
@@ -582,7 +589,12 @@ static void api_watch_fresh(struct rpc_call *call)
         return;
     }
     if (err == KVS_E_COMPACTED) {
-        api_watch_expire(w);
+        w->behind.cb = api_watch_recalled;
+        if (kube_registry_recall(w->call->api->registry, w->cache, &w->behind, w->revision)) {
+            api_flow_leave(w->call);
+        } else {
+            api_watch_expire(w);
+        }
         return;
     }
     kube_status_init(&status);
@@ -667,8 +679,7 @@ void api_watch_stop(struct kube_api *api)
         struct api_watch *w = container_of(node, struct api_watch, node);
 
         node = node->next;
-        /* A server that has started since the client's last event refuses to resume from there.
-         * The client would list again, after a pause that grows with each restart. */
+        /* The next server then has less history to read, and need not refuse the client. */
         if (w->watching && w->call->query.bookmarks && w->batch == NULL) {
             api_watch_due_bookmark(&w->bookmark);
         }

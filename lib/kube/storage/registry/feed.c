@@ -22,6 +22,8 @@ struct feed_message {
     struct kube_feed *feed;
     enum kvs_watch_what what;
     const struct kvs_watch_resp *resp; /* ours */
+    struct feed_message *below;        /* in kube_feed.unparsed */
+    struct kube_item *parsed[];        /* of each event; may be NULL */
 };
 
 static void feed_wake(struct kube_feed *f)
@@ -59,7 +61,8 @@ void feed_maybe_closed(struct kube_feed *f)
     void (*cb)(void *ctx) = f->close_cb;
     void *ctx = f->close_ctx;
 
-    if (f->state != FEED_CLOSED || f->page_under_way || f->watch != NULL || f->trust.is_asking) {
+    if (f->state != FEED_CLOSED || f->page_under_way || f->watch != NULL || f->trust.is_asking ||
+        !list_empty(&f->recalls)) {
         return;
     }
     kvs_assert(list_empty(&f->held));
@@ -83,7 +86,7 @@ void feed_list_again(struct kube_feed *f)
 
 /* --- the watch -------------------------------------------------------------------------------- */
 
-static int feed_apply(struct kube_feed *f, const struct kvs_event *e)
+static int feed_apply(struct kube_feed *f, const struct kvs_event *e, struct kube_item **parsed)
 {
     const struct kube_feed_target *t = feed_target(f, e->kv.key);
     struct kube_item *item;
@@ -100,7 +103,7 @@ static int feed_apply(struct kube_feed *f, const struct kvs_event *e)
                          : kube_cache_apply_delete(t->cache, feed_key(t, e->kv.key),
                                                    (uint64_t)e->kv.mod_revision);
     }
-    err = feed_item(f, &e->kv, &t, &item);
+    err = feed_item(f, &e->kv, parsed, &t, &item);
     return err != 0 || item == NULL ? err : kube_cache_apply_put(t->cache, item);
 }
 
@@ -147,7 +150,8 @@ static bool feed_was_misled(const struct kube_feed *f, const struct kvs_watch_re
 }
 
 /* Everything of a revision comes in one response, so all caches may say: up to here. */
-static void feed_on_events(struct kube_feed *f, const struct kvs_watch_resp *resp)
+static void
+feed_on_events(struct kube_feed *f, const struct kvs_watch_resp *resp, struct kube_item **parsed)
 {
     if (feed_was_misled(f, resp)) {
         log_warn(f->log,
@@ -157,7 +161,7 @@ static void feed_on_events(struct kube_feed *f, const struct kvs_watch_resp *res
         return;
     }
     for (size_t i = 0; i < resp->n_events && !f->again; i++) {
-        if (feed_apply(f, &resp->events[i]) != 0) {
+        if (feed_apply(f, &resp->events[i], &parsed[i]) != 0) {
             log_warn(f->log, "out of memory; reloading the watch cache");
             kvs_watch_close(f->watch);
             return;
@@ -222,17 +226,20 @@ static void feed_on_stream(struct kube_feed *f)
 
 static void feed_free_message(struct feed_message *message)
 {
+    for (size_t i = 0; i < message->resp->n_events; i++) {
+        kube_item_unref(message->parsed[i]);
+    }
     kvs_resp_free(message->resp);
     kvs_free(message);
 }
 
-static void feed_take(struct kube_feed *f, const struct feed_message *message)
+static void feed_take(struct kube_feed *f, struct feed_message *message)
 {
     if (f->state != FEED_WATCHING || f->again) {
         return;
     }
     if (message->what == KVS_WATCH_EVENTS) {
-        feed_on_events(f, message->resp);
+        feed_on_events(f, message->resp, message->parsed);
     } else if (message->what == KVS_WATCH_PROGRESS) {
         feed_on_progress(f, message->resp);
     } else {
@@ -280,10 +287,26 @@ static void feed_deliver_again(struct kube_store_message *m)
     feed_take_held(f);
 }
 
+/* Parses the events of all posted messages together. Each is still applied when it is delivered,
+ * and so before the answer to the write that caused it. */
+static void feed_parse_ahead(struct kube_feed *f)
+{
+    struct feed_batch batch;
+
+    feed_batch_init(&batch, f);
+    for (struct feed_message *m = atomic_exchange(&f->unparsed, NULL); m != NULL; m = m->below) {
+        for (size_t i = 0; i < m->resp->n_events; i++) {
+            feed_batch_add(&batch, &m->resp->events[i].kv, &m->parsed[i]);
+        }
+    }
+    feed_batch_run(&batch);
+}
+
 static void feed_deliver(struct kube_store_message *m)
 {
     struct kube_feed *f = container_of(m, struct feed_message, message)->feed;
 
+    feed_parse_ahead(f);
     m->deliver = feed_deliver_again;
     list_push_back(&f->held, &m->node);
     feed_take_held(f);
@@ -344,7 +367,7 @@ static void feed_watch_cb(void *ctx,
     if (what != KVS_WATCH_EVENTS && what != KVS_WATCH_PROGRESS && what != KVS_WATCH_STARTED) {
         return;
     }
-    message = kvs_malloc(sizeof *message);
+    message = kvs_calloc(1, sizeof *message + resp->n_events * sizeof(struct kube_item *));
     if (message == NULL) {
         kvs_watch_close(watch); /* ENDED follows; then from a list again */
         return;
@@ -352,6 +375,8 @@ static void feed_watch_cb(void *ctx,
     kvs_resp_keep(resp);
     *message = (struct feed_message){
         .message = {.deliver = feed_deliver}, .feed = f, .what = what, .resp = resp};
+    while (!atomic_compare_exchange_weak(&f->unparsed, &message->below, message)) {
+    }
     kube_store_post(f->store, &message->message);
 }
 
@@ -418,6 +443,7 @@ int kube_feed_open(struct loop *l,
     }
     buf_init(&f->plain);
     list_init(&f->held);
+    list_init(&f->recalls);
     f->ended.deliver = feed_ended;
     f->trust = (struct kube_progress){.store = store, .cb = feed_trust_told};
     loop_timer_init(l, &f->retry, feed_retry);
@@ -443,6 +469,7 @@ void kube_feed_close(struct kube_feed *f, void (*cb)(void *ctx), void *ctx)
     f->close_cb = cb;
     f->close_ctx = ctx;
     f->state = FEED_CLOSED;
+    feed_end_recalls(f);
     kube_seal_wait_cancel(&f->keys);
     loop_timer_stop(&f->retry);
     loop_timer_stop(&f->hurry);

@@ -64,4 +64,11 @@ void kube_feed_on_ready(struct kube_feed *f, void (*cb)(void *ctx), void *ctx);
 /* A cache has got a new waiter (kube_cache_wait): asks the store how far it is. */
 void kube_feed_hurry(struct kube_feed *f);
 
+/* Tries to extend the cache's window back to `revision`, and then runs the callback of `w`, whose
+ * owner may have to ask again. False: those events cannot be had, and the callback does not run. */
+bool kube_feed_recall(struct kube_feed *f,
+                      struct kube_cache *c,
+                      struct kube_cache_wait *w,
+                      uint64_t revision);
+
 #endif

@@ -2,6 +2,8 @@
 #ifndef KUBE_FEED_INT_H
 #define KUBE_FEED_INT_H
 
+#include <stdatomic.h>
+
 #include "kube/storage/registry/feed.h"
 #include "kube/storage/registry/progress.h"
 
@@ -27,6 +29,7 @@ struct kube_feed {
     struct kube_store_message page;
     bool page_under_way;
     int page_status;
+    int list_error; /* of the page before */
     const struct kvs_range_resp *page_resp;
     struct kvs_blob from;  /* where the next page begins */
     kvs_revision revision; /* of the list */
@@ -36,11 +39,13 @@ struct kube_feed {
     int ended_code;
     struct list held; /* struct feed_message.message.node: the first waits for a key */
     bool is_held;
+    _Atomic(struct feed_message *) unparsed; /* a stack of posted messages */
     bool asked; /* progress was requested; no reply yet, or no trusted one */
     bool again; /* the watch is closing: its events are ignored, and a list follows */
     struct kube_progress trust;
     struct loop_timer doubt;
-    kvs_revision told; /* the reported progress while it is in doubt; else 0 */
+    kvs_revision told;   /* the reported progress while it is in doubt; else 0 */
+    struct list recalls; /* feed_history.c */
     /* encrypted objects */
     struct buf plain;
     struct kvs_blob *sealed; /* of each target: the key of an object that cannot be decrypted */
@@ -72,10 +77,28 @@ void feed_list_again(struct kube_feed *f);
 const struct kube_feed_target *feed_target(const struct kube_feed *f, struct kvs_view key);
 struct kvs_view feed_key(const struct kube_feed_target *t, struct kvs_view key);
 
-/* The item is NULL if the key has no target or the value cannot be decoded. An object that cannot
+enum { FEED_BATCH_MAX = 250 };
+
+/* Values to be parsed on all cores, ahead of feed_item. */
+struct feed_batch {
+    const struct kube_feed *feed;
+    size_t n;
+    size_t bytes;
+    const struct kvs_kv *kvs[FEED_BATCH_MAX];
+    struct kube_item **items[FEED_BATCH_MAX];
+};
+
+void feed_batch_init(struct feed_batch *b, const struct kube_feed *f);
+/* `*item` is NULL, and may be set up to the end of feed_batch_run. */
+void feed_batch_add(struct feed_batch *b, const struct kvs_kv *kv, struct kube_item **item);
+void feed_batch_run(struct feed_batch *b);
+
+/* May move `*parsed`, the result of a batch.
+ * The item is NULL if the key has no target or the value cannot be decoded. An object that cannot
  * be decrypted makes its whole resource unavailable: see feed_is_sealed. KVS_E_NOMEM. */
 KVS_MUST_USE int feed_item(struct kube_feed *f,
                            const struct kvs_kv *kv,
+                           struct kube_item **parsed,
                            const struct kube_feed_target **ret_target,
                            struct kube_item **ret_item);
 
@@ -89,5 +112,9 @@ bool feed_is_sealed_by(const struct kube_feed *f,
 
 void feed_list(struct kube_feed *f);
 void feed_forget_sealed(struct kube_feed *f);
+
+/* --- feed_history.c --- */
+
+void feed_end_recalls(struct kube_feed *f);
 
 #endif

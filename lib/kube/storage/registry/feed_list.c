@@ -9,8 +9,9 @@
 #include "base/view.h"
 #include "kube/storage/registry/feed_int.h"
 #include "kube/storage/registry/store_metrics.h"
+#include "loop/workers.h"
 
-enum { PAGE_KEYS = 250 };
+enum { PAGE_KEYS = FEED_BATCH_MAX, PARSED_BYTES_PER_US = 250 };
 
 /* --- objects ---------------------------------------------------------------------------------- */
 
@@ -135,8 +136,49 @@ static void feed_await_keys(struct kube_feed *f)
 
 /* --- decoding --------------------------------------------------------------------------------- */
 
+void feed_batch_init(struct feed_batch *b, const struct kube_feed *f)
+{
+    b->feed = f;
+    b->n = 0;
+    b->bytes = 0;
+}
+
+static void feed_batch_parse(void *ctx, size_t i)
+{
+    const struct feed_batch *b = ctx;
+    const struct kvs_kv *kv = b->kvs[i];
+    const struct kube_feed_target *t = feed_target(b->feed, kv->key);
+
+    if (t != NULL && kube_item_new(t->cache->resource, feed_key(t, kv->key), kv->value,
+                                   (uint64_t)kv->mod_revision, b->items[i]) != 0) {
+        *b->items[i] = NULL; /* feed_item reports it */
+    }
+}
+
+void feed_batch_run(struct feed_batch *b)
+{
+    if (b->n > 1) {
+        loop_parallel(b->feed->loop, b->n, b->bytes / PARSED_BYTES_PER_US, feed_batch_parse, b);
+    }
+    feed_batch_init(b, b->feed);
+}
+
+/* Only plain JSON: the sealer belongs to the loop. */
+void feed_batch_add(struct feed_batch *b, const struct kvs_kv *kv, struct kube_item **item)
+{
+    if (kv->value.len > 0 && *(const char *)kv->value.data == '{') {
+        b->kvs[b->n] = kv;
+        b->items[b->n++] = item;
+        b->bytes += kv->value.len;
+    }
+    if (b->n == FEED_BATCH_MAX) {
+        feed_batch_run(b);
+    }
+}
+
 int feed_item(struct kube_feed *f,
               const struct kvs_kv *kv,
+              struct kube_item **parsed,
               const struct kube_feed_target **ret_target,
               struct kube_item **ret_item)
 {
@@ -153,7 +195,10 @@ int feed_item(struct kube_feed *f,
     if (err == KVS_E_PERMISSION) {
         return f->delegate.fill != NULL ? feed_delegate(f, t) : feed_seal(f, t, kv);
     }
-    if (err == 0) {
+    if (err == 0 && *parsed != NULL) {
+        *ret_item = *parsed;
+        *parsed = NULL;
+    } else if (err == 0) {
         err = kube_item_new(t->cache->resource, feed_key(t, kv->key), value,
                             (uint64_t)kv->mod_revision, ret_item);
     }
@@ -214,27 +259,57 @@ static int feed_advance(struct kube_feed *f, struct kvs_view key)
     return 0;
 }
 
+/* Asks for the page after `resp`. Skips what has no target; false if no target is left. */
+static bool feed_ask_after(struct kube_feed *f, const struct kvs_range_resp *resp)
+{
+    struct kvs_view last = resp->kvs[resp->n_kvs - 1].key;
+    size_t next = 0;
+
+    if (feed_target(f, resp->kvs[0].key) == NULL && feed_target(f, last) == NULL) {
+        while (next < f->n_targets && view_compare(f->targets[next].prefix, last) < 0) {
+            next++;
+        }
+        if (next == f->n_targets) {
+            return false;
+        }
+        last = f->targets[next].prefix;
+    }
+    if (feed_advance(f, last) == 0) {
+        feed_read_page(f);
+    } else {
+        feed_pause(f);
+    }
+    return true;
+}
+
 static int feed_take_page(struct kube_feed *f, const struct kvs_range_resp *resp)
 {
+    struct kube_item *parsed[PAGE_KEYS] = {0};
+    struct feed_batch batch;
+    int err = 0;
+
+    if (resp->n_kvs > PAGE_KEYS) {
+        return KVS_E_MALFORMED;
+    }
+    feed_batch_init(&batch, f);
+    for (size_t i = 0; i < resp->n_kvs; i++) {
+        feed_batch_add(&batch, &resp->kvs[i], &parsed[i]);
+    }
+    feed_batch_run(&batch);
     for (size_t i = 0; i < resp->n_kvs; i++) {
         const struct kube_feed_target *t;
         struct kube_item *item;
-        int err = feed_item(f, &resp->kvs[i], &t, &item);
 
+        err = err != 0 ? err : feed_item(f, &resp->kvs[i], &parsed[i], &t, &item);
         if (err == 0 && item != NULL) {
             err = kube_cache_put(t->cache, item);
             if (err != 0) {
                 kube_item_unref(item);
             }
         }
-        if (err != 0) {
-            return err;
-        }
+        kube_item_unref(parsed[i]);
     }
-    if (f->revision == 0) {
-        f->revision = resp->header.revision;
-    }
-    return resp->n_kvs == 0 ? 0 : feed_advance(f, resp->kvs[resp->n_kvs - 1].key);
+    return err;
 }
 
 static void feed_listed(struct kube_feed *f)
@@ -255,7 +330,7 @@ static void feed_page(struct kube_store_message *m)
 {
     struct kube_feed *f = container_of(m, struct kube_feed, page);
     const struct kvs_range_resp *resp = f->page_resp;
-    int err = f->page_status;
+    int err = f->list_error != 0 ? f->list_error : f->page_status;
     bool more = false;
 
     kvs_assert(f->page_under_way && (f->state == FEED_LISTING || f->state == FEED_CLOSED));
@@ -265,17 +340,19 @@ static void feed_page(struct kube_store_message *m)
     f->page_under_way = false;
     f->page_resp = NULL;
     if (f->state == FEED_LISTING && err == 0) {
+        f->revision = f->revision == 0 ? resp->header.revision : f->revision;
+        /* The store reads the next page while this one is decoded. */
+        more = resp->more && resp->n_kvs > 0 && feed_ask_after(f, resp);
         err = feed_take_page(f, resp);
-        more = resp->more;
     }
     kvs_resp_free(resp);
     if (f->state == FEED_CLOSED) {
         feed_maybe_closed(f);
+    } else if (more) {
+        f->list_error = err;
     } else if (err != 0) {
         log_warn(f->log, "cannot list the store", LOG_STR("reason", kvs_strerror(err)));
         feed_pause(f);
-    } else if (more) {
-        feed_read_page(f);
     } else {
         feed_listed(f);
     }
@@ -296,6 +373,7 @@ void feed_list(struct kube_feed *f)
     f->page.deliver = feed_page;
     f->revision = 0;
     f->from.len = 0;
+    f->list_error = 0;
     feed_read_page(f);
     for (size_t i = 0; i < f->n_targets; i++) {
         kube_cache_wake(f->targets[i].cache);

@@ -255,6 +255,14 @@ void kube_registry_wait(struct kube_registry *r,
     }
 }
 
+bool kube_registry_recall(struct kube_registry *r,
+                          struct kube_cache *c,
+                          struct kube_cache_wait *w,
+                          uint64_t revision)
+{
+    return kube_feed_recall(r->feed, c, w, revision);
+}
+
 struct kube_store *kube_registry_store(struct kube_registry *r)
 {
     return r->store;

@@ -86,6 +86,12 @@ void kube_registry_wait(struct kube_registry *r,
                         struct kube_cache_wait *w,
                         uint64_t revision);
 
+/* As kube_feed_recall, for built-in resources. */
+bool kube_registry_recall(struct kube_registry *r,
+                          struct kube_cache *c,
+                          struct kube_cache_wait *w,
+                          uint64_t revision);
+
 struct kube_store *kube_registry_store(struct kube_registry *r);
 /* "/registry/" */
 const char *kube_registry_prefix(const struct kube_registry *r);

@@ -1,0 +1,125 @@
+/* What loading the caches costs a store that is reached over gRPC, in keys that it visits. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdatomic.h>
+#include <stdio.h>
+
+#include <cmocka.h>
+
+#include "base/view.h"
+#include "kube/storage/registry/feed.h"
+#include "kvstore/node.h"
+#include "local_store.h"
+
+enum { KEYS = 3000, TXN_KEYS = 100 };
+
+struct mvcc_iter;
+
+static atomic_size_t n_fetched;
+static atomic_size_t n_counts;
+
+/* NOLINTBEGIN: the linker's names */
+int __real_mvcc_iter_next(struct mvcc_iter *it, struct kvs_kv *ret_kv);
+int __wrap_mvcc_iter_next(struct mvcc_iter *it, struct kvs_kv *ret_kv);
+int __real_iter_count(struct mvcc_iter *it, int64_t *ret_count);
+int __wrap_iter_count(struct mvcc_iter *it, int64_t *ret_count);
+
+int __wrap_mvcc_iter_next(struct mvcc_iter *it, struct kvs_kv *ret_kv)
+{
+    n_fetched++;
+    return __real_mvcc_iter_next(it, ret_kv);
+}
+
+int __wrap_iter_count(struct mvcc_iter *it, int64_t *ret_count)
+{
+    n_counts++;
+    return __real_iter_count(it, ret_count);
+}
+/* NOLINTEND */
+
+static void fill(struct kvs_client *client, const char *plural)
+{
+    for (unsigned first = 0; first < KEYS; first += TXN_KEYS) {
+        struct kvs_op ops[TXN_KEYS];
+        char keys[TXN_KEYS][64];
+        const struct kvs_txn_req req = {.success = ops, .n_success = TXN_KEYS};
+        const struct kvs_txn_resp *resp;
+
+        for (unsigned i = 0; i < TXN_KEYS; i++) {
+            (void)snprintf(keys[i], sizeof keys[i], "/registry/%s/a/%u", plural, first + i);
+            ops[i] =
+                (struct kvs_op){.type = KVS_OP_PUT,
+                                .u.put = {.key = view_str(keys[i]),
+                                          .value = view_str("{\"metadata\":{\"name\":\"x\"}}")}};
+        }
+        assert_int_equal(kvs_txn_sync(client, &req, NULL, &resp, NULL), 0);
+        kvs_resp_free(resp);
+    }
+}
+
+static void stop(void *loop)
+{
+    loop_stop(loop);
+}
+
+/* Takes over the client. */
+static void load_secrets(struct kvs_client *client)
+{
+    struct kube_cache cache;
+    const struct kube_feed_target target = {view_str("/registry/secrets/"), &cache};
+    struct kube_store *store;
+    struct kube_feed *feed;
+    struct loop *loop;
+
+    assert_int_equal(loop_new(&loop), 0);
+    assert_int_equal(kube_store_new(loop, client, &store), 0);
+    assert_int_equal(
+        kube_cache_init(&cache,
+                        kube_resource_find(view_str(""), view_str("v1"), view_str("secrets")), 16),
+        0);
+    assert_int_equal(kube_feed_open(loop, store, view_str("/registry/"), &target, 1, NULL, &feed),
+                     0);
+    kube_feed_on_ready(feed, stop, loop);
+    loop_run(loop);
+    assert_int_equal(cache.objects.count, KEYS);
+    kube_feed_close(feed, stop, loop);
+    loop_run(loop);
+    kube_store_free(store);
+    kube_cache_fini(&cache);
+    loop_free(loop);
+}
+
+static void test_pages_cost_their_own_keys(void **state)
+{
+    struct kvs_node_options options;
+    struct kvs_client_options remote;
+    struct kvs_client *client;
+    struct local_store s;
+    char url[96];
+
+    (void)state;
+    (void)snprintf(url, sizeof url, "http://127.0.0.1:%u", local_free_port());
+    kvs_node_options_init(&options);
+    options.listen_client_urls = url;
+    local_store_open(&s, &options);
+    local_store_attach(&s);
+    kvs_client_options_init(&remote);
+    remote.endpoints = url;
+    assert_int_equal(kvs_client_open(&remote, &client, NULL), 0);
+    fill(client, "events");
+    fill(client, "secrets");
+    fill(client, "services");
+    n_counts = 0;
+    load_secrets(client);
+    /* Two passes over each page, and one page of each resource that nobody wants. */
+    assert_in_range(n_fetched, 2 * KEYS, 3 * KEYS);
+    assert_in_range(n_counts, 1, 3);
+    local_store_stop(&s);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test(test_pages_cost_their_own_keys)};
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
