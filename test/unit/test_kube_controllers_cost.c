@@ -12,6 +12,7 @@
 enum { SERVICES = 5 };
 
 static size_t n_read;
+static size_t n_matched; /* looks at the labels of an object */
 
 int __real_kube_json_read_into(yyjson_mut_doc *doc,
                                struct kvs_view text,
@@ -35,16 +36,38 @@ int __wrap_kube_json_read_into(yyjson_mut_doc *doc,
     return __real_kube_json_read_into(doc, text, limits, ret_value, error);
 }
 
+__typeof__(kube_item_label) __real_kube_item_label, __wrap_kube_item_label;
+
+bool __wrap_kube_item_label(const struct kube_item *item,
+                            struct kvs_view name,
+                            struct kvs_view *ret)
+{
+    n_matched++;
+    return __real_kube_item_label(item, name, ret);
+}
+
+__typeof__(kube_label_selector_matches_labels) __real_kube_label_selector_matches_labels,
+    __wrap_kube_label_selector_matches_labels;
+
+bool __wrap_kube_label_selector_matches_labels(const struct kube_label_selector *s,
+                                               const struct kube_label *labels,
+                                               size_t n)
+{
+    n_matched++;
+    return __real_kube_label_selector_matches_labels(s, labels, n);
+}
+
 static void put_pod(struct kube_world *w, unsigned n, const char *ready)
 {
     char json[768];
 
     (void)snprintf(json, sizeof json,
                    "{'apiVersion':'v1','kind':'Pod','metadata':{'name':'p%05u','namespace':'a',"
-                   "'uid':'u%05u','labels':{'app':'web'}},'spec':{'nodeName':'n1','containers':"
+                   "'uid':'u%05u','labels':{'app':'web','own':'%u'}},"
+                   "'spec':{'nodeName':'n1','containers':"
                    "[{'name':'c','image':'i'}]},'status':{'phase':'Running','podIP':'10.0.%u.%u',"
                    "'conditions':[{'type':'Ready','status':'%s'}]}}",
-                   n, n, n >> 8 & 255, n & 255, ready);
+                   n, n, n, n >> 8 & 255, n & 255, ready);
     world_put(w, json);
 }
 
@@ -92,10 +115,59 @@ static void a_changed_pod_costs_its_slice(void **state)
     }
 }
 
+static void put_service(struct kube_world *w, unsigned n, unsigned pod)
+{
+    char json[256];
+
+    (void)snprintf(
+        json, sizeof json,
+        "{'apiVersion':'v1','kind':'Service','metadata':{'name':'s%u','namespace':'a',"
+        "'uid':'us%u'},'spec':{'selector':{'app':'web','own':'%u'},'ports':[{'port':80}]}}",
+        n, n, pod);
+    world_put(w, json);
+}
+
+/* Each service has its own pod, and all share one label. */
+static size_t labels_of_a_change(unsigned services)
+{
+    static const struct controller *const controllers[] = {&controller_endpoint_slice,
+                                                           &controller_endpoints, NULL};
+    struct kube_world *w = world_new();
+    size_t cost;
+
+    for (unsigned i = 0; i < services; i++) {
+        put_pod(w, i, "True");
+        put_service(w, i, i);
+    }
+    world_control(w, controllers);
+    world_advance(w, 5000);
+    put_service(w, 8, 7);
+    world_advance(w, 5000);
+    n_matched = 0;
+    put_pod(w, 7, "False");
+    world_advance(w, 5000);
+    cost = n_matched;
+    assert_true(world_item(w, "endpoints", "a/s7")->revision >
+                world_item(w, "pods", "a/p00007")->revision);
+    assert_true(world_item(w, "endpoints", "a/s8")->revision >
+                world_item(w, "pods", "a/p00007")->revision);
+    world_free(w);
+    return cost;
+}
+
+static void a_changed_pod_costs_its_services(void **state)
+{
+    size_t few = labels_of_a_change(100);
+
+    (void)state;
+    assert_in_range(labels_of_a_change(400), 1, few);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_changed_pod_costs_its_slice),
+        cmocka_unit_test(a_changed_pod_costs_its_services),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

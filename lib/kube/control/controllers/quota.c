@@ -234,7 +234,7 @@ quota_map(struct control_map *m, const struct kube_item *old, const struct kube_
     struct kube_keymap_at at;
     const struct kube_item *quota;
 
-    if (control_map_resource(m) == control_resource("resourcequotas")) {
+    if (control_map_resource(m) == quotas->resource) {
         quota_map_itself(m, old, now);
     }
     if (quotas->objects.count == 0 || !gives_back(control_map_resource(m), old, now)) {

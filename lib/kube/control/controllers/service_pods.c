@@ -1,14 +1,18 @@
 #include "kube/control/controllers/service_pods.h"
 
 #include "base/alloc.h"
+#include "base/checksum.h"
 #include "base/rcbuf.h"
 #include "base/view.h"
 #include "kube/control/controllers/text_id.h"
 
-/* A selector as it was at a revision of the service; one allocation with its texts. */
+/* A service's selector; one allocation with its texts. */
 struct service_selector {
-    uint64_t revision;
-    size_t n_labels; /* 0: selects no pods */
+    struct service_selector *next; /* with the same label_id */
+    uint64_t label_id;
+    size_t depth;            /* of its chain when it joined; 0: it is in none */
+    struct kvs_view service; /* key */
+    size_t n_labels;         /* 0: selects no pods */
     bool publishes_not_ready;
     struct kube_label labels[];
 };
@@ -19,10 +23,11 @@ void service_selectors_fini(void *state)
     struct service_selector *selector;
     size_t at = 0;
 
-    while ((selector = map_next(&selectors->by_uid, &at)) != NULL) {
+    while ((selector = map_next(&selectors->by_key, &at)) != NULL) {
         kvs_free(selector);
     }
-    map_fini(&selectors->by_uid);
+    map_fini(&selectors->by_key);
+    map_fini(&selectors->by_label);
 }
 
 /* --- reading selectors ------------------------------------------------------------------------ */
@@ -66,10 +71,10 @@ static struct service_selector *selector_read(const struct kube_item *service)
 
     if (doc != NULL) {
         selector = kvs_malloc(sizeof *selector + n * sizeof selector->labels[0] +
-                              selector_text_bytes(labels));
+                              selector_text_bytes(labels) + service->key.len);
     }
     if (selector != NULL) {
-        selector->revision = service->revision;
+        selector->depth = 0;
         selector->n_labels = n;
         selector->publishes_not_ready =
             yyjson_get_bool(yyjson_obj_get(spec, "publishNotReadyAddresses"));
@@ -80,37 +85,65 @@ static struct service_selector *selector_read(const struct kube_item *service)
             selector->labels[i].key = selector_keep(&text, key);
             selector->labels[i].value = selector_keep(&text, yyjson_obj_iter_get_val(key));
         }
+        selector->service =
+            view_make(memcpy(text, service->key.data, service->key.len), service->key.len);
     }
     yyjson_doc_free(doc);
     return selector;
 }
 
-/* NULL if there is no memory to keep it: then nobody knows. */
-static const struct service_selector *selector_of(struct service_selectors *selectors,
-                                                  const struct kube_item *service)
+static uint64_t label_id(struct kvs_view namespace, const struct kube_label *label)
 {
-    uint64_t id = text_id(service->uid);
-    struct service_selector *selector = map_get(&selectors->by_uid, id);
+    return checksum64(label->value.data, label->value.len,
+                      checksum64(label->key.data, label->key.len, text_id(namespace)));
+}
 
-    if (selector != NULL && selector->revision == service->revision) {
-        return selector;
-    }
-    kvs_free(map_remove(&selectors->by_uid, id));
-    selector = selector_read(service);
-    if (selector != NULL && map_put(&selectors->by_uid, id, selector) != 0) {
+/* Files it under the label with the shortest chain. False: out of memory. */
+static bool selectors_add(struct service_selectors *selectors, const struct kube_item *service)
+{
+    struct service_selector *selector = selector_read(service);
+
+    if (selector == NULL || map_put(&selectors->by_key, text_id(service->key), selector) != 0) {
         kvs_free(selector);
-        selector = NULL;
+        return false;
     }
-    return selector;
+    for (size_t i = 0; i < selector->n_labels; i++) {
+        uint64_t id = label_id(service->namespace, &selector->labels[i]);
+        struct service_selector *first = map_get(&selectors->by_label, id);
+        size_t depth = first == NULL ? 1 : first->depth + 1;
+
+        if (i == 0 || depth < selector->depth) {
+            selector->next = first;
+            selector->label_id = id;
+            selector->depth = depth;
+        }
+    }
+    return selector->depth == 0 || map_put(&selectors->by_label, selector->label_id, selector) == 0;
+}
+
+static bool selectors_remove(struct service_selectors *selectors, const struct kube_item *service)
+{
+    struct service_selector *selector = map_remove(&selectors->by_key, text_id(service->key));
+    bool ok = true;
+
+    if (selector != NULL && selector->depth > 0) {
+        struct service_selector *first = map_remove(&selectors->by_label, selector->label_id);
+        struct service_selector **at = &first;
+
+        while (*at != selector) {
+            at = &(*at)->next;
+        }
+        *at = selector->next;
+        ok = first == NULL || map_put(&selectors->by_label, selector->label_id, first) == 0;
+    }
+    kvs_free(selector);
+    return ok;
 }
 
 static bool selector_matches(const struct service_selector *selector, const struct kube_item *pod)
 {
     struct kvs_view value;
 
-    if (pod == NULL || selector->n_labels == 0) {
-        return false;
-    }
     for (size_t i = 0; i < selector->n_labels; i++) {
         if (!kube_item_label(pod, selector->labels[i].key, &value) ||
             !view_equal(value, selector->labels[i].value)) {
@@ -128,9 +161,9 @@ void service_map_service(struct control_map *m,
 {
     struct service_selectors *selectors = control_map_state(m);
 
-    if (now == NULL) {
-        kvs_free(map_remove(&selectors->by_uid, text_id(old->uid)));
-    }
+    selectors->is_incomplete = selectors->is_incomplete ||
+                               !selectors_remove(selectors, old != NULL ? old : now) ||
+                               (now != NULL && !selectors_add(selectors, now));
     control_map_self(m, old, now);
 }
 
@@ -181,32 +214,49 @@ static bool pod_is_leaving(const struct kube_item *pod)
     return pod == NULL || pod->is_deleting;
 }
 
+static void map_selecting(struct control_map *m, const struct kube_item *pod, bool is_leaving)
+{
+    const struct service_selectors *selectors = control_map_state(m);
+
+    for (size_t i = 0; pod != NULL && i < pod->n_labels; i++) {
+        const struct service_selector *selector =
+            map_get(&selectors->by_label, label_id(pod->namespace, &pod->labels[i]));
+
+        for (; selector != NULL; selector = selector->next) {
+            if ((!is_leaving || selector->publishes_not_ready) && selector_matches(selector, pod)) {
+                control_map_key(m, selector->service);
+            }
+        }
+    }
+}
+
+static void map_all(struct control_map *m, struct kvs_view namespace)
+{
+    struct kube_cache *services = control_cache(control_map_control(m), "services");
+    struct kube_keymap_at at = kube_cache_seek(services, namespace);
+    const struct kube_item *service;
+
+    while ((service = kube_cache_next(services, &at, namespace)) != NULL) {
+        control_map_key(m, service->key);
+    }
+}
+
 static void map_pod(struct control_map *m,
                     const struct kube_item *old,
                     const struct kube_item *now,
                     bool with_leaving)
 {
-    const struct kube_item *pod = now == NULL ? old : now;
-    struct kube_cache *services = control_cache(control_map_control(m), "services");
-    struct kvs_view prefix = view_make(pod->key.data, pod->namespace.len + 1); /* with the slash */
-    struct kube_keymap_at at = kube_keymap_seek(&services->objects, prefix);
-    const struct kube_item *service;
+    const struct service_selectors *selectors = control_map_state(m);
     bool is_leaving = !with_leaving && pod_is_leaving(old) && pod_is_leaving(now);
 
     if (pod_looks_same(old, now)) {
         return;
     }
-    while ((service = kube_keymap_next(&services->objects, &at, NULL)) != NULL &&
-           view_equal(service->namespace, pod->namespace)) {
-        const struct service_selector *selector = selector_of(control_map_state(m), service);
-
-        if (selector != NULL && is_leaving && !selector->publishes_not_ready) {
-            continue;
-        }
-        if (selector == NULL || selector_matches(selector, old) ||
-            selector_matches(selector, now)) {
-            control_map_key(m, service->key);
-        }
+    if (selectors->is_incomplete) {
+        map_all(m, (now == NULL ? old : now)->namespace);
+    } else {
+        map_selecting(m, old, is_leaving);
+        map_selecting(m, now, is_leaving);
     }
 }
 

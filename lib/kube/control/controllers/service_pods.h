@@ -9,7 +9,9 @@
 
 /* For struct controller: a state that is, or begins with, this. */
 struct service_selectors {
-    struct map by_uid; /* struct service_selector */
+    struct map by_key;   /* struct service_selector */
+    struct map by_label; /* chains of them, each selector under one of its labels */
+    bool is_incomplete;  /* for lack of memory */
 };
 
 void service_selectors_fini(void *state);

@@ -168,19 +168,20 @@ static void slices_find(struct control_sync *s,
                         const struct slice_owner *owner,
                         struct slices *slices)
 {
-    const struct control_filter filter = {.namespace = owner->namespace};
+    struct kvs_view name = owner->service;
+    struct kube_label_requirement named = {
+        .key = service_label, .op = KUBE_LABEL_EQUALS, .values = &name, .n_values = 1};
+    const struct kube_label_selector selector = {.items = &named, .count = 1};
+    const struct control_filter filter = {.namespace = owner->namespace, .selector = &selector};
     struct kube_item **items;
     size_t n = control_find(s, "endpointslices", &filter, &items);
 
     for (size_t i = 0; i < n && !s->edit.failed; i++) {
-        struct kvs_view service;
         struct kvs_view manager;
         struct slice *slice;
 
-        if (!kube_item_label(items[i], service_label, &service) ||
-            !kube_item_label(items[i], manager_label, &manager) ||
-            !view_equal(service, owner->service) || !view_equal(manager, owner->manager) ||
-            items[i]->is_deleting) {
+        if (!kube_item_label(items[i], manager_label, &manager) ||
+            !view_equal(manager, owner->manager) || items[i]->is_deleting) {
             continue;
         }
         slice = slices_add(s, slices);

@@ -155,6 +155,15 @@ struct control_index *control_index_seek(struct control *c,
                                          struct kvs_view value,
                                          struct kvs_view namespace,
                                          struct kube_keymap_at *ret_at);
+enum { CONTROL_SCAN_MAX = 64 }; /* so many objects are not worth an index of labels */
+
+/* The same for the rarest label that the selector requires. */
+struct control_index *control_index_select(struct control *c,
+                                           struct kube_cache *cache,
+                                           const struct kube_label_selector *selector,
+                                           struct kvs_view namespace,
+                                           struct kvs_view *ret_value,
+                                           struct kube_keymap_at *ret_at);
 /* The next one, borrowed until the cache changes; NULL: no more of this value. */
 struct kube_item *
 control_index_next(struct control_index *x, struct kvs_view value, struct kube_keymap_at *at);

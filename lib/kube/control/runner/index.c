@@ -1,4 +1,4 @@
-/* Objects by who controls them, or by the value of a field: "the pods of this set", "of this node",
+/* Objects by who controls them, or by a field or label: "the pods of this set", "of this node",
  * out of 150,000 without looking at all. An index is a map with the value before each object's key,
  * so that what belongs together stands together, in order.
  *
@@ -15,7 +15,8 @@
 struct control_index {
     struct control_index *next;
     struct kube_cache *cache;
-    const char *field; /* NULL: the uid of the controller */
+    const char *field;     /* NULL: the uid of the controller */
+    struct kvs_view label; /* if not empty, in place of `field`; stands behind the struct */
     struct kube_cache_watch watch;
     struct kube_keymap objects; /* values: struct index_entry */
     bool is_made;
@@ -28,7 +29,7 @@ struct index_entry {
     struct kvs_view key;
 };
 
-enum { INDEX_KEY_MAX = 1024 };
+enum { INDEX_KEY_MAX = 1024, LABEL_INDEXES_MAX = 16 };
 
 /* value, 0, "namespace/name". False if no object can have such a key. */
 static bool index_key(char text[INDEX_KEY_MAX],
@@ -54,6 +55,10 @@ static struct kvs_view index_value(const struct control_index *x, const struct k
 {
     struct kvs_view value = {NULL, 0};
 
+    if (x->label.len > 0) {
+        (void)kube_item_label(item, x->label, &value);
+        return value;
+    }
     if (x->field == NULL) {
         return item->owner.uid;
     }
@@ -87,7 +92,7 @@ static int index_add(struct control_index *x, struct kube_item *item)
     struct kvs_view key;
     void *old = NULL;
 
-    if (!index_key(text, value, item->key, &key)) {
+    if ((x->label.len > 0 && value.len == 0) || !index_key(text, value, item->key, &key)) {
         return 0;
     }
     e = kvs_malloc(sizeof *e + key.len);
@@ -130,7 +135,9 @@ static void index_follow(struct control_index *x)
     int err = 0;
 
     while (err == 0 && (event = kube_cache_watch_next(x->cache, &x->watch)) != NULL) {
-        if (event->prev != NULL) {
+        if (event->type == KUBE_EVENT_DELETED ||
+            (event->prev != NULL &&
+             !view_equal(index_value(x, event->prev), index_value(x, event->item)))) {
             index_remove(x, event->prev);
         }
         if (event->type != KUBE_EVENT_DELETED) {
@@ -169,35 +176,40 @@ static int index_make(struct control_index *x)
 /* --- looking up ------------------------------------------------------------------------------- */
 
 static struct control_index *
-index_of(struct control *c, struct kube_cache *cache, const char *field)
+index_of(struct control *c, struct kube_cache *cache, const char *field, struct kvs_view label)
 {
-    struct control_index *x = c->indexes;
+    struct control_index *x;
+    size_t n_labels = 0;
 
-    while (x != NULL && (x->cache != cache || (x->field == NULL) != (field == NULL) ||
-                         (field != NULL && strcmp(x->field, field) != 0))) {
-        x = x->next;
-    }
-    if (x == NULL) {
-        x = kvs_calloc(1, sizeof *x);
-        if (x != NULL) {
-            x->next = c->indexes;
-            x->cache = cache;
-            x->field = field;
-            kube_keymap_init(&x->objects);
-            c->indexes = x;
+    for (x = c->indexes; x != NULL; x = x->next) {
+        if (x->cache == cache && view_equal(x->label, label) &&
+            (field == NULL || x->field == NULL ? field == x->field
+                                               : strcmp(x->field, field) == 0)) {
+            return x;
         }
+        n_labels += x->cache == cache && x->label.len > 0;
+    }
+    /* Users choose the labels, and every event updates every index. */
+    if (c->n_workers == 0 || (label.len > 0 && n_labels == LABEL_INDEXES_MAX)) {
+        return NULL;
+    }
+    x = kvs_calloc(1, sizeof *x + label.len);
+    if (x != NULL) {
+        x->next = c->indexes;
+        x->cache = cache;
+        x->field = field;
+        x->label = view_make(memcpy(x + 1, label.data, label.len), label.len);
+        kube_keymap_init(&x->objects);
+        c->indexes = x;
     }
     return x;
 }
 
-struct control_index *control_index_seek(struct control *c,
-                                         struct kube_cache *cache,
-                                         const char *field,
-                                         struct kvs_view value,
-                                         struct kvs_view namespace,
-                                         struct kube_keymap_at *ret_at)
+static struct control_index *index_seek(struct control_index *x,
+                                        struct kvs_view value,
+                                        struct kvs_view namespace,
+                                        struct kube_keymap_at *ret_at)
 {
-    struct control_index *x = c->n_workers == 0 ? NULL : index_of(c, cache, field);
     char text[INDEX_KEY_MAX];
     struct kvs_view key;
 
@@ -212,6 +224,62 @@ struct control_index *control_index_seek(struct control *c,
     }
     *ret_at = kube_keymap_seek(&x->objects, key);
     return x;
+}
+
+struct control_index *control_index_seek(struct control *c,
+                                         struct kube_cache *cache,
+                                         const char *field,
+                                         struct kvs_view value,
+                                         struct kvs_view namespace,
+                                         struct kube_keymap_at *ret_at)
+{
+    return index_seek(index_of(c, cache, field, view_str("")), value, namespace, ret_at);
+}
+
+/* After index_seek: how many objects have the value in that namespace. */
+static size_t index_count(const struct control_index *x,
+                          struct kvs_view value,
+                          struct kvs_view namespace,
+                          struct kube_keymap_at at)
+{
+    char text[INDEX_KEY_MAX];
+    struct kvs_view end;
+
+    if (!index_key(text, value, namespace, &end)) {
+        return 0;
+    }
+    text[end.len - 1]++;
+    return kube_keymap_between(&x->objects, at, kube_keymap_seek(&x->objects, end));
+}
+
+struct control_index *control_index_select(struct control *c,
+                                           struct kube_cache *cache,
+                                           const struct kube_label_selector *selector,
+                                           struct kvs_view namespace,
+                                           struct kvs_view *ret_value,
+                                           struct kube_keymap_at *ret_at)
+{
+    struct control_index *best = NULL;
+    size_t least = SIZE_MAX;
+
+    for (size_t i = 0; i < selector->count && least > CONTROL_SCAN_MAX; i++) {
+        const struct kube_label_requirement *r = &selector->items[i];
+        struct control_index *x = NULL;
+        struct kube_keymap_at at;
+        size_t n;
+
+        if (r->op == KUBE_LABEL_EQUALS && r->values[0].len > 0) {
+            x = index_seek(index_of(c, cache, NULL, r->key), r->values[0], namespace, &at);
+        }
+        n = x == NULL ? SIZE_MAX : index_count(x, r->values[0], namespace, at);
+        if (n < least) {
+            best = x;
+            least = n;
+            *ret_value = r->values[0];
+            *ret_at = at;
+        }
+    }
+    return best;
 }
 
 struct kube_item *

@@ -188,7 +188,7 @@ static bool read_is_within(const struct kube_item *item, struct kvs_view begin)
            (item->key.len >= begin.len && memcmp(item->key.data, begin.data, begin.len) == 0);
 }
 
-/* Of all objects only those of one controller (or of none), or with the field's value. False if
+/* Of all objects only those of one controller (or of none), or with a field or label. False if
  * there is no index of them. */
 static bool read_indexed(struct control_sync *s,
                          struct kube_cache *cache,
@@ -204,6 +204,10 @@ static bool read_indexed(struct control_sync *s,
 
     if (by_owner || f->field != NULL) {
         x = control_index_seek(s->control, cache, by_owner ? NULL : f->field, value, begin, &at);
+    } else if (f->selector != NULL &&
+               kube_objects_left(&cache->objects, kube_cache_seek(cache, f->namespace),
+                                 f->namespace) > CONTROL_SCAN_MAX) {
+        x = control_index_select(s->control, cache, f->selector, begin, &value, &at);
     }
     if (x == NULL) {
         return false;
