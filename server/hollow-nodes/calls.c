@@ -4,6 +4,7 @@
 #include "base/assert.h"
 #include "base/attr.h"
 #include "hollow.h"
+#include "kube/storage/client/https_call.h"
 
 struct sent {
     struct kube_call call;
@@ -41,14 +42,15 @@ static void calls_pump(struct loop_task *t)
     struct calls *calls = container_of(t, struct calls, pump);
     struct job *job;
 
-    while (!calls->stopped && calls->under_way < CALLS_MAX && (job = calls_next(calls)) != NULL) {
+    while (!calls->stopped && calls->under_way < calls->limit &&
+           (job = calls_next(calls)) != NULL) {
         job->start(job);
     }
 }
 
 void calls_init(struct calls *calls, struct loop *l, struct kube_client *client)
 {
-    *calls = (struct calls){.loop = l, .client = client};
+    *calls = (struct calls){.loop = l, .client = client, .limit = CALLS_MAX};
     for (size_t i = 0; i < QUEUE_COUNT; i++) {
         list_init(&calls->queues[i]);
     }
@@ -98,7 +100,7 @@ static void sent_failed(struct loop_task *t)
     sent_end(container_of(t, struct sent, failed));
 }
 
-void calls_send(struct calls *calls,
+void calls_send(const struct node *from,
                 const char *method,
                 const char *content_type,
                 struct buf *path,
@@ -106,6 +108,7 @@ void calls_send(struct calls *calls,
                 answer_fn *answer,
                 void *ctx)
 {
+    struct calls *calls = &from->hollow->calls;
     struct sent *s = kvs_calloc(1, sizeof *s);
 
     kvs_assert(s != NULL); /* a simulator has nothing better to do without memory */
@@ -119,8 +122,13 @@ void calls_send(struct calls *calls,
     s->ctx = ctx;
     calls->under_way++;
     calls->sent++;
-    s->call.status =
-        path->failed || body->failed ? KVS_E_NOMEM : kube_client_call(calls->client, &s->call);
+    if (path->failed || body->failed) {
+        s->call.status = KVS_E_NOMEM;
+    } else if (from->link->is_own) {
+        s->call.status = kube_https_call(from->link->https, &calls->stopped, NULL, &s->call);
+    } else {
+        s->call.status = kube_client_call(calls->client, &s->call);
+    }
     if (s->call.status != 0) {
         loop_task_init(&s->failed, sent_failed);
         loop_task_post(calls->loop, &s->failed);

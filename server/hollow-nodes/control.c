@@ -21,21 +21,26 @@ static void control_write_status(const struct hollow *h, struct buf *to)
     size_t registered = 0;
     size_t stopped = 0;
     size_t running = 0;
-    struct kube_keymap_at at = {0, 0};
-    const struct hollow_pod *hp;
+    size_t pods = 0;
 
     for (size_t i = 0; i < h->n_nodes; i++) {
         registered += h->nodes[i].registered;
         stopped += h->nodes[i].stopped;
     }
-    while ((hp = kube_keymap_next(&h->pods, &at, NULL)) != NULL) {
-        running += hp->pod.worker->ready;
+    for (size_t i = 0; i < h->n_links; i++) {
+        struct kube_keymap_at at = {0, 0};
+        const struct hollow_pod *hp;
+
+        while ((hp = kube_keymap_next(&h->links[i].pods, &at, NULL)) != NULL) {
+            pods++;
+            running += hp->pod.worker->ready;
+        }
     }
     buf_printf(to,
                "{\"nodes\":%zu,\"registered\":%zu,\"stopped\":%zu,\"pods\":%zu,\"ready\":%zu,"
-               "\"calls\":%" PRIu64 ",\"refused\":%" PRIu64 "}\n",
-               h->n_nodes, registered, stopped, h->pods.count, running, h->calls.sent,
-               h->calls.failed);
+               "\"calls\":%" PRIu64 ",\"refused\":%" PRIu64 ",\"services\":%" PRIu64 "}\n",
+               h->n_nodes, registered, stopped, pods, running, h->calls.sent, h->calls.failed,
+               h->services_received);
 }
 
 /* "/nodes/NAME/VERB"; NULL if it is none of ours. */

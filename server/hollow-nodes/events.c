@@ -26,6 +26,7 @@ struct events {
 struct event_job {
     struct job job;
     struct events *events;
+    const struct node *from;
     const char *method;
     struct buf path;
     struct buf body;
@@ -43,13 +44,13 @@ static void event_start(struct job *job)
     bool patch = strcmp(e->method, "PATCH") == 0;
 
     e->events->waiting--;
-    calls_send(&e->events->hollow->calls, e->method,
-               patch ? "application/strategic-merge-patch+json" : NULL, &e->path, &e->body,
-               event_answered, NULL);
+    calls_send(e->from, e->method, patch ? "application/strategic-merge-patch+json" : NULL,
+               &e->path, &e->body, event_answered, NULL);
     kvs_free(e);
 }
 
-static struct event_job *event_new(struct events *events, const char *method)
+static struct event_job *
+event_new(struct events *events, const struct node *from, const char *method)
 {
     struct event_job *e = events->waiting < EVENTS_WAITING_MAX ? kvs_calloc(1, sizeof *e) : NULL;
 
@@ -59,6 +60,7 @@ static struct event_job *event_new(struct events *events, const char *method)
     }
     job_init(&e->job, event_start);
     e->events = events;
+    e->from = from;
     e->method = method;
     buf_init(&e->path);
     buf_init(&e->body);
@@ -95,7 +97,7 @@ static void event_create(struct events *events,
                          const char *message)
 {
     const char *namespace = event_namespace(about);
-    struct event_job *e = event_new(events, "POST");
+    struct event_job *e = event_new(events, n, "POST");
     struct buf *to;
 
     if (e == NULL) {
@@ -123,10 +125,12 @@ static void event_create(struct events *events,
     calls_queue(&events->hollow->calls, QUEUE_EVENT, &e->job);
 }
 
-static void
-event_repeat(struct events *events, const struct recent *r, const struct event_about *about)
+static void event_repeat(struct events *events,
+                         const struct recent *r,
+                         const struct node *n,
+                         const struct event_about *about)
 {
-    struct event_job *e = event_new(events, "PATCH");
+    struct event_job *e = event_new(events, n, "PATCH");
 
     if (e == NULL) {
         return;
@@ -169,7 +173,7 @@ void events_tell(struct events *events,
 
     if (r != NULL) {
         recents_again(&events->recents, r, now_ms);
-        event_repeat(events, r, about);
+        event_repeat(events, r, n, about);
         return;
     }
     /* Names are the time in nanoseconds; two of one moment differ all the same. */

@@ -7,7 +7,6 @@
 
 #include "base/alloc.h"
 #include "kube/storage/client/client_https.h"
-#include "kube/object/schema/version.h"
 #include "rpc/rpc_server.h"
 
 int64_t hollow_now_ms(const struct hollow *h)
@@ -43,15 +42,10 @@ static void hollow_on_signal(void *ctx, int signum)
 
 static int hollow_connect(struct hollow *h, struct kvs_error *error)
 {
-    const struct kube_client_https_options options = {.loop = h->loop,
-                                                      .log = h->log,
-                                                      .kubeconfig = h->options.kubeconfig,
-                                                      .agent = "hollow-nodes/" KUBE_VERSION};
-    int err = kube_client_open_https(&options, &h->client, error);
+    const struct kube_client_https_options options = {
+        .loop = h->loop, .log = h->log, .kubeconfig = h->options.kubeconfig, .agent = HOLLOW_AGENT};
 
-    return err != 0 ? err
-                    : kube_https_open(h->loop, h->log, options.kubeconfig, options.agent, &h->https,
-                                      error);
+    return kube_client_open_https(&options, &h->client, error);
 }
 
 static int hollow_start(struct hollow *h, struct kvs_error *error)
@@ -62,13 +56,15 @@ static int hollow_start(struct hollow *h, struct kvs_error *error)
         return err;
     }
     calls_init(&h->calls, h->loop, h->client);
-    kube_keymap_init(&h->pods);
     kubelet_effects_init(&h->effects);
     arena_init(&h->objects, 0);
     kubelet_config_open(h);
     err = h->options.events ? events_open(h, &h->events) : 0;
     if (err == 0) {
         err = nodes_open(h);
+    }
+    if (err == 0) {
+        err = links_open(h, error);
     }
     if (err == 0) {
         static_open(h);
@@ -85,10 +81,7 @@ static int hollow_start(struct hollow *h, struct kvs_error *error)
 static void hollow_free(struct hollow *h)
 {
     rpc_server_free(h->control);
-    kube_reflect_close(h->pod_watch);
-    kube_reflect_close(h->node_watch);
-    kube_https_close(h->https);
-    pods_close(h);
+    links_close(h);
     static_close(h);
     kubelet_config_close(h);
     nodes_close(h);

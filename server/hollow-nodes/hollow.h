@@ -13,19 +13,25 @@
 #include "base/log.h"
 #include "base/rand.h"
 #include "kube/object/cache/keymap.h"
+#include "kube/object/schema/version.h"
 #include "kube/storage/client/client.h"
 #include "kube/storage/client/reflect.h"
 #include "loop/loop.h"
 #include "pod.h"
 
+#define HOLLOW_AGENT "hollow-nodes/" KUBE_VERSION
+
 struct events;
+struct link;
+struct node;
 struct needs;
 struct static_pod;
 struct rpc_server;
 
 struct hollow_options {
     const char *kubeconfig;
-    const char *prefix; /* of the names: "node" */
+    const char *node_kubeconfigs; /* folder with NAME.conf; NULL: nodes share a connection */
+    const char *prefix;           /* of the names: "node" */
     unsigned nodes;
     unsigned first;          /* number of the first node */
     const char *name;        /* of the only node, as it is; NULL: prefix and number */
@@ -65,6 +71,7 @@ struct calls {
     struct kube_client *client;
     struct list queues[QUEUE_COUNT];
     unsigned under_way;
+    unsigned limit;
     uint64_t sent;
     uint64_t failed; /* no answer, or one that was not expected */
     struct loop_task pump;
@@ -86,13 +93,42 @@ typedef void answer_fn(void *ctx, const struct kube_call *call);
 
 /* From a job's start. `path` and `body` are copied and cleared. If there is no memory, `answer` is
  * called later with a status. */
-void calls_send(struct calls *calls,
+void calls_send(const struct node *from,
                 const char *method,
                 const char *content_type,
                 struct buf *path,
                 struct buf *body,
                 answer_fn *answer,
                 void *ctx);
+
+/* --- links.c: connections and their watches --------------------------------------------------- */
+
+struct link {
+    struct hollow *hollow;
+    struct node *nodes;
+    size_t n_nodes;
+    bool is_own;  /* of one node, which also sends its requests here */
+    bool listing; /* its pods are being listed */
+    struct kube_https *https;
+    struct kube_reflect *node_watch;
+    struct kube_reflect *pod_watch;
+    struct kube_reflect *service_watch;
+    struct kube_keymap pods; /* struct hollow_pod by key */
+};
+
+/* After nodes_open. Errors as kube_https_open. */
+KVS_MUST_USE int links_open(struct hollow *h, struct kvs_error *error);
+void links_close(struct hollow *h);
+/* Follows the objects whose `node_field` may name one of the link's nodes. KVS_E_NOMEM. */
+KVS_MUST_USE int link_watch(struct link *link,
+                            const char *plural,
+                            const char *node_field,
+                            const struct kube_reflect_ops *ops,
+                            struct kube_reflect **ret_watch);
+KVS_MUST_USE int link_watch_services(struct link *link, uint64_t revision);
+/* For struct kube_reflect_ops. */
+void link_ignore(void *ctx);
+void link_ignore_revision(void *ctx, uint64_t revision);
 
 /* --- nodes.c ---------------------------------------------------------------------------------- */
 
@@ -102,6 +138,7 @@ struct node_image; /* pulled */
 
 struct node {
     struct hollow *hollow;
+    struct link *link;
     unsigned index;
     uint32_t address; /* host order */
     char name[NODE_NAME_MAX];
@@ -129,6 +166,7 @@ struct node {
 };
 
 int nodes_open(struct hollow *h);
+KVS_MUST_USE int nodes_follow(struct link *link);
 void nodes_close(struct hollow *h);
 /* NULL if it is none of ours. */
 struct node *nodes_find(const struct hollow *h, struct kvs_view name);
@@ -191,8 +229,8 @@ void hollow_pod_advance(struct hollow_pod *hp);
 void hollow_pod_tell_mount(struct hollow_pod *hp, const char *volume, const char *why);
 
 /* pod_watch.c: which pods there are. KVS_E_NOMEM. */
-KVS_MUST_USE int pods_follow(struct hollow *h);
-void pods_close(struct hollow *h);
+KVS_MUST_USE int pods_follow(struct link *link);
+void pods_close(struct link *link);
 /* After node_start: its pods go on. */
 void pods_resume(struct node *n);
 
@@ -265,9 +303,9 @@ struct hollow {
     struct loop *loop;
     struct log *log;
     struct kube_client *client;
-    struct kube_https *https; /* the watches' own connection */
-    struct kube_reflect *pod_watch;
-    struct kube_reflect *node_watch;
+    struct link *links;
+    size_t n_links;
+    uint64_t services_received;
     struct calls calls;
     uint32_t lease_s;  /* after which a node is late */
     uint32_t lease_ms; /* between two renewals */
@@ -277,13 +315,11 @@ struct hollow {
     struct events *events; /* NULL: none are told */
     struct node *nodes;
     size_t n_nodes;
-    struct kube_keymap pods;        /* struct hollow_pod by key */
     struct kubelet_effects effects; /* of the pod that is being stepped */
     struct arena objects;           /* of the pod's object that is being read */
     char address[ADDRESS_MAX];      /* that a sandbox has just been given */
     struct list static_pods;
     struct loop_timer static_timer;
-    bool listing; /* they are being listed */
     char *images[IMAGES_MAX];
     size_t n_images;
     struct rng rng;

@@ -84,7 +84,7 @@ static void config_ask(struct job *job)
     buf_init(&path);
     buf_init(&body);
     buf_append_str(&path, "/api/v1/namespaces/kube-system/configmaps/kubelet-config");
-    calls_send(&h->calls, "GET", NULL, &path, &body, config_answered, h);
+    calls_send(h->nodes, "GET", NULL, &path, &body, config_answered, h);
 }
 
 static void config_again(struct loop_timer *t)

@@ -12,6 +12,8 @@ main_parse(struct hollow_options *o, bool *help, int argc, char **argv, struct k
     const struct flag table[] = {
         {"Cluster", "kubeconfig", FLAG_STRING, &o->kubeconfig, "$KUBECONFIG",
          "kubeconfig of an administrator or a member of system:nodes"},
+        {NULL, "node-kubeconfigs", FLAG_STRING, &o->node_kubeconfigs, "",
+         "directory with NAME.conf for each node, which then has its own connection and watches"},
         {"Nodes", "nodes", FLAG_UINT, &o->nodes, "3", "number of nodes"},
         {NULL, "prefix", FLAG_STRING, &o->prefix, "node",
          "prefix of the nodes' names: node01, node02 ..."},

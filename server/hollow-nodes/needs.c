@@ -14,6 +14,7 @@ enum { ASK_AGAIN_MS = 10 * 1000, TEXT_MAX = 256, NEEDS_MAX = 64 };
 
 struct need {
     bool secret;
+    bool token; /* of the service account `name` */
     char name[TEXT_MAX];
     char key[TEXT_MAX];         /* "": all of it */
     char volume[64];            /* "": of a container's environment */
@@ -41,6 +42,7 @@ struct reader {
     size_t n;
     size_t container;
     const char *volume;
+    bool tokens;
 };
 
 static void read_text(char *to, size_t size, yyjson_val *object, const char *name)
@@ -89,6 +91,22 @@ static void read_container(struct reader *r, yyjson_val *container)
     }
 }
 
+static void read_tokens(struct reader *r, yyjson_val *spec, yyjson_val *volume)
+{
+    yyjson_val *sources = yyjson_ptr_get(volume, "/projected/sources");
+
+    for (size_t i = 0; r->tokens && i < yyjson_arr_size(sources); i++) {
+        size_t at = r->n;
+
+        if (yyjson_obj_get(yyjson_arr_get(sources, i), "serviceAccountToken") != NULL) {
+            read_need(r, spec, false, "serviceAccountName");
+        }
+        if (r->to != NULL && r->n > at) {
+            r->to[at].token = true;
+        }
+    }
+}
+
 static void read_needs(struct reader *r, yyjson_val *spec)
 {
     static const char *const lists[] = {"initContainers", "containers"};
@@ -110,6 +128,7 @@ static void read_needs(struct reader *r, yyjson_val *spec)
         r->volume = name != NULL ? name : "?";
         read_need(r, yyjson_obj_get(volume, "configMap"), false, "name");
         read_need(r, yyjson_obj_get(volume, "secret"), true, "secretName");
+        read_tokens(r, spec, volume);
     }
 }
 
@@ -155,7 +174,9 @@ static void need_check(const struct needs *needs, struct need *need, const struc
     yyjson_doc *doc = yyjson_read(call->json.data, call->json.len, 0);
     yyjson_val *root = yyjson_doc_get_root(doc);
 
-    if (call->code == 404) {
+    if (need->token && !kube_call_is_ok(call)) {
+        (void)snprintf(answer, sizeof answer, "failed to fetch token: status %u", call->code);
+    } else if (call->code == 404) {
         (void)snprintf(answer, sizeof answer, "%s \"%s\" not found",
                        need->secret ? "secret" : "configmap", need->name);
     } else if (call->code == 200 && need->key[0] != '\0' &&
@@ -191,15 +212,25 @@ static void needs_ask(struct job *job)
 {
     struct needs *needs = container_of(job, struct needs, job);
     const struct need *need = &needs->need[needs->at];
+    const struct kubelet_worker *w = needs->hp->pod.worker;
     struct buf path;
     struct buf body;
 
     needs->asking = true;
     buf_init(&path);
     buf_init(&body);
-    buf_printf(&path, "/api/v1/namespaces/%s/%s/%s", needs->hp->pod.worker->namespace,
-               need->secret ? "secrets" : "configmaps", need->name);
-    calls_send(&needs->hp->node->hollow->calls, "GET", NULL, &path, &body, needs_answered, needs);
+    buf_printf(&path, "/api/v1/namespaces/%s/", w->namespace);
+    if (need->token) {
+        buf_printf(&path, "serviceaccounts/%s/token", need->name);
+        buf_printf(&body,
+                   "{\"spec\":{\"boundObjectRef\":{\"apiVersion\":\"v1\",\"kind\":\"Pod\","
+                   "\"name\":\"%s\",\"uid\":\"%s\"}}}",
+                   w->name, w->uid);
+    } else {
+        buf_printf(&path, "%s/%s", need->secret ? "secrets" : "configmaps", need->name);
+    }
+    calls_send(needs->hp->node, need->token ? "POST" : "GET", NULL, &path, &body, needs_answered,
+               needs);
 }
 
 static void needs_again(struct loop_timer *t)
@@ -215,7 +246,7 @@ static void needs_again(struct loop_timer *t)
 void needs_open(struct hollow_pod *hp, yyjson_val *object)
 {
     yyjson_val *spec = yyjson_obj_get(object, "spec");
-    struct reader r = {0};
+    struct reader r = {.tokens = hp->node->link->is_own};
     struct needs *needs;
 
     read_needs(&r, spec);
@@ -228,7 +259,7 @@ void needs_open(struct hollow_pod *hp, yyjson_val *object)
     }
     needs->hp = hp;
     needs->n = r.n;
-    r = (struct reader){.to = needs->need};
+    r = (struct reader){.to = needs->need, .tokens = r.tokens};
     read_needs(&r, spec);
     job_init(&needs->job, needs_ask);
     loop_timer_init(hp->node->hollow->loop, &needs->again, needs_again);

@@ -148,11 +148,11 @@ static void node_report(struct job *job)
     if (n->registered) {
         node_path(n, "/status", &path);
         node_write_status(n, &body);
-        calls_send(&n->hollow->calls, "PATCH", MERGE_PATCH, &path, &body, node_reported, n);
+        calls_send(n, "PATCH", MERGE_PATCH, &path, &body, node_reported, n);
     } else {
         node_path(n, NULL, &path);
         node_write_object(n, &body);
-        calls_send(&n->hollow->calls, "POST", NULL, &path, &body, node_reported, n);
+        calls_send(n, "POST", NULL, &path, &body, node_reported, n);
     }
 }
 
@@ -220,7 +220,7 @@ static void node_renew(struct job *job)
     if (method[0] == 'P') {
         node_write_lease(n, &body);
     }
-    calls_send(&n->hollow->calls, method, NULL, &path, &body, node_leased, n);
+    calls_send(n, method, NULL, &path, &body, node_leased, n);
 }
 
 static void node_lease_due(struct loop_timer *t)
@@ -330,7 +330,8 @@ static void node_restore_ready(struct node *n, yyjson_val *status)
 
 static int node_on_object(void *ctx, const struct kube_reflect_object *o)
 {
-    struct node *n = nodes_find(ctx, o->key);
+    const struct link *link = ctx;
+    struct node *n = nodes_find(link->hollow, o->key);
     const char *uid = yyjson_get_str(yyjson_ptr_get(o->root, "/metadata/uid"));
     const char *net = yyjson_get_str(yyjson_ptr_get(o->root, "/spec/podCIDR"));
 
@@ -352,7 +353,8 @@ static int node_on_object(void *ctx, const struct kube_reflect_object *o)
 
 static int node_on_deleted(void *ctx, const struct kube_reflect_object *o)
 {
-    struct node *n = nodes_find(ctx, o->key);
+    const struct link *link = ctx;
+    struct node *n = nodes_find(link->hollow, o->key);
 
     if (n != NULL) {
         n->uid[0] = '\0';
@@ -361,37 +363,27 @@ static int node_on_deleted(void *ctx, const struct kube_reflect_object *o)
     return 0;
 }
 
-static void node_nothing(void *ctx)
-{
-    (void)ctx;
-}
-
-static void node_no_revision(void *ctx, uint64_t revision)
-{
-    (void)ctx;
-    (void)revision;
-}
-
 /* Pods come after what is known of their nodes: the ranges of their addresses. */
 static void node_on_loaded(void *ctx, uint64_t revision)
 {
-    struct hollow *h = ctx;
+    struct link *link = ctx;
+    struct hollow *h = link->hollow;
 
-    (void)revision;
-    if (h->pod_watch == NULL && pods_follow(h) != 0) {
+    if (link->pod_watch == NULL &&
+        (pods_follow(link) != 0 || (link->is_own && link_watch_services(link, revision) != 0))) {
         log_error(h->log, "out of memory");
         loop_stop(h->loop);
     }
 }
 
 static const struct kube_reflect_ops node_ops = {
-    .reset = node_nothing,
+    .reset = link_ignore,
     .put = node_on_object,
     .loaded = node_on_loaded,
     .changed = node_on_object,
     .deleted = node_on_deleted,
-    .progress = node_no_revision,
-    .wake = node_nothing,
+    .progress = link_ignore_revision,
+    .wake = link_ignore,
 };
 
 /* --- life ------------------------------------------------------------------------------------- */
@@ -431,9 +423,12 @@ int nodes_open(struct hollow *h)
     for (unsigned i = 0; i < h->n_nodes; i++) {
         node_init(h, &h->nodes[i], i, ntohl(address.s_addr));
     }
-    return kube_reflect_open(h->loop, h->log, h->https,
-                             kube_resource_find(view_str(""), view_str("v1"), view_str("nodes")),
-                             NULL, &node_ops, h, &h->node_watch);
+    return 0;
+}
+
+int nodes_follow(struct link *link)
+{
+    return link_watch(link, "nodes", "metadata.name", &node_ops, &link->node_watch);
 }
 
 void nodes_close(struct hollow *h)

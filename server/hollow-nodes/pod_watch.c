@@ -1,15 +1,15 @@
-/* One watch of all pods that are bound tells the nodes what is to run. */
+/* A link's watch of bound pods tells its nodes what is to run. */
 #include <string.h>
 
 #include "base/view.h"
 #include "hollow.h"
 
-static int pods_add(struct hollow *h,
+static int pods_add(struct link *link,
                     struct node *n,
                     const struct kube_reflect_object *o,
                     yyjson_mut_val *object)
 {
-    struct static_pod *shows = static_mirrored(h, o->key, o->root);
+    struct static_pod *shows = static_mirrored(link->hollow, o->key, o->root);
     struct hollow_pod *hp = hollow_pod_new(n, object, o->key, static_since_ms(shows));
     void *old;
     int err;
@@ -17,7 +17,7 @@ static int pods_add(struct hollow *h,
     if (hp == NULL) {
         return 0; /* no pod that could run */
     }
-    err = kube_keymap_put(&h->pods, hp->key, hp, &old);
+    err = kube_keymap_put(&link->pods, hp->key, hp, &old);
     if (err != 0) {
         hollow_pod_free(hp);
         return err;
@@ -27,9 +27,9 @@ static int pods_add(struct hollow *h,
     return 0;
 }
 
-static void pods_remove(struct hollow *h, struct kvs_view key)
+static void pods_remove(struct link *link, struct kvs_view key)
 {
-    struct hollow_pod *hp = kube_keymap_remove(&h->pods, key);
+    struct hollow_pod *hp = kube_keymap_remove(&link->pods, key);
 
     if (hp != NULL) {
         static_left(hp);
@@ -50,31 +50,31 @@ static yyjson_mut_val *pods_copy(struct hollow *h, yyjson_val *root)
 
 static int pods_on_object(void *ctx, const struct kube_reflect_object *o)
 {
-    struct hollow *h = ctx;
-    struct hollow_pod *hp = kube_keymap_get(&h->pods, o->key);
+    struct link *link = ctx;
+    struct hollow_pod *hp = kube_keymap_get(&link->pods, o->key);
     const char *uid = yyjson_get_str(yyjson_ptr_get(o->root, "/metadata/uid"));
     yyjson_val *node_name = yyjson_ptr_get(o->root, "/spec/nodeName");
-    struct node *n =
-        yyjson_is_str(node_name)
-            ? nodes_find(h, view_make(yyjson_get_str(node_name), yyjson_get_len(node_name)))
-            : NULL;
+    struct node *n = yyjson_is_str(node_name)
+                         ? nodes_find(link->hollow, view_make(yyjson_get_str(node_name),
+                                                              yyjson_get_len(node_name)))
+                         : NULL;
     yyjson_mut_val *object;
     int err = 0;
 
     if (hp != NULL && (uid == NULL || strcmp(uid, hp->pod.worker->uid) != 0)) {
-        pods_remove(h, o->key); /* another one of the same name */
+        pods_remove(link, o->key); /* another one of the same name */
         hp = NULL;
     }
     if (n == NULL) {
         return 0;
     }
-    object = pods_copy(h, o->root);
+    object = pods_copy(link->hollow, o->root);
     if (object == NULL) {
         return KVS_E_NOMEM;
     }
     if (hp == NULL) {
-        err = pods_add(h, n, o, object);
-        hp = kube_keymap_get(&h->pods, o->key);
+        err = pods_add(link, n, o, object);
+        hp = kube_keymap_get(&link->pods, o->key);
     }
     if (hp == NULL) {
         return err;
@@ -97,12 +97,12 @@ static int pods_on_deleted(void *ctx, const struct kube_reflect_object *o)
 
 static void pods_reset(void *ctx)
 {
-    struct hollow *h = ctx;
+    struct link *link = ctx;
     struct kube_keymap_at at = {0, 0};
     struct hollow_pod *hp;
 
-    h->listing = true;
-    while ((hp = kube_keymap_next(&h->pods, &at, NULL)) != NULL) {
+    link->listing = true;
+    while ((hp = kube_keymap_next(&link->pods, &at, NULL)) != NULL) {
         hp->listed = false;
     }
 }
@@ -111,34 +111,23 @@ static void pods_reset(void *ctx)
  * a new pod could take the address of one that comes later in the list. */
 static void pods_loaded(void *ctx, uint64_t revision)
 {
-    struct hollow *h = ctx;
+    struct link *link = ctx;
 
     (void)revision;
-    h->listing = false;
-    for (size_t i = 0; i < h->n_nodes; i++) {
-        LIST_FOREACH_SAFE(it, after, &h->nodes[i].pods)
+    link->listing = false;
+    for (size_t i = 0; i < link->n_nodes; i++) {
+        LIST_FOREACH_SAFE(it, after, &link->nodes[i].pods)
         {
             struct hollow_pod *hp = list_entry(it, struct hollow_pod, of_node);
 
             if (!hp->listed && !hp->gone) {
-                pods_remove(h, hp->key);
+                pods_remove(link, hp->key);
             } else if (!hp->gone) {
                 hollow_pod_advance(hp);
             }
         }
     }
-    static_show(h);
-}
-
-static void pods_progress(void *ctx, uint64_t revision)
-{
-    (void)ctx;
-    (void)revision;
-}
-
-static void pods_wake(void *ctx)
-{
-    (void)ctx;
+    static_show(link->hollow);
 }
 
 static const struct kube_reflect_ops pod_ops = {
@@ -147,24 +136,22 @@ static const struct kube_reflect_ops pod_ops = {
     .loaded = pods_loaded,
     .changed = pods_on_object,
     .deleted = pods_on_deleted,
-    .progress = pods_progress,
-    .wake = pods_wake,
+    .progress = link_ignore_revision,
+    .wake = link_ignore,
 };
 
-int pods_follow(struct hollow *h)
+int pods_follow(struct link *link)
 {
-    return kube_reflect_open(h->loop, h->log, h->https,
-                             kube_resource_find(view_str(""), view_str("v1"), view_str("pods")),
-                             "fieldSelector=spec.nodeName!%3D", &pod_ops, h, &h->pod_watch);
+    return link_watch(link, "pods", "spec.nodeName", &pod_ops, &link->pod_watch);
 }
 
-void pods_close(struct hollow *h)
+void pods_close(struct link *link)
 {
     struct kube_keymap_at at = {0, 0};
     struct hollow_pod *hp;
 
-    while ((hp = kube_keymap_next(&h->pods, &at, NULL)) != NULL) {
+    while ((hp = kube_keymap_next(&link->pods, &at, NULL)) != NULL) {
         hollow_pod_free(hp);
     }
-    kube_keymap_fini(&h->pods);
+    kube_keymap_fini(&link->pods);
 }

@@ -154,8 +154,8 @@ static void hollow_pod_report(struct hollow_pod *hp)
     pod_path(hp, "/status", &path);
     buf_init(&body);
     kubelet_worker_write_status(hp->pod.worker, hp->pod.worker->uid, POD_RUNTIME, host_ip, &body);
-    calls_send(&hp->node->hollow->calls, "PATCH", "application/strategic-merge-patch+json", &path,
-               &body, hollow_pod_answered, hp);
+    calls_send(hp->node, "PATCH", "application/strategic-merge-patch+json", &path, &body,
+               hollow_pod_answered, hp);
 }
 
 static void hollow_pod_delete(struct hollow_pod *hp)
@@ -170,7 +170,7 @@ static void hollow_pod_delete(struct hollow_pod *hp)
                "{\"kind\":\"DeleteOptions\",\"apiVersion\":\"v1\",\"gracePeriodSeconds\":0,"
                "\"preconditions\":{\"uid\":\"%s\"}}",
                hp->pod.worker->uid);
-    calls_send(&hp->node->hollow->calls, "DELETE", NULL, &path, &body, hollow_pod_answered, hp);
+    calls_send(hp->node, "DELETE", NULL, &path, &body, hollow_pod_answered, hp);
 }
 
 /* Of a file's pod only the object goes. */
@@ -236,7 +236,7 @@ void hollow_pod_advance(struct hollow_pod *hp)
     int64_t now_ms = hollow_now_ms(n->hollow);
     int64_t due_ms;
 
-    if (n->stopped || n->hollow->listing) {
+    if (n->stopped || n->link->listing) {
         return; /* node_start and the end of the list call again */
     }
     if (!n->hollow->options.runs_pods && !hp->doomed) {
@@ -281,11 +281,15 @@ void pods_resume(struct node *n)
 
 void hollow_pod_see(struct hollow_pod *hp, yyjson_mut_val *object)
 {
+    bool is_resumed = !hp->admitted && !hp->pod.worker->changed;
     char host_ip[ADDRESS_MAX];
 
     hp->doomed = hp->doomed || kube_meta_is_deleting(object);
     if (hp->shows == NULL) {
         pod_update(&hp->pod, object);
+    }
+    if (is_resumed && !hp->doomed) {
+        hp->pod.worker->changed = false; /* the stored status decides */
     }
     node_host_ip(hp->node, host_ip);
     kubelet_worker_reconcile(hp->pod.worker, kube_json_get(object, "status"), POD_RUNTIME, host_ip,

@@ -72,15 +72,15 @@ static void static_send(struct job *job)
     struct buf path;
     struct buf body;
 
-    if (sp->sending || n->stopped || n->uid[0] == '\0' || h->pod_watch == NULL || h->listing ||
-        kube_keymap_get(&h->pods, view_str(sp->manifest.key)) != NULL) {
+    if (sp->sending || n->stopped || n->uid[0] == '\0' || h->links->pod_watch == NULL ||
+        h->links->listing || kube_keymap_get(&h->links->pods, view_str(sp->manifest.key)) != NULL) {
         return;
     }
     buf_init(&path);
     buf_init(&body);
     kubelet_mirror_write(&sp->manifest, n->uid, &path, &body);
     sp->sending = true;
-    calls_send(&h->calls, "POST", NULL, &path, &body, static_answered, sp);
+    calls_send(n, "POST", NULL, &path, &body, static_answered, sp);
 }
 
 static void static_again(struct loop_timer *t)
@@ -184,7 +184,7 @@ static int static_add(void *ctx, const char *path, struct kubelet_manifest *m)
 /* Its manifest was removed or changed. */
 static void static_remove(struct static_pod *sp)
 {
-    struct hollow_pod *hp = kube_keymap_get(&sp->hollow->pods, view_str(sp->manifest.key));
+    struct hollow_pod *hp = kube_keymap_get(&sp->hollow->links->pods, view_str(sp->manifest.key));
 
     if (hp != NULL && hp->shows == sp) {
         hp->shows = NULL;

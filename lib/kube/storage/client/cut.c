@@ -116,17 +116,26 @@ static enum cut_result cut_char(struct cut *c, char ch)
     return result == CUT_MORE && closes ? cut_closed(c) : result;
 }
 
-/* Bytes that change nothing but the length of what they belong to. */
-static size_t cut_plain(const struct cut *c, const char *at, size_t len)
+/* Inside an object: how many bytes up to its closing bracket or the end of the data. */
+static size_t cut_inside(struct cut *c, const char *at, size_t len)
 {
     size_t i = 0;
 
-    if (!c->in_item) {
-        return 0;
-    }
-    while (i < len && at[i] != '"' && at[i] != '{' && at[i] != '}' && at[i] != '[' &&
-           at[i] != ']') {
+    while (c->in_item && i < len) {
+        char ch = at[i];
+
+        if (ch == '}' || ch == ']') {
+            if (c->depth == cut_item_depth(c) + 1) {
+                break;
+            }
+            c->depth--;
+        }
+        c->depth += ch == '{' || ch == '[';
         i++;
+        if (ch == '"') {
+            c->in_string = true;
+            i += cut_string(c, at + i, len - i);
+        }
     }
     return i;
 }
@@ -150,7 +159,7 @@ enum cut_result cut_next(struct cut *c, struct kvs_view *data)
         cut_forget(c);
     }
     while (left > 0 && result == CUT_MORE) {
-        size_t n = c->in_string ? cut_string(c, at, left) : cut_plain(c, at, left);
+        size_t n = c->in_string ? cut_string(c, at, left) : cut_inside(c, at, left);
 
         if (n > 0) {
             result = cut_keep(c, at, n);

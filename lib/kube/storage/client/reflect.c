@@ -497,6 +497,19 @@ int kube_reflect_open(struct loop *l,
                       void *ctx,
                       struct kube_reflect **ret_reflect)
 {
+    return kube_reflect_open_after(l, log, https, resource, query, 0, ops, ctx, ret_reflect);
+}
+
+int kube_reflect_open_after(struct loop *l,
+                            struct log *log,
+                            struct kube_https *https,
+                            const struct kube_resource *resource,
+                            const char *query,
+                            uint64_t revision,
+                            const struct kube_reflect_ops *ops,
+                            void *ctx,
+                            struct kube_reflect **ret_reflect)
+{
     struct kube_reflect *r = kvs_calloc(1, sizeof *r);
     struct buf text;
 
@@ -517,6 +530,8 @@ int kube_reflect_open(struct loop *l,
                                .resource = resource,
                                .ops = ops,
                                .ctx = ctx,
+                               .loaded = revision != 0,
+                               .revision = revision,
                                .query = buf_take(&text).data};
     r->request.call.on_done = reflect_on_done;
     r->request.call.on_message = reflect_on_message;

@@ -51,6 +51,17 @@ KVS_MUST_USE int kube_reflect_open(struct loop *l,
                                    void *ctx,
                                    struct kube_reflect **ret_reflect);
 
+/* The same, but it begins with the watch, unless `revision` is 0. */
+KVS_MUST_USE int kube_reflect_open_after(struct loop *l,
+                                         struct log *log,
+                                         struct kube_https *https,
+                                         const struct kube_resource *resource,
+                                         const char *query,
+                                         uint64_t revision,
+                                         const struct kube_reflect_ops *ops,
+                                         void *ctx,
+                                         struct kube_reflect **ret_reflect);
+
 /* Asks how far the server is, by watching anew: servers tell at the beginning of a watch or shortly
  * before its end, and this one is short. To be repeated while progress is awaited: a server that
  * tells none is made to catch up, and after 10 s the resource is listed again. Not from a callback
