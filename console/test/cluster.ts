@@ -1,9 +1,8 @@
 // Scenarios with containers, nodes and the store.
 import assert from "node:assert/strict";
-import { spawn, spawnSync } from "node:child_process";
 import fs from "node:fs";
 import { scenario } from "./scenario";
-import { apply, deployment, env, etcdctl, object, podSpec, service, until } from "./tools";
+import { apply, deployment, env, etcdctl, object, podSpec, service, shell, until } from "./tools";
 
 const MARKUP = '<img id="markup" src="x" onerror="document.title=1"><b>bold</b>';
 
@@ -137,26 +136,6 @@ scenario("the store: keys, changes, and a hidden value", async ({ ns, k, page, g
     await see("deletedlogin", card("Live changes"));
 });
 
-scenario("a full store raises an alarm", async ({ ns, connect, see, follow, card }) => {
-    const url = "http://127.0.0.1:12379"; // the test has its own network
-    const urls = [`--listen-client-urls=${url}`, `--advertise-client-urls=${url}`, "--listen-peer-urls=http://127.0.0.1:12380"];
-    const flags = [...urls, `--data-dir=${env("KEELSON_HOME")}.${ns}`, "--quota-backend-bytes=1048576"];
-    const store = spawn(env("KEELSON").replace(/keelson$/, "kvstored"), flags, { stdio: "ignore" });
-    try {
-        await until(() =>
-            spawnSync("etcdctl", [`--endpoints=${url}`, "put", "k"], { input: "x".repeat(1_200_000) }).stderr.includes(
-                "space exceeded",
-            ),
-        );
-        await connect(`--etcd-servers=${url}`);
-        await see("NOSPACE", card("Needs attention"));
-        await follow("Store");
-        await see(/NOSPACE.* of 1 MiB/);
-    } finally {
-        store.kill();
-    }
-});
-
 scenario("kill the store's leader and see it change", async ({ card }) => {
     const shown = async () => {
         const [, name = "", term = 0] = /(etcd-\d)Leaderterm (\d+)/.exec((await card("Store").textContent()) ?? "") ?? [];
@@ -176,4 +155,17 @@ scenario("kill the store's leader and see it change", async ({ card }) => {
         const id = /, (\w+), [^,]*, [^,]*, true,/.exec(etcdctl("endpoint status --cluster"))?.[1];
         return id && etcdctl("member list").includes(`${id}, started, ${(await shown()).name},`);
     });
+});
+
+// Last, because the store refuses writes meanwhile.
+scenario("an alarm of the store", async ({ see, follow, card }) => {
+    const memberID = BigInt(`0x${etcdctl("member list").replace(/,.*/s, "")}`).toString();
+    const curl =
+        'curl -sSf --noproxy "*" --cacert "$ETCDCTL_CACERT" --cert "$ETCDCTL_CERT" --key "$ETCDCTL_KEY" "${ETCDCTL_ENDPOINTS%%,*}"';
+    shell(`${curl}/v3/maintenance/alarm -d '${JSON.stringify({ action: "ACTIVATE", alarm: "NOSPACE", memberID })}'`);
+    await see(/NOSPACE.*Member etcd-\d/, card("Needs attention"));
+    await follow("Store");
+    await see("Store: NOSPACE");
+    etcdctl("alarm disarm");
+    await see("No alarms");
 });

@@ -20,11 +20,10 @@ export const kubectl = (words: string, input?: string) =>
         timeout: STEP_MS,
     }).trim();
 
-/** Runs etcdctl with the cluster's certificates. */
-export const etcdctl = (words: string) =>
-    execFileSync("sh", ["-c", `eval "$("$KEELSON" env)" && etcdctl --dial-timeout=60s --command-timeout=60s ${words}`], {
-        encoding: "utf8",
-    });
+/** Runs a command with the variables of `keelson env`. */
+export const shell = (command: string) =>
+    execFileSync("sh", ["-c", `eval "$("$KEELSON" env)" && ${command}`], { encoding: "utf8" });
+export const etcdctl = (words: string) => shell(`etcdctl --dial-timeout=60s --command-timeout=60s ${words}`);
 
 export const apply = (ns: string, ...items: object[]) =>
     kubectl(`-n ${ns} apply --validate=false -f -`, JSON.stringify({ apiVersion: "v1", kind: "List", items }));

@@ -7,7 +7,7 @@ PAGE = f"{ROOT}/build/console"
 
 
 def _chromium() -> str | None:
-    return shutil.which(os.environ.get("CHROMIUM", "chromium"))
+    return os.environ.get("CHROMIUM") or shutil.which("chromium-headless-shell") or shutil.which("chromium")
 
 
 def missing() -> str:

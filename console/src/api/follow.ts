@@ -5,7 +5,7 @@ import type { KubeObject, TableColumn } from "./types";
 
 export const MAX_ITEMS = 20_000;
 const FIRST_PAGE = 500;
-const LATER_PAGES = 2500;
+const LATER_PAGES = 5000;
 
 export interface Source {
     path: string;

@@ -1,5 +1,5 @@
 // Data for components. A result is only ever returned for the arguments that it was read with.
-import { useCallback, useEffect, useMemo, useState } from "preact/hooks";
+import { useCallback, useLayoutEffect, useMemo, useState } from "preact/hooks";
 import { follow, type List, type Source } from "./follow";
 import { get, toError } from "./http";
 import { repeat } from "./pace";
@@ -10,7 +10,7 @@ const LOADING: List<never> = { items: [], columns: [], loading: true };
 /** The last value that `start` has produced. It is started again when it changes, so pass it through useCallback. */
 export function useProduced<T>(start: (signal: AbortSignal, produce: (value: T) => void) => unknown) {
     const [state, setState] = useState<{ start: unknown; value: T }>();
-    useEffect(() => {
+    useLayoutEffect(() => {
         const abort = new AbortController();
         start(abort.signal, (value) => {
             if (!abort.signal.aborted) setState({ start, value });
