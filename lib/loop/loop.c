@@ -207,6 +207,7 @@ void loop_free(struct loop *l)
     kvs_assert(err == 0); /* else somebody did not close */
     loop_workers_fini(l);
     loop_free_chunks(l);
+    metrics_family_fini(&l->requests);
     kvs_free(l->read_buffer);
     kvs_free(l);
 }

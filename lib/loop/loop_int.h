@@ -6,6 +6,7 @@
 #include <uv.h>
 
 #include "base/mbox.h"
+#include "base/metrics_family.h"
 #include "loop/loop.h"
 #include "loop/stream.h"
 
@@ -68,6 +69,7 @@ struct loop {
     unsigned n_work;              /* submitted and not yet done */
     uint64_t handshakes_until_ns; /* when accepted handshakes will have had half of the time */
     struct stream_totals totals;
+    struct metrics_family requests;
 };
 
 /* Flushes every dirty stream: one write each. From the end of a turn. */

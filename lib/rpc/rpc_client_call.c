@@ -7,6 +7,7 @@
 #include "base/alloc.h"
 #include "base/assert.h"
 #include "base/view.h"
+#include "loop/requests.h"
 #include "rpc/rpc_client_int.h"
 #include "rpc/rpc_text.h"
 
@@ -43,6 +44,9 @@ void client_stream_finish(struct rpc_client_stream *s, enum rpc_status status, c
     }
     s->over = true;
     s->status = status;
+    if (s->method != NULL && s->http_status < 200) {
+        loop_requests_count(s->client->loop, s->client->authority, s->method, 0);
+    }
     if (text != NULL) {
         buf_clear(&s->text);
         buf_append_str(&s->text, text);

@@ -6,6 +6,7 @@
 
 #include "base/assert.h"
 #include "base/view.h"
+#include "loop/requests.h"
 #include "rpc/rpc_client_int.h"
 
 /* In the request's arena. */
@@ -36,6 +37,9 @@ static void http_begin_head(struct rpc_client_stream *s, struct kvs_view value)
     s->http_status = (unsigned)strtoul(number, NULL, 10);
     h->code = s->http_status;
     h->fields = NULL;
+    if (h->code >= 200) {
+        loop_requests_count(s->client->loop, s->client->authority, s->method, h->code);
+    }
 }
 
 static void http_header(struct rpc_client_stream *s, struct kvs_view name, struct kvs_view value)

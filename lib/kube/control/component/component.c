@@ -16,6 +16,7 @@
 #include "kube/storage/registry/registry.h"
 #include "kube/object/schema/version.h"
 #include "loop/heap.h"
+#include "loop/requests.h"
 
 enum { HOST_MAX = 128, IDENTITY_MAX = 192, RESOURCES_MAX = 256, LEASE_LABEL_MAX = 272 };
 
@@ -261,6 +262,7 @@ static void component_metrics(void *ctx, struct buf *to)
     if (c->work == WORK_RUNNING) {
         c->options->metrics(c->options->ctx, to);
     }
+    loop_requests_metrics(c->shared.loop, to);
     kube_version_metrics(to);
     metrics_process(to);
 }

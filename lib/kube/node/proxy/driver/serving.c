@@ -11,6 +11,7 @@
 #include "kube/node/proxy/driver/configz.h"
 #include "kube/object/schema/version.h"
 #include "kube/object/rest/zpages.h"
+#include "loop/requests.h"
 #include "rpc/rpc_server.h"
 
 enum { TAG_HEALTH, TAG_METRICS, TIME_MAX = 64 };
@@ -70,6 +71,7 @@ static void serving_health(const struct proxy_serving *s, struct rpc_call *call,
 static void serving_metrics(const struct proxy_serving *s, struct buf *body)
 {
     proxy_driver_metrics(s->options.driver, body);
+    loop_requests_metrics(s->options.loop, body);
     kube_version_metrics(body);
     metrics_process(body);
     metrics_filter(body, s->options.process->disabled_metrics);

@@ -7,6 +7,7 @@
 #include "base/metrics.h"
 #include "kube/node/kubelet/driver/node/identity.h"
 #include "kube/node/kubelet/driver/runtime/user_namespace.h"
+#include "loop/requests.h"
 
 static const double seconds[] = {0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10};
 static const double start_seconds[] = {0.5, 1,   2,   3,    4,    5,    6,   8,   10,
@@ -208,6 +209,7 @@ void measures_serve(const struct serve_request *r)
     buf_printf(&body, "kubelet_node_name{node=\"%s\"} 1\n", r->kubelet->options.hostname);
     write_work(r->kubelet, &body);
     identity_metrics(r->kubelet, &body);
+    loop_requests_metrics(r->kubelet->loop, &body);
     kube_version_metrics(&body);
     metrics_process(&body);
     serve_with_volume_metrics(r, &body);

@@ -1,0 +1,13 @@
+/* Counts the HTTP requests of all clients on a loop, as Kubernetes' rest_client_requests_total. A
+ * program has several clients, and some live briefly. Loop thread. */
+#ifndef LOOP_REQUESTS_H
+#define LOOP_REQUESTS_H
+
+#include "base/buf.h"
+#include "loop/loop.h"
+
+/* `status` 0: there was no response. */
+void loop_requests_count(struct loop *l, const char *host, const char *method, unsigned status);
+void loop_requests_metrics(const struct loop *l, struct buf *to);
+
+#endif
