@@ -17,7 +17,7 @@ enum { PROBLEM_MAX = 256 };
 
 struct request {
     struct rpc_client_http http;
-    const struct probe *probe;
+    struct probe *probe;
     const char *problem;
     bool is_done;
 };
@@ -29,7 +29,6 @@ static void request_done(struct rpc_client_call *call,
 {
     struct request *r = container_of(call, struct request, http.call);
 
-    (void)body;
     r->is_done = true;
     if (status == RPC_DEADLINE_EXCEEDED) {
         r->problem = textf("no response within %u s", r->probe->timeout_ms / 1000);
@@ -37,11 +36,13 @@ static void request_done(struct rpc_client_call *call,
         r->problem = textf("%s", text != NULL ? text : "no response");
     } else if (r->probe->kind == PROBE_HTTP && r->http.code != 200) {
         r->problem = textf("%s returned status %u", r->probe->path, r->http.code);
+    } else if (r->probe->summarize != NULL) {
+        r->probe->summary = r->probe->summarize(body);
     }
 }
 
 /* Frees nothing: the process ends next. */
-static const char *ask(const struct probe *p, const struct net_addr *target)
+static const char *ask(struct probe *p, const struct net_addr *target)
 {
     const struct rpc_http_question question = {
         .method = "GET", .path = view_str(p->path), .timeout_ms = p->timeout_ms};
@@ -93,7 +94,7 @@ static const char *try_connect(const struct probe *p, const struct net_addr *tar
     return NULL;
 }
 
-static const char *probe_run(const struct probe *p)
+static const char *probe_run(struct probe *p)
 {
     struct net_addr target;
 
@@ -110,6 +111,7 @@ void probe_start(struct probe *p)
 {
     int ends[2];
 
+    p->summary = "";
     p->child = -1;
     p->output = -1;
     if (pipe2(ends, O_CLOEXEC) != 0) {
@@ -120,7 +122,7 @@ void probe_start(struct probe *p)
     if (p->child == 0) {
         const char *problem = probe_run(p);
 
-        (void)dprintf(ends[1], "%s", problem != NULL ? problem : "");
+        (void)dprintf(ends[1], "%s", problem != NULL ? problem : p->summary);
         _exit(problem != NULL);
     }
     (void)close(ends[1]);
@@ -137,5 +139,6 @@ const char *probe_finish(struct probe *p)
         (void)!read(p->output, problem, PROBLEM_MAX);
         (void)close(p->output);
     }
+    p->summary = status == 0 ? problem : "";
     return status == 0 ? NULL : *problem != '\0' ? problem : "the check could not be run";
 }

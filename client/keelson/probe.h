@@ -5,6 +5,8 @@
 
 #include <sys/types.h>
 
+#include "kvstore/types.h"
+
 enum probe_kind {
     PROBE_HTTP,    /* GET `path` over HTTP/2 returns 200 */
     PROBE_GRPC,    /* the method `path` accepts an empty request */
@@ -18,6 +20,10 @@ struct probe {
     const char *identity; /* for https: the path of a .crt and a .key file, without these endings */
     pid_t network;        /* a process in the network namespace to use; 0: ours */
     unsigned timeout_ms;
+    /* Optional. Runs in the child after a success; probe_finish puts its short text in `summary`.
+     */
+    const char *(*summarize)(struct kvs_view body);
+    const char *summary;
 
     pid_t child; /* private */
     int output;

@@ -25,7 +25,8 @@ def dashboard(scene: Scene) -> None:
         assert sum(member["leader"] for member in parts) == 1, parts
         parts += get("/console/components")["components"] + get(f"/console/node?name={server}")["components"]
         for kind in ("store", "apiserver", "scheduler", "controller-manager", "kubelet", "proxy", "runtime"):
-            known = sorted(p["name"] for p in parts if p["kind"] == kind and p["health"] == "ok" and p["memoryBytes"])
+            known = sorted(p["name"] for p in parts
+                           if p["kind"] == kind and p["health"] == "ok" and p["memoryBytes"] and p["requests"])
             assert known == (names if kind in ("store", "apiserver") else [server.name]), (kind, parts)
         worker = get(f"/console/node?name={scene.workers[0]}")["components"]
         assert [part["health"] for part in worker] == ["ok"] * 3, worker

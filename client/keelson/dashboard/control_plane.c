@@ -11,15 +11,15 @@
 #define SYSTEM_PODS "/api/v1/namespaces/kube-system/pods"
 
 static const char *const api_series[SERIES_MAX] = {MEMORY_SERIES, "apiserver_request_total"};
+static const char *const manager_series[SERIES_MAX] = {MEMORY_SERIES, CLIENT_SERIES};
 
 static const struct manager {
     const char *kind;
     unsigned local_offset; /* from the API server's port, with `keelson start` */
     unsigned port;
-    const char *series[SERIES_MAX];
 } managers[] = {
-    {"scheduler", 2, 10259, {MEMORY_SERIES, "scheduler_schedule_attempts_total"}},
-    {"controller-manager", 3, 10257, {MEMORY_SERIES, "rest_client_requests_total"}},
+    {"scheduler", 2, 10259},
+    {"controller-manager", 3, 10257},
 };
 
 /* `url` NULL: the API server of the kubeconfig. */
@@ -66,7 +66,7 @@ static void add_local(struct report *r, yyjson_mut_val *list, const struct clust
     ask_directly(r, tile_add(list, "apiserver", saved->name), NULL, api_series);
     for (const struct manager *m = managers; m < managers + ARRAY_LEN(managers); m++) {
         ask_directly(r, tile_add(list, m->kind, saved->name),
-                     textf("https://127.0.0.1:%u", saved->port + m->local_offset), m->series);
+                     textf("https://127.0.0.1:%u", saved->port + m->local_offset), manager_series);
     }
 }
 
@@ -82,7 +82,7 @@ static void add_installed(struct report *r, yyjson_mut_val *list, const struct h
             yyjson_mut_val *tile = tile_add(list, m->kind, name);
 
             if (text_is(name, h->name)) {
-                ask_directly(r, tile, textf("https://127.0.0.1:%u", m->port), m->series);
+                ask_directly(r, tile, textf("https://127.0.0.1:%u", m->port), manager_series);
             } else {
                 ask_lease(r, tile, m->kind, name);
             }

@@ -5,6 +5,7 @@
 #include "host/files.h"
 #include "host/units.h"
 #include "node.h"
+#include "probe.h"
 #include "site.h"
 #include "tile.h"
 
@@ -26,6 +27,32 @@ static void read_process(yyjson_mut_val *tile, const char *root, long pid)
     }
 }
 
+static const char *count_requests(struct kvs_view page)
+{
+    static const char *const series[SERIES_MAX] = {CLIENT_SERIES};
+    struct samples samples;
+
+    samples_init(&samples, series);
+    samples_feed(&samples, page);
+    return textf("%.0f", samples.sums[0]);
+}
+
+/* Its metrics are on the node's loopback, in the namespace of the process `network` (0: ours).
+ * This blocks the loop, so only a proxy that has just responded is asked. */
+static void read_proxy_requests(yyjson_mut_val *tile, pid_t network)
+{
+    struct probe p = {.url = "127.0.0.1:10249",
+                      .path = "/metrics",
+                      .network = network,
+                      .timeout_ms = 500,
+                      .summarize = count_requests};
+
+    if (kube_json_is(tile, "health", "ok")) {
+        probe_start(&p);
+        tile_number(tile, "requests", probe_finish(&p) == NULL ? strtod(p.summary, NULL) : -1);
+    }
+}
+
 static void read_local(struct cluster *c, const char *node, const struct node_tiles *t)
 {
     char name[CLUSTER_NAME_MAX];
@@ -34,7 +61,8 @@ static void read_local(struct cluster *c, const char *node, const struct node_ti
     for (unsigned i = 1; c->saved.machines > 0 && i <= CLUSTER_MACHINES_MAX; i++) {
         cluster_machine(c, i, name);
         if (text_is(name, node)) {
-            const char *root = textf("/proc/%d/root", (int)cluster_machine_pid(c, i, NULL));
+            pid_t pid = cluster_machine_pid(c, i, NULL);
+            const char *root = textf("/proc/%d/root", (int)pid);
             const char *state;
 
             node_folder(c->dir, name, folder);
@@ -42,6 +70,9 @@ static void read_local(struct cluster *c, const char *node, const struct node_ti
             read_process(t->kubelet, root, cluster_part_pid(c, state, "kubelet", NULL));
             read_process(t->proxy, root, cluster_part_pid(c, state, "kube-proxy", NULL));
             read_process(t->runtime, root, cluster_part_pid(c, state, "containerd", NULL));
+            if (pid != 0) {
+                read_proxy_requests(t->proxy, pid);
+            }
         }
     }
 }
@@ -57,7 +88,7 @@ static void read_unit(yyjson_mut_val *tile, enum component_id id)
 
 static void ask_node(struct report *r, const char *path, const struct node_tiles *t)
 {
-    static const char *const series[SERIES_MAX] = {MEMORY_SERIES, "kubelet_http_requests_total",
+    static const char *const series[SERIES_MAX] = {MEMORY_SERIES, CLIENT_SERIES,
                                                    "kubelet_runtime_operations_total"};
     struct answer metrics =
         report_ask(r, (struct question){.path = textf("%s/proxy/metrics", path), .series = series});
@@ -123,6 +154,7 @@ void report_node(struct report *r)
             read_unit(t.kubelet, COMPONENT_KUBELET);
             read_unit(t.proxy, COMPONENT_PROXY);
             read_unit(t.runtime, COMPONENT_CONTAINERD);
+            read_proxy_requests(t.proxy, 0);
         }
     }
     report_reply(r, body);

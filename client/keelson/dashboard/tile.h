@@ -5,6 +5,7 @@
 #include "report.h"
 
 #define MEMORY_SERIES "process_resident_memory_bytes"
+#define CLIENT_SERIES "rest_client_requests_total"
 
 /* Appends a component of which nothing is known. */
 yyjson_mut_val *tile_add(yyjson_mut_val *list, const char *kind, const char *name);
