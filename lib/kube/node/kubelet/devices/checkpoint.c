@@ -95,7 +95,7 @@ static void write_response(struct writing *w, struct kvs_view response)
 
     if (room != NULL) {
         base64_encode((char *)room, response);
-        w->json.len += base64_size(response.len);
+        w->json->len += base64_size(response.len);
     }
     for (size_t i = 0; i < response.len; i++) {
         buf_printf(&w->dump, "%s%u", i > 0 ? " " : "", ((const uint8_t *)response.data)[i]);
