@@ -17,6 +17,7 @@ struct bench {
     struct sched *s;
     size_t n_nodes;
     size_t n_pods;
+    size_t n_groups; /* of pods with equal labels */
 };
 
 static double cpu_s(void)
@@ -61,6 +62,16 @@ static void open_cluster(struct bench *b)
     }
 }
 
+static void add_service(struct bench *b, size_t group)
+{
+    char key[64];
+    char json[128];
+
+    (void)snprintf(key, sizeof key, "default/s%zu", group);
+    (void)snprintf(json, sizeof json, "{\"spec\":{\"selector\":{\"group\":\"%zu\"}}}", group);
+    tell(b->s, SCHED_SERVICE, key, json);
+}
+
 /* `more`: members of the specification, after a comma. */
 static void bench_pods(struct bench *b, const char *what, const char *app, const char *more)
 {
@@ -78,10 +89,11 @@ static void bench_pods(struct bench *b, const char *what, const char *app, const
         (void)snprintf(
             json, sizeof json,
             "{\"metadata\":{\"name\":\"%s-%zu\",\"namespace\":\"default\",\"uid\":\"%zu\","
-            "\"labels\":{\"app\":\"%s\"}},\"spec\":{\"containers\":[{\"name\":\"c\","
+            "\"labels\":{\"app\":\"%s\",\"group\":\"%zu\"}},"
+            "\"spec\":{\"containers\":[{\"name\":\"c\","
             "\"image\":\"pause\",\"resources\":{\"requests\":{\"cpu\":\"10m\",\"memory\":"
             "\"50Mi\"}}}]%s},\"status\":{\"phase\":\"Pending\"}}",
-            app, i, i, app, more);
+            app, i, i, app, i % b->n_groups, more);
         tell(b->s, SCHED_POD, key, json);
     }
     read = cpu_s();
@@ -104,7 +116,7 @@ static void bench_pods(struct bench *b, const char *what, const char *app, const
 
 int main(int argc, char **argv)
 {
-    struct bench b = {.n_nodes = 5000, .n_pods = 10000};
+    struct bench b = {.n_nodes = 5000, .n_pods = 10000, .n_groups = 1};
     static const struct {
         const char *what;
         const char *app;
@@ -136,6 +148,11 @@ int main(int argc, char **argv)
     for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
         bench_pods(&b, cases[i].what, cases[i].app, cases[i].more);
     }
+    b.n_groups = (b.n_pods + 4) / 5;
+    for (size_t i = 0; i < b.n_groups; i++) {
+        add_service(&b, i);
+    }
+    bench_pods(&b, "a service for every five pods", "served", "");
     sched_free(b.s);
     return 0;
 }

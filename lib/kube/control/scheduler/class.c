@@ -122,6 +122,7 @@ class_fill(struct sched *s, yyjson_mut_val *pod, struct kvs_view key, struct sch
                                &class->n_labels);
     }
     if (err == 0) {
+        class->label_bits = sched_label_bits(class->labels, class->n_labels);
         err = sched_class_read(s, pod, class);
     }
     for (size_t i = 0; err == 0 && i < class->n_wishes; i++) {

@@ -50,6 +50,7 @@ struct sched_disk {
 /* Pods that are equal as far as scheduling goes: same namespace, labels and needs. */
 struct sched_class {
     struct list in_namespace;
+    uint64_t label_bits;
     struct sched_class *same_hash;
     unsigned refs; /* pods */
     uint64_t hash;

@@ -7,10 +7,12 @@
 #include "kube/control/scheduler/scheduler_int.h"
 #include "kube/control/scheduler/topology.h"
 
-static bool counter_matches(const struct sched_counter *c, const struct sched_who *who)
+static bool counter_matches(const struct sched_counter *c, const struct sched_class *class)
 {
+    struct sched_who who = sched_class_who(class);
+
     for (size_t i = 0; i < c->n_selectors; i++) {
-        if (!sched_selector_matches(c->selectors[i], who)) {
+        if (!sched_selector_matches(c->selectors[i], &who)) {
             return false;
         }
     }
@@ -31,9 +33,7 @@ static int counter_count(struct sched_counter *c, const struct sched_pod *pod, i
 /* Counts the pods of a class if they are meant. */
 static int counter_meet(struct sched_counter *c, struct sched_class *class)
 {
-    struct sched_who who = sched_class_who(class);
-
-    if (!counter_matches(c, &who)) {
+    if (!sched_bits_may_match(c->selector_bits, class->label_bits) || !counter_matches(c, class)) {
         return 0;
     }
     if (pointers_add(&class->counters, c) != 0) {
@@ -55,7 +55,11 @@ static int counter_meet_class(void *ctx, struct sched_class *class)
 
 static int counter_leave_class(void *ctx, struct sched_class *class)
 {
-    pointers_remove(&class->counters, ctx);
+    struct sched_counter *c = ctx;
+
+    if (sched_bits_may_match(c->selector_bits, class->label_bits)) {
+        pointers_remove(&class->counters, c);
+    }
     return 0;
 }
 
@@ -117,6 +121,7 @@ int sched_counter_get(struct sched *s,
     }
     for (; c->n_selectors < n_selectors; c->n_selectors++) {
         c->selectors[c->n_selectors] = sched_selector_ref(selectors[c->n_selectors]);
+        c->selector_bits |= sched_selector_bits(selectors[c->n_selectors]);
     }
     if (sched_keep(&s->counter_keys, c->key, c) != 0 ||
         sched_scope_of(s, selectors, n_selectors, &scope) != 0) {

@@ -29,6 +29,7 @@ struct sched_namespace {
 /* What a pod asks: how many pods of a kind are in each domain. */
 struct sched_counter {
     struct list node; /* in a namespace, or in sched.counters */
+    uint64_t selector_bits;
     unsigned refs;
     struct kvs_view key;
     struct sched_selector **selectors; /* all have to match */

@@ -11,6 +11,7 @@ struct sched_owner {
     struct kvs_view key; /* kind and key: "Service ns/name" */
     struct sched_namespace *namespace;
     struct sched_selector *selector;
+    uint64_t selector_bits;
 };
 
 /* Of the four kinds that own pods. */
@@ -102,6 +103,7 @@ static int owner_new(struct sched *s,
         owner_free(o);
         return KVS_E_NOMEM;
     }
+    o->selector_bits = sched_selector_bits(o->selector);
     *ret_owner = o;
     return 0;
 }
@@ -180,7 +182,8 @@ static int services_join(struct sched *s, const struct sched_class *class, struc
     at = kube_keymap_seek(&s->owners, buf_view(&s->scratch));
     while ((o = kube_keymap_next(&s->owners, &at, &key)) != NULL && key.len >= s->scratch.len &&
            memcmp(key.data, s->scratch.data, s->scratch.len) == 0) {
-        if (sched_selector_matches(o->selector, &who)) {
+        if (sched_bits_may_match(o->selector_bits, class->label_bits) &&
+            sched_selector_matches(o->selector, &who)) {
             text_join(to, o->selector);
         }
     }

@@ -47,8 +47,9 @@ static int plan_reset(struct sched *s, struct sched_plan *p)
         }
         p->at = at;
         p->n = s->slots_max;
+        memset(p->at, 0, p->n * sizeof *p->at);
     }
-    memset(p->at, 0, p->n * sizeof *p->at);
+    p->offset += s->changes + 1;
     p->epoch = s->epoch;
     return 0;
 }
@@ -101,7 +102,7 @@ int sched_look(struct sched_cycle *c, const struct sched_node *n, struct sched_s
 {
     static const uint8_t as_is[] = {SCHED_PLUGIN_FIT, SCHED_PLUGIN_BALANCED, SCHED_PLUGIN_IMAGES};
     const struct sched_profile *profile = c->class->profile;
-    struct sched_shared shared = {.changed = n->changed};
+    struct sched_shared shared = {0};
 
     for (size_t i = 0; i < profile->n_shared; i++) {
         int err = sched_plugins[profile->filters.at[i]]->filter(c, n, &shared.verdict);

@@ -10,7 +10,7 @@
 
 /* What equal pods share about a node, as long as it has not changed since. */
 struct sched_shared {
-    uint64_t changed;
+    uint64_t changed; /* the node's, plus the plan's offset */
     sched_verdict verdict;
     int32_t fixed; /* the weighted scores that need no normalizing */
     int32_t taints;
@@ -21,6 +21,7 @@ struct sched_plan {
     struct list node; /* in sched.plans, the one used last in front */
     struct sched_class *class;
     uint64_t epoch;
+    uint64_t offset; /* raising it above every `changed` invalidates all entries */
     struct sched_shared *at; /* by slot */
     size_t n;
 };
@@ -44,9 +45,15 @@ KVS_MUST_USE static inline int sched_look_again(struct sched_cycle *c,
                                                 const struct sched_shared **ret_shared)
 {
     struct sched_shared *shared = &c->plan->at[n->slot];
+    uint64_t changed = n->changed + c->plan->offset;
+    int err = 0;
 
+    if (shared->changed != changed) {
+        err = sched_look(c, n, shared);
+        shared->changed = changed;
+    }
     *ret_shared = shared;
-    return shared->changed == n->changed ? 0 : sched_look(c, n, shared);
+    return err;
 }
 
 #endif

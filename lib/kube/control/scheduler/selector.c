@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "base/alloc.h"
+#include "base/checksum.h"
 #include "base/view.h"
 #include "kube/object/json/json.h"
 #include "kube/object/pod/needs.h"
@@ -238,4 +239,35 @@ bool sched_selector_matches(const struct sched_selector *s, const struct sched_w
                                                    pod->n_namespace_labels);
     }
     return meant && kube_label_selector_matches_labels(&s->labels, pod->labels, pod->n_labels);
+}
+
+static uint64_t bits_of(struct kvs_view key, struct kvs_view value)
+{
+    uint64_t hash = checksum64(value.data, value.len, checksum64(key.data, key.len, 0));
+
+    return UINT64_C(1) << hash % 64 | UINT64_C(1) << (hash >> 6) % 64;
+}
+
+uint64_t sched_label_bits(const struct kube_label *labels, size_t n_labels)
+{
+    uint64_t bits = 0;
+
+    for (size_t i = 0; i < n_labels; i++) {
+        bits |= bits_of(labels[i].key, labels[i].value);
+    }
+    return bits;
+}
+
+uint64_t sched_selector_bits(const struct sched_selector *s)
+{
+    uint64_t bits = 0;
+
+    for (size_t i = 0; i < s->labels.count; i++) {
+        const struct kube_label_requirement *r = &s->labels.items[i];
+
+        if ((r->op == KUBE_LABEL_EQUALS || r->op == KUBE_LABEL_IN) && r->n_values == 1) {
+            bits |= bits_of(r->key, r->values[0]);
+        }
+    }
+    return bits;
 }

@@ -53,4 +53,14 @@ void sched_selector_unref(struct sched_selector *s); /* NULL is allowed */
 
 bool sched_selector_matches(const struct sched_selector *s, const struct sched_who *pod);
 
+/* Bloom filters of a pod's labels, and of those that a selector requires. They rule out most pairs
+ * without reading either. */
+uint64_t sched_label_bits(const struct kube_label *labels, size_t n_labels);
+uint64_t sched_selector_bits(const struct sched_selector *s);
+
+static inline bool sched_bits_may_match(uint64_t selector_bits, uint64_t label_bits)
+{
+    return (selector_bits & ~label_bits) == 0;
+}
+
 #endif
