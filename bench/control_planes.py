@@ -43,6 +43,9 @@ class LocalCluster(Server):
         return [int(pathlib.Path(f"{self.data}/run/kube-{part}.pid").read_text(encoding="ascii").split()[0])
                 for part in ("apiserver", "controller-manager", "scheduler")]
 
+    def failure(self, what: str) -> SystemExit:
+        return SystemExit("\n".join([f"bench: {self.name}: {what}", *self.keelson("logs").splitlines()[-40:]]))
+
     def remove(self) -> None:
         if os.path.exists(self.data):
             self.keelson("delete")
@@ -80,6 +83,8 @@ class Plane:
             server.wait_for(f"{NAMESPACE}/serviceaccounts/default")
             self.wait_for_nodes(nodes)
             yield
+        except OSError as error:
+            raise server.failure(repr(error)) from error
         finally:
             server.remove()
 
