@@ -26,7 +26,7 @@ dev: need-deps ## build with sanitizers and debug information; the programs are 
 	@cmake --preset dev >$(BUILD)/cmake-dev.log 2>&1 || { cat $(BUILD)/cmake-dev.log; exit 1; }
 	@cmake --build --preset dev -j $(JOBS)
 
-.PHONY: console lint-console
+.PHONY: console console-test lint-console
 
 console: $(BUILD)/console/LICENSES.txt ## build the page of keelson dashboard in build/console (needs Node.js)
 
@@ -35,6 +35,9 @@ $(BUILD)/console/LICENSES.txt: console/node_modules/.package-lock.json $(wildcar
 
 console/node_modules/.package-lock.json: console/package-lock.json | need-deps-console
 	@cd console && npm ci --include=dev --prefer-offline --loglevel=error
+
+console-test: need-deps build console ## run all browser tests of the console, including the slow ones (root)
+	@test/console/run --bin $(BUILD)/bin .
 
 lint-console: console/node_modules/.package-lock.json
 	@cd console && npm run --silent lint && echo "tsc, eslint, prettier: no findings"

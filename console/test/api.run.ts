@@ -111,7 +111,7 @@ scenario(
     },
 );
 
-scenario("filters, keyboard, themes, and links in eight tabs", async ({ ns, page, go, see, gone, row, click }) => {
+scenario("slow: filters, keyboard, themes, and links in eight tabs", async ({ ns, page, go, see, gone, row, click }) => {
     apply(ns, ...["apple", "apricot", "pear"].map((name) => object("ConfigMap", name)));
     await go("/r/configmaps");
     await see("kube-system", row(""));
@@ -144,7 +144,7 @@ scenario("filters, keyboard, themes, and links in eight tabs", async ({ ns, page
     assert.notEqual(await background(), light);
 });
 
-scenario("a long list is read in pages and rendered in part", async ({ ns, page, go, see, row, dashboards }) => {
+scenario("slow: a long list is read in pages and rendered in part", async ({ ns, page, go, see, row, dashboards }) => {
     const { origin, token } = dashboards[0] ?? assert.fail();
     const headers = { Authorization: `Bearer ${token}`, "Content-Type": "application/json" };
     const body = (index: number) => JSON.stringify({ metadata: { name: `n${1000 + index}`, labels: { many: "" } } });

@@ -34,7 +34,15 @@ scenario("logs, terminal, and markup as text", async ({ ns, k, page, go, follow,
     const spec = podSpec(`seq 12000; echo '${MARKUP}'; touch /tmp/log; tail -f /tmp/log`);
     apply(ns, object("Pod", "", { metadata: { name: "talker", annotations: { note: MARKUP } }, spec }));
     const involvedObject = { kind: "Pod", namespace: ns, name: "talker", uid: k("get pod talker -o jsonpath={.metadata.uid}") };
-    apply(ns, object("Event", "note", { involvedObject, reason: "Note", message: MARKUP }));
+    apply(
+        ns,
+        object("Event", "note", {
+            involvedObject,
+            reason: "Note",
+            firstTimestamp: new Date(Date.now() - 5.5 * 3600_000),
+            message: MARKUP,
+        }),
+    );
     const isText = async (place: typeof log) => {
         await see(MARKUP, place);
         assert.equal(await page.locator("#markup").count(), 0);
@@ -42,6 +50,7 @@ scenario("logs, terminal, and markup as text", async ({ ns, k, page, go, follow,
     const log = page.getByRole("log");
     await go(`/r/events?ns=${ns}`);
     await isText(page.getByRole("table"));
+    await see(/^5h.*Note/, page.getByRole("row").last());
     await go(`/r/pods/${ns}/talker`);
     await isText(card("Annotations"));
     await isText(card("Events"));
@@ -80,7 +89,7 @@ scenario("what is wrong comes first, with the reason", async ({ ns, go, see, fol
 });
 
 scenario(
-    "a node: requests, cordon, and a drain within a budget",
+    "slow: a node's requests, cordon, and a drain within a budget",
     async ({ ns, k, page, go, see, follow, click, confirm, dialog, row }) => {
         const nodeName = "minikube-m02";
         const requests = (cpu: string) => ({ resources: { requests: { cpu } } });
@@ -152,7 +161,7 @@ scenario("kill the store's leader and see it change", async ({ card }) => {
         return now.name !== first;
     });
     await until(async () => {
-        const id = /, (\w+), [^,]*, [^,]*, true,/.exec(etcdctl("endpoint status --cluster"))?.[1];
+        const id = /, (\w+), [^,]*, [^,]*, true,/.exec(etcdctl("endpoint status --cluster || true"))?.[1];
         return id && etcdctl("member list").includes(`${id}, started, ${(await shown()).name},`);
     });
 });

@@ -55,7 +55,7 @@ async function main(folder: string) {
         create: ["/create"],
         secret: ["/r/secrets/shop/login"],
         nodes: ["/nodes"],
-        node: ["/r/nodes/minikube"],
+        node: ["/r/nodes/minikube", collect(11)],
         drain: ["/r/nodes/minikube?tab=pods", () => click("Drain")],
         store: ["/store", collect(6)],
         disconnected: ["/r/pods", () => page.getByRole("table").waitFor().then(dashboard.stop).then(collect(4))],

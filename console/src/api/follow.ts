@@ -42,6 +42,7 @@ function itemsOf(body: Body): KubeObject[] {
     if (body.metadata.name) return [body as KubeObject];
     const rows = body.rows?.map(({ cells, object }) => ({
         cells,
+        receivedAt: Date.now(),
         metadata: { ...object.metadata, managedFields: undefined, annotations: undefined },
     }));
     return rows ?? body.items ?? [];

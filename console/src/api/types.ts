@@ -44,6 +44,7 @@ export interface TableColumn {
 
 export interface Row extends KubeObject {
     cells: unknown[];
+    receivedAt: number;
 }
 
 export interface Container {

@@ -37,5 +37,11 @@ export function sortValue(text: string) {
     return String(sum([...text.matchAll(/(\d+)(.)/g)].map(([, number, unit = ""]) => Number(number) * (SECONDS[unit] ?? 0))));
 }
 
+/** The timestamp of something that had this age at `ms`, or "". */
+export function timeBefore(ms: number, age: string) {
+    const time = ms - 1000 * parseInt(sortValue(age));
+    return isNaN(time) ? "" : new Date(time).toISOString();
+}
+
 export const compareText = new Intl.Collator("en", { numeric: true }).compare;
 export const contains = (text: string, search = "") => text.toLowerCase().includes(search.toLowerCase());

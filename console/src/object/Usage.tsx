@@ -12,8 +12,13 @@ import type { Subject } from "./ObjectPage";
 
 const MAX_SAMPLES = 360;
 const PLOTS = [
-    { title: "CPU", key: "cpu", format: cores, unit: 0.001 },
-    { title: "Memory", key: "memory", format: bytes, unit: 1024 },
+    {
+        title: "CPU",
+        key: "cpu",
+        format: cores,
+        steps: [0.001, 0.01, 0.1, 1, 10, 100].flatMap((step) => [step, 2 * step, 5 * step]),
+    },
+    { title: "Memory", key: "memory", format: bytes, steps: Array.from({ length: 36 }, (_, power) => 1024 * 2 ** power) },
 ];
 
 // Kept while the user looks at other tabs of the same object.
@@ -45,13 +50,13 @@ export function Usage({ resource, object: { metadata } }: Subject) {
     const times = data.map(({ timestamp }) => Date.parse(timestamp) / 1000);
     return (
         <div class="columns">
-            {PLOTS.map(({ title, key, format, unit }) => {
+            {PLOTS.map(({ title, key, format, steps }) => {
                 const values = data.map((sample) =>
                     sum((sample.containers ?? [sample]).map(({ usage }) => quantity(usage?.[key]))),
                 );
                 return (
                     <Card key={key} title={title} aside={error ? "no current data" : format(values.at(-1) ?? 0)}>
-                        <Plot times={times} values={values} format={format} unit={unit} />
+                        <Plot times={times} values={values} format={format} steps={steps} />
                     </Card>
                 );
             })}

@@ -115,7 +115,8 @@ export function Problems({ store, control, agents, nodes, pods }: Architecture &
     const gaps = Object.entries(sources).flatMap(([name, { error, truncated }]) =>
         error ? `${name} (${codeOf(error) === 403 ? "forbidden" : "unavailable"})` : truncated ? `some ${name} (too many)` : [],
     );
-    const loading = nodes.loading || pods.loading || deployments.loading || !control.data || !agents;
+    const loading =
+        nodes.loading || pods.loading || deployments.loading || !control.data || !agents || !(store.data ?? store.error);
     if (!problems.length && !gaps.length)
         return <Notice tone={loading ? "plain" : "good"} title={loading ? "Checking…" : "No problems found"} />;
     const more = problems.length > limit && (

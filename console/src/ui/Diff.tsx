@@ -12,7 +12,13 @@ export function Diff({ before, after }: { before: string; after: string }) {
                 <pre key={newStart}>
                     <span class="muted">Line {newStart}</span>
                     {lines.map((line) =>
-                        line.startsWith("+") ? <ins>{line}</ins> : line.startsWith("-") ? <del>{line}</del> : <span>{line}</span>,
+                        line.startsWith("+") ? (
+                            <ins>{line}</ins>
+                        ) : line.startsWith("-") ? (
+                            <del>{line}</del>
+                        ) : (
+                            <span class="clip">{line}</span>
+                        ),
                     )}
                 </pre>
             ))}

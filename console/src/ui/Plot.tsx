@@ -14,7 +14,7 @@ interface Props {
     unit: number;
 }
 
-export function Plot({ times, values, format, unit }: Props) {
+export function Plot({ times, values, format, steps }: Props) {
     const parent = useRef<HTMLDivElement>(null);
     const plot = useRef<uPlot>();
     useLayoutEffect(() => {
@@ -27,14 +27,14 @@ export function Plot({ times, values, format, unit }: Props) {
             cursor: { show: false },
             scales: {
                 x: { range: ({ data: [x] }) => [x[0] ?? 0, Math.max(x.at(-1) ?? 0, (x[0] ?? 0) + 60)] },
-                y: { range: (_plot, _min, max) => [0, Math.max(max * 1.2, 2 * unit)] },
+                y: { range: (_plot, _min, max) => [0, Math.max(max * 1.2, 2 * (steps[0] ?? 1))] },
             },
             axes: [
                 { ...AXIS, size: 26, space: 80, values: (_, ticks) => ticks.map((tick) => clock(tick * 1000)) },
                 {
                     ...AXIS,
                     size: 62,
-                    incrs: Array.from({ length: 40 }, (_, power) => unit * 2 ** power),
+                    incrs: steps,
                     values: (_, ticks) => ticks.map(format),
                 },
             ],
@@ -47,7 +47,7 @@ export function Plot({ times, values, format, unit }: Props) {
             observer.disconnect();
             chart.destroy();
         };
-    }, [format, unit]);
+    }, [format, steps]);
     useLayoutEffect(() => plot.current?.setData([times, values]), [times, values]);
     return <div class="plot" ref={parent} />;
 }

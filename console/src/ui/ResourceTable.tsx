@@ -2,24 +2,28 @@
 import { useMemo } from "preact/hooks";
 import { keyOf, type List } from "../api/follow";
 import type { Row } from "../api/types";
-import { cellText, compareText, contains, sortValue } from "../model/format";
+import { cellText, compareText, contains, sortValue, timeBefore } from "../model/format";
 import { objectLink, setParams, useParams } from "../route";
 import { Age, Badge } from "./parts";
 import { ListState } from "./states";
 import { type Column, Table } from "./Table";
 
+const MAX_WIDTHS: Record<string, number> = { Reason: 18, Object: 27, Message: 40 };
+
+const ageColumn = (name: string, text: (row: Row) => string) => ({
+    name,
+    text,
+    isAge: true,
+    render: (row: Row) => <Age time={text(row)} rough={name !== "Age"} />,
+});
+
 function columnsOf(id: string, list: List<Row>, wide: boolean, namespaces: boolean): Column<Row>[] {
     const columns = list.columns.flatMap(({ name, priority }, index): Omit<Column<Row>, "width">[] => {
         const text = (row: Row) => cellText(row.cells[index]);
         if (priority > 0 && !wide && name !== "Node") return [];
-        if (name === "Age" || name === "Created At")
-            return [
-                {
-                    name: "Age",
-                    text: (row) => row.metadata.creationTimestamp ?? "",
-                    render: (row) => <Age time={row.metadata.creationTimestamp} />,
-                },
-            ];
+        if (name === "Age" || name === "Created At") return [ageColumn("Age", (row) => row.metadata.creationTimestamp ?? "")];
+        if (name === "Last Seen" && /^events($|\.events\.k8s\.io)/.test(id))
+            return [ageColumn(name, (row) => timeBefore(row.receivedAt, text(row)))];
         const isStatus = name === "Status" || (name === "Ready" && id !== "pods") || (name === "Type" && id === "events");
         return [{ name, text, render: isStatus ? (row) => <Badge text={text(row)} /> : undefined }];
     });
@@ -28,18 +32,17 @@ function columnsOf(id: string, list: List<Row>, wide: boolean, namespaces: boole
     linked.render = (row) => <a href={objectLink(id, row.metadata)}>{linked.text(row) || row.metadata.name}</a>;
     if (namespaces) columns.splice(1, 0, { name: "Namespace", text: (row) => row.metadata.namespace ?? "" });
     return columns.map((column) => {
-        const longest =
-            column.name === "Age"
-                ? 4
-                : list.items.reduce((most, row) => Math.max(most, column.text(row).length), column.name.length);
-        return { ...column, width: Math.min(longest + (column.render ? 2 : 0), 52) };
+        const longest = column.isAge
+            ? Math.max(4, column.name.length - 1)
+            : list.items.reduce((most, row) => Math.max(most, column.text(row).length), column.name.length);
+        return { ...column, width: Math.min(longest + (column.render ? 2 : 0), MAX_WIDTHS[column.name] ?? 52) };
     });
 }
 
 function sorted(rows: Row[], columns: Column<Row>[], sort: string) {
     const column = columns.find(({ name }) => name === sort.replace(/^-/, ""));
     // The newest timestamp is the lowest age.
-    const direction = sort.startsWith("-") === (column?.name === "Age") ? 1 : -1;
+    const direction = sort.startsWith("-") === !!column?.isAge ? 1 : -1;
     const keyed = rows.map((row) => ({ row, key: column ? sortValue(column.text(row)) : keyOf(row) }));
     return keyed.sort((a, b) => (column ? direction * compareText(a.key, b.key) : a.key < b.key ? -1 : 1)).map(({ row }) => row);
 }
@@ -48,7 +51,7 @@ export function ResourceTable({ id, list, namespaces }: { id: string; list: List
     const { q, wide, sort = id === "events" ? "Last Seen" : "" } = useParams();
     const columns = useMemo(() => columnsOf(id, list, !!wide, namespaces), [id, list, wide, namespaces]);
     const rows = useMemo(() => {
-        const matches = (row: Row) => columns.some((column) => column.name !== "Age" && contains(column.text(row), q));
+        const matches = (row: Row) => columns.some((column) => !column.isAge && contains(column.text(row), q));
         return sorted(q ? list.items.filter(matches) : list.items, columns, sort);
     }, [list, columns, q, sort]);
     return (

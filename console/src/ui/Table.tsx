@@ -8,6 +8,8 @@ export interface Column<T> {
     /** In characters. */
     width: number;
     text: (row: T) => string;
+    /** The text is a timestamp, for sorting only. */
+    isAge?: boolean;
     render?: (row: T) => ComponentChildren;
 }
 
@@ -36,8 +38,8 @@ function TableRow<T>({ row, columns, index }: { row: T; columns: Column<T>[]; in
     return useMemo(
         () => (
             <div role="row" aria-rowindex={index + 2}>
-                {columns.map(({ text, render = text }, at) => (
-                    <div role="cell" key={at} title={text(row)}>
+                {columns.map(({ text, isAge, render = text }, at) => (
+                    <div role="cell" key={at} title={isAge ? undefined : text(row)}>
                         {render(row)}
                     </div>
                 ))}

@@ -66,7 +66,7 @@ export const SmallTable = ({ head, children }: Children & { head: string[] }) =>
     </div>
 );
 
-export function Age({ time }: { time?: string }) {
+export function Age({ time, rough }: { time?: string; rough?: boolean }) {
     const [, tick] = useState(0);
     const seconds = (Date.now() - Date.parse(time ?? "")) / 1000;
     const pause = seconds < 120 ? 1000 : 20_000;
@@ -74,7 +74,7 @@ export function Age({ time }: { time?: string }) {
         const timer = setInterval(() => tick(Date.now()), pause);
         return () => clearInterval(timer);
     }, [pause]);
-    return isNaN(seconds) ? null : <time title={time}>{duration(seconds)}</time>;
+    return isNaN(seconds) ? null : <time title={rough ? undefined : time}>{duration(seconds)}</time>;
 }
 
 export function Meter({

@@ -18,7 +18,7 @@ const TITLES: Record<number, string> = {
 };
 
 export const Notice = ({ tone, title, children }: Children & { tone: Tone; title: string }) => (
-    <div class={`notice ${tone}`} role={tone === "bad" || tone === "warn" ? "alert" : "status"}>
+    <div class={`notice ${tone}`} data-title={title} role={tone === "bad" || tone === "warn" ? "alert" : "status"}>
         <strong>{title}</strong> <span>{children}</span>
     </div>
 );
