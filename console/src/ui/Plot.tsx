@@ -10,8 +10,8 @@ interface Props {
     times: number[];
     values: number[];
     format: (value: number) => string;
-    /** The smallest step of the vertical axis. */
-    unit: number;
+    /** Possible steps of the vertical axis, ascending. */
+    steps: number[];
 }
 
 export function Plot({ times, values, format, steps }: Props) {
