@@ -193,8 +193,18 @@ int endpoint_get(struct remote *r,
     return 0;
 }
 
+/* A busy client stays with one endpoint for the rest of a period: its requests then share packets,
+ * and one member reads successive pages of a list. */
 struct endpoint *endpoint_pick(struct remote *r, struct endpoint *only)
 {
+    enum {
+        PERIOD_MS = 500,
+        PICKS_IN_TURN = 11 /* a prime: the next period gets another endpoint */
+    };
+    uint64_t period = loop_now_ms(r->base.client->loop) / PERIOD_MS;
+
+    r->n_picks = period == r->period ? r->n_picks : 0;
+    r->period = period;
     if (only != NULL) {
         return rpc_client_state(only->rpc) == RPC_CLIENT_READY ? only : NULL;
     }
@@ -203,7 +213,7 @@ struct endpoint *endpoint_pick(struct remote *r, struct endpoint *only)
         struct endpoint *ep = r->endpoints[at];
 
         if (ep->shared && rpc_client_state(ep->rpc) == RPC_CLIENT_READY) {
-            r->next = at + 1;
+            r->next = at + (r->n_picks++ < PICKS_IN_TURN);
             return ep;
         }
     }

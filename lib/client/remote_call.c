@@ -74,7 +74,10 @@ static bool call_may_retry(const struct remote_call *rc, enum rpc_status status,
 
 static void call_retry_cb(struct loop_timer *t)
 {
-    call_pick(container_of(t, struct remote_call, retry));
+    struct remote_call *rc = container_of(t, struct remote_call, retry);
+
+    rc->remote->n_picks = 0; /* do not stay with an endpoint that fails */
+    call_pick(rc);
 }
 
 static void call_succeed(struct remote_call *rc, struct kvs_view response)

@@ -64,6 +64,8 @@ struct remote {
     struct endpoint *endpoints[REMOTE_ENDPOINTS_MAX];
     size_t n_endpoints;
     size_t next;           /* round robin */
+    uint64_t period;       /* of the last pick */
+    unsigned n_picks;      /* in that period */
     struct list waiters;   /* of struct endpoint_wait */
     struct loop_task wake; /* an endpoint became ready or failed */
     bool use_tls;

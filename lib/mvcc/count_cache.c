@@ -46,6 +46,24 @@ bool count_cache_get(const struct count_cache *c,
     return false;
 }
 
+const struct count_entry *count_cache_before(const struct count_cache *c,
+                                             struct kvs_view key,
+                                             struct kvs_view end,
+                                             kvs_revision rev)
+{
+    const struct count_entry *best = NULL;
+
+    for (const struct count_entry *e = c->entries; e < c->entries + COUNT_CACHE_ENTRIES; e++) {
+        struct kvs_view begin = view_make(e->bytes, e->key_len);
+
+        if (count_entry_is(e, begin, end, rev) && view_compare(begin, key) < 0 &&
+            (best == NULL || e->count < best->count)) {
+            best = e;
+        }
+    }
+    return best;
+}
+
 /* `suffix_len` zero bytes are added to the key. */
 static void count_cache_add(struct count_cache *c,
                             struct kvs_view key,

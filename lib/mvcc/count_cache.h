@@ -37,6 +37,12 @@ bool count_cache_get(const struct count_cache *c,
                      kvs_revision rev,
                      int64_t *ret_count);
 
+/* The range with the same end and revision that begins closest before `key`; NULL if none. */
+const struct count_entry *count_cache_before(const struct count_cache *c,
+                                             struct kvs_view key,
+                                             struct kvs_view end,
+                                             kvs_revision rev);
+
 /* Copies; long keys are not worth it, and without memory nothing is remembered. */
 void count_cache_put(struct count_cache *c,
                      struct kvs_view key,

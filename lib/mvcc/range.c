@@ -163,6 +163,25 @@ static struct count_cache *range_cache(const struct mvcc_read *r, kvs_revision r
     return rev <= r->store->state.revision ? &r->store->counts : NULL;
 }
 
+/* A client may read its pages from the members in turn, so only the keys since the last page that
+ * it read here are counted. */
+static int range_count_after(const struct mvcc_read *r,
+                             const struct count_entry *before,
+                             struct kvs_view key,
+                             int64_t *ret_count)
+{
+    struct mvcc_iter it;
+    int64_t between = 0;
+    int err = iter_init(&it, r->view, view_make(before->bytes, before->key_len), key, before->rev);
+
+    if (err == 0) {
+        err = iter_count(&it, &between);
+        iter_fini(&it);
+    }
+    *ret_count = before->count - between;
+    return err;
+}
+
 /* All keys of the range, `fetched` of which `it` has passed. */
 static int range_count(const struct mvcc_read *r,
                        const struct kvs_range_req *req,
@@ -172,11 +191,18 @@ static int range_count(const struct mvcc_read *r,
                        int64_t *ret_count)
 {
     struct count_cache *cache = range_cache(r, rev);
+    const struct count_entry *before;
     int64_t rest;
     int err;
 
     if (cache != NULL && count_cache_get(cache, req->key, req->range_end, rev, ret_count)) {
         return 0;
+    }
+    /* With a fetched key, the range begins before its end. */
+    before = cache != NULL && fetched > 0 ? count_cache_before(cache, req->key, req->range_end, rev)
+                                          : NULL;
+    if (before != NULL) {
+        return range_count_after(r, before, req->key, ret_count);
     }
     err = iter_count(it, &rest);
     if (err != 0) {

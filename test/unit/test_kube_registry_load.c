@@ -16,7 +16,7 @@ enum { KEYS = 3000, TXN_KEYS = 100 };
 struct mvcc_iter;
 
 static atomic_size_t n_fetched;
-static atomic_size_t n_counts;
+static atomic_size_t n_counted;
 
 /* NOLINTBEGIN: the linker's names */
 int __real_mvcc_iter_next(struct mvcc_iter *it, struct kvs_kv *ret_kv);
@@ -32,8 +32,10 @@ int __wrap_mvcc_iter_next(struct mvcc_iter *it, struct kvs_kv *ret_kv)
 
 int __wrap_iter_count(struct mvcc_iter *it, int64_t *ret_count)
 {
-    n_counts++;
-    return __real_iter_count(it, ret_count);
+    int err = __real_iter_count(it, ret_count);
+
+    n_counted += (size_t)*ret_count;
+    return err;
 }
 /* NOLINTEND */
 
@@ -46,7 +48,7 @@ static void fill(struct kvs_client *client, const char *plural)
         const struct kvs_txn_resp *resp;
 
         for (unsigned i = 0; i < TXN_KEYS; i++) {
-            (void)snprintf(keys[i], sizeof keys[i], "/registry/%s/a/%u", plural, first + i);
+            (void)snprintf(keys[i], sizeof keys[i], "/registry/%s/a/%04u", plural, first + i);
             ops[i] =
                 (struct kvs_op){.type = KVS_OP_PUT,
                                 .u.put = {.key = view_str(keys[i]),
@@ -55,6 +57,24 @@ static void fill(struct kvs_client *client, const char *plural)
         assert_int_equal(kvs_txn_sync(client, &req, NULL, &resp, NULL), 0);
         kvs_resp_free(resp);
     }
+}
+
+/* As one of three members sees a client that uses them in turn. */
+static void read_every_third_page(struct kvs_client *client)
+{
+    n_counted = 0;
+    for (unsigned first = 0; first < KEYS; first += 30) {
+        struct kvs_range_req req = {.range_end = view_str("/registry/events0"), .limit = 10};
+        const struct kvs_range_resp *resp;
+        char key[64];
+
+        (void)snprintf(key, sizeof key, "/registry/events/a/%04u", first);
+        req.key = view_str(key);
+        assert_int_equal(kvs_range_sync(client, &req, NULL, &resp, NULL), 0);
+        assert_int_equal(resp->count, KEYS - first);
+        kvs_resp_free(resp);
+    }
+    assert_in_range(n_counted, 1, 2 * KEYS);
 }
 
 static void stop(void *loop)
@@ -109,11 +129,13 @@ static void test_pages_cost_their_own_keys(void **state)
     fill(client, "events");
     fill(client, "secrets");
     fill(client, "services");
-    n_counts = 0;
+    read_every_third_page(client);
+    n_fetched = 0;
+    n_counted = 0;
     load_secrets(client);
     /* Two passes over each page, and one page of each resource that nobody wants. */
     assert_in_range(n_fetched, 2 * KEYS, 3 * KEYS);
-    assert_in_range(n_counts, 1, 3);
+    assert_in_range(n_counted, 1, 4 * KEYS);
     local_store_stop(&s);
 }
 
