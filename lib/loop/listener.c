@@ -5,6 +5,7 @@
 #include <arpa/inet.h>
 #include <errno.h>
 #include <netdb.h>
+#include <poll.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/resource.h>
@@ -96,6 +97,15 @@ static void listener_log_refusal(struct listener *l, uint64_t limit)
     }
 }
 
+/* Its client gave up in the kernel's queue. Handshakes with such would make the next ones too late
+ * as well, and a crowd would never get in. */
+static bool listener_is_abandoned(const struct listener *l, int fd)
+{
+    struct pollfd p = {.fd = fd, .events = POLLRDHUP};
+
+    return l->tls != NULL && !l->clear_too && poll(&p, 1, 0) == 1;
+}
+
 static void listener_take(struct listener *l, int fd)
 {
     uint64_t limit;
@@ -175,7 +185,10 @@ static void listener_ready_cb(uv_poll_t *poll, int status, int events)
     for (uint64_t i = 0; i < most && !l->closing; i++) {
         int fd = accept4(socket->fd, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
 
-        if (fd >= 0) {
+        if (fd >= 0 && listener_is_abandoned(l, fd)) {
+            (void)close(fd);
+            most += most < LISTEN_ACCEPTS_MAX;
+        } else if (fd >= 0) {
             listener_take(l, fd);
         } else if (errno == EAGAIN) {
             return;

@@ -13,6 +13,7 @@ enum {
     TOKEN_MS = 60 * 1000,
     FILES_MS = 5 * 1000,
     KEEPALIVE_MS = 30 * 1000,
+    CONNECT_MS = 10 * 1000, /* after a restart, the server has all nodes in its queue */
     BACKOFF_MIN_MS = 50,
     ANSWER_BYTES_MAX = 1 << 30, /* of answers that are collected */
 };
@@ -84,6 +85,7 @@ static int https_connect(struct kube_https *https, struct loop *l)
     struct rpc_client_options options = {.target = https->config.server,
                                          .tls = https->tls,
                                          .recv_message_max = ANSWER_BYTES_MAX,
+                                         .connect_timeout_ms = CONNECT_MS,
                                          .backoff_min_ms = BACKOFF_MIN_MS,
                                          .keepalive_interval_ms = KEEPALIVE_MS,
                                          .on_state = https_on_state,
