@@ -11,6 +11,7 @@ enum {
     PIECES_PER_MS = 10,  /* a look goes through every free piece, some 10,000 in a millisecond */
     IDLE_CPU_US = 50000, /* between two looks */
     MMAP_BYTES = 128 * 1024,
+    BULK_BYTES = 8 << 20,
     FREE_LEAST = 128 * 1024,
 };
 
@@ -73,6 +74,13 @@ void heap_care_start(struct heap_care *h, struct loop *l)
     (void)mallopt(M_MMAP_THRESHOLD, MMAP_BYTES);
     loop_timer_init(l, &h->timer, heap_care_look);
     loop_timer_start(&h->timer, LOOK_MS);
+}
+
+void heap_set_bulk(bool on)
+{
+    (void)mallopt(M_MMAP_THRESHOLD, on ? BULK_BYTES : MMAP_BYTES);
+    (void)mallopt(M_TOP_PAD, on ? BULK_BYTES : MMAP_BYTES);
+    (void)mallopt(M_TRIM_THRESHOLD, on ? 4 * BULK_BYTES : MMAP_BYTES);
 }
 
 void heap_use_one_arena(void)

@@ -23,6 +23,10 @@ void heap_care_stop(struct heap_care *h);
  * program whose other threads are mostly idle; call it before they start. */
 void heap_use_one_arena(void);
 
+/* While on, blocks of some megabytes are reused, and the heap grows in larger steps. For a bulk
+ * load, which would otherwise spend a third of its time on page faults. */
+void heap_set_bulk(bool on);
+
 /* One look: true if it is time to give memory back. What is free has to be much, and no less than
  * at the last look, since a burst that goes on would only fetch it again. */
 bool heap_care_is_due(struct heap_care *h, size_t used_bytes, size_t free_bytes);

@@ -54,6 +54,17 @@ def case_watches_resume_after_a_restart(server: Any) -> None:
     expect(events(server, begin, 4)[3] == {"type": "ADDED", "object": new}, "old events, then new ones")
 
 
+def case_watches_do_not_resume_beyond_the_window(server: Any) -> None:
+    begin = revision(create(server, "a"))
+    with contextlib.closing(server.connect()) as connection:
+        for i in range(1030):
+            connection.request("PATCH", f"{CONFIGMAPS}/a", b'{"data":{"i":"%d"}}' % i, {"Content-Type": MERGE})
+            connection.getresponse().read()
+    server.stop()
+    server.start()
+    expect(events(server, begin, 1)[0]["object"].get("code") == 410, "too many events")
+
+
 def case_watches_do_not_resume_across_a_compaction(server: Any) -> None:
     with Cluster(os.path.join(os.path.dirname(server.binary), "kvstored"), 1) as store:
         server.stop()
@@ -68,6 +79,24 @@ def case_watches_do_not_resume_across_a_compaction(server: Any) -> None:
         server.stop()
     server.store = f"embedded:{server.folder}/store"
     server.start()
+
+
+def case_events_are_complete_right_after_a_restart(server: Any) -> None:
+    """More than one page of them, which the server loads after it is ready."""
+    path = "/api/v1/namespaces/default/events"
+    with contextlib.closing(server.connect()) as connection:
+        for i in range(300):
+            event = {"metadata": {"name": f"e{i}"}, "involvedObject": {"namespace": "default"}}
+            connection.request("POST", path, json.dumps(event).encode(), {"Content-Type": "application/json"})
+            connection.getresponse().read()
+    for query in ("", "?resourceVersion=0"):
+        server.stop()
+        server.start()
+        expect(server.call("PATCH", f"{path}/e99", {"message": query}, MERGE)[0] == 200, "a write")
+        expect(len(server.call("GET", path + query)[1]["items"]) == 300, query)
+    server.stop()
+    server.start()
+    expect(server.call("DELETE", path)[0] == 200 and not server.call("GET", path)[1]["items"], "all are deleted")
 
 
 def case_hollow_nodes_with_their_own_connections(server: Any) -> None:

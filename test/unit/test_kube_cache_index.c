@@ -2,6 +2,7 @@
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <sys/mman.h>
 
 #include <cmocka.h>
 
@@ -105,9 +106,31 @@ static void test_a_node_pays_for_its_own_pods(void **state)
     kube_cache_fini(&cache);
 }
 
+/* Every node watches all services, and every write to any resource is progress for them. */
+static void test_progress_visits_no_watch(void **state)
+{
+    struct node *n =
+        mmap(NULL, sizeof *n, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+
+    (void)state;
+    assert_int_equal(kube_cache_init(&cache, kube_resource_of(KUBE_RES_SERVICE), 4), 0);
+    kube_cache_loaded(&cache, 1);
+    assert_int_equal(kube_cache_watch_open(&cache, &n->watch, 1, node_read), 0);
+    assert_int_equal(mprotect(n, sizeof *n, PROT_NONE), 0);
+    kube_cache_progress(&cache, 2);
+    kube_cache_wake(&cache);
+    assert_int_equal(mprotect(n, sizeof *n, PROT_READ | PROT_WRITE), 0);
+    kube_cache_watch_close(&n->watch);
+    kube_cache_fini(&cache);
+    assert_int_equal(munmap(n, sizeof *n), 0);
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(test_a_node_pays_for_its_own_pods)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_a_node_pays_for_its_own_pods),
+        cmocka_unit_test(test_progress_visits_no_watch),
+    };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

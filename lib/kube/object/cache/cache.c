@@ -113,6 +113,7 @@ void kube_cache_reset(struct kube_cache *c)
     c->loaded = false;
     c->unserved = false;
     c->generation++;
+    c->watches_due = true;
     c->wake_needed = true;
 }
 
@@ -269,6 +270,7 @@ static void cache_record(struct kube_cache *c,
     c->old_bytes += prev == NULL ? 0 : prev->json.len;
     *cache_slot(c, c->end++) = e;
     c->revision = item->revision;
+    c->watches_due = true;
     c->wake_needed = true;
 }
 
@@ -373,7 +375,10 @@ void kube_cache_wake(struct kube_cache *c)
     if (c->loaded) {
         cache_wake_waiters(c);
     }
-    cache_wake_watches(c);
+    if (c->watches_due) {
+        c->watches_due = false;
+        cache_wake_watches(c);
+    }
 }
 
 /* --- reading ---------------------------------------------------------------------------------- */
@@ -521,6 +526,7 @@ int kube_cache_watch_open(struct kube_cache *c,
                                    .waiting = true};
     list_push_back(&c->watches, &w->node);
     c->slowest = w->next < c->slowest ? w->next : c->slowest;
+    c->watches_due = c->watches_due || w->next != c->end;
     c->wake_needed = true;
     return 0;
 }

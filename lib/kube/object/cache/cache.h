@@ -75,7 +75,8 @@ struct kube_cache {
     struct map by_node;  /* struct kube_keymap, by the hash of the node's name */
     bool has_by_node;
     bool wake_needed;
-    uint64_t n_read; /* objects that lists and beginnings of watches have looked at, ever */
+    bool watches_due; /* not for mere progress, which comes with every write to any resource */
+    uint64_t n_read;  /* objects that lists and beginnings of watches have looked at, ever */
 };
 
 /* `window_size`: events kept, a power of two. KVS_E_NOMEM. */

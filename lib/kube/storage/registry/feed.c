@@ -44,6 +44,7 @@ static void feed_forget_told(struct kube_feed *f)
 void feed_pause(struct kube_feed *f)
 {
     kvs_assert(f->state != FEED_CLOSED && f->watch == NULL && !f->page_under_way);
+    feed_list_over(f);
     f->state = FEED_PAUSED;
     loop_timer_start(&f->retry, RETRY_MS);
 }
@@ -446,6 +447,7 @@ int kube_feed_open(struct loop *l,
     list_init(&f->recalls);
     f->ended.deliver = feed_ended;
     f->trust = (struct kube_progress){.store = store, .cb = feed_trust_told};
+    loop_timer_init(l, &f->yield, feed_yield_over);
     loop_timer_init(l, &f->retry, feed_retry);
     loop_timer_init(l, &f->hurry, feed_hurry_again);
     loop_timer_init(l, &f->doubt, feed_doubt_over);
@@ -459,6 +461,11 @@ void kube_feed_need_all(struct kube_feed *f)
     f->needs_all = true;
 }
 
+void kube_feed_yield_to(struct kube_feed *f, const struct kube_feed *other)
+{
+    f->yields_to = other;
+}
+
 void kube_feed_set_delegate(struct kube_feed *f, const struct kube_feed_delegate *delegate)
 {
     f->delegate = *delegate;
@@ -469,6 +476,7 @@ void kube_feed_close(struct kube_feed *f, void (*cb)(void *ctx), void *ctx)
     f->close_cb = cb;
     f->close_ctx = ctx;
     f->state = FEED_CLOSED;
+    feed_list_over(f);
     feed_end_recalls(f);
     kube_seal_wait_cancel(&f->keys);
     loop_timer_stop(&f->retry);

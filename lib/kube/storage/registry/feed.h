@@ -38,6 +38,9 @@ KVS_MUST_USE int kube_feed_open(struct loop *l,
  * not see. Others do without the resources of those. Before the loop turns. */
 void kube_feed_need_all(struct kube_feed *f);
 
+/* Reads no second page until `other` is ready, which is closed later. Before the loop turns. */
+void kube_feed_yield_to(struct kube_feed *f, const struct kube_feed *other);
+
 /* Takes over, for good, the filling of a cache whose objects cannot be decrypted here. KVS_E_*: the
  * feed keeps the cache and lists again. */
 struct kube_feed_delegate {

@@ -2,6 +2,7 @@
  * then resume after a restart of the API server; otherwise every node would list all services. */
 #include "base/alloc.h"
 #include "base/view.h"
+#include "kube/object/cache/cache_pack.h"
 #include "kube/storage/registry/feed_int.h"
 
 enum { ASK_MS = 50, TIMEOUT_MS = 15000 };
@@ -67,11 +68,13 @@ static bool recall_add(struct recall *r, const struct kvs_event *from)
                                               : KUBE_EVENT_MODIFIED,
                            .revision = (uint64_t)from->kv.mod_revision};
 
-    r->bytes += from->kv.value.len + from->prev_kv.value.len;
-    if (kube_cache_has_room(r->target->cache, r->events.len / sizeof e + 1, r->bytes) &&
-        (is_new ||
+    if ((is_new ||
          (from->has_prev && recall_item(r, &from->prev_kv, from->prev_kv.mod_revision, &e.prev))) &&
         recall_item(r, is_deleted ? &from->prev_kv : &from->kv, from->kv.mod_revision, &e.item)) {
+        cache_pack(r->target->cache, e.item, NULL);
+        if (e.prev != NULL) {
+            cache_pack(r->target->cache, e.prev, e.item);
+        }
         buf_append(&r->events, &e, sizeof e);
         if (!r->events.failed) {
             return true;
@@ -91,8 +94,12 @@ static void recall_deliver(struct kube_store_message *m)
     for (size_t i = 0; i < resp->n_events && !r->is_over; i++) {
         uint64_t revision = (uint64_t)resp->events[i].kv.mod_revision;
 
+        r->bytes += resp->events[i].prev_kv.value.len;
         if (revision > r->until) {
             recall_end(r, 0);
+        } else if (!kube_cache_has_room(r->target->cache,
+                                        r->events.len / sizeof(struct kube_event) + 1, r->bytes)) {
+            recall_end(r, r->until); /* for all: else each waiting watch would try in turn */
         } else if (!recall_add(r, &resp->events[i])) {
             recall_end(r, revision);
         }

@@ -28,6 +28,9 @@ struct kube_feed {
     /* the page that is being read */
     struct kube_store_message page;
     bool page_under_way;
+    unsigned n_pages;
+    const struct kube_feed *yields_to; /* may be NULL */
+    struct loop_timer yield;
     int page_status;
     int list_error; /* of the page before */
     const struct kvs_range_resp *page_resp;
@@ -110,6 +113,9 @@ bool feed_is_sealed_by(const struct kube_feed *f,
                        const struct kube_feed_target *t,
                        struct kvs_view key);
 
+void feed_yield_over(struct loop_timer *t);
+/* The list has ended, in any way. */
+void feed_list_over(struct kube_feed *f);
 void feed_list(struct kube_feed *f);
 void feed_forget_sealed(struct kube_feed *f);
 

@@ -9,9 +9,10 @@
 #include "base/view.h"
 #include "kube/storage/registry/feed_int.h"
 #include "kube/storage/registry/store_metrics.h"
+#include "loop/heap.h"
 #include "loop/workers.h"
 
-enum { PAGE_KEYS = FEED_BATCH_MAX, PARSED_BYTES_PER_US = 250 };
+enum { PAGE_KEYS = FEED_BATCH_MAX, PARSED_BYTES_PER_US = 250, BULK_PAGES = 40, YIELD_MS = 200 };
 
 /* --- objects ---------------------------------------------------------------------------------- */
 
@@ -238,11 +239,32 @@ static void feed_read_page(struct kube_feed *f)
                                 .limit = PAGE_KEYS,
                                 .revision = f->revision};
 
+    if (f->yields_to != NULL && !f->yields_to->ready) {
+        loop_timer_start(&f->yield, YIELD_MS);
+        return;
+    }
+    if (++f->n_pages == BULK_PAGES) {
+        heap_set_bulk(true);
+    }
     if (kube_store_range(f->store, &req, feed_page_cb, f) != 0) {
         feed_pause(f);
         return;
     }
     f->page_under_way = true;
+}
+
+void feed_yield_over(struct loop_timer *t)
+{
+    feed_read_page(container_of(t, struct kube_feed, yield));
+}
+
+void feed_list_over(struct kube_feed *f)
+{
+    loop_timer_stop(&f->yield);
+    if (f->n_pages >= BULK_PAGES) {
+        heap_set_bulk(false);
+    }
+    f->n_pages = 0;
 }
 
 /* The next page begins after `key`: at the key with a 0 byte added. */
@@ -314,6 +336,7 @@ static int feed_take_page(struct kube_feed *f, const struct kvs_range_resp *resp
 
 static void feed_listed(struct kube_feed *f)
 {
+    feed_list_over(f);
     if (f->n_sealed > 0 && f->has_new_keys) {
         feed_list(f);
         return;

@@ -143,10 +143,35 @@ const struct kube_gates *kube_registry_gates(const struct kube_registry *r)
     return &r->gates;
 }
 
+/* Events can be most of the objects, and serving needs none of them. An API server is ready without
+ * them; lists and watches of events wait until they are loaded. */
+static void registry_move_events_last(struct kube_registry *r)
+{
+    for (size_t i = 0; i + 1 < r->n_targets; i++) {
+        struct kube_feed_target t = r->targets[i];
+
+        if (kube_resource_is_event(t.cache->resource)) {
+            r->targets[i] = r->targets[i + 1];
+            r->targets[i + 1] = t;
+        }
+    }
+}
+
+static struct kube_feed *registry_feed(struct kube_registry *r, const struct kube_cache *c)
+{
+    return r->event_feed != NULL && kube_resource_is_event(c->resource) ? r->event_feed : r->feed;
+}
+
+static void registry_abandon(void *r)
+{
+    registry_free(r);
+}
+
 int kube_registry_open(const struct kube_registry_options *options,
                        struct kube_registry **ret_registry)
 {
     struct kube_registry *r = kvs_calloc(1, sizeof *r);
+    bool events_apart = options->serves && options->follow == NULL;
     int err = KVS_E_NOMEM;
 
     if (r == NULL) {
@@ -181,13 +206,25 @@ int kube_registry_open(const struct kube_registry_options *options,
     if (err == 0) {
         err = registry_hide(r, options->not_served);
     }
+    if (err == 0 && events_apart) {
+        registry_move_events_last(r);
+    }
     if (err == 0) {
-        err = kube_feed_open(r->loop, r->store, view_str(r->prefix), r->targets, r->n_targets,
-                             r->log, &r->feed);
+        err = kube_feed_open(r->loop, r->store, view_str(r->prefix), r->targets,
+                             r->n_targets - events_apart, r->log, &r->feed);
     }
     if (err != 0) {
         registry_free(r);
         return err;
+    }
+    if (events_apart) {
+        const struct kube_feed_target *t = &r->targets[r->n_targets - 1];
+
+        if (kube_feed_open(r->loop, r->store, t->prefix, t, 1, r->log, &r->event_feed) != 0) {
+            kube_feed_close(r->feed, registry_abandon, r);
+            return KVS_E_NOMEM;
+        }
+        kube_feed_yield_to(r->event_feed, r->feed);
     }
     kube_feed_set_delegate(r->feed, &r->delegate);
     if (!r->serves) {
@@ -213,11 +250,23 @@ static void registry_feed_closed(void *ctx)
     registry_custom_close(ctx);
 }
 
+static void registry_close_feed(void *ctx)
+{
+    struct kube_registry *r = ctx;
+
+    r->event_feed = NULL;
+    kube_feed_close(r->feed, registry_feed_closed, r);
+}
+
 void kube_registry_close(struct kube_registry *r, void (*cb)(void *ctx), void *ctx)
 {
     r->close_cb = cb;
     r->close_ctx = ctx;
-    kube_feed_close(r->feed, registry_feed_closed, r);
+    if (r->event_feed != NULL) {
+        kube_feed_close(r->event_feed, registry_close_feed, r);
+    } else {
+        registry_close_feed(r);
+    }
 }
 
 bool kube_registry_is_ready(const struct kube_registry *r)
@@ -251,7 +300,8 @@ void kube_registry_wait(struct kube_registry *r,
     if (revision <= c->revision && c->loaded) {
         kube_cache_wake(c);
     } else {
-        kube_feed_hurry(c->resource->custom != NULL ? registry_custom_feed(c) : r->feed);
+        kube_feed_hurry(c->resource->custom != NULL ? registry_custom_feed(c)
+                                                    : registry_feed(r, c));
     }
 }
 
@@ -260,7 +310,7 @@ bool kube_registry_recall(struct kube_registry *r,
                           struct kube_cache_wait *w,
                           uint64_t revision)
 {
-    return kube_feed_recall(r->feed, c, w, revision);
+    return kube_feed_recall(registry_feed(r, c), c, w, revision);
 }
 
 struct kube_store *kube_registry_store(struct kube_registry *r)

@@ -36,6 +36,7 @@ struct kube_registry {
     struct kube_feed_delegate delegate;
     struct kube_feed_target *targets; /* sorted by prefix; each owns its prefix and its cache */
     size_t n_targets;
+    struct kube_feed *event_feed;    /* of the last target, in an API server; else NULL */
     struct kube_cache **by_resource; /* by kube_resource_index; NULL: not followed */
     struct kube_cache *namespaces;
     struct kube_cache *budgets; /* for the disruption of pods */
