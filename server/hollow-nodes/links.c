@@ -21,7 +21,8 @@ int link_watch(struct link *link,
     char query[NODE_NAME_MAX + 64];
 
     (void)snprintf(query, sizeof query, "fieldSelector=%s%s%s", node_field,
-                   link->is_own ? "%3D" : "!%3D", link->is_own ? link->nodes->name : "");
+                   link->n_nodes == 1 ? "%3D" : "!%3D",
+                   link->n_nodes == 1 ? link->nodes->name : "");
     return kube_reflect_open(h->loop, h->log, link->https, core_resource(plural), query, ops, link,
                              ret_watch);
 }
