@@ -24,6 +24,7 @@ enum {
     LISTEN_ACCEPTS_MAX = 64, /* in one turn, of one socket */
     LISTEN_TLS_ACCEPTS_MAX = 32,
     LISTEN_TLS_ACCEPT_MS = 3,
+    LISTEN_TLS_WAITING_MAX = 32,
     LISTEN_TLS_DEBT_MS = 5,
     LISTEN_PAUSE_MS = 100,        /* when accepting fails */
     LISTEN_FILES_FREE = 128,      /* connections leave as many descriptors for files, */
@@ -169,6 +170,19 @@ static uint64_t listener_accepts_max(struct listener *l)
     return n < LISTEN_TLS_ACCEPTS_MAX ? n : LISTEN_TLS_ACCEPTS_MAX;
 }
 
+/* While handshakes wait for their turn, new connections stay in the kernel's queue. Accepted, they
+ * would push out the oldest handshakes just before those are done. */
+static bool listener_is_ahead(const struct listener *l)
+{
+    size_t n = 0;
+
+    for (const struct list *at = l->loop->jobs.next;
+         l->tls != NULL && at != &l->loop->jobs && n < LISTEN_TLS_WAITING_MAX; at = at->next) {
+        n += stream_tls_job_is_handshake(at);
+    }
+    return n == LISTEN_TLS_WAITING_MAX;
+}
+
 static void listener_ready_cb(uv_poll_t *poll, int status, int events)
 {
     struct listener_socket *socket = container_of(poll, struct listener_socket, poll);
@@ -178,6 +192,9 @@ static void listener_ready_cb(uv_poll_t *poll, int status, int events)
 
     (void)status;
     (void)events;
+    if (listener_is_ahead(l)) {
+        return;
+    }
     if (debt_ms >= LISTEN_TLS_DEBT_MS) {
         listener_pause(l, debt_ms);
         return;

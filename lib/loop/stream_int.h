@@ -166,6 +166,8 @@ KVS_MUST_USE int stream_tls_start(struct stream *s,
                                   const char *alpn,
                                   const char *host); /* NULL: server */
 void stream_tls_free(struct stream *s);
+/* `node` is that of any loop_job. */
+bool stream_tls_job_is_handshake(const struct list *node);
 
 /* Goes on with the handshake. */
 void stream_tls_handshake(struct stream *s);

@@ -599,6 +599,13 @@ static void tls_job_run(struct loop_job *j)
     }
 }
 
+bool stream_tls_job_is_handshake(const struct list *node)
+{
+    const struct loop_job *j = container_of(node, const struct loop_job, node);
+
+    return j->run == tls_job_run && j->cost_us == TLS_HANDSHAKE_US;
+}
+
 static void tls_job_done(struct loop_job *j)
 {
     struct stream *s = container_of(j, struct tls_session, job)->stream;
