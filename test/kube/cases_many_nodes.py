@@ -94,6 +94,8 @@ def case_events_are_complete_right_after_a_restart(server: Any) -> None:
         server.start()
         expect(server.call("PATCH", f"{path}/e99", {"message": query}, MERGE)[0] == 200, "a write")
         expect(len(server.call("GET", path + query)[1]["items"]) == 300, query)
+    converted = server.call("GET", "/apis/events.k8s.io/v1/events")[1]["items"]
+    expect({event["metadata"]["name"] for event in converted} == {f"e{i}" for i in range(300)}, "packed events in the other group")
     server.stop()
     server.start()
     expect(server.call("DELETE", path)[0] == 200 and not server.call("GET", path)[1]["items"], "all are deleted")

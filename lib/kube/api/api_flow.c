@@ -165,7 +165,7 @@ static void flow_estimate(struct api_flow *f, struct api_call *c)
         (view_equal_str(a->verb, "list") || (c->flow.is_watch && a->options->send_initial_events));
 
     c->flow.work = kube_flow_small_work();
-    if (lists) {
+    if (lists && (flow_is_past(a->options) || !kube_flow_is_of_node(a))) { /* else from an index */
         c->flow.work = flow_list_work(c);
     } else if (c->flow.writes) {
         c->flow.n_watchers = kube_flow_watchers_of(&f->watchers, a);

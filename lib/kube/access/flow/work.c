@@ -78,7 +78,7 @@ watchers_id(const struct kube_access *a, struct kvs_view namespace, struct kvs_v
 }
 
 /* Each kubelet watches the pods of its node, so a pod concerns only one such watch. */
-static bool watchers_is_of_node(const struct kube_access *a)
+bool kube_flow_is_of_node(const struct kube_access *a)
 {
     struct kube_field_selector fields;
     struct kvs_view node;
@@ -100,7 +100,7 @@ struct kube_flow_watched *kube_flow_watchers_add(struct kube_flow_watchers *w,
     uint64_t id = watchers_id(watch, watch->namespace, watch->name);
     struct kube_flow_watched *place = map_get(&w->places, id);
 
-    if (watchers_is_of_node(watch)) {
+    if (kube_flow_is_of_node(watch)) {
         return NULL;
     }
     if (place == NULL) {

@@ -59,4 +59,7 @@ void kube_flow_watchers_remove(struct kube_flow_watchers *w, struct kube_flow_wa
 /* The number of watches that would get an event for this write. */
 size_t kube_flow_watchers_of(const struct kube_flow_watchers *w, const struct kube_access *write);
 
+/* A list or watch of the pods of one node. */
+bool kube_flow_is_of_node(const struct kube_access *a);
+
 #endif

@@ -14,7 +14,7 @@ const struct kube_resource *control_resource(const char *plural)
 
     for (size_t i = 0; i < kube_resource_count(); i++) {
         r = kube_resource_at(i);
-        if (r->storage != NULL && strcmp(r->plural, plural) == 0) {
+        if (r->storage != NULL && r->plural[0] == plural[0] && strcmp(r->plural, plural) == 0) {
             return r;
         }
     }

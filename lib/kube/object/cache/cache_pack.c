@@ -4,6 +4,7 @@
 
 enum {
     OBJECTS_MIN = 8, /* fewer do not pay for the packer */
+    EVENTS_MIN = 200,
     SIBLINGS_MAX = 16,
     TRIES_MAX = 4,
 };
@@ -44,12 +45,18 @@ static bool try_siblings(struct search *s, const struct kube_cache *c)
     return false;
 }
 
+static bool is_worth_packing(const struct kube_cache *c)
+{
+    return c->resource->id == KUBE_RES_POD
+               ? c->objects.count >= OBJECTS_MIN
+               : kube_resource_is_event(c->resource) && c->objects.count >= EVENTS_MIN;
+}
+
 void cache_pack(struct kube_cache *c, struct kube_item *item, const struct kube_item *old)
 {
     struct search s = {.item = item};
 
-    if (c->resource->id != KUBE_RES_POD || c->objects.count < OBJECTS_MIN ||
-        item->json.len > KUBE_PACKED_MAX) {
+    if (!is_worth_packing(c) || item->json.len > KUBE_PACKED_MAX) {
         return;
     }
     if (!try_like(&s, old) && !try_like(&s, c->packed_last) && !try_siblings(&s, c)) {
