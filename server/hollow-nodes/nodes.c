@@ -109,12 +109,18 @@ static uint64_t node_next_ms(struct hollow *h, uint64_t interval_ms, bool first)
     return interval_ms - rng_below(&h->rng, first ? interval_ms : interval_ms / 20 + 1);
 }
 
+/* Nodes with their own connections are not held back by a shared limit of requests. */
+static uint64_t node_retry_ms(const struct node *n)
+{
+    return n->link->is_own ? 1 + n->hollow->lease_ms / 3 : RETRY_MS;
+}
+
 static void node_reported(void *ctx, const struct kube_call *call)
 {
     struct node *n = ctx;
     struct hollow *h = n->hollow;
     bool exists = call->code == 409 && !n->registered;
-    uint64_t next_ms = RETRY_MS;
+    uint64_t next_ms = node_retry_ms(n);
 
     n->reporting = false;
     if (kube_call_is_ok(call) || exists) {
@@ -193,9 +199,8 @@ static void node_leased(void *ctx, const struct kube_call *call)
         n->leased = !was_read;
     } else {
         n->lease_exists = call->code == 409 ? true : call->code == 404 ? false : n->lease_exists;
-        n->lease_revision =
-            call->status != 0 || call->code == 409 || call->code == 404 ? 0 : n->lease_revision;
-        next_ms = call->code == 409 ? 1 : RETRY_MS;
+        n->lease_revision = call->code == 409 || call->code == 404 ? 0 : n->lease_revision;
+        next_ms = call->code == 409 ? 1 : node_retry_ms(n);
     }
     if (!n->stopped) {
         loop_timer_start(&n->lease_timer, next_ms);
