@@ -188,6 +188,11 @@ bench: build ## benchmark the store against etcd 3.5, then the control plane and
 	@bench/controllers --rounds $(ROUNDS) --etcd $(BUILD)/etcd-3.5/etcd $(BENCH_REAL) $(BUILD)/bin
 	@bench/node --rounds $(ROUNDS) $(BENCH_REAL) $(BUILD)/bin || [ $$? = 77 ] # skipped without root or containerd
 
+.PHONY: full-scale
+
+full-scale: build need-deps ## check Kubernetes' scalability objectives with NODES (5000) simulated nodes; DIR keeps the cluster
+	@bench/full $(addprefix --nodes=,$(NODES)) $(addprefix --dir=,$(DIR)) $(BUILD)/bin
+
 fuzzers: need-deps
 	@cmake --preset fuzz >$(BUILD)/cmake-fuzz.log 2>&1 || { cat $(BUILD)/cmake-fuzz.log; exit 1; }
 	@cmake --build --preset fuzz -j $(JOBS) --target fuzzers

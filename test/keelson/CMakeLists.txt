@@ -1,7 +1,9 @@
 # The program that starts clusters.
 if(TARGET keelson AND TARGET kube-controller-manager AND EXISTS /usr/bin/python3)
   add_test(NAME keelson.cases COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/run ${CMAKE_BINARY_DIR}/bin)
-  kvs_label_tests(keelson 600 keelson.cases)
+  add_test(NAME keelson.full COMMAND ${CMAKE_SOURCE_DIR}/bench/full --nodes 2 --rate 1 --seconds 0 --signal TERM --untimed
+    ${CMAKE_BINARY_DIR}/bin)
+  kvs_label_tests(keelson 600 keelson.cases keelson.full)
 endif()
 # Skipped where there is no root or no container runtime.
 if(TARGET keelson AND TARGET images AND TARGET kubelet AND EXISTS /usr/bin/python3 AND NOT KVS_TSAN)
