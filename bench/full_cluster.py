@@ -65,7 +65,7 @@ class Client:
 
 class Cluster:
     def __init__(self, bindir: str, folder: str, nodes: int) -> None:
-        self.bindir = bindir
+        self.bindir = os.path.abspath(bindir)
         self.folder = folder
         self.nodes = nodes
         self.simulators: dict[int, subprocess.Popen[bytes]] = {}  # by control port
@@ -79,8 +79,9 @@ class Cluster:
                         f"--extra-config=store.quota-backend-bytes={QUOTA_BYTES}"]
         with contextlib.ExitStack() as stack:
             keelson = subprocess.Popen(command, stdout=subprocess.PIPE, process_group=0)
-            for step in (keelson.communicate, keelson.terminate, self.stop_nodes):  # in reverse
-                stack.callback(step)
+            stack.callback(keelson.communicate)
+            stack.callback(keelson.terminate)
+            stack.callback(self.stop_nodes)
             if not any(b" is up " in line for line in keelson.stdout or []):
                 raise RuntimeError("keelson start failed")
             self.api = Client(self.port("kube-apiserver", "--secure-port"), f"{self.folder}/pki", "admin")

@@ -7,7 +7,7 @@ import subprocess
 from collections.abc import Iterator
 from typing import Any
 
-import grpc
+import grpc  # type: ignore
 
 from full_objects import NODES_PER_NAMESPACE
 from harness.api import Client, RpcError, rpc

@@ -22,7 +22,8 @@ class App(NamedTuple):
     def objects(self) -> dict[str, Any]:
         """By resource, in the order of creation."""
         labels = {"group": "load", "name": self.name}
-        container: dict[str, Any] = {"name": "app", "image": "nginx:1.27", "resources": {"requests": {"cpu": "5m", "memory": "20M"}}}
+        container: dict[str, Any] = {"name": "app", "image": "nginx:1.27",
+                                     "resources": {"requests": {"cpu": "5m", "memory": "20M"}}}
         pod = {"containers": [container], "terminationGracePeriodSeconds": 1, "nodeSelector": {"group": "load"}}
         objects: dict[str, Any] = {}
         if self.has_volumes:
