@@ -55,7 +55,8 @@ def start_workers(server, connections):
         for _ in range(20):
             together(server, connections, [("POST", f"{DEPLOYMENTS}?dryRun=All", JSON, deployment("d"))] * CLIENTS)
         page = server.call("GET", "/metrics")[1]
-        workers, seconds = (float(re.search(rf"^keelson_{name} (.*)", page, re.M)[1]) for name in ("workers", "parallel_cpu_seconds_total"))
+        workers, seconds = (float(re.search(rf"^keelson_{name} (.*)", page, re.M)[1])
+                            for name in ("workers", "parallel_cpu_seconds_total"))
         expect(workers < len(os.sched_getaffinity(0)), workers)
         return workers > 0 or seconds == 0  # on one core, nothing is offered to workers
 
@@ -77,7 +78,8 @@ def case_parallel_requests(server):
         expect([(code, pod["spec"]["containers"][0]["image"]) for code, pod in made] == [(201, f"web:{n}") for n in names], made)
         uids |= {pod["metadata"]["uid"] for _, pod in made}
         # All change the same pod: none of the labels may be lost.
-        patched = together(server, connections, [("PATCH", f"{PODS}/{names[0]}", MERGE, {"metadata": {"labels": {n: "x"}}}) for n in names])
+        patched = together(server, connections,
+                           [("PATCH", f"{PODS}/{names[0]}", MERGE, {"metadata": {"labels": {n: "x"}}}) for n in names])
         written = sorted((pod for _, pod in made + patched), key=lambda pod: int(pod["metadata"]["resourceVersion"]))
         expect(set(written[-1]["metadata"]["labels"]) == set(names), written[-1])
         expect([watch.next()["object"] for _ in written] == written, "the watch shows the responses, in order")
@@ -104,9 +106,11 @@ def case_packed_pods_are_served_whole(server):
         messages = [unwrap(raw(server, f"{PODS}/{n}", Accept=PROTO)[1])[2] for n in names]
         for _ in range(2):
             expect([{"kind": "Pod", "apiVersion": "v1", **pod} for pod in server.call("GET", PODS)[1]["items"]] == pods, "JSON")
-            expect([item for number, item in fields(unwrap(raw(server, PODS, Accept=PROTO)[1])[2]) if number == 2] == messages, "protobuf")
+            expect([item for number, item in fields(unwrap(raw(server, PODS, Accept=PROTO)[1])[2]) if number == 2] == messages,
+                   "protobuf")
             rows = server.call("GET", PODS, headers={"Accept": TABLE})[1]["rows"]
-            expect([(row["cells"][0], row["object"]["metadata"]) for row in rows] == [(n, p["metadata"]) for n, p in zip(names, pods)], rows)
+            expect([(row["cells"][0], row["object"]["metadata"]) for row in rows]
+                   == [(n, p["metadata"]) for n, p in zip(names, pods)], rows)
         rows = server.call("GET", f"{PODS}?includeObject=Object", headers={"Accept": TABLE})[1]["rows"]
         expect([row["object"] for row in rows] == pods, "rows with objects")
         watch = server.watch(f"{PODS}?watch=true", accept=PROTO)
