@@ -1,5 +1,5 @@
 // The frame around all pages, and which page an address shows.
-import { useCallback, useErrorBoundary, useRef } from "preact/hooks";
+import { useCallback, useEffect, useErrorBoundary, useRef } from "preact/hooks";
 import { discover, type Resource, Resources } from "./api/discovery";
 import { type Loaded, useGet, useLoad } from "./api/hooks";
 import { ApiError, codeOf, get, reasonOf, toError } from "./api/http";
@@ -9,6 +9,7 @@ import { Catalog, ListPage, Workloads } from "./pages/lists";
 import { Nodes } from "./pages/Nodes";
 import { Overview } from "./pages/Overview";
 import { Store } from "./pages/Store";
+import { readRoute, setParams } from "./route";
 import { Sidebar } from "./Sidebar";
 import { Empty, Failure, lazy, Loading, Notice } from "./ui/states";
 
@@ -56,6 +57,16 @@ function useResources(path: string): Loaded<Resource[]> {
     return { error: useLoad(load).error, data: known.current };
 }
 
+/** A user without cluster-wide rights starts in the context's namespace. */
+function useOwnNamespace(ns?: string) {
+    useEffect(() => {
+        if (!ns) return;
+        get("/k8s/api/v1/pods?limit=1").catch((error: unknown) => {
+            if (codeOf(error) === 403 && !readRoute().params.ns) setParams({ ns });
+        });
+    }, [ns]);
+}
+
 export function App({ parts }: { parts: string[] }) {
     const path = `/${parts.join("/")}`;
     const info = useGet<Info>("/console/info").data;
@@ -63,6 +74,7 @@ export function App({ parts }: { parts: string[] }) {
     const store = useGet<StoreStatus>("/console/store", path === "/" || path === "/store" ? 2000 : 60_000);
     const hasStore = (useRef(false).current ||= !!store.data);
     const resources = useResources(path);
+    useOwnNamespace(info?.namespace);
     if (reasonOf(version.error) === "ConsoleToken")
         return (
             <main>
@@ -85,6 +97,7 @@ export function App({ parts }: { parts: string[] }) {
                         What you see may be out of date. {version.error?.message}
                     </Notice>
                 )}
+                {codeOf(version.error) === 401 && <Failure error={version.error} />}
                 <Page key={path} parts={parts} resources={resources} store={store} info={info} />
             </main>
         </Resources.Provider>

@@ -31,7 +31,7 @@ function Shortcuts() {
         let previous = "";
         const onKey = (event: KeyboardEvent) => {
             const target = event.target as Element;
-            const typing = target.closest("input, select, textarea, [contenteditable], dialog");
+            const typing = target.closest("input:not([type=checkbox]), select, textarea, [contenteditable], dialog");
             if (
                 event.ctrlKey ||
                 event.metaKey ||

@@ -4,12 +4,15 @@ import { once } from "node:events";
 import fs from "node:fs";
 import http from "node:http";
 import net from "node:net";
+import { test } from "node:test";
 import { mapPaced } from "../src/api/pace";
+import { fromYaml, toJson } from "../src/model/manifest";
 import { scenario } from "./scenario";
 import { apply, deployment, env, kubectl, object, podSpec, until } from "./tools";
 
 interface Kubeconfig {
     clusters: [{ cluster: { server: string } }];
+    contexts: [{ context: { namespace?: string } }];
     users: [{ user: object }];
 }
 
@@ -48,6 +51,35 @@ scenario("edit a Deployment, with a conflict", async ({ ns, k, go, click, write,
     await confirm("Save");
     assert.equal(stored(), "3,7");
 });
+
+test("YAML is read as kubectl reads it", () => {
+    const path = `${env("KUBECONFIG")}.yaml`;
+    const manifest = (values: string) => `{apiVersion: a/v1, kind: K, metadata: {name: a}, x: [${values}]}`;
+    const numbers = "1_000, -0b11, -0644, 0o17, -0X1F, 1_0.5, 089, +1, 1e3, .5, 0x_1, _1, 1_";
+    const text = `---\n${manifest(`${numbers}, y, N, off, !!binary aGk=, !!str 1, 2001-01-01, !!timestamp 2001-01-01`)}`;
+    fs.writeFileSync(path, text);
+    assert.equal(toJson(fromYaml(text)[0]?.x), kubectl(`label --local -f ${path} a=b -o jsonpath={.x}`));
+    assert.throws(() => fromYaml(manifest(".inf")), /no number/);
+});
+
+scenario(
+    "a List is created in part, and an edit outlives its object",
+    async ({ ns, k, go, click, write, see, dialog, confirm }) => {
+        await go(`/create?ns=${ns}`);
+        await write(
+            JSON.stringify({ apiVersion: "v1", kind: "List", items: ["a", "b", "a"].map((name) => object("ConfigMap", name)) }),
+        );
+        await click("Review");
+        await click("Create", dialog);
+        await see("already exists. Created so far: ConfigMap a, ConfigMap b.", dialog);
+        await confirm("Cancel");
+        await go(`/r/configmaps/${ns}/b?tab=yaml`);
+        await click("Edit");
+        await write("typed: text");
+        k("delete configmap b");
+        await see(/does not exist.*typed: text/);
+    },
+);
 
 scenario("scale, restart and delete ask first", async ({ ns, k, go, click, see, dialog, confirm }) => {
     apply(ns, deployment("web", 0, { ...podSpec(), schedulerName: "none" }));
@@ -194,6 +226,16 @@ scenario("a user without rights sees forbidden", async ({ ns, k, page, go, see, 
     await click("Delete", dialog);
     await see(/Forbidden.*cannot delete/, dialog);
     assert.equal(await page.locator("nav a", { hasText: "Store" }).count(), 0);
+
+    await connect(
+        changedKubeconfig(({ users, contexts }) => {
+            users[0].user = { token: k("create token default") };
+            contexts[0].context.namespace = ns;
+        }),
+    );
+    await until(() => page.url().endsWith(`ns=${ns}`));
+    await connect(changedKubeconfig(({ users }) => (users[0].user = { token: "wrong" })));
+    await see("Not authenticated");
 });
 
 scenario("refused without the token and from another origin", async ({ ns, k, page, see, dashboards }) => {

@@ -88,6 +88,17 @@ scenario("what is wrong comes first, with the reason", async ({ ns, go, see, fol
     await see(/Why it is pending.*Insufficient cpu/);
 });
 
+scenario("the overview shows workloads that have no pods", async ({ ns, go, see, card }) => {
+    const labels = { app: "none" };
+    const template = { metadata: { labels }, spec: { ...podSpec(), serviceAccountName: "absent" } };
+    const once = { ...template, spec: { ...podSpec(), schedulerName: "none", restartPolicy: "Never" } };
+    for (const kind of ["StatefulSet", "DaemonSet"])
+        apply(ns, object(kind, "set", { spec: { selector: { matchLabels: labels }, template } }, "apps/v1"));
+    apply(ns, object("Job", "late", { spec: { activeDeadlineSeconds: 1, template: once } }, "batch/v1"));
+    await go(`/?ns=${ns}`);
+    await see(/Job .*deadline.*StatefulSet .*absent.*DaemonSet .*absent/, card("Needs attention"));
+});
+
 scenario(
     "slow: a node's requests, cordon, and a drain within a budget",
     async ({ ns, k, page, go, see, follow, click, confirm, dialog, row }) => {

@@ -4,7 +4,8 @@ import { test } from "node:test";
 import { jsonLines } from "../src/api/http";
 import type { EndpointSlice, KubeEvent, Pod } from "../src/api/types";
 import { quantity } from "../src/model/format";
-import { fromJson, fromYaml, merge, toJson, toYaml } from "../src/model/manifest";
+import { fromJson, fromYaml, toJson, toYaml } from "../src/model/manifest";
+import { merge } from "../src/model/merge";
 import { timeline } from "../src/model/timeline";
 
 test("quantities", () => {
@@ -52,6 +53,30 @@ test("strings survive the editor", () => {
     for (let round = 0; round < 1000; round++) {
         const json = toJson({ apiVersion: "v1", kind: "K", metadata: {}, data: { [text()]: text() } });
         assert.equal(toJson(fromYaml(toYaml(fromJson(json)).replace(/\r\n?/g, "\n"))[0]), json);
+    }
+});
+
+test("all short texts of white space or digits survive the editor", () => {
+    const texts = (letters: string[], length: number): string[] =>
+        length ? ["", ...texts(letters, length - 1).flatMap((text) => letters.map((letter) => text + letter))] : [""];
+    const blanks = texts([" ", "\n", "\t", "a".repeat(20)], 6);
+    const data = [...blanks, ...texts(["0", "1", "_", "X", "o", ".", "e", "-"], 4)].map((text) => ({ text }));
+    assert.deepEqual(fromYaml(toYaml({ apiVersion: "v1", kind: "K", metadata: {}, data }))[0]?.data, data);
+});
+
+test("a merge matches the items of lists by name", () => {
+    const list = (text: string) => text.split(" ").map(([name, value]) => ({ name, value }));
+    for (const [mine, theirs, merged, ...expected] of [
+        ["a2 b1 c1", "a1 b3 c1 d3", "a2 b3 c1 d3"],
+        ["x2 a1 c1", "c1 a1 b1 y3", "x2 c1 a1 y3"],
+        ["c1 b1 a1", "a1 y3 b1 c3", "c3 b1 a1 y3"],
+        ["a1 c1", "a3 b3 c1", "a3 c1", "env[b]"],
+        ["b1 a1 c1", "a1 c1 b1", "b1 a1 c1", "env"],
+        ["a1 a2", "a3", "a1 a2", "env"],
+    ] as const) {
+        const clashes: string[] = [];
+        assert.deepEqual(merge(list("a1 b1 c1"), list(mine), list(theirs), clashes, ".env"), list(merged));
+        assert.deepEqual(clashes, expected);
     }
 });
 

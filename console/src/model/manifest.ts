@@ -1,5 +1,5 @@
 // Objects as YAML. Integers are bigints, because JavaScript's numbers would silently change large ones.
-import { parse, parseAllDocuments, type ScalarTag, stringify, type Tags } from "yaml";
+import { Document, parse, parseAllDocuments, type ScalarTag, type Tags, visit } from "yaml";
 
 type Fields = Record<string, unknown>;
 
@@ -9,27 +9,58 @@ export interface Manifest extends Fields {
     metadata: Fields & { name?: string; namespace?: string };
 }
 
-// kubectl reads these as YAML 1.1 does.
-const OLD_SCALARS: ScalarTag[] = [
-    { tag: "tag:yaml.org,2002:int", default: true, test: /^0[0-7]+$/, resolve: (text) => BigInt(`0o${text}`) },
-    { tag: "tag:yaml.org,2002:bool", default: true, test: /^(yes|Yes|YES|on|On|ON)$/, resolve: () => true },
-    { tag: "tag:yaml.org,2002:bool", default: true, test: /^(no|No|NO|off|Off|OFF)$/, resolve: () => false },
+function integer(text: string) {
+    const value = BigInt(text.replace(/[-+_]/g, "").replace(/^0(?=[0-7]+$)/, "0o"));
+    return text.startsWith("-") ? -value : value;
+}
+
+function notInJson(text: string): never {
+    throw new Error(`JSON has no number ${text}`);
+}
+
+function scalar(type: string, test: RegExp | undefined, resolve: (text: string) => unknown): ScalarTag {
+    return { tag: `tag:yaml.org,2002:${type}`, default: !!test, test, resolve };
+}
+
+// Where kubectl differs from YAML 1.2.
+const customTags = (tags: Tags) => [
+    scalar("int", /^[-+]?(\d[\d_]*|0b_*[01][01_]*|0o_*[0-7][0-7_]*|0x_*[\da-f][\da-f_]*)$/i, integer),
+    scalar("float", /^[-+]?\d[\d_]*\.[\d_]*(e[-+]?\d+)?$/i, (text) => Number(text.replace(/_/g, ""))),
+    scalar("float", /^([-+]?\.(inf|Inf|INF)|\.(nan|NaN|NAN))$/, notInJson),
+    scalar("bool", /^(y|Y|yes|Yes|YES|on|On|ON)$/, () => true),
+    scalar("bool", /^(n|N|no|No|NO|off|Off|OFF)$/, () => false),
+    scalar("binary", undefined, (text) => new TextDecoder().decode(Uint8Array.from(atob(text), (byte) => byte.charCodeAt(0)))),
+    ...tags,
 ];
 
-const isMap = (value: unknown): value is Fields => typeof value === "object" && value !== null && !Array.isArray(value);
+export const isMap = (value: unknown): value is Fields => typeof value === "object" && value !== null && !Array.isArray(value);
 
 export const fromJson = (text: string) => parse(text, { schema: "json", intAsBigInt: true, uniqueKeys: false }) as Manifest;
-export const toYaml = (value: unknown) => stringify(value, { compat: "yaml-1.1", lineWidth: 0, aliasDuplicateObjects: false });
+
+export function toYaml(value: unknown) {
+    const document = new Document(value, { compat: "yaml-1.1", aliasDuplicateObjects: false, customTags });
+    visit(document, {
+        Scalar(_, node) {
+            // In a block, the library loses the spaces of blank lines at either end.
+            if (typeof node.value === "string" && /^\s/.test(node.value)) node.type = "QUOTE_DOUBLE";
+        },
+    });
+    return document.toString({ lineWidth: 0, doubleQuotedMinMultiLineLength: Infinity });
+}
+
+function objectsOf(value: unknown): Manifest[] {
+    if (value === null) return [];
+    if (isMap(value) && String(value.kind).endsWith("List") && Array.isArray(value.items)) return value.items.flatMap(objectsOf);
+    if (!isMap(value) || typeof value.apiVersion !== "string" || typeof value.kind !== "string" || !isMap(value.metadata))
+        throw new Error("An object needs apiVersion, kind and metadata.");
+    return [value as Manifest];
+}
 
 export function fromYaml(text: string) {
-    const options = { intAsBigInt: true, merge: true, stringKeys: true, customTags: (tags: Tags) => [...OLD_SCALARS, ...tags] };
+    const options = { intAsBigInt: true, merge: true, stringKeys: true, resolveKnownTags: false, customTags };
     return parseAllDocuments(text, options).flatMap((document) => {
         if (document.errors[0]) throw document.errors[0];
-        const value: unknown = document.toJS();
-        if (value === null) return [];
-        if (!isMap(value) || typeof value.apiVersion !== "string" || typeof value.kind !== "string" || !isMap(value.metadata))
-            throw new Error("An object needs apiVersion, kind and metadata.");
-        return [value as Manifest];
+        return objectsOf(document.toJS());
     });
 }
 
@@ -55,22 +86,4 @@ export const viewable = ({ apiVersion, kind, metadata, ...rest }: Manifest): Man
 export function editable(object: Manifest, subresources: string[]) {
     const metadata = { ...object.metadata, resourceVersion: undefined, generation: undefined };
     return viewable({ ...object, metadata, status: subresources.includes("status") ? undefined : object.status });
-}
-
-/** A three-way merge. Where both sides changed a value, `mine` wins and its path is added to `clashes`. */
-export function merge(base: unknown, mine: unknown, theirs: unknown, clashes: string[], path = ""): unknown {
-    if (same(mine, base) || same(mine, theirs)) return theirs;
-    if (same(theirs, base)) return mine;
-    if (isMap(mine) && isMap(theirs)) {
-        const field = (map: unknown, key: string) => (isMap(map) && Object.hasOwn(map, key) ? map[key] : undefined);
-        const merged = (key: string) => merge(field(base, key), field(mine, key), field(theirs, key), clashes, `${path}.${key}`);
-        return Object.fromEntries(Object.keys({ ...theirs, ...mine }).map((key) => [key, merged(key)]));
-    }
-    if (Array.isArray(base) && Array.isArray(mine) && Array.isArray(theirs)) {
-        const names = (list: unknown[]) => list.map((item) => isMap(item) && item.name);
-        if (names(base).every(Boolean) && same(names(base), names(mine)) && same(names(base), names(theirs)))
-            return base.map((item, index) => merge(item, mine[index], theirs[index], clashes, `${path}[${index}]`));
-    }
-    clashes.push(path.slice(1));
-    return mine;
 }

@@ -60,6 +60,7 @@ export function drainRule(pod: Pod): { stays?: string; loss?: string } {
     if (pod.metadata.annotations?.["kubernetes.io/config.mirror"] !== undefined) return { stays: "static pod" };
     if (isFinished(pod)) return {};
     if (controller?.kind === "DaemonSet" && controller.apiVersion === "apps/v1") return { stays: "DaemonSet" };
-    if (!controller) return { loss: "no controller will replace it" };
-    return pod.spec.volumes?.some((volume) => volume.emptyDir) ? { loss: "its emptyDir data will be lost" } : {};
+    const hasData = pod.spec.volumes?.some((volume) => volume.emptyDir);
+    const losses = [!controller && "no controller will replace it", hasData && "its emptyDir data will be lost"];
+    return { loss: losses.filter(Boolean).join("; ") || undefined };
 }

@@ -1,6 +1,6 @@
 // One object of any kind, with its tabs.
 import type { FunctionComponent } from "preact";
-import { useState } from "preact/hooks";
+import { useRef, useState } from "preact/hooks";
 import { listPath, PODS, type Resource, titleOf } from "../api/discovery";
 import { useList } from "../api/hooks";
 import type { KubeObject, Row } from "../api/types";
@@ -44,6 +44,9 @@ export function ObjectPage({ resource, namespace, name }: { resource: Resource; 
     };
     const current = Object.keys(tabs).find((title) => title.toLowerCase() === tab) ?? "Summary";
     const Tab = tabs[current];
+    // An edit outlives its object, so that the text can be copied.
+    const last = useRef(object);
+    const shown = (last.current = object ?? (Tab === Yaml ? last.current : undefined));
     const crumbs = (
         <>
             <a href={link(resource.id === "nodes" ? "/nodes" : `/r/${resource.id}`)}>{titleOf(resource)}</a>
@@ -59,7 +62,7 @@ export function ObjectPage({ resource, namespace, name }: { resource: Resource; 
                 {object && <Actions key={object.metadata.uid} resource={resource} object={object} />}
             </Heading>
             <ListState list={list} empty={`This ${resource.kind} does not exist. It may have been deleted.`} />
-            {object && (
+            {shown && (
                 <>
                     <nav class="tabs" aria-label="Tabs">
                         {Object.keys(tabs).map((title) => (
@@ -73,9 +76,9 @@ export function ObjectPage({ resource, namespace, name }: { resource: Resource; 
                         ))}
                     </nav>
                     {Tab ? (
-                        <Tab resource={resource} object={object} />
+                        <Tab resource={resource} object={shown} />
                     ) : (
-                        <Summary resource={resource} object={object} table={table} hidden={hidden} />
+                        <Summary resource={resource} object={shown} table={table} hidden={hidden} />
                     )}
                 </>
             )}

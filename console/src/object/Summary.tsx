@@ -138,7 +138,7 @@ export function Summary({ resource, object, table, hidden }: Subject & { table: 
         <>
             {pod && <Trouble pod={pod} events={events.items} />}
             <div class="columns">
-                {pod && <Timeline pod={pod} events={events.items} />}
+                {pod && <Timeline pod={pod} events={events} />}
                 {node && (
                     <Card title="Resources">
                         <NodeResources node={node} />

@@ -1,6 +1,7 @@
 import { useContext, useState } from "preact/hooks";
 import { findKind, listPath, type Resource, Resources } from "../api/discovery";
 import { useTask } from "../api/hooks";
+import { toError } from "../api/http";
 import { editable, fromYaml, type Manifest, toYaml } from "../model/manifest";
 import { type Preview, Review, useLeaveWarning, write } from "../object/Review";
 import { objectLink, useParams } from "../route";
@@ -45,7 +46,10 @@ export function Create({ fallbackNamespace }: { fallbackNamespace: string }) {
         const save = async () => {
             // A retry continues with the object that failed.
             for (const object of objects.slice(links.length)) {
-                const { resource, result } = await post(object, false);
+                const { resource, result } = await post(object, false).catch((error: unknown) => {
+                    const created = objects.slice(0, links.length).map(({ kind, metadata }) => `${kind} ${metadata.name ?? ""}`);
+                    throw created.length ? new Error(`${toError(error).message}. Created so far: ${created.join(", ")}.`) : error;
+                });
                 links.push(objectLink(resource.id, { name: "", ...result.metadata }));
             }
             location.hash = links[0] ?? "";

@@ -22,7 +22,13 @@ interface Problem {
     href?: () => string;
 }
 
-const DEPLOYMENTS = { apiVersion: "apps/v1", plural: "deployments", namespaced: true };
+interface Workload extends KubeObject {
+    spec?: { replicas?: number };
+    status?: KubeObject["status"] & { replicas?: number; desiredNumberScheduled?: number; currentNumberScheduled?: number };
+}
+
+const useWorkloads = (apiVersion: string, plural: string) =>
+    useList<Workload>({ path: listPath({ apiVersion, plural, namespaced: true }, useParams().ns) });
 
 const failing = (components: Component[] = []) =>
     components
@@ -101,22 +107,46 @@ function podProblems(pods: List<Row>) {
     });
 }
 
+function LastWarning({ object: { metadata } }: { object: KubeObject }) {
+    const path = listPath({ ...PODS, plural: "events" }, metadata.namespace);
+    const { items } = useList<KubeEvent>({ path, fields: `involvedObject.uid=${metadata.uid},type=Warning` });
+    return <>{items.at(-1)?.message ?? "Some of its pods have not been created."}</>;
+}
+
+/** These kinds have no condition for pods that cannot be created. */
+function missingPods(kind: string, id: string, objects: Workload[]) {
+    return objects.flatMap((object): Problem[] => {
+        const wanted = object.spec?.replicas ?? object.status?.desiredNumberScheduled ?? 0;
+        const present = object.status?.replicas ?? object.status?.currentNumberScheduled ?? 0;
+        if (present >= wanted || object.metadata.deletionTimestamp) return [];
+        const href = () => objectLink(id, object.metadata);
+        const reason = <LastWarning object={object} />;
+        return [{ subject: `${kind} ${keyOf(object)}`, status: `${present}/${wanted} pods`, tone: "warn", reason, href }];
+    });
+}
+
 export function Problems({ store, control, agents, nodes, pods }: Architecture & { nodes: List<KubeNode>; pods: List<Row> }) {
-    const deployments = useList({ path: listPath(DEPLOYMENTS, useParams().ns) });
+    const deployments = useWorkloads("apps/v1", "deployments");
+    const statefulsets = useWorkloads("apps/v1", "statefulsets");
+    const daemonsets = useWorkloads("apps/v1", "daemonsets");
+    const jobs = useWorkloads("batch/v1", "jobs");
+    const lists = { nodes, deployments, statefulsets, daemonsets, jobs, pods };
     const [limit, setLimit] = useState(5);
     const problems = [
         ...storeProblems(store),
         ...[control, ...(agents?.values() ?? [])].flatMap(({ data }) => failing(data?.components)),
         ...badConditions("Node", "nodes", nodes.items),
         ...badConditions("Deployment", "deployments.apps", deployments.items, "Available"), // its pods explain that better
+        ...badConditions("Job", "jobs.batch", jobs.items),
+        ...missingPods("StatefulSet", "statefulsets.apps", statefulsets.items),
+        ...missingPods("DaemonSet", "daemonsets.apps", daemonsets.items),
         ...podProblems(pods),
     ].sort((a, b) => Number(b.tone === "bad") - Number(a.tone === "bad"));
-    const sources: Record<string, { error?: Error; truncated?: boolean }> = { components: control, nodes, deployments, pods };
+    const sources: Record<string, { error?: Error; truncated?: boolean }> = { components: control, ...lists };
     const gaps = Object.entries(sources).flatMap(([name, { error, truncated }]) =>
         error ? `${name} (${codeOf(error) === 403 ? "forbidden" : "unavailable"})` : truncated ? `some ${name} (too many)` : [],
     );
-    const loading =
-        nodes.loading || pods.loading || deployments.loading || !control.data || !agents || !(store.data ?? store.error);
+    const loading = Object.values(lists).some((list) => list.loading) || !control.data || !agents || !(store.data ?? store.error);
     if (!problems.length && !gaps.length)
         return <Notice tone={loading ? "plain" : "good"} title={loading ? "Checking…" : "No problems found"} />;
     const more = problems.length > limit && (

@@ -12,9 +12,9 @@ import { Empty } from "../ui/states";
 import { Tree, WORKLOADS } from "../ui/Tree";
 
 export function ListPage({ resource }: { resource: Resource }) {
-    const { ns, labels } = useParams();
+    const { ns, labels, q } = useParams();
     const list = useList<Row>({ path: listPath(resource, ns), form: "table", labels });
-    const total = list.items.length > 0 && <Badge text={count(list.items.length) + (list.loading ? "…" : "")} />;
+    const total = list.items.length > 0 && <Badge text={count(list.items.length) + (list.loading ? "…" : q ? " in total" : "")} />;
     return (
         <>
             <Heading title={titleOf(resource)} badge={total}>

@@ -1,5 +1,6 @@
 // The parts of the summary that only a pod has.
 import { listPath } from "../api/discovery";
+import type { List } from "../api/follow";
 import { useList } from "../api/hooks";
 import type { EndpointSlice, KubeEvent, Pod } from "../api/types";
 import { clock, duration } from "../model/format";
@@ -27,9 +28,10 @@ export function Trouble({ pod, events }: Props) {
     ) : null;
 }
 
-export function Timeline({ pod, events }: Props) {
+export function Timeline({ pod, events }: { pod: Pod; events: List<KubeEvent> }) {
     const slices = useList<EndpointSlice>({ path: listPath(SLICES, pod.metadata.namespace) });
-    const steps = timeline(pod, events, slices.items);
+    const steps = timeline(pod, events.items, slices.items);
+    const missing = (events.error ?? slices.error) ? "unknown" : events.loading || slices.loading ? "…" : "no record";
     const latest = (end?: number) => Math.max(...steps.slice(0, end).map((step) => step.at ?? 0));
     const start = latest(1);
     const percent = (seconds: number) => `${(100 * Math.max(0, seconds)) / Math.max(1, latest() - start)}%`;
@@ -39,7 +41,7 @@ export function Timeline({ pod, events }: Props) {
             <ol class="timeline">
                 {steps.map(({ name, done, at, detail }, index) => {
                     const from = latest(index || 1);
-                    const untimed = done ? "no record" : index === waiting ? "waiting" : "";
+                    const untimed = done ? missing : index === waiting ? "waiting" : "";
                     return (
                         <li key={name} class={done ? "good" : index === waiting ? "warn" : "plain"}>
                             <i class="dot" />
