@@ -75,7 +75,8 @@ export function App({ parts }: { parts: string[] }) {
     const hasStore = (useRef(false).current ||= !!store.data);
     const resources = useResources(path);
     useOwnNamespace(info?.namespace);
-    if (reasonOf(version.error) === "ConsoleToken")
+    const needsToken = reasonOf(version.error) === "ConsoleToken";
+    if (needsToken && !version.data)
         return (
             <main>
                 <Empty>
@@ -87,17 +88,18 @@ export function App({ parts }: { parts: string[] }) {
                 </Empty>
             </main>
         );
-    const lost = [0, 502].includes(codeOf(version.error) ?? -1);
+    const lost = needsToken || [0, 502].includes(codeOf(version.error) ?? -1);
     return (
         <Resources.Provider value={resources.data ?? []}>
             <Sidebar path={path} info={info} version={version.data?.gitVersion} hasStore={hasStore} connected={!lost} />
             <main tabIndex={-1} class={lost ? "stale" : ""}>
                 {lost && (
                     <Notice tone="bad" title="Disconnected">
-                        What you see may be out of date. {version.error?.message}
+                        What you see may be out of date.{" "}
+                        {needsToken ? "Open the new address of keelson dashboard in another tab." : version.error?.message}
                     </Notice>
                 )}
-                {codeOf(version.error) === 401 && <Failure error={version.error} />}
+                {!lost && codeOf(version.error) === 401 && <Failure error={version.error} />}
                 <Page key={path} parts={parts} resources={resources} store={store} info={info} />
             </main>
         </Resources.Provider>

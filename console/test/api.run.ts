@@ -67,7 +67,11 @@ scenario(
     async ({ ns, k, go, click, write, see, dialog, confirm }) => {
         await go(`/create?ns=${ns}`);
         await write(
-            JSON.stringify({ apiVersion: "v1", kind: "List", items: ["a", "b", "a"].map((name) => object("ConfigMap", name)) }),
+            JSON.stringify({
+                apiVersion: "v1",
+                kind: "List",
+                items: ["a", "b", "a"].map((name) => object("ConfigMap", "", { metadata: { name, resourceVersion: "1" } })),
+            }),
         );
         await click("Review");
         await click("Create", dialog);
@@ -199,7 +203,7 @@ scenario("names with special characters", async ({ ns, go, see, follow }) => {
     await see(`name: ${name}`);
 });
 
-scenario("a Secret is hidden until asked for", async ({ ns, page, go, see, click, follow, card }) => {
+scenario("a Secret is hidden until asked for", async ({ ns, page, go, see, click, write, follow, card }) => {
     apply(ns, object("Secret", "login", { stringData: { password: "swordfish" } }));
     await go(`/r/secrets/${ns}/login`);
     await see("last-applied-configuration");
@@ -210,6 +214,14 @@ scenario("a Secret is hidden until asked for", async ({ ns, page, go, see, click
     await see("password: c3dvcmRmaXNo");
     await follow("Summary");
     await see("swordfish", card("Data"));
+
+    await follow("YAML");
+    await click("Edit");
+    await write("typed: text");
+    await page.evaluate(() => localStorage.setItem("token", "outdated"));
+    await see(/Open the new address.*typed: text/);
+    await Promise.all([page.waitForEvent("dialog").then((question) => question.dismiss()), click("Hide values")]);
+    await see(/Hide values.*typed: text/);
 });
 
 scenario("a user without rights sees forbidden", async ({ ns, k, page, go, see, click, dialog, connect }) => {
@@ -294,5 +306,5 @@ scenario("disconnected, then up to date again", async ({ ns, k, page, go, see, g
     assert.equal(await row("before").count(), 0);
     await gone(page.getByRole("alert"));
     await dashboards[1]?.stop();
-    await see("Is keelson dashboard still running?");
+    await see("Is keelson dashboard still running");
 });

@@ -17,7 +17,7 @@ export class ApiError extends Error {
 export const codeOf = (error: unknown) => (error instanceof ApiError ? error.code : undefined);
 export const reasonOf = (error: unknown) => (error instanceof ApiError ? error.reason : undefined);
 export const toError = (error: unknown) => (error instanceof Error ? error : new Error(String(error)));
-const noResponse = () => new ApiError(0, "", "No response. Is keelson dashboard still running?");
+const noResponse = () => new ApiError(0, "", "No response. Is keelson dashboard still running, and does the API server respond?");
 const token = () => localStorage.getItem("token") ?? "";
 
 function failure(code: number, body: string) {

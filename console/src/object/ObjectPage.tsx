@@ -57,7 +57,9 @@ export function ObjectPage({ resource, namespace, name }: { resource: Resource; 
         <>
             <Heading title={name} above={crumbs} badge={table.items[0] && <Badge text={rowStatus(table, table.items[0])} />}>
                 {resource.id === "secrets" && (
-                    <button onClick={() => setHidden(!hidden)}>{hidden ? "Reveal values" : "Hide values"}</button>
+                    <button data-leaves onClick={() => setHidden(!hidden)}>
+                        {hidden ? "Reveal values" : "Hide values"}
+                    </button>
                 )}
                 {object && <Actions key={object.metadata.uid} resource={resource} object={object} />}
             </Heading>

@@ -25,9 +25,11 @@ export function useLeaveWarning(unsaved: boolean) {
         if (!unsaved) return;
         const abort = new AbortController();
         const onClick = (event: Event) => {
-            if ((event.target as Element).closest("a") && !confirm("Discard your changes?")) event.preventDefault();
+            if (!(event.target as Element).closest("a, [data-leaves]") || confirm("Discard your changes?")) return;
+            event.preventDefault();
+            event.stopPropagation();
         };
-        addEventListener("click", onClick, { signal: abort.signal });
+        addEventListener("click", onClick, { capture: true, signal: abort.signal });
         addEventListener("beforeunload", (event) => event.preventDefault(), { signal: abort.signal });
         return () => abort.abort();
     }, [unsaved]);

@@ -34,7 +34,8 @@ export function Create({ fallbackNamespace }: { fallbackNamespace: string }) {
         const resource = findKind(resources, object);
         if (!resource) throw new Error(`This cluster has no kind ${object.kind} in ${object.apiVersion}.`);
         const path = listPath({ ...resource, apiVersion: object.apiVersion }, object.metadata.namespace ?? ns);
-        return { resource, ...(await write("POST", path, object, dryRun)) };
+        const metadata = { ...object.metadata, resourceVersion: undefined }; // as kubectl create does
+        return { resource, ...(await write("POST", path, { ...object, metadata }, dryRun)) };
     }
 
     async function review() {
