@@ -184,6 +184,25 @@ tls_set_up_peer(SSL_CTX *ctx, const struct tls_options *o, bool server, struct k
     return err;
 }
 
+/* The order of Go's servers: AES-128 encrypts a large list a fifth faster than AES-256. Suites that
+ * the system's OpenSSL configuration has chosen stay as they are. */
+static void tls_prefer_aes128(SSL_CTX *ctx)
+{
+    static const uint32_t defaults[] = {TLS1_3_CK_AES_256_GCM_SHA384,
+                                        TLS1_3_CK_CHACHA20_POLY1305_SHA256,
+                                        TLS1_3_CK_AES_128_GCM_SHA256};
+
+    for (int i = 0; i < 3; i++) {
+        const SSL_CIPHER *suite = sk_SSL_CIPHER_value(SSL_CTX_get_ciphers(ctx), i);
+
+        if (suite == NULL || SSL_CIPHER_get_id(suite) != defaults[i]) {
+            return;
+        }
+    }
+    (void)SSL_CTX_set_ciphersuites(
+        ctx, "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256");
+}
+
 /* Reads the files. What was there stays after a failure; sessions in use hold references of their
  * own. */
 static int tls_build(struct tls_context *t, struct kvs_error *error)
@@ -201,10 +220,8 @@ static int tls_build(struct tls_context *t, struct kvs_error *error)
     (void)SSL_CTX_set_mode(ctx, SSL_MODE_RELEASE_BUFFERS | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
     (void)SSL_CTX_set_options(ctx, SSL_OP_NO_COMPRESSION | SSL_OP_NO_RENEGOTIATION |
                                        SSL_OP_CIPHER_SERVER_PREFERENCE);
-    /* The order of Go's servers. AES-128 encrypts a large list a fifth faster than AES-256. */
     if (t->server && o->policy != NULL) {
-        (void)SSL_CTX_set_ciphersuites(
-            ctx, "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256");
+        tls_prefer_aes128(ctx);
     }
     if (!tls_set_versions(ctx, o)) {
         err = tls_error(error, "TLS versions", NULL);

@@ -8,6 +8,7 @@ import socket
 import ssl
 import struct
 import subprocess
+from unittest import mock
 
 from cases_api import expect
 from cases_auth import alice
@@ -156,6 +157,17 @@ def case_upstream_installer_flags(server):
     check_tokens(server)
     check_tls(server)
     check_apis(server)
+
+
+def case_installer_system_cipher_suites(server):
+    context = ssl.create_default_context(cafile=f"{server.pki}/ca.crt")
+    strong = "TLS_AES_256_GCM_SHA384"
+    policy = f"openssl_conf = a\n[a]\nssl_conf = b\n[b]\nsystem_default = c\n[c]\nCiphersuites = {strong}\n"
+    for text, suite in (("", "TLS_AES_128_GCM_SHA256"), (policy, strong)):
+        with mock.patch.dict(os.environ, OPENSSL_CONF=write(f"{server.folder}/openssl.cnf", text)):
+            restart(server)
+        with context.wrap_socket(socket.create_connection(("127.0.0.1", server.port)), server_hostname="127.0.0.1") as tls:
+            expect(tls.cipher()[0] == suite, tls.cipher())
 
 
 def case_installer_store_and_logs(server):
