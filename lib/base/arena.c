@@ -7,6 +7,8 @@
 #include "base/alloc.h"
 #include "base/assert.h"
 
+/* Many arenas live long and hold one selector, so chunks begin small. */
+#define ARENA_FIRST_BYTES 256
 #define ARENA_CHUNK_BYTES 4096
 
 struct arena_chunk {
@@ -27,7 +29,7 @@ static void arena_free_chunk(struct arena_chunk *chunk)
 
 void arena_init(struct arena *a, size_t max_bytes)
 {
-    *a = (struct arena){.max_bytes = max_bytes, .chunk_bytes = ARENA_CHUNK_BYTES};
+    *a = (struct arena){.max_bytes = max_bytes, .chunk_bytes = ARENA_FIRST_BYTES};
 }
 
 void arena_set_chunk(struct arena *a, size_t chunk_bytes)
@@ -95,6 +97,9 @@ static bool arena_grow(struct arena *a, size_t size)
     a->chunks = chunk;
     a->at = (char *)chunk->data;
     a->end = a->at + want;
+    if (a->chunk_bytes < ARENA_CHUNK_BYTES) {
+        a->chunk_bytes *= 4;
+    }
     return true;
 }
 

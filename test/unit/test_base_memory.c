@@ -133,6 +133,24 @@ static void test_arena_is_reused_after_reset(void **state)
     counting_end(&c);
 }
 
+static void test_arena_begins_small(void **state)
+{
+    struct counting c;
+    struct arena a;
+
+    (void)state;
+    counting_begin(&c, 0);
+    arena_init(&a, 0);
+    assert_non_null(arena_alloc(&a, 64));
+    assert_true(a.end - a.at < 256);
+    for (int i = 0; i < 128; i++) {
+        assert_non_null(arena_alloc(&a, 64));
+    }
+    assert_int_equal(c.calls, 4);
+    arena_fini(&a);
+    counting_end(&c);
+}
+
 /* The last does not fit into one piece. */
 static void test_arena_grows_by_huge_pages(void **state)
 {
@@ -331,6 +349,7 @@ int main(void)
         cmocka_unit_test(test_arena_copies_nothing_into_something),
         cmocka_unit_test(test_arena_keeps_its_limit),
         cmocka_unit_test(test_arena_is_reused_after_reset),
+        cmocka_unit_test(test_arena_begins_small),
         cmocka_unit_test(test_arena_grows_by_huge_pages),
         cmocka_unit_test(test_arena_survives_every_failed_allocation),
         cmocka_unit_test(test_buf_appends_and_consumes),
