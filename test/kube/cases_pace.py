@@ -94,14 +94,17 @@ def case_workers_do_most_of_the_work(server):
                                         ("POST", f"{WIDGETS}?dryRun=All", widget("w", [1] * 300), None),
                                         ("GET", f"{CONFIGMAPS}/b", None, yaml),
                                         ("GET", CONFIGMAPS, None, yaml)):
-        with contextlib.closing(server.connect()) as connection:
-            connection.request("GET", WIDGETS)
-            connection.getresponse().read()
-            before = cpu_ns(server)
-            connection.request(method, path, body and json.dumps(body), headers or {})
-            answer = connection.getresponse()
-            text = answer.read()
-        loop, others = (b - a for a, b in zip(before, cpu_ns(server)))
+        used = []
+        for _ in range(3):  # with sanitizers, the loop's occasional other work can outweigh a request
+            with contextlib.closing(server.connect()) as connection:
+                connection.request("GET", WIDGETS)
+                connection.getresponse().read()
+                before = cpu_ns(server)
+                connection.request(method, path, body and json.dumps(body), headers or {})
+                answer = connection.getresponse()
+                text = answer.read()
+            used.append([b - a for a, b in zip(before, cpu_ns(server))])
+        loop, others = map(min, zip(*used))
         expect(answer.status in (200, 201) and loop < others, (path, answer.status, loop, others))
         expect(not headers or text.count(b"k4e1f: ") == 2, "the last label and its managed field")
     with sockets(server, 1) as (raw,):  # the client leaves while a worker has an item of its list
