@@ -21,7 +21,7 @@ struct sched_plan {
     struct list node; /* in sched.plans, the one used last in front */
     struct sched_class *class;
     uint64_t epoch;
-    uint64_t offset; /* raising it above every `changed` invalidates all entries */
+    uint64_t offset;         /* raising it above every `changed` invalidates all entries */
     struct sched_shared *at; /* by slot */
     size_t n;
 };

@@ -221,7 +221,7 @@ void csi_driver_warn(const struct kube_change *change, yyjson_mut_val *object, s
         (before == NULL || !kube_json_equal(tokens, before))) {
         warn_say(out,
                  "spec." SECRET_TOKENS " is unset; if supported by this CSI driver, set to true to "
-                                       "prevent possible logging of tokens in volume attributes");
+                 "prevent possible logging of tokens in volume attributes");
     }
 }
 
