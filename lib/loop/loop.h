@@ -66,7 +66,7 @@ struct loop_hook {
     void (*fn)(struct loop_hook *h);
 };
 
-/* Registers; hooks of one phase run in order of registration. Not from a hook. */
+/* Registers; hooks of one phase run in order of registration. Also from a hook. */
 void loop_hook_init(struct loop *l,
                     struct loop_hook *h,
                     enum loop_phase phase,
