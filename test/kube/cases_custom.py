@@ -420,3 +420,22 @@ def case_custom_definitions_are_not_endless(server):
         "items": {"type": "object", "required": keys, "properties": {"k0": {"type": "string"}}}}}}
     refused(server.call("POST", DEFINITIONS, definition(versions=[{**VERSION, "schema": {"openAPIV3Schema": schema}}])), 422,
             "Invalid", "x-kubernetes-list-map-keys: Too many: 50000")
+
+
+def case_custom_collection_is_deleted_after_a_restart(server):
+    """No request has loaded the resource's cache yet."""
+    path = "/apis/example.com/v1/namespaces/default/widgets"
+    define(server, definition())
+    names = [f"w{i:04}" for i in range(1200)]  # more than one page of the store
+    connection = server.connect()
+    for name in names:
+        body = {"apiVersion": "example.com/v1", "kind": "Widget", "metadata": {"name": name}}
+        connection.request("POST", path, json.dumps(body), {"Content-Type": "application/json"})
+        response = connection.getresponse()
+        expect(response.status == 201, response.read())
+    connection.close()
+    server.stop()
+    server.start()
+    code, deleted = server.call("DELETE", path)
+    expect(code == 200 and [one["metadata"]["name"] for one in deleted["items"]] == names, len(deleted["items"]))
+    expect(server.call("GET", path)[1]["items"] == [], "none is left")

@@ -291,8 +291,9 @@ static int collection_find(struct collection *c, struct kube_cache *cache)
     struct kube_request *q = c->request;
     int err;
 
-    /* Events have their own feed, which a refresh does not wait for. */
-    if (cache == NULL || kube_resource_is_event(cache->resource)) {
+    /* Events and custom resources have their own feeds, which a refresh does not wait for. */
+    if (cache == NULL || cache->resource->custom != NULL ||
+        kube_resource_is_event(cache->resource)) {
         c->page = (struct kube_page){.cb = collection_read,
                                      .registry = q->registry,
                                      .resource = q->route->resource,
