@@ -29,7 +29,7 @@ static void arena_free_chunk(struct arena_chunk *chunk)
 
 void arena_init(struct arena *a, size_t max_bytes)
 {
-    *a = (struct arena){.max_bytes = max_bytes, .chunk_bytes = ARENA_FIRST_BYTES};
+    *a = (struct arena){.max_bytes = max_bytes};
 }
 
 void arena_set_chunk(struct arena *a, size_t chunk_bytes)
@@ -72,9 +72,20 @@ void arena_reset(struct arena *a)
     a->was_full = false;
 }
 
+static size_t arena_next_chunk(const struct arena *a)
+{
+    if (a->chunk_bytes > 0) {
+        return a->chunk_bytes;
+    }
+    if (a->chunks == NULL) {
+        return ARENA_FIRST_BYTES;
+    }
+    return a->chunks->size < ARENA_CHUNK_BYTES / 4 ? 4 * a->chunks->size : ARENA_CHUNK_BYTES;
+}
+
 static bool arena_grow(struct arena *a, size_t size)
 {
-    size_t want = size > a->chunk_bytes ? size : a->chunk_bytes;
+    size_t want = size > arena_next_chunk(a) ? size : arena_next_chunk(a);
     struct arena_chunk *chunk;
     size_t bulk = 0;
 
@@ -97,9 +108,6 @@ static bool arena_grow(struct arena *a, size_t size)
     a->chunks = chunk;
     a->at = (char *)chunk->data;
     a->end = a->at + want;
-    if (a->chunk_bytes < ARENA_CHUNK_BYTES) {
-        a->chunk_bytes *= 4;
-    }
     return true;
 }
 

@@ -18,7 +18,7 @@ struct arena {
     size_t used_bytes;  /* handed out since init or reset */
     size_t max_bytes;   /* 0: no limit */
     bool was_full;      /* something was refused because of that limit, not for lack of memory */
-    size_t chunk_bytes; /* least size of the next chunk */
+    size_t chunk_bytes; /* least size of the next chunk; 0: it grows with the arena */
 };
 
 /* `max_bytes` bounds what may be handed out; 0 for no bound. Allocates nothing yet. */

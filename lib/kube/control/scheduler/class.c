@@ -84,6 +84,8 @@ int sched_class_key(yyjson_mut_val *pod, struct buf *to)
 
 /* ---- classes ---- */
 
+enum { CLASS_CHUNK_BYTES = 256 }; /* there is a class for each workload */
+
 static struct sched_class *class_find(struct sched *s, uint64_t hash, struct kvs_view key)
 {
     struct sched_class *class = map_get(&s->classes, hash);
@@ -101,6 +103,7 @@ static struct sched_class *class_new(void)
     if (class != NULL) {
         class->refs = 1;
         arena_init(&class->arena, 0);
+        arena_set_chunk(&class->arena, CLASS_CHUNK_BYTES);
         list_init(&class->in_namespace);
         list_init(&class->pods);
         list_init(&class->in_blocked);
