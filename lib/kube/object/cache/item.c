@@ -118,11 +118,18 @@ static int item_encode(const struct kube_resource *r,
 
 /* --- labels and fields ------------------------------------------------------------------------ */
 
+/* What field selectors may name. A cluster has many items, so this is compact. */
+struct kube_item_fields {
+    const struct kube_selectable *table;
+    uint32_t at[]; /* value i lies between at[i] and at[i + 1], from the start of this struct */
+};
+
 /* What is about to become pairs: views into the parsed document. */
 struct item_facts {
     struct kube_label *labels;
     size_t n_labels;
-    struct kube_label fields[KUBE_SELECTABLES_MAX];
+    const struct kube_selectable *table;
+    struct kvs_view fields[KUBE_SELECTABLES_MAX];
     char numbers[KUBE_SELECTABLES_MAX][REVISION_TEXT_MAX];
     size_t n_fields;
     struct kvs_view uid;
@@ -192,17 +199,16 @@ static void item_find_fields(const struct kube_resource *r, yyjson_val *root, st
 {
     const struct kube_selectable *table = kube_selectables(r);
 
-    for (; table->name != NULL; table++) {
+    for (f->table = table; table->name != NULL; table++) {
         yyjson_val *value = item_walk(root, table->path == NULL ? table->name : table->path);
-        struct kube_label *pair = &f->fields[f->n_fields];
+        struct kvs_view *text = &f->fields[f->n_fields];
 
         kvs_assert(f->n_fields < KUBE_SELECTABLES_MAX);
-        pair->key = view_str(table->name); /* static: not copied */
         if (table->second != NULL && yyjson_get_len(value) == 0) {
             value = item_walk(root, table->second);
         }
-        pair->value = item_text_of(value, table->absent, f->numbers[f->n_fields]);
-        f->text_bytes += pair->value.len;
+        *text = item_text_of(value, table->absent, f->numbers[f->n_fields]);
+        f->text_bytes += text->len;
         f->n_fields++;
     }
 }
@@ -295,12 +301,30 @@ static void item_keep_owners(struct kube_item *item,
     }
 }
 
+/* Returns the end of their text. */
+static char *item_keep_fields(struct kube_item_fields *to, const struct item_facts *f)
+{
+    char *text = (char *)&to->at[f->n_fields + 1];
+
+    to->table = f->table;
+    to->at[0] = (uint32_t)(text - (char *)to);
+    for (size_t i = 0; i < f->n_fields; i++) {
+        to->at[i + 1] = to->at[i] + (uint32_t)item_keep(&text, f->fields[i]).len;
+    }
+    return text;
+}
+
 static struct kube_item *item_build(struct kvs_view key, const struct item_facts *f)
 {
-    size_t pairs = f->n_labels + f->n_fields;
-    size_t table_bytes =
-        pairs * sizeof(struct kube_label) + f->n_owners * sizeof(struct kube_item_owner);
+    bool has_only_controller =
+        f->n_owners == 1 &&
+        yyjson_is_true(yyjson_obj_get(yyjson_arr_get_first(f->owners), "controller"));
+    size_t n_owners = has_only_controller ? 0 : f->n_owners;
+    size_t table_bytes = f->n_labels * sizeof(struct kube_label) +
+                         n_owners * sizeof(struct kube_item_owner) +
+                         sizeof(struct kube_item_fields) + (f->n_fields + 1) * sizeof(uint32_t);
     struct kube_item *item = kvs_malloc(sizeof *item + table_bytes + key.len + f->text_bytes);
+    struct kube_item_fields *fields;
     struct kube_item_owner *owners;
     struct kube_label *pair;
     char *text;
@@ -310,23 +334,18 @@ static struct kube_item *item_build(struct kvs_view key, const struct item_facts
     }
     *item = (struct kube_item){.refs = 1, .is_deleting = f->is_deleting, .is_ready = f->is_ready};
     pair = (struct kube_label *)(item + 1);
-    owners = (struct kube_item_owner *)(pair + pairs);
-    text = (char *)(owners + f->n_owners);
+    owners = (struct kube_item_owner *)(pair + f->n_labels);
+    fields = (struct kube_item_fields *)(owners + n_owners);
+    text = item_keep_fields(fields, f);
+    item->fields = fields;
     item->key = item_keep(&text, key);
     item->uid = item_keep(&text, f->uid);
-    item_keep_owners(item, owners, f->owners, &text);
+    item_keep_owners(item, has_only_controller ? &item->owner : owners, f->owners, &text);
     item->labels = pair;
     item->n_labels = f->n_labels;
     for (size_t i = 0; i < f->n_labels; i++) {
         pair->key = item_keep(&text, f->labels[i].key);
         pair->value = item_keep(&text, f->labels[i].value);
-        pair++;
-    }
-    item->fields = pair;
-    item->n_fields = f->n_fields;
-    for (size_t i = 0; i < f->n_fields; i++) {
-        pair->key = f->fields[i].key;
-        pair->value = item_keep(&text, f->fields[i].value);
         pair++;
     }
     return item;
@@ -598,9 +617,11 @@ bool kube_item_label(const struct kube_item *item, struct kvs_view name, struct 
 
 bool kube_item_field(const struct kube_item *item, struct kvs_view name, struct kvs_view *ret_value)
 {
-    for (size_t i = 0; i < item->n_fields; i++) {
-        if (view_equal(item->fields[i].key, name)) {
-            *ret_value = item->fields[i].value;
+    const struct kube_item_fields *f = item->fields;
+
+    for (size_t i = 0; f->table[i].name != NULL; i++) {
+        if (view_equal_str(name, f->table[i].name)) {
+            *ret_value = view_make((const char *)f + f->at[i], f->at[i + 1] - f->at[i]);
             return true;
         }
     }

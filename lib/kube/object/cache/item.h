@@ -44,8 +44,7 @@ struct kube_item {
     struct kube_item_shape *shapes;  /* of a custom resource: those that somebody has asked for */
     const struct kube_label *labels; /* in order of their names */
     size_t n_labels;
-    const struct kube_label *fields; /* what field selectors may name: selectable.h */
-    size_t n_fields;
+    const struct kube_item_fields *fields; /* kube_item_field */
     struct kvs_view uid;
     const struct kube_item_owner *owners; /* in the object's order */
     size_t n_owners;
