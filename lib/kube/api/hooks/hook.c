@@ -184,8 +184,7 @@ static bool run_ask_next(struct hook_run *run)
     return false;
 }
 
-/* Looks up the labels of the object's namespace. The cache owns them, so repeat after each wait. */
-static void run_find_namespace(struct hook_run *run)
+void hook_run_find_namespace(struct hook_run *run)
 {
     const struct kube_cache *namespaces = kube_registry_cache(
         run->hooks->api->registry,
@@ -287,7 +286,7 @@ run_new(struct api_hooks *hooks, struct kube_request *q, enum kube_hook_stage st
         .old = q->old};
     kube_status_init(&run->status);
     run->err = run->turns == NULL ? KVS_E_NOMEM : 0;
-    run_find_namespace(run);
+    hook_run_find_namespace(run);
     return run;
 }
 
@@ -320,14 +319,18 @@ static int run_prepare(struct hook_run *run)
 /* Policies come first, since they cost no round trip. */
 static int run_validate(struct hook_run *run)
 {
-    struct kube_api *api = run->hooks->api;
+    struct api_policies *policies = run->hooks->api->policies;
+    bool judges = hook_run_is_well(run) && !run->is_judged && api_policies_exist(policies);
 
-    if (hook_run_await_params(run, api->policies) == KUBE_HOOK_WAITS ||
-        run_prepare(run) == KUBE_HOOK_WAITS) {
+    if (judges && (hook_run_batch(run, hook_run_judge_in_batch) ||
+                   hook_run_await_params(run, policies) == KUBE_HOOK_WAITS)) {
         return KUBE_HOOK_WAITS;
     }
-    if (hook_run_is_well(run) && api_policies_exist(api->policies)) {
-        run->err = api_policies_judge(api->policies, run->q, &run->request);
+    if (hook_run_is_well(run) && run_prepare(run) == KUBE_HOOK_WAITS) {
+        return KUBE_HOOK_WAITS;
+    }
+    if (judges && hook_run_is_well(run)) {
+        run->err = api_policies_judge(policies, run->q, &run->request);
     }
     if (hook_run_is_well(run)) {
         run_ask_all(run);
@@ -371,7 +374,7 @@ static int run_mutate(struct hook_run *run)
 
 static int run_begin(struct hook_run *run)
 {
-    run_find_namespace(run);
+    hook_run_find_namespace(run);
     return run->stage == KUBE_HOOK_VALIDATE ? run_validate(run) : run_mutate(run);
 }
 

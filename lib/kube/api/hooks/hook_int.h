@@ -58,7 +58,18 @@ struct policy_pass {
     size_t n_turns;
     size_t next;
     const struct kube_resource *wanted; /* the version that the next turn needs; NULL: none */
-    yyjson_mut_val *again; /* by binding: the parameters that are due in the second pass */
+    yyjson_mut_val *again;  /* by binding: the parameters that are due in the second pass */
+    yyjson_mut_val *result; /* of the last turn, in its version; NULL: none is waiting */
+};
+
+struct hook_run;
+
+/* An evaluation of policies in the loop's batch: hooks/policy_batch.c. */
+struct hook_batch {
+    struct loop_job job;
+    struct loop_timer pause;
+    bool (*evaluate)(struct hook_run *run);
+    bool is_declined; /* the rest of the run stays on the loop */
 };
 
 /* One request at one stage. */
@@ -72,6 +83,8 @@ struct hook_run {
     uint8_t *turns;    /* mutating: enum hook_turn of each hook */
     bool wants_second; /* mutating: the object has changed, or a policy is due again */
     struct policy_pass pass;
+    struct hook_batch batch;
+    bool is_judged;    /* validating: the policies have been evaluated */
     bool is_second;    /* mutating: in the reinvocation pass */
     unsigned waiting;  /* pending responses */
     size_t refused_by; /* the first in order; SIZE_MAX: none */
@@ -134,5 +147,13 @@ KVS_MUST_USE int hook_run_policies(struct hook_run *run);
 /* Waits for the parameters of the policies that match, likewise. */
 KVS_MUST_USE int hook_run_await_params(struct hook_run *run, struct api_policies *policies);
 void hook_run_resume(struct hook_run *run);
+/* Looks up the labels of the object's namespace. The cache owns them, so repeat after each wait. */
+void hook_run_find_namespace(struct hook_run *run);
+
+/* True: `evaluate` may run on any thread, and hook_run_resume follows. It returns false, having
+ * changed nothing, if it needs the loop. False: the caller evaluates on the loop. */
+bool hook_run_batch(struct hook_run *run, bool (*evaluate)(struct hook_run *run));
+/* The `evaluate` of validating policies. */
+bool hook_run_judge_in_batch(struct hook_run *run);
 
 #endif

@@ -42,7 +42,7 @@ static int rehearse_policies(struct hook_run *run)
     size_t warnings = q->warnings.len;
     int err;
 
-    if (run->stage != KUBE_HOOK_VALIDATE || !api_policies_exist(policies) ||
+    if (run->stage != KUBE_HOOK_VALIDATE || run->is_judged || !api_policies_exist(policies) ||
         !api_policies_ask(policies, &run->request)) {
         return 0;
     }

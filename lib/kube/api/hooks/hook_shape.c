@@ -31,7 +31,7 @@ static const struct kube_resource *run_wants(struct hook_run *run)
             return r;
         }
     }
-    return run->stage == KUBE_HOOK_VALIDATE
+    return run->stage == KUBE_HOOK_VALIDATE && !run->is_judged
                ? api_policies_want(run->hooks->api->policies, &run->request)
                : NULL;
 }

@@ -148,7 +148,7 @@ static int policies_read_binding(struct api_policies *p, const struct kube_item 
     return scope_init(&binding->scope, kube_json_get(spec, "matchResources"));
 }
 
-static bool policies_are_current(const struct api_policies *p)
+bool policies_are_current(const struct api_policies *p)
 {
     for (size_t i = 0; i < SOURCE_COUNT; i++) {
         if (p->ends[i] != p->caches[i]->end || p->generations[i] != p->caches[i]->generation) {
@@ -194,15 +194,18 @@ const struct kube_resource *policy_params_resource(const struct api_policies *p,
                                                    yyjson_mut_val *kind)
 {
     const struct kube_catalog *catalog = kube_registry_catalog(p->api->registry);
+    struct kvs_view name = kube_json_get_str(kind, "kind");
     char version[400];
 
-    for (size_t i = 0; i < kube_catalog_count(catalog); i++) {
+    for (size_t i = 0; name.len > 0 && i < kube_catalog_count(catalog); i++) {
         const struct kube_resource *r = kube_catalog_at(catalog, i);
 
+        if (r->storage == NULL || !view_equal_str(name, r->kind)) {
+            continue;
+        }
         (void)snprintf(version, sizeof version, "%s%s%s", r->group, r->group[0] == '\0' ? "" : "/",
                        r->version);
-        if (r->storage != NULL && kube_json_is(kind, "kind", r->kind) &&
-            kube_json_is(kind, "apiVersion", version)) {
+        if (kube_json_is(kind, "apiVersion", version)) {
             return r;
         }
     }

@@ -1,5 +1,5 @@
 /* Enforces admission policies: finds the bindings that match a request and their
- * parameters, and evaluates their policies. Loop thread. */
+ * parameters, and evaluates their policies. Loop thread, or its batches (policy_batch.c). */
 #ifndef KUBE_API_POLICY_H
 #define KUBE_API_POLICY_H
 

@@ -39,6 +39,10 @@ struct api_policies {
     size_t n_bindings;
 };
 
+/* True if evaluating the binding needs neither the authorizer nor a cache that is not loaded. */
+bool policy_can_run_in_batch(const struct api_policies *p, const struct api_binding *binding);
+
+bool policies_are_current(const struct api_policies *p);
 /* Reloads them if something has changed. KVS_E_NOMEM. */
 KVS_MUST_USE int policies_refresh(struct api_policies *p);
 

@@ -8,6 +8,7 @@
 #include "base/view.h"
 #include "kube/api/hooks/hook_int.h"
 #include "kube/api/hooks/policy_int.h"
+#include "kube/object/custom/custom.h"
 #include "kube/object/kinds/convert.h"
 #include "kube/storage/registry/mutation.h"
 
@@ -165,11 +166,13 @@ static void result_converted(struct hook_convert *c)
     hook_run_resume(run);
 }
 
-static int
-result_convert(struct hook_run *run, const struct kube_resource *from, yyjson_mut_val *object)
+static int result_convert(struct hook_run *run)
 {
+    const struct kube_resource *from = run->pass.turns[run->pass.next - 1].version;
+    yyjson_mut_val *object = run->pass.result;
     int err;
 
+    run->pass.result = NULL;
     run->convert = (struct hook_convert){.q = run->q, .object = object, .cb = result_converted};
     kube_status_init(&run->convert.status);
     err = run->request.type != NULL ? 0 : hook_convert(&run->convert, from, run->request.resource);
@@ -209,9 +212,10 @@ static int turn_end(struct mutation *m, const struct policy_turn *turn, yyjson_m
             return KVS_E_NOMEM;
         }
     }
-    return before == m->input.object || kube_json_equal(before, m->input.object)
-               ? 0
-               : result_convert(run, turn->version, m->input.object);
+    if (before != m->input.object && !kube_json_equal(before, m->input.object)) {
+        run->pass.result = m->input.object;
+    }
+    return 0;
 }
 
 static int turn_take(struct hook_run *run, const struct policy_turn *turn)
@@ -242,6 +246,37 @@ static int turn_take(struct hook_run *run, const struct policy_turn *turn)
     buf_fini(&m.why);
     kube_status_fini(&m.status);
     return err;
+}
+
+static bool turn_take_in_batch(struct hook_run *run)
+{
+    const struct api_policies *p = run->hooks->mutating;
+    const struct policy_turn *turn = &run->pass.turns[run->pass.next];
+    const struct api_binding *binding = policies_are_current(p) ? turn_binding(p, turn) : NULL;
+
+    if (binding == NULL || !policy_can_run_in_batch(p, binding) ||
+        !kube_resource_is_compiled(turn->version)) {
+        return false;
+    }
+    (void)turn_take(run, turn); /* it waits only for the authorizer, and records its errors */
+    return true;
+}
+
+static int pass_step(struct hook_run *run)
+{
+    struct policy_pass *pass = &run->pass;
+    int outcome;
+
+    if (pass->result != NULL) {
+        return result_convert(run);
+    }
+    pass->wanted = pass->turns[pass->next].version;
+    outcome = hook_run_convert(run, hook_run_resume);
+    if (outcome == KUBE_HOOK_WAITS || !hook_run_is_well(run)) {
+        return outcome;
+    }
+    return hook_run_batch(run, turn_take_in_batch) ? KUBE_HOOK_WAITS
+                                                   : turn_take(run, &pass->turns[pass->next]);
 }
 
 static int turn_order(const void *left, const void *right)
@@ -296,11 +331,8 @@ int hook_run_policies(struct hook_run *run)
         run->err = policies_refresh(p);
     }
     pass->has_begun = true;
-    while (hook_run_is_well(run) && pass->next < pass->n_turns) {
-        pass->wanted = pass->turns[pass->next].version;
-        if (hook_run_convert(run, hook_run_resume) == KUBE_HOOK_WAITS ||
-            (hook_run_is_well(run) &&
-             turn_take(run, &pass->turns[pass->next]) == KUBE_HOOK_WAITS)) {
+    while (hook_run_is_well(run) && (pass->result != NULL || pass->next < pass->n_turns)) {
+        if (pass_step(run) == KUBE_HOOK_WAITS) {
             return KUBE_HOOK_WAITS;
         }
     }

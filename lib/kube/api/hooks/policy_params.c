@@ -12,11 +12,13 @@ static int params_fail(struct policy_params *each, const char *why)
 static int params_with(struct policy_params *each, const struct kube_item *item)
 {
     const struct kube_json_limits limits = {SIZE_MAX, KUBE_JSON_DEPTH_MAX};
-    yyjson_mut_val *params;
+    struct rcbuf *json = kube_packed_share(&item->json);
+    yyjson_mut_val *params = NULL;
+    bool is_read = json != NULL &&
+                   kube_json_read_into(each->q->doc, rcbuf_view(json), &limits, &params, NULL) == 0;
 
-    return kube_json_read_into(each->q->doc, kube_item_json(item), &limits, &params, NULL) != 0
-               ? KVS_E_NOMEM
-               : each->found(each->ctx, params);
+    rcbuf_unref(json);
+    return is_read ? each->found(each->ctx, params) : KVS_E_NOMEM;
 }
 
 static int params_with_named(struct policy_params *each,

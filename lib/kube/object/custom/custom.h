@@ -107,4 +107,10 @@ void kube_custom_copy_free(struct kube_defined *c); /* NULL is allowed */
 KVS_MUST_USE int
 kube_custom_source(const struct kube_defined *c, yyjson_doc **ret_doc, yyjson_val **ret_schema);
 
+/* False while the first use of a custom resource's schema or rules has yet to compile them. */
+static inline bool kube_resource_is_compiled(const struct kube_resource *r)
+{
+    return r->custom == NULL || kube_defined_of(r)->free_rules != NULL;
+}
+
 #endif

@@ -78,11 +78,9 @@ struct kube_cache *registry_custom_cache(struct kube_registry *r,
 
     if (k == NULL) {
         k = keeper_find(r, c->resource.storage);
+        k = k != NULL ? k : keeper_new(r, c);
+        c->keeper = k;
     }
-    if (k == NULL) {
-        k = keeper_new(r, c);
-    }
-    c->keeper = k;
     return k == NULL ? NULL : &k->cache;
 }
 

@@ -13,8 +13,8 @@ static bool definition_is_ready(const struct kube_request *q)
 {
     const struct kube_resource *r = q->route->resource;
 
-    return r->custom == NULL || (kube_defined_of(r)->free_rules != NULL &&
-                                 r->custom->has_versions == q->batch.had_versions);
+    return r->custom == NULL ||
+           (kube_resource_is_compiled(r) && r->custom->has_versions == q->batch.had_versions);
 }
 
 static int batch_step(struct kube_request *q)
