@@ -61,8 +61,9 @@ KVS_MUST_USE int stream_queue_owned(struct stream_queue *q,
 /* Describes the first bytes in at most `max` pieces; returns how many. */
 unsigned stream_queue_peek(const struct stream_queue *q, uv_buf_t *bufs, unsigned max);
 
-/* Copies up to `max` bytes from `offset` on. */
-size_t stream_queue_read(const struct stream_queue *q, size_t offset, uint8_t *to, size_t max);
+/* Up to `max` bytes from `offset` on. They are gathered in `to`, unless they are contiguous. */
+struct kvs_view
+stream_queue_read(const struct stream_queue *q, size_t offset, uint8_t *to, size_t max);
 
 /* Removes the first `len` bytes and releases owners. */
 void stream_queue_consume(struct stream_queue *q, size_t len);

@@ -212,7 +212,8 @@ void stream_queue_consume(struct stream_queue *q, size_t len)
     }
 }
 
-size_t stream_queue_read(const struct stream_queue *q, size_t offset, uint8_t *to, size_t max)
+struct kvs_view
+stream_queue_read(const struct stream_queue *q, size_t offset, uint8_t *to, size_t max)
 {
     size_t taken = 0;
 
@@ -221,11 +222,14 @@ size_t stream_queue_read(const struct stream_queue *q, size_t offset, uint8_t *t
         size_t skip = offset < s->len ? offset : s->len;
         size_t n = s->len - skip < max - taken ? s->len - skip : max - taken;
 
+        if (n == max) {
+            return (struct kvs_view){s->data + skip, n};
+        }
         if (n > 0) {
             memcpy(to + taken, s->data + skip, n);
         }
         offset -= skip;
         taken += n;
     }
-    return taken;
+    return (struct kvs_view){to, taken};
 }

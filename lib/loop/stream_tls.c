@@ -698,10 +698,10 @@ bool stream_tls_encrypt(struct stream *s, size_t *offset)
         s->tls->cipher.capacity = s->tls->cipher.data == NULL ? 0 : room;
     }
     while (ok && *offset < s->out.bytes && s->tls->cipher.len < TLS_CIPHER_HIGH) {
-        size_t len = stream_queue_read(&s->out, *offset, record, sizeof record);
+        struct kvs_view plain = stream_queue_read(&s->out, *offset, record, sizeof record);
 
-        ok = tls_write(s->tls, record, len);
-        *offset += len;
+        ok = tls_write(s->tls, plain.data, plain.len);
+        *offset += plain.len;
     }
     return ok;
 }

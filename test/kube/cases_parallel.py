@@ -6,8 +6,10 @@ import signal
 import struct
 
 from cases_answers import PROTO, fields, raw, unwrap
-from cases_api import expect
+from cases_api import CONFIGMAPS, expect, make
 from cases_custom import define, definition
+from cases_mutation import Policies, append, rules
+from cases_policy import GROUP, bind, policy
 from harness.kube import STEP_S
 from harness.processes import wait_until
 
@@ -50,6 +52,13 @@ def together(server, connections, requests):
     return [(response.status, json.load(response)) for response in (c.getresponse() for c in connections)]
 
 
+def connect_all(server):
+    connections = [server.connect() for _ in range(CLIENTS)]
+    for connection in connections:
+        connection.connect()
+    return connections
+
+
 def start_workers(server, connections):
     def started():
         for _ in range(20):
@@ -66,9 +75,7 @@ def start_workers(server, connections):
 
 def case_parallel_requests(server):
     define(server, definition(versions=versions(0)))
-    connections = [server.connect() for _ in range(CLIENTS)]
-    for connection in connections:
-        connection.connect()
+    connections = connect_all(server)
     start_workers(server, connections)
     watch = server.watch(f"{PODS}?watch=true")
     uids = set()
@@ -97,6 +104,46 @@ def case_parallel_requests(server):
         codes = [code for code, _ in together(server, connections, widgets)]
         expect(codes[1:] == [422 if i % 2 else 201 for i in range(1, CLIENTS)] and codes[0] < 300, codes)
     expect(len(uids) == 4 * CLIENTS, uids)
+
+
+def case_parallel_policies(server):
+    """Their parameters are packed pods, and a policy changes during some turns."""
+    mutating = Policies(server)
+    for i in range(12):
+        mutating.must("POST", PODS, {"metadata": {"name": f"p-{i}"}, "spec": pod_spec(f"p-{i}")})
+    kind, reference = {"apiVersion": "v1", "kind": "Pod"}, {"parameterNotFoundAction": "Deny"}
+    for i in 10, 11:
+        mutating.add(f"m{i}", append("params.spec.containers[0].image"), paramKind=kind,
+                     binding={"matchResources": {}, "paramRef": {"name": f"p-{i}", **reference}})
+    made = policy(server, "v", {"expression": "params.spec.containers[0].image == 'web:' + params.metadata.name"},
+                  {"expression": "object.data.trace.matches('^[0-9]*[02468]web')", "messageExpression": "string(object.data.trace)"},
+                  paramKind=kind, matchConstraints=rules("configmaps"))
+    expect(made[0] == 201, made)
+    bind(server, "v", paramRef={"selector": {}, **reference})
+    connections = connect_all(server)
+    start_workers(server, connections)
+    for turn in range(12):
+        requests = [("POST", CONFIGMAPS, JSON, make(f"c{turn}-{i}", trace=str(i))) for i in range(CLIENTS)]
+        if turn % 3:
+            path = f"{mutating.policies}/m10" if turn % 3 == 1 else f"{GROUP}/validatingadmissionpolicies/v"
+            requests[0] = "PATCH", path, MERGE, {"metadata": {"labels": {"turn": str(turn)}}}
+        answers = together(server, connections, requests)
+        seen = [(code, body["data"]["trace"] if code == 201 else body["message"].split()[-1]) for code, body in answers[1:]]
+        expect(answers[0][0] < 300 and seen == [(422 if i % 2 else 201, f"{i}web:p-10web:p-11") for i in range(1, CLIENTS)], answers)
+
+
+def case_lists_of_small_and_large_objects(server):
+    """Small items are gathered in blocks, and large ones are sent between those."""
+    sizes = [10, 40000, 40000, 40000, 200000, 10, 48800, 49100, 49300, 10]
+    made = [server.call("POST", CONFIGMAPS, {"metadata": {"name": f"c{i}", "labels": {"a": "b"}, "annotations": {"a": str(i) * n}}})[1]
+            for i, n in enumerate(sizes)]
+    path, wanted = f"{CONFIGMAPS}?labelSelector=a", [one["metadata"] for one in made]
+    for query in "", "&pretty=true":
+        expect([one["metadata"] for one in server.call("GET", path + query)[1]["items"]] == wanted, "JSON")
+        rows = server.call("GET", path + query, headers={"Accept": TABLE})[1]["rows"]
+        expect([row["object"]["metadata"] for row in rows] == wanted, "table")
+    expect([item for number, item in fields(unwrap(raw(server, path, Accept=PROTO)[1])[2]) if number == 2]
+           == [unwrap(raw(server, f"{CONFIGMAPS}/{one['name']}", Accept=PROTO)[1])[2] for one in wanted], "protobuf")
 
 
 def case_packed_pods_are_served_whole(server):

@@ -44,6 +44,7 @@ static void api_list_free(struct api_list_call *l)
     buf_fini(&l->type);
     buf_fini(&l->tail);
     buf_fini(&l->scratch);
+    rcbuf_unref(l->block);
     kvs_free(l);
 }
 
@@ -106,17 +107,6 @@ static int api_list_shape(struct api_list_call *l,
 
 /* --- sending ---------------------------------------------------------------------------------- */
 
-/* Moves `bytes`; NULL if they could not be made. */
-static int
-api_list_write(struct api_list_call *l, struct kvs_view head, struct rcbuf *bytes, size_t skip)
-{
-    int err = bytes == NULL || l->scratch.failed ? KVS_E_NOMEM
-                                                 : api_write_rcbuf(l->call, head, bytes, skip);
-
-    rcbuf_unref(bytes);
-    return err;
-}
-
 static int api_list_write_proto(struct api_list_call *l, struct kube_item *item)
 {
     int err = kube_item_proto(item);
@@ -126,7 +116,7 @@ static int api_list_write_proto(struct api_list_call *l, struct kube_item *item)
     }
     buf_clear(&l->scratch);
     api_proto_item_head(item, &l->scratch);
-    return api_list_write(l, buf_view(&l->scratch), kube_packed_share(&item->proto), 0);
+    return api_list_write(l, &item->proto, 0);
 }
 
 static int api_list_write_row(struct api_list_call *l, struct kube_item *item)
@@ -134,7 +124,7 @@ static int api_list_write_row(struct api_list_call *l, struct kube_item *item)
     buf_clear(&l->scratch);
     buf_append_str(&l->scratch, l->n_sent > 0 ? "," : "");
     api_table_item(l->call, item, &l->scratch);
-    return api_list_write(l, view_make("", 0), rcbuf_copy(buf_view(&l->scratch)), 0);
+    return api_list_write(l, NULL, 0);
 }
 
 static int api_list_write_yaml(struct api_list_call *l, struct kube_item *item)
@@ -161,11 +151,19 @@ static int api_list_write_yaml(struct api_list_call *l, struct kube_item *item)
 /* The list says of which kind its items are. */
 static int api_list_write_json(struct api_list_call *l, const struct kube_item *item)
 {
-    struct rcbuf *json = kube_packed_share(&item->json);
-    size_t skip = json == NULL ? 0 : kube_list_typed(rcbuf_view(json), buf_view(&l->type));
-    const char *head = l->n_sent > 0 ? ",{" : "{";
+    size_t len = item->json.len > l->type.len ? l->type.len + 1 : item->json.len;
+    size_t skip;
 
-    return api_list_write(l, view_make(head, strlen(head) - (skip == 0)), json, skip);
+    buf_clear(&l->scratch);
+    kube_packed_append(&item->json, 0, len, &l->scratch);
+    if (l->scratch.failed) {
+        return KVS_E_NOMEM;
+    }
+    skip = kube_list_typed(buf_view(&l->scratch), buf_view(&l->type));
+    buf_clear(&l->scratch);
+    buf_append(&l->scratch, ",", l->n_sent > 0);
+    buf_append(&l->scratch, "{", skip > 0);
+    return api_list_write(l, &item->json, skip);
 }
 
 /* In JSON a comma and the text; in a table a row; in protobuf a field with the message. */
@@ -245,7 +243,7 @@ static int api_list_write_piece(struct api_list_call *l)
             l->n_sent++;
         }
     }
-    return err;
+    return err != 0 ? err : api_list_flush(l);
 }
 
 static void api_list_send_piece(struct rpc_call *call)

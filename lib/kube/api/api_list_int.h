@@ -23,6 +23,7 @@ struct api_list_call {
     struct buf type;                       /* the prefix of each item that is omitted */
     struct buf tail;                       /* in YAML, the text after the items */
     struct buf scratch;
+    struct rcbuf *block; /* items that are not queued yet; NULL: none */
     /* While a webhook converts the objects: */
     struct api_batch *batch;
     struct kube_item **converted; /* a reference each */
@@ -43,6 +44,11 @@ KVS_MUST_USE int api_list_yaml_start(struct api_list_call *l,
                                      void (*go_on)(struct rpc_call *call));
 /* Call it before the list is freed. Harmless if no worker has an item. */
 void api_list_yaml_cancel(struct api_list_call *l);
+
+/* api_list_block.c: adds l->scratch and then `p` (may be NULL) without its first `skip` bytes to
+ * the response. Flush before anything else is written. KVS_E_NOMEM, KVS_E_CLOSED. */
+KVS_MUST_USE int api_list_write(struct api_list_call *l, const struct kube_packed *p, size_t skip);
+KVS_MUST_USE int api_list_flush(struct api_list_call *l);
 
 /* Items to encode as protobuf, a reference each. */
 struct api_list_batch {

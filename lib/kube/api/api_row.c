@@ -70,8 +70,7 @@ bool api_row_cells(const struct kube_item *item,
     return true;
 }
 
-struct kvs_view api_row_metadata(const struct kube_item *item)
+void api_row_metadata(const struct kube_item *item, struct buf *to)
 {
-    return view_make((const char *)kube_item_json(item).data + item->row->metadata_at,
-                     item->row->metadata_len);
+    kube_packed_append(&item->json, item->row->metadata_at, item->row->metadata_len, to);
 }

@@ -19,7 +19,7 @@ bool api_row_cells(const struct kube_item *item,
                    uint64_t now_ns,
                    struct buf *to);
 
-/* Of an item that has a row. Borrowed as kube_item_json is. */
-struct kvs_view api_row_metadata(const struct kube_item *item);
+/* Appends the metadata of an item that has a row. */
+void api_row_metadata(const struct kube_item *item, struct buf *to);
 
 #endif

@@ -88,6 +88,11 @@ static void table_drop_annotations(const struct kube_resource *r, yyjson_mut_val
     }
 }
 
+static bool table_shows_objects(const struct api_call *c)
+{
+    return view_equal_str(c->query.include_object, "Object");
+}
+
 /* What follows the cells: nothing, the object, or its metadata. True in the last case: the caller
  * appends that and two closing braces. */
 static bool table_object(const struct api_call *c, struct kvs_view json, struct buf *to)
@@ -95,7 +100,7 @@ static bool table_object(const struct api_call *c, struct kvs_view json, struct 
     bool is_none = view_equal_str(c->query.include_object, "None");
 
     buf_append_str(to, "\"object\":");
-    if (is_none || view_equal_str(c->query.include_object, "Object")) {
+    if (is_none || table_shows_objects(c)) {
         buf_append_view(to, is_none ? VIEW_LITERAL("null") : json);
         buf_append_str(to, "}");
         return false;
@@ -208,8 +213,9 @@ void api_table_item(struct api_call *c, struct kube_item *item, struct buf *to)
 {
     if (!api_row_cells(item, table_printer(c), table_now_ns(c), to)) {
         table_row_of(c, kube_item_json(item), item, to);
-    } else if (table_object(c, kube_item_json(item), to)) {
-        buf_append_view(to, api_row_metadata(item));
+    } else if (table_object(c, table_shows_objects(c) ? kube_item_json(item) : view_make("", 0),
+                            to)) {
+        api_row_metadata(item, to);
         buf_append_str(to, "}}");
     }
 }

@@ -2,6 +2,7 @@
 #include "kube/object/cache/packed.h"
 
 #include "base/alloc.h"
+#include "base/assert.h"
 #include "base/short_view.h"
 
 enum {
@@ -235,16 +236,46 @@ static bool is_whole(const struct kube_packed *p)
     return p->base == NULL || p->bytes == p->base->bytes;
 }
 
-static void unpack(const struct kube_packed *p, uint8_t *to)
+struct reading {
+    size_t skip;
+    size_t left;
+    uint8_t *to;
+};
+
+static inline void read_part(struct reading *r, const uint8_t *from, size_t len)
 {
+    size_t skipped = r->skip < len ? r->skip : len;
+    size_t n = len - skipped < r->left ? len - skipped : r->left;
+
+    r->to = (uint8_t *)short_copy((char *)r->to, view_make(from + skipped, n));
+    r->skip -= skipped;
+    r->left -= n;
+}
+
+void kube_packed_read(const struct kube_packed *p, size_t at, size_t len, uint8_t *to)
+{
+    struct reading r = {at, len, to};
     struct step step;
 
-    for (size_t at = 0; at < p->bytes->len; at += sizeof step + step.n_literal) {
-        memcpy(&step, p->bytes->data + at, sizeof step);
-        to = (uint8_t *)short_copy((char *)to,
-                                   view_make(p->bytes->data + at + sizeof step, step.n_literal));
-        memcpy(to, p->base->bytes->data + step.from, step.n_copied);
-        to += step.n_copied;
+    kvs_assert(at + len <= p->len);
+    if (is_whole(p)) {
+        memcpy(to, p->bytes->data + at, len);
+        return;
+    }
+    for (const uint8_t *from = p->bytes->data; r.left > 0; from += sizeof step + step.n_literal) {
+        memcpy(&step, from, sizeof step);
+        read_part(&r, from + sizeof step, step.n_literal);
+        read_part(&r, p->base->bytes->data + step.from, step.n_copied);
+    }
+}
+
+void kube_packed_append(const struct kube_packed *p, size_t at, size_t len, struct buf *to)
+{
+    uint8_t *room = buf_reserve(to, len);
+
+    if (room != NULL) {
+        kube_packed_read(p, at, len, room);
+        to->len += len;
     }
 }
 
@@ -258,7 +289,7 @@ struct kvs_view kube_packed_view(const struct kube_packed *p)
     packer = p->base->packer;
     if (packer->viewed != p->bytes) {
         packer->viewed = p->bytes;
-        unpack(p, packer->views[++packer->n_viewed % KUBE_PACKED_VIEWS]);
+        kube_packed_read(p, 0, p->len, packer->views[++packer->n_viewed % KUBE_PACKED_VIEWS]);
     }
     return view_make(packer->views[packer->n_viewed % KUBE_PACKED_VIEWS], p->len);
 }
@@ -268,7 +299,7 @@ struct rcbuf *kube_packed_share(const struct kube_packed *p)
     struct rcbuf *whole = is_whole(p) ? rcbuf_ref(p->bytes) : rcbuf_new(p->len);
 
     if (whole != NULL && !is_whole(p)) {
-        unpack(p, whole->data);
+        kube_packed_read(p, 0, p->len, whole->data);
     }
     return whole;
 }

@@ -7,6 +7,7 @@
 
 #include <stdbool.h>
 
+#include "base/buf.h"
 #include "base/rcbuf.h"
 
 enum {
@@ -44,6 +45,10 @@ void kube_packed_pack_beside(struct kube_packed *p, const struct kube_packed *fi
 
 /* A view of a packed value ends when KUBE_PACKED_VIEWS others of its packer have been viewed. */
 struct kvs_view kube_packed_view(const struct kube_packed *p);
+
+/* Writes `len` bytes of the value, from `at` on. Any thread, while `p` does not change. */
+void kube_packed_read(const struct kube_packed *p, size_t at, size_t len, uint8_t *to);
+void kube_packed_append(const struct kube_packed *p, size_t at, size_t len, struct buf *to);
 
 /* The value with a reference of the caller's; NULL if out of memory. Any thread, while `p` does not
  * change. */
