@@ -344,13 +344,23 @@ static int build_changed_rules(struct kube_request *q)
     return request_compute(q, compute_changed_rules);
 }
 
-static int build_changed_charge(struct kube_request *q)
+static int compute_unchanged(struct kube_request *q)
+{
+    q->same = q->same || kube_managed_only_times(q->doc, q->object, q->old);
+    return q->same && !q->stale && !q->is_outdated ? request_answer_same(q) : 0;
+}
+
+static int build_unchanged(struct kube_request *q)
 {
     if (q->gone) {
-        return request_release(q, q->old);
+        return 0;
     }
-    q->same = q->same || kube_managed_only_times(q->doc, q->object, q->old);
-    return q->same && !q->stale && !q->is_outdated ? request_answer_same(q) : request_charge(q);
+    return q->batch.is_on ? request_compute(q, compute_unchanged) : compute_unchanged(q);
+}
+
+static int build_changed_charge(struct kube_request *q)
+{
+    return q->gone ? request_release(q, q->old) : request_charge(q);
 }
 
 /* ... of a deletion */
@@ -412,23 +422,12 @@ static build_step *const steps_of_create[] = {
     build_new_rules,     build_ask,           request_check_rules, request_revision_check,
     build_validate,      build_new_key,       request_charge,      build_new_version,
     request_convert_new, request_make_normal, request_make_value,  request_write};
-static build_step *const steps_of_change[] = {build_changed,
-                                              build_tell,
-                                              build_managed,
-                                              build_admit,
-                                              build_mutate,
-                                              build_mutated,
-                                              build_owners,
-                                              build_changed_rules,
-                                              build_ask,
-                                              request_check_rules,
-                                              request_revision_check,
-                                              build_validate,
-                                              build_changed_charge,
-                                              request_convert_new,
-                                              request_make_normal,
-                                              request_make_value,
-                                              request_write};
+static build_step *const steps_of_change[] = {
+    build_changed,      build_tell,           build_managed,          build_admit,
+    build_mutate,       build_mutated,        build_owners,           build_changed_rules,
+    build_ask,          request_check_rules,  request_revision_check, build_validate,
+    build_unchanged,    build_changed_charge, request_convert_new,    request_make_normal,
+    request_make_value, request_write};
 static build_step *const steps_of_delete[] = {
     build_ending,        build_mutate,        build_validate,     build_ended,
     request_convert_new, request_make_normal, request_make_value, request_write};
