@@ -1,9 +1,11 @@
 #include "loop/heap.h"
 
 #include <malloc.h>
+#include <pthread.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include "base/alloc.h"
 #include "base/attr.h"
 
 enum {
@@ -12,6 +14,8 @@ enum {
     IDLE_CPU_US = 50000, /* between two looks */
     MMAP_BYTES = 128 * 1024,
     BULK_BYTES = 8 << 20,
+    HELD_BYTES = 32 << 20,
+    SHRINKING_FREE_BYTES = 64 * 1024, /* freeing less does not make glibc shrink an arena */
     FREE_LEAST = 128 * 1024,
 };
 
@@ -76,11 +80,30 @@ void heap_care_start(struct heap_care *h, struct loop *l)
     loop_timer_start(&h->timer, LOOK_MS);
 }
 
+static pthread_mutex_t hold_lock = PTHREAD_MUTEX_INITIALIZER;
+static unsigned n_holds;
+
+void heap_hold(bool on)
+{
+    (void)pthread_mutex_lock(&hold_lock);
+    n_holds = on ? n_holds + 1 : n_holds - 1;
+    if (!on) { /* malloc_trim does not shrink the arenas of other threads */
+        void *volatile block = kvs_malloc(SHRINKING_FREE_BYTES);
+
+        (void)mallopt(M_TRIM_THRESHOLD, MMAP_BYTES);
+        kvs_free(block);
+    }
+    if (n_holds > 0) {
+        (void)mallopt(M_TRIM_THRESHOLD, HELD_BYTES);
+    }
+    (void)pthread_mutex_unlock(&hold_lock);
+}
+
 void heap_set_bulk(bool on)
 {
     (void)mallopt(M_MMAP_THRESHOLD, on ? BULK_BYTES : MMAP_BYTES);
     (void)mallopt(M_TOP_PAD, on ? BULK_BYTES : MMAP_BYTES);
-    (void)mallopt(M_TRIM_THRESHOLD, on ? 4 * BULK_BYTES : MMAP_BYTES);
+    heap_hold(on);
 }
 
 void heap_use_one_arena(void)

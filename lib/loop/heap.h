@@ -23,8 +23,12 @@ void heap_care_stop(struct heap_care *h);
  * program whose other threads are mostly idle; call it before they start. */
 void heap_use_one_arena(void);
 
+/* While any hold is on, free memory at the end of an arena is kept: a busy thread would fault it in
+ * again at once. Ending a hold shrinks the caller's arena. In pairs; any thread. */
+void heap_hold(bool on);
+
 /* While on, blocks of some megabytes are reused, and the heap grows in larger steps. For a bulk
- * load, which would otherwise spend a third of its time on page faults. */
+ * load, which would otherwise spend a third of its time on page faults. In pairs. */
 void heap_set_bulk(bool on);
 
 /* One look: true if it is time to give memory back. What is free has to be much, and no less than

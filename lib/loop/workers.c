@@ -6,6 +6,7 @@
 
 #include "base/alloc.h"
 #include "base/assert.h"
+#include "loop/heap.h"
 #include "loop/loop_int.h"
 
 enum {
@@ -14,6 +15,7 @@ enum {
     /* Workers start when they could have shared this much of a second. */
     START_NS = 50 * 1000 * 1000,
     SECOND_NS = 1000 * 1000 * 1000,
+    IDLE_S = 1, /* after which a worker gives its free memory back */
     STACK_BYTES = 8 << 20,
 };
 
@@ -61,20 +63,19 @@ static void batch_work(struct loop_workers *w, struct batch *b, bool is_loop)
     w->parallel_ns += loop_thread_cpu_ns() - begun_ns;
 }
 
-static void *worker_main(void *ctx)
+/* Under the lock. Returns when the worker has been idle for a while, or has to stop. */
+static void worker_serve(struct loop_workers *w)
 {
-    const struct sched_param none = {0};
-    struct loop_workers *w = ctx;
-
-    (void)pthread_setname_np(pthread_self(), "worker");
-    /* Where no core is free, preempting the loop would gain nothing. */
-    (void)pthread_setschedparam(pthread_self(), SCHED_BATCH, &none);
-    (void)pthread_mutex_lock(&w->lock);
     while (!w->stop) {
         struct batch *b = w->batch;
+        struct timespec until;
 
         if (w->n_wanted == 0) {
-            (void)pthread_cond_wait(&w->wanted, &w->lock);
+            (void)clock_gettime(CLOCK_REALTIME, &until);
+            until.tv_sec += IDLE_S;
+            if (pthread_cond_timedwait(&w->wanted, &w->lock, &until) != 0) {
+                return;
+            }
             continue;
         }
         w->n_wanted--;
@@ -85,6 +86,34 @@ static void *worker_main(void *ctx)
         if (--w->n_busy == 0) {
             (void)pthread_cond_signal(&w->finished);
         }
+    }
+}
+
+/* Not under the lock, which the loop needs. */
+static void worker_hold_heap(struct loop_workers *w, bool on)
+{
+    (void)pthread_mutex_unlock(&w->lock);
+    heap_hold(on);
+    (void)pthread_mutex_lock(&w->lock);
+}
+
+static void *worker_main(void *ctx)
+{
+    const struct sched_param none = {0};
+    struct loop_workers *w = ctx;
+
+    (void)pthread_setname_np(pthread_self(), "worker");
+    /* Where no core is free, preempting the loop would gain nothing. */
+    (void)pthread_setschedparam(pthread_self(), SCHED_BATCH, &none);
+    (void)pthread_mutex_lock(&w->lock);
+    while (!w->stop) {
+        if (w->n_wanted == 0) {
+            (void)pthread_cond_wait(&w->wanted, &w->lock);
+            continue;
+        }
+        worker_hold_heap(w, true);
+        worker_serve(w);
+        worker_hold_heap(w, false);
     }
     (void)pthread_mutex_unlock(&w->lock);
     return NULL;
