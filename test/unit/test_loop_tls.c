@@ -8,6 +8,7 @@
 #include <stdint.h>
 #include <string.h>
 #include <time.h>
+#include <unistd.h>
 
 #include <cmocka.h>
 #include <openssl/err.h>
@@ -768,6 +769,46 @@ static void who_accepts_any_server_reads_no_authorities(void **state)
     tls_context_free(tls);
 }
 
+static void count_accept(void *ctx, struct stream *stream)
+{
+    ++*(unsigned *)ctx;
+    stream_close(stream);
+}
+
+static void abandoned_connections_get_no_handshake(void **state)
+{
+    struct sockaddr_in to = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+    struct tls_options options = server_options();
+    struct server srv = {0};
+    struct tls_context *tls;
+    unsigned n_accepted = 0;
+    int fd = -1;
+    char byte;
+
+    (void)state;
+    assert_int_equal(tls_context_new_server(&options, &tls, NULL), 0);
+    assert_int_equal(loop_new(&srv.loop), 0);
+    assert_int_equal(net_addr_parse("127.0.0.1:0", &srv.addr), 0);
+    assert_int_equal(stream_listen(srv.loop, &srv.addr, tls, NULL, count_accept, &n_accepted,
+                                   &srv.listener, NULL),
+                     0);
+    to.sin_port = htons(listener_port(srv.listener));
+    for (int i = 0; i < 100; i++) { /* all but the last give up while they wait */
+        if (fd >= 0) {
+            assert_int_equal(close(fd), 0);
+        }
+        fd = socket(AF_INET, SOCK_STREAM, 0);
+        assert_int_equal(connect(fd, (struct sockaddr *)&to, sizeof to), 0);
+    }
+    while (recv(fd, &byte, 1, MSG_DONTWAIT) != 0) {
+        (void)loop_turn(srv.loop, false);
+    }
+    assert_int_equal(n_accepted, 1);
+    assert_int_equal(close(fd), 0);
+    server_stop(&srv);
+    tls_context_free(tls);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -786,6 +827,7 @@ int main(void)
         cmocka_unit_test(front_proxies_are_known_apart),
         cmocka_unit_test(an_expired_proxy_is_none),
         cmocka_unit_test(who_accepts_any_server_reads_no_authorities),
+        cmocka_unit_test(abandoned_connections_get_no_handshake),
     };
     int failed;
 
