@@ -33,29 +33,31 @@ static void http_end(struct kube_http *h)
 /* Takes bytes up to the end of the head. Returns how many. */
 static size_t http_take_head(struct kube_http *h, const char *from, size_t len)
 {
-    size_t i = 0;
+    size_t before = h->head_len;
+    size_t n = len < KUBE_HTTP_HEAD_MAX - 1 - before ? len : KUBE_HTTP_HEAD_MAX - 1 - before;
+    const char *length;
+    char *end;
 
-    while (i < len && h->head_len < KUBE_HTTP_HEAD_MAX - 1) {
-        h->head[h->head_len++] = from[i++];
-        if (h->head_len < 4 || memcmp(h->head + h->head_len - 4, "\r\n\r\n", 4) != 0) {
-            continue;
-        }
-        h->head[h->head_len] = '\0';
-        h->status = (unsigned)strtoul(h->head + strcspn(h->head, " "), NULL, 10);
-        h->is_chunked = http_field(h, "transfer-encoding") != NULL;
-        h->left = h->is_chunked || http_field(h, "content-length") == NULL
-                      ? 0
-                      : strtoull(http_field(h, "content-length"), NULL, 10);
-        h->size_len = 0;
-        h->is_last = false;
-        h->body_bytes = 0;
-        h->in_body = true;
-        if (!h->is_chunked && h->left == 0) {
-            http_end(h);
-        }
-        return i;
+    memcpy(h->head + before, from, n);
+    h->head_len += n;
+    h->head[h->head_len] = '\0';
+    end = strstr(h->head, "\r\n\r\n");
+    if (end == NULL) {
+        return n;
     }
-    return i;
+    *end = '\0';
+    length = http_field(h, "content-length");
+    h->status = (unsigned)strtoul(h->head + strcspn(h->head, " "), NULL, 10);
+    h->is_chunked = length == NULL && http_field(h, "transfer-encoding") != NULL;
+    h->left = length == NULL ? 0 : strtoull(length, NULL, 10);
+    h->size_len = 0;
+    h->is_last = false;
+    h->body_bytes = 0;
+    h->in_body = true;
+    if (!h->is_chunked && h->left == 0) {
+        http_end(h);
+    }
+    return (size_t)(end - h->head) + 4 - before;
 }
 
 static void http_give(struct kube_http *h, const char *from, size_t len)
