@@ -241,7 +241,8 @@ static int main_ipvs(struct arguments *a, struct kvs_error *error)
         return main_refuse(error, "ipvs-scheduler", a->scheduler);
     }
     *s = c->ipvs;
-    (void)snprintf(s->scheduler, sizeof s->scheduler, "%s", a->scheduler);
+    (void)snprintf(s->scheduler, sizeof s->scheduler, "%.*s", (int)sizeof s->scheduler - 1,
+                   a->scheduler);
     while (view_next_item(&list, &item)) {
         if (s->n_excluded == PROXY_RANGES_MAX || !kube_ip_range_parse(item, &range)) {
             return main_refuse(error, "ipvs-exclude-cidrs", a->excluded);
