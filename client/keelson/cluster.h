@@ -47,6 +47,8 @@ struct cluster_saved {
     struct flag_list extra_config;
     struct flag_list ports;
     bool wants_no_machines; /* --machines 0 was given, as opposed to containers being impossible */
+    bool has_hollow;        /* --hollow was given, and is not the default */
+    unsigned hollow;
     char name[CLUSTER_NAME_MAX];   /* of the control plane's node */
     char found[CLUSTER_FOUND_MAX]; /* what was there before it, by line */
 };

@@ -52,6 +52,8 @@ static void read_line(struct cluster_saved *s, const char *line)
     } else if (sscanf(line, "machines %u", &a) == 1 && a <= CLUSTER_MACHINES_MAX) {
         s->machine_set = first_machines(a);
         s->wants_no_machines = text_is(line, "machines 0" CHOSEN);
+    } else if (sscanf(line, "hollow %u", &s->hollow) == 1) {
+        s->has_hollow = true;
     } else if (numbers != NULL) {
         for (s->machine_set = 0; *numbers >= '1' && *numbers <= '9'; numbers++) {
             s->machine_set |= 1U << (*numbers - '0');
@@ -132,6 +134,9 @@ int cluster_save(const struct cluster *c, struct kvs_error *error)
     buf_init(&text);
     buf_printf(&text, "nodes %u port %u store-port %u\nname %s\nmachines %u%s\n", s->store_nodes,
                s->port, s->store_port, s->name, s->machines, s->wants_no_machines ? CHOSEN : "");
+    if (s->has_hollow) {
+        buf_printf(&text, "hollow %u\n", s->hollow);
+    }
     if (s->machine_set != first_machines(s->machines)) {
         buf_append_str(&text, "numbers ");
         for (unsigned i = 0; cluster_next_machine(c, &i);) {

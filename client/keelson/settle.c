@@ -105,6 +105,18 @@ static void settle_machine_set(struct cluster_saved *s, unsigned wanted)
     }
 }
 
+/* Pods would stay behind on nodes that a later start leaves out. */
+static void settle_hollow(struct cluster_options *o, struct cluster_saved *s)
+{
+    unsigned usual = o->machines == 0 ? HOLLOW : 0;
+
+    if (o->hollow == CLUSTER_NOT_GIVEN) {
+        o->hollow = s->has_hollow ? s->hollow : usual;
+    }
+    s->has_hollow = o->hollow != usual;
+    s->hollow = o->hollow;
+}
+
 /* Containers where they can run, else simulated nodes. */
 static int settle_machines(struct cluster *c, struct kvs_error *error)
 {
@@ -123,9 +135,7 @@ static int settle_machines(struct cluster *c, struct kvs_error *error)
         o->machines = !capable ? 0 : c->saved.machines != 0 ? c->saved.machines : 1;
     }
     settle_machine_set(&c->saved, o->machines);
-    if (o->hollow == CLUSTER_NOT_GIVEN) {
-        o->hollow = o->machines == 0 ? HOLLOW : 0;
-    }
+    settle_hollow(o, &c->saved);
     return 0;
 }
 

@@ -37,3 +37,19 @@ def case_only_the_owner_stops_nodes(keelson):
         earlier = token
     keelson.run("delete", "--dir", folder)
     expect(not os.path.exists(folder), "something is left")
+
+
+def case_number_of_simulated_nodes_is_kept(keelson):
+    def nodes():
+        if not os.path.exists(f"{folder}/run/hollow-nodes.pid"):
+            return 0
+        with open(f"{folder}/run/hollow-nodes.pid", encoding="ascii") as pid, \
+                open(f"/proc/{pid.read().split()[0]}/cmdline", encoding="utf-8") as command:
+            return int(re.search(r"--nodes=(\d+)", command.read())[1])
+
+    folder = f"{keelson.folder}/cluster"
+    keelson.start(folder, "--hollow", "5")
+    for options, wanted in ([], 5), (["--hollow", "0"], 0), ([], 0):
+        keelson.run("stop", "--dir", folder)
+        keelson.run("start", "--dir", folder, *options)
+        expect(nodes() == wanted, (options, nodes()))
