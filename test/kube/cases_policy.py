@@ -7,6 +7,8 @@ from cases_convert import MERGE, V1, convert, route, routes
 from cases_custom import define, definition
 from cases_verdicts import warnings
 from cases_webhook import VALIDATING, configure
+from harness.kube import STEP_S
+from harness.processes import wait_until
 from harness.webhook import converting, webhooks
 
 GROUP = "/apis/admissionregistration.k8s.io/v1"
@@ -149,3 +151,17 @@ def case_policies_see_their_version(server):
     refused(server.call("POST", path, scaler), 422, "Invalid", "failed expression")
     scaler["spec"]["targetCPUUtilizationPercentage"] = 80
     expect(server.call("POST", path, scaler)[0] == 201, "built-in kinds as well")
+
+
+def case_upstream134_policies_mix_literals_with_the_request(server):
+    """These strings have a type when the policy is submitted, and none when it runs."""
+    def create(name):
+        return server.call("POST", f"{DEPLOYMENTS}?dryRun=All", deployment(name, 1))
+
+    made = policy(server, "mixed", {"expression": "request.name in [request.namespace, 'good']"},
+                  {"expression": "{'a': namespaceObject.metadata.name, 'b': 'x'}.a == 'default'"})
+    expect(made[0] == 201, made)
+    bind(server, "mixed")
+    wait_until(lambda: create("bad")[0] == 422, 3 * STEP_S, "the policy being loaded")
+    expect([create(name)[0] for name in ("good", "default")] == [201, 201], create("good"))
+    expect(policy(server, "wrong", {"expression": "size([request.name, 1]) == 2"})[0] == 422, "items of two types")

@@ -80,10 +80,9 @@ static const struct {
     {35, &cel_lists, CEL_SORT_BY},
 };
 
-static struct cel_env *environment_new(bool is_strict, unsigned minor)
+static struct cel_env *environment_new(bool is_strict, unsigned minor, unsigned more)
 {
-    unsigned features =
-        CEL_OPTIONALS | CEL_SAME_ITEMS | CEL_FREE_TESTS | CEL_STRICT | CEL_SCHEMA_ESTIMATES;
+    unsigned features = CEL_OPTIONALS | CEL_FREE_TESTS | CEL_STRICT | CEL_SCHEMA_ESTIMATES | more;
     struct cel_env *env;
     int err;
 
@@ -109,12 +108,17 @@ static struct cel_env *environment_new(bool is_strict, unsigned minor)
 
 struct cel_env *kube_cel_env_new(void)
 {
-    return environment_new(false, KUBE_MINOR_LATEST);
+    return environment_new(false, KUBE_MINOR_LATEST, CEL_SAME_ITEMS);
+}
+
+struct cel_env *kube_cel_env_new_untyped(void)
+{
+    return environment_new(false, KUBE_MINOR_LATEST, 0);
 }
 
 struct cel_env *kube_cel_env_new_strict(unsigned minor)
 {
-    return environment_new(true, minor);
+    return environment_new(true, minor, CEL_SAME_ITEMS);
 }
 
 struct cel_value

@@ -235,7 +235,9 @@ policy_open(size_t n_variables, const struct cel_type *const *types, bool is_str
     p->variables_type = (struct cel_type){
         .kind = CEL_TYPE_OBJECT, .name = "kubernetes.variables", .member = variables_member};
     p->is_strict = is_strict;
-    p->common = is_strict ? kube_cel_env_new_strict(minor) : kube_cel_env_new();
+    p->common = is_strict                    ? kube_cel_env_new_strict(minor)
+                : types[VAR_REQUEST] != NULL ? kube_cel_env_new()
+                                             : kube_cel_env_new_untyped();
     p->env = policy_make_env(p, n_variables, types, true);
     p->message_env = is_strict ? policy_make_env(p, n_variables, types, false) : NULL;
     if (p->env == NULL || (is_strict && p->message_env == NULL)) {
@@ -326,7 +328,7 @@ static bool list_asks(const struct policy_list *list)
 bool kube_cel_policy_asks(const struct kube_cel_policy *p)
 {
     return list_asks(&p->conditions) || list_asks(&p->variables) || list_asks(&p->validations) ||
-           list_asks(&p->annotations);
+           list_asks(&p->annotations) || list_asks(&p->mutations);
 }
 
 void kube_cel_policy_free(struct kube_cel_policy *p)
