@@ -106,6 +106,16 @@ def case_parallel_requests(server):
     expect(len(uids) == 4 * CLIENTS, uids)
 
 
+def case_many_clients_patch_one_object(server):
+    """One wins each round, so the last needs as many tries as there are clients."""
+    connections = [connection for _ in range(9) for connection in connect_all(server)]
+    expect(server.call("POST", CONFIGMAPS, make("c"))[0] == 201, "created")
+    keys = {f"k{i}" for i in range(len(connections))}
+    answers = together(server, connections, [("PATCH", f"{CONFIGMAPS}/c", MERGE, {"data": {key: ""}}) for key in keys])
+    expect({code for code, _ in answers} == {200}, [code for code, _ in answers])
+    expect(set(server.call("GET", f"{CONFIGMAPS}/c")[1]["data"]) == keys, "all keys")
+
+
 def case_parallel_policies(server):
     """Their parameters are packed pods, and a policy changes during some turns."""
     mutating = Policies(server)
@@ -115,6 +125,8 @@ def case_parallel_policies(server):
     for i in 10, 11:
         mutating.add(f"m{i}", append("params.spec.containers[0].image"), paramKind=kind,
                      binding={"matchResources": {}, "paramRef": {"name": f"p-{i}", **reference}})
+    mutating.add("asks", append("(authorizer.serviceAccount('a', 'b').path('/x').check('get').allowed() ? 'wrong' : '')"),
+                 binding={"matchResources": {"objectSelector": {"matchLabels": {"asks": "yes"}}}})
     made = policy(server, "v", {"expression": "params.spec.containers[0].image == 'web:' + params.metadata.name"},
                   {"expression": "object.data.trace.matches('^[0-9]*[02468]web')", "messageExpression": "string(object.data.trace)"},
                   paramKind=kind, matchConstraints=rules("configmaps"))
@@ -124,6 +136,8 @@ def case_parallel_policies(server):
     start_workers(server, connections)
     for turn in range(12):
         requests = [("POST", CONFIGMAPS, JSON, make(f"c{turn}-{i}", trace=str(i))) for i in range(CLIENTS)]
+        for *_, body in requests[::3]:
+            body["metadata"]["labels"] = {"asks": "yes"}
         if turn % 3:
             path = f"{mutating.policies}/m10" if turn % 3 == 1 else f"{GROUP}/validatingadmissionpolicies/v"
             requests[0] = "PATCH", path, MERGE, {"metadata": {"labels": {"turn": str(turn)}}}

@@ -21,7 +21,8 @@
 #include "kube/object/kinds/operation.h"
 #include "kube/storage/registry/registry_int.h"
 
-enum { TRIES_MAX = 100, NAMES_TRIED = 8 };
+/* Of N clients that patch one object, each wins about one try in N. */
+enum { TRIES_MAX = 2000, NAMES_TRIED = 8 };
 
 #define TO(s) (1u << (s))
 #define TO_ANY                                                                                     \
