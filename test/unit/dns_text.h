@@ -115,7 +115,9 @@ dns_text_record(const uint8_t *m, const struct dns_record *r, char *to, size_t s
     default:
         break;
     }
-    (void)snprintf(to, size, "%s %u %s %s", owner, r->ttl, dns_type_word(r->type, word), data);
+    assert_in_range(
+        snprintf(to, size, "%s %u %s %s", owner, r->ttl, dns_type_word(r->type, word), data), 0,
+        size - 1);
 }
 
 static inline int dns_text_order(const void *a, const void *b)
