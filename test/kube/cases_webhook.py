@@ -2,8 +2,10 @@
 import copy
 
 from cases_api import CONFIGMAPS, expect, make, refused
-from cases_custom import VERSION, WIDGETS, define, definition, widget
+from cases_custom import DEFINITIONS, VERSION, WIDGETS, define, definition, widget
 from cases_sub import PODS, binding, eviction, make_budget, make_pod, workload
+from harness.kube import STEP_S
+from harness.processes import wait_until
 from harness.webhook import patch, slow, webhooks
 
 MUTATING = "/apis/admissionregistration.k8s.io/v1/mutatingwebhookconfigurations"
@@ -248,3 +250,18 @@ def case_webhooks_with_conditions(server):
         refused(server.call("POST", CONFIGMAPS, make("b")), 403, "Forbidden", "resulted in error: no such key: data")
         body = {"metadata": {"name": "w"}, "webhooks": [hooks.hook("a.example.com", "/a", matchConditions=conditions("params.x"))]}
         refused(server.call("POST", VALIDATING, body), 422, "Invalid", "webhooks[0].matchConditions[0].expression: Invalid value")
+
+
+def case_creation_does_not_outlive_its_definition(server):
+    def delete_definition(_):
+        server.call("DELETE", f"{DEFINITIONS}/widgets.example.com")
+        wait_until(lambda: server.call("GET", f"{DEFINITIONS}/widgets.example.com")[0] == 404, STEP_S, "the definition gone")
+        return ALLOWED
+
+    define(server, definition())
+    rule = {"apiGroups": ["example.com"], "apiVersions": ["v1"], "resources": ["widgets"], "operations": ["CREATE"]}
+    with webhooks(server.folder, {"/": delete_definition}) as hooks:
+        configure(server, VALIDATING, "late", hooks.hook("late.example.com", "/", rules=[rule], timeoutSeconds=30))
+        refused(server.call("POST", WIDGETS, widget()), 403, "Forbidden")
+    define(server, definition())
+    expect(server.call("GET", WIDGETS)[1]["items"] == [], "no object has returned")

@@ -251,12 +251,31 @@ static int part_of_namespace(struct kube_request *q)
     return request_key_of(q, namespaces->resource, view_make(NULL, 0), item->name, &part->key);
 }
 
+/* Likewise for a custom object: it would outlive its definition, and return with the next one. */
+static int part_of_definition(struct kube_request *q)
+{
+    const struct kube_resource *r = kube_resource_of(KUBE_RES_CUSTOM_RESOURCE_DEFINITION);
+    const struct kube_item *item = kube_cache_get(kube_registry_cache(q->registry, r),
+                                                  view_str(q->route->resource->custom->name));
+    struct kube_store_part *part;
+
+    if (item == NULL || item->is_deleting) {
+        kube_status_forbidden(&q->status, q->route->resource, kube_meta_name(q->object),
+                              "create not allowed while custom resource definition is terminating");
+        return KVS_E_INVALID;
+    }
+    part = part_add(q, KUBE_STORE_CHECK);
+    part->expected = item->revision;
+    return request_key_of(q, r, view_make(NULL, 0), item->name, &part->key);
+}
+
 /* Puts the transaction together. */
 static int parts_collect(struct kube_request *q, const struct kube_charges *charges)
 {
     bool is_inside = q->base_revision == 0 && q->route->namespace.len > 0;
+    bool is_defined = q->base_revision == 0 && q->route->resource->custom != NULL;
     size_t n_addresses = q->plan.taken.n + q->plan.released.n;
-    size_t n = n_addresses + (n_addresses > 0 ? IPS_MAX : 0) + charges->n + is_inside;
+    size_t n = n_addresses + (n_addresses > 0 ? IPS_MAX : 0) + charges->n + is_inside + is_defined;
     int err;
 
     q->n_parts = 0;
@@ -271,6 +290,9 @@ static int parts_collect(struct kube_request *q, const struct kube_charges *char
     err = q->parts == NULL ? KVS_E_NOMEM : parts_of_plan(q);
     for (size_t i = 0; err == 0 && i < charges->n; i++) {
         err = part_of_quota(q, &charges->items[i]);
+    }
+    if (err == 0 && is_defined) {
+        err = part_of_definition(q);
     }
     return err == 0 && is_inside ? part_of_namespace(q) : err;
 }
