@@ -165,3 +165,20 @@ def case_upstream134_policies_mix_literals_with_the_request(server):
     wait_until(lambda: create("bad")[0] == 422, 3 * STEP_S, "the policy being loaded")
     expect([create(name)[0] for name in ("good", "default")] == [201, 201], create("good"))
     expect(policy(server, "wrong", {"expression": "size([request.name, 1]) == 2"})[0] == 422, "items of two types")
+
+
+def case_upstream134_unchanged_objects_pass_admission(server):
+    """Users apply their workloads again to see what a new Pod Security level would refuse."""
+    def warning():
+        connection = server.connect()
+        connection.request("PATCH", f"{DEPLOYMENTS}/d", "{}", {"Content-Type": MERGE})
+        response = connection.getresponse()
+        expect(json.load(response)["metadata"]["resourceVersion"] == made["metadata"]["resourceVersion"], "nothing is written")
+        connection.close()
+        return response.getheader("Warning", "")
+
+    made = server.call("POST", DEPLOYMENTS, deployment("d", 1))[1]
+    expect(warning() == "", "no level is set")
+    server.call("PATCH", "/api/v1/namespaces/default", {"metadata": {"labels": {"pod-security.kubernetes.io/warn": "restricted"}}},
+                MERGE)
+    wait_until(lambda: "would violate PodSecurity" in warning(), STEP_S, "a warning")

@@ -305,6 +305,8 @@ KVS_MUST_USE int request_admit(struct kube_request *q, yyjson_mut_val *old);
 KVS_MUST_USE int request_admit_delete(struct kube_request *q, yyjson_mut_val *old);
 /* After the rules: judges what would be written, and collects the keys that are written with it. */
 KVS_MUST_USE int request_charge(struct kube_request *q);
+/* Instead of that, for a write that changes nothing and has its response in q->json. */
+KVS_MUST_USE int request_admit_same(struct kube_request *q);
 /* `old` is about to be removed: what it had is free with that. */
 KVS_MUST_USE int request_release(struct kube_request *q, yyjson_mut_val *old);
 /* The write was lost. If the client asked for an address that somebody has, that is the answer. */

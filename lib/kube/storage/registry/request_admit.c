@@ -314,6 +314,17 @@ int request_charge(struct kube_request *q)
     return parts_collect(q, &charges);
 }
 
+int request_admit_same(struct kube_request *q)
+{
+    int err = kube_admission_validate(&q->admission);
+
+    if (err == 0) {
+        return REQUEST_ANSWERED;
+    }
+    buf_clear(&q->json);
+    return admit_judge(q, err);
+}
+
 int request_release(struct kube_request *q, yyjson_mut_val *old)
 {
     const struct kube_charges none = {0};

@@ -344,10 +344,19 @@ static int build_changed_rules(struct kube_request *q)
     return request_compute(q, compute_changed_rules);
 }
 
+static bool needs_no_write(const struct kube_request *q)
+{
+    return q->same && !q->stale && !q->is_outdated;
+}
+
+/* The response is written ahead, while admission may still refuse. */
 static int compute_unchanged(struct kube_request *q)
 {
+    int outcome;
+
     q->same = q->same || kube_managed_only_times(q->doc, q->object, q->old);
-    return q->same && !q->stale && !q->is_outdated ? request_answer_same(q) : 0;
+    outcome = needs_no_write(q) ? request_answer_same(q) : 0;
+    return outcome == REQUEST_ANSWERED ? 0 : outcome;
 }
 
 static int build_unchanged(struct kube_request *q)
@@ -360,7 +369,10 @@ static int build_unchanged(struct kube_request *q)
 
 static int build_changed_charge(struct kube_request *q)
 {
-    return q->gone ? request_release(q, q->old) : request_charge(q);
+    if (q->gone) {
+        return request_release(q, q->old);
+    }
+    return needs_no_write(q) ? request_admit_same(q) : request_charge(q);
 }
 
 /* ... of a deletion */
