@@ -1,7 +1,7 @@
 #include "loop/heap.h"
 
 #include <malloc.h>
-#include <pthread.h>
+#include <stdatomic.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
@@ -80,13 +80,11 @@ void heap_care_start(struct heap_care *h, struct loop *l)
     loop_timer_start(&h->timer, LOOK_MS);
 }
 
-static pthread_mutex_t hold_lock = PTHREAD_MUTEX_INITIALIZER;
-static unsigned n_holds;
-
 void heap_hold(bool on)
 {
-    (void)pthread_mutex_lock(&hold_lock);
-    n_holds = on ? n_holds + 1 : n_holds - 1;
+    static atomic_int n_holds;
+
+    n_holds += on ? 1 : -1;
     if (!on) { /* malloc_trim does not shrink the arenas of other threads */
         void *volatile block = kvs_malloc(SHRINKING_FREE_BYTES);
 
@@ -96,7 +94,6 @@ void heap_hold(bool on)
     if (n_holds > 0) {
         (void)mallopt(M_TRIM_THRESHOLD, HELD_BYTES);
     }
-    (void)pthread_mutex_unlock(&hold_lock);
 }
 
 void heap_set_bulk(bool on)

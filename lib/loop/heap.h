@@ -24,7 +24,8 @@ void heap_care_stop(struct heap_care *h);
 void heap_use_one_arena(void);
 
 /* While any hold is on, free memory at the end of an arena is kept: a busy thread would fault it in
- * again at once. Ending a hold shrinks the caller's arena. In pairs; any thread. */
+ * again at once. Ending a hold shrinks the caller's arena. In pairs; any thread. Calls that overlap
+ * may keep memory until the next hold ends. */
 void heap_hold(bool on);
 
 /* While on, blocks of some megabytes are reused, and the heap grows in larger steps. For a bulk

@@ -89,14 +89,6 @@ static void worker_serve(struct loop_workers *w)
     }
 }
 
-/* Not under the lock, which the loop needs. */
-static void worker_hold_heap(struct loop_workers *w, bool on)
-{
-    (void)pthread_mutex_unlock(&w->lock);
-    heap_hold(on);
-    (void)pthread_mutex_lock(&w->lock);
-}
-
 static void *worker_main(void *ctx)
 {
     const struct sched_param none = {0};
@@ -111,9 +103,9 @@ static void *worker_main(void *ctx)
             (void)pthread_cond_wait(&w->wanted, &w->lock);
             continue;
         }
-        worker_hold_heap(w, true);
+        heap_hold(true);
         worker_serve(w);
-        worker_hold_heap(w, false);
+        heap_hold(false);
     }
     (void)pthread_mutex_unlock(&w->lock);
     return NULL;
