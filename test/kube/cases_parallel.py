@@ -128,7 +128,8 @@ def case_parallel_policies(server):
     mutating.add("asks", append("(authorizer.serviceAccount('a', 'b').path('/x').check('get').allowed() ? 'wrong' : '')"),
                  binding={"matchResources": {"objectSelector": {"matchLabels": {"asks": "yes"}}}})
     made = policy(server, "v", {"expression": "params.spec.containers[0].image == 'web:' + params.metadata.name"},
-                  {"expression": "object.data.trace.matches('^[0-9]*[02468]web')", "messageExpression": "string(object.data.trace)"},
+                  {"expression": "object.data.trace.matches('^[0-9]*[02468]web')",
+                   "messageExpression": "string(object.data.trace)"},
                   paramKind=kind, matchConstraints=rules("configmaps"))
     expect(made[0] == 201, made)
     bind(server, "v", paramRef={"selector": {}, **reference})
@@ -143,13 +144,15 @@ def case_parallel_policies(server):
             requests[0] = "PATCH", path, MERGE, {"metadata": {"labels": {"turn": str(turn)}}}
         answers = together(server, connections, requests)
         seen = [(code, body["data"]["trace"] if code == 201 else body["message"].split()[-1]) for code, body in answers[1:]]
-        expect(answers[0][0] < 300 and seen == [(422 if i % 2 else 201, f"{i}web:p-10web:p-11") for i in range(1, CLIENTS)], answers)
+        expect(answers[0][0] < 300, answers[0])
+        expect(seen == [(422 if i % 2 else 201, f"{i}web:p-10web:p-11") for i in range(1, CLIENTS)], answers)
 
 
 def case_lists_of_small_and_large_objects(server):
     """Small items are gathered in blocks, and large ones are sent between those."""
     sizes = [10, 40000, 40000, 40000, 200000, 10, 48800, 49100, 49300, 10]
-    made = [server.call("POST", CONFIGMAPS, {"metadata": {"name": f"c{i}", "labels": {"a": "b"}, "annotations": {"a": str(i) * n}}})[1]
+    made = [server.call("POST", CONFIGMAPS, {"metadata": {"name": f"c{i}", "labels": {"a": "b"},
+                                                          "annotations": {"a": str(i) * n}}})[1]
             for i, n in enumerate(sizes)]
     path, wanted = f"{CONFIGMAPS}?labelSelector=a", [one["metadata"] for one in made]
     for query in "", "&pretty=true":
