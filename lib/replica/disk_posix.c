@@ -57,18 +57,12 @@ static int posix_make_dir(void *ctx, const char *path)
 static int posix_list(void *ctx, const char *path, disk_list_fn each, void *list_ctx)
 {
     const struct dirent *entry;
-    /* ThreadSanitizer sees neither libuv's close nor opendir's open, and would report a race. */
-    int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    DIR *dir = fd < 0 ? NULL : fdopendir(fd);
+    DIR *dir = opendir(path);
     int rv = 0;
 
     (void)ctx;
     if (dir == NULL) {
-        rv = posix_error(errno);
-        if (fd >= 0) {
-            (void)close(fd);
-        }
-        return rv;
+        return posix_error(errno);
     }
     for (;;) {
         errno = 0;
