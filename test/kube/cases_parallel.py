@@ -8,7 +8,7 @@ import struct
 from cases_answers import PROTO, fields, raw, unwrap
 from cases_api import CONFIGMAPS, expect, make
 from cases_custom import define, definition
-from cases_mutation import Policies, append, rules
+from cases_mutation import Policies, append, apply, json_patch, rules
 from cases_policy import GROUP, bind, policy
 from harness.kube import STEP_S
 from harness.processes import wait_until
@@ -146,6 +146,32 @@ def case_parallel_policies(server):
         seen = [(code, body["data"]["trace"] if code == 201 else body["message"].split()[-1]) for code, body in answers[1:]]
         expect(answers[0][0] < 300, answers[0])
         expect(seen == [(422 if i % 2 else 201, f"{i}web:p-10web:p-11") for i in range(1, CLIENTS)], answers)
+
+
+def case_parallel_policies_of_custom_objects(server):
+    """The parameters are custom objects too, and their definition changes during some turns."""
+    def widget(name, n):
+        return {"apiVersion": "example.com/v1", "kind": "Widget", "metadata": {"name": name}, "spec": {"n": n, "s": "a"}}
+
+    mutating = Policies(server)
+    define(server, definition(versions=versions(0)))
+    mutating.must("POST", WIDGETS, widget("step", 10))
+    spec = {"paramKind": {"apiVersion": "example.com/v1", "kind": "Widget"}, "matchConstraints": rules("widgets")}
+    reference = {"name": "step", "parameterNotFoundAction": "Deny"}
+    mutating.add("m", apply("Object{spec: Object.spec{n: object.spec.n + params.spec.n}}"),
+                 json_patch("op: 'replace', path: '/spec/s', value: 'aa'"),
+                 binding={"matchResources": {}, "paramRef": reference}, **spec)
+    expect(policy(server, "v", {"expression": "object.spec.n < 3 * params.spec.n"}, **spec)[0] == 201, "created")
+    bind(server, "v", paramRef=reference)
+    connections = connect_all(server)
+    start_workers(server, connections)
+    for turn in range(12):
+        requests = [("POST", WIDGETS, JSON, widget(f"w{turn}-{i}", 2 * i)) for i in range(CLIENTS)]
+        if turn % 3 == 2:
+            requests[0] = "PATCH", DEFINITION, MERGE, {"spec": {"versions": versions(turn)}}
+        answers = together(server, connections, requests)[1:]
+        expect([(body["spec"]["n"], body["spec"]["s"]) if code == 201 else code for code, body in answers]
+               == [(2 * i + 10, "aa") if i < 10 else 422 for i in range(1, CLIENTS)], answers)
 
 
 def case_lists_of_small_and_large_objects(server):

@@ -193,7 +193,7 @@ int policies_refresh(struct api_policies *p)
 const struct kube_resource *policy_params_resource(const struct api_policies *p,
                                                    yyjson_mut_val *kind)
 {
-    const struct kube_catalog *catalog = kube_registry_catalog(p->api->registry);
+    const struct kube_catalog *catalog = kube_registry_peek_catalog(p->api->registry);
     struct kvs_view name = kube_json_get_str(kind, "kind");
     char version[400];
 

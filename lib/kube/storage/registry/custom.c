@@ -107,6 +107,13 @@ const struct kube_catalog *kube_registry_catalog(struct kube_registry *r)
                : kube_definitions_follow_catalog(&r->custom.follow);
 }
 
+const struct kube_catalog *kube_registry_peek_catalog(const struct kube_registry *r)
+{
+    const struct kube_definitions *definitions = r->custom.follow.definitions;
+
+    return definitions == NULL ? NULL : kube_definitions_catalog(definitions);
+}
+
 uint64_t kube_registry_revision(const struct kube_registry *r)
 {
     const struct kube_cache *definitions = r->custom.follow.cache;

@@ -74,6 +74,8 @@ struct kube_cache *kube_registry_cache(struct kube_registry *r,
 
 /* All resources, with the custom ones as their definitions are in the cache now. */
 const struct kube_catalog *kube_registry_catalog(struct kube_registry *r);
+/* Without first applying pending changes of definitions, so that a batch may call it. */
+const struct kube_catalog *kube_registry_peek_catalog(const struct kube_registry *r);
 const struct kube_gates *kube_registry_gates(const struct kube_registry *r);
 
 /* The revision that the caches of built-in resources have reached. That of a custom resource moves
