@@ -128,13 +128,13 @@ def case_clock_is_set_back(b):
     config.chmod(0o640)
     clock.set(300)
     port = start_server(b, f"--write-kubeconfig={config}", wrapper=clock.wrapper)
-    early = admin()
+    early, early_serving = admin(), der(f"{pki}/apiserver.crt")
     assert early in config.read_text(encoding="ascii")
     clock.set(0)
     b.until(lambda: early not in config.read_text(encoding="ascii"), "the renewal")
     text = config.read_text(encoding="ascii")
     assert text.startswith("# edited\n") and admin() in text and config.stat().st_mode & 0o777 == 0o640
-    b.until(lambda: handshake(port) == der(f"{pki}/apiserver.crt"), "the new serving certificate")
+    b.until(lambda: handshake(port) == der(f"{pki}/apiserver.crt") != early_serving, "the new serving certificate")
     openssl("verify", "-CAfile", f"{pki}/ca.crt", f"{pki}/apiserver.crt")
     assert fetch(port, "/api/v1/nodes", cert=f"{pki}/admin")[0] == 200
 
