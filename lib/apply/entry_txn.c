@@ -25,6 +25,7 @@ struct txn_reader {
     struct reader *r;
     struct arena *arena;
     struct budget budget;
+    size_t unclaimed_bytes; /* so that nested counts cannot all claim the same bytes */
 };
 
 static const struct budget budget_full = {APPLY_TXN_OPS_MAX, APPLY_TXN_DEPTH_MAX};
@@ -174,6 +175,11 @@ static void *txn_array(struct txn_reader *t, size_t bytes_each, size_t item_size
     if (n == 0) {
         return NULL;
     }
+    if (n > t->unclaimed_bytes / bytes_each) {
+        reader_fail(t->r, KVS_E_MALFORMED);
+        return NULL;
+    }
+    t->unclaimed_bytes -= n * bytes_each;
     t->budget.ops -= n;
     items = arena_calloc(t->arena, n, item_size);
     if (items == NULL) {
@@ -244,7 +250,8 @@ static void nested_decode(struct txn_reader *t, struct kvs_txn_req *ret_txn)
 
 void txn_decode(struct reader *r, struct arena *arena, struct kvs_txn_req *ret_txn)
 {
-    struct txn_reader t = {.r = r, .arena = arena, .budget = budget_full};
+    struct txn_reader t = {
+        .r = r, .arena = arena, .budget = budget_full, .unclaimed_bytes = reader_left(r)};
 
     nested_decode(&t, ret_txn);
 }

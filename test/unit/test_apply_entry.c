@@ -580,6 +580,64 @@ static void test_limit_of_counts(void **state)
     kvs_free(compares);
 }
 
+/* Each count fits the remaining bytes, but their sum does not. */
+static void test_nested_counts_share_the_bytes(void **state)
+{
+    enum { HEADER_BYTES = 10, COUNT = 100 };
+    static const uint8_t level[] = {0, COUNT, KVS_OP_TXN};
+    uint8_t entry[512] = {0};
+    struct apply_entry back;
+    struct arena arena;
+    struct buf bytes;
+
+    (void)state;
+    arena_init(&arena, 0);
+    buf_init(&bytes);
+    assert_int_equal(encode_nested(1, &bytes), 0);
+    memcpy(entry, bytes.data, HEADER_BYTES);
+    for (size_t i = 0; i + 1 < APPLY_TXN_DEPTH_MAX; i++) {
+        memcpy(entry + HEADER_BYTES + i * sizeof level, level, sizeof level);
+    }
+    assert_int_equal(apply_decode(view_make(entry, sizeof entry), &arena, &back), KVS_E_MALFORMED);
+    assert_in_range(arena.used_bytes, 1, sizeof(struct kvs_op) * COUNT * 2);
+    buf_fini(&bytes);
+    arena_fini(&arena);
+}
+
+static void test_smallest_operations_decode(void **state)
+{
+    static const enum kvs_op_type types[] = {KVS_OP_RANGE, KVS_OP_PUT, KVS_OP_DELETE, KVS_OP_TXN};
+    enum { COUNT = 50 };
+    struct kvs_compare compares[COUNT] = {0};
+    struct kvs_op ops[COUNT];
+    struct kvs_txn_req empty = {0};
+    struct kvs_txn_req inner = {
+        .compares = compares, .n_compares = COUNT, .failure = ops, .n_failure = COUNT};
+    struct kvs_op outer = {.type = KVS_OP_TXN, .u.txn = &inner};
+    struct apply_entry e = {.kind = APPLY_TXN, .u.txn = {.success = &outer, .n_success = 1}};
+    struct apply_entry back;
+    struct arena arena;
+    struct buf bytes;
+
+    (void)state;
+    arena_init(&arena, 0);
+    buf_init(&bytes);
+    for (size_t t = 0; t < ARRAY_LEN(types); t++) {
+        memset(ops, 0, sizeof ops);
+        for (size_t i = 0; i < COUNT; i++) {
+            ops[i].type = types[t];
+            if (types[t] == KVS_OP_TXN) {
+                ops[i].u.txn = &empty;
+            }
+        }
+        buf_clear(&bytes);
+        encode(&e, &bytes);
+        assert_int_equal(decode_and_check(buf_view(&bytes), &arena, &back), 0);
+    }
+    buf_fini(&bytes);
+    arena_fini(&arena);
+}
+
 static void test_no_entry(void **state)
 {
     struct kvs_op none = {.type = KVS_OP_NONE};
@@ -603,9 +661,14 @@ static void test_no_entry(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_round_trip),     cmocka_unit_test(test_truncations),
-        cmocka_unit_test(test_flips),          cmocka_unit_test(test_versions),
-        cmocka_unit_test(test_limit_of_depth), cmocka_unit_test(test_limit_of_counts),
+        cmocka_unit_test(test_round_trip),
+        cmocka_unit_test(test_truncations),
+        cmocka_unit_test(test_flips),
+        cmocka_unit_test(test_versions),
+        cmocka_unit_test(test_limit_of_depth),
+        cmocka_unit_test(test_limit_of_counts),
+        cmocka_unit_test(test_nested_counts_share_the_bytes),
+        cmocka_unit_test(test_smallest_operations_decode),
         cmocka_unit_test(test_no_entry),
     };
 
