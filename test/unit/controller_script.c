@@ -679,6 +679,8 @@ static void script_line(struct script *s, char *line)
         world_remove(s->world, rest, key);
     } else if (strcmp(line, "caches") == 0) {
         s->world->is_late = strcmp(rest, "lag") == 0;
+    } else if (strcmp(line, "epoch") == 0) {
+        s->world->epoch = strtoull(rest, NULL, 10);
     } else if (strcmp(line, "wait") == 0) {
         s->world->now_ns += strtoull(rest, NULL, 10) * UINT64_C(1000000000);
     } else if (strcmp(line, "sync") == 0 || strcmp(line, "do") == 0) {

@@ -11,6 +11,7 @@
  *   claim KEY SIZE [{YAML}]        that wants such a one
  *   remove RESOURCE KEY
  *   wait SECONDS
+ *   epoch N                        0: the API server is unreachable; a new number: it is back
  *   caches lag                     from here on each hears only of writes to its own resource
  *   answer CODE [PATH] {YAML}      to what the last sync has asked; for the next one, with those
  * that stand before it sync KEY                       looks only; "-" is the empty key do KEY the

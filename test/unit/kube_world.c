@@ -387,8 +387,16 @@ static bool world_is_ready(const struct kube_client *client)
     return true;
 }
 
-static const struct kube_client_ops world_ops = {
-    .call = world_submit, .cache = world_cache, .wait = world_wait, .is_ready = world_is_ready};
+static uint64_t world_epoch(const struct kube_client *client)
+{
+    return container_of(client, const struct kube_world, client)->epoch;
+}
+
+static const struct kube_client_ops world_ops = {.call = world_submit,
+                                                 .cache = world_cache,
+                                                 .wait = world_wait,
+                                                 .is_ready = world_is_ready,
+                                                 .epoch = world_epoch};
 
 /* --- for tests -------------------------------------------------------------------------------- */
 
@@ -401,6 +409,7 @@ struct kube_world *world_new(void)
     w->clock = (struct clock){world_clock, world_clock, w};
     w->now_ns = START_S * 1000 * NS_PER_MS;
     w->revision = 1;
+    w->epoch = 1;
     rng_init(&w->rng, 1);
     assert_int_equal(loop_new(&w->loop), 0);
     world_open_caches(w);

@@ -112,6 +112,20 @@ health_read_lease(struct control_sync *s, struct node_health *health, const stru
     return true;
 }
 
+/* A node cannot report during an outage of the API server, and then needs time to reconnect. Only
+ * one outage counts, so that an unstable connection cannot hide a failed node. */
+static void health_extend_after_outage(const struct control_sync *s, struct node_health *health)
+{
+    if (s->epoch == 0 || s->epoch == health->epoch) {
+        return;
+    }
+    health->epoch = s->epoch;
+    if (!health->is_extended && !health->is_over) {
+        health->is_extended = true;
+        health->heard_ns = s->now_ns;
+    }
+}
+
 struct node_health *node_health_look(struct control_sync *s,
                                      struct node_healths *h,
                                      const struct kube_item *node,
@@ -133,6 +147,10 @@ struct node_health *node_health_look(struct control_sync *s,
         s->edit.failed = true;
         return NULL;
     }
+    if (*ret_is_new) {
+        health->epoch = s->epoch;
+    }
+    health_extend_after_outage(s, health);
     if (health->node_revision != node->revision) {
         is_alive = health_read_node(s, health, node);
     }
@@ -141,6 +159,7 @@ struct node_health *node_health_look(struct control_sync *s,
     }
     if (is_alive) {
         health->heard_ns = s->now_ns;
+        health->is_extended = false;
     } else if (health->heard_ns == 0) {
         health->heard_ns = health->created_ns;
     }
@@ -153,5 +172,8 @@ bool node_health_is_over(const struct control_sync *s, const struct node_health 
     uint64_t grace_ms =
         health->has_status ? config->node_monitor_grace_ms : config->node_startup_grace_ms;
 
+    if (s->epoch == 0 && !health->is_over) {
+        return false;
+    }
     return s->now_ns > health->heard_ns && s->now_ns - health->heard_ns > grace_ms * 1000000u;
 }

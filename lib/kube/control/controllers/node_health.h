@@ -21,6 +21,8 @@ struct node_health {
     uint64_t renewal;        /* likewise */
     uint64_t seen;           /* number of the last pass that saw it */
     uint64_t zone;           /* hash of its region and zone */
+    uint64_t epoch;          /* the last one in which it was checked (kube_client_epoch) */
+    bool is_extended;        /* an outage has restarted its grace period since its last heartbeat */
     bool has_status;         /* a kubelet has said whether it is ready */
     bool is_excluded;        /* does not count for its zone */
     bool is_down;            /* as of the last pass, as the next */
@@ -52,7 +54,8 @@ void node_health_forget(struct node_healths *h, struct node_health *health);
 struct kvs_view node_health_name(const struct node_health *health);
 struct kvs_view node_health_uid(const struct node_health *health);
 
-/* Nothing has been heard for longer than a node may be silent. */
+/* Nothing has been heard for longer than a node may be silent. Does not become true while the API
+ * server is unreachable. */
 bool node_health_is_over(const struct control_sync *s, const struct node_health *health);
 
 #endif

@@ -107,6 +107,7 @@ struct control_sync {
      * happen, and the key comes again. */
     struct kube_edit edit;
     uint64_t now_ns; /* since 1970 */
+    uint64_t epoch;  /* kube_client_epoch */
     struct rng *rng;
     void *state;
     const void *config; /* the controller's */

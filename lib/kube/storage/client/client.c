@@ -40,6 +40,11 @@ bool kube_client_is_ready(const struct kube_client *client)
     return client->ops->is_ready(client);
 }
 
+uint64_t kube_client_epoch(const struct kube_client *client)
+{
+    return client->ops->epoch == NULL ? 1 : client->ops->epoch(client);
+}
+
 void kube_client_on_ready(struct kube_client *client, void (*cb)(void *ctx), void *ctx)
 {
     client->ops->on_ready(client, cb, ctx);

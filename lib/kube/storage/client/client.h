@@ -63,6 +63,9 @@ void kube_client_wait(struct kube_client *client,
 /* All caches are loaded. */
 bool kube_client_is_ready(const struct kube_client *client);
 
+/* 0 while the API server is unreachable; otherwise a number that changes with each outage. */
+uint64_t kube_client_epoch(const struct kube_client *client);
+
 /* Runs `cb` once, when the caches are loaded for the first time; later, even if they are. */
 void kube_client_on_ready(struct kube_client *client, void (*cb)(void *ctx), void *ctx);
 

@@ -365,6 +365,11 @@ static bool https_is_ready(const struct kube_client *client)
     return true;
 }
 
+static uint64_t https_epoch(const struct kube_client *client)
+{
+    return kube_https_epoch(https_of(client)->https);
+}
+
 static void https_tell_ready(struct loop_task *t)
 {
     struct https_client *c = container_of(t, struct https_client, ready);
@@ -451,6 +456,7 @@ static const struct kube_client_ops https_ops = {
     .catalog = https_catalog,
     .wait = https_wait,
     .is_ready = https_is_ready,
+    .epoch = https_epoch,
     .on_ready = https_on_ready,
     .close = https_close,
 };

@@ -17,6 +17,7 @@ struct kube_client_ops {
                  struct kube_cache_wait *w,
                  uint64_t revision);
     bool (*is_ready)(const struct kube_client *client);
+    uint64_t (*epoch)(const struct kube_client *client); /* NULL: it has no outages */
     void (*on_ready)(struct kube_client *client, void (*cb)(void *ctx), void *ctx);
     void (*close)(struct kube_client *client, void (*cb)(void *ctx), void *ctx);
 };

@@ -88,6 +88,13 @@ static struct kube_client *store_client_as(struct kube_client *client, const cha
     return s->api != NULL ? kube_client_as(s->api, name) : client;
 }
 
+static uint64_t store_client_epoch(const struct kube_client *client)
+{
+    const struct store_client *s = container_of(client, const struct store_client, client);
+
+    return s->api != NULL ? kube_client_epoch(s->api) : 1;
+}
+
 /* --- caches ----------------------------------------------------------------------------------- */
 
 static struct kube_cache *store_client_cache(struct kube_client *client,
@@ -166,6 +173,7 @@ static const struct kube_client_ops store_client_ops = {
     .catalog = store_client_catalog,
     .wait = store_client_wait,
     .is_ready = store_client_is_ready,
+    .epoch = store_client_epoch,
     .on_ready = store_client_on_ready,
     .close = store_client_close,
 };

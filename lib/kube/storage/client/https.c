@@ -24,6 +24,8 @@ struct kube_https {
     struct tls_context *tls;
     struct rpc_client *rpc;
     char *agent;
+    uint64_t n_failures; /* of connections */
+    bool is_down;
     struct loop_timer token_timer;
     /* To read the kubeconfig again. */
     struct loop_timer files_timer;
@@ -38,10 +40,19 @@ static void https_on_state(void *ctx, enum rpc_client_state state, const char *t
 {
     struct kube_https *https = ctx;
 
-    if (state == RPC_CLIENT_BACKOFF && !rpc_client_reconnects_at_once(https->rpc)) {
+    if (state == RPC_CLIENT_READY) {
+        https->is_down = false;
+    } else if (state == RPC_CLIENT_BACKOFF && !rpc_client_reconnects_at_once(https->rpc)) {
+        https->is_down = true;
+        https->n_failures++;
         log_info(https->log, "cannot connect to the API server",
                  LOG_STR("server", https->config.server.host), LOG_STR("reason", text));
     }
+}
+
+uint64_t kube_https_epoch(const struct kube_https *https)
+{
+    return https->is_down ? 0 : 1 + https->n_failures;
 }
 
 /* What goes with every request. */

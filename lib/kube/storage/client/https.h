@@ -49,6 +49,9 @@ kube_https_use_pair(struct kube_https *https, const char *file, struct kvs_error
 /* Ends all requests with RPC_UNAVAILABLE, from within. NULL is allowed. */
 void kube_https_close(struct kube_https *https);
 
+/* As kube_client_epoch. */
+uint64_t kube_https_epoch(const struct kube_https *https);
+
 /* As rpc_client_http_start; the server's prefix is put before the path. */
 KVS_MUST_USE int kube_https_start(struct kube_https *https,
                                   struct rpc_client_http *h,
