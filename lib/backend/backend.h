@@ -163,6 +163,10 @@ KVS_MUST_USE int backend_get_size(struct backend *b, struct backend_size *ret_si
  * the size of its file. Any thread; readers may be at work. */
 void backend_release_map(struct backend *b);
 
+/* A scan is about to read `n` more values. A long one does not leave the whole file mapped, and
+ * reads ahead if the file is not in the page cache. Any thread. */
+void backend_note_scan(struct backend_txn *txn, size_t n);
+
 /* True if anything was read since the last call. Any thread. */
 bool backend_take_was_read(struct backend *b);
 

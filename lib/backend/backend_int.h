@@ -40,6 +40,7 @@ struct backend {
     _Atomic(const char *) damage;
     atomic_bool was_read;
     atomic_size_t n_scanned;  /* backend_note_scan */
+    atomic_size_t n_released; /* n_scanned at the last backend_release_map */
     atomic_long minor_faults; /* of the process, when a scan last released the map */
     atomic_long major_faults; /* when a scan last looked */
     atomic_bool reads_ahead;
@@ -55,10 +56,6 @@ struct backend {
 
 /* Looks up where the environment's file is mapped. */
 void backend_find_map(struct backend *b);
-
-/* A scan is about to read `n` more values. A long one does not leave the whole file mapped, and
- * reads ahead if the file is not in the page cache. Any thread. */
-void backend_note_scan(struct backend *b, size_t n);
 
 /* Single records go through one cursor a table: the next key of a sorted batch is mostly in the
  * page where it stands, and need not be searched from the root. */

@@ -125,7 +125,7 @@ void backend_locate(struct backend_txn *txn,
     struct pages_tree tree;
 
     kvs_assert(n <= BACKEND_LOCATE_MAX);
-    backend_note_scan(txn->backend, n);
+    backend_note_scan(txn, n);
     locate_root(txn, table, &tree);
     for (size_t i = 0; i < n; i++) {
         kvs_assert(keys[i].len >= sizeof(uint64_t));

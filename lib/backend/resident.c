@@ -28,7 +28,7 @@
 
 enum {
     SCAN_LOOK_VALUES = 1024,
-    SCAN_MINOR_FAULTS = 2048, /* each maps up to 64 KiB */
+    SCAN_MINOR_FAULTS = 768, /* each maps 64 KiB, or a larger folio */
     SCAN_MAJOR_FAULTS = 8,
 };
 
@@ -73,17 +73,21 @@ void backend_find_map(struct backend *b)
 
 void backend_release_map(struct backend *b)
 {
+    size_t n_scanned = b->n_scanned;
+    bool is_scanning = atomic_exchange(&b->n_released, n_scanned) != n_scanned;
+
     if (b->map.base != NULL) {
         /* Advice: nothing is lost if it is not taken. */
         (void)madvise(b->map.base, b->map.bytes, MADV_DONTNEED);
-        if (atomic_exchange(&b->reads_ahead, false)) {
+        if (!is_scanning && atomic_exchange(&b->reads_ahead, false)) {
             (void)madvise(b->map.base, b->map.bytes, MADV_RANDOM);
         }
     }
 }
 
-void backend_note_scan(struct backend *b, size_t n)
+void backend_note_scan(struct backend_txn *txn, size_t n)
 {
+    struct backend *b = txn->backend;
     struct rusage usage;
 
     if (atomic_fetch_add(&b->n_scanned, n) % SCAN_LOOK_VALUES + n < SCAN_LOOK_VALUES ||

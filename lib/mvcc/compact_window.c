@@ -171,6 +171,7 @@ static int window_read(struct compact_window *w,
             (err = window_look(w, &record, backend_has_sums(txn))) != 0) {
             return err;
         }
+        backend_note_scan(txn, 1);
         err = backend_next(cursor, &key, &value);
     }
     if (err == KVS_E_NOT_FOUND) {

@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "backend/backend.h"
+#include "backend/backend_int.h"
 #include "base/view.h"
 
 struct env {
@@ -432,6 +433,40 @@ static void test_copy_open_refuses_other_files(void **state)
 
 #define WITH_ENV(test) cmocka_unit_test_setup_teardown(test, setup, teardown)
 
+/* The kernel shows MADV_RANDOM as the flag "rr". */
+static bool reads_ahead(const struct env *e)
+{
+    FILE *maps = fopen("/proc/self/smaps", "re");
+    char line[512] = "";
+    bool found = false;
+
+    assert_non_null(maps);
+    while (!found || strncmp(line, "VmFlags:", 8) != 0) {
+        assert_non_null(fgets(line, sizeof line, maps));
+        found = found || strtoull(line, NULL, 16) == (uintptr_t)e->b->map.base;
+    }
+    fclose(maps);
+    return strstr(line, " rr") == NULL;
+}
+
+static void test_read_ahead_lasts_as_long_as_the_scan(void **state)
+{
+    struct env *e = *state;
+    struct backend_txn *txn;
+
+    if (e->b->map.base == NULL || reads_ahead(e)) {
+        skip(); /* an emulator ignores the advice */
+    }
+    assert_int_equal(backend_read_begin(e->b, &txn), 0);
+    e->b->major_faults = -100; /* as if the scan had waited for the disk */
+    backend_note_scan(txn, 10000);
+    backend_release_map(e->b);
+    assert_true(reads_ahead(e));
+    backend_release_map(e->b);
+    assert_false(reads_ahead(e));
+    backend_end(txn);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -448,6 +483,7 @@ int main(void)
         WITH_ENV(test_too_many_readers),
         WITH_ENV(test_directory),
         WITH_ENV(test_size),
+        WITH_ENV(test_read_ahead_lasts_as_long_as_the_scan),
         WITH_ENV(test_copy_and_replace),
         WITH_ENV(test_copy_open_refuses_other_files),
     };
