@@ -47,6 +47,12 @@ static bool txn_is_read(const struct kvs_txn_req *txn)
     return true;
 }
 
+static kvs_revision range_list_revision(const struct kvs_range_req *range)
+{
+    return range->limit > 0 && range->range_end.len > 0 && range->revision > 0 ? range->revision
+                                                                               : 0;
+}
+
 static int encode_request(struct client_call *call, const void *req, size_t max)
 {
     struct buf b;
@@ -115,6 +121,7 @@ int client_call_start(struct kvs_client *c,
     call->client = c;
     call->method = client_method(method);
     call->repeatable = call->method->repeatable || (method == CLIENT_TXN && txn_is_read(req));
+    call->list = method == CLIENT_RANGE ? range_list_revision(req) : 0;
     call->finish = finish;
     call->fn = fn;
     call->ctx = ctx;

@@ -193,8 +193,7 @@ int endpoint_get(struct remote *r,
     return 0;
 }
 
-/* A busy client stays with one endpoint for the rest of a period: its requests then share packets,
- * and one member reads successive pages of a list. */
+/* A busy client stays with one endpoint for the rest of a period: its requests share packets. */
 struct endpoint *endpoint_pick(struct remote *r, struct endpoint *only)
 {
     enum {

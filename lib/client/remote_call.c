@@ -22,6 +22,7 @@ struct remote_call {
     struct client_call *call;
     struct remote *remote;
     struct endpoint *only; /* NULL: any */
+    struct endpoint *used; /* by the last try */
     struct rpc_client_call rpc;
     struct endpoint_wait wait;
     struct login_wait login;
@@ -85,6 +86,10 @@ static void call_succeed(struct remote_call *rc, struct kvs_view response)
     void *resp = NULL;
     int err = client_resp_decode(rc->call->method->resp, response, &resp);
 
+    if (err == 0 && rc->call->list != 0 && rc->only == NULL) {
+        rc->remote->list = rc->call->list;
+        rc->remote->list_endpoint = rc->used;
+    }
     call_end(rc, err, NULL, resp);
 }
 
@@ -165,6 +170,7 @@ static void call_start(struct remote_call *rc, struct endpoint *ep)
         return;
     }
     rc->n_tries++;
+    rc->used = ep;
     rc->login_round = rc->remote->login.round;
     if (rc->call->method->one_shot) {
         err = start_one_shot(rc, ep, timeout_ms);
@@ -204,10 +210,24 @@ static void call_login_cb(struct login_wait *w, int code, const char *text)
     }
 }
 
+/* A list stays with one member while its pages succeed: that member has read ahead in its file,
+ * and has counted the remaining keys. */
+static struct endpoint *call_endpoint(struct remote_call *rc)
+{
+    struct remote *r = rc->remote;
+    struct endpoint *ep = NULL;
+
+    if (rc->only == NULL && r->list != 0 && r->list == rc->call->list) {
+        r->list = 0;
+        ep = endpoint_pick(r, r->list_endpoint);
+    }
+    return ep != NULL ? ep : endpoint_pick(r, rc->only);
+}
+
 static void call_pick(struct remote_call *rc)
 {
     /* Not before a login, which would then get every second endpoint only. */
-    struct endpoint *ep = login_is_needed(rc->remote) ? NULL : endpoint_pick(rc->remote, rc->only);
+    struct endpoint *ep = login_is_needed(rc->remote) ? NULL : call_endpoint(rc);
     uint64_t left = call_left_ms(rc);
 
     if (left == 0) {

@@ -74,6 +74,8 @@ struct remote {
     uint32_t keepalive_time_ms;
     uint32_t keepalive_timeout_ms;
     uint32_t recv_max_bytes;
+    kvs_revision list;              /* of the last page that was read; 0: none */
+    struct endpoint *list_endpoint; /* that served it */
     struct remote_login login;
     struct kvs_error last; /* why the last connection attempt failed */
 };

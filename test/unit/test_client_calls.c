@@ -192,6 +192,48 @@ static void test_dead_endpoints_are_passed_over(void **state)
     assert_int_equal(s.n_calls, 8);
 }
 
+/* Returns the greater of two members' numbers of pages. Each fails its page `failing`; 0: none. */
+static size_t read_pages(size_t n_pages, size_t failing)
+{
+    const struct kvs_range_req page = {
+        .key = VIEW_LITERAL("a"), .range_end = VIEW_LITERAL("z"), .limit = 1, .revision = 7};
+    struct script members[2] = {{.n_answers = failing + 1}, {.n_answers = failing + 1}};
+    char endpoints[80];
+    struct kvs_client *c;
+
+    for (size_t i = 0; i < 2; i++) {
+        if (failing > 0) {
+            members[i].answers[failing] = (struct script_answer)UNAVAILABLE;
+        }
+        script_start(&members[i]);
+    }
+    (void)snprintf(endpoints, sizeof endpoints, "%s,%s", members[0].endpoint, members[1].endpoint);
+    c = script_client(endpoints);
+    for (size_t i = 0; i < 2; i++) { /* waits for both connections */
+        const struct kvs_call_options named = {.size = sizeof named,
+                                               .endpoint = members[i].endpoint};
+
+        assert_int_equal(get(c, &named, NULL), 0);
+    }
+    for (size_t i = 0; i < n_pages; i++) {
+        const struct kvs_range_resp *resp = NULL;
+
+        assert_int_equal(kvs_range_sync(c, &page, NULL, &resp, NULL), 0);
+        kvs_resp_free(resp);
+    }
+    kvs_client_close(c);
+    script_stop(&members[0]);
+    script_stop(&members[1]);
+    return members[members[1].n_calls > members[0].n_calls].n_calls - 1;
+}
+
+static void test_a_list_keeps_its_endpoint_until_it_fails(void **state)
+{
+    (void)state;
+    assert_int_equal(read_pages(8, 0), 8);
+    assert_int_equal(read_pages(8, 6), 6);
+}
+
 static void test_a_named_endpoint_fails_fast(void **state)
 {
     struct script s = {.n_answers = 0};
@@ -415,6 +457,7 @@ int main(void)
         cmocka_unit_test(test_deadline),
         cmocka_unit_test(test_deadline_while_logging_in),
         cmocka_unit_test(test_dead_endpoints_are_passed_over),
+        cmocka_unit_test(test_a_list_keeps_its_endpoint_until_it_fails),
         cmocka_unit_test(test_a_named_endpoint_fails_fast),
         cmocka_unit_test(test_bad_options),
         cmocka_unit_test(test_too_large_a_request_is_refused_here),
