@@ -502,6 +502,10 @@ static void stream_begin(struct stream *s)
         }
         return;
     }
+    if (stream_tls_connected(s) != 0) {
+        stream_fail(s, KVS_E_NOMEM, "out of memory");
+        return;
+    }
     s->state = STREAM_HANDSHAKE;
     loop_timer_init(s->loop, &s->timer, stream_timeout_cb);
     loop_timer_start(&s->timer, TLS_HANDSHAKE_TIMEOUT_MS);

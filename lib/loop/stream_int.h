@@ -137,7 +137,8 @@ enum { TLS_KEPT_BYTES = 4096 }; /* an empty buffer that is larger is freed */
 
 struct tls_session {
     struct stream *stream;
-    SSL *ssl;
+    SSL *ssl;                    /* NULL until the socket is connected */
+    char *host;                  /* that a client expects; NULL: server */
     struct tls_context *context; /* a reference */
     const char *refusal;         /* what is wrong with the peer's certificate; NULL */
     struct loop_timer expiry;    /* of a client's certificate */
@@ -166,6 +167,8 @@ KVS_MUST_USE int stream_tls_start(struct stream *s,
                                   struct tls_context *t,
                                   const char *alpn,
                                   const char *host); /* NULL: server */
+/* Makes OpenSSL's session, which a refused connection does not need. KVS_E_NOMEM. */
+KVS_MUST_USE int stream_tls_connected(struct stream *s);
 void stream_tls_free(struct stream *s);
 /* `node` is that of any loop_job. */
 bool stream_tls_job_is_handshake(const struct list *node);

@@ -120,12 +120,12 @@ static BIO *sink_new(struct tls_session *t)
     return b;
 }
 
-static int tls_session_setup(struct tls_session *t, struct tls_context *context, const char *host)
+int stream_tls_connected(struct stream *s)
 {
+    struct tls_session *t = s->tls;
     BIO *out = sink_new(t);
 
-    t->context = tls_context_ref(context);
-    t->ssl = tls_context_session(context);
+    t->ssl = tls_context_session(t->context);
     t->in = BIO_new(BIO_s_mem());
     if (t->ssl == NULL || t->in == NULL || out == NULL) {
         BIO_free(t->in);
@@ -134,8 +134,8 @@ static int tls_session_setup(struct tls_session *t, struct tls_context *context,
     }
     SSL_set_bio(t->ssl, t->in, out);
     (void)SSL_set_app_data(t->ssl, t);
-    if (host != NULL) {
-        return tls_client_setup(t, tls_context_options(context), host);
+    if (t->host != NULL) {
+        return tls_client_setup(t, tls_context_options(t->context), t->host);
     }
     SSL_set_accept_state(t->ssl);
     if (t->alpn_wire_len > 0) {
@@ -150,7 +150,6 @@ int stream_tls_start(struct stream *s,
                      const char *host)
 {
     struct tls_session *t = kvs_calloc(1, sizeof *t);
-    int err;
 
     if (t == NULL) {
         return KVS_E_NOMEM;
@@ -160,8 +159,9 @@ int stream_tls_start(struct stream *s,
     s->peer.tls = true;
     buf_init(&t->aside);
     buf_init(&t->cipher);
-    err = tls_alpn_wire(t, alpn);
-    return err != 0 ? err : tls_session_setup(t, context, host);
+    t->context = tls_context_ref(context);
+    t->host = host != NULL ? kvs_strdup(host) : NULL;
+    return host != NULL && t->host == NULL ? KVS_E_NOMEM : tls_alpn_wire(t, alpn);
 }
 
 void stream_tls_free(struct stream *s)
@@ -178,6 +178,7 @@ void stream_tls_free(struct stream *s)
     buf_fini(&t->aside);
     buf_fini(&t->cipher);
     buf_fini(&t->plain);
+    kvs_free(t->host);
     kvs_free(t->common_name);
     kvs_free(t->uid);
     for (size_t i = 0; i < s->peer.n_dns_names; i++) {
