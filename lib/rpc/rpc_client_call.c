@@ -318,6 +318,21 @@ static void call_feed(struct rpc_client_stream *s, struct kvs_view *data)
     }
 }
 
+/* A unary response is collected whole, so a small window saves no memory: it only stalls the
+ * server. Returns nghttp2's code. */
+static int client_stream_widen(struct rpc_client_stream *s, size_t len)
+{
+    enum { LARGE_BYTES = H2_STREAM_WINDOW / 8, WIDE_WINDOW = 2 * H2_CONNECTION_WINDOW };
+    bool was_large = s->consumed_bytes >= LARGE_BYTES;
+
+    s->consumed_bytes += len;
+    if (!s->unary || s->over || was_large || s->consumed_bytes < LARGE_BYTES) {
+        return 0;
+    }
+    return nghttp2_session_set_local_window_size(s->client->wire.session, NGHTTP2_FLAG_NONE,
+                                                 s->flow.stream_id, WIDE_WINDOW);
+}
+
 static void client_stream_consumed(struct rpc_client_stream *s, size_t len)
 {
     struct rpc_client *c = s->client;
@@ -325,7 +340,8 @@ static void client_stream_consumed(struct rpc_client_stream *s, size_t len)
     if (!s->submitted || len == 0 || c->closing) {
         return;
     }
-    if (nghttp2_session_consume_stream(c->wire.session, s->flow.stream_id, len) != 0) {
+    if (nghttp2_session_consume_stream(c->wire.session, s->flow.stream_id, len) != 0 ||
+        client_stream_widen(s, len) != 0) {
         c->wire.broken = true;
     }
     client_mark_dirty(c);

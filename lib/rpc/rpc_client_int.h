@@ -109,6 +109,7 @@ struct rpc_client_stream {
     bool has_status; /* grpc-status was seen */
     bool wants_writable;
     bool close_waits; /* off the wire, but the backlog is to be delivered first */
+    size_t consumed_bytes;
     uint32_t close_error;
     unsigned http_status;
 
