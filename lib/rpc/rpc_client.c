@@ -603,6 +603,12 @@ const char *rpc_client_last_error(const struct rpc_client *c)
     return c->last_error;
 }
 
+void rpc_client_set_backoff(struct rpc_client *c, unsigned backoff_ms)
+{
+    c->options.backoff_min_ms = backoff_ms;
+    c->options.backoff_max_ms = backoff_ms;
+}
+
 void rpc_client_connect_now(struct rpc_client *c)
 {
     if (c->stream == NULL) {

@@ -79,6 +79,9 @@ bool rpc_client_takes_calls(const struct rpc_client *c);
 /* The text of the last failure to connect; "" if none. */
 const char *rpc_client_last_error(const struct rpc_client *c);
 
+/* Replaces the growing backoff with a constant one. */
+void rpc_client_set_backoff(struct rpc_client *c, unsigned backoff_ms);
+
 /* In BACKOFF or IDLE: tries now. */
 void rpc_client_connect_now(struct rpc_client *c);
 

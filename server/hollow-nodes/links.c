@@ -6,6 +6,8 @@
 #include "base/view.h"
 #include "hollow.h"
 
+enum { RECONNECT_MS = 3000 }; /* quick retries by thousands of nodes would take half a core */
+
 static const struct kube_resource *core_resource(const char *plural)
 {
     return kube_resource_find(view_str(""), view_str("v1"), view_str(plural));
@@ -79,6 +81,9 @@ static int link_open(struct link *link, struct kvs_error *error)
     }
     err = kube_https_open(h->loop, h->log, link->is_own ? file : h->options.kubeconfig,
                           HOLLOW_AGENT, &link->https, error);
+    if (err == 0 && link->is_own) {
+        kube_https_set_backoff(link->https, RECONNECT_MS);
+    }
     return err != 0 ? err : nodes_follow(link);
 }
 

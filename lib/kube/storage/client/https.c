@@ -50,6 +50,11 @@ static void https_on_state(void *ctx, enum rpc_client_state state, const char *t
     }
 }
 
+void kube_https_set_backoff(struct kube_https *https, unsigned backoff_ms)
+{
+    rpc_client_set_backoff(https->rpc, backoff_ms);
+}
+
 uint64_t kube_https_epoch(const struct kube_https *https)
 {
     return https->is_down ? 0 : 1 + https->n_failures;

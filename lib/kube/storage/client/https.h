@@ -49,6 +49,9 @@ kube_https_use_pair(struct kube_https *https, const char *file, struct kvs_error
 /* Ends all requests with RPC_UNAVAILABLE, from within. NULL is allowed. */
 void kube_https_close(struct kube_https *https);
 
+/* As rpc_client_set_backoff. */
+void kube_https_set_backoff(struct kube_https *https, unsigned backoff_ms);
+
 /* As kube_client_epoch. */
 uint64_t kube_https_epoch(const struct kube_https *https);
 
