@@ -120,16 +120,21 @@ static const uint16_t *index_of(const struct kube_base *base)
     return index->at;
 }
 
+/* `a` has MATCH_MIN bytes at `i`. */
+static inline bool is_match(const struct rcbuf *a, size_t i, const struct rcbuf *b, size_t j)
+{
+    return j + MATCH_MIN <= b->len && memcmp(a->data + i, b->data + j, MATCH_MIN) == 0;
+}
+
 static inline size_t match_len(const struct rcbuf *a, size_t i, const struct rcbuf *b, size_t j)
 {
-    size_t most = j >= b->len ? 0 : a->len - i < b->len - j ? a->len - i : b->len - j;
-    size_t n = 0;
+    size_t most = a->len - i < b->len - j ? a->len - i : b->len - j;
+    size_t n = MATCH_MIN;
 
-    while (n + WORD <= most &&
-           short_load(a->data, i + n, WORD) == short_load(b->data, j + n, WORD)) {
-        n += WORD;
+    while (n + MATCH_MIN <= most && memcmp(a->data + i + n, b->data + j + n, MATCH_MIN) == 0) {
+        n += MATCH_MIN;
     }
-    while (n > 0 && n < most && a->data[i + n] == b->data[j + n]) {
+    while (n < most && a->data[i + n] == b->data[j + n]) {
         n++;
     }
     return n;
@@ -156,19 +161,19 @@ differences(const struct rcbuf *value, const struct kube_base *base, uint8_t *to
 
     for (size_t at = 0; at + MATCH_MIN <= value->len;) {
         size_t from = beside + (at - done); /* most differences keep the length */
-        size_t n = match_len(value, at, model, from);
+        size_t n;
 
         if (len + sizeof(struct step) + (at - done) > room) {
             return 0;
         }
-        if (n < MATCH_MIN) {
+        if (!is_match(value, at, model, from)) {
             from = index[hash_at(value->data, at)];
-            n = match_len(value, at, model, from);
         }
-        if (n < MATCH_MIN) {
+        if (!is_match(value, at, model, from)) {
             at++;
             continue;
         }
+        n = match_len(value, at, model, from);
         for (; at > done && from > 0 && value->data[at - 1] == model->data[from - 1]; n++) {
             at--;
             from--;

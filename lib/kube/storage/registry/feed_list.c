@@ -12,7 +12,13 @@
 #include "loop/heap.h"
 #include "loop/workers.h"
 
-enum { PAGE_KEYS = FEED_BATCH_MAX, PARSED_BYTES_PER_US = 250, BULK_PAGES = 40, YIELD_MS = 200 };
+enum {
+    PAGE_KEYS = 250,
+    PAGE_PODS = 1000,
+    PARSED_BYTES_PER_US = 250,
+    BULK_PAGES = 40,
+    YIELD_MS = 200
+};
 
 /* --- objects ---------------------------------------------------------------------------------- */
 
@@ -231,12 +237,22 @@ feed_page_cb(void *ctx, const struct kvs_error *error, const struct kvs_range_re
     kube_store_post(f->store, &f->page);
 }
 
+/* Each page costs a round trip and a quorum read. Pods are many and small; other objects are often
+ * large. */
+static int64_t feed_page_keys(const struct kube_feed *f)
+{
+    const struct kube_feed_target *t =
+        f->n_pages >= BULK_PAGES ? feed_target(f, view_make(f->from.data, f->from.len)) : NULL;
+
+    return t != NULL && t->cache->resource->id == KUBE_RES_POD ? PAGE_PODS : PAGE_KEYS;
+}
+
 static void feed_read_page(struct kube_feed *f)
 {
     struct kvs_range_req req = {.key = f->from.len == 0 ? f->prefix
                                                         : view_make(f->from.data, f->from.len),
                                 .range_end = f->end,
-                                .limit = PAGE_KEYS,
+                                .limit = feed_page_keys(f),
                                 .revision = f->revision};
 
     if (f->yields_to != NULL && !f->yields_to->ready) {
@@ -304,32 +320,23 @@ static bool feed_ask_after(struct kube_feed *f, const struct kvs_range_resp *res
     return true;
 }
 
+/* Without workers: the store is the slower side, and they would delay the next page. */
 static int feed_take_page(struct kube_feed *f, const struct kvs_range_resp *resp)
 {
-    struct kube_item *parsed[PAGE_KEYS] = {0};
-    struct feed_batch batch;
     int err = 0;
 
-    if (resp->n_kvs > PAGE_KEYS) {
-        return KVS_E_MALFORMED;
-    }
-    feed_batch_init(&batch, f);
-    for (size_t i = 0; i < resp->n_kvs; i++) {
-        feed_batch_add(&batch, &resp->kvs[i], &parsed[i]);
-    }
-    feed_batch_run(&batch);
-    for (size_t i = 0; i < resp->n_kvs; i++) {
+    for (size_t i = 0; err == 0 && i < resp->n_kvs; i++) {
         const struct kube_feed_target *t;
+        struct kube_item *parsed = NULL;
         struct kube_item *item;
 
-        err = err != 0 ? err : feed_item(f, &resp->kvs[i], &parsed[i], &t, &item);
+        err = feed_item(f, &resp->kvs[i], &parsed, &t, &item);
         if (err == 0 && item != NULL) {
             err = kube_cache_put(t->cache, item);
             if (err != 0) {
                 kube_item_unref(item);
             }
         }
-        kube_item_unref(parsed[i]);
     }
     return err;
 }
