@@ -12,11 +12,10 @@ from cases_delete import expect
 from harness.keelson import STEP_S
 from harness.processes import wait_until
 
-GRACE_S = 9  # the node controller's third pass, after 10 s, finds it expired
-OUTAGE_S = 4
+GRACE_S = 12  # its second half includes one of the node controller's passes, which are 5 s apart
 
 
-def case_outage_restarts_the_grace_period(keelson):
+def expect_a_new_grace_period(keelson, fault, seconds):
     """The node never sends a heartbeat."""
     folder = f"{keelson.folder}/cluster"
 
@@ -41,11 +40,20 @@ def case_outage_restarts_the_grace_period(keelson):
     supervisor = int(pathlib.Path(f"/proc/{server}/stat").read_text(encoding="ascii").split()[3])
     os.kill(supervisor, signal.SIGSTOP)
     try:
-        os.kill(server, signal.SIGKILL)
-        time.sleep(OUTAGE_S)
+        os.kill(server, fault)
+        time.sleep(seconds)
     finally:
         ended = int(time.time())
+        os.kill(server, signal.SIGCONT)
         os.kill(supervisor, signal.SIGCONT)
     after_s = min(wait_until(timed_out_at, 2 * STEP_S, "the node's timeout", 0.5)) - ended
     expect(after_s >= GRACE_S, f"the node timed out {after_s} s after the outage")
     expect(pid_of(folder, "kube-controller-manager") == manager, "the controller manager was restarted")
+
+
+def case_outage_by_a_crash(keelson):
+    expect_a_new_grace_period(keelson, signal.SIGKILL, 7)
+
+
+def case_outage_by_a_hang(keelson):
+    expect_a_new_grace_period(keelson, signal.SIGSTOP, 16)

@@ -112,17 +112,15 @@ health_read_lease(struct control_sync *s, struct node_health *health, const stru
     return true;
 }
 
-/* A node cannot report during an outage of the API server, and then needs time to reconnect. Only
- * one outage counts, so that an unstable connection cannot hide a failed node. */
-static void health_extend_after_outage(const struct control_sync *s, struct node_health *health)
+/* A node cannot report during an outage of the API server, and then needs time to reconnect. It
+ * gets that time only once, so that an unstable connection cannot hide a failed node. */
+static void health_allow_for_outage(struct node_health *health, uint64_t epoch, uint64_t now_ns)
 {
-    if (s->epoch == 0 || s->epoch == health->epoch) {
-        return;
-    }
-    health->epoch = s->epoch;
-    if (!health->is_extended && !health->is_over) {
+    if (epoch == 0) {
+        health->heard_ns += now_ns > health->checked_ns ? now_ns - health->checked_ns : 0;
+    } else if (epoch != health->epoch && !health->is_extended && !health->is_over) {
         health->is_extended = true;
-        health->heard_ns = s->now_ns;
+        health->heard_ns = now_ns;
     }
 }
 
@@ -133,6 +131,7 @@ struct node_health *node_health_look(struct control_sync *s,
 {
     struct node_health *health = node_health_find(h, node->name);
     const struct kube_item *lease = control_item(s->control, "leases", lease_namespace, node->name);
+    uint64_t epoch = outage_epoch(s, &h->outage);
     bool is_alive = false;
 
     if (health != NULL && !view_equal(node_health_uid(health), node->uid)) {
@@ -147,10 +146,11 @@ struct node_health *node_health_look(struct control_sync *s,
         s->edit.failed = true;
         return NULL;
     }
-    if (*ret_is_new) {
-        health->epoch = s->epoch;
+    if (!*ret_is_new) {
+        health_allow_for_outage(health, epoch, s->now_ns);
     }
-    health_extend_after_outage(s, health);
+    health->epoch = epoch;
+    health->checked_ns = s->now_ns;
     if (health->node_revision != node->revision) {
         is_alive = health_read_node(s, health, node);
     }
@@ -166,14 +166,22 @@ struct node_health *node_health_look(struct control_sync *s,
     return health;
 }
 
-bool node_health_is_over(const struct control_sync *s, const struct node_health *health)
+static uint64_t health_grace_ns(const struct control_sync *s, const struct node_health *health)
 {
     const struct controllers_config *config = controllers_config(s);
-    uint64_t grace_ms =
-        health->has_status ? config->node_monitor_grace_ms : config->node_startup_grace_ms;
 
-    if (s->epoch == 0 && !health->is_over) {
-        return false;
-    }
-    return s->now_ns > health->heard_ns && s->now_ns - health->heard_ns > grace_ms * 1000000u;
+    return (health->has_status ? config->node_monitor_grace_ms : config->node_startup_grace_ms) *
+           1000000u;
+}
+
+bool node_health_is_over(const struct control_sync *s, const struct node_health *health)
+{
+    return s->now_ns > health->heard_ns &&
+           s->now_ns - health->heard_ns > health_grace_ns(s, health);
+}
+
+bool node_health_is_late(const struct control_sync *s, const struct node_health *health)
+{
+    return s->now_ns > health->heard_ns + health_grace_ns(s, health) / 2 &&
+           !node_health_is_over(s, health);
 }

@@ -10,6 +10,7 @@
 #include <stdint.h>
 
 #include "base/map.h"
+#include "kube/control/controllers/outage.h"
 #include "kube/control/runner/control.h"
 
 struct node_health {
@@ -21,7 +22,8 @@ struct node_health {
     uint64_t renewal;        /* likewise */
     uint64_t seen;           /* number of the last pass that saw it */
     uint64_t zone;           /* hash of its region and zone */
-    uint64_t epoch;          /* the last one in which it was checked (kube_client_epoch) */
+    uint64_t epoch;          /* the last one in which it was checked (outage_epoch) */
+    uint64_t checked_ns;     /* the last node_health_look */
     bool is_extended;        /* an outage has restarted its grace period since its last heartbeat */
     bool has_status;         /* a kubelet has said whether it is ready */
     bool is_excluded;        /* does not count for its zone */
@@ -35,6 +37,7 @@ struct node_health {
 /* By name. */
 struct node_healths {
     struct map by_name;
+    struct outage outage;
     uint64_t pass;
 };
 
@@ -54,8 +57,10 @@ void node_health_forget(struct node_healths *h, struct node_health *health);
 struct kvs_view node_health_name(const struct node_health *health);
 struct kvs_view node_health_uid(const struct node_health *health);
 
-/* Nothing has been heard for longer than a node may be silent. Does not become true while the API
- * server is unreachable. */
+/* Nothing has been heard for longer than a node may be silent. */
 bool node_health_is_over(const struct control_sync *s, const struct node_health *health);
+
+/* More than half of that time has passed, but not all. */
+bool node_health_is_late(const struct control_sync *s, const struct node_health *health);
 
 #endif

@@ -20,6 +20,7 @@ enum { MONITOR_PERIOD_MS = 5000 };
 struct lifecycle {
     struct node_healths healths;
     struct zones zones;
+    bool has_late; /* a node of this pass */
 };
 
 static void lifecycle_fini(void *state)
@@ -69,6 +70,7 @@ static void pass_node(struct control_sync *s, struct lifecycle *l, const struct 
     if (is_over != health->is_over || is_down != health->is_down) {
         control_queue(s, node->key);
     }
+    l->has_late = l->has_late || node_health_is_late(s, health);
     health->is_over = is_over;
     health->is_down = is_down;
     health->seen = l->healths.pass;
@@ -116,6 +118,8 @@ static void lifecycle_pass(struct control_sync *s, struct lifecycle *l)
     size_t n = control_find(s, "nodes", &all, &nodes);
     bool recovered;
 
+    outage_update(s, &l->healths.outage);
+    l->has_late = false;
     l->healths.pass++;
     zones_begin(&l->zones);
     for (size_t i = 0; i < n && !s->edit.failed; i++) {
@@ -129,6 +133,7 @@ static void lifecycle_pass(struct control_sync *s, struct lifecycle *l)
     if (was_down != l->zones.all_down) {
         pass_queue_down(s, l, recovered);
     }
+    outage_probe(s, &l->healths.outage, l->has_late);
 }
 
 /* --- one node that is silent ------------------------------------------------------------------ */
