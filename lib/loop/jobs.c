@@ -6,6 +6,7 @@
 enum {
     BATCH_JOBS = 512,
     BATCH_NS = 4 * 1000 * 1000, /* no job starts later: sockets and timers are waiting */
+    BATCH_NS_MAX = 250 * 1000 * 1000,
     BATCHES_PER_TURN = 8,
 };
 
@@ -28,13 +29,23 @@ static void job_run(void *ctx, size_t i)
     }
 }
 
-static void jobs_run_batch(struct loop *l)
+/* Jobs that were put off (handshakes) may run as long as they waited. With a fixed time per turn,
+ * long turns would starve them. */
+static uint64_t jobs_first_batch_ns(const struct loop *l)
+{
+    uint64_t waited_ns =
+        l->jobs_put_off_ns != 0 ? clock_ns(clock_system()) - l->jobs_put_off_ns : 0;
+
+    return waited_ns < BATCH_NS ? BATCH_NS : waited_ns < BATCH_NS_MAX ? waited_ns : BATCH_NS_MAX;
+}
+
+static void jobs_run_batch(struct loop *l, uint64_t limit_ns)
 {
     struct job_batch b;
     uint64_t cost_us = 0;
     size_t n = 0;
 
-    b.until_ns = clock_ns(clock_system()) + BATCH_NS;
+    b.until_ns = clock_ns(clock_system()) + limit_ns;
     for (struct list *at = l->jobs.next; at != &l->jobs && n < BATCH_JOBS; at = at->next) {
         b.jobs[n] = list_entry(at, struct loop_job, node);
         cost_us += b.jobs[n++]->cost_us;
@@ -62,14 +73,24 @@ static void jobs_finish(struct list *jobs, struct list *left)
 
 void loop_run_jobs(struct loop *l)
 {
+    uint64_t first_ended_ns = 0;
     struct list left;
 
     list_init(&left);
     for (int i = 0; i < BATCHES_PER_TURN && !list_empty(&l->jobs); i++) {
-        jobs_run_batch(l);
+        jobs_run_batch(l, i == 0 ? jobs_first_batch_ns(l) : BATCH_NS);
+        first_ended_ns = i == 0 ? clock_ns(clock_system()) : first_ended_ns;
         jobs_finish(&l->jobs, &left);
     }
+    l->has_put_off_jobs = false;
     jobs_finish(&left, NULL);
+    l->jobs_put_off_ns = l->has_put_off_jobs ? first_ended_ns : 0;
+}
+
+void loop_job_put_off(struct loop *l, struct loop_job *j)
+{
+    l->has_put_off_jobs = true;
+    loop_job_post(l, j);
 }
 
 void loop_job_post(struct loop *l, struct loop_job *j)

@@ -26,6 +26,8 @@ enum {
     LISTEN_TLS_ACCEPT_MS = 3,
     LISTEN_TLS_WAITING_MAX = 32,
     LISTEN_TLS_DEBT_MS = 5,
+    LISTEN_BURST_ACCEPT_MS = 50, /* a burst is more than 20 connections per second */
+    LISTEN_BURST_MS = 3000,
     LISTEN_PAUSE_MS = 100,        /* when accepting fails */
     LISTEN_FILES_FREE = 128,      /* connections leave as many descriptors for files, */
     LISTEN_FILES_FREE_PART = 4,   /* or this part of a low limit */
@@ -107,6 +109,21 @@ static bool listener_is_abandoned(const struct listener *l, int fd)
     return l->tls != NULL && !l->clear_too && poll(&p, 1, 0) == 1;
 }
 
+bool loop_has_connection_burst(struct loop *l)
+{
+    return l->burst_until_ms > loop_now_ms(l) + LISTEN_BURST_MS;
+}
+
+static void listener_count_burst(struct loop *l)
+{
+    uint64_t now_ms = loop_now_ms(l);
+    uint64_t level_ms = l->burst_until_ms > now_ms ? l->burst_until_ms - now_ms : 0;
+
+    if (level_ms / 2 < LISTEN_BURST_MS) {
+        l->burst_until_ms = now_ms + level_ms + LISTEN_BURST_ACCEPT_MS;
+    }
+}
+
 static void listener_take(struct listener *l, int fd)
 {
     uint64_t limit;
@@ -126,6 +143,9 @@ static void listener_take(struct listener *l, int fd)
         (void)close(fd);
         stream_close(s);
         return;
+    }
+    if (l->tls != NULL) {
+        listener_count_burst(l->loop);
     }
     if (stream_accepted(s, l->tls, l->alpn, l->clear_too) == 0) {
         l->accept(l->ctx, s);

@@ -47,7 +47,9 @@ struct loop {
     struct list hooks[LOOP_PHASE_COUNT];
     struct list *hook_at; /* the hook that runs; if it is removed, the one before it */
     struct list tasks;
-    struct list jobs;             /* struct loop_job.node */
+    struct list jobs; /* struct loop_job.node */
+    bool has_put_off_jobs;
+    uint64_t jobs_put_off_ns;     /* since when they wait; 0: none does */
     struct loop_workers *workers; /* NULL: none */
     struct list dirty_streams;
 
@@ -68,6 +70,7 @@ struct loop {
     unsigned n_streams;
     unsigned n_work;              /* submitted and not yet done */
     uint64_t handshakes_until_ns; /* when accepted handshakes will have had half of the time */
+    uint64_t burst_until_ms;      /* a leaky bucket of accepted TLS connections */
     struct stream_totals totals;
     struct metrics_family requests;
 };

@@ -83,6 +83,9 @@ void listener_set_log(struct listener *l, struct log *log);
 /* Its connections are still taken when those of other listeners are refused for that reason. */
 void listener_prefer(struct listener *l);
 
+/* True while many TLS clients are connecting, and for up to three seconds after. */
+bool loop_has_connection_burst(struct loop *l);
+
 /* No `accept` afterwards; frees. NULL is allowed. */
 void listener_close(struct listener *l);
 

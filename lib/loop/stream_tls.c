@@ -613,7 +613,7 @@ static void tls_job_done(struct loop_job *j)
     unsigned n_threads = loop_workers_stats(s->loop).n_started + 1;
 
     if (s->state == STREAM_HANDSHAKE && !j->has_run) {
-        loop_job_post(s->loop, j);
+        loop_job_put_off(s->loop, j);
     } else if (s->state == STREAM_HANDSHAKE) {
         tls_charge_handshake(s->loop, j->cpu_ns / n_threads);
         tls_handshake_finish(s);

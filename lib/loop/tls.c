@@ -203,6 +203,20 @@ static void tls_prefer_aes128(SSL_CTX *ctx)
         ctx, "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256");
 }
 
+/* OpenSSL would complete a lone certificate from the CA file in every handshake. A server sends
+ * the root too, for `keelson join` to pin; from a client it would only be more to parse. */
+static void tls_build_chain(SSL_CTX *ctx, bool server)
+{
+    STACK_OF(X509) *given = NULL;
+
+    (void)SSL_CTX_get0_chain_certs(ctx, &given);
+    if (given == NULL && SSL_CTX_get0_certificate(ctx) != NULL) {
+        (void)SSL_CTX_build_cert_chain(ctx, SSL_BUILD_CHAIN_FLAG_IGNORE_ERROR |
+                                                (server ? 0 : SSL_BUILD_CHAIN_FLAG_NO_ROOT));
+        ERR_clear_error();
+    }
+}
+
 /* Reads the files. What was there stays after a failure; sessions in use hold references of their
  * own. */
 static int tls_build(struct tls_context *t, struct kvs_error *error)
@@ -244,6 +258,7 @@ static int tls_build(struct tls_context *t, struct kvs_error *error)
         SSL_CTX_free(ctx);
         return err;
     }
+    tls_build_chain(ctx, t->server);
     if (t->named != NULL) {
         SSL_CTX_set_cert_cb(ctx, tls_named_choose, t->named);
     }

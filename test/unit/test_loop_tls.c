@@ -414,6 +414,11 @@ static void an_intermediate_is_an_anchor(void **state)
     so.ca_file = name;
     so.require_peer_cert = true;
     check_in(&so, &co);
+    so.ca_file = files.ca; /* the client completes its chain from its own CA file */
+    check_out(&so, "issuer");
+    co.ca_file = name;
+    co.insecure_skip_verify = true;
+    check_in(&so, &co);
     so = (struct tls_options){.cert_file = files.client_cert, .key_file = files.client_key};
     co = (struct tls_options){.ca_file = name};
     check_in(&so, &co);
@@ -805,6 +810,15 @@ static void abandoned_connections_get_no_handshake(void **state)
     }
     assert_int_equal(n_accepted, 1);
     assert_int_equal(close(fd), 0);
+    while (n_accepted < 5000 && !loop_has_connection_burst(srv.loop)) {
+        fd = socket(AF_INET, SOCK_STREAM, 0);
+        assert_int_equal(connect(fd, (struct sockaddr *)&to, sizeof to), 0);
+        while (recv(fd, &byte, 1, MSG_DONTWAIT) != 0) {
+            (void)loop_turn(srv.loop, false);
+        }
+        assert_int_equal(close(fd), 0);
+    }
+    assert_in_range(n_accepted, 61, 4999); /* only those that stay make a burst */
     server_stop(&srv);
     tls_context_free(tls);
 }

@@ -134,11 +134,45 @@ static void test_quotas_limit_the_cores(void **state)
     assert_int_equal(remove(root), 0);
 }
 
+struct patient_job {
+    struct loop_job job;
+    struct loop *loop;
+};
+
+static void patient_done(struct loop_job *j)
+{
+    if (!j->has_run) {
+        loop_job_put_off(container_of(j, struct patient_job, job)->loop, j);
+    }
+}
+
+/* Each job alone exceeds the usual time of a batch. */
+static void test_jobs_that_were_put_off_get_more_time(void **state)
+{
+    struct patient_job jobs[20];
+    size_t n_turns = 0;
+    struct loop *l;
+
+    (void)state;
+    assert_int_equal(loop_new(&l), 0);
+    for (size_t i = 0; i < ARRAY_LEN(jobs); i++) {
+        jobs[i] = (struct patient_job){{.run = slow_run, .done = patient_done}, l};
+        loop_job_post(l, &jobs[i].job);
+    }
+    for (; !jobs[ARRAY_LEN(jobs) - 1].job.has_run; n_turns++) {
+        (void)loop_turn(l, false);
+        compute_for(UINT64_C(50) * MS);
+    }
+    assert_in_range(n_turns, 2, ARRAY_LEN(jobs) - 1);
+    loop_free(l);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_each_item_runs_once),
         cmocka_unit_test(test_a_batch_has_limited_time),
+        cmocka_unit_test(test_jobs_that_were_put_off_get_more_time),
         cmocka_unit_test(test_quotas_limit_the_cores),
     };
 
