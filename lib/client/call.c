@@ -49,8 +49,10 @@ static bool txn_is_read(const struct kvs_txn_req *txn)
 
 static kvs_revision range_list_revision(const struct kvs_range_req *range)
 {
-    return range->limit > 0 && range->range_end.len > 0 && range->revision > 0 ? range->revision
-                                                                               : 0;
+    if (range->limit <= 0 || range->range_end.len == 0) {
+        return 0;
+    }
+    return range->revision > 0 ? range->revision : -1;
 }
 
 static int encode_request(struct client_call *call, const void *req, size_t max)

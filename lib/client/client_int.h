@@ -94,7 +94,7 @@ struct client_call {
     struct arena arena;  /* there: of the copy */
     void *request;       /* there: a copy of the request */
     bool repeatable;
-    kvs_revision list;    /* for a page of a list: its revision; else 0 */
+    kvs_revision list;    /* for a page of a list: its revision, or -1 for the latest; else 0 */
     char *endpoint;       /* NULL: any */
     uint32_t timeout_ms;  /* 0: none */
     uint64_t deadline_ms; /* of the loop's clock; 0: none */

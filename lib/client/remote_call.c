@@ -87,8 +87,12 @@ static void call_succeed(struct remote_call *rc, struct kvs_view response)
     int err = client_resp_decode(rc->call->method->resp, response, &resp);
 
     if (err == 0 && rc->call->list != 0 && rc->only == NULL) {
-        rc->remote->list = rc->call->list;
-        rc->remote->list_endpoint = rc->used;
+        const struct kvs_range_resp *page = resp;
+
+        if (rc->call->list > 0 || page->more) {
+            rc->remote->list = rc->call->list > 0 ? rc->call->list : page->header.revision;
+            rc->remote->list_endpoint = rc->used;
+        }
     }
     call_end(rc, err, NULL, resp);
 }

@@ -195,13 +195,15 @@ static void test_dead_endpoints_are_passed_over(void **state)
 /* Returns the greater of two members' numbers of pages. Each fails its page `failing`; 0: none. */
 static size_t read_pages(size_t n_pages, size_t failing)
 {
-    const struct kvs_range_req page = {
-        .key = VIEW_LITERAL("a"), .range_end = VIEW_LITERAL("z"), .limit = 1, .revision = 7};
-    struct script members[2] = {{.n_answers = failing + 1}, {.n_answers = failing + 1}};
+    const struct kvs_range_resp first = {.header = {.revision = 7}, .more = true};
+    struct kvs_range_req page = {
+        .key = VIEW_LITERAL("a"), .range_end = VIEW_LITERAL("z"), .limit = 1};
+    struct script members[2] = {{.n_answers = failing + 2}, {.n_answers = failing + 2}};
     char endpoints[80];
     struct kvs_client *c;
 
     for (size_t i = 0; i < 2; i++) {
+        members[i].answers[1].range = &first;
         if (failing > 0) {
             members[i].answers[failing] = (struct script_answer)UNAVAILABLE;
         }
@@ -219,6 +221,7 @@ static size_t read_pages(size_t n_pages, size_t failing)
         const struct kvs_range_resp *resp = NULL;
 
         assert_int_equal(kvs_range_sync(c, &page, NULL, &resp, NULL), 0);
+        page.revision = first.header.revision;
         kvs_resp_free(resp);
     }
     kvs_client_close(c);
