@@ -252,6 +252,28 @@ static void test_versions(void **state)
     }
 }
 
+static void test_a_lagging_member_does_not_restart_the_list(void **state)
+{
+    const struct kvs_range_resp first = {
+        .header = {.revision = 8}, .kvs = &written.kv, .n_kvs = 1, .count = 2, .more = true};
+    struct script s = {
+        .version = "3.6.0",
+        .n_answers = 3,
+        .answers = {{.range = &first},
+                    {.status = RPC_OUT_OF_RANGE, .text = kvs_strerror(KVS_E_FUTURE_REV)},
+                    {.range = &nothing}},
+        .n_streams = 1,
+        .streams = {{.waits = true, .responses = {CREATED, SAYS(8)}, .n_responses = 2}}};
+    struct feeding f;
+
+    (void)state;
+    feeding_start(&f, &s);
+    feeding_wait(&f, 8);
+    assert_true(f.had_object);
+    feeding_stop(&f);
+    assert_int_equal(s.n_calls, 3);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -260,6 +282,7 @@ int main(void)
         cmocka_unit_test(test_begins_again_after_a_lie),
         cmocka_unit_test(test_asks_again_on_the_next_stream),
         cmocka_unit_test(test_encrypted_object),
+        cmocka_unit_test(test_a_lagging_member_does_not_restart_the_list),
         cmocka_unit_test(test_versions),
     };
 

@@ -17,12 +17,21 @@ struct mvcc_iter;
 
 static atomic_size_t n_fetched;
 static atomic_size_t n_counted;
+static size_t n_yields;
 
 /* NOLINTBEGIN: the linker's names */
 int __real_mvcc_iter_next(struct mvcc_iter *it, struct kvs_kv *ret_kv);
 int __wrap_mvcc_iter_next(struct mvcc_iter *it, struct kvs_kv *ret_kv);
 int __real_iter_count(struct mvcc_iter *it, int64_t *ret_count);
 int __wrap_iter_count(struct mvcc_iter *it, int64_t *ret_count);
+bool __wrap_loop_has_connection_burst(struct loop *l);
+
+bool __wrap_loop_has_connection_burst(struct loop *l)
+{
+    (void)l;
+    n_yields++;
+    return true;
+}
 
 int __wrap_mvcc_iter_next(struct mvcc_iter *it, struct kvs_kv *ret_kv)
 {
@@ -82,8 +91,45 @@ static void stop(void *loop)
     loop_stop(loop);
 }
 
+static void init_cache(struct kube_cache *cache, const char *plural)
+{
+    assert_int_equal(
+        kube_cache_init(cache, kube_resource_find(view_str(""), view_str("v1"), view_str(plural)),
+                        16),
+        0);
+}
+
+static void ignore(struct kube_cache_wait *w)
+{
+    (void)w;
+}
+
+/* A burst of connections slows them down until a request waits. */
+static void load_events(struct loop *loop, struct kube_feed *first)
+{
+    struct kube_cache cache;
+    const struct kube_feed_target target = {view_str("/registry/events/"), &cache};
+    struct kube_cache_wait request = {.cb = ignore};
+    struct kube_feed *feed;
+
+    init_cache(&cache, "events");
+    assert_int_equal(kube_feed_open_after(first, &target, &feed), 0);
+    while (n_yields < 2 && !kube_feed_is_ready(feed)) {
+        (void)loop_turn(loop, true);
+    }
+    assert_in_range(cache.objects.count, 1, KEYS / 2);
+    kube_cache_wait(&cache, &request, 1);
+    kube_feed_on_ready(feed, stop, loop);
+    loop_run(loop);
+    assert_int_equal(n_yields, 2);
+    assert_int_equal(cache.objects.count, KEYS);
+    kube_feed_close(feed, stop, loop);
+    loop_run(loop);
+    kube_cache_fini(&cache);
+}
+
 /* Takes over the client. */
-static void load_secrets(struct kvs_client *client)
+static void load_secrets_then_events(struct kvs_client *client)
 {
     struct kube_cache cache;
     const struct kube_feed_target target = {view_str("/registry/secrets/"), &cache};
@@ -93,15 +139,16 @@ static void load_secrets(struct kvs_client *client)
 
     assert_int_equal(loop_new(&loop), 0);
     assert_int_equal(kube_store_new(loop, client, &store), 0);
-    assert_int_equal(
-        kube_cache_init(&cache,
-                        kube_resource_find(view_str(""), view_str("v1"), view_str("secrets")), 16),
-        0);
+    init_cache(&cache, "secrets");
     assert_int_equal(kube_feed_open(loop, store, view_str("/registry/"), &target, 1, NULL, &feed),
                      0);
     kube_feed_on_ready(feed, stop, loop);
     loop_run(loop);
     assert_int_equal(cache.objects.count, KEYS);
+    /* Two passes over each page, and one page of services. Events are not even counted. */
+    assert_in_range(n_fetched, 2 * KEYS, 3 * KEYS);
+    assert_in_range(n_counted, 1, 2 * KEYS);
+    load_events(loop, feed);
     kube_feed_close(feed, stop, loop);
     loop_run(loop);
     kube_store_free(store);
@@ -132,10 +179,7 @@ static void test_pages_cost_their_own_keys(void **state)
     read_every_third_page(client);
     n_fetched = 0;
     n_counted = 0;
-    load_secrets(client);
-    /* Two passes over each page, and one page of each resource that nobody wants. */
-    assert_in_range(n_fetched, 2 * KEYS, 3 * KEYS);
-    assert_in_range(n_counted, 1, 4 * KEYS);
+    load_secrets_then_events(client);
     local_store_stop(&s);
 }
 

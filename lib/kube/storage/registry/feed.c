@@ -399,6 +399,9 @@ void feed_watch(struct kube_feed *f)
     f->state = FEED_WATCHING;
     if (!f->ready && (f->n_sealed == 0 || !f->needs_all)) {
         f->ready = true;
+        if (f->second != NULL) {
+            feed_read_page(f->second);
+        }
         if (f->ready_cb != NULL) {
             f->ready_cb(f->ready_ctx);
         }
@@ -411,15 +414,16 @@ void feed_watch(struct kube_feed *f)
 
 /* --- the face --------------------------------------------------------------------------------- */
 
-int kube_feed_open(struct loop *l,
-                   struct kube_store *store,
-                   struct kvs_view prefix,
-                   const struct kube_feed_target *targets,
-                   size_t n_targets,
-                   struct log *log,
-                   struct kube_feed **ret_feed)
+static int feed_new(struct loop *l,
+                    struct kube_store *store,
+                    struct kvs_view prefix,
+                    const struct kube_feed_target *targets,
+                    size_t n_targets,
+                    struct log *log,
+                    struct kube_feed **ret_feed)
 {
-    struct kube_feed *f = kvs_calloc(1, sizeof *f + 2 * prefix.len + 1);
+    static const char events[] = "events/";
+    struct kube_feed *f = kvs_calloc(1, sizeof *f + 2 * prefix.len + sizeof events);
     char *text;
 
     if (f == NULL) {
@@ -428,7 +432,9 @@ int kube_feed_open(struct loop *l,
     text = (char *)(f + 1);
     memcpy(text, prefix.data, prefix.len);
     f->prefix = view_make(text, prefix.len);
-    f->end = view_make(text + prefix.len, kvs_prefix_end(prefix, text + prefix.len));
+    memcpy(text + prefix.len, events, sizeof events);
+    f->events = view_str(text);
+    f->end = view_make(text + f->events.len, kvs_prefix_end(prefix, text + f->events.len));
     f->loop = l;
     f->store = store;
     f->log = log;
@@ -451,19 +457,43 @@ int kube_feed_open(struct loop *l,
     loop_timer_init(l, &f->retry, feed_retry);
     loop_timer_init(l, &f->hurry, feed_hurry_again);
     loop_timer_init(l, &f->doubt, feed_doubt_over);
-    feed_list(f);
     *ret_feed = f;
     return 0;
+}
+
+int kube_feed_open(struct loop *l,
+                   struct kube_store *store,
+                   struct kvs_view prefix,
+                   const struct kube_feed_target *targets,
+                   size_t n_targets,
+                   struct log *log,
+                   struct kube_feed **ret_feed)
+{
+    int err = feed_new(l, store, prefix, targets, n_targets, log, ret_feed);
+
+    if (err == 0) {
+        feed_list(*ret_feed);
+    }
+    return err;
+}
+
+int kube_feed_open_after(struct kube_feed *first,
+                         const struct kube_feed_target *target,
+                         struct kube_feed **ret_feed)
+{
+    int err = feed_new(first->loop, first->store, target->prefix, target, 1, first->log, ret_feed);
+
+    if (err == 0) {
+        first->second = *ret_feed;
+        first->second->first = first;
+        feed_list(first->second);
+    }
+    return err;
 }
 
 void kube_feed_need_all(struct kube_feed *f)
 {
     f->needs_all = true;
-}
-
-void kube_feed_yield_to(struct kube_feed *f, const struct kube_feed *other)
-{
-    f->yields_to = other;
 }
 
 void kube_feed_set_delegate(struct kube_feed *f, const struct kube_feed_delegate *delegate)
@@ -476,6 +506,9 @@ void kube_feed_close(struct kube_feed *f, void (*cb)(void *ctx), void *ctx)
     f->close_cb = cb;
     f->close_ctx = ctx;
     f->state = FEED_CLOSED;
+    if (f->first != NULL) {
+        f->first->second = NULL;
+    }
     feed_list_over(f);
     feed_end_recalls(f);
     kube_seal_wait_cancel(&f->keys);

@@ -38,8 +38,11 @@ KVS_MUST_USE int kube_feed_open(struct loop *l,
  * not see. Others do without the resources of those. Before the loop turns. */
 void kube_feed_need_all(struct kube_feed *f);
 
-/* Reads no second page until `other` is ready, which is closed later. Before the loop turns. */
-void kube_feed_yield_to(struct kube_feed *f, const struct kube_feed *other);
+/* A feed of one target with low priority. It starts when `first` is ready, and loads slowly during
+ * a burst of connections unless a request waits for it. One per `first`, which is closed later. */
+KVS_MUST_USE int kube_feed_open_after(struct kube_feed *first,
+                                      const struct kube_feed_target *target,
+                                      struct kube_feed **ret_feed);
 
 /* Takes over, for good, the filling of a cache whose objects cannot be decrypted here. KVS_E_*: the
  * feed keeps the cache and lists again. */

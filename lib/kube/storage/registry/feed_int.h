@@ -20,6 +20,7 @@ struct kube_feed {
     struct log *log;
     struct kvs_view prefix;
     struct kvs_view end;
+    struct kvs_view events; /* their prefix, if `prefix` is that of all resources */
     const struct kube_feed_target *targets;
     size_t n_targets;
     enum feed_state state;
@@ -29,7 +30,9 @@ struct kube_feed {
     struct kube_store_message page;
     bool page_under_way;
     unsigned n_pages;
-    const struct kube_feed *yields_to; /* may be NULL */
+    bool is_store_behind;    /* a member did not have the list's revision yet */
+    struct kube_feed *first; /* kube_feed_open_after; both may be NULL */
+    struct kube_feed *second;
     struct loop_timer yield;
     int page_status;
     int list_error; /* of the page before */
@@ -113,6 +116,7 @@ bool feed_is_sealed_by(const struct kube_feed *f,
                        const struct kube_feed_target *t,
                        struct kvs_view key);
 
+void feed_read_page(struct kube_feed *f);
 void feed_yield_over(struct loop_timer *t);
 /* The list has ended, in any way. */
 void feed_list_over(struct kube_feed *f);

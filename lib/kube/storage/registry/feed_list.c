@@ -10,6 +10,7 @@
 #include "kube/storage/registry/feed_int.h"
 #include "kube/storage/registry/store_metrics.h"
 #include "loop/heap.h"
+#include "loop/stream.h"
 #include "loop/workers.h"
 
 enum {
@@ -237,7 +238,7 @@ feed_page_cb(void *ctx, const struct kvs_error *error, const struct kvs_range_re
     kube_store_post(f->store, &f->page);
 }
 
-/* Each page costs a round trip and a quorum read. Pods are many and small; other objects are often
+/* Each page costs a round trip. Pods are many and small; other objects are often
  * large. */
 static int64_t feed_page_keys(const struct kube_feed *f)
 {
@@ -247,18 +248,33 @@ static int64_t feed_page_keys(const struct kube_feed *f)
     return t != NULL && t->cache->resource->id == KUBE_RES_POD ? PAGE_PODS : PAGE_KEYS;
 }
 
-static void feed_read_page(struct kube_feed *f)
+static struct kvs_view feed_page_begin(const struct kube_feed *f)
 {
-    struct kvs_range_req req = {.key = f->from.len == 0 ? f->prefix
-                                                        : view_make(f->from.data, f->from.len),
-                                .range_end = f->end,
-                                .limit = feed_page_keys(f),
-                                .revision = f->revision};
+    return f->from.len == 0 ? f->prefix : view_make(f->from.data, f->from.len);
+}
 
-    if (f->yields_to != NULL && !f->yields_to->ready) {
-        loop_timer_start(&f->yield, YIELD_MS);
-        return;
+/* The store counts all keys of a range, and most keys are events. If they are not wanted, the list
+ * is read as two ranges around them. */
+static bool feed_is_before_gap(const struct kube_feed *f)
+{
+    for (size_t i = 0; i < f->n_targets; i++) {
+        if (view_equal(f->targets[i].prefix, f->prefix) ||
+            view_equal(f->targets[i].prefix, f->events)) {
+            return false;
+        }
     }
+    return view_compare(feed_page_begin(f), f->events) < 0;
+}
+
+/* Pages of a fixed revision are the same on all members, so they need no quorum read. */
+void feed_read_page(struct kube_feed *f)
+{
+    struct kvs_range_req req = {.key = feed_page_begin(f),
+                                .range_end = feed_is_before_gap(f) ? f->events : f->end,
+                                .limit = feed_page_keys(f),
+                                .revision = f->revision,
+                                .serializable = f->revision != 0 && !f->is_store_behind};
+
     if (++f->n_pages == BULK_PAGES) {
         heap_set_bulk(true);
     }
@@ -297,13 +313,24 @@ static int feed_advance(struct kube_feed *f, struct kvs_view key)
     return 0;
 }
 
+/* Nodes that reconnect after a restart have a deadline; a feed with low priority has none. */
+static bool feed_must_yield(const struct kube_feed *f)
+{
+    return f->first != NULL && list_empty(&f->targets[0].cache->waiters) &&
+           loop_has_connection_burst(f->loop);
+}
+
 /* Asks for the page after `resp`. Skips what has no target; false if no target is left. */
 static bool feed_ask_after(struct kube_feed *f, const struct kvs_range_resp *resp)
 {
-    struct kvs_view last = resp->kvs[resp->n_kvs - 1].key;
+    bool more = resp->more && resp->n_kvs > 0;
+    struct kvs_view last = more ? resp->kvs[resp->n_kvs - 1].key : f->events;
     size_t next = 0;
 
-    if (feed_target(f, resp->kvs[0].key) == NULL && feed_target(f, last) == NULL) {
+    if (!more && !feed_is_before_gap(f)) {
+        return false;
+    }
+    if (!more || (feed_target(f, resp->kvs[0].key) == NULL && feed_target(f, last) == NULL)) {
         while (next < f->n_targets && view_compare(f->targets[next].prefix, last) < 0) {
             next++;
         }
@@ -312,10 +339,12 @@ static bool feed_ask_after(struct kube_feed *f, const struct kvs_range_resp *res
         }
         last = f->targets[next].prefix;
     }
-    if (feed_advance(f, last) == 0) {
-        feed_read_page(f);
-    } else {
+    if (feed_advance(f, last) != 0) {
         feed_pause(f);
+    } else if (feed_must_yield(f)) {
+        loop_timer_start(&f->yield, YIELD_MS);
+    } else {
+        feed_read_page(f);
     }
     return true;
 }
@@ -372,7 +401,7 @@ static void feed_page(struct kube_store_message *m)
     if (f->state == FEED_LISTING && err == 0) {
         f->revision = f->revision == 0 ? resp->header.revision : f->revision;
         /* The store reads the next page while this one is decoded. */
-        more = resp->more && resp->n_kvs > 0 && feed_ask_after(f, resp);
+        more = feed_ask_after(f, resp);
         err = feed_take_page(f, resp);
     }
     kvs_resp_free(resp);
@@ -380,6 +409,9 @@ static void feed_page(struct kube_store_message *m)
         feed_maybe_closed(f);
     } else if (more) {
         f->list_error = err;
+    } else if (err == KVS_E_FUTURE_REV && !f->is_store_behind) {
+        f->is_store_behind = true;
+        feed_read_page(f);
     } else if (err != 0) {
         log_warn(f->log, "cannot list the store", LOG_STR("reason", kvs_strerror(err)));
         feed_pause(f);
@@ -404,7 +436,10 @@ void feed_list(struct kube_feed *f)
     f->revision = 0;
     f->from.len = 0;
     f->list_error = 0;
-    feed_read_page(f);
+    f->is_store_behind = false;
+    if (f->first == NULL || f->first->ready) {
+        feed_read_page(f);
+    }
     for (size_t i = 0; i < f->n_targets; i++) {
         kube_cache_wake(f->targets[i].cache);
     }

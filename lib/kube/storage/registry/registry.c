@@ -220,11 +220,10 @@ int kube_registry_open(const struct kube_registry_options *options,
     if (events_apart) {
         const struct kube_feed_target *t = &r->targets[r->n_targets - 1];
 
-        if (kube_feed_open(r->loop, r->store, t->prefix, t, 1, r->log, &r->event_feed) != 0) {
+        if (kube_feed_open_after(r->feed, t, &r->event_feed) != 0) {
             kube_feed_close(r->feed, registry_abandon, r);
             return KVS_E_NOMEM;
         }
-        kube_feed_yield_to(r->event_feed, r->feed);
     }
     kube_feed_set_delegate(r->feed, &r->delegate);
     if (!r->serves) {
