@@ -211,6 +211,7 @@ int iter_count(struct mvcc_iter *it, int64_t *ret_count)
     int err;
 
     it->scan.count_only = true;
+    it->releases_map = true;
     while ((err = iter_next(it, &record)) == 0) {
         count++;
     }
