@@ -79,11 +79,13 @@ static int check_begin(struct ctl *ctl, const struct load **ret_load)
 static int check_compact(struct ctl *ctl, kvs_revision revision)
 {
     const struct kvs_compact_req req = {.revision = revision, .physical = true};
+    const struct kvs_call_options options = {.size = sizeof options,
+                                             .timeout_ms = DELETE_TIMEOUT_MS};
     const struct kvs_compact_resp *resp;
     struct kvs_error error;
 
     (void)printf("Compacting with revision %" PRId64 "\n", revision);
-    if (kvs_compact_sync(ctl->client, &req, NULL, &resp, &error) != 0) {
+    if (kvs_compact_sync(ctl->client, &req, &options, &resp, &error) != 0) {
         return ctl_fail_kvs(&error);
     }
     kvs_resp_free(resp);
