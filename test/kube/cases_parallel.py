@@ -54,8 +54,9 @@ def together(server, connections, requests):
 
 def connect_all(server):
     connections = [server.connect() for _ in range(CLIENTS)]
-    for connection in connections:
-        connection.connect()
+    for connection in connections:  # without a first request, the server closes it after ten seconds
+        connection.request("GET", "/livez")
+        connection.getresponse().read()
     return connections
 
 

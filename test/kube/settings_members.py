@@ -132,7 +132,7 @@ def case_members_start_again(b):
         assert (answer(b, address, "endpoint", "status")[0]["Status"]["dbSize"] < 2e6) == is_small, flags
         b.stop_all()
     assert "initial corruption check" not in b.logs()
-    store(b, "--feature-gates=InitialCorruptCheck=true", port=port_of(address))
+    answer(b, store(b, "--feature-gates=InitialCorruptCheck=true", port=port_of(address)), "get", "a")
     b.until(lambda: "initial corruption checking passed" in b.logs(), "the check")
 
 
