@@ -159,6 +159,7 @@ int tls_named_choose(SSL *ssl, void *named)
     }
     ctx = tls_context_current(chosen->context);
     (void)SSL_CTX_get0_chain_certs(ctx, &chain);
+    chain = sk_X509_num(chain) > 0 ? chain : NULL; /* OpenSSL then completes it from the CA file */
     SSL_certs_clear(ssl); /* the default one may have a key of another type, and be preferred */
     return SSL_use_cert_and_key(ssl, SSL_CTX_get0_certificate(ctx), SSL_CTX_get0_privatekey(ctx),
                                 chain, 1) == 1;

@@ -15,6 +15,7 @@
 #include <openssl/ssl.h>
 
 #include "base/alloc.h"
+#include "base/tls_policy.h"
 #include "base/view.h"
 #include "loop/stream.h"
 #include "tls_files.h"
@@ -403,6 +404,8 @@ static void an_intermediate_is_an_anchor(void **state)
     struct tls_options co = {
         .cert_file = files.client_cert, .key_file = files.client_key, .ca_file = files.ca};
     char name[160];
+    char pair[400];
+    const struct tls_policy sni = {.named = (const char *[]){pair}, .n_named = 1};
 
     (void)state;
     issuing.ca_cert = tls_files_make(&files, issuing.ca_key, "issuing CA", "DNS:ca");
@@ -410,7 +413,7 @@ static void an_intermediate_is_an_anchor(void **state)
     assert_int_not_equal(X509_sign(issuing.ca_cert, files.ca_key, EVP_sha256()), 0);
     (void)snprintf(name, sizeof name, "%s/issuing.pem", files.dir);
     tls_files_write_cert(name, issuing.ca_cert);
-    client_certificate("alice", "IP:127.0.0.1", &issuing, 86400);
+    client_certificate("alice", "IP:127.0.0.1,DNS:sni.example", &issuing, 86400);
     so.ca_file = name;
     so.require_peer_cert = true;
     check_in(&so, &co);
@@ -418,6 +421,13 @@ static void an_intermediate_is_an_anchor(void **state)
     check_out(&so, "issuer");
     co.ca_file = name;
     co.insecure_skip_verify = true;
+    check_in(&so, &co);
+    (void)snprintf(pair, sizeof pair, "%s,%s", files.client_cert, files.client_key);
+    so.ca_file = name; /* so does a server, for a certificate chosen by name */
+    so.policy = &sni;
+    co.ca_file = files.ca;
+    co.insecure_skip_verify = false;
+    co.server_name = "sni.example";
     check_in(&so, &co);
     so = (struct tls_options){.cert_file = files.client_cert, .key_file = files.client_key};
     co = (struct tls_options){.ca_file = name};
