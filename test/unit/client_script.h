@@ -54,6 +54,7 @@ struct script {
     size_t n_streams;
     const char *version;                      /* that the member tells */
     int64_t keepalive_ttls[SCRIPT_CALLS_MAX]; /* negative: no answer */
+    size_t n_ignored;                         /* progress requests, at first */
     /* set at any time */
     atomic_size_t step; /* a stream that waits answers with the response so far behind the first */
     /* read after script_stop */
@@ -178,7 +179,9 @@ static inline void script_watch_message(struct rpc_call *call, struct kvs_view m
     if (etcd_pb_decode_watch_req(rpc_call_arena(call), message, &req) != 0) {
         return;
     }
-    if (req.type == KVS_WATCH_REQ_PROGRESS) {
+    if (req.type == KVS_WATCH_REQ_PROGRESS && s->n_ignored > 0) {
+        s->n_ignored--;
+    } else if (req.type == KVS_WATCH_REQ_PROGRESS) {
         script_answer_progress(s, call);
     }
     if (req.type != KVS_WATCH_REQ_CREATE) {

@@ -174,6 +174,24 @@ static void test_begins_again_after_a_lie(void **state)
     assert_int_equal(s.n_calls, 2);
 }
 
+static void test_repeats_an_ignored_progress_request(void **state)
+{
+    struct script s = {
+        .version = "3.5.16",
+        .n_ignored = 3,
+        .n_answers = 1,
+        .answers = {{.range = &nothing}},
+        .n_streams = 1,
+        .streams = {{.waits = true, .responses = {CREATED, SAYS(9)}, .n_responses = 2}}};
+    struct feeding f;
+
+    (void)state;
+    feeding_start(&f, &s);
+    feeding_wait(&f, 9);
+    feeding_stop(&f);
+    assert_int_equal(s.n_ignored, 0);
+}
+
 /* The stream breaks while it owes an answer. */
 static void test_asks_again_on_the_next_stream(void **state)
 {
@@ -283,6 +301,7 @@ int main(void)
         cmocka_unit_test(test_asks_again_on_the_next_stream),
         cmocka_unit_test(test_encrypted_object),
         cmocka_unit_test(test_a_lagging_member_does_not_restart_the_list),
+        cmocka_unit_test(test_repeats_an_ignored_progress_request),
         cmocka_unit_test(test_versions),
     };
 

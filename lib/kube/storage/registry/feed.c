@@ -10,7 +10,8 @@
 
 enum {
     RETRY_MS = 500,
-    HURRY_MS = 2, /* between two questions how far the store is */
+    HURRY_MS = 2,       /* between two questions how far the store is */
+    ASK_AGAIN_MS = 100, /* etcd ignores a progress request while the watch is catching up */
     /* For events that are late behind such an answer: etcd looks after slow watches ten times a
      * second. */
     DOUBT_MS = 250,
@@ -135,12 +136,18 @@ void kube_feed_hurry(struct kube_feed *f)
     if (f->state == FEED_WATCHING && f->watch != NULL && !f->asked && !f->again) {
         f->asked = true;
         kvs_watch_progress(f->watch);
+        loop_timer_start(&f->hurry, ASK_AGAIN_MS);
     }
 }
 
 static void feed_hurry_again(struct loop_timer *t)
 {
-    kube_feed_hurry(container_of(t, struct kube_feed, hurry));
+    struct kube_feed *f = container_of(t, struct kube_feed, hurry);
+
+    f->asked = f->told > 0;
+    if (feed_is_wanted(f)) {
+        kube_feed_hurry(f);
+    }
 }
 
 /* An event that the caches were told to have already: some watch may have been told so, too. */
