@@ -31,6 +31,7 @@ class Relay:
         self.listener = socket.create_server(("127.0.0.1", 0))
         self.address = f"127.0.0.1:{self.listener.getsockname()[1]}"
         self.connections = 0
+        self.cuts_at: list[bytes] = []  # each ends the first connection that sends it
         self.sent: list[tuple[int, bytes]] = []
 
     def __enter__(self) -> "Relay":
@@ -58,6 +59,9 @@ class Relay:
             server.sendall(PREFACE)
             for kind, header, payload in frames(client, len(PREFACE)):
                 self.sent.append((kind, payload))
+                if self.cuts_at and self.cuts_at[0] in payload:
+                    del self.cuts_at[0]
+                    break
                 if kind != PING or not self.drops_pings:
                     server.sendall(header + payload)
             server.shutdown(socket.SHUT_RDWR)

@@ -8,6 +8,7 @@ from typing import Any
 from cases_api import CONFIGMAPS, create, expect
 from cases_hollow import PODS, create as create_pod, wait_phase
 from cases_watch import MERGE, revision
+from harness.frames import Relay
 from harness.hollow import STEP_S, HollowNodes
 from harness.kube import make_client
 from harness.metrics import Page
@@ -77,6 +78,20 @@ def case_watches_do_not_resume_across_a_compaction(server: Any) -> None:
         expect(events(server, first, 1)[0]["object"].get("code") == 410, "compacted")
         expect(revision(events(server, third, 1)[0]["object"]) == last, "what is left")
         server.stop()
+    server.store = f"embedded:{server.folder}/store"
+    server.start()
+
+
+def case_start_survives_a_lost_store_connection(server: Any) -> None:
+    with Cluster(os.path.join(os.path.dirname(server.binary), "kvstored"), 1) as store:
+        with Relay(int(store.nodes[0].client_url.rpartition(":")[2])) as relay:
+            relay.cuts_at = [b'"kind":"Namespace"', b'"kind":"ClusterRole"']
+            server.stop()
+            server.store = f"http://{relay.address}"
+            server.start()
+            expect(not relay.cuts_at and "during startup; retrying" in server.log_text(), relay.cuts_at)
+            expect(len(server.call("GET", "/api/v1/namespaces")[1]["items"]) == 4, "the initial namespaces")
+            server.stop()
     server.store = f"embedded:{server.folder}/store"
     server.start()
 

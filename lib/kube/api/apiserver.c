@@ -39,7 +39,7 @@
 #include "loop/heap.h"
 #include "loop/workers.h"
 
-enum { GRACE_MS = 10000, STORE_READY_MS = 30000, COMPACTION_MS = 300000 };
+enum { GRACE_MS = 10000, STORE_READY_MS = 30000, COMPACTION_MS = 300000, START_RETRIES = 5 };
 
 static const char embedded_prefix[] = "embedded:";
 
@@ -75,6 +75,7 @@ struct apiserver {
     bool creating;    /* the initial objects or the manifests, through the registry */
     bool close_waits; /* for the end of that */
     bool stopping;
+    unsigned n_retries;
     int status;
 };
 
@@ -571,6 +572,25 @@ static void apiserver_created(void *ctx, int status)
     }
 }
 
+static void apiserver_loaded(void *ctx);
+
+/* One member of the store may have failed during a request. Returns false to give up. */
+static bool apiserver_retry(struct apiserver *s, int status)
+{
+    if ((status != KVS_E_UNAVAILABLE && status != KVS_E_TIMEOUT) ||
+        s->n_retries++ == START_RETRIES) {
+        return false;
+    }
+    log_warn(s->log, "a store request failed during startup; retrying",
+             LOG_STR("reason", kvs_strerror(status)));
+    if (s->repair != NULL) {
+        kube_repair_close(s->repair, NULL, NULL); /* idle, so it is freed at once */
+        s->repair = NULL;
+    }
+    apiserver_loaded(s);
+    return true;
+}
+
 static void apiserver_repaired(void *ctx, int status)
 {
     struct apiserver *s = ctx;
@@ -581,6 +601,9 @@ static void apiserver_repaired(void *ctx, int status)
                                              .cb = apiserver_created,
                                              .ctx = s};
 
+    if (apiserver_retry(s, status)) {
+        return;
+    }
     if (status != 0) {
         (void)apiserver_error(s->error, status, "cannot check the addresses of services",
                               kvs_strerror(status));
@@ -597,7 +620,7 @@ static void apiserver_bootstrapped(void *ctx, int status)
 {
     struct apiserver *s = ctx;
 
-    if (!apiserver_end_creating(s)) {
+    if (!apiserver_end_creating(s) || apiserver_retry(s, status)) {
         return;
     }
     if (status == 0) {
