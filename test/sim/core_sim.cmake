@@ -64,10 +64,10 @@ endforeach()
 
 if(TARGET core_sim_libraft)
   add_test(NAME sim.core_libraft_random COMMAND core_sim_libraft --seeds 200)
-  set_tests_properties(sim.core_libraft_random PROPERTIES LABELS sim TIMEOUT 300)
+  kvs_label_tests(sim 300 sim.core_libraft_random)
   foreach(scenario ${single_scenarios})
     add_test(NAME sim.core_libraft_${scenario} COMMAND core_sim_libraft --scenario ${scenario})
-    set_tests_properties(sim.core_libraft_${scenario} PROPERTIES LABELS sim TIMEOUT 60)
+    kvs_label_tests(sim 60 sim.core_libraft_${scenario})
   endforeach()
   # Both engines, the same 2,000 lives.
   add_custom_target(oracle

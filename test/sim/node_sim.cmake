@@ -27,7 +27,7 @@ kvs_label_tests(sim 180 sim.node_random sim.node_repeatable sim.node_repeatable_
 #   20004         slept while the others were replaced: refused its leader
 foreach(seed 23638 20270 20004)
   add_test(NAME sim.node_seed_${seed} COMMAND node_sim --seed ${seed})
-  set_tests_properties(sim.node_seed_${seed} PROPERTIES LABELS sim TIMEOUT 180)
+  kvs_label_tests(sim 180 sim.node_seed_${seed})
 endforeach()
 
 # --- sabotage ---
