@@ -129,6 +129,8 @@ def case_members_start_again(b):
     assert any(re.search(rb"\$2[ab]\$05\$", file.read_bytes()) for file in files.rglob("*") if file.is_file())
     for flags, is_small in (([], False), (["--experimental-bootstrap-defrag-threshold-megabytes=2"], True)):
         store(b, *flags, port=port_of(address))
+        if is_small:
+            b.until(lambda: "finished defragmenting" in b.logs(), "the defragmentation")
         assert (answer(b, address, "endpoint", "status")[0]["Status"]["dbSize"] < 2e6) == is_small, flags
         b.stop_all()
     assert "initial corruption check" not in b.logs()

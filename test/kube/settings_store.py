@@ -3,6 +3,7 @@ import contextlib
 import http.client
 import json
 import os
+import pathlib
 import socket
 import ssl
 import subprocess
@@ -29,10 +30,14 @@ def store(b, *flags, scheme="http", port=None):
     free, b.peer_port = free_ports(2)
     port = port or free
     peer = f"http://127.0.0.1:{b.peer_port}"
+    log = pathlib.Path(b.folder, "log")
+    before = log.stat().st_size if log.exists() else 0
     b.start("kvstored", "--name=one", f"--data-dir={b.folder}/{port}", f"--listen-client-urls={scheme}://127.0.0.1:{port}",
             f"--advertise-client-urls={scheme}://localhost:{port}", f"--listen-peer-urls={peer}",
             f"--initial-advertise-peer-urls={peer}", f"--initial-cluster=one={peer}", *flags)
     b.until(lambda: listens("127.0.0.1", port), "the store")
+    if not any(flag.startswith("--log") for flag in flags):
+        b.until(lambda: b"ready to serve client requests" in log.read_bytes()[before:], "its election")
     return f"{scheme}://127.0.0.1:{port}"
 
 
