@@ -100,9 +100,14 @@ void loop_job_post(struct loop *l, struct loop_job *j)
     list_push_back(&l->jobs, &j->node);
 }
 
+bool loop_job_is_posted(const struct loop_job *j)
+{
+    return j->node.next != NULL && !list_empty(&j->node);
+}
+
 bool loop_job_cancel(struct loop_job *j)
 {
-    bool is_posted = j->node.next != NULL && !list_empty(&j->node);
+    bool is_posted = loop_job_is_posted(j);
 
     if (is_posted) {
         list_remove(&j->node);

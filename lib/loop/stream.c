@@ -117,7 +117,15 @@ static void stream_alloc_cb(uv_handle_t *handle, size_t hint, uv_buf_t *buf)
     struct stream *s = container_of((uv_tcp_t *)handle, struct stream, tcp);
 
     (void)hint;
-    *buf = uv_buf_init((char *)s->loop->read_buffer, READ_BUFFER_BYTES);
+    /* Without room, libuv skips the read and reports UV_ENOBUFS. */
+    *buf =
+        uv_buf_init((char *)s->loop->read_buffer, stream_tls_defer_read(s) ? 0 : READ_BUFFER_BYTES);
+}
+
+void stream_read_failed(struct stream *s, int err)
+{
+    stream_tls_catch_up(s);
+    stream_fail(s, err == UV_EOF ? 0 : KVS_E_CLOSED, uv_strerror(err));
 }
 
 /* Every TLS connection begins with a record of a handshake, which no HTTP request does. */
@@ -135,12 +143,11 @@ static void stream_read_cb(uv_stream_t *uv, ssize_t n, const uv_buf_t *buf)
 {
     struct stream *s = container_of((uv_tcp_t *)uv, struct stream, tcp);
 
-    if (n == 0 || s->state == STREAM_CLOSING) {
+    if (n == 0 || (n == UV_ENOBUFS && buf->len == 0) || s->state == STREAM_CLOSING) {
         return;
     }
     if (n < 0) {
-        stream_tls_catch_up(s);
-        stream_fail(s, n == UV_EOF ? 0 : KVS_E_CLOSED, uv_strerror((int)n));
+        stream_read_failed(s, (int)n);
         return;
     }
     s->loop->totals.received_bytes += (uint64_t)n;

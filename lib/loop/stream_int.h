@@ -124,6 +124,9 @@ void stream_mark_dirty(struct stream *s);
 /* Closes with a reason; the first one counts. */
 void stream_fail(struct stream *s, int err, const char *text);
 
+/* A read has returned libuv's error `err`. */
+void stream_read_failed(struct stream *s, int err);
+
 /* The bytes may flow: tells the owner. */
 void stream_opened(struct stream *s);
 
@@ -150,6 +153,8 @@ struct tls_session {
     struct loop_job job; /* works on the input */
     int why;             /* OpenSSL's result of that; the text of a failure is in the stream */
     struct buf plain;    /* decrypted by it */
+    int received;        /* by it from the socket: bytes, or libuv's error */
+    bool is_bulk;        /* the last read filled its buffer */
     uint8_t head[9]; /* the first bytes from a client: the headers of a record and a ClientHello */
     uint8_t head_len;
     struct buf cipher;  /* for the peer, being written; not moved while a write is pending */
@@ -184,6 +189,9 @@ bool stream_tls_fill(struct stream *s);
 
 /* The same from `*offset` of the queue, which stays as it is. Touches only the stream. */
 bool stream_tls_encrypt(struct stream *s, size_t *offset);
+
+/* The socket is readable. True if the turn's batch will read it. */
+bool stream_tls_defer_read(struct stream *s);
 
 /* Handles input that waits for the turn's batch now. */
 void stream_tls_catch_up(struct stream *s);

@@ -2,6 +2,7 @@
  * writes goes straight to where the socket is written from. Plaintext waits in the stream's queue
  * and is encrypted when the socket can take it. */
 #include <arpa/inet.h>
+#include <errno.h>
 #include <openssl/buffer.h>
 #include <openssl/err.h>
 #include <openssl/x509v3.h>
@@ -21,6 +22,7 @@ enum {
     TLS_DEBT_MAX_NS = 50 * 1000 * 1000,
     TLS_HANDSHAKE_US = 1000,
     TLS_DECRYPT_US = 4,
+    TLS_RECEIVE_US = 4,
     TLS_NAMES_MAX = 64,
     TLS_EXPIRY_CHECK_MS = 60 * 60 * 1000, /* the wall clock may be set meanwhile */
 };
@@ -640,9 +642,64 @@ static bool tls_defer_input(struct stream *s, size_t len)
     return true;
 }
 
+static void tls_receive_run(struct loop_job *j)
+{
+    struct tls_session *t = container_of(j, struct tls_session, job);
+    struct stream *s = t->stream;
+    uint8_t data[READ_BUFFER_BYTES];
+    uv_os_fd_t fd;
+    int n;
+
+    t->received = 0;
+    if (s->state != STREAM_READY || s->paused || uv_fileno((uv_handle_t *)&s->tcp, &fd) != 0) {
+        return;
+    }
+    n = (int)recv(fd, data, sizeof data, MSG_DONTWAIT);
+    if (n > 0) {
+        t->received = BIO_write(t->in, data, n) == n ? n : UV_ENOMEM;
+        t->why = SSL_ERROR_NONE;
+        tls_job_run(j);
+    } else if (n == 0 || (errno != EAGAIN && errno != EINTR)) {
+        t->received = n == 0 ? UV_EOF : uv_translate_sys_error(errno);
+    }
+}
+
+static void tls_receive_done(struct loop_job *j)
+{
+    struct tls_session *t = container_of(j, struct tls_session, job);
+
+    if (!j->has_run) {
+        tls_receive_run(j);
+    }
+    t->is_bulk = t->received == READ_BUFFER_BYTES;
+    if (t->received > 0) {
+        t->stream->loop->totals.received_bytes += (uint64_t)t->received;
+        tls_deliver(t->stream);
+    } else if (t->received < 0) {
+        stream_read_failed(t->stream, t->received);
+    }
+}
+
+/* A job reads once per turn, which is too little for an upload. */
+bool stream_tls_defer_read(struct stream *s)
+{
+    struct tls_session *t = s->tls;
+
+    if (t == NULL || s->loop->workers == NULL || s->state != STREAM_READY || t->host != NULL ||
+        t->is_bulk || loop_job_is_posted(&t->job)) {
+        return false;
+    }
+    t->job = (struct loop_job){.run = tls_receive_run,
+                               .done = tls_receive_done,
+                               .cost_us = TLS_RECEIVE_US + TLS_DECRYPT_US};
+    loop_job_post(s->loop, &t->job);
+    return true;
+}
+
 void stream_tls_input(struct stream *s, const uint8_t *data, size_t len)
 {
     kvs_assert(len <= READ_BUFFER_BYTES);
+    s->tls->is_bulk = len == READ_BUFFER_BYTES;
     if (tls_hello_is_too_long(s->tls, data, len)) {
         stream_fail(s, KVS_E_TLS, "TLS handshake: the ClientHello is too long");
         return;

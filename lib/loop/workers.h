@@ -45,7 +45,8 @@ void loop_job_post(struct loop *l, struct loop_job *j);
 /* From `done` of a job that has not run: posts it for the next turn, whose first batch gets as much
  * time as has passed since this turn's. */
 void loop_job_put_off(struct loop *l, struct loop_job *j);
-/* Returns false if it was not posted, or is done. `j` may be all zero. */
+/* Both return false if it was not posted, or is done. `j` may be all zero. */
+bool loop_job_is_posted(const struct loop_job *j);
 bool loop_job_cancel(struct loop_job *j);
 
 #endif

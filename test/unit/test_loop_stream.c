@@ -17,6 +17,7 @@
 #include "base/alloc.h"
 #include "base/view.h"
 #include "loop/stream.h"
+#include "loop/workers.h"
 #include "tls_files.h"
 
 struct server;
@@ -229,11 +230,14 @@ static void client_start(struct client *c, struct server *srv, struct tls_contex
         stream_connect(srv->loop, &srv->addr, tls, "h2,http/1.1", &client_ops, c, &c->stream), 0);
 }
 
+static unsigned n_threads; /* with more than one, TLS streams are read and written in batches */
+
 static struct loop *fixture_loop(void)
 {
     struct loop *l;
 
     assert_int_equal(loop_new(&l), 0);
+    assert_int_equal(loop_use_workers(l, n_threads), 0);
     return l;
 }
 
@@ -845,6 +849,10 @@ int main(void)
         cmocka_unit_test(close_at_every_step_of_connecting),
         cmocka_unit_test(a_port_in_use_is_an_error),
     };
+    int failed = 0;
 
-    return cmocka_run_group_tests(tests, setup, teardown);
+    for (n_threads = 1; n_threads <= 2; n_threads++) {
+        failed += cmocka_run_group_tests(tests, setup, teardown);
+    }
+    return failed;
 }
