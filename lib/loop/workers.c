@@ -27,6 +27,12 @@ struct batch {
     atomic_size_t n_taken_by_workers;
 };
 
+struct worker {
+    struct loop_workers *all;
+    pthread_t thread;
+    atomic_bool is_busy;
+};
+
 struct loop_workers {
     pthread_mutex_t lock;
     pthread_cond_t wanted;
@@ -40,15 +46,21 @@ struct loop_workers {
     uint64_t alone_ns;
     unsigned n_started;
     unsigned n_max;
-    pthread_t threads[];
+    int avoided_core; /* by all workers; -1: none */
+    struct worker workers[];
 };
 
-uint64_t loop_thread_cpu_ns(void)
+static uint64_t cpu_ns(clockid_t clock)
 {
     struct timespec now = {0};
 
-    (void)clock_gettime(CLOCK_THREAD_CPUTIME_ID, &now);
+    (void)clock_gettime(clock, &now);
     return (uint64_t)now.tv_sec * SECOND_NS + (uint64_t)now.tv_nsec;
+}
+
+uint64_t loop_thread_cpu_ns(void)
+{
+    return cpu_ns(CLOCK_THREAD_CPUTIME_ID);
 }
 
 /* The loop takes items from the front and workers from the back, so that the successive steps of a
@@ -64,8 +76,10 @@ static void batch_work(struct loop_workers *w, struct batch *b, bool is_loop)
 }
 
 /* Under the lock. Returns when the worker has been idle for a while, or has to stop. */
-static void worker_serve(struct loop_workers *w)
+static void worker_serve(struct worker *self)
 {
+    struct loop_workers *w = self->all;
+
     while (!w->stop) {
         struct batch *b = w->batch;
         struct timespec until;
@@ -80,9 +94,11 @@ static void worker_serve(struct loop_workers *w)
         }
         w->n_wanted--;
         w->n_busy++;
+        self->is_busy = true;
         (void)pthread_mutex_unlock(&w->lock);
         batch_work(w, b, false);
         (void)pthread_mutex_lock(&w->lock);
+        self->is_busy = false;
         if (--w->n_busy == 0) {
             (void)pthread_cond_signal(&w->finished);
         }
@@ -92,7 +108,8 @@ static void worker_serve(struct loop_workers *w)
 static void *worker_main(void *ctx)
 {
     const struct sched_param none = {0};
-    struct loop_workers *w = ctx;
+    struct worker *self = ctx;
+    struct loop_workers *w = self->all;
 
     (void)pthread_setname_np(pthread_self(), "worker");
     /* Where no core is free, preempting the loop would gain nothing. */
@@ -104,7 +121,7 @@ static void *worker_main(void *ctx)
             continue;
         }
         heap_hold(true);
-        worker_serve(w);
+        worker_serve(self);
         heap_hold(false);
     }
     (void)pthread_mutex_unlock(&w->lock);
@@ -122,10 +139,15 @@ static void workers_start(struct loop_workers *w, unsigned n)
     (void)pthread_attr_setstacksize(&attr, STACK_BYTES);
     (void)sigfillset(&all);
     (void)pthread_sigmask(SIG_SETMASK, &all, &before);
-    while (w->n_started < n &&
-           pthread_create(&w->threads[w->n_started], &attr, worker_main, w) == 0) {
-        w->n_started++;
+    for (; w->n_started < n; w->n_started++) {
+        struct worker *next = &w->workers[w->n_started];
+
+        next->all = w;
+        if (pthread_create(&next->thread, &attr, worker_main, next) != 0) {
+            break;
+        }
     }
+    w->avoided_core = -1;
     (void)pthread_sigmask(SIG_SETMASK, &before, NULL);
     (void)pthread_attr_destroy(&attr);
 }
@@ -161,6 +183,56 @@ static void workers_offer(struct loop_workers *w, struct batch *b, unsigned n)
     }
 }
 
+/* On a busy machine, Linux often queues a worker behind the loop that woke it, and leaves it there
+ * for milliseconds while another core is idle. */
+static void workers_avoid_loop(struct loop_workers *w)
+{
+    int core = sched_getcpu();
+    cpu_set_t cores;
+
+    if (core == w->avoided_core || core < 0 || sched_getaffinity(0, sizeof cores, &cores) != 0) {
+        return;
+    }
+    if (CPU_COUNT(&cores) > 1) {
+        CPU_CLR((size_t)core, &cores);
+    }
+    for (unsigned i = 0; i < w->n_started; i++) {
+        (void)pthread_setaffinity_np(w->workers[i].thread, sizeof cores, &cores);
+    }
+    w->avoided_core = core;
+}
+
+static bool worker_is_preempted(const struct worker *worker)
+{
+    clockid_t clock;
+    uint64_t before_ns;
+
+    if (!worker->is_busy || pthread_getcpuclockid(worker->thread, &clock) != 0) {
+        return false;
+    }
+    before_ns = cpu_ns(clock);
+    return cpu_ns(clock) == before_ns;
+}
+
+/* The loop is about to sleep. Workers that lost their core in mid-item finish on the loop's. */
+static void workers_lend_core(struct loop_workers *w)
+{
+    int core = sched_getcpu();
+    cpu_set_t cores;
+
+    if (core < 0) {
+        return;
+    }
+    CPU_ZERO(&cores);
+    CPU_SET((size_t)core, &cores);
+    for (unsigned i = 0; i < w->n_started; i++) {
+        if (worker_is_preempted(&w->workers[i])) {
+            (void)pthread_setaffinity_np(w->workers[i].thread, sizeof cores, &cores);
+            w->avoided_core = -1;
+        }
+    }
+}
+
 /* A worker that has not woken up yet is not waited for. */
 static void workers_join(struct loop_workers *w)
 {
@@ -170,6 +242,7 @@ static void workers_join(struct loop_workers *w)
     while (w->n_busy > 0 && clock_ns(clock_system()) < until_ns) {
     }
     if (w->n_busy > 0) {
+        workers_lend_core(w);
         (void)pthread_mutex_lock(&w->lock);
         while (w->n_busy > 0) {
             (void)pthread_cond_wait(&w->finished, &w->lock);
@@ -196,6 +269,7 @@ void loop_parallel(
     }
     n_wanted = n_threads - 1 < w->n_max ? (unsigned)n_threads - 1 : w->n_max;
     before_ns = w->parallel_ns;
+    workers_avoid_loop(w);
     workers_offer(w, &b, n_wanted);
     batch_work(w, &b, true);
     workers_join(w);
@@ -212,7 +286,7 @@ int loop_use_workers(struct loop *l, unsigned n_threads)
     if (n_threads < 2) {
         return 0;
     }
-    w = kvs_calloc(1, sizeof *w + n_threads * sizeof w->threads[0]);
+    w = kvs_calloc(1, sizeof *w + n_threads * sizeof w->workers[0]);
     if (w == NULL) {
         return KVS_E_NOMEM;
     }
@@ -236,7 +310,7 @@ void loop_workers_fini(struct loop *l)
     (void)pthread_cond_broadcast(&w->wanted);
     (void)pthread_mutex_unlock(&w->lock);
     for (unsigned i = 0; i < w->n_started; i++) {
-        (void)pthread_join(w->threads[i], NULL);
+        (void)pthread_join(w->workers[i].thread, NULL);
     }
     (void)pthread_cond_destroy(&w->wanted);
     (void)pthread_cond_destroy(&w->finished);

@@ -3,6 +3,7 @@
 
 #include <limits.h>
 #include <pthread.h>
+#include <sched.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -167,9 +168,49 @@ static void test_jobs_that_were_put_off_get_more_time(void **state)
     loop_free(l);
 }
 
+struct meeting {
+    pthread_barrier_t barrier;
+    cpu_set_t cores[2]; /* of the loop and of the worker */
+};
+
+static void note_cores(void *ctx, size_t i)
+{
+    struct meeting *m = ctx;
+
+    (void)sched_getaffinity(0, sizeof m->cores[i], &m->cores[i]);
+    meet(&m->barrier, i);
+}
+
+static void test_workers_leave_one_core_to_the_loop(void **state)
+{
+    unsigned counts[ITEMS] = {0};
+    struct meeting m;
+    cpu_set_t allowed;
+    struct loop *l;
+
+    (void)state;
+    assert_int_equal(sched_getaffinity(0, sizeof allowed, &allowed), 0);
+    assert_int_equal(pthread_barrier_init(&m.barrier, NULL, 2), 0);
+    assert_int_equal(loop_new(&l), 0);
+    assert_int_equal(loop_use_workers(l, 2), 0);
+    while (loop_workers_stats(l).n_started == 0) {
+        loop_parallel(l, ITEMS, HEAVY_US, count, counts);
+    }
+    for (int i = 0, n = CPU_COUNT(&allowed); i < 100; i++) {
+        loop_parallel(l, 2, HEAVY_US, note_cores, &m);
+        assert_true(CPU_EQUAL(&m.cores[0], &allowed));
+        assert_int_equal(CPU_COUNT(&m.cores[1]), n > 1 ? n - 1 : 1);
+        CPU_OR(&m.cores[1], &m.cores[1], &allowed);
+        assert_true(CPU_EQUAL(&m.cores[1], &allowed));
+    }
+    assert_int_equal(pthread_barrier_destroy(&m.barrier), 0);
+    loop_free(l);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_workers_leave_one_core_to_the_loop),
         cmocka_unit_test(test_each_item_runs_once),
         cmocka_unit_test(test_a_batch_has_limited_time),
         cmocka_unit_test(test_jobs_that_were_put_off_get_more_time),
