@@ -11,6 +11,7 @@ struct mbox {
     pthread_cond_t arrived;
     struct list messages;
     bool stopped;
+    bool woken; /* for the messages that are there */
     mbox_wake_fn wake;
     void *ctx;
 };
@@ -46,18 +47,29 @@ void mbox_free(struct mbox *m)
 }
 
 /* With the lock held. */
-static void mbox_add(struct mbox *m, struct list *message)
+static void mbox_notify(struct mbox *m)
 {
-    bool was_empty = list_empty(&m->messages);
-
-    list_push_back(&m->messages, message);
-    if (was_empty) {
-        (void)pthread_cond_signal(&m->arrived);
+    if (m->woken || list_empty(&m->messages)) {
+        return;
     }
+    m->woken = true;
+    (void)pthread_cond_signal(&m->arrived);
     /* Under the lock: the receiver cannot take the message and free the mailbox in between. */
-    if (was_empty && m->wake != NULL) {
+    if (m->wake != NULL) {
         m->wake(m->ctx);
     }
+}
+
+static void mbox_append(struct mbox *m, struct list *message)
+{
+    m->woken = m->woken && !list_empty(&m->messages);
+    list_push_back(&m->messages, message);
+}
+
+static void mbox_add(struct mbox *m, struct list *message)
+{
+    mbox_append(m, message);
+    mbox_notify(m);
 }
 
 void mbox_post(struct mbox *m, struct list *message)
@@ -78,6 +90,28 @@ bool mbox_offer(struct mbox *m, struct list *message)
     }
     (void)pthread_mutex_unlock(&m->lock);
     return taken;
+}
+
+bool mbox_queue(struct mbox *m, struct list *message)
+{
+    bool taken;
+
+    (void)pthread_mutex_lock(&m->lock);
+    taken = !m->stopped;
+    if (taken) {
+        mbox_append(m, message);
+    }
+    (void)pthread_mutex_unlock(&m->lock);
+    return taken;
+}
+
+void mbox_flush(struct mbox *m)
+{
+    (void)pthread_mutex_lock(&m->lock);
+    if (!m->stopped) {
+        mbox_notify(m);
+    }
+    (void)pthread_mutex_unlock(&m->lock);
 }
 
 bool mbox_take(struct mbox *m, struct list *ret_messages)

@@ -27,6 +27,10 @@ void mbox_post(struct mbox *m, struct list *message);
  * not run any more once mbox_stop has returned. Any thread. */
 KVS_MUST_USE bool mbox_offer(struct mbox *m, struct list *message);
 
+/* As mbox_offer, but only the next flush, post or offer wakes the receiver. Any thread. */
+KVS_MUST_USE bool mbox_queue(struct mbox *m, struct list *message);
+void mbox_flush(struct mbox *m);
+
 /* Receiver: moves all waiting messages to the end of `ret_messages` (an initialised list head).
  * Returns false if there were none. Never blocks. */
 bool mbox_take(struct mbox *m, struct list *ret_messages);

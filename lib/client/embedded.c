@@ -16,6 +16,11 @@ static void embedded_task_run(struct local_task *t, struct node *n)
     }
 }
 
+static void embedded_flush(struct loop_task *t)
+{
+    local_flush(container_of(t, struct embedded, flush)->node);
+}
+
 void embedded_send(struct embedded *e, struct embedded_msg *m)
 {
     kvs_assert(!m->away);
@@ -23,7 +28,8 @@ void embedded_send(struct embedded *e, struct embedded_msg *m)
     m->task.run = embedded_task_run;
     m->away = true;
     e->n_away++;
-    if (!local_post(e->node, &m->task)) {
+    loop_task_post(e->base.client->loop, &e->flush);
+    if (!local_queue(e->node, &m->task)) {
         embedded_return(m, KVS_E_STOPPED); /* comes back later all the same */
     }
 }
@@ -120,6 +126,7 @@ static void embedded_free(struct client_backend *b)
         (void)loop_turn(b->client->loop, true);
     }
     loop_mbox_free(e->home);
+    loop_task_cancel(&e->flush);
     local_unref(e->node);
     kvs_free(e);
 }
@@ -153,6 +160,7 @@ static int embedded_new(struct kvs_client *c,
         kvs_free(e);
         return client_error_set(ret_error, err, NULL);
     }
+    loop_task_init(&e->flush, embedded_flush);
     local_ref(e->node);
     *ret_backend = &e->base;
     return 0;

@@ -21,6 +21,7 @@ struct embedded {
     struct client_backend base;
     struct kvs_node *node;  /* a reference on its handle */
     struct loop_mbox *home; /* what comes back */
+    struct loop_task flush; /* wakes the node once for a turn's messages */
     size_t n_away;
 };
 

@@ -140,6 +140,13 @@ void loop_mbox_free(struct loop_mbox *m);
 /* Moves `message`. ANY THREAD. */
 void loop_mbox_post(struct loop_mbox *m, struct list *message);
 
+/* Lets many posts share one wake-up, which on a shared core would preempt the sender each time.
+ * Until this is called with NULL, the thread notes a mailbox in `*unwoken` instead of waking it, so
+ * it must not wait for an answer. The flush wakes and forgets that mailbox, if there is one; it
+ * must still exist. ANY THREAD. */
+void loop_mbox_defer_wake(struct loop_mbox **unwoken);
+void loop_mbox_flush(struct loop_mbox **unwoken);
+
 /* ---- workers: blocking work off the loop ---- */
 
 /* Caller's storage, which lives until `done` has run. */

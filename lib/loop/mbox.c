@@ -87,9 +87,28 @@ void loop_mbox_free(struct loop_mbox *m)
     kvs_free(m);
 }
 
+static _Thread_local struct loop_mbox **deferred;
+
+void loop_mbox_defer_wake(struct loop_mbox **unwoken)
+{
+    deferred = unwoken;
+}
+
+void loop_mbox_flush(struct loop_mbox **unwoken)
+{
+    if (*unwoken != NULL) {
+        mbox_flush((*unwoken)->mbox);
+        *unwoken = NULL;
+    }
+}
+
 void loop_mbox_post(struct loop_mbox *m, struct list *message)
 {
-    mbox_post(m->mbox, message);
+    if (deferred != NULL && (*deferred == NULL || *deferred == m) && mbox_queue(m->mbox, message)) {
+        *deferred = m;
+    } else {
+        mbox_post(m->mbox, message);
+    }
 }
 
 void loop_mboxes_fini(struct loop *l)

@@ -8,6 +8,16 @@ bool local_post(struct kvs_node *k, struct local_task *t)
     return mbox_offer(k->tasks, &t->link);
 }
 
+bool local_queue(struct kvs_node *k, struct local_task *t)
+{
+    return mbox_queue(k->tasks, &t->link);
+}
+
+void local_flush(struct kvs_node *k)
+{
+    mbox_flush(k->tasks);
+}
+
 bool local_node_ends(struct kvs_node *k)
 {
     return atomic_load(&k->ends);

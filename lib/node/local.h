@@ -30,6 +30,10 @@ struct local_task {
 /* False: the node's thread has ended, `run` never runs. Any thread. */
 KVS_MUST_USE bool local_post(struct kvs_node *k, struct local_task *t);
 
+/* The same, but only the next flush or post wakes the node. */
+KVS_MUST_USE bool local_queue(struct kvs_node *k, struct local_task *t);
+void local_flush(struct kvs_node *k);
+
 /* False: a node that has closed is repairing itself, and may serve again. Any thread. */
 bool local_node_ends(struct kvs_node *k);
 

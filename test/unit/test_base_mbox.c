@@ -145,9 +145,40 @@ static void test_mbox_wait_has_a_bound(void **state)
     mbox_free(mbox);
 }
 
+static void test_mbox_queue_defers_the_wake(void **state)
+{
+    atomic_int wakes = 0;
+    struct mbox *mbox = mbox_new(count_wake, &wakes);
+    struct message messages[4];
+    struct list taken;
+
+    (void)state;
+    list_init(&taken);
+    mbox_flush(mbox);
+    assert_true(mbox_queue(mbox, &messages[0].link));
+    assert_int_equal(wakes, 0);
+    mbox_flush(mbox);
+    mbox_flush(mbox);
+    assert_int_equal(wakes, 1);
+    assert_true(mbox_take(mbox, &taken) && mbox_queue(mbox, &messages[1].link));
+    mbox_post(mbox, &messages[2].link);
+    assert_int_equal(wakes, 2);
+    assert_true(mbox_take(mbox, &taken) && mbox_queue(mbox, &messages[3].link));
+    mbox_stop(mbox);
+    mbox_flush(mbox);
+    assert_int_equal(wakes, 2);
+    assert_true(mbox_take(mbox, &taken));
+    for (int i = 0; i < 4; i++) {
+        assert_ptr_equal(list_pop_front(&taken), &messages[i].link);
+    }
+    assert_false(mbox_queue(mbox, &messages[0].link));
+    mbox_free(mbox);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_mbox_queue_defers_the_wake),
         cmocka_unit_test(test_mbox_keeps_every_senders_order),
         cmocka_unit_test(test_mbox_stop_wakes_and_delivers_what_was_posted),
         cmocka_unit_test(test_mbox_wakes_once_until_taken),

@@ -12,8 +12,9 @@ struct kube_store {
     struct kvs_client *client;
     struct kube_sealer *sealer; /* NULL: nothing is encrypted */
     struct kube_store_meter *meter;
+    struct loop_mbox *unwoken; /* the client's, with the turn's writes */
     struct loop_mbox *mbox;
-    struct loop_hook hook; /* sends the turn's barriers as one read */
+    struct loop_hook hook; /* sends the turn's writes, and its barriers as one read */
     struct list barriers;  /* struct kube_store_barrier.node: wait for the hook */
     unsigned n_rounds;     /* under way */
     struct kube_store_barrier probe;
@@ -316,6 +317,10 @@ static void store_flush(struct loop_hook *h)
     struct store_round *round;
     int err = KVS_E_NOMEM;
 
+    loop_mbox_flush(&s->unwoken);
+    if (list_empty(&s->barriers)) {
+        return;
+    }
     if (s->n_rounds == ROUNDS_MAX) {
         return; /* the next to end takes them along: the busier, the more share a question */
     }
@@ -517,7 +522,10 @@ int kube_store_write(struct kube_store *s, struct kube_store_write *w)
     w->store = s;
     w->message.deliver = store_write_deliver;
     if (err == 0) {
+        loop_mbox_defer_wake(&s->unwoken);
         err = kube_store_txn(s, store_operation(w), w->key, &t.req, store_write_cb, w);
+        loop_mbox_defer_wake(NULL);
+        loop_hook_mark(&s->hook);
     }
     for (size_t i = 0; i < t.n_sealed; i++) {
         buf_fini(&t.sealed[i]);
