@@ -13,6 +13,7 @@ from cases_policy import GROUP, bind, policy
 from harness.kube import STEP_S
 from harness.processes import wait_until
 
+SPACES = "/api/v1/namespaces"
 PODS = "/api/v1/namespaces/default/pods"
 DEPLOYMENTS = "/apis/apps/v1/namespaces/default/deployments"
 WIDGETS = "/apis/example.com/v1/namespaces/default/widgets"
@@ -105,6 +106,50 @@ def case_parallel_requests(server):
         codes = [code for code, _ in together(server, connections, widgets)]
         expect(codes[1:] == [422 if i % 2 else 201 for i in range(1, CLIENTS)] and codes[0] < 300, codes)
     expect(len(uids) == 4 * CLIENTS, uids)
+
+
+def case_parallel_admission(server):
+    """Plugins that read caches, with requests that have to stay on the loop in the same turns."""
+    def must(method, path, body, media=JSON):
+        answer = server.call(method, path, body, media)
+        expect(answer[0] < 300, answer)
+
+    def pod(space, name, **spec):
+        return "POST", f"{SPACES}/{space}/pods", JSON, {"metadata": {"name": name}, "spec": {**pod_spec(name), **spec}}
+
+    server.stop()
+    server.flags = []  # with the ServiceAccount plugin
+    server.start()
+    enforce = "pod-security.kubernetes.io/enforce"
+    for space in "free", "counted":
+        must("POST", SPACES, {"metadata": {"name": space, "labels": {enforce: "baseline"}}})
+        must("POST", f"{SPACES}/{space}/serviceaccounts", {"metadata": {"name": "default"}})
+    must("POST", f"{SPACES}/free/limitranges",
+         {"metadata": {"name": "l"}, "spec": {"limits": [{"type": "Container", "default": {"memory": "7Mi"}}]}})
+    must("POST", "/apis/scheduling.k8s.io/v1/priorityclasses", {"metadata": {"name": "c"}, "value": 7, "globalDefault": True})
+    must("POST", f"{SPACES}/counted/resourcequotas", {"metadata": {"name": "q"}, "spec": {"hard": {"pods": "9"}}})
+    must("PATCH", f"{SPACES}/counted/resourcequotas/q/status", {"status": {"hard": {"pods": "9"}, "used": {"pods": "0"}}}, MERGE)
+    connections = connect_all(server)
+    start_workers(server, connections)
+    counted, volumes, addresses = [], set(), set()
+    for turn in range(20):
+        half = [pod("free", f"same-{turn}"), pod("free", "host", hostPID=True), pod("free", "lost", serviceAccountName="none"),
+                pod("missing", "p"),
+                ("PATCH", f"{SPACES}/free?dryRun=All", MERGE, {"metadata": {"labels": {enforce: "restricted"}}}),
+                ("POST", f"{SPACES}/free/services", JSON, {"metadata": {"generateName": "s"}, "spec": {"ports": [{"port": 1}]}})]
+        answers = together(server, connections,
+                           [one for n in "ab" for one in (*half, pod("free", f"{n}-{turn}"), pod("counted", f"{n}-{turn}"))])
+        won, lost = sorted(answers[::8], key=lambda answer: answer[0])
+        expect((won[0], lost[1].get("message")) == (201, f'pods "same-{turn}" already exists'), lost)
+        for part in answers[:8], answers[8:]:
+            expect([code for code, _ in part[1:7]] == [403, 403, 404, 200, 201, 201], part)
+            spec = part[6][1]["spec"]
+            expect((spec["priority"], spec["containers"][0]["resources"]["limits"]["memory"]) == (7, "7Mi"), spec)
+            volumes.add(spec["volumes"][0]["name"])
+            addresses.add(part[5][1]["spec"]["clusterIP"])
+            counted.append(part[7][0])
+    expect(sorted(counted) == [201] * 9 + [403] * 31, counted)
+    expect(len(addresses) == 40 and len(volumes) > 35, (addresses, volumes))
 
 
 def case_many_clients_patch_one_object(server):

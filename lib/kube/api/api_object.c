@@ -13,6 +13,7 @@
 #include "kube/access/auth/escalation.h"
 
 struct api_object_call {
+    bool may_create; /* known before the check */
     struct api_fresh fresh;
     struct api_call *call;
     struct kube_request request;
@@ -143,14 +144,33 @@ static int api_object_check_create(struct api_call *c, struct kube_status *statu
 /* The permissions that depend on the object (kube/object/kinds/operation.h). */
 static int api_object_check(struct kube_request *q, yyjson_mut_val *old)
 {
-    struct api_call *c = container_of(q, struct api_object_call, request)->call;
+    const struct api_object_call *o = container_of(q, struct api_object_call, request);
+    struct api_call *c = o->call;
     int err = kube_escalation_check(c->api->auth->authorizer, &c->user, c->route.resource,
                                     c->route.namespace, c->route.name, q->object, old, &q->status);
 
-    if (err == 0 && old == NULL && c->route.action != KUBE_ACTION_CREATE) {
+    if (err == 0 && old == NULL && !o->may_create) {
         err = api_object_check_create(c, &q->status);
     }
     return err == 0 ? api_certificate_check(c, q, old) : err;
+}
+
+/* Authorizers run only on the loop. */
+static bool api_object_prepare_check(struct kube_request *q, bool is_new)
+{
+    struct api_object_call *o = container_of(q, struct api_object_call, request);
+    struct api_call *c = o->call;
+
+    o->may_create = c->route.action == KUBE_ACTION_CREATE;
+    if (is_new && !o->may_create && !api_decisions_ask(c->api)) {
+        const struct kube_access access = create_access(c);
+        struct api_decision decision;
+
+        o->may_create = api_decide(c, &c->user, &access, NULL, &decision) == 0 && decision.allowed;
+    }
+    return (!is_new || o->may_create) &&
+           c->route.resource->id != KUBE_RES_CERTIFICATE_SIGNING_REQUEST &&
+           strcmp(c->route.resource->group, "rbac.authorization.k8s.io") != 0;
 }
 
 static void api_object_too_large(struct api_call *c)
@@ -252,9 +272,11 @@ void api_object(struct api_call *c)
     }
     o->call = c;
     o->revision = 0;
+    o->may_create = false;
     api_request_init(c, &o->request);
     o->request.cb = api_object_done;
     o->request.check = api_object_check;
+    o->request.prepare_check = api_object_prepare_check;
     o->request.heard = c->audit == NULL ? NULL : api_object_heard;
     api_share_pace(c, &o->request);
     api_audit_patch(c);

@@ -5,7 +5,10 @@
  *
  * Pure: an object and the caches in, a changed object or a refusal out. Caches may lag behind the
  * store. A refusal that rests on what they do not show (yet) says so in `stale`: the caller brings
- * the caches up to date and asks once more. The thread that owns the caches. */
+ * the caches up to date and asks once more.
+ *
+ * Requests may be admitted in parallel while the caches' thread waits. So a plugin changes nothing
+ * outside its request, and views cached pods or events only to admit a namespace. */
 #ifndef KUBE_ADMISSION_H
 #define KUBE_ADMISSION_H
 

@@ -292,7 +292,7 @@ static void quota_charge_one(struct kube_admission *a,
     }
 }
 
-static size_t quota_count(struct kube_admission *a)
+static size_t quota_count(const struct kube_admission *a)
 {
     struct admit_walk walk;
     size_t n = 0;
@@ -302,6 +302,11 @@ static size_t quota_count(struct kube_admission *a)
         n++;
     }
     return n;
+}
+
+bool kube_quota_may_charge(const struct kube_admission *a)
+{
+    return quota_handles(a) && quota_count(a) > 0;
 }
 
 int kube_quota_charge(struct kube_admission *a, struct kube_charges *ret_charges)

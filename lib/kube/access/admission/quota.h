@@ -19,6 +19,9 @@ struct kube_charges {
     size_t n;
 };
 
+/* False if no quota can count the request. */
+bool kube_quota_may_charge(const struct kube_admission *a);
+
 /* Charges the object to every quota that counts it; without the plugin, to none. KVS_E_INVALID
  * (`exceeded quota: ...`), KVS_E_NOMEM. */
 KVS_MUST_USE int kube_quota_charge(struct kube_admission *a, struct kube_charges *ret_charges);

@@ -140,6 +140,7 @@ struct kube_request_pace {
 
 /* The registry's: see request_batch.c. */
 struct kube_request_batch {
+    bool check_is_pure;
     bool is_on;
     bool is_running;
     bool had_versions; /* the custom resource, when the try began */
@@ -157,6 +158,8 @@ struct kube_request {
      * KVS_E_INVALID with q->status set, KVS_E_NOMEM, KVS_E_UNAVAILABLE. It may look at caches:
      * before a refusal counts, they are brought up to date. NULL: nobody is asked. */
     int (*check)(struct kube_request *q, yyjson_mut_val *old);
+    /* in: called on the loop before a try. True if `check` may then run in a batch. NULL: never. */
+    bool (*prepare_check)(struct kube_request *q, bool is_new);
     /* in: asks others about q->object, which is about to replace q->old; of a deletion both are the
      * same. 0: go on; KVS_E_INVALID with q->status set; KUBE_HOOK_WAITS: kube_request_go_on
      * follows, not from within. NULL: nobody is asked. */

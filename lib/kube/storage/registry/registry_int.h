@@ -115,6 +115,8 @@ kvs_lease_id request_lease(const struct kube_request *q);
 KVS_MUST_USE int request_connect(struct kube_request *q);
 KVS_MUST_USE int request_ask_at(struct kube_request *q, enum kube_hook_stage stage);
 KVS_MUST_USE int request_create(struct kube_request *q);
+/* True if the try has only the write left. */
+bool request_is_built(const struct kube_request *q);
 /* Likewise, from what is there at q->base_revision. */
 KVS_MUST_USE int request_change(struct kube_request *q, struct kvs_view stored);
 /* The rest of a try that has waited for a hook. */
@@ -134,6 +136,8 @@ struct kvs_view request_key_below(const struct kube_request *q);
 KVS_MUST_USE int request_not_found(struct kube_request *q);
 /* The write has been done. */
 KVS_MUST_USE int request_answer_write(struct kube_request *q, uint64_t revision);
+/* True if the response to the write will be q->value with a resourceVersion. */
+bool request_answers_with_value(const struct kube_request *q);
 /* There is nothing to write. */
 KVS_MUST_USE int request_answer_same(struct kube_request *q);
 void request_write_cb(struct kube_store_write *w);
@@ -215,6 +219,10 @@ bool request_step_is_pure(const struct kube_request *q);
 
 /* Sets q->doc to a new document with a limit on its memory. KVS_E_NOMEM. */
 KVS_MUST_USE int request_new_doc(struct kube_request *q);
+/* Frees the document, with all trees of the try. */
+void request_drop_doc(struct kube_request *q);
+/* If it was dropped before the write, reads q->object from q->value. */
+KVS_MUST_USE int request_restore_doc(struct kube_request *q);
 /* Returns `err`, or KVS_E_INVALID with q->status set if that limit was its cause. */
 int request_explain_memory(struct kube_request *q, int err);
 
@@ -309,6 +317,9 @@ KVS_MUST_USE int request_charge(struct kube_request *q);
 KVS_MUST_USE int request_admit_same(struct kube_request *q);
 /* `old` is about to be removed: what it had is free with that. */
 KVS_MUST_USE int request_release(struct kube_request *q, yyjson_mut_val *old);
+/* Whether request_admit may run in a batch now; whether the three calls above may. */
+bool request_admit_is_pure(const struct kube_request *q);
+bool request_charge_is_pure(const struct kube_request *q);
 /* The write was lost. If the client asked for an address that somebody has, that is the answer. */
 KVS_MUST_USE int request_check_taken(struct kube_request *q);
 /* The write was lost, not because of the object: begins again with what is there now. */
@@ -347,6 +358,7 @@ KVS_MUST_USE int request_check_applied_name(struct kube_request *q);
 
 /* KVS_E_INVALID if the object, or what a definition says, does not pass them. */
 KVS_MUST_USE int request_check_rules(struct kube_request *q);
+bool request_rules_are_compiled(const struct kube_request *q);
 /* For kube_rules.add_errors; `ctx` is the request. */
 void request_add_rule_errors(void *ctx, struct kube_errors *errors);
 

@@ -278,6 +278,9 @@ static int request_beaten(struct kube_request *q, const struct kube_store_write 
     bool object_is_same = w->current_revision == q->base_revision;
     int err = object_is_same || request_creates(q) ? request_check_taken(q) : 0;
 
+    if (err == 0 && (object_is_same || request_creates(q))) {
+        err = request_restore_doc(q); /* for the name */
+    }
     if (err != 0) {
         return err;
     }

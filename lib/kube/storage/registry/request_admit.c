@@ -43,7 +43,7 @@ static void admit_prepare(struct kube_request *q,
                                            .arena = q->arena,
                                            .object = object,
                                            .old = old,
-                                           .rng = &r->rng,
+                                           .rng = q->batch.is_running ? &q->pace.rng : &r->rng,
                                            .status = &q->status,
                                            .warnings = &q->warnings};
     q->plan = (struct kube_address_plan){0};
@@ -60,6 +60,19 @@ static int admit_judge(struct kube_request *q, int err)
     kube_status_fini(&q->status);
     kube_status_init(&q->status);
     return q->is_fresh ? REQUEST_WAITING : REQUEST_REFRESH;
+}
+
+/* A second try may start to wait for a controller. Admitting a namespace views packed pods. */
+bool request_admit_is_pure(const struct kube_request *q)
+{
+    return !q->is_fresh && q->route->resource->id != KUBE_RES_NAMESPACE;
+}
+
+/* Requests take turns to charge a quota, and IPAddresses use the registry's random numbers. */
+bool request_charge_is_pure(const struct kube_request *q)
+{
+    return request_admit_is_pure(q) && q->route->resource->id != KUBE_RES_SERVICE &&
+           !kube_quota_may_charge(&q->admission);
 }
 
 int request_admit(struct kube_request *q, yyjson_mut_val *old)

@@ -46,16 +46,21 @@ static unsigned request_code(const struct kube_request *q)
     return q->base_revision == 0 ? 201 : 200;
 }
 
-/* Mostly the response is the stored text with its resourceVersion. */
-static bool answer_from_value(struct kube_request *q, uint64_t revision)
+bool request_answers_with_value(const struct kube_request *q)
 {
     const struct kube_resource *r = q->route->resource;
+
+    return !q->gone && !q->has_spaces && r->custom == NULL && kube_resource_storage(r) == r &&
+           q->route->sub != KUBE_SUB_SCALE && !request_is_action(q);
+}
+
+static bool answer_from_value(struct kube_request *q, uint64_t revision)
+{
     struct kvs_view value = buf_view(&q->value);
     size_t begin;
     size_t end;
 
-    if (q->gone || revision == 0 || q->has_spaces || r->custom != NULL ||
-        kube_resource_storage(r) != r || q->route->sub == KUBE_SUB_SCALE || request_is_action(q) ||
+    if (revision == 0 || !request_answers_with_value(q) ||
         !kube_version_find(value, &begin, &end)) {
         return false;
     }
@@ -70,6 +75,7 @@ static bool answer_from_value(struct kube_request *q, uint64_t revision)
 int request_answer_write(struct kube_request *q, uint64_t revision)
 {
     yyjson_mut_val *metadata = kube_json_get(q->object, "metadata");
+    int err;
 
     if (q->gone && q->route->action == KUBE_ACTION_DELETE &&
         !kube_resource_has(q->route->resource, KUBE_TRAIT_SHOWS_DELETED)) {
@@ -78,9 +84,11 @@ int request_answer_write(struct kube_request *q, uint64_t revision)
                                   kube_json_get_str(metadata, "uid"), &q->json);
         return REQUEST_ANSWERED;
     }
-    return answer_from_value(q, revision)
-               ? REQUEST_ANSWERED
-               : request_answer(q, request_code(q), q->gone ? 0 : revision);
+    if (answer_from_value(q, revision)) {
+        return REQUEST_ANSWERED;
+    }
+    err = request_restore_doc(q);
+    return err != 0 ? err : request_answer(q, request_code(q), q->gone ? 0 : revision);
 }
 
 int request_answer_same(struct kube_request *q)

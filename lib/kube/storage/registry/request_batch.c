@@ -25,6 +25,16 @@ static int batch_step(struct kube_request *q)
     return step(q);
 }
 
+/* Hooks and the refusal of an address refer to the trees later. */
+static bool doc_is_needed(const struct kube_request *q)
+{
+    if (q->hook != NULL || q->dry_run || q->plan.taken.n > 0) {
+        return true;
+    }
+    return q->batch.outcome == 0 ? !request_is_built(q) || !request_answers_with_value(q)
+                                 : q->batch.outcome != REQUEST_ANSWERED;
+}
+
 static void batch_run(struct loop_job *j)
 {
     struct kube_request *q = container_of(j, struct kube_request, batch.job);
@@ -37,6 +47,9 @@ static void batch_run(struct loop_job *j)
             b->outcome = q->steps[q->step++](q);
         }
         b->is_running = false;
+        if (!doc_is_needed(q)) {
+            request_drop_doc(q); /* the next job reuses the memory while it is in the CPU's cache */
+        }
     }
 }
 

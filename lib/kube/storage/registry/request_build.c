@@ -89,15 +89,11 @@ static int build_tell(struct kube_request *q)
 /* A try begins with a document of its own. */
 int request_fresh(struct kube_request *q)
 {
-    yyjson_mut_doc_free(q->doc);
+    request_drop_doc(q);
     kube_custom_copy_free(q->pace.defined);
     q->pace.defined = NULL;
-    q->object = NULL;
-    q->old = NULL;
-    q->kept = NULL;
     kube_item_unref(q->source);
     q->source = NULL;
-    q->options = NULL;
     q->gone = false;
     q->n_parts = 0;
     buf_clear(&q->warnings);
@@ -305,9 +301,16 @@ static int build_new_version(struct kube_request *q)
     return q->dry_run ? 0 : kube_rules_check_unstored(&rules, q->object);
 }
 
-static int build_new_key(struct kube_request *q)
+static int compute_new_key(struct kube_request *q)
 {
     return request_set_key(q, kube_json_get_str(kube_json_get(q->object, "metadata"), "name"));
+}
+
+/* Starts a batch for the sake of the steps that follow. */
+static int build_new_key(struct kube_request *q)
+{
+    return q->batch.is_on && request_charge_is_pure(q) ? request_compute(q, compute_new_key)
+                                                       : compute_new_key(q);
 }
 
 /* ... of a change: a client has said what the object shall be, or its status, or its scale */
@@ -457,10 +460,34 @@ bool request_step_is_pure(const struct kube_request *q)
 {
     build_step *step = q->steps[q->step];
 
+    if (step == build_ask) {
+        return q->batch.check_is_pure;
+    }
+    if (step == request_check_rules) {
+        return request_rules_are_compiled(q);
+    }
+    if (step == build_admit || step == build_new_rules) {
+        return request_admit_is_pure(q);
+    }
+    if (step == request_charge || step == build_changed_charge) {
+        return request_charge_is_pure(q);
+    }
+    if (step == build_mutate || step == build_mutated || step == build_validate) {
+        return q->hook == NULL;
+    }
+    if (step == request_convert_new || step == request_make_value) {
+        return !q->batch.had_versions;
+    }
     return step == build_new_metadata || step == build_managed || step == build_owners ||
-           step == build_changed_rules || (step == build_tell && q->heard == NULL) ||
-           (step == build_changed && q->route->sub != KUBE_SUB_SCALE) ||
-           (step == request_make_value && !q->batch.had_versions);
+           step == build_changed_rules || step == build_new_version ||
+           step == request_revision_check || step == build_new_key || step == build_unchanged ||
+           step == request_make_normal || (step == build_tell && q->heard == NULL) ||
+           (step == build_changed && q->route->sub != KUBE_SUB_SCALE);
+}
+
+bool request_is_built(const struct kube_request *q)
+{
+    return q->steps[q->step] == request_write;
 }
 
 /* The last step always has an outcome. */
@@ -476,6 +503,8 @@ int request_go_on(struct kube_request *q)
 
 static int request_begin_steps(struct kube_request *q, build_step *const *steps)
 {
+    q->batch.check_is_pure =
+        q->prepare_check != NULL && q->prepare_check(q, steps == steps_of_create);
     q->steps = steps;
     q->step = 0;
     q->same = false;

@@ -58,6 +58,29 @@ int request_new_doc(struct kube_request *q)
     return q->doc == NULL ? KVS_E_NOMEM : 0;
 }
 
+void request_drop_doc(struct kube_request *q)
+{
+    yyjson_mut_doc_free(q->doc);
+    q->doc = NULL;
+    q->object = NULL;
+    q->old = NULL;
+    q->kept = NULL;
+    q->options = NULL;
+}
+
+int request_restore_doc(struct kube_request *q)
+{
+    int err;
+
+    if (q->doc != NULL) {
+        return 0;
+    }
+    err = request_new_doc(q);
+    return err != 0 ? err
+                    : request_decode_stored(q, q->route->resource, buf_view(&q->value),
+                                            q->base_revision, &q->object);
+}
+
 int request_explain_memory(struct kube_request *q, int err)
 {
     if (err != KVS_E_NOMEM || q->doc == NULL || q->doc->alc.malloc != memory_malloc ||

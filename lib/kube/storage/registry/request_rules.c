@@ -307,6 +307,13 @@ static int rules_check(struct kube_request *q)
     return err;
 }
 
+bool request_rules_are_compiled(const struct kube_request *q)
+{
+    const struct kube_resource *r = q->route->resource;
+
+    return r->custom == NULL || kube_defined_of(r)->free_rules != NULL;
+}
+
 int request_check_rules(struct kube_request *q)
 {
     const struct kube_resource *r = q->route->resource;
