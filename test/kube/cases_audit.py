@@ -167,3 +167,9 @@ def case_audit_rotation(server):
     with open(os.path.join(server.folder, "audit.log"), encoding="utf-8") as f:
         expect(any(json.loads(line)["auditID"] == "big-7" for line in f), "what was left is written at the end")
     server.start()
+
+
+def case_audit_update_of_a_missing_object(server):
+    events = audited(server)
+    expect(ask(server, "put", "PUT", f"{MAPS}/none", {"metadata": {"name": "none"}, "data": {"a": "b"}}) == 404, "missing")
+    expect(events("put", 2)[1]["requestObject"]["data"] == {"a": "b"}, "the body is recorded")

@@ -165,3 +165,32 @@ def case_upstream_corners_of_custom_objects(server):
     # Later patch releases let unchanged values pass here, too.
     if not isinstance(server, UpstreamApiServer) or api.must("GET", "/version")["gitVersion"] == "v1.32.3":
         expect(causes(api.call("PATCH", f"{WIDGETS}/a/status", {"status": {"s": "a"}})) == ["spec", "status.n"], "the status")
+
+
+def case_upstream_warnings_of_tables_and_last_updates(server):
+    def warning(method, path, body, headers):
+        connection = server.connect()
+        connection.request(method, path, json.dumps(body), headers)
+        response = connection.getresponse()
+        expect(response.status < 300, response.read())
+        connection.close()
+        return response.headers.get("Warning", "")
+
+    server.call("POST", "/api/v1/namespaces", named("warned", {"labels": {"pod-security.kubernetes.io/warn": "restricted"}}))
+    path = "/apis/apps/v1/namespaces/warned/deployments"
+    table = {"Content-Type": "application/json", "Accept": "application/json;as=Table;g=meta.k8s.io;v=v1"}
+    expect("PodSecurity" in warning("POST", path, named("a", {"finalizers": ["a.io/b"]}, spec=WORKLOAD), table), "table")
+    server.call("DELETE", f"{path}/a")
+    merge = {"Content-Type": "application/merge-patch+json"}
+    expect("PodSecurity" in warning("PATCH", f"{path}/a", {"metadata": {"finalizers": None}}, merge), "last finalizer")
+    expect(server.call("GET", f"{path}/a")[0] == 404, "deleted")
+
+
+case_upstream134_warnings_of_tables_and_last_updates = case_upstream_warnings_of_tables_and_last_updates
+
+
+def case_upstream134_only_the_first_deletion_is_a_generation(server):
+    server.call("POST", f"{CORE}/serviceaccounts", named("default"))
+    server.call("POST", f"{CORE}/pods", named("ending", spec={**WORKLOAD["template"]["spec"], "nodeName": "n"}))
+    found = [server.call("DELETE", f"{CORE}/pods/ending?gracePeriodSeconds={s}")[1]["metadata"]["generation"] for s in (30, 9, 0)]
+    expect(found == [2, 2, 2], found)

@@ -358,12 +358,17 @@ void api_reply_request(struct api_call *c, struct kube_request *q)
 
     if (q->status.code != 0) {
         reply_refuse(c, &q->status, buf_view(&q->warnings));
-    } else if (c->format == API_TABLE && !api_is_status(&q->json)) {
-        api_reply_table(c, q->code, buf_view(&q->json));
-    } else {
-        api_reply_object(c, q->code, fields, 1 + reply_warn(c, buf_view(&q->warnings), &fields[1]),
-                         &q->json);
+        return;
     }
+    if (c->format == API_TABLE && !api_is_status(&q->json)) {
+        struct buf table;
+
+        buf_init(&table);
+        api_table_object(c, buf_view(&q->json), &table);
+        reply_replace(&q->json, &table);
+    }
+    api_reply_object(c, q->code, fields, 1 + reply_warn(c, buf_view(&q->warnings), &fields[1]),
+                     &q->json);
 }
 
 /* --- answers in pieces ------------------------------------------------------------------------ */

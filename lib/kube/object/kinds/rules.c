@@ -653,10 +653,11 @@ static int64_t rules_pod_grace(const struct kube_delete_options *options, yyjson
 static bool rules_mark(struct kube_rules *rules, yyjson_mut_val *object, int64_t grace_s)
 {
     uint64_t at_ns = rules->now_ns + (uint64_t)grace_s * 1000000000;
+    bool was_marked = kube_meta_text(object, "deletionTimestamp").len > 0;
 
     return kube_meta_set_time(rules->doc, object, "deletionTimestamp", rules_time(at_ns)) == 0 &&
            kube_meta_set_number(rules->doc, object, "deletionGracePeriodSeconds", grace_s) == 0 &&
-           (kube_meta_generation(object) == 0 || rules_count(rules, object));
+           (was_marked || kube_meta_generation(object) == 0 || rules_count(rules, object));
 }
 
 static bool rules_terminate_namespace(struct kube_rules *rules, yyjson_mut_val *namespace)

@@ -341,7 +341,14 @@ int request_admit_same(struct kube_request *q)
 int request_release(struct kube_request *q, yyjson_mut_val *old)
 {
     const struct kube_charges none = {0};
+    /* An update that removes the last finalizer is admitted like any other. */
+    int err = q->route->action == KUBE_ACTION_UPDATE || q->route->action == KUBE_ACTION_PATCH
+                  ? kube_admission_validate(&q->admission)
+                  : 0;
 
+    if (err != 0) {
+        return admit_judge(q, err);
+    }
     q->plan = (struct kube_address_plan){0};
     if (q->route->resource->id == KUBE_RES_SERVICE &&
         kube_addresses_held(q->arena, old, &q->plan.released) != 0) {

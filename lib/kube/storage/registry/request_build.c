@@ -218,6 +218,10 @@ int request_missing(struct kube_request *q)
     if (err == 0) {
         err = request_decode(q, &q->object);
     }
+    if (err == 0 && q->heard != NULL) {
+        err = request_default(q, q->object);
+        err = err == 0 ? build_tell(q) : err;
+    }
     if (err == 0) {
         err = request_check_applied_name(q);
     }
