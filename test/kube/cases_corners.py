@@ -194,3 +194,47 @@ def case_upstream134_only_the_first_deletion_is_a_generation(server):
     server.call("POST", f"{CORE}/pods", named("ending", spec={**WORKLOAD["template"]["spec"], "nodeName": "n"}))
     found = [server.call("DELETE", f"{CORE}/pods/ending?gracePeriodSeconds={s}")[1]["metadata"]["generation"] for s in (30, 9, 0)]
     expect(found == [2, 2, 2], found)
+
+
+def case_upstream_later_limits_do_not_block_finalizers(server):
+    def must(method, path, body=None):
+        answer = server.call(method, path, body, "application/merge-patch+json" if method == "PATCH" else "application/json")
+        expect(answer[0] < 300, answer)
+
+    space = "/api/v1/namespaces/tightened"
+    specs = {"pods": WORKLOAD["template"]["spec"],
+             "persistentvolumeclaims": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "9Gi"}}}}
+    must("POST", "/api/v1/namespaces", named("tightened"))
+    must("POST", f"{space}/serviceaccounts", named("default"))
+    for resource, spec in specs.items():
+        must("POST", f"{space}/{resource}", named("a", {"finalizers": ["a.io/b"]}, spec=spec))
+    limits = [{"type": "PersistentVolumeClaim", "max": {"storage": "1Gi"}}, {"type": "Pod", "min": {"cpu": "1"}}]
+    must("POST", f"{space}/limitranges", named("l", spec={"limits": limits}))
+    must("PATCH", space, {"metadata": {"labels": {"pod-security.kubernetes.io/enforce": "restricted"}}})
+    for resource, spec in specs.items():
+        wait_until(lambda: server.call("POST", f"{space}/{resource}?dryRun=All", named("b", spec=spec))[0] == 403, STEP_S, "limits")
+        must("DELETE", f"{space}/{resource}/a")
+        must("PATCH", f"{space}/{resource}/a", {"metadata": {"finalizers": None}})
+        expect(server.call("GET", f"{space}/{resource}/a")[0] == 404, resource)
+
+
+case_upstream134_later_limits_do_not_block_finalizers = case_upstream_later_limits_do_not_block_finalizers
+
+
+def case_upstream_later_plugins_judge_the_last_finalizer(server):
+    term = {"podAntiAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [{"topologyKey": "zone"}]}}
+    specs = {"plain": {}, "affinity": {"affinity": term},
+             "privileged": {"containers": [{"name": "a", "image": "a", "securityContext": {"privileged": True}}]}}
+    restart(server, "--allow-privileged=true")
+    server.call("POST", f"{CORE}/serviceaccounts", named("default"))
+    for name, spec in specs.items():
+        server.call("POST", f"{CORE}/pods", named(name, {"finalizers": ["a.io/b"]}, spec={**WORKLOAD["template"]["spec"], **spec}))
+        expect(server.call("DELETE", f"{CORE}/pods/{name}")[0] == 200, name)
+    restart(server, "--allow-privileged=false", "--enable-admission-plugins=LimitPodHardAntiAffinityTopology,AlwaysPullImages")
+    found = [server.call("PATCH", f"{CORE}/pods/{name}", {"metadata": {"finalizers": None}}, "application/merge-patch+json")[0]
+             for name in specs]
+    # Keelson accepts a container that was already privileged.
+    expect(found == [200, 403, 422 if isinstance(server, UpstreamApiServer) else 200], found)
+
+
+case_upstream134_later_plugins_judge_the_last_finalizer = case_upstream_later_plugins_judge_the_last_finalizer

@@ -12,7 +12,10 @@ static bool limits_concern(const struct kube_admission *a)
 {
     return a->route->sub == KUBE_SUB_RESIZE ||
            (admit_is(a, KUBE_RES_POD) && a->operation == KUBE_OPERATION_CREATE) ||
-           (admit_is(a, KUBE_RES_PERSISTENT_VOLUME_CLAIM) && a->operation != KUBE_OPERATION_DELETE);
+           (admit_is(a, KUBE_RES_PERSISTENT_VOLUME_CLAIM) &&
+            a->operation != KUBE_OPERATION_DELETE &&
+            /* A later limit must not block the removal of finalizers. */
+            kube_meta_text(a->old, "deletionTimestamp").len == 0);
 }
 
 /* --- defaults --------------------------------------------------------------------------------- */
