@@ -9,7 +9,7 @@
 #include "base/alloc.h"
 #include "base/assert.h"
 
-static bool loop_has_more(const struct loop *l)
+bool loop_has_more(const struct loop *l)
 {
     if (!list_empty(&l->tasks) || !list_empty(&l->jobs) || !list_empty(&l->dirty_streams)) {
         return true;
@@ -85,15 +85,20 @@ static void loop_arm_wheel(struct loop *l)
     (void)uv_timer_start(&l->wheel_timer, loop_wheel_cb, due_ms > now_ms ? due_ms - now_ms : 0, 0);
 }
 
-static void loop_turn_end_cb(uv_prepare_t *prepare)
+void loop_end_turn(struct loop *l)
 {
-    struct loop *l = container_of(prepare, struct loop, turn_end);
-
     loop_run_jobs(l);
     loop_run_tasks(l);
     loop_run_hooks(l, LOOP_PHASE_WORK);
     loop_run_hooks(l, LOOP_PHASE_FLUSH);
     loop_flush_streams(l);
+}
+
+static void loop_turn_end_cb(uv_prepare_t *prepare)
+{
+    struct loop *l = container_of(prepare, struct loop, turn_end);
+
+    loop_end_turn(l);
     loop_arm_wheel(l);
     if (loop_has_more(l)) {
         (void)uv_idle_start(&l->again, loop_again_cb);
@@ -151,6 +156,20 @@ static int loop_init_handles(struct loop *l)
     return 0;
 }
 
+void loop_init_queues(struct loop *l)
+{
+    for (int phase = 0; phase < LOOP_PHASE_COUNT; phase++) {
+        list_init(&l->hooks[phase]);
+    }
+    list_init(&l->tasks);
+    list_init(&l->jobs);
+    list_init(&l->dirty_streams);
+    list_init(&l->mboxes);
+    list_init(&l->signals);
+    timer_wheel_init(&l->wheel, loop_now_ms(l));
+    l->owner = pthread_self();
+}
+
 int loop_new(struct loop **ret_loop)
 {
     struct loop *l = kvs_calloc(1, sizeof *l);
@@ -170,16 +189,7 @@ int loop_new(struct loop **ret_loop)
         kvs_free(l);
         return err;
     }
-    for (int phase = 0; phase < LOOP_PHASE_COUNT; phase++) {
-        list_init(&l->hooks[phase]);
-    }
-    list_init(&l->tasks);
-    list_init(&l->jobs);
-    list_init(&l->dirty_streams);
-    list_init(&l->mboxes);
-    list_init(&l->signals);
-    timer_wheel_init(&l->wheel, uv_now(&l->uv));
-    l->owner = pthread_self();
+    loop_init_queues(l);
     (void)signal(SIGPIPE, SIG_IGN);
     *ret_loop = l;
     return 0;
@@ -265,13 +275,12 @@ void loop_assert_owner(const struct loop *l)
 
 uint64_t loop_now_ms(const struct loop *l)
 {
-    return uv_now(&l->uv);
+    return l->virtual_clock != NULL ? clock_ms(l->virtual_clock) : uv_now(&l->uv);
 }
 
 const struct clock *loop_clock(const struct loop *l)
 {
-    (void)l;
-    return clock_system();
+    return l->virtual_clock != NULL ? l->virtual_clock : clock_system();
 }
 
 void loop_hook_init(struct loop *l,
@@ -318,7 +327,9 @@ void loop_task_post(struct loop *l, struct loop_task *t)
     }
     list_push_back(&l->tasks, &t->node);
     /* Posted outside a turn, or before its end: the coming poll must not sleep on it. */
-    (void)uv_idle_start(&l->again, loop_again_cb);
+    if (l->virtual_clock == NULL) {
+        (void)uv_idle_start(&l->again, loop_again_cb);
+    }
 }
 
 void loop_task_cancel(struct loop_task *t)

@@ -41,6 +41,8 @@ struct loop {
     pthread_t owner;
     bool running;
     bool stop;
+    const struct clock *virtual_clock; /* virtual.h; if set, libuv is not used */
+    bool has_messages;                 /* a virtual loop's wake-up */
 
     uv_prepare_t turn_end; /* runs the hooks: after all callbacks, before sleeping */
     uv_idle_t again;       /* active: the next poll does not sleep */
@@ -74,6 +76,14 @@ struct loop {
     struct stream_totals totals;
     struct metrics_family requests;
 };
+
+/* The parts of a loop and of a turn that do not depend on libuv. */
+void loop_init_queues(struct loop *l);
+void loop_end_turn(struct loop *l);
+bool loop_has_more(const struct loop *l);
+
+/* loop_work_submit on a virtual loop. */
+KVS_MUST_USE int loop_virtual_submit(struct loop *l, struct loop_work *w);
 
 /* Flushes every dirty stream: one write each. From the end of a turn. */
 void loop_flush_streams(struct loop *l);

@@ -25,6 +25,13 @@ static void loop_mbox_wake(void *ctx)
     (void)put; /* fails only when the count is full: then the loop is about to wake anyway */
 }
 
+static void loop_mbox_wake_virtual(void *ctx)
+{
+    struct loop_mbox *m = ctx;
+
+    m->loop->has_messages = true;
+}
+
 int loop_mbox_new(struct loop *l, loop_mbox_cb cb, void *ctx, struct loop_mbox **ret_mbox)
 {
     struct loop_mbox *m;
@@ -34,7 +41,7 @@ int loop_mbox_new(struct loop *l, loop_mbox_cb cb, void *ctx, struct loop_mbox *
     if (m == NULL) {
         return KVS_E_NOMEM;
     }
-    m->mbox = mbox_new(loop_mbox_wake, m);
+    m->mbox = mbox_new(l->virtual_clock != NULL ? loop_mbox_wake_virtual : loop_mbox_wake, m);
     if (m->mbox == NULL) {
         kvs_free(m);
         return KVS_E_NOMEM;
@@ -42,7 +49,7 @@ int loop_mbox_new(struct loop *l, loop_mbox_cb cb, void *ctx, struct loop_mbox *
     m->loop = l;
     m->cb = cb;
     m->ctx = ctx;
-    if (list_empty(&l->mboxes)) {
+    if (list_empty(&l->mboxes) && l->virtual_clock == NULL) {
         uv_ref((uv_handle_t *)&l->wake); /* somebody may post: that is an event to wait for */
     }
     list_push_back(&l->mboxes, &m->node);
@@ -80,7 +87,7 @@ void loop_mbox_free(struct loop_mbox *m)
     loop_assert_owner(m->loop);
     loop_mbox_deliver(m);
     list_remove(&m->node);
-    if (list_empty(&m->loop->mboxes)) {
+    if (list_empty(&m->loop->mboxes) && m->loop->virtual_clock == NULL) {
         uv_unref((uv_handle_t *)&m->loop->wake);
     }
     mbox_free(m->mbox);

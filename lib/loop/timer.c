@@ -127,7 +127,7 @@ static void timer_start(struct loop_timer *t, uint64_t after_ms, uint64_t repeat
 {
     static const uint64_t longest_ms = UINT64_C(1) << (WHEEL_LEVELS * WHEEL_BITS - 1);
     struct timer_wheel *w = &t->loop->wheel;
-    uint64_t now_ms = uv_now(&t->loop->uv);
+    uint64_t now_ms = loop_now_ms(t->loop);
 
     kvs_dassert(t->fn != NULL);
     if (t->active) {

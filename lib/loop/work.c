@@ -41,6 +41,9 @@ int loop_work_submit(struct loop *l, struct loop_work *w)
 
     loop_assert_owner(l);
     kvs_assert(w->run != NULL && w->done != NULL);
+    if (l->virtual_clock != NULL) {
+        return loop_virtual_submit(l, w);
+    }
     req = kvs_calloc(1, sizeof *req);
     if (req == NULL) {
         return KVS_E_NOMEM;
