@@ -6,6 +6,7 @@
 #include <sys/random.h>
 #include <unistd.h>
 
+#include "base/alloc.h"
 #include "base/assert.h"
 #include "base/metrics.h"
 #include "kube/storage/client/client_https.h"
@@ -401,29 +402,16 @@ static int component_connect(struct component *c)
     return component_open_https(c, o->kubeconfig, true, &c->shared.client);
 }
 
-static int component_open(struct component *c)
+static int component_begin(struct component *c)
 {
     int err;
 
     kvs_assert(kube_resource_count() <= RESOURCES_MAX);
-    if (getrandom(&c->shared.seed, sizeof c->shared.seed, 0) != (ssize_t)sizeof c->shared.seed) {
-        return component_fail(c, KVS_E_INTERNAL, "getrandom", "cannot get random bytes");
-    }
-    if (gethostname(c->host, sizeof c->host - 1) != 0) {
-        (void)snprintf(c->host, sizeof c->host, "localhost");
-    }
-    (void)snprintf(c->identity, sizeof c->identity, "%s_%016llx", c->host,
+    (void)snprintf(c->identity, sizeof c->identity, "%s_%016llx", c->shared.host,
                    (unsigned long long)c->shared.seed);
-    c->shared.host = c->host;
     c->shared.gates = &c->options->gates;
-    c->shared.clock = clock_system();
-    err = loop_signal(c->shared.loop, SIGTERM, component_on_signal, c);
-    if (err == 0) {
-        err = loop_signal(c->shared.loop, SIGINT, component_on_signal, c);
-    }
-    if (err == 0) {
-        err = component_serve(c);
-    }
+    c->shared.clock = loop_clock(c->shared.loop);
+    err = component_serve(c);
     if (err == 0) {
         err = component_connect(c);
     }
@@ -431,6 +419,44 @@ static int component_open(struct component *c)
         kube_client_on_ready(c->shared.client, component_ready, c);
     }
     return err;
+}
+
+static int component_open(struct component *c)
+{
+    int err;
+
+    if (getrandom(&c->shared.seed, sizeof c->shared.seed, 0) != (ssize_t)sizeof c->shared.seed) {
+        return component_fail(c, KVS_E_INTERNAL, "getrandom", "cannot get random bytes");
+    }
+    if (gethostname(c->host, sizeof c->host - 1) != 0) {
+        (void)snprintf(c->host, sizeof c->host, "localhost");
+    }
+    c->shared.host = c->host;
+    err = loop_signal(c->shared.loop, SIGTERM, component_on_signal, c);
+    if (err == 0) {
+        err = loop_signal(c->shared.loop, SIGINT, component_on_signal, c);
+    }
+    return err != 0 ? err : component_begin(c);
+}
+
+int kube_component_start(const struct kube_component_options *options,
+                         const struct kube_component *process,
+                         struct kube_component **ret_component,
+                         struct kvs_error *error)
+{
+    struct component *c = kvs_calloc(1, sizeof *c);
+
+    if (c == NULL) {
+        return KVS_E_NOMEM;
+    }
+    *c = (struct component){.options = options, .error = error, .shared = *process};
+    *ret_component = &c->shared;
+    return component_begin(c);
+}
+
+void kube_component_stop(struct kube_component *component)
+{
+    component_stop(container_of(component, struct component, shared), 0);
 }
 
 int kube_component_run(const struct kube_component_options *options, struct kvs_error *error)

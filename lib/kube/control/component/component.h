@@ -97,4 +97,14 @@ struct kube_component_options {
 KVS_MUST_USE int kube_component_run(const struct kube_component_options *options,
                                     struct kvs_error *error);
 
+/* For a simulator: starts the component with the loop, log, seed and host of `process`, and handles
+ * no signals. Borrows these, `options` and `error` for good; the component is never freed. Errors
+ * as above. */
+KVS_MUST_USE int kube_component_start(const struct kube_component_options *options,
+                                      const struct kube_component *process,
+                                      struct kube_component **ret_component,
+                                      struct kvs_error *error);
+/* Does what SIGTERM does. The loop is stopped when everything is closed. */
+void kube_component_stop(struct kube_component *component);
+
 #endif
