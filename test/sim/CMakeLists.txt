@@ -23,3 +23,4 @@ endfunction()
 
 include(core_sim.cmake)
 include(node_sim.cmake)
+add_subdirectory(cluster)

@@ -1,0 +1,28 @@
+# The linker's --wrap does not work with link-time optimisation, and one thread needs no ThreadSanitizer.
+if(NOT TARGET kvs_kube_kubelet_driver OR CMAKE_INTERPROCEDURAL_OPTIMIZATION OR KVS_TSAN OR CMAKE_CROSSCOMPILING)
+  return()
+endif()
+
+file(GLOB_RECURSE sources CONFIGURE_DEPENDS *.c)
+list(FILTER sources EXCLUDE REGEX "/cluster/(main|sandbox)\\.c$")
+add_library(kvs_cluster_sim OBJECT ${sources} ${PROJECT_SOURCE_DIR}/server/controller-manager/selection.c)
+target_include_directories(kvs_cluster_sim PUBLIC . ${PROJECT_SOURCE_DIR}/server)
+target_compile_definitions(kvs_cluster_sim PUBLIC SIM_STORIES="${CMAKE_CURRENT_SOURCE_DIR}/stories")
+target_link_libraries(kvs_cluster_sim PUBLIC kvs_options kvs_kube_api kvs_kube_component kvs_kube_controllers
+  kvs_kube_cloud kvs_kube_scheduler_driver kvs_kube_kubelet_driver kvs_kube_proxy PkgConfig::XXHASH)
+
+# Every function that the simulator defines as __wrap_NAME replaces NAME.
+set(wraps ${CMAKE_CURRENT_BINARY_DIR}/wraps)
+add_custom_command(OUTPUT ${wraps}
+  COMMAND grep -ohE "__wrap_\\w+" ${sources} sandbox.c | sed s/__wrap_/--wrap=/ | sort -u > ${wraps}
+  DEPENDS ${sources} sandbox.c WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR} VERBATIM)
+
+# Further sources take the place of the same files in the product's libraries.
+function(kvs_cluster_sim_program name)
+  add_executable(${name} ${ARGN} main.c sandbox.c ${wraps})
+  target_link_libraries(${name} PRIVATE kvs_cluster_sim)
+  target_link_options(${name} PRIVATE -Wl,@${wraps} -Wl,-z,now)
+  set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/test)
+endfunction()
+
+kvs_cluster_sim_program(cluster_sim EXCLUDE_FROM_ALL)
