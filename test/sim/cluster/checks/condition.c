@@ -20,6 +20,16 @@ static bool is_new(const struct object *o)
     return created.seconds + 60 >= (int64_t)(sim_wall_ms() / 1000);
 }
 
+static const char *text_at(const struct object *o, const char *path)
+{
+    yyjson_val *value = object_get(o, path);
+
+    if (yyjson_is_int(value)) {
+        return sim_text("%d", yyjson_get_int(value));
+    }
+    return yyjson_is_obj(value) ? "object" : object_text(o, path);
+}
+
 static bool passes(const struct object *o, const char *test)
 {
     const char *equals = strchr(test, '=');
@@ -31,10 +41,7 @@ static bool passes(const struct object *o, const char *test)
                                     : object_has(o, test);
     }
     path = sim_text("%.*s", (int)(equals - test), test);
-    return fnmatch(equals + 1,
-                   yyjson_is_int(object_get(o, path)) ? sim_text("%d", object_int(o, path))
-                                                      : object_text(o, path),
-                   0) == 0;
+    return fnmatch(equals + 1, text_at(o, path), 0) == 0;
 }
 
 bool condition_holds(const char *condition)

@@ -122,6 +122,17 @@ static void check_unique(const struct object *o, const char *path)
     }
 }
 
+static void check_claim(const struct object *claim)
+{
+    EACH_OBJECT(other, claim->id) {
+        if (other != claim && object_is(claim, "/status/phase", "Bound") &&
+            object_is(other, "/status/phase", "Bound") &&
+            object_is(other, "/spec/volumeName", object_text(claim, "/spec/volumeName"))) {
+            sim_fail("two-owners", "%s and %s are bound to one volume", claim->name, other->name);
+        }
+    }
+}
+
 static void check_attachment(const struct object *old, const struct object *now)
 {
     static const char path[] = "/spec/source/persistentVolumeName";
@@ -247,7 +258,7 @@ static void check_change(const struct object *old, const struct object *now)
             check_unique(now, "/status/loadBalancer/ingress/0/ip");
         }
     } else if (now->id == KUBE_RES_PERSISTENT_VOLUME_CLAIM) {
-        check_unique(now, "/spec/volumeName");
+        check_claim(now);
     } else if (now->id == KUBE_RES_VOLUME_ATTACHMENT) {
         check_attachment(old, now);
     } else if (now->id == KUBE_RES_RESOURCE_CLAIM && has_one_leader) {
