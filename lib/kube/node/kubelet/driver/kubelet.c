@@ -34,6 +34,11 @@ int64_t kubelet_now_ms(const struct kubelet *k)
     return (int64_t)(clock->wall_ns(clock->ctx) / 1000000);
 }
 
+uint64_t kubelet_poll_ms(const struct kubelet *k, uint64_t usual_ms)
+{
+    return k->options.poll_factor > 0 ? usual_ms * k->options.poll_factor : usual_ms;
+}
+
 static bool is_busy(struct kubelet *k)
 {
     if (k->n_working > 0) {
@@ -138,7 +143,7 @@ static void kubelet_on_signal(void *ctx, int signum)
     control_events_close(k->events, kubelet_events_closed, k);
 }
 
-static int kubelet_connect(struct kubelet *k, struct kvs_error *error)
+static int kubelet_open_clients(struct kubelet *k, struct kvs_error *error)
 {
     const struct kube_client_https_options options = {.loop = k->loop,
                                                       .log = k->log,
@@ -151,7 +156,7 @@ static int kubelet_connect(struct kubelet *k, struct kvs_error *error)
                                       error);
 }
 
-static int kubelet_start(struct kubelet *k, struct kvs_error *error)
+int kubelet_connect(struct kubelet *k, struct kvs_error *error)
 {
     const struct control_events_options events = {.loop = k->loop,
                                                   .clock = loop_clock(k->loop),
@@ -164,21 +169,19 @@ static int kubelet_start(struct kubelet *k, struct kvs_error *error)
     int err = folder_make_all(k->options.log_dir, error);
 
     if (err == 0) {
-        err = kubelet_connect(k, error);
+        err = kubelet_open_clients(k, error);
     }
     with_client.client = k->client;
     if (err == 0) {
         err = control_events_open(&with_client, &k->events);
     }
-    if (err == 0) {
-        err = runtime_open(k, error);
-    }
-    if (err == 0) {
-        err = serve_open(k, error);
-    }
-    if (err == 0) {
-        err = capacity_open(k, error);
-    }
+    return err == 0 ? runtime_open(k, error) : err;
+}
+
+int kubelet_start(struct kubelet *k, struct kvs_error *error)
+{
+    int err = capacity_open(k, error);
+
     if (err == 0) {
         err = cpus_open(k, error);
     }
@@ -190,9 +193,6 @@ static int kubelet_start(struct kubelet *k, struct kvs_error *error)
     }
     if (err == 0) {
         cgroups_open(k);
-        err = identity_open(k, error);
-    }
-    if (err == 0) {
         err = node_open(k);
     }
     if (err == 0) {
@@ -274,38 +274,64 @@ static void kubelet_name(struct kubelet *k)
     }
 }
 
+int kubelet_init(struct kubelet *k,
+                 const struct kubelet_options *options,
+                 struct loop *loop,
+                 struct log *log,
+                 struct kvs_error *error)
+{
+    int err;
+
+    k->options = *options;
+    k->settings = options->settings;
+    k->loop = loop;
+    k->log = log;
+    list_init(&k->pods);
+    list_init(&k->handlers);
+    list_init(&k->children);
+    list_init(&k->volume_tasks);
+    list_init(&k->provider_answers);
+    list_init(&k->static_pods);
+    list_init(&k->csi.plugins);
+    list_init(&k->csi.releases);
+    csi_mount_open(k);
+    kube_keymap_init(&k->by_key);
+    kubelet_effects_init(&k->effects);
+    kube_answer_cache_init(&k->access.users);
+    kube_answer_cache_init(&k->access.rights);
+    kube_answer_cache_init(&k->measured);
+    measures_open(k);
+    err = folder_make_all(k->options.root_dir, error); /* needed to measure the disk capacity */
+    kubelet_name(k);
+    return err;
+}
+
+/* The ports come early, so that a second kubelet fails before it changes the first one's state. */
+static int kubelet_start_serving(struct kubelet *k, struct kvs_error *error)
+{
+    int err = kubelet_connect(k, error);
+
+    err = err == 0 ? serve_open(k, error) : err;
+    err = err == 0 ? kubelet_start(k, error) : err;
+    err = err == 0 ? devices_listen(k) : err;
+    return err == 0 ? identity_open(k, error) : err;
+}
+
 int kubelet_run(const struct kubelet_options *options, struct kvs_error *error)
 {
     static struct kubelet k; /* too large for a stack */
+    const struct process_flags *process = &options->settings.process;
     struct heap_care heap = {0};
     struct loop_timer watchdog;
-    int err;
+    struct loop *loop;
+    int err = loop_new(&loop);
 
-    k.options = *options;
-    k.settings = options->settings;
-    err = loop_new(&k.loop);
     if (err != 0) {
         return err;
     }
-    k.log = log_new(k.settings.process.level, k.settings.process.format, NULL, NULL);
-    list_init(&k.pods);
-    list_init(&k.handlers);
-    list_init(&k.children);
-    list_init(&k.volume_tasks);
-    list_init(&k.provider_answers);
-    list_init(&k.static_pods);
-    list_init(&k.csi.plugins);
-    list_init(&k.csi.releases);
-    csi_mount_open(&k);
-    kube_keymap_init(&k.by_key);
-    kubelet_effects_init(&k.effects);
-    kube_answer_cache_init(&k.access.users);
-    kube_answer_cache_init(&k.access.rights);
-    kube_answer_cache_init(&k.measured);
-    measures_open(&k);
-    watchdog_start(k.loop, &watchdog);
-    err = folder_make_all(k.options.root_dir, error); /* needed to measure the disk capacity */
-    kubelet_name(&k);
+    watchdog_start(loop, &watchdog);
+    err = kubelet_init(&k, options, loop, log_new(process->level, process->format, NULL, NULL),
+                       error);
     err = err == 0 ? kubelet_await_signals(&k) : err;
     if (err == 0) {
         err = join_cluster(&k, error);
@@ -313,7 +339,7 @@ int kubelet_run(const struct kubelet_options *options, struct kvs_error *error)
     if (err == 0 && k.stopping) {
         return 0;
     }
-    err = err == 0 ? kubelet_start(&k, error) : err;
+    err = err == 0 ? kubelet_start_serving(&k, error) : err;
     if (err != 0) {
         if (error->msg[0] == '\0') {
             (void)snprintf(error->msg, sizeof error->msg, "%s", kvs_strerror(err));

@@ -633,6 +633,20 @@ int64_t kubelet_now_ms(const struct kubelet *k);
  * and this was the last pending operation. */
 void kubelet_end_work(struct kubelet *k);
 
+/* The interval of a poll that has no setting. */
+uint64_t kubelet_poll_ms(const struct kubelet *k, uint64_t usual_ms);
+
+/* The three steps that open a kubelet in a zeroed `k`. They leave out what belongs to a process:
+ * signals, the watchdog, certificates and listening sockets. A failure is not cleaned up. */
+KVS_MUST_USE int kubelet_init(struct kubelet *k,
+                              const struct kubelet_options *options,
+                              struct loop *loop,
+                              struct log *log,
+                              struct kvs_error *error);
+KVS_MUST_USE int kubelet_connect(struct kubelet *k, struct kvs_error *error);
+KVS_MUST_USE int kubelet_start(struct kubelet *k, struct kvs_error *error);
+
+/* Runs a kubelet as the process, until a signal stops it. */
 KVS_MUST_USE int kubelet_run(const struct kubelet_options *options, struct kvs_error *error);
 
 #endif

@@ -124,6 +124,7 @@ struct kubelet_options {
     const char *cloud_provider; /* "external": a cloud controller initializes the node */
     bool check;                 /* check the configuration and exit */
     bool version;
+    unsigned poll_factor; /* a simulator polls this many times less often; no flag sets it */
     struct kubelet_settings settings;
     /* Appends the body of /configz. KVS_E_NOMEM. */
     int (*write_settings)(const struct kubelet_settings *s, struct buf *to);

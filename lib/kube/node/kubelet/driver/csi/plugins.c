@@ -355,7 +355,7 @@ static void scan(struct loop_timer *t)
             plugin_lose(p);
         }
     }
-    loop_timer_start(t, SCAN_MS);
+    loop_timer_start(t, kubelet_poll_ms(k, SCAN_MS));
 }
 
 /* --- open and close --------------------------------------------------------------------------- */

@@ -161,16 +161,19 @@ static void listen_in(struct kubelet *k, const char *name, enum devices_socket s
 
 int devices_open(struct kubelet *k)
 {
-    int err;
-
     k->devices = kvs_calloc(1, sizeof *k->devices);
     if (k->devices == NULL) {
         return KVS_E_NOMEM;
     }
     inventory_init(&k->devices->inventory);
     list_init(&k->devices->connections);
-    err = checkpoint_load(k);
-    err = err != 0 ? err : rpc_server_new(k->loop, NULL, k->log, &k->devices->server);
+    return checkpoint_load(k);
+}
+
+int devices_listen(struct kubelet *k)
+{
+    int err = rpc_server_new(k->loop, NULL, k->log, &k->devices->server);
+
     err = err != 0 ? err
                    : rpc_method(k->devices->server, "/v1beta1.Registration/Register", RPC_UNARY,
                                 device_plugin_register, k);

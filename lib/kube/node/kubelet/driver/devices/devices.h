@@ -8,8 +8,10 @@
 
 #include "kube/node/kubelet/driver/kubelet.h"
 
-/* A socket that cannot be opened is only logged. KVS_E_NOMEM. */
+/* KVS_E_NOMEM. */
 KVS_MUST_USE int devices_open(struct kubelet *k);
+/* A socket that cannot be opened is only logged. KVS_E_NOMEM. */
+KVS_MUST_USE int devices_listen(struct kubelet *k);
 
 /* Closes sockets and connections; pending calls fail. */
 void devices_close(struct kubelet *k);

@@ -302,7 +302,7 @@ static void look(struct kubelet *k)
         }
         stats_collect(k, pods_measured);
     } else {
-        look_again(k, LOOK_EVERY_MS);
+        look_again(k, kubelet_poll_ms(k, LOOK_EVERY_MS));
     }
 }
 

@@ -26,7 +26,7 @@ static void look_end(struct kubelet *k, bool ok)
         }
     }
     if (!k->stopping) {
-        loop_timer_start(&r->timer, again && ok ? 1 : LOOK_EVERY_MS);
+        loop_timer_start(&r->timer, again && ok ? 1 : kubelet_poll_ms(k, LOOK_EVERY_MS));
     }
 }
 
