@@ -6,10 +6,13 @@ endif()
 file(GLOB_RECURSE sources CONFIGURE_DEPENDS *.c)
 list(FILTER sources EXCLUDE REGEX "/cluster/(main|sandbox)\\.c$")
 add_library(kvs_cluster_sim OBJECT ${sources} ${PROJECT_SOURCE_DIR}/server/controller-manager/selection.c)
+foreach(name settings config config_files field_flags)
+  target_sources(kvs_cluster_sim PRIVATE ${PROJECT_SOURCE_DIR}/server/kubelet/${name}.c)
+endforeach()
 target_include_directories(kvs_cluster_sim PUBLIC . ${PROJECT_SOURCE_DIR}/server)
 target_compile_definitions(kvs_cluster_sim PUBLIC SIM_STORIES="${CMAKE_CURRENT_SOURCE_DIR}/stories")
 target_link_libraries(kvs_cluster_sim PUBLIC kvs_options kvs_kube_api kvs_kube_component kvs_kube_controllers
-  kvs_kube_cloud kvs_kube_scheduler_driver kvs_kube_kubelet_driver kvs_kube_proxy PkgConfig::XXHASH)
+  kvs_kube_cloud kvs_kube_scheduler_driver kvs_kube_kubelet_driver kvs_kube_proxy kvs_server_shared PkgConfig::XXHASH)
 
 # Every function that the simulator defines as __wrap_NAME replaces NAME.
 set(wraps ${CMAKE_CURRENT_BINARY_DIR}/wraps)
