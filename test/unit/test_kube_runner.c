@@ -272,13 +272,15 @@ static void sweep_sync(struct control_sync *s, struct kvs_view key)
 {
     struct kvs_view namespace;
     struct kvs_view name;
+    struct control_effect *last = NULL;
 
     control_split_key(key, &namespace, &name);
-    for (int i = 0; i < 3; i++) { /* what is not there: only takes its time */
-        (void)control_delete(s, "configmaps", namespace, name, view_str(""), -1, NULL);
-        control_then(s);
+    for (int i = 0; i < 4; i++) { /* what is not there only takes its time */
+        const char *resource = i < 3 ? "configmaps" : "secrets";
+
+        last = control_after(
+            s, control_delete(s, resource, namespace, name, view_str(""), -1, NULL), last);
     }
-    (void)control_delete(s, "secrets", namespace, name, view_str(""), -1, NULL);
 }
 
 /* A sync that has ended makes room for the next, though nothing else happens and no time passes. */

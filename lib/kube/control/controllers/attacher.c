@@ -314,10 +314,10 @@ static bool is_attached(struct control_sync *s, const struct attach_wanted *w, y
 }
 
 /* Lists only volumes that pods use: the kubelet must not mount one that is about to be detached. */
-static void list_attached(struct control_sync *s,
-                          const struct attach_wanted *wanted,
-                          struct kvs_view node,
-                          yyjson_mut_val *object)
+static struct control_effect *list_attached(struct control_sync *s,
+                                            const struct attach_wanted *wanted,
+                                            struct kvs_view node,
+                                            yyjson_mut_val *object)
 {
     yyjson_mut_val *before = kube_json_get(kube_json_get(object, "status"), "volumesAttached");
     yyjson_mut_val *after = yyjson_mut_arr(s->edit.doc);
@@ -334,11 +334,10 @@ static void list_attached(struct control_sync *s,
     }
     if (object == NULL || kube_json_equal(before, after) ||
         (kube_json_is_empty(before) && kube_json_is_empty(after))) {
-        return;
+        return NULL;
     }
     edit_put(&s->edit, edit_object(&s->edit, patch, "status"), "volumesAttached", after);
-    (void)control_patch(s, "nodes", "status", view_make("", 0), node, patch);
-    control_then(s);
+    return control_patch(s, "nodes", "status", view_make("", 0), node, patch);
 }
 
 /* --- one node --------------------------------------------------------------------------------- */
@@ -372,6 +371,7 @@ static void attacher_sync(struct control_sync *s, struct kvs_view key)
     const struct kube_item *node = control_item(s->control, "nodes", view_make("", 0), key);
     const struct attach_wanted *wanted = node != NULL ? wanted_on(s, key) : NULL;
     const struct attacher *state = s->state;
+    struct control_effect *listed;
     yyjson_mut_val *object;
     struct kube_keymap_at at = {0, 0};
     const struct kube_item *item;
@@ -381,7 +381,7 @@ static void attacher_sync(struct control_sync *s, struct kvs_view key)
         return;
     }
     object = control_read(s, node);
-    list_attached(s, wanted, key, object);
+    listed = list_attached(s, wanted, key, object);
     while ((item = kube_keymap_next(&cache->objects, &at, NULL)) != NULL && !s->edit.failed) {
         struct attachment *a = attacher_read(s->state, item);
 
@@ -390,7 +390,7 @@ static void attacher_sync(struct control_sync *s, struct kvs_view key)
         } else if (view_equal(a->node, key) && is_wanted(wanted, a)) {
             a->unwanted_ns = 0;
         } else if (view_equal(a->node, key) && is_ours(s, a)) {
-            attacher_detach(s, node, object, a);
+            (void)control_after(s, attacher_detach(s, node, object, a), listed);
         }
     }
     for (const struct attach_wanted *w = wanted; w != NULL && !s->edit.failed; w = w->next) {

@@ -60,12 +60,12 @@ static bool is_out_of_service(yyjson_mut_val *node)
 }
 
 /* The node does not mount it any more once its status says that it is not attached. */
-static void let_go(struct control_sync *s, const struct attachment *a)
+static struct control_effect *let_go(struct control_sync *s, const struct attachment *a)
 {
     const struct kube_item *item =
         control_item(s->control, "volumeattachments", view_make("", 0), a->name);
 
-    (void)control_delete(s, "volumeattachments", item->namespace, item->name, item->uid, -1, NULL);
+    return control_delete(s, "volumeattachments", item->namespace, item->name, item->uid, -1, NULL);
 }
 
 bool attacher_may_detach(struct control_sync *s,
@@ -88,13 +88,14 @@ bool attacher_may_detach(struct control_sync *s,
     return false;
 }
 
-void attacher_detach(struct control_sync *s,
-                     const struct kube_item *node,
-                     yyjson_mut_val *object,
-                     struct attachment *a)
+struct control_effect *attacher_detach(struct control_sync *s,
+                                       const struct kube_item *node,
+                                       yyjson_mut_val *object,
+                                       struct attachment *a)
 {
     if (!a->is_deleting &&
         attacher_may_detach(s, node, object, is_in_use(s, object, a), &a->unwanted_ns)) {
-        let_go(s, a);
+        return let_go(s, a);
     }
+    return NULL;
 }

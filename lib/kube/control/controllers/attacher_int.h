@@ -71,10 +71,10 @@ bool attacher_may_detach(struct control_sync *s,
                          uint64_t *unwanted_ns);
 
 /* Deletes an unwanted attachment once the node no longer uses the volume. */
-void attacher_detach(struct control_sync *s,
-                     const struct kube_item *node,
-                     yyjson_mut_val *object,
-                     struct attachment *attachment);
+struct control_effect *attacher_detach(struct control_sync *s,
+                                       const struct kube_item *node,
+                                       yyjson_mut_val *object,
+                                       struct attachment *attachment);
 
 /* "kubernetes.io/csi/DRIVER^HANDLE"; empty if there is no such CSI volume. */
 struct kvs_view attacher_unique(struct control_sync *s, struct kvs_view volume);

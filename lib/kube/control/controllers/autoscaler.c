@@ -121,7 +121,7 @@ say(struct autoscaler *a, int which, bool is_true, const char *reason, struct kv
 
 /* --- status ----------------------------------------------------------------------------------- */
 
-static void write_status(struct autoscaler *a, int64_t desired, bool is_rescaled)
+static struct control_effect *write_status(struct autoscaler *a, int64_t desired, bool is_rescaled)
 {
     struct kube_edit *e = &a->s->edit;
     yyjson_mut_val *old = kube_json_get(a->object, "status");
@@ -144,7 +144,7 @@ static void write_status(struct autoscaler *a, int64_t desired, bool is_rescaled
             condition_put(a->s, status, &a->conditions[i]);
         }
     }
-    (void)status_update(a->s, "horizontalpodautoscalers", a->object, status);
+    return status_update(a->s, "horizontalpodautoscalers", a->object, status);
 }
 
 /* Writes the status and leaves desiredReplicas unchanged. */
@@ -337,13 +337,12 @@ static void rescale(struct autoscaler *a)
     }
     control_event_done(a->s, e, a->object, "SuccessfulRescale", size.data);
     control_event_failed(a->s, e, a->object, "FailedRescale", failed.data);
-    control_then(a->s);
     say(a, ABLE, true, "SucceededRescale",
         sync_print(a->s, "the HPA controller was able to update the target scale to %lld",
                    (long long)a->wanted));
     a->known->from = a->target.scale.replicas;
     a->known->to = a->wanted;
-    write_status(a, a->wanted, true);
+    (void)control_after(a->s, write_status(a, a->wanted, true), e);
 }
 
 /* Records the last requested change if it took effect. */

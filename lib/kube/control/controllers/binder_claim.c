@@ -9,12 +9,12 @@ static const struct kvs_view yes = VIEW_LITERAL("yes");
 
 /* --- status ----------------------------------------------------------------------------------- */
 
-/* Writes the status. `volume` is the spec of the claim's volume, or NULL. True if the status
- * changed. */
-static bool claim_say(struct control_sync *s,
-                      const struct binder_claim *c,
-                      const char *phase,
-                      yyjson_mut_val *volume)
+/* Writes the status. `volume` is the spec of the claim's volume, or NULL. Returns NULL if
+ * it is unchanged. */
+static struct control_effect *claim_say(struct control_sync *s,
+                                        const struct binder_claim *c,
+                                        const char *phase,
+                                        yyjson_mut_val *volume)
 {
     yyjson_mut_val *before = edit_object(&s->edit, c->object, "status");
     yyjson_mut_val *status = before == NULL ? NULL : kube_json_copy(s->edit.doc, before);
@@ -27,7 +27,7 @@ static bool claim_say(struct control_sync *s,
         edit_copy(&s->edit, status, "currentVolumeAttributesClassName",
                   kube_json_get(volume, "volumeAttributesClassName"));
     }
-    return status_update(s, "persistentvolumeclaims", c->object, status) != NULL;
+    return status_update(s, "persistentvolumeclaims", c->object, status);
 }
 
 static void claim_lose(struct control_sync *s,
@@ -71,7 +71,7 @@ yyjson_mut_val *binder_reference(struct control_sync *s, yyjson_mut_val *claim)
 }
 
 /* Sets the volume's claimRef. */
-static void
+static struct control_effect *
 bind_volume(struct control_sync *s, const struct binder_claim *c, yyjson_mut_val *volume)
 {
     yyjson_mut_val *spec = kube_json_get(volume, "spec");
@@ -85,14 +85,12 @@ bind_volume(struct control_sync *s, const struct binder_claim *c, yyjson_mut_val
         edit_put(&s->edit, spec, "claimRef", binder_reference(s, c->object));
         changed = true;
     }
-    if (changed) {
-        (void)control_update(s, "persistentvolumes", NULL, volume);
-        control_then(s);
-    }
+    return changed ? control_update(s, "persistentvolumes", NULL, volume) : NULL;
 }
 
 /* Sets the claim's volumeName. Once that is stored, updates the status. */
-static void bind_claim(struct control_sync *s, struct binder_claim *c, yyjson_mut_val *volume)
+static struct control_effect *
+bind_claim(struct control_sync *s, struct binder_claim *c, yyjson_mut_val *volume)
 {
     struct kvs_view name = kube_meta_name(volume);
     bool changed = false;
@@ -103,11 +101,8 @@ static void bind_claim(struct control_sync *s, struct binder_claim *c, yyjson_mu
         changed = true;
     }
     annotate(s, c->object, VOLUME_BIND_COMPLETED, &changed);
-    if (changed) {
-        (void)control_update(s, "persistentvolumeclaims", NULL, c->object);
-    } else {
-        (void)claim_say(s, c, "Bound", kube_json_get(volume, "spec"));
-    }
+    return changed ? control_update(s, "persistentvolumeclaims", NULL, c->object)
+                   : claim_say(s, c, "Bound", kube_json_get(volume, "spec"));
 }
 
 static void claim_bind(struct control_sync *s, struct binder_claim *c, const struct kube_item *item)
@@ -115,8 +110,9 @@ static void claim_bind(struct control_sync *s, struct binder_claim *c, const str
     yyjson_mut_val *volume = control_read(s, item);
 
     if (volume != NULL) {
-        bind_volume(s, c, volume);
-        bind_claim(s, c, volume);
+        struct control_effect *reserved = bind_volume(s, c, volume);
+
+        (void)control_after(s, bind_claim(s, c, volume), reserved);
     }
 }
 

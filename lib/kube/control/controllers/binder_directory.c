@@ -184,6 +184,7 @@ void binder_remove_directory(struct control_sync *s, yyjson_mut_val *volume)
 {
     struct kvs_view name = kube_meta_name(volume);
     struct kvs_view node = {NULL, 0};
+    struct control_effect *last = NULL;
 
     (void)kube_meta_annotation(volume, VIEW_LITERAL(VOLUME_SELECTED_NODE), &node);
     if (node_has_files(s, node)) {
@@ -192,18 +193,17 @@ void binder_remove_directory(struct control_sync *s, yyjson_mut_val *volume)
 
         if (!s->edit.failed) {
             /* Changes nothing, and fails if the volume has been retained or claimed meanwhile. */
-            (void)control_update(s, "persistentvolumes", NULL, volume);
-            control_then(s);
-            (void)control_request(s, "DELETE", path.data, NULL);
-            control_then(s);
+            last = control_update(s, "persistentvolumes", NULL, volume);
+            last = control_after(s, control_request(s, "DELETE", path.data, NULL), last);
         }
     }
     if (kube_meta_remove_finalizer(volume, finalizer)) {
-        (void)control_update(s, "persistentvolumes", NULL, volume);
-        control_then(s);
+        last = control_after(s, control_update(s, "persistentvolumes", NULL, volume), last);
     }
     if (!kube_meta_is_deleting(volume)) {
-        (void)control_delete(s, "persistentvolumes", view_make("", 0), name, kube_meta_uid(volume),
-                             -1, NULL);
+        (void)control_after(s,
+                            control_delete(s, "persistentvolumes", view_make("", 0), name,
+                                           kube_meta_uid(volume), -1, NULL),
+                            last);
     }
 }

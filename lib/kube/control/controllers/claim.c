@@ -109,7 +109,10 @@ static size_t claim_keep(struct control_sync *s,
     return kept;
 }
 
-static size_t claim_adopt(struct control_sync *s, const struct claim *c, const char *resource)
+static size_t claim_adopt(struct control_sync *s,
+                          const struct claim *c,
+                          const char *resource,
+                          struct kube_item ***ret_items)
 {
     struct control_filter filter = {
         .namespace = kube_meta_namespace(c->owner), .selector = c->selector, .is_orphan = true};
@@ -121,10 +124,30 @@ static size_t claim_adopt(struct control_sync *s, const struct claim *c, const c
         if (!items[i]->is_deleting && claim_looks_at(c, items[i]) && claim_matches(c, items[i])) {
             claim_patch(s, resource, items[i], owner_reference(s, c->kind, c->owner),
                         kube_meta_uid(c->owner));
-            patches++;
+            items[patches++] = items[i];
         }
     }
+    *ret_items = items;
     return patches;
+}
+
+static void claim_join(struct control_sync *s,
+                       struct kube_item ***items,
+                       size_t *n,
+                       struct kube_item **more,
+                       size_t n_more)
+{
+    struct kube_item **all = arena_calloc(s->arena, *n + n_more + 1, sizeof(void *));
+
+    if (all == NULL) {
+        s->edit.failed = true;
+        return;
+    }
+    for (size_t i = 0; i < *n + n_more; i++) {
+        all[i] = i < *n ? (*items)[i] : more[i - *n];
+    }
+    *items = all;
+    *n += n_more;
 }
 
 bool claim_find(struct control_sync *s,
@@ -137,10 +160,18 @@ bool claim_find(struct control_sync *s,
                                     .owner = kube_meta_uid(c->owner)};
     size_t patches = 0;
     size_t n = control_find(s, resource, &filter, ret_items);
+    struct kube_item **orphans;
 
     *ret_n = claim_keep(s, c, resource, *ret_items, n, &patches);
-    patches += claim_adopt(s, c, resource);
-    return !s->edit.failed && patches == 0;
+    n = claim_adopt(s, c, resource, &orphans);
+    if (patches + n > 0 && !control_is_stuck(s)) {
+        return false;
+    }
+    /* Another pod does as well, but another revision or ReplicaSet would start a rollout. */
+    if (n > 0 && strcmp(resource, "pods") != 0) {
+        claim_join(s, ret_items, ret_n, orphans, n);
+    }
+    return !s->edit.failed;
 }
 
 /* --- selectors -------------------------------------------------------------------------------- */

@@ -22,7 +22,8 @@ struct cronjob_run {
     const struct kube_item *item;
     yyjson_mut_val *object;
     int64_t start_s;
-    const char *end; /* "Complete", "Failed"; NULL: has not ended */
+    const char *end;                 /* "Complete", "Failed"; NULL: has not ended */
+    struct control_effect *replaced; /* its deletion for the next job */
 };
 
 struct cronjob {
@@ -34,6 +35,9 @@ struct cronjob {
     size_t n_runs;
     struct kube_zone *zone;
     struct kube_cron cron;
+    struct control_effect *created;     /* the next job; NULL: none */
+    const struct kube_item *unrecorded; /* a job that the stored lastScheduleTime does not cover */
+    struct control_effect *written;     /* the status */
 };
 
 /* --- the jobs that are there ------------------------------------------------------------------ */
@@ -178,13 +182,14 @@ static void cronjob_track(struct cronjob *c)
 
 /* --- history ---------------------------------------------------------------------------------- */
 
-static void cronjob_delete(struct cronjob *c, const struct kube_item *job)
+static struct control_effect *cronjob_delete(struct cronjob *c, const struct kube_item *job)
 {
     struct control_effect *e = control_delete_unchanged(c->s, "jobs", job, "Background");
 
     control_event_done(c->s, e, c->object, "SuccessfulDelete",
                        sync_print(c->s, "Deleted job %.*s", PRINT_VIEW(job->name)).data);
     control_event_failed(c->s, e, c->object, "FailedDelete", "Deleted job: %M");
+    return e;
 }
 
 /* The oldest go first. */
@@ -197,7 +202,9 @@ static void cronjob_forget(struct cronjob *c, const char *end, int64_t limit)
     }
     for (size_t i = 0; i < c->n_runs && n > limit; i++) {
         if (c->runs[i].end != NULL && strcmp(c->runs[i].end, end) == 0) {
-            cronjob_delete(c, c->runs[i].item);
+            /* Its time would be used again if neither it nor the status were there. */
+            (void)control_after(c->s, cronjob_delete(c, c->runs[i].item),
+                                c->runs[i].item == c->unrecorded ? c->written : NULL);
             n--;
         }
     }
@@ -249,10 +256,11 @@ static bool cronjob_make_room(struct cronjob *c)
     }
     if (kube_json_is(c->spec, "concurrencyPolicy", "Replace")) {
         while ((reference = yyjson_mut_arr_iter_next(&iter)) != NULL) {
-            cronjob_delete(c, cronjob_find_run(c, kube_json_get_str(reference, "uid"))->item);
+            struct cronjob_run *run = cronjob_find_run(c, kube_json_get_str(reference, "uid"));
+
+            run->replaced = cronjob_delete(c, run->item);
         }
         kube_json_remove(c->status, "active");
-        control_then(c->s);
     }
     return true;
 }
@@ -265,7 +273,8 @@ static void cronjob_start(struct cronjob *c, int64_t at_s)
         sync_print(s, "%.*s-%lld", PRINT_VIEW(kube_meta_name(c->object)), (long long)(at_s / 60));
     struct control_effect *e;
 
-    if (control_item(s->control, "jobs", namespace, name) == NULL) {
+    c->unrecorded = control_item(s->control, "jobs", namespace, name);
+    if (c->unrecorded == NULL) {
         if (!cronjob_make_room(c)) {
             return;
         }
@@ -273,7 +282,13 @@ static void cronjob_start(struct cronjob *c, int64_t at_s)
         control_event_done(s, e, c->object, "SuccessfulCreate",
                            sync_print(s, "Created job %.*s", PRINT_VIEW(name)).data);
         control_event_failed(s, e, c->object, "FailedCreate", "Error creating job: %M");
-        control_then(s);
+        for (size_t i = 0; i < c->n_runs; i++) {
+            (void)control_after(s, e, c->runs[i].replaced);
+        }
+        if (!kube_json_is(c->spec, "concurrencyPolicy", "Allow")) {
+            control_subject(e, VIEW_LITERAL("the only job"));
+        }
+        c->created = e;
     }
     edit_time(&s->edit, c->status, "lastScheduleTime", at_s);
 }
@@ -345,6 +360,10 @@ static void cronjob_schedule(struct cronjob *c)
     cronjob_run_due(c);
     if (kube_cron_next(&c->cron, c->zone, sync_now_s(c->s), &next_s) == 0) {
         sync_again_at(c->s, next_s);
+    } else {
+        control_event(c->s, c->object, "Warning", "InvalidSchedule",
+                      "invalid schedule: %.*s : it names no date that exists",
+                      PRINT_VIEW(kube_json_get_str(c->spec, "schedule")));
     }
     kube_cron_fini(&c->cron);
     kube_zone_close(c->zone);
@@ -357,6 +376,7 @@ static void cronjob_sync(struct control_sync *s, struct kvs_view key)
     struct kvs_view namespace;
     struct kvs_view name;
     struct cronjob c = {.s = s};
+    yyjson_mut_val *tracked;
 
     control_split_key(key, &namespace, &name);
     c.object = control_get(s, "cronjobs", namespace, name);
@@ -372,12 +392,22 @@ static void cronjob_sync(struct control_sync *s, struct kvs_view key)
         return;
     }
     cronjob_track(&c);
-    if (!kube_meta_is_deleting(c.object)) {
-        cronjob_forget(&c, "Complete", kube_json_get_int(c.spec, "successfulJobsHistoryLimit", 3));
-        cronjob_forget(&c, "Failed", kube_json_get_int(c.spec, "failedJobsHistoryLimit", 1));
-        cronjob_schedule(&c);
+    if (kube_meta_is_deleting(c.object)) {
+        (void)status_update(s, "cronjobs", c.object, c.status);
+        return;
     }
-    (void)status_update(s, "cronjobs", c.object, c.status);
+    tracked = kube_json_copy(s->edit.doc, c.status);
+    cronjob_schedule(&c);
+    /* What is known of the other jobs does not wait long for the new one; the next sync finds it.
+     */
+    if (c.created != NULL && tracked != NULL && control_is_stuck(s)) {
+        c.written = status_update(s, "cronjobs", c.object, tracked);
+    }
+    if (c.written == NULL) {
+        c.written = control_after(s, status_update(s, "cronjobs", c.object, c.status), c.created);
+    }
+    cronjob_forget(&c, "Complete", kube_json_get_int(c.spec, "successfulJobsHistoryLimit", 3));
+    cronjob_forget(&c, "Failed", kube_json_get_int(c.spec, "failedJobsHistoryLimit", 1));
 }
 
 static void
@@ -396,4 +426,5 @@ const struct controller controller_cronjob = {
     .name = "cronjob-controller",
     .watches = cronjob_watches,
     .sync = cronjob_sync,
+    .may_overlap = true,
 };

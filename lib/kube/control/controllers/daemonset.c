@@ -115,7 +115,8 @@ static void daemonset_write_status(struct daemonset *d)
     if (kube_json_is_set(kube_json_get(old, "conditions"))) {
         edit_copy(&s->edit, status, "conditions", kube_json_get(old, "conditions"));
     }
-    (void)status_update(s, "daemonsets", d->object, status);
+    (void)control_after(s, status_update(s, "daemonsets", d->object, status),
+                        history_awaited(s, &d->history));
 }
 
 /* --- the whole -------------------------------------------------------------------------------- */
@@ -137,16 +138,13 @@ static bool revision_has_pods(void *ctx, const struct revision *r)
 static void daemonset_step(struct daemonset *d)
 {
     bool rolls = kube_json_is(kube_json_get(d->spec, "updateStrategy"), "type", "RollingUpdate");
-    bool tells = d->s->refusal.len > 0;
 
-    if (tells) {
-        daemonset_write_status(d);
+    daemonset_write_status(d);
+    daemonset_manage(d);
+    if (rolls) {
+        daemonset_roll(d);
     }
-    /* Pods that come and go bring this key back: the status is written then, once. */
-    if (!daemonset_manage(d) && !(rolls && daemonset_roll(d)) && !tells) {
-        history_forget(d->s, d->object, &d->history, revision_has_pods, d);
-        daemonset_write_status(d);
-    }
+    history_forget(d->s, d->object, &d->history, revision_has_pods, d);
 }
 
 static void daemonset_sync(struct control_sync *s, struct kvs_view key)
@@ -213,6 +211,7 @@ const struct controller controller_daemonset = {
     .name = "daemonset-controller",
     .watches = daemonset_watches,
     .sync = daemonset_sync,
+    .may_overlap = true,
     .state_size = sizeof(struct daemon_memory),
     .state_fini = daemon_memory_fini,
 };

@@ -26,6 +26,7 @@ struct daemon_node {
     size_t n_pods;
     bool should_run;  /* is to have a pod */
     bool should_stay; /* may keep one that it has */
+    bool loses_pod;   /* by daemonset_manage */
 };
 
 struct daemonset {
@@ -50,11 +51,11 @@ bool daemonset_read_nodes(struct daemonset *d);
 /* The tolerations that pods of daemon sets have besides their own, added to a specification. */
 void daemonset_tolerate(struct control_sync *s, yyjson_mut_val *spec);
 
-/* Orders that each node has the pod that it should have. False if all do. */
-bool daemonset_manage(struct daemonset *d);
+/* Orders that each node has the pod that it should have. */
+void daemonset_manage(struct daemonset *d);
 
-/* Orders the next step of a rolling update. False if there is nothing to do now. */
-bool daemonset_roll(struct daemonset *d);
+/* Orders the next step of a rolling update, on the nodes that daemonset_manage left alone. */
+void daemonset_roll(struct daemonset *d);
 
 /* Made by the present template. */
 bool daemonset_is_updated(const struct daemonset *d, const struct pod *pod);

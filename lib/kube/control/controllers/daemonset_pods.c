@@ -19,6 +19,7 @@ struct daemon_step {
     size_t n_create;
     const struct pod **remove;
     size_t n_remove;
+    bool is_rolling;
 };
 
 static bool step_begin(struct daemon_step *step, struct daemonset *d)
@@ -88,17 +89,23 @@ static void daemon_aim(struct control_sync *s, yyjson_mut_val *pod, struct kvs_v
     edit_put(&s->edit, affinity, "requiredDuringSchedulingIgnoredDuringExecution", required);
 }
 
-static bool step_carry_out(struct daemon_step *step)
+static void step_carry_out(struct daemon_step *step)
 {
     struct daemonset *d = step->d;
     struct control_sync *s = d->s;
     struct kvs_view namespace = kube_meta_namespace(d->object);
     yyjson_mut_val *pod = step->n_create == 0 ? NULL : daemon_pod(d);
+    struct control_effect *revision = d->history.current->created;
     struct control_effect *e;
 
-    for (size_t i = 0; i < step->n_create && i < DAEMON_BURST && !s->edit.failed; i++) {
+    for (size_t i = 0, n = 0; i < step->n_create && n < DAEMON_BURST; i++) {
+        if (!control_may_create(s, step->create_on[i]->name)) {
+            continue;
+        }
+        n++;
         daemon_aim(s, pod, step->create_on[i]->name);
         e = control_create(s, "pods", namespace, pod);
+        control_subject(control_after(s, e, revision), step->create_on[i]->name);
         control_event_done(s, e, d->object, "SuccessfulCreate", "Created pod: %N");
         control_event_failed(s, e, d->object, "FailedCreate", "Error creating: %M");
     }
@@ -106,11 +113,13 @@ static bool step_carry_out(struct daemon_step *step)
         const struct kube_item *item = step->remove[i]->item;
 
         e = control_delete_unchanged(s, "pods", item, NULL);
+        if (step->is_rolling) {
+            control_subject(control_after(s, e, revision), PODS_SURPLUS);
+        }
         control_event_done(s, e, d->object, "SuccessfulDelete",
                            sync_print(s, "Deleted pod: %.*s", PRINT_VIEW(item->name)).data);
         control_event_failed(s, e, d->object, "FailedDelete", "Error deleting: %M");
     }
-    return step->n_create + step->n_remove > 0;
 }
 
 /* --- pods that have ended --------------------------------------------------------------------- */
@@ -270,18 +279,21 @@ static void step_lost_pods(struct daemon_step *step)
     }
 }
 
-bool daemonset_manage(struct daemonset *d)
+void daemonset_manage(struct daemonset *d)
 {
     struct daemon_step step;
 
     if (!step_begin(&step, d)) {
-        return false;
+        return;
     }
     for (size_t i = 0; i < d->n_nodes; i++) {
+        size_t before = step.n_remove;
+
         step_node(&step, &d->nodes[i]);
+        d->nodes[i].loses_pod = step.n_remove > before;
     }
     step_lost_pods(&step);
-    return step_carry_out(&step);
+    step_carry_out(&step);
 }
 
 /* --- a new template --------------------------------------------------------------------------- */
@@ -291,7 +303,7 @@ static const struct pod *daemon_old_pod(const struct daemonset *d, const struct 
 {
     const struct pod *old = NULL;
 
-    for (size_t i = 0; i < n->n_pods; i++) {
+    for (size_t i = 0; i < n->n_pods && !n->loses_pod; i++) {
         if (!pod_is_active(&n->pods[i])) {
             continue;
         }
@@ -305,7 +317,7 @@ static const struct pod *daemon_old_pod(const struct daemonset *d, const struct 
 
 static bool daemon_node_serves(const struct daemonset *d, const struct daemon_node *n)
 {
-    for (size_t i = 0; i < n->n_pods; i++) {
+    for (size_t i = 0; i < n->n_pods && !n->loses_pod; i++) {
         if (pod_is_active(&n->pods[i]) && pod_is_available(d->s, &n->pods[i], d->min_ready_s)) {
             return true;
         }
@@ -329,7 +341,7 @@ static void step_replace(struct daemon_step *step)
         if (old != NULL) {
             step_remove(step, old);
         }
-        spare -= n->should_run || n->n_pods > 0;
+        spare -= n->should_run || (n->n_pods > 0 && n->should_stay);
     }
     for (size_t i = 0; i < d->n_nodes && spare > 0; i++) {
         const struct pod *old = daemon_old_pod(d, &d->nodes[i]);
@@ -370,14 +382,18 @@ static void step_surge(struct daemon_step *step)
     for (size_t i = 0; i < d->n_nodes; i++) {
         const struct daemon_node *n = &d->nodes[i];
 
-        spare -= n->n_pods > 0 && daemon_old_pod(d, n) == NULL && !daemon_node_serves(d, n);
-        spare -= n->n_pods > 1;
+        if (n->should_stay) {
+            spare -= n->n_pods > 1 ||
+                     (n->n_pods > 0 && daemon_old_pod(d, n) == NULL && !daemon_node_serves(d, n));
+        }
     }
-    for (size_t i = 0; i < d->n_nodes; i++) {
-        struct daemon_node *n = &d->nodes[i];
+    /* Nodes whose pod was refused come in a second pass. */
+    for (size_t i = 0; i < 2 * d->n_nodes; i++) {
+        struct daemon_node *n = &d->nodes[i % d->n_nodes];
         const struct pod *old = daemon_old_pod(d, n);
 
-        if (old == NULL || !n->should_run) {
+        if (old == NULL || !n->should_run ||
+            control_was_refused(d->s, n->node->name) != (i >= d->n_nodes)) {
             continue;
         }
         if (!daemon_node_serves(d, n)) {
@@ -389,18 +405,19 @@ static void step_surge(struct daemon_step *step)
     }
 }
 
-bool daemonset_roll(struct daemonset *d)
+void daemonset_roll(struct daemonset *d)
 {
     struct daemon_step step;
 
     if (!step_begin(&step, d)) {
-        return false;
+        return;
     }
+    step.is_rolling = true;
     if (d->surge > 0) {
         step_surge(&step);
         step_retire(&step);
     } else {
         step_replace(&step);
     }
-    return step_carry_out(&step);
+    step_carry_out(&step);
 }

@@ -219,14 +219,8 @@ static void deployment_step(struct deployment *d)
     if (rolls) {
         deployment_say_progress(d);
     }
-    /* A refusal has to be told before the next one. */
-    if (d->s->refusal.len > 0) {
-        deployment_write_status(d);
-        deployment_write_sets(d);
-    } else {
-        deployment_write_sets(d);
-        deployment_write_status(d);
-    }
+    deployment_write_sets(d);
+    deployment_write_status(d);
     if (d->is_paused || (rolls && deployment_is_complete(d))) {
         deployment_forget(d);
     }
@@ -294,4 +288,5 @@ const struct controller controller_deployment = {
     .name = "deployment-controller",
     .watches = deployment_watches,
     .sync = deployment_sync,
+    .may_overlap = true,
 };

@@ -33,6 +33,7 @@ struct deployment {
     int64_t deadline_s;             /* for progress; 0: none */
     bool is_rolling;                /* or recreates */
     bool is_paused;
+    struct control_effect *created; /* the current set, by this sync; else NULL */
 };
 
 /* --- deployment_sets.c ------------------------------------------------------------------------ */

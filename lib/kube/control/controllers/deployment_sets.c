@@ -288,6 +288,9 @@ void deployment_create_current(struct deployment *d)
 
 /* --- writing ---------------------------------------------------------------------------------- */
 
+/* The size of each set follows from those of the others. */
+#define SIZES VIEW_LITERAL("sizes")
+
 static void set_create(struct deployment *d, struct deployment_set *set)
 {
     struct control_sync *s = d->s;
@@ -304,7 +307,8 @@ static void set_create(struct deployment *d, struct deployment_set *set)
         s, e, d->object, "ReplicaSetCreateError",
         sync_print(s, "Failed to create new replica set \"%.*s\": %%M", PRINT_VIEW(set->name))
             .data);
-    control_then(s);
+    control_subject(e, SIZES);
+    d->created = e;
 }
 
 static void set_update(struct deployment *d, struct deployment_set *set)
@@ -313,6 +317,7 @@ static void set_update(struct deployment *d, struct deployment_set *set)
     struct control_effect *e = control_update(s, "replicasets", NULL, set->object);
 
     if (set->size.size != set->size_before) {
+        control_subject(control_after(s, e, d->created), SIZES);
         control_event_done(s, e, d->object, "ScalingReplicaSet",
                            sync_print(s, "Scaled %s replica set %.*s from %lld to %lld",
                                       set->size.size > set->size_before ? "up" : "down",

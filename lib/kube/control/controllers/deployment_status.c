@@ -238,12 +238,14 @@ static bool deployment_put_revision(struct deployment *d)
 void deployment_write_status(struct deployment *d)
 {
     struct control_sync *s = d->s;
-    /* A set that was refused may be so again. */
-    bool has_set = d->current != NULL && !(d->current->is_new && s->refusal.len > 0);
+    /* A set that was refused may be so again, and a slow one is not waited for. */
+    bool has_set =
+        d->current != NULL && !(d->current->is_new && (s->refusal.len > 0 || s->is_overlapping));
     bool changes = has_set && !kube_meta_is_deleting(d->object) && deployment_put_revision(d);
 
     if (changes || !kube_json_equal(kube_json_get(d->object, "status"), d->status)) {
         edit_put(&s->edit, d->object, "status", d->status);
-        (void)control_update(s, "deployments", "status", d->object);
+        (void)control_after(s, control_update(s, "deployments", "status", d->object),
+                            has_set ? d->created : NULL);
     }
 }

@@ -194,5 +194,6 @@ const struct controller controller_device_eviction = {
     .name = "device-taint-eviction-controller",
     .watches = watches,
     .sync = eviction_sync,
+    .may_overlap = true,
     .state_size = sizeof(struct eviction_state),
 };

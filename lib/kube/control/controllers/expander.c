@@ -34,16 +34,17 @@ expand(struct control_sync *s, yyjson_mut_val *claim, yyjson_mut_val *volume, st
 {
     yyjson_mut_val *capacity = kube_json_get(kube_json_get(volume, "spec"), "capacity");
     yyjson_mut_val *status = kube_json_get(claim, "status");
+    struct control_effect *grown = NULL;
+    struct control_effect *e;
 
     if (is_less(storage_of(capacity), size)) {
         edit_text(&s->edit, capacity, "storage", size);
-        (void)control_update(s, "persistentvolumes", NULL, volume);
-        control_then(s);
+        grown = control_update(s, "persistentvolumes", NULL, volume);
     }
     edit_text(&s->edit, edit_object(&s->edit, status, "capacity"), "storage", size);
     condition_remove(status, "Resizing");
-    control_event_done(s, control_update(s, "persistentvolumeclaims", "status", claim), claim,
-                       "VolumeResizeSuccessful",
+    e = control_after(s, control_update(s, "persistentvolumeclaims", "status", claim), grown);
+    control_event_done(s, e, claim, "VolumeResizeSuccessful",
                        (const char *)sync_print(s, "ExpandVolume succeeded for volume %.*s/%.*s",
                                                 PRINT_VIEW(kube_meta_namespace(claim)),
                                                 PRINT_VIEW(kube_meta_name(claim)))

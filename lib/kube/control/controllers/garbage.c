@@ -125,10 +125,11 @@ static yyjson_mut_val *patch_new(struct control_sync *s, yyjson_mut_val *object)
     return patch;
 }
 
-static void patch_send(struct control_sync *s, const struct dependent *d, yyjson_mut_val *patch)
+static struct control_effect *
+patch_send(struct control_sync *s, const struct dependent *d, yyjson_mut_val *patch)
 {
-    (void)control_patch(s, control_name(d->resource), NULL, d->item->namespace, d->item->name,
-                        patch);
+    return control_patch(s, control_name(d->resource), NULL, d->item->namespace, d->item->name,
+                         patch);
 }
 
 /* An empty list is sent as null. */
@@ -141,10 +142,10 @@ static void patch_put_list(struct control_sync *s,
              yyjson_mut_arr_size(list) == 0 ? yyjson_mut_null(s->edit.doc) : list);
 }
 
-static void drop_finalizer(struct control_sync *s,
-                           const struct dependent *d,
-                           yyjson_mut_val *object,
-                           struct kvs_view name)
+static struct control_effect *drop_finalizer(struct control_sync *s,
+                                             const struct dependent *d,
+                                             yyjson_mut_val *object,
+                                             struct kvs_view name)
 {
     yyjson_mut_val *patch = patch_new(s, object);
     yyjson_mut_arr_iter iter = yyjson_mut_arr_iter_with(kube_meta_finalizers(object));
@@ -157,11 +158,12 @@ static void drop_finalizer(struct control_sync *s,
         }
     }
     patch_put_list(s, patch, "finalizers", rest);
-    patch_send(s, d, patch);
+    return patch_send(s, d, patch);
 }
 
 /* The dependent forgets one owner. */
-static void drop_reference(struct control_sync *s, const struct dependent *d, struct kvs_view uid)
+static struct control_effect *
+drop_reference(struct control_sync *s, const struct dependent *d, struct kvs_view uid)
 {
     yyjson_mut_val *object = control_read(s, d->item);
     yyjson_mut_arr_iter iter = yyjson_mut_arr_iter_with(kube_meta_owner_references(object));
@@ -175,7 +177,7 @@ static void drop_reference(struct control_sync *s, const struct dependent *d, st
         }
     }
     patch_put_list(s, patch, "ownerReferences", rest);
-    patch_send(s, d, patch);
+    return patch_send(s, d, patch);
 }
 
 /* --- an object that waits --------------------------------------------------------------------- */
@@ -223,17 +225,23 @@ orphan_dependents(struct control_sync *s, const struct dependent *d, yyjson_mut_
 {
     struct dependent *dependents;
     size_t n = dependents_find(s, d->item->namespace, d->item->uid, &dependents);
+    struct control_effect **dropped = arena_calloc(s->arena, n + 1, sizeof(void *));
+    struct control_effect *last;
 
+    if (dropped == NULL) {
+        s->edit.failed = true;
+        return;
+    }
     for (size_t i = 0; i < n && !s->edit.failed; i++) {
-        drop_reference(s, &dependents[i], d->item->uid);
+        dropped[i] = drop_reference(s, &dependents[i], d->item->uid);
     }
     if (!dependents_are_known(s, d, object, true)) {
         return;
     }
-    if (n > 0) {
-        control_then(s);
+    last = drop_finalizer(s, d, object, orphan);
+    for (size_t i = 0; i < n; i++) {
+        (void)control_after(s, last, dropped[i]);
     }
-    drop_finalizer(s, d, object, orphan);
 }
 
 static bool

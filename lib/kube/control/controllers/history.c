@@ -180,8 +180,8 @@ static void history_add(struct control_sync *s,
     r->object = object;
     h->current = r;
     h->n++;
-    (void)control_create(s, "controllerrevisions", kube_meta_namespace(owner), object);
-    control_then(s);
+    r->created = control_create(s, "controllerrevisions", kube_meta_namespace(owner), object);
+    control_subject(r->created, VIEW_LITERAL("the next revision"));
 }
 
 /* A template that was used before is the newest again: under the next number. */
@@ -192,7 +192,8 @@ static void history_renumber(struct control_sync *s, struct history *h)
     }
     h->current->number = number_next(h->revisions[h->n - 1].number);
     edit_int(&s->edit, h->current->object, "revision", h->current->number);
-    (void)control_update(s, "controllerrevisions", NULL, h->current->object);
+    control_subject(control_update(s, "controllerrevisions", NULL, h->current->object),
+                    VIEW_LITERAL("the next revision"));
 }
 
 /* The newest one of the present template. */
@@ -258,7 +259,7 @@ void history_forget(struct control_sync *s,
     for (size_t i = 0; i < h->n; i++) {
         n_dead += &h->revisions[i] != h->current && !is_live(ctx, &h->revisions[i]);
     }
-    for (size_t i = 0; i < h->n && n_dead > limit; i++) {
+    for (size_t i = 0; i < h->n && limit >= 0 && n_dead > limit; i++) {
         const struct revision *r = &h->revisions[i];
 
         if (r != h->current && !is_live(ctx, r)) {

@@ -14,6 +14,7 @@ struct revision {
     struct kvs_view name;
     struct kvs_view hash;
     int64_t number;
+    struct control_effect *created; /* by this sync, else NULL: its pods come after that */
 };
 
 struct history {
@@ -31,6 +32,13 @@ bool history_read(struct control_sync *s,
                   yyjson_mut_val *owner,
                   const struct kube_label_selector *selector,
                   struct history *ret);
+
+/* What the owner's status waits for, as it counts by the current revision; may be NULL. */
+static inline struct control_effect *history_awaited(const struct control_sync *s,
+                                                     const struct history *h)
+{
+    return h->current == NULL || control_is_stuck(s) ? NULL : h->current->created;
+}
 
 /* NULL if there is none of this name. */
 struct revision *history_find(const struct history *h, struct kvs_view name);

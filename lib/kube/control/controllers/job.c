@@ -1,6 +1,6 @@
 /* Jobs: pods that are to end well a number of times.
  *
- *     count pods --> how does it end? --not yet--> make or remove pods --> status
+ *     count pods --> how does it end? --not yet--> status; make or remove pods
  *                          `--so--> SuccessCriteriaMet or FailureTarget --> pods end --> Complete
  *                                                                                        or Failed
  *
@@ -135,9 +135,6 @@ static bool job_is_complete(const struct job *j)
 
 static void job_step(struct job *j)
 {
-    bool tells = j->is_resumed || j->s->refusal.len > 0; /* what cannot wait */
-    bool changes;
-
     /* A failure policy may have spoken while pods were counted. */
     if (j->end.type == NULL) {
         job_judge(j);
@@ -146,13 +143,9 @@ static void job_step(struct job *j)
         job_ends(j, "SuccessCriteriaMet", "CompletionsReached",
                  "Reached expected number of succeeded pods");
     }
-    if (tells) {
-        job_track(j);
-    }
-    changes = j->end.type == NULL && !kube_meta_is_deleting(j->object) && job_manage(j);
-    /* Pods that come and go bring this key back: the status is written then, once. */
-    if (!tells && !changes) {
-        job_track(j);
+    job_track(j);
+    if (j->end.type == NULL && !kube_meta_is_deleting(j->object)) {
+        job_manage(j);
     }
 }
 
@@ -301,6 +294,7 @@ const struct controller controller_job = {
     .name = "job-controller",
     .watches = job_watches,
     .sync = job_sync,
+    .may_overlap = true,
     .state_size = sizeof(struct pod_memory),
     .state_fini = pod_memory_fini,
 };

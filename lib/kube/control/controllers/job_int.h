@@ -28,8 +28,9 @@ enum job_part {
 struct job_pod {
     struct pod pod;
     enum job_part part;
-    int32_t index;    /* of an indexed job: within its completions; else -1 */
-    bool fails_index; /* by the policy: its index is not tried again */
+    int32_t index;                  /* of an indexed job: within its completions; else -1 */
+    bool fails_index;               /* by the policy: its index is not tried again */
+    struct control_effect *release; /* of its finalizer, by this sync; may be NULL */
 };
 
 /* How the job ends. Said in the status as `type` at once, and for good when all pods have ended. */
@@ -84,15 +85,15 @@ bool job_count(struct job *j, struct kube_item *const *items, size_t n);
 void job_track(struct job *j);
 
 /* Removes the finalizer. */
-void job_release(struct control_sync *s, const struct pod *pod);
+struct control_effect *job_release(struct control_sync *s, const struct pod *pod);
 
 /* --- job_pods.c ------------------------------------------------------------------------------- */
 
-/* Orders pods, or the end of some. False if they are as many as they should be. */
-bool job_manage(struct job *j);
+/* Orders pods, or the end of some. */
+void job_manage(struct job *j);
 
-/* Orders the end of all pods that have not ended, after what has been ordered. */
-void job_delete_active(struct job *j);
+/* Orders the end of all pods that have not ended, after the status (may be NULL) says why. */
+void job_delete_active(struct job *j, struct control_effect *status);
 
 /* --- job_index.c: backoffLimitPerIndex -------------------------------------------------------- */
 

@@ -58,7 +58,7 @@ static bool job_is_failing(struct job *j)
 
 /* --- fewer ------------------------------------------------------------------------------------ */
 
-static void job_delete(struct job *j, const struct pod *pod)
+static struct control_effect *job_delete(struct job *j, const struct pod *pod)
 {
     struct control_sync *s = j->s;
     const struct kube_item *item = pod->item;
@@ -68,16 +68,20 @@ static void job_delete(struct job *j, const struct pod *pod)
     control_event_done(s, e, j->object, "SuccessfulDelete",
                        sync_print(s, "Deleted pod: %.*s", PRINT_VIEW(item->name)).data);
     control_event_failed(s, e, j->object, "FailedDelete", "Error deleting: %M");
+    return e;
 }
 
-void job_delete_active(struct job *j)
+void job_delete_active(struct job *j, struct control_effect *status)
 {
-    if (j->n_active > 0) {
-        control_then(j->s);
-    }
     for (size_t i = 0; i < j->n_pods; i++) {
-        if (pod_is_active(&j->pods[i].pod)) {
-            job_delete(j, &j->pods[i].pod);
+        const struct job_pod *p = &j->pods[i];
+        /* The deletion would conflict with the release, but does not need it. */
+        bool waits = p->release != NULL && !control_is_stuck(j->s);
+
+        if (pod_is_active(&p->pod)) {
+            struct control_effect *e = job_delete(j, &p->pod);
+
+            control_subject(control_after(j->s, e, waits ? p->release : status), p->pod.item->uid);
         }
     }
 }
@@ -156,23 +160,24 @@ static size_t job_move_surplus(struct job *j, struct pod *active)
 static void job_remove(struct job *j, const struct pod *pods, size_t n)
 {
     for (size_t i = 0; i < n; i++) {
-        if (pods[i].facts.is_job_tracked) {
-            job_release(j->s, &pods[i]);
+        struct control_effect *release =
+            pods[i].facts.is_job_tracked ? job_release(j->s, &pods[i]) : NULL;
+        struct control_effect *e = control_after(j->s, job_delete(j, &pods[i]), release);
+
+        if ((int64_t)n < j->n_active) {
+            control_subject(release, PODS_SURPLUS);
+            control_subject(e, PODS_SURPLUS);
         }
-    }
-    control_then(j->s);
-    for (size_t i = 0; i < n; i++) {
-        job_delete(j, &pods[i]);
     }
 }
 
-static bool job_shrink(struct job *j, int64_t wanted)
+static void job_shrink(struct job *j, int64_t wanted)
 {
     int64_t n = j->n_active - wanted;
     struct pod *active;
 
     if (j->n_active == 0 || (n <= 0 && !j->is_indexed)) {
-        return false;
+        return;
     }
     active = job_active_pods(j);
     if (active != NULL && j->is_indexed) {
@@ -181,10 +186,9 @@ static bool job_shrink(struct job *j, int64_t wanted)
         n = surplus > n ? surplus : n;
     }
     if (active == NULL || n <= 0) {
-        return false;
+        return;
     }
     job_remove(j, active, (size_t)(n < JOB_BURST ? n : JOB_BURST));
-    return true;
 }
 
 /* --- more ------------------------------------------------------------------------------------- */
@@ -267,10 +271,11 @@ static void job_set_index(struct job *j, yyjson_mut_val *pod, int32_t index)
     }
 }
 
-static void job_create(struct job *j, yyjson_mut_val *pod)
+static void job_create(struct job *j, yyjson_mut_val *pod, struct kvs_view subject)
 {
     struct control_effect *e = control_create(j->s, "pods", kube_meta_namespace(j->object), pod);
 
+    control_subject(e, subject);
     control_event_done(j->s, e, j->object, "SuccessfulCreate", "Created pod: %N");
     control_event_failed(j->s, e, j->object, "FailedCreate", "Error creating: %M");
 }
@@ -299,50 +304,64 @@ static struct index_set job_taken_indexes(struct job *j)
     return index_set_join(j->s, &taken, &more);
 }
 
-static int64_t job_create_indexed(struct job *j, yyjson_mut_val *pod, int64_t n)
+/* Indexes start in order. One that has been refused for so long, or has been overtaken already,
+ * only gets a place that no other wants. */
+enum { INDEX_PATIENCE_MS = 10000 };
+
+/* Goes through the indexes that come last, or the others. Returns how many of `n` places are left.
+ */
+static int64_t job_create_indexed(
+    struct job *j, yyjson_mut_val *pod, const struct index_set *taken, int64_t n, bool are_last)
 {
-    struct index_set taken = job_taken_indexes(j);
-    int64_t made = 0;
     int64_t index = 0;
 
-    for (size_t i = 0; i <= taken.n_spans && made < n && !j->s->edit.failed; i++) {
-        int64_t end = i < taken.n_spans ? taken.spans[i].first : j->completions;
+    for (size_t i = 0; i <= taken->n_spans && n > 0; i++) {
+        int64_t end = i < taken->n_spans ? taken->spans[i].first : j->completions;
+        bool yields = i < taken->n_spans || j->s->stuck_ms >= INDEX_PATIENCE_MS;
 
-        for (; index < end && made < n; index++) {
+        for (; index < end && n > 0 && !j->s->edit.failed; index++) {
+            struct kvs_view subject = sync_print(j->s, "%lld", (long long)index);
             int64_t last_s = 0;
             int32_t failures =
                 j->has_index_limit ? job_index_last_failure(j, (int32_t)index, &last_s) : 0;
 
-            if (!job_backs_off(j, failures, last_s)) {
-                job_set_index(j, pod, (int32_t)index);
-                job_create(j, pod);
-                made++;
+            if ((yields && control_was_refused(j->s, subject)) != are_last ||
+                job_backs_off(j, failures, last_s)) {
+                continue;
             }
+            if (control_may_create(j->s, subject)) {
+                job_set_index(j, pod, (int32_t)index);
+                job_create(j, pod, subject);
+            }
+            n--;
         }
-        index = i < taken.n_spans ? (int64_t)taken.spans[i].last + 1 : index;
+        index = i < taken->n_spans ? (int64_t)taken->spans[i].last + 1 : index;
     }
-    return made;
+    return n;
 }
 
-static bool job_grow(struct job *j, int64_t n)
+static void job_grow(struct job *j, int64_t n)
 {
     yyjson_mut_val *pod;
 
     if (!j->has_index_limit && job_is_failing(j)) {
-        return false;
+        return;
     }
     pod = job_pod_object(j);
     n = n < JOB_BURST ? n : JOB_BURST;
     if (pod == NULL) {
-        return false;
+        return;
     }
     if (j->is_indexed) {
-        return job_create_indexed(j, pod, n) > 0;
+        struct index_set taken = job_taken_indexes(j);
+
+        n = job_create_indexed(j, pod, &taken, n, false);
+        (void)job_create_indexed(j, pod, &taken, n, true);
+        return;
     }
-    for (int64_t i = 0; i < n; i++) {
-        job_create(j, pod);
+    for (int64_t i = 0; i < n && control_may_create(j->s, PODS_MISSING); i++) {
+        job_create(j, pod, PODS_MISSING);
     }
-    return true;
 }
 
 /* --- how many --------------------------------------------------------------------------------- */
@@ -362,13 +381,13 @@ static int64_t job_wanted_pods(const struct job *j)
     return missing < j->parallelism ? missing : j->parallelism;
 }
 
-bool job_manage(struct job *j)
+void job_manage(struct job *j)
 {
     int64_t wanted = job_wanted_pods(j);
     int64_t present = j->n_active + (j->waits_for_end ? j->n_terminating : 0);
 
-    if (job_shrink(j, wanted)) {
-        return true;
+    job_shrink(j, wanted);
+    if (present < wanted) {
+        job_grow(j, wanted - present);
     }
-    return present < wanted && job_grow(j, wanted - present);
 }

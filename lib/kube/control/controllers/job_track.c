@@ -147,7 +147,7 @@ bool job_count(struct job *j, struct kube_item *const *items, size_t n)
 
 /* --- letting pods go -------------------------------------------------------------------------- */
 
-void job_release(struct control_sync *s, const struct pod *pod)
+struct control_effect *job_release(struct control_sync *s, const struct pod *pod)
 {
     const struct kube_item *item = pod->item;
     yyjson_mut_val *patch = edit_new(&s->edit);
@@ -162,7 +162,7 @@ void job_release(struct control_sync *s, const struct pod *pod)
     }
     edit_text(&s->edit, metadata, "resourceVersion",
               sync_print(s, "%llu", (unsigned long long)item->revision));
-    (void)control_patch(s, "pods", NULL, item->namespace, item->name, patch);
+    return control_patch(s, "pods", NULL, item->namespace, item->name, patch);
 }
 
 /* --- the status ------------------------------------------------------------------------------- */
@@ -303,12 +303,12 @@ static void job_write_counts(struct job *j)
     }
 }
 
-static void job_write_status(struct job *j, bool is_over)
+static struct control_effect *job_write_status(struct job *j, bool is_over)
 {
     struct control_effect *e = status_update(j->s, "jobs", j->object, j->status);
 
     if (!is_over || e == NULL) {
-        return;
+        return e;
     }
     if (strcmp(j->end.type, "SuccessCriteriaMet") == 0) {
         control_event_done(j->s, e, j->object, "Completed", "Job completed");
@@ -316,6 +316,7 @@ static void job_write_status(struct job *j, bool is_over)
         control_event(j->s, j->object, "Warning", j->end.reason.data, "%.*s",
                       PRINT_VIEW(j->end.message));
     }
+    return e;
 }
 
 void job_track(struct job *j)
@@ -323,6 +324,7 @@ void job_track(struct job *j)
     struct control_sync *s = j->s;
     struct uids tracked = job_tracked(j);
     struct job_pod **go = arena_calloc(s->arena, j->n_pods + 1, sizeof(void *));
+    struct control_effect *status;
     size_t n_go = 0;
     bool is_over;
 
@@ -338,16 +340,15 @@ void job_track(struct job *j)
         }
     }
     job_say_suspended(j);
-    is_over = job_say_end(j, tracked.n == 0 && j->n_active == 0 && j->n_terminating == 0);
+    is_over = job_say_end(j, tracked.n == 0 && j->n_active == 0 && j->n_terminating == 0 &&
+                                 !s->is_overlapping);
     job_write_counts(j);
-    job_write_status(j, is_over);
-    if (n_go > 0) {
-        control_then(s);
-    }
+    status = job_write_status(j, is_over);
     for (size_t i = 0; i < n_go; i++) {
-        job_release(s, &go[i]->pod);
+        go[i]->release = control_after(s, job_release(s, &go[i]->pod),
+                                       go[i]->part == JOB_POD_COUNTED ? NULL : status);
     }
     if (j->end.type != NULL) {
-        job_delete_active(j);
+        job_delete_active(j, status);
     }
 }

@@ -366,8 +366,9 @@ namespace_report(struct control_sync *s, yyjson_mut_val *status, struct content 
 
 /* Nobody follows events here, and nothing comes after in a namespace that ends: its events are
  * deleted before it is let go. */
-static void namespace_delete_events(struct control_sync *s, struct kvs_view name)
+static struct control_effect *namespace_delete_events(struct control_sync *s, struct kvs_view name)
 {
+    struct control_effect *e = NULL;
     struct buf path;
 
     buf_init(&path);
@@ -378,10 +379,10 @@ static void namespace_delete_events(struct control_sync *s, struct kvs_view name
     if (path.failed) {
         s->edit.failed = true;
     } else {
-        (void)control_request(s, "DELETE", (const char *)path.data, NULL);
-        control_then(s);
+        e = control_request(s, "DELETE", (const char *)path.data, NULL);
     }
     buf_fini(&path);
+    return e;
 }
 
 static void namespace_finalize(struct control_sync *s, yyjson_mut_val *object)
@@ -398,8 +399,9 @@ static void namespace_finalize(struct control_sync *s, yyjson_mut_val *object)
         }
     }
     if (found) {
-        namespace_delete_events(s, kube_meta_name(object));
-        (void)control_update(s, "namespaces", "finalize", object);
+        struct control_effect *emptied = namespace_delete_events(s, kube_meta_name(object));
+
+        (void)control_after(s, control_update(s, "namespaces", "finalize", object), emptied);
     }
 }
 
@@ -415,7 +417,7 @@ static bool namespace_may_report(struct control_sync *s, const struct content *c
     struct namespace_state *state = s->state;
     uint64_t now_ms = s->now_ns / 1000000;
 
-    if (content->is_changing && s->refusal.len == 0) {
+    if (content->is_changing && s->refusal.len == 0 && !control_is_stuck(s)) {
         return false; /* the next look comes when it has been done */
     }
     if (state != NULL && now_ms - state->reported_ms < REPORT_EVERY_MS) {
@@ -495,5 +497,6 @@ const struct controller controller_namespace = {
     .name = "namespace-controller",
     .watches = namespace_watches,
     .sync = namespace_sync,
+    .may_overlap = true,
     .state_size = sizeof(struct namespace_state),
 };

@@ -327,6 +327,7 @@ const struct controller controller_node_lifecycle = {
     .name = "node-controller",
     .watches = lifecycle_watches,
     .sync = lifecycle_sync,
+    .may_overlap = true,
     .state_size = sizeof(struct lifecycle),
     .state_fini = lifecycle_fini,
     .period_ms = MONITOR_PERIOD_MS,

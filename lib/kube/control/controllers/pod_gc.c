@@ -55,7 +55,7 @@ static bool pod_has_ended(const struct kube_item *pod)
 }
 
 /* A patch: the controller's role allows nothing else. */
-static void pod_write(struct control_sync *s, yyjson_mut_val *pod)
+static struct control_effect *pod_write(struct control_sync *s, yyjson_mut_val *pod)
 {
     yyjson_mut_val *status = kube_json_get(pod, "status");
     yyjson_mut_val *patch = edit_new(&s->edit);
@@ -66,28 +66,24 @@ static void pod_write(struct control_sync *s, yyjson_mut_val *pod)
     edit_copy(&s->edit, change, "phase", kube_json_get(status, "phase"));
     edit_copy(&s->edit, change, "conditions", kube_json_get(status, "conditions"));
     edit_copy(&s->edit, change, "observedGeneration", kube_json_get(status, "observedGeneration"));
-    (void)control_patch(s, "pods", "status", kube_meta_namespace(pod), kube_meta_name(pod), patch);
+    return control_patch(s, "pods", "status", kube_meta_namespace(pod), kube_meta_name(pod), patch);
 }
 
 /* The status is written first: controllers count a failed pod, not one that vanishes. */
 static void pods_remove(struct control_sync *s, struct kube_item **pods, size_t n, const char *why)
 {
-    bool written = false;
-
     for (size_t i = 0; i < n && !s->edit.failed; i++) {
+        struct control_effect *marked = NULL;
+
         if (!pod_has_ended(pods[i])) {
             yyjson_mut_val *pod = control_read(s, pods[i]);
 
             pod_mark(s, pod, why);
-            pod_write(s, pod);
-            written = true;
+            marked = pod_write(s, pod);
         }
-    }
-    if (written) {
-        control_then(s);
-    }
-    for (size_t i = 0; i < n && !s->edit.failed; i++) {
-        (void)control_delete(s, "pods", pods[i]->namespace, pods[i]->name, pods[i]->uid, 0, NULL);
+        (void)control_after(
+            s, control_delete(s, "pods", pods[i]->namespace, pods[i]->name, pods[i]->uid, 0, NULL),
+            marked);
     }
 }
 
@@ -276,6 +272,7 @@ const struct controller controller_pod_gc = {
     .name = "pod-garbage-collector",
     .watches = pod_gc_watches,
     .sync = pod_gc_sync,
+    .may_overlap = true,
     .state_size = sizeof(struct pod_gc),
     .state_fini = pod_gc_fini,
     .period_ms = PERIOD_MS,

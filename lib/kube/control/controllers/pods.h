@@ -10,6 +10,10 @@
 
 #include "kube/control/runner/control.h"
 
+/* Subjects (control_subject) of creations and deletions that follow from a count of pods. */
+#define PODS_MISSING VIEW_LITERAL("missing pods")
+#define PODS_SURPLUS VIEW_LITERAL("surplus pods")
+
 /* Times are in seconds since 1970, 0 if unknown. */
 struct pod_facts {
     int64_t created_s;

@@ -52,9 +52,10 @@ static void replicas_create(struct replicas *r, size_t n)
         return;
     }
     template_generate_name(s, pod, kube_meta_name(r->object));
-    for (size_t i = 0; i < n && i < REPLICAS_BURST; i++) {
+    for (size_t i = 0; i < n && i < REPLICAS_BURST && control_may_create(s, PODS_MISSING); i++) {
         struct control_effect *e = control_create(s, "pods", kube_meta_namespace(r->object), pod);
 
+        control_subject(e, PODS_MISSING);
         control_event_done(s, e, r->object, "SuccessfulCreate", "Created pod: %N");
         control_event_failed(s, e, r->object, "FailedCreate", "Error creating: %M");
     }
@@ -105,6 +106,7 @@ static void replicas_delete(struct replicas *r, size_t n)
         const struct kube_item *item = r->pods[i].item;
         struct control_effect *e = control_delete_unchanged(s, "pods", item, NULL);
 
+        control_subject(e, PODS_SURPLUS);
         control_event_done(s, e, r->object, "SuccessfulDelete",
                            sync_print(s, "Deleted pod: %.*s", PRINT_VIEW(item->name)).data);
         control_event_failed(s, e, r->object, "FailedDelete", "Error deleting: %M");
@@ -191,12 +193,8 @@ static void replicas_manage(struct replicas *r)
     int64_t missing = r->wanted - (int64_t)r->n_pods;
     bool changes = missing != 0 && !kube_meta_is_deleting(r->object);
 
-    /* Pods that come and go bring this key back: the status is written then, once. But a refusal
-     * has to be told before the next one. */
-    if (!changes || r->s->refusal.len > 0) {
-        (void)status_update(r->s, r->kind->resource, r->object,
-                            replicas_status(r, kube_json_get(r->object, "status")));
-    }
+    (void)status_update(r->s, r->kind->resource, r->object,
+                        replicas_status(r, kube_json_get(r->object, "status")));
     if (changes && missing > 0) {
         replicas_create(r, (size_t)missing);
     } else if (changes) {

@@ -26,6 +26,7 @@ const struct controller controller_replicaset = {
     .name = "replicaset-controller",
     .watches = replicaset_watches,
     .sync = replicaset_sync,
+    .may_overlap = true,
     .state_size = sizeof(struct pod_memory),
     .state_fini = pod_memory_fini,
 };

@@ -27,6 +27,7 @@ const struct controller controller_replicationcontroller = {
     .name = "replication-controller",
     .watches = replicationcontroller_watches,
     .sync = replicationcontroller_sync,
+    .may_overlap = true,
     .state_size = sizeof(struct pod_memory),
     .state_fini = pod_memory_fini,
 };

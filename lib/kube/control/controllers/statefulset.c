@@ -74,6 +74,7 @@ static bool statefulset_read(struct statefulset *set, const struct kube_label_se
     struct kube_item **items = NULL;
 
     set->spec = spec;
+    set->n_claims = yyjson_mut_arr_size(kube_json_get(spec, "volumeClaimTemplates"));
     set->first = kube_json_get_int(kube_json_get(spec, "ordinals"), "start", 0);
     set->end = set->first + kube_json_get_int(spec, "replicas", 1);
     set->partition = kube_json_get_int(kube_json_get(strategy, "rollingUpdate"), "partition", 0);
@@ -141,7 +142,7 @@ static bool statefulset_settle(struct statefulset *set, const struct pod *pod, i
         return false;
     }
     if (pod->phase == POD_PENDING && !pod->item->is_deleting) {
-        (void)statefulset_create_claims(set, ordinal); /* Somebody has deleted them. */
+        statefulset_create_claims(set, ordinal, NULL); /* Somebody has deleted them. */
     }
     if (statefulset_mend_pod(set, pod, ordinal)) {
         return false;
@@ -154,6 +155,7 @@ static bool statefulset_fill(struct statefulset *set)
     size_t at = 0;
     int64_t n_new = 0;
     bool settled = true;
+    bool is_full = true;
 
     for (int64_t ordinal = set->first; ordinal < set->end && n_new < STATEFUL_BURST; ordinal++) {
         while (at < set->n_pods && set->ordinals[at] < ordinal) {
@@ -162,22 +164,22 @@ static bool statefulset_fill(struct statefulset *set)
         if (at < set->n_pods && set->ordinals[at] == ordinal) {
             settled = statefulset_settle(set, &set->pods[at], ordinal) && settled;
         } else {
-            statefulset_create_pod(set, ordinal);
+            n_new += statefulset_create_pod(set, ordinal);
             settled = false;
-            n_new++;
+            is_full = false;
         }
         if (!settled && set->is_ordered) {
             return false;
         }
     }
-    return n_new == 0;
+    return is_full;
 }
 
 /* The first pod, of all, that does not serve: where it is in the way, it goes first. */
 static const struct pod *statefulset_first_ill(const struct statefulset *set)
 {
     for (size_t i = 0; i < set->n_pods; i++) {
-        if (set->pods[i].item->is_deleting || !pod_runs(&set->pods[i])) {
+        if (set->pods[i].item->is_deleting || !pod_serves(set, &set->pods[i])) {
             return &set->pods[i];
         }
     }
@@ -187,7 +189,6 @@ static const struct pod *statefulset_first_ill(const struct statefulset *set)
 static bool statefulset_shrink(struct statefulset *set)
 {
     const struct pod *ill = statefulset_first_ill(set);
-    bool shrinks = false;
 
     for (size_t i = set->n_pods; i-- > 0;) {
         const struct pod *pod = &set->pods[i];
@@ -195,7 +196,6 @@ static bool statefulset_shrink(struct statefulset *set)
         if (set->ordinals[i] >= set->first && set->ordinals[i] < set->end) {
             continue;
         }
-        shrinks = true;
         if (pod->item->is_deleting || (set->is_ordered && pod != ill && !pod_serves(set, pod))) {
             if (set->is_ordered) {
                 return false;
@@ -207,7 +207,7 @@ static bool statefulset_shrink(struct statefulset *set)
             return false;
         }
     }
-    return !shrinks;
+    return true;
 }
 
 static void statefulset_roll(struct statefulset *set)
@@ -215,14 +215,18 @@ static void statefulset_roll(struct statefulset *set)
     for (size_t i = set->n_pods; i-- > 0;) {
         const struct pod *pod = &set->pods[i];
 
+        if (set->ordinals[i] >= set->end) {
+            continue;
+        }
         if (set->ordinals[i] < set->first + set->partition) {
             return;
         }
         if (!pod_has_revision(pod, set->history.current) && !pod->item->is_deleting) {
-            statefulset_delete_pod(set, pod);
+            (void)control_after(set->s, statefulset_delete_pod(set, pod),
+                                set->history.current->created);
             return;
         }
-        if (pod->item->is_deleting || !pod_runs(pod)) {
+        if (pod->item->is_deleting || !pod_serves(set, pod)) {
             return;
         }
     }
@@ -280,7 +284,8 @@ static void statefulset_write_status(struct statefulset *set)
         edit_copy(&s->edit, status, "conditions", kube_json_get(old, "conditions"));
     }
     edit_int(&s->edit, status, "availableReplicas", c.available);
-    (void)status_update(s, "statefulsets", set->object, status);
+    (void)control_after(s, status_update(s, "statefulsets", set->object, status),
+                        history_awaited(s, &set->history));
 }
 
 /* --- the whole -------------------------------------------------------------------------------- */
@@ -299,12 +304,17 @@ static bool revision_is_used(void *ctx, const struct revision *r)
 
 static void statefulset_step(struct statefulset *set)
 {
+    bool is_full;
+
     statefulset_write_status(set);
     statefulset_apply_retention(set);
-    if (kube_meta_is_deleting(set->object)) {
+    if (set->s->edit.failed || kube_meta_is_deleting(set->object)) {
         return;
     }
-    if (statefulset_fill(set) && statefulset_shrink(set) && set->is_rolling) {
+    /* A surplus pod may hold the quota that a missing one needs. A rollout waits for missing pods:
+     * what it deletes might not come back either. */
+    is_full = statefulset_fill(set);
+    if ((is_full || !set->is_ordered) && statefulset_shrink(set) && is_full && set->is_rolling) {
         statefulset_roll(set);
     }
     history_forget(set->s, set->object, &set->history, revision_is_used, set);
@@ -397,6 +407,7 @@ const struct controller controller_statefulset = {
     .name = "statefulset-controller",
     .watches = statefulset_watches,
     .sync = statefulset_sync,
+    .may_overlap = true,
     .state_size = sizeof(struct pod_memory),
     .state_fini = pod_memory_fini,
 };

@@ -16,9 +16,11 @@ struct statefulset {
     struct pod *pods;        /* by ordinal */
     int64_t *ordinals;
     size_t n_pods;
-    int64_t first;     /* ordinals from here ... */
-    int64_t end;       /* ... to before here have a pod */
-    int64_t partition; /* ordinals below it keep the stable revision */
+    size_t n_claims;                   /* of each pod */
+    struct control_effect **handovers; /* n_claims for each pod: updates of its claims, or NULL */
+    int64_t first;                     /* ordinals from here ... */
+    int64_t end;                       /* ... to before here have a pod */
+    int64_t partition;                 /* ordinals below it keep the stable revision */
     int64_t min_ready_s;
     bool is_ordered;       /* one after the other */
     bool is_rolling;       /* or OnDelete */
@@ -41,8 +43,8 @@ void statefulset_report_update(struct statefulset *set,
                                struct control_effect *e,
                                const struct kube_item *pod);
 
-/* Orders the updates that make the owners of the claims match the retention policy. Effects that
- * are ordered later wait for them. */
+/* Orders the updates that make the owners of the claims match the retention policy. A pod is
+ * deleted only after those of its own claims. */
 void statefulset_apply_retention(struct statefulset *set);
 
 /* Warns if the retention policy cannot apply to the claim of a pod (NULL: it is not created yet)
@@ -51,12 +53,15 @@ void statefulset_report_conflict(struct statefulset *set,
                                  const struct kube_item *claim,
                                  const struct kube_item *pod);
 
-/* Orders the claims that a pod needs and that do not exist. True if there are some: the pod comes
- * after them. */
-bool statefulset_create_claims(struct statefulset *set, int64_t ordinal);
-void statefulset_create_pod(struct statefulset *set, int64_t ordinal);
+/* Orders the claims that a pod needs and that do not exist. `ret_effects` (may be NULL) has room
+ * for n_claims. */
+void statefulset_create_claims(struct statefulset *set,
+                               int64_t ordinal,
+                               struct control_effect **ret_effects);
+/* False if it is left out because it was refused before. */
+bool statefulset_create_pod(struct statefulset *set, int64_t ordinal);
 /* Gives an adopted pod the labels that its name stands for. */
 bool statefulset_mend_pod(struct statefulset *set, const struct pod *pod, int64_t ordinal);
-void statefulset_delete_pod(struct statefulset *set, const struct pod *pod);
+struct control_effect *statefulset_delete_pod(struct statefulset *set, const struct pod *pod);
 
 #endif

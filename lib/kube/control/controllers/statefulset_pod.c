@@ -71,10 +71,10 @@ int64_t statefulset_claim_ordinal(yyjson_mut_val *object, struct kvs_view claim_
     return ordinal;
 }
 
-static void claim_create(struct statefulset *set,
-                         yyjson_mut_val *template,
-                         struct kvs_view name,
-                         int64_t ordinal)
+static struct control_effect *claim_create(struct statefulset *set,
+                                           yyjson_mut_val *template,
+                                           struct kvs_view name,
+                                           int64_t ordinal)
 {
     struct control_sync *s = set->s;
     yyjson_mut_val *claim = kube_json_copy(s->edit.doc, template);
@@ -107,6 +107,8 @@ static void claim_create(struct statefulset *set,
         sync_print(s, "create Claim %.*s for Pod %.*s in StatefulSet %.*s failed error: %%M",
                    PRINT_VIEW(name), PRINT_VIEW(pod), PRINT_VIEW(kube_meta_name(set->object)))
             .data);
+    control_subject(e, pod);
+    return e;
 }
 
 static const struct kube_item *
@@ -162,20 +164,24 @@ static bool claims_are_usable(struct statefulset *set, int64_t ordinal)
     return true;
 }
 
-bool statefulset_create_claims(struct statefulset *set, int64_t ordinal)
+void statefulset_create_claims(struct statefulset *set,
+                               int64_t ordinal,
+                               struct control_effect **ret_effects)
 {
     yyjson_mut_arr_iter iter =
         yyjson_mut_arr_iter_with(kube_json_get(set->spec, "volumeClaimTemplates"));
     yyjson_mut_val *template;
-    bool creates = false;
 
     while ((template = yyjson_mut_arr_iter_next(&iter)) != NULL) {
         if (claim_item(set, template, ordinal) == NULL) {
-            claim_create(set, template, statefulset_claim_name(set, template, ordinal), ordinal);
-            creates = true;
+            struct control_effect *e = claim_create(
+                set, template, statefulset_claim_name(set, template, ordinal), ordinal);
+
+            if (ret_effects != NULL) {
+                *ret_effects++ = e;
+            }
         }
     }
-    return creates;
 }
 
 /* --- the pod ---------------------------------------------------------------------------------- */
@@ -216,7 +222,7 @@ static void pod_put_volumes(struct statefulset *set, yyjson_mut_val *spec, int64
     edit_put(&s->edit, spec, "volumes", volumes);
 }
 
-void statefulset_create_pod(struct statefulset *set, int64_t ordinal)
+static void pod_create(struct statefulset *set, int64_t ordinal, struct kvs_view name)
 {
     struct control_sync *s = set->s;
     const struct revision *r =
@@ -225,10 +231,11 @@ void statefulset_create_pod(struct statefulset *set, int64_t ordinal)
     yyjson_mut_val *metadata = kube_json_get(pod, "metadata");
     yyjson_mut_val *spec = kube_json_get(pod, "spec");
     yyjson_mut_val *labels = edit_object(&s->edit, metadata, "labels");
-    struct kvs_view name = pod_name(set, ordinal);
+    struct control_effect **claims = arena_calloc(s->arena, set->n_claims + 1, sizeof(void *));
     struct control_effect *e;
 
-    if (pod == NULL || !claims_are_usable(set, ordinal)) {
+    if (pod == NULL || claims == NULL) {
+        s->edit.failed = s->edit.failed || claims == NULL;
         return;
     }
     edit_text(&s->edit, metadata, "name", name);
@@ -240,14 +247,29 @@ void statefulset_create_pod(struct statefulset *set, int64_t ordinal)
     edit_text(&s->edit, spec, "hostname", name);
     edit_text(&s->edit, spec, "subdomain", kube_json_get_str(set->spec, "serviceName"));
     pod_put_volumes(set, spec, ordinal);
-    if (statefulset_create_claims(set, ordinal)) {
-        control_then(s);
-    }
+    statefulset_create_claims(set, ordinal, claims);
     e = control_create(s, "pods", kube_meta_namespace(set->object), pod);
+    control_subject(control_after(s, e, r->created), name);
+    for (size_t i = 0; i < set->n_claims; i++) {
+        (void)control_after(s, e, claims[i]);
+    }
     control_event_done(s, e, set->object, "SuccessfulCreate",
                        pod_event(set, "create", name, "successful").data);
     control_event_failed(s, e, set->object, "FailedCreate",
                          pod_event(set, "create", name, "failed error: %M").data);
+}
+
+bool statefulset_create_pod(struct statefulset *set, int64_t ordinal)
+{
+    struct kvs_view name = pod_name(set, ordinal);
+
+    if (!control_may_create(set->s, name)) {
+        return !control_was_refused(set->s, name);
+    }
+    if (claims_are_usable(set, ordinal)) {
+        pod_create(set, ordinal, name);
+    }
+    return true;
 }
 
 void statefulset_report_update(struct statefulset *set,
@@ -283,15 +305,20 @@ bool statefulset_mend_pod(struct statefulset *set, const struct pod *pod, int64_
     return true;
 }
 
-void statefulset_delete_pod(struct statefulset *set, const struct pod *pod)
+struct control_effect *statefulset_delete_pod(struct statefulset *set, const struct pod *pod)
 {
     struct control_sync *s = set->s;
     const struct kube_item *item = pod->item;
     struct control_effect *e;
 
     e = control_delete_unchanged(s, "pods", item, NULL);
+    control_subject(e, item->name);
+    for (size_t i = 0; i < set->n_claims; i++) {
+        (void)control_after(s, e, set->handovers[(size_t)(pod - set->pods) * set->n_claims + i]);
+    }
     control_event_done(s, e, set->object, "SuccessfulDelete",
                        pod_event(set, "delete", item->name, "successful").data);
     control_event_failed(s, e, set->object, "FailedDelete",
                          pod_event(set, "delete", item->name, "failed error: %M").data);
+    return e;
 }

@@ -98,8 +98,10 @@ static struct control_effect *claim_hand_over(struct statefulset *set,
     return control_update(s, "persistentvolumeclaims", NULL, claim);
 }
 
-/* Returns the number of updates requested. */
-static size_t retain_for_pod(struct statefulset *set, const struct pod *pod, int64_t ordinal)
+static void retain_for_pod(struct statefulset *set,
+                           const struct pod *pod,
+                           int64_t ordinal,
+                           struct control_effect **ret_effects)
 {
     yyjson_mut_arr_iter iter =
         yyjson_mut_arr_iter_with(kube_json_get(set->spec, "volumeClaimTemplates"));
@@ -124,11 +126,12 @@ static size_t retain_for_pod(struct statefulset *set, const struct pod *pod, int
         }
         statefulset_report_conflict(set, claim, pod->item);
         e = claim_hand_over(set, claim, pod->item, keeper);
+        control_subject(e, pod->item->name);
+        ret_effects[n] = e;
         if (n++ == 0 && pod->phase == POD_RUNNING && ordinal >= set->first && ordinal < set->end) {
             statefulset_report_update(set, e, pod->item);
         }
     }
-    return n;
 }
 
 static bool has_pod(const struct statefulset *set, int64_t ordinal)
@@ -142,36 +145,33 @@ static bool has_pod(const struct statefulset *set, int64_t ordinal)
 }
 
 /* The claims that an earlier scale-down left without a pod have to be retained, too. */
-static size_t release_podless(struct statefulset *set)
+static void release_podless(struct statefulset *set)
 {
     const struct control_filter filter = {.namespace = kube_meta_namespace(set->object),
                                           .owner = kube_meta_uid(set->object)};
     struct kube_item **claims;
     size_t n = control_find(set->s, "persistentvolumeclaims", &filter, &claims);
-    size_t released = 0;
 
     for (size_t i = 0; i < n; i++) {
         int64_t ordinal = statefulset_claim_ordinal(set->object, claims[i]->name);
 
         if (ordinal >= 0 && !has_pod(set, ordinal)) {
             (void)claim_hand_over(set, claims[i], NULL, KEEPER_NONE);
-            released++;
         }
     }
-    return released;
 }
 
 void statefulset_apply_retention(struct statefulset *set)
 {
-    size_t n = 0;
-
+    set->handovers = arena_calloc(set->s->arena, set->n_pods * set->n_claims + 1, sizeof(void *));
+    if (set->handovers == NULL) {
+        set->s->edit.failed = true;
+        return;
+    }
     for (size_t i = 0; i < set->n_pods; i++) {
-        n += retain_for_pod(set, &set->pods[i], set->ordinals[i]);
+        retain_for_pod(set, &set->pods[i], set->ordinals[i], &set->handovers[i * set->n_claims]);
     }
     if (!set->deletes_with_set) {
-        n += release_podless(set);
-    }
-    if (n > 0) {
-        control_then(set->s);
+        release_podless(set);
     }
 }

@@ -106,7 +106,7 @@ static void taint_say(struct control_sync *s, yyjson_mut_val *pod, const char *w
                   (const char *)name.data);
 }
 
-static void pod_mark(struct control_sync *s, yyjson_mut_val *pod)
+static struct control_effect *pod_mark(struct control_sync *s, yyjson_mut_val *pod)
 {
     yyjson_mut_val *condition = condition_find(kube_json_get(pod, "status"), "DisruptionTarget");
 
@@ -123,17 +123,25 @@ static void pod_mark(struct control_sync *s, yyjson_mut_val *pod)
     edit_text(&s->edit, condition, "message",
               VIEW_LITERAL("Taint manager: deleting due to NoExecute taint"));
     edit_count(&s->edit, condition, "observedGeneration", kube_meta_generation(pod));
-    (void)control_update(s, "pods", "status", pod);
+    return control_update(s, "pods", "status", pod);
+}
+
+static void pod_evict(struct control_sync *s, yyjson_mut_val *pod)
+{
+    struct control_effect *marked = pod_mark(s, pod);
+    struct control_effect *e = control_delete(s, "pods", kube_meta_namespace(pod),
+                                              kube_meta_name(pod), kube_meta_uid(pod), -1, NULL);
+
+    (void)control_after(s, e, marked);
 }
 
 /* --- a node ----------------------------------------------------------------------------------- */
 
-/* Looks at one pod: it is added to `evict` or to `later`, or to neither. */
+/* Looks at one pod: it is evicted, or added to `later`, or stays. */
 static void node_judge_pod(struct control_sync *s,
                            const struct kube_item *item,
                            yyjson_mut_val *taints,
                            const struct evictions *before,
-                           yyjson_mut_val *evict,
                            struct evictions *later)
 {
     yyjson_mut_val *pod = control_read(s, item);
@@ -151,26 +159,11 @@ static void node_judge_pod(struct control_sync *s,
     since_s = known != NULL ? known->since_s : pod_since_s(s, pod, taints);
     if (stay_s == 0 || since_s + stay_s <= sync_now_s(s)) {
         taint_say(s, pod, "Marking for deletion");
-        pod_mark(s, pod);
-        (void)yyjson_mut_arr_append(evict, pod);
+        pod_evict(s, pod);
         return;
     }
     sync_again_at(s, since_s + stay_s);
     later->items[later->count++] = (struct eviction){id, since_s};
-}
-
-static void node_evict(struct control_sync *s, yyjson_mut_val *pods)
-{
-    yyjson_mut_arr_iter iter = yyjson_mut_arr_iter_with(pods);
-    yyjson_mut_val *pod;
-
-    if (yyjson_mut_arr_size(pods) > 0) {
-        control_then(s);
-    }
-    while ((pod = yyjson_mut_arr_iter_next(&iter)) != NULL) {
-        (void)control_delete(s, "pods", kube_meta_namespace(pod), kube_meta_name(pod),
-                             kube_meta_uid(pod), -1, NULL);
-    }
 }
 
 static void eviction_keep(struct control_sync *s, uint64_t node, struct evictions *evictions)
@@ -204,17 +197,15 @@ static void eviction_sync(struct control_sync *s, struct kvs_view name)
     struct evictions *later;
     struct kube_item **pods;
     yyjson_mut_val *taints;
-    yyjson_mut_val *evict;
     size_t n;
 
     if (before == NULL && (node == NULL || !item_evicts(node))) {
         return;
     }
     taints = kube_json_get(kube_json_get(control_read(s, node), "spec"), "taints");
-    evict = yyjson_mut_arr(s->edit.doc);
     n = control_find(s, "pods", &on_node, &pods);
     later = kvs_malloc(sizeof *later + n * sizeof later->items[0]);
-    if (later == NULL || evict == NULL || s->edit.failed) {
+    if (later == NULL || s->edit.failed) {
         kvs_free(later);
         s->edit.failed = true;
         return;
@@ -222,10 +213,9 @@ static void eviction_sync(struct control_sync *s, struct kvs_view name)
     later->count = 0;
     for (size_t i = 0; i < n; i++) {
         if (!pods[i]->is_deleting) {
-            node_judge_pod(s, pods[i], taints, before, evict, later);
+            node_judge_pod(s, pods[i], taints, before, later);
         }
     }
-    node_evict(s, evict);
     eviction_keep(s, id, later);
 }
 
@@ -257,6 +247,7 @@ const struct controller controller_taint_eviction = {
     .name = "taint-eviction-controller",
     .watches = eviction_watches,
     .sync = eviction_sync,
+    .may_overlap = true,
     .state_size = sizeof(struct eviction_state),
     .state_fini = eviction_fini,
 };

@@ -16,6 +16,7 @@ enum {
     CALLS_MAX = 256,
     SYNCS_PER_TURN = 32, /* answers and watches come first */
     RESTING_MAX = 4096,
+    SLOW_RUNS_MAX = 1024, /* of one controller */
     NS_PER_MS = 1000000,
     SLEEP_MAX_MS = 3600000,
     STALE_RETRY_MS = 1000,
@@ -91,21 +92,32 @@ void control_run_key(struct control_worker *w, struct control_key *k)
 {
     struct control *c = w->control;
     struct control_run *r = kvs_calloc(1, sizeof *r);
-    uint64_t begin_ns;
 
     if (r == NULL) {
+        control_tell_no_memory(k);
         control_queue_done(k, true, 0);
         return;
     }
     r->key = k;
-    begin_ns = clock_ns(c->options.clock);
+    r->begin_ns = clock_ns(c->options.clock);
     control_run_init(r, w, k->text, c->options.clock->wall_ns(c->options.clock->ctx), &c->rng);
-    control_queue_rest(k, clock_ns(c->options.clock) - begin_ns);
+    control_queue_rest(k, clock_ns(c->options.clock) - r->begin_ns);
     control_run_start(r);
+}
+
+static uint64_t control_due_ns(const struct control *c)
+{
+    uint64_t key_ns = c->later.count == 0 ? UINT64_MAX : c->later.keys[0]->due_ns;
+    uint64_t run_ns = list_empty(&c->timed)
+                          ? UINT64_MAX
+                          : list_entry(c->timed.next, struct control_run, timed_node)->check_ns;
+
+    return key_ns < run_ns ? key_ns : run_ns;
 }
 
 static void control_sleep(struct control *c)
 {
+    uint64_t due_ns = control_due_ns(c);
     uint64_t now_ns = clock_ns(c->options.clock);
     uint64_t after_ms = SLEEP_MAX_MS;
     bool stale = false;
@@ -113,9 +125,7 @@ static void control_sleep(struct control *c)
     for (size_t i = 0; i < c->n_workers; i++) {
         stale = stale || c->workers[i].stale;
     }
-    if (c->later.count > 0) {
-        uint64_t due_ns = c->later.keys[0]->due_ns;
-
+    if (due_ns != UINT64_MAX) {
         after_ms = due_ns <= now_ns ? 1 : (due_ns - now_ns) / NS_PER_MS + 1;
     }
     if (stale && after_ms > STALE_RETRY_MS) {
@@ -131,8 +141,8 @@ static bool control_has_room(const struct control *c)
 {
     size_t resting = c->n_resting < RESTING_MAX ? c->n_resting : RESTING_MAX;
 
-    kvs_assert(c->n_resting <= c->n_busy);
-    return c->n_busy - resting < c->options.syncs_max;
+    kvs_assert(c->n_resting + c->n_slow <= c->n_busy);
+    return c->n_busy - c->n_slow - resting < c->options.syncs_max;
 }
 
 /* After a gap in its watch a cache is listed anew, in several turns: who looked at it meanwhile
@@ -156,7 +166,7 @@ static bool worker_can_run(const struct control_worker *w)
             return false;
         }
     }
-    return true;
+    return w->n_slow_runs < SLOW_RUNS_MAX;
 }
 
 static void control_turn(struct loop_hook *h)
@@ -202,9 +212,12 @@ static void control_turn(struct loop_hook *h)
 
 uint64_t control_tick(struct control *c)
 {
+    if (!c->closing) {
+        control_runs_check(c, clock_ns(c->options.clock));
+    }
     control_queue_due(c, clock_ns(c->options.clock));
     loop_hook_mark(&c->hook);
-    return c->later.count == 0 ? UINT64_MAX : c->later.keys[0]->due_ns;
+    return control_due_ns(c);
 }
 
 static void control_timer(struct loop_timer *t)
@@ -226,6 +239,14 @@ void control_metrics(const struct control *c, struct buf *to)
         (void)snprintf(name, sizeof name, "name=\"%s\"", w->controller->name);
         metrics_u64(to, "workqueue_depth", name, depth);
     }
+    metrics_head(to, "workqueue_retries_total", "counter",
+                 "[ALPHA] Syncs that failed and are retried");
+    for (size_t i = 0; i < c->n_workers; i++) {
+        char name[80];
+
+        (void)snprintf(name, sizeof name, "name=\"%s\"", c->workers[i].controller->name);
+        metrics_u64(to, "workqueue_retries_total", name, c->workers[i].n_retries);
+    }
 }
 
 bool control_is_idle(const struct control *c)
@@ -235,7 +256,7 @@ bool control_is_idle(const struct control *c)
     for (size_t i = 0; i < c->n_workers; i++) {
         events += control_events_pending(c->workers[i].events);
     }
-    return c->started && c->n_ready == 0 && c->n_busy == 0 && events == 0;
+    return c->started && c->n_ready == 0 && c->n_busy == 0 && c->n_behind == 0 && events == 0;
 }
 
 /* --- life ------------------------------------------------------------------------------------- */
@@ -380,6 +401,7 @@ int control_open(const struct control_options *options,
     c->options.calls_max = options->calls_max == 0 ? CALLS_MAX : options->calls_max;
     rng_init(&c->rng, options->seed);
     list_init(&c->starved);
+    list_init(&c->timed);
     list_init(&c->hurries);
     c->workers = kvs_calloc(n, sizeof *c->workers);
     for (size_t i = 0; c->workers != NULL && err == 0 && i < n; i++) {
@@ -429,7 +451,7 @@ void control_maybe_closed(struct control *c)
 {
     size_t n = c->n_workers;
 
-    if (!c->closing || !c->started || c->n_busy > 0 || c->n_closing > 0) {
+    if (!c->closing || !c->started || c->n_busy > 0 || c->n_behind > 0 || c->n_closing > 0) {
         return;
     }
     kvs_assert(c->n_calls == 0 && c->n_resting == 0 && list_empty(&c->starved));

@@ -10,6 +10,7 @@
  * One key is in one sync at a time. After a sync that wrote, the key rests until the caches have
  * seen the writes: a controller therefore always reads its own writes, and needs no list of what
  * it expects to see. Effects may fail half-way: the next sync starts from what is there then.
+ * A slow call holds up no other key, and with `may_overlap` not its own either.
  *
  * Loop thread; time comes from the clock in the options, so that tests own it. */
 #ifndef KUBE_CONTROL_H
@@ -60,6 +61,9 @@ struct controller {
     /* At most so many of its keys are in sync at a time, those included whose answers are slow to
      * come; 0: as many as there may be of all controllers. */
     unsigned syncs_max;
+    /* A key is synced again while slow calls of its earlier syncs are unanswered. Such a sync may
+     * not see those writes; its effects with the same subject (control_subject) are left out. */
+    bool may_overlap;
     /* What a program may set in a copy of the struct; s->config. NULL: defaults. */
     const void *config;
 };
@@ -111,14 +115,24 @@ struct control_sync {
     struct rng *rng;
     void *state;
     const void *config; /* the controller's */
-    /* What the API said when it refused an effect of the last sync of this key; empty if it did
-     * not. For a status that tells why something is missing. */
+    /* Why an effect of the last sync of this key was refused or got no answer; empty if none. For a
+     * status that tells why something is missing. */
     struct kvs_view refusal;
+    uint64_t stuck_ms;   /* how long the syncs of this key have been failing or unanswered */
+    bool is_overlapping; /* an earlier sync of this key may still write */
     /* To control_ask in the last sync of this key; NULL: it did not ask. Behind it, those that the
      * last sync had while it asked. */
     const struct control_answer *answer;
     void *inner; /* of control.c */
 };
+
+enum { CONTROL_SLOW_MS = 1000 };
+
+/* True if what usually takes a moment should not be waited for any longer. */
+static inline bool control_is_stuck(const struct control_sync *s)
+{
+    return s->stuck_ms >= CONTROL_SLOW_MS;
+}
 
 /* The preferred version of a resource by its plural name ("deployments", "pods"); it exists. */
 const struct kube_resource *control_resource(const char *plural);
@@ -183,10 +197,11 @@ void control_split_key(struct kvs_view key,
 
 /* --- ordering effects ---------------------------------------------------------------------------
  *
- * Effects of one stage are carried out side by side, creations in growing batches (1, 2, 4, ...) so
- * that a quota that refuses one is not asked a thousand times. control_then begins the next stage,
- * which starts when all before have succeeded. After a failure the key comes again, later each
- * time. Each copies what it is given, or takes trees of s->edit.doc as they are then.
+ * Effects are carried out side by side, whatever becomes of the others, unless control_after says
+ * that one needs another. Creations start with one and double, and stop at a refusal, so that a
+ * quota is not asked a thousand times. After a failure the key comes again, later each time, but no
+ * later than control_again says. Each effect copies what it is given, or takes trees of s->edit.doc
+ * as they are then.
  *
  * Never a failure: deleting what is not there; a change that lost against another one (409), after
  * which the key comes again at once, with what is there then. */
@@ -248,7 +263,22 @@ void control_consult(struct control_sync *s, const char *subject, yyjson_mut_val
 /* The answer to something that an earlier sync has asked; NULL: there is none. Asks nothing. */
 const struct control_answer *control_find_answer(const struct control_sync *s, const char *path);
 
-void control_then(struct control_sync *s);
+/* `e` starts when `needed`, which was ordered before it, has succeeded, and otherwise not at all.
+ * Either may be NULL. Returns `e`. */
+struct control_effect *
+control_after(struct control_sync *s, struct control_effect *e, struct control_effect *needed);
+
+/* Says what `e` (may be NULL) is about, so that later syncs of the key recognise it. The default is
+ * its path, for a creation with the name or generateName. Effects that spend the same budget, such
+ * as surplus replicas, need the same subject. */
+void control_subject(struct control_effect *e, struct kvs_view subject);
+
+/* False if a creation with this subject need not be built: it was refused and it is another's turn
+ * to be tried again, or the sync has built enough. The key comes again then. */
+bool control_may_create(struct control_sync *s, struct kvs_view subject);
+
+/* True if the last creation with this subject failed. For a sync that can choose another. */
+bool control_was_refused(const struct control_sync *s, struct kvs_view subject);
 
 /* Looks at this key again after `after_ms`, or earlier if something happens. The least of several
  * counts. */
@@ -323,7 +353,7 @@ KVS_MUST_USE int control_open(const struct control_options *options,
                               const struct controller *const *controllers,
                               struct control **ret_control);
 
-/* Appends its figures for Prometheus: keys that wait, by controller. */
+/* Appends its figures for Prometheus: keys that wait and retries, by controller. */
 void control_metrics(const struct control *c, struct buf *to);
 
 /* Nothing is queued but for later, nothing is under way: for tests that own the clock. */
@@ -339,7 +369,7 @@ void control_close(struct control *c, void (*cb)(void *ctx), void *ctx);
 
 /* Runs one sync against the client's caches, as of `now_ns`, and appends what it orders to `out`, a
  * line each, without doing it: "create pods default/ {...}", "event Normal ScalingReplicaSet ...",
- * "then", "again 30000". `state` may be NULL. KVS_E_NOMEM. */
+ * "after POST ...", "again 30000". `state` may be NULL. KVS_E_NOMEM. */
 KVS_MUST_USE int control_explain(struct kube_client *client,
                                  const struct controller *controller,
                                  void *state,

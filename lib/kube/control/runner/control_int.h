@@ -1,10 +1,12 @@
 /* Inside of the controllers' loop: keys and their queue (queue.c), one sync and its effects
- * (sync.c, effect.c, run.c), the whole (control.c). */
+ * (effect.c, run.c, send.c, answer.c), the whole (control.c). */
 #ifndef KUBE_CONTROL_INT_H
 #define KUBE_CONTROL_INT_H
 
 #include "base/buf.h"
+#include "base/checksum.h"
 #include "base/list.h"
+#include "base/map.h"
 #include "kube/control/runner/control.h"
 #include "kube/control/runner/events.h"
 
@@ -32,6 +34,11 @@ struct control_key {
     size_t at;                      /* LATER: position in the heap */
     char *refusal;                  /* of the last sync's first call that was refused; NULL: none */
     struct control_answer *answers; /* to what the last syncs asked, latest first */
+    uint64_t stuck_ns;              /* is_stuck: when the first of those syncs began, monotonic */
+    uint64_t quiet_ns;              /* its failures are not logged before this time */
+    bool is_stuck;                  /* its last syncs have failed or were slow */
+    struct list behind;             /* control_run.behind_node: runs that it no longer waits for */
+    struct map refused;             /* turns.c: creations that have failed, by subject */
     struct kvs_view text;
 };
 
@@ -61,6 +68,12 @@ struct control_worker {
     void *state;
     struct kube_keymap keys; /* values: struct control_key */
     unsigned n_busy;         /* of these */
+    unsigned n_slow;         /* of these: not counted against controller->syncs_max */
+    size_t n_slow_runs;
+    uint64_t n_retries;
+    uint64_t log_ns; /* when `n_logged` starts again */
+    unsigned n_logged;
+    uint64_t n_unlogged; /* failures since the last line */
     struct list ready;
     struct control_follow *follows;
     size_t n_follows;
@@ -82,7 +95,10 @@ struct control {
     size_t n_ready;
     size_t n_busy;
     size_t n_resting;    /* of these, until the caches show what was written */
-    size_t n_calls;      /* under way */
+    size_t n_slow;       /* of the busy ones: their run is slow */
+    size_t n_behind;     /* runs that their keys no longer wait for */
+    size_t n_calls;      /* under way, and not slow */
+    struct list timed;   /* control_run.timed_node, by check_ns */
     struct list starved; /* runs that wait for a call to end */
     struct list hurries; /* hurry.c */
     size_t next;         /* worker whose turn it is */
@@ -136,8 +152,10 @@ KVS_MUST_USE int control_queue_add(struct control_worker *w, struct kvs_view tex
 struct control_key *control_queue_take(struct control_worker *w);
 /* Its sync has kept the loop busy for so long: a key gets a fifth of the time at most. */
 void control_queue_rest(struct control_key *k, uint64_t cost_ns);
-/* The sync is over. `again_ns` 0: not to be looked at again by time. */
+/* The sync is over, or goes on behind. `again_ns` 0: not to be looked at again by time. */
 void control_queue_done(struct control_key *k, bool failed, uint64_t again_ns);
+/* A run behind has had answers: the key comes again, after its back-off if one was a failure. */
+void control_queue_late(struct control_key *k, bool failed);
 /* Keys that are due become ready. */
 void control_queue_due(struct control *c, uint64_t now_ns);
 void control_queue_free(struct control_worker *w);
@@ -189,12 +207,53 @@ struct control_notice {
     struct control_event event; /* its message has "%N" or "%M" */
 };
 
+/*     BLOCKED --> READY --> SENT --> OVER
+ *        `----------`--given up-------^      */
+enum control_effect_state {
+    CONTROL_EFFECT_BLOCKED, /* until the run starts, and while it needs others */
+    CONTROL_EFFECT_READY,   /* in its lane */
+    CONTROL_EFFECT_SENT,
+    CONTROL_EFFECT_OVER,
+};
+
+struct control_dependent {
+    struct control_dependent *next; /* an earlier one */
+    struct control_effect *effect;
+};
+
+enum control_lane_kind {
+    CONTROL_LANE_PLAIN,
+    CONTROL_LANE_CREATE,
+    CONTROL_LANE_RETRY, /* creations that have failed before */
+    CONTROL_LANES,
+};
+
+/* Effects that wait to be sent. A lane of creations has at most 1 + `extra` calls under way. */
+struct control_lane {
+    struct list ready;
+    size_t n_calls;
+    size_t extra;
+    struct kvs_view last; /* the body of the last call */
+    bool is_stopped;
+};
+
+static inline uint64_t control_subject_id(struct kvs_view text, uint64_t seed)
+{
+    return checksum64(text.len == 0 ? "" : text.data, text.len, seed);
+}
+
 struct control_effect {
     struct control_run *run;
     struct control_effect *next;
     enum control_method method;
     const char *verb; /* HTTP's */
-    unsigned stage;
+    enum control_effect_state state;
+    enum control_lane_kind lane;
+    struct list node; /* in its lane */
+    uint64_t subject;
+    size_t n_needed; /* effects that have yet to succeed */
+    struct control_dependent *dependents;
+    bool is_slow;                         /* not counted in control->n_calls */
     const struct kube_resource *resource; /* NULL: any request */
     struct kvs_view path;
     struct kvs_view body;
@@ -219,18 +278,26 @@ struct control_run {
     struct list node; /* in control->starved */
     struct control_effect *effects;
     struct control_effect **effects_end;
-    struct control_effect *next; /* not yet started */
-    struct control_said *said;   /* events without a condition, in order */
+    struct control_said *said; /* events without a condition, in order */
     struct control_said **said_end;
-    unsigned stages;
-    unsigned stage;    /* that is being carried out */
-    size_t n_calls;    /* under way */
-    size_t batch;      /* creations that may start now */
-    size_t n_waits;    /* for caches */
-    bool resting;      /* counted in control->n_resting */
-    uint64_t again_ms; /* UINT64_MAX: not */
-    bool failed;
-    bool lost;                           /* against another writer */
+    struct control_lane lanes[CONTROL_LANES];
+    struct list timed_node;
+    struct list behind_node;
+    uint64_t begin_ns; /* monotonic */
+    uint64_t check_ns; /* its calls are slow then */
+    size_t created_bytes;
+    uint64_t turn;    /* the subject of the failed creation that is tried again */
+    bool has_more;    /* the key comes again at once, unless the run fails */
+    bool has_untried; /* it has built a creation that has not failed before */
+    bool has_looked;  /* the controller's sync has run */
+    bool is_slow;
+    bool has_refusal;                    /* key->refusal is of this run */
+    bool has_news;                       /* answers that the queue has not been told of */
+    size_t n_calls;                      /* under way */
+    size_t n_waits;                      /* for caches */
+    bool resting;                        /* counted in control->n_resting */
+    uint64_t again_ms;                   /* UINT64_MAX: not */
+    bool failed;                         /* since the queue was last told */
     const struct control_answer *answer; /* without a key */
     struct buf *explain; /* control_explain: what is ordered is written here, in order */
 };
@@ -249,8 +316,50 @@ void control_run_init(struct control_run *r,
 void control_run_fini(struct control_run *r);
 /* Carries out what was ordered; ends with control_queue_done and frees the run. */
 void control_run_start(struct control_run *r);
+/* Sends what may be sent, and ends the run if nothing is left. May free it. */
+void control_run_step(struct control_run *r);
+/* Runs that have waited for CONTROL_SLOW_MS make room for others. */
+void control_runs_check(struct control *c, uint64_t now_ns);
+
+/* --- send.c ----------------------------------------------------------------------------------- */
+
+/* Makes the effects ready that need no other. */
+void control_send_begin(struct control_run *r);
+void control_send(struct control_run *r);
+/* Gives up an effect that has not been sent, and all that need it. */
+void control_send_drop(struct control_effect *e);
+/* The calls under way are slow: they no longer count against the limit of all runs. */
+void control_send_slow(struct control_run *r);
 /* After control->n_calls has fallen. */
-void control_run_resume(struct control_run *r);
+void control_send_starved(struct control *c);
+
+/* --- answer.c --------------------------------------------------------------------------------- */
+
+/* Records the answer to an effect, in the call's callback. True if it has succeeded. */
+bool control_judge(struct control_effect *e);
+/* Logs that a sync could not order anything. */
+void control_tell_no_memory(struct control_key *k);
+
+/* --- overlap.c -------------------------------------------------------------------------------- */
+
+/* True if the caches show what the runs behind have written; otherwise the key comes again. */
+bool control_overlap_is_seen(struct control_run *r);
+/* Leaves each subject to one run of the key. False if there is no memory. */
+bool control_overlap_divide(struct control_run *r);
+
+/* --- turns.c ---------------------------------------------------------------------------------- */
+
+/* Before the sync: sets r->turn. */
+void control_turns_begin(struct control_run *r);
+/* After it: gives each creation its lane, or drops it. */
+void control_turns_assign(struct control_run *r);
+/* `is_acceptable`: the answer has nothing against this creation in particular. */
+void control_turns_note(const struct control_effect *e, bool is_acceptable);
+/* How often the creation whose turn is next has failed; 0: there is none. */
+unsigned control_turns_failures(const struct control_key *k);
+void control_turns_clear(struct control_key *k);
+
+/* --- control.c -------------------------------------------------------------------------------- */
 
 /* Without `events`, watches and a loop it serves one sync (explain.c). KVS_E_NOMEM. */
 KVS_MUST_USE int control_worker_init(struct control_worker *w,

@@ -91,7 +91,8 @@ static struct control_effect *effect_add(struct control_sync *s,
     e->run = r;
     e->method = method;
     e->verb = verb;
-    e->stage = r->stages;
+    e->subject = control_subject_id(path, 0);
+    list_init(&e->node);
     e->resource = resource;
     e->path = path;
     e->body = effect_keep(s, &text);
@@ -128,11 +129,19 @@ struct control_effect *control_create(struct control_sync *s,
                                       yyjson_mut_val *object)
 {
     const struct kube_resource *r = control_named(s->control, resource);
+    struct kvs_view name = kube_meta_name(object);
+    struct control_effect *e;
 
     effect_default_text(s, object, "apiVersion", r->group, r->version);
     effect_default_text(s, object, "kind", "", r->kind);
-    return effect_add(s, CONTROL_CREATE, "POST", r,
-                      control_path(s, r, NULL, namespace, view_make("", 0)), object);
+    e = effect_add(s, CONTROL_CREATE, "POST", r,
+                   control_path(s, r, NULL, namespace, view_make("", 0)), object);
+    if (e != NULL) {
+        e->subject = control_subject_id(
+            name.len > 0 ? name : kube_meta_text(object, "generateName"), e->subject);
+        e->run->created_bytes += e->body.len;
+    }
+    return e;
 }
 
 struct control_effect *control_update(struct control_sync *s,
@@ -259,13 +268,35 @@ const struct control_answer *control_answer(struct control_sync *s, const char *
     return answer;
 }
 
-void control_then(struct control_sync *s)
+struct control_effect *
+control_after(struct control_sync *s, struct control_effect *e, struct control_effect *needed)
 {
     struct control_run *r = effect_run(s);
+    struct control_dependent *d;
 
-    r->stages++;
+    if (e == NULL || needed == NULL) {
+        return e;
+    }
+    kvs_assert(e != needed && e->run == r && needed->run == r);
+    kvs_assert(e->dependents == NULL); /* so there is no cycle */
+    d = arena_calloc(s->arena, 1, sizeof *d);
+    if (d == NULL) {
+        s->edit.failed = true;
+        return e;
+    }
+    *d = (struct control_dependent){needed->dependents, e};
+    needed->dependents = d;
+    e->n_needed++;
     if (r->explain != NULL) {
-        buf_append_str(r->explain, "then\n");
+        buf_printf(r->explain, "after %s %.*s\n", needed->verb, PRINT_VIEW(needed->path));
+    }
+    return e;
+}
+
+void control_subject(struct control_effect *e, struct kvs_view subject)
+{
+    if (e != NULL) {
+        e->subject = control_subject_id(subject, 0);
     }
 }
 
@@ -273,7 +304,9 @@ void control_again(struct control_sync *s, uint64_t after_ms)
 {
     struct control_run *r = effect_run(s);
 
-    if (after_ms < r->again_ms) {
+    if (after_ms == 0) {
+        r->has_more = true;
+    } else if (after_ms < r->again_ms) {
         r->again_ms = after_ms;
     }
     if (r->explain != NULL) {

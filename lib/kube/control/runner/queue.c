@@ -8,6 +8,7 @@
 #include "kube/control/runner/control_int.h"
 
 enum { MS = 1000000, BACKOFF_MIN_MS = 5, BACKOFF_CHANGED_MS = 1000, BACKOFF_DOUBLINGS = 18 };
+enum { BEHIND_MS = 3600000 }; /* A key is kept for its runs behind, which wake it. */
 
 /* A controller of 10,000 pods looks at all of them when one has changed. While they start, it would
  * do nothing else; so it looks at several changes at a time. */
@@ -158,6 +159,8 @@ int control_queue_add(struct control_worker *w, struct kvs_view text)
         return KVS_E_NOMEM;
     }
     *k = (struct control_key){.worker = w, .text = view_make(k + 1, text.len)};
+    list_init(&k->behind);
+    map_init(&k->refused);
     if (text.len > 0) {
         memcpy(k + 1, text.data, text.len);
     }
@@ -172,7 +175,7 @@ int control_queue_add(struct control_worker *w, struct kvs_view text)
 struct control_key *control_queue_take(struct control_worker *w)
 {
     unsigned max = w->controller->syncs_max;
-    struct list *node = max > 0 && w->n_busy >= max ? NULL : list_pop_front(&w->ready);
+    struct list *node = max > 0 && w->n_busy - w->n_slow >= max ? NULL : list_pop_front(&w->ready);
     struct control_key *k;
 
     if (node == NULL) {
@@ -193,7 +196,13 @@ static uint64_t queue_backoff_ns(const struct control_key *k)
 {
     unsigned doublings = k->failures - 1 < BACKOFF_DOUBLINGS ? k->failures - 1 : BACKOFF_DOUBLINGS;
     uint64_t ms = (uint64_t)BACKOFF_MIN_MS << doublings;
+    unsigned tries = control_turns_failures(k);
 
+    /* A creation does not inherit the long back-off of others. */
+    if (tries > 0 && tries < BACKOFF_DOUBLINGS &&
+        ms > (uint64_t)BACKOFF_CHANGED_MS << (tries - 1)) {
+        ms = (uint64_t)BACKOFF_CHANGED_MS << (tries - 1);
+    }
     if (k->changed && ms > BACKOFF_CHANGED_MS) {
         ms = BACKOFF_CHANGED_MS;
     }
@@ -223,6 +232,8 @@ static void queue_forget(struct control_key *k)
 
     kvs_assert(removed == k);
     kvs_assert(k->state != CONTROL_KEY_READY);
+    kvs_assert(list_empty(&k->behind));
+    control_turns_clear(k);
     kvs_free(k->refusal);
     control_answers_free(k->answers);
     kvs_free(k);
@@ -236,17 +247,23 @@ void control_queue_done(struct control_key *k, bool failed, uint64_t again_ns)
     kvs_assert(k->worker->n_busy > 0 && k->worker->n_busy <= k->worker->control->n_busy);
     k->worker->control->n_busy--;
     k->worker->n_busy--;
-    k->failures = failed ? k->failures + 1 : 0;
+    k->worker->n_retries += failed;
+    k->failures = failed || k->is_stuck ? k->failures + failed : 0;
     if (!failed && k->answers != NULL) {
         /* First, or a controller with a limit would ask for all others before it reads them. */
         queue_insert(k, k->worker->ready.next);
         return;
     }
     if (failed) {
-        again_ns = queue_backoff_ns(k);
+        uint64_t backoff_ns = queue_backoff_ns(k);
+
+        again_ns = again_ns != 0 && again_ns < backoff_ns ? again_ns : backoff_ns;
     } else if (k->changed) {
         queue_wake(k);
         return;
+    }
+    if (again_ns == 0 && !list_empty(&k->behind)) {
+        again_ns = (uint64_t)BEHIND_MS * MS;
     }
     if (again_ns == 0 && rest_ns == 0) {
         queue_forget(k);
@@ -254,6 +271,26 @@ void control_queue_done(struct control_key *k, bool failed, uint64_t again_ns)
     }
     k->idle = again_ns == 0;
     queue_put_off(k, again_ns > rest_ns ? again_ns : rest_ns);
+}
+
+void control_queue_late(struct control_key *k, bool failed)
+{
+    struct control *c = k->worker->control;
+    uint64_t after_ns;
+
+    k->worker->n_retries += failed;
+    k->failures += failed;
+    after_ns = failed ? queue_backoff_ns(k) : 0;
+    if (k->state == CONTROL_KEY_BUSY) {
+        k->changed = true;
+    } else if (k->state == CONTROL_KEY_LATER && k->due_ns > clock_ns(c->options.clock) + after_ns) {
+        heap_remove(&c->later, k);
+        if (failed) {
+            queue_put_off(k, after_ns);
+        } else {
+            queue_wake(k);
+        }
+    }
 }
 
 void control_queue_due(struct control *c, uint64_t now_ns)
@@ -277,6 +314,8 @@ void control_queue_free(struct control_worker *w)
 
     while ((k = kube_keymap_next(&w->keys, &at, NULL)) != NULL) {
         kvs_assert(k->state != CONTROL_KEY_BUSY);
+        kvs_assert(list_empty(&k->behind));
+        control_turns_clear(k);
         kvs_free(k->refusal);
         control_answers_free(k->answers);
         kvs_free(k);

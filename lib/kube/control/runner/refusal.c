@@ -9,12 +9,13 @@ enum { NOT_FOUND = 404, CONFLICT = 409, TEXT_MAX = 1024 };
 
 /* The connection logs an unresponsive server. Conflicts, missing objects and terminating namespaces
  * are changes that this program sees shortly afterwards. */
-static bool refusal_is_usual(const struct kube_call *answer, yyjson_val *status)
+bool control_refusal_is_usual(const struct kube_call *answer)
 {
-    const char *cause = yyjson_get_str(yyjson_ptr_get(status, "/details/causes/0/reason"));
+    static const char cause[] = "\"NamespaceTerminating\"";
 
     return answer->code == 0 || answer->code == CONFLICT || answer->code == NOT_FOUND ||
-           (cause != NULL && strcmp(cause, "NamespaceTerminating") == 0);
+           (answer->json.len > 0 &&
+            memmem(answer->json.data, answer->json.len, cause, sizeof cause - 1) != NULL);
 }
 
 void control_refused(struct log *log,
@@ -35,7 +36,7 @@ void control_refused(struct log *log,
     message = yyjson_get_str(yyjson_ptr_get(yyjson_doc_get_root(doc), "/message"));
     message = message == NULL ? "" : message;
     (void)snprintf(resource, sizeof resource, "%.*s", (int)what.len, (const char *)what.data);
-    if (refusal_is_usual(answer, yyjson_doc_get_root(doc))) {
+    if (control_refusal_is_usual(answer)) {
         log_debug(log, "the API server refused a request", LOG_STR("component", who),
                   LOG_STR("verb", verb), LOG_STR("resource", resource),
                   LOG_U64("code", answer->code), LOG_STR("reason", message));

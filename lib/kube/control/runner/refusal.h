@@ -13,4 +13,7 @@ void control_refused(struct log *log,
                      struct kvs_view what,
                      const struct kube_call *answer);
 
+/* True for a refusal that follows from a change which this program sees shortly afterwards. */
+bool control_refusal_is_usual(const struct kube_call *answer);
+
 #endif

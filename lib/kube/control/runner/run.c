@@ -1,31 +1,52 @@
 /* One sync, and what it ordered, carried out:
  *
- *     sync --> stage 0: calls side by side --> stage 1 ... --> caches have seen it --> done
- *                  `--a call was refused: what is under way ends, nothing new starts --^
+ *     sync --> calls (send.c) --> caches have seen it --> done
+ *                `--slow--> gives up its place; its key may go on without it (overlap.c)
  *
  * The run ends in one place, run_end, when no call and no wait is left. */
-#include <string.h>
-
 #include "base/alloc.h"
 #include "base/assert.h"
 #include "base/attr.h"
 #include "base/view.h"
 #include "kube/control/runner/control_int.h"
-#include "kube/control/runner/refusal.h"
 
-enum { NOT_FOUND = 404, CONFLICT = 409, MS_IN_NS = 1000000 };
+enum { MS_IN_NS = 1000000, BEHIND_MAX = 16 };
 
-/* Answers are kept from sync to sync for as long as something is asked. */
-static void run_drop_answers(struct control_run *r)
+static bool run_asks(const struct control_run *r)
 {
     const struct control_effect *e = r->effects;
 
     while (e != NULL && !control_is_question(e)) {
         e = e->next;
     }
-    if (e == NULL) {
-        control_answers_free(r->key->answers);
-        r->key->answers = NULL;
+    return e != NULL;
+}
+
+static bool run_is_behind(const struct control_run *r)
+{
+    return !list_empty(&r->behind_node);
+}
+
+static void run_sync_key(struct control_run *r)
+{
+    struct control_key *k = r->key;
+
+    if (!control_overlap_is_seen(r)) {
+        return;
+    }
+    r->sync.refusal = k->refusal != NULL ? view_str(k->refusal) : view_make(NULL, 0);
+    r->sync.stuck_ms = k->is_stuck ? (r->begin_ns - k->stuck_ns) / MS_IN_NS : 0;
+    r->sync.is_overlapping = !list_empty(&k->behind);
+    r->sync.answer = k->answers;
+    control_turns_begin(r);
+    r->worker->controller->sync(&r->sync, k->text);
+    r->has_looked = true;
+    r->sync.answer = NULL;
+    r->sync.refusal = view_make(NULL, 0);
+    /* Answers are kept from sync to sync for as long as something is asked. */
+    if (!run_asks(r)) {
+        control_answers_free(k->answers);
+        k->answers = NULL;
     }
 }
 
@@ -41,7 +62,11 @@ void control_run_init(struct control_run *r,
     r->effects_end = &r->effects;
     r->said_end = &r->said;
     r->again_ms = UINT64_MAX;
-    r->batch = 1;
+    for (size_t i = 0; i < CONTROL_LANES; i++) {
+        list_init(&r->lanes[i].ready);
+    }
+    list_init(&r->timed_node);
+    list_init(&r->behind_node);
     list_init(&r->node);
     arena_init(&r->arena, 0);
     alc = kube_json_arena(&r->arena);
@@ -58,17 +83,11 @@ void control_run_init(struct control_run *r,
         r->sync.edit.failed = true;
         return;
     }
-    if (r->key != NULL && r->key->refusal != NULL) {
-        r->sync.refusal = view_str(r->key->refusal);
-    }
-    r->sync.answer = r->key != NULL ? r->key->answers : r->answer;
-    w->controller->sync(&r->sync, key);
-    r->sync.answer = NULL;
     if (r->key != NULL) {
-        run_drop_answers(r);
-        kvs_free(r->key->refusal);
-        r->key->refusal = NULL;
-        r->sync.refusal = view_make(NULL, 0);
+        run_sync_key(r);
+    } else {
+        r->sync.answer = r->answer;
+        w->controller->sync(&r->sync, key);
     }
 }
 
@@ -80,26 +99,60 @@ void control_run_fini(struct control_run *r)
 
 /* --- the end ---------------------------------------------------------------------------------- */
 
+/* From now; 0: never. What the sync asked for counts from when it looked. */
+static uint64_t run_again_ns(const struct control_run *r)
+{
+    const struct control_worker *w = r->worker;
+    uint64_t spent_ms = (clock_ns(w->control->options.clock) - r->begin_ns) / MS_IN_NS;
+    uint64_t period_ms = r->key->text.len == 0 ? w->controller->period_ms : 0;
+    uint64_t ms = r->has_more && !r->failed && list_empty(&r->key->behind) ? 0 : r->again_ms;
+
+    if (ms != UINT64_MAX) {
+        ms = ms > spent_ms ? ms - spent_ms : 1;
+    }
+    if (period_ms > 0 && period_ms < ms) {
+        ms = period_ms;
+    }
+    return ms == UINT64_MAX ? 0 : ms * MS_IN_NS;
+}
+
+static void run_release_key(struct control_run *r)
+{
+    struct control_key *k = r->key;
+    bool is_alone = r->has_looked && !r->sync.is_overlapping && list_empty(&k->behind);
+
+    if (!k->is_stuck) {
+        k->stuck_ns = r->begin_ns;
+    }
+    k->is_stuck = r->failed || !is_alone;
+    if (is_alone && !r->has_refusal) {
+        kvs_free(k->refusal);
+        k->refusal = NULL;
+    }
+    control_queue_done(k, r->failed, run_again_ns(r));
+    r->failed = false;
+}
+
 static void run_end(struct control_run *r)
 {
     struct control_worker *w = r->worker;
     struct control *c = w->control;
-    bool failed = r->failed || r->lost;
-    uint64_t again_ms = r->again_ms;
 
     kvs_assert(r->n_calls == 0 && r->n_waits == 0 && list_empty(&r->node));
-    if (r->key->text.len == 0 && w->controller->period_ms > 0 &&
-        w->controller->period_ms < again_ms) {
-        again_ms = w->controller->period_ms;
-    }
-    if (again_ms == 0) {
-        again_ms = 1;
-    }
     if (r->resting) {
         kvs_assert(c->n_resting > 0);
         c->n_resting--;
     }
-    control_queue_done(r->key, failed, again_ms == UINT64_MAX ? 0 : again_ms * MS_IN_NS);
+    w->n_slow_runs -= r->is_slow;
+    if (run_is_behind(r)) {
+        list_remove(&r->behind_node);
+        c->n_behind--;
+        control_queue_late(r->key, r->failed);
+    } else {
+        c->n_slow -= r->is_slow;
+        w->n_slow -= r->is_slow && !run_asks(r);
+        run_release_key(r);
+    }
     loop_hook_mark(&c->hook); /* its place is free */
     control_run_fini(r);
     kvs_free(r);
@@ -139,238 +192,94 @@ static void run_rest(struct control_run *r)
         run_end(r);
         return;
     }
-    r->resting = true;
-    c->n_resting++;
+    r->resting = !r->is_slow;
+    c->n_resting += r->resting;
     loop_hook_mark(&c->hook);
 }
 
-/* --- answers ---------------------------------------------------------------------------------- */
-
-/* The message of an event with "%N" or "%M" filled in. */
-static void run_fill_in(struct control_run *r,
-                        const struct control_effect *e,
-                        struct kvs_view pattern,
-                        struct buf *to)
-{
-    const struct kube_json_limits limits = kube_json_limits_default();
-    const char *text = pattern.data;
-    yyjson_mut_val *answer = NULL;
-    struct kvs_view value;
-
-    if (kube_json_read_into(r->sync.edit.doc, e->call.json, &limits, &answer, NULL) != 0) {
-        answer = NULL; /* no answer: there is no name and no message */
-    }
-    for (size_t i = 0; i < pattern.len; i++) {
-        if (text[i] != '%' || i + 1 == pattern.len || (text[i + 1] != 'N' && text[i + 1] != 'M')) {
-            buf_append_u8(to, (uint8_t)text[i]);
-            continue;
-        }
-        value = text[++i] == 'N' ? kube_json_get_str(kube_json_get(answer, "metadata"), "name")
-                                 : kube_json_get_str(answer, "message");
-        buf_append_view(to, value);
-    }
-}
-
-static void run_notify(struct control_run *r, const struct control_effect *e, bool ok)
-{
-    struct control_event event;
-    struct buf message;
-
-    for (size_t i = 0; i < e->n_notices; i++) {
-        if (e->notices[i].if_failed == ok) {
-            continue;
-        }
-        buf_init(&message);
-        event = e->notices[i].event;
-        run_fill_in(r, e, event.message, &message);
-        event.message = buf_view(&message);
-        control_events_post(r->worker->events, &event);
-        buf_fini(&message);
-    }
-}
-
-/* The next sync of this key gets to know why; without memory it does not. */
-static void run_remember(struct control_run *r, const struct control_effect *e)
-{
-    struct buf message;
-
-    if (r->key->refusal != NULL || e->call.status != 0) {
-        return;
-    }
-    buf_init(&message);
-    run_fill_in(r, e, VIEW_LITERAL("%M"), &message);
-    if (!message.failed && message.len > 0) {
-        r->key->refusal = kvs_strndup((const char *)message.data, message.len);
-    }
-    buf_fini(&message);
-}
-
-/* For the next sync of this key, a refusal too. */
-static void run_keep_answer(struct control_run *r, const struct control_effect *e)
-{
-    size_t len = e->call.status == 0 ? e->call.json.len : 0;
-    struct control_answer *answer = kvs_calloc(1, sizeof *answer + len + e->path.len + 1);
-    char *text = (char *)(answer + 1);
-
-    if (answer == NULL) {
-        r->failed = true;
-        return;
-    }
-    *answer = (struct control_answer){r->key->answers, text + len, e->call.status, e->call.code,
-                                      view_make(text, len)};
-    if (len > 0) {
-        memcpy(text, e->call.json.data, len);
-    }
-    memcpy(text + len, e->path.data, e->path.len);
-    r->key->answers = answer;
-}
-
-static void run_judge(struct control_run *r, struct control_effect *e)
-{
-    const struct kube_call *c = &e->call;
-    bool ok = kube_call_is_ok(c);
-
-    if (control_is_question(e)) {
-        run_keep_answer(r, e);
-        return;
-    }
-    if (c->status == 0 && c->code == NOT_FOUND &&
-        (e->method == CONTROL_DELETE || e->method == CONTROL_PATCH)) {
-        ok = true;
-        e->n_notices = 0;
-    } else if (c->status == 0 && c->code == CONFLICT && e->method != CONTROL_CREATE) {
-        r->lost = true;
-        return;
-    }
-    if (!ok) {
-        r->failed = true;
-        control_refused(r->worker->control->options.log, r->worker->controller->name, e->verb,
-                        e->path, c);
-        run_remember(r, e);
-    }
-    run_notify(r, e, ok);
-}
-
-/* --- calls ------------------------------------------------------------------------------------ */
-
-static void run_step(struct control_run *r);
-
-static void run_called(struct kube_call *call)
-{
-    struct control_effect *e = container_of(call, struct control_effect, call);
-    struct control_run *r = e->run;
-    struct control *c = r->worker->control;
-    struct list *node;
-
-    kvs_assert(r->n_calls > 0 && r->n_calls <= c->n_calls);
-    kvs_assert(r->key->state == CONTROL_KEY_BUSY);
-    kvs_assert(e->stage == r->stage);
-    run_judge(r, e);
-    r->worker->written[call->revision % CONTROL_WRITTEN] = call->revision;
-    call->json = (struct kvs_view){NULL, 0}; /* it ends with this function */
-    r->n_calls--;
-    c->n_calls--;
-    if (r->n_calls == 0) {
-        r->batch *= 2; /* the last ones went well, or nothing new starts */
-    }
-    node = list_pop_front(&c->starved);
-    run_step(r);
-    if (node != NULL) {
-        control_run_resume(container_of(node, struct control_run, node));
-    }
-}
-
-static int run_send(struct control_run *r, struct control_effect *e)
-{
-    const struct control_options *o = &r->worker->control->options;
-
-    return e->method == CONTROL_CONSULT ? o->consult(o->consult_ctx, &e->call)
-                                        : kube_client_call(r->worker->client, &e->call);
-}
-
-static int run_call(struct control_run *r, struct control_effect *e)
-{
-    int err;
-
-    kvs_assert(e->run == r);
-    kvs_assert(e->call.cb == NULL); /* an effect is sent at most once */
-    e->call = (struct kube_call){
-        .cb = run_called,
-        .method = e->verb,
-        .path = e->path,
-        .content_type = e->method == CONTROL_PATCH ? "application/merge-patch+json" : NULL,
-        .body = e->body};
-    err = run_send(r, e);
-    if (err == 0) {
-        r->n_calls++;
-        r->worker->control->n_calls++;
-    } else if (control_is_question(e)) {
-        e->call.status = err;
-        run_keep_answer(r, e);
-        err = 0;
-    }
-    return err;
-}
-
-/* Starts what may start now. */
-static void run_start_calls(struct control_run *r)
+void control_run_step(struct control_run *r)
 {
     struct control *c = r->worker->control;
 
-    while (r->next != NULL && r->next->stage == r->stage && !r->failed && !r->lost) {
-        if (r->next->method == CONTROL_CREATE && r->n_calls >= r->batch) {
-            return;
-        }
-        if (c->n_calls >= c->options.calls_max) {
-            if (r->n_calls == 0 && list_empty(&r->node)) {
-                list_push_back(&c->starved, &r->node);
-            }
-            return;
-        }
-        if (run_call(r, r->next) != 0) {
-            r->failed = true;
-            return;
-        }
-        r->next = r->next->next;
+    control_send(r);
+    if (r->n_calls == 0 && list_empty(&r->node)) {
+        list_remove(&r->timed_node);
+        run_rest(r);
+    } else if (list_empty(&r->timed_node)) {
+        r->check_ns = clock_ns(c->options.clock) + (uint64_t)CONTROL_SLOW_MS * MS_IN_NS;
+        list_push_back(&c->timed, &r->timed_node);
+        loop_hook_mark(&c->hook); /* sets the timer */
     }
-}
-
-static void run_step(struct control_run *r)
-{
-    for (;;) {
-        run_start_calls(r);
-        if (r->n_calls > 0 || !list_empty(&r->node)) {
-            return;
-        }
-        if (r->next == NULL || r->failed || r->lost) {
-            run_rest(r);
-            return;
-        }
-        if (r->next->stage != r->stage) {
-            kvs_assert(r->next->stage > r->stage);
-            r->stage = r->next->stage;
-            r->batch = 1;
-        }
-    }
-}
-
-void control_run_resume(struct control_run *r)
-{
-    kvs_assert(r->n_calls == 0 && r->next != NULL && list_empty(&r->node));
-    run_step(r);
 }
 
 void control_run_start(struct control_run *r)
 {
     kvs_assert(r->key->state == CONTROL_KEY_BUSY && r->key->worker == r->worker);
-    if (r->sync.edit.failed) {
+    if (r->sync.edit.failed || (r->has_looked && !control_overlap_divide(r))) {
         r->failed = true;
-    } else {
+        control_tell_no_memory(r->key);
+    } else if (r->has_looked) {
         for (struct control_said *said = r->said; said != NULL; said = said->next) {
             control_events_post(r->worker->events, &said->event);
         }
-        r->next = r->effects;
-        r->stage = r->next == NULL ? 0 : r->next->stage;
+        control_turns_assign(r);
+        control_send_begin(r);
     }
-    run_step(r);
+    control_run_step(r);
+}
+
+/* --- slow runs -------------------------------------------------------------------------------- */
+
+static bool run_may_stay_behind(const struct control_run *r)
+{
+    size_t n = 0;
+
+    LIST_FOREACH(it, &r->key->behind)
+    {
+        n++;
+    }
+    return r->worker->controller->may_overlap && n < BEHIND_MAX && !run_asks(r);
+}
+
+static void run_become_slow(struct control_run *r)
+{
+    struct control_worker *w = r->worker;
+
+    r->is_slow = true;
+    w->n_slow_runs++;
+    if (run_may_stay_behind(r)) {
+        list_push_back(&r->key->behind, &r->behind_node);
+        w->control->n_behind++;
+        r->key->changed = true;
+        run_release_key(r);
+    } else {
+        w->control->n_slow++;
+        w->n_slow += !run_asks(r); /* A controller's own limit protects whom it asks. */
+    }
+}
+
+void control_runs_check(struct control *c, uint64_t now_ns)
+{
+    while (!list_empty(&c->timed)) {
+        struct control_run *r = list_entry(c->timed.next, struct control_run, timed_node);
+        size_t n_calls = r->n_calls;
+
+        if (r->check_ns > now_ns) {
+            break;
+        }
+        list_remove(&r->timed_node);
+        if (!r->is_slow) {
+            run_become_slow(r);
+        } else if (run_is_behind(r) && r->has_news) {
+            control_queue_late(r->key, r->failed);
+            r->failed = false;
+        }
+        r->has_news = false;
+        control_send_slow(r);
+        control_send(r);
+        if (r->n_calls != n_calls || n_calls == 0) {
+            control_run_step(r);
+        }
+    }
+    control_send_starved(c);
 }
