@@ -85,7 +85,7 @@ void kubelet_end_work(struct kubelet *k)
 
 void pod_hold(struct pod *p)
 {
-    kvs_assert(!p->removing);
+    kvs_assert(p->stage != POD_REMOVING);
     p->n_holds++;
 }
 

@@ -31,6 +31,7 @@
 #include "kube/node/kubelet/driver/node/machine.h"
 #include "kube/node/kubelet/driver/runtime/retries.h"
 #include "kube/node/kubelet/driver/options.h"
+#include "kube/node/kubelet/driver/pods/stage.h"
 #include "kube/node/kubelet/driver/runtime/support.h"
 #include "kube/object/pod/amounts.h"
 #include "kube/node/kubelet/admit.h"
@@ -91,10 +92,9 @@ struct pod {
     uint64_t acted_ms; /* when an effect was last answered; loop clock */
     uint64_t born_ms;  /* when it was created; loop clock */
     struct pod_timing timing;
-    bool listed; /* seen in the current list of pods */
-    bool known;  /* its state in the runtime has been read */
+    enum pod_stage stage; /* changed only by pod_stage_move */
+    bool listed;          /* seen in the current list of pods */
     bool reporting;
-    bool deleting_object;
     bool gone;               /* its object or manifest was deleted */
     struct static_pod *file; /* its manifest; NULL: it is from the API server */
     char *process;           /* state file of a supervised pod; else NULL */
@@ -110,17 +110,10 @@ struct pod {
     struct resize *resize;         /* NULL: it was never resized */
     struct prober *probers;        /* NULL: it has no probes */
     size_t n_probers;              /* one for each container that it had at creation */
-    bool removing;                 /* its sandbox is being removed; then it is freed */
-    bool released;                 /* its volumes, other than CSI's, have been removed */
     bool has_cgroup;               /* this process has set its cgroup limits */
     bool growing;                  /* volumes are being expanded; csi_grow.c */
     bool publishing;               /* volumes are being republished; csi_mount.c */
-    bool admitted;                 /* admission is over; admit.c */
-    bool assigned;                 /* it has its exclusive CPUs and its devices */
-    bool assigning;
-    bool asking_node;
-    bool node_was_asked; /* the Node was fetched to recheck its labels */
-    bool makes_room;     /* preempted for a critical pod */
+    bool makes_room;               /* preempted for a critical pod */
     bool checking_sandbox;
     bool keeps_sandbox; /* the sandbox runs, but the runtime cannot use it */
 };

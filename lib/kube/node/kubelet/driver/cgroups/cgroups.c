@@ -147,7 +147,7 @@ static int class_limits(struct kubelet *k, enum kubelet_qos class, struct kubele
         const struct pod *p = list_entry(it, struct pod, node);
         yyjson_mut_val *object = pod_object(p);
 
-        if (p->admitted && !p->released && p->process == NULL) {
+        if (p->stage >= POD_ADMITTED && p->stage < POD_RELEASED && p->process == NULL) {
             buf_append(&pods, (const void *)&object, sizeof(yyjson_mut_val *));
         }
     }
@@ -309,7 +309,7 @@ void cgroups_prepare(struct pod *p, cgroups_done_fn *done, void *ctx)
 
 void cgroups_adopt(struct pod *p)
 {
-    if (p->kubelet->settings.cgroups_per_qos && !p->has_cgroup && !p->released &&
+    if (p->kubelet->settings.cgroups_per_qos && !p->has_cgroup && p->stage < POD_RELEASED &&
         p->process == NULL) {
         cgroups_prepare(p, NULL, NULL);
     }

@@ -152,7 +152,8 @@ static void reconcile(struct loop_timer *t)
     {
         const struct pod *p = list_entry(it, struct pod, node);
 
-        for (size_t i = 0; p->known && p->process == NULL && i < p->worker->n_containers; i++) {
+        for (size_t i = 0; p->stage != POD_NEW && p->process == NULL && i < p->worker->n_containers;
+             i++) {
             const struct kubelet_container *c = &p->worker->containers[i];
 
             if (c->state == KUBELET_RUNNING && c->run.id != NULL) {

@@ -77,7 +77,7 @@ static bool has_own_image_disk(const struct kubelet *k)
 
 static bool is_active(const struct pod *p)
 {
-    return p->admitted && !p->gone && !p->worker->over && !p->worker->deleting &&
+    return p->stage >= POD_ADMITTED && !p->gone && !p->worker->over && !p->worker->deleting &&
            !kubelet_is_critical(pod_object(p));
 }
 

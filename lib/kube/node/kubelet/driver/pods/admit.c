@@ -5,7 +5,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/assert.h"
 #include "base/view.h"
 #include "kube/node/kubelet/driver/kubelet.h"
 #include "kube/node/kubelet/driver/cpus/cpus.h"
@@ -18,7 +17,7 @@ bool admit_has_begun(const struct pod *p)
 {
     yyjson_mut_val *status = kube_json_get(pod_object(p), "status");
 
-    return p->admitted || p->worker->sandbox_id != NULL ||
+    return p->stage >= POD_ADMITTED || p->worker->sandbox_id != NULL ||
            kube_json_get(status, "startTime") != NULL;
 }
 
@@ -75,8 +74,9 @@ static void node_asked(void *ctx, const struct kube_call *call)
 {
     struct pod *p = ctx;
 
-    kvs_assert(p->asking_node);
-    p->asking_node = false;
+    if (p->stage == POD_ASKING_NODE) {
+        pod_stage_move(&p->stage, POD_NODE_ASKED);
+    }
     if (kube_call_is_ok(call)) {
         node_see(p->kubelet, call->json);
     }
@@ -93,8 +93,7 @@ static void ask_node(struct pod *p)
     buf_init(&path);
     buf_init(&body);
     buf_printf(&path, "/api/v1/nodes/%s", p->kubelet->options.hostname);
-    p->node_was_asked = true;
-    p->asking_node = true;
+    pod_stage_move(&p->stage, POD_ASKING_NODE);
     pod_hold(p);
     api_send(p->kubelet, "GET", NULL, &path, &body, node_asked, p);
 }
@@ -142,7 +141,7 @@ static bool admit_act(struct pod *p, struct pod *const *pods, const struct kubel
         }
         return true;
     }
-    if (strcmp(v->reason, "NodeAffinity") == 0 && !p->node_was_asked && k->pods_loaded) {
+    if (strcmp(v->reason, "NodeAffinity") == 0 && p->stage == POD_KNOWN && k->pods_loaded) {
         ask_node(p);
         return false;
     }
@@ -185,7 +184,7 @@ static bool is_unsupported(const struct pod *p, struct arena *arena, struct kube
     return ret->reason != NULL;
 }
 
-static bool check_pod(struct pod *p)
+static void check_pod(struct pod *p)
 {
     struct kubelet *k = p->kubelet;
     struct kubelet_place place = {.name = k->options.hostname,
@@ -200,9 +199,6 @@ static bool check_pod(struct pod *p)
     struct pod **pods;
     struct arena arena;
 
-    if (p->asking_node) {
-        return false;
-    }
     arena_init(&arena, 0);
     pods = admitted_pods(p, &arena, &objects, &place.n_pods);
     place.pods = objects;
@@ -216,9 +212,10 @@ static bool check_pod(struct pod *p)
         verdict = (struct kubelet_verdict){.reason = "UnexpectedAdmissionError",
                                            .message = "the kubelet is out of memory"};
     }
-    p->admitted = admit_act(p, pods, &verdict);
+    if (admit_act(p, pods, &verdict)) {
+        pod_stage_move(&p->stage, POD_ADMITTED);
+    }
     arena_fini(&arena);
-    return p->admitted;
 }
 
 struct kubelet_verdict
@@ -238,7 +235,7 @@ admit_resize(const struct pod *p, yyjson_mut_val *wanted, struct arena *arena)
 
 enum tenure admit_tenure_of(const struct pod *p)
 {
-    bool may_run = !p->known;
+    bool may_run = p->stage == POD_NEW;
 
     if (is_active(p)) {
         return TENURE_HELD;
@@ -290,7 +287,9 @@ static void devices_allocated(void *ctx, int err, const char *why)
 {
     struct pod *p = ctx;
 
-    p->assigning = false;
+    if (p->stage == POD_ASSIGNING) {
+        pod_stage_move(&p->stage, POD_ADMITTED);
+    }
     loop_timer_start(&p->timer, 1);
     if (err != 0 && !p->kubelet->stopping && !p->worker->deleting && !p->worker->over) {
         assign_failed(p, err, why);
@@ -303,11 +302,8 @@ static bool assign(struct pod *p)
     struct kvs_error error = {0};
     int err;
 
-    if (p->assigning) {
-        return false;
-    }
     if (devices_are_missing(p)) {
-        p->assigning = true;
+        pod_stage_move(&p->stage, POD_ASSIGNING);
         pod_hold(p);
         devices_allocate(p, devices_allocated, p);
         return false;
@@ -327,19 +323,20 @@ static void adopt(struct pod *p)
     if (is_active(p) && cpus_assign(p, &error) != 0) {
         pod_event(p, KUBELET_WHOLE_POD, true, "NoExclusiveCPUs", error.msg);
     }
-    p->admitted = p->assigned = true;
+    pod_stage_move(&p->stage, POD_ACTIVE);
 }
 
 bool admit_pod(struct pod *p)
 {
-    if (p->worker->over || p->worker->deleting) {
-        p->admitted = p->assigned = true;
-    } else if (!p->admitted && admit_has_begun(p)) {
+    if (p->stage < POD_ACTIVE && (p->worker->over || p->worker->deleting)) {
+        pod_stage_move(&p->stage, POD_ACTIVE);
+    } else if (p->stage < POD_ADMITTED && admit_has_begun(p)) {
         adopt(p);
+    } else if (p->stage == POD_KNOWN || p->stage == POD_NODE_ASKED) {
+        check_pod(p);
     }
-    if (!p->admitted && !check_pod(p)) {
-        return false;
+    if (p->stage == POD_ADMITTED && (p->worker->over || assign(p))) {
+        pod_stage_move(&p->stage, POD_ACTIVE);
     }
-    p->assigned = p->assigned || p->worker->over || assign(p);
-    return p->assigned;
+    return p->stage >= POD_ACTIVE;
 }

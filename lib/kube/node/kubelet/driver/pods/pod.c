@@ -99,8 +99,8 @@ static void pod_reported(void *ctx, const struct kube_call *call)
     kvs_assert(p->reporting);
     p->reporting = false;
     pod_release(p);
-    if (!kube_call_is_ok(call) && call->code != 404) {
-        p->deleting_object = false;
+    if (p->stage == POD_DELETING && !kube_call_is_ok(call) && call->code != 404) {
+        pod_stage_move(&p->stage, POD_RELEASED);
     }
     if (call->status == 0 && call->code >= 400 && call->code != 404 && call->code != 409) {
         log_warn(p->kubelet->log, "the API server rejected a pod status",
@@ -141,7 +141,7 @@ static void pod_delete_object(struct pod *p)
                "{\"kind\":\"DeleteOptions\",\"apiVersion\":\"v1\",\"gracePeriodSeconds\":0,"
                "\"preconditions\":{\"uid\":\"%s\"}}",
                p->worker->uid);
-    p->deleting_object = true;
+    pod_stage_move(&p->stage, POD_DELETING);
     p->reporting = true;
     pod_hold(p);
     api_send(p->kubelet, "DELETE", NULL, &path, &body, pod_reported, p);
@@ -185,7 +185,7 @@ static void pod_removed(void *ctx, const struct cri_result *result)
 static void pod_remove(struct pod *p)
 {
     kvs_assert(kube_keymap_get(&p->kubelet->by_key, p->key) != p);
-    p->removing = true;
+    pod_stage_move(&p->stage, POD_REMOVING);
     loop_timer_stop(&p->refresh);
     if (p->worker->sandbox_id == NULL) {
         volumes_clean(p->kubelet, p->worker->uid);
@@ -218,12 +218,13 @@ static void pod_conclude(struct pod *p)
         return;
     }
     if (p->gone) {
-        if (stopped && p->n_holds == 0 && !p->removing) {
+        if (stopped && p->n_holds == 0) {
             pod_remove(p);
         }
     } else if (w->changed && !p->reporting) {
         pod_report(p);
-    } else if (stopped && kubelet_worker_is_reported(w) && !p->reporting && !p->deleting_object) {
+    } else if (stopped && kubelet_worker_is_reported(w) && !p->reporting &&
+               p->stage == POD_RELEASED) {
         pod_delete_object(p);
     }
 }
@@ -241,7 +242,8 @@ void pod_step(struct pod *p)
     int64_t now_ms = kubelet_now_ms(k);
     int64_t due_ms;
 
-    if (!p->known || !is_informed(p) || k->stopping || p->removing || !admit_pod(p)) {
+    if (p->stage == POD_NEW || !is_informed(p) || k->stopping || p->stage == POD_REMOVING ||
+        !admit_pod(p)) {
         return;
     }
     if (p->worker->deleting || p->worker->over) {
@@ -323,7 +325,8 @@ static void pod_refresh(struct loop_timer *t)
         p->refresh_wait.done = pod_refreshed;
         references_fetch(p, &p->refresh_wait);
     } else {
-        loop_timer_start(&p->refresh, p->known ? p->kubelet->settings.sync_ms : ADOPT_MS);
+        loop_timer_start(&p->refresh,
+                         p->stage != POD_NEW ? p->kubelet->settings.sync_ms : ADOPT_MS);
     }
 }
 

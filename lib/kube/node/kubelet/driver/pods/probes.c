@@ -133,7 +133,7 @@ static void prober_due(struct loop_timer *t)
     struct prober *p = container_of(t, struct prober, timer);
     struct kubelet_probe_try tried;
 
-    if (p->pod->kubelet->stopping || p->pod->removing) {
+    if (p->pod->kubelet->stopping || p->pod->stage == POD_REMOVING) {
         return; /* a new probe would outlive its pod */
     }
     while (kubelet_probes_take(&p->probes, kubelet_now_ms(p->pod->kubelet), &tried)) {

@@ -171,7 +171,7 @@ static void pin_volumes(const struct kubelet *k, struct buf *to)
     {
         const struct pod *p = list_entry(it, struct pod, node);
 
-        for (size_t i = 0; !p->released && i < p->worker->n_containers; i++) {
+        for (size_t i = 0; p->stage < POD_RELEASED && i < p->worker->n_containers; i++) {
             for (const char *at = p->worker->containers[i].volume_images; *at != '\0';
                  at += strlen(at) + 1) {
                 if (kubelet_image_name_fault(at + 1) == NULL) {

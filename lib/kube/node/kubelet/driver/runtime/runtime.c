@@ -33,7 +33,7 @@ static void look_end(struct kubelet *k, bool ok)
 /* False if the list may be older than the pod's last effect, or if the pod is about to be freed. */
 static bool is_settled(const struct pod *p)
 {
-    return p->acted_ms < p->kubelet->runtime.began_ms && !p->removing;
+    return p->acted_ms < p->kubelet->runtime.began_ms && p->stage != POD_REMOVING;
 }
 
 static bool may_try(struct kubelet *k, const char *id)
@@ -286,7 +286,8 @@ static void see_container(struct pod *p, const Cri__Container *c)
 static bool
 is_history(const struct pod *p, const Cri__Container *c, const Cri__ListContainersResponse *list)
 {
-    for (size_t i = 0; !p->known && p->worker->may_restart_all && i < list->n_containers; i++) {
+    for (size_t i = 0; p->stage == POD_NEW && p->worker->may_restart_all && i < list->n_containers;
+         i++) {
         const Cri__Container *other = list->containers[i];
 
         if (other->metadata->attempt > c->metadata->attempt &&
@@ -327,7 +328,7 @@ static void containers_listed(void *ctx, const struct cri_result *result)
     LIST_FOREACH_SAFE(it, after, &k->pods)
     {
         struct pod *p = list_entry(it, struct pod, node);
-        bool was_known = p->known;
+        bool was_known = p->stage != POD_NEW;
 
         if (p->process != NULL) {
             supervised_look(p);
@@ -335,9 +336,11 @@ static void containers_listed(void *ctx, const struct cri_result *result)
         if (is_settled(p)) {
             see_missing(p);
             /* The pod is stepped only after the statuses of its containers have been fetched. */
-            p->known = p->known || (p->born_ms <= k->runtime.began_ms && p->n_holds == 0);
+            if (!was_known && p->born_ms <= k->runtime.began_ms && p->n_holds == 0) {
+                pod_stage_move(&p->stage, POD_KNOWN);
+            }
         }
-        if (p->known && (!was_known || p->worker->changed)) {
+        if (p->stage != POD_NEW && (!was_known || p->worker->changed)) {
             pod_step(p);
         }
     }

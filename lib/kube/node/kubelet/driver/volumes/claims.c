@@ -290,7 +290,7 @@ static bool holds(const struct pod *p, struct kvs_view claim, struct arena *aren
         yyjson_mut_arr_iter_with(kube_json_get(kube_json_get(pod_object(p), "spec"), "volumes"));
     yyjson_mut_val *volume;
 
-    while (!p->released && (volume = yyjson_mut_arr_iter_next(&it)) != NULL) {
+    while (p->stage < POD_RELEASED && (volume = yyjson_mut_arr_iter_next(&it)) != NULL) {
         struct kvs_view name = {0};
         char path[PATH_BYTES] = "";
 

@@ -148,13 +148,13 @@ static bool release_own(struct kubelet *k, const char *uid)
 
 bool volumes_release(struct pod *p)
 {
-    if (!p->released && release_own(p->kubelet, p->worker->uid)) {
-        p->released = true;
+    if (p->stage < POD_RELEASED && release_own(p->kubelet, p->worker->uid)) {
+        pod_stage_move(&p->stage, POD_RELEASED);
         cgroups_clean(p->kubelet, p->worker->uid);
-    } else if (!p->released) {
+    } else if (p->stage < POD_RELEASED) {
         loop_timer_start(&p->timer, RETRY_MS);
     }
-    return p->released && csi_release(p->kubelet, p->worker->uid);
+    return p->stage >= POD_RELEASED && csi_release(p->kubelet, p->worker->uid);
 }
 
 /* --- other files ------------------------------------------------------------------------------ */

@@ -399,7 +399,7 @@ void volumes_refresh(struct pod *p)
     yyjson_mut_val *volume;
 
     yyjson_mut_arr_iter_init(kube_json_get(kube_json_get(pod_object(p), "spec"), "volumes"), &iter);
-    while (!p->released && (volume = yyjson_mut_arr_iter_next(&iter)) != NULL) {
+    while (p->stage < POD_RELEASED && (volume = yyjson_mut_arr_iter_next(&iter)) != NULL) {
         struct kvs_error why = {0};
         bool is_due = kubelet_has_payload(volume) ? volumes_is_used(p, volume)
                                                   : claims_is(volume) && !is_set_up(p, volume);
