@@ -102,6 +102,7 @@ const struct field kubelet_fields[] = {
     {"imageMaximumGCAge", USED, TEXT, SHOWN(STRING, image_max_age)},
     {"mergeDefaultEvictionSettings", GUARD, BOOL, SHOWN(BOOL, merge_eviction)},
     {"enableSystemLogQuery", GUARD, BOOL, SHOWN(BOOL, log_query)},
+    {"runtimeRequestTimeout", USED, TEXT, SHOWN(DURATION, runtime_request_ms)},
     /* Supported, but not in /configz. */
     {"containerLogMonitorInterval", USED, TEXT, AT(DURATION, log_check_ms)},
     {"eventBurst", USED, INT, AT(COUNT, event_burst)},
@@ -158,7 +159,6 @@ const struct field kubelet_fields[] = {
     {"reservedMemory", REFUSED, LIST, .values = ""},
 
     {"runOnce", REFUSED, BOOL, .values = "false"},
-    {"runtimeRequestTimeout", IGNORED, TEXT, .values = "\"2m\" \"2m0s\""},
     {"serializeImagePulls", IGNORED, BOOL, .values = "false"},
     {"showHiddenMetricsForVersion", IGNORED, TEXT, .values = ""},
     {"shutdownGracePeriodByPodPriority", REFUSED, LIST, .values = ""},

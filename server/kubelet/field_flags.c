@@ -35,6 +35,7 @@ static const struct flag fields[N_FIELD_FLAGS] = {
     {NULL, "oom-score-adj", FLAG_I64, NULL, "", "oomScoreAdj"},
     {NULL, "pod-max-pids", FLAG_I64, NULL, "-1", "podPidsLimit"},
     {NULL, "reserved-cpus", FLAG_STRING, NULL, "", "reservedSystemCPUs"},
+    {NULL, "runtime-request-timeout", FLAG_STRING, NULL, "2m", "runtimeRequestTimeout"},
     {NULL, "sync-frequency", FLAG_STRING, NULL, "1m", "syncFrequency"},
     {NULL, "tls-cipher-suites", FLAG_CSV, NULL, "", "tlsCipherSuites"},
     {NULL, "tls-min-version", FLAG_STRING, NULL, "VersionTLS12", "tlsMinVersion"},

@@ -49,7 +49,6 @@ static const struct flag ignored[] = {
     {NULL, "minimum-container-ttl-duration", FLAG_NO_EFFECT, NULL, "",
      "the kubelet decides when to remove containers that have ended"},
     {NULL, "pod-cidr", FLAG_NO_EFFECT, NULL, "", "the range is taken from the Node"},
-    {NULL, "runtime-request-timeout", FLAG_NO_EFFECT, NULL, "2m0s", "always 2m"},
     {NULL, "serialize-image-pulls", FLAG_NO_EFFECT_BOOL, NULL, "false",
      "images are pulled in parallel"},
     {NULL, "streaming-connection-idle-timeout", FLAG_NO_EFFECT, NULL, "",

@@ -31,6 +31,7 @@ FIELDS = (
     ("--node-status-max-images=3", "nodeStatusMaxImages", 1, 3),
     ("--node-status-update-frequency=12s", "nodeStatusUpdateFrequency", "1s", "12s"),
     ("--pod-max-pids=77", "podPidsLimit", 1, 77),
+    ("--runtime-request-timeout=14s", "runtimeRequestTimeout", "1s", "14s"),
     ("--sync-frequency=13s", "syncFrequency", "1s", "13s"))
 
 

@@ -160,7 +160,8 @@ static void read_settings(const char *json, struct kubelet_settings *s)
     "'preloadedImagesVerificationAllowlist':['a:1/*','b:2/"                                        \
     "c'],'userNamespaces':{'idsPerPod':131072},"                                                   \
     "'crashLoopBackOff':{'maxContainerRestartPeriod':'15s'},'imageMaximumGCAge':'2160h',"          \
-    "'mergeDefaultEvictionSettings':true,'enableSystemLogQuery':false"
+    "'mergeDefaultEvictionSettings':true,'enableSystemLogQuery':false,"                            \
+    "'runtimeRequestTimeout':'16s'"
 
 static void configz_shows_the_file(void **state)
 {

@@ -64,6 +64,12 @@ void api_send(struct kubelet *k,
 
 #define API_MERGE "application/strategic-merge-patch+json"
 
+/* --- failures.c ------------------------------------------------------------------------------- */
+
+/* Counts a failure by `reason`, a constant, and logs it. Lines about the same subject become rarer,
+ * down to one a minute. Warning events, api_send and runtime_call count their own failures. */
+void failure_note(struct kubelet *k, const char *reason, const char *subject, const char *why);
+
 /* --- pod.c: one pod --------------------------------------------------------------------------- */
 
 /* A caller of references_fetch. */
@@ -377,6 +383,14 @@ void runtime_close(struct kubelet *k);
 /* Polls as soon as possible, without waiting for the interval. */
 void runtime_look(struct kubelet *k);
 
+/* --- calls.c: calls to the runtime ------------------------------------------------------------ */
+
+/* cri_call with the method's timeout. A failure is logged. `done` may be NULL. */
+void runtime_call(
+    struct kubelet *k, enum cri_method method, void *request, cri_done_fn *done, void *ctx);
+/* True while such a call about a sandbox or container, or about "", has not been answered. */
+bool runtime_is_pending(const struct kubelet *k, enum cri_method method, const char *id);
+
 /* --- registries.c ----------------------------------------------------------------------------- */
 
 /* The node's credentials by registry, from the first config.json or .dockercfg that is found; in
@@ -493,6 +507,7 @@ struct identity_state {
 
 struct runtime_state {
     struct support support;
+    struct list calls; /* calls.c */
     struct loop_timer timer;
     bool driver_known; /* the runtime has been asked for its cgroup driver */
     bool looking;
@@ -557,6 +572,7 @@ struct measures_state {
     struct metrics_family relists;
     struct metrics_family intervals;
     struct metrics_family evictions;
+    struct metrics_family failures;
     uint64_t relist_ns; /* start of the last poll; 0: none yet */
     uint64_t userns_starts;
     uint64_t userns_errors;
@@ -592,6 +608,7 @@ struct kubelet {
     struct devices *devices;
     struct dra *dra;
     struct measures_state measures;
+    struct retries logged_failures;
     struct kube_keymap by_key;
     struct list pods; /* including those that are gone */
     struct kube_reflect *pod_watch;

@@ -45,6 +45,7 @@ struct kubelet_settings {
     bool enforce_allocatable; /* the cgroup of all pods excludes the reservations */
     const char *static_pods;  /* directory; NULL: none */
     const char *runtime_endpoint;
+    uint32_t runtime_request_ms;
     const char *volume_plugin_dir; /* NULL or empty: KUBELET_VOLUME_PLUGIN_DIR */
     unsigned max_pods;
     uint32_t lease_s;

@@ -10,8 +10,6 @@
 #include "kube/node/kubelet/driver/cpus/cpus_int.h"
 #include "kube/node/kubelet/reserve.h"
 
-enum { CALL_MS = 10 * 1000 };
-
 const struct kubelet_cpus *cpus_exclusive(const struct pod *p, const char *container)
 {
     return p->kubelet->cpus != NULL ? cpus_find(p->kubelet->cpus, p->worker->uid, container) : NULL;
@@ -125,10 +123,10 @@ static void update_container(struct cpus *m, const struct pod *p, const struct k
 
         *u = (struct update){m->kubelet, hash};
         m->n_updating++;
-        cri_call(
-            m->kubelet->cri, CRI_UPDATE,
+        runtime_call(
+            m->kubelet, CRI_UPDATE,
             &(Cri__UpdateContainerResourcesRequest){.container_id = c->run.id, .linux = &resources},
-            CALL_MS, update_done, u);
+            update_done, u);
     }
     buf_fini(&cpuset);
 }

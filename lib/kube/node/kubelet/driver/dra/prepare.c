@@ -9,8 +9,6 @@
 #include "kube/object/meta/object_meta.h"
 #include "kube/object/pod/resource_claims.h"
 
-enum { STATUS_MS = 10 * 1000 };
-
 struct job {
     struct pod *pod;
     struct dra *dra;
@@ -80,8 +78,8 @@ static void check_runtime(struct job *j)
 
         for (size_t i = 0; is_own(j, u) && i < u->prepared->n_devices; i++) {
             if (u->prepared->devices[i]->n_cdi_device_ids > 0) {
-                cri_call(j->pod->kubelet->cri, CRI_STATUS, &(Cri__StatusRequest){.verbose = true},
-                         STATUS_MS, runtime_known, j);
+                runtime_call(j->pod->kubelet, CRI_STATUS, &(Cri__StatusRequest){.verbose = true},
+                             runtime_known, j);
                 return;
             }
         }

@@ -15,8 +15,6 @@
 #include "base/attr.h"
 #include "kube/node/kubelet/driver/logs/log_files.h"
 
-enum { CALL_MS = 10 * 1000 };
-
 void rotation_path(const struct pod *p,
                    const char *container,
                    unsigned attempt,
@@ -95,13 +93,7 @@ static void rotate(struct kubelet *k, const char *path, const char *id)
         kvs_free(t);
         return;
     }
-    cri_call(k->cri, CRI_REOPEN_LOG, CRI_CONTAINER(id), CALL_MS, log_reopened, t);
-}
-
-static void log_begun(void *ctx, const struct cri_result *result)
-{
-    (void)ctx;
-    (void)result; /* the next check retries */
+    runtime_call(k, CRI_REOPEN_LOG, CRI_CONTAINER(id), log_reopened, t);
 }
 
 static void look_at(struct pod *p, const struct kubelet_container *c)
@@ -110,13 +102,14 @@ static void look_at(struct pod *p, const struct kubelet_container *c)
     char path[PATH_BYTES];
     struct stat st;
 
-    if (c->state != KUBELET_RUNNING || c->run.id == NULL) {
+    if (c->state != KUBELET_RUNNING || c->run.id == NULL ||
+        runtime_is_pending(k, CRI_REOPEN_LOG, c->run.id)) {
         return;
     }
     rotation_path(p, c->name, c->restarts, path);
     if (stat(path, &st) != 0) {
         /* The log is missing if a kubelet exited between the two steps of a rotation. */
-        cri_call(k->cri, CRI_REOPEN_LOG, CRI_CONTAINER(c->run.id), CALL_MS, log_begun, k);
+        runtime_call(k, CRI_REOPEN_LOG, CRI_CONTAINER(c->run.id), NULL, NULL);
     } else if (st.st_size >= k->settings.log_bytes) {
         rotate(k, path, c->run.id);
     }

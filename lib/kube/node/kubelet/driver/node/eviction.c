@@ -15,13 +15,7 @@
 #include "kube/node/kubelet/driver/volumes/folder.h"
 #include "kube/node/kubelet/driver/server/measures.h"
 
-enum {
-    LOOK_EVERY_MS = 10 * 1000,
-    GONE_MS = 1000,
-    GONE_WAIT_MS = 30 * 1000,
-    CALL_MS = 10 * 1000,
-    AT_ONCE_S = 1
-};
+enum { LOOK_EVERY_MS = 10 * 1000, GONE_MS = 1000, GONE_WAIT_MS = 30 * 1000, AT_ONCE_S = 1 };
 
 static void look_again(struct kubelet *k, uint64_t after_ms)
 {
@@ -325,7 +319,7 @@ static void eviction_due(struct loop_timer *t)
     struct kubelet *k = container_of(t, struct kubelet, eviction.timer);
 
     if (k->eviction.image_path[0] == '\0') {
-        cri_call(k->cri, CRI_IMAGE_FS, NULL, CALL_MS, image_disk_known, k);
+        runtime_call(k, CRI_IMAGE_FS, NULL, image_disk_known, k);
     } else {
         look(k);
     }

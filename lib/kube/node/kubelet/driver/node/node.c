@@ -17,9 +17,10 @@
 #include "kube/object/text/timestamp.h"
 #include "kube/node/kubelet/driver/kubelet.h"
 #include "kube/node/kubelet/driver/devices/devices.h"
+#include "kube/node/kubelet/driver/server/measures.h"
 #include "kube/node/kubelet/pod_features.h"
 
-enum { RETRY_MS = 1000, FIRST_LOOKS_MS = 100, CALL_MS = 10 * 1000, RENEWALS = 4 };
+enum { RETRY_MS = 1000, FIRST_LOOKS_MS = 100, RENEWALS = 4 };
 
 /* --- events ----------------------------------------------------------------------------------- */
 
@@ -32,6 +33,9 @@ void node_event(struct kubelet *k, bool warning, const char *reason, const char 
     if (message == NULL) {
         (void)snprintf(text, sizeof text, "Node %s status is now: %s", k->options.hostname, reason);
         message = text;
+    }
+    if (warning) {
+        measures_failed(k, reason);
     }
     control_events_post(
         k->events,
@@ -535,7 +539,7 @@ static void node_images_known(void *ctx, const struct cri_result *result)
         }
         buf_append_str(to, "]");
     }
-    cri_call(k->cri, CRI_STATUS, NULL, CALL_MS, node_status_known, k);
+    runtime_call(k, CRI_STATUS, NULL, node_status_known, k);
 }
 
 static void node_version_known(void *ctx, const struct cri_result *result)
@@ -552,15 +556,14 @@ static void node_version_known(void *ctx, const struct cri_result *result)
         (void)snprintf(k->node.runtime_version, sizeof k->node.runtime_version, "%s",
                        cri_text(version->runtime_version));
     }
-    cri_call(k->cri, CRI_LIST_IMAGES, NULL, CALL_MS, node_images_known, k);
+    runtime_call(k, CRI_LIST_IMAGES, NULL, node_images_known, k);
 }
 
 static void node_look(struct loop_timer *t)
 {
     struct kubelet *k = container_of(t, struct kubelet, node.report_timer);
 
-    cri_call(k->cri, CRI_VERSION, &(Cri__VersionRequest){.version = "0.1.0"}, CALL_MS,
-             node_version_known, k);
+    runtime_call(k, CRI_VERSION, &(Cri__VersionRequest){.version = "0.1.0"}, node_version_known, k);
 }
 
 /* --- the lease -------------------------------------------------------------------------------- */

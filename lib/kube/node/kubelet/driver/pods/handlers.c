@@ -13,7 +13,7 @@
 #include "kube/node/kubelet/driver/pods/handlers_int.h"
 #include "loop/stream.h"
 
-enum { SERVING = 1, EXEC_SLACK_MS = 2000 };
+enum { SERVING = 1 };
 
 yyjson_mut_val *handler_action(const struct handler *t, const char *kind)
 {
@@ -203,8 +203,7 @@ static int try_exec(struct handler *t)
     if (err == 0) {
         request.cmd = words;
         request.n_cmd = n;
-        cri_call(t->pod->kubelet->cri, CRI_EXEC_SYNC, &request,
-                 (unsigned)t->timeout_ms + EXEC_SLACK_MS, exec_done, t);
+        runtime_call(t->pod->kubelet, CRI_EXEC_SYNC, &request, exec_done, t);
     }
     arena_fini(&arena);
     return err;

@@ -63,6 +63,9 @@ void pod_event(struct pod *p, int container, bool warning, const char *reason, c
     }
     event.about.api_version = view_str("v1");
     event.about.kind = view_str("Pod");
+    if (warning) {
+        measures_failed(p->kubelet, reason);
+    }
     control_events_post(p->kubelet->events, &event);
     buf_fini(&text);
 }
@@ -192,8 +195,8 @@ static void pod_remove(struct pod *p)
         pod_free(p);
         return;
     }
-    cri_call(p->kubelet->cri, CRI_REMOVE_SANDBOX, CRI_SANDBOX(p->worker->sandbox_id), 0,
-             pod_removed, p);
+    runtime_call(p->kubelet, CRI_REMOVE_SANDBOX, CRI_SANDBOX(p->worker->sandbox_id), pod_removed,
+                 p);
 }
 
 /* --- steps ------------------------------------------------------------------------------------ */

@@ -8,7 +8,7 @@
 #include "kube/node/kubelet/driver/runtime/cri_config.h"
 #include "kube/object/meta/object_meta.h"
 
-enum { CALL_MS = 2 * 60 * 1000, FAILURE_RETRY_MS = 3000 };
+enum { FAILURE_RETRY_MS = 3000 };
 
 static size_t n_containers(const struct resize *r)
 {
@@ -134,10 +134,10 @@ static void update_container(struct resize *r, size_t at)
     } else if (has_room(r, c, resources.memory_limit_in_bytes)) {
         r->updating = at;
         call_begin(r);
-        cri_call(
-            r->pod->kubelet->cri, CRI_UPDATE,
+        runtime_call(
+            r->pod->kubelet, CRI_UPDATE,
             &(Cri__UpdateContainerResourcesRequest){.container_id = c->run.id, .linux = &resources},
-            CALL_MS, container_updated, r);
+            container_updated, r);
     }
     arena_fini(&arena);
 }

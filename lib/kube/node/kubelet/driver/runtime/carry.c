@@ -22,9 +22,6 @@
 #include "kube/node/kubelet/driver/volumes/local_device.h"
 
 enum {
-    CALL_MS = 2 * 60 * 1000,
-    SANDBOX_MS = 4 * 60 * 1000,
-    LOOK_MS = 10 * 1000,
     HOOK_MS = 10 * 60 * 1000,
     COMMAND_MS = 7 * 24 * 3600 * 1000,
     CALL_TEXT_MAX = 1024,
@@ -175,8 +172,8 @@ static void sandbox_runs(void *ctx, const struct cri_result *result)
 
         kvs_free(w->id); /* the previous sandbox */
         w->id = kvs_strdup(made->pod_sandbox_id);
-        cri_call(kubelet_of(w)->cri, CRI_SANDBOX_STATUS,
-                 CRI_SANDBOX_QUERY(made->pod_sandbox_id, false), LOOK_MS, sandbox_known, w);
+        runtime_call(kubelet_of(w), CRI_SANDBOX_STATUS,
+                     CRI_SANDBOX_QUERY(made->pod_sandbox_id, false), sandbox_known, w);
     }
 }
 
@@ -192,7 +189,7 @@ static void work_run_sandbox(struct work *w)
         err = config_sandbox(w->pod, w->attempt, &arena, &request.config, &w->error);
     }
     if (err == 0) {
-        cri_call(kubelet_of(w)->cri, CRI_RUN_SANDBOX, &request, SANDBOX_MS, sandbox_runs, w);
+        runtime_call(kubelet_of(w), CRI_RUN_SANDBOX, &request, sandbox_runs, w);
     } else {
         work_settle(w, err, NULL);
     }
@@ -208,7 +205,7 @@ static void work_stop_sandbox(struct work *w)
     if (w->id == NULL) {
         work_settle(w, 0, NULL); /* the runtime has lost it */
     } else {
-        cri_call(kubelet_of(w)->cri, how, CRI_SANDBOX(w->id), CALL_MS, work_done, w);
+        runtime_call(kubelet_of(w), how, CRI_SANDBOX(w->id), work_done, w);
     }
 }
 
@@ -216,7 +213,7 @@ static void work_stop_sandbox(struct work *w)
 
 static void work_ask_image(struct work *w, cri_done_fn *done)
 {
-    cri_call(kubelet_of(w)->cri, CRI_IMAGE_STATUS, CRI_IMAGE(w->image), LOOK_MS, done, w);
+    runtime_call(kubelet_of(w), CRI_IMAGE_STATUS, CRI_IMAGE(w->image), done, w);
 }
 
 static void image_known(void *ctx, const struct cri_result *result)
@@ -299,7 +296,7 @@ static bool work_pull_image(struct work *w)
         err = pulls_try(&w->pull, c, &w->error);
     }
     if (err == 0) {
-        cri_call(kubelet_of(w)->cri, CRI_PULL, &request, 0, image_pulled, w);
+        runtime_call(kubelet_of(w), CRI_PULL, &request, image_pulled, w);
     } else {
         work_settle(w, err, NULL);
     }
@@ -381,7 +378,7 @@ static void container_image_known(void *ctx, const struct cri_result *result)
                            ((const Cri__ImageStatusResponse *)result->answer)->image, &arena,
                            &request, &w->error);
     if (err == 0) {
-        cri_call(kubelet_of(w)->cri, CRI_CREATE, &request, CALL_MS, container_made, w);
+        runtime_call(kubelet_of(w), CRI_CREATE, &request, container_made, w);
     } else {
         work_settle(w, err, "CreateContainerConfigError");
     }
@@ -506,8 +503,7 @@ static void container_known(void *ctx, const struct cri_result *result)
 
 static void work_inspect(struct work *w)
 {
-    cri_call(kubelet_of(w)->cri, CRI_CONTAINER_STATUS, CRI_CONTAINER(w->id), LOOK_MS,
-             container_known, w);
+    runtime_call(kubelet_of(w), CRI_CONTAINER_STATUS, CRI_CONTAINER(w->id), container_known, w);
 }
 
 static void container_changed(void *ctx, const struct cri_result *result)
@@ -575,8 +571,7 @@ static void container_begun(void *ctx, const struct cri_result *result)
     }
     work_read_error(w, result, text);
     w->why = kvs_strdup(text);
-    cri_call(kubelet_of(w)->cri, CRI_CONTAINER_STATUS, CRI_CONTAINER(w->id), LOOK_MS,
-             container_checked, w);
+    runtime_call(kubelet_of(w), CRI_CONTAINER_STATUS, CRI_CONTAINER(w->id), container_checked, w);
 }
 
 static void container_removed(void *ctx, const struct cri_result *result)
@@ -590,8 +585,7 @@ static void container_removed(void *ctx, const struct cri_result *result)
 
 static void work_stop_container(struct work *w)
 {
-    cri_call(kubelet_of(w)->cri, CRI_STOP, CRI_STOP_IN(w->id, w->grace_s),
-             CALL_MS + (unsigned)w->grace_s * 1000, container_changed, w);
+    runtime_call(kubelet_of(w), CRI_STOP, CRI_STOP_IN(w->id, w->grace_s), container_changed, w);
 }
 
 static void pre_stop_done(void *ctx, enum kubelet_probe_answer answer, const char *output)
@@ -613,8 +607,7 @@ static void container_halted(void *ctx, const struct cri_result *result)
     struct work *w = ctx;
 
     (void)result;
-    cri_call(kubelet_of(w)->cri, CRI_CONTAINER_STATUS, CRI_CONTAINER(w->id), LOOK_MS,
-             container_inspected, w);
+    runtime_call(kubelet_of(w), CRI_CONTAINER_STATUS, CRI_CONTAINER(w->id), container_inspected, w);
 }
 
 static void container_inspected(void *ctx, const struct cri_result *result)
@@ -626,8 +619,8 @@ static void container_inspected(void *ctx, const struct cri_result *result)
     if (status != NULL && status->status->state == CRI_UNKNOWN && w->what != KUBELET_STOP) {
         /* It may still be running, and no second instance may start next to it. */
         w->what = KUBELET_STOP;
-        cri_call(kubelet_of(w)->cri, CRI_STOP, CRI_STOP_IN(w->id, p->worker->grace_s),
-                 CALL_MS + (unsigned)p->worker->grace_s * 1000, container_halted, w);
+        runtime_call(kubelet_of(w), CRI_STOP, CRI_STOP_IN(w->id, p->worker->grace_s),
+                     container_halted, w);
         return;
     }
     pod_release(p);
@@ -641,8 +634,12 @@ static void container_inspected(void *ctx, const struct cri_result *result)
 
 void carry_inspect(struct pod *p, int container, const char *id)
 {
-    struct work *w = kvs_calloc(1, sizeof *w);
+    struct work *w;
 
+    if (runtime_is_pending(p->kubelet, CRI_CONTAINER_STATUS, id)) {
+        return;
+    }
+    w = kvs_calloc(1, sizeof *w);
     kvs_assert(w != NULL);
     w->pod = p;
     w->what = KUBELET_DO_COUNT;
@@ -650,8 +647,7 @@ void carry_inspect(struct pod *p, int container, const char *id)
     w->id = kvs_strdup(id);
     kvs_assert(w->id != NULL);
     pod_hold(p);
-    cri_call(p->kubelet->cri, CRI_CONTAINER_STATUS, CRI_CONTAINER(id), LOOK_MS, container_inspected,
-             w);
+    runtime_call(p->kubelet, CRI_CONTAINER_STATUS, CRI_CONTAINER(id), container_inspected, w);
 }
 
 /* --- volumes ---------------------------------------------------------------------------------- */
@@ -804,10 +800,9 @@ static void work_begin(struct work *w)
     } else if (w->what == KUBELET_LOOK_IMAGE) {
         work_ask_image(w, image_known);
     } else if (w->what == KUBELET_START) {
-        cri_call(kubelet_of(w)->cri, CRI_START, CRI_CONTAINER(w->id), CALL_MS, container_begun, w);
+        runtime_call(kubelet_of(w), CRI_START, CRI_CONTAINER(w->id), container_begun, w);
     } else if (w->what == KUBELET_REMOVE) {
-        cri_call(kubelet_of(w)->cri, CRI_REMOVE, CRI_CONTAINER(w->id), CALL_MS, container_removed,
-                 w);
+        runtime_call(kubelet_of(w), CRI_REMOVE, CRI_CONTAINER(w->id), container_removed, w);
     } else if (w->what == KUBELET_POST_START) {
         work_post_start(w);
     } else if (w->what == KUBELET_PRE_STOP) {

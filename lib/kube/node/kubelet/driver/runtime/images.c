@@ -14,7 +14,7 @@
 #include "kube/node/kubelet/image_name.h"
 #include "kube/node/kubelet/driver/runtime/pulls.h"
 
-enum { LOOK_EVERY_MS = 5 * 60 * 1000, SOON_MS = 10 * 1000, CALL_MS = 2 * 60 * 1000 };
+enum { LOOK_EVERY_MS = 5 * 60 * 1000, SOON_MS = 10 * 1000 };
 enum { PINNED_BYTES_MAX = 1 << 20 };
 
 /* Ends a pass. If images_reclaim was called meanwhile, the next pass starts at once. */
@@ -76,7 +76,7 @@ static void remove_next(struct kubelet *k)
         s->removing = kubelet_images_unused(&s->known, s->now_ms - max_age_ms);
     }
     if (s->removing != NULL) {
-        cri_call(k->cri, CRI_REMOVE_IMAGE, CRI_IMAGE(s->removing->id), CALL_MS, image_removed, k);
+        runtime_call(k, CRI_REMOVE_IMAGE, CRI_IMAGE(s->removing->id), image_removed, k);
         return;
     }
     if (s->freed_bytes < s->excess_bytes && !s->all) {
@@ -100,6 +100,8 @@ static void file_system_known(void *ctx, const struct cri_result *result)
 
     if (fs == NULL || fs->n_image_filesystems == 0 || k->stopping ||
         statvfs(fs->image_filesystems[0]->fs_id->mountpoint, &st) != 0) {
+        failure_note(k, "ImageGCFailed", "images",
+                     "cannot measure the runtime's image file system");
         look_again(k, SOON_MS);
         return;
     }
@@ -219,13 +221,7 @@ static void images_listed(void *ctx, const struct cri_result *result)
     }
     kubelet_images_end(&k->images.known);
     pulls_sweep(k, list, k->images.now_ms);
-    cri_call(k->cri, CRI_IMAGE_FS, NULL, CALL_MS, file_system_known, k);
-}
-
-static void container_removed(void *ctx, const struct cri_result *result)
-{
-    (void)ctx; /* the next pass retries */
-    (void)result;
+    runtime_call(k, CRI_IMAGE_FS, NULL, file_system_known, k);
 }
 
 /* Under disk pressure, removes a container of a terminated pod. Its log is lost. */
@@ -241,7 +237,7 @@ static bool remove_container(struct kubelet *k, const Cri__Container *c)
     }
     rotation_remove(p, cri_pairs_get(CRI_PAIRS(c, labels), CRI_CONTAINER_NAME),
                     c->metadata->attempt);
-    cri_call(k->cri, CRI_REMOVE, CRI_CONTAINER(c->id), CALL_MS, container_removed, k);
+    runtime_call(k, CRI_REMOVE, CRI_CONTAINER(c->id), NULL, NULL);
     return true;
 }
 
@@ -278,7 +274,7 @@ static void containers_listed(void *ctx, const struct cri_result *result)
         look_again(k, SOON_MS);
         return;
     }
-    cri_call(k->cri, CRI_LIST_IMAGES, NULL, CALL_MS, images_listed, k);
+    runtime_call(k, CRI_LIST_IMAGES, NULL, images_listed, k);
 }
 
 static void look(struct loop_timer *t)
@@ -288,7 +284,7 @@ static void look(struct loop_timer *t)
     kvs_assert(!k->images.busy);
     k->images.busy = true;
     k->images.all = k->images.reclaimed != NULL;
-    cri_call(k->cri, CRI_LIST_CONTAINERS, NULL, CALL_MS, containers_listed, k);
+    runtime_call(k, CRI_LIST_CONTAINERS, NULL, containers_listed, k);
 }
 
 void images_reclaim(struct kubelet *k, void (*done)(struct kubelet *k))

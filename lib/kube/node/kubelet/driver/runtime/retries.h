@@ -1,5 +1,6 @@
 /* Back-off for runtime calls that no worker orders: the removal of unused sandboxes and
- * containers. Each poll of the runtime finds them again until a call has succeeded. */
+ * containers. Each poll of the runtime finds them again until a call has succeeded. Log lines
+ * about repeated failures use it too. */
 #ifndef KUBELET_RETRIES_H
 #define KUBELET_RETRIES_H
 

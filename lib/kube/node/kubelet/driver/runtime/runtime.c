@@ -8,7 +8,7 @@
 #include "kube/node/kubelet/driver/logs/log_files.h"
 #include "kube/node/kubelet/driver/server/measures.h"
 
-enum { LOOK_EVERY_MS = 1000, CALL_MS = 10 * 1000, REMOVE_MS = 120 * 1000, SWEEP_MS = 60 * 1000 };
+enum { LOOK_EVERY_MS = 1000, SWEEP_MS = 60 * 1000 };
 
 static void look_end(struct kubelet *k, bool ok)
 {
@@ -73,8 +73,8 @@ static void remove_sandbox(struct kubelet *k, const Cri__PodSandbox *s)
         log_info(k->log, "stopping a sandbox that belongs to no pod",
                  LOG_STR("name", s->metadata->name), LOG_STR("id", s->id));
     }
-    cri_call(k->cri, runs ? CRI_STOP_SANDBOX : CRI_REMOVE_SANDBOX, CRI_SANDBOX(s->id), REMOVE_MS,
-             leftover_removed, k);
+    runtime_call(k, runs ? CRI_STOP_SANDBOX : CRI_REMOVE_SANDBOX, CRI_SANDBOX(s->id),
+                 leftover_removed, k);
 }
 
 static bool needs_address(const struct pod *p)
@@ -164,8 +164,8 @@ static bool check_sandbox(struct pod *p, const Cri__PodSandbox *s)
     if (!p->checking_sandbox) {
         p->checking_sandbox = true;
         pod_hold(p);
-        cri_call(p->kubelet->cri, CRI_SANDBOX_STATUS, CRI_SANDBOX_QUERY(s->id, true), CALL_MS,
-                 sandbox_checked, p);
+        runtime_call(p->kubelet, CRI_SANDBOX_STATUS, CRI_SANDBOX_QUERY(s->id, true),
+                     sandbox_checked, p);
     }
     return true;
 }
@@ -193,20 +193,12 @@ static void see_sandboxes(struct pod *p, const Cri__ListPodSandboxResponse *list
     kubelet_worker_see_sandbox(p->worker, newest != NULL ? newest->id : NULL, NULL,
                                newest != NULL ? newest->metadata->attempt : 0, ready,
                                kubelet_now_ms(k));
-    if (ready && needs_address(p)) {
-        cri_call(k->cri, CRI_SANDBOX_STATUS, CRI_SANDBOX_QUERY(newest->id, false), CALL_MS,
-                 sandbox_known, k);
+    if (ready && needs_address(p) && !runtime_is_pending(k, CRI_SANDBOX_STATUS, newest->id)) {
+        runtime_call(k, CRI_SANDBOX_STATUS, CRI_SANDBOX_QUERY(newest->id, false), sandbox_known, k);
     }
 }
 
 /* --- containers ------------------------------------------------------------------------------- */
-
-/* After a failure, a later poll retries. */
-static void container_removed(void *ctx, const struct cri_result *result)
-{
-    (void)ctx;
-    (void)result;
-}
 
 static int index_of(const struct pod *p, const char *name)
 {
@@ -238,8 +230,7 @@ static void stop_replaced(struct pod *p, const Cri__Container *c)
         k->runtime.removing = true;
         log_warn(k->log, "stopping a container that has been replaced",
                  LOG_STR("pod", p->worker->name), LOG_STR("id", c->id));
-        cri_call(k->cri, CRI_STOP, CRI_STOP_IN(c->id, grace_s),
-                 REMOVE_MS + (unsigned)grace_s * 1000, leftover_removed, k);
+        runtime_call(k, CRI_STOP, CRI_STOP_IN(c->id, grace_s), leftover_removed, k);
     }
 }
 
@@ -254,7 +245,7 @@ static void see_earlier(struct pod *p, int at, const Cri__Container *c)
         stop_replaced(p, c);
     } else if (!is_last && may_try(k, c->id)) {
         rotation_remove(p, known->name, c->metadata->attempt);
-        cri_call(k->cri, CRI_REMOVE, CRI_CONTAINER(c->id), CALL_MS, container_removed, k);
+        runtime_call(k, CRI_REMOVE, CRI_CONTAINER(c->id), NULL, NULL);
     } else if (is_last && c->state == CRI_EXITED && !known->has_last) {
         carry_inspect(p, at, c->id);
     }
@@ -392,7 +383,7 @@ static void sandboxes_listed(void *ctx, const struct cri_result *result)
             see_sandboxes(p, list);
         }
     }
-    cri_call(k->cri, CRI_LIST_CONTAINERS, NULL, CALL_MS, containers_listed, k);
+    runtime_call(k, CRI_LIST_CONTAINERS, NULL, containers_listed, k);
 }
 
 /* --- the periodic poll ------------------------------------------------------------------------ */
@@ -406,7 +397,7 @@ static void support_known(void *ctx, const struct cri_result *result)
         return;
     }
     support_read(&k->runtime.support, result->answer);
-    cri_call(k->cri, CRI_LIST_SANDBOXES, NULL, CALL_MS, sandboxes_listed, k);
+    runtime_call(k, CRI_LIST_SANDBOXES, NULL, sandboxes_listed, k);
 }
 
 /* With a runtime that does not tell, such as containerd 1, the configured driver counts. */
@@ -425,7 +416,7 @@ static void driver_known(void *ctx, const struct cri_result *result)
                                   : "cgroupfs");
     }
     k->runtime.driver_known = true;
-    cri_call(k->cri, CRI_STATUS, NULL, CALL_MS, support_known, k);
+    runtime_call(k, CRI_STATUS, NULL, support_known, k);
 }
 
 static void look(struct loop_timer *t)
@@ -438,11 +429,11 @@ static void look(struct loop_timer *t)
     k->runtime.began_ms = loop_now_ms(k->loop);
     /* No pod starts before a poll has ended, so the runtime's features are known by then. */
     if (!k->runtime.driver_known) {
-        cri_call(k->cri, CRI_RUNTIME_CONFIG, NULL, CALL_MS, driver_known, k);
+        runtime_call(k, CRI_RUNTIME_CONFIG, NULL, driver_known, k);
     } else if (!k->runtime.support.known || k->runtime.failing) {
-        cri_call(k->cri, CRI_STATUS, NULL, CALL_MS, support_known, k);
+        runtime_call(k, CRI_STATUS, NULL, support_known, k);
     } else {
-        cri_call(k->cri, CRI_LIST_SANDBOXES, NULL, CALL_MS, sandboxes_listed, k);
+        runtime_call(k, CRI_LIST_SANDBOXES, NULL, sandboxes_listed, k);
     }
 }
 
@@ -461,6 +452,7 @@ int runtime_open(struct kubelet *k, struct kvs_error *error)
     char url[PATH_BYTES];
     int err;
 
+    list_init(&k->runtime.calls);
     /* For some runtimes kubeadm writes a path without a scheme. */
     (void)snprintf(url, sizeof url, "%s%.1000s", endpoint[0] == '/' ? "unix://" : "", endpoint);
     err = cri_open(k->loop, url, &k->cri);

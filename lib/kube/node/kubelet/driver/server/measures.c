@@ -29,6 +29,8 @@ static const struct metrics_spec intervals = {"kubelet_pleg_relist_interval_seco
                                               ARRAY_LEN(seconds)};
 static const struct metrics_spec evictions = {.name = "kubelet_evictions",
                                               .help = "Pods that have been evicted."};
+static const struct metrics_spec failures = {.name = "keelson_kubelet_failures_total",
+                                             .help = "Warning events and logged failures."};
 
 static uint64_t now_ns(const struct kubelet *k)
 {
@@ -38,6 +40,14 @@ static uint64_t now_ns(const struct kubelet *k)
 static double seconds_since(const struct kubelet *k, uint64_t then_ns)
 {
     return (double)(now_ns(k) - then_ns) / 1e9;
+}
+
+void measures_failed(struct kubelet *k, const char *reason)
+{
+    char labels[100];
+
+    (void)snprintf(labels, sizeof labels, "reason=\"%.80s\"", reason);
+    metrics_family_add(&k->measures.failures, &failures, labels, 1);
 }
 
 /* --- evictions -------------------------------------------------------------------------------- */
@@ -73,6 +83,7 @@ void measures_close(struct kubelet *k)
     metrics_family_fini(&k->measures.relists);
     metrics_family_fini(&k->measures.intervals);
     metrics_family_fini(&k->measures.evictions);
+    metrics_family_fini(&k->measures.failures);
 }
 
 /* --- pods ------------------------------------------------------------------------------------- */
@@ -173,6 +184,7 @@ static void write_work(const struct kubelet *k, struct buf *to)
     metrics_family_write(&k->measures.relists, &relists, to);
     metrics_family_write(&k->measures.intervals, &intervals, to);
     metrics_family_write(&k->measures.evictions, &evictions, to);
+    metrics_family_write(&k->measures.failures, &failures, to);
     metrics_counter(to, "kubelet_started_user_namespaced_pods_total",
                     "Attempts to start a pod in a user namespace.", k->measures.userns_starts);
     metrics_counter(to, "kubelet_started_user_namespaced_pods_errors_total",

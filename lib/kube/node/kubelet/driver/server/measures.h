@@ -16,6 +16,8 @@ void measures_answered(struct pod *p, const struct kubelet_answer *answer);
 void measures_relist_begin(struct kubelet *k);
 void measures_relist_end(struct kubelet *k);
 void measures_evicted(struct kubelet *k, const char *signal);
+/* Kubernetes has no such metric. */
+void measures_failed(struct kubelet *k, const char *reason);
 
 /* Serves /metrics. */
 void measures_serve(const struct serve_request *r);

@@ -20,7 +20,7 @@
 #include "kube/node/kubelet/driver/volumes/nfs.h"
 
 enum {
-    CALL_MS = 10 * 1000,
+    PID_MS = 10 * 1000, /* one stuck sandbox must not hold back the usage of all pods */
     NS_PER_MS = 1000000,
     TREE_KEPT_MS = 60 * 1000,
     PID_KEPT_MS = 3600 * 1000,
@@ -356,7 +356,7 @@ static void sandbox_done(struct measuring *m)
 {
     kvs_assert(m->n_asked > 0);
     if (--m->n_asked == 0) {
-        cri_call(m->kubelet->cri, CRI_IMAGE_FS, NULL, CALL_MS, images_known, m);
+        runtime_call(m->kubelet, CRI_IMAGE_FS, NULL, images_known, m);
     }
 }
 
@@ -410,7 +410,7 @@ static void find_sandbox(struct measuring *m, size_t pod)
     if (asked != NULL) {
         *asked = (struct asked_sandbox){m, pod};
         m->n_asked++;
-        cri_call(m->kubelet->cri, CRI_SANDBOX_STATUS, CRI_SANDBOX_QUERY(id, true), CALL_MS,
+        cri_call(m->kubelet->cri, CRI_SANDBOX_STATUS, CRI_SANDBOX_QUERY(id, true), PID_MS,
                  sandbox_told, asked);
     }
 }
@@ -481,7 +481,7 @@ measure(const struct serve_request *r, const char *type, enum depth depth, stats
         m->with_disks && kube_gates_is_on(&r->kubelet->settings.gates, KUBE_GATE_KubeletPSI);
     m->write = write;
     arena_init(&m->arena, 0);
-    cri_call(r->kubelet->cri, CRI_LIST_STATS, NULL, CALL_MS, measured, m);
+    runtime_call(r->kubelet, CRI_LIST_STATS, NULL, measured, m);
 }
 
 void stats_collect(struct kubelet *k, stats_done_fn *done)
@@ -493,7 +493,7 @@ void stats_collect(struct kubelet *k, stats_done_fn *done)
     m->with_disks = true;
     m->done = done;
     arena_init(&m->arena, 0);
-    cri_call(k->cri, CRI_LIST_STATS, NULL, CALL_MS, measured, m);
+    runtime_call(k, CRI_LIST_STATS, NULL, measured, m);
 }
 
 static int write_resource(struct buf *to, const struct kubelet_node_usage *node)
