@@ -100,6 +100,7 @@ struct kubelet_container {
     const char *waiting; /* a reason: constant; NULL: ContainerCreating, or PodInitializing */
     char *why;           /* its message; NULL: none */
     int64_t due_ms;      /* no action before this time */
+    uint64_t acted_ms;   /* for the caller: when an effect last changed it in the runtime */
     int64_t stop_by_ms;  /* the end of its grace period, if `stopping` */
     char *resources;     /* JSON members of its status, each with a comma; NULL: none */
     char *health;        /* likewise */

@@ -95,7 +95,7 @@ struct pod {
     struct kubelet_worker *worker;
     struct loop_timer timer;
     unsigned n_holds;  /* pending callbacks; see pod_hold */
-    uint64_t acted_ms; /* when an effect was last answered; loop clock */
+    uint64_t acted_ms; /* when an effect last changed its sandbox; loop clock */
     uint64_t born_ms;  /* when it was created; loop clock */
     struct pod_timing timing;
     enum pod_stage stage; /* changed only by pod_stage_move */
@@ -382,6 +382,10 @@ KVS_MUST_USE int runtime_open(struct kubelet *k, struct kvs_error *error);
 void runtime_close(struct kubelet *k);
 /* Polls as soon as possible, without waiting for the interval. */
 void runtime_look(struct kubelet *k);
+/* True if containers of this unknown pod may still be running. */
+bool runtime_has_orphan(const struct kubelet *k, const char *uid);
+/* True if no poll has succeeded for so long that the node is not ready. */
+bool runtime_is_stale(const struct kubelet *k);
 
 /* --- calls.c: calls to the runtime ------------------------------------------------------------ */
 
@@ -474,8 +478,12 @@ struct node_state {
     int64_t pressure_since_ms[KUBELET_PRESSURES]; /* last transition of each */
     bool was_ready;
     bool was_ever_ready;
-    bool asked; /* the runtime has been polled at least once */
+    bool asked;              /* the runtime has been polled at least once */
+    unsigned asking;         /* bits (1 << enum cri_method) of the pending calls */
+    uint64_t asked_ms;       /* when the last Status call began; loop clock */
+    char runtime_fault[512]; /* from its last answer; "": none */
     bool registered;
+    bool needs_labels; /* the Node existed, and may lack the standard labels */
     bool reporting;
     bool report_again;    /* the status changed during a report */
     uint64_t reported_ms; /* on the loop's clock */
@@ -491,6 +499,7 @@ struct node_state {
     bool lease_exists;
     uint64_t lease_revision; /* 0: the lease must be read or created */
     struct loop_timer report_timer;
+    struct loop_timer patience_timer; /* ends the wait for the runtime's answers */
     struct loop_timer lease_timer;
     struct kube_reflect *watch;
 };
@@ -512,8 +521,9 @@ struct runtime_state {
     bool driver_known; /* the runtime has been asked for its cgroup driver */
     bool looking;
     bool again;
-    uint64_t swept_ms; /* time of the last volumes_sweep; 0: none yet */
-    bool removing;     /* a leftover is being stopped or removed */
+    uint64_t swept_ms;  /* time of the last volumes_sweep; 0: none yet */
+    struct buf orphans; /* hashes of the uids of unknown pods that have a sandbox */
+    uint64_t listed_ms; /* end of the last successful poll, or the kubelet's start */
     struct retries retries;
     bool failing; /* the last poll failed */
     uint64_t began_ms;
@@ -547,6 +557,7 @@ struct eviction_state {
     const struct kubelet_threshold *threshold; /* being acted on; NULL: none */
     int64_t waiting_ms;                        /* since when, for an evicted pod; 0: for none */
     bool reclaimed;                            /* unused images were removed for it */
+    bool measuring;                            /* the usage of pods is being collected */
     bool stuck;                                /* no pod can be evicted; logged already */
     char image_path[PATH_BYTES];               /* the runtime's image store; "": unknown */
 };

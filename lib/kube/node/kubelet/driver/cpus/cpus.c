@@ -92,7 +92,7 @@ static void update_done(void *ctx, const struct cri_result *result)
         log_warn(u.kubelet->log, "cannot update a container's CPUs; will retry",
                  LOG_STR("why", result->text));
     }
-    if (--m->n_updating == 0 && m->again) {
+    if (result->status == RPC_OK && m->again) {
         loop_timer_start(&m->timer, 1);
     }
 }
@@ -118,11 +118,12 @@ static void update_container(struct cpus *m, const struct pod *p, const struct k
     hash = checksum64(cpuset.data, cpuset.len, checksum64(c->run.id, strlen(c->run.id), 0));
     if (was_updated(m, hash)) {
         buf_append(&m->updated, &hash, sizeof hash);
+    } else if (runtime_is_pending(m->kubelet, CRI_UPDATE, c->run.id)) {
+        m->again = true; /* an older cpuset must not overwrite a newer one */
     } else if (!cpuset.failed && (u = kvs_malloc(sizeof *u)) != NULL) {
         Cri__LinuxContainerResources resources = {.cpuset_cpus = (const char *)cpuset.data};
 
         *u = (struct update){m->kubelet, hash};
-        m->n_updating++;
         runtime_call(
             m->kubelet, CRI_UPDATE,
             &(Cri__UpdateContainerResourcesRequest){.container_id = c->run.id, .linux = &resources},
@@ -131,17 +132,13 @@ static void update_container(struct cpus *m, const struct pod *p, const struct k
     buf_fini(&cpuset);
 }
 
-/* Passes do not overlap, so that an older cpuset cannot overwrite a newer one. */
 static void reconcile(struct loop_timer *t)
 {
     struct cpus *m = container_of(t, struct cpus, timer);
     struct buf spare = m->previous;
 
     loop_timer_start(t, m->kubelet->settings.cpu_reconcile_ms);
-    m->again = m->n_updating > 0;
-    if (m->again) {
-        return;
-    }
+    m->again = false;
     release_ended(m, &(struct kubelet_cpus){0});
     m->previous = m->updated;
     m->updated = spare;

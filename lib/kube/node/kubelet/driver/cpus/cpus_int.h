@@ -23,8 +23,7 @@ struct cpus {
     struct buf
         updated; /* uint64_t: a hash of container ID and cpuset, for each that is up to date */
     struct buf previous; /* the same from the last pass */
-    unsigned n_updating;
-    bool again; /* the assignments changed during a pass */
+    bool again;          /* the assignments changed during a pass */
 };
 
 /* Reads the online CPUs and their topology from sysfs. KVS_E_IO sets `error`; KVS_E_NOMEM. */

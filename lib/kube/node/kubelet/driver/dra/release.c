@@ -86,7 +86,7 @@ bool dra_release(struct pod *p)
     return !dra_holds(p);
 }
 
-/* Volumes are swept once the containers of unknown pods are gone. */
+/* The first sweep of volumes has found the unknown pods that still have containers. */
 void dra_sweep(struct dra *d)
 {
     bool may_sweep = d->kubelet->pods_loaded && d->kubelet->runtime.swept_ms != 0;
@@ -96,7 +96,9 @@ void dra_sweep(struct dra *d)
         struct dra_use *u = list_entry(it, struct dra_use, node);
         struct pod *p = pod_of(u);
 
-        if (!u->is_unpreparing && (u->is_ended || (may_sweep && p == NULL))) {
+        if (!u->is_unpreparing &&
+            (u->is_ended ||
+             (may_sweep && p == NULL && !runtime_has_orphan(d->kubelet, u->text[DRA_POD])))) {
             release(u);
         } else if (p != NULL) {
             loop_timer_start(&p->timer, 1);

@@ -194,6 +194,7 @@ static void pods_measured(struct kubelet *k, const struct kubelet_node_usage *no
     bool any = false;
     size_t n;
 
+    k->eviction.measuring = false;
     if (node == NULL || k->stopping) {
         look_again(k, LOOK_EVERY_MS);
         return;
@@ -283,6 +284,11 @@ static void look(struct kubelet *k)
     observe(k, e->observed);
     t = kubelet_eviction_look(&e->known, &k->settings.thresholds, e->observed, now_ms);
     node_set_pressures(k, kubelet_eviction_pressures(&e->known, k->settings.pressure_ms, now_ms));
+    loop_timer_start(&e->timer, LOOK_EVERY_MS); /* the runtime may take minutes */
+    if (e->measuring) {
+        e->threshold = e->threshold == t ? t : NULL;
+        return;
+    }
     e->threshold = t;
     e->stuck = e->stuck && t != NULL;
     if (waits_for_eviction(k, now_ms)) {
@@ -294,6 +300,7 @@ static void look(struct kubelet *k)
         if (t != NULL && !e->reclaimed) {
             tell_threshold(k, t);
         }
+        e->measuring = true;
         stats_collect(k, pods_measured);
     } else {
         look_again(k, LOOK_EVERY_MS);
@@ -309,7 +316,7 @@ static void image_disk_known(void *ctx, const struct cri_result *result)
         (void)snprintf(k->eviction.image_path, sizeof k->eviction.image_path, "%s",
                        fs->image_filesystems[0]->fs_id->mountpoint);
     }
-    if (!k->stopping) {
+    if (!k->stopping && k->eviction.image_path[0] != '\0') {
         look(k);
     }
 }
@@ -318,11 +325,10 @@ static void eviction_due(struct loop_timer *t)
 {
     struct kubelet *k = container_of(t, struct kubelet, eviction.timer);
 
-    if (k->eviction.image_path[0] == '\0') {
+    if (k->eviction.image_path[0] == '\0' && !runtime_is_pending(k, CRI_IMAGE_FS, "")) {
         runtime_call(k, CRI_IMAGE_FS, NULL, image_disk_known, k);
-    } else {
-        look(k);
     }
+    look(k);
 }
 
 void eviction_open(struct kubelet *k)

@@ -21,6 +21,9 @@
 #include "kube/node/kubelet/pod_features.h"
 
 enum { RETRY_MS = 1000, FIRST_LOOKS_MS = 100, RENEWALS = 4 };
+enum { PATIENCE_MS = 1000, RUNTIME_DOWN_MS = 30 * 1000 };
+
+#define RUNTIME_DOWN "container runtime is down"
 
 /* --- events ----------------------------------------------------------------------------------- */
 
@@ -361,9 +364,7 @@ static void node_labelled(void *ctx, const struct kube_call *call)
 {
     struct kubelet *k = ctx;
 
-    if (!kube_call_is_ok(call) && !k->stopping) {
-        log_warn(k->log, "cannot update the node's labels", LOG_U64("code", call->code));
-    }
+    k->node.needs_labels = !kube_call_is_ok(call);
 }
 
 /* The Node already existed. It still needs the standard labels, which scheduling uses. */
@@ -405,21 +406,20 @@ static void node_reported(void *ctx, const struct kube_call *call)
             log_info(k->log, "the node is registered", LOG_STR("node", k->options.hostname));
             node_start_events(k);
         }
-        if (exists) {
-            node_label(k);
-        }
+        n->needs_labels = n->needs_labels || exists;
         n->registered = true;
         n->reported = exists ? 0 : n->reporting_hash;
         n->reported_ms = loop_now_ms(k->loop);
         next_ms = exists || n->report_again ? 1 : next_look_ms(k);
     } else if (call->code == 404) {
-        n->registered = false; /* the Node was deleted */
-        next_ms = k->settings.register_node ? 1 : RETRY_MS;
+        /* Registering again would undo a drain: the new Node would be uncordoned. */
+        failure_note(k, "NodeNotFound", k->options.hostname,
+                     k->settings.register_node
+                         ? "the Node was deleted; restart the kubelet to register it again"
+                         : "the Node does not exist, and registerNode is false");
+        next_ms = n->registered ? k->settings.status_ms : RETRY_MS;
     } else if (call->status != 0 && !n->registered) {
         next_ms = FIRST_LOOKS_MS; /* the API server may be starting, too */
-    } else {
-        log_warn(k->log, "cannot update the node's status", LOG_I64("status", call->status),
-                 LOG_U64("code", call->code));
     }
     loop_timer_start(&n->report_timer, next_ms);
 }
@@ -432,6 +432,11 @@ static void node_report(struct kubelet *k)
     struct buf path;
     struct buf body;
 
+    if (n->needs_labels) {
+        n->needs_labels = false;
+        node_label(k);
+    }
+    n->report_again = n->reporting;
     if (n->reporting || (n->registered && hash == n->reported && age_ms < k->settings.report_ms)) {
         loop_timer_start(&n->report_timer, next_look_ms(k));
         return;
@@ -470,26 +475,55 @@ static void node_set_ready(struct kubelet *k, const char *why_not)
     n->asked = true;
 }
 
+/* Reports what is known, so that a slow runtime does not hold back pressures or volumesInUse. */
+static void node_conclude(struct loop_timer *t)
+{
+    struct kubelet *k = container_of(t, struct kubelet, node.patience_timer);
+    struct node_state *n = &k->node;
+    bool is_late = loop_now_ms(k->loop) - n->asked_ms >= RUNTIME_DOWN_MS;
+
+    if (!n->asked && (n->asking & ~(1U << CRI_LIST_IMAGES)) != 0 && !is_late) {
+        loop_timer_start(t, PATIENCE_MS); /* nothing is known yet */
+        return;
+    }
+    if (k->shutdown.now.stage != KUBELET_UP) {
+        node_set_ready(k, "node is shutting down");
+    } else if ((n->asking & 1U << CRI_STATUS) != 0 && is_late) {
+        (void)snprintf(n->runtime_fault, sizeof n->runtime_fault, RUNTIME_DOWN);
+        node_set_ready(k, n->runtime_fault);
+    } else if (n->runtime_fault[0] == '\0' && runtime_is_stale(k)) {
+        node_set_ready(k,
+                       "PLEG is not healthy: the runtime has not listed its containers for 3m0s");
+    } else {
+        node_set_ready(k, n->runtime_fault);
+    }
+    node_report(k);
+}
+
+static void node_answered(struct kubelet *k, enum cri_method method)
+{
+    k->node.asking &= ~(1U << method);
+    if (k->node.asking == 0) {
+        loop_timer_start(&k->node.patience_timer, 1);
+    }
+}
+
 static void node_status_known(void *ctx, const struct cri_result *result)
 {
     struct kubelet *k = ctx;
+    struct node_state *n = &k->node;
     const Cri__StatusResponse *status = result->answer;
-    char why[512] = "";
 
     if (k->stopping) {
         return;
     }
-    if (k->shutdown.now.stage != KUBELET_UP) {
-        (void)snprintf(why, sizeof why, "node is shutting down");
-    } else if (status == NULL) {
-        (void)snprintf(why, sizeof why, "container runtime is down");
-    }
+    (void)snprintf(n->runtime_fault, sizeof n->runtime_fault, "%s",
+                   status == NULL ? RUNTIME_DOWN : "");
     if (status != NULL) {
         support_read(&k->runtime.support, status);
-        cri_why_not_ready(status, why, sizeof why);
+        cri_why_not_ready(status, n->runtime_fault, sizeof n->runtime_fault);
     }
-    node_set_ready(k, why);
-    node_report(k);
+    node_answered(k, CRI_STATUS);
 }
 
 static int larger_first(const void *a, const void *b)
@@ -539,7 +573,7 @@ static void node_images_known(void *ctx, const struct cri_result *result)
         }
         buf_append_str(to, "]");
     }
-    runtime_call(k, CRI_STATUS, NULL, node_status_known, k);
+    node_answered(k, CRI_LIST_IMAGES);
 }
 
 static void node_version_known(void *ctx, const struct cri_result *result)
@@ -556,14 +590,30 @@ static void node_version_known(void *ctx, const struct cri_result *result)
         (void)snprintf(k->node.runtime_version, sizeof k->node.runtime_version, "%s",
                        cri_text(version->runtime_version));
     }
-    runtime_call(k, CRI_LIST_IMAGES, NULL, node_images_known, k);
+    node_answered(k, CRI_VERSION);
+}
+
+static void node_ask(struct kubelet *k, enum cri_method method, void *request, cri_done_fn *done)
+{
+    struct node_state *n = &k->node;
+
+    if ((n->asking & 1U << method) == 0) {
+        n->asking |= 1U << method;
+        n->asked_ms = method == CRI_STATUS ? loop_now_ms(k->loop) : n->asked_ms;
+        runtime_call(k, method, request, done, k);
+    }
 }
 
 static void node_look(struct loop_timer *t)
 {
     struct kubelet *k = container_of(t, struct kubelet, node.report_timer);
 
-    runtime_call(k, CRI_VERSION, &(Cri__VersionRequest){.version = "0.1.0"}, node_version_known, k);
+    node_ask(k, CRI_VERSION, &(Cri__VersionRequest){.version = "0.1.0"}, node_version_known);
+    node_ask(k, CRI_LIST_IMAGES, NULL, node_images_known);
+    node_ask(k, CRI_STATUS, NULL, node_status_known);
+    if (!k->node.patience_timer.active) {
+        loop_timer_start(&k->node.patience_timer, PATIENCE_MS);
+    }
 }
 
 /* --- the lease -------------------------------------------------------------------------------- */
@@ -713,6 +763,7 @@ static int node_on_deleted(void *ctx, const struct kube_reflect_object *o)
 
     (void)o;
     k->node.uid[0] = '\0';
+    k->node.reported = 0; /* a Node that somebody creates again needs a status */
     return 0;
 }
 
@@ -760,6 +811,7 @@ int node_open(struct kubelet *k)
     n->ready_since_ms = n->began_ms;
     node_foresee(k);
     loop_timer_init(k->loop, &n->report_timer, node_look);
+    loop_timer_init(k->loop, &n->patience_timer, node_conclude);
     loop_timer_init(k->loop, &n->lease_timer, node_renew);
     loop_timer_start(&n->report_timer, 1);
     (void)snprintf(query, sizeof query, "fieldSelector=metadata.name%%3D%s", k->options.hostname);
@@ -771,6 +823,7 @@ int node_open(struct kubelet *k)
 void node_status_close(struct kubelet *k)
 {
     loop_timer_stop(&k->node.report_timer);
+    loop_timer_stop(&k->node.patience_timer);
     loop_timer_stop(&k->node.lease_timer);
     buf_fini(&k->node.images);
     yyjson_mut_doc_free(k->node.object);

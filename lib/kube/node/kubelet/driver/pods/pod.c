@@ -271,11 +271,28 @@ static void pod_due(struct loop_timer *t)
     pod_step(container_of(t, struct pod, timer));
 }
 
+/* Lists of the runtime that began before a change are ignored. Effects that change nothing there
+ * do not count, because they may be repeated more often than a slow list ends. */
+static void note_change(struct pod *p, const struct kubelet_answer *answer)
+{
+    uint64_t now_ms = loop_now_ms(p->kubelet->loop);
+
+    if (answer->what == KUBELET_PREPARE || answer->what == KUBELET_LOOK_IMAGE ||
+        answer->what == KUBELET_PULL_IMAGE) {
+        return;
+    }
+    if (answer->container == KUBELET_WHOLE_POD) {
+        p->acted_ms = now_ms;
+    } else if (answer->ok || answer->what == KUBELET_START) {
+        p->worker->containers[answer->container].acted_ms = now_ms;
+    }
+}
+
 void pod_answer(struct pod *p, const struct kubelet_answer *answer)
 {
     struct kubelet *k = p->kubelet;
 
-    p->acted_ms = loop_now_ms(k->loop);
+    note_change(p, answer);
     kubelet_effects_clear(&k->effects);
     kubelet_worker_done(p->worker, answer, kubelet_now_ms(k), &k->effects);
     pod_carry_out(p);

@@ -5,10 +5,16 @@
 
 #include "base/assert.h"
 #include "base/attr.h"
+#include "base/checksum.h"
 #include "kube/node/kubelet/driver/logs/log_files.h"
 #include "kube/node/kubelet/driver/server/measures.h"
 
-enum { LOOK_EVERY_MS = 1000, SWEEP_MS = 60 * 1000 };
+enum { LOOK_EVERY_MS = 1000, SWEEP_MS = 60 * 1000, STALE_MS = 3 * 60 * 1000 };
+
+bool runtime_is_stale(const struct kubelet *k)
+{
+    return loop_now_ms(k->loop) - k->runtime.listed_ms > STALE_MS;
+}
 
 static void look_end(struct kubelet *k, bool ok)
 {
@@ -19,6 +25,10 @@ static void look_end(struct kubelet *k, bool ok)
     measures_relist_end(k);
     r->looking = false;
     r->again = false;
+    if (ok && runtime_is_stale(k)) {
+        node_report_soon(k);
+    }
+    r->listed_ms = ok ? loop_now_ms(k->loop) : r->listed_ms;
     if (ok == r->failing) {
         r->failing = !ok;
         if (ok) {
@@ -30,15 +40,23 @@ static void look_end(struct kubelet *k, bool ok)
     }
 }
 
-/* False if the list may be older than the pod's last effect, or if the pod is about to be freed. */
+/* False if the list may be older than the pod's sandbox, or if the pod is about to be freed. */
 static bool is_settled(const struct pod *p)
 {
     return p->acted_ms < p->kubelet->runtime.began_ms && p->stage != POD_REMOVING;
 }
 
-static bool may_try(struct kubelet *k, const char *id)
+/* Each container has its own time: with a slow list, a busy one would hide the exits of others. */
+static bool is_container_settled(const struct pod *p, const struct kubelet_container *c)
 {
-    return retries_take(&k->runtime.retries, id, loop_now_ms(k->loop));
+    return c->acted_ms < p->kubelet->runtime.began_ms;
+}
+
+/* After a failure, a later poll retries. */
+static bool may_try(struct kubelet *k, enum cri_method method, const char *id)
+{
+    return !runtime_is_pending(k, method, id) &&
+           retries_take(&k->runtime.retries, id, loop_now_ms(k->loop));
 }
 
 static struct pod *owner_of(struct kubelet *k, const struct cri_pairs *labels)
@@ -49,32 +67,20 @@ static struct pod *owner_of(struct kubelet *k, const struct cri_pairs *labels)
 
 /* --- sandboxes -------------------------------------------------------------------------------- */
 
-/* After a failure, a later poll retries. */
-static void leftover_removed(void *ctx, const struct cri_result *result)
-{
-    struct kubelet *k = ctx;
-
-    kvs_assert(k->runtime.removing);
-    (void)result;
-    k->runtime.removing = false;
-}
-
-/* Stops a sandbox that has no pod or was replaced; a later poll removes it. One at a time, since
- * this may take longer than the poll interval. */
+/* Stops a sandbox that has no pod or was replaced; a later poll removes it. */
 static void remove_sandbox(struct kubelet *k, const Cri__PodSandbox *s)
 {
     bool runs = s->state == CRI_SANDBOX_READY;
+    enum cri_method method = runs ? CRI_STOP_SANDBOX : CRI_REMOVE_SANDBOX;
 
-    if (k->runtime.removing || !may_try(k, s->id)) {
+    if (!may_try(k, method, s->id)) {
         return;
     }
-    k->runtime.removing = true;
     if (runs) {
         log_info(k->log, "stopping a sandbox that belongs to no pod",
                  LOG_STR("name", s->metadata->name), LOG_STR("id", s->id));
     }
-    runtime_call(k, runs ? CRI_STOP_SANDBOX : CRI_REMOVE_SANDBOX, CRI_SANDBOX(s->id),
-                 leftover_removed, k);
+    runtime_call(k, method, CRI_SANDBOX(s->id), NULL, NULL);
 }
 
 static bool needs_address(const struct pod *p)
@@ -226,11 +232,10 @@ static void stop_replaced(struct pod *p, const Cri__Container *c)
     struct kubelet *k = p->kubelet;
     int64_t grace_s = p->worker->grace_s;
 
-    if (!k->runtime.removing && may_try(k, c->id)) {
-        k->runtime.removing = true;
+    if (may_try(k, CRI_STOP, c->id)) {
         log_warn(k->log, "stopping a container that has been replaced",
                  LOG_STR("pod", p->worker->name), LOG_STR("id", c->id));
-        runtime_call(k, CRI_STOP, CRI_STOP_IN(c->id, grace_s), leftover_removed, k);
+        runtime_call(k, CRI_STOP, CRI_STOP_IN(c->id, grace_s), NULL, NULL);
     }
 }
 
@@ -243,7 +248,7 @@ static void see_earlier(struct pod *p, int at, const Cri__Container *c)
 
     if (c->state == CRI_RUNNING || c->state == CRI_UNKNOWN) {
         stop_replaced(p, c);
-    } else if (!is_last && may_try(k, c->id)) {
+    } else if (!is_last && may_try(k, CRI_REMOVE, c->id)) {
         rotation_remove(p, known->name, c->metadata->attempt);
         runtime_call(k, CRI_REMOVE, CRI_CONTAINER(c->id), NULL, NULL);
     } else if (is_last && c->state == CRI_EXITED && !known->has_last) {
@@ -259,7 +264,7 @@ static void see_container(struct pod *p, const Cri__Container *c)
                                : c->state == CRI_CREATED ? KUBELET_WAITING
                                                          : KUBELET_EXITED;
 
-    if (known == NULL) {
+    if (known == NULL || !is_container_settled(p, known)) {
         return;
     }
     if (c->metadata->attempt < known->restarts) {
@@ -293,7 +298,8 @@ is_history(const struct pod *p, const Cri__Container *c, const Cri__ListContaine
 static void see_missing(struct pod *p)
 {
     for (size_t i = 0; i < p->worker->n_containers; i++) {
-        if (!p->worker->containers[i].listed) {
+        if (!p->worker->containers[i].listed &&
+            is_container_settled(p, &p->worker->containers[i])) {
             kubelet_worker_miss(p->worker, i, kubelet_now_ms(p->kubelet));
         }
         p->worker->containers[i].listed = false;
@@ -338,22 +344,41 @@ static void containers_listed(void *ctx, const struct cri_result *result)
     look_end(k, true);
 }
 
-/* Removes the sandboxes of deleted pods and, once none is left, their files. */
+bool runtime_has_orphan(const struct kubelet *k, const char *uid)
+{
+    const struct buf *all = &k->runtime.orphans;
+    uint64_t hash = checksum64(uid, strlen(uid), 0);
+
+    for (size_t at = 0; at < all->len; at += sizeof hash) {
+        if (memcmp(all->data + at, &hash, sizeof hash) == 0) {
+            return true;
+        }
+    }
+    return all->failed;
+}
+
+/* Removes the sandboxes of deleted pods, and the files of those that have none left. */
 static void clean_up(struct kubelet *k, const Cri__ListPodSandboxResponse *list)
 {
     uint64_t now_ms = loop_now_ms(k->loop);
-    bool clean = true;
+    struct buf *orphans = &k->runtime.orphans;
+    size_t len_before = orphans->len;
 
+    buf_fini(orphans);
+    buf_init(orphans);
     for (size_t i = 0; i < list->n_items; i++) {
         const Cri__PodSandbox *s = list->items[i];
+        const char *uid = cri_pairs_get(CRI_PAIRS(s, labels), CRI_POD_UID);
 
-        if (cri_pairs_get(CRI_PAIRS(s, labels), CRI_POD_UID)[0] != '\0' &&
-            owner_of(k, CRI_PAIRS(s, labels)) == NULL) {
+        if (uid[0] != '\0' && owner_of(k, CRI_PAIRS(s, labels)) == NULL) {
+            uint64_t hash = checksum64(uid, strlen(uid), 0);
+
             remove_sandbox(k, s);
-            clean = false;
+            buf_append(orphans, &hash, sizeof hash);
         }
     }
-    if (clean && (k->runtime.swept_ms == 0 || now_ms - k->runtime.swept_ms >= SWEEP_MS)) {
+    if (orphans->len < len_before || k->runtime.swept_ms == 0 ||
+        now_ms - k->runtime.swept_ms >= SWEEP_MS) {
         k->runtime.swept_ms = now_ms;
         volumes_sweep(k);
         links_sweep(k);
@@ -453,6 +478,8 @@ int runtime_open(struct kubelet *k, struct kvs_error *error)
     int err;
 
     list_init(&k->runtime.calls);
+    buf_init(&k->runtime.orphans);
+    k->runtime.listed_ms = loop_now_ms(k->loop);
     /* For some runtimes kubeadm writes a path without a scheme. */
     (void)snprintf(url, sizeof url, "%s%.1000s", endpoint[0] == '/' ? "unix://" : "", endpoint);
     err = cri_open(k->loop, url, &k->cri);
@@ -470,5 +497,6 @@ int runtime_open(struct kubelet *k, struct kvs_error *error)
 void runtime_close(struct kubelet *k)
 {
     loop_timer_stop(&k->runtime.timer);
+    buf_fini(&k->runtime.orphans);
     cri_close(k->cri); /* not freed: pending effects may still call it */
 }

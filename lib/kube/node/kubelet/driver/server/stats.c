@@ -355,7 +355,12 @@ static void images_known(void *ctx, const struct cri_result *result)
 static void sandbox_done(struct measuring *m)
 {
     kvs_assert(m->n_asked > 0);
-    if (--m->n_asked == 0) {
+    if (--m->n_asked > 0) {
+        return;
+    }
+    if (m->done != NULL) { /* eviction measures the image file system itself */
+        images_known(m, &(struct cri_result){0});
+    } else {
         runtime_call(m->kubelet, CRI_IMAGE_FS, NULL, images_known, m);
     }
 }
@@ -398,7 +403,7 @@ static void find_sandbox(struct measuring *m, size_t pod)
     struct asked_sandbox *asked;
     struct kvs_view known;
 
-    if (id[0] == '\0') {
+    if (id[0] == '\0' || m->done != NULL) { /* eviction needs no network usage */
         return;
     }
     if (kube_answer_cache_get(&m->kubelet->measured, view_str(id), (uint64_t)m->node.usage.at_ms,
@@ -427,7 +432,8 @@ static void find_volumes(struct measuring *m, struct kubelet_pod_usage *pod)
         struct kubelet_volume_usage *v = &pod->volumes[i];
 
         if (csi_has(v->path)) {
-            m->n_asked += csi_measure(m->kubelet, pod->uid, v->path, &v->disk, volume_told, m);
+            m->n_asked += m->done == NULL &&
+                          csi_measure(m->kubelet, pod->uid, v->path, &v->disk, volume_told, m);
             v->path = "";
             v->is_elsewhere = true;
         }

@@ -218,7 +218,8 @@ void volumes_sweep(struct kubelet *k)
     (void)snprintf(path, sizeof path, "%s/pods", k->options.root_dir);
     pods = opendir(path);
     while (pods != NULL && (entry = readdir(pods)) != NULL) {
-        if (entry->d_name[0] != '.' && !is_known(k, entry->d_name)) {
+        if (entry->d_name[0] != '.' && !is_known(k, entry->d_name) &&
+            !runtime_has_orphan(k, entry->d_name)) {
             volumes_clean(k, entry->d_name);
         } else if (k->n_removing == 0 && strncmp(entry->d_name, REMOVED, strlen(REMOVED)) == 0) {
             removal_begin(k, entry->d_name);
